@@ -58,7 +58,7 @@ struct trail_events {
 /* With a NULL @conninfo, as in `draftmill try`, each write is acknowledged and nothing is kept. */
 struct trail *trail_open(struct reactor *, const char *conninfo, const struct trail_events *,
 			 void *owner);
-/* Connects and begins to write. @worker_id comes from the fleet. */
+/* Connects and begins to write. @worker_id comes from the coordinator. */
 void trail_start(struct trail *, int64_t worker_id);
 int64_t trail_worker_id(const struct trail *);
 /* How many group commits the database has acknowledged. */

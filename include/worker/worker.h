@@ -4,7 +4,7 @@
  *	STARTING    until it is registered in the database
  *	WORKING     until SIGTERM or SIGINT, or until the topics are drained
  *	STOPPING    until everything is stored and published, or the drain timeout expires
- *	LEAVING     until it has left the consumer group and the fleet
+ *	LEAVING     until it has left the consumer group and deregistered
  *
  * A fenced worker exits immediately with EX_TEMPFAIL, in any state, or restarts itself if a job
  * stalled it. See worker/watch/notify.h for the notifications to the service manager.

@@ -123,7 +123,7 @@ declare
 	free_calls bigint[];
 	idle_batches bigint[];
 begin
-	-- No other worker may be there to fence a dead one. See src/db/fleet/end.c.
+	-- No other worker may be there to fence a dead one. See src/db/coordinator/end.c.
 	with dead as (
 		select worker_id from worker_lease join worker using (worker_id)
 		where worker_id = any(array(select worker_id from queue where job_no = any(numbers)

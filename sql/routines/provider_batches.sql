@@ -662,7 +662,7 @@ language sql stable set search_path = draftmill, pg_temp as $$
 				and (live_at <= now()) is not true))
 $$;
 
--- Applies what a collector has seen; `struct provider_batch_report` in include/db/fleet/collect.h
+-- Applies what a collector has seen; `struct provider_batch_report` in include/db/coordinator/collect.h
 -- describes the events. Each one ends the claim, except a `sending` that is allowed. Returns
 -- whether the claim goes on. A report that is repeated or late has no effect.
 create or replace function report_provider_batch(number bigint, claim bigint, count bigint,

@@ -15,7 +15,7 @@ enum { JOBS_DEFAULT = 10, JOBS_MAX = 1000 };
 
 /* ---- the jobs ---- */
 
-static void name_ignored(struct tryout *tryout, const struct job *job)
+static void name_ignored(struct trial *trial, const struct job *job)
 {
 	struct buf names = BUF(MESSAGE_BYTES_MAX);
 
@@ -24,66 +24,65 @@ static void name_ignored(struct tryout *tryout, const struct job *job)
 	buf_puts(&names, " (not declared in the profile)");
 	terminal_error(NULL, 0, "ignored columns", names.p);
 	buf_release(&names);
-	tryout->has_named_ignored = true;
+	trial->has_named_ignored = true;
 }
 
 /* Adds a missing profile or id as `submit` would, and runs the job. Returns an exit status. */
-static int try_line(struct tryout *tryout, const struct jobfile_line *from)
+static int try_line(struct trial *trial, const struct jobfile_line *from)
 {
-	const struct job_defaults defaults = {.profile = tryout->profile_name};
+	const struct job_defaults defaults = {.profile = trial->profile_name};
 	struct arena *a = arena_new();
 	struct job_line line = {0};
 	struct err err;
 	int exit_status = EXIT_DATA;
 	enum dead_reason why =
-		job_line_read(a, tryout->profiles, &defaults, from->text, &line, &err);
+		job_line_read(a, trial->profiles, &defaults, from->text, &line, &err);
 
-	if (line.job.n_ignored && !tryout->has_named_ignored)
-		name_ignored(tryout, &line.job);
+	if (line.job.n_ignored && !trial->has_named_ignored)
+		name_ignored(trial, &line.job);
 	if (why != DEAD_NONE) {
-		terminal_error(tryout->file_name, from->line_no, dead_names[why], err.text);
+		terminal_error(trial->file_name, from->line_no, dead_names[why], err.text);
 	} else {
-		if (!tryout->input.is_one_job && !tryout->mapping)
+		if (!trial->input.is_one_job && !trial->mapping)
 			printf("\n--- line %lld\n", (long long)from->line_no);
 		if (line.arm.p)
 			printf("using arm %.*s\n", STR_ARG(line.arm));
-		exit_status = try_job(tryout, &line);
+		exit_status = try_job(trial, &line);
 	}
 	arena_free(a);
 	return exit_status;
 }
 
 /* Shows what the mapping makes of an event, and runs that job. Returns an exit status. */
-static int try_event(struct tryout *tryout, const struct jobfile_line *from)
+static int try_event(struct trial *trial, const struct jobfile_line *from)
 {
 	const struct mapping_input event = {
 		.value = from->text,
-		.profile =
-			profiles_named(tryout->profiles, tryout->profile_name, &(struct err){""}),
+		.profile = profiles_named(trial->profiles, trial->profile_name, &(struct err){""}),
 	};
 	struct arena *a = arena_new();
 	struct mapping_result mapped;
 	struct err err;
 	int exit_status = EXIT_DATA;
 	const enum mapping_verdict verdict =
-		mapping_apply(a, tryout->mapping, &event, &mapped, &err);
+		mapping_apply(a, trial->mapping, &event, &mapped, &err);
 
-	if (!tryout->input.is_one_job)
-		terminal_printf(&tryout->term, "\n--- line %lld\n", (long long)from->line_no);
+	if (!trial->input.is_one_job)
+		terminal_printf(&trial->term, "\n--- line %lld\n", (long long)from->line_no);
 	if (verdict == MAPPING_SKIP)
-		terminal_say(&tryout->term, "skipped: {}\n", str_c(err.text));
+		terminal_say(&trial->term, "skipped: {}\n", str_c(err.text));
 	else if (verdict == MAPPING_JOB)
-		terminal_say(&tryout->term, "job: {}\n\n", mapped.message);
-	terminal_print(&tryout->term);
+		terminal_say(&trial->term, "job: {}\n\n", mapped.message);
+	terminal_print(&trial->term);
 
 	if (verdict == MAPPING_JOB) {
-		exit_status = try_line(tryout, &(struct jobfile_line){.text = mapped.message,
-								      .line_no = from->line_no});
+		exit_status = try_line(trial, &(struct jobfile_line){.text = mapped.message,
+								     .line_no = from->line_no});
 	} else if (verdict == MAPPING_SKIP) {
-		tryout->n_skipped++;
+		trial->n_skipped++;
 		exit_status = EXIT_DONE;
 	} else {
-		terminal_error(tryout->file_name, from->line_no, dead_names[mapped.reason],
+		terminal_error(trial->file_name, from->line_no, dead_names[mapped.reason],
 			       err.text);
 	}
 	arena_free(a);
@@ -97,24 +96,23 @@ static bool is_fatal(int exit_status)
 }
 
 /* Reads the jobs from stdin, and returns an exit status. */
-static int try_jobs(struct tryout *tryout)
+static int try_jobs(struct trial *trial)
 {
-	struct jobfile *jobs = jobfile_open(stdin, tryout->file_name, &tryout->input);
+	struct jobfile *jobs = jobfile_open(stdin, trial->file_name, &trial->input);
 	int n_passed = 0, n_not_passed = 0, n_invalid = 0, status = EXIT_DONE;
 
 	if (jobfile_columns(jobs).n)
-		terminal_error(NULL, 0, tryout->file_name, jobfile_columns(jobs).p);
-	for (int i = 0; i < tryout->n_jobs_max && !is_fatal(status); i++) {
+		terminal_error(NULL, 0, trial->file_name, jobfile_columns(jobs).p);
+	for (int i = 0; i < trial->n_jobs_max && !is_fatal(status); i++) {
 		struct jobfile_line line;
 		const enum jobfile_result got = jobfile_next(jobs, &line);
 
 		if (got == JOBFILE_END)
 			break;
 		if (got == JOBFILE_JOB) {
-			status = tryout->mapping ? try_event(tryout, &line)
-						 : try_line(tryout, &line);
+			status = trial->mapping ? try_event(trial, &line) : try_line(trial, &line);
 		} else {
-			terminal_error(tryout->file_name, line.line_no,
+			terminal_error(trial->file_name, line.line_no,
 				       line.error ? line.error : "unread", line.why.text);
 			status = got == JOBFILE_IO_ERROR ? EXIT_CONFIG : EXIT_DATA;
 		}
@@ -127,13 +125,13 @@ static int try_jobs(struct tryout *tryout)
 	}
 	jobfile_close(jobs);
 
-	n_passed -= tryout->n_skipped;
+	n_passed -= trial->n_skipped;
 	printf("\n%d tried: %d passed, %d did not pass; %d invalid", n_passed + n_not_passed,
 	       n_passed, n_not_passed, n_invalid);
-	if (tryout->n_skipped)
-		printf(", %d skipped", tryout->n_skipped);
+	if (trial->n_skipped)
+		printf(", %d skipped", trial->n_skipped);
 	printf("\n");
-	if (!tryout->results.file && n_passed + n_not_passed > 0)
+	if (!trial->results.file && n_passed + n_not_passed > 0)
 		printf("Nothing was saved. Add --out FILE to save the outputs.\n");
 	if (is_fatal(status))
 		return status;
@@ -152,40 +150,39 @@ static bool is_same_file(const char *path, const char *other_path)
 	       one.st_dev == other.st_dev && one.st_ino == other.st_ino;
 }
 
-static enum status read_options(const struct invocation *cmd, struct tryout *tryout,
-				struct err *err)
+static enum status read_options(const struct invocation *cmd, struct trial *trial, struct err *err)
 {
 	const char *first = command_value(cmd, "first"), *out = command_value(cmd, "out");
 
-	*tryout = (struct tryout){.settings = &cmd->settings,
-				  .profile_name = str_c(command_value(cmd, "profile")),
-				  .file_name = cmd->n_operand ? cmd->operand[0] : "-",
-				  .input = jobfile_options_of(cmd),
-				  .n_jobs_max = JOBS_DEFAULT,
-				  .term = TERMINAL(false)};
-	tryout->input.is_one_job = !jobfile_has_format(&tryout->input, tryout->file_name);
-	if (first && (tryout->input.is_one_job ||
-		      !str_to_int(str_c(first), 1, JOBS_MAX, &tryout->n_jobs_max)))
+	*trial = (struct trial){.settings = &cmd->settings,
+				.profile_name = str_c(command_value(cmd, "profile")),
+				.file_name = cmd->n_operand ? cmd->operand[0] : "-",
+				.input = jobfile_options_of(cmd),
+				.n_jobs_max = JOBS_DEFAULT,
+				.term = TERMINAL(false)};
+	trial->input.is_one_job = !jobfile_has_format(&trial->input, trial->file_name);
+	if (first &&
+	    (trial->input.is_one_job || !str_to_int(str_c(first), 1, JOBS_MAX, &trial->n_jobs_max)))
 		return err_set(err, ST_INVALID,
 			       "--first: expected 1 to %d, with CSV or JSON lines input", JOBS_MAX);
-	if (out && is_same_file(out, tryout->file_name))
+	if (out && is_same_file(out, trial->file_name))
 		return err_set(err, ST_INVALID, "--out: this is the input file; choose another");
-	return tryout->input.is_one_job ? ST_OK
-					: jobfile_check(&tryout->input, &tryout->file_name, 1, err);
+	return trial->input.is_one_job ? ST_OK
+				       : jobfile_check(&trial->input, &trial->file_name, 1, err);
 }
 
-static enum status choose_mapping(struct tryout *tryout, const char *name, struct err *err)
+static enum status choose_mapping(struct trial *trial, const char *name, struct err *err)
 {
-	const struct settings *s = tryout->settings;
+	const struct settings *s = trial->settings;
 	struct suggest meant = {.wanted = str_c(name)};
 
 	if (!name)
 		return ST_OK;
-	if (tryout->profile_name.p)
+	if (trial->profile_name.p)
 		return err_set(err, ST_INVALID, "--profile: the mapping names it; leave it out");
-	tryout->mapping = str_row(meant.wanted, s->mapping, s->n_mapping);
-	if (tryout->mapping) {
-		tryout->profile_name = tryout->mapping->profile;
+	trial->mapping = str_row(meant.wanted, s->mapping, s->n_mapping);
+	if (trial->mapping) {
+		trial->profile_name = trial->mapping->profile;
 		return ST_OK;
 	}
 	for (int i = 0; i < s->n_mapping; i++)
@@ -195,43 +192,43 @@ static enum status choose_mapping(struct tryout *tryout, const char *name, struc
 		       STR_ARG(meant.best));
 }
 
-static enum status choose_profile(struct tryout *tryout, const char *arm, struct err *err)
+static enum status choose_profile(struct trial *trial, const char *arm, struct err *err)
 {
-	if (tryout->profile_name.p) {
+	if (trial->profile_name.p) {
 		const struct profile *profile =
-			profiles_named(tryout->profiles, tryout->profile_name, err);
+			profiles_named(trial->profiles, trial->profile_name, err);
 
 		if (!profile) {
-			err_at(err, "%s: ", tryout->mapping ? "--mapping" : "--profile");
+			err_at(err, "%s: ", trial->mapping ? "--mapping" : "--profile");
 			return ST_INVALID;
 		}
-		tryout->input.profile = profile;
-		tryout->input.has_declarations = profile->n_variable > 0;
+		trial->input.profile = profile;
+		trial->input.has_declarations = profile->n_variable > 0;
 	}
-	if (arm && profiles_select_arm(tryout->profiles, str_c(arm), err) != ST_OK) {
+	if (arm && profiles_select_arm(trial->profiles, str_c(arm), err) != ST_OK) {
 		err_at(err, "--arm: ");
 		return ST_INVALID;
 	}
 	return ST_OK;
 }
 
-static int open_and_try(struct tryout *tryout, const char *out_path)
+static int open_and_try(struct trial *trial, const char *out_path)
 {
-	if (strcmp(tryout->file_name, "-") == 0) {
-		tryout->file_name = "stdin";
-	} else if (!freopen(tryout->file_name, "r", stdin)) {
-		terminal_error(NULL, 0, tryout->file_name, strerror(errno));
+	if (strcmp(trial->file_name, "-") == 0) {
+		trial->file_name = "stdin";
+	} else if (!freopen(trial->file_name, "r", stdin)) {
+		terminal_error(NULL, 0, trial->file_name, strerror(errno));
 		return EXIT_DATA;
 	}
 	if (!out_path)
-		return try_jobs(tryout);
-	if (!results_open(&tryout->results, out_path)) {
+		return try_jobs(trial);
+	if (!results_open(&trial->results, out_path)) {
 		terminal_error(NULL, 0, out_path, strerror(errno));
 		return EXIT_IO;
 	}
 
-	const int exit_status = try_jobs(tryout);
-	if (results_close(&tryout->results) || exit_status == EXIT_IO)
+	const int exit_status = try_jobs(trial);
+	if (results_close(&trial->results) || exit_status == EXIT_IO)
 		return exit_status;
 	terminal_error(NULL, 0, out_path, strerror(errno));
 	return EXIT_IO;
@@ -239,18 +236,18 @@ static int open_and_try(struct tryout *tryout, const char *out_path)
 
 static int run(struct invocation *cmd)
 {
-	struct tryout tryout;
+	struct trial trial;
 	struct err err;
 
-	if (read_options(cmd, &tryout, &err) != ST_OK ||
-	    choose_mapping(&tryout, command_value(cmd, "mapping"), &err) != ST_OK)
+	if (read_options(cmd, &trial, &err) != ST_OK ||
+	    choose_mapping(&trial, command_value(cmd, "mapping"), &err) != ST_OK)
 		return command_fail(cmd, EXIT_USAGE, err.text);
-	if (!command_profiles(cmd, tryout.profile_name.p))
+	if (!command_profiles(cmd, trial.profile_name.p))
 		return cmd->failure;
-	tryout.profiles = cmd->profiles;
-	if (choose_profile(&tryout, command_value(cmd, "arm"), &err) != ST_OK)
+	trial.profiles = cmd->profiles;
+	if (choose_profile(&trial, command_value(cmd, "arm"), &err) != ST_OK)
 		return command_fail(cmd, EXIT_USAGE, err.text);
-	return open_and_try(&tryout, command_value(cmd, "out"));
+	return open_and_try(&trial, command_value(cmd, "out"));
 }
 
 static const struct option options[] = {

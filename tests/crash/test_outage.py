@@ -83,7 +83,7 @@ def test_the_database_is_down_for_longer_than_a_lease(stack, batch):
     workers = ready(*(stack.start_worker("--worker.lease_timeout_ms=8000") for _ in range(2)))
     wait_until_busy(stack)
     stack.stop_pg("immediate")
-    wait_until(lambda: all(events(worker, "fleet_down") for worker in workers))
+    wait_until(lambda: all(events(worker, "coordinator_down") for worker in workers))
     time.sleep(2)
     requests = n_requests(stack)
     time.sleep(8)

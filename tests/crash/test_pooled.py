@@ -58,7 +58,7 @@ def test_those_who_inherit_a_killed_workers_sessions_keep_them(stack, way, reque
         for pid, cursor in heirs.items():
             cursor.execute("SELECT pg_backend_pid()")
             assert cursor.fetchall() == [(pid,)]
-    assert not events(successor, "fleet_down") and not events(successor, "fleet_error")
+    assert not events(successor, "coordinator_down") and not events(successor, "coordinator_error")
     end(successor)
     assert_consistent(stack, batch, lost=6 * N_JOBS)
 

@@ -100,7 +100,7 @@ def test_a_worker_may_take_longer_than_a_lease_to_reconnect(stack):
         stack.model.control(latency_ms=5)
         time.sleep(LEASE_S + 1)
         stack.start_pg()
-        wait_until(lambda: [line["connection"] for line in events(quick, "fleet_up")].count("heartbeat") > 1, what="the first worker")
+        wait_until(lambda: [line["connection"] for line in events(quick, "coordinator_up")].count("heartbeat") > 1, what="the first worker")
         time.sleep(LEASE_S + 2)
     assert_all_survive(stack, workers, batch)
 

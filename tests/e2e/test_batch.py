@@ -311,6 +311,6 @@ def test_no_row_has_two_outputs_and_the_audit_trail_verifies(stack):
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
     assert stack.sql("SELECT id FROM draftmill.v_output GROUP BY id HAVING count(text) > 1") == []
     # On a busy machine a test may hold its lock for longer than the worker waits for it.
-    troubles = [line for worker in stack.workers for line in events(worker, "fleet_error")]
+    troubles = [line for worker in stack.workers for line in events(worker, "coordinator_error")]
     assert not [line for line in troubles if line["sqlstate"] != LOCK_NOT_AVAILABLE]
     verify.everything(stack, lost=True)

@@ -235,7 +235,7 @@ def test_the_password_command_runs_before_each_connection(stack, tmp_path):
         os.rename(path, path + ".away")
         server.end_sessions()
         said = "the command cat ended with status 1: cat: "
-        wait_until(lambda: any(said in line["reason"] for line in events(worker, "fleet_down")), what="a command that fails")
+        wait_until(lambda: any(said in line["reason"] for line in events(worker, "coordinator_down")), what="a command that fails")
         os.rename(path + ".away", path)
         send(stack, job("recovered"))
         wait_ended(stack, "recovered")

@@ -10,7 +10,7 @@
 #ifndef TESTS_PROPERTY_SIM_DATABASE_H
 #define TESTS_PROPERTY_SIM_DATABASE_H
 
-#include "db/fleet/fleet.h"
+#include "db/coordinator/coordinator.h"
 #include "db/trail.h"
 #include "sim_process.h"
 #include "worker/run/private.h"

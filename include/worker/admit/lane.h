@@ -13,7 +13,7 @@
 #define WORKER_ADMIT_LANE_H
 
 #include "config/settings.h"
-#include "db/fleet/fleet.h"
+#include "db/coordinator/coordinator.h"
 #include "db/parking.h"
 #include "llm/limit.h"
 #include "worker/admit/request.h"

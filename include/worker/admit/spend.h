@@ -1,5 +1,5 @@
 /*
- * worker/admit/spend.h - keeps a worker's requests within the fleet's caps: a batch's budget and
+ * worker/admit/spend.h - keeps a worker's requests within the shared caps: a batch's budget and
  * spend.daily_cap_usd. Money is in micro-USD.
  *
  *	spend_reserve() --> database commit --> spend_start() --> request --> spend_settle()

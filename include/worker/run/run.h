@@ -17,7 +17,7 @@
 
 #include "config/profiles.h"
 #include "config/settings.h"
-#include "db/fleet/fleet.h"
+#include "db/coordinator/coordinator.h"
 #include "db/trail.h"
 #include "record/event.h"
 #include "worker/admit/admit.h"

@@ -9,58 +9,58 @@
 static void stepped(void *owner, const struct step_rows *rows, const struct loop_output *out,
 		    const struct history *h)
 {
-	struct tryout *tryout = owner;
+	struct trial *trial = owner;
 
-	try_print_step(&tryout->term, rows, out, h);
+	try_print_step(&trial->term, rows, out, h);
 	if (!rows->outcome)
 		return;
-	tryout->job_status = rows->output ? EXIT_DONE : EXIT_NO;
-	if (!results_add(&tryout->results, rows, h))
-		tryout->job_status = EXIT_IO;
+	trial->job_status = rows->output ? EXIT_DONE : EXIT_NO;
+	if (!results_add(&trial->results, rows, h))
+		trial->job_status = EXIT_IO;
 }
 
 static void attempt_failed(void *owner, const struct model *m, const struct response *response,
 			   int http_status)
 {
-	struct tryout *tryout = owner;
+	struct trial *trial = owner;
 
-	terminal_printf(&tryout->term, "  attempt failed: %s, HTTP status %d: ",
+	terminal_printf(&trial->term, "  attempt failed: %s, HTTP status %d: ",
 			response_class_names[response->class], http_status);
-	terminal_say(&tryout->term, "{}\n", response->detail);
-	terminal_print(&tryout->term);
+	terminal_say(&trial->term, "{}\n", response->detail);
+	terminal_print(&trial->term);
 }
 
 /* An interactive run fails rather than wait for a corrected API key or the end of an outage. */
 static void model_unavailable(void *owner, const struct model *m, enum response_class class,
 			      struct str setting)
 {
-	struct tryout *tryout = owner;
+	struct trial *trial = owner;
 
-	terminal_say(&tryout->term, "the model {} of provider {} also failed a probe; check {}\n",
+	terminal_say(&trial->term, "the model {} of provider {} also failed a probe; check {}\n",
 		     m->id, m->provider, setting);
-	terminal_print(&tryout->term);
-	tryout->job_status = class == RESPONSE_credentials || class == RESPONSE_rejected ||
-					     class == RESPONSE_too_large
-				     ? EXIT_CONFIG
-				     : EXIT_TEMPORARY;
+	terminal_print(&trial->term);
+	trial->job_status = class == RESPONSE_credentials || class == RESPONSE_rejected ||
+					    class == RESPONSE_too_large
+				    ? EXIT_CONFIG
+				    : EXIT_TEMPORARY;
 }
 
 static void parked(void *owner, const struct parking *parking)
 {
-	struct tryout *tryout = owner;
+	struct trial *trial = owner;
 
-	terminal_printf(&tryout->term, "a worker would park this job and resume it later\n");
-	terminal_print(&tryout->term);
-	if (tryout->job_status != EXIT_CONFIG)
-		tryout->job_status = EXIT_TEMPORARY;
-	reactor_stop(tryout->reactor);
+	terminal_printf(&trial->term, "a worker would park this job and resume it later\n");
+	terminal_print(&trial->term);
+	if (trial->job_status != EXIT_CONFIG)
+		trial->job_status = EXIT_TEMPORARY;
+	reactor_stop(trial->reactor);
 }
 
 /* The other hooks exist for Kafka and the database, so they do little or nothing here. */
 
 static int64_t number(void *owner)
 {
-	return ++((struct tryout *)owner)->last_job_no;
+	return ++((struct trial *)owner)->last_job_no;
 }
 
 static bool may_act(void *owner)
@@ -78,7 +78,7 @@ static void settled(void *owner, const struct record *m, enum settled how)
 
 static void ended(void *owner, const struct step_rows *last)
 {
-	reactor_stop(((struct tryout *)owner)->reactor);
+	reactor_stop(((struct trial *)owner)->reactor);
 }
 
 static void bad_message(void *owner, const struct bad_message *bad)
@@ -109,35 +109,35 @@ static const struct run_hooks hooks = {
 };
 static const struct trail_events trail_events = {.fenced = fenced, .offset_stored = offset_stored};
 
-int try_job(struct tryout *tryout, const struct job_line *job)
+int try_job(struct trial *trial, const struct job_line *job)
 {
-	tryout->reactor = reactor_new();
-	tryout->job_status = EXIT_SOFTWARE; /* until a hook sets it */
+	trial->reactor = reactor_new();
+	trial->job_status = EXIT_SOFTWARE; /* until a hook sets it */
 
-	struct runs_config config = {.reactor = tryout->reactor,
-				     .settings = tryout->settings,
-				     .profiles = tryout->profiles,
+	struct runs_config config = {.reactor = trial->reactor,
+				     .settings = trial->settings,
+				     .profiles = trial->profiles,
 				     .only = job->profile,
 				     .cluster = "",
 				     .is_trial = true,
 				     .hooks = &hooks,
-				     .owner = tryout};
+				     .owner = trial};
 	const struct record record = {.topic = STR_OF("try"), .value = job->value};
 	struct err err;
 
-	config.trail = trail_open(tryout->reactor, NULL, &trail_events, tryout);
+	config.trail = trail_open(trial->reactor, NULL, &trail_events, trial);
 	trail_start(config.trail, 1);
 	struct runs *runs;
 	enum status status = runs_new(&config, &runs, &err);
 	if (status == ST_OK) {
 		runs_message(runs, &record, 0);
-		reactor_run(tryout->reactor);
+		reactor_run(trial->reactor);
 	} else {
 		fprintf(stderr, "draftmill try: %s\n", err.text);
-		tryout->job_status = status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG;
+		trial->job_status = status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG;
 	}
 	trail_free(config.trail);
 	runs_free(runs);
-	reactor_free(tryout->reactor);
-	return tryout->job_status;
+	reactor_free(trial->reactor);
+	return trial->job_status;
 }

@@ -14,7 +14,7 @@ struct results {
 	struct export *export; /* the rows if it is CSV; otherwise NULL */
 };
 
-struct tryout {
+struct trial {
 	const struct settings *settings;
 	struct profiles *profiles;
 	struct str profile_name;       /* default profile; may be absent */
@@ -34,7 +34,7 @@ struct tryout {
 };
 
 /* Runs a job to completion, and returns an exit status. */
-int try_job(struct tryout *, const struct job_line *);
+int try_job(struct trial *, const struct job_line *);
 
 void try_print_step(struct terminal *, const struct step_rows *, const struct loop_output *,
 		    const struct history *);

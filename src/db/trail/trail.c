@@ -16,7 +16,7 @@
  *
  * A commit never waits for a person's open transaction. A write that needs one of its rows is
  * postponed and sent again later, while the others are stored. Any other delay is reported by
- * fleet/stall.c.
+ * coordinator/stall.c.
  */
 #include "db/trail.h"
 

@@ -55,7 +55,7 @@ struct capacity capacity_for_new_jobs(const struct memory_users *users)
 	const int64_t n_over = MAX(runs_admitted(users->runs) - users->settings->max_in_flight, 0);
 	const bool has_bytes = bytes_used(users) < BYTES_IN_MEMORY + BYTES_SPARE;
 
-	return (struct capacity){.n_free = n_free(users) - fleet_n_orphans(users->fleet),
-				 .n_spare =
-					 has_bytes ? spare_capacity(users->settings) - n_over : 0};
+	return (struct capacity){
+		.n_free = n_free(users) - coordinator_n_orphans(users->coordinator),
+		.n_spare = has_bytes ? spare_capacity(users->settings) - n_over : 0};
 }

@@ -15,7 +15,7 @@ struct memory_users {
 	const struct runs *runs;
 	const struct reviews *reviews;
 	const struct publisher *publisher;
-	const struct fleet *fleet;
+	const struct coordinator *coordinator;
 };
 
 bool capacity_lacks_bytes(const struct memory_users *);

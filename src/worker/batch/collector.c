@@ -24,7 +24,7 @@
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
 #include "config/model.h"
-#include "db/fleet/collect.h"
+#include "db/coordinator/collect.h"
 #include "job/cost.h"
 #include "llm/batch.h"
 #include "llm/probe.h"
@@ -48,7 +48,7 @@ struct sent_call {
 };
 
 struct collector {
-	struct fleet *fleet;
+	struct coordinator *coordinator;
 	struct services *services;
 	struct buf providers; /* those of this worker's models, one per line */
 	bool is_working, is_stopped;
@@ -109,8 +109,8 @@ static void report(struct collector *c, const char *event, int64_t count, struct
 			 L_STRN("batch", c->batch.batch), L_STR("state", event),
 			 L_STRN("id", c->info.id), L_INT("n_rows", c->batch.n_rows),
 			 L_STRN("detail", detail));
-	fleet_report_provider_batch(
-		c->fleet, &c->batch,
+	coordinator_report_provider_batch(
+		c->coordinator, &c->batch,
 		&(struct provider_batch_report){
 			.event = event,
 			.count = count,
@@ -144,7 +144,7 @@ static void on_request(void *owner, int64_t job_no, struct str request)
 static void page_read(struct collector *c, const struct batch_reply *unused)
 {
 	if (c->reading.n_in_page)
-		fleet_read_batch_requests(c->fleet, &c->batch, c->reading.last_job_no);
+		coordinator_read_batch_requests(c->coordinator, &c->batch, c->reading.last_job_no);
 	else
 		c->reading.then(c, NULL);
 }
@@ -153,7 +153,7 @@ static void read_requests(struct collector *c, request_fn *each, step_fn *then)
 {
 	c->reading = (struct reading){.each = each, .then = then};
 	c->next = page_read;
-	fleet_read_batch_requests(c->fleet, &c->batch, -c->batch.no - 1);
+	coordinator_read_batch_requests(c->coordinator, &c->batch, -c->batch.no - 1);
 }
 
 /* ---- gathered ---- */
@@ -174,7 +174,7 @@ static void created(struct collector *c, const struct batch_reply *reply)
 static void create(struct collector *c, const struct batch_reply *unused)
 {
 	/* Without a lease, another worker may already be looking for it. */
-	if (!fleet_may_act(c->fleet)) {
+	if (!coordinator_may_act(c->coordinator)) {
 		report(c, "rejected", -1, STR_OF("the worker's lease was not renewed in time"));
 		return;
 	}
@@ -397,7 +397,7 @@ static void store_page(struct collector *c, const struct batch_reply *unused)
 	}
 	c->results.n_rows += n_read;
 	if (n_read)
-		fleet_store_batch_results(c->fleet, &c->batch, result, n_own);
+		coordinator_store_batch_results(c->coordinator, &c->batch, result, n_own);
 	else
 		end_results(c);
 	arena_free(a);
@@ -588,14 +588,14 @@ static void on_released(void *owner, bool may_be_more)
 
 void collector_tick(struct collector *c)
 {
-	if (c->is_working || c->is_stopped || !fleet_may_act(c->fleet))
+	if (c->is_working || c->is_stopped || !coordinator_may_act(c->coordinator))
 		return;
 	c->is_working = true;
-	fleet_claim_provider_batch(c->fleet, buf_view(&c->providers), PROVIDER_BATCH_ROWS_MAX,
-				   PROVIDER_BATCH_BYTES_MAX);
+	coordinator_claim_provider_batch(c->coordinator, buf_view(&c->providers),
+					 PROVIDER_BATCH_ROWS_MAX, PROVIDER_BATCH_BYTES_MAX);
 }
 
-struct collector *collector_new(struct fleet *fleet, struct services *services)
+struct collector *collector_new(struct coordinator *coordinator, struct services *services)
 {
 	static const struct collect_events events = {.claimed = on_claimed,
 						     .request = on_request,
@@ -605,10 +605,10 @@ struct collector *collector_new(struct fleet *fleet, struct services *services)
 	struct collector *c = mem_new(struct collector);
 
 	*c = (struct collector){
-		.fleet = fleet, .services = services, .providers = BUF(SIZE_MAX / 2)};
+		.coordinator = coordinator, .services = services, .providers = BUF(SIZE_MAX / 2)};
 	for (int i = 0; i < settings->n_model; i++)
 		buf_printf(&c->providers, "%.*s\n", STR_ARG(settings->model[i].provider));
-	fleet_watch_provider_batches(fleet, &events, c);
+	coordinator_watch_provider_batches(coordinator, &events, c);
 	return c;
 }
 

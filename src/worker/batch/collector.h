@@ -5,13 +5,13 @@
 #ifndef WORKER_BATCH_COLLECTOR_H
 #define WORKER_BATCH_COLLECTOR_H
 
-#include "db/fleet/fleet.h"
+#include "db/coordinator/coordinator.h"
 #include "worker/admit/service.h"
 
 struct collector;
 
 /* Borrows both. */
-struct collector *collector_new(struct fleet *, struct services *);
+struct collector *collector_new(struct coordinator *, struct services *);
 /* Abandons its provider batch, which the next worker continues. NULL is fine. */
 void collector_free(struct collector *);
 

@@ -24,7 +24,8 @@ enum {
 bool consume_is_allowed(const struct worker *w)
 {
 	return w->state == WORKING && !w->n_uncounted_crashes &&
-	       fleet_batches_are_fresh(w->fleet) && capacity_allows_intake(&w->memory_users);
+	       coordinator_batches_are_fresh(w->coordinator) &&
+	       capacity_allows_intake(&w->memory_users);
 }
 
 /* Each unsettled message may still need a number for a dead letter, and some for their job too. */
@@ -32,9 +33,9 @@ static bool may_read(const struct worker *w)
 {
 	const int n_reserved = w->n_unsettled + runs_n_unnumbered(w->runs);
 
-	return consume_is_allowed(w) && trail_is_up(w->trail) && fleet_may_act(w->fleet) &&
-	       trail_bytes(w->trail) <= QUEUED_BYTES_MAX &&
-	       fleet_n_numbers(w->fleet) >= n_reserved + NUMBERS_PER_MESSAGE &&
+	return consume_is_allowed(w) && trail_is_up(w->trail) &&
+	       coordinator_may_act(w->coordinator) && trail_bytes(w->trail) <= QUEUED_BYTES_MAX &&
+	       coordinator_n_numbers(w->coordinator) >= n_reserved + NUMBERS_PER_MESSAGE &&
 	       !runs_wait_for_profile(w->runs);
 }
 
@@ -71,7 +72,8 @@ static void on_record(void *owner, const struct record *m)
 	w->turn_bytes += m->key.n + m->value.n;
 	offsets_begin(w->offsets, m->topic, m->partition, m->offset);
 	w->n_unsettled++;
-	const int n_crash = fleet_n_crashes(w->fleet, m->topic, m->partition, m->offset);
+	const int n_crash =
+		coordinator_n_crashes(w->coordinator, m->topic, m->partition, m->offset);
 	if (str_is(m->topic, w->decisions_topic) && n_crash < CRASHES_MAX)
 		reviews_message(w->reviews, m);
 	else
@@ -82,7 +84,7 @@ static int64_t on_assigned(void *owner, struct str topic, int32_t partition)
 {
 	struct worker *w = owner;
 
-	return fleet_offset(w->fleet, w->cluster, topic, partition);
+	return coordinator_offset(w->coordinator, w->cluster, topic, partition);
 }
 
 static void on_revoked(void *owner, struct str topic, int32_t partition)
@@ -167,7 +169,7 @@ static void on_crash_found(void *owner, const struct crash *s, const char *incid
 	w->n_uncounted_crashes++;
 	log_warn(is_stall ? "stall_found" : "crash_found", L_STRN("topic", s->topic),
 		 L_INT("partition", s->partition), L_INT("offset_or_job", s->offset));
-	fleet_add_crash(w->fleet, s, incident, on_counted, c);
+	coordinator_add_crash(w->coordinator, s, incident, on_counted, c);
 }
 
 void consume_count_crashes(struct worker *w)

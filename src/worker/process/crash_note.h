@@ -15,7 +15,7 @@
 #define WORKER_PROCESS_CRASH_NOTE_H
 
 #include "base/err.h"
-#include "db/fleet/fleet.h"
+#include "db/coordinator/coordinator.h"
 #include "job/message.h"
 
 struct crash_note;

@@ -18,7 +18,7 @@ struct worker {
 	struct profiles *profiles;
 	enum worker_state state;
 	struct reactor *reactor;
-	struct fleet *fleet;
+	struct coordinator *coordinator;
 	struct trail *trail;
 	struct runs *runs;
 	struct reviews *reviews;
@@ -34,7 +34,7 @@ struct worker {
 	struct memory_users memory_users;
 	struct timer *watchdog, *tick;
 	struct timer *deadline; /* ends STOPPING, and then LEAVING */
-	bool has_left_fleet;
+	bool has_left_coordinator;
 	bool broker_timed_out; /* while the consumer was leaving its group */
 	struct arena *arena;   /* for data that lives as long as the worker */
 	const char *cluster, *decisions_topic;
@@ -74,7 +74,7 @@ reactor_fn shutdown_on_deadline;
 void shutdown_close_work(struct worker *);
 void log_progress(const struct worker *, const char *event);
 
-/* ---- connect.c ---- */
+/* ---- wiring.c ---- */
 /* Opens all parts of the worker, given its reactor and timers. It blocks on the broker and the
  * database. Fails with ST_DOWN or ST_INVALID; the caller frees the parts in either case. */
 enum status connect_parts(struct worker *, struct err *err) MUST_CHECK;

@@ -4,7 +4,7 @@
  *  1. STOPPING. It starts nothing new, and waits until its requests, writes and events are done, or
  *     for worker.drain_timeout_ms.
  *  2. LEAVING. It drops the remaining jobs and leaves the consumer group, or gives up on the broker
- *     after LEAVE_MS. Then it leaves the fleet, which orphans those jobs, and ends the event loop.
+ *     after LEAVE_MS. Then it deregisters, which orphans those jobs, and ends the event loop.
  *
  * Being killed at any point is safe too. Its jobs then wait for its lease to expire.
  */
@@ -27,7 +27,7 @@ void log_progress(const struct worker *w, const char *event)
 		 L_INT("n_duplicate", w->n_settled[SETTLED_DUPLICATE]),
 		 L_INT("n_skipped", w->n_settled[SETTLED_SKIPPED]),
 		 L_INT("n_dead_letter", w->n_settled[SETTLED_DEAD]), L_INT("n_ended", w->n_ended),
-		 L_INT("n_parked", fleet_n_parked(w->fleet)),
+		 L_INT("n_parked", coordinator_n_parked(w->coordinator)),
 		 L_INT("n_unpublished", w->publisher ? publisher_count(w->publisher) : 0));
 }
 
@@ -57,15 +57,15 @@ static void end_loop(void *owner)
 	reactor_stop(((struct worker *)owner)->reactor);
 }
 
-static void leave_fleet(void *owner)
+static void leave_coordinator(void *owner)
 {
 	struct worker *w = owner;
 
-	if (w->has_left_fleet)
+	if (w->has_left_coordinator)
 		return;
-	w->has_left_fleet = true;
+	w->has_left_coordinator = true;
 	timer_stop(w->deadline);
-	fleet_leave(w->fleet, end_loop, w);
+	coordinator_leave(w->coordinator, end_loop, w);
 }
 
 /* Leaves the unfinished jobs to other workers, which resume them from the audit trail. Freeing the
@@ -78,7 +78,7 @@ static void leave(struct worker *w)
 	shutdown_close_work(w);
 	failpoint("leave", STR_OF("group"));
 	timer_start(w->deadline, LEAVE_MS, 0); /* a broker that is down never responds */
-	consumer_close(w->consumer, leave_fleet, w);
+	consumer_close(w->consumer, leave_coordinator, w);
 }
 
 void shutdown_begin(struct worker *w, const char *reason)
@@ -109,7 +109,7 @@ void shutdown_on_deadline(void *owner)
 
 	if (w->state == LEAVING) {
 		w->broker_timed_out = true;
-		leave_fleet(w);
+		leave_coordinator(w);
 	} else {
 		leave(w);
 	}

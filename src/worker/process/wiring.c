@@ -34,11 +34,12 @@ static int64_t n_commits(void *owner)
 static void on_fenced(void *owner, const char *reason)
 {
 	const struct worker *w = owner;
-	const int64_t id = w->fleet ? fleet_worker_id(w->fleet) : 0;
+	const int64_t id = w->coordinator ? coordinator_worker_id(w->coordinator) : 0;
 
 	log_error("fenced", L_INT("worker_id", id), L_STR("reason", reason));
-	recovery_exit(w->settings, &(struct commit_counts){id, n_commits(owner),
-							   id ? fleet_n_heartbeats(w->fleet) : 0});
+	recovery_exit(w->settings,
+		      &(struct commit_counts){id, n_commits(owner),
+					      id ? coordinator_n_heartbeats(w->coordinator) : 0});
 }
 
 static void on_server_silent(void *owner, const char *why)
@@ -64,7 +65,7 @@ static bool may_act(void *owner)
 {
 	const struct worker *w = owner;
 
-	return w->state != LEAVING && fleet_may_act(w->fleet);
+	return w->state != LEAVING && coordinator_may_act(w->coordinator);
 }
 
 /* ---- what the jobs ask and report ---- */
@@ -74,14 +75,14 @@ static bool may_call(void *owner)
 {
 	const struct worker *w = owner;
 
-	return may_act(owner) && fleet_batches_are_fresh(w->fleet) &&
+	return may_act(owner) && coordinator_batches_are_fresh(w->coordinator) &&
 	       publisher_bytes(w->publisher) < UNSENT_BYTES_MAX;
 }
 
 static int64_t new_number(void *owner)
 {
 	struct worker *w = owner;
-	const int64_t n = fleet_number(w->fleet);
+	const int64_t n = coordinator_number(w->coordinator);
 
 	if (!n)
 		BUG("intake ran out of job numbers");
@@ -99,7 +100,7 @@ static void ended(void *owner, const struct step_rows *last)
 	const struct outcome_row *o = last->outcome;
 
 	w->n_ended++;
-	fleet_note_end(w->fleet, o->job_no);
+	coordinator_note_end(w->coordinator, o->job_no);
 	log_info("job_ended", L_INT("job_no", o->job_no), L_STRN("outcome", o->outcome),
 		 L_STRN("stop_reason", o->stop_reason), L_INT("n_calls", o->n_calls),
 		 L_USD("cost_usd", o->cost_micro_usd));
@@ -128,13 +129,13 @@ static void dead_letter_stored(void *owner, const struct outbox_row *event,
 static void parked(void *owner, const struct parking *parking)
 {
 	if (parking->key.reason == PARK_turn)
-		fleet_add_orphan(((struct worker *)owner)->fleet);
+		coordinator_add_orphan(((struct worker *)owner)->coordinator);
 }
 
 static void batch_fails(void *owner, struct str batch, enum response_class class)
 {
-	fleet_pause_failing_batch(((struct worker *)owner)->fleet, batch,
-				  str_c(response_class_names[class]));
+	coordinator_pause_failing_batch(((struct worker *)owner)->coordinator, batch,
+					str_c(response_class_names[class]));
 }
 
 static struct capacity capacity(void *owner)
@@ -170,7 +171,7 @@ static const struct trail_events trail_events = {
 	.committed = on_committed,
 };
 
-/* ---- the fleet; it outlives the jobs and the publisher, which are NULL while LEAVING ---- */
+/* ---- the coordinator; it outlives the jobs and the publisher, which are NULL while LEAVING ---- */
 
 static void on_ready(void *owner, int64_t id)
 {
@@ -233,7 +234,7 @@ static void on_batches(void *owner, const struct watched_batch *watched, int n)
 
 static void on_event_dropped(void *owner, int64_t job_no, struct str kind)
 {
-	fleet_release_event(((struct worker *)owner)->fleet, job_no, kind);
+	coordinator_release_event(((struct worker *)owner)->coordinator, job_no, kind);
 }
 
 static void on_erasure(void *owner, int64_t job_no)
@@ -275,10 +276,10 @@ static void on_others_demand(void *owner, struct str lines)
 	const struct worker *w = owner;
 
 	if (w->runs)
-		runs_share_limits(w->runs, lines, fleet_n_alive(w->fleet));
+		runs_share_limits(w->runs, lines, coordinator_n_alive(w->coordinator));
 }
 
-static const struct fleet_events fleet_events = {
+static const struct coordinator_events coordinator_events = {
 	.ready = on_ready,
 	.fenced = on_fenced,
 	.n_commits = n_commits,
@@ -297,7 +298,7 @@ static bool in_memory(void *owner, int64_t job_no, struct str kind)
 {
 	struct worker *w = owner;
 
-	if (w->state == LEAVING) /* the fleet must not hand it back now */
+	if (w->state == LEAVING) /* the coordinator must not hand it back now */
 		return true;
 	return str_is(kind, "run") ? runs_has(w->runs, job_no)
 				   : publisher_has(w->publisher, job_no, kind);
@@ -349,11 +350,11 @@ static enum status open_kafka(struct worker *w, struct err *err)
 	return publisher_open(w->reactor, s, w->trail, w->metrics, may_act, w, &w->publisher, err);
 }
 
-static void open_fleet(struct worker *w)
+static void open_coordinator(struct worker *w)
 {
 	char host[HOST_NAME_MAX + 1] = "";
 	const char *prefix = w->settings->kafka_topic_prefix;
-	const struct fleet_config c = {
+	const struct coordinator_config c = {
 		.conninfo = w->settings->database_conninfo,
 		.host = host,
 		.version = DRAFTMILL_VERSION,
@@ -363,9 +364,9 @@ static void open_fleet(struct worker *w)
 		.lease_timeout_ms = w->settings->lease_timeout_ms};
 
 	gethostname(host, sizeof(host) - 1);
-	w->fleet = fleet_open(w->reactor, &c, &fleet_events, w);
-	fleet_set_known_fn(w->fleet, in_memory, w);
-	fleet_watch_batches(w->fleet, on_batches, on_erasure);
+	w->coordinator = coordinator_open(w->reactor, &c, &coordinator_events, w);
+	coordinator_set_known_fn(w->coordinator, in_memory, w);
+	coordinator_watch_batches(w->coordinator, on_batches, on_erasure);
 }
 
 static enum status open_runs(struct worker *w, struct err *err)
@@ -394,7 +395,7 @@ static void open_reviews(struct worker *w)
 							       .owner = w});
 	w->reviews = reviews_new(&(struct reviews_config){.settings = w->settings,
 							  .profiles = w->profiles,
-							  .fleet = w->fleet,
+							  .coordinator = w->coordinator,
 							  .dead_letters = w->dead_letters,
 							  .publisher = w->publisher,
 							  .crash_note = w->crash_note,
@@ -420,13 +421,13 @@ enum status connect_parts(struct worker *w, struct err *err)
 	if (status != ST_OK)
 		return status;
 
-	open_fleet(w);
+	open_coordinator(w);
 	open_reviews(w);
-	w->collector = collector_new(w->fleet, runs_services(w->runs));
-	w->memory_users =
-		(struct memory_users){w->settings, w->runs, w->reviews, w->publisher, w->fleet};
-	w->monitor =
-		monitor_new(&(struct monitored){w->reactor, w->settings, w->metrics, w->runs,
-						w->consumer, w->fleet, w->trail, w->publisher});
+	w->collector = collector_new(w->coordinator, runs_services(w->runs));
+	w->memory_users = (struct memory_users){w->settings, w->runs, w->reviews, w->publisher,
+						w->coordinator};
+	w->monitor = monitor_new(&(struct monitored){w->reactor, w->settings, w->metrics, w->runs,
+						     w->consumer, w->coordinator, w->trail,
+						     w->publisher});
 	return ST_OK;
 }

@@ -1,6 +1,6 @@
 /*
  * worker/process/worker.c - the `draftmill worker` process. It runs the Kafka consumer, the jobs,
- * the audit trail, the fleet and the publisher on one event loop. connect.c connects them.
+ * the audit trail, the coordinator and the publisher on one event loop. wiring.c connects them.
  *
  * The happy path of a message:
  *
@@ -48,9 +48,9 @@ static void turn(void *owner)
 
 	if (w->state == STARTING || w->state == LEAVING)
 		return;
-	lease_guard_update(fleet_lease_until_mono_ms(w->fleet));
+	lease_guard_update(coordinator_lease_until_mono_ms(w->coordinator));
 	if (consume_is_allowed(w))
-		fleet_adopt(w->fleet, capacity_for_orphans(&w->memory_users));
+		coordinator_adopt(w->coordinator, capacity_for_orphans(&w->memory_users));
 	consume_records(w);
 	shutdown_leave_if_idle(w);
 }
@@ -73,7 +73,7 @@ static void tick(void *owner)
 	collector_tick(w->collector);
 	if (++w->n_tick % TICKS_PER_SECOND == 0 && !w->n_uncounted_crashes)
 		consume_count_crashes(w);
-	fleet_report_stall(w->fleet, trail_stalled_ms(w->trail));
+	coordinator_report_stall(w->coordinator, trail_stalled_ms(w->trail));
 	if (w->n_tick % TICKS_PER_SECOND == 0)
 		runs_reload_profiles(w->runs);
 	if (w->n_tick % PROGRESS_TICKS == 0) {
@@ -82,7 +82,7 @@ static void tick(void *owner)
 		offsets_report_again(w->offsets);
 	}
 	if (w->drain && w->state == WORKING)
-		fleet_drained(w->fleet, w->cluster, w->end, w->n_end, on_drained, w);
+		coordinator_drained(w->coordinator, w->cluster, w->end, w->n_end, on_drained, w);
 }
 
 static void on_signal(void *owner, int signal_no)
@@ -122,7 +122,7 @@ static void close_all(struct worker *w)
 {
 	shutdown_close_work(w);
 	consumer_free(w->consumer);
-	fleet_free(w->fleet);
+	coordinator_free(w->coordinator);
 	offsets_free(w->offsets);
 	timer_close(w->tick);
 	timer_close(w->deadline);

@@ -2,7 +2,7 @@
  * worker/review/reviews.c - stores the decisions that arrive via Kafka, settles reviews that are due, and
  * releases held outputs.
  *
- * It runs the transactions of db/fleet/reviews.h and outputs.h in turn, and renders their outputs
+ * It runs the transactions of db/coordinator/reviews.h and outputs.h in turn, and renders their outputs
  * and events.
  *
  * Failure modes:
@@ -19,8 +19,8 @@
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
-#include "db/fleet/outputs.h"
-#include "db/fleet/reviews.h"
+#include "db/coordinator/outputs.h"
+#include "db/coordinator/reviews.h"
 #include "round.h"
 
 #include <sys/queue.h>
@@ -125,7 +125,8 @@ static void settle(void *owner, struct arena *a, struct review *review)
 					       .round_no = review->round_no,
 					       .at_ms = review->ending.at_ms};
 
-		review->round = round_after(a, &back, fleet_worker_id(reviews->config.fleet));
+		review->round =
+			round_after(a, &back, coordinator_worker_id(reviews->config.coordinator));
 	}
 	review->n_event =
 		decision_events(a, &review->ending,
@@ -176,7 +177,7 @@ static void settle_output(void *owner, struct arena *a, struct claimed_output *o
 				       .round_no = output->round_no,
 				       .at_ms = output->change.at_ms};
 
-	output->round = round_after(a, &back, fleet_worker_id(reviews->config.fleet));
+	output->round = round_after(a, &back, coordinator_worker_id(reviews->config.coordinator));
 }
 
 static void on_outputs_settled(void *owner, const struct claimed_output *output, int n,
@@ -289,18 +290,18 @@ static bool start(struct reviews *reviews, enum transaction which)
 {
 	static const struct output_events events = {.settle = settle_output,
 						    .settled = on_outputs_settled};
-	struct fleet *fleet = reviews->config.fleet;
+	struct coordinator *coordinator = reviews->config.coordinator;
 	const bool may_publish = publisher_count(reviews->config.publisher) < UNPUBLISHED_MAX &&
 				 publisher_bytes(reviews->config.publisher) < UNPUBLISHED_BYTES_MAX;
 
 	if (which == STORE_MESSAGE && pick_message(reviews)) {
-		fleet_store_decision(fleet, STAILQ_FIRST(&reviews->waiting)->json);
+		coordinator_store_decision(coordinator, STAILQ_FIRST(&reviews->waiting)->json);
 	} else if (which == SETTLE_REVIEWS && reviews->has_due_reviews && may_publish) {
 		reviews->has_due_reviews = false;
-		fleet_settle_reviews(fleet);
+		coordinator_settle_reviews(coordinator);
 	} else if (which == SETTLE_OUTPUTS && reviews->has_due_outputs && may_publish) {
 		reviews->has_due_outputs = false;
-		fleet_settle_outputs(fleet, &events, reviews);
+		coordinator_settle_outputs(coordinator, &events, reviews);
 	} else {
 		return false;
 	}
@@ -310,7 +311,7 @@ static bool start(struct reviews *reviews, enum transaction which)
 /* The transactions take turns. */
 static void start_next(struct reviews *reviews)
 {
-	if (reviews->is_stopped || !fleet_worker_id(reviews->config.fleet))
+	if (reviews->is_stopped || !coordinator_worker_id(reviews->config.coordinator))
 		return;
 	for (int i = 0; i < N_TRANSACTIONS && !reviews->is_running; i++) {
 		reviews->last = (reviews->last + 1) % N_TRANSACTIONS;
@@ -339,7 +340,7 @@ struct reviews *reviews_new(const struct reviews_config *c)
 
 	reviews->config = *c;
 	STAILQ_INIT(&reviews->waiting);
-	fleet_watch_reviews(c->fleet, &events, reviews);
+	coordinator_watch_reviews(c->coordinator, &events, reviews);
 	return reviews;
 }
 
@@ -356,7 +357,8 @@ void reviews_stop(struct reviews *reviews)
 
 bool reviews_busy(const struct reviews *reviews)
 {
-	return reviews->is_running && fleet_reviews_are_connected(reviews->config.fleet);
+	return reviews->is_running &&
+	       coordinator_reviews_are_connected(reviews->config.coordinator);
 }
 
 int reviews_n_waiting(const struct reviews *reviews)
@@ -373,7 +375,7 @@ void reviews_free(struct reviews *reviews)
 {
 	if (!reviews)
 		return;
-	fleet_abandon_reviews(reviews->config.fleet);
+	coordinator_abandon_reviews(reviews->config.coordinator);
 	while (reviews->n_waiting)
 		drop_message(reviews);
 	free(reviews);

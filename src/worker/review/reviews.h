@@ -16,7 +16,7 @@ struct reviews;
 struct reviews_config {
 	const struct settings *settings;
 	struct profiles *profiles;
-	struct fleet *fleet;
+	struct coordinator *coordinator;
 	struct dead_letters *dead_letters;
 	struct publisher *publisher;
 	struct crash_note *crash_note;

@@ -9,7 +9,7 @@
 #ifndef WORKER_REVIEW_ROUND_H
 #define WORKER_REVIEW_ROUND_H
 
-#include "db/fleet/fleet.h"
+#include "db/coordinator/coordinator.h"
 #include "record/decision.h"
 
 /* A draft on which a reviewer has requested changes. Everything is borrowed. */

@@ -238,7 +238,7 @@ static void write_parking(struct run *r)
 	trail_park(r->runs->config.trail, &r->parking, on_commit, r);
 }
 
-/* If the write was rejected, the row is still ours, and the fleet will find it again. */
+/* If the write was rejected, the row is still ours, and the coordinator will find it again. */
 static enum run_state parked(struct run *r, const struct run_event *event)
 {
 	const struct runs_config *c = &r->runs->config;

@@ -44,16 +44,18 @@ static const char *not_ready_reason(const struct monitor *m, enum ready_part par
 	case READY_database:
 		if (is_registered(m) && !trail_is_up(of->trail))
 			return "not connected";
-		if (trail_stalled_ms(of->trail) || fleet_is_blocked(of->fleet))
+		if (trail_stalled_ms(of->trail) || coordinator_is_blocked(of->coordinator))
 			return "commits are stalled; see commits_stalled in the log";
-		if (!fleet_may_act(of->fleet))
+		if (!coordinator_may_act(of->coordinator))
 			return "no heartbeat within the lease timeout";
-		return fleet_is_responsive(of->fleet) ? NULL : "the batch states cannot be read";
+		return coordinator_is_responsive(of->coordinator)
+			       ? NULL
+			       : "the batch states cannot be read";
 	case READY_broker:
 		return consumer_is_assigned(of->consumer) ? NULL
 							  : "waiting for a partition assignment";
 	case READY_months:
-		return fleet_has_next_month(of->fleet, clock_unix_ms())
+		return coordinator_has_next_month(of->coordinator, clock_unix_ms())
 			       ? NULL
 			       : "next month's partitions are missing";
 	default:
@@ -84,7 +86,7 @@ static void set_gauges(const struct monitor *m)
 	const struct monitored *of = &m->of;
 
 	metrics_set(of->metrics, jobs_in_flight, runs_count(of->runs), 0);
-	metrics_set(of->metrics, jobs_parked, fleet_n_parked(of->fleet), 0);
+	metrics_set(of->metrics, jobs_parked, coordinator_n_parked(of->coordinator), 0);
 	metrics_set(of->metrics, events_unpublished, publisher_count(of->publisher), 0);
 	for (int i = 0; i < N_READY_PARTS; i++)
 		metrics_set(of->metrics, ready, !not_ready_reason(m, (enum ready_part)i), i);

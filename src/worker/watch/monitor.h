@@ -20,7 +20,7 @@ struct monitored { /* all borrowed */
 	struct metrics *metrics;
 	const struct runs *runs;
 	struct consumer *consumer;
-	const struct fleet *fleet;
+	const struct coordinator *coordinator;
 	const struct trail *trail;
 	const struct publisher *publisher;
 };

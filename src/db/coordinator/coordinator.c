@@ -1,5 +1,5 @@
 /*
- * db/fleet/fleet.c - registers a worker, and starts the periodic operations of the other files.
+ * db/coordinator/coordinator.c - registers a worker, and starts the periodic operations of the other files.
  *
  * After registering, it allocates job numbers, creates future partitions and reads the ledger. The
  * worker is ready when these and the first heartbeat have completed.
@@ -17,55 +17,56 @@
 
 enum { BEAT_MS_MAX = 1000 };
 
-void fleet_queue(struct fleet *f, struct op *op)
+void coordinator_queue(struct coordinator *f, struct op *op)
 {
 	runner_add(&f->control, op);
 }
 
 /* ---- the epoch ---- */
 
-static void epoch_finish(struct fleet *f, struct op *op)
+static void epoch_finish(struct coordinator *f, struct op *op)
 {
 	const struct str why_ended = pg_text(op->rows[0], 0, 0);
 
 	if (why_ended.p)
-		fleet_fence(f, why_ended.p);
+		coordinator_fence(f, why_ended.p);
 }
 
 static const struct op_kind epoch = {
 	.name = "epoch",
-	.statement = {{.name = "fleet_epoch", .sql = "select draftmill.check_epoch($1, $2, $3)"}},
+	.statement = {{.name = "coordinator_epoch",
+		       .sql = "select draftmill.check_epoch($1, $2, $3)"}},
 	.finish = epoch_finish,
 };
 
-static void check_epoch(struct fleet *f)
+static void check_epoch(struct coordinator *f)
 {
 	const int64_t n_commits = f->events.n_commits ? f->events.n_commits(f->owner) : 0;
 
 	if (!runner_has(&f->control, &epoch))
-		fleet_queue(f, op_new(&epoch, f->worker_id, n_commits, f->n_heartbeats));
+		coordinator_queue(f, op_new(&epoch, f->worker_id, n_commits, f->n_heartbeats));
 }
 
 /* ---- start and stop ---- */
 
 static void on_tick(void *owner)
 {
-	struct fleet *f = owner;
+	struct coordinator *f = owner;
 
 	if (f->worker_id && !f->leaving && !f->fenced) {
-		fleet_send_heartbeat(f);
+		coordinator_send_heartbeat(f);
 		check_epoch(f);
-		fleet_count_orphans(f);
-		fleet_read_ledger(f);
-		fleet_create_partitions(f);
-		fleet_find_lost_rows(f);
-		fleet_count_parked(f);
+		coordinator_count_orphans(f);
+		coordinator_read_ledger(f);
+		coordinator_create_partitions(f);
+		coordinator_find_lost_rows(f);
+		coordinator_count_parked(f);
 	}
 	runner_send(&f->heartbeat);
 	runner_send(&f->control);
 }
 
-static void register_finish(struct fleet *f, struct op *op)
+static void register_finish(struct coordinator *f, struct op *op)
 {
 	enum { WORKER_ID, OTHER_HOST, OTHER_TOPICS };
 	const struct str host = pg_text(op->rows[0], 0, OTHER_HOST);
@@ -77,16 +78,16 @@ static void register_finish(struct fleet *f, struct op *op)
 			"the worker on %.*s uses the same database with the topics %.*s: "
 			"stop it, or give these topics a database of their own",
 			STR_ARG(host), STR_ARG(topics));
-		fleet_fence(f, why.p);
+		coordinator_fence(f, why.p);
 		return;
 	}
 	f->worker_id = pg_int(op->rows[0], 0, WORKER_ID);
 	if (!f->worker_id) {
-		fleet_fence(f, "time_zone: PostgreSQL does not know this zone; choose one of "
-			       "pg_timezone_names");
+		coordinator_fence(f, "time_zone: PostgreSQL does not know this zone; choose one of "
+				     "pg_timezone_names");
 		return;
 	}
-	fleet_allocate_numbers(f);
+	coordinator_allocate_numbers(f);
 	on_tick(f);
 }
 
@@ -116,11 +117,11 @@ static const char register_sql[] =
 
 static const struct op_kind registration = {
 	.name = "register",
-	.statement = {{.name = "fleet_register", .sql = register_sql}},
+	.statement = {{.name = "coordinator_register", .sql = register_sql}},
 	.finish = register_finish,
 };
 
-void fleet_get_ready(struct fleet *f)
+void coordinator_get_ready(struct coordinator *f)
 {
 	const bool has_numbers = f->block[1].next < f->block[1].end;
 	const bool has_all =
@@ -133,7 +134,7 @@ void fleet_get_ready(struct fleet *f)
 	f->events.ready(f->owner, f->worker_id);
 }
 
-void fleet_fence(struct fleet *f, const char *why)
+void coordinator_fence(struct coordinator *f, const char *why)
 {
 	if (f->fenced || f->leaving)
 		return;
@@ -142,10 +143,11 @@ void fleet_fence(struct fleet *f, const char *why)
 	f->events.fenced(f->owner, why);
 }
 
-struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *config,
-			 const struct fleet_events *events, void *owner)
+struct coordinator *coordinator_open(struct reactor *reactor,
+				     const struct coordinator_config *config,
+				     const struct coordinator_events *events, void *owner)
 {
-	struct fleet *f = mem_new(struct fleet);
+	struct coordinator *f = mem_new(struct coordinator);
 	const int64_t beat_ms = MIN(config->lease_timeout_ms / 3, BEAT_MS_MAX);
 
 	f->reactor = reactor;
@@ -155,8 +157,8 @@ struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *con
 	f->reconnect_ms = pg_reconnect_ms(config->conninfo);
 	f->n_alive = 1;
 	f->conninfo = mem_must(strdup(config->conninfo));
-	runner_init(&f->heartbeat, f, "heartbeat", fleet_heartbeat_lost);
-	runner_init(&f->control, f, "control", fleet_find_lost_rows_soon);
+	runner_init(&f->heartbeat, f, "heartbeat", coordinator_heartbeat_lost);
+	runner_init(&f->control, f, "control", coordinator_find_lost_rows_soon);
 	runner_init(&f->reviews, f, "reviews", NULL);
 	f->tick = timer_new(reactor, on_tick, f);
 	timer_start(f->tick, beat_ms, beat_ms);
@@ -167,11 +169,11 @@ struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *con
 	op_text(op, str_c(config->version));
 	op_text(op, str_c(config->topics));
 	op_text(op, str_c(config->time_zone));
-	fleet_queue(f, op);
+	coordinator_queue(f, op);
 	return f;
 }
 
-void fleet_free(struct fleet *f)
+void coordinator_free(struct coordinator *f)
 {
 	if (!f)
 		return;
@@ -190,7 +192,7 @@ void fleet_free(struct fleet *f)
 	free(f);
 }
 
-int64_t fleet_worker_id(const struct fleet *f)
+int64_t coordinator_worker_id(const struct coordinator *f)
 {
 	return f->worker_id;
 }

@@ -1,5 +1,5 @@
 /*
- * db/fleet/ledger.c - caches the intake offsets and crash counts, refreshed with each heartbeat. It
+ * db/coordinator/ledger.c - caches the intake offsets and crash counts, refreshed with each heartbeat. It
  * also checks whether all work up to given offsets is done.
  */
 #include "private.h"
@@ -30,13 +30,13 @@ static void read_crashes(struct ledger *l, const struct pg_rows *rows)
 		};
 }
 
-static void ledger_finish(struct fleet *f, struct op *op)
+static void ledger_finish(struct coordinator *f, struct op *op)
 {
 	ledger_release(&f->ledger);
 	f->ledger.arena = arena_new();
 	read_offsets(&f->ledger, op->rows[0]);
 	read_crashes(&f->ledger, op->rows[1]);
-	fleet_get_ready(f);
+	coordinator_get_ready(f);
 	if (op->done)
 		op->done(op->owner);
 }
@@ -53,15 +53,15 @@ static const char crashes_sql[] =
 
 static const struct op_kind read_all = {
 	.name = "ledger",
-	.statement = {{.name = "fleet_offsets", .sql = offsets_sql},
-		      {.name = "fleet_n_crashes", .sql = crashes_sql}},
+	.statement = {{.name = "coordinator_offsets", .sql = offsets_sql},
+		      {.name = "coordinator_n_crashes", .sql = crashes_sql}},
 	.finish = ledger_finish,
 };
 
-void fleet_read_ledger(struct fleet *f)
+void coordinator_read_ledger(struct coordinator *f)
 {
 	if (!runner_has(&f->control, &read_all))
-		fleet_queue(f, op_new(&read_all));
+		coordinator_queue(f, op_new(&read_all));
 }
 
 void ledger_release(struct ledger *l)
@@ -70,8 +70,8 @@ void ledger_release(struct ledger *l)
 	*l = (struct ledger){0};
 }
 
-int64_t fleet_offset(const struct fleet *f, const char *cluster, struct str topic,
-		     int32_t partition)
+int64_t coordinator_offset(const struct coordinator *f, const char *cluster, struct str topic,
+			   int32_t partition)
 {
 	for (int i = 0; i < f->ledger.n_offset; i++) {
 		const struct intake_offset *m = &f->ledger.offset[i];
@@ -92,7 +92,8 @@ static struct str crash_target(struct arena *a, struct str topic, int32_t partit
 	return arena_printf(a, "%.*s/%d/%lld", STR_ARG(topic), (int)partition, (long long)number);
 }
 
-int fleet_n_crashes(const struct fleet *f, struct str topic, int32_t partition, int64_t offset)
+int coordinator_n_crashes(const struct coordinator *f, struct str topic, int32_t partition,
+			  int64_t offset)
 {
 	const struct ledger *l = &f->ledger;
 	int64_t n = 0;
@@ -106,13 +107,13 @@ int fleet_n_crashes(const struct fleet *f, struct str topic, int32_t partition, 
 	return (int)n;
 }
 
-/* Rereads the counts, so that fleet_n_crashes() includes the crash before @done runs. */
-static void crash_finish(struct fleet *f, struct op *op)
+/* Rereads the counts, so that coordinator_n_crashes() includes the crash before @done runs. */
+static void crash_finish(struct coordinator *f, struct op *op)
 {
 	struct op *read = op_new(&read_all);
 	read->done = op->done;
 	read->owner = op->owner;
-	fleet_queue(f, read);
+	coordinator_queue(f, read);
 }
 
 static const char add_crash_sql[] =
@@ -120,24 +121,24 @@ static const char add_crash_sql[] =
 
 static const struct op_kind crash_once = {
 	.name = "crash",
-	.statement = {{.name = "fleet_add_crash", .sql = add_crash_sql}},
+	.statement = {{.name = "coordinator_add_crash", .sql = add_crash_sql}},
 	.finish = crash_finish,
 };
 
-void fleet_add_crash(struct fleet *f, const struct crash *s, const char *incident, reactor_fn *done,
-		     void *owner)
+void coordinator_add_crash(struct coordinator *f, const struct crash *s, const char *incident,
+			   reactor_fn *done, void *owner)
 {
 	struct op *op = op_new(&crash_once);
 	op_text(op, str_c(incident));
 	op_text(op, crash_target(op->arena, s->topic, s->partition, s->offset));
 	op->done = done;
 	op->owner = owner;
-	fleet_queue(f, op);
+	coordinator_queue(f, op);
 }
 
 /* ---- drain check ---- */
 
-static void drained_finish(struct fleet *f, struct op *op)
+static void drained_finish(struct coordinator *f, struct op *op)
 {
 	op->drained(op->owner, pg_bool(op->rows[0], 0, 0));
 }
@@ -170,7 +171,7 @@ static const char drained_sql[] =
 
 static const struct op_kind ask_drained = {
 	.name = "drained",
-	.statement = {{.name = "fleet_drained", .sql = drained_sql}},
+	.statement = {{.name = "coordinator_drained", .sql = drained_sql}},
 	.finish = drained_finish,
 };
 
@@ -186,8 +187,8 @@ static const struct table end_table = TABLE("e",
 	COLUMN(BIGINT, struct end_row, low), COLUMN(BIGINT, struct end_row, end));
 /* clang-format on */
 
-void fleet_drained(struct fleet *f, const char *cluster, const struct partition_end *end, int n,
-		   drained_fn *fn, void *owner)
+void coordinator_drained(struct coordinator *f, const char *cluster,
+			 const struct partition_end *end, int n, drained_fn *fn, void *owner)
 {
 	if (runner_has(&f->control, &ask_drained))
 		return;
@@ -200,5 +201,5 @@ void fleet_drained(struct fleet *f, const char *cluster, const struct partition_
 	op_rows(op, &end_table, row, n);
 	op->drained = fn;
 	op->owner = owner;
-	fleet_queue(f, op);
+	coordinator_queue(f, op);
 }

@@ -1,5 +1,5 @@
 /*
- * db/fleet/batch.c - reads which batches are paused, canceled or on hold, and which jobs must
+ * db/coordinator/batch.c - reads which batches are paused, canceled or on hold, and which jobs must
  * stop for an erasure, four times a second. It also reports the jobs that have ended, so that a
  * batch can pause itself.
  */
@@ -10,7 +10,7 @@
 
 enum { POLL_MS = 250, ENDED_BYTES_MAX = 1 << 20 };
 
-static void maintain_finish(struct fleet *f, struct op *op)
+static void maintain_finish(struct coordinator *f, struct op *op)
 {
 	const struct pg_rows *paused = op->rows[0];
 
@@ -30,12 +30,13 @@ static const char sample_sql[] =
 
 static const struct op_kind maintain = {
 	.name = "maintain_batches",
-	.statement = {{.name = "fleet_sample", .sql = sample_sql},
-		      {.name = "fleet_wake_canceled", .sql = "select draftmill.wake_canceled()"}},
+	.statement = {{.name = "coordinator_sample", .sql = sample_sql},
+		      {.name = "coordinator_wake_canceled",
+		       .sql = "select draftmill.wake_canceled()"}},
 	.finish = maintain_finish,
 };
 
-static void pause_finish(struct fleet *f, struct op *op)
+static void pause_finish(struct coordinator *f, struct op *op)
 {
 	const struct pg_rows *paused = op->rows[0];
 
@@ -49,21 +50,21 @@ static void pause_finish(struct fleet *f, struct op *op)
 static const struct op_kind pause_failing = {
 	.name = "pause_failing_batch",
 	.statement =
-		{{.name = "fleet_pause_failing",
+		{{.name = "coordinator_pause_failing",
 		  .sql = "select $1::text, $2::text where draftmill.pause_failing_batch($1, $2)"}},
 	.finish = pause_finish,
 };
 
-void fleet_pause_failing_batch(struct fleet *f, struct str batch, struct str why)
+void coordinator_pause_failing_batch(struct coordinator *f, struct str batch, struct str why)
 {
 	struct op *op = op_new(&pause_failing);
 
 	op_text(op, batch);
 	op_text(op, why);
-	fleet_queue(f, op);
+	coordinator_queue(f, op);
 }
 
-static void read_finish(struct fleet *f, struct op *op)
+static void read_finish(struct coordinator *f, struct op *op)
 {
 	struct batch_watch *w = &f->batches;
 	const struct pg_rows *rows = op->rows[0];
@@ -94,13 +95,13 @@ static const char states_sql[] =
 
 static const struct op_kind read_states = {
 	.name = "read_batches",
-	.statement = {{.name = "fleet_batches", .sql = states_sql},
-		      {.name = "fleet_erasures",
+	.statement = {{.name = "coordinator_batches", .sql = states_sql},
+		      {.name = "coordinator_erasures",
 		       .sql = "select job_no from draftmill.erasure_request"}},
 	.finish = read_finish,
 };
 
-void fleet_update_batches(struct fleet *f)
+void coordinator_update_batches(struct coordinator *f)
 {
 	struct batch_watch *w = &f->batches;
 
@@ -109,20 +110,20 @@ void fleet_update_batches(struct fleet *f)
 	struct op *op = op_new(&maintain);
 	op_text(op, buf_view(&w->ended));
 	buf_clear(&w->ended);
-	fleet_queue(f, op);
+	coordinator_queue(f, op);
 }
 
 static void poll_batches(void *owner)
 {
-	struct fleet *f = owner;
+	struct coordinator *f = owner;
 
 	if (f->leaving || f->fenced || runner_has(&f->control, &read_states))
 		return;
-	fleet_update_batches(f);
-	fleet_queue(f, op_new(&read_states));
+	coordinator_update_batches(f);
+	coordinator_queue(f, op_new(&read_states));
 }
 
-void fleet_watch_batches(struct fleet *f, batches_fn *changed, erasure_fn *must_erase)
+void coordinator_watch_batches(struct coordinator *f, batches_fn *changed, erasure_fn *must_erase)
 {
 	f->batches = (struct batch_watch){.changed = changed,
 					  .must_erase = must_erase,
@@ -132,17 +133,17 @@ void fleet_watch_batches(struct fleet *f, batches_fn *changed, erasure_fn *must_
 	poll_batches(f);
 }
 
-bool fleet_batches_are_fresh(const struct fleet *f)
+bool coordinator_batches_are_fresh(const struct coordinator *f)
 {
 	return clock_mono_ms() < f->batches.known_until_mono_ms;
 }
 
-bool fleet_is_responsive(const struct fleet *f)
+bool coordinator_is_responsive(const struct coordinator *f)
 {
 	return clock_mono_ms() < f->batches.known_until_mono_ms + f->lease_timeout_ms;
 }
 
-void fleet_note_end(struct fleet *f, int64_t job_no)
+void coordinator_note_end(struct coordinator *f, int64_t job_no)
 {
 	buf_printf(&f->batches.ended, "%lld ", (long long)job_no);
 }

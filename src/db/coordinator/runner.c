@@ -1,5 +1,5 @@
 /*
- * db/fleet/runner.c - sends a queue of operations, matches results to them, and retries them.
+ * db/coordinator/runner.c - sends a queue of operations, matches results to them, and retries them.
  */
 #include "private.h"
 
@@ -137,7 +137,8 @@ static void on_up(void *owner)
 {
 	struct runner *r = owner;
 
-	log_info("fleet_up", L_INT("worker_id", r->fleet->worker_id), L_STR("connection", r->name));
+	log_info("coordinator_up", L_INT("worker_id", r->coordinator->worker_id),
+		 L_STR("connection", r->name));
 	runner_send(r);
 }
 
@@ -146,12 +147,12 @@ static void on_down(void *owner, const char *why)
 	struct runner *r = owner;
 	struct op *op;
 
-	log_warn("fleet_down", L_INT("worker_id", r->fleet->worker_id),
+	log_warn("coordinator_down", L_INT("worker_id", r->coordinator->worker_id),
 		 L_STR("connection", r->name), L_STR("reason", why));
 	STAILQ_FOREACH(op, &r->queue, link)
 		op->sent_mono_ms = 0; /* Resend, although it may have committed. */
 	if (r->lost)
-		r->lost(r->fleet);
+		r->lost(r->coordinator);
 }
 
 static void on_answer(void *owner, struct pg_rows *rows)
@@ -170,8 +171,8 @@ static void on_synced(void *owner, const struct pg_error *error)
 	const struct op_kind *kind = op->kind;
 
 	if (error && strcmp(error->sqlstate, PG_FENCED) == 0)
-		fleet_fence(r->fleet, error->text);
-	if (r->fleet->fenced) {
+		coordinator_fence(r->coordinator, error->text);
+	if (r->coordinator->fenced) {
 		free_first(r);
 		return;
 	}
@@ -180,7 +181,7 @@ static void on_synced(void *owner, const struct pg_error *error)
 		return;
 	}
 	if (error && !kind->rolled_back) {
-		log_warn("fleet_error", L_STR("operation", kind->name),
+		log_warn("coordinator_error", L_STR("operation", kind->name),
 			 L_STR("sqlstate", error->sqlstate), L_STR("message", error->text));
 		drop_answers(op);
 		if (!kind->once) { /* Errors such as a lock timeout are transient. */
@@ -193,7 +194,7 @@ static void on_synced(void *owner, const struct pg_error *error)
 	op_fn *next = op->next;
 	op->next = NULL;
 	if (next)
-		next(r->fleet, op);
+		next(r->coordinator, op);
 	if (op->next)
 		return; /* It has begun another round trip. */
 	free_first(r);
@@ -206,7 +207,7 @@ void runner_send(struct runner *r)
 	struct op *op;
 
 	STAILQ_FOREACH(op, &r->queue, link) {
-		if (!op->sent_mono_ms && pg_is_up(r->pg) && !r->fleet->fenced)
+		if (!op->sent_mono_ms && pg_is_up(r->pg) && !r->coordinator->fenced)
 			start(op);
 		if (op->kind->rolled_back)
 			break;
@@ -216,7 +217,7 @@ void runner_send(struct runner *r)
 void runner_add(struct runner *r, struct op *op)
 {
 	static const struct pg_events events = {on_up, on_down, on_answer, on_synced};
-	const struct fleet *f = r->fleet;
+	const struct coordinator *f = r->coordinator;
 	char name[64];
 
 	if (!r->pg) {
@@ -250,9 +251,10 @@ int64_t runner_waited_ms(const struct runner *r)
 	return ms && pg_is_up(r->pg) ? ms : 0;
 }
 
-void runner_init(struct runner *r, struct fleet *f, const char *name, void (*lost)(struct fleet *))
+void runner_init(struct runner *r, struct coordinator *f, const char *name,
+		 void (*lost)(struct coordinator *))
 {
-	*r = (struct runner){.fleet = f, .name = name, .lost = lost};
+	*r = (struct runner){.coordinator = f, .name = name, .lost = lost};
 	STAILQ_INIT(&r->queue);
 }
 

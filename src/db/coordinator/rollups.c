@@ -1,5 +1,5 @@
 /*
- * db/fleet/rollups.c - maintains the daily rollups that keep reports fast. A failure loses nothing,
+ * db/coordinator/rollups.c - maintains the daily rollups that keep reports fast. A failure loses nothing,
  * because the jobs stay queued.
  */
 #include "private.h"
@@ -8,13 +8,13 @@
 
 enum { PAUSE_AFTER_FAILURE_MS = 60000 };
 
-static void update_finish(struct fleet *f, struct op *op)
+static void update_finish(struct coordinator *f, struct op *op)
 {
 	const struct pg_rows *n_added = op->rows[0];
 
 	f->rollups_mono_ms = n_added ? 0 : clock_mono_ms() + PAUSE_AFTER_FAILURE_MS;
 	if (pg_n(n_added) > 0 && pg_int(n_added, 0, 0) > 0)
-		fleet_update_rollups(f);
+		coordinator_update_rollups(f);
 }
 
 static const char update_sql[] =
@@ -22,12 +22,12 @@ static const char update_sql[] =
 
 static const struct op_kind update = {
 	.name = "rollups",
-	.statement = {{.name = "fleet_rollups", .sql = update_sql}},
+	.statement = {{.name = "coordinator_rollups", .sql = update_sql}},
 	.finish = update_finish,
 	.once = true,
 };
 
-void fleet_update_rollups(struct fleet *f)
+void coordinator_update_rollups(struct coordinator *f)
 {
 	if (clock_mono_ms() < f->rollups_mono_ms)
 		return;

@@ -1,5 +1,5 @@
 /*
- * db/fleet/load.c - loads the jobs and events of a list of queue rows that this worker owns, and
+ * db/coordinator/load.c - loads the jobs and events of a list of queue rows that this worker owns, and
  * hands them to the worker. The list comes from adopt.c or lost_rows.c.
  *
  * Each row is loaded by a separate operation, and the next one waits until the worker has freed the
@@ -34,7 +34,7 @@ void queue_list_release(struct queue_list *list)
 	*list = (struct queue_list){0};
 }
 
-static void end_load(struct fleet *f)
+static void end_load(struct coordinator *f)
 {
 	f->loader.n_loading--;
 	load_next(f);
@@ -89,14 +89,14 @@ static const struct batch_call *read_batch_call(struct arena *a, const struct pg
 	return call;
 }
 
-static struct orphan_job *read_job(struct fleet *f, const struct op *op)
+static struct orphan_job *read_job(struct coordinator *f, const struct op *op)
 {
 	struct arena *a = arena_new();
 	struct orphan_job *o = arena_alloc(a, sizeof(*o));
 	const int64_t parked_rank = pg_int(op->rows[JOB_STATE], 0, PARKED_RANK);
 
 	*o = (struct orphan_job){
-		.fleet = f,
+		.coordinator = f,
 		.arena = a,
 		.job = read_rows(a, op, JOB, &job_table, sizeof(struct job_row)),
 		.profile_json = arena_str(a, pg_text(op->rows[JOB], 0, job_table.n_column)),
@@ -122,7 +122,7 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 
 void orphan_free(struct orphan_job *o)
 {
-	struct fleet *f = o->fleet;
+	struct coordinator *f = o->coordinator;
 
 	arena_free(o->arena);
 	end_load(f);
@@ -137,7 +137,7 @@ static const char early_sql[] =
 	"                        where job_no = $2 and (kind = 'draft' or kind like 'edits.%')))"
 	" order by kind";
 
-static void send_early(struct fleet *f, struct op *op, int answer)
+static void send_early(struct coordinator *f, struct op *op, int answer)
 {
 	struct outbox_row *event = read_rows(op->arena, op, answer, &outbox_table, sizeof *event);
 
@@ -145,7 +145,7 @@ static void send_early(struct fleet *f, struct op *op, int answer)
 		f->events.event(f->owner, &(struct orphan_event){.event = &event[i]});
 }
 
-static void job_finish(struct fleet *f, struct op *op)
+static void job_finish(struct coordinator *f, struct op *op)
 {
 	f->loader.n_asked--;
 	send_early(f, op, JOB_EARLY_EVENTS);
@@ -192,13 +192,13 @@ static const struct op_kind load_job = {
 	.name = "load_job",
 	.statement =
 		{
-			[JOB] = {"fleet_job", job_sql, &job_table},
-			[JOB_STEPS] = {"fleet_steps", steps_sql, &step_table},
-			[JOB_ATTEMPTS] = {"fleet_attempts", attempts_sql, &attempt_table},
-			[JOB_DRAFTS] = {"fleet_drafts", drafts_sql, &draft_table},
-			[JOB_STATE] = {"fleet_job_state", state_sql, NULL},
-			[JOB_EARLY_EVENTS] = {"fleet_early", early_sql, &outbox_table},
-			[JOB_BATCH_CALL] = {"fleet_batch_call", batch_call_sql, NULL},
+			[JOB] = {"coordinator_job", job_sql, &job_table},
+			[JOB_STEPS] = {"coordinator_steps", steps_sql, &step_table},
+			[JOB_ATTEMPTS] = {"coordinator_attempts", attempts_sql, &attempt_table},
+			[JOB_DRAFTS] = {"coordinator_drafts", drafts_sql, &draft_table},
+			[JOB_STATE] = {"coordinator_job_state", state_sql, NULL},
+			[JOB_EARLY_EVENTS] = {"coordinator_early", early_sql, &outbox_table},
+			[JOB_BATCH_CALL] = {"coordinator_batch_call", batch_call_sql, NULL},
 		},
 	.finish = job_finish,
 };
@@ -208,7 +208,7 @@ static const struct op_kind load_job = {
 /* The statements of load_event. */
 enum { EVENT, EVENT_DEAD_LETTER, EVENT_EARLY_EVENTS };
 
-static void event_finish(struct fleet *f, struct op *op)
+static void event_finish(struct coordinator *f, struct op *op)
 {
 	struct outbox_row *event = read_rows(op->arena, op, EVENT, &outbox_table, sizeof *event);
 	struct dead_letter_row *dead_letter = NULL;
@@ -234,17 +234,17 @@ static const struct op_kind load_event = {
 	.name = "load_event",
 	.statement =
 		{
-			[EVENT] = {"fleet_event", event_sql, &outbox_table},
-			[EVENT_DEAD_LETTER] = {"fleet_dead_letter", dead_letter_sql,
+			[EVENT] = {"coordinator_event", event_sql, &outbox_table},
+			[EVENT_DEAD_LETTER] = {"coordinator_dead_letter", dead_letter_sql,
 					       &dead_letter_table},
-			[EVENT_EARLY_EVENTS] = {"fleet_early", early_sql, &outbox_table},
+			[EVENT_EARLY_EVENTS] = {"coordinator_early", early_sql, &outbox_table},
 		},
 	.finish = event_finish,
 };
 
 /* ---- the list ---- */
 
-void load_next(struct fleet *f)
+void load_next(struct coordinator *f)
 {
 	struct loader *l = &f->loader;
 
@@ -262,7 +262,7 @@ void load_next(struct fleet *f)
 		l->next++;
 		l->n_loading++;
 		l->n_asked += is_job;
-		fleet_queue(f, op);
+		coordinator_queue(f, op);
 	}
 	if (l->n_loading > 0)
 		return;

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_fleet.c - how a worker registers, keeps its lease and is declared dead. It uses a
+ * tests/unit/test_coordinator.c - how a worker registers, keeps its lease and is declared dead. It uses a
  * real PostgreSQL, with the worker's role.
  */
 #include <setjmp.h>
@@ -12,16 +12,17 @@
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
+#include "coordinator_fixture.h"
 #include "database.h"
-#include "db/fleet/private.h"
-#include "fleet_fixture.h"
+#include "db/coordinator/private.h"
 #include "relay.h"
 
 /* ---- liveness ---- */
 
 static bool two_alive(struct fixture *w)
 {
-	return fleet_n_alive(w->worker[0].fleet) == 2 && fleet_n_alive(w->worker[1].fleet) == 2;
+	return coordinator_n_alive(w->worker[0].coordinator) == 2 &&
+	       coordinator_n_alive(w->worker[1].coordinator) == 2;
 }
 
 static bool two_leases_are_valid(struct fixture *w)
@@ -34,21 +35,22 @@ static void test_workers_register_and_see_each_other(void **state)
 {
 	struct fixture *w = *state;
 	open_worker(w, 0, database_conninfo_worker());
-	assert_int_equal(fleet_worker_id(w->worker[0].fleet), 0);
-	assert_int_equal(fleet_n_alive(w->worker[0].fleet), 1);
-	assert_false(fleet_may_act(w->worker[0].fleet));
-	assert_false(fleet_has_next_month(w->worker[0].fleet, clock_unix_ms()));
+	assert_int_equal(coordinator_worker_id(w->worker[0].coordinator), 0);
+	assert_int_equal(coordinator_n_alive(w->worker[0].coordinator), 1);
+	assert_false(coordinator_may_act(w->worker[0].coordinator));
+	assert_false(coordinator_has_next_month(w->worker[0].coordinator, clock_unix_ms()));
 	open_worker(w, 1, database_conninfo_worker());
 	assert_true(happens(w, both_ready));
 	int64_t id = w->worker[0].worker_id;
 	assert_true(id != w->worker[1].worker_id);
-	assert_int_equal(fleet_worker_id(w->worker[0].fleet), id);
-	assert_true(fleet_may_act(w->worker[0].fleet));
-	assert_true(fleet_has_next_month(w->worker[0].fleet, clock_unix_ms()));
+	assert_int_equal(coordinator_worker_id(w->worker[0].coordinator), id);
+	assert_true(coordinator_may_act(w->worker[0].coordinator));
+	assert_true(coordinator_has_next_month(w->worker[0].coordinator, clock_unix_ms()));
 	/* Partitions exist two months ahead, so 62 days from now the next month has none. */
-	assert_false(
-		fleet_has_next_month(w->worker[0].fleet, clock_unix_ms() + 62 * INT64_C(86400000)));
-	assert_int_equal(fleet_lease_until_mono_ms(w->worker[0].fleet), clock_mono_ms() + LEASE_MS);
+	assert_false(coordinator_has_next_month(w->worker[0].coordinator,
+						clock_unix_ms() + 62 * INT64_C(86400000)));
+	assert_int_equal(coordinator_lease_until_mono_ms(w->worker[0].coordinator),
+			 clock_mono_ms() + LEASE_MS);
 	assert_int_equal(sql_int("select count(*) from draftmill.worker where worker_id = %lld and"
 				 " host = 'host-a' and version = '1.2.3' and pid = %d"
 				 " and ended_at is null",
@@ -58,7 +60,7 @@ static void test_workers_register_and_see_each_other(void **state)
 	database_run("update draftmill.worker_lease set lease_until = now()");
 	assert_true(happens(w, two_leases_are_valid));
 	assert_true(pass_time(w, 2 * LEASE_MS));
-	assert_true(fleet_may_act(w->worker[0].fleet));
+	assert_true(coordinator_may_act(w->worker[0].coordinator));
 	assert_int_equal(w->worker[0].n_ready, 1);
 	assert_int_equal(sql_int("select count(*) from pg_stat_activity where application_name"
 				 " = 'draftmill-control/%lld'",
@@ -68,7 +70,7 @@ static void test_workers_register_and_see_each_other(void **state)
 
 static bool has_numbers(struct fixture *w)
 {
-	return fleet_n_numbers(w->worker[0].fleet) >= w->n;
+	return coordinator_n_numbers(w->worker[0].coordinator) >= w->n;
 }
 
 static int by_value(const void *a, const void *b)
@@ -84,16 +86,16 @@ static void test_numbers_rise_and_never_repeat(void **state)
 	struct fixture *w = *state;
 	int n = 0;
 	start(w, 2);
-	assert_int_equal(fleet_n_numbers(w->worker[0].fleet), 8192);
+	assert_int_equal(coordinator_n_numbers(w->worker[0].coordinator), 8192);
 	for (int round = 0; n < MANY; round++) {
 		for (int i = 0; i < 2; i++) {
 			int64_t last = 0, next;
-			while ((next = fleet_number(w->worker[i].fleet))) {
+			while ((next = coordinator_number(w->worker[i].coordinator))) {
 				assert_true(next > last);
 				number[n++] = last = next;
 			}
 		}
-		assert_int_equal(fleet_n_numbers(w->worker[0].fleet), 0);
+		assert_int_equal(coordinator_n_numbers(w->worker[0].coordinator), 0);
 		w->n = 8192;
 		assert_true(happens(w, has_numbers));
 	}
@@ -104,7 +106,7 @@ static void test_numbers_rise_and_never_repeat(void **state)
 
 static bool has_new_numbers(struct fixture *w)
 {
-	return fleet_n_numbers(w->worker[0].fleet) == 8192;
+	return coordinator_n_numbers(w->worker[0].coordinator) == 8192;
 }
 
 /* Old numbers would put new jobs into a month that may have been dropped. */
@@ -112,11 +114,11 @@ static void test_unused_numbers_are_replaced_daily(void **state)
 {
 	struct fixture *w = *state;
 	start(w, 1);
-	const int64_t old = fleet_number(w->worker[0].fleet);
+	const int64_t old = coordinator_number(w->worker[0].coordinator);
 	assert_false(has_new_numbers(w));
-	w->worker[0].fleet->months_mono_ms = 0; /* a day has passed */
+	w->worker[0].coordinator->months_mono_ms = 0; /* a day has passed */
 	assert_true(happens(w, has_new_numbers));
-	assert_true(fleet_number(w->worker[0].fleet) >= old + 8192);
+	assert_true(coordinator_number(w->worker[0].coordinator) >= old + 8192);
 }
 
 static bool is_fenced(struct fixture *w)
@@ -132,8 +134,8 @@ static void test_a_worker_marked_dead_is_fenced(void **state)
 		" returning 1",
 		(long long)w->worker[0].worker_id);
 	assert_true(happens(w, is_fenced));
-	assert_false(fleet_may_act(w->worker[0].fleet));
-	fleet_adopt(w->worker[0].fleet, 1);
+	assert_false(coordinator_may_act(w->worker[0].coordinator));
+	coordinator_adopt(w->worker[0].coordinator, 1);
 	linger(w);
 	assert_int_equal(w->worker[0].n_fenced, 1);
 }
@@ -148,12 +150,12 @@ static void test_another_timeline_fences(void **state)
 	database_run("delete from draftmill.epoch where epoch_no > 1;"
 		     "update draftmill.epoch set server_started_at = null");
 	assert_true(fenced);
-	assert_false(fleet_may_act(w->worker[0].fleet));
+	assert_false(coordinator_may_act(w->worker[0].coordinator));
 }
 
 static bool may_act(struct fixture *w)
 {
-	return fleet_may_act(w->worker[0].fleet);
+	return coordinator_may_act(w->worker[0].coordinator);
 }
 
 static bool a_query_is_blocked(struct fixture *w)
@@ -172,7 +174,7 @@ static bool second_ready(struct fixture *w)
 }
 
 /* Otherwise workers would publish each other's results to the wrong topics. */
-static void test_one_fleet_has_one_set_of_topics(void **state)
+static void test_one_coordinator_has_one_set_of_topics(void **state)
 {
 	struct fixture *w = *state;
 	int64_t fellow = other_worker(false);
@@ -200,7 +202,7 @@ static void test_without_a_database_the_lease_runs_out_and_comes_back(void **sta
 	int64_t fellow = other_worker(false);
 	database_run("update draftmill.worker_lease set lease_until = now()");
 	struct crash message = {STR("jobs"), 1, 7};
-	fleet_add_crash(w->worker[0].fleet, &message, "crash", on_done, &w->worker[0]);
+	coordinator_add_crash(w->worker[0].coordinator, &message, "crash", on_done, &w->worker[0]);
 	database_run("alter role draftmill_worker connection limit -1");
 	assert_true(ran_out);
 	w->n = 1;
@@ -208,7 +210,7 @@ static void test_without_a_database_the_lease_runs_out_and_comes_back(void **sta
 	assert_true(happens(w, may_act));
 	assert_int_equal(w->worker[0].n_ready, 1);
 	assert_int_equal(w->worker[0].n_fenced, 0);
-	assert_true(fleet_number(w->worker[0].fleet) > 0);
+	assert_true(coordinator_number(w->worker[0].coordinator) > 0);
 	assert_true(pass_time(w, LEASE_MS));
 	linger(w);
 	assert_false(is_dead(fellow)); /* the same outage may have hit it */
@@ -217,7 +219,7 @@ static void test_without_a_database_the_lease_runs_out_and_comes_back(void **sta
 	assert_true(happens(w, other_is_dead));
 }
 
-/* The fleet's other queries wait for these locks until they time out, and are then retried. */
+/* The coordinator's other queries wait for these locks until they time out, and are then retried. */
 static void test_the_lease_is_renewed_while_other_queries_are_blocked(void **state)
 {
 	struct fixture *w = *state;
@@ -246,8 +248,8 @@ static void test_registration_survives_a_lost_answer(void **state)
 	assert_true(happens(w, first_ready));
 	assert_int_equal(relay_n_lost(relay), 1);
 	assert_int_equal(database_int("select count(*) from draftmill.worker") - before, 2);
-	fleet_free(w->worker[0].fleet);
-	w->worker[0].fleet = NULL;
+	coordinator_free(w->worker[0].coordinator);
+	w->worker[0].coordinator = NULL;
 	relay_stop(relay);
 }
 
@@ -255,7 +257,7 @@ static void test_registration_survives_a_lost_answer(void **state)
 
 static bool first_has_orphans(struct fixture *w)
 {
-	return fleet_n_orphans(w->worker[0].fleet) == w->n;
+	return coordinator_n_orphans(w->worker[0].coordinator) == w->n;
 }
 
 static void test_an_expired_worker_is_ended_and_its_rows_are_orphans(void **state)
@@ -275,11 +277,11 @@ static void test_an_expired_worker_is_ended_and_its_rows_are_orphans(void **stat
 			(long long)dead),
 		0);
 	assert_int_equal(w->worker[0].n_job, 0);
-	fleet_adopt(w->worker[0].fleet, 10);
+	coordinator_adopt(w->worker[0].coordinator, 10);
 	assert_true(happens(w, first_has_job));
 	assert_int_equal(w->worker[0].n_job, 1);
 	assert_int_equal(w->worker[0].job_no[0], job_no);
-	assert_int_equal(fleet_n_orphans(w->worker[0].fleet), 0);
+	assert_int_equal(coordinator_n_orphans(w->worker[0].coordinator), 0);
 }
 
 /* Opens a connection for @worker_id that is stalled in the middle of a commit. */
@@ -319,7 +321,7 @@ static void test_a_commit_in_flight_delays_only_its_own_workers_removal(void **s
 	start(w, 1);
 	assert_true(happens(w, other_is_dead));
 	assert_false(is_dead(committing));
-	assert_true(fleet_may_act(w->worker[0].fleet));
+	assert_true(coordinator_may_act(w->worker[0].coordinator));
 	assert_int_equal(pg_script(busy, "commit", &err), ST_OK);
 	pg_free(busy);
 	w->n = committing;
@@ -332,9 +334,9 @@ static void test_leaving_orphans_what_is_left(void **state)
 	start(w, 1);
 	int64_t id = w->worker[0].worker_id;
 	plain_job(id, 0);
-	fleet_leave(w->worker[0].fleet, on_done, &w->worker[0]);
+	coordinator_leave(w->worker[0].coordinator, on_done, &w->worker[0]);
 	leave_without_limit(&w->worker[0]);
-	assert_false(fleet_may_act(w->worker[0].fleet));
+	assert_false(coordinator_may_act(w->worker[0].coordinator));
 	assert_int_equal(w->worker[0].n_done, 0);
 	w->n = 1;
 	assert_true(happens(w, is_done));
@@ -357,7 +359,7 @@ static void test_leaving_without_a_database_takes_two_seconds(void **state)
 	database_run("alter role draftmill_worker connection limit 0");
 	cut_connections();
 	int64_t began_ms = clock_unix_ms();
-	fleet_leave(w->worker[0].fleet, on_done, &w->worker[0]);
+	coordinator_leave(w->worker[0].coordinator, on_done, &w->worker[0]);
 	w->n = 1;
 	bool done = happens(w, is_done);
 	int64_t took_ms = clock_unix_ms() - began_ms;
@@ -370,7 +372,7 @@ static void test_leaving_before_registration_is_quick(void **state)
 {
 	struct fixture *w = *state;
 	open_worker(w, 0, "host=/nowhere");
-	fleet_leave(w->worker[0].fleet, on_done, &w->worker[0]);
+	coordinator_leave(w->worker[0].coordinator, on_done, &w->worker[0]);
 	w->n = 1;
 	assert_true(happens(w, is_done));
 }
@@ -378,21 +380,21 @@ static void test_leaving_before_registration_is_quick(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		FLEET_TEST(test_workers_register_and_see_each_other),
-		FLEET_TEST(test_numbers_rise_and_never_repeat),
-		FLEET_TEST(test_unused_numbers_are_replaced_daily),
-		FLEET_TEST(test_a_worker_marked_dead_is_fenced),
-		FLEET_TEST(test_another_timeline_fences),
-		FLEET_TEST(test_one_fleet_has_one_set_of_topics),
-		FLEET_TEST(test_without_a_database_the_lease_runs_out_and_comes_back),
-		FLEET_TEST(test_the_lease_is_renewed_while_other_queries_are_blocked),
-		FLEET_TEST(test_registration_survives_a_lost_answer),
-		FLEET_TEST(test_an_expired_worker_is_ended_and_its_rows_are_orphans),
-		FLEET_TEST(test_connections_of_an_expired_worker_are_terminated),
-		FLEET_TEST(test_a_commit_in_flight_delays_only_its_own_workers_removal),
-		FLEET_TEST(test_leaving_orphans_what_is_left),
-		FLEET_TEST(test_leaving_without_a_database_takes_two_seconds),
-		FLEET_TEST(test_leaving_before_registration_is_quick),
+		COORDINATOR_TEST(test_workers_register_and_see_each_other),
+		COORDINATOR_TEST(test_numbers_rise_and_never_repeat),
+		COORDINATOR_TEST(test_unused_numbers_are_replaced_daily),
+		COORDINATOR_TEST(test_a_worker_marked_dead_is_fenced),
+		COORDINATOR_TEST(test_another_timeline_fences),
+		COORDINATOR_TEST(test_one_coordinator_has_one_set_of_topics),
+		COORDINATOR_TEST(test_without_a_database_the_lease_runs_out_and_comes_back),
+		COORDINATOR_TEST(test_the_lease_is_renewed_while_other_queries_are_blocked),
+		COORDINATOR_TEST(test_registration_survives_a_lost_answer),
+		COORDINATOR_TEST(test_an_expired_worker_is_ended_and_its_rows_are_orphans),
+		COORDINATOR_TEST(test_connections_of_an_expired_worker_are_terminated),
+		COORDINATOR_TEST(test_a_commit_in_flight_delays_only_its_own_workers_removal),
+		COORDINATOR_TEST(test_leaving_orphans_what_is_left),
+		COORDINATOR_TEST(test_leaving_without_a_database_takes_two_seconds),
+		COORDINATOR_TEST(test_leaving_before_registration_is_quick),
 	};
 	log_set_level(LOG_ERROR);
 	return cmocka_run_group_tests(tests, database_start_private, database_stop);

@@ -1,5 +1,5 @@
 /*
- * db/fleet/adopt.c - takes over the queue rows that have no owner: orphans and due parked jobs.
+ * db/coordinator/adopt.c - takes over the queue rows that have no owner: orphans and due parked jobs.
  *
  * They are counted as often as the heartbeat is sent. If there are any, and the worker has memory
  * for them, one transaction makes some of them ours, and load.c loads those. If its acknowledgment
@@ -22,7 +22,7 @@ static const struct table blocked_table = TABLE("blocked",
 /* clang-format on */
 
 /* Adds the worker's blocked keys as the next four parameters, and returns the operation. */
-static struct op *op_with_blocked_keys(struct fleet *f, struct op *op)
+static struct op *op_with_blocked_keys(struct coordinator *f, struct op *op)
 {
 	struct park_keys keys = {.arena = op->arena};
 
@@ -35,7 +35,7 @@ static struct op *op_with_blocked_keys(struct fleet *f, struct op *op)
 
 /* ---- counting ---- */
 
-static void orphans_finish(struct fleet *f, struct op *op)
+static void orphans_finish(struct coordinator *f, struct op *op)
 {
 	f->n_orphans = pg_int(op->rows[0], 0, 0);
 	f->orphan_events = pg_bool(op->rows[0], 0, 1);
@@ -54,33 +54,33 @@ static const char orphans_sql[] =
 
 static const struct op_kind count_orphans = {
 	.name = "count_orphans",
-	.statement = {{.name = "fleet_count_orphans", .sql = orphans_sql}},
+	.statement = {{.name = "coordinator_count_orphans", .sql = orphans_sql}},
 	.finish = orphans_finish,
 };
 
-void fleet_count_orphans(struct fleet *f)
+void coordinator_count_orphans(struct coordinator *f)
 {
 	if (!runner_has(&f->control, &count_orphans))
-		fleet_queue(f, op_with_blocked_keys(
-				       f, op_new(&count_orphans, f->worker_id, ORPHANS_MAX)));
+		coordinator_queue(f, op_with_blocked_keys(
+					     f, op_new(&count_orphans, f->worker_id, ORPHANS_MAX)));
 }
 
-int64_t fleet_n_orphans(const struct fleet *f)
+int64_t coordinator_n_orphans(const struct coordinator *f)
 {
 	return f->n_orphans + f->loader.list.n - f->loader.next + f->loader.n_asked;
 }
 
-void fleet_add_orphan(struct fleet *f)
+void coordinator_add_orphan(struct coordinator *f)
 {
 	f->n_orphans++;
 }
 
-static void parked_finish(struct fleet *f, struct op *op)
+static void parked_finish(struct coordinator *f, struct op *op)
 {
 	f->n_parked = pg_int(op->rows[0], 0, 0);
 	f->count_parked_mono_ms = clock_mono_ms() + COUNT_PARKED_MS;
 	if (pg_bool(op->rows[0], 0, 1))
-		fleet_update_rollups(f);
+		coordinator_update_rollups(f);
 	if (f->events.batch_api_outages)
 		f->events.batch_api_outages(f->owner, pg_text(op->rows[0], 0, 2));
 }
@@ -92,26 +92,26 @@ static const char parked_sql[] =
 
 static const struct op_kind count_parked = {
 	.name = "count_parked",
-	.statement = {{.name = "fleet_parked", .sql = parked_sql}},
+	.statement = {{.name = "coordinator_parked", .sql = parked_sql}},
 	.finish = parked_finish,
 };
 
-void fleet_count_parked(struct fleet *f)
+void coordinator_count_parked(struct coordinator *f)
 {
 	if (clock_mono_ms() < f->count_parked_mono_ms)
 		return;
 	f->count_parked_mono_ms = INT64_MAX; /* until it completes */
-	fleet_queue(f, op_new(&count_parked));
+	coordinator_queue(f, op_new(&count_parked));
 }
 
-int64_t fleet_n_parked(const struct fleet *f)
+int64_t coordinator_n_parked(const struct coordinator *f)
 {
 	return f->n_parked;
 }
 
 /* ---- adopting ---- */
 
-static void adopt_finish(struct fleet *f, struct op *op)
+static void adopt_finish(struct coordinator *f, struct op *op)
 {
 	const struct pg_rows *rows = op->rows[1]; /* Result 0 is from the fence. */
 	struct queue_list *l = &f->loader.list;
@@ -160,12 +160,12 @@ static const char adopt_sql[] =
 
 static const struct op_kind adopt = {
 	.name = "adopt",
-	.statement = {{.name = "fleet_fence", .sql = "select draftmill.fence($1)"},
-		      {.name = "fleet_adopt", .sql = adopt_sql}},
+	.statement = {{.name = "coordinator_fence", .sql = "select draftmill.fence($1)"},
+		      {.name = "coordinator_adopt", .sql = adopt_sql}},
 	.finish = adopt_finish,
 };
 
-void fleet_adopt(struct fleet *f, int n_jobs)
+void coordinator_adopt(struct coordinator *f, int n_jobs)
 {
 	if (f->loader.waits_for_memory)
 		load_next(f);
@@ -174,7 +174,8 @@ void fleet_adopt(struct fleet *f, int n_jobs)
 		return;
 	f->loader.is_busy = true;
 	f->is_adopting_jobs = n_jobs > 0;
-	fleet_queue(f, op_with_blocked_keys(f, op_new(&adopt, f->worker_id, n_jobs, EVENTS_MAX)));
+	coordinator_queue(
+		f, op_with_blocked_keys(f, op_new(&adopt, f->worker_id, n_jobs, EVENTS_MAX)));
 }
 
 static const char release_sql[] = "update draftmill.queue set worker_id = null"
@@ -182,13 +183,13 @@ static const char release_sql[] = "update draftmill.queue set worker_id = null"
 
 static const struct op_kind release = {
 	.name = "release_event",
-	.statement = {{.name = "fleet_release_event", .sql = release_sql}},
+	.statement = {{.name = "coordinator_release_event", .sql = release_sql}},
 };
 
-void fleet_release_event(struct fleet *f, int64_t job_no, struct str kind)
+void coordinator_release_event(struct coordinator *f, int64_t job_no, struct str kind)
 {
 	struct op *op = op_new(&release, f->worker_id, job_no);
 
 	op_text(op, kind);
-	fleet_queue(f, op);
+	coordinator_queue(f, op);
 }

@@ -1,5 +1,5 @@
 /*
- * db/fleet/runner.h - runs transactions on the event loop. Apart from the audit trail's group
+ * db/coordinator/runner.h - runs transactions on the event loop. Apart from the audit trail's group
  * commit, everything that a running worker asks of PostgreSQL is an operation on a runner.
  *
  * A runner is one connection and a queue of operations, which it pipelines in order. An operation
@@ -10,10 +10,10 @@
  * one stays open after those statements, and later operations wait for it. Its `finish` reads the
  * results, adds statements with op_send(), and ends with op_then() or op_commit().
  */
-#ifndef DB_FLEET_RUNNER_H
-#define DB_FLEET_RUNNER_H
+#ifndef DB_COORDINATOR_RUNNER_H
+#define DB_COORDINATOR_RUNNER_H
 
-#include "db/fleet/fleet.h"
+#include "db/coordinator/coordinator.h"
 #include "db/pg/row.h"
 
 #include <sys/queue.h>
@@ -21,7 +21,7 @@
 enum { OP_STATEMENTS_MAX = 7, OP_PARAMS_MAX = 12 };
 
 struct op;
-typedef void op_fn(struct fleet *, struct op *);
+typedef void op_fn(struct coordinator *, struct op *);
 
 struct op_statement {
 	/* It is prepared under this name, with the types of the parameters. NULL ends a list. */
@@ -63,11 +63,11 @@ struct op {
 };
 
 struct runner {
-	struct fleet *fleet;
-	const char *name;	      /* the session is named draftmill-NAME/WORKER_ID */
-	void (*lost)(struct fleet *); /* the connection broke; may be NULL */
-	struct pg *pg;		      /* NULL before the first operation */
-	STAILQ_HEAD(, op) queue;      /* in the order sent */
+	struct coordinator *coordinator;
+	const char *name;		    /* the session is named draftmill-NAME/WORKER_ID */
+	void (*lost)(struct coordinator *); /* the connection broke; may be NULL */
+	struct pg *pg;			    /* NULL before the first operation */
+	STAILQ_HEAD(, op) queue;	    /* in the order sent */
 };
 
 /* ---- building an operation ---- */
@@ -97,7 +97,8 @@ void op_commit(struct op *, op_fn *next);
 
 /* ---- the runner ---- */
 
-void runner_init(struct runner *, struct fleet *, const char *name, void (*lost)(struct fleet *));
+void runner_init(struct runner *, struct coordinator *, const char *name,
+		 void (*lost)(struct coordinator *));
 void runner_release(struct runner *);	       /* disconnects, and drops the operations */
 void runner_add(struct runner *, struct op *); /* takes ownership; sends it if connected */
 /* Whether an operation of this kind is queued, in flight, or in its callback. */

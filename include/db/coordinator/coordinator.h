@@ -1,5 +1,5 @@
 /*
- * db/fleet/fleet.h - coordination between workers: leases, job numbers, takeover of jobs, intake
+ * db/coordinator/coordinator.h - coordination between workers: leases, job numbers, takeover of jobs, intake
  * offsets, crash counts and batch states.
  *
  * It has three connections, apart from the audit trail's: one for the heartbeat alone, so that
@@ -12,8 +12,8 @@
  *
  * All callbacks come from the event loop.
  */
-#ifndef DB_FLEET_FLEET_H
-#define DB_FLEET_FLEET_H
+#ifndef DB_COORDINATOR_COORDINATOR_H
+#define DB_COORDINATOR_COORDINATOR_H
 
 #include "base/arena.h"
 #include "base/err.h"
@@ -23,9 +23,9 @@
 #include "kafka/cluster.h"
 #include "record/row.h"
 
-struct fleet;
+struct coordinator;
 
-struct fleet_config {
+struct coordinator_config {
 	const char *conninfo, *host, *version;
 	/* The Kafka cluster and topic prefix. The worker is fenced if live workers use others. */
 	const char *topics;
@@ -53,7 +53,7 @@ struct batch_call {
 
 /* A job that this worker has taken over, with all that is needed to resume it. */
 struct orphan_job {
-	struct fleet *fleet;
+	struct coordinator *coordinator;
 	struct arena *arena; /* owns these fields */
 	const struct job_row *job;
 	struct str profile_json;
@@ -85,7 +85,7 @@ struct round {
 	struct key_row key;
 };
 
-struct fleet_events {
+struct coordinator_events {
 	/* The worker is registered and has numbers, offsets and crash counts. It runs once. */
 	void (*ready)(void *owner, int64_t worker_id);
 	/* The worker must stop: it was declared dead, its epoch has ended, or the other workers
@@ -93,12 +93,12 @@ struct fleet_events {
 	void (*fenced)(void *owner, const char *why);
 	/* Returns trail_n_commits(), so that an idle worker notices a loss too. May be NULL. */
 	int64_t (*n_commits)(void *owner);
-	/* The fleet has given up on its connections, and the owner should too. May be NULL. */
+	/* The coordinator has given up on its connections, and the owner should too. May be NULL. */
 	void (*server_silent)(void *owner, const char *why);
 	/* The receiver owns the job, and frees it with orphan_free(). */
 	void (*job)(void *owner, struct orphan_job *);
 	void (*event)(void *owner, const struct orphan_event *);
-	/* Called before each load; true defers it until the next fleet_adopt(). May be NULL. */
+	/* Called before each load; true defers it until the next coordinator_adopt(). May be NULL. */
 	bool (*is_full)(void *owner);
 	/* Lists the keys whose parked jobs this worker skips. Those of paused batches are always
 	 * skipped. Any other parked job counts as an orphan once it is due. May be NULL. */
@@ -118,38 +118,38 @@ void orphan_free(struct orphan_job *);
 
 /* Connects, registers and creates future partitions in the background. The strings are copied. If
  * the response to a registration is lost, it registers again, and the first lease expires. */
-struct fleet *fleet_open(struct reactor *, const struct fleet_config *, const struct fleet_events *,
-			 void *owner);
-int64_t fleet_worker_id(const struct fleet *); /* 0: not registered yet */
-int fleet_n_alive(const struct fleet *);       /* workers with a lease, this one included */
+struct coordinator *coordinator_open(struct reactor *, const struct coordinator_config *,
+				     const struct coordinator_events *, void *owner);
+int64_t coordinator_worker_id(const struct coordinator *); /* 0: not registered yet */
+int coordinator_n_alive(const struct coordinator *); /* workers with a lease, this one included */
 /* Whether partitions are known to exist for the month following @unix_ms. */
-bool fleet_has_next_month(const struct fleet *, int64_t unix_ms);
+bool coordinator_has_next_month(const struct coordinator *, int64_t unix_ms);
 
 /* Whether the lease is certainly valid, counting from when the last acknowledged heartbeat was
  * sent. If false, send no calls or events, because another worker may own the jobs. */
-bool fleet_may_act(const struct fleet *);
+bool coordinator_may_act(const struct coordinator *);
 /* The end of that lease by clock_mono_ms(). 0 until a heartbeat succeeds. */
-int64_t fleet_lease_until_mono_ms(const struct fleet *);
+int64_t coordinator_lease_until_mono_ms(const struct coordinator *);
 
 /* The next number for a job or a dead letter. 0 if none is left until the next refill. */
-int64_t fleet_number(struct fleet *);
-int64_t fleet_n_numbers(const struct fleet *); /* how many are left */
+int64_t coordinator_number(struct coordinator *);
+int64_t coordinator_n_numbers(const struct coordinator *); /* how many are left */
 
 /* Takes over up to @n_jobs jobs and 256 events, if the last count saw any orphans. They arrive
  * via the `job` and `event` callbacks. Calls made while they load adopt nothing. */
-void fleet_adopt(struct fleet *, int n_jobs);
+void coordinator_adopt(struct coordinator *, int n_jobs);
 /*
  * Sets the callback that reports whether a queue row is in memory. It is called for each of this
  * worker's rows twice a minute and after a reconnect. If a row is unknown twice, 5 s apart, the
  * acknowledgment of its commit was lost, and the row is delivered like an orphan.
  */
-typedef bool fleet_known_fn(void *owner, int64_t job_no, struct str kind);
-void fleet_set_known_fn(struct fleet *, fleet_known_fn *, void *owner);
+typedef bool coordinator_known_fn(void *owner, int64_t job_no, struct str kind);
+void coordinator_set_known_fn(struct coordinator *, coordinator_known_fn *, void *owner);
 /* Approximate number of jobs awaiting takeover or loading. Intake leaves memory for them. */
-int64_t fleet_n_orphans(const struct fleet *);
+int64_t coordinator_n_orphans(const struct coordinator *);
 
 /* Notes that a job we parked is due immediately. */
-void fleet_add_orphan(struct fleet *);
+void coordinator_add_orphan(struct coordinator *);
 
 enum batch_state { BATCH_RUNNING, BATCH_PAUSED, BATCH_CANCELED };
 enum batch_hold { HOLD_NONE, HOLD_HELD, HOLD_RELEASED };
@@ -162,48 +162,49 @@ struct watched_batch {
 typedef void batches_fn(void *owner, const struct watched_batch *, int n);
 /* Receives each job or dead letter that an erasure waits for, repeatedly, whoever owns it. */
 typedef void erasure_fn(void *owner, int64_t job_no);
-void fleet_watch_batches(struct fleet *, batches_fn *, erasure_fn *);
+void coordinator_watch_batches(struct coordinator *, batches_fn *, erasure_fn *);
 /* Gives up this worker's queue row of an event that it will not publish. @kind is copied. */
-void fleet_release_event(struct fleet *, int64_t job_no, struct str kind);
+void coordinator_release_event(struct coordinator *, int64_t job_no, struct str kind);
 /* If false, the cached states are older than BATCHES_KNOWN_MS; start no calls. */
 enum { BATCHES_KNOWN_MS = 2000 };
-bool fleet_batches_are_fresh(const struct fleet *);
+bool coordinator_batches_are_fresh(const struct coordinator *);
 /* Whether they are at most a lease timeout past that. If not, the control connection is stuck. */
-bool fleet_is_responsive(const struct fleet *);
+bool coordinator_is_responsive(const struct coordinator *);
 /* Reports that a job's outcome is stored, which may pause its batch automatically. */
-void fleet_note_end(struct fleet *, int64_t job_no);
+void coordinator_note_end(struct coordinator *, int64_t job_no);
 /* Pauses a batch whose requests keep failing with the response class @why. It does nothing if
  * someone else is changing the batch. Copies the strings. */
-void fleet_pause_failing_batch(struct fleet *, struct str batch, struct str why);
+void coordinator_pause_failing_batch(struct coordinator *, struct str batch, struct str why);
 
 /* Call it on each tick with trail_stalled_ms(). It logs the cause of a stall, and the recovery. */
-void fleet_report_stall(struct fleet *, int64_t stalled_ms);
+void coordinator_report_stall(struct coordinator *, int64_t stalled_ms);
 /* Whether the worker is stalled behind another session's lock, even if no commit is pending. */
-bool fleet_is_blocked(const struct fleet *);
-int64_t fleet_n_heartbeats(const struct fleet *); /* that were acknowledged */
+bool coordinator_is_blocked(const struct coordinator *);
+int64_t coordinator_n_heartbeats(const struct coordinator *); /* that were acknowledged */
 
-/* The number of parked jobs in the fleet; a few seconds stale, and estimated above 10,000. */
-int64_t fleet_n_parked(const struct fleet *);
+/* The number of parked jobs in the database; a few seconds stale, and estimated above 10,000. */
+int64_t coordinator_n_parked(const struct coordinator *);
 
 /* The intake offset of a partition, as of the last heartbeat. -1: it has none. */
-int64_t fleet_offset(const struct fleet *, const char *cluster, struct str topic,
-		     int32_t partition);
+int64_t coordinator_offset(const struct coordinator *, const char *cluster, struct str topic,
+			   int32_t partition);
 /* The crash count of a message, as of the last heartbeat. */
-int fleet_n_crashes(const struct fleet *, struct str topic, int32_t partition, int64_t offset);
-/* Counts a crash, once for each @incident. @done runs when fleet_n_crashes() includes it. */
-void fleet_add_crash(struct fleet *, const struct crash *, const char *incident, reactor_fn *done,
-		     void *owner);
+int coordinator_n_crashes(const struct coordinator *, struct str topic, int32_t partition,
+			  int64_t offset);
+/* Counts a crash, once for each @incident. @done runs when coordinator_n_crashes() includes it. */
+void coordinator_add_crash(struct coordinator *, const struct crash *, const char *incident,
+			   reactor_fn *done, void *owner);
 
 /* Checks whether all work up to the @n end offsets is done: every record is processed, none of
  * their jobs or events is queued, no review is due, and no provider batch awaits its deletion.
  * Does nothing while an earlier check is running. */
 typedef void drained_fn(void *owner, bool drained);
-void fleet_drained(struct fleet *, const char *cluster, const struct partition_end *, int n,
-		   drained_fn *, void *owner);
+void coordinator_drained(struct coordinator *, const char *cluster, const struct partition_end *,
+			 int n, drained_fn *, void *owner);
 
 /* Deregisters this worker and orphans its remaining work. @done runs once, within 2 s. Only the
- * callbacks of fleet_add_crash() and fleet_drained() may follow. */
-void fleet_leave(struct fleet *, reactor_fn *done, void *owner);
-void fleet_free(struct fleet *); /* not from one of its callbacks; NULL is fine */
+ * callbacks of coordinator_add_crash() and coordinator_drained() may follow. */
+void coordinator_leave(struct coordinator *, reactor_fn *done, void *owner);
+void coordinator_free(struct coordinator *); /* not from one of its callbacks; NULL is fine */
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_fleet_take.c - what a worker reads back from a real PostgreSQL: orphans, lost
+ * tests/unit/test_coordinator_take.c - what a worker reads back from a real PostgreSQL: orphans, lost
  * rows, crashes, offsets.
  */
 #include <setjmp.h>
@@ -11,21 +11,21 @@
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
+#include "coordinator_fixture.h"
 #include "database.h"
-#include "fleet_fixture.h"
 #include "relay.h"
 
 /* ---- crashes, offsets, drain ---- */
 
 static bool crashes_are(struct fixture *w)
 {
-	return fleet_n_crashes(w->worker[0].fleet, STR_OF("jobs"), 1, 7) == w->n;
+	return coordinator_n_crashes(w->worker[0].coordinator, STR_OF("jobs"), 1, 7) == w->n;
 }
 
 static void crash(struct fixture *w, const struct crash *what, const char *incident)
 {
 	w->n = w->worker[0].n_done + 1;
-	fleet_add_crash(w->worker[0].fleet, what, incident, on_done, &w->worker[0]);
+	coordinator_add_crash(w->worker[0].coordinator, what, incident, on_done, &w->worker[0]);
 	assert_true(happens(w, is_done));
 }
 
@@ -34,16 +34,16 @@ static void test_a_crash_counts_once(void **state)
 	struct fixture *w = *state;
 	struct crash message = {STR("jobs"), 1, 7}, neighbour = {STR("jobs"), 1, 8};
 	start(w, 1);
-	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("jobs"), 1, 7), 0);
+	assert_int_equal(coordinator_n_crashes(w->worker[0].coordinator, STR_OF("jobs"), 1, 7), 0);
 	crash(w, &message, "crash 1");
 	crash(w, &message, "crash 1");
 	crash(w, &neighbour, "crash 2");
 	crash(w, &message, "crash 3");
 	w->n = 2;
 	assert_true(happens(w, crashes_are));
-	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("jobs"), 1, 8), 1);
-	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("jobs"), 17, 7), 0);
-	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("job"), 1, 7), 0);
+	assert_int_equal(coordinator_n_crashes(w->worker[0].coordinator, STR_OF("jobs"), 1, 8), 1);
+	assert_int_equal(coordinator_n_crashes(w->worker[0].coordinator, STR_OF("jobs"), 17, 7), 0);
+	assert_int_equal(coordinator_n_crashes(w->worker[0].coordinator, STR_OF("job"), 1, 7), 0);
 }
 
 static void test_a_job_is_adopted_with_its_crash_count(void **state)
@@ -55,7 +55,7 @@ static void test_a_job_is_adopted_with_its_crash_count(void **state)
 	crash(w, &job, "crash 1");
 	crash(w, &job, "crash 2");
 	crash(w, &other, "crash 3");
-	fleet_adopt(w->worker[0].fleet, 1);
+	coordinator_adopt(w->worker[0].coordinator, 1);
 	assert_true(happens(w, first_has_job));
 	assert_int_equal(w->worker[0].n_job, 1);
 	assert_int_equal(w->worker[0].n_crash, 2);
@@ -64,7 +64,7 @@ static void test_a_job_is_adopted_with_its_crash_count(void **state)
 
 static bool offset_is(struct fixture *w)
 {
-	return fleet_offset(w->worker[0].fleet, "c", STR_OF("jobs"), 2) == w->n;
+	return coordinator_offset(w->worker[0].coordinator, "c", STR_OF("jobs"), 2) == w->n;
 }
 
 static void test_offsets_are_read_with_each_heartbeat(void **state)
@@ -72,9 +72,9 @@ static void test_offsets_are_read_with_each_heartbeat(void **state)
 	struct fixture *w = *state;
 	database_run("insert into draftmill.intake_offset values ('c', 'jobs', 2, 17)");
 	start(w, 1);
-	assert_int_equal(fleet_offset(w->worker[0].fleet, "c", STR_OF("jobs"), 2), 17);
-	assert_int_equal(fleet_offset(w->worker[0].fleet, "c", STR_OF("jobs"), 1), -1);
-	assert_int_equal(fleet_offset(w->worker[0].fleet, "d", STR_OF("jobs"), 2), -1);
+	assert_int_equal(coordinator_offset(w->worker[0].coordinator, "c", STR_OF("jobs"), 2), 17);
+	assert_int_equal(coordinator_offset(w->worker[0].coordinator, "c", STR_OF("jobs"), 1), -1);
+	assert_int_equal(coordinator_offset(w->worker[0].coordinator, "d", STR_OF("jobs"), 2), -1);
 	database_run("update draftmill.intake_offset set next_offset = 18");
 	w->n = 18;
 	assert_true(happens(w, offset_is));
@@ -98,7 +98,7 @@ static bool drained(struct fixture *w)
 	static const struct partition_end end[] = {{STR("jobs"), 0, 5, 10, 5},
 						   {STR("jobs"), 1, 3, 3, -1}};
 	w->worker[0].n_drained = 0;
-	fleet_drained(w->worker[0].fleet, "c", end, 2, on_drained, &w->worker[0]);
+	coordinator_drained(w->worker[0].coordinator, "c", end, 2, on_drained, &w->worker[0]);
 	assert_true(happens(w, is_drained_told));
 	return w->worker[0].drained;
 }
@@ -234,16 +234,16 @@ static void test_an_orphan_job_is_loaded_with_all_its_rows(void **state)
 	run_sql(WHOLE_JOB, database_int("select draftmill.allocate_job_numbers()"));
 	start(w, 1);
 	w->worker[0].check_job = is_whole_job;
-	fleet_adopt(w->worker[0].fleet, 1);
+	coordinator_adopt(w->worker[0].coordinator, 1);
 	w->n = 1;
 	assert_true(happens(w, all_taken));
 }
 
-static struct fleet *loading;
+static struct coordinator *loading;
 
 static void rest_waits(const struct orphan_job *o)
 {
-	assert_int_equal(fleet_n_orphans(loading), 4 - o->job->offset);
+	assert_int_equal(coordinator_n_orphans(loading), 4 - o->job->offset);
 }
 
 /* The jobs at offsets 0 to 2 are taken over. Those at 3 and 4 are not. */
@@ -253,12 +253,12 @@ static void test_intake_leaves_room_for_what_is_being_loaded(void **state)
 	for (int i = 0; i < 5; i++)
 		plain_job(0, i);
 	start(w, 1);
-	loading = w->worker[0].fleet;
+	loading = w->worker[0].coordinator;
 	w->worker[0].check_job = rest_waits;
-	fleet_adopt(loading, 3);
+	coordinator_adopt(loading, 3);
 	w->n = 3;
 	assert_true(happens(w, all_taken));
-	assert_int_equal(fleet_n_orphans(loading), 2);
+	assert_int_equal(coordinator_n_orphans(loading), 2);
 }
 
 static void is_outcome(const struct orphan_event *e)
@@ -283,7 +283,7 @@ static void test_an_orphan_event_comes_with_its_payload(void **state)
 		database_int("select draftmill.allocate_job_numbers()"));
 	start(w, 1);
 	w->worker[0].check_event = is_outcome;
-	fleet_adopt(w->worker[0].fleet, 0);
+	coordinator_adopt(w->worker[0].coordinator, 0);
 	w->n = 1;
 	assert_true(happens(w, all_taken));
 	assert_int_equal(n_owned(w->worker[0].worker_id), 1);
@@ -313,7 +313,7 @@ static void test_an_orphan_dead_letter_comes_with_what_was_received(void **state
 		database_int("select draftmill.allocate_job_numbers()"));
 	start(w, 1);
 	w->worker[0].check_event = is_dead_letter;
-	fleet_adopt(w->worker[0].fleet, 0);
+	coordinator_adopt(w->worker[0].coordinator, 0);
 	w->n = 1;
 	assert_true(happens(w, all_taken));
 }
@@ -325,10 +325,10 @@ static void test_two_workers_split_the_orphans(void **state)
 	for (int i = 0; i < 10; i++)
 		plain_job(0, i);
 	start(w, 2);
-	assert_int_equal(fleet_n_orphans(k[0].fleet), 10);
-	fleet_adopt(k[0].fleet, 3);
-	fleet_adopt(k[0].fleet, 3); /* ignored while the first adoption runs */
-	fleet_adopt(k[1].fleet, 6);
+	assert_int_equal(coordinator_n_orphans(k[0].coordinator), 10);
+	coordinator_adopt(k[0].coordinator, 3);
+	coordinator_adopt(k[0].coordinator, 3); /* ignored while the first adoption runs */
+	coordinator_adopt(k[1].coordinator, 6);
 	w->n = 9;
 	assert_true(happens(w, all_taken));
 	assert_int_equal(k[0].n_job, 3);
@@ -367,7 +367,7 @@ static void test_an_owned_row_that_is_unknown_twice_is_reported_lost(void **stat
 	start(w, 1);
 	w->n = plain_job(w->worker[0].worker_id, 0); /* in memory */
 	int64_t lost = plain_job(w->worker[0].worker_id, 1);
-	fleet_set_known_fn(w->worker[0].fleet, knows_first, w);
+	coordinator_set_known_fn(w->worker[0].coordinator, knows_first, w);
 	assert_true(happens(w, has_scanned));
 	assert_true(pass_time(w, 4999));
 	linger(w);
@@ -399,32 +399,32 @@ static void test_a_lost_answer_to_an_adoption_loses_no_job(void **state)
 	assert_true(happens(w, first_ready));
 	assert_true(happens(w, first_is_idle));
 	relay_lose_answers(relay, 1);
-	fleet_adopt(w->worker[0].fleet, 1);
-	fleet_set_known_fn(w->worker[0].fleet, knows_none, NULL);
+	coordinator_adopt(w->worker[0].coordinator, 1);
+	coordinator_set_known_fn(w->worker[0].coordinator, knows_none, NULL);
 	assert_true(happens(w, has_job_as_time_passes));
 	assert_int_equal(relay_n_lost(relay), 1);
 	assert_int_equal(w->worker[0].n_job, 1);
 	assert_int_equal(w->worker[0].job_no[0], job_no);
 	assert_int_equal(w->worker[0].n_ready, 1);
-	fleet_free(w->worker[0].fleet);
-	w->worker[0].fleet = NULL;
+	coordinator_free(w->worker[0].coordinator);
+	w->worker[0].coordinator = NULL;
 	relay_stop(relay);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		FLEET_TEST(test_a_crash_counts_once),
-		FLEET_TEST(test_a_job_is_adopted_with_its_crash_count),
-		FLEET_TEST(test_offsets_are_read_with_each_heartbeat),
-		FLEET_TEST(test_drained_needs_all_offsets_reached_and_no_earlier_job),
-		FLEET_TEST(test_an_orphan_job_is_loaded_with_all_its_rows),
-		FLEET_TEST(test_an_orphan_event_comes_with_its_payload),
-		FLEET_TEST(test_an_orphan_dead_letter_comes_with_what_was_received),
-		FLEET_TEST(test_intake_leaves_room_for_what_is_being_loaded),
-		FLEET_TEST(test_two_workers_split_the_orphans),
-		FLEET_TEST(test_an_owned_row_that_is_unknown_twice_is_reported_lost),
-		FLEET_TEST(test_a_lost_answer_to_an_adoption_loses_no_job),
+		COORDINATOR_TEST(test_a_crash_counts_once),
+		COORDINATOR_TEST(test_a_job_is_adopted_with_its_crash_count),
+		COORDINATOR_TEST(test_offsets_are_read_with_each_heartbeat),
+		COORDINATOR_TEST(test_drained_needs_all_offsets_reached_and_no_earlier_job),
+		COORDINATOR_TEST(test_an_orphan_job_is_loaded_with_all_its_rows),
+		COORDINATOR_TEST(test_an_orphan_event_comes_with_its_payload),
+		COORDINATOR_TEST(test_an_orphan_dead_letter_comes_with_what_was_received),
+		COORDINATOR_TEST(test_intake_leaves_room_for_what_is_being_loaded),
+		COORDINATOR_TEST(test_two_workers_split_the_orphans),
+		COORDINATOR_TEST(test_an_owned_row_that_is_unknown_twice_is_reported_lost),
+		COORDINATOR_TEST(test_a_lost_answer_to_an_adoption_loses_no_job),
 	};
 	log_set_level(LOG_ERROR);
 	return cmocka_run_group_tests(tests, database_start_private, database_stop);

@@ -1,5 +1,5 @@
 /*
- * db/fleet/heartbeat.c - renews this worker's lease, on a connection that does nothing else.
+ * db/coordinator/heartbeat.c - renews this worker's lease, on a connection that does nothing else.
  *
  * Each heartbeat extends the lease, counts the live workers and the expired leases, and exchanges
  * the workers' demand for rate limits.
@@ -23,7 +23,7 @@ enum { SILENCE_MS_MIN = 6000 }; /* longer than the session's lock timeout */
  * and renew its lease. Before that, an expired lease may be due to a database outage. A late
  * acknowledgment also counts as an outage, because a hung database does not break the
  * connection. */
-static bool count_beat(struct fleet *f, const struct op *op)
+static bool count_beat(struct coordinator *f, const struct op *op)
 {
 	const int64_t now_ms = clock_mono_ms();
 
@@ -35,7 +35,7 @@ static bool count_beat(struct fleet *f, const struct op *op)
 	       f->reconnect_ms + f->lease_timeout_ms;
 }
 
-static void beat_finish(struct fleet *f, struct op *op)
+static void beat_finish(struct coordinator *f, struct op *op)
 {
 	enum { N_ALIVE, N_EXPIRED, NOW, DEMAND };
 	const struct pg_rows *rows = op->rows[0];
@@ -43,7 +43,8 @@ static void beat_finish(struct fleet *f, struct op *op)
 	if (f->leaving)
 		return;
 	if (pg_n(rows) == 0) {
-		fleet_fence(f, "this worker was marked dead: its lease expired or was revoked");
+		coordinator_fence(f,
+				  "this worker was marked dead: its lease expired or was revoked");
 		return;
 	}
 	f->n_heartbeats++;
@@ -53,8 +54,8 @@ static void beat_finish(struct fleet *f, struct op *op)
 	if (f->events.others_demand)
 		f->events.others_demand(f->owner, pg_text(rows, 0, DEMAND));
 	if (pg_int(rows, 0, N_EXPIRED) > 0) /* A lease of -infinity was ended on purpose. */
-		fleet_reap(f, leases_count ? pg_text(rows, 0, NOW) : STR_OF("-infinity"));
-	fleet_get_ready(f);
+		coordinator_reap(f, leases_count ? pg_text(rows, 0, NOW) : STR_OF("-infinity"));
+	coordinator_get_ready(f);
 }
 
 /*
@@ -82,12 +83,13 @@ static const char beat_sql[] =
 
 static const struct op_kind beat = {
 	.name = "beat",
-	.statement = {{.name = "fleet_beat", .sql = beat_sql}},
+	.statement = {{.name = "coordinator_beat", .sql = beat_sql}},
 	.finish = beat_finish,
 };
 
 /* Adds the lines that @write produces as a parameter. @write may be NULL. */
-static void add_lines(struct fleet *f, struct op *op, void (*write)(void *owner, struct buf *))
+static void add_lines(struct coordinator *f, struct op *op,
+		      void (*write)(void *owner, struct buf *))
 {
 	struct buf lines = BUF(LINES_BYTES_MAX);
 
@@ -97,13 +99,13 @@ static void add_lines(struct fleet *f, struct op *op, void (*write)(void *owner,
 	buf_release(&lines);
 }
 
-void fleet_heartbeat_lost(struct fleet *f)
+void coordinator_heartbeat_lost(struct coordinator *f)
 {
 	f->last_heartbeat_mono_ms = 0;
 }
 
 /* The kernel of a frozen server still acknowledges TCP, so its connections never break. */
-static void leave_silent_server(struct fleet *f)
+static void leave_silent_server(struct coordinator *f)
 {
 	static const char why[] = "a heartbeat was not answered within the lease timeout";
 	const struct op *op = STAILQ_FIRST(&f->heartbeat.queue);
@@ -119,7 +121,7 @@ static void leave_silent_server(struct fleet *f)
 		f->events.server_silent(f->owner, why);
 }
 
-void fleet_send_heartbeat(struct fleet *f)
+void coordinator_send_heartbeat(struct coordinator *f)
 {
 	leave_silent_server(f);
 	if (runner_has(&f->heartbeat, &beat))
@@ -131,22 +133,22 @@ void fleet_send_heartbeat(struct fleet *f)
 	runner_add(&f->heartbeat, op);
 }
 
-int64_t fleet_n_heartbeats(const struct fleet *f)
+int64_t coordinator_n_heartbeats(const struct coordinator *f)
 {
 	return f->n_heartbeats;
 }
 
-int fleet_n_alive(const struct fleet *f)
+int coordinator_n_alive(const struct coordinator *f)
 {
 	return (int)f->n_alive;
 }
 
-int64_t fleet_lease_until_mono_ms(const struct fleet *f)
+int64_t coordinator_lease_until_mono_ms(const struct coordinator *f)
 {
 	return f->lease_until_mono_ms;
 }
 
-bool fleet_may_act(const struct fleet *f)
+bool coordinator_may_act(const struct coordinator *f)
 {
 	return !f->fenced && !f->leaving && clock_mono_ms() < f->lease_until_mono_ms;
 }

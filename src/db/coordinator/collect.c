@@ -1,17 +1,18 @@
 /*
- * db/fleet/collect.c - calls the functions of sql/routines/provider_batches.sql.
+ * db/coordinator/collect.c - calls the functions of sql/routines/provider_batches.sql.
  *
  * An operation that the server rejects is not retried. The claim then ends, and the next one starts
  * again from the stored state.
  */
 #include "private.h"
 
-void fleet_watch_provider_batches(struct fleet *f, const struct collect_events *events, void *owner)
+void coordinator_watch_provider_batches(struct coordinator *f, const struct collect_events *events,
+					void *owner)
 {
 	f->collect = (struct collect_work){.events = events, .owner = owner};
 }
 
-static void release(struct fleet *f, bool may_be_more)
+static void release(struct coordinator *f, bool may_be_more)
 {
 	f->collect.events->released(f->collect.owner, may_be_more);
 }
@@ -40,7 +41,7 @@ static const char claim_sql[] =
 	"       n_failures > 0 or outage is not null"
 	" from draftmill.claim_provider_batch($1, string_to_array($4, e'\\n'), $2::int, $3) p";
 
-static void on_claimed(struct fleet *f, struct op *op)
+static void on_claimed(struct coordinator *f, struct op *op)
 {
 	static const char *const states[] = {"gathered", "creating", "running", "collected", NULL};
 	enum {
@@ -81,7 +82,7 @@ static void on_claimed(struct fleet *f, struct op *op)
 	f->collect.events->claimed(f->collect.owner, &claimed);
 }
 
-static void on_polled(struct fleet *f, struct op *op)
+static void on_polled(struct coordinator *f, struct op *op)
 {
 	static const struct op_kind claim = FENCED("claim_provider_batch", claim_sql, on_claimed);
 	const struct collect_work *w = &f->collect;
@@ -95,8 +96,8 @@ static void on_polled(struct fleet *f, struct op *op)
 	runner_add(op->runner, next);
 }
 
-void fleet_claim_provider_batch(struct fleet *f, struct str providers, int64_t max_rows,
-				int64_t max_bytes)
+void coordinator_claim_provider_batch(struct coordinator *f, struct str providers, int64_t max_rows,
+				      int64_t max_bytes)
 {
 	static const struct op_kind poll = {
 		.name = "poll_provider_batches",
@@ -115,7 +116,7 @@ void fleet_claim_provider_batch(struct fleet *f, struct str providers, int64_t m
 
 /* ---- acting on a claim ---- */
 
-static void on_requests(struct fleet *f, struct op *op)
+static void on_requests(struct coordinator *f, struct op *op)
 {
 	const struct pg_rows *rows = result_of(op);
 
@@ -129,8 +130,8 @@ static void on_requests(struct fleet *f, struct op *op)
 	f->collect.events->proceed(f->collect.owner, pg_n(rows));
 }
 
-void fleet_read_batch_requests(struct fleet *f, const struct provider_batch *p,
-			       int64_t after_job_no)
+void coordinator_read_batch_requests(struct coordinator *f, const struct provider_batch *p,
+				     int64_t after_job_no)
 {
 	static const struct op_kind read = FENCED(
 		"batch_requests", "select * from draftmill.batch_requests($2, $3)", on_requests);
@@ -139,7 +140,7 @@ void fleet_read_batch_requests(struct fleet *f, const struct provider_batch *p,
 }
 
 /* The statement returns whether the claim goes on. */
-static void on_changed(struct fleet *f, struct op *op)
+static void on_changed(struct coordinator *f, struct op *op)
 {
 	const struct pg_rows *rows = result_of(op);
 
@@ -157,8 +158,8 @@ static const struct table result_table = TABLE("result",
 	COLUMN(BIGINT, struct batch_result, cost_micro_usd));
 /* clang-format on */
 
-void fleet_store_batch_results(struct fleet *f, const struct provider_batch *p,
-			       const struct batch_result *result, int n)
+void coordinator_store_batch_results(struct coordinator *f, const struct provider_batch *p,
+				     const struct batch_result *result, int n)
 {
 	static const struct op_kind store = FENCED(
 		"store_batch_rows",
@@ -169,8 +170,8 @@ void fleet_store_batch_results(struct fleet *f, const struct provider_batch *p,
 	runner_add(&f->reviews, op);
 }
 
-void fleet_report_provider_batch(struct fleet *f, const struct provider_batch *p,
-				 const struct provider_batch_report *report)
+void coordinator_report_provider_batch(struct coordinator *f, const struct provider_batch *p,
+				       const struct provider_batch_report *report)
 {
 	static const struct op_kind apply =
 		FENCED("report_provider_batch",

@@ -1,14 +1,14 @@
 /*
- * db/fleet/reviews.h - the two transactions that store a decision and settle due reviews.
+ * db/coordinator/reviews.h - the two transactions that store a decision and settle due reviews.
  *
  * They use a separate connection, so a reviewer's open transaction delays no job and no heartbeat.
  * Only one may run at a time. It starts over if the connection breaks, and it ends with `stored`,
  * `settled` or `failed`. Callbacks borrow their arguments.
  */
-#ifndef DB_FLEET_REVIEWS_H
-#define DB_FLEET_REVIEWS_H
+#ifndef DB_COORDINATOR_REVIEWS_H
+#define DB_COORDINATOR_REVIEWS_H
 
-#include "db/fleet/fleet.h"
+#include "db/coordinator/coordinator.h"
 #include "record/decision.h"
 
 /* A review that the transaction has locked. */
@@ -43,15 +43,16 @@ struct review_events {
 	void (*failed)(void *owner); /* it was rolled back, and may succeed later */
 };
 
-/* Call it once, before the functions below. @events must outlive the fleet. */
-void fleet_watch_reviews(struct fleet *, const struct review_events *events, void *owner);
+/* Call it once, before the functions below. @events must outlive the coordinator. */
+void coordinator_watch_reviews(struct coordinator *, const struct review_events *events,
+			       void *owner);
 /* Stores a message of the decisions topic. @json is copied. */
-void fleet_store_decision(struct fleet *, struct str json);
+void coordinator_store_decision(struct coordinator *, struct str json);
 /* Settles some of the reviews that are due, and queues their events for this worker. */
-void fleet_settle_reviews(struct fleet *);
+void coordinator_settle_reviews(struct coordinator *);
 /* Rolls back the transaction, if there is one. No callback follows. */
-void fleet_abandon_reviews(struct fleet *);
+void coordinator_abandon_reviews(struct coordinator *);
 /* If false, a transaction waits for the connection, and nothing is locked. */
-bool fleet_reviews_are_connected(const struct fleet *);
+bool coordinator_reviews_are_connected(const struct coordinator *);
 
 #endif

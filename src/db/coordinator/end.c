@@ -1,5 +1,5 @@
 /*
- * db/fleet/end.c - removes workers whose lease has expired, and deregisters this one on shutdown.
+ * db/coordinator/end.c - removes workers whose lease has expired, and deregisters this one on shutdown.
  *
  * Any worker that sees an expired lease runs three transactions, in this order:
  *
@@ -23,7 +23,7 @@ enum { LEAVE_MS = 2000, DECLARE_MAX = 8 };
 
 /* ---- orphan ---- */
 
-static void orphan_finish(struct fleet *f, struct op *op)
+static void orphan_finish(struct coordinator *f, struct op *op)
 {
 	for (int i = 0; i < pg_n(op->rows[0]); i++)
 		log_info("worker_ended", L_INT("worker_id", pg_int(op->rows[0], i, 0)));
@@ -48,16 +48,16 @@ static const char orphan_sql[] = "with dead as ("
 
 static const struct op_kind orphan = {
 	.name = "orphan",
-	.statement = {{.name = "fleet_orphan", .sql = orphan_sql}},
+	.statement = {{.name = "coordinator_orphan", .sql = orphan_sql}},
 	.finish = orphan_finish,
 	.once = true,
 };
 
 /* ---- declare ---- */
 
-static void declare_finish(struct fleet *f, struct op *op)
+static void declare_finish(struct coordinator *f, struct op *op)
 {
-	fleet_queue(f, op_new(&orphan));
+	coordinator_queue(f, op_new(&orphan));
 }
 
 /*
@@ -80,20 +80,20 @@ static const char declare_sql[] =
 
 static const struct op_kind declare = {
 	.name = "declare_dead",
-	.statement = {{.name = "fleet_declare_dead", .sql = declare_sql}},
+	.statement = {{.name = "coordinator_declare_dead", .sql = declare_sql}},
 	.finish = declare_finish,
 	.once = true,
 };
 
 /* ---- terminate ---- */
 
-static void terminate_finish(struct fleet *f, struct op *op)
+static void terminate_finish(struct coordinator *f, struct op *op)
 {
 	struct op *next = op_new(&declare, f->worker_id, DECLARE_MAX);
 	const struct str expired_by = op->param[op->n_param - 1].value;
 
 	op_text(next, expired_by);
-	fleet_queue(f, next);
+	coordinator_queue(f, next);
 }
 
 /*
@@ -114,18 +114,18 @@ static const char terminate_sql[] =
 
 static const struct op_kind terminate = {
 	.name = "terminate",
-	.statement = {{.name = "fleet_terminate", .sql = terminate_sql}},
+	.statement = {{.name = "coordinator_terminate", .sql = terminate_sql}},
 	.finish = terminate_finish,
 	.once = true,
 };
 
-void fleet_reap(struct fleet *f, struct str expired_by)
+void coordinator_reap(struct coordinator *f, struct str expired_by)
 {
 	if (f->reaping)
 		return;
 	struct op *op = op_new(&terminate, f->worker_id);
 	op_text(op, expired_by);
-	fleet_queue(f, op);
+	coordinator_queue(f, op);
 	f->reaping = true;
 }
 
@@ -133,7 +133,7 @@ void fleet_reap(struct fleet *f, struct str expired_by)
 
 static void end_leave(void *owner)
 {
-	struct fleet *f = owner;
+	struct coordinator *f = owner;
 	reactor_fn *fn = f->left;
 	timer_stop(f->leave_limit);
 	f->left = NULL;
@@ -141,20 +141,20 @@ static void end_leave(void *owner)
 		fn(f->left_owner);
 }
 
-static void orphan_own_finish(struct fleet *f, struct op *op)
+static void orphan_own_finish(struct coordinator *f, struct op *op)
 {
 	end_leave(f);
 }
 
 static const struct op_kind orphan_own = {
 	.name = "orphan_own",
-	.statement = {{.name = "fleet_orphan", .sql = orphan_sql}},
+	.statement = {{.name = "coordinator_orphan", .sql = orphan_sql}},
 	.finish = orphan_own_finish,
 };
 
-static void stop_finish(struct fleet *f, struct op *op)
+static void stop_finish(struct coordinator *f, struct op *op)
 {
-	fleet_queue(f, op_new(&orphan_own));
+	coordinator_queue(f, op_new(&orphan_own));
 }
 
 /* $1: this worker. */
@@ -166,15 +166,15 @@ static const char stop_sql[] =
 
 static const struct op_kind stop = {
 	.name = "stop",
-	.statement = {{.name = "fleet_stop", .sql = stop_sql}},
+	.statement = {{.name = "coordinator_stop", .sql = stop_sql}},
 	.finish = stop_finish,
 };
 
-void fleet_leave(struct fleet *f, reactor_fn *done, void *owner)
+void coordinator_leave(struct coordinator *f, reactor_fn *done, void *owner)
 {
 	if (f->leaving)
-		BUG("fleet_leave() was called twice");
-	fleet_update_batches(f);
+		BUG("coordinator_leave() was called twice");
+	coordinator_update_batches(f);
 	f->leaving = true;
 	f->left = done;
 	f->left_owner = owner;
@@ -182,5 +182,5 @@ void fleet_leave(struct fleet *f, reactor_fn *done, void *owner)
 	bool has_rows = f->worker_id && !f->fenced;
 	timer_start(f->leave_limit, has_rows ? LEAVE_MS : 0, 0);
 	if (has_rows)
-		fleet_queue(f, op_new(&stop, f->worker_id));
+		coordinator_queue(f, op_new(&stop, f->worker_id));
 }

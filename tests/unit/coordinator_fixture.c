@@ -1,5 +1,5 @@
-/* tests/unit/fleet_fixture.c - the shared setup for the fleet tests. */
-#include "fleet_fixture.h"
+/* tests/unit/coordinator_fixture.c - the shared setup for the coordinator tests. */
+#include "coordinator_fixture.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,7 +12,7 @@
 
 #include "base/os/clock.h"
 #include "database.h"
-#include "db/fleet/private.h"
+#include "db/coordinator/private.h"
 #include "patience.h"
 
 enum { POLL_MS = 5, TICK_MS = 50, LINGER_MS = 4 * TICK_MS };
@@ -118,7 +118,7 @@ void skip_time(int64_t ms)
 
 static bool has_whole_lease(struct fixture *w)
 {
-	return fleet_lease_until_mono_ms(w->worker[0].fleet) == now_mono_ms + LEASE_MS;
+	return coordinator_lease_until_mono_ms(w->worker[0].coordinator) == now_mono_ms + LEASE_MS;
 }
 
 bool pass_time(struct fixture *w, int64_t ms)
@@ -133,12 +133,12 @@ bool pass_time(struct fixture *w, int64_t ms)
 
 void leave_without_limit(struct worker *k)
 {
-	timer_stop(k->fleet->leave_limit);
+	timer_stop(k->coordinator->leave_limit);
 }
 
 bool first_is_idle(struct fixture *w)
 {
-	return STAILQ_EMPTY(&w->worker[0].fleet->control.queue);
+	return STAILQ_EMPTY(&w->worker[0].coordinator->control.queue);
 }
 
 bool both_ready(struct fixture *w)
@@ -163,16 +163,16 @@ bool is_done(struct fixture *w)
 
 void open_worker(struct fixture *w, int i, const char *conninfo)
 {
-	static const struct fleet_events events = {
+	static const struct coordinator_events events = {
 		.ready = on_ready, .fenced = on_fenced, .job = on_job, .event = on_event};
-	struct fleet_config config = {.conninfo = conninfo,
-				      .time_zone = "UTC",
-				      .host = "host-a",
-				      .version = "1.2.3",
-				      .topics = "",
-				      .lease_timeout_ms = LEASE_MS};
-	w->worker[i].fleet = fleet_open(w->reactor, &config, &events, &w->worker[i]);
-	timer_start(w->worker[i].fleet->tick, TICK_MS, TICK_MS);
+	struct coordinator_config config = {.conninfo = conninfo,
+					    .time_zone = "UTC",
+					    .host = "host-a",
+					    .version = "1.2.3",
+					    .topics = "",
+					    .lease_timeout_ms = LEASE_MS};
+	w->worker[i].coordinator = coordinator_open(w->reactor, &config, &events, &w->worker[i]);
+	timer_start(w->worker[i].coordinator->tick, TICK_MS, TICK_MS);
 }
 
 void start(struct fixture *w, int n_workers)
@@ -182,7 +182,7 @@ void start(struct fixture *w, int n_workers)
 	assert_true(happens(w, n_workers == 2 ? both_ready : first_ready));
 }
 
-int fleet_setup(void **state)
+int coordinator_setup(void **state)
 {
 	struct fixture *w = calloc(1, sizeof *w);
 	w->reactor = reactor_new();
@@ -192,11 +192,11 @@ int fleet_setup(void **state)
 	return 0;
 }
 
-int fleet_teardown(void **state)
+int coordinator_teardown(void **state)
 {
 	struct fixture *w = *state;
 	for (int i = 0; i < WORKERS; i++)
-		fleet_free(w->worker[i].fleet);
+		coordinator_free(w->worker[i].coordinator);
 	timer_close(w->poll);
 	reactor_free(w->reactor);
 	free(w);

@@ -1,5 +1,5 @@
 /*
- * db/fleet/outputs.c - one interactive transaction, which begins with a fencing check:
+ * db/coordinator/outputs.c - one interactive transaction, which begins with a fencing check:
  *
  *	claim_outputs()    load the outputs    add their events and rounds    commit
  *
@@ -48,14 +48,14 @@ static void read_output(struct arena *a, const struct pg_rows *rows, struct clai
 }
 
 /* If the commit's result is lost, lost_rows.c finds the events in this worker's queue rows. */
-static void on_settled(struct fleet *f, struct op *op)
+static void on_settled(struct coordinator *f, struct op *op)
 {
 	const struct output_work *w = &f->output_work;
 
 	w->events->settled(w->owner, w->claimed, w->n_claimed, w->n_taken > 0);
 }
 
-static void on_loaded(struct fleet *f, struct op *op)
+static void on_loaded(struct coordinator *f, struct op *op)
 {
 	struct output_work *w = &f->output_work;
 
@@ -74,7 +74,7 @@ static void on_loaded(struct fleet *f, struct op *op)
 	op_commit(op, on_settled);
 }
 
-static void on_claimed(struct fleet *f, struct op *op)
+static void on_claimed(struct coordinator *f, struct op *op)
 {
 	static const struct op_statement load = {"load_output", load_sql, &job_table};
 	const struct pg_rows *rows = op->rows[op->n_answer - 1];
@@ -87,7 +87,7 @@ static void on_claimed(struct fleet *f, struct op *op)
 	op_then(op, on_loaded);
 }
 
-static void on_rolled_back(struct fleet *f, struct op *op)
+static void on_rolled_back(struct coordinator *f, struct op *op)
 {
 	log_warn("outputs_error", L_STR("sqlstate", op->error->sqlstate),
 		 L_STR("message", op->error->text));
@@ -105,7 +105,7 @@ static const struct op_kind claim = {
 	.rolled_back = on_rolled_back,
 };
 
-static void on_polled(struct fleet *f, struct op *op)
+static void on_polled(struct coordinator *f, struct op *op)
 {
 	if (pg_n(op->rows[0]))
 		runner_add(op->runner, op_new(&claim, f->worker_id, CLAIM_MAX));
@@ -121,7 +121,8 @@ static const struct op_kind poll_outputs = {
 	.once = true,
 };
 
-void fleet_settle_outputs(struct fleet *f, const struct output_events *events, void *owner)
+void coordinator_settle_outputs(struct coordinator *f, const struct output_events *events,
+				void *owner)
 {
 	f->output_work = (struct output_work){.events = events, .owner = owner};
 	runner_add(&f->reviews, op_new(&poll_outputs));

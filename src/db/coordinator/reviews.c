@@ -1,5 +1,5 @@
 /*
- * db/fleet/reviews.c - two interactive transactions. Each begins with a fencing check:
+ * db/coordinator/reviews.c - two interactive transactions. Each begins with a fencing check:
  *
  *	a message      decide()           load the review     check an edit                commit
  *	due reviews    claim_reviews()    load the reviews    render, settle, add events   commit
@@ -42,7 +42,7 @@ static const char decision_sql[] =
 enum { DRAFT_BODY, DRAFT_FIELDS, PROFILE_JSON, ROUND_NO };
 /* clang-format on */
 
-static void load_review(struct fleet *f, struct op *op, int64_t job_no)
+static void load_review(struct coordinator *f, struct op *op, int64_t job_no)
 {
 	static const struct op_statement job = {"load_job", job_sql, &job_table};
 	static const struct op_statement decision = {"load_decision", decision_sql,
@@ -55,7 +55,7 @@ static void load_review(struct fleet *f, struct op *op, int64_t job_no)
 }
 
 /* Reads the results of the @i-th load_review(). */
-static struct review *read_review(struct fleet *f, const struct op *op, int i)
+static struct review *read_review(struct coordinator *f, const struct op *op, int i)
 {
 	const struct pg_rows *job = op->rows[2 * i], *decision = op->rows[2 * i + 1];
 	const int after_job = job_table.n_column, after_decision = decision_table.n_column;
@@ -94,7 +94,7 @@ static void refuse(struct op *op, const struct review *r)
 	     pg_param_text(r->refusal.detail));
 }
 
-static void log_failure(const struct fleet *f, const struct op *op)
+static void log_failure(const struct coordinator *f, const struct op *op)
 {
 	const struct review_work *w = &f->review_work;
 
@@ -105,7 +105,7 @@ static void log_failure(const struct fleet *f, const struct op *op)
 
 /* ---- reviews that are due ---- */
 
-void op_add_event(struct fleet *f, struct op *op, const struct outbox_row *event)
+void op_add_event(struct coordinator *f, struct op *op, const struct outbox_row *event)
 {
 	op_insert(op, &outbox_table, event);
 	SEND(op, "queue",
@@ -121,7 +121,7 @@ void op_add_round(struct op *op, const struct round *round)
 	     OP_INT(round->job.job_no));
 }
 
-static void store_ending(struct fleet *f, struct op *op, const struct review *r)
+static void store_ending(struct coordinator *f, struct op *op, const struct review *r)
 {
 	if (r->ending.output)
 		op_insert(op, &output_table, &r->ending.output->row);
@@ -135,7 +135,7 @@ static void store_ending(struct fleet *f, struct op *op, const struct review *r)
 }
 
 /* If the commit's result is lost, lost_rows.c finds the events in this worker's queue rows. */
-static void on_settled(struct fleet *f, struct op *op)
+static void on_settled(struct coordinator *f, struct op *op)
 {
 	struct review_work *w = &f->review_work;
 
@@ -143,7 +143,7 @@ static void on_settled(struct fleet *f, struct op *op)
 	w->events->settled(w->owner, w->locked, w->n_locked, w->n_due > 0);
 }
 
-static void on_reviews_loaded(struct fleet *f, struct op *op)
+static void on_reviews_loaded(struct coordinator *f, struct op *op)
 {
 	struct review_work *w = &f->review_work;
 
@@ -159,7 +159,7 @@ static void on_reviews_loaded(struct fleet *f, struct op *op)
 	op_commit(op, on_settled);
 }
 
-static void on_claimed(struct fleet *f, struct op *op)
+static void on_claimed(struct coordinator *f, struct op *op)
 {
 	struct review_work *w = &f->review_work;
 	const struct pg_rows *rows = op->rows[op->n_answer - 1];
@@ -181,7 +181,7 @@ static const struct op_kind postpone = {
 
 /* One bad review must not block the others. So after a failure they are claimed one at a time, and
  * one that fails on its own is postponed. */
-static void on_claim_rolled_back(struct fleet *f, struct op *op)
+static void on_claim_rolled_back(struct coordinator *f, struct op *op)
 {
 	struct review_work *w = &f->review_work;
 	const bool has_lost_a_race = strncmp(op->error->sqlstate, "40", 2) == 0;
@@ -206,7 +206,7 @@ static const struct op_kind claim = {
 	.rolled_back = on_claim_rolled_back,
 };
 
-static void on_polled(struct fleet *f, struct op *op)
+static void on_polled(struct coordinator *f, struct op *op)
 {
 	struct review_work *w = &f->review_work;
 
@@ -226,7 +226,7 @@ static const struct op_kind poll_reviews = {
 	.once = true,
 };
 
-void fleet_settle_reviews(struct fleet *f)
+void coordinator_settle_reviews(struct coordinator *f)
 {
 	runner_add(&f->reviews, op_new(&poll_reviews));
 }
@@ -244,26 +244,26 @@ static const char is_erased_sql[] =
 enum { REASON, DETAIL, JOB_NO, NEEDS_CHECK, IDS };
 /* clang-format on */
 
-static void read_rejection(struct fleet *f, struct op *op, const struct pg_rows *rows)
+static void read_rejection(struct coordinator *f, struct op *op, const struct pg_rows *rows)
 {
 	f->review_work.result.reason = arena_str(op->arena, pg_text(rows, 0, REASON));
 	f->review_work.result.detail = arena_str(op->arena, pg_text(rows, 0, DETAIL));
 }
 
-static void on_stored(struct fleet *f, struct op *op)
+static void on_stored(struct coordinator *f, struct op *op)
 {
 	struct review_work *w = &f->review_work;
 
 	w->events->stored(w->owner, &w->result);
 }
 
-static void on_edit_refused(struct fleet *f, struct op *op)
+static void on_edit_refused(struct coordinator *f, struct op *op)
 {
 	read_rejection(f, op, op->rows[0]);
 	on_stored(f, op);
 }
 
-static void on_edit_loaded(struct fleet *f, struct op *op)
+static void on_edit_loaded(struct coordinator *f, struct op *op)
 {
 	struct review_work *w = &f->review_work;
 	struct review *r = read_review(f, op, 0);
@@ -274,7 +274,7 @@ static void on_edit_loaded(struct fleet *f, struct op *op)
 	op_commit(op, r->refusal.reason.p ? on_edit_refused : on_stored);
 }
 
-static void on_decided(struct fleet *f, struct op *op)
+static void on_decided(struct coordinator *f, struct op *op)
 {
 	struct review_work *w = &f->review_work;
 	const struct pg_rows *rows = op->rows[op->n_answer - 2];
@@ -294,7 +294,7 @@ static void on_decided(struct fleet *f, struct op *op)
 }
 
 /* A message whose data PostgreSQL rejects would never succeed. */
-static void on_decision_rolled_back(struct fleet *f, struct op *op)
+static void on_decision_rolled_back(struct coordinator *f, struct op *op)
 {
 	struct review_work *w = &f->review_work;
 
@@ -322,7 +322,7 @@ static const struct op_kind decide = {
 	.rolled_back = on_decision_rolled_back,
 };
 
-void fleet_store_decision(struct fleet *f, struct str json)
+void coordinator_store_decision(struct coordinator *f, struct str json)
 {
 	struct op *op = op_new(&decide, f->worker_id);
 
@@ -332,17 +332,18 @@ void fleet_store_decision(struct fleet *f, struct str json)
 	runner_add(&f->reviews, op);
 }
 
-void fleet_watch_reviews(struct fleet *f, const struct review_events *events, void *owner)
+void coordinator_watch_reviews(struct coordinator *f, const struct review_events *events,
+			       void *owner)
 {
 	f->review_work = (struct review_work){.events = events, .owner = owner};
 }
 
-void fleet_abandon_reviews(struct fleet *f)
+void coordinator_abandon_reviews(struct coordinator *f)
 {
 	runner_release(&f->reviews);
 }
 
-bool fleet_reviews_are_connected(const struct fleet *f)
+bool coordinator_reviews_are_connected(const struct coordinator *f)
 {
 	return f->reviews.pg && pg_is_up(f->reviews.pg);
 }

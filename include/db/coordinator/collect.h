@@ -1,14 +1,14 @@
 /*
- * db/fleet/collect.h - the database's side of a provider batch: claiming one, reading its requests,
+ * db/coordinator/collect.h - the database's side of a provider batch: claiming one, reading its requests,
  * storing its rows and reporting what the provider said. sql/routines/provider_batches.sql has the
  * states and makes all decisions.
  *
  * One operation runs at a time, and exactly one callback follows, unless the worker is fenced.
  */
-#ifndef DB_FLEET_COLLECT_H
-#define DB_FLEET_COLLECT_H
+#ifndef DB_COORDINATOR_COLLECT_H
+#define DB_COORDINATOR_COLLECT_H
 
-#include "db/fleet/fleet.h"
+#include "db/coordinator/coordinator.h"
 
 enum provider_batch_state {
 	PROVIDER_BATCH_gathered,
@@ -78,19 +78,21 @@ struct collect_events {
 	void (*released)(void *owner, bool may_be_more);
 };
 
-void fleet_watch_provider_batches(struct fleet *, const struct collect_events *, void *owner);
+void coordinator_watch_provider_batches(struct coordinator *, const struct collect_events *,
+					void *owner);
 
 /* Claims a provider batch of one of @providers, which has one name on each line. If none is due, it
  * may gather a new one of at most @max_rows rows and @max_bytes bytes. */
-void fleet_claim_provider_batch(struct fleet *, struct str providers, int64_t max_rows,
-				int64_t max_bytes);
+void coordinator_claim_provider_batch(struct coordinator *, struct str providers, int64_t max_rows,
+				      int64_t max_bytes);
 /* Reads the next page of requests that have no result, in the order of their jobs. A probe has the
  * job number -no, and comes with the request that it is to imitate. */
-void fleet_read_batch_requests(struct fleet *, const struct provider_batch *, int64_t after_job_no);
+void coordinator_read_batch_requests(struct coordinator *, const struct provider_batch *,
+				     int64_t after_job_no);
 /* These two copy their arguments. */
-void fleet_store_batch_results(struct fleet *, const struct provider_batch *,
-			       const struct batch_result *, int n);
-void fleet_report_provider_batch(struct fleet *, const struct provider_batch *,
-				 const struct provider_batch_report *);
+void coordinator_store_batch_results(struct coordinator *, const struct provider_batch *,
+				     const struct batch_result *, int n);
+void coordinator_report_provider_batch(struct coordinator *, const struct provider_batch *,
+				       const struct provider_batch_report *);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * db/fleet/stall.c - logs why the group commit has stalled, and when it has recovered.
+ * db/coordinator/stall.c - logs why the group commit has stalled, and when it has recovered.
  *
  * The usual causes are the owner's or a superuser's lock, and a synchronous standby that does not
  * answer. The worker's other connections may be waiting for the same thing, so this opens its own
@@ -28,7 +28,7 @@ static const char cause_sql[] =
 	" limit 1";
 enum { WAIT_EVENT, PID, LOGIN, APPLICATION, STATE, TRANSACTION_MS };
 
-static void ask_finish(struct fleet *f, struct op *op)
+static void ask_finish(struct coordinator *f, struct op *op)
 {
 	struct stall *s = &f->stall;
 	const struct pg_rows *rows = op->rows[0];
@@ -59,12 +59,12 @@ static void ask_finish(struct fleet *f, struct op *op)
 
 static const struct op_kind ask = {
 	.name = "stall",
-	.statement = {{.name = "fleet_stall", .sql = cause_sql}},
+	.statement = {{.name = "coordinator_stall", .sql = cause_sql}},
 	.finish = ask_finish,
 	.once = true,
 };
 
-void fleet_report_stall(struct fleet *f, int64_t commit_ms)
+void coordinator_report_stall(struct coordinator *f, int64_t commit_ms)
 {
 	struct stall *s = &f->stall;
 	const int64_t control_ms = runner_waited_ms(&f->control);
@@ -90,7 +90,7 @@ void fleet_report_stall(struct fleet *f, int64_t commit_ms)
 	runner_add(&s->runner, op_new(&ask, f->worker_id));
 }
 
-bool fleet_is_blocked(const struct fleet *f)
+bool coordinator_is_blocked(const struct coordinator *f)
 {
 	return f->stall.ms && f->stall.blocker_pid != ROW_NULL;
 }

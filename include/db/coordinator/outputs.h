@@ -1,14 +1,14 @@
 /*
- * db/fleet/outputs.h - the transaction that releases held outputs and follows up on withdrawals.
+ * db/coordinator/outputs.h - the transaction that releases held outputs and follows up on withdrawals.
  *
- * It shares the connection of db/fleet/reviews.h, and follows the same rules: only one of these
+ * It shares the connection of db/coordinator/reviews.h, and follows the same rules: only one of these
  * transactions may run at a time, and it starts over if the connection breaks. Callbacks borrow
  * their arguments.
  */
-#ifndef DB_FLEET_OUTPUTS_H
-#define DB_FLEET_OUTPUTS_H
+#ifndef DB_COORDINATOR_OUTPUTS_H
+#define DB_COORDINATOR_OUTPUTS_H
 
-#include "db/fleet/fleet.h"
+#include "db/coordinator/coordinator.h"
 #include "record/release.h"
 
 /* An output that the transaction has locked. It needs either an event or a review. */
@@ -33,6 +33,7 @@ struct output_events {
 
 /* Settles some of the outputs that are due, and queues their events for this worker. @events must
  * stay valid until `settled` is called. */
-void fleet_settle_outputs(struct fleet *, const struct output_events *events, void *owner);
+void coordinator_settle_outputs(struct coordinator *, const struct output_events *events,
+				void *owner);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * db/fleet/lost_rows.c - finds the queue rows that this worker owns but does not have in memory,
+ * db/coordinator/lost_rows.c - finds the queue rows that this worker owns but does not have in memory,
  * because the acknowledgment of their commit never arrived. load.c then loads them like orphans.
  *
  * An acknowledgment may still be in flight, so a row counts as lost only when two scans,
@@ -21,7 +21,7 @@ static bool list_has(const struct queue_list *l, int64_t job_no, struct str kind
 	return false;
 }
 
-static void scan_finish(struct fleet *f, struct op *op)
+static void scan_finish(struct coordinator *f, struct op *op)
 {
 	struct lost_rows *s = &f->lost_rows;
 	const struct pg_rows *rows = op->rows[0];
@@ -52,11 +52,11 @@ static const char scan_sql[] = "select job_no, kind, parked_rank >= 0 from draft
 
 static const struct op_kind scan = {
 	.name = "scan_own_rows",
-	.statement = {{.name = "fleet_scan", .sql = scan_sql}},
+	.statement = {{.name = "coordinator_scan", .sql = scan_sql}},
 	.finish = scan_finish,
 };
 
-void fleet_find_lost_rows(struct fleet *f)
+void coordinator_find_lost_rows(struct coordinator *f)
 {
 	const struct lost_rows *s = &f->lost_rows;
 
@@ -64,15 +64,15 @@ void fleet_find_lost_rows(struct fleet *f)
 	    clock_mono_ms() < s->next_scan_mono_ms)
 		return;
 	f->loader.is_busy = true;
-	fleet_queue(f, op_new(&scan, f->worker_id));
+	coordinator_queue(f, op_new(&scan, f->worker_id));
 }
 
-void fleet_find_lost_rows_soon(struct fleet *f)
+void coordinator_find_lost_rows_soon(struct coordinator *f)
 {
 	f->lost_rows.next_scan_mono_ms = f->lost_rows.last_scan_mono_ms + RESCAN_MS;
 }
 
-void fleet_set_known_fn(struct fleet *f, fleet_known_fn *is_known, void *owner)
+void coordinator_set_known_fn(struct coordinator *f, coordinator_known_fn *is_known, void *owner)
 {
 	f->lost_rows.is_known = is_known;
 	f->lost_rows.owner = owner;

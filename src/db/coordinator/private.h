@@ -1,16 +1,16 @@
 /*
- * db/fleet/private.h - the state and the functions that the fleet's operations share.
+ * db/coordinator/private.h - the state and the functions that the coordinator's operations share.
  */
-#ifndef DB_FLEET_PRIVATE_H
-#define DB_FLEET_PRIVATE_H
+#ifndef DB_COORDINATOR_PRIVATE_H
+#define DB_COORDINATOR_PRIVATE_H
 
-#include "db/fleet/collect.h"
-#include "db/fleet/outputs.h"
-#include "db/fleet/reviews.h"
+#include "db/coordinator/collect.h"
+#include "db/coordinator/outputs.h"
+#include "db/coordinator/reviews.h"
 #include "db/startup.h"
 #include "runner.h"
 
-/* ---- fleet state, grouped by the file that owns it ---- */
+/* ---- coordinator state, grouped by the file that owns it ---- */
 
 struct queue_ref { /* a queue row's key */
 	int64_t job_no;
@@ -36,7 +36,7 @@ struct loader {
 
 /* lost_rows.c */
 struct lost_rows {
-	fleet_known_fn *is_known;
+	coordinator_known_fn *is_known;
 	void *owner;
 	struct queue_list suspect; /* owned but not in memory at the last scan */
 	int64_t last_scan_mono_ms, next_scan_mono_ms;
@@ -107,9 +107,9 @@ struct stall {
 	int64_t blocker_pid; /* the one that was logged last; ROW_NULL: none */
 };
 
-struct fleet {
+struct coordinator {
 	struct reactor *reactor;
-	struct fleet_events events;
+	struct coordinator_events events;
 	void *owner;
 	char *conninfo;
 	struct runner heartbeat; /* runs nothing else */
@@ -131,7 +131,7 @@ struct fleet {
 	/* adopt.c */
 	int64_t n_orphans, n_parked;
 	bool orphan_events;    /* or parked jobs that must end; neither takes memory for long */
-	bool is_adopting_jobs; /* the last fleet_adopt() asked for some */
+	bool is_adopting_jobs; /* the last coordinator_adopt() asked for some */
 	int64_t count_parked_mono_ms; /* when to count them next */
 
 	/* numbers.c */
@@ -157,31 +157,31 @@ struct fleet {
 	void *left_owner;
 };
 
-/* ---- fleet.c ---- */
-void fleet_queue(struct fleet *, struct op *); /* adds it to the control runner */
-void fleet_get_ready(struct fleet *);	       /* calls `ready` once startup is complete */
-void fleet_fence(struct fleet *, const char *why);
+/* ---- coordinator.c ---- */
+void coordinator_queue(struct coordinator *, struct op *); /* adds it to the control runner */
+void coordinator_get_ready(struct coordinator *); /* calls `ready` once startup is complete */
+void coordinator_fence(struct coordinator *, const char *why);
 
 /* ---- heartbeat.c ---- */
-void fleet_send_heartbeat(struct fleet *); /* unless one is in flight */
-void fleet_heartbeat_lost(struct fleet *); /* its connection broke */
+void coordinator_send_heartbeat(struct coordinator *); /* unless one is in flight */
+void coordinator_heartbeat_lost(struct coordinator *); /* its connection broke */
 
 /* ---- numbers.c ---- */
-void fleet_allocate_numbers(struct fleet *);  /* up to two blocks */
-void fleet_create_partitions(struct fleet *); /* once a day */
+void coordinator_allocate_numbers(struct coordinator *);  /* up to two blocks */
+void coordinator_create_partitions(struct coordinator *); /* once a day */
 
 /* ---- end.c ---- */
 /* Ends the workers whose lease ended at or before @expired_by, a timestamptz as text. */
-void fleet_reap(struct fleet *, struct str expired_by);
+void coordinator_reap(struct coordinator *, struct str expired_by);
 
 /* ---- adopt.c ---- */
-void fleet_count_orphans(struct fleet *);
-void fleet_count_parked(struct fleet *); /* only when due */
+void coordinator_count_orphans(struct coordinator *);
+void coordinator_count_parked(struct coordinator *); /* only when due */
 
 /* ---- lost_rows.c ---- */
-void fleet_find_lost_rows(struct fleet *); /* only when due */
+void coordinator_find_lost_rows(struct coordinator *); /* only when due */
 /* Moves the next scan forward, because acknowledgments may have been lost. */
-void fleet_find_lost_rows_soon(struct fleet *);
+void coordinator_find_lost_rows_soon(struct coordinator *);
 
 /* ---- load.c ---- */
 void queue_list_init(struct queue_list *, int n_max); /* frees what it had */
@@ -189,24 +189,24 @@ void queue_list_init(struct queue_list *, int n_max); /* frees what it had */
 void queue_list_add(struct queue_list *, const struct pg_rows *, int i);
 void queue_list_release(struct queue_list *);
 /* Requests as many rows of loader.list as may load now. After the last, the loader is not busy. */
-void load_next(struct fleet *);
+void load_next(struct coordinator *);
 
 /* ---- batch.c ---- */
 /* Reports the ended jobs and wakes those of canceled batches, if there are any. */
-void fleet_update_batches(struct fleet *);
+void coordinator_update_batches(struct coordinator *);
 
 /* ---- reviews.c ---- */
 /* These two add statements to an interactive operation. The event is queued for this worker. The
  * round is an orphan, so any worker with free capacity begins it. */
-void op_add_event(struct fleet *, struct op *, const struct outbox_row *);
+void op_add_event(struct coordinator *, struct op *, const struct outbox_row *);
 void op_add_round(struct op *, const struct round *);
 
 /* ---- rollups.c ---- */
 /* Adds queued jobs to the rollups until few are left. Does nothing if it is already running. */
-void fleet_update_rollups(struct fleet *);
+void coordinator_update_rollups(struct coordinator *);
 
 /* ---- ledger.c ---- */
-void fleet_read_ledger(struct fleet *);
+void coordinator_read_ledger(struct coordinator *);
 void ledger_release(struct ledger *);
 
 #endif

@@ -1,20 +1,20 @@
 /*
- * tests/unit/fleet_fixture.h - workers that share one event loop and the test's PostgreSQL. The
+ * tests/unit/coordinator_fixture.h - workers that share one event loop and the test's PostgreSQL. The
  * test simulates all other workers with plain SQL.
  *
  * The workers send heartbeats in quick succession, but their monotonic clock stands still until the
  * test advances it. So a lease expires only when the test wants it to.
  */
-#ifndef TESTS_FLEET_FIXTURE_H
-#define TESTS_FLEET_FIXTURE_H
+#ifndef TESTS_COORDINATOR_FIXTURE_H
+#define TESTS_COORDINATOR_FIXTURE_H
 
-#include "db/fleet/fleet.h"
+#include "db/coordinator/coordinator.h"
 #include "db/pg/pg.h"
 
 enum { LEASE_MS = 600000, WORKERS = 2, TAKEN = 400 };
 
 struct worker { /* and its callbacks' results */
-	struct fleet *fleet;
+	struct coordinator *coordinator;
 	int n_ready, n_fenced, n_done, n_drained;
 	int64_t worker_id;
 	bool drained;
@@ -35,9 +35,10 @@ struct fixture {
 };
 
 /* Per-test cmocka fixtures; *state is the fixture. */
-int fleet_setup(void **state);
-int fleet_teardown(void **state);
-#define FLEET_TEST(test) cmocka_unit_test_setup_teardown(test, fleet_setup, fleet_teardown)
+int coordinator_setup(void **state);
+int coordinator_teardown(void **state);
+#define COORDINATOR_TEST(test)                                                                     \
+	cmocka_unit_test_setup_teardown(test, coordinator_setup, coordinator_teardown)
 
 void open_worker(struct fixture *, int i, const char *conninfo);
 /* Starts @n_workers and waits until they are ready. */
@@ -55,7 +56,7 @@ void skip_time(int64_t ms);
 /* Advances the clock in steps, and waits for a heartbeat of the first worker after each. */
 bool pass_time(struct fixture *, int64_t ms);
 
-/* Disables the time limit of fleet_leave(), which the worker must have called. */
+/* Disables the time limit of coordinator_leave(), which the worker must have called. */
 void leave_without_limit(struct worker *);
 
 bool first_is_idle(struct fixture *); /* its control connection has no operation */
