@@ -5,11 +5,12 @@
 
 #include "access.h"
 #include "base/os/log.h"
+#include "base/template.h"
+#include "files.h"
 #include "format.h"
 #include "job/content.h"
 #include "pages.h"
 #include "pool.h"
-#include "template.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -193,15 +194,38 @@ static const char *request_own_link(struct ui_request *req)
 	return *link ? link : "?";
 }
 
+static struct str format_for_page(void *req, const char *format, const struct json *value)
+{
+	return format_value(req, format, value);
+}
+
+static struct str translate_for_page(void *req, const char *english)
+{
+	return str_c(translate(req, english));
+}
+
+/* Returns NAME.html without its last line break. */
+static struct str partial_for_page(void *context, const char *name)
+{
+	struct ui_request *req = context;
+
+	return str_trim(ui_file(arena_printf(req->a, "%s.html", name).p));
+}
+
 /* ---- responses ---- */
 
 void request_fragment(struct ui_request *req, int status, const char *template)
 {
+	const struct renderer renderer = {.is_html = true,
+					  .context = req,
+					  .format = format_for_page,
+					  .translate = translate_for_page,
+					  .partial = partial_for_page};
 	struct buf html = BUF(PAGE_BYTES_MAX);
 
 	request_put(req, "lang", language_names[req->language]);
 	json_close(&req->data, '}');
-	template_render(req, arena_printf(req->a, "{{>%s}}\n", template),
+	template_render(&renderer, arena_printf(req->a, "{{>%s}}\n", template),
 			request_parse(req, buf_view(req->data.buf)), &html);
 	if (html.full || req->data.buf->full)
 		request_fail(req, &(struct err){.text = "the page is too large"});

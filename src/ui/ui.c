@@ -2,7 +2,7 @@
  * ui/ui.c - starts the web UI and routes each request to its page.
  *
  * A request passes through base/server/site.c, access.c, the routes in this file, request.c, its
- * page handler and template.c. The web UI starts only if the schema is current and the database
+ * page handler and its template. The web UI starts only if the schema is current and the database
  * login has no more privileges than a reviewer or an operator needs.
  */
 #include "ui/ui.h"

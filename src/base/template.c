@@ -1,10 +1,9 @@
 /*
- * ui/template.c - renders templates. This is the only place where untrusted text is escaped.
+ * base/template.c - renders templates. This is the only place where untrusted text is escaped.
  */
-#include "template.h"
+#include "base/template.h"
 
-#include "files.h"
-#include "format.h"
+#include "base/err.h"
 
 #include <stdio.h>
 
@@ -101,14 +100,14 @@ static size_t count_items(const struct json *value)
 	}
 }
 
-static void put_escaped(struct str text, struct buf *out)
+static void put_text(const struct renderer *renderer, struct str text, struct buf *out)
 {
 	static const char *const entity[UINT8_MAX + 1] = {
 		['&'] = "&amp;", ['<'] = "&lt;", ['>'] = "&gt;", ['"'] = "&quot;", ['\''] = "&#39;",
 	};
 	size_t done = 0;
 
-	for (size_t i = 0; i < text.n; i++) {
+	for (size_t i = 0; renderer->is_html && i < text.n; i++) {
 		if (!entity[(uint8_t)text.p[i]])
 			continue;
 		buf_put(out, text.p + done, i - done);
@@ -118,64 +117,70 @@ static void put_escaped(struct str text, struct buf *out)
 	buf_str(out, str_sub(text, done, text.n));
 }
 
-/* @expression is NAME or NAME|FORMAT. */
-static void put_value(struct ui_request *req, struct str expression, const struct scope *scope,
-		      struct buf *out)
+/* Empty unless @value is a string or a number. It may point into @digits. */
+static struct str text_of(const struct json *value, char digits[JSON_INT_BYTES])
 {
+	if (json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE)
+		return json_number(value, digits);
+	return json_kind(value) == JSON_STRING ? json_str(value) : STR_OF("");
+}
+
+/* @expression is NAME or NAME|FORMAT. */
+static void put_value(const struct renderer *renderer, struct str expression,
+		      const struct scope *scope, struct buf *out)
+{
+	char digits[JSON_INT_BYTES], format[NAME_BYTES_MAX];
 	struct str name;
 
 	str_part(&expression, "|", &name);
-	put_escaped(format_value(req, expression.p ? arena_str(req->a, expression).p : "",
-				 look_up(scope, name)),
-		    out);
+	const struct json *value = look_up(scope, name);
+
+	if (!expression.p) {
+		put_text(renderer, text_of(value, digits), out);
+		return;
+	}
+	snprintf(format, sizeof(format), "%.*s", STR_ARG(expression));
+	put_text(renderer, renderer->format(renderer->context, format, value), out);
 }
 
-static void put_translated(struct ui_request *req, const char *english, const struct scope *scope,
-			   struct buf *out)
+static void put_translated(const struct renderer *renderer, const char *english,
+			   const struct scope *scope, struct buf *out)
 {
-	struct str rest = str_c(translate(req, english)), text;
+	struct str rest = renderer->translate(renderer->context, english), text;
 
 	while (str_part(&rest, "{", &text)) {
-		put_escaped(text, out);
+		put_text(renderer, text, out);
 		if (str_part(&rest, "}", &text))
-			put_value(req, text, scope, out);
+			put_value(renderer, text, scope, out);
 	}
 }
 
-static struct str included(const char *name)
-{
-	char file[NAME_BYTES_MAX + sizeof(".html")];
+static void render(const struct renderer *, struct str, const struct scope *, struct buf *out);
 
-	snprintf(file, sizeof(file), "%s.html", name);
-	return str_trim(ui_file(file));
-}
-
-static void render(struct ui_request *, struct str, const struct scope *, struct buf *out);
-
-static void put_section(struct ui_request *req, const struct tag *tag, struct str body,
+static void put_section(const struct renderer *renderer, const struct tag *tag, struct str body,
 			const struct scope *scope, struct buf *out)
 {
 	struct str wanted = str_c(tag->name), name;
+	char digits[JSON_INT_BYTES];
 
 	str_part(&wanted, "=", &name);
 	const struct json *value = look_up(scope, name);
-	const size_t n =
-		wanted.p ? str_eq(format_value(req, "", value), wanted) : count_items(value);
+	const size_t n = wanted.p ? str_eq(text_of(value, digits), wanted) : count_items(value);
 
 	if (tag->kind == '^' || wanted.p) {
 		if ((n > 0) == (tag->kind == '#'))
-			render(req, body, scope, out);
+			render(renderer, body, scope, out);
 		return;
 	}
 	for (size_t i = 0; i < n; i++) {
 		const struct json *item =
 			json_kind(value) == JSON_ARRAY ? json_item(value, i) : value;
 
-		render(req, body, &(struct scope){.item = item, .outer = scope}, out);
+		render(renderer, body, &(struct scope){.item = item, .outer = scope}, out);
 	}
 }
 
-static void render(struct ui_request *req, struct str rest, const struct scope *scope,
+static void render(const struct renderer *renderer, struct str rest, const struct scope *scope,
 		   struct buf *out)
 {
 	struct tag tag;
@@ -184,26 +189,27 @@ static void render(struct ui_request *req, struct str rest, const struct scope *
 		buf_str(out, tag.before);
 		switch (tag.kind) {
 		case '_':
-			put_translated(req, tag.name, scope, out);
+			put_translated(renderer, tag.name, scope, out);
 			break;
 		case '>':
-			render(req, included(tag.name), scope, out);
+			render(renderer, renderer->partial(renderer->context, tag.name), scope,
+			       out);
 			break;
 		case '#':
 		case '^':
-			put_section(req, &tag, take_section(&rest, tag.name), scope, out);
+			put_section(renderer, &tag, take_section(&rest, tag.name), scope, out);
 			break;
 		case '/':
 			BUG("a template closes the section %s, which is not open", tag.name);
 		default:
-			put_value(req, str_c(tag.name), scope, out);
+			put_value(renderer, str_c(tag.name), scope, out);
 		}
 	}
 	buf_str(out, rest);
 }
 
-void template_render(struct ui_request *req, struct str template, const struct json *data,
+void template_render(const struct renderer *renderer, struct str template, const struct json *data,
 		     struct buf *out)
 {
-	render(req, template, &(struct scope){.item = data}, out);
+	render(renderer, template, &(struct scope){.item = data}, out);
 }
