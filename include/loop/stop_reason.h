@@ -19,6 +19,8 @@
  * Each row has a reason, its outcome, and a description in English and Japanese. If two reasons
  * apply, the earlier one wins. The worker reports `expired` and the reasons after it through a
  * `stopped` input; the loop determines all others.
+ *
+ * Only version 0.1.0 ended jobs with `contradiction` and `not_converging`. Its rows keep them.
  */
 /* clang-format off */
 #define STOP_REASONS(X) \

@@ -406,11 +406,8 @@ static void on_critique(struct loop *loop, const struct call *call)
 	}
 
 	/* The similarity of two critiques is an estimate, and a replayed step went on. */
-	const enum stop_reason stuck =
-		loop->journal.is_replay ? STOP_NONE : stuck_critique(history, critique);
-
-	if (stuck != STOP_NONE)
-		give_up(loop, stuck);
+	if (!loop->journal.is_replay && stuck_critique(history, critique))
+		give_up(loop, STOP_repeated_critique);
 	else
 		refine_if_allowed(loop, draft);
 }

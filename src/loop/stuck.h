@@ -16,18 +16,7 @@ bool stuck_draft(const struct history *, const struct draft *refined);
  */
 bool critique_repeats(struct arena *a, const struct critique *before, const struct critique *now);
 
-/* Like critique_repeats(), for the first 500 bytes of two issues. */
-bool issue_repeats(struct arena *a, const struct issue *before, const struct issue *now);
-
-/* Compares a critique with the earlier ones. Returns the first reason that applies, or STOP_NONE.
- *
- *	contradiction      it flags an edit, and suggests the words that the edit removed
- *	repeated_critique  it repeats an earlier critique, or flags the last edit again
- *	                   in the same category
- *	not_converging     the last two critiques follow refinements and have only new issues,
- *	                   all exactly at the threshold, and their number does not decrease
- *
- * A span is tracked through edits, but not through a rewrite. */
-enum stop_reason stuck_critique(const struct history *, const struct critique *now);
+/* Whether a critique repeats an earlier one, or flags the last edit again in the same category. */
+bool stuck_critique(const struct history *, const struct critique *now);
 
 #endif

@@ -426,7 +426,9 @@ static bool plays(const char *path, bool covered[N_STOP_REASONS])
 
 int main(int argc, char **argv)
 {
-	bool covered[N_STOP_REASONS] = {false}, all = true, all_met = true;
+	/* Only version 0.1.0 ended jobs for these two reasons. */
+	bool covered[N_STOP_REASONS] = {[STOP_contradiction] = true, [STOP_not_converging] = true};
+	bool all = true, all_met = true;
 	char **path = argv + 1;
 	size_t n = (size_t)argc - 1;
 	glob_t found = {0};

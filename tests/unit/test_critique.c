@@ -662,19 +662,6 @@ static void japanese_is_compared_by_characters(void **state)
 	assert_true(repeats(says("", "敬語が不自然"), says("", "敬語が不自然")));
 }
 
-static void one_issue_is_compared_with_one(void **state)
-{
-	const struct issue day = says("on Monday", "The order says Tuesday, as the source tells."),
-			   again = says("On Monday", "The order says Tuesday, as the source tells"),
-			   other = says("your order", "Name the parcel."), none = says("", ""),
-			   word = says("", "Wrong");
-
-	assert_true(issue_repeats(arena, &day, &again));
-	assert_false(issue_repeats(arena, &day, &other));
-	assert_false(issue_repeats(arena, &none, &none));
-	assert_false(issue_repeats(arena, &word, &word));
-}
-
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
@@ -709,7 +696,6 @@ int main(void)
 		T(converging_is_not_repeating),
 		T(empty_and_one_word_critiques_are_like_no_other),
 		T(japanese_is_compared_by_characters),
-		T(one_issue_is_compared_with_one),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

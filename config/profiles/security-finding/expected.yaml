@@ -58,7 +58,7 @@
 # Three critiques, and each finds something new: a person decides.
 - id: not-converging
   outcome: escalated
-  stop_reason: not_converging
+  stop_reason: max_iterations
   responses:
     - generator: '{"verdict": "true positive", "assessment": "cross-site-scripting at app/view.py:7 is real. The name is put into the page without being escaped."}'
     - critic: '{"issues": ["Nothing shows that the name goes out as it came in: the value of settings.ESCAPE is unknown."], "score": 3, "verdict": "fail"}'
