@@ -33,7 +33,8 @@ select 'I2' as invariant, job_no, null::int as step_no, 'queue' as "table",
 from job j
 where not exists (select from outcome o where o.job_no = j.job_no)
 	and not exists (select from queue t where t.job_no = j.job_no and t.kind = 'run')
-	and not exists (select from step s where s.job_no = j.job_no and s.action like 'finish %')
+	and not exists (select from step s where s.job_no = j.job_no and not exists (
+		select from v_opened_call o where (o.job_no, o.step_no) = (s.job_no, s.step_no)))
 	and (baseline_no is null or salt is not null)
 union all
 select 'I2', job_no, null, 'queue', 'the job has ended but is still in the queue'
@@ -63,6 +64,10 @@ from step s join job j using (job_no) where s.profile_sha <> j.profile_sha
 union all
 select 'I3', job_no, null, 'profile', 'the profile version of the job was changed or deleted'
 from job where (profile_sha, profile) not in (select profile_sha, name from version)
+union all
+select 'I3', job_no, step_no, 'model_set', 'the models of the step were changed or deleted'
+from step where model_set is not null and model_set not in (
+	select sha from model_set where sha = sha256(convert_to(body, 'UTF8')))
 union all
 select 'I3', null, null, 'critic_input_baseline', 'a baseline belongs to no profile version'
 from critic_input_baseline b

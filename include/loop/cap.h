@@ -21,11 +21,14 @@ int64_t cap_for_figures(const struct history *, const struct call *);
  * the result may still exceed the budget. */
 void cap_fit(const struct history *, int64_t by_tokens, int64_t by_money, struct call *);
 
-/* Records the reasoning tokens of this response, to size the job's later calls. */
-void cap_learn(struct history *, const struct call *, const struct response *);
+/* Estimates the reasoning tokens of an LLM's response; 0 if they are within the estimate's error. */
+int64_t cap_reasoning_tokens(const struct history *, const struct call *, const struct response *);
+
+/* Records them, to size the job's later calls. */
+void cap_learn(struct history *, const struct call *, int64_t reasoning_tokens);
 
 /* Raises the cap after a truncated response. Returns false if it is already the model's maximum. */
-bool cap_widen(const struct history *, const struct response *, struct call *);
+bool cap_widen(const struct history *, int64_t reasoning_tokens, struct call *);
 
 /*
  * Returns the call's deadline, in ms of the job's active time. It leaves time for the calls that

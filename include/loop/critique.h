@@ -63,11 +63,13 @@ void critique_read(struct arena *a, const struct profile *, const struct job *,
 		   const struct nonce *, struct str response, const struct draft *,
 		   struct critique *out);
 
-/* Like critique_read(), for a stored step. What may surround a pass differs between versions, so
- * @was_valid decides that. This releases nothing, because a replayed step did not end its job. */
-void critique_replay(struct arena *a, const struct profile *, const struct job *,
-		     const struct nonce *, struct str response, const struct draft *,
-		     bool was_valid, struct critique *out);
+/* Sets the accounts of a valid, stored critique of @draft from accounts_json(), in @a. Returns false
+ * unless there is one for each derived figure. */
+bool accounts_restore(struct arena *a, const struct draft *draft, struct str json,
+		      struct critique *) MUST_CHECK;
+
+/* Sets is_about_figure, which is not stored, in @issue: the critique's restored issues. */
+void accounts_mark_issues(const struct draft *, const struct critique *, struct issue *issue);
 
 /* Whether accounts, ratings, verdict and score let the draft pass. */
 bool critique_passes(const struct profile *, const struct critique *);

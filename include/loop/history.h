@@ -24,14 +24,11 @@ struct writer {
 	const struct writer *next;
 };
 
-struct journal; /* loop/journal.h */
-
 struct history {
 	struct arena *arena;
 	const struct job *job;
 	const struct profile *profile;
 	struct evidence *evidence; /* cached job_evidence(); if NULL, recomputed for each draft */
-	struct journal *journal;   /* of the latest step; NULL outside the loop */
 
 	struct draft draft[LOOP_DRAFTS];
 	int n_draft;
@@ -80,12 +77,8 @@ struct defects history_find_defects(const struct history *, const struct answer 
 /* Returns *n passed results in the history's arena, one for each check that applies to the job. */
 struct check_result *history_new_results(const struct history *, int *n);
 
-/* Whether the step in progress is being replayed from its journal. */
-bool history_is_replaying(const struct history *);
-
 /* Runs all checks of the profile and the job on a draft that has its text and fields, finds all
- * spans of their failures, and gathers its figures. A replay loads all of these instead. The draft
- * must live until the step's rows are built. */
+ * spans of their failures, and gathers its figures. */
 void history_check_draft(const struct history *, struct draft *);
 
 /* Adds a copy of a checked draft, and numbers it. */
@@ -99,9 +92,8 @@ const struct draft *history_add_draft(struct history *, const struct draft *);
  */
 int history_best_draft(const struct history *);
 
-/* Adds a tool's result. A failed run becomes an invalid critique with the output in `reasons`. */
-const struct critique *history_add_tool_result(struct history *, const struct call *,
-					       const struct response *);
+/* Adds a copy of a tool's findings. */
+const struct critique *history_add_tool_result(struct history *, const struct critique *);
 
 /* Returns a draft's results from the first *n tools of the profile, or NULL if there are none. */
 const struct critique *history_tool_results(const struct history *, int draft_no, int *n);
@@ -109,8 +101,8 @@ const struct critique *history_tool_results(const struct history *, int draft_no
 /* Counts a draft's tool findings of at least @severity, and copies them to @issue if not NULL. */
 int history_findings(const struct history *, int draft_no, int64_t severity, struct issue *issue);
 
-/* Adds an empty critique for the caller to fill. */
-struct critique *history_add_critique(struct history *);
+/* Adds a copy of a critique. */
+struct critique *history_add_critique(struct history *, const struct critique *);
 
 /* Whether the job supplied this draft together with issues, in which case it has no critique. */
 bool history_has_given_issues(const struct history *, int draft_no);

@@ -3,7 +3,7 @@
  *
  * The loop is pure: it uses no I/O, clock, randomness or state outside the job's arena. Because it
  * is deterministic, the audit trail can be replayed to resume a job. A replay repeats only the
- * loop's decisions: it loads check results, estimates and costs from the stored step.
+ * loop's decisions; see record/replay.h.
  *
  * The caller must follow three rules:
  *
@@ -19,21 +19,19 @@
 #ifndef LOOP_LOOP_H
 #define LOOP_LOOP_H
 
-#include "loop/history.h"
 #include "loop/prompt.h"
+#include "loop/reading.h"
 
 struct loop; /* lives in the job's arena, so there is no loop_free() */
 
 /* Borrows the job and the profile for the lifetime of the arena. Call job_bind() first. */
 struct loop *loop_new(struct arena *, const struct job *, const struct profile *);
 
-/*
- * Runs one step. The pointers in *out remain valid until the next step.
- *
- * Returns ST_DIVERGED if the input is impossible in this state, such as a response to a call that
- * is not open, or if its stored journal is malformed. In a live job that is a bug; in a replay,
- * another version wrote the audit trail.
- */
+/* Whether the input is possible in the loop's state. A response to a call that is not open is not. */
+bool loop_accepts(const struct loop *, const struct loop_input *);
+
+/* Runs one step. The pointers in *out remain valid until the next step. Returns ST_DIVERGED, and
+ * changes nothing, unless the loop accepts the input. */
 enum status loop_step(struct loop *, const struct loop_input *, struct loop_output *out) MUST_CHECK;
 
 /* Returns the call that is awaiting a response, or NULL if the job has not started or has ended. */

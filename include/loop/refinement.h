@@ -20,7 +20,7 @@
 #ifndef LOOP_REFINEMENT_H
 #define LOOP_REFINEMENT_H
 
-#include "loop/history.h"
+#include "loop/reading.h"
 
 enum { FLAGS_MAX = 128 }; /* per refinement; the rest waits for the next iteration */
 
@@ -67,6 +67,13 @@ bool refinement_shares_spans(const struct issue *, const struct issue *);
  * Returns the defects that left spans open; `kinds` is 0 if the refinement is complete. */
 struct defects refinement_apply(const struct history *, struct refinement *, const struct call *,
 				struct str response, struct refinement_result *out);
+
+/* Returns the *n edits that have been accepted, in @a. A rewrite has none. */
+const struct edit *refinement_edits(struct arena *a, const struct refinement *, int *n);
+
+/* In a replay, does to the refinement what the stored step did. If that step added a draft, it
+ * becomes the result. */
+void refinement_restore(const struct history *, struct refinement *, const struct reading *stored);
 
 /* Returns the result of a hard check that @before passes and @after fails, or NULL. */
 const struct check_result *refinement_broken_check(const struct draft *before,

@@ -2,8 +2,8 @@
  * loop/step.h - one step of a job: an input, its parsed result, and the loop's decision.
  *
  * A step is the unit of storage, of replay and of the hash chain. A struct loop_input goes into
- * loop_step(), and a struct loop_output comes out. record/step_rows.h converts between
- * them and the rows of the audit trail.
+ * loop_step(), and a struct loop_output comes out. record/step_rows.h turns both into rows
+ * of the audit trail, and record/replay.h turns the rows back into an input.
  */
 #ifndef LOOP_STEP_H
 #define LOOP_STEP_H
@@ -49,13 +49,9 @@ struct loop_input {
 
 	/* For started and resumed: the new model of each role, borrowed; NULL if unchanged. */
 	const struct model *models;
-	/* `models` in stored form. step_input() sets only this; its caller parses it. */
-	struct str models_json;
+	struct str models_json; /* the same in stored form, for the audit trail */
 
-	/* In a replay, what the step's row has stored. The journal is borrowed until step_compare(). */
-	bool is_stored;
-	struct str journal;
-	int64_t stored_micro_usd;
+	const struct stored_step *stored; /* in a replay, see loop/reading.h; else NULL */
 
 	/* If not NULL, a live step that opens a call leaves the call's prompt here. The step has to
 	 * render it for the cost estimate, so this saves the caller a loop_prompt(). */
@@ -102,6 +98,9 @@ struct draft {
 struct draft draft_of_answer(const struct answer *);
 /* The reverse. It borrows from the draft. */
 struct answer answer_of_draft(const struct draft *);
+
+/* Counts the failures among a draft's results, and computes its normalized hash. */
+void draft_summarize(struct draft *);
 
 /* The parts of a draft are its fields. A draft without fields is one part. */
 int draft_parts(const struct draft *);
@@ -193,6 +192,8 @@ struct finish {
 /* The result of loop_step(): the parsed input, and either a call or a finish. */
 struct loop_output {
 	int step_no;
+	const struct reading *reading;	 /* NULL if the job ends without its loop */
+	int n_denied;			 /* calls that a limit prevented in this step */
 	const struct draft *draft;	 /* made by this step, or NULL */
 	const struct critique *critique; /* read by this step, also a tool's findings; or NULL */
 	const struct refinement_result *refinement; /* of a refiner's response, or NULL */

@@ -35,6 +35,7 @@ enum column_use {
 	USE_UNHASHED, /* a salt, or the row's own hash */
 	USE_PLAIN,
 	USE_PERSONAL, /* personal data, or an unsalted hash of it; NULL once erased */
+	USE_ADDED,    /* plain, but left out if it is NULL, so that older rows keep their hashes */
 	USE_ID,	      /* a job's id: plain, but personal if it is a hash of the job's content */
 };
 
@@ -73,8 +74,9 @@ struct table {
  *	I(type, name)  a job's id
  *	U(type, name)  unhashed
  *	T(name)        a plain time; its member is named NAME_ms
+ *	A(type, name)  plain, and added after 0.1.0
  */
-#define JOB_ROW(H, P, I, U, T) \
+#define JOB_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(TEXT, source) I(TEXT, id) H(BIGINT, revision) \
 	H(TEXT, batch) H(TEXT, tenant) P(TEXT, data_subject) \
 	P(TEXT, tags)       /* a JSON array, or NULL */ \
@@ -94,7 +96,7 @@ struct table {
 	U(SHA, hash)        /* the start of the chain */
 
 /* A job's idempotency key. It is derived from the job's row, and outlives that row's partition. */
-#define KEY_ROW(H, P, I, U, T) \
+#define KEY_ROW(H, P, I, U, T, A) \
 	H(UUID, key) \
 	P(SHA, sha)         /* content_sha() */ \
 	H(BIGINT, job_no) \
@@ -103,11 +105,11 @@ struct table {
 	H(UUID, first_key)  /* the key of revision 0 */
 
 /* Most columns are the members of struct loop_input and struct loop_output, see loop/step.h. */
-#define STEP_ROW(H, P, I, U, T) \
+#define STEP_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(TEXT, input) H(SHA, profile_sha) \
 	H(SMALLINT, call_no) H(BIGINT, worker_id) T(at) H(BIGINT, active_ms) \
 	H(TEXT, stop) H(SMALLINT, lost) \
-	H(TEXT, models)      /* the models from here on, as JSON by role */ \
+	H(TEXT, models)      /* only 0.1.0 set it, to the body of model_set */ \
 	H(SMALLINT, n_maybe_billed) \
 	H(SMALLINT, intents) /* 1: this row is the intent of the action's call */ \
 	/* The response. */ \
@@ -126,13 +128,15 @@ struct table {
 	H(BYTES, attempt_sha) H(BYTES, draft_sha) H(BYTES, critique_sha) H(BYTES, issue_sha) \
 	U(SHA, hash)         /* follows the hash of the step before, or of the job */ \
 	P(TEXT, journal)     /* what a replay loads; NULL in a job's last step */ \
-	H(TEXT, provider_batch) H(BIGINT, saved_micro_usd)
+	H(TEXT, provider_batch) H(BIGINT, saved_micro_usd) \
+	A(TEXT, next_role) A(SMALLINT, next_call_no) /* of the call that the action opens */ \
+	A(BYTES, model_set)  /* the hash of the models from here on */
 
 /* What happened to a call between two steps. A row is an intent, or it closes the intent before it:
  * `reason` is one of these words, or the class of a failure. */
 #define ATTEMPT_INTENT "intent"
 #define ATTEMPT_WITHDRAWN "withdrawn" /* nothing was sent */
-#define ATTEMPT_ROW(H, P, I, U, T) \
+#define ATTEMPT_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(SMALLINT, call_no) \
 	H(INTEGER, attempt_no) /* counts the call's rows from 1 */ \
 	H(BIGINT, worker_id) T(at) H(TEXT, reason) H(SMALLINT, http_status) H(BIGINT, latency_ms) \
@@ -140,7 +144,7 @@ struct table {
 	H(INTEGER, step_no)    /* the next step, which adds the row to the chain */ \
 	H(SHA, seal)
 
-#define DRAFT_ROW(H, P, I, U, T) \
+#define DRAFT_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(SMALLINT, draft_no) H(INTEGER, step_no) H(SMALLINT, from_draft_no) \
 	P(TEXT, body) \
 	P(TEXT, checks) /* a JSON array of {name, type, hard, severity, status, detail, at, n} */ \
@@ -150,21 +154,21 @@ struct table {
 	H(INTEGER, n_bytes) H(INTEGER, n_changed) H(TEXT, origin) \
 	H(TEXT, fields) /* a JSON object {NAME: [offset in body, bytes]}, or NULL */
 
-#define CRITIQUE_ROW(H, P, I, U, T) \
+#define CRITIQUE_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, draft_no) \
 	H(BOOLEAN, valid) P(TEXT, invalid_reason) H(SMALLINT, score) H(TEXT, verdict) \
 	P(TEXT, reasons) P(TEXT, figures) /* accounts_json() */ \
 	H(SHA, seal) \
 	H(SMALLINT, n_issue) H(TEXT, shape) H(INTEGER, n_cut) H(SMALLINT, n_unlisted)
 
-#define ISSUE_ROW(H, P, I, U, T) \
+#define ISSUE_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, n) \
 	P(TEXT, category) H(SMALLINT, severity) \
 	H(INTEGER, at) H(INTEGER, length) /* bytes of the draft; NULL: it has no span there */ \
 	P(TEXT, snippet) P(TEXT, suggestion) H(SHA, seal) P(TEXT, source) \
 	P(TEXT, invalid_citation) H(BOOLEAN, is_ambiguous)
 
-#define OUTCOME_ROW(H, P, I, U, T) \
+#define OUTCOME_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(TEXT, outcome) H(TEXT, stop_reason) \
 	H(SMALLINT, draft_no) H(SMALLINT, score) H(SMALLINT, n_iterations) H(SMALLINT, n_calls) \
 	H(BIGINT, input_tokens) H(BIGINT, cached_tokens) H(BIGINT, output_tokens) \
@@ -176,22 +180,22 @@ struct table {
 	H(BOOLEAN, one_shot_passes) H(BIGINT, one_shot_micro_usd) /* see src/loop/one_shot.h */
 
 /* The text for the recipient. Its hash follows that of the last step, or of the final decision. */
-#define OUTPUT_ROW(H, P, I, U, T) \
+#define OUTPUT_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) P(TEXT, body) H(TEXT, fields) /* as in a draft */ \
 	P(TEXT, figures) /* of a reviewer's edit, as in a draft */ \
 	H(SHA, seal) U(SHA, hash)
 
 /* An event. Its hash is chained to the outcome's head or the dead letter's hash. Early events are
  * not chained. */
-#define OUTBOX_ROW(H, P, I, U, T) \
+#define OUTBOX_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(TEXT, kind) P(UUID, event_id) H(TEXT, topic) P(BYTES, key) \
 	P(BYTES, payload) /* NULL for a dead letter, whose own row has the bytes */ \
 	H(SHA, seal) H(TEXT, traceparent) U(SHA, hash)
 
-#define SENT_ROW(H, P, I, U, T) \
+#define SENT_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(TEXT, kind) H(INTEGER, partition) H(BIGINT, offset) T(at) U(SHA, hash)
 
-#define DEAD_LETTER_ROW(H, P, I, U, T) \
+#define DEAD_LETTER_ROW(H, P, I, U, T, A) \
 	H(BIGINT, dead_letter_no) /* from the job number sequence; its key in outbox and queue */ \
 	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, partition) H(BIGINT, offset) \
 	P(SHA, value_sha)         /* for a null value, that of the empty text */ \
@@ -205,19 +209,19 @@ struct table {
 
 /* SQL functions write these three. Their chain is: outcome, decision 0, revocation 0, decision 1,
  * ..., review_end. */
-#define DECISION_ROW(H, P, I, U, T) \
+#define DECISION_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(INTEGER, n) H(UUID, decision_id) H(TEXT, verdict) H(TEXT, reviewer) \
 	H(TEXT, login) T(at) T(due_at) P(SHA, draft_sha) P(TEXT, body) H(TEXT, fields) \
 	P(TEXT, note) H(TEXT, override) H(SHA, seal) U(SHA, hash)
 
-#define REVOCATION_ROW(H, P, I, U, T) \
+#define REVOCATION_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(INTEGER, n) H(TEXT, reason) H(TEXT, detail) T(at) U(SHA, hash)
 
-#define REVIEW_END_ROW(H, P, I, U, T) \
+#define REVIEW_END_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(TEXT, reason) H(INTEGER, n) T(at) U(SHA, hash)
 
 /* erase() writes it. */
-#define ERASURE_ROW(H, P, I, U, T) \
+#define ERASURE_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(TEXT, login) T(at) H(BOOLEAN, is_pruned)
 
 /* The C type of each column type, as a declaration of @name. */
@@ -235,7 +239,7 @@ struct table {
 /* Each column becomes a member of its row's struct. */
 #define ROW_FIELD(type, name) ROW_##type(name);
 #define ROW_TIME_FIELD(name) ROW_TIME(name##_ms);
-#define ROW(LIST) {LIST(ROW_FIELD, ROW_FIELD, ROW_FIELD, ROW_FIELD, ROW_TIME_FIELD)}
+#define ROW(LIST) {LIST(ROW_FIELD, ROW_FIELD, ROW_FIELD, ROW_FIELD, ROW_TIME_FIELD, ROW_FIELD)}
 
 struct job_row ROW(JOB_ROW);
 struct key_row ROW(KEY_ROW);
@@ -275,7 +279,8 @@ void job_row_seal(struct job_row *);
 struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTES]);
 
 /* SHA-256 over canonical fields (base/digest.h): "draftmill/TABLE/2", @previous (NULL is null),
- * then the plain columns in table order. Times are Unix milliseconds, and booleans are 0 or 1. */
+ * then the plain columns in table order, then the name and value of each added column that is not
+ * NULL. Times are Unix milliseconds, and booleans are 0 or 1. */
 void row_digest(const struct table *, const void *row, const uint8_t *previous,
 		uint8_t out[SHA_BYTES]);
 /* Like row_digest(), over "draftmill/seal/2", @salt and the personal columns. */

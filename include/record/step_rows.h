@@ -1,5 +1,5 @@
 /*
- * record/step_rows.h - converts a step of the loop to audit trail rows, and a row back to its input.
+ * record/step_rows.h - converts a step of the loop to audit trail rows.
  */
 #ifndef RECORD_STEP_ROWS_H
 #define RECORD_STEP_ROWS_H
@@ -7,9 +7,16 @@
 #include "loop/history.h"
 #include "record/output.h"
 
+/* The model of each role, as role_models_json(). All steps with these models share the row. */
+struct model_set_row {
+	uint8_t sha[SHA_BYTES]; /* of the body */
+	struct str body;
+};
+
 /* The rows of one step, in the job's arena. A pointer is NULL if the step has no such row. */
 struct step_rows {
 	struct step_row step;
+	const struct model_set_row *model_set; /* that step.model_set refers to */
 	const struct draft_row *draft;
 	const struct critique_row *critique;
 	const struct issue_row *issue;
@@ -34,17 +41,5 @@ struct chain chain_from(const uint8_t hash[SHA_BYTES]);
 void step_rows(const struct history *, const struct loop_input *, const struct loop_output *,
 	       int64_t job_no, int64_t worker_id, bool intent, const struct chain *,
 	       struct step_rows *rows);
-
-/* During replay, verifies that the loop decided as it did in the stored step: the same action,
- * text, candidate, score and severities. Wording is never compared. On ST_DIVERGED, *err describes
- * the difference. */
-enum status step_compare(const struct history *, const struct loop_output *,
-			 const struct step_row *stored, struct err *err) MUST_CHECK;
-
-/* Converts a stored row back to its input, parsing the response again with the API adapter of
- * @model, which is NULL if no call is involved. Returns ST_DIVERGED if the row has an unknown
- * value. */
-enum status step_input(struct arena *, const struct step_row *, const struct model *,
-		       struct loop_input *out, struct err *) MUST_CHECK;
 
 #endif

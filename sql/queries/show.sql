@@ -142,15 +142,14 @@ select json_build_object(
 			select attempt_no, at, reason, http_status, latency_ms, detail
 			from draftmill.attempt where job_no = $1::bigint
 				and call_no = o.call_no) a) as attempts
-	from (select split_part(words, ' ', 2)::int as call_no,
-				min(split_part(words, ' ', 1)) as role, min(at) as at
-			from draftmill.step, string_to_table(substr(action, 6), ', ') words
-			where job_no = $1::bigint and action like 'call %' group by 1) o
+	from (select call_no, min(role) as role, min(at) as at
+			from draftmill.v_opened_call where job_no = $1::bigint group by 1) o
 		left join draftmill.step s on s.job_no = $1::bigint and s.call_no = o.call_no) x),
 'takeovers', (select coalesce(json_agg(x order by step_no), '[]') from (
 	select step_no, at, worker_id, (lost & 255) + (lost >> 8) as n_lost,
-		trim_scale(cost_micro_usd / 1e6) as cost_usd, requested_model, models::json
-	from draftmill.step where job_no = $1::bigint and input = 'resumed') x),
+		trim_scale(cost_micro_usd / 1e6) as cost_usd, requested_model, m.models
+	from draftmill.step left join draftmill.v_model_change m using (job_no, step_no)
+	where job_no = $1::bigint and input = 'resumed') x),
 'outcome', (select row_to_json(x) from (
 	select outcome, stop_reason,
 		concat($2::json ->> stop_reason, $4::text || cap) as reason, stakes_rule,

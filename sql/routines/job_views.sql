@@ -13,33 +13,42 @@ select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no,
 from step s join job j using (job_no)
 where s.call_no is not null;
 
+-- One row for each step that opens or reopens a call. 0.1.0 recorded the call only in `action`, as
+-- in `call critic 1`, and nothing else may take that column apart.
+create or replace view v_opened_call as
+select job_no, step_no, coalesce(next_call_no, split_part(action, ' ', 3)::int) as call_no,
+	coalesce(next_role, split_part(action, ' ', 2)) as role, intents > 0 as has_intent,
+	worker_id, at
+from step
+where next_role is not null or starts_with(action, 'call ');
+
+-- One row for each step that switches models. 0.1.0 stored them in the step itself.
+create or replace view v_model_change as
+select s.job_no, s.step_no, coalesce(m.body, s.models)::json as models
+from step s left join model_set m on m.sha = s.model_set
+where s.model_set is not null or s.models is not null;
+
 -- One row for each failed attempt. The model comes from the latest preceding `resumed` step, or
 -- else from the job's profile.
 create or replace view v_failure as
 select a.job_no, j.batch, a.call_no, c.role,
-	coalesce((select s.models::json from step s
-		where s.job_no = a.job_no and s.step_no < a.step_no and s.models is not null
-		order by s.step_no desc limit 1), p.body::json -> 'models') #>> array[c.role, 'id']
+	coalesce((select m.models from v_model_change m
+		where m.job_no = a.job_no and m.step_no < a.step_no
+		order by m.step_no desc limit 1), p.body::json -> 'models') #>> array[c.role, 'id']
 		as requested_model,
 	a.reason as class, a.http_status, a.at
 from attempt a join job j using (job_no)
 left join profile p using (profile_sha)
 left join lateral (
-	select split_part(w.words, ' ', 1) as role
-	from step s cross join lateral string_to_table(substr(s.action, 6), ', ') as w (words)
-	where s.job_no = a.job_no and s.action like 'call %'
-		and split_part(w.words, ' ', 2)::int = a.call_no
-	order by s.step_no limit 1) c on true
+	select o.role from v_opened_call o where o.job_no = a.job_no and o.call_no = a.call_no
+	limit 1) c on true
 where a.reason not in ('intent', 'withdrawn');
 
--- One row for each intent. Once an intent is committed, its call may have been sent. A step carries
--- the intent for call i of its action if bit i of `intents` is set; attempt_no is then 0.
+-- One row for each intent. Once an intent is committed, its call may have been sent. If a step carries
+-- the intent for the call that it opens, attempt_no is 0.
 create or replace view v_intent as
-select s.job_no, s.step_no, split_part(c.words, ' ', 2)::int as call_no, 0 as attempt_no,
-	split_part(c.words, ' ', 1) as role, s.worker_id, s.at
-from step s
-cross join lateral string_to_table(substr(s.action, 6), ', ') with ordinality as c (words, i)
-where s.action like 'call %' and (s.intents >> (c.i::int - 1)) & 1 = 1
+select job_no, step_no, call_no, 0 as attempt_no, role, worker_id, at
+from v_opened_call where has_intent
 union all
 select a.job_no, null, a.call_no, a.attempt_no, null, a.worker_id, a.at
 from attempt a where a.reason = 'intent';
@@ -140,5 +149,6 @@ grant execute on routine job_issues, jobs_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_call, v_failure, v_figure, v_intent, v_job, v_job_label
+grant select on v_call, v_failure, v_figure, v_intent, v_job, v_job_label, v_model_change,
+	v_opened_call
 	to draftmill_worker, draftmill_operator, draftmill_reader;

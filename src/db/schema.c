@@ -12,7 +12,8 @@ enum { ROUTINES_VERSION = 2 };
 #define MIGRATIONS(X) \
 	X(migrations, 0001_initial) \
 	X(migrations, 0002_submissions) \
-	X(migrations, 0003_provider_batch_outage)
+	X(migrations, 0003_provider_batch_outage) \
+	X(migrations, 0004_step_columns)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \

@@ -90,40 +90,37 @@ static bool opens_answer(const struct call *call, struct str text)
 	return str_starts(text, "{") || str_starts(text, "```");
 }
 
-/* Estimates the reasoning tokens, because many servers do not report them separately. If the
- * reasoning is inline before the answer, all output counts. Used only to size later calls. */
-static int64_t reasoning_tokens(const struct call *call, const struct response *response)
+/* Many servers do not report reasoning separately. If it is inline before the answer, all output
+ * counts. */
+int64_t cap_reasoning_tokens(const struct history *history, const struct call *call,
+			     const struct response *response)
 {
 	const struct str text = str_trim(response->text);
 	int64_t out = response->usage.out;
 
 	if (response->class == RESPONSE_truncated && (out < 0 || text.n == 0))
 		out = call->max_output_tokens;
-	return opens_answer(call, text) ? out - cost_estimate_tokens(call->model, (int64_t)text.n)
-					: out;
+	if (opens_answer(call, text))
+		out -= cost_estimate_tokens(call->model, (int64_t)text.n);
+	return out > text_tokens(history, call) / 2 ? out : 0;
 }
 
-void cap_learn(struct history *history, const struct call *call, const struct response *response)
+void cap_learn(struct history *history, const struct call *call, int64_t reasoning_tokens)
 {
 	const struct profile *profile = history->profile;
 
-	if (call->role == ROLE_TOOL)
-		return;
-	const int64_t seen = reasoning_tokens(call, response);
-	if (seen <= text_tokens(history, call) / 2) /* within the estimate's error */
-		return;
 	for (int role = 0; role < N_ROLES; role++)
 		if (str_eq(profile->model[role].name, call->model->name))
 			history->reasoning_tokens[role] =
-				MAX(history->reasoning_tokens[role], seen);
+				MAX(history->reasoning_tokens[role], reasoning_tokens);
 }
 
 /* Adds the text's token cap again. If reasoning crowded out the text, we cannot know how much more
  * it needed, and there is no third call, so the repeat gets the highest cap allowed. */
-bool cap_widen(const struct history *history, const struct response *response, struct call *call)
+bool cap_widen(const struct history *history, int64_t reasoning_tokens, struct call *call)
 {
 	const int64_t text = text_tokens(history, call);
-	const int64_t left_for_text = call->max_output_tokens - reasoning_tokens(call, response);
+	const int64_t left_for_text = call->max_output_tokens - reasoning_tokens;
 
 	call->needs_ceiling = left_for_text < text / 2;
 	call->min_output_tokens = call->max_output_tokens + text;

@@ -1,13 +1,12 @@
 /*
  * loop/checks.c - runs the checks of a profile and a job on a draft.
  *
- * The loop checks each new draft, unless a replay loads the results from the step's journal. The
- * same checks run on the text that a reviewer views or edits, where each failure is explained.
+ * The loop checks each new draft. The same checks run on the text that a reviewer views or edits,
+ * where each failure is explained.
  */
 #include "loop/failed_checks.h"
 
-#include "base/text.h"
-#include "loop/journal.h"
+#include "loop/history.h"
 
 #include <sys/param.h>
 
@@ -126,18 +125,8 @@ void history_check_draft(const struct history *history, struct draft *draft)
 {
 	struct arena *scratch = arena_new();
 
-	if (!history_is_replaying(history) ||
-	    !journal_recall_draft(history->journal, scratch, draft))
-		run_checks(history, scratch, draft);
-	if (history->journal)
-		history->journal->checked = draft;
-	for (int i = 0; i < draft->n_result; i++) {
-		if (draft->result[i].status == CHECK_FAILED) {
-			draft->n_failed++;
-			draft->n_hard_failed += check_is_hard(&draft->result[i]);
-		}
-	}
-	sha256(text_normalize(scratch, draft->text), draft->normalized_sha);
+	run_checks(history, scratch, draft);
+	draft_summarize(draft);
 	arena_free(scratch);
 }
 

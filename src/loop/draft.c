@@ -1,7 +1,9 @@
 /*
- * loop/draft.c - converts between a draft and its bare text, and lists its parts.
+ * loop/draft.c - converts between a draft and its bare text, summarizes it and lists its parts.
  */
 #include "loop/step.h"
+
+#include "base/text.h"
 
 struct draft draft_of_answer(const struct answer *answer)
 {
@@ -18,6 +20,20 @@ struct answer answer_of_draft(const struct draft *draft)
 			       .field = draft->field,
 			       .n_field = draft->n_field,
 			       .confidence_permille = draft->confidence_permille};
+}
+
+void draft_summarize(struct draft *draft)
+{
+	struct arena *scratch = arena_new();
+
+	for (int i = 0; i < draft->n_result; i++) {
+		if (draft->result[i].status == CHECK_FAILED) {
+			draft->n_failed++;
+			draft->n_hard_failed += check_is_hard(&draft->result[i]);
+		}
+	}
+	sha256(text_normalize(scratch, draft->text), draft->normalized_sha);
+	arena_free(scratch);
 }
 
 int draft_parts(const struct draft *draft)

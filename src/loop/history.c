@@ -4,36 +4,19 @@
  */
 #include "loop/history.h"
 
-#include "base/text.h"
 #include "job/anchor.h"
 #include "job/given.h"
-#include "loop/journal.h"
 
 /* ---- drafts ---- */
 
-bool history_is_replaying(const struct history *history)
-{
-	return history->journal && history->journal->is_replay;
-}
-
-static struct str find_defect(const struct history *history, const struct answer *text)
+struct defects history_find_defects(const struct history *history, const struct answer *text)
 {
 	const struct draft_defect found =
 		output_find_defect(history->arena, history->profile, history->job, text);
-
-	return found.field.p ? found.sentence[history->job->spec.language] : str_c(NULL);
-}
-
-struct defects history_find_defects(const struct history *history, const struct answer *text)
-{
-	const struct str defect = history_is_replaying(history) ? history->journal->defect
-								: find_defect(history, text);
 	struct defects defects = DEFECT(DEFECT_CHECK);
 
-	if (history->journal)
-		history->journal->defect = defect;
-	defects.detail[DEFECT_CHECK] = defect;
-	return defect.p ? defects : (struct defects){0};
+	defects.detail[DEFECT_CHECK] = found.sentence[history->job->spec.language];
+	return found.field.p ? defects : (struct defects){0};
 }
 
 const struct draft *history_add_draft(struct history *history, const struct draft *checked)
@@ -85,30 +68,16 @@ int history_best_draft(const struct history *history)
 
 /* ---- tool findings ---- */
 
-const struct critique *history_add_tool_result(struct history *history, const struct call *call,
-					       const struct response *response)
+const struct critique *history_add_tool_result(struct history *history,
+					       const struct critique *found)
 {
-	const struct tool *tool = tool_of(call->model);
-
 	if (!history->tool_result)
 		history->tool_result =
 			arena_array(history->arena, struct critique, LOOP_TOOL_RESULTS);
 	if (history->n_tool_result == LOOP_TOOL_RESULTS)
 		BUG("more tool results than drafts and tools allow");
-
-	struct critique *found = &history->tool_result[history->n_tool_result++];
-
-	if (response->class == RESPONSE_complete)
-		tool_read_findings(history->arena, tool, response->text,
-				   history->draft[call->draft_no].text, found);
-	else
-		*found = (struct critique){
-			.invalid_reason = STR_OF("the command failed or could not be started"),
-			.reasons = text_to_utf8(history->arena, response->text),
-			.tool = tool->name,
-			.score = -1};
-	found->draft_no = call->draft_no;
-	return found;
+	history->tool_result[history->n_tool_result] = *found;
+	return &history->tool_result[history->n_tool_result++];
 }
 
 const struct critique *history_tool_results(const struct history *history, int draft_no, int *n)
@@ -145,10 +114,11 @@ int history_findings(const struct history *history, int draft_no, int64_t severi
 
 /* ---- critiques ---- */
 
-struct critique *history_add_critique(struct history *history)
+struct critique *history_add_critique(struct history *history, const struct critique *critique)
 {
 	if (history->n_critique == LOOP_CRITIQUES)
 		BUG("more critiques than the iterations allow");
+	history->critique[history->n_critique] = *critique;
 	return &history->critique[history->n_critique++];
 }
 

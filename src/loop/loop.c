@@ -1,320 +1,69 @@
 /*
- * loop/loop.c - the critic-refiner loop. loop_step() takes one input for a job, and either opens
- * the job's next call or ends the job.
+ * loop/loop.c - the critic-refiner loop:
  *
- * The happy path has one step for each response:
+ *	draft = generate(job)                               on_started(), on_draft()
+ *	loop:                                               assess_draft()
+ *	    while a hard check fails:
+ *	        if no repair is left: escalate the draft
+ *	        draft = repair(draft)                       repair(), on_repair()
+ *	    critique = criticize(draft, run_tools(draft))   on_findings(), on_critique()
+ *	    if the critique passes: release the draft
+ *	    if it repeats itself or no refinement is left: escalate the best draft
+ *	    draft = refine(draft, critique.issues)          refine(), on_refinement()
+ *	    if the draft is an earlier one: escalate the best draft
  *
- *	on_started()   calls the generator for a draft.
- *	on_draft()     runs the checks on the draft, and then starts the first tool, if any.
- *	               While a hard check fails, it calls the refiner for a repair instead.
- *	on_repair()    keeps the repair if it is closer to passing, and continues in the same way.
- *	on_findings()  starts the next tool. After the last one, it calls the critic.
- *	on_critique()  accepts a draft that passes. Otherwise it calls the refiner with the issues.
- *	on_refinement()
- *	               applies the refiner's edits. The new draft goes back to the tools and critic.
- *
- * There are three variations. A job that supplies a draft skips the generator. A profile may
- * request two candidates for the first draft, which the critic compares. The critic is skipped in
- * oneshot and repair mode, and for drafts that pass the confidence gate.
- *
- * What can go wrong:
- *
- *   - A call would exceed the job's token, cost or time limit. check_limits() denies it.
- *   - A response has a defect, such as the wrong format. repeat_call() tries once more, and
- *     explains the defect in the prompt.
- *   - The repeat fails too. skip_or_give_up() continues only if the call was optional.
- *   - Refinement makes no progress (stuck.c), or max_repairs or max_refinements is reached.
- *   - The worker dies. Another replays the stored steps, and on_resumed() resends the open call.
- *     A replay takes check results and estimates from the step's journal (journal.h).
- *
- * A job that cannot continue usually ends in give_up(), which escalates its best draft for review.
- * Only accept_draft() can release an output, so an error is never mistaken for a pass.
+ * Each call of a model or a tool ends a step, and its response begins the next one in an on_...()
+ * function. The variations, the failures and loop_step() itself follow below. Two modes cut the
+ * loop short: `repair` has no critic, and `oneshot` has no repairs either.
  */
-#include "loop/loop.h"
+#include "act.h"
 
 #include "charge.h"
-#include "job/anchor.h"
-#include "job/given.h"
 #include "job/stakes.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
-#include "loop/journal.h"
 #include "loop/one_shot.h"
-#include "loop/prompt.h"
 #include "loop/refine/repair.h"
 #include "stuck.h"
 
 #include <sys/param.h>
 
-struct loop {
-	struct history history;
-	int n_step;
-	bool is_open;	  /* false before the first step and after the last */
-	struct call open; /* the call awaiting a response */
-	struct call last; /* the latest call that was opened or denied by check_limits() */
+static void assess_draft(struct loop *, const struct draft *);
+static void repair(struct loop *, const struct draft *);
+static void refine_if_allowed(struct loop *, const struct draft *);
+static void refine(struct loop *, const struct draft *);
+static void add_refined_draft(struct loop *);
+static void start_with_supplied_draft(struct loop *);
+static bool passes_gate(const struct loop *, const struct draft *);
+static void next_candidate(struct loop *, const struct call *, enum stop_reason);
+static void repeat_call(struct loop *, const struct call *, struct defects, enum stop_reason);
+static void repeat_critic_call(struct loop *, const struct call *, struct str invalid_reason);
 
-	/* The step in progress. */
-	const struct loop_input *input;
-	struct loop_output *out;
-	struct journal journal;
-};
-
-/* The loop is a cycle, so these are called before they are defined. */
-static void assess_draft(struct loop *loop, const struct draft *draft);
-static void refine(struct loop *loop, const struct draft *draft);
-static void refine_if_allowed(struct loop *loop, const struct draft *draft);
-static void add_refined_draft(struct loop *loop);
-static void next_candidate(struct loop *loop, const struct call *call, enum stop_reason reason);
-static void skip_or_give_up(struct loop *loop, const struct call *call, enum stop_reason reason);
-
-/* ---- ending a job ---- */
-
-static void finish(struct loop *loop, enum stop_reason reason, int draft_no)
-{
-	loop->is_open = false;
-	loop->out->call = NULL;
-	loop->out->finished = true;
-	loop->out->finish = (struct finish){
-		.reason = reason,
-		.draft_no = draft_no,
-		.cap = cap_name(&loop->history, reason, &loop->last, loop->input),
-	};
-}
-
-static void give_up(struct loop *loop, enum stop_reason reason)
-{
-	finish(loop, reason, history_best_draft(&loop->history));
-}
-
-static enum stakes stakes_of(const struct history *history, const struct draft *draft)
-{
-	const struct answer answer = answer_of_draft(draft);
-
-	return stakes_of_draft(history->job, history->profile, &answer);
-}
-
-/* Releases a good draft, unless it needs review because of a change request or high stakes. This is
- * the last guard against a figure that is neither copied nor supported, and against a value that
- * must not be printed, whatever the settings. */
-static void accept_draft(struct loop *loop, enum stop_reason reason, const struct draft *draft)
-{
-	const struct job *job = loop->history.job;
-	const struct answer answer = answer_of_draft(draft);
-	struct err unused;
-
-	if (!history_is_accounted(&loop->history, draft) ||
-	    !output_may_release(loop->history.profile, job, &answer, &unused))
-		reason = STOP_checks_failed;
-	else if (job->round)
-		reason = STOP_changes_requested;
-	else if (stakes_of(&loop->history, draft) == STAKES_HIGH)
-		reason = STOP_high_stakes;
-	finish(loop, reason, draft->no);
-}
-
-/* ---- calls ---- */
-
-/* Returns STOP_NONE if the job stays within its limits even if @n_attempts cost their reserve. */
-static enum stop_reason check_limits(const struct loop *loop, const struct call *call,
-				     int n_attempts, int64_t active_ms)
-{
-	const struct history *history = &loop->history;
-	const struct limits *limits = &history->job->limits;
-	const int64_t tokens = history->input_tokens + history->output_tokens +
-			       n_attempts * call->reserve_tokens + call->ahead_tokens;
-	const int64_t micro_usd = history->cost_micro_usd + n_attempts * call->reserve_micro_usd +
-				  call->ahead_micro_usd;
-
-	if (tokens > limits->max_total_tokens || micro_usd > limits->max_cost_micro_usd)
-		return STOP_budget;
-	if (active_ms >= call->end_ms)
-		return STOP_timeout;
-	return STOP_NONE;
-}
-
-/* Makes @call the output of this step. Returns STOP_NONE, or the limit that prevents it. */
-static enum stop_reason open_call(struct loop *loop, struct call call)
-{
-	const int64_t active_ms = loop->history.active_ms;
-	enum stop_reason reason;
-
-	if (!call.model)
-		call.model = profile_model(loop->history.profile, call.role);
-	if (loop->journal.is_replay) { /* the job went on, so it does not matter which limit */
-		reason = journal_recall_call(&loop->journal, &call) ? STOP_NONE : STOP_budget;
-	} else {
-		charge_ahead(&loop->history, loop->input->at_ms, &call, loop->input->prompt);
-		reason = check_limits(loop, &call, 1, active_ms);
-	}
-	loop->last = call;
-	if (reason != STOP_NONE) {
-		loop->journal.n_denied++;
-		return reason;
-	}
-	call.timeout_ms = MIN(call.model->timeout_ms, call.end_ms - active_ms);
-	loop->open = call;
-	loop->is_open = true;
-	loop->out->call = &loop->open;
-	return STOP_NONE;
-}
-
-/* Like open_call(), but first assigns a new call its number, nonce and deadline. */
-static enum stop_reason try_call(struct loop *loop, struct call call)
-{
-	struct history *history = &loop->history;
-
-	call.no = history->n_calls;
-	call.nonce = format_nonce(history->job, call.no);
-	call.end_ms = cap_end_ms(history, &call);
-
-	const enum stop_reason reason = open_call(loop, call);
-
-	if (reason == STOP_NONE)
-		history->n_calls++;
-	return reason;
-}
-
-/* Opens a required call, or ends the job if a limit prevents it. */
-static void call_or_give_up(struct loop *loop, struct call call)
-{
-	const enum stop_reason reason = try_call(loop, call);
-
-	if (reason != STOP_NONE)
-		give_up(loop, reason);
-}
-
-/* Repeats a call whose response had defects. If it was already a repeat, fails with @reason. */
-static void repeat_call(struct loop *loop, const struct call *call, struct defects defects,
-			enum stop_reason reason)
-{
-	if (!call->is_repeat) {
-		struct call again = *call;
-
-		again.is_repeat = true;
-		again.defects = defects;
-		reason = try_call(loop, again);
-	}
-	if (reason != STOP_NONE)
-		skip_or_give_up(loop, call, reason);
-}
-
-static void repeat_critic_call(struct loop *loop, const struct call *call,
-			       struct str invalid_reason)
-{
-	struct defects defects = DEFECT(DEFECT_FORMAT);
-
-	defects.detail[DEFECT_FORMAT] = invalid_reason;
-	repeat_call(loop, call, defects, STOP_critique_invalid);
-}
-
-/* ---- the happy path, in order ---- */
-
-static const struct draft *add_first_draft(struct loop *loop, const struct answer *answer,
-					   enum origin origin)
-{
-	struct draft draft = draft_of_answer(answer);
-
-	draft.origin = origin;
-	history_check_draft(&loop->history, &draft);
-	loop->out->draft = loop->journal.checked = history_add_draft(&loop->history, &draft);
-	return loop->out->draft;
-}
+/* ---- the loop ---- */
 
 static void on_started(struct loop *loop)
 {
-	struct history *history = &loop->history;
-
-	if (loop->input->models)
-		history_use_models(history, loop->input->models);
-	if (history->job->n_draft_part == 0) {
-		call_or_give_up(loop, (struct call){.role = ROLE_GENERATOR, .draft_no = -1});
-		return;
-	}
-
-	const struct answer given = given_draft(history->arena, history->job, history->profile);
-	const struct draft *draft = add_first_draft(loop, &given, ORIGIN_supplied);
-
-	if (history->job->failed_spot_check)
-		finish(loop, STOP_spot_check_failed, draft->no);
-	else if (history_has_given_issues(history, draft->no))
-		refine(loop, draft);
+	if (loop->reading.draft)
+		start_with_supplied_draft(loop);
 	else
-		assess_draft(loop, draft);
+		loop_call(loop, (struct call){.role = ROLE_GENERATOR, .draft_no = -1});
 }
 
 static void on_draft(struct loop *loop, const struct call *call)
 {
-	struct answer answer;
-
-	if (!answer_read(&loop->history, call, loop->input->response.text, &answer)) {
-		repeat_call(loop, call, DEFECT(DEFECT_FORMAT), STOP_model_refusal);
+	if (!loop->reading.draft) {
+		repeat_call(loop, call, loop->reading.defects, STOP_model_refusal);
 		return;
 	}
-
-	const struct defects defects = history_find_defects(&loop->history, &answer);
-
-	if (defects.kinds) {
-		repeat_call(loop, call, defects, STOP_model_refusal);
-		return;
-	}
-
-	const struct draft *draft = add_first_draft(loop, &answer, ORIGIN_generated);
-
+	loop->out->draft = history_add_draft(&loop->history, loop->reading.draft);
 	if (loop->history.profile->candidates > 1)
 		next_candidate(loop, call, STOP_NONE);
 	else
-		assess_draft(loop, draft);
+		assess_draft(loop, loop->out->draft);
 }
 
-static bool may_repair(const struct history *history)
-{
-	return history->profile->mode != MODE_ONESHOT &&
-	       history->n_repairs < history->job->limits.max_repairs;
-}
-
-/* Each repair that is kept is closer to passing, so @draft is the closest one. It is escalated even
- * if an earlier draft passed its checks, because only @draft has the critic's issues fixed. */
-static void repair(struct loop *loop, const struct draft *draft)
-{
-	struct history *history = &loop->history;
-
-	if (!may_repair(history)) {
-		finish(loop, STOP_checks_failed, draft->no);
-		return;
-	}
-	history->n_repairs++;
-	history->refinement = repair_plan(history, draft);
-	call_or_give_up(loop, repair_call(history->refinement));
-}
-
-static void on_repair(struct loop *loop, const struct call *call)
-{
-	struct history *history = &loop->history;
-	struct refinement_result *result = arena_alloc(history->arena, sizeof(*result));
-
-	loop->out->refinement = result;
-	if (repair_apply(history, history->refinement, call, loop->input->response.text, result)) {
-		add_refined_draft(loop);
-		return;
-	}
-	history->rejected[history->n_rejected++] = result->rejected;
-	repair(loop, history->refinement->draft);
-}
-
-/* A low-stakes first draft skips the critic if the generator is confident, nothing is flagged,
- * and no figure is derived. A replayed step did not end the job, so its draft did not pass. */
-static bool passes_gate(const struct history *history, const struct draft *draft)
-{
-	const struct profile *profile = history->profile;
-
-	return profile->gate && !history_is_replaying(history) && draft->from < 0 &&
-	       stakes_of(history, draft) == STAKES_LOW &&
-	       draft->confidence_permille >= profile->gate_permille && draft->n_failed == 0 &&
-	       draft->figures.n_derived == 0 &&
-	       history_findings(history, draft->no, ISSUE_SEVERITY_MIN, NULL) == 0;
-}
-
-/* Takes the draft to its next stage: repairs, then each tool, then the critic if there is one. */
+/* Takes the draft to its next stage: repairs, then each tool, then the critic. Oneshot and repair
+ * mode have no critic. */
 static void assess_draft(struct loop *loop, const struct draft *draft)
 {
 	const struct history *history = &loop->history;
@@ -330,36 +79,70 @@ static void assess_draft(struct loop *loop, const struct draft *draft)
 	if (draft->n_hard_failed > 0 && profile->mode != MODE_ONESHOT) {
 		repair(loop, draft);
 	} else if (n_done < profile->n_tool) {
-		call_or_give_up(loop, (struct call){.role = ROLE_TOOL,
-						    .model = &profile->tool[n_done].model,
-						    .draft_no = draft->no});
+		loop_call(loop, (struct call){.role = ROLE_TOOL,
+					      .model = &profile->tool[n_done].model,
+					      .draft_no = draft->no});
 	} else if (profile->mode == MODE_ONESHOT) {
 		if (draft->n_hard_failed > 0 || has_findings)
-			give_up(loop, STOP_checks_failed);
+			loop_give_up(loop, STOP_checks_failed);
 		else
-			accept_draft(loop, STOP_oneshot, draft);
+			loop_accept(loop, STOP_oneshot, draft);
 	} else if (profile->mode == MODE_REPAIR) {
 		if (has_findings)
 			refine_if_allowed(loop, draft);
 		else
-			accept_draft(loop, STOP_checks_passed, draft);
-	} else if (passes_gate(history, draft)) {
-		accept_draft(loop, STOP_confidence_gate, draft);
+			loop_accept(loop, STOP_checks_passed, draft);
+	} else if (passes_gate(loop, draft)) {
+		loop_accept(loop, STOP_confidence_gate, draft);
 	} else {
-		call_or_give_up(loop, (struct call){.role = ROLE_CRITIC,
-						    .want = WANT_CRITIQUE,
-						    .draft_no = draft->no});
+		loop_call(loop, (struct call){.role = ROLE_CRITIC,
+					      .want = WANT_CRITIQUE,
+					      .draft_no = draft->no});
 	}
+}
+
+static bool may_repair(const struct history *history)
+{
+	return history->profile->mode != MODE_ONESHOT &&
+	       history->n_repairs < history->job->limits.max_repairs;
+}
+
+/* Each repair that is kept is closer to passing, so @draft is the closest one. It is escalated even
+ * if an earlier draft passed its checks, because only @draft has the critic's issues fixed. */
+static void repair(struct loop *loop, const struct draft *draft)
+{
+	struct history *history = &loop->history;
+
+	if (!may_repair(history)) {
+		loop_finish(loop, STOP_checks_failed, draft->no);
+		return;
+	}
+	history->n_repairs++;
+	history->refinement = repair_plan(history, draft);
+	loop_call(loop, repair_call(history->refinement));
+}
+
+static void on_repair(struct loop *loop)
+{
+	struct history *history = &loop->history;
+
+	if (!loop->reading.defects.kinds) {
+		add_refined_draft(loop);
+		return;
+	}
+	history->rejected[history->n_rejected++] = loop->reading.refinement->rejected;
+	history->refinement->defects = loop->reading.defects;
+	repair(loop, history->refinement->draft);
 }
 
 /* Invalid tool output is not retried, because the tool would print the same thing again. */
 static void on_findings(struct loop *loop, const struct call *call)
 {
-	loop->out->critique = history_add_tool_result(&loop->history, call, &loop->input->response);
+	loop->out->critique = history_add_tool_result(&loop->history, loop->reading.critique);
 	if (loop->out->critique->valid)
 		assess_draft(loop, &loop->history.draft[call->draft_no]);
 	else
-		give_up(loop, STOP_request_failed);
+		loop_give_up(loop, STOP_request_failed);
 }
 
 static void on_critique(struct loop *loop, const struct call *call)
@@ -367,16 +150,8 @@ static void on_critique(struct loop *loop, const struct call *call)
 	struct history *history = &loop->history;
 	const struct profile *profile = history->profile;
 	struct draft *draft = &history->draft[call->draft_no];
-	struct critique *critique = history_add_critique(history);
-	const struct str response = loop->input->response.text;
+	const struct critique *critique = history_add_critique(history, loop->reading.critique);
 
-	if (loop->journal.is_replay)
-		critique_replay(history->arena, profile, history->job, &call->nonce, response,
-				draft, !str_is(loop->journal.critique, JOURNAL_INVALID), critique);
-	else
-		critique_read(history->arena, profile, history->job, &call->nonce, response, draft,
-			      critique);
-	critique->draft_no = draft->no;
 	loop->out->critique = critique;
 	if (!critique->valid) {
 		repeat_critic_call(loop, call, critique->invalid_reason);
@@ -401,13 +176,13 @@ static void on_critique(struct loop *loop, const struct call *call)
 	}
 	history->n_iterations++;
 	if (passes) {
-		accept_draft(loop, STOP_no_issues, draft);
+		loop_accept(loop, STOP_no_issues, draft);
 		return;
 	}
 
-	/* The similarity of two critiques is an estimate, and a replayed step went on. */
-	if (!loop->journal.is_replay && stuck_critique(history, critique))
-		give_up(loop, STOP_repeated_critique);
+	/* Similarity is an estimate that may change, so a replay keeps the stored decision to refine. */
+	if (!loop->input->stored && stuck_critique(history, critique))
+		loop_give_up(loop, STOP_repeated_critique);
 	else
 		refine_if_allowed(loop, draft);
 }
@@ -416,7 +191,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 static void refine_if_allowed(struct loop *loop, const struct draft *draft)
 {
 	if (loop->history.n_refinements == loop->history.job->limits.max_refinements) {
-		give_up(loop, STOP_max_iterations);
+		loop_give_up(loop, STOP_max_iterations);
 		return;
 	}
 	loop->history.n_refinements++;
@@ -430,12 +205,29 @@ static void refine(struct loop *loop, const struct draft *draft)
 	struct refinement *refinement = refinement_plan(&loop->history, draft->no, issue, n);
 
 	loop->history.refinement = refinement;
-	call_or_give_up(loop, (struct call){.role = ROLE_REFINER,
-					    .want = refinement->whole ? WANT_DRAFT : WANT_EDITS,
-					    .draft_no = draft->no});
+	loop_call(loop, (struct call){.role = ROLE_REFINER,
+				      .want = refinement->whole ? WANT_DRAFT : WANT_EDITS,
+				      .draft_no = draft->no});
 }
 
-/* Adds the draft that results from the accepted edits, and starts the next iteration. */
+static void on_refinement(struct loop *loop, const struct call *call)
+{
+	struct history *history = &loop->history;
+	const struct defects defects = loop->reading.defects;
+	const bool is_only_format = defects.kinds == DEFECT(DEFECT_FORMAT).kinds;
+
+	if (!defects.kinds) {
+		add_refined_draft(loop);
+		return;
+	}
+	history->rejected[history->n_rejected++] = loop->reading.refinement->rejected;
+	/* The refiner first gets a chance to keep the checks within the flagged spans. If its
+	 * second response breaks one too, a repair can still save the edits. */
+	history->refinement->may_break_checks = may_repair(history);
+	repeat_call(loop, call, defects, is_only_format ? STOP_model_refusal : STOP_no_progress);
+}
+
+/* Adds the draft with all accepted edits, which may come from two responses, and starts the next iteration. */
 static void add_refined_draft(struct loop *loop)
 {
 	const struct draft *draft =
@@ -443,32 +235,40 @@ static void add_refined_draft(struct loop *loop)
 
 	loop->out->draft = draft;
 	if (stuck_draft(&loop->history, draft))
-		give_up(loop, STOP_loop_detected);
+		loop_give_up(loop, STOP_loop_detected);
 	else
 		assess_draft(loop, draft);
 }
 
-static void on_refinement(struct loop *loop, const struct call *call)
-{
-	struct history *history = &loop->history;
-	struct refinement_result *result = arena_alloc(history->arena, sizeof(*result));
-	const struct defects defects = refinement_apply(history, history->refinement, call,
-							loop->input->response.text, result);
-	const bool is_only_format = defects.kinds == DEFECT(DEFECT_FORMAT).kinds;
+/* ---- variations: a supplied draft, the confidence gate, and two candidates ---- */
 
-	loop->out->refinement = result;
-	if (!defects.kinds) {
-		add_refined_draft(loop);
-		return;
-	}
-	history->rejected[history->n_rejected++] = result->rejected;
-	/* The refiner first gets a chance to keep the checks within the flagged spans. If its
-	 * second response breaks one too, a repair can still save the edits. */
-	history->refinement->may_break_checks = may_repair(history);
-	repeat_call(loop, call, defects, is_only_format ? STOP_model_refusal : STOP_no_progress);
+static void start_with_supplied_draft(struct loop *loop)
+{
+	const struct draft *draft = history_add_draft(&loop->history, loop->reading.draft);
+
+	loop->out->draft = draft;
+	if (loop->history.job->failed_spot_check)
+		loop_finish(loop, STOP_spot_check_failed, draft->no);
+	else if (history_has_given_issues(&loop->history, draft->no))
+		refine(loop, draft);
+	else
+		assess_draft(loop, draft);
 }
 
-/* ---- two candidates for the first draft ---- */
+/* A low-stakes first draft skips the critic if the generator is confident, nothing is flagged,
+ * and no figure is derived. Only steps that did not end the job are replayed, so theirs did not skip it. */
+static bool passes_gate(const struct loop *loop, const struct draft *draft)
+{
+	const struct history *history = &loop->history;
+	const struct profile *profile = history->profile;
+	const struct answer answer = answer_of_draft(draft);
+
+	return profile->gate && !loop->input->stored && draft->from < 0 &&
+	       stakes_of_draft(history->job, profile, &answer) == STAKES_LOW &&
+	       draft->confidence_permille >= profile->gate_permille && draft->n_failed == 0 &&
+	       draft->figures.n_derived == 0 &&
+	       history_findings(history, draft->no, ISSUE_SEVERITY_MIN, NULL) == 0;
+}
 
 /* Continues with the better candidate, or calls the critic to compare them. */
 static void choose_candidate(struct loop *loop)
@@ -482,7 +282,7 @@ static void choose_candidate(struct loop *loop)
 						.want = WANT_COMPARISON,
 						.draft_no = history->n_comparison};
 
-		if (try_call(loop, comparison) == STOP_NONE)
+		if (loop_try_call(loop, comparison) == STOP_NONE)
 			return;
 		(void)compare_choose(history, false, choice);
 	}
@@ -497,7 +297,7 @@ static void next_candidate(struct loop *loop, const struct call *call, enum stop
 	if (call->candidate == 0) {
 		const struct call first = loop->last;
 		const struct call second = {.role = ROLE_GENERATOR, .draft_no = -1, .candidate = 1};
-		const enum stop_reason denied = try_call(loop, second);
+		const enum stop_reason denied = loop_try_call(loop, second);
 
 		one_shot_end(&loop->history, loop->out->draft);
 		if (denied == STOP_NONE)
@@ -509,25 +309,31 @@ static void next_candidate(struct loop *loop, const struct call *call, enum stop
 	if (loop->history.n_draft > 0)
 		choose_candidate(loop);
 	else
-		give_up(loop, reason);
+		loop_give_up(loop, reason);
 }
 
 static void on_comparison(struct loop *loop, const struct call *call)
 {
-	struct history *history = &loop->history;
-	struct comparison *comparison = &history->comparison[history->n_comparison];
+	const struct comparison *comparison = loop->reading.comparison;
 
-	*comparison = (struct comparison){.first_no = call->draft_no};
 	loop->out->comparison = comparison;
-	if (!compare_read(history->arena, loop->input->response.text, &call->nonce, comparison)) {
+	if (comparison->better == BETTER_invalid) {
 		repeat_critic_call(loop, call, comparison->invalid_reason);
 		return;
 	}
-	history->n_comparison++;
+	loop->history.comparison[loop->history.n_comparison++] = *comparison;
 	choose_candidate(loop);
 }
 
-/* ---- failures ---- */
+/*
+ * ---- failures ----
+ *
+ *   - A call would exceed the job's token, cost or time limit. loop_call() gives up.
+ *   - A response has a defect, such as the wrong format. repeat_call() tries once more, and
+ *     explains the defect in the prompt.
+ *   - The repeat fails too. skip_or_give_up() continues only if the call was optional.
+ *   - The worker dies. Another replays the stored steps, and on_resumed() resends the open call.
+ */
 
 /* Handles a call that produced nothing usable: ends the job, unless the call was optional. */
 static void skip_or_give_up(struct loop *loop, const struct call *call, enum stop_reason reason)
@@ -543,8 +349,32 @@ static void skip_or_give_up(struct loop *loop, const struct call *call, enum sto
 	} else if (call->role == ROLE_REFINER && history->refinement->result) {
 		add_refined_draft(loop); /* some edits were accepted */
 	} else {
-		give_up(loop, reason);
+		loop_give_up(loop, reason);
 	}
+}
+
+/* Repeats a call whose response had defects. If it was already a repeat, fails with @reason. */
+static void repeat_call(struct loop *loop, const struct call *call, struct defects defects,
+			enum stop_reason reason)
+{
+	if (!call->is_repeat) {
+		struct call again = *call;
+
+		again.is_repeat = true;
+		again.defects = defects;
+		reason = loop_try_call(loop, again);
+	}
+	if (reason != STOP_NONE)
+		skip_or_give_up(loop, call, reason);
+}
+
+static void repeat_critic_call(struct loop *loop, const struct call *call,
+			       struct str invalid_reason)
+{
+	struct defects defects = DEFECT(DEFECT_FORMAT);
+
+	defects.detail[DEFECT_FORMAT] = invalid_reason;
+	repeat_call(loop, call, defects, STOP_critique_invalid);
 }
 
 /* A repeat needs a higher output cap, or the response would be truncated again. */
@@ -552,7 +382,7 @@ static void on_truncated(struct loop *loop, const struct call *call)
 {
 	struct call longer = *call;
 
-	if (cap_widen(&loop->history, &loop->input->response, &longer))
+	if (cap_widen(&loop->history, loop->reading.reasoning_tokens, &longer))
 		repeat_call(loop, &longer, DEFECT(DEFECT_TRUNCATED), STOP_truncated);
 	else
 		skip_or_give_up(loop, call, STOP_truncated);
@@ -560,10 +390,10 @@ static void on_truncated(struct loop *loop, const struct call *call)
 
 /* The worker gave up, because a limit prevents another attempt or the request keeps failing. It
  * gives up on a rate-limited request only if the model serves smaller ones. */
-static enum stop_reason failure_reason(struct loop *loop, const struct call *call)
+static enum stop_reason failure_reason(const struct loop *loop)
 {
 	const enum response_class class = loop->input->response.class;
-	const enum stop_reason limit = check_limits(loop, call, 1, loop->history.active_ms);
+	const enum stop_reason limit = loop_may_retry(loop, 0, loop->history.active_ms);
 
 	if (class == RESPONSE_too_large)
 		return STOP_request_too_large;
@@ -574,11 +404,11 @@ static enum stop_reason failure_reason(struct loop *loop, const struct call *cal
 
 static void on_call_failed(struct loop *loop, const struct call *call)
 {
-	const enum stop_reason reason = failure_reason(loop, call);
+	const enum stop_reason reason = failure_reason(loop);
 
-	if (call->role == ROLE_TOOL)
+	if (loop->reading.critique) /* what a failed tool has printed */
 		loop->out->critique =
-			history_add_tool_result(&loop->history, call, &loop->input->response);
+			history_add_tool_result(&loop->history, loop->reading.critique);
 	skip_or_give_up(loop, call, reason);
 }
 
@@ -589,12 +419,10 @@ static void on_resumed(struct loop *loop)
 	struct call call = loop->open;
 
 	charge_reserve(history, &call, loop->input->n_lost);
-	if (loop->input->models)
-		history_use_models(history, loop->input->models);
 	if (call.role != ROLE_TOOL)
 		call.model = profile_model(history->profile, call.role);
 
-	const enum stop_reason reason = open_call(loop, call);
+	const enum stop_reason reason = loop_open_call(loop, call);
 
 	if (reason != STOP_NONE)
 		skip_or_give_up(loop, &call, reason);
@@ -606,9 +434,9 @@ static void on_stopped(struct loop *loop)
 
 	charge_reserve(&loop->history, &loop->open, input->n_lost);
 	if (input->stop == STOP_poison)
-		finish(loop, STOP_poison, -1);
+		loop_finish(loop, STOP_poison, -1);
 	else
-		give_up(loop, input->stop);
+		loop_give_up(loop, input->stop);
 }
 
 /* ---- one step ---- */
@@ -627,20 +455,17 @@ static void on_call_ended(struct loop *loop)
 		return;
 	}
 	charge_response(&loop->history, input, &call);
-	cap_learn(&loop->history, &call, &input->response);
+	cap_learn(&loop->history, &call, loop->reading.reasoning_tokens);
 	history_note_model(&loop->history, &call, &input->response);
-	if (!loop->journal.is_replay)
-		loop->journal.was_prompt_truncated =
-			prompt_was_truncated(&loop->history, &call, &input->response);
 
-	if (loop->journal.was_prompt_truncated)
+	if (loop->reading.was_prompt_truncated)
 		skip_or_give_up(loop, &call, STOP_truncated);
 	else if (input->response.class == RESPONSE_truncated)
 		on_truncated(loop, &call);
 	else if (input->response.class != RESPONSE_complete)
 		skip_or_give_up(loop, &call, STOP_model_refusal);
 	else if (call.is_repair)
-		on_repair(loop, &call);
+		on_repair(loop);
 	else if (call.role == ROLE_GENERATOR)
 		on_draft(loop, &call);
 	else if (call.role == ROLE_TOOL)
@@ -653,8 +478,7 @@ static void on_call_ended(struct loop *loop)
 		on_critique(loop, &call);
 }
 
-/* Whether the input is valid in this state. If not, there is a bug or the replay has diverged. */
-static bool is_possible(const struct loop *loop, const struct loop_input *input)
+bool loop_accepts(const struct loop *loop, const struct loop_input *input)
 {
 	switch (input->type) {
 	case INPUT_started:
@@ -671,6 +495,19 @@ static bool is_possible(const struct loop *loop, const struct loop_input *input)
 	}
 }
 
+/* Parses and checks a live input. A replay takes the reading that was stored. */
+static void read_input(struct loop *loop)
+{
+	const struct stored_step *stored = loop->input->stored;
+	const struct call *open = loop_open(loop);
+
+	loop->reading = stored ? stored->reading : reading_of(&loop->history, open, loop->input);
+	if (stored && open && (open->role == ROLE_REFINER || open->is_repair))
+		refinement_restore(&loop->history, loop->history.refinement, &loop->reading);
+	loop->out->reading = &loop->reading;
+	loop->out->refinement = loop->reading.refinement;
+}
+
 enum status loop_step(struct loop *loop, const struct loop_input *input, struct loop_output *out)
 {
 	struct history *history = &loop->history;
@@ -678,14 +515,14 @@ enum status loop_step(struct loop *loop, const struct loop_input *input, struct 
 	const bool is_extra = history->one_shot.has_ended;
 
 	*out = (struct loop_output){.step_no = loop->n_step, .role = ROLE_NONE};
-	if (!is_possible(loop, input))
-		return ST_DIVERGED;
-	loop->journal = (struct journal){0};
-	if (input->journal.p && !journal_read(history, input->journal, &loop->journal))
+	if (!loop_accepts(loop, input))
 		return ST_DIVERGED;
 	loop->input = input;
 	loop->out = out;
 	history->active_ms = MAX(history->active_ms, input->active_ms);
+	if (input->models)
+		history_use_models(history, input->models);
+	read_input(loop);
 
 	if (input->type == INPUT_started)
 		on_started(loop);
@@ -696,8 +533,8 @@ enum status loop_step(struct loop *loop, const struct loop_input *input, struct 
 	else
 		on_call_ended(loop);
 
-	if (input->is_stored) /* at the prices of that time */
-		history->cost_micro_usd = spent_before + input->stored_micro_usd;
+	if (input->stored) /* at the prices of that time */
+		history->cost_micro_usd = spent_before + input->stored->cost_micro_usd;
 	out->cost_micro_usd = history->cost_micro_usd - spent_before;
 	if (is_extra)
 		history->one_shot.extra_micro_usd += out->cost_micro_usd;
@@ -715,7 +552,6 @@ struct loop *loop_new(struct arena *arena, const struct job *job, const struct p
 		.job = job,
 		.profile = profile,
 		.evidence = job_evidence(arena, job, profile),
-		.journal = &loop->journal,
 	};
 	return loop;
 }
@@ -738,11 +574,6 @@ bool loop_is_for_another_call(const struct loop *loop, const struct response *re
 	const bool is_planted = str_has(buf_view(&prompt.user), other.text);
 	prompt_release(&prompt);
 	return !is_planted;
-}
-
-enum stop_reason loop_may_retry(const struct loop *loop, int n_maybe_billed, int64_t active_ms)
-{
-	return check_limits(loop, &loop->open, 1 + n_maybe_billed, active_ms);
 }
 
 void loop_prompt(const struct loop *loop, const struct call *call, struct prompt *out)

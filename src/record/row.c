@@ -17,70 +17,71 @@ enum { LABEL_BYTES_MAX = 64 };
 #define P(type, name) {#name, COL_##type, USE_PERSONAL, offsetof(ROW, name)},
 #define I(type, name) {#name, COL_##type, USE_ID, offsetof(ROW, name)},
 #define U(type, name) {#name, COL_##type, USE_UNHASHED, offsetof(ROW, name)},
+#define A(type, name) {#name, COL_##type, USE_ADDED, offsetof(ROW, name)},
 #define T(name) {#name, COL_TIME, USE_PLAIN, offsetof(ROW, name##_ms)},
 
 #define ROW struct job_row
-const struct table job_table = TABLE("job", JOB_ROW(H, P, I, U, T));
+const struct table job_table = TABLE("job", JOB_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct key_row
-const struct table key_table = TABLE("job_key", KEY_ROW(H, P, I, U, T));
+const struct table key_table = TABLE("job_key", KEY_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct step_row
-const struct table step_table = TABLE("step", STEP_ROW(H, P, I, U, T));
+const struct table step_table = TABLE("step", STEP_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct attempt_row
-const struct table attempt_table = TABLE("attempt", ATTEMPT_ROW(H, P, I, U, T));
+const struct table attempt_table = TABLE("attempt", ATTEMPT_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct draft_row
-const struct table draft_table = TABLE("draft", DRAFT_ROW(H, P, I, U, T));
+const struct table draft_table = TABLE("draft", DRAFT_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct critique_row
-const struct table critique_table = TABLE("critique", CRITIQUE_ROW(H, P, I, U, T));
+const struct table critique_table = TABLE("critique", CRITIQUE_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct issue_row
-const struct table issue_table = TABLE("issue", ISSUE_ROW(H, P, I, U, T));
+const struct table issue_table = TABLE("issue", ISSUE_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct outcome_row
-const struct table outcome_table = TABLE("outcome", OUTCOME_ROW(H, P, I, U, T));
+const struct table outcome_table = TABLE("outcome", OUTCOME_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct output_row
-const struct table output_table = TABLE("output", OUTPUT_ROW(H, P, I, U, T));
+const struct table output_table = TABLE("output", OUTPUT_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct outbox_row
-const struct table outbox_table = TABLE("outbox", OUTBOX_ROW(H, P, I, U, T));
+const struct table outbox_table = TABLE("outbox", OUTBOX_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct sent_row
-const struct table sent_table = TABLE("outbox_sent", SENT_ROW(H, P, I, U, T));
+const struct table sent_table = TABLE("outbox_sent", SENT_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct dead_letter_row
-const struct table dead_letter_table = TABLE("dead_letter", DEAD_LETTER_ROW(H, P, I, U, T));
+const struct table dead_letter_table = TABLE("dead_letter", DEAD_LETTER_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct decision_row
-const struct table decision_table = TABLE("decision", DECISION_ROW(H, P, I, U, T));
+const struct table decision_table = TABLE("decision", DECISION_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct revocation_row
-const struct table revocation_table = TABLE("revocation", REVOCATION_ROW(H, P, I, U, T));
+const struct table revocation_table = TABLE("revocation", REVOCATION_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct review_end_row
-const struct table review_end_table = TABLE("review_end", REVIEW_END_ROW(H, P, I, U, T));
+const struct table review_end_table = TABLE("review_end", REVIEW_END_ROW(H, P, I, U, T, A));
 #undef ROW
 
 #define ROW struct erasure_row
-const struct table erasure_table = TABLE("erasure", ERASURE_ROW(H, P, I, U, T));
+const struct table erasure_table = TABLE("erasure", ERASURE_ROW(H, P, I, U, T, A));
 #undef ROW
 /* clang-format on */
 
@@ -221,6 +222,26 @@ static void add_columns(struct digest *digest, const struct table *table, const 
 			add_column(digest, &table->column[i], row);
 }
 
+static bool is_null(const struct column *column, const void *row)
+{
+	static const uint8_t zeros[SHA_BYTES];
+	const void *field = (const char *)row + column->offset;
+
+	switch (column->type) {
+	case COL_TEXT:
+	case COL_BYTES:
+		return !((const struct str *)field)->p;
+	case COL_SMALLINT:
+		return *(const int64_t *)field == ROW_NULL;
+	case COL_SHA:
+		return !memcmp(field, zeros, SHA_BYTES);
+	case COL_UUID:
+		return !memcmp(field, zeros, UUID_BYTES);
+	default:
+		BUG("column %s has a type that cannot be personal or added", column->name);
+	}
+}
+
 void row_digest(const struct table *table, const void *row, const uint8_t *previous,
 		uint8_t out[SHA_BYTES])
 {
@@ -230,6 +251,12 @@ void row_digest(const struct table *table, const void *row, const uint8_t *previ
 	struct digest *digest = digest_begin(label);
 	digest_bytes(digest, (struct str){(const char *)previous, previous ? SHA_BYTES : 0});
 	add_columns(digest, table, row, USE_PLAIN);
+	for (const struct column *c = table->column; c < table->column + table->n_column; c++) {
+		if (c->use == USE_ADDED && !is_null(c, row)) {
+			digest_bytes(digest, str_c(c->name));
+			add_column(digest, c, row);
+		}
+	}
 	digest_end(digest, out);
 }
 
@@ -241,24 +268,6 @@ void row_seal(const struct table *table, const void *row, const uint8_t salt[SAL
 	digest_bytes(digest, (struct str){(const char *)salt, SALT_BYTES});
 	add_columns(digest, table, row, USE_PERSONAL);
 	digest_end(digest, out);
-}
-
-static bool is_null(const struct column *column, const void *row)
-{
-	static const uint8_t zeros[SHA_BYTES];
-	const void *field = (const char *)row + column->offset;
-
-	switch (column->type) {
-	case COL_TEXT:
-	case COL_BYTES:
-		return !((const struct str *)field)->p;
-	case COL_SHA:
-		return !memcmp(field, zeros, SHA_BYTES);
-	case COL_UUID:
-		return !memcmp(field, zeros, UUID_BYTES);
-	default:
-		BUG("column %s has a type that cannot be personal", column->name);
-	}
 }
 
 bool row_is_erased(const struct table *table, const void *row)

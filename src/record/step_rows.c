@@ -1,15 +1,15 @@
 /*
- * record/step_rows.c - converts a step to audit trail rows, and a stored row back to its input.
+ * record/step_rows.c - converts a step to audit trail rows.
  *
  * A step's row has digests of the draft, critique and issues that the step produced, which puts
- * them into the hash chain. A replay does not compare them, because they cover wording.
+ * them into the hash chain.
  */
 #include "record/step_rows.h"
 
 #include "base/json.h"
 #include "job/cost.h"
 #include "job/stakes.h"
-#include "loop/journal.h"
+#include "journal.h"
 #include "loop/loop.h"
 #include "loop/one_shot.h"
 
@@ -334,12 +334,20 @@ void step_rows(const struct history *history, const struct loop_input *input,
 	fill_input(input, row);
 	fill_response(input, out, row);
 	row->saved_micro_usd = saved_micro_usd(history, input, out);
-	if (input->models)
-		row->models = arena_str(history->arena, input->models_json);
+	row->next_role = str_c(out->call ? role_names[out->call->role] : NULL);
+	row->next_call_no = out->call ? out->call->no : ROW_NULL;
+	if (input->models) {
+		struct model_set_row *set = arena_alloc(history->arena, sizeof(*set));
+
+		set->body = input->models_json;
+		sha256(set->body, set->sha);
+		rows->model_set = set;
+		row->model_set = (struct str){(const char *)set->sha, SHA_BYTES};
+	}
 	if (input->models && out->call && out->call->role != ROLE_TOOL)
 		row->requested_model = out->call->model->id;
 	if (out->call)
-		row->journal = journal_write(history->arena, history->journal, out);
+		row->journal = journal_write(history->arena, out);
 	row->attempt_sha = arena_str(history->arena, fold_view(&chain->attempts));
 	row_seal(&step_table, row, history->job->salt, row->seal);
 	row_digest(&step_table, row, chain->hash, row->hash);
@@ -347,69 +355,4 @@ void step_rows(const struct history *history, const struct loop_input *input,
 		return;
 	rows->output = make_output(history, &out->finish, row);
 	rows->outcome = make_outcome_row(history, out, rows);
-}
-
-/* ---- replay ---- */
-
-enum status step_compare(const struct history *history, const struct loop_output *out,
-			 const struct step_row *stored, struct err *err)
-{
-	const struct journal *journal = history->journal;
-	const char *what = NULL;
-
-	if (!str_eq(out->action, stored->action))
-		return err_set(err, ST_DIVERGED, "step %d: stored \"%.*s\", replayed \"%.*s\"",
-			       out->step_no, STR_ARG(stored->action), STR_ARG(out->action));
-	if (journal->has_other_text || (out->draft != NULL) != (stored->draft_sha.p != NULL))
-		what = "draft";
-	else if (journal->is_replay &&
-		 !str_eq(journal_summarize(history->arena, out->critique), journal->critique))
-		what = "score or list of issues";
-	else if (!str_eq(better_of(out), stored->better) ||
-		 chosen_draft_no(out) != stored->chosen_draft_no)
-		what = "choice between the candidates";
-	if (what)
-		return err_set(err, ST_DIVERGED,
-			       "step %d: the stored response now yields another %s", out->step_no,
-			       what);
-	return ST_OK;
-}
-
-enum status step_input(struct arena *a, const struct step_row *row, const struct model *model,
-		       struct loop_input *input, struct err *err)
-{
-	*input = (struct loop_input){.type = input_read(row->input),
-				     .at_ms = row->at_ms,
-				     .active_ms = row->active_ms,
-				     .call_no = row->call_no == ROW_NULL ? -1 : (int)row->call_no,
-				     .n_maybe_billed = (int)row->n_maybe_billed,
-				     .n_lost = row->lost == ROW_NULL ? 0 : (int)row->lost,
-				     .stop = stop_reason_read(row->stop),
-				     .is_stored = true,
-				     .journal = row->journal,
-				     .stored_micro_usd = row->cost_micro_usd};
-	if (input->type == N_INPUT_TYPES ||
-	    (input->type == INPUT_stopped && input->stop == STOP_NONE))
-		return err_set(err, ST_DIVERGED,
-			       "step %d: unknown input \"%.*s\" or stop reason \"%.*s\"",
-			       (int)row->step_no, STR_ARG(row->input), STR_ARG(row->stop));
-	input->models_json = row->models;
-	if (input->call_no < 0)
-		return ST_OK;
-	if (!model)
-		return err_set(err, ST_DIVERGED, "step %d: call %d is not open", (int)row->step_no,
-			       input->call_no);
-	input->latency_ms = row->latency_ms == ROW_NULL ? 0 : row->latency_ms;
-	input->response.class = response_class_read(row->class);
-	if (input->response.class == N_RESPONSE_CLASSES)
-		return err_set(err, ST_DIVERGED, "step %d: unknown response class \"%.*s\"",
-			       (int)row->step_no, STR_ARG(row->class));
-	if (row->http_status != ROW_NULL || row->response.p) {
-		const int status = row->http_status == ROW_NULL ? 0 : (int)row->http_status;
-		input->http =
-			(struct http_response){status, row->headers, row->response, row->whole};
-		model->api->response(&input->http, input->at_ms, a, &input->response);
-		input->response.provider_batch = arena_str(a, row->provider_batch);
-	}
-	return ST_OK;
 }

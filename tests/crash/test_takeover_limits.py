@@ -87,7 +87,7 @@ def test_a_job_whose_model_has_no_successor_is_escalated(stack, tmp_path):
 DAMAGE = {  # a part of the logged reason, and its cause
     "cannot read the stored job": "job SET payload = 'no JSON'",
     "unknown input": "step SET input = 'unheard of'",
-    "its models cannot be read": "step SET models = '[4]'",
+    "its models cannot be read": "step SET model_set = 'unknown'",
     "matches no open call": "step SET input = 'resumed'",
 }
 

@@ -116,7 +116,7 @@ def test_each_table_is_chained_or_hashed_or_bookkeeping(stack):
     bookkeeping = {name for line in manual.splitlines()[2:] for name in re.findall(r"`(\w+)`", line.split("|")[1])}
     hashed = tables_where(stack, "EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid "
                                  "AND attname IN ('hash', 'head', 'seal'))")
-    derived = {"job_key", "critic_input_baseline"}
+    derived = {"job_key", "critic_input_baseline", "model_set"}  # a step has the hash of its model set
     assert tables_where(stack, "true") - bookkeeping - hashed - derived == chained_tables(stack)
 
 

@@ -5,7 +5,7 @@ import psycopg2
 import pytest
 from stack import Stack
 
-TRAIL = "job_key profile profile_retirement critic_input_baseline job step attempt draft critique issue outcome output outbox outbox_sent decision revocation review_end refusal erasure dead_letter".split()
+TRAIL = "job_key profile profile_retirement critic_input_baseline job step model_set attempt draft critique issue outcome output outbox outbox_sent decision revocation review_end refusal erasure dead_letter".split()
 BOOKKEEPING = "worker worker_lease queue crash open_review undo_window intake_offset".split()
 
 

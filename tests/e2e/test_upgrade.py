@@ -71,3 +71,20 @@ def test_a_pending_repair_keeps_its_spans_and_instruction(stack, upgrade):
     assert ends(stack, "c-") == dict.fromkeys(("c-generated", "c-supplied"), PASSED)
     assert verdicts(stack, "c-generated") == ["failed", "passed"]
     assert n_steps(stack, "c-generated", "n_spans = 1 AND n_edits = 1") == 1
+
+
+def test_a_replay_parses_nothing_again_and_stores_the_models_once(stack, upgrade):
+    """The jobs wait for their refinement, with a draft and a critique that are now read differently."""
+    ids = [f"d-{i}" for i in range(3)]
+    stack.model.control("hang", of="You are the refiner.")
+    old = stack.start_worker()
+    send(stack, *(job(id, "tone") for id in ids))
+    wait_until(lambda: n_steps(stack, "d-", "next_role = 'refiner'") == len(ids))
+    assert n_steps(stack, "d-", "role = 'critic'") == len(ids)
+    upgrade(old)
+    assert ends(stack, "d-") == dict.fromkeys(ids, PASSED)
+    assert n_steps(stack, "d-", "input = 'resumed' AND models IS NULL AND model_set IS NOT NULL") == len(ids)
+    assert stack.sql("SELECT count(*) FROM draftmill.model_set") == [(1,)]
+
+    stack.sql("UPDATE draftmill.model_set SET body = body || ' '")
+    assert "model_set" in stack.draftmill("verify", check=False).stdout

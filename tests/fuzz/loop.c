@@ -4,6 +4,7 @@
  */
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
+#include "../lib/replay.h"
 
 #include "loop/loop.h"
 #include "loop/refine/repair.h"
@@ -258,19 +259,17 @@ static void response(struct fuzz *f, const struct profile *p, const struct loop 
  */
 enum { CALLS_MAX = 4 * ITERATIONS_MAX + 2 * REPAIRS_MAX + 6 + LOOP_TOOL_RESULTS };
 
-/* A second loop, which loads each step's journal, must arrive at the same row. */
-static void check_replay(struct fuzz *f, struct loop *replay, struct loop_input input,
-			 const struct chain *chain, const struct step_row *stored)
+/* A second loop, which only sees the stored rows, must arrive at the same request. */
+static void check_replay(struct fuzz *f, const struct loop *live, struct loop *replay,
+			 const struct step_rows *rows)
 {
-	struct loop_output out;
-	struct step_rows rows;
+	uint8_t expected[SHA_BYTES], found[SHA_BYTES];
+	struct err err;
 
-	input.is_stored = true;
-	input.journal = stored->journal;
-	input.stored_micro_usd = stored->cost_micro_usd;
-	FUZZ_TRUE(f, loop_step(replay, &input, &out) == ST_OK);
-	step_rows(loop_history(replay), &input, &out, 1, 1, 0, chain, &rows);
-	FUZZ_TRUE(f, memcmp(rows.step.hash, stored->hash, SHA_BYTES) == 0);
+	FUZZ_TRUE(f, replay_rows(replay, rows, &err) == ST_OK);
+	hash_open_call(live, expected);
+	hash_open_call(replay, found);
+	FUZZ_TRUE(f, memcmp(expected, found, SHA_BYTES) == 0);
 }
 
 static void any_responses_end(struct fuzz *f)
@@ -287,7 +286,8 @@ static void any_responses_end(struct fuzz *f)
 		FUZZ_TRUE(f, n <= CALLS_MAX);
 		FUZZ_TRUE(f, loop_step(l, &input, &out) == ST_OK);
 		step_rows(loop_history(l), &input, &out, 1, 1, 0, &chain, &rows);
-		check_replay(f, replay, input, &chain, &rows.step);
+		if (!out.finished)
+			check_replay(f, l, replay, &rows);
 		chain = chain_from(rows.step.hash);
 		check_step(f, p, &out, loop_history(l));
 		if (!out.finished)

@@ -54,6 +54,7 @@ PLAIN = {
     "outcome": "job_no outcome stop_reason draft_no score n_iterations n_calls input_tokens cached_tokens output_tokens cost_micro_usd "
                "active_ms worker_id at cap stakes_rule self_critiqued one_shot_passes one_shot_micro_usd",
 }
+ADDED = {"step": "next_role next_call_no model_set"}  # follow with their names, unless null
 PERSONAL = {
     "job": "data_subject tags attributes payload formatted_values contacts",
     "step": "request_id finish_reason headers better_reasons response journal",
@@ -71,7 +72,8 @@ def has_content_id(row):
 
 def row_digest(table, row, previous=None):
     names = [name for name in PLAIN[table].split() if not (name == "id" and has_content_id(row))]
-    return digest(f"draftmill/{table}/2", previous, *(row[name] for name in names))
+    added = [part for name in ADDED.get(table, "").split() if row[name] is not None for part in (name, row[name])]
+    return digest(f"draftmill/{table}/2", previous, *(row[name] for name in names), *added)
 
 
 def row_seal(table, row, salt):
@@ -124,6 +126,7 @@ class Trail:
         self.decisions = by_job("decision", "n")
         self.review_ends = {row["job_no"]: row for row in rows(stack, "review_end", "job_no")}
         self.profiles = {row["profile_sha"]: row for row in rows(stack, "profile", "name")}
+        self.model_sets = {row["sha"]: row["body"] for row in rows(stack, "model_set", "sha")}
         self.dead_letters = rows(stack, "dead_letter", "dead_letter_no")
         self.outbox = rows(stack, "outbox", "job_no, kind")
         self.sent = {(row["job_no"], row["kind"]): row for row in rows(stack, "outbox_sent", "job_no")}
@@ -221,8 +224,8 @@ def price(profile, model_id, step):
 def check_money(trail, job, errors):
     job_no, profile = job["job_no"], json.loads(trail.profiles[job["profile_sha"]]["body"])
     for step in trail.steps[job_no]:
-        if step["models"]:
-            profile["models"] = json.loads(step["models"])
+        if models := trail.model_sets.get(step["model_set"], step["models"]):
+            profile["models"] = json.loads(models)
         if step["input"] == "responded" and step["input_tokens"] is not None and not step["n_maybe_billed"]:
             prices = price(profile, step["model"], step) or price(profile, step["requested_model"], step)
             cost, standard = prices or (None, None)

@@ -26,7 +26,9 @@ struct sim_job {
 	struct step_row step[ROWS_MAX];
 	struct attempt_row attempt[ROWS_MAX];
 	struct draft_row draft[ROWS_MAX];
-	int n_step, n_attempt, n_draft;
+	struct critique_row critique[ROWS_MAX];
+	struct issue_row issue[ROWS_MAX];
+	int n_step, n_attempt, n_draft, n_critique, n_issue;
 	bool has_intent; /* its last row is an intent that no request has used */
 	bool is_parked, has_ended, was_canceled;
 	struct park_row parking;
@@ -209,10 +211,20 @@ static void store_step(const struct step_rows *rows)
 
 	REQUIRE(rows->step.step_no == job->n_step);
 	job->step[job->n_step] = rows->step;
+	if (rows->model_set) /* as db/coordinator/load.c will join it */
+		job->step[job->n_step].models = rows->model_set->body;
 	keep_strings(&step_table, &job->step[job->n_step++]);
 	if (rows->draft) {
 		job->draft[job->n_draft] = *rows->draft;
 		keep_strings(&draft_table, &job->draft[job->n_draft++]);
+	}
+	if (rows->critique) {
+		job->critique[job->n_critique] = *rows->critique;
+		keep_strings(&critique_table, &job->critique[job->n_critique++]);
+	}
+	for (int i = 0; i < rows->n_issue; i++) {
+		job->issue[job->n_issue] = rows->issue[i];
+		keep_strings(&issue_table, &job->issue[job->n_issue++]);
 	}
 	job->has_intent = rows->step.intents;
 	REQUIRE(rows->ends_batch_call || job->batch_state == NO_CALL);
@@ -417,8 +429,8 @@ static struct orphan_job *take_over(struct sim_job *job)
 				 .n_step = job->n_step,
 				 .attempt = job->attempt,
 				 .n_attempt = job->n_attempt,
-				 .draft = job->draft,
-				 .n_draft = job->n_draft,
+				 .children = {job->draft, job->critique, job->issue, job->n_draft,
+					      job->n_critique, job->n_issue},
 				 .was_parked = job->is_parked,
 				 .was_in_lane = job->is_parked && job->parking.rank >= 0};
 	if (job->batch_state == CALL_WAITS)

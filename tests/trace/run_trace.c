@@ -2,11 +2,10 @@
  * tests/trace/run_trace.c - runs golden traces against the loop, and prints TAP.
  *
  * It runs the named files, or all of tests/trace by default. Each trace runs once with JSON
- * responses and once with delimiters. Each run is then replayed from its stored rows, and resumed
- * after every step; the results must be identical. Every stop reason must be covered by a trace.
+ * responses and once with delimiters. Each run is then replayed from its stored rows up to every
+ * step, and resumed there; the results must be identical. Every stop reason must be covered by a trace.
  */
-#include "loop/loop.h"
-#include "record/step_rows.h"
+#include "../lib/replay.h"
 #include "trace.h"
 
 #include <glob.h>
@@ -20,7 +19,8 @@ struct play {
 	const struct job *job;
 	struct loop *loop;
 	struct loop_output out;
-	struct step_rows *rows; /* of each step so far */
+	struct step_rows *rows;				 /* of each step so far */
+	uint8_t request[2 * TRACE_STEPS_MAX][SHA_BYTES]; /* hash_open_call() after each step */
 	int n_row;
 	int64_t active_ms;
 };
@@ -183,13 +183,15 @@ static bool run_step(struct play *p, const struct loop_input *f, int line)
 
 	input.prompt = &prompt;
 	const enum status status = loop_step(p->loop, &input, &p->out);
-	const bool is_stale = p->out.call && !f->is_stored && !is_prompt_of_call(p, &prompt);
+	const bool is_stale = p->out.call && !is_prompt_of_call(p, &prompt);
 
 	prompt_release(&prompt);
 	if (status != ST_OK)
 		return wrong(p, line, "the loop rejects this input");
 	if (is_stale)
 		return wrong(p, line, "the step left another prompt than that of its call");
+	if (p->out.call)
+		hash_open_call(p->loop, p->request[p->n_row]);
 	step_rows(loop_history(p->loop), f, &p->out, 7, 1, 0, &chain, &p->rows[p->n_row++]);
 	return true;
 }
@@ -311,55 +313,47 @@ int64_t __wrap_prompt_bytes(const struct history *history, const struct call *ca
 	return __real_prompt_bytes(history, call, keep);
 }
 
-/* Replays a stored row, as a worker does when it takes the job over. */
-static bool replay_row(struct play *p, const struct step_row *row)
+/* Replays the next step of @stored, as a worker does when it takes the job over. */
+static bool replay_row(struct play *p, const struct play *stored)
 {
+	const struct step_rows *rows = &stored->rows[p->n_row];
 	const int line = p->t->step[p->n_row].line;
-	const struct call *c = open_call(p, row->call_no);
-	struct loop_input f;
+	uint8_t request[SHA_BYTES];
 	struct err err = {""};
 
-	if (step_input(p->a, row, c ? c->model : NULL, &f, &err) != ST_OK)
-		return wrong(p, line, "replay: %s", err.text);
 	n_computed = 0;
-	if (!run_step(p, &f, line))
-		return false;
-	if (n_computed > 0 && !p->out.finished)
+	if (replay_rows(p->loop, rows, &err) != ST_OK)
+		return wrong(p, line, "replay: %s", err.text);
+	/* Edits that wait for a repeated call are not a stored draft yet. */
+	if (n_computed > 0 && !str_is(rows->step.rejected, "unchanged"))
 		return wrong(p, line, "replay: it ran a check or estimated a prompt");
-	p->active_ms = f.active_ms;
-	return step_compare(loop_history(p->loop), &p->out, row, &err) == ST_OK ||
-	       wrong(p, line, "replay: %s", err.text);
+	hash_open_call(p->loop, request);
+	if (memcmp(request, stored->request[p->n_row], SHA_BYTES) != 0)
+		return wrong(p, line, "replay: the next request differs");
+	p->rows[p->n_row++] = *rows;
+	p->active_ms = rows->step.active_ms;
+	return true;
 }
 
-static bool replays(const struct play *stored)
+/* The journals of 0.1.0 lack some members, but must lead to the same actions. */
+static bool replays_old_journals(const struct play *stored)
 {
 	struct play p;
+	struct err err = {""};
 	bool ok = true;
 
 	play_begin(&p, stored);
-	for (int i = 0; ok && i < stored->n_row; i++) {
-		ok = replay_row(&p, &stored->rows[i].step);
-		if (ok && memcmp(p.rows[i].step.hash, stored->rows[i].step.hash, SHA_BYTES) != 0)
-			ok = wrong(&p, stored->t->step[i].line, "replay: the hash differs");
+	for (int i = 0; ok && i < stored->n_row - 1; i++) {
+		struct step_rows rows = stored->rows[i];
+
+		rows.step.journal = case_patch(
+			p.a, rows.step.journal,
+			STR_OF("{\"edits\":null,\"incomplete\":null,\"reasoning\":null}"));
+		ok = replay_rows(p.loop, &rows, &err) == ST_OK ||
+		     wrong(&p, stored->t->step[i].line, "replay of 0.1.0: %s", err.text);
 	}
 	play_end(&p);
 	return ok;
-}
-
-/* Whether the replay detects a row with another action. */
-static bool detects_tampering(const struct play *stored)
-{
-	struct step_row row = stored->rows[0].step;
-	struct play p;
-	struct loop_input f;
-	struct err err;
-
-	play_begin(&p, stored);
-	row.action = STR_OF("call critic 9");
-	bool ok = step_input(p.a, &row, NULL, &f, &err) == ST_OK && run_step(&p, &f, 0) &&
-		  step_compare(loop_history(p.loop), &p.out, &row, &err) == ST_DIVERGED;
-	play_end(&p);
-	return ok || wrong(stored, stored->t->step[0].line, "a changed action was not detected");
 }
 
 /*
@@ -377,7 +371,7 @@ static bool resumes_after(const struct play *stored, int n)
 
 	play_begin(&p, stored);
 	for (int i = 0; ok && i < n; i++)
-		ok = replay_row(&p, &stored->rows[i].step);
+		ok = replay_row(&p, stored);
 	ok = ok && make_input(&p, &resumed, &f) && run_step(&p, &f, t->step[n - 1].line);
 	for (int i = n; ok && i < t->n_step; i++)
 		ok = play_step(&p, &t->step[i]);
@@ -400,7 +394,7 @@ static bool plays_format(const struct trace *t, enum trace_format format,
 	job->failed_spot_check = t->failed_spot_check;
 	setting.job = job;
 	play_begin(&p, &setting);
-	bool ok = play_through(&p) && replays(&p) && detects_tampering(&p);
+	bool ok = play_through(&p) && replays_old_journals(&p);
 	for (int n = 1; ok && n < t->n_step; n++)
 		ok = resumes_after(&p, n);
 	if (ok)

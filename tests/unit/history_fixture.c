@@ -79,7 +79,7 @@ const struct critique *add_critique(const struct remark remark[REMARKS_MAX])
 {
 	const struct draft *last = &history.draft[history.n_draft - 1];
 	struct issue *issue = arena_array(arena, struct issue, REMARKS_MAX);
-	struct critique *c = history_add_critique(&history);
+	struct critique *c = history_add_critique(&history, &(struct critique){0});
 	int n = 0;
 
 	for (const struct remark *r = remark; n < REMARKS_MAX && r->quote; r++)

@@ -33,7 +33,7 @@ static const struct critique *account_for_all(bool supported)
 	const struct call call = critic_call();
 	const struct draft *draft = &history.draft[call.draft_no];
 	struct account *account = arena_array(arena, struct account, draft->figures.n_derived);
-	struct critique *critique = history_add_critique(&history);
+	struct critique *critique = history_add_critique(&history, &(struct critique){0});
 
 	for (int i = 0; i < draft->figures.n_derived; i++)
 		account[i] = (struct account){STR_OF("sum"), supported};

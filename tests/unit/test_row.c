@@ -149,8 +149,8 @@ static void the_digest_moves_with_each_hashed_column_and_no_other(void **state)
 			change(row, &table->column[i]);
 			row_digest(table, row, NULL, after);
 			assert_int_equal(memcmp(before, after, SHA_BYTES) != 0,
-					 table->column[i].use == USE_PLAIN ||
-						 table->column[i].use == USE_ID);
+					 table->column[i].use != USE_UNHASHED &&
+						 table->column[i].use != USE_PERSONAL);
 		}
 	}
 }

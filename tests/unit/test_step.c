@@ -1,8 +1,6 @@
-/* tests/unit/test_step.c - a step stores the results of all checks, and a replay loads them. */
-#include "loop/loop.h"
-#include "record/step_rows.h"
-
+/* tests/unit/test_step.c - a step stores the results of all checks, and damaged rows are not replayed. */
 #include "../lib/agreed.h"
+#include "../lib/replay.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -93,122 +91,88 @@ static void the_results_of_all_checks_are_stored_whole(void **state)
 	arena_free(a);
 }
 
-/* Replays the step that stored the first draft, as if its response had the text @text. */
-static enum status replay_draft(struct arena *a, const struct job *job,
-				const struct profile *profile, const struct step_row *stored,
-				const char *text)
+/* The rows of a job that has a draft and a critique with one issue. They may be changed. */
+struct stored {
+	struct step_rows rows[3];
+	struct draft_row draft;
+	struct critique_row critique;
+	struct issue_row issue;
+};
+
+static void store_job(struct arena *a, struct loop *loop, struct stored *out)
 {
-	struct loop *loop = loop_new(a, job, profile);
-	struct loop_output out;
+	static const struct chain chain;
 	struct loop_input input = {.type = INPUT_started, .call_no = -1};
-	struct err err;
+	struct loop_output step;
 
-	assert_int_equal(loop_step(loop, &input, &out), ST_OK);
-	input = (struct loop_input){.type = INPUT_responded,
-				    .response = {.class = RESPONSE_complete,
-						 .text = agreed_text(a, out.call, str_c(text))},
-				    .is_stored = stored != NULL,
-				    .journal = stored ? stored->journal : str_c(NULL),
-				    .stored_micro_usd = stored ? stored->cost_micro_usd : 0};
-	if (loop_step(loop, &input, &out) != ST_OK)
-		return ST_DIVERGED;
-	return step_compare(loop_history(loop), &out, stored, &err);
-}
-
-static void stored_results_apply_only_to_their_text(void **state)
-{
-	static const char *const malformed[] = {
-		"{",
-		"{\"tokens\":-1}",
-		"{\"draft\":{\"bytes\":14}}",
-		"{\"draft\":{\"bytes\":14,\"checks\":{\"job0\":{\"status\":\"fine\"}}}}",
-		"{\"draft\":{\"bytes\":14,\"checks\":{},\"figures\":[{\"at\":9,\"n\":6}]}}",
-	};
-	struct arena *a = arena_new();
-	const struct profile *profile = profile_with_all_checks(a);
-	const struct job *job = job_with_all_checks(a, profile);
-	struct step_rows rows;
-
-	write_draft(a, job, profile, &rows);
-	assert_int_equal(replay_draft(a, job, profile, &rows.step, "Dear Ms Tanaka"), ST_OK);
-	assert_int_equal(replay_draft(a, job, profile, &rows.step, "Dear Mr Tanaka"), ST_DIVERGED);
-	rows.step.chosen_draft_no = 1;
-	assert_int_equal(replay_draft(a, job, profile, &rows.step, "Dear Ms Tanaka"), ST_DIVERGED);
-	for (size_t i = 0; i < sizeof(malformed) / sizeof(*malformed); i++) {
-		struct loop_output out;
-
-		rows.step.journal = str_c(malformed[i]);
-		assert_int_equal(loop_step(loop_new(a, job, profile),
-					   &(struct loop_input){.type = INPUT_started,
-								.is_stored = true,
-								.journal = rows.step.journal},
-					   &out),
-				 ST_DIVERGED);
+	for (int i = 0; i < 3; i++) {
+		assert_int_equal(loop_step(loop, &input, &step), ST_OK);
+		step_rows(loop_history(loop), &input, &step, 1, 1, 0, &chain, &out->rows[i]);
+		input = (struct loop_input){
+			.type = INPUT_responded, .call_no = i, .response.class = RESPONSE_complete};
+		input.response.text =
+			i == 0 ? agreed_text(a, step.call, STR_OF("It ships on Friday."))
+			       : agreed_verdict(
+					 a, loop_history(loop)->profile, step.call,
+					 STR_OF("{\"issues\":[{\"category\":\"fact\",\"snippet\":\"Friday\","
+						"\"suggestion\":\"Monday\",\"severity\":4}],\"score\":50,\"verdict\":\"fail\"}"));
 	}
-	arena_free(a);
+	out->draft = *out->rows[1].draft;
+	out->critique = *out->rows[2].critique;
+	out->issue = *out->rows[2].issue;
 }
 
-/* Returns the action after a stored critique that is @before and then a pass with an issue. */
-static struct str replay_critique(struct arena *a, const char *before, const char *summary)
+/* Returns the number of steps that can be replayed. */
+static int count_replayed(struct loop *loop, struct stored *stored)
 {
-	const struct profile *profile = case_profile(a, case_file(a, "tests/data/profile.json"));
-	const struct job *job = case_job(
-		a, profile,
-		STR_OF("{\"id\":\"a\",\"profile\":\"letter\",\"draft\":\"It ships on Friday.\"}"));
-	struct loop *loop = loop_new(a, job, profile);
-	struct step_row stored = {.journal = arena_printf(a, "{\"critique\":\"%s\"}", summary)};
-	struct loop_input input = {.type = INPUT_started, .call_no = -1};
-	struct loop_output out;
+	struct err err;
+	int n = 0;
 
-	assert_int_equal(loop_step(loop, &input, &out), ST_OK);
-	input = (struct loop_input){
-		.type = INPUT_responded, .response.class = RESPONSE_complete, .stored = &stored};
-	input.response.text = arena_printf(
-		a,
-		"%s{\"nonce\":\"%s\",\"ratings\":{\"fact\":\"issue\",\"tone\":\"ok\",\"clarity\":"
-		"\"ok\"},\"issues\":[{\"category\":\"fact\",\"snippet\":\"Friday\",\"suggestion\":"
-		"\"Monday\",\"severity\":4}],\"score\":90,\"verdict\":\"pass\"}",
-		before, out.call->nonce.text);
-	assert_int_equal(loop_step(loop, &input, &out), ST_OK);
-	return out.action;
-}
-
-static void a_stored_critique_stays_as_valid_as_it_was(void **state)
-{
-	struct arena *a = arena_new();
-
-	assert_string_equal(replay_critique(a, "My review: ", "score 90, severities 4").p,
-			    "call refiner 1");
-	assert_string_equal(replay_critique(a, "", "invalid").p, "call critic 1");
-	arena_free(a);
+	stored->rows[1].draft = &stored->draft;
+	stored->rows[2].critique = &stored->critique;
+	stored->rows[2].issue = &stored->issue;
+	while (n < 3 && replay_rows(loop, &stored->rows[n], &err) == ST_OK)
+		n++;
+	return n;
 }
 
 static void a_damaged_step_is_not_replayed(void **state)
 {
-	static const struct model model;
-	static const struct {
-		struct step_row row;
-		const struct model *open;
-		const char *why;
-	} cases[] = {
-		{{.input = STR("paused")}, &model, "step 0: unknown input \"paused\""},
-		{{.input = STR("stopped"), .stop = STR("bored")},
-		 &model,
-		 "or stop reason \"bored\""},
-		{{.input = STR("responded"), .call_no = 3}, NULL, "step 0: call 3 is not open"},
-		{{.input = STR("responded"), .class = STR("odd")},
-		 &model,
-		 "unknown response class \"odd\""},
-	};
-	struct loop_input input;
-	struct err err;
+	struct arena *a = arena_new();
+	const struct profile *profile = case_profile(a, case_file(a, "tests/data/profile.json"));
+	const struct job *job = case_job(
+		a, profile, STR_OF("{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"t\"}"));
+	struct stored intact, s;
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		assert_int_equal(step_input(NULL, &cases[i].row, cases[i].open, &input, &err),
-				 ST_DIVERGED);
-		if (!strstr(err.text, cases[i].why))
-			fail_msg("case %zu: %s", i, err.text);
-	}
+	store_job(a, loop_new(a, job, profile), &intact);
+#define REPLAYS(n, damage)                                                                         \
+	s = intact;                                                                                \
+	damage;                                                                                    \
+	assert_int_equal(count_replayed(loop_new(a, job, profile), &s), n)
+
+	REPLAYS(3, (void)0);
+	REPLAYS(3, s.rows[0].step.journal =
+			   STR_OF("{\"draft\":{\"figures\":[{\"at\":0,\"n\":0}]},\"new\":1}"));
+	REPLAYS(0, s.rows[0].step.input = STR_OF("paused"));
+	REPLAYS(0, s.rows[0].step.action = STR_OF("call critic 9"));
+	REPLAYS(0, s.rows[0].step.journal = str_c(NULL));
+	REPLAYS(0, s.rows[0].step.journal = STR_OF("{"));
+	REPLAYS(0, s.rows[0].step.journal = STR_OF("{\"tokens\":-1}"));
+	REPLAYS(1, s.rows[1].step.journal =
+			   STR_OF("{\"draft\":{\"checks\":{\"x\":{\"status\":\"fine\"}}}}"));
+	REPLAYS(1, s.rows[1].step.journal =
+			   STR_OF("{\"draft\":{\"bytes\":14,\"figures\":[{\"at\":9,\"n\":6}]}}"));
+	REPLAYS(1, s.rows[1].step.call_no = 3);
+	REPLAYS(1, s.rows[1].step.class = STR_OF("odd"));
+	REPLAYS(1, s.rows[1].step.chosen_draft_no = 1);
+	REPLAYS(1, s.draft.step_no = 7);
+	REPLAYS(1, s.draft.body = str_c(NULL));
+	REPLAYS(1, s.draft.fields = STR_OF("{\"body\":[0,999]}"));
+	REPLAYS(2, s.critique.step_no = 7);
+	REPLAYS(2, s.issue.step_no = 7);
+	REPLAYS(2, s.issue.length = 999);
+	REPLAYS(2, s.issue.severity = 9);
+	arena_free(a);
 }
 
 static void an_input_out_of_turn_changes_nothing(void **state)
@@ -235,8 +199,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_results_of_all_checks_are_stored_whole),
-		cmocka_unit_test(stored_results_apply_only_to_their_text),
-		cmocka_unit_test(a_stored_critique_stays_as_valid_as_it_was),
 		cmocka_unit_test(a_damaged_step_is_not_replayed),
 		cmocka_unit_test(an_input_out_of_turn_changes_nothing),
 	};

@@ -1,12 +1,13 @@
 /*
  * tests/upgrade/next_version.c - turns the test build into build/test/draftmill-next, a version
- * that judges, words and prices things differently. The Makefile has the linker wrap each function.
+ * that parses, judges, words and prices things differently. The Makefile has the linker wrap each function.
  */
 #include "job/cost.h"
-#include "loop/critique.h"
+#include "loop/step.h"
 
 __typeof__(check_run) __real_check_run, __wrap_check_run;
-__typeof__(critique_replay) __real_critique_replay, __wrap_critique_replay;
+__typeof__(critique_read) __real_critique_read, __wrap_critique_read;
+__typeof__(answer_read) __real_answer_read, __wrap_answer_read;
 __typeof__(cost_response_micro_usd) __real_cost_response_micro_usd, __wrap_cost_response_micro_usd;
 
 /* The check named `forbidden` allows all of its terms, and forbids the word "strict" instead. */
@@ -23,13 +24,25 @@ void __wrap_check_run(struct arena *a, const struct check *check, const struct j
 		out->detail = out->instruction = STR_OF("in the words of the next version");
 }
 
-void __wrap_critique_replay(struct arena *a, const struct profile *profile, const struct job *job,
-			    const struct nonce *nonce, struct str response,
-			    const struct draft *draft, bool was_valid, struct critique *out)
+/* Every score is one point higher. */
+void __wrap_critique_read(struct arena *a, const struct profile *profile, const struct job *job,
+			  const struct nonce *nonce, struct str response, const struct draft *draft,
+			  struct critique *out)
 {
-	__real_critique_replay(a, profile, job, nonce, response, draft, was_valid, out);
+	__real_critique_read(a, profile, job, nonce, response, draft, out);
+	out->score += out->valid && out->score < SCORE_SCALE;
 	if (!out->valid)
 		out->invalid_reason = STR_OF("in the words of the next version");
+}
+
+/* A draft loses its final period. */
+bool __wrap_answer_read(const struct history *history, const struct call *call, struct str response,
+			struct answer *out)
+{
+	if (!__real_answer_read(history, call, response, out))
+		return false;
+	out->text.n -= !out->n_field && str_ends(out->text, STR_OF("."));
+	return true;
 }
 
 int64_t __wrap_cost_response_micro_usd(const struct profile *profile, const struct model *requested,

@@ -21,7 +21,7 @@
 #include "db/parking.h"
 #include "job/response.h"
 #include "kafka/cluster.h"
-#include "record/row.h"
+#include "record/replay.h"
 
 struct coordinator;
 
@@ -58,12 +58,11 @@ struct orphan_job {
 	const struct job_row *job;
 	struct str profile_json;
 	int64_t profile_stored_ms;   /* Unix time */
-	const struct step_row *step; /* by number */
+	const struct step_row *step; /* by number; `models` has the body of their model set */
 	int n_step;
 	const struct attempt_row *attempt; /* by call, then number */
 	int n_attempt;
-	const struct draft_row *draft; /* by number */
-	int n_draft;
+	struct step_children children;
 	const struct batch_call *batch_call; /* NULL: it has none */
 	int n_crash;		  /* number of worker crashes while processing this job */
 	int64_t batch_changed_ms; /* Unix time of its batch's last change, or 0 */

@@ -43,7 +43,17 @@ static void end_load(struct coordinator *f)
 /* ---- a job ---- */
 
 /* The statements of load_job, and the columns of its JOB_STATE. */
-enum { JOB, JOB_STEPS, JOB_ATTEMPTS, JOB_DRAFTS, JOB_STATE, JOB_EARLY_EVENTS, JOB_BATCH_CALL };
+enum {
+	JOB,
+	JOB_STEPS,
+	JOB_ATTEMPTS,
+	JOB_DRAFTS,
+	JOB_CRITIQUES,
+	JOB_ISSUES,
+	JOB_STATE,
+	JOB_EARLY_EVENTS,
+	JOB_BATCH_CALL
+};
 enum { N_CRASHES, PARKED_RANK, N_REPLACEMENTS, BATCH_CHANGED, N_ERASURES };
 
 /* Reads all rows of statement @i into an array in @a. */
@@ -55,6 +65,27 @@ static void *read_rows(struct arena *a, const struct op *op, int i, const struct
 	for (int k = 0; k < n; k++)
 		row_read(table, op->rows[i], k, a, all + (size_t)k * size);
 	return all;
+}
+
+static const struct step_row *read_steps(struct arena *a, const struct op *op)
+{
+	struct step_row *step = read_rows(a, op, JOB_STEPS, &step_table, sizeof(*step));
+
+	for (int i = 0; i < pg_n(op->rows[JOB_STEPS]); i++)
+		step[i].models = arena_str(a, pg_text(op->rows[JOB_STEPS], i, step_table.n_column));
+	return step;
+}
+
+static struct step_children read_children(struct arena *a, const struct op *op)
+{
+	return (struct step_children){
+		.draft = read_rows(a, op, JOB_DRAFTS, &draft_table, sizeof(struct draft_row)),
+		.n_draft = pg_n(op->rows[JOB_DRAFTS]),
+		.critique = read_rows(a, op, JOB_CRITIQUES, &critique_table,
+				      sizeof(struct critique_row)),
+		.n_critique = pg_n(op->rows[JOB_CRITIQUES]),
+		.issue = read_rows(a, op, JOB_ISSUES, &issue_table, sizeof(struct issue_row)),
+		.n_issue = pg_n(op->rows[JOB_ISSUES])};
 }
 
 static const struct batch_call *read_batch_call(struct arena *a, const struct pg_rows *rows)
@@ -101,13 +132,12 @@ static struct orphan_job *read_job(struct coordinator *f, const struct op *op)
 		.job = read_rows(a, op, JOB, &job_table, sizeof(struct job_row)),
 		.profile_json = arena_str(a, pg_text(op->rows[JOB], 0, job_table.n_column)),
 		.profile_stored_ms = pg_int(op->rows[JOB], 0, job_table.n_column + 1),
-		.step = read_rows(a, op, JOB_STEPS, &step_table, sizeof(struct step_row)),
+		.step = read_steps(a, op),
 		.n_step = pg_n(op->rows[JOB_STEPS]),
 		.attempt =
 			read_rows(a, op, JOB_ATTEMPTS, &attempt_table, sizeof(struct attempt_row)),
 		.n_attempt = pg_n(op->rows[JOB_ATTEMPTS]),
-		.draft = read_rows(a, op, JOB_DRAFTS, &draft_table, sizeof(struct draft_row)),
-		.n_draft = pg_n(op->rows[JOB_DRAFTS]),
+		.children = read_children(a, op),
 		.batch_call = read_batch_call(a, op->rows[JOB_BATCH_CALL]),
 		.n_crash = (int)pg_int(op->rows[JOB_STATE], 0, N_CRASHES),
 		.batch_changed_ms = pg_int(op->rows[JOB_STATE], 0, BATCH_CHANGED),
@@ -167,11 +197,17 @@ static const char job_sql[] =
 	"       (select (extract(epoch from p.at) * 1000)::bigint from draftmill.profile p"
 	"        where p.profile_sha = j.profile_sha)"
 	" from draftmill.job j where j.job_no = $2 and " IS_OURS;
-static const char steps_sql[] = "select @ from draftmill.step where job_no = $2 order by step_no";
+static const char steps_sql[] =
+	"select @, coalesce(models, (select body from draftmill.model_set where sha = model_set))"
+	" from draftmill.step where job_no = $2 order by step_no";
 static const char attempts_sql[] =
 	"select @ from draftmill.attempt where job_no = $2 order by call_no, attempt_no";
 static const char drafts_sql[] =
 	"select @ from draftmill.draft where job_no = $2 order by draft_no";
+static const char critiques_sql[] =
+	"select @ from draftmill.critique where job_no = $2 order by step_no";
+static const char issues_sql[] =
+	"select @ from draftmill.issue where job_no = $2 order by step_no, n";
 static const char state_sql[] =
 	"select (select count(*) from draftmill.crash where target = $2::text),"
 	"       (select max(parked_rank) from draftmill.queue where job_no = $2),"
@@ -196,6 +232,8 @@ static const struct op_kind load_job = {
 			[JOB_STEPS] = {"coordinator_steps", steps_sql, &step_table},
 			[JOB_ATTEMPTS] = {"coordinator_attempts", attempts_sql, &attempt_table},
 			[JOB_DRAFTS] = {"coordinator_drafts", drafts_sql, &draft_table},
+			[JOB_CRITIQUES] = {"coordinator_critiques", critiques_sql, &critique_table},
+			[JOB_ISSUES] = {"coordinator_issues", issues_sql, &issue_table},
 			[JOB_STATE] = {"coordinator_job_state", state_sql, NULL},
 			[JOB_EARLY_EVENTS] = {"coordinator_early", early_sql, &outbox_table},
 			[JOB_BATCH_CALL] = {"coordinator_batch_call", batch_call_sql, NULL},

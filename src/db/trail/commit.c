@@ -10,9 +10,9 @@
 #include "base/memory.h"
 #include "job/profile.h"
 
-/* ---- profile versions ---- */
+/* ---- versions ---- */
 
-static bool versions_have(const struct profile_versions *versions, const uint8_t sha[SHA_BYTES])
+static bool versions_have(const struct versions *versions, const uint8_t sha[SHA_BYTES])
 {
 	for (int i = 0; i < versions->n; i++)
 		if (memcmp(versions->sha[i], sha, SHA_BYTES) == 0)
@@ -20,7 +20,7 @@ static bool versions_have(const struct profile_versions *versions, const uint8_t
 	return false;
 }
 
-static void versions_add(struct profile_versions *versions, const uint8_t sha[SHA_BYTES])
+static void versions_add(struct versions *versions, const uint8_t sha[SHA_BYTES])
 {
 	mem_grow(versions->sha, versions->n, versions->cap);
 	memcpy(versions->sha[versions->n++], sha, SHA_BYTES);
@@ -47,12 +47,26 @@ void commit_profile_retired(struct commit *c, const char *version)
 
 /* ---- rows ---- */
 
+/* Notes that the commit stores a profile version or a model set. Returns false if this worker has stored it before. */
+static bool note_as_stored(struct commit *c, const uint8_t sha[SHA_BYTES])
+{
+	if (versions_have(&c->stored, sha))
+		return false;
+	versions_add(&c->stored, sha);
+	c->n_new++;
+	return true;
+}
+
+static void add_model_set(struct commit *c, const struct step_rows *rows)
+{
+	if (rows->model_set && note_as_stored(c, rows->model_set->sha))
+		statements_add(c->sql, MODEL_SET, rows->model_set);
+}
+
 static void add_profile(struct commit *c, const struct profile *p)
 {
-	if (versions_have(&c->stored, p->sha))
+	if (!note_as_stored(c, p->sha))
 		return;
-	versions_add(&c->stored, p->sha);
-	c->n_new_profile++;
 
 	struct profile_row *row = arena_array(c->arena, struct profile_row, 1);
 	memcpy(row->profile_sha, p->sha, SHA_BYTES);
@@ -132,6 +146,7 @@ static void add_intake(struct commit *c, struct write *w)
 	add_profile_sha(c, RETIRED, job->profile_sha);
 	add_key(c, w);
 	add_profile(c, w->intake.profile);
+	add_model_set(c, first);
 	statements_add(c->sql, NEW_JOB, job);
 	statements_add(c->sql, NEW_STEP, &first->step);
 	if (first->draft)
@@ -147,6 +162,7 @@ static void add_intake(struct commit *c, struct write *w)
 
 static void add_step(struct commit *c, const struct step_rows *rows)
 {
+	add_model_set(c, rows);
 	statements_add(c->sql, STEP, &rows->step);
 	statements_add(c->sql, STEP_DIFFERS, &rows->step);
 	if (rows->ends_batch_call)
@@ -221,8 +237,8 @@ void commit_build(struct commit *c)
 	c->arena = arena_new();
 	statements_clear(c->sql);
 	c->n_intake = c->n_dead_letter = c->n_daily = c->n_grant = 0;
-	c->stored.n -= c->n_new_profile; /* those of an attempt that did not succeed */
-	c->n_new_profile = 0;
+	c->stored.n -= c->n_new; /* those of an attempt that did not succeed */
+	c->n_new = 0;
 	c->step_differs = false;
 	for (int i = 0; i < c->n_write; i++)
 		add_write(c, c->write[i]);
@@ -354,7 +370,7 @@ void commit_read_result(struct commit *c, const struct pg_rows *rows)
 
 void commit_succeeded(struct commit *c)
 {
-	c->n_new_profile = 0;
+	c->n_new = 0;
 }
 
 /* ---- lifecycle ---- */

@@ -14,7 +14,7 @@
 
 enum { COMMIT_WRITES = 1024 };
 
-struct profile_versions {
+struct versions { /* by their hashes */
 	uint8_t (*sha)[SHA_BYTES];
 	int n, cap;
 };
@@ -36,9 +36,10 @@ struct commit {
 	int n_intake, n_dead_letter, n_daily, n_grant, cap_grant;
 
 	/* These outlast a commit. */
-	struct profile_versions stored; /* the last n_new_profile are only in this commit */
-	int n_new_profile;
-	struct profile_versions retired; /* they have failed a commit; retirement is final */
+	struct versions
+		stored; /* profiles and model sets; the last n_new are only in this commit */
+	int n_new;
+	struct versions retired; /* they have failed a commit; retirement is final */
 };
 
 void commit_init(struct commit *zeroed);

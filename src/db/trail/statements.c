@@ -14,6 +14,8 @@
 static const struct table profile_table = TABLE("profile",
 	COLUMN(SHA, struct profile_row, profile_sha), COLUMN(TEXT, struct profile_row, name),
 	COLUMN(TEXT, struct profile_row, body));
+static const struct table model_set_table = TABLE("model_set",
+	COLUMN(SHA, struct model_set_row, sha), COLUMN(TEXT, struct model_set_row, body));
 static const struct table queue_table = TABLE("queue",
 	COLUMN(BIGINT, struct queue_row, job_no), COLUMN(TEXT, struct queue_row, kind),
 	COLUMN(BIGINT, struct queue_row, worker_id));
@@ -182,6 +184,8 @@ static const struct spec specs[N_STATEMENTS] = {
 	[PROFILE] = {.name = "profile", .table = &profile_table, .sql = profile_sql, .n_param = 3},
 	[PROFILE_FOUND] = {.name = "profile_found", .table = &profile_table,
 		.sql = profile_found_sql, .n_param = 1},
+	[MODEL_SET] = {.name = "model_set", .table = &model_set_table, .order = "sha",
+		.conflict = or_nothing},
 	[DEAD_LETTER] = {.name = "dead_letter", .table = &dead_letter_table,
 		.where = is_new_dead_letter,
 		.order = "cluster, topic, partition, \"offset\", value_sha",
@@ -233,7 +237,7 @@ static const struct spec specs[N_STATEMENTS] = {
 };
 /* clang-format on */
 
-enum { COLUMNS_MAX = 48, ARRAY_BYTES_MAX = 256 << 20, NAME_BYTES_MAX = 64, SQL_BYTES_MAX = 8192 };
+enum { COLUMNS_MAX = 56, ARRAY_BYTES_MAX = 256 << 20, NAME_BYTES_MAX = 64, SQL_BYTES_MAX = 8192 };
 
 struct rows {
 	const void **row;

@@ -21,6 +21,7 @@ enum statement {
 	KEY,	 /* new_key_row; skips duplicates, and returns the rows of place_jobs() */
 	PROFILE,
 	PROFILE_FOUND, /* profile_row; it returns the hash, body and time of those that exist */
+	MODEL_SET,
 	DEAD_LETTER,
 	DEAD_LETTER_FOUND, /* dead_letter_row; returns the positions of the stored ones */
 

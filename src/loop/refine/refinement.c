@@ -179,13 +179,9 @@ static struct defects find_defects(const struct history *history,
 	return (struct defects){0};
 }
 
-static void accept_edits(const struct history *history, struct refinement *refinement,
-			 const struct str *edit, struct draft *next)
+static void accept_edits(struct refinement *refinement, const struct str *edit,
+			 const struct draft *next)
 {
-	if (is_rewrite(refinement) && profile_has_role(history->profile, ROLE_CRITIC) &&
-	    !history_is_replaying(history))
-		next->lost = figures_lost(history->arena, &history->job->spec,
-					  refinement->draft->text, next->text, &next->n_lost);
 	/* stays_open() compares with the earlier edits, so those are replaced afterward. */
 	for (int i = 0; i < refinement->n_span; i++)
 		refinement->span[i].is_open = stays_open(refinement, edit, i);
@@ -235,8 +231,69 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	}
 
 	out->n_edits = refinement->whole ? 0 : count_new(refinement, edit);
-	accept_edits(history, refinement, edit, next);
+	if (is_rewrite(refinement) && profile_has_role(history->profile, ROLE_CRITIC))
+		next->lost = figures_lost(history->arena, &history->job->spec,
+					  refinement->draft->text, next->text, &next->n_lost);
+	accept_edits(refinement, edit, next);
 	return defects;
+}
+
+/* ---- storing and restoring ---- */
+
+const struct edit *refinement_edits(struct arena *a, const struct refinement *refinement, int *n)
+{
+	struct edit *edit = arena_array(a, struct edit, refinement->n_span);
+
+	*n = 0;
+	for (int i = 0; !refinement->whole && i < refinement->n_span; i++)
+		if (refinement->span[i].edit.p)
+			edit[(*n)++] = (struct edit){refinement->span[i].range.at,
+						     refinement->span[i].edit};
+	return edit;
+}
+
+/* Accepts the stored edits again. Returns their draft, unchecked, or NULL if none is new. */
+static struct draft *restore_edits(struct arena *a, struct refinement *refinement,
+				   const struct reading *stored)
+{
+	struct draft *next = arena_alloc(a, sizeof(*next));
+	struct str edit[FLAGS_MAX];
+
+	for (int i = 0; i < refinement->n_span; i++) {
+		edit[i] = refinement->span[i].edit;
+		for (int k = 0; k < stored->n_edit; k++)
+			if (stored->edit[k].at == refinement->span[i].range.at)
+				edit[i] = stored->edit[k].text;
+	}
+	if (count_new(refinement, edit) == 0)
+		return NULL;
+	*next = edits_splice(a, refinement, edit);
+	accept_edits(refinement, edit, next);
+	return next;
+}
+
+void refinement_restore(const struct history *history, struct refinement *refinement,
+			const struct reading *stored)
+{
+	struct draft *spliced = restore_edits(history->arena, refinement, stored);
+
+	if (!stored->draft) { /* the edits are not a stored draft yet */
+		if (spliced)
+			history_check_draft(history, spliced);
+		return;
+	}
+
+	struct draft *draft = arena_alloc(history->arena, sizeof(*draft));
+
+	*draft = *stored->draft;
+	draft->from = refinement->draft->no;
+	/* The stored text counts. Unless the edits lead to it, it is taken for a rewrite. */
+	draft->rewritten = !refinement->result || !str_eq(refinement->result->text, draft->text);
+	if (!draft->rewritten) {
+		draft->change = refinement->result->change;
+		draft->n_change = refinement->result->n_change;
+	}
+	refinement->result = draft;
 }
 
 const char *refinement_explain(struct str rejected)

@@ -75,25 +75,26 @@ static bool is_closer(const struct refinement *repair, int n_edits)
 	return gain > 0 || (gain == 0 && n_edits >= CHECK_SPANS_MAX);
 }
 
-const struct draft *repair_apply(const struct history *history, struct refinement *repair,
-				 const struct call *call, struct str response,
-				 struct refinement_result *out)
+struct defects repair_apply(const struct history *history, struct refinement *repair,
+			    const struct call *call, struct str response,
+			    struct refinement_result *out)
 {
-	/* Spans that stay open need no repeated call, because the checks find them again. */
-	repair->defects = refinement_apply(history, repair, call, response, out);
+	struct defects defects = refinement_apply(history, repair, call, response, out);
+
 	if (!repair->result)
-		return NULL;
+		return defects;
+	/* Spans that stay open need no repeated call, because the checks find them again. */
 	if (is_closer(repair, out->n_edits)) {
 		out->rejected = str_c(NULL);
-		return repair->result;
+		return (struct defects){0};
 	}
 
 	const struct check_result *broken = refinement_broken_check(repair->draft, repair->result);
 
-	repair->defects = DEFECT(broken ? DEFECT_CHECK : DEFECT_NO_CLOSER);
+	defects = DEFECT(broken ? DEFECT_CHECK : DEFECT_NO_CLOSER);
 	if (broken)
-		repair->defects.detail[DEFECT_CHECK] = broken->instruction;
+		defects.detail[DEFECT_CHECK] = broken->instruction;
 	out->rejected = STR_OF("no_closer");
 	out->n_edits = 0;
-	return NULL;
+	return defects;
 }

@@ -23,9 +23,9 @@ struct call repair_call(const struct refinement *);
 /* Whether the plan, which must not be a fresh draft, adds content and so needs the sources. */
 bool repair_needs_data(const struct refinement *);
 
-/* Applies the response to the plan, and summarizes it in *out. Returns the repaired draft, or NULL
- * if the repair is discarded, in which case out->rejected says why. */
-const struct draft *repair_apply(const struct history *, struct refinement *, const struct call *,
-				 struct str response, struct refinement_result *out);
+/* Like refinement_apply(). Returns the defects for which the repair is discarded, or none if its
+ * result is kept. */
+struct defects repair_apply(const struct history *, struct refinement *, const struct call *,
+			    struct str response, struct refinement_result *out);
 
 #endif

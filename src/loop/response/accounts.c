@@ -136,3 +136,48 @@ bool accounts_read(struct arena *a, const struct profile *profile, const struct 
 		critique->n_unlisted--;
 	return true;
 }
+
+/* ---- stored critiques ---- */
+
+bool accounts_restore(struct arena *a, const struct draft *draft, struct str json,
+		      struct critique *critique)
+{
+	const int n = draft->figures.n_derived;
+	struct account *account = arena_array(a, struct account, n);
+	struct json *array = NULL;
+	struct err err;
+	bool is_valid = n == 0 || (json.p && json_read(json, &array, &err) == JSON_OK);
+
+	for (int i = 0; is_valid && i < n; i++) {
+		const struct json *item = json_item(array, (size_t)i);
+
+		is_valid = json_get_str(item, "derivation", &account[i].derivation) &&
+			   json_get_bool(item, "supported", &account[i].supported);
+		account[i].derivation = arena_str(a, account[i].derivation);
+		critique->n_unsupported += !account[i].supported;
+	}
+	json_free(array);
+	critique->account = account;
+	critique->n_account = n;
+	return is_valid;
+}
+
+/* raise_issues() has given each occurrence the first issue that covers it. */
+void accounts_mark_issues(const struct draft *draft, const struct critique *critique,
+			  struct issue *issue)
+{
+	for (int i = 0; critique->n_unsupported > 0 && i < draft->figures.n; i++) {
+		const struct draft_figure *figure = &draft->figures.figure[i];
+
+		if (!figure->no || critique->account[figure->no - 1].supported)
+			continue;
+		for (struct issue *it = issue; it < issue + critique->n_issue; it++) {
+			if (!it->is_about_figure &&
+			    span_overlap((struct span){it->at, it->n}, figure->span).n ==
+				    figure->span.n) {
+				it->is_about_figure = true;
+				break;
+			}
+		}
+	}
+}

@@ -26,7 +26,6 @@ struct parser {
 	const struct job *job;
 	const struct nonce *nonce;
 	const struct draft *draft;
-	bool was_valid; /* an earlier version has acted on the response */
 	struct critique *out;
 	struct err *err;
 };
@@ -258,7 +257,7 @@ static bool read_json(const struct parser *r, struct str response)
 		return !names_verdict(r->a, around.after) ||
 		       ERR_SET(r->err, false, UNWRAP_TEXT_FOLLOWS);
 	/* Any other text could retract a pass, in any wording and any language. */
-	if (!around.is_bare && !r->was_valid)
+	if (!around.is_bare)
 		return ERR_SET(r->err, false,
 			       "there is text outside the JSON object; nothing may come before or "
 			       "after it");
@@ -293,36 +292,18 @@ static bool read_text(const struct parser *r, struct str response)
 	return true;
 }
 
-static struct critique invalid_critique(struct str reason)
-{
-	return (struct critique){.invalid_reason = reason, .score = -1, .shape = N_SHAPES};
-}
-
-static void read_critique(struct parser r, struct str response)
-{
-	struct err err = {""};
-
-	r.err = &err;
-	*r.out = (struct critique){.valid = true, .score = -1, .shape = N_SHAPES};
-	if (!(r.profile->critique == CRITIQUE_TEXT ? read_text : read_json)(&r, response))
-		*r.out = invalid_critique(arena_str(r.a, str_c(err.text)));
-}
-
 void critique_read(struct arena *a, const struct profile *profile, const struct job *job,
 		   const struct nonce *nonce, struct str response, const struct draft *draft,
 		   struct critique *out)
 {
-	read_critique((struct parser){a, profile, job, nonce, draft, .out = out}, response);
-}
+	struct err err = {""};
+	const struct parser r = {a, profile, job, nonce, draft, out, &err};
 
-void critique_replay(struct arena *a, const struct profile *profile, const struct job *job,
-		     const struct nonce *nonce, struct str response, const struct draft *draft,
-		     bool was_valid, struct critique *out)
-{
-	read_critique((struct parser){a, profile, job, nonce, draft, was_valid, .out = out},
-		      response);
-	if (out->valid && !was_valid)
-		*out = invalid_critique(STR_OF("the response is not in the required format"));
+	*out = (struct critique){.valid = true, .score = -1, .shape = N_SHAPES};
+	if (!(profile->critique == CRITIQUE_TEXT ? read_text : read_json)(&r, response))
+		*out = (struct critique){.invalid_reason = arena_str(a, str_c(err.text)),
+					 .score = -1,
+					 .shape = N_SHAPES};
 }
 
 bool critique_passes(const struct profile *p, const struct critique *c)

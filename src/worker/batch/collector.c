@@ -61,12 +61,12 @@ struct collector {
 	step_fn *next;		/* continues after the provider's reply, or after a statement */
 	struct batch_info info; /* what is known of it at the provider */
 	struct str detail;	/* how it ended */
-	struct reading {	/* of the requests that have no result yet */
+	struct scan {		/* of the requests that have no result yet */
 		request_fn *each;
 		step_fn *then;
 		int64_t n_rows, last_job_no;
 		int n_in_page;
-	} reading;
+	} scan;
 	struct sent_call *sent; /* one for each of those, in the order of their jobs */
 	struct results {
 		enum batch_status status;	    /* of their download */
@@ -136,22 +136,22 @@ static void on_request(void *owner, int64_t job_no, struct str request)
 {
 	struct collector *c = owner;
 
-	c->reading.each(c, job_no, request);
-	c->reading.n_rows++;
-	c->reading.last_job_no = job_no;
+	c->scan.each(c, job_no, request);
+	c->scan.n_rows++;
+	c->scan.last_job_no = job_no;
 }
 
 static void page_read(struct collector *c, const struct batch_reply *unused)
 {
-	if (c->reading.n_in_page)
-		coordinator_read_batch_requests(c->coordinator, &c->batch, c->reading.last_job_no);
+	if (c->scan.n_in_page)
+		coordinator_read_batch_requests(c->coordinator, &c->batch, c->scan.last_job_no);
 	else
-		c->reading.then(c, NULL);
+		c->scan.then(c, NULL);
 }
 
 static void read_requests(struct collector *c, request_fn *each, step_fn *then)
 {
-	c->reading = (struct reading){.each = each, .then = then};
+	c->scan = (struct scan){.each = each, .then = then};
 	c->next = page_read;
 	coordinator_read_batch_requests(c->coordinator, &c->batch, -c->batch.no - 1);
 }
@@ -198,7 +198,7 @@ static void uploaded(struct collector *c, const struct batch_reply *reply)
 		return;
 	}
 	c->info.input_file = arena_str(c->arena, reply->info.input_file);
-	ask_to_create(c, c->reading.n_rows);
+	ask_to_create(c, c->scan.n_rows);
 }
 
 static void add_request(struct collector *c, int64_t job_no, struct str request)
@@ -212,7 +212,7 @@ static void add_request(struct collector *c, int64_t job_no, struct str request)
 
 static void upload(struct collector *c, const struct batch_reply *unused)
 {
-	if (!c->reading.n_rows) { /* all its jobs have ended */
+	if (!c->scan.n_rows) { /* all its jobs have ended */
 		report(c, "sending", 0, str_c(NULL));
 		return;
 	}
@@ -317,7 +317,7 @@ static struct batch_result result_of(const struct collector *c, struct arena *a,
 {
 	/* If there is none, its job has ended or has its result, and only the cost matters. */
 	const struct sent_call *call =
-		bsearch(&job_no, c->sent, (size_t)c->reading.n_rows, sizeof(*call), by_job);
+		bsearch(&job_no, c->sent, (size_t)c->scan.n_rows, sizeof(*call), by_job);
 	struct batch_result result = {.job_no = job_no,
 				      .status = http->status,
 				      .headers = http->headers,
@@ -421,9 +421,9 @@ static void download(struct collector *c, const struct batch_reply *unused)
 
 static void note_request(struct collector *c, int64_t job_no, struct str request)
 {
-	if (c->reading.n_rows > c->batch.n_rows)
+	if (c->scan.n_rows > c->batch.n_rows)
 		BUG("provider batch %lld has more calls than rows", (long long)c->batch.no);
-	c->sent[c->reading.n_rows] =
+	c->sent[c->scan.n_rows] =
 		(struct sent_call){.job_no = job_no,
 				   .n_bytes = (int64_t)request.n,
 				   .max_output_tokens = batch_max_output_tokens(request),
@@ -566,7 +566,7 @@ static void on_proceed(void *owner, int n_read)
 {
 	struct collector *c = owner;
 
-	c->reading.n_in_page = n_read;
+	c->scan.n_in_page = n_read;
 	c->next(c, NULL);
 }
 

@@ -2,7 +2,7 @@
  * worker/run/resume.c - resumes an orphaned or parked job from its stored steps.
  *
  * The happy path: resume_replay() parses the job again and feeds the stored steps to a new loop,
- * one per turn. Each step must reproduce what was stored. A `resumed` step then switches to this
+ * one per turn. Each step must lead to its stored action. A `resumed` step then switches to this
  * worker's models and reopens the pending call. A job that a provider batch has answered takes that
  * response instead.
  *
@@ -70,8 +70,8 @@ static void history_of_rows(const struct orphan_job *o, struct history *h)
 		h->n_iterations += str_is(s->class, response_class_names[RESPONSE_complete]) &&
 				   str_is(s->role, role_names[ROLE_CRITIC]);
 	}
-	for (; h->n_draft < o->n_draft && h->n_draft < LOOP_DRAFTS; h->n_draft++) {
-		const struct draft_row *d = &o->draft[h->n_draft];
+	for (; h->n_draft < o->children.n_draft && h->n_draft < LOOP_DRAFTS; h->n_draft++) {
+		const struct draft_row *d = &o->children.draft[h->n_draft];
 		const int origin = str_among(d->origin, origin_names);
 
 		h->draft[h->n_draft] = (struct draft){
@@ -146,27 +146,15 @@ static enum status read_job(struct run *r, const struct orphan_job *o, struct er
 	return ST_OK;
 }
 
-static const struct model *requested_model(const struct loop *l, const struct step_row *s)
+static enum status replay_next(struct run *r, struct err *err)
 {
-	const struct call *open = loop_open(l);
+	const struct step_row *s = &r->orphan->step[r->n_replayed++];
+	const struct model *models = s->models.p ? role_models_read(r->arena, s->models) : NULL;
 
-	return open && open->no == s->call_no ? open->model : NULL;
-}
-
-static enum status replay_step(struct run *r, const struct step_row *s, struct err *err)
-{
-	struct loop_input input;
-
-	if (step_input(r->arena, s, requested_model(r->loop, s), &input, err) != ST_OK)
-		return ST_DIVERGED;
-	if (input.models_json.p && !(input.models = role_models_read(r->arena, input.models_json)))
+	if (!models && (s->models.p || s->model_set.p))
 		return err_set(err, ST_DIVERGED, "step %d: its models cannot be read",
 			       (int)s->step_no);
-	if (loop_step(r->loop, &input, &r->out) != ST_OK)
-		return err_set(err, ST_DIVERGED, "step %d matches no open call", (int)s->step_no);
-	if (step_compare(loop_history(r->loop), &r->out, s, err) != ST_OK)
-		return ST_DIVERGED;
-	return ST_OK;
+	return replay_step(r->loop, s, &r->orphan->children, models, &r->out, err);
 }
 
 static void count_attempts(struct run *r, int call_no)
@@ -336,7 +324,7 @@ enum run_state resume_replay(struct run *r, const struct run_event *event)
 			r->loop = loop_new(r->arena, r->job, r->profile);
 	} else if (r->n_replayed < o->n_step) {
 		failpoint("replay", o->job->id);
-		status = replay_step(r, &o->step[r->n_replayed++], &err);
+		status = replay_next(r, &err);
 	}
 	run_end_processing(r);
 	if (status != ST_OK)

@@ -1,0 +1,48 @@
+/*
+ * loop/reading.h - what the input of a step says, once it is parsed and checked.
+ *
+ * The loop decides by a reading and never by the text of a response. Parsers, response formats and
+ * checks change from version to version, so only a live step makes a reading from its input. A
+ * replay gets the one that was stored; see record/replay.h.
+ */
+#ifndef LOOP_READING_H
+#define LOOP_READING_H
+
+#include "loop/history.h"
+
+/* The replacement for the span of a refinement that begins at byte @at of its draft. */
+struct edit {
+	int64_t at;
+	struct str text; /* empty: the span is deleted */
+};
+
+/* All pointers are into the history's arena, and NULL if the input has no such part. */
+struct reading {
+	bool was_prompt_truncated; /* by the server; see prompt_was_truncated() */
+	int64_t reasoning_tokens;  /* see cap_reasoning_tokens() */
+
+	/* A checked draft. For a refinement or a repair, it has all edits that were accepted so far.
+	 * Unless there are defects, it is the job's next draft. */
+	const struct draft *draft;
+	struct defects defects;
+	const struct refinement_result *refinement;
+	const struct edit *edit; /* those of `draft`, unless it was rewritten */
+	int n_edit;
+
+	const struct critique *critique; /* also a tool's findings; it may be invalid */
+	const struct comparison *comparison;
+};
+
+/* A step that has been stored and acted on. It did not end its job. */
+struct stored_step {
+	struct reading reading; /* it has a draft only if the step added one */
+	int64_t n_denied;	/* calls that a limit prevented before one was opened */
+	struct call opened;	/* only the prompt size, output cap and reserves of that one */
+	int64_t cost_micro_usd;
+};
+
+/* Reads a live input. @open is the call that awaits a response, or NULL. A refiner's edits are
+ * applied to history->refinement. */
+struct reading reading_of(struct history *, const struct call *open, const struct loop_input *);
+
+#endif

@@ -1,0 +1,138 @@
+/*
+ * loop/act.c - ends a step: opens the job's next call within its limits, or ends the job.
+ */
+#include "act.h"
+
+#include "charge.h"
+#include "job/stakes.h"
+#include "loop/cap.h"
+
+#include <sys/param.h>
+
+/* ---- calls ---- */
+
+/* Returns STOP_NONE if the job stays within its limits even if @n_attempts cost their reserve. */
+static enum stop_reason check_limits(const struct loop *loop, const struct call *call,
+				     int n_attempts, int64_t active_ms)
+{
+	const struct history *history = &loop->history;
+	const struct limits *limits = &history->job->limits;
+	const int64_t tokens = history->input_tokens + history->output_tokens +
+			       n_attempts * call->reserve_tokens + call->ahead_tokens;
+	const int64_t micro_usd = history->cost_micro_usd + n_attempts * call->reserve_micro_usd +
+				  call->ahead_micro_usd;
+
+	if (tokens > limits->max_total_tokens || micro_usd > limits->max_cost_micro_usd)
+		return STOP_budget;
+	if (active_ms >= call->end_ms)
+		return STOP_timeout;
+	return STOP_NONE;
+}
+
+enum stop_reason loop_may_retry(const struct loop *loop, int n_maybe_billed, int64_t active_ms)
+{
+	return check_limits(loop, &loop->open, 1 + n_maybe_billed, active_ms);
+}
+
+/* The stored step has acted on its estimates, so they hold. It went on after any call that a limit
+ * prevented, so it does not matter which limit that was. */
+static enum stop_reason recall_estimates(const struct loop *loop, struct call *call)
+{
+	const struct stored_step *stored = loop->input->stored;
+
+	if (loop->out->n_denied < stored->n_denied)
+		return STOP_budget;
+	call->prompt_bytes = stored->opened.prompt_bytes;
+	call->max_output_tokens = stored->opened.max_output_tokens;
+	call->capped_by = stored->opened.capped_by;
+	call->reserve_tokens = stored->opened.reserve_tokens;
+	call->reserve_micro_usd = stored->opened.reserve_micro_usd;
+	/* 0.1.0 did not store the reasoning that had crowded out the text of a truncated response. */
+	call->needs_ceiling |= call->min_output_tokens > 0 && call->capped_by == CAPPED_BY_MODEL;
+	return STOP_NONE;
+}
+
+enum stop_reason loop_open_call(struct loop *loop, struct call call)
+{
+	const int64_t active_ms = loop->history.active_ms;
+	enum stop_reason reason;
+
+	if (!call.model)
+		call.model = profile_model(loop->history.profile, call.role);
+	if (loop->input->stored) {
+		reason = recall_estimates(loop, &call);
+	} else {
+		charge_ahead(&loop->history, loop->input->at_ms, &call, loop->input->prompt);
+		reason = check_limits(loop, &call, 1, active_ms);
+	}
+	loop->last = call;
+	if (reason != STOP_NONE) {
+		loop->out->n_denied++;
+		return reason;
+	}
+	call.timeout_ms = MIN(call.model->timeout_ms, call.end_ms - active_ms);
+	loop->open = call;
+	loop->is_open = true;
+	loop->out->call = &loop->open;
+	return STOP_NONE;
+}
+
+enum stop_reason loop_try_call(struct loop *loop, struct call call)
+{
+	struct history *history = &loop->history;
+
+	call.no = history->n_calls;
+	call.nonce = format_nonce(history->job, call.no);
+	call.end_ms = cap_end_ms(history, &call);
+
+	const enum stop_reason reason = loop_open_call(loop, call);
+
+	if (reason == STOP_NONE)
+		history->n_calls++;
+	return reason;
+}
+
+void loop_call(struct loop *loop, struct call call)
+{
+	const enum stop_reason reason = loop_try_call(loop, call);
+
+	if (reason != STOP_NONE)
+		loop_give_up(loop, reason);
+}
+
+/* ---- ending a job ---- */
+
+void loop_finish(struct loop *loop, enum stop_reason reason, int draft_no)
+{
+	loop->is_open = false;
+	loop->out->call = NULL;
+	loop->out->finished = true;
+	loop->out->finish = (struct finish){
+		.reason = reason,
+		.draft_no = draft_no,
+		.cap = cap_name(&loop->history, reason, &loop->last, loop->input),
+	};
+}
+
+void loop_give_up(struct loop *loop, enum stop_reason reason)
+{
+	loop_finish(loop, reason, history_best_draft(&loop->history));
+}
+
+/* This is the last guard against a figure that is neither copied nor supported, and against a value
+ * that must not be printed, whatever the settings. */
+void loop_accept(struct loop *loop, enum stop_reason reason, const struct draft *draft)
+{
+	const struct job *job = loop->history.job;
+	const struct answer answer = answer_of_draft(draft);
+	struct err unused;
+
+	if (!history_is_accounted(&loop->history, draft) ||
+	    !output_may_release(loop->history.profile, job, &answer, &unused))
+		reason = STOP_checks_failed;
+	else if (job->round)
+		reason = STOP_changes_requested;
+	else if (stakes_of_draft(job, loop->history.profile, &answer) == STAKES_HIGH)
+		reason = STOP_high_stakes;
+	loop_finish(loop, reason, draft->no);
+}

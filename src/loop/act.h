@@ -1,0 +1,38 @@
+/*
+ * loop/act.h - the state of a job's loop, and the two ways in which a step ends: it opens a call,
+ * or it ends the job. loop.c decides which.
+ */
+#ifndef LOOP_ACT_H
+#define LOOP_ACT_H
+
+#include "loop/loop.h"
+
+struct loop {
+	struct history history;
+	int n_step;
+	bool is_open;	  /* false before the first step and after the last */
+	struct call open; /* the call awaiting a response */
+	struct call last; /* the latest call that was opened, or denied by a limit */
+
+	/* The step in progress. */
+	const struct loop_input *input;
+	struct reading reading;
+	struct loop_output *out;
+};
+
+/* Makes a new call the output of this step. Returns STOP_NONE, or the limit that prevents it. */
+enum stop_reason loop_try_call(struct loop *, struct call);
+/* The same for a call that already has its number, nonce and deadline. */
+enum stop_reason loop_open_call(struct loop *, struct call);
+/* Opens a required call, or gives up if a limit prevents it. */
+void loop_call(struct loop *, struct call);
+
+/* Ends the job with this draft, or with none for -1. */
+void loop_finish(struct loop *, enum stop_reason, int draft_no);
+/* Ends the job with its best draft. */
+void loop_give_up(struct loop *, enum stop_reason);
+/* Releases a good draft, unless it needs review because of a change request or high stakes. Nothing
+ * else can release an output, so an error is never mistaken for a pass. */
+void loop_accept(struct loop *, enum stop_reason, const struct draft *);
+
+#endif
