@@ -62,7 +62,7 @@ struct job {
 	const struct variable *null;
 	int n_null;
 
-	/* A draft supplied with the job, and the issues to fix in it; see src/job/given.h. */
+	/* A draft supplied with the job, and the issues to fix in it; see job/given.h. */
 	const struct variable *draft;
 	int n_draft_part; /* 0: the generator writes the draft */
 	const struct given_issue *issue;

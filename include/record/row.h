@@ -177,7 +177,7 @@ struct table {
 	H(TEXT, cap) /* the setting that ended the job, see loop/cap.h */ \
 	H(TEXT, stakes_rule) /* the rule by which a field of the draft escalated the job */ \
 	H(BOOLEAN, self_critiqued) /* a model that wrote also answered as the critic */ \
-	H(BOOLEAN, one_shot_passes) H(BIGINT, one_shot_micro_usd) /* see src/loop/one_shot.h */
+	H(BOOLEAN, one_shot_passes) H(BIGINT, one_shot_micro_usd) /* see loop/one_shot.h */
 
 /* The text for the recipient. Its hash follows that of the last step, or of the final decision. */
 #define OUTPUT_ROW(H, P, I, U, T, A) \
