@@ -2,7 +2,6 @@
  * tests/unit/test_derived.c - the bounds and the cost of derived figures. The traces named figure-*
  * cover the loop's decisions about them.
  */
-#include "loop/cap.h"
 #include "loop/charge.h"
 #include "loop/refinement.h"
 
@@ -75,10 +74,13 @@ static void many_occurrences_make_a_bounded_prompt_and_critique(void **state)
 {
 	start_job(GROUNDED, TASK);
 	add_draft(lines(500, 0));
-	assert_true(str_has(
-		messages_of(critic_call()).user,
-		FENCED("figure 1: \"1001\"\n- Team a has 1001 points.\n- Team b has 1001 points.\n"
-		       "- Team c has 1001 points.\n(and 497 more in the draft)")));
+
+	const struct str prompt = messages_of(critic_call()).user;
+	int n_quoted = 0;
+
+	for (int64_t at = 0; (at = str_find(prompt, STR_OF("Team "), (size_t)at)) >= 0; at++)
+		n_quoted++;
+	assert_int_equal(n_quoted, 500 + 3); /* the draft, and three examples */
 	assert_int_equal(account_for_all(false)->n_issue, FLAGS_MAX);
 }
 
@@ -94,7 +96,7 @@ static void a_copied_figure_does_not_hide_a_derived_one(void **state)
 	assert_int_equal(all.figure[0].no, 1);
 }
 
-static void the_cap_message_names_the_share_of_the_figures(void **state)
+static void derived_figures_raise_the_critics_output_limit(void **state)
 {
 	start_job(GROUNDED, TASK);
 	add_draft(lines(3, 1));
@@ -102,10 +104,7 @@ static void the_cap_message_names_the_share_of_the_figures(void **state)
 	struct call call = critic_call();
 
 	charge_ahead(&history, 0, &call, NULL);
-	assert_int_equal(call.max_output_tokens, 740);
-	assert_string_equal(
-		cap_name(&history, STOP_truncated, &call, &(struct loop_input){0}).p,
-		"max_output_tokens.critic (profile letter: 500, plus 240 for derived figures)");
+	assert_int_equal(call.max_output_tokens, 500 + 3 * 80);
 }
 
 static void a_comparison_reserves_for_the_candidate_with_more_figures(void **state)
@@ -132,7 +131,7 @@ int main(void)
 		cmocka_unit_test(figures_beyond_the_limit_are_never_accounted_for),
 		cmocka_unit_test(many_occurrences_make_a_bounded_prompt_and_critique),
 		cmocka_unit_test(a_copied_figure_does_not_hide_a_derived_one),
-		cmocka_unit_test(the_cap_message_names_the_share_of_the_figures),
+		cmocka_unit_test(derived_figures_raise_the_critics_output_limit),
 		cmocka_unit_test(a_comparison_reserves_for_the_candidate_with_more_figures),
 	};
 

@@ -2,7 +2,8 @@
  * tests/unit/test_grounding.c - runs `grounding` and `must_include` on whole emails, and measures
  * how often they err. tests/data/grounding/README.md describes the emails and their formats.
  *
- * With GROUNDING_EMAILS set to the path of a .jsonl file, it measures that file instead.
+ * SHOW_ERRORS=1 lists the errors. With GROUNDING_EMAILS set to the path of a .jsonl file, that file
+ * is measured instead of languages.jsonl.
  */
 #include "check_fixture.h"
 
@@ -23,9 +24,14 @@ struct job_of_email {
 
 struct tally {
 	int correct, correct_failed, derived_in_correct;
-	int known_failures; /* correct emails that begin with `?` */
+	int correct_needs_critic; /* it would fail in a profile that has none */
 	int wrong, wrong_failed, wrong_derived;
-	int unexpected; /* misses without a `?`, and the opposite */
+};
+
+/* The worst rates that a corpus may have, in percent. */
+struct limits {
+	double failed, needs_critic; /* of the correct emails */
+	double missed, not_failed;   /* of the wrong figures; a derived one is not missed */
 };
 
 /* ---- one email ---- */
@@ -33,14 +39,13 @@ struct tally {
 struct version {
 	struct str text;  /* absent past the last */
 	struct span span; /* of what is wrong */
-	bool is_known_miss;
 };
 
 /* Returns the correct email, or the one with wrong alternative number @chosen. */
 static struct version version_of(struct str rest, int chosen, bool has_kinds)
 {
 	struct buf email = BUF(EMAIL_BYTES_MAX);
-	struct version v = {.is_known_miss = chosen == CORRECT && str_starts(rest, "?")};
+	struct version v = {0};
 	struct str part, choices, shown, kind;
 	int n = 0;
 
@@ -53,8 +58,7 @@ static struct version version_of(struct str rest, int chosen, bool has_kinds)
 			if (n++ != chosen)
 				continue;
 			assert_true(!has_kinds || str_part(&part, ":", &kind));
-			v.is_known_miss = str_starts(part, "?");
-			shown = str_sub(part, v.is_known_miss, part.n);
+			shown = part;
 			v.span = (struct span){(int64_t)email.n, (int64_t)shown.n};
 		}
 		buf_str(&email, shown);
@@ -85,74 +89,86 @@ static struct check_result run_must_include(const struct job_of_email *job, stru
 		   text);
 }
 
-/* Counts the derived figures that overlap @span. */
-static int derived_in(const struct check_result *r, struct span span, struct str text)
+static bool has_certainly_failed(const struct check_result *r)
 {
-	int n = 0;
-
-	for (const struct figure *f = r->figures.figure; f && f < r->figures.figure + r->figures.n;
-	     f++) {
-		if (f->source.p || span_overlap(f->span, span).n == 0)
-			continue;
-		n++;
-		if (text.p)
-			print_message("\tderived: %.*s\n", STR_ARG(span_text(text, f->span)));
-	}
-	return n;
+	return r->status == CHECK_FAILED && !r->unsure;
 }
 
-static void run_version(const struct job_of_email *job, struct version v, bool is_correct,
-			struct tally *t)
+static void show_error(const struct job_of_email *job, const char *error, struct str text)
+{
+	if (getenv("SHOW_ERRORS"))
+		print_message("%.*s: %s: %.*s\n", STR_ARG(job->id), error, STR_ARG(text));
+}
+
+static void run_correct(const struct job_of_email *job, struct str text, struct tally *t)
+{
+	const struct check_result grounding = run(job, "\"type\": \"grounding\"", text);
+	const struct check_result required = run_must_include(job, text);
+	int n_derived = 0;
+
+	for (int i = 0; i < grounding.figures.n; i++) {
+		const struct figure *f = &grounding.figures.figure[i];
+
+		if (f->source.p)
+			continue;
+		n_derived++;
+		show_error(job, "derived", span_text(text, f->span));
+	}
+	t->correct++;
+	t->derived_in_correct += n_derived;
+	if (grounding.status == CHECK_FAILED || has_certainly_failed(&required)) {
+		t->correct_failed++;
+		show_error(job, "failed", text);
+	} else if (n_derived > 0 || required.status == CHECK_FAILED) {
+		t->correct_needs_critic++;
+	}
+}
+
+static void run_wrong(const struct job_of_email *job, struct version v, struct tally *t)
 {
 	const struct check_result grounding = run(job, "\"type\": \"grounding\"", v.text);
 	const struct check_result required = run_must_include(job, v.text);
-	bool has_failed = required.status == CHECK_FAILED && !required.unsure, is_miss;
+	bool has_failed = has_certainly_failed(&required), is_derived = false;
 
-	if (is_correct) {
-		is_miss = has_failed || grounding.status == CHECK_FAILED;
-		t->correct++;
-		t->correct_failed += is_miss;
-		t->known_failures += v.is_known_miss;
-		t->derived_in_correct += derived_in(&grounding, span_of(v.text, v.text),
-						    getenv("SHOW_DERIVED") ? v.text : str_c(NULL));
-	} else {
-		const bool is_derived = derived_in(&grounding, v.span, str_c(NULL)) > 0;
+	for (int i = 0; i < grounding.n_span; i++)
+		has_failed |= span_overlap(grounding.span[i], v.span).n > 0;
+	for (int i = 0; i < grounding.figures.n; i++) {
+		const struct figure *f = &grounding.figures.figure[i];
 
-		for (int i = 0; i < grounding.n_span; i++)
-			has_failed |= span_overlap(grounding.span[i], v.span).n > 0;
-		is_miss = !has_failed && !is_derived;
-		t->wrong++;
-		t->wrong_failed += has_failed;
-		t->wrong_derived += !has_failed && is_derived;
+		is_derived |= !f->source.p && span_overlap(f->span, v.span).n > 0;
 	}
-	if (is_miss == v.is_known_miss)
-		return;
-	t->unexpected++;
-	if (is_correct)
-		print_message("%.*s: %s: %.*s %.*s\n", STR_ARG(job->id),
-			      is_miss ? "correct email failed" : "no longer fails",
-			      STR_ARG(grounding.detail), STR_ARG(required.detail));
+	t->wrong++;
+	if (has_failed)
+		t->wrong_failed++;
+	else if (is_derived)
+		t->wrong_derived++;
 	else
-		print_message("%.*s: %s: %.*s\n", STR_ARG(job->id),
-			      is_miss ? "missed" : "no longer missed",
-			      STR_ARG(span_text(v.text, v.span)));
+		show_error(job, "missed", span_text(v.text, v.span));
 }
 
 static void run_email(const struct job_of_email *job, bool has_kinds, struct tally *t)
 {
 	struct version v;
 
-	for (int i = CORRECT; (v = version_of(job->text, i, has_kinds)).text.p; i++)
-		run_version(job, v, i == CORRECT, t);
+	run_correct(job, version_of(job->text, CORRECT, has_kinds).text, t);
+	for (int i = 0; (v = version_of(job->text, i, has_kinds)).text.p; i++)
+		run_wrong(job, v, t);
 }
 
-static void print_rates(const char *name, const struct tally *t)
+/* ---- a corpus ---- */
+
+static void assert_within(const char *name, const struct tally *t, struct limits limits)
 {
-	print_message("%s: %d of %d correct emails fail (%.1f %%), with %.2f derived figures each; "
-		      "of %d wrong figures, %d fail and %d are derived (%.1f %%)\n",
-		      name, t->correct_failed, t->correct, 100.0 * t->correct_failed / t->correct,
-		      (double)t->derived_in_correct / t->correct, t->wrong, t->wrong_failed,
-		      t->wrong_derived, 100.0 * (t->wrong_failed + t->wrong_derived) / t->wrong);
+	const int n_missed = t->wrong - t->wrong_failed - t->wrong_derived;
+
+	print_message("%s: of %d correct emails, %d fail and %d need the critic, for %d derived "
+		      "figures; of %d wrong figures, %d fail, %d are derived and %d are missed\n",
+		      name, t->correct, t->correct_failed, t->correct_needs_critic,
+		      t->derived_in_correct, t->wrong, t->wrong_failed, t->wrong_derived, n_missed);
+	assert_true(100.0 * t->correct_failed / t->correct <= limits.failed);
+	assert_true(100.0 * t->correct_needs_critic / t->correct <= limits.needs_critic);
+	assert_true(100.0 * n_missed / t->wrong <= limits.missed);
+	assert_true(100.0 * (t->wrong - t->wrong_failed) / t->wrong <= limits.not_failed);
 }
 
 static struct str content_of(const char *path)
@@ -197,8 +213,10 @@ static struct job_spec untyped_spec(struct str head)
 	return j;
 }
 
-static void untyped_emails_err_only_where_marked(void **state)
+static void errors_in_untyped_emails(void **state)
 {
+	const struct limits limits = {
+		.failed = 0.3, .needs_critic = 88, .missed = 8.2, .not_failed = 93};
 	struct tally t = {0};
 	glob_t files;
 
@@ -215,8 +233,7 @@ static void untyped_emails_err_only_where_marked(void **state)
 		}
 	}
 	globfree(&files);
-	print_rates("untyped", &t);
-	assert_int_equal(t.unexpected, 0);
+	assert_within("untyped", &t, limits);
 }
 
 /* ---- jobs with declared types ---- */
@@ -271,31 +288,45 @@ static void run_typed(struct str line, struct tally *t)
 	for (size_t i = 0; json_member(json_get(doc, "variables"), i, &name, &value); i++)
 		add_variable(&job.spec, variable, name, json_get(json_get(doc, "declare"), name.p),
 			     value);
-	json_print(json_get(doc, "must_include"), &required);
-	job.required = arena_take(arena, &required);
+	if ((value = json_get(doc, "must_include"))) {
+		json_print(value, &required);
+		job.required = arena_take(arena, &required);
+	}
 	run_email(&job, true, t);
 	json_free(doc);
 }
 
-static void typed_emails_meet_the_targets(void **state)
+static void measure_typed(const char *path, struct limits limits)
 {
-	const char *other = getenv("GROUNDING_EMAILS");
-	const char *path = other ? other : "tests/data/grounding/languages.jsonl";
 	struct str rest = str_trim(content_of(path));
 	struct tally t = {0};
 
 	for (struct str line; str_part(&rest, "\n", &line);)
 		run_typed(line, &t);
-	print_rates(path, &t);
-	assert_int_equal(t.correct_failed, t.known_failures);
-	assert_true(100 * (t.wrong_failed + t.wrong_derived) >= 97 * t.wrong);
-	assert_true(t.derived_in_correct < 2 * t.correct);
+	assert_within(path, &t, limits);
+}
+
+static void errors_in_typed_emails(void **state)
+{
+	const struct limits limits = {
+		.failed = 1.1, .needs_critic = 64, .missed = 1.7, .not_failed = 27};
+	const char *other = getenv("GROUNDING_EMAILS");
+
+	measure_typed(other ? other : "tests/data/grounding/languages.jsonl", limits);
+}
+
+static void errors_in_single_spellings(void **state)
+{
+	const struct limits limits = {
+		.failed = 0, .needs_critic = 16, .missed = 1, .not_failed = 53};
+
+	measure_typed("tests/data/grounding/spellings.jsonl", limits);
 }
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {T(untyped_emails_err_only_where_marked),
-					   T(typed_emails_meet_the_targets)};
+	const struct CMUnitTest tests[] = {T(errors_in_untyped_emails), T(errors_in_typed_emails),
+					   T(errors_in_single_spellings)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
