@@ -24,7 +24,6 @@ enum word_kind {
 	WORD_DAY_PERIOD,   /* a bit for each hour that it covers */
 	WORD_HOUR,	   /* 1 in a time of day ("Uhr"), 0 if it is only known as a unit */
 	WORD_MINUTE,
-	WORD_ZONE,	 /* the metazones that it can mean; see locale_metazone() */
 	WORD_MULTIPLIER, /* the power of ten */
 	WORD_PERCENT,
 	WORD_CURRENCY, /* the ISO 4217 codes that it can mean */
@@ -88,9 +87,5 @@ struct str locale_plain(struct arena *, struct str text, uint32_t **origin);
  * sets numbers and endings apart from words, unlike Han, kana, Hangul and Thai. False for -1. */
 bool locale_is_letter(int32_t);
 bool locale_is_spaced_letter(int32_t);
-
-/* Returns the name that CLDR gives to the time of an IANA zone, such as "Europe_Central", which
- * zones with the same time share. Returns @zone if there is none. */
-struct str locale_metazone(struct arena *, struct str zone);
 
 #endif

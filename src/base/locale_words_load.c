@@ -15,6 +15,7 @@
 #include <unicode/ucurr.h>
 #include <unicode/unum.h>
 #include <unicode/unumberformatter.h>
+#include <unicode/ures.h>
 
 enum { CURRENCIES_MAX = 400, STEM_LETTERS_MIN = 4, NUMERAL_MAX = 20 };
 
@@ -29,7 +30,7 @@ void loader_add(struct loader *l, enum word_kind kind, struct str spelling, stru
 
 	vocabulary_add(l->arena, l->vocabulary, kind, spelling, word);
 	if (word.form != FORM_FULL || !l->vocabulary->inflects || n_letter < STEM_LETTERS_MIN ||
-	    kind == WORD_ZONE || kind == WORD_DAY_PERIOD)
+	    kind == WORD_DAY_PERIOD)
 		return;
 	if (n_letter > STEM_LETTERS_MIN)
 		text_before(spelling, &spelling.n);
@@ -52,7 +53,8 @@ int sample_split(struct str sample, struct str *before, struct str *after)
 	return (int)strtol(sample.p + at, NULL, 10);
 }
 
-UResourceBundle *bundle_descend(UResourceBundle *bundle, struct str path, struct arena *a)
+/* Follows a path such as "units/duration" in a bundle, which is replaced, or closed on failure. */
+static UResourceBundle *bundle_descend(UResourceBundle *bundle, struct str path, struct arena *a)
 {
 	UErrorCode error = U_ZERO_ERROR;
 
@@ -280,9 +282,6 @@ static void load_words(struct loader *l)
 	loader_add_calendar(l);
 	add_numbers(l);
 	add_currencies(l);
-	for (struct str id = str_c(l->id); id.n; id.n--)
-		if (!id.p[id.n] || id.p[id.n] == '_')
-			loader_add_zones(l, arena_str(l->scratch, id).p);
 }
 
 /* The English vocabulary is consulted for every locale, so it also has what all of them share. */
@@ -304,8 +303,7 @@ static void load_shared_words(struct loader *l)
 	for (size_t i = 0; i < ARRAY_LEN(missing); i++)
 		loader_add(l, missing[i].kind, str_c(missing[i].spelling),
 			   (struct word){.value = missing[i].value});
-	loader_add_zone_cities(l);
-	l->id = "en_GB"; /* "Sept", "per cent", "US$", "CET" */
+	l->id = "en_GB"; /* "Sept", "per cent", "US$" */
 	load_words(l);
 	l->id = "ja"; /* 年月日 and 万, for the jobs that name no language */
 	loader_add_calendar(l);

@@ -7,8 +7,6 @@
 #include "base/locale_words.h"
 #include "locale_icu.h"
 
-#include <unicode/ures.h>
-
 #define IGNORE_ERROR (&(UErrorCode){U_ZERO_ERROR})
 
 struct loader {
@@ -39,9 +37,6 @@ void loader_add(struct loader *, enum word_kind kind, struct str spelling, struc
 /* Splits a sample such as "US$ 12 Mio." at its digits, and returns their value. */
 int sample_split(struct str sample, struct str *before, struct str *after);
 
-/* Follows a path such as "units/duration" in a bundle, which is replaced, or closed on failure. */
-UResourceBundle *bundle_descend(UResourceBundle *bundle, struct str path, struct arena *a);
-
 /* ---- locale_words_time.c ---- */
 
 /* Sets the order of a date's fields, and adds the words between them. */
@@ -55,11 +50,5 @@ void loader_add_regional_months(struct loader *);
 
 /* Adds the current era of each calendar that the region uses and that has Gregorian months. */
 void loader_add_eras(struct loader *);
-
-/* Adds the names of time zones that the locale @id has itself, without its parents. */
-void loader_add_zones(struct loader *, const char *id);
-
-/* "New York" names the time of America/New_York. */
-void loader_add_zone_cities(struct loader *);
 
 #endif

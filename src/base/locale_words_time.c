@@ -1,5 +1,5 @@
 /*
- * base/locale_words_time.c - collects a locale's words for dates, times and time zones from ICU.
+ * base/locale_words_time.c - collects a locale's words for dates and times from ICU.
  */
 #include "locale_words_load.h"
 
@@ -14,8 +14,6 @@
 
 enum { SAMPLE_YEAR = 2020 };
 #define SAMPLE_MS 1593561600000.0 /* midnight on July 1 of that year */
-
-/* ---- dates and times ---- */
 
 static UDateFormat *open_dates(struct loader *l, const char *id, const char *calendar,
 			       UDateFormatStyle style)
@@ -209,82 +207,4 @@ void loader_add_calendar(struct loader *l)
 	add_weekdays(l, f);
 	add_day_periods(l, f);
 	udat_close(f);
-}
-
-/* ---- time zones ---- */
-
-struct str locale_metazone(struct arena *a, struct str zone)
-{
-	UChar id[UTF16_MAX] = {0}, canonical[UTF16_MAX];
-	int32_t n = 0;
-
-	u_strFromUTF8(id, UTF16_MAX - 1, NULL, zone.p, (int32_t)zone.n, IGNORE_ERROR);
-	n = ucal_getCanonicalTimeZoneID(id, -1, canonical, UTF16_MAX, NULL, IGNORE_ERROR);
-	for (int i = 0; i < n && i < UTF16_MAX; i++)
-		canonical[i] = canonical[i] == '/' ? ':' : canonical[i];
-
-	UResourceBundle *periods = bundle_descend(
-		ures_openDirect(NULL, "metaZones", IGNORE_ERROR),
-		arena_printf(a, "metazoneInfo/%s", uchars_to_str(a, canonical, n).p), a);
-	UResourceBundle *latest =
-		ures_getByIndex(periods, ures_getSize(periods) - 1, NULL, IGNORE_ERROR);
-	const UChar *name = ures_getStringByIndex(latest, 0, &n, IGNORE_ERROR);
-	const struct str metazone = name ? uchars_to_str(a, name, n) : zone;
-
-	ures_close(latest);
-	ures_close(periods);
-	return metazone;
-}
-
-/* An entry has a key such as "meta:Japan" or "Europe:London". Of its names, those whose key starts
- * with 's' are short, and "lg" is the long one that does not depend on the season. */
-static void add_zone(struct loader *l, UResourceBundle *entry)
-{
-	struct str zone = arena_str(l->scratch, str_c(ures_getKey(entry))), metazone = {0};
-	const char *key;
-
-	for (int32_t n; ures_getType(entry) == URES_TABLE && ures_hasNext(entry);) {
-		const UChar *name = ures_getNextString(entry, &n, &key, IGNORE_ERROR);
-
-		if (!name || (key[0] != 's' && strcmp(key, "lg") != 0))
-			continue;
-		if (str_starts(zone, "meta:"))
-			metazone = str_sub(zone, strlen("meta:"), zone.n);
-		for (char *colon; !metazone.p && (colon = strchr(zone.p, ':'));)
-			*colon = '/';
-		if (!metazone.p)
-			metazone = locale_metazone(l->scratch, zone);
-		loader_add(l, WORD_ZONE, uchars_to_str(l->scratch, name, n),
-			   (struct word){key[0] == 's' ? FORM_ABBREVIATED : FORM_FULL,
-					 .names = metazone});
-	}
-}
-
-void loader_add_zones(struct loader *l, const char *id)
-{
-	UResourceBundle *zones = bundle_descend(ures_open("ICUDATA-zone", id, IGNORE_ERROR),
-						STR_OF("zoneStrings"), l->scratch);
-
-	for (UResourceBundle *entry; (entry = ures_getNextResource(zones, NULL, IGNORE_ERROR));) {
-		add_zone(l, entry);
-		ures_close(entry);
-	}
-	ures_close(zones);
-}
-
-void loader_add_zone_cities(struct loader *l)
-{
-	UEnumeration *zones = ucal_openTimeZoneIDEnumeration(UCAL_ZONE_TYPE_CANONICAL_LOCATION,
-							     NULL, NULL, IGNORE_ERROR);
-
-	for (const char *zone; (zone = uenum_next(zones, NULL, IGNORE_ERROR));) {
-		const char *slash = strrchr(zone, '/');
-		const struct str city = arena_str(l->scratch, str_c(slash ? slash + 1 : zone));
-
-		for (char *gap; (gap = strchr(city.p, '_'));)
-			*gap = ' ';
-		loader_add(l, WORD_ZONE, city,
-			   (struct word){.names = locale_metazone(l->scratch, str_c(zone))});
-	}
-	uenum_close(zones);
 }

@@ -292,9 +292,9 @@ static bool has_same_zone(struct arena *a, const struct reading *r, const struct
 		return known->has_offset && known->offset_minutes == r->offset_minutes;
 	if (!is_typed(e)) /* a timestamp in a text is not the reader's time */
 		return r->zone.n ? str_eq(r->zone, known->zone) : !known->has_offset;
-	return !r->zone.n ||
-	       str_has(r->zone,
-		       arena_printf(a, "%.*s ", STR_ARG(locale_metazone(a, known->zone))).p);
+	/* An abbreviation is known only from the way in which the variable is shown. */
+	return !r->zone.n || str_has(locale_plain(a, e->text->variable->value, NULL),
+				     arena_printf(a, " %.*s", STR_ARG(r->zone)).p);
 }
 
 /* Whether a reading is certainly a copy of an entry with the same key. */

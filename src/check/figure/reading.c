@@ -92,7 +92,7 @@ int variable_readings(const struct variable *v, struct reading out[2])
 
 	out[1] = (struct reading){
 		READING_TIME, .minute = 60 * number_at(exact, 11, 2) + number_at(exact, 14, 2),
-		.zone = v->zone, .has_offset = true,
+		.has_offset = true,
 		.offset_minutes = str_has(str_sub(exact, 19, 1), "-") ? -offset : offset};
 	return 2;
 }

@@ -34,7 +34,7 @@ struct reading {
 	bool order_is_assumed; /* day and month could be swapped, as in 3/4/2027 */
 
 	int minute;	 /* of the day */
-	struct str zone; /* metazones as in struct word, or the text of an unknown zone */
+	struct str zone; /* an abbreviation, in lower case */
 	bool has_offset; /* the zone is UTC, or an offset from it */
 	int offset_minutes;
 };

@@ -101,23 +101,19 @@ static size_t read_offset(const struct scanner *s, size_t at, struct reading *r)
 	return has_minutes ? minutes.end : hours.end;
 }
 
-/* Reads the zone after a time, and returns the end of both. */
+/* Reads an offset or an abbreviation such as CEST after a time, and returns the end of both. */
 static size_t read_zone(const struct scanner *s, size_t end, struct reading *r)
 {
 	const size_t at = skip_over(s, end, BLANKS "(."), word_end = letters_end(s, at);
 	const struct str word = plain_between(s, at, word_end);
 	const bool is_timestamp = peek(s, end) == '+' || (end >= strlen("00:00:00") &&
 							  peek(s, end - strlen(":00:00")) == ':');
-	const struct word_match known = word_after(s, WORD_ZONE, at);
 
 	if (str_is(word, "utc") || str_is(word, "gmt") || (str_is(word, "z") && at == end)) {
 		r->has_offset = true;
 		end = read_offset(s, word_end, r);
 	} else if (is_timestamp && read_offset(s, end, r) > end) {
 		return read_offset(s, end, r);
-	} else if (known.word) {
-		r->zone = known.word->names;
-		end = known.end;
 	} else if (word.n >= ZONE_LETTERS_MIN && word.n <= ZONE_LETTERS_MAX &&
 		   count_capitals(s, at, word_end) == (int)word.n) {
 		r->zone = word;
