@@ -49,6 +49,7 @@ struct publisher {
 	struct metrics *metrics;
 	struct producer *producer;
 	struct timer *resend_timer;
+	bool is_resend_scheduled;
 	publish_may_fn *may;
 	void *owner;
 	LIST_HEAD(, event) all;
@@ -160,9 +161,12 @@ static void event_free(struct event *e)
 	arena_free(e->arena);
 }
 
+/* All events share one timer, so restarting it would postpone those that are already waiting. */
 static void send_later(struct publisher *p)
 {
-	timer_start(p->resend_timer, RESEND_MS, 0);
+	if (!p->is_resend_scheduled)
+		timer_start(p->resend_timer, RESEND_MS, 0);
+	p->is_resend_scheduled = true;
 }
 
 /* Shrinks a dead letter that is over the broker's limit. The first call omits its value, and the
@@ -214,6 +218,7 @@ static void send_waiting(void *owner)
 	struct publisher *p = owner;
 	struct event *e;
 
+	p->is_resend_scheduled = false;
 	LIST_FOREACH(e, &p->all, link)
 		if (!e->with_producer && !e->is_blocked)
 			send_event(e);
