@@ -27,6 +27,10 @@ void sha256(struct str, uint8_t out[SHA_BYTES]);
 void uuid5(const uint8_t space[UUID_BYTES], struct str name, uint8_t out[UUID_BYTES]);
 void uuid_text(const uint8_t uuid[UUID_BYTES], char out[UUID_TEXT + 1]);
 
+/* Keeps exit() from freeing OpenSSL's state, which a thread that is still connecting may be using.
+ * Call it before anything else uses OpenSSL. */
+void digest_disable_cleanup(void);
+
 /* Writes OpenSSL's name and version, for `draftmill --version`. */
 void digest_library(struct buf *out);
 

@@ -147,6 +147,11 @@ void uuid_text(const uint8_t uuid[UUID_BYTES], char out[UUID_TEXT + 1])
 	}
 }
 
+void digest_disable_cleanup(void)
+{
+	OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+}
+
 void digest_library(struct buf *out)
 {
 	buf_puts(out, OpenSSL_version(OPENSSL_VERSION));

@@ -221,6 +221,7 @@ static void reserve_standard_fds(void)
 int main(int argc, char **argv)
 {
 	reserve_standard_fds();
+	digest_disable_cleanup();
 	int exit_status = run(argc, argv);
 
 	if (fflush(stdout) == 0 && !ferror(stdout))

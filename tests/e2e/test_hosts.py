@@ -1,6 +1,7 @@
 """With host=A,B, every kind of connection reaches B, whatever is wrong with A."""
 import contextlib
 import socket
+import threading
 
 import pytest
 from jobs import QUICK_GROUP, QUICK_MODEL, events, job, send, wait_ended
@@ -35,6 +36,13 @@ def standby():
         yield standby
 
 
+def hang_up(server):
+    """Closes each connection at once, as a proxy in front of a dead server does."""
+    with contextlib.suppress(OSError):
+        while True:
+            server.accept()[0].close()
+
+
 @contextlib.contextmanager
 def bad_host(trouble, standby):
     """Yields the host and port of A."""
@@ -42,6 +50,10 @@ def bad_host(trouble, standby):
     with contextlib.ExitStack() as sockets:
         if trouble in ("drops", "silent"):
             sockets.enter_context(socket.create_server(("127.0.0.1", port), backlog=0 if trouble == "drops" else 100))
+        if trouble == "hangs-up":
+            server = sockets.enter_context(socket.create_server(("127.0.0.1", port)))
+            sockets.callback(server.shutdown, socket.SHUT_RDWR)
+            threading.Thread(target=hang_up, args=[server]).start()
         for _ in range(2 if trouble == "drops" else 0):  # A full backlog drops SYNs.
             filler = sockets.enter_context(socket.socket())
             filler.setblocking(False)
@@ -53,7 +65,7 @@ def both(stack, a, role="draftmill_worker", more="connect_timeout=2"):
     return {"DRAFTMILL_DATABASE_CONNINFO": f"host={a[0]},localhost port={a[1]},{port_of(stack)} dbname=postgres user={role} {more}"}
 
 
-TROUBLES = ["drops", "silent", "refuses", "unknown", "standby"]
+TROUBLES = ["drops", "silent", "refuses", "hangs-up", "unknown", "standby"]
 
 
 @pytest.mark.parametrize("trouble", TROUBLES)
@@ -74,25 +86,14 @@ def test_the_web_ui_reaches_the_second_host(stack, standby, trouble, monkeypatch
             assert ui.person("ana").get("/").status in (200, 303)
 
 
-def test_a_running_worker_leaves_a_host_that_goes_silent_and_remembers_the_next(stack, standby):
+def test_a_running_worker_leaves_a_host_that_goes_silent(stack):
     proxy = stack.start_proxy()
     worker = stack.start_worker(env=both(stack, ("127.0.0.1", proxy.port)))
     wait_until(lambda: events(worker, "worker_ready"))
     proxy.end()
-    with socket.create_server(("127.0.0.1", proxy.port), backlog=100) as silent:
+    with socket.create_server(("127.0.0.1", proxy.port), backlog=100):
         send(stack, job("moved"))
         wait_ended(stack, "moved")
-        silent.setblocking(False)
-        with contextlib.suppress(BlockingIOError):
-            while True:
-                silent.accept()[0].close()
-        n_down = len(events(worker, "trail_down"))
-        stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name ~ '^draftmill-trail'")
-        wait_until(lambda: len(events(worker, "trail_down")) > n_down)
-        send(stack, job("stayed"))
-        wait_ended(stack, "stayed")
-        with pytest.raises(BlockingIOError):
-            silent.accept()
     assert worker.terminate() == 0
 
 
@@ -100,7 +101,7 @@ def test_the_error_names_each_host(stack, standby):
     with bad_host("silent", standby) as (host, port):
         conninfo = f"host={host},no..such.invalid port={port}"
         done = stack.draftmill("report", env={"DRAFTMILL_DATABASE_CONNINFO": conninfo, "PGCONNECT_TIMEOUT": "1"}, check=False)
-    assert 'host "127.0.0.1" did not answer within 1 s; host "no..such.invalid" has no address' in done.stderr
+    assert done.returncode == 69 and f'"{host}"' in done.stderr and '"no..such.invalid"' in done.stderr
 
 
 @pytest.mark.parametrize("attrs", ["any", "standby", "prefer-standby"])

@@ -2,6 +2,7 @@
  * tests/unit/test_pg.c - a connection to a real PostgreSQL, both blocking and as a pipeline on the
  * event loop.
  */
+#include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -11,10 +12,12 @@
 
 #include <cmocka.h>
 
+#include "base/array.h"
 #include "base/os/clock.h"
 #include "database.h"
 #include "db/pg/pg.h"
 #include "db/pg/row.h"
+#include "fake_resolver.h"
 #include "patience.h"
 #include "record/row.h"
 
@@ -400,6 +403,45 @@ static void test_without_the_commands_password_there_is_no_connection(void **sta
 	pg_password_command(NULL);
 }
 
+static size_t count_paths(const char *pattern)
+{
+	glob_t found;
+	assert_int_equal(glob(pattern, 0, NULL, &found), 0);
+	const size_t n = found.gl_pathc;
+	globfree(&found);
+	return n;
+}
+
+/* There are more attempts than a thread pool would have threads, and each hangs in its lookup. */
+static void test_hanging_attempts_delay_nothing_and_leak_nothing(void **state)
+{
+	struct fixture w = {.stop_after_ups = 1}, hanging = {0};
+	struct pg *attempt[8];
+	const size_t n_files = count_paths("/proc/self/fd/*");
+	char conninfo[800];
+	snprintf(conninfo, sizeof conninfo, "%s host=" SILENT_HOST ",localhost",
+		 database_conninfo());
+	fake_resolver_hangs = true;
+	open_fixture(&w, database_conninfo());
+	for (size_t i = 0; i < ARRAY_LEN(attempt); i++)
+		attempt[i] = pg_open(w.reactor, conninfo, "hanging", &events, &hanging);
+	reactor_run(w.reactor);
+	pg_reconnect(w.pg, "for the test");
+	w.stop_after_ups = 2;
+	reactor_run(w.reactor);
+	for (size_t i = 0; i < ARRAY_LEN(attempt); i++)
+		pg_free(attempt[i]);
+	close_fixture(&w);
+	assert_string_equal(hanging.story, "");
+	assert_true(count_paths("/proc/self/task/*") > ARRAY_LEN(attempt));
+	/* The lookups fail, the threads connect to the second host, and nobody wants the result. */
+	fake_resolver_hangs = false;
+	const int64_t until_mono_ms = clock_mono_ms() + PATIENCE_MS;
+	while (count_paths("/proc/self/task/*") > 1 && clock_mono_ms() < until_mono_ms)
+		usleep(10000);
+	assert_int_equal(count_paths("/proc/self/fd/*"), n_files);
+}
+
 static void test_the_reconnect_time_counts_every_host(void **state)
 {
 	assert_int_equal(pg_reconnect_ms("host=a"), 6000);
@@ -510,6 +552,7 @@ int main(void)
 		cmocka_unit_test(test_large_batches_flow_both_ways),
 		cmocka_unit_test(test_the_users_session_settings_override_ours),
 		cmocka_unit_test(test_without_the_commands_password_there_is_no_connection),
+		cmocka_unit_test(test_hanging_attempts_delay_nothing_and_leak_nothing),
 		cmocka_unit_test(test_the_reconnect_time_counts_every_host),
 		cmocka_unit_test(test_secrets_of_a_conninfo),
 		cmocka_unit_test(test_a_host_name_is_resolved),

@@ -24,8 +24,6 @@ struct fixture {
 	int pipe[2];
 	int n; /* callbacks so far, of the kind the test counts */
 	char story[64];
-	struct str address;
-	char address_text[64];
 };
 
 static void tell(struct fixture *w, char c)
@@ -155,8 +153,7 @@ static void other_turn(void *owner)
 {
 	struct fixture **w = owner;
 
-	if (++(*w)->address_text[0] == 3)
-		reactor_stop((*w)->reactor);
+	reactor_stop((*w)->reactor);
 	reactor_wake((*w)->reactor);
 }
 
@@ -169,7 +166,6 @@ static void an_ended_turn_function_is_not_called_again(void **state)
 	reactor_wake(w->reactor);
 	reactor_run(w->reactor);
 	assert_int_equal(w->n, 1);
-	assert_int_equal(w->address_text[0], 3);
 }
 
 static void close_in_callback(void *owner, int events)
@@ -245,48 +241,6 @@ static void a_repeating_timer_repeats(void **state)
 	assert_int_equal(w->n, 3);
 }
 
-static void resolved(void *owner, struct str address)
-{
-	struct fixture *w = owner;
-
-	snprintf(w->address_text, sizeof(w->address_text), "%.*s", STR_ARG(address));
-	w->address = address;
-	w->n++;
-	reactor_stop(w->reactor);
-}
-
-static void a_name_becomes_an_address_later(void **state)
-{
-	struct fixture *w = *state;
-
-	reactor_resolve(w->reactor, "127.0.0.1", resolved, w);
-	assert_int_equal(w->n, 0);
-	reactor_run(w->reactor);
-	assert_int_equal(w->n, 1);
-	assert_string_equal(w->address_text, "127.0.0.1");
-}
-
-static void an_unknown_name_gives_no_address(void **state)
-{
-	struct fixture *w = *state;
-
-	w->address = STR_OF("before");
-	reactor_resolve(w->reactor, "no host\xff", resolved, w);
-	reactor_run(w->reactor);
-	assert_int_equal(w->n, 1);
-	assert_null(w->address.p);
-}
-
-static void no_answer_comes_after_the_end(void **state)
-{
-	struct fixture w = {.reactor = reactor_new()};
-
-	reactor_resolve(w.reactor, "127.0.0.1", resolved, &w);
-	reactor_stop(w.reactor);
-	reactor_free(w.reactor);
-	assert_int_equal(w.n, 0);
-}
-
 static void got_signal(void *owner, int signal_no)
 {
 	struct fixture *w = owner;
@@ -317,9 +271,6 @@ int main(void)
 		TEST(no_callback_follows_a_close),
 		TEST(an_error_shows_as_readable_and_writable),
 		TEST(a_repeating_timer_repeats),
-		TEST(a_name_becomes_an_address_later),
-		TEST(an_unknown_name_gives_no_address),
-		TEST(no_answer_comes_after_the_end),
 		TEST(a_signal_is_a_callback),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

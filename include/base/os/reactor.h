@@ -22,7 +22,7 @@ struct timer;
 typedef void reactor_fn(void *owner);
 
 struct reactor *reactor_new(void);
-/* Aborts if a watch or timer is still open. Pending name lookups complete without a callback. */
+/* Aborts if a watch or timer is still open. */
 void reactor_free(struct reactor *);
 
 void reactor_guard(struct reactor *, reactor_fn *, void *owner);
@@ -46,14 +46,6 @@ struct timer *timer_new(struct reactor *, reactor_fn *, void *owner);
 void timer_start(struct timer *, int64_t delay_ms, int64_t repeat_ms);
 void timer_stop(struct timer *);
 void timer_close(struct timer *); /* accepts NULL */
-
-/* Resolves @host on another thread. The callback runs once, never from within reactor_resolve(),
- * and receives the addresses separated by commas, or the absent string on failure. */
-struct resolving;
-typedef void resolved_fn(void *owner, struct str addresses);
-struct resolving *reactor_resolve(struct reactor *, const char *host, resolved_fn *, void *owner);
-/* Cancels the callback, which must not have run yet. Accepts NULL. */
-void resolving_cancel(struct resolving *);
 
 /* The handler runs as a callback. Signals stay handled until reactor_free(). */
 typedef void signal_fn(void *owner, int signal_no);

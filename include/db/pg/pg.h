@@ -4,8 +4,8 @@
  *   blocking, for commands:            pg_connect(), pg_query()
  *   on the event loop, for workers:    pg_open(), pg_send(), pg_sync()
  *
- * If the conninfo lists several hosts, both try each for connect_timeout (5 s by default), starting
- * with the one that worked last. They skip read-only servers unless target_session_attrs is set.
+ * If the conninfo lists several hosts, both try them in order, with connect_timeout (5 s by
+ * default) for each address. They skip read-only servers unless target_session_attrs is set.
  */
 #ifndef DB_PG_PG_H
 #define DB_PG_PG_H
@@ -105,8 +105,8 @@ struct pg *pg_open(struct reactor *, const char *conninfo, const char *applicati
 bool pg_is_up(const struct pg *);
 /* If it is up, treats it as lost: down() runs now. Not from its own callbacks; NULL is fine. */
 void pg_reconnect(struct pg *, const char *why);
-/* The maximum delay between the end of an outage and a connection attempt that can succeed. If
- * there is only one host, the lookup of its name comes on top. */
+/* The maximum delay between the end of an outage and a connection attempt that can succeed. Name
+ * lookups come on top, and so does a timeout for each further address of a silent host. */
 int64_t pg_reconnect_ms(const char *conninfo);
 /* pg_send() adds a statement to a transaction, and pg_sync() sends and commits it. With a @name the
  * statement is prepared once for each connection; the name must live as long as the connection.

@@ -1,5 +1,5 @@
 /*
- * base/os/reactor.c - wraps libuv's loop, with its watches, timers, name lookups and signals.
+ * base/os/reactor.c - wraps libuv's loop, with its watches, timers and signals.
  *
  * libuv has no hook that runs first after a wakeup, so every callback invokes the guard, and a flag
  * limits that to once per wakeup. The turn functions run from a check handle, which libuv calls
@@ -9,7 +9,6 @@
 
 #include "base/memory.h"
 
-#include <netdb.h>
 #include <uv.h>
 
 struct turn {
@@ -27,7 +26,6 @@ struct reactor {
 	reactor_fn *guard;
 	void *guard_owner;
 	bool guard_ran; /* since the last sleep */
-	bool ending;
 };
 
 struct watch {
@@ -50,15 +48,6 @@ struct signal_watch {
 	struct reactor *reactor;
 	signal_fn *fn;
 	void *owner;
-};
-
-struct resolving {
-	uv_work_t work;
-	struct reactor *reactor;
-	resolved_fn *fn; /* NULL once canceled; a running lookup cannot be stopped */
-	void *owner;
-	char addresses[NI_MAXHOST]; /* "" until known */
-	char host[];
 };
 
 static void must(int rc, const char *what)
@@ -132,9 +121,8 @@ static void close_own(uv_handle_t *handle, void *arg)
 
 void reactor_free(struct reactor *r)
 {
-	r->ending = true;
 	uv_walk(&r->loop, close_own, r);
-	/* Run the close callbacks and wait for lookups. A pending uv_stop() ends one run early. */
+	/* Run the close callbacks. A pending uv_stop() ends one run early. */
 	while (uv_run(&r->loop, UV_RUN_DEFAULT))
 		;
 	must(uv_loop_close(&r->loop), "uv_loop_close");
@@ -261,65 +249,6 @@ void timer_close(struct timer *t)
 {
 	if (t)
 		uv_close((uv_handle_t *)&t->handle, on_closed);
-}
-
-/* ---- name lookups ---- */
-
-static void resolve(uv_work_t *work)
-{
-	struct resolving *g = work->data;
-	struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found = NULL;
-
-	if (getaddrinfo(g->host, NULL, &hints, &found) != 0)
-		return;
-	for (const struct addrinfo *a = found; a; a = a->ai_next) {
-		size_t n = strlen(g->addresses);
-		char one[NI_MAXHOST];
-
-		if (getnameinfo(a->ai_addr, a->ai_addrlen, one, sizeof(one), NULL, 0,
-				NI_NUMERICHOST) == 0 &&
-		    n + 1 + strlen(one) < sizeof(g->addresses)) {
-			if (n > 0)
-				g->addresses[n++] = ',';
-			memcpy(g->addresses + n, one, strlen(one) + 1);
-		}
-	}
-	freeaddrinfo(found);
-}
-
-static void on_resolved(uv_work_t *work, int status)
-{
-	struct resolving *g = work->data;
-
-	if (g->fn && !g->reactor->ending) {
-		run_guard(g->reactor);
-		g->fn(g->owner, str_c(g->addresses[0] ? g->addresses : NULL));
-	}
-	free(g);
-}
-
-/* We do not use uv_getaddrinfo(), because it rejects some malformed names synchronously. This way
- * every failure is reported through the callback. */
-struct resolving *reactor_resolve(struct reactor *r, const char *host, resolved_fn *fn, void *owner)
-{
-	size_t n = strlen(host) + 1;
-	struct resolving *g = mem_must(calloc(1, sizeof(*g) + n));
-
-	g->work.data = g;
-	g->reactor = r;
-	g->fn = fn;
-	g->owner = owner;
-	memcpy(g->host, host, n);
-	must(uv_queue_work(&r->loop, &g->work, resolve, on_resolved), "reactor_resolve");
-	return g;
-}
-
-void resolving_cancel(struct resolving *g)
-{
-	if (!g)
-		return;
-	g->fn = NULL;
-	uv_cancel((uv_req_t *)&g->work); /* It fails if the lookup has begun. */
 }
 
 /* ---- signals ---- */

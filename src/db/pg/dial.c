@@ -1,101 +1,85 @@
 /*
- * db/pg/dial.c - finds the server among the hosts of a conninfo.
+ * db/pg/dial.c - connects to PostgreSQL without blocking the event loop.
  *
- * Without blocking, libpq can neither look up a name nor give up on a silent host. So it gets one
- * address at a time:
+ *	on the event loop    run the password command
+ *	on a thread          let libpq connect, and set up the session if it is a worker's
+ *	on the event loop    hand the connection to the owner
  *
- *	run the password command
- *	for each host, starting with the last one that worked
- *		look up its name
- *		for each address: connect, and set up the session if it is a worker's
- *
- * Each host has connect_timeout for this, and its addresses share that time.
+ * libpq cannot be interrupted, so each attempt has a thread of its own that nobody waits for. If
+ * the attempt is canceled, the thread closes the connection and frees the dial when libpq returns.
  */
 #include "dial.h"
 
-#include <arpa/inet.h>
+#include <errno.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
+#include <sys/eventfd.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "base/array.h"
 #include "base/memory.h"
 #include "base/os/child.h"
-#include "base/os/clock.h"
 #include "base/os/log.h"
 #include "conn.h"
 
-enum { CONNECT_MS = 5000, SILENCE_MS = 5000, PASSWORD_MS = 10000 };
+enum { TIMEOUT_S = 5, TIMEOUT_MIN_S = 2 /* libpq's */, SILENCE_MS = 5000, PASSWORD_MS = 10000 };
 
 /* A process has only one database. */
 static const char *const *password_command;
-static atomic_int last_good_host;
-
-struct list {
-	const char **item;
-	int n;
-};
 
 /* A conninfo, completed from the service file and the environment. */
 struct target {
-	struct list host, hostaddr, port;
+	struct str host, hostaddr, port; /* lists with commas, of the hosts that are left to try */
 	int n_host;
-	int64_t timeout_ms;
+	int timeout_s;
 	const char *session_attrs; /* NULL: the user has no preference */
 };
 
 struct dial {
+	atomic_int n_references; /* the event loop's and the thread's */
+	int done_fd;		 /* an eventfd that the thread signals; -1 before it starts */
+
+	/* While the thread runs, only it uses these. */
 	struct arena *arena; /* holds this struct and its strings */
-	struct reactor *reactor;
 	struct dial_config config;
-	dial_fn *fn;
-	void *owner;
 	struct target target;
 	char *password;
-	struct buf why;
-	const char *advice; /* follows the errors of all addresses; may be NULL */
-
-	int first_host, n_tried;
-	const char *host, *port, *session_attrs; /* of the host that is being tried */
-	struct list address;			 /* those that it has left */
-	int64_t deadline_mono_ms;
-
-	/* It waits for one of these three at a time. */
-	struct child *child;
-	struct resolving *resolving;
 	PGconn *conn;
+	struct buf why;
+
+	/* Only the event loop uses these. */
+	struct reactor *reactor;
+	dial_fn *fn;
+	void *owner;
+	struct timer *timer; /* starts the dial */
+	struct child *child;
 	struct watch *watch;
-	struct timer *timer; /* starts the dial, and limits the last two */
 };
 
-static void try_next(struct dial *d);
+static void release(struct dial *d)
+{
+	if (--d->n_references > 0)
+		return;
+	PQfinish(d->conn);
+	if (d->done_fd >= 0)
+		close(d->done_fd);
+	if (d->password)
+		explicit_bzero(d->password, strlen(d->password));
+	buf_release(&d->why);
+	arena_free(d->arena);
+}
 
 /* ---- the conninfo ---- */
 
-static struct list split(struct arena *a, const char *text)
-{
-	char *rest = memcpy(arena_alloc(a, strlen(text) + 1), text, strlen(text));
-	struct list list = {arena_array(a, const char *, strlen(text) + 1), 0};
-
-	while (*text && rest)
-		list.item[list.n++] = strsep(&rest, ",");
-	return list;
-}
-
-static bool is_complete(const struct list *list, int n)
-{
-	for (int i = 0; i < list->n; i++)
-		if (!*list->item[i])
-			return false;
-	return list->n == 0 || list->n == n;
-}
-
-static const char *value_of(const PQconninfoOption *o, const char *key)
+static struct str value_of(struct arena *a, const PQconninfoOption *o, const char *key)
 {
 	while (o->keyword && strcmp(o->keyword, key) != 0)
 		o++;
-	return o->val ? o->val : "";
+	return arena_str(a, str_c(o->val ? o->val : ""));
 }
 
 static struct target read_target(struct arena *a, const char *conninfo)
@@ -105,175 +89,47 @@ static struct target read_target(struct arena *a, const char *conninfo)
 		PQconnectStartParams((const char *[]){"dbname", "password", "sslmode", NULL},
 				     (const char *[]){conninfo, "-", "-", NULL}, 1);
 	PQconninfoOption *o = mem_must(PQconninfo(probe));
-	const char *attrs = value_of(o, "target_session_attrs");
+	const char *attrs = value_of(a, o, "target_session_attrs").p;
 	/* NOLINTNEXTLINE(cert-err34-c): anything but a positive number selects the default. */
-	const int timeout_s = atoi(value_of(o, "connect_timeout"));
+	const int timeout_s = atoi(value_of(a, o, "connect_timeout").p);
 	struct target t = {
-		.host = split(a, value_of(o, "host")),
-		.hostaddr = split(a, value_of(o, "hostaddr")),
-		.port = split(a, value_of(o, "port")),
-		.timeout_ms = timeout_s > 0 ? timeout_s * INT64_C(1000) : CONNECT_MS,
+		.host = value_of(a, o, "host"),
+		.hostaddr = value_of(a, o, "hostaddr"),
+		.port = value_of(a, o, "port"),
+		.n_host = 1,
+		.timeout_s = timeout_s > 0 ? MAX(timeout_s, TIMEOUT_MIN_S) : TIMEOUT_S,
 	};
 
 	if (strcmp(attrs, "any") != 0 || strstr(conninfo, "target_session_attrs") ||
 	    getenv("PGTARGETSESSIONATTRS"))
-		t.session_attrs = arena_printf(a, "%s", attrs).p;
-	t.n_host = t.host.n ? t.host.n : t.hostaddr.n;
-	/* libpq picks the default host, and reports lists that do not match. */
-	if (!t.n_host || !is_complete(&t.host, t.n_host) || !is_complete(&t.hostaddr, t.n_host) ||
-	    (t.port.n > 1 && t.port.n != t.n_host)) {
-		t.host.n = t.hostaddr.n = t.port.n = 0;
-		t.n_host = 1;
-	}
+		t.session_attrs = attrs;
+	for (const char *c = t.host.n ? t.host.p : t.hostaddr.p; *c; c++)
+		t.n_host += *c == ',';
 	PQconninfoFree(o);
 	PQfinish(probe);
 	return t;
 }
 
-/* With prefer-standby, the hosts are tried twice: as standbys, and then as anything. */
-static int n_passes(const struct target *t)
-{
-	return str_is(str_c(t->session_attrs), "prefer-standby") ? 2 : 1;
-}
-
 /* After this long without an acknowledgment, a worker's connection counts as lost. */
 static int64_t silence_ms(const struct target *t)
 {
-	return MAX(t->timeout_ms, SILENCE_MS);
+	return MAX(t->timeout_s * INT64_C(1000), SILENCE_MS);
 }
 
 int64_t dial_round_ms(const char *conninfo)
 {
 	struct arena *a = arena_new();
 	const struct target t = read_target(a, conninfo);
-	const int n_before = t.n_host * n_passes(&t) - 1; /* the hosts that may come first */
+	/* With prefer-standby, the hosts are tried twice: as standbys, and then as anything. */
+	const int n_passes = str_is(str_c(t.session_attrs), "prefer-standby") ? 2 : 1;
+	const int64_t n_before = t.n_host * n_passes - 1; /* the hosts that may come first */
 
 	arena_free(a);
-	return silence_ms(&t) + (password_command ? PASSWORD_MS : 0) + n_before * t.timeout_ms;
+	return silence_ms(&t) + (password_command ? PASSWORD_MS : 0) +
+	       n_before * t.timeout_s * 1000;
 }
 
-/* ---- one address ---- */
-
-static void hang_up(struct dial *d)
-{
-	timer_stop(d->timer);
-	resolving_cancel(d->resolving);
-	d->resolving = NULL;
-	watch_close(d->watch);
-	d->watch = NULL;
-	PQfinish(d->conn);
-	d->conn = NULL;
-}
-
-void dial_cancel(struct dial *d)
-{
-	if (!d)
-		return;
-	hang_up(d);
-	child_cancel(d->child);
-	timer_close(d->timer);
-	if (d->password)
-		explicit_bzero(d->password, strlen(d->password));
-	buf_release(&d->why);
-	arena_free(d->arena);
-}
-
-static void finish(struct dial *d)
-{
-	const struct dial done = *d;
-	char why[PG_MESSAGE_BYTES];
-
-	if (!d->conn && d->advice)
-		buf_printf(&d->why, "; %s", d->advice);
-	conn_copy_line(why, sizeof(why), d->why.n ? d->why.p : "");
-	d->conn = NULL;
-	dial_cancel(d);
-	done.fn(done.owner, done.conn, why);
-}
-
-static void fail(struct dial *d, const char *message)
-{
-	char line[PG_MESSAGE_BYTES];
-
-	conn_copy_line(line, sizeof(line), message);
-	buf_printf(&d->why, "%s%s", d->why.n ? "; " : "no connection to PostgreSQL: ", line);
-	hang_up(d);
-	try_next(d);
-}
-
-/* libpq's errors do not say where it looks for a password. */
-static void advise_on_password(struct dial *d)
-{
-	const char *exported = getenv("PGPASSWORD");
-
-	if (PQconnectionNeedsPassword(d->conn))
-		d->advice = "add the password to ~/.pgpass (mode 600), or set PGPASSWORD";
-	else if (exported && strcmp(exported, PQpass(d->conn)) == 0 &&
-		 strstr(PQerrorMessage(d->conn), "password authentication failed"))
-		d->advice = "the password came from PGPASSWORD, which overrides ~/.pgpass";
-}
-
-static void succeed(struct dial *d)
-{
-	last_good_host = (d->first_host + d->n_tried - 1) % d->target.n_host;
-	finish(d);
-}
-
-static void on_setup_result(void *owner, int events)
-{
-	struct dial *d = owner;
-	bool is_ok = PQconsumeInput(d->conn);
-
-	while (is_ok && !PQisBusy(d->conn)) {
-		PGresult *result = PQgetResult(d->conn);
-
-		if (!result) {
-			succeed(d);
-			return;
-		}
-		is_ok = PQresultStatus(result) != PGRES_FATAL_ERROR;
-		PQclear(result);
-	}
-	if (!is_ok)
-		fail(d, PQerrorMessage(d->conn));
-}
-
-/* A pooler assigns a session at the first query, so the host's timeout covers that wait too. */
-static void send_setup(struct dial *d)
-{
-	const char *name = d->config.application_name;
-	char *literal = mem_must(PQescapeLiteral(d->conn, name, strlen(name)));
-	const struct str sql = arena_printf(d->arena, "set application_name = %s; %s", literal,
-					    d->config.worker_setup);
-
-	PQfreemem(literal);
-	if (!PQsendQuery(d->conn, sql.p)) {
-		fail(d, PQerrorMessage(d->conn));
-		return;
-	}
-	d->watch = watch_new(d->reactor, PQsocket(d->conn), on_setup_result, d);
-	watch_set(d->watch, WATCH_READ);
-}
-
-static void on_socket(void *owner, int events)
-{
-	struct dial *d = owner;
-
-	watch_close(d->watch); /* libpq may open another socket under the same number. */
-	d->watch = NULL;
-	const PostgresPollingStatusType status = PQconnectPoll(d->conn);
-	if (status == PGRES_POLLING_OK && d->config.worker_setup) {
-		send_setup(d);
-	} else if (status == PGRES_POLLING_OK) {
-		succeed(d);
-	} else if (status == PGRES_POLLING_FAILED) {
-		advise_on_password(d);
-		fail(d, PQerrorMessage(d->conn));
-	} else {
-		d->watch = watch_new(d->reactor, PQsocket(d->conn), on_socket, d);
-		watch_set(d->watch, status == PGRES_POLLING_READING ? WATCH_READ : WATCH_WRITE);
-	}
-}
+/* ---- on the thread ---- */
 
 static void log_notice(void *owner, const PGresult *notice)
 {
@@ -283,12 +139,12 @@ static void log_notice(void *owner, const PGresult *notice)
 			 L_STR("message", PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY)));
 }
 
-static PGconn *start_libpq(struct dial *d, const char *address)
+static PGconn *connect_libpq(struct dial *d)
 {
+	const struct target *t = &d->target;
 	const bool is_worker = d->config.worker_setup != NULL;
-	const struct str silence =
-		arena_printf(d->arena, "%lld", (long long)silence_ms(&d->target));
-	/* The later value of a key wins, and libpq ignores NULL. */
+	const struct str silence = arena_printf(d->arena, "%lld", (long long)silence_ms(t));
+	/* The later value of a key wins, and libpq ignores NULL and "". */
 	const char *const option[][2] = {
 		{"client_encoding", "UTF8"},
 		/* Detect a dead connection in about 30 s rather than hours. */
@@ -298,10 +154,13 @@ static PGconn *start_libpq(struct dial *d, const char *address)
 		{"tcp_user_timeout", "30000"}, /* ms */
 		{"dbname", d->config.conninfo},
 		{"application_name", d->config.application_name},
-		{"host", d->host},
-		{"hostaddr", address},
-		{"port", d->port},
-		{"target_session_attrs", d->session_attrs},
+		{"host", t->host.p},
+		{"hostaddr", t->hostaddr.p},
+		{"port", t->port.p},
+		{"connect_timeout", arena_printf(d->arena, "%d", t->timeout_s).p},
+		/* A command may read from a single standby, but a list stands for its primary. */
+		{"target_session_attrs", is_worker || t->n_host > 1 ? "read-write" : NULL},
+		{"target_session_attrs", t->session_attrs},
 		{"password", d->password}, /* Without one, libpq reads its password file. */
 		{"keepalives_idle", is_worker ? "2" : NULL},
 		{"keepalives_interval", is_worker ? "1" : NULL},
@@ -314,94 +173,169 @@ static PGconn *start_libpq(struct dial *d, const char *address)
 		key[i] = option[i][0];
 		value[i] = option[i][1];
 	}
-	return PQconnectStartParams(key, value, 1);
+	PGconn *conn = mem_must(PQconnectdbParams(key, value, 1));
+
+	PQsetNoticeReceiver(conn, log_notice, NULL);
+	return conn;
 }
 
-static void try_address(struct dial *d)
+/* Adds @message to the errors of the earlier hosts, and returns false. */
+static bool fail(struct dial *d, const char *message)
 {
-	const int64_t left_ms = d->deadline_mono_ms - clock_mono_ms();
+	char line[PG_MESSAGE_BYTES];
 
-	timer_start(d->timer, left_ms > 0 ? left_ms / d->address.n : 0, 0);
-	d->address.n--;
-	d->conn = start_libpq(d, *d->address.item++);
-	if (PQstatus(d->conn) == CONNECTION_BAD) {
-		fail(d, PQerrorMessage(d->conn));
-		return;
+	conn_copy_line(line, sizeof(line), message);
+	buf_printf(&d->why, "%s%s", d->why.n ? "; " : "no connection to PostgreSQL: ", line);
+	return false;
+}
+
+/* libpq's errors do not say where it looks for a password. */
+static void advise_on_password(struct dial *d)
+{
+	const char *exported = getenv("PGPASSWORD");
+
+	if (PQconnectionNeedsPassword(d->conn))
+		fail(d, "add the password to ~/.pgpass (mode 600), or set PGPASSWORD");
+	else if (exported && strcmp(exported, PQpass(d->conn)) == 0 &&
+		 strstr(PQerrorMessage(d->conn), "password authentication failed"))
+		fail(d, "the password came from PGPASSWORD, which overrides ~/.pgpass");
+}
+
+/* A pooler assigns a session at the first query, so this wait needs a timeout too. */
+static bool set_up_session(struct dial *d)
+{
+	const char *name = d->config.application_name;
+	char *literal = mem_must(PQescapeLiteral(d->conn, name, strlen(name)));
+	const struct str sql = arena_printf(d->arena, "set application_name = %s; %s", literal,
+					    d->config.worker_setup);
+	struct pollfd socket = {.fd = PQsocket(d->conn), .events = POLLIN};
+	bool is_ok = PQsendQuery(d->conn, sql.p);
+
+	PQfreemem(literal);
+	while (is_ok) {
+		if (!PQisBusy(d->conn)) {
+			PGresult *result = PQgetResult(d->conn);
+
+			if (!result)
+				return true;
+			is_ok = PQresultStatus(result) != PGRES_FATAL_ERROR;
+			PQclear(result);
+		} else if (ppoll(&socket, 1, &(struct timespec){d->target.timeout_s, 0}, NULL)) {
+			is_ok = PQconsumeInput(d->conn);
+		} else {
+			fail(d, arena_printf(d->arena, "host \"%s\" did not answer within %d s",
+					     PQhost(d->conn), d->target.timeout_s)
+					.p);
+			return fail(d, "if it is a pooler, its pool may be full");
+		}
 	}
-	PQsetNoticeReceiver(d->conn, log_notice, NULL);
-	d->watch = watch_new(d->reactor, PQsocket(d->conn), on_socket, d);
-	watch_set(d->watch, WATCH_WRITE);
+	return fail(d, PQerrorMessage(d->conn));
 }
 
-/* ---- one host ---- */
-
-static void on_resolved(void *owner, struct str addresses)
+static bool try_hosts(struct dial *d)
 {
-	struct dial *d = owner;
+	d->conn = connect_libpq(d);
+	if (PQstatus(d->conn) == CONNECTION_OK)
+		return !d->config.worker_setup || set_up_session(d);
+	fail(d, PQerrorMessage(d->conn));
+	advise_on_password(d);
+	return false;
+}
 
-	d->resolving = NULL;
-	if (!addresses.p) {
-		fail(d, arena_printf(d->arena, "host \"%s\" has no address", d->host).p);
-		return;
+/* Drops the hosts up to the one at which @conn failed, and returns whether any are left. */
+static bool drop_tried_hosts(struct target *t, const PGconn *conn)
+{
+	const bool has_ports = str_has(t->port, ",");
+	struct str host, hostaddr, port = {0};
+
+	do {
+		str_part(&t->host, ",", &host);
+		str_part(&t->hostaddr, ",", &hostaddr);
+		if (has_ports)
+			str_part(&t->port, ",", &port);
+		if (!t->host.n && !t->hostaddr.n)
+			return false;
+	} while (!str_is(host.n ? host : hostaddr, PQhost(conn)) ||
+		 (port.n && !str_is(port, PQport(conn))));
+	return true;
+}
+
+/* libpq moves on from a host that it cannot reach, but stops at one that rejects it or hangs up, as
+ * a proxy in front of a dead server does. The remaining hosts then get another call. */
+static void *run_thread(void *dial)
+{
+	struct dial *d = dial;
+
+	for (bool has_hosts = true; has_hosts && !try_hosts(d);) {
+		has_hosts = drop_tried_hosts(&d->target, d->conn);
+		PQfinish(d->conn);
+		d->conn = NULL;
 	}
-	if (d->target.n_host == 1)
-		d->deadline_mono_ms = clock_mono_ms() + d->target.timeout_ms;
-	d->address = split(d->arena, addresses.p);
-	try_address(d);
+	eventfd_write(d->done_fd, 1);
+	release(d);
+	return NULL;
 }
 
-static bool is_name(const char *host)
+/* ---- on the event loop ---- */
+
+void dial_cancel(struct dial *d)
 {
-	uint8_t address[16];
-
-	return host && *host != '/' && *host != '@' && inet_pton(AF_INET, host, address) != 1 &&
-	       inet_pton(AF_INET6, host, address) != 1;
-}
-
-/* A command may read from a standby that it is pointed at, but a list stands for its primary. */
-static const char *session_attrs(const struct dial *d)
-{
-	const struct target *t = &d->target;
-
-	if (n_passes(t) > 1)
-		return d->n_tried < t->n_host ? "standby" : "any";
-	if (t->session_attrs)
-		return t->session_attrs;
-	return d->config.worker_setup || t->n_host > 1 ? "read-write" : NULL;
-}
-
-static void try_host(struct dial *d)
-{
-	static const char *no_address;
-	const struct target *t = &d->target;
-	const int i = (d->first_host + d->n_tried) % t->n_host;
-
-	d->host = t->host.n ? t->host.item[i] : NULL;
-	d->port = t->port.n <= 1 ? NULL : *t->port.item[i] ? t->port.item[i] : "5432";
-	d->session_attrs = session_attrs(d);
-	d->deadline_mono_ms = clock_mono_ms() + t->timeout_ms;
-	d->n_tried++;
-	if (t->hostaddr.n || !is_name(d->host)) {
-		d->address = (struct list){t->hostaddr.n ? &t->hostaddr.item[i] : &no_address, 1};
-		try_address(d);
+	if (!d)
 		return;
-	}
-	d->resolving = reactor_resolve(d->reactor, d->host, on_resolved, d);
-	if (t->n_host > 1) /* The only host is worth waiting for, however slow the lookup is. */
-		timer_start(d->timer, t->timeout_ms, 0);
+	timer_close(d->timer);
+	child_cancel(d->child);
+	watch_close(d->watch);
+	release(d);
 }
 
-static void try_next(struct dial *d)
+static void finish(struct dial *d)
 {
-	if (d->address.n)
-		try_address(d);
-	else if (d->n_tried < d->target.n_host * n_passes(&d->target))
-		try_host(d);
-	else
+	dial_fn *const fn = d->fn;
+	void *const owner = d->owner;
+	PGconn *const conn = d->conn;
+	char why[PG_MESSAGE_BYTES];
+
+	conn_copy_line(why, sizeof(why), d->why.n ? d->why.p : "");
+	d->conn = NULL;
+	dial_cancel(d);
+	fn(owner, conn, why);
+}
+
+static void on_thread_done(void *owner, int events)
+{
+	finish(owner);
+}
+
+/* Returns 0 or an errno value. The thread inherits a full mask, so signals go to the event loop. */
+static int start_detached(void *(*fn)(void *), void *argument)
+{
+	sigset_t all, previous;
+	pthread_t thread;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &previous);
+	const int error_no = pthread_create(&thread, NULL, fn, argument);
+
+	pthread_sigmask(SIG_SETMASK, &previous, NULL);
+	return error_no ? error_no : pthread_detach(thread);
+}
+
+static void start_thread(struct dial *d)
+{
+	d->done_fd = eventfd(0, EFD_CLOEXEC);
+	d->n_references++;
+
+	const int error_no = d->done_fd < 0 ? errno : start_detached(run_thread, d);
+
+	if (error_no) {
+		d->n_references--;
+		fail(d, strerror(error_no));
 		finish(d);
+		return;
+	}
+	d->watch = watch_new(d->reactor, d->done_fd, on_thread_done, d);
+	watch_set(d->watch, WATCH_READ);
 }
-
-/* ---- the password, and the start ---- */
 
 void pg_password_command(const char *const *argv)
 {
@@ -418,7 +352,7 @@ static void on_password(void *owner, enum status status, struct str output, cons
 		n++;
 	if (n > 0 && !memchr(output.p, '\0', n)) {
 		d->password = memcpy(arena_alloc(d->arena, n + 1), output.p, n);
-		try_next(d);
+		start_thread(d);
 		return;
 	}
 	buf_puts(&d->why, "database.password_command: ");
@@ -432,23 +366,15 @@ static void on_password(void *owner, enum status status, struct str output, cons
 	finish(d);
 }
 
-static void on_timer(void *owner)
+static void on_start(void *owner)
 {
 	struct dial *d = owner;
 	const struct child_options how = {.argv = password_command, .limit_ms = PASSWORD_MS};
 
-	if (PQstatus(d->conn) == CONNECTION_OK)
-		d->advice = "if it is a pooler, its pool may be full";
-	if (d->n_tried)
-		fail(d, arena_printf(d->arena, "%s \"%s\" did not answer within %lld s",
-				     d->conn ? "host" : "the lookup of host",
-				     d->conn ? PQhost(d->conn) : d->host,
-				     (long long)d->target.timeout_ms / 1000)
-				.p);
-	else if (password_command)
+	if (password_command)
 		d->child = child_start(d->reactor, &how, on_password, d);
 	else
-		try_next(d);
+		start_thread(d);
 }
 
 struct dial *dial_start(struct reactor *reactor, const struct dial_config *config, dial_fn *fn,
@@ -457,15 +383,18 @@ struct dial *dial_start(struct reactor *reactor, const struct dial_config *confi
 	struct arena *a = arena_new();
 	struct dial *d = arena_alloc(a, sizeof(*d));
 
-	*d = (struct dial){.arena = a,
-			   .reactor = reactor,
-			   .config = *config,
-			   .fn = fn,
-			   .owner = owner,
+	*d = (struct dial){.n_references = 1,
+			   .done_fd = -1,
+			   .arena = a,
+			   .config = {arena_str(a, str_c(config->conninfo)).p,
+				      arena_str(a, str_c(config->application_name)).p,
+				      arena_str(a, str_c(config->worker_setup)).p},
 			   .target = read_target(a, config->conninfo),
 			   .why = BUF(16 * PG_MESSAGE_BYTES),
-			   .first_host = last_good_host,
-			   .timer = timer_new(reactor, on_timer, d)};
+			   .reactor = reactor,
+			   .fn = fn,
+			   .owner = owner,
+			   .timer = timer_new(reactor, on_start, d)};
 	timer_start(d->timer, 0, 0);
 	return d;
 }

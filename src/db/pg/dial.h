@@ -1,5 +1,5 @@
 /*
- * db/pg/dial.h - one attempt to connect, on the event loop, to any of a conninfo's hosts.
+ * db/pg/dial.h - one attempt to connect to any of a conninfo's hosts, in the background.
  */
 #ifndef DB_PG_DIAL_H
 #define DB_PG_DIAL_H
@@ -10,7 +10,7 @@
 
 struct dial;
 
-/* The strings are borrowed until the callback. */
+/* dial_start() copies the strings. */
 struct dial_config {
 	const char *conninfo, *application_name;
 	/* The SQL that sets up a worker's session, which needs a writable server and must notice a
@@ -23,7 +23,7 @@ struct dial_config {
 typedef void dial_fn(void *owner, PGconn *conn, const char *why);
 
 struct dial *dial_start(struct reactor *, const struct dial_config *, dial_fn *, void *owner);
-void dial_cancel(struct dial *); /* no callback follows; NULL is fine */
+void dial_cancel(struct dial *); /* does not wait, and no callback follows; NULL is fine */
 /* The longest time from the loss of a worker's server until the last host's turn. */
 int64_t dial_round_ms(const char *conninfo);
 
