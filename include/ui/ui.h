@@ -17,7 +17,7 @@ struct ui;
  * borrowed. */
 struct ui_setup {
 	const struct settings *settings;  /* for the logins, the operators and the profile files */
-	const char *listen, *socket_path; /* see base/server/site.h */
+	const char *listen, *socket_path; /* see base/server/http_server.h */
 	const char *name;
 	const char *name_header;
 	struct str secret;	     /* optional */

@@ -101,14 +101,15 @@ static bool is_own_user(int64_t user)
 	       user == sudo_user;
 }
 
-static bool has_own_origin(const struct ui_setup *setup, struct exchange *x)
+static bool has_own_origin(const struct ui_setup *setup, struct http_exchange *x)
 {
-	const struct str origin = site_header(x, "Origin"), host = site_header(x, "Host");
+	const struct str origin = http_exchange_header(x, "Origin"),
+			 host = http_exchange_header(x, "Host");
 
 	if (setup->origin)
 		return str_is(origin, setup->origin);
 	/* The Host header has no scheme, but Sec-Fetch-Site reveals a scheme mismatch. */
-	const struct str relation = site_header(x, "Sec-Fetch-Site");
+	const struct str relation = http_exchange_header(x, "Sec-Fetch-Site");
 	if (str_is(relation, "cross-site") || str_is(relation, "same-site"))
 		return false;
 	if (setup->name && !str_starts(origin, "http://"))
@@ -116,19 +117,21 @@ static bool has_own_origin(const struct ui_setup *setup, struct exchange *x)
 	return host.n > 0 && str_eq(host_of(origin), host);
 }
 
-const char *access_denial(const struct ui_setup *setup, struct exchange *x)
+const char *access_denial(const struct ui_setup *setup, struct http_exchange *x)
 {
-	if (setup->secret.p && !is_same_secret(site_header(x, "X-Draftmill-Secret"), setup->secret))
+	if (setup->secret.p &&
+	    !is_same_secret(http_exchange_header(x, "X-Draftmill-Secret"), setup->secret))
 		return "The proxy must send the shared secret in X-Draftmill-Secret.";
-	if (!setup->name && !is_name(site_header(x, setup->name_header)))
+	if (!setup->name && !is_name(http_exchange_header(x, setup->name_header)))
 		return arena_printf(x->a, "The proxy must send one name in %s.", setup->name_header)
 			.p;
 	if (setup->name) {
-		if (!is_loopback_host(site_header(x, "Host")))
+		if (!is_loopback_host(http_exchange_header(x, "Host")))
 			return "Open this web UI at the address that it printed on startup.";
-		if (site_header(x, "X-Forwarded-For").p || site_header(x, "Forwarded").p)
+		if (http_exchange_header(x, "X-Forwarded-For").p ||
+		    http_exchange_header(x, "Forwarded").p)
 			return "Behind a proxy, start the web UI with --socket or --secret-file.";
-		if (!is_own_user(site_peer_user(x)))
+		if (!is_own_user(http_exchange_peer_user(x)))
 			return "This web UI serves only the user who started it.";
 	}
 	if (strcmp(x->method, "POST") == 0 && !has_own_origin(setup, x))
@@ -136,11 +139,11 @@ const char *access_denial(const struct ui_setup *setup, struct exchange *x)
 	return NULL;
 }
 
-const char *access_reviewer(const struct ui_setup *setup, struct exchange *x)
+const char *access_reviewer(const struct ui_setup *setup, struct http_exchange *x)
 {
 	if (setup->name)
 		return setup->name;
-	return arena_str(x->a, site_header(x, setup->name_header)).p;
+	return arena_str(x->a, http_exchange_header(x, setup->name_header)).p;
 }
 
 bool access_is_operator(const struct ui_setup *setup, const char *name)

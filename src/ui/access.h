@@ -10,10 +10,10 @@
 enum status access_check_setup(const struct ui_setup *, struct err *err) MUST_CHECK;
 
 /* Checks the headers of a request. Returns the reason for rejecting it, or NULL. */
-const char *access_denial(const struct ui_setup *, struct exchange *);
+const char *access_denial(const struct ui_setup *, struct http_exchange *);
 
 /* For accepted requests only. The strings live as long as the exchange. */
-const char *access_reviewer(const struct ui_setup *, struct exchange *);
+const char *access_reviewer(const struct ui_setup *, struct http_exchange *);
 bool access_is_operator(const struct ui_setup *, const char *name);
 /* The CSRF token that every form must include. */
 const char *access_token(const struct ui_request *);

@@ -126,7 +126,7 @@ static const char *file_name(struct arena *a, const char *name)
 void download_csv(struct ui_request *req, const char *name, const char *columns_sql,
 		  const char *rows_sql, const char *param)
 {
-	struct exchange *x = req->exchange;
+	struct http_exchange *x = req->exchange;
 	struct download *d = mem_new(struct download);
 	struct err err;
 
@@ -144,7 +144,7 @@ void download_csv(struct ui_request *req, const char *name, const char *columns_
 		x->status = HTTP_OK;
 		x->type = "text/csv; charset=utf-8";
 		x->file_name = file_name(req->a, name);
-		x->stream = (struct site_stream){download_read, download_free, d};
+		x->stream = (struct http_stream){download_read, download_free, d};
 		return;
 	}
 	download_free(d);

@@ -52,7 +52,8 @@ void count_cache_free(struct count_cache *cache)
 
 static bool has_filter_fields(struct ui_request *req)
 {
-	return site_field(req->exchange, "language") || site_field(req->exchange, "batch");
+	return http_exchange_field(req->exchange, "language") ||
+	       http_exchange_field(req->exchange, "batch");
 }
 
 /* Cookie values are hexadecimal, because a batch name can have any character. */
@@ -60,7 +61,7 @@ static const char *filter_value(struct ui_request *req, const char *name)
 {
 	if (has_filter_fields(req))
 		return request_field(req, name);
-	struct str rest = str_c(site_cookie(req->exchange, FILTER_COOKIE)), key, hex;
+	struct str rest = str_c(http_exchange_cookie(req->exchange, FILTER_COOKIE)), key, hex;
 
 	while (str_part(&rest, ".", &key) && str_part(&rest, ".", &hex)) {
 		char *value = arena_array(req->a, char, hex.n / 2 + 1);

@@ -24,7 +24,7 @@ struct document {
 
 const char *request_field(const struct ui_request *req, const char *name)
 {
-	const char *value = site_field(req->exchange, name);
+	const char *value = http_exchange_field(req->exchange, name);
 
 	return value && *value ? value : NULL;
 }
@@ -164,7 +164,7 @@ void request_put_typed(struct ui_request *req)
 	struct buf written = BUF(PAGE_BYTES_MAX);
 
 	for (int i = 0; is_post(req) && i < req->exchange->n_field; i++) {
-		const struct site_pair *field = &req->exchange->field[i];
+		const struct http_pair *field = &req->exchange->field[i];
 
 		if (str_starts(str_c(field->name), "field.") || strcmp(field->name, "note") == 0)
 			buf_printf(&written, "%s%s", written.n ? "\n\n" : "", field->value);
@@ -289,7 +289,7 @@ void request_redirect(struct ui_request *req, const char *location)
 	req->exchange->location = location;
 }
 
-void request_run(const struct ui *ui, struct exchange *x, const struct page *page,
+void request_run(const struct ui *ui, struct http_exchange *x, const struct page *page,
 		 const struct route *route)
 {
 	struct buf data = BUF(PAGE_BYTES_MAX);

@@ -10,7 +10,7 @@
 #define UI_REQUEST_H
 
 #include "base/http_status.h"
-#include "base/server/site.h"
+#include "base/server/http_server.h"
 #include "db/query.h"
 #include "job/job.h"
 #include "ui/ui.h"
@@ -24,7 +24,7 @@ enum { PAGE_BYTES_MAX = 64 << 20, VERSION_BYTES = 6 };
 struct ui {
 	struct ui_setup setup;
 	struct arena *a;
-	struct site *site;
+	struct http_server *server;
 	struct pool *reviewer_pool;
 	struct pool *operator_pool; /* NULL: it serves reviewers only */
 	struct count_cache *count_cache;
@@ -36,7 +36,7 @@ struct ui {
 
 struct ui_request {
 	const struct ui *ui;
-	struct exchange *exchange;
+	struct http_exchange *exchange;
 	struct arena *a;
 	struct pg *pg;
 	const struct page *page; /* NULL: the path is unknown */
@@ -97,7 +97,8 @@ const char *request_link(struct ui_request *, const char *link, const char *name
 
 /* Calls the route's handler with a new request, and a database connection that has the user's role.
  * A POST needs a valid CSRF token. */
-void request_run(const struct ui *, struct exchange *, const struct page *, const struct route *);
+void request_run(const struct ui *, struct http_exchange *, const struct page *,
+		 const struct route *);
 
 /* ---- translations.c ---- */
 

@@ -17,7 +17,7 @@ enum { LANGUAGES_MAX = 32 };
 
 void choose_language(struct ui_request *req)
 {
-	struct str rest = site_header(req->exchange, "Accept-Language"), item, tag;
+	struct str rest = http_exchange_header(req->exchange, "Accept-Language"), item, tag;
 	struct buf codes = BUF(PAGE_BYTES_MAX);
 	bool reads_all = false;
 	double best = 0;

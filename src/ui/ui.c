@@ -1,9 +1,9 @@
 /*
  * ui/ui.c - starts the web UI and routes each request to its page.
  *
- * A request passes through base/server/site.c, access.c, the routes in this file, request.c, its
- * page handler and its template. The web UI starts only if the schema is current and the database
- * login has no more privileges than a reviewer or an operator needs.
+ * A request passes through base/server/http_server.c, access.c, the routes in this file,
+ * request.c, its page handler and its template. The web UI starts only if the schema is current and
+ * the database login has no more privileges than a reviewer or an operator needs.
  */
 #include "ui/ui.h"
 
@@ -29,7 +29,7 @@ static const struct {
 };
 enum { N_ASSETS = ARRAY_LEN(assets) };
 
-static const struct site_pair headers[] = {
+static const struct http_pair headers[] = {
 	{"Content-Security-Policy",
 	 "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; "
 	 "img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"},
@@ -70,7 +70,7 @@ static const struct route *find_route(struct str method, struct str path, const 
 }
 
 /* Runs before the body is read, so that only an operator can make the server store a file. */
-static void admit(void *owner, struct exchange *x)
+static void admit(void *owner, struct http_exchange *x)
 {
 	const struct ui *ui = owner;
 	const char *denial = access_denial(&ui->setup, x);
@@ -82,10 +82,10 @@ static void admit(void *owner, struct exchange *x)
 	    !access_is_operator(&ui->setup, access_reviewer(&ui->setup, x)))
 		denial = "Only operators can upload files.";
 	if (denial)
-		site_reject(x, HTTP_FORBIDDEN, denial);
+		http_exchange_reject(x, HTTP_FORBIDDEN, denial);
 }
 
-static void dispatch(void *owner, struct exchange *x)
+static void dispatch(void *owner, struct http_exchange *x)
 {
 	const struct ui *ui = owner;
 	const struct str path = str_c(x->path);
@@ -170,7 +170,7 @@ static enum status open_pool(struct ui *ui, struct pool *pool, struct err *err)
 
 static enum status start(struct ui *ui, struct err *err)
 {
-	const struct site_setup site = {
+	const struct http_server_setup server = {
 		.listen = ui->setup.listen,
 		.socket_path = ui->setup.socket_path,
 		.headers = headers,
@@ -185,7 +185,7 @@ static enum status start(struct ui *ui, struct err *err)
 
 	if (status == ST_OK)
 		status = open_pool(ui, ui->reviewer_pool, err);
-	return status == ST_OK ? site_open(&site, &ui->site, err) : status;
+	return status == ST_OK ? http_server_open(&server, &ui->server, err) : status;
 }
 
 enum status ui_open(const struct ui_setup *setup, struct ui **out, struct err *err)
@@ -212,7 +212,7 @@ enum status ui_open(const struct ui_setup *setup, struct ui **out, struct err *e
 
 void ui_free(struct ui *ui)
 {
-	site_free(ui->site);
+	http_server_free(ui->server);
 	pool_free(ui->reviewer_pool);
 	if (ui->operator_pool)
 		pool_free(ui->operator_pool);
@@ -229,5 +229,5 @@ void ui_tick(struct ui *ui)
 
 const char *ui_address(const struct ui *ui)
 {
-	return site_address(ui->site);
+	return http_server_address(ui->server);
 }

@@ -18,7 +18,7 @@
 
 enum {
 	UPLOADS_MAX = 4, /* at the same time */
-	BODY_BYTES_MAX = 4 * SITE_FILE_BYTES_MAX,
+	BODY_BYTES_MAX = 4 * HTTP_FILE_BYTES_MAX,
 	FIELDS_BYTES_MAX = 64 << 10,
 	BUFFER_BYTES = 32 << 10,
 	LIFE_MS = 10 * 60 * 1000,
@@ -66,15 +66,15 @@ static enum MHD_Result on_part(void *owner, enum MHD_ValueKind kind, const char 
 		put_encoded(&m->fields, (struct str){bytes, n});
 	} else {
 		m->file_bytes += n;
-		if (m->file_bytes <= SITE_FILE_BYTES_MAX && write(m->fd, bytes, n) != (ssize_t)n)
+		if (m->file_bytes <= HTTP_FILE_BYTES_MAX && write(m->fd, bytes, n) != (ssize_t)n)
 			m->is_disk_full = true;
 	}
 	return m->fields.full ? MHD_NO : MHD_YES;
 }
 
-struct multipart *multipart_begin(struct MHD_Connection *c, struct exchange *x)
+struct multipart *multipart_begin(struct MHD_Connection *c, struct http_exchange *x)
 {
-	const struct str length = site_header(x, MHD_HTTP_HEADER_CONTENT_LENGTH);
+	const struct str length = http_exchange_header(x, MHD_HTTP_HEADER_CONTENT_LENGTH);
 	struct multipart *m = mem_new(struct multipart);
 
 	*m = (struct multipart){.until_mono_ms = clock_mono_ms() + LIFE_MS,
@@ -83,15 +83,17 @@ struct multipart *multipart_begin(struct MHD_Connection *c, struct exchange *x)
 				.fd = open(P_tmpdir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)};
 	if (m->fd < 0) /* a container may have no writable directory */
 		m->fd = memfd_create("draftmill-upload", MFD_CLOEXEC);
-	if (str_starts(site_header(x, MHD_HTTP_HEADER_CONTENT_TYPE), "multipart/form-data"))
+	if (str_starts(http_exchange_header(x, MHD_HTTP_HEADER_CONTENT_TYPE),
+		       "multipart/form-data"))
 		m->parser = MHD_create_post_processor(c, BUFFER_BYTES, on_part, m);
 
 	if (++n_uploads > UPLOADS_MAX || m->fd < 0)
-		site_reject(x, HTTP_UNAVAILABLE, "Too many uploads are in progress. Try again.");
+		http_exchange_reject(x, HTTP_UNAVAILABLE,
+				     "Too many uploads are in progress. Try again.");
 	else if (length.p && !str_to_int(length, 0, BODY_BYTES_MAX, &(int64_t){0}))
-		site_reject(x, HTTP_CONTENT_TOO_LARGE, "The file is too large. Split it.");
+		http_exchange_reject(x, HTTP_CONTENT_TOO_LARGE, "The file is too large. Split it.");
 	else if (!m->parser)
-		site_reject(x, HTTP_BAD_REQUEST, "Send the form as multipart/form-data.");
+		http_exchange_reject(x, HTTP_BAD_REQUEST, "Send the form as multipart/form-data.");
 	else
 		return m;
 	multipart_free(m);
@@ -106,16 +108,17 @@ bool multipart_add(struct multipart *m, struct str bytes)
 	return m->body_bytes <= BODY_BYTES_MAX && clock_mono_ms() < m->until_mono_ms;
 }
 
-struct str multipart_end(struct multipart *m, struct exchange *x)
+struct str multipart_end(struct multipart *m, struct http_exchange *x)
 {
 	const bool is_complete = MHD_destroy_post_processor(m->parser) == MHD_YES;
 
 	m->parser = NULL;
 	if (m->is_malformed || !is_complete)
-		site_reject(x, HTTP_BAD_REQUEST, "The form is malformed or incomplete.");
+		http_exchange_reject(x, HTTP_BAD_REQUEST, "The form is malformed or incomplete.");
 	else if (m->is_disk_full)
-		site_reject(x, HTTP_UNAVAILABLE, "The server has no space for the file in /tmp.");
-	x->file = (struct site_file){.fd = m->fd, .n = m->file_bytes};
+		http_exchange_reject(x, HTTP_UNAVAILABLE,
+				     "The server has no space for the file in /tmp.");
+	x->file = (struct http_file){.fd = m->fd, .n = m->file_bytes};
 	return buf_view(&m->fields);
 }
 

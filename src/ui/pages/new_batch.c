@@ -68,7 +68,7 @@ static enum status decompress(struct ui_request *req, int fd, struct err *err)
 	if (!packed)
 		return err_set(err, ST_DOWN, "%s", strerror(errno));
 	rewind(packed);
-	enum status status = gzip_inflate(packed, SITE_FILE_BYTES_MAX, &plain, err);
+	enum status status = gzip_inflate(packed, HTTP_FILE_BYTES_MAX, &plain, err);
 
 	(void)fclose(packed);
 	if (status != ST_OK)
@@ -158,13 +158,13 @@ static const char *check_form(struct ui_request *req, const struct upload *uploa
 
 	if (req->exchange->file.n == 0)
 		return tr(req, "Choose a CSV file that is not empty.", NULL);
-	if (req->exchange->file.n <= SITE_FILE_BYTES_MAX &&
+	if (req->exchange->file.n <= HTTP_FILE_BYTES_MAX &&
 	    decompress(req, upload->fd, &err) != ST_OK)
 		return join_sentences(req, tr(req, "The file cannot be read.", NULL),
 				      translate_refusal(req, err.text));
-	if (req->exchange->file.n > SITE_FILE_BYTES_MAX || count_lines(upload->fd) > LINES_MAX)
+	if (req->exchange->file.n > HTTP_FILE_BYTES_MAX || count_lines(upload->fd) > LINES_MAX)
 		return tr(req, "The file has more than {size} MiB or {n} lines. Split it.", "size",
-			  format_count(req, SITE_FILE_BYTES_MAX >> 20), "n",
+			  format_count(req, HTTP_FILE_BYTES_MAX >> 20), "n",
 			  format_count(req, LINES_MAX), NULL);
 	if (!is_batch_name(name))
 		return tr(req, "Enter a short batch name that does not begin with “eval:”.", NULL);

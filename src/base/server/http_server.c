@@ -1,8 +1,8 @@
 /*
- * base/server/site.c - turns HTTP requests into exchanges, with libmicrohttpd. It bounds
+ * base/server/http_server.c - turns HTTP requests into exchanges, with libmicrohttpd. It bounds
  * connections and memory, and rejects malformed fields.
  */
-#include "base/server/site.h"
+#include "base/server/http_server.h"
 
 #include "base/http_status.h"
 #include "base/memory.h"
@@ -33,8 +33,8 @@ struct client {
 	int64_t user; /* -1: not known */
 };
 
-struct site {
-	struct site_setup setup;
+struct http_server {
+	struct http_server_setup setup;
 	struct MHD_Daemon *daemon;
 	struct buf url;
 	atomic_size_t form_bytes; /* total of all requests being read */
@@ -44,7 +44,7 @@ struct site {
 };
 
 struct request {
-	struct exchange exchange; /* first, so that an exchange can be cast to its request */
+	struct http_exchange exchange; /* first, so that an exchange can be cast to its request */
 	struct MHD_Connection *connection;
 	struct client *client;
 	struct buf form;
@@ -53,46 +53,46 @@ struct request {
 
 /* ---- connections ---- */
 
-static void unlist(struct site *site, struct client *client)
+static void unlist(struct http_server *server, struct client *client)
 {
-	TAILQ_REMOVE(&site->waiting, client, link);
+	TAILQ_REMOVE(&server->waiting, client, link);
 	client->is_listed = false;
-	site->n_waiting--;
+	server->n_waiting--;
 }
 
 /* Only a client whose request we are waiting for can be evicted. */
-static void set_waiting(struct site *site, struct client *client, bool is_waiting)
+static void set_waiting(struct http_server *server, struct client *client, bool is_waiting)
 {
-	pthread_mutex_lock(&site->lock);
+	pthread_mutex_lock(&server->lock);
 	if (client->is_listed)
-		unlist(site, client);
+		unlist(server, client);
 	if (is_waiting) {
-		TAILQ_INSERT_TAIL(&site->waiting, client, link);
+		TAILQ_INSERT_TAIL(&server->waiting, client, link);
 		client->is_listed = true;
-		site->n_waiting++;
+		server->n_waiting++;
 	}
-	if (site->n_waiting > CLIENTS_MAX) {
-		shutdown(TAILQ_FIRST(&site->waiting)->fd, SHUT_RDWR);
-		unlist(site, TAILQ_FIRST(&site->waiting));
+	if (server->n_waiting > CLIENTS_MAX) {
+		shutdown(TAILQ_FIRST(&server->waiting)->fd, SHUT_RDWR);
+		unlist(server, TAILQ_FIRST(&server->waiting));
 	}
-	pthread_mutex_unlock(&site->lock);
+	pthread_mutex_unlock(&server->lock);
 }
 
-static void on_connection(void *site, struct MHD_Connection *c, void **context,
+static void on_connection(void *server, struct MHD_Connection *c, void **context,
 			  enum MHD_ConnectionNotificationCode what)
 {
 	if (what == MHD_CONNECTION_NOTIFY_CLOSED) {
-		set_waiting(site, *context, false);
+		set_waiting(server, *context, false);
 		free(*context);
 		return;
 	}
 	struct client *client = *context = mem_new(struct client);
 	client->fd = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 	client->user = -1;
-	set_waiting(site, client, true);
+	set_waiting(server, client, true);
 }
 
-int64_t site_peer_user(struct exchange *x)
+int64_t http_exchange_peer_user(struct http_exchange *x)
 {
 	struct client *client = ((struct request *)x)->client;
 
@@ -121,7 +121,7 @@ static enum MHD_Result on_header(void *owner, enum MHD_ValueKind kind, const cha
 	return MHD_YES;
 }
 
-struct str site_header(struct exchange *x, const char *name)
+struct str http_exchange_header(struct http_exchange *x, const char *name)
 {
 	struct header_search search = {.name = name};
 
@@ -130,9 +130,9 @@ struct str site_header(struct exchange *x, const char *name)
 	return search.n_found == 1 ? search.value : str_c(NULL);
 }
 
-const char *site_cookie(struct exchange *x, const char *name)
+const char *http_exchange_cookie(struct http_exchange *x, const char *name)
 {
-	struct str rest = site_header(x, "Cookie"), cookie, key;
+	struct str rest = http_exchange_header(x, "Cookie"), cookie, key;
 
 	while (str_part(&rest, ";", &cookie))
 		if (str_part(&cookie, "=", &key) && str_is(str_trim(key), name))
@@ -140,7 +140,7 @@ const char *site_cookie(struct exchange *x, const char *name)
 	return NULL;
 }
 
-const char *site_field(const struct exchange *x, const char *name)
+const char *http_exchange_field(const struct http_exchange *x, const char *name)
 {
 	for (int i = 0; i < x->n_field; i++) {
 		if (strcmp(x->field[i].name, name) == 0)
@@ -149,7 +149,7 @@ const char *site_field(const struct exchange *x, const char *name)
 	return NULL;
 }
 
-void site_reject(struct exchange *x, int status, const char *text)
+void http_exchange_reject(struct http_exchange *x, int status, const char *text)
 {
 	x->status = status;
 	x->type = NULL;
@@ -161,14 +161,15 @@ static bool is_text(struct str s)
 	return strlen(s.p) == s.n && text_is_utf8(s);
 }
 
-static void add_field(struct exchange *x, struct str name, struct str value)
+static void add_field(struct http_exchange *x, struct str name, struct str value)
 {
 	if (!is_text(name) || !is_text(value))
-		site_reject(x, MHD_HTTP_BAD_REQUEST, "A field is not UTF-8 text.");
-	else if (x->n_field == SITE_FIELDS_MAX || site_field(x, name.p))
-		site_reject(x, MHD_HTTP_BAD_REQUEST, "A field is repeated, or there are too many.");
+		http_exchange_reject(x, MHD_HTTP_BAD_REQUEST, "A field is not UTF-8 text.");
+	else if (x->n_field == HTTP_FIELDS_MAX || http_exchange_field(x, name.p))
+		http_exchange_reject(x, MHD_HTTP_BAD_REQUEST,
+				     "A field is repeated, or there are too many.");
 	else
-		x->field[x->n_field++] = (struct site_pair){.name = name.p, .value = value.p};
+		x->field[x->n_field++] = (struct http_pair){.name = name.p, .value = value.p};
 }
 
 static enum MHD_Result on_argument(void *exchange, enum MHD_ValueKind kind, const char *name,
@@ -199,7 +200,7 @@ static struct str decode(struct arena *a, struct str encoded)
 	return (struct str){text, n};
 }
 
-static void read_form(struct exchange *x, struct str form)
+static void read_form(struct http_exchange *x, struct str form)
 {
 	struct str pair, name;
 
@@ -213,7 +214,7 @@ static void read_form(struct exchange *x, struct str form)
 
 static ssize_t on_read(void *owner, uint64_t position, char *out, size_t max)
 {
-	const struct site_stream *stream = owner;
+	const struct http_stream *stream = owner;
 	const ssize_t n = stream->read(stream->owner, out, max);
 
 	if (n < 0)
@@ -221,9 +222,9 @@ static ssize_t on_read(void *owner, uint64_t position, char *out, size_t max)
 	return n ? n : MHD_CONTENT_READER_END_OF_STREAM;
 }
 
-static enum MHD_Result send_response(const struct site *site, struct request *request)
+static enum MHD_Result send_response(const struct http_server *server, struct request *request)
 {
-	struct exchange *x = &request->exchange;
+	struct http_exchange *x = &request->exchange;
 	struct MHD_Response *response = mem_must(
 		x->stream.read ? MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, CHUNK_BYTES,
 								   on_read, &x->stream, NULL)
@@ -242,7 +243,7 @@ static enum MHD_Result send_response(const struct site *site, struct request *re
 			arena_printf(x->a, "attachment; filename=\"%s\"", x->file_name).p);
 	if (x->location)
 		MHD_add_response_header(response, "Location", x->location);
-	for (const struct site_pair *header = site->setup.headers; header->name; header++)
+	for (const struct http_pair *header = server->setup.headers; header->name; header++)
 		MHD_add_response_header(response, header->name, header->value);
 	const enum MHD_Result result =
 		MHD_queue_response(request->connection, (unsigned int)x->status, response);
@@ -250,33 +251,33 @@ static enum MHD_Result send_response(const struct site *site, struct request *re
 	return result;
 }
 
-static struct request *begin_request(struct site *site, struct MHD_Connection *c,
+static struct request *begin_request(struct http_server *server, struct MHD_Connection *c,
 				     const char *method, const char *path)
 {
 	struct request *request = mem_new(struct request);
-	struct exchange *x = &request->exchange;
+	struct http_exchange *x = &request->exchange;
 	int64_t n;
 
-	*x = (struct exchange){.a = arena_new(), .method = method, .path = path};
+	*x = (struct http_exchange){.a = arena_new(), .method = method, .path = path};
 	request->connection = c;
 	request->client =
 		MHD_get_connection_info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
-	buf_init(&request->form, SITE_FORM_BYTES_MAX);
+	buf_init(&request->form, HTTP_FORM_BYTES_MAX);
 	if (framing_is_ambiguous(c))
-		site_reject(x, HTTP_BAD_REQUEST, FRAMING_ERROR);
+		http_exchange_reject(x, HTTP_BAD_REQUEST, FRAMING_ERROR);
 	else
-		site->setup.admit(site->setup.owner, x);
+		server->setup.admit(server->setup.owner, x);
 	if (x->status)
 		return request;
 
-	const struct str length = site_header(x, "Content-Length");
+	const struct str length = http_exchange_header(x, "Content-Length");
 	if (x->expects_file) /* uploads have their own limits */
-		set_waiting(site, request->client, false);
+		set_waiting(server, request->client, false);
 	if (x->expects_file)
 		request->multipart = multipart_begin(c, x);
-	else if (length.p && !str_to_int(length, 0, SITE_FORM_BYTES_MAX, &n))
-		site_reject(x, HTTP_CONTENT_TOO_LARGE,
-			    "The form is too large. Go back and shorten the text.");
+	else if (length.p && !str_to_int(length, 0, HTTP_FORM_BYTES_MAX, &n))
+		http_exchange_reject(x, HTTP_CONTENT_TOO_LARGE,
+				     "The form is too large. Go back and shorten the text.");
 	return request;
 }
 
@@ -285,12 +286,12 @@ static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const c
 				  const char *method, const char *version, const char *upload,
 				  size_t *n_upload, void **state)
 {
-	struct site *site = owner;
+	struct http_server *server = owner;
 	struct request *request = *state;
 
 	if (!request) {
-		*state = request = begin_request(site, c, method, path);
-		return request->exchange.status ? send_response(site, request) : MHD_YES;
+		*state = request = begin_request(server, c, method, path);
+		return request->exchange.status ? send_response(server, request) : MHD_YES;
 	}
 	if (*n_upload && request->multipart) {
 		const struct str bytes = {upload, *n_upload};
@@ -301,13 +302,13 @@ static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const c
 	if (*n_upload) {
 		buf_put(&request->form, upload, *n_upload);
 		if (request->form.full ||
-		    atomic_fetch_add(&site->form_bytes, *n_upload) > ALL_FORMS_BYTES_MAX)
+		    atomic_fetch_add(&server->form_bytes, *n_upload) > ALL_FORMS_BYTES_MAX)
 			return MHD_NO;
 		*n_upload = 0;
 		return MHD_YES;
 	}
 
-	struct exchange *x = &request->exchange;
+	struct http_exchange *x = &request->exchange;
 	if (request->multipart)
 		read_form(x, multipart_end(request->multipart, x));
 	else if (strcmp(method, MHD_HTTP_METHOD_POST) == 0)
@@ -315,24 +316,24 @@ static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const c
 	else
 		MHD_get_connection_values_n(c, MHD_GET_ARGUMENT_KIND, on_argument, x);
 	if (!x->status) {
-		set_waiting(site, request->client, false);
-		site->setup.answer(site->setup.owner, x);
+		set_waiting(server, request->client, false);
+		server->setup.answer(server->setup.owner, x);
 	}
-	return send_response(site, request);
+	return send_response(server, request);
 }
 
 static void on_completed(void *owner, struct MHD_Connection *c, void **state,
 			 enum MHD_RequestTerminationCode why)
 {
-	struct site *site = owner;
+	struct http_server *server = owner;
 	struct request *request = *state;
 
 	if (!request)
 		return;
-	site->form_bytes -= request->form.n;
+	server->form_bytes -= request->form.n;
 	buf_release(&request->form);
 	multipart_free(request->multipart);
-	set_waiting(site, request->client, true);
+	set_waiting(server, request->client, true);
 	if (request->exchange.stream.close)
 		request->exchange.stream.close(request->exchange.stream.owner);
 	arena_free(request->exchange.a);
@@ -342,59 +343,61 @@ static void on_completed(void *owner, struct MHD_Connection *c, void **state,
 
 /* ---- the server ---- */
 
-static enum status start(struct site *site, struct err *err)
+static enum status start(struct http_server *server, struct err *err)
 {
-	const struct site_setup *setup = &site->setup;
+	const struct http_server_setup *setup = &server->setup;
 	int fd;
 	const enum status status =
-		setup->socket_path ? listener_on_path(setup->socket_path, &fd, &site->url, err)
-				   : listener_on_loopback(setup->listen, &fd, &site->url, err);
+		setup->socket_path ? listener_on_path(setup->socket_path, &fd, &server->url, err)
+				   : listener_on_loopback(setup->listen, &fd, &server->url, err);
 
 	if (status != ST_OK)
 		return status;
 	/* clang-format off */
-	site->daemon = MHD_start_daemon(
+	server->daemon = MHD_start_daemon(
 		MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC,
-		0, NULL, NULL, on_request, site,
+		0, NULL, NULL, on_request, server,
 		MHD_OPTION_LISTEN_SOCKET, fd,
 		MHD_OPTION_STRICT_FOR_CLIENT, 1,
-		MHD_OPTION_NOTIFY_CONNECTION, on_connection, site,
-		MHD_OPTION_NOTIFY_COMPLETED, on_completed, site,
+		MHD_OPTION_NOTIFY_CONNECTION, on_connection, server,
+		MHD_OPTION_NOTIFY_COMPLETED, on_completed, server,
 		MHD_OPTION_CONNECTION_LIMIT, (unsigned int)(CLIENTS_MAX + CLIENTS_SPARE),
 		MHD_OPTION_CONNECTION_TIMEOUT, (unsigned int)IDLE_S,
 		MHD_OPTION_END);
 	/* clang-format on */
-	return site->daemon ? ST_OK : err_set(err, ST_DOWN, "libmicrohttpd cannot start a thread");
+	return server->daemon ? ST_OK
+			      : err_set(err, ST_DOWN, "libmicrohttpd cannot start a thread");
 }
 
-enum status site_open(const struct site_setup *setup, struct site **out, struct err *err)
+enum status http_server_open(const struct http_server_setup *setup, struct http_server **out,
+			     struct err *err)
 {
-	struct site *site = mem_new(struct site);
+	struct http_server *server = mem_new(struct http_server);
 
-	site->setup = *setup;
-	buf_init(&site->url, URL_BYTES_MAX);
-	pthread_mutex_init(&site->lock, NULL);
-	TAILQ_INIT(&site->waiting);
+	server->setup = *setup;
+	buf_init(&server->url, URL_BYTES_MAX);
+	pthread_mutex_init(&server->lock, NULL);
+	TAILQ_INIT(&server->waiting);
 
-	const enum status status = start(site, err);
+	const enum status status = start(server, err);
 	if (status == ST_OK)
-		*out = site;
+		*out = server;
 	else
-		site_free(site);
+		http_server_free(server);
 	return status;
 }
 
-void site_free(struct site *site)
+void http_server_free(struct http_server *server)
 {
-	if (!site)
+	if (!server)
 		return;
-	if (site->daemon)
-		MHD_stop_daemon(site->daemon);
-	buf_release(&site->url);
-	free(site);
+	if (server->daemon)
+		MHD_stop_daemon(server->daemon);
+	buf_release(&server->url);
+	free(server);
 }
 
-const char *site_address(const struct site *site)
+const char *http_server_address(const struct http_server *server)
 {
-	return site->url.p;
+	return server->url.p;
 }
