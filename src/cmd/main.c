@@ -7,7 +7,7 @@
 #include "base/digest.h"
 #include "base/json.h"
 #include "base/os/reactor.h"
-#include "base/server/web.h"
+#include "base/server/http_server.h"
 #include "base/suggest.h"
 #include "base/text.h"
 #include "base/yaml.h"
@@ -104,8 +104,8 @@ static void print_help(FILE *out)
 static void print_version(void)
 {
 	static void (*const libraries[])(struct buf *) = {
-		consumer_library, client_library, pg_library,	reactor_library, check_library,
-		digest_library,	  json_library,	  text_library, web_library,	 yaml_library,
+		consumer_library, client_library, pg_library,	reactor_library,     check_library,
+		digest_library,	  json_library,	  text_library, http_server_library, yaml_library,
 	};
 
 	printf("draftmill %s\n", DRAFTMILL_VERSION);

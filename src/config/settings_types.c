@@ -5,7 +5,7 @@
 #include "config/settings_types.h"
 
 #include "base/os/file.h"
-#include "base/server/web.h"
+#include "base/server/http_server.h"
 #include "base/suggest.h"
 #include "base/zone.h"
 #include "config/model.h"
@@ -79,8 +79,7 @@ static bool read_address(struct field_reader *r, const struct field_row *row,
 {
 	if (node->text.n == 0)
 		return true;
-	return as_string.read(r, row, node, member) &&
-	       web_check(node->text.p, &(struct err){""}) == ST_OK;
+	return as_string.read(r, row, node, member) && http_server_is_address(node->text.p);
 }
 
 const struct field_type as_path = {"path", NODE_WORD, read_path, NULL, NULL};

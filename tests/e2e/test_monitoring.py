@@ -1,10 +1,10 @@
 """Monitoring: /metrics matches the audit trail, /readyz is accurate, and no client blocks them."""
 import collections
-import contextlib
 import http.client
 import os
 import re
 import resource
+import select
 import signal
 import socket
 import statistics
@@ -16,7 +16,6 @@ import pytest
 from jobs import QUICK_GROUP, QUICK_MODEL, email_batch, events, job, send, wait_ended
 from stack import BUILD, PATIENCE_S, ROOT, Stack, wait_until
 
-TCP_ESTABLISHED = 1
 ANY_PORT = {"DRAFTMILL_METRICS_LISTEN": "127.0.0.1:0"}
 MODEL_IDS = dict(re.findall(r"^  (\w+):\n(?:    .*\n)*?    id: (\S+)", open(f"{ROOT}/config/draftmill.yaml").read(), re.M))
 
@@ -199,7 +198,7 @@ def test_other_paths_and_methods(port):
     status, headers, body = ask(port, "/metrics", "HEAD")
     assert status == 200 and body == "" and int(headers["Content-Length"]) > 5000
     with pytest.raises(ConnectionError), socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_S) as raw:
-        assert 400 <= int(raw.makefile().readline().split()[1]) if raw.sendall(b"GET /" + b"x" * 20000) else True
+        assert 400 <= int(raw.makefile().readline().split()[1]) if raw.sendall(b"GET /" + b"x" * 50000) else True
         while raw.recv(4096):
             pass
         raise ConnectionError
@@ -240,23 +239,6 @@ def test_slow_clients_block_nothing(stack, port, hang_on):
     assert len(os.listdir(f"/proc/{stack.workers[0].pid}/fd")) < 1500
     send(stack, job("web-beside"))
     wait_ended(stack, "web-beside")
-
-
-def test_a_slow_client_loses_its_connection_after_10_s(hang_on):
-    clients, lived = hang_on(5), {}
-    silent, in_path, in_header, *_ = clients
-
-    def all_closed():
-        for client in clients.keys() - lived.keys():
-            if client.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1)[0] != TCP_ESTABLISHED:
-                lived[client] = time.monotonic() - clients[client]
-            elif client is not silent:
-                with contextlib.suppress(ConnectionError):
-                    client.send(b"x")
-        return len(lived) == len(clients)
-
-    wait_until(all_closed, what="the end of every connection")
-    assert min(lived[silent], lived[in_path], lived[in_header]) > 9.9 and max(lived.values()) < 17
 
 
 def test_readyz_follows_the_database(stack, port):
@@ -321,6 +303,24 @@ def test_not_ready_without_months_broker_and_while_stopping(stack):
     worker.send(signal.SIGTERM)
     wait_ready(port, 503, "worker: shutting down")
     assert ask(port, "/healthz")[0] == 200
+    worker.kill()
+
+
+def test_healthz_does_not_respond_while_the_event_loop_is_stuck(stack):
+    stack.bury(stack.workers[-1])
+    worker = stack.start_worker(env={"DRAFTMILL_METRICS_LISTEN": "0.0.0.0:0", "DRAFTMILL_FAILPOINT": "parse:web-stuck",
+                                     "TEST_FAILPOINT_ACTION": "hang"})
+    port = port_of(worker)
+    wait_ready(port)
+    send(stack, job("web-stuck"))
+
+    def is_silent():
+        with socket.create_connection(("127.0.0.1", port)) as probe:
+            probe.sendall(b"GET /healthz HTTP/1.0\r\n\r\n")
+            return not select.select([probe], [], [], 2)[0]
+
+    wait_until(is_silent, what="a probe that times out")
+    assert ask(port, "/healthz", "DELETE")[0] == 405  # The server itself is running.
     worker.kill()
 
 

@@ -1,13 +1,15 @@
 /*
- * base/server/http_server.h - the HTTP server of the web UI, on loopback or a Unix socket.
+ * base/server/http_server.h - the HTTP server, for the web UI and for a worker's monitoring.
  *
  * Each connection has its own thread, so callbacks may block and may run concurrently. Beyond 256
- * connections, a new one evicts the one that has waited longest for a complete request.
+ * connections, a new one evicts the one that has waited longest for a complete request. The
+ * threads block all signals.
  */
 #ifndef BASE_SERVER_HTTP_SERVER_H
 #define BASE_SERVER_HTTP_SERVER_H
 
 #include "base/arena.h"
+#include "base/buf.h"
 #include "base/err.h"
 
 #include <sys/types.h>
@@ -56,10 +58,12 @@ struct http_exchange {
 };
 
 struct http_server_setup {
-	const char *listen;		 /* IP:PORT on loopback; port 0 picks a free port */
+	const char *listen;		 /* IP:PORT; port 0 picks a free port */
+	bool allows_remote;		 /* `listen` need not be a loopback address */
 	const char *socket_path;	 /* if set, used instead; the socket gets mode 0660 */
 	const struct http_pair *headers; /* added to each response; ends with a NULL name */
-	/* Runs before the body is read, without fields. Sets a response to reject the request. */
+	/* Runs before the body is read, without fields. If it sets a response, answer() is skipped
+	 * and the connection is closed afterward. */
 	void (*admit)(void *owner, struct http_exchange *);
 	void (*answer)(void *owner, struct http_exchange *);
 	void *owner;
@@ -71,6 +75,7 @@ enum status http_server_open(const struct http_server_setup *, struct http_serve
 void http_server_free(struct http_server *); /* waits for running callbacks; accepts NULL */
 /* Returns "http://127.0.0.1:8640/" or "unix:PATH". Valid until http_server_free(). */
 const char *http_server_address(const struct http_server *);
+int http_server_port(const struct http_server *); /* of a server that listens on IP:PORT */
 
 /* Returns the absent string if the request has no such header, or several. */
 struct str http_exchange_header(struct http_exchange *, const char *name);
@@ -82,5 +87,10 @@ const char *http_exchange_field(const struct http_exchange *, const char *name);
 int64_t http_exchange_peer_user(struct http_exchange *);
 /* Sets a plain-text response. */
 void http_exchange_reject(struct http_exchange *, int status, const char *text);
+
+/* Whether @listen has the form IP:PORT, such as 127.0.0.1:9464 or [::1]:9464. */
+bool http_server_is_address(const char *listen);
+/* Writes libmicrohttpd's name and version, for `draftmill --version`. */
+void http_server_library(struct buf *out);
 
 #endif

@@ -13,6 +13,7 @@
 
 #include <microhttpd.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <strings.h>
 #include <sys/queue.h>
@@ -346,13 +347,17 @@ static void on_completed(void *owner, struct MHD_Connection *c, void **state,
 static enum status start(struct http_server *server, struct err *err)
 {
 	const struct http_server_setup *setup = &server->setup;
+	sigset_t all, previous;
 	int fd;
 	const enum status status =
 		setup->socket_path ? listener_on_path(setup->socket_path, &fd, &server->url, err)
-				   : listener_on_loopback(setup->listen, &fd, &server->url, err);
+				   : listener_on_port(setup->listen, setup->allows_remote, &fd,
+						      &server->url, err);
 
 	if (status != ST_OK)
 		return status;
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &previous); /* the threads inherit the mask */
 	/* clang-format off */
 	server->daemon = MHD_start_daemon(
 		MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC,
@@ -365,6 +370,7 @@ static enum status start(struct http_server *server, struct err *err)
 		MHD_OPTION_CONNECTION_TIMEOUT, (unsigned int)IDLE_S,
 		MHD_OPTION_END);
 	/* clang-format on */
+	pthread_sigmask(SIG_SETMASK, &previous, NULL);
 	return server->daemon ? ST_OK
 			      : err_set(err, ST_DOWN, "libmicrohttpd cannot start a thread");
 }
@@ -400,4 +406,24 @@ void http_server_free(struct http_server *server)
 const char *http_server_address(const struct http_server *server)
 {
 	return server->url.p;
+}
+
+int http_server_port(const struct http_server *server)
+{
+	return MHD_get_daemon_info(server->daemon, MHD_DAEMON_INFO_BIND_PORT)->port;
+}
+
+bool http_server_is_address(const char *listen)
+{
+	struct addrinfo *address;
+
+	if (listener_parse(listen, &address, NULL) != ST_OK)
+		return false;
+	freeaddrinfo(address);
+	return true;
+}
+
+void http_server_library(struct buf *out)
+{
+	buf_printf(out, "libmicrohttpd %s", MHD_get_version());
 }

@@ -1,6 +1,6 @@
 /*
- * base/server/listener.c - opens listening sockets that only this machine can reach. It also
- * identifies the user at the other end of a connection.
+ * base/server/listener.c - opens listening sockets, and identifies the local user at the other end
+ * of a connection.
  */
 #include "listener.h"
 
@@ -55,6 +55,8 @@ static enum status open_socket(const union address *address, socklen_t n, const 
 			       struct err *err)
 {
 	*fd = socket(address->any.sa_family, STREAM, 0);
+	if (address->any.sa_family == AF_INET6 && *fd >= 0) /* [::] accepts IPv4 too */
+		setsockopt(*fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
 	if (*fd >= 0 && setsockopt(*fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) == 0 &&
 	    bind(*fd, &address->any, n) == 0 && listen(*fd, SOMAXCONN) == 0)
 		return ST_OK;
@@ -64,7 +66,8 @@ static enum status open_socket(const union address *address, socklen_t n, const 
 	return ST_DOWN;
 }
 
-enum status listener_on_loopback(const char *text, int *fd, struct buf *url, struct err *err)
+enum status listener_on_port(const char *text, bool allows_remote, int *fd, struct buf *url,
+			     struct err *err)
 {
 	struct addrinfo *found;
 	union address address;
@@ -77,8 +80,11 @@ enum status listener_on_loopback(const char *text, int *fd, struct buf *url, str
 	freeaddrinfo(found);
 
 	const bool is_v6 = address.any.sa_family == AF_INET6;
-	if (is_v6 ? !IN6_IS_ADDR_LOOPBACK(&address.v6.sin6_addr)
-		  : ntohl(address.v4.sin_addr.s_addr) >> IN_CLASSA_NSHIFT != IN_LOOPBACKNET)
+	const bool is_remote =
+		is_v6 ? !IN6_IS_ADDR_LOOPBACK(&address.v6.sin6_addr)
+		      : ntohl(address.v4.sin_addr.s_addr) >> IN_CLASSA_NSHIFT != IN_LOOPBACKNET;
+
+	if (is_remote && !allows_remote)
 		return err_set(err, ST_INVALID,
 			       "%s is not a loopback address; use 127.0.0.1, with a proxy for "
 			       "remote access",

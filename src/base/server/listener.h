@@ -14,8 +14,8 @@ enum status listener_parse(const char *text, struct addrinfo **out, struct err *
 
 /* Both open a non-blocking socket, which the caller closes, and write its address to @url.
  * ST_INVALID: the address is not allowed. ST_DOWN: it cannot be used now. */
-enum status listener_on_loopback(const char *text, int *fd, struct buf *url,
-				 struct err *err) MUST_CHECK;
+enum status listener_on_port(const char *text, bool allows_remote, int *fd, struct buf *url,
+			     struct err *err) MUST_CHECK;
 enum status listener_on_path(const char *path, int *fd, struct buf *url,
 			     struct err *err) MUST_CHECK;
 

@@ -1,27 +1,48 @@
 /*
  * worker/watch/monitor.c - serves /metrics, /healthz and /readyz from the state of the worker's
  * components.
+ *
+ * The server's threads only queue each request and wait. The event loop responds, so that no other
+ * thread reads the worker's state, and /healthz gets no response while the loop is stuck.
  */
 #include "monitor.h"
 
+#include "base/http_status.h"
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
-#include "base/server/web.h"
+#include "base/server/http_server.h"
+
+#include <pthread.h>
+#include <sys/eventfd.h>
+#include <sys/queue.h>
+#include <unistd.h>
 
 enum { LISTEN_RETRY_MS = 5000 };
 enum { WINDOW_MS = 100, RENDERS_PER_WINDOW = 5 };
-enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404, STATUS_ERROR = 500, STATUS_UNAVAILABLE = 503 };
+enum { BODY_BYTES_MAX = 4 << 20 };
+
+struct waiting_request { /* on the stack of its thread */
+	SLIST_ENTRY(waiting_request) link;
+	struct http_exchange *exchange;
+};
 
 struct monitor {
 	struct buf text; /* the latest /metrics */
 	int64_t window_end_mono_ms;
 	int n_renders; /* in this window */
 	struct monitored of;
-	struct web *web;
+	struct http_server *server;
 	struct timer *retry_timer;
 	bool has_warned; /* about a failure to listen */
 	bool stopping;
+
+	int wake_fd; /* an eventfd that tells the event loop about a request */
+	struct watch *wake_watch;
+	pthread_mutex_t lock; /* protects the rest, and the waiting exchanges */
+	pthread_cond_t responded;
+	SLIST_HEAD(, waiting_request) waiting;
+	bool is_closed;
 };
 
 /* ---- /readyz ---- */
@@ -67,14 +88,14 @@ static const char *not_ready_reason(const struct monitor *m, enum ready_part par
 
 static int serve_readyz(const struct monitor *m, struct buf *body)
 {
-	int status = STATUS_OK;
+	int status = HTTP_OK;
 
 	for (int i = 0; i < N_READY_PARTS; i++) {
 		const char *reason = not_ready_reason(m, (enum ready_part)i);
 
 		buf_printf(body, "%s: %s\n", part_name[i], reason ? reason : "ok");
 		if (reason)
-			status = STATUS_UNAVAILABLE;
+			status = HTTP_UNAVAILABLE;
 	}
 	return status;
 }
@@ -117,33 +138,81 @@ static int serve_metrics(struct monitor *m, struct buf *body)
 		metrics_render(m->of.metrics, &m->text);
 	}
 	buf_str(body, buf_view(&m->text));
-	return m->text.full ? STATUS_ERROR : STATUS_OK;
+	return m->text.full ? HTTP_INTERNAL_ERROR : HTTP_OK;
 }
 
-static int serve(void *owner, const char *path, struct buf *body)
+static int serve(struct monitor *m, const char *path, struct buf *body)
 {
-	struct monitor *m = owner;
-
 	if (strcmp(path, "/readyz") == 0)
 		return serve_readyz(m, body);
 	if (strcmp(path, "/metrics") == 0)
 		return serve_metrics(m, body);
 	if (strcmp(path, "/healthz") == 0) {
 		buf_puts(body, "ok\n"); /* responding proves that the event loop is running */
-		return STATUS_OK;
+		return HTTP_OK;
 	}
 	buf_puts(body, "not found; try /metrics, /healthz or /readyz\n");
-	return STATUS_NOT_FOUND;
+	return HTTP_NOT_FOUND;
+}
+
+static void serve_waiting(void *owner, int events)
+{
+	struct monitor *m = owner;
+	const struct waiting_request *request;
+
+	eventfd_read(m->wake_fd, &(eventfd_t){0});
+	pthread_mutex_lock(&m->lock);
+	SLIST_FOREACH(request, &m->waiting, link) {
+		struct http_exchange *x = request->exchange;
+		struct buf body = BUF(BODY_BYTES_MAX);
+
+		x->status = serve(m, x->path, &body);
+		x->body = arena_take(x->a, &body);
+		x->type = "text/plain; version=0.0.4; charset=utf-8";
+	}
+	SLIST_INIT(&m->waiting);
+	pthread_cond_broadcast(&m->responded);
+	pthread_mutex_unlock(&m->lock);
+}
+
+/* Runs on a thread of the server. It always responds, so the body of a request is never read. */
+static void on_request(void *owner, struct http_exchange *x)
+{
+	struct monitor *m = owner;
+	struct waiting_request request = {.exchange = x};
+
+	if (strcmp(x->method, "GET") != 0 && strcmp(x->method, "HEAD") != 0) {
+		http_exchange_reject(x, HTTP_METHOD_NOT_ALLOWED, "GET or HEAD");
+		return;
+	}
+	pthread_mutex_lock(&m->lock);
+	if (!m->is_closed) {
+		SLIST_INSERT_HEAD(&m->waiting, &request, link);
+		eventfd_write(m->wake_fd, 1);
+	}
+	while (!x->status && !m->is_closed)
+		pthread_cond_wait(&m->responded, &m->lock);
+	pthread_mutex_unlock(&m->lock);
+	if (!x->status)
+		http_exchange_reject(x, HTTP_UNAVAILABLE, "shutting down");
 }
 
 static void try_listen(void *owner)
 {
+	static const struct http_pair headers[] = {{"Allow", "GET, HEAD"}, {0}};
 	struct monitor *m = owner;
+	const struct http_server_setup setup = {.listen = m->of.settings->metrics_listen,
+						.allows_remote = true,
+						.headers = headers,
+						.admit = on_request,
+						.owner = m};
 	struct err err;
 
-	if (web_open(m->of.reactor, m->of.settings->metrics_listen, serve, m, &m->web, &err) ==
-	    ST_OK)
+	if (http_server_open(&setup, &m->server, &err) == ST_OK) {
+		log_info("metrics_listening", L_STR("address", http_server_address(m->server)),
+			 L_INT("port", http_server_port(m->server)));
 		return;
+	}
 	if (!m->has_warned)
 		log_warn("metrics_not_listening", L_STR("reason", err.text));
 	m->has_warned = true;
@@ -161,6 +230,11 @@ struct monitor *monitor_new(const struct monitored *of)
 
 	m->of = *of;
 	m->retry_timer = timer_new(of->reactor, try_listen, m);
+	m->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	m->wake_watch = watch_new(of->reactor, m->wake_fd, serve_waiting, m);
+	watch_set(m->wake_watch, WATCH_READ);
+	pthread_mutex_init(&m->lock, NULL);
+	pthread_cond_init(&m->responded, NULL);
 	if (of->settings->metrics_listen)
 		try_listen(m);
 	return m;
@@ -170,7 +244,13 @@ void monitor_free(struct monitor *m)
 {
 	if (!m)
 		return;
-	web_free(m->web);
+	pthread_mutex_lock(&m->lock);
+	m->is_closed = true;
+	pthread_cond_broadcast(&m->responded);
+	pthread_mutex_unlock(&m->lock);
+	http_server_free(m->server);
+	watch_close(m->wake_watch);
+	close(m->wake_fd);
 	buf_release(&m->text);
 	timer_close(m->retry_timer);
 	free(m);
