@@ -105,7 +105,7 @@ included  = $(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))
 fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call included,$(1))))
 
 .PHONY: all test test-all test-external test-slow test-kafka test-model test-vendors test-debian \
-	check bench bench-quality coverage demo format install deb test-package clean help lint \
+	golden check bench bench-quality coverage demo format install deb test-package clean help lint \
 	tools unit trace property corpus smoke fuzz e2e crash kafka vendors debian FORCE
 .DELETE_ON_ERROR:
 ifneq ($(filter clean,$(MAKECMDGOALS)),)
@@ -150,6 +150,12 @@ test-model: ## test the calls to a real llama.cpp server, with a tiny model
 test-vendors: ## test requests against the vendors' SDKs, and batches against the ogx server
 	scripts/install-packages --test
 	+tests/run vendors
+
+STALE_GOLDEN = $(filter-out $(UNIT:$T/%=tests/golden/%.txt),$(wildcard tests/golden/unit/test_*.txt))
+golden: ## rewrite the golden files after a change of wording; KINDS="unit smoke"
+	scripts/install-packages
+	@rm -f $(STALE_GOLDEN)
+	+GOLDEN=1 tests/run $(or $(KINDS),unit trace smoke e2e crash)
 
 check: ## check formatting, clang-tidy, module layering, purity and the manuals
 	scripts/install-packages

@@ -1,6 +1,14 @@
 /*
- * tests/unit/golden.h - compares a text with a file in tests/data/. After an intended change, run
- * the test with GOLDEN=1 to rewrite its files, and review the diff.
+ * tests/unit/golden.h - golden files, the only place where the tests check wording. After an
+ * intended change, `make golden` runs the tests with GOLDEN=1, which rewrites the files.
+ *
+ * A test asserts the outcome, and passes the message to golden_add(). GOLDEN_TEST, listed last in
+ * main(), compares all messages of the program with tests/golden/unit/PROGRAM.txt:
+ *
+ *	> an input
+ *	| its second line
+ *	> another input with the same message
+ *	the message
  */
 #ifndef TESTS_GOLDEN_H
 #define TESTS_GOLDEN_H
@@ -14,22 +22,43 @@
 
 #include <cmocka.h>
 
-static inline void assert_golden_file(struct arena *a, const char *path, struct str got)
+/*
+ * Both copy their arguments, and fail the test if the message is empty. Where the input is not a
+ * text, describe it or pass __func__. libc's texts for common errors become <ENOENT> and so on.
+ */
+void golden_add(const char *input, const char *message);
+void golden_add_str(struct str input, struct str message);
+
+/* Returns the first line of @text that contains @part. Fails the test if there is none. */
+struct str golden_line(struct str text, const char *part);
+
+/*
+ * Replaces @text with @name in later entries, until the next call for that name. Use it for what
+ * varies between runs or systems: a temporary path, a port, or the words of a library.
+ */
+void golden_mask(const char *text, const char *name);
+
+#define GOLDEN_TEST cmocka_unit_test(the_messages_match_the_golden_file)
+void the_messages_match_the_golden_file(void **state);
+
+/* Compares a whole document, such as a report, with its own file. */
+static inline void assert_golden_file(struct arena *scratch, const char *golden_path,
+				      struct str got)
 {
 	struct str want;
 	struct err err;
 
 	if (getenv("GOLDEN")) {
-		FILE *file = fopen(path, "w");
+		FILE *file = fopen(golden_path, "w");
 
 		assert_non_null(file);
 		fwrite(got.p, 1, got.n, file);
 		fclose(file);
 	}
-	if (file_read(a, path, &want, &err) != ST_OK)
+	if (file_read(scratch, golden_path, &want, &err) != ST_OK)
 		fail_msg("%s", err.text);
 	else if (!str_eq(got, want))
-		fail_msg("%s differs from:\n%.*s", path, STR_ARG(got));
+		fail_msg("%s differs from:\n%.*s", golden_path, STR_ARG(got));
 }
 
 #endif
