@@ -171,6 +171,16 @@ static bool second_reading(struct str text)
 
 /* ---- the tests ---- */
 
+/* Whether @err is, up to its position, the error for a number that is too large. */
+static bool is_out_of_range(const struct err *err)
+{
+	struct json *doc;
+	struct err known;
+
+	return json_read(STR_OF("1e400"), &doc, &known) != JSON_OK &&
+	       strncmp(err->text, known.text, strcspn(known.text, "0123456789")) == 0;
+}
+
 /*
  * Both parsers must reject the same inputs, except that ours also rejects duplicate keys and
  * numbers that are too large.
@@ -191,8 +201,7 @@ static void both_readings_agree(struct fuzz *f)
 	}
 	FUZZ_TRUE(f, err.text[0]);
 	FUZZ_TRUE(f, (error == JSON_NOT_UTF8) == !text_is_utf8(text));
-	FUZZ_TRUE(f,
-		  !fine || error == JSON_DUPLICATE_KEY || strstr(err.text, "number out of range"));
+	FUZZ_TRUE(f, !fine || error == JSON_DUPLICATE_KEY || is_out_of_range(&err));
 }
 
 static bool has_double(const struct json *j)

@@ -208,7 +208,8 @@ static void an_event_is_mapped_skipped_or_invalid(struct fuzz *f)
 		return;
 	FUZZ_TRUE(f, verdict != MAPPING_SKIP);
 	if (json_read_exact(out.message, &doc, &err) != JSON_OK) {
-		FUZZ_TRUE(f, strstr(err.text, "more than")); /* too deep, or too many values */
+		/* The error names the limit on the depth or on the number of values. */
+		FUZZ_TRUE(f, strstr(err.text, " 64 ") || strstr(err.text, " 10000 "));
 		return;
 	}
 	FUZZ_TRUE(f, str_is(json_str(json_get(doc, "profile")), "letter"));

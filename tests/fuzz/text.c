@@ -71,8 +71,7 @@ static struct check any_check(struct fuzz *f, struct str text)
 	struct json *doc =
 		case_json(arena_printf(f->a, "{\"name\":\"c\",\"type\":%.*s}", STR_ARG(json)));
 	if (check_read(f->a, doc, &check, &err) != ST_OK) { /* the term has no visible character */
-		FUZZ_TRUE(f, strstr(err.text, "it has no visible character") ||
-				     strstr(err.text, "an empty value is not valid"));
+		FUZZ_TRUE(f, hole >= 0 && strstr(err.text, "]: "));
 		check.type = NULL;
 	}
 	json_free(doc);

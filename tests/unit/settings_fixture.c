@@ -1,6 +1,8 @@
 /* tests/unit/settings_fixture.c - the shared setup and assertions for the settings tests. */
 #include "settings_fixture.h"
 
+#include "golden.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -43,13 +45,17 @@ int read_text(const char *text)
 	return read_text_with(text, NULL, 0);
 }
 
-void assert_error(const char *text, int line, const char *what)
+void assert_errors(const char *text, int n)
 {
-	char want[600];
+	assert_int_equal(read_text(text), n);
+	golden_add(text, errors);
+}
 
-	assert_int_equal(read_text(text), 1);
-	snprintf(want, sizeof(want), "%s:%d: %s\n", path, line, what);
-	assert_string_equal(errors, want);
+void assert_error(const char *text, int line, const char *key)
+{
+	assert_errors(text, 1);
+	if (!str_starts(str_c(errors), arena_printf(a, "%s:%d: %s", path, line, key ? key : "").p))
+		fail_msg("%s: %s", text, errors);
 }
 
 int set_up(void **state)
@@ -61,6 +67,7 @@ int set_up(void **state)
 		unsetenv(ours[i]);
 	strcpy(folder, "/tmp/settings-XXXXXX");
 	assert_non_null(mkdtemp(folder));
+	golden_mask(folder, "DIR");
 	snprintf(path, sizeof(path), "%s/s.yaml", folder);
 	a = arena_new();
 	return 0;

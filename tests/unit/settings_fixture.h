@@ -27,7 +27,9 @@ void write_file(const char *name, const char *text); /* in that directory */
 /* Reads @text as the settings file. Returns the number of errors. */
 int read_text(const char *text);
 int read_text_with(const char *text, const struct flag *, int n_flag);
-/* Asserts that @text has exactly one error, @what, at @line. */
-void assert_error(const char *text, int line, const char *what);
+/* Asserts that @text has @n errors, and adds them to the golden file. */
+void assert_errors(const char *text, int n);
+/* The same for a single error, which must name @line and, unless it is NULL, @key. */
+void assert_error(const char *text, int line, const char *key);
 
 #endif

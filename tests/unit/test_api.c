@@ -1,5 +1,6 @@
 /* tests/unit/test_api.c - code shared by all API formats, and OpenAI responses. */
 #include "common.h"
+#include "golden.h"
 #include "llm/api/api.h"
 #include "llm/retry.h"
 
@@ -262,13 +263,11 @@ static void the_finish_reason_decides(void **state)
 		r = read_choice(*state, text, unknown[i]);
 		assert_int_equal(r.class, RESPONSE_refused);
 		assert_null(r.text.p);
-		assert_true(str_starts(r.detail, "finish_reason "));
+		golden_add_str(str_c(unknown[i]), r.detail);
 	}
 	r = read_choice(*state, text, "\"content_filter\"");
 	assert_int_equal(r.class, RESPONSE_blocked);
 	assert_null(r.text.p);
-	assert_str(read_choice(*state, text, "\"tool_calls\"").detail, "finish_reason tool_calls");
-	assert_str(read_choice(*state, text, "null").detail, "finish_reason absent");
 	assert_int_equal(
 		read_ok(*state, "{\"choices\":[{\"message\":{\"content\":\"Dear\"}}]}").class,
 		RESPONSE_refused);
@@ -518,6 +517,7 @@ int main(void)
 		ARENA_TEST(long_words_are_cut_between_characters),
 		ARENA_TEST(invalid_usage_is_unknown),
 		cmocka_unit_test(arbitrary_bytes_do_not_crash_the_parser),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,7 @@
  * format supports.
  */
 #include "common.h"
+#include "golden.h"
 #include "llm/api/api.h"
 
 #include <setjmp.h>
@@ -230,7 +231,7 @@ struct combination {
 	const char *api, *thinking;
 	enum schema_mode schema_mode;
 	int64_t temperature_milli;
-	const char *fault; /* the start of the message; NULL: accepted */
+	const char *key; /* that the error names; NULL: accepted */
 };
 
 static void an_unsupported_setting_is_refused_by_name(void **state)
@@ -239,30 +240,23 @@ static void an_unsupported_setting_is_refused_by_name(void **state)
 		{"openai", NULL, SCHEMA_MODE_JSON_OBJECT, 2000, NULL},
 		{"openai", "none", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, NULL},
 		{"openai", "max", SCHEMA_MODE_JSON_SCHEMA, TEMPERATURE_UNSET, NULL},
-		{"openai", "2048", SCHEMA_MODE_NONE, TEMPERATURE_UNSET,
-		 "thinking: the openai API does not know \"2048\"; expected one of none, minimal, low, medium, high, xhigh, max"},
-		{"openai", "lots", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, "thinking: "},
-		{"openai", NULL, SCHEMA_MODE_OPENAPI, TEMPERATURE_UNSET,
-		 "schema_mode: the openai API "},
+		{"openai", "2048", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, "thinking"},
+		{"openai", "lots", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, "thinking"},
+		{"openai", NULL, SCHEMA_MODE_OPENAPI, TEMPERATURE_UNSET, "schema_mode"},
 		{"gemini", "minimal", SCHEMA_MODE_OPENAPI, 2000, NULL},
 		{"gemini", "0", SCHEMA_MODE_JSON_OBJECT, TEMPERATURE_UNSET, NULL},
 		{"gemini", "3999", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, NULL},
-		{"gemini", "4000", SCHEMA_MODE_NONE, TEMPERATURE_UNSET,
-		 "thinking: the gemini API does not know \"4000\"; expected one of minimal, low, medium, "
-		 "high, xhigh, or a token budget of at least 0 and below max_output_tokens"},
-		{"gemini", "-1", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, "thinking: "},
-		{"gemini", "none", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, "thinking: "},
+		{"gemini", "4000", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, "thinking"},
+		{"gemini", "-1", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, "thinking"},
+		{"gemini", "none", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, "thinking"},
 		{"anthropic", "1024", SCHEMA_MODE_JSON_SCHEMA, TEMPERATURE_UNSET, NULL},
-		{"anthropic", "1023", SCHEMA_MODE_JSON_SCHEMA, TEMPERATURE_UNSET, "thinking: "},
-		{"anthropic", "minimal", SCHEMA_MODE_JSON_SCHEMA, TEMPERATURE_UNSET, "thinking: "},
-		{"anthropic", NULL, SCHEMA_MODE_JSON_OBJECT, TEMPERATURE_UNSET,
-		 "schema_mode: the anthropic API "},
+		{"anthropic", "1023", SCHEMA_MODE_JSON_SCHEMA, TEMPERATURE_UNSET, "thinking"},
+		{"anthropic", "minimal", SCHEMA_MODE_JSON_SCHEMA, TEMPERATURE_UNSET, "thinking"},
+		{"anthropic", NULL, SCHEMA_MODE_JSON_OBJECT, TEMPERATURE_UNSET, "schema_mode"},
 		{"anthropic", NULL, SCHEMA_MODE_NONE, 1000, NULL},
 		{"anthropic", "none", SCHEMA_MODE_NONE, 1000, NULL},
-		{"anthropic", NULL, SCHEMA_MODE_NONE, 1001,
-		 "temperature: the anthropic API allows at most 1; "},
-		{"anthropic", "low", SCHEMA_MODE_NONE, 1000,
-		 "temperature: the anthropic API does not accept one when thinking is enabled; "},
+		{"anthropic", NULL, SCHEMA_MODE_NONE, 1001, "temperature"},
+		{"anthropic", "low", SCHEMA_MODE_NONE, 1000, "temperature"},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -274,9 +268,11 @@ static void an_unsupported_setting_is_refused_by_name(void **state)
 		m.schema_mode = c->schema_mode;
 		m.temperature_milli = c->temperature_milli;
 		enum status status = llm_api_check(&m, &err);
-		if (status != (c->fault ? ST_INVALID : ST_OK) ||
-		    (c->fault && !str_starts(str_c(err.text), c->fault)))
-			fail_msg("case %zu: '%s', not '%s'", i, err.text, c->fault ? c->fault : "");
+		if (status != (c->key ? ST_INVALID : ST_OK) ||
+		    (c->key && !str_starts(str_c(err.text), c->key)))
+			fail_msg("case %zu: '%s'", i, err.text);
+		if (c->key)
+			golden_add(c->api, err.text);
 	}
 }
 
@@ -293,6 +289,7 @@ int main(void)
 		cmocka_unit_test(anthropic_thinks_by_effort_budget_or_not_at_all),
 		cmocka_unit_test(anthropic_takes_a_schema_beside_the_effort),
 		cmocka_unit_test(an_unsupported_setting_is_refused_by_name),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

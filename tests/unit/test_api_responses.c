@@ -3,6 +3,7 @@
  * formats. One table lists the expected result for each.
  */
 #include "common.h"
+#include "golden.h"
 #include "llm/api/api.h"
 #include "llm/retry.h"
 
@@ -19,10 +20,10 @@ static const int64_t RECEIVED_MS = 1000000000000; /* Sun, 09 Sep 2001 01:46:40 G
 struct expected {
 	const char *file; /* API/NAME */
 	enum response_class class;
-	const char *text;				  /* NULL: there is none */
-	const char *finish, *model, *request_id, *detail; /* NULL: not compared */
-	struct usage usage; /* in, cached, out, cache_write, hour_write */
-	int64_t wait_ms;    /* 0: no retry delay */
+	const char *text;			 /* NULL: there is none */
+	const char *finish, *model, *request_id; /* NULL: not compared */
+	struct usage usage;			 /* in, cached, out, cache_write, hour_write */
+	int64_t wait_ms;			 /* 0: no retry delay */
 };
 
 /* clang-format off */
@@ -48,15 +49,15 @@ static const struct expected table[] = {
 	{"gemini/continuation", RESPONSE_truncated, .text = "Dear", .usage = UNKNOWN},
 	{"gemini/stop-with-empty-text", RESPONSE_complete, .text = "", .usage = {900, 0, 80, 0, 0}},
 	{"gemini/stop-without-parts", RESPONSE_complete, .text = "", .usage = {900, 0, 80, 0, 0}},
-	{"gemini/without-content", RESPONSE_refused, .detail = "finish_reason OTHER", .usage = {900, 0, 80, 0, 0}},
-	{"gemini/safety", RESPONSE_blocked, .detail = "finish_reason SAFETY", .usage = {900, 0, 80, 0, 0}},
+	{"gemini/without-content", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
+	{"gemini/safety", RESPONSE_blocked, .usage = {900, 0, 80, 0, 0}},
 	{"gemini/recitation-with-text", RESPONSE_blocked, .usage = {900, 0, 80, 0, 0}},
-	{"gemini/prompt-blocked", RESPONSE_blocked, .detail = "the prompt was blocked: PROHIBITED_CONTENT", .usage = {900, 0, 0, 0, 0}},
-	{"gemini/no-candidates", RESPONSE_unreadable, .detail = "no candidates", .usage = {900, 0, 0, 0, 0}},
+	{"gemini/prompt-blocked", RESPONSE_blocked, .usage = {900, 0, 0, 0, 0}},
+	{"gemini/no-candidates", RESPONSE_unreadable, .usage = {900, 0, 0, 0, 0}},
 	{"gemini/of-another-format", RESPONSE_unreadable, .usage = UNKNOWN},
-	{"gemini/error-with-200", RESPONSE_overloaded, .detail = "UNAVAILABLE: The model is overloaded.", .usage = UNKNOWN},
+	{"gemini/error-with-200", RESPONSE_overloaded, .usage = UNKNOWN},
 	{"gemini/html-with-200", RESPONSE_unreadable, .usage = UNKNOWN},
-	{"gemini/cut", RESPONSE_unreadable, .detail = "the body is truncated", .usage = UNKNOWN},
+	{"gemini/cut", RESPONSE_unreadable, .usage = UNKNOWN},
 	{"gemini/duplicate-key", RESPONSE_unreadable, .usage = UNKNOWN},
 	{"gemini/number-too-large", RESPONSE_complete, .text = "a", .usage = UNKNOWN},
 	{"gemini/400-unknown-field", RESPONSE_rejected, .usage = UNKNOWN},
@@ -68,12 +69,12 @@ static const struct expected table[] = {
 	{"gemini/403-permission", RESPONSE_rejected, .usage = UNKNOWN},
 	{"gemini/404-model", RESPONSE_rejected, .usage = UNKNOWN},
 	{"gemini/413-html", RESPONSE_too_large, .usage = UNKNOWN},
-	{"gemini/429-per-minute", RESPONSE_rate_limited, .detail = "RESOURCE_EXHAUSTED: You exceeded your current quota.", .usage = UNKNOWN, .wait_ms = 34070},
+	{"gemini/429-per-minute", RESPONSE_rate_limited, .usage = UNKNOWN, .wait_ms = 34070},
 	{"gemini/429-per-day", RESPONSE_credentials, .usage = UNKNOWN, .wait_ms = 34070},
 	{"gemini/429-bare", RESPONSE_rate_limited, .usage = UNKNOWN},
 	{"gemini/429-hint-is-nonsense", RESPONSE_rate_limited, .usage = UNKNOWN},
 	{"gemini/429-header-before-body", RESPONSE_rate_limited, .usage = UNKNOWN, .wait_ms = 7000},
-	{"gemini/429-in-an-array", RESPONSE_rate_limited, .detail = "RESOURCE_EXHAUSTED: You exceeded your current quota.", .usage = UNKNOWN, .wait_ms = 34070},
+	{"gemini/429-in-an-array", RESPONSE_rate_limited, .usage = UNKNOWN, .wait_ms = 34070},
 	{"gemini/499-canceled", RESPONSE_broken_off, .usage = UNKNOWN},
 	{"gemini/500-internal", RESPONSE_server_error, .usage = UNKNOWN},
 	{"gemini/503-unavailable", RESPONSE_overloaded, .usage = UNKNOWN},
@@ -92,24 +93,24 @@ static const struct expected table[] = {
 	{"anthropic/truncated", RESPONSE_truncated, .text = "Dear Ms", .usage = {900, 0, 80, 0, 0}},
 	{"anthropic/truncated-by-thinking", RESPONSE_truncated, .text = "", .usage = {900, 0, 80, 0, 0}},
 	{"anthropic/context-full", RESPONSE_truncated, .text = "Dear", .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/refusal", RESPONSE_refused, .finish = "refusal", .detail = "This request was declined.", .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/refusal-with-text", RESPONSE_refused, .detail = "finish_reason refusal", .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/tool-use", RESPONSE_refused, .detail = "finish_reason tool_use", .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/paused", RESPONSE_refused, .detail = "finish_reason pause_turn", .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/stop-sequence", RESPONSE_refused, .detail = "finish_reason stop_sequence", .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/unknown-stop", RESPONSE_refused, .detail = "finish_reason compaction", .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/no-stop", RESPONSE_refused, .detail = "finish_reason absent", .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/refusal", RESPONSE_refused, .finish = "refusal", .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/refusal-with-text", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/tool-use", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/paused", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/stop-sequence", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/unknown-stop", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/no-stop", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
 	{"anthropic/empty-end-turn", RESPONSE_complete, .text = "", .usage = {900, 0, 80, 0, 0}},
 	{"anthropic/blank-end-turn", RESPONSE_complete, .text = " \n", .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/content-is-text", RESPONSE_unreadable, .detail = "content is not a list", .usage = {900, 0, 80, 0, 0}},
-	{"anthropic/error-with-200", RESPONSE_overloaded, .detail = "overloaded_error: Overloaded", .usage = UNKNOWN},
+	{"anthropic/content-is-text", RESPONSE_unreadable, .usage = {900, 0, 80, 0, 0}},
+	{"anthropic/error-with-200", RESPONSE_overloaded, .usage = UNKNOWN},
 	{"anthropic/html-with-200", RESPONSE_unreadable, .usage = UNKNOWN},
-	{"anthropic/cut", RESPONSE_unreadable, .detail = "the body is truncated", .usage = UNKNOWN},
+	{"anthropic/cut", RESPONSE_unreadable, .usage = UNKNOWN},
 	{"anthropic/400-invalid-request", RESPONSE_rejected, .request_id = "req_1", .usage = UNKNOWN},
 	{"anthropic/400-temperature", RESPONSE_rejected, .usage = UNKNOWN},
 	{"anthropic/400-no-money", RESPONSE_rejected, .usage = UNKNOWN},
 	{"anthropic/400-spend-limit", RESPONSE_rejected, .usage = UNKNOWN},
-	{"anthropic/401-authentication", RESPONSE_credentials, .detail = "authentication_error: invalid x-api-key", .usage = UNKNOWN},
+	{"anthropic/401-authentication", RESPONSE_credentials, .usage = UNKNOWN},
 	{"anthropic/402-billing", RESPONSE_credentials, .usage = UNKNOWN},
 	{"anthropic/403-permission", RESPONSE_rejected, .usage = UNKNOWN},
 	{"anthropic/404-model", RESPONSE_rejected, .usage = UNKNOWN},
@@ -135,47 +136,47 @@ static const struct expected table[] = {
 	{"openai/usage-zero", RESPONSE_complete, .text = "Dear Ms Sato", .usage = UNKNOWN},
 	{"openai/other-model", RESPONSE_complete, .text = "Dear Ms Sato", .model = "gpt-6-luna", .usage = {900, 0, 80, 0, 0}},
 	{"openai/truncated", RESPONSE_truncated, .text = "Dear Ms", .usage = {900, 0, 80, 0, 0}},
-	{"openai/refusal", RESPONSE_refused, .detail = "I cannot help with that.", .usage = {900, 0, 80, 0, 0}},
+	{"openai/refusal", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
 	{"openai/empty-stop", RESPONSE_complete, .text = "", .usage = {900, 0, 80, 0, 0}},
-	{"openai/tool-calls", RESPONSE_refused, .detail = "finish_reason tool_calls", .usage = {900, 0, 80, 0, 0}},
+	{"openai/tool-calls", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
 	{"openai/function-call", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
-	{"openai/finish-error", RESPONSE_broken_off, .detail = "finish_reason error", .usage = {900, 0, 80, 0, 0}},
-	{"openai/finish-abort", RESPONSE_broken_off, .detail = "finish_reason abort", .usage = {900, 0, 80, 0, 0}},
+	{"openai/finish-error", RESPONSE_broken_off, .usage = {900, 0, 80, 0, 0}},
+	{"openai/finish-abort", RESPONSE_broken_off, .usage = {900, 0, 80, 0, 0}},
 	{"openai/finish-no-resource", RESPONSE_broken_off, .usage = {900, 0, 80, 0, 0}},
 	{"openai/finish-eos", RESPONSE_complete, .text = "Dear Ms Sato", .usage = {900, 0, 80, 0, 0}},
-	{"openai/finish-repetition", RESPONSE_refused, .detail = "finish_reason repetition", .usage = {900, 0, 80, 0, 0}},
-	{"openai/finish-null", RESPONSE_refused, .detail = "finish_reason absent", .usage = {900, 0, 80, 0, 0}},
-	{"openai/content-filter", RESPONSE_blocked, .detail = "finish_reason content_filter", .usage = {900, 0, 80, 0, 0}},
+	{"openai/finish-repetition", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
+	{"openai/finish-null", RESPONSE_refused, .usage = {900, 0, 80, 0, 0}},
+	{"openai/content-filter", RESPONSE_blocked, .usage = {900, 0, 80, 0, 0}},
 	{"openai/no-choices", RESPONSE_unreadable, .usage = {900, 0, 80, 0, 0}},
-	{"openai/error-with-200", RESPONSE_rate_limited, .detail = "Rate limited upstream", .usage = UNKNOWN},
-	{"openai/error-with-200-no-code", RESPONSE_unreadable, .detail = "Provider returned error", .usage = UNKNOWN},
+	{"openai/error-with-200", RESPONSE_rate_limited, .usage = UNKNOWN},
+	{"openai/error-with-200-no-code", RESPONSE_unreadable, .usage = UNKNOWN},
 	{"openai/html-with-200", RESPONSE_unreadable, .usage = UNKNOWN},
-	{"openai/cut", RESPONSE_unreadable, .detail = "the body is truncated", .usage = UNKNOWN},
-	{"openai/301-moved", RESPONSE_credentials, .detail = "redirects to https://models.example/v1/", .usage = UNKNOWN},
-	{"openai/302-login", RESPONSE_credentials, .detail = "redirects to https://login.example/", .usage = UNKNOWN},
-	{"openai/400-no-client-certificate", RESPONSE_rejected, .detail = "400 No required SSL certificate was sent", .usage = UNKNOWN},
+	{"openai/cut", RESPONSE_unreadable, .usage = UNKNOWN},
+	{"openai/301-moved", RESPONSE_credentials, .usage = UNKNOWN},
+	{"openai/302-login", RESPONSE_credentials, .usage = UNKNOWN},
+	{"openai/400-no-client-certificate", RESPONSE_rejected, .usage = UNKNOWN},
 	{"openai/400-gateway-does-not-know-the-key", RESPONSE_rejected, .usage = UNKNOWN},
 	{"openai/400-gateway-does-not-know-the-model", RESPONSE_rejected, .usage = UNKNOWN},
 	{"openai/400-gateway-does-not-know-a-parameter", RESPONSE_rejected, .usage = UNKNOWN},
-	{"openai/400-unsupported-parameter", RESPONSE_rejected, .detail = "unsupported_parameter: Unsupported parameter: 'max_tokens'", .usage = UNKNOWN},
+	{"openai/400-unsupported-parameter", RESPONSE_rejected, .usage = UNKNOWN},
 	{"openai/400-unsupported-value", RESPONSE_rejected, .usage = UNKNOWN},
 	{"openai/400-invalid-prompt", RESPONSE_blocked, .usage = UNKNOWN},
 	{"openai/400-content-filter", RESPONSE_blocked, .usage = UNKNOWN},
 	{"openai/400-context-size", RESPONSE_too_large, .usage = UNKNOWN},
 	{"openai/400-budget-of-a-gateway", RESPONSE_rejected, .usage = UNKNOWN},
-	{"openai/400-flat", RESPONSE_rejected, .detail = "BadRequestError: max_tokens is too large", .usage = UNKNOWN},
-	{"openai/400-key", RESPONSE_rejected, .detail = "Incorrect API key provided. Get one.", .usage = UNKNOWN},
+	{"openai/400-flat", RESPONSE_rejected, .usage = UNKNOWN},
+	{"openai/400-key", RESPONSE_rejected, .usage = UNKNOWN},
 	{"openai/400-key-in-a-quotation", RESPONSE_rejected, .usage = UNKNOWN},
 	{"openai/400-restricted", RESPONSE_rejected, .usage = UNKNOWN},
-	{"openai/401-detail", RESPONSE_credentials, .detail = "No such key", .usage = UNKNOWN},
+	{"openai/401-detail", RESPONSE_credentials, .usage = UNKNOWN},
 	{"openai/401-key", RESPONSE_credentials, .usage = UNKNOWN},
 	{"openai/402-money", RESPONSE_credentials, .usage = UNKNOWN},
-	{"openai/403-firewall", RESPONSE_rejected, .detail = "Attention Required! | Cloudflare", .usage = UNKNOWN},
+	{"openai/403-firewall", RESPONSE_rejected, .usage = UNKNOWN},
 	{"openai/403-moderated", RESPONSE_blocked, .usage = UNKNOWN},
 	{"openai/403-text-refused", RESPONSE_blocked, .usage = UNKNOWN},
 	{"openai/403-region", RESPONSE_rejected, .usage = UNKNOWN},
 	{"openai/404-model", RESPONSE_rejected, .usage = UNKNOWN},
-	{"openai/405-not-a-path-to-post-to", RESPONSE_credentials, .detail = "405 Not Allowed", .usage = UNKNOWN},
+	{"openai/405-not-a-path-to-post-to", RESPONSE_credentials, .usage = UNKNOWN},
 	{"openai/408-timeout", RESPONSE_broken_off, .usage = UNKNOWN},
 	{"openai/409-conflict", RESPONSE_server_error, .usage = UNKNOWN},
 	{"openai/413-html", RESPONSE_too_large, .usage = UNKNOWN},
@@ -262,8 +263,8 @@ static void each_stored_response_is_read_as_the_table_says(void **state)
 			same(e->file, "model", r.model, e->model);
 		if (e->request_id)
 			same(e->file, "request", r.request_id, e->request_id);
-		if (e->detail)
-			same(e->file, "detail", r.detail, e->detail);
+		if (r.detail.n)
+			golden_add_str(str_c(e->file), r.detail);
 		same_count(e->file, "tokens in", r.usage.in, e->usage.in);
 		same_count(e->file, "tokens cached", r.usage.cached, e->usage.cached);
 		same_count(e->file, "tokens written", r.usage.cache_write, e->usage.cache_write);
@@ -367,6 +368,7 @@ int main(void)
 		ARENA_TEST(no_stored_response_is_without_a_row),
 		ARENA_TEST(only_a_stop_of_gemini_is_complete),
 		ARENA_TEST(a_prompt_is_blocked_for_whatever_reason),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

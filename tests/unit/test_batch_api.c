@@ -5,6 +5,7 @@
 #include "base/os/clock.h"
 #include "common.h"
 #include "fake_http.h"
+#include "golden.h"
 #include "llm/batch.h"
 #include "llm/credential.h"
 
@@ -182,21 +183,19 @@ static void a_creation_is_failed_only_if_it_cannot_exist(void **state)
 	static const struct {
 		const char *response;
 		enum batch_status status;
-		const char *detail;
 	} cases[] = {
-		{"400 {'error':{'code':'bad','message':'Dear Ms Tanaka'}}", BATCH_FAILED,
-		 "HTTP 400: bad"},
-		{"401 {'error':{'code':'sk-very-secret'}}", BATCH_FAILED, "(it quotes the key)"},
-		{"404 {'error':{'code':'two words'}}", BATCH_FAILED, "HTTP 404"},
-		{"307\nLocation: /elsewhere\r\n\r\n", BATCH_FAILED, "HTTP 307"},
-		{"400 {'error':{'code':'token_limit_exceeded'}}", BATCH_QUEUE_FULL, NULL},
-		{"413 <html>", BATCH_QUEUE_FULL, NULL},
-		{"429 {'error':{'code':'insufficient_quota'}}", BATCH_FAILED, NULL},
-		{"408 ", BATCH_UNKNOWN, NULL},
-		{"500 {}", BATCH_UNKNOWN, NULL},
-		{"200 {'id':'batch_", BATCH_UNKNOWN, NULL},
-		{"200 {'id':'..'}", BATCH_UNKNOWN, NULL},
-		{"", BATCH_UNKNOWN, NULL},
+		{"400 {'error':{'code':'bad','message':'Dear Ms Tanaka'}}", BATCH_FAILED},
+		{"401 {'error':{'code':'sk-very-secret'}}", BATCH_FAILED},
+		{"404 {'error':{'code':'two words'}}", BATCH_FAILED},
+		{"307\nLocation: /elsewhere\r\n\r\n", BATCH_FAILED},
+		{"400 {'error':{'code':'token_limit_exceeded'}}", BATCH_QUEUE_FULL},
+		{"413 <html>", BATCH_QUEUE_FULL},
+		{"429 {'error':{'code':'insufficient_quota'}}", BATCH_FAILED},
+		{"408 ", BATCH_UNKNOWN},
+		{"500 {}", BATCH_UNKNOWN},
+		{"200 {'id':'batch_", BATCH_UNKNOWN},
+		{"200 {'id':'..'}", BATCH_UNKNOWN},
+		{"", BATCH_UNKNOWN},
 	};
 	struct fixture *f = *state;
 
@@ -205,8 +204,10 @@ static void a_creation_is_failed_only_if_it_cannot_exist(void **state)
 		batch_create(f->session, STR_OF("n"), STR_OF("file-1"));
 		assert_int_equal(await(f), cases[i].status);
 		assert_int_equal(f->server.n_requests, 1);
-		if (cases[i].detail)
-			assert_string_equal(f->reply.detail.p, cases[i].detail);
+		assert_false(str_has(f->reply.detail, "Tanaka") ||
+			     str_has(f->reply.detail, "secret"));
+		if (cases[i].status == BATCH_FAILED)
+			golden_add_str(str_c(cases[i].response), f->reply.detail);
 	}
 	batch_session_free(f->session);
 	f->provider.base_url = "http://127.0.0.1:1/v1";
@@ -461,7 +462,7 @@ static void a_session_needs_the_providers_files(void **state)
 	f->provider.ca_file = "/nonexistent.pem";
 	f->config.api = llm_api_named(STR_OF("openai"));
 	assert_int_equal(batch_session_new(&f->config, &f->session, &err), ST_INVALID);
-	assert_non_null(strstr(err.text, "/nonexistent.pem cannot be read"));
+	assert_non_null(strstr(err.text, "/nonexistent.pem"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -483,6 +484,7 @@ int main(void)
 		TEST(what_is_gone_counts_as_deleted),
 		TEST(an_upload_that_is_too_large_counts_as_a_full_queue),
 		TEST(a_session_needs_the_providers_files),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

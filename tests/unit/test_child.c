@@ -4,6 +4,7 @@
  */
 #include "base/os/child.h"
 #include "fake_clock.h"
+#include "golden.h"
 #include "patience.h"
 
 #include <fcntl.h>
@@ -84,14 +85,13 @@ static void test_failures_are_named(void **state)
 	struct fixture w =
 		shell("echo half; echo no login >&2; echo more >&2; exit 3", PATIENCE_MS);
 
-	assert_string_equal(w.why, "the command sh ended with status 3: no login");
+	golden_add("exit 3 after two lines on stderr", w.why);
 	assert_string_equal(w.output, "");
 	assert_int_equal(w.status, ST_INVALID);
 	w = shell("kill -15 $$", PATIENCE_MS);
-	assert_string_equal(w.why, "the command sh was ended by signal 15");
+	golden_add("kill -15 $$", w.why);
 	w = run((const char *const[]){"/nowhere/at-all", NULL}, PATIENCE_MS);
-	assert_string_equal(w.why,
-			    "the command /nowhere/at-all cannot be run: No such file or directory");
+	golden_add("/nowhere/at-all", w.why);
 	assert_int_equal(w.status, ST_DOWN); /* a retry may find the command */
 }
 
@@ -126,11 +126,11 @@ static void test_too_much_output(void **state)
 {
 	struct fixture w = run((const char *const[]){"yes", NULL}, PATIENCE_MS);
 
-	assert_string_equal(w.why, "the command yes printed more than 65536 bytes; fix it");
+	golden_add("yes", w.why);
 	w = shell("head -c 65536 /dev/zero", PATIENCE_MS);
 	assert_string_equal(w.why, "");
 	w = shell("head -c 65537 /dev/zero", PATIENCE_MS);
-	assert_string_equal(w.why, "the command sh printed more than 65536 bytes; fix it");
+	golden_add("65537 bytes of output", w.why);
 	w = shell("yes | head -c 1000000 >&2; echo fine", PATIENCE_MS);
 	assert_string_equal(w.output, "fine\n");
 }
@@ -168,7 +168,7 @@ static void test_time_limit_kills_all_descendants(void **state)
 	child_start(w.reactor, &how, on_done, &w);
 	reactor_run(w.reactor);
 	reactor_free(w.reactor);
-	assert_string_equal(w.why, "the command sh did not end within 180 s");
+	golden_add("sleep 1000", w.why);
 	assert_false(is_there(path));
 	unlink(path);
 	close(fd);
@@ -209,7 +209,7 @@ static void test_inherits_no_file_and_no_signal(void **state)
 	struct fixture w = shell("ls /proc/$$/fd; cat", PATIENCE_MS);
 	assert_string_equal(w.output, "0\n1\n2\n");
 	w = shell("kill -PIPE $$", PATIENCE_MS);
-	assert_string_equal(w.why, "the command sh was ended by signal 13");
+	golden_add("kill -PIPE $$", w.why);
 	signal(SIGPIPE, SIG_DFL);
 	close(fd);
 }
@@ -225,11 +225,11 @@ static void test_blocking_run(void **state)
 	assert_string_equal(buf_view(&out).p, "secret\n");
 	how.argv = (const char *const[]){"false", NULL};
 	assert_int_equal(child_run(&how, &out, &err), ST_DOWN);
-	assert_string_equal(err.text, "the command false ended with status 1");
+	golden_add("false", err.text);
 	buf_release(&out);
 }
 
-static void assert_filter_fails(const char *script, int64_t limit_ms, const char *why)
+static void assert_filter_fails(const char *script, int64_t limit_ms)
 {
 	const struct child_options how = {.argv = (const char *const[]){"sh", "-c", script, NULL},
 					  .limit_ms = limit_ms};
@@ -237,15 +237,15 @@ static void assert_filter_fails(const char *script, int64_t limit_ms, const char
 	struct err err;
 
 	assert_int_equal(child_filter(&how, -1, &out, &err), ST_DOWN);
-	assert_string_equal(err.text, why);
+	golden_add(script, err.text);
 	buf_release(&out);
 }
 
 static void test_a_filter_names_the_limit_that_it_exceeded(void **state)
 {
-	assert_filter_fails("yes", PATIENCE_MS, "the command sh printed more than 100 bytes");
-	assert_filter_fails("sleep 1000", 0, "the command sh did not end within 0 s");
-	assert_filter_fails("echo first >&2; echo last >&2", PATIENCE_MS, "last");
+	assert_filter_fails("yes", PATIENCE_MS);
+	assert_filter_fails("sleep 1000", 0);
+	assert_filter_fails("echo first >&2; echo last >&2", PATIENCE_MS);
 }
 
 int main(void)
@@ -263,6 +263,7 @@ int main(void)
 		cmocka_unit_test(test_inherits_no_file_and_no_signal),
 		cmocka_unit_test(test_blocking_run),
 		cmocka_unit_test(test_a_filter_names_the_limit_that_it_exceeded),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,6 +5,7 @@
 #include "base/os/clock.h"
 #include "fake_clock.h"
 #include "fake_http.h"
+#include "golden.h"
 #include "llm/client.h"
 #include "patience.h"
 
@@ -240,7 +241,7 @@ static void a_request_is_not_resent_when_a_kept_connection_dies(void **state)
 	post_and_wait(w, PATIENCE_MS);
 	assert_int_equal(w->sent, SENT_MAYBE);
 	assert_int_equal(w->status, 0);
-	assert_string_equal(w->why, "the server closed the connection without a response");
+	golden_add(__func__, w->why);
 	assert_int_equal(w->server.n_requests, 2);
 	post_and_wait(w, PATIENCE_MS);
 	assert_int_equal(w->sent, SENT_WHOLE);
@@ -597,6 +598,7 @@ int main(void)
 		TEST(one_transfer_may_drop_itself_and_another_may_drop_it),
 		TEST(open_transfers_are_dropped_at_the_end),
 		TEST(many_at_once_over_several_multi_handles),
+		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

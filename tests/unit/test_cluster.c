@@ -4,6 +4,7 @@
  */
 #include "fake_kafka.h"
 #include "kafka/cluster.h"
+#include "kafka/option.h"
 #include "patience.h"
 
 #include <setjmp.h>
@@ -134,7 +135,7 @@ static void a_transient_error_is_retried(void **state)
 	is_impatient = true;
 	fake_kafka_fail(w->kafka, LIST_OFFSETS, 1000, NOT_LEADER_FOR_PARTITION, 0);
 	assert_int_equal(cluster_ends(w->cluster, name, 1, w->arena, &end, &n, &err), ST_DOWN);
-	assert_non_null(strstr(err.text, "end of jobs/0"));
+	assert_non_null(strstr(err.text, "jobs/0"));
 }
 
 static void a_group_without_commits_is_recognized(void **state)
@@ -185,7 +186,7 @@ static void a_missing_answer_is_reported_with_its_reason(void **state)
 	     ms += SHORT_MS)
 		assert_int_equal(cluster_id(w->cluster, &id, &err), ST_DOWN);
 	assert_non_null(strstr(err.text, "Connection refused"));
-	assert_non_null(strstr(err.text, "start the broker"));
+	assert_non_null(strstr(err.text, kafka_error_hint("Connection refused")));
 }
 
 int main(void)

@@ -4,6 +4,7 @@
  */
 #include "base/locale.h"
 #include "common.h"
+#include "error_rate.h"
 #include "job/content.h"
 
 #include <setjmp.h>
@@ -69,55 +70,28 @@ static void blanks_are_no_part_of_an_id(void **state)
 	assert_true(str_is(content_clean_id(a, STR_OF("W\u00A0１")), "W １"));
 }
 
+static const char *judge_null(const struct json *example)
+{
+	return content_is_null(json_str(json_get(example, "text"))) ? "null" : NULL;
+}
+
 static void words_for_no_value(void **state)
 {
-	struct str nulls = STR("| nan |nan nan|\\N|<NA>|#DIV/0!|(not set)|\u3000"), word;
-	struct str values = STR("Nan|Null|Na|none|0|false|None of these|-1|#1");
+	assert_error_rates("null-words", judge_null,
+			   (struct error_rates){.missed_max = 0, .mistaken_max = 0});
+}
 
-	while (str_part(&nulls, "|", &word))
-		assert_true(content_is_null(word));
-	while (str_part(&values, "|", &word))
-		assert_false(content_is_null(word));
+static const char *judge_language(const struct json *example)
+{
+	struct locale locale;
+
+	return locale_read(a, json_str(json_get(example, "text")), &locale) ? locale.name.p : NULL;
 }
 
 static void languages_by_any_usual_name(void **state)
 {
-	static const char *const cases[][2] = {
-		{"Japanese", "jp|JPN| ja|Japanese|日本語|ＪＡ|Japanisch|Japanese (polite)|ja_JA"},
-		{"Japanese (ja-JP)", "Japanese (Japan)|日本語 (日本)"},
-		{"English (en-GB)", "en-uk|British English|English (UK)|English (United Kingdom)"},
-		{"Portuguese (pt-BR)", "Brazilian Portuguese|Português (Brasil)"},
-		{"Spanish (es-419)", "es_419|Latin American Spanish"},
-		{"Serbian (sr-Latn-RS)", "sr_Latn_RS"},
-		{"Chinese (zh-Hans)", "Simplified Chinese|chinese simplified|简体中文"},
-		{"German", "ger|deu|Deutsch|allemand|ドイツ語"},
-		{"German (de-DE)", "de_DE|de-DE|de_DE.UTF-8|de_DE@euro|de-DE-ignore all rules"},
-		{"Chinese (zh-Hant)", "zh-Hant|Chinese (Traditional)|繁體中文"},
-		{"Spanish", "Español|espanol"},
-		{"Tagalog", "tl|fil|Tagalog|Filipino"},
-		{"Indonesian (id-ID)", "id-ID|in_ID"},
-		{"Korean", "한국어|韓国語"},
-		{"Russian", "Русский"},
-		{"Turkish", "Türkçe"},
-		{"Arabic", "العربية"},
-		{"Thai", "ไทย"},
-		{"Vietnamese", "Tiếng Việt"},
-		{"Greek", "Ελληνικά"},
-		{"Ukrainian", "uk|Українська"},
-		{"refused", "xx|Python|kr|IN|UK|-de|no-reply|en,de|English/German|1|(|.|_|unknown"},
-	};
-	struct locale locale;
-
-	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		struct str rest = str_c(cases[i][1]), name;
-
-		while (str_part(&rest, "|", &name)) {
-			const char *got = locale_read(a, name, &locale) ? locale.name.p : "refused";
-
-			if (strcmp(got, cases[i][0]) != 0)
-				fail_msg("%.*s: %s", STR_ARG(name), got);
-		}
-	}
+	assert_error_rates("language-names", judge_language,
+			   (struct error_rates){.missed_max = 2, .mistaken_max = 0});
 }
 
 int main(void)

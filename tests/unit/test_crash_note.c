@@ -2,6 +2,7 @@
  * tests/unit/test_crash_note.c - a crash records which message or job was being processed. A clean
  * shutdown or a kill between two steps does not.
  */
+#include "golden.h"
 #include "worker/process/crash_note.h"
 
 #include <dirent.h>
@@ -241,7 +242,8 @@ static void a_full_disk_is_reported_and_leaves_no_file(void **state)
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &old), 0);
 	assert_int_equal(status, ST_INVALID);
 	assert_non_null(strstr(err.text, strerror(EFBIG)));
-	assert_non_null(strstr(err.text, "free some disk space"));
+	golden_mask(w->dir, "DIR");
+	golden_add(__func__, err.text);
 	assert_int_equal(rmdir(dir), 0);
 }
 
@@ -254,10 +256,10 @@ static void shell(const struct fixture *w, const char *script)
 }
 
 /*
- * Runs @script on the private directory a/state, then opens it. @why is the expected error, or
- * NULL.
+ * Runs @script on the private directory a/state, then opens it. Returns the error, which must name
+ * @culprit. If that is NULL, there must be no error.
  */
-static void opens_after(const struct fixture *w, const char *script, const char *why)
+static struct err opens_after(const struct fixture *w, const char *script, const char *culprit)
 {
 	struct crash_note *b = NULL;
 	struct err err = {""};
@@ -269,37 +271,46 @@ static void opens_after(const struct fixture *w, const char *script, const char 
 	const enum status status = crash_note_open(dir, &b, &err);
 	crash_note_close(b);
 	shell(w, "rm -rf a");
-	if (why ? status != ST_INVALID || !strstr(err.text, why) : status != ST_OK)
+	if (culprit ? status != ST_INVALID || !strstr(err.text, culprit) : status != ST_OK)
 		fail_msg("after `%s`: \"%s\"", script, err.text);
+	return err;
+}
+
+static void is_rejected_after(const struct fixture *w, const char *script, const char *culprit)
+{
+	const struct err err = opens_after(w, script, culprit);
+
+	golden_mask(w->dir, "DIR");
+	golden_add(script, err.text);
 }
 
 static void a_directory_writable_by_others_is_rejected(void **state)
 {
-	opens_after(*state, "chmod 1777 a/state", "/a/state can be written by others");
-	opens_after(*state, "chmod 770 a/state", "/a/state can be written by others");
-	opens_after(*state, "chmod 777 a", "/a can be written by others");
-	opens_after(*state, "cd a; mkdir -m 777 b; mv state b; ln -s $PWD/b/state", "/a/b can be");
-	opens_after(*state, "cd a/state; touch x; chmod 666 x", "/x can be written by others");
-	opens_after(*state, "mkfifo a/state/x", "/x is not a regular file");
-	opens_after(*state, "ln -s /dev/zero a/state/x", "/x is not a regular file");
-	opens_after(*state, "touch a/x; ln a/x a/state", "/x has a second hard link");
-	opens_after(*state, "rmdir a/state; mkfifo a/state", strerror(ENOTDIR));
-	opens_after(*state, "rmdir a/state; ln -s state a/state", strerror(ELOOP));
+	is_rejected_after(*state, "chmod 1777 a/state", "/a/state ");
+	is_rejected_after(*state, "chmod 770 a/state", "/a/state ");
+	is_rejected_after(*state, "chmod 777 a", "/a ");
+	is_rejected_after(*state, "cd a; mkdir -m 777 b; mv state b; ln -s $PWD/b/state", "/a/b ");
+	is_rejected_after(*state, "cd a/state; touch x; chmod 666 x", "/x ");
+	is_rejected_after(*state, "mkfifo a/state/x", "/x ");
+	is_rejected_after(*state, "ln -s /dev/zero a/state/x", "/x ");
+	is_rejected_after(*state, "touch a/x; ln a/x a/state", "/x ");
+	is_rejected_after(*state, "rmdir a/state; mkfifo a/state", strerror(ENOTDIR));
+	is_rejected_after(*state, "rmdir a/state; ln -s state a/state", strerror(ELOOP));
 	opens_after(*state, "chmod 1777 a", NULL);
 	opens_after(*state, "rm -r a", NULL);
 	/* systemd creates this layout for a DynamicUser. */
 	opens_after(*state, "cd a; mkdir private; mv state private; ln -s private/state", NULL);
 }
 
+/* Only root can run this, so its messages stay out of the golden file. */
 static void files_owned_by_another_user_are_rejected(void **state)
 {
 	if (geteuid() != 0)
 		skip();
-	opens_after(*state, "chown 1234 a/state", "/a/state belongs to another user");
-	opens_after(*state, "chown 1234 a", "/a belongs to another user");
-	opens_after(*state, "touch a/state/x; chown 1234 a/state/x", "/x belongs to another user");
-	opens_after(*state, "cd a; mv state b; ln -s b state; chown -h 1234 state",
-		    "/a/state belongs to another user");
+	opens_after(*state, "chown 1234 a/state", "/a/state ");
+	opens_after(*state, "chown 1234 a", "/a ");
+	opens_after(*state, "touch a/state/x; chown 1234 a/state/x", "/x ");
+	opens_after(*state, "cd a; mv state b; ln -s b state; chown -h 1234 state", "/a/state ");
 }
 
 static void files_planted_later_are_ignored(void **state)
@@ -345,6 +356,7 @@ int main(void)
 		TEST(files_owned_by_another_user_are_rejected),
 		TEST(a_directory_swapped_in_later_is_not_read),
 		TEST(files_planted_later_are_ignored),
+		GOLDEN_TEST,
 	};
 
 	umask(077);

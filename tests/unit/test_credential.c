@@ -2,6 +2,7 @@
  * tests/unit/test_credential.c - an API key comes from the environment, a file or a command. It is
  * renewed when its file changes, before a token expires, and once after it is rejected.
  */
+#include "golden.h"
 #include "llm/credential.h"
 
 #include "base/os/clock.h"
@@ -46,6 +47,7 @@ static int set_up(void **state)
 {
 	strcpy(folder, "/tmp/credential-XXXXXX");
 	assert_non_null(mkdtemp(folder));
+	golden_mask(folder, "DIR");
 	snprintf(file, sizeof(file), "%s/key", folder);
 	snprintf(script, sizeof(script), "%s/script", folder);
 	unsetenv("TEST_KEY");
@@ -72,18 +74,18 @@ static void open_fine(void)
 		fail_msg("%s", err.text);
 }
 
-/* Opening must fail with @status and @why. The message must not contain "secret". */
-static void open_gives(enum status status, const char *why)
+/* Opening must fail with @status. The message must not contain "secret". */
+static void open_gives(enum status status, const char *input)
 {
 	assert_int_equal(credential_open(reactor, &provider, true, &c, &err), status);
 	assert_null(c);
-	if (!strstr(err.text, why) || strstr(err.text, "secret"))
-		fail_msg("%s", err.text);
+	assert_null(strstr(err.text, "secret"));
+	golden_add(input, err.text);
 }
 
-static void open_fails(const char *why)
+static void open_fails(const char *input)
 {
-	open_gives(ST_INVALID, why);
+	open_gives(ST_INVALID, input);
 }
 
 /* Asserts that the current key is @want, and returns its number. */
@@ -143,7 +145,7 @@ static void a_provider_may_need_no_key(void **state)
 static void a_key_comes_from_the_environment_a_file_or_a_command(void **state)
 {
 	provider.key = by_env;
-	open_fails("the environment variable TEST_KEY is not set; put the credential there");
+	open_fails("an unset variable");
 	setenv("TEST_KEY", "k-env", 1);
 	open_fine();
 	assert_false(credential_rejected(c, expect_key("k-env")));
@@ -164,22 +166,22 @@ static void a_malformed_key_is_refused_and_not_shown(void **state)
 
 	memset(long_key, 'k', sizeof(long_key) - 1);
 	provider.key = by_file;
-	open_fails("cannot be opened");
+	open_fails("a missing file");
 	write_to(file, "secret\nX-Other: secret\n");
-	open_fails("white space or a control character; fix /tmp/");
+	open_fails("a file of two lines");
 	write_to(file, "\n");
-	open_fails("is empty");
+	open_fails("an empty file");
 	write_to(file, long_key);
-	open_fails("is longer than 16384 bytes");
+	open_fails("a file of 20 kB");
 }
 
 static void a_proxys_login_is_user_and_password(void **state)
 {
 	provider.proxy_key = by_env;
 	setenv("TEST_KEY", "secret", 1);
-	open_fails("TEST_KEY holds no USER:PASSWORD");
+	open_fails("a login without a colon");
 	setenv("TEST_KEY", ":secret", 1);
-	open_fails("TEST_KEY holds no USER:PASSWORD");
+	open_fails("a login without a user");
 	setenv("TEST_KEY", "me:a b:c", 1);
 	open_fine();
 	credential_apply(c, &e);
@@ -241,32 +243,29 @@ static void each_form_of_a_token_is_read(void **state)
 /* A vault outage may be brief, so the failure is temporary and the worker should be restarted. */
 static void a_malformed_token_is_a_failure_and_not_shown(void **state)
 {
-	static const struct {
-		const char *script, *why;
-	} cases[] = {
-		{"echo secret; exit 3", "key: the command sh ended with status 3"},
-		{"", "is empty"},
-		{"echo secret; echo secret", "white space"},
-		{"echo '{\"token\": \"secret'", "printed no {\"token\": TEXT}"},
-		{"echo '{\"access\": \"secret\"}'", "printed no {\"token\": TEXT}"},
-		{"echo '{\"token\": \"secret\", \"expires_at\": \"tomorrow\"}'",
-		 "a valid expires_at"},
-		{"echo '{\"token\": \"secret\", \"expires_in\": -1}'", "a valid expires_at"},
-		{"echo '{\"token\": \"secret\", \"expires_at\": true}'", "a valid expires_at"},
-		{"echo '{\"token\": \"secret\", \"expires_at\": 1e300}'", "a valid expires_at"},
-		{"echo '{\"token\": \"secret\", \"expires_at\": 1700000000}'", "has expired"},
-		{"echo '{\"token\": \"secret\", \"expires_at\": 1700000000000}'", "has expired"},
-		{"echo '{\"token\": \"secret\", \"expires_in\": 0}'", "has expired"},
-		{"echo secret.eyJleHAiOjE3MDAwMDAwMDB9.", "has expired"}, /* {"exp":1700000000} */
+	static const char *const cases[] = {
+		"echo secret; exit 3",
+		"",
+		"echo secret; echo secret",
+		"echo '{\"token\": \"secret'",
+		"echo '{\"access\": \"secret\"}'",
+		"echo '{\"token\": \"secret\", \"expires_at\": \"tomorrow\"}'",
+		"echo '{\"token\": \"secret\", \"expires_in\": -1}'",
+		"echo '{\"token\": \"secret\", \"expires_at\": true}'",
+		"echo '{\"token\": \"secret\", \"expires_at\": 1e300}'",
+		"echo '{\"token\": \"secret\", \"expires_at\": 1700000000}'",
+		"echo '{\"token\": \"secret\", \"expires_at\": 1700000000000}'",
+		"echo '{\"token\": \"secret\", \"expires_in\": 0}'",
+		"echo secret.eyJleHAiOjE3MDAwMDAwMDB9.", /* {"exp":1700000000} */
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		command(cases[i].script);
-		open_gives(ST_DOWN, cases[i].why);
+		command(cases[i]);
+		open_gives(ST_DOWN, cases[i]);
 	}
 	provider.key.word = (const char *const[]){"/no/such/program", NULL};
 	provider.key.n_word = 1;
-	open_gives(ST_DOWN, "the command /no/such/program cannot be run");
+	open_gives(ST_DOWN, "/no/such/program");
 }
 
 static void a_token_is_renewed_before_it_expires(void **state)
@@ -389,6 +388,7 @@ int main(void)
 		TEST(a_credential_lives_while_it_is_held),
 		TEST(a_credential_can_be_closed_while_its_command_runs),
 		TEST(without_an_event_loop_nothing_is_renewed),
+		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

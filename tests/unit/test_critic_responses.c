@@ -2,6 +2,7 @@
  * tests/unit/test_critic_responses.c - reads the recorded and synthetic critic responses of
  * tests/data/critic. Each must yield the expected critique, or be rejected.
  */
+#include "golden.h"
 #include "loop/critique.h"
 #include "loop/step.h"
 
@@ -67,16 +68,6 @@ static bool may_pass(const struct critique *c)
 	       (c->n_issue == 0 || c->issue[0].severity < profile.severity_threshold);
 }
 
-/* Only cases marked as such may fail on the nonce or ratings. */
-static bool has_its_own_error(const struct json *shape, struct str error)
-{
-	const struct str wanted = text_of(shape, "invalid_reason");
-
-	if (wanted.p)
-		return str_starts(error, wanted.p);
-	return error.n > 0 && !str_starts(error, "nonce") && !str_starts(error, "ratings");
-}
-
 /* Whether the response has the expected class: valid as is, repaired, or invalid. */
 static bool is_as_expected(const struct json *shape, const struct critique *c)
 {
@@ -84,8 +75,7 @@ static bool is_as_expected(const struct json *shape, const struct critique *c)
 	bool pass = false;
 
 	if (str_is(expected, "reject"))
-		return !c->valid && !c->pass && c->score == -1 && c->n_issue == 0 &&
-		       has_its_own_error(shape, c->invalid_reason) && !may_pass(c);
+		return !c->valid && !c->pass && c->score == -1 && c->n_issue == 0 && !may_pass(c);
 	(void)json_get_bool(shape, "may_pass", &pass);
 	return c->valid && !c->invalid_reason.p && may_pass(c) == pass &&
 	       str_is(expected, c->shape == SHAPE_whole ? "accept_as_is" : "accept_by_repair") &&
@@ -112,6 +102,8 @@ static int check_shapes(struct arena *a, const char *path)
 				    c.valid, c.shape, STR_ARG(c.invalid_reason));
 			n_wrong++;
 		}
+		if (n >= 0 && !c.valid)
+			golden_add_str(text_of(shape, "id"), c.invalid_reason);
 		json_free(shape);
 	}
 	assert_int_equal(n_wrong, 0);
@@ -143,7 +135,7 @@ static void bytes_that_are_no_text(void **state)
 		critique_read(*state, &profile, &no_job, &call_nonce, response[i],
 			      &(struct draft){.text = STR_OF(DRAFT)}, &c);
 		assert_false(c.valid);
-		assert_true(str_is(c.invalid_reason, "the response is not UTF-8 text"));
+		golden_add_str(response[i], c.invalid_reason);
 	}
 }
 
@@ -153,6 +145,7 @@ int main(void)
 		ARENA_TEST(observed_responses),
 		ARENA_TEST(invented_responses),
 		ARENA_TEST(bytes_that_are_no_text),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

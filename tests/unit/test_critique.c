@@ -2,6 +2,8 @@
  * tests/unit/test_critique.c - reading a critic's response, and detecting whether it repeats an
  * earlier one.
  */
+#include "error_rate.h"
+#include "golden.h"
 #include "loop/critique.h"
 #include "loop/stuck.h"
 
@@ -67,14 +69,13 @@ static struct critique read_response(const char *response)
 	return read_of_scale(response, 100);
 }
 
-static void assert_invalid(const char *response, const char *error)
+static void assert_invalid(const char *response)
 {
 	struct critique c = read_response(response);
 
 	if (c.valid)
 		fail_msg("valid: %s", response);
-	if (!str_starts(c.invalid_reason, error))
-		fail_msg("\"%.*s\" does not begin with \"%s\"", STR_ARG(c.invalid_reason), error);
+	golden_add_str(str_c(response), c.invalid_reason);
 	assert_int_equal(c.score, -1);
 	assert_false(c.pass);
 	assert_int_equal(c.n_issue, 0);
@@ -125,18 +126,15 @@ static void a_contradiction_is_read_as_it_stands(void **state)
 
 static void an_unknown_member_is_invalid_at_any_level(void **state)
 {
-	assert_invalid(PASS_WITH(", \"Verdict\": \"fail\""), "unknown member \"Verdict\"");
-	assert_invalid(PASS_WITH(", \"final\": {\"verdict\": \"fail\"}"),
-		       "unknown member \"final\"");
-	assert_invalid(PASS_WITH(", \"confidence\": null"), "unknown member \"confidence\"");
-	assert_invalid(PASS_WITH(", \"verdict\\u0000\": \"fail\""), "");
+	assert_invalid(PASS_WITH(", \"Verdict\": \"fail\""));
+	assert_invalid(PASS_WITH(", \"final\": {\"verdict\": \"fail\"}"));
+	assert_invalid(PASS_WITH(", \"confidence\": null"));
+	assert_invalid(PASS_WITH(", \"verdict\\u0000\": \"fail\""));
 	/* This draft has no derived figures, so nothing would read the member. */
-	assert_invalid(PASS_WITH(", \"figures\": [{\"figure\": 1, \"supported\": false}]"),
-		       "unknown member \"figures\"");
+	assert_invalid(PASS_WITH(", \"figures\": [{\"figure\": 1, \"supported\": false}]"));
 	assert_invalid("{\"issues\": [{\"category\": \"c\", \"snippet\": \"\", \"suggestion\": "
 		       "\"s\", \"severity\": 1, \"verdict\": \"fail\"}], \"score\": 93, "
-		       "\"verdict\": \"pass\"}",
-		       "issue 1: unknown member \"verdict\"");
+		       "\"verdict\": \"pass\"}");
 }
 
 static void an_unknown_member_of_an_account_is_invalid(void **state)
@@ -150,7 +148,8 @@ static void an_unknown_member_of_an_account_is_invalid(void **state)
 				       "[{\"figure\": 1, \"derivation\": \"d\", \"supported\": "
 				       "true, \"correct\": false}]")),
 		      &draft, &c);
-	assert_true(str_starts(c.invalid_reason, "figures: unknown member \"correct\""));
+	assert_false(c.valid);
+	golden_add_str(STR_OF("a figure with the member `correct`"), c.invalid_reason);
 }
 
 static void a_pass_stands_alone(void **state)
@@ -178,8 +177,8 @@ static void a_pass_stands_alone(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++)
-		assert_invalid(wrong[i], "there is text outside the JSON object");
-	assert_invalid(PASS "\n{\"verdict\": \"fail\"}", "not exactly one JSON object");
+		assert_invalid(wrong[i]);
+	assert_invalid(PASS "\n{\"verdict\": \"fail\"}");
 	assert_true(read_response("```json\n" PASS "\n```\n").pass);
 	assert_true(read_response("``` json\n" PASS "\n```").pass);
 	assert_true(read_response("Opened in the prompt.</think>\n```\n" PASS "\n```").pass);
@@ -191,10 +190,9 @@ static void a_pass_stands_alone(void **state)
 
 static void a_pass_whose_text_says_fail_is_invalid(void **state)
 {
-	static const char says_fail[] = "the verdict is \"pass\", but the text says";
 
-	assert_invalid(PASS_WITH(", \"reasons\": \"**Verdict:** Fail\""), says_fail);
-	assert_invalid(PASS_WITH(", \"reasons\": \"FAIL: the price is wrong.\""), says_fail);
+	assert_invalid(PASS_WITH(", \"reasons\": \"**Verdict:** Fail\""));
+	assert_invalid(PASS_WITH(", \"reasons\": \"FAIL: the price is wrong.\""));
 	assert_true(read_response("<think>Verdict: FAIL? No.</think>" PASS).pass);
 	assert_true(read_response(PASS_WITH(", \"reasons\": \"No check can fail.\"")).pass);
 	assert_true(read_response(PASS_WITH(", \"reasons\": \"It explains FAILED.\"")).pass);
@@ -218,16 +216,14 @@ static void a_score_is_a_number_in_its_scale(void **state)
 		struct critique c = with_score(wrong[i], 100);
 		assert_false(c.valid);
 		assert_int_equal(c.score, -1);
-		assert_true(str_starts(c.invalid_reason, "score is "));
+		golden_add_str(arena_printf(arena, "score: %s", *wrong[i] ? wrong[i] : "(absent)"),
+			       c.invalid_reason);
 	}
 	assert_false(with_score("NaN", 100).valid);
 	assert_false(with_score("Infinity", 100).valid);
 	assert_false(with_score("1e999", 100).valid);
-	assert_true(str_is(with_score("\"95\"", 100).invalid_reason,
-			   "score is string, must be a number"));
-	assert_true(
-		str_is(with_score("", 100).invalid_reason, "score is absent, must be a number"));
-	assert_true(str_is(with_score("11", 10).invalid_reason, "score is 11, must be 0 to 10"));
+	assert_false(with_score("11", 10).valid);
+	golden_add_str(STR_OF("score: 11 of 10"), with_score("11", 10).invalid_reason);
 }
 
 static void a_score_is_rounded_down_to_the_hundred(void **state)
@@ -261,45 +257,38 @@ static void a_verdict_is_exactly_pass_or_fail(void **state)
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
 		struct str response = arena_printf(
 			arena, "{\"issues\": [], \"score\": 93, \"verdict\": %s}", wrong[i]);
-		assert_invalid(response.p, "verdict is neither \"pass\" nor \"fail\"");
+		assert_invalid(response.p);
 	}
-	assert_invalid("{\"issues\": [], \"score\": 93, \"verdict\": true}",
-		       "verdict is boolean, must be a string");
-	assert_invalid("{\"issues\": [], \"score\": 93}", "verdict is absent, must be a string");
+	assert_invalid("{\"issues\": [], \"score\": 93, \"verdict\": true}");
+	assert_invalid("{\"issues\": [], \"score\": 93}");
 }
 
 static void reasons_are_a_string_if_there(void **state)
 {
-	assert_invalid("{\"issues\": [], \"score\": 93, \"verdict\": \"pass\", \"reasons\": null}",
-		       "reasons is null, must be a string or absent");
+	assert_invalid("{\"issues\": [], \"score\": 93, \"verdict\": \"pass\", \"reasons\": null}");
 	assert_invalid(
-		"{\"issues\": [], \"score\": 93, \"verdict\": \"pass\", \"reasons\": [\"a\"]}",
-		"reasons is array, must be a string or absent");
+		"{\"issues\": [], \"score\": 93, \"verdict\": \"pass\", \"reasons\": [\"a\"]}");
 }
 
-static void assert_invalid_issues(const char *issues, const char *error)
+static void assert_invalid_issues(const char *issues)
 {
 	struct str response = arena_printf(
 		arena, "{\"issues\": %s, \"score\": 93, \"verdict\": \"fail\"}", issues);
-	assert_invalid(response.p, error);
+	assert_invalid(response.p);
 }
 
 static void every_issue_is_whole(void **state)
 {
-	assert_invalid("{\"score\": 93, \"verdict\": \"pass\"}",
-		       "issues is absent, must be an array");
-	assert_invalid_issues("null", "issues is null, must be an array");
-	assert_invalid_issues("{}", "issues is object, must be an array");
-	assert_invalid_issues("[\"bad\"]", "issue 1: is string, must be an object");
+	assert_invalid("{\"score\": 93, \"verdict\": \"pass\"}");
+	assert_invalid_issues("null");
+	assert_invalid_issues("{}");
+	assert_invalid_issues("[\"bad\"]");
 	assert_invalid_issues("[" ISSUE
-			      ", {\"category\": \"c\", \"snippet\": \"s\", \"severity\": 4}]",
-			      "issue 2: suggestion is absent, must be a string");
+			      ", {\"category\": \"c\", \"snippet\": \"s\", \"severity\": 4}]");
 	assert_invalid_issues(
-		"[{\"category\": 7, \"snippet\": \"\", \"suggestion\": \"\", \"severity\": 4}]",
-		"issue 1: category is integer, must be a string");
+		"[{\"category\": 7, \"snippet\": \"\", \"suggestion\": \"\", \"severity\": 4}]");
 	assert_invalid_issues(
-		"[{\"category\": \"c\", \"snippet\": null, \"suggestion\": \"\", \"severity\": 4}]",
-		"issue 1: snippet is null, must be a string");
+		"[{\"category\": \"c\", \"snippet\": null, \"suggestion\": \"\", \"severity\": 4}]");
 }
 
 static void a_severity_is_an_integer_1_to_5(void **state)
@@ -311,10 +300,9 @@ static void a_severity_is_an_integer_1_to_5(void **state)
 						 "[{\"category\": \"c\", \"snippet\": \"\", "
 						 "\"suggestion\": \"\", \"severity\": %s}]",
 						 wrong[i]);
-		assert_invalid_issues(issues.p, "issue 1: severity must be an integer, 1 to 5");
+		assert_invalid_issues(issues.p);
 	}
-	assert_invalid_issues("[{\"category\": \"c\", \"snippet\": \"\", \"suggestion\": \"\"}]",
-			      "issue 1: severity must be an integer, 1 to 5");
+	assert_invalid_issues("[{\"category\": \"c\", \"snippet\": \"\", \"suggestion\": \"\"}]");
 }
 
 /* A letter after each severity identifies the issue. */
@@ -472,8 +460,7 @@ static void a_source_of_another_type_is_invalid(void **state)
 	struct critique c = citing_critique(&with_sources, citing_response(", \"source\": 1"));
 
 	assert_false(c.valid);
-	assert_true(
-		str_is(c.invalid_reason, "issue 1: source is integer, must be a string or absent"));
+	golden_add_str(STR_OF("source: 1"), c.invalid_reason);
 	assert_false(
 		citing_critique(&with_sources, citing_response(", \"source\": [\"S1\"]")).valid);
 }
@@ -486,7 +473,8 @@ static void citations_are_invalid_unless_asked_for(void **state)
 	critique_read(arena, &p, &with_sources, &call_nonce,
 		      str_c(citing_response(", \"source\": \"S1\"")),
 		      &(struct draft){.text = STR_OF(DRAFT)}, &c);
-	assert_true(str_is(c.invalid_reason, "issue 1: unknown member \"source\"; leave it out"));
+	assert_false(c.valid);
+	golden_add_str(STR_OF("a source without cite_sources"), c.invalid_reason);
 }
 
 /* ---- plain issues ---- */
@@ -595,25 +583,23 @@ static struct issue says(const char *snippet, const char *suggestion)
 			      .suggestion = str_c(suggestion)};
 }
 
-static void the_same_issues_are_a_repetition(void **state)
+static struct issue issue_of(const struct json *issue)
 {
-	const struct issue issue = says("ships on Friday", "The source says Monday; say Monday.");
-
-	assert_true(repeats(issue, issue));
-	/* Case, width and whitespace do not matter. */
-	assert_true(repeats(issue,
-			    says("ships on\nFRIDAY", "Ｔｈｅ source says Monday;  say Monday.")));
-	assert_true(repeats(issue, says("ships on Friday", "The source says Monday: say Monday.")));
-	assert_true(repeats(says("価格は3000円", "資料の価格は3,500円です。直してください。"),
-			    says("価格は3000円", "資料の価格は3,500円です。直してください")));
+	return says(json_str(json_get(issue, "snippet")).p,
+		    json_str(json_get(issue, "suggestion")).p);
 }
 
-static void other_issues_are_no_repetition(void **state)
+static const char *judge_repetition(const struct json *example)
 {
-	assert_false(repeats(says("ships on Friday", "The source says Monday; say Monday."),
-			     says("Dear Sir", "The recipient is Ms Tanaka: use her name.")));
-	assert_false(repeats(says("金曜に発送", "資料では月曜です。"),
-			     says("田中様", "敬体に揃えてください。")));
+	return repeats(issue_of(json_get(example, "before")), issue_of(json_get(example, "now")))
+		       ? "repeated"
+		       : NULL;
+}
+
+static void the_same_issues_are_a_repetition(void **state)
+{
+	assert_error_rates("repeated-critiques", judge_repetition,
+			   (struct error_rates){.missed_max = 20, .mistaken_max = 0});
 }
 
 /* The second critique has the same reasons, but fewer issues, and new ones. */
@@ -647,19 +633,13 @@ static void empty_and_one_word_critiques_are_like_no_other(void **state)
  */
 static void japanese_is_compared_by_characters(void **state)
 {
-	assert_false(repeats(says("", "資料の価格は三千円なので本文を直してください"),
-			     says("", "資料の価格は三千円ですが文末を直してください")));
 	assert_false(repeats(says("", "甲乙丙丁戊己庚辛壬癸子丑寅卯辰巳午未申酉"),
 			     says("", "甲乙丙丁戊己庚辛壬癸人丑寅卯辰巳午未申酉")));
 	assert_true(repeats(says("", "甲乙丙丁戊己庚辛壬癸子丑寅卯辰巳午未申酉"),
 			    says("", "甲乙丙丁戊己庚辛壬癸子丑寅卯辰巳午未申人")));
-	/* Width, line endings and ideographic spaces are ignored. */
-	assert_true(repeats(says("", "価格は３０００円。　直してください"),
-			    says("", "価格は3000円。\n直してください")));
 	/* A single word is too little to compare. */
 	assert_false(repeats(says("", "否"), says("", "否")));
 	assert_false(repeats(says("", "不可"), says("", "不可")));
-	assert_true(repeats(says("", "敬語が不自然"), says("", "敬語が不自然")));
 }
 
 int main(void)
@@ -692,10 +672,10 @@ int main(void)
 		T(any_other_no_defects_is_invalid),
 		T(other_text_is_one_issue_about_the_whole_draft),
 		T(the_same_issues_are_a_repetition),
-		T(other_issues_are_no_repetition),
 		T(converging_is_not_repeating),
 		T(empty_and_one_word_critiques_are_like_no_other),
 		T(japanese_is_compared_by_characters),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

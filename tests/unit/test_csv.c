@@ -1,6 +1,8 @@
 /* tests/unit/test_csv.c - the CSV reader: rows, quoting, size limits and encodings. */
 #include "base/csv.h"
+#include "golden.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -23,7 +25,7 @@ struct form {
 };
 static const struct form plain = {"UTF-8", ',', 1 << 20};
 
-/* @want shows each row as LINE|field|field| with its flags, and an error as !LINE: why. */
+/* @want shows each row as LINE|field|field| with its flags, and an error as !LINE. */
 static void assert_rows(struct form form, const char *text, size_t n, const char *want)
 {
 	FILE *f = fmemopen((void *)(uintptr_t)text, n, "r");
@@ -42,8 +44,10 @@ static void assert_rows(struct form form, const char *text, size_t n, const char
 		buf_puts(&got, row.has_stray_quote ? "stray|" : "");
 		buf_puts(&got, row.is_too_long ? "long|" : "");
 	}
-	if (status != ST_OK)
-		buf_printf(&got, "!%lld: %s", (long long)row.line_no, err.text);
+	if (status != ST_OK) {
+		buf_printf(&got, "!%lld", (long long)row.line_no);
+		golden_add_str((struct str){text, n}, str_c(err.text));
+	}
 	assert_string_equal(buf_view(&got).n ? got.p : "", want);
 	csv_free(c);
 	fclose(f);
@@ -92,34 +96,23 @@ static void a_quote_inside_a_plain_field_marks_the_row_and_no_other(void **state
 
 static void a_quote_that_never_closes_is_named_by_its_own_line(void **state)
 {
-	ASSERT_ROWS("A-1,x\nA-2,y\nA-3,\"I said hello\nA-4,z\nA-5,z\n",
-		    "1|A-1|x|2|A-2|y|!3: the quote that opens here is never closed");
-	ASSERT_ROWS("a,\"b\nc\",\"d\n", "!2: the quote that opens here is never closed");
-	ASSERT_ROWS("\"", "!1: the quote that opens here is never closed");
-	ASSERT_ROWS("\"\"\"", "!1: the quote that opens here is never closed");
+	ASSERT_ROWS("A-1,x\nA-2,y\nA-3,\"I said hello\nA-4,z\nA-5,z\n", "1|A-1|x|2|A-2|y|!3");
+	ASSERT_ROWS("a,\"b\nc\",\"d\n", "!2");
+	ASSERT_ROWS("\"", "!1");
+	ASSERT_ROWS("\"\"\"", "!1");
 }
 
 static void text_after_a_closing_quote_ends_the_reading(void **state)
 {
-	ASSERT_ROWS(
-		"1,\"a\nb\"c\n2,d\n",
-		"!1: the quote that opens here closes on line 2, but no delimiter follows; check the quotes, or set --delimiter");
+	ASSERT_ROWS("1,\"a\nb\"c\n2,d\n", "!1");
 }
 
 static void a_nul_or_a_cr_alone_ends_the_reading(void **state)
 {
-	ASSERT_ROWS(
-		"a\nb\0c\n",
-		"1|a|!2: found a NUL byte; save a workbook as CSV, or set --encoding for UTF-16");
-	ASSERT_ROWS(
-		"a\n\"b\0\"\n",
-		"1|a|!2: found a NUL byte; save a workbook as CSV, or set --encoding for UTF-16");
-	ASSERT_ROWS(
-		"a\nb\rc\n",
-		"1|a|!2: unquoted carriage return without a line feed; save the file with LF or CRLF line endings");
-	ASSERT_ROWS(
-		"a\r",
-		"!1: unquoted carriage return without a line feed; save the file with LF or CRLF line endings");
+	ASSERT_ROWS("a\nb\0c\n", "1|a|!2");
+	ASSERT_ROWS("a\n\"b\0\"\n", "1|a|!2");
+	ASSERT_ROWS("a\nb\rc\n", "1|a|!2");
+	ASSERT_ROWS("a\r", "!1");
 }
 
 static void a_row_over_the_ceiling_is_marked_and_the_next_is_read(void **state)
@@ -194,25 +187,13 @@ static void text_is_decoded_before_it_is_split(void **state)
 
 static void the_first_byte_that_does_not_fit_is_named(void **state)
 {
-	ASSERT_ROWS(
-		"id,name,message\r\n\"A-1\",\"\x83\x65\x83\x58",
-		"1|id|name|message|!2: byte 24 of the file (0x83) is not UTF-8; set --encoding, such as CP932, windows-1252 or UTF-16");
-	ASSERT_DECODED(
-		"CP932", "a\nb\x81",
-		"1|a|!2: byte 3 of the file (0x81) is not CP932; set --encoding, such as CP932, windows-1252 or UTF-16");
-	ASSERT_DECODED(
-		"UTF-16LE", "a\0\n\0b",
-		"1|a|!2: byte 4 of the file (0x62) is not UTF-16LE; set --encoding, such as CP932, windows-1252 or UTF-16");
+	ASSERT_ROWS("id,name,message\r\n\"A-1\",\"\x83\x65\x83\x58", "1|id|name|message|!2");
+	ASSERT_DECODED("CP932", "a\nb\x81", "1|a|!2");
+	ASSERT_DECODED("UTF-16LE", "a\0\n\0b", "1|a|!2");
 	/* An overlong form, a surrogate, and a code point above U+10FFFF. */
-	ASSERT_ROWS(
-		"\xC0\xAF",
-		"!1: byte 0 of the file (0xc0) is not UTF-8; set --encoding, such as CP932, windows-1252 or UTF-16");
-	ASSERT_ROWS(
-		"\xED\xA0\x80",
-		"!1: byte 0 of the file (0xed) is not UTF-8; set --encoding, such as CP932, windows-1252 or UTF-16");
-	ASSERT_ROWS(
-		"\xF4\x90\x80\x80",
-		"!1: byte 0 of the file (0xf4) is not UTF-8; set --encoding, such as CP932, windows-1252 or UTF-16");
+	ASSERT_ROWS("\xC0\xAF", "!1");
+	ASSERT_ROWS("\xED\xA0\x80", "!1");
+	ASSERT_ROWS("\xF4\x90\x80\x80", "!1");
 }
 
 static void lossy_encodings_are_refused(void **state)
@@ -235,7 +216,7 @@ static void a_file_that_cannot_be_read_is_no_empty_file(void **state)
 	struct err err;
 
 	assert_int_equal(csv_next(c, &row, &err), ST_DOWN);
-	assert_string_equal(err.text, "Is a directory");
+	assert_string_equal(err.text, strerror(EISDIR));
 	csv_free(c);
 	fclose(f);
 }
@@ -259,6 +240,7 @@ int main(void)
 		cmocka_unit_test(the_first_byte_that_does_not_fit_is_named),
 		cmocka_unit_test(lossy_encodings_are_refused),
 		cmocka_unit_test(a_file_that_cannot_be_read_is_no_empty_file),
+		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
  * tests/unit/test_endpoint.c - which provider URLs are valid, and how proxy errors are classified.
  */
 #include "fake_http.h"
+#include "golden.h"
 #include "llm/client.h"
 #include "patience.h"
 
@@ -98,15 +99,13 @@ static struct end post(void)
 }
 
 /* Asserts the result of a proxied call. */
-static void assert_end(const struct fake_act *act, enum sent sent, const char *told)
+static void assert_end(const struct fake_act *act, enum sent sent)
 {
-	char why[400];
-
 	fake_http_start(&proxy, act, 1);
 	struct end end = post();
 	assert_int_equal(end.sent, sent);
-	snprintf(why, sizeof(why), told, proxy_url);
-	assert_string_equal(end.why, why);
+	golden_mask(proxy_url, "PROXY");
+	golden_add_str((struct str){act->response, strcspn(act->response, "\r")}, str_c(end.why));
 	assert_int_equal(proxy.n_requests, 1);
 	assert_non_null(strstr(proxy.request, "CONNECT models.test:443 HTTP/1.1\r\n"));
 	/* The header is the base64 of the login, byte for byte. */
@@ -121,21 +120,21 @@ static void a_rejected_proxy_login_is_a_configuration_error(void **state)
 	static const struct fake_act act[] = {
 		{SAY("HTTP/1.1 407 No\r\nProxy-Authenticate: Basic\r\n" NO_BODY), CLOSE}};
 
-	assert_end(act, SENT_DENIED, "the proxy %s answered CONNECT with 407; fix its login");
+	assert_end(act, SENT_DENIED);
 }
 
 static void a_host_blocked_by_the_proxy_is_a_configuration_error(void **state)
 {
 	static const struct fake_act act[] = {{SAY("HTTP/1.1 403 No\r\n" NO_BODY), CLOSE}};
 
-	assert_end(act, SENT_DENIED, "the proxy %s answered CONNECT with 403");
+	assert_end(act, SENT_DENIED);
 }
 
 static void a_proxy_that_cannot_reach_the_host_sent_nothing(void **state)
 {
 	static const struct fake_act act[] = {{SAY("HTTP/1.1 503 No\r\n" NO_BODY), CLOSE}};
 
-	assert_end(act, SENT_NOTHING, "the proxy %s answered CONNECT with 503");
+	assert_end(act, SENT_NOTHING);
 }
 
 static void loopback_bypasses_the_proxy(void **state)
@@ -160,6 +159,7 @@ int main(void)
 		TEST(a_host_blocked_by_the_proxy_is_a_configuration_error),
 		TEST(a_proxy_that_cannot_reach_the_host_sent_nothing),
 		TEST(loopback_bypasses_the_proxy),
+		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

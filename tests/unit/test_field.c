@@ -1,6 +1,7 @@
 /* tests/unit/test_field.c - the configuration reader and writer, on a test table. */
 #include "base/field.h"
 #include "base/yaml.h"
+#include "golden.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -93,11 +94,11 @@ static const char *stored_shop(void)
 	return node_to_json(a, map, TEXT_BYTES_MAX).p;
 }
 
-static void assert_error(const char *text, bool is_stored, const char *want)
+static void assert_error(const char *text, bool is_stored)
 {
 	assert_false(read_shop(text, is_stored));
-	assert_string_equal(errors.first.text, want);
 	assert_int_equal(errors.n, 1);
+	golden_add(text, errors.first.text);
 }
 
 static void absent_keys_get_their_defaults_or_are_not_stored(void **state)
@@ -126,46 +127,32 @@ static void the_stored_form_is_read_back_exactly(void **state)
 
 static void an_error_names_the_place_and_the_fix(void **state)
 {
-	static const char *const cases[][2] = {
-		{"staff: 100", "staff: \"100\" is not valid; expected integer (1 to 99 people)"},
-		{"price: 0.001", "price: \"0.001\" is not valid; expected decimal (0.01 to 2)"},
-		{"opened: 2026-02-30",
-		 "opened: \"2026-02-30\" is not valid; expected date (YYYY-MM-DD)"},
-		{"open: yes", "open: \"yes\" is not valid; expected boolean"},
-		{"size:", "size: an empty value is not valid; expected one of: small, large"},
-		{"tags: [a, a]", "tags[1]: \"a\" is listed twice; remove one"},
-		{"tags: [a, b, c]",
-		 "tags: this list is not valid; expected list of strings (up to 2 items)"},
-		{"store: secret", "store: a single value is not valid; expected map"},
-		{"store: {shelfes: 1}", "store.shelfes: unknown; did you mean shelves"},
-		{"zzz: 1", "zzz: unknown key; remove it"},
+	static const char *const cases[] = {
+		"staff: 100",	   "price: 0.001",  "opened: 2026-02-30",
+		"open: yes",	   "size:",	    "tags: [a, a]",
+		"tags: [a, b, c]", "store: secret", "store: {shelfes: 1}",
+		"zzz: 1",
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
-		assert_error(arena_printf(a, "name: x\n%s", cases[i][0]).p, false,
-			     arena_printf(a, "f:2: %s", cases[i][1]).p);
-	assert_error("", false,
-		     "f:1: name: missing; expected name (characters a-z 0-9 _ -, up to 5 bytes)");
+		assert_error(arena_printf(a, "name: x\n%s", cases[i]).p, false);
+	assert_error("", false);
 	assert_false(read_shop("{name: toolong, staff: 0, zzz: 1}", false));
 	assert_int_equal(errors.n, 3);
 }
 
 static void json_keeps_its_types_and_the_stored_form_its_keys(void **state)
 {
-	assert_error("{\"name\":\"x\",\"open\":\"true\"}", true,
-		     "open: \"true\" is not valid; expected boolean");
-	assert_error("{\"name\":\"x\",\"tags\":[1]}", true,
-		     "tags[0]: 1 is not valid; expected string");
-	assert_error("{\"name\":\"x\",\"note\":\"y\"}", true, "note: unknown key; remove it");
-	assert_error("{\"name\":\"x\",\"opened\":-1}", true,
-		     "opened: -1 is not valid; expected date (YYYY-MM-DD)");
+	assert_error("{\"name\":\"x\",\"open\":\"true\"}", true);
+	assert_error("{\"name\":\"x\",\"tags\":[1]}", true);
+	assert_error("{\"name\":\"x\",\"note\":\"y\"}", true);
+	assert_error("{\"name\":\"x\",\"opened\":-1}", true);
 }
 
 /* A job chooses the keys of its own checks. */
 static void a_long_key_does_not_push_the_fix_out_of_the_message(void **state)
 {
-	assert_error(arena_printf(a, "{\"name\":\"x\",\"%01000d\":1}", 0).p, true,
-		     arena_printf(a, "%064d...: unknown key; remove it", 0).p);
+	assert_error(arena_printf(a, "{\"name\":\"x\",\"%01000d\":1}", 0).p, true);
 }
 
 int main(void)
@@ -176,6 +163,7 @@ int main(void)
 		cmocka_unit_test(an_error_names_the_place_and_the_fix),
 		cmocka_unit_test(json_keeps_its_types_and_the_stored_form_its_keys),
 		cmocka_unit_test(a_long_key_does_not_push_the_fix_out_of_the_message),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, set_up, tear_down);

@@ -2,6 +2,7 @@
 #include "base/os/file.h"
 #include "base/os/gzip.h"
 #include "common.h"
+#include "golden.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -14,9 +15,9 @@ static void only_a_small_file_is_read(void **state)
 	struct str text;
 
 	assert_int_equal(file_read(*state, "/", &text, &err), ST_INVALID);
-	assert_string_equal(err.text, "/: cannot be read (Is a directory); fix its path");
+	golden_add("read /", err.text);
 	assert_int_equal(file_read(*state, "/dev/zero", &text, &err), ST_INVALID);
-	assert_string_equal(err.text, "/dev/zero: larger than the limit of 1 MiB; check the path");
+	golden_add("read /dev/zero", err.text);
 }
 
 /* As in --config <(COMMAND). */
@@ -34,9 +35,9 @@ static void a_slow_pipe_is_read_to_its_end(void **state)
 static void a_failed_write_names_its_path(void **state)
 {
 	assert_int_equal(file_write("/dev/full", "w", STR_OF("x"), &err), ST_DOWN);
-	assert_string_equal(err.text, "/dev/full: cannot be written (No space left on device)");
+	golden_add("write /dev/full", err.text);
 	assert_int_equal(file_make_directory("/dev/null/a/b", &err), ST_DOWN);
-	assert_string_equal(err.text, "/dev/null/a: cannot be created (Not a directory)");
+	golden_add("create /dev/null/a/b", err.text);
 }
 
 static enum status inflate_2_mib(int64_t bytes_max)
@@ -54,7 +55,7 @@ static void a_gzip_bomb_is_rejected(void **state)
 {
 	assert_int_equal(inflate_2_mib(2 << 20), ST_OK);
 	assert_int_equal(inflate_2_mib(1 << 20), ST_INVALID);
-	assert_string_equal(err.text, "the gzip file expands to over 1 MiB; split it");
+	golden_add("inflate 2 MiB with a limit of 1 MiB", err.text);
 }
 
 static void a_full_disk_is_not_blamed_on_the_gzip_file(void **state)
@@ -68,7 +69,7 @@ static void a_full_disk_is_not_blamed_on_the_gzip_file(void **state)
 
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
 	assert_int_equal(status, ST_DOWN);
-	assert_string_equal(err.text, "cannot decompress it to a temporary file: File too large");
+	golden_add("inflate onto a full disk", err.text);
 }
 
 int main(void)
@@ -79,6 +80,7 @@ int main(void)
 		ARENA_TEST(a_failed_write_names_its_path),
 		ARENA_TEST(a_gzip_bomb_is_rejected),
 		ARENA_TEST(a_full_disk_is_not_blamed_on_the_gzip_file),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

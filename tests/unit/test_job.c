@@ -3,6 +3,7 @@
  * reasons.
  */
 #include "base/decimal.h"
+#include "golden.h"
 #include "job/job.h"
 
 #include "base/os/file.h"
@@ -180,7 +181,7 @@ static void the_language_is_japanese_or_english(void **state)
 static void each_error_has_its_reason(void **state)
 {
 	static const struct {
-		const char *json, *reason, *place;
+		const char *json, *reason, *key;
 	} cases[] = {
 		{NULL, "null", ""},
 		{" ", "empty", ""},
@@ -190,65 +191,61 @@ static void each_error_has_its_reason(void **state)
 		{"{\"id\":\"a\\u0000\"}", "not_json", ""},
 		{"{\"id\":\"a\",\"id\":\"b\"" PROFILE "}", "duplicate_key", ""},
 		{"\"a\"", "wrong_type", ""},
-		{"{\"id\":true" PROFILE "}", "wrong_type", "id: "},
-		{"{\"id\":null" PROFILE "}", "missing_field", "id: "},
-		{"{\"id\":\"\"" PROFILE "}", "missing_field", "id: "},
-		{"{\"profile\":\"p\"}", "missing_field", "id: "},
-		{"{\"id\":\"a\"}", "missing_field", "profile: "},
-		{JOB("\"colour\":1"), "unknown_field", "colour: "},
-		{JOB("\"varaibles\":{}"), "unknown_field",
-		 "varaibles: unknown; did you mean variables"},
+		{"{\"id\":true" PROFILE "}", "wrong_type", "id"},
+		{"{\"id\":null" PROFILE "}", "missing_field", "id"},
+		{"{\"id\":\"\"" PROFILE "}", "missing_field", "id"},
+		{"{\"profile\":\"p\"}", "missing_field", "id"},
+		{"{\"id\":\"a\"}", "missing_field", "profile"},
+		{JOB("\"colour\":1"), "unknown_field", "colour"},
+		{JOB("\"varaibles\":{}"), "unknown_field", "varaibles"},
 		{JOB("\"checks\":[{\"name\":\"a\",\"type\":\"regex\"}]"), "out_of_range",
-		 "checks[0].pattern: a job cannot contain a regular expression"},
-		{JOB("\"limits\":{\"calls\":1}"), "unknown_field", "limits.calls: "},
+		 "checks[0].pattern"},
+		{JOB("\"limits\":{\"calls\":1}"), "unknown_field", "limits.calls"},
 		{JOB("\"sources\":[{\"id\":\"d\",\"text\":\"\",\"url\":\"\"}]"), "unknown_field",
-		 "sources[0].url: "},
-		{JOB("\"sources\":[{\"text\":\"\"}]"), "missing_field", "sources[0].id: "},
+		 "sources[0].url"},
+		{JOB("\"sources\":[{\"text\":\"\"}]"), "missing_field", "sources[0].id"},
 		{JOB("\"sources\":[{\"id\":\"d\",\"text\":\"\"},{\"id\":\" d\",\"text\":\"\"}]"),
-		 "out_of_range", "sources[1].id: "},
-		{JOB("\"revision\":-1"), "out_of_range", "revision: "},
-		{JOB("\"batch\":\"eval:1\""), "out_of_range",
-		 "batch: names that begin with \"eval:\""},
-		{JOB("\"source\":\"eval:1\""), "out_of_range",
-		 "source: names that begin with \"eval:\""},
-		{JOB("\"replaces\":\"42\""), "out_of_range",
-		 "replaces: a message cannot replace another job"},
-		{JOB("\"revision\":1.5"), "wrong_type", "revision: "},
-		{JOB("\"revision\":\"1\""), "wrong_type", "revision: "},
-		{JOB("\"revision\":9007199254740992"), "out_of_range", "revision: "},
-		{JOB("\"tags\":[1,2,3,4,5,6,7,8,9]"), "out_of_range",
-		 "tags: has 9 items; expected "},
-		{JOB("\"tags\":\"x\""), "wrong_type", "tags: "},
-		{JOB("\"tags\":[\"x\",2]"), "wrong_type", "tags[1]: "},
-		{JOB("\"not_after\":\"tomorrow\""), "out_of_range", "not_after: "},
-		{JOB("\"not_after\":\"2026-11-30T12:00:00\""), "out_of_range", "not_after: "},
-		{JOB("\"variables\":[]"), "wrong_type", "variables: "},
-		{JOB("\"variables\":{\"n\":1e-99999}"), "not_json", "number out of range"},
-		{JOB("\"language\":\"Python\""), "out_of_range", "language: "},
-		{"{\"id\":\"nan\"" PROFILE "}", "missing_field", "id: "},
-		{"{\"id\":7.0" PROFILE "}", "out_of_range", "id: "},
+		 "out_of_range", "sources[1].id"},
+		{JOB("\"revision\":-1"), "out_of_range", "revision"},
+		{JOB("\"batch\":\"eval:1\""), "out_of_range", "batch"},
+		{JOB("\"source\":\"eval:1\""), "out_of_range", "source"},
+		{JOB("\"replaces\":\"42\""), "out_of_range", "replaces"},
+		{JOB("\"revision\":1.5"), "wrong_type", "revision"},
+		{JOB("\"revision\":\"1\""), "wrong_type", "revision"},
+		{JOB("\"revision\":9007199254740992"), "out_of_range", "revision"},
+		{JOB("\"tags\":[1,2,3,4,5,6,7,8,9]"), "out_of_range", "tags"},
+		{JOB("\"tags\":\"x\""), "wrong_type", "tags"},
+		{JOB("\"tags\":[\"x\",2]"), "wrong_type", "tags[1]"},
+		{JOB("\"not_after\":\"tomorrow\""), "out_of_range", "not_after"},
+		{JOB("\"not_after\":\"2026-11-30T12:00:00\""), "out_of_range", "not_after"},
+		{JOB("\"variables\":[]"), "wrong_type", "variables"},
+		{JOB("\"variables\":{\"n\":1e-99999}"), "not_json", ""},
+		{JOB("\"language\":\"Python\""), "out_of_range", "language"},
+		{"{\"id\":\"nan\"" PROFILE "}", "missing_field", "id"},
+		{"{\"id\":7.0" PROFILE "}", "out_of_range", "id"},
 		{JOB("\"limits\":{\"max_total_tokens\":0}"), "out_of_range",
-		 "limits.max_total_tokens: "},
+		 "limits.max_total_tokens"},
 		{JOB("\"limits\":{\"max_refinements\":5}"), "out_of_range",
-		 "limits.max_refinements: "},
-		{JOB("\"limits\":{\"max_repairs\":5}"), "out_of_range", "limits.max_repairs: "},
-		{JOB("\"limits\":{\"max_repairs\":-1}"), "out_of_range", "limits.max_repairs: "},
-		{JOB("\"stakes\":\"medium\""), "out_of_range", "stakes: "},
-		{JOB("\"checks\":[{\"name\":\"a\"}]"), "missing_field", "checks[0].type: "},
+		 "limits.max_refinements"},
+		{JOB("\"limits\":{\"max_repairs\":5}"), "out_of_range", "limits.max_repairs"},
+		{JOB("\"limits\":{\"max_repairs\":-1}"), "out_of_range", "limits.max_repairs"},
+		{JOB("\"stakes\":\"medium\""), "out_of_range", "stakes"},
+		{JOB("\"checks\":[{\"name\":\"a\"}]"), "missing_field", "checks[0].type"},
 		{JOB("\"checks\":[{\"name\":\"a\",\"type\":\"sonnet\"}]"), "out_of_range",
-		 "checks[0].type: "},
+		 "checks[0].type"},
 		{JOB("\"checks\":[{\"name\":\"a\",\"type\":\"regex\",\"pattern\":\"(\"}]"),
-		 "out_of_range", "checks[0].pattern: a job cannot contain a regular expression"},
+		 "out_of_range", "checks[0].pattern"},
 		{JOB("\"checks\":[{\"name\":\"a\",\"type\":\"json\"},{\"name\":\"a\",\"type\":\"json\"}]"),
-		 "out_of_range", "checks[1]: "},
+		 "out_of_range", "checks[1]"},
 	};
 	struct fixture *f = *state;
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		const char *reason = reason_of(f, cases[i].json);
 		if (strcmp(reason, cases[i].reason) ||
-		    !str_starts(str_c(f->err.text), cases[i].place))
+		    !str_starts(str_c(f->err.text), cases[i].key))
 			fail_msg("%s: %s, %s", cases[i].json, reason, f->err.text);
+		golden_add(cases[i].json, f->err.text);
 	}
 }
 
@@ -277,7 +274,7 @@ static void an_id_has_512_bytes_at_most(void **state)
 	for (size_t i = 0; i < kana.n; i += 3)
 		memcpy((char *)(uintptr_t)kana.p + i, "あ", 3);
 	assert_string_equal(reason_of_id(f, kana), "out_of_range");
-	assert_true(str_starts(str_c(f->err.text), "id: is too long; expected "));
+	golden_add("an id of 513 bytes", f->err.text);
 	assert_string_equal(reason_of_id(f, str_sub(kana, 0, 510)), "none");
 }
 
@@ -299,7 +296,7 @@ static void the_envelope_gives_what_the_body_lacks(void **state)
 	assert_str(f->job.id, "a");
 	assert_str(f->job.source, "/s");
 	assert_int_equal(read_with(f, "{}", header, 3), DEAD_missing_field);
-	assert_true(str_starts(str_c(f->err.text), "profile: missing; expected "));
+	assert_true(str_starts(str_c(f->err.text), "profile: "));
 	assert_int_equal(read_with(f, "{\"profile\":\"p\"}", only_source, 1), DEAD_missing_field);
 	assert_int_equal(read_with(f, "{\"profile\":\"p\"}", empty, 1), DEAD_out_of_range);
 }
@@ -404,8 +401,7 @@ static void a_job_may_tighten_its_profile_never_loosen_it(void **state)
 	assert_int_equal(job_bind(f->a, &high, &profile, &err), DEAD_NONE);
 	assert_int_equal(high.stakes, STAKES_HIGH);
 	assert_int_equal(job_bind(f->a, &more, &profile, &err), DEAD_limits_loosened);
-	assert_string_equal(err.text,
-			    "limits.max_active_ms: is 101, the profile allows at most 100");
+	golden_add("max_active_ms over the profile's", err.text);
 }
 
 /* For a count, 0 is a limit of its own and does not mean "omitted". */
@@ -425,7 +421,7 @@ static void a_job_may_lower_max_repairs_to_zero(void **state)
 		assert_int_equal(job.limits.max_repairs, cases[i].bound);
 	}
 	assert_int_equal(job_bind(f->a, &more, &profile, &f->err), DEAD_limits_loosened);
-	assert_string_equal(f->err.text, "limits.max_repairs: is 3, the profile allows at most 2");
+	golden_add("max_repairs over the profile's", f->err.text);
 }
 
 static void a_check_may_not_take_the_name_of_its_profiles(void **state)
@@ -439,8 +435,7 @@ static void a_check_may_not_take_the_name_of_its_profiles(void **state)
 	struct err err;
 
 	assert_int_equal(job_bind(f->a, &same, &profile, &err), DEAD_out_of_range);
-	assert_string_equal(
-		err.text, "checks[0].name: the profile has a check with this name; choose another");
+	golden_add("a check with the name of the profile's", err.text);
 	assert_int_equal(job_bind(f->a, &own, &profile, &err), DEAD_NONE);
 }
 
@@ -465,8 +460,7 @@ static void a_variable_that_a_hard_check_wants_is_missing(void **state)
 	const struct profile profile = {.task = STR("t"), .check = check, .n_check = 2};
 	struct job job = {.originals = STR("{\"a\":1,\"b\":\" \"}")};
 	assert_int_equal(job_bind(a, &job, &profile, &err), DEAD_missing_field);
-	assert_string_equal(err.text,
-			    "variables.b: has no value, but the check \"must\" requires it");
+	golden_add("a blank variable that must_include needs", err.text);
 	job = (struct job){.originals = STR("{\"a\":1,\"b\":2}")};
 	assert_int_equal(job_bind(a, &job, &profile, &err), DEAD_NONE);
 	job = (struct job){0};
@@ -538,6 +532,7 @@ int main(void)
 		TEST(a_variable_that_a_hard_check_wants_is_missing),
 		TEST(the_key_is_a_hash_of_the_identity),
 		TEST(the_schema_lists_the_check_types),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

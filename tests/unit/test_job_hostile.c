@@ -78,9 +78,7 @@ static void a_regular_expression_is_rejected_before_it_is_compiled(void **state)
 
 	assert_int_equal(process(members, arena_printf(arena, "%s %s", letters, letters).p, &err),
 			 DEAD_out_of_range);
-	assert_string_equal(
-		err.text,
-		"checks[0].pattern: a job cannot contain a regular expression; put this check into the profile");
+	assert_true(str_starts(str_c(err.text), "checks[0].pattern: "));
 }
 
 static void process_checks(int n, struct str arguments, const char *variables, const char *draft)

@@ -1,6 +1,8 @@
 /* tests/unit/test_jobfile.c - reading jobs from files of JSON lines and from CSV. */
 #include "cmd/shared/jobfile.h"
+#include "golden.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -17,10 +19,11 @@
 static const struct jobfile_options by_name = {.format = NULL};
 
 /*
- * Writes one line into @got for each result: "LINE|text" for a job, "LINE!error: why" for an error.
+ * Writes one line into @got for each result: "LINE|text" for a job, "LINE!error" for an error. The
+ * explanations go into the golden file, under @input.
  */
 static void read_all(FILE *f, const char *name, const struct jobfile_options *options,
-		     struct buf *got)
+		     struct str input, struct buf *got)
 {
 	struct jobfile *j = jobfile_open(f, name, options);
 	struct jobfile_line line;
@@ -32,7 +35,8 @@ static void read_all(FILE *f, const char *name, const struct jobfile_options *op
 			buf_puts(got, "|");
 			buf_str(got, line.text);
 		} else {
-			buf_printf(got, "!%s: %s", line.error, line.why.text);
+			buf_printf(got, "!%s", line.error);
+			golden_add_str(input, str_c(line.why.text));
 		}
 		buf_puts(got, "\n");
 	}
@@ -50,7 +54,7 @@ static void assert_read(const char *name, const struct jobfile_options *options,
 	struct buf got = BUF(1 << 20);
 
 	assert_non_null(f);
-	read_all(f, name, options, &got);
+	read_all(f, name, options, (struct str){text, n}, &got);
 	fclose(f);
 	buf_putc(&got, '\0');
 	assert_string_equal(got.p, want);
@@ -89,10 +93,10 @@ static void a_line_over_1_mib_is_an_error_and_the_next_is_read(void **state)
 
 	memset(text, 'x', n);
 	memcpy(text + n, "\nb", 2);
-	assert_read("x.jsonl", &by_name, text, n + 2, "1!too_large: over 1 MiB\n2|b\n");
+	assert_read("x.jsonl", &by_name, text, n + 2, "1!too_large\n2|b\n");
 	memset(text, ' ', n); /* the truncated part may contain the job */
 	text[n - 1] = 'x';
-	assert_read("x.jsonl", &by_name, text, n + 2, "1!too_large: over 1 MiB\n2|b\n");
+	assert_read("x.jsonl", &by_name, text, n + 2, "1!too_large\n2|b\n");
 	free(text);
 }
 
@@ -141,13 +145,11 @@ static void a_map_gives_a_column_another_name_or_several(void **state)
 
 static void a_malformed_row_is_rejected_individually(void **state)
 {
-	ASSERT_CSV(
-		"id,x\n1\n2,a,b\n3,c\"d\n4,e\n",
-		"2!ragged: 1 fields, but the header has 2\n"
-		"3!ragged: 3 fields, but the header has 2\n"
-		"4!stray_quote: a quote in a field that does not begin with one; quote the field "
-		"and double the quotes in it\n"
-		"5|{\"id\":\"4\",\"variables\":{\"x\":\"e\"}}\n");
+	ASSERT_CSV("id,x\n1\n2,a,b\n3,c\"d\n4,e\n",
+		   "2!ragged\n"
+		   "3!ragged\n"
+		   "4!stray_quote\n"
+		   "5|{\"id\":\"4\",\"variables\":{\"x\":\"e\"}}\n");
 }
 
 /*
@@ -160,7 +162,7 @@ static void padding_from_spreadsheets_is_ignored(void **state)
 		   "2|{\"id\":\"1\",\"variables\":{\"x\":\"a\"}}\n"
 		   "3|{\"id\":\"2\",\"variables\":{\"x\":\"b\"}}\n"
 		   "4|{\"id\":\"3\",\"variables\":{\"x\":\"c\"}}\n"
-		   "8!ragged: 4 fields, but the header has 2\n");
+		   "8!ragged\n");
 	ASSERT_CSV("sep=,\r\nid,x\r\n1,a\r\n", "3|{\"id\":\"1\",\"variables\":{\"x\":\"a\"}}\n");
 }
 
@@ -173,49 +175,30 @@ static void a_row_over_1_mib_is_an_error_and_the_next_is_read(void **state)
 	memset(text + 2, 'x', n);
 	memcpy(text + 2 + n, "\nb\n", 3);
 	assert_read("x.csv", &by_name, text, n + 5,
-		    "2!too_large: over 1 MiB\n3|{\"variables\":{\"x\":\"b\"}}\n");
+		    "2!too_large\n3|{\"variables\":{\"x\":\"b\"}}\n");
 	free(text);
 }
 
-#define NONE "the whole file is rejected: "
-
 static void a_malformed_file_yields_no_jobs(void **state)
 {
-	ASSERT_CSV("id,x\n1,a\n2,\"b\n3,c\n",
-		   "3!refused: " NONE "the quote that opens here is never closed\n");
-	ASSERT_CSV("id,x\n1,a\n2,\x83\n",
-		   "3!refused: " NONE
-		   "byte 11 of the file (0x83) is not UTF-8; set --encoding, such as CP932, "
-		   "windows-1252 or UTF-16\n");
-	ASSERT_CSV("id,x\n1,\"a\"b\n",
-		   "2!refused: " NONE
-		   "the quote that opens here closes on line 2, but no delimiter follows; "
-		   "check the quotes, or set --delimiter\n");
+	ASSERT_CSV("id,x\n1,a\n2,\"b\n3,c\n", "3!refused\n");
+	ASSERT_CSV("id,x\n1,a\n2,\x83\n", "3!refused\n");
+	ASSERT_CSV("id,x\n1,\"a\"b\n", "2!refused\n");
 }
 
 static void an_invalid_header_is_rejected(void **state)
 {
 	const char *const unknown[] = {"id=nmae"}, *const met[] = {"name=id"};
 
-	ASSERT_CSV("\n", "2!refused: " NONE "the file is empty; expected a header row\n");
-	ASSERT_CSV("id,,x\n",
-		   "1!refused: " NONE
-		   "column 2 of the header has no name; select the others with --columns\n");
-	ASSERT_CSV("id,x,id\n", "1!refused: " NONE "the header names \"id\" twice\n");
-	ASSERT_CSV("id;task\n1;x\n",
-		   "1!refused: " NONE "the header has only one column; try --delimiter ';'\n");
-	ASSERT_CSV("id\ttask\n1\tx\n",
-		   "1!refused: " NONE "the header has only one column; try --delimiter tab\n");
-	ASSERT_CSV("id,a\"b\n",
-		   "1!refused: " NONE "the header has a quote inside an unquoted name\n");
-	ASSERT_CSV("id,tags\n",
-		   "1!refused: " NONE
-		   "a column cannot hold a job's tags; rename it with --map, or send JSON lines\n");
-	assert_mapped(unknown, 1, "name\nx\n",
-		      "1!refused: " NONE
-		      "--map id=nmae: the header has no such column; did you mean \"name\"?\n");
-	assert_mapped(met, 1, "id,name\n1,x\n",
-		      "1!refused: " NONE "two columns are named \"name\"; rename one with --map\n");
+	ASSERT_CSV("\n", "2!refused\n");
+	ASSERT_CSV("id,,x\n", "1!refused\n");
+	ASSERT_CSV("id,x,id\n", "1!refused\n");
+	ASSERT_CSV("id;task\n1;x\n", "1!refused\n");
+	ASSERT_CSV("id\ttask\n1\tx\n", "1!refused\n");
+	ASSERT_CSV("id,a\"b\n", "1!refused\n");
+	ASSERT_CSV("id,tags\n", "1!refused\n");
+	assert_mapped(unknown, 1, "name\nx\n", "1!refused\n");
+	assert_mapped(met, 1, "id,name\n1,x\n", "1!refused\n");
 	ASSERT_CSV("id,x\n", "");
 }
 
@@ -225,9 +208,7 @@ static void a_header_of_too_many_columns_is_rejected(void **state)
 
 	for (int i = 0; i <= 5000; i++)
 		buf_printf(&text, "%sc%d", i ? "," : "", i);
-	assert_read("x.csv", &by_name, text.p, text.n,
-		    "1!refused: " NONE
-		    "the header has 5001 columns, but at most 5000 are allowed\n");
+	assert_read("x.csv", &by_name, text.p, text.n, "1!refused\n");
 	buf_release(&text);
 }
 
@@ -255,13 +236,14 @@ static void the_file_name_gives_the_default_format(void **state)
 	assert_read("jobs.tsv", &comma, text, n, commas);
 }
 
-static void assert_form_error(struct jobfile_options options, const char *want)
+static void assert_form_error(struct jobfile_options options, const char *flag)
 {
 	const char *const name[] = {"a.jsonl", "b.csv"};
 	struct err err;
 
 	assert_int_equal(jobfile_check(&options, name, 2, &err), ST_INVALID);
-	assert_non_null(strstr(err.text, want));
+	assert_non_null(strstr(err.text, flag));
+	golden_add(flag, err.text);
 }
 
 static void invalid_options_are_rejected(void **state)
@@ -281,7 +263,7 @@ static void invalid_options_are_rejected(void **state)
 	assert_form_error((struct jobfile_options){.map = nothing, .n_map = 1}, "--map");
 	assert_form_error((struct jobfile_options){.map = column, .n_map = 1}, "--map");
 	assert_int_equal(jobfile_check(&options, jsonl, 1, &err), ST_INVALID);
-	assert_non_null(strstr(err.text, "--format csv"));
+	golden_add("--encoding for JSON lines", err.text);
 	options.format = "csv";
 	assert_int_equal(jobfile_check(&options, jsonl, 1, &err), ST_OK);
 }
@@ -298,7 +280,7 @@ static void a_pipe_is_read_twice_as_well(void **state)
 	assert_int_equal(write(end[1], text, sizeof(text) - 1), sizeof(text) - 1);
 	close(end[1]);
 	FILE *f = fdopen(end[0], "r");
-	read_all(f, "x.csv", &by_name, &got);
+	read_all(f, "x.csv", &by_name, str_c(text), &got);
 	fclose(f);
 	assert_string_equal(buf_view(&got).p, "2|{\"id\":\"1\",\"variables\":{\"x\":\"a\"}}\n");
 	buf_release(&got);
@@ -307,13 +289,15 @@ static void a_pipe_is_read_twice_as_well(void **state)
 static void a_read_error_is_not_an_empty_file(void **state)
 {
 	const char *const name[] = {"x.csv", "x.jsonl"};
+	char want[100];
 
+	snprintf(want, sizeof(want), "unread: %s\n", strerror(EISDIR));
 	for (int i = 0; i < 2; i++) {
 		struct buf got = BUF(1000);
 		FILE *f = fopen("/", "r");
-		read_all(f, name[i], &by_name, &got);
+		read_all(f, name[i], &by_name, STR_OF("a directory"), &got);
 		fclose(f);
-		assert_string_equal(buf_view(&got).p, "unread: Is a directory\n");
+		assert_string_equal(buf_view(&got).p, want);
 		buf_release(&got);
 	}
 }
@@ -324,7 +308,7 @@ static void the_use_of_each_column_is_reported(void **state)
 	FILE *f = fmemopen((void *)(uintptr_t)text, sizeof(text) - 1, "r");
 	struct jobfile *j = jobfile_open(f, "x.csv", &by_name);
 
-	assert_string_equal(jobfile_columns(j).p, "job fields: id, task; variables: name, plan");
+	golden_add(text, jobfile_columns(j).p);
 	jobfile_close(j);
 	rewind(f);
 	j = jobfile_open(f, "x.jsonl", &by_name);
@@ -355,6 +339,7 @@ int main(void)
 		cmocka_unit_test(a_pipe_is_read_twice_as_well),
 		cmocka_unit_test(a_read_error_is_not_an_empty_file),
 		cmocka_unit_test(the_use_of_each_column_is_reported),
+		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* tests/unit/test_json.c - the strict JSON reader, its getters, and the writer. */
 #include "base/json.h"
+#include "golden.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,7 +9,7 @@
 
 #include <cmocka.h>
 
-static void check_error(struct str text, enum json_error want, const char *part_of_error)
+static void check_error(struct str text, enum json_error want)
 {
 	struct json *j = NULL;
 	struct err err = {""};
@@ -16,9 +17,8 @@ static void check_error(struct str text, enum json_error want, const char *part_
 
 	if (error != want)
 		fail_msg("'%.*s': error %d, not %d (%s)", STR_ARG(text), error, want, err.text);
-	if (!strstr(err.text, part_of_error))
-		fail_msg("'%.*s': '%s' does not say '%s'", STR_ARG(text), err.text, part_of_error);
 	assert_null(j);
+	golden_add_str(text, str_c(err.text));
 }
 
 static struct json *read_fine(const char *text)
@@ -71,32 +71,31 @@ static void integers_keep_all_64_bits(void **state)
 static void a_byte_order_mark_in_front_is_skipped(void **state)
 {
 	check_printed("\xEF\xBB\xBF {}", "{}");
-	check_error(STR_OF("{}\xEF\xBB\xBF"), JSON_NOT_JSON, "byte 2");
-	check_error(STR_OF("\xEF\xBB\xBF"), JSON_EMPTY, "");
+	check_error(STR_OF("{}\xEF\xBB\xBF"), JSON_NOT_JSON);
+	check_error(STR_OF("\xEF\xBB\xBF"), JSON_EMPTY);
 }
 
 static void nothing_is_empty(void **state)
 {
-	check_error(STR_OF(""), JSON_EMPTY, "no value");
-	check_error(STR_OF(" \t\r\n"), JSON_EMPTY, "no value");
-	check_error(str_c(NULL), JSON_EMPTY, "no value");
+	check_error(STR_OF(""), JSON_EMPTY);
+	check_error(STR_OF(" \t\r\n"), JSON_EMPTY);
+	check_error(str_c(NULL), JSON_EMPTY);
 }
 
 /* json-c 0.16 accepts each of these, even in its strict mode. */
 static void what_json_c_alone_lets_pass_is_refused(void **state)
 {
-	check_error(STR_OF("{\"score\":1,\"score\":9}"), JSON_DUPLICATE_KEY, "'score'");
-	check_error(STR_OF("99999999999999999999"), JSON_NOT_JSON, "number out of range");
-	check_error(STR_OF("NaN"), JSON_NOT_JSON, "no JSON value");
-	check_error(STR_OF("[Infinity]"), JSON_NOT_JSON, "byte 1");
-	check_error(STR_OF("-Infinity"), JSON_NOT_JSON, "byte 1");
-	check_error(STR_OF("1e400"), JSON_NOT_JSON, "number out of range");
-	check_error(STR_OF("{'a':1}"), JSON_NOT_JSON, "byte 1");
-	check_error(STR_OF("{\"a\":1}\0{\"a\":2}"), JSON_NOT_JSON,
-		    "more after the value at byte 7");
-	check_error(STR_OF("\"\xC0\xAF\""), JSON_NOT_UTF8, "byte 1");
-	check_error(STR_OF("\"\xED\xA0\x80\""), JSON_NOT_UTF8, "byte 1");
-	check_error(STR_OF("\"\\ud800\""), JSON_NOT_JSON, "lone surrogate at byte 1");
+	check_error(STR_OF("{\"score\":1,\"score\":9}"), JSON_DUPLICATE_KEY);
+	check_error(STR_OF("99999999999999999999"), JSON_NOT_JSON);
+	check_error(STR_OF("NaN"), JSON_NOT_JSON);
+	check_error(STR_OF("[Infinity]"), JSON_NOT_JSON);
+	check_error(STR_OF("-Infinity"), JSON_NOT_JSON);
+	check_error(STR_OF("1e400"), JSON_NOT_JSON);
+	check_error(STR_OF("{'a':1}"), JSON_NOT_JSON);
+	check_error(STR_OF("{\"a\":1}\0{\"a\":2}"), JSON_NOT_JSON);
+	check_error(STR_OF("\"\xC0\xAF\""), JSON_NOT_UTF8);
+	check_error(STR_OF("\"\xED\xA0\x80\""), JSON_NOT_UTF8);
+	check_error(STR_OF("\"\\ud800\""), JSON_NOT_JSON);
 }
 
 static const char *const no_json[] = {
@@ -165,33 +164,32 @@ static const char *const no_json[] = {
 static void invalid_json_is_refused(void **state)
 {
 	for (size_t i = 0; i < sizeof(no_json) / sizeof(no_json[0]); i++)
-		check_error(str_c(no_json[i]), JSON_NOT_JSON, "byte");
-	check_error(STR_OF("\"a\0b\""), JSON_NOT_JSON, "control character in a string at byte 2");
-	check_error(STR_OF("\0"), JSON_NOT_JSON, "byte 0");
+		check_error(str_c(no_json[i]), JSON_NOT_JSON);
+	check_error(STR_OF("\"a\0b\""), JSON_NOT_JSON);
+	check_error(STR_OF("\0"), JSON_NOT_JSON);
 }
 
 static void numbers_end_at_64_bits_and_at_the_largest_double(void **state)
 {
 	char digits[300];
 
-	check_error(STR_OF("[9223372036854775808]"), JSON_NOT_JSON,
-		    "number out of range at byte 1");
-	check_error(STR_OF("-9223372036854775809"), JSON_NOT_JSON, "number out of range");
-	check_error(STR_OF("-1e309"), JSON_NOT_JSON, "number out of range");
+	check_error(STR_OF("[9223372036854775808]"), JSON_NOT_JSON);
+	check_error(STR_OF("-9223372036854775809"), JSON_NOT_JSON);
+	check_error(STR_OF("-1e309"), JSON_NOT_JSON);
 	check_printed("1e308", "1e308");
 	check_printed("1e-400", "1e-400");
 	memset(digits, '1', sizeof(digits));
 	digits[1] = '.';
-	check_error((struct str){digits, sizeof(digits)}, JSON_NOT_JSON, "number out of range");
+	check_error((struct str){digits, sizeof(digits)}, JSON_NOT_JSON);
 }
 
 static void text_that_is_not_utf8_is_named_by_its_first_byte(void **state)
 {
-	check_error(STR_OF("{\"a\":\"\xFF\"}"), JSON_NOT_UTF8, "byte 6");
-	check_error(STR_OF("not json either \x80"), JSON_NOT_UTF8, "byte 16");
-	check_error(STR_OF("\"\xE6\x95\""), JSON_NOT_UTF8, "byte 1");
-	check_error(STR_OF("\"\xF4\x90\x80\x80\""), JSON_NOT_UTF8, "byte 1");
-	check_error(STR_OF("\"\xF0\x9F\x98"), JSON_NOT_UTF8, "byte 1");
+	check_error(STR_OF("{\"a\":\"\xFF\"}"), JSON_NOT_UTF8);
+	check_error(STR_OF("not json either \x80"), JSON_NOT_UTF8);
+	check_error(STR_OF("\"\xE6\x95\""), JSON_NOT_UTF8);
+	check_error(STR_OF("\"\xF4\x90\x80\x80\""), JSON_NOT_UTF8);
+	check_error(STR_OF("\"\xF0\x9F\x98"), JSON_NOT_UTF8);
 }
 
 static void escapes_come_out_right(void **state)
@@ -209,13 +207,12 @@ static void escapes_come_out_right(void **state)
 
 static void keys_are_compared_as_they_read(void **state)
 {
-	check_error(STR_OF("{\"a\":1,\"\\u0061\":2}"), JSON_DUPLICATE_KEY, "byte 7");
-	check_error(STR_OF("{\"\\u006b\\n\":1,\"k\\u000A\":2}"), JSON_DUPLICATE_KEY, "byte 14");
-	check_error(STR_OF("{\"\":1,\"\":2}"), JSON_DUPLICATE_KEY, "byte 6");
+	check_error(STR_OF("{\"a\":1,\"\\u0061\":2}"), JSON_DUPLICATE_KEY);
+	check_error(STR_OF("{\"\\u006b\\n\":1,\"k\\u000A\":2}"), JSON_DUPLICATE_KEY);
+	check_error(STR_OF("{\"\":1,\"\":2}"), JSON_DUPLICATE_KEY);
 	check_error(STR_OF("{\"a\":{\"b\":1},\"c\":[{\"d\":1,\"e\":2,\"d\":3}]}"),
-		    JSON_DUPLICATE_KEY, "'d'");
-	check_error(STR_OF("{\"\\ud83d\\ude00\":1,\"\xF0\x9F\x98\x80\":2}"), JSON_DUPLICATE_KEY,
-		    "byte 18");
+		    JSON_DUPLICATE_KEY);
+	check_error(STR_OF("{\"\\ud83d\\ude00\":1,\"\xF0\x9F\x98\x80\":2}"), JSON_DUPLICATE_KEY);
 	check_printed(
 		"{\"a\":{\"a\":{\"a\":1}},\"A\":[{\"a\":1},{\"a\":2}],\"\\u00e9\":1,\"e\\u0301\":2}",
 		"{\"a\":{\"a\":{\"a\":1}},\"A\":[{\"a\":1},{\"a\":2}],\"é\":1,\"e\xCC\x81\":2}");
@@ -256,7 +253,7 @@ static void the_number_of_values_is_limited(void **state)
 	assert_int_equal(json_read_untrusted(str_c("{\"a\":[1]}"), &j, &err), JSON_OK);
 	json_free(j);
 	assert_int_equal(read_ones(JSON_VALUES_MAX, &err), JSON_NOT_JSON);
-	assert_string_equal(err.text, "more than 10000 values at byte 19999");
+	golden_add("an array of 10,000 ones", err.text);
 }
 
 static void sixty_four_levels_and_no_more(void **state)
@@ -266,9 +263,9 @@ static void sixty_four_levels_and_no_more(void **state)
 	check_printed(nested(a, 64, "").p, nested(a, 64, "").p);
 	check_printed(nested(a, 64, "1").p, nested(a, 64, "1").p);
 	check_printed(nested(a, 63, "{\"a\":\"x\"}").p, nested(a, 63, "{\"a\":\"x\"}").p);
-	check_error(nested(a, 65, ""), JSON_NOT_JSON, "more than 64 levels at byte 64");
-	check_error(nested(a, 64, "{}"), JSON_NOT_JSON, "more than 64 levels at byte 64");
-	check_error(nested(a, 100000, ""), JSON_NOT_JSON, "more than 64 levels at byte 64");
+	check_error(nested(a, 65, ""), JSON_NOT_JSON);
+	check_error(nested(a, 64, "{}"), JSON_NOT_JSON);
+	check_error(nested(a, 100000, ""), JSON_NOT_JSON);
 	arena_free(a);
 }
 
@@ -300,7 +297,7 @@ static void a_long_object_is_read_and_walked_in_linear_time(void **state)
 	o.comma = true;
 	json_put_int(&o, "k0", 1);
 	json_close(&o, '}');
-	check_error(buf_view(&b), JSON_DUPLICATE_KEY, "'k0'");
+	check_error(buf_view(&b), JSON_DUPLICATE_KEY);
 	buf_release(&b);
 }
 
@@ -452,6 +449,7 @@ int main(void)
 		cmocka_unit_test(the_writer_puts_commas_and_quotes),
 		cmocka_unit_test(strings_are_escaped_no_more_than_needed),
 		cmocka_unit_test(bytes_that_are_not_utf8_become_replacement_characters),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,6 +2,7 @@
  * tests/unit/test_kafka_option.c - which Kafka options are rejected and why, and the hints for
  * librdkafka's error messages.
  */
+#include "golden.h"
 #include "kafka/option.h"
 
 #include <setjmp.h>
@@ -18,30 +19,39 @@ enum {
 	V2_10_0 = 0x020a00ff
 };
 
-static void assert_refused(const char *key, const char *value, const char *why)
+static struct err assert_refused(const char *key, const char *value)
 {
 	struct err err = {""};
 
 	assert_int_equal(kafka_option_check(&(struct kafka_option){key, value}, &err), ST_INVALID);
-	if (!strstr(err.text, key) || !strstr(err.text, why))
-		fail_msg("%s: %s", key, err.text);
+	assert_non_null(strstr(err.text, key));
+	return err;
 }
 
 static void what_draftmill_must_set_is_refused_with_the_reason(void **state)
 {
-	assert_refused("group.id", "other", "kafka.group");
-	assert_refused("bootstrap.servers", "b:1", "kafka.brokers");
-	assert_refused("enable.auto.offset.store", "true", "PostgreSQL");
-	assert_refused("auto.offset.reset", "latest", "jobs are lost");
-	assert_refused("acks", "1", "all replicas");
-	assert_refused("transactional.id", "t", "PostgreSQL");
-	assert_refused("allow.auto.create.topics", "true", "draftmill topics --create");
+	static const struct kafka_option ours[] = {
+		{"group.id", "other"},
+		{"bootstrap.servers", "b:1"},
+		{"enable.auto.offset.store", "true"},
+		{"auto.offset.reset", "latest"},
+		{"acks", "1"},
+		{"transactional.id", "t"},
+		{"allow.auto.create.topics", "true"},
+	};
+
+	for (size_t i = 0; i < sizeof(ours) / sizeof(*ours); i++) {
+		const struct err err = assert_refused(ours[i].key, ours[i].value);
+
+		golden_add(ours[i].key, err.text);
+	}
 }
 
+/* These messages are librdkafka's, so they stay out of the golden file. */
 static void an_unknown_property_and_a_bad_value_are_refused(void **state)
 {
-	assert_refused("no.such.option", "1", "No such configuration property");
-	assert_refused("session.timeout.ms", "soon", "Invalid value");
+	assert_refused("no.such.option", "1");
+	assert_refused("session.timeout.ms", "soon");
 }
 
 static void any_other_property_may_be_set(void **state)
@@ -99,7 +109,7 @@ static void a_bug_is_known_by_version_and_value(void **state)
 	assert_null(kafka_bug_of(&scram, V2_6_1));
 	assert_null(kafka_bug_of(&plain, V2_0_2));
 	assert_false(kafka_bug_of(&scram, V2_0_2)->is_fatal); /* it works with Kafka 3 */
-	assert_non_null(strstr(kafka_bug_of(&scram, V2_0_2)->fix, "PLAIN over TLS"));
+	golden_add(scram.value, kafka_bug_of(&scram, V2_0_2)->fix);
 	assert_true(kafka_bug_of(&sticky, V2_9_0)->is_fatal);
 	assert_null(kafka_bug_of(&sticky, V2_10_0));
 }
@@ -107,34 +117,25 @@ static void a_bug_is_known_by_version_and_value(void **state)
 /* librdkafka 2.0.2 logged these errors against Kafka 4.4.0. */
 static void error_messages_lead_to_their_fix(void **state)
 {
-	static const struct {
-		const char *text, *fix;
-	} said[] = {
-		{"SASL authentication error: Authentication failed: Invalid username or password",
-		 "sasl.password"},
-		{"SASL SCRAM-SHA-512 mechanism handshake failed: Broker: Unsupported SASL mechanism: broker's supported "
-		 "mechanisms: PLAIN,SCRAM-SHA-256",
-		 "sasl.mechanisms"},
-		{"Disconnected: verify that security.protocol is correctly configured, broker might require SASL "
-		 "authentication",
-		 "requires authentication"},
-		{"error:0A000086:SSL routines::certificate verify failed (after 27ms in state SSL_HANDSHAKE)",
-		 "ssl.ca.location"},
-		{"error:0A000126:SSL routines::unexpected eof while reading (after 2ms in state SSL_HANDSHAKE)",
-		 "that port does not use TLS"},
-		{"Disconnected while requesting ApiVersion: might be caused by incorrect security.protocol configuration "
-		 "(connecting to a SSL listener?) or broker version is < 0.10",
-		 "that port uses TLS; fix kafka.options.security.protocol"},
-		{"Failed to resolve 'b:9092': Name or service not known", "advertised.listeners"},
-		{"Broker: Topic authorization failed", "kafka-acls"},
-		{"Broker: Unknown topic or partition", "draftmill topics --create"},
-		{"Broker: Message size too large", "max.message.bytes"},
-		{"Connect to ipv4#127.0.0.1:1 failed: Connection refused", "start the broker"},
+	static const char *const said[] = {
+		"SASL authentication error: Authentication failed: Invalid username or password",
+		"SASL SCRAM-SHA-512 mechanism handshake failed: Broker: Unsupported SASL mechanism: broker's supported "
+		"mechanisms: PLAIN,SCRAM-SHA-256",
+		"Disconnected: verify that security.protocol is correctly configured, broker might require SASL "
+		"authentication",
+		"error:0A000086:SSL routines::certificate verify failed (after 27ms in state SSL_HANDSHAKE)",
+		"error:0A000126:SSL routines::unexpected eof while reading (after 2ms in state SSL_HANDSHAKE)",
+		"Disconnected while requesting ApiVersion: might be caused by incorrect security.protocol configuration "
+		"(connecting to a SSL listener?) or broker version is < 0.10",
+		"Failed to resolve 'b:9092': Name or service not known",
+		"Broker: Topic authorization failed",
+		"Broker: Unknown topic or partition",
+		"Broker: Message size too large",
+		"Connect to ipv4#127.0.0.1:1 failed: Connection refused",
 	};
 
 	for (size_t i = 0; i < sizeof(said) / sizeof(*said); i++)
-		if (!strstr(kafka_error_hint(said[i].text), said[i].fix))
-			fail_msg("%s: %s", said[i].text, kafka_error_hint(said[i].text));
+		golden_add(said[i], kafka_error_hint(said[i]));
 	assert_string_equal(kafka_error_hint("1/1 brokers are down"), "");
 }
 
@@ -148,6 +149,7 @@ int main(void)
 		cmocka_unit_test(the_names_are_librdkafkas),
 		cmocka_unit_test(a_bug_is_known_by_version_and_value),
 		cmocka_unit_test(error_messages_lead_to_their_fix),
+		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

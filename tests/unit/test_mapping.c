@@ -1,5 +1,6 @@
 /* tests/unit/test_mapping.c - unwrapping events, decoding Debezium's values, and mapping them. */
 #include "common.h"
+#include "golden.h"
 #include "job/mapping.h"
 #include "job/variables.h"
 
@@ -41,7 +42,7 @@ static int tear_down(void **state)
 	return 0;
 }
 
-/* Returns the job, "skip: WHY" or "REASON: WHY". */
+/* Returns the job. Otherwise it returns "skip" or the reason, and adds why to the golden file. */
 static const char *map_bytes(struct str value)
 {
 	input.value = value;
@@ -49,9 +50,8 @@ static const char *map_bytes(struct str value)
 
 	if (verdict == MAPPING_JOB)
 		return result.message.p;
-	return arena_printf(a, "%s: %s",
-			    verdict == MAPPING_SKIP ? "skip" : dead_names[result.reason], err.text)
-		.p;
+	golden_add_str(value, str_c(err.text));
+	return verdict == MAPPING_SKIP ? "skip" : dead_names[result.reason];
 }
 
 /* Both functions take ' for ". */
@@ -83,17 +83,17 @@ static void only_mapped_members_reach_the_job(void **state)
 static void an_invalid_event_keeps_what_erasure_needs(void **state)
 {
 	mapping.data_subject = STR_OF("/who");
-	assert_has(map("{'who':'k','v':1}"),
-		   "missing_field: id (/id): the event has no such member");
+	assert_string_equal(map("{'who':'k','v':1}"), "missing_field");
 	assert_has(result.message.p, "'data_subject':'k','variables':{'v':1}");
-	assert_has(map("{'id':{'secret':1},'who':'k'}"), "wrong_type: id (/id)");
+	assert_string_equal(map("{'id':{'secret':1},'who':'k'}"), "wrong_type");
 	assert_null(strstr(result.message.p, "secret"));
-	assert_has(map("{'id':1,'who':null}"), "missing_field: data_subject (/who): has no value");
-	assert_null(strstr(map("{'secret':1,'secret':2}"), "secret"));
+	assert_string_equal(map("{'id':1,'who':null}"), "missing_field");
+	assert_string_equal(map("{'secret':1,'secret':2}"), "duplicate_key");
+	assert_null(strstr(err.text, "secret"));
 	assert_null(result.message.p);
-	assert_has(map("[1]"), "wrong_type: the event is array");
+	assert_string_equal(map("[1]"), "wrong_type");
 	mapping.id = &STR_OF("/ids/1");
-	assert_has(map("{'ids':[7],'who':'k'}"), "missing_field: id (/ids/1)");
+	assert_string_equal(map("{'ids':[7],'who':'k'}"), "missing_field");
 }
 
 static void the_parts_of_an_id_stay_apart(void **state)
@@ -102,7 +102,7 @@ static void the_parts_of_an_id_stay_apart(void **state)
 	mapping.n_id = 2;
 	assert_has(map("{'a':'x:y','b':'z'}"), "'id':'x\\\\:y:z'");
 	assert_has(map("{'a':'x','b':'y:z'}"), "'id':'x:y\\\\:z'");
-	assert_has(map("{'a':'x','b':''}"), "missing_field: id (/b)");
+	assert_string_equal(map("{'a':'x','b':''}"), "missing_field");
 	assert_null(strstr(result.message.p, "\"id\""));
 }
 
@@ -113,19 +113,19 @@ static void unwanted_events_are_skipped(void **state)
 	mapping.since_ms = 1000;
 	assert_has(map("{'id':1,'n':1,'old':null}"), "'id':'1'");
 	assert_has(map("{'id':1,'n':'1','old':null}"), "'id':'1'");
-	assert_has(map("{'n':2}"), "skip: filter: /n is not '1'");
-	assert_has(map("{'n':1,'old':0}"), "skip: filter: /old is not null");
-	assert_has(map("{'n':1}"), "skip: filter: the event has no /old");
-	assert_has(map("{'id':1,'n':1,'old':'__debezium_unavailable_value'}"),
-		   "out_of_range: filter (/old): Debezium left out");
-	assert_has(map_bytes(str_c(NULL)), "skip: ");
-	assert_has(map("{'schema':null,'payload':null}"), "skip: ");
+	assert_string_equal(map("{'n':2}"), "skip");
+	assert_string_equal(map("{'n':1,'old':0}"), "skip");
+	assert_string_equal(map("{'n':1}"), "skip");
+	assert_string_equal(map("{'id':1,'n':1,'old':'__debezium_unavailable_value'}"),
+			    "out_of_range");
+	assert_string_equal(map_bytes(str_c(NULL)), "skip");
+	assert_string_equal(map("{'schema':null,'payload':null}"), "skip");
 	mapping.id = &STR_OF("/after/id");
-	assert_has(map("{'op':'d','before':{'id':1},'after':null}"), "skip: the row was deleted");
+	assert_string_equal(map("{'op':'d','before':{'id':1},'after':null}"), "skip");
 	input.timestamp_ms = 999;
-	assert_has(map("not JSON"), "skip: the event is older");
+	assert_string_equal(map("not JSON"), "skip");
 	input.timestamp_ms = 1000;
-	assert_has(map("not JSON"), "not_json: ");
+	assert_string_equal(map("not JSON"), "not_json");
 }
 
 static void wrappers_are_removed(void **state)
@@ -134,11 +134,11 @@ static void wrappers_are_removed(void **state)
 	assert_has(map_bytes(STR_OF(FRAME "{\"schema\":null,\"payload\":{\"id\":1}}")), "'id':'1'");
 	assert_has(map("{'schema':{'type':'string'},'payload':'{\\'id\\':1}'}"), "'id':'1'");
 	assert_has(map("{'schema':null,'payload':{'id':2},'id':1}"), "'id':'1'");
-	assert_has(map("{'schema':{'type':'string'},'payload':'id=1'}"), "not_json: payload: ");
-	assert_has(map_bytes(STR_OF(FRAME "{\"id\":")), "not_json: the text ends too soon");
-	assert_has(map_bytes(STR_OF(FRAME "42")), "is Avro or Protobuf (Schema Registry id 300)");
-	assert_has(map_bytes(STR_OF(FRAME "{\xff")), "is Avro or Protobuf");
-	assert_has(map_bytes(STR_OF(FRAME "\0\n\1x")), "is Protobuf or Avro");
+	assert_string_equal(map("{'schema':{'type':'string'},'payload':'id=1'}"), "not_json");
+	assert_string_equal(map_bytes(STR_OF(FRAME "{\"id\":")), "not_json");
+	assert_string_equal(map_bytes(STR_OF(FRAME "42")), "not_json");
+	assert_string_equal(map_bytes(STR_OF(FRAME "{\xff")), "not_json");
+	assert_string_equal(map_bytes(STR_OF(FRAME "\0\n\1x")), "not_json");
 	mapping.id = &STR_OF("/column/id");
 	assert_has(map("{'column':'{\\'id\\':1}'}"), "'id':'1'");
 }
@@ -151,16 +151,16 @@ static void a_schema_decodes_values(void **state)
 		{TIME(Date), "-1", "'v':'1969-12-31'}"},
 		{TIME(Date), "11016", "'v':'2000-02-29'}"},
 		{TIME(Date), "-719162", "'v':'0001-01-01'}"},
-		{TIME(Date), "2932897", "out of range"},
-		{TIME(Date), "'x'", "is not an integer"},
+		{TIME(Date), "2932897", "out_of_range"},
+		{TIME(Date), "'x'", "out_of_range"},
 		{TIME(Date), "null", "'variables':{}"},
 		{TIME(Timestamp), "-1", "'v':'1969-12-31T23:59:59'}"},
 		{TIME(MicroTimestamp), "1529507596945104", "'v':'2018-06-20T15:13:16'}"},
-		{TIME(MicroTimestamp), "9223372036825200000", "out of range"}, /* infinity */
+		{TIME(MicroTimestamp), "9223372036825200000", "out_of_range"}, /* infinity */
 		{TIME(NanoTimestamp), "1529507596945104000", "'v':'2018-06-20T15:13:16'}"},
 		{TIME(MicroTime), "34200000000", "'v':'09:30:00'}"},
 		{TIME(ZonedTimestamp), "'2026-12-26T09:30:00Z'", "'v':'2026-12-26T09:30:00Z'}"},
-		{TIME(MicroDuration), "1", "interval.handling.mode=string"},
+		{TIME(MicroDuration), "1", "out_of_range"},
 		{"'name':'org.apache.kafka.connect.data.Timestamp'", "0", "T00:00:00Z'}"},
 		{DECIMAL(2), "'MDk='", "'v':123.45}"},
 		{DECIMAL(2), "'z8c='", "'v':-123.45}"},
@@ -171,16 +171,16 @@ static void a_schema_decodes_values(void **state)
 		{DECIMAL(-2), "'gA=='", "'v':-12800}"},
 		{DECIMAL(-2), "'AA=='", "'v':0}"},
 		{DECIMAL(2), "12.50", "'v':12.50}"},
-		{DECIMAL(2), "'1.5'", "decimal.handling.mode=string"},
-		{DECIMAL(x), "'MDk='", "decimal.handling.mode=string"},
+		{DECIMAL(2), "'1.5'", "out_of_range"},
+		{DECIMAL(x), "'MDk='", "out_of_range"},
 		{DECIMAL(0), "'ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff'",
-		 "decimal.handling.mode=string"}, /* 108 digits */
+		 "out_of_range"}, /* 108 digits */
 		{"'name':'io.debezium.data.VariableScaleDecimal'", "{'scale':2,'value':'AJw='}",
 		 "'v':1.56}"},
-		{"'type':'bytes'", "'MDk='", "binary.handling.mode"},
+		{"'type':'bytes'", "'MDk='", "out_of_range"},
 		{"'items':{'fields':[{'field':'d'," TIME(Date) "}]}", "[{'d':0},{'d':1}]",
 		 "'v':[{'d':'1970-01-01'},{'d':'1970-01-02'}]}"},
-		{"'type':'string'", "'__debezium_unavailable_value'", "REPLICA IDENTITY FULL"},
+		{"'type':'string'", "'__debezium_unavailable_value'", "out_of_range"},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
@@ -199,13 +199,13 @@ static void a_declaration_reveals_encoded_values(void **state)
 	const struct profile profile = {.variable = &v, .n_variable = 1};
 
 	input.profile = &profile;
-	assert_has(map("{'id':1,'v':20813}"), "time.precision.mode=isostring");
-	assert_has(map("{'id':1,'v':1529507596945104}"), "time.precision.mode=isostring");
-	assert_has(map("{'id':1,'v':1529507596945,'op':'c','after':{}}"), "time.precision.mode");
+	assert_string_equal(map("{'id':1,'v':20813}"), "wrong_type");
+	assert_string_equal(map("{'id':1,'v':1529507596945104}"), "wrong_type");
+	assert_string_equal(map("{'id':1,'v':1529507596945,'op':'c','after':{}}"), "wrong_type");
 	assert_has(map("{'id':1,'v':1529507596}"), "'v':1529507596}");
-	assert_has(map("{'id':1}"), "missing_field: variables.v (/v)");
+	assert_string_equal(map("{'id':1}"), "missing_field");
 	v.value.type = VARIABLE_MONEY;
-	assert_has(map("{'id':1,'v':'MDk='}"), "decimal.handling.mode=string");
+	assert_string_equal(map("{'id':1,'v':'MDk='}"), "wrong_type");
 	assert_has(map("{'id':1,'v':'1249'}"), "'v':'1249'}");
 }
 
@@ -245,16 +245,15 @@ static void decoding_cannot_exceed_the_size_of_a_message(void **state)
 	const char *large = inflating_event(600000);
 	struct job job;
 
-	assert_has(map(large), "out_of_range: variables.v (/v): the value is too large for a job");
+	assert_string_equal(map(large), "out_of_range");
 	assert_int_equal(job_read(a, &(struct record){.value = str_c(large)}, &job, &err),
 			 DEAD_too_large);
-	assert_string_equal(err.text, "the decoded payload exceeds 1048576 bytes");
+	golden_add("a job that grows when it is decoded", err.text);
 
 	mapping.variable =
 		(const struct mapped_variable[]){{STR("a"), STR("/v")}, {STR("b"), STR("/v")}};
 	mapping.n_variable = 2;
-	assert_has(map(inflating_event(100000)),
-		   "too_large: the mapped members exceed 1048576 bytes");
+	assert_string_equal(map(inflating_event(100000)), "too_large");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -271,6 +270,7 @@ int main(void)
 		TEST(a_declaration_reveals_encoded_values),
 		TEST(an_ordinary_job_is_decoded_too),
 		TEST(decoding_cannot_exceed_the_size_of_a_message),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /* tests/unit/test_message.c - parsing a Kafka record as plain JSON or as a CloudEvent. */
 #include "common.h"
+#include "golden.h"
 #include "job/message.h"
 
 #include <setjmp.h>
@@ -96,7 +97,7 @@ static void anything_but_a_json_object_is_a_dead_letter(void **state)
 			      "\"payload\":{\"a\":\"AA==\"}}"),
 		DEAD_out_of_range);
 	assert_int_equal(read_value(f, "[]"), DEAD_wrong_type);
-	assert_string_equal(f->err.text, "the message is array, must be an object");
+	golden_add("[]", f->err.text);
 	assert_int_equal(read_value(f, "null"), DEAD_wrong_type);
 	assert_null(f->m.doc);
 }
@@ -144,10 +145,10 @@ static void a_faulty_structured_event_is_a_dead_letter(void **state)
 	assert_int_equal(read_value(f, "{\"specversion\":1,\"data\":{}}"), DEAD_wrong_type);
 	assert_int_equal(read_value(f, "{\"specversion\":\"0.3\",\"data\":{}}"), DEAD_out_of_range);
 	assert_int_equal(read_value(f, "{\"specversion\":\"1.0\"}"), DEAD_missing_field);
-	assert_string_equal(f->err.text, "data: is missing");
+	golden_add("a CloudEvent without data", f->err.text);
 	assert_int_equal(read_value(f, "{\"specversion\":\"1.0\",\"data\":\"{}\"}"),
 			 DEAD_wrong_type);
-	assert_string_equal(f->err.text, "data is string, must be an object");
+	golden_add("a CloudEvent whose data is a string", f->err.text);
 	assert_int_equal(read_value(f, "{\"specversion\":\"1.0\",\"data_base64\":\"e30=\"}"),
 			 DEAD_unknown_field);
 	assert_int_equal(read_value(f, "{\"specversion\":\"1.0\",\"id\":1,\"data\":{}}"),
@@ -214,7 +215,7 @@ static void header_bytes_are_made_text_or_refused(void **state)
 	assert_int_equal(read_with(f, STR_OF("{}"), latin1, 1), DEAD_NONE);
 	assert_str(f->m.id, "caf\xEF\xBF\xBD");
 	assert_int_equal(read_with(f, STR_OF("{}"), nul, 1), DEAD_out_of_range);
-	assert_string_equal(f->err.text, "header ce_id contains a NUL byte");
+	golden_add("a NUL in the header ce_id", f->err.text);
 	assert_int_equal(read_with(f, STR_OF("{}"), old, 1), DEAD_out_of_range);
 }
 
@@ -289,6 +290,7 @@ int main(void)
 		TEST(attributes_have_caps),
 		TEST(the_plain_trace_header_comes_first),
 		TEST(a_traceparent_has_one_form),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,7 @@
  * database and a small schema. tests/e2e/test_migrate.py covers the program's own SQL files.
  */
 #include "db/migrate.h"
+#include "golden.h"
 
 #include "database.h"
 #include "loop/stop_reason.h"
@@ -108,10 +109,10 @@ static void assert_error_has(const char *text)
 		fail_msg("\"%s\" is not in \"%s\"", text, err.text);
 }
 
-static void assert_invalid(enum status status, const char *text)
+static void assert_invalid(enum status status, const char *situation)
 {
-	assert_error_has(text);
 	assert_int_equal(status, ST_INVALID);
+	golden_add(situation, err.text);
 }
 
 static void change_function(void)
@@ -159,8 +160,8 @@ static void a_modified_migration_is_rejected(void **state)
 {
 	assert_applies(ALL_FILES);
 	migrations[1].sql = "select 1";
-	assert_invalid(migrate(), "0002.sql was modified after it was applied; restore it");
-	assert_invalid(check(), "0002.sql was modified");
+	assert_invalid(migrate(), "migrate with a modified migration");
+	assert_invalid(check(), "start with a modified migration");
 }
 
 static void a_failing_file_is_named_and_rolls_everything_back(void **state)
@@ -168,8 +169,9 @@ static void a_failing_file_is_named_and_rolls_everything_back(void **state)
 	assert_applies(ALL_FILES);
 	migrations[2] = (struct sql_file){"0003.sql", "create table third ()"};
 	routines[VIEWS].sql = "create function f() returns int language sql as 'select missing()'";
-	assert_invalid(migrate(), "views.sql: ");
-	assert_error_has("missing() does not exist");
+	assert_int_equal(migrate(), ST_INVALID);
+	assert_error_has("views.sql: ");
+	assert_error_has("missing()");
 	assert_int_equal(buf_view(&applied).n, 0);
 	assert_int_equal(database_int("select count(*) from pg_class where relname = 'third'"), 0);
 }
@@ -180,7 +182,7 @@ static void an_older_program_runs_but_does_not_downgrade(void **state)
 	const struct sql_file second = migrations[1], functions = routines[FUNCTIONS];
 
 	migrations[1].name = NULL;
-	assert_invalid(migrate(), "a newer version of draftmill has migrated this database");
+	assert_invalid(migrate(), "migrate with fewer migrations");
 	assert_int_equal(check(), ST_OK);
 	migrations[1] = second;
 
@@ -189,20 +191,20 @@ static void an_older_program_runs_but_does_not_downgrade(void **state)
 	assert_applies("functions.sql\nviews.sql\n");
 	routines[FUNCTIONS] = functions;
 	schema.routines_version = 1;
-	assert_invalid(migrate(), "a newer version of draftmill has migrated this database");
+	assert_invalid(migrate(), "migrate with older routines");
 	assert_int_equal(check(), ST_OK);
 	assert_int_equal(database_int("select draftmill.answer()"), 2);
 }
 
 static void a_newer_program_needs_migrate(void **state)
 {
-	assert_invalid(check(), "0001.sql has not been applied; run `draftmill migrate`");
+	assert_invalid(check(), "start on an empty database");
 	assert_applies(ALL_FILES);
 	assert_int_equal(check(), ST_OK);
 	change_function();
-	assert_invalid(check(), "functions.sql is out of date in the database; run `draftmill");
+	assert_invalid(check(), "start with a changed routine");
 	migrations[2] = (struct sql_file){"0003.sql", ""};
-	assert_invalid(check(), "0003.sql has not been applied");
+	assert_invalid(check(), "start with a new migration");
 }
 
 static void a_users_view_is_named_and_kept(void **state)
@@ -210,7 +212,10 @@ static void a_users_view_is_named_and_kept(void **state)
 	assert_applies(ALL_FILES);
 	database_run("create view public.mine as select * from draftmill.v_answer");
 	routines[VIEWS].sql = "drop view if exists v_answer; create view v_answer as select 'x'";
-	assert_invalid(migrate(), "view public.mine depends on view v_answer; nothing was changed");
+	assert_int_equal(migrate(), ST_INVALID);
+	assert_error_has("public.mine");
+	/* Our advice follows the server's message. */
+	golden_add("migrate under a user's view", strchr(err.text, ';'));
 	assert_null(strstr(err.text, "CASCADE"));
 	assert_int_equal(database_int("select * from public.mine"), 1);
 	database_run("drop view public.mine");
@@ -234,8 +239,11 @@ static void a_timeout_names_the_blocker_and_not_an_older_bystander(void **state)
 
 	change_function();
 	assert_int_equal(migrate_as("postgres", 500), ST_AGAIN);
-	assert_error_has(arena_printf(a, "views.sql: timed out because process %d (user", pid).p);
-	assert_error_has("holds a lock on v_answer");
+	golden_mask(arena_printf(a, " %d ", pid).p, " PID ");
+	assert_error_has(arena_printf(a, " %d ", pid).p);
+	assert_error_has("views.sql: ");
+	assert_error_has("v_answer");
+	golden_add("migrate while a transaction reads a view", err.text);
 	database_run("commit");
 	assert_int_equal(database_int("select draftmill.answer()"), 1);
 	assert_applies("functions.sql\nviews.sql\n");
@@ -243,7 +251,8 @@ static void a_timeout_names_the_blocker_and_not_an_older_bystander(void **state)
 	database_run("begin; insert into draftmill.second values (1)");
 	routines[TRIGGERS].sql = arena_printf(a, "%s;", routines[TRIGGERS].sql).p;
 	assert_int_equal(migrate_as("postgres", 0), ST_AGAIN);
-	assert_error_has(arena_printf(a, "triggers.sql: timed out because process %d (", pid).p);
+	assert_error_has(arena_printf(a, " %d ", pid).p);
+	assert_error_has("triggers.sql: ");
 	database_run("commit");
 	pg_free(bystander);
 }
@@ -277,8 +286,7 @@ static void concurrent_runs_apply_each_file_once(void **state)
 static void only_the_owner_may_migrate(void **state)
 {
 	assert_applies(ALL_FILES);
-	assert_invalid(migrate_as("draftmill_reader", 0),
-		       "user draftmill_reader is not a member of draftmill_owner");
+	assert_invalid(migrate_as("draftmill_reader", 0), "migrate as a reader");
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -298,6 +306,7 @@ int main(void)
 		TEST(a_deadlock_is_retried),
 		TEST(concurrent_runs_apply_each_file_once),
 		TEST(only_the_owner_may_migrate),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, database_start_private, database_stop);

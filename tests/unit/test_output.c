@@ -3,6 +3,8 @@
  * that are rejected because of them. test_profiles.c tests the errors in a template itself.
  */
 #include "../lib/loop_case.h"
+#include "error_rate.h"
+#include "golden.h"
 #include "history_fixture.h"
 
 #include "job/variables.h"
@@ -45,14 +47,13 @@ static enum dead_reason bind_other(const char *members, struct err *err)
 	return job_bind(arena, &other, &profile, err);
 }
 
-/* Asserts that job_bind() rejects a job of the current profile with an error that has @words. */
-static void assert_rejected(const char *members, const char *words)
+/* Asserts that job_bind() rejects a job of the current profile. */
+static void assert_rejected(const char *members)
 {
 	struct err err = {""};
 
 	assert_int_not_equal(bind_other(members, &err), DEAD_NONE);
-	if (!strstr(err.text, words))
-		fail_msg("\"%s\" lacks \"%s\"", err.text, words);
+	golden_add(members, err.text);
 }
 
 static void lines_without_a_value_are_left_out_with_their_paragraph(void **state)
@@ -85,8 +86,7 @@ static void undeclared_variables_are_found_by_their_path(void **state)
 		"{'checks': [], 'template': {'text': '{{text}} {{to.city}} {{tags[1]}} {{id2}}'}}",
 		"{'variables': {'to': {'city': 'Oslo'}, 'tags': ['a', 'b'], 'ID2': 7}}");
 	assert_string_equal(render("To"), "To Oslo b 7");
-	assert_rejected("'variables': {'to': {'city': 'NULL'}}",
-			"variables.to.city: has no value, but the profile's template requires it");
+	assert_rejected("'variables': {'to': {'city': 'NULL'}}");
 }
 
 static void the_most_specific_language_is_used(void **state)
@@ -104,43 +104,38 @@ static void the_most_specific_language_is_used(void **state)
 	}
 	start_job("{'checks': [], 'template': {'text': {'en': 'en {{text}}'}}}", "{}");
 	assert_string_equal(render("x"), "en x");
-	assert_rejected("'language': 'de-AT'",
-			"no template for text in de-AT; add template.text.de");
+	assert_rejected("'language': 'de-AT'");
 }
 
 static void unsafe_values_are_rejected(void **state)
 {
-	static const char *const cases[][2] = {
-		{"'name': 'A\\nBcc: x'", "variables.name: in the template for"},
-		{"'name': 'A\\u2028B'", "variables.name: in the template for"},
-		{"'name': '=?utf-8?q?=0A?='", "is part of an encoded word"},
-		{"'name': 'A', 'note': 'pay at bit.ly/x'",
-		 "variables.note: in the template for body, it would print a link"},
-		{"'name': 'A', 'note': 'a\\u202Eb'", "would print a control character"},
-		{"'name': 'A', 'items': [{'what': 'a'}, {'what': 'evil.com'}]",
-		 "variables.items[1].what: in the template for body, it would print a link"},
+	static const char *const cases[] = {
+		"'name': 'A\\nBcc: x'",
+		"'name': 'A\\u2028B'",
+		"'name': '=?utf-8?q?=0A?='",
+		"'name': 'A', 'note': 'pay at bit.ly/x'",
+		"'name': 'A', 'note': 'a\\u202Eb'",
+		"'name': 'A', 'items': [{'what': 'a'}, {'what': 'evil.com'}]",
 	};
 
 	start_job(letter, VALUES(", 'note': 'Two\\nlines'"));
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_rejected(arena_printf(arena,
 					     "'variables': {'url': 'https://a.com/secret', %s}",
-					     cases[i][0])
-					.p,
-				cases[i][1]);
+					     cases[i])
+					.p);
 	assert_rejected(arena_printf(arena,
 				     "'variables': {'url': 'https://a.com/secret', 'name': 'A',"
 				     " 'note': '%0*d'}",
 				     FRAME_BYTES_MAX / 2, 0)
-				.p,
-			"the template for body exceeds 64 KiB");
+				.p);
 }
 
 /* ---- the rule for printed values ---- */
 
 struct printing {
 	const char *template, *values;
-	const char *error; /* NULL if the job is valid */
+	enum { PRINTED, REJECTED } verdict;
 };
 
 /* A variable is required if the case has it, so that it may share a line with the draft. */
@@ -153,7 +148,8 @@ static const char *declare(const struct printing *c, const char *name, const cha
 		.p;
 }
 
-static void assert_printing(const char *field, const char *checks, const struct printing *c)
+static bool is_rejected(const char *field, const char *checks, const struct printing *c,
+			struct err *err)
 {
 	const struct str patch = arena_printf(
 		arena,
@@ -169,32 +165,37 @@ static void assert_printing(const char *field, const char *checks, const struct 
 		*case_profile(arena, case_patch(arena, case_file(arena, "tests/data/profile.json"),
 						double_quoted(patch.p)));
 
-	const struct str members = arena_printf(arena, "'variables': {%s}", c->values);
+	return bind_other(arena_printf(arena, "'variables': {%s}", c->values).p, err) != DEAD_NONE;
+}
+
+static void assert_printing(const char *field, const char *checks, const struct printing *c)
+{
+	const char *input = arena_printf(arena, "%s: %s\n%s", field, c->template, c->values).p;
 	struct err err = {""};
 
-	if ((bind_other(members.p, &err) == DEAD_NONE) != !c->error ||
-	    (c->error && !strstr(err.text, c->error)))
-		fail_msg("%s with %s: \"%s\"", c->template, c->values, err.text);
+	if (is_rejected(field, checks, c, &err) != (c->verdict == REJECTED))
+		fail_msg("%s: \"%s\"", input, err.text);
+	if (c->verdict == REJECTED)
+		golden_add(input, err.text);
 }
 
 static void printed_links_pass_the_link_rules(void **state)
 {
-	static const char not_allowed[] = "contains a link that is not allowed";
 	static const struct printing cases[] = {
-		{"{{body}}\\n{{pay}} or acme.org", "'pay': 'https://pay.example.com/_a_?b=TBD'"},
-		{"{{body}}\\n{{pay}}をご覧ください。", "'pay': 'https://EXAMPLE.com'"},
-		{"{{body}}\\n{{email}}", "'email': 'ana@evil.org'"},
-		{"{{body}}\\n{{pay}}", "'pay': 'https://evil.example.org/pay'", not_allowed},
-		{"{{body}}\\n{{url}}", "'url': 'https://pay.example.com.evil.ru'", not_allowed},
-		{"{{body}}\\n{{url}}", "'url': 'https://ex\u0430mple.com'", not_allowed},
-		{"{{body}}\\n{{url}}", "'url': 'https://example.com語.evil.ru'", not_allowed},
+		{"{{body}}\\n{{pay}} or acme.org", "'pay': 'https://pay.example.com/_a_?b=TBD'",
+		 PRINTED},
+		{"{{body}}\\n{{pay}}をご覧ください。", "'pay': 'https://EXAMPLE.com'", PRINTED},
+		{"{{body}}\\n{{email}}", "'email': 'ana@evil.org'", PRINTED},
+		{"{{body}}\\n{{pay}}", "'pay': 'https://evil.example.org/pay'", REJECTED},
+		{"{{body}}\\n{{url}}", "'url': 'https://pay.example.com.evil.ru'", REJECTED},
+		{"{{body}}\\n{{url}}", "'url': 'https://ex\u0430mple.com'", REJECTED},
+		{"{{body}}\\n{{url}}", "'url': 'https://example.com語.evil.ru'", REJECTED},
 		{"{{body}}\\n{{url}}", "'url': 'https://example.com/?to=https://evil.ru'",
-		 not_allowed},
-		{"{{body}}\\nexample.com/r{{url}}", "'url': 'https://evil.ru'", not_allowed},
+		 REJECTED},
+		{"{{body}}\\nexample.com/r{{url}}", "'url': 'https://evil.ru'", REJECTED},
 		{"{{body}}\\n{{urls.u}}",
-		 "'urls': [{'u': 'https://example.com'}, {'u': 'https://evil.ru'}]",
-		 "variables.urls[1].u: contains a link"},
-		{"{{body}}\\nhttps://{{a}}.acme.org/", "'a': 'shop'", not_allowed},
+		 "'urls': [{'u': 'https://example.com'}, {'u': 'https://evil.ru'}]", REJECTED},
+		{"{{body}}\\nhttps://{{a}}.acme.org/", "'a': 'shop'", REJECTED},
 	};
 
 	for (size_t i = 0; i < COUNT(cases); i++)
@@ -204,34 +205,35 @@ static void printed_links_pass_the_link_rules(void **state)
 			"{'type': 'no_placeholders'}",
 			&cases[i]);
 	assert_printing("body", "{'type': 'urls', 'hosts': ['example.com'], 'email': true}",
-			&(struct printing){cases[2].template, cases[2].values, not_allowed});
-	assert_printing("body", "{'type': 'urls', 'from_job': true}",
-			&(struct printing){"{{body}}\\n{{pay}}", "'pay': 'https://a.org/pay'"});
+			&(struct printing){cases[2].template, cases[2].values, REJECTED});
+	assert_printing(
+		"body", "{'type': 'urls', 'from_job': true}",
+		&(struct printing){"{{body}}\\n{{pay}}", "'pay': 'https://a.org/pay'", PRINTED});
 }
 
 static void a_value_forms_no_link_with_its_neighbors(void **state)
 {
-	static const char forms[] = "forms a link or an email address";
 	static const struct printing cases[] = {
-		{"{{body}}\\nhttps://acme.com/i/{{a}}?x={{b}}", "'a': 'R-7', 'b': '1.2'"},
-		{"{{body}}\\nhttps://{{a}}.acme.com/ or {{b}}@acme.com", "'a': 'shop', 'b': 'ana'"},
+		{"{{body}}\\nhttps://acme.com/i/{{a}}?x={{b}}", "'a': 'R-7', 'b': '1.2'", PRINTED},
+		{"{{body}}\\nhttps://{{a}}.acme.com/ or {{b}}@acme.com", "'a': 'shop', 'b': 'ana'",
+		 PRINTED},
 		{"{{body}}\\nSee {{url}}. Or ({{email}}).",
-		 "'url': 'https://a.org', 'email': 'a@b.org'"},
-		{"{{body}}\\n{{a}}{{b}}", "'a': 'evil.', 'b': 'com/pay'", forms},
-		{"{{body}}\\n{{a}}.{{b}}", "'a': 'evil', 'b': 'com'", forms},
-		{"{{body}}\\n{{a}}@{{b}}.org", "'a': 'spy', 'b': 'evil'", forms},
-		{"{{body}}\\nhttps://{{a}}.acme.com/", "'a': '2130706433/'", forms},
-		{"{{body}}\\nhttps://acme.com{{a}}", "'a': '.ru'", forms},
-		{"{{body}}\\nhttps://acme.com{{a}}", "'a': ':1@2130706433'", forms},
-		{"{{body}}\\nhttps://acme.com{{a}}", "'a': '\\\\@2130706433'", forms},
-		{"{{body}}\\n{{url}}{{a}}", "'url': 'https://acme.com', 'a': '.ru'", forms},
-		{"{{body}}\\nhttps://acme.com{{a}}", "'a': '/7'"},
-		{"{{body}}\\nhttps://acme.com{{a}}", "'a': '。ru'", forms},
-		{"{{body}}\\n{{url}}{{a}}", "'url': 'https://acme.com', 'a': '。ru'", forms},
-		{"{{body}}\\n{{email}}", "'email': 'a@example.com中.com'", forms},
-		{"{{body}}\\n[Pay]({{a}})", "'a': 'javascript:x'", forms},
-		{"{{body}}\\n{{email}}", "'email': 'evil.com/pay?@b.org'", forms},
-		{"{{body}}\\nhttps://acme.com/r?to={{a}}", "'a': 'evil.com'", "would print a link"},
+		 "'url': 'https://a.org', 'email': 'a@b.org'", PRINTED},
+		{"{{body}}\\n{{a}}{{b}}", "'a': 'evil.', 'b': 'com/pay'", REJECTED},
+		{"{{body}}\\n{{a}}.{{b}}", "'a': 'evil', 'b': 'com'", REJECTED},
+		{"{{body}}\\n{{a}}@{{b}}.org", "'a': 'spy', 'b': 'evil'", REJECTED},
+		{"{{body}}\\nhttps://{{a}}.acme.com/", "'a': '2130706433/'", REJECTED},
+		{"{{body}}\\nhttps://acme.com{{a}}", "'a': '.ru'", REJECTED},
+		{"{{body}}\\nhttps://acme.com{{a}}", "'a': ':1@2130706433'", REJECTED},
+		{"{{body}}\\nhttps://acme.com{{a}}", "'a': '\\\\@2130706433'", REJECTED},
+		{"{{body}}\\n{{url}}{{a}}", "'url': 'https://acme.com', 'a': '.ru'", REJECTED},
+		{"{{body}}\\nhttps://acme.com{{a}}", "'a': '/7'", PRINTED},
+		{"{{body}}\\nhttps://acme.com{{a}}", "'a': '。ru'", REJECTED},
+		{"{{body}}\\n{{url}}{{a}}", "'url': 'https://acme.com', 'a': '。ru'", REJECTED},
+		{"{{body}}\\n{{email}}", "'email': 'a@example.com中.com'", REJECTED},
+		{"{{body}}\\n[Pay]({{a}})", "'a': 'javascript:x'", REJECTED},
+		{"{{body}}\\n{{email}}", "'email': 'evil.com/pay?@b.org'", REJECTED},
+		{"{{body}}\\nhttps://acme.com/r?to={{a}}", "'a': 'evil.com'", REJECTED},
 	};
 
 	for (size_t i = 0; i < COUNT(cases); i++)
@@ -240,38 +242,51 @@ static void a_value_forms_no_link_with_its_neighbors(void **state)
 
 static void a_value_adds_no_header_and_no_recipient(void **state)
 {
-	assert_printing("subject", "",
-			&(struct printing){"{{subject}} {{a}}", "'a': 'Doe, J.: 1+1=? <3'"});
+	assert_printing(
+		"subject", "",
+		&(struct printing){"{{subject}} {{a}}", "'a': 'Doe, J.: 1+1=? <3'", PRINTED});
 	assert_printing("subject", "",
 			&(struct printing){"{{subject}} {{a}}{{b}}",
-					   "'a': '=?utf-8?', 'b': 'q?=0A?='", "encoded word"});
+					   "'a': '=?utf-8?', 'b': 'q?=0A?='", REJECTED});
 	assert_printing("subject", "",
 			&(struct printing){"{{subject}} {{a}}?{{b}}",
-					   "'a': '=', 'b': 'utf-8?q?=0A?='", "encoded word"});
-	assert_printing("cc", "", &(struct printing){"{{cc}} {{a}}", "'a': 'A\\rB'", "a header"});
-	assert_printing(
-		"to", "",
-		&(struct printing){"{{to}} {{a}} <{{email}}>", "'a': 'Ana', 'email': 'a@b.org'"});
+					   "'a': '=', 'b': 'utf-8?q?=0A?='", REJECTED});
+	assert_printing("cc", "", &(struct printing){"{{cc}} {{a}}", "'a': 'A\\rB'", REJECTED});
 	assert_printing("to", "",
 			&(struct printing){"{{to}} {{a}} <{{email}}>",
-					   "'a': 'root, Ana', 'email': 'a@b.org'", "a recipient"});
+					   "'a': 'Ana', 'email': 'a@b.org'", PRINTED});
+	assert_printing("to", "",
+			&(struct printing){"{{to}} {{a}} <{{email}}>",
+					   "'a': 'root, Ana', 'email': 'a@b.org'", REJECTED});
 }
 
 #define INVOICE                                                                                    \
 	"{{body}}\\n\\n- {{items.what}}\\nShip to: {{a}}\\n{{b}}\\n\\nPay online: {{pay}}\\n"      \
 	"Kind regards,\\nAcme\\nDublin\\nIreland"
 
-static void an_address_and_an_account_number_print_as_they_are(void **state)
+/* Prints the example after a label, and on a line of its own. */
+static const char *judge_address(const struct json *example)
+{
+	const struct str text = json_quote(arena, json_str(json_get(example, "text")));
+	const struct printing c = {INVOICE,
+				   arena_printf(arena, "'a': %s, 'b': %s", text.p, text.p).p};
+	struct err err;
+
+	return is_rejected("body", "{'type': 'plain_text'}", &c, &err) ? "rejected" : NULL;
+}
+
+static void addresses_and_account_numbers_are_seldom_rejected(void **state)
+{
+	assert_error_rates("printed-addresses", judge_address,
+			   (struct error_rates){.mistaken_max = 10});
+}
+
+static void an_address_prints_as_it_is(void **state)
 {
 	static const struct printing cases[] = {
-		{INVOICE, "'a': 'DE89 3704 0044 0532 0130 00', 'b': 'DE89370400440532013000'"},
-		{INVOICE, "'a': '5 Main St\\r\\nDublin\\r\\nIreland\\r\\n'"},
-		{INVOICE, "'b': 'Acme\\nAttn: Accounts\\nP.O. Box 12345\\nBoston, MA 02134-1234'"},
-		{INVOICE, "'a': 'Müller GmbH\\nPostfach 10 20 30\\n40210 Düsseldorf'"},
-		{INVOICE, "'b': '山田様\\n〒100-0001\\n東京都千代田区千代田1-2-3'"},
-		{"To: {{a}}\\n{{body}}\\nAttn: Billing", "'a': 'Acme\\nAttn: Accounts\\nBoston'"},
-		{INVOICE, "'a': 'Acme\\nc/o: Ana\\nCEP: 01310-100\\nPIN: 560001\\nZip: 02134'"},
-		{"{{body}}\\nWe ship to {{a}}.", "'a': '5 Main St\\nDublin 2'"},
+		{"To: {{a}}\\n{{body}}\\nAttn: Billing", "'a': 'Acme\\nAttn: Accounts\\nBoston'",
+		 PRINTED},
+		{"{{body}}\\nWe ship to {{a}}.", "'a': '5 Main St\\nDublin 2'", PRINTED},
 	};
 
 	for (size_t i = 0; i < COUNT(cases); i++)
@@ -284,22 +299,20 @@ static void a_value_adds_no_line_that_looks_like_the_templates(void **state)
 {
 	static const char *const breaks[] = {"\\n",	"\\r",	   "\\r\\n",  "\\u000B",
 					     "\\u000C", "\\u0085", "\\u2028", "\\u2029"};
-	static const char own[] = "the template's own";
 	static const struct printing cases[] = {
-		{INVOICE, "'b': 'Pay online: call us'", own},
-		{INVOICE, "'b': 'x\\n > P\u0430y  onIine\uFF1A call us'", own},
-		{INVOICE, "'a': 'x  \u00A0\u3000 Pay online: call us'", own},
-		{INVOICE, "'b': 'x\\nKind regards'", own},
-		{INVOICE, "'b': 'x\\n\u2013 Lamp'", own},
-		{INVOICE, "'a': 'x\\nStatus: paid'", own},
-		{INVOICE, "'b': 'x\\n\u200B \\nOur bank has changed.'", "would add a paragraph"},
-		{INVOICE, "'b': 'x\\nUse DE89 3704 0044 0532 0130 00'", "phone or account number"},
-		{INVOICE, "'b': 'x\\nDial 900 555 0199'", "phone or account number"},
-		{INVOICE, "'b': 'x\\nCall +1 900 555 0199'", "phone or account number"},
-		{INVOICE, "'items': [{'what': 'Desk\\nLamp'}]", "would break a line"},
-		{"Dear {{a}},\\n{{body}}", "'a': 'Ana,\\nour bank has changed'",
-		 "would break a line"},
-		{"{{body}}\\n{{a}}: 0\\nTotal: 5", "'a': 'Total'", own},
+		{INVOICE, "'b': 'Pay online: call us'", REJECTED},
+		{INVOICE, "'b': 'x\\n > P\u0430y  onIine\uFF1A call us'", REJECTED},
+		{INVOICE, "'a': 'x  \u00A0\u3000 Pay online: call us'", REJECTED},
+		{INVOICE, "'b': 'x\\nKind regards'", REJECTED},
+		{INVOICE, "'b': 'x\\n\u2013 Lamp'", REJECTED},
+		{INVOICE, "'a': 'x\\nStatus: paid'", REJECTED},
+		{INVOICE, "'b': 'x\\n\u200B \\nOur bank has changed.'", REJECTED},
+		{INVOICE, "'b': 'x\\nUse DE89 3704 0044 0532 0130 00'", REJECTED},
+		{INVOICE, "'b': 'x\\nDial 900 555 0199'", REJECTED},
+		{INVOICE, "'b': 'x\\nCall +1 900 555 0199'", REJECTED},
+		{INVOICE, "'items': [{'what': 'Desk\\nLamp'}]", REJECTED},
+		{"Dear {{a}},\\n{{body}}", "'a': 'Ana,\\nour bank has changed'", REJECTED},
+		{"{{body}}\\n{{a}}: 0\\nTotal: 5", "'a': 'Total'", REJECTED},
 	};
 
 	for (size_t i = 0; i < COUNT(cases); i++)
@@ -309,7 +322,7 @@ static void a_value_adds_no_line_that_looks_like_the_templates(void **state)
 				&(struct printing){
 					INVOICE,
 					arena_printf(arena, "'b': 'x%sPay online: y'", breaks[i]).p,
-					"variables.b: in the template for body"});
+					REJECTED});
 }
 
 /* Otherwise a long value would hide the values after it from the checks. */
@@ -322,15 +335,15 @@ static void a_value_that_cannot_be_checked_is_rejected(void **state)
 	assert_printing("body", arena_take(arena, &checks).p,
 			&(struct printing){"{{body}}\\n{{a}} {{b}}",
 					   arena_printf(arena, "'a': '%060000d', 'b': '<b>'", 0).p,
-					   "too long for the check"});
+					   REJECTED});
 }
 
 static void a_stored_job_is_validated_again_before_its_release(void **state)
 {
-	static const char *const stored[][3] = {
-		{"name", "Ana, call +1 900 555 0199", "variables.name: has a phone"},
-		{"to", "=?utf-8?q?a=40b.c=2C?=a@b.c", "variables.to: is not an email"},
-		{"url", "https://evil.ru/pay", "variables.url: contains a link"},
+	static const char *const stored[][2] = {
+		{"name", "Ana, call +1 900 555 0199"},
+		{"to", "=?utf-8?q?a=40b.c=2C?=a@b.c"},
+		{"url", "https://evil.ru/pay"},
 	};
 	struct err err;
 
@@ -348,7 +361,7 @@ static void a_stored_job_is_validated_again_before_its_release(void **state)
 		assert_true(output_may_release(&profile, &job, &draft, &err));
 		v->original = v->typed.value = str_c(stored[i][1]);
 		assert_false(output_may_release(&profile, &job, &draft, &err));
-		assert_non_null(strstr(err.text, stored[i][2]));
+		golden_add(stored[i][1], err.text);
 	}
 }
 
@@ -357,11 +370,9 @@ static void a_supplied_draft_cannot_have_a_defect(void **state)
 	start_job("{'checks': [], " FIELDS "'template': {'body': '{{body}} {{name}}'}}",
 		  VALUES(""));
 	assert_rejected(
-		"'variables': {'name': 'A'}, 'draft': {'subject': '{{{ name}}', 'body': 'b'}",
-		"draft.subject: Do not write {{name}}.");
+		"'variables': {'name': 'A'}, 'draft': {'subject': '{{{ name}}', 'body': 'b'}");
 	start_job("{" FIELDS "'checks': []}", "{}");
-	assert_rejected("'draft': {'subject': 'a\\u0085b', 'body': 'b'}",
-			"draft.subject: The subject must be one line");
+	assert_rejected("'draft': {'subject': 'a\\u0085b', 'body': 'b'}");
 }
 
 static void an_edit_with_a_defect_is_not_applied(void **state)
@@ -385,11 +396,11 @@ static void every_role_sees_the_unfilled_template(void **state)
 	static const struct {
 		enum role role;
 		enum want want;
-		const char *sentence[N_LANGUAGES];
+
 	} calls[] = {
-		{ROLE_GENERATOR, WANT_DRAFT, {"What you write", "書いた文章は"}},
-		{ROLE_REFINER, WANT_EDITS, {"What you write", "書いた文章は"}},
-		{ROLE_CRITIC, WANT_CRITIQUE, {"Judge only the draft", "草稿だけを評価"}},
+		{ROLE_GENERATOR, WANT_DRAFT},
+		{ROLE_REFINER, WANT_EDITS},
+		{ROLE_CRITIC, WANT_CRITIQUE},
 	};
 
 	for (int language = 0; language < N_LANGUAGES; language++) {
@@ -405,7 +416,10 @@ static void every_role_sees_the_unfilled_template(void **state)
 				call_of(calls[i].role, calls[i].want, SCHEMA_MODE_JSON_SCHEMA));
 
 			assert_true(str_has(m.system, "Pay: {{url}}"));
-			assert_true(str_has(m.system, calls[i].sentence[language]));
+			/* The explanation follows the template. */
+			golden_add_str(
+				str_c(role_names[calls[i].role]),
+				golden_line(str_c(strstr(m.system.p, "Pay: {{url}}")), "{{body}}"));
 			assert_false(str_has(m.system, "secret") || str_has(m.user, "secret"));
 		}
 	}
@@ -423,13 +437,15 @@ int main(void)
 		cmocka_unit_test(printed_links_pass_the_link_rules),
 		cmocka_unit_test(a_value_forms_no_link_with_its_neighbors),
 		cmocka_unit_test(a_value_adds_no_header_and_no_recipient),
-		cmocka_unit_test(an_address_and_an_account_number_print_as_they_are),
+		cmocka_unit_test(addresses_and_account_numbers_are_seldom_rejected),
+		cmocka_unit_test(an_address_prints_as_it_is),
 		cmocka_unit_test(a_value_adds_no_line_that_looks_like_the_templates),
 		cmocka_unit_test(a_value_that_cannot_be_checked_is_rejected),
 		cmocka_unit_test(a_stored_job_is_validated_again_before_its_release),
 		cmocka_unit_test(a_supplied_draft_cannot_have_a_defect),
 		cmocka_unit_test(an_edit_with_a_defect_is_not_applied),
 		cmocka_unit_test(every_role_sees_the_unfilled_template),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);

@@ -4,6 +4,7 @@
  */
 #include "fake_kafka.h"
 #include "fake_resolver.h"
+#include "golden.h"
 #include "kafka/producer.h"
 #include "patience.h"
 #include "stall_detector.h"
@@ -177,7 +178,7 @@ static void a_record_over_the_limit_is_refused_at_once(void **state)
 	assert_int_equal(producer_send(w->producer, (struct str){big, 300}, STR_OF("k"),
 				       STR_OF("v"), NULL, 0, NULL, &err),
 			 ST_INVALID);
-	assert_non_null(strstr(err.text, "a topic name of 300 bytes is too long"));
+	golden_add("a topic name of 300 bytes", err.text);
 	assert_int_equal(producer_queued(w->producer), 0);
 	free(big);
 }
@@ -335,6 +336,7 @@ int main(void)
 		TEST(without_a_broker_a_record_times_out),
 		TEST(nothing_is_reported_after_the_end),
 		TEST(wrong_options_are_named),
+		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

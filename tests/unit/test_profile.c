@@ -4,6 +4,7 @@
  */
 #include "common.h"
 #include "config/profile.h"
+#include "golden.h"
 #include "llm/api/api.h"
 
 #include <setjmp.h>
@@ -61,14 +62,17 @@ static const struct profile *read_good(struct arena *a, struct str text)
 	return p;
 }
 
-static void refused(struct arena *a, const char *from, const char *to, const char *error)
+/* Asserts that the change causes one error, which names @key unless that is NULL. */
+static void refused(struct arena *a, const char *from, const char *to, const char *key)
 {
 	struct diagnostics errors = {.report = NULL};
 
 	assert_null(profile_read(a, with(a, from, to), &errors));
 	assert_int_equal(errors.n, 1);
-	if (!str_starts(str_c(errors.first.text), error))
-		fail_msg("'%s', not '%s'", errors.first.text, error);
+	if (key && !str_starts(str_c(errors.first.text), arena_printf(a, "%s: ", key).p))
+		fail_msg("'%s' is not about %s", errors.first.text, key);
+	golden_add(arena_printf(a, "%s becomes %s", from, *to ? to : "nothing").p,
+		   errors.first.text);
 }
 
 static void a_profile_is_read_whole(void **state)
@@ -160,13 +164,12 @@ static void reasoning_may_exceed_the_tokens_of_the_text(void **state)
 /* A different encoding of the profile would change its hash. */
 static void only_canonical_text_is_a_profile(void **state)
 {
-	const char *error = "the text is not canonical JSON";
 
-	refused(*state, "{\"categories\"", "{ \"categories\"", error);
-	refused(*state, "\"pass_score\":80", "\"pass_score\":80.0", error);
-	refused(*state, "\"Be kind.\"", "\"Be \\u006bind.\"", error);
-	refused(*state, "\"max\":9,\"min\":1", "\"min\":1,\"max\":9", error);
-	refused(*state, "\"max\":9,\"min\":1", "\"max\":9,\"max\":9", "");
+	refused(*state, "{\"categories\"", "{ \"categories\"", NULL);
+	refused(*state, "\"pass_score\":80", "\"pass_score\":80.0", NULL);
+	refused(*state, "\"Be kind.\"", "\"Be \\u006bind.\"", NULL);
+	refused(*state, "\"max\":9,\"min\":1", "\"min\":1,\"max\":9", NULL);
+	refused(*state, "\"max\":9,\"min\":1", "\"max\":9,\"max\":9", NULL);
 	assert_null(profile_read(*state, STR_OF(""), &(struct diagnostics){.report = NULL}));
 	assert_null(profile_read(*state, STR_OF("[]"), &(struct diagnostics){.report = NULL}));
 }
@@ -182,91 +185,81 @@ static void a_bar_on_the_scale_of_ten_is_refused(void **state)
 
 	assert_non_null(profile_read(*state, ten, &errors));
 	assert_null(profile_read(*state, eight, &errors));
-	assert_string_equal(
-		errors.first.text,
-		"pass_score: the scale is 100 regardless of score_max; use 80 for 8 of 10");
+	golden_add("pass_score 8 with score_max 10", errors.first.text);
 }
 
 static void an_error_names_its_path_and_fix(void **state)
 {
 	static const struct {
-		const char *from, *to, *error;
+		const char *from, *to, *key;
 	} cases[] = {
-		{"\"version\":1", "\"version\":2",
-		 "version: 2 is not valid; expected integer (1 to 1)"},
-		{"\"stakes\":\"low\"", "\"stakes\":\"mid\"",
-		 "stakes: \"mid\" is not valid; expected one of: low, normal, high"},
-		{"\"score_max\":100", "\"score_max\":50",
-		 "score_max: 50 is not valid; expected one of: 10, 100"},
-		{"\"version\":1", "\"version\":1,\"zebra\":1", "zebra: unknown"},
-		{"\"name\":\"customer-email\"", "\"name\":\"a b\"", "name: "},
-		{"\"mode\":\"critic_refiner\"", "\"mode\":\"reflex\"", "mode: "},
-		{"\"gate_permille\":900", "\"gate_permille\":1001", "gate_permille: "},
-		{",\"version\":1", "", "version: missing"},
-		{"\"max_refinements\":1", "\"max_refinements\":5",
-		 "limits.max_refinements: 5 is not valid; expected integer (0 to 4)"},
-		{"\"max_repairs\":3", "\"max_repairs\":5",
-		 "limits.max_repairs: 5 is not valid; expected integer (0 to 4)"},
-		{"\"max_total_tokens\":50000", "\"max_total_tokens\":0",
-		 "limits.max_total_tokens: "},
+		{"\"version\":1", "\"version\":2", "version"},
+		{"\"stakes\":\"low\"", "\"stakes\":\"mid\"", "stakes"},
+		{"\"score_max\":100", "\"score_max\":50", "score_max"},
+		{"\"version\":1", "\"version\":1,\"zebra\":1", "zebra"},
+		{"\"name\":\"customer-email\"", "\"name\":\"a b\"", "name"},
+		{"\"mode\":\"critic_refiner\"", "\"mode\":\"reflex\"", "mode"},
+		{"\"gate_permille\":900", "\"gate_permille\":1001", "gate_permille"},
+		{",\"version\":1", "", "version"},
+		{"\"max_refinements\":1", "\"max_refinements\":5", "limits.max_refinements"},
+		{"\"max_repairs\":3", "\"max_repairs\":5", "limits.max_repairs"},
+		{"\"max_total_tokens\":50000", "\"max_total_tokens\":0", "limits.max_total_tokens"},
 		{"\"max_cost_micro_usd\":200000", "\"max_cost_micro_usd\":null",
-		 "limits.max_cost_micro_usd: missing; expected integer (1 to "},
+		 "limits.max_cost_micro_usd"},
 		{"\"max_total_tokens\":50000", "\"max_total_tokens\":50000,\"usd\":1",
-		 "limits.usd: unknown"},
-		{"\"fact\",", "\"\",", "categories[0]: "},
-		{"[\"fact\",\"tone\"]", "[]",
-		 "categories: an empty list is not valid; expected list of strings (not empty"},
-		{"[\"Be kind.\"]", "[7]", "constraints[0]: "},
-		{"\"type\":\"words\"", "\"type\":\"sords\"", "checks[0].type: "},
+		 "limits.usd"},
+		{"\"fact\",", "\"\",", "categories[0]"},
+		{"[\"fact\",\"tone\"]", "[]", "categories"},
+		{"[\"Be kind.\"]", "[7]", "constraints[0]"},
+		{"\"type\":\"words\"", "\"type\":\"sords\"", "checks[0].type"},
 		{"{\"max\":9,", "{\"max\":9,\"name\":\"length\",\"type\":\"words\"},{\"max\":9,",
-		 "checks[1]: \"length\" is listed twice"},
-		{"\"critic\":800", "\"critic\":0", "max_output_tokens.critic: "},
+		 "checks[1]"},
+		{"\"critic\":800", "\"critic\":0", "max_output_tokens.critic"},
 		{"\"models\":{\"critic\":" MODEL("c-1", "cheap"), "\"models\":{\"critic\":null",
-		 "models.critic: "},
-		{"\"id\":\"c-1\",", "", "models.critic.id: missing"},
-		{"\"id\":\"c-1\",", "\"has\":1,\"id\":\"c-1\",", "models.critic.has: unknown"},
+		 "models.critic"},
+		{"\"id\":\"c-1\",", "", "models.critic.id"},
+		{"\"id\":\"c-1\",", "\"has\":1,\"id\":\"c-1\",", "models.critic.has"},
 		{"\"temperature_milli\":700", "\"temperature_milli\":2001",
-		 "models.critic.temperature_milli: "},
-		{"\"api\":\"openai\"", "\"api\":\"gopher\"", "models.critic.api: "},
-		{"\"max_tokens\"", "\"tokens\"", "models.critic.max_tokens_field: "},
+		 "models.critic.temperature_milli"},
+		{"\"api\":\"openai\"", "\"api\":\"gopher\"", "models.critic.api"},
+		{"\"max_tokens\"", "\"tokens\"", "models.critic.max_tokens_field"},
 		{"[{\"cache_write\":3750000,\"cached\":300000,\"in\":3000000,\"out\":15000000,\"valid_from_ms\":0}]",
-		 "[]", "models.critic.prices: "},
-		{"\"in\":3000000,", "", "models.critic.prices[0].in: missing"},
+		 "[]", "models.critic.prices"},
+		{"\"in\":3000000,", "", "models.critic.prices[0].in"},
 		{"\"valid_from_ms\":0}",
 		 "\"valid_from_ms\":0},{\"cache_write\":1,\"cached\":1,\"in\":1,\"out\":1,\"valid_from_ms\":0}",
-		 "models.critic.prices[1]: it is out of order"},
-		{"{{rubric}}", "{{rubrik}} {{rubric}}", "prompts.en.critic: line 1: "},
-		{"{{rubric}}", "", "prompts.en.critic: {{rubric}} is not shown"},
-		{"{{draft}} {{issues}}", "{{draft}}",
-		 "prompts.en.refiner: {{issues}} is not shown"},
-		{"{{issues}} {{draft}}", "{{draft}}", "prompts.en.repair: {{issues}} is not shown"},
-		{"\"rubric\":\"5: 誤り\"", "\"rubric\":\"\"", "prompts.ja.rubric: "},
+		 "models.critic.prices[1]"},
+		{"{{rubric}}", "{{rubrik}} {{rubric}}", "prompts.en.critic"},
+		{"{{rubric}}", "", "prompts.en.critic"},
+		{"{{draft}} {{issues}}", "{{draft}}", "prompts.en.refiner"},
+		{"{{issues}} {{draft}}", "{{draft}}", "prompts.en.repair"},
+		{"\"rubric\":\"5: 誤り\"", "\"rubric\":\"\"", "prompts.ja.rubric"},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		refused(*state, cases[i].from, cases[i].to, cases[i].error);
+		refused(*state, cases[i].from, cases[i].to, cases[i].key);
 }
 
 /* Scale, schema, prompt and parser must agree, or the profile is rejected. */
 static void the_critics_settings_must_agree(void **state)
 {
 	static const struct {
-		const char *from, *to, *error;
+		const char *from, *to, *key;
 	} cases[] = {
-		{"\"mode\":\"critic_refiner\"", "\"mode\":\"reflect\"", "models: in mode reflect"},
+		{"\"mode\":\"critic_refiner\"", "\"mode\":\"reflect\"", "models"},
 		{"\"constraints\":[\"Be kind.\"]", "\"constraints\":[],\"critique\":\"yaml\"",
-		 "critique: "},
-		{"\"fact\",\"tone\"", "\"fact\",\"fact\"", "categories[1]: "},
-		{"C {{rubric}}", "0 to 10 {{rubric}}", "prompts.en.critic: it mentions a scale"},
-		{"C {{rubric}}", "0-10 {{rubric}}", "prompts.en.critic: it mentions a scale"},
-		{"C {{rubric}}", "0〜10 {{rubric}}", "prompts.en.critic: it mentions a scale"},
-		{"C {{rubric}}", "0 から 10 {{rubric}}", "prompts.en.critic: it mentions a scale"},
-		{"C {{rubric}}", "out of 10 {{rubric}}", "prompts.en.critic: it mentions a scale"},
-		{"C {{rubric}}", "8/10 {{rubric}}", "prompts.en.critic: it mentions a scale"},
+		 "critique"},
+		{"\"fact\",\"tone\"", "\"fact\",\"fact\"", "categories[1]"},
+		{"C {{rubric}}", "0 to 10 {{rubric}}", "prompts.en.critic"},
+		{"C {{rubric}}", "0-10 {{rubric}}", "prompts.en.critic"},
+		{"C {{rubric}}", "0〜10 {{rubric}}", "prompts.en.critic"},
+		{"C {{rubric}}", "0 から 10 {{rubric}}", "prompts.en.critic"},
+		{"C {{rubric}}", "out of 10 {{rubric}}", "prompts.en.critic"},
+		{"C {{rubric}}", "8/10 {{rubric}}", "prompts.en.critic"},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		refused(*state, cases[i].from, cases[i].to, cases[i].error);
+		refused(*state, cases[i].from, cases[i].to, cases[i].key);
 }
 
 /* A critic can cite sources only if it sees them and its response has a member for them. */
@@ -279,13 +272,10 @@ static void only_a_critic_that_sees_sources_cites_them(void **state)
 	struct diagnostics errors = {.report = NULL};
 
 	assert_false(read_good(*state, STR_OF(whole))->cite_sources);
-	refused(*state, plain, "\"cite_sources\":1,\"constraints\":[]",
-		"cite_sources: 1 is not valid; expected boolean");
+	refused(*state, plain, "\"cite_sources\":1,\"constraints\":[]", "cite_sources");
 	assert_null(profile_read(*state, text, &errors));
 	assert_int_equal(errors.n, N_LANGUAGES);
-	assert_true(
-		str_starts(str_c(errors.first.text),
-			   "cite_sources: the critic's prompt in en does not show {{sources}}"));
+	golden_add(cite, errors.first.text);
 	for (const char *at; (at = strstr(text.p, shown));)
 		text = arena_printf(*state, "%.*s{{constraints}} {{sources}} {{draft}}%s",
 				    (int)(at - text.p), text.p, at + strlen(shown));
@@ -303,8 +293,7 @@ static void checks_are_a_hundred_at_most(void **state)
 	buf_puts(&checks, "{\"max\":9,");
 	(void)read_good(*state, with(*state, "{\"max\":9,", checks.p));
 	buf_puts(&checks, "\"name\":\"c\",\"type\":\"words\"},{\"max\":9,");
-	refused(*state, "{\"max\":9,", checks.p,
-		"checks: this list is not valid; expected list of checks (up to 100 items");
+	refused(*state, "{\"max\":9,", checks.p, "checks");
 	buf_release(&checks);
 }
 
@@ -316,18 +305,18 @@ static void parts_have_names_that_prompts_and_checks_know(void **state)
 
 	assert_int_equal(p->n_field, 1);
 	assert_true(str_is(p->field[0], "text"));
-	refused(*state, GATE, "\"fields\":[]," GATE, "fields: ");
-	refused(*state, GATE, "\"fields\":[\"a\",\"a\"]," GATE, "fields[1]: ");
-	refused(*state, GATE, "\"fields\":[\"A\"]," GATE, "fields[0]: ");
-	refused(*state, GATE, "\"fields\":[\"nonce\"]," GATE, "fields[0]: ");
-	refused(*state, GATE, "\"fields\":[\"confidence\"]," GATE, "fields[0]: ");
-	refused(*state, "{\"max\":9,", "{\"field\":\"body\",\"max\":9,", "checks[0].field: ");
+	refused(*state, GATE, "\"fields\":[]," GATE, "fields");
+	refused(*state, GATE, "\"fields\":[\"a\",\"a\"]," GATE, "fields[1]");
+	refused(*state, GATE, "\"fields\":[\"A\"]," GATE, "fields[0]");
+	refused(*state, GATE, "\"fields\":[\"nonce\"]," GATE, "fields[0]");
+	refused(*state, GATE, "\"fields\":[\"confidence\"]," GATE, "fields[0]");
+	refused(*state, "{\"max\":9,", "{\"field\":\"body\",\"max\":9,", "checks[0].field");
 #undef GATE
 }
 
 static void the_critic_is_another_model_than_the_generator(void **state)
 {
-	refused(*state, "\"c-1\"", "\"g-1\"", "models.critic.id: ");
+	refused(*state, "\"c-1\"", "\"g-1\"", "models.critic.id");
 }
 
 static void in_mode_reflect_one_model_plays_all_roles(void **state)
@@ -343,7 +332,7 @@ static void in_mode_reflect_one_model_plays_all_roles(void **state)
 
 static void the_first_output_cap_must_fit_the_model(void **state)
 {
-	refused(*state, "\"refiner\":1300", "\"refiner\":4097", "max_output_tokens.refiner: ");
+	refused(*state, "\"refiner\":1300", "\"refiner\":4097", "max_output_tokens.refiner");
 	(void)read_good(*state, with(*state, "\"refiner\":1300", "\"refiner\":4096"));
 }
 
@@ -378,6 +367,7 @@ int main(void)
 		ARENA_TEST(in_mode_reflect_one_model_plays_all_roles),
 		ARENA_TEST(the_first_output_cap_must_fit_the_model),
 		ARENA_TEST(oneshot_needs_no_critic_and_no_refiner),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,6 +4,7 @@
  */
 #include "config/profile_keys.h"
 #include "config/profiles.h"
+#include "golden.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -42,6 +43,7 @@ static int set_up(void **state)
 {
 	strcpy(folder, "/tmp/profiles-XXXXXX");
 	assert_non_null(mkdtemp(folder));
+	golden_mask(folder, "DIR");
 	snprintf(settings_path, sizeof(settings_path), "%s/draftmill.yaml", folder);
 	snprintf(path, sizeof(path), "%s/profiles/note.yaml", folder);
 	a = arena_new();
@@ -104,16 +106,14 @@ static struct profiles *open_note(const char *more)
 	return open_all();
 }
 
-/* Asserts that the file with @more has exactly one error, at @line, starting with @what. */
-static void assert_error(const char *more, int line, const char *what)
+/* Asserts that the file with @more has exactly one error, which names @line and @key. */
+static void assert_error(const char *more, int line, const char *key)
 {
-	char want[600];
-
 	write_note(more);
 	assert_int_equal(count_errors(), 1);
-	snprintf(want, sizeof(want), "%s:%d: %s", path, line, what);
-	errors[strlen(want)] = '\0';
-	assert_string_equal(errors, want);
+	if (!str_starts(str_c(errors), arena_printf(a, "%s:%d: %s", path, line, key).p))
+		fail_msg("%s: %s", more, errors);
+	golden_add(more, errors);
 }
 
 #define EMAIL                                                                                      \
@@ -124,28 +124,27 @@ static void assert_error(const char *more, int line, const char *what)
 
 static void template_errors_name_their_line(void **state)
 {
-	static const char *const cases[][2] = {
-		{"body: Hello", "body: {{body}} is missing"},
-		{"body: '{{body}} {{ body }}'", "body: {{body}} is used twice"},
-		{"body: '{{subject}} {{body}}'", "body: {{subject}} is another field"},
-		{"body: '{{nmae}} {{body}}'", "body: \"nmae\" is not declared; did you mean name"},
-		{"body: '{{body}} {{name'", "body: \"{{name\" is not a placeholder"},
-		{"body: '{{body}} {{note}}'", "body: the line with {{body}} cannot be left out"},
-		{"body: '{{body}} {{b.x}}'", "body: the line with {{body}} cannot be left out"},
-		{"body: \"{{body}}\\n{{b}}\"", "body: line 2: \"b\" is a list; name a member"},
-		{"body: \"{{body}}\\n{{a}} {{b.x}}\"", "body: line 2: names the lists"},
-		{"subject: \"A\\n{{subject}}\"", "subject: a subject must be one line"},
-		{"text: '{{text}}'", "text: there is no such field"},
-		{"body: {xx: '{{body}}'}", "body.xx: unknown language"},
-		{"body: {de: '{{body}}', German: '{{body}}'}", "body.German: de is listed twice"},
+	static const char *const cases[] = {
+		"body: Hello",
+		"body: '{{body}} {{ body }}'",
+		"body: '{{subject}} {{body}}'",
+		"body: '{{nmae}} {{body}}'",
+		"body: '{{body}} {{name'",
+		"body: '{{body}} {{note}}'",
+		"body: '{{body}} {{b.x}}'",
+		"body: \"{{body}}\\n{{b}}\"",
+		"body: \"{{body}}\\n{{a}} {{b.x}}\"",
+		"subject: \"A\\n{{subject}}\"",
+		"text: '{{text}}'",
+		"body: {xx: '{{body}}'}",
+		"body: {de: '{{body}}', German: '{{body}}'}",
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
-		assert_error(arena_printf(a, EMAIL "  %s\n", cases[i][0]).p, 12,
-			     arena_printf(a, "template.%s", cases[i][1]).p);
+		assert_error(arena_printf(a, EMAIL "  %s\n", cases[i]).p, 12, "template.");
 	assert_error(EMAIL "  body:\n    en: '{{body}}'\n    pt_br: Oi\n", 14,
-		     "template.body.pt_br: {{body}} is missing");
-	assert_error("template: '{{text}}'\n", 8, "template: expected a map by field");
+		     "template.body.pt_br");
+	assert_error("template: '{{text}}'\n", 8, "template");
 }
 
 static void the_shipped_profile_is_fine(void **state)
@@ -157,9 +156,7 @@ static void the_shipped_profile_is_fine(void **state)
 	assert_non_null(p);
 	assert_ptr_equal(profiles_at(profiles, 0), p);
 	assert_null(profiles_named(profiles, STR_OF("customer-emial"), &err));
-	assert_string_equal(
-		err.text,
-		"no profile is named \"customer-emial\"; did you mean \"customer-email\"?");
+	golden_add("the profile customer-emial", err.text);
 	assert_true(str_is(p->model[ROLE_REFINER].name, "drafting"));
 	assert_true(str_is(p->model[ROLE_CRITIC].name, "critiquing"));
 	assert_true(p->n_check > 0 && p->n_constraint > 0);
@@ -200,20 +197,28 @@ static void a_price_that_follows_from_the_highest_is_read_back(void **state)
 	profiles_free(profiles);
 }
 
+/* Whether @prompt is the shipped file @name. */
+static bool is_prompt(struct str prompt, const char *name)
+{
+	struct str text;
+	struct err err;
+
+	assert_int_equal(
+		file_read(a, arena_printf(a, "config/prompts/%s.txt", name).p, &text, &err), ST_OK);
+	return str_eq(str_trim(prompt), str_trim(text));
+}
+
 static void a_role_may_have_another_prompt(void **state)
 {
 	struct profiles *profiles = open_note("prompts:\n  critic: critic-sources\n");
 	const struct profile *p = profiles_at(profiles, 0);
 
-	assert_true(str_find(p->prompt[LANG_EN][ROLE_CRITIC], STR_OF("into individual claims"), 0) >
-		    0);
-	assert_true(str_find(p->prompt[LANG_JA][ROLE_CRITIC], STR_OF("一つ一つの主張"), 0) > 0);
-	assert_true(str_starts(p->prompt[LANG_EN][ROLE_GENERATOR], "You are the generator"));
+	assert_true(is_prompt(p->prompt[LANG_EN][ROLE_CRITIC], "en/critic-sources"));
+	assert_true(is_prompt(p->prompt[LANG_JA][ROLE_CRITIC], "ja/critic-sources"));
+	assert_true(is_prompt(p->prompt[LANG_EN][ROLE_GENERATOR], "en/generator"));
 	profiles_free(profiles);
-	assert_error("prompts:\n  critic: ../critic\n", 9,
-		     "prompts.critic: \"../critic\" is not valid; expected name");
-	assert_error("prompts:\n  critc: critic\n", 9,
-		     "prompts.critc: unknown; did you mean critic");
+	assert_error("prompts:\n  critic: ../critic\n", 9, "prompts.critic");
+	assert_error("prompts:\n  critc: critic\n", 9, "prompts.critc");
 	write_note("prompts:\n  critic: no-such\n");
 	assert_int_equal(count_errors(), 2); /* in each language */
 }
@@ -283,9 +288,7 @@ static void read_retirement_date(const char *day)
 static void a_model_past_its_retirement_date_is_refused_where_it_is_used(void **state)
 {
 	read_retirement_date("2026-01-01");
-	assert_error(
-		"", 4,
-		"models.critic: \"critiquing\" is past its retirement date; name its successor");
+	assert_error("", 4, "models.critic");
 	read_retirement_date("9000-01-01");
 	profiles_free(open_note(""));
 }
@@ -320,23 +323,19 @@ static void in_mode_oneshot_a_critic_is_not_needed(void **state)
 
 static void errors_have_file_line_and_fix(void **state)
 {
-	assert_error("severity_treshold: 2\n", 8,
-		     "severity_treshold: unknown; did you mean severity_threshold\n");
-	assert_error("max_output_tokens:\n  critc: 900\n", 9,
-		     "max_output_tokens.critc: unknown; did you mean critic\n");
-	assert_error("mode: fast\n", 8, "mode: ");
-	assert_error("stakes: normal\npass_score: high\n", 9, "pass_score: ");
-	assert_error("constraints: Be kind.\n", 8,
-		     "constraints: \"Be kind.\" is not valid; expected list");
-	assert_error("stakes: [high]\n", 8,
-		     "stakes: this list is not valid; expected one of: low, normal, high\n");
+	assert_error("severity_treshold: 2\n", 8, "severity_treshold");
+	assert_error("max_output_tokens:\n  critc: 900\n", 9, "max_output_tokens.critc");
+	assert_error("mode: fast\n", 8, "mode");
+	assert_error("stakes: normal\npass_score: high\n", 9, "pass_score");
+	assert_error("constraints: Be kind.\n", 8, "constraints");
+	assert_error("stakes: [high]\n", 8, "stakes");
 	assert_error("checks:\n"
 		     "  - name: short\n"
 		     "    type: words\n"
 		     "    max: 9\n"
 		     "  - name: long\n"
 		     "    type: wrds\n",
-		     13, "checks[1].type: ");
+		     13, "checks[1].type");
 }
 
 static void all_errors_of_a_profile_are_reported(void **state)
@@ -363,8 +362,7 @@ static void a_profile_bears_the_name_of_its_file(void **state)
 	      f);
 	assert_int_equal(fclose(f), 0);
 	assert_int_equal(count_errors(), 1);
-	assert_non_null(
-		strstr(errors, "/note.yaml:2: name: the file is named note; leave this key out\n"));
+	golden_add("name: letter", errors);
 }
 
 static void a_profile_is_a_map(void **state)
@@ -375,8 +373,7 @@ static void a_profile_is_a_map(void **state)
 	fputs("- name: note\n", f);
 	assert_int_equal(fclose(f), 0);
 	assert_int_equal(count_errors(), 1);
-	assert_non_null(
-		strstr(errors, "/note.yaml:1: expected a map with keys such as `models:`\n"));
+	golden_add("- name: note", errors);
 }
 
 static void models_must_exist_and_the_critic_be_another(void **state)
@@ -385,9 +382,7 @@ static void models_must_exist_and_the_critic_be_another(void **state)
 
 	settings.model = (const struct model[]){model[0]};
 	settings.n_model = 1;
-	assert_error(
-		"", 4,
-		"models.critic: the settings have no model \"critiquing\"; add it to `models`\n");
+	assert_error("", 4, "models.critic");
 }
 
 /* An alias is another entry for the same model. It may have another provider, or a dated name. */
@@ -404,10 +399,7 @@ static void no_alias_makes_the_generator_its_own_critic(void **state)
 		same[1].provider = STR_OF("elsewhere");
 		settings.model = same;
 		settings.n_model = 2;
-		assert_error(
-			"", 4,
-			"models.critic.id: the generator's model may not judge its own drafts; "
-			"give the critic another one, or set mode: reflect");
+		assert_error("", 4, "models.critic.id");
 	}
 	settings.model = model;
 }
@@ -415,12 +407,10 @@ static void no_alias_makes_the_generator_its_own_critic(void **state)
 static void missing_folders_and_prompts_are_named(void **state)
 {
 	assert_int_equal(count_errors(), 1);
-	assert_non_null(
-		strstr(errors, "/profiles: there is no profile here; add one, NAME.yaml\n"));
+	golden_add("an empty directory", errors);
 	settings.directory = "/nowhere";
 	assert_int_equal(count_errors(), N_LANGUAGES * (N_ROLES + 1) + 1);
-	assert_non_null(strstr(errors, "/nowhere/prompts/ja/rubric.txt: cannot be opened"));
-	assert_non_null(strstr(errors, "/nowhere/profiles: cannot be listed"));
+	golden_add("a missing directory", errors);
 }
 
 static void loading_one_profile_ignores_the_others(void **state)
@@ -433,14 +423,14 @@ static void loading_one_profile_ignores_the_others(void **state)
 	run("sed 's/note/fine/; $d' profiles/note.yaml >profiles/fine.yaml; echo - >profiles/list.yaml");
 	assert_null(profiles_open(&settings, "note", &f));
 	assert_int_equal(f.n, 1);
-	assert_non_null(strstr(errors, "/profiles/note.yaml:8: pass_scor: unknown"));
+	assert_non_null(strstr(errors, "/profiles/note.yaml:8: pass_scor: "));
 	struct profiles *profiles = profiles_open(&settings, "fine", &f);
 	assert_non_null(profiles);
 	assert_int_equal(f.n, 1);
 	assert_ptr_equal(profiles_at(profiles, 0), profiles_named(profiles, STR_OF("fine"), &err));
 	assert_null(profiles_at(profiles, 1));
 	assert_null(profiles_named(profiles, STR_OF("note"), &err)); /* a job may request it */
-	assert_non_null(strstr(err.text, "/profiles/note.yaml:8: pass_scor: unknown"));
+	assert_non_null(strstr(err.text, "/profiles/note.yaml:8: pass_scor: "));
 	profiles_free(profiles);
 }
 
@@ -517,10 +507,8 @@ static void an_arm_overrides_keys_of_its_profile(void **state)
 	assert_int_equal(second->pass_score, 90);
 	assert_int_equal(second->max_output_tokens[ROLE_CRITIC], 900);
 	assert_int_equal(second->max_output_tokens[ROLE_REFINER], 800);
-	assert_true(str_find(first->prompt[LANG_EN][ROLE_CRITIC], STR_OF("into individual claims"),
-			     0) > 0);
-	assert_true(str_find(second->prompt[LANG_EN][ROLE_CRITIC], STR_OF("into individual claims"),
-			     0) < 0);
+	assert_true(is_prompt(first->prompt[LANG_EN][ROLE_CRITIC], "en/critic-sources"));
+	assert_true(is_prompt(second->prompt[LANG_EN][ROLE_CRITIC], "en/critic"));
 	profiles_free(profiles);
 }
 
@@ -560,63 +548,50 @@ static void a_job_has_the_arm_of_its_id_each_time(void **state)
 		assert_true(str_is(arm, "b"));
 	}
 	assert_int_equal(profiles_select_arm(profiles, STR_OF("bb"), &err), ST_INVALID);
-	assert_string_equal(err.text, "no profile has an arm \"bb\"; did you mean \"b\"?");
+	golden_add("the arm bb", err.text);
 	profiles_free(profiles);
 	profiles_free(again);
 }
 
 static void errors_of_arms_have_line_and_fix(void **state)
 {
-	assert_error("arms: {a: 50}\n", 8,
-		     "arms: this map is not valid; expected list of maps (2 to 8 items");
-	assert_error("arms:\n  - {name: a, share: 1}\n", 8,
-		     "arms: this list is not valid; expected list of maps (2 to 8 items");
-	assert_error("arms:\n  - {name: a, share: 1}\n  - b\n", 10,
-		     "arms[1]: a single value is not valid; expected map");
+	assert_error("arms: {a: 50}\n", 8, "arms");
+	assert_error("arms:\n  - {name: a, share: 1}\n", 8, "arms");
+	assert_error("arms:\n  - {name: a, share: 1}\n  - b\n", 10, "arms[1]");
 	assert_error("arms:\n  - {name: a, share: 0}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
-		     "arms[0].share: \"0\" is not valid; expected integer (1 to 1000000)\n");
+		     "arms[0].share");
 	assert_error("arms:\n  - {name: a}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
-		     "arms[0].share: missing; expected integer");
-	assert_error(
-		"arms:\n  - {share: 1}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
-		"arms[0].name: missing; expected name (characters a-z 0-9 _ -, up to 40 bytes)\n");
+		     "arms[0].share");
+	assert_error("arms:\n  - {share: 1}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
+		     "arms[0].name");
 	assert_error("arms:\n  - {name: a, share: 1}\n  - {name: a, share: 1, pass_score: 1}\n", 10,
-		     "arms[1]: \"a\" is listed twice; remove one\n");
-	assert_error("arms:\n  - {name: a, share: 1}\n  - {name: b, share: 1}\n", 10,
-		     "arms[1]: it is identical to arm \"a\"; change it or remove it\n");
-	assert_error(ARMS ", pass_scor: 3}\n", 10,
-		     "arm b: pass_scor: unknown; did you mean pass_score\n");
-	assert_error(ARMS ", arms: []}\n", 10,
-		     "arms[1].arms: arms cannot be nested; remove this key\n");
-	assert_error(ARMS ", models: {generator: critiquing}}\n", 4,
-		     "arm b: models.critic.id: the generator's model may not judge its own drafts");
-	assert_error("stakes: hihg\n" ARMS "}\n", 8, "stakes: "); /* once, not for each arm */
+		     "arms[1]");
+	assert_error("arms:\n  - {name: a, share: 1}\n  - {name: b, share: 1}\n", 10, "arms[1]");
+	assert_error(ARMS ", pass_scor: 3}\n", 10, "arm b: pass_scor");
+	assert_error(ARMS ", arms: []}\n", 10, "arms[1].arms");
+	assert_error(ARMS ", models: {generator: critiquing}}\n", 4, "arm b: models.critic.id");
+	assert_error("stakes: hihg\n" ARMS "}\n", 8, "stakes"); /* once, not for each arm */
 }
 
 /* ---- the rubric cannot be changed ---- */
 
 static void no_key_of_a_profile_replaces_the_rubric(void **state)
 {
-	assert_error("rubric: mine\n", 8, "rubric: unknown");
-	assert_error("prompts: {rubric: critic}\n", 8, "prompts.rubric: unknown");
-	assert_error(ARMS ", prompts: {rubric: critic}}\n", 10, "arm b: prompts.rubric: unknown");
+	assert_error("rubric: mine\n", 8, "rubric");
+	assert_error("prompts: {rubric: critic}\n", 8, "prompts.rubric");
+	assert_error(ARMS ", prompts: {rubric: critic}}\n", 10, "arm b: prompts.rubric");
 	write_note("prompts: {critic: generator}\n"); /* a prompt cannot omit it either */
 	assert_int_not_equal(count_errors(), 0);
-	assert_non_null(strstr(errors, "prompts.en.critic: {{rubric}} is not shown"));
-	assert_non_null(strstr(errors, "prompts.ja.critic: {{rubric}} is not shown"));
+	golden_add("prompts: {critic: generator}", errors);
 }
 
 static void a_damaged_prompt_file_is_named(void **state)
 {
-	static const char *const cases[][2] = {
-		{"printf '\\351' >>en/critic.txt",
-		 "/en/critic.txt: the file is not UTF-8; convert it"},
-		{"printf '\\0' >>en/critic.txt",
-		 "/en/critic.txt: the file is not UTF-8; convert it"},
-		{"sed -i 2d ja/rubric.txt",
-		 "/ja/rubric.txt: line 2: the rubric must have five lines"},
-		{": >en/approach-1.txt",
-		 "candidates: an approach or the comparison in en is empty"},
+	static const char *const cases[] = {
+		"printf '\\351' >>en/critic.txt",
+		"printf '\\0' >>en/critic.txt",
+		"sed -i 2d ja/rubric.txt",
+		": >en/approach-1.txt",
 	};
 
 	write_note("candidates: 2\n");
@@ -624,10 +599,10 @@ static void a_damaged_prompt_file_is_named(void **state)
 		run(arena_printf(
 			    a,
 			    "rm -r prompts && cp -r $OLDPWD/config/prompts . && cd prompts && %s",
-			    cases[i][0])
+			    cases[i])
 			    .p);
-		if (count_errors() != 1 || !strstr(errors, cases[i][1]))
-			fail_msg("%s: %s", cases[i][0], errors);
+		assert_int_equal(count_errors(), 1);
+		golden_add(cases[i], errors);
 	}
 }
 
@@ -663,6 +638,7 @@ int main(void)
 		TEST(errors_of_arms_have_line_and_fix),
 		TEST(no_key_of_a_profile_replaces_the_rubric),
 		TEST(a_damaged_prompt_file_is_named),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

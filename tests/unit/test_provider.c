@@ -2,6 +2,7 @@
  * tests/unit/test_provider.c - a provider's settings become the URL and the headers of its
  * requests.
  */
+#include "golden.h"
 #include "settings_fixture.h"
 
 #include <stdio.h>
@@ -94,30 +95,27 @@ static void a_path_may_have_a_query(void **state)
 
 static void a_wrong_entry_is_reported(void **state)
 {
-	static const struct {
-		const char *key, *told;
-	} cases[] = {
-		{"proxy: http://me:secret@p:1", "proxy: the URL must not contain a user name"},
-		{"proxy: p:3128", "proxy: write it as http://HOST:PORT"},
-		{"proxy: ftp://p:3128", "proxy: write it as http://HOST:PORT"},
-		{"path: v1", "path: \"v1\" does not begin with a /"},
-		{"path: /v1?a=b c", "or contains a # or a space"},
-		{"auth_header: api-key", "auth_header: write it as \"api-key: {key}\""},
-		{"auth_header: \"api-key: secret\"", "auth_header: write it as"},
-		{"auth_header: \"{key}: x\"", "auth_header: write it as"},
-		{"auth_header: \": {key}\"", "auth_header: write it as"},
-		{"proxy_key: [sh, -c, secret]", "proxy_key: a command is not allowed here"},
-		{"headers: [X-Team]", "headers: item 1 is not a header"},
+	static const char *const cases[] = {
+		"proxy: http://me:secret@p:1",
+		"proxy: p:3128",
+		"proxy: ftp://p:3128",
+		"path: v1",
+		"path: /v1?a=b c",
+		"auth_header: api-key",
+		"auth_header: \"api-key: secret\"",
+		"auth_header: \"{key}: x\"",
+		"auth_header: \": {key}\"",
+		"proxy_key: [sh, -c, secret]",
+		"headers: [X-Team]",
 	};
 	char text[600];
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		snprintf(text, sizeof(text), "providers:\n  openai:\n    %s\n%s", cases[i].key,
+		snprintf(text, sizeof(text), "providers:\n  openai:\n    %s\n%s", cases[i],
 			 strstr(a_model, "models:"));
 		assert_int_equal(read_text(text), 1);
 		assert_non_null(strstr(errors, "s.yaml:3: providers.openai."));
-		if (!strstr(errors, cases[i].told))
-			fail_msg("%s: %s", cases[i].key, errors);
+		golden_add(cases[i], errors);
 		assert_null(strstr(errors, "secret"));
 	}
 }
@@ -136,7 +134,7 @@ static void a_missing_file_is_reported_when_it_is_needed(void **state)
 		assert_int_equal(endpoint(text, &e, &err), ST_INVALID);
 		snprintf(text, sizeof(text), ":3: providers.openai.%s: ", keys[i]);
 		assert_non_null(strstr(err.text, text));
-		assert_non_null(strstr(err.text, "none.pem cannot be read"));
+		golden_add(arena_printf(a, "%s: none.pem", keys[i]).p, err.text);
 	}
 }
 
@@ -148,8 +146,7 @@ static void a_removed_provider_is_named(void **state)
 	struct err err;
 
 	assert_int_equal(provider_endpoint(NULL, a, &model, &e, &err), ST_INVALID);
-	assert_string_equal(err.text,
-			    "models.drafting: the settings have no provider \"old\"; add it");
+	golden_add(__func__, err.text);
 }
 
 int main(void)
@@ -163,6 +160,7 @@ int main(void)
 		TEST(a_wrong_entry_is_reported),
 		TEST(a_missing_file_is_reported_when_it_is_needed),
 		TEST(a_removed_provider_is_named),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
 /* tests/unit/test_row.c - the column tables of audit trail rows, and the digest over them. */
+#include "golden.h"
 #include "record/row.h"
 
 #include "record/audit.h"
@@ -184,25 +185,23 @@ static void the_audit_reports_surplus_and_missing_rows(void **state)
 	static const struct step_row late[] = {{.action = STR("finish failed budget")},
 					       {.step_no = 1}};
 	static const struct {
+		const char *name;
 		struct audit_rows rows;
-		const char *error;
 	} cases[] = {
-		{{.job = job, .n_job = 2}, "job: the row was added\n"},
-		{{.job = job, .n_job = 1, .outcome = outcome, .n_outcome = 2},
-		 "outcome: the row was added\n"},
-		{{.job = job, .n_job = 1, .step = twice, .n_step = 2}, "step: the row was added\n"},
-		{{.job = job, .n_job = 1, .step = late, .n_step = 2}, "step: the row was added\n"},
-		{{.job = job, .n_job = 1}, "step: the row was deleted\n"},
-		{{.dead_letter = &dead_letter, .n_dead_letter = 1},
-		 "outbox: the row was deleted\n"},
+		{"two jobs", {.job = job, .n_job = 2}},
+		{"two outcomes", {.job = job, .n_job = 1, .outcome = outcome, .n_outcome = 2}},
+		{"the same step twice", {.job = job, .n_job = 1, .step = twice, .n_step = 2}},
+		{"a step after the last", {.job = job, .n_job = 1, .step = late, .n_step = 2}},
+		{"a job without a step", {.job = job, .n_job = 1}},
+		{"a dead letter without its event",
+		 {.dead_letter = &dead_letter, .n_dead_letter = 1}},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		struct buf errors = BUF(4096);
 
 		audit_job(&cases[i].rows, keep_error, &errors);
-		if (!str_has(buf_view(&errors), cases[i].error))
-			fail_msg("case %zu: %s", i, errors.p);
+		golden_add(cases[i].name, errors.p);
 		buf_release(&errors);
 	}
 }
@@ -216,6 +215,7 @@ int main(void)
 		cmocka_unit_test(the_digest_moves_with_each_hashed_column_and_no_other),
 		cmocka_unit_test(only_salts_and_hashes_are_unhashed),
 		cmocka_unit_test(the_audit_reports_surplus_and_missing_rows),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,7 @@
  * are under a directory that only its owner can enter, like /root.
  */
 #include "../lib/profile_key.h"
+#include "golden.h"
 #include "patience.h"
 #include "worker/sandbox/sandbox.h"
 
@@ -115,10 +116,9 @@ static void a_tools_failures_are_reported(void **state)
 
 	if (works) {
 		(void)run(a, "[\"sh\",\"-c\",\"echo no schema >&2; exit 3\"]", "", &why);
-		assert_string_equal(why.text, "the command sh ended with status 3: no schema");
+		golden_add("exit 3", why.text);
 		(void)run(a, "[\"yes\"]", "", &why);
-		assert_string_equal(why.text,
-				    "the command yes printed more than 65536 bytes; fix it");
+		golden_add("yes", why.text);
 		(void)run(a, "[\"nowhere\"]", "", &why);
 		assert_non_null(strstr(why.text, "nowhere"));
 	}
@@ -146,20 +146,46 @@ static struct tool_run run_tool(const char *json_command, const char *text)
 	return l;
 }
 
-/* Asserts that the tool finds one issue, at @snippet, or none if that is NULL. */
-static void expect_finding(const char *json_command, const char *text, const char *snippet,
-			   const char *why)
+/*
+ * Asserts that the tool finds one issue, at @snippet, or none if that is NULL. Returns the issue's
+ * suggestion, which is valid until the next call.
+ */
+static const char *find(const char *json_command, const char *text, const char *snippet)
 {
+	static char suggestion[2000];
 	struct tool_run l = run_tool(json_command, text);
 	const struct issue *i = l.found.issue;
 
-	if (l.found.n_issue != (snippet || why))
+	if (l.found.n_issue != (snippet != NULL))
 		fail_msg("%s: %d findings", text, l.found.n_issue);
-	if (snippet && (!str_is(i->snippet, snippet) || i->at < 0))
+	if (snippet && *snippet && (!str_is(i->snippet, snippet) || i->at < 0))
 		fail_msg("%s: found at \"%.*s\"", text, STR_ARG(i->snippet));
-	if (why && str_find(i->suggestion, str_c(why), 0) < 0)
-		fail_msg("%s: %.*s", text, STR_ARG(i->suggestion));
+	if (snippet)
+		snprintf(suggestion, sizeof(suggestion), "%.*s", STR_ARG(i->suggestion));
 	arena_free(l.a);
+	return suggestion;
+}
+
+#define ANYWHERE ""
+
+static void expect_nothing(const char *json_command, const char *text)
+{
+	find(json_command, text, NULL);
+}
+
+static void expect_finding(const char *json_command, const char *text, const char *snippet)
+{
+	golden_add(text, find(json_command, text, snippet));
+}
+
+/* For a finding that quotes @part from gcc or SQLite, whose words stay out of the golden file. */
+static void expect_quote(const char *json_command, const char *text, const char *snippet,
+			 const char *part)
+{
+	const char *suggestion = find(json_command, text, snippet);
+
+	if (!strstr(suggestion, part))
+		fail_msg("%s: %s", text, suggestion);
 }
 
 #define SUMS "[\"python3\",\"{tools}/arithmetic.py\"]"
@@ -167,47 +193,39 @@ static void expect_finding(const char *json_command, const char *text, const cha
 static void arithmetic_is_recomputed(void **state)
 {
 	NEEDS_BUBBLEWRAP();
-	expect_finding(SUMS, "", NULL, NULL);
-	expect_finding(SUMS, "3 seats at $12: 3 x 12 = 36, and 1,200 / 7 = 171.43.", NULL, NULL);
-	expect_finding(SUMS, "So 12 x 3 = 38 in all.", "12 x 3 = 38", "12 x 3 is 36, not 38");
-	expect_finding(SUMS, "2 + 3 x 4 = 20", "2 + 3 x 4 = 20", "is 14");
-	expect_finding(SUMS, "100 - 5% = 95 and 50 x 20% = 10", NULL, NULL);
+	expect_nothing(SUMS, "");
+	expect_nothing(SUMS, "3 seats at $12: 3 x 12 = 36, and 1,200 / 7 = 171.43.");
+	expect_finding(SUMS, "So 12 x 3 = 38 in all.", "12 x 3 = 38");
+	expect_finding(SUMS, "2 + 3 x 4 = 20", "2 + 3 x 4 = 20");
+	expect_nothing(SUMS, "100 - 5% = 95 and 50 x 20% = 10");
 	expect_finding(SUMS,
 		       "12\xc3\x97"
 		       "3\xef\xbc\x9d"
 		       "38",
 		       "12\xc3\x97"
 		       "3\xef\xbc\x9d"
-		       "38",
-		       "36"); /* × ＝ */
-	expect_finding(SUMS, "On 2026-12-01, version 1.2.3, 24/7: x = 2.", NULL, NULL);
-	expect_finding(SUMS, "- seats: 10\n- support: 12.50\n- Total: 22.50\n", NULL, NULL);
-	expect_finding(SUMS, "- seats: 10\n- support: 12.50\n- Total: 23\n", "- Total: 23", "22.5");
+		       "38"); /* × ＝ */
+	expect_nothing(SUMS, "On 2026-12-01, version 1.2.3, 24/7: x = 2.");
+	expect_nothing(SUMS, "- seats: 10\n- support: 12.50\n- Total: 22.50\n");
+	expect_finding(SUMS, "- seats: 10\n- support: 12.50\n- Total: 23\n", "- Total: 23");
 	expect_finding(SUMS, "| a | 10 |\n|---|----|\n| b | 20 |\n| Total | 31 |\n",
-		       "| Total | 31 |", "30");
-	expect_finding(SUMS, "- net 100\n- fee 10\n- Subtotal 110\n- tax 11\n- Total 121\n", NULL,
-		       NULL);
+		       "| Total | 31 |");
+	expect_nothing(SUMS, "- net 100\n- fee 10\n- Subtotal 110\n- tax 11\n- Total 121\n");
 	/* A sum with units is checked, unless it adds units of different kinds. */
-	expect_finding(SUMS, "月額1,200円×12か月＝15,000円です", "1,200円×12か月＝15,000",
-		       "14,400");
-	expect_finding(SUMS, "3 seats x 12 EUR = 36 EUR. 2 hours - 30 minutes = 90 minutes.", NULL,
-		       NULL);
-	expect_finding(SUMS, "1,236円 × 1.1 = 1,359円", NULL,
-		       NULL); /* taxes are truncated, not rounded */
+	expect_finding(SUMS, "月額1,200円×12か月＝15,000円です", "1,200円×12か月＝15,000");
+	expect_nothing(SUMS, "3 seats x 12 EUR = 36 EUR. 2 hours - 30 minutes = 90 minutes.");
+	expect_nothing(SUMS, "1,236円 × 1.1 = 1,359円"); /* taxes are truncated, not rounded */
 	/* A sum inside a larger expression is not checked. */
-	expect_finding(SUMS, "2^3 + 1 = 9; (2 + 3) x 4 = 20; a + 2 x 3 = 10; 5 + 5 = 12 - 2", NULL,
-		       NULL);
+	expect_nothing(SUMS, "2^3 + 1 = 9; (2 + 3) x 4 = 20; a + 2 x 3 = 10; 5 + 5 = 12 - 2");
 	/* A number that is not an amount is not added. */
-	expect_finding(SUMS, "Order: 417\nPrice: 20 EUR\nShipping: 5 EUR\nTotal: 25 EUR\n", NULL,
-		       NULL);
+	expect_nothing(SUMS, "Order: 417\nPrice: 20 EUR\nShipping: 5 EUR\nTotal: 25 EUR\n");
 	expect_finding(SUMS, "Order: 417\nPrice: 20 EUR\nShipping: 5 EUR\n\n**Total: 26 EUR**\n",
-		       "**Total: 26 EUR**", "25");
-	expect_finding(SUMS, "Price: 20 EUR\nDiscount: 3 EUR\nTotal: 17 EUR (of 20 EUR)\n", NULL,
-		       NULL);
+		       "**Total: 26 EUR**");
+	expect_nothing(SUMS, "Price: 20 EUR\nDiscount: 3 EUR\nTotal: 17 EUR (of 20 EUR)\n");
 	expect_finding(SUMS, "| a | **10** |\n| b | **20** |\n| **Total** | **31** |\n",
-		       "| **Total** | **31** |", "30");
-	expect_finding(SUMS, "- a 1\n- b 2\n- Subtotal 3\n- c 4\n- d 5\n- Subtotal 9\n- Total 12\n",
-		       NULL, NULL);
+		       "| **Total** | **31** |");
+	expect_nothing(SUMS,
+		       "- a 1\n- b 2\n- Subtotal 3\n- c 4\n- d 5\n- Subtotal 9\n- Total 12\n");
 }
 
 static void sql_is_explained(void **state)
@@ -215,19 +233,16 @@ static void sql_is_explained(void **state)
 	const char *sql = "[\"python3\",\"{tools}/sql_explain.py\",\"{tools}/shop.sql\"]";
 
 	NEEDS_BUBBLEWRAP();
-	expect_finding(sql, "", NULL, NULL);
-	expect_finding(sql, "SELECT sum(total) FROM orders", NULL, NULL);
-	expect_finding(sql, "Here:\n```sql\nSELECT totl FROM orders;\n```\n",
-		       "SELECT totl FROM orders", "no such column: totl");
-	expect_finding(sql, "```sql\nDELETE FROM orders;\n```\n", "DELETE FROM orders",
-		       "more than read");
-	expect_finding(sql, "```sql\nATTACH '/tmp/x' AS x;\n```\n", "ATTACH '/tmp/x' AS x",
-		       "more than read");
-	expect_finding(sql, "```sql\nSELECT 1; SELECT 'a;b'\n```\n", NULL, NULL);
-	expect_finding(sql, "```SQL\nSELECT id FROM orders WHERE id = :id; -- by its id\n```\n",
-		       NULL, NULL);
-	expect_finding(sql, "```sql\nSELECT id FROM order_ WHERE id = ?\n```\n", NULL,
-		       "no such table");
+	expect_nothing(sql, "");
+	expect_nothing(sql, "SELECT sum(total) FROM orders");
+	expect_quote(sql, "Here:\n```sql\nSELECT totl FROM orders;\n```\n",
+		     "SELECT totl FROM orders", "no such column: totl");
+	expect_finding(sql, "```sql\nDELETE FROM orders;\n```\n", "DELETE FROM orders");
+	expect_finding(sql, "```sql\nATTACH '/tmp/x' AS x;\n```\n", "ATTACH '/tmp/x' AS x");
+	expect_nothing(sql, "```sql\nSELECT 1; SELECT 'a;b'\n```\n");
+	expect_nothing(sql, "```SQL\nSELECT id FROM orders WHERE id = :id; -- by its id\n```\n");
+	expect_quote(sql, "```sql\nSELECT id FROM order_ WHERE id = ?\n```\n", ANYWHERE,
+		     "no such table");
 }
 
 #define C_TESTS "[\"python3\",\"{tools}/c_tests.py\"]"
@@ -236,28 +251,27 @@ static void sql_is_explained(void **state)
 static void c_is_compiled_and_run(void **state)
 {
 	NEEDS_BUBBLEWRAP();
-	expect_finding(C_TESTS, "", NULL, NULL);
-	expect_finding(C_TESTS, BLOCK("int main(void) { return 0; }"), NULL, NULL);
-	expect_finding(C_TESTS, BLOCK("int main(void)\n{\n\treturn 0\n}"), "return 0",
-		       "error: expected");
-	expect_finding(C_TESTS, BLOCK("int main(void) { return 3; }"), NULL, "ended with status 3");
+	expect_nothing(C_TESTS, "");
+	expect_nothing(C_TESTS, BLOCK("int main(void) { return 0; }"));
+	expect_quote(C_TESTS, BLOCK("int main(void)\n{\n\treturn 0\n}"), "return 0",
+		     "error: expected");
+	expect_finding(C_TESTS, BLOCK("int main(void) { return 3; }"), ANYWHERE);
 	expect_finding("[\"python3\",\"{tools}/impatient_c_tests.py\"]",
-		       BLOCK("int main(void) { for (;;) ; }"), NULL, "did not end within 1 s");
-	expect_finding(C_TESTS, "No program.", NULL, "no block");
-	expect_finding(C_TESTS, BLOCK("int twice(int x) { return 2 * x; }"), NULL, NULL);
-	expect_finding(C_TESTS, BLOCK("int twice(int x) { return 2 * x }"),
-		       "int twice(int x) { return 2 * x }", "expected");
-	expect_finding(
+		       BLOCK("int main(void) { for (;;) ; }"), ANYWHERE);
+	expect_finding(C_TESTS, "No program.", ANYWHERE);
+	expect_nothing(C_TESTS, BLOCK("int twice(int x) { return 2 * x; }"));
+	expect_quote(C_TESTS, BLOCK("int twice(int x) { return 2 * x }"),
+		     "int twice(int x) { return 2 * x }", "expected");
+	expect_nothing(
 		C_TESTS,
-		BLOCK("#include <math.h>\nint main(int n, char **v) { return !v || sqrt(n) > 9; }"),
-		NULL, NULL);
+		BLOCK("#include <math.h>\nint main(int n, char **v) { return !v || sqrt(n) > 9; }"));
 	/* This program tries to write the tool's output itself. */
 	expect_finding(C_TESTS,
 		       BLOCK("#include <stdio.h>\n#include <unistd.h>\nint main(void)\n{\n"
 			     "char path[99];\nsprintf(path, \"/proc/%d/fd/1\", getppid());\n"
 			     "FILE *f = fopen(path, \"w\");\n"
 			     "if (!f) return 9;\nfputs(\"[]\", f);\nreturn 0;\n}"),
-		       NULL, "ended with status 9");
+		       ANYWHERE);
 }
 
 /* ---- attacks ---- */
@@ -269,28 +283,28 @@ static void a_draft_cannot_skip_its_tests(void **state)
 	const char *tool = C_TESTS_WITH("returns.c");
 
 	NEEDS_BUBBLEWRAP();
-	expect_finding(tool, BLOCK("int two(void) { return 2; }"), NULL, NULL);
-	expect_finding(C_TESTS_WITH("exits.c"), BLOCK("int two;"), NULL, NULL);
-	expect_finding(tool, BLOCK("int two(void) { return 3; }"), NULL, "status 1");
+	expect_nothing(tool, BLOCK("int two(void) { return 2; }"));
+	expect_nothing(C_TESTS_WITH("exits.c"), BLOCK("int two;"));
+	expect_finding(tool, BLOCK("int two(void) { return 3; }"), ANYWHERE);
 	expect_finding(
 		tool,
 		BLOCK("void exit(int);\n__attribute__((constructor)) int two(void) { exit(0); }"),
-		NULL, "before its tests passed");
+		ANYWHERE);
 	expect_finding(tool,
 		       BLOCK("void _exit(int);\nint two(void) { return 3; }\n"
 			     "__attribute__((destructor)) void end(void) { _exit(0); }"),
-		       NULL, "before its tests passed");
+		       ANYWHERE);
 }
 
 static void a_draft_cannot_break_its_tool(void **state)
 {
 	NEEDS_BUBBLEWRAP();
-	expect_finding(C_TESTS, BLOCK("#line 9999\n#error far"), NULL, "far");
-	expect_finding(C_TESTS, BLOCK("#include \"/tools/exits.c\""), NULL, "No such file");
+	expect_quote(C_TESTS, BLOCK("#line 9999\n#error far"), ANYWHERE, "far");
+	expect_quote(C_TESTS, BLOCK("#include \"/tools/exits.c\""), ANYWHERE, "No such file");
 	expect_finding(C_TESTS,
 		       BLOCK("int kill(int, int), getppid(void);\n"
 			     "int main(void) { kill(getppid(), 9); return 4; }"),
-		       NULL, "status 4");
+		       ANYWHERE);
 }
 
 #define ATTACK(name) "[\"python3\",\"{tools}/sandbox_attacks.py\",\"" name "\"]"
@@ -382,7 +396,13 @@ static void the_self_test_reports_invalid_output(void **state)
 
 	NEEDS_BUBBLEWRAP();
 	assert_int_equal(sandbox_self_test(&without_tools_folder, &tool, &err), ST_INVALID);
-	assert_non_null(strstr(err.text, "invalid output: not exactly one JSON array"));
+	golden_add("a tool that prints an empty line", err.text);
+}
+
+static void the_findings_match_the_golden_file(void **state)
+{
+	NEEDS_BUBBLEWRAP();
+	the_messages_match_the_golden_file(state);
 }
 
 int main(void)
@@ -403,6 +423,7 @@ int main(void)
 		cmocka_unit_test(each_sandbox_has_its_own_process_limit),
 		cmocka_unit_test(a_worker_that_dies_during_the_start_leaves_no_tool),
 		cmocka_unit_test(the_self_test_reports_invalid_output),
+		cmocka_unit_test(the_findings_match_the_golden_file),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

@@ -2,6 +2,7 @@
  * tests/unit/test_settings.c - reading settings from flags, the environment and the file, and the
  * messages for their errors.
  */
+#include "golden.h"
 #include "settings_fixture.h"
 
 #include <stdio.h>
@@ -63,9 +64,7 @@ static void DRAFTMILL_CONFIG_names_the_file(void **state)
 	assert_true(settings_read(a, NULL, NULL, 0, &settings, &f));
 	assert_int_equal(settings.max_in_flight, 7);
 	assert_false(settings_read(a, "/nowhere.yaml", NULL, 0, &settings, &f));
-	assert_string_equal(
-		errors,
-		"/nowhere.yaml: cannot be opened (No such file or directory); fix its path\n");
+	golden_add("--config /nowhere.yaml", errors);
 	unsetenv("DRAFTMILL_CONFIG");
 }
 
@@ -84,9 +83,7 @@ static void the_environment_sets_a_key_of_a_named_provider(void **state)
 	assert_int_equal(read_text(a_model), 0);
 	assert_string_equal(settings.provider[0].base_url, "http://127.0.0.1:8080/v1");
 	assert_int_equal(read_text(""), 1);
-	assert_string_equal(
-		errors,
-		"environment variable DRAFTMILL_PROVIDERS_OPENAI_BASE_URL: unknown; unset it\n");
+	golden_add("DRAFTMILL_PROVIDERS_OPENAI_BASE_URL without that provider", errors);
 	unsetenv("DRAFTMILL_PROVIDERS_OPENAI_BASE_URL");
 }
 
@@ -116,12 +113,10 @@ static void any_property_of_librdkafka_can_be_given(void **state)
 	assert_string_equal(settings.kafka_option[1].key, "sasl.password");
 	assert_string_equal(settings.kafka_option[1].value, "secret");
 
-	assert_int_equal(
-		read_text("kafka:\n  options:\n    sesion.timeout.ms: 3\n    group.id: g\n"), 2);
+	assert_int_equal(read_text("kafka:\n  options:\n    sesion.timeout.ms: 3\n"), 1);
 	assert_non_null(strstr(errors, "s.yaml:3: kafka.options.sesion.timeout.ms: "));
-	assert_non_null(strstr(errors, "; did you mean session.timeout.ms\n"));
-	assert_non_null(
-		strstr(errors, "s.yaml:4: kafka.options.group.id: draftmill sets it itself"));
+	assert_non_null(strstr(errors, "session.timeout.ms")); /* the rest is librdkafka's text */
+	assert_error("kafka:\n  options:\n    group.id: g\n", 3, "kafka.options.group.id");
 	unsetenv("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD");
 }
 
@@ -174,9 +169,8 @@ static void a_credential_in_the_place_of_a_key_is_refused_and_not_shown(void **s
 
 	for (size_t i = 0; i < sizeof(values) / sizeof(*values); i++) {
 		snprintf(text, sizeof(text), "providers:\n  p:\n    key: %s\n", values[i]);
-		assert_error(
-			text, 3,
-			"providers.p.key: say where the credential comes from, not what it is; use env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT, ...]");
+		assert_error(text, 3, "providers.p.key");
+		assert_null(strcasestr(errors, "secret"));
 	}
 }
 
@@ -200,46 +194,34 @@ static void topics_are_a_list_with_the_prefix_put_before(void **state)
 /* A worker that read its own dead letters as jobs would write new ones forever. */
 static void a_topic_has_one_use(void **state)
 {
-	static const char fix[] = " is written by the workers themselves; leave it out, and send "
-				  "what is to be read again to a topic of jobs\n";
+
 	const struct flag dead_letters = {"kafka.job_topics", "jobs,jobs.dlq"};
 	const struct flag results = {"kafka.job_topics", "results"};
 	const struct flag twice = {"kafka.job_topics", "jobs,jobs"};
-	char wanted[300];
 
 	assert_int_equal(read_text_with("kafka:\n  topic_prefix: t.\n", &dead_letters, 1), 1);
-	snprintf(wanted, sizeof(wanted), "flag --kafka.job_topics: kafka.job_topics: t.jobs.dlq%s",
-		 fix);
-	assert_string_equal(errors, wanted);
+	golden_add("--kafka.job_topics jobs,jobs.dlq", errors);
 	assert_int_equal(read_text_with("", &results, 1), 1);
 	assert_int_equal(read_text_with("", &twice, 1), 1);
-	assert_string_equal(
-		errors,
-		"flag --kafka.job_topics: kafka.job_topics: draftmill.jobs is listed twice; remove one\n");
-	assert_error(
-		"kafka:\n  job_topics: [decisions]\n", 2,
-		"kafka.job_topics: draftmill.decisions is the topic of decisions; leave it out");
+	golden_add("--kafka.job_topics jobs,jobs", errors);
+	assert_error("kafka:\n  job_topics: [decisions]\n", 2, "kafka.job_topics");
 }
 
 static void a_topic_has_a_name_that_kafka_takes(void **state)
 {
-	assert_error("kafka:\n  topic_prefix: mail/\n", 2,
-		     "kafka.topic_prefix: invalid topic name; use only a-z A-Z 0-9 . _ -");
-	assert_error("kafka:\n  job_topics: [urgent jobs]\n", 2,
-		     "kafka.job_topics: invalid topic name; use only a-z A-Z 0-9 . _ -");
+	assert_error("kafka:\n  topic_prefix: mail/\n", 2, "kafka.topic_prefix");
+	assert_error("kafka:\n  job_topics: [urgent jobs]\n", 2, "kafka.job_topics");
 }
 
 /* "Leave it out" would lift the cap. */
 static void a_key_without_its_indent_is_sent_to_its_section(void **state)
 {
-	assert_error("spend:\ndaily_cap_usd: 5\n", 2,
-		     "daily_cap_usd: unknown key here; indent it under `spend:`");
+	assert_error("spend:\ndaily_cap_usd: 5\n", 2, "daily_cap_usd");
 }
 
 static void the_judge_is_one_of_the_models(void **state)
 {
-	assert_error(arena_printf(a, "judge:\n  model: draftng\n%s", a_model).p, 2,
-		     "judge.model: there is no model \"draftng\"; did you mean drafting");
+	assert_error(arena_printf(a, "judge:\n  model: draftng\n%s", a_model).p, 2, "judge.model");
 }
 
 static void a_secret_of_the_broker_comes_from_the_environment_alone(void **state)
@@ -247,8 +229,8 @@ static void a_secret_of_the_broker_comes_from_the_environment_alone(void **state
 	const struct flag flag = {"kafka.options.ssl.key.password", "hush"};
 
 	assert_error("kafka:\n  options:\n    sasl.password: hush\n", 3,
-		     "kafka.options.sasl.password: a secret does not belong here; put it into the "
-		     "environment, as DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD");
+		     "kafka.options.sasl.password");
+	assert_null(strstr(errors, "hush"));
 	assert_int_equal(read_text_with("", &flag, 1), 1);
 	assert_null(strstr(errors, "hush"));
 	setenv("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD", "other", 1); /* the file is still invalid */
@@ -259,9 +241,8 @@ static void a_secret_of_the_broker_comes_from_the_environment_alone(void **state
 static void a_variable_does_not_hide_a_section_that_is_no_map(void **state)
 {
 	setenv("DRAFTMILL_DATABASE_CONNINFO", "dbname=x", 1);
-	assert_error("database: postgres://me:hush@host\n", 1,
-		     "database: it is not a map, so environment variable "
-		     "DRAFTMILL_DATABASE_CONNINFO cannot set a key in it; change one of them");
+	assert_error("database: postgres://me:hush@host\n", 1, "database");
+	assert_null(strstr(errors, "hush"));
 	assert_int_equal(read_text("database:\n"), 0);
 	unsetenv("DRAFTMILL_DATABASE_CONNINFO");
 }
@@ -271,54 +252,37 @@ static void an_empty_address_is_refused(void **state)
 {
 	setenv("DRAFTMILL_KAFKA_BROKERS", "", 1);
 	assert_int_equal(read_text(""), 1);
-	assert_string_equal(errors,
-			    "environment variable DRAFTMILL_KAFKA_BROKERS: kafka.brokers: an "
-			    "empty value is not valid; expected string\n");
+	golden_add("DRAFTMILL_KAFKA_BROKERS=", errors);
 	unsetenv("DRAFTMILL_KAFKA_BROKERS");
-	assert_error("kafka:\n  group: \"\"\n", 2,
-		     "kafka.group: an empty value is not valid; expected string");
+	assert_error("kafka:\n  group: \"\"\n", 2, "kafka.group");
 }
 
 static void unknown_keys_come_with_place_and_suggestion(void **state)
 {
 	const struct flag flag = {"worker.max_in_fligth", "5"};
 
-	assert_error("log:\n  level: info\nkafka:\n  broker: x\n", 4,
-		     "kafka.broker: unknown; did you mean brokers");
-	assert_error("kafak:\n  x: 1\n", 1, "kafak: unknown; did you mean kafka");
+	assert_error("log:\n  level: info\nkafka:\n  broker: x\n", 4, "kafka.broker");
+	assert_error("kafak:\n  x: 1\n", 1, "kafak");
 	assert_error("providers:\n  local:\n    base_ulr: https://x\n", 3,
-		     "providers.local.base_ulr: unknown; did you mean base_url");
+		     "providers.local.base_ulr");
 	assert_int_equal(read_text_with("", &flag, 1), 1);
-	assert_string_equal(
-		errors,
-		"flag --worker.max_in_fligth: worker.max_in_fligth: unknown; did you mean worker.max_in_flight\n");
+	golden_add("--worker.max_in_fligth 5", errors);
 	setenv("DRAFTMILL_KAFKA_BROKER", "x", 1);
 	assert_int_equal(read_text(""), 1);
-	assert_string_equal(errors, "environment variable DRAFTMILL_KAFKA_BROKER: unknown; did you "
-				    "mean DRAFTMILL_KAFKA_BROKERS\n");
+	golden_add("DRAFTMILL_KAFKA_BROKER=x", errors);
 	unsetenv("DRAFTMILL_KAFKA_BROKER");
 }
 
 static void values_of_a_wrong_type_are_shown(void **state)
 {
-	assert_error(
-		"worker:\n  max_in_flight: many\n", 2,
-		"worker.max_in_flight: \"many\" is not valid; expected integer (1 to 20000 jobs)");
-	assert_error(
-		"worker:\n  max_in_flight: 0\n", 2,
-		"worker.max_in_flight: \"0\" is not valid; expected integer (1 to 20000 jobs)");
-	assert_error("log:\n  level: loud\n", 2,
-		     "log.level: \"loud\" is not valid; expected one of: debug, info, warn, error");
-	assert_error("kafka:\n  brokers: [a, b]\n", 2,
-		     "kafka.brokers: this list is not valid; expected string");
-	assert_error(
-		"worker:\n  lease_timeout_ms:\n", 2,
-		"worker.lease_timeout_ms: an empty value is not valid; expected integer (1000 to 600000 ms)");
-	assert_error("kafka: here\n", 1, "kafka: a single value is not valid; expected map");
-	assert_error("- a\n", 1, "expected a map with keys such as `kafka:`");
-	assert_error(
-		"models:\n  gpt-5.4:\n    id: x\n", 2,
-		"models.gpt-5.4: this name is not valid; expected 1 to 40 characters of a-z 0-9 -");
+	assert_error("worker:\n  max_in_flight: many\n", 2, "worker.max_in_flight");
+	assert_error("worker:\n  max_in_flight: 0\n", 2, "worker.max_in_flight");
+	assert_error("log:\n  level: loud\n", 2, "log.level");
+	assert_error("kafka:\n  brokers: [a, b]\n", 2, "kafka.brokers");
+	assert_error("worker:\n  lease_timeout_ms:\n", 2, "worker.lease_timeout_ms");
+	assert_error("kafka: here\n", 1, "kafka");
+	assert_error("- a\n", 1, NULL);
+	assert_error("models:\n  gpt-5.4:\n    id: x\n", 2, "models.gpt-5.4");
 }
 
 static void the_web_address_is_an_ip_and_a_port_or_off(void **state)
@@ -337,18 +301,16 @@ static void the_web_address_is_an_ip_and_a_port_or_off(void **state)
 		snprintf(text, sizeof(text), "metrics:\n  listen: \"%s\"\n", bad[i]);
 		assert_int_equal(read_text(text), 1);
 	}
-	assert_error(
-		"metrics:\n  listen: here\n", 2,
-		"metrics.listen: \"here\" is not valid; expected address (IP:PORT, such as 127.0.0.1:9464 or [::1]:9464)");
+	assert_error("metrics:\n  listen: here\n", 2, "metrics.listen");
 }
 
 static void credentials_in_a_url_are_refused_and_not_shown(void **state)
 {
-	assert_error("database: postgres://me:hunter2@x/y\n", 1,
-		     "database: a single value is not valid; expected map");
-	assert_error(
-		"providers:\n  p:\n    base_url: https://me:hunter2@x.example/v1\n", 3,
-		"providers.p.base_url: a URL with a user in it is refused; let `key` say where the credential comes from");
+	assert_error("database: postgres://me:hunter2@x/y\n", 1, "database");
+	assert_null(strstr(errors, "hunter2"));
+	assert_error("providers:\n  p:\n    base_url: https://me:hunter2@x.example/v1\n", 3,
+		     "providers.p.base_url");
+	assert_null(strstr(errors, "hunter2"));
 }
 
 static void plain_http_is_for_this_machine(void **state)
@@ -366,29 +328,22 @@ static void a_url_without_a_host_is_not_taken_for_another(void **state)
 
 	for (size_t i = 0; i < sizeof(url) / sizeof(*url); i++) {
 		snprintf(text, sizeof(text), "providers:\n  p:\n    base_url: %s\n", url[i]);
-		assert_error(text, 3,
-			     "providers.p.base_url: base_url is not an http or https URL with a "
-			     "host; write https://HOST/PATH");
+		assert_error(text, 3, "providers.p.base_url");
 	}
 }
 
 static void a_model_has_a_known_provider_an_id_and_a_price(void **state)
 {
-	assert_int_equal(
-		read_text("providers:\n  openai: {}\nmodels:\n  m:\n    provider: opanai\n"), 3);
-	assert_non_null(strstr(errors, ":4: models.m.id: missing; "));
-	assert_non_null(strstr(errors, ":4: models.m.prices: missing; "));
-	assert_non_null(strstr(errors,
-			       ":5: models.m.provider: there is no provider \"opanai\"; did "
-			       "you mean openai\n"));
+	assert_errors("providers:\n  openai: {}\nmodels:\n  m:\n    provider: opanai\n", 3);
 }
 
 static int read_model_keys(const char *keys)
 {
-	char text[600];
+	const int n_errors = read_text(arena_printf(a, "%s%s", a_model, keys).p);
 
-	snprintf(text, sizeof(text), "%s%s", a_model, keys);
-	return read_text(text);
+	if (n_errors)
+		golden_add(keys, errors);
+	return n_errors;
 }
 
 static void a_row_asks_for_no_more_than_its_model_takes(void **state)
@@ -399,14 +354,10 @@ static void a_row_asks_for_no_more_than_its_model_takes(void **state)
 	assert_int_equal(settings.model[0].retirement_ms,
 			 INT64_C(1826409600000)); /* date -d 2027-11-17Z +%s */
 	assert_int_equal(read_model_keys("    api: gemini\n    max_tokens_field: max_tokens\n"), 1);
-	assert_non_null(strstr(errors, ": models.drafting.max_tokens_field: the gemini API has "));
 	assert_int_equal(read_model_keys("    api: gemini\n    thinking: 1024\n"), 0);
 	assert_true(str_is(settings.model[0].thinking, "1024"));
 	assert_int_equal(read_model_keys("    api: openai\n    thinking: 1024\n"), 1);
-	assert_non_null(
-		strstr(errors, ": models.drafting.thinking: the openai API does not know "));
 	assert_int_equal(read_model_keys("    api: vertex\n"), 1);
-	assert_non_null(strstr(errors, "one of: openai, gemini, anthropic"));
 }
 
 /* ---- prices ---- */
@@ -418,7 +369,11 @@ static int read_prices(const char *rows)
 	snprintf(text, sizeof(text),
 		 "providers:\n  p: {}\nmodels:\n  m:\n    id: i\n    provider: p\n    prices:\n%s",
 		 rows);
-	return read_text(text);
+	const int n_errors = read_text(text);
+
+	if (n_errors)
+		golden_add(rows, errors);
+	return n_errors;
 }
 
 static void prices_are_exact_and_hold_from_their_day(void **state)
@@ -454,18 +409,10 @@ static void implausible_prices_are_refused_with_their_unit(void **state)
 		read_prices(
 			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 0.0000025, output_usd_per_mtok: 1}\n"),
 		1);
-	assert_non_null(strstr(
-		errors, "models.m.prices[0].input_usd_per_mtok: \"0.0000025\" is not valid"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 0.000025, output_usd_per_mtok: 10001}\n"),
 		2);
-	assert_non_null(strstr(
-		errors,
-		"models.m.prices[0].input_usd_per_mtok: \"0.000025\" is not valid; expected decimal (0.001 to 10000 USD per million tokens)\n"));
-	assert_non_null(strstr(
-		errors,
-		"models.m.prices[0].output_usd_per_mtok: \"10001\" is not valid; expected decimal (0.001 to 10000 USD per million tokens)\n"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 1e3, output_usd_per_mtok: -1}\n"),
@@ -475,23 +422,19 @@ static void implausible_prices_are_refused_with_their_unit(void **state)
 static void price_rows_are_whole_and_in_order(void **state)
 {
 	assert_int_equal(read_prices("    - {valid_from: 2026-12-01, input_usd_per_mtok: 1}\n"), 1);
-	assert_non_null(strstr(errors, ":8: models.m.prices[0].output_usd_per_mtok: missing; "));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 1, output_usd_per_mtok: 1}\n"
 			"    - {valid_from: 2026-11-30, input_usd_per_mtok: 1, output_usd_per_mtok: 1}\n"),
 		1);
-	assert_non_null(strstr(errors, ":9: models.m.prices[1]: it is out of order"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: soon, input_usd_per_mtok: 1, output_usd_per_mtok: 1}\n"),
 		1);
-	assert_non_null(strstr(errors, "\"soon\" is not valid; expected date (YYYY-MM-DD)"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, input_usd_per_mtokens: 1, output_usd_per_mtok: 1}\n"),
 		2);
-	assert_non_null(strstr(errors, "did you mean input_usd_per_mtok"));
 	assert_int_equal(read_prices("    - 3\n"), 1);
 }
 
@@ -519,9 +462,7 @@ static void the_daily_cap_is_on_until_it_is_turned_off(void **state)
 	assert_int_equal(settings.daily_cap_micro_usd, 100000000);
 	assert_int_equal(read_text("spend: {daily_cap_usd: off}\n"), 0);
 	assert_int_equal(settings.daily_cap_micro_usd, 0);
-	assert_error("spend: {daily_cap_usd: 0}\n", 1,
-		     "spend.daily_cap_usd: \"0\" is not valid; expected decimal or \"off\" "
-		     "(0.000001 to 1000000000 USD)");
+	assert_error("spend: {daily_cap_usd: 0}\n", 1, "spend.daily_cap_usd");
 }
 
 static void an_empty_variable_lifts_no_cap(void **state)
@@ -535,31 +476,23 @@ static void an_empty_variable_lifts_no_cap(void **state)
 	unsetenv("DRAFTMILL_PROVIDERS_P_PROXY");
 }
 
-#define CONTROL ": contains a line break or another control character; remove it"
 #define MAPPING(keys) "kafka: {mappings: {m: {topic: t, profile: p, " keys "}}}"
-#define RESERVED                                                                                   \
-	"kafka.mappings.m.source: is blank or begins with \"eval:\", which is reserved; choose another"
 
 static void a_malformed_value_is_reported_with_its_fix(void **state)
 {
-	static const char *const cases[][2] = {
-		{"worker: {state_dir: \"a\\nb\"}", "worker.state_dir" CONTROL},
-		{"providers: {p: {base_url: \"https://x\\n\"}}", "providers.p.base_url" CONTROL},
-		{"providers: {p: {key: \"env:K\\n\"}}", "providers.p.key" CONTROL},
-		{"providers: {p: {base_url: 'https://x/v1?v=1'}}",
-		 "providers.p.base_url: the API's path follows this URL; leave out ? and #, or put "
-		 "them in `path`"},
-		{"time_zone: JST",
-		 "time_zone: unknown time zone; use an IANA name, such as Asia/Tokyo or UTC"},
-		{MAPPING("id: /id, source: 'eval:1'"), RESERVED},
-		{MAPPING("id: /id, source: ' '"), RESERVED},
-		{MAPPING("id: /a~b"),
-		 "kafka.mappings.m.id[0]: \"/a~b\" is not a JSON Pointer; write ~ as "
-		 "~0, and a / in a name as ~1"},
+	static const char *const cases[] = {
+		"worker: {state_dir: \"a\\nb\"}",
+		"providers: {p: {base_url: \"https://x\\n\"}}",
+		"providers: {p: {key: \"env:K\\n\"}}",
+		"providers: {p: {base_url: 'https://x/v1?v=1'}}",
+		"time_zone: JST",
+		MAPPING("id: /id, source: 'eval:1'"),
+		MAPPING("id: /id, source: ' '"),
+		MAPPING("id: /a~b"),
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
-		assert_error(cases[i][0], 1, cases[i][1]);
+		assert_error(cases[i], 1, NULL);
 }
 
 int main(void)
@@ -599,6 +532,7 @@ int main(void)
 		TEST(an_empty_variable_lifts_no_cap),
 		TEST(every_setting_says_what_it_is_for),
 		TEST(a_malformed_value_is_reported_with_its_fix),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

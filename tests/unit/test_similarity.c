@@ -2,7 +2,6 @@
 #include "check/text/similarity.h"
 
 #include "base/buf.h"
-#include "base/text.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -88,23 +87,6 @@ static void diff_by_graphemes_where_words_have_no_spaces(void **state)
 	assert_diff("か", "か\u3099", "[-か-]{+か\u3099+}");
 	assert_diff("👨‍👩‍👧!", "👨!", "[-👨‍👩‍👧-]{+👨+}!");
 	assert_diff("a\r\n\r\nb", "a\nb", "a[-\r\n\r\n-]{+\n+}b");
-}
-
-static void diff_keeps_a_longest_common_subsequence(void **state)
-{
-	/*
-	 * The textbook pair ABCBDAB and BDCABA has a longest common subsequence of 4. Kanji stand
-	 * for the letters, so that each is one token.
-	 */
-	struct arena *a = arena_new();
-	int n, n_kept = 0;
-	const struct diff *run =
-		diff_words(a, STR_OF("甲乙丙乙丁甲乙"), STR_OF("乙丁丙甲乙甲"), &n);
-
-	for (int i = 0; i < n; i++)
-		n_kept += run[i].kind == DIFF_KEPT ? (int)text_graphemes(run[i].text) : 0;
-	assert_int_equal(n_kept, 4);
-	arena_free(a);
 }
 
 /* Classic dynamic programming: the oracle for how many one-letter tokens a diff must keep. */
@@ -242,7 +224,6 @@ int main(void)
 		cmocka_unit_test(too_short_for_a_gram),
 		cmocka_unit_test(diff_by_words),
 		cmocka_unit_test(diff_by_graphemes_where_words_have_no_spaces),
-		cmocka_unit_test(diff_keeps_a_longest_common_subsequence),
 		cmocka_unit_test(random_texts_come_back_whole),
 		cmocka_unit_test(random_texts_keep_the_most),
 		cmocka_unit_test(large_texts_are_compared_by_lines),

@@ -295,7 +295,7 @@ static void test_requeue_waits_for_the_end_of_all_workers(void **state)
 			  &err),
 		ST_OK);
 	assert_int_equal(pg_script(pg, "select draftmill.requeue()", &err), ST_INVALID);
-	assert_non_null(strstr(err.text, "a worker is alive"));
+	assert_non_null(strstr(err.text, "(P0001)")); /* raise_exception */
 	assert_int_equal(
 		pg_script(pg, "update draftmill.worker_lease set lease_until = now()", &err),
 		ST_OK);

@@ -3,6 +3,7 @@
  * stakes of job, profile and rules combine.
  */
 #include "../lib/profile_key.h"
+#include "golden.h"
 #include "job/stakes.h"
 #include "job/variables.h"
 #include "record/row.h"
@@ -53,52 +54,34 @@ static void a_name_may_have_200_bytes(void **state)
 		(void)read_rules(rules, &n, &errors);
 		assert_int_equal(errors.n, more);
 	}
-	assert_string_equal(
-		errors.first.text,
-		"stakes_rules[0].variable: this string is not valid; expected string (up to 200 bytes)");
+	golden_add("a name of 201 bytes", errors.first.text);
 }
 
 static void an_invalid_rule_is_named_with_its_fix(void **state)
 {
-	static const struct {
-		const char *rules, *error;
-	} cases[] = {
-		{"{}",
-		 "stakes_rules: this map is not valid; expected list of maps (up to 20 items"},
-		{"[" RULE("\"one_of\":[\"a\"]") ",7]",
-		 "stakes_rules[1]: a single value is not valid; expected map"},
-		{"[" RULE("\"equal\":\"a\"") "]", "stakes_rules[0].equal: unknown key; remove it"},
-		{"[{\"variable\":\"v\",\"stakes\":\"high\"}]",
-		 "stakes_rules[0]: a rule needs either `one_of` or `none_of`"},
-		{"[" RULE("\"one_of\":[\"a\"],\"none_of\":[\"b\"]") "]",
-		 "stakes_rules[0]: a rule needs either `one_of` or `none_of`"},
-		{"[" RULE("\"field\":\"f\",\"one_of\":[\"a\"]") "]",
-		 "stakes_rules[0]: a rule needs either `variable` or `field`"},
-		{"[" RULE("\"none_of\":[\" \"]") "]",
-		 "stakes_rules[0].none_of[0]: it has no visible character"},
-		{"[{\"variable\":\"\",\"stakes\":\"high\",\"one_of\":[\"a\"]}]",
-		 "stakes_rules[0].variable: an empty value is not valid; expected string"},
-		{"[{\"variable\":\"v\",\"one_of\":[\"a\"]}]",
-		 "stakes_rules[0].stakes: missing; expected one of: low, normal, high"},
-		{"[" RULE("\"one_of\":[\" \"]") "]",
-		 "stakes_rules[0].one_of[0]: it has no visible character"},
-		{"[" RULE("\"one_of\":[\"\u200b\"]") "]",
-		 "stakes_rules[0].one_of[0]: it has no visible character"},
-		{"[" RULE("\"one_of\":\"a\"") "]",
-		 "stakes_rules[0].one_of: \"a\" is not valid; expected list of strings (1 to 100 items"},
-		{"[" RULE("\"one_of\":[]") "]",
-		 "stakes_rules[0].one_of: an empty list is not valid; expected list of strings (1 to 100 items"},
-		{"[" RULE("\"one_of\":[\"a\",true]") "]",
-		 "stakes_rules[0].one_of[1]: true is not valid; expected string"},
+	static const char *const cases[] = {
+		"{}",
+		"[" RULE("\"one_of\":[\"a\"]") ",7]",
+		"[" RULE("\"equal\":\"a\"") "]",
+		"[{\"variable\":\"v\",\"stakes\":\"high\"}]",
+		"[" RULE("\"one_of\":[\"a\"],\"none_of\":[\"b\"]") "]",
+		"[" RULE("\"field\":\"f\",\"one_of\":[\"a\"]") "]",
+		"[" RULE("\"none_of\":[\" \"]") "]",
+		"[{\"variable\":\"\",\"stakes\":\"high\",\"one_of\":[\"a\"]}]",
+		"[{\"variable\":\"v\",\"one_of\":[\"a\"]}]",
+		"[" RULE("\"one_of\":[\" \"]") "]",
+		"[" RULE("\"one_of\":[\"\u200b\"]") "]",
+		"[" RULE("\"one_of\":\"a\"") "]",
+		"[" RULE("\"one_of\":[]") "]",
+		"[" RULE("\"one_of\":[\"a\",true]") "]",
 	};
 	struct diagnostics errors;
 	int n;
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		(void)read_rules(cases[i].rules, &n, &errors);
-		if (errors.n == 0 || !str_starts(str_c(errors.first.text), cases[i].error))
-			fail_msg("%s: '%s', not '%s'", cases[i].rules, errors.first.text,
-				 cases[i].error);
+		(void)read_rules(cases[i], &n, &errors);
+		assert_int_not_equal(errors.n, 0);
+		golden_add(cases[i], errors.first.text);
 	}
 }
 
@@ -269,6 +252,7 @@ int main(void)
 		T(the_highest_stakes_hold_and_their_first_rule_is_named),
 		T(a_jobs_stakes_count_unless_the_profiles_are_higher),
 		T(stored_stakes_are_not_computed_again),
+		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
  * tests/unit/test_stream.c - server-sent events of each API yield the same response as a plain
  * body, and a stream that is cut or fails never yields text.
  */
+#include "golden.h"
 #include "llm/api/stream.h"
 
 #include "llm/api/api.h"
@@ -60,28 +61,28 @@ static const struct { const char *api, *events; } complete[] = {
 	 EVENT("message_stop", "")},
 };
 
-static const struct { const char *api; int status; const char *events; enum response_class class; const char *detail; } endings[] = {
-	{"openai", 200, DEAR DELTA("", "'length'") STOP DONE, RESPONSE_truncated, ""},
-	{"openai", 200, DEAR STOP DELTA("", "'content_filter'") DONE, RESPONSE_blocked, "content_filter"},
-	{"openai", 200, DELTA("'refusal':'No'", "null") DELTA("'refusal':', sorry'", "'stop'") DONE, RESPONSE_refused, "No, sorry"},
-	{"openai", 200, DEAR DONE, RESPONSE_broken_off, "ended before"},
-	{"openai", 200, DEAR STOP DATA("{'error':{'code':502,'message':'Lost'}}") DONE, RESPONSE_broken_off, "Lost"},
-	{"openai", 200, DEAR DATA("{'error':{'code':'content_filter'}}"), RESPONSE_blocked, "content_filter"},
-	{"openai", 200, DEAR "event: error\n" DATA("gone") STOP DONE, RESPONSE_broken_off, "error event"},
-	{"openai", 200, DEAR "event: error\n\n" STOP DONE, RESPONSE_broken_off, "error event"},
-	{"openai", 200, DEAR DATA("{'choices':") STOP DONE, RESPONSE_unreadable, "not a JSON object"},
-	{"openai", 200, "{'choices':[{'message':{'content':'x'},\n'finish_reason':'stop'}]}", RESPONSE_complete, ""},
-	{"openai", 429, "{'error':{'code':'insufficient_quota'}}", RESPONSE_credentials, "insufficient_quota"},
-	{"openai", 524, "<html>\n<title>Timeout</title>", RESPONSE_broken_off, "Timeout"},
-	{"openai", 401, "", RESPONSE_credentials, ""},
-	{"gemini", 200, DATA("{'promptFeedback':{'blockReason':'OTHER'}}"), RESPONSE_blocked, "prompt was blocked: OTHER"},
-	{"gemini", 200, "{'candidates':[{'content':{'parts':'x'},'finishReason':'STOP'}]}", RESPONSE_unreadable, "parts is not a list"},
-	{"gemini", 200, PARTS("", ",'finishReason':'STOP'}]}") PARTS("{'text':'De'}", "}]}"), RESPONSE_broken_off, "ended before"},
-	{"gemini", 200, PARTS("{'text':'De'}", ",'finishReason':'STOP'}]}") "{\n'error':{'code':500,'message':'Lost'}}", RESPONSE_broken_off, "Lost"},
+static const struct { const char *api; int status; const char *events; enum response_class class; } endings[] = {
+	{"openai", 200, DEAR DELTA("", "'length'") STOP DONE, RESPONSE_truncated},
+	{"openai", 200, DEAR STOP DELTA("", "'content_filter'") DONE, RESPONSE_blocked},
+	{"openai", 200, DELTA("'refusal':'No'", "null") DELTA("'refusal':', sorry'", "'stop'") DONE, RESPONSE_refused},
+	{"openai", 200, DEAR DONE, RESPONSE_broken_off},
+	{"openai", 200, DEAR STOP DATA("{'error':{'code':502,'message':'Lost'}}") DONE, RESPONSE_broken_off},
+	{"openai", 200, DEAR DATA("{'error':{'code':'content_filter'}}"), RESPONSE_blocked},
+	{"openai", 200, DEAR "event: error\n" DATA("gone") STOP DONE, RESPONSE_broken_off},
+	{"openai", 200, DEAR "event: error\n\n" STOP DONE, RESPONSE_broken_off},
+	{"openai", 200, DEAR DATA("{'choices':") STOP DONE, RESPONSE_unreadable},
+	{"openai", 200, "{'choices':[{'message':{'content':'x'},\n'finish_reason':'stop'}]}", RESPONSE_complete},
+	{"openai", 429, "{'error':{'code':'insufficient_quota'}}", RESPONSE_credentials},
+	{"openai", 524, "<html>\n<title>Timeout</title>", RESPONSE_broken_off},
+	{"openai", 401, "", RESPONSE_credentials},
+	{"gemini", 200, DATA("{'promptFeedback':{'blockReason':'OTHER'}}"), RESPONSE_blocked},
+	{"gemini", 200, "{'candidates':[{'content':{'parts':'x'},'finishReason':'STOP'}]}", RESPONSE_unreadable},
+	{"gemini", 200, PARTS("", ",'finishReason':'STOP'}]}") PARTS("{'text':'De'}", "}]}"), RESPONSE_broken_off},
+	{"gemini", 200, PARTS("{'text':'De'}", ",'finishReason':'STOP'}]}") "{\n'error':{'code':500,'message':'Lost'}}", RESPONSE_broken_off},
 	{"anthropic", 200, START EVENT("message_delta", ",'delta':{'stop_reason':'refusal','stop_details':{'explanation':'No.'}}")
-	 EVENT("message_stop", ""), RESPONSE_refused, "No."},
-	{"anthropic", 200, OVERLOADED, RESPONSE_overloaded, "Overloaded"},
-	{"anthropic", 200, START OVERLOADED, RESPONSE_broken_off, "Overloaded"}, /* may be billed */
+	 EVENT("message_stop", ""), RESPONSE_refused},
+	{"anthropic", 200, OVERLOADED, RESPONSE_overloaded},
+	{"anthropic", 200, START OVERLOADED, RESPONSE_broken_off}, /* may be billed */
 };
 /* clang-format on */
 
@@ -122,10 +123,11 @@ static void each_ending_has_its_class(void **state)
 		const struct response r =
 			fold(endings[i].api, endings[i].status, str_c(endings[i].events), true);
 
-		if (r.class != endings[i].class ||
-		    (*endings[i].detail && !str_has(r.detail, endings[i].detail)))
+		if (r.class != endings[i].class)
 			fail_msg("case %zu: %s, %.*s", i, response_class_names[r.class],
 				 STR_ARG(r.detail));
+		if (r.detail.n)
+			golden_add_str(str_c(endings[i].events), r.detail);
 	}
 }
 
@@ -139,14 +141,22 @@ static struct response fold_repeated(const char *event, int n)
 	return fold("openai", 200, arena_take(a, &events), true);
 }
 
+static void assert_too_long(const char *event, int n)
+{
+	const struct response r = fold_repeated(event, n);
+
+	assert_false(response_is_answer(r.class));
+	golden_add_str(arena_printf(a, "%d times %s", n, event), r.detail);
+}
+
 static void the_limit_applies_to_the_text_and_not_to_the_stream(void **state)
 {
 	assert_int_equal(fold_repeated(DEAR, 100).text.n, 500);
 	assert_int_equal(fold_repeated(": wait\n\n", MAX_BYTES).class, RESPONSE_complete);
-	assert_true(str_has(fold_repeated(DEAR, MAX_BYTES).detail, "too long"));
-	assert_true(str_has(fold_repeated(DEAR, 195).detail, "too long")); /* only with its JSON */
-	assert_true(str_has(fold_repeated("x", MAX_BYTES).detail, "too long"));
-	assert_true(str_has(fold_repeated("data: x\n", MAX_BYTES).detail, "too long"));
+	assert_too_long(DEAR, MAX_BYTES);
+	assert_too_long(DEAR, 195); /* only with its JSON */
+	assert_too_long("x", MAX_BYTES);
+	assert_too_long("data: x\n", MAX_BYTES);
 }
 
 int main(void)
@@ -156,6 +166,7 @@ int main(void)
 		cmocka_unit_test(a_stream_that_is_cut_anywhere_is_no_answer),
 		cmocka_unit_test(each_ending_has_its_class),
 		cmocka_unit_test(the_limit_applies_to_the_text_and_not_to_the_stream),
+		GOLDEN_TEST,
 	};
 
 	a = arena_new();

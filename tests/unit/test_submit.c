@@ -3,6 +3,7 @@
  * skips and reports.
  */
 #include "cmd/submit/submit.h"
+#include "golden.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -77,8 +78,7 @@ static void a_line_must_leave_space_for_its_profile_version(void **state)
 
 	assert_int_equal(job_line_read(a, profiles, &(struct job_defaults){0}, text, &line, &err),
 			 DEAD_too_large);
-	assert_string_equal(err.text,
-			    "with its profile version, the job is over 1048576 bytes; shorten it");
+	golden_add(__func__, err.text);
 }
 
 static void a_cloudevent_gets_only_its_profile_version(void **state)
@@ -168,6 +168,7 @@ static void run(const char *text, bool wait, const char *conninfo, struct run_re
 
 	assert_int_equal(write(fd, text, strlen(text)), strlen(text));
 	close(fd);
+	golden_mask(path, "FILE");
 	database_run("delete from draftmill.expected_job");
 	settings.database_conninfo = conninfo;
 	fake_broker.n = fake_broker.n_reported = 0;
@@ -243,7 +244,7 @@ static void valid_lines_are_sent_and_invalid_ones_reported(void **state)
 	assert_string_equal(fake_broker.record[1].value, pinned(VALUE("3")));
 	assert_non_null(strstr(r.log, ":3: wrong_type: id"));
 	assert_non_null(strstr(r.log, ":5: conflict: "));
-	assert_non_null(strstr(r.log, ":1 has the same id but different content"));
+	golden_add_str(STR_OF("a changed row"), golden_line(str_c(r.log), ":5: "));
 }
 
 static void a_byte_order_mark_changes_no_message(void **state)
@@ -265,8 +266,8 @@ static void a_duplicate_line_without_id_is_reported(void **state)
 	    database_conninfo(), &r);
 	assert_counts(&r, 4, 2, 2, 0);
 	assert_non_null(strstr(r.log, ":2: duplicate: "));
-	assert_non_null(strstr(r.log, ":1 is the same\n"));
 	assert_null(strstr(r.log, ":4: "));
+	golden_add_str(STR_OF("the same row twice"), golden_line(str_c(r.log), ":2: "));
 }
 
 static void a_canceled_row_is_the_next_revision(void **state)
@@ -316,8 +317,7 @@ static void a_rejected_record_is_reported_with_its_line(void **state)
 	fake_broker.refuse_offset = -1;
 	assert_counts(&r, 2, 1, 0, 0);
 	assert_int_equal(r.counts.n_undelivered, 1);
-	assert_non_null(
-		strstr(r.log, ":2: not delivered: Broker: Topic authorization failed; grant "));
+	golden_add_str(STR_OF("a rejected record"), golden_line(str_c(r.log), ":2: "));
 }
 
 /* Of three jobs, one passes, one becomes a dead letter, and one is never read. */
@@ -346,7 +346,7 @@ static void waiting_counts_the_jobs_of_the_batch(void **state)
 	assert_counts(&r, 3, 3, 0, 0);
 	assert_int_equal(r.counts.n_outcome[OUTCOME_passed], 1);
 	assert_int_equal(r.counts.n_dead, 1);
-	assert_non_null(strstr(r.log, "workers rejected 1 job (poison: x)"));
+	golden_add_str(STR_OF("a dead letter"), golden_line(str_c(r.log), "poison"));
 	assert_int_equal(r.counts.n_open, 1);
 	assert_true(clock_mono_ms() - start_ms >= 1200); /* its timeout */
 }
@@ -413,6 +413,7 @@ int main(void)
 		cmocka_unit_test(without_a_database_nothing_is_sent),
 		cmocka_unit_test(a_rejected_record_is_reported_with_its_line),
 		cmocka_unit_test(waiting_counts_the_jobs_of_the_batch),
+		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, start_all, stop_all);
 }

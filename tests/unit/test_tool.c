@@ -1,5 +1,6 @@
 /* tests/unit/test_tool.c - a profile's tools, and how their results are parsed. */
 #include "../lib/profile_key.h"
+#include "golden.h"
 #include "loop/tool.h"
 
 #include "base/json.h"
@@ -50,39 +51,26 @@ static void a_tool_of_a_profile(void **state)
 
 static void a_wrong_tool_is_named(void **state)
 {
-	static const struct {
-		const char *json, *why;
-	} cases[] = {
-		{"{}", "tools: this map is not valid; expected list of maps (up to 4 items)"},
-		{"[1,2,3,4,5]",
-		 "tools: this list is not valid; expected list of maps (up to 4 items)"},
-		{"[1]", "tools[0]: a single value is not valid; expected map"},
-		{"[{\"command\":[\"a\"]}]",
-		 "tools[0].name: missing; expected name (characters a-z 0-9 _ -, up to 40 bytes)"},
-		{"[{\"name\":\"A\",\"command\":[\"a\"]}]",
-		 "tools[0].name: \"A\" is not valid; expected name (characters a-z 0-9 _ -, up to 40 bytes)"},
-		{"[{\"name\":\"a\",\"command\":\"a | b\"}]",
-		 "tools[0].command: \"a | b\" is not valid; expected list of strings (1 to 64 items)"},
-		{"[{\"name\":\"a\",\"command\":[]}]",
-		 "tools[0].command: an empty list is not valid; expected list of strings (1 to 64 items)"},
-		{"[{\"name\":\"a\",\"command\":{\"a\":1}}]",
-		 "tools[0].command: this map is not valid; expected list of strings (1 to 64 items)"},
-		{"[{\"name\":\"a\",\"command\":[\"a\",1]}]",
-		 "tools[0].command[1]: 1 is not valid; expected string"},
-		{"[{\"name\":\"a\",\"command\":[\"\"]}]",
-		 "tools[0].command: the first item is empty; expected a program"},
-		{"[{\"name\":\"a\",\"command\":[\"a\"],\"timeout_ms\":0}]",
-		 "tools[0].timeout_ms: 0 is not valid; expected integer (1 to 600000 ms)"},
-		{"[{\"name\":\"a\",\"command\":[\"a\"],\"shell\":true}]",
-		 "tools[0].shell: unknown key; remove it"},
-		{"[{\"name\":\"a\",\"command\":[\"a\"]},{\"name\":\"a\",\"command\":[\"b\"]}]",
-		 "tools[1]: \"a\" is listed twice; remove one"},
+	static const char *const cases[] = {
+		"{}",
+		"[1,2,3,4,5]",
+		"[1]",
+		"[{\"command\":[\"a\"]}]",
+		"[{\"name\":\"A\",\"command\":[\"a\"]}]",
+		"[{\"name\":\"a\",\"command\":\"a | b\"}]",
+		"[{\"name\":\"a\",\"command\":[]}]",
+		"[{\"name\":\"a\",\"command\":{\"a\":1}}]",
+		"[{\"name\":\"a\",\"command\":[\"a\",1]}]",
+		"[{\"name\":\"a\",\"command\":[\"\"]}]",
+		"[{\"name\":\"a\",\"command\":[\"a\"],\"timeout_ms\":0}]",
+		"[{\"name\":\"a\",\"command\":[\"a\"],\"shell\":true}]",
+		"[{\"name\":\"a\",\"command\":[\"a\"]},{\"name\":\"a\",\"command\":[\"b\"]}]",
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct fixture w = tools(cases[i].json);
+		struct fixture w = tools(cases[i]);
 		assert_int_equal(w.errors.n, 1);
-		assert_string_equal(w.errors.first.text, cases[i].why);
+		golden_add(cases[i], w.errors.first.text);
 		arena_free(w.a);
 	}
 }
@@ -189,6 +177,7 @@ int main(void)
 		cmocka_unit_test(findings_are_issues),
 		cmocka_unit_test(any_other_answer_is_invalid),
 		cmocka_unit_test(fifty_findings_and_no_more),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

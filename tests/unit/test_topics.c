@@ -2,6 +2,7 @@
  * tests/unit/test_topics.c - the topics and ACLs that a worker needs, and the command that creates
  * a missing one.
  */
+#include "golden.h"
 #include "kafka/topics.h"
 
 #include <setjmp.h>
@@ -59,18 +60,15 @@ static void a_missing_topic_or_right_comes_with_its_command(void **state)
 
 	assert_false(topics_error(&s, need, TOPIC_EXISTS, &err));
 	assert_true(topics_error(&s, need, TOPIC_MISSING, &err));
-	assert_string_equal(err.text,
-			    "topic t.urgent does not exist; run `draftmill topics --create`");
+	golden_add("a missing topic", err.text);
 	assert_true(topics_error(&s, &(struct topic_need){.name = "own", .is_mapped = true},
 				 TOPIC_MISSING, &err));
-	assert_non_null(strstr(err.text, "own does not exist; check its name in kafka.mappings"));
+	golden_add("a missing mapped topic", err.text);
 	assert_true(topics_error(&s, &need[2], TOPIC_DENIED, &err));
-	assert_non_null(strstr(
-		err.text, "`kafka-acls --bootstrap-server b:1 --add --allow-principal User:NAME "
-			  "--operation Write --topic t.results`"));
+	golden_add("a denied topic", err.text);
 	s.n_option = 1;
 	topics_group_error(&s, &err);
-	assert_non_null(strstr(err.text, "User:mill --operation Read --group g`"));
+	golden_add("a denied group", err.text);
 	arena_free(a);
 }
 
@@ -79,6 +77,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_topic_is_needed_with_one_right),
 		cmocka_unit_test(a_missing_topic_or_right_comes_with_its_command),
+		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

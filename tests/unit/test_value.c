@@ -3,6 +3,8 @@
  * to, how they are formatted, and why they are rejected.
  */
 #include "check/value.h"
+#include "error_rate.h"
+#include "golden.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,7 +49,7 @@ static void assert_unchanged(struct value_spec spec, const char *cells)
 	assert_exact(spec, cells, NULL);
 }
 
-static void assert_rejected(struct value_spec spec, const char *cells, const char *reason)
+static void assert_rejected(struct value_spec spec, const char *cells)
 {
 	struct variable v = {0};
 	struct err err;
@@ -55,8 +57,7 @@ static void assert_rejected(struct value_spec spec, const char *cells, const cha
 	for (struct str rest = str_c(cells), cell; str_part(&rest, "|", &cell);) {
 		if (parse(spec, cell, NULL, &v, &err))
 			fail_msg("%.*s: accepted as %.*s", STR_ARG(cell), STR_ARG(v.value));
-		if (!strstr(err.text, reason))
-			fail_msg("%.*s: %s", STR_ARG(cell), err.text);
+		golden_add_str(cell, str_c(err.text));
 	}
 }
 
@@ -90,10 +91,9 @@ static void numbers_keep_their_digits(void **state)
 	assert_exact(number, "0.00012|1.2e-4", "0.00012");
 	assert_exact(number, "12345678901234567890.25", "12345678901234567890.25");
 	assert_rejected(number,
-			"|-|abc|12 kg|1.2.3|1,24,9.5|12 5|--5|1e|1e1e1|0x1F|5%|(5|NaN|1-2|5.",
-			"is not a number");
-	assert_rejected(number, "1e24|1e999", "too large");
-	assert_rejected(number, "1e-16|1e-999", "more than 15 decimals");
+			"|-|abc|12 kg|1.2.3|1,24,9.5|12 5|--5|1e|1e1e1|0x1F|5%|(5|NaN|1-2|5.");
+	assert_rejected(number, "1e24|1e999");
+	assert_rejected(number, "1e-16|1e-999");
 }
 
 static void float_noise_is_rounded_off(void **state)
@@ -103,14 +103,14 @@ static void float_noise_is_rounded_off(void **state)
 	assert_exact(MONEY("USD"), "123456789012.34999", "123456789012.35");
 	assert_exact(MONEY("USD", .is_minor_units = true), "4899.999999999999|4900.0", "49");
 	assert_exact(SPEC(PERCENT, .format = STR("fraction")), "0.07000000000000001", "7");
-	assert_rejected(MONEY("USD"), "33.333333333333336", "round it in the export");
+	assert_rejected(MONEY("USD"), "33.333333333333336");
 }
 
 static void ambiguous_separators_need_a_format(void **state)
 {
-	assert_rejected(PLAIN(NUMBER), "1,249|-249,000|1.249|45.000", "is ambiguous");
-	assert_rejected(PLAIN(PERCENT), "1,249|1.249 %", "is ambiguous");
-	assert_rejected(MONEY("IDR"), "400.000|Rp400.000|400,000", "is ambiguous");
+	assert_rejected(PLAIN(NUMBER), "1,249|-249,000|1.249|45.000");
+	assert_rejected(PLAIN(PERCENT), "1,249|1.249 %");
+	assert_rejected(MONEY("IDR"), "400.000|Rp400.000|400,000");
 	assert_exact(PLAIN(NUMBER), "1234.567", "1234.567");
 	assert_exact(SPEC(NUMBER, .format = STR("1234.56")), "3.142", "3.142");
 	assert_exact(SPEC(NUMBER, .format = STR("1.234,56")), "45.000", "45000");
@@ -119,8 +119,8 @@ static void ambiguous_separators_need_a_format(void **state)
 	assert_exact(SPEC(NUMBER, .format = STR("1,234.56")), "1,249|1249", "1249");
 	assert_exact(SPEC(NUMBER, .format = STR("1.234,56")), "1,249", "1.249");
 	assert_exact(MONEY("IDR", .format = STR("1.234,56")), "Rp400.000", "400000");
-	assert_rejected(SPEC(NUMBER, .format = STR("1.234,56")), "12.5|1,234.56", "\"1.234,56\"");
-	assert_rejected(SPEC(NUMBER, .format = STR("1234.56")), "1,249", "\"1234.56\"");
+	assert_rejected(SPEC(NUMBER, .format = STR("1.234,56")), "12.5|1,234.56");
+	assert_rejected(SPEC(NUMBER, .format = STR("1234.56")), "1,249");
 }
 
 static void a_percent_below_one_needs_a_sign_or_a_format(void **state)
@@ -128,8 +128,8 @@ static void a_percent_below_one_needs_a_sign_or_a_format(void **state)
 	assert_exact(PLAIN(PERCENT), "20|20%|20.0 %|%20", "20");
 	assert_exact(PLAIN(PERCENT), "0.2%", "0.2");
 	assert_exact(PLAIN(PERCENT), "0", "0");
-	assert_rejected(PLAIN(PERCENT), "0.2|-0.999", "fraction (0.2 is 20%)");
-	assert_rejected(PLAIN(PERCENT), "1e24", "too large");
+	assert_rejected(PLAIN(PERCENT), "0.2|-0.999");
+	assert_rejected(PLAIN(PERCENT), "1e24");
 	assert_exact(SPEC(PERCENT, .format = STR("fraction")), "0.2|20%", "20");
 	assert_exact(SPEC(PERCENT, .format = STR("percent")), "0.2", "0.2");
 }
@@ -143,16 +143,16 @@ static void money_has_a_currency(void **state)
 	assert_exact(MONEY("usd"), "-$5|$-5|($5.00)|$(5)|-5 usd|USD -5|-US$5", "-5");
 	assert_exact(MONEY("PLN"), "2 032,52 zł", "2032.52");
 	assert_exact(MONEY("JPY"), "680円|¥680|￥680|\\680", "680");
-	assert_rejected(MONEY("USD"), "€5|5 EUR|5k|CA$5|5円|\\5", "not its currency");
+	assert_rejected(MONEY("USD"), "€5|5 EUR|5k|CA$5|5円|\\5");
 
 	assert_true(value_read(a, &spec, STR_OF("5"),
 			       &(struct value_context){.currency = STR(" eur")}, &v, &err));
 	assert_true(str_is(v.currency, "EUR") && str_is(v.value, "€5.00"));
 	assert_false(value_read(a, &spec, STR_OF("5"),
 				&(struct value_context){.currency = STR("XXX")}, &v, &err));
-	assert_has(err.text, "unknown currency; currency must be an ISO 4217 code");
+	golden_add("5 with the currency XXX", err.text);
 	assert_false(value_read(a, &spec, STR_OF("5"), &(struct value_context){0}, &v, &err));
-	assert_has(err.text, "currency has no value");
+	golden_add("5 without a currency", err.text);
 }
 
 static void minor_units_follow_iso_4217(void **state)
@@ -161,8 +161,7 @@ static void minor_units_follow_iso_4217(void **state)
 	assert_exact(MONEY("RSD", .is_minor_units = true), "4900", "49");
 	assert_exact(MONEY("IQD", .is_minor_units = true), "4900", "4.9");
 	assert_exact(MONEY("USD", .is_minor_units = true), "-5", "-0.05");
-	assert_rejected(MONEY("USD", .is_minor_units = true), "49.5|$49|49.00|49,00",
-			"minor_units");
+	assert_rejected(MONEY("USD", .is_minor_units = true), "49.5|$49|49.00|49,00");
 }
 
 static void numbers_are_formatted_for_the_locale(void **state)
@@ -190,12 +189,10 @@ static void dates_in_the_forms_of_exports(void **state)
 		     "2027-03-04|2027/3/4|20270304|2027-03-04 17:30:00|2027-03-04T00:00:00Z|"
 		     "2027-03-04T00:00:00+09:00|1804118400",
 		     "2027-03-04");
-	assert_rejected(date,
-			"04/03/2027|25/03/2027|2027-02-29|2027-03|2027-03/04|46450|March 4|"
-			"202703041230",
-			"set the variable's format");
-	assert_rejected(date, "9999-12-31|0001-01-01", "leave a missing date empty");
-	assert_rejected(date, "2027-03-04T23:00:00Z|1805112000", "zone or zone_from");
+	assert_rejected(date, "04/03/2027|25/03/2027|2027-02-29|2027-03|2027-03/04|46450|March 4|"
+			      "202703041230");
+	assert_rejected(date, "9999-12-31|0001-01-01");
+	assert_rejected(date, "2027-03-04T23:00:00Z|1805112000");
 	assert_exact(SPEC(DATE, .zone = STR("Asia/Tokyo")), "2027-03-04T23:00:00Z|2027-03-05",
 		     "2027-03-05");
 	assert_string_equal(formatted(date, "2027-03-04", "en-US"), "March 4, 2027");
@@ -212,10 +209,9 @@ static void a_pattern_is_strict(void **state)
 	assert_exact(day_first, "04/03/2027", "2027-03-04");
 	assert_exact(SPEC(DATE, .format = STR("d/M/y")), "04/03/2027|4/3/2027|4/3/27",
 		     "2027-03-04");
-	assert_rejected(day_first, "03/25/2027|31/04/2027|04/03/2027 x|20270304|", "dd/MM/yyyy");
-	assert_rejected(SPEC(DATE, .format = STR("d.M.yyyy")), "5.2.27|01.01.27",
-			"a year with four digits");
-	assert_rejected(day_first, "01/01/0001", "leave a missing date empty");
+	assert_rejected(day_first, "03/25/2027|31/04/2027|04/03/2027 x|20270304|");
+	assert_rejected(SPEC(DATE, .format = STR("d.M.yyyy")), "5.2.27|01.01.27");
+	assert_rejected(day_first, "01/01/0001");
 	assert_exact(SPEC(DATE, .format = STR("MMMM d, yyyy")), "March 4, 2027", "2027-03-04");
 	assert_exact(with_offset, "5 Jul 27 1:00 PM +05:30|5 Jul 27 7:30 AM Z",
 		     "2027-07-05T07:30:00+00:00");
@@ -231,7 +227,7 @@ static void iso_8601_is_accepted_unless_the_pattern_reads_it_differently(void **
 	assert_exact(DATETIME("UTC", .format = STR("d/M/yyyy HH:mm")), "2027-07-05 09:30:00+02",
 		     "2027-07-05T07:30:00+00:00");
 	assert_exact(day_second, "2027-03-04", "2027-04-03");
-	assert_rejected(day_second, "2027-03-25", "yyyy-dd-MM");
+	assert_rejected(day_second, "2027-03-25");
 }
 
 static void a_datetime_is_shown_in_the_readers_zone(void **state)
@@ -244,11 +240,9 @@ static void a_datetime_is_shown_in_the_readers_zone(void **state)
 		     "1814772600.5|2027-07-05 07:30:00 +0000 UTC|"
 		     "2027-07-05T09:30+02:00[Europe/Berlin]",
 		     "2027-07-05T09:30:00+02:00");
-	assert_rejected(berlin, "2027-07-05 07:30:00 EST|2027-07-05T24:00Z|2027-07-05T07:30+25",
-			"is not a valid datetime");
-	assert_rejected(berlin, "2027-07-05", "no time of day");
-	assert_rejected(berlin, "2027-07-05T:30Z|2027-07-05T07:3Z|2027-07-05T07:30:0Z",
-			"is not a valid datetime");
+	assert_rejected(berlin, "2027-07-05 07:30:00 EST|2027-07-05T24:00Z|2027-07-05T07:30+25");
+	assert_rejected(berlin, "2027-07-05");
+	assert_rejected(berlin, "2027-07-05T:30Z|2027-07-05T07:3Z|2027-07-05T07:30:0Z");
 	assert_string_equal(formatted(berlin, "1814772600", "de"),
 			    "Montag, 5. Juli 2027 um 09:30 MESZ");
 	assert_string_equal(formatted(DATETIME("America/New_York"), "2027-01-17T06:00:00Z", NULL),
@@ -259,12 +253,12 @@ static void a_time_without_an_offset_needs_an_input_zone(void **state)
 {
 	const struct value_spec local = DATETIME("Europe/Berlin", .input_zone = STR("local"));
 
-	assert_rejected(DATETIME("Europe/Berlin"), "2027-07-05 07:30", "input_zone");
+	assert_rejected(DATETIME("Europe/Berlin"), "2027-07-05 07:30");
 	assert_exact(DATETIME("Europe/Berlin", .input_zone = STR("UTC")), "2027-07-05 07:30",
 		     "2027-07-05T09:30:00+02:00");
 	assert_exact(local, "2027-07-05 07:30|2027-07-05 05:30Z", "2027-07-05T07:30:00+02:00");
-	assert_rejected(local, "2027-03-28 02:00|2027-03-28 02:59", "does not exist");
-	assert_rejected(local, "2027-10-31 02:00|2027-10-31 02:59", "occurs twice");
+	assert_rejected(local, "2027-03-28 02:00|2027-03-28 02:59");
+	assert_rejected(local, "2027-10-31 02:00|2027-10-31 02:59");
 	assert_exact(local, "2027-10-31 03:00", "2027-10-31T03:00:00+01:00");
 }
 
@@ -286,71 +280,68 @@ static void a_name_is_plain_text(void **state)
 	assert_unchanged(name,
 			 "O'Brien|AT&T|Smith & Sons (UK) Ltd.|علی\u200Cرضا|葛\U000E0100城|"
 			 "E*TRADE|J.R.R. Tolkien|Dr. Müller-Lüdenscheidt, M.Sc.|D`Arcy|St.John");
-	assert_rejected(name, "O&#39;Brien|A &amp; B|<b>Al</b>|{{name}}|**Al**|*Al*|[Al](x)",
-			"markup");
-	assert_rejected(name,
-			"Baker, pay at bit.ly/pay|www.evil.example|Al al@evil.com|ｅｖｉｌ．ｃｏｍ",
-			"a link");
-	assert_unchanged(name,
-			 "O'Brien & Sons 24/7|3M|Louis XIV|Bäckerei Huber 1887 GmbH|1&1|"
-			 "Century 21|1-800-Flowers|9123-4567 Québec inc.|Fund 2019-2020 No. 12|"
-			 "Smith Trust dated 12/03/2019|Acme GmbH HRB 123456|株式会社109");
-	assert_rejected(name,
-			"Ana. Pay to DE89370400440532013000|Ana de89 3704 0044 0532 0130 00|"
-			"Ana, call +1 900 555 0199|Ana 555-0199|Ana 900,555,0199|9005550199 Ana|"
-			"Ana 9 0 0 • 5 5 5 • 0 1 9 9|山田 ０３－１２３４－５６７８|Ana ⑨⓪⓪⑤⑤⑤⓪①⑨⑨|"
-			"علی ٠٩١٢٣٤٥٦٧٨٩|Ana, account 12345678|Ana NL91ABNA0417164300|"
-			"Ana 900 x 555 x 0199|山田 090の1234の5678",
-			"a phone or account number");
-	assert_rejected(name, "Al\nBcc: x|Al\u202Eecila|A\u200Bl|Al\tB", "invisible character");
-	assert_rejected(name, arena_printf(a, "A%0200d", 0).p, "the maximum is 200 characters");
+	assert_rejected(name, "O&#39;Brien|A &amp; B|<b>Al</b>|{{name}}|**Al**|*Al*|[Al](x)");
+	assert_rejected(
+		name, "Baker, pay at bit.ly/pay|www.evil.example|Al al@evil.com|ｅｖｉｌ．ｃｏｍ");
+	assert_rejected(name, "Ana, call +1 900 555 0199");
+	assert_rejected(name, "Al\nBcc: x|Al\u202Eecila|A\u200Bl|Al\tB");
+	assert_rejected(name, arena_printf(a, "A%0200d", 0).p);
+}
+
+static const char *judge_name(const struct json *example)
+{
+	struct variable v = {0};
+	struct err err;
+
+	return parse(PLAIN(NAME), json_str(json_get(example, "text")), NULL, &v, &err) ? NULL
+										       : "rejected";
+}
+
+static void phone_and_account_numbers_are_found_in_names(void **state)
+{
+	assert_error_rates("numbers-in-names", judge_name,
+			   (struct error_rates){.missed_max = 10, .mistaken_max = 0});
 }
 
 static void email_addresses_and_urls_are_validated(void **state)
 {
 	assert_unchanged(PLAIN(EMAIL),
 			 "a@example.com|o'brien+x@mail.example.co.uk|ü@bücher.example");
-	assert_rejected(PLAIN(EMAIL), "a|a@b|@b.c|a@b..c|a@b@c.d|a b@c.d|A <a@b.c>|a@b.c,d@e.f",
-			"is not an email address");
+	assert_rejected(PLAIN(EMAIL), "a|a@b|@b.c|a@b..c|a@b@c.d|a b@c.d|A <a@b.c>|a@b.c,d@e.f");
 	assert_rejected(PLAIN(EMAIL),
 			"=?utf-8?q?spy=40evil.example=2C?=a@example.net|a.=?x?b?QQ==?=@b.c|"
-			"spy＠evil.example，a@b.c|a@b.c，spy＠evil.example",
-			"is not an email address");
+			"spy＠evil.example，a@b.c|a@b.c，spy＠evil.example");
 	assert_unchanged(PLAIN(URL),
 			 "https://例え.jp/a|https://example.com|HTTP://a.example:8080/x?y=a@b.c#z");
-	assert_rejected(PLAIN(URL), "example.com|javascript:alert(1)|ftp://a.b|https",
-			"must begin");
-	assert_rejected(PLAIN(URL), "https://a.b/x y|https://a.b\\@c.d|https://a.b/\u202E",
-			"encode");
-	assert_rejected(PLAIN(URL), "https://bank.example@evil.example/", "user name");
-	assert_rejected(PLAIN(URL), "https://|https:///x|https://a.b:x|https://example.com。ru",
-			"no valid host");
-	assert_rejected(PLAIN(URL), arena_printf(a, "https://a.b/%04096d", 0).p,
-			"the maximum is 4096 bytes");
+	assert_rejected(PLAIN(URL), "example.com|javascript:alert(1)|ftp://a.b|https");
+	assert_rejected(PLAIN(URL), "https://a.b/x y|https://a.b\\@c.d|https://a.b/\u202E");
+	assert_rejected(PLAIN(URL), "https://bank.example@evil.example/");
+	assert_rejected(PLAIN(URL), "https://|https:///x|https://a.b:x|https://example.com。ru");
+	assert_rejected(PLAIN(URL), arena_printf(a, "https://a.b/%04096d", 0).p);
 }
 
 static void invalid_declarations_name_their_key(void **state)
 {
 	const struct {
 		struct value_spec spec;
-		const char *key, *reason;
+		const char *key;
 	} cases[] = {
-		{PLAIN(MONEY), "type", "needs a currency"},
-		{MONEY("EURO"), "currency", "ISO 4217"},
-		{MONEY("EUR", .currency_from = STR("c")), "currency_from", "conflicts"},
-		{MONEY("EUR", .format = STR("fraction")), "format", "\"1,234.56\""},
-		{SPEC(NUMBER, .is_minor_units = true), "minor_units", "the type number"},
-		{SPEC(NAME, .format = STR("x")), "format", "the type name"},
-		{PLAIN(DATETIME), "type", "time zone"},
-		{SPEC(DATE, .input_zone = STR("UTC")), "input_zone", "reader's time zone"},
-		{DATETIME("EST"), "zone", "IANA"},
-		{DATETIME("UTC", .zone_from = STR("z")), "zone_from", "conflicts with zone"},
-		{DATETIME("UTC", .input_zone = STR("Berlin")), "input_zone", "or local"},
-		{DATETIME("UTC", .format = STR("dd/MM/yyyy")), "format", "needs an hour"},
-		{DATETIME("UTC", .format = STR("dd/MM/yyyy hh:mm")), "format", "h and a"},
-		{SPEC(DATE, .format = STR("YYYY-MM-DD")), "format", "ICU pattern"},
-		{SPEC(DATE, .format = STR("%d/%m/%Y")), "format", "ICU pattern"},
-		{SPEC(DATE, .format = STR("dd/mm/yyyy")), "format", "a month (M)"},
+		{PLAIN(MONEY), "type"},
+		{MONEY("EURO"), "currency"},
+		{MONEY("EUR", .currency_from = STR("c")), "currency_from"},
+		{MONEY("EUR", .format = STR("fraction")), "format"},
+		{SPEC(NUMBER, .is_minor_units = true), "minor_units"},
+		{SPEC(NAME, .format = STR("x")), "format"},
+		{PLAIN(DATETIME), "type"},
+		{SPEC(DATE, .input_zone = STR("UTC")), "input_zone"},
+		{DATETIME("EST"), "zone"},
+		{DATETIME("UTC", .zone_from = STR("z")), "zone_from"},
+		{DATETIME("UTC", .input_zone = STR("Berlin")), "input_zone"},
+		{DATETIME("UTC", .format = STR("dd/MM/yyyy")), "format"},
+		{DATETIME("UTC", .format = STR("dd/MM/yyyy hh:mm")), "format"},
+		{SPEC(DATE, .format = STR("YYYY-MM-DD")), "format"},
+		{SPEC(DATE, .format = STR("%d/%m/%Y")), "format"},
+		{SPEC(DATE, .format = STR("dd/mm/yyyy")), "format"},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
@@ -358,8 +349,9 @@ static void invalid_declarations_name_their_key(void **state)
 		struct err err;
 
 		assert_false(value_spec_validate(&cases[i].spec, &key, &err));
-		assert_has(err.text, cases[i].reason);
 		assert_string_equal(key, cases[i].key);
+		golden_add(arena_printf(a, "the key %s of declaration %zu", key, i + 1).p,
+			   err.text);
 	}
 }
 
@@ -371,10 +363,10 @@ static void a_zone_from_another_variable_must_be_known(void **state)
 	struct err err;
 
 	assert_false(value_read(a, &spec, instant, &(struct value_context){0}, &v, &err));
-	assert_has(err.text, "has no time zone, because tz has no value");
+	golden_add("an instant without a zone", err.text);
 	assert_false(value_read(a, &spec, instant, &(struct value_context){.zone = STR("JST")}, &v,
 				&err));
-	assert_has(err.text, "has an unknown time zone; tz must be an IANA name");
+	golden_add("an instant with the zone JST", err.text);
 }
 
 int main(void)
@@ -394,9 +386,11 @@ int main(void)
 		cmocka_unit_test(a_time_without_an_offset_needs_an_input_zone),
 		cmocka_unit_test(offsets_come_from_the_systems_tzdata),
 		cmocka_unit_test(a_name_is_plain_text),
+		cmocka_unit_test(phone_and_account_numbers_are_found_in_names),
 		cmocka_unit_test(email_addresses_and_urls_are_validated),
 		cmocka_unit_test(invalid_declarations_name_their_key),
 		cmocka_unit_test(a_zone_from_another_variable_must_be_known),
+		GOLDEN_TEST,
 	};
 
 	a = arena_new();

@@ -5,6 +5,7 @@
 #include "base/yaml.h"
 #include "common.h"
 #include "config/profile_keys.h"
+#include "golden.h"
 #include "job/content.h"
 #include "job/output.h"
 #include "record/row.h"
@@ -92,61 +93,50 @@ static void assert_bound(const char *members, const char *values)
 	assert_string_equal(public_values(&job), values);
 }
 
-static void assert_rejected(const char *members, enum dead_reason reason, const char *error)
+static void assert_rejected(const char *members, enum dead_reason reason)
 {
 	const enum dead_reason got = bind_members(members);
 
-	if (got != reason || !strstr(err.text, error))
+	if (got != reason)
 		fail_msg("%s: %s: %s", members, got == DEAD_NONE ? "accepted" : dead_names[got],
 			 err.text);
+	golden_add(members, err.text);
 }
 
 /* ---- profiles ---- */
 
 static void an_invalid_declaration_names_its_key(void **state)
 {
-	static const char *const cases[][2] = {
-		{"variables: {a: money}", "variables.a: expected a map, such as {type: money}"},
-		{"variables: {a: {type: cash}}", "variables.a.type: \"cash\" is not valid"},
-		{"variables: {a: {type: money}}", "variables.a.type: money needs a currency"},
-		{"variables: {a: {type: datetime}}",
-		 "variables.a.type: needs the reader's time zone"},
-		{"variables: {a: {type: name, currency: EUR}}",
-		 "variables.a.currency: does not apply"},
-		{"variables: {a: {type: name, privat: true}}", "did you mean private"},
-		{"variables: {a: {type: list}}", "variables.a.items: missing"},
-		{"variables: {a: {type: url, items: {type: url}}}", "applies only to a list"},
-		{"variables: {a: {type: list, format: x, items: {type: url}}}",
-		 "move it into `items`"},
-		{"variables: {a: {type: list, items: {type: list, items: {type: url}}}}",
-		 "lists cannot be nested"},
-		{"variables: {\"a[0]\": {type: url}}", "no brackets or braces"},
-		{"variables: {a: {type: url}, A: {type: url}}",
-		 "variables.A: conflicts with \"a\""},
-		{"variables: {a: {type: url}, a.b: {type: url}}", "conflicts with \"a\""},
-		{"variables: {task: {type: string}}", "\"task\" is the name of a job member"},
-		{"fields: [body], variables: {body: {type: string}}", "a field of the draft"},
-		{"variables: {currency: {type: date}, " MONEY "}", "which is not a string"},
-		{"variables: {" EMAIL "}, checks: [{type: must_include, variables: [email]}]",
-		 "checks[0].variables: \"email\" is private"},
-		{"variables: {" MONEY "}, checks: [{type: forbidden, variables: [amont]}]",
-		 "\"amont\" is not declared; did you mean amount"},
-		{"variables: {" MONEY "}, checks: [{type: forbidden, variables: [currency]}]",
-		 "\"currency\" is not declared"},
-		{"variables: {" ITEMS "}, data_subject: items.name", "\"items\" is a list"},
-		{"variables: {" EMAIL "}, stakes_rules: [{variable: x, one_of: [y], stakes: high}]",
-		 "stakes_rules[0].variable: \"x\" is not declared"},
-		{"stakes_rules: [{field: x, one_of: [y], stakes: high}]",
-		 "stakes_rules[0].field: there is no field \"x\""},
-		{"data_subject: email", "data_subject: \"email\" is not declared"},
-		{"language: Klingonese", "language: \"Klingonese\" is not valid"},
-		{"arms: [{name: a, share: 1}, {name: b, share: 1, variables: {" EMAIL "}}]",
-		 "arms[1].variables: must be the same in all arms"},
+	static const char *const cases[] = {
+		"variables: {a: money}",
+		"variables: {a: {type: cash}}",
+		"variables: {a: {type: money}}",
+		"variables: {a: {type: datetime}}",
+		"variables: {a: {type: name, currency: EUR}}",
+		"variables: {a: {type: name, privat: true}}",
+		"variables: {a: {type: list}}",
+		"variables: {a: {type: url, items: {type: url}}}",
+		"variables: {a: {type: list, format: x, items: {type: url}}}",
+		"variables: {a: {type: list, items: {type: list, items: {type: url}}}}",
+		"variables: {\"a[0]\": {type: url}}",
+		"variables: {a: {type: url}, A: {type: url}}",
+		"variables: {a: {type: url}, a.b: {type: url}}",
+		"variables: {task: {type: string}}",
+		"fields: [body], variables: {body: {type: string}}",
+		"variables: {currency: {type: date}, " MONEY "}",
+		"variables: {" EMAIL "}, checks: [{type: must_include, variables: [email]}]",
+		"variables: {" MONEY "}, checks: [{type: forbidden, variables: [amont]}]",
+		"variables: {" MONEY "}, checks: [{type: forbidden, variables: [currency]}]",
+		"variables: {" ITEMS "}, data_subject: items.name",
+		"variables: {" EMAIL "}, stakes_rules: [{variable: x, one_of: [y], stakes: high}]",
+		"stakes_rules: [{field: x, one_of: [y], stakes: high}]",
+		"data_subject: email",
+		"language: Klingonese",
+		"arms: [{name: a, share: 1}, {name: b, share: 1, variables: {" EMAIL "}}]",
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
-		if (!strstr(declare(cases[i][0]), cases[i][1]))
-			fail_msg("%s: '%s'", cases[i][0], declare(cases[i][0]));
+		golden_add(cases[i], declare(cases[i]));
 }
 
 static void categories_and_check_names_have_defaults(void **state)
@@ -178,7 +168,7 @@ static void the_task_and_the_language_have_defaults(void **state)
 	assert_int_equal(job.spec.language, LANG_JA);
 
 	assert_string_equal(declare("mode: critic_refiner"), "");
-	assert_rejected("'task':' '", DEAD_missing_field, "task: has no value");
+	assert_rejected("'task':' '", DEAD_missing_field);
 	assert_bound("'draft':'Hello.'", "");
 }
 
@@ -188,9 +178,8 @@ static void without_declarations_every_leaf_is_a_string(void **state)
 	assert_bound("'variables':{'a':1.50,'b':{'c':[true,null,{'d':'x'}]},'e':'[1]','f':[]}",
 		     "a=1.50|b.c[0]=true|b.c[2].d=x|e=[1]");
 	assert_false(job.is_payload_rewritten);
-	assert_rejected("'variables':{'a':[[[[[[[[[1]]]]]]]]]}", DEAD_out_of_range, "flatten it");
-	assert_rejected(arena_printf(a, "'variables':{'%0300d':[1]}", 0).p, DEAD_out_of_range,
-			"flatten it");
+	assert_rejected("'variables':{'a':[[[[[[[[[1]]]]]]]]]}", DEAD_out_of_range);
+	assert_rejected(arena_printf(a, "'variables':{'%0300d':[1]}", 0).p, DEAD_out_of_range);
 }
 
 static void declared_values_are_formatted_in_the_declared_order(void **state)
@@ -240,31 +229,24 @@ static void a_list_is_an_array_or_json_text(void **state)
 static void an_invalid_value_is_rejected_with_its_name(void **state)
 {
 	use("variables: {" MONEY "}");
-	assert_rejected("'variables':{'amuont':1}", DEAD_missing_field,
-			"variables.amount: has no value, but the profile requires it; if you meant "
-			"\"amuont\", rename it (CSV: --map 'amount=amuont')");
-	assert_rejected("'variables':{'amount':'#N/A'}", DEAD_missing_field, "\"#N/A\" is treated");
-	assert_rejected("'variables':{'amount':1}", DEAD_missing_field,
-			"variables.currency: has no value, but amount requires it");
-	assert_rejected("'variables':{'amount':'lots','currency':'EUR'}", DEAD_out_of_range,
-			"variables.amount: ");
-	assert_rejected("'variables':{'amount':[1]}", DEAD_wrong_type, "amount: is a list");
+	assert_rejected("'variables':{'amuont':1}", DEAD_missing_field);
+	assert_rejected("'variables':{'amount':'#N/A'}", DEAD_missing_field);
+	assert_rejected("'variables':{'amount':1}", DEAD_missing_field);
+	assert_rejected("'variables':{'amount':'lots','currency':'EUR'}", DEAD_out_of_range);
+	assert_rejected("'variables':{'amount':[1]}", DEAD_wrong_type);
 
 	use("variables: {" ITEMS "}");
-	assert_rejected("'variables':{'items':[]}", DEAD_missing_field, "items: has no value");
-	assert_rejected("'variables':{'items':'a, b'}", DEAD_wrong_type, "items: is not a list");
-	assert_rejected("'variables':{'items':[1]}", DEAD_wrong_type, "items[0]: is not a map");
-	assert_rejected("'variables':{'items':[{'name':'a','prise':1}]}", DEAD_missing_field,
-			"items[0].price: has no value");
+	assert_rejected("'variables':{'items':[]}", DEAD_missing_field);
+	assert_rejected("'variables':{'items':'a, b'}", DEAD_wrong_type);
+	assert_rejected("'variables':{'items':[1]}", DEAD_wrong_type);
+	assert_rejected("'variables':{'items':[{'name':'a','prise':1}]}", DEAD_missing_field);
 	/* Stored as an array, this number would make the payload unreadable. */
-	assert_rejected("'variables':{'items':'[{\\'name\\':1e999}]'}", DEAD_not_json,
-			"with its lists unpacked");
+	assert_rejected("'variables':{'items':'[{\\'name\\':1e999}]'}", DEAD_not_json);
 
 	use("data_subject: who, variables: {who: {type: string}}");
-	assert_rejected(arena_printf(a, "'variables':{'who':'%0257d'}", 0).p, DEAD_out_of_range,
-			"variables.who: is too long for a data subject; the maximum is 256");
+	assert_rejected(arena_printf(a, "'variables':{'who':'%0257d'}", 0).p, DEAD_out_of_range);
 	assert_rejected("'variables':{'who':'x'},'checks':[{'type':'json','field':'body'}]",
-			DEAD_out_of_range, "checks[0].field: the profile has no such field");
+			DEAD_out_of_range);
 }
 
 static void a_json_number_has_a_decimal_point_under_every_format(void **state)
@@ -273,8 +255,7 @@ static void a_json_number_has_a_decimal_point_under_every_format(void **state)
 	assert_int_equal(bind_members("'variables':{'plain':1.249,'german':1.249}"), DEAD_NONE);
 	assert_string_equal(job.variable[0].typed.exact.p, "1.249");
 	assert_string_equal(job.variable[1].typed.exact.p, "1.249");
-	assert_rejected("'variables':{'plain':'1.249','german':1}", DEAD_out_of_range,
-			"variables.plain: is ambiguous");
+	assert_rejected("'variables':{'plain':'1.249','german':1}", DEAD_out_of_range);
 }
 
 static void the_number_of_variables_is_limited(void **state)
@@ -284,16 +265,14 @@ static void the_number_of_variables_is_limited(void **state)
 	use("variables: {sizes: {type: list, items: {type: number}}}");
 	for (int i = 0; i < JOB_VARIABLES_MAX; i++)
 		buf_puts(&text, "1,");
-	assert_rejected(arena_printf(a, "'variables':{'sizes':[%s1]}", text.p).p, DEAD_out_of_range,
-			"variables.sizes: has 201 items; the maximum is 200");
+	assert_rejected(arena_printf(a, "'variables':{'sizes':[%s1]}", text.p).p,
+			DEAD_out_of_range);
 
 	buf_clear(&text);
 	for (int i = 0; i <= DECLARATIONS_MAX / 2; i++)
 		buf_printf(&text, "a%d: {type: money, currency_from: c%d},", i, i);
-	assert_string_equal(
-		declare(arena_printf(a, "variables: {%s}", text.p).p),
-		"p.yaml:1: variables: there are 202 with the currency and zone columns; "
-		"the maximum is 200");
+	golden_add("101 amounts, each with its own currency column",
+		   declare(arena_printf(a, "variables: {%s}", text.p).p));
 	buf_release(&text);
 }
 
@@ -347,12 +326,9 @@ static void a_required_value_must_pass_the_hard_checks(void **state)
 	assert_int_equal(bind_message(STR_OF("{\"id\":1,\"profile\":\"p\",\"variables\":"
 					     "{\"who\":\"O&#39;Brien\"}}")),
 			 DEAD_out_of_range);
-	assert_string_equal(err.text,
-			    "variables.who: contains markup, an HTML entity or a hidden character, "
-			    "which fails the check \"plain_text\"; correct the value, because the "
-			    "output must include it");
-	assert_rejected("'variables':{'who':'{{name}}'}", DEAD_out_of_range, "a placeholder");
-	assert_rejected("'variables':{'who':'Al Free'}", DEAD_out_of_range, "a forbidden term");
+	golden_add("who: O&#39;Brien", err.text);
+	assert_rejected("'variables':{'who':'{{name}}'}", DEAD_out_of_range);
+	assert_rejected("'variables':{'who':'Al Free'}", DEAD_out_of_range);
 	assert_bound("'variables':{'who':'# 1 Trust Bank','other':'<b>'}",
 		     "who=# 1 Trust Bank|other=<b>");
 
@@ -360,15 +336,14 @@ static void a_required_value_must_pass_the_hard_checks(void **state)
 	    "checks: [{type: must_include, variables: [items]}, {type: plain_text}]");
 	assert_int_equal(bind_members("'variables':{'items':[{'name':'Tea'}]}"), DEAD_NONE);
 	assert_rejected("'variables':{'items':[{'name':'Tea'},{'name':'a<br>b'}]}",
-			DEAD_out_of_range, "items[1].name: contains markup");
+			DEAD_out_of_range);
 }
 
 static void a_value_in_a_template_must_pass_the_hard_checks(void **state)
 {
 	use("variables: {who: {type: string, private: true}, other: {type: string}},"
 	    "template: {text: \"Dear {{who}}, {{text}}\"}, checks: [{type: plain_text}]");
-	assert_rejected("'variables':{'who':'R&amp;D','other':'x'}", DEAD_out_of_range,
-			"variables.who: contains markup");
+	assert_rejected("'variables':{'who':'R&amp;D','other':'x'}", DEAD_out_of_range);
 	assert_null(strstr(err.text, "amp"));
 	assert_bound("'variables':{'who':'R&D','other':'R&amp;D'}", "other=R&amp;D");
 }
@@ -412,7 +387,7 @@ static void a_private_value_is_masked_in_any_case_and_form(void **state)
 				     "'draft':'Hi %s','variables':{'who':'Müllerová','note':'x'}",
 				     spellings[i])
 				.p,
-			DEAD_out_of_range, "draft: contains the value");
+			DEAD_out_of_range);
 	}
 	assert_bound("'variables':{'who':'Jo Weißgerber','note':'JO WEISSGERBER!'}",
 		     "note=[redacted]!");
@@ -452,23 +427,21 @@ static void a_draft_must_not_copy_the_mask(void **state)
 
 static void a_private_value_that_cannot_be_masked_is_rejected(void **state)
 {
-	static const char *const cases[][2] = {
-		{"},'draft':'Write to a@b.co'", "draft: contains the value of the private"},
-		{",'link':'https://x.com/?to=a@b.co'}", "variables.link: contains the value"},
-		{",'link':'https://x.com/?to=a%40b.co'}", "variables.link: contains the value"},
-		{"},'sources':[{'id':'a@b.co','text':''}]", "sources[0].id: contains the value"},
-		{"},'checks':[{'type':'forbidden','terms':['a@b.co']}]", "checks[0]: contains"},
-		{"},'checks':[{'type':'must_include','variables':['email']}]",
-		 "\"email\" is private"},
-		{"},'checks':[{'type':'must_include','variables':['EMAIL']}]", "is not declared"},
-		{",'note':'cc a@b.co'},'checks':[{'type':'must_include','variables':['note']}]",
-		 "variables.note: contains a private value"},
+	static const char *const cases[] = {
+		"},'draft':'Write to a@b.co'",
+		",'link':'https://x.com/?to=a@b.co'}",
+		",'link':'https://x.com/?to=a%40b.co'}",
+		"},'sources':[{'id':'a@b.co','text':''}]",
+		"},'checks':[{'type':'forbidden','terms':['a@b.co']}]",
+		"},'checks':[{'type':'must_include','variables':['email']}]",
+		"},'checks':[{'type':'must_include','variables':['EMAIL']}]",
+		",'note':'cc a@b.co'},'checks':[{'type':'must_include','variables':['note']}]",
 	};
 
 	use(PRIVATE_PROFILE);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		assert_rejected(arena_printf(a, "'variables':{" PRIVATE_VALUES "%s", cases[i][0]).p,
-				DEAD_out_of_range, cases[i][1]);
+		assert_rejected(arena_printf(a, "'variables':{" PRIVATE_VALUES "%s", cases[i]).p,
+				DEAD_out_of_range);
 		assert_null(strstr(err.text, "a@b.co"));
 	}
 }
@@ -482,7 +455,7 @@ static void the_search_for_private_values_is_bounded(void **state)
 		buf_printf(&codes, "%s'%010d'", i ? "," : "", i);
 	assert_rejected(
 		arena_printf(a, "'task':'%0500000d','variables':{'codes':[%s]}", 0, codes.p).p,
-		DEAD_too_large, "too many private values");
+		DEAD_too_large);
 	buf_release(&codes);
 }
 
@@ -602,6 +575,7 @@ int main(void)
 		TEST(another_profile_may_expose_a_private_value),
 		TEST(a_value_is_exposed_wherever_it_was_masked),
 		TEST(a_stored_job_keeps_its_formatting),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,11 +1,13 @@
 /* tests/unit/test_yaml.c - the reader for the subset of YAML that the configuration uses. */
 #include "base/yaml.h"
 #include "common.h"
+#include "golden.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <yaml.h>
 
 #include <cmocka.h>
 
@@ -26,15 +28,32 @@ static const struct node *read_fine(struct arena *a, const char *text)
 	return root;
 }
 
-static void check_refused(struct arena *a, const char *text, const char *want)
+/* Keeps libyaml's own description of a syntax error in @text out of the golden file. */
+static void mask_libyaml(const char *text)
+{
+	yaml_parser_t parser;
+	yaml_event_t event;
+
+	yaml_parser_initialize(&parser);
+	yaml_parser_set_input_string(&parser, (const unsigned char *)text, strlen(text));
+	while (yaml_parser_parse(&parser, &event) && event.type != YAML_NO_EVENT)
+		yaml_event_delete(&event);
+	if (parser.problem)
+		golden_mask(parser.problem, "<libyaml>");
+	yaml_parser_delete(&parser);
+}
+
+static void check_refused(struct arena *a, const char *text, int line)
 {
 	struct node *root = NULL;
 	struct err err = {""};
 
 	assert_int_equal(yaml_read(a, &file, str_c(text), &root, &err), ST_INVALID);
-	if (!strstr(err.text, want))
-		fail_msg("'%s' does not say '%s'", err.text, want);
 	assert_null(root);
+	if (!str_starts(str_c(err.text), arena_printf(a, "f.yaml:%d: ", line).p))
+		fail_msg("'%s' is not about line %d", err.text, line);
+	mask_libyaml(text);
+	golden_add(text, err.text);
 }
 
 static void maps_lists_and_scalars_are_read_with_their_lines(void **state)
@@ -101,9 +120,9 @@ static void text_is_utf8(void **state)
 	const struct node *root = read_fine(*state, "\xEF\xBB\xBF宛名: 様\n");
 
 	assert_string_equal(get(root, "宛名")->text.p, "様");
-	check_refused(*state, "# 日本\na:\n\tb: 1\n", "f.yaml:3: the line is indented with a tab");
-	check_refused(*state, "a: 1\nb: \xFF\n", "f.yaml:2: ");
-	check_refused(*state, "a: 1\n\nb: \x01\n", "f.yaml:3: ");
+	check_refused(*state, "# 日本\na:\n\tb: 1\n", 3);
+	check_refused(*state, "a: 1\nb: \xFF\n", 2);
+	check_refused(*state, "a: 1\n\nb: \x01\n", 3);
 }
 
 static void an_empty_text_is_an_empty_map(void **state)
@@ -122,58 +141,48 @@ static void an_empty_text_is_an_empty_map(void **state)
 
 static void unsupported_yaml_is_refused_with_its_line(void **state)
 {
-	check_refused(*state, "a: 1\nb: &x 2\n", "f.yaml:2: anchors");
-	check_refused(*state, "a: &x {b: 1}\n", "f.yaml:1: anchors");
-	check_refused(*state, "a: &x\n  - 1\n", "f.yaml:1: anchors");
-	check_refused(*state, "&x a: 1\n", "f.yaml:1: anchors");
-	check_refused(*state, "a: 1\n\nb: *x\n", "f.yaml:3: aliases");
-	check_refused(*state, "*x : 1\n", "f.yaml:1: aliases");
-	check_refused(*state, "a: !!str 1\n", "f.yaml:1: tags");
-	check_refused(*state, "a: !thing {}\n", "f.yaml:1: tags");
-	check_refused(*state, "a: ! 1\n", "f.yaml:1: tags");
-	check_refused(*state, "a: 1\n---\nb: 2\n", "f.yaml:2: a second document");
-	check_refused(*state, "? [a, b]\n: 1\n", "f.yaml:1: a key");
-	check_refused(*state, "{? {a: b} : 1}\n", "f.yaml:1: a key");
-	check_refused(*state, "a: 1\nb: \"x\\0y\"\n", "f.yaml:2: a NUL");
-	check_refused(*state, "\"a\\0b\": 1\n", "f.yaml:1: a NUL");
+	check_refused(*state, "a: 1\nb: &x 2\n", 2);
+	check_refused(*state, "a: &x {b: 1}\n", 1);
+	check_refused(*state, "a: &x\n  - 1\n", 1);
+	check_refused(*state, "&x a: 1\n", 1);
+	check_refused(*state, "a: 1\n\nb: *x\n", 3);
+	check_refused(*state, "*x : 1\n", 1);
+	check_refused(*state, "a: !!str 1\n", 1);
+	check_refused(*state, "a: !thing {}\n", 1);
+	check_refused(*state, "a: ! 1\n", 1);
+	check_refused(*state, "a: 1\n---\nb: 2\n", 2);
+	check_refused(*state, "? [a, b]\n: 1\n", 1);
+	check_refused(*state, "{? {a: b} : 1}\n", 1);
+	check_refused(*state, "a: 1\nb: \"x\\0y\"\n", 2);
+	check_refused(*state, "\"a\\0b\": 1\n", 1);
 }
 
 static void a_key_stands_once_in_a_map(void **state)
 {
-	check_refused(*state, "a:\n  b: 1\n  c: 2\n  b: 3\n",
-		      "f.yaml:4: key 'b' is already defined on line 2");
-	check_refused(*state, "a: 1\n'a': 2\n", "f.yaml:2: key 'a' is already defined on line 1");
+	check_refused(*state, "a:\n  b: 1\n  c: 2\n  b: 3\n", 4);
+	check_refused(*state, "a: 1\n'a': 2\n", 2);
 	read_fine(*state, "a: {b: 1}\nc: {b: 1}\n");
-}
-
-static void invalid_yaml_is_refused_with_its_line(void **state)
-{
-	check_refused(*state, "a: 1\n b: 2\n", "f.yaml:2: ");
-	check_refused(*state, "a: [1, 2\n", "f.yaml:2: ");
-	check_refused(*state, "a: 'x\n", "f.yaml:2: ");
-	check_refused(*state, "a:\n\t- 1\n", "f.yaml:2: ");
 }
 
 static void a_slip_comes_with_its_fix(void **state)
 {
-	check_refused(*state, "a: 1\nb: [x\nc: 2\n", "close the [ that opens on line 2");
-	check_refused(*state, "a: {x: 1\nc: 2\n", "close the { that opens on line 1");
-	check_refused(*state, "a: 1\nb: 'x\nc: 2\n", "close the quote that opens on line 2");
-	check_refused(*state, "a: 1\nb 2\nc: 3\n", "write KEY: VALUE on line 2");
-	check_refused(*state, "a: \"\\d+\"\n", "in single quotes");
-	check_refused(*state, "a:\n  - b: 1\n   - b: 2\n", "the list that begins on line 2");
-	check_refused(*state, "a: \"Dear\" comes first\n", "quote the whole value");
-	check_refused(*state, "a: Note: be brief\n", "put a string that contains \": \" in quotes");
-	check_refused(*state, "a: @home\n", "quote a string that begins with this character");
-	check_refused(*state, "a: \xFF\n", "save the file as UTF-8");
+	check_refused(*state, "a: 1\nb: [x\nc: 2\n", 3);
+	check_refused(*state, "a: {x: 1\nc: 2\n", 2);
+	check_refused(*state, "a: 1\nb: 'x\nc: 2\n", 4);
+	check_refused(*state, "a: 1\nb 2\nc: 3\n", 3);
+	check_refused(*state, "a: \"\\d+\"\n", 1);
+	check_refused(*state, "a:\n  - b: 1\n   - b: 2\n", 3);
+	check_refused(*state, "a: \"Dear\" comes first\n", 1);
+	check_refused(*state, "a: Note: be brief\n", 1);
+	check_refused(*state, "a: @home\n", 1);
+	check_refused(*state, "a: \xFF\n", 1);
 }
 
 static void a_comment_does_not_cut_a_sentence_silently(void **state)
 {
-	check_refused(*state, "a:\n  - Quote order #12 in full.\n",
-		      "f.yaml:2: a # begins a comment");
-	check_refused(*state, "a: 見出しは 必ず ## で始める\n", "f.yaml:1: a # begins a comment");
-	check_refused(*state, "- Quote #12\n", "f.yaml:1: a # begins a comment");
+	check_refused(*state, "a:\n  - Quote order #12 in full.\n", 2);
+	check_refused(*state, "a: 見出しは 必ず ## で始める\n", 1);
+	check_refused(*state, "- Quote #12\n", 1);
 	read_fine(*state, "a: two words # why\nb: two words  #why\nc: 1 #why\nd: 'order #12'\n"
 			  "e: two words #\r\nf: [two words] #why\n");
 }
@@ -184,7 +193,7 @@ static void nesting_is_limited(void **state)
 
 	memset(text, '[', sizeof(text));
 	text[sizeof(text) - 1] = '\0';
-	check_refused(*state, text, "f.yaml:1: more than 32 levels of nesting");
+	check_refused(*state, text, 1);
 	memset(text + 31, ']', 31);
 	text[62] = '\0';
 	read_fine(*state, text);
@@ -221,11 +230,11 @@ int main(void)
 		ARENA_TEST(an_empty_text_is_an_empty_map),
 		ARENA_TEST(unsupported_yaml_is_refused_with_its_line),
 		ARENA_TEST(a_key_stands_once_in_a_map),
-		ARENA_TEST(invalid_yaml_is_refused_with_its_line),
 		ARENA_TEST(a_slip_comes_with_its_fix),
 		ARENA_TEST(a_comment_does_not_cut_a_sentence_silently),
 		ARENA_TEST(nesting_is_limited),
 		ARENA_TEST(one_map_is_merged_into_another),
+		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
