@@ -2,10 +2,10 @@
  * base/regex.h - regular expressions over untrusted text, with PCRE2.
  *
  * PCRE2's own limits do not bound the time of a search. Its match limit restarts at each position
- * and does not count long runs, so /[^x]*+[xy]/ takes quadratic time. We therefore also count work,
- * in the units of check/check.h: 400 for a call, 64 for a step through the pattern, and 1 for each
- * byte that the search moves over. That does not bound the cost of a single step or of compiling,
- * so a pattern must come from a trusted source, never from a job.
+ * and does not count long runs, so /[^x]*+[xy]/ takes quadratic time. We therefore also count work:
+ * 400 for a call, 64 for a step through the pattern, and 1 for each byte that the search moves
+ * over. A unit is roughly a nanosecond. That does not bound the cost of a single step or of
+ * compiling, so a pattern must come from a trusted source, never from a job.
  */
 #ifndef BASE_REGEX_H
 #define BASE_REGEX_H
@@ -29,17 +29,17 @@ enum status regex_compile(struct arena *a, struct str pattern, struct regex *out
 			  struct err *err) MUST_CHECK;
 
 /*
- * Finds the first match in @text, which must be valid UTF-8. Adds the cost
- * to *work. REGEX_UNDECIDED: *work exceeded @work_max, or PCRE2 hit a limit; see @why.
+ * Finds the first match at or after byte @from of @text, which must be valid UTF-8. Subtracts the
+ * cost from *work_left. REGEX_UNDECIDED: that was not enough, or PCRE2 hit a limit; see @why.
  * REGEX_FOUND: *match is the span of the match.
  */
-enum regex_result regex_find(const struct regex *, struct str text, int64_t *work, int64_t work_max,
+enum regex_result regex_find(const struct regex *, struct str text, size_t from, int64_t *work_left,
 			     struct span *match, struct err *why) MUST_CHECK;
 
 /*
  * Compiles a hard-coded pattern into @a; a syntax error is a bug. The pattern is anchored at the
  * offset passed to regex_match(), and \d, \w and \b match only ASCII. Work is not counted, which
- * makes matching faster, so the caller must bound the text or account for each attempt.
+ * makes matching faster, so the caller must bound how far the pattern can read.
  */
 const struct regex *regex_builtin(struct arena *a, const char *pattern);
 /* Tries a built-in pattern at byte @at of @text, which must be valid UTF-8. Returns the length of

@@ -4,10 +4,9 @@
  * A check has a name, a type, and that type's arguments. Each type is documented in its file under
  * types/, and `draftmill help checks` prints that documentation.
  *
- * Checks run on the worker's only thread and the text may be hostile, so all checks of a text share
- * a work budget, CHECK_WORK_MAX. The budget counts work rather than time, so that results are
- * reproducible. One unit is roughly a nanosecond, and most types cost 4 to 60 units per byte. A
- * check that exceeds the budget always fails, with a detail that explains why.
+ * A check reports messages and spans, and check/catalog.h words them. It runs on the worker's only
+ * thread and the text may be hostile, so it takes time linear in the size of the text. The length
+ * of a text never fails a check of a profile; src/check/limit.c limits those of a job.
  *
  * All texts must be valid UTF-8.
  */
@@ -15,6 +14,7 @@
 #define CHECK_CHECK_H
 
 #include "base/field.h"
+#include "check/catalog.h"
 #include "check/evidence.h"
 #include "check/figure.h"
 #include "check/job_spec.h"
@@ -24,8 +24,8 @@ struct check_type;
 enum {
 	CHECKS_MAX = 100,	       /* per profile, and per job (job.schema.json) */
 	CHECK_DETAIL_BYTES_MAX = 1000, /* a longer detail is truncated and ends in "..." */
-	CHECK_WORK_MAX = 16000000,     /* shared by all checks of one text */
 	CHECK_SPANS_MAX = 32,	       /* per failed check */
+	CHECK_MESSAGES_MAX = 6,	       /* likewise */
 };
 
 /* A check is immutable, and is owned by the arena that it was parsed into. */
@@ -37,6 +37,8 @@ struct check {
 	bool hard;	  /* a draft never passes while a hard check fails */
 	bool overridable; /* a reviewer may release a draft that fails it; if not, it is hard */
 	struct str field; /* the draft field to check; absent for the whole draft */
+	bool is_from_job; /* and not from a profile */
+	int n_value;	  /* the items in all of its lists */
 
 	/* BCP 47 tags, see check_applies(). At most one of the two lists is set. */
 	const struct str *language, *except_language;
@@ -50,40 +52,46 @@ extern const char *const check_status_names[]; /* NULL at the end */
 struct check_result {
 	const struct check *check;
 	enum check_status status;
-	struct str detail;    /* what is wrong, or why it was skipped; absent if it passed */
+	/* What is wrong, or why it was skipped. A result that is loaded from a journal has none. */
+	struct check_message message[CHECK_MESSAGES_MAX];
+	int n_message;
+
 	int64_t at, n;	      /* the offending byte range; at is -1 for the whole text */
-	bool local;	      /* this range alone causes the failure, and more may follow */
+	bool local;	      /* each of the spans causes the failure by itself */
 	bool unsure;	      /* the finding is soft, even if the check is hard */
 	int64_t cut_permille; /* how much of a text that is too long has to go; else 0 */
 
-	/* All spans in order, if the type finds them in a single run. See check_find_spans(). */
-	struct span *span;
+	struct span *span; /* of a local failure, in order; the first is at and n */
 	int n_span;
 
 	struct figures figures; /* set by `grounding`, whether it passes or not */
 
-	struct str for_reader[N_LANGUAGES]; /* may be absent; see check_sentence() */
+	/* check_run() words these two from the messages. They are absent if the check passed. */
+	struct str detail;	/* in English, for events and the audit trail */
+	struct str instruction; /* for the repair, in the language of the job's prompts */
 
-	/* For the model that repairs a failed draft. */
-	struct str instruction; /* what to do, in the language of the job's prompts */
-	bool needs_data;	/* the repair adds content, so it needs the rules and sources */
-	int64_t distance;	/* 0 unless the type measures it; see check_distance() */
+	bool needs_data;  /* the repair adds content, so it needs the rules and sources */
+	int64_t distance; /* 0 unless the type measures it; see check_distance() */
+};
+
+/* How much of the limits in src/check/limit.c has been used. */
+struct check_usage {
+	size_t own_checks_bytes, searched_bytes;
 };
 
 /* A text and the state its checks share. The caller sets the first group and zeroes the second. */
 struct checked {
 	struct arena *scratch; /* the caller frees it after the last check */
 	struct str text;
-	struct span subject;	   /* the `subject` field, if it is part of `text` */
-	struct evidence *evidence; /* if NULL, built from the job spec */
-	int64_t extra_work;	   /* added to CHECK_WORK_MAX when no other job is waiting */
+	struct span subject;		  /* the `subject` field, if it is part of `text` */
+	struct evidence *evidence;	  /* if NULL, built from the job spec */
+	struct check_usage *shared_usage; /* for a field, that of the whole draft; or NULL */
 	enum derived_policy derived;
 
 	/* Computed on demand: the text after text_fold(), then text_remove_cjk_spaces(). */
 	struct str folded, closed;
 	const struct look_alikes *look_alikes; /* an index of `folded`, also computed on demand */
-	int64_t work;			       /* spent so far */
-	int64_t n_walked; /* bytes scanned to map spans from `folded` back to `text` */
+	struct check_usage usage;
 };
 
 /* The prompt that a check's rule is written for. */
@@ -92,23 +100,22 @@ struct rule_context {
 	enum derived_policy derived;
 	bool for_critic; /* who needs only the rules that explain why a draft is as it is */
 	bool for_repair; /* whose instructions set their own targets */
+	bool in_full;	 /* not for a prompt, so nothing is left out or added */
 };
 
 struct check_type {
 	const char *name;
-	int64_t byte_work; /* charged per byte of the text before run() is called */
 
-	/* Checks the text. *out is initialized as passed. The detail and the spans may be allocated
+	/* Checks the text. *out is initialized as passed. Its messages and spans may be allocated
 	 * in @scratch, because check_run() copies them. */
 	void (*run)(struct arena *scratch, const void *args, const struct job_spec *,
 		    struct checked *, struct check_result *out);
 
-	/* Writes the rule as a sentence, without a trailing newline. A type whose
-	 * sentence is constant leaves this NULL and sets `sentence`. */
-	void (*phrase)(const void *args, const struct job_spec *, bool japanese, struct buf *out);
-	const char *sentence[N_LANGUAGES];
-	/* Optional. Writes what a prompt says instead of that sentence, which may be nothing. */
-	void (*rule)(const void *args, const struct rule_context *, struct buf *out);
+	/* Returns the rule as a message in @a, without an id if the prompt has no use for it. If a
+	 * rule has no arguments and is only for writers, the type sets `plain_rule` instead. */
+	struct check_message (*rule)(struct arena *a, const void *args,
+				     const struct rule_context *);
+	enum message_id plain_rule;
 
 	const char *about;	     /* help text: when the check passes */
 	const struct field_row *arg; /* its arguments, or NULL if it has none */
@@ -119,11 +126,11 @@ struct check_type {
 	 * and to build what run() needs, such as compiled patterns. */
 	void (*prepare)(struct field_reader *, const struct node *spec, void *args);
 
-	/* Optional. Returns a short reason if the type cannot judge the job's language, or NULL.
+	/* Optional. Returns why the type cannot judge the job's language, or MSG_NONE.
 	 * run() is still called, and may report what is wrong in any language. */
-	const char *(*skip_reason)(const void *args, const struct job_spec *);
+	enum message_id (*skip_reason)(const void *args, const struct job_spec *);
 
-	bool quotes_job;	     /* its phrase may contain job data */
+	bool quotes_job;	     /* its rule may contain job data */
 	bool needs_critic_if_unsure; /* with DERIVED_FAILS, its failures are never unsure */
 
 	/* Optional. Returns the @i-th value that the check requires or allows, or an absent string
@@ -139,13 +146,7 @@ struct check_type {
 	 * names that thing for error messages, such as "a forbidden term". */
 	const char *prohibits;
 
-	/* Follows the detail in the instruction of a failed result, unless run() sets one. If this
-	 * is NULL, the rule's phrase is used. */
-	const char *remedy[N_LANGUAGES];
 	bool needs_data; /* the default for its results */
-
-	/* Optional. Shown to reviewers before the quoted spans; see check_sentence(). */
-	const char *failure_message[N_LANGUAGES];
 };
 
 /* ---- reading ---- */
@@ -171,11 +172,12 @@ struct str check_variable(const struct check *, int i);
 /* Whether the check is meant for the job's language. If not, callers neither run nor report it. */
 bool check_applies(const struct check *, const struct job_spec *);
 
-/* Returns why no draft of this job can pass the check, which is then skipped, or else NULL. */
-const char *check_skip_reason(const struct check *, const struct job_spec *);
+/* Returns in English why no draft of this job can pass the check, which is then skipped, or else an
+ * absent string. It is static, and not NUL-terminated. */
+struct str check_skip_reason(const struct check *, const struct job_spec *);
 
-/* Writes the check's rule as a sentence. */
-void check_phrase(const struct check *, const struct job_spec *, bool japanese, struct buf *out);
+/* Writes the check's whole rule in English, with all of its terms and hosts. */
+void check_describe(const struct check *, const struct job_spec *, struct buf *out);
 
 /* Writes what a prompt says about the check. That is nothing if the check cannot judge the job's
  * language, or if the model has no use for the rule. */
@@ -192,20 +194,15 @@ bool check_is_hard(const struct check_result *);
 /* Whether it would do so with DERIVED_FAILS, where no critic can settle a doubt. */
 bool check_is_hard_without_critic(const struct check_result *);
 
-/* For a type whose `local` failure has no list of spans. Finds them within @part of @text, as
- * offsets into @text, and returns their count. It reruns the check on the text after each span,
- * which adds to *work and stops at CHECK_WORK_MAX. */
-int check_find_spans(const struct check *, const struct job_spec *, struct str text,
-		     struct span part, int64_t *work, struct span span[CHECK_SPANS_MAX]);
-
 /* Estimates how many characters must change for a failed check to pass; at least 1. A failure of
  * the text as a whole, such as the wrong language, outweighs any number of spans. */
 int64_t check_distance(const struct check_result *);
 
-/* Returns a message for reviewers, allocated in @a: the result's `for_reader` if set, else the
- * type's `failure_message` followed by the quoted spans, else the rule that was violated. */
-struct str check_sentence(struct arena *a, const struct check_result *, const struct job_spec *,
-			  struct str text, const struct span *span, int n_span, bool japanese);
+/* Returns what the model that repairs a failed result is told, in the language of its prompt. */
+struct str check_instruction(const struct check_result *);
+
+/* Returns what reviewers are told about a failed result of check_run(), allocated in @a. */
+struct str check_explain(struct arena *a, const struct check_result *, enum language);
 
 /* Writes a result's members into an open JSON object, for the audit trail and for events. */
 void check_put(const struct check_result *, bool with_detail, struct json_out *);

@@ -29,6 +29,7 @@ struct evidence {
 	struct arena *arena;
 	const struct job_spec *spec;
 	struct evidence_text *first, *last; /* if several have a value, the first is its source */
+	size_t search_bytes;		    /* what one search through all of them costs */
 
 	const struct known_link *link; /* sorted by key; NULL until the first lookup */
 	size_t n_link;

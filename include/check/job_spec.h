@@ -86,6 +86,9 @@ const struct variable *job_spec_next_leaf(const struct job_spec *, struct str wa
 /* Whether the output language is neither English nor Japanese. */
 bool job_spec_has_other_language(const struct job_spec *);
 
+/* Returns the code of the output language, which is "en" if the job has none. */
+struct str job_spec_language_code(const struct job_spec *);
+
 /* Returns the English name of the output language, which is "English" if the job has none. */
 struct str job_spec_language_name(const struct job_spec *);
 

@@ -42,9 +42,7 @@ struct link {
 struct link_finder {
 	struct arena *arena; /* for the strings of the links, and for temporary ones */
 	struct str text;
-	int64_t work_max; /* the search ends early when `work` exceeds this; 0: no limit */
 
-	int64_t work; /* spent so far, in the units of CHECK_WORK_MAX */
 	size_t at;
 	size_t prose_end, no_email_end, no_host_end, no_user_end; /* of searches not to repeat */
 };

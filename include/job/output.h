@@ -11,6 +11,7 @@
 #ifndef JOB_OUTPUT_H
 #define JOB_OUTPUT_H
 
+#include "check/catalog.h"
 #include "job/fields.h"
 #include "job/job.h"
 #include "job/localized.h"
@@ -70,12 +71,12 @@ bool is_bad_subject(struct str text);
 
 /* Why a draft can never be released, whichever checks the profile has or a reviewer overrides. */
 struct draft_defect {
-	struct str field;		  /* absent if the draft has no such defect */
-	struct str sentence[N_LANGUAGES]; /* for models and reviewers; quotes only the profile */
+	struct str field;	      /* absent if the draft has no such defect */
+	struct check_message message; /* for models and reviewers; quotes only the profile */
 };
 
 /* Finds a placeholder of the job's templates in @draft, the mask of a private value, or a subject
- * that is not one plain line. The sentences are allocated in @a. */
+ * that is not one plain line. The message is allocated in @a. */
 struct draft_defect output_find_defect(struct arena *a, const struct profile *, const struct job *,
 				       const struct answer *draft);
 

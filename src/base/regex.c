@@ -47,7 +47,7 @@ enum status regex_compile(struct arena *a, struct str pattern, struct regex *out
 }
 
 struct walk {
-	int64_t *work, work_max;
+	int64_t *work_left;
 	size_t at; /* the position in the text at the last step */
 };
 
@@ -57,25 +57,25 @@ static int count_work(pcre2_callout_block *step, void *data)
 	struct walk *walk = data;
 	size_t at = step->current_position;
 
-	*walk->work += STEP_WORK + (int64_t)(at > walk->at ? at - walk->at : walk->at - at);
+	*walk->work_left -= STEP_WORK + (int64_t)(at > walk->at ? at - walk->at : walk->at - at);
 	walk->at = at;
-	return *walk->work > walk->work_max ? PCRE2_ERROR_MATCHLIMIT : 0;
+	return *walk->work_left < 0 ? PCRE2_ERROR_MATCHLIMIT : 0;
 }
 
-enum regex_result regex_find(const struct regex *regex, struct str text, int64_t *work,
-			     int64_t work_max, struct span *match, struct err *why)
+enum regex_result regex_find(const struct regex *regex, struct str text, size_t from,
+			     int64_t *work_left, struct span *match, struct err *why)
 {
 	pcre2_match_context *limits = mem_must(pcre2_match_context_create(NULL));
 	pcre2_match_data *found = mem_must(pcre2_match_data_create(1, NULL));
-	struct walk walk = {work, work_max, 0};
+	struct walk walk = {work_left, from};
 
-	*work += CALL_WORK;
+	*work_left -= CALL_WORK;
 	pcre2_set_match_limit(limits, MATCH_LIMIT);
 	pcre2_set_depth_limit(limits, DEPTH_LIMIT);
 	pcre2_set_heap_limit(limits, HEAP_LIMIT_KIB);
 	pcre2_set_callout(limits, count_work, &walk);
-	int rc = pcre2_match(regex->code, (PCRE2_SPTR)text.p, text.n, 0, PCRE2_NO_UTF_CHECK, found,
-			     limits);
+	int rc = pcre2_match(regex->code, (PCRE2_SPTR)text.p, text.n, from, PCRE2_NO_UTF_CHECK,
+			     found, limits);
 	const size_t *end = pcre2_get_ovector_pointer(found);
 
 	if (rc >= 0)

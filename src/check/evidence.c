@@ -6,6 +6,8 @@
 
 #include <stdlib.h>
 
+enum { TEXT_BYTES_MIN = 64 }; /* even the search of an empty text takes time */
+
 struct known_link {
 	struct str key; /* of a link, or of its bare host */
 	const struct evidence_text *text;
@@ -20,6 +22,7 @@ void evidence_add(struct evidence *e, struct str text, struct str source, enum t
 	*added = (struct evidence_text){.text = text, .source = source, .trust = trust};
 	*(e->last ? &e->last->next : &e->first) = added;
 	e->last = added;
+	e->search_bytes += TEXT_BYTES_MIN + text.n;
 }
 
 void evidence_add_checks(struct evidence *e, const struct check *check, int n, struct str source,

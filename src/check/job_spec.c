@@ -49,6 +49,13 @@ bool job_spec_has_other_language(const struct job_spec *spec)
 	       !str_is(spec->language_code, "en");
 }
 
+struct str job_spec_language_code(const struct job_spec *spec)
+{
+	if (job_spec_has_other_language(spec))
+		return spec->language_code;
+	return spec->language == LANG_JA ? STR_OF("ja") : STR_OF("en");
+}
+
 struct str job_spec_language_name(const struct job_spec *spec)
 {
 	if (job_spec_has_other_language(spec))

@@ -1,54 +1,24 @@
 /*
- * check/result.c - records the detail and the spans of a failed check.
+ * check/result.c - records the messages and the spans of a failed check.
  */
 #include "types.h"
 
-#include "base/text.h"
-
 #include <sys/param.h>
 
-/* Mapping a span back scans the text from the start. This limits the total scanned per text. */
-enum { WALKED_BYTES_MAX = 64 << 10 };
+enum { PASSAGE_BYTES_MAX = 200 };
 
-void result_fail(struct check_result *out, const char *detail)
+void result_fail(struct check_result *out, struct check_message message)
 {
 	out->status = CHECK_FAILED;
-	out->detail = str_c(detail);
+	if (out->n_message < CHECK_MESSAGES_MAX)
+		out->message[out->n_message++] = message;
 }
 
-void result_skip(struct check_result *out, const char *reason)
+void result_skip(struct check_result *out, enum message_id reason)
 {
 	out->status = CHECK_SKIPPED;
-	out->detail = str_c(reason);
-}
-
-void result_take_detail(struct arena *scratch, struct buf *detail, struct check_result *out)
-{
-	if (detail->n) {
-		out->status = CHECK_FAILED;
-		out->detail = arena_str(scratch, buf_view(detail));
-	}
-	buf_release(detail);
-}
-
-void result_for_reader(struct check_result *out, const char *english, const char *japanese)
-{
-	out->for_reader[LANG_EN] = str_c(english);
-	out->for_reader[LANG_JA] = str_c(japanese);
-}
-
-void result_instruct(struct arena *scratch, struct check_result *out, const struct job_spec *spec,
-		     const char *english, const char *japanese, const char *subject)
-{
-	out->instruction =
-		arena_printf(scratch, spec->language == LANG_JA ? japanese : english, subject);
-}
-
-void result_set_span(struct check_result *out, struct span span)
-{
-	out->at = span.at;
-	out->n = span.n;
-	out->local = true;
+	out->message[0] = (struct check_message){.id = reason};
+	out->n_message = 1;
 }
 
 void result_add_span(struct arena *scratch, struct check_result *out, struct span span)
@@ -68,18 +38,49 @@ void result_add_span(struct arena *scratch, struct check_result *out, struct spa
 	memmove(out->span + first + 1, out->span + end, (size_t)(out->n_span - end) * sizeof(span));
 	out->span[first] = span;
 	out->n_span += 1 - (end - first);
-	result_set_span(out, out->span[0]);
+	out->at = out->span[0].at;
+	out->n = out->span[0].n;
+	out->local = true;
 }
 
-bool result_unfold(struct checked *checked, struct span *span)
+bool quotes_add(struct quotes *quotes, struct str text)
 {
-	const int64_t left = WALKED_BYTES_MAX - checked->n_walked;
-
-	if (left <= 0 ||
-	    !text_unfold(checked->text, checked->folded, text_fold, (size_t)left, span, 1)) {
-		checked->n_walked = WALKED_BYTES_MAX;
+	if (quotes->list.n == CHECK_SPANS_MAX || str_row(text, quotes->text, quotes->list.n))
 		return false;
-	}
-	checked->n_walked += span_end(*span);
+	quotes->list.text = quotes->text;
+	quotes->text[quotes->list.n++] = text;
 	return true;
+}
+
+bool quotes_add_passage(struct quotes *quotes, struct str passage)
+{
+	return quotes_add(quotes, str_cut(passage, PASSAGE_BYTES_MAX));
+}
+
+bool quotes_add_character(struct arena *scratch, struct quotes *quotes, struct str passage,
+			  int32_t c)
+{
+	if (!quotes_add_passage(quotes, passage))
+		return false;
+	quotes->kind[quotes->list.n - 1] = arena_printf(scratch, "U+%04X", (unsigned)c).p;
+	return true;
+}
+
+void result_fail_quoting(struct arena *scratch, struct check_result *out, enum message_id id,
+			 const struct quotes *quotes)
+{
+	if (quotes->list.n > 0)
+		result_fail(out,
+			    CHECK_MESSAGE(scratch, id,
+					  {"found", .list = &quotes->list, .kinds = quotes->kind}));
+}
+
+void result_explain_link(struct arena *scratch, struct check_result *out, struct evidence *evidence,
+			 struct str host)
+{
+	const struct str variable = evidence_untrusted_variable(evidence, host);
+
+	if (variable.p)
+		result_fail(out, CHECK_MESSAGE(scratch, MSG_untrusted_link, {"host", .text = host},
+					       {"variable", .text = variable}));
 }

@@ -135,7 +135,7 @@ static bool read_check(struct field_reader *r, const struct field_row *row, cons
 {
 	struct check *check = member;
 
-	*check = (struct check){0};
+	*check = (struct check){.is_from_job = r->is_message};
 	field_read_known(r, check_rows, spec, check);
 	const struct check_type *type = check->type;
 	if (!type)
@@ -147,6 +147,9 @@ static bool read_check(struct field_reader *r, const struct field_row *row, cons
 			     "only a hard check can forbid overrides; remove this key or `hard`");
 	if (!check->name.p)
 		check->name = default_name(r, spec, check);
+	for (const struct node *key = spec->child; key; key = key->next)
+		for (const struct node *item = key->child; item; item = item->next)
+			check->n_value++;
 
 	void *args = arena_alloc(r->a, type->args_bytes);
 	check->args = args;

@@ -1,6 +1,5 @@
 /*
- * check/types.h - helpers for implementing a check type: arguments, the work budget, and failure
- * reporting.
+ * check/types.h - helpers for implementing a check type: arguments, shared state and results.
  */
 #ifndef CHECK_TYPES_H
 #define CHECK_TYPES_H
@@ -18,11 +17,6 @@ static inline int byte_at(struct str text, size_t at)
 
 enum { COUNT_MAX = 1000000 }; /* upper limit for count arguments */
 
-struct texts {
-	const struct str *text;
-	int n;
-};
-
 /* Applies text_fold() to each string parsed from @list, and rejects any that becomes empty. */
 struct texts texts_fold(struct field_reader *, const struct node *list, struct texts given);
 
@@ -31,93 +25,63 @@ struct texts texts_fold(struct field_reader *, const struct node *list, struct t
 #define TEXTS(type, member) LIST(type, member.text, member.n), .min_items = 1
 /* For a check type: the initial value of its argument struct. */
 #define DEFAULTS(type, ...) .defaults = &(const type){__VA_ARGS__}, .args_bytes = sizeof(type)
+/* For check_type.rule: the prompt says nothing about the check. */
+#define NO_RULE ((struct check_message){.id = MSG_NONE})
 /* clang-format on */
 
-/* ---- check.c: work budget and shared state ---- */
+/* ---- check.c: what the checks of a text share ---- */
 
-/* The functions that take @out charge their work to the budget. If too little is left, they mark
- * *out as failed and return false or -1. The caller should then stop, and must leave it failed. */
-
-bool check_charge(struct checked *, int64_t work, struct check_result *out) MUST_CHECK;
-
-/* For work that is already done. If too little was left, nothing is left afterward, so that later
- * checks cannot repeat the work for free. */
-bool check_charge_spent(struct checked *, int64_t work, struct check_result *out);
-
-/* Counts the bytes that continue a character. Work that ASCII text skips is charged for these. */
-int64_t continuation_bytes(struct str text);
-
-/* The limit for checked->work, for code that does its own accounting. */
-int64_t check_work_max(const struct checked *);
-
-/* Sets *folded to text_fold() of @text, in @a. */
-bool check_fold(struct arena *a, struct checked *, struct str text, struct str *folded,
-		struct check_result *out) MUST_CHECK;
-
-/* Sets checked->folded, unless an earlier check has done so. */
-bool check_folded(struct checked *, struct check_result *out) MUST_CHECK;
-
-/* regex_match() at a fixed cost. The caller must charge extra for a pattern that can scan far. */
-int64_t check_match(struct checked *, const struct regex *builtin, struct str text, size_t at,
-		    struct check_result *out);
-
-/* Returns a finder for the text that stops at the end of the budget. Charge its work afterward. */
-struct link_finder check_link_finder(struct arena *, const struct checked *);
+/* Returns the text after text_fold(). */
+struct str check_folded(struct checked *);
 
 struct evidence *check_evidence(struct checked *, const struct job_spec *);
 
-/* ---- result.c: failures and their spans ---- */
+/* ---- limit.c ---- */
 
-/* Strings passed to these functions must remain valid until check_run() has copied them. */
+/* Whether the text is short enough for one more of the job's own checks. */
+bool limit_allows_check(struct checked *, const struct check *, const struct job_spec *);
 
-void result_fail(struct check_result *, const char *detail);
+/* Whether one more search through @bytes is allowed. This is for searches whose number a draft or a
+ * job decides, which would otherwise take quadratic time. A refusal leaves a question open. */
+bool limit_allows_search(struct checked *, size_t bytes) MUST_CHECK;
 
-/* For a text that the check cannot judge. @reason is a few words, such as "text too short". */
-void result_skip(struct check_result *, const char *reason);
+/* ---- result.c: messages and spans ---- */
 
-/* Fails the result with @detail, unless @detail is empty. Always releases @detail. */
-void result_take_detail(struct arena *scratch, struct buf *detail, struct check_result *);
+/* Fails the result and adds a message, unless it has CHECK_MESSAGES_MAX. The message must remain
+ * valid until check_run() has copied it. */
+void result_fail(struct check_result *, struct check_message);
 
-/* Sets the message that reviewers see instead of the detail. */
-void result_for_reader(struct check_result *, const char *english, const char *japanese);
+/* For a text that the check cannot judge. */
+void result_skip(struct check_result *, enum message_id reason);
 
-/* Sets the instruction for the repair from one of two formats, each with one %s for @subject. */
-void result_instruct(struct arena *scratch, struct check_result *, const struct job_spec *,
-		     const char *english, const char *japanese, const char *subject);
+/* Adds a span that causes the failure by itself. Spans are kept sorted, overlaps are merged, and
+ * any beyond CHECK_SPANS_MAX are ignored. */
+void result_add_span(struct arena *scratch, struct check_result *, struct span);
 
 /* Distances. A wrong or missing passage outweighs the few characters that fixing it may add. */
 enum { WORD_CHARACTERS = 6, PASSAGE_CHARACTERS = 40 };
 
-/* Sets the first span that makes the result fail. check_find_spans() finds the others. */
-void result_set_span(struct check_result *, struct span);
-
-/* Adds a span, for types that report all of them. Spans are kept sorted; overlaps are merged. */
-void result_add_span(struct arena *scratch, struct check_result *, struct span);
-
-/* Maps a span in checked->folded back to the original graphemes in checked->text. Returns false if
- * that is impossible, or if the mapping limit for this text has been reached. */
-bool result_unfold(struct checked *, struct span *span);
-
-/* ---- quote.c: parts of details and phrases ---- */
-
-/* Writes @before, and then @term in ASCII quotation marks. */
-void quote_term(struct buf *out, struct str term, const char *before);
-
-/* Writes an item of a list: "a", "b" in English, and 「a」、「b」 in Japanese. */
-void quote_item(struct buf *out, struct str item, bool japanese, bool first);
-void quote_list(struct buf *out, const struct texts *, bool japanese);
-
-/* Writes the text of the spans as a quoted list, truncating long items and skipping duplicates. */
-void quote_spans(struct buf *out, struct str text, const struct span *span, int n, bool japanese);
-
-struct position {
-	size_t at;		 /* in bytes */
-	int64_t line, character; /* both count from 1; a character is a code point */
+/* Collects what a message quotes. It starts zeroed, and `list` and `kind` become an argument. */
+struct quotes {
+	struct texts list;
+	struct str text[CHECK_SPANS_MAX];
+	const char *kind[CHECK_SPANS_MAX];
 };
-#define POSITION_START ((struct position){.line = 1, .character = 1})
 
-/* Advances to byte @at, so that locating several offsets in order takes a single pass. */
-void position_advance(struct position *, struct str text, size_t at);
+/* These return false, and add nothing, if the text is listed already or the list is full. */
+bool quotes_add(struct quotes *, struct str text);
+/* For a passage of the draft, which is truncated if it is long. */
+bool quotes_add_passage(struct quotes *, struct str passage);
+/* The same, with the code point of its character @c as its kind: "U+200B". */
+bool quotes_add_character(struct arena *scratch, struct quotes *, struct str passage, int32_t c);
+
+/* Fails the result with a message whose argument `found` lists the quotes, if there are any. */
+void result_fail_quoting(struct arena *scratch, struct check_result *, enum message_id,
+			 const struct quotes *);
+
+/* For a rejected link. Adds a message if the job has @host in a variable of the wrong type. */
+void result_explain_link(struct arena *scratch, struct check_result *, struct evidence *,
+			 struct str host);
 
 /* ---- types/markdown.c ---- */
 

@@ -17,10 +17,6 @@
 
 enum { TEXT_BYTES_MAX = 64 << 20 };
 
-/* CHECK_WORK_MAX is small because a check blocks a worker's other jobs. That does not apply here,
- * so the allowance grows by CHECK_WORK_MAX for every WORK_BYTES of text. */
-enum { WORK_BYTES = 4096 };
-
 struct checklist {
 	const struct check **check; /* the profile's, the job's, and those of --checks */
 	int n_check;
@@ -232,7 +228,7 @@ static void print_result(struct terminal *term, const struct answer *answer,
 	if (r->at >= 0) {
 		const struct position position =
 			position_of(answer_part(answer, r->check->field), r->at);
-		terminal_printf(term, ", at %lld:%lld", (long long)position.line,
+		terminal_printf(term, " (at %lld:%lld)", (long long)position.line,
 				(long long)position.column);
 	}
 	terminal_printf(term, "\n");
@@ -295,7 +291,7 @@ static void print_json(const char *name, const struct answer *answer,
 	buf_release(&line);
 }
 
-/* Each field has its own work allowance. Returns true if no hard check fails. */
+/* Returns true if no hard check fails. */
 static bool run_checks(struct arena *a, const struct checklist *list, const struct answer *answer,
 		       struct check_result *result)
 {
@@ -305,9 +301,9 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 
 	whole.evidence = job_evidence(a, &list->job, list->profile ? list->profile : &no_profile);
 	whole.derived = list->profile ? profile_derived_policy(list->profile) : DERIVED_TO_CRITIC;
-	whole.extra_work = (int64_t)(answer->text.n / WORK_BYTES) * CHECK_WORK_MAX;
 	for (int i = 0; i < answer->n_field; i++) {
 		part[i] = whole;
+		part[i].shared_usage = &whole.usage;
 		part[i].text = field_text(&answer->field[i], answer->text);
 	}
 	whole.subject = subject_of(answer->field, answer->n_field);

@@ -13,7 +13,10 @@
 
 #include <sys/param.h>
 
-/* A value that is undecided here is checked with the draft. */
+/* A job can require one value thousands of times, and even a short one takes time to screen. */
+enum { REQUIRED_BYTES_MAX = 1 << 20, VALUE_BYTES_MIN = 200 };
+
+/* A value that is undecided here, or beyond that limit, is checked with the draft. */
 static bool can_be_included(struct screening *s, const struct check *check,
 			    const struct variable *variable)
 {
@@ -22,7 +25,9 @@ static bool can_be_included(struct screening *s, const struct check *check,
 			       "variables.%.*s: contains a private value, but the check \"%s\" "
 			       "requires it in the draft; remove the private value from it",
 			       STR_ARG(variable->name), check->name.p);
-	return screening_run(s, variable, check->field) != SCREENED_FAILED;
+	s->required_bytes += VALUE_BYTES_MIN + variable->value.n;
+	return s->required_bytes > REQUIRED_BYTES_MAX ||
+	       screening_run(s, variable, check->field) != SCREENED_FAILED;
 }
 
 static enum dead_reason validate_required(struct screening *s, const struct check *check,

@@ -82,9 +82,10 @@ enum dead_reason given_bind(const struct job *job, const struct profile *profile
 	const int n = given_issues(a, job, draft.text, issue);
 
 	if (defect.field.p)
-		reason = ERR_SET(
-			err, DEAD_out_of_range, "draft%s%s: %s", profile->n_field ? "." : "",
-			profile->n_field ? defect.field.p : "", defect.sentence[LANG_EN].p);
+		reason =
+			ERR_SET(err, DEAD_out_of_range, "draft%s%s: %s",
+				profile->n_field ? "." : "", profile->n_field ? defect.field.p : "",
+				catalog_text(a, LANG_EN, defect.message).p);
 	for (int i = 0; i < n && reason == DEAD_NONE; i++)
 		if (issue_is_unanchored(&issue[i]))
 			reason = ERR_SET(err, DEAD_out_of_range,

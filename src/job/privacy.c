@@ -214,7 +214,7 @@ static bool is_check_clean(const struct secrets *s, const struct check *check, s
 	struct buf rule = BUF(TEXT_BYTES_MAX);
 
 	buf_printf(&rule, "%.*s\n", STR_ARG(check->name));
-	check_phrase(check, &(struct job_spec){0}, false, &rule);
+	check_describe(check, &(struct job_spec){0}, &rule);
 	return is_clean(s, arena_take(s->scratch, &rule), "models see every check, so remove it",
 			err);
 }

@@ -7,8 +7,6 @@
 #define BEFORE_VALUE "x "
 #define AFTER_VALUE " x"
 
-enum { RUN_WORK = 1000 }; /* charged for starting a check, which may be all that it does */
-
 struct screening screening_new(const struct job *job, const struct profile *profile,
 			       struct err *err)
 {
@@ -51,24 +49,19 @@ static enum screened run_check(struct screening *s, const struct check *check,
 {
 	struct check_result result;
 
-	checked->work = s->work + RUN_WORK;
-	if (checked->work > CHECK_WORK_MAX)
-		return SCREENED_UNDECIDED;
-	if (!checked->text.p) {
+	if (!checked->text.p)
 		checked->text = arena_printf(s->scratch, BEFORE_VALUE "%.*s" AFTER_VALUE,
 					     STR_ARG(variable->value));
-		checked->work += (int64_t)checked->text.n;
-	}
 	check_run(s->scratch, check, &s->job->spec, checked, &result);
-	s->work = checked->work;
 	if (result.status != CHECK_FAILED || !check_is_hard(&result))
 		return SCREENED_PASSED;
-	return result.at >= 0 ? SCREENED_FAILED : SCREENED_UNDECIDED; /* it has found nothing */
+	return result.message[0].id == MSG_too_many_checks ? SCREENED_UNDECIDED : SCREENED_FAILED;
 }
 
 enum screened screening_run(struct screening *s, const struct variable *variable, struct str field)
 {
-	struct checked checked = {.scratch = s->scratch, .evidence = s->evidence};
+	struct checked checked = {
+		.scratch = s->scratch, .evidence = s->evidence, .shared_usage = &s->usage};
 	const struct check *check;
 
 	for (int i = 0; (check = screening_check(s, i)); i++) {

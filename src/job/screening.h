@@ -12,7 +12,8 @@ struct screening {
 	const struct job *job;
 	const struct profile *profile;
 	struct evidence *evidence;
-	int64_t work; /* all values share the budget of one draft */
+	struct check_usage usage; /* all values share the limits of one draft */
+	size_t required_bytes;	  /* of the values that feasible.c has screened */
 	struct err *err;
 };
 
@@ -24,7 +25,7 @@ const struct check *screening_check(const struct screening *, int i);
 enum screened {
 	SCREENED_PASSED,
 	SCREENED_FAILED,
-	SCREENED_UNDECIDED, /* the budget ran out */
+	SCREENED_UNDECIDED, /* the job has too many checks for its values */
 };
 
 /* Screens a value for @field, or for any place in the draft if that is absent. Only `urls` applies

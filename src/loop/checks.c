@@ -8,11 +8,6 @@
 
 #include "loop/history.h"
 
-#include <sys/param.h>
-
-/* The work that soft checks may spend on finding further spans. */
-enum { SOFT_SPANS_WORK_MAX = CHECK_WORK_MAX / 4 };
-
 /* Makes the spans of a field's result relative to the whole draft. */
 static void shift_result(struct arena *a, const struct field *field, struct check_result *result)
 {
@@ -34,10 +29,8 @@ static void shift_result(struct arena *a, const struct field *field, struct chec
 		result->span[i].at += field->at;
 }
 
-/*
- * Runs a check on the whole draft, or on the field that it names. Spans in the result are relative
- * to the whole draft. All checks of a draft share the work budget in @whole.
- */
+/* Runs a check on the whole draft, or on the field that it names. Spans in the result are relative
+ * to the whole draft. */
 static void run_check(const struct history *history, const struct check *check,
 		      const struct draft *draft, struct checked *whole, struct checked *fields,
 		      struct check_result *out)
@@ -48,29 +41,8 @@ static void run_check(const struct history *history, const struct check *check,
 		check_run(history->arena, check, &history->job->spec, whole, out);
 		return;
 	}
-
-	struct checked *part = &fields[field - draft->field];
-
-	part->work = whole->work;
-	check_run(history->arena, check, &history->job->spec, part, out);
-	whole->work = part->work;
+	check_run(history->arena, check, &history->job->spec, &fields[field - draft->field], out);
 	shift_result(history->arena, field, out);
-}
-
-/* Completes the spans of a local failure whose type reports only the first, part by part. */
-static void find_spans(const struct history *history, const struct draft *draft, int64_t *work,
-		       struct check_result *failed)
-{
-	const struct field *field = str_row(failed->check->field, draft->field, draft->n_field);
-	struct span *span =
-		arena_array(history->arena, struct span, draft_parts(draft) * CHECK_SPANS_MAX);
-
-	for (int i = 0; i < draft_parts(draft); i++)
-		if (!field || field == &draft->field[i])
-			failed->n_span +=
-				check_find_spans(failed->check, &history->job->spec, draft->text,
-						 draft_part(draft, i), work, &span[failed->n_span]);
-	failed->span = span;
 }
 
 struct check_result *history_new_results(const struct history *history, int *n)
@@ -98,7 +70,6 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 	struct check_result *result = history_new_results(history, &draft->n_result);
 	struct checked whole = {.scratch = scratch, .text = draft->text};
 	struct checked fields[FIELDS_MAX];
-	int64_t hard_work = 0, soft_work = CHECK_WORK_MAX - SOFT_SPANS_WORK_MAX;
 
 	whole.evidence = history->evidence ? history->evidence
 					   : job_evidence(scratch, history->job, profile);
@@ -108,14 +79,12 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 		fields[i] = (struct checked){.scratch = scratch,
 					     .evidence = whole.evidence,
 					     .derived = whole.derived,
+					     .shared_usage = &whole.usage,
 					     .text = field_text(&draft->field[i], draft->text)};
 	for (struct check_result *r = result; r < result + draft->n_result; r++) {
 		run_check(history, r->check, draft, &whole, fields, r);
-		if (r->status != CHECK_FAILED)
-			continue;
-		if (r->local && r->n_span == 0)
-			find_spans(history, draft, check_is_hard(r) ? &hard_work : &soft_work, r);
-		r->distance = check_distance(r);
+		if (r->status == CHECK_FAILED)
+			r->distance = check_distance(r);
 	}
 	draft->result = result;
 	draft->figures = figures_gather(history->arena, result, draft->n_result);
@@ -140,7 +109,7 @@ static void set_spans(struct arena *a, const struct draft *draft, const struct c
 
 	if (result->local && result->n_span > 0) {
 		out->span = result->span;
-		out->n_span = MIN(result->n_span, CHECK_SPANS_MAX);
+		out->n_span = result->n_span;
 	} else if (result->at >= 0 && result->n > 0 && result->n < part_bytes) {
 		struct span *span = arena_alloc(a, sizeof(*span));
 
@@ -174,10 +143,8 @@ static struct failed_checks explain_failures(struct arena *a, const struct profi
 		*failed = (struct failed_check){.check = result->check,
 						.hard = check_is_hard(result)};
 		set_spans(a, &draft, result, failed);
-		for (int language = 0; language < N_LANGUAGES; language++)
-			failed->sentence[language] =
-				check_sentence(a, result, &job->spec, draft.text, failed->span,
-					       failed->n_span, language == LANG_JA);
+		for (enum language language = 0; language < N_LANGUAGES; language++)
+			failed->sentence[language] = check_explain(a, result, language);
 		failed++;
 	}
 	return all;

@@ -15,8 +15,11 @@ struct defects history_find_defects(const struct history *history, const struct 
 		output_find_defect(history->arena, history->profile, history->job, text);
 	struct defects defects = DEFECT(DEFECT_CHECK);
 
-	defects.detail[DEFECT_CHECK] = found.sentence[history->job->spec.language];
-	return found.field.p ? defects : (struct defects){0};
+	if (!found.field.p)
+		return (struct defects){0};
+	defects.detail[DEFECT_CHECK] =
+		catalog_text(history->arena, history->job->spec.language, found.message);
+	return defects;
 }
 
 const struct draft *history_add_draft(struct history *history, const struct draft *checked)

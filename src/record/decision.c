@@ -158,7 +158,8 @@ static bool check_edit(struct arena *a, const struct profile *profile, const str
 	const struct draft_defect defect = output_find_defect(a, profile, job, &source->draft);
 
 	if (defect.field.p) {
-		*refusal = (struct decision_refusal){STR("invalid"), defect.sentence[LANG_EN]};
+		*refusal = (struct decision_refusal){STR("invalid"),
+						     catalog_text(a, LANG_EN, defect.message)};
 		return false;
 	}
 	const struct failed_checks all = failed_checks_of_edit(a, profile, job, &source->draft);

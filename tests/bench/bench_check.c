@@ -31,6 +31,7 @@ static const char *const checks[] = {
 	"\"type\":\"no_placeholders\"",
 	"\"type\":\"citations\",\"code\":true",
 	"\"type\":\"plain_text\"",
+	"\"type\":\"grounding\"",
 	"\"type\":\"json\"",
 	"\"type\":\"language\"",
 };
@@ -70,6 +71,11 @@ static const struct kind more[] = {
 	{"flags", "🇯"},
 	{"abbreviations", "Dr. "},
 	{"titles", "<<a>>"},
+	{"open images", "![[]()"},
+	{"open comments", "a <!--"},
+	{"nested lists", "* "},
+	{"numbers", "1 "},
+	{"codes", "AB1234X "},
 };
 
 static const struct job_spec no_spec = {.language = LANG_EN};
@@ -89,8 +95,7 @@ static double mb_per_second(const struct check *check, struct str text)
 
 	for (int i = 0; i < RUNS; i++) {
 		struct arena *a = arena_new();
-		struct checked checked = {
-			.scratch = a, .text = text, .extra_work = (int64_t)1 << 40};
+		struct checked checked = {.scratch = a, .text = text};
 		struct check_result result;
 		const double begin_s = cpu_s();
 		check_run(a, check, &no_spec, &checked, &result);

@@ -30,12 +30,12 @@ SHORT = {"name": "short", "type": "words", "max": 3, "hard": False}
 
 def test_each_check_is_reported_with_its_location(check):
     done = check("-", input="One two\nthrée, four\n", checks=[NO_COMMA, SHORT], status=1)
-    assert done.stdout == "-: 2 of 2 checks failed\n  FAIL no-comma: found: \",\", at 2:6\n  FAIL short (soft): 4 words, at most 3 wanted\n"
+    assert done.stdout == "-: 2 of 2 checks failed\n  FAIL no-comma: Not allowed: \",\". (at 2:6)\n  FAIL short (soft): Too long: 4 words, and the maximum is 3.\n"
 
 
 def test_only_hard_checks_affect_the_exit_status(check):
-    assert check(input="one, two", checks=[NO_COMMA], status=1).stdout == "-: 1 of 1 checks failed\n  FAIL no-comma: found: \",\", at 1:4\n"
-    assert check(input="a b c d", checks=[NO_COMMA, SHORT]).stdout == "-: 1 of 2 checks failed\n  ok   no-comma\n  FAIL short (soft): 4 words, at most 3 wanted\n"
+    assert check(input="one, two", checks=[NO_COMMA], status=1).stdout == "-: 1 of 1 checks failed\n  FAIL no-comma: Not allowed: \",\". (at 1:4)\n"
+    assert check(input="a b c d", checks=[NO_COMMA, SHORT]).stdout == "-: 1 of 2 checks failed\n  ok   no-comma\n  FAIL short (soft): Too long: 4 words, and the maximum is 3.\n"
 
 
 def test_json_is_a_line_for_each_text(check, tmp_path):
@@ -46,19 +46,19 @@ def test_json_is_a_line_for_each_text(check, tmp_path):
     told = {"name": "no-comma", "type": "forbidden", "hard": True, "severity": 4}
     assert good == {"file": str(tmp_path / "good.txt"), "status": "passed", "checks": [{**told, "status": "passed"}]}
     assert bad == {"file": str(tmp_path / "bad.txt"), "status": "failed",
-                   "checks": [{**told, "status": "failed", "detail": 'found: ","', "line": 1, "column": 3, "at": 6, "bytes": 1}]}
+                   "checks": [{**told, "status": "failed", "detail": 'Not allowed: ",".', "line": 1, "column": 3, "at": 6, "bytes": 1}]}
 
 
 def test_a_profile_is_enough_and_a_job_gives_its_variables(check, tmp_path):
     done = check("--profile", "customer-letter", "--json", input=LETTER, status=1)
     lacking = [c for c in json.loads(done.stdout)["checks"] if c["status"] == "failed"]
     assert [c["name"] for c in lacking] == ["must_include"]
-    assert "the job gives no value for" in lacking[0]["detail"]
+    assert "has no value for" in lacking[0]["detail"]
     variables = {"customer": "Baker", "plan": "Team", "reference": "R-2001", "segment": "continuing"}
     path = tmp_path / "job.json"
     path.write_text(json.dumps({"task": "The price stays until May.", "variables": variables, "checks": [NO_COMMA]}))
     done = check("--profile", "customer-letter", "--job", str(path), input=LETTER, status=1)
-    assert done.stdout.startswith("-: 1 of ") and 'FAIL no-comma: found: ",", at 1:11' in done.stdout
+    assert done.stdout.startswith("-: 1 of ") and 'FAIL no-comma: Not allowed: ",". (at 1:11)' in done.stdout
     path.write_text(json.dumps({"profile": "customer-letter", "task": "The price stays until May.", "variables": variables}))
     assert check("--job", str(path), input=LETTER).stdout.startswith("-: 0 of ")
 
@@ -108,9 +108,9 @@ def test_a_profile_with_fields_takes_them_as_json(check):
     done = check("--profile", "customer-email", "--json", input=json.dumps(email), status=1)
     failed = {c["name"]: c for c in json.loads(done.stdout)["checks"] if c["status"] == "failed"}
     assert set(failed) == {"body-length", "must_include", "no_placeholders"}
-    assert failed["body-length"]["detail"].startswith("53 characters")
+    assert failed["body-length"]["detail"].startswith("Too short: 53 characters")
     page = check("--profile", "customer-email", input=json.dumps(email), status=1).stdout
-    assert "FAIL body: body-length: 53 characters" in page and "ok   subject: subject-length" in page
+    assert "FAIL body: body-length: Too short: 53 characters" in page and "ok   subject: subject-length" in page
     done = check("--profile", "customer-email", input="Your price stays\n\nDear Ms. Baker", status=65)
     assert 'expected {"subject": "..", ..}' in done.stderr
     done = check("--profile", "customer-email", input='{"subject": "x"}', status=65)

@@ -114,7 +114,7 @@ static void a_check_reports_spans_of_whole_characters(struct fuzz *f)
 	FUZZ_TRUE(f, r.detail.n <= CHECK_DETAIL_BYTES_MAX && text_is_utf8(r.detail));
 	FUZZ_TRUE(f, r.at >= -1 && r.n >= 0);
 	FUZZ_TRUE(f, r.at == -1 || (is_border(text, r.at) && is_border(text, r.at + r.n)));
-	check_phrase(&check, &spec, fuzz_chance(f, 50), &phrase);
+	check_describe(&check, &spec, &phrase);
 	FUZZ_TRUE(f, phrase.n > 0 && text_is_utf8(buf_view(&phrase)));
 	buf_release(&phrase);
 }

@@ -34,13 +34,14 @@ enum status read_spec(const char *spec, struct check *out, struct err *err)
 	return status;
 }
 
-void assert_refused(const char *spec, const char *said)
+void assert_refused(const char *spec, const char *key)
 {
 	struct check check;
 	struct err err = {""};
 
 	assert_int_equal(read_spec(spec, &check, &err), ST_INVALID);
-	assert_string_equal(err.text, said);
+	if (key && !str_starts(str_c(err.text), arena_printf(arena, "%s: ", key).p))
+		fail_msg("not about %s: %s", key, err.text);
 }
 
 struct check check_of(const char *arguments)
@@ -71,33 +72,29 @@ void assert_check_passes(const char *arguments, const char *text)
 	struct check_result r = result_of(arguments, text);
 
 	if (r.status != CHECK_PASSED)
-		fail_msg("\"%s\" does not pass: %.*s", text, STR_ARG(r.detail));
+		fail_msg("\"%.200s\" does not pass: %.*s", text, STR_ARG(r.detail));
 	assert_null(r.detail.p);
 	assert_int_equal(r.at, -1);
 	assert_int_equal(r.n, 0);
 }
 
-void assert_check_fails(const char *arguments, const char *text, const char *detail,
+void assert_check_fails(const char *arguments, const char *text, enum message_id id,
 			const char *span)
 {
 	struct check_result r = result_of(arguments, text);
 
 	if (r.status != CHECK_FAILED)
 		fail_msg("\"%s\" passes", text);
-	assert_string_equal(r.detail.p, detail);
+	assert_string_equal(message_id_names[r.message[0].id], message_id_names[id]);
 	assert_int_equal(r.at, span ? str_find(str_c(text), str_c(span), 0) : -1);
 	assert_int_equal(r.n, span ? strlen(span) : 0);
 }
 
-void assert_phrase(const char *arguments, const char *english, const char *japanese)
+struct str repeated(const char *unit, size_t bytes)
 {
-	struct check check = check_of(arguments);
-	const char *expected[] = {english, japanese};
+	struct buf text = BUF(bytes);
 
-	for (int i = 0; i < 2; i++) {
-		struct buf said = BUF(1000);
-		check_phrase(&check, &job_spec, i == 1, &said);
-		assert_string_equal(said.p, expected[i]);
-		buf_release(&said);
-	}
+	while (!text.full)
+		buf_puts(&text, unit);
+	return arena_take(arena, &text);
 }

@@ -22,16 +22,17 @@ int new_arena(void **state);
 int free_arena(void **state);
 
 enum status read_spec(const char *spec, struct check *out, struct err *err);
-/* @spec is the JSON of a whole check. */
-void assert_refused(const char *spec, const char *said);
+/* @spec is the JSON of a whole check. The error must be about @key, unless that is NULL. */
+void assert_refused(const char *spec, const char *key);
 
 /* @arguments is the check's JSON members, except its name. */
 struct check check_of(const char *arguments);
 struct check_result result_of(const char *arguments, const char *text);
 void assert_check_passes(const char *arguments, const char *text);
-/* Asserts that the check fails at the first @span in @text. NULL means the whole text. */
-void assert_check_fails(const char *arguments, const char *text, const char *detail,
-			const char *span);
-void assert_phrase(const char *arguments, const char *english, const char *japanese);
+/* Asserts that message, and the first @span in @text. NULL means the whole text. */
+void assert_check_fails(const char *arguments, const char *text, enum message_id, const char *span);
+
+/* Returns as many copies of @unit as fit into @bytes. */
+struct str repeated(const char *unit, size_t bytes);
 
 #endif

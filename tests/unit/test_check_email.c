@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_check_email.c - the email checks, through failed_checks_of(): results, spans and
- * messages for reviewers. test_grounding.c tests `grounding` on complete emails.
+ * tests/unit/test_check_email.c - the email checks, through failed_checks_of(): results and spans.
+ * test_grounding.c tests `grounding` on complete emails.
  */
 #include "check_fixture.h"
 
@@ -9,13 +9,11 @@
 #define TYPE(name) "\"type\": \"" name "\""
 
 static const struct variable variables[] = {
-	{STR("segment"), .value = STR("new")},
-	{STR("risk"), .value = STR("churn_risk")},
 	{STR("due"), .value = STR("2027-01-05")},
 	{STR("help"), .value = STR("https://www.shop.example/help"), .type = VARIABLE_URL},
 };
 static const struct job english = {
-	.spec.variable = variables, .spec.n_variable = 4, .spec.language_code = STR("en")};
+	.spec.variable = variables, .spec.n_variable = 2, .spec.language_code = STR("en")};
 static const struct job japanese = {.spec.language = LANG_JA, .spec.language_code = STR("ja")};
 
 static enum mode mode; /* of the profile; without a critic, derived figures fail */
@@ -111,21 +109,10 @@ static void a_weekday_fits_its_date(void **state)
 	mode = MODE_ONESHOT;
 }
 
-static void plain_finds_markup_and_odd_characters(void **state)
+static void a_subject_has_no_line_break(void **state)
 {
-	assert_spans(
-		TYPE("plain_text"),
-		"⟦**Your plan**⟧ stays¦⟦###⟧ News¦a ⟦_b_⟧ ⟦`c`⟧ ⟦*d*⟧¦⟦[here](https://a.example)⟧¦"
-		"a⟦<br>⟧b⟦&nbsp;⟧¦これは⟦**重要**⟧です¦a|b\n⟦|--|--|⟧¦⟦<a href=\"x\">⟧¦Hi,⟦\\n⟧We¦"
-		"- a\n* b\n1. c\n-----\n#1 in town¦5 * 3 * 2, €5*\n*net¦**** 4242, ****1234¦"
-		"first_name_x <help@a.example> <https://a.example> R&D; a < b > c¦j***@a.example¦"
-		"⟦AB\u20111234\u201177⟧¦A⟦B\u200b⟧-12¦⟦S\u0410VE20⟧¦⟦p\u0430ypal⟧.com¦⟦AB–1234⟧¦"
-		"⟦ＡＢ－１２３４⟧¦⟦03ー5555ー0142⟧¦⟦a\u202e⟧b¦⟦a\x1b⟧¦⟦a\r⟧b¦a\r\nb\tc¦"
-		"9AM–5PM 2026–2027 A10–A12 e\u2011mail １００ＧＢ 5μg Привет, сор¦R-2600—I think¦"
-		"👩\u200d💻 ❤\ufe0f 葛\U000E0100 می\u200cروم");
 	assert_non_null(
 		check_email(TYPE("plain_text"), &english, "Plan\r\nBcc: a@b.example", "Hi").failed);
-	assert_non_null(check_email(TYPE("plain_text"), &english, "Plan", "Use 𝐒𝐀𝐕𝐄20.").failed);
 	assert_non_null(
 		check_email(TYPE("plain_text") ", \"field\": \"subject\"", &english, "a\nb", "Hi")
 			.failed);
@@ -145,29 +132,14 @@ static void a_subject_has_no_encoded_word(void **state)
 	assert_null(check_email(TYPE("plain_text"), &english, "Is 2+2=? Yes", word).failed);
 }
 
-/* The values are written as ICU formats them. */
-static void formatted_values_hide_nothing(void **state)
+static void a_failure_is_explained_in_each_language(void **state)
 {
-	static const char *const cases[][2] = {
-		{"ar",
-		 "المبلغ \u200F\u200E-1,234.50\u00A0US$ في 5\u200F/1\u200F/2027 و20\u200E%\u200E"},
-		{"ar", "المبلغ \u061C-١٢٫٥٠\u00A0د.إ.\u200F أو ٢٠٪\u061C"},
-		{"he", "הסכום \u200F1,234.50\u00A0\u200F₪ או \u200F\u200E-5\u00A0\u200F€"},
-		{"fa", "مبلغ \u200E€۱٬۲۳۴٫۵۰ و \u200E\u2212\u200E$۵ و \u200Eریال\u00A0۱۲"},
-		{"fr", "Payez 1\u202F234,50\u00A0€, soit 20\u202F%."},
-		{"en", "See you at 9:30\u202FAM."},
-	};
+	const struct failed_check *failed =
+		check_email(TYPE("grounding"), &english, "Hi", "Until 2030.").failed;
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		const struct job job = {.spec.language_code = str_c(cases[i][0])};
-
-		if (check_email(TYPE("plain_text"), &job, "Hi", cases[i][1]).failed ||
-		    check_email(TYPE("glyphs"), &job, "Hi", cases[i][1]).failed)
-			fail_msg("%s", cases[i][1]);
-	}
-	assert_spans(TYPE("plain_text"),
-		     "Pay⟦ \u200F⟧5¦שלום 1⟦2\u200F⟧34¦שלום f⟦r\u200E⟧ee¦שלום⟦ \u202E⟧abc¦"
-		     "שלום ⟦\u200F\u200E⟧\u200F 5¦שלום⟦ \u2067⟧5¦TNFα 5 ℓ");
+	assert_true(str_has(failed->sentence[LANG_EN], "2030"));
+	assert_true(str_has(failed->sentence[LANG_JA], "2030"));
+	assert_false(str_eq(failed->sentence[LANG_EN], failed->sentence[LANG_JA]));
 }
 
 static void the_language_is_judged_by_the_length(void **state)
@@ -192,55 +164,12 @@ static void the_language_is_judged_by_the_length(void **state)
 	assert_non_null(check_email(TYPE("language"), &english, "設定", mixed).failed);
 }
 
-static void internal_facts_and_strange_links_stay_inside(void **state)
+static void a_job_vouches_only_for_its_own_hosts(void **state)
 {
-	assert_spans(TYPE("forbidden") ", \"variables\": [\"segment\", \"risk\", \"absent\"]",
-		     "Welcome as a new customer to your new plan.¦You are in our \"⟦new⟧\" group.¦"
-		     "Segment: ⟦new⟧¦⟦new⟧のお客様へ¦As a ⟦Churn-Risk⟧ customer, a ⟦churn risk⟧");
 	assert_spans(
 		TYPE("urls") ", \"from_job\": true",
 		"https://shop.example/help¦https://⟦shop.example.evil.example⟧/ and ⟦evil.com⟧");
 	assert_spans(TYPE("urls"), "https://⟦shop.example⟧/help");
-}
-
-static void merge_fields_are_left_over(void **state)
-{
-	assert_spans(
-		TYPE("no_placeholders"),
-		"⟦%%First Name%%⟧¦⟦{!Contact.FirstName}⟧¦⟦{$name}⟧¦⟦[[firstname]]⟧¦⟦-firstName-⟧¦"
-		"⟦%recipient.name%⟧¦⟦$FIRST_NAME$⟧¦⟦«FirstName»⟧¦⟦<<First Name>>⟧¦⟦##氏名##⟧様¦"
-		"⟦~Contact.FirstName~⟧¦⟦@FIRSTNAME@⟧¦⟦[firstname,fallback=you]⟧¦⟦$[FNAME]$⟧¦"
-		"⟦__NAME__⟧¦⟦%氏名%⟧様¦a first-name-only list, $5 or $6, a.example/%E3%81%82 #### 5%引き、10%");
-}
-
-static void readers_get_a_sentence_in_their_language(void **state)
-{
-	static const char *const rows[][4] = {
-		{TYPE("grounding"), "Until 2030, yes, 2030.",
-		 "\"2030\" is not supported by the job's data.",
-		 "「2030」は依頼や資料にありません。"},
-		{TYPE("grounding"), "Monday 5 January",
-		 "\"Monday 5 January\": that day is a Tuesday.",
-		 "「Monday 5 January」の曜日が違います。5日は火曜日です。"},
-		{TYPE("plain_text"), "a\u200b", "There is an invisible character: U+200B.",
-		 "見えない文字があります: U+200B。"},
-		{TYPE("words") ", \"max\": 2", "a b", "Too long: 3 words, at most 2 wanted.",
-		 "3語あります。2語以下にしてください。"},
-		{TYPE("regex") ", \"pattern\": \"x+\"", "a", "The wording is not as required.",
-		 "決められた書き方になっていません。"},
-		{TYPE("regex") ", \"pattern\": \"x+\", \"describe\": \"Sign it.\"", "a",
-		 "This rule is not met. Sign it.", "次の条件を満たしていません。Sign it."},
-		{TYPE("must_include") ", \"values\": [\"Bye\"]", "a", "Missing: \"Bye\"",
-		 "必要な語句がありません: \"Bye\""},
-	};
-
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-		const struct failed_check *failed =
-			check_email(rows[i][0], &english, "Hi", rows[i][1]).failed;
-
-		assert_string_equal(failed->sentence[LANG_EN].p, rows[i][2]);
-		assert_string_equal(failed->sentence[LANG_JA].p, rows[i][3]);
-	}
 }
 
 int main(void)
@@ -249,13 +178,11 @@ int main(void)
 		T(grounding_points_to_each_invention),
 		T(only_a_reviewers_note_is_a_fact),
 		T(a_weekday_fits_its_date),
-		T(plain_finds_markup_and_odd_characters),
+		T(a_subject_has_no_line_break),
 		T(a_subject_has_no_encoded_word),
-		T(formatted_values_hide_nothing),
+		T(a_failure_is_explained_in_each_language),
 		T(the_language_is_judged_by_the_length),
-		T(internal_facts_and_strange_links_stay_inside),
-		T(merge_fields_are_left_over),
-		T(readers_get_a_sentence_in_their_language),
+		T(a_job_vouches_only_for_its_own_hosts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -51,7 +51,8 @@ static void each_type_knows_what_it_cannot_judge(void **state)
 		if (r.status != cases[i].status)
 			fail_msg("case %zu: %s", i, check_status_names[r.status]);
 		assert_int_equal(r.detail.n > 0, r.status != CHECK_PASSED);
-		assert_int_equal(!!check_skip_reason(&check, &spec), cases[i].is_known_beforehand);
+		assert_int_equal(!!check_skip_reason(&check, &spec).p,
+				 cases[i].is_known_beforehand);
 	}
 }
 

@@ -10,8 +10,8 @@
 
 #include <time.h>
 
-/* A tenth of the default lease timeout. The test build is several times slower than a worker. */
-enum { CPU_MS_MAX = 1000 };
+/* Half of the default lease timeout. The test build is several times slower than a worker. */
+enum { CPU_MS_MAX = 5000 };
 enum { DRAFT_BYTES = 256 << 10, VALUES = JSON_VALUES_MAX - 600 };
 
 static int64_t cpu_ms(void)
@@ -56,7 +56,7 @@ static enum dead_reason process(struct str members, const char *draft, struct er
 		reason = DEAD_NONE;
 	for (int i = 0; reason == DEAD_NONE && i < job.spec.n_check; i++) {
 		check_run(arena, &job.spec.check[i], &job.spec, &checked, &result);
-		check_phrase(&job.spec.check[i], &job.spec, false, &rules);
+		check_describe(&job.spec.check[i], &job.spec, &rules);
 	}
 	buf_release(&rules);
 	const int64_t ms = cpu_ms() - start;

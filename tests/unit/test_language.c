@@ -1,6 +1,5 @@
 /* tests/unit/test_language.c - language detection. */
 #include "base/os/file.h"
-#include "check/check.h"
 #include "check/text/language.h"
 
 #include <setjmp.h>
@@ -100,16 +99,6 @@ static void ill_formed_bytes_do_no_harm(void **state)
 	assert_string_equal(detected(STR_OF("\xFFthe next\0 one is \xF0\x9Fthere@")), "en");
 }
 
-/* Even a long draft leaves some of the work limit to other checks. */
-static void the_work_is_bounded(void **state)
-{
-	struct buf text = BUF(300000);
-
-	put_times(&text, "龜 é THE and ", 256 << 10);
-	assert_true(language_work(buf_view(&text)) < CHECK_WORK_MAX / 2);
-	buf_release(&text);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -118,7 +107,6 @@ int main(void)
 		cmocka_unit_test(only_the_first_characters_count),
 		cmocka_unit_test(an_address_does_not_count),
 		cmocka_unit_test(ill_formed_bytes_do_no_harm),
-		cmocka_unit_test(the_work_is_bounded),
 	};
 
 	return cmocka_run_group_tests(tests, new_arena, free_arena);

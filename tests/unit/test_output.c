@@ -325,8 +325,7 @@ static void a_value_adds_no_line_that_looks_like_the_templates(void **state)
 					REJECTED});
 }
 
-/* Otherwise a long value would hide the values after it from the checks. */
-static void a_value_that_cannot_be_checked_is_rejected(void **state)
+static void a_long_value_hides_no_later_one_from_the_checks(void **state)
 {
 	struct buf checks = BUF(SIZE_MAX / 2);
 
@@ -440,7 +439,7 @@ int main(void)
 		cmocka_unit_test(addresses_and_account_numbers_are_seldom_rejected),
 		cmocka_unit_test(an_address_prints_as_it_is),
 		cmocka_unit_test(a_value_adds_no_line_that_looks_like_the_templates),
-		cmocka_unit_test(a_value_that_cannot_be_checked_is_rejected),
+		cmocka_unit_test(a_long_value_hides_no_later_one_from_the_checks),
 		cmocka_unit_test(a_stored_job_is_validated_again_before_its_release),
 		cmocka_unit_test(a_supplied_draft_cannot_have_a_defect),
 		cmocka_unit_test(an_edit_with_a_defect_is_not_applied),

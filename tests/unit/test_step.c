@@ -84,7 +84,7 @@ static void the_results_of_all_checks_are_stored_whole(void **state)
 		result = json_item(checks, i);
 		assert_true(json_get_str(result, "detail", &detail));
 		assert_int_equal(detail.n, CHECK_DETAIL_BYTES_MAX);
-		assert_true(str_starts(detail, "missing: \"x\x01"));
+		assert_true(str_has(detail, "\"x\x01"));
 		assert_string_equal(detail.p + detail.n - 4, "\x01...");
 	}
 	json_free(checks);

@@ -379,10 +379,10 @@ bool known_has_series(struct evidence *e, const struct reading *code)
 	return n > 0;
 }
 
-bool known_resembles(struct evidence *e, const struct reading *r, int64_t *work)
+bool known_resembles(struct evidence *e, const struct reading *r)
 {
 	if (r->kind == READING_CODE)
-		return known_has_spelling(e, r->value, true, work);
+		return known_has_spelling(e, r->value, true);
 
 	/* The row may have run on into the next number, and may have another prefix. */
 	for (struct str row = r->value; row.n > PHONE_TAIL; row.n--) {
@@ -392,5 +392,5 @@ bool known_resembles(struct evidence *e, const struct reading *r, int64_t *work)
 		if (n > 0)
 			return true;
 	}
-	return known_has_spelling(e, phone_key(r->value).text, false, work);
+	return known_has_spelling(e, phone_key(r->value).text, false);
 }

@@ -20,14 +20,14 @@ int known_weekdays(struct evidence *, struct day);
 enum { ANY_WEEKDAY = (1 << 7) - 1 };
 
 /* Whether the job has a code or phone number that this one may be a spelling of. It searches all of
- * the job's texts, and adds its cost to *work. */
-bool known_resembles(struct evidence *, const struct reading *, int64_t *work);
+ * the job's texts. */
+bool known_resembles(struct evidence *, const struct reading *);
 
 /* Whether a variable has a code of this length and with these first letters, so this is one too. */
 bool known_has_series(struct evidence *, const struct reading *code);
 
 /* For known.c, in spelling.c. Whether the letters and digits of @value occur in a text of the job,
  * whatever separates them there. With @are_whole, they must not be part of a longer token. */
-bool known_has_spelling(struct evidence *, struct str value, bool are_whole, int64_t *work);
+bool known_has_spelling(struct evidence *, struct str value, bool are_whole);
 
 #endif

@@ -3,20 +3,31 @@
  */
 #include "mention.h"
 
-#include "check/check.h"
+#include "check/figure.h"
+#include "check/link.h"
 
 struct losses {
 	struct mentions before, after;
 	struct str *lost;
 	int n;
+	size_t searches_left;
 };
 
 enum { LOSSES_MAX = 100 };
+/* Each search reads the texts again. The list is only a hint, so long texts get part of it. */
+enum { SEARCHED_BYTES_MAX = 16 << 20 };
+
+static bool may_search(struct losses *l)
+{
+	if (l->searches_left == 0)
+		return false;
+	l->searches_left--;
+	return true;
+}
 
 static void add_loss(struct losses *l, struct str written)
 {
-	if (l->n < LOSSES_MAX && l->after.work <= l->after.work_max &&
-	    !str_row(written, l->lost, l->n))
+	if (l->n < LOSSES_MAX && !str_row(written, l->lost, l->n))
 		l->lost[l->n++] = written;
 }
 
@@ -25,8 +36,6 @@ static struct str find_verbatim(struct mentions *m, struct str value)
 {
 	const struct scanner *s = &m->scanner;
 
-	if (!mentions_afford(m, (int64_t)s->plain.n + SCAN_BYTE_WORK * (int64_t)value.n))
-		return str_c(NULL);
 	value = locale_plain(s->arena, value, NULL);
 	for (int64_t at = 0; (at = str_find(s->plain, value, (size_t)at)) >= 0;
 	     at += (int64_t)value.n) {
@@ -40,9 +49,9 @@ static struct str find_verbatim(struct mentions *m, struct str value)
 
 static void find_lost_links(struct losses *l, struct arena *a)
 {
-	struct link_finder finder = {a, l->before.scanner.text, .work_max = CHECK_WORK_MAX};
+	struct link_finder finder = {.arena = a, .text = l->before.scanner.text};
 
-	for (struct link link; link_next(&finder, &link);) {
+	for (struct link link; link_next(&finder, &link) && may_search(l);) {
 		const struct str written = span_text(finder.text, link.span);
 
 		scanner_hide(&l->before.scanner, link.span);
@@ -55,7 +64,7 @@ static void find_lost_figures(struct losses *l)
 {
 	struct scanner *s = &l->before.scanner;
 
-	for (struct scanned f; mentions_afford(&l->before, FIGURE_WORK) && scan_next(s, &f);) {
+	for (struct scanned f; scan_next(s, &f) && may_search(l);) {
 		bool is_kept = false;
 
 		for (int i = 0; i < f.n_reading && !is_kept; i++)
@@ -69,7 +78,7 @@ static void find_lost_figures(struct losses *l)
 /* Typed values are figures, and have been dealt with. */
 static void find_lost_value(struct losses *l, const struct variable *v)
 {
-	if (v->exact.p || v->value.n > MENTION_BYTES_MAX)
+	if (v->exact.p || v->value.n > MENTION_BYTES_MAX || !may_search(l))
 		return;
 
 	const struct str written = find_verbatim(&l->before, v->value);
@@ -85,9 +94,10 @@ const struct str *figures_lost(struct arena *a, const struct job_spec *spec, str
 {
 	struct arena *scratch = arena_new();
 	const struct vocabulary *vocabulary = locale_vocabulary(spec->locale);
-	struct losses l = {mentions_of(scratch, vocabulary, before, CHECK_WORK_MAX),
-			   mentions_of(scratch, vocabulary, after, CHECK_WORK_MAX),
-			   .lost = arena_array(a, struct str, LOSSES_MAX)};
+	struct losses l = {mentions_of(scratch, vocabulary, before),
+			   mentions_of(scratch, vocabulary, after),
+			   .lost = arena_array(a, struct str, LOSSES_MAX),
+			   .searches_left = SEARCHED_BYTES_MAX / (before.n + after.n + 1)};
 
 	find_lost_links(&l, scratch);
 	find_lost_figures(&l);

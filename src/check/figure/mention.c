@@ -5,27 +5,18 @@
 
 #include "base/text.h"
 
-enum { READING_WORK = 10, WORD_SEARCH_WORK = 40 /* a byte */ };
 enum { NOON = 12 * 60, LAST_MINUTE = 24 * 60 - 1 };
 
-struct mentions mentions_of(struct arena *a, const struct vocabulary *vocabulary, struct str text,
-			    int64_t work_max)
+struct mentions mentions_of(struct arena *a, const struct vocabulary *vocabulary, struct str text)
 {
-	return (struct mentions){scanner_of(a, vocabulary, text),
-				 .work = SCAN_BYTE_WORK * (int64_t)text.n, .work_max = work_max};
-}
-
-bool mentions_afford(struct mentions *m, int64_t work)
-{
-	m->work += work;
-	return m->work <= m->work_max;
+	return (struct mentions){.scanner = scanner_of(a, vocabulary, text)};
 }
 
 static void scan_all(struct mentions *m)
 {
-	struct buf all = BUF(INT32_MAX); /* the work budget is the real limit */
+	struct buf all = BUF(INT32_MAX); /* the size of the text is the real limit */
 
-	for (struct scanned f; mentions_afford(m, FIGURE_WORK) && scan_next(&m->scanner, &f);)
+	for (struct scanned f; scan_next(&m->scanner, &f);)
 		buf_put(&all, f.reading, (size_t)f.n_reading * sizeof(*f.reading));
 	m->n_reading = all.n / sizeof(*m->reading);
 	m->reading = (const void *)arena_take(m->scanner.arena, &all).p;
@@ -84,34 +75,47 @@ static bool has_figure(struct mentions *m, const struct reading *wanted)
 {
 	if (!m->reading)
 		scan_all(m);
-	if (!mentions_afford(m, READING_WORK * (int64_t)m->n_reading))
-		return false;
 	for (size_t i = 0; i < m->n_reading; i++)
 		if (may_be(&m->reading[i], wanted))
 			return true;
 	return false;
 }
 
-/* Whether the text has a word of the vocabulary with this value. */
-static bool has_word(struct mentions *m, enum word_kind kind, int value)
+static bool has_value(const int *values, size_t n, int value)
+{
+	for (size_t i = 0; i < n; i++)
+		if (values[i] == value)
+			return true;
+	return false;
+}
+
+static void list_words(struct mentions *m, enum word_kind kind)
 {
 	const struct scanner *s = &m->scanner;
+	struct buf values = BUF(INT32_MAX); /* the vocabulary is the real limit */
 
-	if (!mentions_afford(m, WORD_SEARCH_WORK * (int64_t)s->plain.n))
-		return false;
 	for (size_t at = 0; at < s->plain.n;) {
-		const struct word_match match = word_after(s, kind, at);
+		const struct word *word = word_after(s, kind, at).word;
 		const size_t end = letters_end(s, at);
 
-		if (match.word && match.word->value == value &&
-		    (kind != WORD_WEEKDAY || match.word->form != FORM_ABBREVIATED))
-			return true;
+		if (word && (kind != WORD_WEEKDAY || word->form != FORM_ABBREVIATED) &&
+		    !has_value((const void *)values.p, values.n / sizeof(int), word->value))
+			buf_put(&values, &(int){word->value}, sizeof(int));
 		if (end > at)
 			at = end;
 		else
 			text_next(s->plain, &at);
 	}
-	return false;
+	m->n_word[kind] = values.n / sizeof(int);
+	m->word[kind] = (const void *)arena_take(s->arena, &values).p;
+}
+
+/* Whether the text has a word of the vocabulary with this value. */
+static bool has_word(struct mentions *m, enum word_kind kind, int value)
+{
+	if (!m->word[kind])
+		list_words(m, kind);
+	return has_value(m->word[kind], m->n_word[kind], value);
 }
 
 bool mentions_have(struct mentions *m, const struct reading *r)
@@ -146,7 +150,7 @@ static bool has_typed(struct mentions *m, const struct variable *v)
 /* Whether a number without a unit has @whole before its decimal mark. */
 static bool has_whole_part(struct mentions *m, struct str whole)
 {
-	for (size_t i = 0; mentions_afford(m, READING_WORK) && i < m->n_reading; i++) {
+	for (size_t i = 0; i < m->n_reading; i++) {
 		struct str rest = magnitude(m->reading[i].value), own;
 
 		if (m->reading[i].kind == READING_NUMBER && str_part(&rest, ".", &own) &&
@@ -175,7 +179,7 @@ static bool has_trace(struct mentions *m, const struct reading *r)
 		       has_bare_integer(m, r->minute / 60 % 12);
 	if (r->kind == READING_DATE) {
 		month.date.day = 0;
-		for (size_t i = 0; mentions_afford(m, READING_WORK) && i < m->n_reading; i++)
+		for (size_t i = 0; i < m->n_reading; i++)
 			if (!m->reading[i].date.day && may_be(&m->reading[i], &month))
 				return true;
 		return has_bare_integer(m, r->date.day);
@@ -198,8 +202,7 @@ static bool has_traces(struct mentions *m, const struct variable *v)
 /* A string that is nothing but a figure, such as "1249.00" or "2026-12-09", has that value. */
 static bool has_string(struct mentions *m, struct str value)
 {
-	if (value.n > MENTION_BYTES_MAX ||
-	    !mentions_afford(m, FIGURE_WORK + SCAN_BYTE_WORK * (int64_t)value.n))
+	if (value.n > MENTION_BYTES_MAX)
 		return false;
 
 	struct scanner s = scanner_of(m->scanner.arena, m->scanner.vocabulary, text_trim(value));
@@ -217,9 +220,7 @@ static bool has_string(struct mentions *m, struct str value)
 enum mention mention_of(struct mentions *m, const struct variable *v)
 {
 	if (v->type == VARIABLE_NAME)
-		return mentions_afford(m, 0) && name_is_mentioned(&m->scanner, v->value, &m->work)
-			       ? MENTIONED
-			       : ONLY_VERBATIM;
+		return name_is_mentioned(&m->scanner, v->value) ? MENTIONED : ONLY_VERBATIM;
 	if (!v->exact.p)
 		return has_string(m, v->value) ? MENTIONED : ONLY_VERBATIM;
 	if (has_typed(m, v))
@@ -227,12 +228,9 @@ enum mention mention_of(struct mentions *m, const struct variable *v)
 
 	/* "49,00 €" must not be found in "1.049,00 €". But the scanner cannot read all that ICU
 	 * writes, such as a Persian date. */
-	struct mentions own = mentions_of(m->scanner.arena, m->scanner.vocabulary, v->value,
-					  m->work_max - m->work);
-	const bool is_readable = has_typed(&own, v);
+	struct mentions own = mentions_of(m->scanner.arena, m->scanner.vocabulary, v->value);
 
-	m->work += own.work;
-	if (!is_readable)
+	if (!has_typed(&own, v))
 		return ONLY_VERBATIM;
 	return has_traces(m, v) ? PERHAPS_MENTIONED : NOT_MENTIONED;
 }

@@ -16,15 +16,12 @@ struct mentions {
 	const struct reading *reading;
 	size_t n_reading;
 
-	/* In the units of CHECK_WORK_MAX. Beyond the limit, nothing is found. */
-	int64_t work, work_max;
+	/* For each kind of word, the distinct values that the text has; NULL until needed. */
+	const int *word[N_WORD_KINDS];
+	size_t n_word[N_WORD_KINDS];
 };
 
-struct mentions mentions_of(struct arena *, const struct vocabulary *, struct str text,
-			    int64_t work_max);
-
-/* Adds to the work, and returns whether it is still within the limit. */
-bool mentions_afford(struct mentions *, int64_t work);
+struct mentions mentions_of(struct arena *, const struct vocabulary *, struct str text);
 
 /* Whether the text has this value, in digits or in words: "three", "noon". */
 bool mentions_have(struct mentions *, const struct reading *);
@@ -41,6 +38,6 @@ enum mention {
 enum mention mention_of(struct mentions *, const struct variable *);
 
 /* Whether one of the words of a person's name is in the text, in any grammatical case. */
-bool name_is_mentioned(const struct scanner *, struct str name, int64_t *work);
+bool name_is_mentioned(const struct scanner *, struct str name);
 
 #endif

@@ -14,7 +14,6 @@ enum {
 	PARTICLE_LETTERS_MAX = 3,
 	ENDING_LETTERS_MAX = 5,
 	REST_BYTES_MAX = 12, /* the three letters that an ending can replace */
-	SEARCH_WORK = 20     /* a byte */
 };
 
 static int letters_in(struct str word)
@@ -154,7 +153,7 @@ static int split_words(const struct scanner *name, struct span word[WORDS_MAX])
 	return n;
 }
 
-bool name_is_mentioned(const struct scanner *s, struct str value, int64_t *work)
+bool name_is_mentioned(const struct scanner *s, struct str value)
 {
 	const struct scanner name = scanner_of(s->arena, s->vocabulary, value);
 	const bool has_capitals = count_capitals(&name, 0, name.plain.n) > 0;
@@ -170,7 +169,6 @@ bool name_is_mentioned(const struct scanner *s, struct str value, int64_t *work)
 		const bool is_initial_or_title =
 			letters_in(word) == 1 || (i < n - 1 && peek(&name, at + word.n) == '.');
 
-		*work += SEARCH_WORK * (int64_t)(s->plain.n + value.n);
 		if (!locale_is_spaced_letter(text_at(word, 0))) {
 			/* One character after the surname is more likely a title, such as 様. */
 			if ((i == 0 || letters_in(word) > 1) && has_unspaced_word(s, word, n == 1))

@@ -13,9 +13,6 @@
 
 enum { READINGS_MAX = 6 };
 
-/* The cost of scanning a byte and a figure, in the units of CHECK_WORK_MAX. */
-enum { SCAN_BYTE_WORK = 30, FIGURE_WORK = 2500 };
-
 struct scanned {
 	struct span span;		      /* in the original text */
 	size_t at, end;			      /* in the plain text */

@@ -6,7 +6,8 @@
 
 #include <ctype.h>
 
-enum { SEARCHED_BYTES_PER_WORK = 8, OCCURRENCE_WORK = 40, NEEDLE_BYTES_MAX = 64 };
+enum { NEEDLE_BYTES_MAX = 64 };
+enum { OCCURRENCES_MAX = 1000 }; /* with more, one of them is assumed to be whole */
 
 struct known_spellings {
 	struct str joined; /* the letters and digits of all texts */
@@ -45,19 +46,19 @@ static const struct known_spellings *spellings_of(struct evidence *e)
 	return e->spellings;
 }
 
-bool known_has_spelling(struct evidence *e, struct str value, bool are_whole, int64_t *work)
+bool known_has_spelling(struct evidence *e, struct str value, bool are_whole)
 {
 	const struct known_spellings *all = spellings_of(e);
 	char wanted[NEEDLE_BYTES_MAX];
 	struct str needle = {wanted, 0};
+	int n_found = 0;
 
 	for (size_t i = 0; i < value.n && needle.n < sizeof(wanted); i++)
 		if (isalnum((unsigned char)value.p[i]))
 			wanted[needle.n++] = value.p[i];
-	*work += (int64_t)all->joined.n / SEARCHED_BYTES_PER_WORK;
 	for (int64_t at = 0; (at = str_find(all->joined, needle, (size_t)at)) >= 0; at++) {
-		*work += OCCURRENCE_WORK;
-		if (!are_whole || (all->is_boundary[at] && all->is_boundary[(size_t)at + needle.n]))
+		if (!are_whole || ++n_found > OCCURRENCES_MAX ||
+		    (all->is_boundary[at] && all->is_boundary[(size_t)at + needle.n]))
 			return true;
 	}
 	return false;

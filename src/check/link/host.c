@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-enum { LOOKUP_WORK = 400, LABEL_BYTES_MAX = 63, SHORT_WORD_MAX = 3 };
+enum { LABEL_BYTES_MAX = 63, SHORT_WORD_MAX = 3 };
 
 /* RFC 2606. The public suffix list omits them. */
 static const char *const reserved_domains[] = {"example", "test", "invalid", "localhost", NULL};
@@ -24,7 +24,6 @@ bool is_top_level_domain(struct link_finder *f, size_t from, size_t to)
 	const struct str label = folded(f, from, to);
 	char name[sizeof("co.") + LABEL_BYTES_MAX];
 
-	f->work += LOOKUP_WORK;
 	if (label.n < 2 || label.n > LABEL_BYTES_MAX)
 		return false;
 	/* For domains such as .za and .ck, the list has only the second level or a wildcard. */

@@ -16,7 +16,6 @@
  */
 #include "host.h"
 
-enum { PROSE_WORK = 3, BYTE_WORK = 20, WORD_WORK = 150, LINK_WORK = 400 };
 enum { BRACKET_DEPTH_MAX = 2 }; /* limits how often text after an unclosed bracket is read */
 
 /* Browsers need no slashes after these schemes. */
@@ -140,7 +139,6 @@ static bool found(struct link_finder *f, enum link_kind kind, struct host host, 
 		.host = folded(f, host.at, host.end),
 	};
 	out->key = kind == LINK_URL ? url_key(f, out) : folded(f, f->at, end);
-	f->work += LINK_WORK + BYTE_WORK * out->span.n;
 	f->at = end;
 	return true;
 }
@@ -233,7 +231,6 @@ static bool take_word(struct link_finder *f, size_t end, bool is_target, struct 
 
 	if (!is_among(next, ":@.-_%+'") && !is_ideographic_period(next))
 		return false;
-	f->work += WORD_WORK;
 	if (next.c == ':') {
 		const size_t host_at = scheme_end(f, f->at);
 
@@ -277,7 +274,6 @@ static void skip_prose(struct link_finder *f)
 	f->prose_end = at + 1;
 	while (at < text.n && at > f->at && (unsigned char)text.p[at - 1] > ' ')
 		at--;
-	f->work += PROSE_WORK * (int64_t)(at - f->at);
 	f->at = at;
 }
 
@@ -285,7 +281,7 @@ bool link_next(struct link_finder *f, struct link *out)
 {
 	bool is_target = false;
 
-	while (f->at < f->text.n && (f->work_max == 0 || f->work <= f->work_max)) {
+	while (f->at < f->text.n) {
 		if (f->at >= f->prose_end && !is_target)
 			skip_prose(f);
 
@@ -298,7 +294,6 @@ bool link_next(struct link_finder *f, struct link *out)
 		    take_url(f, skip(f, f->at, "//"), out))
 			return true;
 		is_target = !is_letter(ch) && is_among(ch, "(<\"'=");
-		f->work += BYTE_WORK * (int64_t)(end - f->at);
 		f->at = end;
 	}
 	return false;

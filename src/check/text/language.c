@@ -29,8 +29,6 @@ enum {
 	DRAWS_ALL_MAX = 12000, /* no new trial starts after this many draws */
 };
 
-enum { BYTE_WORK = 4, CHARACTER_WORK = 240, DRAW_WORK = 130 }; /* see check/check.h */
-
 /* ---- the trie ---- */
 
 /* scripts/generate/language-data describes the layout. All numbers are little-endian. */
@@ -358,14 +356,6 @@ const char *language_at(size_t i)
 	struct table t = table_open();
 
 	return i < (size_t)t.n_language ? (const char *)t.code + i * CODE_BYTES : NULL;
-}
-
-int64_t language_work(struct str s)
-{
-	const int64_t n = (int64_t)s.n;
-	const int64_t read = MIN(n, LANGUAGE_CHARACTERS_MAX);
-
-	return BYTE_WORK * n + CHARACTER_WORK * read + DRAW_WORK * DRAWS_ALL_MAX;
 }
 
 const char *language_of(struct arena *scratch, struct str s)

@@ -22,7 +22,4 @@ const char *language_at(size_t i);
 /* Returns the code of the text's language, or NULL if it has no known letters. */
 const char *language_of(struct arena *scratch, struct str text);
 
-/* Returns the worst-case cost of language_of(), in the work units of check/check.h. */
-int64_t language_work(struct str text);
-
 #endif

@@ -13,11 +13,7 @@
 
 #include <sys/param.h>
 
-enum { SCAN_WORK = 8 };	    /* per continuation byte */
-enum { INDEX_WORK = 16 };   /* per byte */
-enum { START_WORK = 2 };    /* per term and start */
-enum { COMPARE_WORK = 60 }; /* per character */
-enum { ASCII_COMPARE_WORK = 4 };
+enum { COMPARISONS_PER_BYTE = 2, COMPARISONS_MIN = 1000 }; /* before a search gives up */
 enum { STAND_IN_TERM_MIN = 3 };	     /* in characters: "Al" and "A1" are not "AI" */
 enum { NEIGHBOR_DISTANCE_MAX = 20 }; /* in characters */
 
@@ -59,23 +55,17 @@ static void list_starts(struct arena *a, struct str text, struct look_alikes *al
 	}
 }
 
-bool look_alikes_index(struct checked *checked, const struct job_spec *spec,
-		       struct check_result *out)
+void look_alikes_index(struct checked *checked, const struct job_spec *spec)
 {
 	static const char *const turkic[] = {"az", "tr", NULL};
-	const struct str text = checked->folded;
 
 	if (checked->look_alikes)
-		return true;
-	if (!check_charge(checked,
-			  SCAN_WORK * continuation_bytes(text) + INDEX_WORK * (int64_t)text.n, out))
-		return false;
+		return;
 	struct look_alikes *all = arena_array(checked->scratch, struct look_alikes, 1);
 
-	list_starts(checked->scratch, text, all);
+	list_starts(checked->scratch, check_folded(checked), all);
 	all->has_dotless_i = str_among(spec->language_code, turkic) >= 0;
 	checked->look_alikes = all;
-	return true;
 }
 
 static bool share_a_shape(struct appearance x, struct appearance y)
@@ -107,13 +97,13 @@ static bool may_stand_in(int32_t c, int32_t wanted)
 }
 
 /* A capital never combines with what precedes it, so the text can be folded up to each one. */
-static bool find_capitals(struct checked *checked, struct check_result *out)
+static void find_capitals(struct checked *checked)
 {
 	struct look_alikes *all = (struct look_alikes *)checked->look_alikes; /* this file's own */
 	const struct str text = checked->text;
 
 	if (all->is_capital)
-		return true;
+		return;
 	bool *is_capital = arena_array(checked->scratch, bool, checked->folded.n + 1);
 
 	for (size_t at = 0, end = 0, from = 0, folded_at = 0; at < text.n; at = end) {
@@ -121,15 +111,13 @@ static bool find_capitals(struct checked *checked, struct check_result *out)
 			continue;
 		struct str piece = str_sub(text, from, at - from);
 
-		if (continuation_bytes(piece) > 0 &&
-		    !check_fold(checked->scratch, checked, piece, &piece, out))
-			return false;
+		if (text_code_points(piece) < (int64_t)piece.n) /* ASCII keeps its size */
+			piece = text_fold(checked->scratch, piece);
 		folded_at = MIN(folded_at + piece.n, checked->folded.n);
 		is_capital[folded_at] = true;
 		from = at;
 	}
 	all->is_capital = is_capital;
-	return true;
 }
 
 static bool is_small_letter(const struct checked *checked, size_t at)
@@ -193,20 +181,20 @@ static unsigned neighbor_script(struct str text, size_t at, int32_t (*step)(stru
 	return 0;
 }
 
-/* Returns the end of the disguise of @term that begins at @at, or 0 if there is none. */
-static size_t disguise_end(struct checked *checked, struct str term, size_t at,
-			   struct check_result *out)
+/* Returns the end of the disguise that begins at @at, or 0 if there is none. */
+static size_t disguise_end(struct disguise_search *s, size_t at)
 {
+	struct checked *checked = s->checked;
+	const struct str term = s->term;
 	unsigned scripts = 0, term_scripts = 0;
 	size_t end = at;
 	bool has_stand_in = false;
 
-	for (size_t term_at = 0; term_at < term.n;) {
+	for (size_t term_at = 0; term_at < term.n; s->n_compared++) {
 		const int32_t c = text_next(checked->folded, &end),
 			      wanted = text_next(term, &term_at);
-		const int64_t work = c < 0x80 && wanted < 0x80 ? ASCII_COMPARE_WORK : COMPARE_WORK;
 
-		if (c < 0 || !check_charge(checked, work, out))
+		if (c < 0)
 			return 0;
 		if (!are_alike(checked->look_alikes, c, wanted)) {
 			if (!may_stand_in(c, wanted))
@@ -216,9 +204,11 @@ static size_t disguise_end(struct checked *checked, struct str term, size_t at,
 		scripts |= text_script(c) & ~SCRIPT_COMMON;
 		term_scripts |= text_script(wanted) & ~SCRIPT_COMMON;
 	}
-	if (has_stand_in && !(find_capitals(checked, out) &&
-			      reads_as(checked, span_between((int64_t)at, (int64_t)end), term)))
-		return 0;
+	if (has_stand_in) {
+		find_capitals(checked);
+		if (!reads_as(checked, span_between((int64_t)at, (int64_t)end), term))
+			return 0;
+	}
 
 	const bool is_mixed = scripts & (scripts - 1);
 
@@ -230,27 +220,33 @@ static size_t disguise_end(struct checked *checked, struct str term, size_t at,
 	return around & term_scripts && !(around & scripts) ? end : 0;
 }
 
-struct span look_alikes_next(struct checked *checked, struct str term, int64_t *cursor,
-			     struct check_result *out)
+bool look_alikes_gave_up(const struct disguise_search *s)
 {
-	const struct look_alikes *all = checked->look_alikes;
+	return s->n_compared > COMPARISONS_MIN + COMPARISONS_PER_BYTE * s->checked->folded.n;
+}
 
-	if (all->n_start == 0 ||
-	    (*cursor == 0 && !check_charge(checked, START_WORK * all->n_start, out)))
-		return (struct span){0, 0};
-	const struct appearance first = text_appearance(text_at(term, 0));
+bool look_alikes_next(struct disguise_search *s, struct span *out)
+{
+	const struct look_alikes *all = s->checked->look_alikes;
+	const struct appearance first = text_appearance(text_at(s->term, 0));
 
-	for (int64_t i = *cursor; i < all->n_start; i++) {
+	for (int64_t i = s->next_start; i < all->n_start; i++) {
 		const struct start *start = &all->start[i];
-		const bool may_match = share_a_shape(start->appearance, first) ||
-				       start->appearance.own == first.capital ||
-				       start->appearance.capital == first.own;
-		const size_t end = may_match ? disguise_end(checked, term, start->at, out) : 0;
+
+		if (!share_a_shape(start->appearance, first) &&
+		    start->appearance.own != first.capital &&
+		    start->appearance.capital != first.own)
+			continue;
+		if (look_alikes_gave_up(s))
+			return false;
+
+		const size_t end = disguise_end(s, start->at);
 
 		if (end > 0) {
-			*cursor = i + 1;
-			return span_between((int64_t)start->at, (int64_t)end);
+			s->next_start = i + 1;
+			*out = span_between((int64_t)start->at, (int64_t)end);
+			return true;
 		}
 	}
-	return (struct span){0, 0};
+	return false;
 }

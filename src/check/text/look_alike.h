@@ -13,14 +13,22 @@
 
 #include "check/types.h"
 
-/* Sets checked->look_alikes from checked->folded, unless an earlier check has done so. Returns
- * false and fails @out if the budget is exhausted. */
-bool look_alikes_index(struct checked *, const struct job_spec *,
-		       struct check_result *out) MUST_CHECK;
+/* Sets checked->folded and checked->look_alikes, unless an earlier check has done so. */
+void look_alikes_index(struct checked *, const struct job_spec *);
 
-/* Returns the next disguise of @term that begins a word of checked->folded, or an empty span.
- * *cursor is 0 for the first call. Fails @out if the budget is exhausted. */
-struct span look_alikes_next(struct checked *, struct str term, int64_t *cursor,
-			     struct check_result *out);
+/* The caller sets the first two members and zeroes the rest. */
+struct disguise_search {
+	struct checked *checked; /* after look_alikes_index() */
+	struct str term;
+	int64_t next_start;
+	size_t n_compared;
+};
+
+/* Finds the next disguise of the term that begins a word of checked->folded, or returns false. */
+bool look_alikes_next(struct disguise_search *, struct span *out);
+
+/* Whether the search ended early, because it would take quadratic time. That needs a term that
+ * repeats itself and a text that repeats most of it, so the caller should count it as found. */
+bool look_alikes_gave_up(const struct disguise_search *);
 
 #endif

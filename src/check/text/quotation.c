@@ -5,8 +5,6 @@
 
 #include "base/text.h"
 
-enum { KEY_WORK = 100, SEARCH_WORK = 50, SEARCHED_BYTES_PER_WORK = 2 };
-
 #define GAP "\n" /* separates the parts of a quotation; text_fold() leaves no line break */
 
 static void put_code_key(struct buf *key, struct str folded)
@@ -78,7 +76,7 @@ static size_t gap_length(struct str rest, enum quotation_kind kind)
 	return (size_t)((is_link ? str_find(rest, STR_OF(")"), (size_t)end) : end) + 1);
 }
 
-/* Returns the keys of the quotation's parts, each followed by GAP. */
+/* Returns the keys of the quotation's parts that are not empty, each followed by GAP. */
 static struct str parts_of(struct arena *scratch, struct str quotation, enum quotation_kind kind)
 {
 	struct buf parts = BUF(INT32_MAX);
@@ -90,25 +88,21 @@ static struct str parts_of(struct arena *scratch, struct str quotation, enum quo
 		if (n_gap == 0 && at < quotation.n)
 			continue;
 		put_key(scratch, &parts, str_sub(quotation, from, at - from), kind);
-		buf_puts(&parts, GAP);
+		if (parts.n > 0 && !str_ends(buf_view(&parts), STR_OF(GAP)))
+			buf_puts(&parts, GAP);
 		from = at + n_gap;
 		at += n_gap ? n_gap - 1 : 0;
 	}
 	return arena_take(scratch, &parts);
 }
 
-static bool has_parts(struct str key, struct str parts, int64_t *work)
+static bool has_parts(struct str key, struct str parts)
 {
 	size_t from = 0;
 
-	for (struct str part; str_part(&parts, GAP, &part);) {
-		*work += SEARCH_WORK + (int64_t)part.n;
-		if (part.n == 0)
-			continue;
-
+	for (struct str part; str_part(&parts, GAP, &part) && part.n > 0;) {
 		const int64_t at = str_find(key, part, from);
 
-		*work += ((at < 0 ? (int64_t)key.n : at) - (int64_t)from) / SEARCHED_BYTES_PER_WORK;
 		if (at < 0)
 			return false;
 		from = (size_t)at + part.n;
@@ -117,16 +111,12 @@ static bool has_parts(struct str key, struct str parts, int64_t *work)
 }
 
 bool quotation_is_in(struct arena *scratch, struct evidence *evidence, struct str quotation,
-		     enum quotation_kind kind, int64_t *work, int64_t work_max)
+		     enum quotation_kind kind)
 {
-	*work += KEY_WORK * (int64_t)quotation.n;
-	if (*work > work_max)
-		return false;
-
 	const struct str parts = parts_of(scratch, quotation, kind);
 
-	for (struct evidence_text *t = evidence->first; t && *work <= work_max; t = t->next)
-		if (has_parts(key_of(scratch, evidence, t, kind), parts, work))
+	for (struct evidence_text *t = evidence->first; t; t = t->next)
+		if (has_parts(key_of(scratch, evidence, t, kind), parts))
 			return true;
 	return false;
 }

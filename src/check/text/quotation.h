@@ -15,11 +15,8 @@
  * In prose, punctuation and markup are ignored too, except between digits, and an insertion such
  * as "[the board]" counts as an ellipsis. In code every symbol counts, all quotation marks are
  * alike, and a line break counts as an ellipsis.
- *
- * Adds its cost to *work, and returns false as soon as that exceeds @work_max. The keys of the
- * evidence are built once for each job and, like its other indexes, are not charged.
  */
 bool quotation_is_in(struct arena *scratch, struct evidence *, struct str quotation,
-		     enum quotation_kind, int64_t *work, int64_t work_max);
+		     enum quotation_kind);
 
 #endif

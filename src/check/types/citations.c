@@ -1,10 +1,10 @@
 /*
- * check/types/citations.c - the `citations` check: cited sources must exist, and quotations must be
- * in the job.
+ * check/types/citations.c - the `citations` check: cited sources must exist, and cited quotations
+ * must be in the job.
  *
- * One pass over the text finds code, brackets, quotation marks and block quotes. All of them have
- * other uses too, so each function below first rules those out. Whether a source supports the
- * sentence that cites it is left to the critic.
+ * Brackets and quotation marks have many other uses, so only the certain cases count: an id that is
+ * numbered like those of the job, and a quotation that such an id follows. The rest is left to the
+ * critic, as is whether a source supports the sentence that cites it.
  */
 #include "check/text/quotation.h"
 #include "check/types.h"
@@ -13,33 +13,32 @@
 #include "base/text.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 
-enum { BYTE_WORK = 60, SEARCH_WORK = 4, ID_WORK = 30 };
-enum { BRACKET_BYTES_MAX = 600, ATTRIBUTION_BYTES_MAX = 80 };
-enum { QUOTATION_WORDS_MIN = 3, UNSPACED_LETTERS_PER_WORD = 4 };
+enum { BRACKET_BYTES_MAX = 600, QUOTATION_WORDS_MIN = 3, UNSPACED_LETTERS_PER_WORD = 4 };
 
 struct citations {
 	bool code; /* code spans and code blocks are quotations */
-};
-
-struct findings {
-	struct span span[CHECK_SPANS_MAX];
-	int n;
 };
 
 struct search {
 	struct arena *scratch;
 	const struct citations *args;
 	const struct job_spec *spec;
-	struct evidence *evidence;
+	struct checked *checked;
 	struct str text;
-	int64_t work, work_max;
+	struct str *id, *series; /* of each source, both sorted; see series_of() */
 
 	size_t paragraph_end; /* cached by paragraph_end() */
-	size_t quotation_end; /* where the latest quotation marks close */
 	size_t citation_end;  /* where the latest citation ends */
-	size_t alert_end;     /* where the latest "> [!NOTE]" block ends */
-	struct findings ids, quotations;
+	const char
+		*closers; /* the marks that can close the open quotation; NULL if there is none */
+	size_t quotation_from; /* where the content of the open quotation begins */
+	struct str quotation;  /* the latest one, while only spaces and periods have followed it */
+
+	struct check_result *out;
+	struct quotes ids, quotations; /* those that the job lacks */
+	bool has_unchecked_quotation;
 };
 
 static struct str between(const struct search *s, size_t from, size_t to)
@@ -48,13 +47,11 @@ static struct str between(const struct search *s, size_t from, size_t to)
 }
 
 /* Returns the offset of the first @sign from @from to @to, or else @to. */
-static size_t find(struct search *s, struct str sign, size_t from, size_t to)
+static size_t find(const struct search *s, struct str sign, size_t from, size_t to)
 {
 	const int64_t found = str_find(between(s, 0, to), sign, from);
-	const size_t at = found < 0 ? to : (size_t)found;
 
-	s->work += at > from ? SEARCH_WORK * (int64_t)(at - from) : 0;
-	return at;
+	return found < 0 ? to : (size_t)found;
 }
 
 /* @at must not be in an earlier paragraph than in the previous call. */
@@ -65,50 +62,153 @@ static size_t paragraph_end(struct search *s, size_t at)
 	return s->paragraph_end;
 }
 
-static void report(struct search *s, struct findings *findings, struct str part)
+static void report(struct search *s, struct quotes *findings, struct str part)
 {
-	if (findings->n < CHECK_SPANS_MAX)
-		findings->span[findings->n++] = span_of(s->text, part);
+	result_add_span(s->scratch, s->out, span_of(s->text, part));
+	quotes_add_passage(findings, part);
+}
+
+/* ---- quotations ---- */
+
+static void check_quotation(struct search *s, struct str quotation, enum quotation_kind kind)
+{
+	struct evidence *evidence = check_evidence(s->checked, s->spec);
+
+	if (!limit_allows_search(s->checked, evidence->search_bytes))
+		s->has_unchecked_quotation = true;
+	else if (!quotation_is_in(s->scratch, evidence, quotation, kind))
+		report(s, &s->quotations, text_trim(quotation));
+}
+
+/* Fewer words in quotation marks may be a term rather than a quotation. */
+static bool has_enough_words(struct str text)
+{
+	int n_words = 0, n_unspaced = 0;
+	bool in_word = false;
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;) {
+		n_words += text_is_spaced(c) && !in_word;
+		n_unspaced += text_is_word(c) && !text_is_spaced(c) && c != '_';
+		in_word = text_is_spaced(c) || (in_word && !text_is_space(c));
+	}
+	return n_words + n_unspaced / UNSPACED_LETTERS_PER_WORD >= QUOTATION_WORDS_MIN;
+}
+
+/* Returns the marks that can close a quotation that @c opens, or NULL. */
+static const char *closers_of(int32_t c)
+{
+	static const char *const marks[][2] = {{"\"“”", "\"”"}, {"„", "“”\""}, {"«", "»"},
+					       {"»", "«"},	{"「", "」"},  {"『", "』"}};
+
+	if (c < 0x80 && c != '"')
+		return NULL;
+	for (size_t i = 0; i < ARRAY_LEN(marks); i++)
+		if (text_is_among(c, marks[i][0]))
+			return marks[i][1];
+	return NULL;
+}
+
+/* Follows the quotation marks. @c is at bytes [at, end). A mark after a word opens nothing, because
+ * it may be an inch sign. */
+static void read_character(struct search *s, int32_t c, size_t at, size_t end)
+{
+	if (s->closers && text_is_among(c, s->closers)) {
+		s->quotation = between(s, s->quotation_from, at);
+		s->closers = NULL;
+		return;
+	}
+	if (s->quotation.p && !text_is_among(c, " .,。、"))
+		s->quotation = str_c(NULL);
+	if (c == '\n' && text_at(s->text, end) == '\n') {
+		s->closers = NULL;
+	} else if (!s->closers && closers_of(c) &&
+		   (text_is_wide(c) || !text_is_spaced(text_ending_at(s->text, at))) &&
+		   (c == U'«' || !text_is_space(text_at(s->text, end)))) {
+		s->closers = closers_of(c);
+		s->quotation_from = end;
+	}
+}
+
+/* A name such as `shlex.quote()` refers to code rather than quoting it. */
+static void check_code(struct search *s, struct str code)
+{
+	struct str name = text_trim(code);
+
+	if (str_ends(name, STR_OF("()")))
+		name.n -= strlen("()");
+	if (s->args->code && str_has_any(name, " \n([=+"))
+		check_quotation(s, code, QUOTATION_CODE);
+}
+
+/* Reads the code span or fenced block that begins at @at, and returns where to go on. */
+static size_t read_code(struct search *s, size_t at)
+{
+	size_t from = at;
+
+	while (byte_at(s->text, from) == '`')
+		from++;
+
+	const bool is_block = from - at >= strlen("```");
+	const struct str fence = between(s, at, from);
+	const size_t limit = is_block ? s->text.n : paragraph_end(s, from);
+	const size_t to = find(s, fence, from, limit);
+
+	if (to == limit) /* as in Markdown, a block that is not closed runs to the end */
+		return is_block ? limit : from;
+
+	const size_t line_end = find(s, STR_OF("\n"), from, to);
+
+	if (!is_block || line_end == to)
+		check_code(s, between(s, from, to));
+	else if (!str_is(text_trim(between(s, from, line_end)), "suggestion"))
+		check_code(s, between(s, line_end, to));
+	return to + fence.n;
 }
 
 /* ---- source ids ---- */
 
-static bool is_number(struct str text)
+/* Returns @id in lower case and with a 0 for each number, so that S1 and s99 are alike. */
+static struct str series_of(struct str id, char *series)
 {
-	return str_only(text, "0123456789");
-}
+	size_t n = 0;
 
-/* Whether the two differ only in case and in their numbers, like S1 and s99. */
-static bool is_same_series(struct str a, struct str b)
-{
-	size_t i = 0, k = 0;
-
-	while (i < a.n && k < b.n) {
-		if (isdigit(byte_at(a, i)) && isdigit(byte_at(b, k))) {
-			while (isdigit(byte_at(a, i)))
-				i++;
-			while (isdigit(byte_at(b, k)))
-				k++;
-		} else if (tolower(byte_at(a, i++)) != tolower(byte_at(b, k++))) {
-			return false;
-		}
+	for (size_t i = 0; i < id.n; i++) {
+		if (!isdigit(byte_at(id, i)))
+			series[n++] = (char)tolower(byte_at(id, i));
+		else if (!isdigit(byte_at(id, i + 1)))
+			series[n++] = '0';
 	}
-	return i == a.n && k == b.n;
+	return (struct str){series, n};
 }
 
-enum id_match { ID_UNRELATED, ID_IN_SERIES, ID_EXISTS };
-
-static enum id_match match_id(struct search *s, struct str id)
+static void index_ids(struct search *s)
 {
-	enum id_match match = ID_UNRELATED;
+	const size_t n = (size_t)s->spec->n_source;
 
-	s->work += (ID_WORK + (int64_t)id.n) * s->spec->n_source;
-	if (str_row(id, s->spec->sources, s->spec->n_source))
-		return ID_EXISTS;
-	for (int i = 0; i < s->spec->n_source; i++)
-		if (is_same_series(id, s->spec->sources[i].id))
-			match = ID_IN_SERIES;
-	return match;
+	s->id = arena_array(s->scratch, struct str, n);
+	s->series = arena_array(s->scratch, struct str, n);
+	for (size_t i = 0; i < n; i++) {
+		s->id[i] = s->spec->sources[i].id;
+		s->series[i] = series_of(s->id[i], arena_alloc(s->scratch, s->id[i].n));
+	}
+	qsort(s->id, n, sizeof(*s->id), str_order);
+	qsort(s->series, n, sizeof(*s->series), str_order);
+}
+
+static bool exists(const struct search *s, struct str id)
+{
+	return bsearch(&id, s->id, (size_t)s->spec->n_source, sizeof(id), str_order) != NULL;
+}
+
+/* @id is part of a bracket, so it has at most BRACKET_BYTES_MAX. */
+static bool is_in_series(const struct search *s, struct str id)
+{
+	char bytes[BRACKET_BYTES_MAX];
+	const struct str series = series_of(id, bytes);
+
+	return bsearch(&series, s->series, (size_t)s->spec->n_source, sizeof(series), str_order) !=
+	       NULL;
 }
 
 /* Moves the text up to the first of the @separators from *rest to *part. */
@@ -132,33 +232,19 @@ static bool check_ids(struct search *s, struct str list, bool stands_alone)
 	bool has_id = false;
 
 	for (struct str item; next_part(&list, ",;、，", &item);) {
-		const bool is_whole = match_id(s, item) != ID_UNRELATED;
+		const bool is_whole = is_in_series(s, item);
 
 		for (struct str id; next_part(&item, is_whole ? "" : " :^-–", &id);) {
-			const enum id_match match = match_id(s, id);
+			const bool is_number = str_only(id, "0123456789");
 
-			if (match == ID_UNRELATED || (is_number(id) && !(is_whole && stands_alone)))
+			if (!is_in_series(s, id) || (is_number && !(is_whole && stands_alone)))
 				continue;
 			has_id = true;
-			if (match != ID_EXISTS)
+			if (!exists(s, id))
 				report(s, &s->ids, id);
 		}
 	}
 	return has_id;
-}
-
-/* If the ids are names rather than a numbered series, an invented one can be any word. Such a word
- * counts as a citation where citations go: before the end of a clause or of a table cell. */
-static bool is_cited_name(const struct search *s, struct str name, size_t end)
-{
-	const int32_t next = text_at(s->text, end + (byte_at(s->text, end) == ' '));
-	bool has_names = s->spec->n_source == 0;
-
-	for (int i = 0; i < s->spec->n_source; i++)
-		has_names |= !str_has_any(s->spec->sources[i].id, "0123456789");
-	return has_names && name.n > 1 && isalpha(byte_at(name, 0)) && !str_has_any(name, " ,;(") &&
-	       !str_is(name, "sic") &&
-	       (next < 0 || text_is_stop(next) || text_is_among(next, ",;|\n"));
 }
 
 /* Reads the bracket that opens at @at and whose content begins at @from. Returns where to go on. */
@@ -168,7 +254,7 @@ static size_t read_bracket(struct search *s, size_t at, size_t from, struct str 
 	const size_t to = find(s, closer, from, limit), end = to + closer.n;
 	const struct str content = text_trim(between(s, from, to));
 
-	if (to == limit || str_has_any(content, "[\n\"`"))
+	if (to == limit || str_has(content, "[") || str_has_any(content, "\n\"`"))
 		return from;
 	if (byte_at(s->text, end) == '(') /* a link */
 		return find(s, STR_OF(")"), end, paragraph_end(s, end));
@@ -176,166 +262,16 @@ static size_t read_bracket(struct search *s, size_t at, size_t from, struct str 
 	const int32_t before = text_ending_at(s->text, at);
 	const bool is_subscript =
 		text_is_spaced(before) || before == ')' || (before == ']' && at != s->citation_end);
-	const bool stands_alone = !is_subscript && at >= s->quotation_end;
 
-	if (match_id(s, content) == ID_EXISTS || check_ids(s, content, stands_alone))
+	if (exists(s, content) || check_ids(s, content, !is_subscript && !s->closers)) {
 		s->citation_end = end;
-	else if (stands_alone && is_cited_name(s, content, end))
-		report(s, &s->ids, content);
+		if (has_enough_words(s->quotation))
+			check_quotation(s, s->quotation, QUOTATION_PROSE);
+	}
 	return end;
 }
 
-/* ---- quotations ---- */
-
-static void check_quotation(struct search *s, struct str quotation, enum quotation_kind kind)
-{
-	if (!quotation_is_in(s->scratch, s->evidence, quotation, kind, &s->work, s->work_max))
-		report(s, &s->quotations, text_trim(quotation));
-}
-
-/* Fewer words in quotation marks are usually a term or a scare quote. */
-static bool has_enough_words(struct str text)
-{
-	int n_words = 0, n_unspaced = 0;
-	bool in_word = false;
-	int32_t c;
-
-	for (size_t at = 0; (c = text_next(text, &at)) >= 0;) {
-		n_words += text_is_spaced(c) && !in_word;
-		n_unspaced += text_is_word(c) && !text_is_spaced(c) && c != '_';
-		in_word = text_is_spaced(c) || (in_word && !text_is_space(c));
-	}
-	return n_words + n_unspaced / UNSPACED_LETTERS_PER_WORD >= QUOTATION_WORDS_MIN;
-}
-
-static bool is_heading(struct search *s, struct str title)
-{
-	const struct str line = arena_printf(s->scratch, "# %.*s\n", STR_ARG(title));
-
-	return str_find(s->text, line, 0) >= 0;
-}
-
-static void check_prose(struct search *s, struct str quotation)
-{
-	s->work += (int64_t)s->text.n / SEARCH_WORK;
-	if (has_enough_words(quotation) && !is_heading(s, quotation))
-		check_quotation(s, quotation, QUOTATION_PROSE);
-}
-
-/* A name such as `shlex.quote()` refers to code rather than quoting it. */
-static void check_code(struct search *s, struct str code)
-{
-	struct str name = text_trim(code);
-
-	if (str_ends(name, STR_OF("()")))
-		name.n -= strlen("()");
-	if (s->args->code && str_has_any(name, " \n([=+"))
-		check_quotation(s, code, QUOTATION_CODE);
-}
-
-/* Returns the marks that can close a quotation that @c opens, or NULL. */
-static const char *closers_of(int32_t c)
-{
-	static const char *const marks[][2] = {{"\"“”", "\"”"}, {"„", "“”\""}, {"'‘", "'’"},
-					       {"«", "»"},	{"»", "«"},    {"「", "」"},
-					       {"『", "』"}};
-
-	if (c < 0x80 && c != '"' && c != '\'')
-		return NULL;
-	for (size_t i = 0; i < ARRAY_LEN(marks); i++)
-		if (text_is_among(c, marks[i][0]))
-			return marks[i][1];
-	return NULL;
-}
-
-/* Reads the quotation that the mark from @at to @from may open. Marks that touch a word on the
- * wrong side are apostrophes or inch signs. */
-static void read_quotation(struct search *s, size_t at, size_t from)
-{
-	const int32_t mark = text_at(s->text, at), before = text_ending_at(s->text, at);
-	const int32_t first = text_at(s->text, from);
-	const bool is_single = text_is_among(mark, "'‘");
-
-	if (at < s->quotation_end || (text_is_spaced(before) && !text_is_wide(mark)) ||
-	    (text_is_space(first) && mark != U'«') ||
-	    (is_single && (!text_is_word(first) || text_is_digit(first))))
-		return;
-
-	const struct str paragraph = between(s, 0, paragraph_end(s, from));
-	const char *closers = closers_of(mark);
-	size_t to, end = from;
-	int32_t c;
-
-	do {
-		to = end;
-		c = text_next(paragraph, &end);
-		s->work += BYTE_WORK;
-	} while (c >= 0 && (!text_is_among(c, closers) ||
-			    (is_single && text_is_spaced(text_at(paragraph, end)))));
-	if (c < 0)
-		return;
-	s->quotation_end = end;
-
-	const struct str quotation = between(s, from, to);
-	const bool is_string_literal =
-		before == '=' || (before == '(' && text_is_spaced(text_ending_at(s->text, at - 1)));
-
-	if (is_string_literal)
-		return;
-	if (has_enough_words(quotation))
-		check_prose(s, quotation);
-	else if (str_has_any(quotation, "(["))
-		check_code(s, quotation);
-}
-
-/* Returns the line without a short attribution at its end, as in "... — the board". */
-static struct str without_attribution(struct str line)
-{
-	static const char *const signs[] = {"—", " – ", " -- ", " ("};
-	const size_t from = line.n > ATTRIBUTION_BYTES_MAX ? line.n - ATTRIBUTION_BYTES_MAX : 0;
-
-	for (size_t i = 0; i < ARRAY_LEN(signs); i++) {
-		const int64_t at = str_find(line, str_c(signs[i]), from);
-
-		if (at >= 0)
-			line.n = (size_t)at;
-	}
-	return line;
-}
-
-/* Reads the line after a ">". Block quotes are also used for callouts, which begin with "[!NOTE]"
- * or a bold label. A line that begins with a quotation mark is left to read_quotation(). */
-static void read_block_quote(struct search *s, size_t from)
-{
-	const struct str line = text_trim(between(s, from, find(s, STR_OF("\n"), from, s->text.n)));
-
-	if (str_starts(line, "[!") || str_starts(line, "**"))
-		s->alert_end = paragraph_end(s, from);
-	if (from >= s->alert_end && from >= s->quotation_end && !closers_of(text_at(line, 0)))
-		check_prose(s, without_attribution(line));
-}
-
-/* Reads the code span or fenced block that begins at @at, and returns where to go on. */
-static size_t read_code(struct search *s, size_t at)
-{
-	size_t from = at;
-
-	while (byte_at(s->text, from) == '`')
-		from++;
-
-	const struct str fence = between(s, at, from);
-	const bool is_block = fence.n >= strlen("```");
-	const size_t limit = is_block ? s->text.n : paragraph_end(s, from);
-	const size_t to = find(s, fence, from, limit), line_end = find(s, STR_OF("\n"), from, to);
-
-	if (to == limit)
-		return from;
-	if (!is_block || line_end == to)
-		check_code(s, between(s, from, to));
-	else if (!str_is(text_trim(between(s, from, line_end)), "suggestion"))
-		check_code(s, between(s, line_end, to));
-	return to + fence.n;
-}
+/* ---- the check ---- */
 
 /* Whether a paragraph that is indented like code, and is not part of a list, begins at @at. */
 static bool is_indented_code(const struct search *s, size_t at)
@@ -346,14 +282,12 @@ static bool is_indented_code(const struct search *s, size_t at)
 	       !text_is_among(text_at(rest, strlen("\n\n    ")), "-*>`123456789");
 }
 
-/* ---- the check ---- */
-
 static void read_text(struct search *s)
 {
-	bool at_line_start = true;
-
-	for (size_t at = 0, next = 0; at < s->text.n && s->work <= s->work_max; at = next) {
+	for (size_t at = 0, next = 0; at < s->text.n && s->out->n_span < CHECK_SPANS_MAX;
+	     at = next) {
 		const int32_t c = text_next(s->text, &next);
+		const size_t end = next;
 
 		if (c == '`')
 			next = read_code(s, at);
@@ -363,75 +297,31 @@ static void read_text(struct search *s)
 			next = read_bracket(s, at, next, STR_OF("】"));
 		else if (c == '\n' && is_indented_code(s, at))
 			next = paragraph_end(s, next);
-		else if (c == '>' && at_line_start)
-			read_block_quote(s, next);
-		else if (closers_of(c))
-			read_quotation(s, at, next);
-		at_line_start = c == '\n' || (at_line_start && c == ' ');
-	}
-}
-
-static void say(struct buf *out, const struct search *s, bool japanese)
-{
-	static const char *const labels[][N_LANGUAGES] = {
-		{"No source has the id ", "存在しない資料IDです: "},
-		{"No source contains the quotation ", "資料にない引用です: "}};
-	const struct findings *findings[] = {&s->ids, &s->quotations};
-
-	for (size_t i = 0; i < ARRAY_LEN(labels); i++) {
-		if (findings[i]->n == 0)
-			continue;
-		buf_puts(out, out->n && !japanese ? " " : "");
-		buf_puts(out, labels[i][japanese]);
-		quote_spans(out, s->text, findings[i]->span, findings[i]->n, japanese);
-		buf_puts(out, japanese ? "。" : ".");
+		read_character(s, c, at, end);
 	}
 }
 
 static void run_citations(struct arena *scratch, const void *args, const struct job_spec *spec,
 			  struct checked *checked, struct check_result *out)
 {
-	struct search s = {scratch,	  args,
-			   spec,	  check_evidence(checked, spec),
-			   checked->text, .work_max = check_work_max(checked) - checked->work};
-	struct str said[N_LANGUAGES];
+	struct search s = {scratch, args, spec, checked, checked->text, .out = out};
 
+	index_ids(&s);
 	read_text(&s);
-	if (!check_charge_spent(checked, s.work, out))
-		return;
-	if (s.ids.n + s.quotations.n == 0)
-		return;
-	for (int i = 0; i < s.ids.n; i++)
-		result_add_span(scratch, out, s.ids.span[i]);
-	for (int i = 0; i < s.quotations.n; i++)
-		result_add_span(scratch, out, s.quotations.span[i]);
-	for (int language = 0; language < N_LANGUAGES; language++) {
-		struct buf message = BUF(CHECK_DETAIL_BYTES_MAX * CHECK_SPANS_MAX);
-
-		say(&message, &s, language == LANG_JA);
-		said[language] = arena_take(scratch, &message);
-	}
-	result_fail(out, said[LANG_EN].p);
-	result_for_reader(out, said[LANG_EN].p, said[LANG_JA].p);
+	result_fail_quoting(scratch, out, MSG_unknown_source, &s.ids);
+	result_fail_quoting(scratch, out, MSG_unknown_quotation, &s.quotations);
+	if (out->status != CHECK_FAILED && s.has_unchecked_quotation)
+		result_skip(out, MSG_too_many_quotations);
 }
 
-static void phrase_citations(const void *args, const struct job_spec *spec, bool japanese,
-			     struct buf *out)
+static struct check_message rule_citations(struct arena *a, const void *args,
+					   const struct rule_context *context)
 {
 	const struct citations *citations = args;
 
-	buf_puts(out,
-		 japanese ? "資料IDは実在するものだけを書くこと。かぎ括弧、引用符、引用ブロックは、"
-			    "資料から翻訳せずそのまま写した語句だけに使うこと。"
-			  : "Cite only source ids that exist. Use quotation marks and block "
-			    "quotes only for words copied exactly from a source, untranslated.");
-	if (citations->code)
-		buf_puts(out,
-			 japanese
-				 ? "バッククォートも同様。提案するコードや入力例は、"
-				   "```suggestion で始まるコードブロックに書くこと。"
-				 : " The same goes for backticks. Put code that you propose, and "
-				   "example input, in a code block that opens with ```suggestion.");
+	if (context->for_critic)
+		return NO_RULE;
+	return CHECK_MESSAGE(a, MSG_rule_citations, {"code", .number = citations->code});
 }
 
 static const struct field_row citations_rows[] = {
@@ -445,15 +335,10 @@ static const struct field_row citations_rows[] = {
 const struct check_type check_type_citations = {
 	.name = "citations",
 	.about = "Requires every source id cited in brackets to exist, and every quotation of "
-		 "three or more words to be in a source or elsewhere in the job.",
+		 "three or more words that such an id follows to be in the job.",
 	.arg = citations_rows,
 	DEFAULTS(struct citations, .code = false),
-	.byte_work = BYTE_WORK,
 	.run = run_citations,
-	.phrase = phrase_citations,
+	.rule = rule_citations,
 	.needs_data = true,
-	.remedy = {"Copy the id or the quotation from a source. Remove it if no source has it, "
-		   "and do not mark your own words or code as a quotation.",
-		   "資料IDや引用は資料から写してください。資料になければ削除し、"
-		   "自分の言葉やコードを引用の形にしないでください。"},
 };

@@ -2,92 +2,62 @@
  * check/types/forbidden.c - the `forbidden` check: rejects terms, and values that must stay hidden.
  *
  * A term counts as a whole word, also if look-alike letters disguise it. A variable's value counts
- * in the same way, unless it is an everyday word such as "new", which counts only as a label.
+ * in the same way, unless it is an everyday word such as "new", which is left to the critic.
  */
 #include "terms.h"
 
-#include "base/array.h"
 #include "base/locale.h"
 #include "base/text.h"
 #include "check/text/look_alike.h"
 
-/* These words are common in ordinary emails, so they reveal a value only when used as a label. */
-static const char everyday[] =
-	"(?:new|continuing|existing|returning|current|active|regular|loyal|standard|trial|free|paid"
-	"|business|other|high|medium|low|yes|no|true|false"
-	"|新規|継続|既存|通常|一般|法人|個人|.)$";
+enum { SECRET_BYTES_MAX = 1000 }; /* the beginning of a longer value is enough to reveal it */
 
-/* A word is a label if both patterns of a row match: one at its start, the other at its end. */
-static const struct label {
-	const char *start, *end;
-} labels[] = {
-	{"(?<=[\"'“‘「『(\\[【])", "[\"'”’」』)\\]】]"},
-	{"(?<=segment |segment: |segment is |status: |category |category: )", ""},
-	{"(?<=classified as |marked as |flagged as |tagged as |you as )", ""},
-	{"(?<=セグメント[:は]|区分[:は])", ""},
-	{"", " segment| customer segment|セグメント|区分|に分類"},
-	{"[[:ascii:]]", "[ぁ-鿿]"}, /* a Latin word in Japanese text */
-};
-enum { N_LABELS = ARRAY_LEN(labels) };
-
-struct forbidden {
-	struct terms terms; /* first, so that the arguments can be read as a struct terms */
-	/* Compiled only if there are variables. */
-	const struct regex *everyday, *label_start[N_LABELS], *label_end[N_LABELS];
-};
+/* These words are common in ordinary emails, so finding one proves nothing. */
+static const char *const everyday[] = {"new",	 "continuing", "existing", "returning", "current",
+				       "active", "regular",    "loyal",	   "standard",	"trial",
+				       "free",	 "paid",       "business", "other",	"high",
+				       "medium", "low",	       "yes",	   "no",	"true",
+				       "false",	 "新規",       "継続",	   "既存",	"通常",
+				       "一般",	 "法人",       "個人",	   NULL};
 
 static void prepare_forbidden(struct field_reader *r, const struct node *spec, void *args)
 {
-	struct forbidden *forbidden = args;
-
-	terms_prepare(r, spec, &forbidden->terms, "terms");
-	if (forbidden->terms.variable.n == 0)
-		return;
-	forbidden->everyday = regex_builtin(r->a, everyday);
-	for (int i = 0; i < N_LABELS; i++) {
-		forbidden->label_start[i] = regex_builtin(r->a, labels[i].start);
-		forbidden->label_end[i] = regex_builtin(r->a, labels[i].end);
-	}
+	terms_prepare(r, spec, args, "terms");
 }
 
 /* ---- the search ---- */
 
-static bool matches(const struct term_search *s, const struct regex *regex, size_t at)
+struct search {
+	struct arena *scratch;
+	struct checked *checked;
+	struct check_result found; /* only its spans, which are bytes of the folded text */
+};
+
+static bool is_full(const struct search *s)
 {
-	return check_match(s->checked, regex, s->text, at, s->out) >= 0;
+	return s->found.n_span == CHECK_SPANS_MAX;
 }
 
-static bool is_label(const struct term_search *s, size_t at, size_t end)
+/* Adds the spans of @term, plain or disguised, and returns whether it has any. */
+static bool find_term(struct search *s, struct str term)
 {
-	const struct forbidden *forbidden = s->args;
+	const struct str text = s->checked->folded;
+	struct disguise_search disguises = {.checked = s->checked, .term = term};
+	bool is_found = false;
 
-	if (!term_is_whole_word(s, at, end))
-		return false;
-	for (int i = 0; i < N_LABELS; i++)
-		if (matches(s, forbidden->label_start[i], at) &&
-		    matches(s, forbidden->label_end[i], end))
-			return true;
-	return false;
-}
-
-/* Returns the span that begins first. An empty span stands for none. */
-static struct span earlier(struct span x, struct span y)
-{
-	return x.n == 0 || (y.n > 0 && y.at < x.at) ? y : x;
-}
-
-/* Returns the first occurrence of @term that counts, plain or disguised, or an empty span. */
-static struct span find_forbidden(const struct term_search *s, struct str term,
-				  occurrence_test *counts)
-{
-	const int64_t at = term_find(s, term, counts);
-	struct span disguised;
-	int64_t cursor = 0;
-
-	do
-		disguised = look_alikes_next(s->checked, term, &cursor, s->out);
-	while (disguised.n > 0 && !counts(s, (size_t)disguised.at, (size_t)span_end(disguised)));
-	return earlier((struct span){at, at < 0 ? 0 : (int64_t)term.n}, disguised);
+	for (int64_t at = 0; !(is_found && is_full(s)) &&
+			     (at = term_find(text, term, (size_t)at, term_is_whole_word)) >= 0;
+	     at += (int64_t)term.n) {
+		result_add_span(s->scratch, &s->found, (struct span){at, (int64_t)term.n});
+		is_found = true;
+	}
+	for (struct span span; !(is_found && is_full(s)) && look_alikes_next(&disguises, &span);) {
+		if (!term_is_whole_word(text, (size_t)span.at, (size_t)span_end(span)))
+			continue;
+		result_add_span(s->scratch, &s->found, span);
+		is_found = true;
+	}
+	return is_found || look_alikes_gave_up(&disguises);
 }
 
 static struct str with_joiner(struct arena *a, struct str term, char joiner)
@@ -100,92 +70,58 @@ static struct str with_joiner(struct arena *a, struct str term, char joiner)
 	return (struct str){spelling, term.n};
 }
 
-/* Returns the first span that reveals a variable's value, or an empty span. */
-static struct span find_secret(const struct term_search *s, struct str value)
+/* Returns as many whole words of @value as fit into SECRET_BYTES_MAX. */
+static struct str beginning_of(struct str value)
 {
-	const struct forbidden *forbidden = s->args;
-	struct span first = {0, 0};
-	struct str term;
+	const struct str head = str_cut(value, SECRET_BYTES_MAX);
+	const char *space = head.n < value.n ? memrchr(head.p, ' ', head.n) : NULL;
 
-	if (!check_fold(s->scratch, s->checked, text_trim(value), &term, s->out) || term.n == 0)
-		return first;
-	const bool is_everyday = check_match(s->checked, forbidden->everyday, term, 0, s->out) >= 0;
-	/* "churn risk" and "churn-risk" also reveal "churn_risk". */
-	const struct str spellings[] = {term, with_joiner(s->scratch, term, ' '),
-					with_joiner(s->scratch, term, '-')};
+	return space ? str_sub(head, 0, (size_t)(space - head.p)) : head;
+}
 
-	for (size_t i = 0; i < ARRAY_LEN(spellings); i++)
-		first = earlier(first, find_forbidden(s, spellings[i],
-						      is_everyday ? is_label : term_is_whole_word));
-	return first;
+/* Like find_term(), for a variable's value. "churn risk" and "churn-risk" reveal "churn_risk". */
+static bool find_secret(struct search *s, struct str value)
+{
+	const struct str term = text_fold(s->scratch, beginning_of(text_trim(value)));
+
+	if (text_code_points(term) <= 1 || str_among(term, everyday) >= 0)
+		return false;
+
+	bool is_found = find_term(s, term);
+
+	for (const char *joiner = " -"; *joiner; joiner++) {
+		const struct str spelling = with_joiner(s->scratch, term, *joiner);
+
+		if (!str_eq(spelling, term))
+			is_found |= find_term(s, spelling);
+	}
+	return is_found;
 }
 
 static void run_forbidden(struct arena *scratch, const void *args, const struct job_spec *spec,
 			  struct checked *checked, struct check_result *out)
 {
-	if (!check_folded(checked, out) || !look_alikes_index(checked, spec, out))
-		return;
-
 	const struct terms *terms = args;
-	const struct term_search s = {scratch, args, checked, checked->folded, out};
-	struct buf found = BUF(TERM_LIST_BYTES_MAX);
-	/* Report the earliest span, because check_find_spans() resumes the search after it. */
-	struct span first = {0, 0};
+	struct search s = {scratch, .checked = checked};
+	struct quotes found = {0}, without_value = {0};
 
-	for (int i = 0; i < terms->term.n; i++) {
-		const struct span span =
-			find_forbidden(&s, terms->folded.text[i], term_is_whole_word);
+	look_alikes_index(checked, spec);
+	for (int i = 0; i < terms->term.n; i++)
+		if (find_term(&s, terms->folded.text[i]))
+			quotes_add(&found, terms->term.text[i]);
+	for (const struct variable **v = terms_values(scratch, terms, spec, &without_value); *v;
+	     v++)
+		if (find_secret(&s, (*v)->value))
+			quotes_add_passage(&found, (*v)->value);
+	result_fail_quoting(scratch, out, MSG_forbidden_term, &found);
 
-		if (span.n == 0)
-			continue;
-		first = earlier(first, span);
-		quote_term(&found, terms->term.text[i], found.n ? ", " : "found: ");
-	}
-	for (int i = 0; i < terms->variable.n; i++) {
-		const struct str name = terms->variable.text[i];
-
-		for (const struct variable *v = NULL; (v = term_next_value(&s, spec, name, v));) {
-			const struct span span = find_secret(&s, v->value);
-
-			first = earlier(first, span);
-			if (span.n > 0)
-				quote_term(&found, v->value, found.n ? ", " : "found: ");
-		}
-	}
-	if (first.n > 0 && result_unfold(checked, &first))
-		result_set_span(out, first);
-	if (found.n)
-		result_instruct(scratch, out, spec, "Reword without %s.",
-				"%s を使わずに言い換えてください。", found.p + strlen("found: "));
-	result_take_detail(scratch, &found, out);
+	if (s.found.n_span > 0 && text_unfold(checked->text, checked->folded, text_fold, SIZE_MAX,
+					      s.found.span, s.found.n_span))
+		for (int i = 0; i < s.found.n_span; i++)
+			result_add_span(scratch, out, s.found.span[i]);
 }
 
 /* ---- for prompts ---- */
-
-/* Lists the variables' names rather than their values, so the phrase is the same for every job. */
-static void put_forbidden(const struct texts *term, const struct texts *variable, bool japanese,
-			  struct buf *out)
-{
-	if (term->n > 0) {
-		buf_puts(out, japanese ? "次の語句を使わないこと: " : "Must not contain: ");
-		quote_list(out, term, japanese);
-		buf_puts(out, japanese ? "。" : variable->n ? ". " : ".");
-	}
-	if (variable->n > 0) {
-		buf_puts(out, japanese ? "次の事項の値は読み手に見せないこと: "
-				       : "Never reveal the value of: ");
-		quote_list(out, variable, japanese);
-		buf_puts(out, japanese ? "。" : ".");
-	}
-}
-
-static void phrase_forbidden(const void *args, const struct job_spec *spec, bool japanese,
-			     struct buf *out)
-{
-	const struct terms *terms = args;
-
-	put_forbidden(&terms->term, &terms->variable, japanese, out);
-}
 
 /* Whether @term has East Asian letters that the job's language does not use. */
 static bool is_foreign(struct str term, const struct job_spec *spec)
@@ -206,25 +142,31 @@ static bool is_foreign(struct str term, const struct job_spec *spec)
 }
 
 /* Foreign terms are checked but not listed, because they make small models switch languages. The
- * critic is told only of the variables, whose values a paraphrase can reveal too. */
-static void rule_forbidden(const void *args, const struct rule_context *context, struct buf *out)
+ * critic is told only of the variables, whose values a paraphrase can reveal too. The rule has
+ * their names rather than their values, so it is the same for every job. */
+static struct check_message rule_forbidden(struct arena *a, const void *args,
+					   const struct rule_context *context)
 {
 	const struct terms *terms = args;
-	struct arena *scratch = arena_new();
-	struct str *listed = arena_array(scratch, struct str, terms->term.n + 1);
+	struct str *listed = arena_array(a, struct str, terms->term.n);
 	int n = 0;
 
 	for (int i = 0; !context->for_critic && i < terms->term.n; i++)
-		if (!is_foreign(terms->term.text[i], context->spec))
+		if (context->in_full || !is_foreign(terms->term.text[i], context->spec))
 			listed[n++] = terms->term.text[i];
-	put_forbidden(&(struct texts){listed, n}, &terms->variable,
-		      context->spec->language == LANG_JA, out);
-	arena_free(scratch);
+	if (n + terms->variable.n == 0)
+		return NO_RULE;
+	return CHECK_MESSAGE(a, MSG_rule_forbidden, {"has_terms", .number = n},
+			     {"terms", .list = &(struct texts){listed, n}},
+			     {"has_variables", .number = terms->variable.n},
+			     {"variables", .list = &terms->variable});
 }
 
 static const struct field_row forbidden_rows[] = {
 	{"terms", &as_text, "Terms that must not appear.", TEXTS(struct terms, term)},
-	{"variables", &as_text, "Variables whose values must not appear.",
+	{"variables", &as_text,
+	 "Variables whose values must not appear. Everyday words such as `new` are left to "
+	 "the critic.",
 	 TEXTS(struct terms, variable)},
 	{0},
 };
@@ -235,12 +177,10 @@ const struct check_type check_type_forbidden = {
 		 "characters and look-alike letters. Latin, Greek and Cyrillic terms match "
 		 "only as whole words.",
 	.arg = forbidden_rows,
-	DEFAULTS(struct forbidden, .everyday = NULL),
+	DEFAULTS(struct terms, .term = {0}),
 	.prepare = prepare_forbidden,
 	.run = run_forbidden,
-	.phrase = phrase_forbidden,
 	.rule = rule_forbidden,
 	.variable = terms_variable,
 	.prohibits = "a forbidden term",
-	.failure_message = {"These words are not allowed", "使えない語句があります"},
 };

@@ -15,7 +15,7 @@
 
 #include <stdlib.h>
 
-enum { BYTE_WORK = 24, NAMED_MAX = 10, ALLOW_BYTES_MAX = 4096 };
+enum { ALLOW_BYTES_MAX = 4096 };
 
 /* glyphs.data has the kanji of JIS X 0208, JIS X 0213 and CP932, because ICU has no converter for
  * JIS X 0213. The main Han block is stored as a bitmap, and the rest as a sorted list. */
@@ -94,68 +94,47 @@ static const uint64_t *allowed_of(struct arena *scratch, const struct glyphs *gl
 static void run_glyphs(struct arena *scratch, const void *args, const struct job_spec *spec,
 		       struct checked *checked, struct check_result *out)
 {
-	const struct glyphs *glyphs = args;
-	struct str text = checked->text;
-	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
-	struct position position = POSITION_START;
+	const struct str text = checked->text;
 	const uint64_t *allowed = NULL; /* built on demand: it is large and rarely needed */
-	size_t n_bytes = glyphs->allow.n;
+	struct quotes found = {0};
+	int64_t n_more = 0; /* occurrences after the list is full */
 	int32_t c;
-	int n = 0;
 
-	for (int i = 0; i < spec->n_variable; i++)
-		n_bytes += spec->variable[i].value.n;
-	if (!check_charge(checked, BYTE_WORK * (int64_t)(text.n + n_bytes), out))
-		return;
-	for (size_t at = 0, from = 0; (c = text_next(text, &at)) >= 0; from = at) {
+	for (size_t at = 0, end = 0; (c = text_next(text, &end)) >= 0; at = end) {
 		if (!is_foreign(c, spec))
 			continue;
 		if (!allowed)
-			allowed = allowed_of(scratch, glyphs, spec);
-		if (has_bit(allowed, c) || n++ >= NAMED_MAX)
+			allowed = allowed_of(scratch, args, spec);
+		if (has_bit(allowed, c))
 			continue;
-		if (n == 1) {
-			buf_printf(&detail,
-				   "foreign to %.*s: ", STR_ARG(job_spec_language_name(spec)));
-			result_set_span(out, (struct span){(int64_t)from, (int64_t)(at - from)});
-		}
-		position_advance(&position, text, from);
-		quote_term(&detail, str_sub(text, from, at - from), n == 1 ? "" : ", ");
-		buf_printf(&detail, " (U+%04X) in line %lld, character %lld", (unsigned)c,
-			   (long long)position.line, (long long)position.character);
+		n_more += found.list.n == CHECK_SPANS_MAX;
+		quotes_add_character(scratch, &found, str_sub(text, at, end - at), c);
+		result_add_span(scratch, out, span_between((int64_t)at, (int64_t)end));
 	}
-	if (n > NAMED_MAX)
-		buf_printf(&detail, ", and %d more", n - NAMED_MAX);
-	result_take_detail(scratch, &detail, out);
+	if (found.list.n > 0)
+		result_fail(out,
+			    CHECK_MESSAGE(scratch, MSG_foreign_character,
+					  {"characters", .list = &found.list, .kinds = found.kind},
+					  {"more", .number = n_more},
+					  {"code", .text = job_spec_language_code(spec)},
+					  {"language", .text = job_spec_language_name(spec)}));
 }
 
-static const char *skip_glyphs(const void *args, const struct job_spec *spec)
+static enum message_id skip_glyphs(const void *args, const struct job_spec *spec)
 {
-	return job_spec_has_other_language(spec) ? "English and Japanese only" : NULL;
+	return job_spec_has_other_language(spec) ? MSG_english_and_japanese_only : MSG_NONE;
 }
 
-static void phrase_glyphs(const void *args, const struct job_spec *spec, bool japanese_prompt,
-			  struct buf *out)
+/* In the prompt of an English job, naming the language says it all. */
+static struct check_message rule_glyphs(struct arena *a, const void *args,
+					const struct rule_context *context)
 {
-	static const char *const sentences[][2] = {
-		{"Use only Latin letters, and no Chinese or Japanese punctuation.",
-		 "ラテン文字以外の文字や全角の約物を使わないこと。"},
-		{"Use only characters that are used in Japanese, with no Simplified Chinese or "
-		 "other foreign characters.",
-		 "日本語で使わない文字(簡体字やハングルなど)を使わないこと。"},
-		{"Use only characters that are used in the language of the text.",
-		 "その言語で使わない文字を使わないこと。"},
-	};
-	const int language = job_spec_has_other_language(spec) ? N_LANGUAGES : spec->language;
+	const struct job_spec *spec = context->spec;
 
-	buf_puts(out, sentences[language][japanese_prompt]);
-}
-
-/* For an English job, naming the language says it all. */
-static void rule_glyphs(const void *args, const struct rule_context *context, struct buf *out)
-{
-	if (!context->for_critic && context->spec->language == LANG_JA)
-		phrase_glyphs(args, context->spec, true, out);
+	if (!context->in_full && (context->for_critic || spec->language != LANG_JA))
+		return NO_RULE;
+	return CHECK_MESSAGE(a, MSG_rule_glyphs, {"code", .text = job_spec_language_code(spec)},
+			     {"language", .text = job_spec_language_name(spec)});
 }
 
 static const struct field_row glyphs_rows[] = {
@@ -174,9 +153,5 @@ const struct check_type check_type_glyphs = {
 	DEFAULTS(struct glyphs, .allow = {0}),
 	.run = run_glyphs,
 	.skip_reason = skip_glyphs,
-	.phrase = phrase_glyphs,
 	.rule = rule_glyphs,
-	.remedy = {"Replace the foreign characters.", "使えない文字を置き換えてください。"},
-	.failure_message = {"These characters are foreign to the language",
-			    "この言語では使わない文字があります"},
 };

@@ -10,7 +10,6 @@
 #include "base/array.h"
 #include "base/text.h"
 
-enum { PROSE_WORK = 16 };
 enum { SOFT_LETTERS = 60, HARD_LETTERS = 120 };	     /* minimum for a soft and a hard finding */
 enum { VALUE_BYTES_MIN = 4, VALUE_BYTES_MAX = 200 }; /* of a value that may be a name or a title */
 
@@ -87,60 +86,32 @@ static const char *language_by_script(struct letter_counts n)
 	return HAN_PER_KANA * n.kana > n.han ? "ja" : "zh";
 }
 
-static struct str wanted_code(const struct job_spec *spec)
+static enum message_id skip_language(const void *args, const struct job_spec *spec)
 {
-	if (job_spec_has_other_language(spec))
-		return spec->language_code;
-	return spec->language == LANG_JA ? STR_OF("ja") : STR_OF("en");
-}
-
-static void fail(struct arena *a, const struct job_spec *spec, const char *guessed,
-		 struct check_result *out)
-{
-	const char *name = job_spec_language_name(spec).p;
-	const char *japanese_name = spec->language == LANG_JA ? "日本語" : "英語";
-
-	if (job_spec_has_other_language(spec))
-		japanese_name = "指定の言語";
-	result_fail(out,
-		    arena_printf(a, "the text looks like \"%s\"; write it in %s", guessed, name).p);
-	out->for_reader[LANG_EN] =
-		arena_printf(a, "The text %s in %s.", out->unsure ? "may not be" : "is not", name);
-	out->for_reader[LANG_JA] =
-		arena_printf(a, "%sで書かれて%s。", japanese_name,
-			     out->unsure ? "いない可能性があります" : "いません");
-	result_instruct(a, out, spec, "Translate the text into %s.", "%sに翻訳してください。",
-			spec->language == LANG_JA ? japanese_name : name);
-}
-
-static const char *skip_language(const void *args, const struct job_spec *spec)
-{
-	return can_guess(wanted_code(spec)) ? NULL : "cannot detect this language";
+	return can_guess(job_spec_language_code(spec)) ? MSG_NONE : MSG_unknown_language;
 }
 
 static void run_language(struct arena *scratch, const void *args, const struct job_spec *spec,
 			 struct checked *checked, struct check_result *out)
 {
-	const struct str wanted = wanted_code(spec);
+	const struct str wanted = job_spec_language_code(spec);
 	const int letters = count_letters(checked->text).letters;
 
 	if (letters < SOFT_LETTERS) {
-		result_skip(out, "text too short");
+		result_skip(out, MSG_too_short_to_judge);
 		return;
 	}
-	if (!check_charge(checked, language_work(checked->text), out))
-		return;
 	const struct str prose = prose_of(scratch, spec, checked->text);
 	const struct letter_counts counts = count_letters(prose);
 	if (counts.letters < SOFT_LETTERS / 2) {
-		result_skip(out, "text too short");
+		result_skip(out, MSG_too_short_to_judge);
 		return;
 	}
 	const char *guessed = language_by_script(counts);
 	if (!guessed)
 		guessed = language_of(scratch, prose);
 	if (!guessed)
-		result_skip(out, "script not recognized");
+		result_skip(out, MSG_unknown_script);
 	if (!guessed || is_language(guessed, wanted))
 		return;
 	/* For a language that the detector does not support, only a switch to English is
@@ -150,22 +121,24 @@ static void run_language(struct arena *scratch, const void *args, const struct j
 	/* If the job specifies no language, its task may still request any. */
 	out->unsure = letters < HARD_LETTERS || counts.letters < SOFT_LETTERS ||
 		      !spec->language_code.p || !can_guess(wanted);
-	fail(scratch, spec, guessed, out);
+	result_fail(out, CHECK_MESSAGE(scratch, MSG_wrong_language, {"code", .text = wanted},
+				       {"language", .text = job_spec_language_name(spec)},
+				       {"detected", .text = str_c(guessed)},
+				       {"unsure", .number = out->unsure}));
 }
 
 /* Every prompt names the language, with or without this check. */
-static void rule_language(const void *args, const struct rule_context *context, struct buf *out)
+static struct check_message rule_language(struct arena *a, const void *args,
+					  const struct rule_context *context)
 {
+	return (struct check_message){.id = context->in_full ? MSG_rule_language : MSG_NONE};
 }
 
 const struct check_type check_type_language = {
 	.name = "language",
 	.about = "Requires the text to be in the job's language. Skipped if the text is too "
 		 "short or the language cannot be detected.",
-	.byte_work = PROSE_WORK,
 	.run = run_language,
 	.skip_reason = skip_language,
-	.sentence = {"Write the entire text in the requested language.",
-		     "全文を指定の言語で書くこと。"},
 	.rule = rule_language,
 };

@@ -9,15 +9,13 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum { BYTE_WORK = 32, DICTIONARY_WORK = 350 /* per letter */, DETAIL_BYTES_MAX = 100 };
-
 struct unit {
-	const char *one, *many, *japanese;
+	struct str name;
 	int64_t (*count)(struct str);
 };
 
-static const struct unit graphemes = {"character", "characters", "文字", text_graphemes};
-static const struct unit words = {"word", "words", "語", text_words};
+static const struct unit graphemes = {STR("character"), text_graphemes};
+static const struct unit words = {STR("word"), text_words};
 
 struct length {
 	const struct unit *unit;
@@ -36,15 +34,15 @@ static void prepare_length(struct field_reader *r, const struct node *spec, void
 		length->min = 0;
 }
 
-/* The extra work for scripts that put no spaces between words. */
-static int64_t dictionary_work(struct str text)
+/* Whether the text has letters of a script that puts no spaces between words. */
+static bool has_unspaced_letter(struct str text)
 {
-	int64_t n = 0;
 	int32_t c;
 
 	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
-		n += c >= 0x80 && text_is_word(c) && !text_is_spaced(c);
-	return DICTIONARY_WORK * n;
+		if (c >= 0x80 && text_is_word(c) && !text_is_spaced(c))
+			return true;
+	return false;
 }
 
 /* A length inside the range, far enough from the violated limit to allow for a model's miscount. */
@@ -56,139 +54,82 @@ static int64_t target_length(const struct length *length, bool is_short)
 			: length->max - MIN(half_range, length->max / 8);
 }
 
-static void put_change(struct buf *out, bool is_short, long long n, const struct unit *unit,
-		       bool japanese)
-{
-	enum { SENTENCE_WORDS_MIN = 4, SENTENCE_WORDS_MAX = 25 };
-
-	if (japanese)
-		buf_printf(out, "%lld%sほど%s、ほかは残してください。", n, unit->japanese,
-			   is_short ? "書き足し" : "削り");
-	else if (is_short && unit == &words && n >= SENTENCE_WORDS_MIN && n <= SENTENCE_WORDS_MAX)
-		buf_printf(out, " Write one more sentence of about %lld words.", n);
-	else
-		buf_printf(out, " %s about %lld %s, and keep the rest.",
-			   is_short ? "Add" : "Remove", n, n == 1 ? unit->one : unit->many);
-}
+/* What the model that repairs a text is asked for. */
+struct goal {
+	const struct unit *unit;
+	int64_t target, change;
+};
 
 /* Models cannot count characters, so the target is given in words wherever spaces separate them.
- * Unless most of the text has to go, the difference is given too, because otherwise weak models
- * change too much and strong ones too little. */
-static void instruct(struct arena *a, const struct length *length, const struct job_spec *spec,
-		     struct str text, int64_t n, struct check_result *out)
+ * Unless most of the text has to go, the change is given too, because otherwise weak models change
+ * too much and strong ones too little. */
+static struct goal goal_of(const struct length *length, struct str text, int64_t n)
 {
-	enum { INSTRUCTION_BYTES_MAX = 300 };
-	const bool is_short = n < length->min, japanese = spec->language == LANG_JA;
-	const char *field = out->check->field.p;
-	const struct unit *unit = length->unit;
-	long long target = target_length(length, is_short);
-	struct buf said = BUF(INSTRUCTION_BYTES_MAX);
-
-	out->needs_data = is_short;
-	out->distance = (is_short ? length->min - n : n - length->max) *
-			(unit == &words ? WORD_CHARACTERS : 1);
-
-	const int64_t n_words = unit == &graphemes && !dictionary_work(text) ? text_words(text) : 0;
+	const bool is_short = n < length->min;
+	const int64_t n_words =
+		length->unit == &graphemes && !has_unspaced_letter(text) ? text_words(text) : 0;
+	struct goal goal = {length->unit, .target = target_length(length, is_short)};
 
 	if (n_words > 1) {
-		target = MAX(target * n_words / n, 1);
+		goal = (struct goal){&words, .target = MAX(goal.target * n_words / n, 1)};
 		n = n_words;
-		unit = &words;
 	}
 
-	const long long change = MAX(llabs(target - n), 1);
+	const int64_t change = MAX(llabs(goal.target - n), 1);
 
-	if (japanese)
-		buf_printf(&said, "%sを%lld%s程度に%sください。", field ? field : "文章", target,
-			   unit->japanese, is_short ? "増やして" : "縮めて");
-	else
-		buf_printf(&said, "%s the %s to about %lld %s.", is_short ? "Lengthen" : "Shorten",
-			   field ? field : "text", target, target == 1 ? unit->one : unit->many);
-	if (is_short || change < target / 2)
-		put_change(&said, is_short, change, unit, japanese);
-	out->instruction = arena_take(a, &said);
+	if (is_short || change < goal.target / 2)
+		goal.change = change;
+	return goal;
 }
 
 static void run_length(struct arena *a, const void *args, const struct job_spec *spec,
 		       struct checked *checked, struct check_result *out)
 {
+	enum { SENTENCE_WORDS_MIN = 4, SENTENCE_WORDS_MAX = 25 };
 	const struct length *length = args;
-	const struct unit *unit = length->unit;
-	struct buf detail = BUF(DETAIL_BYTES_MAX);
-
-	if (unit == &words && !check_charge(checked, dictionary_work(checked->text), out))
-		return;
-	const int64_t n = unit->count(text_trim(checked->text));
+	const struct str text = text_trim(checked->text);
+	const int64_t n = length->unit->count(text);
 	const bool is_short = n < length->min;
-	const long long limit = is_short ? length->min : length->max;
+	const int64_t limit = is_short ? length->min : length->max;
 
 	if (!is_short && n <= length->max)
 		return;
-	if (!is_short)
-		out->cut_permille = 1000 - 1000 * length->max / n;
-	buf_number(&detail, n);
-	buf_printf(&detail, " %s, %s ", n == 1 ? unit->one : unit->many,
-		   is_short ? "at least" : "at most");
-	buf_number(&detail, limit);
-	buf_puts(&detail, " wanted");
-	result_take_detail(a, &detail, out);
 
-	const struct str english =
-		arena_printf(a, "Too %s: %s.", is_short ? "short" : "long", out->detail.p);
-	const struct str japanese =
-		arena_printf(a, "%lld%sあります。%lld%s%sにしてください。", (long long)n,
-			     unit->japanese, limit, unit->japanese, is_short ? "以上" : "以下");
-	result_for_reader(out, english.p, japanese.p);
-	instruct(a, length, spec, text_trim(checked->text), n, out);
+	const struct goal goal = goal_of(length, text, n);
+	const bool is_one_sentence = goal.unit == &words && goal.change >= SENTENCE_WORDS_MIN &&
+				     goal.change <= SENTENCE_WORDS_MAX;
+
+	result_fail(out,
+		    CHECK_MESSAGE(a, is_short ? MSG_too_short : MSG_too_long, {"n", .number = n},
+				  {"limit", .number = limit}, {"unit", .text = length->unit->name},
+				  {"field", .text = out->check->field},
+				  {"target", .number = goal.target},
+				  {"change", .number = goal.change},
+				  {"target_unit", .text = goal.unit->name},
+				  {"one_sentence", .number = is_one_sentence}));
+	out->needs_data = is_short;
+	out->distance = llabs(n - limit) * (length->unit == &words ? WORD_CHARACTERS : 1);
+	out->cut_permille = is_short ? 0 : 1000 - 1000 * length->max / n;
 }
 
-static void phrase_length(const void *args, const struct job_spec *spec, bool japanese,
-			  struct buf *out)
-{
-	const struct length *length = args;
-	const char *english_before = "", *japanese_before = "", *japanese_after = "";
-	int64_t last = length->max;
-	bool is_range = false;
+/* A length in a unit that a model can count. */
+struct estimate {
+	int64_t n; /* 0 if there is none */
+	const char *bound, *unit;
+};
 
-	if (length->min == length->max) {
-		english_before = "exactly ";
-		japanese_before = "ちょうど";
-	} else if (length->max == INT64_MAX) {
-		english_before = "at least ";
-		japanese_after = "以上";
-		last = length->min;
-	} else if (length->min == 0) {
-		english_before = "at most ";
-		japanese_after = "以下";
-	} else {
-		is_range = true;
-	}
-
-	buf_puts(out, japanese ? "長さは" : "Length: ");
-	buf_puts(out, japanese ? japanese_before : english_before);
-	if (is_range) {
-		buf_number(out, length->min);
-		buf_puts(out, japanese ? "〜" : " to ");
-	}
-	buf_number(out, last);
-	if (japanese)
-		buf_printf(out, "%s%s。", length->unit->japanese, japanese_after);
-	else
-		buf_printf(out, " %s.", last == 1 ? length->unit->one : length->unit->many);
-}
-
-/* Models cannot count characters, so this adds a measure that they can count: sentences in Japanese
- * and Chinese, and otherwise words. It aims low, because they tend to write too much. */
-static void put_estimate(const struct length *length, const struct job_spec *spec, struct buf *out)
+/* Models cannot count characters, so this converts them: to sentences in Japanese and Chinese, and
+ * otherwise to words. It aims low, because models tend to write too much. */
+static struct estimate estimate_of(const struct length *length, const struct job_spec *spec)
 {
 	enum { PER_ENGLISH_WORD = 6, PER_WORD = 7, PER_KOREAN_WORD = 4, PER_SENTENCE = 35 };
 	enum { GENEROUS_CHARACTERS = 1000 }; /* naming so high a limit would invite padding */
-	const bool japanese = spec->language == LANG_JA;
-	const bool in_sentences = japanese || locale_match(STR_OF("zh"), spec->locale) > 0;
+	const bool in_sentences =
+		spec->language == LANG_JA || locale_match(STR_OF("zh"), spec->locale) > 0;
 	const bool has_max = length->max < INT64_MAX, is_narrow = length->max <= 2 * length->min;
 	int64_t each = job_spec_has_other_language(spec) ? PER_WORD : PER_ENGLISH_WORD;
 	int64_t aim = length->min + length->min / 4;
-	const char *before = "at least ", *after = "以上";
+	const char *bound = "min";
 
 	if (in_sentences)
 		each = PER_SENTENCE;
@@ -196,33 +137,45 @@ static void put_estimate(const struct length *length, const struct job_spec *spe
 		each = PER_KOREAN_WORD;
 	if (is_narrow) {
 		aim = length->min + (length->max - length->min) / 3;
-		before = "about ";
-		after = "ほど";
+		bound = "near";
 	} else if (has_max) {
 		aim = length->max - length->max / 4;
-		before = "at most ";
-		after = "以内";
+		bound = "max";
 	}
 
 	const int64_t n = (aim + each / 2) / each;
 
 	if (n < 2 || (has_max && !is_narrow && length->max > GENEROUS_CHARACTERS))
-		return;
-	if (japanese)
-		buf_printf(out, "目安は%lld文%s。", (long long)n, after);
-	else
-		buf_printf(out, " Aim for %s%lld %s.", before, (long long)n,
-			   in_sentences ? "sentences" : "words");
+		return (struct estimate){0};
+	return (struct estimate){n, bound, in_sentences ? "sentence" : "word"};
+}
+
+static const char *bound_of(const struct length *length)
+{
+	if (length->min == length->max)
+		return "exact";
+	if (length->max == INT64_MAX)
+		return "min";
+	return length->min == 0 ? "max" : "range";
 }
 
 /* A critic that did not know the limit would ask for more than fits. */
-static void rule_length(const void *args, const struct rule_context *context, struct buf *out)
+static struct check_message rule_length(struct arena *a, const void *args,
+					const struct rule_context *context)
 {
 	const struct length *length = args;
+	const bool is_for_writer =
+		!context->for_critic && !context->for_repair && !context->in_full;
+	struct estimate aim = {0};
 
-	phrase_length(args, context->spec, context->spec->language == LANG_JA, out);
-	if (length->unit == &graphemes && !context->for_critic && !context->for_repair)
-		put_estimate(length, context->spec, out);
+	if (length->unit == &graphemes && is_for_writer)
+		aim = estimate_of(length, context->spec);
+	return CHECK_MESSAGE(a, MSG_rule_length, {"bound", .text = str_c(bound_of(length))},
+			     {"min", .number = length->min},
+			     {"n", .number = length->max == INT64_MAX ? length->min : length->max},
+			     {"unit", .text = length->unit->name}, {"aim", .number = aim.n},
+			     {"aim_bound", .text = str_c(aim.bound)},
+			     {"aim_unit", .text = str_c(aim.unit)});
 }
 
 static const struct field_row length_rows[] = {
@@ -238,9 +191,7 @@ const struct check_type check_type_characters = {
 	.arg = length_rows,
 	DEFAULTS(struct length, .unit = &graphemes, .min = -1, .max = INT64_MAX),
 	.prepare = prepare_length,
-	.byte_work = BYTE_WORK,
 	.run = run_length,
-	.phrase = phrase_length,
 	.rule = rule_length,
 };
 
@@ -251,8 +202,6 @@ const struct check_type check_type_words = {
 	.arg = length_rows,
 	DEFAULTS(struct length, .unit = &words, .min = -1, .max = INT64_MAX),
 	.prepare = prepare_length,
-	.byte_work = BYTE_WORK,
 	.run = run_length,
-	.phrase = phrase_length,
 	.rule = rule_length,
 };

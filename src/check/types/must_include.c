@@ -10,174 +10,127 @@
 #include "check/figure/known.h"
 #include "check/figure/mention.h"
 
-enum { CLOSE_WORK = 16 }; /* for each byte of the text */
-
-struct findings {
-	struct buf missing; /* the quoted terms and values that the text lacks */
-	struct buf unknown; /* the quoted names of the variables that the job lacks */
-	bool is_certain;    /* at least one term or value is certainly missing */
-};
+enum { NAME_SEARCH_PASSES = 16 }; /* what looking for the forms of a name costs */
 
 static void prepare_must_include(struct field_reader *r, const struct node *spec, void *args)
 {
 	terms_prepare(r, spec, args, "values");
 }
 
-/* Builds checked->closed, where 山田 太郎 becomes 山田太郎. Returns false if over budget. */
-static bool close_text(struct checked *checked, struct check_result *out)
-{
-	if (checked->closed.p)
-		return true;
-	if (!check_folded(checked, out) ||
-	    !check_charge(checked, CLOSE_WORK * (int64_t)checked->folded.n, out))
-		return false;
-	checked->closed = text_remove_cjk_spaces(checked->scratch, checked->folded);
-	return true;
-}
+struct search {
+	struct arena *scratch;
+	const struct job_spec *spec;
+	struct checked *checked;
+	struct mentions mentions; /* made on demand, because most strings are there verbatim */
+};
 
-static bool lacks(const struct term_search *s, struct str folded, occurrence_test *counts)
-{
-	return term_find(s, text_remove_cjk_spaces(s->scratch, folded), counts) == TERM_NOWHERE;
-}
-
-static bool lacks_verbatim(const struct term_search *s, struct str value)
-{
-	struct str folded;
-
-	return check_fold(s->scratch, s->checked, value, &folded, s->out) &&
-	       lacks(s, text_trim(folded), term_is_whole_value);
-}
-
-/* Most strings are there verbatim, so *text is only made when it is needed. */
-static enum mention find_value(const struct term_search *s, const struct job_spec *spec,
-			       struct mentions *text, const struct variable *v)
+/* Spaces between Japanese characters do not count, so 山田 太郎 is 山田太郎. */
+static bool has_term(struct search *s, struct str folded, occurrence_test *counts)
 {
 	struct checked *checked = s->checked;
 
-	if (!v->exact.p && !lacks_verbatim(s, v->value))
+	if (!checked->closed.p)
+		checked->closed = text_remove_cjk_spaces(checked->scratch, check_folded(checked));
+	return term_find(checked->closed, text_remove_cjk_spaces(s->scratch, folded), 0, counts) >=
+	       0;
+}
+
+static bool has_verbatim(struct search *s, struct str value)
+{
+	return has_term(s, text_trim(text_fold(s->scratch, value)), term_is_whole_value);
+}
+
+static enum mention find_value(struct search *s, const struct variable *v)
+{
+	struct checked *checked = s->checked;
+
+	if (!v->exact.p && has_verbatim(s, v->value))
 		return MENTIONED;
-	if (!text->scanner.arena)
-		*text = mentions_of(s->scratch, known_vocabulary(check_evidence(checked, spec)),
-				    checked->text, 0);
-	text->work_max = check_work_max(checked) - checked->work;
+	if (v->type == VARIABLE_NAME &&
+	    !limit_allows_search(checked, NAME_SEARCH_PASSES * checked->text.n))
+		return PERHAPS_MENTIONED;
+	if (!s->mentions.scanner.arena)
+		s->mentions =
+			mentions_of(s->scratch, known_vocabulary(check_evidence(checked, s->spec)),
+				    checked->text);
 
-	const enum mention mention = mention_of(text, v);
-	const bool is_decided = check_charge_spent(checked, text->work, s->out);
+	const enum mention mention = mention_of(&s->mentions, v);
 
-	text->work = 0;
-	if (!is_decided)
-		return MENTIONED; /* the check has failed already */
 	if (mention != ONLY_VERBATIM)
 		return mention;
-	return !v->exact.p || lacks_verbatim(s, v->value) ? NOT_MENTIONED : MENTIONED;
-}
-
-static void add_missing(struct findings *f, struct str term, bool is_certain,
-			struct check_result *out)
-{
-	quote_item(&f->missing, term, false, f->missing.n == 0);
-	f->is_certain |= is_certain;
-	out->distance += PASSAGE_CHARACTERS;
-}
-
-/* Words the failure for the repair and for reviewers. */
-static void explain(struct arena *a, const struct job_spec *spec, const char *missing,
-		    struct check_result *out)
-{
-	const char *field = out->check->field.p;
-
-	if (spec->language == LANG_JA)
-		out->instruction = arena_printf(a, "%sに %s を入れてください。",
-						field ? field : "文章", missing);
-	else
-		out->instruction =
-			arena_printf(a, "Mention %s in the %s.", missing, field ? field : "text");
-	out->for_reader[LANG_EN] =
-		arena_printf(a, "%s: %s", out->unsure ? "Possibly missing" : "Missing", missing);
-	out->for_reader[LANG_JA] =
-		arena_printf(a, "必要な語句が%s: %s",
-			     out->unsure ? "ない可能性があります" : "ありません", missing);
-}
-
-static void report(const struct term_search *s, const struct job_spec *spec, struct findings *f)
-{
-	const struct str missing = arena_take(s->scratch, &f->missing);
-	const struct str unknown = arena_take(s->scratch, &f->unknown);
-	struct check_result *out = s->out;
-	struct buf detail = BUF(TERM_LIST_BYTES_MAX);
-
-	/* A doubt is left to the critic or the reviewer, if there is one. */
-	out->unsure = missing.n && !f->is_certain && !unknown.n && out->status != CHECK_FAILED &&
-		      s->checked->derived != DERIVED_FAILS;
-	if (missing.n) {
-		explain(s->scratch, spec, missing.p, out);
-		buf_puts(&detail, "missing: ");
-		buf_str(&detail, missing);
-	}
-	if (out->unsure)
-		buf_puts(&detail, ", unless the draft writes it in another way");
-	if (unknown.n) {
-		buf_printf(&detail, "%sthe job gives no value for: ", missing.n ? "; " : "");
-		buf_str(&detail, unknown);
-	}
-	result_take_detail(s->scratch, &detail, out);
+	return v->exact.p && has_verbatim(s, v->value) ? MENTIONED : NOT_MENTIONED;
 }
 
 static void run_must_include(struct arena *scratch, const void *args, const struct job_spec *spec,
 			     struct checked *checked, struct check_result *out)
 {
-	if (!close_text(checked, out))
-		return;
-
 	const struct terms *terms = args;
-	const struct term_search s = {scratch, args, checked, checked->closed, out};
-	struct findings f = {.missing = BUF(TERM_LIST_BYTES_MAX),
-			     .unknown = BUF(TERM_LIST_BYTES_MAX)};
-	struct mentions mentions = {0};
+	struct search s = {scratch, spec, .checked = checked};
+	struct quotes missing = {0}, without_value = {0};
+	const struct variable **values = terms_values(scratch, terms, spec, &without_value);
+	int n_certain = 0, n_doubtful = 0;
 
-	for (int i = 0; i < terms->term.n; i++)
-		if (lacks(&s, terms->folded.text[i], term_is_whole_number))
-			add_missing(&f, terms->term.text[i], true, out);
-	for (int i = 0; i < terms->variable.n; i++) {
-		const struct str name = terms->variable.text[i];
-		const struct variable *v = term_next_value(&s, spec, name, NULL);
-
-		if (!v && out->status != CHECK_FAILED)
-			quote_item(&f.unknown, name, false, f.unknown.n == 0);
-		for (; v; v = term_next_value(&s, spec, name, v)) {
-			const enum mention found = find_value(&s, spec, &mentions, v);
-
-			if (found != MENTIONED)
-				add_missing(&f, v->value, found == NOT_MENTIONED, out);
-		}
+	for (int i = 0; i < terms->term.n; i++) {
+		if (has_term(&s, terms->folded.text[i], term_is_whole_number))
+			continue;
+		quotes_add(&missing, terms->term.text[i]);
+		n_certain++;
 	}
-	report(&s, spec, &f);
+	for (; *values; values++) {
+		const enum mention found = find_value(&s, *values);
+
+		if (found != MENTIONED)
+			quotes_add(&missing, (*values)->value);
+		n_certain += found == NOT_MENTIONED;
+		n_doubtful += found == PERHAPS_MENTIONED;
+	}
+
+	/* A doubt is left to the critic or the reviewer, if there is one. */
+	out->unsure = n_doubtful > 0 && n_certain + without_value.list.n == 0 &&
+		      checked->derived != DERIVED_FAILS;
+	out->distance = PASSAGE_CHARACTERS * (int64_t)(n_certain + n_doubtful);
+	if (missing.list.n > 0)
+		result_fail(out,
+			    CHECK_MESSAGE(scratch, out->unsure ? MSG_perhaps_missing : MSG_missing,
+					  {"values", .list = &missing.list},
+					  {"field", .text = out->check->field}));
+	result_fail_quoting(scratch, out, MSG_no_value, &without_value);
 }
 
-static void phrase_must_include(const void *args, const struct job_spec *spec, bool japanese,
-				struct buf *out)
+/* Marks the values that need not be written verbatim. */
+static const char *kind_of(const struct variable *v)
+{
+	if (v->type == VARIABLE_DATE || v->type == VARIABLE_DATETIME)
+		return "date";
+	return v->type == VARIABLE_NAME ? "name" : NULL;
+}
+
+/* Without the rule, a critic would take the listed terms for inventions. It knows the variables. */
+static struct check_message rule_must_include(struct arena *a, const void *args,
+					      const struct rule_context *context)
 {
 	const struct terms *terms = args;
 
-	buf_puts(out, japanese ? "次の語句をすべて含めること: " : "Must contain: ");
-	quote_list(out, &terms->term, japanese);
-	for (int i = 0, n = terms->term.n; i < terms->variable.n; i++) {
-		const struct str name = terms->variable.text[i];
-		const struct variable *v = job_spec_next_leaf(spec, name, NULL);
+	if (context->for_critic && terms->term.n == 0)
+		return NO_RULE;
 
-		if (!v)
-			quote_item(out, name, japanese, n++ == 0);
-		for (; v; v = job_spec_next_leaf(spec, name, v)) {
-			quote_item(out, v->value, japanese, n++ == 0);
-			if (v->type == VARIABLE_NAME)
-				buf_puts(out,
-					 japanese ? "(姓か名だけでもよい)"
-						  : " (or the part of it that a greeting uses)");
-			else if (v->type == VARIABLE_DATE || v->type == VARIABLE_DATETIME)
-				buf_puts(out, japanese ? "(表記は自由)" : " (in any natural form)");
-		}
+	struct quotes without_value = {0};
+	const struct variable **values = terms_values(a, terms, context->spec, &without_value);
+	const int n_max = terms->term.n + context->spec->n_variable + without_value.list.n;
+	struct str *text = arena_array(a, struct str, n_max);
+	const char **kind = arena_array(a, const char *, n_max);
+	int n = 0;
+
+	for (; n < terms->term.n; n++)
+		text[n] = terms->term.text[n];
+	for (; *values; values++, n++) {
+		text[n] = (*values)->value;
+		kind[n] = kind_of(*values);
 	}
-	buf_puts(out, japanese ? "。" : ".");
+	for (int i = 0; i < without_value.list.n; i++)
+		text[n++] = without_value.text[i];
+	return CHECK_MESSAGE(a, MSG_rule_must_include,
+			     {"values", .list = &(struct texts){text, n}, .kinds = kind});
 }
 
 static struct str wanted_value(const void *args, int i)
@@ -205,7 +158,7 @@ const struct check_type check_type_must_include = {
 	DEFAULTS(struct terms, .term = {0}),
 	.prepare = prepare_must_include,
 	.run = run_must_include,
-	.phrase = phrase_must_include,
+	.rule = rule_must_include,
 	.quotes_job = true,
 	.wanted = wanted_value,
 	.variable = terms_variable,

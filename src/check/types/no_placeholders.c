@@ -14,9 +14,7 @@
 
 #include <ctype.h>
 
-enum { INSIDE_BYTES_MAX = 80, NAMED_MAX = 5, FILTER_SIZE = 1024 };
-enum { BYTE_WORK = 4, PAIR_WORK = 300, INSIDE_WORK = 40 /* per byte that a rule examines */ };
-enum { ALLOW_WORK = 8 }; /* per comparison with an `allow` entry */
+enum { INSIDE_BYTES_MAX = 80, FILTER_SIZE = 1024 };
 
 /* ---- delimited placeholders ---- */
 
@@ -24,7 +22,7 @@ enum { ALLOW_WORK = 8 }; /* per comparison with an `allow` entry */
 enum {
 	TEMPLATE = 1 << 0, /* occurs only in templates */
 	DOUBLED = 1 << 1,
-	SYMBOLS = 1 << 2, /* also occurs in prose and source code */
+	DOLLARS = 1 << 2,
 	GUILLEMETS = 1 << 3,
 	BRACES = 1 << 4,
 	PERCENTS = 1 << 5,
@@ -55,12 +53,7 @@ static const struct pair {
 	{"##", "##", DOUBLED},
 	{"<<", ">>", GUILLEMETS},
 	{"$[", "]$", TEMPLATE}, /* Zoho */
-	{"$", "$", SYMBOLS}, /* Responsys, Emarsys */
-	{"-", "-", SYMBOLS}, /* SendGrid */
-	{"~", "~", SYMBOLS}, /* Keap */
-	{"@", "@", SYMBOLS}, /* Dotdigital */
-	{"__", "__", SYMBOLS},
-	{"#", "#", SYMBOLS},
+	{"$", "$", DOLLARS}, /* Responsys, Emarsys */
 	{"«", "»", GUILLEMETS}, /* Word */
 	{"{", "}", BRACES},
 	{"%", "%", PERCENTS},
@@ -73,9 +66,6 @@ static const struct pair {
 	{"＜", "＞", JAPANESE},
 	/* clang-format on */
 };
-
-/* These characters also join words and draw lines, in which case they are not delimiters. */
-static const char joiners[] = "-~@_#";
 
 /* These patterns match the text between the delimiters, anchored at its start. */
 #define NAME "[A-Za-z][\\w.-]+$"
@@ -128,9 +118,9 @@ static const struct rule {
 } rules[] = {
 	{.uses = TEMPLATE},
 	/* %%first name%%, ##氏名##; not a separator line, and not a Markdown heading */
-	{DOUBLED, .inside = "(?=[\\p{L}\\p{Nl}\\p{No}_=\\[]).*[^ ]$"},
-	/* $FIRST_NAME$, -firstName-, __NAME__ */
-	{SYMBOLS, "(?<![\\w/])", "(?=" NAME ")(?:" REQUEST "|" CONSTANT "|" ENDS_IN_NAME ")",
+	{DOUBLED, "(?<![\\w#])", .inside = "(?=[\\p{L}\\p{Nl}\\p{No}_=\\[]).*[^ ]$"},
+	/* $FIRST_NAME$ */
+	{DOLLARS, "(?<![\\w/])", "(?=" NAME ")(?:" REQUEST "|" CONSTANT "|" ENDS_IN_NAME ")",
 	 "(?!\\w)"},
 	/* «First_Name»; «Contact» is a quotation */
 	{GUILLEMETS,
@@ -163,12 +153,6 @@ static const struct rule {
 
 /* ---- bare words ---- */
 
-enum word_kind {
-	WORD_PLACEHOLDER,
-	WORD_NULL,	 /* what an export wrote for a missing value */
-	WORD_NULL_EN_JA, /* likewise, but a real word in other languages */
-};
-
 #define NUMERAL "[〇一二三四五六七八九十百千]"
 #define DATE_CONTINUES "(?=[年月][〇○◯])"
 #define ALONE(words) "(?<![\\w./@-])(?:" words ")(?!@|\\.\\w)"
@@ -178,24 +162,23 @@ enum word_kind {
 static const struct word {
 	const char *first; /* possible first characters */
 	const char *pattern;
-	enum word_kind kind;
+	bool is_null; /* an export wrote it for a missing value */
 } words[] = {
 	/* The brackets keep a search for unfinished code from stopping here. */
-	{"TF", "(?:TB[DAC]|TO[D]O|FIX[M]E)\\b", WORD_PLACEHOLDER},
-	{"R█", "REDACTED\\b|█{3,}+", WORD_PLACEHOLDER},
-	{"Ll", "(?i)lorem ipsum", WORD_PLACEHOLDER},
+	{"TF", "(?:TB[DAC]|TO[D]O|FIX[M]E)\\b", false},
+	{"R█", "REDACTED\\b|█{3,}+", false},
+	{"Ll", "(?i)lorem ipsum", false},
 	/* ○○ and ○月○日; not the zeros of 二〇〇〇 */
-	{"○◯△●", "(.)(?<!\\1\\1)(?:\\1++|" DATE_CONTINUES ")", WORD_PLACEHOLDER},
-	{"〇", "(?<!" NUMERAL ")〇(?:〇++(?!" NUMERAL ")|" DATE_CONTINUES ")", WORD_PLACEHOLDER},
+	{"○◯△●", "(.)(?<!\\1\\1)(?:\\1++|" DATE_CONTINUES ")", false},
+	{"〇", "(?<!" NUMERAL ")〇(?:〇++(?!" NUMERAL ")|" DATE_CONTINUES ")", false},
 	/* Three or more Xs, or two before a unit */
-	{"XＸ", "(?<![\\wＸ])(?:X{3,}+|Ｘ{3,}+)(?!\\w)", WORD_PLACEHOLDER},
-	{"XＸ", "(?<![\\wＸ])(?:XX|ＸＸ)(?=[円年月日時分様名人件個%％])", WORD_PLACEHOLDER},
+	{"XＸ", "(?<![\\wＸ])(?:X{3,}+|Ｘ{3,}+)(?!\\w)", false},
+	{"XＸ", "(?<![\\wＸ])(?:XX|ＸＸ)(?=[円年月日時分様名人件個%％])", false},
 
-	{"#", ALONE("#N/A|#REF!|#VALUE!|#DIV/0!|#NAME\\?|#NUM!"), WORD_NULL},
-	{"N<[", ALONE("NaN|NaT|<NA>|\\[object Object\\]"), WORD_NULL},
-	{"n", ALONE("nan"), WORD_NULL_EN_JA},
-	{"Nnu", "(?<=Dear |Hi |H[ae]llo |M[rs] |Mrs |M[rs]\\. |Mrs\\. )" PROSE_NULL, WORD_NULL},
-	{"Nnu", PROSE_NULL "(?= ?(?:" HONORIFIC "|,\\n\\n))", WORD_NULL},
+	{"#", ALONE("#N/A|#REF!|#VALUE!|#DIV/0!|#NAME\\?|#NUM!"), true},
+	{"N<[", ALONE("NaN|NaT|<NA>|\\[object Object\\]"), true},
+	{"Nnu", "(?<=Dear |Hi |H[ae]llo |M[rs] |Mrs |M[rs]\\. |Mrs\\. )" PROSE_NULL, true},
+	{"Nnu", PROSE_NULL "(?= ?(?:" HONORIFIC "|,\\n\\n))", true},
 };
 
 /* ---- the check ---- */
@@ -219,8 +202,7 @@ struct placeholders {
 struct search {
 	const struct placeholders *placeholders;
 	const struct job_spec *spec;
-	struct checked *checked;
-	struct check_result *out;
+	struct str text;
 };
 
 static const struct regex *compile(struct arena *a, const char *pattern)
@@ -253,15 +235,15 @@ static bool is_ascii_word(int32_t c)
 	return c > 0 && c < 0x80 && (isalnum(c) || c == '_');
 }
 
-static bool matches(const struct search *s, const struct regex *regex, struct str text, size_t at)
+static bool matches(const struct regex *regex, struct str text, size_t at)
 {
-	return !regex || check_match(s->checked, regex, text, at, s->out) >= 0;
+	return !regex || regex_match(regex, text, at) >= 0;
 }
 
 /* Returns the length of the placeholder that @pair encloses at byte @at, or 0. */
 static size_t pair_bytes(const struct search *s, const struct pair *pair, size_t at)
 {
-	const struct str text = s->checked->text, close = str_c(pair->close);
+	const struct str text = s->text, close = str_c(pair->close);
 	const size_t from = at + strlen(pair->open);
 	const int64_t n = str_find(str_sub(text, from, INSIDE_BYTES_MAX + close.n), close, 0);
 
@@ -274,19 +256,18 @@ static size_t pair_bytes(const struct search *s, const struct pair *pair, size_t
 		return 0;
 	for (int i = 0; i < N_RULES; i++) {
 		if ((rules[i].uses & pair->use) &&
-		    matches(s, s->placeholders->rule[i].before, text, at) &&
-		    matches(s, s->placeholders->rule[i].after, text, end) &&
-		    check_charge(s->checked, INSIDE_WORK * n, s->out) &&
-		    matches(s, s->placeholders->rule[i].inside, inside, 0))
+		    matches(s->placeholders->rule[i].inside, inside, 0) &&
+		    matches(s->placeholders->rule[i].before, text, at) &&
+		    matches(s->placeholders->rule[i].after, text, end))
 			return end - at;
 	}
 	return 0;
 }
 
 /* Whether bytes [at, at + n), which look like a missing value, really are one. */
-static bool is_null(const struct search *s, enum word_kind kind, size_t at, size_t n)
+static bool is_null(const struct search *s, size_t at, size_t n)
 {
-	const struct str text = s->checked->text;
+	const struct str text = s->text;
 
 	if (text_in_word(text, at) || text_in_word(text, at + n))
 		return false;
@@ -294,18 +275,16 @@ static bool is_null(const struct search *s, enum word_kind kind, size_t at, size
 	for (int i = 0; i < s->spec->n_variable; i++)
 		if (str_eq(s->spec->variable[i].value, str_sub(text, at, n)))
 			return false;
-	return kind != WORD_NULL_EN_JA || !job_spec_has_other_language(s->spec);
+	return true;
 }
 
-/* Returns the length of the placeholder at byte @at, or 0. @c is at @at, preceded by @before. */
-static size_t placeholder_bytes(const struct search *s, size_t at, int32_t c, int32_t before)
+/* Returns the length of the placeholder at byte @at, or 0. @c is the character there. */
+static size_t placeholder_bytes(const struct search *s, size_t at, int32_t c)
 {
-	const struct str text = s->checked->text, rest = str_sub(text, at, text.n);
-	const bool joins = text_is_among(c, joiners) && (before == c || is_ascii_word(before));
+	const struct str text = s->text, rest = str_sub(text, at, text.n);
 
-	for (int i = 0; i < N_PAIRS && !joins; i++) {
-		if (*rest.p != *pairs[i].open || !str_starts(rest, pairs[i].open) ||
-		    !check_charge(s->checked, PAIR_WORK, s->out))
+	for (int i = 0; i < N_PAIRS; i++) {
+		if (*rest.p != *pairs[i].open || !str_starts(rest, pairs[i].open))
 			continue;
 		const size_t n = pair_bytes(s, &pairs[i], at);
 
@@ -315,11 +294,9 @@ static size_t placeholder_bytes(const struct search *s, size_t at, int32_t c, in
 	for (int i = 0; i < N_WORDS; i++) {
 		if (!text_is_among(c, words[i].first))
 			continue;
-		const int64_t n =
-			check_match(s->checked, s->placeholders->word[i], text, at, s->out);
+		const int64_t n = regex_match(s->placeholders->word[i], text, at);
 
-		if (n > 0 &&
-		    (words[i].kind == WORD_PLACEHOLDER || is_null(s, words[i].kind, at, (size_t)n)))
+		if (n > 0 && (!words[i].is_null || is_null(s, at, (size_t)n)))
 			return (size_t)n;
 	}
 	return 0;
@@ -330,41 +307,28 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 				struct check_result *out)
 {
 	const struct placeholders *placeholders = args;
-	const struct search search = {placeholders, spec, checked, out};
 	const struct str text = checked->text;
-	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
+	const struct search search = {placeholders, spec, text};
+	struct quotes quotes = {0};
 	int32_t c, before = -1;
-	int n_found = 0;
 
 	for (size_t at = 0, end = 0;
-	     out->status != CHECK_FAILED && (c = text_next(text, &end)) >= 0;
+	     out->n_span < CHECK_SPANS_MAX && (c = text_next(text, &end)) >= 0;
 	     at = end, before = c) {
 		if (!placeholders->may_begin[c % FILTER_SIZE] ||
 		    (is_ascii_word(c) && is_ascii_word(before)))
 			continue;
-		const struct str found =
-			str_sub(text, at, placeholder_bytes(&search, at, c, before));
+		const struct str found = str_sub(text, at, placeholder_bytes(&search, at, c));
 
 		if (found.n == 0)
 			continue;
 		end = at + found.n;
-		if (!check_charge(checked, ALLOW_WORK * (int64_t)placeholders->allow.n, out))
-			break;
-		if (str_row(found, placeholders->allow.text, placeholders->allow.n) ||
-		    n_found++ >= NAMED_MAX)
+		if (str_row(found, placeholders->allow.text, placeholders->allow.n))
 			continue;
-		if (n_found == 1)
-			result_set_span(out, span_of(text, found));
-		quote_term(&detail, found, n_found == 1 ? "left over: " : ", ");
+		result_add_span(scratch, out, span_of(text, found));
+		quotes_add_passage(&quotes, found);
 	}
-	if (n_found > NAMED_MAX)
-		buf_puts(&detail, ", and more");
-	if (n_found > 0)
-		result_instruct(scratch, out, spec,
-				"Delete %s, or write the real value if it is provided.",
-				"%s を削除するか、与えられた実際の値に置き換えてください。",
-				detail.p + strlen("left over: "));
-	result_take_detail(scratch, &detail, out);
+	result_fail_quoting(scratch, out, MSG_placeholder, &quotes);
 }
 
 static const struct field_row no_placeholders_rows[] = {
@@ -381,10 +345,7 @@ const struct check_type check_type_no_placeholders = {
 	.arg = no_placeholders_rows,
 	DEFAULTS(struct placeholders, .allow = {0}),
 	.prepare = prepare_no_placeholders,
-	.byte_work = BYTE_WORK,
 	.run = run_no_placeholders,
-	.sentence = {"Leave no placeholders or blanks to fill in.",
-		     "仮の名前や未記入の箇所を残さないこと。"},
+	.plain_rule = MSG_rule_no_placeholders,
 	.prohibits = "a placeholder",
-	.failure_message = {"A placeholder is not filled in", "未記入の箇所があります"},
 };

@@ -1,12 +1,14 @@
 /*
  * check/types/regex.c - the `regex` check: requires or forbids a match of a pattern.
  *
- * Only a profile can have this check, because the work budget cannot bound the time that a hostile
- * pattern takes to compile and run. A search that exceeds the budget fails the check.
+ * Only a profile can have this check, because nothing can bound the time that a hostile pattern
+ * takes to compile and run. A search that exceeds its work limit fails the check.
  */
 #include "check/types.h"
 
 enum { DESCRIBE_BYTES_MAX = 1000 };
+/* The limit grows with the text, so that only a pattern that backtracks reaches it. */
+enum { WORK_MIN = 16000000, WORK_PER_BYTE = 1000 };
 
 struct wanted {
 	struct regex regex;
@@ -14,69 +16,46 @@ struct wanted {
 	struct str describe; /* the rule in words; may be absent */
 };
 
-/* @what completes "the pattern /x/ ...". Reviewers see the description, never the pattern. */
-static void fail(struct arena *scratch, const struct wanted *wanted, const char *what,
-		 struct check_result *out)
-{
-	const struct str rule = wanted->describe;
-	const struct str message = arena_printf(scratch, "the pattern /%.*s/ %s",
-						STR_ARG(wanted->regex.pattern), what);
-
-	if (!rule.p) {
-		result_fail(out, message.p);
-		return;
-	}
-	result_fail(out, arena_printf(scratch, "%.*s (%s)", STR_ARG(rule), message.p).p);
-	result_for_reader(
-		out, arena_printf(scratch, "This rule is not met. %.*s", STR_ARG(rule)).p,
-		arena_printf(scratch, "次の条件を満たしていません。%.*s", STR_ARG(rule)).p);
-}
-
 static void run_regex(struct arena *scratch, const void *args, const struct job_spec *spec,
 		      struct checked *checked, struct check_result *out)
 {
 	const struct wanted *wanted = args;
+	const struct str text = checked->text;
+	int64_t work_left = WORK_MIN + WORK_PER_BYTE * (int64_t)text.n;
+	struct err why = {""};
 	struct span match;
-	struct err why;
-	const enum regex_result result = regex_find(&wanted->regex, checked->text, &checked->work,
-						    check_work_max(checked), &match, &why);
+	enum regex_result result = regex_find(&wanted->regex, text, 0, &work_left, &match, &why);
+	enum message_id id = wanted->match ? MSG_pattern_missing : MSG_pattern_found;
 
-	if (result == REGEX_UNDECIDED) {
-		const struct str what = arena_printf(
-			scratch, "could not be decided: %s; make it simpler", why.text);
-
-		fail(scratch, wanted, what.p, out);
-	} else if (result == REGEX_FOUND && !wanted->match) {
-		fail(scratch, wanted, "is found", out);
-		result_set_span(out, match);
-	} else if (result == REGEX_NOT_FOUND && wanted->match) {
-		fail(scratch, wanted, "is not found", out);
+	if (result == (wanted->match ? REGEX_FOUND : REGEX_NOT_FOUND))
+		return;
+	if (result == REGEX_UNDECIDED)
+		id = MSG_pattern_undecided;
+	result_fail(out, CHECK_MESSAGE(scratch, id, {"pattern", .text = wanted->regex.pattern},
+				       {"match", .number = wanted->match},
+				       {"describe", .text = wanted->describe},
+				       {"field", .text = out->check->field},
+				       {"reason", .text = str_c(why.text)}));
+	while (result == REGEX_FOUND && out->n_span < CHECK_SPANS_MAX) {
+		result_add_span(scratch, out, match);
+		if (match.n == 0) /* the next search would find it again */
+			break;
+		result = regex_find(&wanted->regex, text, (size_t)span_end(match), &work_left,
+				    &match, &why);
 	}
 }
 
-static void phrase_regex(const void *args, const struct job_spec *spec, bool japanese,
-			 struct buf *out)
-{
-	const struct wanted *wanted = args;
-	struct str pattern = wanted->regex.pattern;
-
-	if (wanted->describe.p)
-		buf_str(out, wanted->describe);
-	else if (japanese)
-		buf_printf(out, "正規表現 /%.*s/ に一致%sこと。", STR_ARG(pattern),
-			   wanted->match ? "する" : "しない");
-	else
-		buf_printf(out, "Must %smatch the pattern /%.*s/.", wanted->match ? "" : "not ",
-			   STR_ARG(pattern));
-}
-
 /* A description explains the draft's form to the critic, which a pattern would not. */
-static void rule_regex(const void *args, const struct rule_context *context, struct buf *out)
+static struct check_message rule_regex(struct arena *a, const void *args,
+				       const struct rule_context *context)
 {
 	const struct wanted *wanted = args;
 
-	if (!context->for_critic || wanted->describe.p)
-		phrase_regex(args, context->spec, context->spec->language == LANG_JA, out);
+	if (context->for_critic && !wanted->describe.p)
+		return NO_RULE;
+	return CHECK_MESSAGE(a, MSG_rule_regex, {"pattern", .text = wanted->regex.pattern},
+			     {"match", .number = wanted->match},
+			     {"describe", .text = wanted->describe});
 }
 
 static const struct field_row regex_rows[] = {
@@ -93,12 +72,10 @@ static const struct field_row regex_rows[] = {
 const struct check_type check_type_regex = {
 	.name = "regex",
 	.about = "Requires the pattern to match somewhere in the text. The check fails if "
-		 "matching exceeds the work budget.",
+		 "the pattern backtracks too much.",
 	.arg = regex_rows,
 	DEFAULTS(struct wanted, .match = true),
 	.run = run_regex,
-	.phrase = phrase_regex,
 	.rule = rule_regex,
 	.needs_data = true,
-	.failure_message = {"The wording is not as required", "決められた書き方になっていません"},
 };

@@ -11,8 +11,8 @@
 #include "base/array.h"
 #include "base/text.h"
 
-enum { BYTE_WORK = 40, SENTENCE_WORK = 400, PARTICLES_MAX = 4 };
-enum { NAMED_MAX = 5, SHOWN_BYTES_MAX = 60 }; /* sentences in the detail, and the bytes of each */
+enum { PARTICLES_MAX = 4 };
+enum { NAMED_MAX = 5 }; /* sentences in the message */
 
 enum style { STYLE_EITHER, STYLE_POLITE, STYLE_PLAIN };
 static const char *const style_names[] = {"either", "polite", "plain", NULL};
@@ -68,8 +68,7 @@ struct register_args {
 
 struct reading {
 	const struct register_args *args;
-	struct checked *checked;
-	struct check_result *out;
+	struct str text;
 
 	/* The sentence that is being read. */
 	int64_t begin; /* its first byte; -1 before its first letter */
@@ -96,7 +95,7 @@ static void prepare_register(struct field_reader *r, const struct node *spec, vo
 static enum ending ending_of(const struct reading *r, struct str words)
 {
 	for (int i = 0; i < N_ROWS; i++)
-		if (check_match(r->checked, r->args->ending[i], words, words.n, r->out) >= 0)
+		if (regex_match(r->args->ending[i], words, words.n) >= 0)
 			return endings[i].ending;
 	return ENDING_NONE;
 }
@@ -137,7 +136,7 @@ static void end_sentence(struct reading *r, size_t end, bool has_stop)
 /* Processes the character @c at bytes [at, end). */
 static void read_character(struct reading *r, int32_t c, size_t at, size_t end)
 {
-	const struct str text = r->checked->text;
+	const struct str text = r->text;
 	const bool is_running_text = r->open_quotes == 0 && r->open_brackets == 0;
 
 	if (text_is_word(c) && c != '_') {
@@ -181,8 +180,8 @@ static size_t read_sentence(struct reading *r, struct str text, size_t at)
 
 static void read_line(struct reading *r, struct str line)
 {
-	const struct str text = r->checked->text;
-	const int64_t bullet_bytes = check_match(r->checked, r->args->bullet, line, 0, r->out);
+	const struct str text = r->text;
+	const int64_t bullet_bytes = regex_match(r->args->bullet, line, 0);
 	size_t end = (size_t)(line.p - text.p);
 	const size_t line_end = end + line.n;
 
@@ -192,7 +191,7 @@ static void read_line(struct reading *r, struct str line)
 		r->open_quotes = 0;
 		end += (size_t)bullet_bytes;
 	}
-	while (end < line_end && check_charge(r->checked, SENTENCE_WORK, r->out))
+	while (end < line_end)
 		end = read_sentence(r, str_sub(text, 0, line_end), end);
 	if (r->open_quotes == 0)
 		end_sentence(r, line_end, false);
@@ -211,10 +210,10 @@ static bool is_set_apart(struct str line, bool *in_code)
 
 static void read_text(struct reading *r)
 {
-	struct str rest = r->checked->text, line;
+	struct str rest = r->text, line;
 	bool in_code = false;
 
-	while (r->out->status != CHECK_FAILED && str_part(&rest, "\n", &line)) {
+	while (str_part(&rest, "\n", &line)) {
 		if (str_trim(line).n > 0 && !is_set_apart(line, &in_code)) {
 			read_line(r, line);
 			continue;
@@ -233,9 +232,9 @@ static enum ending wrong_ending(const struct reading *r)
 	return r->n_found[ENDING_PLAIN] <= r->n_found[ENDING_POLITE] ? ENDING_PLAIN : ENDING_POLITE;
 }
 
-static const char *skip_register(const void *args, const struct job_spec *spec)
+static enum message_id skip_register(const void *args, const struct job_spec *spec)
 {
-	return spec->language_code.p && spec->language != LANG_JA ? "Japanese only" : NULL;
+	return spec->language_code.p && spec->language != LANG_JA ? MSG_japanese_only : MSG_NONE;
 }
 
 static bool has_kana(struct str text)
@@ -249,66 +248,46 @@ static bool has_kana(struct str text)
 static void run_register(struct arena *scratch, const void *args, const struct job_spec *spec,
 			 struct checked *checked, struct check_result *out)
 {
-	static const char *const names[N_ENDINGS] = {"polite style (敬体)", "plain style (常体)"};
 	struct reading r = {
 		.args = args,
-		.checked = checked,
-		.out = out,
+		.text = checked->text,
 		.begin = -1,
 		.letters = arena_alloc(scratch, checked->text.n),
 	};
-	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
-	struct position position = POSITION_START;
+	struct quotes sentences = {0};
 
-	if (skip_register(args, spec))
+	if (skip_register(args, spec) != MSG_NONE)
 		return;
 	if (has_kana(checked->text)) /* every ending has some */
 		read_text(&r);
 	else if (spec->language != LANG_JA)
-		result_skip(out, "Japanese only");
+		result_skip(out, MSG_japanese_only);
 
 	const enum ending wrong = wrong_ending(&r);
-	const enum ending right = wrong == ENDING_PLAIN ? ENDING_POLITE : ENDING_PLAIN;
+	const enum style wanted = wrong == ENDING_PLAIN ? STYLE_POLITE : STYLE_PLAIN;
 
-	if (out->status == CHECK_FAILED || r.n_found[wrong] == 0)
+	if (r.n_found[wrong] == 0)
 		return;
-	buf_printf(&detail, "%lld in %s among %lld in %s: ", (long long)r.n_found[wrong],
-		   names[wrong], (long long)r.n_found[right], names[right]);
-	for (int i = 0; i < NAMED_MAX && i < r.n_found[wrong]; i++) {
-		const struct str sentence = span_text(checked->text, r.first[wrong][i]);
-		const struct str shown = str_cut(sentence, SHOWN_BYTES_MAX);
-
-		position_advance(&position, checked->text, (size_t)r.first[wrong][i].at);
-		buf_printf(&detail, "%sline %lld \"%.*s%s\"", i ? ", " : "",
-			   (long long)position.line, STR_ARG(shown),
-			   shown.n < sentence.n ? "..." : "");
-	}
+	for (int i = 0; i < NAMED_MAX && i < r.n_found[wrong]; i++)
+		quotes_add_passage(&sentences, span_text(r.text, r.first[wrong][i]));
 	out->at = r.first[wrong][0].at;
 	out->n = r.first[wrong][0].n;
-	result_take_detail(scratch, &detail, out);
-}
-
-static void phrase_register(const void *args, const struct job_spec *spec, bool japanese,
-			    struct buf *out)
-{
-	static const char *const sentences[][2] = {
-		{"Japanese sentences must be all polite (です・ます) or all plain (だ・である), "
-		 "not mixed.",
-		 "敬体(です・ます)と常体(だ・である)を混ぜないこと。"},
-		{"Japanese sentences must be in polite style (です・ます).",
-		 "敬体(です・ます)で書くこと。"},
-		{"Japanese sentences must be in plain style (だ・である).",
-		 "常体(だ・である)で書くこと。"},
-	};
-
-	buf_puts(out, sentences[((const struct register_args *)args)->style][japanese]);
+	result_fail(out, CHECK_MESSAGE(scratch, MSG_wrong_style,
+				       {"style", .text = str_c(style_names[wanted])},
+				       {"n", .number = r.n_found[wrong]},
+				       {"sentences", .list = &sentences.list}));
 }
 
 /* The check also runs for a job without a language, whose prompt must not suggest Japanese. */
-static void rule_register(const void *args, const struct rule_context *context, struct buf *out)
+static struct check_message rule_register(struct arena *a, const void *args,
+					  const struct rule_context *context)
 {
-	if (!context->for_critic && context->spec->language == LANG_JA)
-		phrase_register(args, context->spec, true, out);
+	const struct register_args *own = args;
+
+	if (!context->in_full && (context->for_critic || context->spec->language != LANG_JA))
+		return NO_RULE;
+	return CHECK_MESSAGE(a, MSG_rule_register,
+			     {"style", .text = str_c(style_names[own->style])});
 }
 
 static const struct field_row register_rows[] = {
@@ -326,11 +305,7 @@ const struct check_type check_type_register = {
 	.arg = register_rows,
 	DEFAULTS(struct register_args, .style = STYLE_EITHER),
 	.prepare = prepare_register,
-	.byte_work = BYTE_WORK,
 	.run = run_register,
 	.skip_reason = skip_register,
-	.phrase = phrase_register,
 	.rule = rule_register,
-	.remedy = {"Use one register throughout.",
-		   "次の文の文体を、指定の文体にそろえてください。"},
 };

@@ -5,8 +5,6 @@
 
 #include "base/text.h"
 
-enum { WALK_WORK = 7 }; /* for each byte of the text */
-
 void terms_prepare(struct field_reader *r, const struct node *spec, struct terms *terms,
 		   const char *key)
 {
@@ -20,6 +18,34 @@ struct str terms_variable(const void *args, int i)
 	const struct terms *terms = args;
 
 	return i < terms->variable.n ? terms->variable.text[i] : str_c(NULL);
+}
+
+const struct variable **terms_values(struct arena *a, const struct terms *terms,
+				     const struct job_spec *spec, struct quotes *without_value)
+{
+	const struct variable **values =
+		arena_array(a, const struct variable *, spec->n_variable + 1);
+	enum { UNSEEN, BLANK, LISTED };
+	char *state = arena_array(a, char, spec->n_variable);
+
+	for (int i = 0, n = 0; i < terms->variable.n; i++) {
+		const struct str name = terms->variable.text[i];
+		bool has_value = false;
+
+		for (const struct variable *v = NULL; (v = job_spec_next_leaf(spec, name, v));) {
+			char *own = &state[v - spec->variable];
+
+			if (*own == UNSEEN) {
+				*own = str_trim(v->value).n > 0 ? LISTED : BLANK;
+				if (*own == LISTED)
+					values[n++] = v;
+			}
+			has_value |= *own == LISTED;
+		}
+		if (!has_value)
+			quotes_add(without_value, name);
+	}
+	return values;
 }
 
 /* ---- word boundaries ---- */
@@ -43,19 +69,19 @@ static bool stands_alone(struct str text, size_t at, size_t end, bool (*joins)(i
 	       !(joins(text_ending_at(text, end)) && joins(text_at(text, end)));
 }
 
-bool term_is_whole_word(const struct term_search *s, size_t at, size_t end)
+bool term_is_whole_word(struct str text, size_t at, size_t end)
 {
-	return stands_alone(s->text, at, end, is_letter_or_digit);
+	return stands_alone(text, at, end, is_letter_or_digit);
 }
 
-bool term_is_whole_number(const struct term_search *s, size_t at, size_t end)
+bool term_is_whole_number(struct str text, size_t at, size_t end)
 {
-	return stands_alone(s->text, at, end, text_is_digit);
+	return stands_alone(text, at, end, text_is_digit);
 }
 
-bool term_is_whole_value(const struct term_search *s, size_t at, size_t end)
+bool term_is_whole_value(struct str text, size_t at, size_t end)
 {
-	return term_is_whole_number(s, at, end) && stands_alone(s->text, at, end, is_letter);
+	return term_is_whole_number(text, at, end) && stands_alone(text, at, end, is_letter);
 }
 
 /* ---- the search ---- */
@@ -75,45 +101,28 @@ static const size_t *borders(struct arena *scratch, struct str term)
 	return border;
 }
 
-int64_t term_find(const struct term_search *s, struct str term, occurrence_test *counts)
+int64_t term_find(struct str text, struct str term, size_t from, occurrence_test *counts)
 {
-	const struct str text = s->text;
+	const int64_t first = str_find(text, term, from);
 
-	if (!check_charge(s->checked, (int64_t)text.n, s->out))
-		return TERM_UNDECIDED;
-	const int64_t first = str_find(text, term, 0);
-
-	if (first < 0)
-		return TERM_NOWHERE;
-	if (counts(s, (size_t)first, (size_t)first + term.n))
+	if (first < 0 || counts(text, (size_t)first, (size_t)first + term.n))
 		return first;
 
 	/* Occurrences can overlap, so restarting the search at each would take quadratic time. */
-	if (!check_charge(s->checked, WALK_WORK * (int64_t)text.n, s->out))
-		return TERM_UNDECIDED;
-	const size_t *border = borders(s->scratch, term);
+	struct arena *scratch = arena_new();
+	const size_t *border = borders(scratch, term);
+	int64_t found = -1;
 
-	for (size_t i = (size_t)first, n = 0; i < text.n; i++) {
+	for (size_t i = (size_t)first, n = 0; i < text.n && found < 0; i++) {
 		while (n > 0 && text.p[i] != term.p[n])
 			n = border[n - 1];
 		n += text.p[i] == term.p[n];
 		if (n < term.n)
 			continue;
-		if (counts(s, i + 1 - n, i + 1))
-			return (int64_t)(i + 1 - n);
+		if (counts(text, i + 1 - n, i + 1))
+			found = (int64_t)(i + 1 - n);
 		n = border[n - 1];
 	}
-	return s->out->status != CHECK_FAILED ? TERM_NOWHERE : TERM_UNDECIDED;
-}
-
-const struct variable *term_next_value(const struct term_search *s, const struct job_spec *spec,
-				       struct str name, const struct variable *v)
-{
-	if (!v && !check_charge(s->checked, spec->n_variable * (int64_t)name.n, s->out))
-		return NULL;
-	while ((v = job_spec_next_leaf(spec, name, v)) &&
-	       check_charge(s->checked, WALK_WORK * (int64_t)v->value.n, s->out))
-		if (str_trim(v->value).n > 0)
-			return v;
-	return NULL;
+	arena_free(scratch);
+	return found;
 }

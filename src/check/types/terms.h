@@ -9,9 +9,6 @@
 
 #include "check/types.h"
 
-/* Large enough for the terms of any job. check_run() truncates the detail. */
-enum { TERM_LIST_BYTES_MAX = 4 << 20 };
-
 struct terms {
 	struct texts term;
 	struct texts folded;   /* the same terms after text_fold() */
@@ -24,29 +21,20 @@ void terms_prepare(struct field_reader *, const struct node *spec, struct terms 
 /* For check_type.variable, if the arguments begin with a struct terms. */
 struct str terms_variable(const void *args, int i);
 
-struct term_search {
-	struct arena *scratch;
-	const void *args; /* of the check */
-	struct checked *checked;
-	struct str text; /* a folded form of the checked text */
-	struct check_result *out;
-};
+/* Returns the variables that the check names and that are not blank, each once, in @a. NULL ends
+ * the array. The names that have no such variable are added to @without_value. */
+const struct variable **terms_values(struct arena *a, const struct terms *, const struct job_spec *,
+				     struct quotes *without_value);
 
-/* Whether an occurrence of a term at bytes [at, end) counts. */
-typedef bool occurrence_test(const struct term_search *, size_t at, size_t end);
+/* Whether an occurrence of a term at bytes [at, end) of @text counts. */
+typedef bool occurrence_test(struct str text, size_t at, size_t end);
 
 occurrence_test term_is_whole_word;   /* "free" is not in "freedom" or "free2go" */
 occurrence_test term_is_whole_number; /* 42 is not in 00042, nor 30 in 300 */
 occurrence_test term_is_whole_value;  /* "Pro" is not in "product", but 10 is in "10am" */
 
-enum { TERM_NOWHERE = -1, TERM_UNDECIDED = -2 /* the budget is exhausted, so the check fails */ };
-
-/* Returns the offset of the first occurrence of the folded @term that counts, or one of these. */
-int64_t term_find(const struct term_search *, struct str term, occurrence_test *counts);
-
-/* Returns the next value under @name that is not blank, or NULL at the end of them or of the
- * budget. Start with NULL. Each is charged for, since a job can list a huge variable many times. */
-const struct variable *term_next_value(const struct term_search *, const struct job_spec *,
-				       struct str name, const struct variable *previous);
+/* Returns the offset of the first occurrence of @term that counts, at or after byte @from of @text,
+ * or -1. Both must be folded. */
+int64_t term_find(struct str text, struct str term, size_t from, occurrence_test *counts);
 
 #endif

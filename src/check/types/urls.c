@@ -6,22 +6,13 @@
  */
 #include "check/types.h"
 
-/* BYTE_WORK pays for the search for the first link, which runs before the budget is checked. */
-enum { BYTE_WORK = 1, URL_WORK = 500, HOST_WORK = 16 };
-enum { HOSTS_MAX = 100, NAMED_MAX = 5 };
+enum { HOSTS_MAX = 100 };
 
 struct urls {
 	struct texts given_host;
 	struct texts host; /* allowed hosts, folded; subdomains are included */
 	bool email;	   /* also check the hosts of email addresses */
 	bool from_job;	   /* also allow the hosts that the job vouches for */
-};
-
-static const char *const remarks[] = {
-	[LINK_URL] = "",
-	[LINK_EMAIL] = " (of an email address)",
-	[LINK_WITH_USER] = " (a user name before the host)",
-	[LINK_SCRIPT] = " (a link that is no address)",
 };
 
 static bool is_within(struct str host, struct str domain)
@@ -57,60 +48,31 @@ static bool continues_url(struct str text, const struct link *before, const stru
 	return true;
 }
 
-/* Tells people how to allow a link that the job has, but in a variable of the wrong type. */
-static void advise(struct arena *a, struct evidence *job, const struct link *link,
-		   struct check_result *out)
-{
-	const struct str name = evidence_untrusted_variable(job, link->host);
-
-	if (!name.p)
-		return;
-	out->for_reader[LANG_EN] = arena_printf(
-		a,
-		"The link to %.*s comes from the variable \"%.*s\". To allow it, declare that "
-		"variable with type url in the profile.",
-		STR_ARG(link->host), STR_ARG(name));
-	out->for_reader[LANG_JA] = arena_printf(
-		a,
-		"%.*s へのリンクは変数「%.*s」の値です。"
-		"許可するには、プロファイルでこの変数を url 型として宣言してください。",
-		STR_ARG(link->host), STR_ARG(name));
-}
-
 static void run_urls(struct arena *scratch, const void *args, const struct job_spec *spec,
 		     struct checked *checked, struct check_result *out)
 {
 	const struct urls *urls = args;
 	struct evidence *job = urls->from_job ? check_evidence(checked, spec) : NULL;
-	struct link_finder finder = check_link_finder(scratch, checked);
-	struct buf named = BUF(4 * CHECK_DETAIL_BYTES_MAX);
-	struct link first = {0};
-	int n_found = 0;
+	struct link_finder finder = {.arena = scratch, .text = checked->text};
+	struct quotes hosts = {0}, with_user = {0}, scripts = {0};
 
 	for (struct link link, before = {0}; link_next(&finder, &link); before = link) {
 		if (link.kind == LINK_EMAIL && !urls->email &&
 		    !continues_url(checked->text, &before, &link))
 			continue;
-		finder.work += URL_WORK + HOST_WORK * urls->host.n;
 		if (is_allowed(urls, job, &link))
 			continue;
 		result_add_span(scratch, out, link.host_span);
-		if (n_found == 0)
-			first = link;
-		if (n_found++ < NAMED_MAX) {
-			quote_term(&named, link.host, n_found == 1 ? "" : ", ");
-			buf_puts(&named, remarks[link.kind]);
-		}
+		if (link.kind == LINK_WITH_USER)
+			quotes_add_passage(&with_user, link.host);
+		else
+			quotes_add_passage(link.kind == LINK_SCRIPT ? &scripts : &hosts, link.host);
 	}
-	if (check_charge_spent(checked, finder.work, out) && n_found > 0) {
-		result_fail(out, arena_printf(scratch, "not among the allowed hosts: %.*s%s",
-					      STR_ARG(buf_view(&named)),
-					      n_found > NAMED_MAX ? ", and more" : "")
-					 .p);
-		if (job && n_found == 1)
-			advise(scratch, job, &first, out);
-	}
-	buf_release(&named);
+	result_fail_quoting(scratch, out, MSG_host_not_allowed, &hosts);
+	result_fail_quoting(scratch, out, MSG_link_with_user, &with_user);
+	result_fail_quoting(scratch, out, MSG_script_link, &scripts);
+	if (job && hosts.list.n > 0)
+		result_explain_link(scratch, out, job, hosts.text[0]);
 }
 
 static bool is_host_name(struct arena *a, struct str host)
@@ -135,29 +97,16 @@ static void prepare_urls(struct field_reader *r, const struct node *spec, void *
 	}
 }
 
-static void phrase_urls(const void *args, const struct job_spec *spec, bool japanese,
-			struct buf *out)
+/* Without the rule, a critic would take the allowed hosts for inventions. */
+static struct check_message rule_urls(struct arena *a, const void *args,
+				      const struct rule_context *context)
 {
 	const struct urls *urls = args;
 
-	if (urls->from_job) {
-		buf_puts(out, japanese ? "URLは与えられたものだけを書くこと"
-				       : "Use only URLs that you were given");
-		if (urls->host.n > 0)
-			buf_puts(out,
-				 japanese ? "。次のホストも可: " : ", or URLs on these hosts: ");
-		quote_list(out, &urls->host, japanese);
-		buf_puts(out, japanese ? "。" : ".");
-		return;
-	}
-	if (urls->host.n == 0) {
-		buf_puts(out, japanese ? "URLを書かないこと。" : "Must not contain any URL.");
-		return;
-	}
-	buf_puts(out, japanese ? "URLに使えるホスト(サブドメインを含む): "
-			       : "URLs must point to these hosts or their subdomains: ");
-	quote_list(out, &urls->host, japanese);
-	buf_puts(out, japanese ? "。" : ".");
+	if (context->for_critic && urls->host.n == 0)
+		return NO_RULE;
+	return CHECK_MESSAGE(a, MSG_rule_urls, {"from_job", .number = urls->from_job},
+			     {"has_hosts", .number = urls->host.n}, {"hosts", .list = &urls->host});
 }
 
 static struct str allowed_host(const void *args, int i)
@@ -186,12 +135,8 @@ const struct check_type check_type_urls = {
 	.arg = urls_rows,
 	DEFAULTS(struct urls, .email = false),
 	.prepare = prepare_urls,
-	.byte_work = BYTE_WORK,
 	.run = run_urls,
-	.phrase = phrase_urls,
+	.rule = rule_urls,
 	.prohibits = "a link that is not allowed",
 	.wanted = allowed_host,
-	.remedy = {"Remove the link.", "リンクを削除してください。"},
-	.failure_message = {"A link leads to a site that is not allowed",
-			    "許可されていないリンク先があります"},
 };

@@ -109,7 +109,7 @@ static struct str rule_of(struct arena *a, const struct check *check, const stru
 	struct buf rule = BUF(TEXT_BYTES_MAX);
 
 	buf_printf(&rule, "%.*s: ", STR_ARG(check->field));
-	check_phrase(check, spec, false, &rule);
+	check_describe(check, spec, &rule);
 	return arena_take(a, &rule);
 }
 

@@ -47,11 +47,11 @@ static void put_skipped(struct buf *out, const struct check *check, int n,
 			const struct job_spec *spec)
 {
 	for (int i = 0; i < n; i++) {
-		const char *reason = check_skip_reason(&check[i], spec);
+		const struct str reason = check_skip_reason(&check[i], spec);
 
-		if (reason && check_applies(&check[i], spec))
-			buf_printf(out, "%s%.*s (%s)", out->n ? ", " : "", STR_ARG(check[i].name),
-				   reason);
+		if (reason.p && check_applies(&check[i], spec))
+			buf_printf(out, "%s%.*s (%.*s)", out->n ? ", " : "", STR_ARG(check[i].name),
+				   STR_ARG(reason));
 	}
 }
 

@@ -97,11 +97,6 @@ bool output_may_release(const struct profile *profile, const struct job *job,
 
 /* ---- drafts ---- */
 
-static const struct str mask_english =
-	STR("Do not write " PRIVACY_MASK ". It stands for a private value, so leave it out.");
-static const struct str mask_japanese =
-	STR(PRIVACY_MASK " は書かないでください。非公開の値を表すため、省いてください。");
-
 /* Unlike placeholder_next(), this is not misled by stray braces. */
 static bool has_placeholder(struct str text, struct str name)
 {
@@ -122,14 +117,10 @@ static bool has_placeholder(struct str text, struct str name)
 
 static struct draft_defect placeholder_defect(struct arena *a, struct str field, struct str name)
 {
-	const struct str english =
-		arena_printf(a, "Do not write {{%.*s}}. Only the template can have placeholders.",
-			     STR_ARG(name));
-	const struct str japanese = arena_printf(
-		a, "{{%.*s}} は書かないでください。差し込み項目は定型文でのみ使えます。",
-		STR_ARG(name));
+	const struct str placeholder = arena_printf(a, "{{%.*s}}", STR_ARG(name));
 
-	return (struct draft_defect){field, {english, japanese}};
+	return (struct draft_defect){field, CHECK_MESSAGE(a, MSG_template_placeholder,
+							  {"placeholder", .text = placeholder})};
 }
 
 /* Searches one field of a draft for the placeholders of all templates. */
@@ -155,13 +146,12 @@ struct draft_defect output_find_defect(struct arena *a, const struct profile *pr
 	const struct str *field = profile_parts(profile, &n_field);
 
 	if (is_bad_subject(span_text(draft->text, subject_of(draft->field, draft->n_field))))
-		return (struct draft_defect){
-			SUBJECT,
-			{STR("The subject must be one line of plain text."),
-			 STR("件名は、改行やエンコードのない一行にしてください。")}};
+		return (struct draft_defect){SUBJECT, {.id = MSG_bad_subject}};
 	for (int i = 0; i < n_field && job->is_masked; i++)
 		if (str_has(answer_part(draft, field[i]), PRIVACY_MASK))
-			return (struct draft_defect){field[i], {mask_english, mask_japanese}};
+			return (struct draft_defect){
+				field[i], CHECK_MESSAGE(a, MSG_mask_in_draft,
+							{"mask", .text = STR(PRIVACY_MASK)})};
 	for (int i = 0; i < n_field && profile->n_template && !defect.field.p; i++)
 		if (str_has(answer_part(draft, field[i]), "{{"))
 			defect = find_placeholder(a, profile, job, field[i],

@@ -49,9 +49,9 @@ static void put_constraint(struct rendering *r, struct str text)
 
 static void put_check(struct rendering *r, const struct check *check)
 {
-	const struct rule_context context = {&r->job->spec, profile_derived_policy(r->profile),
-					     r->call->role == ROLE_CRITIC,
-					     r->call->is_repair && r->call->role == ROLE_REFINER};
+	const struct rule_context context = {
+		&r->job->spec, profile_derived_policy(r->profile), r->call->role == ROLE_CRITIC,
+		.for_repair = r->call->is_repair && r->call->role == ROLE_REFINER};
 	const size_t start = r->out->n;
 
 	begin_item(r);

@@ -46,8 +46,8 @@ static struct proposal check_edit(struct ui_request *req, const struct job_view 
 	const struct draft_defect defect =
 		output_find_defect(req->a, view->profile, &view->job, &edit.text);
 
-	if (!edit.fatal_error)
-		edit.fatal_error = defect.sentence[req->language].p;
+	if (!edit.fatal_error && defect.field.p)
+		edit.fatal_error = catalog_text(req->a, req->language, defect.message).p;
 	edit.checks = failed_checks_of_edit(req->a, view->profile, &view->job, &edit.text);
 	if (!edit.fatal_error)
 		edit.fatal_error = review_override_refusal(req, edit.checks);

@@ -21,7 +21,7 @@
 
 enum {
 	SAMPLE_MS = 100,
-	STALL_MS = 500, /* of CPU time; the work budget of the checks allows a tenth of that */
+	STALL_MS = 500, /* of CPU time; the checks of a 100 KB document take a tenth of that */
 };
 
 static struct {

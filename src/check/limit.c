@@ -1,0 +1,57 @@
+/*
+ * check/limit.c - keeps a job from stalling a worker with its checks.
+ *
+ * A check takes time linear in the size of the text, and messages and responses limit that size.
+ * But a job can also multiply the passes: with checks of its own, or with a draft that has
+ * thousands of quotations to look up. Both limits count bytes, so that results are reproducible.
+ */
+#include "types.h"
+
+enum {
+	OWN_CHECKS_BYTES_MAX = 20 << 20, /* over all passes of a job's own checks */
+	PASSES_PER_CHECK = 8,		 /* a listed value takes one more */
+	PASSES_PER_VARIABLE = 4,	 /* its value can be written in several ways */
+	PASS_BYTES_MIN = 200,		 /* even a pass over an empty text takes time */
+
+	SEARCHED_BYTES_MAX = 256 << 20,
+};
+
+static struct check_usage *usage_of(struct checked *checked)
+{
+	return checked->shared_usage ? checked->shared_usage : &checked->usage;
+}
+
+/* One check of each type costs no more than a profile does, so only the others count. */
+static bool is_first_of_its_type(const struct check *check, const struct job_spec *spec)
+{
+	for (int i = 0; i < spec->n_check; i++)
+		if (spec->check[i].type == check->type)
+			return &spec->check[i] == check;
+	return false;
+}
+
+bool limit_allows_check(struct checked *checked, const struct check *check,
+			const struct job_spec *spec)
+{
+	size_t *used = &usage_of(checked)->own_checks_bytes;
+	const size_t pass = checked->text.n + PASS_BYTES_MIN;
+	struct str name;
+
+	if (!is_first_of_its_type(check, spec))
+		*used += pass * PASSES_PER_CHECK;
+	*used += pass * (size_t)check->n_value;
+	for (int i = 0; *used <= OWN_CHECKS_BYTES_MAX && (name = check_variable(check, i)).p; i++)
+		for (const struct variable *v = NULL; (v = job_spec_next_leaf(spec, name, v));)
+			*used += PASSES_PER_VARIABLE * (pass + v->value.n);
+	return *used <= OWN_CHECKS_BYTES_MAX;
+}
+
+bool limit_allows_search(struct checked *checked, size_t bytes)
+{
+	size_t *used = &usage_of(checked)->searched_bytes;
+
+	if (*used + bytes > SEARCHED_BYTES_MAX)
+		return false;
+	*used += bytes;
+	return true;
+}
