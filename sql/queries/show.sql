@@ -1,4 +1,4 @@
--- The queries of `draftmill show`. include/ui/job_record.h describes the record.
+-- The queries of `draftmill show`. include/admin/job_record.h describes the record.
 
 -- name: show_candidates
 -- $1 is the name if it is a number, $2 is the name, and $3 is the source or null. A job's id

@@ -6,9 +6,9 @@
  */
 #include "cmd/eval/comparison.h"
 
+#include "admin/evaluation.h"
 #include "base/decimal.h"
 #include "cmd/shared/wait.h"
-#include "config/evaluation.h"
 #include "db/query.h"
 
 #include <stdio.h>

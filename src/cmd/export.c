@@ -10,12 +10,12 @@
  */
 #include "cmd/shared/command.h"
 
+#include "admin/export.h"
 #include "base/duration.h"
 #include "base/timestamp.h"
 #include "base/zone.h"
 #include "db/snapshot.h"
 #include "loop/stop_reason.h"
-#include "ui/export.h"
 
 #include <errno.h>
 #include <unistd.h>

@@ -7,12 +7,12 @@
  */
 #include "download.h"
 
+#include "admin/export.h"
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "db/snapshot.h"
 #include "pool.h"
-#include "ui/export.h"
 
 #include <ctype.h>
 #include <stdatomic.h>

@@ -6,7 +6,7 @@
 
 #include "request.h"
 
-/* Both queries take @param, run in one snapshot, and return rows as ui/export.h describes them.
+/* Both queries take @param, run in one snapshot, and return rows as admin/export.h describes them.
  * Those of @columns_sql only name the columns. The file is called NAME.csv. This takes over an
  * operator's database connection, so it must be the handler's last call. */
 void download_csv(struct ui_request *, const char *name, const char *columns_sql,

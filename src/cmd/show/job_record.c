@@ -3,8 +3,8 @@
  */
 #include "job_record.h"
 
+#include "admin/job_record.h"
 #include "page.h"
-#include "ui/job_record.h"
 
 enum status job_record_load(struct pg *pg, const char *name, const char *source, struct json **out,
 			    struct err *err)

@@ -1,5 +1,5 @@
 /*
- * cmd/show/job_record.h - finds and prints the record of a job; see ui/job_record.h.
+ * cmd/show/job_record.h - finds and prints the record of a job; see admin/job_record.h.
  *
  * If a name does not match exactly one job, the object lists the matches: {"jobs", "dead_letters"}.
  */

@@ -3,7 +3,7 @@
  */
 #include "try.h"
 
-#include "ui/export.h"
+#include "admin/export.h"
 
 #include <errno.h>
 #include <strings.h>

@@ -6,9 +6,9 @@
  */
 #include "ui/pages.h"
 
+#include "admin/job_record.h"
 #include "db/snapshot.h"
 #include "db/verify.h"
-#include "ui/job_record.h"
 #include "ui/job_view.h"
 #include "ui/passages.h"
 

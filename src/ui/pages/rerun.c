@@ -3,8 +3,8 @@
  */
 #include "ui/pages.h"
 
+#include "admin/evaluation.h"
 #include "base/decimal.h"
-#include "config/evaluation.h"
 #include "ui/commands.h"
 
 enum { SAMPLE_MAX = 100000 };

@@ -1,9 +1,9 @@
 /*
- * config/evaluation.h - starts an evaluation, which runs past jobs again under another profile.
+ * admin/evaluation.h - starts an evaluation, which runs past jobs again under another profile.
  * sql/routines/evaluations.sql has the rules. It needs PostgreSQL, but not Kafka.
  */
-#ifndef CONFIG_EVALUATION_H
-#define CONFIG_EVALUATION_H
+#ifndef ADMIN_EVALUATION_H
+#define ADMIN_EVALUATION_H
 
 #include "config/profiles.h"
 #include "db/pg/pg.h"

@@ -1,6 +1,6 @@
 /*
- * ui/job_record.h - everything that the audit trail holds about one job, for the job page and for
- * `draftmill show`.
+ * admin/job_record.h - everything that the audit trail holds about one job, for the job page and
+ * for `draftmill show`.
  *
  * A job record is one JSON object, read from one snapshot so that it is consistent. Its members are
  * status, job, request, input, drafts, critiques, comparisons, calls, takeovers, outcome,
@@ -9,8 +9,8 @@
  * `output` is null unless it is released and not withdrawn; any other is `withheld_output`.
  * Money is in dollars, and durations are in milliseconds.
  */
-#ifndef UI_JOB_RECORD_H
-#define UI_JOB_RECORD_H
+#ifndef ADMIN_JOB_RECORD_H
+#define ADMIN_JOB_RECORD_H
 
 #include "base/json.h"
 #include "db/pg/pg.h"

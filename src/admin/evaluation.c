@@ -1,8 +1,8 @@
 /*
- * config/evaluation.c - binds a sample of stored jobs to the profile under test, and stores the
+ * admin/evaluation.c - binds a sample of stored jobs to the profile under test, and stores the
  * results as evaluation jobs. Their rows are complete and sealed, like those that intake stores.
  */
-#include "config/evaluation.h"
+#include "admin/evaluation.h"
 
 #include "config/job_line.h"
 #include "db/profile_store.h"

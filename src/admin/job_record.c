@@ -1,7 +1,7 @@
 /*
- * ui/job_record.c - reads the record of a job from the audit trail.
+ * admin/job_record.c - reads the record of a job from the audit trail.
  */
-#include "ui/job_record.h"
+#include "admin/job_record.h"
 
 #include "config/profile.h"
 #include "db/query.h"

@@ -1,8 +1,8 @@
 /*
- * ui/export.c - collects rows and their columns, then writes them as CSV or JSON lines.
+ * admin/export.c - collects rows and their columns, then writes them as CSV or JSON lines.
  * The CSV is RFC 4180 in UTF-8. It begins with a byte order mark, so that Excel reads it as UTF-8.
  */
-#include "ui/export.h"
+#include "admin/export.h"
 
 #include "base/csv.h"
 #include "base/json.h"
