@@ -2,7 +2,7 @@
 # reads it. Replace the tables in tools/shop.sql with yours, and describe them under `constraints`.
 #
 # A worker with this profile cannot start without bubblewrap, so it is not enabled by default.
-# To enable it and run its samples:
+# To enable it and test its critic:
 #
 #     cp -r config/examples/sql-answer* config/profiles
 #     draftmill profile test sql-answer

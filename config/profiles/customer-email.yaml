@@ -2,7 +2,7 @@
 # `task` says what the email is about.
 #
 # To create a profile, copy this file. The file name is the profile name. A directory with the
-# same name may contain sample jobs for `draftmill profile test`.
+# same name may contain sample jobs, and critic-test.yaml for `draftmill profile test`.
 
 mode: critic_refiner
 

@@ -1,5 +1,4 @@
 # A multi-page Markdown report based only on the job's sources, which it cites by ID, as in [S1].
-# `draftmill profile test document` runs the samples.
 
 mode: critic_refiner
 

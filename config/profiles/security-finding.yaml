@@ -1,6 +1,6 @@
 # Assesses whether a scanner finding is real. Jobs supply the variables rule and location, and the
 # code as a source. The critic judges whether the assessment is correct and complete; the code is
-# not rescanned. `draftmill profile test security-finding` runs the samples.
+# not rescanned.
 
 task: Judge this finding against its evidence.
 variables:

@@ -108,7 +108,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of first critiques raise no serious issue"
           runbook: >-
-            The critic may be too lenient. Run `draftmill profile test PROFILE --live`. If it misses
+            The critic may be too lenient. Run `draftmill profile test PROFILE`. If it misses
             defects, lower severity_threshold or use a critic from another model family. If not,
             raise this threshold.
 
@@ -188,4 +188,4 @@ groups:
           summary: "over 90% of issues have severity {{ $labels.severity }}"
           runbook: >-
             The critic no longer distinguishes serious issues from minor ones. Run `draftmill
-            profile test PROFILE --live`. Give each level of the rubric an example.
+            profile test PROFILE`. Give each level of the rubric an example.

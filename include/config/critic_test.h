@@ -1,6 +1,6 @@
 /*
  * config/critic_test.h - critic test cases: clean drafts, and copies with a seeded defect.
- * They are defined in critic-test.yaml next to a profile's samples; see
+ * They are defined in critic-test.yaml in a profile's directory; see
  * `draftmill help critic-test` for the keys.
  */
 #ifndef CONFIG_CRITIC_TEST_H

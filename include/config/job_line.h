@@ -11,6 +11,9 @@
 #include "job/job.h"
 #include "record/row.h"
 
+/* Example lines for a profile, in its directory; see settings_profile_path(). It is optional. */
+#define SAMPLE_JOBS "jobs.jsonl"
+
 /* Values from the command line, applied to each line. Absent members are ignored. */
 struct job_defaults {
 	struct str profile, batch, source;

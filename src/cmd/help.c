@@ -6,7 +6,6 @@
 
 #include "config/critic_test.h"
 #include "config/profile.h"
-#include "config/sample.h"
 
 #include <stdio.h>
 
@@ -19,7 +18,6 @@ static const struct key_table {
 	{"settings", "SETTINGS", settings_rows},
 	{"profile", "PROFILE KEYS", profile_rows},
 	{"checks", "CHECK TYPES", NULL},
-	{"samples", "SAMPLE KEYS", sample_rows},
 	{"critic-test", "CRITIC TEST KEYS", critic_test_rows},
 	{0},
 };
@@ -359,11 +357,11 @@ const struct command help_command = {
 	.name = "help",
 	.usage = "COMMAND | TOPIC | --yaml | --man | --bash",
 	.summary = "Show help for a command, or a configuration reference",
-	.notes = "TOPIC is settings, profile, checks, samples or critic-test.",
+	.notes = "TOPIC is settings, profile, checks or critic-test.",
 	.option = options,
 	.operands_max = 1,
 	.operands = "expected a command, --yaml, --man, --bash, or a topic: "
-		    "settings, profile, checks, samples, critic-test",
+		    "settings, profile, checks, critic-test",
 	.reads_settings = true,
 	.run = help,
 };

@@ -6,7 +6,6 @@
 
 #include "base/os/file.h"
 #include "config/job_line.h"
-#include "config/sample.h"
 #include "loop/answer.h"
 #include "loop/format.h"
 

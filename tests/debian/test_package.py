@@ -37,7 +37,6 @@ test "$(stat -c %a /etc/draftmill/environment)" = 600
 useradd --create-home mailer
 draftmill() { runuser -u mailer -- draftmill "$@"; }
 draftmill check config --offline | grep '^/etc/draftmill/draftmill.yaml: 0 problems'
-draftmill profile test customer-email
 echo "$CSV" >/tmp/invoices.csv
 draftmill init reminders --from /tmp/invoices.csv
 cp /home/mailer/.config/draftmill/profiles/reminders.yaml config/profiles

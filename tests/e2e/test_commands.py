@@ -81,7 +81,7 @@ def test_the_man_page_documents_every_command_and_setting(alone, tmp_path):
     assert not lint.stderr and "share/draftmill/config/README.md" in lint.stdout
     for one in COMMANDS:
         assert re.search(r"draftmill\s+" + one.replace(" ", r"\s+") + r"\s", lint.stdout)
-    for table in ("settings", "profile", "checks", "samples", "critic-test"):
+    for table in ("settings", "profile", "checks", "critic-test"):
         keys = re.findall(r"^  (\S+)$", alone.draftmill("help", table).stdout, re.M)
         assert len(keys) > 5
         for key in keys:

@@ -1,4 +1,4 @@
-"""`draftmill judge` and `profile test --live`, against a server with preset verdicts."""
+"""`draftmill judge` and `profile test`, against a server with preset verdicts."""
 import glob
 import http.server
 import json
@@ -257,7 +257,7 @@ def test_an_evaluation_is_judged_against_its_baseline(stack, evaluation, server)
     assert "Suit the tone" in prompts and "Be cheerful" not in prompts and "never blame" not in prompts
 
 
-# --- profile test --live
+# --- profile test
 
 CRITIC_TEST = """\
 - job: '{"task": "Greet.", "variables": {"customer": "Baker", "plan": "Team", "reference": "R-1"}}'
@@ -271,7 +271,7 @@ CRITIC_TEST = """\
 def live(stack, tmp_path, reviews):
     own_config(tmp_path)
     (tmp_path / "config/profiles/customer-letter/critic-test.yaml").write_text(reviews)
-    return stack.draftmill("profile", "test", "customer-letter", "--live", "--config", str(tmp_path / "config/draftmill.yaml"), check=False)
+    return stack.draftmill("profile", "test", "customer-letter", "--config", str(tmp_path / "config/draftmill.yaml"), check=False)
 
 
 @pytest.mark.parametrize("seen, status, row", [
@@ -299,7 +299,7 @@ def test_live_reports_the_line_of_an_error(stack, server, tmp_path, old, new, to
     assert done.returncode == 65 and f"critic-test.yaml:{told}" in done.stdout and not server.asked
 
 
-@pytest.mark.parametrize("samples", sorted(glob.glob("*/*/expected.yaml", root_dir=f"{ROOT}/config")))
+@pytest.mark.parametrize("samples", sorted(glob.glob("*/*/critic-test.yaml", root_dir=f"{ROOT}/config")))
 def test_each_shipped_profile_exposes_a_critic_that_passes_all(stack, server, tmp_path, samples):
     own_config(tmp_path)
     env = {"DRAFTMILL_CONFIG": str(tmp_path / "config/draftmill.yaml")}
@@ -307,7 +307,7 @@ def test_each_shipped_profile_exposes_a_critic_that_passes_all(stack, server, tm
     shutil.copy(f"{folder}.yaml", tmp_path / "config/profiles/copy.yaml")
     shutil.copytree(folder, tmp_path / "config/profiles/copy")
     server.opinion = lambda user: {**critique(), "score": 10 if "security" in samples else 100}
-    done = stack.draftmill("profile", "test", "copy", "--live", env=env, check=False)
+    done = stack.draftmill("profile", "test", "copy", env=env, check=False)
     assert done.returncode == 1 and "warning" not in done.stdout, done.stdout
     for category in ("commas", "few-shot", "markdown"):
         assert f"0 of 2 0% 0 of 2 0% {category}" in " ".join(done.stdout.split())

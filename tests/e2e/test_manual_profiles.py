@@ -54,7 +54,7 @@ def test_evaluate_a_change(page, stack, shell):
 
 @runs(MANUAL, "Test the critic", "Measure quality with a judge")
 def test_the_critic_and_the_judge(page, shell):
-    assert "recall" in page.run(shell, "--live")
+    assert "recall" in page.run(shell, "profile test")
     assert "win rate" in page.run(shell, "--batch may")
     assert "real issues" in page.run(shell)
 
@@ -64,7 +64,7 @@ def test_monitoring(page, shell):
     assert "database" in page.run(shell, "curl", {"127.0.0.1:9464": METRICS})
     page.run(shell, "LOGIN=", {"/etc/draftmill/operator": "/dev/null"})
     assert "Judged by" in page.run(shell.cron, "judge")
-    assert "recall" in page.run(shell.cron, "--live")
+    assert "recall" in page.run(shell.cron, "profile test")
     page.run(shell.cron)
 
 

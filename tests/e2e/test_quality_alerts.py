@@ -85,7 +85,7 @@ def test_each_regression_raises_its_alert_and_no_other(stack):
     sum_all(stack)
     assert alerts(stack) == expected
     text = stack.draftmill("report", "--alerts", check=False).stdout
-    assert "Run       draftmill profile test blind --live" in text
+    assert "Run       draftmill profile test blind\n" in text
 
 
 def test_a_good_yesterday_does_not_hide_a_small_bad_day(stack):

@@ -34,7 +34,9 @@ def test_the_latest_release_in_the_changelog_is_recorded():
 
 @EACH_RELEASE
 def test_nothing_was_removed_from_the_interface(release):
-    assert not set((release / "interface.txt").read_text().splitlines()) - set(released.interface())
+    missing = set((release / "interface.txt").read_text().splitlines()) - set(released.interface())
+    # No command reads expected.yaml since 0.1.0, and a profile that still has one remains valid.
+    assert not {line for line in missing if not line.startswith("samples ")}
 
 
 @EACH_RELEASE

@@ -205,17 +205,3 @@ def test_refusals_name_row_column_and_reason(stack, tmp_path, column, value, rea
     done = stack.draftmill("try", "--profile", "customer-letter", str(path), check=False)
     assert done.returncode == 65 and len(stack.model.ledger()) == n_responses
     assert re.search(rf"rows\.csv:2: \w+: variables\.{column}: .*({reason})", done.stderr), done.stderr
-
-
-def test_an_edit_may_correct_the_spelling_beside_a_figure(stack):
-    issue = {"category": "spelling", "snippet": "3-5 buisness days", "suggestion": "business", "severity": 4}
-    responses = [("critic", {"issues": [issue], "score": 60, "verdict": "fail"}),
-                 ("refiner", {"edits": [{"span": 1, "text": "3-5 business days"}]}),
-                 ("critic", {"issues": [], "score": 95, "verdict": "pass"})]
-    (stack.profiles / "proofread/jobs.jsonl").write_text(
-        json.dumps({"id": "typo", "draft": "Your parcel arrives in 3-5 buisness days."}))
-    (stack.profiles / "proofread/expected.yaml").write_text(json.dumps([{
-        "id": "typo", "outcome": "passed", "stop_reason": "no_issues",
-        "text": "Your parcel arrives in 3-5 business days.",
-        "responses": [{role: json.dumps(response)} for role, response in responses]}]))
-    assert "1 of 1 as expected" in stack.draftmill("profile", "test", "proofread").stdout

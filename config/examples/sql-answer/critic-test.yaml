@@ -1,5 +1,5 @@
 # Clean texts that must pass, each with seeded defects that the critic must catch.
-# `draftmill profile test PROFILE --live` sends them to the real critic.
+# `draftmill profile test PROFILE` sends them to the real critic.
 
 - job: >-
     {"task": "How many customers are there in Japan (country JP)?", "language": "en", "variables": {"dialect": "SQLite"}}

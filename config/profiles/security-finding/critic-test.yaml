@@ -1,5 +1,5 @@
 # Clean texts that must pass, each with seeded defects that the critic must catch.
-# `draftmill profile test PROFILE --live` sends them to the real critic.
+# `draftmill profile test PROFILE` sends them to the real critic.
 
 - job: >-
     {"language": "en",

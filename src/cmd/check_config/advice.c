@@ -5,47 +5,49 @@
 
 #include "base/os/file.h"
 #include "base/suggest.h"
-#include "config/sample.h"
+#include "config/job_line.h"
 #include "job/output.h"
 #include "job/stakes.h"
 #include "job/variables.h"
 
 /* Whether any sample job has the wanted variable. @near collects the most similar name. */
-static bool samples_have_variable(struct arena *a, const struct profile *profile,
-				  const struct sample *sample, int n, struct suggest *near)
+static bool samples_have_variable(struct arena *a, const struct profiles *profiles,
+				  const struct profile *profile, struct str lines,
+				  struct suggest *near)
 {
-	struct job job;
+	const struct job_defaults defaults = {.profile = profile->name};
+	struct job_line line;
 	struct err err;
 
-	for (int i = 0; i < n; i++) {
-		if (job_read(a, &(struct record){.value = sample[i].job}, &job, &err) !=
-			    DEAD_NONE ||
-		    job_bind(a, &job, profile, &err) != DEAD_NONE)
+	for (struct str text; str_part(&lines, "\n", &text);) {
+		if (job_line_read(a, profiles, &defaults, text, &line, &err) != DEAD_NONE)
 			continue;
-		for (int k = 0; k < job.n_variable; k++) {
-			if (variable_is_named(job.variable[k].typed.name, near->wanted))
+		for (int k = 0; k < line.job.n_variable; k++) {
+			if (variable_is_named(line.job.variable[k].typed.name, near->wanted))
 				return true;
-			suggest_offer(near, job.variable[k].typed.name);
+			suggest_offer(near, line.job.variable[k].typed.name);
 		}
 	}
 	return false;
 }
 
-/* Warns about stakes rules whose variable is in no sample job. Requires valid samples. If the
- * profile declares its variables, a misspelled name is already an error. */
+/* Warns about stakes rules whose variable is in no sample job. If the profile
+ * declares its variables, a misspelled name is already an error. */
 static void note_variables(const struct profiles *profiles, const struct profile *profile,
 			   struct diagnostics *notes)
 {
-	struct diagnostics unread = {.report = NULL};
 	struct arena *a = arena_new();
-	const struct sample *sample;
-	int n;
+	const char *directory =
+		settings_profile_path(a, profiles_settings(profiles), profile->name);
+	struct str lines;
+	struct err err;
 
 	if (profile->n_stakes_rule && !profile->n_variable &&
-	    samples_read(a, profiles, profile, &sample, &n, &unread)) {
+	    file_read(a, file_path(a, directory, SAMPLE_JOBS), &lines, &err) == ST_OK) {
 		for (int i = 0; i < profile->n_stakes_rule; i++) {
 			struct suggest near = {.wanted = profile->stakes_rule[i].variable};
-			if (near.wanted.p && !samples_have_variable(a, profile, sample, n, &near))
+			if (near.wanted.p &&
+			    !samples_have_variable(a, profiles, profile, lines, &near))
 				diagnostics_add(
 					notes, NULL,
 					"profile %.*s: stakes_rules[%d].variable: no sample job "

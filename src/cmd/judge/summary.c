@@ -70,7 +70,7 @@ static void put_passed(struct terminal *term, const struct json *passed)
 		terminal_printf(
 			term,
 			"  Warning: that is 10%% or more. Read them with `draftmill show ID`,\n"
-			"  then test the critic with `draftmill profile test PROFILE --live`.\n");
+			"  then test the critic with `draftmill profile test PROFILE`.\n");
 	terminal_printf(term, "\n");
 }
 

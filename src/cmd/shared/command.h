@@ -21,7 +21,7 @@
 #define EXIT_STATUSES(X) \
 	X(DONE, 0, "Success.") \
 	X(NO, 1, "Negative result: a job did not pass (`try`), a hard check failed " \
-	  "(`check text`), a sample or the critic failed (`profile test`), an alert is firing " \
+	  "(`check text`), the critic missed a defect (`profile test`), an alert is firing " \
 	  "(`report --alerts`), 10% or more of the outputs have real issues (`judge --passed`), " \
 	  "a spot check missed its target (`batch spot-check`), an address remains (`erase`), " \
 	  "the audit trail fails verification (`verify`, `show`, `export`), or access to a " \

@@ -1,6 +1,6 @@
 /*
  * cmd/shared/grader.h - has one model grade existing drafts, outside the loop. Used by `judge` and
- * `profile test --live`. Prompts and responses use the loop's formats.
+ * `profile test`. Prompts and responses use the loop's formats.
  */
 #ifndef CMD_SHARED_GRADER_H
 #define CMD_SHARED_GRADER_H

@@ -7,7 +7,7 @@
 #include "base/os/file.h"
 #include "base/os/gzip.h"
 #include "base/text.h"
-#include "config/sample.h"
+#include "config/job_line.h"
 #include "job/content.h"
 #include "job/variables.h"
 #include "ui/commands.h"

@@ -1,5 +1,5 @@
 # The expected outcome of each job in jobs.jsonl, given these responses in this order.
-# `draftmill profile test payment-reminder` runs them.
+# tests/unit/test_samples.c plays them.
 
 # The model copies the formatted amount and date.
 - id: en-overdue

@@ -1,5 +1,5 @@
 # How each job of jobs.jsonl must end if the models give these responses, in this order.
-# `draftmill profile test proofread` plays them. No generator is asked.
+# tests/unit/test_samples.c plays them. No generator is asked.
 
 # A sound text costs one call and stays as it is.
 - id: en-sound
@@ -64,3 +64,13 @@
   responses:
     - refiner: 佐藤様、商品を発送いたしました。遅くなり、申し訳ございません。
     - critic: '{"issues": [], "score": 91, "verdict": "pass"}'
+
+# An edit may correct the spelling beside a figure.
+- id: en-spelling
+  outcome: passed
+  stop_reason: no_issues
+  text: Your parcel arrives in 3-5 business days.
+  responses:
+    - critic: '{"issues": [{"category": "spelling", "snippet": "3-5 buisness days", "suggestion": "business", "severity": 4}], "score": 60, "verdict": "fail"}'
+    - refiner: '{"edits": [{"span": 1, "text": "3-5 business days"}]}'
+    - critic: '{"issues": [], "score": 95, "verdict": "pass"}'
