@@ -162,8 +162,8 @@ groups:
         annotations:
           summary: "the cost per job is up more than 20% from last week"
           runbook: >-
-            Jobs have become more expensive. Run `draftmill report --full --batch NAME`. Compare
-            "Model calls" with an older batch. Revert the prompt or model change for the role whose
+            Jobs have become more expensive. Run `draftmill report --json --batch NAME`. Compare
+            "calls" with an older batch. Revert the prompt or model change for the role whose
             cost rose.
 
       - alert: DraftmillCriticInputIncreased
@@ -176,7 +176,7 @@ groups:
         annotations:
           summary: "input tokens per critique are up 50% from last week"
           runbook: >-
-            The critic's input has grown. Run `draftmill report --full`. Shorten the critic's
+            The critic's input has grown. Run `draftmill report --json`. Shorten the critic's
             prompt, its examples, or the sources of the jobs.
 
       - alert: DraftmillSeverityUniform

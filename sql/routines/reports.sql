@@ -139,7 +139,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 	order by kind desc
 $$;
 
--- All of the above from one snapshot, newest week first, for src/cmd/report/panels.c.
+-- All of the above from one snapshot, newest week first, for `draftmill report`.
 create or replace function report_panels(of_batch text, of_profile text, review_price_usd numeric)
 returns json
 language plpgsql stable set search_path = draftmill set jit = off set work_mem = '32MB'

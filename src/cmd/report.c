@@ -8,18 +8,7 @@
 
 #include "cmd/eval/comparison.h"
 
-#include <stdio.h>
-
 enum { RETIREMENTS_BYTES_MAX = 1 << 20 };
-
-enum status report_load(struct pg *pg, const char *batch, int64_t review_cost_micro_usd,
-			struct json **out, struct err *err)
-{
-	char price[24];
-
-	snprintf(price, sizeof(price), "%lld", (long long)review_cost_micro_usd);
-	return query_json(pg, SQL(report_metrics), (const char *[]){batch, price}, 2, out, err);
-}
 
 /* ---- alerts ---- */
 
@@ -82,18 +71,17 @@ static int report_alerts(struct invocation *cmd)
 
 static int report_metrics(struct invocation *cmd, const char *batch)
 {
-	struct json *report;
-	struct err err;
+	const char *price =
+		arena_printf(cmd->a, "%lld", (long long)cmd->settings.review_cost_micro_usd).p;
 
 	warn_if_slow(cmd->pg);
-	if (report_load(cmd->pg, batch, cmd->settings.review_cost_micro_usd, &report, &err) !=
-	    ST_OK)
-		return command_fail(cmd, EXIT_UNAVAILABLE, err.text);
-	command_keep(cmd, report);
+	const struct json *report = command_query(cmd, SQL(report_metrics), batch, price);
+
+	if (!report)
+		return cmd->failure;
 	if (batch && member_int(report, "n_jobs") == 0)
 		return command_fail(cmd, EXIT_DATA, "--batch: no jobs found in this batch");
-	return command_print(cmd, report,
-			     command_value(cmd, "full") ? report_full_text : report_text);
+	return command_print(cmd, report, report_text);
 }
 
 static int run(struct invocation *cmd)
@@ -119,16 +107,16 @@ static int run(struct invocation *cmd)
 
 static const struct option options[] = {
 	{"batch", "BATCH", "report only on this batch or evaluation"},
-	{"full", NULL, "add detailed tables and weekly trends"},
 	{"alerts", NULL, "print only drift alerts; exit with 1 if any fires"},
-	{"json", NULL, "print the result as JSON"},
+	{"json", NULL, "print all metrics as JSON"},
 	{.name = NULL},
 };
 
 const struct command report_command = {
 	.name = "report",
-	.usage = "[--batch BATCH | --alerts] [--full] [--json]",
+	.usage = "[--batch BATCH | --alerts] [--json]",
 	.summary = "Show outcomes, cost and quality metrics",
 	.option = options,
 	.run = run,
+	.notes = "The dashboard of `draftmill ui` shows the weekly trends.",
 };

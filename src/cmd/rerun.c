@@ -245,7 +245,7 @@ static int run(struct invocation *cmd)
 		return command_fail(
 			cmd, EXIT_USAGE,
 			"--reason: expected the stop reason of a review, such as "
-			"max_iterations; `draftmill report --full` lists those of a batch");
+			"max_iterations; `draftmill report --json` lists those of a batch");
 	if (!command_profiles(cmd, NULL) || !command_connect(cmd) || !await_intake(&rerun))
 		return cmd->failure;
 

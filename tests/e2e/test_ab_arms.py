@@ -86,7 +86,7 @@ def test_arms_are_reported_side_by_side(stack):
     assert sum(a["n_failed_before"] for a in (plain, strict)) == stack.sql(
         "SELECT count(*) FROM draftmill.draft JOIN draftmill.job USING (job_no) "
         "WHERE batch = 'ab' AND draft_no = 0 AND n_failed > 0")[0][0]
-    text = stack.draftmill("report", "--full", "--batch", "ab").stdout
+    text = stack.draftmill("report", "--batch", "ab").stdout
     assert "A/B arm" in text and f"customer-letter strict {strict['version'][:6]}" in text
     assert f", arm {arm_of('mail-0')}" in stack.draftmill("show", "mail-0").stdout
     for role in ("draftmill_reader", "draftmill_worker"):
@@ -103,7 +103,6 @@ def test_critic_input_is_compared_with_its_baseline(stack):
         first = read[:20]
         assert row["n_calls"] == len(read) and abs(row["baseline"] - sum(first) / len(first)) <= 0.5
         assert abs(row["growth_permille"] - 1000 * row["last_day_mean"] / row["baseline"]) <= 0.5
-    assert "Critic input tokens" in stack.draftmill("report", "--full").stdout
     assert stack.sql("SELECT count(*) FROM draftmill.critic_input(null)", role="draftmill_reader") == [(2,)]
     stack.sql("SELECT draftmill.record_baselines()", role="draftmill_worker")
     assert stack.sql("SELECT count(*) FROM draftmill.critic_input_baseline")[0][0] == sum(row["n_calls"] >= 20 for row in rows)

@@ -509,7 +509,7 @@ def test_show_of_an_ambiguous_id(run, stack, shown):
 
 
 def test_output_contains_no_terminal_control_sequences(run, shown):
-    for words in (["show", "r-evil[31m"], ["show", "--full", "r-evil[31m"], ["report", "--full"]):
+    for words in (["show", "r-evil[31m"], ["show", "--full", "r-evil[31m"], ["report"]):
         told = run(*words).stdout
         assert not re.search(r"[\x00-\x08\x0b-\x1f\x7f\u202e]", told)
 
@@ -527,9 +527,6 @@ def test_report_agrees_with_the_audit_trail(run, stack, shown):
     assert (round(told["spent"]["cost_usd"] * 1e6), told["spent"]["input_tokens"]) == (cost, tokens)
     assert {row["role"] for row in told["calls"]} == {"generator", "critic", "refiner"}
     assert told["elapsed"]["p50_ms"] >= 0 and told["own"]["p95_ms"] >= told["own"]["p50_ms"] >= 0
-    text = run("report", "--full", "--batch", "shown").stdout
-    for word in ("max_iterations", "critique_invalid", "generator", "critic", "refiner", "p95", "$0.0", "before", "after"):
-        assert word in text
     for form in ([], ["--json"]):
         unknown = run("report", "--batch", "none of that name", *form, status=65)
         assert "no jobs found in this batch" in unknown.stderr and not unknown.stdout

@@ -70,7 +70,6 @@ def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
     n, = stack.sql("SELECT count(invalid_citation) FROM draftmill.issue")
     report = json.loads(stack.draftmill("report", "--json", *reader).stdout)
     assert report["critiques"]["n_invalid_citations"] == n[0] > 0
-    assert "Issues that cite an unknown source" in stack.draftmill("report", "--full", *reader).stdout
     (payload,), = stack.sql("SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING (job_no) "
                             "WHERE id = 'citing-style-guide' AND kind = 'opened'")
     with open(f"{ROOT}/config/schema/review-opened.schema.json") as schema:

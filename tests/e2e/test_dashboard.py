@@ -6,7 +6,6 @@ import datetime
 import json
 import math
 import pathlib
-import re
 
 import pytest
 import verify
@@ -30,21 +29,8 @@ def rows(stack, query, *parameters):
     return [row for row, in found]
 
 
-def dollars(amount):
-    """Formats an amount under $0.10, which is shown with two significant digits."""
-    micro_usd = int(amount * 1e6 + 0.5)
-    step = 10 ** (len(str(micro_usd)) - 2)
-    return f"${(micro_usd + step // 2) // step * step / 1e6:g}"
-
-
 def report(stack, *words):
     return json.loads(stack.draftmill("report", "--json", *words).stdout)
-
-
-def sentences(stack, batch):
-    """The panels of the report, without line breaks."""
-    text = stack.draftmill("report", "--full", "--batch", batch).stdout
-    return " ".join(text[text.index("Outcomes by stop reason"):].split())
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -99,35 +85,6 @@ def test_the_views_agree_with_the_tables(stack, batch, profile):
             values = sorted(stages[row["stage"]])
             exact = values[math.ceil(95 * len(values) / 100) - 1]
             assert exact <= row["p95_ms"] <= 1.02 * exact and row["p95_ms"] in values
-
-
-def cells_of_views(stack):
-    """The five tables as people must see them, without the names of rows and columns."""
-    ends, checks, wins, times, cost = (
-        rows(stack, f"select * from draftmill.v_panel_{name} order by week") for name in PANELS)
-    share = {(row["week"], row["stop_reason"]): row["percent"] for row in ends}
-    p95 = {(row["week"], row["stage"]): row["p95_ms"] / 1000 for row in times}
-    _, before, now = weeks = list(map(str, mondays()))
-    reasons = sorted({reason for _, reason in share}, key=lambda name: (-share[now, name], name))
-
-    def percents(*values):
-        return [f"{value:.{int(0 < value < 1)}f}%" for value in values]
-
-    return [
-        [percents(share[now, reason], share[before, reason]) for reason in reasons],
-        [[*percents(r["after_percent"], r["before_percent"]), str(r["n_outputs"])] for r in checks],
-        [[*percents(r["win_percent"], r["low_percent"], r["high_percent"]),
-          str(r["n_win"]), str(r["n_tie"]), str(r["n_loss"])] for r in wins],
-        [[f"{p95[week, stage]:.{2 if p95[week, stage] < 10 else 1}f} s"
-          for stage in ("job", "generator", "critic", "refiner")] for week in weeks],
-        [[dollars(r["job_usd"]), dollars(r["one_shot_usd"]), str(r["n_jobs"])] for r in cost]]
-
-
-def test_the_report_shows_the_views_cell_by_cell(stack):
-    blocks = stack.draftmill("report", "--full").stdout.split("\n\n")[-5:]
-    tables = [block.splitlines()[2:-1] for block in blocks]
-    assert [[re.split("  +", line.strip())[1:] for line in table]
-            for table in tables] == cells_of_views(stack)
 
 
 @runs("sql/README.md", "The five panels")
@@ -188,9 +145,10 @@ def test_only_significant_changes_are_reported(stack):
         judge(stack, plant(stack, 600, days_ago=7, batch=batch), 40, 5, 10)
         judge(stack, plant(stack, n, batch=batch, **changes), *pairs)
     sum_all(stack)
-    assert sentences(stack, "quiet").count("No significant change from the week before") == 5
-    assert sentences(stack, "worse").count("A significant change from the week before") == 5
-    assert sentences(stack, "few").count("Too few jobs to compare with the week before") == 5
+    for batch, changed in (("quiet", False), ("worse", True), ("few", None)):
+        for panel in PANELS:
+            latest = rows(stack, f"select * from draftmill.panel_{panel}(%s) where week = %s", batch, mondays()[-1])
+            assert {row["changed"] for row in latest if row.get("stage", "job") == "job"} == {changed}, (batch, panel)
 
 
 def test_the_two_proportion_test_matches_newcombes_examples(stack):
@@ -200,12 +158,9 @@ def test_the_two_proportion_test_matches_newcombes_examples(stack):
         assert stack.sql("select draftmill.proportions_differ(%s, %s, %s, %s)", counts) == [(differ,)]
 
 
-def test_a_past_batch_does_not_say_this_week(stack):
+def test_a_past_batch_is_compared_over_the_chosen_period(stack):
     for days_ago in (70, 35):
         plant(stack, 100, days_ago, batch="past")
-    told = sentences(stack, "past")
-    assert "this week" not in told and "the week before" not in told
-    assert "from the week of" in told and "Is the final draft better" not in told
     for since, n_jobs in ((None, 200), (today() - datetime.timedelta(35), 100)):
         assert [mode["n_released"] + mode["n_reviews"]
                 for mode in comparison(stack, "past", since)] == [n_jobs] * 2
@@ -261,8 +216,8 @@ def test_old_jobs_are_rolled_up_before_their_month_can_be_dropped(stack):
 def test_a_calm_profile_does_not_hide_the_edits_of_another(stack):
     plant(stack, 20, batch="screens", profile="restless", failed=1)
     plant(stack, 200, batch="screens", profile="calm", mode="oneshot")
-    text = " ".join(stack.draftmill("report", "--full", "--batch", "screens").stdout.split())
-    assert "calm 0.0% restless 13.3% Over 10%: do not show early drafts of restless." in text
+    edits = report(stack, "--batch", "screens")["early_drafts"]
+    assert {row["profile"]: row["changed_permille"] for row in edits} == {"calm": 0, "restless": 133}
 
 
 def test_the_report_covers_reviewers_the_judge_and_edits(stack):
@@ -275,12 +230,12 @@ def test_the_report_covers_reviewers_the_judge_and_edits(stack):
         stack.sql("insert into draftmill.score (job_no, score_id, reviewer, score) "
                   "values (%s, gen_random_uuid(), 'ana', %s)", [first + i, score])
     judge(stack, first, wins=12, ties=5, losses=8)
-    text = " ".join(stack.draftmill("report", "--full", "--batch", "people").stdout.split())
-    for line in ("40 jobs Released 27 Needs review 10 Rejected 2 Withdrawn 1",
-                 "closed undecided: expired 1", "decided: edit 3",
-                 "Scores 4 Mean score (1 to 5) 3.50 Scored below 3 25.0%", "emails 13.3% Over 10%",
-                 "loop 12 5 8 60.0% 38.7-78.1% 96"):
-        assert line in text
+    told = report(stack, "--batch", "people")
+    assert [told[f"n_{key}"] for key in ("jobs", "released", "needs_review", "rejected", "withdrawn")] == [40, 27, 10, 2, 1]
+    assert {row["reason"]: row["n"] for row in told["reviews"]} == {"approve": 4, "edit": 3, "reject": 2, "expired": 1}
+    assert told["sample"] == {"n_scores": 4, "mean_hundredths": 350, "under_3_permille": 250}
+    assert [row["changed_permille"] for row in told["early_drafts"]] == [133]
+    assert told["judge"] == [{"kind": "loop", "n_win": 12, "n_tie": 5, "n_loss": 8, "rate": 600, "low": 387, "high": 781, "n_more": 96}]
 
 
 def test_the_list_of_batches_agrees_with_the_tables(stack):

@@ -73,7 +73,7 @@ def effects(stack):
     seen = {table: sorted(stack.sql(f"SELECT job_no FROM draftmill.{table}" if table != "batch_sample" else
                                     "SELECT batch FROM draftmill.batch_sample")) for table in tables}
     seen.update({topic: len(stack.consume(topic)) for topic in TOPICS})
-    for words in (("report", "--full", "--json"), ("report", "--alerts", "--json"), ("export",), ("export", "--missing"),
+    for words in (("report", "--json"), ("report", "--alerts", "--json"), ("export",), ("export", "--missing"),
                   ("show", "--json", "j0")):
         seen[words] = command(stack, *words).stdout
     seen["jan"] = stack.sql("SELECT * FROM draftmill.v_batch WHERE batch = 'jan'")

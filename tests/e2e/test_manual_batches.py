@@ -5,7 +5,7 @@ import pytest
 from jobs import wait_ended
 from manuals import runs
 from patience import avoid_midnight
-from reviews import wait_settled
+from reviews import pass_spot_check, wait_settled
 from stack import replace_in, wait_until
 
 MANUAL = "config/batches.md"
@@ -78,13 +78,17 @@ def test_hold_and_release(page, stack, shell):
     write_emails(shell, "jan-1", "jan-2")
     page.run(shell, "submit")
     assert exported(shell("draftmill export --batch jan")) == set()
-    page.run(shell, "release", input="5\n5\n")
+    page.run(shell, "spot-check")
+    pass_spot_check(stack, "jan")
+    page.run(shell, "release")
     assert exported(shell("draftmill export --batch jan")) == {"jan-1", "jan-2"}
 
 
 @runs(MANUAL, "Spot checks")
 def test_spot_checks(page, stack, shell):
-    page.run(shell, input="5\n5\n")
+    page.run(shell, "spot-check")
+    pass_spot_check(stack, "may")
+    page.run(shell)
     assert stack.sql("SELECT DISTINCT state, n_checked FROM draftmill.v_spot_check WHERE batch = 'may'") == [("met", 2)]
 
 

@@ -6,6 +6,7 @@ import re
 from batch_sim import KEY, BatchSim
 from jobs import ends, job, send, wait_ended
 from manuals import blocks, runs
+from reviews import pass_spot_check
 
 N_ROWS = 8
 # Calls are old enough for a provider batch as soon as they are stored.
@@ -40,7 +41,9 @@ def test_running_in_production(page, stack, shell):
                           OPENAI_API_KEY=KEY, TEST_SPEEDUP="100")
 
         shell.log_in("draftmill_operator")
-        page.run(shell, "batch release", input="5\n" * N_ROWS)
+        page.run(shell, "spot-check")
+        pass_spot_check(stack, "may")
+        page.run(shell, "batch release")
         page.run(shell, "export")
         passed = {id for id, (outcome, _) in ends(stack).items() if outcome == "passed"}
         assert {row["id"] for row in csv.DictReader(io.StringIO(shell.read("may.csv")))} == passed != set()

@@ -150,9 +150,9 @@ def test_quality_counters_agree_with_the_audit_trail_and_the_report(stack, port)
     assert without_zeros(told["issues_total"]) == {(str(severity),): n for severity, n in stack.sql(
         "SELECT severity, count(*) FROM draftmill.issue GROUP BY 1")}
     assert without_zeros(told["model_retirement_seconds"]) == {("drafting",): 4070908800}
-    from_the_trail = stack.draftmill("report", "--full").stdout
+    from_the_trail = stack.draftmill("report", "--json").stdout
     stack.sql("CALL draftmill.drain_rollup_queue()")
-    assert stack.draftmill("report", "--full").stdout == from_the_trail
+    assert stack.draftmill("report", "--json").stdout == from_the_trail
 
 
 def test_all_is_idle_afterwards(stack, port):

@@ -5,8 +5,6 @@ import contextlib
 import json
 import math
 import os
-import pty
-import subprocess
 import uuid
 from fractions import Fraction
 
@@ -15,7 +13,7 @@ import psycopg2
 import pytest
 import reviews
 from jobs import QUICK_GROUP, QUICK_MODEL, job, send, wait_ended
-from stack import DRAFTMILL, ROOT, Stack, own_config, replace_in, wait_until
+from stack import Stack, own_config, replace_in, wait_until
 
 OPERATOR, REVIEWER = "draftmill_operator", "draftmill_reviewer"
 
@@ -74,9 +72,9 @@ def refused(words):
     return pytest.raises(psycopg2.Error, match=words)
 
 
-def command(stack, *words, input=""):
+def command(stack, *words):
     return stack.draftmill("batch", "spot-check", *words, "--database.conninfo",
-                           stack.conninfo_of(OPERATOR), input=input, check=False)
+                           stack.conninfo_of(OPERATOR), check=False)
 
 
 # ---- statistics ----
@@ -261,43 +259,24 @@ def test_concurrent_draws_and_scores(stack):
 
 # ---- the command ----
 
-def test_the_command_continues_where_it_stopped(stack):
-    plant(stack, "piped", 200)
-    done = command(stack, "piped", input="5\n4  Fine, really \nq\n5\n")
-    assert done.returncode == 0 and "2 of 59 checked, 0 defects." in done.stdout
-    assert "If the remaining 57 have no defects, the batch is under 5% defects" in done.stdout
-    for bad in ("\n", "0\n", "45\n", "s\n"):
-        done = command(stack, "piped", input=bad + "5\n")
-        assert done.returncode == 65 and "stdin:1: invalid score" in done.stderr
-    result = json.loads(command(stack, "piped", "--json", input="5\n").stdout)
-    assert [(one["score"], one["note"]) for one in result["sample"][:3]] == [
-        (5, None), (4, "Fine, really"), (None, None)]
-    done = command(stack, "piped", input="3\n" * 57)
-    assert "Spot check 3 of 59" in done.stdout and done.stdout.endswith(
-        "59 of 59 checked, 0 defects.\n"
-        "The defect rate is under 5%, at 95% confidence.\n"
-        "As many as 9 of the 200 outputs could be defective.\n\n"
-        "The target is met. To release the batch:\n"
-        "  draftmill batch release 'piped'\n"
-        "Check 90 more to test for under 2%:\n"
-        "  draftmill batch spot-check 'piped' --target 2\n")
-    done = command(stack, "piped", "--target", "2", input="1 Rude\n" + "3\n" * 89)
-    assert done.returncode == 1 and "under 3.2%" in done.stdout and "--override" in done.stdout
-    assert "(Rude)" in done.stdout and "more to test" not in done.stdout
-    assert [command(stack, "piped", "--target", t).returncode for t in ("1", "0", "2.55", "x")] == [
+def test_the_command_draws_the_sample_and_reports_its_scores(stack):
+    def result(*words, exit_status=0):
+        assert command(stack, "drawn", *words).returncode == exit_status
+        return json.loads(command(stack, "drawn", "--json", *words).stdout)
+
+    plant(stack, "drawn", 200)
+    assert [int(one["job_no"]) for one in result()["sample"]] == sample(stack, "drawn", "unscored")
+    score(stack, sample(stack, "drawn")[0], 5)
+    assert [result()[key] for key in ("state", "n_checked", "n_remaining")] == ["scoring", 1, 58]
+    score_rest(stack, "drawn")
+    met = result()
+    assert (met["state"], met["max_defective"], met["stricter"]["n_more"]) == ("met", 9, 90)
+    assert result("--target", "2")["n_planned"] == 149
+    score_rest(stack, "drawn", defects=1)
+    missed = result(exit_status=1)
+    assert (missed["state"], missed["bound_percent"], missed["stricter"]) == ("missed", 3.2, None)
+    assert [command(stack, "drawn", "--target", t).returncode for t in ("1", "0", "2.55", "x")] == [
         65, 64, 64, 64]
-
-
-def test_a_terminal_is_asked_again(stack):
-    plant(stack, "typed", 1)
-    keyboard, terminal = pty.openpty()
-    os.write(keyboard, b"\n4\n")
-    done = subprocess.run([DRAFTMILL, "batch", "spot-check", "typed", "--database.conninfo",
-                           stack.conninfo_of(OPERATOR)], cwd=ROOT, env=stack.environment(),
-                          stdin=terminal, capture_output=True, text=True, check=True)
-    os.close(keyboard)
-    os.close(terminal)
-    assert done.stdout.count("Would you send this?") == 2 and "the count is exact" in done.stdout
 
 
 # ---- with a worker ----
@@ -330,8 +309,8 @@ def test_a_defect_goes_to_review_if_held_and_is_withdrawn_if_released(live):
 
     shown = json.loads(command(live, "held", "--json").stdout)["sample"]
     assert {one["id"] for one in shown} == {"held-0", "held-1", "approved"}
-    done = command(live, "held", input="2 Wrong amount\n4\n4\n")
-    assert done.returncode == 1 and "taken to review" in done.stdout
+    score_rest(live, "held", defects=1)
+    assert command(live, "held").returncode == 1
     defect = shown[0]["id"]
     review = wait_until(lambda: reviews.review_of(live, defect))
     release(live, "held", override=True)
@@ -340,9 +319,10 @@ def test_a_defect_goes_to_review_if_held_and_is_withdrawn_if_released(live):
     reviews.decide(live, review, "approve")
     wait_until(lambda: defect in published("delivery_key"))
 
-    done = command(live, "out", input="1\n")
-    assert "may have been sent" in done.stdout
-    assert published("fields")["out"]["subject"] in done.stdout
+    start(live, "out")
+    score_rest(live, "out", defects=1)
+    (output,) = json.loads(command(live, "out", "--json").stdout)["sample"]
+    assert output["was_released"] and output["fields"] == published("fields")["out"]
     assert wait_until(lambda: published("withdrawn_key")) == {
         "out": published("delivery_key")["out"]}
     assert not live.draftmill("export", "--batch", "out", "--json").stdout
@@ -353,7 +333,8 @@ def test_a_defect_goes_to_review_if_held_and_is_withdrawn_if_released(live):
 def test_a_rerun_allows_a_new_check(live):
     send(live, *(job(f"redo-{i}", batch="redo", hold=True) for i in range(3)))
     wait_until(lambda: len(live.sql("SELECT FROM draftmill.v_held_output WHERE batch = 'redo'")) == 3)
-    assert command(live, "redo", input="2\n4\n4\n").returncode == 1
+    start(live, "redo")
+    score_rest(live, "redo", defects=1)
     first = sample(live, "redo")
     wait_until(lambda: live.sql("SELECT FROM draftmill.v_review WHERE batch = 'redo'"))
     replace_in(f"{os.path.dirname(live.config)}/profiles/customer-letter.yaml",
@@ -362,7 +343,8 @@ def test_a_rerun_allows_a_new_check(live):
     reviews.wait_settled(live)
     with refused("does not cover"):
         release(live, "redo")
-    assert command(live, "redo", input="4\n4\n4\n").returncode == 0
+    assert command(live, "redo").returncode == 0
+    score_rest(live, "redo")
     assert not set(first) & set(sample(live, "redo"))
     assert release(live, "redo") == ("met", 3, 0, 0, False)
     reviews.wait_settled(live)

@@ -383,11 +383,8 @@ def test_panels_and_alerts(stack):
     judge(stack, plant(stack, 400, price=1.4), wins=30, ties=9, losses=11)
     with WebUI(stack) as ui:
         dashboard = ui.person("ana").get("/dashboard").text
-    report = stack.draftmill("report", "--full").stdout
-    for card, panel in (("Stop reasons", "Outcomes by stop reason"), ("Check failure rate", "Failed checks"),
-                        ("Judge win rate", "Is the final draft better than the first?"),
-                        ("p95 latency", "p95 latency"), ("Cost per released output", "Cost per job")):
-        assert card in dashboard and panel in report
+    for card in ("Stop reasons", "Check failure rate", "Judge win rate", "p95 latency", "Cost per released output"):
+        assert card in dashboard
     assert "Quality alert emails: Jobs cost more" in dashboard
     alerts = json.loads(stack.draftmill("report", "--alerts", "--json", check=False).stdout)["alerts"]
     assert [alert["alert"] for alert in alerts if alert["profile"] == "emails"] == ["cost_up"]

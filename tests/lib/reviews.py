@@ -60,3 +60,9 @@ def wait_settled(stack):
     """Waits until no decision is pending, no review has to be closed, and all events are published."""
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.open_review WHERE state <> 'open'") and not n_left(stack),
                every_s=0.1, what="the end of the reviews")
+
+
+def pass_spot_check(stack, batch):
+    """Gives every output of the batch's sample a 5, as a reviewer would in the web UI."""
+    stack.sql("SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Ana', 5, NULL) FROM draftmill.v_spot_check_sample "
+              "WHERE batch = %s AND state = 'unscored'", [batch], role="draftmill_reviewer")

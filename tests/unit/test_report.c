@@ -1,7 +1,6 @@
 /*
  * tests/unit/test_report.c - the metrics that `draftmill report` loads and prints.
- * tests/data/report/NAME.json must print as NAME.txt, and with --full as NAME.full.txt.
- * GOLDEN=1 rewrites those files.
+ * tests/data/report/NAME.json must print as NAME.txt, which GOLDEN=1 rewrites.
  */
 #include "cmd/report/report.h"
 
@@ -31,17 +30,17 @@ static struct str file_of(struct arena *a, const char *name)
 	return text;
 }
 
-static void assert_golden(const char *name, const char *suffix, command_text_fn *put)
+static void assert_golden(const char *name)
 {
 	struct arena *a = arena_new();
 	struct terminal term = TERMINAL(false);
 	struct json *figures;
 	struct err err;
-	const char *path = arena_printf(a, "tests/data/report/%s%s", name, suffix).p;
+	const char *path = arena_printf(a, "tests/data/report/%s.txt", name).p;
 
 	assert_int_equal(json_read(file_of(a, arena_printf(a, "%s.json", name).p), &figures, &err),
 			 JSON_OK);
-	put(figures, &term);
+	report_text(figures, &term);
 	assert_golden_file(a, path, buf_view(&term.text));
 	buf_release(&term.text);
 	json_free(figures);
@@ -50,14 +49,12 @@ static void assert_golden(const char *name, const char *suffix, command_text_fn 
 
 static void the_report_matches_its_golden_files(void **state)
 {
-	assert_golden("batch", ".txt", report_text);
-	assert_golden("batch", ".full.txt", report_full_text);
+	assert_golden("batch");
 }
 
 static void an_empty_report_has_no_rates_or_means(void **state)
 {
-	assert_golden("empty", ".txt", report_text);
-	assert_golden("empty", ".full.txt", report_full_text);
+	assert_golden("empty");
 }
 
 /* Every line of the summary is present, the numbers are huge, and so is the batch name. */
@@ -93,7 +90,7 @@ static void the_summary_fits_one_screen(void **state)
 		for (const char *line = term.text.p; *line;
 		     line = strchr(line, '\n') + 1, n_lines++)
 			assert_in_range(strcspn(line, "\n"), 0, 80);
-		assert_in_range(n_lines, 15, 24);
+		assert_in_range(n_lines, 13, 24);
 		buf_release(&term.text);
 		json_free(report);
 	}
@@ -178,7 +175,8 @@ static struct json *load(const char *batch)
 	struct json *figures = NULL;
 	struct err err = {""};
 
-	if (report_load(pg, batch, 1500000, &figures, &err) != ST_OK)
+	if (query_json(pg, SQL(report_metrics), QUERY_PARAMS(batch, "1500000"), &figures, &err) !=
+	    ST_OK)
 		fail_msg("%s", err.text);
 	pg_free(pg);
 	return figures;

@@ -1,33 +1,26 @@
 /*
- * cmd/report/report.h - loads and prints the metrics of `draftmill report`.
+ * cmd/report/report.h - prints the metrics of `draftmill report`.
  */
 #ifndef CMD_REPORT_REPORT_H
 #define CMD_REPORT_REPORT_H
 
 #include "cmd/shared/command.h"
 
-/* Reports on all jobs if @batch is NULL. The caller frees *out with json_free(). */
-enum status report_load(struct pg *, const char *batch, int64_t review_cost_micro_usd,
-			struct json **out, struct err *err) MUST_CHECK;
-
-/* Prints the summary, which takes at most 24 lines of 80 columns, then the top issues and the
- * comparison with one-shot mode. */
+/* Prints the result of the query report_metrics: the summary, which takes at most 24 lines of 80
+ * columns, then the top issues, and the comparisons with one-shot mode and between A/B arms. */
 void report_text(const struct json *report, struct terminal *);
-/* Prints the same, every table that has data, and the weekly panels. */
-void report_full_text(const struct json *report, struct terminal *);
 
 /* ---- the parts of a report ---- */
 
-void report_overview(struct terminal *, struct arena *, const struct json *report,
-		     size_t n_issues_max);
-/* For these two, @dashboard is the result of the SQL function report_panels(). */
-void report_trends(struct terminal *, struct arena *, const struct json *dashboard);
-/* Compares the loop with one-shot mode, if any job has gone through the loop. */
+/* Prints nothing unless a job has gone through the loop. @dashboard is the result of the SQL
+ * function report_panels(). */
 void report_worth(struct terminal *, struct arena *, const struct json *dashboard);
+/* Prints nothing if the list is empty. */
+void report_arms(struct terminal *, struct arena *, const struct json *arms);
 
 /* ---- layout.c ---- */
 
-enum { SCREEN_COLUMNS = 80, GRID_COLUMNS = 7 };
+enum { SCREEN_COLUMNS = 80, GRID_COLUMNS = 5 };
 
 struct grid_row {
 	const char *cell[GRID_COLUMNS];

@@ -1,6 +1,5 @@
 /*
- * cmd/report/summary.c - what `report` prints without --full: the counts, the totals and
- * the top issues.
+ * cmd/report/summary.c - prints a report: the counts, the totals and the top issues.
  */
 #include "report.h"
 
@@ -92,14 +91,13 @@ static void put_example(struct terminal *term, struct arena *a, const struct jso
 				shown.n < text.n ? "..." : "", quote);
 }
 
-static void put_top_issues(struct terminal *term, struct arena *a, const struct json *issues,
-			   size_t n_max)
+static void put_top_issues(struct terminal *term, struct arena *a, const struct json *issues)
 {
 	if (!json_size(issues))
 		return;
 	terminal_fill(term, issues, "\n*Top issues* (in any draft)");
 	terminal_printf(term, "%36s  %14s\n", "Jobs", "Sent to review");
-	for (size_t i = 0; i < json_size(issues) && i < n_max; i++) {
+	for (size_t i = 0; i < json_size(issues) && i < TOP_ISSUES; i++) {
 		const struct json *issue = json_item(issues, i);
 
 		terminal_fill(term, issue,
@@ -108,22 +106,15 @@ static void put_top_issues(struct terminal *term, struct arena *a, const struct 
 	}
 }
 
-void report_overview(struct terminal *term, struct arena *a, const struct json *report,
-		     size_t n_issues_max)
-{
-	put_jobs(term, a, report);
-	put_review_reasons(term, a, json_get(report, "outcomes"));
-	put_totals(term, report);
-	put_top_issues(term, a, json_get(report, "top_issues"), n_issues_max);
-	report_worth(term, a, json_get(report, "panels"));
-}
-
 void report_text(const struct json *report, struct terminal *term)
 {
 	struct arena *a = arena_new();
 
-	report_overview(term, a, report, TOP_ISSUES);
-	if (json_size(json_get(report, "outcomes")))
-		terminal_printf(term, "\nAdd --full for details and weekly trends.\n");
+	put_jobs(term, a, report);
+	put_review_reasons(term, a, json_get(report, "outcomes"));
+	put_totals(term, report);
+	put_top_issues(term, a, json_get(report, "top_issues"));
+	report_worth(term, a, json_get(report, "panels"));
+	report_arms(term, a, json_get(report, "arms"));
 	arena_free(a);
 }
