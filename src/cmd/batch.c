@@ -164,8 +164,7 @@ struct change {
 	const char *batch, *state, *budget_micro_usd;
 };
 
-/* Parses the operands. Returns an error message, or NULL. */
-static const char *read_change(const struct invocation *cmd, struct change *change)
+static void read_change(struct invocation *cmd, struct change *change)
 {
 	static const char *const verbs[] = {"pause", "resume", "cancel", NULL};
 	static const char *const states[] = {"paused", "running", "canceled"};
@@ -176,51 +175,46 @@ static const char *read_change(const struct invocation *cmd, struct change *chan
 		change->state = states[verb];
 	} else if (strcmp(cmd->operand[0], "budget") == 0 && cmd->n_operand == 3) {
 		if (!usd_read(str_c(cmd->operand[2]), &micro_usd))
-			return "budget: expected US dollars, such as 120 or 0.50";
+			command_die(cmd, EXIT_USAGE,
+				    "budget: expected US dollars, such as 120 or 0.50");
 		change->budget_micro_usd = arena_printf(cmd->a, "%lld", (long long)micro_usd).p;
 	} else {
-		return cmd->command->operands;
+		command_die(cmd, EXIT_USAGE, "%s", cmd->command->operands);
 	}
 	change->batch = command_batch(cmd, cmd->operand[1]);
-	return *change->batch ? NULL : "the batch name is empty";
+	if (!*change->batch)
+		command_die(cmd, EXIT_USAGE, "the batch name is empty");
 }
 
-static bool apply_change(struct invocation *cmd, const struct change *change)
+static void apply_change(struct invocation *cmd, const struct change *change)
 {
 	const struct pg_rows *state =
 		command_rows(cmd, SQL(batch_change), change->batch, change->state,
 			     change->budget_micro_usd, command_user_name());
 
-	if (!state)
-		return false;
-	if (!str_is(pg_text(state, 0, 0), "canceled") || str_is(str_c(change->state), "canceled"))
-		return true;
-	command_fail(cmd, EXIT_DATA,
-		     "this batch is canceled permanently; submit its rows under another batch "
-		     "name (rows that already have an output are skipped)");
-	return false;
+	if (str_is(pg_text(state, 0, 0), "canceled") && !str_is(str_c(change->state), "canceled"))
+		command_die(
+			cmd, EXIT_DATA,
+			"this batch is canceled permanently; submit its rows under another batch "
+			"name (rows that already have an output are skipped)");
 }
 
 static int run(struct invocation *cmd)
 {
 	struct change change = {.batch = NULL};
-	const char *error = cmd->n_operand ? read_change(cmd, &change) : NULL;
 
-	if (error)
-		return command_fail(cmd, EXIT_USAGE, error);
-	if (change.batch && !apply_change(cmd, &change))
-		return cmd->failure;
-
+	if (cmd->n_operand) {
+		read_change(cmd, &change);
+		apply_change(cmd, &change);
+	}
 	const struct json *batches = command_query(cmd, SQL(batch_list), change.batch);
-	if (!batches)
-		return cmd->failure;
 
-	const int exit_status = command_print(cmd, batches, put_text);
+	command_print(cmd, batches, put_text);
 	if (change.batch && member_int(json_item(batches, 0), "n_jobs") == 0)
 		terminal_error(NULL, 0, change.batch,
 			       "this batch has no jobs yet, so check the name; the change applies "
 			       "to jobs that arrive later");
-	return exit_status;
+	return EXIT_DONE;
 }
 
 static const struct option options[] = {

@@ -11,57 +11,52 @@
 
 #define SPOT_CHECK_REFUSAL "55000" /* the SQLSTATE; see record_release() */
 
-/* Returns false, with the reason printed, if submitted jobs are missing. */
-static bool await_intake(struct invocation *cmd, const char *batch)
+/* Dies if submitted jobs are missing. */
+static void await_intake(struct invocation *cmd, const char *batch)
 {
 	static const char *const obstacles[] = {"no_worker", "interrupted", "dead_letter", NULL};
 	struct wait wait = {.batch = batch, .goal = UNTIL_STORED, .obstacles = obstacles};
-	struct err err;
-	const enum status status = wait_for_batch(&cmd->pg, &cmd->settings, &wait, &err);
 
+	wait_for_batch(cmd, &wait);
 	wait_explain(&wait);
-	json_free(wait.causes);
-	if (status != ST_OK)
-		command_fail(cmd, EXIT_UNAVAILABLE, err.text);
-	else if (wait.n_left)
-		command_fail(
+	if (wait.n_left)
+		command_die(
 			cmd, EXIT_TEMPORARY,
 			"nothing was released, because submitted jobs have not arrived; to release "
 			"the batch without them, add --as-is");
-	return status == ST_OK && !wait.n_left;
 }
 
-/* Sets *n_abandoned. A batch without a hold has nothing to release, but it can be incomplete. */
-static enum status release(struct invocation *cmd, const char *batch, int64_t *n_abandoned,
-			   struct err *err)
+static void release(struct invocation *cmd, const char *batch)
 {
 	const char *const param[] = {batch, command_user_name(),
 				     command_value(cmd, "override") ? "true" : "false"};
-	struct pg_rows *rows = NULL;
+	enum status status;
 
-	if (!command_value(cmd, "as-is"))
-		return pg_query(cmd->pg, SQL(batch_release), param, 3, NULL, err);
-	enum status status = pg_script(cmd->pg, SQL(begin), err);
-
-	if (status == ST_OK)
-		status = pg_query(cmd->pg, SQL(batch_release_abandon), param, 2, &rows, err);
-	if (status != ST_OK)
-		return status;
-	*n_abandoned = pg_int(rows, 0, 0);
-	if (pg_text(rows, 0, 1).p || *n_abandoned == 0)
-		status = pg_query(cmd->pg, SQL(batch_release), param, 3, NULL, err);
-	pg_rows_free(rows);
-	return status == ST_OK ? pg_script(cmd->pg, SQL(commit), err) : status;
+	while ((status = pg_query(command_connect(cmd), SQL(batch_release), param, 3, NULL,
+				  &cmd->err)) != ST_OK &&
+	       pg_failed_with(cmd->pg, PG_OBJECT_IN_USE) && !command_value(cmd, "as-is"))
+		await_intake(cmd, batch);
+	if (pg_failed_with(cmd->pg, SPOT_CHECK_REFUSAL))
+		command_die(cmd, EXIT_DATA,
+			    "%s; see `draftmill batch spot-check`, or add --override",
+			    cmd->err.text);
+	command_check(cmd, status);
 }
 
-static enum status await_outputs(struct invocation *cmd, const char *batch, struct err *err)
+/* Returns the number of submitted jobs that it has stopped waiting for. A batch without a hold has
+ * nothing to release, but it can be incomplete. */
+static int64_t release_as_is(struct invocation *cmd, const char *batch)
 {
-	static const char *const obstacles[] = {"no_worker", "paused", NULL};
-	struct wait wait = {.batch = batch, .goal = UNTIL_RELEASED, .obstacles = obstacles};
-	const enum status status = wait_for_batch(&cmd->pg, &cmd->settings, &wait, err);
+	enum { N_ABANDONED, HOLD };
 
-	json_free(wait.causes);
-	return status;
+	command_script(cmd, SQL(begin));
+	const struct pg_rows *rows =
+		command_rows(cmd, SQL(batch_release_abandon), batch, command_user_name());
+
+	if (pg_text(rows, 0, HOLD).p || pg_int(rows, 0, N_ABANDONED) == 0)
+		release(cmd, batch);
+	command_script(cmd, SQL(commit));
+	return pg_int(rows, 0, N_ABANDONED);
 }
 
 static void put_text(const struct json *result, struct terminal *term)
@@ -92,36 +87,26 @@ static void put_text(const struct json *result, struct terminal *term)
 
 static int run(struct invocation *cmd)
 {
+	static const char *const obstacles[] = {"no_worker", "paused", NULL};
 	const char *batch = command_batch(cmd, cmd->operand[0]);
-	int64_t n_abandoned = 0;
-	struct json *result;
-	struct err err;
-	enum status status;
+	struct wait wait = {.batch = batch, .goal = UNTIL_RELEASED, .obstacles = obstacles};
+	long long n_abandoned = 0;
 
-	if (command_refuses_evaluation(cmd, batch) || !command_connect(cmd))
-		return cmd->failure;
-	while ((status = release(cmd, batch, &n_abandoned, &err)) != ST_OK &&
-	       pg_failed_with(cmd->pg, PG_OBJECT_IN_USE))
-		if (!await_intake(cmd, batch))
-			return cmd->failure;
-	if (status != ST_OK) {
-		if (pg_failed_with(cmd->pg, SPOT_CHECK_REFUSAL))
-			(void)err_set(&err, ST_INVALID,
-				      "%s; see `draftmill batch spot-check`, or add --override",
-				      err.text);
-		return command_fail_query(cmd, &err);
-	}
-	if (await_outputs(cmd, batch, &err) != ST_OK ||
-	    query_json(cmd->pg, SQL(batch_release_result),
-		       QUERY_PARAMS(batch, arena_printf(cmd->a, "%lld", (long long)n_abandoned).p),
-		       &result, &err) != ST_OK) {
-		err_at(&err, "the batch is released, but its progress is unknown: ");
-		return command_fail(cmd, EXIT_UNAVAILABLE, err.text);
-	}
-	const bool is_paused = member_bool(result, "lost_commits") && member_int(result, "queued");
-	const int exit_status = command_print(cmd, command_keep(cmd, result), put_text);
+	command_refuse_evaluation(cmd, batch);
+	if (command_value(cmd, "as-is"))
+		n_abandoned = release_as_is(cmd, batch);
+	else
+		release(cmd, batch);
 
-	return is_paused ? EXIT_PAUSED : exit_status;
+	cmd->activity = ACTIVITY_READ;
+	cmd->consequence = "the batch is released, but its progress is unknown";
+	wait_for_batch(cmd, &wait);
+	const struct json *result = command_query(cmd, SQL(batch_release_result), batch,
+						  arena_printf(cmd->a, "%lld", n_abandoned).p);
+
+	command_print(cmd, result, put_text);
+	return member_bool(result, "lost_commits") && member_int(result, "queued") ? EXIT_PAUSED
+										   : EXIT_DONE;
 }
 
 static const struct option options[] = {

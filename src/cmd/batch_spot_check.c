@@ -100,15 +100,14 @@ static int run(struct invocation *cmd)
 
 	if (percent && !(str_to_scaled(str_c(percent), 10, &permille) && permille > 0 &&
 			 permille <= TARGET_PERMILLE_MAX))
-		return command_fail(cmd, EXIT_USAGE,
-				    "--target: expected a percentage from 0.1 to 50, such as 2");
+		command_die(cmd, EXIT_USAGE,
+			    "--target: expected a percentage from 0.1 to 50, such as 2");
 	/* This draws whatever the sample lacks. */
-	if (!command_rows(cmd, SQL(spot_check_start), batch, percent, command_user_name()))
-		return cmd->failure;
+	command_execute(cmd, SQL(spot_check_start), batch, percent, command_user_name());
 
 	const struct json *status = command_query(cmd, SQL(spot_check_status), batch);
-	if (!status || command_print(cmd, status, put_status) != EXIT_DONE)
-		return cmd->failure;
+
+	command_print(cmd, status, put_status);
 	return str_is(member_str(status, "state"), "missed") ? EXIT_NO : EXIT_DONE;
 }
 

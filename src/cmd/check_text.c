@@ -338,7 +338,8 @@ static int check_file(struct invocation *cmd, const struct checklist *list, cons
 		exit_status = passed ? EXIT_DONE : EXIT_NO;
 	} else {
 		err_at(&err, "%s: ", name);
-		exit_status = command_fail(cmd, EXIT_DATA, err.text);
+		command_error(cmd, err.text);
+		exit_status = EXIT_DATA;
 	}
 	arena_free(a);
 	buf_release(&text);
@@ -354,11 +355,11 @@ static int run(struct invocation *cmd)
 	struct err err;
 
 	if (!needs_profiles && !command_value(cmd, "checks"))
-		return command_fail(cmd, EXIT_USAGE, "expected --profile, --job or --checks");
-	if (needs_profiles && !command_profiles(cmd, command_value(cmd, "profile")))
-		return cmd->failure;
+		command_die(cmd, EXIT_USAGE, "expected --profile, --job or --checks");
+	if (needs_profiles)
+		command_profiles(cmd, command_value(cmd, "profile"));
 	if (read_checklist(cmd, &list, &err) != ST_OK)
-		return command_fail(cmd, EXIT_USAGE, err.text);
+		command_die(cmd, EXIT_USAGE, "%s", err.text);
 
 	int exit_status = cmd->n_operand ? EXIT_DONE : check_file(cmd, &list, "-");
 

@@ -62,50 +62,38 @@ static void put_text(const struct json *result, struct terminal *term)
 			   "[, such as job {job_no}].\n");
 }
 
-static int print_result(struct invocation *cmd, const struct json *result)
+static void print_result(struct invocation *cmd, const struct json *result)
 {
-	const int exit_status = command_print(cmd, result, put_text);
-
-	if (exit_status == EXIT_DONE && member_int(result, "n_unread_revisions"))
-		return command_fail(cmd, EXIT_TEMPORARY,
-				    "a newer revision of an erased job is still in Kafka; run this "
-				    "command again when a worker has read it");
-	if (exit_status != EXIT_DONE || !json_size(json_get(result, "not_erased")))
-		return exit_status;
-	return command_fail(cmd, EXIT_NO,
+	command_print(cmd, result, put_text);
+	if (member_int(result, "n_unread_revisions"))
+		command_die(cmd, EXIT_TEMPORARY,
+			    "a newer revision of an erased job is still in Kafka; run this "
+			    "command again when a worker has read it");
+	if (json_size(json_get(result, "not_erased")))
+		command_die(cmd, EXIT_NO,
 			    "the address remains in columns that cannot be changed, because hashes "
 			    "and keys depend on them; `draftmill prune --drop-before` removes a "
 			    "job's id with its month");
 }
 
-static int fail(struct invocation *cmd, const struct err *err)
-{
-	if (!pg_failed_with(cmd->pg, PG_INSUFFICIENT_PRIVILEGE))
-		return command_fail(cmd, EXIT_UNAVAILABLE, err->text);
-	return command_fail(cmd, EXIT_CONFIG,
-			    "this database login may not erase; set user=draftmill_privacy in "
-			    "--database.conninfo");
-}
-
-static int erase(struct invocation *cmd, const char *const param[2], int64_t timeout_ms)
+/* Returns the result of request_erasure(). Either @key or @job is NULL. */
+static const char *erase(struct invocation *cmd, const char *key, const char *job,
+			 int64_t timeout_ms)
 {
 	int64_t begin_ms = 0; /* after the first attempt, whose search may be long */
 	bool is_quiet = true;
-	struct pg_rows *rows;
-	struct err err;
 
 	for (;; poll(NULL, 0, POLL_MS)) {
-		if (pg_query(cmd->pg, SQL(erase_request), param, 2, &rows, &err) != ST_OK)
-			return fail(cmd, &err);
+		const struct pg_rows *rows = command_loop_rows(cmd, SQL(erase_request), key, job);
+
 		if (pg_n(rows))
-			break;
-		pg_rows_free(rows);
+			return pg_text(rows, 0, 0).p;
 		if (!begin_ms)
 			begin_ms = clock_mono_ms();
 		const int64_t waited_ms = clock_mono_ms() - begin_ms;
 
 		if (waited_ms >= timeout_ms)
-			return command_fail(
+			command_die(
 				cmd, EXIT_TEMPORARY,
 				"not erased yet, because a worker or an open transaction still "
 				"has one of the jobs, or Kafka has not acknowledged one of their "
@@ -116,11 +104,6 @@ static int erase(struct invocation *cmd, const char *const param[2], int64_t tim
 			is_quiet = false;
 		}
 	}
-	const struct json *result =
-		command_query(cmd, SQL(erase_result), pg_text(rows, 0, 0).p, param[0]);
-
-	pg_rows_free(rows);
-	return result ? print_result(cmd, result) : cmd->failure;
 }
 
 static int run(struct invocation *cmd)
@@ -130,21 +113,23 @@ static int run(struct invocation *cmd)
 	int64_t number, timeout_s = TIMEOUT_S;
 
 	if (cmd->n_option - !!timeout - !!command_value(cmd, "json") != 1)
-		return command_fail(cmd, EXIT_USAGE, "give one --data-subject KEY or --job NUMBER");
+		command_die(cmd, EXIT_USAGE, "give one --data-subject KEY or --job NUMBER");
 	if (key && !*(key = arena_str(cmd->a, text_trim(str_c(key))).p))
-		return command_fail(cmd, EXIT_USAGE, "--data-subject: the key is empty");
+		command_die(cmd, EXIT_USAGE, "--data-subject: the key is empty");
 	if (key && strchr(key, '@') && (strchr(key, '<') || str_starts(str_c(key), "mailto:")))
-		return command_fail(cmd, EXIT_USAGE,
-				    "--data-subject: give only the address, as in ana@example.com");
+		command_die(cmd, EXIT_USAGE,
+			    "--data-subject: give only the address, as in ana@example.com");
 	if (job && !str_to_int(str_c(job), 0, INT64_MAX, &number))
-		return command_fail(cmd, EXIT_USAGE,
-				    "--job: expected a number; `draftmill show ID` prints it");
+		command_die(cmd, EXIT_USAGE,
+			    "--job: expected a number; `draftmill show ID` prints it");
 	if (timeout && !str_to_int(str_c(timeout), 0, TIMEOUT_S_MAX, &timeout_s))
-		return command_fail(cmd, EXIT_USAGE, "--timeout: expected 0 to 86400 seconds");
+		command_die(cmd, EXIT_USAGE, "--timeout: expected 0 to 86400 seconds");
 
-	if (!command_connect(cmd))
-		return cmd->failure;
-	return erase(cmd, (const char *const[]){key, job}, timeout_s * 1000);
+	cmd->activity = ACTIVITY_ERASE;
+	const char *erased = erase(cmd, key, job, timeout_s * 1000);
+
+	print_result(cmd, command_query(cmd, SQL(erase_result), erased, key));
+	return EXIT_DONE;
 }
 
 static const struct option options[] = {

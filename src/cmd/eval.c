@@ -15,30 +15,15 @@
 
 enum { SAMPLE_DEFAULT = 200, SAMPLE_MAX = 100000, BUDGET_DEFAULT_MICRO_USD = 5 * ONE_USD };
 
-/* Waits until all jobs have finished, or sets *is_stopped if they cannot for now. */
-static enum status await_jobs(struct invocation *cmd, const char *batch, bool *is_stopped,
-			      struct err *err)
-{
-	static const char *const obstacles[] = {"paused", "day", NULL};
-	struct wait wait = {.batch = batch, .goal = UNTIL_FINISHED, .obstacles = obstacles};
-	const enum status status = wait_for_batch(&cmd->pg, &cmd->settings, &wait, err);
-
-	wait_explain(&wait);
-	json_free(wait.causes);
-	*is_stopped = wait.n_left > 0;
-	return status;
-}
-
-static int evaluate(struct invocation *cmd, const struct evaluation_request *request)
+static struct evaluation start(struct invocation *cmd, const struct evaluation_request *request)
 {
 	struct evaluation evaluation;
-	struct json *comparison;
 	struct err err;
-	bool is_stopped = false;
 
-	if (evaluation_start(cmd->a, cmd->pg, cmd->profiles, request, &evaluation, &err) != ST_OK)
-		return command_fail(cmd, evaluation.is_refused ? EXIT_DATA : EXIT_UNAVAILABLE,
-				    err.text);
+	if (evaluation_start(cmd->a, command_connect(cmd), cmd->profiles, request, &evaluation,
+			     &err) != ST_OK)
+		command_die(cmd, evaluation.is_refused ? EXIT_DATA : EXIT_UNAVAILABLE, "%s",
+			    err.text);
 	if (evaluation.n_rejected)
 		terminal_error(
 			NULL, 0,
@@ -48,29 +33,20 @@ static int evaluate(struct invocation *cmd, const struct evaluation_request *req
 				.p,
 			evaluation.rejection.text);
 	if (!evaluation.batch)
-		return command_fail(cmd, EXIT_DATA,
-				    evaluation.n_rejected
-					    ? "--profile: no job is left to run"
-					    : "--baseline: no finished jobs found in this batch; "
-					      "`draftmill batch` lists the batches");
+		command_die(cmd, EXIT_DATA, "%s",
+			    evaluation.n_rejected
+				    ? "--profile: no job is left to run"
+				    : "--baseline: no finished jobs found in this batch; "
+				      "`draftmill batch` lists the batches");
 	fprintf(stderr,
 		"Started %s with %d job%s and a budget of %s. It continues if you stop waiting.\n"
 		"To see the result later: draftmill report --batch %s\n",
 		evaluation.batch, evaluation.n_jobs, plural(evaluation.n_jobs),
 		usd_format(request->budget_micro_usd).text, evaluation.batch);
-	if (await_jobs(cmd, evaluation.batch, &is_stopped, &err) != ST_OK ||
-	    query_json(cmd->pg, SQL(comparison_result), &evaluation.batch, 1, &comparison, &err) !=
-		    ST_OK)
-		return command_fail(cmd, EXIT_TEMPORARY, err.text);
-	fputc('\n', stderr);
-
-	if (command_print(cmd, command_keep(cmd, comparison), comparison_text) != EXIT_DONE)
-		return cmd->failure;
-	return is_stopped ? EXIT_PAUSED : evaluation.n_rejected ? EXIT_DATA : EXIT_DONE;
+	return evaluation;
 }
 
-/* Returns an error message, or NULL. */
-static const char *read_options(const struct invocation *cmd, struct evaluation_request *out)
+static void read_options(struct invocation *cmd, struct evaluation_request *out)
 {
 	const char *sample = command_value(cmd, "sample"), *budget = command_value(cmd, "budget");
 
@@ -80,32 +56,40 @@ static const char *read_options(const struct invocation *cmd, struct evaluation_
 					   .budget_micro_usd = BUDGET_DEFAULT_MICRO_USD,
 					   .actor = command_user_name()};
 	if (!out->baseline)
-		return "--baseline is required; it names the batch whose jobs run again";
+		command_die(cmd, EXIT_USAGE,
+			    "--baseline is required; it names the batch whose jobs run again");
 	if (!out->profile)
-		return "--profile is required; it names the profile to evaluate";
+		command_die(cmd, EXIT_USAGE,
+			    "--profile is required; it names the profile to evaluate");
 	if (sample && !str_to_int(str_c(sample), 1, SAMPLE_MAX, &out->n_sample))
-		return "--sample: expected an integer from 1 to 100000";
+		command_die(cmd, EXIT_USAGE, "--sample: expected an integer from 1 to 100000");
 	if (budget && !usd_read(str_c(budget), &out->budget_micro_usd))
-		return "--budget: expected US dollars, such as 20 or 0.50";
-	return NULL;
+		command_die(cmd, EXIT_USAGE, "--budget: expected US dollars, such as 20 or 0.50");
 }
 
 static int run(struct invocation *cmd)
 {
+	static const char *const obstacles[] = {"paused", "day", NULL};
 	struct evaluation_request request;
-	const char *error = read_options(cmd, &request);
 	struct err err;
 
-	if (error)
-		return command_fail(cmd, EXIT_USAGE, error);
-	if (command_refuses_evaluation(cmd, request.baseline) ||
-	    !command_profiles(cmd, request.profile))
-		return cmd->failure;
-	if (!profiles_named(cmd->profiles, str_c(request.profile), &err)) {
-		err_at(&err, "--profile: ");
-		return command_fail(cmd, EXIT_DATA, err.text);
-	}
-	return command_connect(cmd) ? evaluate(cmd, &request) : cmd->failure;
+	read_options(cmd, &request);
+	command_refuse_evaluation(cmd, request.baseline);
+	command_profiles(cmd, request.profile);
+	if (!profiles_named(cmd->profiles, str_c(request.profile), &err))
+		command_die(cmd, EXIT_DATA, "--profile: %s", err.text);
+
+	const struct evaluation evaluation = start(cmd, &request);
+	struct wait wait = {
+		.batch = evaluation.batch, .goal = UNTIL_FINISHED, .obstacles = obstacles};
+
+	cmd->activity = ACTIVITY_REPEATABLE;
+	wait_for_batch(cmd, &wait);
+	wait_explain(&wait);
+	fputc('\n', stderr);
+	command_print(cmd, command_query(cmd, SQL(comparison_result), evaluation.batch),
+		      comparison_text);
+	return wait.n_left ? EXIT_PAUSED : evaluation.n_rejected ? EXIT_DATA : EXIT_DONE;
 }
 
 static const struct option options[] = {

@@ -92,50 +92,31 @@ static bool add_output(struct export *export, const struct pg_rows *rows, int i)
 	return json.p != NULL;
 }
 
-/* Reads the export horizon: no more outputs can appear in a window that ends at that time. */
-static enum status read_horizon(struct pg *pg, int64_t *horizon_ms, struct err *err)
-{
-	struct pg_rows *rows;
-	const enum status status = pg_query(pg, SQL(export_horizon), NULL, 0, &rows, err);
-
-	if (status == ST_OK)
-		*horizon_ms = pg_int(rows, 0, 0);
-	pg_rows_free(rows);
-	return status;
-}
-
 /* Describes the outputs that the export will leave out because they are not released yet. It runs
  * first, so that an output that is released meanwhile is not missing from both. */
-static enum status describe_held(struct pg *pg, struct arena *a, const char *batch,
-				 const char **notice, struct err *err)
+static const char *describe_held(struct invocation *cmd, const char *batch)
 {
-	struct pg_rows *rows;
-	const enum status status = pg_query(pg, SQL(export_count_held), &batch, 1, &rows, err);
-	const long long n = status == ST_OK ? pg_int(rows, 0, 0) : 0;
+	const struct pg_rows *rows = command_rows(cmd, SQL(export_count_held), batch);
+	const long long n = pg_int(rows, 0, 0);
 
-	if (n > 0)
-		*notice =
-			arena_printf(a, "Left out %lld output%s that %s %s.\n", n, plural(n),
-				     n == 1 ? "is" : "are",
-				     pg_bool(rows, 0, 1) ? "on hold until `draftmill batch release`"
-							 : "still being released")
-				.p;
-	pg_rows_free(rows);
-	return status;
+	if (n == 0)
+		return "";
+	return arena_printf(cmd->a, "Left out %lld output%s that %s %s.\n", n, plural(n),
+			    n == 1 ? "is" : "are",
+			    pg_bool(rows, 0, 1) ? "on hold until `draftmill batch release`"
+						: "still being released")
+		.p;
 }
 
 /* @param is that of export_outputs. */
-static enum status mention_pruned(struct pg *pg, const char *const *param, struct err *err)
+static void mention_pruned(struct invocation *cmd, const char *const *param)
 {
-	struct pg_rows *rows;
-	const enum status status = pg_query(pg, SQL(export_count_pruned), param, 3, &rows, err);
-	const long long n = status == ST_OK ? pg_int(rows, 0, 0) : 0;
+	const long long n =
+		pg_int(command_rows_params(cmd, SQL(export_count_pruned), param, 3), 0, 0);
 
 	if (n > 0)
 		fprintf(stderr, "Left out %lld output%s that `draftmill prune` has erased.\n", n,
 			plural(n));
-	pg_rows_free(rows);
-	return status;
 }
 
 static const char *time_text(struct arena *a, int64_t ms)
@@ -146,39 +127,29 @@ static const char *time_text(struct arena *a, int64_t ms)
 	return arena_take(a, &text).p;
 }
 
-/* Adds the rows, oldest first. Runs in a transaction. */
-static enum status read_rows(struct pg *pg, struct arena *a, const struct outputs_query *query,
-			     struct export *export, int64_t *n_altered, struct err *err)
+/* Adds the rows, oldest first, and returns how many were altered. Runs in a transaction. */
+static long long read_rows(struct invocation *cmd, const struct outputs_query *query,
+			   struct export *export)
 {
 	const char *sql = query->wants_missing ? SQL(export_missing) : SQL(export_outputs);
-	const char *param[] = {query->batch, time_text(a, query->since_ms),
-			       time_text(a, query->until_ms)};
+	const char *param[] = {query->batch, time_text(cmd->a, query->since_ms),
+			       time_text(cmd->a, query->until_ms)};
 	struct cursor c = {0};
-	enum status status = cursor_open(&c, pg, "export", sql, param, 3, err);
+	long long n_altered = 0;
 
-	for (; status == ST_OK && cursor_has_row(&c); status = cursor_next(&c, err)) {
+	command_check(cmd, cursor_open(&c, cmd->pg, "export", sql, param, 3, &cmd->err));
+	while (cursor_has_row(&c)) {
 		if (query->wants_missing)
 			add_missing(export, c.rows, c.at);
 		else if (!add_output(export, c.rows, c.at))
-			++*n_altered;
+			n_altered++;
+		command_check(cmd, cursor_next(&c, &cmd->err));
 	}
 	cursor_release(&c);
-	if (status == ST_OK && !query->wants_missing)
-		status = mention_pruned(pg, param, err);
-	return status == ST_OK ? cursor_close_all(pg, err) : status;
-}
-
-/* Returns false if the query fails. */
-static bool is_unknown_batch(struct pg *pg, const char *batch)
-{
-	struct pg_rows *rows;
-	struct err unused;
-	const bool is_unknown =
-		pg_query(pg, SQL(export_find_batch), &batch, 1, &rows, &unused) == ST_OK &&
-		!pg_n(rows);
-
-	pg_rows_free(rows);
-	return is_unknown;
+	if (!query->wants_missing)
+		mention_pruned(cmd, param);
+	command_check(cmd, cursor_close_all(cmd->pg, &cmd->err));
+	return n_altered;
 }
 
 /* ---- the command ---- */
@@ -222,85 +193,70 @@ static bool is_only_yesterday(const struct invocation *cmd)
 	       !command_value(cmd, "until");
 }
 
-/* Returns an exit status. */
-static int read_window(const struct invocation *cmd, int64_t now_ms, struct outputs_query *query,
-		       struct err *err)
+static void read_window(struct invocation *cmd, struct outputs_query *query)
 {
 	static const char forms[] =
 		"expected yesterday, today, now, 2027-05-01 or 2027-05-01T06:00:00+09:00";
 	const char *since = command_value(cmd, "since"), *until = command_value(cmd, "until");
+	/* The export horizon: no more outputs can appear in a window that ends at that time. */
+	const int64_t now_ms = pg_int(command_rows(cmd, SQL(export_horizon)), 0, 0);
 
 	if (!until)
 		until = is_only_yesterday(cmd) ? "today" : "now";
 	if (since && !read_time(cmd, since, now_ms, &query->since_ms))
-		return ERR_SET(err, EXIT_USAGE, "--since: %s", forms);
+		command_die(cmd, EXIT_USAGE, "--since: %s", forms);
 	if (!read_time(cmd, until, now_ms, &query->until_ms))
-		return ERR_SET(err, EXIT_USAGE, "--until: %s", forms);
+		command_die(cmd, EXIT_USAGE, "--until: %s", forms);
 	if (query->until_ms > now_ms)
-		return ERR_SET(
-			err, EXIT_TEMPORARY,
+		command_die(
+			cmd, EXIT_TEMPORARY,
 			"--until: the database clock is only at %s, so more outputs may arrive; "
 			"run this later, or omit --until",
 			time_text(cmd->a, now_ms));
 	if (query->since_ms > query->until_ms)
-		return ERR_SET(err, EXIT_USAGE,
-			       "--since: expected a time before the end of the window, %s",
-			       time_text(cmd->a, query->until_ms));
-	return EXIT_DONE;
+		command_die(cmd, EXIT_USAGE,
+			    "--since: expected a time before the end of the window, %s",
+			    time_text(cmd->a, query->until_ms));
 }
 
-/* Waits for other exports with the same cursor, and starts the window where the last one ended.
- * Returns an exit status. */
-static int lock_cursor(const struct invocation *cmd, struct pg *pg, struct outputs_query *query,
-		       struct err *err)
+/* Waits for other exports with the same cursor, and starts the window where the last one ended. */
+static void lock_cursor(struct invocation *cmd, struct outputs_query *query)
 {
 	enum { UNTIL_MS, LAST_BATCH };
-	struct pg_rows *rows;
+	const struct pg_rows *rows = command_rows(cmd, SQL(export_lock_cursor), query->cursor);
+	const struct str batch = pg_text(rows, 0, LAST_BATCH);
 
-	if (pg_query(pg, SQL(export_lock_cursor), &query->cursor, 1, &rows, err) != ST_OK)
-		return EXIT_UNAVAILABLE;
-	const bool is_new = !pg_text(rows, 0, UNTIL_MS).p;
-	const struct str batch = arena_str(cmd->a, pg_text(rows, 0, LAST_BATCH));
-
-	if (!is_new)
-		query->since_ms = pg_int(rows, 0, UNTIL_MS);
-	pg_rows_free(rows);
-	if (is_new)
-		return EXIT_DONE;
+	if (!pg_text(rows, 0, UNTIL_MS).p) /* the name is new */
+		return;
+	query->since_ms = pg_int(rows, 0, UNTIL_MS);
 	if (command_value(cmd, "since"))
-		return ERR_SET(err, EXIT_USAGE,
-			       "--since: only the first export with a name can choose where to "
-			       "start; omit --since or --since-last");
+		command_die(cmd, EXIT_USAGE,
+			    "--since: only the first export with a name can choose where to "
+			    "start; omit --since or --since-last");
 	if (batch.p ? !query->batch || !str_is(batch, query->batch) : query->batch != NULL)
-		return ERR_SET(err, EXIT_USAGE,
-			       "--batch: %s was first exported %s%s; use another name, or outputs "
-			       "would be skipped",
-			       query->cursor, batch.p ? "with --batch " : "without --batch",
-			       batch.p ? batch.p : "");
+		command_die(cmd, EXIT_USAGE,
+			    "--batch: %s was first exported %s%s; use another name, or outputs "
+			    "would be skipped",
+			    query->cursor, batch.p ? "with --batch " : "without --batch",
+			    batch.p ? batch.p : "");
 	if (query->until_ms < query->since_ms) /* the export that it waited for went further */
 		query->until_ms = query->since_ms;
-	return EXIT_DONE;
 }
 
-/* Returns an exit status. */
-static int advance_cursor(struct arena *a, struct pg *pg, const struct outputs_query *query,
-			  struct err *err)
+static void advance_cursor(struct invocation *cmd, const struct outputs_query *query)
 {
-	const char *param[] = {query->cursor, query->batch, time_text(a, query->until_ms)};
-
 	if (fsync(STDOUT_FILENO) != 0 && errno != EINVAL) /* EINVAL: a pipe or a terminal */
-		return ERR_SET(err, EXIT_IO, "the output is incomplete: %s", strerror(errno));
-	if (pg_query(pg, SQL(export_advance_cursor), param, 3, NULL, err) == ST_OK &&
-	    snapshot_end(pg, err) == ST_OK)
-		return EXIT_DONE;
-	err_at(err, "the output is complete, but the next export may repeat it: ");
-	return EXIT_UNAVAILABLE;
+		command_die(cmd, EXIT_IO, "the output is incomplete: %s", strerror(errno));
+	cmd->consequence = "the output is complete, but the next export may repeat it";
+	command_execute(cmd, SQL(export_advance_cursor), query->cursor, query->batch,
+			time_text(cmd->a, query->until_ms));
+	command_script(cmd, SQL(commit));
+	cmd->consequence = NULL;
 }
 
 static void print_summary(const struct invocation *cmd, const struct outputs_query *query,
 			  long long n)
 {
-
 	if (is_only_yesterday(cmd))
 		fprintf(stderr, "Exported yesterday only (%s). Use --since today for the rest.\n",
 			cmd->settings.time_zone);
@@ -313,64 +269,51 @@ static void print_summary(const struct invocation *cmd, const struct outputs_que
 		fprintf(stderr, "%lld output%s.\n", n, plural(n));
 }
 
-/* Returns an exit status. */
-static int write_outputs(const struct invocation *cmd, struct pg *pg, struct export *export,
-			 struct err *err)
+/* Nothing is written until all rows are read, so a failed query leaves no partial export. */
+static int run(struct invocation *cmd)
 {
 	struct outputs_query query = {.batch = command_value(cmd, "batch"),
 				      .cursor = command_value(cmd, "since-last"),
 				      .wants_missing = command_value(cmd, "missing")};
-	int64_t now_ms, n_altered = 0;
-	const char *held_notice = "";
 
+	command_refuse_evaluation(cmd, query.batch);
 	if (query.cursor && !*query.cursor)
-		return ERR_SET(err, EXIT_USAGE, "--since-last: expected a name, such as mailer");
+		command_die(cmd, EXIT_USAGE, "--since-last: expected a name, such as mailer");
 	if (query.cursor && query.wants_missing)
-		return ERR_SET(err, EXIT_USAGE, "--since-last: cannot be used with --missing");
-	if (query.batch && !query.wants_missing &&
-	    describe_held(pg, cmd->a, query.batch, &held_notice, err) != ST_OK)
-		return EXIT_UNAVAILABLE;
-	if (read_horizon(pg, &now_ms, err) != ST_OK)
-		return EXIT_UNAVAILABLE;
-	int exit_status = read_window(cmd, now_ms, &query, err);
-	if (exit_status != EXIT_DONE)
-		return exit_status;
-	if (pg_script(pg, SQL(export_begin), err) != ST_OK)
-		return EXIT_UNAVAILABLE;
-	if (query.cursor && (exit_status = lock_cursor(cmd, pg, &query, err)) != EXIT_DONE)
-		return exit_status;
-	if (read_rows(pg, cmd->a, &query, export, &n_altered, err) != ST_OK)
-		return EXIT_UNAVAILABLE;
-	if (query.batch && export_count(export) == 0 && is_unknown_batch(pg, query.batch))
-		return ERR_SET(err, EXIT_DATA,
-			       "--batch: no batch has this name; `draftmill batch` lists them");
-	if (!query.cursor && snapshot_end(pg, err) != ST_OK)
-		return EXIT_UNAVAILABLE;
-	if (export_write(export, stdout, err) != ST_OK)
-		return EXIT_IO;
-	if (query.cursor && (exit_status = advance_cursor(cmd->a, pg, &query, err)) != EXIT_DONE)
-		return exit_status;
+		command_die(cmd, EXIT_USAGE, "--since-last: cannot be used with --missing");
+
+	cmd->activity = ACTIVITY_READ;
+	const char *held_notice =
+		query.batch && !query.wants_missing ? describe_held(cmd, query.batch) : "";
+
+	read_window(cmd, &query);
+	command_script(cmd, SQL(export_begin));
+	if (query.cursor)
+		lock_cursor(cmd, &query);
+
+	struct export *export = export_new(command_value(cmd, "json") ? EXPORT_JSONL : EXPORT_CSV);
+	const long long n_altered = read_rows(cmd, &query, export);
+
+	if (query.batch && export_count(export) == 0 &&
+	    !pg_n(command_rows(cmd, SQL(export_find_batch), query.batch)))
+		command_die(cmd, EXIT_DATA,
+			    "--batch: no batch has this name; `draftmill batch` lists them");
+	if (!query.cursor)
+		command_script(cmd, SQL(commit));
+	if (export_write(export, stdout, &cmd->err) != ST_OK)
+		command_die(cmd, EXIT_IO, "%s", cmd->err.text);
+	if (query.cursor)
+		advance_cursor(cmd, &query);
+
 	fputs(held_notice, stderr);
 	print_summary(cmd, &query, export_count(export));
-	if (n_altered)
-		return ERR_SET(err, EXIT_NO,
-			       "left out %lld altered output%s; `draftmill verify JOB` shows what "
-			       "was changed",
-			       (long long)n_altered, plural(n_altered));
-	return EXIT_DONE;
-}
-
-static int run(struct invocation *cmd)
-{
-	const bool as_json = command_value(cmd, "json");
-	struct err err;
-
-	if (command_refuses_evaluation(cmd, command_value(cmd, "batch")) || !command_connect(cmd))
-		return cmd->failure;
-	struct export *export = export_new(as_json ? EXPORT_JSONL : EXPORT_CSV);
-	const int exit_status = write_outputs(cmd, cmd->pg, export, &err);
 	export_free(export);
-	return exit_status == EXIT_DONE ? EXIT_DONE : command_fail(cmd, exit_status, err.text);
+	if (n_altered)
+		command_die(cmd, EXIT_NO,
+			    "left out %lld altered output%s; `draftmill verify JOB` shows what "
+			    "was changed",
+			    n_altered, plural(n_altered));
+	return EXIT_DONE;
 }
 
 static const struct option options[] = {

@@ -316,7 +316,7 @@ static int put_table(struct invocation *cmd)
 	while (table->name && strcmp(table->name, cmd->operand[0]) != 0)
 		table++;
 	if (!table->name)
-		return command_fail(cmd, EXIT_USAGE, cmd->command->operands);
+		command_die(cmd, EXIT_USAGE, "%s", cmd->command->operands);
 	if (command_value(cmd, "markdown")) {
 		puts("| key | description | value | default |\n|---|---|---|---|");
 		walk(table, put_markdown_row, cmd->a);
@@ -333,7 +333,7 @@ static int help(struct invocation *cmd)
 	const bool yaml = command_value(cmd, "yaml");
 
 	if (cmd->n_operand + man + bash + yaml != 1)
-		return command_fail(cmd, EXIT_USAGE, cmd->command->operands);
+		command_die(cmd, EXIT_USAGE, "%s", cmd->command->operands);
 	if (man)
 		put_man(cmd->a);
 	else if (bash)

@@ -244,7 +244,7 @@ static void print_result(const struct invocation *cmd, const struct table *table
 	terminal_print(&term);
 }
 
-static int write_profile(struct invocation *cmd, const struct table *table)
+static void write_profile(struct invocation *cmd, const struct table *table)
 {
 	const struct settings *settings = &cmd->settings;
 	const char *name = cmd->operand[0];
@@ -258,41 +258,39 @@ static int write_profile(struct invocation *cmd, const struct table *table)
 
 	if (file_make_directory(directory, &err) != ST_OK ||
 	    file_write(path, "wxe", text, &err) != ST_OK)
-		return command_fail(cmd, EXIT_IO, err.text);
-	if (!command_profiles(cmd, name))
-		return command_fail(cmd, EXIT_CONFIG,
-				    arena_printf(cmd->a, "wrote %s; fix the errors above", path).p);
+		command_die(cmd, EXIT_IO, "%s", err.text);
+	if (!command_try_profiles(cmd, name))
+		command_die(cmd, EXIT_CONFIG, "wrote %s; fix the errors above", path);
 	print_result(cmd, table, path);
-	return EXIT_DONE;
 }
 
 /* ---- the command ---- */
 
-static enum status check_arguments(const struct invocation *cmd,
-				   const struct jobfile_options *options, struct err *err)
+static void check_arguments(struct invocation *cmd, const struct jobfile_options *options)
 {
 	const char *from = command_value(cmd, "from");
 	const struct str name = str_c(cmd->operand[0]);
 
 	if (!from)
-		return err_set(err, ST_INVALID, "--from: missing; name a CSV file with a few rows");
+		command_die(cmd, EXIT_USAGE, "--from: missing; name a CSV file with a few rows");
 	if (!name.n || name.n > PROFILE_NAME_BYTES_MAX || name.p[0] == '-' ||
 	    !str_only(name, "abcdefghijklmnopqrstuvwxyz0123456789_-"))
-		return err_set(err, ST_INVALID,
-			       "NAME: expected at most %d lowercase letters, digits, hyphens and "
-			       "underscores, such as payment-reminder",
-			       PROFILE_NAME_BYTES_MAX);
+		command_die(cmd, EXIT_USAGE,
+			    "NAME: expected at most %d lowercase letters, digits, hyphens and "
+			    "underscores, such as payment-reminder",
+			    PROFILE_NAME_BYTES_MAX);
 	const char *taken =
 		arena_printf(cmd->a, "%s.yaml", settings_profile_path(cmd->a, &cmd->settings, name))
 			.p;
 
 	if (access(taken, F_OK) == 0)
-		return err_set(err, ST_INVALID,
-			       "%s exists; choose another name, or remove the file", taken);
+		command_die(cmd, EXIT_USAGE, "%s exists; choose another name, or remove the file",
+			    taken);
 	if (!jobfile_has_format(options, from))
-		return err_set(err, ST_INVALID,
-			       "--from: cannot tell the file's format; add --format csv");
-	return jobfile_check(options, &from, 1, err);
+		command_die(cmd, EXIT_USAGE,
+			    "--from: cannot tell the file's format; add --format csv");
+	if (jobfile_check(options, &from, 1, &cmd->err) != ST_OK)
+		command_die(cmd, EXIT_USAGE, "%s", cmd->err.text);
 }
 
 static int run(struct invocation *cmd)
@@ -301,14 +299,13 @@ static int run(struct invocation *cmd)
 	struct table table = {.a = cmd->a,
 			      .row = arena_array(cmd->a, struct sampled_row, ROWS_MAX)};
 	int exit_status = EXIT_DATA;
-	struct err err;
 
 	options.has_declarations = true;
-	if (check_arguments(cmd, &options, &err) != ST_OK)
-		return command_fail(cmd, EXIT_USAGE, err.text);
+	check_arguments(cmd, &options);
 	if (read_sample(command_value(cmd, "from"), &options, &table)) {
 		propose_variables(&table);
-		exit_status = write_profile(cmd, &table);
+		write_profile(cmd, &table);
+		exit_status = EXIT_DONE;
 	}
 	for (int i = 0; i < table.n_column; i++)
 		free(table.column[i].cell);

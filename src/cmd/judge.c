@@ -35,9 +35,9 @@ struct judge {
 	const struct model *model;
 	struct arena *arena;
 	struct judge_prompts prompts;
-	const char *sample;	 /* judge_sample rows, as an array literal */
-	struct pg_rows *missing; /* the result of judge_missing */
-	int64_t spent_micro_usd; /* on the sample; calls in flight count at worst case */
+	const char *sample;	       /* judge_sample rows, as an array literal */
+	const struct pg_rows *missing; /* the result of judge_missing */
+	int64_t spent_micro_usd;       /* on the sample; calls in flight count at worst case */
 };
 
 /* The columns of judge_missing. */
@@ -50,25 +50,24 @@ static const char *digits(struct arena *a, int64_t n)
 
 /* ---- choosing the judge ---- */
 
-static enum status find_model(struct judge *judge, struct err *err)
+static void find_model(struct invocation *cmd, struct judge *judge)
 {
 	judge->model = settings_model(judge->settings, judge->settings->judge_model);
 	if (!judge->model)
-		return err_set(
-			err, ST_INVALID,
+		command_die(
+			cmd, EXIT_CONFIG,
 			"judge.model: \"%.*s\" is not defined in `models`; choose a model from a "
 			"different family than the generator",
 			STR_ARG(judge->settings->judge_model));
 	if (!judge->model->family.n)
-		return err_set(err, ST_INVALID,
-			       "models.%.*s.family: required for the judge; add it, as in "
-			       "`family: claude`",
-			       STR_ARG(judge->model->name));
-	return ST_OK;
+		command_die(cmd, EXIT_CONFIG,
+			    "models.%.*s.family: required for the judge; add it, as in "
+			    "`family: claude`",
+			    STR_ARG(judge->model->name));
 }
 
 /* Models favor text from their own family, so an unknown family is rejected too. */
-static enum status check_generator(const struct judge *judge, struct str id, struct err *err)
+static void check_generator(struct invocation *cmd, const struct judge *judge, struct str id)
 {
 	const struct model writer = {.id = id};
 	bool is_known = false;
@@ -81,32 +80,26 @@ static enum status check_generator(const struct judge *judge, struct str id, str
 		is_known = true;
 		if (row->family.n == judge->model->family.n &&
 		    strncasecmp(row->family.p, judge->model->family.p, row->family.n) == 0)
-			return err_set(
-				err, ST_INVALID,
+			command_die(
+				cmd, EXIT_CONFIG,
 				"the judge %.*s and the generator %.*s both belong to the family "
 				"\"%.*s\"; choose a model from another family with "
 				"--judge.model NAME",
 				STR_ARG(judge->model->id), STR_ARG(id), STR_ARG(row->family));
 	}
 	if (!is_known)
-		return err_set(
-			err, ST_INVALID,
-			"%.*s wrote some of these drafts, but its family is unknown; add it to "
-			"`models` with this id and a `family`",
-			STR_ARG(id));
-	return ST_OK;
+		command_die(cmd, EXIT_CONFIG,
+			    "%.*s wrote some of these drafts, but its family is unknown; add it to "
+			    "`models` with this id and a `family`",
+			    STR_ARG(id));
 }
 
-static enum status check_generators(const struct judge *judge, struct err *err)
+static void check_generators(struct invocation *cmd, const struct judge *judge)
 {
-	struct pg_rows *rows = NULL;
-	enum status status =
-		pg_query(judge->pg, SQL(judge_generators), &judge->sample, 1, &rows, err);
+	const struct pg_rows *rows = command_rows(cmd, SQL(judge_generators), judge->sample);
 
-	for (int i = 0; status == ST_OK && i < pg_n(rows); i++)
-		status = check_generator(judge, pg_text(rows, i, 0), err);
-	pg_rows_free(rows);
-	return status;
+	for (int i = 0; i < pg_n(rows); i++)
+		check_generator(cmd, judge, pg_text(rows, i, 0));
 }
 
 /* The judge's provider is often one that no profile uses, so the error says why it is needed. */
@@ -121,7 +114,7 @@ static void explain_provider_error(const struct judge *judge, struct err *err)
 		cause.text, STR_ARG(judge->model->name));
 }
 
-/* ---- one question ---- */
+/* ---- one question; these hooks must not die, because other calls are in flight ---- */
 
 static enum status prepare(void *owner, struct question *q, struct err *err)
 {
@@ -199,14 +192,14 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 
 /* ---- the sample ---- */
 
-static void keep_error(void *owner, const struct err *error)
+static void die_of_error(void *cmd, const struct err *error)
 {
-	*(struct err *)owner = *error;
+	command_die(cmd, EXIT_CONFIG, "%s", error->text);
 }
 
-static enum status read_templates(struct judge *judge, struct err *err)
+static void read_templates(struct invocation *cmd, struct judge *judge)
 {
-	struct diagnostics errors = {.report = keep_error, .owner = err};
+	struct diagnostics errors = {.report = die_of_error, .owner = cmd};
 
 	for (enum language l = 0; l < N_LANGUAGES; l++) {
 		judge->prompts.compare[l] =
@@ -214,26 +207,20 @@ static enum status read_templates(struct judge *judge, struct err *err)
 		judge->prompts.strict[l] =
 			template_read(judge->arena, judge->settings, l, "critic-strict", &errors);
 	}
-	return errors.n ? ST_INVALID : ST_OK;
 }
 
 /* Draws the sample and takes the single-judge advisory lock, which is held until disconnect. */
-static enum status draw_sample(struct judge *judge, struct err *err)
+static void draw_sample(struct invocation *cmd, struct judge *judge)
 {
-	const char *param[] = {
-		judge->batch,
-		judge->n_pairs == PAIRS_DEFAULT ? NULL : digits(judge->arena, judge->n_pairs),
-		digits(judge->arena, judge->n_passed)};
-	struct pg_rows *rows;
-	enum status status = pg_query(judge->pg, SQL(judge_draw), param, 3, &rows, err);
+	const char *n_pairs =
+		judge->n_pairs == PAIRS_DEFAULT ? NULL : digits(cmd->a, judge->n_pairs);
+	const struct pg_rows *rows = command_rows(cmd, SQL(judge_draw), judge->batch, n_pairs,
+						  digits(cmd->a, judge->n_passed));
 
-	if (status != ST_OK)
-		return status;
-	judge->sample = pg_n(rows) ? arena_str(judge->arena, pg_text(rows, 0, 0)).p : NULL;
-	pg_rows_free(rows);
+	judge->sample = pg_n(rows) ? pg_text(rows, 0, 0).p : NULL;
 	if (!judge->sample)
-		return err_set(err, ST_DOWN, "another judge is running; wait for it to finish");
-	return pg_query(judge->pg, SQL(judge_missing), &judge->sample, 1, &judge->missing, err);
+		command_die(cmd, EXIT_TEMPORARY, "another judge is running; wait for it to finish");
+	judge->missing = command_rows(cmd, SQL(judge_missing), judge->sample);
 }
 
 static enum status request_verdicts(struct judge *judge, struct json **summary, struct err *err)
@@ -261,8 +248,7 @@ static enum status request_verdicts(struct judge *judge, struct json **summary, 
 
 /* ---- the command ---- */
 
-/* Parses the options. Returns an error message, or NULL. */
-static const char *read_options(const struct invocation *cmd, struct judge *judge)
+static void read_options(struct invocation *cmd, struct judge *judge)
 {
 	const char *sample = command_value(cmd, "sample"), *passed = command_value(cmd, "passed");
 	const char *budget = command_value(cmd, "budget");
@@ -273,12 +259,11 @@ static const char *read_options(const struct invocation *cmd, struct judge *judg
 				.n_pairs = passed ? 0 : PAIRS_DEFAULT,
 				.budget_micro_usd = BUDGET_DEFAULT_MICRO_USD};
 	if (sample && !str_to_int(str_c(sample), 1, SAMPLE_MAX, &judge->n_pairs))
-		return "--sample: expected an integer from 1 to 100000";
+		command_die(cmd, EXIT_USAGE, "--sample: expected an integer from 1 to 100000");
 	if (passed && !str_to_int(str_c(passed), 1, SAMPLE_MAX, &judge->n_passed))
-		return "--passed: expected an integer from 1 to 100000";
+		command_die(cmd, EXIT_USAGE, "--passed: expected an integer from 1 to 100000");
 	if (budget && !usd_read(str_c(budget), &judge->budget_micro_usd))
-		return "--budget: expected US dollars, such as 2.50";
-	return NULL;
+		command_die(cmd, EXIT_USAGE, "--budget: expected US dollars, such as 2.50");
 }
 
 static int exit_status_of(const struct json *summary)
@@ -290,53 +275,35 @@ static int exit_status_of(const struct json *summary)
 	return member_int(summary, "n_missing") > 0 ? EXIT_TEMPORARY : EXIT_DONE;
 }
 
-static int judge_and_print(struct invocation *cmd, struct judge *judge)
-{
-	struct json *summary = NULL;
-	struct err err;
-	int exit_status = EXIT_DONE;
-	enum status status = find_model(judge, &err);
-
-	if (status == ST_OK)
-		status = read_templates(judge, &err);
-	if (status == ST_OK)
-		status = draw_sample(judge, &err);
-	if (status == ST_OK)
-		status = check_generators(judge, &err);
-	if (status == ST_OK)
-		status = request_verdicts(judge, &summary, &err);
-	pg_rows_free(judge->missing);
-
-	/* After a failure, the summary still covers the verdicts so far. After a configuration
-	 * error it does not suggest a second run, which would fail too. */
-	if (summary && !member_bool(summary, "is_batch_known"))
-		exit_status = command_fail(
-			cmd, EXIT_DATA, "--batch: no batch has this name; see `draftmill batch`");
-	else if (summary)
-		exit_status = command_print(cmd, summary,
-					    status == ST_INVALID ? summary_text
-								 : summary_text_with_advice);
-	if (status != ST_OK)
-		exit_status = command_fail(cmd, status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG,
-					   err.text);
-	else if (exit_status == EXIT_DONE)
-		exit_status = exit_status_of(summary);
-	json_free(summary);
-	return exit_status;
-}
-
 static int run(struct invocation *cmd)
 {
 	struct judge judge;
-	const char *error = read_options(cmd, &judge);
+	struct json *summary = NULL;
+	struct err err;
 
-	if (error)
-		return command_fail(cmd, EXIT_USAGE, error);
-	if (!command_profiles(cmd, NULL) || !command_connect(cmd))
-		return cmd->failure;
+	read_options(cmd, &judge);
+	command_profiles(cmd, NULL);
 	judge.profiles = cmd->profiles;
-	judge.pg = cmd->pg;
-	return judge_and_print(cmd, &judge);
+	judge.pg = command_connect(cmd);
+	cmd->activity = ACTIVITY_JUDGE;
+	find_model(cmd, &judge);
+	read_templates(cmd, &judge);
+	draw_sample(cmd, &judge);
+	check_generators(cmd, &judge);
+
+	const enum status status = request_verdicts(&judge, &summary, &err);
+
+	/* After a failure, the summary still covers the verdicts so far. After a configuration
+	 * error it does not suggest a second run, which would fail too. */
+	if (member_bool(command_keep(cmd, summary), "is_batch_known"))
+		command_print(cmd, summary,
+			      status == ST_INVALID ? summary_text : summary_text_with_advice);
+	else if (status == ST_OK)
+		command_die(cmd, EXIT_DATA,
+			    "--batch: no batch has this name; see `draftmill batch`");
+	if (status != ST_OK)
+		command_die(cmd, status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG, "%s", err.text);
+	return exit_status_of(summary);
 }
 
 static const struct option options[] = {

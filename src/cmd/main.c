@@ -222,10 +222,5 @@ int main(int argc, char **argv)
 {
 	reserve_standard_fds();
 	digest_disable_cleanup();
-	int exit_status = run(argc, argv);
-
-	if (fflush(stdout) == 0 && !ferror(stdout))
-		return exit_status;
-	fprintf(stderr, "draftmill: cannot write to standard output\n");
-	return EXIT_IO;
+	return command_flush(run(argc, argv));
 }

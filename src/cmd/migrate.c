@@ -9,35 +9,30 @@
 
 enum { OUTPUT_BYTES_MAX = 64 << 20 };
 
-static int migrate(struct invocation *cmd, struct buf *out)
+static void migrate(struct invocation *cmd, struct buf *out)
 {
 	struct err err;
-
-	if (!command_connect(cmd))
-		return cmd->failure;
-
 	const enum status status =
-		migrate_run(cmd->pg, &program_schema, MIGRATE_TIMEOUT_MS, out, &err);
+		migrate_run(command_connect(cmd), &program_schema, MIGRATE_TIMEOUT_MS, out, &err);
+
 	if (status != ST_OK)
-		return command_fail(cmd, status == ST_INVALID ? EXIT_CONFIG : EXIT_UNAVAILABLE,
-				    err.text);
+		command_die(cmd, status == ST_INVALID ? EXIT_CONFIG : EXIT_UNAVAILABLE, "%s",
+			    err.text);
 	puts(buf_view(out).n ? "Updated the schema from these files:"
 			     : "The schema is up to date.");
-	return EXIT_DONE;
 }
 
 static int run(struct invocation *cmd)
 {
 	struct buf out = BUF(OUTPUT_BYTES_MAX);
-	int exit_status = EXIT_DONE;
 
 	if (command_value(cmd, "print"))
 		migrate_print(&program_schema, &out);
 	else
-		exit_status = migrate(cmd, &out);
+		migrate(cmd, &out);
 	printf("%.*s", STR_ARG(buf_view(&out)));
 	buf_release(&out);
-	return exit_status;
+	return EXIT_DONE;
 }
 
 static const struct option options[] = {

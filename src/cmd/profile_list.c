@@ -28,12 +28,11 @@ static int run(struct invocation *cmd)
 	const char *name = cmd->operand[0];
 	const struct json *versions = command_query(cmd, SQL(profile_list), name);
 
-	if (!versions)
-		return cmd->failure;
 	if (name && json_size(versions) == 0)
-		return command_fail(cmd, EXIT_DATA,
-				    "no version has this profile name; omit it to list them all");
-	return command_print(cmd, versions, put_text);
+		command_die(cmd, EXIT_DATA,
+			    "no version has this profile name; omit it to list them all");
+	command_print(cmd, versions, put_text);
+	return EXIT_DONE;
 }
 
 static const struct option options[] = {

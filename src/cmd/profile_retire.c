@@ -33,17 +33,15 @@ static bool is_in_files(const struct invocation *cmd, struct str version)
 	return is_found;
 }
 
-static int retire(struct invocation *cmd, struct str version)
+static void retire(struct invocation *cmd, struct str version)
 {
 	const struct pg_rows *is_new =
 		command_rows(cmd, SQL(profile_retire), version.p, command_user_name());
-	if (!is_new)
-		return cmd->failure;
-
 	const struct json *result = command_query(cmd, SQL(profile_retired), version.p,
 						  pg_bool(is_new, 0, 0) ? "false" : "true",
 						  is_in_files(cmd, version) ? "true" : "false");
-	return result ? command_print(cmd, result, put_text) : cmd->failure;
+
+	command_print(cmd, result, put_text);
 }
 
 static int run(struct invocation *cmd)
@@ -51,18 +49,17 @@ static int run(struct invocation *cmd)
 	const char *prefix = cmd->operand[0];
 
 	if (strlen(prefix) < VERSION_DIGITS_MIN || !str_only(str_c(prefix), "0123456789abcdef"))
-		return command_fail(cmd, EXIT_USAGE, cmd->command->operands);
+		command_die(cmd, EXIT_USAGE, "%s", cmd->command->operands);
 
 	const struct pg_rows *found = command_rows(cmd, SQL(profile_find), prefix);
-	if (!found)
-		return cmd->failure;
+
 	if (pg_n(found) == 0)
-		return command_fail(cmd, EXIT_DATA,
-				    "no such version; `draftmill profile list` lists them");
+		command_die(cmd, EXIT_DATA, "no such version; `draftmill profile list` lists them");
 	if (pg_n(found) > 1)
-		return command_fail(cmd, EXIT_DATA,
-				    "several versions begin with these digits; pass more of them");
-	return retire(cmd, pg_text(found, 0, 0));
+		command_die(cmd, EXIT_DATA,
+			    "several versions begin with these digits; pass more of them");
+	retire(cmd, pg_text(found, 0, 0));
+	return EXIT_DONE;
 }
 
 static const struct option options[] = {

@@ -214,10 +214,9 @@ static int run(struct invocation *cmd)
 	int exit_status = EXIT_DONE;
 	struct err err;
 
-	if (!command_profiles(cmd, wanted.p))
-		return cmd->failure;
+	command_profiles(cmd, wanted.p);
 	if (wanted.p && !profiles_named(cmd->profiles, wanted, &err))
-		return command_fail(cmd, EXIT_DATA, err.text);
+		command_die(cmd, EXIT_DATA, "%s", err.text);
 	for (int i = 0; (profile = profiles_at(cmd->profiles, i)); i++) {
 		if (wanted.p && !str_eq(wanted, profile->name))
 			continue;

@@ -35,17 +35,12 @@ static void put_alerts(const struct json *answer, struct terminal *term)
 
 /* ---- the command ---- */
 
-static void warn_if_slow(struct pg *pg)
+static void warn_if_slow(struct invocation *cmd)
 {
-	struct json *is_behind = NULL;
-	struct err unused; /* the main query will report it */
-
-	if (query_json(pg, SQL(report_is_slow), NULL, 0, &is_behind, &unused) == ST_OK &&
-	    json_bool(is_behind))
+	if (json_bool(command_query(cmd, SQL(report_is_slow))))
 		terminal_error(NULL, 0, "draftmill report",
 			       "this will be slow because the rollups are behind; start a worker, "
 			       "or run `call draftmill.drain_rollup_queue()` in psql");
-	json_free(is_behind);
 }
 
 static int report_alerts(struct invocation *cmd)
@@ -60,28 +55,26 @@ static int report_alerts(struct invocation *cmd)
 			json_put_int(&o, settings->model[i].name.p,
 				     settings->model[i].retirement_ms);
 	json_close(&o, '}');
-	warn_if_slow(cmd->pg);
+	warn_if_slow(cmd);
 
 	const struct json *answer =
 		command_query(cmd, SQL(report_alerts), arena_take(cmd->a, &retirements).p);
-	if (!answer || command_print(cmd, answer, put_alerts) != EXIT_DONE)
-		return cmd->failure;
+
+	command_print(cmd, answer, put_alerts);
 	return json_size(json_get(answer, "alerts")) ? EXIT_NO : EXIT_DONE;
 }
 
-static int report_metrics(struct invocation *cmd, const char *batch)
+static void report_metrics(struct invocation *cmd, const char *batch)
 {
 	const char *price =
 		arena_printf(cmd->a, "%lld", (long long)cmd->settings.review_cost_micro_usd).p;
 
-	warn_if_slow(cmd->pg);
+	warn_if_slow(cmd);
 	const struct json *report = command_query(cmd, SQL(report_metrics), batch, price);
 
-	if (!report)
-		return cmd->failure;
 	if (batch && member_int(report, "n_jobs") == 0)
-		return command_fail(cmd, EXIT_DATA, "--batch: no jobs found in this batch");
-	return command_print(cmd, report, report_text);
+		command_die(cmd, EXIT_DATA, "--batch: no jobs found in this batch");
+	command_print(cmd, report, report_text);
 }
 
 static int run(struct invocation *cmd)
@@ -90,19 +83,20 @@ static int run(struct invocation *cmd)
 	const bool wants_alerts = command_value(cmd, "alerts");
 
 	if (batch && wants_alerts)
-		return command_fail(cmd, EXIT_USAGE, "--alerts covers all batches; remove --batch");
-	if (!command_connect(cmd))
-		return cmd->failure;
-	if (!batch)
-		return wants_alerts ? report_alerts(cmd) : report_metrics(cmd, NULL);
+		command_die(cmd, EXIT_USAGE, "--alerts covers all batches; remove --batch");
+	cmd->activity = ACTIVITY_READ;
+	if (wants_alerts)
+		return report_alerts(cmd);
 
 	/* An evaluation is not in the rollups. Its report compares it with its baseline. */
-	const struct json *comparison = command_query(cmd, SQL(comparison_result), batch);
-	if (!comparison)
-		return cmd->failure;
+	const struct json *comparison =
+		batch ? command_query(cmd, SQL(comparison_result), batch) : NULL;
+
 	if (json_kind(comparison) == JSON_OBJECT)
-		return command_print(cmd, comparison, comparison_text);
-	return report_metrics(cmd, batch);
+		command_print(cmd, comparison, comparison_text);
+	else
+		report_metrics(cmd, batch);
+	return EXIT_DONE;
 }
 
 static const struct option options[] = {

@@ -7,7 +7,6 @@
  */
 #include "cmd/shared/command.h"
 
-#include "cmd/shared/progress.h"
 #include "cmd/shared/wait.h"
 #include "config/job_line.h"
 #include "db/profile_store.h"
@@ -47,134 +46,111 @@ static struct str next_message(struct arena *a, const struct job_row *old)
 	return message_with_members(a, old->payload, keys, values);
 }
 
-static enum status store(struct rerun *rerun, struct arena *a, const struct job_row *old,
-			 const struct job_line *line, int64_t job_no, struct err *err)
+static void store(struct rerun *rerun, struct arena *a, const struct job_row *old,
+		  const struct job_line *line, int64_t job_no)
 {
-	const struct invocation *cmd = rerun->cmd;
+	struct invocation *cmd = rerun->cmd;
 	struct job_row row = job_line_row(a, line, job_no, old);
-	struct pg_rows *result;
-	enum status status;
 
-	if (line->profile != rerun->stored &&
-	    (status = profile_store(cmd->pg, line->profile, command_user_name(), err)) != ST_OK)
-		return status;
+	if (line->profile != rerun->stored)
+		command_check(
+			cmd, profile_store(cmd->pg, line->profile, command_user_name(), &cmd->err));
 	rerun->stored = line->profile;
 	row.attributes = old->attributes;
 	row.traceparent = old->traceparent;
 	row.held = !rerun->is_released && (rerun->is_on_hold || line->profile->hold);
 	job_row_seal(&row);
 
-	const char *const param[] = {
-		arena_printf(a, "%lld", (long long)old->job_no).p, job_row_json(a, &row),
-		arena_hex(a, line->sha, SHA_BYTES).p,
-		arena_printf(a, "%d", settings_topic_rank(&cmd->settings, old->topic)).p};
-
-	if ((status = pg_query(cmd->pg, SQL(rerun_job), param, 4, &result, err)) != ST_OK)
-		return status;
+	const struct pg_rows *result = command_loop_rows(
+		cmd, SQL(rerun_job), arena_printf(a, "%lld", (long long)old->job_no).p,
+		job_row_json(a, &row), arena_hex(a, line->sha, SHA_BYTES).p,
+		arena_printf(a, "%d", settings_topic_rank(&cmd->settings, old->topic)).p);
 	const struct str replaced = pg_text(result, 0, 0);
 
 	rerun->n_held += str_is(replaced, "held");
 	rerun->n_reviews += str_is(replaced, "review");
 	rerun->n_waiting += str_is(replaced, "waiting");
 	rerun->n_overtaken += !replaced.p;
-	pg_rows_free(result);
-	return ST_OK;
 }
 
 /* Replaces the job in row @i of @found, unless it should be left alone. */
-static enum status replace(struct rerun *rerun, struct arena *a, const struct pg_rows *found, int i,
-			   struct err *err)
+static void replace(struct rerun *rerun, struct arena *a, const struct pg_rows *found, int i)
 {
-	const struct invocation *cmd = rerun->cmd;
+	struct invocation *cmd = rerun->cmd;
 	struct job_row old;
 	struct str profile_json;
 	struct job_line line;
 	struct err why;
-	const enum status status =
-		query_job(cmd->pg, pg_text(found, i, JOB_NO).p, a, &old, &profile_json, err);
 
-	if (status != ST_OK || !profile_json.p) /* it was erased */
-		return status;
+	command_check(cmd, query_job(cmd->pg, pg_text(found, i, JOB_NO).p, a, &old, &profile_json,
+				     &cmd->err));
+	if (!profile_json.p) /* it was erased */
+		return;
 	if (!job_line_reread(a, cmd->profiles, &old, profile_json, next_message(a, &old), &line,
 			     &why)) {
 		terminal_error(NULL, 0, old.id.p, why.text);
 		rerun->n_invalid++;
-		return ST_OK;
+		return;
 	}
 	const bool is_current = memcmp(old.profile_sha, line.profile->sha, SHA_BYTES) == 0;
 	const bool has_started = pg_bool(found, i, IS_BUSY) ||
 				 (pg_bool(found, i, HAS_RESPONSE) && !rerun->includes_started);
 
 	if (is_current && !pg_bool(found, i, IS_FIRST_REVIEW))
-		return ST_OK;
+		return;
 	if (has_started && !pg_bool(found, i, HAS_ENDED)) {
 		rerun->n_started++;
-		return ST_OK;
+		return;
 	}
-	return store(rerun, a, &old, &line, rerun->first_no + i % NUMBERS_PER_BLOCK, err);
+	store(rerun, a, &old, &line, rerun->first_no + i % NUMBERS_PER_BLOCK);
 }
 
 /* ---- the batch ---- */
 
 /* Locks the batch, and takes a block of job numbers. */
-static enum status lock_batch(struct rerun *rerun, struct err *err)
+static void lock_batch(struct rerun *rerun)
 {
-	struct pg_rows *rows;
-	const enum status status =
-		pg_query(rerun->cmd->pg, SQL(rerun_lock), &rerun->batch, 1, &rows, err);
+	const struct pg_rows *rows = command_rows(rerun->cmd, SQL(rerun_lock), rerun->batch);
 
-	if (status != ST_OK)
-		return status;
 	rerun->first_no = pg_int(rows, 0, 0);
 	rerun->is_on_hold = str_is(pg_text(rows, 0, 1), "held");
 	rerun->is_released = str_is(pg_text(rows, 0, 1), "released");
-	pg_rows_free(rows);
-	return ST_OK;
 }
 
-static enum status replace_all(struct rerun *rerun, struct err *err)
+static void replace_all(struct rerun *rerun)
 {
-	struct pg *pg = rerun->cmd->pg;
-	struct progress progress = progress_start();
-	struct pg_rows *found = NULL;
-	enum status status = pg_script(pg, SQL(begin), err);
+	struct invocation *cmd = rerun->cmd;
 
-	if (status == ST_OK)
-		status = lock_batch(rerun, err);
-	if (status == ST_OK)
-		status = pg_query(pg, SQL(rerun_find), QUERY_PARAMS(rerun->batch, rerun->reason),
-				  &found, err);
-	for (int i = 0; i < pg_n(found) && status == ST_OK; i++) {
+	command_script(cmd, SQL(begin));
+	lock_batch(rerun);
+	const struct pg_rows *found =
+		command_rows(cmd, SQL(rerun_find), rerun->batch, rerun->reason);
+
+	cmd->progress = progress_start();
+	for (int i = 0; i < pg_n(found); i++) {
 		struct arena *a = arena_new();
 
-		status = replace(rerun, a, found, i, err);
+		replace(rerun, a, found, i);
 		arena_free(a);
-		if (status == ST_OK && (i + 1) % NUMBERS_PER_BLOCK == 0)
-			status = lock_batch(rerun, err);
-		progress_show_count(&progress, i + 1, pg_n(found), "jobs examined");
+		if ((i + 1) % NUMBERS_PER_BLOCK == 0)
+			lock_batch(rerun);
+		progress_show_count(&cmd->progress, i + 1, pg_n(found), "jobs examined");
 	}
-	progress_clear(&progress);
-	pg_rows_free(found);
-	return status == ST_OK ? pg_script(pg, SQL(commit), err) : status;
+	progress_clear(&cmd->progress);
+	command_script(cmd, SQL(commit));
 }
 
 /* A job that is still in Kafka names the old profile version, so it must be stored first. */
-static bool await_intake(struct rerun *rerun)
+static void await_intake(struct invocation *cmd, const char *batch)
 {
 	static const char *const obstacles[] = {"no_worker", "interrupted", "dead_letter", NULL};
-	struct invocation *cmd = rerun->cmd;
-	struct wait wait = {.batch = rerun->batch, .goal = UNTIL_STORED, .obstacles = obstacles};
-	struct err err;
-	enum status status = wait_for_batch(&cmd->pg, &cmd->settings, &wait, &err);
+	struct wait wait = {.batch = batch, .goal = UNTIL_STORED, .obstacles = obstacles};
 
+	wait_for_batch(cmd, &wait);
 	wait_explain(&wait);
-	if (status == ST_OK && wait_count(&wait, "no_worker"))
-		status = err_set(&err, ST_DOWN,
-				 "nothing was rerun, because submitted jobs are still in Kafka");
-	json_free(wait.causes);
-	if (status != ST_OK)
-		command_fail(cmd, EXIT_TEMPORARY, err.text);
-	return status == ST_OK;
+	if (wait_count(&wait, "no_worker"))
+		command_die(cmd, EXIT_TEMPORARY,
+			    "nothing was rerun, because submitted jobs are still in Kafka");
 }
 
 /* ---- the command ---- */
@@ -235,37 +211,29 @@ static int run(struct invocation *cmd)
 			      .reason = command_value(cmd, "reason"),
 			      .includes_started = command_value(cmd, "started") != NULL,
 			      .cmd = cmd};
-	struct err err;
 
 	if (!rerun.batch)
-		return command_fail(cmd, EXIT_USAGE, "--batch is required");
-	if (command_refuses_evaluation(cmd, rerun.batch))
-		return EXIT_DATA;
+		command_die(cmd, EXIT_USAGE, "--batch is required");
+	command_refuse_evaluation(cmd, rerun.batch);
 	if (rerun.reason && !opens_review(rerun.reason))
-		return command_fail(
-			cmd, EXIT_USAGE,
-			"--reason: expected the stop reason of a review, such as "
-			"max_iterations; `draftmill report --json` lists those of a batch");
-	if (!command_profiles(cmd, NULL) || !command_connect(cmd) || !await_intake(&rerun))
-		return cmd->failure;
+		command_die(cmd, EXIT_USAGE,
+			    "--reason: expected the stop reason of a review, such as "
+			    "max_iterations; `draftmill report --json` lists those of a batch");
+	command_profiles(cmd, NULL);
+	command_connect(cmd);
+	cmd->activity = ACTIVITY_REPEATABLE;
+	await_intake(cmd, rerun.batch);
 
 	const struct pg_rows *state = command_rows(cmd, SQL(rerun_batch_state), rerun.batch);
 
-	if (!state)
-		return cmd->failure;
 	if (!pg_bool(state, 0, 0))
-		return command_fail(cmd, EXIT_DATA, "--batch: no jobs found in this batch");
+		command_die(cmd, EXIT_DATA, "--batch: no jobs found in this batch");
 	rerun.is_paused = pg_bool(state, 0, 1);
 	/* Workers can see the lock on the batch's row only if that row is committed. */
-	if (!command_rows(cmd, SQL(batch_change), rerun.batch, NULL, NULL, NULL))
-		return cmd->failure;
-	if (replace_all(&rerun, &err) != ST_OK)
-		return command_fail(cmd, pg_was_refused(cmd->pg) ? EXIT_DATA : EXIT_TEMPORARY,
-				    err.text);
-
-	const int exit_status = command_print_json(cmd, counts_json(&rerun), put_text);
-
-	return rerun.n_invalid ? EXIT_DATA : exit_status;
+	command_execute(cmd, SQL(batch_change), rerun.batch, NULL, NULL, NULL);
+	replace_all(&rerun);
+	command_print_json(cmd, counts_json(&rerun), put_text);
+	return rerun.n_invalid ? EXIT_DATA : EXIT_DONE;
 }
 
 static const struct option options[] = {

@@ -7,24 +7,23 @@
 #include "cmd/verify/errors.h"
 #include "db/verify.h"
 
-static int print_record(struct invocation *cmd)
+/* Returns an exit status instead of dying, because a failed verification takes precedence. */
+static int print_record(struct invocation *cmd, struct err *err)
 {
 	command_text_fn *put = command_value(cmd, "full") ? job_record_full_text : job_record_text;
 	struct json *record;
-	struct err err;
 
-	if (job_record_load(cmd->pg, cmd->operand[0], command_value(cmd, "source"), &record,
-			    &err) != ST_OK)
-		return command_fail(cmd, EXIT_UNAVAILABLE, err.text);
+	if (job_record_load(cmd->pg, cmd->operand[0], command_value(cmd, "source"), &record, err) !=
+	    ST_OK)
+		return EXIT_UNAVAILABLE;
 
 	const enum job_record kind = job_record_kind(command_keep(cmd, record));
 	if (kind == JOB_RECORD_NONE)
-		return command_fail(cmd, EXIT_DATA, "no job or dead letter has this id or number");
-	if (command_print(cmd, record, put) != EXIT_DONE)
-		return cmd->failure;
+		return ERR_SET(err, EXIT_DATA, "no job or dead letter has this id or number");
+	command_print(cmd, record, put);
 	if (kind == JOB_RECORD_SEVERAL)
-		return command_fail(
-			cmd, EXIT_DATA,
+		return ERR_SET(
+			err, EXIT_DATA,
 			"there are several matches; pass a number from the list, or --source");
 	return EXIT_DONE;
 }
@@ -47,17 +46,21 @@ static int run(struct invocation *cmd)
 	struct json *result;
 	struct err err;
 
-	if (!command_connect(cmd))
-		return cmd->failure;
-	if (verify_run(cmd->pg, &scope, &result, &err) != ST_OK)
-		return command_fail(cmd, EXIT_UNAVAILABLE, err.text);
-	if (member_int(command_keep(cmd, result), "n_errors") == 0)
-		return print_record(cmd);
-	if (!command_value(cmd, "json"))
+	cmd->activity = ACTIVITY_READ;
+	command_check(cmd, verify_run(command_connect(cmd), &scope, &result, &cmd->err));
+	const bool is_altered = member_int(command_keep(cmd, result), "n_errors") != 0;
+
+	if (is_altered && !command_value(cmd, "json"))
 		command_print(cmd, result, put_warning);
-	print_record(cmd);
-	return command_fail(cmd, EXIT_NO,
+
+	const int exit_status = print_record(cmd, &err);
+
+	if (exit_status != EXIT_DONE)
+		command_error(cmd, err.text);
+	if (is_altered)
+		command_die(cmd, EXIT_NO,
 			    "this job fails verification; `draftmill verify` lists the rows");
+	return exit_status;
 }
 
 static const struct option options[] = {

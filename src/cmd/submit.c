@@ -26,7 +26,7 @@ const char *submit_file_name(const struct submit *s, int file)
 
 void submit_log(struct submit *s, const struct item *item, const char *what, const char *why)
 {
-	progress_clear(&s->progress);
+	progress_clear(&s->cmd->progress);
 	terminal_error(item ? submit_file_name(s, item->file) : NULL, item ? item->line_no : 0,
 		       what, why);
 }
@@ -42,54 +42,32 @@ void submit_mark_undelivered(struct submit *s, struct item *item, const char *wh
 	submit_log(s, item, "not delivered", err.text);
 }
 
-bool submit_connect(struct submit *s, struct err *err)
-{
-	return s->pg || pg_connect(s->config->settings->database_conninfo, "draftmill-submit",
-				   &s->pg, err) == ST_OK;
-}
-
 /* ---- the run ---- */
 
-enum status submit_check(const struct submit_config *config, struct err *err)
-{
-	if (!profiles_named(config->profiles, config->defaults.profile, err)) {
-		err_at(err, "--profile: ");
-		return ST_INVALID;
-	}
-	for (int i = 0; i < config->n_file; i++)
-		if (strcmp(config->file[i], "-") != 0 && access(config->file[i], R_OK) != 0)
-			return err_set(err, ST_INVALID, "%s: %s", config->file[i], strerror(errno));
-	return jobfile_check(&config->input, config->file, config->n_file, err);
-}
-
-static enum status read_and_send(struct submit *s, struct err *err)
+static void read_and_send(struct submit *s)
 {
 	const struct submit_config *config = s->config;
 
 	submit_read(s);
 	notices_print(s);
-	enum status status = plan_finish(s, err);
-	if (status == ST_OK && !config->is_dry_run && s->counts->forecast.n_jobs)
-		status = submit_check_topic(s, err);
-	if (status == ST_OK)
-		status = record_submission(s, err);
-	if (status != ST_OK || config->is_dry_run)
-		return status;
+	plan_finish(s);
+	if (!config->is_dry_run && s->counts->forecast.n_jobs)
+		submit_check_topic(s);
+	record_submission(s);
+	if (config->is_dry_run)
+		return;
 
-	progress_clear(&s->progress);
+	progress_clear(&s->cmd->progress);
 	if (s->counts->forecast.n_jobs || config->has_budget)
 		plan_print_forecast(&s->counts->forecast, stderr);
-	return submit_send(s, err);
+	submit_send(s);
 }
 
-static enum status count_ends(struct submit *s, const char *batch, struct err *err)
+static void count_ends(struct submit *s, const char *batch)
 {
 	struct submit_counts *counts = s->counts;
-	struct json *result;
+	const struct json *result = command_query(s->cmd, SQL(submit_result), batch, s->number);
 
-	if (query_json(s->pg, SQL(submit_result), QUERY_PARAMS(batch, s->number), &result, err) !=
-	    ST_OK)
-		return ST_DOWN;
 	for (int i = 0; i < N_OUTCOMES; i++)
 		counts->n_outcome[i] =
 			MAX(0, member_int(json_get(result, "ended"), outcome_names[i]));
@@ -100,11 +78,9 @@ static enum status count_ends(struct submit *s, const char *batch, struct err *e
 		submit_log(s, NULL, batch, "this batch was canceled");
 	else if ((counts->n_open = member_int(result, "abandoned")) > 0)
 		submit_log(s, NULL, batch, "this batch was released before these jobs arrived");
-	json_free(result);
-	return ST_OK;
 }
 
-static enum status await_batch(struct submit *s, struct err *err)
+static void await_batch(struct submit *s)
 {
 	static const char *const obstacles[] = {"paused", "interrupted", "dead_letter", NULL};
 	struct submit_counts *counts = s->counts;
@@ -113,56 +89,46 @@ static enum status await_batch(struct submit *s, struct err *err)
 			    .obstacles = obstacles,
 			    .timeout_ms = s->config->timeout_ms};
 
-	progress_clear(&s->progress);
-	const bool has_result = wait_for_batch(&s->pg, s->config->settings, &wait, err) == ST_OK &&
-				count_ends(s, wait.batch, err) == ST_OK;
-
+	progress_clear(&s->cmd->progress);
+	s->cmd->consequence = "the jobs were sent, but their progress is unknown";
+	wait_for_batch(s->cmd, &wait);
+	count_ends(s, wait.batch);
 	wait_explain(&wait);
 	counts->n_dead = wait_count(&wait, "dead_letter");
 	counts->n_open += wait.n_left - counts->n_dead;
 	counts->is_paused = counts->n_open == wait_count(&wait, "paused");
-	json_free(wait.causes);
-	if (!has_result)
-		err_at(err, "the jobs were sent, but their progress is unknown: ");
-	return has_result ? ST_OK : ST_DOWN;
 }
 
-enum status submit_run(const struct submit_config *config, struct submit_counts *counts,
-		       struct err *err)
+void submit_run(struct invocation *cmd, const struct submit_config *config,
+		struct submit_counts *counts)
 {
 	const struct settings *settings = config->settings;
 	const struct profile *profile =
 		profiles_named(config->profiles, config->defaults.profile, NULL);
-	struct submit s = {.config = config,
+	struct submit s = {.cmd = cmd,
+			   .config = config,
 			   .counts = counts,
+			   .arena = cmd->a,
 			   .topic = config->topic,
-			   .began_mono_ms = clock_mono_ms(),
-			   .progress = progress_start()};
+			   .began_mono_ms = clock_mono_ms()};
 
 	*counts = (struct submit_counts){0};
 	if (!s.topic.p)
 		s.topic = str_c(settings->job_topic[settings->n_job_topic - 1]);
-	if ((config->batch_api || profile->batch_api) && !profile_offers_batch_api(profile, err)) {
-		err_at(err, "nothing was sent: ");
-		return ST_INVALID;
-	}
-	if (!submit_connect(&s, err))
-		return ST_DOWN;
-	s.arena = arena_new();
-
-	enum status status = plan_open(&s, err);
-
-	if (status == ST_OK) {
-		status = read_and_send(&s, err);
-		(void)fclose(s.spool);
-	}
-	if (status == ST_OK && config->wait && !config->is_dry_run)
-		status = await_batch(&s, err);
-	progress_clear(&s.progress);
+	cmd->activity = ACTIVITY_REPEATABLE;
+	cmd->consequence = "nothing was sent";
+	if ((config->batch_api || profile->batch_api) &&
+	    !profile_offers_batch_api(profile, &cmd->err))
+		command_die(cmd, EXIT_CONFIG, "%s", cmd->err.text);
+	command_connect(cmd);
+	plan_open(&s);
+	read_and_send(&s);
+	(void)fclose(s.spool);
+	if (config->wait && !config->is_dry_run)
+		await_batch(&s);
+	cmd->consequence = NULL;
+	progress_clear(&cmd->progress);
 	hold_forget(&s);
-	pg_free(s.pg);
-	arena_free(s.arena);
-	return status;
 }
 
 /* ---- the result ---- */
@@ -268,8 +234,7 @@ static int exit_status_of(const struct submit_counts *counts)
 
 /* ---- the command ---- */
 
-/* Parses the options. Returns an error message, or NULL. */
-static const char *read_options(const struct invocation *cmd, struct submit_config *config)
+static void read_options(struct invocation *cmd, struct submit_config *config)
 {
 	const char *timeout = command_value(cmd, "timeout");
 	const char *changed = command_value(cmd, "changed");
@@ -278,7 +243,6 @@ static const char *read_options(const struct invocation *cmd, struct submit_conf
 
 	*config = (struct submit_config){
 		.settings = &cmd->settings,
-		.arena = cmd->a,
 		.defaults = {.profile = str_c(command_value(cmd, "profile")),
 			     .batch = str_c(command_value(cmd, "batch")),
 			     .source = str_c(command_value(cmd, "source"))},
@@ -294,78 +258,74 @@ static const char *read_options(const struct invocation *cmd, struct submit_conf
 		.has_budget = budget != NULL,
 	};
 	if (!config->defaults.profile.p)
-		return "--profile is required; it applies to jobs that do not specify one";
+		command_die(cmd, EXIT_USAGE,
+			    "--profile is required; it applies to jobs that do not specify one");
 	if (changed && !config->rewrites && strcmp(changed, "skip") != 0)
-		return "--changed: expected skip or rewrite";
+		command_die(cmd, EXIT_USAGE, "--changed: expected skip or rewrite");
 	if (budget && !config->defaults.batch.n)
-		return "--budget requires --batch";
+		command_die(cmd, EXIT_USAGE, "--budget requires --batch");
 	if (budget && !usd_read(str_c(budget), &config->budget_micro_usd))
-		return "--budget: expected US dollars, such as 120 or 0.50";
+		command_die(cmd, EXIT_USAGE, "--budget: expected US dollars, such as 120 or 0.50");
 	if (config->wait && !config->defaults.batch.n)
-		return "--wait requires --batch";
+		command_die(cmd, EXIT_USAGE, "--wait requires --batch");
 	if (timeout && !config->wait)
-		return "--timeout requires --wait";
+		command_die(cmd, EXIT_USAGE, "--timeout requires --wait");
 	if (timeout && !str_to_int(str_c(timeout), 1, WAIT_SECONDS_MAX, &seconds))
-		return "--timeout: expected seconds, from 1 to 2592000";
+		command_die(cmd, EXIT_USAGE, "--timeout: expected seconds, from 1 to 2592000");
 	config->timeout_ms = seconds * 1000;
 	if (!command_value(cmd, "preview"))
-		return NULL;
+		return;
 	if (!config->is_dry_run || !command_value(cmd, "json") || config->n_file != 1)
-		return "--preview requires --dry-run, --json and exactly one file";
+		command_die(cmd, EXIT_USAGE,
+			    "--preview requires --dry-run, --json and exactly one file");
 	config->preview = preview_new(cmd->a);
-	return NULL;
 }
 
-static int submit_and_print(struct invocation *cmd, const struct submit_config *config)
+static void check_arguments(struct invocation *cmd, const struct submit_config *config)
 {
-	struct submit_counts counts;
 	struct err err;
 
-	if (submit_check(config, &err) != ST_OK)
-		return command_fail(cmd, EXIT_USAGE, err.text);
+	if (!profiles_named(config->profiles, config->defaults.profile, &err))
+		command_die(cmd, EXIT_USAGE, "--profile: %s", err.text);
+	for (int i = 0; i < config->n_file; i++)
+		if (strcmp(config->file[i], "-") != 0 && access(config->file[i], R_OK) != 0)
+			command_die(cmd, EXIT_USAGE, "%s: %s", config->file[i], strerror(errno));
+	if (jobfile_check(&config->input, config->file, config->n_file, &err) != ST_OK)
+		command_die(cmd, EXIT_USAGE, "%s", err.text);
+}
 
-	const enum status status = submit_run(config, &counts, &err);
-
-	if (counts.is_refused)
-		return command_fail(cmd, EXIT_DATA, err.text);
-	if (status != ST_OK)
-		return command_fail(cmd, status == ST_INVALID ? EXIT_CONFIG : EXIT_TEMPORARY,
-				    err.text);
-	if (config->is_dry_run && !command_value(cmd, "json")) {
-		if (exit_status_of(&counts) == EXIT_TEMPORARY)
-			return command_fail(cmd, EXIT_TEMPORARY,
-					    "no estimate, because some rows could not be checked; "
-					    "run this command again");
-		plan_print_forecast(&counts.forecast, stdout);
-		if (counts.n_duplicate)
-			printf("duplicates: %lld would be skipped\n",
-			       (long long)counts.n_duplicate);
-		if (counts.forecast.is_held)
-			puts("hold: outputs would be held until `draftmill batch release`");
-	} else {
-		command_print_json(cmd, counts_json(cmd->a, config, &counts), put_text);
-	}
-	return exit_status_of(&counts);
+static void print_estimate(struct invocation *cmd, const struct submit_counts *counts)
+{
+	if (exit_status_of(counts) == EXIT_TEMPORARY)
+		command_die(cmd, EXIT_TEMPORARY,
+			    "no estimate, because some rows could not be checked; "
+			    "run this command again");
+	plan_print_forecast(&counts->forecast, stdout);
+	if (counts->n_duplicate)
+		printf("duplicates: %lld would be skipped\n", (long long)counts->n_duplicate);
+	if (counts->forecast.is_held)
+		puts("hold: outputs would be held until `draftmill batch release`");
 }
 
 static int run(struct invocation *cmd)
 {
 	struct submit_config config;
-	const char *error = read_options(cmd, &config);
+	struct submit_counts counts;
 
-	if (error)
-		return command_fail(cmd, EXIT_USAGE, error);
-	if (command_refuses_evaluation(cmd, config.defaults.batch.p))
-		return EXIT_DATA;
-	if (!command_profiles(cmd, config.defaults.profile.p))
-		return cmd->failure;
+	read_options(cmd, &config);
+	command_refuse_evaluation(cmd, config.defaults.batch.p);
+	command_profiles(cmd, config.defaults.profile.p);
 	config.profiles = cmd->profiles;
+	check_arguments(cmd, &config);
 
-	const int exit_status = submit_and_print(cmd, &config);
-
+	submit_run(cmd, &config, &counts);
+	if (config.is_dry_run && !command_value(cmd, "json"))
+		print_estimate(cmd, &counts);
+	else
+		command_print_json(cmd, counts_json(cmd->a, &config, &counts), put_text);
 	if (config.preview)
 		preview_release(config.preview);
-	return exit_status;
+	return exit_status_of(&counts);
 }
 
 static const struct option options[] = {

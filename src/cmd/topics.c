@@ -9,26 +9,31 @@
 
 enum { BROKER_TIMEOUT_MS = 5000 };
 
-static enum status create_if_missing(struct cluster *cluster, const struct topic_need *need,
-				     struct topic *topic, struct err *err)
+static void check_broker(struct invocation *cmd, enum status status)
 {
-	enum status status = cluster_topic(cluster, need->name, topic, err);
-
 	if (status != ST_OK)
-		return status;
-	if (topic->state == TOPIC_EXISTS)
-		printf("%s already exists.\n", need->name);
-	if (topic->state != TOPIC_MISSING || need->is_mapped)
-		return ST_OK;
+		command_die(cmd, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG, "%s",
+			    cmd->err.text);
+}
 
-	*topic = need->recommended;
-	status = cluster_create(cluster, need->name, topic, err);
-	if (status == ST_OK)
-		printf("%s was created; partitions: %d, replicas: %d.\n", need->name,
-		       topic->n_partitions, topic->n_replicas);
-	else
-		err_at(err, "topic %s cannot be created: ", need->name);
-	return status;
+static struct topic create_if_missing(struct invocation *cmd, struct cluster *cluster,
+				      const struct topic_need *need)
+{
+	struct topic topic;
+
+	check_broker(cmd, cluster_topic(cluster, need->name, &topic, &cmd->err));
+	if (topic.state == TOPIC_EXISTS)
+		printf("%s already exists.\n", need->name);
+	if (topic.state != TOPIC_MISSING || need->is_mapped)
+		return topic;
+
+	topic = need->recommended;
+	cmd->consequence = arena_printf(cmd->a, "topic %s cannot be created", need->name).p;
+	check_broker(cmd, cluster_create(cluster, need->name, &topic, &cmd->err));
+	cmd->consequence = NULL;
+	printf("%s was created; partitions: %d, replicas: %d.\n", need->name, topic.n_partitions,
+	       topic.n_replicas);
+	return topic;
 }
 
 static int run(struct invocation *cmd)
@@ -40,27 +45,23 @@ static int run(struct invocation *cmd)
 	int n_topics;
 
 	if (!command_value(cmd, "create"))
-		return command_fail(
-			cmd, EXIT_USAGE,
-			"--create is required; `draftmill check config` lists missing topics");
+		command_die(cmd, EXIT_USAGE,
+			    "--create is required; `draftmill check config` lists missing topics");
 
 	const struct topic_need *need = topics_needed(settings_topics(settings), &n_topics);
-	enum status status =
-		cluster_open(settings->kafka_brokers, settings->kafka_option,
-			     settings->n_kafka_option, BROKER_TIMEOUT_MS, &cluster, &err);
 
-	for (int i = 0; i < n_topics && status == ST_OK; i++) {
-		struct topic topic;
+	check_broker(cmd, cluster_open(settings->kafka_brokers, settings->kafka_option,
+				       settings->n_kafka_option, BROKER_TIMEOUT_MS, &cluster,
+				       &cmd->err));
+	for (int i = 0; i < n_topics; i++) {
+		const struct topic topic = create_if_missing(cmd, cluster, &need[i]);
 
-		status = create_if_missing(cluster, &need[i], &topic, &err);
-		if (status == ST_OK &&
-		    topics_error(settings_topics(settings), &need[i], topic.state, &err))
-			exit_status = command_fail(cmd, EXIT_NO, err.text);
+		if (topics_error(settings_topics(settings), &need[i], topic.state, &err)) {
+			command_error(cmd, err.text);
+			exit_status = EXIT_NO;
+		}
 	}
 	cluster_close(cluster);
-	if (status != ST_OK)
-		return command_fail(cmd, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG,
-				    err.text);
 	return exit_status;
 }
 

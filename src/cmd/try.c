@@ -150,7 +150,7 @@ static bool is_same_file(const char *path, const char *other_path)
 	       one.st_dev == other.st_dev && one.st_ino == other.st_ino;
 }
 
-static enum status read_options(const struct invocation *cmd, struct trial *trial, struct err *err)
+static void read_options(struct invocation *cmd, struct trial *trial)
 {
 	const char *first = command_value(cmd, "first"), *out = command_value(cmd, "out");
 
@@ -163,53 +163,52 @@ static enum status read_options(const struct invocation *cmd, struct trial *tria
 	trial->input.is_one_job = !jobfile_has_format(&trial->input, trial->file_name);
 	if (first &&
 	    (trial->input.is_one_job || !str_to_int(str_c(first), 1, JOBS_MAX, &trial->n_jobs_max)))
-		return err_set(err, ST_INVALID,
-			       "--first: expected 1 to %d, with CSV or JSON lines input", JOBS_MAX);
+		command_die(cmd, EXIT_USAGE,
+			    "--first: expected 1 to %d, with CSV or JSON lines input", JOBS_MAX);
 	if (out && is_same_file(out, trial->file_name))
-		return err_set(err, ST_INVALID, "--out: this is the input file; choose another");
-	return trial->input.is_one_job ? ST_OK
-				       : jobfile_check(&trial->input, &trial->file_name, 1, err);
+		command_die(cmd, EXIT_USAGE, "--out: this is the input file; choose another");
+	if (!trial->input.is_one_job &&
+	    jobfile_check(&trial->input, &trial->file_name, 1, &cmd->err) != ST_OK)
+		command_die(cmd, EXIT_USAGE, "%s", cmd->err.text);
 }
 
-static enum status choose_mapping(struct trial *trial, const char *name, struct err *err)
+static void choose_mapping(struct invocation *cmd, struct trial *trial, const char *name)
 {
 	const struct settings *s = trial->settings;
 	struct suggest meant = {.wanted = str_c(name)};
 
 	if (!name)
-		return ST_OK;
+		return;
 	if (trial->profile_name.p)
-		return err_set(err, ST_INVALID, "--profile: the mapping names it; leave it out");
+		command_die(cmd, EXIT_USAGE, "--profile: the mapping names it; leave it out");
 	trial->mapping = str_row(meant.wanted, s->mapping, s->n_mapping);
 	if (trial->mapping) {
 		trial->profile_name = trial->mapping->profile;
-		return ST_OK;
+		return;
 	}
 	for (int i = 0; i < s->n_mapping; i++)
 		suggest_offer(&meant, s->mapping[i].name);
-	return err_set(err, ST_INVALID, "--mapping: there is no mapping \"%s\"; %s%.*s", name,
-		       meant.best.p ? "did you mean " : "add it to kafka.mappings in the settings",
-		       STR_ARG(meant.best));
+	command_die(cmd, EXIT_USAGE, "--mapping: there is no mapping \"%s\"; %s%.*s", name,
+		    meant.best.p ? "did you mean " : "add it to kafka.mappings in the settings",
+		    STR_ARG(meant.best));
 }
 
-static enum status choose_profile(struct trial *trial, const char *arm, struct err *err)
+static void choose_profile(struct invocation *cmd, struct trial *trial, const char *arm)
 {
+	struct err err;
+
 	if (trial->profile_name.p) {
 		const struct profile *profile =
-			profiles_named(trial->profiles, trial->profile_name, err);
+			profiles_named(trial->profiles, trial->profile_name, &err);
 
-		if (!profile) {
-			err_at(err, "%s: ", trial->mapping ? "--mapping" : "--profile");
-			return ST_INVALID;
-		}
+		if (!profile)
+			command_die(cmd, EXIT_USAGE, "%s: %s",
+				    trial->mapping ? "--mapping" : "--profile", err.text);
 		trial->input.profile = profile;
 		trial->input.has_declarations = profile->n_variable > 0;
 	}
-	if (arm && profiles_select_arm(trial->profiles, str_c(arm), err) != ST_OK) {
-		err_at(err, "--arm: ");
-		return ST_INVALID;
-	}
-	return ST_OK;
+	if (arm && profiles_select_arm(trial->profiles, str_c(arm), &err) != ST_OK)
+		command_die(cmd, EXIT_USAGE, "--arm: %s", err.text);
 }
 
 static int open_and_try(struct trial *trial, const char *out_path)
@@ -237,16 +236,12 @@ static int open_and_try(struct trial *trial, const char *out_path)
 static int run(struct invocation *cmd)
 {
 	struct trial trial;
-	struct err err;
 
-	if (read_options(cmd, &trial, &err) != ST_OK ||
-	    choose_mapping(&trial, command_value(cmd, "mapping"), &err) != ST_OK)
-		return command_fail(cmd, EXIT_USAGE, err.text);
-	if (!command_profiles(cmd, trial.profile_name.p))
-		return cmd->failure;
+	read_options(cmd, &trial);
+	choose_mapping(cmd, &trial, command_value(cmd, "mapping"));
+	command_profiles(cmd, trial.profile_name.p);
 	trial.profiles = cmd->profiles;
-	if (choose_profile(&trial, command_value(cmd, "arm"), &err) != ST_OK)
-		return command_fail(cmd, EXIT_USAGE, err.text);
+	choose_profile(cmd, &trial, command_value(cmd, "arm"));
 	return open_and_try(&trial, command_value(cmd, "out"));
 }
 

@@ -12,17 +12,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static enum status read_secret(struct arena *a, const char *path, struct str *out, struct err *err)
+static struct str read_secret(struct invocation *cmd, const char *path)
 {
+	struct str secret;
 	struct stat file;
+	struct err err;
 
-	if (file_read(a, path, out, err) != ST_OK)
-		return ST_INVALID;
+	if (file_read(cmd->a, path, &secret, &err) != ST_OK)
+		command_die(cmd, EXIT_CONFIG, "%s", err.text);
 	if (stat(path, &file) != 0 || (file.st_mode & (S_IROTH | S_IWOTH)))
-		return err_set(err, ST_INVALID, "%s is accessible to all users; run `chmod o= %s`",
-			       path, path);
-	*out = str_trim(*out);
-	return ST_OK;
+		command_die(cmd, EXIT_CONFIG, "%s is accessible to all users; run `chmod o= %s`",
+			    path, path);
+	return str_trim(secret);
 }
 
 /* The commands that operators run get the same settings, except for the login. */
@@ -40,7 +41,7 @@ static void pass_settings(const struct invocation *cmd, struct ui_setup *setup)
 	setup->n_setting_option = n;
 }
 
-static enum status read_setup(const struct invocation *cmd, struct ui_setup *setup, struct err *err)
+static void read_setup(struct invocation *cmd, struct ui_setup *setup)
 {
 	const char *secret_file = command_value(cmd, "secret-file");
 
@@ -54,9 +55,9 @@ static enum status read_setup(const struct invocation *cmd, struct ui_setup *set
 	};
 	pass_settings(cmd, setup);
 	if (setup->listen && setup->socket_path)
-		return err_set(err, ST_INVALID, "use either --listen or --socket, not both");
+		command_die(cmd, EXIT_CONFIG, "use either --listen or --socket, not both");
 	if (setup->name && setup->name_header)
-		return err_set(err, ST_INVALID, "use either --as or --name-header, not both");
+		command_die(cmd, EXIT_CONFIG, "use either --as or --name-header, not both");
 
 	/* Without a proxy, the only reviewer is the user who started the web UI. */
 	const bool has_proxy =
@@ -68,7 +69,8 @@ static enum status read_setup(const struct invocation *cmd, struct ui_setup *set
 		setup->listen = "127.0.0.1:8640";
 	if (!setup->name_header)
 		setup->name_header = "X-Reviewer";
-	return secret_file ? read_secret(cmd->a, secret_file, &setup->secret, err) : ST_OK;
+	if (secret_file)
+		setup->secret = read_secret(cmd, secret_file);
 }
 
 static int run(struct invocation *cmd)
@@ -78,8 +80,7 @@ static int run(struct invocation *cmd)
 	struct err err;
 	sigset_t stop_signals;
 
-	if (read_setup(cmd, &setup, &err) != ST_OK)
-		return command_fail(cmd, EXIT_CONFIG, err.text);
+	read_setup(cmd, &setup);
 	/* The server's threads inherit this mask, so only sigtimedwait() sees the signals. */
 	sigemptyset(&stop_signals);
 	sigaddset(&stop_signals, SIGINT);
@@ -89,8 +90,8 @@ static int run(struct invocation *cmd)
 
 	const enum status status = ui_open(&setup, &ui, &err);
 	if (status != ST_OK)
-		return command_fail(cmd, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG,
-				    err.text);
+		command_die(cmd, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG, "%s",
+			    err.text);
 	printf("The web UI is open at %s\n", ui_address(ui));
 	fflush(stdout);
 	while (sigtimedwait(&stop_signals, NULL, &(struct timespec){.tv_sec = 1}) < 0)

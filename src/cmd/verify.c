@@ -68,24 +68,6 @@ static void put_result(const struct json *result, struct terminal *term)
 	terminal_style(term, TERMINAL_PLAIN);
 }
 
-static int verify_and_print(struct invocation *cmd, const struct verify_scope *scope)
-{
-	struct json *result;
-	struct err err;
-
-	if (!command_connect(cmd))
-		return cmd->failure;
-	if (verify_run(cmd->pg, scope, &result, &err) != ST_OK)
-		return command_fail(cmd, EXIT_UNAVAILABLE, err.text);
-	pg_free(cmd->pg); /* ends the snapshot, which must not wait for a pager */
-	cmd->pg = NULL;
-
-	const int exit_status = command_print(cmd, command_keep(cmd, result), put_result);
-	if (member_int(result, "n_errors"))
-		return EXIT_NO;
-	return why_empty(result) ? command_fail(cmd, EXIT_DATA, why_empty(result)) : exit_status;
-}
-
 static int run(struct invocation *cmd)
 {
 	const struct settings *settings = &cmd->settings;
@@ -97,24 +79,34 @@ static int run(struct invocation *cmd)
 		.results_topic =
 			arena_printf(cmd->a, "%s" RESULTS_TOPIC, settings->kafka_topic_prefix).p,
 	};
+	struct json *result;
 	int64_t month_ms;
 	struct err err;
 
 	if ((scope.job != NULL) + (scope.batch != NULL) + (scope.month != NULL) > 1)
-		return command_fail(cmd, EXIT_USAGE,
-				    "expected only one of JOB, --batch and --month");
+		command_die(cmd, EXIT_USAGE, "expected only one of JOB, --batch and --month");
 	if (scope.source && !scope.job)
-		return command_fail(cmd, EXIT_USAGE, "--source requires a job id");
+		command_die(cmd, EXIT_USAGE, "--source requires a job id");
 	if (scope.month &&
 	    !timestamp_read(arena_printf(cmd->a, "%s-01T00:00:00Z", scope.month), &month_ms))
-		return command_fail(cmd, EXIT_USAGE, "--month: expected YYYY-MM, such as 2026-12");
+		command_die(cmd, EXIT_USAGE, "--month: expected YYYY-MM, such as 2026-12");
 	if (command_value(cmd, "results") &&
 	    cluster_open(settings->kafka_brokers, settings->kafka_option, settings->n_kafka_option,
 			 BROKER_TIMEOUT_MS, &scope.cluster, &err) != ST_OK)
-		return command_fail(cmd, EXIT_CONFIG, err.text);
-	const int exit_status = verify_and_print(cmd, &scope);
+		command_die(cmd, EXIT_CONFIG, "%s", err.text);
+
+	cmd->activity = ACTIVITY_READ;
+	command_check(cmd, verify_run(command_connect(cmd), &scope, &result, &cmd->err));
 	cluster_close(scope.cluster);
-	return exit_status;
+	pg_free(cmd->pg); /* ends the snapshot, which must not wait for a pager */
+	cmd->pg = NULL;
+
+	command_print(cmd, command_keep(cmd, result), put_result);
+	if (member_int(result, "n_errors"))
+		return EXIT_NO;
+	if (why_empty(result))
+		command_die(cmd, EXIT_DATA, "%s", why_empty(result));
+	return EXIT_DONE;
 }
 
 static const struct option options[] = {

@@ -55,22 +55,17 @@ static const char *refusal_of(const struct json *result)
 	return NULL;
 }
 
-static int withdraw(struct invocation *cmd, const char *job_no)
+static void withdraw(struct invocation *cmd, const char *job_no)
 {
 	const struct pg_rows *found = command_rows(cmd, SQL(withdraw_output), job_no,
 						   command_user_name(), command_value(cmd, "note"));
-	if (!found)
-		return cmd->failure;
-
 	const struct json *result =
 		command_query(cmd, SQL(withdraw_result), job_no, pg_text(found, 0, 0).p);
-	if (!result)
-		return cmd->failure;
-
 	const char *refusal = refusal_of(result);
+
 	if (refusal)
-		return command_fail(cmd, EXIT_DATA, terminal_filled(cmd->a, result, refusal));
-	return command_print(cmd, result, put_text);
+		command_die(cmd, EXIT_DATA, "%s", terminal_filled(cmd->a, result, refusal));
+	command_print(cmd, result, put_text);
 }
 
 static int run(struct invocation *cmd)
@@ -80,17 +75,17 @@ static int run(struct invocation *cmd)
 	const struct json *jobs = command_query(cmd, SQL(withdraw_find), is_number ? name : NULL,
 						name, command_value(cmd, "source"));
 
-	if (!jobs)
-		return cmd->failure;
 	if (json_size(jobs) == 0)
-		return command_fail(cmd, EXIT_DATA, "no job has this id or number");
-	if (json_size(jobs) == 1)
-		return withdraw(cmd, member_str(json_item(jobs, 0), "job_no").p);
-	command_print(cmd, jobs, put_matches);
-	return command_fail(
-		cmd, EXIT_DATA,
-		"nothing was withdrawn, because this id has several matches; pass a job "
-		"number from the list");
+		command_die(cmd, EXIT_DATA, "no job has this id or number");
+	if (json_size(jobs) > 1) {
+		command_print(cmd, jobs, put_matches);
+		command_die(
+			cmd, EXIT_DATA,
+			"nothing was withdrawn, because this id has several matches; pass a job "
+			"number from the list");
+	}
+	withdraw(cmd, member_str(json_item(jobs, 0), "job_no").p);
+	return EXIT_DONE;
 }
 
 static const struct option options[] = {

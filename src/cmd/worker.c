@@ -7,8 +7,7 @@
 
 static int run(struct invocation *cmd)
 {
-	if (!command_profiles(cmd, NULL))
-		return cmd->failure;
+	command_profiles(cmd, NULL);
 	return worker_run(&cmd->settings, cmd->profiles, command_value(cmd, "drain") != NULL);
 }
 

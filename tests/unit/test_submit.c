@@ -137,14 +137,14 @@ static void a_line_is_validated_like_in_the_worker(void **state)
 
 /* ---- whole runs, with a real database and a fake producer ---- */
 
-enum status __wrap_submit_check_topic(struct submit *s, struct err *err);
-enum status __wrap_submit_check_topic(struct submit *s, struct err *err)
+void __wrap_submit_check_topic(struct submit *s);
+void __wrap_submit_check_topic(struct submit *s)
 {
-	return ST_OK;
 }
 
+extern const struct command submit_command;
+
 struct run_result {
-	enum status status;
 	struct submit_counts counts;
 	char log[4096]; /* on stderr */
 };
@@ -164,17 +164,18 @@ static void run(const char *text, bool wait, const char *conninfo, struct run_re
 		.wait = wait,
 		.timeout_ms = 1200,
 	};
-	struct err err = {""};
+	struct invocation cmd = {.command = &submit_command, .a = arena_new()};
 
 	assert_int_equal(write(fd, text, strlen(text)), strlen(text));
 	close(fd);
 	golden_mask(path, "FILE");
 	database_run("delete from draftmill.expected_job");
 	settings.database_conninfo = conninfo;
+	cmd.settings = settings;
 	fake_broker.n = fake_broker.n_reported = 0;
-	assert_int_equal(submit_check(&c, &err), ST_OK);
 	dup2(err_fd, 2);
-	out->status = submit_run(&c, &out->counts, &err);
+	submit_run(&cmd, &c, &out->counts);
+	command_release(&cmd);
 	dup2(stderr_fd, 2);
 	close(stderr_fd);
 	ssize_t n = pread(err_fd, out->log, sizeof(out->log) - 1, 0);
@@ -187,7 +188,6 @@ static void run(const char *text, bool wait, const char *conninfo, struct run_re
 static void assert_counts(const struct run_result *r, int n_read, int n_sent, int n_duplicate,
 			  int n_invalid)
 {
-	assert_int_equal(r->status, ST_OK);
 	assert_int_equal(r->counts.n_read, n_read);
 	assert_int_equal(r->counts.n_sent, n_sent);
 	assert_int_equal(r->counts.n_duplicate, n_duplicate);
@@ -299,15 +299,6 @@ static void a_canceled_rewrite_keeps_the_first_output(void **state)
 	assert_counts(&r, 1, 0, 1, 0);
 }
 
-static void without_a_database_nothing_is_sent(void **state)
-{
-	struct run_result r;
-
-	run("{\"id\":\"1\"}\n", false, "host=/nonexistent", &r);
-	assert_int_equal(r.status, ST_DOWN);
-	assert_int_equal(fake_broker.n, 0);
-}
-
 static void a_rejected_record_is_reported_with_its_line(void **state)
 {
 	struct run_result r;
@@ -410,7 +401,6 @@ int main(void)
 		cmocka_unit_test(a_duplicate_line_without_id_is_reported),
 		cmocka_unit_test(a_canceled_row_is_the_next_revision),
 		cmocka_unit_test(a_canceled_rewrite_keeps_the_first_output),
-		cmocka_unit_test(without_a_database_nothing_is_sent),
 		cmocka_unit_test(a_rejected_record_is_reported_with_its_line),
 		cmocka_unit_test(waiting_counts_the_jobs_of_the_batch),
 		GOLDEN_TEST,

@@ -29,6 +29,99 @@ const struct option command_common_options[] = {
 	{.name = NULL},
 };
 
+/* ---- errors ---- */
+
+enum query_failure {
+	QUERY_LOST,    /* there is no connection */
+	QUERY_REFUSED, /* one of our routines has raised an exception */
+	QUERY_IN_USE,  /* the same, for a reason that may not last */
+	QUERY_DENIED,  /* the login lacks a privilege */
+	QUERY_OTHER,   /* such as a missing schema or a statement timeout */
+	N_QUERY_FAILURES
+};
+
+/* The exit status after a failed query. EXIT_STATUSES in command.h has the meanings. */
+/* clang-format off */
+static const int exit_statuses[][N_QUERY_FAILURES] = {
+	/*                       lost  refused  in use  denied  other */
+	[ACTIVITY_REQUEST]    = {69,   65,      65,     69,     69},
+	[ACTIVITY_READ]       = {69,   69,      69,     69,     69},
+	[ACTIVITY_ERASE]      = {69,   69,      69,     78,     69},
+	[ACTIVITY_REPEATABLE] = {75,   65,      75,     75,     75},
+	[ACTIVITY_JUDGE]      = {75,   78,      78,     78,     78},
+};
+/* clang-format on */
+
+static void begin_error(struct invocation *cmd)
+{
+	progress_clear(&cmd->progress);
+	fflush(stdout);
+	fprintf(stderr, "draftmill %s: ", cmd->command->name);
+	if (cmd->consequence)
+		fprintf(stderr, "%s: ", cmd->consequence);
+}
+
+void command_error(struct invocation *cmd, const char *text)
+{
+	begin_error(cmd);
+	fprintf(stderr, "%s\n", text);
+}
+
+int command_flush(int exit_status)
+{
+	if (fflush(stdout) == 0 && !ferror(stdout))
+		return exit_status;
+	fprintf(stderr, "draftmill: cannot write to standard output\n");
+	return EXIT_IO;
+}
+
+/* Skips the libraries' exit handlers, because their threads may still be running. */
+static _Noreturn void leave(struct invocation *cmd, int exit_status)
+{
+	pg_free(cmd->pg);
+	_exit(command_flush(exit_status));
+}
+
+void command_die(struct invocation *cmd, int exit_status, const char *format, ...)
+{
+	va_list args;
+
+	begin_error(cmd);
+	va_start(args, format);
+	vfprintf(stderr, format, args);
+	va_end(args);
+	fputc('\n', stderr);
+	leave(cmd, exit_status);
+}
+
+static enum query_failure failure_of(const struct pg *pg, enum status status)
+{
+	if (!pg)
+		return QUERY_LOST;
+	if (pg_failed_with(pg, PG_OBJECT_IN_USE))
+		return QUERY_IN_USE;
+	if (pg_was_refused(pg))
+		return QUERY_REFUSED;
+	if (pg_failed_with(pg, PG_INSUFFICIENT_PRIVILEGE))
+		return QUERY_DENIED;
+	return status == ST_DOWN ? QUERY_LOST : QUERY_OTHER;
+}
+
+void command_check(struct invocation *cmd, enum status status)
+{
+	if (status == ST_OK)
+		return;
+	const enum query_failure failure = failure_of(cmd->pg, status);
+	const int exit_status = exit_statuses[cmd->activity][failure];
+
+	if (failure == QUERY_DENIED && cmd->activity == ACTIVITY_ERASE)
+		command_die(cmd, exit_status,
+			    "this database login may not %s; set user=draftmill_privacy in "
+			    "database.conninfo",
+			    cmd->command->name);
+	command_die(cmd, exit_status, "%s", cmd->err.text);
+}
+
 /* ---- help ---- */
 
 static void print_options(const struct option *option)
@@ -54,15 +147,13 @@ static void print_help(const struct command *command)
 
 /* ---- the command line ---- */
 
-/* Prints a usage error and returns false. @nearest may be absent. */
-static bool reject_option(const struct command *command, struct str name, const char *why,
-			  struct str nearest)
+/* @nearest may be absent. */
+static _Noreturn void reject_option(struct invocation *cmd, struct str name, const char *why,
+				    struct str nearest)
 {
-	fprintf(stderr, "draftmill %s: --%.*s: %s", command->name, STR_ARG(name), why);
-	if (nearest.p)
-		fprintf(stderr, "; did you mean --%.*s", STR_ARG(nearest));
-	fprintf(stderr, "; see `draftmill %s --help`\n", command->name);
-	return false;
+	command_die(cmd, EXIT_USAGE, "--%.*s: %s%s%.*s; see `draftmill %s --help`", STR_ARG(name),
+		    why, nearest.p ? "; did you mean --" : "", STR_ARG(nearest),
+		    cmd->command->name);
 }
 
 static const struct option *option_named(const struct option *option, struct suggest *name)
@@ -90,7 +181,7 @@ static bool is_long_option(const char *word)
 }
 
 /* Reads "--name", "--name=value" or "--name value". Leaves *argv at the last word that it used. */
-static bool read_option(struct invocation *cmd, char ***argv)
+static void read_option(struct invocation *cmd, char ***argv)
 {
 	const struct command *command = cmd->command;
 	const char *word = **argv + strlen("--"), *equals = strchr(word, '=');
@@ -101,15 +192,15 @@ static bool read_option(struct invocation *cmd, char ***argv)
 	const char *value = "";
 
 	if (!option && !is_setting(name))
-		return reject_option(command, name, "unknown option", near.best);
+		reject_option(cmd, name, "unknown option", near.best);
 	if (option && !option->value) {
 		if (equals)
-			return reject_option(command, name, "takes no value", str_c(NULL));
+			reject_option(cmd, name, "takes no value", str_c(NULL));
 	} else {
 		value = equals ? equals + 1 : *++*argv;
 		/* With $B unset, `--batch $B --hold` must not lose the hold. */
 		if (!value || (!equals && is_long_option(value)))
-			return reject_option(command, name, "requires a value", str_c(NULL));
+			reject_option(cmd, name, "requires a value", str_c(NULL));
 	}
 
 	if (own && str_is(str_c(own->value), "BATCH"))
@@ -120,7 +211,6 @@ static bool read_option(struct invocation *cmd, char ***argv)
 		cmd->config = value;
 	else
 		cmd->flag[cmd->n_flag++] = (struct flag){arena_str(cmd->a, name).p, value};
-	return true;
 }
 
 static bool takes_value(const struct command *command, const char *word)
@@ -144,7 +234,7 @@ static bool asks_for_help(const struct command *command, char **argv)
 	return false;
 }
 
-static bool read_line(struct invocation *cmd, int argc, char **argv)
+static void read_line(struct invocation *cmd, int argc, char **argv)
 {
 	bool saw_double_dash = false;
 
@@ -156,10 +246,9 @@ static bool read_line(struct invocation *cmd, int argc, char **argv)
 			cmd->operand[cmd->n_operand++] = *argv;
 		else if (strcmp(*argv, "--") == 0)
 			saw_double_dash = true;
-		else if (!read_option(cmd, &argv))
-			return false;
+		else
+			read_option(cmd, &argv);
 	}
-	return true;
 }
 
 const char *command_value(const struct invocation *cmd, const char *option)
@@ -185,19 +274,17 @@ static void print_error(void *owner, const struct err *err)
 	fprintf(stderr, "%s\n", err->text);
 }
 
-/* On failure, prints errors and returns false. */
-static bool read_settings(struct invocation *cmd)
+static void read_settings(struct invocation *cmd)
 {
 	struct diagnostics errors = {.report = print_error};
 	enum log_level level;
 
 	if (!settings_read(cmd->a, cmd->config, cmd->flag, cmd->n_flag, &cmd->settings, &errors))
-		return false;
+		leave(cmd, EXIT_CONFIG);
 	if (log_level_read(str_c(cmd->settings.log_level), &level))
 		log_set_level(level);
 	pg_password_command(cmd->settings.password_command);
 	kafka_token_command(cmd->settings.token_command);
-	return true;
 }
 
 const char *command_user_name(void)
@@ -210,36 +297,40 @@ const char *command_user_name(void)
 	return user ? user->pw_name : NULL;
 }
 
-bool command_profiles(struct invocation *cmd, const char *only)
+bool command_try_profiles(struct invocation *cmd, const char *only)
 {
 	cmd->profiles =
 		profiles_open(&cmd->settings, only, &(struct diagnostics){.report = print_error});
-	if (!cmd->profiles)
-		cmd->failure = EXIT_CONFIG;
 	return cmd->profiles != NULL;
 }
 
-bool command_refuses_evaluation(struct invocation *cmd, const char *batch)
+void command_profiles(struct invocation *cmd, const char *only)
 {
-	if (!str_starts(str_c(batch), EVALUATION_PREFIX))
-		return false;
-	command_fail(cmd, EXIT_DATA,
-		     "names that begin with \"" EVALUATION_PREFIX "\" belong to evaluations, whose "
-		     "outputs are never released; for the result: draftmill report --batch NAME");
-	return true;
+	if (!command_try_profiles(cmd, only))
+		leave(cmd, EXIT_CONFIG);
+}
+
+void command_refuse_evaluation(struct invocation *cmd, const char *batch)
+{
+	if (str_starts(str_c(batch), EVALUATION_PREFIX))
+		command_die(cmd, EXIT_DATA,
+			    "names that begin with \"" EVALUATION_PREFIX
+			    "\" belong to evaluations, whose "
+			    "outputs are never released; for the result: "
+			    "draftmill report --batch NAME");
 }
 
 /* ---- the database ---- */
 
-bool command_connect(struct invocation *cmd)
+struct pg *command_connect(struct invocation *cmd)
 {
-	const char *name = arena_printf(cmd->a, "draftmill-%s", cmd->command->name).p;
-	struct err err;
+	if (!cmd->pg) {
+		const char *name = arena_printf(cmd->a, "draftmill-%s", cmd->command->name).p;
 
-	if (cmd->pg || pg_connect(cmd->settings.database_conninfo, name, &cmd->pg, &err) == ST_OK)
-		return true;
-	command_fail(cmd, EXIT_UNAVAILABLE, err.text);
-	return false;
+		command_check(cmd, pg_connect(cmd->settings.database_conninfo, name, &cmd->pg,
+					      &cmd->err));
+	}
+	return cmd->pg;
 }
 
 static struct result *add_result(struct invocation *cmd)
@@ -257,32 +348,50 @@ const struct json *command_keep(struct invocation *cmd, struct json *json)
 	return json;
 }
 
-const struct pg_rows *command_rows_params(struct invocation *cmd, const char *sql,
-					  const char *const *param, int n)
-{
-	struct result *result = add_result(cmd);
-	struct err err;
-
-	if (command_connect(cmd) && pg_query(cmd->pg, sql, param, n, &result->rows, &err) != ST_OK)
-		command_fail_query(cmd, &err);
-	return result->rows;
-}
-
 const struct json *command_query_params(struct invocation *cmd, const char *sql,
 					const char *const *param, int n)
 {
 	struct result *result = add_result(cmd);
-	struct err err;
 
-	if (command_connect(cmd) &&
-	    query_json(cmd->pg, sql, param, n, &result->json, &err) != ST_OK)
-		command_fail_query(cmd, &err);
+	command_check(cmd,
+		      query_json(command_connect(cmd), sql, param, n, &result->json, &cmd->err));
 	return result->json;
+}
+
+const struct pg_rows *command_rows_params(struct invocation *cmd, const char *sql,
+					  const char *const *param, int n)
+{
+	struct result *result = add_result(cmd);
+
+	command_check(cmd, pg_query(command_connect(cmd), sql, param, n, &result->rows, &cmd->err));
+	return result->rows;
+}
+
+const struct pg_rows *command_loop_params(struct invocation *cmd, const char *sql,
+					  const char *const *param, int n)
+{
+	struct pg_rows *previous = cmd->loop_rows; /* the parameters may point into it */
+
+	command_check(cmd,
+		      pg_query(command_connect(cmd), sql, param, n, &cmd->loop_rows, &cmd->err));
+	pg_rows_free(previous);
+	return cmd->loop_rows;
+}
+
+void command_execute_params(struct invocation *cmd, const char *sql, const char *const *param,
+			    int n)
+{
+	command_check(cmd, pg_query(command_connect(cmd), sql, param, n, NULL, &cmd->err));
+}
+
+void command_script(struct invocation *cmd, const char *sql)
+{
+	command_check(cmd, pg_script(command_connect(cmd), sql, &cmd->err));
 }
 
 /* ---- output ---- */
 
-int command_print(struct invocation *cmd, const struct json *answer, command_text_fn *put_text)
+void command_print(struct invocation *cmd, const struct json *answer, command_text_fn *put_text)
 {
 	struct terminal term = TERMINAL(terminal_wants_color(STDOUT_FILENO));
 
@@ -292,48 +401,32 @@ int command_print(struct invocation *cmd, const struct json *answer, command_tex
 	} else {
 		put_text(answer, &term);
 	}
-	return terminal_print(&term) ? EXIT_DONE
-				     : command_fail(cmd, EXIT_IO, "the output is over 256 MiB");
+	if (!terminal_print(&term))
+		command_die(cmd, EXIT_IO, "the output is over 256 MiB");
 }
 
-int command_print_json(struct invocation *cmd, struct str answer, command_text_fn *put_text)
+void command_print_json(struct invocation *cmd, struct str answer, command_text_fn *put_text)
 {
 	struct json *parsed;
 	struct err err;
 
 	if (json_read(answer, &parsed, &err) != JSON_OK)
 		BUG("%s produced invalid JSON: %s", cmd->command->name, err.text);
-	return command_print(cmd, command_keep(cmd, parsed), put_text);
-}
-
-int command_fail(struct invocation *cmd, int exit_status, const char *text)
-{
-	fflush(stdout);
-	fprintf(stderr, "draftmill %s: %s\n", cmd->command->name, text);
-	cmd->failure = exit_status;
-	return exit_status;
-}
-
-int command_fail_query(struct invocation *cmd, const struct err *err)
-{
-	return command_fail(cmd, pg_was_refused(cmd->pg) ? EXIT_DATA : EXIT_UNAVAILABLE, err->text);
+	command_print(cmd, command_keep(cmd, parsed), put_text);
 }
 
 /* ---- running ---- */
 
-static int run(struct invocation *cmd, int argc, char **argv)
+void command_release(struct invocation *cmd)
 {
-	const struct command *command = cmd->command;
-
-	if (!read_line(cmd, argc, argv))
-		return EXIT_USAGE;
-	if (cmd->n_operand < command->operands_min || cmd->n_operand > command->operands_max)
-		return command_fail(cmd, EXIT_USAGE,
-				    command->operands ? command->operands
-						      : "this command takes no arguments");
-	if (!command->reads_settings && !read_settings(cmd))
-		return EXIT_CONFIG;
-	return command->run(cmd);
+	for (const struct result *result = cmd->results; result; result = result->next) {
+		pg_rows_free(result->rows);
+		json_free(result->json);
+	}
+	pg_rows_free(cmd->loop_rows);
+	pg_free(cmd->pg);
+	profiles_free(cmd->profiles);
+	arena_free(cmd->a);
 }
 
 int command_run(const struct command *command, int argc, char **argv)
@@ -342,15 +435,19 @@ int command_run(const struct command *command, int argc, char **argv)
 		print_help(command);
 		return EXIT_DONE;
 	}
-	struct invocation cmd = {.command = command, .a = arena_new()};
-	const int exit_status = run(&cmd, argc, argv);
+	struct invocation cmd = {
+		.command = command, .a = arena_new(), .progress = progress_start()};
 
-	for (const struct result *result = cmd.results; result; result = result->next) {
-		pg_rows_free(result->rows);
-		json_free(result->json);
-	}
-	pg_free(cmd.pg);
-	profiles_free(cmd.profiles);
-	arena_free(cmd.a);
+	read_line(&cmd, argc, argv);
+	if (cmd.n_operand < command->operands_min || cmd.n_operand > command->operands_max)
+		command_die(&cmd, EXIT_USAGE, "%s",
+			    command->operands ? command->operands
+					      : "this command takes no arguments");
+	if (!command->reads_settings)
+		read_settings(&cmd);
+
+	const int exit_status = command->run(&cmd);
+
+	command_release(&cmd);
 	return exit_status;
 }

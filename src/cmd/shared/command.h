@@ -2,18 +2,20 @@
  * cmd/shared/command.h - describes a command, and gives it its options, settings and resources.
  *
  * Every command gets --config, --help and a flag for each setting from here. Whatever a function
- * of this header returns belongs to the invocation, and is freed when the command has returned. A
- * function that fails has printed the error, so a typical command reads:
+ * of this header returns belongs to the invocation, and is freed when the command has returned.
  *
- *	const struct json *result = command_query(cmd, SQL(name), cmd->operand[0]);
+ * A command that cannot go on calls command_die(), and so does every function here that fails. A
+ * typical command therefore has no error handling:
  *
- *	return result ? command_print(cmd, result, put_text) : cmd->failure;
+ *	command_print(cmd, command_query(cmd, SQL(name), cmd->operand[0]), put_text);
+ *	return EXIT_DONE;
  */
 #ifndef CMD_SHARED_COMMAND_H
 #define CMD_SHARED_COMMAND_H
 
 #include "config/profiles.h"
 #include "db/query.h"
+#include "progress.h"
 #include "terminal.h"
 
 /* The exit statuses, for the code and the man page. 64 and above follow <sysexits.h>. */
@@ -42,6 +44,15 @@
 enum { EXIT_STATUSES(X) };
 #undef X
 
+/* What a command is doing. The table in command.c has the exit statuses of its failed queries. */
+enum activity {
+	ACTIVITY_REQUEST,    /* passing on the user's request, which a routine may refuse */
+	ACTIVITY_READ,	     /* reading, so a refusal is never the user's mistake */
+	ACTIVITY_ERASE,	     /* erasing, which needs a login of its own */
+	ACTIVITY_REPEATABLE, /* work that a scheduler should start again */
+	ACTIVITY_JUDGE,	     /* the same, but only a lost connection is temporary */
+};
+
 struct option {
 	const char *name;  /* without "--"; NULL ends a list */
 	const char *value; /* its placeholder in the help, such as "FILE", or NULL */
@@ -64,7 +75,13 @@ struct invocation {
 	struct pg *pg;		   /* NULL before command_connect() */
 	struct profiles *profiles; /* NULL before command_profiles() */
 	struct result *results;	   /* of queries */
-	int failure;		   /* the exit status for the last error that was printed */
+	struct pg_rows *loop_rows; /* the last result of command_loop_rows() */
+	struct err err;		   /* for the calls whose status goes to command_check() */
+
+	/* A command sets these as it goes, for the case that it dies. */
+	enum activity activity;	  /* at first ACTIVITY_REQUEST */
+	const char *consequence;  /* precedes the error, as in "nothing was sent"; may be NULL */
+	struct progress progress; /* is erased before the error is printed */
 };
 
 struct command {
@@ -87,6 +104,26 @@ extern const struct option command_common_options[];
  * may come in any order, and "--" ends the options. @argv holds the words after the command's name,
  * and ends with NULL. Returns the exit status. */
 int command_run(const struct command *, int argc, char **argv);
+/* Frees all that the invocation owns, including its arena. command_run() calls it. */
+void command_release(struct invocation *);
+
+/* ---- errors ---- */
+
+/*
+ * Prints "draftmill NAME: text" to stderr, after any pending output, and ends the process. An open
+ * transaction is rolled back, and temporary files have no names, so they vanish. Nothing else is
+ * undone: do not die while a producer has messages queued or a model call is in flight.
+ */
+_Noreturn void command_die(struct invocation *, int exit_status, const char *format, ...)
+	PRINTF_LIKE(3, 4);
+/* Prints an error in the same way, for a command that goes on. */
+void command_error(struct invocation *, const char *text);
+
+/* Dies with cmd->err unless @status, the result of work on cmd->pg, is ST_OK. */
+void command_check(struct invocation *, enum status status);
+
+/* Flushes stdout. Returns @exit_status, or EXIT_IO after printing that the output is incomplete. */
+int command_flush(int exit_status);
 
 /* ---- input ---- */
 
@@ -98,29 +135,40 @@ const char *command_value(const struct invocation *, const char *option);
 const char *command_batch(const struct invocation *, const char *name);
 
 /* Sets cmd->profiles. If @only names a profile, errors in the others are ignored. */
-bool command_profiles(struct invocation *, const char *only);
+void command_profiles(struct invocation *, const char *only);
+/* The same, but returns false after printing the errors. */
+bool command_try_profiles(struct invocation *, const char *only) MUST_CHECK;
 
 /* Returns the OS user name, or NULL if there is none. Several people may share one database login,
  * so the audit trail records both. */
 const char *command_user_name(void);
 
-/* If @batch, which may be NULL, names an evaluation, prints an error and returns true. */
-bool command_refuses_evaluation(struct invocation *, const char *batch);
+/* Dies if @batch, which may be NULL, names an evaluation. */
+void command_refuse_evaluation(struct invocation *, const char *batch);
 
 /* ---- the database ---- */
 
-/* Sets cmd->pg, unless it is connected already. */
-bool command_connect(struct invocation *);
+/* Returns cmd->pg, after connecting if necessary. */
+struct pg *command_connect(struct invocation *);
 
-/* Both connect if necessary, and run a query with the given parameters, of which NULL is SQL's
- * NULL. They return its rows, or its one JSON value, or NULL after an error. Results accumulate, so
- * a loop that polls should call pg_query(). */
-#define command_rows(cmd, sql, ...) command_rows_params((cmd), (sql), QUERY_PARAMS(__VA_ARGS__))
+/* These connect if necessary, and run a query with the given parameters, of which NULL is SQL's
+ * NULL. They return its one JSON value, or its rows. Results accumulate, except that each call of
+ * command_loop_rows() frees the result of the previous one, and command_execute() keeps none. */
 #define command_query(cmd, sql, ...) command_query_params((cmd), (sql), QUERY_PARAMS(__VA_ARGS__))
-const struct pg_rows *command_rows_params(struct invocation *, const char *sql,
-					  const char *const *param, int n);
+#define command_rows(cmd, sql, ...) command_rows_params((cmd), (sql), QUERY_PARAMS(__VA_ARGS__))
+#define command_loop_rows(cmd, sql, ...)                                                           \
+	command_loop_params((cmd), (sql), QUERY_PARAMS(__VA_ARGS__))
+#define command_execute(cmd, sql, ...)                                                             \
+	command_execute_params((cmd), (sql), QUERY_PARAMS(__VA_ARGS__))
 const struct json *command_query_params(struct invocation *, const char *sql,
 					const char *const *param, int n);
+const struct pg_rows *command_rows_params(struct invocation *, const char *sql,
+					  const char *const *param, int n);
+const struct pg_rows *command_loop_params(struct invocation *, const char *sql,
+					  const char *const *param, int n);
+void command_execute_params(struct invocation *, const char *sql, const char *const *param, int n);
+/* Runs statements without parameters or results, such as SQL(begin). */
+void command_script(struct invocation *, const char *sql);
 
 /* Takes ownership of a JSON document, and returns it. */
 const struct json *command_keep(struct invocation *, struct json *);
@@ -130,14 +178,9 @@ const struct json *command_keep(struct invocation *, struct json *);
 /* Formats a command's result as human-readable text. */
 typedef void command_text_fn(const struct json *answer, struct terminal *);
 
-/* Prints @answer as text or, with the option --json, as JSON. Returns the exit status. */
-int command_print(struct invocation *, const struct json *answer, command_text_fn *);
+/* Prints @answer as text or, with the option --json, as JSON. */
+void command_print(struct invocation *, const struct json *answer, command_text_fn *);
 /* Like command_print(), for a result that is given as valid JSON text. */
-int command_print_json(struct invocation *, struct str answer, command_text_fn *);
-
-/* Prints "draftmill NAME: text" to stderr, after any pending output. Returns @exit_status. */
-int command_fail(struct invocation *, int exit_status, const char *text);
-/* The same for the error of a query. The exit status tells whether a routine has refused it. */
-int command_fail_query(struct invocation *, const struct err *);
+void command_print_json(struct invocation *, struct str answer, command_text_fn *);
 
 #endif

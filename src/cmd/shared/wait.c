@@ -8,7 +8,6 @@
 
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
-#include "progress.h"
 #include "provider_wait.h"
 
 #include <poll.h>
@@ -128,26 +127,26 @@ static void announce_new_waits(const struct json *before, const struct json *now
 
 /* ---- the wait ---- */
 
-/* Replaces the result in @wait, which stays as it was after an error. */
-static enum status query_causes(struct pg **pg, const struct settings *settings, struct wait *wait,
-				struct progress *progress, struct err *err)
+/* Replaces *@kept and the result in @wait, which stay as they were after an error. */
+static enum status query_causes(struct invocation *cmd, struct wait *wait, struct json **kept)
 {
 	struct json *causes;
-	enum status status =
-		*pg ? ST_OK : pg_connect(settings->database_conninfo, "draftmill", pg, err);
+	enum status status = cmd->pg ? ST_OK
+				     : pg_connect(cmd->settings.database_conninfo, "draftmill",
+						  &cmd->pg, &cmd->err);
 
 	if (status == ST_OK)
-		status = query_json(*pg, SQL(wait_causes),
+		status = query_json(cmd->pg, SQL(wait_causes),
 				    QUERY_PARAMS(wait->batch, goals[wait->goal].stages), &causes,
-				    err);
+				    &cmd->err);
 	if (status != ST_OK) {
-		pg_free(*pg);
-		*pg = NULL;
+		pg_free(cmd->pg);
+		cmd->pg = NULL;
 		return status;
 	}
-	announce_new_waits(provider_waits(wait->causes), provider_waits(causes), progress);
-	json_free(wait->causes);
-	wait->causes = causes;
+	announce_new_waits(provider_waits(*kept), provider_waits(causes), &cmd->progress);
+	json_free(*kept);
+	wait->causes = *kept = causes;
 	wait->n_left = 0;
 	for (size_t i = 0; i < json_size(causes); i++)
 		wait->n_left += member_int(json_item(causes, i), "n_jobs");
@@ -176,25 +175,25 @@ static void show_progress(struct progress *progress, const struct wait *wait, in
 		progress_show_count(progress, n_done, n_all, goals[wait->goal].progress);
 }
 
-enum status wait_for_batch(struct pg **pg, const struct settings *settings, struct wait *wait,
-			   struct err *err)
+void wait_for_batch(struct invocation *cmd, struct wait *wait)
 {
 	const int64_t until_mono_ms =
 		wait->timeout_ms ? clock_mono_ms() + wait->timeout_ms : INT64_MAX;
 	int64_t quiet_since_mono_ms = clock_mono_ms(), stall_ms = STALL_MS, n_all = 0;
-	struct progress progress = progress_start();
+	struct json *causes = NULL;
 	enum status status;
 
+	cmd->progress = progress_start();
 	for (;;) {
 		const int64_t began_mono_ms = clock_mono_ms(), n_before = wait->n_left;
 
-		status = query_causes(pg, settings, wait, &progress, err);
+		status = query_causes(cmd, wait, &causes);
 		const int64_t now_mono_ms = clock_mono_ms();
 		const bool has_moved = wait->n_left != n_before;
 
 		n_all = MAX(n_all, wait->n_left);
 		if (n_all > 0)
-			show_progress(&progress, wait, n_all);
+			show_progress(&cmd->progress, wait, n_all);
 		/* Jobs may still be finishing or arriving when an obstacle first appears. */
 		if (status == ST_OK && (!wait->n_left || (!has_moved && has_only_obstacles(wait))))
 			break;
@@ -204,16 +203,17 @@ enum status wait_for_batch(struct pg **pg, const struct settings *settings, stru
 			quiet_since_mono_ms = now_mono_ms;
 			stall_ms = STALL_MS;
 		} else if (now_mono_ms - quiet_since_mono_ms >= speedup_ms(stall_ms)) {
-			progress_clear(&progress);
+			progress_clear(&cmd->progress);
 			if (status == ST_OK)
 				wait_explain(wait);
 			else
-				terminal_error(NULL, 0, "waiting for the database", err->text);
+				terminal_error(NULL, 0, "waiting for the database", cmd->err.text);
 			quiet_since_mono_ms = now_mono_ms;
 			stall_ms = MIN(2 * stall_ms, LONG_STALL_MS);
 		}
 		poll(NULL, 0, (int)MAX(POLL_MS, REST_PER_QUERY * (now_mono_ms - began_mono_ms)));
 	}
-	progress_clear(&progress);
-	return status;
+	progress_clear(&cmd->progress);
+	command_keep(cmd, causes);
+	command_check(cmd, status);
 }

@@ -6,8 +6,7 @@
 #ifndef CMD_SHARED_WAIT_H
 #define CMD_SHARED_WAIT_H
 
-#include "config/settings.h"
-#include "db/query.h"
+#include "command.h"
 
 enum wait_goal {
 	UNTIL_STORED,	/* workers have stored every submitted job */
@@ -24,15 +23,14 @@ struct wait {
 	int64_t timeout_ms; /* 0: none */
 
 	/* The result. */
-	int64_t n_left;	     /* jobs; 0: the goal is reached */
-	struct json *causes; /* what they are waiting for; the caller calls json_free() */
+	int64_t n_left;		   /* jobs; 0: the goal is reached */
+	const struct json *causes; /* what they are waiting for; belongs to the invocation */
 };
 
 /* Blocks until the goal is reached, only obstacles are left, or the timeout expires. It shows its
- * progress on stderr, and says why when there is none. If the connection is lost, it replaces *pg,
- * which may be NULL before and after. Fails like pg_query(), but ST_DOWN only at the timeout. */
-enum status wait_for_batch(struct pg **pg, const struct settings *, struct wait *,
-			   struct err *err) MUST_CHECK;
+ * progress on stderr, and says why when there is none. If the connection is lost, it reconnects,
+ * and dies of that only at the timeout. */
+void wait_for_batch(struct invocation *, struct wait *);
 
 /* The number of jobs that were left with this value of `waiting_for`. */
 int64_t wait_count(const struct wait *, const char *waiting_for);

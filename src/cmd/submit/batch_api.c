@@ -83,9 +83,9 @@ static void add_demand(struct submit *s, struct str batch)
 
 	while (*at && !str_eq((*at)->batch, batch))
 		at = &(*at)->next;
-	if (!*at) { /* a dry run prints it after submit_run() */
-		*at = arena_alloc(s->config->arena, sizeof(**at));
-		**at = (struct batch_demand){.batch = arena_str(s->config->arena, batch)};
+	if (!*at) {
+		*at = arena_alloc(s->arena, sizeof(**at));
+		**at = (struct batch_demand){.batch = arena_str(s->arena, batch)};
 	}
 	(*at)->n_jobs++;
 }
@@ -99,8 +99,10 @@ void batch_api_add(struct submit *s, struct share *share, const struct job_line 
 	if (job->has_batch_api && !job->batch_api)
 		return;
 	if (!profile_offers_batch_api(line->profile, &why)) {
-		if (job->batch_api)
+		if (job->batch_api && !s->refusal_status) {
 			s->refusal = why;
+			s->refusal_status = EXIT_CONFIG;
+		}
 		return;
 	}
 	if (!job_can_wait(job, model_discount(&line->profile->model[ROLE_GENERATOR]),
@@ -232,24 +234,20 @@ static int64_t daily_rounds(const struct forecast *forecast, struct workload w)
 }
 
 /* The jobs that are already waiting compete for the same budget. */
-static enum status forecast_rounds(struct submit *s, struct batch_demand *demand, struct err *err)
+static void forecast_rounds(struct submit *s, struct batch_demand *demand)
 {
 	const struct submit_config *config = s->config;
-	struct pg_rows *rows;
-
-	if (pg_query(s->pg, SQL(submit_batch_api_load), &demand->batch.p, 1, &rows, err) != ST_OK)
-		return ST_DOWN;
+	const struct pg_rows *rows =
+		command_loop_rows(s->cmd, SQL(submit_batch_api_load), demand->batch.p);
 	const int64_t budget = config->has_budget ? config->budget_micro_usd : pg_int(rows, 0, 0);
 	const int64_t spent = pg_int(rows, 0, 1);
 	const struct workload w =
 		workload_of(&s->counts->forecast, demand->n_jobs + pg_int(rows, 0, 2));
 
-	pg_rows_free(rows);
 	if (budget != ROW_NULL) {
 		demand->n_rounds = count_rounds(w, fmax((double)(budget - spent), 0), false);
 		demand->enough_micro_usd = enough_micro_usd(w, spent);
 	}
-	return ST_OK;
 }
 
 static struct err describe_rounds(const struct batch_demand *demand)
@@ -264,19 +262,17 @@ static struct err describe_rounds(const struct batch_demand *demand)
 	return text;
 }
 
-enum status batch_api_check_rounds(struct submit *s, struct err *err)
+void batch_api_check_rounds(struct submit *s)
 {
 	struct batch_api_forecast *f = &s->counts->forecast.batch_api;
 
 	for (struct batch_demand *d = f->demands; d && f->reserve_micro_usd; d = d->next) {
-		if (forecast_rounds(s, d, err) != ST_OK)
-			return ST_DOWN;
+		forecast_rounds(s, d);
 		if (d->n_rounds > (f->slowest ? f->slowest->n_rounds : 0))
 			f->slowest = d;
 	}
-	if (!f->slowest || f->slowest->n_rounds <= ROUNDS_MAX || s->config->is_dry_run)
-		return ST_OK;
-	return err_set(err, ST_INVALID, "%s", describe_rounds(f->slowest).text);
+	if (f->slowest && f->slowest->n_rounds > ROUNDS_MAX && !s->config->is_dry_run)
+		command_die(s->cmd, EXIT_CONFIG, "%s", describe_rounds(f->slowest).text);
 }
 
 /* ---- output ---- */

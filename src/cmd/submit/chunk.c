@@ -171,8 +171,8 @@ static enum status query_known(struct chunk *chunk, const char *keys, struct pg_
 {
 	enum status status;
 
-	while ((status = pg_query(chunk->submit->pg, SQL(submit_known), &keys, 1, rows, err)) ==
-		       ST_OK &&
+	while ((status = pg_query(chunk->submit->cmd->pg, SQL(submit_known), &keys, 1, rows,
+				  err)) == ST_OK &&
 	       has_ending(*rows, 0, pg_n(*rows)) && chunk->ending_waited_ms < ENDING_WAIT_MS) {
 		pg_rows_free(*rows);
 		*rows = NULL;
@@ -190,8 +190,8 @@ static enum status find_known(struct chunk *chunk, struct err *err)
 	struct pg_rows *rows = NULL, *canceled = NULL;
 
 	put_first_keys(&keys, chunk);
-	enum status status =
-		pg_query(chunk->submit->pg, SQL(submit_canceled_batches), NULL, 0, &canceled, err);
+	enum status status = pg_query(chunk->submit->cmd->pg, SQL(submit_canceled_batches), NULL, 0,
+				      &canceled, err);
 	if (status == ST_OK)
 		status = query_known(chunk, keys.p, &rows, err);
 	buf_release(&keys);
@@ -222,13 +222,14 @@ static enum status store_versions(struct submit *s, const struct chunk *chunk, s
 			first++;
 		if (first == i)
 			status = s->config->is_dry_run
-					 ? profile_require_active(s->pg, profile, err)
-					 : profile_store(s->pg, profile, command_user_name(), err);
+					 ? profile_require_active(s->cmd->pg, profile, err)
+					 : profile_store(s->cmd->pg, profile, command_user_name(),
+							 err);
 	}
 	if (status != ST_INVALID)
 		return status;
 	s->refusal = *err;
-	s->counts->is_refused = true;
+	s->refusal_status = EXIT_DATA;
 	return ST_OK;
 }
 
@@ -237,14 +238,14 @@ void chunk_end(struct chunk *chunk)
 	struct submit *s = chunk->submit;
 	struct err err;
 
-	if (chunk->n && s->pg &&
+	if (chunk->n && s->cmd->pg &&
 	    (store_versions(s, chunk, &err) != ST_OK || find_known(chunk, &err) != ST_OK)) {
 		submit_log(s, NULL, "cannot continue", err.text);
-		pg_free(s->pg);
-		s->pg = NULL;
+		pg_free(s->cmd->pg);
+		s->cmd->pg = NULL;
 	}
 	for (int i = 0; i < chunk->n; i++) {
-		if (!s->pg) {
+		if (!s->cmd->pg) {
 			submit_mark_undelivered(s, chunk->item[i], "no database",
 						"submit it again");
 		} else if (chunk->item[i]->state == ITEM_READ) {

@@ -53,7 +53,7 @@ void hold_add(struct submit *s, const struct item *item, const struct job_line *
 		target->request = request;
 }
 
-static enum status query_holds(struct submit *s, struct pg_rows **rows, struct err *err)
+static const struct pg_rows *query_holds(struct submit *s)
 {
 	static const char *const names[] = {"none", "profile", "explicit"};
 	struct buf text = BUF(LIST_BYTES_MAX);
@@ -63,26 +63,19 @@ static enum status query_holds(struct submit *s, struct pg_rows **rows, struct e
 	for (const struct target *target = s->targets; target; target = target->next)
 		json_put_pair(&o, target->batch, str_c(names[target->request]));
 	json_close(&o, '}');
-
-	const char *const param[] = {text.p, command_user_name()};
-	const enum status status = pg_query(s->pg, SQL(submit_hold), param, 2, rows, err);
-
-	buf_release(&text);
-	return status;
+	return command_rows(s->cmd, SQL(submit_hold), arena_take(s->arena, &text).p,
+			    command_user_name());
 }
 
-enum status hold_batches(struct submit *s, struct err *err)
+void hold_batches(struct submit *s)
 {
-	struct pg_rows *rows = NULL;
-	const enum status status = s->targets ? query_holds(s, &rows, err) : ST_OK;
+	const struct pg_rows *rows = s->targets ? query_holds(s) : NULL;
 
 	for (int i = 0; i < pg_n(rows); i++)
 		find_target(s, pg_text(rows, i, 0))->is_held = true;
 	s->counts->forecast.is_held = pg_n(rows) > 0;
 	if (pg_n(rows) == 1)
-		s->counts->held_batch = arena_str(s->config->arena, pg_text(rows, 0, 0));
-	pg_rows_free(rows);
-	return status;
+		s->counts->held_batch = pg_text(rows, 0, 0);
 }
 
 struct str hold_message(const struct submit *s, struct arena *a, const struct item *item,

@@ -119,7 +119,7 @@ void notices_print(struct submit *s)
 		  "such a row becomes a new job if its cells or columns change");
 	if (!n)
 		return;
-	progress_clear(&s->progress);
+	progress_clear(&s->cmd->progress);
 	fprintf(stderr,
 		"warning: %lld %s no data subject, which `draftmill erase` needs to find a "
 		"person's jobs; add a data_subject column, or fill the profile's data_subject "

@@ -21,14 +21,14 @@ struct spool_header {
 /* ---- the spool ---- */
 
 /* The file is unnamed, so a crash leaves no personal data behind. */
-enum status plan_open(struct submit *s, struct err *err)
+void plan_open(struct submit *s)
 {
 	s->spool = tmpfile();
 	if (!s->spool) /* a container may have no writable directory */
 		s->spool = fdopen(memfd_create("draftmill-submit", MFD_CLOEXEC), "w+");
-	return s->spool ? ST_OK
-			: err_set(err, ST_DOWN, "cannot create a temporary file: %s",
-				  strerror(errno));
+	if (!s->spool)
+		command_die(s->cmd, EXIT_TEMPORARY, "cannot create a temporary file: %s",
+			    strerror(errno));
 }
 
 static void add_to_forecast(struct submit *s, const struct job_line *line)
@@ -85,50 +85,41 @@ void plan_each(struct submit *s, plan_message_fn *fn, void *owner)
 
 /* ---- the forecast ---- */
 
-static enum status find_probable(struct submit *s, struct forecast *forecast, struct err *err)
+static void find_probable(struct submit *s, struct forecast *forecast)
 {
 	struct batch_api_forecast *both = &forecast->batch_api;
 	bool has_gap = false; /* a profile has no earlier jobs */
 
 	for (const struct share *share = s->shares; share; share = share->next) {
-		const char *param[] = {share->profile->name.p,
-				       arena_hex(s->arena, share->profile->sha, SHA_BYTES).p,
-				       arena_printf(s->arena, "%lld", (long long)share->n_jobs).p};
-		struct pg_rows *rows;
+		const struct pg_rows *rows =
+			command_rows(s->cmd, SQL(submit_probable_cost), share->profile->name.p,
+				     arena_hex(s->arena, share->profile->sha, SHA_BYTES).p,
+				     arena_printf(s->arena, "%lld", (long long)share->n_jobs).p);
 
-		if (pg_query(s->pg, SQL(submit_probable_cost), param, 3, &rows, err) != ST_OK)
-			return ST_DOWN;
 		batch_api_add_share(forecast, share,
 				    &(struct history_cost){.generator = pg_int(rows, 0, 1),
 							   .refiner = pg_int(rows, 0, 2),
 							   .other = pg_int(rows, 0, 3)});
 		has_gap |= pg_int(rows, 0, 0) == 0;
 		forecast->n_seen = has_gap ? 0 : forecast->n_seen + pg_int(rows, 0, 0);
-		pg_rows_free(rows);
 	}
 	both->micro_usd = MIN(both->micro_usd, forecast->most_micro_usd);
 	both->live_micro_usd = MIN(both->live_micro_usd, forecast->most_micro_usd);
 	forecast->probable_micro_usd = both->is_chosen ? both->micro_usd : both->live_micro_usd;
-	return ST_OK;
 }
 
-static enum status find_budget(struct submit *s, struct forecast *forecast, struct err *err)
+static void find_budget(struct submit *s, struct forecast *forecast)
 {
-	const char *param[] = {
-		s->config->defaults.batch.p,
-		arena_printf(s->arena, "%lld", (long long)s->config->settings->daily_cap_micro_usd)
-			.p};
-	struct pg_rows *rows;
+	const struct str daily_cap =
+		arena_printf(s->arena, "%lld", (long long)s->config->settings->daily_cap_micro_usd);
+	const struct pg_rows *rows =
+		command_rows(s->cmd, SQL(submit_budget), s->config->defaults.batch.p, daily_cap.p);
 
-	if (pg_query(s->pg, SQL(submit_budget), param, 2, &rows, err) != ST_OK)
-		return ST_DOWN;
 	forecast->budget_micro_usd =
 		s->config->has_budget ? s->config->budget_micro_usd : pg_int(rows, 0, 0);
 	forecast->spent_micro_usd = pg_int(rows, 0, 1);
 	forecast->daily_cap_micro_usd = pg_int(rows, 0, 2);
 	forecast->spent_today_micro_usd = pg_int(rows, 0, 3);
-	pg_rows_free(rows);
-	return ST_OK;
 }
 
 int64_t plan_days(const struct forecast *forecast)
@@ -180,20 +171,13 @@ void plan_print_forecast(const struct forecast *forecast, FILE *out)
 	batch_api_print(forecast, out);
 }
 
-enum status plan_finish(struct submit *s, struct err *err)
+void plan_finish(struct submit *s)
 {
-	struct forecast *forecast = &s->counts->forecast;
-	enum status rounds = ST_OK;
-
-	if (*s->refusal.text)
-		return err_set(err, ST_INVALID, "nothing was sent: %s", s->refusal.text);
+	if (s->refusal_status)
+		command_die(s->cmd, s->refusal_status, "%s", s->refusal.text);
 	if (fflush(s->spool) != 0 || ferror(s->spool))
-		return err_set(err, ST_DOWN, "nothing was sent: /tmp has no space for the jobs");
-	if (!submit_connect(s, err) || find_probable(s, forecast, err) != ST_OK ||
-	    find_budget(s, forecast, err) != ST_OK ||
-	    (rounds = batch_api_check_rounds(s, err)) != ST_OK) {
-		err_at(err, "nothing was sent: ");
-		return rounds == ST_INVALID ? ST_INVALID : ST_DOWN;
-	}
-	return ST_OK;
+		command_die(s->cmd, EXIT_TEMPORARY, "/tmp has no space for the jobs");
+	find_probable(s, &s->counts->forecast);
+	find_budget(s, &s->counts->forecast);
+	batch_api_check_rounds(s);
 }

@@ -172,7 +172,7 @@ static void read_file(struct reader *r, int file_no, FILE *file)
 			reject(s, &item, line.error, line.why.text);
 		if (r->chunk.n == CHUNK_JOBS || arena_bytes(r->chunk.arena) > CHUNK_BYTES)
 			chunk_end(&r->chunk);
-		progress_show(&s->progress, r->done_bytes + jobfile_bytes(jobs), r->all_bytes,
+		progress_show(&s->cmd->progress, r->done_bytes + jobfile_bytes(jobs), r->all_bytes,
 			      "%lld read", (long long)s->counts->n_read);
 	}
 	if (got == JOBFILE_IO_ERROR) {

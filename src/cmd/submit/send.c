@@ -47,7 +47,7 @@ static void wait_for_broker(struct sender *sender)
 		poll(NULL, 0, TICK_MS);
 	else if (producer_flush(sender->producer, TICK_MS) == ST_OK)
 		return;
-	progress_show(&sender->submit->progress, counts->n_sent, counts->forecast.n_jobs,
+	progress_show(&sender->submit->cmd->progress, counts->n_sent, counts->forecast.n_jobs,
 		      "%lld delivered, %lld in flight", (long long)counts->n_sent,
 		      (long long)producer_queued(sender->producer));
 	sender->has_given_up = clock_mono_ms() - sender->last_report_mono_ms > SILENCE_MAX_MS;
@@ -93,43 +93,44 @@ static void await_reports(struct sender *sender)
 	}
 }
 
-enum status submit_check_topic(struct submit *s, struct err *err)
+static void check_broker(struct invocation *cmd, enum status status)
 {
-	const struct settings *settings = s->config->settings;
-	struct cluster *cluster = NULL;
-	struct topic topic;
-	enum status status = cluster_open(settings->kafka_brokers, settings->kafka_option,
-					  settings->n_kafka_option, SILENCE_MAX_MS, &cluster, err);
-
-	if (status == ST_OK)
-		status = cluster_topic(cluster, s->topic.p, &topic, err);
-	cluster_close(cluster);
-	if (status == ST_OK && topic.state != TOPIC_EXISTS)
-		status = err_set(
-			err, ST_DOWN, "topic %s %s", s->topic.p,
-			topic.state == TOPIC_MISSING
-				? "does not exist; create it with `draftmill topics --create`"
-				: "is denied; grant this user access to it with kafka-acls");
 	if (status != ST_OK)
-		err_at(err, "nothing was sent: ");
-	return status;
+		command_die(cmd, status == ST_INVALID ? EXIT_CONFIG : EXIT_TEMPORARY, "%s",
+			    cmd->err.text);
 }
 
-enum status submit_send(struct submit *s, struct err *err)
+void submit_check_topic(struct submit *s)
+{
+	struct invocation *cmd = s->cmd;
+	const struct settings *settings = s->config->settings;
+	struct cluster *cluster;
+	struct topic topic;
+
+	check_broker(cmd,
+		     cluster_open(settings->kafka_brokers, settings->kafka_option,
+				  settings->n_kafka_option, SILENCE_MAX_MS, &cluster, &cmd->err));
+	check_broker(cmd, cluster_topic(cluster, s->topic.p, &topic, &cmd->err));
+	cluster_close(cluster);
+	if (topic.state != TOPIC_EXISTS)
+		command_die(cmd, EXIT_TEMPORARY, "topic %s %s", s->topic.p,
+			    topic.state == TOPIC_MISSING
+				    ? "does not exist; create it with `draftmill topics --create`"
+				    : "is denied; grant this user access to it with kafka-acls");
+}
+
+void submit_send(struct submit *s)
 {
 	const struct settings *settings = s->config->settings;
 	struct reactor *reactor = reactor_new();
 	struct sender sender = {.submit = s};
-	const enum status status = producer_open(reactor, settings->kafka_brokers,
-						 settings->kafka_option, settings->n_kafka_option,
-						 on_delivery, &sender, &sender.producer, err);
 
-	if (status == ST_OK) {
-		plan_each(s, send_message, &sender);
-		await_reports(&sender);
-		record_end(s);
-	}
+	check_broker(s->cmd, producer_open(reactor, settings->kafka_brokers, settings->kafka_option,
+					   settings->n_kafka_option, on_delivery, &sender,
+					   &sender.producer, &s->cmd->err));
+	plan_each(s, send_message, &sender);
+	await_reports(&sender);
+	record_end(s);
 	producer_free(sender.producer);
 	reactor_free(reactor);
-	return status;
 }

@@ -10,20 +10,21 @@
  *	record.c     commits the submission, with the budget and the holds of hold.c
  *	send.c       sends the jobs to Kafka
  *
- * Nothing is sent before all input is read. config/batches.md covers resubmitted rows.
+ * Nothing is sent before all input is read. A step that fails ends the command, except while it
+ * reads or sends: then each job that is affected is counted as not delivered.
+ * config/batches.md covers resubmitted rows.
  */
 #ifndef CMD_SUBMIT_SUBMIT_H
 #define CMD_SUBMIT_SUBMIT_H
 
+#include "cmd/shared/command.h"
 #include "cmd/shared/jobfile.h"
-#include "cmd/shared/progress.h"
 #include "config/job_line.h"
 #include "loop/stop_reason.h"
 
 /* The parsed command line. */
 struct submit_config {
 	const struct settings *settings;
-	struct arena *arena; /* for submit_counts.held_batch */
 	struct profiles *profiles;
 	struct job_defaults defaults;
 	struct str topic; /* absent: the last job topic of the settings */
@@ -80,7 +81,6 @@ struct submit_counts {
 	int64_t n_unread;  /* files that could not be read completely */
 	struct forecast forecast;
 	struct str held_batch; /* absent unless exactly one is on hold */
-	bool is_refused;       /* the database refused a hold or a profile version */
 
 	/* Only --wait fills these. They cover the whole batch. */
 	int64_t n_open; /* jobs with neither an outcome nor a dead letter */
@@ -140,11 +140,11 @@ struct notices {
 };
 
 struct submit {
+	struct invocation *cmd; /* its pg is NULL while the connection is lost */
 	const struct submit_config *config;
 	struct submit_counts *counts;
 	struct arena *arena;
 	struct str topic;
-	struct pg *pg; /* NULL: the connection is lost */
 	struct item *first;
 	const char *number;	  /* of the submission, once it is recorded */
 	int64_t began_mono_ms;	  /* when it began to read */
@@ -157,27 +157,19 @@ struct submit {
 	void *by_batch;		/* the same as a tree; see tsearch(3) */
 
 	struct err refusal; /* why nothing may be sent, such as a retired version */
-	struct progress progress;
+	int refusal_status; /* the exit status for it; 0: there is no refusal */
 };
 
 /* ---- cmd/submit.c ---- */
 
-/* ST_INVALID: the profile or a file does not exist, or an option for CSV is wrong. */
-enum status submit_check(const struct submit_config *, struct err *) MUST_CHECK;
-
-/* Runs all steps. It reports its progress and each invalid line on stderr. ST_INVALID: a setting is
- * wrong. ST_DOWN: the database, the broker or /tmp has failed. Only --wait can fail after
- * anything was sent. */
-enum status submit_run(const struct submit_config *, struct submit_counts *out,
-		       struct err *) MUST_CHECK;
+/* Runs all steps. It reports its progress and each invalid line on stderr. */
+void submit_run(struct invocation *, const struct submit_config *, struct submit_counts *out);
 
 /* Prints "FILE:LINE: what: why" to stderr, or "what: why" if @item is NULL. */
 void submit_log(struct submit *, const struct item *, const char *what, const char *why);
 /* Counts and reports the item as not delivered. @fix may be empty. */
 void submit_mark_undelivered(struct submit *, struct item *, const char *why, const char *fix);
 const char *submit_file_name(const struct submit *, int file);
-/* Connects to the database if there is no connection. */
-bool submit_connect(struct submit *, struct err *);
 
 /* ---- the steps ---- */
 
@@ -218,10 +210,10 @@ void preview_invalid(struct preview *, int64_t row_no, const char *why, int64_t 
 void preview_put(const struct preview *, struct json_out *);
 
 /* Opens submit.spool, which the caller closes. */
-enum status plan_open(struct submit *, struct err *) MUST_CHECK;
+void plan_open(struct submit *);
 void plan_add(struct submit *, struct item *, const struct job_line *);
-/* Completes the forecast. On failure, send nothing. */
-enum status plan_finish(struct submit *, struct err *) MUST_CHECK;
+/* Completes the forecast. */
+void plan_finish(struct submit *);
 void plan_print_forecast(const struct forecast *, FILE *);
 /* Returns the number of days, including today, over which the daily cap spreads the probable cost,
  * or the maximum cost if there is no estimate. */
@@ -235,32 +227,30 @@ void batch_api_apply(struct arena *, struct job_line *);
 void batch_api_add(struct submit *, struct share *, const struct job_line *);
 /* Call this for each share, after all jobs were added. */
 void batch_api_add_share(struct forecast *, const struct share *, const struct history_cost *);
-/* Forecasts the rounds of each batch that has a budget. ST_INVALID: one needs too many, and this is
- * not a dry run. ST_DOWN: the query has failed. */
-enum status batch_api_check_rounds(struct submit *, struct err *) MUST_CHECK;
+/* Forecasts the rounds of each batch that has a budget. Dies if one needs too many, unless this is
+ * a dry run. */
+void batch_api_check_rounds(struct submit *);
 void batch_api_print(const struct forecast *, FILE *);
 void batch_api_put(const struct forecast *, struct json_out *);
 
 /* Notes the batch of a classified item, and whether its job asks for a hold. */
 void hold_add(struct submit *, const struct item *, const struct job_line *);
-/* Puts those that need it on hold, in the open transaction. Fails like pg_query(). */
-enum status hold_batches(struct submit *, struct err *) MUST_CHECK;
+/* Puts those that need it on hold, in the open transaction. */
+void hold_batches(struct submit *);
 /* Returns the item's message, with `"hold": true` if its batch is on hold. */
 struct str hold_message(const struct submit *, struct arena *, const struct item *,
 			struct str message);
 void hold_forget(struct submit *);
 
-/* Commits the holds, the budget and the planned jobs, unless this is a dry run. ST_DOWN: nothing
- * was stored, and nothing may be sent. */
-enum status record_submission(struct submit *, struct err *) MUST_CHECK;
+/* Commits the holds, the budget and the planned jobs, unless this is a dry run. */
+void record_submission(struct submit *);
 /* Call the first often while sending, which renews the submission's lease, and then the second. */
 void record_sending(struct submit *);
 void record_end(struct submit *);
 
-/* Fails unless the topic can be reached, so that no submission is recorded in vain. ST_INVALID: a
- * Kafka option is wrong. */
-enum status submit_check_topic(struct submit *, struct err *) MUST_CHECK;
-/* Waits for each planned item to be delivered or fail. ST_INVALID: as above. */
-enum status submit_send(struct submit *, struct err *) MUST_CHECK;
+/* Dies unless the topic can be reached, so that no submission is recorded in vain. */
+void submit_check_topic(struct submit *);
+/* Waits for each planned item to be delivered or fail. */
+void submit_send(struct submit *);
 
 #endif
