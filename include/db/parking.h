@@ -2,8 +2,8 @@
  * db/parking.h - what a parked job waits for.
  *
  * A job that faces a long wait leaves the worker's memory and waits in the table `queue`. Jobs that
- * wait for the same thing share a key. A worker resumes a job once its time has come, unless the
- * worker lists the key as blocked or the key's batch is paused.
+ * wait for the same thing share a key. The table in worker/run/parking.c says what each reason
+ * means, and what wakes the job.
  */
 #ifndef DB_PARKING_H
 #define DB_PARKING_H
@@ -11,15 +11,15 @@
 #include "base/arena.h"
 
 #define PARK_REASONS(X)                                                                            \
-	X(model)     /* its model is unavailable, or has to answer a probe first */                \
-	X(retry)     /* its next attempt is more than a minute away */                             \
-	X(settings)  /* the worker lacks one of its models or tools */                             \
-	X(budget)    /* its call would exceed the batch's budget */                                \
-	X(day)	     /* its call would exceed spend.daily_cap_usd */                               \
-	X(flex)	     /* the flex tier has no capacity */                                           \
-	X(batch_api) /* its call waits for a provider batch; the key is a lane */                  \
-	X(pause)     /* its batch is paused; the key is a lane */                                  \
-	X(turn)	     /* memory was full, and its batch had its share; the key is a lane */
+	X(model)                                                                                   \
+	X(retry)                                                                                   \
+	X(settings)                                                                                \
+	X(budget)                                                                                  \
+	X(day)                                                                                     \
+	X(flex)                                                                                    \
+	X(batch_api)                                                                               \
+	X(pause)                                                                                   \
+	X(turn)
 
 enum park_reason {
 #define X(name) PARK_##name,
@@ -29,6 +29,8 @@ enum park_reason {
 };
 extern const char *const park_reason_names[]; /* the values of queue.parked_for */
 
+enum { NOT_A_LANE = -1 };
+
 /* Each member is a column of `queue`. */
 struct park_key {
 	enum park_reason reason;
@@ -37,7 +39,7 @@ struct park_key {
 	/* Separates the queues under one name: a lane's tenant group, a hash of a route's
 	 * parameters, or 1 for calls that cost more than the whole daily cap. */
 	int64_t variant;
-	int rank; /* of a lane's topic; ignored for other keys */
+	int rank; /* of a lane's topic; it is stored as NOT_A_LANE for other keys */
 };
 
 /* The call of a job that is parked for `batch_api`. Its members are columns of `batch_call`. */
@@ -67,8 +69,7 @@ void park_keys_add(struct park_keys *, struct park_key); /* copies the strings *
 struct park_row {
 	int64_t job_no, worker_id;
 	struct str reason, batch, name;
-	int64_t variant;
-	int64_t rank; /* -1: the key is not a lane */
+	int64_t variant, rank;
 	int64_t until_ms, not_after_ms;
 	struct batch_request call;
 };

@@ -1,4 +1,5 @@
--- The work queue: resuming parked jobs, and rebuilding the queue.
+-- The work queue: resuming parked jobs, and rebuilding the queue. The table in
+-- src/worker/run/parking.c lists the reasons for which a job is parked, and what wakes it.
 --
 -- Functions that read the start of an index disable bitmap scans. With stale statistics, the
 -- planner would otherwise expect few rows, and fetch and sort the whole backlog.

@@ -11,8 +11,6 @@ const char *const park_reason_names[] = {PARK_REASONS(NAME) NULL};
 struct park_row park_row_of(const struct parking *parking)
 {
 	const struct park_key *key = &parking->key;
-	const bool is_lane = key->reason == PARK_pause || key->reason == PARK_turn ||
-			     key->reason == PARK_batch_api;
 
 	return (struct park_row){.job_no = parking->job_no,
 				 .worker_id = parking->worker_id,
@@ -20,7 +18,7 @@ struct park_row park_row_of(const struct parking *parking)
 				 .batch = key->batch.p ? key->batch : STR_OF(""),
 				 .name = key->name.p ? key->name : STR_OF(""),
 				 .variant = key->variant,
-				 .rank = is_lane ? key->rank : -1,
+				 .rank = key->rank,
 				 .until_ms = parking->until_ms,
 				 .not_after_ms = parking->not_after_ms,
 				 .call = parking->call};

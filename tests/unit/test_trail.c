@@ -323,7 +323,7 @@ static void test_a_retried_park_leaves_a_resumed_job_with_its_worker(void **stat
 	take_in(&w, job, 1);
 	struct parking parking = {w.base,
 				  w.worker_id,
-				  {PARK_model, .name = STR("k")},
+				  {PARK_model, .name = STR("k"), .rank = NOT_A_LANE},
 				  1000,
 				  .not_after_ms = ROW_NULL};
 	trail_park(w.trail, &parking, stored, &slot[1]);

@@ -70,7 +70,8 @@ void spend_wait(struct spend *, struct bill, bool goes_first, struct reservation
 /* Refuses a bill that would not fit even if all open requests cost nothing. The cap then counts as
  * reached, and *key is blocked until the bill fits. The key is borrowed until the next turn. */
 bool spend_refuses(struct spend *, struct bill, struct park_key *key);
-/* Adds the keys that are blocked. */
-void spend_blocked_keys(const struct spend *, struct park_keys *);
+/* Add the blocked keys of the batches' budgets, and of the daily cap. NULL has none. */
+void spend_blocked_budget_keys(const struct spend *, struct park_keys *);
+void spend_blocked_day_keys(const struct spend *, struct park_keys *);
 
 #endif

@@ -75,8 +75,8 @@ struct run_hooks {
 				  struct str setting);
 	/* A model fails the batch's requests and serves others, so pause the batch. May be NULL. */
 	void (*batch_fails)(void *owner, struct str batch, enum response_class);
-	/* A job was parked. May be NULL. */
-	void (*parked)(void *owner, const struct parking *);
+	/* A job was parked. If @needs_only_room, a worker with room can resume it. May be NULL. */
+	void (*parked)(void *owner, bool needs_only_room);
 };
 
 /* The struct is copied. What it points to must outlive the runs. */

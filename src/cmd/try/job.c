@@ -45,7 +45,7 @@ static void model_unavailable(void *owner, const struct model *m, enum response_
 				    : EXIT_TEMPORARY;
 }
 
-static void parked(void *owner, const struct parking *parking)
+static void parked(void *owner, bool needs_only_room)
 {
 	struct trial *trial = owner;
 

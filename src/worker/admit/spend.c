@@ -304,17 +304,29 @@ bool spend_refuses(struct spend *spend, struct bill bill, struct park_key *key)
 	return false;
 }
 
-void spend_blocked_keys(const struct spend *spend, struct park_keys *keys)
+static void add_if_blocked(const struct budget_grant *grant, struct park_keys *keys)
+{
+	if (grant->refused && !exceeds_daily_cap(grant, grant->refused))
+		park_keys_add(keys, key_of(grant));
+}
+
+void spend_blocked_budget_keys(const struct spend *spend, struct park_keys *keys)
 {
 	const struct budget_grant *grant;
 
 	if (!spend)
 		return;
-	if (spend->day->refused)
-		park_keys_add(keys, over_daily_cap);
 	LIST_FOREACH(grant, &spend->grants, link)
-		if (grant->refused && !exceeds_daily_cap(grant, grant->refused))
-			park_keys_add(keys, key_of(grant));
+		if (grant != spend->day)
+			add_if_blocked(grant, keys);
+}
+
+void spend_blocked_day_keys(const struct spend *spend, struct park_keys *keys)
+{
+	if (!spend || !spend->day->refused)
+		return;
+	park_keys_add(keys, over_daily_cap);
+	add_if_blocked(spend->day, keys);
 }
 
 /* ---- commits ---- */

@@ -126,9 +126,9 @@ static void dead_letter_stored(void *owner, const struct outbox_row *event,
 	publisher_add(((struct worker *)owner)->publisher, event, dead_letter);
 }
 
-static void parked(void *owner, const struct parking *parking)
+static void parked(void *owner, bool needs_only_room)
 {
-	if (parking->key.reason == PARK_turn)
+	if (needs_only_room)
 		coordinator_add_orphan(((struct worker *)owner)->coordinator);
 }
 

@@ -51,13 +51,19 @@ void batch_call_count_failure(struct run *r, enum response_class class, int64_t 
 		r->call.n_batch_failures++;
 }
 
-enum run_state batch_call_wait(struct run *r)
+int64_t batch_call_patience_ms(const struct run *r)
 {
 	const int64_t left_ms = r->job->not_after_ms ? live_at_ms(r) - clock_unix_ms() : 0;
+
+	return left_ms > 0 ? left_ms : FOREVER_MS;
+}
+
+enum run_state batch_call_wait(struct run *r)
+{
 	struct park_key key = lane_key(r->request.lane);
 
 	key.reason = PARK_batch_api;
-	return run_park(r, key, left_ms > 0 ? left_ms : FOREVER_MS);
+	return run_park(r, key);
 }
 
 enum run_state batch_call_send(struct run *r)

@@ -71,7 +71,7 @@ static enum stop_reason attempt_stored(struct run *r, const struct run_event *ev
 static enum run_state apply_verdict(struct run *r, struct verdict verdict, enum run_state otherwise)
 {
 	if (verdict.kind == VERDICT_PARK)
-		return run_park(r, verdict.key, run_backoff_ms(r));
+		return run_park(r, verdict.key);
 	return verdict.kind == VERDICT_STOP ? step_stop(r, verdict.stop) : otherwise;
 }
 
@@ -336,7 +336,7 @@ static enum run_state retry(struct run *r)
 	if (loop_may_retry(r->loop, r->call.n_maybe_billed, r->active_ms) != STOP_NONE)
 		return step_feed(r, &r->call.last);
 	if (run_backoff_ms(r) > LONG_WAIT_MS)
-		return run_park(r, (struct park_key){.reason = PARK_retry}, run_backoff_ms(r));
+		return run_park(r, (struct park_key){.reason = PARK_retry});
 	return RUN_BACKING_OFF;
 }
 
@@ -392,9 +392,10 @@ enum run_state call_failure_stored(struct run *r, const struct run_event *event)
 	if (call->role == ROLE_TOOL)
 		return response->class == RESPONSE_unsent ? retry_without_charge(r)
 							  : step_feed(r, &c->last);
-	if (llm_api_flex_is_full(call->model, response->class))
-		return run_park(r, (struct park_key){.reason = PARK_flex},
-				retry_flex_wait_ms(++c->n_overloads, retry_after_ms, arc4random()));
+	if (llm_api_flex_is_full(call->model, response->class)) {
+		c->n_overloads++;
+		return run_park(r, (struct park_key){.reason = PARK_flex});
+	}
 	if (c->has_new_key || !retry_wants_probe(response, c->n_failed))
 		return retry_without_charge(r);
 	/* Two attempts go without a probe between them. Otherwise a load balancer with one broken

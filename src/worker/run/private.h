@@ -151,8 +151,11 @@ void run_end_processing(const struct run *);
 void run_load_locale(const struct run *);
 int64_t run_active_ms(const struct run *);  /* with the attempt in flight */
 int64_t run_backoff_ms(const struct run *); /* the time until its next attempt is due */
-/* Evicts the job from memory. It resumes after @wait_ms, on a worker that does not block @key. */
-enum run_state run_park(struct run *, struct park_key key, int64_t wait_ms);
+
+/* ---- parking.c ---- */
+/* Evicts the job from memory, until what the key's reason waits for has happened. */
+enum run_state run_park(struct run *, struct park_key key);
+run_handler parking_stored;
 
 /* ---- profile.c ---- */
 /* Returns the binding of r->profile. @stored_ms is used only if run_has_binding() is false. */
@@ -170,6 +173,8 @@ void bindings_blocked_keys(const struct runs *, struct park_keys *);
 /* Whether the next attempt of the open call is to go through a provider batch. */
 bool batch_call_is_possible(const struct run *);
 void batch_call_count_failure(struct run *, enum response_class, int64_t http_status);
+/* The time until the job must stop waiting for a provider batch. */
+int64_t batch_call_patience_ms(const struct run *);
 /* Both park the job. The first stores the request, and the second is for one that is stored. */
 enum run_state batch_call_send(struct run *), batch_call_wait(struct run *);
 /* Turns a stored result into a reply, which borrows from it, and parses that. */

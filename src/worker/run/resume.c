@@ -250,7 +250,7 @@ static enum run_state resume(struct run *r)
 	r->request.health.needs_probe = was_parked && call->model->tier != TIER_FLEX;
 
 	const struct verdict verdict = admit_screen(&r->permit);
-	return verdict.kind == VERDICT_PARK ? run_park(r, verdict.key, 0) : step_make_rows(r);
+	return verdict.kind == VERDICT_PARK ? run_park(r, verdict.key) : step_make_rows(r);
 }
 
 /* Takes the result of the job's batch call, which must be read and priced as the model's that it

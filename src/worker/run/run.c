@@ -6,7 +6,6 @@
 #include "base/locale_words.h"
 #include "base/memory.h"
 #include "base/os/clock.h"
-#include "base/os/log.h"
 
 #include <search.h>
 #include <sys/param.h>
@@ -79,19 +78,4 @@ int64_t run_backoff_ms(const struct run *r)
 	const int64_t left_ms = r->call.retry_mono_ms - clock_mono_ms();
 
 	return MAX(left_ms, 0);
-}
-
-enum run_state run_park(struct run *r, struct park_key key, int64_t wait_ms)
-{
-	key.batch = arena_str(r->arena, key.batch);
-	key.name = arena_str(r->arena, key.name);
-	r->parking = (struct parking){.job_no = r->job_no,
-				      .worker_id = trail_worker_id(r->runs->config.trail),
-				      .key = key,
-				      .until_ms = clock_unix_ms() + wait_ms,
-				      .not_after_ms = r->job->not_after_ms ? r->job->not_after_ms
-									   : ROW_NULL};
-	log_debug("job_parked", L_INT("job_no", r->job_no),
-		  L_STR("reason", park_reason_names[key.reason]));
-	return RUN_PARKING;
 }

@@ -126,13 +126,6 @@ int runs_n_unnumbered(const struct runs *runs)
 	return runs->n_in_state[RUN_FINDING_PROFILE] + runs->n_in_state[RUN_OPENING_BATCH];
 }
 
-void runs_blocked_keys(const struct runs *runs, struct park_keys *keys)
-{
-	spend_blocked_keys(runs->config.spend, keys);
-	health_blocked_keys(runs->gates.health, keys);
-	bindings_blocked_keys(runs, keys);
-}
-
 void runs_alerts(const struct runs *runs, struct buf *lines)
 {
 	health_alerts(runs->gates.health, lines);

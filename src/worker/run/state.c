@@ -18,8 +18,8 @@
  *  - The job is canceled or expires. It goes to STEPPING with the input `stopped`.
  *  - PostgreSQL is down. The job stays in its state while the write is retried.
  *  - PostgreSQL rejects the job's data. It ends as `poison`.
- *  - The job is parked, and leaves memory. Any worker adopts it once its time has come and that
- *    worker no longer blocks its key (runs_blocked_keys()). It comes back through REPLAYING.
+ *  - The job is parked, and leaves memory. The table in parking.c says why, and what wakes it. Any
+ *    worker may then adopt it, and it comes back through REPLAYING.
  *  - The call goes through a provider batch (batch_call.c). The job is parked with its request, and
  *    the result takes it from REPLAYING to STEPPING or STORING_FAILURE.
  *  - The worker dies. The others adopt its jobs in the same way.
@@ -59,7 +59,6 @@ struct state {
 
 static void find_profile(struct run *), open_batch(struct run *), write_job(struct run *),
 	write_step(struct run *), write_attempt(struct run *), write_parking(struct run *);
-static run_handler parked;
 
 #define NAME(name) #name,
 static const char *const state_names[] = {RUN_STATES(NAME) NULL};
@@ -137,8 +136,8 @@ static const struct state states[N_RUN_STATES] = {
 	[RUN_BACKING_OFF] = {FOR_TIMER, .wake = call_admit, .recheck = call_screen,
 			     .next = AFTER_GATES},
 
-	/* The job faces a long wait (db/parking.h), and its queue row is released. */
-	[RUN_PARKING] = {FOR_COMMIT, write_parking, parked, .next = 0},
+	/* The job faces a long wait (parking.c), and its queue row is released. */
+	[RUN_PARKING] = {FOR_COMMIT, write_parking, parking_stored, .next = 0},
 
 	/* The job has ended or is parked, the message is not a job, or the worker is exiting. */
 	[RUN_GONE] = {FOR_NOTHING, .next = 0},
@@ -236,16 +235,6 @@ static void write_attempt(struct run *r)
 static void write_parking(struct run *r)
 {
 	trail_park(r->runs->config.trail, &r->parking, on_commit, r);
-}
-
-/* If the write was rejected, the row is still ours, and the coordinator will find it again. */
-static enum run_state parked(struct run *r, const struct run_event *event)
-{
-	const struct runs_config *c = &r->runs->config;
-
-	if (c->hooks->parked)
-		c->hooks->parked(c->owner, &r->parking);
-	return RUN_GONE;
 }
 
 /* ---- moving ---- */

@@ -1,0 +1,129 @@
+/*
+ * worker/run/parking.c - why a job leaves memory to wait in the database, and what wakes it.
+ *
+ * A parked job has a key, which begins with a reason from the table below. Each worker that has
+ * room asks the database for jobs to adopt (due_keys() in sql/routines/queue.sql). It gets a parked
+ * job once all of these hold:
+ *
+ *  - The job's `delay_ms` has passed.
+ *  - The key is not among that worker's `blocked_keys`.
+ *  - The key's batch is not paused.
+ *
+ * So a job needs no signal to wake, and a worker that dies loses none. A worker that does not know
+ * of the obstacle yet adopts the job, meets the same gate, parks it again and blocks the key.
+ *
+ * Whatever its reason, a job also wakes at its deadline, when its batch is canceled and when it is
+ * erased, because it must then end.
+ */
+#include "private.h"
+
+#include "base/os/clock.h"
+#include "base/os/log.h"
+#include "llm/retry.h"
+
+#include <stdlib.h>
+
+struct reason {
+	int64_t (*delay_ms)(const struct run *); /* the shortest wait, from now */
+	/* Adds the keys whose obstacle this worker still sees. NULL: only time must pass. */
+	void (*blocked_keys)(const struct runs *, struct park_keys *);
+	bool is_lane;	      /* the key is a lane, so its jobs wake in the order of the topics */
+	bool needs_only_room; /* the job counts as waiting for a worker as soon as it is parked */
+};
+
+static int64_t flex_wait_ms(const struct run *);
+static void unhealthy_models(const struct runs *, struct park_keys *);
+static void spent_budgets(const struct runs *, struct park_keys *);
+static void spent_daily_cap(const struct runs *, struct park_keys *);
+
+static const struct reason reasons[N_PARK_REASONS] = {
+	/* Its model is unavailable, or must answer a probe first. It wakes when a probe succeeds,
+	 * or when the circuit breaker allows a trial call. */
+	[PARK_model] = {run_backoff_ms, unhealthy_models},
+
+	/* Its next attempt is more than a minute away, and it wakes then. */
+	[PARK_retry] = {run_backoff_ms},
+
+	/* The worker lacks a model or a tool of its profile. It wakes on a worker that has them. */
+	[PARK_settings] = {run_backoff_ms, bindings_blocked_keys},
+
+	/* Its call would exceed its batch's budget. It wakes when the call fits. */
+	[PARK_budget] = {run_backoff_ms, spent_budgets},
+
+	/* Its call would exceed spend.daily_cap_usd. It wakes when the call fits, which is usually
+	 * at midnight. */
+	[PARK_day] = {run_backoff_ms, spent_daily_cap},
+
+	/* The flex tier has no capacity. It wakes after a wait that grows with each refusal. */
+	[PARK_flex] = {flex_wait_ms},
+
+	/* Its call waits for a provider batch. It wakes when it must go live to meet its deadline.
+	 * If the result comes first, wake_batch_calls() in SQL changes the reason to `turn`. */
+	[PARK_batch_api] = {batch_call_patience_ms, .is_lane = true},
+
+	/* Its batch is paused. It wakes when the batch is resumed. */
+	[PARK_pause] = {run_backoff_ms, .is_lane = true},
+
+	/* Memory was full, and its lane had its share. It wakes when a worker has room. */
+	[PARK_turn] = {run_backoff_ms, .is_lane = true, .needs_only_room = true},
+};
+
+static int64_t flex_wait_ms(const struct run *r)
+{
+	return retry_flex_wait_ms(r->call.n_overloads, r->call.last.response.retry_after_ms,
+				  arc4random());
+}
+
+static void unhealthy_models(const struct runs *runs, struct park_keys *keys)
+{
+	health_blocked_keys(runs->gates.health, keys);
+}
+
+static void spent_budgets(const struct runs *runs, struct park_keys *keys)
+{
+	spend_blocked_budget_keys(runs->config.spend, keys);
+}
+
+static void spent_daily_cap(const struct runs *runs, struct park_keys *keys)
+{
+	spend_blocked_day_keys(runs->config.spend, keys);
+}
+
+/* ---- parking and waking ---- */
+
+enum run_state run_park(struct run *r, struct park_key key)
+{
+	const struct reason *reason = &reasons[key.reason];
+	const int64_t delay_ms = reason->delay_ms(r);
+
+	key.batch = arena_str(r->arena, key.batch);
+	key.name = arena_str(r->arena, key.name);
+	if (!reason->is_lane)
+		key.rank = NOT_A_LANE;
+	r->parking = (struct parking){.job_no = r->job_no,
+				      .worker_id = trail_worker_id(r->runs->config.trail),
+				      .key = key,
+				      .until_ms = clock_unix_ms() + delay_ms,
+				      .not_after_ms = r->job->not_after_ms ? r->job->not_after_ms
+									   : ROW_NULL};
+	log_debug("job_parked", L_INT("job_no", r->job_no),
+		  L_STR("reason", park_reason_names[key.reason]));
+	return RUN_PARKING;
+}
+
+/* If the write was rejected, the row is still ours, and the coordinator will find it again. */
+enum run_state parking_stored(struct run *r, const struct run_event *event)
+{
+	const struct runs_config *c = &r->runs->config;
+
+	if (c->hooks->parked)
+		c->hooks->parked(c->owner, reasons[r->parking.key.reason].needs_only_room);
+	return RUN_GONE;
+}
+
+void runs_blocked_keys(const struct runs *runs, struct park_keys *keys)
+{
+	for (int i = 0; i < N_PARK_REASONS; i++)
+		if (reasons[i].blocked_keys)
+			reasons[i].blocked_keys(runs, keys);
+}
