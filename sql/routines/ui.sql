@@ -3,10 +3,10 @@
 
 -- ---- the order of reviews ----
 -- Each reviewer gets a different order, so two reviewers rarely open the same review. Sorting all
--- reviews for every page would be slow, so they are hashed into 256 lanes. A reviewer visits the
--- lanes in a personal order, and only the current lane is sorted. A review's position is a single
--- number that combines its tier, the position of its lane, and its position within the lane.
-create or replace function lane_of(job_no bigint) returns int language sql immutable
+-- reviews for every page would be slow, so they are hashed into 256 buckets. A reviewer visits the
+-- buckets in a personal order, and only the current bucket is sorted. A review's position is a
+-- single number that combines its tier, the position of its bucket, and its position within it.
+create or replace function bucket_of(job_no bigint) returns int language sql immutable
 	return hashint8(job_no) & 255;
 
 -- Reviews due within a day come first. Within each group, a revised draft comes first for the
@@ -17,16 +17,19 @@ returns bigint language sql stable
 		+ case when changes_requested_by = person then 0
 			when changes_requested_by is null then 1 else 2 end;
 
-create or replace function lane_start(person text, tier bigint, lane int)
+create or replace function bucket_start(person text, tier bigint, bucket int)
 returns bigint language sql immutable
-	return (tier << 56) | ((hashtextextended(person, lane) & 65535) << 40)
-		| (lane::bigint << 32);
+	return (tier << 56) | ((hashtextextended(person, bucket) & 65535) << 40)
+		| (bucket::bigint << 32);
 
 create or replace function review_position(person text, job_no bigint, not_after timestamptz,
 	changes_requested_by text)
 returns bigint language sql stable
-	return lane_start(person, tier_of(person, not_after, changes_requested_by), lane_of(job_no))
-		| (hashtextextended(person, job_no) & 4294967295);
+	return bucket_start(person, tier_of(person, not_after, changes_requested_by),
+		bucket_of(job_no)) | (hashtextextended(person, job_no) & 4294967295);
+
+-- These were the names of bucket_of() and bucket_start() in version 0.1.0.
+drop function if exists lane_of(bigint), lane_start(text, bigint, int);
 
 -- The same for any job, also after its review has ended.
 create or replace function job_position(person text, number bigint)
@@ -45,7 +48,7 @@ language sql stable as $$
 $$;
 
 -- The first @max_rows open reviews with a position between @low and @high, in the reviewer's order.
--- The conditions match the expressions of open_review_lane, so the index does the filtering.
+-- The conditions match the expressions of open_review_bucket, so the index does the filtering.
 create or replace function reviews_between(person text, languages text[], of_batch text, low bigint,
 	high bigint, max_rows int) returns setof bigint language plpgsql stable
 security definer set search_path = draftmill, pg_temp
@@ -54,21 +57,21 @@ declare
 	tomorrow constant timestamptz := now() + '24 hours';
 begin
 	return query
-	with lanes as (
-		select earliest, latest, lane, start
+	with buckets as (
+		select earliest, latest, bucket, start
 		from (values (now(), tomorrow), (tomorrow, 'infinity')) due (earliest, latest),
-			generate_series(0, 255) lane,
-			lane_start(person, tier_of(person, earliest, null), lane) start
+			generate_series(0, 255) bucket,
+			bucket_start(person, tier_of(person, earliest, null), bucket) start
 		where start >> 32 between low >> 32 and high >> 32
 		order by start
 	), found as (
-		(select job_no, pos from lanes, lateral (
+		(select job_no, pos from buckets, lateral (
 			select job_no,
 				review_position(person, job_no, not_after,
 					changes_requested_by) as pos
-			from offered_reviews(languages, of_batch) where lane_of(job_no) = lane
+			from offered_reviews(languages, of_batch) where bucket_of(job_no) = bucket
 				and coalesce(not_after, 'infinity') between earliest and latest
-			order by pos) in_lane
+			order by pos) in_bucket
 		where pos >> 32 = start >> 32 and pos > low and pos < high
 		order by start fetch first (max_rows) rows with ties)
 		union all
