@@ -1,8 +1,8 @@
 -- What the daily rollups measure. routines/rollups.sql stores and reads the results.
 --
 -- Each measure is one function, which turns a set of finished jobs into rows of `measurement`.
--- job_rollups() at the end of the file calls them. Rounds after `revise` and canceled or superseded
--- jobs add cost, calls and critiques, but no output.
+-- job_rollups() at the end of the file calls them. The table under "Daily rollups" in sql/README.md
+-- says what the columns mean for each measure.
 --
 -- Every job passes through these queries, so they are written for speed:
 --   * Jobs finish roughly in numerical order, so tables are read in `runs` of consecutive numbers
@@ -131,14 +131,14 @@ $$;
 
 -- ---- outcomes and cost ----
 
--- Jobs by outcome (kind) and stop reason (item).
+-- How jobs ended.
 create or replace function measure_end(jobs finished_job[]) returns setof measurement
 language sql stable as $$
 	select group_no, outcome, stop_reason, 0, count(*), 0, null::float8, null::bigint
 	from unnest(jobs) where round = 0 group by 1, 2, 3
 $$;
 
--- For the dashboard: how jobs ended (kind), by language (item). Later rounds only add reviews.
+-- How jobs ended, as the dashboard shows it. Later rounds only add reviews.
 create or replace function measure_result(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, case when round > 0 then 'later_review'
@@ -150,7 +150,7 @@ returns setof measurement language sql stable as $$
 	where not is_excluded and (round = 0 or outcome = 'escalated') group by 1, 2, 3
 $$;
 
--- For v_batch: `largest` is the age in milliseconds of the oldest job at the start of the day.
+-- When a batch started, for v_batch.
 create or replace function measure_age(jobs finished_job[]) returns setof measurement
 language sql stable as $$
 	select group_no, '', '', 0, count(*), 0, null::float8,
@@ -158,7 +158,7 @@ language sql stable as $$
 	from unnest(jobs) group by group_no, day
 $$;
 
--- The tokens and the cost (kind) of all jobs. The item is the stop reason of excluded jobs.
+-- The tokens and the cost of all jobs, including the excluded ones.
 create or replace function measure_usage(jobs finished_job[]) returns setof measurement
 language sql stable as $$
 	select group_no, kind, item, 0, n, total, null::float8, null::bigint
@@ -171,8 +171,8 @@ language sql stable as $$
 			('output_tokens', output_tokens), ('cost', cost)) v (kind, total)
 $$;
 
--- The cost of first rounds (`job`), of their first drafts (`one_shot`), and of each `later_round`.
--- A job that never called the generator is left out, because it has no one-shot cost.
+-- The cost of an output. A job that never called the generator is left out, because it has no
+-- one-shot cost.
 create or replace function measure_cost(jobs finished_job[]) returns setof measurement
 language sql stable as $$
 	select group_no, kind, '', 0, n, total, v.squares, null::bigint
@@ -187,8 +187,7 @@ language sql stable as $$
 	where applies
 $$;
 
--- For loop_comparison(): what each mode (kind) cost, released and sent to review (item). `total` is
--- the cost, or the number of defects that the critic caught in drafts that passed their checks.
+-- What the loop and its control cost, released and sent to review, for loop_comparison().
 create or replace function measure_loop(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, coalesce(total, 0), null::float8, null::bigint
@@ -208,8 +207,7 @@ $$;
 
 -- ---- drafts, critiques and issues ----
 
--- Whether the first draft (kind) and the final one (item) failed a check. `total` counts the final
--- drafts that were refined.
+-- Whether the first draft and the final one failed a check.
 create or replace function measure_checks(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, case when chosen_no = any(failed_nos) then 'failing' else 'passing' end,
@@ -224,8 +222,8 @@ returns setof measurement language sql stable as $$
 	where first_no <= chosen_no group by 1, 2, 3
 $$;
 
--- The `bytes` of each job's longest draft, and how many of them its edits have `changed`. An edit
--- is measured from its first to its last differing byte.
+-- How much of a job's text its edits have changed. An edit is measured from its first to its last
+-- differing byte.
 create or replace function measure_edits(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, '', 0, n, total, null::float8, null::bigint
@@ -236,7 +234,7 @@ returns setof measurement language sql stable as $$
 		lateral (values ('bytes', bytes), ('changed', changed)) v (kind, total)
 $$;
 
--- First critiques. `total` counts those without a serious issue.
+-- How often the first critique finds no serious issue.
 create or replace function measure_first_critique(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, '', '', 0, count(*), count(*) filter (where n_serious = 0),
@@ -244,7 +242,7 @@ returns setof measurement language sql stable as $$
 	from first_critiques(jobs, runs) group by 1
 $$;
 
--- All critiques: whether they were valid, their scores, and what was irregular about them (kind).
+-- All critiques: whether they were valid, their scores, and what was irregular about them.
 create or replace function measure_critique(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, '', 0, n, n * value, null::float8, null::bigint
@@ -258,8 +256,8 @@ returns setof measurement language sql stable as $$
 	where kind is not null and value is not null
 $$;
 
--- The critic's issues by severity and by category, and the issues that are unreliable (kind). A
--- category that the critic invented may quote the draft, so it is replaced by an empty item.
+-- The critic's issues, and those that are unreliable. A category that the critic invented may quote
+-- the draft, so it is replaced by an empty item.
 create or replace function measure_issue(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, 0, null::float8, null::bigint
@@ -278,9 +276,8 @@ returns setof measurement language sql stable as $$
 	where applies
 $$;
 
--- For top_issues(): the jobs that had an issue, by its source (kind) and name (item). `total`
--- counts the escalated ones, and `largest` is a job to quote. The bins only provide several of
--- those, in case one is erased.
+-- The jobs that had each issue, for top_issues(). The bins only provide several jobs to quote, in
+-- case one is erased.
 create or replace function measure_top_issue(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, source, name, (job_no % 8)::int, count(*),
@@ -296,7 +293,7 @@ $$;
 
 -- ---- calls and latency ----
 
--- The calls of each role (kind). `n` counts those to which the item applies.
+-- What the calls of each role cost and returned.
 create or replace function measure_call(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, role, item, 0, v.n, total, null::float8, null::bigint
@@ -317,7 +314,7 @@ returns setof measurement language sql stable as $$
 			('rewrites_taken', n_rewrites, n_taken)) v (item, n, total)
 $$;
 
--- The input tokens of each job's `first` call to the critic, and of the `later` ones (kind).
+-- The size of the critic's prompts.
 create or replace function measure_critic_input(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, '', 0, count(*), sum(tokens), sum(tokens::float8 * tokens),
@@ -329,7 +326,7 @@ returns setof measurement language sql stable as $$
 	join unnest(jobs) using (job_no) group by 1, 2
 $$;
 
--- Failed attempts by model (kind) and response class (item).
+-- The attempts that failed.
 create or replace function measure_failure(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, coalesce(requested_model, role), class, 0, count(*), 0,
@@ -340,8 +337,8 @@ returns setof measurement language sql stable as $$
 	group by 1, 2, 3
 $$;
 
--- The latency of each role's calls, and the active time of each `job` (kind). The hours that a
--- provider batch takes say nothing about the model's latency, so they are left out.
+-- The latency of calls, and the active time of jobs. The hours that a provider batch takes say
+-- nothing about the model's latency, so they are left out.
 create or replace function measure_time(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, stage, '', time_bin(ms), count(*), sum(ms), null::float8, max(ms)
@@ -417,8 +414,7 @@ begin
 	where n > 0 and (of_measure is null or measure = of_measure);
 end $$;
 
--- The measure `review` of these ended reviews: how each ended (kind), and why (item). A null batch
--- or profile means all. `bin` is 1 for a replaced review of a later round.
+-- The measure `review` of these ended reviews. A null batch or profile means all.
 create or replace function review_rollups(numbers bigint[], of_batch text, of_profile text)
 returns setof daily_rollup language sql stable security definer
 set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
