@@ -7,6 +7,7 @@
 #include "ui/pages.h"
 
 #include "admin/job_record.h"
+#include "base/array.h"
 #include "db/snapshot.h"
 #include "db/verify.h"
 #include "ui/job_view.h"
@@ -67,6 +68,34 @@ static void put_entry(struct ui_request *req, const struct json *entry)
 	json_close(&req->data, '}');
 }
 
+/* Collects the entries of all kinds, and has the database order them. Fails like pg_query(). */
+static enum status read_timeline(struct ui_request *req, const char *job_no, const char *record,
+				 struct json **out, struct err *err)
+{
+	const char *const parts[] = {SQL(ui_timeline_ends),    SQL(ui_timeline_calls),
+				     SQL(ui_timeline_drafts),  SQL(ui_timeline_findings),
+				     SQL(ui_timeline_actions), SQL(ui_timeline_relatives)};
+	struct buf text = BUF(PAGE_BYTES_MAX);
+	struct json_out all = {.buf = &text};
+	enum status status = ST_OK;
+
+	json_open(&all, NULL, '[');
+	for (size_t i = 0; i < ARRAY_LEN(parts) && status == ST_OK; i++) {
+		struct json *entries = NULL;
+
+		status = query_json(req->pg, parts[i], QUERY_PARAMS(job_no, record), &entries, err);
+		for (size_t k = 0; k < json_size(entries); k++)
+			json_put_raw(&all, NULL, request_json_text(req, json_item(entries, k)));
+		json_free(entries);
+	}
+	json_close(&all, ']');
+	if (status == ST_OK)
+		status = query_json(req->pg, SQL(ui_timeline), QUERY_PARAMS(job_no, record, text.p),
+				    out, err);
+	buf_release(&text);
+	return status;
+}
+
 /* Errors are those of pg_query(), and then nothing has been added. */
 static enum status put_record(struct ui_request *req, const char *job_no, const struct json *record,
 			      struct err *err)
@@ -76,7 +105,7 @@ static enum status put_record(struct ui_request *req, const char *job_no, const 
 	enum status status = query_json(req->pg, SQL(ui_job_page), param, 2, &page, err);
 
 	if (status == ST_OK)
-		status = query_json(req->pg, SQL(ui_job_timeline), param, 2, &timeline, err);
+		status = read_timeline(req, job_no, param[1], &timeline, err);
 	if (status == ST_OK) {
 		const struct json *entries = json_get(timeline, "entries");
 

@@ -1,0 +1,227 @@
+-- The timeline of the job page. Each query but the last returns the entries of a few kinds, as an
+-- array of objects that have a `kind`, and a `step_no` or a time `at`. The last one orders them.
+-- partials/job_entry*.html shows an entry, and partials/job_tone.html chooses its color.
+--
+-- $1 is the job's number, and $2 is its record, which show_record has read from the same snapshot.
+
+-- fragment: timeline_job
+-- `this` is the job, and `r` is its record.
+with this as (
+	select job.*, $2::jsonb as r from job where job_no = $1::bigint),
+
+-- fragment: timeline_entries
+select jsonb_agg(x || jsonb_build_object('kind', kind)) from entries;
+
+-- name: ui_timeline_ends
+-- How the job was submitted, and how its loop ended.
+:timeline_job
+entries (kind, x) as (
+	select 'submission', jsonb_build_object('at', at, 'no', round + 1,
+		'replaces', (select min(job_no)::text from replacement where by_job_no = $1),
+		'requested', (select jsonb_agg(case jsonb_typeof(i) when 'string'
+				then jsonb_build_object('snippet', null, 'suggestion', i)
+				else i end)
+			from jsonb_array_elements(r #> '{request,issues}') i))
+	from this
+	union all
+	select 'outcome', r -> 'outcome' || jsonb_build_object('cap', cap, 'no', draft_no + 1,
+		'is_earlier_draft', draft_no < (select max(draft_no) from draft
+			where job_no = $1 and from_draft_no is not null),
+		'stakes_name', case when stop_reason = 'high_stakes'
+			then split_part(coalesce(stakes_rule, stakes_source), ' ', 2) end)
+	from this join outcome using (job_no))
+:timeline_entries
+
+-- name: ui_timeline_calls
+-- Takeovers, failed attempts, calls that brought nothing, and the choice among candidates.
+:timeline_job
+calls as (select x from this, jsonb_array_elements(r -> 'calls') x),
+comparisons as (select x || jsonb_build_object('no', (x ->> 'chosen_draft_no')::int + 1) as x
+	from this, jsonb_array_elements(r -> 'comparisons') x),
+entries (kind, x) as (
+	select 'takeover', x from this, jsonb_array_elements(r -> 'takeovers') x
+	union all
+	select 'attempts', jsonb_build_object('step_no', x -> 'step_no', 'role', x -> 'role',
+		'reason', reason, 'http_status', http_status, 'n', count(*), 'at', min(at),
+		'detail', (array_agg(detail order by at desc))[1])
+	from calls, jsonb_to_recordset(x -> 'attempts')
+		as a (at timestamptz, reason text, http_status int, detail text)
+	where reason not in ('intent', 'withdrawn')
+	group by x, reason, http_status
+	union all
+	select 'call', jsonb_build_object('step_no', x -> 'step_no', 'role', x -> 'role',
+		'is_open', is_open, 'has_ended', r -> 'outcome' <> 'null',
+		'class', nullif(x ->> 'class', 'complete'),
+		'rejected', split_part(x ->> 'rejected', ':', 1),
+		'check', split_part(x ->> 'rejected', ':', 2),
+		'at', case when is_open then x -> 'opened_at' end)
+	from this, calls, lateral (select x ->> 'step_no' is null as is_open) o
+	where x ->> 'rejected' is not null or x ->> 'class' is distinct from 'complete'
+	union all
+	select 'comparison', x from comparisons where x ->> 'better' is not null
+	union all
+	select 'choice', x from comparisons where x ->> 'chosen_draft_no' is not null)
+:timeline_entries
+
+-- fragment: timeline_remarks
+-- The drafts and what was found in them. A remark is a failed check or an issue. They are numbered
+-- together within their draft.
+rules as (select (body::json ->> 'pass_score')::int as pass_score,
+		(body::json ->> 'severity_threshold')::int as severity_threshold
+	from this left join profile using (profile_sha)),
+drafts as (select d.*, x, row_number() over (partition by origin order by draft_no) as nth
+	from this, jsonb_array_elements(r -> 'drafts') x, jsonb_to_record(x) as d (draft_no int,
+		step_no int, from_draft_no int, origin text, text text, checks jsonb, n_failed int,
+		n_hard_failed int)),
+critiques as (select c.*, x, count(*) filter (where valid and tool is null)
+		over (order by step_no) as nth
+	from this, jsonb_array_elements(r -> 'critiques') x, jsonb_to_record(x)
+		as c (step_no int, draft_no int, valid boolean, tool text, score int,
+			issues jsonb)),
+checks as (select draft_no, step_no, n, c as x, c ->> 'status' as status
+	from drafts, jsonb_array_elements(checks) with ordinality as e (c, n)),
+remarks as (select draft_no, step_no, is_issue, is_serious, x || jsonb_build_object(
+		'no', row_number() over (partition by draft_no order by is_issue, step_no, n),
+		'is_serious', is_serious) as x
+	from (select draft_no, step_no, n, false as is_issue, (x -> 'hard')::boolean as is_serious,
+			jsonb_build_object('at', null, 'field', null, 'length', x -> 'n') || x as x
+		from checks where status = 'failed'
+		union all
+		select draft_no, step_no, n, true, (i -> 'severity')::int >= severity_threshold, i
+		from rules, critiques, jsonb_array_elements(issues) with ordinality as e (i, n)) a),
+
+-- name: ui_timeline_drafts
+-- Each draft has its `text`, the text `before` it, and `marks`, the spans that were flagged in it.
+:timeline_job
+:timeline_remarks
+entries (kind, x) as (
+	select 'draft', jsonb_build_object('step_no', d.step_no, 'origin', d.origin, 'nth', d.nth,
+		'no', d.draft_no + 1, 'text', d.text,
+		'before', case when d.origin <> 'regenerated' then b.text end,
+		'confidence', (d.x ->> 'confidence_permille')::int / 1e3,
+		-- A check that fails for a whole field flags no passage.
+		'marks', (select jsonb_agg(x order by (x -> 'at')::int) from remarks m
+			where m.draft_no = d.draft_no and (x ->> 'at')::int >= 0
+				and (x ->> 'length')::int between 1 and octet_length(d.text) - 1
+				and jsonb_build_array(x -> 'at', x -> 'length')
+					is distinct from d.x -> 'fields' -> (x ->> 'field')))
+	from drafts d left join drafts b on b.draft_no = d.from_draft_no)
+:timeline_entries
+
+-- name: ui_timeline_findings
+-- What the checks, the tools and the critic found. If all checks of a draft passed, its first
+-- critique says so, and they get no entry of their own.
+:timeline_job
+:timeline_remarks
+summaries as (select draft_no,
+		case when n_failed = 0 then (select min(step_no) from critiques c
+			where c.draft_no = d.draft_no and valid and tool is null)
+			end as critique_step_no,
+		(select jsonb_build_object('n_failed', n_failed,
+			'n_run', count(*) filter (where status <> 'skipped'),
+			'skipped', jsonb_agg(x) filter (where status = 'skipped'))
+			from checks c where c.draft_no = d.draft_no) as x
+	from drafts d),
+entries (kind, x) as (
+	select 'checks', jsonb_build_object('step_no', step_no, 'checks', s.x,
+		'has_failed', n_hard_failed > 0,
+		'remarks', (select jsonb_agg(x order by x -> 'no')
+			from remarks m where m.draft_no = d.draft_no and not is_issue))
+	from drafts d join summaries s using (draft_no)
+	where critique_step_no is null and (n_failed > 0 or checks <> '[]')
+	union all
+	select case when tool is null then 'critique' else 'tool' end,
+		c.x || jsonb_build_object('nth', nth, 'remarks', listed,
+			'has_failed', valid and (score < pass_score or is_serious),
+			'pass_score', case when score < pass_score then pass_score end,
+			'checks', (select s.x from summaries s where critique_step_no = c.step_no),
+			'confirmed', (select jsonb_agg(distinct jsonb_build_object(
+					'figure', f.text, 'derivation', derivation))
+				from v_figure f where job_no = $1 and f.draft_no = c.draft_no
+					and supported and valid and tool is null))
+	from rules, critiques c, lateral (
+		select jsonb_agg(m.x order by m.x -> 'no') as listed,
+			bool_or(is_serious) as is_serious
+		from remarks m where m.step_no = c.step_no and is_issue) i)
+:timeline_entries
+
+-- name: ui_timeline_actions
+-- What people did with the job afterward, and what became of its output.
+:timeline_job
+entries (kind, x) as (
+	select 'decision', x || jsonb_build_object('before', (select body from draft
+		where job_no = $1 and draft_no = (r #>> '{outcome,draft_no}')::int))
+	from this, jsonb_array_elements(r -> 'decisions') x
+	union all
+	select case reason when 'undone' then 'undo' else 'refusal' end,
+		jsonb_build_object('at', at, 'detail', detail, 'login', null)
+	from revocation where job_no = $1
+	union all
+	(select 'refusal', jsonb_build_object('at', at, 'detail', detail, 'login', login)
+	from refusal where job_no = $1 order by at limit 100)
+	union all
+	select 'closed', jsonb_build_object('at', at, 'reason', reason)
+	from review_end where job_no = $1 and n is null
+	union all
+	select 'score', jsonb_build_object('at', at, 'reviewer', reviewer, 'login', login,
+		'score', score, 'note', note, 'has_failed', score between 1 and 2)
+	from score where job_no = $1
+	union all
+	select 'release', jsonb_build_object('at', ready_at, 'batch_release',
+		(select to_jsonb(b) from batch_release b where held and b.batch = this.batch))
+	from this join release using (job_no)
+	union all
+	select 'withdrawal', to_jsonb(w) from withdrawal w where job_no = $1
+	union all
+	select 'erasure', jsonb_build_object('at', at, 'login', login)
+	from erasure where job_no = $1)
+:timeline_entries
+
+-- name: ui_timeline_relatives
+-- The job's replacement, next round and other revisions, and the messages that conflicted with it.
+:timeline_job
+relatives (kind, at, other_no, no) as (
+	select 'replaced', at, by_job_no, null::bigint from replacement where job_no = $1
+	union all
+	select 'round', at, job_no, round + 1 from job where parent_no = $1
+	union all
+	(select 'revision', n.at, n.job_no, n.revision from this, job n
+	where n.id = this.id and n.source = this.source and n.revision <> this.revision
+		and n.round = 0 and n.baseline_no is null
+		and n.job_no not in (select by_job_no from replacement where job_no = $1)
+	order by abs(n.revision - this.revision) limit 20)
+	union all
+	(select 'conflict', at, dead_letter_no, null from dead_letter
+	where first_job_no = $1 order by dead_letter_no limit 20)),
+entries (kind, x) as (
+	select kind, jsonb_build_object('at', at, 'other_no', other_no::text, 'no', no)
+	from relatives)
+:timeline_entries
+
+-- name: ui_timeline
+-- $3 is an array with the entries of all the queries above. Those of the loop get the time and the
+-- call of their step. They are ordered by step, because the clocks of workers may differ.
+:timeline_job
+phases (phase, kinds) as (values
+	(1, '{submission}'::text[]),
+	(2, '{takeover, attempts, call, draft, checks, critique, tool, comparison, choice}'),
+	(3, '{outcome}'),
+	(4, '{decision, undo, refusal, closed, score, release, withdrawal, replaced, round,
+		revision, conflict, erasure}')),
+calls as (select (x ->> 'step_no')::int as step_no,
+		x || jsonb_build_object('seconds', (x ->> 'latency_ms')::bigint / 1e3) as call
+	from this, jsonb_array_elements(r -> 'calls') x),
+entries as (
+	select case when kind = 'revision' and e.at < this.at then 0 else phase end as phase,
+		e.step_no, array_position(kinds, kind) as rank, coalesce(e.at, s.at) as at,
+		x || jsonb_build_object('call',
+			case when kind not in ('attempts', 'checks', 'choice') then call end) as x
+	from this, jsonb_array_elements($3::jsonb) x,
+		jsonb_to_record(x) as e (kind text, step_no int, at timestamptz)
+	join phases on kind = any(kinds)
+	left join calls c on c.step_no = e.step_no
+	left join step s on s.job_no = $1 and s.step_no = e.step_no)
+select json_build_object('is_one_day', min(at)::date = max(at)::date, 'entries',
+	json_agg(x || jsonb_build_object('at', at)
+		order by phase, step_no, case when phase <> 2 then at end, rank, at))
+from entries;
