@@ -4,16 +4,14 @@
 -- $1 is a batch, or null for all. The newest batch is listed last, next to the prompt. `actor` and
 -- `since` describe the last state change, which excludes budget changes.
 select coalesce(json_agg(b order by started_at, batch), '[]') from (
-	select batch, state, reason, detail as commonest_reason, n_jobs, n_done, n_escalated,
-		spent_usd, budget_usd, started_at, c.actor, c.since,
-		draftmill.hold_of(batch) as hold,
+	select batch, status, state, reason, detail as commonest_reason, n_jobs, n_done,
+		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.since, hold,
 		(select to_json(s) from (select state, target_percent::text, n_checked, n_planned
 			from draftmill.v_spot_check s
-			where s.batch = v_batch.batch and draftmill.hold_of(s.batch) = 'held') s)
-			as spot_check,
+			where s.batch = v.batch and v.hold = 'held') s) as spot_check,
 		draftmill.count_held_outputs(batch) as n_held,
 		coalesce(provider_waits, '[]') as provider_waits, n_unread, n_missing
-	from draftmill.v_batch left join (
+	from draftmill.v_batch_status v left join (
 		select distinct on (batch) batch, actor, at::timestamptz(0) as since
 		from (select *, lag(state || coalesce(reason, ''))
 				over (partition by batch order by change_no) as before
@@ -22,11 +20,8 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 		order by batch, change_no desc) c using (batch)
 	left join (select batch, json_agg(to_jsonb(w) - 'batch' order by since) as provider_waits
 		from draftmill.v_provider_wait w group by batch) w using (batch)
-	left join (select batch,
-			sum(n_jobs) filter (where not is_missing) as n_unread,
-			sum(n_jobs) filter (where is_missing) as n_missing
-		from (select *, waiting_for in ('interrupted', 'dead_letter') as is_missing
-			from draftmill.v_batch_wait where stage = 'intake') intake
+	left join (select batch, sum(n_jobs) as n_unread from draftmill.v_batch_wait
+		where stage = 'intake' and waiting_for not in ('interrupted', 'dead_letter')
 		group by batch) i using (batch)
 	where $1::text is null or batch = $1) b;
 

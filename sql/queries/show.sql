@@ -45,28 +45,9 @@ with stored as (
 	from draftmill.output where job_no = $1::bigint)
 select json_build_object(
 'status', (select row_to_json(x) from (
-	select case
-			when w.reason = 'defect' and r.job_no is null and p.job_no is null
-				then 'defect'
-			when w.reason is not null and p.job_no is null then 'withdrawn'
-			when h.job_no is not null then
-				case when h.blocker is null then 'held' else 'blocked' end
-			when r.job_no is not null then case d.verdict
-				when 'approve' then 'approved' when 'edit' then 'edited'
-				else 'released' end
-			when j.baseline_no is not null and coalesce(o.at, z.at) is not null
-				then 'evaluated'
-			when p.job_no is not null then 'replaced'
-			when o.job_no is null then
-				case when t.parked_for is null then 'running' else 'parked' end
-			when draftmill.is_canceled_or_superseded(stop_reason) then stop_reason
-			when outcome = 'failed' then 'failed'
-			when d.state = 'pending' then 'pending'
-			when e.job_no is null then 'needs_review'
-			when e.n is null then 'closed'
-			when d.verdict = 'reject' then 'rejected' else 'revised' end as state,
-		coalesce(p.at, w.at, r.ready_at, e.at, d.due_at, o.at) as at, d.reviewer, d.verdict,
-		r.ready_at as released_at,
+	select (select state from draftmill.v_job_state where job_no = $1::bigint),
+		coalesce(p.at, w.at, r.ready_at, e.at, d.due_at, o.at, z.at) as at, d.reviewer,
+		d.verdict, r.ready_at as released_at,
 		case when j.held and r.job_no is not null then (
 			select actor from draftmill.batch_change
 			where batch = j.batch and hold = 'released' order by change_no limit 1)
@@ -89,7 +70,6 @@ select json_build_object(
 		left join draftmill.review_end e using (job_no)
 		left join lateral (select * from draftmill.erasure where job_no = j.job_no
 			order by is_pruned limit 1) z on true
-		left join draftmill.queue t on t.job_no = j.job_no and t.kind = 'run'
 		left join draftmill.v_decision d on d.job_no = j.job_no
 			and d.state in ('pending', 'final')
 	where j.job_no = $1::bigint) x),

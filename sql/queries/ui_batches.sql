@@ -1,25 +1,7 @@
 -- The queries of the web UI's batches page and batch page.
 
--- fragment: batch_status
--- v_batch, with a `status` that is one of `batch_states` in src/ui/translations/batch.json.
-select b.*, hold, n_missing, e.batch is not null as is_evaluation, case
-	when state <> 'running' then state
-	when n_missing > 0 then 'incomplete'
-	when n_done < n_jobs then 'running'
-	when n_jobs = 0 then 'empty'
-	when e.batch is not null then 'evaluation'
-	when hold = 'held' then 'held'
-	when hold is null then 'finished'
-	when (select q.batch from output_queue q where q.batch >= b.batch
-		order by q.batch limit 1) = b.batch then 'releasing'
-	else 'released' end as status
-from v_batch b left join evaluation e using (batch)
-left join (select batch, sum(n_jobs) as n_missing from v_batch_wait
-	where stage = 'intake' and waiting_for in ('interrupted', 'dead_letter')
-	group by batch) missing using (batch), hold_of(batch) as hold
-
 -- fragment: batch_details
--- Adds columns to a row `b` of batch_status. They are too costly to compute for every batch.
+-- Adds columns to a row `b` of v_batch_status. They are too costly to compute for every batch.
 -- Sorting by batch makes the planner use the index, even if most jobs are in one batch.
 left join lateral (select profile, left(encode(profile_sha, 'hex'), 7) as version from job j
 	where j.batch >= b.batch and j.batch <= b.batch order by j.batch limit 1) any_job on true
@@ -57,9 +39,7 @@ with batches as materialized (
 		case when status in ('running', 'empty', 'releasing') then 'active' end,
 		case when status in ('held', 'paused', 'incomplete') then 'needs-attention' end,
 		case when is_evaluation then 'evaluations' end] as tabs
-	from (
-		:batch_status
-	) s),
+	from v_batch_status),
 listed as (select *, row_number() over (order by rank) as place from batches where $1 = any(tabs)),
 page as (
 	select * from listed where rank >= coalesce((select rank from batches where batch = $2), 0)
@@ -112,9 +92,7 @@ select to_json(x) from (
 			order by change_no limit 1) as changed_by,
 		(select e.batch from evaluation e where baseline = $1 order by at desc limit 1)
 			as latest_evaluation
-	from (
-		:batch_status
-		where batch = $1) b
+	from (select * from v_batch_status where batch = $1) b
 	:batch_details
 ) x;
 

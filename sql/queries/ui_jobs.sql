@@ -14,7 +14,7 @@ found as materialized (
 listed as (
 	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at
 	from found, unnest(page) as job_no, lateral (
-		select id, batch, status, reason, language
+		select id, batch, state, reason, language
 		from v_job_list l where l.job_no = job_no.job_no offset 0) l, lateral (
 		select customer, email,
 			exists (select from erasure z where z.job_no = j.job_no) as is_erased,
@@ -42,8 +42,9 @@ with options as (
 	select member, value, min(place) as place from (
 		select * from filter_values()
 		union all
-		select 'status', * from unnest('{queued, running, needs_review, held, released,
-			withdrawn, rejected, closed, canceled, failed}'::text[]) with ordinality
+		select 'status', * from unnest('{parked, running, needs_review, held, released,
+			withdrawn, rejected, closed, canceled, superseded, failed}'::text[])
+			with ordinality
 		union all
 		select key, value, null from jsonb_each_text($1)) o
 	group by 1, 2)

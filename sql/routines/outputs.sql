@@ -135,38 +135,6 @@ language sql stable strict as $$
 		int8send(revision)]) with ordinality as fields (field, n)
 $$;
 
--- One row for each (source, id, revision), with its last round, unless it was replaced or is an
--- evaluation job. Its state and reason are:
---   running       null
---   held          the stop reason, `approve` or `edit`; the output waits for its batch's release
---   released      the same
---   withdrawn     withdrawal.reason
---   needs_review  the stop reason; the review is open, or its decision is pending
---   rejected      `reject`
---   closed        review_end.reason; the review ended without a decision
---   failed        the stop reason
-create or replace view v_job_status as
-select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
-	case when o.outcome is null and j.salt is null then 'failed' -- a worker will cancel it
-		when o.outcome is null then 'running'
-		when w.reason = 'defect' and r.job_no is null
-			and exists (select from output_queue q where q.job_no = j.job_no)
-			then 'needs_review'
-		when w.reason is not null then 'withdrawn'
-		when r.job_no is not null then 'released'
-		when o.outcome in ('passed', 'direct') or e.reason in ('approve', 'edit')
-			then 'held'
-		when o.outcome = 'failed' then 'failed'
-		when e.reason is null then 'needs_review'
-		when e.reason = 'reject' then 'rejected'
-		else 'closed' end as state,
-	coalesce(w.reason, e.reason, o.stop_reason, case when j.salt is null then 'canceled' end)
-		as reason
-from job j left join outcome o using (job_no) left join review_end e using (job_no)
-left join release r using (job_no) left join withdrawal w using (job_no)
-where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null
-	and not exists (select from replacement x where x.job_no = j.job_no);
-
 -- One row for each finished job, with its variables, except evaluation jobs and rounds that another
 -- one follows. `text`, `fields`, `ready_at` and `delivery_key` are null unless the output is
 -- released and not withdrawn.
@@ -194,4 +162,4 @@ grant execute on routine lock_export_cursor, advance_export_cursor
 grant execute on routine split_fields
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine delivery_key to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_job_status, v_output to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_output to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -5,17 +5,15 @@
 --   passed                           `first` or `refined`, as in the rollups' measure `result`
 --   decision                         `approved`, with or without an edit
 
--- The jobs of v_job_status. `status` is their state, except that a parked job is `queued` and a
--- canceled one is `canceled`. `reason` is always the stop reason.
+-- The jobs of v_job_status; see states.sql. `status` is what the list is filtered by. It is the
+-- public state, except that the kinds of `running` and of `failed` are told apart, because one of
+-- them can hide the others. `reason` is always the stop reason.
 create or replace view v_job_list as
 select job_no, s.id, s.batch,
-	case when state = 'failed' and s.reason = 'canceled' then 'canceled'
-		when state = 'running' and (select parked_for is not null from queue q
-			where q.job_no = s.job_no and kind = 'run') then 'queued'
-		else state end as status,
+	case when public_state in ('running', 'failed') then state else public_state end as status,
 	(select stop_reason from outcome o where o.job_no = s.job_no) as reason,
-	(select coalesce(language, 'en') from job j where j.job_no = s.job_no) as language
-from v_job_status s;
+	(select coalesce(language, 'en') from job j where j.job_no = s.job_no) as language, state
+from v_current_job s;
 
 -- Whether top_issues() counts the job under this name, for a check or else for a critic or a tool.
 create or replace function has_issue(number bigint, is_check boolean, wanted text) returns boolean
@@ -73,7 +71,7 @@ language sql stable
 	when 'category' then $$select job_no, category = %1$L or %1$L = 'other'
 		or starts_with(category, 'tool:' || %1$L) from issue$$
 	when 'status' then case
-		when value in ('queued', 'running') then $$select job_no, kind = 'run'
+		when value in ('parked', 'running') then $$select job_no, kind = 'run'
 			and (parked_for is null) = (%1$L = 'running') from queue$$
 		when value = 'needs_review' then $$select job_no, true from open_review
 			union all select job_no, reason = 'defect' from withdrawal$$
@@ -83,10 +81,10 @@ language sql stable
 		when value in ('rejected', 'closed') then $$select job_no,
 			(reason = 'reject') = (%1$L = 'rejected')
 			from review_end where reason not in ('approve', 'edit')$$
-		when value = 'canceled'
+		when value in ('canceled', 'superseded')
 			then 'select job_no, true from outcome where stop_reason = %1$L'
 		when value = 'failed' then $$select job_no, true from outcome
-			where stop_reason in ('poison', 'superseded')$$
+			where stop_reason = 'poison'$$
 		else 'select 0::bigint, false' end
 	else 'select job_no, true from job' end, value);
 

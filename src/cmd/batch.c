@@ -16,19 +16,12 @@ static bool is_on_hold(const struct json *batch)
 	       !str_is(member_str(batch, "state"), "canceled");
 }
 
+/* The status from v_batch_status, in the words of `batch_states` in ui/translations/batch.json. */
 static const char *shown_state(const struct json *batch)
 {
-	const int64_t n_jobs = member_int(batch, "n_jobs");
+	const struct str status = member_str(batch, "status");
 
-	if (str_is(member_str(batch, "state"), "running") && member_int(batch, "n_missing") > 0)
-		return "incomplete";
-	if (!str_is(member_str(batch, "state"), "running") || member_int(batch, "n_done") != n_jobs)
-		return member_str(batch, "state").p;
-	if (is_on_hold(batch))
-		return "on hold";
-	if (member_int(batch, "n_held") > 0)
-		return "releasing";
-	return n_jobs > 0 ? "done" : "empty";
+	return str_is(status, "held") ? "on hold" : status.p;
 }
 
 /* The name comes last, because it may have any width. */

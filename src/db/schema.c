@@ -44,11 +44,12 @@ enum { ROUTINES_VERSION = 2 };
 	X(routines, judge) \
 	X(routines, comparison) \
 	X(routines, spot_checks) \
-	X(routines, search) \
 	X(routines, ui) \
 	X(routines, reviewer_views) \
 	X(routines, measures) \
 	X(routines, rollups) \
+	X(routines, states) \
+	X(routines, search) \
 	X(routines, retention) \
 	X(routines, reports) \
 	X(routines, alerts) \

@@ -115,7 +115,7 @@ def test_a_batch_is_held_until_it_is_released(stack):
     assert set(exported(stack, "a")) == {"a-1", "a-3", "a-5"}
     assert exported(stack, "a", "--missing")["a-2"]["detail"] == "withdrawn, because a person took it back"
     assert show(stack, "a-3").startswith('a-3: released by ana at TIME\nRita chose "approve".\n\nOUTPUT\n')
-    assert re.search(r"^done .* a$", operator(stack, "batch").stdout, re.M)
+    assert re.search(r"^released .* a$", operator(stack, "batch").stdout, re.M)
 
 
 def test_a_hold_that_cannot_be_kept_sends_nothing(stack):
@@ -251,7 +251,7 @@ def test_the_reviewer_of_a_defect_sees_who_scored_it(stack):
     submit(stack, "h", [job("h-1")], "--hold", "--wait")
     (first,), = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'h-1'")
     review = score_as_defect(stack, "h", "h-1")
-    assert show(stack, first).startswith("h-1: sent to review by Sam at TIME\n")
+    assert show(stack, first).startswith("h-1: failed spot check at TIME\n")
     assert "after a spot check of job" in show(stack, "h-1")
     with WebUI(stack) as ui:
         page = ui.person("rita").get(f"/review/{review.job_no}").text

@@ -86,7 +86,7 @@ def test_a_reviewer_can_neither_see_nor_change_a_batch(stack, ui):
 
 def test_an_unknown_batch_is_not_created(stack, olga):
     known = olga.get(link("guarded"))
-    assert_says(known, "Waiting for jobs")
+    assert_says(known, "Empty")
     for name in ("unknown", "", "x" * 300):
         assert olga.get(link(name)).status == 404
         for action in ("pause", "budget", "release", "spot-check"):

@@ -7,6 +7,7 @@
 #include "cmd/shared/provider_wait.h"
 #include "db/parking.h"
 
+/* The states of v_job_state, in the words of `job_states` in ui/translations/common.json. */
 static const struct state {
 	const char *name;
 	enum { RELEASED, STOPPED, OTHER } kind; /* STOPPED: the outcome explains the state */
@@ -20,7 +21,7 @@ static const struct state {
 	 "It is not released until its batch is.\n"},
 	{"blocked", OTHER, "*not released*\nIt never will be, because {detail}.\n"},
 	{"defect", OTHER,
-	 "*sent to review by {withdrawn_by} at {at@}*\nIt was scored 1 or 2 in a spot check.\n"
+	 "*failed spot check at {at@}*\n{withdrawn_by} scored it 1 or 2.\n"
 	 "[Note: {note}\n][For the review, run `draftmill show {next_job_no}`.\n]"},
 	{"withdrawn", OTHER, "*withdrawn[ by {withdrawn_by}] at {at@}*\n"},
 	{"running", OTHER, "*running*\n"},

@@ -1,0 +1,137 @@
+-- The state of a job, and the state of a batch. Nothing else derives them: `show`, `batch`, the
+-- web UI and the public views all select from here.
+
+-- ---- jobs ----
+
+-- v_held_output reads the clock, so it is volatile. If v_job_state used it directly, the planner
+-- could neither inline that view nor skip a column that is not selected.
+create or replace function is_output_blocked(number bigint) returns boolean language plpgsql stable
+security definer set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+	return exists (select from v_held_output where job_no = number and blocker is not null);
+end $$;
+
+-- One row for each job and each round. `public_state` is what v_job_status promises. `state` is
+-- what people are shown, and may tell more:
+--
+--   public_state  state         the job
+--   running       running       is with a worker, or is about to be
+--                 parked        waits in the queue; see src/worker/run/parking.c
+--   needs_review  needs_review  has an open review
+--                 pending       has a decision that can still be undone
+--                 defect        failed a spot check, and is being sent to review
+--   held          held          has an output that waits for its batch's release
+--                 blocked       has an output that will be withdrawn instead; see v_review_blocker
+--   released      released      passed, and its output was released
+--                 approved      the same after a reviewer approved it
+--                 edited        the same after a reviewer edited it
+--   withdrawn     withdrawn     has an output that was taken back
+--                 defect        failed a spot check before its release
+--   rejected      rejected      was rejected in review
+--   closed        closed        had a review that ended without a decision
+--                 revised       was sent back, and has a next round
+--   failed        failed        ended without a draft to review
+--                 canceled      was canceled, or was erased before it ended
+--                 superseded    was stopped by a newer revision
+--   any           evaluated     is part of an evaluation, and has ended
+--   any           replaced      was replaced by a newer revision, and has no output to send
+--
+-- A subquery runs only for the rows that reach it, and those of `state` only if it is selected.
+create or replace view v_job_state as
+select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, j.round, j.baseline_no,
+	public_state,
+	case when j.baseline_no is not null and (o.job_no is not null or j.salt is null)
+			then 'evaluated'
+		when (r.job_no is null or w.job_no is not null)
+			and (select true from replacement x where x.job_no = j.job_no)
+			then 'replaced'
+		when w.reason = 'defect' and r.job_no is null then 'defect'
+		else coalesce(case public_state
+			when 'running' then (select 'parked' from queue q
+				where q.job_no = j.job_no and kind = 'run'
+					and parked_for is not null)
+			when 'needs_review' then (select 'pending' from v_decision d
+				where d.job_no = j.job_no and d.state = 'pending' limit 1)
+			when 'held' then case when is_output_blocked(j.job_no) then 'blocked' end
+			when 'released' then case e.reason
+				when 'approve' then 'approved' when 'edit' then 'edited' end
+			when 'closed' then case e.reason when 'revise' then 'revised' end
+			when 'failed' then case when o.job_no is null then 'canceled'
+				when o.stop_reason in ('canceled', 'superseded')
+				then o.stop_reason end
+			end, public_state) end as state,
+	coalesce(w.reason, e.reason, o.stop_reason, case when j.salt is null then 'canceled' end)
+		as reason
+from job j left join outcome o using (job_no) left join review_end e using (job_no)
+left join release r using (job_no) left join withdrawal w using (job_no)
+cross join lateral (select case
+	when o.outcome is null and j.salt is null then 'failed' -- a worker will cancel it
+	when o.outcome is null then 'running'
+	when w.reason = 'defect' and r.job_no is null
+		and exists (select from output_queue q where q.job_no = j.job_no)
+		then 'needs_review'
+	when w.reason is not null then 'withdrawn'
+	when r.job_no is not null then 'released'
+	when o.outcome in ('passed', 'direct') or e.reason in ('approve', 'edit') then 'held'
+	when o.outcome = 'failed' then 'failed'
+	when e.reason is null then 'needs_review'
+	when e.reason = 'reject' then 'rejected'
+	else 'closed' end as public_state) p;
+
+-- The jobs that stand for a (source, id, revision): its last round, unless it was replaced or is an
+-- evaluation job.
+create or replace view v_current_job as
+select * from v_job_state j
+where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null
+	and not exists (select from replacement x where x.job_no = j.job_no);
+
+-- The same for users. The reason of each state is:
+--   running       null
+--   held          the stop reason, `approve` or `edit`
+--   released      the same
+--   withdrawn     withdrawal.reason
+--   needs_review  the stop reason, or `defect`
+--   rejected      `reject`
+--   closed        review_end.reason
+--   failed        the stop reason
+create or replace view v_job_status as
+select source, id, revision, batch, profile, job_no, round, public_state as state, reason
+from v_current_job;
+
+-- ---- batches ----
+
+-- The rows of v_batch, whose `state` only says whether a batch may run. `status` is what people
+-- are shown. It is the first of these that applies:
+--
+--   paused, canceled  its state
+--   incomplete        some submitted jobs, n_missing, will not arrive without help
+--   running           some jobs have not ended
+--   empty             it has no jobs
+--   evaluation        it is an evaluation, whose outputs are never released
+--   held              it is on hold
+--   finished          it was never on hold
+--   releasing         it was released, and workers have outputs left to publish
+--   released          they have none left
+create or replace view v_batch_status as
+select case when state <> 'running' then state
+		when n_missing > 0 then 'incomplete'
+		when n_done < n_jobs then 'running'
+		when n_jobs = 0 then 'empty'
+		when e.batch is not null then 'evaluation'
+		when hold = 'held' then 'held'
+		when hold is null then 'finished'
+		when (select q.batch from output_queue q where q.batch >= b.batch
+			order by q.batch limit 1) = b.batch then 'releasing'
+		else 'released' end as status,
+	hold, n_missing, e.batch is not null as is_evaluation, b.*
+from v_batch b left join evaluation e using (batch)
+left join (select batch, sum(n_jobs) as n_missing from v_batch_wait
+	where stage = 'intake' and waiting_for in ('interrupted', 'dead_letter')
+	group by batch) missing using (batch), hold_of(batch) as hold;
+
+-- ---- privileges ----
+
+grant execute on routine is_output_blocked
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_job_state, v_job_status, v_batch_status
+	to draftmill_worker, draftmill_operator, draftmill_reader;
