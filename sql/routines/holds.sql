@@ -30,14 +30,17 @@ declare
 begin
 	name := clean_batch_name(name);
 	if change_batch(name) = 'canceled' then -- which also validates the name
-		raise exception 'batch % is canceled; choose another name', name;
+		raise exception 'batch % is canceled; choose another name', name
+			using constraint = 'batch_canceled';
 	end if;
 	b := lock_batch(name);
 	if b.hold = 'released' then
-		raise exception 'batch % was already released; choose another name', name;
+		raise exception 'batch % was already released; choose another name', name
+			using constraint = 'batch_released';
 	elsif hold_of(name) is null and exists (select from job where batch = name) then
 		raise exception 'batch % already has jobs that are not held; choose another name',
-			name;
+			name
+			using constraint = 'batch_has_unheld_jobs';
 	end if;
 	b.hold := 'held';
 	perform store_batch(b, actor);
@@ -55,14 +58,17 @@ declare
 begin
 	name := clean_batch_name(name);
 	if exists (select from evaluation where batch = name) then
-		raise exception 'batch % is an evaluation, whose outputs are never released', name;
+		raise exception 'batch % is an evaluation, whose outputs are never released', name
+			using constraint = 'batch_is_evaluation';
 	elsif hold_of(name) is null then
-		raise exception 'batch % is not on hold; `draftmill batch` lists the batches', name;
+		raise exception 'batch % is not on hold; `draftmill batch` lists the batches', name
+			using constraint = 'batch_not_held';
 	end if;
 	perform require_read_committed();
 	b := lock_batch(name);
 	if b.state = 'canceled' then
-		raise exception 'batch % is canceled; submit its rows under another name', name;
+		raise exception 'batch % is canceled; submit its rows under another name', name
+			using constraint = 'batch_canceled';
 	elsif b.hold = 'released' then
 		return;
 	end if;

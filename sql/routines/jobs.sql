@@ -76,7 +76,8 @@ language plpgsql as $$
 begin
 	if not draftmill.is_name(name) or length(note) > 10000 then
 		raise exception
-			'a name must be one line of 1 to 200 characters, and a note at most 10,000';
+			'a name must be one line of 1 to 200 characters, and a note at most 10,000'
+			using constraint = 'invalid_name';
 	end if;
 end $$;
 
@@ -118,7 +119,8 @@ declare
 	person constant text := coalesce(actor, session_user);
 begin
 	if not is_name(person) then
-		raise exception 'a name must be one line of 1 to 200 characters';
+		raise exception 'a name must be one line of 1 to 200 characters'
+			using constraint = 'invalid_name';
 	elsif not exists (select from profile where profile_sha = version) then
 		raise exception 'no such profile version; `draftmill profile list` lists them';
 	end if;

@@ -10,7 +10,8 @@ language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	perform require_read_committed();
 	if (lock_batch(name)).state = 'canceled' then
-		raise exception 'batch % is canceled; submit its rows under another name', name;
+		raise exception 'batch % is canceled; submit its rows under another name', name
+			using constraint = 'rerun_of_canceled_batch';
 	end if;
 	return allocate_job_numbers();
 end $$;

@@ -178,7 +178,7 @@ declare
 begin
 	name := clean_batch_name(name);
 	if target not between 0.1 and 50 or target <> round(target, 1) then
-		raise invalid_parameter_value using
+		raise invalid_parameter_value using constraint = 'invalid_target',
 			message = 'the target must be from 0.1 to 50 percent, in steps of 0.1';
 	end if;
 	perform require_read_committed(), lock_batch(name);
@@ -195,7 +195,11 @@ begin
 			into d.n_jobs, n_running, candidates
 			from job j where batch = name;
 		if n_running > 0 or candidates = '{}' then
-			raise object_not_in_prerequisite_state using message = case
+			raise object_not_in_prerequisite_state using constraint = case
+				when d.n_jobs = 0 then 'batch_has_no_jobs'
+				when n_running = 0 then 'batch_has_no_outputs'
+				else 'batch_not_finished' end,
+			message = case
 				when d.n_jobs = 0 then 'this batch has no jobs; check its name'
 				when n_running = 0 then 'this batch has no outputs to check'
 				else format('%s of this batch''s jobs must finish before a sample '
@@ -204,11 +208,14 @@ begin
 		d.batch := name;
 		d.check_no := coalesce(status.check_no, 0) + 1;
 	elsif target < status.target_percent and status.n_defects > 0 then
-		raise object_not_in_prerequisite_state using message =
-			'a spot check cannot be extended after a defect, because sampling until '
-			'the bound passes would invalidate it';
+		raise object_not_in_prerequisite_state using constraint = 'spot_check_has_defect',
+			message = 'a spot check cannot be extended after a defect, because '
+				'sampling until the bound passes would invalidate it';
 	elsif target <> status.target_percent and status.state <> 'met' then
-		raise object_not_in_prerequisite_state using message = format(
+		raise object_not_in_prerequisite_state using constraint = case
+			when status.n_defects > 0 then 'spot_check_has_defect'
+			else 'spot_check_not_scored' end,
+		message = format(
 			'this spot check was planned for a target of %s%%, which cannot change %s',
 			status.target_percent, case when status.n_defects > 0 then 'after a defect'
 				else 'before its sample is scored' end);
@@ -235,7 +242,8 @@ declare
 begin
 	select * into c from v_spot_check where batch = name;
 	if not c.is_target_met and override is not true then
-		raise object_not_in_prerequisite_state using message = format(
+		raise object_not_in_prerequisite_state using constraint = 'needs_override',
+		message = format(
 			'the spot check of this batch %s, so releasing it needs an override',
 			case c.state when 'scoring' then 'is not finished'
 				when 'outdated' then 'does not cover the jobs that were added since'

@@ -67,7 +67,7 @@ declare
 		where batch = name and stage = 'intake');
 begin
 	if n_missing is not null then
-		raise object_in_use using message = format(
+		raise object_in_use using constraint = 'jobs_not_stored', message = format(
 			'workers have not stored %s of the jobs that were submitted to this batch',
 			n_missing);
 	end if;

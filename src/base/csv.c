@@ -61,8 +61,10 @@ static int peek(struct csv *c)
 
 	if (c->status == ST_OK && c->ahead.n == 0) {
 		enum status status = decode_next(c->decode, &c->ahead, &err);
-		if (status != ST_OK)
+		if (status != ST_OK) {
 			give_up(c, status, c->line_no, "%s", err.text);
+			err_set_code(&c->why, err.code);
+		}
 	}
 	return c->status != ST_OK || c->ahead.n == 0 ? END : (unsigned char)c->ahead.p[0];
 }
@@ -78,6 +80,7 @@ static int take(struct csv *c)
 	if (byte == '\0') {
 		give_up(c, ST_INVALID, c->line_no,
 			"found a NUL byte; save a workbook as CSV, or set --encoding for UTF-16");
+		err_set_code(&c->why, "not_text");
 		return END;
 	}
 	return byte;
@@ -164,7 +167,7 @@ enum status csv_next(struct csv *c, struct csv_row *row, struct err *err)
 	if (c->status == ST_OK)
 		return ST_OK;
 	row->line_no = c->error_line_no;
-	return err_set(err, c->status, "%s", c->why.text);
+	return err_copy(err, c->status, &c->why);
 }
 
 struct str csv_field(struct str *rest)

@@ -133,10 +133,10 @@ enum status decode_next(struct decode *d, struct str *out, struct err *err)
 	}
 	if (out->n || d->invalid_byte < 0)
 		return ST_OK;
-	return err_set(err, ST_INVALID,
-		       "byte %lld of the file (0x%02x) is not %s; "
-		       "set --encoding, such as CP932, windows-1252 or UTF-16",
-		       (long long)d->done_bytes, (unsigned)d->invalid_byte, d->encoding);
+	return ERR_CODE(err, ST_INVALID, "wrong_encoding",
+			"byte %lld of the file (0x%02x) is not %s; "
+			"set --encoding, such as CP932, windows-1252 or UTF-16",
+			(long long)d->done_bytes, (unsigned)d->invalid_byte, d->encoding);
 }
 
 int64_t decode_bytes(const struct decode *d)

@@ -12,7 +12,7 @@ void diagnostics_add(struct diagnostics *f, const char *location, const char *fo
 	err_setv(&err, format, args);
 	va_end(args);
 	if (location)
-		err_at(&err, "%s: ", location);
+		err_in(&err, "%s", location);
 	if (f->n++ == 0)
 		f->first = err;
 	if (f->report)

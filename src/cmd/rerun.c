@@ -149,8 +149,11 @@ static void await_intake(struct invocation *cmd, const char *batch)
 	wait_for_batch(cmd, &wait);
 	wait_explain(&wait);
 	if (wait_count(&wait, "no_worker"))
-		command_die(cmd, EXIT_TEMPORARY,
-			    "nothing was rerun, because submitted jobs are still in Kafka");
+		command_die_with(
+			cmd, EXIT_TEMPORARY,
+			&(struct
+			  err){.code = "no_worker",
+			       .text = "nothing was rerun, because submitted jobs are still in Kafka"});
 }
 
 /* ---- the command ---- */
@@ -227,7 +230,9 @@ static int run(struct invocation *cmd)
 	const struct pg_rows *state = command_rows(cmd, SQL(rerun_batch_state), rerun.batch);
 
 	if (!pg_bool(state, 0, 0))
-		command_die(cmd, EXIT_DATA, "--batch: no jobs found in this batch");
+		command_die_with(cmd, EXIT_DATA,
+				 &(struct err){.code = "batch_has_no_jobs",
+					       .text = "--batch: no jobs found in this batch"});
 	rerun.is_paused = pg_bool(state, 0, 1);
 	/* Workers can see the lock on the batch's row only if that row is committed. */
 	command_execute(cmd, SQL(batch_change), rerun.batch, NULL, NULL, NULL);
@@ -249,6 +254,7 @@ const struct command rerun_command = {
 	.usage = "--batch BATCH [--reason REASON] [--started] [--json]",
 	.summary = "Rerun a batch's unreleased jobs with the current profile",
 	.option = options,
+	.reports_codes = true,
 	.run = run,
 	.notes = "Reruns the jobs that need review or have not started. In a batch that is on\n"
 		 "hold, it also rewrites the outputs of an older profile version, even those that\n"

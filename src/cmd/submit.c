@@ -119,7 +119,7 @@ void submit_run(struct invocation *cmd, const struct submit_config *config,
 	cmd->consequence = "nothing was sent";
 	if ((config->batch_api || profile->batch_api) &&
 	    !profile_offers_batch_api(profile, &cmd->err))
-		command_die(cmd, EXIT_CONFIG, "%s", cmd->err.text);
+		command_die_with(cmd, EXIT_CONFIG, &cmd->err);
 	command_connect(cmd);
 	plan_open(&s);
 	read_and_send(&s);
@@ -354,6 +354,7 @@ const struct command submit_command = {
 	.operands_min = 1,
 	.operands_max = INT_MAX,
 	.operands = "expected CSV or JSON lines files, or - for standard input",
+	.reports_codes = true,
 	.run = run,
 	.notes = "When FILE is -, read standard input. Submitting is idempotent: rows that were\n"
 		 "submitted before are skipped.\n\n" JOBFILE_NOTES,

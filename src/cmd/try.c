@@ -58,7 +58,7 @@ static int try_event(struct trial *trial, const struct jobfile_line *from)
 {
 	const struct mapping_input event = {
 		.value = from->text,
-		.profile = profiles_named(trial->profiles, trial->profile_name, &(struct err){""}),
+		.profile = profiles_named(trial->profiles, trial->profile_name, &(struct err){0}),
 	};
 	struct arena *a = arena_new();
 	struct mapping_result mapped;

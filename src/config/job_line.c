@@ -94,13 +94,13 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	if (reason != DEAD_NONE)
 		return reason;
 	if (d->source.p && !str_eq(job->source, content_clean_id(a, d->source)))
-		return ERR_SET(err, DEAD_conflict,
-			       "source: is \"%.*s\", but --source says \"%.*s\"; send the lines "
-			       "that name a source apart, without the option",
-			       STR_ARG(job->source), STR_ARG(d->source));
+		return ERR_IN(err, DEAD_conflict, "source",
+			      "is \"%.*s\", but --source says \"%.*s\"; send the lines "
+			      "that name a source apart, without the option",
+			      STR_ARG(job->source), STR_ARG(d->source));
 	out->profile = profiles_named(profiles, job->profile_name, err);
 	if (!out->profile) {
-		err_at(err, "profile: ");
+		err_in(err, "profile");
 		return DEAD_unknown_profile;
 	}
 	if (out->is_id_made)

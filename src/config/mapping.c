@@ -160,10 +160,10 @@ bool settings_reserve(const struct settings *s, const struct job *job, struct er
 									   : NULL;
 
 		if (member)
-			return ERR_SET(err, true,
-				       "%s: is reserved for the events of topic %s "
-				       "(kafka.mappings.%s); choose another",
-				       member, mapping->topic, mapping->name.p);
+			return ERR_IN(err, true, member,
+				      "is reserved for the events of topic %s "
+				      "(kafka.mappings.%s); choose another",
+				      mapping->topic, mapping->name.p);
 	}
 	return false;
 }

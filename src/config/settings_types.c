@@ -162,9 +162,7 @@ static bool read_kafka_option(struct field_reader *r, const struct field_row *ro
 	if (kafka_option_check(option, &err) == ST_OK)
 		return true;
 
-	/* The error begins with the key, which field_reject() names as well. */
-	const char *why =
-		str_starts(str_c(err.text), key.p) ? err.text + key.n + strlen(": ") : err.text;
+	const char *why = err_problem(&err); /* field_reject() names the key */
 	const char *const *name = kafka_option_names(r->a, &n_name);
 	for (int i = 0; i < n_name; i++)
 		suggest_offer(&meant, str_c(name[i]));
@@ -193,13 +191,10 @@ bool settings_read_name(struct field_reader *r, const struct node *node, struct 
 	return true;
 }
 
-/* @err has the form "KEY: reason". Reports it at the line of that key. */
+/* Reports @err at the line of the key that is its place. */
 static bool reject_key(struct field_reader *r, const struct node *node, const struct err *err)
 {
-	struct str why = str_c(err->text), key;
-
-	(void)str_part(&why, ": ", &key);
-	return field_reject(r, node, arena_str(r->a, key).p, "%.*s", STR_ARG(why));
+	return field_reject(r, node, arena_str(r->a, err_place(err)).p, "%s", err_problem(err));
 }
 
 /* Zero is rejected, because it could mean either "no cap" or "spend nothing". */

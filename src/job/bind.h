@@ -7,6 +7,11 @@
 #include "base/locale.h"
 #include "job/variables.h"
 
+/* Like ERR_SET(), for an error whose place is the variable @name, a struct str. */
+#define ERR_IN_VARIABLE(err, result, name, ...)                                                    \
+	(ERR_SET((err), (void)0, __VA_ARGS__), err_in((err), "variables.%.*s", STR_ARG(name)),     \
+	 (result))
+
 /* Other values are an address, or are written by this program. */
 static inline bool is_free_text(const struct variable *variable)
 {

@@ -21,10 +21,10 @@ static bool can_be_included(struct screening *s, const struct check *check,
 			    const struct variable *variable)
 {
 	if (variable->value.p != job_spec_variable(&s->job->spec, variable->name).p) /* masked */
-		return ERR_SET(s->err, false,
-			       "variables.%.*s: contains a private value, but the check \"%s\" "
-			       "requires it in the draft; remove the private value from it",
-			       STR_ARG(variable->name), check->name.p);
+		return ERR_IN_VARIABLE(s->err, false, variable->name,
+				       "contains a private value, but the check \"%s\" "
+				       "requires it in the draft; remove the private value from it",
+				       check->name.p);
 	s->required_bytes += VALUE_BYTES_MIN + variable->value.n;
 	return s->required_bytes > REQUIRED_BYTES_MAX ||
 	       screening_run(s, variable, check->field) != SCREENED_FAILED;
@@ -118,14 +118,14 @@ static enum dead_reason validate_sources(const struct job *job, const struct pro
 
 	if (!is_tokens && peak_micro_usd <= job->limits.max_cost_micro_usd)
 		return DEAD_NONE;
-	return ERR_SET(err, DEAD_out_of_range,
-		       "sources: %lld bytes in each of %d prompts do not fit the job's limits; "
-		       "shorten them, or raise limits.%s above %s",
-		       (long long)source_bytes, n_calls,
-		       is_tokens ? "max_total_tokens" : "max_cost_usd",
-		       (is_tokens ? decimal_format(peak_tokens, 1)
-				  : decimal_format(peak_micro_usd, ONE_USD))
-			       .text);
+	return ERR_IN(err, DEAD_out_of_range, "sources",
+		      "%lld bytes in each of %d prompts do not fit the job's limits; "
+		      "shorten them, or raise limits.%s above %s",
+		      (long long)source_bytes, n_calls,
+		      is_tokens ? "max_total_tokens" : "max_cost_usd",
+		      (is_tokens ? decimal_format(peak_tokens, 1)
+				 : decimal_format(peak_micro_usd, ONE_USD))
+			      .text);
 }
 
 enum dead_reason feasible_validate(const struct job *job, const struct profile *profile,

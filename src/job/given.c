@@ -37,11 +37,15 @@ enum dead_reason given_read(struct arena *a, const struct node *draft, struct jo
 	if (job->round) /* a reviewer may request changes even if there is no draft */
 		return DEAD_NONE;
 	if (job->n_issue > GIVEN_ISSUES_MAX)
-		return ERR_SET(err, DEAD_out_of_range, "issues: has %d items; the maximum is %d",
-			       job->n_issue, GIVEN_ISSUES_MAX);
-	if (!job->n_draft_part && job->n_issue)
-		return ERR_SET(err, DEAD_missing_field,
-			       "draft: has no value; set it to the text that the issues refer to");
+		return ERR_IN(err, DEAD_out_of_range, "issues", "has %d items; the maximum is %d",
+			      job->n_issue, GIVEN_ISSUES_MAX);
+	if (!job->n_draft_part && job->n_issue) {
+		err_set(err, ST_INVALID,
+			"has no value; set it to the text that the issues refer to");
+		err_in(err, "draft");
+		err_set_code(err, "no_value");
+		return DEAD_missing_field;
+	}
 	return DEAD_NONE;
 }
 
@@ -52,11 +56,15 @@ static enum dead_reason check_parts(const struct job *job, const struct profile 
 	const struct str *name = profile_parts(profile, &n);
 
 	for (int i = 0; i < profile->n_field; i++)
-		if (!str_row(name[i], job->draft, job->n_draft_part))
-			return ERR_SET(err, DEAD_missing_field,
-				       "draft.%s: has no value; draft must be an object with "
-				       "each field of the profile (CSV: a column draft.%s)",
-				       name[i].p, name[i].p);
+		if (!str_row(name[i], job->draft, job->n_draft_part)) {
+			err_set(err, ST_INVALID,
+				"has no value; draft must be an object with "
+				"each field of the profile (CSV: a column draft.%s)",
+				name[i].p);
+			err_in(err, "draft.%s", name[i].p);
+			err_set_code(err, "no_value");
+			return DEAD_missing_field;
+		}
 	for (int i = 0; i < job->n_draft_part; i++)
 		if (!str_row(job->draft[i].name, name, n))
 			return ERR_SET(err, DEAD_unknown_field,

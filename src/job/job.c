@@ -86,14 +86,18 @@ static enum dead_reason validate_members(const struct job *job, const struct pro
 			return DEAD_out_of_range;
 		}
 	if (text_code_points(job->data_subject) > JOB_LABEL_CHARACTERS_MAX)
-		return ERR_SET(err, DEAD_out_of_range,
-			       "variables.%.*s: is too long for a data subject; the maximum is %d "
-			       "characters",
-			       STR_ARG(profile->data_subject), JOB_LABEL_CHARACTERS_MAX);
-	if (!job->spec.task.p && !profile->task.p && !job->n_draft_part)
-		return ERR_SET(err, DEAD_missing_field,
-			       "task: has no value; set a task in the job or in its profile, or "
-			       "supply a draft");
+		return ERR_IN_VARIABLE(err, DEAD_out_of_range, profile->data_subject,
+				       "is too long for a data subject; the maximum is %d "
+				       "characters",
+				       JOB_LABEL_CHARACTERS_MAX);
+	if (!job->spec.task.p && !profile->task.p && !job->n_draft_part) {
+		err_set(err, ST_INVALID,
+			"has no value; set a task in the job or in its profile, or "
+			"supply a draft");
+		err_in(err, "task");
+		err_set_code(err, "no_value");
+		return DEAD_missing_field;
+	}
 	return job->is_payload_rewritten ? validate_payload(job, err) : DEAD_NONE;
 }
 
@@ -144,11 +148,10 @@ enum dead_reason job_settle_hold(struct job *job, const struct profile *profile,
 {
 	job->is_held |= profile->hold;
 	if (job->is_held && !job->batch.p)
-		return ERR_SET(
-			err, DEAD_missing_field,
-			"batch: missing; %s holds the output until its batch is released, so "
-			"name a batch",
-			profile->hold ? "the profile" : "the job");
+		return ERR_IN(err, DEAD_missing_field, "batch",
+			      "missing; %s holds the output until its batch is released, so "
+			      "name a batch",
+			      profile->hold ? "the profile" : "the job");
 	return DEAD_NONE;
 }
 

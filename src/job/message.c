@@ -291,7 +291,8 @@ enum dead_reason message_read_members(struct arena *a, const struct field_row *r
 
 	if (field_read(&r, rows, body, base))
 		return DEAD_NONE;
-	return ERR_SET(err, reasons[r.first_error], "%s", errors.first.text);
+	err_copy(err, ST_INVALID, &errors.first);
+	return reasons[r.first_error];
 }
 
 static bool read_job_no(struct field_reader *r, const struct field_row *row,

@@ -219,27 +219,27 @@ static bool is_check_clean(const struct secrets *s, const struct check *check, s
 			err);
 }
 
-#define FAIL_AT(err, ...) (err_at((err), __VA_ARGS__), false)
+#define FAIL_IN(err, ...) (err_in((err), __VA_ARGS__), false)
 
 static bool is_job_clean(const struct secrets *s, const struct job *job, struct err *err)
 {
 	for (int i = 0; i < job->n_draft_part; i++)
 		if (!is_clean(s, job->draft[i].value, "remove it, and let the template add it",
 			      err))
-			return FAIL_AT(err, "draft: ");
+			return FAIL_IN(err, "draft");
 	for (int i = 0; i < job->n_variable; i++) {
 		const struct variable *v = &job->variable[i].typed;
 
 		if (is_address(v) && !variable_is_private(&job->variable[i]) &&
 		    !is_clean(s, v->value, "make both private, or neither", err))
-			return FAIL_AT(err, "variables.%s: ", v->name.p);
+			return FAIL_IN(err, "variables.%s", v->name.p);
 	}
 	for (int i = 0; i < job->spec.n_source; i++)
 		if (!is_clean(s, job->spec.sources[i].id, "choose another id", err))
-			return FAIL_AT(err, "sources[%d].id: ", i);
+			return FAIL_IN(err, "sources[%d].id", i);
 	for (int i = 0; i < job->spec.n_check; i++)
 		if (!is_check_clean(s, &job->spec.check[i], err))
-			return FAIL_AT(err, "checks[%d]: ", i);
+			return FAIL_IN(err, "checks[%d]", i);
 	return true;
 }
 
@@ -249,10 +249,10 @@ enum dead_reason privacy_validate(const struct job *job, struct err *err)
 	enum dead_reason reason = DEAD_NONE;
 
 	if ((size_t)s.n * job->payload.n > SEARCH_BYTES_MAX)
-		reason = ERR_SET(err, DEAD_too_large,
-				 "variables: too many private values for a message of %zu bytes; "
-				 "send fewer of them, or less text",
-				 job->payload.n);
+		reason = ERR_IN(err, DEAD_too_large, "variables",
+				"too many private values for a message of %zu bytes; "
+				"send fewer of them, or less text",
+				job->payload.n);
 	else if (s.n && !is_job_clean(&s, job, err))
 		reason = DEAD_out_of_range;
 	arena_free(s.scratch);

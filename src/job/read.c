@@ -264,11 +264,15 @@ static enum dead_reason read_task_and_language(struct arena *a, struct body *bod
 	job->spec.task = value_of(job, STR_OF("task"), body->task, null);
 	const struct str language = value_of(job, STR_OF("language"), body->language, null);
 
-	if (language.p && !locale_read(a, language, &locale))
-		return ERR_SET(err, DEAD_out_of_range,
-			       "language: \"%.*s\" is not a known language; use a value like de, "
-			       "pt-BR or Korean. If this column is a variable, rename it",
-			       STR_ARG(language));
+	if (language.p && !locale_read(a, language, &locale)) {
+		err_set(err, ST_INVALID,
+			"\"%.*s\" is not a known language; use a value like de, "
+			"pt-BR or Korean. If this column is a variable, rename it",
+			STR_ARG(language));
+		err_in(err, "language");
+		err_set_code(err, "unknown_language");
+		return DEAD_out_of_range;
+	}
 	job_set_locale(job, &locale);
 	return DEAD_NONE;
 }
@@ -304,18 +308,17 @@ static enum dead_reason read_identity(struct arena *a, const struct message *mes
 	struct str source = body->source.p ? body->source : message->source;
 
 	if (!id.p)
-		return ERR_SET(err, DEAD_missing_field,
-			       "id: missing; expected a string or an integer");
+		return ERR_IN(err, DEAD_missing_field, "id",
+			      "missing; expected a string or an integer");
 	if (id.n > JOB_ID_BYTES_MAX || source.n > JOB_ID_BYTES_MAX)
-		return ERR_SET(err, DEAD_out_of_range, "%s: is too long; the maximum is %d bytes",
-			       id.n > JOB_ID_BYTES_MAX ? "id" : "source", JOB_ID_BYTES_MAX);
+		return ERR_IN(err, DEAD_out_of_range, id.n > JOB_ID_BYTES_MAX ? "id" : "source",
+			      "is too long; the maximum is %d bytes", JOB_ID_BYTES_MAX);
 	id = content_clean_id(a, id);
 	source = content_clean_id(a, source.p ? source : STR_OF(""));
 	/* Normalization can make a string longer. */
 	if (id.n < 1 || id.n > JOB_ID_BYTES_MAX || source.n > JOB_ID_BYTES_MAX)
-		return ERR_SET(err, DEAD_out_of_range,
-			       "%s: expected 1 to %d bytes of visible characters",
-			       source.n > JOB_ID_BYTES_MAX ? "source" : "id", JOB_ID_BYTES_MAX);
+		return ERR_IN(err, DEAD_out_of_range, source.n > JOB_ID_BYTES_MAX ? "source" : "id",
+			      "expected 1 to %d bytes of visible characters", JOB_ID_BYTES_MAX);
 	body->job.source = source;
 	body->job.id = id;
 	return DEAD_NONE;
@@ -327,13 +330,13 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 	struct job *job = &body->job;
 
 	if (job_is_null(job, STR_OF("id"), job->id))
-		return ERR_SET(err, DEAD_missing_field,
-			       "id: \"%.*s\" means no value; set a real id", STR_ARG(job->id));
+		return ERR_IN(err, DEAD_missing_field, "id",
+			      "\"%.*s\" means no value; set a real id", STR_ARG(job->id));
 	if (str_starts(job->source, EVALUATION_PREFIX) || str_starts(job->batch, EVALUATION_PREFIX))
-		return ERR_SET(err, DEAD_out_of_range,
-			       "%s: names that begin with \"" EVALUATION_PREFIX
-			       "\" are reserved for evaluations; choose another",
-			       str_starts(job->batch, EVALUATION_PREFIX) ? "batch" : "source");
+		return ERR_IN(err, DEAD_out_of_range,
+			      str_starts(job->batch, EVALUATION_PREFIX) ? "batch" : "source",
+			      "names that begin with \"" EVALUATION_PREFIX
+			      "\" are reserved for evaluations; choose another");
 	if (!job->profile_version)
 		job->profile_arm = str_c(NULL);
 	job->has_stakes = message_has(message->body, "stakes");
@@ -379,9 +382,9 @@ static enum dead_reason read_record(struct arena *a, const struct record *record
 		reason = finish_job(a, &message, &body, err);
 	/* The jobs that `rerun` made in 0.1.0 have this member, and must still load. */
 	if (reason == DEAD_NONE && body.replaces.p && !stored)
-		reason = ERR_SET(err, DEAD_out_of_range,
-				 "replaces: a message cannot replace another job; omit this field, "
-				 "or use `draftmill rerun`");
+		reason = ERR_IN(err, DEAD_out_of_range, "replaces",
+				"a message cannot replace another job; omit this field, "
+				"or use `draftmill rerun`");
 	*out = body.job;
 	arena_free(scratch);
 	json_free(message.doc);

@@ -71,16 +71,16 @@ enum screened screening_run(struct screening *s, const struct variable *variable
 		const enum screened result = run_check(s, check, variable, &checked);
 
 		if (result == SCREENED_FAILED)
-			return ERR_SET(s->err, result,
-				       "variables.%.*s: contains %s, which fails the check \"%s\"; "
-				       "correct the value, because the output must include it",
-				       STR_ARG(variable->name), check->type->prohibits,
-				       check->name.p);
+			return ERR_IN_VARIABLE(
+				s->err, result, variable->name,
+				"contains %s, which fails the check \"%s\"; "
+				"correct the value, because the output must include it",
+				check->type->prohibits, check->name.p);
 		if (result == SCREENED_UNDECIDED)
-			return ERR_SET(s->err, result,
-				       "variables.%.*s: the values are too long for the check "
-				       "\"%s\"; shorten them",
-				       STR_ARG(variable->name), check->name.p);
+			return ERR_IN_VARIABLE(s->err, result, variable->name,
+					       "the values are too long for the check "
+					       "\"%s\"; shorten them",
+					       check->name.p);
 	}
 	return SCREENED_PASSED;
 }

@@ -26,7 +26,7 @@ enum dead_reason variables_missing(const struct job *job, struct str name, const
 {
 	const struct variable *null = str_row(name, job->null, job->n_null);
 	struct suggest near = {.wanted = name};
-	struct err hint = {""};
+	struct err hint = {0};
 
 	for (int i = 0; i < job->n_ignored; i++)
 		suggest_offer(&near, job->ignored[i]);
@@ -43,9 +43,10 @@ enum dead_reason variables_missing(const struct job *job, struct str name, const
 		(void)err_set(&hint, ST_INVALID,
 			      "; if you meant \"%.*s\", rename it (CSV: --map '%.*s=%.*s')",
 			      STR_ARG(near.best), STR_ARG(name), STR_ARG(near.best));
-	return ERR_SET(err, DEAD_missing_field,
-		       "variables.%.*s: has no value, but %s requires it%s", STR_ARG(name), who,
-		       hint.text);
+	err_set(err, ST_INVALID, "has no value, but %s requires it%s", who, hint.text);
+	err_in(err, "variables.%.*s", STR_ARG(name));
+	err_set_code(err, "no_value");
+	return DEAD_missing_field;
 }
 
 /* ---- the first pass: collecting ---- */
@@ -97,10 +98,10 @@ static enum dead_reason add_scalar(struct collector *c, struct str name, const s
 	};
 
 	if (!is_scalar(value))
-		return ERR_SET(c->err, DEAD_wrong_type,
-			       "variables.%.*s: is %s; expected a single value of type %s",
-			       STR_ARG(name), json_kind(value) == JSON_ARRAY ? "a list" : "a map",
-			       variable_type_names[declaration->value.type]);
+		return ERR_IN_VARIABLE(c->err, DEAD_wrong_type, name,
+				       "is %s; expected a single value of type %s",
+				       json_kind(value) == JSON_ARRAY ? "a list" : "a map",
+				       variable_type_names[declaration->value.type]);
 	if (has_value(c, name, variable.original))
 		add_value(c, name, variable);
 	else
@@ -117,9 +118,9 @@ static enum dead_reason add_item(struct collector *c, const struct declaration *
 	if (!list->member[0].name.n)
 		return add_scalar(c, path, item, list->member, i);
 	if (json_kind(item) != JSON_OBJECT)
-		return ERR_SET(c->err, DEAD_wrong_type,
-			       "variables.%s: is not a map; expected {\"%s\": ...}", path.p,
-			       list->member[0].name.p);
+		return ERR_IN_VARIABLE(c->err, DEAD_wrong_type, path,
+				       "is not a map; expected {\"%s\": ...}",
+				       list->member[0].name.p);
 	for (int k = 0; k < list->n_member && reason == DEAD_NONE; k++) {
 		const struct declaration *member = &list->member[k];
 
@@ -136,14 +137,14 @@ static enum dead_reason add_list(struct collector *c, const struct declaration *
 
 	if (json_kind(value) != JSON_ARRAY &&
 	    (!is_scalar(value) || has_value(c, list->name, content_text(c->a, value))))
-		return ERR_SET(c->err, DEAD_wrong_type,
-			       "variables.%s: is not a list; expected a JSON array, such as %s",
-			       list->name.p,
-			       list->member[0].name.n ? "[{...}, {...}]" : "[\"a\", \"b\"]");
+		return ERR_IN_VARIABLE(c->err, DEAD_wrong_type, list->name,
+				       "is not a list; expected a JSON array, such as %s",
+				       list->member[0].name.n ? "[{...}, {...}]"
+							      : "[\"a\", \"b\"]");
 	if (json_size(value) > JOB_VARIABLES_MAX)
-		return ERR_SET(c->err, DEAD_out_of_range,
-			       "variables.%s: has %zu items; the maximum is %d", list->name.p,
-			       json_size(value), JOB_VARIABLES_MAX);
+		return ERR_IN_VARIABLE(c->err, DEAD_out_of_range, list->name,
+				       "has %zu items; the maximum is %d", json_size(value),
+				       JOB_VARIABLES_MAX);
 	if (json_size(value) == 0)
 		note_missing(c, list->name, list);
 	for (size_t i = 0; i < json_size(value) && reason == DEAD_NONE; i++)
@@ -157,10 +158,10 @@ static enum dead_reason add_all(struct collector *c, const struct profile *profi
 	enum dead_reason reason = DEAD_NONE;
 
 	if (!profile->n_variable && !content_leaves(c->a, variables, add_undeclared, c))
-		return ERR_SET(c->err, DEAD_out_of_range,
-			       "variables: a value is nested more than %d levels deep, or its path "
-			       "is over %d bytes; flatten it",
-			       CONTENT_DEPTH_MAX, CONTENT_PATH_BYTES_MAX);
+		return ERR_IN(c->err, DEAD_out_of_range, "variables",
+			      "a value is nested more than %d levels deep, or its path "
+			      "is over %d bytes; flatten it",
+			      CONTENT_DEPTH_MAX, CONTENT_PATH_BYTES_MAX);
 	for (int i = 0; i < profile->n_variable && reason == DEAD_NONE; i++) {
 		const struct declaration *declaration = &profile->variable[i];
 		const struct json *value = json_get(variables, declaration->name.p);
@@ -170,12 +171,11 @@ static enum dead_reason add_all(struct collector *c, const struct profile *profi
 				 : add_scalar(c, declaration->name, value, declaration, -1);
 	}
 	if (reason == DEAD_NONE && c->n_value > JOB_VARIABLES_MAX)
-		return ERR_SET(c->err, DEAD_out_of_range,
-			       "variables: %d have a value; the maximum is %d, so %s", c->n_value,
-			       JOB_VARIABLES_MAX,
-			       profile->n_variable
-				       ? "shorten the lists"
-				       : "declare the ones that you need in the profile");
+		return ERR_IN(
+			c->err, DEAD_out_of_range, "variables",
+			"%d have a value; the maximum is %d, so %s", c->n_value, JOB_VARIABLES_MAX,
+			profile->n_variable ? "shorten the lists"
+					    : "declare the ones that you need in the profile");
 	return reason;
 }
 
@@ -251,7 +251,7 @@ static enum dead_reason parse_value(struct arena *a, const struct job *job,
 	if (reason != DEAD_NONE)
 		return reason;
 	if (!value_read(a, spec, variable->original, &context, &variable->typed, err)) {
-		err_at(err, "variables.%s: ", name.p);
+		err_in(err, "variables.%s", name.p);
 		return DEAD_out_of_range;
 	}
 	variable->typed.name = name;

@@ -54,16 +54,23 @@ const struct kafka_bug *kafka_bug_of(const struct kafka_option *option, int vers
 	return NULL;
 }
 
+static enum status name_option(struct err *err, const struct kafka_option *option)
+{
+	err_in(err, "kafka.options.%s", option->key);
+	return ST_INVALID;
+}
+
 bool kafka_option_bug(const struct kafka_option *option, struct err *out)
 {
 	const struct kafka_bug *f = kafka_bug_of(option, rd_kafka_version());
 
-	if (f)
-		(void)err_set(out, ST_INVALID,
-			      "kafka.options.%s: before librdkafka %d.%d.%d (this is %s) %s; %s",
-			      f->key, f->fixed_in >> 24, f->fixed_in >> 16 & 0xff,
-			      f->fixed_in >> 8 & 0xff, rd_kafka_version_str(), f->text, f->fix);
-	return f != NULL;
+	if (!f)
+		return false;
+	(void)err_set(out, ST_INVALID, "before librdkafka %d.%d.%d (this is %s) %s; %s",
+		      f->fixed_in >> 24, f->fixed_in >> 16 & 0xff, f->fixed_in >> 8 & 0xff,
+		      rd_kafka_version_str(), f->text, f->fix);
+	name_option(out, option);
+	return true;
 }
 
 enum status kafka_option_check(const struct kafka_option *option, struct err *err)
@@ -73,11 +80,11 @@ enum status kafka_option_check(const struct kafka_option *option, struct err *er
 	char why[KAFKA_ERROR_BYTES];
 
 	for (size_t i = 0; i < ARRAY_LEN(owned); i++) {
-		if (!strcmp(owned[i].key, option->key))
-			return err_set(
-				err, ST_INVALID,
-				"kafka.options.%s: draftmill sets it itself (%s); leave it out",
-				option->key, owned[i].why);
+		if (!strcmp(owned[i].key, option->key)) {
+			(void)err_set(err, ST_INVALID,
+				      "draftmill sets it itself (%s); leave it out", owned[i].why);
+			return name_option(err, option);
+		}
 	}
 	if (f && f->is_fatal) {
 		kafka_option_bug(option, err);
@@ -93,8 +100,8 @@ enum status kafka_option_check(const struct kafka_option *option, struct err *er
 		strstr(why, "at build time")
 			? "scripts/build-librdkafka builds a version that supports it; this is"
 			: "see the documentation of";
-	return err_set(err, ST_INVALID, "kafka.options.%s: %s; %s librdkafka %s", option->key, why,
-		       hint, rd_kafka_version_str());
+	(void)err_set(err, ST_INVALID, "%s; %s librdkafka %s", why, hint, rd_kafka_version_str());
+	return name_option(err, option);
 }
 
 /* librdkafka flags its sensitive properties internally, but has no API to query the flag. */

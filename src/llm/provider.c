@@ -40,33 +40,31 @@ static bool is_proxy(struct str url)
 enum status provider_check(const struct provider *p, struct err *err)
 {
 	if (p->auth_header && !is_header(p->auth_header, KEY_SLOT))
-		return err_set(err, ST_INVALID, "auth_header: write it as \"api-key: {key}\"");
+		return ERR_IN(err, ST_INVALID, "auth_header", "write it as \"api-key: {key}\"");
 	if (p->path && (*p->path != '/' || strpbrk(p->path, "# ")))
-		return err_set(err, ST_INVALID,
-			       "path: \"%s\" does not begin with a /, or contains a # or a space",
-			       p->path);
+		return ERR_IN(err, ST_INVALID, "path",
+			      "\"%s\" does not begin with a /, or contains a # or a space",
+			      p->path);
 	if (p->batch_endpoint && *p->batch_endpoint != '/')
-		return err_set(err, ST_INVALID,
-			       "batch_endpoint: expected a path, such as /v1/chat/completions");
+		return ERR_IN(err, ST_INVALID, "batch_endpoint",
+			      "expected a path, such as /v1/chat/completions");
 	for (int i = 0; i < p->n_header; i++) {
 		if (!is_header(p->header[i], ""))
-			return err_set(
-				err, ST_INVALID,
-				"headers: item %d is not a header; write it as \"Name: value\"",
-				i + 1);
+			return ERR_IN(err, ST_INVALID, "headers",
+				      "item %d is not a header; write it as \"Name: value\"",
+				      i + 1);
 	}
 	if (p->proxy && strchr(p->proxy, '@'))
-		return err_set(err, ST_INVALID,
-			       "proxy: the URL must not contain a user name; "
-			       "set proxy_key to the source of USER:PASSWORD");
+		return ERR_IN(err, ST_INVALID, "proxy",
+			      "the URL must not contain a user name; "
+			      "set proxy_key to the source of USER:PASSWORD");
 	if (p->proxy_key.kind == KEY_COMMAND)
-		return err_set(
-			err, ST_INVALID,
-			"proxy_key: a command is not allowed here; use env:VARIABLE or file:PATH");
+		return ERR_IN(err, ST_INVALID, "proxy_key",
+			      "a command is not allowed here; use env:VARIABLE or file:PATH");
 	if (p->proxy && !is_proxy(str_c(p->proxy)))
-		return err_set(err, ST_INVALID,
-			       "proxy: write it as http://HOST:PORT, https://HOST:PORT or "
-			       "socks5h://HOST:PORT");
+		return ERR_IN(err, ST_INVALID, "proxy",
+			      "write it as http://HOST:PORT, https://HOST:PORT or "
+			      "socks5h://HOST:PORT");
 	return ST_OK;
 }
 

@@ -111,7 +111,7 @@ void tool_read_findings(struct arena *a, const struct tool *tool, struct str ans
 			struct str draft, struct critique *out)
 {
 	struct json *in = NULL;
-	struct err err = {""};
+	struct err err = {0};
 
 	*out = (struct critique){.valid = true, .tool = tool->name, .score = -1};
 	if (json_read_untrusted(str_trim(answer), &in, &err) != JSON_OK)

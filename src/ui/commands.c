@@ -38,7 +38,7 @@ void request_put_profiles(struct ui_request *req, const char *chosen, const stru
 		struct str name_and_arm = profiles_name_at(profiles, i), name;
 
 		str_part(&name_and_arm, "/", &name);
-		const struct profile *profile = profiles_named(profiles, name, &(struct err){""});
+		const struct profile *profile = profiles_named(profiles, name, &(struct err){0});
 
 		if (!profile || profile == previous)
 			continue;
@@ -101,8 +101,23 @@ static const char **environment_of(struct ui_request *req)
 	return environment;
 }
 
+/* See command_fail_coded() for the form of an error. */
+static const struct json *read_result(struct ui_request *req, struct str output, struct err *err)
+{
+	const struct json *result = request_parse(req, output);
+
+	if (!result)
+		return ERR_SET(err, NULL, "the command printed invalid JSON");
+	const struct json *error = json_get(result, "error");
+
+	if (error)
+		return ERR_CODE(err, NULL, member_str(error, "code").p, "%s",
+				member_str(error, "message").p);
+	return result;
+}
+
 const struct json *request_command(struct ui_request *req, const char *const *word, int input,
-				   const char **error)
+				   struct err *err)
 {
 	static atomic_int n_running;
 	const struct child_options options = {.argv = arguments_of(req, word),
@@ -110,17 +125,16 @@ const struct json *request_command(struct ui_request *req, const char *const *wo
 					      .name = word[0],
 					      .limit_ms = LIMIT_MS};
 	struct buf output = BUF(OUTPUT_BYTES_MAX);
-	struct err err = {"too many commands are running"};
 	const struct json *result = NULL;
 
-	if (++n_running <= RUNNING_MAX && child_filter(&options, input, &output, &err) == ST_OK)
-		result = request_parse(req, buf_view(&output));
+	if (++n_running > RUNNING_MAX)
+		*err = (struct err){.text = "too many commands are running", .code = "server_busy"};
+	else if (child_filter(&options, input, &output, err) == ST_OK)
+		result = read_result(req, buf_view(&output), err);
 	n_running--;
 	buf_release(&output);
-	if (!result) {
+	if (!result)
 		log_error("ui_failed", L_STR("path", req->exchange->path),
 			  L_STR("reason", "the command printed no result"));
-		*error = translate_refusal(req, err.text);
-	}
 	return result;
 }

@@ -105,7 +105,7 @@ const struct json *request_try_params(struct ui_request *req, const char **refus
 		return NULL;
 	if (pg_query(req->pg, sql, param, n, &rows, &err) != ST_OK) {
 		if (refusal && pg_was_refused(req->pg))
-			*refusal = translate_refusal(req, err.text);
+			*refusal = translate_error(req, err.code, err.text);
 		else
 			request_fail(req, &err);
 		return NULL;

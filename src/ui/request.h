@@ -108,9 +108,11 @@ void choose_language(struct ui_request *);
 const char *translate(const struct ui_request *, const char *english);
 /* Returns the entry for @name in a table of translations/, such as "reasons", or else @name. */
 const char *translate_name(const struct ui_request *, const char *table, const char *name);
-/* Turns a routine's refusal into a sentence: the entry in "refusals" whose name is part of
- * @message and whose text is not empty, or else the message itself. */
-const char *translate_refusal(struct ui_request *, const char *message);
+/* The same for the code of an error, which may be NULL. Returns NULL if the table has no text for
+ * it in the request's language. */
+const char *translate_code(const struct ui_request *, const char *table, const char *code);
+/* Turns an error into a sentence: the entry for @code in "errors", or else @message itself. */
+const char *translate_error(struct ui_request *, const char *code, const char *message);
 /* Explains an escalation: the entry in "reasons", or else the stop reason's description. */
 const char *translate_stop_reason(const struct ui_request *, struct str name);
 /* Translates and fills placeholders: tr(req, "{n} of {total}", "n", "1", "total", "9", NULL). */

@@ -70,23 +70,20 @@ const char *translate_name(const struct ui_request *req, const char *table, cons
 	return entry ? json_str(json_item(entry, req->language)).p : name;
 }
 
-const char *translate_refusal(struct ui_request *req, const char *message)
+const char *translate_code(const struct ui_request *req, const char *table, const char *code)
 {
-	for (size_t i = 0; i < json_size(req->ui->translations); i++) {
-		const struct json *table =
-			json_get(json_item(req->ui->translations, i), "refusals");
-		const struct json *entry;
-		struct str name;
+	const struct json *entry = code ? find_entry(req, table, code) : NULL;
+	const struct str text = entry ? json_str(json_item(entry, req->language)) : str_c(NULL);
 
-		for (size_t k = 0; table && json_member(table, k, &name, &entry); k++) {
-			const struct str text = json_str(json_item(entry, req->language));
+	return text.n ? text.p : NULL;
+}
 
-			if (text.n && str_has(str_c(message), name.p))
-				return text.p;
-		}
-	}
-	if (!*message)
-		return message;
+const char *translate_error(struct ui_request *req, const char *code, const char *message)
+{
+	const char *sentence = translate_code(req, "errors", code);
+
+	if (sentence || !*message)
+		return sentence ? sentence : message;
 	return arena_printf(req->a, "%c%s.", toupper((unsigned char)*message), message + 1).p;
 }
 

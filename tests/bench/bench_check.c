@@ -111,7 +111,7 @@ static void bench(const char *arguments, const struct kind *kind, const struct s
 	struct arena *a = arena_new();
 	struct json *spec = case_json(arena_printf(a, "{\"name\":\"c\",%s}", arguments));
 	struct check check;
-	struct err err = {""};
+	struct err err = {0};
 	double slowest = 1e9, english = 0;
 	int at = 0;
 

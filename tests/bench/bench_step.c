@@ -201,7 +201,7 @@ static void bench_check(struct arena *a, const char *what, int n, const char *ar
 			struct str text)
 {
 	struct check *check = arena_array(a, struct check, n);
-	struct err err = {""};
+	struct err err = {0};
 
 	for (int i = 0; i < n; i++) {
 		struct json *spec = case_json(arena_printf(a, "{\"name\":\"c\",%s}", arguments));

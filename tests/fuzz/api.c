@@ -276,7 +276,7 @@ static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
 	struct prompt p = {BUF(FUZZ_BYTES_MAX), BUF(FUZZ_BYTES_MAX), FUZZ_PICK(f, wants), BUF(100)};
 	struct buf body = BUF(8 * FUZZ_BYTES_MAX);
 	struct json *doc = NULL;
-	struct err err = {""};
+	struct err err = {0};
 
 	if (llm_api_check(&m, &err) == ST_OK) {
 		buf_str(&p.system, fuzz_mutate(f, texts, 3));

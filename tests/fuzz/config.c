@@ -49,7 +49,7 @@ static void yaml_is_a_tree_of_texts_or_refused(struct fuzz *f)
 				  ? fuzz_mutate(f, tricky, sizeof(tricky) / sizeof(*tricky))
 				  : fuzz_mutate(f, shipped, sizeof(shipped) / sizeof(*shipped));
 	struct node *root;
-	struct err err = {""};
+	struct err err = {0};
 
 	if (yaml_read(f->a, &(struct node_source){.name = "x.yaml"}, text, &root, &err) == ST_OK)
 		check_tree(f, root, 0);

@@ -40,7 +40,7 @@ static void rows_come_back(struct fuzz *f)
 	int64_t line_no[ROWS], line = 1;
 	struct buf b = BUF(FUZZ_BYTES_MAX);
 	struct csv_row row;
-	struct err err = {""};
+	struct err err = {0};
 	FILE *file;
 
 	for (int r = 0; r < n_rows; r++) {
@@ -78,7 +78,7 @@ static void any_bytes_end(struct fuzz *f)
 		STR("\xEF\xBB\xBFid,x\n1,\xE8\xBF\x94\n"),
 	};
 	struct csv_row row = {.n_field = 1};
-	struct err err = {""};
+	struct err err = {0};
 	enum status status = ST_OK;
 	int64_t line_no = 0;
 	FILE *file;

@@ -188,7 +188,7 @@ static bool is_out_of_range(const struct err *err)
 static void both_readings_agree(struct fuzz *f)
 {
 	struct str text = fuzz_mutate(f, corpus, sizeof(corpus) / sizeof(*corpus));
-	struct err err = {""};
+	struct err err = {0};
 	struct json *doc;
 	enum json_error error = json_read(text, &doc, &err);
 	bool fine = text_is_utf8(text) && second_reading(text);

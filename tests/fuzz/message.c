@@ -141,7 +141,7 @@ static void check_stored(struct fuzz *f, const struct job *job)
 static void a_record_is_a_job_or_has_a_reason(struct fuzz *f)
 {
 	struct record record = any_record(f);
-	struct err err = {""};
+	struct err err = {0};
 	struct job job;
 	enum dead_reason reason = job_read(f->a, &record, &job, &err);
 
@@ -198,7 +198,7 @@ static void an_event_is_mapped_skipped_or_invalid(struct fuzz *f)
 	const struct mapping_input input = {
 		.value = fuzz_mutate(f, events, sizeof(events) / sizeof(*events))};
 	struct mapping_result out;
-	struct err err = {""};
+	struct err err = {0};
 	struct json *doc;
 	const enum mapping_verdict verdict = mapping_apply(f->a, &mapping, &input, &out, &err);
 

@@ -236,7 +236,7 @@ static void a_template_is_fit_or_refused(struct fuzz *f)
 	struct str text = text_to_utf8(f->a, fuzz_mutate(f, templates, N_TEMPLATES));
 	struct profile of_text = profile;
 	struct world w;
-	struct err err = {""};
+	struct err err = {0};
 
 	if (prompt_check(text, &err) != ST_OK) {
 		FUZZ_TRUE(f, err.text[0] && text_is_utf8(str_c(err.text)));

@@ -58,7 +58,7 @@ static struct check any_check(struct fuzz *f, struct str text)
 	struct buf term = BUF(FUZZ_BYTES_MAX);
 	struct json_out o = {.buf = &term};
 	struct check check;
-	struct err err = {""};
+	struct err err = {0};
 
 	while (!is_border(text, at))
 		at--;
@@ -128,7 +128,7 @@ static void a_forbidden_term_is_found_at_its_span(struct fuzz *f)
 	struct str text = fuzz_splice(f, fuzz_unicode(f, 20), SIZE_MAX, 0, space);
 	struct check check;
 	struct check_result r;
-	struct err err = {""};
+	struct err err = {0};
 	struct job_spec spec = {0};
 
 	text = fuzz_splice(f, text, text.n, 0, term);

@@ -32,7 +32,7 @@ static void check_value(struct fuzz *f, struct value_spec spec, struct str cell)
 					     STR("th")};
 	const struct value_context context = {.locale = FUZZ_PICK(f, locales)};
 	struct variable first = {0}, second = {0};
-	struct err err = {""};
+	struct err err = {0};
 
 	if (!value_read(f->a, &spec, cell, &context, &first, &err)) {
 		FUZZ_TRUE(f, err.text[0] && text_is_utf8(str_c(err.text)));

@@ -54,7 +54,7 @@ static void a_bound_job_is_stable_and_private(struct fuzz *f)
 	const struct record record = {
 		.value = arena_printf(f->a, "{\"id\":\"a\",\"profile\":\"p\",\"variables\":%.*s}",
 				      STR_ARG(variables))};
-	struct err err = {""};
+	struct err err = {0};
 	struct job job;
 
 	if (job_read(f->a, &record, &job, &err) != DEAD_NONE ||

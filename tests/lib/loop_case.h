@@ -121,7 +121,7 @@ static inline struct job *case_job(struct arena *a, const struct profile *profil
 {
 	const struct record record = {.value = json};
 	struct job *job = arena_alloc(a, sizeof(*job));
-	struct err err = {""};
+	struct err err = {0};
 
 	if (job_read(a, &record, job, &err) != DEAD_NONE ||
 	    job_bind(a, job, profile, &err) != DEAD_NONE)

@@ -186,7 +186,7 @@ static void reply_as_tool(const struct transfer *t, const struct failure *failur
 
 	if (failure)
 		t->tool_ended(t->owner, chance(70) ? ST_DOWN : ST_INVALID, str_c(NULL),
-			      &(struct err){"the tool failed"});
+			      &(struct err){.text = "the tool failed"});
 	else
 		t->tool_ended(t->owner, ST_OK, str_c(PICK(findings)), NULL);
 }

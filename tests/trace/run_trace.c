@@ -319,7 +319,7 @@ static bool replay_row(struct play *p, const struct play *stored)
 	const struct step_rows *rows = &stored->rows[p->n_row];
 	const int line = p->t->step[p->n_row].line;
 	uint8_t request[SHA_BYTES];
-	struct err err = {""};
+	struct err err = {0};
 
 	n_computed = 0;
 	if (replay_rows(p->loop, rows, &err) != ST_OK)
@@ -339,7 +339,7 @@ static bool replay_row(struct play *p, const struct play *stored)
 static bool replays_old_journals(const struct play *stored)
 {
 	struct play p;
-	struct err err = {""};
+	struct err err = {0};
 	bool ok = true;
 
 	play_begin(&p, stored);

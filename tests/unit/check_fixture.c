@@ -37,7 +37,7 @@ enum status read_spec(const char *spec, struct check *out, struct err *err)
 void assert_refused(const char *spec, const char *key)
 {
 	struct check check;
-	struct err err = {""};
+	struct err err = {0};
 
 	assert_int_equal(read_spec(spec, &check, &err), ST_INVALID);
 	if (key && !str_starts(str_c(err.text), arena_printf(arena, "%s: ", key).p))
@@ -47,7 +47,7 @@ void assert_refused(const char *spec, const char *key)
 struct check check_of(const char *arguments)
 {
 	struct check check;
-	struct err err = {""};
+	struct err err = {0};
 	struct str spec = arena_printf(arena, "{\"name\": \"c\", %s}", arguments);
 
 	if (read_spec(spec.p, &check, &err) != ST_OK)

@@ -51,7 +51,7 @@ static void start_server(void)
 static struct pg *connect_to(const char *where)
 {
 	struct pg *pg;
-	struct err err = {""};
+	struct err err = {0};
 	if (pg_connect(where, "test", &pg, &err) != ST_OK)
 		fail_msg("%s", err.text);
 	return pg;
@@ -59,7 +59,7 @@ static struct pg *connect_to(const char *where)
 
 static void run(struct pg *pg, const char *sql)
 {
-	struct err err = {""};
+	struct err err = {0};
 	if (pg_script(pg, sql, &err) != ST_OK)
 		fail_msg("%s", err.text);
 }
@@ -67,7 +67,7 @@ static void run(struct pg *pg, const char *sql)
 static void run_migrations(void)
 {
 	struct buf applied = BUF(1 << 20);
-	struct err err = {""};
+	struct err err = {0};
 
 	if (migrate_run(own, &program_schema, MIGRATE_TIMEOUT_MS, &applied, &err) != ST_OK)
 		fail_msg("%s", err.text);
@@ -134,7 +134,7 @@ void database_run(const char *sql)
 int64_t database_int(const char *sql)
 {
 	struct pg_rows *rows;
-	struct err err = {""};
+	struct err err = {0};
 	if (pg_query(own, sql, NULL, 0, &rows, &err) != ST_OK)
 		fail_msg("%s", err.text);
 	assert_int_equal(pg_n(rows), 1);

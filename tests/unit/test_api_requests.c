@@ -262,7 +262,7 @@ static void an_unsupported_setting_is_refused_by_name(void **state)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		const struct combination *c = &cases[i];
 		struct model m = row(c->api);
-		struct err err = {""};
+		struct err err = {0};
 
 		m.thinking = str_c(c->thinking);
 		m.schema_mode = c->schema_mode;

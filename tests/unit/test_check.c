@@ -38,7 +38,7 @@ static void common_keys_are_read_strictly(void **state)
 static void a_name_has_at_most_40_characters(void **state)
 {
 	struct check check;
-	struct err err = {""};
+	struct err err = {0};
 
 	assert_int_equal(read_spec("{\"name\": \"a234567890b234567890c234567890d234567890\", "
 				   "\"type\": \"json\"}",

@@ -100,7 +100,7 @@ static void end_offsets_cover_all_partitions(void **state)
 	static const char *const name[] = {"jobs"};
 	struct fixture *w = *state;
 	struct partition_end *end;
-	struct err err = {""};
+	struct err err = {0};
 	int n;
 
 	fake_kafka_put(w->kafka, "jobs", 2, "v", 1, NULL, 3);
@@ -123,7 +123,7 @@ static void a_transient_error_is_retried(void **state)
 	static const char *const name[] = {"jobs"};
 	struct fixture *w = *state;
 	struct partition_end *end;
-	struct err err = {""};
+	struct err err = {0};
 	int n;
 
 	fake_kafka_fail(w->kafka, LIST_OFFSETS, 2, NOT_LEADER_FOR_PARTITION, 0);
@@ -143,7 +143,7 @@ static void a_group_without_commits_is_recognized(void **state)
 	static const char *const name[] = {"jobs"};
 	struct fixture *w = *state;
 	struct partition_end *end;
-	struct err err = {""};
+	struct err err = {0};
 	int n;
 
 	assert_int_equal(cluster_ends(w->cluster, name, 1, w->arena, &end, &n, &err), ST_OK);
@@ -167,7 +167,7 @@ static void an_unsupported_request_is_reported(void **state)
 {
 	struct topic wanted = {.n_partitions = 1, .retention_ms = 1000};
 	struct fixture *w = *state;
-	struct err err = {""};
+	struct err err = {0};
 
 	reopen_with_short_timeout(w, fake_kafka_brokers(w->kafka));
 	assert_int_not_equal(cluster_create(w->cluster, "new", &wanted, &err), ST_OK);
@@ -178,7 +178,7 @@ static void a_missing_answer_is_reported_with_its_reason(void **state)
 {
 	struct fixture *w = *state;
 	const char *id;
-	struct err err = {""};
+	struct err err = {0};
 
 	reopen_with_short_timeout(w, "127.0.0.1:1");
 	/* The reason is known once librdkafka has tried to connect. */

@@ -157,7 +157,7 @@ static void open_consumer(struct fixture *w, bool rebalances)
 		{"heartbeat.interval.ms", "500"},
 		{"fetch.wait.max.ms", "50"},
 	};
-	struct err err = {""};
+	struct err err = {0};
 
 	if (try_open(w, option, 4, &err) != ST_OK)
 		fail_msg("%s", err.text);
@@ -484,7 +484,7 @@ static void a_consumer_that_never_joined_closes_too(void **state)
 static void an_option_that_would_lose_records_is_refused(void **state)
 {
 	static const struct kafka_option wrong = {"auto.offset.reset", "latest"};
-	struct err err = {""};
+	struct err err = {0};
 
 	assert_int_equal(try_open(*state, &wrong, 1, &err), ST_INVALID);
 	assert_non_null(strstr(err.text, wrong.key));

@@ -216,7 +216,7 @@ static void the_error_names_a_directory_that_cannot_be_created(void **state)
 {
 	struct crash_note *none = NULL;
 	const char *dir = "/proc/missing/deeper";
-	struct err err = {""};
+	struct err err = {0};
 
 	assert_int_equal(crash_note_open(dir, &none, &err), ST_INVALID);
 	assert_null(none);
@@ -231,7 +231,7 @@ static void a_full_disk_is_reported_and_leaves_no_file(void **state)
 	struct crash_note *none = NULL;
 	char dir[128];
 	struct rlimit old, full;
-	struct err err = {""};
+	struct err err = {0};
 
 	snprintf(dir, sizeof(dir), "%s/full", w->dir);
 	assert_int_equal(getrlimit(RLIMIT_FSIZE, &old), 0);
@@ -262,7 +262,7 @@ static void shell(const struct fixture *w, const char *script)
 static struct err opens_after(const struct fixture *w, const char *script, const char *culprit)
 {
 	struct crash_note *b = NULL;
-	struct err err = {""};
+	struct err err = {0};
 	char dir[128];
 
 	snprintf(dir, sizeof(dir), "%s/a/state", w->dir);

@@ -35,7 +35,7 @@ static void plain_http_is_for_loopback_only(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(c) / sizeof(c[0]); i++) {
-		struct err err = {""};
+		struct err err = {0};
 		struct endpoint e = {.url = c[i].url};
 		enum status status = endpoint_check(&e, &err);
 		if (status != c[i].status)

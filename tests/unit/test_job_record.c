@@ -38,7 +38,7 @@ static struct json *record_of(const char *name)
 {
 	struct str text;
 	struct json *record;
-	struct err err = {""};
+	struct err err = {0};
 
 	assert_int_equal(
 		file_read(a, arena_printf(a, "tests/data/job_record/%s.json", name).p, &text, &err),
@@ -167,7 +167,7 @@ static int start_with_rows(void **state)
 {
 	struct arena *scratch = arena_new();
 	struct str rows;
-	struct err err = {""};
+	struct err err = {0};
 	const bool has_failed =
 		file_read(scratch, "tests/data/job_record/rows.sql", &rows, &err) != ST_OK ||
 		database_start(state);
@@ -183,7 +183,7 @@ static struct json *load(const char *name, const char *source)
 {
 	struct pg *pg;
 	struct json *record = NULL;
-	struct err err = {""};
+	struct err err = {0};
 	const char *conninfo = arena_printf(a, "%s user=draftmill_reader", database_conninfo()).p;
 
 	if (pg_connect(conninfo, "test", &pg, &err) != ST_OK ||

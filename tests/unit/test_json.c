@@ -12,7 +12,7 @@
 static void check_error(struct str text, enum json_error want)
 {
 	struct json *j = NULL;
-	struct err err = {""};
+	struct err err = {0};
 	enum json_error error = json_read(text, &j, &err);
 
 	if (error != want)
@@ -24,7 +24,7 @@ static void check_error(struct str text, enum json_error want)
 static struct json *read_fine(const char *text)
 {
 	struct json *j = NULL;
-	struct err err = {""};
+	struct err err = {0};
 
 	if (json_read(str_c(text), &j, &err) != JSON_OK)
 		fail_msg("'%s': %s", text, err.text);
@@ -248,7 +248,7 @@ static enum json_error read_ones(int n, struct err *err)
 static void the_number_of_values_is_limited(void **state)
 {
 	struct json *j = NULL;
-	struct err err = {""};
+	struct err err = {0};
 
 	assert_int_equal(json_read_untrusted(str_c("{\"a\":[1]}"), &j, &err), JSON_OK);
 	json_free(j);

@@ -21,7 +21,7 @@ enum {
 
 static struct err assert_refused(const char *key, const char *value)
 {
-	struct err err = {""};
+	struct err err = {0};
 
 	assert_int_equal(kafka_option_check(&(struct kafka_option){key, value}, &err), ST_INVALID);
 	assert_non_null(strstr(err.text, key));
@@ -75,7 +75,7 @@ static void any_other_property_may_be_set(void **state)
 static void a_feature_that_the_library_lacks_comes_with_advice(void **state)
 {
 	static const struct kafka_option oidc = {"sasl.oauthbearer.method", "oidc"};
-	struct err err = {""};
+	struct err err = {0};
 
 	if (kafka_option_check(&oidc, &err) != ST_OK)
 		assert_non_null(strstr(err.text, "scripts/build-librdkafka"));

@@ -65,7 +65,7 @@ static struct pg *connect_as(const char *user)
 	const char *conninfo = arena_printf(a, "%s user=%s", database_conninfo(), user).p;
 	struct pg *pg;
 
-	err = (struct err){""};
+	err = (struct err){0};
 	if (pg_connect(conninfo, "test_migrate", &pg, &err) != ST_OK)
 		fail_msg("%s", err.text);
 	return pg;

@@ -50,7 +50,7 @@ static enum dead_reason bind_other(const char *members, struct err *err)
 /* Asserts that job_bind() rejects a job of the current profile. */
 static void assert_rejected(const char *members)
 {
-	struct err err = {""};
+	struct err err = {0};
 
 	assert_int_not_equal(bind_other(members, &err), DEAD_NONE);
 	golden_add(members, err.text);
@@ -171,7 +171,7 @@ static bool is_rejected(const char *field, const char *checks, const struct prin
 static void assert_printing(const char *field, const char *checks, const struct printing *c)
 {
 	const char *input = arena_printf(arena, "%s: %s\n%s", field, c->template, c->values).p;
-	struct err err = {""};
+	struct err err = {0};
 
 	if (is_rejected(field, checks, c, &err) != (c->verdict == REJECTED))
 		fail_msg("%s: \"%s\"", input, err.text);

@@ -168,7 +168,7 @@ static void a_record_over_the_limit_is_refused_at_once(void **state)
 {
 	enum { BYTES = 11 << 20 };
 	struct fixture *w = *state;
-	struct err err = {""};
+	struct err err = {0};
 	char *big = calloc(1, BYTES);
 
 	assert_int_equal(producer_send(w->producer, STR_OF("t"), STR_OF("k"),

@@ -337,7 +337,7 @@ static void a_template_that_cannot_be_filled_in_is_refused(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct err err = {""};
+		struct err err = {0};
 		assert_int_equal(prompt_check(str_c(cases[i].text), &err), ST_INVALID);
 		if (!str_starts(str_c(err.text), cases[i].error))
 			fail_msg("'%s', not '%s'", err.text, cases[i].error);

@@ -130,7 +130,7 @@ static enum dead_reason reason_of(struct arena *a, const char *member, const cha
 {
 	const bool is_map = strstr(item, "%d") && item[0] == '"';
 	struct buf text = BUF(CASE_BYTES_MAX);
-	struct err err = {""};
+	struct err err = {0};
 	struct job job;
 
 	buf_printf(&text, "{\"id\":\"j\",\"profile\":\"p\",\"%s\":%c", member, is_map ? '{' : '[');

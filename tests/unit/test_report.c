@@ -23,7 +23,7 @@
 static struct str file_of(struct arena *a, const char *name)
 {
 	struct str text = {NULL, 0};
-	struct err err = {""};
+	struct err err = {0};
 
 	if (file_read(a, arena_printf(a, "tests/data/report/%s", name).p, &text, &err) != ST_OK)
 		fail_msg("%s", err.text);
@@ -161,7 +161,7 @@ static struct pg *connect_reader(void)
 {
 	char conninfo[800];
 	struct pg *pg;
-	struct err err = {""};
+	struct err err = {0};
 
 	snprintf(conninfo, sizeof(conninfo), "%s user=draftmill_reader", database_conninfo());
 	if (pg_connect(conninfo, "test", &pg, &err) != ST_OK)
@@ -173,7 +173,7 @@ static struct json *load(const char *batch)
 {
 	struct pg *pg = connect_reader();
 	struct json *figures = NULL;
-	struct err err = {""};
+	struct err err = {0};
 
 	if (query_json(pg, SQL(report_metrics), QUERY_PARAMS(batch, "1500000"), &figures, &err) !=
 	    ST_OK)

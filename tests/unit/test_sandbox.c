@@ -345,7 +345,7 @@ static pid_t start_fork_bomb(void)
 	if (worker)
 		return worker;
 	struct arena *a = arena_new();
-	run(a, arena_printf(a, ATTACK("processes\",\"%s"), directory).p, "", &(struct err){""});
+	run(a, arena_printf(a, ATTACK("processes\",\"%s"), directory).p, "", &(struct err){0});
 	_exit(0);
 }
 

@@ -150,7 +150,7 @@ static void test_two_calls_of_one_action_have_an_intent_each(void **state)
 static const char *broken(struct pg *pg)
 {
 	static char text[1 << 15], out[200];
-	struct err err = {""};
+	struct err err = {0};
 	FILE *f = fopen("sql/invariants.sql", "r");
 	assert_non_null(f);
 	text[fread(text, 1, sizeof text - 1, f)] = '\0';

@@ -173,7 +173,7 @@ static void an_integer_is_read_whole_or_not_at_all(void **state)
 
 static void an_error_is_a_sentence_with_its_place_in_front(void **state)
 {
-	struct err err = {""};
+	struct err err = {0};
 
 	assert_int_equal(err_set(&err, ST_INVALID, "no key '%s'", "model"), ST_INVALID);
 	err_at(&err, "%s:%d: ", "a.yaml", 3);
@@ -182,9 +182,31 @@ static void an_error_is_a_sentence_with_its_place_in_front(void **state)
 	err_at(NULL, "unheard");
 }
 
+static void an_error_keeps_its_code_place_and_problem_under_a_location(void **state)
+{
+	struct err err;
+
+	assert_false(ERR_CODE(&err, false, "no_value", "expected %s", "a: b"));
+	assert_int_equal(err_place(&err).n, 0);
+	err_in(&err, "variables.%s", "due: date");
+	err_at(&err, "line %d: ", 3);
+	assert_string_equal(err.text, "line 3: variables.due: date: expected a: b");
+	assert_string_equal(err.code, "no_value");
+	assert_true(str_is(err_place(&err), "variables.due: date"));
+	assert_string_equal(err_problem(&err), "expected a: b");
+
+	err_at(&err, "%*s", (int)sizeof(err.text), "");
+	assert_int_equal(err_place(&err).n, 0);
+	assert_string_equal(err_problem(&err), "");
+
+	(void)err_set(&err, ST_INVALID, "another");
+	assert_string_equal(err.code, "");
+	assert_string_equal(err_problem(&err), "another");
+}
+
 static void an_error_may_quote_itself(void **state)
 {
-	struct err err = {"inner"};
+	struct err err = {.text = "inner"};
 
 	assert_int_equal(err_set(&err, ST_AGAIN, "outer: %s", err.text), ST_AGAIN);
 	assert_string_equal(err.text, "outer: inner");
@@ -304,6 +326,7 @@ int main(void)
 		cmocka_unit_test(cmp_is_the_order_of_bytes),
 		cmocka_unit_test(an_integer_is_read_whole_or_not_at_all),
 		cmocka_unit_test(an_error_is_a_sentence_with_its_place_in_front),
+		cmocka_unit_test(an_error_keeps_its_code_place_and_problem_under_a_location),
 		cmocka_unit_test(an_error_may_quote_itself),
 		cmocka_unit_test(a_long_error_is_cut_between_characters),
 		cmocka_unit_test(a_time_is_read_to_the_millisecond),

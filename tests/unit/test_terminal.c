@@ -10,7 +10,7 @@ static void assert_filled(const char *json, const char *template, const char *wa
 {
 	struct terminal term = TERMINAL(false);
 	struct json *object;
-	struct err err = {""};
+	struct err err = {0};
 
 	assert_int_equal(json_read(str_c(json), &object, &err), JSON_OK);
 	terminal_fill(&term, object, template);

@@ -54,7 +54,7 @@ static void a_missing_topic_or_right_comes_with_its_command(void **state)
 {
 	struct arena *a = arena_new();
 	struct topics s = with(a);
-	struct err err = {""};
+	struct err err = {0};
 	int n;
 	const struct topic_need *need = topics_needed(&s, &n);
 

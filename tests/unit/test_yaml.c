@@ -21,7 +21,7 @@ static const struct node *get(const struct node *map, const char *key)
 static const struct node *read_fine(struct arena *a, const char *text)
 {
 	struct node *root = NULL;
-	struct err err = {""};
+	struct err err = {0};
 
 	if (yaml_read(a, &file, str_c(text), &root, &err) != ST_OK)
 		fail_msg("%s", err.text);
@@ -46,7 +46,7 @@ static void mask_libyaml(const char *text)
 static void check_refused(struct arena *a, const char *text, int line)
 {
 	struct node *root = NULL;
-	struct err err = {""};
+	struct err err = {0};
 
 	assert_int_equal(yaml_read(a, &file, str_c(text), &root, &err), ST_INVALID);
 	assert_null(root);

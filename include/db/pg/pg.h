@@ -77,7 +77,8 @@ enum status pg_query(struct pg *, const char *sql, const char *const *param, int
 enum status pg_script(struct pg *, const char *sql, struct err *err) MUST_CHECK;
 /* Whether the last pg_query() or pg_script() failed with this SQLSTATE. */
 bool pg_failed_with(const struct pg *, const char *sqlstate);
-/* Whether it failed because one of our routines refused the request. */
+/* Whether it failed because one of our routines refused the request. The error then has the code
+ * that the routine gave with `raise ... using constraint = 'CODE'`, if any. */
 bool pg_was_refused(const struct pg *);
 /* Checks that each connection has a session of its own, by briefly opening a second one with the
  * same @conninfo. ST_INVALID: a pooler shares its sessions. Also fails like pg_connect(). */

@@ -348,9 +348,9 @@ static enum status collect(struct child *c, int64_t limit_ms, struct buf *out, s
 		const int64_t left_ms = until_mono_ms - clock_mono_ms();
 
 		if (left_ms <= 0)
-			status = err_set(err, ST_DOWN,
-					 "the command %s did not end within %" PRId64 " s", c->name,
-					 limit_ms / 1000);
+			status = ERR_CODE(err, ST_DOWN, "command_timed_out",
+					  "the command %s did not end within %" PRId64 " s",
+					  c->name, limit_ms / 1000);
 		else
 			poll(ready, 2, (int)left_ms);
 		stream_take(&c->out, out);

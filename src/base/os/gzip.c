@@ -40,13 +40,14 @@ static enum status inflate_all(z_stream *z, FILE *in, int64_t bytes_max, FILE *o
 		const size_t n = sizeof(plain) - z->avail_out;
 		n_bytes += (int64_t)n;
 		if (n_bytes > bytes_max)
-			return err_set(err, ST_INVALID,
-				       "the gzip file expands to over %lld MiB; split it",
-				       (long long)(bytes_max >> 20));
+			return ERR_CODE(err, ST_INVALID, "gzip_too_large",
+					"the gzip file expands to over %lld MiB; split it",
+					(long long)(bytes_max >> 20));
 		if (fwrite(plain, 1, n, out) != n)
 			return io_failed(err);
 	}
-	return err_set(err, ST_INVALID, "the gzip file is truncated or damaged; create it again");
+	return ERR_CODE(err, ST_INVALID, "gzip_damaged",
+			"the gzip file is truncated or damaged; create it again");
 }
 
 enum status gzip_inflate(FILE *in, int64_t bytes_max, FILE **out, struct err *err)

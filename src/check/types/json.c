@@ -9,7 +9,7 @@ static void run_json(struct arena *a, const void *args, const struct job_spec *s
 		     struct checked *checked, struct check_result *out)
 {
 	struct json *value = NULL;
-	struct err err = {""};
+	struct err err = {0};
 
 	if (json_read_exact(str_trim(checked->text), &value, &err) != JSON_OK)
 		result_fail(out,

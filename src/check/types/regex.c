@@ -22,7 +22,7 @@ static void run_regex(struct arena *scratch, const void *args, const struct job_
 	const struct wanted *wanted = args;
 	const struct str text = checked->text;
 	int64_t work_left = WORK_MIN + WORK_PER_BYTE * (int64_t)text.n;
-	struct err why = {""};
+	struct err why = {0};
 	struct span match;
 	enum regex_result result = regex_find(&wanted->regex, text, 0, &work_left, &match, &why);
 	enum message_id id = wanted->match ? MSG_pattern_missing : MSG_pattern_found;

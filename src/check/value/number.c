@@ -222,9 +222,9 @@ static int decimals_of(const struct number *number)
 static bool reject_syntax(const struct parse *p)
 {
 	if (separators_named(p->spec->format))
-		return REJECT(p, "is not a number in the format \"%.*s\"",
-			      STR_ARG(p->spec->format));
-	return REJECT(p, "is not a number; expected digits, such as 1234.56");
+		return REJECT_AS(p, "wrong_format", "is not a number in the format \"%.*s\"",
+				 STR_ARG(p->spec->format));
+	return REJECT_AS(p, "not_a_number", "is not a number; expected digits, such as 1234.56");
 }
 
 /* Without stated separators, a lone comma or point before three digits is ambiguous: a German
@@ -238,7 +238,8 @@ static bool read_number(const struct parse *p, const struct cell *cell, bool is_
 
 	*out = (struct number){.is_negative = cell->is_negative};
 	if (!stated && (may_group(cell, ',') || (!is_point_decimal && may_group(cell, '.'))))
-		return REJECT(p, "is ambiguous, because its separator may mark either thousands or "
+		return REJECT_AS(p, "ambiguous_number",
+				 "is ambiguous, because its separator may mark either thousands or "
 				 "decimals; set the variable's format to \"1,234.56\" or "
 				 "\"1.234,56\"");
 	if (!read_digits(cell->mantissa, stated ? *stated : infer_separators(cell->mantissa), out))
@@ -318,9 +319,10 @@ static bool find_currency(const struct parse *p, struct currency *out)
 		return REJECT(p, "has no currency, because %.*s has no value",
 			      STR_ARG(spec->currency_from));
 	if (!currency_find(text_trim(code), out))
-		return REJECT(p,
-			      "has an unknown currency; %.*s must be an ISO 4217 code, such as EUR",
-			      STR_ARG(spec->currency_from));
+		return REJECT_AS(
+			p, "unknown_currency",
+			"has an unknown currency; %.*s must be an ISO 4217 code, such as EUR",
+			STR_ARG(spec->currency_from));
 	return true;
 }
 
@@ -351,12 +353,14 @@ bool parse_money(const struct parse *p)
 	if (!split_cell(p->text, &cell))
 		return reject_syntax(p);
 	if (cell.unit.n && !is_unit_of(p, cell.unit, currency.code))
-		return REJECT(p, "has a sign or a word that is not its currency; correct the "
+		return REJECT_AS(p, "wrong_currency",
+				 "has a sign or a word that is not its currency; correct the "
 				 "currency, or export only the number");
 	if (!read_number(p, &cell, currency.exponent >= GROUP_DIGITS, &number))
 		return false;
 	if (p->spec->is_minor_units && !is_plain_integer(&cell, &number))
-		return REJECT(p, "is not a plain integer, as minor_units requires; export 4900 for "
+		return REJECT_AS(p, "not_minor_units",
+				 "is not a plain integer, as minor_units requires; export 4900 for "
 				 "49.00, or remove minor_units");
 	if (p->spec->is_minor_units)
 		number.point -= currency.exponent;

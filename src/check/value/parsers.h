@@ -17,6 +17,7 @@ struct parse {
 };
 
 #define REJECT(parse, ...) ERR_SET((parse)->err, false, __VA_ARGS__)
+#define REJECT_AS(parse, code, ...) ERR_CODE((parse)->err, false, (code), __VA_ARGS__)
 
 /* Each sets parse->out, whose value is initially the trimmed text, or else parse->err. */
 bool parse_name(const struct parse *);

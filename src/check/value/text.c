@@ -161,7 +161,8 @@ bool parse_email(const struct parse *p)
 	if (p->text.n <= EMAIL_BYTES_MAX && is_one_word(p->text, "") &&
 	    str_part(&host, "@", &user) && is_mailbox(p->a, user) && is_host(host))
 		return true;
-	return REJECT(p, "is not an email address; expected a single address without a display "
+	return REJECT_AS(p, "not_an_email",
+			 "is not an email address; expected a single address without a display "
 			 "name or an encoded word, such as name@example.com");
 }
 
@@ -187,7 +188,8 @@ bool parse_url(const struct parse *p)
 	if (p->text.n > URL_BYTES_MAX)
 		return REJECT(p, "is too long for a URL; the maximum is %d bytes", URL_BYTES_MAX);
 	if (!port.p)
-		return REJECT(p, "is not a URL; it must begin with https:// or http://");
+		return REJECT_AS(p, "not_a_url",
+				 "is not a URL; it must begin with https:// or http://");
 	if (!is_one_word(p->text, "\"<>\\`{}"))
 		return REJECT(p, "has a space or another character that a URL must not have; "
 				 "percent-encode it");

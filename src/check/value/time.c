@@ -228,23 +228,24 @@ static bool read_moment(const struct parse *p, struct moment *out)
 
 	*out = (struct moment){0};
 	if (pattern.p && !read_formatted(p, out))
-		return REJECT(p, "is not a valid %s in the format \"%.*s\"",
-			      variable_type_names[p->spec->type], STR_ARG(pattern));
+		return REJECT_AS(p, "wrong_format", "is not a valid %s in the format \"%.*s\"",
+				 variable_type_names[p->spec->type], STR_ARG(pattern));
 	if (!pattern.p && !read_unix(p->text, out) && !read_iso(p->text, out))
-		return REJECT(p,
-			      "is not a valid %s in ISO 8601 or Unix time; export it as %s, or set "
-			      "the variable's format, such as %s",
-			      variable_type_names[p->spec->type],
-			      p->spec->type == VARIABLE_DATE ? "yyyy-MM-dd"
-							     : "yyyy-MM-ddTHH:mm:ssZ",
-			      p->spec->type == VARIABLE_DATE ? "dd/MM/yyyy or MM/dd/yyyy"
-							     : "\"dd/MM/yyyy HH:mm\"");
+		return REJECT_AS(
+			p, p->spec->type == VARIABLE_DATE ? "not_a_date" : "",
+			"is not a valid %s in ISO 8601 or Unix time; export it as %s, or set "
+			"the variable's format, such as %s",
+			variable_type_names[p->spec->type],
+			p->spec->type == VARIABLE_DATE ? "yyyy-MM-dd" : "yyyy-MM-ddTHH:mm:ssZ",
+			p->spec->type == VARIABLE_DATE ? "dd/MM/yyyy or MM/dd/yyyy"
+						       : "\"dd/MM/yyyy HH:mm\"");
 	const int year = civil_of_wall(out->wall_s).year;
 
 	if (year < YEAR_MIN && pattern.p && !has_four_digits(p->text))
-		return REJECT(p,
-			      "needs a year with four digits, such as 2027, in the format \"%.*s\"",
-			      STR_ARG(pattern));
+		return REJECT_AS(
+			p, "wrong_format",
+			"needs a year with four digits, such as 2027, in the format \"%.*s\"",
+			STR_ARG(pattern));
 	if (year < YEAR_MIN || year > YEAR_MAX)
 		return REJECT(p, "is outside the years %d to %d; leave a missing date empty",
 			      YEAR_MIN, YEAR_MAX);

@@ -124,7 +124,7 @@ static void note_mapping(const struct mapping *mapping, const struct profiles *p
 			 struct diagnostics *notes)
 {
 	const struct profile *profile =
-		profiles_named(profiles, mapping->profile, &(struct err){""});
+		profiles_named(profiles, mapping->profile, &(struct err){0});
 
 	if (mapping->data_subject.p && str_row(mapping->data_subject, mapping->id, mapping->n_id))
 		diagnostics_add(notes, NULL,

@@ -338,8 +338,8 @@ enum status columns_job(const struct columns *c, const struct csv_row *row, stru
 	struct json_out o = {.buf = job};
 
 	if (!split_if_valid(c, row))
-		return err_set(err, ST_INVALID, "%d fields, but the header has %d", row->n_field,
-			       c->n_field);
+		return ERR_CODE(err, ST_INVALID, "ragged_row", "%d fields, but the header has %d",
+				row->n_field, c->n_field);
 	json_open(&o, NULL, '{');
 	for (int i = 0; i < c->n_target; i++)
 		if (c->target[i].is_member && !str_starts(c->target[i].name, DRAFT_FIELD))

@@ -94,6 +94,23 @@ void command_die(struct invocation *cmd, int exit_status, const char *format, ..
 	leave(cmd, exit_status);
 }
 
+void command_die_with(struct invocation *cmd, int exit_status, const struct err *err)
+{
+	if (*err->code && cmd->command->reports_codes && command_value(cmd, "json")) {
+		struct buf text = BUF(SIZE_MAX / 2);
+		struct json_out o = {.buf = &text};
+
+		json_open(&o, NULL, '{');
+		json_open(&o, "error", '{');
+		json_put_str(&o, "code", str_c(err->code));
+		json_put_str(&o, "message", str_c(err->text));
+		json_close(&o, '}');
+		json_close(&o, '}');
+		puts(text.p);
+	}
+	command_die(cmd, exit_status, "%s", err->text);
+}
+
 static enum query_failure failure_of(const struct pg *pg, enum status status)
 {
 	if (!pg)
@@ -119,7 +136,7 @@ void command_check(struct invocation *cmd, enum status status)
 			    "this database login may not %s; set user=draftmill_privacy in "
 			    "database.conninfo",
 			    cmd->command->name);
-	command_die(cmd, exit_status, "%s", cmd->err.text);
+	command_die_with(cmd, exit_status, &cmd->err);
 }
 
 /* ---- help ---- */

@@ -93,6 +93,7 @@ struct command {
 	int operands_min, operands_max;
 	const char *operands;		 /* the message for a wrong number of operands */
 	bool reads_settings;		 /* if set, invocation.settings is left empty */
+	bool reports_codes;		 /* the web UI runs it; see command_die_with() */
 	int (*run)(struct invocation *); /* returns the exit status */
 };
 
@@ -116,6 +117,9 @@ void command_release(struct invocation *);
  */
 _Noreturn void command_die(struct invocation *, int exit_status, const char *format, ...)
 	PRINTF_LIKE(3, 4);
+/* The same with the text of @err. For a command that `reports_codes`, and with --json, an error that
+ * has a code also goes to stdout, as {"error": {"code", "message"}}. */
+_Noreturn void command_die_with(struct invocation *, int exit_status, const struct err *);
 /* Prints an error in the same way, for a command that goes on. */
 void command_error(struct invocation *, const char *text);
 

@@ -212,10 +212,12 @@ static enum status open_binary(struct jobfile *jobs)
 {
 	static const struct {
 		const char *magic, *error;
+		bool is_workbook;
 	} formats[] = {
 		{GZIP_MAGIC, NULL},
-		{"PK\3\4", "it is a zip archive or a workbook; extract it, or save it as CSV"},
-		{"\xD0\xCF\x11\xE0", "it is an Excel workbook; save it as CSV"},
+		{"PK\3\4", "it is a zip archive or a workbook; extract it, or save it as CSV",
+		 true},
+		{"\xD0\xCF\x11\xE0", "it is an Excel workbook; save it as CSV", true},
 		{"\x28\xB5\x2F\xFD", "it is compressed with zstd; decompress it, or use gzip"},
 		{"\3757zXZ", "it is compressed with xz; decompress it, or use gzip"},
 		{"BZh91AY", "it is compressed with bzip2; decompress it, or use gzip"},
@@ -235,8 +237,9 @@ static enum status open_binary(struct jobfile *jobs)
 		if (fseeko(jobs->file, -(off_t)n, SEEK_CUR) != 0)
 			return err_set(&jobs->error.why, ST_DOWN, "%s", strerror(errno));
 		if (str_starts((struct str){head, n}, formats[i].magic))
-			return formats[i].error ? err_set(&jobs->error.why, ST_INVALID, "%s",
-							  formats[i].error)
+			return formats[i].error ? ERR_CODE(&jobs->error.why, ST_INVALID,
+							   formats[i].is_workbook ? "workbook" : "",
+							   "%s", formats[i].error)
 						: open_gzip(jobs);
 	}
 	return ST_OK;
@@ -342,8 +345,10 @@ static enum jobfile_result next_row(struct jobfile *jobs, struct jobfile_line *l
 	if (row.is_too_long)
 		return too_large(line);
 	buf_clear(&jobs->text);
-	if (columns_job(&jobs->columns, &row, &jobs->text, &line->why) != ST_OK)
-		return invalid(line, "ragged", line->why.text);
+	if (columns_job(&jobs->columns, &row, &jobs->text, &line->why) != ST_OK) {
+		line->error = "ragged";
+		return JOBFILE_INVALID;
+	}
 	return job_in(jobs, buf_view(&jobs->text), line);
 }
 

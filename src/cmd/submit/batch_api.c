@@ -271,8 +271,13 @@ void batch_api_check_rounds(struct submit *s)
 		if (d->n_rounds > (f->slowest ? f->slowest->n_rounds : 0))
 			f->slowest = d;
 	}
-	if (f->slowest && f->slowest->n_rounds > ROUNDS_MAX && !s->config->is_dry_run)
-		command_die(s->cmd, EXIT_CONFIG, "%s", describe_rounds(f->slowest).text);
+	if (!f->slowest || f->slowest->n_rounds <= ROUNDS_MAX || s->config->is_dry_run)
+		return;
+
+	struct err err = describe_rounds(f->slowest);
+
+	err_set_code(&err, "too_many_rounds");
+	command_die_with(s->cmd, EXIT_CONFIG, &err);
 }
 
 /* ---- output ---- */

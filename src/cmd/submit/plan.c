@@ -174,7 +174,7 @@ void plan_print_forecast(const struct forecast *forecast, FILE *out)
 void plan_finish(struct submit *s)
 {
 	if (s->refusal_status)
-		command_die(s->cmd, s->refusal_status, "%s", s->refusal.text);
+		command_die_with(s->cmd, s->refusal_status, &s->refusal);
 	if (fflush(s->spool) != 0 || ferror(s->spool))
 		command_die(s->cmd, EXIT_TEMPORARY, "/tmp has no space for the jobs");
 	find_probable(s, &s->counts->forecast);

@@ -1,6 +1,7 @@
 /*
  * cmd/submit/preview.c - collects what `submit --preview` prints about one CSV file: its languages,
- * missing columns, example rows and invalid rows. The web UI shows this before a batch starts.
+ * missing columns, example rows and invalid rows. The web UI shows this before a batch starts, and
+ * words each error by its code.
  */
 #include "submit.h"
 
@@ -21,7 +22,7 @@ struct list {
 struct preview {
 	struct arena *arena;
 	const struct columns *columns; /* NULL: the whole file is rejected */
-	struct str error;	       /* the reason for that */
+	struct str error, error_code;  /* the reason for that */
 	struct str version;	       /* of the profile, abbreviated */
 	struct list missing, examples, invalid;
 	struct str language[LANGUAGES_MAX];
@@ -141,22 +142,19 @@ void preview_valid(struct preview *p, int64_t row_no, const struct job_line *lin
 
 /* ---- invalid rows ---- */
 
-/* An error about one value reads "NAME: problem" or "variables.NAME: problem". Only the name of a
- * variable can have spaces. */
-static void put_problem(struct preview *p, struct json_out *o, struct str why)
+/* The place of an error about one column is a member of the job, or "variables.NAME". */
+static void put_problem(struct preview *p, struct json_out *o, const struct err *why)
 {
-	const bool is_variable = str_starts(why, "variables.");
-	struct str problem = why, name;
+	static const char variables[] = "variables.";
+	struct str name = err_place(why);
 
-	if (!str_part(&problem, ": ", &name) || !problem.p ||
-	    (!is_variable && str_has(name, " "))) {
-		json_put_str(o, "problem", why);
+	json_put_str(o, "code", str_c(*why->code ? why->code : NULL));
+	json_put_str(o, "problem", str_c(name.n ? err_problem(why) : why->text));
+	if (!name.n)
 		return;
-	}
-	if (is_variable)
-		name = str_sub(name, strlen("variables."), name.n);
+	if (str_starts(name, variables))
+		name = str_sub(name, strlen(variables), name.n);
 	json_put_str(o, "column", name);
-	json_put_str(o, "problem", problem);
 	for (int i = 0; i < p->columns->n_target; i++) {
 		if (variable_is_named(p->columns->target[i].name, name)) {
 			json_put_str(o, "cell", cell_of(p, &p->columns->target[i]));
@@ -165,16 +163,16 @@ static void put_problem(struct preview *p, struct json_out *o, struct str why)
 	}
 }
 
-void preview_invalid(struct preview *p, int64_t row_no, const char *why, int64_t same_id_row_no)
+void preview_invalid(struct preview *p, int64_t row_no, const struct err *why,
+		     int64_t same_id_row_no)
 {
 	struct json_out *o = &p->invalid.out;
 
 	if (!p->columns) {
-		struct str reason = str_c(why), prefix;
-
-		if (str_starts(reason, "the whole file"))
-			str_part(&reason, ": ", &prefix);
-		p->error = arena_printf(p->arena, "line %lld: %s", (long long)row_no, reason.p);
+		p->error = arena_printf(p->arena, "line %lld: %s", (long long)row_no,
+					err_problem(why));
+		if (*why->code)
+			p->error_code = arena_str(p->arena, str_c(why->code));
 		return;
 	}
 	if (p->invalid.n++ >= INVALID_MAX)
@@ -185,7 +183,7 @@ void preview_invalid(struct preview *p, int64_t row_no, const char *why, int64_t
 		json_put_str(o, "column", STR_OF("id"));
 		json_put_int(o, "same_id_row", same_id_row_no);
 	} else {
-		put_problem(p, o, str_c(why));
+		put_problem(p, o, why);
 	}
 	json_close(o, '}');
 }
@@ -203,6 +201,7 @@ void preview_put(const struct preview *p, struct json_out *o)
 {
 	json_put_str(o, "profile_version", p->version);
 	json_put_str(o, "file_error", p->error);
+	json_put_str(o, "file_error_code", p->error_code);
 	json_put_strs(o, "languages", p->language, p->n_language);
 	json_put_bool(o, "has_rows_without_id", p->has_rows_without_id);
 	put_list(o, "missing_columns", &p->missing);

@@ -42,10 +42,11 @@ static struct item *add_item(struct reader *r, const struct item *item)
 	return added;
 }
 
-static void reject(struct submit *s, const struct item *item, const char *reason, const char *why)
+static void reject(struct submit *s, const struct item *item, const char *reason,
+		   const struct err *why)
 {
 	s->counts->n_invalid++;
-	submit_log(s, item, reason, why);
+	submit_log(s, item, reason, why->text);
 	if (s->config->preview)
 		preview_invalid(s->config->preview, item->row_no, why, 0);
 }
@@ -65,7 +66,7 @@ static void count_repeat(struct submit *s, const struct item *first, const struc
 		s->counts->n_invalid++;
 		submit_log(s, item, dead_names[DEAD_conflict], why.text);
 		if (s->config->preview)
-			preview_invalid(s->config->preview, item->row_no, why.text, first->row_no);
+			preview_invalid(s->config->preview, item->row_no, &why, first->row_no);
 		return;
 	}
 	s->counts->n_duplicate++;
@@ -85,12 +86,11 @@ static enum dead_reason check_hold(const struct submit_config *config, struct jo
 
 	if (job_settle_hold(&settled, line->profile, err) == DEAD_NONE)
 		return DEAD_NONE;
-	return ERR_SET(err, DEAD_missing_field, "batch: missing; %s needs one, so %s",
-		       config->holds	   ? "--hold"
-		       : line->job.is_held ? "`hold`"
-					   : "the profile's `hold`",
-		       config->defaults.batch.p ? "add it to the event's data"
-						: "add --batch NAME");
+	return ERR_IN(err, DEAD_missing_field, "batch", "missing; %s needs one, so %s",
+		      config->holds	  ? "--hold"
+		      : line->job.is_held ? "`hold`"
+					  : "the profile's `hold`",
+		      config->defaults.batch.p ? "add it to the event's data" : "add --batch NAME");
 }
 
 /* @item has the line's location. It is copied if the job enters the chunk. */
@@ -99,7 +99,7 @@ static void process_line(struct reader *r, struct item *item, struct str text)
 	struct submit *s = r->submit;
 	const struct submit_config *config = s->config;
 	struct job_line line = {0};
-	struct err err = {""};
+	struct err err = {0};
 	enum dead_reason reason = job_line_read(r->chunk.arena, config->profiles, &config->defaults,
 						text, &line, &err);
 
@@ -109,7 +109,7 @@ static void process_line(struct reader *r, struct item *item, struct str text)
 	if (reason == DEAD_NONE)
 		reason = check_hold(config, &line, &err);
 	if (reason != DEAD_NONE) {
-		reject(s, item, dead_names[reason], err.text);
+		reject(s, item, dead_names[reason], &err);
 		return;
 	}
 	/* --batch overrides the batch of every job except a CloudEvent. */
@@ -118,7 +118,7 @@ static void process_line(struct reader *r, struct item *item, struct str text)
 		(void)err_set(&err, ST_INVALID,
 			      "%s would not cover this event; set its batch to match --batch",
 			      config->has_budget ? "--budget" : "--wait");
-		reject(s, item, dead_names[DEAD_conflict], err.text);
+		reject(s, item, dead_names[DEAD_conflict], &err);
 		return;
 	}
 	if (config->batch_api)
@@ -169,7 +169,7 @@ static void read_file(struct reader *r, int file_no, FILE *file)
 		if (got == JOBFILE_JOB)
 			process_line(r, &item, line.text);
 		else
-			reject(s, &item, line.error, line.why.text);
+			reject(s, &item, line.error, &line.why);
 		if (r->chunk.n == CHUNK_JOBS || arena_bytes(r->chunk.arena) > CHUNK_BYTES)
 			chunk_end(&r->chunk);
 		progress_show(&s->cmd->progress, r->done_bytes + jobfile_bytes(jobs), r->all_bytes,

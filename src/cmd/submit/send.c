@@ -57,7 +57,7 @@ static void send_message(void *owner, struct item *item, struct str id, struct s
 {
 	struct sender *sender = owner;
 	enum status status = ST_AGAIN;
-	struct err err = {"the broker is not responding"};
+	struct err err = {.text = "the broker is not responding"};
 
 	/* The timeout runs only while a delivery report is pending. */
 	if (!producer_queued(sender->producer))

@@ -206,7 +206,8 @@ void preview_release(struct preview *);
 void preview_header(struct preview *, const struct jobfile *, const struct profile *);
 void preview_valid(struct preview *, int64_t row_no, const struct job_line *);
 /* @same_id_row_no is 0, or the earlier row that makes this one invalid. */
-void preview_invalid(struct preview *, int64_t row_no, const char *why, int64_t same_id_row_no);
+void preview_invalid(struct preview *, int64_t row_no, const struct err *why,
+		     int64_t same_id_row_no);
 void preview_put(const struct preview *, struct json_out *);
 
 /* Opens submit.spool, which the caller closes. */

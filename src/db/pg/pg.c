@@ -171,13 +171,17 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 	const bool is_plain = field && pg_was_refused(pg) &&
 			      !PQresultErrorField(r, PG_DIAG_MESSAGE_HINT) &&
 			      !PQresultErrorField(r, PG_DIAG_MESSAGE_DETAIL);
+	const char *constraint = PQresultErrorField(r, PG_DIAG_CONSTRAINT_NAME);
+	char code[sizeof(err->code)];
+
+	conn_copy_line(code, sizeof code, constraint ? constraint : "");
 	if (is_plain)
 		conn_copy_line(why, sizeof why, PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY));
 	PQclear(r);
 	if (PQstatus(pg->conn) != CONNECTION_OK)
 		return err_set(err, ST_DOWN, "lost the connection to PostgreSQL: %s", why);
 	if (is_plain)
-		return err_set(err, ST_INVALID, "%s", why);
+		return ERR_CODE(err, ST_INVALID, code, "%s", why);
 	/* These are invalid_schema_name and undefined_table. */
 	bool no_schema = pg_failed_with(pg, "3F000") || pg_failed_with(pg, "42P01");
 	return err_set(err, ST_INVALID, "PostgreSQL (%s): %s%s", pg->sqlstate, why,

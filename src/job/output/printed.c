@@ -28,8 +28,8 @@ struct inspection {
 
 static bool reject(const struct inspection *in, const struct printed *p, const char *why)
 {
-	return ERR_SET(in->s->err, false, "variables.%.*s: in the template for %.*s, it %s",
-		       STR_ARG(p->variable->typed.name), STR_ARG(in->field->field), why);
+	return ERR_IN_VARIABLE(in->s->err, false, p->variable->typed.name,
+			       "in the template for %.*s, it %s", STR_ARG(in->field->field), why);
 }
 
 static bool overlaps(const struct printed *p, struct span span)

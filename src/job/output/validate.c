@@ -40,13 +40,16 @@ static enum dead_reason validate_field(struct screening *s, struct str field, st
 	const struct job *job = s->job;
 	struct str template = output_template(s->profile, job, field);
 
-	if (!template.p)
-		return ERR_SET(s->err, DEAD_out_of_range,
-			       "language: the profile has no template for %s in %s; add "
-			       "template.%s.%s or template.%s.default",
-			       field.p, job->spec.locale.p ? job->spec.locale.p : "en", field.p,
-			       job->spec.language_code.p ? job->spec.language_code.p : "en",
-			       field.p);
+	if (!template.p) {
+		err_set(s->err, ST_INVALID,
+			"the profile has no template for %s in %s; add "
+			"template.%s.%s or template.%s.default",
+			field.p, job->spec.locale.p ? job->spec.locale.p : "en", field.p,
+			job->spec.language_code.p ? job->spec.language_code.p : "en", field.p);
+		err_in(s->err, "language");
+		err_set_code(s->err, "no_template");
+		return DEAD_out_of_range;
+	}
 	/* If variables are declared, only optional ones can be missing at this point. */
 	for (struct placeholder p; !s->profile->n_variable && placeholder_next(&template, &p);)
 		if (!str_eq(p.name, field) && !variables_find(job, p.name, -1))
@@ -55,10 +58,10 @@ static enum dead_reason validate_field(struct screening *s, struct str field, st
 	const struct rendered rendered = render_field(s->scratch, s->profile, job, field, draft);
 
 	if (!rendered.text.p)
-		return ERR_SET(s->err, DEAD_too_large,
-			       "variables: with these values, the template for %s exceeds %d KiB; "
-			       "shorten them",
-			       field.p, FRAME_BYTES_MAX >> 10);
+		return ERR_IN(s->err, DEAD_too_large, "variables",
+			      "with these values, the template for %s exceeds %d KiB; "
+			      "shorten them",
+			      field.p, FRAME_BYTES_MAX >> 10);
 	return printed_validate(s, &rendered) ? DEAD_NONE : DEAD_out_of_range;
 }
 

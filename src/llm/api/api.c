@@ -38,9 +38,9 @@ static enum status check_thinking(const struct model *model, struct err *err)
 		snprintf(number, sizeof(number),
 			 ", or a token budget of at least %" PRId64 " and below max_output_tokens",
 			 least);
-	return err_set(err, ST_INVALID,
-		       "thinking: the %s API does not know \"%.*s\"; expected one of %s%s",
-		       api->name, STR_ARG(str_cut(model->thinking, 60)), words, number);
+	return ERR_IN(err, ST_INVALID, "thinking",
+		      "the %s API does not know \"%.*s\"; expected one of %s%s", api->name,
+		      STR_ARG(str_cut(model->thinking, 60)), words, number);
 }
 
 /* OpenAI is retiring the tier: gpt-6.2 and later models have none (its flex guide, 2026-11). */
@@ -56,9 +56,9 @@ static enum status check_tier(const struct model *model, struct err *err)
 {
 	if (model->tier != TIER_FLEX || (model->api->has_flex && !is_too_new_for_flex(model->id)))
 		return ST_OK;
-	return err_set(err, ST_INVALID,
-		       "tier: %.*s has no flex tier; use standard, or choose another model",
-		       STR_ARG(model->id));
+	return ERR_IN(err, ST_INVALID, "tier",
+		      "%.*s has no flex tier; use standard, or choose another model",
+		      STR_ARG(model->id));
 }
 
 enum status llm_api_check(const struct model *model, struct err *err)
@@ -69,21 +69,21 @@ enum status llm_api_check(const struct model *model, struct err *err)
 	if (check_thinking(model, err) != ST_OK || check_tier(model, err) != ST_OK)
 		return ST_INVALID;
 	if (!(api->schema_modes >> model->schema_mode & 1))
-		return err_set(err, ST_INVALID,
-			       "schema_mode: the %s API does not support this mode; "
-			       "use json_schema or none",
-			       api->name);
+		return ERR_IN(err, ST_INVALID, "schema_mode",
+			      "the %s API does not support this mode; "
+			      "use json_schema or none",
+			      api->name);
 	if (model->temperature_milli == TEMPERATURE_UNSET)
 		return ST_OK;
 	if (model->temperature_milli > api->temperature_max_milli)
-		return err_set(err, ST_INVALID,
-			       "temperature: the %s API allows at most %" PRId64 "; lower it",
-			       api->name, api->temperature_max_milli / 1000);
+		return ERR_IN(err, ST_INVALID, "temperature",
+			      "the %s API allows at most %" PRId64 "; lower it", api->name,
+			      api->temperature_max_milli / 1000);
 	if (thinks && api->thinking_excludes_temperature)
-		return err_set(err, ST_INVALID,
-			       "temperature: the %s API does not accept one "
-			       "when thinking is enabled; remove this key",
-			       api->name);
+		return ERR_IN(err, ST_INVALID, "temperature",
+			      "the %s API does not accept one "
+			      "when thinking is enabled; remove this key",
+			      api->name);
 	return ST_OK;
 }
 

@@ -175,7 +175,7 @@ void response_read(read_usage *usage, read_answer *answer, const struct http_res
 		   int64_t received_ms, struct arena *a, struct response *out)
 {
 	struct json *root = NULL;
-	struct err err = {""};
+	struct err err = {0};
 	struct str id = http_header(http->headers, "x-request-id");
 
 	if (!id.p)

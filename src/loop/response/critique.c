@@ -296,7 +296,7 @@ void critique_read(struct arena *a, const struct profile *profile, const struct 
 		   const struct nonce *nonce, struct str response, const struct draft *draft,
 		   struct critique *out)
 {
-	struct err err = {""};
+	struct err err = {0};
 	const struct parser r = {a, profile, job, nonce, draft, out, &err};
 
 	*out = (struct critique){.valid = true, .score = -1, .shape = N_SHAPES};

@@ -93,8 +93,7 @@ static const char *delimiter_of(struct str head)
 }
 
 const struct json *new_batch_submit(struct ui_request *req, const struct upload *upload,
-				    const char *const option[SUBMIT_OPTIONS_MAX],
-				    const char **error)
+				    const char *const option[SUBMIT_OPTIONS_MAX], struct err *err)
 {
 	char piece[PIECE_BYTES];
 	const ssize_t n = pread(upload->fd, piece, sizeof(piece), 0);
@@ -114,7 +113,7 @@ const struct json *new_batch_submit(struct ui_request *req, const struct upload 
 				    NULL};
 
 	lseek(upload->fd, 0, SEEK_SET);
-	return request_command(req, word, upload->fd, error);
+	return request_command(req, word, upload->fd, err);
 }
 
 /* ---- the name ---- */
@@ -161,7 +160,7 @@ static const char *check_form(struct ui_request *req, const struct upload *uploa
 	if (req->exchange->file.n <= HTTP_FILE_BYTES_MAX &&
 	    decompress(req, upload->fd, &err) != ST_OK)
 		return join_sentences(req, tr(req, "The file cannot be read.", NULL),
-				      translate_refusal(req, err.text));
+				      translate_error(req, err.code, err.text));
 	if (req->exchange->file.n > HTTP_FILE_BYTES_MAX || count_lines(upload->fd) > LINES_MAX)
 		return tr(req, "The file has more than {size} MiB or {n} lines. Split it.", "size",
 			  format_count(req, HTTP_FILE_BYTES_MAX >> 20), "n",
@@ -182,7 +181,8 @@ static const char *check_preview(struct ui_request *req, const struct upload *up
 
 	if (member_str(preview, "file_error").p)
 		return join_sentences(req, tr(req, "The file cannot be read.", NULL),
-				      translate_refusal(req, member_str(preview, "file_error").p));
+				      translate_error(req, member_str(preview, "file_error_code").p,
+						      member_str(preview, "file_error").p));
 	if (member_int(preview, "undelivered"))
 		return tr(req, "Some rows could not be checked. Try again.", NULL);
 	if (json_size(missing) && member_int(preview, "invalid") == n_rows)
@@ -213,15 +213,16 @@ static void receive(struct ui_request *req)
 		req->a, typed_name ? str_c(typed_name) : stem_of(str_c(upload.file_name)));
 	const char *error = check_form(req, &upload, name);
 	const struct json *preview = NULL;
+	struct err err;
 
 	if (!error) {
 		upload.batch = new_batch_free_name(req, name.p);
 		preview = new_batch_submit(
 			req, &upload, (const char *[SUBMIT_OPTIONS_MAX]){"--dry-run", "--preview"},
-			&error);
+			&err);
+		error = preview ? check_preview(req, &upload, preview)
+				: translate_error(req, err.code, err.text);
 	}
-	if (preview)
-		error = check_preview(req, &upload, preview);
 	/* The budget and the hold of a new batch must not change those of an earlier one. */
 	if (!error && typed_name && !str_is(name, upload.batch))
 		error = tr(req, "A batch named “{name}” already exists. Choose another name.",
@@ -274,7 +275,7 @@ static void download_sample(struct ui_request *req)
 		request_error_page(req, HTTP_NOT_FOUND, error);
 		return;
 	}
-	const struct profile *profile = profiles_named(profiles, str_c(name), &(struct err){""});
+	const struct profile *profile = profiles_named(profiles, str_c(name), &(struct err){0});
 	const struct json *job = first_sample(req, profile->name), *value;
 	const struct json *variables = json_get(job, "variables");
 	struct buf row[] = {BUF(PAGE_BYTES_MAX), BUF(PAGE_BYTES_MAX)};

@@ -15,8 +15,7 @@ enum { SUBMIT_OPTIONS_MAX = 3 };
 /* Runs `submit` on the upload, with the options before the first NULL. Returns like
  * request_command(). */
 const struct json *new_batch_submit(struct ui_request *, const struct upload *,
-				    const char *const option[SUBMIT_OPTIONS_MAX],
-				    const char **error);
+				    const char *const option[SUBMIT_OPTIONS_MAX], struct err *err);
 
 /* Returns @wanted if no batch has that name, or else a name such as WANTED-2. */
 const char *new_batch_free_name(struct ui_request *, const char *wanted);

@@ -9,7 +9,6 @@
 #include "base/decimal.h"
 #include "ui/commands.h"
 
-#include <ctype.h>
 #include <math.h>
 
 enum { INVALID_SHOWN_MAX = 50 };
@@ -39,29 +38,35 @@ static double forecast_of(const struct json *preview, const char *key)
 	return value ? json_double(value) : 0;
 }
 
+static const char *explain_no_value(struct ui_request *req, struct str cell)
+{
+	if (!cell.p)
+		return tr(req, "The value is required, but the file has no such column.", NULL);
+	if (!cell.n)
+		return tr(req, "The value is required, but the cell is empty.", NULL);
+	return tr(req, "The value is required, but “{cell}” counts as empty.", "cell", cell.p,
+		  NULL);
+}
+
 /* Returns a sentence, which continues the cell if *follows_cell is set. */
 static const char *problem_of(struct ui_request *req, const struct json *row, bool *follows_cell)
 {
 	const struct str problem = member_str(row, "problem"), cell = member_str(row, "cell");
+	const char *code = member_str(row, "code").p;
 
 	*follows_cell = false;
 	if (!problem.p)
 		return tr(req, "Row {row} has the same ID.", "row",
 			  format_count(req, member_int(row, "same_id_row")), NULL);
-	if (str_starts(problem, "has no value") && !cell.p)
-		return tr(req, "The value is required, but the file has no such column.", NULL);
-	if (str_starts(problem, "has no value") && !cell.n)
-		return tr(req, "The value is required, but the cell is empty.", NULL);
-	if (str_starts(problem, "has no value"))
-		return tr(req, "The value is required, but “{cell}” counts as empty.", "cell",
-			  cell.p, NULL);
-	const char *sentence = translate_refusal(req, problem.p);
+	if (str_is(str_c(code), "no_value"))
+		return explain_no_value(req, cell);
+	const char *predicate = translate_code(req, "cell_errors", code);
 
-	*follows_cell = cell.n && (str_starts(problem, "is ") || str_starts(problem, "has "));
-	return *follows_cell ? arena_printf(req->a, "%c%s", tolower((unsigned char)*sentence),
-					    sentence + 1)
-				       .p
-			     : sentence;
+	*follows_cell = cell.n && !translate_code(req, "errors", code);
+	if (predicate)
+		return predicate;
+	return *follows_cell ? arena_printf(req->a, "%s.", problem.p).p
+			     : translate_error(req, code, problem.p);
 }
 
 static void put_invalid_rows(struct ui_request *req, const struct json *rows)
@@ -214,8 +219,24 @@ static bool warn_of_budget(struct ui_request *req, const struct json *preview, i
 	return true;
 }
 
+/* A translated error has no numbers, so this adds the amount to the one about rounds. */
+static const char *explain_failure(struct ui_request *req, const struct json *preview,
+				   const struct err *err)
+{
+	const char *sentence = translate_error(req, err->code, err->text);
+
+	if (strcmp(err->code, "too_many_rounds") != 0)
+		return sentence;
+	const int64_t enough = llround(one_round_usd(preview) * ONE_USD);
+
+	return join_sentences(req, sentence,
+			      tr(req,
+				 "A budget of {amount} is enough; only what is used is charged.",
+				 "amount", usd_format(enough).text, NULL));
+}
+
 static enum upload_result submit(struct ui_request *req, const struct upload *upload,
-				 const char **error)
+				 const struct json *preview, const char **error)
 {
 	if (!upload->was_tried &&
 	    strcmp(new_batch_free_name(req, upload->batch), upload->batch) != 0) {
@@ -227,37 +248,27 @@ static enum upload_result submit(struct ui_request *req, const struct upload *up
 		return UPLOAD_VIEWED;
 	const char *option[SUBMIT_OPTIONS_MAX] = {
 		command_option(req, "budget", request_field(req, "budget"))};
+	struct err err;
 	int n = 1;
 
 	if (request_field(req, "hold"))
 		option[n++] = "--hold";
 	if (request_field(req, "batch_api"))
 		option[n] = "--batch-api";
-	const struct json *counts = new_batch_submit(req, upload, option, error);
+	const struct json *counts = new_batch_submit(req, upload, option, &err);
 
-	if (!counts) /* If it did not create the batch, someone else still may. */
+	if (!counts) {
+		*error = explain_failure(req, preview, &err);
+		/* If it did not create the batch, someone else still may. */
 		return strcmp(new_batch_free_name(req, upload->batch), upload->batch)
 			       ? UPLOAD_TRIED
 			       : UPLOAD_VIEWED;
+	}
 	if (member_int(counts, "undelivered") == 0)
 		return UPLOAD_STARTED;
 	*error = tr(req, "{n} jobs could not be queued. Start again to retry; no job runs twice.",
 		    "n", format_count(req, member_int(counts, "undelivered")), NULL);
 	return UPLOAD_TRIED;
-}
-
-/* A translated refusal has no numbers, so this adds the amount to the one about rounds. */
-static const char *with_amount(struct ui_request *req, const struct json *preview,
-			       const char *error)
-{
-	if (!error || strcmp(error, translate_refusal(req, "rounds of up to 24 hours")) != 0)
-		return error;
-	const int64_t enough = llround(one_round_usd(preview) * ONE_USD);
-
-	return join_sentences(req, error,
-			      tr(req,
-				 "A budget of {amount} is enough; only what is used is charged.",
-				 "amount", usd_format(enough).text, NULL));
 }
 
 static void start(struct ui_request *req)
@@ -274,13 +285,13 @@ static void start(struct ui_request *req)
 	if (!usd_read(str_c(request_field(req, "budget")), &micro_usd) || micro_usd == 0)
 		error = tr(req, "Enter the budget in US dollars, such as 50 or 0.50.", NULL);
 	else if (forecast_of(preview, "jobs") > 0 && !warn_of_budget(req, preview, micro_usd))
-		result = submit(req, &upload, &error);
+		result = submit(req, &upload, preview, &error);
 	uploads_return(req, result);
 	if (result == UPLOAD_STARTED) {
 		request_redirect(req, request_link(req, "/batch", "name", upload.batch));
 		return;
 	}
-	request_put(req, "error", with_amount(req, preview, error));
+	request_put(req, "error", error);
 	respond(req, error ? HTTP_UNPROCESSABLE : HTTP_OK, &upload, preview);
 }
 

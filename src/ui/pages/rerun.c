@@ -41,17 +41,18 @@ static void show_result(struct ui_request *req)
 static void rerun(struct ui_request *req)
 {
 	const char *name = request_batch(req, "name");
-	const char *error;
+	struct err err;
 
 	if (!name) {
 		request_bad_form(req);
 		return;
 	}
 	const char *const word[] = {"rerun", "--json", command_option(req, "batch", name), NULL};
-	const struct json *result = request_command(req, word, -1, &error);
+	const struct json *result = request_command(req, word, -1, &err);
 
 	if (!result) {
-		respond(req, HTTP_CONFLICT, tr(req, "The rerun did not finish", NULL), error);
+		respond(req, HTTP_CONFLICT, tr(req, "The rerun did not finish", NULL),
+			translate_error(req, err.code, err.text));
 		return;
 	}
 	const char *link = request_link(req, "/rerun", "name", name);

@@ -530,7 +530,7 @@ static void on_claimed(void *owner, const struct provider_batch *claimed)
 	struct collector *c = owner;
 	struct arena *a = c->arena = arena_new();
 	struct str files = arena_str(a, claimed->files);
-	struct err err = {""};
+	struct err err = {0};
 
 	c->batch = *claimed;
 	c->batch.name = arena_str(a, claimed->name);

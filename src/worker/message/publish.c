@@ -193,7 +193,7 @@ static bool shrink_dead_letter(struct event *e)
 static void send_event(struct event *e)
 {
 	struct publisher *p = e->publisher;
-	struct err err = {""};
+	struct err err = {0};
 	enum status s;
 
 	if (!p->may(p->owner)) {

@@ -155,7 +155,7 @@ static void run_until_shutdown(struct worker *w)
 int worker_run(const struct settings *s, struct profiles *profiles, bool drain)
 {
 	struct worker w = {.settings = s, .profiles = profiles, .drain = drain};
-	struct err err = {""};
+	struct err err = {0};
 	const enum status status = open_all(&w, &err);
 
 	if (status == ST_OK)

@@ -257,7 +257,7 @@ void reviews_message(struct reviews *reviews, const struct record *m)
 {
 	struct arena *a = arena_new();
 	struct waiting *w = arena_alloc(a, sizeof(*w));
-	struct err err = {""};
+	struct err err = {0};
 
 	crash_note_set(reviews->config.crash_note, m, 0);
 	const enum dead_reason reason = decision_read(a, m, &w->json, &w->job_no, &err);

@@ -184,7 +184,7 @@ static enum run_state accept_job(struct run *r, const struct profile_binding *bi
 
 enum run_state intake_start(struct run *r, const struct run_event *event)
 {
-	struct err err = {""};
+	struct err err = {0};
 
 	run_begin_processing(r);
 	enum dead_reason reason = bind_profile(r, event->detail, &err);
@@ -208,7 +208,7 @@ enum run_state intake_start(struct run *r, const struct run_event *event)
 
 enum run_state intake_read(struct run *r, const struct run_event *event)
 {
-	struct err err = {""};
+	struct err err = {0};
 
 	run_begin_processing(r);
 	r->job = arena_alloc(r->arena, sizeof(*r->job));
@@ -233,7 +233,7 @@ enum run_state intake_read(struct run *r, const struct run_event *event)
 static enum run_state map_event(struct run *r, const struct record *event)
 {
 	const struct runs_config *c = &r->runs->config;
-	struct err err = {""}, unused;
+	struct err err = {0}, unused;
 	const struct mapping_input input = {
 		.value = event->value,
 		.timestamp_ms = event->timestamp_ms,

@@ -278,7 +278,7 @@ static enum run_state continue_call(struct run *r)
 	const struct orphan_job *o = r->orphan;
 	const struct batch_call *batched = o->batch_call;
 	const struct call *open = loop_open(r->loop);
-	struct err err = {""};
+	struct err err = {0};
 
 	if (!open) {
 		err_set(&err, ST_DIVERGED, "no call is open after %d steps", o->n_step);
@@ -314,7 +314,7 @@ static enum run_state start(struct run *r)
 enum run_state resume_replay(struct run *r, const struct run_event *event)
 {
 	const struct orphan_job *o = r->orphan;
-	struct err err = {""};
+	struct err err = {0};
 	enum status status = ST_OK;
 
 	run_begin_processing(r);

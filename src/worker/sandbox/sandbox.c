@@ -93,7 +93,7 @@ enum status sandbox_self_test(const struct settings *s, const struct tool *tool,
 		return ST_OK;
 	probe.command = echo;
 	probe.n_command = ARRAY_LEN(echo);
-	if (run_on_empty_input(s, &probe, &(struct err){""}) == ST_OK)
+	if (run_on_empty_input(s, &probe, &(struct err){0}) == ST_OK)
 		err_at(err,
 		       "tool %.*s fails on empty input; fix its command: ", STR_ARG(tool->name));
 	else
