@@ -225,8 +225,11 @@ void request_fragment(struct ui_request *req, int status, const char *template)
 
 	request_put(req, "lang", language_names[req->language]);
 	json_close(&req->data, '}');
+
+	const struct json *data = request_parse(req, buf_view(req->data.buf));
+
 	template_render(&renderer, arena_printf(req->a, "{{>%s}}\n", template),
-			request_parse(req, buf_view(req->data.buf)), &html);
+			template_data_of_json(req->a, data), &html);
 	if (html.full || req->data.buf->full)
 		request_fail(req, &(struct err){.text = "the page is too large"});
 	req->exchange->status = status;

@@ -1,0 +1,94 @@
+/*
+ * tests/unit/test_template.c - the template engine of the web pages and the prompts.
+ */
+#include "base/array.h"
+#include "base/template.h"
+#include "common.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+struct example {
+	const char *template, *want;
+};
+
+static struct str partial(void *context, const char *name)
+{
+	return STR_OF("{{#list}}\n- {{.}}\n{{/list}}\n");
+}
+
+static void expand(void *context, struct str name, struct buf *out)
+{
+	if (str_is(name, "full"))
+		buf_puts(out, "{{empty}}");
+}
+
+static void assert_examples(struct arena *a, const struct renderer *renderer,
+			    const struct example *example, size_t n)
+{
+	static const struct str text =
+		STR("{\"a\": \"<{{b}}>\", \"b\": 1.50, \"zero\": 0, \"empty\": \"\", \"none\": [],"
+		    "\"list\": [\"x\", \"y\"], \"rows\": [{\"b\": null}, {\"c\": {\"d\": 2}}]}");
+	struct json *json;
+
+	assert_int_equal(json_read(text, &json, NULL), JSON_OK);
+	for (size_t i = 0; i < n; i++) {
+		struct buf out = BUF(1000);
+
+		template_render(renderer, str_c(example[i].template),
+				template_data_of_json(a, json), &out);
+		assert_string_equal(arena_take(a, &out).p, example[i].want);
+	}
+	json_free(json);
+}
+
+static void tags_are_replaced_in_plain_text(void **state)
+{
+	static const struct example examples[] = {
+		{"{{a}} {{b}} {{missing}}{{! no }}", "<{{b}}> 1.50 "},
+		{"{{#list}}{{.}}{{^@last}}, {{/@last}}{{/list}}", "x, y"},
+		{"{{?list}}once{{/list}}{{?none}}never{{/none}}", "once"},
+		{"{{^zero}}1{{/zero}}{{^empty}}2{{/empty}}{{^none}}3{{/none}}{{^a}}4{{/a}}", "123"},
+		{"{{#rows}}[{{b}}|{{c.d}}]{{/rows}}", "[|][1.50|2]"},
+		{"{{#zero=0}}is{{/zero=0}}{{^zero=0}}is not{{/zero=0}}", "is"},
+		{"{{{b}}} {{{{b}}}}", "{1.50} {{1.50}}"},
+		{"a\n  {{#b}}\n{{! no }}\n{{b}}\n  {{/b}}\nz", "a\n1.50\nz"},
+		{"a {{#b}}\nb{{/b}}\n{{empty}}\nz", "a \nb\n\nz"},
+		{"{{>items}}\nz", "- x\n- y\nz"},
+	};
+
+	assert_examples(*state, &(struct renderer){.partial = partial}, examples,
+			ARRAY_LEN(examples));
+}
+
+static void html_is_escaped_and_keeps_its_lines(void **state)
+{
+	static const struct example example = {"{{#a}}\n{{a}}\n{{/a}}\n", "\n&lt;{{b}}&gt;\n\n"};
+
+	assert_examples(*state, &(struct renderer){.is_html = true}, &example, 1);
+}
+
+static void an_empty_expansion_takes_its_heading_along(void **state)
+{
+	static const struct example examples[] = {
+		{"A:\n{{empty}}\n\nB:\n{{full}}\n", "B:\n{{empty}}\n"},
+		{"Kept.\n{{empty}}\n\nz", "Kept.\n\nz"},
+		{"A:\n({{empty}})\n", "A:\n()\n"},
+	};
+
+	assert_examples(*state, &(struct renderer){.expand = expand}, examples,
+			ARRAY_LEN(examples));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		ARENA_TEST(tags_are_replaced_in_plain_text),
+		ARENA_TEST(html_is_escaped_and_keeps_its_lines),
+		ARENA_TEST(an_empty_expansion_takes_its_heading_along),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
