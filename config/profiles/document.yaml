@@ -52,12 +52,26 @@ checks:
     pattern: '(?s)\A## (?:.+?\n## ){3}'
     describe: Begin with the section Summary, followed by Findings, Recommendations and Sources. Each
       has a second-level heading (##) in the language of the text.
+    except_languages: [ja]
+  - name: sections-ja
+    type: regex
+    match: true
+    pattern: '(?s)\A## (?:.+?\n## ){3}'
+    describe: 「概要」の節で始め、「調査結果」「提言」「資料」の節を続けること。各節には第2レベルの見出し（##）を付けること。
+    languages: [ja]
   - name: cites
     type: regex
     match: true
     pattern: '\[[A-Za-z0-9_-]{1,20}\]'
     describe: Follow each statement of fact with the id of its source in brackets, as in [S1]. The
       last section lists exactly the ids that are cited.
+    except_languages: [ja]
+  - name: cites-ja
+    type: regex
+    match: true
+    pattern: '\[[A-Za-z0-9_-]{1,20}\]'
+    describe: 事実を述べるごとに、その資料の id を [S1] のように角括弧で示すこと。最後の節には、引用した id を過不足なく挙げること。
+    languages: [ja]
   - type: markdown
   - type: no_placeholders
     severity: 5

@@ -53,6 +53,15 @@ checks:
     severity: 5
     pattern: '\A(?:true positive|false positive|needs a person)\z'
     describe: Exactly "true positive", "false positive" or "needs a person", never translated.
+    except_languages: [ja]
+  - name: verdict-ja
+    type: regex
+    field: verdict
+    match: true
+    severity: 5
+    pattern: '\A(?:true positive|false positive|needs a person)\z'
+    describe: 「true positive」「false positive」「needs a person」のいずれかを、翻訳せずにそのまま書くこと。
+    languages: [ja]
   - type: must_include
     field: assessment
     variables: [rule, location]
