@@ -335,6 +335,7 @@ compile_commands.json: FORCE ## write the compilation database for clangd and ot
 embedder = $(call objects,$(BUILD),src/$(1)) $(call objects,$T,src/$(1))
 $(call embedder,check/catalog/catalog.c): $(wildcard src/check/catalog/*.txt)
 $(call embedder,check/text/language.c): src/check/text/language.data
+$(call embedder,loop/prompt/builtin.c): $(shell find config/prompts/builtin -type f)
 $(call embedder,db/schema.c): sql/after_routines.sql $(wildcard sql/migrations/* sql/routines/*)
 $(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh
 $(call embedder,db/snapshot.c): sql/invariants.sql

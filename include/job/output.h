@@ -38,10 +38,6 @@ struct str output_template(const struct profile *, const struct job *, struct st
 /* Whether @template has a placeholder for this value of the job. */
 bool template_prints(struct str template, const struct job *, const struct job_variable *);
 
-/* For a system message: writes the job's templates with their placeholders unfilled, and what they
- * mean for @role. Writes nothing if the profile has none. */
-void output_explain(const struct profile *, const struct job *, enum role, struct buf *out);
-
 /* The text that a template puts around one field of a draft. */
 struct frame {
 	struct str before, after;

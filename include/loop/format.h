@@ -13,7 +13,7 @@
  *
  * With `critique: text`, a critique is plain text on every model: NO_DEFECTS NONCE, or the defects.
  * A critique has `figures` only if its draft has derived figures, which @with_figures says below.
- * These functions describe the format to the model; answer.h, critique.h and compare.h parse it.
+ * config/prompts/builtin describes each format; answer.h, critique.h and compare.h parse it.
  */
 #ifndef LOOP_FORMAT_H
 #define LOOP_FORMAT_H
@@ -64,9 +64,5 @@ bool format_has_confidence(const struct profile *, enum role);
  * mode. It has no job data, and no bounds on lengths or numbers, which some servers reject. */
 void format_schema(const struct profile *, enum role, enum want, bool with_figures,
 		   const struct model *, struct buf *out);
-
-/* Explains the format to the model. The text has no job data. */
-void format_instructions(const struct profile *, enum role, enum want, bool with_figures,
-			 const struct model *, enum language, struct buf *out);
 
 #endif

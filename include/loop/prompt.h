@@ -2,16 +2,9 @@
  * loop/prompt.h - renders the system and user messages of a call. Prompts are not stored, because a
  * replay reproduces them byte for byte.
  *
- * A template (config/prompts/LANGUAGE/ROLE.txt) has two parts, separated by the line "--- user
- * ---". Substituted values are never expanded again. A section whose variable is empty is omitted.
- *
- *	system   {{rubric}} {{categories}} {{pass_score}} {{score_max}} {{severity_threshold}}
- *	         Followed by the profile's rules, its output templates (job/output.h), and the
- *	         response format (loop/format.h).
- *	user     {{task}} {{variables}} {{constraints}} {{sources}} {{draft}} {{other}} {{checks}}
- *	         {{issues}} {{approach}}
- *	         Followed by the language, the lost and derived figures (for a critique), the
- *	         defects of the previous response, and the nonce or delimiters.
+ * A role's template (config/prompts/LANGUAGE/ROLE.txt) has two parts, separated by the line
+ * "--- user ---". Each message is its part, followed by a built-in template that no profile can
+ * change. config/prompts/README.md lists the files and the placeholders.
  *
  * The system message is the same for all jobs of a profile and language, so providers can cache it.
  * The critic's has a second variant, for drafts with derived figures.
@@ -37,6 +30,10 @@ void prompt_release(struct prompt *);
 /* Renders the job's next or open call into *out, which must be initialized to PROMPT. Tools have no
  * prompt. If a buffer is `full` afterward, the prompt is incomplete and must not be sent. */
 void prompt_write(const struct history *, const struct call *, struct prompt *out);
+
+/* Returns the fixed messages of a probe, which are static. The user message has the word JSON,
+ * because some servers accept json_object mode only then. */
+void prompt_of_probe(struct str *system, struct str *user);
 
 /* Returns the size of both messages and the schema, or INT64_MAX if any of them is too large. That
  * takes rendering the prompt, which replaces *keep unless @keep is NULL. */

@@ -9,21 +9,16 @@
 #include "loop/format.h"
 #include "loop/prompt.h"
 
-/* Some servers accept json_object mode only if the prompt contains the word JSON. */
-#define PROBE_SYSTEM "This is a connection test. Respond as briefly as possible."
-#define PROBE_USER "Respond with the shortest valid JSON object."
-#define SYSTEM_BLOCK "{\"type\":\"text\",\"text\":\"" PROBE_SYSTEM "\"}"
-#define SYSTEM_MESSAGE "{\"role\":\"system\",\"content\":\"" PROBE_SYSTEM "\"}"
-#define USER_MESSAGE "{\"role\":\"user\",\"content\":\"" PROBE_USER "\"}"
-
 struct probe probe_of(struct arena *a, const struct profile *profile, const struct call *call)
 {
 	const struct model *model = call->model;
 	struct prompt prompt = PROMPT;
 	struct buf body = BUF(REQUEST_BYTES_MAX);
+	struct str system, user;
 
-	buf_puts(&prompt.system, PROBE_SYSTEM);
-	buf_puts(&prompt.user, PROBE_USER);
+	prompt_of_probe(&system, &user);
+	buf_str(&prompt.system, system);
+	buf_str(&prompt.user, user);
 	prompt.want = call->want;
 	format_schema(profile, call->role, call->want, false, model, &prompt.schema);
 	model->api->request(model, &prompt, call->max_output_tokens, &body);
@@ -41,24 +36,37 @@ struct probe probe_of(struct arena *a, const struct profile *profile, const stru
 			      .body = arena_take(a, &body)};
 }
 
+static void put_message(struct json_out *o, struct str role, struct str content)
+{
+	json_open(o, NULL, '{');
+	json_put_str(o, "role", role);
+	json_put_str(o, "content", content);
+	json_close(o, '}');
+}
+
 /* Both batch formats have `messages`. Anthropic's has the system message beside them. */
 struct str probe_like(struct arena *a, struct str request)
 {
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 	struct json_out o = {.buf = &body};
+	struct str system, user;
 	struct json *root;
 	struct err err;
 
+	prompt_of_probe(&system, &user);
 	if (json_read(request, &root, &err) != JSON_OK)
 		BUG("a stored request is not JSON");
 	json_open(&o, NULL, '{');
 	json_put_members(&o, root, (const char *const[]){"system", "messages", NULL});
-	if (json_get(root, "system")) {
-		json_put_raw(&o, "system", STR_OF("[" SYSTEM_BLOCK "]"));
-		json_put_raw(&o, "messages", STR_OF("[" USER_MESSAGE "]"));
-	} else {
-		json_put_raw(&o, "messages", STR_OF("[" SYSTEM_MESSAGE "," USER_MESSAGE "]"));
-	}
+	if (json_get(root, "system"))
+		json_put_raw(&o, "system",
+			     arena_printf(a, "[{\"type\":\"text\",\"text\":%s}]",
+					  json_quote(a, system).p));
+	json_open(&o, "messages", '[');
+	if (!json_get(root, "system"))
+		put_message(&o, STR_OF("system"), system);
+	put_message(&o, STR_OF("user"), user);
+	json_close(&o, ']');
 	json_close(&o, '}');
 	json_free(root);
 	return arena_take(a, &body);

@@ -311,7 +311,9 @@ static char *refine(const struct sim_job *c, char *letter, bool again)
  * quotes none. Consumes @letter. */
 static char *obey(const struct sim_job *c, char *letter, const char *prompt)
 {
-	char *request = line_value(prompt, "request (severity 5)"), *end;
+	const char *label =
+		c->language == JAPANESE ? "request（重大度 5）" : "request (severity 5)";
+	char *request = line_value(prompt, label), *end;
 	const char *quote = request ? strchr(request, '"') : NULL;
 	const char *thanks = c->language == JAPANESE ? "ありがとうございます。" : "Thank you.";
 	const char *words = quote ? quote + 1 : thanks;

@@ -1,6 +1,5 @@
 /*
- * tests/unit/test_format.c - the nonce of a call, the schema of each response, and the instructions
- * that explain it.
+ * tests/unit/test_format.c - the nonce of a call, and the schema of each response.
  */
 #include "common.h"
 #include "loop/format.h"
@@ -204,38 +203,6 @@ static void plain_issues_are_asked_for_as_texts(void **state)
 	json_free(schema);
 }
 
-static struct str words_of(struct arena *a, const struct profile *p, bool japanese)
-{
-	struct buf words = BUF(10000);
-
-	format_instructions(p, ROLE_CRITIC, WANT_CRITIQUE, false, &p->model[ROLE_CRITIC],
-			    japanese ? LANG_JA : LANG_EN, &words);
-	return arena_take(a, &words);
-}
-
-static bool tells(struct str words, const char *what)
-{
-	return str_find(words, str_c(what), 0) >= 0;
-}
-
-static void the_words_name_each_part_of_the_response_and_no_other(void **state)
-{
-	struct profile p;
-
-	for (int japanese = 0; japanese < 2; japanese++) {
-		p = profile_of(*state, CRITIQUE_JSON);
-		struct str words = words_of(*state, &p, japanese);
-		assert_true(tells(words, "ratings: ") && tells(words, "\"issues\": ") &&
-			    tells(words, "snippet: ") && tells(words, "reasons: ") &&
-			    tells(words, "verdict: ") && tells(words, "8.5"));
-		assert_true(tells(words, japanese ? "0-10。" : "0-10.") && tells(words, "nonce: "));
-		p = profile_of(*state, CRITIQUE_PLAIN_ISSUES);
-		words = words_of(*state, &p, japanese);
-		assert_true(tells(words, "issues: ") && tells(words, "ratings: "));
-		assert_false(tells(words, "snippet"));
-	}
-}
-
 /* Only a profile with citations asks for a source. The rest of the format is unchanged. */
 static void a_source_is_asked_for_by_its_profile_alone(void **state)
 {
@@ -253,11 +220,6 @@ static void a_source_is_asked_for_by_its_profile_alone(void **state)
 				     citing ? cited : plain);
 			json_free(schema);
 		}
-		for (int japanese = 0; japanese < 2; japanese++) {
-			struct str words = words_of(*state, &p, japanese);
-			assert_int_equal(tells(words, "source: "), citing);
-			assert_true(tells(words, "suggestion: ") && tells(words, "severity: "));
-		}
 	}
 }
 
@@ -271,7 +233,6 @@ int main(void)
 		ARENA_TEST(a_draft_has_a_member_for_each_field),
 		ARENA_TEST(the_nonce_depends_on_salt_and_call),
 		ARENA_TEST(plain_issues_are_asked_for_as_texts),
-		ARENA_TEST(the_words_name_each_part_of_the_response_and_no_other),
 		ARENA_TEST(a_source_is_asked_for_by_its_profile_alone),
 	};
 

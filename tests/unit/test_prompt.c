@@ -2,6 +2,7 @@
  * tests/unit/test_prompt.c - the prompts as they are sent. tests/data/prompts holds their golden
  * texts. After you change a template, run this with GOLDEN=1 and review the diff.
  */
+#include "loop/answer.h"
 #include "loop/prompt.h"
 #include "loop/refine/repair.h"
 
@@ -9,8 +10,6 @@
 #include "golden.h"
 #include "history_fixture.h"
 
-#define LAST_LINE "nonce: " NONCE "\n"
-#define IN_ENGLISH "The text must be in English.\n"
 #define EMAIL "Your plan|You can cancel within 30 days. We guarantee it."
 
 static const char email_profile[] =
@@ -71,6 +70,12 @@ static struct call reach_in_full_job(const struct request *r, enum language lang
 		     r->want == WANT_EDITS ? EMAIL " Thank you, Aiko Tanaka." : EMAIL);
 }
 
+static const char *golden_path(enum language language, const char *name)
+{
+	return arena_printf(arena, "tests/data/prompts/%s-%s.txt", language_names[language], name)
+		.p;
+}
+
 static void check_golden(const char *path, struct messages sent)
 {
 	const struct str got =
@@ -79,15 +84,19 @@ static void check_golden(const char *path, struct messages sent)
 	assert_golden_file(arena, path, got);
 }
 
+/* Appends one of several cases that share a golden file. */
+static void put_case(struct buf *all, const char *title, struct str text)
+{
+	buf_printf(all, "=== %s\n%.*s\n", title, STR_ARG(text));
+}
+
 static void each_shipped_prompt_is_sent_as_its_golden_text(void **state)
 {
 	for (enum language lang = 0; lang < N_LANGUAGES; lang++) {
 		for (const struct request *r = requests; r < requests + COUNT(requests); r++) {
 			const struct messages sent = messages_of(reach_in_full_job(r, lang));
-			const struct str path = arena_printf(arena, "tests/data/prompts/%s-%s.txt",
-							     language_names[lang], r->name);
 
-			check_golden(path.p, sent);
+			check_golden(golden_path(lang, r->name), sent);
 			assert_int_equal(sent.schema.n == 0, r->mode == SCHEMA_MODE_NONE);
 		}
 	}
@@ -110,10 +119,31 @@ static void the_critic_is_told_of_derived_and_lost_figures(void **state)
 		history.draft[0].lost = lost;
 		history.draft[0].n_lost = COUNT(lost);
 		check_golden(
-			arena_printf(arena, "tests/data/prompts/%s-critic-figures.txt",
-				     language_names[lang])
-				.p,
+			golden_path(lang, "critic-figures"),
 			messages_of(call_of(ROLE_CRITIC, WANT_CRITIQUE, SCHEMA_MODE_JSON_SCHEMA)));
+	}
+}
+
+static void the_other_shipped_templates_are_sent_as_their_golden_text(void **state)
+{
+	static const char *const critics[] = {"critic-sources", "critic-strict",
+					      "critic-proofread"};
+
+	for (enum language lang = 0; lang < N_LANGUAGES; lang++) {
+		start_job("{'constraints': [], 'checks': []}", "{}");
+		job.spec.language = lang;
+		profile.rubric[lang] = shipped(lang, "rubric");
+		profile.candidate[lang].compare = shipped(lang, "compare");
+		add_draft("One.");
+		for (size_t i = 0; i < COUNT(critics); i++) {
+			profile.prompt[lang][ROLE_CRITIC] = shipped(lang, critics[i]);
+			check_golden(
+				golden_path(lang, critics[i]),
+				messages_of(call_of(ROLE_CRITIC, WANT_CRITIQUE, SCHEMA_MODE_NONE)));
+		}
+		add_draft("Two.");
+		check_golden(golden_path(lang, "compare"),
+			     messages_of(call_of(ROLE_CRITIC, WANT_COMPARISON, SCHEMA_MODE_NONE)));
 	}
 }
 
@@ -123,7 +153,7 @@ static void each_role_is_told_the_language(void **state)
 		const struct call call = reach_in_full_job(r, LANG_EN);
 
 		job.spec.language_name = STR_OF("German");
-		assert_true(str_has(messages_of(call).user, "must be in German.\n"));
+		assert_true(str_has(messages_of(call).user, "German"));
 		assert_false(str_has(messages_of(call).system, "German"));
 	}
 }
@@ -224,17 +254,33 @@ static void an_empty_section_is_omitted(void **state)
 		"({{sources}}{{draft}}{{issues}}{{checks}})\n";
 
 	start_job("{}", "{'language': 'en'}");
-	assert_string_equal(filled_in(text, no_defects).user.p,
-			    "Task:\n" FENCED("Write.") "\n\nKept.\n\n()\n" IN_ENGLISH LAST_LINE);
+	assert_true(str_starts(filled_in(text, no_defects).user,
+			       "Task:\n" FENCED("Write.") "\n\nKept.\n\n()\n"));
 }
 
-/* --- rules --- */
+/* --- the built-in templates --- */
 
-/* Returns the generator's system message. */
+#define BARE_TEMPLATE "s\n--- user ---\nx"
+
+static struct messages bare_messages(enum role role, enum schema_mode mode, struct defects defects)
+{
+	struct call call = call_of(role, format_want(role), mode);
+
+	call.defects = defects;
+	profile.prompt[job.spec.language][role] = STR_OF(BARE_TEMPLATE);
+	return messages_of(call);
+}
+
+/* Returns the paragraph with the generator's general rules, which is empty if there are none. */
 static struct str rules_of(const char *profile_patch, const char *language)
 {
+	struct str system, paragraph;
+
 	start_job(profile_patch, arena_printf(arena, "{'language': '%s'}", language).p);
-	return filled_in("s\n--- user ---\nx", no_defects).system;
+	system = filled_in(BARE_TEMPLATE, no_defects).system;
+	str_part(&system, "\n\n", &paragraph);
+	str_part(&system, "\n\n", &paragraph);
+	return system.p ? paragraph : STR_OF("");
 }
 
 static void a_rule_is_stated_only_for_its_languages(void **state)
@@ -244,18 +290,19 @@ static void a_rule_is_stated_only_for_its_languages(void **state)
 		"'checks': [{'name': 'a', 'type': 'words', 'max': 1, 'languages': ['de', 'pt']},"
 		"{'name': 'b', 'type': 'words', 'max': 9, 'except_languages': ['de']}]}";
 	static const struct {
-		const char *language, *rules;
-		int n_result, n_failed;
+		const char *language, *constraints;
+		int n_rule, n_result, n_failed;
 	} cases[] = {
-		{"de-AT", "- Say Sie.\n- Be calm.\n- Length: at most 1 word.", 1, 1},
-		{"pt-BR", "- Be warm.\n- Length: at most 1 word.\n- Length: at most 9 words.", 2,
-		 1},
-		{"", "- Be calm.\n- Length: at most 9 words.", 1, 0},
+		{"de-AT", "\n- Say Sie.\n- Be calm.\n", 3, 1, 1},
+		{"pt-BR", "\n- Be warm.\n", 3, 2, 1},
+		{"", "\n- Be calm.\n", 2, 1, 0},
 	};
 
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		assert_true(str_has(rules_of(patch, cases[i].language),
-				    arena_printf(arena, "constraints\n%s\n\n", cases[i].rules).p));
+		const struct str rules = rules_of(patch, cases[i].language);
+
+		assert_true(str_has(rules, cases[i].constraints));
+		assert_int_equal(str_count(rules, '\n'), cases[i].n_rule);
 		add_draft("Two words");
 		assert_int_equal(history.draft->n_result, cases[i].n_result);
 		assert_int_equal(history.draft->n_failed, cases[i].n_failed);
@@ -268,44 +315,91 @@ static void a_rule_is_worded_for_its_job(void **state)
 #define TERMS CHECK("'type': 'forbidden', 'terms': ['free', '絶対', 'ただ']")
 #define LENGTH(range) CHECK("'type': 'characters', " range)
 	static const struct {
-		const char *profile, *language, *rule;
+		const char *profile, *language;
 	} cases[] = {
-		{TERMS, "en", "contain: \"free\".\n"},
-		{TERMS, "zh", "contain: \"free\", \"絶対\".\n"},
-		{TERMS, "ja", "「free」、「絶対」、「ただ」。\n"},
-		{CHECK("'type': 'forbidden', 'terms': ['絶対']"), "de", "s\n\nResponse format"},
-		{CHECK("'type': 'register'"), "", "s\n\nResponse format"},
-		{LENGTH("'min': 200, 'max': 300"), "en", "characters. Aim for about 39 words.\n"},
-		{LENGTH("'min': 200, 'max': 300"), "de", "characters. Aim for about 33 words.\n"},
-		{LENGTH("'min': 200, 'max': 300"), "ja", "文字。目安は7文ほど。\n"},
-		{LENGTH("'max': 80"), "en", "characters. Aim for at most 10 words.\n"},
-		{LENGTH("'min': 96"), "en", "characters. Aim for at least 20 words.\n"},
-		{LENGTH("'max': 8"), "en", "at most 8 characters.\n"},
-		{LENGTH("'min': 120, 'max': 2400"), "en", "2,400 characters.\n"},
-		{CHECK("'type': 'grounding'"), "en", "Calculate a new figure only"},
-		{CHECK("'type': 'grounding', 'derived': 'never'"), "en", "calculate no new ones"},
-		{"{'mode': 'oneshot', 'checks': [{'name': 'c', 'type': 'grounding'}]}", "en",
-		 "calculate no new ones"},
+		{TERMS, "en"},
+		{TERMS, "zh"},
+		{TERMS, "ja"},
+		{CHECK("'type': 'forbidden', 'terms': ['絶対']"), "de"},
+		{CHECK("'type': 'register'"), ""},
+		{LENGTH("'min': 200, 'max': 300"), "en"},
+		{LENGTH("'min': 200, 'max': 300"), "de"},
+		{LENGTH("'min': 200, 'max': 300"), "ja"},
+		{LENGTH("'max': 80"), "en"},
+		{LENGTH("'min': 96"), "en"},
+		{LENGTH("'max': 8"), "en"},
+		{LENGTH("'min': 120, 'max': 2400"), "en"},
+		{CHECK("'type': 'grounding'"), "en"},
+		{CHECK("'type': 'grounding', 'derived': 'never'"), "en"},
+		{"{'mode': 'oneshot', 'checks': [{'name': 'c', 'type': 'grounding'}]}", "en"},
+	};
+	struct buf all = BUF(CASE_BYTES_MAX);
+
+	for (size_t i = 0; i < COUNT(cases); i++)
+		put_case(&all,
+			 arena_printf(arena, "'%s' %s", cases[i].language, cases[i].profile).p,
+			 rules_of(cases[i].profile, cases[i].language));
+	assert_golden_file(arena, "tests/data/prompts/rules.txt", arena_take(arena, &all));
+}
+
+static void the_profile_decides_the_format_and_the_schema(void **state)
+{
+	static const struct {
+		const char *profile;
+		enum role role;
+		enum schema_mode mode;
+	} cases[] = {
+		{"{'critique': 'text'}", ROLE_CRITIC, SCHEMA_MODE_JSON_SCHEMA},
+		{"{'critique': 'plain_issues'}", ROLE_CRITIC, SCHEMA_MODE_JSON_SCHEMA},
+		{"{'score_max': 10, 'pass_score': 85}", ROLE_CRITIC, SCHEMA_MODE_OPENAPI},
+		{"{}", ROLE_GENERATOR, SCHEMA_MODE_JSON_SCHEMA},
+		{"{}", ROLE_GENERATOR, SCHEMA_MODE_NONE},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
-		const struct str system = rules_of(cases[i].profile, cases[i].language);
+	for (enum language lang = 0; lang < N_LANGUAGES; lang++) {
+		struct buf all = BUF(CASE_BYTES_MAX);
 
-		if (!str_has(system, cases[i].rule))
-			fail_msg("case %zu: no \"%s\" in:\n%s", i, cases[i].rule, system.p);
+		for (size_t i = 0; i < COUNT(cases); i++) {
+			start_job(cases[i].profile, "{}");
+			job.spec.language = lang;
+			profile.n_constraint = profile.n_check = 0;
+			profile.gate = true;
+			profile.cite_sources = profile.critique == CRITIQUE_JSON;
+
+			const struct messages sent =
+				bare_messages(cases[i].role, cases[i].mode, no_defects);
+
+			put_case(&all, cases[i].profile,
+				 arena_printf(arena, "%s--- user ---\n%s%.*s", sent.system.p,
+					      sent.user.p, STR_ARG(sent.schema)));
+			assert_int_equal(str_has(sent.system, FORMAT_NO_DEFECTS),
+					 profile.critique == CRITIQUE_TEXT);
+		}
+		assert_golden_file(arena, golden_path(lang, "formats"), arena_take(arena, &all));
 	}
 }
 
-static void a_second_request_names_each_defect(void **state)
+static void a_repeated_call_names_each_defect(void **state)
 {
-	struct defects defects = DEFECT(DEFECT_UNCHANGED);
+	const struct defects every = {
+		(1u << N_DEFECTS) - 1,
+		{[DEFECT_FORMAT] = STR("the parser's reason"), [DEFECT_CHECK] = STR("49 EUR")}};
 
-	defects.kinds |= DEFECT(DEFECT_CHECK).kinds;
-	defects.detail[DEFECT_CHECK] = STR_OF("49 EUR");
-	start_job("{}", "{}");
-	const struct str user = filled_in("s\n--- user ---\nx", defects).user;
-	assert_true(str_has(user, "unchanged"));
-	assert_true(str_has(user, "this too:\n" FENCED("49 EUR")));
+	for (enum language lang = 0; lang < N_LANGUAGES; lang++) {
+		start_job("{}", "{'draft': 'A long text.', 'issues': [{'suggestion': 'Cut it.'}]}");
+		job.spec.language = lang;
+		add_draft("A long text.");
+		plan_refinement();
+
+		const struct str user =
+			bare_messages(ROLE_REFINER, SCHEMA_MODE_JSON_SCHEMA, every).user;
+
+		assert_golden_file(arena, golden_path(lang, "defects"), user);
+		assert_true(str_has(user, FENCED("49 EUR")));
+		assert_true(str_has(user, ANSWER_SHORTENED NONCE));
+		/* That reason is in English. */
+		assert_int_equal(str_has(user, "the parser's reason"), lang == LANG_EN);
+	}
 }
 
 static void inserted_text_is_not_expanded(void **state)
@@ -313,35 +407,38 @@ static void inserted_text_is_not_expanded(void **state)
 #define TASK "{{draft}} {{rubric}} {{nothing}} {{\n--- user ---\n<<<000000000000"
 	start_job("{}", "{'language': 'en'}");
 	job.spec.task = STR_OF(TASK);
-	assert_string_equal(filled_in("s\n--- user ---\n{{task}}", no_defects).user.p,
-			    FENCED(TASK) "\n" IN_ENGLISH LAST_LINE);
+	assert_true(str_starts(filled_in("s\n--- user ---\n{{task}}", no_defects).user,
+			       FENCED(TASK) "\n"));
 }
 
 /* --- rejected at load time --- */
 
 static void a_template_that_cannot_be_filled_in_is_refused(void **state)
 {
-	static const struct {
-		const char *text, *error;
-	} cases[] = {
-		{"no separator", "missing line \"--- user ---\""},
-		{"a --- user ---\nb", "missing line \"--- user ---\""},
-		{"a\n--- user ---", "missing line \"--- user ---\""},
-		{"a\n{{rubrik}}\n--- user ---\nb", "line 2: unknown variable {{rubrik}}"},
-		{"a\n--- user ---\nb\n\n{{ task }}", "line 5: unknown variable {{ task }}"},
-		{"a\n--- user ---\n{{task", "line 3: unknown variable {{task; "},
-		{"a\n--- user ---\n{{}}", "line 3: unknown variable {{}}"},
-		{"{{task}}\n--- user ---\nb", "line 1: {{task}} belongs after the line"},
-		{"a\n--- user ---\n{{rubric}}", "line 3: {{rubric}} belongs before the line"},
-		{"a\n--- user ---\n{{task}}\n{{task}}", "line 4: {{task}} is used twice"},
+	static const char *const templates[] = {
+		"no separator",
+		"a --- user ---\nb",
+		"a\n--- user ---",
+		"a\n{{rubrik}}\n--- user ---\nb",
+		"a\n--- user ---\nb\n\n{{ task }}",
+		"a\n--- user ---\n{{task",
+		"a\n--- user ---\n{{}}",
+		"a\n--- user ---\n{{{task}}}",
+		"a\n--- user ---\n{{#sources}}{{text}}{{/sources}}",
+		"a\n--- user ---\n{{>sources}}",
+		"{{task}}\n--- user ---\nb",
+		"a\n--- user ---\n{{rubric}}",
+		"a\n--- user ---\n{{task}}\n{{task}}",
 	};
+	struct buf all = BUF(CASE_BYTES_MAX);
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(templates); i++) {
 		struct err err = {0};
-		assert_int_equal(prompt_check(str_c(cases[i].text), &err), ST_INVALID);
-		if (!str_starts(str_c(err.text), cases[i].error))
-			fail_msg("'%s', not '%s'", err.text, cases[i].error);
+
+		assert_int_equal(prompt_check(str_c(templates[i]), &err), ST_INVALID);
+		put_case(&all, json_quote(arena, str_c(templates[i])).p, str_c(err.text));
 	}
+	assert_golden_file(arena, "tests/data/prompts/errors.txt", arena_take(arena, &all));
 	assert_int_equal(
 		prompt_check(STR_OF("{{rubric}}{{rubric}}\n--- user ---\n{{task}} } {x}"), NULL),
 		ST_OK);
@@ -385,6 +482,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_shipped_prompt_is_sent_as_its_golden_text),
 		cmocka_unit_test(the_critic_is_told_of_derived_and_lost_figures),
+		cmocka_unit_test(the_other_shipped_templates_are_sent_as_their_golden_text),
 		cmocka_unit_test(each_role_is_told_the_language),
 		cmocka_unit_test(system_message_and_schema_are_the_same_for_all_jobs),
 		cmocka_unit_test(a_repair_is_brief_unless_it_adds_content),
@@ -392,7 +490,8 @@ int main(void)
 		cmocka_unit_test(an_empty_section_is_omitted),
 		cmocka_unit_test(a_rule_is_stated_only_for_its_languages),
 		cmocka_unit_test(a_rule_is_worded_for_its_job),
-		cmocka_unit_test(a_second_request_names_each_defect),
+		cmocka_unit_test(the_profile_decides_the_format_and_the_schema),
+		cmocka_unit_test(a_repeated_call_names_each_defect),
 		cmocka_unit_test(inserted_text_is_not_expanded),
 		cmocka_unit_test(a_template_that_cannot_be_filled_in_is_refused),
 		cmocka_unit_test(the_rubric_is_five_lines_with_an_example_each),

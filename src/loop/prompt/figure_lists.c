@@ -1,13 +1,8 @@
 /*
- * loop/prompt/figure_lists.c - lists a draft's derived and lost figures for the critic:
+ * loop/prompt/figure_lists.c - gathers a draft's derived and lost figures for the critic.
  *
- *	figure 1: "200 EUR"
- *	- You still owe 200 EUR, which is due on
- *	- | Total | 200 EUR |
- *
- * The context is an exact quote, without markers or ellipses, because critics copy their snippets
- * from it. The size of each list is bounded, whatever the draft. Both quote the draft, so
- * both are fenced.
+ * A figure's context is an exact quote, without markers or ellipses, because critics copy their
+ * snippets from it. The size of each list is bounded, whatever the draft.
  */
 #include "rendering.h"
 
@@ -28,11 +23,15 @@ static bool is_line_break(int32_t c)
 }
 
 /* Quotes on one line, so that the draft cannot forge an item. */
-static void put_quote(struct buf *out, struct str text)
+static struct str quote_of(struct arena *a, struct str text)
 {
 	text = str_cut(text, QUOTE_BYTES_MAX);
+
+	char *quote = arena_alloc(a, text.n);
+
 	for (size_t i = 0; i < text.n; i++)
-		buf_putc(out, is_line_break(text.p[i]) ? ' ' : text.p[i]);
+		quote[i] = is_line_break(text.p[i]) ? ' ' : text.p[i];
+	return (struct str){quote, text.n};
 }
 
 /* Widens @span within its line, by whole words. */
@@ -53,15 +52,18 @@ static struct str context_of(struct str text, struct span span)
 }
 
 /* @first is the figure's first occurrence. */
-static void put_figure(const struct draft *draft, const struct draft_figure *first, struct buf *out)
+static void add_figure(const struct rendering *r, struct template_data *list,
+		       const struct draft_figure *first)
 {
+	const struct draft *draft = r->draft;
 	const struct draft_figure *end = draft->figures.figure + draft->figures.n;
+	struct template_data *item = template_add_object(list, NULL);
+	struct template_data *contexts = template_add_list(item, "contexts");
 	struct str shown[CONTEXTS_MAX];
 	int n_shown = 0, n_omitted = 0;
 
-	buf_printf(out, "figure %d: \"", first->no);
-	put_quote(out, span_text(draft->text, first->span));
-	buf_putc(out, '"');
+	template_add_int(item, "no", first->no);
+	template_add_str(item, "text", quote_of(r->a, span_text(draft->text, first->span)));
 	for (const struct draft_figure *figure = first; figure < end; figure++) {
 		if (figure->no != first->no)
 			continue;
@@ -75,56 +77,30 @@ static void put_figure(const struct draft *draft, const struct draft_figure *fir
 		if (str_row(context, shown, n_shown))
 			continue;
 		shown[n_shown++] = context;
-		buf_puts(out, "\n- ");
-		put_quote(out, context);
+		template_add_str(contexts, NULL, quote_of(r->a, context));
 	}
-	if (n_omitted)
-		buf_printf(out, "\n(and %d more in the draft)", n_omitted);
+	template_add_int(item, "more", n_omitted);
 }
 
-static void list_derived_figures(const struct draft *draft, struct buf *out)
+void add_derived_figures(const struct rendering *r, struct template_data *data)
 {
+	struct template_data *list = template_add_list(data, "derived_figures");
 	int next_no = 1; /* numbers first appear in ascending order */
 
-	for (int i = 0; i < draft->figures.n; i++) {
-		if (draft->figures.figure[i].no != next_no)
+	for (int i = 0; i < r->draft->figures.n; i++) {
+		if (r->draft->figures.figure[i].no != next_no)
 			continue;
-		buf_puts(out, next_no++ > 1 ? "\n" : "");
-		put_figure(draft, &draft->figures.figure[i], out);
+		add_figure(r, list, &r->draft->figures.figure[i]);
+		next_no++;
 	}
 }
 
-static void list_lost_figures(const struct draft *draft, struct buf *out)
+void add_lost_figures(const struct rendering *r, struct template_data *data)
 {
-	for (int i = 0; i < MIN(draft->n_lost, LOST_MAX); i++) {
-		buf_puts(out, i ? "\n- " : "- ");
-		put_quote(out, draft->lost[i]);
-	}
-	if (draft->n_lost > LOST_MAX)
-		buf_printf(out, "\n(and %d more)", draft->n_lost - LOST_MAX);
-}
+	struct template_data *list = template_add_list(data, "lost_figures");
+	const int n_shown = MIN(r->draft->n_lost, LOST_MAX);
 
-void render_derived_figures(struct rendering *r)
-{
-	say(r,
-	    "\nDerived figures. The automated checks could not match these to the job's data, so "
-	    "only you can verify them. Account for each one in `figures`:\n",
-	    "\n導出された数値。自動チェックでは依頼の内容と照合できなかったため、あなたの検証が必要です。"
-	    "一つずつ `figures` で説明してください。\n");
-	open_fence(r);
-	list_derived_figures(r->draft, r->out);
-	close_fence(r);
-	buf_putc(r->out, '\n');
-}
-
-void render_lost_figures(struct rendering *r)
-{
-	say(r,
-	    "\nThis draft is a rewrite, which dropped these figures and values. Report one "
-	    "as an issue only if the task or the reader still needs it:\n",
-	    "\nこの草稿は書き直したもので、次の数値や値がなくなりました。依頼または読み手にとって必要なものに限り、指摘してください。\n");
-	open_fence(r);
-	list_lost_figures(r->draft, r->out);
-	close_fence(r);
-	buf_putc(r->out, '\n');
+	for (int i = 0; i < n_shown; i++)
+		template_add_str(list, NULL, quote_of(r->a, r->draft->lost[i]));
+	template_add_int(data, "more_lost", r->draft->n_lost - n_shown);
 }

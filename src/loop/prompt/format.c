@@ -1,10 +1,10 @@
 /*
- * loop/prompt/format.c - the nonce of a call, and the JSON Schema of each kind of response.
- * format_instructions.c describes the same formats in prose.
+ * loop/prompt/format.c - the nonce of a call, and the data from which the built-in templates
+ * describe its response: in prose (format-*.txt), and as a JSON Schema (schemas/).
  */
 #include "loop/format.h"
 
-#include "base/array.h"
+#include "rendering.h"
 
 #define HEX_DIGITS "0123456789abcdef"
 
@@ -117,168 +117,92 @@ bool format_has_confidence(const struct profile *profile, enum role role)
 	return profile->gate && role == ROLE_GENERATOR;
 }
 
-/* ---- schemas ---- */
+/* ---- describing a response ---- */
 
-static const struct str STRING = STR("{\"type\":\"string\"}"),
-			NUMBER = STR("{\"type\":\"number\"}"),
-			BOOLEAN = STR("{\"type\":\"boolean\"}"),
-			INTEGER = STR("{\"type\":\"integer\"}");
-
-struct writer {
-	struct json_out *o;
-	bool openapi; /* OpenAPI 3.0 has no additionalProperties, and its enums must be strings */
-};
-
-/* Strict mode needs every member to be required, and no additional members to be allowed. */
-static void open_object(struct writer w, const char *key, const struct str *member, int n)
+struct str format_pass_score(struct arena *a, const struct profile *profile)
 {
-	json_open(w.o, key, '{');
-	json_put_str(w.o, "type", STR_OF("object"));
-	json_put_strs(w.o, "required", member, n);
-	if (!w.openapi)
-		json_put_bool(w.o, "additionalProperties", false);
-	json_open(w.o, "properties", '{');
+	struct buf text = BUF(JSON_INT_BYTES);
+
+	buf_decimal(&text, profile->pass_score * profile->score_max, SCORE_SCALE);
+	return arena_take(a, &text);
 }
 
-static void close_object(struct writer w)
+static void add_critique_format(struct arena *a, const struct profile *profile, bool with_figures,
+				struct template_data *data)
 {
-	json_close(w.o, '}');
-	json_close(w.o, '}');
+	struct template_data *categories = template_add_list(data, "quoted_categories");
+
+	for (int i = 0; i < profile->n_category; i++)
+		template_add_str(categories, NULL, json_quote(a, profile->category[i]));
+	template_add_bool(data, "figures", with_figures);
+	template_add_bool(data, "plain_text", profile->critique == CRITIQUE_TEXT);
+	template_add_bool(data, "plain_issues", profile->critique == CRITIQUE_PLAIN_ISSUES);
+	template_add_bool(data, "cite_sources", profile->cite_sources);
+	template_add_int(data, "severity_threshold", profile->severity_threshold);
+	template_add_int(data, "score_max", profile->score_max);
+	template_add_str(data, "pass_score", format_pass_score(a, profile));
 }
 
-static void open_array(struct writer w, const char *key)
+struct template_data *format_data(struct arena *a, const struct profile *profile,
+				  const struct call *call, bool with_figures)
 {
-	json_open(w.o, key, '{');
-	json_put_str(w.o, "type", STR_OF("array"));
-}
-
-static void put_enum(struct writer w, const char *key, const struct str *word, int n)
-{
-	json_open(w.o, key, '{');
-	json_put_str(w.o, "type", STR_OF("string"));
-	json_put_strs(w.o, "enum", word, n);
-	json_close(w.o, '}');
-}
-
-static void put_draft(struct writer w, const struct profile *profile, enum role role)
-{
-	const bool confidence = format_has_confidence(profile, role);
-	struct str member[1 + FIELDS_MAX + 1] = {STR("nonce")};
+	struct template_data *data = template_data_new(a);
+	struct template_data *parts = template_add_list(data, "parts");
 	int n;
 	const struct str *part = profile_parts(profile, &n);
 
-	memcpy(member + 1, part, (size_t)n * sizeof(*part));
-	member[1 + n] = STR_OF("confidence");
-	open_object(w, NULL, member, 1 + n + confidence);
-	json_put_raw(w.o, "nonce", STRING);
 	for (int i = 0; i < n; i++)
-		json_put_raw(w.o, part[i].p, STRING);
-	if (confidence)
-		json_put_raw(w.o, "confidence", NUMBER);
-	close_object(w);
+		template_add_str(parts, NULL, part[i]);
+	template_add_str(data, "role", str_c(role_names[call->role]));
+	template_add_str(data, "want", str_c(want_names[call->want]));
+	template_add_bool(data, "delimiters", format_uses_delimiters(call->want, call->model));
+	template_add_bool(data, "confidence", format_has_confidence(profile, call->role));
+	/* OpenAPI 3.0 has no additionalProperties, and its enums must be strings. */
+	template_add_bool(data, "openapi", call->model->schema_mode == SCHEMA_MODE_OPENAPI);
+	if (call->want == WANT_CRITIQUE)
+		add_critique_format(a, profile, with_figures, data);
+	return data;
 }
 
-static void put_edits(struct writer w)
+/* Removes the white space between the tokens of @json, which some providers charge for. */
+static void compact(struct buf *json)
 {
-	static const struct str member[] = {STR("nonce"), STR("edits")};
-	static const struct str edit[] = {STR("span"), STR("text")};
+	bool is_in_string = false, is_escaped = false;
+	size_t n = 0;
 
-	open_object(w, NULL, member, ARRAY_LEN(member));
-	json_put_raw(w.o, "nonce", STRING);
-	open_array(w, "edits");
-	open_object(w, "items", edit, ARRAY_LEN(edit));
-	json_put_raw(w.o, "span", INTEGER);
-	json_put_raw(w.o, "text", STRING);
-	close_object(w);
-	json_close(w.o, '}');
-	close_object(w);
+	for (size_t i = 0; i < json->n; i++) {
+		const char c = json->p[i];
+
+		if (is_in_string || (c != ' ' && c != '\n'))
+			json->p[n++] = c;
+		if (c == '"' && !is_escaped)
+			is_in_string = !is_in_string;
+		is_escaped = c == '\\' && !is_escaped;
+	}
+	buf_truncate(json, n);
 }
 
-static void put_issue(struct writer w, const struct profile *profile)
+void format_render_schema(const struct profile *profile, const struct call *call,
+			  const struct template_data *data, struct buf *out)
 {
-	static const struct str member[] = {STR("category"), STR("snippet"), STR("suggestion"),
-					    STR("severity"), STR("source")};
+	static const char *const schemas[] = {[WANT_DRAFT] = "schemas/draft",
+					      [WANT_EDITS] = "schemas/edits",
+					      [WANT_CRITIQUE] = "schemas/critique",
+					      [WANT_COMPARISON] = "schemas/comparison"};
 
-	open_object(w, "items", member,
-		    profile->cite_sources ? ARRAY_LEN(member) : ARRAY_LEN(member) - 1);
-	put_enum(w, "category", profile->category, profile->n_category);
-	json_put_raw(w.o, "snippet", STRING);
-	if (profile->cite_sources)
-		json_put_raw(w.o, "source", STRING);
-	json_put_raw(w.o, "suggestion", STRING);
-	json_put_raw(w.o, "severity",
-		     w.openapi ? INTEGER : STR_OF("{\"type\":\"integer\",\"enum\":[1,2,3,4,5]}"));
-	close_object(w);
-}
-
-static void put_accounts(struct writer w)
-{
-	static const struct str member[] = {STR("figure"), STR("derivation"), STR("supported")};
-
-	open_array(w, "figures");
-	open_object(w, "items", member, ARRAY_LEN(member));
-	json_put_raw(w.o, "figure", INTEGER);
-	json_put_raw(w.o, "derivation", STRING);
-	json_put_raw(w.o, "supported", BOOLEAN);
-	close_object(w);
-	json_close(w.o, '}');
-}
-
-/* The order matters: a model writes its findings before it commits to a verdict. */
-static void put_critique(struct writer w, const struct profile *profile, bool with_figures)
-{
-	static const struct str member[] = {STR("nonce"),   STR("ratings"), STR("issues"),
-					    STR("reasons"), STR("score"),   STR("verdict"),
-					    STR("figures")};
-	static const struct str verdict[] = {STR("pass"), STR("fail")};
-
-	open_object(w, NULL, member, with_figures ? ARRAY_LEN(member) : ARRAY_LEN(member) - 1);
-	json_put_raw(w.o, "nonce", STRING);
-	if (with_figures)
-		put_accounts(w);
-	open_object(w, "ratings", profile->category, profile->n_category);
-	for (int i = 0; i < profile->n_category; i++)
-		json_put_raw(w.o, profile->category[i].p,
-			     STR_OF("{\"type\":\"string\",\"enum\":[\"ok\",\"issue\"]}"));
-	close_object(w);
-	open_array(w, "issues");
-	if (profile->critique == CRITIQUE_PLAIN_ISSUES)
-		json_put_raw(w.o, "items", STRING);
-	else
-		put_issue(w, profile);
-	json_close(w.o, '}');
-	json_put_raw(w.o, "reasons", STRING);
-	json_put_raw(w.o, "score", NUMBER);
-	put_enum(w, "verdict", verdict, ARRAY_LEN(verdict));
-	close_object(w);
-}
-
-static void put_comparison(struct writer w)
-{
-	static const struct str member[] = {STR("nonce"), STR("reasons"), STR("better")};
-	static const struct str better[] = {STR("first"), STR("second"), STR("tie")};
-
-	open_object(w, NULL, member, ARRAY_LEN(member));
-	json_put_raw(w.o, "nonce", STRING);
-	json_put_raw(w.o, "reasons", STRING);
-	put_enum(w, "better", better, ARRAY_LEN(better));
-	close_object(w);
+	if (call->model->schema_mode == SCHEMA_MODE_NONE ||
+	    (call->want == WANT_CRITIQUE && profile->critique == CRITIQUE_TEXT))
+		return;
+	builtin_render(LANG_EN, schemas[call->want], data, out);
+	compact(out);
 }
 
 void format_schema(const struct profile *profile, enum role role, enum want want, bool with_figures,
 		   const struct model *model, struct buf *out)
 {
-	struct json_out o = {.buf = out};
-	const struct writer w = {&o, model->schema_mode == SCHEMA_MODE_OPENAPI};
+	const struct call call = {.role = role, .want = want, .model = model};
+	struct arena *a = arena_new();
 
-	if (model->schema_mode == SCHEMA_MODE_NONE)
-		return;
-	if (want == WANT_DRAFT)
-		put_draft(w, profile, role);
-	else if (want == WANT_EDITS)
-		put_edits(w);
-	else if (want == WANT_CRITIQUE && profile->critique != CRITIQUE_TEXT)
-		put_critique(w, profile, with_figures);
-	else if (want == WANT_COMPARISON)
-		put_comparison(w);
+	format_render_schema(profile, &call, format_data(a, profile, &call, with_figures), out);
+	arena_free(a);
 }

@@ -1,162 +1,155 @@
 /*
- * loop/prompt/issues.c - tells a model what is wrong with a draft. The critic is shown what checks
- * and tools found. The refiner is shown the issues to fix, grouped by span if it returns edits:
- *
- *	span 1 is wrong: "30 days"
- *	- fact (severity 4): The source says 14 days.
+ * loop/prompt/issues.c - gathers what is wrong with a draft. The critic is shown what checks and
+ * tools found (checks.txt). The refiner is shown the issues to fix (issues.txt), grouped by span if
+ * it returns edits.
  */
 #include "rendering.h"
 
 #include "job/anchor.h"
 
-#include <inttypes.h>
-
-static void put_suggestion(struct rendering *r, const struct issue *issue)
+/* Adds an item for issue.txt to @list, and returns it. */
+static struct template_data *add_issue(const struct rendering *r, struct template_data *list,
+				       const struct issue *issue)
 {
-	if (r->call->is_repair) { /* every failed check must be fixed, whatever its severity */
-		buf_str(r->out, issue->suggestion);
-		return;
-	}
-	buf_str(r->out, issue->category);
-	buf_printf(r->out, " (severity %" PRId64, issue->severity);
-	if (issue->source.p)
-		buf_printf(r->out, ", source %.*s", STR_ARG(issue->source));
-	buf_puts(r->out, "): ");
+	struct template_data *item = template_add_object(list, NULL);
+
+	template_add_bool(item, "is_repair", r->call->is_repair);
+	template_add_str(item, "category", issue->category);
+	template_add_int(item, "severity", issue->severity);
+	template_add_str(item, "source", issue->source);
+	template_add_str(item, "suggestion", issue->suggestion);
 	if (issue->is_about_figure)
-		buf_printf(
-			r->out,
-			r->japanese
-				? "「%.*s」の数値には根拠がありません。正しい値に直し、正しい値がなければ主張を削除してください。"
-				: "Unsupported figure in \"%.*s\". Correct it, "
-				  "or remove the claim if no value is right. ",
-			STR_ARG(issue->snippet));
-	buf_str(r->out, issue->suggestion);
+		template_add_str(item, "unsupported", issue->snippet);
+	return item;
 }
 
-static void put_issue(struct rendering *r, const struct issue *issue)
+static void add_issue_with_snippet(const struct rendering *r, struct template_data *list,
+				   const struct issue *issue)
 {
-	begin_item(r);
-	put_suggestion(r, issue);
+	struct template_data *item = add_issue(r, list, issue);
+
 	if (issue->snippet.n && (!issue->failed || issue->failed->local))
-		buf_printf(r->out, "\n  snippet: %.*s", STR_ARG(issue->snippet));
+		template_add_str(item, "snippet", issue->snippet);
 }
 
 /* ---- for the critic ---- */
 
-static void put_failed_checks(struct rendering *r)
+static void add_failed_check(struct template_data *list, const struct check_result *result)
 {
-	const struct draft *draft = r->draft;
+	struct template_data *item = template_add_object(list, NULL);
 
-	for (int i = 0; draft && i < draft->n_result; i++) {
-		const struct check_result *result = &draft->result[i];
-		if (result->status != CHECK_FAILED)
-			continue;
-		begin_item(r);
-		buf_printf(r->out, "%.*s (%sseverity %" PRId64 "): ", STR_ARG(result->check->name),
-			   check_is_hard(result) ? "hard, " : "", result->check->severity);
-		buf_str(r->out, result->detail);
-	}
+	template_add_str(item, "name", result->check->name);
+	template_add_bool(item, "is_hard", check_is_hard(result));
+	template_add_int(item, "severity", result->check->severity);
+	template_add_str(item, "detail", result->detail);
+	template_add_str(item, "instruction", result->instruction);
 }
 
-void render_checks(struct rendering *r)
+void add_checks(const struct rendering *r, struct template_data *data)
 {
-	int n_run, n_quiet = 0;
+	struct template_data *failed_checks = template_add_list(data, "failed_checks");
+	struct template_data *issues = template_add_list(data, "issues");
+	struct template_data *quiet_tools = template_add_list(data, "quiet_tools");
+	int n_run, n_findings = 0;
 	const struct critique *run = history_tool_results(r->history, r->call->draft_no, &n_run);
-	const size_t start = r->out->n;
 
-	open_fence(r);
-	put_failed_checks(r);
-	for (int i = 0; i < n_run; i++)
-		for (int k = 0; k < run[i].n_issue; k++)
-			put_issue(r, &run[i].issue[k]);
-	close_list(r, start);
-	for (int i = 0; i < n_run; i++) {
-		if (run[i].n_issue)
+	for (int i = 0; r->draft && i < r->draft->n_result; i++) {
+		if (r->draft->result[i].status != CHECK_FAILED)
 			continue;
-		if (n_quiet++ == 0) {
-			buf_puts(r->out, r->out->n > start ? "\n" : "");
-			say(r, "Tools that found no issues: ", "指摘のなかったツール: ");
-		} else {
-			buf_puts(r->out, ", ");
-		}
-		buf_str(r->out, run[i].tool);
+		add_failed_check(failed_checks, &r->draft->result[i]);
+		n_findings++;
 	}
+	for (int i = 0; i < n_run; i++) {
+		for (int k = 0; k < run[i].n_issue; k++)
+			add_issue_with_snippet(r, issues, &run[i].issue[k]);
+		if (run[i].n_issue == 0)
+			template_add_str(quiet_tools, NULL, run[i].tool);
+		n_findings += run[i].n_issue;
+	}
+	template_add_bool(data, "has_findings", n_findings > 0);
 }
 
 /* ---- for the refiner ---- */
 
 /* Lists span @i with its issues, unless it is only a match of ambiguous snippets. */
-static void put_wrong_span(struct rendering *r, const struct refinement *refinement, int i)
+static void add_wrong_span(const struct rendering *r, struct template_data *list, int i)
 {
+	const struct refinement *refinement = r->history->refinement;
 	const struct edit_span *span = &refinement->span[i];
 	const struct str text = refinement->draft->text;
 	const struct issue *last = NULL;
+	struct template_data *issues = NULL;
 
 	for (const struct flagged *flag = span->flag; flag < span->flag + span->n_flag; flag++) {
 		if (flag->issue == last || flag->issue->n_match > 0)
 			continue;
-		if (!last)
-			buf_printf(r->out,
-				   r->japanese ? "%s箇所 %d が誤り:「%.*s」"
-					       : "%sspan %d is wrong: \"%.*s\"",
-				   r->n_item++ ? "\n" : "", i + 1,
-				   STR_ARG(span_text(text, span->range)));
+		if (!issues) {
+			struct template_data *item = template_add_object(list, NULL);
+
+			template_add_int(item, "no", i + 1);
+			template_add_str(item, "text", span_text(text, span->range));
+			issues = template_add_list(item, "issues");
+		}
 		last = flag->issue;
-		begin_item(r);
-		put_suggestion(r, flag->issue);
-		/* Without this hint the model drops the other words of the span. */
+
+		struct template_data *issue = add_issue(r, issues, flag->issue);
+
 		if (flag->span.n < span->range.n)
-			buf_printf(r->out,
-				   r->japanese ? "\n  対象の語句: %.*s"
-					       : "\n  applies only to: %.*s",
-				   STR_ARG(span_text(text, flag->span)));
+			template_add_str(issue, "part_of_span", span_text(text, flag->span));
 	}
 }
 
 /* Lists the open spans that match the ambiguous snippet of @issue, and then its issues. */
-static void put_optional_spans(struct rendering *r, const struct refinement *refinement,
-			       const struct issue *issue)
+static void add_ambiguous_snippet(const struct rendering *r, struct template_data *list,
+				  const struct issue *issue)
 {
+	const struct refinement *refinement = r->history->refinement;
 	const struct str text = refinement->draft->text;
-	int n = 0;
+	struct template_data *spans = NULL, *issues = NULL;
 
 	for (int i = 0; i < refinement->n_span; i++) {
 		const struct edit_span *span = &refinement->span[i];
 
 		if (!span->is_open || !edit_span_has_issue(span, issue))
 			continue;
-		if (n++ == 0)
-			buf_printf(r->out,
-				   r->japanese
-					   ? "%s「%.*s」は次の箇所のうち一つ以上で誤り:"
-					   : "%s\"%.*s\" is wrong in one or more of these spans:",
-				   r->n_item++ ? "\n" : "", STR_ARG(issue->snippet));
-		buf_printf(r->out, r->japanese ? "\n  箇所 %d: %.*s" : "\n  span %d, in: %.*s",
-			   i + 1, STR_ARG(span_text(text, anchor_context(text, span->range))));
-	}
-	for (int i = 0; n > 0 && i < refinement->n_issue; i++) {
-		if (refinement_shares_spans(issue, &refinement->issue[i])) {
-			begin_item(r);
-			put_suggestion(r, &refinement->issue[i]);
+		if (!spans) {
+			struct template_data *item = template_add_object(list, NULL);
+
+			template_add_str(item, "text", issue->snippet);
+			spans = template_add_list(item, "spans");
+			issues = template_add_list(item, "issues");
 		}
+
+		struct template_data *match = template_add_object(spans, NULL);
+
+		template_add_int(match, "no", i + 1);
+		template_add_str(match, "context",
+				 span_text(text, anchor_context(text, span->range)));
 	}
+	for (int i = 0; issues && i < refinement->n_issue; i++)
+		if (refinement_shares_spans(issue, &refinement->issue[i]))
+			add_issue(r, issues, &refinement->issue[i]);
 }
 
-void render_issues(struct rendering *r)
+void add_issues(const struct rendering *r, struct template_data *data)
 {
 	const struct refinement *refinement = r->history->refinement;
 
 	if (r->call->role != ROLE_REFINER)
 		return;
-	open_fence(r);
+
+	struct template_data *plan = template_add_object(data, "refinement");
+	struct template_data *wrong_spans = template_add_list(plan, "wrong_spans");
+	struct template_data *ambiguous = template_add_list(plan, "ambiguous_snippets");
+	struct template_data *issues = template_add_list(plan, "issues");
+
 	for (int i = 0; !refinement->whole && i < refinement->n_span; i++)
 		if (refinement->span[i].is_open)
-			put_wrong_span(r, refinement, i);
+			add_wrong_span(r, wrong_spans, i);
 	for (int i = 0; i < refinement->n_issue; i++) {
 		if (refinement->whole)
-			put_issue(r, &refinement->issue[i]);
+			add_issue_with_snippet(r, issues, &refinement->issue[i]);
 		else if (refinement->issue[i].n_match > 0)
-			put_optional_spans(r, refinement, &refinement->issue[i]);
+			add_ambiguous_snippet(r, ambiguous, &refinement->issue[i]);
 	}
-	close_fence(r);
 }

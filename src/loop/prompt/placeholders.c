@@ -1,19 +1,20 @@
 /*
- * loop/prompt/placeholders.c - writes the value of each variable that a prompt template may use. The
- * table at the end lists them. Whatever comes from a job or a model is written inside a fence.
+ * loop/prompt/placeholders.c - fills in a role's template. The table near the end lists the
+ * placeholders that it may use.
+ *
+ * A user can edit that template, so it never gets the job's data itself. Each placeholder for such
+ * data stands for a built-in template, which puts a fence around it.
  */
 #include "rendering.h"
 
-#include <inttypes.h>
+/* ---- plain values, which come from the profile ---- */
 
-/* ---- the system message ---- */
-
-static void put_rubric(struct rendering *r)
+static void put_rubric(const struct rendering *r)
 {
 	buf_str(r->out, str_trim(r->profile->rubric[r->job->spec.language]));
 }
 
-static void put_categories(struct rendering *r)
+static void put_categories(const struct rendering *r)
 {
 	for (int i = 0; i < r->profile->n_category; i++) {
 		buf_puts(r->out, i ? ", " : "");
@@ -21,190 +22,23 @@ static void put_categories(struct rendering *r)
 	}
 }
 
-/* 85 of 100 is 8.5 of 10. */
-static void put_pass_score(struct rendering *r)
+static void put_pass_score(const struct rendering *r)
 {
-	buf_decimal(r->out, r->profile->pass_score * r->profile->score_max, SCORE_SCALE);
+	buf_str(r->out, format_pass_score(r->a, r->profile));
 }
 
-static void put_score_max(struct rendering *r)
+static void put_score_max(const struct rendering *r)
 {
-	buf_printf(r->out, "%" PRId64, r->profile->score_max);
+	buf_int(r->out, r->profile->score_max);
 }
 
-static void put_severity_threshold(struct rendering *r)
+static void put_severity_threshold(const struct rendering *r)
 {
-	buf_printf(r->out, "%" PRId64, r->profile->severity_threshold);
-}
-
-/* ---- rules, which both messages have ---- */
-
-static void put_constraint(struct rendering *r, struct str text)
-{
-	if (!text.p)
-		return;
-	begin_item(r);
-	buf_str(r->out, text);
-}
-
-static void put_check(struct rendering *r, const struct check *check)
-{
-	const struct rule_context context = {
-		&r->job->spec, profile_derived_policy(r->profile), r->call->role == ROLE_CRITIC,
-		.for_repair = r->call->is_repair && r->call->role == ROLE_REFINER};
-	const size_t start = r->out->n;
-
-	begin_item(r);
-	buf_str(r->out, check->field);
-	buf_puts(r->out, check->field.p ? ": " : "");
-
-	const size_t rule = r->out->n;
-
-	check_rule(check, &context, r->out);
-	if (r->out->n == rule) {
-		buf_truncate(r->out, start);
-		r->n_item--;
-	}
-}
-
-void render_rules(struct rendering *r)
-{
-	const struct profile *p = r->profile;
-	const size_t start = r->out->n;
-
-	say(r, "General constraints\n", "すべての文章に共通の条件\n");
-	r->n_item = 0;
-	for (int i = 0; i < p->n_constraint; i++)
-		put_constraint(r, localized_text(&p->constraint[i], r->job->spec.locale));
-	for (int i = 0; i < p->n_check; i++)
-		if (!p->check[i].type->quotes_job)
-			put_check(r, &p->check[i]);
-	buf_puts(r->out, "\n\n");
-	if (r->n_item == 0)
-		buf_truncate(r->out, start);
-}
-
-static void put_given_issue(struct rendering *r, const struct given_issue *issue)
-{
-	begin_item(r);
-	say(r, "An editor requested this change", "編集者からの修正依頼");
-	if (issue->snippet.n) {
-		say(r, " to the words ", " 対象 ");
-		buf_printf(r->out, "\"%.*s\"", STR_ARG(issue->snippet));
-	}
-	buf_printf(r->out, ": %.*s", STR_ARG(issue->suggestion));
-}
-
-/* The rules that differ from job to job. render_rules() writes the others. */
-static void put_constraints(struct rendering *r)
-{
-	const struct profile *p = r->profile;
-	const struct job *job = r->job;
-	const size_t start = r->out->n;
-
-	open_fence(r);
-	for (int i = 0; i < job->spec.n_constraint; i++)
-		put_constraint(r, job->spec.constraint[i]);
-	for (int i = 0; i < p->n_check; i++)
-		if (p->check[i].type->quotes_job)
-			put_check(r, &p->check[i]);
-	for (int i = 0; i < job->spec.n_check; i++)
-		put_check(r, &job->spec.check[i]);
-	for (int i = 0; i < job->n_issue; i++)
-		put_given_issue(r, &job->issue[i]);
-	close_list(r, start);
-}
-
-/* ---- the user message ---- */
-
-static void put_task(struct rendering *r)
-{
-	put_fenced(r, r->job->spec.task);
-}
-
-static void put_variables(struct rendering *r)
-{
-	const struct variable *v = r->job->spec.variable;
-
-	if (r->job->spec.n_variable == 0)
-		return;
-	open_fence(r);
-	for (int i = 0; i < r->job->spec.n_variable; i++) {
-		buf_puts(r->out, i ? "\n" : "");
-		buf_str(r->out, v[i].name);
-		buf_puts(r->out, ": ");
-		buf_str(r->out, v[i].value);
-	}
-	close_fence(r);
-}
-
-static void put_sources(struct rendering *r)
-{
-	if (r->is_brief)
-		return;
-	for (int i = 0; i < r->job->spec.n_source; i++) {
-		buf_puts(r->out, i ? "\n" : "");
-		open_fence(r);
-		buf_puts(r->out, "id: ");
-		buf_str(r->out, r->job->spec.sources[i].id);
-		buf_puts(r->out, "\n\n");
-		buf_str(r->out, r->job->spec.sources[i].text);
-		close_fence(r);
-	}
-}
-
-void render_span(struct rendering *r, int i, struct str text)
-{
-	const char *nonce = r->call->nonce.text;
-
-	buf_printf(r->out, "<%d-%s>%.*s</%d-%s>", i + 1, nonce, STR_ARG(text), i + 1, nonce);
-}
-
-/* Writes each part in a fence. With a @refinement, delimits open spans and applies accepted
- * edits. */
-static void put_parts(struct rendering *r, const struct draft *draft,
-		      const struct refinement *refinement)
-{
-	for (int part = 0; draft && part < draft_parts(draft); part++) {
-		const struct span all = draft_part(draft, part);
-		int64_t done = all.at;
-
-		if (draft->n_field)
-			buf_printf(r->out, "%s%s:\n", part ? "\n" : "", draft->field[part].name.p);
-		open_fence(r);
-		for (int i = 0; refinement && i < refinement->n_span; i++) {
-			const struct edit_span *span = &refinement->span[i];
-
-			if (span->flag->part != part)
-				continue;
-			buf_str(r->out, span_text(draft->text, span_between(done, span->range.at)));
-			if (span->is_open)
-				render_span(r, i, span_text(draft->text, span->range));
-			else
-				buf_str(r->out, span->edit.p ? span->edit
-							     : span_text(draft->text, span->range));
-			done = span_end(span->range);
-		}
-		buf_str(r->out, span_text(draft->text, span_between(done, span_end(all))));
-		close_fence(r);
-	}
-}
-
-static void put_draft(struct rendering *r)
-{
-	put_parts(r, r->draft, r->call->want == WANT_EDITS ? r->history->refinement : NULL);
-}
-
-/* The second of two drafts that are compared. */
-static void put_other(struct rendering *r)
-{
-	const bool compares = r->call->want == WANT_COMPARISON;
-
-	put_parts(r, compares ? &r->history->draft[1 - r->call->draft_no] : NULL, NULL);
+	buf_int(r->out, r->profile->severity_threshold);
 }
 
 /* The writing instructions for this candidate. */
-static void put_approach(struct rendering *r)
+static void put_approach(const struct rendering *r)
 {
 	const struct candidate_texts *texts = &r->profile->candidate[r->job->spec.language];
 
@@ -212,19 +46,211 @@ static void put_approach(struct rendering *r)
 		buf_str(r->out, str_trim(texts->approach[r->call->candidate]));
 }
 
-const struct prompt_variable prompt_variables[] = {
-	{"{{rubric}}", false, put_rubric},
-	{"{{categories}}", false, put_categories},
-	{"{{pass_score}}", false, put_pass_score},
-	{"{{score_max}}", false, put_score_max},
-	{"{{severity_threshold}}", false, put_severity_threshold},
-	{"{{task}}", true, put_task},
-	{"{{variables}}", true, put_variables},
-	{"{{constraints}}", true, put_constraints},
-	{"{{sources}}", true, put_sources},
-	{"{{draft}}", true, put_draft},
-	{"{{other}}", true, put_other},
-	{"{{approach}}", true, put_approach},
-	{"{{checks}}", true, render_checks},
-	{"{{issues}}", true, render_issues},
+/* ---- rules, which both messages have ---- */
+
+struct rules {
+	struct template_data *list;
+	int n;
+	size_t n_bytes;
 };
+
+static void add_rule(struct rules *rules, struct str field, struct str text)
+{
+	if (!text.p)
+		return;
+
+	struct template_data *rule = template_add_object(rules->list, NULL);
+
+	template_add_str(rule, "field", field);
+	template_add_str(rule, "rule", text);
+	rules->n++;
+	rules->n_bytes += text.n;
+}
+
+/* Every check may quote a large variable, so this stops once the rules cannot fit a prompt. */
+static void add_check_rule(const struct rendering *r, struct rules *rules,
+			   const struct check *check)
+{
+	const struct rule_context context = {&r->job->spec, profile_derived_policy(r->profile),
+					     r->call->role == ROLE_CRITIC,
+					     .for_repair = r->call->is_repair && r->call->role == ROLE_REFINER};
+	struct buf text = BUF(PROMPT_BYTES_MAX);
+
+	if (r->out->full)
+		return;
+	check_rule(check, &context, &text);
+	r->out->full = text.full || rules->n_bytes + text.n > PROMPT_BYTES_MAX;
+	if (text.n > 0)
+		add_rule(rules, check->field, arena_take(r->a, &text));
+	buf_release(&text);
+}
+
+void add_general_rules(const struct rendering *r, struct template_data *data)
+{
+	const struct profile *p = r->profile;
+	struct rules rules = {.list = template_add_list(data, "rules")};
+
+	for (int i = 0; i < p->n_constraint; i++)
+		add_rule(&rules, str_c(NULL),
+			 localized_text(&p->constraint[i], r->job->spec.locale));
+	for (int i = 0; i < p->n_check; i++)
+		if (!p->check[i].type->quotes_job)
+			add_check_rule(r, &rules, &p->check[i]);
+}
+
+/* The rules that differ from job to job, and the changes that the job requests. */
+static void add_constraints(const struct rendering *r, struct template_data *data)
+{
+	const struct profile *p = r->profile;
+	const struct job *job = r->job;
+	struct rules rules = {.list = template_add_list(data, "rules")};
+	struct template_data *requests = template_add_list(data, "requests");
+
+	for (int i = 0; i < job->spec.n_constraint; i++)
+		add_rule(&rules, str_c(NULL), job->spec.constraint[i]);
+	for (int i = 0; i < p->n_check; i++)
+		if (p->check[i].type->quotes_job)
+			add_check_rule(r, &rules, &p->check[i]);
+	for (int i = 0; i < job->spec.n_check; i++)
+		add_check_rule(r, &rules, &job->spec.check[i]);
+	for (int i = 0; i < job->n_issue; i++) {
+		struct template_data *request = template_add_object(requests, NULL);
+
+		if (job->issue[i].snippet.n)
+			template_add_str(request, "snippet", job->issue[i].snippet);
+		template_add_str(request, "suggestion", job->issue[i].suggestion);
+	}
+	template_add_bool(data, "has_constraints", rules.n + job->n_issue > 0);
+}
+
+/* ---- the job and its drafts ---- */
+
+static void add_task(const struct rendering *r, struct template_data *data)
+{
+	template_add_str(data, "task", r->job->spec.task);
+}
+
+static void add_variables(const struct rendering *r, struct template_data *data)
+{
+	struct template_data *list = template_add_list(data, "variables");
+
+	for (int i = 0; i < r->job->spec.n_variable; i++) {
+		struct template_data *variable = template_add_object(list, NULL);
+
+		template_add_str(variable, "name", r->job->spec.variable[i].name);
+		template_add_str(variable, "value", r->job->spec.variable[i].value);
+	}
+}
+
+static void add_sources(const struct rendering *r, struct template_data *data)
+{
+	struct template_data *list = template_add_list(data, "sources");
+
+	for (int i = 0; !r->is_brief && i < r->job->spec.n_source; i++) {
+		struct template_data *source = template_add_object(list, NULL);
+
+		template_add_str(source, "id", r->job->spec.sources[i].id);
+		template_add_str(source, "text", r->job->spec.sources[i].text);
+	}
+}
+
+/* @span_no is 0 for text outside the open spans. */
+static void add_piece(struct template_data *pieces, int span_no, struct str text)
+{
+	struct template_data *piece = template_add_object(pieces, NULL);
+
+	if (span_no)
+		template_add_int(piece, "span", span_no);
+	template_add_str(piece, "text", text);
+}
+
+/* With a @refinement, cuts each part at its spans, and applies the accepted edits. */
+static void add_parts(struct template_data *data, const struct draft *draft,
+		      const struct refinement *refinement)
+{
+	struct template_data *parts = template_add_list(data, "parts");
+
+	for (int part = 0; draft && part < draft_parts(draft); part++) {
+		struct template_data *item = template_add_object(parts, NULL);
+		struct template_data *pieces = template_add_list(item, "pieces");
+		const struct span all = draft_part(draft, part);
+		int64_t done = all.at;
+
+		if (draft->n_field)
+			template_add_str(item, "field", draft->field[part].name);
+		for (int i = 0; refinement && i < refinement->n_span; i++) {
+			const struct edit_span *span = &refinement->span[i];
+			const struct str original = span_text(draft->text, span->range);
+
+			if (span->flag->part != part)
+				continue;
+			add_piece(pieces, 0,
+				  span_text(draft->text, span_between(done, span->range.at)));
+			if (span->is_open)
+				add_piece(pieces, i + 1, original);
+			else
+				add_piece(pieces, 0, span->edit.p ? span->edit : original);
+			done = span_end(span->range);
+		}
+		add_piece(pieces, 0, span_text(draft->text, span_between(done, span_end(all))));
+	}
+}
+
+static void add_draft(const struct rendering *r, struct template_data *data)
+{
+	add_parts(data, r->draft, r->call->want == WANT_EDITS ? r->history->refinement : NULL);
+}
+
+/* The second of two drafts that are compared. */
+static void add_other(const struct rendering *r, struct template_data *data)
+{
+	if (r->call->want == WANT_COMPARISON)
+		add_parts(data, &r->history->draft[1 - r->call->draft_no], NULL);
+}
+
+/* ---- filling in ---- */
+
+const struct prompt_placeholder prompt_placeholders[] = {
+	{STR("rubric"), .put = put_rubric},
+	{STR("categories"), .put = put_categories},
+	{STR("pass_score"), .put = put_pass_score},
+	{STR("score_max"), .put = put_score_max},
+	{STR("severity_threshold"), .put = put_severity_threshold},
+	{STR("approach"), .per_job = true, .put = put_approach},
+	{STR("task"), .per_job = true, .builtin = "task", .add = add_task},
+	{STR("variables"), .per_job = true, .builtin = "variables", .add = add_variables},
+	{STR("constraints"), .per_job = true, .builtin = "constraints", .add = add_constraints},
+	{STR("sources"), .per_job = true, .builtin = "sources", .add = add_sources},
+	{STR("draft"), .per_job = true, .builtin = "draft", .add = add_draft},
+	{STR("other"), .per_job = true, .builtin = "draft", .add = add_other},
+	{STR("checks"), .per_job = true, .builtin = "checks", .add = add_checks},
+	{STR("issues"), .per_job = true, .builtin = "issues", .add = add_issues},
+};
+
+static void expand_placeholder(void *rendering, struct str name, struct buf *out)
+{
+	const struct rendering *r = rendering;
+	const struct prompt_placeholder *placeholder =
+		str_row(name, prompt_placeholders, N_PLACEHOLDERS);
+
+	if (placeholder->put) {
+		placeholder->put(r);
+		return;
+	}
+
+	struct template_data *data = template_data_new(r->a);
+	const size_t start = out->n;
+
+	template_add_str(data, "nonce", str_c(r->call->nonce.text));
+	placeholder->add(r, data);
+	builtin_render(r->job->spec.language, placeholder->builtin, data, out);
+	if (out->n > start) /* the role's template has its own line break after the placeholder */
+		buf_truncate(out, out->n - 1);
+}
+
+void render_role_template(struct rendering *r, struct str part)
+{
+	const struct renderer renderer = {.context = r, .expand = expand_placeholder};
+
+	template_render(&renderer, part, NULL, r->out);
+}

@@ -1,59 +1,53 @@
 /*
  * loop/prompt/prompt.c - assembles the system and the user message of a call.
  *
- * Each message begins with its part of the role's template (template.c, variables.c, issues.c).
- * What follows is written by the program, so that no template can omit it:
+ * Each message begins with its part of the role's template (placeholders.c). It ends with a
+ * built-in template (builtin.c), whose data this file gathers:
  *
- *	system   the profile's rules, its output templates, and the response format
- *	user     the language, lists of figures, the defects of the last response, and the nonce
+ *	system.txt   the profile's rules, its output templates, and the response format
+ *	user.txt     the language, lists of figures, the defects of the last response, and the nonce
  *
  * Rendering cannot fail. A message that is too large leaves its buffer `full`, and is not sent.
  */
 #include "rendering.h"
 
+#include "job/output.h"
 #include "loop/refine/repair.h"
 
-/* What a repeated call says about each defect of the last response. */
-static const char *const defect_sentences[N_DEFECTS][N_LANGUAGES] = {
-	[DEFECT_TRUNCATED] = {"Your last response was cut off at the length limit.",
-			      "前回の返答は、長さの上限で途切れました。"},
-	[DEFECT_FORMAT] = {"Your last response was empty or not in the required format.",
-			   "前回の返答は、空であったか、指定の形式に合いませんでした。"},
-	[DEFECT_UNACTIONABLE] =
-		{"Your last response did not pass the draft, but listed no serious issue "
-		 "with an exact quote that occurs once in the draft. Ratings, issues and "
-		 "verdict must agree.",
-		 "前回の返答は合格ではないのに、草稿の一か所を正確に引用した重大な指摘がありません"
-		 "でした。ratings、指摘、判定を一致させてください。"},
-	[DEFECT_UNCHANGED] =
-		{"Your last response left flagged text unchanged. Use different wording.",
-		 "前回の返答では、誤りのある語句が変わっていません。別の語句にしてください。"},
-	[DEFECT_CHECK] = {"Your last response broke a rule. This time, follow this too:",
-			  "前回の返答は条件に違反しました。今回は次の指示にも従ってください。"},
-	[DEFECT_NO_CLOSER] = {"Your last response did not fix this. Make a larger change.",
-			      "前回の返答では直りませんでした。より大きく変更してください。"},
-	[DEFECT_SHORTENED] =
-		{"Your last response dropped most of the draft. Return the complete text, "
-		 "including everything that no issue is about.",
-		 "前回の返答では、草稿の大半が失われていました。指摘に関わらない部分も含めて、全文を"
-		 "返してください。"},
-};
+/* ---- the system message ---- */
 
-/* The language comes last, where small models follow it best. Its name is from our own list
- * (base/locale.h) and needs no fence. */
-static void put_language(struct rendering *r)
+/* Their placeholders stay unfilled, so the text is the profile's own and has no private value. */
+static void add_output_templates(const struct rendering *r, struct template_data *data)
 {
-	const struct str name = r->job->spec.language_name;
+	struct template_data *list = template_add_list(data, "templates");
+	int n;
+	const struct str *field = profile_parts(r->profile, &n);
 
-	if (r->japanese)
-		buf_puts(r->out, "文章は日本語であること。\n");
-	else if (name.p)
-		buf_printf(r->out, "The text must be in %.*s.\n", STR_ARG(name));
-	else
-		buf_printf(r->out, "The text must be in English, unless %s another language.\n",
-			   r->job->n_draft_part > 0 ? "its author chose"
-						    : "the task or a constraint asks for");
+	for (int i = 0; i < n; i++) {
+		const struct str text = output_template(r->profile, r->job, field[i]);
+
+		if (!text.p)
+			continue;
+
+		struct template_data *item = template_add_object(list, NULL);
+
+		template_add_str(item, "field", field[i]);
+		template_add_str(item, "text", str_trim(text));
+	}
 }
+
+static void write_system_message(struct rendering *r, struct str template,
+				 struct template_data *data)
+{
+	render_role_template(r, template);
+	buf_putc(r->out, '\n');
+	if (!r->is_brief)
+		add_general_rules(r, data);
+	add_output_templates(r, data);
+	builtin_render(r->job->spec.language, "system", data, r->out);
+}
+
+/* ---- the user message ---- */
 
 static bool has_optional_span(const struct refinement *refinement)
 {
@@ -67,101 +61,65 @@ static bool has_optional_span(const struct refinement *refinement)
 	return false;
 }
 
-static void put_edit_rules(struct rendering *r)
+static void add_spans(const struct refinement *refinement, struct template_data *data)
 {
-	say(r, "Return the corrected text for each wrong span, not the original text.\n",
-	    "誤りのある箇所ごとに、誤った語句ではなく、直した語句を返してください。\n");
-	if (has_optional_span(r->history->refinement))
-		say(r,
-		    "Where the same words are in several spans, edit every span that has the "
-		    "error which the issues describe. The others are correct: leave them out of "
-		    "your response.\n",
-		    "同じ語句が複数の箇所にある場合は、指摘された誤りのある箇所をすべて直してください。"
-		    "それ以外の箇所は正しいので、返答に含めないでください。\n");
+	struct template_data *list = template_add_list(data, "open_spans");
+
+	for (int i = 0; i < refinement->n_span; i++)
+		if (refinement->span[i].is_open)
+			template_add_int(list, NULL, i + 1);
+	template_add_bool(data, "has_optional_span", has_optional_span(refinement));
 }
 
-static void put_defects(struct rendering *r)
+static void add_defects(const struct rendering *r, struct template_data *data)
 {
-	const struct defects *defects = &r->call->defects;
+	static const char *const names[N_DEFECTS] = {
+		[DEFECT_TRUNCATED] = "truncated",
+		[DEFECT_FORMAT] = "format",
+		[DEFECT_UNACTIONABLE] = "unactionable",
+		[DEFECT_UNCHANGED] = "unchanged",
+		[DEFECT_CHECK] = "check",
+		[DEFECT_SHORTENED] = "shortened",
+		[DEFECT_NO_CLOSER] = "no_closer",
+	};
+	struct template_data *defects = template_add_object(data, "defects");
 
 	for (int kind = 0; kind < N_DEFECTS; kind++) {
-		if (!(defects->kinds & 1u << kind))
+		if (!(r->call->defects.kinds & DEFECT(kind).kinds))
 			continue;
-		buf_printf(r->out, "%s\n", defect_sentences[kind][r->job->spec.language]);
-		if (defects->detail[kind].p) {
-			put_fenced(r, defects->detail[kind]);
-			buf_putc(r->out, '\n');
-		}
-	}
-	if (defects->kinds & DEFECT(DEFECT_SHORTENED).kinds &&
-	    refinement_has_request(r->history->refinement)) {
-		say(r,
-		    "There is one exception. If an issue explicitly asks you to cut that much, "
-		    "return the short text again, with this as its first line: ",
-		    "例外として、指摘がそれほどの短縮を明確に求めている場合に限り、短い文章をもう一度返し、"
-		    "その一行目に次のとおり書いてください: ");
-		buf_printf(r->out, ANSWER_SHORTENED "%s\n", r->call->nonce.text);
+
+		struct template_data *defect = template_add_object(defects, names[kind]);
+
+		template_add_str(defect, "detail", r->call->defects.detail[kind]);
+		if (kind == DEFECT_SHORTENED)
+			template_add_bool(defect, "may_be_requested",
+					  refinement_has_request(r->history->refinement));
 	}
 }
 
-static void put_delimiters(struct rendering *r)
-{
-	const struct refinement *refinement = r->history->refinement;
-	const char *nonce = r->call->nonce.text;
-	int n;
-	const struct str *part = profile_parts(r->profile, &n);
-
-	say(r, "Respond in this format:\n", "次の形で返答してください。\n");
-	if (r->call->want == WANT_EDITS) {
-		for (int i = 0; i < refinement->n_span; i++) {
-			if (!refinement->span[i].is_open)
-				continue;
-			render_span(r, i, STR_OF(FORMAT_PLACEHOLDER));
-			buf_putc(r->out, '\n');
-		}
-		return;
-	}
-	for (int i = 0; i < n + format_has_confidence(r->profile, r->call->role); i++) {
-		const char *name = i < n ? part[i].p : "confidence";
-
-		buf_printf(r->out, "<%s-%s>\n" FORMAT_PLACEHOLDER "\n</%s-%s>\n", name, nonce, name,
-			   nonce);
-	}
-}
-
-static void write_system_message(struct rendering *r, struct str template, bool with_figures)
+static void write_user_message(struct rendering *r, struct str template, struct template_data *data)
 {
 	const struct call *call = r->call;
 
-	render_template(r, template);
-	buf_puts(r->out, "\n\n");
-	if (!r->is_brief)
-		render_rules(r);
-	output_explain(r->profile, r->job, call->role, r->out);
-	format_instructions(r->profile, call->role, call->want, with_figures, call->model,
-			    r->job->spec.language, r->out);
-}
-
-static void write_user_message(struct rendering *r, struct str template, bool with_figures)
-{
-	const struct call *call = r->call;
-
-	render_template(r, template);
+	render_role_template(r, template);
 	if (!str_ends(buf_view(r->out), STR_OF("\n")))
 		buf_putc(r->out, '\n');
-	put_language(r);
+	template_add_str(data, "nonce", str_c(call->nonce.text));
+	/* The name is from our own list (base/locale.h), so it needs no fence. */
+	template_add_str(data, "language", r->job->spec.language_name);
+	template_add_bool(data, "has_author", r->job->n_draft_part > 0);
 	if (call->want == WANT_EDITS)
-		put_edit_rules(r);
-	if (call->want == WANT_CRITIQUE && r->draft && r->draft->n_lost > 0)
-		render_lost_figures(r);
-	if (with_figures)
-		render_derived_figures(r);
-	put_defects(r);
-	if (format_uses_delimiters(call->want, call->model))
-		put_delimiters(r);
-	else
-		buf_printf(r->out, "nonce: %s\n", call->nonce.text);
+		add_spans(r->history->refinement, data);
+	if (call->want == WANT_CRITIQUE && r->draft)
+		add_lost_figures(r, data);
+	if (history_figures_asked(r->history, call) > 0)
+		add_derived_figures(r, data);
+	if (call->defects.kinds)
+		add_defects(r, data);
+	builtin_render(r->job->spec.language, "user", data, r->out);
 }
+
+/* ---- the prompt ---- */
 
 static struct str template_of(const struct profile *p, const struct call *call,
 			      enum language language)
@@ -182,7 +140,6 @@ void prompt_write(const struct history *history, const struct call *call, struct
 			      .job = history->job,
 			      .call = call,
 			      .draft = call->draft_no < 0 ? NULL : &history->draft[call->draft_no],
-			      .japanese = language == LANG_JA,
 			      .is_brief = call->is_repair && call->role == ROLE_REFINER &&
 					  !repair_needs_data(history->refinement)};
 	const bool with_figures = history_figures_asked(history, call) > 0;
@@ -192,13 +149,24 @@ void prompt_write(const struct history *history, const struct call *call, struct
 		return;
 	if (!template_split(template_of(p, call, language), &system, &user))
 		BUG("the %s template has no separator", role_names[call->role]);
-	out->want = call->want;
-	format_schema(p, call->role, call->want, with_figures, call->model, &out->schema);
+	r.a = arena_new();
 
+	/* The job's data is added last, so it cannot reach the schema or the system message. */
+	struct template_data *data = format_data(r.a, p, call, with_figures);
+
+	out->want = call->want;
+	format_render_schema(p, call, data, &out->schema);
 	r.out = &out->system;
-	write_system_message(&r, system, with_figures);
+	write_system_message(&r, system, data);
 	r.out = &out->user;
-	write_user_message(&r, user, with_figures);
+	write_user_message(&r, user, data);
+	arena_free(r.a);
+}
+
+void prompt_of_probe(struct str *system, struct str *user)
+{
+	if (!template_split(str_trim(builtin_text(LANG_EN, "probe")), system, user))
+		BUG("the probe's template has no separator");
 }
 
 void prompt_release(struct prompt *prompt)

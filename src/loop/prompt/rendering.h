@@ -1,106 +1,87 @@
 /*
- * loop/prompt/rendering.h - the message that is being rendered, and the functions that add to it.
+ * loop/prompt/rendering.h - the call whose prompt is being rendered, and the functions that gather
+ * the data for its templates. No text for a model is written in C.
  */
 #ifndef LOOP_PROMPT_RENDERING_H
 #define LOOP_PROMPT_RENDERING_H
 
+#include "base/template.h"
 #include "loop/prompt.h"
 #include "loop/refinement.h"
 
 struct rendering {
+	struct arena *a; /* freed when the prompt is written */
 	const struct history *history;
 	const struct profile *profile;
 	const struct job *job;
 	const struct call *call;
 	const struct draft *draft; /* the call's draft, or NULL */
-	bool japanese;
 	bool is_brief; /* a repair that adds no content needs neither sources nor general rules */
-	int n_item;    /* of the list that is being written */
 	struct buf *out;
 };
 
-static inline void say(struct rendering *r, const char *english, const char *japanese)
-{
-	buf_puts(r->out, r->japanese ? japanese : english);
-}
+/* ---- builtin.c ---- */
 
-static inline void open_fence(struct rendering *r)
-{
-	buf_puts(r->out, "<<<");
-	buf_puts(r->out, r->call->nonce.text);
-	buf_putc(r->out, '\n');
-	r->n_item = 0;
-}
+/* Returns a file of config/prompts/builtin, such as "system" or "schemas/draft". */
+struct str builtin_text(enum language, const char *name);
 
-static inline void close_fence(struct rendering *r)
-{
-	buf_putc(r->out, '\n');
-	buf_puts(r->out, r->call->nonce.text);
-	buf_puts(r->out, ">>>");
-}
+/* Appends that file to @out, filled in with @data. */
+void builtin_render(enum language, const char *name, const struct template_data *data,
+		    struct buf *out);
 
-/* Closes a fence around a list. If the list is empty, drops all that was written from @start on. */
-static inline void close_list(struct rendering *r, size_t start)
-{
-	if (r->n_item > 0)
-		close_fence(r);
-	else
-		buf_truncate(r->out, start);
-}
-
-static inline void put_fenced(struct rendering *r, struct str text)
-{
-	if (!text.p)
-		return;
-	open_fence(r);
-	buf_str(r->out, text);
-	close_fence(r);
-}
-
-static inline void begin_item(struct rendering *r)
-{
-	buf_puts(r->out, r->n_item++ ? "\n- " : "- ");
-}
-
-/* ---- template.c ---- */
+/* ---- validate.c ---- */
 
 /* Splits a template at its line "--- user ---". Returns false if it has none. */
 bool template_split(struct str text, struct str *system, struct str *user);
 
-/* Writes one part of a valid template, with its variables filled in. */
-void render_template(struct rendering *, struct str part);
+/* ---- placeholders.c ---- */
 
-/* ---- variables.c ---- */
-
-struct prompt_variable {
-	const char *placeholder; /* "{{task}}" */
-	bool per_job;		 /* it belongs in the user message, not in the system message */
-	void (*put)(struct rendering *);
+struct prompt_placeholder {
+	struct str name; /* "task" */
+	bool per_job;	 /* it belongs in the user message, not in the system message */
+	/* Either it is a plain value, */
+	void (*put)(const struct rendering *);
+	/* or it stands for this built-in template, whose data add() gathers. */
+	const char *builtin;
+	void (*add)(const struct rendering *, struct template_data *);
 };
 
-enum { N_PROMPT_VARIABLES = 14 };
-extern const struct prompt_variable prompt_variables[N_PROMPT_VARIABLES];
+enum { N_PLACEHOLDERS = 14 };
+extern const struct prompt_placeholder prompt_placeholders[N_PLACEHOLDERS];
 
-/* The profile's constraints and checks. They are trusted, so they need no fence. */
-void render_rules(struct rendering *);
+/* Writes one part of a role's template, which must be valid. */
+void render_role_template(struct rendering *, struct str part);
 
-/* Encloses @text in the delimiters of the span with index @i. */
-void render_span(struct rendering *, int i, struct str text);
+/* Adds `rules`: the profile's constraints and checks, which are the same for all its jobs. */
+void add_general_rules(const struct rendering *, struct template_data *);
+
+/* ---- format.c ---- */
+
+/* Returns the data that describes the call's response, for its instructions and its schema. */
+struct template_data *format_data(struct arena *, const struct profile *, const struct call *,
+				  bool with_figures);
+
+/* Writes the response's JSON Schema from that data, as format_schema() does. */
+void format_render_schema(const struct profile *, const struct call *, const struct template_data *,
+			  struct buf *out);
+
+/* Returns the passing score on the critic's scale: 85 of 100 is "8.5" of 10. */
+struct str format_pass_score(struct arena *, const struct profile *);
 
 /* ---- issues.c ---- */
 
-/* {{checks}}, the critic's evidence: what checks and tools found, and which tools found nothing. */
-void render_checks(struct rendering *);
+/* For the critic: what checks and tools found, and which tools found nothing. */
+void add_checks(const struct rendering *, struct template_data *);
 
-/* {{issues}}: for a rewrite, all issues; for edits, each open span with its issues. */
-void render_issues(struct rendering *);
+/* For the refiner: for a rewrite, all issues; for edits, each open span with its issues. */
+void add_issues(const struct rendering *, struct template_data *);
 
 /* ---- figure_lists.c ---- */
 
 /* Lists each derived figure once, with its number and the words around its first occurrences. */
-void render_derived_figures(struct rendering *);
+void add_derived_figures(const struct rendering *, struct template_data *);
 
 /* Lists the figures and values that the rewrite which produced the draft has dropped. */
-void render_lost_figures(struct rendering *);
+void add_lost_figures(const struct rendering *, struct template_data *);
 
 #endif

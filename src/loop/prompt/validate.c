@@ -1,6 +1,6 @@
 /*
- * loop/prompt/template.c - validates and fills in the templates of config/prompts. A template is
- * validated when its profile is loaded, so filling it in cannot fail.
+ * loop/prompt/validate.c - validates the templates that users can edit, when a profile is loaded.
+ * They may have known placeholders but no other tags, so rendering one cannot fail.
  */
 #include "rendering.h"
 
@@ -18,15 +18,13 @@ bool template_split(struct str text, struct str *system, struct str *user)
 	return true;
 }
 
-static const struct prompt_variable *find_variable(struct str placeholder)
+/* Returns NULL unless @p is exactly {{NAME}}, without spaces. */
+static const struct prompt_placeholder *find_variable(struct placeholder p)
 {
-	for (int i = 0; i < N_PROMPT_VARIABLES; i++)
-		if (str_is(placeholder, prompt_variables[i].placeholder))
-			return &prompt_variables[i];
-	return NULL;
+	if (p.whole.n != p.name.n + strlen("{{}}"))
+		return NULL;
+	return str_row(p.name, prompt_placeholders, N_PLACEHOLDERS);
 }
-
-/* ---- validation ---- */
 
 static int line_of(struct str text, const char *position)
 {
@@ -39,26 +37,26 @@ static int line_of(struct str text, const char *position)
 
 static enum status check_part(struct str whole, struct str part, bool per_job, struct err *err)
 {
-	bool seen[N_PROMPT_VARIABLES] = {false};
+	bool seen[N_PLACEHOLDERS] = {false};
 
 	for (struct placeholder p; placeholder_next(&part, &p);) {
-		const struct prompt_variable *variable = find_variable(p.whole);
+		const struct prompt_placeholder *variable = find_variable(p);
 		const struct str quoted = str_cut(p.whole, QUOTED_BYTES_MAX);
 		const int line = line_of(whole, p.whole.p);
 
 		if (!variable)
 			return err_set(err, ST_INVALID,
 				       "line %d: unknown variable %.*s; remove it, or "
-				       "use one that config/profiles/README.md lists",
+				       "use one that config/prompts/README.md lists",
 				       line, STR_ARG(quoted));
 		if (variable->per_job != per_job)
 			return err_set(err, ST_INVALID,
 				       "line %d: %.*s belongs %s the line \"--- user ---\"", line,
 				       STR_ARG(quoted), variable->per_job ? "after" : "before");
-		if (per_job && seen[variable - prompt_variables])
+		if (per_job && seen[variable - prompt_placeholders])
 			return err_set(err, ST_INVALID, "line %d: %.*s is used twice; remove one",
 				       line, STR_ARG(quoted));
-		seen[variable - prompt_variables] = true;
+		seen[variable - prompt_placeholders] = true;
 	}
 	return ST_OK;
 }
@@ -99,39 +97,4 @@ enum status prompt_check_rubric(struct str rubric, enum language language, struc
 				       i, begin, STR_ARG(examples[language]));
 	}
 	return ST_OK;
-}
-
-/* ---- filling in ---- */
-
-/* Returns the start of the last line if it is a heading such as "Sources:", or else the end. */
-static size_t heading_start(const struct buf *out)
-{
-	size_t at = out->n;
-
-	if (!str_ends(buf_view(out), STR_OF(":\n")))
-		return at;
-	for (at--; at > 0 && out->p[at - 1] != '\n';)
-		at--;
-	return at;
-}
-
-/* A line that has only an empty variable is omitted, with its heading and the blank line after. */
-void render_template(struct rendering *r, struct str part)
-{
-	struct buf *out = r->out;
-	struct str rest = part;
-
-	for (struct placeholder p; placeholder_next(&rest, &p); part = rest) {
-		buf_put(out, part.p, (size_t)(p.whole.p - part.p));
-
-		const size_t n = out->n;
-		const bool fills_line = (n == 0 || out->p[n - 1] == '\n') && str_starts(rest, "\n");
-
-		find_variable(p.whole)->put(r);
-		if (out->n > n || !fills_line)
-			continue;
-		buf_truncate(out, heading_start(out));
-		rest = str_sub(rest, out->n < n && str_starts(rest, "\n\n") ? 2 : 1, rest.n);
-	}
-	buf_str(out, part);
 }
