@@ -21,7 +21,8 @@ int64_t cap_for_figures(const struct history *, const struct call *);
  * the result may still exceed the budget. */
 void cap_fit(const struct history *, int64_t by_tokens, int64_t by_money, struct call *);
 
-/* Estimates the reasoning tokens of an LLM's response; 0 if they are within the estimate's error. */
+/* Estimates the reasoning tokens of an LLM's response; 0 if they are within the estimate's
+ * error. */
 int64_t cap_reasoning_tokens(const struct history *, const struct call *, const struct response *);
 
 /* Records them, to size the job's later calls. */

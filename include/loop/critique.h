@@ -63,8 +63,8 @@ void critique_read(struct arena *a, const struct profile *, const struct job *,
 		   const struct nonce *, struct str response, const struct draft *,
 		   struct critique *out);
 
-/* Sets the accounts of a valid, stored critique of @draft from accounts_json(), in @a. Returns false
- * unless there is one for each derived figure. */
+/* Sets the accounts of a valid, stored critique of @draft from accounts_json(), in @a. Returns
+ * false unless there is one for each derived figure. */
 bool accounts_restore(struct arena *a, const struct draft *draft, struct str json,
 		      struct critique *) MUST_CHECK;
 

@@ -27,7 +27,8 @@ struct loop; /* lives in the job's arena, so there is no loop_free() */
 /* Borrows the job and the profile for the lifetime of the arena. Call job_bind() first. */
 struct loop *loop_new(struct arena *, const struct job *, const struct profile *);
 
-/* Whether the input is possible in the loop's state. A response to a call that is not open is not. */
+/* Whether the input is possible in the loop's state. A response to a call that is not open is
+ * not. */
 bool loop_accepts(const struct loop *, const struct loop_input *);
 
 /* Runs one step. The pointers in *out remain valid until the next step. Returns ST_DIVERGED, and

@@ -21,8 +21,8 @@ struct reading {
 	bool was_prompt_truncated; /* by the server; see prompt_was_truncated() */
 	int64_t reasoning_tokens;  /* see cap_reasoning_tokens() */
 
-	/* A checked draft. For a refinement or a repair, it has all edits that were accepted so far.
-	 * Unless there are defects, it is the job's next draft. */
+	/* A checked draft. For a refinement or a repair, it has all edits that were accepted so
+	 * far. Unless there are defects, it is the job's next draft. */
 	const struct draft *draft;
 	struct defects defects;
 	const struct refinement_result *refinement;

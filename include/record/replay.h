@@ -21,7 +21,8 @@ struct step_children {
 
 /*
  * Runs the loop's next step from its row, which must not have ended the job. @models are those that
- * the step switched to, or NULL. Whatever the loop keeps is copied into its arena. *out is as for loop_step().
+ * the step switched to, or NULL. Whatever the loop keeps is copied into its arena. *out is as for
+ * loop_step().
  *
  * Returns ST_DIVERGED if a row is damaged, or if the loop now takes another action. *err then names
  * the step, and has no personal data.

@@ -47,7 +47,8 @@ static enum stop_reason recall_estimates(const struct loop *loop, struct call *c
 	call->capped_by = stored->opened.capped_by;
 	call->reserve_tokens = stored->opened.reserve_tokens;
 	call->reserve_micro_usd = stored->opened.reserve_micro_usd;
-	/* 0.1.0 did not store the reasoning that had crowded out the text of a truncated response. */
+	/* 0.1.0 did not store the reasoning that had crowded out the text of a truncated
+	 * response. */
 	call->needs_ceiling |= call->min_output_tokens > 0 && call->capped_by == CAPPED_BY_MODEL;
 	return STOP_NONE;
 }

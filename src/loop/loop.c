@@ -180,7 +180,8 @@ static void on_critique(struct loop *loop, const struct call *call)
 		return;
 	}
 
-	/* Similarity is an estimate that may change, so a replay keeps the stored decision to refine. */
+	/* Similarity is an estimate that may change, so a replay keeps the stored decision to
+	 * refine. */
 	if (!loop->input->stored && stuck_critique(history, critique))
 		loop_give_up(loop, STOP_repeated_critique);
 	else
@@ -227,7 +228,8 @@ static void on_refinement(struct loop *loop, const struct call *call)
 	repeat_call(loop, call, defects, is_only_format ? STOP_model_refusal : STOP_no_progress);
 }
 
-/* Adds the draft with all accepted edits, which may come from two responses, and starts the next iteration. */
+/* Adds the draft with all accepted edits, which may come from two responses, and starts the next
+ * iteration. */
 static void add_refined_draft(struct loop *loop)
 {
 	const struct draft *draft =
@@ -256,7 +258,8 @@ static void start_with_supplied_draft(struct loop *loop)
 }
 
 /* A low-stakes first draft skips the critic if the generator is confident, nothing is flagged,
- * and no figure is derived. Only steps that did not end the job are replayed, so theirs did not skip it. */
+ * and no figure is derived. Only steps that did not end the job are replayed, so theirs did not
+ * skip it. */
 static bool passes_gate(const struct loop *loop, const struct draft *draft)
 {
 	const struct history *history = &loop->history;

@@ -3,7 +3,8 @@
  *
  * It runs the named files, or all of tests/trace by default. Each trace runs once with JSON
  * responses and once with delimiters. Each run is then replayed from its stored rows up to every
- * step, and resumed there; the results must be identical. Every stop reason must be covered by a trace.
+ * step, and resumed there; the results must be identical. Every stop reason must be covered by a
+ * trace.
  */
 #include "../lib/replay.h"
 #include "trace.h"

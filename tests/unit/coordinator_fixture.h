@@ -1,6 +1,6 @@
 /*
- * tests/unit/coordinator_fixture.h - workers that share one event loop and the test's PostgreSQL. The
- * test simulates all other workers with plain SQL.
+ * tests/unit/coordinator_fixture.h - workers that share one event loop and the test's PostgreSQL.
+ * The test simulates all other workers with plain SQL.
  *
  * The workers send heartbeats in quick succession, but their monotonic clock stands still until the
  * test advances it. So a lease expires only when the test wants it to.

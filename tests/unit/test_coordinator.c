@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_coordinator.c - how a worker registers, keeps its lease and is declared dead. It uses a
- * real PostgreSQL, with the worker's role.
+ * tests/unit/test_coordinator.c - how a worker registers, keeps its lease and is declared dead. It
+ * uses a real PostgreSQL, with the worker's role.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -219,7 +219,8 @@ static void test_without_a_database_the_lease_runs_out_and_comes_back(void **sta
 	assert_true(happens(w, other_is_dead));
 }
 
-/* The coordinator's other queries wait for these locks until they time out, and are then retried. */
+/* The coordinator's other queries wait for these locks until they time out, and are then
+ * retried. */
 static void test_the_lease_is_renewed_while_other_queries_are_blocked(void **state)
 {
 	struct fixture *w = *state;

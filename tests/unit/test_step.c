@@ -1,4 +1,5 @@
-/* tests/unit/test_step.c - a step stores the results of all checks, and damaged rows are not replayed. */
+/* tests/unit/test_step.c - a step stores the results of all checks, and damaged rows are not
+ * replayed. */
 #include "../lib/agreed.h"
 #include "../lib/replay.h"
 

@@ -1,6 +1,7 @@
 /*
  * tests/upgrade/next_version.c - turns the test build into build/test/draftmill-next, a version
- * that parses, judges, words and prices things differently. The Makefile has the linker wrap each function.
+ * that parses, judges, words and prices things differently. The Makefile has the linker wrap each
+ * function.
  */
 #include "job/cost.h"
 #include "loop/step.h"

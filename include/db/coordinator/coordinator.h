@@ -1,6 +1,6 @@
 /*
- * db/coordinator/coordinator.h - coordination between workers: leases, job numbers, takeover of jobs, intake
- * offsets, crash counts and batch states.
+ * db/coordinator/coordinator.h - coordination between workers: leases, job numbers, takeover of
+ * jobs, intake offsets, crash counts and batch states.
  *
  * It has three connections, apart from the audit trail's: one for the heartbeat alone, so that
  * nothing delays a lease renewal, one for reviews and rollups, and one for everything else.
@@ -92,12 +92,14 @@ struct coordinator_events {
 	void (*fenced)(void *owner, const char *why);
 	/* Returns trail_n_commits(), so that an idle worker notices a loss too. May be NULL. */
 	int64_t (*n_commits)(void *owner);
-	/* The coordinator has given up on its connections, and the owner should too. May be NULL. */
+	/* The coordinator has given up on its connections, and the owner should too. May be
+	 * NULL. */
 	void (*server_silent)(void *owner, const char *why);
 	/* The receiver owns the job, and frees it with orphan_free(). */
 	void (*job)(void *owner, struct orphan_job *);
 	void (*event)(void *owner, const struct orphan_event *);
-	/* Called before each load; true defers it until the next coordinator_adopt(). May be NULL. */
+	/* Called before each load; true defers it until the next coordinator_adopt(). May be
+	 * NULL. */
 	bool (*is_full)(void *owner);
 	/* Lists the keys whose parked jobs this worker skips. Those of paused batches are always
 	 * skipped. Any other parked job counts as an orphan once it is due. May be NULL. */

@@ -1,9 +1,10 @@
 /*
- * db/coordinator/outputs.h - the transaction that releases held outputs and follows up on withdrawals.
+ * db/coordinator/outputs.h - the transaction that releases held outputs and follows up on
+ * withdrawals.
  *
- * It shares the connection of db/coordinator/reviews.h, and follows the same rules: only one of these
- * transactions may run at a time, and it starts over if the connection breaks. Callbacks borrow
- * their arguments.
+ * It shares the connection of db/coordinator/reviews.h, and follows the same rules: only one of
+ * these transactions may run at a time, and it starts over if the connection breaks. Callbacks
+ * borrow their arguments.
  */
 #ifndef DB_COORDINATOR_OUTPUTS_H
 #define DB_COORDINATOR_OUTPUTS_H

@@ -1,6 +1,6 @@
 /*
- * worker/process/preflight.h - checks that the database, the broker and the tools are usable with these
- * settings. The checks change nothing and call no model. Every function blocks.
+ * worker/process/preflight.h - checks that the database, the broker and the tools are usable with
+ * these settings. The checks change nothing and call no model. Every function blocks.
  */
 #ifndef WORKER_PROCESS_PREFLIGHT_H
 #define WORKER_PROCESS_PREFLIGHT_H

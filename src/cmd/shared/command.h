@@ -117,8 +117,8 @@ void command_release(struct invocation *);
  */
 _Noreturn void command_die(struct invocation *, int exit_status, const char *format, ...)
 	PRINTF_LIKE(3, 4);
-/* The same with the text of @err. For a command that `reports_codes`, and with --json, an error that
- * has a code also goes to stdout, as {"error": {"code", "message"}}. */
+/* The same with the text of @err. For a command that `reports_codes`, and with --json, an error
+ * that has a code also goes to stdout, as {"error": {"code", "message"}}. */
 _Noreturn void command_die_with(struct invocation *, int exit_status, const struct err *);
 /* Prints an error in the same way, for a command that goes on. */
 void command_error(struct invocation *, const char *text);

@@ -1,5 +1,6 @@
 /*
- * db/coordinator/adopt.c - takes over the queue rows that have no owner: orphans and due parked jobs.
+ * db/coordinator/adopt.c - takes over the queue rows that have no owner: orphans and due parked
+ * jobs.
  *
  * They are counted as often as the heartbeat is sent. If there are any, and the worker has memory
  * for them, one transaction makes some of them ours, and load.c loads those. If its acknowledgment

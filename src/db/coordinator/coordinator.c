@@ -1,5 +1,6 @@
 /*
- * db/coordinator/coordinator.c - registers a worker, and starts the periodic operations of the other files.
+ * db/coordinator/coordinator.c - registers a worker, and starts the periodic operations of the
+ * other files.
  *
  * After registering, it allocates job numbers, creates future partitions and reads the ledger. The
  * worker is ready when these and the first heartbeat have completed.

@@ -1,5 +1,6 @@
 /*
- * db/coordinator/end.c - removes workers whose lease has expired, and deregisters this one on shutdown.
+ * db/coordinator/end.c - removes workers whose lease has expired, and deregisters this one on
+ * shutdown.
  *
  * Any worker that sees an expired lease runs three transactions, in this order:
  *

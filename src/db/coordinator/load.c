@@ -1,6 +1,6 @@
 /*
- * db/coordinator/load.c - loads the jobs and events of a list of queue rows that this worker owns, and
- * hands them to the worker. The list comes from adopt.c or lost_rows.c.
+ * db/coordinator/load.c - loads the jobs and events of a list of queue rows that this worker owns,
+ * and hands them to the worker. The list comes from adopt.c or lost_rows.c.
  *
  * Each row is loaded by a separate operation, and the next one waits until the worker has freed the
  * last, which bounds memory use. Small jobs from lanes are loaded several at a time. A row that is

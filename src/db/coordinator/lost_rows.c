@@ -1,6 +1,7 @@
 /*
- * db/coordinator/lost_rows.c - finds the queue rows that this worker owns but does not have in memory,
- * because the acknowledgment of their commit never arrived. load.c then loads them like orphans.
+ * db/coordinator/lost_rows.c - finds the queue rows that this worker owns but does not have in
+ * memory, because the acknowledgment of their commit never arrived. load.c then loads them like
+ * orphans.
  *
  * An acknowledgment may still be in flight, so a row counts as lost only when two scans,
  * RESCAN_MS apart, do not find it in memory.

@@ -1,6 +1,6 @@
 /*
- * db/coordinator/rollups.c - maintains the daily rollups that keep reports fast. A failure loses nothing,
- * because the jobs stay queued.
+ * db/coordinator/rollups.c - maintains the daily rollups that keep reports fast. A failure loses
+ * nothing, because the jobs stay queued.
  */
 #include "private.h"
 

@@ -47,7 +47,8 @@ void commit_profile_retired(struct commit *c, const char *version)
 
 /* ---- rows ---- */
 
-/* Notes that the commit stores a profile version or a model set. Returns false if this worker has stored it before. */
+/* Notes that the commit stores a profile version or a model set. Returns false if this worker has
+ * stored it before. */
 static bool note_as_stored(struct commit *c, const uint8_t sha[SHA_BYTES])
 {
 	if (versions_have(&c->stored, sha))

@@ -1,6 +1,6 @@
 /*
- * job/model/cost.c - prices a call by its date and the length of its prompt, and computes the worst case
- * that is reserved before a call is sent.
+ * job/model/cost.c - prices a call by its date and the length of its prompt, and computes the worst
+ * case that is reserved before a call is sent.
  */
 #include "job/cost.h"
 

@@ -1,6 +1,6 @@
 /*
- * record/event/early.c - the events of a profile with `events: drafts`: the first draft, and then the
- * edits that produce each later one.
+ * record/event/early.c - the events of a profile with `events: drafts`: the first draft, and then
+ * the edits that produce each later one.
  */
 #include "private.h"
 

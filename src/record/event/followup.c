@@ -1,6 +1,6 @@
 /*
- * record/event/followup.c - the events that follow a job's outcome: `reviewed` and `closed` when its
- * review ends, and `released` and `withdrawn` when the state of its output changes.
+ * record/event/followup.c - the events that follow a job's outcome: `reviewed` and `closed` when
+ * its review ends, and `released` and `withdrawn` when the state of its output changes.
  *
  * They depend only on stored rows, so they can be built even if the job can no longer be loaded.
  */

@@ -1,7 +1,7 @@
 /*
- * worker/admit/spend.c - a worker's budget grants, and the calls that wait for budget. The SQL function
- * acquire_budget_grant() keeps the sum of all grants within a cap; this file keeps the worker's
- * spending within its grant.
+ * worker/admit/spend.c - a worker's budget grants, and the calls that wait for budget. The SQL
+ * function acquire_budget_grant() keeps the sum of all grants within a cap; this file keeps the
+ * worker's spending within its grant.
  */
 #include "worker/admit/spend.h"
 

@@ -1,6 +1,6 @@
 /*
- * worker/batch/collector.h - creates provider batches from the calls that all workers have parked, and
- * collects their results. Any worker can take any step of any provider batch.
+ * worker/batch/collector.h - creates provider batches from the calls that all workers have parked,
+ * and collects their results. Any worker can take any step of any provider batch.
  */
 #ifndef WORKER_BATCH_COLLECTOR_H
 #define WORKER_BATCH_COLLECTOR_H

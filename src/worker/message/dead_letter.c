@@ -1,5 +1,6 @@
 /*
- * worker/message/dead_letter.c - builds the rows of a dead letter, and keeps them until they are committed.
+ * worker/message/dead_letter.c - builds the rows of a dead letter, and keeps them until they are
+ * committed.
  */
 #include "dead_letter.h"
 

@@ -1,6 +1,6 @@
 /*
- * worker/message/dead_letter.h - stores a message that cannot be used, with all its bytes and the reason,
- * and has it published to the dead-letter topic.
+ * worker/message/dead_letter.h - stores a message that cannot be used, with all its bytes and the
+ * reason, and has it published to the dead-letter topic.
  */
 #ifndef WORKER_MESSAGE_DEAD_LETTER_H
 #define WORKER_MESSAGE_DEAD_LETTER_H

@@ -1,6 +1,6 @@
 /*
- * worker/message/offsets.c - keeps the open offsets of each partition in a sorted array, and reports when
- * the lowest one advances.
+ * worker/message/offsets.c - keeps the open offsets of each partition in a sorted array, and
+ * reports when the lowest one advances.
  */
 #include "offsets.h"
 

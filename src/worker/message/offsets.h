@@ -1,5 +1,6 @@
 /*
- * worker/message/offsets.h - tracks the intake offset of each partition: all records below it are settled.
+ * worker/message/offsets.h - tracks the intake offset of each partition: all records below it are
+ * settled.
  *
  * A record is settled when PostgreSQL has it as a job, a duplicate, a decision or a dead letter.
  * Records settle in any order. The intake offset never passes one that is still open.

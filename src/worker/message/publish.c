@@ -1,5 +1,6 @@
 /*
- * worker/message/publish.c - adds Kafka headers to events, and retries each event until it is delivered.
+ * worker/message/publish.c - adds Kafka headers to events, and retries each event until it is
+ * delivered.
  *
  * The happy path: publisher_add() hands the event to the producer. on_delivered() records the
  * delivery in the audit trail, which deletes the event's queue row.

@@ -1,5 +1,6 @@
 /*
- * worker/message/publish.h - publishes committed outbox rows to Kafka, retrying until they are delivered.
+ * worker/message/publish.h - publishes committed outbox rows to Kafka, retrying until they are
+ * delivered.
  *
  * Delivery is at least once. After a crash, the worker that takes over a row sends it again with
  * the same event id.

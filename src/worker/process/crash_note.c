@@ -1,6 +1,7 @@
 /*
- * worker/process/crash_note.c - records the current message or job in a memory-mapped file, and reads the
- * notes of dead workers. All access goes through the descriptor of the validated state directory.
+ * worker/process/crash_note.c - records the current message or job in a memory-mapped file, and
+ * reads the notes of dead workers. All access goes through the descriptor of the validated state
+ * directory.
  */
 #include "crash_note.h"
 

@@ -1,6 +1,6 @@
 /*
- * worker/process/drain.c - reads the partitions' end offsets for `worker --drain`, and resets the intake
- * offsets of recreated topics.
+ * worker/process/drain.c - reads the partitions' end offsets for `worker --drain`, and resets the
+ * intake offsets of recreated topics.
  */
 #include "drain.h"
 

@@ -1,6 +1,6 @@
 /*
- * worker/process/drain.h - determines what `worker --drain` must finish: all records that are on the topics
- * at startup.
+ * worker/process/drain.h - determines what `worker --drain` must finish: all records that are on
+ * the topics at startup.
  */
 #ifndef WORKER_PROCESS_DRAIN_H
 #define WORKER_PROCESS_DRAIN_H

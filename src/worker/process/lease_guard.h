@@ -1,6 +1,6 @@
 /*
- * worker/process/lease_guard.h - ends a worker that has lost its lease, and blames a job only if the job
- * stalled the worker.
+ * worker/process/lease_guard.h - ends a worker that has lost its lease, and blames a job only if
+ * the job stalled the worker.
  *
  * A stall is measured in CPU time, which does not pass while the process is frozen from outside.
  * The guard uses signal handlers, because it must also work while the event loop is stuck.

@@ -1,6 +1,6 @@
 /*
- * worker/process/preflight.c - checks the database, the broker and the tools, at worker startup and for
- * `draftmill check config`.
+ * worker/process/preflight.c - checks the database, the broker and the tools, at worker startup and
+ * for `draftmill check config`.
  */
 #include "worker/process/preflight.h"
 

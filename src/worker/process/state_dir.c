@@ -1,7 +1,7 @@
 /*
- * worker/process/state_dir.c - resolves the state directory one path component at a time, and checks who
- * can modify each. A directory is checked before it is entered, so no other user can replace a
- * component that has already been checked.
+ * worker/process/state_dir.c - resolves the state directory one path component at a time, and
+ * checks who can modify each. A directory is checked before it is entered, so no other user can
+ * replace a component that has already been checked.
  */
 #include "worker/process/state_dir.h"
 

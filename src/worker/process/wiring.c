@@ -171,7 +171,8 @@ static const struct trail_events trail_events = {
 	.committed = on_committed,
 };
 
-/* ---- the coordinator; it outlives the jobs and the publisher, which are NULL while LEAVING ---- */
+/* ---- the coordinator; it outlives the jobs and the publisher, which are NULL while LEAVING
+ * ---- */
 
 static void on_ready(void *owner, int64_t id)
 {

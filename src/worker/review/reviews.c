@@ -1,9 +1,9 @@
 /*
- * worker/review/reviews.c - stores the decisions that arrive via Kafka, settles reviews that are due, and
- * releases held outputs.
+ * worker/review/reviews.c - stores the decisions that arrive via Kafka, settles reviews that are
+ * due, and releases held outputs.
  *
- * It runs the transactions of db/coordinator/reviews.h and outputs.h in turn, and renders their outputs
- * and events.
+ * It runs the transactions of db/coordinator/reviews.h and outputs.h in turn, and renders their
+ * outputs and events.
  *
  * Failure modes:
  *

@@ -1,7 +1,7 @@
 /*
- * worker/review/reviews.h - the worker's part in a review. It stores the decisions from the decisions
- * topic, settles them when their undo window has passed, and creates the events of each finished
- * review.
+ * worker/review/reviews.h - the worker's part in a review. It stores the decisions from the
+ * decisions topic, settles them when their undo window has passed, and creates the events of each
+ * finished review.
  */
 #ifndef WORKER_REVIEW_REVIEWS_H
 #define WORKER_REVIEW_REVIEWS_H

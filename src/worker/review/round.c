@@ -1,6 +1,7 @@
 /*
- * worker/review/round.c - builds the next round of a job after a reviewer has requested changes. The round
- * is stored in the transaction that settles their decision, so it is never lost or duplicated.
+ * worker/review/round.c - builds the next round of a job after a reviewer has requested changes.
+ * The round is stored in the transaction that settles their decision, so it is never lost or
+ * duplicated.
  */
 #include "round.h"
 

@@ -1,5 +1,6 @@
 /*
- * worker/review/round.h - the round that follows the verdict `revise`, or a defect in a held output.
+ * worker/review/round.h - the round that follows the verdict `revise`, or a defect in a held
+ * output.
  *
  * A round is a row in the job table with its own job number, hash chain and limits. It shares its
  * parent's identity, batch and profile version. Its message is the parent's, with the reviewed text

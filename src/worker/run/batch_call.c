@@ -1,9 +1,9 @@
 /*
  * worker/run/batch_call.c - a job's side of a call that goes through a provider's batch API.
  *
- * The job stores its request and is parked, in one commit. worker/batch/collector.c sends the request
- * with many others, stores the result and makes the job due. The worker that adopts the job then
- * treats the result as the reply to an attempt that it has just made.
+ * The job stores its request and is parked, in one commit. worker/batch/collector.c sends the
+ * request with many others, stores the result and makes the job due. The worker that adopts the job
+ * then treats the result as the reply to an attempt that it has just made.
  *
  * A row that was not run is simply sent again. After a row that the provider rejects, or after a
  * few that fail, the call goes live, where a probe can tell whether the request is the cause. An
