@@ -144,16 +144,15 @@ static void replace_all(struct rerun *rerun)
 static void await_intake(struct invocation *cmd, const char *batch)
 {
 	static const char *const obstacles[] = {"no_worker", "interrupted", "dead_letter", NULL};
+	static const struct err in_kafka = {
+		.code = "no_worker",
+		.text = "nothing was rerun, because submitted jobs are still in Kafka"};
 	struct wait wait = {.batch = batch, .goal = UNTIL_STORED, .obstacles = obstacles};
 
 	wait_for_batch(cmd, &wait);
 	wait_explain(&wait);
 	if (wait_count(&wait, "no_worker"))
-		command_die_with(
-			cmd, EXIT_TEMPORARY,
-			&(struct
-			  err){.code = "no_worker",
-			       .text = "nothing was rerun, because submitted jobs are still in Kafka"});
+		command_die_with(cmd, EXIT_TEMPORARY, &in_kafka);
 }
 
 /* ---- the command ---- */

@@ -56,13 +56,13 @@ static int try_line(struct trial *trial, const struct jobfile_line *from)
 /* Shows what the mapping makes of an event, and runs that job. Returns an exit status. */
 static int try_event(struct trial *trial, const struct jobfile_line *from)
 {
+	struct err err;
 	const struct mapping_input event = {
 		.value = from->text,
-		.profile = profiles_named(trial->profiles, trial->profile_name, &(struct err){0}),
+		.profile = profiles_named(trial->profiles, trial->profile_name, &err),
 	};
 	struct arena *a = arena_new();
 	struct mapping_result mapped;
-	struct err err;
 	int exit_status = EXIT_DATA;
 	const enum mapping_verdict verdict =
 		mapping_apply(a, trial->mapping, &event, &mapped, &err);

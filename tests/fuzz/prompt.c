@@ -59,13 +59,17 @@ struct world {
 	bool has_span;	 /* the issues have spans, so the refiner returns edits */
 };
 
-static void phrase(const void *args, const struct job_spec *spec, bool japanese, struct buf *out)
+/* An empty rule would be omitted, and its fence too. */
+static struct check_message rule(struct arena *a, const void *args,
+				 const struct rule_context *context)
 {
-	buf_puts(out, "Say "); /* an empty rule would be omitted, and its fence too */
-	buf_str(out, *(const struct str *)args);
+	return CHECK_MESSAGE(
+		a, MSG_rule_regex,
+		{"describe",
+		 .text = arena_printf(a, "Say %.*s", STR_ARG(*(const struct str *)args))});
 }
 
-static const struct check_type quoting = {.name = "quoting", .phrase = phrase};
+static const struct check_type quoting = {.name = "quoting", .rule = rule};
 
 /*
  * Returns random material, or a fixed word for the bland world. The two worlds' prompts must match

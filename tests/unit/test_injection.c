@@ -55,12 +55,13 @@ struct fixture {
 	struct history history;
 };
 
-static void phrase(const void *args, const struct job_spec *spec, bool japanese, struct buf *out)
+static struct check_message rule(struct arena *a, const void *args,
+				 const struct rule_context *context)
 {
-	buf_puts(out, "Be brief.");
+	return CHECK_MESSAGE(a, MSG_rule_regex, {"describe", .text = STR("Be brief.")});
 }
 
-static const struct check_type type = {.name = "brief", .phrase = phrase};
+static const struct check_type type = {.name = "brief", .rule = rule};
 static const struct check spec = {.name = STR("brief"), .type = &type, .severity = 4};
 
 static void build(struct fixture *w, enum language language, const struct str at[N_PLACES])

@@ -113,12 +113,15 @@ bool catalog_put(enum language language, struct check_message message, const cha
 	struct wording wording = {language, BUF(2 * JSON_INT_BYTES)};
 	const struct renderer renderer = {
 		.context = &wording, .format = format_number, .partial = required_entry};
+	struct arena *scratch = arena_new();
 	struct json *arguments = NULL;
 	struct err err;
 
 	if (message.arguments.p && json_read(message.arguments, &arguments, &err) != JSON_OK)
 		BUG("the arguments of %s: %s", key, err.text);
-	template_render(&renderer, entry.p ? entry : required_entry(&wording, key), arguments, out);
+	template_render(&renderer, entry.p ? entry : required_entry(&wording, key),
+			template_data_of_json(scratch, arguments), out);
+	arena_free(scratch);
 	json_free(arguments);
 	buf_release(&wording.number);
 	return entry.p != NULL;

@@ -211,17 +211,16 @@ static enum status open_gzip(struct jobfile *jobs)
 static enum status open_binary(struct jobfile *jobs)
 {
 	static const struct {
-		const char *magic, *error;
-		bool is_workbook;
+		const char *magic, *code, *error;
 	} formats[] = {
-		{GZIP_MAGIC, NULL},
-		{"PK\3\4", "it is a zip archive or a workbook; extract it, or save it as CSV",
-		 true},
-		{"\xD0\xCF\x11\xE0", "it is an Excel workbook; save it as CSV", true},
-		{"\x28\xB5\x2F\xFD", "it is compressed with zstd; decompress it, or use gzip"},
-		{"\3757zXZ", "it is compressed with xz; decompress it, or use gzip"},
-		{"BZh91AY", "it is compressed with bzip2; decompress it, or use gzip"},
-		{"PAR1\x15", "it is a Parquet file; convert it to CSV or JSON lines"},
+		{GZIP_MAGIC, NULL, NULL},
+		{"PK\3\4", "workbook",
+		 "it is a zip archive or a workbook; extract it, or save it as CSV"},
+		{"\xD0\xCF\x11\xE0", "workbook", "it is an Excel workbook; save it as CSV"},
+		{"\x28\xB5\x2F\xFD", "", "it is compressed with zstd; decompress it, or use gzip"},
+		{"\3757zXZ", "", "it is compressed with xz; decompress it, or use gzip"},
+		{"BZh91AY", "", "it is compressed with bzip2; decompress it, or use gzip"},
+		{"PAR1\x15", "", "it is a Parquet file; convert it to CSV or JSON lines"},
 	};
 	const int first = ungetc(getc(jobs->file), jobs->file);
 	char head[MAGIC_BYTES_MAX];
@@ -238,8 +237,7 @@ static enum status open_binary(struct jobfile *jobs)
 			return err_set(&jobs->error.why, ST_DOWN, "%s", strerror(errno));
 		if (str_starts((struct str){head, n}, formats[i].magic))
 			return formats[i].error ? ERR_CODE(&jobs->error.why, ST_INVALID,
-							   formats[i].is_workbook ? "workbook" : "",
-							   "%s", formats[i].error)
+							   formats[i].code, "%s", formats[i].error)
 						: open_gzip(jobs);
 	}
 	return ST_OK;

@@ -71,9 +71,11 @@ static void add_rule(struct rules *rules, struct str field, struct str text)
 static void add_check_rule(const struct rendering *r, struct rules *rules,
 			   const struct check *check)
 {
-	const struct rule_context context = {
-		&r->job->spec, profile_derived_policy(r->profile), r->call->role == ROLE_CRITIC,
-		.for_repair = r->call->is_repair && r->call->role == ROLE_REFINER};
+	const struct rule_context context = {.spec = &r->job->spec,
+					     .derived = profile_derived_policy(r->profile),
+					     .for_critic = r->call->role == ROLE_CRITIC,
+					     .for_repair = r->call->is_repair &&
+							   r->call->role == ROLE_REFINER};
 	struct buf text = BUF(PROMPT_BYTES_MAX);
 
 	if (r->out->full)

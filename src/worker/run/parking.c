@@ -39,33 +39,33 @@ static void spent_daily_cap(const struct runs *, struct park_keys *);
 static const struct reason reasons[N_PARK_REASONS] = {
 	/* Its model is unavailable, or must answer a probe first. It wakes when a probe succeeds,
 	 * or when the circuit breaker allows a trial call. */
-	[PARK_model] = {run_backoff_ms, unhealthy_models},
+	[PARK_model] = {.delay_ms = run_backoff_ms, .blocked_keys = unhealthy_models},
 
 	/* Its next attempt is more than a minute away, and it wakes then. */
-	[PARK_retry] = {run_backoff_ms},
+	[PARK_retry] = {.delay_ms = run_backoff_ms},
 
 	/* The worker lacks a model or a tool of its profile. It wakes on a worker that has them. */
-	[PARK_settings] = {run_backoff_ms, bindings_blocked_keys},
+	[PARK_settings] = {.delay_ms = run_backoff_ms, .blocked_keys = bindings_blocked_keys},
 
 	/* Its call would exceed its batch's budget. It wakes when the call fits. */
-	[PARK_budget] = {run_backoff_ms, spent_budgets},
+	[PARK_budget] = {.delay_ms = run_backoff_ms, .blocked_keys = spent_budgets},
 
 	/* Its call would exceed spend.daily_cap_usd. It wakes when the call fits, which is usually
 	 * at midnight. */
-	[PARK_day] = {run_backoff_ms, spent_daily_cap},
+	[PARK_day] = {.delay_ms = run_backoff_ms, .blocked_keys = spent_daily_cap},
 
 	/* The flex tier has no capacity. It wakes after a wait that grows with each refusal. */
-	[PARK_flex] = {flex_wait_ms},
+	[PARK_flex] = {.delay_ms = flex_wait_ms},
 
 	/* Its call waits for a provider batch. It wakes when it must go live to meet its deadline.
 	 * If the result comes first, wake_batch_calls() in SQL changes the reason to `turn`. */
-	[PARK_batch_api] = {batch_call_patience_ms, .is_lane = true},
+	[PARK_batch_api] = {.delay_ms = batch_call_patience_ms, .is_lane = true},
 
 	/* Its batch is paused. It wakes when the batch is resumed. */
-	[PARK_pause] = {run_backoff_ms, .is_lane = true},
+	[PARK_pause] = {.delay_ms = run_backoff_ms, .is_lane = true},
 
 	/* Memory was full, and its lane had its share. It wakes when a worker has room. */
-	[PARK_turn] = {run_backoff_ms, .is_lane = true, .needs_only_room = true},
+	[PARK_turn] = {.delay_ms = run_backoff_ms, .is_lane = true, .needs_only_room = true},
 };
 
 static int64_t flex_wait_ms(const struct run *r)
