@@ -126,7 +126,7 @@ select json_build_object(
 			from draftmill.v_opened_call where job_no = $1::bigint group by 1) o
 		left join draftmill.step s on s.job_no = $1::bigint and s.call_no = o.call_no) x),
 'takeovers', (select coalesce(json_agg(x order by step_no), '[]') from (
-	select step_no, at, worker_id, (lost & 255) + (lost >> 8) as n_lost,
+	select step_no, at, worker_id, lost as n_lost,
 		trim_scale(cost_micro_usd / 1e6) as cost_usd, requested_model, m.models
 	from draftmill.step left join draftmill.v_model_change m using (job_no, step_no)
 	where job_no = $1::bigint and input = 'resumed') x),

@@ -135,11 +135,13 @@ static void test_the_interval_of_a_share_is_wilsons(void **state)
 	assert_int_equal(database_int("select count(low) from wilson_interval(0, 0)"), 0);
 }
 
-static void test_two_calls_of_one_action_have_an_intent_each(void **state)
+static void test_a_step_names_its_call_in_columns_or_as_0_1_0_did(void **state)
 {
 	database_run(
 		"begin; insert into step (job_no, step_no, input, profile_sha, worker_id, at, active_ms, intents,"
-		" action, seal, hash) select j, 9, 'resumed', '', 1, now(), 0, 2, 'call critic 7, critic 8', '', '' from n");
+		" action, next_role, next_call_no, seal, hash) select j, no, 'resumed', '', 1, now(), 0, 1, action, role, call_no, '', ''"
+		" from n, (values (8, 'call critic 7', null, null), (9, '', 'critic', 8)) v (no, action, role, call_no)");
+	assert_int_equal(database_int("select call_no from v_intent where step_no = 8"), 7);
 	assert_int_equal(database_int("select call_no from v_intent where step_no = 9"), 8);
 	database_run("rollback");
 }
@@ -342,7 +344,7 @@ int main(void)
 		cmocka_unit_test(test_the_arms_are_compared),
 		cmocka_unit_test(test_the_interval_of_a_share_is_wilsons),
 		cmocka_unit_test(test_the_critics_input_is_compared_with_its_baseline),
-		cmocka_unit_test(test_two_calls_of_one_action_have_an_intent_each),
+		cmocka_unit_test(test_a_step_names_its_call_in_columns_or_as_0_1_0_did),
 		cmocka_unit_test(test_each_breach_is_found_by_its_invariant),
 		cmocka_unit_test(test_requeue_rebuilds_the_queue_from_the_audit_trail),
 		cmocka_unit_test(test_sql_cleans_batch_names_as_jobs_do),

@@ -26,8 +26,8 @@ insert into step (job_no, step_no, input, call_no, role, class, latency_ms, lost
 select *, 1, '2026-11-30 12:00:01Z', 0, '', '', '', ''
 from (values
 	(5, 0, 'started', null, null, null, null, null, 0, 'call generator 0', 1),
-	(5, 1, 'responded', 0, 'generator', 'complete', 40, null, 7, 'call critic 1, refiner 2', 1),
-	(5, 2, 'resumed', null, null, null, null, 257, 9, 'call critic 1, refiner 2', 2),
+	(5, 1, 'responded', 0, 'generator', 'complete', 40, null, 7, 'call critic 1', 1),
+	(5, 2, 'resumed', null, null, null, null, 2, 9, 'call refiner 2', 1),
 	(5, 3, 'responded', 1, 'critic', 'complete', null, null, 0, 'finish escalated budget', null),
 	(6, 0, 'started', null, null, null, null, null, 0, 'call generator 0', 0)) steps;
 
