@@ -1,6 +1,7 @@
 """One stack per module."""
 import pytest
 from crashes import crash_stack
+from golden import pytest_runtest_call  # noqa: F401 - a hook
 
 
 @pytest.fixture(scope="module")

@@ -1,5 +1,6 @@
 """Each test module gets one stack: a migrated database, a broker and a simulated model."""
 import pytest
+from golden import pytest_runtest_call  # noqa: F401 - a hook
 from jobs import QUICK_GROUP, QUICK_MODEL
 from shell import Shell
 from stack import Stack
