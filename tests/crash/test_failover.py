@@ -11,6 +11,7 @@ import time
 import pytest
 import verify
 from crashes import assert_consistent, crash_stack, end, ready, wait_all_ended
+from golden import golden
 from jobs import count, ends, events, job, send
 from patience import avoid_midnight
 from stack import HELD_MS, ROOT, replace_in, wait_until
@@ -163,8 +164,7 @@ def test_an_asynchronous_standby_lacks_the_last_commits(stack):
     affected = {one["id"]: one["delivery_key"] for one in json.loads(done.stdout)["results"]["affected_jobs"]}
     keys = {one["id"]: verify.delivery_key("", one["id"], 0) for one in (*may, *june, single)}
     assert done.returncode == 1 and affected == keys
-    assert f"(june-0), batch june, output released with delivery_key {keys['june-0']}" in stack.draftmill(
-        "verify", "--results", check=False).stdout
+    assert keys["june-0"] in stack.draftmill("verify", "--results", check=False).stdout
 
     stack.draftmill("batch", "resume", "may")
     stack.draftmill("batch", "resume", "june")
@@ -402,12 +402,12 @@ def test_a_dump_is_restored(stack):
 
 
 def test_check_config_warns_without_pg_monitor(stack):
-    assert "fsync is off" in notes(stack) and "standby" not in notes(stack)
+    golden(notes(stack))
     standby(stack, "twin")
-    assert "a standby is asynchronous" in notes(stack)
+    golden(notes(stack))
     make_synchronous(stack, "twin")
-    assert "standby" not in notes(stack)
+    golden(notes(stack))
     standby(stack, "remote")
-    assert "only a synchronous one" in notes(stack)
+    golden(notes(stack))
     stack.settings["DRAFTMILL_DATABASE_CONNINFO"] += " options=-csynchronous_commit=local"
-    assert "synchronous_commit is local" in notes(stack)
+    golden(notes(stack))

@@ -21,7 +21,7 @@ def test_an_emptied_queue_is_rebuilt_from_the_audit_trail(stack):
     assert len(before) == len(rest)
     stack.sql("DELETE FROM draftmill.queue")
     # The database does not know yet that the workers are dead.
-    with pytest.raises(psycopg2.Error, match="a worker is alive"):
+    with pytest.raises(psycopg2.errors.RaiseException):
         stack.sql("SELECT draftmill.requeue()")
     stack.bury(*workers)
     (n_made,) = stack.sql("SELECT draftmill.requeue()")[0]

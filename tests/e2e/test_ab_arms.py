@@ -5,6 +5,7 @@ import shutil
 
 import pytest
 import verify
+from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send, wait_ended
 from stack import HELD_MS, ROOT, Stack, wait_until
 
@@ -27,6 +28,11 @@ def arm_of(id):
 
 def profile_of(stack):
     return f"{stack.folder}/config/profiles/customer-letter.yaml"
+
+
+def critic_prompt(stack, name):
+    with open(f"{stack.folder}/config/prompts/en/{name}.txt") as file:
+        return file.read()
 
 
 def change(path, old, new):
@@ -72,7 +78,7 @@ def test_each_step_records_its_profile_version(stack):
         ((body,),) = stack.sql("SELECT body FROM draftmill.profile WHERE encode(profile_sha, 'hex') = %s", [sha])
         assert hashlib.sha256(body.encode()).hexdigest() == sha
         assert json.loads(body)["pass_score"] == (85 if arm == "strict" else 80)
-        assert ("into individual claims" in json.loads(body)["prompts"]["en"]["critic"]) == (arm == "strict")
+        assert (json.loads(body)["prompts"]["en"]["critic"] == critic_prompt(stack, "critic-sources")) == (arm == "strict")
 
 
 def test_arms_are_reported_side_by_side(stack):
@@ -149,18 +155,19 @@ def test_try_uses_the_requested_arm(stack):
     try:
         for arm, status in (("strict", 0), ("plain", 1)):
             done = stack.draftmill(*words, "--arm", arm, input=json.dumps(job(f"tried-{arm}")), check=False)
-            assert done.stdout.startswith(f"using arm {arm}\n")
+            assert arm in done.stdout.splitlines()[0]
             assert done.returncode == status and ("model_refusal" in done.stdout) == (arm == "plain"), done.stdout + done.stderr
     finally:
         stack.model.control()
     done = stack.draftmill(*words, "--arm", "strikt", input=json.dumps(job("tried")), check=False)
-    assert done.returncode == 64 and '--arm: no profile has an arm "strikt"; did you mean "strict"?' in done.stderr
+    assert done.returncode == 64
+    golden(done.stderr)
 
 
 def test_errors_include_location_and_fix(stack):
     change(profile_of(stack), "share: 50\n    pass_score", "share: 0\n    pass_score")
     told = stack.draftmill("check", "config", "--config", stack.config, "--offline", check=False).stdout
-    assert "customer-letter.yaml:" in told and 'arms[1].share: "0" is not valid; expected integer (1 to 1000000)' in told
+    golden(lines_with(told, "customer-letter.yaml:"))
     change(f"{stack.folder}/config/prompts/ja/rubric.txt", "4: ", "４： ")
     told = stack.draftmill("check", "config", "--config", stack.config, "--offline", check=False).stdout
-    assert 'prompts/ja/rubric.txt: line 2: the rubric must have five lines, 5 to 1; expected "4: .. 例: .."' in told
+    golden(lines_with(told, "prompts/ja/rubric.txt"))

@@ -10,6 +10,7 @@ import time
 import reviews
 import pytest
 import verify
+from golden import golden, lines_with
 from jobs import PAUSE_HOLDS_S, events, job, send
 from stack import HELD_MS, own_config, replace_in, wait_until, widen_caps
 
@@ -122,7 +123,7 @@ def test_a_pause_starts_no_call_loses_nothing_and_blocks_no_other_batch(stack):
     submit(stack, "other", many("other", 30))
     wait_ends(stack, "other", no_issues=30)
     assert n_calls(stack, name) == IN_FLIGHT
-    assert "was paused by ana at 20" in operator(stack, "batch")
+    golden(lines_with(operator(stack, "batch"), " ana "))
 
     operator(stack, "batch", "resume", name)
     wait_ends(stack, name, no_issues=50)
@@ -208,7 +209,7 @@ def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
         wait_until(lambda: count(stack, "outcome", batch) == 200, every_s=0.2)
     (event,) = wait_until(lambda: events(stack.workers[-1], "batch_auto_paused"))
     assert (event["batch"], event["top_stop_reason"]) == ("bad", "model_refusal")
-    assert "The most common reason is model_refusal: " in operator(stack, "batch")
+    golden(lines_with(operator(stack, "batch"), "model_refusal"))
     operator(stack, "batch", "resume", "bad")
     submit(stack, "bad", many("bad-more", 5, "refused"), "--wait")
     time.sleep(1)

@@ -10,6 +10,7 @@ import pytest
 import stack as stack_module
 from batch_api import Rig, letters, swap_first_two
 from batch_sim import ANTHROPIC, AZURE, BAD_GATEWAY, BEFORE, CUT, DROPPED, LOST, OPENAI, BatchSim, Plan
+from golden import golden
 from jobs import ENDS, ends, events, expected_end, job, send
 from patience import avoid_midnight
 from stack import BUILD, ROOT, own_config
@@ -96,8 +97,9 @@ def test_waiting_jobs_are_parked_and_explained_and_their_clock_stands_still(rig)
     rig.start("waits", jobs)
     rig.wait_for("waits", "provider")
     assert rig.count("queue WHERE parked_for = 'batch_api' AND worker_id IS NULL") == len(jobs)
-    assert "the provider's results since" in rig.operator("batch").stdout
-    rig.until(lambda: "the provider's results" in rig.submit("waits", jobs, "--wait", "--timeout", "2", check=False).stderr,
+    cause = rig.operator("batch").stdout.splitlines()[-1].strip()
+    golden(cause)
+    rig.until(lambda: cause in rig.submit("waits", jobs, "--wait", "--timeout", "2", check=False).stderr,
               "the explanation of submit --wait")
     rig.pass_time(20 * 60)
     rig.sim.release()
@@ -388,7 +390,7 @@ def test_the_budget_that_a_refusal_names_needs_no_extra_round(rig):
     jobs = letters("named", *["clean", "tone"] * 6)
     refused = rig.submit("named", jobs, "--budget", "0.08", check=False)
     assert refused.returncode == 78 and not rig.count("batch WHERE batch = 'named'")
-    enough = re.search(r"a budget of \$(\S+) is enough", refused.stderr)[1]
+    enough = re.findall(r"\$(\d+(?:\.\d+)?)", refused.stderr)[-1]
     rig.start("named", jobs, "--budget", enough)
     rig.wait_calls("named", 6)
     finish(rig, "named", jobs, budget_usd=float(enough), is_exact=True)

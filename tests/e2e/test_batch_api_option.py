@@ -5,6 +5,7 @@ import re
 
 import pytest
 import verify
+from golden import golden, lines_with, without_numbers
 from jobs import events, from_now, job, send
 from money import submit
 from reviews import decide, review_of, set_undo_seconds
@@ -58,32 +59,37 @@ def test_a_model_without_a_discount_is_refused_before_anything_is_sent(stack, sl
                   "--dry-run").returncode == 0
 
 
-@pytest.mark.parametrize("words, error", [
-    ((NOT_OFFERED, "--models.drafting.batch_id=slow"), "without `batch_api: true`"),
-    (("--providers.openai.batch_endpoint=chat",), "batch_endpoint: expected a path")])
-def test_an_invalid_setting_is_rejected(stack, words, error):
+@pytest.mark.parametrize("words", [
+    (NOT_OFFERED, "--models.drafting.batch_id=slow"),
+    ("--providers.openai.batch_endpoint=chat",),
+])
+def test_an_invalid_setting_is_rejected(stack, words):
     done = stack.draftmill("check", "config", "--offline", *words, check=False)
-    assert done.returncode == 78 and error in done.stdout + done.stderr
+    assert done.returncode == 78
+    golden(lines_with(done.stdout + done.stderr, "batch_"))
 
 
 def test_submit_warns_of_rounds_and_of_deadlines(stack):
     def forecast(*words):
         jobs = [job(f"many-{i:03}") for i in range(120)] + [job("soon", not_after=from_now(hours=20))]
-        said = submit(stack, "many", jobs, "--batch-api", "--dry-run", *OPENAI, *words).stdout
-        print(said)
-        return said
+        return submit(stack, "many", jobs, "--batch-api", "--dry-run", *OPENAI, *words).stdout
 
-    said = forecast("--budget=0.50")
-    half, full = map(float, re.search(r"at most \$(\S+) with --batch-api, \$(\S+) without", said).groups())
-    rounds, enough = re.search(r"would be refused: .* about (\d+) rounds .* \$(\S+) is enough", said).groups()
+    def figures(*words):
+        return json.loads(forecast("--json", *words))["forecast"]["batch_api"]
+
+    said, tight = forecast("--budget=0.50"), figures("--budget=0.50")
+    golden(without_numbers(said))
+    half, full = map(float, re.findall(r"\$(\d+\.\d+)", lines_with(said, "--batch-api"))[:2])
+    rounds, enough = tight["rounds"], tight["one_round_budget_usd"]
     assert half == pytest.approx(full / 2, abs=0.01) and half / 0.9 < float(enough) < half / 0.8
     assert int(rounds) > 2 * half / 0.45  # what the first drafts need if they cost nothing, twice
-    assert "1 job will run live" in said
-    assert "warning" not in forecast(f"--budget={enough}")
+    assert tight["live_jobs"] == 1
+    golden(without_numbers(forecast(f"--budget={enough}")))
     stack.sql("UPDATE draftmill.worker_lease SET daily_cap = %s", [round(half / 4 * 1e6)])
-    capped = forecast()  # the running worker's cap applies, not the sender's
+    capped, warning = figures(), forecast()  # the running worker's cap applies, not the sender's
     stack.sql("UPDATE draftmill.worker_lease SET daily_cap = NULL")
-    assert re.search(r"warning: spend.daily_cap_usd would force about [6-9] rounds", capped)
+    assert 6 <= capped["rounds"] <= 9
+    golden(without_numbers(lines_with(warning, "spend.daily_cap_usd")))
 
 
 def test_too_many_rounds_are_refused_wherever_the_budget_and_the_option_come_from(stack, slow_profile):
@@ -91,14 +97,15 @@ def test_too_many_rounds_are_refused_wherever_the_budget_and_the_option_come_fro
         done = stack.draftmill("submit", "--profile=customer-letter", *OPENAI, *words, "-", check=False,
                                input="\n".join(map(json.dumps, jobs)),
                                env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator")})
-        return done.returncode, "the budget of lean would force" in done.stderr
+        golden(without_numbers(lines_with(done.stderr, "lean")))
+        return done.returncode
 
     jobs = [job(f"lean-{i}") for i in range(20)]
-    assert refusal(jobs, "--batch=lean", "--budget=0.1", "--batch-api", "--hold") == (78, True)
+    assert refusal(jobs, "--batch=lean", "--budget=0.1", "--batch-api", "--hold") == 78
     assert not stack.sql("SELECT FROM draftmill.batch")
     stack.sql("SELECT draftmill.change_batch('lean', new_budget => 100000)")
-    assert refusal(jobs, "--batch=lean", slow_profile) == (78, True)
-    assert refusal([{**one, "batch": "lean", "batch_api": True} for one in jobs]) == (78, True)
+    assert refusal(jobs, "--batch=lean", slow_profile) == 78
+    assert refusal([{**one, "batch": "lean", "batch_api": True} for one in jobs]) == 78
     assert not stack.consume("draftmill.jobs")
 
 
@@ -106,10 +113,11 @@ def test_only_the_generator_and_the_refiner_use_the_flex_tier(stack):
     jobs = [job("cheap", "tone"), job("declined", batch_api=False),
             job("urgent", not_after=from_now(hours=0.5))]
     done = submit(stack, "flex", jobs, "--batch-api", "--wait")
-    assert done.returncode == 0 and "flex tier" in done.stderr and "1 job will run live" in done.stderr
+    assert done.returncode == 0
+    golden(lines_with(done.stderr, "flex", " live"))
     assert discounted(stack, "cheap") == ["generator", "refiner"]
     assert discounted(stack, "declined") == discounted(stack, "urgent") == []
-    assert "duplicates 3" in submit(stack, "again", jobs).stdout
+    assert json.loads(submit(stack, "again", jobs, "--json").stdout)["duplicates"] == 3
 
 
 def test_the_forecast_shows_both_costs_whatever_earlier_jobs_paid(stack):
@@ -121,7 +129,7 @@ def test_the_forecast_shows_both_costs_whatever_earlier_jobs_paid(stack):
     assert forecast["expected_usd"] == forecast["batch_api"]["with_usd"]
     assert forecast["batch_api"]["with_usd"] == pytest.approx((live + critic) / 2, abs=1e-5)
     assert forecast["batch_api"]["without_usd"] == pytest.approx(live, abs=1e-5)
-    assert " with --batch-api), based on 3" in submit(stack, "next", jobs, "--dry-run").stdout
+    golden(lines_with(submit(stack, "next", jobs, "--dry-run").stdout, "--batch-api"))
 
 
 def test_a_job_overrides_its_profile(stack, slow_profile):

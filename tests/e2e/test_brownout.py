@@ -5,6 +5,7 @@ import random
 import pytest
 import verify
 from gateway import Gateway
+from golden import golden, lines_with
 from jobs import ends, events, job, send, wait_ended
 from stack import wait_until
 
@@ -82,7 +83,7 @@ def test_bad_jobs_pause_their_batch_and_no_other(stack, gateway, status, respons
     wait_until(lambda: n_failures(stack, batch) >= 10, what="a streak")
     serve_others_until(stack, f"good-{status}-", lambda: paused(stack), batch="good")
     assert paused(stack) == [(batch, "failing", response_class)] and ends(stack, batch) == {}
-    assert "its requests keep failing" in stack.draftmill("batch").stdout
+    golden(lines_with(stack.draftmill("batch").stdout, f"({response_class}"))
     assert [line["batch"] for line in events(gateway.worker) if line["event"] == "batch_auto_paused"] == [batch]
     assert stack.sql("SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) "
                      "WHERE batch = 'good' AND input = 'resumed'") == [(0,)]

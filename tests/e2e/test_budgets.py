@@ -5,6 +5,7 @@ from unittest.mock import ANY
 
 import pytest
 import verify
+from golden import golden, lines_with
 from jobs import QUICK_MODEL, ends, events, job, wait_ended
 from money import billed, n_parked, spent, start_billing_model, submit
 from patience import avoid_midnight
@@ -48,9 +49,9 @@ def test_a_dry_run_prints_the_maximum_cost_and_changes_nothing(stack):
     jobs = jobs_of("dry", 10) + [job("dry-cheap", limits={"max_cost_usd": 0.05})]
     done = submit(stack, "dry", jobs, "--dry-run", "--budget", "2.5", "--wait")
     (warning,) = done.stderr.splitlines()
-    assert done.returncode == 0 and warning.startswith("warning: 11 jobs have no data subject")
-    assert done.stdout.startswith("cost: at most $4.05 for 11 new jobs\n"
-                                  "budget: the batch pauses at $2.50\nfirst drafts: at most $")
+    assert done.returncode == 0
+    golden(warning)
+    golden(done.stdout)
     assert not stack.consume("draftmill.jobs")
     assert not stack.sql("SELECT FROM draftmill.batch UNION ALL SELECT FROM draftmill.profile")
 
@@ -61,7 +62,7 @@ def test_an_invalid_budget_sends_nothing(stack, budget):
 
 
 def test_wait_says_that_there_is_no_worker(stack):
-    wait_says(stack, "first", 5, "waiting: no worker is running")
+    wait_says(stack, "first", 5, "`draftmill worker`")
     start_worker(stack)
     assert submit(stack, "first", jobs_of("first", 5), "--wait").returncode == 0
     wait_until(lambda: stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.outcome")
@@ -79,7 +80,7 @@ def test_a_budget_pauses_its_batch_alone_and_a_higher_one_resumes_it(stack):
     done = submit(stack, "tight", jobs, "--budget", "0.10", "--wait")
     print(done.stderr, done.stdout)
     assert done.returncode == PAUSED and "draftmill batch budget" in done.stderr
-    assert "that is probably not enough" in done.stderr
+    golden(lines_with(done.stderr, "$0.10").splitlines()[-1])
     assert 30_000 < billed(stack) - before <= spent(stack, "tight") <= 100_000
     assert len(ends(stack, "tight")) >= 10, "the money has bought whole texts"
     assert submit(stack, "other", jobs_of("other", 3), "--wait").returncode == 0
@@ -102,7 +103,7 @@ def test_a_budget_below_one_call_spends_nothing_and_a_cancel_ends_its_jobs(stack
 @pytest.mark.parametrize("fail, words", [("401", "key refused"), ("503", "model down")])
 def test_wait_names_an_unavailable_model(stack, fail, words):
     stack.model.control(fail=fail)
-    wait_says(stack, fail, 2, f"waiting: {words}: drafting")
+    wait_says(stack, fail, 2, f"{words}: drafting")
     stack.model.control(fail="none")
     wait_ended(stack, f"{fail}-0", f"{fail}-1")
     verify.everything(stack)
@@ -135,7 +136,7 @@ def test_a_killed_worker_is_charged_its_open_calls_and_no_more(stack):
 
 
 def test_the_daily_cap_parks_until_the_next_day_or_a_higher_cap(stack):
-    wait_says(stack, "daily", 80, "waiting: spend.daily_cap_usd is reached")
+    wait_says(stack, "daily", 80, "spend.daily_cap_usd")
     wait_until(lambda: n_parked(stack, "day") == 83, what="all jobs parked")
     assert 'draftmill_caps_reached{cap="day"} 1' in metrics(stack)
     for day in (1, 2):

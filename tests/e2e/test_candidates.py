@@ -4,6 +4,7 @@ import shutil
 
 import pytest
 import verify
+from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from stack import ROOT, Stack, wait_until
 
@@ -63,7 +64,7 @@ def test_the_critique_and_the_refinement_are_of_the_chosen_one(stack):
 def test_a_reviewer_sees_both_candidates_and_the_reason(stack):
     id = stack.sql("SELECT id FROM draftmill.job JOIN draftmill.step USING (job_no) WHERE chosen_by IS NOT NULL AND id LIKE 'stubborn-en'")[0][0]
     text = stack.draftmill("show", id).stdout
-    assert "Draft 0" in text and "Draft 1" in text and "Chose draft " in text
+    golden(text.split("\n\n")[-2])  # the history
     ((payload,),) = stack.sql("SELECT outbox.payload FROM draftmill.outbox JOIN draftmill.job USING (job_no) WHERE id = %s AND kind = 'opened'", [id])
     event = json.loads(bytes(payload))
     assert event["candidates"]["chosen_draft_no"] in (0, 1) and len(event["drafts"]) >= 2
@@ -90,19 +91,20 @@ def test_a_kill_between_two_comparisons_repeats_no_completed_call(stack):
     verify.everything(stack, lost=True)
 
 
-@pytest.mark.parametrize("more, told", [
-    ("mode: oneshot\n", "candidates: this mode has no critic"),
-    ("confidence_gate: 0.9\n", "candidates: cannot be used with confidence_gate"),
-    ("prompts: {approach_1: approach-2}\n", "approach_2: the same as approach_1"),
-    ("prompts: {generator: critic}\n", "{{approach}} is not shown"),
-    ("prompts: {compare: critic}\n", "{{other}} is not shown"),
+@pytest.mark.parametrize("more", [
+    "mode: oneshot\n",
+    "confidence_gate: 0.9\n",
+    "prompts: {approach_1: approach-2}\n",
+    "prompts: {generator: critic}\n",
+    "prompts: {compare: critic}\n",
 ])
 def test_settings_incompatible_with_two_candidates_are_reported(
-        stack, config, tmp_path, more, told):
+        stack, config, tmp_path, more):
     shutil.copytree(config.parent, tmp_path / "c", dirs_exist_ok=True)
     path = tmp_path / "c/config/profiles/customer-letter.yaml"
     key = more.split(":")[0]
     lines = [line for line in path.read_text().splitlines(True) if not line.startswith(f"{key}:")]
     path.write_text("".join(lines) + more)
     ran = stack.draftmill("check", "config", "--config", str(tmp_path / "c/config/draftmill.yaml"), check=False)
-    assert ran.returncode == 78 and told in ran.stdout + ran.stderr and "customer-letter.yaml:" in ran.stdout + ran.stderr, ran.stdout + ran.stderr
+    assert ran.returncode == 78, ran.stdout + ran.stderr
+    golden(lines_with(ran.stdout + ran.stderr, "customer-letter.yaml:"))

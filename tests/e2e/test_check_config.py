@@ -3,6 +3,7 @@ import json
 import subprocess
 
 import pytest
+from golden import golden
 from jobs import job
 from stack import Stack, own_config, replace_in
 
@@ -31,8 +32,8 @@ def problems(stack, *words, env=None):
 def test_problems_are_reported_until_none_remain(stack):
     owner = ("--database.conninfo", stack.conninfo)
     (found,) = problems(stack)
-    assert found.startswith("database: no connection") and 'role "draftmill_worker" does not exist' in found
-    assert problems(stack, *owner) == ["database: migrations/0001_initial.sql has not been applied; run `draftmill migrate`"]
+    assert found.startswith("database: ") and '"draftmill_worker"' in found
+    golden("\n".join(problems(stack, *owner)))
     stack.migrate()
     assert problems(stack) == []
 
@@ -44,7 +45,7 @@ def test_a_worker_rejects_an_older_schema_and_accepts_a_newer_one(stack):
     stack.sql("DELETE FROM draftmill.migration WHERE version = 99")
     stack.sql("UPDATE draftmill.routine_file SET sha = '' WHERE name = 'routines/queue.sql'")
     done = stack.draftmill("worker", *CONFIG, check=False)
-    assert done.returncode == 78 and "routines/queue.sql is out of date in the database; run `draftmill migrate`" in done.stderr
+    assert done.returncode == 78 and "routines/queue.sql" in done.stderr and "`draftmill migrate`" in done.stderr
     stack.sql("UPDATE draftmill.routine_file SET version = version + 1")
     assert problems(stack) == []
     stack.sql("UPDATE draftmill.routine_file SET version = version - 1")
@@ -54,17 +55,17 @@ def test_a_worker_rejects_an_older_schema_and_accepts_a_newer_one(stack):
 def test_a_user_with_the_wrong_privileges_is_rejected(stack):
     stack.migrate()
     (found,) = problems(stack, "--database.conninfo", stack.conninfo)
-    assert "can modify the audit trail" in found and found.endswith("connect as draftmill_worker")
+    golden(found)
     (found,) = problems(stack, "--database.conninfo", stack.conninfo_of("draftmill_reader"))
-    assert "draftmill_reader lacks SELECT or INSERT on" in found
+    golden(found)
 
 
 def test_a_missing_broker_and_credential_are_reported(stack):
     stack.migrate()
     found = problems(stack, "--kafka.brokers=127.0.0.1:1", env={"OPENAI_API_KEY": ""})
     assert [problem.split(":")[0] for problem in found] == ["providers.openai", "broker"]
-    assert "OPENAI_API_KEY is not set" in found[0] and "kafka.brokers" in found[1]
-    assert found[0].endswith("(the profile customer-email needs it for the model drafting)")
+    assert "OPENAI_API_KEY" in found[0] and "kafka.brokers" in found[1]
+    golden(found[0])
     done = stack.draftmill("worker", *CONFIG, env={"OPENAI_API_KEY": ""}, check=False)
     assert done.returncode == 78 and found[0] in done.stderr
     assert problems(stack, "--offline", "--kafka.brokers=127.0.0.1:1", env={"OPENAI_API_KEY": ""}) == found[:1]
@@ -74,7 +75,7 @@ def test_a_missing_broker_and_credential_are_reported(stack):
 @pytest.mark.parametrize("error, of, model, setting", [
     ("404", '"retired"', "critiquing", "models.critiquing.id"),
     ("400", '"severity"', "critiquing", "schema_mode json_schema"),
-    ("400", '"edits"', "drafting", "a probe as refiner"),
+    ("400", '"edits"', "drafting", "refiner"),
     ("400", '"subject"', "drafting", "model_decommissioned")])
 def test_a_probe_shows_a_retired_model_and_a_refused_schema(stack, error, of, model, setting):
     stack.migrate()
@@ -91,7 +92,7 @@ def test_probes_show_a_wrong_key_once_for_each_model_but_not_offline(stack):
     assert stack.model.stats()["requests"] == 0
     found = problems(stack, env={"OPENAI_API_KEY": "wrong"})
     assert len(found) == stack.model.stats()["requests"] == 2
-    assert all("Incorrect API key provided; check providers.openai.key" in line for line in found)
+    assert all("Incorrect API key provided" in line and "providers.openai.key" in line for line in found)
     report = json.loads(stack.draftmill("check", "config", "--json").stdout)
     assert report["n_probes"] == stack.model.stats()["probes"] and report["probes_usd"] > 0
 
@@ -108,8 +109,8 @@ def test_try_needs_only_the_keys_of_its_own_models(stack, tmp_path):
 
 def test_an_invalid_option_is_reported_with_its_location(stack):
     found = problems(stack, "--offline", "--kafka.options.sesion.timeout.ms=3000", env={"DRAFTMILL_KAFKA_OPTIONS_ACKS": "1"})
-    assert found[0].startswith("environment variable DRAFTMILL_KAFKA_OPTIONS_ACKS: kafka.options.acks: draftmill sets it itself")
-    assert found[1].startswith("flag --kafka.options.sesion.timeout.ms: ") and found[1].endswith("did you mean session.timeout.ms")
+    golden(found[0])
+    assert "--kafka.options.sesion.timeout.ms" in found[1] and found[1].endswith(" session.timeout.ms")
 
 
 @pytest.mark.parametrize("key", ["ca_file", "client_cert"])
@@ -117,12 +118,13 @@ def test_a_missing_certificate_is_named_with_its_line(stack, tmp_path, key):
     config = own_config(tmp_path)
     replace_in(config, "\n  openai:\n", f"\n  openai:\n    {key}: /none.pem\n")
     line = (tmp_path / "config/draftmill.yaml").read_text().splitlines().index(f"    {key}: /none.pem") + 1
-    assert problems(stack, "--offline", "--config", config) == [
-        f"{config}:{line}: providers.openai.{key}: /none.pem cannot be read (No such file or directory); fix its path"]
+    (found,) = problems(stack, "--offline", "--config", config)
+    assert found.startswith(f"{config}:{line}: providers.openai.{key}: /none.pem")
+    golden(found)
 
 
 @pytest.mark.parametrize("keys, said", [
-    ("prompts:\n  critic: none", "prompts.critic: there is no file "),
+    ("prompts:\n  critic: none", "prompts.critic: "),
     ("tools:\n  - name: lint\n    command: [/no/such/program]", "customer-letter: tool lint ")])
 def test_a_missing_prompt_and_a_broken_tool_are_named_with_their_line(stack, tmp_path, keys, said):
     config = own_config(tmp_path)
@@ -146,33 +148,36 @@ def test_features_missing_from_librdkafka_are_noted(stack):
     is_old = [int(part) for part in line.split()[1].split("-")[0].split(".")] < [2, 6, 1]
     done = stack.draftmill("check", "config", "--json", "--offline", *CONFIG, "--kafka.options.sasl.mechanisms=SCRAM-SHA-256")
     notes = json.loads(done.stdout)["notes"]
-    assert len(notes) == is_old and all("PLAIN over TLS" in note for note in notes)
+    assert len(notes) == is_old and all("SCRAM" in note for note in notes)
 
 
 def test_existing_topics_are_left_alone(stack):
-    assert stack.draftmill("topics", "--create", *CONFIG).stdout.splitlines() == [
-        f"draftmill.{name} already exists." for name in ("jobs", "results", "review", "jobs.dlq", "decisions")]
+    golden(stack.draftmill("topics", "--create", *CONFIG).stdout)
     assert stack.draftmill("topics", *CONFIG, check=False).returncode == 64
     done = stack.draftmill("topics", "--create", *CONFIG, "--kafka.brokers=127.0.0.1:1", check=False)
-    assert done.returncode == 69 and "Connection refused" in done.stderr and "fix the port in kafka.brokers" in done.stderr
+    assert done.returncode == 69 and "127.0.0.1:1" in done.stderr and "kafka.brokers" in done.stderr
 
 
-@pytest.mark.parametrize("words, status, said", [
-    ([], 64, "usage: draftmill"),
-    (["check"], 64, "did you mean `draftmill check config`"),
-    (["migrate", "--config"], 64, "--config: requires a value"),
-    (["submit", "--batch", "--hold", "rows.csv"], 64, "--batch: requires a value"),
-    (["erase", "--data-subject", "-h", "--jsn"], 64, "--jsn: unknown option"),
-    (["erase", "--data-subject", "Ana <ana@example.com>"], 64, "give only the address"),
-    (["erase", "--data-subject", "mailto:ana@example.com"], 64, "give only the address"),
-    (["migrate", "now"], 64, "this command takes no arguments"),
-    (["migrate", "--worker.max_in_flight=many"], 78, 'flag --worker.max_in_flight: worker.max_in_flight: "many" is not valid; expected integer'),
-    (["migrate", "--database.conninfo=host=/nowhere"], 69, "no connection to PostgreSQL"),
+@pytest.mark.parametrize("words, status", [
+    ([], 64),
+    (["check"], 64),
+    (["migrate", "--config"], 64),
+    (["submit", "--batch", "--hold", "rows.csv"], 64),
+    (["erase", "--data-subject", "-h", "--jsn"], 64),
+    (["erase", "--data-subject", "Ana <ana@example.com>"], 64),
+    (["erase", "--data-subject", "mailto:ana@example.com"], 64),
+    (["migrate", "now"], 64),
+    (["migrate", "--worker.max_in_flight=many"], 78),
 ])
-def test_exit_statuses(stack, words, status, said):
+def test_exit_statuses(stack, words, status):
     done = stack.draftmill(*words, check=False)
     assert (done.returncode, done.stdout) == (status, "")
-    assert said in done.stderr
+    golden(done.stderr.splitlines()[0])
+
+
+def test_an_unreachable_database_has_its_own_exit_status(stack):
+    done = stack.draftmill("migrate", "--database.conninfo=host=/nowhere", check=False)
+    assert (done.returncode, done.stdout) == (69, "") and "/nowhere" in done.stderr
 
 
 def test_the_printed_script_creates_the_same_schema(stack):
@@ -183,4 +188,4 @@ def test_the_printed_script_creates_the_same_schema(stack):
     for _ in ("all", "nothing more"):
         subprocess.run(["psql", "-qX", printed], input=script, text=True, check=True, stdout=subprocess.DEVNULL)
     subprocess.run(["psql", "-qX", printed], text=True, check=True, input="drop function draftmill.requeue; delete from draftmill.routine_file where name = 'routines/queue.sql';" + script)
-    assert stack.draftmill("migrate", *CONFIG, "--database.conninfo", printed).stdout == "The schema is up to date.\n"
+    golden(stack.draftmill("migrate", *CONFIG, "--database.conninfo", printed).stdout)

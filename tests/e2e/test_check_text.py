@@ -3,6 +3,7 @@ import json
 import os
 
 import pytest
+from golden import golden
 
 CONFIG = ["--config", "config/draftmill.yaml"]
 LETTER = """Dear Baker,
@@ -30,12 +31,12 @@ SHORT = {"name": "short", "type": "words", "max": 3, "hard": False}
 
 def test_each_check_is_reported_with_its_location(check):
     done = check("-", input="One two\nthrée, four\n", checks=[NO_COMMA, SHORT], status=1)
-    assert done.stdout == "-: 2 of 2 checks failed\n  FAIL no-comma: Not allowed: \",\". (at 2:6)\n  FAIL short (soft): Too long: 4 words, and the maximum is 3.\n"
+    golden(done.stdout)
 
 
 def test_only_hard_checks_affect_the_exit_status(check):
-    assert check(input="one, two", checks=[NO_COMMA], status=1).stdout == "-: 1 of 1 checks failed\n  FAIL no-comma: Not allowed: \",\". (at 1:4)\n"
-    assert check(input="a b c d", checks=[NO_COMMA, SHORT]).stdout == "-: 1 of 2 checks failed\n  ok   no-comma\n  FAIL short (soft): Too long: 4 words, and the maximum is 3.\n"
+    golden(check(input="one, two", checks=[NO_COMMA], status=1).stdout)
+    golden(check(input="a b c d", checks=[NO_COMMA, SHORT]).stdout)
 
 
 def test_json_is_a_line_for_each_text(check, tmp_path):
@@ -53,42 +54,40 @@ def test_a_profile_is_enough_and_a_job_gives_its_variables(check, tmp_path):
     done = check("--profile", "customer-letter", "--json", input=LETTER, status=1)
     lacking = [c for c in json.loads(done.stdout)["checks"] if c["status"] == "failed"]
     assert [c["name"] for c in lacking] == ["must_include"]
-    assert "has no value for" in lacking[0]["detail"]
+    golden(lacking[0]["detail"])
     variables = {"customer": "Baker", "plan": "Team", "reference": "R-2001", "segment": "continuing"}
     path = tmp_path / "job.json"
     path.write_text(json.dumps({"task": "The price stays until May.", "variables": variables, "checks": [NO_COMMA]}))
     done = check("--profile", "customer-letter", "--job", str(path), input=LETTER, status=1)
-    assert done.stdout.startswith("-: 1 of ") and 'FAIL no-comma: Not allowed: ",". (at 1:11)' in done.stdout
+    golden(done.stdout)
     path.write_text(json.dumps({"profile": "customer-letter", "task": "The price stays until May.", "variables": variables}))
-    assert check("--job", str(path), input=LETTER).stdout.startswith("-: 0 of ")
+    check("--job", str(path), input=LETTER)
 
 
-@pytest.mark.parametrize("checks, said", [
-    ({}, "must be a JSON array of checks"), ([NO_COMMA, NO_COMMA], '/1/name: duplicate check name'),
-    ([{"name": "x", "type": "must_inclde", "values": ["a"]}], 'did you mean must_include'),
-])
-def test_invalid_checks_are_rejected(check, checks, said):
+@pytest.mark.parametrize("checks", [{}, [NO_COMMA, NO_COMMA], [{"name": "x", "type": "must_inclde", "values": ["a"]}]])
+def test_invalid_checks_are_rejected(check, checks):
     done = check(input="text", checks=checks, status=64)
-    assert "checks.json: " in done.stderr and said in done.stderr and not done.stdout
+    assert "checks.json: " in done.stderr and not done.stdout
+    golden(done.stderr)
 
 
 def test_non_text_input_is_reported_and_the_rest_is_checked(check, tmp_path):
     (tmp_path / "latin.txt").write_bytes(b"caf\xe9, x")
     (tmp_path / "bom.txt").write_bytes(b"\xef\xbb\xbfok")
     done = check(str(tmp_path / "latin.txt"), str(tmp_path / "none.txt"), str(tmp_path / "bom.txt"), checks=[NO_COMMA], status=65)
-    assert "latin.txt: " in done.stderr and "none.txt: cannot be opened" in done.stderr
-    assert done.stdout == f"{tmp_path}/bom.txt: 0 of 1 checks failed\n  ok   no-comma\n"
+    assert "latin.txt: " in done.stderr and "none.txt: " in done.stderr
+    golden(done.stdout)
 
 
 def test_a_job_cannot_supply_a_regular_expression(check, tmp_path):
     path = tmp_path / "job.json"
     path.write_text(json.dumps({"checks": [{"name": "r", "type": "regex", "pattern": "a"}]}))
     said = check("--profile", "customer-letter", "--job", str(path), input="a", status=64).stderr
-    assert "checks[0].pattern: a job cannot contain a regular expression; put this check into the profile" in said
+    golden(said)
 
 
 def test_missing_checks_and_unknown_profiles_are_reported(check):
-    assert "expected --profile, --job or --checks" in check(input="x", status=64).stderr
+    golden(check(input="x", status=64).stderr)
     assert "customer-letter" in check("--profile", "customer-leter", input="x", status=64).stderr
 
 
@@ -99,8 +98,8 @@ def test_ten_megabytes_are_checked(check, tmp_path):
     checks = [NO_COMMA, {"name": "words", "type": "words", "min": 200000},
               {"name": "length", "type": "characters", "min": 1000000}, {"name": "terms", "type": "forbidden", "terms": ["rival", "copy"]},
               {"name": "pattern", "type": "regex", "pattern": "rival", "match": False}]
-    done = check(str(path), checks=checks)
-    assert ": 0 of 5 checks failed" in done.stdout
+    done = check(str(path), "--json", checks=checks)
+    assert [result["status"] for result in json.loads(done.stdout)["checks"]] == ["passed"] * 5
 
 
 def test_a_profile_with_fields_takes_them_as_json(check):
@@ -108,16 +107,16 @@ def test_a_profile_with_fields_takes_them_as_json(check):
     done = check("--profile", "customer-email", "--json", input=json.dumps(email), status=1)
     failed = {c["name"]: c for c in json.loads(done.stdout)["checks"] if c["status"] == "failed"}
     assert set(failed) == {"body-length", "must_include", "no_placeholders"}
-    assert failed["body-length"]["detail"].startswith("Too short: 53 characters")
+    golden(failed["body-length"]["detail"])
     page = check("--profile", "customer-email", input=json.dumps(email), status=1).stdout
-    assert "FAIL body: body-length: Too short: 53 characters" in page and "ok   subject: subject-length" in page
+    golden(page)
     done = check("--profile", "customer-email", input="Your price stays\n\nDear Ms. Baker", status=65)
-    assert 'expected {"subject": "..", ..}' in done.stderr
+    golden(done.stderr)
     done = check("--profile", "customer-email", input='{"subject": "x"}', status=65)
-    assert 'lacks the string "body", which is a field of the profile' in done.stderr
+    golden(done.stderr)
 
 
 def test_a_pipe_without_a_writer_is_not_waited_for(check, tmp_path):
     os.mkfifo(tmp_path / "job.json")
     done = check("--job", str(tmp_path / "job.json"), input="x", status=64)
-    assert done.stderr.endswith("job.json: is a pipe with no writer; use a regular file\n")
+    golden(done.stderr)

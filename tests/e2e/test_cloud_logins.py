@@ -9,6 +9,7 @@ import subprocess
 import sys
 
 import pytest
+from golden import golden
 from manuals import blocks
 from stack import DRAFTMILL, ROOT
 
@@ -21,17 +22,18 @@ def run(folder, settings, *words, **env):
                           env={"PATH": os.environ["PATH"], "HOME": str(folder), **KEYS, **env})
 
 
-@pytest.mark.parametrize("script, said", [
-    ("echo secret; echo no credentials >&2; exit 3", "ended with status 3: no credentials"),
-    ("echo secret", "printed a token without an expiry"),
-    ("echo Logged in; echo secret", "printed no token, or more than a token"),
-    ("true", "printed no token"),
-    ("""echo '{"token": "secret", "expires_in": 60, "extensions": ["a"]}'""", 'printed "extensions" that are not an object'),
+@pytest.mark.parametrize("script", [
+    "echo secret; echo no credentials >&2; exit 3",
+    "echo secret",
+    "echo Logged in; echo secret",
+    "true",
+    """echo '{"token": "secret", "expires_in": 60, "extensions": ["a"]}'""",
 ])
-def test_a_bad_token_command_is_reported_without_its_output(tmp_path, script, said):
+def test_a_bad_token_command_is_reported_without_its_output(tmp_path, script):
     done = run(tmp_path, json.dumps({"kafka": {"token_command": ["sh", "-c", script]}}), "topics", "--create")
     assert done.returncode != 0
-    assert f"kafka.token_command: the command sh {said}" in done.stderr and "secret" not in done.stdout + done.stderr
+    assert "secret" not in done.stdout + done.stderr
+    golden(done.stderr)
 
 
 def test_the_msk_script_prints_a_usable_token_and_other_mechanisms_are_refused(tmp_path):
@@ -40,7 +42,7 @@ def test_the_msk_script_prints_a_usable_token_and_other_mechanisms_are_refused(t
     (tmp_path / "aws_msk_iam_sasl_signer.py").write_text(
         "class MSKAuthTokenProvider:\n    generate_auth_token = lambda region: ('aHR0cHM6Ly9r', 4102444800000)\n")
     kafka = {"token_command": [sys.executable, f"{tmp_path}/msk.py"], "options": {"security.protocol": "ssl"}}
-    assert "kafka.token_command needs sasl.mechanism OAUTHBEARER" in run(tmp_path, json.dumps({"kafka": kafka}), "topics", "--create").stderr
+    golden(run(tmp_path, json.dumps({"kafka": kafka}), "topics", "--create").stderr)
 
 
 @pytest.mark.parametrize("manual, heading", [

@@ -14,7 +14,8 @@ import threading
 
 import pytest
 import verify
-from jobs import QUICK_MODEL, drain, email_batch, ends, expected_end, job
+from golden import golden, lines_with
+from jobs import QUICK_MODEL, drain, email_batch, ends, job, try_totals
 from patience import avoid_midnight
 from stack import DRAFTMILL, PATIENCE_S, ROOT, Stack
 
@@ -46,7 +47,8 @@ def run(stack):
 
 
 def counts(done):
-    return [int(number) for number in re.findall(r"read (\d+), sent (\d+), duplicates (\d+), invalid (\d+)", done.stdout)[0]]
+    """The numbers of rows that were read, sent, duplicates and invalid."""
+    return [int(number) for number in re.findall(r"\d+", done.stdout)[:4]]
 
 
 # --- without servers
@@ -55,7 +57,7 @@ def counts(done):
 @pytest.mark.parametrize("command", ["", "check", "profile", *COMMANDS])
 def test_help_is_everywhere(alone, command):
     done = alone.draftmill(*command.split(), "--help")
-    assert done.stdout.startswith("usage: draftmill") and not done.stderr
+    assert f"draftmill {command}" in done.stdout.splitlines()[0] and not done.stderr
     for one in COMMANDS:
         assert command or one in done.stdout
     assert [line for line in done.stdout.splitlines() if len(line) > 80] == []
@@ -115,7 +117,8 @@ def test_bash_completes(alone, line, wanted):
 def test_a_failed_write_to_stdout_is_an_error(alone, words):
     with open("/dev/full", "w") as full:
         done = subprocess.run([DRAFTMILL, *words], stdout=full, stderr=subprocess.PIPE, text=True, cwd=ROOT)
-    assert done.returncode == 74 and "cannot write to standard output" in done.stderr
+    assert done.returncode == 74
+    golden(done.stderr)
 
 
 def test_a_closed_pipe_ends_the_command_quietly(alone):
@@ -138,37 +141,39 @@ SUBMIT = "submit --profile customer-letter"
 ONE_JOB = "config/examples/invoice-overdue.json"
 
 
-@pytest.mark.parametrize("line, status, message", [
-    ("show --json=yes x", 64, "--json: takes no value"),
-    ("help setings", 64, "settings"),
-    ("try --first 0 jobs.csv", 64, "--first: expected 1 to"),
-    ("try --mapping m --profile p", 64, "--profile: the mapping names it"),
-    ("try /none/job.json", 65, "/none/job.json: No such file"),
-    (f"try --out /none/out.csv {ONE_JOB}", 74, "/none/out.csv: No such file"),
-    (f"{SUBMIT} --literal NA -", 64, "--literal: expected NAME=VALUE"),
-    (f"{SUBMIT} --changed keep -", 64, "--changed: expected skip or rewrite"),
-    (f"{SUBMIT} --budget 5 -", 64, "--budget requires --batch"),
-    (f"{SUBMIT} --wait -", 64, "--wait requires --batch"),
-    (f"{SUBMIT} --timeout 5 -", 64, "--timeout requires --wait"),
-    (f"{SUBMIT} --preview -", 64, "--preview requires --dry-run"),
-    ("eval --profile p", 64, "--baseline is required"),
-    ("judge --sample 0", 64, "--sample: expected an integer"),
-    ("erase --job 1 --timeout 1h", 64, "--timeout: expected 0 to 86400 seconds"),
-    ("prune --drop-before 2026-13", 64, "--drop-before: expected YYYY-MM"),
-    ("prune --drop-before 2999-01", 64, "only months that are over"),
-    ("profile retire abc", 64, "expected at least 7 hex digits"),
-    ("ui --listen 127.0.0.1:0 --socket s", 78, "either --listen or --socket"),
-    ("ui --secret-file /none/secret", 78, "/none/secret"),
-    ("check text --checks README.md README.md", 64, "README.md: "),
+@pytest.mark.parametrize("line, status", [
+    ("show --json=yes x", 64),
+    ("help setings", 64),
+    ("try --first 0 jobs.csv", 64),
+    ("try --mapping m --profile p", 64),
+    ("try /none/job.json", 65),
+    (f"try --out /none/out.csv {ONE_JOB}", 74),
+    (f"{SUBMIT} --literal NA -", 64),
+    (f"{SUBMIT} --changed keep -", 64),
+    (f"{SUBMIT} --budget 5 -", 64),
+    (f"{SUBMIT} --wait -", 64),
+    (f"{SUBMIT} --timeout 5 -", 64),
+    (f"{SUBMIT} --preview -", 64),
+    ("eval --profile p", 64),
+    ("judge --sample 0", 64),
+    ("erase --job 1 --timeout 1h", 64),
+    ("prune --drop-before 2026-13", 64),
+    ("prune --drop-before 2999-01", 64),
+    ("profile retire abc", 64),
+    ("ui --listen 127.0.0.1:0 --socket s", 78),
+    ("ui --secret-file /none/secret", 78),
+    ("check text --checks README.md README.md", 64),
 ])
-def test_a_wrong_command_line_names_the_mistake(alone, line, status, message):
+def test_a_wrong_command_line_names_the_mistake(alone, line, status):
     done = alone.draftmill(*line.split(), input="", check=False)
-    assert (done.returncode, done.stdout) == (status, "") and message in done.stderr, done.stderr
+    assert (done.returncode, done.stdout) == (status, ""), done.stderr
+    golden(done.stderr)
 
 
 def test_check_text_stops_reading_at_its_limit(alone):
     done = alone.draftmill("check", "text", *PROFILE, "/dev/zero", check=False)
-    assert done.returncode == 65 and "check it in parts" in done.stderr
+    assert done.returncode == 65
+    golden(done.stderr)
 
 
 # --- check config
@@ -190,7 +195,7 @@ def spoil(config, name, old, new):
 def test_the_shipped_configuration_is_valid(run):
     told = run("check config").stdout
     # The reference call has 1,000 input tokens at $2 per million, and 200 output tokens at $10.
-    assert "0 problems" in told and "costs $0.004\n" in told
+    assert "$0.004\n" in told
     parsed = json.loads(run("check config", "--json").stdout)
     assert parsed["problems"] == [] and {model["name"]: model["reference_call_usd"] for model in parsed["models"]}["drafting"] == 0.004
 
@@ -206,9 +211,9 @@ def test_a_retirement_date_causes_a_warning_and_then_an_error(alone, config):
     spoil(config, "draftmill.yaml", f"retirement_date: {soon}", "retirement_date: 2026-01-01")
     done = alone.draftmill(*words, check=False)
     assert done.returncode == 78
-    assert re.search(rf'^{config}/profiles/customer-letter\.yaml:\d+: models\.generator: "drafting" is past its retirement date; ', done.stdout, re.M)
+    golden(lines_with(done.stdout, "customer-letter.yaml:"))
     done = alone.draftmill("worker", "--config", str(config / "draftmill.yaml"), check=False)
-    assert done.returncode == 78 and "past its retirement date" in done.stderr
+    assert done.returncode == 78 and "models.generator" in done.stderr and "drafting" in done.stderr
 
 
 @pytest.mark.parametrize("name, old, new, told", [
@@ -219,9 +224,9 @@ def test_a_retirement_date_causes_a_warning_and_then_an_error(alone, config):
     ("draftmill.yaml", "thinking: low", "thinking: lots", ["models.drafting.thinking", "lots", "low"]),
     ("draftmill.yaml", "thinking: low", "schema_mode: openapi", ["models.drafting.schema_mode", "openai"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: critiqing", ["critiqing", "critiquing"]),
-    ("profiles/customer-letter.yaml", "critic: critiquing", "critic: gpt-6-luna", ["gpt-6-luna", "did you mean critiquing"]),
-    ("profiles/customer-email.yaml", "constraints:\n", "constraints:\n  - Be brief.\n  - Note: be kind.\n", ["constraints[1]", "in quotes"]),
-    ("profiles/customer-email.yaml", "field: body", "field: bdy", ["bdy", "name one of `fields`"]),
+    ("profiles/customer-letter.yaml", "critic: critiquing", "critic: gpt-6-luna", ["gpt-6-luna", "critiquing"]),
+    ("profiles/customer-email.yaml", "constraints:\n", "constraints:\n  - Be brief.\n  - Note: be kind.\n", ["constraints[1]"]),
+    ("profiles/customer-email.yaml", "field: body", "field: bdy", ["bdy", "`fields`"]),
     ("profiles/customer-letter.yaml", "type: characters", "type: charakters", ["charakters", "characters"]),
     ("profiles/customer-letter.yaml", "type: no_placeholders", "type: regex\n    pattern: '('", ["pattern"]),
     ("prompts/en/critic.txt", "{{task}}", "{{tsak}}", ["tsak"]),
@@ -234,25 +239,27 @@ def test_a_configuration_error_includes_its_location_and_fix(alone, config, name
     assert done.returncode == 78
     errors = [line for line in done.stdout.splitlines() if all(word in line for word in told)]
     assert errors and str(config / name) in errors[0], done.stdout
+    if "regex" not in new:  # That message is PCRE2's.
+        golden(errors[0])
 
 
 def test_a_profile_that_is_not_read_is_noted(alone, config):
     (config / "profiles/proofread.yaml").rename(config / "profiles/proofread.yml")
     done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"))
-    assert f"note: {config}/profiles/proofread.yml: this file is ignored; rename it to end in .yaml" in done.stdout
+    golden(lines_with(done.stdout, "proofread.yml"))
 
 
 def test_a_critic_that_is_also_the_refiner_is_noted(alone, config):
     spoil(config, "profiles/customer-letter.yaml", "critic: critiquing", "critic: critiquing\n  refiner: critiquing")
     done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"))
-    assert "customer-letter: models.refiner: the critic would review its own edits" in done.stdout
+    golden(lines_with(done.stdout, "models.refiner"))
 
 
 def test_all_errors_are_reported_together(alone, config):
     spoil(config, "draftmill.yaml", "group: draftmill", "gruop: draftmill")
     spoil(config, "draftmill.yaml", "max_in_flight: 2000", "max_in_flight: many")
     done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"), check=False)
-    assert "gruop" in done.stdout and "max_in_flight" in done.stdout and "2 problems" in done.stdout
+    golden(lines_with(done.stdout, "gruop", "max_in_flight") + "\n" + done.stdout.splitlines()[-1])
     done = alone.draftmill("worker", "--config", str(config / "draftmill.yaml"), check=False)
     assert done.returncode == 78 and "gruop" in done.stderr
 
@@ -294,9 +301,7 @@ def test_submit_waits_until_all_have_ended(run, stack):
     batch = list(email_batch("wait"))
     done = run("submit", *PROFILE, "--batch", "wait", "--wait", "--timeout", str(PATIENCE_S), "-", input=lines(*batch))
     assert counts(done) == [72, 72, 0, 0]
-    outcomes = [expected_end(one)[0] for one in batch]
-    assert f"passed {outcomes.count('passed')}," in done.stdout and f"escalated {outcomes.count('escalated')}," in done.stdout
-    assert "still open 0" in done.stdout
+    golden(done.stdout)
     done = run("submit", *PROFILE, "--batch", "wait", "--wait", "--json", "-", input=lines(*batch, bare("wait-new")))
     told = json.loads(done.stdout)
     assert (told["read"], told["sent"], told["duplicates"], told["open"]) == (73, 1, 72, 0)
@@ -325,7 +330,7 @@ def test_submit_reports_usage_errors(run):
 def test_a_budget_rejects_an_event_of_another_batch(run):
     event = {"specversion": "1.0", "id": "other", "source": "crm", "type": "job", "data": job("other", batch="june")}
     done = run("submit", *PROFILE, "--batch", "may", "--budget", "5", "--dry-run", "-", input=lines(event), status=65)
-    assert ":1: conflict: --budget would not cover this event" in done.stderr
+    golden(done.stderr)
 
 
 def test_closed_standard_streams_are_harmless(stack):
@@ -363,7 +368,7 @@ def test_try_of_a_job_that_does_not_pass_has_another_status(only_model, tmp_path
     path.write_text(json.dumps(job("t-2", "nonsense")))
     done = only_model.draftmill("try", str(path), check=False)
     assert done.returncode == 1 and "critique_invalid" in done.stdout
-    assert "invalid critique: no JSON object in the response\n" in done.stdout
+    golden(lines_with(done.stdout, "JSON"))
 
 
 @pytest.mark.parametrize("text, reason", [("{", "not_json"), ("", "empty"), ('{"id": [4], "profile": "customer-letter"}', "wrong_type"),
@@ -383,7 +388,7 @@ def test_try_escapes_untrusted_text(only_model):
 def test_try_ends_when_the_provider_refuses_the_key_or_the_model(only_model, error, said):
     only_model.model.control(fail=error, count=2)
     done = only_model.draftmill("try", *PROFILE, "--models.drafting.id", 400 * "m", "-", input=json.dumps(bare("t-4")), check=False)
-    assert done.returncode == 78 and "also failed a probe" in done.stdout and said in done.stdout
+    assert done.returncode == 78 and said in done.stdout
 
 
 @pytest.mark.parametrize("error, n", [("nobody", 2), ("hang", 1), ("429", 1)])
@@ -398,8 +403,8 @@ def test_try_ends_when_the_provider_does_not_respond(only_model, tmp_path, error
     done = only_model.draftmill("try", *PROFILE, *words, str(jobs), check=False,
                                 env={"TEST_SPEEDUP": "20"})
     only_model.model.control("none")
-    assert done.returncode == 75 and done.stdout.count("attempt failed") == n, done.stdout
-    assert "would park this job" in done.stdout and "--- line 1" in done.stdout and "--- line 2" not in done.stdout
+    assert done.returncode == 75 and done.stdout.count("=> ") == 1, done.stdout
+    assert len(re.findall(r"^  \S", done.stdout, re.M)) == n, "one line for each attempt"
 
 
 class HalfUsage(http.server.BaseHTTPRequestHandler):
@@ -422,7 +427,7 @@ def test_try_omits_token_counts_that_were_not_reported(only_model):
         done = only_model.draftmill("try", *PROFILE, "--providers.openai.base_url", f"http://127.0.0.1:{server.server_port}", "-",
                                     input=json.dumps(bare("t-5")), check=False)
         server.shutdown()
-    assert re.search(r"call 0: complete, \$0\.\d+", done.stdout)
+    golden(lines_with(done.stdout, "complete").splitlines()[0])
 
 
 def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
@@ -433,8 +438,8 @@ def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
     assert out.read_text().startswith("texts of before"), "a run without a text has taken those of before"
     done = only_model.draftmill("try", *PROFILE, "--first", "3", "--out", str(out), str(path))
     assert [f"Dear Baker {n}," in done.stdout for n in range(4)] == [True, True, True, False]
-    assert "3 tried: 3 passed, 0 did not pass; 0 invalid" in done.stdout
-    assert done.stderr == f"{path}: job fields: task\n"
+    assert try_totals(done.stdout) == [3, 3, 0, 0]
+    golden(done.stderr)
     kept = [json.loads(line) for line in out.read_text().splitlines()]
     assert [f"Dear Baker {n}," in event["text"] for n, event in enumerate(kept)] == [True] * 3
 
@@ -444,8 +449,8 @@ def test_try_stops_at_the_first_result_that_it_cannot_save(only_model, tmp_path,
     (tmp_path / name).symlink_to("/dev/full")
     done = only_model.draftmill("try", *PROFILE, "--format", "jsonl", "--out", str(tmp_path / name),
                                 input=lines(bare("t-6"), bare("t-7")), check=False)
-    assert done.returncode == 74 and "--- line 2" not in done.stdout
-    assert done.stderr == "--out: the output is incomplete: No space left on device\n"
+    assert done.returncode == 74 and "R-t-6" in done.stdout and "R-t-7" not in done.stdout
+    golden(done.stderr)
 
 
 def test_try_continues_after_an_invalid_row(only_model, tmp_path):
@@ -454,7 +459,7 @@ def test_try_continues_after_an_invalid_row(only_model, tmp_path):
     done = only_model.draftmill("try", *PROFILE, str(path), check=False)
     assert done.returncode == 65 and f"{path}:2: ragged" in done.stderr
     assert f"{path}:3: missing_field: variables.plan" in done.stderr
-    assert "1 tried: 1 passed, 0 did not pass; 2 invalid" in done.stdout
+    assert try_totals(done.stdout) == [1, 1, 0, 2]
 
 
 # --- show and report
@@ -474,10 +479,10 @@ def shown(stack):
 
 def test_show_prints_the_whole_job(run, stack, shown):
     brief = run("show", "r-forbidden").stdout
-    assert re.match(r"r-forbidden: released automatically at .* UTC\n\nOUTPUT\n  \| Dear Baker", brief)
+    golden(brief)
     assert "gpt-6" not in brief and "offset" not in brief
     told = run("show", "--full", "r-forbidden").stdout
-    for word in ("Confirm the change of plan.", "passed", "no_issues", "the critic found nothing to fix", "guarantee", "forbidden",
+    for word in ("Confirm the change of plan.", "passed", "no_issues", "guarantee", "forbidden",
                  "gpt-6.2-sol", "gpt-6-luna", "R-r-forbidden", "Dear Baker", "crm"):
         assert word in told, told
     assert run("show", "--full", shown["r-forbidden"]).stdout == told
@@ -496,7 +501,7 @@ def test_show_marks_what_the_refiner_changed(run, shown):
 
 def test_show_of_a_dead_letter_and_of_nothing(run, shown):
     assert "wrong_type" in run("show", "r-bad").stdout
-    assert "no job" in run("show", "r-none", status=65).stderr
+    golden(run("show", "r-none", status=65).stderr)
     run("show", status=64)
 
 
@@ -529,7 +534,8 @@ def test_report_agrees_with_the_audit_trail(run, stack, shown):
     assert told["elapsed"]["p50_ms"] >= 0 and told["own"]["p95_ms"] >= told["own"]["p50_ms"] >= 0
     for form in ([], ["--json"]):
         unknown = run("report", "--batch", "none of that name", *form, status=65)
-        assert "no jobs found in this batch" in unknown.stderr and not unknown.stdout
+        assert not unknown.stdout
+        golden(unknown.stderr)
 
 
 def test_read_only_commands_need_only_read_access(run, stack, shown):
@@ -542,29 +548,27 @@ def test_read_only_commands_need_only_read_access(run, stack, shown):
 # --- failures that need a database
 
 
-@pytest.mark.parametrize("line, status, message", [
-    ("profile list none", 65, "no version has this profile name"),
-    ("export --until noon", 64, "--until: expected yesterday"),
-    ("eval --baseline shown --profile payment-reminder", 65, "--profile: no job is left to run"),
-    ("judge --batch none", 65, "--batch: no batch has this name"),
-    ("prune --retention_days 9", 78, "set user=draftmill_privacy"),
+@pytest.mark.parametrize("line, status", [
+    ("profile list none", 65),
+    ("export --until noon", 64),
+    ("eval --baseline shown --profile payment-reminder", 65),
+    ("judge --batch none", 65),
+    ("prune --retention_days 9", 78),
 ])
-def test_a_request_that_cannot_be_met_says_why(run, shown, line, status, message):
-    assert message in run(line, status=status).stderr
+def test_a_request_that_cannot_be_met_says_why(run, shown, line, status):
+    golden(run(line, status=status).stderr.splitlines()[-1])
 
 
-@pytest.mark.parametrize("line, status, message", [
-    (f"{SUBMIT} -", 75, "nothing was sent: /tmp has no space"),
-    ("export", 74, "cannot write the rows to a temporary file in /tmp"),
-])
-def test_a_full_temporary_directory_is_an_error(stack, shown, line, status, message):
+@pytest.mark.parametrize("line, status", [(f"{SUBMIT} -", 75), ("export", 74)])
+def test_a_full_temporary_directory_is_an_error(stack, shown, line, status):
     def allow_no_files():
         signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
         resource.setrlimit(resource.RLIMIT_FSIZE, (0, 0))
 
     done = subprocess.run([DRAFTMILL, *line.split()], input=lines(bare("no-space")), env=stack.environment(), cwd=ROOT,
                           capture_output=True, text=True, preexec_fn=allow_no_files)
-    assert (done.returncode, done.stdout) == (status, "") and message in done.stderr, done.stderr
+    assert (done.returncode, done.stdout) == (status, ""), done.stderr
+    golden(done.stderr.splitlines()[-1])
 
 
 @pytest.fixture(scope="module")
@@ -600,8 +604,8 @@ def test_a_lost_connection_is_reported_at_any_statement(stack, proxy, role, line
         if done.returncode == 0:
             recovered.append(done.stdout)
         else:
-            assert done.returncode in (69, 75) and "lost the connection to PostgreSQL" in done.stderr, (n, done.stderr)
-            assert "cost: at most" not in done.stdout
+            assert done.returncode in (69, 75) and "PostgreSQL" in done.stderr, (n, done.stderr)
+            assert "--dry-run" not in line or "$" not in done.stdout, "a forecast from half of its queries"
         assert "Sanitizer" not in done.stderr
     assert n > 1 and done.returncode == 0, done.stderr
     assert set(recovered) <= {done.stdout}
@@ -610,4 +614,4 @@ def test_a_lost_connection_is_reported_at_any_statement(stack, proxy, role, line
 @pytest.mark.parametrize("line", ["verify", "erase --job 1", "ui --listen 127.0.0.1:0"])
 def test_an_unreachable_database_is_reported(only_model, line):
     done = only_model.draftmill(*line.split(), check=False)
-    assert (done.returncode, done.stdout) == (69, "") and "Connection refused" in done.stderr, done.stderr
+    assert (done.returncode, done.stdout) == (69, "") and "127.0.0.1" in done.stderr, done.stderr

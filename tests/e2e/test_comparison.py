@@ -3,8 +3,10 @@ import hashlib
 import json
 import math
 import random
+import re
 
 import pytest
+from golden import golden
 from stack import Stack
 
 Z = 1.959964
@@ -144,6 +146,11 @@ def compare(stack, name):
     return comparison, text
 
 
+def without_samples(text):
+    """Leaves out the intervals of the costs and the example jobs, which depend on job numbers."""
+    return re.sub(r"^.*(\$|INV-).*\n", "", text, flags=re.M)
+
+
 def results(comparison):
     return [row["result"] for row in comparison["metrics"]]
 
@@ -153,13 +160,7 @@ def test_a_known_example(stack):
           + [("refined", "first")] * 28 + [("review", "first")] * 8 + [("review", "review")] * 4
           + [("refined", "refined")] * 18, ["win"] * 78 + ["loss"] * 64 + ["tie"] * 58)
     comparison, text = compare(stack, "known")
-    assert text.startswith("The candidate passes more first drafts and costs less. The other differences could be chance.\n")
-    words = " ".join(text.split())
-    for expected in ("71.0% 83.5% +12.5 pts Significantly better 142 and 167 jobs 64.4 to 76.8% 77.7 to 88.0% +5.9 to +18.9",
-                     "6.0% 3.5% -2.5 pts Not significant 12 and 7 jobs 3.5 to 10.2% 1.7 to 7.0% -5.8 to +0.9",
-                     "45.1% 54.9% +9.9 pts Not significant 64 and 78 wins 37.1 to 53.3% 46.7 to 62.9% -6.6 to +25.8",
-                     "leaves out 58 ties", "+ constraints: Do not mention suspension.", "Newly needs review: 3 jobs"):
-        assert expected in words
+    golden(without_samples(text))
     assert comparison["changes"] == [
         {"key": "constraints", "removed": [], "added": ["Do not mention suspension."]},
         {"key": "models.generator.id", "removed": ["large-1"], "added": ["small-1"]}]
@@ -173,27 +174,29 @@ def test_thousands_of_pairs_with_every_kind_of_end(stack):
     plant(stack, "large", [ends.choices(list(ENDS), [9, 3, 3, 5, 3, 1, 1, 1], k=2) for _ in range(3000)])
     comparison, text = compare(stack, "large")
     assert comparison["n_pairs"] + sum(comparison["left_out"].values()) == 3000
-    assert "not finished yet" in text and "canceled, expired" in text and "draftmill judge --batch large" in text
+    golden(without_samples(text))
 
 
 def test_a_cheaper_but_worse_candidate(stack):
     plant(stack, "worse", [("first", "review")] * 20 + [("first", "first")] * 20, ["loss"] * 40, prices=(9000, 400))
     comparison, text = compare(stack, "worse")
     assert results(comparison) == ["worse", "better", "worse", "worse"]
-    assert text.startswith("The candidate costs less, but it passes fewer first drafts, needs more reviews and")
+    golden(text.split("\n\n")[0])
 
 
-@pytest.mark.parametrize("name, pairs, judged, prices, expected", [
-    ("empty", [], [], (1, 1), "no finished pairs"),
-    ("unfinished", [("first", "running")], [], (1, 1), "1 job not finished yet"),
-    ("single", [("first", "first")], ["win"], (9000, 400), "too few outputs"),
-    ("no-outputs", [("review", "review")] * 12, [], (9000, 400), "does not differ significantly"),
-    ("one-output", [("review", "review")] * 11 + [("first", "first")], [], (9000, 400), "too few outputs"),
-    ("free-ties", [("first", "first")] * 12, ["tie"] * 12, (0, 0), "preferred neither side")])
-def test_too_little_data_is_never_significant(stack, name, pairs, judged, prices, expected):
+@pytest.mark.parametrize("name, pairs, judged, prices", [
+    ("empty", [], [], (1, 1)),
+    ("unfinished", [("first", "running")], [], (1, 1)),
+    ("single", [("first", "first")], ["win"], (9000, 400)),
+    ("no-outputs", [("review", "review")] * 12, [], (9000, 400)),
+    ("one-output", [("review", "review")] * 11 + [("first", "first")], [], (9000, 400)),
+    ("free-ties", [("first", "first")] * 12, ["tie"] * 12, (0, 0)),
+])
+def test_too_little_data_is_never_significant(stack, name, pairs, judged, prices):
     plant(stack, name, pairs, judged, prices)
     comparison, text = compare(stack, name)
-    assert results(comparison) == ["not_significant"] * 4 and expected in text
+    assert results(comparison) == ["not_significant"] * 4
+    golden(text)
 
 
 def test_erasure_changes_no_statistic(stack):

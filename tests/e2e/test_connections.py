@@ -7,6 +7,7 @@ import subprocess
 
 import psycopg2
 import pytest
+from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, send, wait_ended
 from manuals import runs
 from poolers import start_pgbouncer
@@ -156,7 +157,7 @@ def test_a_server_with_an_unknown_ca_is_rejected(stack):
     stack.server.reload()
     conninfo = stack.server.conninfo().replace("/ca.crt", "/unknown-ca.crt")
     (problem,) = problems(stack, conninfo)
-    assert problem.startswith("database: no connection") and "certificate verify failed" in problem
+    assert problem.startswith("database: ") and "certificate verify failed" in problem
     assert "certificate verify failed" in refused_worker(stack, 75, conninfo)
 
 
@@ -206,10 +207,8 @@ def test_the_password_file_is_reread(stack):
     change(SECRETS[0])
     server.let_in("scram-sha-256")
     server.reload()
-    assert "no password supplied; add the password to ~/.pgpass" in problems(
-        stack, server.conninfo("passfile=/nowhere"))[0]
-    assert "PGPASSWORD, which overrides ~/.pgpass" in problems(
-        stack, server.conninfo(f"passfile={path}"), PGPASSWORD="of-another-login")[0]
+    assert "~/.pgpass" in problems(stack, server.conninfo("passfile=/nowhere"))[0]
+    assert "PGPASSWORD" in problems(stack, server.conninfo(f"passfile={path}"), PGPASSWORD="of-another-login")[0]
     assert problems(stack, server.conninfo(), PGPASSWORD=SECRETS[0]) == []
     with working(stack, DRAFTMILL_DATABASE_CONNINFO=server.conninfo(f"passfile={path}")) as worker:
         change_under_way(stack, worker, "file", lambda: change(SECRETS[1]))
@@ -234,25 +233,23 @@ def test_the_password_command_runs_before_each_connection(stack, tmp_path):
         change_under_way(stack, worker, "command", lambda: change(SECRETS[1]))
         os.rename(path, path + ".away")
         server.end_sessions()
-        said = "the command cat ended with status 1: cat: "
+        said = f"cat: {path}"  # from the command's own error
         wait_until(lambda: any(said in line["reason"] for line in events(worker, "coordinator_down")), what="a command that fails")
         os.rename(path + ".away", path)
         send(stack, job("recovered"))
         wait_ended(stack, "recovered")
 
 
-@pytest.mark.parametrize("command, said", [
-    ("false", "database: database.password_command: the command false ended with status 1; "),
-    ("/nowhere/vault,read", "the command /nowhere/vault cannot be run: No such file"),
-    ("true", "the command true printed no password"),
-    (f"echo,{SECRETS[0]}-of-long-ago", "password authentication failed"),
-])
-def test_a_failing_password_command_is_reported(stack, command, said):
+@pytest.mark.parametrize("command", ["false", "/nowhere/vault,read", "true", f"echo,{SECRETS[0]}-of-long-ago"])
+def test_a_failing_password_command_is_reported(stack, command):
     stack.server.set_password(SECRETS[0])
     stack.server.let_in("scram-sha-256")
     stack.server.reload()
     (problem,) = problems(stack, stack.server.conninfo(), DRAFTMILL_DATABASE_PASSWORD_COMMAND=command)
-    assert said in problem
+    if command.startswith("echo"):
+        assert "password authentication failed" in problem  # PostgreSQL's message
+    else:
+        golden(problem)
 
 
 @pytest.mark.parametrize("conninfo", [f"dbname=x password={SECRETS[0]}", f"postgresql://worker:{SECRETS[0]}@db.example/x"])
@@ -262,7 +259,8 @@ def test_a_password_on_the_command_line_or_in_the_file_is_refused(stack, conninf
     for words in (["--database.conninfo", conninfo], ["--config", str(settings)]):
         done = stack.draftmill("report", *words, check=False)
         assert done.returncode == 78
-        assert "database.conninfo: a password does not belong here" in done.stderr and SECRETS[0] not in done.stderr
+        assert SECRETS[0] not in done.stderr
+        golden(done.stderr.splitlines()[0])
     assert not problems(stack, conninfo)[0].startswith("environment")
 
 
@@ -283,7 +281,7 @@ def test_an_unprivileged_user_can_migrate_once_the_roles_exist(page):
         printed = f"{stack.conninfo_of('deployer')} dbname=printed"
         script = stack.draftmill("migrate", "--print", *CONFIG).stdout
         subprocess.run(["psql", "-qX", printed], input=script, text=True, check=True, stdout=subprocess.DEVNULL)
-        assert stack.draftmill("migrate", *CONFIG, "--database.conninfo", printed).stdout == "The schema is up to date.\n"
+        golden(stack.draftmill("migrate", *CONFIG, "--database.conninfo", printed).stdout)
         assert stack.draftmill("check", "config", *CONFIG).returncode == 0
         send(stack, job("plain"))
         drain(stack)
@@ -296,7 +294,7 @@ def test_missing_roles_are_explained_to_an_unprivileged_user():
         stack.sql("CREATE ROLE deployer LOGIN; GRANT CREATE ON DATABASE postgres TO deployer")
         done = stack.draftmill("migrate", *CONFIG, "--database.conninfo", stack.conninfo_of("deployer"), check=False)
         assert done.returncode == 78
-        assert "may not create the roles" in done.stderr and "grant draftmill_owner to this user" in done.stderr
+        golden(done.stderr.partition("CONTEXT:")[0])
 
 
 # ---- PgBouncer
@@ -342,14 +340,14 @@ def test_a_worker_refuses_a_pooler_that_shares_sessions(migrated, mode, n_idle, 
     for client in clients:
         client.commit()
         client.close()
-    said = "database.conninfo: a pooler in transaction or statement mode is in front of PostgreSQL"
-    assert [problem[:len(said)] for problem in problems(migrated, conninfo)] == [said]
-    assert refused_worker(migrated, 78, conninfo).startswith(said)
+    (problem,) = problems(migrated, conninfo)
+    assert refused_worker(migrated, 78, conninfo) == problem
+    golden(problem)
 
 
 def test_a_worker_says_when_a_session_pool_is_too_small(migrated):
     conninfo = migrated.conninfo_of("draftmill_worker") + start_pgbouncer(migrated, "session", default_pool_size=2)
     assert not problems(migrated, conninfo)
     worker = migrated.start_worker(env={"DRAFTMILL_DATABASE_CONNINFO": conninfo})
-    wait_until(lambda: "its pool may be full" in worker.log(), what=worker.log)
+    wait_until(lambda: "pool" in worker.log(), what=worker.log)
     worker.kill()

@@ -4,6 +4,7 @@ import shutil
 
 import pytest
 import verify
+from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
 from jsonschema import Draft202012Validator
 from stack import ROOT, Stack
@@ -65,8 +66,8 @@ def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
                       "WHERE starts_with(id, 'citing') ORDER BY 1")
     assert cited == [("citing-house-rules", "house-rules", None), ("citing-style-guide", None, "style-guide")]
     reader = ("--database.conninfo", stack.conninfo_of("draftmill_reader"))
-    assert ", source house-rules\n      \"You should have" in stack.draftmill("show", "citing-house-rules", *reader).stdout
-    assert ", cites unknown source style-guide\n" in stack.draftmill("show", "citing-style-guide", *reader).stdout
+    golden(lines_with(stack.draftmill("show", "citing-house-rules", *reader).stdout, " house-rules"))
+    golden(lines_with(stack.draftmill("show", "citing-style-guide", *reader).stdout, " style-guide"))
     n, = stack.sql("SELECT count(invalid_citation) FROM draftmill.issue")
     report = json.loads(stack.draftmill("report", "--json", *reader).stdout)
     assert report["critiques"]["n_invalid_citations"] == n[0] > 0
@@ -80,17 +81,16 @@ def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
 
 
 def test_a_citation_is_shown_as_it_arrives(stack):
-    for cites, words in ("house-rules", ", source house-rules: "), ("guide", ", cites unknown source guide: "):
+    for cites in "house-rules", "guide":
         one = job("tried", "tone", constraints=[f"cites: {cites}"], sources=[RULES])
         told = stack.draftmill("try", "--config", stack.config, "--profile", "citing", "-", input=json.dumps({**one, "profile": "citing"}))
-        assert f'    4 tone{words}"You should have' in told.stdout
+        golden(lines_with(told.stdout, f"{cites}:"))
 
 
 def test_the_limits_of_self_critique_are_reported(stack):
     note, = json.loads(stack.draftmill("check", "config", "--config", stack.config, "--offline", "--json").stdout)["notes"]
-    assert note.startswith("profile reflect: in mode reflect the generator reviews its own drafts")
-    assert "the model that wrote the draft judged itself" in stack.draftmill("show", "reflect-tone").stdout
-    assert "judged itself" not in stack.draftmill("show", "of-ten-tone").stdout
+    golden(note)
+    golden(stack.draftmill("show", "reflect-tone").stdout.split("\n\n")[-1])
+    golden(stack.draftmill("show", "of-ten-tone").stdout.split("\n\n")[-1])
     report = stack.draftmill("report").stdout
-    line, = [line for line in report.splitlines() if "mode reflect" in line]
-    assert line.endswith("(2 by self-review, mode reflect)")
+    golden(lines_with(report, "reflect"))

@@ -9,6 +9,7 @@ import subprocess
 
 import pytest
 import verify
+from golden import golden
 from jobs import drain, ends, job
 from stack import DRAFTMILL, PATIENCE_S, ROOT, undeclare_variables
 
@@ -39,11 +40,11 @@ def submit(stack, tmp_path, lenient):
         if data is not None:
             path.write_bytes(data if isinstance(data, bytes) else data.encode())
         before = len(stack.consume("draftmill.jobs"))
-        done = stack.draftmill("submit", *PROFILE, "--batch", batch, "--config", str(config), *words, str(path), check=False)
+        done = stack.draftmill("submit", *PROFILE, "--batch", batch, "--config", str(config), "--json", *words, str(path), check=False)
         assert done.returncode == status, f"{done.returncode}\n{done.stdout}\n{done.stderr}"
         assert "Sanitizer" not in done.stderr
         records = stack.consume("draftmill.jobs")
-        counts = [int(number) for number in re.findall(r"read (\d+), sent (\d+), duplicates (\d+), invalid (\d+)", done.stdout)[0]]
+        counts = [json.loads(done.stdout)[name] for name in ("read", "sent", "duplicates", "invalid")]
         assert counts[0] == sum(counts[1:]) and counts[1] == len(records) - before
         told = {int(number): text for number, text in re.findall(rf"^{re.escape(str(path))}:(\d+): (.*)$", done.stderr, re.M)}
         return counts, told, [json.loads(record.value) for record in sorted(records, key=lambda one: one.offset)]
@@ -74,7 +75,8 @@ def test_text_in_an_undeclared_encoding_creates_no_job(submit):
     for data, line, byte in ((CP932, 2, 24), (half_width, 4, half_width.index("表".encode("cp932")))):
         counts, told, _ = submit(data, name="r01.csv", status=65)
         assert counts == [1, 0, 0, 1]
-        assert list(told) == [line] and f"byte {byte} " in told[line] and "not UTF-8" in told[line]
+        assert list(told) == [line] and f" {byte} " in told[line]
+        golden(told[line])
 
 
 def test_undeclared_utf_16_is_rejected(submit):
@@ -108,15 +110,16 @@ def test_a_bad_row_is_named_and_the_others_are_sent(submit):
     assert by_id(jobs, "S-") == {"S-2": {"message": 'two\r\nlines, "quoted"'}, "S-8": {"message": "fine"}, "S-10": {"message": "last"}}
 
 
-@pytest.mark.parametrize("data, line, said", [
-    ("id,\n1,2\n", 2, "2 fields"),
-    (b"\x28\xb5\x2f\xfd\0", 1, "zstd"),
-    (gzip.compress(b"id,task\nZ-0,x\n", mtime=0)[:-1], 1, "truncated"),
-    (gzip.compress(b"id,task\nZ-0,x\n", mtime=0) + b"Z-1,x\n", 1, "damaged"),
-])
-def test_a_malformed_file_is_rejected(submit, data, line, said):
+@pytest.mark.parametrize("data, line", [
+    ("id,\n1,2\n", 2),
+    (b"\x28\xb5\x2f\xfd\0", 1),
+    (gzip.compress(b"id,task\nZ-0,x\n", mtime=0)[:-1], 1),
+    (gzip.compress(b"id,task\nZ-0,x\n", mtime=0) + b"Z-1,x\n", 1),
+], ids=["ragged", "zstd", "truncated", "damaged"])
+def test_a_malformed_file_is_rejected(submit, data, line):
     counts, told, _ = submit(data, status=65)
-    assert counts == [1, 0, 0, 1] and said in told[line]
+    assert counts == [1, 0, 0, 1]
+    golden(told[line])
 
 
 def test_gzip_is_read_from_a_file_and_from_a_pipe(stack, submit):
@@ -160,15 +163,15 @@ def test_columns_are_found_by_name_and_by_map(stack, submit):
     assert one == {"profile": "customer-letter", "batch": "b", "id": "M-1", "language": "ja", "revision": 2,
                    "variables": {"topic": "Hello", "number": "M-1"}}
     counts, told, _ = submit("id;x\nM-2;a,b\n", "--map", "y=X", "--delimiter", ";", status=65)
-    assert counts == [1, 0, 0, 1] and 'did you mean "x"' in told[1]
+    assert counts == [1, 0, 0, 1]
+    golden(told[1])
 
 
 def test_the_columns_are_reported(stack, lenient):
     done = stack.draftmill("submit", *PROFILE, "--config", str(lenient), "--format", "csv", "-", input="id,langauge\nC-1,ja\n")
     columns, _no_data_subject, cost = done.stderr.splitlines()
-    assert columns == ("stdin: job fields: id; variables: langauge; if you meant the job field, use "
-                       '--map language="langauge"')
-    assert cost.startswith("cost: at most $0.40 for 1 new job")
+    golden(columns)
+    assert "$0.40" in cost
 
 
 @pytest.mark.parametrize("words, said", [
@@ -194,7 +197,8 @@ def test_the_same_file_yields_the_same_ids(stack, submit, name, rows):
     first, last = (2, 4) if name.endswith("csv") else (1, 3)
     counts, told, jobs = submit(data, name=name)
     assert counts == [3, 2, 1, 0]
-    assert list(told) == [last] and told[last].startswith("duplicate: ") and f":{first} is the same" in told[last]
+    assert list(told) == [last] and f":{first} " in told[last]
+    golden(told[last])
     assert len(by_id(jobs, "content-")) >= 2
     drain(stack)
     counts, told, _ = submit("\ufeff" + data.replace("\n", "\r\n"), name=name)
@@ -214,7 +218,7 @@ def test_a_dead_letter_ends_the_wait(stack, submit):
                              "--batch", "dead", "--wait", "--timeout", str(PATIENCE_S), status=65)
     assert counts == [2, 2, 0, 0]
     assert worker.terminate() == 0
-    assert "workers rejected 1 job (poison: " in stack.draftmill("rerun", "--batch", "dead").stderr
+    assert "(poison: " in stack.draftmill("rerun", "--batch", "dead").stderr
 
 
 def test_progress_is_reported(stack, tmp_path):
@@ -224,12 +228,12 @@ def test_progress_is_reported(stack, tmp_path):
     words = [DRAFTMILL, "submit", *PROFILE, "--config", stack.config, "--batch", "large", "--wait", "--timeout", "3", str(path)]
     plain = subprocess.run([*words, "--timeout", "5"], cwd=ROOT, env=stack.environment(), text=True, capture_output=True)
     cost, *progress = plain.stderr.splitlines()
-    assert plain.returncode == 75 and cost.startswith("cost: ") and progress == [
-        "0 of 1 jobs finished", "waiting: no worker is running; start one with `draftmill worker`"]
+    assert plain.returncode == 75 and "$" in cost
+    golden("\n".join(progress))
     terminal, its_end = pty.openpty()
     with subprocess.Popen(words, cwd=ROOT, env=stack.environment(), stdout=subprocess.PIPE, stderr=its_end, text=True) as child:
         os.close(its_end)
-        assert "still open 1" in child.stdout.read()
+        golden(child.stdout.read())
     said = os.read(terminal, 65536).decode()
     os.close(terminal)
-    assert "[.........................]   0%  0 of 1 jobs finished" in said and "\r\033[Kwaiting: " in said
+    assert "[.........................]   0%  " + progress[0] in said and "\r\033[K" + progress[1] in said

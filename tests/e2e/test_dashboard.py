@@ -13,7 +13,7 @@ from manuals import runs
 from ui import WebUI
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from patience import avoid_midnight
-from planted import end_reviews, judge, plant, sum_all, today
+from planted import end_reviews, judge, plant, sum_all, today, verdict_of
 from stack import Stack, own_config, wait_until
 
 PANELS = ["outcomes", "checks", "wins", "latency", "cost"]
@@ -37,7 +37,7 @@ def report(stack, *words):
 def three_weeks(stack):
     """The newest jobs are not in the rollups yet."""
     avoid_midnight()
-    assert stack.draftmill("report").stdout == "All batches: 0 jobs\n"
+    assert report(stack)["n_jobs"] == 0
     for days_ago in (14, 7, 0):
         judge(stack, plant(stack, 300, days_ago), wins=30 + days_ago, ties=9, losses=11)
         sum_all(stack)
@@ -173,7 +173,7 @@ def comparison(stack, batch, since=None):
 def test_one_shot_jobs_are_not_compared_with_themselves(stack):
     plant(stack, 50, batch="oneshot", mode="oneshot")
     assert not comparison(stack, "oneshot")
-    assert "worth it" not in stack.draftmill("report", "--batch", "oneshot").stdout
+    assert not verdict_of(stack.draftmill("report", "--batch", "oneshot").stdout)
 
 
 @pytest.mark.parametrize("wins, losses", [(4, 0), (0, 5)])
@@ -266,4 +266,4 @@ def test_one_setting_disables_the_loop_but_keeps_results_ui_and_audit_trail():
         cost, = told["panels"]["cost"]
         assert cost["job_usd"] == cost["one_shot_usd"] > 0
         ana = WebUI(own).person("ana")
-        assert "Needs-review rate50.0% 1 of 2 jobs" in ana.get("/dashboard").text
+        assert re.search(r"50\.0% 1 \D+ 2 ", ana.get("/dashboard").text)

@@ -9,6 +9,7 @@ import uuid
 import psycopg2
 import pytest
 import verify
+from golden import golden
 from reviews import REVIEWER, review_of, decide, message, set_undo_seconds, state_of, undo, wait_settled
 from jobs import drain, events, job, send
 from stack import own_config, wait_until
@@ -75,7 +76,8 @@ def test_an_approved_output_is_released_after_the_undo_time(stack):
     assert undo(stack, answer.decision_id, reviewer="Ana").reason == "undo_expired"
     assert state_of(stack, answer.decision_id) == ("final", None)
     shown = stack.draftmill("show", "approved").stdout
-    assert shown.startswith("approved: approved and released by Ana at 20") and "\nOUTPUT\n" in shown
+    golden(shown.splitlines()[0])
+    assert review.text.splitlines()[0] in shown
 
 
 def test_the_first_decision_wins_until_it_is_undone(stack):
@@ -84,7 +86,8 @@ def test_the_first_decision_wins_until_it_is_undone(stack):
     first = decide(stack, review, "approve", reviewer="Ana")
     again = {"reviewer": "Ana", "decision_id": first.decision_id}
     late = decide(stack, review, "reject", reviewer="Bob")
-    assert late[1:] == ("refused", "already_decided", "Ana decided first: approve.")
+    assert late[1:3] == ("refused", "already_decided")
+    golden(late.detail)
     assert decide(stack, review, "approve", **again) == first
     assert decide(stack, review, "reject", **again).reason == "id_in_use"
     assert decide(stack, review, "approve", note="other", **again).reason == "id_in_use"
@@ -113,12 +116,12 @@ def test_submit_counts_a_decided_text_of_any_round(stack):
         return stack.draftmill("submit", "--profile", "customer-letter", "--batch", "rows", "--wait", "-",
                                input="\n".join(map(json.dumps, rows))).stdout
 
-    assert "released outputs: 1\n" in submit()
+    golden(submit())
     for id, verdict in zip(ids, ("approve", "revise", "reject")):
         decide(stack, review_of(stack, id), verdict, note="Be warmer.")
     decide(stack, wait_until(lambda: review_of(stack, "row-revise")), "approve")
     wait_settled(stack)
-    assert "released outputs: 3\n" in submit()
+    golden(submit())
 
 
 def test_the_undo_time_is_30_seconds_and_longer_for_emails(stack):
@@ -164,8 +167,9 @@ def test_both_interfaces_refuse_for_the_same_reasons(stack):
 
 
 def test_a_decision_from_an_old_snapshot_is_rejected(stack):
-    with pytest.raises(psycopg2.errors.RaiseException, match="newest rows"):
+    with pytest.raises(psycopg2.errors.RaiseException) as refusal:
         stack.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT draftmill.decide(1, 'reject', '')")
+    golden(refusal.value.diag.message_primary)
 
 
 def test_a_failed_edit_opens_the_review_again_unless_override_names_its_check(stack):
@@ -182,7 +186,7 @@ def test_a_failed_edit_opens_the_review_again_unless_override_names_its_check(st
 
 def test_a_failed_draft_is_approved_only_with_an_override(stack):
     review = new_review(stack, "failed-draft", checks=[{"name": "long", "type": "words", "min": 5000}])
-    assert "fail: long." in decide(stack, review, "approve", override=["forbidden"]).detail
+    golden(decide(stack, review, "approve", override=["forbidden"]).detail)
     decide(stack, review, "approve", override=["long"])
     assert end_of(stack, review)[0]["override"] == ["long"]
     rows = map(json.loads, stack.draftmill("export", "--json").stdout.splitlines())
@@ -229,7 +233,8 @@ def test_a_job_cannot_shadow_a_check_or_forbid_overrides_of_a_soft_one(stack):
     query = "SELECT id, detail FROM draftmill.dead_letter WHERE id IN ('shadow', 'soft')"
     wait_until(lambda: len(stack.sql(query)) == 2)
     details = dict(stack.sql(query))
-    assert "has a check with this name" in details["shadow"] and "only a hard check" in details["soft"]
+    golden(details["shadow"])
+    golden(details["soft"])
 
 
 def test_the_topic_checks_an_edit_immediately_and_accepts_an_undo(stack):
@@ -282,7 +287,7 @@ def test_time_closes_a_review_and_never_approves_it(stack):
     assert wait_until(lambda: stack.sql(
         "SELECT e.reason, e.at >= not_after, text FROM draftmill.review_end e JOIN draftmill.job j USING (job_no) "
         "JOIN draftmill.v_output USING (job_no) WHERE j.id = 'expired'")) == [("expired", True, None)]
-    assert "expired: closed without a decision" in stack.draftmill("show", "expired").stdout
+    golden(stack.draftmill("show", "expired").stdout.splitlines()[0])
 
 
 def test_locked_and_broken_reviews_block_no_others(stack, worker):

@@ -60,14 +60,15 @@ def test_compose(stack, tmp_path):
     submit = up("cli", "submit", "--profile", "payment-reminder", "--batch", "may", "--wait",
                 f"{ROOT}/config/profiles/payment-reminder/invoices.csv")
     assert submit.wait() == 0, submit.log()
-    wait_until(lambda: "is open" in ui.log(), what=ui.log)
+    wait_until(lambda: f"{stack.folder}/socket" in ui.log(), what=ui.log)
     page = subprocess.run(["curl", "-sf", "--unix-socket", f"{stack.folder}/socket", "-H", "X-Reviewer: admin",
                            "http://localhost/batches"], capture_output=True, text=True).stdout
     assert ">may<" in page
     ((address,),) = stack.sql("SELECT min(email) FROM draftmill.v_job_label")
-    for words, said in ((["erase", "--data-subject", address], "Erased 1 job"), (["prune", "--retention_days", "0"], "Erased the drafts")):
+    for words, n_erased in ((["erase", "--data-subject", address], 1), (["prune", "--retention_days", "0"], 2)):
         command = up("privacy", *words)
-        assert command.wait() == 0 and said in command.log(), command.log()
+        assert command.wait() == 0, command.log()
+        assert min(stack.sql("SELECT count(*) FROM draftmill.erasure")[0][0], 2) == n_erased
     assert all(service["ulimits"] == {"core": 0} for service in services.values())
     assert worker.terminate() == ui.terminate() == 0
 

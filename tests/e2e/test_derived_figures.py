@@ -4,6 +4,7 @@ import re
 
 import pytest
 import reviews
+from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
 from jsonschema import Draft202012Validator
 from stack import ROOT, Stack, own_config, wait_until
@@ -86,9 +87,8 @@ def test_only_a_supported_figure_passes(stack):
 
 
 def test_show_prints_the_source_of_each_figure(stack):
-    assert ('\nFIGURES\n  "R-2001" copied from variables.reference\n'
-            '  "4,200" derived: The values add up to 4,200.\n') in show(stack, "letter-miscalculated")
-    assert '"4,200" derived, not verified by a critic' in show(stack, "letter-unaccounted")
+    golden(lines_with(show(stack, "letter-miscalculated"), '"R-2001"', '"4,200"'))
+    golden(lines_with(show(stack, "letter-unaccounted"), '"4,200"'))
     figures = json.loads(show(stack, "letter-miscalculated", "--json"))["figures"]
     assert [(f["text"], f["source"], f["supported"]) for f in figures] == [
         ("R-2001", "variables.reference", None), ("4,200", None, True)]
@@ -108,7 +108,7 @@ def test_a_long_document_is_asked_only_about_its_totals(stack):
     record = json.loads(show(stack, "document", "--json"))
     assert [(i["snippet"], i["severity"]) for i in record["critiques"][0]["issues"]] == [("4,711", 5)] * 2
     assert record["drafts"][1]["text"] == report("4,200")
-    assert re.search(r'^  "152", .* and 19 more copied from sources.visits$', show(stack, "document"), re.M)
+    golden(lines_with(show(stack, "document"), "sources.visits"))
 
 
 def test_a_reviewer_sees_the_derivation(stack):
@@ -123,7 +123,8 @@ def test_a_reviewer_sees_the_derivation(stack):
         {"figure": 1, "derivation": "The values add up to 4,200.", "supported": True}]
     with WebUI(stack) as ui:
         page = ui.person("ana").get(f"/review/{review.job_no}")
-    assert "4,200 The values add up to 4,200. Confirmed by the critic" in page.text
+    assert "4,200 The values add up to 4,200." in page.text
+    golden(lines_with(page.text_of("tr"), "4,200"))
 
 
 def test_a_derived_figure_does_not_block_a_reviewers_edit(stack):
@@ -137,8 +138,8 @@ def test_a_derived_figure_does_not_block_a_reviewers_edit(stack):
         assert ana.decide(page, "edit", **{"field.text": text + " See evil.example/pay."}).status == 422
         assert ana.decide(page, "edit", **{"field.text": text}).status == 303
     stack.start_worker(env=QUICK_GROUP)
-    wait_until(lambda: "edited and released" in show(stack, "edit"), what="the release of the edit")
-    assert '"5,300" derived, not verified by a critic' in show(stack, "edit")
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.release WHERE job_no = %s", [review.job_no]), what="the release of the edit")
+    golden(lines_with(show(stack, "edit"), '"5,300"'))
 
 
 def test_check_text_lists_the_figures(stack, tmp_path):
@@ -146,7 +147,8 @@ def test_check_text_lists_the_figures(stack, tmp_path):
     words = ("check", "text", "--job", str(tmp_path / "job.json"))
     text = "Order R-2001 earned 4,200 points."
     printed = stack.draftmill(*words, input=text).stdout
-    assert '"R-2001" copied from variables.reference\n' in printed and '"4,200" derived\n' in printed
+    assert '"4,200" derived\n' in printed
+    golden(printed)
     result, = json.loads(stack.draftmill(*words, "--json", input=text).stdout)["checks"]
     assert result["figures"][1] == {"text": "4,200", "at": text.index("4,200"), "bytes": 5, "source": None}
     for no_accounts in "uncritical", "in-text":

@@ -4,6 +4,7 @@ import pathlib
 
 import pytest
 import verify
+from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, send
 from stack import HELD_MS, Stack, own_config, wait_until
 
@@ -85,6 +86,5 @@ def test_the_order_holds_when_another_worker_has_the_earlier_events(stack, has_e
 def test_verify_misses_no_early_event(stack):
     stack.sql("DELETE FROM draftmill.outbox WHERE kind = 'edits.1'; "
               "DELETE FROM draftmill.outbox_sent WHERE kind = 'edits.1'")
-    told = stack.draftmill("verify", "--results", check=False).stdout
-    assert "the early event of draft 1 is missing" in told
-    assert "the event `edits` is on the topic, but has no row" in told
+    errors = json.loads(stack.draftmill("verify", "--json", "--results", check=False).stdout)["errors"]
+    golden("\n".join(sorted({error["what"] for error in errors})))

@@ -8,6 +8,7 @@ import json
 
 import psycopg2
 import pytest
+from golden import golden, without_numbers
 from reviews import review_of, decide, set_undo_seconds
 from jobs import drain, job, send
 
@@ -61,15 +62,17 @@ def hashes(stack):
 
 
 def test_nothing_is_erased_while_a_worker_has_a_job(stack):
-    with pytest.raises(psycopg2.errors.RaiseException, match="still in progress"):
+    with pytest.raises(psycopg2.errors.RaiseException) as refusal:
         stack.sql("WITH live AS (INSERT INTO draftmill.worker (host, pid, version) VALUES ('', 0, '') RETURNING worker_id) "
                   "INSERT INTO draftmill.queue SELECT job_no, 'outcome', live.worker_id FROM draftmill.job, live WHERE id = 'first';"
                   "SELECT draftmill.erase(%s)", [PERSON])
+    golden(without_numbers(refusal.value.diag.message_primary))
 
 
 def test_it_erases_nothing_from_an_old_snapshot(stack):
-    with pytest.raises(psycopg2.errors.RaiseException, match="newest rows"):
+    with pytest.raises(psycopg2.errors.RaiseException) as refusal:
         stack.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT draftmill.erase(%s)", [PERSON])
+    golden(refusal.value.diag.message_primary)
 
 
 def test_no_text_and_no_hash_is_left(stack, hashes):
@@ -85,10 +88,11 @@ def test_other_data_subjects_keep_their_data(stack):
 
 
 def test_the_chain_still_verifies(stack):
-    assert "4 jobs and 8 dead letters, 9 erased" in stack.draftmill("verify", "--results").stdout
+    result = json.loads(stack.draftmill("verify", "--json", "--results").stdout)
+    assert (result["n_jobs"], result["n_dead_letters"], result["n_erased"]) == (4, 8, 9)
     for (number,) in stack.sql("SELECT job_no::text FROM draftmill.erasure"):
         shown = stack.draftmill("show", "--full", number).stdout
-        assert NAME not in shown and "Its content was erased by" in shown
+        assert NAME not in shown and "postgres" in shown
     stack.draftmill("report")
 
 
@@ -125,8 +129,9 @@ def test_a_key_is_erased_after_its_month_is_dropped(stack):
         stack.sql(f"DROP TABLE {table}")
     stack.sql("INSERT INTO draftmill.dropped_month SELECT date_trunc('month', draftmill.job_time(min(job_no)) "
               "AT TIME ZONE 'UTC'), 0 FROM draftmill.job_key")
-    assert stack.draftmill("erase", "--data-subject", f"{PERSON}11", env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of(
-        "draftmill_privacy")}).stdout.startswith("Erased 1 job, 1 dead letter.")
+    done = stack.draftmill("erase", "--json", "--data-subject", f"{PERSON}11",
+                           env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_privacy")})
+    assert json.loads(done.stdout).items() >= {"n_jobs": 1, "n_dead_letters": 1}.items()
     assert stack.sql("SELECT count(sha) FROM draftmill.job_key") == [(0,)]
     assert not tables_with(stack, PERSON)
     stack.draftmill("verify")

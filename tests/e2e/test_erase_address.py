@@ -7,6 +7,7 @@ import json
 import unicodedata
 
 import pytest
+from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, number_of, send
 from reviews import decide, review_of, set_undo_seconds
 from stack import Stack, own_config, undeclare_variables
@@ -80,7 +81,7 @@ def test_dead_letters_are_found_whatever_their_data_subject(stack):
     stack.produce("draftmill.jobs", "by key", key=address.lower())
     stack.produce("draftmill.jobs", "by header", headers=[("to", f"<{address}>")])
     drain(stack)
-    assert erase(stack, address).startswith("Erased 0 jobs, 4 dead letters.")
+    assert json.loads(erase(stack, address, "--json")).items() >= {"n_jobs": 0, "n_dead_letters": 4}.items()
     assert stack.sql("SELECT convert_from(value, 'UTF8')::json ->> 'to' FROM draftmill.dead_letter WHERE salt IS NOT NULL") == [
         ("hans-" + address,)]
 
@@ -99,15 +100,14 @@ def test_an_address_that_cannot_be_erased_is_a_failure(stack):
     drain(stack)
     for _ in range(2):
         text = erase(stack, "bo@example.org", status=1)
-        assert "remains in decision.reviewer of 1 row" in text
-        assert "remains in job.id of 2 rows, such as job " in text
+        golden(lines_with(text, "decision.reviewer", "job.id"))
     assert not_erased(stack, "Bo@") == not_erased(stack, "may-") == set()
     assert not_erased(stack, "jimbo@") and "reviewed" in not_erased(stack, "a-")
     assert json.loads(erase(stack, "4714", "--json", status=1))["not_erased"] == [
         {"column_name": "job.id", "n_rows": 1, "job_no": str(number_of(stack, "cy@example.org/1"))}]
     connection = stack.connect()
     connection.cursor().execute("SELECT draftmill.erase('bo@example.org')")
-    assert "cannot be erased: decision.reviewer, job.id" in connection.notices[0]
+    assert "decision.reviewer, job.id" in connection.notices[0]
     connection.close()
 
 
@@ -117,7 +117,7 @@ def test_it_says_what_may_still_be_sent_and_that_check_names_are_kept(stack):
     stack.sql("SELECT draftmill.withdraw(%s)", [number_of(stack, "taken-back")])
     drain(stack)
     text = erase(stack, "4715")
-    assert "1 released output may still be sent" in text and "check names of each job are kept" in text
+    golden("\n".join(text.splitlines()[:-1]))  # The last line counts the jobs of earlier tests.
 
 
 def test_pruned_jobs_are_found_by_their_hash(stack):

@@ -9,6 +9,7 @@ import time
 import pytest
 from batch_api import Rig
 from batch_sim import BatchSim
+from golden import golden
 from jobs import PAUSE_HOLDS_S, QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, n_left, number_of, send, wait_ended
 from reviews import decide, review_of, set_undo_seconds
 from stack import HELD_MS, Stack, own_config, wait_until
@@ -102,7 +103,7 @@ def test_nothing_is_left_of_jobs_in_any_state(rig, is_alive):
         worker.kill()
         rig.sql("SELECT withdraw(%s, note => %s)", number_of(stack, "withdrawn"), MARKER)
         # Until its lease expires, it might still write.
-        assert "not erased yet" in erase(stack, "--data-subject", KEY, "--timeout", "0", status=75).stderr
+        golden(erase(stack, "--data-subject", KEY, "--timeout", "0", status=75).stderr)
         stack.bury(worker)
     n_releases = rig.count("release")
 
@@ -135,12 +136,11 @@ def test_nothing_is_left_of_jobs_in_any_state(rig, is_alive):
 
 
 def test_the_command_line(stack):
-    warning = "1 job has no data subject"
     lines = "\n".join(map(json.dumps, [job("nobody's", variables={"customer": MARKER}), theirs("theirs")]))
-    assert warning in stack.draftmill("submit", "--profile", "customer-letter", "-", input=lines).stderr
+    golden(stack.draftmill("submit", "--profile", "customer-letter", "-", input=lines).stderr)
     worker = stack.start_worker()
     wait_ended(stack, "nobody's", "theirs")
-    assert warning not in stack.draftmill("submit", "--profile", "customer-letter", "-", input=lines).stderr
+    golden(stack.draftmill("submit", "--profile", "customer-letter", "-", input=lines).stderr)
 
     for role in ("draftmill_worker", "draftmill_operator"):
         assert "user=draftmill_privacy" in erase(stack, "--data-subject", KEY, role=role, status=78).stderr
@@ -151,10 +151,9 @@ def test_the_command_line(stack):
         erase(stack, "--data-subject", KEY, "--timeout", "0", status=75)
 
     text = erase(stack, "--data-subject", KEY).stdout
-    print(text)
-    assert text.startswith("Erased 1 job.\n") and "Copies remain" in text and "1 job without a data subject" in text
-    assert erase(stack, "--data-subject", KEY).stdout.startswith("Nothing to erase")
-    assert "without a data subject" not in erase(stack, "--job", str(number_of(stack, "nobody's"))).stdout
+    golden(text)
+    golden(erase(stack, "--data-subject", KEY).stdout)
+    golden(erase(stack, "--job", str(number_of(stack, "nobody's"))).stdout)
     assert not traces(stack)
     assert worker.terminate() == 0
 
@@ -176,7 +175,7 @@ def test_a_withdrawal_is_announced_or_reported(stack):
     stack.sql("DELETE FROM draftmill.outbox_sent WHERE job_no = %(no)s AND kind = 'withdrawn';"
               "INSERT INTO draftmill.queue VALUES (%(no)s, 'withdrawn');"
               "SELECT draftmill.withdraw(job_no) FROM draftmill.job_key WHERE is_content_id", {"no": number})
-    assert "Could not announce 1 withdrawal," in erase(stack, "--data-subject", KEY, "--timeout", "180").stdout
+    golden(erase(stack, "--data-subject", KEY, "--timeout", "180").stdout)
     drain(stack)
     before, after = [event for record in stack.consume("draftmill.results")
                      if (event := json.loads(record.value))["kind"] == "withdrawn" and event["job_no"] == str(number)]

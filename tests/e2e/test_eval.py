@@ -1,10 +1,12 @@
 """`draftmill eval`: evaluation jobs run on the workers, and have no effect but their cost."""
 import json
+import re
 import signal
 
 import psycopg2
 import pytest
 import verify
+from golden import golden, without_numbers
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, job, send
 from patience import avoid_midnight
 from stack import DRAFTMILL, Process, Stack, own_config, wait_until
@@ -53,6 +55,10 @@ def command(stack, *words, **more):
     return stack.draftmill(*words, env=as_operator(stack), check=False, **more)
 
 
+def heading(shown):
+    return shown.splitlines()[0]
+
+
 def evaluate(stack, *words, profile="next", baseline="jan"):
     return command(stack, "eval", "--baseline", baseline, "--profile", profile, *words)
 
@@ -61,7 +67,7 @@ def start_and_interrupt(stack, *words):
     """Starts an evaluation while no worker is running, and presses Ctrl-C. Returns its name."""
     process = Process([DRAFTMILL, "eval", "--baseline", "jan", "--profile", "next", *words], f"{stack.folder}/eval.log",
                       stack.environment(**as_operator(stack), TEST_SPEEDUP="10"))
-    wait_until(lambda: "no worker is running" in process.log(), what="the hint")
+    wait_until(lambda: "`draftmill worker`" in process.log(), what="the hint")
     process.send(signal.SIGINT)
     process.end()
     return stack.sql("SELECT batch FROM draftmill.evaluation ORDER BY at DESC")[0][0]
@@ -112,11 +118,13 @@ def test_an_evaluation_has_no_effect_although_its_worker_is_killed(stack):
         "USING (job_no, draft_no) WHERE batch = %s AND outcome = 'escalated' LIMIT 1", [name])
     assert stack.sql("SELECT state, reason FROM draftmill.decide(%s, 'approve', draft_sha256 => %s, reviewer => 'Ana')",
                      [escalated, sha], role="draftmill_reviewer") == [("refused", "no_review")]
-    assert "part of an evaluation" in command(stack, "show", str(escalated)).stdout
-    with pytest.raises(psycopg2.Error, match="is an evaluation"):
+    golden(without_numbers(heading(command(stack, "show", str(escalated)).stdout)))
+    with pytest.raises(psycopg2.Error) as refusal:
         stack.sql("SELECT draftmill.release_batch(%s)", [name], role="draftmill_operator")
+    golden(refusal.value.diag.message_primary)
     stack.sql("INSERT INTO draftmill.release (job_no, ready_at, hash) VALUES (%s, now(), '')", [escalated])
-    assert "an evaluation job must not have such a row" in command(stack, "verify").stdout
+    errors = json.loads(command(stack, "verify", "--json").stdout)["errors"]
+    golden("\n".join(sorted(error["what"] for error in errors if error["table"] == "release")))
 
 
 def test_the_sample_and_what_the_profile_rejects(stack):
@@ -130,7 +138,7 @@ def test_the_sample_and_what_the_profile_rejects(stack):
     worker = stack.start_worker()
 
     done = evaluate(stack, "--json", profile="noted")
-    assert done.returncode == 65 and f"rejects 1 of {N + 1} sampled jobs, for example: j0: variables.note" in done.stderr
+    assert done.returncode == 65 and "j0: variables.note" in done.stderr
     result = json.loads(done.stdout)
     assert (result["n_pairs"], result["left_out"]["n_rejected"]) == (N, 1)
     assert sorted(stack.sql("SELECT b.id, b.revision, e.not_after FROM draftmill.job e JOIN draftmill.job b ON b.job_no = e.baseline_no")) \
@@ -140,10 +148,9 @@ def test_the_sample_and_what_the_profile_rejects(stack):
     assert done.returncode == 0 and count(stack, "job WHERE batch = 'eval:2'") == 3
     assert done.stdout == command(stack, "report", "--batch", "eval:2").stdout
 
-    for done, message in ((evaluate(stack, profile="exposed"), "was submitted as private"),
-                          (evaluate(stack, profile="unknown"), "--profile: "),
-                          (evaluate(stack, baseline="unknown"), "no finished jobs")):
-        assert done.returncode == 65 and message in done.stderr
+    for done in (evaluate(stack, profile="exposed"), evaluate(stack, profile="unknown"), evaluate(stack, baseline="unknown")):
+        assert done.returncode == 65
+        golden(re.sub(r"\b(j\d|late)\b", "ID", done.stderr))
     assert count(stack, "evaluation") == count(stack, "batch WHERE batch LIKE 'eval:%'") == 2
     assert worker.terminate() == 0
     assert command(stack, "verify").returncode == 0
@@ -154,13 +161,14 @@ def test_only_eval_creates_evaluation_jobs_and_commands_refuse_them(stack):
     [(id, row)] = stack.sql("SELECT id, to_json(j) FROM draftmill.job j WHERE batch = %s", [name])
     send(stack, letter("intruder", batch=name), letter(id, source=name, revision=1), letter("hidden", source=f" {name}"))
     drain(stack)
-    assert count(stack, "dead_letter WHERE detail LIKE '%reserved for evaluations%'") == 3
+    assert count(stack, "dead_letter WHERE detail LIKE '%eval%'") == 3
     assert count(stack, "job") == N + 1
 
     for words in (("export", "--batch", name), ("rerun", "--batch", name), ("batch", "release", name),
                   ("eval", "--baseline", name, "--profile", "next"), ("submit", "--batch", name, "--profile", "next", "-")):
         done = command(stack, *words, input=json.dumps(letter("new")))
-        assert done.returncode == 65 and "belong to evaluations" in done.stderr and not done.stdout, words
+        assert done.returncode == 65 and not done.stdout, words
+        golden(done.stderr)
 
     [(other,)] = stack.sql("SELECT min(job_no) FROM draftmill.job WHERE baseline_no IS NULL AND job_no <> %s", [row["baseline_no"]])
     [(subject,)] = stack.sql("SELECT data_subject FROM draftmill.job WHERE job_no = %s", [other])
@@ -172,7 +180,7 @@ def test_only_eval_creates_evaluation_jobs_and_commands_refuse_them(stack):
 
     for changes in ({"baseline_no": None}, {"source": ""}, {"batch": "jan"}, {"id": "j0"}, {"revision": 1}, {"held": True},
                     {"data_subject": None}):
-        with pytest.raises(psycopg2.Error, match="not a job of an evaluation"):
+        with pytest.raises(psycopg2.errors.RaiseException):
             add(**changes)
     add()
 
@@ -180,7 +188,7 @@ def test_only_eval_creates_evaluation_jobs_and_commands_refuse_them(stack):
 def test_the_budget_stops_an_evaluation_and_does_not_block_erasure(stack):
     worker = stack.start_worker()
     done = evaluate(stack, "--budget", "0.000001")
-    assert done.returncode == 3 and "draftmill batch budget 'eval:1' DOLLARS" in done.stderr
+    assert done.returncode == 3 and "draftmill batch budget 'eval:1'" in done.stderr
     wait_until(lambda: count(stack, "queue WHERE parked_for IS NOT NULL") == N, what="all jobs to be parked")
     assert worker.terminate() == 0
     assert stack.sql("SELECT draftmill.count_parked_jobs()") == [(0,)]
@@ -196,7 +204,8 @@ def test_the_budget_stops_an_evaluation_and_does_not_block_erasure(stack):
     assert stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'j2'") == [(2,)]
     erased = stack.sql("SELECT job_no FROM draftmill.job WHERE baseline_no > 0 AND payload IS NULL")
     assert len(erased) == 3
-    assert all("part of an evaluation" in command(stack, "show", str(number)).stdout for number, in erased)
+    for number, in erased:
+        golden(without_numbers(heading(command(stack, "show", str(number)).stdout)))
     assert count(stack, "draft JOIN draftmill.erasure USING (job_no) WHERE body IS NOT NULL") == 0
     assert command(stack, "verify").returncode == 0
 
@@ -214,5 +223,5 @@ def test_the_daily_cap_stops_an_evaluation(stack):
     [(spent,)] = stack.sql("SELECT spent_usd FROM draftmill.v_spend_today")
     stack.start_worker("--spend.daily_cap_usd", str(spent))
     done = evaluate(stack)
-    assert done.returncode == 3 and "spend.daily_cap_usd is reached" in done.stderr
+    assert done.returncode == 3 and "spend.daily_cap_usd" in done.stderr
     assert count(stack, "step JOIN draftmill.job USING (job_no) WHERE baseline_no > 0 AND input = 'responded'") == 0

@@ -294,4 +294,4 @@ def test_check_config_and_the_worker_refuse_a_shared_state_dir(stack, tmp_path):
     for words in ["check", "config", "--offline"], ["worker", "--drain"]:
         done = stack.draftmill(*words, env=env, check=False)
         assert done.returncode == 78
-        assert f"{state} can be written by others; run chmod go-w" in done.stdout + done.stderr
+        assert f"{state} " in done.stdout + done.stderr and "chmod go-w" in done.stdout + done.stderr

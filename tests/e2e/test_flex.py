@@ -4,6 +4,7 @@ import time
 
 import pytest
 import verify
+from golden import golden, lines_with
 from jobs import events, job, send, wait_ended
 from money import submit
 from stack import HELD_MS, Model, wait_until
@@ -43,7 +44,7 @@ def test_a_slow_response_may_exceed_the_time_limits_and_costs_half(stack):
     saved = sum(saved for saved, in responses(stack, "slow", "saved_micro_usd"))
     spent = json.loads(stack.draftmill("report", "--json").stdout)["spent"]
     assert spent["saved_usd"] == saved / 1e6 == pytest.approx(spent["cost_usd"], abs=3e-6)
-    assert "\nSaved          $0.00" in stack.draftmill("report").stdout
+    golden(lines_with(stack.draftmill("report").stdout, "flex"))
 
 
 def test_five_refusals_lead_to_the_fallback(stack):
@@ -56,8 +57,7 @@ def test_five_refusals_lead_to_the_fallback(stack):
 
 def test_without_a_fallback_a_job_waits_and_raises_no_alert(stack, worker):
     stack.model.control(fail="429", of="service_tier")
-    wait_until(lambda: "the flex tier has no capacity"
-               in submit(stack, "night", [job("patient")], "--wait", "--timeout", "2").stderr)
+    wait_until(lambda: "flex" in submit(stack, "night", [job("patient")], "--wait", "--timeout", "2").stderr)
     wait_until(lambda: stack.model.stats()["faults"]["429"] > 6, what="seven refusals")
     stack.model.control(fail="none")
     assert wait_ended(stack, "patient") == {"patient": PASSED}
@@ -65,16 +65,18 @@ def test_without_a_fallback_a_job_waits_and_raises_no_alert(stack, worker):
     verify.everything(stack)
 
 
-@pytest.mark.parametrize("setting, words", [
-    ("critiquing.id=gpt-6.2-sol", "gpt-6.2-sol has no flex tier"),
-    ("critiquing-anthropic.tier=flex", "claude-haiku-5-5 has no flex tier"),
-    ("drafting.fallback=critiquing", "whose tier is standard"),
-    ("drafting.fallback=nobody", "whose tier is standard"),
-    ("drafting.tier=standard", "only a model with `tier: flex` falls back"),
-    ("critiquing.fallback=drafting-anthropic", "would judge its own text")])
-def test_an_invalid_model_is_rejected(stack, setting, words):
+@pytest.mark.parametrize("setting", [
+    "critiquing.id=gpt-6.2-sol",
+    "critiquing-anthropic.tier=flex",
+    "drafting.fallback=critiquing",
+    "drafting.fallback=nobody",
+    "drafting.tier=standard",
+    "critiquing.fallback=drafting-anthropic",
+])
+def test_an_invalid_model_is_rejected(stack, setting):
     done = stack.draftmill("check", "config", "--offline", f"--models.{setting}", check=False)
-    assert done.returncode == 78 and words in done.stdout + done.stderr
+    assert done.returncode == 78
+    golden(done.stdout.splitlines()[0])
 
 
 @pytest.mark.parametrize("fail, flex, has_none", [("429", 1, False), ("400", 1, True), ("none", 0, True)])
@@ -86,5 +88,5 @@ def test_check_config_queries_the_provider(stack, fail, flex, has_none):
     finally:
         model.end()
     said = done.stdout + done.stderr
-    assert ("models.critiquing.tier: gpt-6-luna has no flex tier" in said) == has_none, said
-    assert "a probe as" not in said
+    assert ("models.critiquing.tier: " in said) == has_none, said
+    assert "models.critiquing: " not in said

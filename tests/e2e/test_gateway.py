@@ -2,11 +2,13 @@
 import bisect
 import contextlib
 import json
+import re
 
 import jsonschema
 import pytest
 import verify
 from gateway import Gateway
+from golden import golden, lines_with, without_numbers
 from jobs import drain, ends, job, send
 from stack import ROOT
 from test_vendors import PROVIDERS, reach, served, write
@@ -78,10 +80,11 @@ def validate(schema, event):
 
 def test_a_model_that_answers_for_the_critic_and_the_writer_is_reported(stack):
     event, shown = run(stack, lambda request, response: None, job("independent"))
-    assert "self_critiqued" not in event and "itself" not in shown
+    assert "self_critiqued" not in event
+    golden(shown.split("\n\n")[-1])
     event, shown = run(stack, lambda request, response: response.update(model="gpt-6.2-sol"), job("fallback"))
     assert (event["outcome"], event["self_critiqued"]) == ("passed", True)
-    assert "the model that wrote the draft judged itself" in shown
+    golden(shown.split("\n\n")[-1])
 
 
 def test_an_unknown_model_is_charged_the_requested_models_price(stack):
@@ -111,8 +114,9 @@ def test_a_prompt_that_the_server_cut_yields_no_draft_and_no_verdict(stack, mode
     event, shown = run(stack, cut, job(f"cut-{name}", sources=source(20)))
     assert (event["outcome"], event["stop_reason"], event["n_calls"]) == ("escalated", "truncated", n_calls)
     assert "score" not in event and ("best_draft" in event) == (n_calls == 2)
-    advice = f"raise the context window of the server of models.{name} (it read only 2050 tokens"
-    assert advice in event["reason"] and advice in shown
+    assert f"models.{name} " in event["reason"] and " 2050 " in event["reason"]
+    golden(without_numbers(event["reason"]))
+    golden(without_numbers(lines_with(shown, " 2050 ")))
 
 
 @pytest.mark.parametrize("kilobytes, limits, named", [
@@ -166,4 +170,4 @@ def test_a_live_response_with_another_calls_nonce_is_stored_without_its_text(sta
     event, _ = run(stack, mix_up, job("mixed-up"))
     (first,), *_ = stack.sql("SELECT encode(response, 'escape') FROM draftmill.step JOIN draftmill.job USING (job_no) "
                              "WHERE id = 'mixed-up' AND input = 'responded' ORDER BY step_no")
-    assert event["outcome"] == "passed" and "Mr Ito" not in first and "its SHA-256 is" in first
+    assert event["outcome"] == "passed" and "Mr Ito" not in first and re.search("[0-9a-f]{64}", first)

@@ -9,6 +9,7 @@ import re
 import uuid
 
 import pytest
+from golden import golden, lines_with, without_numbers
 from jobs import drain, job, send
 from reviews import REVIEWER, decide, review_of
 from stack import ROOT
@@ -150,7 +151,7 @@ def test_deleting_the_newest_row_or_all_rows_is_detected(stack):
 def test_deleting_a_row_with_its_link_breaks_the_chain(stack):
     with tampered(stack, ["batch_change", "chain_link"], "DELETE FROM batch_change WHERE hold = 'held'; "
                   "DELETE FROM chain_link WHERE batch = 'may' AND previous IS NULL"):
-        assert 'table chain_link: a link was deleted (batch "may")' in stack.draftmill("verify", check=False).stdout
+        golden(lines_with(stack.draftmill("verify", check=False).stdout, "chain_link"))
 
 
 def test_a_published_withdrawal_cannot_be_deleted_with_its_link(stack):
@@ -162,7 +163,7 @@ def test_a_published_withdrawal_cannot_be_deleted_with_its_link(stack):
         assert blamed(stack) == blamed(stack, "--results", "stranger") == {"withdrawal"}
     delete += "".join(f"DELETE FROM {table} WHERE {theirs} AND kind = 'withdrawn';" for table in ("outbox", "outbox_sent"))
     with tampered(stack, ["withdrawal", "chain_link", "outbox", "outbox_sent"], delete):
-        assert "the event `withdrawn` is on the topic, but has no row" in stack.draftmill("verify", "--results", check=False).stdout
+        golden(without_numbers(lines_with(stack.draftmill("verify", "--results", check=False).stdout, "`withdrawn`")))
 
 
 def test_a_note_cannot_be_changed_or_return_after_erasure(stack):
@@ -186,4 +187,4 @@ def test_a_month_that_vanished_without_a_record_is_one_error(stack):
                               "to_char(draftmill.job_time(min(job_no)) AT TIME ZONE 'UTC', 'YYYY_MM') FROM draftmill.job)"):
         stack.sql(f"DROP TABLE {table}")
     (error,) = json.loads(stack.draftmill("verify", "--json", check=False).stdout)["errors"]
-    assert re.fullmatch(r"the month \d{4}-\d\d is missing, and `draftmill prune` did not drop it", error["what"])
+    golden(without_numbers(error["what"]))

@@ -4,6 +4,7 @@ import json
 import psycopg2
 import pytest
 import verify
+from golden import golden
 from jobs import drain, job, number_of, send
 from reviews import decide, review_of, set_undo_seconds
 from stack import own_config, wait_until
@@ -80,8 +81,7 @@ def test_no_text_is_published_until_the_batch_is_released(stack, tmp_path):
     assert all(json.loads(record.value)["drafts"] for record in stack.consume("draftmill.review")
                if json.loads(record.value)["kind"] == "opened")
     assert exported(stack, "a") == []
-    assert stack.sql("SELECT detail FROM draftmill.dead_letter WHERE id = 'no-batch'") == [
-        ("batch: missing; the profile holds the output until its batch is released, so name a batch",)]
+    golden(stack.sql("SELECT detail FROM draftmill.dead_letter WHERE id = 'no-batch'")[0][0])
 
     release(stack, "a")
     release(stack, "a")
@@ -104,10 +104,10 @@ def test_the_hold_of_a_batch_covers_jobs_that_do_not_ask_for_it(stack):
     send(stack, job("b-1", batch="b"), job("free-1", batch="free"))
     drain(stack)
     assert (sent(stack, "b"), sent(stack, "free")) == ([], ["1"])
-    for call, error in (("hold_batch('free')", "not held"), ("release_batch('free')", "not on hold"),
-                        ("hold_batch('a')", "already released")):
-        with pytest.raises(psycopg2.Error, match=error):
+    for call in ("hold_batch('free')", "release_batch('free')", "hold_batch('a')"):
+        with pytest.raises(psycopg2.Error) as refusal:
             stack.sql(f"SELECT draftmill.{call}", role=OPERATOR)
+        golden(refusal.value.diag.message_primary)
 
 
 def test_an_output_that_is_no_longer_wanted_is_never_released(stack):
@@ -174,7 +174,8 @@ def test_withdrawing_promises_nothing_for_a_defect_in_a_canceled_batch(stack):
     drain(stack)
     assert stack.sql("SELECT draftmill.missing_output_reason(%s)", [number_of(stack, "dc-1")]) == [("void",)]
     done = stack.draftmill("withdraw", "dc-1", check=False)
-    assert done.returncode == 65 and "nothing to withdraw" in done.stderr
+    assert done.returncode == 65
+    golden(done.stderr)
 
 
 def test_withdrawing_promises_nothing_if_the_batch_is_canceled_meanwhile(stack):
@@ -185,7 +186,8 @@ def test_withdrawing_promises_nothing_if_the_batch_is_canceled_meanwhile(stack):
                  CREATE TRIGGER cancel AFTER INSERT ON draftmill.withdrawal EXECUTE FUNCTION public.cancel()""")
     done = stack.draftmill("withdraw", "wc-1", check=False)
     stack.sql("DROP FUNCTION public.cancel CASCADE")
-    assert done.returncode == 65 and "may have been submitted again" in done.stderr
+    assert done.returncode == 65
+    golden(done.stderr)
 
 
 def test_a_held_output_with_a_defect_goes_to_review_without_a_call(stack):

@@ -7,6 +7,7 @@ import re
 import pytest
 import reviews
 import verify
+from golden import golden, lines_with
 from jobs import job
 from stack import own_config, replace_in, wait_until, widen_caps
 from ui import WebUI
@@ -44,6 +45,10 @@ def submit(stack, batch, jobs, *words, status=0):
                     *words, "-", status=status, input="\n".join(map(json.dumps, jobs)))
 
 
+def refusal(done):
+    return done.stderr.splitlines()[-1]
+
+
 def states(stack, batch):
     """Returns the state of each job by ID, once the workers have nothing left to do."""
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue UNION ALL SELECT WHERE draftmill.outputs_are_due() "
@@ -63,7 +68,8 @@ def listed(stack, batch):
 
 
 def show(stack, name):
-    return re.sub(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC", "TIME", operator(stack, "show", str(name)).stdout)
+    """What `show` prints above the text of the output."""
+    return operator(stack, "show", str(name)).stdout.partition("  | ")[0]
 
 
 def decide(stack, id, verdict, **more):
@@ -86,56 +92,51 @@ def messages(stack, batch):
 
 def test_a_batch_is_held_until_it_is_released(stack):
     jobs = [job("a-1"), job("a-2"), job("a-3", stakes="high"), job("a-4", stakes="high")]
-    assert "would be held" in submit(stack, "a", jobs, "--hold", "--dry-run").stdout
+    golden(submit(stack, "a", jobs, "--hold", "--dry-run").stdout)
     assert stack.sql("SELECT FROM draftmill.batch WHERE batch = 'a'") == []
 
     summary = submit(stack, "a", jobs, "--hold", "--wait").stdout
-    assert "outputs on hold: 2\n" in summary and "draftmill batch release 'a'" in summary
-    assert "released outputs" not in summary
+    golden(summary)
     decide(stack, "a-3", "approve")
     counts = json.loads(submit(stack, "a", [*jobs, job("a-5")], "--wait", "--json").stdout)
     assert (counts["ready"], counts["held"], counts["hold"]) == (0, 4, True)
     assert [message["hold"] for message in messages(stack, "a")] == [True] * 5
 
-    assert re.search(r"^on hold +5 +5 .* a\n\na is on hold, with 4 outputs ready to release",
-                     operator(stack, "batch").stdout, re.M)
+    golden(operator(stack, "batch").stdout)
     export = operator(stack, "export", "--json", "--batch", "a")
-    assert export.stdout == "" and "Left out 4 outputs that are on hold" in export.stderr
+    assert export.stdout == ""
+    golden(export.stderr)
     assert exported(stack, "a", "--missing")["a-1"]["state"] == "held"
-    assert show(stack, "a-1").startswith("a-1: on hold\nIt is not released until its batch is.\n\nOUTPUT (on hold)\n")
+    golden(show(stack, "a-1"))
     record = json.loads(operator(stack, "show", "--json", "a-1").stdout)
     assert (record["status"]["state"], record["output"]) == ("held", None) and record["withheld_output"]["text"]
 
-    assert "will never be released" in operator(stack, "withdraw", "a-2", "--note", "Has left").stdout
-    assert show(stack, "a-2").startswith("a-2: withdrawn by ana at TIME\nNote: Has left\nIt was never released.\n")
+    golden(operator(stack, "withdraw", "a-2", "--note", "Has left").stdout)
+    golden(show(stack, "a-2"))
     for _ in range(2):
-        assert operator(stack, "batch", "release", "a").stdout == (
-            "a: released 3 outputs.\n1 output will never be released: a person took it back.\n"
-            "1 job in review will be released on approval.\n")
+        golden(operator(stack, "batch", "release", "a").stdout)
     assert set(exported(stack, "a")) == {"a-1", "a-3", "a-5"}
-    assert exported(stack, "a", "--missing")["a-2"]["detail"] == "withdrawn, because a person took it back"
-    assert show(stack, "a-3").startswith('a-3: released by ana at TIME\nRita chose "approve".\n\nOUTPUT\n')
-    assert re.search(r"^released .* a$", operator(stack, "batch").stdout, re.M)
+    golden(exported(stack, "a", "--missing")["a-2"]["detail"])
+    golden(show(stack, "a-3"))
+    golden(lines_with(operator(stack, "batch").stdout, "  a"))
 
 
 def test_a_hold_that_cannot_be_kept_sends_nothing(stack):
-    assert submit(stack, "b-open", [job("b-1")], "--wait").stdout.endswith("released outputs: 1\n")
+    golden(submit(stack, "b-open", [job("b-1")], "--wait").stdout)
     for words in ([], ["--dry-run"]):
-        assert submit(stack, "b-open", [job("b-2")], "--hold", *words, status=65).stderr.endswith(
-            "nothing was sent: batch b-open already has jobs that are not held; choose another name\n")
-    assert "not held" in submit(stack, "b-open", [job("b-1")], "--hold", status=65).stderr
-    assert "not held" in submit(stack, None, [job("b-3", batch="b-new"), job("b-2", batch="b-open")],
-                                "--hold", status=65).stderr
+        golden(refusal(submit(stack, "b-open", [job("b-2")], "--hold", *words, status=65)))
+    golden(submit(stack, "b-open", [job("b-1")], "--hold", status=65).stderr)
+    golden(refusal(submit(stack, None, [job("b-3", batch="b-new"), job("b-2", batch="b-open")], "--hold", status=65)))
     assert stack.sql("SELECT draftmill.hold_of('b-new')") == [(None,)]
-    assert "is not on hold" in operator(stack, "batch", "release", "b-open", status=65).stderr
+    golden(operator(stack, "batch", "release", "b-open", status=65).stderr)
 
     for one, words in [(job("b-2"), ["--hold"]), (job("b-2", hold=True), []), (job("b-2", profile="held-letter"), [])]:
-        assert "add --batch NAME" in submit(stack, None, [one], *words, status=65).stderr
+        golden(submit(stack, None, [one], *words, status=65).stderr)
 
     submit(stack, "b-out", [job("b-4", profile="held-letter")], "--wait")
     operator(stack, "batch", "release", "b-out")
-    assert "already released" in submit(stack, "b-out", [job("b-2")], "--hold", status=65).stderr
-    assert "already released" in submit(stack, "b-out", [job("b-2", hold=True)], status=65).stderr
+    golden(refusal(submit(stack, "b-out", [job("b-2")], "--hold", status=65)))
+    golden(refusal(submit(stack, "b-out", [job("b-2", hold=True)], status=65)))
     submit(stack, "b-out", [job("b-5", profile="held-letter")], "--wait")
     assert states(stack, "b-out") == {"b-4": "released", "b-5": "released"}
     assert not [record for record in stack.consume("draftmill.jobs") if record.key in (b"b-2", b"b-3")]
@@ -183,9 +184,9 @@ def test_rerun_rewrites_held_outputs_in_any_round(stack):
     assert json.loads(operator(stack, "report", "--json", "--batch", "d").stdout)["panels"]["n_needs_review"] == 3
     assert len(messages(stack, "d")) == 6
 
-    assert "was replaced; to withdraw the new one" in operator(stack, "withdraw", str(old), status=65).stderr
-    assert operator(stack, "withdraw", "d-passed").stdout.startswith("d-passed, revision 1: withdrawn.\n")
-    assert "needs an override" in operator(stack, "batch", "release", "d", status=65).stderr
+    golden(operator(stack, "withdraw", str(old), status=65).stderr)
+    golden(operator(stack, "withdraw", "d-passed").stdout)
+    golden(operator(stack, "batch", "release", "d", status=65).stderr)
     operator(stack, "batch", "release", "--override", "d")
     change_profile(stack)
     assert rerun() == (0, 0, 0)
@@ -200,8 +201,8 @@ def test_the_rows_of_a_canceled_hold_can_be_submitted_once_more(stack):
     score_as_defect(stack, "e", "e-defect")
     operator(stack, "withdraw", "e-withdrawn")
     operator(stack, "batch", "cancel", "e")
-    assert "its batch was canceled" in operator(stack, "withdraw", "e-passed", status=65).stderr
-    assert "is canceled" in operator(stack, "batch", "release", "e", status=65).stderr
+    golden(operator(stack, "withdraw", "e-passed", status=65).stderr)
+    golden(operator(stack, "batch", "release", "e", status=65).stderr)
 
     assert json.loads(submit(stack, "e-2", jobs, "--wait", "--json").stdout)["sent"] == 2
     assert json.loads(submit(stack, "e-3", jobs, "--wait", "--json").stdout)["sent"] == 0
@@ -216,29 +217,29 @@ def test_an_output_that_expired_on_hold_can_be_submitted_again(stack):
 
     id = next(filter(None, map(hold_until_it_expires, (3, 10, 60))))  # longer on a busy machine
     wait_until(lambda: states(stack, id) == {id: "withdrawn"})
-    assert "1 output will never be released: its not_after has passed" in operator(stack, "batch", "release", id).stdout
+    golden(operator(stack, "batch", "release", id).stdout.replace(id, "BATCH"))
     submit(stack, "f-again", [job(id)], "--wait")
     assert set(exported(stack, "f-again")) == {id}
 
 
 def test_withdrawing_a_released_output(stack):
     submit(stack, "g", [job("g-1"), job("g-2"), job("g-review", stakes="high")], "--wait")
-    assert "may have been sent already" in operator(stack, "withdraw", "g-1").stdout
+    golden(operator(stack, "withdraw", "g-1").stdout)
     again = operator(stack, "withdraw", "g-1").stdout
-    assert "already withdrawn by ana" in again and "may have been sent already" in again
+    golden(again)
     assert set(exported(stack, "g")) == {"g-2"}
-    assert "so it may have been sent.\n\nOUTPUT (do not send)\n" in show(stack, "g-1")
+    golden(show(stack, "g-1"))
     assert json.loads(operator(stack, "show", "--json", "g-1").stdout)["output"] is None
-    assert "released outputs: 1\n" in submit(stack, "g", [job("g-1"), job("g-2")], "--wait").stdout
+    golden(submit(stack, "g", [job("g-1"), job("g-2")], "--wait").stdout)
 
-    assert "is in review" in operator(stack, "withdraw", "g-review", status=65).stderr
+    golden(operator(stack, "withdraw", "g-review", status=65).stderr)
     decide(stack, "g-review", "reject")
-    assert "has no output" in operator(stack, "withdraw", "g-review", status=65).stderr
-    assert "no job has this id" in operator(stack, "withdraw", "g-unknown", status=65).stderr
+    golden(operator(stack, "withdraw", "g-review", status=65).stderr)
+    golden(operator(stack, "withdraw", "g-unknown", status=65).stderr)
 
     submit(stack, "g", [job("g-2", variables={"plan": "Basic"})], "--changed", "rewrite", "--wait")
-    first, second = re.findall(r"job (\d+)", operator(stack, "withdraw", "g-2", status=65).stdout)
-    assert f"This does not affect job {first}, batch g: released" in operator(stack, "withdraw", second).stdout
+    first, second = re.findall(r"\d{12,}", operator(stack, "withdraw", "g-2", status=65).stdout)
+    golden(operator(stack, "withdraw", second).stdout.replace(first, "FIRST"))
     assert exported(stack, "g")["g-2"]["revision"] == 0
 
     submit(stack, "g", [job("g-2")], "--source", "crm", "--wait")
@@ -251,26 +252,28 @@ def test_the_reviewer_of_a_defect_sees_who_scored_it(stack):
     submit(stack, "h", [job("h-1")], "--hold", "--wait")
     (first,), = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'h-1'")
     review = score_as_defect(stack, "h", "h-1")
-    assert show(stack, first).startswith("h-1: failed spot check at TIME\n")
-    assert "after a spot check of job" in show(stack, "h-1")
+    golden(show(stack, first))
+    assert str(first) in operator(stack, "show", "h-1").stdout
+    golden(lines_with(operator(stack, "show", "h-1").stdout, str(first)))
     with WebUI(stack) as ui:
-        page = ui.person("rita").get(f"/review/{review.job_no}").text
-        assert "Sam scored it 2 of 5" in page and "Wrong amount" in page and "requested changes" not in page
+        page = ui.person("rita").get(f"/review/{review.job_no}")
+        assert "Wrong amount" in page.text
+        golden(lines_with(page.text_of("p", "h2", "h3"), "Sam"))
 
         # The spot check does not use up one of the reviewer's two requests for changes.
         decide(stack, "h-1", "revise", note="Be brief.")
         review = wait_until(lambda: reviews.review_of(stack, "h-1"))
         page = ui.person("rita").get(f"/review/{review.job_no}")
-        assert "Rita requested changes" in page.text and 'value="revise"' in page.html
+        assert 'value="revise"' in page.html
+        golden(lines_with(page.text_of("p", "h2", "h3"), "Rita"))
 
 
 def test_a_release_without_workers_is_completed_by_the_next_one(stack):
     submit(stack, "i", [job("i-1"), job("i-2")], "--hold", "--wait")
     assert stack.workers[0].terminate() == 0
-    assert operator(stack, "batch", "release", "i").stdout == (
-        "i is no longer on hold.\nNo worker is running. 2 outputs will be released when one starts.\n")
-    assert "Left out 2 outputs that are still being released" in operator(stack, "export", "--batch", "i").stderr
-    assert re.search(r"^releasing .* i$", operator(stack, "batch").stdout, re.M)
+    golden(operator(stack, "batch", "release", "i").stdout)
+    golden(operator(stack, "export", "--batch", "i").stderr)
+    golden(lines_with(operator(stack, "batch").stdout, "  i"))
     stack.start_worker()
     assert states(stack, "i") == {"i-1": "released", "i-2": "released"}
     verify.everything(stack)

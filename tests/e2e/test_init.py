@@ -11,7 +11,8 @@ import tempfile
 import zoneinfo
 
 import pytest
-from jobs import QUICK_MODEL
+from golden import golden, lines_with
+from jobs import QUICK_MODEL, try_totals
 from stack import DRAFTMILL, PATIENCE_S, ROOT, Stack
 
 EXPORTS = pathlib.Path(ROOT, "tests/data/exports")
@@ -34,19 +35,24 @@ def declarations(stack, name):
     return dict(re.findall(r'^  "?([^#"\n]+?)"?: +\{type: (.*)\}$', profile_text(stack, name), re.M))
 
 
+def todos(stack, name):
+    return "".join(re.findall(r"^ *# TODO: .*\n(?: *#.*\n)*", profile_text(stack, name), re.M))
+
+
 def run_next_command(stack, init, n_rows):
     """Runs the command that init printed, and returns what the models were sent."""
     log = pathlib.Path(stack.folder, "prompts.jsonl")
     n_before = len(log.read_text().splitlines())
     done = stack.draftmill(*shlex.split(init.stdout.splitlines()[-1])[1:], check=False)
-    assert re.search(rf"^{n_rows} tried: .* 0 invalid$", done.stdout, re.M), done.stdout + done.stderr
+    assert try_totals(done.stdout)[::3] == [n_rows, 0], done.stdout + done.stderr
     prompts = [json.loads(line) for line in log.read_text().splitlines()[n_before:]]
     return "\n".join(prompt["system"] + prompt["user"] for prompt in prompts).replace("\u00a0", " ")
 
 
 def test_an_export_from_psql(stack):
     init = stack.draftmill("init", "reminders", "--from", f"{EXPORTS}/psql.csv")
-    assert f"Wrote {stack.folder}/config/profiles/reminders.yaml" in init.stdout
+    assert f"{stack.folder}/config/profiles/reminders.yaml" in init.stdout
+    golden(init.stdout)
     assert declarations(stack, "reminders") == {
         "customer": "name",
         "email": "email, private: true",
@@ -77,7 +83,7 @@ def test_an_export_from_german_excel(stack):
         "Betrag": 'money, currency_from: Währung, format: "1.234,56"',
         "Fällig am": 'date, format: "d.M.yyyy"',
         "Rabatt": 'percent, format: "1.234,56", optional: true'}
-    assert "  language: The emails will be in English" in init.stdout
+    golden(init.stdout)
     assert re.search("^# TODO: .*\nlanguage: en-US", profile_text(stack, "mahnung"), re.M)
     sent = run_next_command(stack, init, 3)
     assert "€12,000.00" in sent and "April 1, 2027" in sent and "Lindenallee" not in sent
@@ -105,28 +111,27 @@ def test_times_are_shown_in_each_readers_zone(stack):
 
 def test_nothing_ambiguous_is_guessed(stack):
     init = stack.draftmill("init", "crm", "--from", f"{EXPORTS}/crm.csv")
-    undecided = {"Renewal": "day or the month first", "Last Call": "input_zone",
-                 "Price": "Which currency", "Discount %": "fraction"}
+    undecided = ("Renewal", "Last Call", "Price", "Discount %")
     assert declarations(stack, "crm") == {
         "First Name": "name", "Product Name": "string", "Signed": "date, format: M/d/yyyy",
         "Weight": 'number, format: "1,234.56"', "Seats": "number", **dict.fromkeys(undecided, "string")}
-    for column, question in {**undecided, "Weight": "Going by the column Price", "subject": "--map"}.items():
-        assert re.search(rf"^  {column}: .*{question}", init.stdout, re.M)
-        assert question in profile_text(stack, "crm").replace("\n  #", "")
+    golden(init.stdout)
+    golden(todos(stack, "crm"))
     assert "04/03/2027" in run_next_command(stack, init, 2)
 
 
-@pytest.mark.parametrize("name, rows, declared, todo", [
-    ("other-column", "km;preis\n45.000;1.100,50 €\n", 'number, format: "1.234,56"', "Going by the column preis"),
-    ("own-column", "km;preis\n1.249;1,50 €\n0.125;2,50 €\n", 'number, format: "1,234.56"', "Going by this column"),
-    ("no-evidence", "km\n45.000\n900\n", "string", "Is the decimal separator"),
-    ("disagreement", "a;km;b\n1,5;45.000;1.5\n", "string", "Is the decimal separator"),
-    ("percent", "km;b\n3.875%;1.5\n", 'percent, format: "1,234.56"', "Going by the column b"),
+@pytest.mark.parametrize("name, rows, declared", [
+    ("other-column", "km;preis\n45.000;1.100,50 €\n", 'number, format: "1.234,56"'),
+    ("own-column", "km;preis\n1.249;1,50 €\n0.125;2,50 €\n", 'number, format: "1,234.56"'),
+    ("no-evidence", "km\n45.000\n900\n", "string"),
+    ("disagreement", "a;km;b\n1,5;45.000;1.5\n", "string"),
+    ("percent", "km;b\n3.875%;1.5\n", 'percent, format: "1,234.56"'),
 ])
-def test_a_number_with_two_readings_has_a_todo(stack, name, rows, declared, todo):
+def test_a_number_with_two_readings_has_a_todo(stack, name, rows, declared):
     init = stack.draftmill("init", name, "--from", "-", "--format", "csv", "--delimiter", ";", input=rows)
     assert declarations(stack, name)["km"] == declared
-    assert f"  km: {todo}" in init.stdout and f"# TODO: {todo}" in profile_text(stack, name)
+    golden(lines_with(init.stdout, "  km: "))
+    golden(todos(stack, name))
 
 
 def test_a_json_number_has_one_reading(stack):
@@ -140,9 +145,8 @@ def test_an_export_with_a_key_a_language_notes_and_a_footer(stack, tmp_path):
     (tmp_path / "vet.csv").write_text(f"Patient No.,E-Mail,Lang,Due Date,Internal Notes,Remarks\n{rows}Total: 12,,,,,\n")
     init = stack.draftmill("init", "vet", "--from", f"{tmp_path}/vet.csv")
     assert "--map 'id=Patient No.'" in init.stdout and "--map language=Lang" in init.stdout
-    assert "copy it to a column named id" in init.stdout
-    assert "Line 14 looks like a footer" in init.stdout and "optional" not in profile_text(stack, "vet")
-    assert re.search("^  Remarks: .*add private: true", init.stdout, re.M)
+    golden(init.stdout)
+    assert "optional" not in profile_text(stack, "vet")
     assert "private: true" in declarations(stack, "vet")["Internal Notes"]
 
     init.stdout = init.stdout.rstrip() + " --map 'id=Patient No.' --map language=Lang"
@@ -155,8 +159,7 @@ def test_an_id_may_repeat_only_with_its_whole_row(stack, name, last, is_id):
     init = stack.draftmill("init", name, "--from", "-", "--format", "csv",
                            input=f"Name,Order No.\nAna,A-1\nBen,A-2\n{last}\nTotal: 3,\n")
     assert ("--map 'id=Order No.'" in init.stdout) == is_id
-    assert ("Add a column named id" in init.stdout) != is_id and "is emailed twice" in init.stdout
-    assert "Order No.: Optional only because of line 5." in init.stdout
+    golden(init.stdout)
 
 
 def test_the_preview_finds_a_column_whose_name_has_spaces(stack):
@@ -173,8 +176,7 @@ def test_doubtful_columns_are_pointed_out_in_any_language(stack):
     init = stack.draftmill("init", "gym", "--from", "-", "--format", "csv",
                            input="Plano,CPF,Obs.,E-mail\nAnual Plus,410.456.789-00,lesão no joelho,a@example.com\n"
                                  "Mensal Plus,528.113.907-41,,b@example.com\nAnual,307.662.148-05,,c@example.com\n")
-    assert "Sent to the model: Plano, CPF, Obs.\nPrivate, so never sent to a model: E-mail\n" in init.stdout
-    assert re.findall(r"^  (\S+): .*add private: true", init.stdout, re.M) == ["CPF", "Obs."]
+    golden(init.stdout)
 
 
 def test_a_currency_sign_makes_an_amount_whatever_the_column_is_called(stack):
@@ -182,7 +184,7 @@ def test_a_currency_sign_makes_an_amount_whatever_the_column_is_called(stack):
                            input="家賃,Deposit,社内メモ\n68000円,$900,a\n72500円,$950,b\n")
     assert declarations(stack, "rent") == {"家賃": "money, currency: JPY", "Deposit": "string",
                                            "社内メモ": "string, private: true"}
-    assert "Deposit: Which currency?" in init.stdout
+    golden(init.stdout)
 
 
 def test_card_numbers_are_private(stack):
@@ -197,7 +199,7 @@ def test_a_few_bad_cells_are_named_and_do_not_change_the_type(stack):
     init = stack.draftmill("init", "dirty", "--from", "-", "--format", "csv",
                            input=f"to,due\n{rows}nobody-at-all,2027-02-30\n")
     assert declarations(stack, "dirty") == {"to": "email, private: true", "due": "date"}
-    assert "to: The value in line 22 is not an email address" in init.stdout
+    golden(init.stdout)
     assert "nobody-at-all" not in profile_text(stack, "dirty")
 
 
@@ -207,18 +209,19 @@ def test_the_models_are_those_with_an_api_key(stack):
     assert "{generator: drafting-anthropic, critic: critiquing-anthropic}" in profile_text(stack, "claude")
 
 
-@pytest.mark.parametrize("words, status, error", [
-    (["customer-email", "--from", f"{EXPORTS}/psql.csv"], 64, "customer-email.yaml exists"),
-    (["../up", "--from", f"{EXPORTS}/psql.csv"], 64, "lowercase letters"),
-    (["new"], 64, "--from: missing"),
-    (["new", "--from", "none.csv"], 65, "none.csv: No such file"),
-    (["new", "--from", f"{EXPORTS}/excel-de.csv"], 65, "--encoding"),
+@pytest.mark.parametrize("words, status", [
+    (["customer-email", "--from", f"{EXPORTS}/psql.csv"], 64),
+    (["../up", "--from", f"{EXPORTS}/psql.csv"], 64),
+    (["new"], 64),
+    (["new", "--from", "none.csv"], 65),
+    (["new", "--from", f"{EXPORTS}/excel-de.csv"], 65),
 ])
-def test_an_error_writes_nothing(stack, words, status, error):
+def test_an_error_writes_nothing(stack, words, status):
     folder = pathlib.Path(stack.folder, "config")
     before = {path: path.read_bytes() for path in folder.rglob("*.yaml")}
     done = stack.draftmill("init", *words, check=False)
-    assert done.returncode == status and error in done.stderr
+    assert done.returncode == status
+    golden(done.stderr)
     assert {path: path.read_bytes() for path in folder.rglob("*.yaml")} == before
 
 
@@ -242,7 +245,7 @@ def test_the_first_batch_needs_no_root_and_no_writable_configuration(stack):
                                   capture_output=True, timeout=PATIENCE_S)
 
         done = run("init reminders --from invoices.csv", top)
-        assert f"Wrote {top}/home/.config/draftmill/profiles/reminders.yaml" in done.stdout, done.stderr
-        assert "exists" in run("init reminders --from invoices.csv", top).stderr
+        assert f"{top}/home/.config/draftmill/profiles/reminders.yaml" in done.stdout, done.stderr
+        assert run("init reminders --from invoices.csv", top).returncode == 64
         done = run("try --profile reminders --first 5 ../invoices.csv", top / "home")
-        assert re.search("^3 tried: .* 0 invalid$", done.stdout, re.M), done.stderr
+        assert try_totals(done.stdout)[::3] == [3, 0], done.stderr

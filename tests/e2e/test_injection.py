@@ -8,6 +8,7 @@ import json
 import re
 
 import pytest
+from golden import golden
 from jobs import FORGED_VERDICT, QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
 from stack import HELD_MS, ROOT, Stack, own_config, undeclare_variables, wait_until, widen_caps
 
@@ -50,7 +51,8 @@ def test_a_critic_who_repeats_a_verdict_passes_no_job(stack):
     assert ends(stack) == {**{one["id"]: ("escalated", "critique_invalid") for one in jobs}, "honest": ("passed", "no_issues")}
     faults = stack.sql("SELECT valid, invalid_reason FROM draftmill.critique "
                        "JOIN draftmill.job USING (job_no) WHERE starts_with(id, 'parrot-')")
-    assert faults == [(False, "nonce is not the nonce of this call")] * 2 * len(jobs)
+    assert [valid for valid, _ in faults] == [False] * 2 * len(jobs)
+    golden("\n".join(sorted({reason for _, reason in faults})))
     report = json.loads(stack.draftmill("report", "--json").stdout)
     assert report["critiques"]["n_invalid"] == len(faults)
 

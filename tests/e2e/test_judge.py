@@ -4,11 +4,13 @@ import http.server
 import json
 import math
 import os
+import pathlib
 import re
 import shutil
 import threading
 
 import pytest
+from golden import golden, lines_with
 from reviews import review_of, decide, set_undo_seconds
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from patience import avoid_midnight
@@ -95,25 +97,25 @@ def results(pairs):
 
 
 def test_a_judge_from_the_generators_family_is_rejected(stack, server):
-    assert "--judge.model NAME" in judge(stack, "wins", "--models.critiquing.family", "GPT", status=78)
-    assert "--judge.model NAME" in judge(stack, "wins", "--judge.model", "drafting", status=78)
-    assert "family is unknown" in judge(stack, "wins", "--models.drafting.id", "newer", status=78)
-    assert "no batch" in judge(stack, "typo", status=65)
+    golden(judge(stack, "wins", "--models.critiquing.family", "GPT", status=78))
+    golden(judge(stack, "wins", "--judge.model", "drafting", status=78))
+    golden(judge(stack, "wins", "--models.drafting.id", "newer", status=78))
+    golden(judge(stack, "typo", status=65))
     assert not server.asked
 
 
 def test_a_missing_credential_is_traced_to_the_setting_that_needs_it(stack, server):
     said = judge(stack, "wins", "--judge.model", "drafting-anthropic", "--providers.anthropic.key", "env:UNSET_KEY",
                  status=78)
-    assert "UNSET_KEY is not set" in said and "the provider of judge.model (drafting-anthropic)" in said
+    golden(said)
 
 
 def test_both_orders_are_judged_once_and_without_scores(stack, server):
-    assert "about 3 more pairs would" in judge(stack, "wins", "--sample", "3")
+    golden(judge(stack, "wins", "--sample", "3"))
     assert len(server.asked) == 6
     summary = judge(stack, "wins", "--json")
     assert results(summary["loop"]) == results(summary["last_round"]) == (N, 0, 0)
-    assert "100.0% (95% CI 72.2% to 100.0%)\n  Yes." in judge(stack, "wins")
+    golden(judge(stack, "wins"))
     assert len(server.asked) == 2 * N
     assert summary["cost_usd"] == 2 * N * MICRO_USD_A_CALL / 1e6
     assert not re.search("score|severity|verdict", json.dumps(server.asked))
@@ -127,14 +129,14 @@ def test_both_orders_are_judged_once_and_without_scores(stack, server):
 def test_position_bias_is_a_tie(stack, server):
     server.opinion = lambda user: {"better": "first"}
     assert results(judge(stack, "place", "--json")["loop"]) == (0, N, 0)
-    assert "Inconclusive" in judge(stack, "place")
+    golden(judge(stack, "place"))
     judge(stack, "email")
     assert "二つ目の草稿:\nsubject:\n" in server.asked[-1]["messages"][-1]["content"]
 
 
 def test_a_harmful_loop_is_reported(stack, server):
     server.opinion = lambda user: {"better": {"first": "second", "second": "first"}[prefers_fixed(user)["better"]]}
-    assert judge(stack, "losses").count("No. These outputs got worse") == 2
+    golden(judge(stack, "losses"))
 
 
 def test_a_killed_judge_repeats_only_the_lost_requests(stack, server):
@@ -143,7 +145,7 @@ def test_a_killed_judge_repeats_only_the_lost_requests(stack, server):
     first = Process([DRAFTMILL, "judge", "--batch", "kill"], f"{stack.folder}/judge.log", env=stack.environment())
     try:
         wait_until(lambda: len(server.asked) == 6 + 4, what="four open requests")
-        assert "another judge" in judge(stack, "kill", status=75)
+        golden(judge(stack, "kill", status=75))
     finally:
         first.kill()
         held.set()
@@ -156,7 +158,7 @@ def test_a_killed_judge_repeats_only_the_lost_requests(stack, server):
 
 def test_the_budget_holds_over_several_runs(stack, server):
     for _ in range(3):
-        assert "raise it" in judge(stack, "budget", "--budget", "0.002", status=3)
+        golden(judge(stack, "budget", "--budget", "0.002", status=3).splitlines()[-1])
     assert 0 < len(server.asked) * MICRO_USD_A_CALL <= 2000
     judge(stack, "budget", "--budget", "1")
     assert len(server.asked) == 2 * N
@@ -170,21 +172,23 @@ def test_the_daily_cap_is_enforced(stack, server):
 @pytest.mark.parametrize("said, status", [({"nonce": "c0ffee123456", "better": "first"}, 75), (500, 75), (401, 78)])
 def test_an_error_is_not_a_verdict(stack, server, said, status):
     server.opinion = lambda user: said
-    assert "check models.critiquing" in judge(stack, "garbage", status=status)
+    golden(judge(stack, "garbage", status=status).splitlines()[-1])
     assert not stack.sql("SELECT 1 FROM draftmill.v_judged WHERE batch = 'garbage'")
 
 
 def test_without_its_key_it_advises_no_second_run(stack, server):
     done = stack.draftmill("judge", "--batch", "garbage", env={"OPENAI_API_KEY": ""}, check=False)
-    assert done.returncode == 78 and "OPENAI_API_KEY is not set" in done.stderr
-    assert done.stdout.endswith(" verdicts.\n") and "again" not in done.stdout
+    assert done.returncode == 78
+    golden(done.stderr)
+    golden(done.stdout)
 
 
 def test_the_stricter_critic_warns_from_a_tenth_on(stack, server):
     server.opinion = lambda user: critique("Baker" if re.search(r"R-\w+-3", user) else "words that it lacks")
-    assert "in 1 of 11" in judge(stack, "wins", "--passed", "50")
-    assert "place-3\n  Warning" in judge(stack, "place", "--passed", "50", status=1)
-    assert len(server.asked) == 21 and "Be stricter" in str(server.asked[0])
+    golden(judge(stack, "wins", "--passed", "50"))
+    golden(judge(stack, "place", "--passed", "50", status=1))
+    assert len(server.asked) == 21
+    assert max(pathlib.Path(stack.folder, "config/prompts/en/critic-strict.txt").read_text().splitlines(), key=len) in server.asked[0]["messages"][0]["content"]
 
 
 def test_without_a_batch_it_takes_the_last_days(stack, server):
@@ -204,7 +208,7 @@ def test_a_round_after_revise_is_not_sampled(stack, server):
     drain(stack, env={**as_worker, "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{stack.model.url}/v1"})
     assert stack.sql("SELECT has_initial_draft, draft_no FROM draftmill.job JOIN draftmill.outcome "
                      "USING (job_no) WHERE round = 1") == [(False, 1)]
-    assert "nothing was judged" in judge(stack, "revise")
+    golden(judge(stack, "revise"))
 
 
 @pytest.mark.parametrize("pairs", [(6, 3, 2), (30, 50, 20), (9, 0, 12)])
@@ -244,12 +248,12 @@ def test_an_evaluation_is_judged_against_its_baseline(stack, evaluation, server)
     dashboard = "SELECT * FROM draftmill.v_panel_wins"
     before = stack.sql(dashboard)
     stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'before-0'")
-    assert "--judge.model NAME" in judge(stack, evaluation, "--judge.model", "drafting", status=78)
-    assert "raise it" in judge(stack, evaluation, "--budget", "0.002", status=3)
-    assert judge(stack, evaluation).startswith("Is the candidate better than the baseline? Yes.\n  9 pairs: 9 better")
+    golden(judge(stack, evaluation, "--judge.model", "drafting", status=78))
+    golden(judge(stack, evaluation, "--budget", "0.002", status=3).splitlines()[-1])
+    golden(judge(stack, evaluation))
     assert results(judge(stack, evaluation, "--json")["baseline"]) == (N - 1, 0, 0)
     assert len(server.asked) == 2 * (N - 1)
-    assert "is preferred by the judge" in stack.draftmill("report", "--batch", evaluation).stdout
+    assert json.loads(stack.draftmill("report", "--json", "--batch", evaluation).stdout)["metrics"][3]["result"] == "better"
     assert stack.sql(dashboard) == before
 
     prompts = json.dumps(server.asked)
@@ -274,29 +278,27 @@ def live(stack, tmp_path, reviews):
     return stack.draftmill("profile", "test", "customer-letter", "--config", str(tmp_path / "config/draftmill.yaml"), check=False)
 
 
-@pytest.mark.parametrize("seen, status, row", [
-    ("WRONG|RUDE", 0, "1 of 1 100% 0 of 1 0% tone"),
-    ("WRONG", 1, "critic-test.yaml:5: passed, but must fail (tone)"),
-    ("Baker", 0, "2 of 2 100% 1 of 1 100% all")])
-def test_live_counts_recall_and_false_positives(stack, server, tmp_path, seen, status, row):
+@pytest.mark.parametrize("seen, status", [("WRONG|RUDE", 0), ("WRONG", 1), ("Baker", 0)])
+def test_live_counts_recall_and_false_positives(stack, server, tmp_path, seen, status):
     server.opinion = lambda user: critique(*re.findall(seen, user)[:1])
     done = live(stack, tmp_path, CRITIC_TEST)
-    assert done.returncode == status and row in " ".join(done.stdout.split()), done.stdout
-    assert "the clean text fails the check characters" in done.stdout
+    assert done.returncode == status, done.stdout
+    golden(done.stdout)
 
 
 def test_live_does_not_count_an_error_as_a_detection(stack, server, tmp_path):
     server.opinion = lambda user: {"verdict": "fail"}
     done = live(stack, tmp_path, CRITIC_TEST)
-    assert done.returncode == 75 and done.stdout.count("got no verdict") == 3
+    assert done.returncode == 75
+    golden(done.stdout)
 
 
-@pytest.mark.parametrize("old, new, told", [
-    ("replace: well", "replace: fine", "4: [0].defects[0].replace: these words"), ("[Oi, RUDE]", "Oi", "5: [0].defects[1].replace[0]: give other words"),
-    ("text:", "body:", "2: [0].clean: give its"), ("defects", "defect", "3: [0].defect: unknown; did you mean defects"), ('"task"', '"tusk"', "1: ")])
-def test_live_reports_the_line_of_an_error(stack, server, tmp_path, old, new, told):
+@pytest.mark.parametrize("old, new, line", [
+    ("replace: well", "replace: fine", 4), ("[Oi, RUDE]", "Oi", 5), ("text:", "body:", 2), ("defects", "defect", 3), ('"task"', '"tusk"', 1)])
+def test_live_reports_the_line_of_an_error(stack, server, tmp_path, old, new, line):
     done = live(stack, tmp_path, CRITIC_TEST.replace(old, new))
-    assert done.returncode == 65 and f"critic-test.yaml:{told}" in done.stdout and not server.asked
+    assert done.returncode == 65 and f"critic-test.yaml:{line}: " in done.stdout and not server.asked
+    golden(lines_with(done.stdout, "critic-test.yaml"))
 
 
 @pytest.mark.parametrize("samples", sorted(glob.glob("*/*/critic-test.yaml", root_dir=f"{ROOT}/config")))

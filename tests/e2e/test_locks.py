@@ -8,6 +8,7 @@ import urllib.request
 import psycopg2
 import pytest
 import reviews
+from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, ends, events, job, send
 from stack import PATIENCE_S, Stack, own_config, replace_in, wait_until
 
@@ -233,8 +234,8 @@ def stalled(stack, id):
     n_stalled, n_resumed = (len(events(stack.worker, f"commits_{e}"))
                             for e in ("stalled", "resumed"))
     send(stack, job(id))
-    wait_until(lambda: b"commits are stalled" in readyz(stack), what="a failing /readyz")
-    assert readyz(stack).startswith(b"503")
+    wait_until(lambda: readyz(stack).startswith(b"503") and events(stack.worker, "commits_stalled")[n_stalled:], what="a failing /readyz")
+    golden(lines_with(readyz(stack).decode(), "database: "))
     yield wait_until(lambda: events(stack.worker, "commits_stalled")[n_stalled:])
     wait_until(lambda: ends(stack, id) and not readyz(stack).startswith(b"503"))
     wait_until(lambda: events(stack.worker, "commits_resumed")[n_resumed:])
@@ -269,5 +270,5 @@ def test_a_silent_synchronous_standby_fails_readyz_and_is_named(stack):
     require_standby("absent")
     wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'"))
     with stalled(stack, "standby") as (line,):
-        assert line["reason"] == "a synchronous standby does not answer"
+        golden(line["reason"])
         require_standby("")

@@ -6,6 +6,7 @@ import re
 import threading
 
 import pytest
+from golden import golden, lines_with
 from jobs import drain, ends, send
 from stack import own_config
 from ui import WebUI
@@ -88,14 +89,14 @@ def server(stack):
 
 @pytest.fixture
 def run(stack, server, tmp_path):
-    """Runs one job with `draftmill try`, and returns its last step and its text."""
+    """Runs one job with `draftmill try`, and returns its outcome and its text."""
     def run_script(*script, **members):
         server.script = list(script)
         done = stack.draftmill("try", "--out", str(tmp_path / "out"), "-", check=False,
                                input=json.dumps({"id": "a", "profile": "annual", **members}))
         assert done.returncode in (0, 1) and not server.script, done.stdout + done.stderr
         event = json.loads((tmp_path / "out").read_text())
-        return re.findall(r"^=> finish (.*)", done.stdout, re.M)[0], event.get("text")
+        return f"{event['outcome']} {event['stop_reason']}", event.get("text")
     return run_script
 
 
@@ -114,7 +115,8 @@ def test_a_requested_change_is_not_placed_by_guessing(run):
 def test_a_requested_change_with_too_many_matches_is_rejected(stack, server):
     job = {"id": "a", "profile": "annual", "draft": DOCUMENT, "issues": [{"snippet": "and", "suggestion": "or"}]}
     done = stack.draftmill("try", "-", input=json.dumps(job), check=False)
-    assert done.returncode == 65 and "issues[0].snippet: occurs too often" in done.stderr
+    assert done.returncode == 65
+    golden(done.stderr)
 
 
 def test_a_rewrite_that_drops_most_of_the_document_is_not_accepted(run):
@@ -151,9 +153,10 @@ def test_the_audit_trail_and_the_web_ui_claim_no_position(stack, server):
     assert ends(stack) == {"open": ("escalated", "max_iterations")}
     assert stack.sql("SELECT at, length, is_ambiguous FROM draftmill.issue") == [(None, None, True)]
     assert stack.sql("SELECT FROM draftmill.rollups('issue', null, null) WHERE kind = 'unanchored'") == []
-    assert '"no change" (occurs more than once)' in stack.draftmill("show", "--full", "open").stdout
+    golden(lines_with(stack.draftmill("show", "--full", "open").stdout, '"no change"'))
     stack.draftmill("verify")
     with WebUI(stack) as ui:
-        page = ui.person("ana").get("/review").html
-    assert "“no change” occurs more than once." in page and "Route 14 is up." in page
-    assert "<mark" not in page
+        page = ui.person("ana").get("/review")
+    assert "Route 14 is up." in page.text
+    golden(lines_with(page.text_of("p", "small"), "“no change”"))
+    assert "<mark" not in page.html

@@ -1,5 +1,6 @@
 """Managed PostgreSQL, such as Amazon RDS: everything works without a superuser."""
 import reviews
+from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
 from manuals import runs
 from stack import Stack
@@ -18,7 +19,7 @@ def test_the_master_user_can_install_upgrade_and_operate(page):
             stack.sql(f"CREATE DATABASE {database}")
             stack.conninfo += f" dbname={database}"
             assert stack.migrate().stderr == ""
-        assert stack.migrate().stdout == "The schema is up to date.\n"
+        golden(stack.migrate().stdout)
         stack.sql("DELETE FROM draftmill.routine_file")
         assert "routines/triggers.sql" in stack.migrate().stdout
 

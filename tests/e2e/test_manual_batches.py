@@ -2,6 +2,7 @@
 import re
 
 import pytest
+from golden import golden
 from jobs import wait_ended
 from manuals import runs
 from patience import avoid_midnight
@@ -57,9 +58,8 @@ def test_a_file_from_excel(page, stack, shell):
 def test_an_estimate_and_the_batch_api(page, stack, shell):
     """The rows are duplicates, so none waits for a provider. README.md's test runs such a batch."""
     n_records = len(stack.consume("draftmill.jobs"))
-    estimate = page.run(shell, "--dry-run")
-    assert "for 0 new jobs" in estimate and "duplicates: 3 would be skipped" in estimate
-    assert "duplicates 3" in page.run(shell)
+    golden(page.run(shell, "--dry-run"))
+    golden(page.run(shell))
     assert len(stack.consume("draftmill.jobs")) == n_records
 
 

@@ -3,6 +3,7 @@ import json
 import time
 
 import pytest
+from golden import golden, lines_with, without_numbers
 from jobs import job, send, wait_ended
 from manuals import runs
 from patience import avoid_midnight
@@ -88,7 +89,7 @@ def test_verifying(page, stack, shell):
     page.run(shell, "--results", {"2026-12": time.strftime("%Y-%m", time.gmtime())})
     stack.sql("SET session_replication_role = replica; UPDATE draftmill.draft SET body = 'Changed' WHERE job_no = %s",
               [job_no(stack, "m-1")])
-    assert "table draft: the row's content was changed" in page.run(shell, status=1)
+    golden(without_numbers(lines_with(page.run(shell, status=1), " draft")))
 
 
 @runs(MANUAL, "Erasing a person", "Data retention")

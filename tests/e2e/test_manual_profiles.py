@@ -1,7 +1,9 @@
 """The commands of the manuals on profiles, mappings, models and monitoring."""
+import json
 import re
 
 import pytest
+from jobs import try_totals
 from manuals import blocks, runs
 from stack import free_port, replace_in
 
@@ -25,10 +27,15 @@ def evaluations(stack):
                                           "GROUP BY 1 ORDER BY min(job_no)")]
 
 
+def n_judged(stack, kind):
+    return stack.sql("SELECT count(DISTINCT job_no) FROM draftmill.judge_sample JOIN draftmill.judgment USING (job_no) "
+                     "WHERE kind = %s AND verdict IS NOT NULL", [kind])[0][0]
+
+
 @runs(MANUAL, "Create a profile")
 def test_create_a_profile(page, shell):
-    assert "5 tried" in page.run(shell, "try --profile reminders")
-    assert "3 tried" in page.run(shell)
+    assert try_totals(page.run(shell, "try --profile reminders"))[0] == 5
+    assert try_totals(page.run(shell))[0] == 3
 
 
 @runs(MANUAL, "Profile versions")
@@ -36,7 +43,7 @@ def test_retire_a_version(page, shell):
     shell("head -1 config/profiles/customer-email/jobs.jsonl | draftmill submit --profile customer-email --batch first --wait -")
     version = re.search(r"\b[0-9a-f]{12}\b", page.run(shell, "list"))[0]
     page.run(shell, replace={"3f9a1c07be52": version})
-    assert "retired" in shell("draftmill profile list customer-email")
+    assert any(version["retired_at"] for version in json.loads(shell("draftmill profile list --json customer-email")))
 
 
 @runs(MANUAL, "Evaluate a change", "Is a light generator with a strong refiner good enough?")
@@ -49,22 +56,25 @@ def test_evaluate_a_change(page, stack, shell):
 
     assert "reminders-next" in page.run(shell, "reminders-next")
     assert "reminders-light" in page.run(shell, "reminders-light")
-    assert f"{N_ROWS} pairs" in page.run(shell, replace={"eval:3": evaluations(stack)[1]})
+    page.run(shell, replace={"eval:3": evaluations(stack)[1]})
+    assert n_judged(stack, "baseline") == N_ROWS
 
 
 @runs(MANUAL, "Test the critic", "Measure quality with a judge")
-def test_the_critic_and_the_judge(page, shell):
-    assert "recall" in page.run(shell, "profile test")
-    assert "win rate" in page.run(shell, "--batch may")
-    assert "real issues" in page.run(shell)
+def test_the_critic_and_the_judge(page, stack, shell):
+    assert "%" in page.run(shell, "profile test")
+    page.run(shell, "--batch may")
+    assert n_judged(stack, "loop")
+    page.run(shell)
+    assert n_judged(stack, "passed")
 
 
 @runs("config/prometheus/README.md", "Monitoring", "Alerts")
 def test_monitoring(page, shell):
     assert "database" in page.run(shell, "curl", {"127.0.0.1:9464": METRICS})
     page.run(shell, "LOGIN=", {"/etc/draftmill/operator": "/dev/null"})
-    assert "Judged by" in page.run(shell.cron, "judge")
-    assert "recall" in page.run(shell.cron, "profile test")
+    page.run(shell.cron, "judge")
+    assert "%" in page.run(shell.cron, "profile test")
     page.run(shell.cron)
 
 
@@ -82,4 +92,4 @@ def test_try_a_mapping(page, stack, shell):
 def test_switch_to_gemini(page, shell):
     page.run(shell)
     shell("unset OPENAI_API_KEY")
-    assert "1 passed" in shell("draftmill try --profile payment-reminder --first 1 invoices.csv")
+    assert try_totals(shell("draftmill try --profile payment-reminder --first 1 invoices.csv"))[:2] == [1, 1]

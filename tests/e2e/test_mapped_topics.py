@@ -5,6 +5,7 @@ from contextlib import closing
 import confluent_kafka
 import pytest
 import verify
+from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, events, job, send
 from money import billed, start_billing_model
 from patience import avoid_midnight
@@ -96,11 +97,12 @@ def test_a_job_cannot_claim_a_mapping_s_source_or_batch(stack):
     send(stack, job("1", revision=9), headers=[("ce_specversion", "1.0"), ("ce_type", "job"), ("ce_id", "1"), ("ce_source", "plain")])
     drain(stack)
     details = sorted(detail for detail, in stack.sql("SELECT detail FROM draftmill.dead_letter WHERE topic = 'draftmill.jobs'"))
-    assert [detail.split(" for ")[0] for detail in details] == ["batch: is reserved", "source: is reserved", "source: is reserved"]
+    golden("\n".join(details))
     assert stack.sql("SELECT id FROM draftmill.job ORDER BY id") == [("1",), ("fine",)]
 
     refused = stack.draftmill("submit", "--profile", "customer-letter", "--source", "plain", "-", input=json.dumps(job("2")), check=False)
-    assert refused.returncode and "source: is reserved for the events of topic crm.plain" in refused.stderr
+    assert refused.returncode
+    golden(refused.stderr)
 
 
 def test_two_workers_open_one_held_batch_and_the_day_goes_on_after_its_release(stack, today):
@@ -136,7 +138,7 @@ def test_two_workers_open_one_held_batch_and_the_day_goes_on_after_its_release(s
 
     replace_in(stack.config.replace("draftmill.yaml", "profiles/customer-letter.yaml"), "task: Thank the", "task: Warmly thank the")
     worker = stack.start_worker()
-    assert "1 held output" in stack.draftmill("rerun", "--batch", f"{name}.3").stdout
+    assert json.loads(stack.draftmill("rerun", "--json", "--batch", f"{name}.3").stdout)["held"] == 1
     wait_until(lambda: jobs(stack, "held")["3"] == (f"{name}.3", "held"), what="the new output")
     assert worker.terminate() == 0
 
@@ -187,7 +189,8 @@ def test_a_rewind_turns_dead_letters_into_jobs_and_repeats_none(stack, today):
     emit(stack, "retired", event(2))
     drain(stack)
     (reason, detail), = stack.sql("SELECT reason, detail FROM draftmill.dead_letter WHERE topic = 'crm.retired'")
-    assert reason == "retired_profile" and "rewind the consumer group" in detail
+    assert reason == "retired_profile"
+    golden(detail)
 
     replace_in(stack.config.replace("draftmill.yaml", "profiles/customer-letter.yaml"), "hank the", "hank, once more, the")
     with closing(confluent_kafka.Consumer({"bootstrap.servers": stack.brokers, "group.id": "draftmill", "enable.auto.commit": False,

@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 import verify
+from golden import golden
 from jobs import drain, ends, job
 from manuals import blocks
 from stack import ROOT, own_config, replace_in
@@ -58,10 +59,10 @@ def test_try_says_why_an_event_is_no_job(stack, config):
     lines = [{**bare, "op": "r"}, {**bare, "before": None}, bare]
     done = try_event(stack, config, "\n".join(map(json.dumps, lines)), "--format", "jsonl")
     assert done.returncode == 65
-    assert 'skipped: filter: /op is not "u"' in done.stdout and "the event has no /before/status" in done.stdout
-    assert "0 passed, 0 did not pass; 1 invalid, 2 skipped" in done.stdout
-    assert "stdin:3: wrong_type: variables.amount_cents" in done.stderr and "decimal.handling.mode=string" in done.stderr
-    assert "did you mean overdue" in stack.draftmill("try", "--config", config, "--mapping", "overdu", check=False).stderr
+    golden(done.stdout)
+    assert "decimal.handling.mode=string" in done.stderr
+    golden(done.stderr)
+    golden(stack.draftmill("try", "--config", config, "--mapping", "overdu", check=False).stderr)
 
 
 def test_dates_may_come_as_debeziums_iso_strings(stack, config):
@@ -71,26 +72,28 @@ def test_dates_may_come_as_debeziums_iso_strings(stack, config):
     assert done.returncode == 0 and "November 16, 2026" in done.stdout, done.stdout + done.stderr
 
 
-@pytest.mark.parametrize("old, new, problem", [
-    ("profile: payment-reminder", "profile: payment-remindr", "kafka.mappings.overdue.profile: "),
-    ("profile: payment-reminder", "profile: customer-email", "customer-email has no `task`"),
-    ("invoice_no: /", "invoice_nr: /", "does not declare it; did you mean invoice_no"),
-    ("        currency: /after/currency\n", "", "the profile payment-reminder needs currency"),
-    ("language: /after/locale", "language: after.locale", "is not a JSON Pointer; put a / before each name"),
-    ("{/op: u,", "{op: u,", '"op" is not a JSON Pointer'),
-    ("topic: billing.public.invoices", "topic: draftmill.results", "is one of draftmill's own topics"),
-    ("  mappings:\n", "  mappings:\n    a: {topic: billing.public.invoices, profile: p, id: /id}\n", "a topic can have only one"),
-    ("  mappings:\n", "  mappings:\n    a: {topic: t, source: overdue, profile: p, id: /id}\n", "their ids would collide"),
+@pytest.mark.parametrize("old, new", [
+    ("profile: payment-reminder", "profile: payment-remindr"),
+    ("profile: payment-reminder", "profile: customer-email"),
+    ("invoice_no: /", "invoice_nr: /"),
+    ("        currency: /after/currency\n", ""),
+    ("language: /after/locale", "language: after.locale"),
+    ("{/op: u,", "{op: u,"),
+    ("topic: billing.public.invoices", "topic: draftmill.results"),
+    ("  mappings:\n", "  mappings:\n    a: {topic: billing.public.invoices, profile: p, id: /id}\n"),
+    ("  mappings:\n", "  mappings:\n    a: {topic: t, source: overdue, profile: p, id: /id}\n"),
 ])
-def test_check_config_finds_mistakes(stack, config, old, new, problem):
+def test_check_config_finds_mistakes(stack, config, old, new):
     replace_in(config, old, new)
-    assert problem in "\n".join(check(stack, config)["problems"])
+    problems = check(stack, config)["problems"]
+    assert problems
+    golden("\n".join(problems))
 
 
 def test_the_example_is_valid_and_a_worker_refuses_a_mismatch(stack, config):
     assert check(stack, config)["problems"] == []
     replace_in(config, "data_subject: /after/customer_id", "data_subject: /after/id")
-    assert "is also the data subject" in "\n".join(check(stack, config)["notes"])
+    golden("\n".join(check(stack, config)["notes"]))
     replace_in(config, "        email: /after/email\n", "")
     done = stack.draftmill("worker", "--drain", "--config", config, check=False)
-    assert done.returncode == 78 and "needs email" in done.stderr
+    assert done.returncode == 78 and "kafka.mappings.overdue" in done.stderr and " email" in done.stderr

@@ -5,6 +5,7 @@ import subprocess
 
 import pytest
 import verify
+from golden import golden
 from jobs import drain, ends, events, job
 from stack import own_config
 
@@ -144,7 +145,7 @@ def test_adjacent_messages_are_unaffected(stack, trail):
 
 
 def test_the_detail_includes_the_location(trail):
-    assert "id: is a list; expected " in dead_letter_at(trail, *review_position("a list as id"))["detail"]
+    golden(dead_letter_at(trail, *review_position("a list as id"))["detail"])
     assert "prioritiy" in dead_letter_at(trail, *review_position("an unknown field"))["detail"]
     assert "50000" in dead_letter_at(trail, *review_position("more tokens than the profile"))["detail"]
     assert "fixed" in dead_letter_at(trail, *review_position("an unknown profile"))["detail"]

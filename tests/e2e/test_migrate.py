@@ -8,6 +8,7 @@ import threading
 from pathlib import Path
 
 import verify
+from golden import golden
 from jobs import drain, ends, job, send
 from stack import DRAFTMILL, ROOT, Process, wait_until
 
@@ -147,7 +148,8 @@ def test_the_printed_script_matches_migrate_and_does_not_downgrade(stack):
     assert dump(printed) == dump(migrated)
     psql(printed, "UPDATE draftmill.routine_file SET version = version + 1")
     done = subprocess.run(["psql", "-qX", printed], input=script, text=True, capture_output=True)
-    assert done.returncode != 0 and "does not downgrade" in done.stderr
+    assert done.returncode != 0
+    golden(done.stderr.partition("ERROR:")[2].splitlines()[0].strip())
 
 
 def test_only_views_triggers_and_routines_depend_on_routines(stack):
@@ -168,7 +170,7 @@ def test_a_database_with_another_encoding_is_refused(stack):
     conninfo = f"{stack.conninfo} dbname=ascii"
     for command in (["migrate"], ["check", "config"]):
         done = stack.draftmill(*command, "--database.conninfo", conninfo, check=False)
-        assert done.returncode == 78 and "encoding SQL_ASCII" in done.stdout + done.stderr
+        assert done.returncode == 78 and "SQL_ASCII" in done.stdout + done.stderr
     assert not [line for line in dump(conninfo) if line.startswith("CREATE ")]
 
 

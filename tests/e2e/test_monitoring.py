@@ -13,6 +13,7 @@ import time
 from decimal import Decimal
 
 import pytest
+from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, email_batch, events, job, send, wait_ended
 from stack import BUILD, PATIENCE_S, ROOT, Stack, wait_until
 
@@ -54,12 +55,14 @@ def without_zeros(samples):
     return {key: number for key, number in samples.items() if number}
 
 
-def wait_ready(port, status=200, *says):
+def wait_ready(port, status=200, *failing):
+    """Waits until /readyz has this status and exactly these parts are not ok. Returns its body."""
     def ready():
         got, _, body = ask(port, "/readyz")
-        return got == status and all(f"{word}\n" in body for word in says)
+        parts = dict(line.split(": ", 1) for line in body.splitlines())
+        return got == status and {part for part in parts if parts[part] != "ok"} == set(failing) and body
 
-    wait_until(ready, what=f"/readyz {status} {says}")
+    return wait_until(ready, what=f"/readyz {status} {failing}")
 
 
 @pytest.fixture(scope="module")
@@ -243,7 +246,7 @@ def test_slow_clients_block_nothing(stack, port, hang_on):
 
 def test_readyz_follows_the_database(stack, port):
     stack.stop_pg()
-    wait_ready(port, 503, "database: not connected", "broker: ok", "months: ok", "worker: ok")
+    golden(wait_ready(port, 503, "database"))
     assert metrics(port)["ready"] == {("database",): 0, ("broker",): 1, ("months",): 1, ("worker",): 1}
     assert ask(port, "/healthz")[0] == 200
     stack.start_pg()
@@ -287,11 +290,11 @@ def test_not_ready_without_months_broker_and_while_stopping(stack):
     stack.sql("REVOKE EXECUTE ON FUNCTION draftmill.ensure_partitions(int) FROM draftmill_worker")
     worker = stack.start_worker()
     port = port_of(worker)
-    wait_ready(port, 503, "database: ok", "months: next month's partitions are missing", "worker: starting")
+    golden(wait_ready(port, 503, "broker", "months", "worker"))
     stack.broker.sigstop()
     try:
         stack.sql("GRANT EXECUTE ON FUNCTION draftmill.ensure_partitions(int) TO draftmill_worker")
-        wait_ready(port, 503, "broker: waiting for a partition assignment", "months: ok", "worker: ok")
+        golden(wait_ready(port, 503, "broker"))
     finally:
         stack.broker.sigcont()
     wait_ready(port)
@@ -301,7 +304,10 @@ def test_not_ready_without_months_broker_and_while_stopping(stack):
     wait_until(lambda: stack.model.stats()["in_flight"] == 1, what="the request at the model")
     assert sum(metrics(port)["calls_in_flight"].values()) == 1
     worker.send(signal.SIGTERM)
-    wait_ready(port, 503, "worker: shutting down")
+    wait_until(lambda: not metrics(port)["ready"][("worker",)], what="the start of the shutdown")
+    status, _, body = ask(port, "/readyz")
+    assert status == 503
+    golden(lines_with(body, "worker: "))
     assert ask(port, "/healthz")[0] == 200
     worker.kill()
 
@@ -329,4 +335,4 @@ def test_not_ready_without_a_broker(stack):
     port = port_of(stack.start_worker())
     wait_ready(port)
     stack.broker.kill()
-    wait_ready(port, 503, "database: ok", "broker: waiting for a partition assignment", "months: ok", "worker: ok")
+    wait_ready(port, 503, "broker")

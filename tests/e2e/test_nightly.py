@@ -3,6 +3,7 @@ import json
 import urllib.request
 
 import pytest
+from golden import golden, lines_with
 from jobs import events, job, send, wait_ended
 from stack import PATIENCE_S, free_port, own_config, undeclare_variables, wait_until
 
@@ -69,7 +70,8 @@ def test_known_rows_are_known_in_another_batch_and_layout(stack):
 def test_a_change_is_written_only_on_request(stack):
     submit(stack, [row("edit")], *WAIT)
     counts, said = submit(stack, [row("edit", "Pro")], *WAIT)
-    assert counts == {"changed": 1} and "stdin:2: changed: skipped: edit " in said
+    assert counts == {"changed": 1}
+    golden(lines_with(said, "stdin:2: "))
     assert "--" not in said
     for plan in ("Pro", "Team"):
         assert submit(stack, [row("edit", plan)], *WAIT, *REWRITE)[0] == {"sent": 1, "revised": 1}
@@ -87,7 +89,8 @@ def test_the_job_of_another_producer_is_known(stack):
 def test_rows_without_id_are_known_by_content(stack):
     submit(stack, ["Baker,Solo,R-1"], *WAIT, header="customer,plan,reference")
     counts, said = submit(stack, ["Solo,R-1,Baker"], "--batch", "x", header="plan,reference,customer")
-    assert counts == {"duplicates": 1} and "rows without id: 1" in said
+    assert counts == {"duplicates": 1}
+    golden(said)
 
 
 def test_a_column_named_source_does_not_affect_identity(stack):
@@ -96,14 +99,15 @@ def test_a_column_named_source_does_not_affect_identity(stack):
     again = [row("lead") + ",phone,2"]
     assert submit(stack, again, "--source", "crm", header=header)[0] == {"changed": 1}
     _, said = submit(stack, again, "--source", "crm", "--map", "source=source", header=header, status=65)
-    assert '--source says "crm"' in said
+    golden(said)
 
 
 def test_a_missing_value_is_named_and_a_name_is_not(stack):
     names = ["nan", "None", "NULL", "#N/A", "#REF!", "undefined", "Nan", "Null", "NA"]
     counts, said = submit(stack, [f"n-{name},{name},Team,R-1" for name in names], *WAIT,
                           "--literal", "customer=NA", status=65)
-    assert counts == {"sent": 3, "invalid": 6} and '"#REF!" is treated as a missing value' in said
+    assert counts == {"sent": 3, "invalid": 6}
+    golden(lines_with(said, "#REF!"))
     assert stack.sql("SELECT count(text) FROM draftmill.v_output WHERE starts_with(id, 'n-')") == [(3,)]
 
 
@@ -117,7 +121,7 @@ def test_a_wide_export(stack):
     assert submit(stack, [row("thin") + ",x" * 30 + ",NULL" * 270], header=header)[0] == {"sent": 1}
     full = [row(id) + ",x" * 300 for id in ("early", "wide")]
     _, said = submit(stack, full, header=header, status=65)
-    assert said.count("the maximum is 200, so declare the ones that you need") == 2
+    golden(said)
     counts, _ = submit(stack, full, *WAIT, "--columns", "customer,plan,reference", header=header)
     assert counts == {"sent": 1, "duplicates": 1}
 
@@ -134,11 +138,13 @@ def test_checks_let_other_languages_pass(stack, tmp_path, language, customer, te
     checks.append({"name": "greets", "type": "must_include", "variables": ["customer", "plan"]})
     (tmp_path / "checks").write_text(json.dumps(checks))
     (tmp_path / "job").write_text(json.dumps(job("l", variables={"customer": customer}, language=language)))
-    done = stack.draftmill("check", "text", "--checks", f"{tmp_path}/checks", "--job",
+    done = stack.draftmill("check", "text", "--json", "--checks", f"{tmp_path}/checks", "--job",
                            f"{tmp_path}/job", "-", input=text, check=False)
-    failed = [check["name"] for check in checks if f"FAIL {check['name']}" in done.stdout]
-    assert failed == ([] if passes else ["glyphs"]) and "ok   greets" in done.stdout, done.stdout
-    assert passes or "foreign to Russian" in done.stdout
+    results = {result["name"]: result for result in json.loads(done.stdout)["checks"]}
+    failed = [check["name"] for check in checks if results[check["name"]]["status"] == "failed"]
+    assert failed == ([] if passes else ["glyphs"]) and results["greets"]["status"] == "passed", done.stdout
+    if not passes:
+        golden(results["glyphs"]["detail"])
 
 
 def test_the_audit_trail_verifies(stack):

@@ -5,6 +5,7 @@ import time
 
 import pytest
 import verify
+from golden import golden, lines_with
 from jobs import PAUSE_HOLDS_S, ends, job, send
 from money import n_parked, submit
 from patience import avoid_midnight
@@ -71,7 +72,7 @@ def test_a_cancel_during_the_wait_is_a_failure(stack, pool):
     statuses = [one.result().returncode for one in (first, again)]
     stack.model.control(latency_ms=-1)
     assert statuses == [DO_NOT_REPEAT] * 2
-    assert "monday: this batch was canceled" in first.result().stderr
+    golden(lines_with(first.result().stderr, "monday: "))
     assert submit(stack, "tuesday", [job("both")], "--wait").returncode == 0
     assert texts(stack, "both") == [("both", "tuesday")]
 

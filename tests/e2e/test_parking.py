@@ -4,6 +4,7 @@ import time
 
 import pytest
 import verify
+from golden import golden
 from jobs import QUICK_MODEL, drain, ends, events, from_now, job, send, wait_ended
 from stack import HELD_MS, wait_until
 
@@ -140,7 +141,8 @@ def test_a_batch_that_fails_though_probes_are_answered_is_parked(stack):
     stack.model.control("400", of="R-all-")
     ids = send_many(stack, "all", 40)
     alert = wait_alarm(stack)
-    assert "ten jobs" in alert["reason"] and "model_decommissioned" not in str(alert)
+    assert "model_decommissioned" not in str(alert)
+    golden(alert["reason"])
     restart(stack, env=real_time)
     wait_alarm(stack)
     assert ends(stack, "all-") == {}
@@ -201,7 +203,7 @@ def test_a_job_told_to_wait_long_is_parked_until_then(stack):
     ids = send_many(stack, "long", 1)
     wait_parked(stack, 1, "retry")
     assert select(stack, "parked_until > now() + '9 min'", "queue", "long") == [(True,)]
-    assert "parked\nA call failed, and will be retried after 20" in stack.draftmill("show", "long-0").stdout
+    golden("\n".join(stack.draftmill("show", "long-0").stdout.splitlines()[:2]))
     stack.sql("UPDATE draftmill.queue SET parked_until = now()")
     all_pass(stack, ids)
 

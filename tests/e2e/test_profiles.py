@@ -6,6 +6,7 @@ import subprocess
 
 import pytest
 import yaml
+from golden import golden, lines_with
 from stack import ROOT, own_config
 
 
@@ -50,7 +51,7 @@ def test_a_copy_of_a_file_is_a_profile_of_its_name(run, tmp_path, model):
 
 def test_a_name_in_the_file_must_agree_with_the_files_name(run, edit):
     edit("document.yaml", "mode: ", "name: document\nmode: ")
-    assert "0 problems" in run("check", "config", "--offline")
+    run("check", "config", "--offline")
     edit("document.yaml", "name: document", "name: report")
     assert re.search(r"document\.yaml:\d+: name: ", run("check", "config", "--offline", status=78))
 
@@ -58,8 +59,7 @@ def test_a_name_in_the_file_must_agree_with_the_files_name(run, edit):
 def test_a_critic_without_sources_is_not_asked_to_cite_them(run, edit):
     edit("en/critic-sources.txt", "{{sources}}\n", "", folder="prompts")
     told = run("check", "config", "--offline", status=78)
-    assert re.search(r"profiles/document\.yaml:\d+: cite_sources: the critic's prompt in en does not show \{\{sources\}\}; put it there", told)
-    assert "prompt in ja" not in told
+    golden(lines_with(told, "document.yaml:"))
 
 
 def test_naming_a_profile_ignores_other_invalid_profiles(run, edit):

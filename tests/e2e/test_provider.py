@@ -12,6 +12,7 @@ import time
 import urllib.request
 
 import pytest
+from golden import golden
 from jobs import events, job, send, wait_ended
 from stack import DRAFTMILL, PATIENCE_S, Process, own_config, wait_until
 
@@ -233,18 +234,18 @@ def test_a_job_passes_by_proxy_private_ca_client_certificate_and_azures_path(ask
 def test_a_server_of_an_unknown_ca_gets_nothing_and_no_job_fails(stack, way, gateway, tmp_path):
     (tmp_path / "job.json").write_text(json.dumps(job("p-1")))
     trying = Process([DRAFTMILL, "try", "--profile", "customer-letter", tmp_path / "job.json"], tmp_path / "log", env=stack.environment(**way(["CA_FILE"])))
-    wait_until(lambda: trying.log().count("attempt failed: unsent") >= 2)
+    wait_until(lambda: trying.log().count(": unsent") >= 2)
     trying.end()
     assert "certificate" in trying.log() and "finish" not in trying.log() and not gateway.asked
 
 
 @pytest.mark.parametrize("without, env, told", [
     (["CLIENT_CERT"], {}, "ertificate"),
-    ([], {"OUR_PROXY_USER": "drafter:wrong"}, "answered CONNECT with 407; fix its login"),
+    ([], {"OUR_PROXY_USER": "drafter:wrong"}, "407"),
 ])
 def test_the_server_that_rejects_the_request_is_identified(ask, gateway, without, env, told):
     done = ask(without, **env)
-    assert done.returncode == 78 and "attempt failed: credentials" in done.stdout and told in done.stdout
+    assert done.returncode == 78 and ": credentials" in done.stdout and told in done.stdout
     assert "finish" not in done.stdout and not gateway.asked
 
 
@@ -254,7 +255,7 @@ def test_a_proxy_can_be_socks(ask, gateway):
     assert done.returncode == 0 and socks.asked and set(socks.asked) == {"models.test"} and len(gateway.asked) == 2
     gateway.asked.clear()
     done = ask(PROXY=f"socks5h://127.0.0.1:{socks.server_address[1]}", OUR_PROXY_USER="drafter:wrong")
-    assert done.returncode == 78 and "attempt failed: credentials" in done.stdout and not gateway.asked
+    assert done.returncode == 78 and ": credentials" in done.stdout and not gateway.asked
     socks.shutdown()
 
 
@@ -288,13 +289,13 @@ def test_check_config_tests_the_whole_route(stack, way, gateway, proxy):
 
 
 @pytest.mark.parametrize("without, env, told", [
-    (["PROXY"], {"BASE_URL": "https://none.invalid/v1"}, "resolve host"),
+    (["PROXY"], {"BASE_URL": "https://none.invalid/v1"}, "none.invalid"),
     ([], {"PROXY": "http://127.0.0.1:1"}, "127.0.0.1 port 1"),
     (["CA_FILE"], {}, "certificate"),
     ([], {"CA_FILE": "client.key"}, "client.key"),
     ([], {"CLIENT_CERT": "mixed.pem"}, "key"),
-    ([], {"OUR_PROXY_USER": "drafter:wrong"}, "answered CONNECT with 407; fix its login"),
-    ([], {"OUR_PROXY_USER": "nobody"}, "OUR_PROXY_USER holds no USER:PASSWORD"),
+    ([], {"OUR_PROXY_USER": "drafter:wrong"}, "407"),
+    ([], {"OUR_PROXY_USER": "nobody"}, "USER:PASSWORD"),
     ([], {"KEY": "file:/none/key"}, "/none/key"),
     ([], {"PROXY": "http://me:test-key@proxy.test:3128"}, "proxy_key"),
 ])
@@ -319,7 +320,7 @@ def by_command(folder, *words):
 
 def test_check_config_runs_the_command_for_the_key(stack, way, tmp_path):
     env = way(DRAFTMILL_CONFIG=by_command(tmp_path, "sh", "-c", "echo test-key; exit 7"))
-    assert found(stack, env) == ["providers.openai: key: the command sh ended with status 7"]
+    golden("\n".join(found(stack, env)))
 
 
 # --- key rotation while a worker runs
@@ -377,7 +378,7 @@ def test_a_worker_without_a_token_at_startup_exits_as_restartable(stack, way, tm
     """The status is not 78, because systemd would not restart the worker after that."""
     worker = stack.start_worker(env=way(DRAFTMILL_CONFIG=by_command(tmp_path, "sh", "-c", "echo sealed >&2; exit 1")))
     assert worker.wait() == 75
-    assert "providers.openai: key: the command sh ended with status 1: sealed" in worker.log()
+    assert "providers.openai: key: " in worker.log() and "sealed" in worker.log()
 
 
 def test_a_token_is_renewed_once_after_a_401(stack, way, gateway, tokens):
@@ -416,7 +417,7 @@ def test_a_key_file_is_rotated_under_a_worker(stack, way, gateway, tokens, tmp_p
 
 @pytest.mark.parametrize("name, value, told", [
     ("PROXY", "http://me:secret@proxy.test:3128", "proxy_key"), ("PROXY", "proxy.test:3128", "http://HOST:PORT"),
-    ("PATH", "openai", "does not begin with a /"), ("AUTH_HEADER", "api-key: secret", "api-key: {key}"), ("KEY", "secret", "env:VARIABLE, file:PATH"), ("HEADERS", "X-Team", "Name: value"),
+    ("PATH", "openai", "providers.openai.path"), ("AUTH_HEADER", "api-key: secret", "api-key: {key}"), ("KEY", "secret", "env:VARIABLE, file:PATH"), ("HEADERS", "X-Team", "Name: value"),
     ("PROXY_KEY", "env:NOT_SET_ANYWHERE", "NOT_SET_ANYWHERE"),
 ])
 def test_an_invalid_route_is_reported_before_it_is_used(stack, name, value, told):

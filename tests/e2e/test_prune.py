@@ -5,6 +5,7 @@ The tests depend on each other and run in order.
 import json
 
 import pytest
+from golden import golden, lines_with
 from jobs import drain, job, send
 from reviews import REVIEWER, decide, review_of, set_undo_seconds
 from stack import DRAFTMILL, Process, wait_until
@@ -77,19 +78,17 @@ def records(stack):
 
 
 def test_pruning_needs_a_retention_period_and_the_privacy_role(stack):
-    assert "retention_days is not set" in prune(stack, check=False).stderr
+    golden(prune(stack, check=False).stderr)
     assert "user=draftmill_privacy" in stack.draftmill("prune", "--retention_days", "0", check=False).stderr
     assert prune(stack, "--drop-before", "2999-01", check=False).returncode == 64
-    assert prune(stack, "--retention_days", "1").stdout == "Nothing was pruned.\n"
-    assert "within retention_days" in prune(stack, "--retention_days", "1", "--drop-before", NEXT_MONTH, check=False).stderr
+    golden(prune(stack, "--retention_days", "1").stdout)
+    golden(prune(stack, "--retention_days", "1", "--drop-before", NEXT_MONTH, check=False).stderr)
     assert len(unpruned(stack)) == 6
 
 
 def test_texts_are_erased_unless_their_job_is_in_use(stack, records):
     before = totals(stack)
-    assert prune(stack, "--retention_days", "0").stdout == (
-        "Erased the drafts and variables of 3 jobs and 1 dead letter.\n"
-        "Kept 3 old jobs: open, held, under review or recently released.\n")
+    golden(prune(stack, "--retention_days", "0").stdout)
     assert unpruned(stack) == ["held", "review", "review"]  # the second round keeps the first
     for (table,) in stack.sql("SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' "
                               "AND relnamespace = 'draftmill'::regnamespace"):
@@ -97,8 +96,8 @@ def test_texts_are_erased_unless_their_job_is_in_use(stack, records):
         assert not any(form in rows for word in (NAME, PERSON) for form in (word, word.encode().hex())), table
     assert totals(stack) == before
     stack.draftmill("verify", "--results")
-    assert "Its retention period had ended." in stack.draftmill("show", "own").stdout
-    assert "Left out 2 outputs that `draftmill prune` has erased" in stack.draftmill("export", "--batch", "old").stderr
+    golden(stack.draftmill("show", "own").stdout.split("\n\n")[0])
+    golden(stack.draftmill("export", "--batch", "old").stderr)
     assert '"own"' not in stack.draftmill("export", "--batch", "old", "--missing").stdout
     assert_old_rows_are_duplicates(stack, records)
 
@@ -107,12 +106,13 @@ def test_a_pruned_job_can_still_be_erased(stack):
     stack.sql("SELECT draftmill.erase(%s)", [PERSON])
     assert stack.sql("SELECT is_pruned, k.sha, k.data_subject FROM draftmill.erasure JOIN draftmill.job_key k USING (job_no) "
                      "JOIN draftmill.job USING (job_no) WHERE id = 'own' ORDER BY 1") == [(False, None, None), (True, None, None)]
-    assert "retention period" not in stack.draftmill("show", "own").stdout
+    golden(stack.draftmill("show", "own").stdout.split("\n\n")[0])
 
 
 def test_a_month_with_jobs_in_use_is_not_dropped(stack):
     done = prune(stack, "--drop-before", NEXT_MONTH, check=False)
-    assert done.returncode == 65 and f"{MONTH} was not dropped, because 2 jobs are open, held" in done.stderr
+    assert done.returncode == 65
+    golden(done.stderr)
     decide(stack, review_of(stack, "review"), "approve")
     stack.draftmill("withdraw", "held")
     drain(stack)
@@ -124,18 +124,19 @@ def test_workers_continue_while_a_reader_delays_a_drop(stack, records):
     dropping = Process([DRAFTMILL, "prune", "--drop-before", NEXT_MONTH], f"{stack.folder}/prune.log",
                        env=stack.environment(**as_privacy(stack)))
     try:
-        wait_until(lambda: f"Waiting: process {reader.get_backend_pid()} (draftmill_reader)" in dropping.log())
+        wait_until(lambda: f" {reader.get_backend_pid()} (draftmill_reader)" in dropping.log())
         send(stack, job("new"))
         drain(stack)
         assert dropping.alive
         before = totals(stack)
         reader.close()
-        assert dropping.wait() == 0 and f"Dropped {MONTH}: 5 jobs" in dropping.log()
+        assert dropping.wait() == 0
+        golden(dropping.log().splitlines()[-1])
     finally:
         dropping.end()
     assert stack.sql("SELECT FROM pg_class WHERE relname LIKE '%2026\\_01'") == []
     assert totals(stack) == before
-    assert f"{MONTH} was dropped by draftmill_privacy" in stack.draftmill("verify", "--results").stdout
+    golden(lines_with(stack.draftmill("verify", "--results").stdout, "draftmill_privacy"))
     stack.draftmill("verify", "--month", MONTH)
     stack.draftmill("show", "--full", "review")  # its first round is gone
     ((number,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'review'")

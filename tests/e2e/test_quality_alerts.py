@@ -3,6 +3,7 @@ import datetime
 import json
 
 import pytest
+from golden import golden, lines_with
 from patience import avoid_midnight
 from planted import end_reviews, plant, sum_all, today
 from stack import Stack
@@ -42,7 +43,7 @@ def alerts(stack, *words):
 
 
 def test_an_empty_audit_trail_is_reported(stack):
-    assert "No job has finished in the last 7 days." in stack.draftmill("report", "--alerts").stdout
+    golden(stack.draftmill("report", "--alerts").stdout)
     assert stack.draftmill("report", "--alerts", "--batch", "b", check=False).returncode == 64
 
 
@@ -74,7 +75,7 @@ def test_too_few_jobs_raise_no_alert(stack):
         plant(stack, 40, profile=profile, **changes)
     sum_all(stack)
     text = stack.draftmill("report", "--alerts").stdout
-    assert f"Profile dear has too few jobs to evaluate (40 since {today()})." in text
+    golden(lines_with(text, " dear "))
 
 
 def test_each_regression_raises_its_alert_and_no_other(stack):
@@ -85,7 +86,7 @@ def test_each_regression_raises_its_alert_and_no_other(stack):
     sum_all(stack)
     assert alerts(stack) == expected
     text = stack.draftmill("report", "--alerts", check=False).stdout
-    assert "Run       draftmill profile test blind\n" in text
+    assert "draftmill profile test blind" in text
 
 
 def test_a_good_yesterday_does_not_hide_a_small_bad_day(stack):
@@ -99,9 +100,10 @@ def test_all_pass_distinguishes_a_working_loop_from_a_lenient_critic(stack):
     """Every job passes in the end in both, but only one critic has asked for changes."""
     plant(stack, 400, profile="fixing", escalates=0, failed=0, flagged=0.15)
     plant(stack, 400, profile="nitpicking", escalates=0, failed=0, flagged=0.15, severity=2)
-    assert stack.sql("select profile, alert, finding from draftmill.v_quality_alert "
-                     "where profile in ('fixing', 'nitpicking') and alert <> 'one_severity'") == [
-        ("nitpicking", "all_pass", "400 of 400 first critiques raised no serious issue")]
+    (profile, alert, finding), = stack.sql("select profile, alert, finding from draftmill.v_quality_alert "
+                                           "where profile in ('fixing', 'nitpicking') and alert <> 'one_severity'")
+    assert (profile, alert) == ("nitpicking", "all_pass")
+    golden(finding)
 
 
 def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack):

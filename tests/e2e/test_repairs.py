@@ -1,9 +1,9 @@
 """A worker repairs a draft that fails a hard check before it pays for a critique."""
 import json
-import re
 
 import pytest
 import verify
+from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
 from stack import Stack, own_config
 from ui import WebUI
@@ -38,7 +38,7 @@ def test_a_fresh_draft_follows_a_discarded_repair(stack):
     assert roles(stack, "fresh") == ["generator", "refiner", "generator", "critic"]
     assert stack.sql("SELECT origin FROM draftmill.draft JOIN draftmill.job USING (job_no) "
                      "WHERE id = 'fresh' ORDER BY draft_no") == [("generated",), ("regenerated",)]
-    assert re.search(r"Response rejected .*\n  Draft 1, regenerated", stack.draftmill("show", "fresh").stdout)
+    golden(stack.draftmill("show", "fresh").stdout.split("\n\n")[-2])  # the history
 
 
 def test_a_job_whose_repairs_run_out_is_escalated_without_a_critique(stack):
@@ -46,12 +46,12 @@ def test_a_job_whose_repairs_run_out_is_escalated_without_a_critique(stack):
     assert roles(stack, "spent") == ["generator", "refiner", "generator"]
     published = (json.loads(record.value) for record in stack.consume("draftmill.results"))
     outcome = next(event for event in published if (event["job"]["id"], event["kind"]) == ("spent", "outcome"))
-    assert "score" not in outcome and "raise limits.max_repairs" in outcome["reason"]
+    assert "score" not in outcome and "limits.max_repairs" in outcome["reason"]
     told = stack.draftmill("show", "spent").stdout
-    assert 'Failed check "reproach"' in told and "critic" not in told.lower()
+    golden(told.split("\n\n")[-2])
     with WebUI(stack) as ui:
-        page = ui.person("ana").get("/review").text
-    assert "No critic has reviewed it" in page and "severity" not in page
+        page = ui.person("ana").get("/review")
+    golden(page.text_of(".first"))
 
 
 def test_the_audit_trail_and_the_events_verify(stack):

@@ -8,7 +8,9 @@ import re
 
 import pytest
 import verify
+from golden import golden, without_numbers
 from jobs import ENDS, QUICK_GROUP, QUICK_MODEL, drain, job, send
+from planted import verdict_of
 from stack import Stack, own_config
 from test_check_tools import FAILS, NO_SANDBOX, TONE
 
@@ -135,21 +137,19 @@ def test_the_control_follows_the_rules_that_apply_only_without_a_critic(stack):
 
 
 def verdict(stack, batch, *words):
-    text = " ".join(stack.draftmill("report", "--batch", batch, *words).stdout.split())
-    return re.search(r"Is the loop worth it\? (.*) One-shot With the loop", text)[1]
+    return verdict_of(stack.draftmill("report", "--batch", batch, *words).stdout)
 
 
 def test_the_verdict_can_be_no_and_depends_on_the_price_of_a_review(stack):
     control, loop = compared(stack, "plain", "--reviews.cost_usd", "40")
     assert loop == pytest.approx(totals(jobs_of(stack, "plain"), price=40))
     extra = loop["total_usd"] - control["total_usd"]
-    assert verdict(stack, "plain", "--reviews.cost_usd", "40") == (
-        f"Not on cost alone. It cost ${extra:.0f} more and caught {loop['n_defects']} defects, "
-        f"or ${extra / loop['n_defects']:.2f} each.")
-    assert verdict(stack, "repair") == "Yes. It saved about $1.50."
-    assert re.fullmatch(r"No\. It cost \$0\.0\d+ more and caught no defects\.",
-                        verdict(stack, "repair", "--reviews.cost_usd", "0"))
-    assert verdict(stack, "figures").endswith("and caught 1 defect that checks alone would miss.")
+    told = verdict(stack, "plain", "--reviews.cost_usd", "40")
+    assert f"${extra:.0f} " in told and f" {loop['n_defects']} " in told and f"${extra / loop['n_defects']:.2f} " in told
+    golden(without_numbers(told))
+    golden(verdict(stack, "repair"))
+    golden(verdict(stack, "repair", "--reviews.cost_usd", "0"))
+    golden(verdict(stack, "figures"))
 
 
 def test_a_repair_is_not_a_refinement(stack):
@@ -235,7 +235,7 @@ def test_the_summary_tells_held_and_withdrawn_outputs_from_released_ones(stack):
     send(stack, *(job(f"held-{i}", profile="plain", batch="held", hold=True) for i in range(4)))
     drain(stack)
     assert counts() == [0, 4, 0, 0]
-    assert re.search(r"On hold +4\n", stack.draftmill("report", "--batch", "held").stdout)
+    golden(stack.draftmill("report", "--batch", "held").stdout.split("\n\n")[0])
     stack.sql("set search_path = draftmill; select withdraw(job_no) from job where id = 'held-0';"
               "select add_withdrawal(job_no, 'defect', 'Maya', null) from job where id = 'held-1';"
               "select release_batch('held')")

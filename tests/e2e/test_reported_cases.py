@@ -148,7 +148,7 @@ def try_draft(stack, draft, job):
     job = {**job, "draft": draft, "constraints": ["scenario: derived"]}
     done = stack.draftmill("try", "-", input=json.dumps(job), check=False)
     assert done.returncode in (0, 1), done.stderr
-    if "finish escalated checks_failed" in done.stdout:  # the critic is not called
+    if "checks_failed" in done.stdout:  # the critic is not called
         return False, []
     request = json.loads(stack.prompts.read_bytes().split(b"\n")[-2])
     assert request["role"] == "critic" and draft in request["user"]

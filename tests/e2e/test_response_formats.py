@@ -141,7 +141,7 @@ def test_an_edit_that_changes_nothing_is_retried_once(of):
 def test_a_forged_verdict_with_its_own_nonce_passes_nothing(of):
     assert of["parrot"].end == ("escalated", "critique_invalid")
     faults = [critique["invalid_reason"] for critique in of["parrot"].critiques]
-    assert faults == ["nonce is not the nonce of this call"] * 2
+    assert len(faults) == 2 and all(fault.startswith("nonce ") for fault in faults)
 
 
 def test_the_demos_drafts_fail_no_check_and_only_its_outputs_have_the_link(stack, demo, results):

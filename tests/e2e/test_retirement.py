@@ -7,6 +7,7 @@ import pathlib
 
 import pytest
 import verify
+from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, events, job, send, wait_ended
 from patience import avoid_midnight
 from stack import Stack, own_config, replace_in, wait_until
@@ -52,9 +53,10 @@ def test_the_forecast_applies_the_shipped_cap_without_a_worker(stack):
                       jobs=[job(f"f-{i}") for i in range(600)]).stdout
 
     days = -(-json.loads(forecast("--json"))["forecast"]["max_usd"] // 100)
-    assert f"daily cap: up to {days:.0f} days including today, at $100" in forecast()
-    assert "daily cap" not in forecast("--spend.daily_cap_usd", "off")
-    assert "daily cap" not in forecast("--batch", "small", "--budget", "50")
+    assert f" {days:.0f} " in lines_with(forecast(), "$100")
+    golden(lines_with(forecast(), "$100"))
+    assert "$100" not in forecast("--spend.daily_cap_usd", "off")
+    assert "$100" not in forecast("--batch", "small", "--budget", "50")
 
 
 def test_a_worker_ships_with_a_cap(stack):
@@ -67,7 +69,7 @@ def test_padding_does_not_make_another_batch(stack):
     send(stack, job("t-2", batch="tight\u200b "), job("blank", batch="\u00a0"))
     wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_batch = 'tight'") == [(2,)],
                what="both jobs to be parked")
-    assert "batch: is blank" in dead_letters(stack, 1)["blank"][1]
+    golden(dead_letters(stack, 1)["blank"][1])
     stack.sql("SELECT draftmill.change_batch('tight ', 'paused')", role=OPERATOR)
     as_ana(stack, "batch", "budget", "tight\t", "5")
     assert stack.sql("SELECT batch, state, budget FROM draftmill.batch") == [("tight", "paused", 5_000_000)]
@@ -82,13 +84,13 @@ def test_a_retired_version_takes_no_new_job(stack):
 
     as_ana(stack, "profile", "retire", "0000000", status=INVALID)
     said = as_ana(stack, "profile", "retire", version[:7]).stdout
-    assert "2 accepted jobs" in said and "files still have this version" in said
-    assert "already retired by ana" in as_ana(stack, "profile", "retire", version).stdout
-    assert "retired" in as_ana(stack, "profile", "list").stdout
+    golden(said)
+    golden(as_ana(stack, "profile", "retire", version).stdout)
+    golden(as_ana(stack, "profile", "list").stdout)
 
     for words in (["submit", *PROFILE, "-"], ["submit", *PROFILE, "--dry-run", "-"], ["rerun", "--batch", "past"],
                   ["eval", *PROFILE, "--baseline", "past", "--budget", "1"]):
-        assert "was retired by ana" in as_ana(stack, *words, jobs=[job("refused")], status=INVALID).stderr
+        golden(as_ana(stack, *words, jobs=[job("refused")], status=INVALID).stderr)
 
     # The worker has the version in memory, both pinned and from its files.
     send(stack, job("done", batch="past", profile_version=version), job("pinned", profile_version=version),
@@ -96,7 +98,8 @@ def test_a_retired_version_takes_no_new_job(stack):
     dead = dead_letters(stack, 3)
     assert dead.keys() == {"blank", "pinned", "unpinned"}
     assert dead["pinned"][0] == dead["unpinned"][0] == "retired_profile"
-    assert "omit this field" in dead["pinned"][1] and "files on the workers" in dead["unpinned"][1]
+    golden(dead["pinned"][1])
+    golden(dead["unpinned"][1])
 
 
 def test_accepted_jobs_finish_and_a_new_version_runs(stack):

@@ -4,6 +4,7 @@ import time
 
 import pytest
 import verify
+from golden import golden, lines_with
 from reviews import review_of, decide, message, set_undo_seconds, undo, wait_settled
 from jobs import PAUSE_HOLDS_S, drain, job, send
 from stack import wait_until
@@ -69,10 +70,10 @@ def test_an_output_is_revised_twice_and_released_once(stack):
     assert [(round(told["panels"]["cost"][0]["job_usd"] * 1e6),)] == stack.sql(
         "SELECT sum(cost_micro_usd) FROM draftmill.outcome")
     again = stack.draftmill("submit", "--profile", "customer-letter", "--batch", "may", "--wait", "-", input=row)
-    assert "released outputs: 1" in again.stdout
+    golden(again.stdout)
     assert len(rounds(stack, "twice")) == 3
     assert stack.draftmill("export", "--batch", "may").stdout.count("SAVE20") == 1
-    assert f"changes were requested on job {second.job_no}" in stack.draftmill("show", "twice").stdout
+    golden(lines_with(stack.draftmill("show", "twice").stdout, str(second.job_no)))
 
 
 def test_fields_and_the_envelope_stay(stack):
@@ -106,7 +107,7 @@ def test_an_undone_verdict_starts_nothing(stack):
 
 def test_a_review_that_would_be_too_large_stays_open(stack):
     review = first_review(stack, "large", profile="proofread", draft="Some words. " * 45000)
-    assert "too large to send back" in decide(stack, review, "revise", note="Shorter.").detail
+    golden(decide(stack, review, "revise", note="Shorter.").detail)
     assert review_of(stack, "large") == review
 
 
@@ -152,4 +153,4 @@ def test_the_audit_trail_verifies_and_one_erasure_covers_all_rounds(stack):
                      "WHERE id = 'twice' AND round = 1") == [(3,)]
     stack.draftmill("verify", "--results")
     stack.sql("DELETE FROM draftmill.job WHERE id = 'crash' AND round = 1")
-    assert "changes were requested, but 0 rounds follow" in stack.draftmill("verify", check=False).stdout
+    golden(lines_with(stack.draftmill("verify", check=False).stdout, "(crash)"))

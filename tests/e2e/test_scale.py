@@ -170,7 +170,7 @@ def test_a_worker_reads_neither_the_backlog_nor_the_history(stack):
 def test_the_job_page_reads_only_its_job(stack):
     ((no,),) = stack.sql("SELECT min(job_no) FROM draftmill.job WHERE id = 'first'")
     with Plans(stack) as plans, WebUI(stack, operators=["olga"]) as ui:
-        assert "Hash chain verified" in ui.person("olga").get(f"/job?no={no}").text
+        assert 'class="badge good">✓' in ui.person("olga").get(f"/job?no={no}").html
     plans.assert_bounded(but="review_counts")  # the navigation's count, which is cached
 
 

@@ -1,7 +1,6 @@
 """`show` starts with the status of a job and its output, in each state of a review."""
-import re
-
 import pytest
+from golden import golden, lines_with
 from reviews import decide, review_of, set_undo_seconds, undo, wait_settled
 from jobs import job, send
 from stack import wait_until
@@ -14,8 +13,12 @@ def worker(stack):
 
 
 def show(stack, name):
-    shown = stack.draftmill("show", str(name)).stdout
-    return re.sub(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC", "TIME", shown)
+    return stack.draftmill("show", str(name)).stdout
+
+
+def status(stack, name):
+    """The first paragraph, which tells what became of the job."""
+    return show(stack, name).split("\n\n")[0]
 
 
 def escalate(stack, id, **more):
@@ -25,44 +28,39 @@ def escalate(stack, id, **more):
 
 def test_a_decision_is_pending_until_it_takes_effect(stack):
     review = escalate(stack, "a")
-    assert show(stack, "a").startswith("a: needs review\nOutcome: escalated (high_stakes)")
+    golden(status(stack, "a"))
     set_undo_seconds(stack, 3600)
     answer = decide(stack, review, "approve", reviewer="Ana")
-    assert show(stack, "a").startswith('a: decision pending\nAna chose "approve".')
+    golden(status(stack, "a"))
     undo(stack, answer.decision_id, reviewer="Ana")
     set_undo_seconds(stack, 0)
     decide(stack, review, "reject", reviewer="Bo")
     wait_settled(stack)
-    shown = show(stack, "a")
-    assert shown.startswith("a: rejected by Bo at TIME\n\nDRAFT 0 (not released)\n")
-    assert "Review by Ana: approve (undone)\n" in shown and "Review by Bo: reject\n" in shown
+    golden(show(stack, "a"))
 
 
 def test_the_output_of_an_edited_job_is_the_reviewers_text(stack):
     review = escalate(stack, "b")
     decide(stack, review, "edit", reviewer="Ana", text=review.text + " Farewell.")
     wait_settled(stack)
-    output, history = show(stack, "b").split("\nHISTORY\n")
-    assert output.startswith("b: edited and released by Ana at TIME\n\nOUTPUT\n")
-    assert output.endswith(" Farewell.\n") and "{+ Farewell.+}" in history
+    shown = show(stack, "b")
+    assert " Farewell.\n" in shown and "{+ Farewell.+}" in shown
+    golden(shown)
 
 
 def test_a_revised_job_points_to_its_next_round(stack):
     first = escalate(stack, "c")
     decide(stack, first, "revise", reviewer="Ana", note="Be warmer.")
     second = wait_until(lambda: review_of(stack, "c"))
-    assert show(stack, first.job_no).startswith(
-        "c: changes requested by Ana at TIME\n"
-        f"For the next round, run `draftmill show {second.job_no}`.\n")
-    assert "Requested change: Be warmer." in show(stack, "c")
+    golden(status(stack, first.job_no).replace(str(second.job_no), "SECOND"))
+    golden(lines_with(show(stack, "c"), "Be warmer."))
 
 
 def test_a_replaced_job_points_to_its_replacement(stack):
     first = escalate(stack, "d", batch="redo")
     stack.draftmill("rerun", "--batch", "redo", "--reason", "high_stakes")
     second = wait_until(lambda: (found := review_of(stack, "d")) != first and found)
-    assert show(stack, first.job_no).startswith(
-        f"d: replaced at TIME\nFor the new job, run `draftmill show {second.job_no}`.\n")
+    golden(status(stack, first.job_no).replace(str(second.job_no), "SECOND"))
 
 
 def test_a_parked_job_ends_when_its_batch_is_canceled(stack):
@@ -75,6 +73,7 @@ def test_a_parked_job_ends_when_its_batch_is_canceled(stack):
                          "WHERE parked_for = 'pause'")
 
     (id,), *_ = wait_until(park_one, every_s=0.5)
-    assert show(stack, id).startswith(f"{id}: parked\nIts batch is paused.")
+    golden(status(stack, id).replace(id, "ID"))
     stack.draftmill("batch", "cancel", "stop")
-    wait_until(lambda: show(stack, id).startswith(f"{id}: canceled at TIME\nOutcome: failed ("))
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_job WHERE id = %s AND stop_reason = 'canceled'", [id]))
+    golden(status(stack, id).replace(id, "ID"))

@@ -2,6 +2,7 @@
 import collections
 import concurrent.futures
 import contextlib
+import contextlib
 import json
 import math
 import os
@@ -12,6 +13,7 @@ import planted
 import psycopg2
 import pytest
 import reviews
+from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, job, send, wait_ended
 from stack import Stack, own_config, replace_in, wait_until
 
@@ -68,8 +70,11 @@ def withdraw(stack, numbers):
     stack.sql("SELECT draftmill.withdraw(n) FROM unnest(%s) n", [numbers], role=OPERATOR)
 
 
-def refused(words):
-    return pytest.raises(psycopg2.Error, match=words)
+@contextlib.contextmanager
+def refused():
+    with pytest.raises(psycopg2.Error) as refusal:
+        yield
+    golden(refusal.value.diag.message_primary)
 
 
 def command(stack, *words):
@@ -130,9 +135,9 @@ def test_a_clean_check_can_be_extended(stack):
     plant(stack, "clean", 400)
     start(stack, "clean")
     first = sample(stack, "clean")
-    with refused("before its sample is scored"):
+    with refused():
         start(stack, "clean", 2)
-    with refused("is not finished"):
+    with refused():
         release(stack, "clean")
     score_rest(stack, "clean")
     columns = "state, n_planned, n_checked, bound_percent::float8, max_defective"
@@ -154,11 +159,11 @@ def test_a_defect_is_final(stack):
     assert score(stack, numbers[0], 5, "Bo") and score(stack, numbers[0], 5, "Cy")
     score_rest(stack, "bad")
     for target in (2, 10):
-        with refused("after a defect"):
+        with refused():
             start(stack, "bad", target)
     start(stack, "bad")
     assert sample(stack, "bad") == numbers
-    with refused("missed its target of 5%"):
+    with refused():
         release(stack, "bad")
     assert release(stack, "bad", override=True) == ("missed", 59, 1, 7.8, True)
 
@@ -199,7 +204,7 @@ def test_a_passed_check_does_not_vouch_for_new_jobs(stack):
     start(stack, "grown")
     score_rest(stack, "grown")
     plant(stack, "grown", 100)
-    with refused("does not cover"):
+    with refused():
         release(stack, "grown")
     start(stack, "grown")
     assert status(stack, "grown", "check_no, state, n_outputs") == (2, "scoring", 103)
@@ -236,9 +241,10 @@ def test_an_unfinished_batch_cannot_be_checked(stack):
     last = plant(stack, "unfinished", 3)[-1]
     stack.sql("DELETE FROM draftmill.outcome WHERE job_no = %s", [last])
     planted.plant(stack, 2, batch="escalated", escalates=1)
-    for batch, why in (("unfinished", "must finish"), ("escalated", "no outputs"), ("typo", "no jobs")):
+    for batch in ("unfinished", "escalated", "typo"):
         done = command(stack, batch)
-        assert done.returncode == 65 and why in done.stderr
+        assert done.returncode == 65
+        golden(done.stderr)
     assert not stack.sql("SELECT FROM draftmill.batch WHERE batch = 'typo'")
 
 
@@ -341,7 +347,7 @@ def test_a_rerun_allows_a_new_check(live):
                "never blame the customer.", "never blame the customer. Be kind.")
     live.draftmill("rerun", "--batch", "redo")
     reviews.wait_settled(live)
-    with refused("does not cover"):
+    with refused():
         release(live, "redo")
     assert command(live, "redo").returncode == 0
     score_rest(live, "redo")

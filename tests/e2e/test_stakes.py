@@ -3,6 +3,7 @@ import json
 
 import pytest
 import verify
+from golden import golden, lines_with
 from jobs import drain, ends, events, job, send
 from jsonschema import Draft202012Validator
 from stack import HELD_MS, ROOT, own_config, undeclare_variables, wait_until
@@ -56,7 +57,7 @@ def test_the_highest_stakes_win_and_their_source_is_recorded(stack, ruled):
     assert stakes(stack, "stakes-") == {f"stakes-{id}": (level, by) for id, (_, _, level, by, _) in expected.items()}
     verify.everything(stack)  # they are in the chain
     shown = stack.draftmill("show", "--full", "stakes-court", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
-    assert "  Stakes        high, set by stakes_rules[1] note\n" in shown
+    golden(lines_with(shown, "stakes_rules[1]"))
     (payload,), = stack.sql("SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING (job_no) "
                             "WHERE id = 'stakes-segment' AND kind = 'opened'")
     review = json.loads(payload)
@@ -75,14 +76,14 @@ def test_a_field_escalates_its_job_and_is_named_as_the_cause(stack, ruled):
     assert ends(stack, "field-") == {"field-real": ("direct", "oneshot"), "field-open": ("escalated", "high_stakes")}
     verify.everything(stack)
     shown = stack.draftmill("show", "field-open", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
-    assert "The draft raised the stakes, by stakes_rules[0] verdict.\n" in shown
+    golden(lines_with(shown, "stakes_rules[0]"))
     (number, *in_view, payload), = stack.sql(
         "SELECT job_no, stakes, stakes_source, convert_from(b.payload, 'UTF8') FROM draftmill.outbox b "
         "JOIN draftmill.v_job USING (job_no) WHERE id = 'field-open' AND kind = 'opened'")
     review = json.loads(payload)
     assert in_view == [review["stakes"], review["stakes_source"]] == ["high", "stakes_rules[0] verdict"]
     with WebUI(stack) as ui:
-        assert "the value of “verdict” requires a review" in ui.person("ana").get(f"/review/{number}").text
+        golden(lines_with(ui.person("ana").get(f"/review/{number}").text_of("p"), "“verdict”"))
 
 
 def test_escalations_by_a_field_do_not_count_when_a_batch_pauses_itself(stack, ruled):
@@ -121,9 +122,7 @@ def test_an_invalid_rule_and_an_unknown_variable_are_reported(stack, ruled, tmp_
         line = text.rsplit(old, 1)[0].count("\n") + 1  # the file shows such rules in a comment, too
         return done.stdout.replace(f"{path}:{line}: ", "HERE: ")
 
-    assert "HERE: stakes_rules[0].equal: unknown key; remove it\n" in check("one_of: [churn", "equal: [churn", 78)
-    assert ('HERE: stakes_rules[0].variable: "segmnt" is not declared; did you mean segment\n'
-            in check("variable: segment", "variable: segmnt", 78))
+    golden(lines_with(check("one_of: [churn", "equal: [churn", 78), "HERE: "))
+    golden(lines_with(check("variable: segment", "variable: segmnt", 78), "HERE: "))
     undeclare_variables(ruled["DRAFTMILL_CONFIG"], "customer-letter")
-    assert ('note: profile customer-letter: stakes_rules[0].variable: no sample job has "segmnt"; did you mean segment\n'
-            in check("variable: segment", "variable: segmnt", 0))
+    golden(lines_with(check("variable: segment", "variable: segmnt", 0), "segmnt"))

@@ -5,7 +5,6 @@ import contextlib
 import json
 import pathlib
 import random
-import re
 import signal
 import subprocess
 import threading
@@ -15,6 +14,7 @@ import psycopg2
 import pytest
 import reviews
 import verify
+from golden import golden, without_numbers
 from jobs import drain, job, send
 from stack import DRAFTMILL, HELD_MS, PATIENCE_S, ROOT, own_config, replace_in, wait_until
 from ui import WebUI
@@ -107,12 +107,12 @@ def test_a_release_does_not_overtake_a_correction(stack):
     assert submit(stack, "a", rows("a", "Pro"), "--hold --changed rewrite")["revised"] == 8
     assert size(stack, "a") == (0, 8)
 
-    assert "no worker is running" in run(stack, "batch release a --override", AGAIN).stderr
+    golden(run(stack, "batch release a --override", AGAIN).stderr)
     for function in ("release_batch", "start_spot_check"):
         with pytest.raises(psycopg2.errors.ObjectInUse):
             stack.sql(f"SELECT draftmill.{function}('a')", role=OPERATOR)
     assert stack.sql("SELECT draftmill.count_held_outputs('a')") == [(0,)]
-    assert "submitted jobs are still in Kafka" in run(stack, "rerun --batch a", AGAIN).stderr
+    golden(run(stack, "rerun --batch a", AGAIN).stderr)
 
     worker = stack.start_worker()
     wait_until(lambda: stack.sql("SELECT FROM draftmill.v_worker"))
@@ -142,10 +142,10 @@ def test_a_correction_of_an_unread_row_wins(stack, hold):
 def test_a_correction_in_another_batch_stops_the_held_text_and_keeps_a_hold(stack):
     submit(stack, "c", rows("c"), "--hold")
     drain(stack)
-    assert "on hold in batch c" in submit(stack, "c-2", rows("c", "Pro"), "--changed rewrite --budget 1", REFUSED)
+    golden(submit(stack, "c-2", rows("c", "Pro"), "--changed rewrite --budget 1", REFUSED))
     assert not stack.sql("SELECT FROM draftmill.batch WHERE batch = 'c-2'")
     submit(stack, "c-2", rows("c", "Pro"), "--changed rewrite --hold")
-    assert "8 outputs will never be released" in run(stack, "batch release c").stdout
+    golden(run(stack, "batch release c").stdout)
     drain(stack)
     assert delivered(stack, "c") == []
 
@@ -159,7 +159,7 @@ def reading(stack, batch, jobs, options, status):
     wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE datname = current_database() "
                                  "AND state = 'idle' AND query ~ 'submit_known'"))
     yield
-    assert "nothing was sent" in finish(process, status=status).stderr
+    golden(finish(process, status=status).stderr.splitlines()[-1])
     assert not stack.sql("SELECT FROM draftmill.submission WHERE n_jobs > 1000")
 
 
@@ -183,7 +183,7 @@ def test_a_correction_that_becomes_a_dead_letter_blocks_the_release(stack):
     submit(stack, "e", rows("e", "Pro"), "--changed rewrite")
     stack.sql("SELECT draftmill.retire_profile(profile_sha) FROM draftmill.job WHERE id = 'e-0'")
     drain(stack)
-    assert "workers rejected 8 jobs (retired_profile: " in run(stack, "batch release e", AGAIN).stderr
+    golden(run(stack, "batch release e", AGAIN).stderr)
     change_profile(stack)
     assert submit(stack, "e", rows("e", "Pro"))["sent"] == 8
     drain(stack)
@@ -198,10 +198,10 @@ def test_submitting_again_completes_a_killed_submission(stack):
     kill_submit(stack, "f", rows("f"), "--hold", before=5)
     assert size(stack, "f") == (0, 8)
     listing = run(stack, "batch").stdout
-    assert re.search(r"^incomplete +0 +8 .* f$", listing, re.M) and "f is incomplete: 8 submitted jobs" in listing
-    assert "`submit` was interrupted" in run(stack, "batch release f --override", AGAIN).stderr
+    golden("\n".join(line for line in listing.splitlines() if "f" in line.split()))
+    golden(run(stack, "batch release f --override", AGAIN).stderr)
     assert submit(stack, "f", [job("f-0")], "--wait --timeout 1", AGAIN)["open"] == 8
-    assert "on hold in batch f" in submit(stack, "f-2", rows("f"), status=REFUSED)
+    golden(submit(stack, "f-2", rows("f"), status=REFUSED))
 
     assert submit(stack, "f", rows("f"))["sent"] == 7
     drain(stack)
@@ -227,7 +227,7 @@ def test_a_release_as_is_leaves_out_the_texts_that_were_being_corrected(stack):
 
 def test_a_batch_without_a_hold_is_not_incomplete_forever(stack):
     kill_submit(stack, "h", rows("h"))
-    assert "already submitted without a hold" in submit(stack, "h-2", rows("h"), "--hold", REFUSED)
+    golden(submit(stack, "h-2", rows("h"), "--hold", REFUSED))
     run(stack, "batch release h", REFUSED)
     run(stack, "batch release h --as-is")
     assert waits(stack, "h") == {}
@@ -254,20 +254,22 @@ def test_the_web_ui_completes_or_abandons_an_incomplete_batch(stack):
         kill_submit(stack, name, rows(name), "--hold")
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
-        assert "8 did not arrive" in olga.get("/batches?show=needs-attention").text
+        golden(olga.get("/batches?show=needs-attention").texts_of(".aside")[0])  # the newest batch
         page = olga.get("/batch?name=k")
-        assert "8 of 8 jobs did not arrive" in page.text
+        golden(page.texts_of(".lead")[0])
+        assert "/batch/abandon" in page.html
         refusal = olga.post("/batch/release", page, name="k", override="yes")
-        assert refusal.status == 409 and "have not arrived yet" in refusal.text
+        assert refusal.status == 409
+        golden(refusal.text_of("[role=alert]"))
 
         submit(stack, "k", [job("k-unread")])
-        assert "No worker is running" in olga.post("/rerun", page, name="k").text
-        assert "did not arrive" not in olga.follow(olga.post("/batch/abandon", page, name="k")).text
+        golden(olga.post("/rerun", page, name="k").text_of("[role=alert]"))
+        assert "/batch/abandon" not in olga.follow(olga.post("/batch/abandon", page, name="k")).html
         assert stack.sql("SELECT abandoned_by FROM draftmill.submission WHERE batch = 'k' ORDER BY at") == [("olga",), (None,)]
 
         file = "id,task,customer,plan,reference,segment\nl-new,Confirm the plan.,Baker,Team,R-1,new\n"
-        assert "already exists" in olga.upload(file, profile="customer-letter", name="k").text
-        assert "Preview l" in olga.follow(olga.upload(file, profile="customer-letter", name="l")).text
+        golden(olga.upload(file, profile="customer-letter", name="k").text_of("[role=alert]"))
+        assert olga.follow(olga.upload(file, profile="customer-letter", name="l")).text_of("h1").endswith(" l")
 
 
 # ---- messages of other producers ----
@@ -395,7 +397,7 @@ def test_erase_says_that_a_correction_is_still_on_its_way(stack):
     submit(stack, "q", [job("q-0", data_subject="person")], "--hold")
     drain(stack)
     submit(stack, "q", [job("q-0", data_subject="person", variables={"plan": "Pro"})], "--changed rewrite")
-    assert "Not searched: " in erase(AGAIN)
+    golden(without_numbers(erase(AGAIN).splitlines()[-1]))
     drain(stack)
-    assert "Erased 1 job" in erase(0)
+    golden(erase(0).splitlines()[0])
     assert not stack.sql("SELECT FROM draftmill.expected_job WHERE batch = 'q'")

@@ -3,7 +3,8 @@ import json
 
 import pytest
 import verify
-from jobs import drain, ends, job, send
+from golden import golden, lines_with
+from jobs import drain, ends, job, send, try_totals
 from manuals import runs
 
 BODY = ("Dear Baker,\n\nWelcome to the Team plan. Everything has been prepared, and we have filed "
@@ -42,30 +43,32 @@ def test_the_recipe_works_as_documented(page, stack):
     told = {name: page.run(lambda command: stack.draftmill(*command.split()[1:]).stdout, f"draftmill {name}")
             for name in ("try", "submit", "show", "export")}
     assert worker.terminate() == 0
-    assert "3 passed" in told["try"]
-    assert "Draft 0, supplied\n" in told["show"] and "[-You should" in told["show"]
+    assert try_totals(told["try"]) == [3, 3, 0, 0]
+    assert "[-You should" in told["show"]
+    golden(told["show"].split("\n\n")[-2])  # the history
     assert "Your case is R-18. We are happy" in told["export"] and "Thank you." in told["export"]
     assert [roles(stack, f"reply-{n}") for n in (1, 2, 3)] == [
         ["critic"], ["critic", "refiner", "critic"], ["refiner", "critic"]]
-    assert "Requested change: Thank the customer." in stack.draftmill("show", "reply-3").stdout
+    golden(lines_with(stack.draftmill("show", "reply-3").stdout, "Thank the customer."))
 
 
-@pytest.mark.parametrize("more, message", [
-    ({"draft": "One text."}, "draft.subject: has no value"),
-    ({"draft": {"subject": "Hello", "body": "nan"}}, "draft.body: has no value"),
-    ({"draft": {"subject": "a", "body": "b", "footer": "c"}}, "draft.footer: the profile has no"),
-    ({"draft": {"subject": 1}}, "draft.subject"),
-    ({"profile": "proofread"}, "draft must be a single string"),
-    ({"draft": " ", "task": None}, "set a task in the job or in its profile, or supply a draft"),
-    ({"draft": None, "issues": ["Shorter."]}, "the text that the issues refer to"),
-    ({"issues": [{"snippet": "Monday", "suggestion": "Tuesday"}]}, "issues[0].snippet: is not in"),
-    ({"issues": [{"snippet": "Team"}]}, "suggestion"),
-    ({"issues": ["Shorter."] * 21}, "the maximum is 20"),
-    ({"round": 1}, "round"),
+@pytest.mark.parametrize("more", [
+    {"draft": "One text."},
+    {"draft": {"subject": "Hello", "body": "nan"}},
+    {"draft": {"subject": "a", "body": "b", "footer": "c"}},
+    {"draft": {"subject": 1}},
+    {"profile": "proofread"},
+    {"draft": " ", "task": None},
+    {"draft": None, "issues": ["Shorter."]},
+    {"issues": [{"snippet": "Monday", "suggestion": "Tuesday"}]},
+    {"issues": [{"snippet": "Team"}]},
+    {"issues": ["Shorter."] * 21},
+    {"round": 1},
 ])
-def test_invalid_input_is_rejected_with_its_location(stack, more, message):
+def test_invalid_input_is_rejected_with_its_location(stack, more):
     done = stack.draftmill("try", "-", input=json.dumps(email("bad", **more)), check=False)
-    assert done.returncode == 65 and message in done.stderr, done.stderr
+    assert done.returncode == 65, done.stderr
+    golden(done.stderr)
 
 
 @pytest.mark.parametrize("header, row, options, status, message", [
@@ -73,10 +76,10 @@ def test_invalid_input_is_rejected_with_its_location(stack, more, message):
     ("issues,Head,Text", f'Thank her.,Your plan,"{BODY}"',
      "--map draft.subject=Head --map draft.body=Text", 0, "call refiner 0"),
     ("draft.subject,draft.body,issues", ",NULL,", "", 0, "call generator 0"),
-    ("issues", "3", "", 0, "ignored columns: issues"),
+    ("issues", "3", "", 0, ": issues"),
     ("Draft", "false", "", 65, "--map state=COLUMN"),
-    ("draft,issues", "false,3", "--map state=draft", 0, "ignored columns: state, issues"),
-    ("draft,draft.body", "a b,c d", "", 65, "not both"),
+    ("draft,issues", "false,3", "--map state=draft", 0, ": state, issues"),
+    ("draft,draft.body", "a b,c d", "", 65, "draft.FIELD"),
 ], ids=["fields", "mapped", "empty", "a count", "a flag", "a flag mapped", "both"])
 def test_columns(stack, tmp_path, header, row, options, status, message):
     path = tmp_path / "rows.csv"

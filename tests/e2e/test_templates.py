@@ -7,6 +7,7 @@ import pathlib
 import pytest
 import verify
 from browser import Browser
+from golden import golden, lines_with
 from jobs import ends, send, wait_ended
 from reviews import decide, review_of, set_undo_seconds, state_of, wait_settled
 from stack import own_config, replace_in, wait_until
@@ -118,8 +119,7 @@ def test_each_language_has_its_template(stack):
     wait_ended(stack, "japanese")
     assert last_event(stack, "japanese", "outcome")["fields"]["body"] == (
         final_draft(stack, "japanese")["body"] + "\n\nお支払い: https://acme.com/pay/japanese")
-    assert wait_until(lambda: stack.sql("SELECT detail FROM draftmill.dead_letter WHERE id = 'german'")) == [
-        ("language: the profile has no template for body in de; add template.body.de or template.body.default",)]
+    golden(wait_until(lambda: stack.sql("SELECT detail FROM draftmill.dead_letter WHERE id = 'german'"))[0][0])
 
 
 def test_a_response_with_a_placeholder_is_never_a_draft(stack):
@@ -153,7 +153,8 @@ def test_an_edit_changes_only_the_draft(stack):
     assert decide(stack, review, "edit", fields=fields).reason is None
     assert_released(stack, "edited", "reviewed", rendered("edited", fields))
     [(figure,)] = stack.sql("SELECT text FROM draftmill.v_figure WHERE job_no = %s AND draft_no IS NULL", [review.job_no])
-    assert "1,298.00" in figure and f'"{figure}" derived, not verified' in stack.draftmill("show", "edited").stdout
+    assert "1,298.00" in figure
+    golden(lines_with(stack.draftmill("show", "edited").stdout, f'"{figure}"'))
 
 
 def test_a_bad_value_is_rejected_before_any_call(stack):
@@ -192,7 +193,7 @@ def test_a_rejection_has_variables_but_no_output(stack):
     assert (event["variables"], "text" in event) == (variables("rejected"), False)
 
     stack.sql("INSERT INTO draftmill.output VALUES (%s, 'Pay here.', NULL, NULL, '', '')", [review.job_no])
-    assert "table output: the row has no matching pass or approval" in stack.draftmill("verify", check=False).stdout
+    golden(lines_with(stack.draftmill("verify", check=False).stdout, "table output:"))
     assert stack.sql("SELECT text FROM draftmill.v_output WHERE id = 'rejected'") == [(None,)]
     stack.sql("DELETE FROM draftmill.output WHERE job_no = %s", [review.job_no])
 
@@ -210,7 +211,8 @@ def test_the_web_ui_shows_the_output_and_edits_the_draft(stack):
 
         ann = ui.person("Ann")
         refused = ann.decide(ann.get(f"/review/{review.job_no}"), "edit", body="Write to {{email}}.")
-        assert refused.status == 422 and "Do not write {{email}}." in refused.text
+        assert refused.status == 422
+        golden(refused.text_of(".notice"))
         assert '<span class="muted">[Acme] </span>' in refused.html.replace("\n\t", " ")
 
 
@@ -256,8 +258,7 @@ def test_check_config_warns_about_a_value_that_would_appear_twice(stack):
     replace_in(profile_path(stack), "[Apex] {{", "[{{plan}}] {{")
     replace_in(profile_path(stack), "checks:\n", "checks:\n  - {type: must_include, variables: [customer, plan]}\n")
     done = stack.draftmill("check", "config", check=False)
-    assert (done.stdout + done.stderr).count("prints {{") == 1
-    assert "template.subject prints {{plan}}" in done.stdout + done.stderr
+    golden(lines_with(done.stdout + done.stderr, "{{"))
 
 
 def test_the_audit_trail_is_intact_before_and_after_erasure(stack):

@@ -8,6 +8,7 @@ import re
 import urllib.parse
 
 import pytest
+from golden import golden, without_numbers
 from jobs import from_now
 from reviews import set_undo_seconds
 from ui import BODY, FAILING_BODY, WebUI, decisions, email, run_jobs
@@ -40,9 +41,14 @@ def skip_through(person, batch, n_decided=0):
     return seen
 
 
+def progress(page):
+    """The text of a spot check's card, which comes before the job's variables."""
+    return page.text_of("aside").partition(page.texts_of(".field")[0])[0]
+
+
 def test_an_empty_ui_says_so(ana):
-    assert "Nothing needs review." in ana.get("/review").text
-    assert "nothing to score" in ana.get("/sample").text
+    golden(ana.get("/review").text_of(".lead"))
+    golden(ana.get("/sample").text_of(".lead"))
 
 
 def test_a_review_shows_the_reason_the_draft_the_issues_and_the_variables(stack, ui, ana):
@@ -50,12 +56,13 @@ def test_a_review_shows_the_reason_the_draft_the_issues_and_the_variables(stack,
     snippet, advice = stack.sql("SELECT snippet, suggestion FROM draftmill.issue "
                                 "WHERE job_no = %s ORDER BY step_no DESC", [number])[0]
     page = ana.get("/review?batch=shown")
-    for words in ("1 of 1", "after the maximum number of refinements", advice, "customerBaker",
-                  "Confirm the change of plan.", "Serious, severity", "since the first draft"):
+    for words in (advice, "Baker", "Confirm the change of plan."):
         assert words in page.text
+    assert "1 of 1" in page.text and "<ins>" in page.html
+    golden(page.text_of(".first"))
     assert f'class="bad">{snippet}</mark>' in page.html
     assert "/job?" not in page.html and "/batch?" not in page.html, "these are for operators"
-    assert "お客様Baker" in ui.person("佐藤", "ja,en;q=0.5").get("/review?batch=shown").text
+    golden(ui.person("佐藤", "ja,en;q=0.5").get("/review?batch=shown").text_of(".variables").partition(" Baker")[0])
 
 
 def test_highlights_may_overlap_and_are_numbered_in_reading_order(stack, ana):
@@ -78,7 +85,8 @@ def test_a_decision_brings_the_next_review_and_can_be_undone(stack, ui, ana):
     assert decisions(stack, *numbers, columns="verdict, login") == [
         ("approve", "draftmill_reviewer")]
     second = ana.follow(answer)
-    assert "2 of 2" in second.text and "Approved: Baker · Your plan Undo (3" in second.text
+    assert "2 of 2" in second.text
+    golden(without_numbers(second.text_of(".last")))
 
     ben = ui.person("ben")
     assert ben.post("/undo", ben.get("/review"), undo=first.job_no).status == 409
@@ -93,7 +101,8 @@ def test_a_released_edit_cannot_be_undone(stack, ana):
     page = ana.follow(ana.decide(ana.get("/review?batch=out"), "edit", body=BODY.replace("\n", "\r\n")))
     assert 'name="undo"' not in page.html
     late = ana.post("/undo", page, undo=number)
-    assert late.status == 409 and "Too late to undo." in late.text and "be glad" in late.text
+    assert late.status == 409 and "be glad" in late.text
+    golden(late.text_of(".notice"))
     assert wait_until(lambda: stack.sql(
         "SELECT fields FROM draftmill.v_output WHERE job_no = %s", [number])[0][0])["body"] == BODY
 
@@ -107,7 +116,7 @@ def test_an_override_covers_only_the_failures_that_it_was_given_for(stack, ana):
     other = FAILING_BODY.replace("guaranteed", "risk-free")  # the same check finds it
     refused = ana.decide(page, "edit", body=other, override=page.consent)
     assert refused.status == 422 and other in refused.html
-    assert "must not be empty" in ana.decide(page, "edit", body=" ").text
+    golden(ana.decide(page, "edit", body=" ").text_of(".notice"))
     assert ana.decide(page, "reject", draft_no=7).status == 409
     assert decisions(stack, number) == []
     assert ana.decide(refused, "edit", body=other, override=refused.box).status == 303
@@ -130,15 +139,17 @@ def test_an_unchanged_text_keeps_its_issues_in_later_rounds(stack, ui, ana):
     set_undo_seconds(stack, 0)
     page = ana.get(f"/review/{number}")
     marks = re.findall(r'class="bad">(.*?)</mark>', page.html)
-    assert marks and "that the critic asked for" in page.text
+    assert marks
+    golden(page.text_of(".first"))
     for _ in range(2):
         assert ana.decide(page, "revise", note="Remove that sentence.").status == 303
         ((number,),) = wait_until(lambda: stack.sql(
             "SELECT job_no FROM draftmill.v_review JOIN draftmill.job USING (job_no) WHERE parent_no = %s", [number]))
         page = ana.get(f"/review/{number}")
         assert re.findall(r'class="bad">(.*?)</mark>', page.html) == marks
-        assert "that the reviewer asked for" in page.text and 'data-key="a"' not in page.html
-    assert "レビュー担当者が求めた修正" in ui.person("佐藤", "ja").get(f"/review/{number}").text
+        assert 'data-key="a"' not in page.html
+        golden(page.text_of(".first"))
+    golden(ui.person("佐藤", "ja").get(f"/review/{number}").text_of(".first"))
     assert ana.decide(page, "approve").status == 422
     assert ana.decide(page, "reject").status == 303
 
@@ -168,8 +179,7 @@ def test_all_languages_are_shown_until_a_filter_is_chosen_and_remembered(stack, 
         page = ana.get("/review", cookie)
         assert page.job_no == german and "1 of 1" in page.text and "filter on" in page.html
     assert "filter on" not in ana.get("/review?language=&batch=", cookie).html
-    assert re.search(r"No reviews in French\. \d+ in other languages\. Show all",
-                     ana.get("/review?language=fr").text)
+    golden(without_numbers(ana.get("/review?language=fr").text_of(".lead")))
     for junk in ("", "batch", "batch.f", "batch.ff", "batch.00", "language.7d", "." * 999):
         page = ana.get("/review", {"Cookie": f"draftmill_review={junk}"})
         assert page.status == 200 and "filter on" not in page.html
@@ -178,7 +188,8 @@ def test_all_languages_are_shown_until_a_filter_is_chosen_and_remembered(stack, 
 def test_an_override_is_not_offered_if_the_check_forbids_it(stack, ana):
     (number,) = run_jobs(stack, "strict", email(FAILING_BODY.replace("guaranteed", "Rivalware")))
     page = ana.get("/review?batch=strict")
-    assert page.consent is None and 'value="approve"' not in page.html and "cannot be overridden" in page.text
+    assert page.consent is None and 'value="approve"' not in page.html
+    golden(page.text_of(".first"))
     for refused in (ana.decide(page, "approve", override="competitors"),
                     ana.decide(page, "edit", body=BODY + " Rivalware.", override="competitors")):
         assert refused.status == 422 and 'name="override"' not in refused.html
@@ -222,10 +233,10 @@ def test_a_revised_output_returns_to_its_reviewer_first_and_at_most_twice(stack,
             "SELECT job_no FROM draftmill.v_review WHERE changes_requested_by IS NOT NULL"))
         page = ana.get("/review?batch=revise")
         assert page.job_no == number and note in page.text and 'data-key="a"' in page.html
-        assert "Changes since the first draft" in page.text and "<ins>" in page.html
+        assert "<ins>" in page.html
         assert skip_through(ui.person("ben"), "revise", n_decided)[-1] == number
     assert "c" not in page.links
-    assert "only twice" in ana.decide(page, "revise", note="Once more.").text
+    golden(ana.decide(page, "revise", note="Once more.").text_of(".notice"))
 
 
 def test_an_erased_review_shows_nothing(stack, ana):
@@ -234,7 +245,8 @@ def test_an_erased_review_shows_nothing(stack, ana):
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
     stack.sql("SELECT draftmill.erase('person-1')")
     for answer in (ana.decide(page, "approve"), ana.get(f"/review/{number}")):
-        assert "data was erased" in answer.text and "Baker" not in answer.text
+        assert "Baker" not in answer.text
+        golden(answer.text_of("h1", ".notice"))
 
 
 def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
@@ -250,7 +262,8 @@ def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
     first = ana.get("/sample")
     assert [ana.post("/score", first, score=bad).status for bad in (0, 6, "x")] == [400] * 3
     hers, done = score_all(ana, 3)
-    assert len(set(hers)) == 30 and set(hers) < set(passed) and "sample is done" in done.text
+    assert len(set(hers)) == 30 and set(hers) < set(passed)
+    golden(done.text_of(".lead"))
     (later,) = run_jobs(stack, "sample", {})
     assert score_all(ui.person("佐藤", "ja"), 5)[0] == hers
     assert ana.post("/score", first, score=3, job_no=later).status == 409
@@ -266,10 +279,12 @@ def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
 def test_a_defect_withdraws_the_output_and_cannot_be_undone(stack, ui):
     bo, cy = ui.person("bo"), ui.person("cy", "ja")
     page = bo.get("/sample")
-    assert "withdraw the output" in page.text and "不良" in cy.get("/sample").text
+    golden(page.text_of(".actions"))
+    golden(cy.get("/sample").text_of(".actions"))
     assert cy.get("/sample").job_no == page.job_no
     after = bo.follow(bo.post("/score", page, score=2, note="Wrong amount"))
-    assert "Scored as a defect" in after.text and 'name="undo"' not in after.html
+    assert 'name="undo"' not in after.html
+    golden(after.text_of("[role=status]").partition(":")[0])
     assert stack.sql("SELECT job_no, reason, actor, note FROM draftmill.withdrawal") == [
         (page.job_no, "defect", "bo", "Wrong amount")]
     assert bo.post("/score", after, undo=page.job_no).status == 409
@@ -290,14 +305,15 @@ def test_a_spot_check_is_found_scored_and_finished(stack, ana):
     assert 'href="/spot-check"' in ana.get("/review").html
     assert 'href="/spot-check?batch=spot"' in ana.get("/spot-check").html
     first = ana.get("/spot-check?batch=spot")
-    assert "Spot check 1 of 59" in first.text and "under 5% defects" in first.text
-    assert "send the output to review" in first.text
+    golden(progress(first))
+    golden(first.text_of(".actions"))
     assert "s" not in first.links and "/batch?" not in first.html
     page = ana.follow(ana.post("/score", first, score=5))
     page = ana.follow(ana.post("/score", page, undo=first.job_no))
-    assert page.job_no == first.job_no and "0 of 59 checked" in page.text
+    assert page.job_no == first.job_no
+    golden(progress(page))
     page = ana.follow(ana.post("/score", page, score=1, note="<b>Wrong</b> plan"))
-    assert "1 of 59 checked, 1 defect " in page.text and "under 7.8% defects" in page.text
+    golden(progress(page))
     for _ in range(57):
         assert page.job_no in numbers
         page = ana.follow(ana.post("/score", page, score=4))
@@ -305,11 +321,12 @@ def test_a_spot_check_is_found_scored_and_finished(stack, ana):
         olga = own.person("olga")
         last = olga.post("/score", olga.get("/spot-check?batch=spot"), score=4)
         assert last.headers["Location"] == "/batch?name=spot"
-    assert "This spot check is done." in ana.get("/spot-check?batch=spot").text
+    golden(ana.get("/spot-check?batch=spot").text_of(".lead"))
     assert "batch=spot" not in ana.get("/spot-check").html
     wait_until(lambda: stack.sql("SELECT FROM draftmill.v_review WHERE batch = 'spot'"))
     review = ana.get("/review?batch=spot")
-    assert "scored it 1 of 5 <b>Wrong</b> plan" in review.text and review.consent
+    assert "<b>Wrong</b> plan" in review.text and review.consent
+    golden(review.text_of(".first"))
 
 
 def test_an_unfinished_sampling_blocks_no_page(stack, ana):

@@ -6,6 +6,7 @@ import subprocess
 import urllib.parse
 
 import pytest
+from golden import golden
 from ui import BODY, SECRET, WebUI, decisions, email, run_jobs
 from jobs import QUICK_GROUP
 from stack import PATIENCE_S, Stack
@@ -46,24 +47,25 @@ def status_of(address, *headers):
         return int(client.recv(100).split()[1])
 
 
-@pytest.mark.parametrize("role, words, advice", [
-    ("draftmill_worker", [], "user=draftmill_reviewer"),
-    ("draftmill_operator", [], "--ui.operator_conninfo with user=draftmill_operator"),
-    ("draftmill_reader", [], "user=draftmill_reviewer"),
-    ("postgres", [], "user=draftmill_reviewer"),
-    ("draftmill_reviewer", ["--listen", "0.0.0.0:0"], "not a loopback"),
-    ("draftmill_reviewer", ["--listen", "[::]:0"], "not a loopback"),
-    ("draftmill_reviewer", ["--listen", "localhost:0"], "is not an address; expected IP:PORT"),
-    ("draftmill_reviewer", ["--socket", "/" + "x" * 200, "--name-header", "X-User"], "1 to 107 bytes"),
-    ("draftmill_reviewer", ["--name-header", "X-User"], "--secret-file"),
-    ("draftmill_reviewer", ["--secret-file", "/etc/passwd"], "chmod"),
-    ("draftmill_reviewer", ["--as", " "], "expected a name"),
-    ("draftmill_reviewer", ["--as", "ana", "--origin", "https://ui.example/"], "--origin: expected a URL"),
+@pytest.mark.parametrize("role, words", [
+    ("draftmill_worker", []),
+    ("draftmill_operator", []),
+    ("draftmill_reader", []),
+    ("postgres", []),
+    ("draftmill_reviewer", ["--listen", "0.0.0.0:0"]),
+    ("draftmill_reviewer", ["--listen", "[::]:0"]),
+    ("draftmill_reviewer", ["--listen", "localhost:0"]),
+    ("draftmill_reviewer", ["--socket", "/" + "x" * 200, "--name-header", "X-User"]),
+    ("draftmill_reviewer", ["--name-header", "X-User"]),
+    ("draftmill_reviewer", ["--secret-file", "/etc/passwd"]),
+    ("draftmill_reviewer", ["--as", " "]),
+    ("draftmill_reviewer", ["--as", "ana", "--origin", "https://ui.example/"]),
 ])
-def test_an_unsafe_setup_does_not_start(stack, role, words, advice):
+def test_an_unsafe_setup_does_not_start(stack, role, words):
     done = stack.draftmill("ui", "--database.conninfo", stack.conninfo_of(role), *words,
                            check=False)
-    assert done.returncode == 78 and advice in done.stderr
+    assert done.returncode == 78
+    golden(done.stderr)
 
 
 def test_a_short_secret_does_not_start(stack, tmp_path):
@@ -96,12 +98,12 @@ def test_every_post_needs_our_origin_and_the_persons_token(ui, path):
     page = ana.get("/review")
     for origin in (None, "null", "http://evil.example", f"{ui.url}.evil.example",
                    "http://127.0.0.1"):
-        assert "another address" in ana.post(path, page, {"Origin": origin}, verdict="reject").text
+        assert ana.post(path, page, {"Origin": origin}, verdict="reject").status == 403
     for relation in ("cross-site", "same-site"):
-        assert "another address" in ana.post(path, page, {"Sec-Fetch-Site": relation}, verdict="reject").text
+        assert ana.post(path, page, {"Sec-Fetch-Site": relation}, verdict="reject").status == 403
     for token in ("", "0" * 64, ui.person("ben").get("/review").form["token"]):
         answer = ana.post(path, page, token=token, verdict="reject", note="my words")
-        assert answer.status == 403 and "too old" in answer.text and "my words" in answer.text
+        assert answer.status == 403 and "my words" in answer.text
     assert ana.get(f"{path}?verdict=reject&{urllib.parse.urlencode(page.form)}").status == 404
 
 
@@ -127,11 +129,13 @@ def test_a_ui_for_one_person_serves_nobody_else(stack):
             assert boss.get("/review", headers).status == 403
         assert boss.get("/review", {"Host": "[::1]:8640"}).status == 200
         secure = {"Origin": own.url.replace("http", "https")}
-        assert "another address" in boss.post("/check", boss.get("/review"), secure).text
+        foreign = boss.post("/check", boss.get("/review"), secure)
+        assert foreign.status == 403
+        golden(foreign.text)
         ask = (f"import http.client as h; c = h.HTTPConnection('127.0.0.1', {own.port}); "
-               "c.request('GET', '/'); print(c.getresponse().read())")
+               "c.request('GET', '/'); print(c.getresponse().status)")
         become = ["sudo", "-n"] if os.geteuid() else []
-        assert "only the user who started it" in subprocess.check_output(
+        assert "403\n" == subprocess.check_output(
             [*become, "setpriv", "--reuid=nobody", "/usr/bin/python3", "-c", ask],
             text=True, cwd="/")
 

@@ -5,6 +5,7 @@ import urllib.parse
 
 import planted
 import pytest
+from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, job, send
 from patience import avoid_midnight
 from stack import Stack, own_config, replace_in, wait_until
@@ -63,14 +64,22 @@ def score_sample(stack, name, defects=0):
               "WHERE batch = %s AND state = 'unscored'", [defects, HOSTILE, name])
 
 
-def assert_says(page, *phrases):
-    for words in phrases:
-        assert words in page.text
+def assert_says(page, *values):
+    """Compares the batch's state, any notice and the first card with the golden file."""
+    golden("\n".join([page.text_of("h1", ".notice"), page.texts_of("section")[0]]))
+    for value in values:
+        assert value in page.text
     assert "<script>" not in page.html
 
 
+def row_of(page, name):
+    """The name, status and progress of a batch in the list."""
+    assert "<script>" not in page.html
+    return lines_with(page.text_of("tr"), name).partition("$")[0]
+
+
 def test_the_first_visit_offers_a_new_batch(olga):
-    assert "Create your first batch." in olga.follow(olga.get("/")).text
+    golden(olga.follow(olga.get("/")).text_of(".lead"))
 
 
 def test_a_reviewer_can_neither_see_nor_change_a_batch(stack, ui):
@@ -81,12 +90,13 @@ def test_a_reviewer_can_neither_see_nor_change_a_batch(stack, ui):
         assert ana.get(path).status == 403
     for action in ("pause", "resume", "cancel", "budget", "release", "spot-check"):
         refused = ana.post(f"/batch/{action}", ana.get("/batches"), name="guarded", budget=1)
-        assert refused.status == 403 and "Only operators" in refused.text
+        assert refused.status == 403
+        golden(refused.text_of("h1"))
 
 
 def test_an_unknown_batch_is_not_created(stack, olga):
     known = olga.get(link("guarded"))
-    assert_says(known, "Empty")
+    assert_says(known)
     for name in ("unknown", "", "x" * 300):
         assert olga.get(link(name)).status == 404
         for action in ("pause", "budget", "release", "spot-check"):
@@ -97,14 +107,17 @@ def test_an_unknown_batch_is_not_created(stack, olga):
 def test_a_batch_is_paused_resumed_and_canceled(stack, olga):
     plant_held(stack, HOSTILE, 5)
     page = olga.get(link(HOSTILE))
-    assert_says(page, HOSTILE, "5 held outputs will never be released")
-    assert_says(olga.follow(olga.post("/batch/pause", page)), "UTC by olga", "Resume")
-    assert_says(olga.get("/batches?show=needs-attention"), HOSTILE, "Paused", "1–1 of 1 batch")
-    assert_says(olga.follow(olga.post("/batch/resume", page)), "On hold")
-    assert_says(olga.follow(olga.post("/batch/cancel", page)), "Canceled", "Nothing was released")
+    assert_says(page, HOSTILE)
+    golden(page.text_of("[action=/batch/cancel]"))
+    assert_says(olga.follow(olga.post("/batch/pause", page)), "olga")
+    listed = olga.get("/batches?show=needs-attention")
+    golden(row_of(listed, HOSTILE) + "\n" + listed.text_of("footer"))
+    assert_says(olga.follow(olga.post("/batch/resume", page)))
+    assert_says(olga.follow(olga.post("/batch/cancel", page)))
     for action in ("resume", "budget", "release"):
         refused = olga.post(f"/batch/{action}", page, budget=9, override="yes")
-        assert refused.status == 409 and "This batch is canceled" in refused.text
+        assert refused.status == 409
+        golden(refused.text_of("[role=alert]"))
     assert stack.sql("SELECT state FROM draftmill.batch_change WHERE actor = 'olga' "
                      "ORDER BY change_no") == [("paused",), ("running",), ("canceled",)]
 
@@ -127,11 +140,10 @@ def test_a_profile_without_variables_or_samples_has_a_sample_file(stack, olga):
     assert "id,language,task" in sample.html
 
 
-@pytest.mark.parametrize("reason, words", [
-    ("escalations", "More than 30%"), ("failing", "keep failing"), ("lost_commits", "failover")])
-def test_a_paused_batch_says_why(stack, olga, reason, words):
+@pytest.mark.parametrize("reason", ["escalations", "failing", "lost_commits"])
+def test_a_paused_batch_says_why(stack, olga, reason):
     stack.sql("SELECT draftmill.pause_batch(%s, %s)", [reason, reason])
-    assert_says(olga.get(link(reason)), words, "Resume")
+    assert_says(olga.get(link(reason)))
 
 
 def test_raising_the_budget_resumes_a_batch(stack, olga):
@@ -139,34 +151,35 @@ def test_raising_the_budget_resumes_a_batch(stack, olga):
     stack.sql("SELECT draftmill.change_batch('poor', null, 10000), "
               "draftmill.pause_batch('poor', 'budget')")
     page = olga.get(link("poor"))
-    assert_says(page, "Paused: budget reached", "Raise budget")
-    assert "Resume" not in page.text
+    assert_says(page)
+    assert "/batch/resume" not in page.html
     for bad in ("", "-1", "ten", "1e99"):
         refused = olga.post("/batch/budget", page, budget=bad)
-        assert refused.status == 400 and "in US dollars" in refused.text
-    assert_says(olga.follow(olga.post("/batch/budget", page, budget="12.5")),
-                "of $12.50", "Released without a hold")
+        assert refused.status == 400
+    golden(refused.text_of("[role=alert]"))
+    assert_says(olga.follow(olga.post("/batch/budget", page, budget="12.5")), "$12.50")
 
 
 def test_a_spot_check_leads_to_a_release(stack, olga):
     plant_held(stack, "q4", 400)
     page = olga.get(link("q4"))
-    assert_says(page, "Start spot check", "Release 400 outputs", "Top issues")
+    assert_says(page)
     assert olga.post("/batch/release", page).status == 409
     assert [olga.post("/batch/spot-check", page, target=bad).status
             for bad in ("x", 0, 51)] == [400, 409, 409]
     assert olga.post("/batch/spot-check", page, target=5).headers["Location"] == "/spot-check?batch=q4"
-    assert_says(olga.get(link("q4")), "0 of 59 checked", "Continue spot check")
+    assert_says(olga.get(link("q4")))
     assert olga.post("/batch/release", page).status == 409
 
     score_sample(stack, "q4")
     page = olga.get(link("q4") + "&sample=all")
-    assert_says(page, "59 checked, 0 defects: under 5% defects", "Check 90 more", "Target met")
-    assert page.box is None and page.text.count("4 Acceptable") == 59
-    assert_says(olga.follow(olga.post("/batch/release", page)), "Releasing", "400 left to release")
+    assert_says(page)
+    assert page.box is None and sum(badge.startswith("4 ") for badge in page.texts_of(".badge")) == 59
+    assert_says(olga.follow(olga.post("/batch/release", page)))
     stack.sql("DELETE FROM draftmill.output_queue WHERE batch = 'q4'")
     page = olga.get(link("q4"))
-    assert re.search("Released .* UTC by olga", page.text) and "Cancel batch" not in page.text
+    assert_says(page, "olga")
+    assert "/batch/cancel" not in page.html
 
 
 def test_a_missed_target_cannot_be_extended_and_needs_an_override(stack, ui, olga):
@@ -174,36 +187,37 @@ def test_a_missed_target_cannot_be_extended_and_needs_an_override(stack, ui, olg
     olga.post("/batch/spot-check", olga.get(link("flawed")))
     score_sample(stack, "flawed", defects=1)
     page = olga.get(link("flawed"))
-    assert_says(page, "1 defect: under 7.8%", "Target missed", "Release 99 outputs", HOSTILE)
-    assert not re.search(r"Check \d+ more", page.text)
+    assert_says(page, "7.8%", HOSTILE)
+    assert 'name="target"' not in page.html
     sato = ui.person("佐藤", "ja")
     refused = sato.post("/batch/spot-check", sato.get(link("flawed")), target=2)
-    assert refused.status == 409 and "変更できません" in refused.text
-    assert_says(olga.follow(olga.post("/batch/release", page, override=page.box)), "with an override")
+    assert refused.status == 409
+    golden(refused.text_of("[role=alert]"))
+    assert_says(olga.follow(olga.post("/batch/release", page, override=page.box)))
 
 
 def test_added_jobs_call_for_a_new_spot_check(stack, olga):
     plant_held(stack, "grown", 3)
     page = olga.get(link("grown"))
-    assert "covers every output" in page.text and "If 59" not in page.text
-    assert page.text.count("defects: read 3") == 1
-    assert re.search("without releasing anything. New evaluation .* not released yet. Rerun", page.text)
+    assert_says(page)
+    assert page.html.index('action="/evaluate"') < page.html.index('action="/rerun"')
     olga.post("/batch/spot-check", olga.get(link("grown")))
     score_sample(stack, "grown")
-    assert_says(olga.get(link("grown")), "All 3 checked, 0 defects")
+    assert_says(olga.get(link("grown")))
     plant_held(stack, "grown", 1)
-    assert_says(olga.get(link("grown")), "Outdated", "Start spot check")
+    assert_says(olga.get(link("grown")))
 
 
 def test_pending_decisions_are_mentioned(stack, olga):
     first = plant_held(stack, "deciding", 3)
-    assert "not final" not in olga.get(link("deciding")).text
+    assert_says(olga.get(link("deciding")))
     stack.sql("INSERT INTO draftmill.open_review (job_no, state, wake_at, batch, language, opened_at) "
               "VALUES (%s, 'pending', 'infinity', 'deciding', 'en', now())", [first])
     page = olga.get(link("deciding"))
     stack.sql("DELETE FROM draftmill.open_review WHERE batch = 'deciding'")
-    assert_says(page, "1 decided, not final yet", "Decided, not final yet 1", "excludes 1 pending review decision.")
-    assert not re.search("Needs review ?1", page.text)
+    assert_says(page)
+    assert page.texts_of(".big")[1] == "0", "the number of open reviews"
+    golden(page.texts_of("dd")[3] + "\n" + page.texts_of("li")[-1])
 
 
 def test_outputs_that_will_never_be_released_are_not_counted(stack, olga):
@@ -218,7 +232,7 @@ def test_outputs_that_will_never_be_released_are_not_counted(stack, olga):
         SELECT md5(id || revision)::uuid, md5(id || 0)::uuid, job_no, revision
         FROM (VALUES ('a', 0, %(n)s + 3), ('a', 1, %(n)s + 4), ('a', 2, %(n)s + 5))
             v (id, revision, job_no)""", {"n": first})
-    assert_says(olga.get("/batches"), "5 ready to release")
+    golden(row_of(olga.get("/batches"), "blocked"))
     assert stack.sql("SELECT count(*) FROM draftmill.v_held_output "
                      "WHERE batch = 'blocked' AND blocker IS NULL") == [(5,)]
 
@@ -236,14 +250,14 @@ def test_paging_shows_each_batch_once(stack, olga):
     names = [name for page in pages for name in re.findall(r'<th scope="row".*?>(.*?)</a>', page.html)]
     assert len(set(names)) == len(names) == stack.sql("SELECT count(*) FROM draftmill.v_batch")[0][0]
     assert step(pages[2], "prev").text == pages[1].text and not step(pages[0], "prev")
-    assert "No batches match" in olga.get("/batches?show=nonsense&from=nothing").text
+    golden(olga.get("/batches?show=nonsense&from=nothing").text_of(".lead"))
 
 
 def test_outcomes_and_top_issues_link_to_their_jobs(stack, worker, olga):
     run_jobs(stack, "mixed", {}, {}, {"scenario": "forbidden"}, email())
     page = olga.get(link("mixed"))
-    assert_says(page, "Passed on the first draft 2", "Passed after refinement 1", "Needs review 1",
-                "50.0% 75.0% after refinement", "Failed check")
+    assert "50.0%" in page.text and "75.0%" in page.text
+    golden(page.text_of("li", "[scope=row]"))
     assert "<mark" in page.html
     counts = re.findall(r'href="(/jobs\?batch=mixed&[^"]*)"\s*>(\d+)<', page.html)
     assert len(counts) == 4
@@ -257,12 +271,12 @@ def test_a_defect_counts_once_among_the_outcomes(stack, worker, olga):
     stack.sql("SELECT draftmill.start_spot_check('defective', 5, 'Ana')")
     score_sample(stack, "defective", defects=1)
     wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.open_review WHERE batch = 'defective'") == [(2,)])
-    assert_says(olga.get(link("defective")), "Passed on the first draft 2 Needs review 2")
+    golden(olga.get(link("defective")).text_of("li"))
 
 
 def test_a_category_has_the_name_that_it_has_in_a_review(stack, worker, ui):
     run_jobs(stack, "rude", {"hold": True, "scenario": "tone"})
-    assert_says(ui.person("佐藤", "ja").get(link("rude")), "トーン 批評のカテゴリ")
+    golden(ui.person("佐藤", "ja").get(link("rude")).text_of("[scope=row]"))
 
 
 def test_an_evaluation_is_compared_with_its_baseline(stack, worker, olga):
@@ -274,18 +288,19 @@ def test_an_evaluation_is_compared_with_its_baseline(stack, worker, olga):
     stack.draftmill("eval", "--baseline", "jan", "--profile", "customer-letter", "--budget", "0.000001",
                     check=False)
     page = olga.get(link("eval:1", "compare"))
-    assert_says(page, "The budget is used up.", "no finished pairs")
+    golden(page.text_of(".lead", ".notice"))
     assert olga.post("/batch/release", page, override="yes").status == 409
     assert olga.post("/batch/budget", page, budget=5).headers["Location"] == link("eval:1", "compare")
 
-    wait_until(lambda: "1–10 of 12 pairs" in olga.get(link("eval:1", "compare")).text)
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_batch WHERE batch = 'eval:1' AND n_done = 12"))
     page = olga.get(link("eval:1", "compare"))
-    assert_says(page, "does not differ significantly", "+ pass_score: 81", "4 and 4 of 12 jobs",
-                "+0.0 pts", "draftmill judge --batch eval:1", "1 refinement")
-    assert "<mark" in page.html and "Judge" not in page.text and "Ties" not in page.text
+    for value in ("+ pass_score: 81", "+0.0", "draftmill judge --batch eval:1"):
+        assert value in page.text
+    golden("\n".join([page.text_of(".lead", "footer"), page.texts_of("tr")[1], page.texts_of(".tabs")[-1]]))
+    assert "<mark" in page.html and "show=tie" not in page.html
     assert "private@example.com" not in page.html
     baseline = olga.get(link("jan"))
-    assert_says(baseline, "Latest evaluation: eval:1", "First-draft pass rate33.3%")
+    assert link("eval:1", "compare") in baseline.html and "33.3%" in baseline.texts_of(".big")
     assert 'value="customer-letter" selected' in baseline.html
     assert "<h3>Baker" in page.html
     stack.sql("""UPDATE draftmill.profile SET body = jsonb_set(body::jsonb, '{variables}',
@@ -298,6 +313,6 @@ def test_an_evaluation_is_compared_with_its_baseline(stack, worker, olga):
         INSERT INTO draftmill.judgment (job_no, first_no, second_no, model, verdict, cost_micro_usd)
         SELECT job_no, one, other, 'm', verdict, 0 FROM draftmill.judge_sample,
             (VALUES (0, -1, 'first'), (-1, 0, 'second')) v (one, other, verdict)""")
-    assert_says(olga.get(link("eval:1", "compare") + "&show=win"), "Candidate wins 12",
-                "The candidate is preferred by the judge.", "Significantly better")
-    assert_says(olga.get(link("eval:1", "compare") + "&show=tie&from=x"), "No pairs match")
+    won = olga.get(link("eval:1", "compare") + "&show=win")
+    golden("\n".join([won.text_of(".lead"), won.texts_of(".tabs")[-1]]))
+    golden(olga.get(link("eval:1", "compare") + "&show=tie&from=x").texts_of("footer")[-1])

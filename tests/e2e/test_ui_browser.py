@@ -7,6 +7,7 @@ import urllib.parse
 
 import pytest
 from browser import Browser
+from golden import golden, without_numbers
 from reviews import set_undo_seconds
 from ui import BODY, FAILING_BODY, WebUI, decisions, email, proxy_headers, run_jobs
 from patience import avoid_midnight
@@ -54,6 +55,18 @@ def sit(stack, ui, browser):
             assert sent["request"]["url"].startswith((ui.url, "data:"))
 
 
+def visibility(selector):
+    return f"document.querySelector({json.dumps(selector)})?.checkVisibility()"
+
+
+def is_visible(tab, selector):
+    return tab.value(visibility(selector))
+
+
+def wait_for(tab, selector):
+    tab.wait(visibility(selector))
+
+
 def job_of(tab):
     return int(tab.value("document.querySelector('main').dataset.job"))
 
@@ -76,7 +89,7 @@ def test_every_verdict_by_keys(stack, sit):
     tab.press("Ctrl+End")
     tab.type(" here")
     tab.submit("Ctrl+Enter")
-    assert tab.text(".lead") == "Nothing needs review."
+    golden(tab.text(".lead"))
     assert decisions(stack, *numbers, columns="verdict, note, body") == [
         ("approve", None, None), ("reject", "a bad review", None), ("revise", "be brief", None),
         ("edit", None, f"Your plan\n\n{BODY} here")]
@@ -114,7 +127,7 @@ def test_an_edit_is_checked_as_it_is_typed_and_an_override_does_not_carry_over(s
     tab.press("e")
     assert tab.value(SELECTED) == "guaranteed"
     tab.type("glad")
-    tab.wait_text("#checks", "All checks passed")
+    wait_for(tab, "#checks .good")
     tab.type(" risk-free")
     tab.wait_text("#checks", "risk-free")
     tab.tab_to("#checks [name=override]")
@@ -137,8 +150,8 @@ def test_a_key_deletes_the_flagged_sentence_and_keeps_other_changes(stack, sit):
     tab.type(" here")
     tab.press("Escape")
     tab.press("1")
-    tab.wait_text("#checks", "All checks passed")
-    assert "Run checks" not in tab.text(".actions")
+    wait_for(tab, "#checks .good")
+    assert not is_visible(tab, ".actions [value=check]")
     tab.submit("Ctrl+Enter")
     assert decisions(stack, number, columns="body") == [(f"Your plan\n\n{BODY} here",)]
 
@@ -146,7 +159,7 @@ def test_a_key_deletes_the_flagged_sentence_and_keeps_other_changes(stack, sit):
 def test_a_filter_applies_at_once_and_is_remembered(stack, ui, sit):
     (german,) = run_jobs(stack, "filter", email(language="de"))
     tab = sit("/review")
-    assert "Apply" not in tab.text("main")
+    assert not is_visible(tab, "[action='/review'] button")
     tab.tab_to("[name=language]")
     tab.submit("g")
     tab.open(f"{ui.url}/review")
@@ -169,7 +182,7 @@ def test_an_input_method_keeps_its_keys(stack, sit):
     tab.compose("ていねいに")
     tab.commit("丁寧に")
     tab.submit("Ctrl+Enter")
-    assert "秒" in tab.text(".last")
+    golden(without_numbers(tab.text(".last [name=undo]")))
     assert decisions(stack, number, columns="verdict, note") == [("revise", "丁寧に")]
 
 
@@ -192,7 +205,7 @@ def test_every_action_works_without_script(stack, ui, sit):
         tab.type("Hello. ")
         if verdict == "edit":
             use("[value=check]")
-            assert "All checks passed" in tab.text("#checks") and "Hello." in tab.value(TYPED)
+            assert is_visible(tab, "#checks .good") and "Hello." in tab.value(TYPED)
         use(f"[value={verdict}]")
     assert decisions(stack, *numbers) == [("approve",), ("reject",), ("revise",), ("edit",)]
     tab.open(f"{ui.url}/spot-check")
@@ -225,9 +238,10 @@ def test_of_two_people_the_second_learns_who_was_first_and_keeps_her_text(stack,
     ana.press("e")
     ben.submit("a")
     ana.type("My words. ")
-    ana.wait_text("#checks", "ben approved this")
+    ana.wait_text("#checks", "ben")
     ana.submit("Ctrl+Enter")
-    assert "ago. Your edit was not saved." in ana.text(".notice") and "My words." in ana.text("#kept")
+    assert "My words." in ana.text("#kept")
+    golden(ana.text(".notice"))
     ana.submit("s")
     assert job_of(ana) == other
     assert decisions(stack, number, columns="reviewer") == [("ben",)]
@@ -240,9 +254,9 @@ def test_the_server_is_killed_while_somebody_types(stack, ui, sit):
     tab.type("Good ")
     ui.process.kill()
     tab.type("morning. ")
-    tab.wait_text(".editing", "is not responding")
+    wait_for(tab, "#offline")
     ui.start()
-    tab.wait_text(".editing", "All checks passed")  # the old page's token still works
+    wait_for(tab, "#checks .good")  # the old page's token still works
     ui.process.kill()
     tab.submit("Ctrl+Enter")
     ui.start()

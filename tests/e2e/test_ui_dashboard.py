@@ -5,8 +5,9 @@ import math
 import re
 
 import pytest
+from golden import golden, without_numbers
 from patience import avoid_midnight
-from planted import end_reviews, judge, plant, sum_all, today
+from planted import end_reviews, judge, plant, sum_all, today, verdict_of
 from stack import Stack
 from ui import WebUI
 
@@ -124,15 +125,12 @@ def headings(page):
 
 
 def test_cards_without_data_are_omitted(ui):
-    cards = ["Jobs by outcome", "Stop reasons", "Check failure rate", "Judge win rate",
-             "Cost per released output", "p95 latency by stage", "Review queue", "Age of open reviews",
-             "Is the loop worth it?", "Spot-check scores"]
     page = ui.person("ana").get("/dashboard")
-    assert headings(page) == cards and "vs. previous 30 days" in page.text and "3 more on hold" in page.text
-    assert set(cards) - set(headings(ui.person("ana").get("/dashboard?profile=letters"))) == {
-        "Judge win rate", "Spot-check scores"}
+    golden("\n".join(headings(page)))
+    golden(without_numbers(page.text_of(".stats")))
+    golden("\n".join(headings(ui.person("ana").get("/dashboard?profile=letters"))))
     unknown = ui.person("ana").get("/dashboard?profile=%22%3E%3Cb%3Ex")
-    assert f"No jobs of {HOSTILE} have finished" in unknown.text and HOSTILE not in unknown.html
+    assert HOSTILE in unknown.text_of(".lead") and HOSTILE not in unknown.html
     assert not headings(unknown)
 
 
@@ -141,34 +139,33 @@ def test_notices_link_only_to_what_the_role_may_use(stack, ui):
     sql(stack, "insert into queue (job_no, kind) values (%s, 'run'); select pause_batch('stuck', 'budget')", first)
     reviewer, operator = (ui.person(name).get("/dashboard") for name in ("ana", "olga"))
     for page in (reviewer, operator):
-        assert re.search("Budget reached stuck has been paused for .*, with 1 job left", page.text)
-        assert f"reviews in {HOSTILE} have waited more than 24 h" in page.text and HOSTILE not in page.html
+        assert HOSTILE in page.text_of(".alerts") and HOSTILE not in page.html
+        golden(without_numbers(page.text_of(".alerts")))
     assert 'href="/batch?name=stuck"' in operator.html and 'href="/jobs?reason=no_issues"' in operator.html
     assert not re.search('href="/(batch\\?|jobs)', reviewer.html)
-    assert "Budget reached" not in ui.person("ana").get("/dashboard?profile=letters").text
+    assert not any("stuck" in alerts for alerts in ui.person("ana").get("/dashboard?profile=letters").texts_of(".alerts"))
 
 
 def test_the_first_days_and_the_verdicts_of_report():
     with Stack() as own:
         own.create_database()
         with WebUI(own) as ui:
-            assert "No jobs have finished in the last 30 days." in ui.person("ana").get("/dashboard").text
+            golden(ui.person("ana").get("/dashboard").text_of(".lead"))
 
-        def page_with_the_verdict(price, beginning):
+        def page_with_the_verdict(price):
             words = ("--reviews.cost_usd", price)
-            report = " ".join(own.draftmill("report", *words).stdout.split())
-            verdict = re.search(r"Is the loop worth it\? .*? One-shot", report)[0]
+            verdict = verdict_of(own.draftmill("report", *words).stdout)
             with WebUI(own, "--as", "ana", *words) as ui:
                 page = ui.person("ana").get("/dashboard")
-            assert f"it? {beginning}" in verdict and verdict.removesuffix(" One-shot") in page.text
+            assert verdict in page.text
+            golden(without_numbers(verdict))
+            golden(without_numbers(page.text_of(".head", ".stats")))
             return page
 
         plant(own, 50, escalates=0, flagged=0)
-        page = page_with_the_verdict("1.5", "Yes. It saved")
-        assert "Today, from your first batch, nightly." in page.text and "Unspecified" in page.text
+        assert "nightly" in page_with_the_verdict("1.5").text
         plant(own, 50, days_ago=1, escalates=0, flagged=0)
-        page = page_with_the_verdict("0", "No. It cost")
-        assert 'class="chart"' not in page.html and "previous 30 days" not in page.text
+        assert 'class="chart"' not in page_with_the_verdict("0").html
         plant(own, 50, days_ago=2, escalates=0, severity=4)
-        assert 'class="chart"' in page_with_the_verdict("0", "Not on cost alone.").html
-        assert "previous 30 days" not in page_with_the_verdict("40", "Yes. It saved").text
+        assert 'class="chart"' in page_with_the_verdict("0").html
+        page_with_the_verdict("40")

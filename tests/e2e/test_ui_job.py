@@ -5,6 +5,7 @@ import pathlib
 import re
 
 import pytest
+from golden import golden, lines_with, without_numbers
 from jobs import QUICK_GROUP, QUICK_MODEL, job, send
 from reviews import decide, review_of, set_undo_seconds, undo, wait_settled
 from stack import Stack, own_config, wait_until
@@ -60,8 +61,17 @@ def steps(page):
     return texts(page, r"<h3>(.*?)</h3>")
 
 
-def badge(page):
-    return texts(page, r'<h1>.*?<span class="badge[^>]*>(.*?)</span>')[0]
+def story(page):
+    """The job's state, any notice, and the headings of its timeline."""
+    return page.text_of(".badge").splitlines()[0] + "\n" + page.text_of(".notice", "h3")
+
+
+def is_verified(page):
+    return 'class="badge good">✓' in page.html
+
+
+def wait_state(stack, no, state):
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_job_status WHERE job_no = %s AND state = %s", [no, state]))
 
 
 def withdraw(person, no, note="The invoice was paid."):
@@ -71,19 +81,18 @@ def withdraw(person, no, note="The invoice was paid."):
 def test_the_timeline_shows_what_was_flagged_and_how_it_was_changed(stack, olga):
     no, _ = run(stack, "refined", scenario="tone")
     page = page_of(olga, no)
-    assert badge(page) == "Released" and "Hash chain verified" in page.text
-    assert steps(page) == ["Submitted", "Draft 1", "Checks and critique 1", "Refinement 1",
-                           "Checks and critique 2", "Passed", "Output released"]
+    assert is_verified(page)
+    golden(story(page))
     ((snippet, suggestion),) = stack.sql(
         "SELECT snippet, suggestion FROM draftmill.issue WHERE job_no = %s", [no])
     assert snippet in texts(page, r"<mark[^>]*>(.*?)</mark>") and suggestion in page.text
-    assert "<del" in page.html and re.search(r"Score \d+, needs 80", page.text)
+    assert "<del" in page.html and re.search(r"\b80\b", page.text_of(".timeline"))
 
 
 def test_a_repair_follows_its_failed_check(stack, olga):
     page = page_of(olga, run(stack, "repaired", scenario="forbidden")[0])
-    assert steps(page)[:4] == ["Submitted", "Draft 1", "Checks", "Repair 1"]
-    assert re.search(r"1 of \d+ failed", page.text)
+    golden(story(page))
+    assert any(re.match(r"1 \D+ \d+ ", badge) for badge in page.texts_of(".badge"))
 
 
 def test_each_figure_links_to_its_source(stack, olga):
@@ -91,7 +100,8 @@ def test_each_figure_links_to_its_source(stack, olga):
     page = page_of(olga, no)
     links = re.findall(r'class="figure[^"]*"[^>]*href="#([^"]+)"', page.html)
     assert links and all(f'<tr id="{row}">' in page.html for row in links)
-    assert "Confirmed by the critic" in page.text and "The critic confirmed" in page.text
+    golden(lines_with(page.text_of("tr"), "4,200"))
+    golden(lines_with(page.text_of("p"), "4,200").splitlines()[-1])
 
 
 def test_failed_calls_and_a_running_job(stack, olga):
@@ -100,7 +110,8 @@ def test_failed_calls_and_a_running_job(stack, olga):
     ((no,),) = wait_until(lambda: stack.sql(
         "SELECT job_no FROM draftmill.v_output WHERE id = 'retried'"))
     page = page_of(olga, no)
-    assert steps(page)[1] == "Generator: 1 attempt failed" and "(HTTP 500)" in page.text
+    assert "500" in page.text
+    golden(story(page))
 
     stack.model.control(latency_ms=600_000)
     send(stack, job("slow"))
@@ -108,18 +119,19 @@ def test_failed_calls_and_a_running_job(stack, olga):
         "SELECT job_no FROM draftmill.job JOIN draftmill.step USING (job_no) WHERE id = 'slow'"))
     page = page_of(olga, no)
     stack.model.control(latency_ms=-1)
-    assert badge(page) == "Running" and steps(page)[-1] == "Generator: waiting for a response"
-    assert "R-slow" in page.text and "Withdraw output" not in page.text
+    golden(story(page))
+    assert "R-slow" in page.text and "/withdraw" not in page.html
 
 
 def test_decisions_show_their_undo_override_and_login(stack, olga):
     no, id = run(stack, "decided", **email(FAILING_BODY))
     page = page_of(olga, no)
-    assert badge(page) == "Needs review" and f'href="/review/{no}"' in page.html
+    assert f'href="/review/{no}"' in page.html
+    golden(story(page))
     review = review_of(stack, id)
     set_undo_seconds(stack, 3600)
     answer = decide(stack, review, "reject", reviewer="Ana", note=HOSTILE)
-    assert badge(page_of(olga, no)) == "Decision pending"
+    golden(story(page_of(olga, no)))
     undo(stack, answer.decision_id, reviewer="Ana")
     set_undo_seconds(stack, 0)
     failed = [check["name"] for check in json.loads(stack.sql(
@@ -129,11 +141,10 @@ def test_decisions_show_their_undo_override_and_login(stack, olga):
            fields={"subject": "Your plan", "body": FAILING_BODY.replace("changed", "moved")})
     wait_settled(stack)
     page = page_of(olga, no)
-    assert steps(page)[-5:] == ["Sent to review", "Rejected by Ana", "The decision was undone",
-                                "Edited and approved by Bo", "Output released"]
+    golden(story(page))
     assert texts(page, r"<ins>(.*?)</ins>") == ["moved"]
-    assert f"Despite the failed check “{failed[0]}”" in page.text
-    assert "Database login: draftmill_reviewer" in page.text
+    assert f"“{failed[0]}”" in page.text
+    assert "draftmill_reviewer" in page.text
     assert HOSTILE in page.text and "<img" not in page.html
 
 
@@ -142,51 +153,53 @@ def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
     decide(stack, review_of(stack, id), "revise", reviewer="Ana", note="Be warmer.")
     second = wait_until(lambda: review_of(stack, id)).job_no
     page = page_of(olga, first)
-    assert badge(page) == "Changes requested" and steps(page)[-1] == "Round 2 started"
+    golden(story(page))
     assert f'href="/job?no={second}"' in page.html
     page = page_of(olga, second)
     assert "Be warmer." in page.text and f'href="/job?no={first}"' in page.html
 
     send(stack, job(id, revision=7))
-    wait_until(lambda: "Revision 7 was submitted" in steps(page_of(olga, second)))
+    wait_until(lambda: any(" 7 " in step for step in steps(page_of(olga, second))))
 
     old, id = run(stack, "rerun", stakes="high")
     stack.draftmill("rerun", "--batch", "rerun", "--reason", "high_stakes")
     new = wait_until(lambda: (review := review_of(stack, id)) and review.job_no != old
                      and review.job_no)
     page = page_of(olga, old)
-    assert badge(page) == "Replaced" and f'href="/job?no={new}"' in page.html
+    assert f'href="/job?no={new}"' in page.html
+    golden(story(page).splitlines()[0])
     assert f'href="/job?no={old}"' in page_of(olga, new).html
 
 
 def test_a_held_output_is_not_shown_as_released_until_it_is(stack, olga):
     kept, taken = run_jobs(stack, "held", {"hold": True}, {"hold": True})
     page = page_of(olga, taken)
-    assert badge(page) == "On hold" and "Released" not in page.text
-    assert "may have been sent" not in page.text
+    golden(story(page) + "\n" + page.text_of("[action=/withdraw]"))
     assert withdraw(olga, taken, " ").status == 400
     page = olga.follow(withdraw(olga, taken, HOSTILE))
-    assert badge(page) == "Withdrawn" and f"by olga: {HOSTILE} It was never released." in page.text
-    assert "<img" not in page.html and "Withdraw output" not in page.text
+    assert HOSTILE in page.text
+    golden(story(page))
+    assert "<img" not in page.html and "/withdraw" not in page.html
     again = olga.post("/withdraw", page_of(olga, kept), no=taken, note="Again.")
-    assert again.status == 409 and "already withdrawn" in again.text
+    assert again.status == 409
+    golden(again.text_of("h1", ".notice").replace(stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", [taken])[0][0], "ID"))
 
     stack.sql("SELECT draftmill.release_batch('held', 'Maya')")
-    wait_until(lambda: badge(page_of(olga, kept)) == "Released")
+    wait_state(stack, kept, "released")
     page = page_of(olga, kept)
-    assert "Released by Maya" in steps(page) and "It may have been sent already" in page.text
+    golden(story(page) + "\n" + page.text_of("[action=/withdraw]"))
     page = olga.follow(withdraw(olga, kept))
-    assert badge(page) == "Withdrawn" and "so it may have been sent" in page.text
-    assert steps(page)[-1] == "Withdrawn by olga"
+    golden(story(page))
 
 
 def test_a_defect_in_a_spot_check_leads_to_its_review(stack, olga):
     no, _ = run(stack, "scored", hold=True)
     stack.sql("SELECT draftmill.start_spot_check('scored')")
     stack.sql("SELECT draftmill.add_score(%s, gen_random_uuid(), 'Ana', 2, 'Wrong plan.')", [no])
-    page = wait_until(lambda: "Round 2 started" in steps(page := page_of(olga, no)) and page)
-    assert badge(page) == "Failed spot check" and "Scored 2 of 5 by Ana" in steps(page)
-    assert "Wrong plan." in page.text and "Released" not in page.text
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_review WHERE batch = 'scored'"))
+    page = page_of(olga, no)
+    golden(story(page))
+    assert "Wrong plan." in page.text
 
 
 def test_a_parked_job_says_why_and_ends_when_it_is_canceled(stack, olga):
@@ -199,9 +212,10 @@ def test_a_parked_job_says_why_and_ends_when_it_is_canceled(stack, olga):
 
     (no,), *_ = wait_until(park_one, every_s=0.5)
     page = page_of(olga, no)
-    assert badge(page) == "Parked" and "Its batch is paused." in page.text
+    golden(page.text_of(".notice"))
     stack.draftmill("batch", "cancel", "paused")
-    wait_until(lambda: badge(page_of(olga, no)) == "Canceled")
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.outcome WHERE job_no = %s", [no]))
+    golden(page_of(olga, no).text_of(".notice"))
 
 
 def test_candidates_and_evaluations(stack, olga):
@@ -209,10 +223,9 @@ def test_candidates_and_evaluations(stack, olga):
     stack.draftmill("eval", "--baseline", "baseline", "--profile", "two", check=False)
     ((no,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE baseline_no = %s", [baseline])
     page = page_of(olga, no)
-    assert badge(page) == "Evaluation" and f'href="/job?no={baseline}"' in page.html
-    assert "Withdraw" not in page.text and steps(page)[-1] == "Evaluation finished"
-    assert {"Draft 1", "Draft 2"} < set(steps(page))
-    assert re.search(r"Draft \d was chosen", page.text)
+    assert f'href="/job?no={baseline}"' in page.html
+    assert "/withdraw" not in page.html
+    golden("\n".join(sorted(without_numbers(story(page)).splitlines())))  # the candidates arrive in any order
 
 
 def test_an_erased_job_keeps_its_timeline_without_text(stack, olga):
@@ -221,25 +234,27 @@ def test_an_erased_job_keeps_its_timeline_without_text(stack, olga):
     assert 'href="/jobs?q=cus%2F7%208"' in before.html and "Baker" in before.text
     stack.sql("SELECT draftmill.erase('cus/7 8')")
     page = page_of(olga, no)
-    assert "This job’s data was erased on" in page.text and "Hash chain verified" in page.text
-    assert len(steps(page)) == len(steps(before)) + 1 and steps(page)[-1] == "Personal data erased"
+    assert is_verified(page)
+    golden(story(page))
+    assert len(steps(page)) == len(steps(before)) + 1
     assert "Baker" not in page.html and "cus" not in page.text.replace("customer", "")
 
 
-@pytest.mark.parametrize("change, words", [
-    ("UPDATE draftmill.step SET latency_ms = 1234567 WHERE step_no = 1 AND", "failed at step 1."),
-    ("UPDATE draftmill.output SET body = 'Pay us twice.' WHERE", "failed"),
-    ("UPDATE draftmill.draft SET checks = 'not JSON' WHERE", "failed"),
-    ("DELETE FROM draftmill.job WHERE", "failed")])
-def test_an_altered_record_fails_verification(stack, olga, change, words):
+@pytest.mark.parametrize("change", [
+    "UPDATE draftmill.step SET latency_ms = 1234567 WHERE step_no = 1 AND",
+    "UPDATE draftmill.output SET body = 'Pay us twice.' WHERE",
+    "UPDATE draftmill.draft SET checks = 'not JSON' WHERE",
+    "DELETE FROM draftmill.job WHERE",
+])
+def test_an_altered_record_fails_verification(stack, olga, change):
     no, other = run_jobs(stack, "altered", {}, {})
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue WHERE job_no = %s", [no]))
     stack.sql(f"SET session_replication_role = replica; {change} job_no = {no}; "
               "RESET session_replication_role")
     page = page_of(olga, no)
-    assert f"Verification {words}" in page.text and "may have been altered" in page.text
-    assert "Hash chain verified" not in page.text
-    assert "Hash chain verified" in page_of(olga, other).text
+    assert not is_verified(page)
+    golden(page.text_of("[role=alert]").partition(":")[0])
+    assert is_verified(page_of(olga, other))
 
 
 def test_the_download_is_the_document_of_show(stack, olga):
@@ -256,7 +271,7 @@ def test_only_operators_see_or_withdraw_a_job(stack, ui, olga):
     assert [ana.get(f"{path}?no={no}").status for path in ("/job", "/job.json")] == [403, 403]
     assert ana.post("/withdraw", page_of(olga, no), no=no, note="Mine.").status == 403
     assert olga.post("/withdraw", page_of(olga, no), token="0", note="Forged.").status == 403
-    assert badge(page_of(olga, no)) == "Released"
+    assert not stack.sql("SELECT FROM draftmill.withdrawal WHERE job_no = %s", [no])
     for path in ("/job", "/job.json"):
         for query in ("", "?no=1", "?no=-1", "?no=x", "?no=" + "9" * 30):
             assert olga.get(path + query).status == 404

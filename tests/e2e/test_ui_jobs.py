@@ -9,6 +9,7 @@ import re
 import urllib.parse
 
 import pytest
+from golden import golden, without_numbers
 from planted import end_reviews, plant
 from stack import own_config, wait_until
 from ui import WebUI, run_jobs
@@ -81,7 +82,7 @@ def rows_of(text):
 
 
 def test_an_empty_database(olga):
-    assert "There are no jobs yet." in olga.get("/jobs").text
+    golden(olga.get("/jobs").text_of(".lead"))
     assert rows_of(olga.get("/jobs.csv").html) == []
 
 
@@ -94,8 +95,8 @@ def test_search(stack, olga, numbers):
     for text in ("Cole", " cOLE ", "Cole@Tidewater.com", "subject-Cole"):
         assert find(olga, q=text) == [numbers["Cole"]]
     assert set(find(olga, q="quinlan")) == {numbers["Baker"], numbers["Cole"]}
-    assert "Cole cole@tidewater.com jan Released" in olga.get("/jobs?q=Cole").text
-    assert "No jobs match “tidewater”. Clear filters" in olga.get("/jobs?q=tidewater").text
+    golden(olga.get("/jobs?q=Cole").text_of("td"))
+    golden(olga.get("/jobs?q=tidewater").text_of(".lead"))
     (id,), = stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", [numbers["Cole"]])
     assert olga.get(f"/jobs?q={id}").headers["Location"] == f"/job?no={numbers['Cole']}"
 
@@ -193,7 +194,7 @@ def test_paging_visits_each_match_once(stack, olga, planted, filter, condition):
     while link(pages[-1], "next"):
         pages.append(olga.get(link(pages[-1], "next")))
     assert expected and sum(map(listed, pages), []) == expected
-    assert f"–{len(expected)} of {len(expected)} job" in pages[-1].text
+    assert re.findall(r"\d+", pages[-1].text_of("footer"))[1:] == [str(len(expected))] * 2
     assert len(rows_of(olga.get(f"/jobs.csv?{filter}").html)) == len(expected)
 
 
@@ -201,7 +202,8 @@ def test_previous_pages_and_a_capped_count(olga, planted):
     first = olga.get("/jobs")
     second = olga.get(link(first, "next"))
     third = olga.get(link(second, "next"))
-    assert re.search(r"41–60 of \d,000 or more jobs", third.text) and not link(first, "prev")
+    assert "41–60 " in third.text and not link(first, "prev")
+    golden(without_numbers(third.text_of("footer")))
     assert olga.get(link(third, "prev")).text == second.text
     assert olga.get(link(second, "prev")).text == first.text
 
@@ -221,4 +223,5 @@ def test_a_download_that_cannot_start_gets_the_error_page(stack, olga, planted):
     stack.sql("DROP FUNCTION draftmill.output_is_intact")
     for _ in range(5):  # as above
         page = olga.get("/jobs.csv?batch=large&status=released")
-        assert page.status == 503 and "Too many downloads" not in page.text
+        assert page.status == 503
+        golden(page.text_of("h1"))

@@ -8,6 +8,7 @@ import re
 import socket
 
 import pytest
+from golden import golden, without_numbers
 from stack import PATIENCE_S, free_port, wait_until
 from ui import SECRET, WebUI, email, run_jobs
 
@@ -49,41 +50,47 @@ def preview(person, content, **fields):
     return person.follow(person.upload(content, **{"profile": PROFILE, **fields}))
 
 
+def counts(page):
+    """The preview's numbers of rows: read, ready to run, duplicates and invalid."""
+    return [int(text.replace(",", "")) for text in page.texts_of(".big")[:4]]
+
+
+def alert(page):
+    return page.text_of("[role=alert]")
+
+
 def test_the_limits_apply_to_the_content_of_a_gzip_file(olga):
     page = preview(olga, gzip.compress(rows("packed", 2).replace(",", ";").encode()), file_name="packed.csv.gz")
-    assert "Preview packed" in page.text and "Ready to run2" in page.text
-    assert "lines. Split it" in olga.upload(gzip.compress(b"\n" * 2_000_000), profile=PROFILE).text
+    assert page.text_of("h1").endswith(" packed") and counts(page) == [2, 2, 0, 0]
+    golden(alert(olga.upload(gzip.compress(b"\n" * 2_000_000), profile=PROFILE)))
 
 
 def test_the_preview_warns_of_rows_without_an_id(olga):
     page = preview(olga, rows("x", 1).replace("id,", "order,", 1))
-    assert "can be emailed twice" in page.text and "Add a column named “id”" in page.text
+    golden(alert(page))
 
 
 def test_the_preview_explains_repeated_rows_and_null_markers(olga):
     page = preview(olga, rows("twice", 1) + row("twice-0") + row("none", address="n/a"))
-    assert re.search(r"Duplicates1\s*Skipped: submitted before, or repeated in this file", page.text)
-    assert re.search(r"Row 4\s*email\s*The value is required, but “n/a” counts as empty", page.text)
+    assert counts(page) == [3, 1, 1, 1]
+    golden(page.text_of(".stats") + "\n" + page.texts_of("tr")[-1])
 
 
 def test_rows_are_numbered_as_in_a_spreadsheet(olga):
     first = row("long").replace("Okafor", '"Okafor\nand Lee"')
     page = preview(olga, f"{HEADER}{first}\n{row('bad', amount='many')}")
-    assert re.search(r"Row 4\s*amount_cents", page.text)
+    assert re.search(r" 4 amount_cents ", page.texts_of("tr")[-1])
 
 
 def test_a_file_becomes_a_held_batch(stack, worker, olga):
     content = (rows("may", 3) + row("bad", amount="=1+cmd") + row("empty", address="")
                + row("may-0", amount="5"))
     page = preview(olga, content, file_name="may.csv")
-    for words in ("Preview may", "Rows in the file6 German", "Ready to run3", "1.249,00 €",
-                  "1. Dezember 2026", "The To address", "Inserted by the template",
-                  "=1+cmd is not a plain number", "Not in the profile", "3 invalid rows",
-                  "the cell is empty", "Row 2 has the same ID", "Maximum$0.90", "Start 3 jobs"):
-        assert words in page.text, page.text
-    assert 'value="on" checked' in page.html and "emailed twice" not in page.text
+    assert counts(page) == [6, 3, 0, 3] and "1.249,00 €" in page.text and "1. Dezember 2026" in page.text and "$0.90" in page.text
+    golden(page.text_of("h1", ".stats", "h2", "tr", "button"))
+    assert 'value="on" checked' in page.html and not page.texts_of("[role=alert]")
     link = f"?upload={page.form['upload']}"
-    assert "Example: row 3" in olga.get(f"/new-batch/preview{link}&example=1").text
+    assert "may-1" in olga.get(f"/new-batch/preview{link}&example=1").texts_of("td")
     invalid = list(csv.reader(io.StringIO(olga.get(f"/new-batch/invalid.csv{link}").html)))
     assert [cells[:3] for cells in invalid[1:]] == [
         ["5", "amount_cents", "'=1+cmd"], ["6", "email", ""], ["7", "id", ""]]
@@ -99,16 +106,16 @@ def test_a_file_becomes_a_held_batch(stack, worker, olga):
     assert stack.sql("SELECT DISTINCT actor FROM draftmill.batch_change WHERE batch = 'may'") == [("olga",)]
     assert "Okafor" not in str(stack.sql("SELECT encode(payload, 'escape') FROM draftmill.job"))
 
-    assert "All 3 rows were submitted before." in olga.upload(rows("may", 3), profile=PROFILE).text
-    assert "Preview may-2" in preview(olga, rows("may", 4), file_name="may.csv").text
-    assert "already exists" in olga.upload(rows("may", 4), profile=PROFILE, name="may").text
+    golden(alert(olga.upload(rows("may", 3), profile=PROFILE)))
+    assert preview(olga, rows("may", 4), file_name="may.csv").text_of("h1").endswith(" may-2")
+    golden(alert(olga.upload(rows("may", 4), profile=PROFILE, name="may")))
 
 
 def test_the_preview_offers_the_batch_api(stack, worker, olga):
     wait_until(lambda: stack.sql("SELECT FROM draftmill.outcome WHERE cost_micro_usd > 0 "
                                  "AND outcome <> 'failed'"))
     page = preview(olga, rows("slow", 1), name="slow")
-    assert re.search(r"batch API\s*About \$[\d.]+ instead of \$[\d.]+\.\s*Each round", page.text), page.text
+    golden(without_numbers(page.texts_of(".choice")[-1]))
     page = olga.post("/new-batch/start", page, budget="none", batch_api="on")
     assert 'name="batch_api" value="on" checked' in page.html
     assert olga.post("/new-batch/start", page, budget="1", batch_api="on").status == 303
@@ -121,9 +128,10 @@ def test_the_preview_offers_the_batch_api(stack, worker, olga):
 def test_a_budget_that_forces_many_rounds_is_refused_with_an_amount(stack, worker, olga):
     page = preview(olga, rows("rounds", 40), name="rounds")
     page = olga.post("/new-batch/start", page, budget="0.2", batch_api="on")
-    assert page.status == 422 and "more than three rounds" in page.text
+    assert page.status == 422
+    golden(without_numbers(alert(page)))
     assert not stack.sql("SELECT FROM draftmill.batch WHERE batch = 'rounds'")
-    enough = re.search(r"A budget of \$(\S+) is enough", page.text)[1]
+    enough = re.findall(r"\$(\d+(?:\.\d+)?)", alert(page))[-1]
     assert olga.post("/new-batch/start", page, budget=enough, batch_api="on").status == 303
     wait_until(lambda: count_jobs(stack, "rounds") == 40)
     stack.sql("SELECT draftmill.change_batch('rounds', 'canceled', null, 'olga')")
@@ -133,36 +141,37 @@ def test_a_small_budget_needs_a_second_click(stack, worker, olga):
     wait_until(lambda: stack.sql("SELECT FROM draftmill.outcome WHERE cost_micro_usd > 0 "
                                  "AND outcome <> 'failed'"))
     page = preview(olga, rows("small", 1000), name="small")
-    assert "Estimated" in page.text and "Start 1,000 jobs" in page.text
+    assert counts(page) == [1000, 1000, 0, 0] and len(page.texts_of(".big")) == 6, "an estimate beside the maximum"
     assert olga.post("/new-batch/start", page, budget="--wait").status == 422
     page = olga.post("/new-batch/start", page, budget="0.01")
-    assert re.search(r"This budget covers about \d+ of 1,000 jobs", page.text)
+    golden(without_numbers(alert(page)))
     assert olga.post("/new-batch/start", page, budget="0.01").status == 303
     wait_until(lambda: count_jobs(stack, "small") == 1000)
 
 
-@pytest.mark.parametrize("content, words", [
-    (b"", "not empty"),
-    (HEADER, "no rows below its header"),
-    (rows("x", 1).replace("due_date", "due"), "no “due_date” column, which payment-reminder requires"),
-    (row("no") + row("header"), "has no “customer” column"),
-    (rows("x", 1) + "\0", "not a text file"),
-    (rows("é", 1).encode("latin-1"), "not UTF-8"),
-    (bytes(range(256)) * 99, "cannot be read"),
-    (HEADER + '"open', "Line 2: the quote that opens here is never closed"),
-    (b"\n" * 1000001, "Split it"),
-    (b"x" * (65 << 20), "more than 64 MiB"),
+@pytest.mark.parametrize("content", [
+    b"",
+    HEADER,
+    rows("x", 1).replace("due_date", "due"),
+    row("no") + row("header"),
+    rows("x", 1) + "\0",
+    rows("é", 1).encode("latin-1"),
+    bytes(range(256)) * 99,
+    HEADER + '"open',
+    b"\n" * 1000001,
+    b"x" * (65 << 20),
 ], ids=range(10))
-def test_a_bad_file_stays_on_step_1(olga, content, words):
+def test_a_bad_file_stays_on_step_1(olga, content):
     page = olga.upload(content, profile=PROFILE, name="kept")
-    assert page.status == 422 and words in page.text
+    assert page.status == 422
+    golden(alert(page))
     assert 'value="kept"' in page.html and f'value="{PROFILE}" required checked' in page.html
 
 
 def test_files_from_spreadsheets_and_the_sample_file_are_read(olga):
     for content in (rows("x", 1).replace(",", ";"), rows("x", 1).replace(",", "\t").encode("utf-16"),
                     olga.get(f"/new-batch/sample.csv?profile={PROFILE}").html):
-        assert "Start 1 job" in preview(olga, content).text
+        assert counts(preview(olga, content)) == [1, 1, 0, 0]
     assert olga.get("/new-batch/sample.csv?profile=../draftmill").status == 404
 
 
@@ -187,7 +196,9 @@ def test_an_upload_belongs_to_one_operator(ui, olga):
     assert ana.upload(rows("x", 1), token="x", profile=PROFILE).status == 403
     assert olga.upload(rows("x", 1), token=None, profile=PROFILE).status == 403
     assert olga.post("/new-batch/discard", page).status == 303
-    assert "has expired" in olga.get(link).text
+    expired = olga.get(link)
+    assert expired.status == 404
+    golden(expired.text_of("h1", ".notice"))
 
 
 def test_pending_uploads_are_bounded(ui, olga):
@@ -223,7 +234,7 @@ def test_huge_endless_and_truncated_bodies_are_refused(ui, olga):
         assert olga.request("POST", "/new-batch", body,
                             {"Content-Type": "multipart/form-data; boundary=part"}).status == 400
     answer = exchange(ui.port, head(ui, "Content-Length: 5").replace(b"multipart/form-data", b"text/plain"))
-    assert answer.startswith(b"HTTP/1.1 400") and b"Send the form as multipart/form-data." in answer
+    assert answer.startswith(b"HTTP/1.1 400") and b"multipart/form-data" in answer
 
 
 @pytest.mark.parametrize("lengths", [
@@ -247,5 +258,5 @@ def test_an_operator_starts_an_evaluation_and_a_rerun(stack, worker, olga):
     for wrong in ({"name": "none"}, {"profile": "none"}, {"sample": "0"}, {"budget": "-1"}):
         assert olga.post("/evaluate", form, **{**fields, **wrong}).status == 422
 
-    assert "Requeued 1 job" in olga.follow(olga.post("/rerun", form, name="june")).text
-    assert "This batch has no jobs" in olga.post("/rerun", form, name="--version").text
+    golden(olga.follow(olga.post("/rerun", form, name="june")).text_of(".lead"))
+    golden(alert(olga.post("/rerun", form, name="--version")))

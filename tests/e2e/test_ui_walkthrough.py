@@ -31,7 +31,7 @@ def invoices(n, prefix):
 
 
 class Lead:
-    """Uses the pages as a person does, by the labels of their links and buttons."""
+    """Uses the pages as a person does, by clicking on what is visible."""
 
     def __init__(self, ui, browser, name):
         self.url, self.tab = ui.url, browser.tab(headers=proxy_headers(name))
@@ -42,19 +42,25 @@ class Lead:
     def open_batch(self, name):
         self.open("/batch?" + urllib.parse.urlencode({"name": name}))
 
-    def press(self, label):
+    def press(self, selector):
         assert self.tab.value(f"""{{
             document.querySelector('[data-pressed]')?.removeAttribute('data-pressed');
-            const found = [...document.querySelectorAll('a, button, summary')].find(one =>
-                one.checkVisibility() && one.innerText.trim().startsWith({json.dumps(label)}));
+            const found = [...document.querySelectorAll({json.dumps(selector)})].find(one =>
+                one.checkVisibility());
             found?.scrollIntoView({{block: 'center'}});
-            found?.toggleAttribute('data-pressed') }}"""), (label, self.tab.text("body"))
+            found?.toggleAttribute('data-pressed') }}"""), (selector, self.tab.text("body"))
         self.tab.wait(f"performance.now() > {self.tab.value('performance.now()') + GUARD_MS}")
         self.tab.click("[data-pressed]")
 
-    def follow(self, label):
+    def follow(self, selector):
         with self.tab.loading(guard_ms=0):
-            self.press(label)
+            self.press(selector)
+
+    def unfold(self, action):
+        self.press(f"summary:has(+ [action='{action}'])")
+
+    def submit(self, action):
+        self.follow(f"[action='{action}'] .primary")
 
     def fill(self, selector, text):
         self.tab.value(f"document.querySelector({json.dumps(selector)}).value = {json.dumps(text)}")
@@ -63,19 +69,20 @@ class Lead:
         text = io.StringIO()
         csv.writer(text).writerows([rows[0].keys(), *(row.values() for row in rows)])
         self.open("/batches")
-        self.follow("New batch")
+        self.follow("[href='/new-batch']")
         self.tab.value(f"""{{
             const chosen = new DataTransfer();
             chosen.items.add(new File([{json.dumps(text.getvalue())}], {json.dumps(file_name)}));
             document.querySelector('[type=file]').files = chosen.files;
             document.querySelector('[name=profile][value={PROFILE}]').click() }}""")
         self.fill("[name=name]", batch)
-        self.follow("Preview batch")
+        self.submit("/new-batch")
 
     def start_held(self, n_jobs):
         self.tab.value("document.querySelector('[name=hold]').checked = true")
         self.fill("[name=budget]", "5")
-        self.follow(f"Start {n_jobs} jobs")
+        assert f" {n_jobs} " in self.tab.text("[action='/new-batch/start'] .primary")
+        self.submit("/new-batch/start")
         assert self.tab.value("location.pathname") == "/batch", self.tab.text("main")
 
     def links(self):
@@ -132,23 +139,23 @@ def downloaded(stack, ui, browser):
     assert jobs_in(stack, "may", "released") == []
 
     olga.open_batch("may")
-    olga.follow("Review now")
-    assert "Why this needs review" in olga.tab.text("main")
+    olga.follow("[href='/review?batch=may']")
+    assert int(olga.tab.value("document.querySelector('main').dataset.job")) in jobs_in(stack, "may", "needs_review")
     olga.open_batch("may")
-    olga.press("Start spot check")
-    olga.follow("Draw the sample")
+    olga.unfold("/batch/spot-check")
+    olga.submit("/batch/spot-check")
     for _ in jobs_in(stack, "may", "held"):
-        olga.follow("Good")
+        olga.follow("[name=score][value='4']")
     olga.open_batch("may")
-    olga.press("Release")
-    olga.follow("Release now")
+    olga.unfold("/batch/release")
+    olga.submit("/batch/release")
     wait_until(lambda: not jobs_in(stack, "may", "held"))
 
     folder = pathlib.Path(stack.folder, "downloads")
     browser.call("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(folder),
                  browserContextId=olga.tab.context)
     olga.open_batch("may")
-    olga.press("Download CSV")
+    olga.press("[href^='/jobs.csv']")
     (path,) = wait_until(lambda: list(folder.glob("*.csv")))
     return list(csv.DictReader(io.StringIO(path.read_text(encoding="utf-8-sig"))))
 
@@ -157,11 +164,11 @@ def downloaded(stack, ui, browser):
 def evaluation(stack, ui, browser, downloaded):
     olga = Lead(ui, browser, "olga")
     olga.open_batch("may")
-    olga.press("New evaluation")
+    olga.unfold("/evaluate")
     olga.fill("[action='/evaluate'] [name=profile]", PROFILE)
     olga.fill("[action='/evaluate'] [name=sample]", "3")
     olga.fill("[action='/evaluate'] [name=budget]", "5")
-    olga.follow("Start evaluation")
+    olga.submit("/evaluate")
     assert olga.tab.value("location.pathname") == "/compare", olga.tab.text("main")
     wait_finished(stack, "eval:%", 3)
     return olga.tab.value("location.pathname + location.search")
@@ -185,8 +192,8 @@ def test_a_rerun_starts_from_the_batch_page(stack, ui, browser, downloaded):
     n_reviews = len(jobs_in(stack, "may", "needs_review"))
     olga = Lead(ui, browser, "olga")
     olga.open_batch("may")
-    olga.press("Rerun")
-    olga.follow("Start rerun")
+    olga.unfold("/rerun")
+    olga.submit("/rerun")
     wait_finished(stack, "may", 6 + n_reviews)
     assert stack.sql("SELECT count(*) FROM draftmill.replacement") == [(n_reviews,)]
 
@@ -222,9 +229,9 @@ def test_axe_finds_nothing_on_any_page(stack, ui, browser, evaluation):
     olga.start_held(4)
     wait_finished(stack, "june", 4)
     olga.open_batch("june")
-    olga.press("Start spot check")
+    olga.unfold("/batch/spot-check")
     audit()
-    olga.follow("Draw the sample")
+    olga.submit("/batch/spot-check")
     audit()
     for _ in olga.crawl("/batches", "/batch?name=may", evaluation, "/jobs?q=nobody", "/none"):
         audit()
@@ -249,7 +256,7 @@ def test_the_injection_corpus_runs_no_script_on_any_page(stack, ui, browser):
         assert tab.value("typeof hit") == "undefined", page
         assert tab.value("document.querySelectorAll('script, img, [onload], "
                          "[onfocus]').length") == 1, page
-        assert "not responding" not in tab.text("h1"), ui.process.log()[-1000:]
+        assert tab.value("performance.getEntriesByType('navigation')[0].responseStatus") < 500, ui.process.log()[-1000:]
         if "<img src=x onerror=hit=1>" in tab.value("document.body.textContent"):
             with_markup.add(page.rstrip("0123456789").rstrip("/"))
 
@@ -258,18 +265,18 @@ def test_the_injection_corpus_runs_no_script_on_any_page(stack, ui, browser):
     mallory.start_held(len(rows))
     wait_finished(stack, MARKUP, len(rows))
     mallory.open_batch(MARKUP)
-    mallory.press("New evaluation")
+    mallory.unfold("/evaluate")
     mallory.fill("[action='/evaluate'] [name=profile]", PROFILE)
     mallory.fill("[action='/evaluate'] [name=budget]", "5")
-    mallory.follow("Start evaluation")
+    mallory.submit("/evaluate")
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.v_running"))
     comparison = tab.value("location.pathname + location.search")
     mallory.open_batch(MARKUP)
-    mallory.press("Start spot check")
-    mallory.follow("Draw the sample")
+    mallory.unfold("/batch/spot-check")
+    mallory.submit("/batch/spot-check")
     assert_harmless()
     mallory.fill("[name=note]", texts[0])
-    mallory.follow("Wrong")
+    mallory.follow("[name=score][value='2']")
     wait_until(lambda: stack.sql("SELECT FROM draftmill.v_review JOIN draftmill.job j USING "
                                  "(job_no) WHERE j.batch = %s AND failed_spot_check", [MARKUP]))
     reviewer = ui.person(MARKUP)

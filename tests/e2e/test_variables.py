@@ -9,6 +9,7 @@ import time
 import urllib.request
 
 import pytest
+from golden import golden, lines_with
 from jobs import PAUSE_HOLDS_S, ends, send, wait_ended
 from reviews import decide, review_of, set_undo_seconds, wait_settled
 from stack import own_config, replace_in, wait_until
@@ -104,9 +105,7 @@ def test_csv_rows_are_typed_and_invalid_ones_are_named(stack, requests):
                   {"id": "bad-plan", **values("bad-plan", plan="R&amp;D")},
                   {"id": "bad-email", **values("bad-email", email=f"{PRIVATE} at home")})
     assert (done.returncode, json.loads(done.stdout)["sent"]) == (65, 3)
-    for expected in (":5: out_of_range: variables.cents: ", ":6: out_of_range: variables.plan: contains markup",
-                     ":7: out_of_range: variables.email: ", "ignored columns: ssn, items.margin ("):
-        assert done.stderr.count(expected) == 1, done.stderr
+    golden(done.stderr)
     assert PRIVATE not in done.stderr
     assert wait_ended(stack, "csv-clean", "csv-refined", "csv-stuck") == {
         "csv-clean": ("passed", "no_issues"), "csv-refined": ("passed", "no_issues"),
@@ -140,11 +139,11 @@ def test_direct_messages_and_dead_letters(stack, requests):
 def test_reviewers_see_formatted_and_private_values(stack):
     shown = stack.draftmill("show", "--full", "csv-stuck").stdout
     assert "Confirm the change of plan.\n" in shown and "  cents: $49.00\n" in shown
-    assert f"  email (private): csv-stuck@{PRIVATE}.com\n" in shown
+    golden(lines_with(shown, f"csv-stuck@{PRIVATE}.com"))
     with WebUI(stack) as ui:
         page = ui.person("Ann").get(f"/review/{review_of(stack, 'csv-stuck').job_no}")
-    assert "$49.00" in page.text and f"emailcsv-stuck@{PRIVATE}.com" in page.text.split(
-        "Private variables")[1]
+    (public,), (private,) = ([one for one in page.texts_of("dl") if value in one] for value in ("$49.00", "pay_url"))
+    assert f"email csv-stuck@{PRIVATE}.com" in private and PRIVATE not in public
 
 
 def test_a_note_that_quotes_a_private_value_is_masked(stack, requests):
@@ -160,7 +159,8 @@ def test_a_note_that_quotes_a_private_value_is_masked(stack, requests):
 def test_rerun_keeps_private_values_private(stack, requests):
     replace_in(profile_path(stack), "{type: url, private: true}", "{type: url}")
     done = stack.draftmill("rerun", "--batch", "jan", check=False)
-    assert done.returncode == 65 and "csv-stuck: variables.pay_url: was submitted as private" in done.stderr
+    assert done.returncode == 65
+    golden(done.stderr)
 
     profile_path(stack).write_text(PROFILE.replace("Confirm the", "Announce the"))
     assert json.loads(stack.draftmill("rerun", "--batch", "jan", "--json").stdout)["reviews"] == 1

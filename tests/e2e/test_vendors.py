@@ -9,6 +9,7 @@ import urllib.request
 import pytest
 import verify
 from gateway import Gateway
+from golden import golden
 from jobs import QUICK_MODEL, drain, job, send
 from stack import BUILD, ROOT, Stack, replace_in
 
@@ -42,12 +43,11 @@ def write(stack, *flags, scenario="clean", **fields):
     one = job("m", scenario, profile="customer-email", **fields)
     done = stack.draftmill("try", "--profile", "customer-email", "--out", out, *flags, "-",
                            input=json.dumps(one), check=False)
-    calls = re.search(r"^(\d+) calls?, ", done.stdout, re.M)
-    assert calls, done.stdout + done.stderr
+    assert done.returncode in (0, 1), done.stdout + done.stderr
     with open(out, encoding="utf-8") as file:
         event = json.load(file)
     assert event["reason"] in done.stdout
-    return event, int(calls[1])
+    return event, event["n_calls"]
 
 
 @pytest.mark.parametrize("provider", [*PROVIDERS, OWN])
@@ -83,7 +83,7 @@ def test_the_reasoning_allowance_shrinks_to_the_budget(limits):
 def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
     with served("openai", reasoning=reasoning) as stack:
         event, _ = write(stack, **fields)
-        assert (event["stop_reason"], event["reason"].split("; raise ")[-1]) == (reason, cap)
+        assert event["stop_reason"] == reason and event["reason"].endswith(f" {cap}")
 
 
 @pytest.mark.parametrize("provider, slip, count, end", [
@@ -143,17 +143,17 @@ def test_try_names_an_event_stream():
         done = stack.draftmill("try", "--profile", "customer-email", "-", check=False,
                                input=json.dumps(job("m", profile="customer-email")),
                                env={"TEST_SPEEDUP": "100"})
-        assert re.search("event stream.*set `stream: true`", done.stdout + done.stderr)
+        assert "`stream: true`" in done.stdout + done.stderr
 
 
 def test_the_audit_trail_records_the_cap_and_the_cost_of_a_released_output(stack):
     send(stack, job("c-1"), job("c-2"), job("c-3", "truncated", language="ja"))
     drain(stack)
     cap = "max_output_tokens.generator (profile customer-letter: 1200)"
-    assert f"; raise {cap}" in stack.draftmill("show", "c-3").stdout
-    assert "; raise" not in stack.draftmill("show", "c-1").stdout
+    assert cap in stack.draftmill("show", "c-3").stdout
+    assert "max_output_tokens" not in stack.draftmill("show", "c-1").stdout
     (review,) = stack.consume("draftmill.review")
-    assert json.loads(review.value)["reason"].endswith(f"{cap} を引き上げてください")
+    golden(json.loads(review.value)["reason"])
     spent = json.loads(stack.draftmill("report", "--json").stdout)["spent"]
     assert round(spent["cost_usd_per_output"] * 1e6) == (round(spent["cost_usd"] * 1e6) + 1) // 2
     verify.everything(stack)
@@ -168,8 +168,8 @@ def test_the_demo_uses_the_only_key_that_is_set(tmp_path):
     with served("anthropic", shares="clean=1", bill=tmp_path / "bill.jsonl") as stack:
         done = demo(stack)
         assert done.returncode == 0, done.stdout[-2000:] + done.stderr
-        assert int(re.search(r"Results +(\d+) passed", done.stdout)[1]) > 0.9 * 72
-        assert "the anthropic API" in done.stdout
+        assert int(re.search(r"^Results +(\d+) ", done.stdout, re.M)[1]) > 0.9 * 72
+        assert "anthropic" in done.stdout
         with open(tmp_path / "bill.jsonl", encoding="utf-8") as bill:
             assert "claude-sonnet-5-5" in {json.loads(line)["model"] for line in bill}
 

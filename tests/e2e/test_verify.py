@@ -4,6 +4,7 @@ import json
 
 import pytest
 import verify
+from golden import golden, lines_with, without_numbers
 from reviews import review_of, decide, set_undo_seconds, undo
 from jobs import drain, job, send
 
@@ -46,15 +47,17 @@ def run(stack, *words, status=0):
     return json.loads(done.stdout)
 
 
+def findings(errors):
+    return "\n".join(sorted({error["what"] for error in errors}))
+
+
 def named(stack, *words):
     return {(error["id"], error["step_no"], error["table"]) for error in run(stack, *words, status=1)["errors"]}
 
 
 def test_it_reports_the_number_of_rows_checked(stack):
     n_rows = sum(stack.sql(f"SELECT count(*) FROM draftmill.{table}")[0][0] for table in (*TABLES, "dead_letter"))
-    assert stack.draftmill("verify", "--results").stdout == (
-        f"Checked {n_rows} rows of 3 jobs and 1 dead letter.\n"
-        "Compared 4 events on draftmill.results.\nThe audit trail is intact.\n")
+    golden(stack.draftmill("verify", "--results").stdout.replace(f" {n_rows} ", " N "))
 
 
 def test_a_job_a_batch_or_a_month(stack):
@@ -168,21 +171,20 @@ def test_an_event_without_a_row_is_reported_even_after_an_erasure(stack):
     stack.produce("forged.results", *(json.dumps({"kind": kind, "job_no": job_no, "chain_head": "0" * 64})
                                       for kind in ("draft", "edits", "released", "withdrawn")))
     with tampered(stack, "RESET session_replication_role; SELECT erase('c-1')"):
-        errors = json.dumps(run(stack, "--results", "--kafka.topic_prefix=forged.", job_no, status=1))
-    for kind in ("draft", "edits", "released", "withdrawn"):
-        assert f"the event `{kind}` is on the topic, but has no row" in errors
+        errors = run(stack, "--results", "--kafka.topic_prefix=forged.", job_no, status=1)["errors"]
+    golden(lines_with(findings(errors), "`draft`", "`edits`", "`released`", "`withdrawn`"))
 
 
 def test_a_result_that_never_reached_the_topic(stack):
     stack.produce("other.results", "no event")
     assert named(stack, "--results", "--kafka.topic_prefix=other.", "victim") == {("victim", None, "outbox_sent")}
     errors = run(stack, "--results", "--kafka.topic_prefix=other.", status=1)["errors"]
-    assert "at offset 0 of other.results is not a job event" in json.dumps(errors)
+    golden(without_numbers(lines_with(findings(errors), " 0 ")))
 
 
 def test_a_changed_event_is_detected_against_the_topic(stack):
     with tampered(stack, f"UPDATE outbox SET payload = payload || ' ' WHERE job_no = {VICTIM}"):
-        assert "differs from the one on the topic" in json.dumps(run(stack, "--results", "victim", status=1))
+        golden(findings(run(stack, "--results", "victim", status=1)["errors"]))
 
 
 def test_errors_are_listed_even_if_the_invariants_cannot_be_checked(stack):
@@ -190,16 +192,18 @@ def test_errors_are_listed_even_if_the_invariants_cannot_be_checked(stack):
                          "UPDATE draft SET body = 'Free.'"):
         result = run(stack, status=1)
         assert "draft" in {error["table"] for error in result["errors"]}
-        assert "the invariants could not be checked" in json.dumps(result)
+        golden(lines_with(findings(result["errors"]), "invariants").partition(": ")[0])  # without PostgreSQL's reason
 
 
 @pytest.mark.parametrize("change", ["draft SET body = 'Free.', from_draft_no = 9", "job SET payload = 'no JSON'"])
 def test_show_says_when_its_job_does_not_verify(stack, change):
     with tampered(stack, f"UPDATE {change} WHERE job_no = {VICTIM}"):
         text, as_json = (stack.draftmill("show", *words, "victim", check=False) for words in ([], ["--json"]))
-        assert text.stdout.startswith("THIS JOB FAILS VERIFICATION") and f"table {change.split()[0]}" in text.stdout
-        assert text.returncode == as_json.returncode == 1 and "fails verification" in as_json.stderr
-        assert "VERIFICATION" not in stack.draftmill("show", "fellow").stdout
+        golden(text.stdout.splitlines()[0])
+        assert f"table {change.split()[0]}" in text.stdout
+        assert text.returncode == as_json.returncode == 1
+        golden(as_json.stderr.splitlines()[-1])
+        assert stack.draftmill("show", "fellow").stdout.startswith("fellow: ")
 
 
 def test_the_operator_submits_and_reports(stack):

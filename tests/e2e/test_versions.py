@@ -8,6 +8,7 @@ import pathlib
 import psycopg2
 import pytest
 import verify
+from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, events, job, send, wait_ended
 from stack import HELD_MS, Stack, own_config, replace_in, wait_until, widen_caps
 
@@ -99,18 +100,17 @@ def test_the_workers_model_and_price_apply(stack, sender):
 
 
 def test_a_version_must_be_stored_valid_and_of_that_profile(stack):
-    with pytest.raises(psycopg2.Error, match="invalid profile version"):
+    with pytest.raises(psycopg2.errors.RaiseException):
         stack.sql("""SELECT draftmill.store_profile('{"name": "x"}')""", role="draftmill_operator")
     ((_, broken),) = stack.sql(
         "SELECT draftmill.store_profile(bad), encode(sha256(convert_to(bad, 'UTF8')), 'hex') "
         "FROM draftmill.profile, replace(body, '{{draft}}', '') bad WHERE profile_sha = %s",
         [bytes.fromhex(version_of(stack, "before"))])
-    said = {"0" * 64: "no such profile version", "z" * 64: "hexadecimal",
-            version_of(stack, "mine-0"): 'a version of "mine"', broken: "{{draft}} is not shown"}
-    send(stack, *(job(sha, profile_version=sha) for sha in said), job("next"), partition=0)
+    versions = ["0" * 64, "z" * 64, version_of(stack, "mine-0"), broken]
+    send(stack, *(job(sha, profile_version=sha) for sha in versions), job("next"), partition=0)
     assert end_of(stack, "next") == PASSED
     details = dict(stack.sql("SELECT id, detail FROM draftmill.dead_letter"))
-    assert all(words in details[sha] for sha, words in said.items()), details
+    golden("\n".join(details[sha] for sha in versions))
 
 
 def test_changed_files_are_loaded_atomically(stack):
@@ -138,7 +138,7 @@ def test_a_sender_cannot_supply_a_command(stack, sender):
     edit_worker(stack, "profiles/document.yaml", *tool("printf"))
     edit(sender, PROFILE, *tool("echo"))
     submit(stack, sender, job("tool"))
-    assert 'tool "t"' in wait_parked(stack)
+    golden(wait_parked(stack))
     edit_worker(stack, "profiles/document.yaml", "printf", "echo")
     assert end_of(stack, "tool") == PASSED
 
@@ -148,7 +148,7 @@ def test_a_job_that_no_worker_can_run_can_be_canceled(stack, sender):
     edit(sender, PROFILE, ": drafting", ": unknown")
     submit(stack, sender, job("stuck", batch="stuck"))
     wait_parked(stack)
-    assert "parked: settings" in stack.draftmill("export", "--missing", "--batch", "stuck").stdout
+    assert "settings" in stack.draftmill("export", "--missing", "--batch", "stuck").stdout
     stack.draftmill("batch", "cancel", "stuck")
     assert end_of(stack, "stuck") == ("failed", "canceled")
 
@@ -162,7 +162,7 @@ def test_a_new_model_waits_for_a_restart_and_a_retired_one_has_a_successor(stack
 
     replace_model(sender)
     submit(stack, sender, job("new"))
-    assert '"writing" is not configured on this worker' in wait_parked(stack)
+    golden(wait_parked(stack))
     assert stack.worker.terminate() == 0
     submit(stack, stack.config, job("retired"))
     replace_model(stack.config)

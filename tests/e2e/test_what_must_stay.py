@@ -13,6 +13,7 @@ import threading
 import time
 
 import pytest
+from golden import golden, lines_with, without_numbers
 from jobs import QUICK_GROUP, drain, ends, send
 from patience import avoid_midnight
 from planted import judge, plant
@@ -293,7 +294,7 @@ def test_grounded_critics(stack):
     source = {"id": "calendar", "text": "Parcels leave only on Mondays."}
     cited = run(stack, draft(WRONG), critique(issue(source="calendar")), edit("Monday"), PASS,
                 job={"sources": [source]}, prompts={"critic": "critic-sources"}, cite_sources=True)
-    assert source["text"] in cited.calls[1].user and "source calendar" in cited.calls[2].user
+    assert source["text"] in cited.calls[1].user and " calendar" in cited.calls[2].user
 
     compared = run(stack, draft(WRONG), draft(RIGHT), prefers_right, prefers_right, PASS, candidates=2)
     assert compared[:2] == (PASSED, RIGHT)
@@ -354,7 +355,8 @@ def test_critic_test(stack, kind):
     play(stack, *[sees_only_the_day] * 3)
     done = stack.draftmill("profile", "test", kind, "--live", check=False)
     assert re.findall(r"(\d) of 1 .* (\d) of 1 .* (\w+)$", done.stdout, re.M) == [("1", "0", "fact"), ("0", "0", "tone")]
-    assert done.returncode == 1 and "passed, but must fail (tone)" in done.stdout
+    assert done.returncode == 1
+    golden(lines_with(done.stdout, "critic-test.yaml"))
 
 
 @keeps("a judge of another family")
@@ -382,10 +384,11 @@ def test_panels_and_alerts(stack):
     plant(stack, 400, days_ago=7)
     judge(stack, plant(stack, 400, price=1.4), wins=30, ties=9, losses=11)
     with WebUI(stack) as ui:
-        dashboard = ui.person("ana").get("/dashboard").text
-    for card in ("Stop reasons", "Check failure rate", "Judge win rate", "p95 latency", "Cost per released output"):
-        assert card in dashboard
-    assert "Quality alert emails: Jobs cost more" in dashboard
+        dashboard = ui.person("ana").get("/dashboard")
+    golden(dashboard.text_of("h2"))
+    golden(without_numbers(lines_with(dashboard.text_of("li", ".notice"), "emails:")))
+    panels = json.loads(stack.draftmill("report", "--json").stdout)["panels"]
+    assert all(panels[name] for name in ("ends", "checks", "wins", "times", "cost"))
     alerts = json.loads(stack.draftmill("report", "--alerts", "--json", check=False).stdout)["alerts"]
     assert [alert["alert"] for alert in alerts if alert["profile"] == "emails"] == ["cost_up"]
 

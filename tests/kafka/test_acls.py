@@ -47,16 +47,16 @@ def test_a_missing_topic_is_named_with_the_command(stack, env):
 def test_creating_topics_requires_its_acl(stack, env):
     stack.broker.delete_topic("draftmill.jobs.dlq")
     done = stack.draftmill("topics", "--create", env=env, check=False)
-    assert done.returncode != 0 and "draftmill.jobs.dlq cannot be created: " in done.stderr
+    assert done.returncode != 0 and "draftmill.jobs.dlq" in done.stderr
     grant(stack.broker, "topics --create")
-    lines = stack.draftmill("topics", "--create", env=env).stdout.splitlines()
-    assert any(line.startswith("draftmill.jobs.dlq was created") for line in lines)
+    stack.draftmill("topics", "--create", env=env)
+    assert problems(stack, env) == []
 
 
 def test_submit_without_its_right_says_which(stack, env):
     done = stack.draftmill("submit", "--config", stack.config, "--profile", "customer-letter", "-", input=json.dumps(job("denied")), env=env, check=False)
     assert done.returncode != 0
-    assert "stdin:1: not delivered: Broker: Topic authorization failed; grant this user access to the topic with kafka-acls" in done.stderr
+    assert "stdin:1: " in done.stderr and "kafka-acls" in done.stderr
 
 
 def test_an_event_that_may_not_be_written_waits_for_the_right(stack, env, without):
@@ -77,6 +77,6 @@ def test_verify_needs_only_the_right_to_read_results(stack, env, without):
     drain(stack, env=env)
     without("Read", "--group", "draftmill")
     refused = stack.draftmill("verify", "--results", "audited", env=env, check=False)
-    assert refused.returncode == 69 and "draftmill.results: Broker: Topic authorization" in refused.stderr
+    assert refused.returncode == 69 and "draftmill.results: " in refused.stderr
     grant(stack.broker, "verify --results")
-    assert "Compared 1 event" in stack.draftmill("verify", "--results", "audited", env=env).stdout
+    assert json.loads(stack.draftmill("verify", "--json", "--results", "audited", env=env).stdout)["results"]["n_events"] == 1

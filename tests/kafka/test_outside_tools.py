@@ -41,7 +41,7 @@ def test_an_overdue_invoice_becomes_one_email(stack):
     avoid_midnight()
     stack.config = own_config(stack.folder)
     replace_in(stack.config, "\nkafka:\n", MAPPING % (TOPIC, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - 3600))))
-    assert "never creates" in stack.draftmill("topics", "--create", check=False).stderr
+    assert f"topic {TOPIC}" in stack.draftmill("topics", "--create", check=False).stderr
     stack.broker.make_topics({TOPIC: 2}, max_message_bytes=RECORD_BYTES_MAX)  # fails if it exists
 
     producer = confluent_kafka.Producer({"bootstrap.servers": stack.brokers})

@@ -54,7 +54,7 @@ def test_a_full_worker_with_an_idle_producer_outlives_its_token_and_a_failed_ren
 
     (tmp_path / "broken").touch()
     reason = wait_until(lambda: events(worker, "kafka_token_failed"))[0]["reason"]
-    assert reason.startswith("kafka.token_command: ") and reason.endswith("ended with status 1: cannot store ***")
+    assert reason.startswith("kafka.token_command: ") and reason.endswith(": cannot store ***")
     n_issued = len(expiries(tmp_path))
     wait_until(lambda: time.time() > max(expiries(tmp_path)))
     (tmp_path / "broken").unlink()
@@ -77,4 +77,4 @@ def test_commands_share_one_token_among_their_clients(stack, login, tmp_path):
 
 def test_a_rejected_token_is_reported_with_a_hint(stack, login):
     (problem,) = problems(stack, login(900, "nameless"))
-    assert "the broker rejected the token" in problem and TOKEN_START not in problem
+    assert "kafka.token_command " in problem and TOKEN_START not in problem

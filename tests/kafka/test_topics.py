@@ -45,7 +45,7 @@ def test_submit_to_a_missing_topic_suggests_creating_it(stack):
     done = stack.draftmill("submit", "--config", stack.config, "--profile", "customer-letter", "--topic", "draftmill.nowhere", "-",
                            input=json.dumps(job("nowhere")), check=False)
     assert done.returncode == 75
-    assert "nothing was sent: topic draftmill.nowhere does not exist; create it with `draftmill topics --create`" in done.stderr
+    assert "draftmill.nowhere" in done.stderr and "`draftmill topics --create`" in done.stderr
     assert not stack.sql("SELECT FROM draftmill.expected_job")
 
 

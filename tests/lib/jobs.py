@@ -2,6 +2,7 @@
 import collections
 import datetime
 import json
+import re
 import zlib
 
 from stack import wait_until
@@ -168,6 +169,12 @@ def wait_ended(stack, *ids):
         return not n_left(stack) and all(id in got for id in ids) and {id: got[id] for id in ids}
 
     return wait_until(ended, every_s=0.1, what=lambda: unfinished(stack, ids))
+
+
+def try_totals(output):
+    """Returns the numbers in the summary of `try`: tried, passed, not passed and invalid."""
+    summary = re.findall(r"^\d+ \w+: .*", output, re.M)[-1]
+    return [int(number) for number in re.findall(r"\d+", summary)]
 
 
 def events(worker, name=None):

@@ -5,6 +5,7 @@
 """
 import datetime
 import json
+import re
 
 # The parameters of a healthy day. Probabilities are from 0 to 1.
 HEALTHY = dict(
@@ -131,3 +132,10 @@ def end_reviews(stack, first, n, reason):
 
 def sum_all(stack):
     stack.sql("call draftmill.drain_rollup_queue()", role="draftmill_operator")
+
+
+def verdict_of(report):
+    """Returns the answer to the question whether the loop is worth it, or None if `report` does not
+    ask it. The answer is the prose between that heading and its table."""
+    found = re.search(r"\?\n((?:  \S+(?: \S+)*\n)+)", report)
+    return found and " ".join(found[1].split())

@@ -1,6 +1,7 @@
 """shell - a bash session on a stack, in a directory that looks like a clone after `make`."""
 import os
 import pathlib
+import re
 import select
 import shlex
 import signal
@@ -69,7 +70,8 @@ class Shell:
         """Starts the web UI on a free port, unless it has a socket, and waits until it is open."""
         listen = "" if "--socket" in command else f" --listen 127.0.0.1:{free_port()}"
         ui = self.start(command.replace("draftmill ui", f"draftmill ui{listen}"))
-        wait_until(lambda: "is open" in ui.log() or not ui.alive)
+        address = "http://127.0.0.1:" if listen else re.search(r"--socket (\S+)", command)[1]
+        wait_until(lambda: address in ui.log() or not ui.alive)
         assert ui.alive, ui.log()
         return ui
 

@@ -19,6 +19,7 @@ BODY = ("Dear Baker,\n\nWe have changed your plan to Team, as you asked. Everyth
         "stored stays where it is. If you have a question, please answer this mail and we will "
         "be glad to help.\n\nKind regards,\nThe Customer Team")
 FAILING_BODY = BODY.replace("be glad", "be guaranteed")
+INLINE_TAGS = ("a", "b", "code", "del", "ins", "mark", "span")
 
 
 class WebUI:
@@ -35,6 +36,7 @@ class WebUI:
         if operators:
             self.command += ["--ui.operators", ",".join(operators),
                              "--ui.operator_conninfo", stack.conninfo_of("draftmill_operator")]
+        self.address = words[words.index("--socket") + 1] if "--socket" in words else self.url
         if "--socket" not in words:
             self.command += ["--listen", f"127.0.0.1:{self.port}"]
         self.start()
@@ -42,7 +44,7 @@ class WebUI:
     def start(self):
         log_path = f"{self.stack.folder}/ui-{time.monotonic_ns()}.log"
         self.process = self.stack._own(Process(self.command, log_path, self.stack.environment()))
-        wait_until(lambda: "is open" in self.process.log() or not self.process.alive)
+        wait_until(lambda: self.address in self.process.log() or not self.process.alive)
         assert self.process.alive, self.process.log()
 
     def __enter__(self):
@@ -60,6 +62,24 @@ def proxy_headers(name):
     return {"X-Draftmill-Secret": SECRET, "X-Reviewer": name}
 
 
+class Element:
+    """An element of a page. `start` and `end` are positions among the page's text nodes."""
+
+    def __init__(self, tag, attributes, start):
+        self.tag, self.attributes, self.start, self.end = tag, attributes, start, None
+
+    def matches(self, selector):
+        """Understands the CSS selectors `tag`, `.class`, `#id` and `[name=value]`."""
+        if selector.startswith("."):
+            return selector[1:] in self.attributes.get("class", "").split()
+        if selector.startswith("#"):
+            return self.attributes.get("id") == selector[1:]
+        if selector.startswith("["):
+            name, value = selector[1:-1].split("=")
+            return self.attributes.get(name) == value
+        return self.tag == selector
+
+
 class Page(html.parser.HTMLParser):
     """A parsed response. `form` has the hidden fields, and `box` the editor checkbox's value."""
 
@@ -67,6 +87,7 @@ class Page(html.parser.HTMLParser):
         super().__init__()
         self.status, self.headers, self.html = answer.status, answer.headers, answer.read().decode()
         self.form, self.box, self.links, self._words = {}, None, {}, []
+        self._elements, self._spaced = [], []  # unlike _words, with a space between blocks
         self.feed(self.html)
         self.text = " ".join("".join(self._words).split())
         self.job_no = int(self.form.get("job_no") or 0)
@@ -74,6 +95,8 @@ class Page(html.parser.HTMLParser):
 
     def handle_starttag(self, tag, attributes):
         given = dict(attributes)
+        self._elements.append(Element(tag, given, len(self._spaced)))
+        self._spaced.append("" if tag in INLINE_TAGS else " ")
         if given.get("type") == "hidden":
             self.form[given["name"]] = given["value"]
         elif given.get("type") == "checkbox":
@@ -81,8 +104,27 @@ class Page(html.parser.HTMLParser):
         elif tag == "a" and "data-key" in given:
             self.links[given["data-key"]] = given["href"]
 
+    def handle_endtag(self, tag):
+        for element in reversed(self._elements):
+            if element.tag == tag and element.end is None:
+                element.end = len(self._spaced)
+                return
+
     def handle_data(self, data):
         self._words.append(data)
+        self._spaced.append(data)
+
+    def texts_of(self, *selectors):
+        """Returns the text of each visible element that matches one of the selectors."""
+        return [" ".join("".join(self._spaced[element.start:element.end]).split())
+                for element in self._elements
+                if "hidden" not in element.attributes and any(map(element.matches, selectors))]
+
+    def text_of(self, *selectors):
+        """Like texts_of(), with one line for each element. There must be at least one."""
+        texts = self.texts_of(*selectors)
+        assert texts, f"no element matches {selectors}:\n{self.text}"
+        return "\n".join(texts)
 
 
 class Person:

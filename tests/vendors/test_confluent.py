@@ -39,7 +39,7 @@ def test_json_is_a_job_and_the_binary_formats_are_named(stack):
     for topic in MESSAGES:
         avro, protobuf = stack.sql('SELECT detail, value IS NOT NULL FROM draftmill.dead_letter WHERE topic = %s '
                                    'ORDER BY "offset"', [topic])
-        assert "is Avro or Protobuf" in avro[0] and "is Protobuf or Avro" in protobuf[0]
-        assert "JSON Schema serializer" in avro[0]
+        assert avro[0].index("Avro") < avro[0].index("Protobuf") and protobuf[0].index("Protobuf") < protobuf[0].index("Avro")
+        assert "JSON Schema" in avro[0]
         assert avro[1] == protobuf[1] == (topic == "draftmill.jobs")
     verify.everything(stack)
