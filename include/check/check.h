@@ -198,9 +198,6 @@ bool check_is_hard_without_critic(const struct check_result *);
  * the text as a whole, such as the wrong language, outweighs any number of spans. */
 int64_t check_distance(const struct check_result *);
 
-/* Returns what the model that repairs a failed result is told, in the language of its prompt. */
-struct str check_instruction(const struct check_result *);
-
 /* Returns what reviewers are told about a failed result of check_run(), allocated in @a. */
 struct str check_explain(struct arena *a, const struct check_result *, enum language);
 

@@ -81,11 +81,6 @@ static struct str instruction_of(struct arena *a, const struct check_result *r,
 		       : instruction;
 }
 
-struct str check_instruction(const struct check_result *r)
-{
-	return r->instruction;
-}
-
 struct str check_explain(struct arena *a, const struct check_result *r, enum language language)
 {
 	struct buf out = BUF(WORDING_BYTES_MAX);

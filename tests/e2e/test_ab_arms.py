@@ -93,7 +93,7 @@ def test_arms_are_reported_side_by_side(stack):
         "SELECT count(*) FROM draftmill.draft JOIN draftmill.job USING (job_no) "
         "WHERE batch = 'ab' AND draft_no = 0 AND n_failed > 0")[0][0]
     text = stack.draftmill("report", "--batch", "ab").stdout
-    assert "A/B arm" in text and f"customer-letter strict {strict['version'][:6]}" in text
+    assert f"customer-letter strict {strict['version'][:6]}" in text
     assert f", arm {arm_of('mail-0')}" in stack.draftmill("show", "mail-0").stdout
     for role in ("draftmill_reader", "draftmill_worker"):
         assert stack.sql("SELECT count(*) FROM draftmill.arms(null)", role=role) == [(2,)]

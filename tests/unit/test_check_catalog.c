@@ -95,7 +95,7 @@ static void put_example(const struct example *example, enum language language, s
 		buf_printf(out, "]\n  detail: [%s", r.detail.p);
 	}
 	buf_printf(out, "]\n  reviewer: [%s]\n  repair: [%s]\n\n",
-		   check_explain(arena, &r, language).p, check_instruction(&r).p);
+		   check_explain(arena, &r, language).p, r.instruction.p);
 }
 
 static void the_wording_is_as_in_the_golden_files(void **state)
