@@ -80,8 +80,8 @@ struct flag {
 bool settings_read(struct arena *a, const char *path, const struct flag *flag, int n_flag,
 		   struct settings *out, struct diagnostics *) MUST_CHECK;
 
-/* Returns the path of a profile without ".yaml", which is also the directory of its samples. A
- * profile in user_profiles hides one of the same name in profiles/. */
+/* Returns the path of a profile without ".yaml", which is also the directory of its sample jobs and
+ * its critic test. A profile in user_profiles hides one of the same name in profiles/. */
 const char *settings_profile_path(struct arena *a, const struct settings *, struct str name);
 
 /* Parses a YAML configuration file into @a, borrowing @path. Returns NULL on error. */

@@ -2,8 +2,8 @@
  * job/llm_api.h - the interface of an API adapter, which encodes requests and parses responses for
  * one LLM API.
  *
- * The loop uses only response(), to parse stored bytes during replay. The adapters are in
- * src/llm/api. Their functions do no I/O.
+ * The interface is here because each model of a profile points to its adapter. The adapters are in
+ * src/llm/api, and their functions do no I/O.
  */
 #ifndef JOB_LLM_API_H
 #define JOB_LLM_API_H

@@ -2,8 +2,8 @@
  * job/response.h - the result of one attempt of a call, both raw and parsed.
  *
  * An API adapter (job/llm_api.h) parses a struct http_response into a struct response, which is
- * all that the loop looks at. The audit trail stores the raw bytes, so a replay can parse them
- * again. A streamed response is stored as the body that llm/api/stream.h folds it into.
+ * all that the loop looks at. The audit trail stores the raw bytes as evidence, and a replay does
+ * not read them. A streamed response is stored as the body that llm/api/stream.h folds it into.
  */
 #ifndef JOB_RESPONSE_H
 #define JOB_RESPONSE_H

@@ -30,7 +30,7 @@ struct nonce {
 	char text[NONCE_DIGITS + 1]; /* lower-case hexadecimal digits; the first is a letter */
 };
 
-/* Derives the nonce from the job's random salt, so a replay gives the same nonce. */
+/* Derives the nonce from the job's random salt, so a resumed call keeps its nonce. */
 struct nonce format_nonce(const struct job *, int call_no);
 
 /* Whether the member "nonce" of @object equals @nonce. Sets *err if it does not. */

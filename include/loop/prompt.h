@@ -1,6 +1,6 @@
 /*
- * loop/prompt.h - renders the system and user messages of a call. Prompts are not stored, because a
- * replay reproduces them byte for byte.
+ * loop/prompt.h - renders the system and user messages of a call. Prompts are not stored, because
+ * they follow from the job's history, which a replay restores.
  *
  * A role's template (config/prompts/LANGUAGE/ROLE.txt) has two parts, separated by the line
  * "--- user ---". Each message is its part, followed by a built-in template that no profile can

@@ -23,7 +23,7 @@ static bool fails_hard_check(const struct check_result *result, struct span span
 }
 
 /* Reading order. At the same offset, the most doubtful finding comes first. The order is total, so
- * that a replay sorts identically on every machine. */
+ * that the figures get the same numbers on every machine. */
 static int finding_order(const void *a, const void *b)
 {
 	const struct finding *x = a, *y = b;

@@ -201,8 +201,8 @@ static const struct comparison *restore_comparison(const struct replay *r)
 
 /* ---- the step ---- */
 
-/* Completes the journal's reading with the step's rows. Returns false if one is damaged or missing.
- */
+/* Completes the journal's reading with the step's rows. Returns false if one of them is damaged or
+ * missing. */
 static bool restore_reading(const struct replay *r, const struct loop_input *input,
 			    struct reading *out)
 {

@@ -2,7 +2,7 @@
  * check/text/similarity.c - computes the cosine similarity of two texts over their 3-grams.
  *
  * It sorts the 3-grams of each text and merges the two lists. It uses only integers, so that every
- * machine gets the same result when it replays a job.
+ * machine gets the same result.
  */
 #include "check/text/similarity.h"
 #include "base/text.h"

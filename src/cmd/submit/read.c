@@ -223,7 +223,7 @@ void submit_read(struct submit *s)
 		const char *name = s->config->file[i];
 		FILE *file = strcmp(name, "-") == 0 ? stdin : fopen(name, "re");
 
-		if (!file) { /* removed since submit_check() */
+		if (!file) { /* removed since the command checked it */
 			s->counts->n_unread++;
 			submit_log(s, NULL, name, strerror(errno));
 			continue;

@@ -2,7 +2,7 @@
  * llm/api/stream.h - folds a stream of server-sent events into the body that the API would have
  * sent without streaming.
  *
- * The response parsers, the audit trail and replays see only that body. Events are discarded as
+ * The response parsers and the audit trail see only that body. Events are discarded as
  * they arrive, so memory use depends on the length of the text and not on that of the stream.
  */
 #ifndef LLM_API_STREAM_H

@@ -1,10 +1,10 @@
 /*
  * worker/run/resume.c - resumes an orphaned or parked job from its stored steps.
  *
- * The happy path: resume_replay() parses the job again and feeds the stored steps to a new loop,
- * one per turn. Each step must lead to its stored action. A `resumed` step then switches to this
- * worker's models and reopens the pending call. A job that a provider batch has answered takes that
- * response instead.
+ * The happy path: resume_replay() parses the job's message again and feeds the stored steps to a
+ * new loop, one per turn, with their drafts and critiques (record/replay.h). Each step must lead to
+ * its stored action. A `resumed` step then switches to this worker's models and reopens the pending
+ * call. A job that a provider batch has answered takes that response instead.
  *
  * Failure modes:
  *
