@@ -353,7 +353,7 @@ def test_critic_test(stack, kind):
         "defects": [{"category": "fact", "replace": "Monday", "with": "Friday"},
                     {"category": "tone", "replace": "glad", "with": "forced"}]}]))
     play(stack, *[sees_only_the_day] * 3)
-    done = stack.draftmill("profile", "test", kind, "--live", check=False)
+    done = stack.draftmill("profile", "test", kind, check=False)
     assert re.findall(r"(\d) of 1 .* (\d) of 1 .* (\w+)$", done.stdout, re.M) == [("1", "0", "fact"), ("0", "0", "tone")]
     assert done.returncode == 1
     golden(lines_with(done.stdout, "critic-test.yaml"))
