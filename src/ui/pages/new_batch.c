@@ -56,7 +56,7 @@ static size_t count_lines(int fd)
 }
 
 /* Replaces a gzip file with its content, to which the limits on uploads then apply. */
-static enum status decompress(struct ui_request *req, int fd, struct err *err)
+static enum status decompress(int fd, struct err *err)
 {
 	char head[sizeof(GZIP_MAGIC)] = "";
 	FILE *plain;
@@ -158,7 +158,7 @@ static const char *check_form(struct ui_request *req, const struct upload *uploa
 	if (req->exchange->file.n == 0)
 		return tr(req, "Choose a CSV file that is not empty.", NULL);
 	if (req->exchange->file.n <= HTTP_FILE_BYTES_MAX &&
-	    decompress(req, upload->fd, &err) != ST_OK)
+	    decompress(upload->fd, &err) != ST_OK)
 		return join_sentences(req, tr(req, "The file cannot be read.", NULL),
 				      translate_error(req, err.code, err.text));
 	if (req->exchange->file.n > HTTP_FILE_BYTES_MAX || count_lines(upload->fd) > LINES_MAX)
