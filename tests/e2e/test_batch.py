@@ -19,7 +19,7 @@ LOCK_NOT_AVAILABLE = "55P03"
 
 
 @pytest.fixture(scope="module", autouse=True)
-def fleet(stack):
+def configuration(stack):
     stack.config = own_config(stack.folder)
     widen_caps(stack.config)
     stack.settings.update(DRAFTMILL_KAFKA_JOB_TOPICS="urgent,jobs",

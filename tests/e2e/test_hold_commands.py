@@ -14,7 +14,7 @@ from ui import WebUI
 
 
 @pytest.fixture(scope="module", autouse=True)
-def fleet(stack):
+def configuration(stack):
     stack.config = own_config(stack.folder)
     widen_caps(stack.config)
     letter = profile_path(stack).read_text()

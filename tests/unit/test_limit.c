@@ -159,7 +159,7 @@ static void the_rate_is_kept_after_one_seconds_worth(void **state)
 	assert_in_range(took_ms, 95, 105);
 }
 
-/* --- a fleet with a limit of 100 calls per second --- */
+/* --- workers that share a limit of 100 calls per second --- */
 
 enum { N_WORKERS = 8, BACKLOG = 1000 };
 
@@ -180,7 +180,7 @@ static void on_fleet_slot(void *owner)
 	limit_release_unused(worker->limit, 0);
 }
 
-static void beat(struct worker *fleet, struct worker *worker)
+static void beat(struct worker *workers, struct worker *worker)
 {
 	struct buf others = BUF(1000);
 
@@ -188,62 +188,63 @@ static void beat(struct worker *fleet, struct worker *worker)
 	limit_report_demand(worker->limit, &shared, &worker->demand);
 	buf_puts(&others, "1000000 p m\n1000000 q m 1\n"); /* for other models */
 	for (int i = 0; i < N_WORKERS; i++)
-		if (&fleet[i] != worker)
-			buf_str(&others, buf_view(&fleet[i].demand));
+		if (&workers[i] != worker)
+			buf_str(&others, buf_view(&workers[i].demand));
 	limit_share(worker->limit, &shared, buf_view(&others), N_WORKERS);
 	buf_release(&others);
 }
 
-/* In each second, the workers beat in turn and the fleet must stay within the limit. Afterward,
+/* In each second, the workers beat in turn and together must stay within the limit. Afterward,
  * n_served counts the last second. */
-static void run_fleet(struct worker *fleet, int n_seconds)
+static void run_workers(struct worker *workers, int n_seconds)
 {
 	for (int second = 0; second < n_seconds; second++) {
 		int total = 0;
 
 		for (int i = 0; i < N_WORKERS; i++)
-			fleet[i].n_served = 0;
-		for (struct worker *w = fleet; w < fleet + N_WORKERS; w++) {
-			beat(fleet, w);
+			workers[i].n_served = 0;
+		for (struct worker *w = workers; w < workers + N_WORKERS; w++) {
+			beat(workers, w);
 			for (; w->n_waiting < w->wanted_per_s; w->n_waiting++)
 				limit_wait(w->limit, &anybody, 0, on_fleet_slot, w);
 			fake_time_run(clock_mono_ms() + 1000 / N_WORKERS);
 		}
 		for (int i = 0; i < N_WORKERS; i++)
-			total += fleet[i].n_served;
+			total += workers[i].n_served;
 		assert_in_range(total, 0, 100 + N_WORKERS); /* each bucket can save one call */
 	}
 }
 
 static void a_fleet_divides_the_rate_by_demand(void **state)
 {
-	struct worker fleet[N_WORKERS];
+	struct worker workers[N_WORKERS];
 
 	for (int i = 0; i < N_WORKERS; i++)
-		fleet[i] = (struct worker){.limit = limit_of(*state, 6000, 0), .demand = BUF(100)};
-	run_fleet(fleet, 1);
-	fleet[3].wanted_per_s = BACKLOG;
-	run_fleet(fleet, 4);
-	assert_in_range(fleet[3].n_served, 95, 100);
+		workers[i] =
+			(struct worker){.limit = limit_of(*state, 6000, 0), .demand = BUF(100)};
+	run_workers(workers, 1);
+	workers[3].wanted_per_s = BACKLOG;
+	run_workers(workers, 4);
+	assert_in_range(workers[3].n_served, 95, 100);
 
-	fleet[1].wanted_per_s = BACKLOG;
-	run_fleet(fleet, 1);
-	assert_true(fleet[1].n_served > 0);
-	run_fleet(fleet, 3);
-	assert_in_range(fleet[1].n_served, 47, 50);
+	workers[1].wanted_per_s = BACKLOG;
+	run_workers(workers, 1);
+	assert_true(workers[1].n_served > 0);
+	run_workers(workers, 3);
+	assert_in_range(workers[1].n_served, 47, 50);
 
-	fleet[6].wanted_per_s = 4;
-	run_fleet(fleet, 8);
-	assert_int_equal(fleet[6].n_served, 4);
-	assert_in_range(fleet[1].n_served + fleet[3].n_served, 88, 96);
+	workers[6].wanted_per_s = 4;
+	run_workers(workers, 8);
+	assert_int_equal(workers[6].n_served, 4);
+	assert_in_range(workers[1].n_served + workers[3].n_served, 88, 96);
 
 	for (int i = 0; i < N_WORKERS; i++)
-		fleet[i].wanted_per_s = BACKLOG;
-	run_fleet(fleet, 4);
+		workers[i].wanted_per_s = BACKLOG;
+	run_workers(workers, 4);
 	for (int i = 0; i < N_WORKERS; i++) {
-		assert_in_range(fleet[i].n_served, 12, 13);
-		limit_free(fleet[i].limit);
-		buf_release(&fleet[i].demand);
+		assert_in_range(workers[i].n_served, 12, 13);
+		limit_free(workers[i].limit);
+		buf_release(&workers[i].demand);
 	}
 }
 
