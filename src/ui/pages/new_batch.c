@@ -157,8 +157,7 @@ static const char *check_form(struct ui_request *req, const struct upload *uploa
 
 	if (req->exchange->file.n == 0)
 		return tr(req, "Choose a CSV file that is not empty.", NULL);
-	if (req->exchange->file.n <= HTTP_FILE_BYTES_MAX &&
-	    decompress(upload->fd, &err) != ST_OK)
+	if (req->exchange->file.n <= HTTP_FILE_BYTES_MAX && decompress(upload->fd, &err) != ST_OK)
 		return join_sentences(req, tr(req, "The file cannot be read.", NULL),
 				      translate_error(req, err.code, err.text));
 	if (req->exchange->file.n > HTTP_FILE_BYTES_MAX || count_lines(upload->fd) > LINES_MAX)
