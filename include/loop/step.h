@@ -210,5 +210,7 @@ struct loop_output {
 
 /* The action of @out as one line, in @a. */
 struct str step_action(struct arena *a, const struct loop_output *out);
+/* The outcome with which such an action ends its job, or N_OUTCOMES if it does not. */
+enum outcome step_action_outcome(struct str action);
 
 #endif

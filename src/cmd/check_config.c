@@ -149,7 +149,7 @@ const struct command check_config_command = {
 	.usage = "[--offline] [--json]",
 	.summary = "Validate settings, profiles, API keys and connections",
 	.option = options,
-	.reads_settings = true,
+	.has_own_settings = true,
 	.run = run,
 	.notes = "Without --offline, each model receives a few short test calls (probes), which\n"
 		 "the provider bills as usual.",

@@ -362,6 +362,6 @@ const struct command help_command = {
 	.operands_max = 1,
 	.operands = "expected a command, --yaml, --man, --bash, or a topic: "
 		    "settings, profile, checks, critic-test",
-	.reads_settings = true,
+	.has_own_settings = true,
 	.run = help,
 };

@@ -16,7 +16,7 @@
  * function. The variations, the failures and loop_step() itself follow below. Two modes cut the
  * loop short: `repair` has no critic, and `oneshot` has no repairs either.
  */
-#include "act.h"
+#include "action.h"
 
 #include "charge.h"
 #include "job/stakes.h"

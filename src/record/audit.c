@@ -176,8 +176,8 @@ static const uint8_t *check_output(struct audit *audit, const uint8_t *previous)
 static void check_outcome(struct audit *audit, const struct step_row *last)
 {
 	const struct outcome_row *outcome = audit->rows->outcome;
-	const bool has_passed = str_starts(last->action, "finish passed ") ||
-				str_starts(last->action, "finish direct ");
+	const enum outcome ending = step_action_outcome(last->action);
+	const bool has_passed = ending == OUTCOME_passed || ending == OUTCOME_direct;
 	const uint8_t *previous = has_passed ? check_output(audit, last->hash) : last->hash;
 
 	if (!audit->rows->n_outcome)
@@ -206,7 +206,7 @@ static void check_steps(struct audit *audit)
 			report(audit, next_no, &step_table, DELETED);
 		previous = step->hash;
 		next_no = step->step_no + 1;
-		if (str_starts(step->action, "finish "))
+		if (step_action_outcome(step->action) != N_OUTCOMES)
 			finish = step;
 	}
 	if (finish)

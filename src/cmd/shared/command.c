@@ -460,7 +460,7 @@ int command_run(const struct command *command, int argc, char **argv)
 		command_die(&cmd, EXIT_USAGE, "%s",
 			    command->operands ? command->operands
 					      : "this command takes no arguments");
-	if (!command->reads_settings)
+	if (!command->has_own_settings)
 		read_settings(&cmd);
 
 	const int exit_status = command->run(&cmd);

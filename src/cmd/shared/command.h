@@ -92,7 +92,7 @@ struct command {
 	const struct option *option; /* may be NULL */
 	int operands_min, operands_max;
 	const char *operands;		 /* the message for a wrong number of operands */
-	bool reads_settings;		 /* if set, invocation.settings is left empty */
+	bool has_own_settings;		 /* it reads them itself, if at all */
 	bool reports_codes;		 /* the web UI runs it; see command_die_with() */
 	int (*run)(struct invocation *); /* returns the exit status */
 };

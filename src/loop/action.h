@@ -1,9 +1,9 @@
 /*
- * loop/act.h - the state of a job's loop, and the two ways in which a step ends: it opens a call,
+ * loop/action.h - the state of a job's loop, and the two ways in which a step ends: it opens a call,
  * or it ends the job. loop.c decides which.
  */
-#ifndef LOOP_ACT_H
-#define LOOP_ACT_H
+#ifndef LOOP_ACTION_H
+#define LOOP_ACTION_H
 
 #include "loop/loop.h"
 

@@ -1,7 +1,7 @@
 /*
- * loop/act.c - ends a step: opens the job's next call within its limits, or ends the job.
+ * loop/action.c - ends a step: opens the job's next call within its limits, or ends the job.
  */
-#include "act.h"
+#include "action.h"
 
 #include "charge.h"
 #include "job/stakes.h"

@@ -1,5 +1,5 @@
 /*
- * loop/step.c - the names of the inputs, results and actions of a step.
+ * loop/step_names.c - the names of the inputs, results and actions of a step.
  */
 #include "loop/step.h"
 
@@ -26,4 +26,16 @@ struct str step_action(struct arena *a, const struct loop_output *out)
 	return arena_printf(a, "finish %s %s",
 			    outcome_names[stop_reason_outcome(out->finish.reason)],
 			    stop_reason_names[out->finish.reason]);
+}
+
+enum outcome step_action_outcome(struct str action)
+{
+	struct str verb = {0}, name = {0};
+
+	str_part(&action, " ", &verb);
+	str_part(&action, " ", &name);
+
+	const int outcome = str_among(name, outcome_names);
+
+	return str_is(verb, "finish") && outcome >= 0 ? (enum outcome)outcome : N_OUTCOMES;
 }
