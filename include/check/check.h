@@ -90,7 +90,7 @@ struct checked {
 
 	/* Computed on demand: the text after text_fold(), then text_remove_cjk_spaces(). */
 	struct str folded, closed;
-	const struct look_alikes *look_alikes; /* an index of `folded`, also computed on demand */
+	struct look_alikes *look_alikes; /* an index of `folded`, also computed on demand */
 	struct check_usage usage;
 };
 

@@ -133,5 +133,5 @@ left join (select batch, sum(n_jobs) as n_missing from v_batch_wait
 
 grant execute on routine is_output_blocked
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_job_state, v_job_status, v_batch_status
+grant select on v_job_state, v_current_job, v_job_status, v_batch_status
 	to draftmill_worker, draftmill_operator, draftmill_reader;

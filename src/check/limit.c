@@ -7,11 +7,13 @@
  */
 #include "types.h"
 
+#include <sys/param.h>
+
 enum {
-	OWN_CHECKS_BYTES_MAX = 20 << 20, /* over all passes of a job's own checks */
-	PASSES_PER_CHECK = 8,		 /* a listed value takes one more */
-	PASSES_PER_VARIABLE = 4,	 /* its value can be written in several ways */
-	PASS_BYTES_MIN = 200,		 /* even a pass over an empty text takes time */
+	OWN_CHECKS_BYTES_MAX = 160 << 20, /* over all passes of a job's own checks */
+	PASSES_PER_CHECK = 64,		  /* a pass is the search for one listed value */
+	PASSES_PER_VARIABLE = 4,	  /* its value can be written in several ways */
+	PASS_BYTES_MIN = 200,		  /* even a pass over an empty text takes time */
 
 	SEARCHED_BYTES_MAX = 256 << 20,
 };
@@ -34,7 +36,8 @@ bool limit_allows_check(struct checked *checked, const struct check *check,
 			const struct job_spec *spec)
 {
 	size_t *used = &usage_of(checked)->own_checks_bytes;
-	const size_t pass = checked->text.n + PASS_BYTES_MIN;
+	/* Folding can make a text several times longer. */
+	const size_t pass = MAX(checked->text.n, check_folded(checked).n) + PASS_BYTES_MIN;
 	struct str name;
 
 	if (!is_first_of_its_type(check, spec))

@@ -6,6 +6,7 @@ import datetime
 import json
 import math
 import pathlib
+import re
 
 import pytest
 import verify

@@ -262,7 +262,8 @@ def test_paid_drafts_are_reused_after_the_models_change(stack):
     drain(stack, *today, n=2)
     all_pass(stack, ids)
     assert stack.model.stats()["roles"]["generator"] == 12
-    for asked, rows in select(stack, "requested_model, models", "step", "paid", "input = 'resumed'"):
+    models = "(SELECT body FROM draftmill.model_set WHERE sha = model_set)"
+    for asked, rows in select(stack, f"requested_model, {models}", "step", "paid", "input = 'resumed'"):
         assert (asked, json.loads(rows)["critic"]["api"]) == ("successor", "anthropic")
     assert select(stack, "DISTINCT model", "step", "paid", "role = 'critic'") == [("successor",)]
     assert select(stack, "DISTINCT requested_model", "v_failure", "paid") == [("retired",)]

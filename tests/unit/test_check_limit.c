@@ -73,7 +73,7 @@ static void a_search_for_disguises_that_gives_up_fails(void **state)
 		arena_printf(arena, "\"type\": \"forbidden\", \"terms\": [\"%sb\"]",
 			     repeated("a ", HOSTILE_BYTES / 4).p);
 
-	assert_check_fails(check.p, repeated("a ", HOSTILE_BYTES).p, MSG_forbidden_term, NULL);
+	assert_check_fails(check.p, repeated("a ", HOSTILE_BYTES).p, MSG_too_many_checks, NULL);
 }
 
 static void quotations_that_are_not_looked_up_do_not_pass(void **state)
@@ -91,6 +91,25 @@ static void quotations_that_are_not_looked_up_do_not_pass(void **state)
 
 	assert_int_equal(r.status, CHECK_SKIPPED);
 	assert_int_equal(r.message[0].id, MSG_too_many_quotations);
+}
+
+static void a_job_may_list_a_thousand_terms_for_a_long_text(void **state)
+{
+	struct checked checked = {.scratch = arena,
+				  .text = repeated("The train is on time. ", 100000)};
+	struct buf terms = BUF(SIZE_MAX / 2);
+	struct check_result r;
+
+	buf_puts(&terms, "\"type\": \"forbidden\", \"terms\": [\"x\"");
+	for (int i = 1; i < 1000; i++)
+		buf_printf(&terms, ", \"word%d\"", i);
+	buf_putc(&terms, ']');
+
+	struct check check = check_of(arena_take(arena, &terms).p);
+
+	check.is_from_job = true;
+	check_run(arena, &check, &(struct job_spec){.check = &check, .n_check = 1}, &checked, &r);
+	assert_int_equal(r.status, CHECK_PASSED);
 }
 
 /* Returns how many of CHECKS_MAX equal checks can run on one text. */
@@ -132,6 +151,7 @@ int main(void)
 		T(hostile_texts_take_linear_time),
 		T(a_search_for_disguises_that_gives_up_fails),
 		T(quotations_that_are_not_looked_up_do_not_pass),
+		T(a_job_may_list_a_thousand_terms_for_a_long_text),
 		T(only_a_jobs_own_checks_are_limited),
 	};
 

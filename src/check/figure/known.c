@@ -16,7 +16,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-enum { ENTRIES_MAX = 50000, SAME_KEY_MAX = 32 };
+enum { ENTRIES_MAX = 400000 /* enough for a message full of numbers */, SAME_KEY_MAX = 32 };
 enum { SERIES_DIGITS_MIN = 3, LEAP_YEAR = 2000 };
 
 enum key_kind {

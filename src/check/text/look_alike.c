@@ -13,7 +13,7 @@
 
 #include <sys/param.h>
 
-enum { COMPARISONS_PER_BYTE = 2, COMPARISONS_MIN = 1000 }; /* before a search gives up */
+enum { COMPARISONS_MAX = 8000000 };  /* of characters, for all terms in one text */
 enum { STAND_IN_TERM_MIN = 3 };	     /* in characters: "Al" and "A1" are not "AI" */
 enum { NEIGHBOR_DISTANCE_MAX = 20 }; /* in characters */
 
@@ -24,7 +24,7 @@ struct start {
 
 struct look_alikes {
 	struct start *start; /* only ASCII ones if all alphabetic letters are ASCII */
-	int64_t n_start;
+	int64_t n_start, n_compared;
 	bool *is_capital;   /* for each byte of the folded text; NULL until it is needed */
 	bool has_dotless_i; /* the language tells ı from i */
 };
@@ -99,7 +99,7 @@ static bool may_stand_in(int32_t c, int32_t wanted)
 /* A capital never combines with what precedes it, so the text can be folded up to each one. */
 static void find_capitals(struct checked *checked)
 {
-	struct look_alikes *all = (struct look_alikes *)checked->look_alikes; /* this file's own */
+	struct look_alikes *all = checked->look_alikes;
 	const struct str text = checked->text;
 
 	if (all->is_capital)
@@ -190,7 +190,7 @@ static size_t disguise_end(struct disguise_search *s, size_t at)
 	size_t end = at;
 	bool has_stand_in = false;
 
-	for (size_t term_at = 0; term_at < term.n; s->n_compared++) {
+	for (size_t term_at = 0; term_at < term.n; checked->look_alikes->n_compared++) {
 		const int32_t c = text_next(checked->folded, &end),
 			      wanted = text_next(term, &term_at);
 
@@ -220,9 +220,9 @@ static size_t disguise_end(struct disguise_search *s, size_t at)
 	return around & term_scripts && !(around & scripts) ? end : 0;
 }
 
-bool look_alikes_gave_up(const struct disguise_search *s)
+bool look_alikes_gave_up(const struct checked *checked)
 {
-	return s->n_compared > COMPARISONS_MIN + COMPARISONS_PER_BYTE * s->checked->folded.n;
+	return checked->look_alikes->n_compared > COMPARISONS_MAX;
 }
 
 bool look_alikes_next(struct disguise_search *s, struct span *out)
@@ -237,7 +237,7 @@ bool look_alikes_next(struct disguise_search *s, struct span *out)
 		    start->appearance.own != first.capital &&
 		    start->appearance.capital != first.own)
 			continue;
-		if (look_alikes_gave_up(s))
+		if (look_alikes_gave_up(s->checked))
 			return false;
 
 		const size_t end = disguise_end(s, start->at);

@@ -21,14 +21,14 @@ struct disguise_search {
 	struct checked *checked; /* after look_alikes_index() */
 	struct str term;
 	int64_t next_start;
-	size_t n_compared;
 };
 
 /* Finds the next disguise of the term that begins a word of checked->folded, or returns false. */
 bool look_alikes_next(struct disguise_search *, struct span *out);
 
-/* Whether the search ended early, because it would take quadratic time. That needs a term that
- * repeats itself and a text that repeats most of it, so the caller should count it as found. */
-bool look_alikes_gave_up(const struct disguise_search *);
+/* Whether the searches in this text have stopped, because they would take quadratic time. That
+ * needs terms that repeat themselves and a long text that repeats most of them. The caller must
+ * fail. */
+bool look_alikes_gave_up(const struct checked *);
 
 #endif

@@ -34,7 +34,8 @@ struct search {
 	const char
 		*closers; /* the marks that can close the open quotation; NULL if there is none */
 	size_t quotation_from; /* where the content of the open quotation begins */
-	struct str quotation;  /* the latest one, while only spaces and periods have followed it */
+	struct str
+		quotation; /* the latest one, while only spaces and punctuation have followed it */
 
 	struct check_result *out;
 	struct quotes ids, quotations; /* those that the job lacks */
@@ -118,7 +119,7 @@ static void read_character(struct search *s, int32_t c, size_t at, size_t end)
 		s->closers = NULL;
 		return;
 	}
-	if (s->quotation.p && !text_is_among(c, " .,。、"))
+	if (s->quotation.p && !text_is_among(c, " .,。、*_(（"))
 		s->quotation = str_c(NULL);
 	if (c == '\n' && text_at(s->text, end) == '\n') {
 		s->closers = NULL;
@@ -141,6 +142,14 @@ static void check_code(struct search *s, struct str code)
 		check_quotation(s, code, QUOTATION_CODE);
 }
 
+/* Whether only the markers of lists and block quotes precede @at in its line. */
+static bool begins_line(const struct search *s, size_t at)
+{
+	while (at > 0 && strchr(" \t>-+*0123456789.)", s->text.p[at - 1]))
+		at--;
+	return at == 0 || s->text.p[at - 1] == '\n';
+}
+
 /* Reads the code span or fenced block that begins at @at, and returns where to go on. */
 static size_t read_code(struct search *s, size_t at)
 {
@@ -149,7 +158,7 @@ static size_t read_code(struct search *s, size_t at)
 	while (byte_at(s->text, from) == '`')
 		from++;
 
-	const bool is_block = from - at >= strlen("```");
+	const bool is_block = from - at >= strlen("```") && begins_line(s, at);
 	const struct str fence = between(s, at, from);
 	const size_t limit = is_block ? s->text.n : paragraph_end(s, from);
 	const size_t to = find(s, fence, from, limit);

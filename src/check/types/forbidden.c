@@ -57,7 +57,7 @@ static bool find_term(struct search *s, struct str term)
 		result_add_span(s->scratch, &s->found, span);
 		is_found = true;
 	}
-	return is_found || look_alikes_gave_up(&disguises);
+	return is_found;
 }
 
 static struct str with_joiner(struct arena *a, struct str term, char joiner)
@@ -114,6 +114,8 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 		if (find_secret(&s, (*v)->value))
 			quotes_add_passage(&found, (*v)->value);
 	result_fail_quoting(scratch, out, MSG_forbidden_term, &found);
+	if (found.list.n == 0 && look_alikes_gave_up(checked))
+		result_fail(out, (struct check_message){.id = MSG_too_many_checks});
 
 	if (s.found.n_span > 0 && text_unfold(checked->text, checked->folded, text_fold, SIZE_MAX,
 					      s.found.span, s.found.n_span))
@@ -165,7 +167,7 @@ static struct check_message rule_forbidden(struct arena *a, const void *args,
 static const struct field_row forbidden_rows[] = {
 	{"terms", &as_text, "Terms that must not appear.", TEXTS(struct terms, term)},
 	{"variables", &as_text,
-	 "Variables whose values must not appear. Everyday words such as `new` are left to "
+	 "Variables whose values must not appear. A few everyday words, such as `new`, are left to "
 	 "the critic.",
 	 TEXTS(struct terms, variable)},
 	{0},

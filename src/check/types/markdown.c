@@ -9,7 +9,11 @@
 
 #include <cmark.h>
 
-enum { HEADING_LEVELS = 6, MARKERS_BYTES_MAX = 100 };
+enum {
+	HEADING_LEVELS = 6,
+	INDENT_MAX = 40 /* columns; it bounds the depth of lists */,
+	TAB_COLUMNS = 4
+};
 
 struct document {
 	struct arena *scratch;
@@ -48,19 +52,20 @@ static struct str without_inline_markup(struct arena *a, struct str text)
 	char *p = memcpy(arena_alloc(a, text.n + 1), text.p ? text.p : "", text.n);
 	bool in_markers = true; /* of lists and block quotes, at the start of a line */
 
-	for (size_t i = 0, column = 0; i < text.n; column = p[i++] == '\n' ? 0 : column + 1) {
+	for (size_t i = 0, indent = 0; i < text.n; i++) {
 		const char c = p[i];
+		const bool may_open_block = in_markers;
 
-		in_markers = (in_markers || column == 0) && strchr(" \t>-+*_0123456789.)", c);
-		if (in_markers && column == MARKERS_BYTES_MAX) {
+		in_markers = c == '\n' || (in_markers && strchr(" \t>-+*_0123456789.)", c));
+		indent = c == '\n' ? 0 : indent + (c == '\t' ? TAB_COLUMNS : c == ' ' || c == '>');
+		if (in_markers && indent > INDENT_MAX) {
 			p[i] = ':';
 			in_markers = false;
-		} else if (c == '[' || (c == '<' && column > 0) ||
+		} else if (c == '[' || (c == '<' && !may_open_block) ||
 			   (!in_markers && (c == '*' || c == '_'))) {
 			p[i] = ':';
-		} else if (c == '\r' &&
-			   p[i + 1] != '\n') { /* so that cmark counts lines as we do */
-			p[i] = ' ';
+		} else if (c == '\r' && p[i + 1] != '\n') {
+			p[i] = ' '; /* so that cmark counts lines as we do */
 		}
 	}
 	return (struct str){p, text.n};
