@@ -3,9 +3,9 @@
 -- An epoch is a stretch of the database's history without any of these. A database cannot know what
 -- it has lost, so commits count as lost unless the old primary waited for the promoted standby.
 -- Two sources outside the database can also prove a loss: a worker that counted more commits or
--- heartbeats than are stored, and Kafka's committed offsets. src/worker/process/recovery.c presents their
--- evidence. If commits waited for only some standbys, a loss is ruled out once every worker that
--- was live has found all of its own.
+-- heartbeats than are stored, and Kafka's committed offsets. src/worker/process/recovery.c presents
+-- their evidence. If commits waited for only some standbys, a loss is ruled out once every worker
+-- that was live has found all of its own.
 
 -- The cluster and its timeline, or null if the server does not reveal them. A promotion changes the
 -- checkpoint's timeline only minutes later, and the recovery's timeline covers that gap.

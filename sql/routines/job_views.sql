@@ -44,8 +44,8 @@ left join lateral (
 	limit 1) c on true
 where a.reason not in ('intent', 'withdrawn');
 
--- One row for each intent. Once an intent is committed, its call may have been sent. If a step carries
--- the intent for the call that it opens, attempt_no is 0.
+-- One row for each intent. Once an intent is committed, its call may have been sent. If a step
+-- carries the intent for the call that it opens, attempt_no is 0.
 create or replace view v_intent as
 select job_no, step_no, call_no, 0 as attempt_no, role, worker_id, at
 from v_opened_call where has_intent

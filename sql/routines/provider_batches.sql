@@ -1,5 +1,6 @@
--- Calls that go through a provider's batch API. src/worker/batch/collector.c makes the HTTP requests and
--- reports what happened; every decision and every timer is here. Amounts are in micro-USD.
+-- Calls that go through a provider's batch API. src/worker/batch/collector.c makes the HTTP
+-- requests and reports what happened; every decision and every timer is here. Amounts are in
+-- micro-USD.
 --
 -- A provider batch goes through these states:
 --
@@ -662,9 +663,10 @@ language sql stable set search_path = draftmill, pg_temp as $$
 				and (live_at <= now()) is not true))
 $$;
 
--- Applies what a collector has seen; `struct provider_batch_report` in include/db/coordinator/collect.h
--- describes the events. Each one ends the claim, except a `sending` that is allowed. Returns
--- whether the claim goes on. A report that is repeated or late has no effect.
+-- Applies what a collector has seen; `struct provider_batch_report` in
+-- include/db/coordinator/collect.h describes the events. Each one ends the claim, except a
+-- `sending` that is allowed. Returns whether the claim goes on. A report that is repeated or late
+-- has no effect.
 create or replace function report_provider_batch(number bigint, claim bigint, count bigint,
 	cost bigint, event text, new_id text, new_files text, why text) returns boolean
 language plpgsql security definer set search_path = draftmill, pg_temp as $$

@@ -13,13 +13,13 @@ __typeof__(cost_response_micro_usd) __real_cost_response_micro_usd, __wrap_cost_
 
 /*
  * In a draft, the check named `forbidden` allows all of its terms, and forbids the word "strict"
- * instead. It still accepts the variables, which are single words.
+ * instead. It still accepts the variables, which job/screening.c wraps in "x".
  */
 void __wrap_check_run(struct arena *a, const struct check *check, const struct job_spec *spec,
 		      struct checked *checked, struct check_result *out)
 {
 	__real_check_run(a, check, spec, checked, out);
-	if (str_is(check->name, "forbidden") && str_has(checked->text, " "))
+	if (str_is(check->name, "forbidden") && !str_starts(checked->text, "x "))
 		*out = (struct check_result){
 			.check = check,
 			.status = str_has(checked->text, "strict") ? CHECK_FAILED : CHECK_PASSED,

@@ -18,9 +18,6 @@
 
 enum { FAILURES_MAX = 3 };
 
-/* A job without a deadline is parked until it is woken. */
-#define FOREVER_MS (INT64_C(100) * 365 * 24 * 60 * 60 * 1000)
-
 /* Returns the Unix time from which a provider batch might miss the deadline, or ROW_NULL. */
 static int64_t live_at_ms(const struct run *r)
 {
@@ -49,13 +46,6 @@ void batch_call_count_failure(struct run *r, enum response_class class, int64_t 
 		r->call.n_batch_failures = FAILURES_MAX;
 	else if (class < N_RESPONSE_CLASSES && class != RESPONSE_unsent)
 		r->call.n_batch_failures++;
-}
-
-int64_t batch_call_patience_ms(const struct run *r)
-{
-	const int64_t left_ms = r->job->not_after_ms ? live_at_ms(r) - clock_unix_ms() : 0;
-
-	return left_ms > 0 ? left_ms : FOREVER_MS;
 }
 
 enum run_state batch_call_wait(struct run *r)

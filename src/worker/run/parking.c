@@ -23,6 +23,9 @@
 
 #include <stdlib.h>
 
+/* A job without a deadline is parked until it is woken. */
+#define FOREVER_MS (INT64_C(100) * 365 * 24 * 60 * 60 * 1000)
+
 struct reason {
 	int64_t (*delay_ms)(const struct run *); /* the shortest wait, from now */
 	/* Adds the keys whose obstacle this worker still sees. NULL: only time must pass. */
@@ -31,6 +34,7 @@ struct reason {
 	bool needs_only_room; /* the job counts as waiting for a worker as soon as it is parked */
 };
 
+static int64_t batch_patience_ms(const struct run *);
 static int64_t flex_wait_ms(const struct run *);
 static void unhealthy_models(const struct runs *, struct park_keys *);
 static void spent_budgets(const struct runs *, struct park_keys *);
@@ -59,7 +63,7 @@ static const struct reason reasons[N_PARK_REASONS] = {
 
 	/* Its call waits for a provider batch. It wakes when it must go live to meet its deadline.
 	 * If the result comes first, wake_batch_calls() in SQL changes the reason to `turn`. */
-	[PARK_batch_api] = {.delay_ms = batch_call_patience_ms, .is_lane = true},
+	[PARK_batch_api] = {.delay_ms = batch_patience_ms, .is_lane = true},
 
 	/* Its batch is paused. It wakes when the batch is resumed. */
 	[PARK_pause] = {.delay_ms = run_backoff_ms, .is_lane = true},
@@ -67,6 +71,13 @@ static const struct reason reasons[N_PARK_REASONS] = {
 	/* Memory was full, and its lane had its share. It wakes when a worker has room. */
 	[PARK_turn] = {.delay_ms = run_backoff_ms, .is_lane = true, .needs_only_room = true},
 };
+
+static int64_t batch_patience_ms(const struct run *r)
+{
+	const int64_t left_ms = job_waits_until_ms(r->job, DISCOUNT_BATCH) - clock_unix_ms();
+
+	return r->job->not_after_ms && left_ms > 0 ? left_ms : FOREVER_MS;
+}
 
 static int64_t flex_wait_ms(const struct run *r)
 {

@@ -173,8 +173,6 @@ void bindings_blocked_keys(const struct runs *, struct park_keys *);
 /* Whether the next attempt of the open call is to go through a provider batch. */
 bool batch_call_is_possible(const struct run *);
 void batch_call_count_failure(struct run *, enum response_class, int64_t http_status);
-/* The time until the job must stop waiting for a provider batch. */
-int64_t batch_call_patience_ms(const struct run *);
 /* Both park the job. The first stores the request, and the second is for one that is stored. */
 enum run_state batch_call_send(struct run *), batch_call_wait(struct run *);
 /* Turns a stored result into a reply, which borrows from it, and parses that. */
