@@ -31,6 +31,9 @@ ADDRESS_PART = r'[^\s\x00-\x1f\x7f@,;:<>()\[\]\\"]+'
 def local_kafka():
     """Returns the address and the login, both of which change when `draftmill local` restarts."""
     try:
+        with open(".draftmill/origin") as file:
+            if file.read() != f"{os.stat('.draftmill').st_ino} {os.path.realpath('.draftmill')}\n":
+                sys.exit("This project was copied or moved. Run `draftmill local` here first.")
         with open(".draftmill/environment") as file:
             found = re.findall(r"^DRAFTMILL_KAFKA_(?:OPTIONS_)?(\w+)='(.*)'$", file.read(), re.M)
     except OSError as error:

@@ -16,12 +16,16 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 	(select actor from batch_change c where c.batch = b.batch and at <= started_at
 		order by change_no limit 1) as creator,
 	(select to_json(r) from batch_release r where r.batch = b.batch) as release,
-	nullif(greatest(0, ceil(spent_usd / nullif(n_done, 0) * n_jobs - budget_usd)), 0)
-		as shortfall_usd,
+	-- The calls of finished jobs predict the rest. spent_usd also has interrupted calls, but an
+	-- evaluation has no rollups.
+	case when budget_usd is not null then nullif(greatest(0, ceil(spent_usd - budget_usd
+		+ coalesce((select sum(total) / 1e6 from rollups('call', b.batch, null)
+			where item = 'cost'), spent_usd)
+		/ nullif(n_done, 0) * (n_jobs - n_done))), 0) end as shortfall_usd,
 	(select waiting_for from v_batch_wait w, array_position('{no_worker, api_key, model, day,
 			daily_cap, settings, sending}'::text[], waiting_for) as urgency
 		where status in ('running', 'incomplete') and w.batch = b.batch and urgency > 0
-		order by urgency limit 1) as waits_for,
+		order by urgency limit 1) as obstacle,
 	-- Obstacles come first.
 	(select json_agg(w order by waiting_for in ('provider', 'gathering'), since)
 		from v_provider_wait w where w.batch = b.batch and n_done < b.n_jobs)
@@ -31,8 +35,14 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 			where c.batch = b.batch and c.state = 'paused')
 		then greatest(60, extract(epoch from now() - started_at) / n_done
 			* (n_jobs - n_done)) end as seconds_left offset 0) details
-cross join lateral (select case waits_for when 'api_key' then (select max(missing_keys)
-	from v_batch_wait w where w.batch = b.batch) end as missing_keys) keys
+cross join lateral (select case obstacle when 'api_key' then (select max(missing_keys)
+		from v_batch_wait w where w.batch = b.batch) end as missing_keys,
+	case obstacle when 'model' then (select string_agg(distinct key[1], ', ')
+		from v_worker, regexp_matches(unavailable_models,
+			'^key refused: .* check (providers\.\S+\.key.*)$', 'gn') key)
+		end as rejected_keys) keys
+cross join lateral (select case when rejected_keys is null then obstacle else 'rejected_key' end
+	as waits_for) wait
 
 -- name: ui_batches
 -- The page of tab $1 that begins with batch $2, newest first.

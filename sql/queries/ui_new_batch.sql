@@ -24,6 +24,10 @@ with recursive candidate (n, name) as (
 			where stage = 'intake' and waiting_for in ('interrupted', 'dead_letter')))
 select to_json(name) from candidate order by n desc limit 1;
 
+-- name: ui_new_batch_budget
+-- The budget of batch $1 or, if it has none, $2 for each of its jobs. No row if it is unknown.
+select to_json(coalesce(budget_usd, n_jobs * $2::numeric)) from draftmill.v_batch where batch = $1;
+
 -- name: ui_evaluate_lock
 -- Locks the user $1. Returns the time from which an equal evaluation counts as a repetition.
 select to_json(now() - interval '10 seconds')

@@ -66,7 +66,8 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 	pg_password_command(settings->password_command);
 	kafka_token_command(settings->token_command);
 	report->has_database = preflight_database(settings, errors);
-	preflight_broker(settings, errors);
+	if (report->has_database || settings->servers != SERVERS_LOCAL) /* they run together */
+		preflight_broker(settings, errors);
 	return profiles;
 }
 

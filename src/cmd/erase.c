@@ -23,7 +23,7 @@ static void put_list(struct terminal *term, const char *title, const struct json
 		terminal_printf(term, "\n");
 }
 
-static void put_text(const struct json *result, struct terminal *term)
+static void put_result(const struct json *result, struct terminal *term, const char *in_kafka)
 {
 	if (member_int(result, "n_jobs") || member_int(result, "n_dead_letters") ||
 	    member_int(result, "n_evaluation_jobs")) {
@@ -40,7 +40,7 @@ static void put_text(const struct json *result, struct terminal *term)
 			"[  *Could not announce {n_unannounced#withdrawal}*, so a sender "
 			"may still use the output.\n]"
 			"\nCopies remain\n");
-		put_list(term, "  in Kafka, until they expire: ", json_get(result, "topics"));
+		put_list(term, in_kafka, json_get(result, "topics"));
 		put_list(term, "  at the providers of: ", json_get(result, "models"));
 		terminal_fill(
 			term, result,
@@ -62,9 +62,20 @@ static void put_text(const struct json *result, struct terminal *term)
 			   "[, such as job {job_no}].\n");
 }
 
+static void put_text(const struct json *result, struct terminal *term)
+{
+	put_result(result, term, "  in Kafka, until they expire: ");
+}
+
+static void put_local_text(const struct json *result, struct terminal *term)
+{
+	put_result(result, term, "  in Kafka, until you delete .draftmill/: ");
+}
+
 static void print_result(struct invocation *cmd, const struct json *result)
 {
-	command_print(cmd, result, put_text);
+	command_print(cmd, result,
+		      cmd->settings.servers == SERVERS_LOCAL ? put_local_text : put_text);
 	if (member_int(result, "n_unread_revisions"))
 		command_die(cmd, EXIT_TEMPORARY,
 			    "a newer revision of an erased job is still in Kafka; run this "

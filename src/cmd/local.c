@@ -23,17 +23,34 @@ static const char *absolute_path(struct invocation *cmd, const char *path)
 	return file_path(cmd->a, directory, str_starts(str_c(path), "./") ? path + 2 : path);
 }
 
+/* An interrupted call counts at its worst-case cost, so with the usual default one crash could use
+ * up a budget. A flag still overrides the variable. */
+static void limit_jobs_in_flight(struct invocation *cmd)
+{
+	const struct node *file =
+		settings_read_yaml(cmd->a, cmd->settings.path, &(struct diagnostics){0});
+
+	if (!node_get(node_get(file, STR_OF("worker")), STR_OF("max_in_flight")))
+		setenv("DRAFTMILL_WORKER_MAX_IN_FLIGHT", "32", false);
+}
+
 static int run(struct invocation *cmd)
 {
 	const struct settings *settings = &cmd->settings;
 	const char *user = command_user_name();
+	const bool is_chosen = settings->is_project || cmd->config || getenv("DRAFTMILL_CONFIG");
 
-	if (!settings->path || settings->servers == SERVERS_NAMED)
+	if (!settings->path || (!is_chosen && settings->servers == SERVERS_NAMED))
 		command_die(cmd, EXIT_CONFIG,
-			    "it needs a project for which neither kafka.brokers nor "
-			    "database.conninfo is set; to start one, run `draftmill init` in an "
-			    "empty directory");
+			    "run `draftmill init` first, because this directory has no %s",
+			    SETTINGS_PROJECT);
+	if (settings->servers == SERVERS_NAMED)
+		command_die(cmd, EXIT_CONFIG,
+			    "kafka.brokers or database.conninfo is set, in %s, the environment or "
+			    "an option; unset both, because this command runs its own servers",
+			    settings->path);
 	command_profiles(cmd, NULL);
+	limit_jobs_in_flight(cmd);
 
 	const char **argv = arena_array(cmd->a, const char *, N_FIXED_ARGUMENTS + cmd->n_flag + 1);
 	char program[PATH_MAX];

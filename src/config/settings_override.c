@@ -12,7 +12,9 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define VARIABLE_PREFIX "DRAFTMILL_"
@@ -205,6 +207,18 @@ void settings_override(struct field_reader *r, struct node *root, const struct f
 	}
 }
 
+/* Whether the project was copied or moved since scripts/local/run wrote its inode and path. */
+static bool is_displaced(struct arena *a, const char *directory)
+{
+	char state[PATH_MAX];
+	struct stat now;
+	struct str origin;
+
+	return !realpath(file_path(a, directory, ".draftmill"), state) || stat(state, &now) != 0 ||
+	       file_read(a, file_path(a, state, "origin"), &origin, NULL) != ST_OK ||
+	       !str_eq(origin, arena_printf(a, "%llu %s\n", (unsigned long long)now.st_ino, state));
+}
+
 enum servers settings_use_local_servers(struct field_reader *r, struct node *root,
 					const char *directory)
 {
@@ -221,6 +235,10 @@ enum servers settings_use_local_servers(struct field_reader *r, struct node *roo
 		diagnostics_add(r->errors, NULL, "%s", err.text);
 		return SERVERS_LOCAL;
 	}
+	/* The file names the servers of the original. As in a stopped project, none may answer. */
+	if (is_displaced(r->a, directory))
+		text = STR_OF("DRAFTMILL_DATABASE_CONNINFO='host=/dev/null'\n"
+			      "DRAFTMILL_KAFKA_BROKERS='127.0.0.1:1'");
 	while (str_part(&text, "\n", &line)) /* NAME='value' */
 		if (str_part(&line, "='", &variable) && str_part(&line, "'", &value))
 			set_variable(r, root, variable, arena_str(r->a, value).p, path);

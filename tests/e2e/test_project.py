@@ -92,6 +92,17 @@ def test_the_models_are_the_shipped_ones_of_the_vendor_whose_key_is_set(empty, k
     assert config["models"] == [{"name": name, **shipped[name + suffix]} for name in ("drafting", "critiquing")]
 
 
+def test_commands_outside_a_project_lead_to_init(empty):
+    golden(empty("try invoices.csv", status=65).stderr + empty("local", status=78).stderr)
+
+
+def test_the_simulator_states_the_required_values_of_any_variables(empty):
+    (empty.path / "own.csv").write_text("Number,Client,Mail\n" + "".join(f"K-{i},Dana,d@example.com\n" for i in range(3)))
+    empty("init own --from own.csv --task Hello --id Number --to Mail --columns 1,2 --require 1,2 --language en-US")
+    assert "must_include" in (empty.path / "profiles/own.yaml").read_text()
+    assert try_totals(empty("try own.csv").stdout) == [3, 3, 0, 0]
+
+
 def test_documents_and_tools_use_the_shipped_files_unless_the_project_has_its_own(empty):
     empty("init reports --from invoices.csv --kind documents --task Summarize --id id --sources note --columns customer "
           "--language en-US")

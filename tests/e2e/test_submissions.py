@@ -17,7 +17,7 @@ import verify
 from golden import golden, without_numbers
 from jobs import drain, job, send
 from stack import DRAFTMILL, HELD_MS, PATIENCE_S, ROOT, own_config, replace_in, wait_until
-from ui import WebUI
+from ui import WebUI, suggested_budget
 
 OPERATOR = "draftmill_operator"
 REFUSED, AGAIN = 65, 75
@@ -270,6 +270,15 @@ def test_the_web_ui_completes_or_abandons_an_incomplete_batch(stack):
         file = "id,task,customer,plan,reference,segment\nl-new,Confirm the plan.,Baker,Team,R-1,new\n"
         golden(olga.upload(file, profile="customer-letter", name="k").text_of("[role=alert]"))
         assert olga.follow(olga.upload(file, profile="customer-letter", name="l")).text_of("h1").endswith(" l")
+
+        def budget_of_upload():
+            return float(suggested_budget(olga.follow(olga.upload(file, profile="customer-letter", name="l"))))
+
+        unlimited = budget_of_upload()
+        stack.draftmill("batch", "budget", "l", "0.01")
+        assert unlimited > 2 * budget_of_upload(), "without a budget, it covers all jobs of the batch"
+        stack.draftmill("batch", "budget", "l", "77")
+        assert budget_of_upload() == 77
 
 
 # ---- messages of other producers ----

@@ -160,10 +160,21 @@ def test_raising_the_budget_resumes_a_batch(stack, olga):
     assert_says(olga.follow(olga.post("/batch/budget", page, budget="12.5")), "$12.50")
 
 
+def test_the_upload_page_shows_the_errors_in_profiles(stack, olga):
+    assert not olga.get("/new-batch").texts_of(".profile-error")
+    broken = pathlib.Path(stack.folder, "config/profiles/broken.yaml")
+    broken.write_text("task: Write.\nfields: [subject\nchecks: []\n")
+    page = olga.get("/new-batch")
+    broken.unlink()
+    (error,) = page.texts_of(".profile-error")
+    assert re.search(r"profiles/broken.yaml:\d", error) and 'value="customer-letter"' in page.html
+
+
 def test_a_spot_check_leads_to_a_release(stack, olga):
     plant_held(stack, "q4", 400)
     page = olga.get(link("q4"))
     assert_says(page)
+    assert page.texts_of("#csv-note") and not olga.get(link("poor")).texts_of("#csv-note")
     assert olga.post("/batch/release", page).status == 409
     assert [olga.post("/batch/spot-check", page, target=bad).status
             for bad in ("x", 0, 51)] == [400, 409, 409]

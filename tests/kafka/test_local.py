@@ -11,6 +11,7 @@ import re
 import shlex
 import shutil
 import subprocess
+import sys
 import time
 import urllib.error
 import urllib.request
@@ -21,7 +22,7 @@ from confluent_kafka.admin import AdminClient
 from jobs import QUICK_MODEL
 from mailbox_server import Mailbox
 from manuals import runs
-from stack import BUILD, PATIENCE_S, ROOT, Process, Stack, wait_until
+from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, Process, Stack, wait_until
 
 CACHE = f"{BUILD}/kafka/cache"  # the first test downloads Kafka into it
 START_S = 300  # including that download, on a busy machine
@@ -217,6 +218,60 @@ def test_a_batch_waits_for_a_missing_key(project):
     project.start()
     project.shell(f"draftmill submit --batch may --wait --timeout {PATIENCE_S} invoices.csv")
     assert len(project.outputs("may")) == 20
+
+
+def test_a_rejected_key_is_named_once(stack, project):
+    stack.model.control("401")
+    project.start()
+    project.shell("draftmill submit --batch may invoices.csv")
+    wait_until(lambda: "OPENAI_API_KEY" in project.page("/batch?name=may"))
+    wait_until(lambda: "OPENAI_API_KEY" in project.local.log())
+
+    (ui,) = [p for p in project.processes() if b"\0ui\0" in (p / "cmdline").read_bytes()]
+    os.kill(int(ui.name), 9)
+    wait_until(lambda: not project.local.alive)
+    log = project.local.log()
+    assert log.count("OPENAI_API_KEY") == 1 and "setpriv" not in log and "`draftmill local`" in log
+
+
+def test_few_jobs_are_in_flight_unless_the_user_sets_their_number(stack, project):
+    def n_in_flight(*command, **env):
+        project.start(*command, **env)
+        project.shell("draftmill submit --batch may invoices.csv")
+        wait_until(lambda: stack.model.stats()["in_flight"])
+        time.sleep(3)
+        n = stack.model.stats()["in_flight"]
+        project.kill()
+        wait_until(lambda: not stack.model.stats()["in_flight"])
+        return n
+
+    stack.model.control(latency_ms=HELD_MS)
+    (project.path / "invoices.csv").write_text(export(0, 500))
+    assert 32 <= n_in_flight() <= 44  # with the spare capacity for small batches
+    assert n_in_flight(DRAFTMILL_WORKER_MAX_IN_FLIGHT="4") <= 12
+    project.shell("echo 'worker: {max_in_flight: 4}' >>draftmill.yaml")
+    assert n_in_flight() <= 12
+
+
+def test_a_copy_or_a_moved_project_is_stopped(project):
+    def assert_stopped(directory):
+        for command in ("batch", "check config", "submit --batch may invoices.csv"):
+            done = project.shell(f"cd {directory}; draftmill {command}", check=False)
+            assert done.returncode != 0 and "draftmill local" in done.stdout + done.stderr, done
+        sender = project.shell(f"cd {directory}; timeout 20 {sys.executable} {ROOT}/config/recipes/send_email.py "
+                               "smtp://127.0.0.1:1 billing@example.com sent.db", check=False)
+        assert sender.returncode == 1 and "draftmill local" in sender.stderr, sender
+
+    project.start()
+    project.shell("cp -a . ../copy || [ -e ../copy/.draftmill/environment ]")  # a file may vanish
+    assert_stopped("../copy")
+    project.shell("draftmill batch")
+    moved = project.path.rename(project.path.with_name("moved"))
+    project.path.symlink_to(moved)
+    assert_stopped(".")
+    assert project.local.terminate() == 0
+    project.start()
+    project.shell("draftmill batch")
 
 
 def test_what_is_wrong_is_refused_with_the_fix(project, tmp_path):

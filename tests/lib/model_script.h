@@ -265,6 +265,29 @@ static char *replace(char *text, const char *from, const char *to)
 	return whole;
 }
 
+/* The sentences know only the variables of the shipped profiles. For a job with others, this adds
+ * the values that the prompt requires. Consumes @text. */
+static char *with_required(const struct sim_job *c, char *text)
+{
+	if (strstr(c->prompt, "\nplan: ") || strstr(c->prompt, "\nscenario: "))
+		return text;
+	char *rule = line_value_or(c->prompt, "Must contain", ""), *rest = rule, *value, *longer;
+
+	while (strsep(&rest, "\"") && (value = strsep(&rest, "\""))) {
+		const char *body = strstr(text, "\n\n"),
+			   *end = body ? strstr(body + 2, "\n\n") : NULL;
+
+		if (!end || strstr(body, value))
+			continue;
+		if (asprintf(&longer, "%.*s (%s)%s", (int)(end - text), text, value, end) < 0)
+			abort();
+		free(text);
+		text = longer;
+	}
+	free(rule);
+	return text;
+}
+
 static char *fix(const struct sim_job *c, enum flaw flaw, char *letter)
 {
 	char *bad = flaw_bad(c, flaw), *good = fill(c, flaw_text(c, flaw)->good);
@@ -458,13 +481,13 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 			return strdup("");
 		text = c->reminder ? write_reminder(c, first_ending(c->scenario))
 				   : write_letter(c, scenario_flaw(c->scenario), q->seed);
-		parts = parts_of(c, f, with_total(c, text));
+		parts = parts_of(c, f, with_required(c, with_total(c, text)));
 		break;
 	case REFINER:
 		if (strstr(q->system, "<1-NONCE>"))
 			parts = edit_spans(c, q->user, f->nonce, again);
 		else if (c->reminder)
-			parts = parts_of(c, f, write_reminder(c, E_POLITE));
+			parts = parts_of(c, f, with_required(c, write_reminder(c, E_POLITE)));
 		else if ((text = find_letter(c, q->user)))
 			parts = parts_of(c, f, obey(c, refine(c, text, again), q->user));
 		else

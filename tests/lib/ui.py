@@ -7,6 +7,7 @@
 import html.parser
 import http.client
 import os
+import re
 import time
 import urllib.parse
 
@@ -178,6 +179,10 @@ class Person:
     def follow(self, answer):
         assert answer.status == 303, answer.text
         return self.get(answer.headers["Location"])
+
+
+def suggested_budget(page):
+    return re.search(r'name="budget" value="([\d.]+)"', page.html)[1]
 
 
 def email(body=BODY, **members):

@@ -20,12 +20,26 @@
 /* `submit` keeps about 200 bytes for each row, so the number of lines bounds its memory. */
 enum { LINES_MAX = 1000000, PIECE_BYTES = 16 << 10, NAME_BYTES_MAX = 200 };
 
+static void put_profile_error(void *owner, const struct err *error)
+{
+	struct ui_request *req = owner;
+
+	json_open(&req->data, NULL, '{');
+	request_put(req, "text", error->text);
+	json_close(&req->data, '}');
+}
+
 void new_batch_form(struct ui_request *req, int status, const char *error)
 {
 	request_put(req, "error", error);
 	request_put(req, "batch", request_batch(req, "name"));
 	request_put_profiles(req, request_field(req, "profile"),
 			     request_query(req, SQL(ui_new_batch_costs), "5000"));
+	json_open(&req->data, "profile_errors", '[');
+	profiles_free(
+		profiles_open(req->ui->setup.settings, NULL,
+			      &(struct diagnostics){.report = put_profile_error, .owner = req}));
+	json_close(&req->data, ']');
 	request_page(req, status, "new_batch", tr(req, "New batch", NULL));
 }
 

@@ -13,8 +13,9 @@
 
 enum { INVALID_SHOWN_MAX = 50 };
 
-/* The suggested budget leaves this much room above the estimate, plus the limit of one job. */
-static const double BUDGET_MARGIN = 1.4;
+/* The suggested budget leaves this much room above the estimate, plus the limits of this many jobs.
+ * Those cover several crashes of `draftmill local`, each of which interrupts about 32 calls. */
+static const double BUDGET_MARGIN = 1.4, SPARE_JOBS = 64;
 
 /* Returns false after it has responded. Otherwise the caller returns the upload. */
 static bool borrow(struct ui_request *req, struct upload *upload)
@@ -111,16 +112,27 @@ static double one_round_usd(const struct json *preview)
 	return value ? json_double(value) : 0;
 }
 
-static void put_cost(struct ui_request *req, const struct json *preview)
+/* The budget of the incomplete batch that this upload completes, or 0 for a new batch. If it has no
+ * budget, this is the most that its jobs can cost. */
+static double earlier_budget_usd(struct ui_request *req, const char *batch, double job_limit_usd)
+{
+	const struct json *usd = request_query(req, SQL(ui_new_batch_budget), batch,
+					       arena_printf(req->a, "%f", job_limit_usd).p);
+
+	return usd ? json_double(usd) : 0;
+}
+
+static void put_cost(struct ui_request *req, const char *batch, const struct json *preview)
 {
 	const double n_jobs = fmax(1, forecast_of(preview, "jobs"));
 	const double expected = forecast_of(preview, "expected_usd");
 	const double most = forecast_of(preview, "max_usd");
 	const bool is_batched =
 		member_bool(json_get(json_get(preview, "forecast"), "batch_api"), "chosen");
-	const double budget =
-		fmax(expected ? fmin(ceil(expected * BUDGET_MARGIN + most / n_jobs), most) : most,
-		     is_batched ? one_round_usd(preview) : 0);
+	const double ample = ceil(expected * BUDGET_MARGIN + SPARE_JOBS * most / n_jobs);
+	const double least = fmax(is_batched ? one_round_usd(preview) : 0,
+				  earlier_budget_usd(req, batch, most / n_jobs));
+	const double budget = fmax(expected ? fmin(ample, most) : most, least);
 	const char *typed = request_field(req, "budget");
 
 	if (forecast_of(preview, "days"))
@@ -159,7 +171,7 @@ static void respond(struct ui_request *req, int status, const struct upload *upl
 	put_languages(req, json_get(preview, "languages"));
 	put_example(req, json_get(preview, "examples"));
 	put_invalid_rows(req, json_get(preview, "invalid_rows"));
-	put_cost(req, preview);
+	put_cost(req, upload->batch, preview);
 	request_page(req, status, "new_batch_preview",
 		     tr(req, "Preview {batch}", "batch", upload->batch, NULL));
 }

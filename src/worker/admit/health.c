@@ -111,6 +111,21 @@ static struct route *route_of(struct circuit *circuit, const struct request *req
 
 /* ---- alerts: one per model, however many of its routes fail ---- */
 
+/* The web UI and `draftmill local` recognize a rejected key by the "providers.NAME.key" here. */
+static struct str setting_to_check(struct arena *a, const struct route *route,
+				   enum response_class class, int http_status)
+{
+	const struct circuit *circuit = route->circuit;
+	const struct provider *provider = settings_provider(circuit->health->services->settings,
+							    circuit->service->model->provider);
+	const struct str setting = probe_setting(a, &route->probe, class, http_status);
+
+	if (provider->key.kind != KEY_ENV || !str_ends(setting, STR_OF(".key")) ||
+	    !str_starts(setting, "providers."))
+		return setting;
+	return arena_printf(a, "%s (%s)", setting.p, provider->key.word[0]);
+}
+
 /* @detail is logged, so it must come from a probe, whose prompt is fixed. */
 static void raise_alert(const struct route *route, const char *why, enum response_class class,
 			int http_status, struct str detail)
@@ -123,7 +138,7 @@ static void raise_alert(const struct route *route, const char *why, enum respons
 		return;
 	circuit->is_unavailable = true;
 	struct arena *a = arena_new();
-	const struct str setting = probe_setting(a, &route->probe, class, http_status);
+	const struct str setting = setting_to_check(a, route, class, http_status);
 	const bool is_key = class == RESPONSE_credentials || http_status == HTTP_FORBIDDEN;
 	(void)err_set(&circuit->alert, ST_DOWN, "%s: %.*s (%s); check %s",
 		      is_key ? "key refused" : "model down", STR_ARG(model->name),

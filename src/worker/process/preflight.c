@@ -25,7 +25,13 @@ bool preflight_database(const struct settings *settings, struct diagnostics *err
 	/* In a local project, commands connect as the owner, but the worker does not. */
 	if (settings->servers == SERVERS_LOCAL)
 		conninfo = arena_printf(settings->arena, "%s user=draftmill_worker", conninfo).p;
-	if (pg_connect(conninfo, "draftmill-check", &pg, &err) != ST_OK)
+	const enum status status = pg_connect(conninfo, "draftmill-check", &pg, &err);
+
+	if (status == ST_DOWN && settings->servers == SERVERS_LOCAL)
+		diagnostics_add(errors, NULL,
+				"this project's servers are not running; start them with "
+				"`draftmill local` in another terminal");
+	else if (status != ST_OK)
 		diagnostics_add(errors, "database", "%s; fix database.conninfo", err.text);
 	else if (pg_refuse_shared_sessions(pg, conninfo, &err) != ST_OK)
 		diagnostics_add(errors, "database.conninfo", "%s", err.text);
