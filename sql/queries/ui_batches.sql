@@ -39,7 +39,7 @@ cross join lateral (select case obstacle when 'api_key' then (select max(missing
 		from v_batch_wait w where w.batch = b.batch) end as missing_keys,
 	case obstacle when 'model' then (select string_agg(distinct key[1], ', ')
 		from v_worker, regexp_matches(unavailable_models,
-			'^key refused: .* check (providers\.\S+\.key.*)$', 'gn') key)
+			' (providers\.\S+\.key.*)$', 'gn') key)
 		end as rejected_keys) keys
 cross join lateral (select case when rejected_keys is null then obstacle else 'rejected_key' end
 	as waits_for) wait
