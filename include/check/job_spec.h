@@ -44,6 +44,10 @@ struct variable {
 	struct str exact;
 	struct str currency; /* of money: an ISO 4217 code in upper case */
 	struct str zone;     /* of a datetime: an IANA name */
+
+	/* The name that models see, if it differs. Money with minor_units is shown in major units,
+	 * so "amount_cents" is "amount", unless another variable has that name. */
+	struct str label;
 };
 
 struct source {
@@ -77,6 +81,9 @@ struct job_spec {
 /* Returns the value of a variable, or an absent string. Falls back to a case-insensitive match, so
  * that a rule about "amount" cannot miss "Amount". */
 struct str job_spec_variable(const struct job_spec *, struct str name);
+
+/* Returns the name by which prompts refer to a variable: its label, or else its name. */
+struct str variable_label(const struct variable *);
 
 /* Whether @wanted names the variable, or a list or object that has it, ignoring case. Indexes may
  * be left out: "items" and "items.price" both cover "items[1].price". */

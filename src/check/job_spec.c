@@ -19,6 +19,11 @@ struct str job_spec_variable(const struct job_spec *spec, struct str name)
 	return v ? v->value : (struct str){0};
 }
 
+struct str variable_label(const struct variable *v)
+{
+	return v->label.p ? v->label : v->name;
+}
+
 bool variable_is_under(struct str name, struct str wanted)
 {
 	size_t i = 0;

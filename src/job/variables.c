@@ -11,6 +11,8 @@
 #include "base/text.h"
 #include "job/content.h"
 
+#include <ctype.h>
+
 struct collector {
 	struct arena *a;
 	struct job *job;
@@ -45,6 +47,58 @@ enum dead_reason variables_missing(const struct job *job, struct str name, const
 	err_in(err, "variables.%.*s", STR_ARG(name));
 	err_set_code(err, "no_value");
 	return DEAD_missing_field;
+}
+
+/* ---- labels ---- */
+
+/* Returns the name of a declaration without its suffix for the minor unit, if it has one. */
+static struct str stem_of(const struct declaration *declaration)
+{
+	static const char *const suffixes[] = {
+		"inminorunits", "minorunits", "minorunit", "inminor", "minor",	  "incents",
+		"cents",	"incent",     "cent",	   "inpence", "pence",	  "pennies",
+		"centimes",	"centavos",   "paise",	   "rappen",  "subunits", NULL};
+	const struct str name = declaration->name;
+	const bool is_plain_list = declaration->n_member && !declaration->member[0].name.n;
+
+	if (!(is_plain_list ? declaration->member : declaration)->value.is_minor_units)
+		return name;
+	for (size_t at = 1; at < name.n; at++) {
+		char rest[sizeof("inminorunits")];
+		size_t n = 0;
+
+		if (!strchr("_- ", name.p[at]) &&
+		    (!isupper((unsigned char)name.p[at]) || isupper((unsigned char)name.p[at - 1])))
+			continue;
+		for (size_t i = at; i < name.n && n < sizeof(rest); i++)
+			if (!strchr("_- ", name.p[i]))
+				rest[n++] = (char)tolower((unsigned char)name.p[i]);
+		if (str_among((struct str){rest, n}, suffixes) >= 0)
+			return str_sub(name, 0, at);
+	}
+	return name;
+}
+
+/* Labels the values that one of @n sibling declarations has added, which begin at value @first.
+ * The declared name begins at byte @at of their names. */
+static void add_labels(struct collector *c, const struct declaration *sibling, int n,
+		       const struct declaration *own, int first, size_t at)
+{
+	const struct str stem = stem_of(own);
+	struct job_variable *value = (void *)c->values.p;
+
+	if (stem.n == own->name.n || c->values.full)
+		return;
+	for (int i = 0; i < n; i++)
+		if (&sibling[i] != own && (variable_is_under(sibling[i].name, stem) ||
+					   variable_is_under(stem_of(&sibling[i]), stem)))
+			return;
+	for (int i = first; i < c->n_value; i++) {
+		struct variable *v = &value[i].typed;
+
+		v->label = arena_printf(c->a, "%.*s%s", (int)(at + stem.n), v->name.p,
+					v->name.p + at + own->name.n);
+	}
 }
 
 /* ---- the first pass: collecting ---- */
@@ -123,9 +177,11 @@ static enum dead_reason add_item(struct collector *c, const struct declaration *
 				       list->member[0].name.p);
 	for (int k = 0; k < list->n_member && reason == DEAD_NONE; k++) {
 		const struct declaration *member = &list->member[k];
+		const int first = c->n_value;
 
 		reason = add_scalar(c, content_path(c->a, path, member->name),
 				    json_get(item, member->name.p), member, i);
+		add_labels(c, list->member, list->n_member, member, first, path.n + strlen("."));
 	}
 	return reason;
 }
@@ -185,10 +241,12 @@ static enum dead_reason add_all(struct collector *c, const struct profile *profi
 	for (int i = 0; i < profile->n_variable && reason == DEAD_NONE; i++) {
 		const struct declaration *declaration = &profile->variable[i];
 		const struct json *value = json_get(variables, declaration->name.p);
+		const int first = c->n_value;
 
 		reason = declaration->n_member
 				 ? add_list(c, declaration, value)
 				 : add_scalar(c, declaration->name, value, declaration, -1);
+		add_labels(c, profile->variable, profile->n_variable, declaration, first, 0);
 	}
 	if (reason == DEAD_NONE && c->n_value > JOB_VARIABLES_MAX)
 		return ERR_IN(
@@ -261,7 +319,7 @@ static enum dead_reason parse_value(struct arena *a, const struct job *job,
 				    struct job_variable *variable, struct err *err)
 {
 	const struct value_spec *spec = &variable->declaration->value;
-	const struct str name = variable->typed.name;
+	const struct str name = variable->typed.name, label = variable->typed.label;
 	struct value_context context = {.locale = job->spec.locale,
 					.is_json_number = variable->is_json_number};
 	enum dead_reason reason =
@@ -276,6 +334,7 @@ static enum dead_reason parse_value(struct arena *a, const struct job *job,
 		return DEAD_out_of_range;
 	}
 	variable->typed.name = name;
+	variable->typed.label = label;
 	return DEAD_NONE;
 }
 

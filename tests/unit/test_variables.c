@@ -53,7 +53,8 @@ static const char *public_values(const struct job *of)
 	struct buf text = BUF(CASE_BYTES_MAX);
 
 	for (int i = 0; i < of->spec.n_variable; i++)
-		buf_printf(&text, "%s%s=%.*s", i ? "|" : "", of->spec.variable[i].name.p,
+		buf_printf(&text, "%s%s=%.*s", i ? "|" : "",
+			   variable_label(&of->spec.variable[i]).p,
 			   STR_ARG(of->spec.variable[i].value));
 	return arena_take(a, &text).p;
 }
@@ -698,6 +699,30 @@ static int tear_down(void **state)
 	return 0;
 }
 
+#define CENTS "{type: money, minor_units: true, currency: USD}"
+
+static void models_see_no_minor_unit_in_the_name_of_an_amount(void **state)
+{
+	use("variables: {due_cents: " CENTS ", feeInCents: " CENTS ", percent: " CENTS
+	    ", tip_cents: {type: number}, tax_minor: {type: list, items: " CENTS "}, "
+	    "items: {type: list, items: {price_pence: " CENTS "}}}, "
+	    "checks: [{type: forbidden, variables: [tax_minor, items.price_pence, tip_cents]}]");
+	assert_bound("'variables':{'due_cents':100,'feeInCents':200,'percent':300,'tip_cents':4,"
+		     "'tax_minor':[500],'items':[{'price_pence':600}]}",
+		     "due=$1.00|fee=$2.00|percent=$3.00|tip_cents=4|tax[0]=$5.00|"
+		     "items[0].price=$6.00");
+
+	struct buf rule = BUF(CASE_BYTES_MAX);
+
+	check_describe(profile->check, &job.spec, &rule);
+	assert_true(str_has(arena_take(a, &rule), "\"tax\", \"items.price\", \"tip_cents\""));
+
+	use("variables: {due_cents: " CENTS ", Due: {type: date, optional: true}, fee_cents: " CENTS
+	    ", fee_pence: " CENTS "}");
+	assert_bound("'variables':{'due_cents':100,'fee_cents':200,'fee_pence':300}",
+		     "due_cents=$1.00|fee_cents=$2.00|fee_pence=$3.00");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -733,6 +758,7 @@ int main(void)
 		TEST(another_profile_may_expose_a_private_value),
 		TEST(a_value_is_exposed_wherever_it_was_masked),
 		TEST(a_stored_job_keeps_its_formatting),
+		TEST(models_see_no_minor_unit_in_the_name_of_an_amount),
 		GOLDEN_TEST,
 	};
 

@@ -143,6 +143,21 @@ static bool is_foreign(struct str term, const struct job_spec *spec)
 	return false;
 }
 
+/* Returns the name of a variable, or of a list's member, as the model sees it in the job. */
+static struct str label_of(const struct job_spec *spec, struct str wanted)
+{
+	const struct variable *leaf = job_spec_next_leaf(spec, wanted, NULL);
+
+	if (!leaf || !leaf->label.p)
+		return wanted;
+	const size_t n_tail =
+		str_ends(leaf->name, STR_OF("]")) ? strlen(strrchr(leaf->name.p, '[')) : 0;
+	const struct str suffix =
+		str_sub(leaf->name, leaf->label.n - n_tail, leaf->name.n - leaf->label.n);
+
+	return str_ends(wanted, suffix) ? str_sub(wanted, 0, wanted.n - suffix.n) : wanted;
+}
+
 /* Foreign terms are checked but not listed, because they make small models switch languages. The
  * critic is told only of the variables, whose values a paraphrase can reveal too. The rule has
  * their names rather than their values, so it is the same for every job. */
@@ -151,8 +166,11 @@ static struct check_message rule_forbidden(struct arena *a, const void *args,
 {
 	const struct terms *terms = args;
 	struct str *listed = arena_array(a, struct str, terms->term.n);
+	struct str *label = arena_array(a, struct str, terms->variable.n);
 	int n = 0;
 
+	for (int i = 0; i < terms->variable.n; i++)
+		label[i] = label_of(context->spec, terms->variable.text[i]);
 	for (int i = 0; !context->for_critic && i < terms->term.n; i++)
 		if (context->in_full || !is_foreign(terms->term.text[i], context->spec))
 			listed[n++] = terms->term.text[i];
@@ -161,7 +179,7 @@ static struct check_message rule_forbidden(struct arena *a, const void *args,
 	return CHECK_MESSAGE(a, MSG_rule_forbidden, {"has_terms", .number = n},
 			     {"terms", .list = &(struct texts){listed, n}},
 			     {"has_variables", .number = terms->variable.n},
-			     {"variables", .list = &terms->variable});
+			     {"variables", .list = &(struct texts){label, terms->variable.n}});
 }
 
 static const struct field_row forbidden_rows[] = {

@@ -86,9 +86,11 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 	for (; *values; values++) {
 		const enum mention found = find_value(&s, *values);
 
-		if (found != MENTIONED)
-			quotes_add(found == MENTIONED_CHANGED ? &changed : &missing,
-				   (*values)->value);
+		if (found == MENTIONED_CHANGED)
+			quotes_add(&changed, (*values)->value);
+		else if (found != MENTIONED && quotes_add(&missing, (*values)->value))
+			missing.kind[missing.list.n - 1] =
+				arena_str(scratch, variable_label(*values)).p;
 		n_certain += found == NOT_MENTIONED;
 		n_doubtful += found == PERHAPS_MENTIONED || found == MENTIONED_CHANGED;
 	}
@@ -100,7 +102,7 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 	if (missing.list.n > 0)
 		result_fail(out,
 			    CHECK_MESSAGE(scratch, out->unsure ? MSG_perhaps_missing : MSG_missing,
-					  {"values", .list = &missing.list},
+					  {"values", .list = &missing.list, .kinds = missing.kind},
 					  {"field", .text = out->check->field}));
 	result_fail_quoting(scratch, out, MSG_changed_amount, &changed);
 	result_fail_quoting(scratch, out, MSG_no_value, &without_value);

@@ -139,7 +139,7 @@ static void add_variables(const struct rendering *r, struct template_data *data)
 	for (int i = 0; i < r->job->spec.n_variable; i++) {
 		struct template_data *variable = template_add_object(list, NULL);
 
-		template_add_str(variable, "name", r->job->spec.variable[i].name);
+		template_add_str(variable, "name", variable_label(&r->job->spec.variable[i]));
 		template_add_str(variable, "value", r->job->spec.variable[i].value);
 	}
 }
