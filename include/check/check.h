@@ -25,7 +25,7 @@ enum {
 	CHECKS_MAX = 100,	       /* per profile, and per job (job.schema.json) */
 	CHECK_DETAIL_BYTES_MAX = 1000, /* a longer detail is truncated and ends in "..." */
 	CHECK_SPANS_MAX = 32,	       /* per failed check */
-	CHECK_MESSAGES_MAX = 6,	       /* likewise */
+	CHECK_MESSAGES_MAX = 9,	       /* likewise */
 };
 
 /* A check is immutable, and is owned by the arena that it was parsed into. */
@@ -87,6 +87,8 @@ struct checked {
 	struct evidence *evidence;	  /* if NULL, built from the job spec */
 	struct check_usage *shared_usage; /* for a field, that of the whole draft; or NULL */
 	enum derived_policy derived;
+	struct calculations calculations;
+	struct str supplied; /* a draft that came with the job, whose figures need no formulas */
 
 	/* Computed on demand: the text after text_fold(), then text_remove_cjk_spaces(). */
 	struct str folded, closed;
@@ -146,6 +148,9 @@ struct check_type {
 	 * names that thing for error messages, such as "a forbidden term". */
 	const char *prohibits;
 
+	/* Optional. Whether it verifies formulas, if there is a critic to judge their meaning. */
+	bool (*takes_formulas)(const void *args);
+
 	bool needs_data; /* the default for its results */
 };
 
@@ -171,6 +176,9 @@ struct str check_variable(const struct check *, int i);
 
 /* Whether the check is meant for the job's language. If not, callers neither run nor report it. */
 bool check_applies(const struct check *, const struct job_spec *);
+
+/* Whether the check applies to the job and, with DERIVED_TO_CRITIC, verifies formulas. */
+bool check_takes_formulas(const struct check *, const struct job_spec *);
 
 /* Returns in English why no draft of this job can pass the check, which is then skipped, or else an
  * absent string. It is static, and not NUL-terminated. */

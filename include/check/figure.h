@@ -2,8 +2,9 @@
  * check/figure.h - the figures of a text, and where each of them comes from.
  *
  * A figure is a number, amount, date, time, link, email address, code or phone number. It is copied
- * if the job has the same value, and otherwise derived. The program has no opinion on whether a
- * derived figure is right: the critic must account for it.
+ * if the job has the same value, and otherwise derived. A derived figure is computed if it equals
+ * the result of its writer's formula. The critic accounts for each derived figure: for a computed
+ * one, whether the job calls for that formula, and for any other, whether it is right.
  */
 #ifndef CHECK_FIGURE_H
 #define CHECK_FIGURE_H
@@ -26,6 +27,24 @@ struct figure {
 	/* Where it was copied from: "variables.NAME", "sources.ID", "task", "constraints", "issues"
 	 * or "profile". Absent if it is derived. */
 	struct str source;
+	struct str formula; /* for people to read; absent unless it is computed */
+};
+
+/* What a writer says about a figure that it has calculated. Both texts are untrusted, and
+ * src/check/figure/formula.h has the grammar of the formula. */
+struct calculation {
+	struct str figure, formula;
+	int64_t age; /* the number of responses that have changed the draft since */
+};
+
+/* Limits for one draft, which bound the time of its check. */
+enum { CALCULATIONS_MAX = 400, CALCULATION_BYTES_MAX = 2000, CALCULATIONS_BYTES_MAX = 32 << 10 };
+
+struct calculations {
+	/* The writer was asked for them, so an amount or a percentage cannot be derived without. */
+	bool are_required;
+	const struct calculation *item; /* the newest first */
+	int n;
 };
 
 struct figures {

@@ -21,6 +21,7 @@ struct answer {
 	int n_field;
 	int64_t confidence_permille; /* -1: the response has no number from 0 to 1 */
 	bool is_shortened;	     /* the response has ANSWER_SHORTENED and the nonce */
+	struct calculations calculations;
 };
 
 struct str field_text(const struct field *, struct str whole);

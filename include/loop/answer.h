@@ -5,6 +5,9 @@
  * of the response is discarded. Extra delimiters or fences around the text are stripped. Text that
  * still contains the call's nonce was copied from the prompt, and is rejected. So is a response
  * whose object or delimiters lack that nonce.
+ *
+ * Calculations are optional even when they were asked for, and malformed ones are skipped. The
+ * `grounding` check decides whether the text needed them.
  */
 #ifndef LOOP_ANSWER_H
 #define LOOP_ANSWER_H
@@ -25,6 +28,6 @@ bool answer_read(const struct history *, const struct call *, struct str respons
 /* Parses the edits for spans 1 to @n into edit[0] to edit[n - 1], in the history's arena. A missing
  * or conflicting edit is left absent. Returns false if the response has the wrong format. */
 bool answer_read_edits(const struct history *, const struct call *, struct str response,
-		       struct str *edit, int n);
+		       struct str *edit, int n, struct calculations *);
 
 #endif

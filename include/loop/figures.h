@@ -2,8 +2,8 @@
  * loop/figures.h - the figures of a draft, and the critic's accounts of the derived ones.
  *
  * The `grounding` checks find the figures (check/figure.h). Derived figures with equal values share
- * a number, and the critic gives one account for each number: how the figure follows from the job,
- * and whether it is supported. A draft passes only if history_is_accounted() says so.
+ * a number, and the critic gives one account for each number: how the figure or its formula follows
+ * from the job, and whether it is supported. A draft passes only if history_is_accounted() says so.
  */
 #ifndef LOOP_FIGURES_H
 #define LOOP_FIGURES_H
@@ -12,8 +12,9 @@
 #include "check/check.h"
 
 struct draft_figure {
-	struct span span;  /* bytes of the whole draft */
-	struct str source; /* as in struct figure; absent unless it is copied */
+	struct span span;   /* bytes of the whole draft */
+	struct str source;  /* as in struct figure; absent unless it is copied */
+	struct str formula; /* likewise; absent unless it is computed */
 	/* The number of a derived figure, from 1. It is 0 if the critic is not asked: the figure is
 	 * copied, fails a hard check, or exceeds DERIVED_FIGURES_MAX. */
 	int no;
@@ -37,8 +38,20 @@ struct account {
 struct draft_figures figures_gather(struct arena *a, const struct check_result *, int n);
 
 /* Returns the figures of @text as a JSON array in @a, or an absent string if there are none. An
- * item has `text`, `at` and `length` (bytes), and perhaps `source` or its number, `figure`. */
+ * item has `text`, `at` and `length` (bytes), and perhaps `source`, or its number `figure` and its
+ * `formula`. */
 struct str figures_json(struct arena *a, const struct draft_figures *, struct str text);
+
+/* Writes the member `calculations`, an array of {figure, formula, age}, if they were required. A
+ * stored draft has it in the result of its `grounding` check. */
+void calculations_put(struct json_out *, const struct calculations *);
+
+/* Returns the calculations in a draft's stored results, which is the JSON array @checks, in @a. */
+struct calculations calculations_of_checks(struct arena *a, const struct json *checks);
+
+/* Returns @newer followed by @older, which become one response older, as far as they fit. In @a. */
+struct calculations calculations_join(struct arena *a, struct calculations newer,
+				      struct calculations older);
 
 /* Returns @n accounts as a JSON array of {figure, derivation, supported} in @a, or an absent string
  * if there are none. account[i] is about figure i + 1. */

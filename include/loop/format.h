@@ -12,7 +12,8 @@
  *	comparison   {"nonce", "reasons", "better"}
  *
  * With `critique: text`, a critique is plain text on every model: NO_DEFECTS NONCE, or the defects.
- * A critique has `figures` only if its draft has derived figures, which @with_figures says below.
+ * A critique has `figures` only if its draft has derived figures. A draft and edits have
+ * `calculations` only if history_needs_formulas(). Below, @with_figures says either.
  * config/prompts/builtin describes each format; answer.h, critique.h and compare.h parse it.
  */
 #ifndef LOOP_FORMAT_H
@@ -59,6 +60,9 @@ bool format_uses_delimiters(enum want, const struct model *);
 
 /* Whether the role's draft has an additional part, "confidence". */
 bool format_has_confidence(const struct profile *, enum role);
+
+/* Returns the name of the part with the calculations, which differs from those of the fields. */
+struct str format_calculations_name(const struct profile *);
 
 /* Writes the response's JSON Schema, or nothing if no JSON is wanted or the model has no schema
  * mode. It has no job data, and no bounds on lengths or numbers, which some servers reject. */

@@ -77,6 +77,9 @@ struct defects history_find_defects(const struct history *, const struct answer 
 /* Returns *n passed results in the history's arena, one for each check that applies to the job. */
 struct check_result *history_new_results(const struct history *, int *n);
 
+/* Whether the generator and the refiner are asked for the formulas of what they calculate. */
+bool history_needs_formulas(const struct history *);
+
 /* Runs all checks of the profile and the job on a draft that has its text and fields, finds all
  * spans of their failures, and gathers its figures. */
 void history_check_draft(const struct history *, struct draft *);

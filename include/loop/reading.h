@@ -28,6 +28,7 @@ struct reading {
 	const struct refinement_result *refinement;
 	const struct edit *edit; /* those of `draft`, unless it was rewritten */
 	int n_edit;
+	struct calculations calculations; /* in a replay, those of `draft` or of these edits */
 
 	const struct critique *critique; /* also a tool's findings; it may be invalid */
 	const struct comparison *comparison;

@@ -83,6 +83,7 @@ struct draft {
 	bool is_edit; /* a reviewer wrote it, so its derived figures are only recorded */
 	const struct check_result *result; /* of the profile's checks, then of the job's */
 	int n_result, n_hard_failed, n_failed;
+	struct calculations calculations; /* of its writer, and of those of the drafts before it */
 	struct draft_figures figures;
 	int64_t score;		     /* of its latest valid critique; -1: none yet */
 	const struct change *change; /* against the draft `from` */

@@ -131,6 +131,12 @@ bool check_applies(const struct check *check, const struct job_spec *spec)
 	return !covers(check->except_language, check->n_except_language, spec->locale);
 }
 
+bool check_takes_formulas(const struct check *check, const struct job_spec *spec)
+{
+	return check->type->takes_formulas && check->type->takes_formulas(check->args) &&
+	       check_applies(check, spec);
+}
+
 static enum message_id skip_reason(const struct check *check, const struct job_spec *spec)
 {
 	return check->type->skip_reason ? check->type->skip_reason(check->args, spec) : MSG_NONE;
@@ -150,7 +156,8 @@ static struct figures copy_figures(struct arena *a, struct figures figures)
 	for (int i = 0; i < figures.n; i++) {
 		const struct figure *f = &figures.figure[i];
 
-		copy[i] = (struct figure){f->span, arena_str(a, f->value), arena_str(a, f->source)};
+		copy[i] = (struct figure){f->span, arena_str(a, f->value), arena_str(a, f->source),
+					  arena_str(a, f->formula)};
 	}
 	return (struct figures){copy, figures.n};
 }

@@ -60,8 +60,13 @@ void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money,
 {
 	const int64_t text = text_tokens(history, call);
 	const int64_t ceiling = call->model->max_output_tokens;
+	/* Most texts need no formulas, so like reasoning, they get room only if it is
+	 * affordable. */
+	const int64_t formulas =
+		call->role != ROLE_CRITIC && history_needs_formulas(history) ? text / 2 : 0;
 	const int64_t allowance = MAX(configured_allowance(call->model),
-				      SEEN_MARGIN * history->reasoning_tokens[call->role]);
+				      SEEN_MARGIN * history->reasoning_tokens[call->role]) +
+				  formulas;
 	const int64_t affordable = MIN(by_tokens, by_money);
 	/* A numeric `thinking` is sent to the API unchanged, so that allowance cannot shrink. */
 	const int64_t fixed_allowance = MAX(model_thinking_tokens(call->model), 0);

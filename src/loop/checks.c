@@ -6,6 +6,7 @@
  */
 #include "loop/failed_checks.h"
 
+#include "job/given.h"
 #include "loop/history.h"
 
 /* Makes the spans of a field's result relative to the whole draft. */
@@ -64,21 +65,41 @@ struct check_result *history_new_results(const struct history *history, int *n)
 	return result;
 }
 
+bool history_needs_formulas(const struct history *history)
+{
+	const struct profile *profile = history->profile;
+	const struct job_spec *spec = &history->job->spec;
+	bool has_check = false;
+
+	for (int i = 0; i < profile->n_check; i++)
+		has_check |= check_takes_formulas(&profile->check[i], spec);
+	for (int i = 0; i < spec->n_check; i++)
+		has_check |= check_takes_formulas(&spec->check[i], spec);
+	return has_check && profile_derived_policy(profile) == DERIVED_TO_CRITIC;
+}
+
 static void run_checks(const struct history *history, struct arena *scratch, struct draft *draft)
 {
 	const struct profile *profile = history->profile;
+	const struct job *job = history->job;
 	struct check_result *result = history_new_results(history, &draft->n_result);
 	struct checked whole = {.scratch = scratch, .text = draft->text};
 	struct checked fields[FIELDS_MAX];
 
-	whole.evidence = history->evidence ? history->evidence
-					   : job_evidence(scratch, history->job, profile);
+	whole.evidence =
+		history->evidence ? history->evidence : job_evidence(scratch, job, profile);
 	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
+	whole.calculations = draft->calculations;
+	/* In a later round, the job's draft is the one that a model wrote in the round before. */
+	if (draft->calculations.are_required && job->n_draft_part > 0 && job->round == 0)
+		whole.supplied = given_draft(scratch, job, profile).text;
 	whole.subject = subject_of(draft->field, draft->n_field);
 	for (int i = 0; i < draft->n_field; i++)
 		fields[i] = (struct checked){.scratch = scratch,
 					     .evidence = whole.evidence,
 					     .derived = whole.derived,
+					     .calculations = whole.calculations,
+					     .supplied = whole.supplied,
 					     .shared_usage = &whole.usage,
 					     .text = field_text(&draft->field[i], draft->text)};
 	for (struct check_result *r = result; r < result + draft->n_result; r++) {
@@ -124,11 +145,9 @@ static struct failed_checks explain_failures(struct arena *a, const struct profi
 					     bool is_edit)
 {
 	const struct history history = {.arena = a, .profile = profile, .job = job};
-	struct draft draft = {.text = text->text,
-			      .field = text->field,
-			      .n_field = text->n_field,
-			      .is_edit = is_edit};
+	struct draft draft = draft_of_answer(text);
 
+	draft.is_edit = is_edit;
 	history_check_draft(&history, &draft);
 	struct failed_check *failed = arena_array(a, struct failed_check, draft.n_failed);
 	const struct failed_checks all = {

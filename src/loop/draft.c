@@ -11,6 +11,7 @@ struct draft draft_of_answer(const struct answer *answer)
 			      .text = answer->text,
 			      .field = answer->field,
 			      .n_field = answer->n_field,
+			      .calculations = answer->calculations,
 			      .confidence_permille = answer->confidence_permille};
 }
 
@@ -19,6 +20,7 @@ struct answer answer_of_draft(const struct draft *draft)
 	return (struct answer){.text = draft->text,
 			       .field = draft->field,
 			       .n_field = draft->n_field,
+			       .calculations = draft->calculations,
 			       .confidence_permille = draft->confidence_permille};
 }
 

@@ -1,6 +1,6 @@
 /*
  * loop/figures.c - collects the figures of a draft from its check results, numbers the derived
- * ones, and writes figures and accounts as JSON for the audit trail and for events.
+ * ones, and writes figures, calculations and accounts as JSON for the audit trail and for events.
  */
 #include "loop/figures.h"
 
@@ -63,7 +63,8 @@ static struct draft_figures merge(struct arena *a, const struct finding *finding
 
 		if (i > 0 && found->span.at == finding[i - 1].figure->span.at)
 			continue;
-		figure[all.n] = (struct draft_figure){.span = found->span, .source = found->source};
+		figure[all.n] = (struct draft_figure){
+			.span = found->span, .source = found->source, .formula = found->formula};
 		if (!found->source.p && !finding[i].has_failed)
 			figure[all.n].no = number_of(known, &all.n_derived, found->value);
 		all.n++;
@@ -109,10 +110,69 @@ struct str figures_json(struct arena *a, const struct draft_figures *all, struct
 			json_put_str(&o, "source", f->source);
 		if (f->no)
 			json_put_int(&o, "figure", f->no);
+		if (f->formula.p)
+			json_put_str(&o, "formula", f->formula);
 		json_close(&o, '}');
 	}
 	json_close(&o, ']');
 	return arena_take(a, &json);
+}
+
+void calculations_put(struct json_out *o, const struct calculations *all)
+{
+	if (!all->are_required)
+		return;
+	json_open(o, "calculations", '[');
+	for (const struct calculation *c = all->item; c < all->item + all->n; c++) {
+		json_open(o, NULL, '{');
+		json_put_str(o, "figure", c->figure);
+		json_put_str(o, "formula", c->formula);
+		json_put_int(o, "age", c->age);
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+}
+
+struct calculations calculations_of_checks(struct arena *a, const struct json *checks)
+{
+	const struct json *list = NULL;
+
+	for (size_t i = 0; !list && i < json_size(checks); i++)
+		list = json_get(json_item(checks, i), "calculations");
+
+	const int n = (int)json_size(list);
+	struct calculation *item = arena_array(a, struct calculation, n);
+
+	for (int i = 0; i < n; i++) {
+		const struct json *stored = json_item(list, (size_t)i);
+
+		item[i] = (struct calculation){arena_str(a, json_str(json_get(stored, "figure"))),
+					       arena_str(a, json_str(json_get(stored, "formula"))),
+					       json_int(json_get(stored, "age"))};
+	}
+	return (struct calculations){list != NULL, item, n};
+}
+
+struct calculations calculations_join(struct arena *a, struct calculations newer,
+				      struct calculations older)
+{
+	struct calculation *item = arena_array(a, struct calculation, newer.n + older.n);
+	struct calculations all = {newer.are_required, item, 0};
+	size_t n_bytes = 0;
+
+	for (int i = 0; i < newer.n + older.n && all.n < CALCULATIONS_MAX; i++) {
+		struct calculation c = i < newer.n ? newer.item[i] : older.item[i - newer.n];
+		bool is_repeated = false;
+
+		c.age += i >= newer.n;
+		for (int k = 0; k < all.n; k++)
+			is_repeated |= str_eq(item[k].figure, c.figure) &&
+				       str_eq(item[k].formula, c.formula);
+		n_bytes += is_repeated ? 0 : c.figure.n + c.formula.n;
+		if (!is_repeated && n_bytes <= CALCULATIONS_BYTES_MAX)
+			item[all.n++] = c;
+	}
+	return all;
 }
 
 struct str accounts_json(struct arena *a, const struct account *account, int n)

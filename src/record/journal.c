@@ -71,11 +71,21 @@ static const struct field_row span_rows[] = {OFFSET("at", at), COUNT("n", n, INT
 static const struct field_row edit_rows[] = {OFFSET("at", at), TEXT("text", text), {0}};
 #undef ROW
 
+#define ROW struct calculation
+static const struct field_row calculation_rows[] = {
+	TEXT("figure", figure),
+	TEXT("formula", formula),
+	COUNT("age", age, INT32_MAX),
+	{0},
+};
+#undef ROW
+
 #define ROW struct journal_figure
 static const struct field_row figure_rows[] = {
 	OFFSET("at", span.at),
 	COUNT("n", span.n, INT32_MAX),
 	TEXT("source", source),
+	TEXT("formula", formula),
 	COUNT("no", no, DERIVED_FIGURES_MAX),
 	{0},
 };
@@ -154,6 +164,10 @@ static const struct field_row journal_rows[] = {
 	FLAG("incomplete", is_incomplete),
 	{"draft", &as_object, MEMBER(ROW, draft), .rows = draft_rows},
 	{"edits", &as_object, LIST(ROW, step.reading.edit, step.reading.n_edit), .rows = edit_rows},
+	FLAG("needs_formulas", step.reading.calculations.are_required),
+	{"calculations", &as_object,
+	 LIST(ROW, step.reading.calculations.item, step.reading.calculations.n),
+	 .rows = calculation_rows},
 	TEXT("critique", critique),
 	COUNT("denied", step.n_denied, INT32_MAX),
 	COUNT("prompt_bytes", step.opened.prompt_bytes, INT64_MAX),
@@ -189,7 +203,8 @@ static struct journal_draft draft_entry(struct arena *a, const struct draft *dra
 	for (int i = 0; i < draft->figures.n; i++) {
 		const struct draft_figure *found = &draft->figures.figure[i];
 
-		figure[i] = (struct journal_figure){found->span, found->source, found->no};
+		figure[i] = (struct journal_figure){found->span, found->source, found->formula,
+						    found->no};
 	}
 	return (struct journal_draft){.bytes = (int64_t)draft->text.n,
 				      .sha = journal_sha(a, draft->text),
@@ -232,8 +247,10 @@ struct str journal_write(struct arena *a, const struct loop_output *out)
 		.defect = reading->defects.detail[DEFECT_CHECK],
 		.is_incomplete = reading->defects.kinds & DEFECT(DEFECT_UNCHANGED).kinds};
 
-	if (checked)
+	if (checked) {
 		journal.draft = draft_entry(scratch, checked);
+		journal.step.reading.calculations = checked->calculations;
+	}
 	if (out->critique)
 		journal.critique = summary_of(scratch, out->critique);
 	field_write(scratch, journal_rows, &journal, map);

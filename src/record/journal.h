@@ -25,7 +25,7 @@ struct journal_draft {
 	int n_check;
 	const struct journal_figure {
 		struct span span;
-		struct str source;
+		struct str source, formula;
 		int64_t no;
 	} * figure;
 	int n_figure;

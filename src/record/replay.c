@@ -66,7 +66,8 @@ static void restore_findings(const struct replay *r, struct draft *draft)
 	for (int i = 0; i < stored->n_figure; i++) {
 		const struct journal_figure *found = &stored->figure[i];
 
-		figure[i] = (struct draft_figure){found->span, found->source, (int)found->no};
+		figure[i] = (struct draft_figure){found->span, found->source, found->formula,
+						  (int)found->no};
 		draft->figures.n_derived = MAX(draft->figures.n_derived, figure[i].no);
 	}
 	draft->lost = stored->lost;
@@ -89,6 +90,7 @@ static const struct draft *restore_draft(const struct replay *r, const struct dr
 		if (!is_inside((struct span){text.field[i].at, text.field[i].n}, text.text))
 			return NULL;
 	*draft = draft_of_answer(&text);
+	draft->calculations = r->journal->step.reading.calculations;
 	draft->origin = (enum origin)origin;
 	draft->confidence_permille = or_else(row->confidence_permille, -1);
 	if (stored->bytes == (int64_t)text.text.n &&

@@ -23,13 +23,15 @@ enum {
 	RESULT_BYTES_MAX = ESCAPE_BYTES * CHECK_DETAIL_BYTES_MAX + RESULT_FRAME_BYTES,
 	CHECKS_JSON_BYTES_MAX = 4 << 20,
 };
-_Static_assert(2 * CHECKS_MAX * RESULT_BYTES_MAX < CHECKS_JSON_BYTES_MAX,
+_Static_assert(2 * CHECKS_MAX * RESULT_BYTES_MAX + 2 * ESCAPE_BYTES * CALCULATIONS_BYTES_MAX <
+		       CHECKS_JSON_BYTES_MAX,
 	       "the checks of a profile and of a job must fit");
 
 static struct str checks_json(struct arena *a, const struct draft *draft)
 {
 	struct buf text = BUF(CHECKS_JSON_BYTES_MAX);
 	struct json_out o = {.buf = &text};
+	bool has_calculations = false;
 
 	json_open(&o, NULL, '[');
 	for (int i = 0; i < draft->n_result; i++) {
@@ -40,6 +42,10 @@ static struct str checks_json(struct arena *a, const struct draft *draft)
 		if (result->status == CHECK_FAILED) {
 			json_put_int(&o, "at", result->at);
 			json_put_int(&o, "n", result->n);
+		}
+		if (result->check->type->takes_formulas && !has_calculations) {
+			calculations_put(&o, &draft->calculations);
+			has_calculations = true;
 		}
 		json_close(&o, '}');
 	}

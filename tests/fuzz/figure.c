@@ -33,10 +33,15 @@ static struct job_spec some_spec(struct fuzz *f)
 		.n_variable = 2};
 }
 
+#define GROUNDING "{\"name\":\"c\",\"type\":\"grounding\"}"
+
 static struct check_result run(struct fuzz *f, const char *json, const struct job_spec *spec,
-			       struct str text)
+			       struct str text, struct calculations calculations)
 {
-	struct checked checked = {.scratch = f->a, .text = text, .derived = DERIVED_TO_CRITIC};
+	struct checked checked = {.scratch = f->a,
+				  .text = text,
+				  .derived = DERIVED_TO_CRITIC,
+				  .calculations = calculations};
 	struct check *check = arena_array(f->a, struct check, 1);
 	struct check_result result;
 	struct json *doc;
@@ -53,8 +58,7 @@ static void figures_are_ordered_spans_of_whole_characters(struct fuzz *f)
 {
 	const struct job_spec spec = some_spec(f);
 	const struct str text = some_text(f);
-	const struct check_result r =
-		run(f, "{\"name\":\"c\",\"type\":\"grounding\"}", &spec, text);
+	const struct check_result r = run(f, GROUNDING, &spec, text, (struct calculations){0});
 	int64_t at = 0;
 
 	FUZZ_TRUE(f, text_is_utf8(r.detail));
@@ -68,12 +72,33 @@ static void figures_are_ordered_spans_of_whole_characters(struct fuzz *f)
 	}
 }
 
+/* No formula of the corpus, however it is mutated, can stand for this amount by accident. */
+static void no_formula_proves_an_unreachable_amount(struct fuzz *f)
+{
+	static const struct str formulas[] = {
+		STR("(v[0] - $4.2 million) * 12 / 100 + -1.234,- €"),
+		STR("Tue, Jan. 5th, 2027 + (2 * 7) days - 1 month - 2027-07-05"),
+		STR("1万2千円×（1＋5 %）÷ 3 = 4200"),
+	};
+	const struct job_spec spec = some_spec(f);
+	const struct calculation item[] = {
+		{STR("$987,654,321.09"), text_to_utf8(f->a, fuzz_mutate(f, formulas, 3)), 0},
+		{some_text(f), text_to_utf8(f->a, fuzz_mutate(f, formulas, 3)), 0}};
+	const struct str text =
+		arena_printf(f->a, "$987,654,321.09\n\n%.*s", STR_ARG(item[1].figure));
+	const struct check_result r =
+		run(f, GROUNDING, &spec, text, (struct calculations){true, item, 2});
+
+	FUZZ_TRUE(f, r.status == CHECK_FAILED && r.at == 0 && text_is_utf8(r.instruction));
+}
+
 static void what_is_reported_missing_is_text(struct fuzz *f)
 {
 	const struct job_spec spec = some_spec(f);
 	const struct str text = some_text(f);
-	const struct check_result r = run(
-		f, "{\"name\":\"c\",\"type\":\"must_include\",\"variables\":[\"v\"]}", &spec, text);
+	const struct check_result r =
+		run(f, "{\"name\":\"c\",\"type\":\"must_include\",\"variables\":[\"v\"]}", &spec,
+		    text, (struct calculations){0});
 	int n;
 	const struct str *lost = figures_lost(f->a, &spec, spec.task, text, &n);
 
@@ -87,6 +112,8 @@ int main(int argc, char **argv)
 	static const struct fuzz_test tests[] = {
 		{"figures are ordered spans of whole characters",
 		 figures_are_ordered_spans_of_whole_characters, 10000},
+		{"no formula proves an unreachable amount", no_formula_proves_an_unreachable_amount,
+		 10000},
 		{"what is reported missing is text", what_is_reported_missing_is_text, 5000},
 	};
 

@@ -381,7 +381,7 @@ static void no_text_holds_the_nonce(struct fuzz *f)
 	p.n_field = fuzz_draw(f, 3);
 	if (fuzz_chance(f, 50))
 		model->schema_mode = SCHEMA_MODE_NONE;
-	if (answer_read_edits(&h, &c, response, edit, SPANS))
+	if (answer_read_edits(&h, &c, response, edit, SPANS, &(struct calculations){0}))
 		for (int i = 0; i < SPANS; i++)
 			check_text(f, &c, response, edit[i]);
 

@@ -71,6 +71,30 @@ static inline struct str agreed_text(struct arena *a, const struct call *c, stru
 	return agreed_parts(a, c, arena_take(a, &out));
 }
 
+/* Adds @n calculations to a draft or a refinement. */
+static inline struct str agreed_calculations(struct arena *a, const struct call *c,
+					     struct str response, const struct calculation *item,
+					     int n)
+{
+	struct buf out = BUF(CASE_BYTES_MAX);
+
+	if (n == 0)
+		return response;
+	if (c->model->schema_mode == SCHEMA_MODE_NONE) {
+		buf_printf(&out, "<calculations-%s>\n", c->nonce.text);
+		for (int i = 0; i < n; i++)
+			buf_printf(&out, "%s = %s\n", item[i].figure.p, item[i].formula.p);
+		buf_printf(&out, "</calculations-%s>\n%s", c->nonce.text, response.p);
+		return arena_take(a, &out);
+	}
+	buf_puts(&out, "{\"calculations\":[");
+	for (int i = 0; i < n; i++)
+		buf_printf(&out, "%s{\"figure\":%s,\"formula\":%s}", i ? "," : "",
+			   json_quote(a, item[i].figure).p, json_quote(a, item[i].formula).p);
+	buf_printf(&out, "],%s", response.p + 1);
+	return arena_take(a, &out);
+}
+
 /* A refinement with edit[i] for span i + 1. Absent edits are omitted. */
 static inline struct str agreed_edits(struct arena *a, const struct call *c, const struct str *edit,
 				      int n)

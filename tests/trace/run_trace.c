@@ -123,7 +123,8 @@ static bool write_response(const struct play *p, const struct trace_step *s, con
 		*text = agreed_parts(p->a, c, s->response.text);
 	else
 		*text = agreed_text(p->a, c, s->response.text);
-	*text = with_nonces(p, c, *text);
+	*text = with_nonces(p, c,
+			    agreed_calculations(p->a, c, *text, s->calculation, s->n_calculation));
 	return true;
 }
 

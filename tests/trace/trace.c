@@ -115,10 +115,18 @@ static void read_response(struct reader *r, struct trace_step *s)
 	s->response.text = text(r);
 }
 
+static void read_calculation(struct reader *r, struct calculation *out)
+{
+	out->figure = text(r);
+	out->formula = text(r);
+}
+
 static void read_modifier(struct reader *r, struct str name, struct trace_step *s)
 {
 	if (str_is(name, "active"))
 		s->active_ms = number(r);
+	else if (str_is(name, "calculates") && s->n_calculation < TRACE_TEXTS_MAX)
+		read_calculation(r, &s->calculation[s->n_calculation++]);
 	else if (str_is(name, "lost"))
 		s->n_lost = (int)number(r);
 	else if (str_is(name, "maybe_billed"))

@@ -29,6 +29,7 @@
  * may follow an input:
  *
  *	active MS            the job's active time so far; without it, the time does not advance
+ *	calculates TEXT TEXT   the response has a figure and its formula; may be repeated
  *	lost N               resumed, stopped: lost attempts of the open call, see loop/step.h
  *	maybe_billed N       responded, call_failed: attempts that may have been billed
  *	truncated            the response ended at its output cap
@@ -76,9 +77,11 @@ struct trace_step {
 	enum trace_response gives;
 	bool is_object;			  /* TEXT is a JSON object */
 	struct str edit[TRACE_TEXTS_MAX]; /* from span 1 on; absent: not given */
-	struct str text, rejected;	  /* absent: not checked */
-	enum response_class class;	  /* call_failed */
-	int64_t active_ms;		  /* -1: as before */
+	struct calculation calculation[TRACE_TEXTS_MAX];
+	int n_calculation;
+	struct str text, rejected; /* absent: not checked */
+	enum response_class class; /* call_failed */
+	int64_t active_ms;	   /* -1: as before */
 	int n_maybe_billed;
 	int n_lost;
 	enum stop_reason stop;

@@ -34,7 +34,8 @@ static const char *read_two_edits(enum schema_mode mode, struct str response)
 	const struct call call = call_of(ROLE_REFINER, WANT_EDITS, mode);
 	struct str edit[2];
 
-	if (!answer_read_edits(&history, &call, response, edit, COUNT(edit)))
+	if (!answer_read_edits(&history, &call, response, edit, COUNT(edit),
+			       &(struct calculations){0}))
 		return NULL;
 	for (size_t i = 0; i < COUNT(edit); i++)
 		edit[i] = edit[i].p ? edit[i] : STR_OF("?");

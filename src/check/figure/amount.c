@@ -13,6 +13,7 @@ struct number {
 	struct str value;
 	struct str other; /* if the other convention reads it differently: 1.250 */
 	size_t end;
+	int exponent, other_exponent; /* as in struct reading */
 };
 
 /* Joins the digits of @written into a decimal. @mark is the offset of its decimal mark, or 0. */
@@ -69,7 +70,7 @@ static struct number number_at(const struct scanner *s, size_t at)
 	const size_t end = has_fraction ? digits_at(s, whole + 1).end : whole;
 	const struct str written = plain_between(s, at, end);
 	struct number number = {decimal_of(s->arena, written, has_fraction ? whole - at : 0),
-				.end = end};
+				.end = end, .exponent = has_fraction ? -(int)(end - whole - 1) : 0};
 	const bool is_ambiguous =
 		end == first.end + strlen(".250") && (separator == '.' || separator == ',');
 
@@ -78,8 +79,9 @@ static struct number number_at(const struct scanner *s, size_t at)
 	const struct str fraction = decimal_of(s->arena, written, first.end - at);
 
 	if (separator == s->vocabulary->decimal_mark)
-		return (struct number){fraction, number.value, end};
+		return (struct number){fraction, number.value, end, .exponent = -3};
 	number.other = fraction;
+	number.other_exponent = -3;
 	return number;
 }
 
@@ -96,7 +98,7 @@ static struct number multiplied(const struct scanner *s, struct number number)
 {
 	double part[PARTS_MAX] = {strtod(number.value.p, NULL)}, sum = 0;
 	size_t end = number.end;
-	int n = 1;
+	int n = 1, exponent = number.exponent;
 
 	for (struct word_match m;
 	     n < PARTS_MAX && (m = word_after(s, WORD_MULTIPLIER, end)).word;) {
@@ -111,6 +113,7 @@ static struct number multiplied(const struct scanner *s, struct number number)
 		for (int i = 0; i < n; i++)
 			part[i] *= i == n - 1 || part[i] < unit ? unit : 1;
 		end = m.end;
+		exponent += m.word->value;
 		part[n++] = 0;
 		if (!is_cjk)
 			break;
@@ -121,6 +124,7 @@ static struct number multiplied(const struct scanner *s, struct number number)
 		if (digit_at(s, end) || word_after(s, WORD_MULTIPLIER, rest.end).word) {
 			part[n - 1] = strtod(rest.value.p, NULL);
 			end = rest.end;
+			exponent = rest.exponent;
 		}
 	}
 	if (end == number.end || number.value.n > DIGITS_MAX)
@@ -130,7 +134,7 @@ static struct number multiplied(const struct scanner *s, struct number number)
 	const struct str text = arena_printf(s->arena, "%.*f", sum < 1e9 ? 4 : 0, sum);
 
 	return (struct number){decimal_of(s->arena, text, sum < 1e9 ? strcspn(text.p, ".") : 0),
-			       .end = end};
+			       .end = end, .exponent = exponent};
 }
 
 /* Whether the second list of currencies is a part of the first, as in "$49 CAD". */
@@ -265,6 +269,8 @@ void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 		number.other = negated(s->arena, number.other);
 	}
 	r.value = number.value;
+	r.exponent = number.exponent;
+	r.scale = number.exponent - bare.exponent;
 	if (r.kind == READING_NUMBER) {
 		r.unit = unit_after(s, f->end);
 		r.label = label_before(s, f->at);
@@ -273,6 +279,7 @@ void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 
 	/* A draft follows its locale, except that amounts rarely have three decimals. */
 	r.value = number.other;
+	r.exponent = number.other_exponent;
 	r.is_guess = !s->is_foreign || s->vocabulary->decimal_mark == '.';
 	if (r.value.p && (s->is_foreign || r.kind == READING_MONEY))
 		scanned_add(f, r);
@@ -281,10 +288,10 @@ void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 
 	if (peek(s, first_end) == ' ' && bare.end > first_end) {
 		r.value = number_at(s, first_end + 1).value;
-		r.is_guess = true;
+		r.is_guess = r.is_partial = true;
 		scanned_add(f, r);
 	}
 	/* One letter may not be a multiplier at all: "4K", "48 B". */
 	if (number.end > bare.end && number.end - bare.end <= strlen(" M"))
-		scanned_add(f, (struct reading){READING_NUMBER, true, .value = bare.value});
+		scanned_add(f, (struct reading){READING_NUMBER, true, true, .value = bare.value});
 }

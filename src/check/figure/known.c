@@ -356,6 +356,31 @@ struct str known_source(struct arena *a, struct evidence *e, const struct scanne
 	return str_c(NULL);
 }
 
+bool known_figure(struct evidence *e, const struct reading *wanted, size_t i,
+		  struct known_figure *out)
+{
+	struct key key[KEYS_MAX];
+	size_t n;
+
+	keys_of(wanted, key);
+
+	const struct entry *entry = find(e, key[0], &n);
+
+	if (i < n)
+		*out = (struct known_figure){&entry[i].reading, entry[i].text->variable};
+	return i < n;
+}
+
+bool known_has_bare(struct evidence *e, const struct reading *amount)
+{
+	struct known_figure known;
+
+	for (size_t i = 0; known_figure(e, amount, i, &known); i++)
+		if (known.reading->kind == READING_NUMBER)
+			return true;
+	return false;
+}
+
 int known_weekdays(struct evidence *e, struct day date)
 {
 	int weekdays = 0;

@@ -14,6 +14,19 @@ const struct vocabulary *known_vocabulary(struct evidence *);
  * has its value. @a is for temporary strings. */
 struct str known_source(struct arena *a, struct evidence *, const struct scanned *);
 
+struct known_figure {
+	const struct reading *reading;	 /* without its value */
+	const struct variable *variable; /* NULL if it is in another text */
+};
+
+/* Finds the job's @i-th amount with the value of @wanted, whatever its unit, or the @i-th date with
+ * its month and day. Returns false if there are not that many. */
+bool known_figure(struct evidence *, const struct reading *wanted, size_t i,
+		  struct known_figure *out);
+
+/* Whether the job has the value of an amount without a currency or a percent sign. */
+bool known_has_bare(struct evidence *, const struct reading *amount);
+
 /* Returns a bit for each weekday on which a date can fall, or 0 if there is no such day. A year
  * that it lacks comes from the job's dates; without one, every day is possible. */
 int known_weekdays(struct evidence *, struct day);

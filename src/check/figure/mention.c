@@ -23,11 +23,6 @@ static void scan_all(struct mentions *m)
 	m->scanner.floor = 0;
 }
 
-static struct str magnitude(struct str value)
-{
-	return str_sub(value, str_starts(value, "-"), value.n);
-}
-
 static bool may_be_date(const struct reading *r, struct day wanted)
 {
 	return r->kind == READING_DATE && r->date.month == wanted.month &&
@@ -68,7 +63,7 @@ static bool may_be(const struct reading *r, const struct reading *wanted)
 	case READING_NUMBER:
 		break;
 	}
-	return r->kind <= READING_MONEY && str_eq(magnitude(r->value), magnitude(wanted->value));
+	return r->kind <= READING_MONEY && str_eq(reading_magnitude(r), reading_magnitude(wanted));
 }
 
 /* may_be() ignores the sign, and lets "$" be any dollar. */
@@ -129,6 +124,11 @@ static bool has_word(struct mentions *m, enum word_kind kind, int value)
 	return has_value(m->word[kind], m->n_word[kind], value);
 }
 
+bool mentions_have_numeral(struct mentions *m, int number)
+{
+	return has_word(m, WORD_NUMERAL, number);
+}
+
 bool mentions_have(struct mentions *m, const struct reading *r)
 {
 	int64_t number;
@@ -162,7 +162,7 @@ static bool has_typed(struct mentions *m, const struct variable *v)
 static bool has_whole_part(struct mentions *m, struct str whole)
 {
 	for (size_t i = 0; i < m->n_reading; i++) {
-		struct str rest = magnitude(m->reading[i].value), own;
+		struct str rest = reading_magnitude(&m->reading[i]), own;
 
 		if (m->reading[i].kind == READING_NUMBER && str_part(&rest, ".", &own) &&
 		    str_eq(own, whole))
@@ -180,7 +180,7 @@ static bool has_bare_integer(struct mentions *m, int n)
  * remains readable is the main number of the value, or the month of a date. */
 static bool has_trace(struct mentions *m, const struct reading *r)
 {
-	struct str fraction = magnitude(r->value), whole = {0};
+	struct str fraction = reading_magnitude(r), whole = {0};
 	struct reading month = *r;
 
 	if (mentions_have(m, r))

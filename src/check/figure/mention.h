@@ -26,6 +26,9 @@ struct mentions mentions_of(struct arena *, const struct vocabulary *, struct st
 /* Whether the text has this value, in digits or in words: "three", "noon". */
 bool mentions_have(struct mentions *, const struct reading *);
 
+/* Whether it has a small number in words. */
+bool mentions_have_numeral(struct mentions *, int number);
+
 enum { MENTION_BYTES_MAX = 200 }; /* a longer string is a text rather than a value */
 
 enum mention {

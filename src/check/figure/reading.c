@@ -13,6 +13,11 @@ bool reading_is_small(const struct reading *r)
 	return r->kind == READING_NUMBER && r->value.n <= 2 + (size_t)str_starts(r->value, "-");
 }
 
+struct str reading_magnitude(const struct reading *r)
+{
+	return str_sub(r->value, str_starts(r->value, "-"), r->value.n);
+}
+
 int day_weekday(struct day d)
 {
 	int64_t wall_s;

@@ -22,11 +22,14 @@ struct day {
 
 struct reading {
 	enum reading_kind kind;
-	bool is_guess; /* possible, but too uncertain to call the figure copied */
+	bool is_guess;	 /* possible, but too uncertain to call the figure copied */
+	bool is_partial; /* a guess that leaves out a part of the figure */
 
 	/* Of the first three kinds, a decimal as in struct variable. Of the last two, the token in
 	 * lower case and without spaces and hyphens; it keeps a leading '+'. */
 	struct str value;
+	int exponent; /* the place of its last written digit: -2 for 5.00, and 5 for 1.2 million */
+	int scale;    /* the power of ten of its multiplier: 6 for 1.2 million */
 	struct str currencies; /* as in struct word */
 	/* Those that a reader would assume, if they are fewer: "$" is CAD in Canada. Or absent. */
 	struct str assumed_currencies;
@@ -45,6 +48,9 @@ enum { PHONE_TAIL = 7 }; /* the last digits, which all forms of a phone number s
 
 /* Whether a reading is an integer under 100, which could match another by chance. */
 bool reading_is_small(const struct reading *);
+
+/* Returns the value of an amount without its sign. */
+struct str reading_magnitude(const struct reading *);
 
 /* Writes the readings of a typed variable's exact value, and returns their count, which is 0 if it
  * has none. A datetime has a date and a time. */

@@ -4,7 +4,11 @@
  * The check fails a figure only when that is certain: a link, code or phone number that the job
  * lacks, a day that does not exist, or the wrong weekday. It calls a figure copied only when that
  * is certain too. Every other figure is derived.
+ *
+ * If the writer was asked for formulas, a figure also fails when it contradicts its formula, and a
+ * derived amount or percentage fails unless it is computed.
  */
+#include "check/figure/computed.h"
 #include "check/figure/known.h"
 #include "check/types.h"
 
@@ -13,7 +17,7 @@
 #include <stdlib.h>
 
 enum { ABBREVIATION_BYTES_MAX = 3, ALLOW_MAX = 200, COPY_BYTES_MIN = 3, COPY_BYTES_MAX = 500 };
-enum { DATE_MESSAGES_MAX = CHECK_MESSAGES_MAX - 2 }; /* leaves room for the other two */
+enum { DATE_MESSAGES_MAX = CHECK_MESSAGES_MAX - 5 }; /* leaves room for the other five */
 /* The audit trail gets this many occurrences of copied figures, and as many of derived ones. */
 enum { RECORDED_MAX = 8000 };
 
@@ -31,6 +35,13 @@ struct copy {
 	const struct str *source;
 };
 
+/* A recorded figure that a formula could be for. */
+struct candidate {
+	size_t index; /* in `figures` */
+	int weekdays; /* written beside a date, as in struct scanned */
+	bool weekday_is_certain;
+};
+
 struct search {
 	struct arena *scratch;
 	const struct grounding *args;
@@ -44,9 +55,30 @@ struct search {
 	int n_copied, n_derived; /* occurrences, including those that are not recorded */
 	struct quotes unsupported;
 	struct str unsupported_host; /* of the first such link that a variable has */
+
+	/* Only if there are formulas to verify. */
+	bool has_formulas;
+	struct buf claims, candidates; /* a struct claim and a struct candidate for each */
+	const struct str *supplied;    /* the sorted values of the supplied draft; made on demand */
+	size_t n_supplied;
+	struct quotes wrong, unproven, mixed;
+	int64_t distance;
 };
 
 /* ---- the calendar ---- */
+
+/* @possible has a bit for each weekday on which the date can fall. */
+static void fail_date(struct search *s, struct span span, int day, int possible)
+{
+	result_add_span(s->scratch, s->out, span);
+	if (s->out->n_message < DATE_MESSAGES_MAX)
+		result_fail(s->out,
+			    CHECK_MESSAGE(s->scratch,
+					  possible ? MSG_wrong_weekday : MSG_no_such_day,
+					  {"date", .text = span_text(s->checked->text, span)},
+					  {"day", .number = day},
+					  {"weekday", .number = __builtin_ffs(possible)}));
+}
 
 /* Reports a date that does not exist or has the wrong weekday, and returns whether it did. */
 static bool reject_date(struct search *s, const struct scanned *f)
@@ -60,14 +92,7 @@ static bool reject_date(struct search *s, const struct scanned *f)
 
 	if (possible & (f->weekday_is_certain ? f->weekdays : ANY_WEEKDAY))
 		return false;
-	result_add_span(s->scratch, s->out, f->with_weekday);
-	if (s->out->n_message < DATE_MESSAGES_MAX)
-		result_fail(s->out,
-			    CHECK_MESSAGE(
-				    s->scratch, possible ? MSG_wrong_weekday : MSG_no_such_day,
-				    {"date", .text = span_text(s->checked->text, f->with_weekday)},
-				    {"day", .number = r->date.day},
-				    {"weekday", .number = __builtin_ffs(possible)}));
+	fail_date(s, f->with_weekday, r->date.day, possible);
 	return true;
 }
 
@@ -119,7 +144,7 @@ static void reject(struct search *s, struct span span)
 
 static void record(struct search *s, struct span span, struct str value, struct str source)
 {
-	const struct figure figure = {span, value, source};
+	const struct figure figure = {span, value, .source = source};
 	const enum derived_policy policy = s->checked->derived;
 
 	if ((source.p ? ++s->n_copied : ++s->n_derived) <= RECORDED_MAX)
@@ -195,7 +220,9 @@ static void ground_figure(struct search *s, const struct scanned *f)
 		return;
 	}
 
-	struct str value = scanned_value(&s->scanner, f);
+	const struct str value = scanned_value(&s->scanner, f);
+	const struct candidate candidate = {s->figures.n / sizeof(struct figure), f->weekdays,
+					    f->weekday_is_certain};
 
 	/* The critic must see a weekday that the calendar does not confirm. */
 	if (source.p || !is_dated ||
@@ -206,7 +233,122 @@ static void ground_figure(struct search *s, const struct scanned *f)
 		       arena_printf(s->scratch, "%s/%d", value.p,
 				    __builtin_ctz((unsigned)f->weekdays) + 1),
 		       source);
+	if (s->has_formulas && s->figures.n / sizeof(struct figure) > candidate.index) {
+		const struct claim claim = claim_of(&s->scanner, f, source.p != NULL);
+
+		buf_put(&s->claims, &claim, sizeof(claim));
+		buf_put(&s->candidates, &candidate, sizeof(candidate));
+	}
 }
+
+/* ---- formulas ---- */
+
+static bool takes_formulas(const void *args)
+{
+	return ((const struct grounding *)args)->derived == RULE_CRITIC;
+}
+
+static bool is_supplied(struct search *s, struct str value)
+{
+	if (!s->supplied) {
+		struct scanner scanner =
+			scanner_of(s->scratch, s->scanner.vocabulary, s->checked->supplied);
+		struct buf all = BUF(INT32_MAX); /* the size of a job is the real limit */
+
+		for (struct scanned f; scan_next(&scanner, &f);)
+			buf_put(&all, (struct str[]){scanned_value(&scanner, &f)},
+				sizeof(struct str));
+		s->n_supplied = all.n / sizeof(struct str);
+		s->supplied = (const void *)arena_take(s->scratch, &all).p;
+		qsort((void *)s->supplied, s->n_supplied, sizeof(struct str), str_order);
+	}
+	return bsearch(&value, s->supplied, s->n_supplied, sizeof(struct str), str_order) != NULL;
+}
+
+/* A table may have an amount without its currency, and without its "million". */
+static bool is_bare_in_job(struct search *s, const struct reading *r)
+{
+	const struct rational unscaled =
+		rational_apply(s->scratch, rational_of_decimal(s->scratch, r->value), '/',
+			       rational_power_of_ten(s->scratch, r->scale));
+	const struct reading written = {
+		.value = rational_to_decimal(s->scratch, unscaled, PLACES_MAX)};
+
+	return known_has_bare(s->evidence, r) ||
+	       (r->scale > 0 && known_has_bare(s->evidence, &written));
+}
+
+/* "$0" and "100%" are rarely calculated. */
+static bool needs_formula(struct search *s, const struct claim *claim, const struct figure *figure)
+{
+	const struct reading *r = &claim->amount;
+
+	return s->checked->derived == DERIVED_TO_CRITIC && !claim->is_copied &&
+	       (r->kind == READING_MONEY ||
+		(r->kind == READING_PERCENT && !str_is(r->value, "100"))) &&
+	       !str_is(r->value, "0") && !is_bare_in_job(s, r) &&
+	       !(s->checked->supplied.n && is_supplied(s, figure->value));
+}
+
+static void fail_figure(struct search *s, struct quotes *quotes, const struct figure *figure,
+			struct str note)
+{
+	result_add_span(s->scratch, s->out, figure->span);
+	if (quotes_add_passage(quotes, span_text(s->checked->text, figure->span)))
+		quotes->kind[quotes->list.n - 1] = arena_str(s->scratch, note).p;
+	/* A repair that gives a valid formula has made progress, even if it contradicts the
+	 * figure. */
+	s->distance += quotes == &s->wrong ? WORD_CHARACTERS : PASSAGE_CHARACTERS;
+}
+
+/* The result of a formula has a year, so it settles a weekday that the text alone leaves open. */
+static void accept_computed(struct search *s, const struct claim *claim, const struct candidate *c,
+			    struct figure *figure)
+{
+	const struct evaluation *e = claim->evaluation;
+	const struct day date = quantity_day(e->result);
+
+	if (!e->result.is_date || !c->weekdays || c->weekdays & day_weekday(date))
+		figure->formula = e->shown;
+	else if (c->weekday_is_certain)
+		fail_date(s, figure->span, date.day, day_weekday(date));
+}
+
+static void judge(struct search *s, const struct claim *claim, const struct candidate *c,
+		  struct figure *figure)
+{
+	const struct evaluation *e = claim->evaluation;
+	const enum fault fault = claim->proof == PROOF_INVALID ? e->fault : FAULT_NONE;
+
+	if (claim->proof == PROOF_CONTRADICTED)
+		fail_figure(s, &s->wrong, figure,
+			    arena_printf(s->scratch, "%.*s = %.*s", STR_ARG(e->shown),
+					 STR_ARG(claim_result(s->scratch, claim))));
+	else if (claim->proof == PROOF_COMPUTED && !claim->is_copied)
+		accept_computed(s, claim, c, figure);
+	else if (needs_formula(s, claim, figure))
+		fail_figure(s, fault == FAULT_CURRENCY ? &s->mixed : &s->unproven, figure,
+			    fault == FAULT_OPERAND ? e->unknown : str_c(NULL));
+}
+
+static void verify_formulas(struct search *s, struct figure *figure)
+{
+	const int n = (int)(s->claims.n / sizeof(struct claim));
+	struct claim *claim = (void *)arena_take(s->scratch, &s->claims).p;
+	const struct candidate *candidate = (const void *)arena_take(s->scratch, &s->candidates).p;
+	const int n_other = s->out->n_span;
+
+	claims_prove(s->scratch, s->checked, claim, n);
+	for (int i = 0; i < n; i++)
+		judge(s, &claim[i], &candidate[i], &figure[candidate[i].index]);
+	if (s->distance > 0)
+		s->out->distance = s->distance + (int64_t)PASSAGE_CHARACTERS * n_other;
+	result_fail_quoting(s->scratch, s->out, MSG_wrong_result, &s->wrong);
+	result_fail_quoting(s->scratch, s->out, MSG_no_formula, &s->unproven);
+	result_fail_quoting(s->scratch, s->out, MSG_mixed_currencies, &s->mixed);
+}
+
+/* ---- the check ---- */
 
 static int figure_order(const void *a, const void *b)
 {
@@ -254,6 +396,9 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 		.out = out,
 		.scanner = scanner_of(scratch, known_vocabulary(evidence), checked->text),
 		.figures = BUF(INT32_MAX), /* RECORDED_MAX is the real limit */
+		.has_formulas = checked->calculations.are_required && takes_formulas(args),
+		.claims = BUF(INT32_MAX),
+		.candidates = BUF(INT32_MAX),
 	};
 
 	ground_links(&s);
@@ -263,6 +408,8 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 	const size_t n = s.figures.n / sizeof(struct figure);
 	struct figure *figure = (void *)arena_take(scratch, &s.figures).p;
 
+	if (s.has_formulas)
+		verify_formulas(&s, figure);
 	qsort(figure, n, sizeof(*figure), figure_order);
 	out->figures = (struct figures){figure, (int)n};
 
@@ -291,8 +438,8 @@ static struct check_message rule_grounding(struct arena *a, const void *args,
 
 static const struct field_row grounding_rows[] = {
 	{"derived", &as_choice,
-	 "What happens to a number, date or time that is not in the job: the critic must "
-	 "account for it, or it fails the check.",
+	 "What happens to a number, date or time that is not in the job: its formula is verified "
+	 "and the critic must account for it, or it fails the check.",
 	 MEMBER(struct grounding, derived), .choices = derived_rules, .fallback = "critic"},
 	{"allow", &as_text, "Terms whose figures need no support.", TEXTS(struct grounding, allow),
 	 .max_items = ALLOW_MAX},
@@ -303,10 +450,12 @@ const struct check_type check_type_grounding = {
 	.name = "grounding",
 	.about = "Requires every link, email address, code and phone number to be in the job, and "
 		 "every date to exist and to match its weekday. A number, amount, date or time "
-		 "must be copied from the job's data, or be derived from it.",
+		 "must be copied from the job's data, or be derived from it. The writer gives a "
+		 "formula for what it calculates, and the check evaluates it.",
 	.arg = grounding_rows,
 	DEFAULTS(struct grounding, .derived = RULE_CRITIC),
 	.run = run_grounding,
 	.rule = rule_grounding,
+	.takes_formulas = takes_formulas,
 	.needs_data = true,
 };

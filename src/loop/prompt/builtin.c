@@ -14,12 +14,14 @@
 	X(system, "system") X(user, "user") X(defects, "defects") \
 	X(constraints, "constraints") X(checks, "checks") X(issues, "issues") X(issue, "issue") \
 	X(format_draft, "format-draft") X(format_edits, "format-edits") \
+	X(format_calculations, "format-calculations") \
 	X(format_critique, "format-critique") X(format_comparison, "format-comparison")
 
 #define SHARED_FILES(X) \
 	X(task, "task", ".txt") X(variables, "variables", ".txt") X(sources, "sources", ".txt") \
 	X(draft, "draft", ".txt") X(example, "critique-example", ".txt") X(probe, "probe", ".txt") \
 	X(draft_schema, "schemas/draft", ".json") X(edits_schema, "schemas/edits", ".json") \
+	X(calculations_schema, "schemas/calculations", ".json") \
 	X(critique_schema, "schemas/critique", ".json") \
 	X(comparison_schema, "schemas/comparison", ".json")
 

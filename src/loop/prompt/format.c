@@ -117,6 +117,15 @@ bool format_has_confidence(const struct profile *profile, enum role role)
 	return profile->gate && role == ROLE_GENERATOR;
 }
 
+struct str format_calculations_name(const struct profile *profile)
+{
+	const struct str usual = STR("calculations");
+
+	/* A field's name cannot contain a hyphen. */
+	return str_row(usual, profile->field, profile->n_field) ? STR_OF("all-calculations")
+								: usual;
+}
+
 /* ---- describing a response ---- */
 
 struct str format_pass_score(struct arena *a, const struct profile *profile)
@@ -161,6 +170,8 @@ struct template_data *format_data(struct arena *a, const struct profile *profile
 	template_add_bool(data, "openapi", call->model->schema_mode == SCHEMA_MODE_OPENAPI);
 	if (call->want == WANT_CRITIQUE)
 		add_critique_format(a, profile, with_figures, data);
+	else if (with_figures)
+		template_add_str(data, "calculations", format_calculations_name(profile));
 	return data;
 }
 

@@ -142,7 +142,9 @@ void prompt_write(const struct history *history, const struct call *call, struct
 			      .draft = call->draft_no < 0 ? NULL : &history->draft[call->draft_no],
 			      .is_brief = call->is_repair && call->role == ROLE_REFINER &&
 					  !repair_needs_data(history->refinement)};
-	const bool with_figures = history_figures_asked(history, call) > 0;
+	const bool with_figures = call->role == ROLE_CRITIC
+					  ? history_figures_asked(history, call) > 0
+					  : history_needs_formulas(history);
 	struct str system, user;
 
 	if (call->role == ROLE_TOOL)

@@ -29,16 +29,17 @@ static bool changes_nothing(struct arena *a, struct str old, struct str edit)
 }
 
 /* Sets edit[i] to the text for span i: a new edit, else the one that an earlier response gave it,
- * else absent. Returns false if the response has the wrong format. */
+ * else absent. Even for edits, *rewrite gets the calculations. Returns false if the response has
+ * the wrong format. */
 static bool read_edits(const struct history *history, const struct refinement *refinement,
 		       const struct call *call, struct str response, struct str *edit,
 		       struct answer *rewrite)
 {
 	const struct draft *draft = refinement->draft;
 
-	if (refinement->whole
-		    ? !answer_read(history, call, response, rewrite)
-		    : !answer_read_edits(history, call, response, edit, refinement->n_span))
+	if (refinement->whole ? !answer_read(history, call, response, rewrite)
+			      : !answer_read_edits(history, call, response, edit,
+						   refinement->n_span, &rewrite->calculations))
 		return false;
 	for (int i = 0; i < refinement->n_span; i++) {
 		const struct edit_span *span = &refinement->span[i];
@@ -179,6 +180,13 @@ static struct defects find_defects(const struct history *history,
 	return (struct defects){0};
 }
 
+static struct calculations earlier_calculations(const struct refinement *refinement)
+{
+	if (refinement->origin == ORIGIN_regenerated)
+		return (struct calculations){0};
+	return (refinement->result ? refinement->result : refinement->draft)->calculations;
+}
+
 static void accept_edits(struct refinement *refinement, const struct str *edit,
 			 const struct draft *next)
 {
@@ -211,10 +219,13 @@ struct defects refinement_apply(const struct history *history, struct refinement
 		out->rejected = STR_OF("unchanged");
 		defects = DEFECT(DEFECT_UNCHANGED);
 	}
-	if (count_new(refinement, edit) == 0)
+	/* A repair may correct only a formula. */
+	if (count_new(refinement, edit) == 0 && !(call->is_repair && rewrite.calculations.n > 0))
 		return defects;
 
 	*next = edits_splice(history->arena, refinement, edit);
+	next->calculations = calculations_join(history->arena, rewrite.calculations,
+					       earlier_calculations(refinement));
 	const struct defects unusable =
 		find_defects(history, refinement, next, rewrite.is_shortened, &out->rejected);
 	if (unusable.kinds)
@@ -268,6 +279,7 @@ static struct draft *restore_edits(struct arena *a, struct refinement *refinemen
 	if (count_new(refinement, edit) == 0)
 		return NULL;
 	*next = edits_splice(a, refinement, edit);
+	next->calculations = stored->calculations;
 	accept_edits(refinement, edit, next);
 	return next;
 }
@@ -288,8 +300,10 @@ void refinement_restore(const struct history *history, struct refinement *refine
 	*draft = *stored->draft;
 	draft->from = refinement->draft->no;
 	/* The stored text counts. Unless the edits lead to it, it is taken for a rewrite. */
-	draft->rewritten = !refinement->result || !str_eq(refinement->result->text, draft->text);
-	if (!draft->rewritten) {
+	const struct draft *edited = refinement->result ? refinement->result : refinement->draft;
+
+	draft->rewritten = refinement->whole || !str_eq(edited->text, draft->text);
+	if (!draft->rewritten && refinement->result) {
 		draft->change = refinement->result->change;
 		draft->n_change = refinement->result->n_change;
 	}

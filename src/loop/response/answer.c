@@ -138,6 +138,65 @@ static struct str take_fenced(const struct parser *r, struct str *rest)
 	return str_sub(s, 0, (size_t)end + close.n);
 }
 
+/* ---- calculations ---- */
+
+static bool is_plain_line(struct str text)
+{
+	for (size_t i = 0; i < text.n; i++)
+		if ((unsigned char)text.p[i] < ' ')
+			return false;
+	return text.n > 0 && text.n <= CALCULATION_BYTES_MAX;
+}
+
+static void add_calculation(struct arena *a, struct buf *all, struct str figure, struct str formula)
+{
+	if (!is_plain_line(str_trim(figure)) || !is_plain_line(str_trim(formula)))
+		return;
+
+	const struct calculation c = {arena_str(a, str_trim(figure)),
+				      arena_str(a, str_trim(formula)), 0};
+
+	buf_put(all, &c, sizeof(c));
+}
+
+/* A model that has no schema may write a figure as a JSON number. */
+static struct str scalar_text(struct arena *a, const struct json *value)
+{
+	if (json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE)
+		return arena_printf(a, "%.15g", json_double(value));
+	return json_kind(value) == JSON_STRING ? json_str(value) : NO_TEXT;
+}
+
+/* Reads them from @object, or else from the lines "figure = formula" between their delimiters. */
+static struct calculations read_calculations(struct parser r, const struct json *object,
+					     struct str response)
+{
+	struct buf all = BUF(CALCULATIONS_MAX * sizeof(struct calculation) + 1);
+
+	if (!history_needs_formulas(r.history))
+		return (struct calculations){0};
+	r.name = format_calculations_name(r.history->profile);
+	r.is_edit = true;
+
+	const struct json *list = json_get(object, r.name.p);
+	struct str lines = object ? NO_TEXT : between_delimiters(&r, response), line, figure;
+
+	for (size_t i = 0; json_kind(list) == JSON_ARRAY && i < json_size(list) && !all.full; i++)
+		add_calculation(r.a, &all, scalar_text(r.a, json_get(json_item(list, i), "figure")),
+				scalar_text(r.a, json_get(json_item(list, i), "formula")));
+	while (!all.full && str_part(&lines, "\n", &line)) {
+		if (str_starts(line, "- ")) /* a bullet */
+			line = str_sub(line, 2, line.n);
+		if (str_part(&line, "=", &figure))
+			add_calculation(r.a, &all, figure, line);
+	}
+
+	const int n = (int)(all.n / sizeof(struct calculation));
+	const struct calculations found = {true, (const void *)arena_take(r.a, &all).p, n};
+
+	return calculations_join(r.a, found, (struct calculations){0});
+}
+
 /* ---- drafts ---- */
 
 /* Converts a number from 0 to 1 to thousandths, rounding down. Returns -1 for anything else. */
@@ -213,6 +272,7 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 	if (is_whole) {
 		answer_join(history->arena, history->profile, text, out);
 		out->is_shortened = str_has(reasoning_cut(response), shortened.p);
+		out->calculations = read_calculations(r, object, body);
 	}
 	if (is_whole && format_has_confidence(history->profile, call->role))
 		out->confidence_permille = uses_delimiters
@@ -254,7 +314,7 @@ static bool read_json_edits(struct arena *a, const struct json *list, struct str
 }
 
 bool answer_read_edits(const struct history *history, const struct call *call, struct str response,
-		       struct str *edit, int n)
+		       struct str *edit, int n, struct calculations *calculations)
 {
 	const bool uses_delimiters = format_uses_delimiters(call->want, call->model);
 	struct parser r = {.history = history,
@@ -267,10 +327,13 @@ bool answer_read_edits(const struct history *history, const struct call *call, s
 	memset(edit, 0, (size_t)n * sizeof(*edit));
 	if (uses_delimiters) {
 		response = reasoning_cut(response);
+		*calculations = read_calculations(r, NULL, response);
+		has_format = calculations->n > 0;
 	} else {
 		struct json *object = object_of(response, &call->nonce);
 
 		has_format = read_json_edits(history->arena, json_get(object, "edits"), edit, n);
+		*calculations = read_calculations(r, object, NO_TEXT);
 		json_free(object);
 	}
 	for (int i = 0; i < n; i++) {

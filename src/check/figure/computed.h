@@ -1,0 +1,45 @@
+/*
+ * check/figure/computed.h - compares the figures of a text with the formulas of its writer.
+ *
+ * A figure is computed if it equals the result of its formula, at the precision in which it is
+ * written. A formula that contradicts its figure keeps applying to later drafts, until the writer
+ * corrects the figure or gives another valid formula for it.
+ *
+ * The idea of verifying numbers outside the model, and failing closed, is from "Proof-Carrying
+ * Numbers" (Solatorio, 2025, arXiv 2509.06902).
+ */
+#ifndef CHECK_FIGURE_COMPUTED_H
+#define CHECK_FIGURE_COMPUTED_H
+
+#include "formula.h"
+
+enum proof {
+	PROOF_NONE,    /* no calculation names the figure */
+	PROOF_INVALID, /* evaluation->fault says why */
+	PROOF_COMPUTED,
+	PROOF_CONTRADICTED,
+};
+
+/* A figure of the text that a formula could be for. */
+struct claim {
+	struct reading amount; /* its value is absent if the figure is not one */
+	struct day date;       /* its month is 0 if the figure cannot be one */
+	bool is_copied;
+	bool may_be_negative; /* a dash or a triangle before it could be its sign */
+
+	/* Set by claims_prove(). */
+	enum proof proof;
+	const struct evaluation *evaluation;
+};
+
+/* Borrows the strings of the figure's readings. */
+struct claim claim_of(const struct scanner *, const struct scanned *, bool is_copied);
+
+/* Evaluates checked->calculations for its @n claims, which are in reading order. Allocates in
+ * @a. */
+void claims_prove(struct arena *a, struct checked *checked, struct claim *, int n);
+
+/* Returns the result of a claim's valid formula as a plain decimal, or as YYYY-MM-DD. */
+struct str claim_result(struct arena *a, const struct claim *);
+
+#endif

@@ -1,0 +1,381 @@
+/*
+ * check/figure/formula.c - splits a formula into operators and operands, and evaluates it.
+ */
+#include "formula.h"
+
+#include "base/duration.h"
+#include "base/text.h"
+#include "base/zone.h"
+
+#include <sys/param.h>
+
+enum { DEPTH_MAX = 20, SHOWN_BYTES_MAX = 4000, STEPS_MAX = 100000 /* days or months */ };
+enum { YEAR_MIN = 1000, YEAR_MAX = 9999 };
+enum { INNER_OPERATORS_MAX = 4 }; /* in one operand, as in 2026-12-28 or "Total (USD)" */
+
+static const char operators[] = "+-*/()";
+
+struct token {
+	int op;			/* 0 for an operand */
+	struct operand operand; /* after ')', only its unit is set */
+};
+
+struct formula {
+	struct calculator *c;
+	struct token *token; /* ends with the operator '=' */
+	int n_token;
+	struct evaluation *out;
+
+	const struct token *next;
+	int depth;
+	bool is_for_money;
+	bool has_fractions; /* 19% is 0.19, and not 19 */
+};
+
+/* ---- tokens ---- */
+
+static int ascii_operator(int32_t c)
+{
+	if (text_is_among(c, "×＊·"))
+		return '*';
+	if (text_is_among(c, "÷／"))
+		return '/';
+	if (text_is_among(c, "−–－"))
+		return '-';
+	return text_is_among(c, "＋（）＝") ? c - 0xFEE0 : 0; /* the offset of full-width forms */
+}
+
+/* Models also write "3 x 49", and append the result after an equals sign. */
+static struct str normalize(struct arena *a, struct str written)
+{
+	struct buf out = BUF(written.n + 1);
+
+	for (size_t at = 0, from = 0; at < written.n; from = at) {
+		const int32_t c = text_next(written, &at);
+		const bool is_times = from > 0 && str_starts(str_sub(written, from - 1, 3), " x ");
+
+		if (c == '=' || ascii_operator(c) == '=')
+			break;
+		if (is_times || ascii_operator(c))
+			buf_putc(&out, is_times ? '*' : (char)ascii_operator(c));
+		else
+			buf_str(&out, str_sub(written, from, at - from));
+	}
+	return arena_take(a, &out);
+}
+
+static size_t next_operator(struct str text, size_t at)
+{
+	while (at < text.n && !strchr(operators, text.p[at]))
+		at++;
+	return at;
+}
+
+/* Reads the longest operand that ends before an operator, and returns its length or 0. */
+static size_t take_operand(struct formula *f, struct str text,
+			   const struct operand_context *context, struct operand *operand)
+{
+	size_t end[INNER_OPERATORS_MAX + 1] = {next_operator(text, 0)};
+	int n = 1;
+
+	for (; n <= INNER_OPERATORS_MAX && end[n - 1] < text.n; n++)
+		end[n] = next_operator(text, end[n - 1] + 1);
+	while (n-- > 0) {
+		f->out->unknown = str_trim(str_sub(text, 0, end[n]));
+		f->out->fault = operand_read(f->c, f->out->unknown, context, operand);
+		if (f->out->fault != FAULT_OPERAND)
+			break;
+	}
+	return f->out->fault ? 0 : end[n];
+}
+
+/* Reads an operator, and the unit that may follow a parenthesis. Returns their length. */
+static size_t take_operator(struct str text, struct token *token, struct buf *shown, bool is_binary)
+{
+	const size_t end = next_operator(text, 1);
+	const struct str word = str_trim(str_sub(text, 1, end - 1));
+
+	token->op = (unsigned char)text.p[0];
+	buf_printf(shown, is_binary && token->op != ')' ? " %c " : "%c", token->op);
+	if (token->op != ')' || word.n == 0 || unit_named(word) == UNIT_OTHER)
+		return 1;
+	token->operand.quantity.unit = unit_named(word);
+	buf_printf(shown, " %.*s", STR_ARG(word));
+	return end;
+}
+
+static void tokenize(struct formula *f, struct str text)
+{
+	struct operand_context context = {.currencies = f->out->currencies};
+	struct buf shown = BUF(SHOWN_BYTES_MAX), tokens = BUF(INT32_MAX);
+	bool follows_value = false;
+
+	for (text = str_trim(text); text.n > 0 && !f->out->fault; f->n_token++) {
+		struct token token = {0};
+		size_t n;
+
+		if (strchr(operators, text.p[0])) {
+			n = take_operator(text, &token, &shown, follows_value);
+			context.op = token.op;
+		} else {
+			n = take_operand(f, text, &context, &token.operand);
+			token.operand.quantity.is_money = token.operand.kind == READING_MONEY;
+			buf_str(&shown, token.operand.shown);
+			context.n_operand++;
+			if (token.operand.currencies.p &&
+			    (!context.currencies.p ||
+			     token.operand.currencies.n < context.currencies.n))
+				context.currencies = token.operand.currencies;
+		}
+		follows_value = !token.op || token.op == ')';
+		buf_put(&tokens, &token, sizeof(token));
+		text = str_trim(str_sub(text, n, text.n));
+	}
+	buf_put(&tokens, &(struct token){.op = '='}, sizeof(struct token));
+	if (shown.full && !f->out->fault)
+		f->out->fault = FAULT_MALFORMED;
+	f->next = f->token = (void *)arena_take(f->c->a, &tokens).p;
+	f->out->shown = arena_take(f->c->a, &shown);
+	f->out->currencies = context.currencies;
+}
+
+/* ---- dates ---- */
+
+struct day quantity_day(struct quantity date)
+{
+	int64_t days;
+
+	if (!rational_to_int(date.value, INT32_MIN, INT32_MAX, &days))
+		return (struct day){0};
+
+	const struct civil_time t = civil_of_wall(days * DAY_S);
+
+	return (struct day){t.year, t.month, t.day};
+}
+
+/* A month after January 31 is the last day of February. A number without a unit is in days. */
+static struct quantity add_time(struct arena *a, struct quantity date, int sign,
+				struct quantity time)
+{
+	const bool is_in_months = time.unit == UNIT_MONTH || time.unit == UNIT_YEAR;
+	const int per_unit = time.unit == UNIT_WEEK ? 7 : time.unit == UNIT_YEAR ? 12 : 1;
+	const struct day from = quantity_day(date);
+	int64_t n, wall_s;
+
+	if (time.unit == UNIT_OTHER || from.year < YEAR_MIN || from.year > YEAR_MAX ||
+	    !rational_to_int(
+		    rational_apply(a, time.value, '*', rational_of_int(a, sign * per_unit)),
+		    -STEPS_MAX, STEPS_MAX, &n))
+		return (struct quantity){0};
+	if (!is_in_months) {
+		date.value = rational_apply(a, date.value, '+', rational_of_int(a, n));
+		return date;
+	}
+
+	const int months = MAX(12 * from.year + from.month - 1 + (int)n, 0);
+
+	for (int day = from.day; day > 0; day--)
+		if (civil_to_wall((struct civil_time){months / 12, months % 12 + 1, .day = day},
+				  &wall_s))
+			return (struct quantity){rational_of_int(a, wall_s / DAY_S),
+						 .is_date = true};
+	return (struct quantity){0};
+}
+
+/* ---- evaluation: an error leaves the value undefined ---- */
+
+static struct quantity apply(struct arena *a, struct quantity x, int op, struct quantity y)
+{
+	const bool have_two_units = x.unit && y.unit && x.unit != y.unit;
+
+	if (x.is_date && !y.is_date && (op == '+' || op == '-'))
+		return add_time(a, x, op == '+' ? 1 : -1, y);
+	if (y.is_date && !x.is_date && op == '+')
+		return add_time(a, y, 1, x);
+	if ((x.is_date || y.is_date) && !(x.is_date && y.is_date && op == '-'))
+		return (struct quantity){0};
+	if ((op == '+' || op == '-') &&
+	    ((x.is_money && y.is_constant) || (y.is_money && x.is_constant)))
+		return (struct quantity){0};
+	return (struct quantity){rational_apply(a, x.value, op, y.value),
+				 .is_money = op == '/' ? x.is_money && !y.is_money
+						       : x.is_money || y.is_money,
+				 .is_constant = x.is_constant && y.is_constant,
+				 .unit = have_two_units ? UNIT_OTHER : MAX(x.unit, y.unit)};
+}
+
+static struct quantity number(struct arena *a, int64_t n)
+{
+	return (struct quantity){rational_of_int(a, n), .is_constant = true};
+}
+
+static struct quantity sum(struct formula *);
+
+static struct quantity factor(struct formula *f)
+{
+	const struct token *token = f->next;
+	struct arena *a = f->c->a;
+	struct quantity q = token->operand.quantity;
+
+	if (token->op && (!strchr("-(", token->op) || f->depth == DEPTH_MAX))
+		return (struct quantity){0};
+	f->next++;
+	f->depth++;
+	if (token->op == '-') {
+		q = apply(a, number(a, -1), '*', factor(f));
+	} else if (token->op == '(') {
+		q = sum(f);
+		if (f->next->op != ')')
+			q = (struct quantity){0};
+		else if (f->next++->operand.quantity.unit)
+			q.unit = f->next[-1].operand.quantity.unit;
+	} else if (f->has_fractions && token->operand.has_percent_sign) {
+		q = apply(a, q, '/', number(a, 100));
+	}
+	f->depth--;
+	return q;
+}
+
+static struct quantity product(struct formula *f)
+{
+	struct quantity q = factor(f);
+
+	while (f->next->op == '*' || f->next->op == '/') {
+		const int op = f->next++->op;
+
+		q = apply(f->c->a, q, op, factor(f));
+	}
+	return q;
+}
+
+static struct quantity sum(struct formula *f)
+{
+	struct quantity q = product(f);
+
+	while (f->next->op == '+' || f->next->op == '-') {
+		const int op = f->next++->op;
+		struct quantity term = product(f);
+
+		/* Even if they are bare numbers, the terms of an amount are amounts. */
+		if (f->is_for_money && f->depth == 0)
+			q.is_money = term.is_money = true;
+		q = apply(f->c->a, q, op, term);
+	}
+	return q;
+}
+
+/* ---- a formula ---- */
+
+/* What a formula has, apart from its structure. */
+struct survey {
+	int n_operand;
+	int n_figure, n_percent, n_money; /* of its operands that are not constants */
+	bool has_one, has_hundred, has_percent_sign, has_division, may_be_foreign;
+};
+
+static struct survey survey_of(const struct formula *f)
+{
+	struct survey s = {0};
+
+	for (const struct token *t = f->token; t < f->token + f->n_token; t++) {
+		const struct operand *o = &t->operand;
+		const struct str bare =
+			str_c(o->kind == READING_NUMBER ? o->quantity.value.text : NULL);
+
+		s.n_operand += !t->op;
+		s.n_figure += !t->op && !o->quantity.is_constant;
+		s.n_percent += o->kind == READING_PERCENT && !o->quantity.is_constant;
+		s.n_money += o->kind == READING_MONEY;
+		s.has_one |= str_is(bare, "1");
+		s.has_hundred |= str_is(bare, "100") && o->quantity.is_constant;
+		s.has_percent_sign |= o->has_percent_sign;
+		s.has_division |= t->op == '/';
+		s.may_be_foreign |= o->may_be_foreign;
+	}
+	return s;
+}
+
+/*
+ * Writers use percentages in two ways, and the formula shows which. They are points in
+ * "net * vat / 100" and "new_rate - old_rate". They are fractions in "net * (1 + vat)" and in
+ * "saved / price", whose result 0.05 is 5%.
+ */
+static bool uses_fractions(const struct survey *s, bool is_for_money)
+{
+	return !s->has_hundred && (s->n_percent < s->n_figure || is_for_money || s->has_one);
+}
+
+/* An average of bare numbers, such as 11.3, can already be the percentage. */
+static bool is_fraction(struct rational result, const struct survey *s,
+			const struct reading *figure)
+{
+	const bool is_below_one = rational_rounds_to(rational_magnitude(result), STR_OF("0.5"), 0);
+
+	return (s->has_division || s->has_percent_sign || s->has_one) &&
+	       (is_below_one || !rational_rounds_to(result, figure->value, figure->exponent));
+}
+
+static struct evaluation evaluate(struct calculator *c, struct str formula,
+				  const struct reading *figure)
+{
+	struct evaluation out = {0};
+	struct formula f = {
+		.c = c, .out = &out, .is_for_money = figure && figure->kind == READING_MONEY};
+
+	if (figure && figure->currencies.n)
+		out.currencies = figure->assumed_currencies.p ? figure->assumed_currencies
+							      : figure->currencies;
+	tokenize(&f, formula);
+	if (out.fault)
+		return out;
+
+	const struct survey survey = survey_of(&f);
+
+	f.has_fractions = uses_fractions(&survey, f.is_for_money);
+	out.is_one_operand = f.n_token == 1;
+	out.result = sum(&f);
+	if (figure && figure->kind == READING_PERCENT && f.has_fractions &&
+	    is_fraction(out.result.value, &survey, figure))
+		out.result = apply(c->a, out.result, '*', number(c->a, 100));
+	/* The bare numbers of a table may be in millions already. */
+	if (figure && figure->scale > 0 && survey.n_money == 0 &&
+	    survey.n_figure == survey.n_operand &&
+	    !rational_rounds_to(out.result.value, figure->value, figure->exponent + 2))
+		out.result.value = rational_apply(c->a, out.result.value, '*',
+						  rational_power_of_ten(c->a, figure->scale));
+	if (!out.result.value.text || f.next->op != '=' || survey.n_figure == 0)
+		out.fault = FAULT_MALFORMED;
+	if (survey.may_be_foreign && (out.fault || survey.n_money == 0))
+		out.fault = FAULT_CURRENCY;
+	return out;
+}
+
+/* For "1.2 million", a writer may divide by a million. Returns the formula without that, or
+ * absent. */
+static struct str without_scaling(struct str formula, int scale)
+{
+	const char *slash = memrchr(formula.p, '/', formula.n);
+	const size_t at = slash ? (size_t)(slash - formula.p) : formula.n;
+	const struct str divisor = str_trim(str_sub(formula, at + 1, formula.n));
+
+	return str_starts(divisor, "1") && str_only(str_sub(divisor, 1, divisor.n), "0,. ") &&
+			       str_count(divisor, '0') == (size_t)scale
+		       ? str_sub(formula, 0, at)
+		       : str_c(NULL);
+}
+
+struct evaluation formula_evaluate(struct calculator *c, struct str written,
+				   const struct reading *figure)
+{
+	const struct str formula = normalize(c->a, written);
+	const struct evaluation whole = evaluate(c, formula, figure);
+
+	if (!figure || figure->scale <= 0 ||
+	    (!whole.fault &&
+	     rational_rounds_to(whole.result.value, figure->value, figure->exponent)))
+		return whole;
+
+	const struct str unscaled = without_scaling(formula, figure->scale);
+
+	return unscaled.p ? evaluate(c, unscaled, figure) : whole;
+}

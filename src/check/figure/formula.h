@@ -1,0 +1,100 @@
+/*
+ * check/figure/formula.h - evaluates the formula that a writer gives for a figure.
+ *
+ *	sum      = product { ("+" | "-") product }
+ *	product  = factor { ("*" | "/") factor }
+ *	factor   = "-" factor | (operand | "(" sum ")") [ "days" | "weeks" | "months" | "years" ]
+ *
+ * The arithmetic is exact. Time can be added to a date or subtracted from it, and the difference of
+ * two dates is in days. operand.c lists what an operand can be. At least one must be more than a
+ * constant, and a constant cannot be added to money. All amounts of money, including the figure,
+ * must have the same currency.
+ *
+ * A formula is untrusted, and everything is allocated in the calculator's arena.
+ */
+#ifndef CHECK_FIGURE_FORMULA_H
+#define CHECK_FIGURE_FORMULA_H
+
+#include "base/rational.h"
+#include "check/check.h"
+#include "scan.h"
+
+enum { PLACES_MAX = 12 }; /* when a result is written as a decimal */
+
+/* Why a formula proves nothing. */
+enum fault {
+	FAULT_NONE,
+	FAULT_MALFORMED, /* also a division by zero, or a formula of constants alone */
+	FAULT_OPERAND,	 /* the job does not have one of its operands */
+	FAULT_CURRENCY,
+};
+
+struct quantity {
+	struct rational value; /* of a date, its days since 1970-01-01 */
+	bool is_date;
+	bool is_money, is_constant; /* it is made of an amount; of nothing but constants */
+	enum unit { UNIT_NONE, UNIT_DAY, UNIT_WEEK, UNIT_MONTH, UNIT_YEAR, UNIT_OTHER } unit;
+};
+
+struct evaluation {
+	enum fault fault;
+	struct str unknown; /* the operand of FAULT_OPERAND */
+	struct quantity result;
+	struct str currencies; /* as in struct reading; absent if no amount names any */
+	bool is_one_operand;
+	struct str shown; /* the formula, with variables' names where these are certain */
+};
+
+/* A figure that has been computed, and that other formulas may use. */
+struct proven {
+	struct reading figure; /* as it is written, so perhaps rounded */
+	const struct evaluation *evaluation;
+	bool is_in_text; /* otherwise it is an intermediate result, and is shown as its formula */
+	bool is_used;	 /* as an operand */
+};
+
+/* What all formulas for one text share. The caller sets the first group and zeroes the rest. */
+struct calculator {
+	struct arena *a;
+	struct checked *checked; /* only for its evidence and its limit on searches */
+	struct proven *proven;
+	int n_proven;
+
+	struct mentions *numerals; /* of the job's texts; made on demand */
+};
+
+/* ---- formula.c ---- */
+
+/* @figure is the amount that the formula is for, or NULL for a date. */
+struct evaluation formula_evaluate(struct calculator *, struct str formula,
+				   const struct reading *figure);
+
+/* The date of a quantity that is one. */
+struct day quantity_day(struct quantity);
+
+/* ---- operand.c ---- */
+
+/* What comes before an operand in its formula. */
+struct operand_context {
+	int op;		       /* the last operator, or 0 */
+	int n_operand;	       /* how many */
+	struct str currencies; /* those that are still possible; absent for any */
+};
+
+struct operand {
+	struct quantity quantity;
+	enum reading_kind kind;
+	bool has_percent_sign; /* in the formula, or in the variable that it names */
+	bool may_be_foreign;   /* a constant that the job also has, in another currency */
+	struct str currencies;
+	struct str shown;
+};
+
+/* Reads all of @text as one operand, with its unit. */
+enum fault operand_read(struct calculator *, struct str text, const struct operand_context *,
+			struct operand *out);
+
+/* Returns the unit that an English word names, or UNIT_OTHER. */
+enum unit unit_named(struct str word);
+
+#endif

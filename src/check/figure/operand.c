@@ -1,0 +1,418 @@
+/*
+ * check/figure/operand.c - decides what an operand of a formula stands for. It is one of these:
+ *
+ *   - The name of a variable whose value is one figure.
+ *   - A figure of the job, written in any way that the scanner reads. If the job has 19%, then
+ *   0.19,
+ *     1.19 and 0.81 count too.
+ *   - The result of another formula, either exact or as the text rounds it.
+ *   - A count: a number that the job spells out, or the length of one of its lists.
+ *   - A constant, or the divisor of an average.
+ */
+#include "formula.h"
+
+#include "base/array.h"
+#include "base/duration.h"
+#include "base/text.h"
+#include "base/zone.h"
+#include "check/types.h"
+#include "known.h"
+#include "mention.h"
+
+#include <strings.h>
+
+enum { OPERAND_BYTES_MAX = 200, WORD_BYTES_MAX = 30, COUNT_LIMIT = 1000 };
+enum { NAME_COST_BYTES = 16 }; /* of looking at one variable, for limit_allows_search() */
+
+/* rule_formulas in the catalogs lists them for the repair. */
+static const char *const constants[] = {"1",  "2",   "4",   "7",    "12",      "24", "52",
+					"60", "100", "365", "1000", "1000000", NULL};
+
+enum unit unit_named(struct str word)
+{
+	static const char *const names[] = {"day", "week", "month", "year"};
+
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		const size_t n = strlen(names[i]);
+
+		if ((word.n == n || (word.n == n + 1 && word.p[n] == 's')) &&
+		    strncasecmp(word.p, names[i], n) == 0)
+			return (enum unit)(UNIT_DAY + i);
+	}
+	return UNIT_OTHER;
+}
+
+/* ---- literals ---- */
+
+struct literal {
+	struct scanned figure;
+	enum unit unit;
+};
+
+static bool is_words(struct str text)
+{
+	for (size_t at = 0; at < text.n;) {
+		const int32_t c = text_next(text, &at);
+
+		if (c != ' ' && !locale_is_letter(c))
+			return false;
+	}
+	return text.n <= WORD_BYTES_MAX;
+}
+
+/* Whether @text is one date, or one amount that words such as "seats" may follow. */
+static bool read_literal(struct calculator *c, struct str text, struct literal *out)
+{
+	struct scanner s = scanner_of(c->a, known_vocabulary(c->checked->evidence), text);
+	struct scanned *f = &out->figure;
+	size_t at = 0;
+
+	*out = (struct literal){0};
+	s.is_foreign = true;
+	while (at < s.plain.n && !digit_at(&s, at))
+		at++;
+	if (at == s.plain.n)
+		return false;
+	if (scan_date(&s, at, f) && f->reading[0].date.day) {
+		f->span = f->with_weekday = original_span(&s, f->at, f->end);
+		scan_weekday(&s, f);
+		if (f->with_weekday.n == (int64_t)text.n)
+			return true;
+	}
+	*f = (struct scanned){0};
+	scan_amount(&s, at, f);
+
+	const struct str rest = str_trim(plain_between(&s, f->end, s.plain.n));
+
+	out->unit = rest.n ? unit_named(rest) : UNIT_NONE;
+	return f->at == 0 && is_words(rest);
+}
+
+/* Returns false if a date does not exist or has no year. */
+static bool set_value(struct calculator *c, const struct reading *r, struct operand *out)
+{
+	int64_t wall_s;
+
+	out->kind = r->kind;
+	out->has_percent_sign = r->kind == READING_PERCENT;
+	out->currencies = r->currencies.n ? r->currencies : str_c(NULL);
+	out->quantity.is_date = r->kind == READING_DATE;
+	if (r->kind != READING_DATE) {
+		out->quantity.value = rational_of_decimal(c->a, r->value);
+		return true;
+	}
+	if (!r->date.year ||
+	    !civil_to_wall((struct civil_time){r->date.year, r->date.month, .day = r->date.day},
+			   &wall_s))
+		return false;
+	out->quantity.value = rational_of_int(c->a, wall_s / DAY_S);
+	return true;
+}
+
+static bool are_compatible(struct str a, struct str b)
+{
+	return !a.p || !b.p || currencies_overlap(a, b);
+}
+
+/* ---- variables ---- */
+
+static bool read_variable(struct calculator *c, const struct variable *v, struct operand *out)
+{
+	struct reading typed[2];
+	struct literal literal;
+
+	if (variable_readings(v, typed) > 0)
+		return set_value(c, &typed[0], out);
+	if (v->value.n > OPERAND_BYTES_MAX || !read_literal(c, str_trim(v->value), &literal))
+		return false;
+	out->quantity.unit = literal.unit;
+	return set_value(c, &literal.figure.reading[0], out);
+}
+
+/* Returns the number of variables that may be looked at, which is 0 after too many searches. */
+static int count_variables(struct calculator *c)
+{
+	const int n = c->checked->evidence->spec->n_variable;
+
+	return limit_allows_search(c->checked, (size_t)n * NAME_COST_BYTES) ? n : 0;
+}
+
+static bool read_name(struct calculator *c, struct str name, struct operand *out)
+{
+	const struct variable *v = c->checked->evidence->spec->variable;
+
+	for (int n = count_variables(c); n-- > 0; v++) {
+		if (str_eq(name, variable_label(v)) || str_eq(name, v->name)) {
+			out->shown = variable_label(v);
+			return read_variable(c, v, out);
+		}
+	}
+	return false;
+}
+
+/* Whether a reader can be told that an operand which was given by value is this variable. */
+static bool is_certainly(struct calculator *c, const struct operand *operand,
+			 const struct variable *v)
+{
+	const struct variable *other = c->checked->evidence->spec->variable;
+	struct operand own = {0};
+	int n_equal = 0;
+
+	if (!v || !read_variable(c, v, &own) || !own.quantity.value.text ||
+	    !str_is(str_c(operand->quantity.value.text), own.quantity.value.text))
+		return false;
+	for (int n = count_variables(c); n-- > 0; other++)
+		n_equal += v->exact.p ? str_eq(other->exact, v->exact)
+				      : str_eq(other->value, v->value);
+	return n_equal == 1;
+}
+
+/* ---- values ---- */
+
+/* A literal that is being looked up. */
+struct lookup {
+	struct calculator *c;
+	const struct operand_context *context;
+	const struct reading *wanted;
+	struct operand *out;
+	bool has_other_currency; /* the value was found, but not in a currency that fits */
+};
+
+/* Takes the amount as the operand, unless its kind or its currency rules that out. */
+static bool accept_amount(struct lookup *l, enum reading_kind kind, struct str currencies)
+{
+	if (l->wanted->kind != READING_NUMBER && kind != READING_NUMBER && kind != l->wanted->kind)
+		return false;
+	if (!are_compatible(currencies, l->out->currencies) ||
+	    !are_compatible(currencies, l->context->currencies)) {
+		l->has_other_currency = true;
+		return false;
+	}
+	if (kind != READING_NUMBER)
+		l->out->kind = kind;
+	if (currencies.p)
+		l->out->currencies = currencies;
+	return true;
+}
+
+static bool accept_date(struct lookup *l, struct day date)
+{
+	const struct day wanted = l->wanted->date;
+
+	return date.month == wanted.month && date.day == wanted.day &&
+	       (!wanted.year || date.year == wanted.year) &&
+	       set_value(l->c, &(struct reading){READING_DATE, .date = date}, l->out);
+}
+
+/* A formula may take a negative figure of the job without its sign, which reads as an operator. */
+static bool find_in_job(struct lookup *l)
+{
+	struct reading wanted = *l->wanted;
+	struct known_figure known;
+
+	for (int is_negated = 0; is_negated <= (wanted.kind != READING_DATE); is_negated++) {
+		if (is_negated)
+			wanted.value = arena_printf(l->c->a, "-%.*s", STR_ARG(wanted.value));
+		for (size_t i = 0; known_figure(l->c->checked->evidence, &wanted, i, &known); i++) {
+			const struct reading *r = known.reading;
+
+			if (r->kind == READING_DATE
+				    ? !accept_date(l, r->date)
+				    : !accept_amount(l, r->kind,
+						     r->currencies.n ? r->currencies : str_c(NULL)))
+				continue;
+			/* A small number is often in the task too. */
+			if (!(reading_is_small(l->wanted) && r->kind == READING_NUMBER) &&
+			    is_certainly(l->c, l->out, known.variable))
+				l->out->shown = variable_label(known.variable);
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool accept_result(struct lookup *l, const struct proven *p)
+{
+	const struct evaluation *e = p->evaluation;
+
+	if (e->result.is_date != (l->wanted->kind == READING_DATE))
+		return false;
+	if (e->result.is_date)
+		return accept_date(l, quantity_day(e->result));
+	return (str_eq(l->wanted->value, p->figure.value) ||
+		str_is(str_c(l->out->quantity.value.text), e->result.value.text)) &&
+	       accept_amount(l, p->figure.kind,
+			     p->figure.kind == READING_PERCENT ? str_c(NULL) : e->currencies);
+}
+
+static bool find_result(struct lookup *l)
+{
+	for (struct proven *p = l->c->proven; p < l->c->proven + l->c->n_proven; p++) {
+		if (!accept_result(l, p))
+			continue;
+		p->is_used = true;
+		if (!p->is_in_text)
+			l->out->shown = arena_printf(l->c->a, "(%s)", p->evaluation->shown.p);
+		return true;
+	}
+	return false;
+}
+
+/* Whether the literal is a percentage of the job as a fraction, or 1 plus or minus that. */
+static bool is_rate(struct lookup *l)
+{
+	struct arena *a = l->c->a;
+	const struct rational value = l->out->quantity.value, one = rational_of_int(a, 1);
+	const struct rational rate[] = {value, rational_apply(a, value, '-', one),
+					rational_apply(a, one, '-', value)};
+	struct known_figure known;
+
+	for (size_t k = 0; str_has(l->wanted->value, ".") && k < ARRAY_LEN(rate); k++) {
+		const struct rational points =
+			rational_apply(a, rate[k], '*', rational_of_int(a, 100));
+		const struct reading wanted = {READING_PERCENT,
+					       .value = rational_to_decimal(a, points, PLACES_MAX)};
+
+		for (size_t i = 0; known_figure(l->c->checked->evidence, &wanted, i, &known); i++)
+			if (known.reading->kind == READING_PERCENT)
+				return true;
+	}
+	return false;
+}
+
+/* A task is often in English, whatever the language of the output. */
+static bool is_spelled_out(struct calculator *c, int number)
+{
+	struct evidence *evidence = c->checked->evidence;
+	const struct vocabulary *own = known_vocabulary(evidence);
+
+	if (!c->numerals) {
+		struct buf all = BUF(INT32_MAX); /* the size of a job is the real limit */
+
+		for (const struct evidence_text *t = evidence->first; t; t = t->next)
+			buf_printf(&all, "%.*s\n", STR_ARG(t->text));
+
+		const struct str text = arena_take(c->a, &all);
+
+		c->numerals = arena_array(c->a, struct mentions, 2);
+		c->numerals[0] = mentions_of(c->a, own, text);
+		if (own->english)
+			c->numerals[1] = mentions_of(c->a, own->english, text);
+	}
+	return mentions_have_numeral(&c->numerals[0], number) ||
+	       (own->english && mentions_have_numeral(&c->numerals[1], number));
+}
+
+static bool is_list_length(struct calculator *c, int length)
+{
+	const char *last = arena_printf(c->a, "[%d]", length - 1).p;
+	const char *next = arena_printf(c->a, "[%d]", length).p;
+	const struct variable *v = c->checked->evidence->spec->variable;
+	struct str list = {0};
+
+	/* The items of a list are adjacent and in order. */
+	for (int n = count_variables(c); n-- > 0; v++) {
+		const int64_t at = str_find(v->name, str_c(last), 0);
+
+		if (at >= 0)
+			list = str_sub(v->name, 0, (size_t)at);
+		else if (list.p && str_common_head(v->name, list) == list.n &&
+			 str_starts(str_sub(v->name, list.n, v->name.n), next))
+			list = str_c(NULL);
+		else if (list.p)
+			break;
+	}
+	return list.p != NULL;
+}
+
+static enum fault find_value(struct calculator *c, const struct reading *r,
+			     const struct operand_context *context, struct operand *out)
+{
+	struct lookup l = {c, context, r, out, false};
+	const bool is_bare = r->kind == READING_NUMBER;
+	const bool is_constant = is_bare ? str_among(r->value, constants) >= 0
+					 : r->kind == READING_PERCENT && str_is(r->value, "100");
+	int64_t count = 0;
+
+	if (r->kind > READING_DATE || (!set_value(c, r, out) && r->date.year))
+		return FAULT_OPERAND;
+	if (!are_compatible(out->currencies, context->currencies))
+		return FAULT_CURRENCY;
+
+	const struct operand literal = *out;
+
+	if (find_in_job(&l) || find_result(&l)) {
+		/* In "a / b * 100", it is a coincidence if the job has 100 of something. */
+		if (is_constant && is_bare && (context->op == '*' || context->op == '/')) {
+			*out = literal;
+			out->quantity.is_constant = true;
+		}
+		return FAULT_NONE;
+	}
+	if (l.has_other_currency && !is_constant)
+		return FAULT_CURRENCY;
+	if (is_bare && !str_to_int(r->value, 1, COUNT_LIMIT, &count))
+		count = 0;
+	out->may_be_foreign = l.has_other_currency;
+	out->quantity.is_constant =
+		is_constant || (context->op == '/' && count == context->n_operand);
+	if (out->quantity.is_constant || (is_bare && is_rate(&l)) ||
+	    (count && (is_list_length(c, (int)count) || is_spelled_out(c, (int)count))))
+		return FAULT_NONE;
+	return FAULT_OPERAND;
+}
+
+/* ---- an operand ---- */
+
+/* Reads a name that a unit may follow, as in "net_terms days". */
+static bool read_name_and_unit(struct calculator *c, struct str text, struct operand *out)
+{
+	size_t end = text.n;
+
+	if (read_name(c, text, out))
+		return true;
+	while (end > 0 && text.p[end - 1] != ' ')
+		end--;
+
+	const struct str word = str_sub(text, end, text.n);
+
+	if (unit_named(word) == UNIT_OTHER || !read_name(c, str_trim(str_sub(text, 0, end)), out))
+		return false;
+	out->quantity.unit = unit_named(word);
+	out->shown = arena_printf(c->a, "%.*s %.*s", STR_ARG(out->shown), STR_ARG(word));
+	return true;
+}
+
+enum fault operand_read(struct calculator *c, struct str text,
+			const struct operand_context *context, struct operand *out)
+{
+	enum fault fault = FAULT_OPERAND;
+	struct literal literal;
+
+	*out = (struct operand){0};
+	if (text.n > OPERAND_BYTES_MAX)
+		return FAULT_OPERAND;
+	if (read_name_and_unit(c, text, out))
+		return are_compatible(out->currencies, context->currencies) ? FAULT_NONE
+									    : FAULT_CURRENCY;
+	if (!read_literal(c, text, &literal))
+		return FAULT_OPERAND;
+	for (int i = 0; i < literal.figure.n_reading; i++) {
+		const struct reading *r = &literal.figure.reading[i];
+
+		if (r->is_partial)
+			continue;
+		*out = (struct operand){.quantity.unit = literal.unit, .shown = text};
+
+		const enum fault found = find_value(c, r, context, out);
+
+		if (found == FAULT_NONE) {
+			if (literal.unit != UNIT_NONE) /* a name would lose the unit */
+				out->shown = text;
+			return FAULT_NONE;
+		}
+		if (found == FAULT_CURRENCY)
+			fault = found;
+	}
+	return fault;
+}

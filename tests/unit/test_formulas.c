@@ -1,0 +1,285 @@
+/*
+ * tests/unit/test_formulas.c - what `grounding` makes of a figure and its formula. The traces named
+ * formula-* cover the loop's decisions.
+ */
+#include "../lib/loop_case.h"
+#include "history_fixture.h"
+
+#include <time.h>
+
+#define PROFILE                                                                                    \
+	"{'checks': [{'name': 'g', 'type': 'grounding'}], 'variables': ["                          \
+	"{'name': 'list', 'type': 'money', 'currency': 'USD'},"                                    \
+	"{'name': 'offer', 'type': 'money', 'currency': 'USD'},"                                   \
+	"{'name': 'seat', 'type': 'money', 'currency': 'USD'},"                                    \
+	"{'name': 'fee', 'type': 'money', 'currency': 'EUR'},"                                     \
+	"{'name': 'vat', 'type': 'percent'}, {'name': 'old_vat', 'type': 'percent'},"              \
+	"{'name': 'sent', 'type': 'date'}, {'name': 'renewal', 'type': 'date'},"                   \
+	"{'name': 'seats', 'type': 'number'}, {'name': 'terms', 'type': 'string'},"                \
+	"{'name': 'visits', 'type': 'list', 'items': [{'name': 'n', 'type': 'number'}]}]}"
+#define JOB                                                                                         \
+	"{'language': '%s', 'task': 'Allow 10 days, or 3 months. Add eight guests.', 'variables': {" \
+	"'list': 118500, 'offer': 112575, 'seat': 49.99, 'fee': 100, 'seats': 35, 'vat': 19,"       \
+	"'old_vat': 16, 'sent': '2026-12-28', 'renewal': '2027-01-31', 'terms': '45 days',"         \
+	"'visits': [{'n': 310}, {'n': 420}, {'n': 530}, {'n': 640}, {'n': 750}]},"                  \
+	"'sources': [{'id': 'q', 'text': 'Revenue was $1,234,567. Sold: 4200. Rates: 12.5 and 10.1.'}]}"
+
+/* `calculations` has "figure=formula" items, separated by semicolons. Those after a bar are
+ * older. */
+struct example {
+	const char *text, *calculations;
+	const char *
+		expected; /* the last figure's formula as shown, another outcome, or a message id */
+	const char *language;
+};
+#define TO_CRITIC "critic"
+#define COPIED "copied"
+
+static struct draft check(const char *language, const char *text, struct str list)
+{
+	struct calculation *item = arena_array(arena, struct calculation, list.n);
+	struct draft draft = {.text = str_c(text), .calculations = {true, item}};
+	struct str group, one, figure;
+
+	start_job(PROFILE, arena_printf(arena, JOB, language ? language : "en-US").p);
+	for (int age = 0; str_part(&list, "|", &group); age++)
+		while (str_part(&group, ";", &one) && one.n && str_part(&one, "=", &figure))
+			item[draft.calculations.n++] = (struct calculation){figure, one, age};
+	history_check_draft(&history, &draft);
+	return draft;
+}
+
+static struct str outcome_of(const struct example *e)
+{
+	const struct draft draft = check(e->language, e->text, str_c(e->calculations));
+	const struct draft_figure *last = &draft.figures.figure[draft.figures.n - 1];
+
+	if (draft.n_failed)
+		return str_c(message_id_names[draft.result[0].message[0].id]);
+	return last->formula.p ? last->formula : str_c(last->source.p ? COPIED : TO_CRITIC);
+}
+
+static void assert_all(const struct example *example, size_t n)
+{
+	int n_wrong = 0;
+
+	for (const struct example *e = example; e < example + n; e++) {
+		const struct str outcome = outcome_of(e);
+
+		if (!str_is(outcome, e->expected)) {
+			print_error("%s with %s: %.*s instead of %s\n", e->text, e->calculations,
+				    STR_ARG(outcome), e->expected);
+			n_wrong++;
+		}
+	}
+	assert_int_equal(n_wrong, 0);
+}
+
+static void operands_are_read_as_the_job_shows_them(void **state)
+{
+	static const struct example examples[] = {
+		{"$5,925.00", "$5,925.00=118500 - 112575", "list - offer"},
+		{"$5,925.00", "5925=$118,500.00 − $112,575.00 = $5,925.00", "list - offer"},
+		{"$5,925", "$5,925.00=list-offer", "list - offer"},
+		{"5.925,00 $", "5.925,00 $=118.500,00 $ - 112.575", "list - offer", "de"},
+		{"5 925,00 $US", "5925=118 500,00 $US - offer", "list - offer", "fr"},
+		{"差額は$5,925です", "$5,925=（list－offer）", "(list - offer)", "ja"},
+		{"$1,749.65", "$1,749.65=35 seats x $49.99", "35 seats * seat"},
+		{"$599.88", "$599.88=seat * 12 months", "seat * 12 months"},
+		{"$399.92", "$399.92=8 * seat", "8 * seat"},
+		{"$249.95", "$249.95=5 * seat", "5 * seat"},
+		{"730 visits", "730=visits[0].n + 420", "visits[0].n + visits[1].n"},
+		{"447.5 each", "447.5=(310+420+530+640+750+35) / 6",
+		 "(visits[0].n + visits[1].n + visits[2].n + visits[3].n + visits[4].n + 35) / 6"},
+		{"Change: –5 %", "–5 %=(offer - list) / list", "(offer - list) / list"},
+		{"Change: -$5,925", "-$5,925=list - offer", "wrong_result"},
+		{"-$5,925", "-$5,925=offer - list", "offer - list"},
+		{"$1,238,767", "$1,238,767=1234567 + 4200", "1234567 + 4200"},
+	};
+
+	assert_all(examples, COUNT(examples));
+}
+
+static void a_figure_must_equal_the_result_at_its_own_precision(void **state)
+{
+	static const struct example examples[] = {
+		{"$5,975.00", "$5,975.00=list - offer", "wrong_result"},
+		{"$5,900", "$5,900=list - offer", "wrong_result"},
+		{"$5.9K", "$5.9K=list - offer", "list - offer"},
+		{"$5,925", "$5,925=offer - list", "wrong_result"},
+		{"$9.50", "$9.50=seat * vat", "seat * vat"},
+		{"$9.49", "$9.49=seat * vat", "wrong_result"},
+		{"$9", "$9=seat * vat", "seat * vat"},
+		{"$9 or $9.00", "$9=seat * vat", "wrong_result"},
+		{"$24.99", "$24.99=seat / 2", "seat / 2"},
+		{"$25.00", "$25.00=seat / 2", "seat / 2"},
+		{"about $1.2 million", "$1.2 million=1,234,567", "1,234,567"},
+		{"about $1.3 million", "$1.3 million=1234567 / 1000000", "wrong_result"},
+		{"about $1.2 million", "$1.2 million=1234567 / 1000000", "1234567"},
+		{"about $1.2 billion", "$1.2 billion=1234567 / 1000000", "wrong_result"},
+		{"$22.6 million", "$22.6 million=12.5 + 10.1", "12.5 + 10.1"},
+		{"$22.7 million", "$22.7 million=12.5 + 10.1", "wrong_result"},
+		{"about $1,200,000", "$1,200,000=1234567", "1234567"},
+		{"about $1,200,000.00", "$1,200,000.00=1234567", "wrong_result"},
+		{"約123万ドル", "123万ドル=1234567", "1234567", "ja"},
+		{"約124万ドル", "124万ドル=1234567", "wrong_result", "ja"},
+		{"44 people", "44=seats + 10", "wrong_result"},
+	};
+
+	assert_all(examples, COUNT(examples));
+}
+
+static void percentages_are_points_or_fractions(void **state)
+{
+	static const struct example examples[] = {
+		{"5%", "5%=(list - offer) / list * 100", "(list - offer) / list * 100"},
+		{"5%", "5%=(list - offer) / list", "(list - offer) / list"},
+		{"5%", "5%=1 - offer / list", "1 - offer / list"},
+		{"500%", "500%=(list - offer) / list * 100", "wrong_result"},
+		{"0.05%", "0.05%=(list - offer) / list", "wrong_result"},
+		{"105%", "105%=list / offer", "list / offer"},
+		{"3%", "3%=vat - old_vat", "vat - old_vat"},
+		{"81%", "81%=100% - 19%", "100% - vat"},
+		{"11.3%", "11.3%=(12.5 + 10.1) / 2", "(12.5 + 10.1) / 2"},
+		{"$22,515", "$22,515=list * 19 / 100", "list * vat / 100"},
+		{"$22,515", "$22,515=list * 19%", "list * vat"},
+		{"$22,515", "$22,515=list * 0.19", "list * 0.19"},
+		{"$141,015", "$141,015=list * 1.19", "list * 1.19"},
+		{"$141,015", "$141,015=list * (1 + vat)", "list * (1 + vat)"},
+		{"$141,015", "$141,015=list * (100 + vat) / 100", "list * (100 + vat) / 100"},
+		{"$2,251,500", "$2,251,500=list * vat", "wrong_result"},
+	};
+
+	assert_all(examples, COUNT(examples));
+}
+
+static void time_is_added_to_dates(void **state)
+{
+	static const struct example examples[] = {
+		{"January 7, 2027", "January 7, 2027=2026-12-28 + 10 days", "sent + 10 days"},
+		{"January 8, 2027", "January 8, 2027=sent + 10 days", "wrong_result"},
+		{"January 7, 2026", "January 7, 2026=sent + 10 days", "wrong_result"},
+		{"Thursday, January 7", "2027-01-07=December 28, 2026 + 10 days", "sent + 10 days"},
+		{"Friday, January 7", "January 7=sent + 10 days", "wrong_weekday"},
+		{"January 8", "January 7=sent + 10 days", "wrong_result"},
+		{"07.01.2027", "07.01.2027=28.12.2026 + 10 days", "sent + 10 days", "de"},
+		{"2027年1月7日", "2027年1月7日=2026年12月28日 + 10 days", "sent + 10 days", "ja"},
+		{"February 11, 2027", "February 11, 2027=sent + terms", "sent + terms"},
+		{"February 28, 2027", "February 28, 2027=renewal + 1 month", "renewal + 1 month"},
+		{"April 2027", "April 2027=renewal + 3 months", "renewal + 3 months"},
+		{"January 17, 2027", "January 17=renewal - (2 * 7) days", "renewal - (2 * 7) days"},
+		{"34 days", "34=renewal - sent", "renewal - sent"},
+		{"33 days", "33 days=renewal - sent", "wrong_result"},
+		{"January 12", "January 12=sent + 10 business days", TO_CRITIC},
+		{"January 12", "January 12=sent + 15 days", TO_CRITIC},
+	};
+
+	assert_all(examples, COUNT(examples));
+}
+
+static void results_are_operands_of_other_formulas(void **state)
+{
+	static const struct example examples[] = {
+		{"$5,925, or 5%", "5%=5925 / 118500 * 100;$5,925=list - offer",
+		 "5925 / list * 100"},
+		{"5%", "5925=list - offer;5%=5925 / list * 100", "(list - offer) / list * 100"},
+		{"$9.50 and $59.49", "$9.50=seat * vat;$59.49=seat + 9.50", "seat + 9.50"},
+		{"$9.50 and $58.99", "$9.50=seat * vat;$58.99=seat + 9", "no_formula"},
+		{"5.04%", "5975=list - offer;5.04%=5975 / list * 100", "no_formula"},
+		{"$77 and $78", "$77=78 * 1;$78=77 * 1", "no_formula"},
+	};
+
+	assert_all(examples, COUNT(examples));
+}
+
+static void an_amount_without_a_valid_formula_fails(void **state)
+{
+	static const struct example examples[] = {
+		{"$5,925", "", "no_formula"},
+		{"5%", "", "no_formula"},
+		{"$5,975", "$5,925=list - offer", "no_formula"},
+		{"$5,975", "$5,975=5975", "no_formula"},
+		{"$17,775", "$17,775=list * 15 / 100", "no_formula"},
+		{"$1,200", "$1,200=12 * 1000 / 10 + 0", "no_formula"},
+		{"$12,000", "$12,000=12 * 1000", "no_formula"},
+		{"$5,977", "$5,977=list - offer + 52", "no_formula"},
+		{"$4,252", "$4,252=4200 + 52", "no_formula"},
+		{"$5,925", "$5,925=list / (seat - seat)", "no_formula"},
+		{"$5,925", "$5,925=(list - offer", "no_formula"},
+		{"$5,925", "$5,925=list - offer)", "no_formula"},
+		{"$5,925", "$5,925=list - offer -", "no_formula"},
+		{"$5,925", "$5,925=abs(list - offer)", "no_formula"},
+		{"$5,925", "$5,925=sent + 10 days", "no_formula"},
+		{"$149.99", "$149.99=seat + fee", "mixed_currencies"},
+		{"$149.99", "$149.99=49.99 + 100", "mixed_currencies"},
+		{"$3,500", "$3,500=seats * 100", "mixed_currencies"},
+		{"€5,925", "€5,925=list - offer", "mixed_currencies"},
+		{"49.99%", "49.99%=seat / fee", "mixed_currencies"},
+		{"$0", "", TO_CRITIC},
+		{"100%", "", TO_CRITIC},
+		{"$4,200", "", TO_CRITIC},
+		{"$12.5 million", "", TO_CRITIC},
+		{"730 visits", "", TO_CRITIC},
+		{"$49.99", "$49.99=the price;nothing=1 +", COPIED},
+	};
+
+	assert_all(examples, COUNT(examples));
+}
+
+static void a_contradiction_lasts_until_it_is_corrected(void **state)
+{
+	static const struct example examples[] = {
+		{"$112,575", "$112,575=list - offer", "wrong_result"},
+		{"$5,925 of $112,575", "$112,575=list - offer", "wrong_result"},
+		{"$5,925 of $112,575", "|$112,575=list - offer", COPIED},
+		{"$112,575", "|$112,575=list - offer", "wrong_result"},
+		{"$112,575", "$112,575=offer|$112,575=list - offer", COPIED},
+		{"$5,925", "|$5,975=list - offer", "list - offer"},
+		{"$5,925 or $5,975", "|$5,975=list - offer", "wrong_result"},
+		{"$5,925", "$5,925=list - offer;$5,925=list + offer", "wrong_result"},
+		{"$5,925", "$5,925=list + offer|$5,925=list - offer", "wrong_result"},
+		{"44 people", "44=44|44=seats + 10", "wrong_result"},
+	};
+
+	assert_all(examples, COUNT(examples));
+}
+
+static struct str repeated(const char *head, const char *part, size_t n_bytes)
+{
+	struct buf all = BUF(CASE_BYTES_MAX);
+
+	for (buf_puts(&all, head); all.n < n_bytes;)
+		buf_puts(&all, part);
+	return arena_take(arena, &all);
+}
+
+static void hostile_formulas_fail_quickly(void **state)
+{
+	static const char *const parts[] = {"(", "-", "*list", "/list", "9", "+sent", "-1-1/1"};
+	const clock_t start = clock();
+
+	for (size_t i = 0; i < COUNT(parts); i++) {
+		const struct str one = repeated("$7=list-", parts[i], CALCULATION_BYTES_MAX);
+		const char *item = arena_printf(arena, "%s;", one.p).p;
+
+		assert_int_equal(
+			check(NULL, "$7", repeated("", item, CALCULATIONS_BYTES_MAX)).n_failed, 1);
+	}
+	assert_true(clock() - start < 5 * CLOCKS_PER_SEC);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(operands_are_read_as_the_job_shows_them),
+		cmocka_unit_test(a_figure_must_equal_the_result_at_its_own_precision),
+		cmocka_unit_test(percentages_are_points_or_fractions),
+		cmocka_unit_test(time_is_added_to_dates),
+		cmocka_unit_test(results_are_operands_of_other_formulas),
+		cmocka_unit_test(an_amount_without_a_valid_formula_fails),
+		cmocka_unit_test(a_contradiction_lasts_until_it_is_corrected),
+		cmocka_unit_test(hostile_formulas_fail_quickly),
+	};
+
+	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);
+}
