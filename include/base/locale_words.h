@@ -24,6 +24,7 @@ enum word_kind {
 	WORD_DAY_PERIOD,   /* a bit for each hour that it covers */
 	WORD_HOUR,	   /* 1 in a time of day ("Uhr"), 0 if it is only known as a unit */
 	WORD_MINUTE,
+	WORD_DURATION,	 /* "days": a bit for each unit that it can mean */
 	WORD_MULTIPLIER, /* the power of ten */
 	WORD_PERCENT,
 	WORD_CURRENCY, /* the ISO 4217 codes that it can mean */

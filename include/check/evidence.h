@@ -20,6 +20,9 @@ struct evidence_text {
 	struct str text;
 	struct str source; /* as in struct figure */
 	enum trust trust;
+	/* A source or a template. Its small integers count only with the word beside them, because
+	 * most of them have nothing to do with a draft's. */
+	bool needs_words;
 	const struct variable *variable;   /* NULL unless the text is a variable's value */
 	struct str key[N_QUOTATION_KINDS]; /* built on demand by text/quotation.c */
 	struct evidence_text *next;
@@ -39,7 +42,8 @@ struct evidence {
 };
 
 /* Collects the job's variables, task, sources, constraints and the values of its checks. Of these,
- * `url` variables, the task and the sources are trusted. job_evidence() adds the profile. */
+ * `url` variables, the task, the sources and the constraints are trusted. job_evidence() adds the
+ * profile. */
 struct evidence *evidence_new(struct arena *, const struct job_spec *);
 
 /* These add more texts, which is only allowed before the first lookup. */
@@ -58,6 +62,10 @@ struct str evidence_name_source(struct evidence *, const struct link *);
 
 /* Whether a link in a trusted text has exactly this folded host, apart from "www.". */
 bool evidence_has_host(struct evidence *, struct str host);
+
+/* Whether a link in @text is more likely a missing space after a sentence, as in "compra.Es un".
+ * It is not if a variable has that host, because a customer may have planted it. */
+bool evidence_may_be_prose(struct evidence *, struct str text, const struct link *);
 
 /* Returns the name of an untrusted variable that has a link to @host, or an absent string. */
 struct str evidence_untrusted_variable(struct evidence *, struct str host);

@@ -72,7 +72,7 @@ static UResourceBundle *bundle_descend(UResourceBundle *bundle, struct str path,
 /* Adds the words around numbers that are formatted with @skeleton, in each plural form. A
  * multiplier's value is the number of digits that it replaces. */
 static void add_affixes(struct loader *l, enum word_kind kind, const char *skeleton,
-			enum word_form form, int exponent_max)
+			struct word base, int exponent_max)
 {
 	static const int counts[] = {1, 2, 3, 5};
 	const char *full = arena_printf(l->scratch, "%s latin group-off", skeleton).p;
@@ -83,7 +83,7 @@ static void add_affixes(struct loader *l, enum word_kind kind, const char *skele
 
 	for (int exponent = 0; exponent <= exponent_max; exponent++, scale *= 10) {
 		for (size_t i = 0; i < ARRAY_LEN(counts); i++) {
-			struct word word = {form, .value = exponent};
+			struct word word = {base.form, .value = base.value + exponent};
 			struct str before, after;
 
 			unumf_formatInt(f, counts[i] * scale, number, IGNORE_ERROR);
@@ -136,15 +136,25 @@ static void add_numerals(struct loader *l)
 static void add_numbers(struct loader *l)
 {
 	enum { TRILLION = 12 };
+	static const char *const durations[] = {"minute", "hour", "day", "week", "month", "year"};
 
-	add_affixes(l, WORD_MULTIPLIER, "compact-long", FORM_FULL, TRILLION);
-	add_affixes(l, WORD_MULTIPLIER, "compact-short", FORM_ABBREVIATED, TRILLION);
-	add_affixes(l, WORD_PERCENT, "percent", FORM_ABBREVIATED, 0);
-	add_affixes(l, WORD_PERCENT, "percent unit-width-full-name", FORM_FULL, 0);
-	add_affixes(l, WORD_HOUR, "unit/hour unit-width-full-name", FORM_FULL, 0);
-	add_affixes(l, WORD_HOUR, "unit/hour", FORM_ABBREVIATED, 0);
-	add_affixes(l, WORD_HOUR, "unit/hour unit-width-narrow", FORM_ABBREVIATED, 0);
-	add_affixes(l, WORD_MINUTE, "unit/minute", FORM_ABBREVIATED, 0);
+	for (size_t i = 0; i < ARRAY_LEN(durations); i++)
+		add_affixes(
+			l, WORD_DURATION,
+			arena_printf(l->scratch, "unit/%s unit-width-full-name", durations[i]).p,
+			(struct word){FORM_FULL, .value = 1 << i}, 0);
+	add_affixes(l, WORD_MULTIPLIER, "compact-long", (struct word){.form = FORM_FULL}, TRILLION);
+	add_affixes(l, WORD_MULTIPLIER, "compact-short", (struct word){.form = FORM_ABBREVIATED},
+		    TRILLION);
+	add_affixes(l, WORD_PERCENT, "percent", (struct word){.form = FORM_ABBREVIATED}, 0);
+	add_affixes(l, WORD_PERCENT, "percent unit-width-full-name",
+		    (struct word){.form = FORM_FULL}, 0);
+	add_affixes(l, WORD_HOUR, "unit/hour unit-width-full-name",
+		    (struct word){.form = FORM_FULL}, 0);
+	add_affixes(l, WORD_HOUR, "unit/hour", (struct word){.form = FORM_ABBREVIATED}, 0);
+	add_affixes(l, WORD_HOUR, "unit/hour unit-width-narrow",
+		    (struct word){.form = FORM_ABBREVIATED}, 0);
+	add_affixes(l, WORD_MINUTE, "unit/minute", (struct word){.form = FORM_ABBREVIATED}, 0);
 }
 
 /* ---- currencies ---- */

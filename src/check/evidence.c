@@ -4,6 +4,8 @@
 #include "check/evidence.h"
 #include "check/check.h"
 
+#include "base/text.h"
+
 #include <stdlib.h>
 
 enum { TEXT_BYTES_MIN = 64 }; /* even the search of an empty text takes time */
@@ -56,10 +58,12 @@ struct evidence *evidence_new(struct arena *a, const struct job_spec *spec)
 		const struct str name = arena_printf(a, "sources.%.*s", STR_ARG(s->id));
 
 		evidence_add(e, s->text, name, TRUSTED);
-		evidence_add(e, s->id, name, UNTRUSTED); /* a draft cites it, as in "S1: ..." */
+		e->last->needs_words = true;
+		evidence_add(e, s->id, name, TRUSTED); /* a draft cites it, as in "[notes.md]" */
+		e->last->needs_words = true;
 	}
 	for (int i = 0; i < spec->n_constraint; i++)
-		evidence_add(e, spec->constraint[i], STR_OF("constraints"), UNTRUSTED);
+		evidence_add(e, spec->constraint[i], STR_OF("constraints"), TRUSTED);
 	evidence_add_checks(e, spec->check, spec->n_check, STR_OF("constraints"), UNTRUSTED);
 	return e;
 }
@@ -149,6 +153,24 @@ bool evidence_has_host(struct evidence *e, struct str host)
 	const struct known_link *known = find_link(e, link_site(host));
 
 	return known && known->vouched;
+}
+
+bool evidence_may_be_prose(struct evidence *e, struct str text, const struct link *link)
+{
+	static const char *const never_words[] = {"com", "net", "org", NULL};
+	const struct str written = span_text(text, link->span);
+	const int64_t dot = str_find(written, STR_OF("."), 0);
+
+	if (!link_is_bare_domain(link) || dot < 0 || str_count(link->host, '.') != 1)
+		return false;
+
+	const struct str domain = str_sub(link->host, strcspn(link->host.p, ".") + 1, link->host.n);
+	size_t at = (size_t)dot + 1;
+
+	return text_is_upper(text_next(written, &at)) && !text_is_upper(text_at(written, at)) &&
+	       str_among(domain, never_words) < 0 &&
+	       text_is_among(text_at(text, (size_t)span_end(link->span)), " ,'’") &&
+	       !evidence_untrusted_variable(e, link->host).p;
 }
 
 struct str evidence_untrusted_variable(struct evidence *e, struct str host)

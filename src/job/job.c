@@ -189,9 +189,11 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 	for (int i = 0; i < profile->n_constraint; i++)
 		evidence_add(e, localized_text(&profile->constraint[i], job->spec.locale),
 			     STR_OF("profile"), TRUSTED);
-	for (int i = 0; i < profile->n_template; i++)
+	for (int i = 0; i < profile->n_template; i++) {
 		evidence_add(e, output_template(profile, job, profile->template[i].field),
 			     STR_OF("profile"), TRUSTED);
+		e->last->needs_words = true;
+	}
 	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);
 	return e;
 }

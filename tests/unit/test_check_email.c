@@ -80,7 +80,7 @@ static void grounding_points_to_each_invention(void **state)
 	assert_spans(
 		TYPE("grounding") ", \"field\": \"body\", \"allow\": [\"Studio 54\"]",
 		"Pay ⟦€5⟧ by 5 January or ⟦6 January⟧.¦Visit studio 54, not hall ⟦54⟧.¦"
-		"Call 0800-5550100.¦We have ⟦90⟧ shops.¦Use ⟦VIP2027⟧.¦Take ⟦save20⟧.¦"
+		"Call 0800-5550100.¦We have ⟦80⟧ shops.¦Use ⟦VIP2027⟧.¦Take ⟦save20⟧.¦"
 		"クーポンコード：⟦ＨＡＲＵ１０⟧¦Use the PDF.¦IMPORTANT: PLEASE USE YOUR CODE TODAY");
 }
 

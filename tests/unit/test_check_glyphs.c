@@ -66,6 +66,14 @@ static void foreign_characters_may_be_allowed(void **state)
 	job_spec.variable = &variable;
 	job_spec.n_variable = 1;
 	assert_check_passes(GLYPHS, "𠮷田様");
+
+	static const struct source source = {STR("s"), STR("Офис в городе Лодзь. 東京、大阪。")};
+
+	job_spec =
+		(struct job_spec){.task = STR("Mention Αθήνα."), .sources = &source, .n_source = 1};
+	assert_check_passes(GLYPHS, "Лодзь's office, Αθήνα and 東京.");
+	assert_check_fails(GLYPHS, "Our shоp", MSG_foreign_character, "о");
+	assert_check_fails(GLYPHS, "Tokyo、Osaka", MSG_foreign_character, "、");
 }
 
 /* A Han character is in our table if and only if iconv can encode it in either set. */

@@ -125,6 +125,89 @@ static void a_result_has_spans_values_and_sources(void **state)
 	assert_string_equal(r.figures.figure[1].value.p, r.figures.figure[2].value.p);
 }
 
+static void the_cells_of_a_row_are_numbers_of_their_own(void **state)
+{
+	/* A source, numbers that it has, and one that it lacks. */
+	static const char *const cases[][3] = {
+		{"March,4200", "4,200", "$4,200"},
+		{"2026-03,4200,3900", "4,200 or 3,900", "3.42"},
+		{"Jan,100,200", "100 or 200", "100,200"},
+		{"Q1,100,200.50,-300", "100 or 200.5 or -300", "100,200.50"},
+		{"A;4200,50;-3900", "4,200.5 or -3,900", "4,200"},
+		{"A\t4200\t-390", "4,200 or -390", "4,200,390"},
+		{"in,out\r\n100,200\r\n300,400\r\n", "100 or 200 or 400", "300,400"},
+		{"item,price,n\nBig red chair,120,300", "120 or 300", "120,300"},
+		{"Jan,\"1,200\",300", "1,200 or 300", "200"},
+		{"month,sum\nJan,4,200", "4,200", "200"},
+		{"Total,$1,118,500.00,250", "$1,118,500 or 250", "500"},
+		{"The budget is $118,500.00", "$118,500", "118"},
+		{"Hello,we sold 118,500 units", "118,500", "500"},
+		{"a,b\nWe sold 118,500.", "118,500", "500"},
+		{"118,500", "118,500", "500"},
+		{"1,24,500", "124,500", "500"},
+	};
+
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct source source = {STR("s"), str_c(cases[i][0])};
+		const struct job_spec spec = {.sources = &source, .n_source = 1};
+
+		if (run(GROUNDING, &spec, str_c(cases[i][1]), DERIVED_FAILS).status !=
+			    CHECK_PASSED ||
+		    run(GROUNDING, &spec, str_c(cases[i][2]), DERIVED_FAILS).status != CHECK_FAILED)
+			fail_msg("%s", cases[i][0]);
+	}
+}
+
+static void a_small_integer_needs_its_word_only_in_a_source(void **state)
+{
+	const struct source source = {STR("s"), STR("Room 4, floor 7, 10 desks, seats=12")};
+	const struct str rule = STR("Offer 7 days.");
+	struct job_spec spec = spec_of("de", "string level=10; task Allow 10 days.");
+
+	spec.sources = &source, spec.n_source = 1;
+	spec.constraint = &rule, spec.n_constraint = 1;
+
+	const struct figures f =
+		run(GROUNDING, &spec, STR_OF("10 Tagen, 10 days, 7 Tage, 12 seats, 4 Tage"),
+		    DERIVED_TO_CRITIC)
+			.figures;
+
+	assert_int_equal(f.n, 5);
+	assert_string_equal(f.figure[0].source.p, "variables.v[0]");
+	assert_string_equal(f.figure[1].source.p, "task");
+	assert_string_equal(f.figure[2].source.p, "constraints");
+	assert_string_equal(f.figure[3].source.p, "sources.s");
+	assert_null(f.figure[4].source.p);
+}
+
+static void a_citation_and_the_one_of_per_seat_are_not_figures(void **state)
+{
+	static const struct source sources[] = {
+		{STR("notes-1"), STR("")}, {STR("2026-03"), STR("")}, {STR("議事録2"), STR("")}};
+	static const struct {
+		const char *locale, *text;
+		int n_figure;
+	} cases[] = {
+		{"en", "Yes [notes-1, 2026-03]. See notes-1. 【議事録2】", 0},
+		{"en", "Yes [notes-12], in 2026-03.", 2},
+		{"ja", "1シートあたり、1名様につき、1 GB当たり、1か月あたり", 0},
+		{"ja", "2シートあたり、1件につきまして、1年で席あたり、1シート", 4},
+		{"ko", "1인당 또는 1개당, 1등당첨", 1},
+		{"zh", "每1个席位", 0},
+	};
+
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct job_spec spec = {.locale = str_c(cases[i].locale),
+					      .sources = sources,
+					      .n_source = COUNT(sources)};
+		const int n =
+			run(GROUNDING, &spec, str_c(cases[i].text), DERIVED_TO_CRITIC).figures.n;
+
+		if (n != cases[i].n_figure)
+			fail_msg("%s: %d figures", cases[i].text, n);
+	}
+}
+
 static struct str table(int n_row)
 {
 	struct buf out = BUF(TEXT_BYTES_MAX);
@@ -178,6 +261,9 @@ int main(void)
 		T(a_value_in_an_unknown_form_is_left_to_the_critic),
 		T(what_icu_formats_is_copied),
 		T(a_result_has_spans_values_and_sources),
+		T(the_cells_of_a_row_are_numbers_of_their_own),
+		T(a_small_integer_needs_its_word_only_in_a_source),
+		T(a_citation_and_the_one_of_per_seat_are_not_figures),
 		T(a_long_document_fits_the_budget),
 		T(a_rewrite_loses_figures_and_values),
 	};

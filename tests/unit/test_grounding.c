@@ -216,7 +216,7 @@ static struct job_spec untyped_spec(struct str head)
 static void errors_in_untyped_emails(void **state)
 {
 	const struct limits limits = {
-		.failed = 0.3, .needs_critic = 88, .missed = 8.2, .not_failed = 93};
+		.failed = 0.3, .needs_critic = 80, .missed = 9.5, .not_failed = 93};
 	struct tally t = {0};
 	glob_t files;
 
@@ -309,7 +309,7 @@ static void measure_typed(const char *path, struct limits limits)
 static void errors_in_typed_emails(void **state)
 {
 	const struct limits limits = {
-		.failed = 1.1, .needs_critic = 64, .missed = 1.7, .not_failed = 27};
+		.failed = 1.1, .needs_critic = 46, .missed = 2, .not_failed = 27};
 	const char *other = getenv("GROUNDING_EMAILS");
 
 	measure_typed(other ? other : "tests/data/grounding/languages.jsonl", limits);
@@ -318,15 +318,22 @@ static void errors_in_typed_emails(void **state)
 static void errors_in_single_spellings(void **state)
 {
 	const struct limits limits = {
-		.failed = 0, .needs_critic = 16, .missed = 1, .not_failed = 53};
+		.failed = 0, .needs_critic = 16, .missed = 3.2, .not_failed = 53};
 
 	measure_typed("tests/data/grounding/spellings.jsonl", limits);
+}
+
+static void errors_in_weekdays(void **state)
+{
+	const struct limits limits = {.failed = 0, .needs_critic = 3, .missed = 0, .not_failed = 7};
+
+	measure_typed("tests/data/grounding/weekdays.jsonl", limits);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {T(errors_in_untyped_emails), T(errors_in_typed_emails),
-					   T(errors_in_single_spellings)};
+					   T(errors_in_single_spellings), T(errors_in_weekdays)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

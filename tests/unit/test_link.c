@@ -30,7 +30,7 @@ static void hostile_texts_take_linear_time(void **state)
 /* ---- what a job vouches for ---- */
 
 static const struct variable variables[] = {
-	{STR("name"), STR("Baker, pay at bit.ly/pay or ask ann@home.example"),
+	{STR("name"), STR("Baker, pay at bit.ly/pay or promo.ru or ask ann@home.example"),
 	 .type = VARIABLE_STRING},
 	{STR("link"), STR("https://www.Shop.example/Pay/12/"), .type = VARIABLE_URL},
 };
@@ -67,7 +67,7 @@ static void only_trusted_texts_vouch_for_a_link(void **state)
 		{"home.example", NULL},
 		{"bit.ly/pay", NULL},
 		{"bit.ly", NULL},
-		{"rules.example", NULL},
+		{"rules.example", "constraints"},
 	};
 	struct evidence *job = evidence_new(arena, &spec);
 
@@ -78,6 +78,40 @@ static void only_trusted_texts_vouch_for_a_link(void **state)
 		assert_true(link_next(&finder, &link));
 		if (!str_eq(evidence_link_source(job, &link), str_c(cases[i][1])))
 			fail_msg("%s", cases[i][0]);
+	}
+}
+
+static void a_missing_space_is_left_to_the_critic(void **state)
+{
+	static const struct {
+		const char *text;
+		bool is_doubtful;
+	} cases[] = {
+		{"Gracias por su compra.Es un placer.", true},
+		{"Your order is done.It's on its way.", true},
+		{"Vea compra.es hoy.", false},
+		{"Vea compra.ES hoy.", false},
+		{"Vea compra.Es/pago hoy.", false},
+		{"Vea www.compra.Es hoy.", false},
+		{"Vea mi.compra.Es hoy.", false},
+		{"See evil.Com today.", false},
+		{"Su compra.Es un placer. See evil.com today.", false},
+		{"Pay at promo.Ru today.", false}, /* a variable has it */
+	};
+	const struct check checks[] = {check_of("\"type\": \"urls\", \"from_job\": true"),
+				       check_of("\"type\": \"grounding\"")};
+
+	for (size_t i = 0; i < 2 * sizeof(cases) / sizeof(cases[0]); i++) {
+		struct checked alone = {.scratch = arena, .text = str_c(cases[i / 2].text)};
+		struct checked judged = alone;
+		struct check_result r;
+
+		judged.derived = DERIVED_TO_CRITIC;
+		check_run(arena, &checks[i % 2], &spec, &judged, &r);
+		if ((r.status == CHECK_PASSED || r.unsure) != cases[i / 2].is_doubtful)
+			fail_msg("%s", cases[i / 2].text);
+		check_run(arena, &checks[i % 2], &spec, &alone, &r);
+		assert_true(r.status == CHECK_FAILED && !r.unsure);
 	}
 }
 
@@ -104,6 +138,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(hostile_texts_take_linear_time),
 		T(only_trusted_texts_vouch_for_a_link),
+		T(a_missing_space_is_left_to_the_critic),
 		T(urls_compares_hosts_and_tells_how_to_vouch),
 	};
 

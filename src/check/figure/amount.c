@@ -143,7 +143,7 @@ static bool narrows(struct str first, struct str second)
 	return str_find(first, second, 0) >= 0;
 }
 
-static struct str unit_after(const struct scanner *s, size_t end)
+struct str scan_unit(const struct scanner *s, size_t end)
 {
 	const size_t at = skip_over(s, end, BLANKS "-");
 	size_t unit_end = at;
@@ -272,7 +272,11 @@ void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 	r.exponent = number.exponent;
 	r.scale = number.exponent - bare.exponent;
 	if (r.kind == READING_NUMBER) {
-		r.unit = unit_after(s, f->end);
+		const struct word_match duration =
+			word_after(s, WORD_DURATION, skip_over(s, f->end, "-"));
+
+		r.durations = duration.word ? duration.word->value : 0;
+		r.unit = scan_unit(s, f->end);
 		r.label = label_before(s, f->at);
 	}
 	scanned_add(f, r);

@@ -5,6 +5,7 @@
  *
  *	2027-03-04, 4.3.2027	scan_numeric()
  *	2027年3月4日		scan_year_first()
+ *	2027. gada 4. marts	scan_year_day_month()
  *	4 March 2027		scan_day_first()
  *	March 4, 2027		scan_month_first(), which looks back for the month
  *
@@ -219,6 +220,22 @@ static bool set_date(struct scanned *f, struct day date, size_t at, size_t end)
 	return true;
 }
 
+/* "2027. gada 4. marts", "2027 ж. 4 наурыз" */
+static bool scan_year_day_month(const struct scanner *s, size_t at, struct scanned *f)
+{
+	const struct digits d = digits_at(s, at);
+	const struct word_match mark = word_after(s, WORD_DATE_LITERAL, skip_over(s, d.end, "."));
+
+	if (d.n != 4 || !year_of(s, d) || !mark.word || mark.word->value != 'y' ||
+	    (peek(s, mark.end) == '.' && !s->vocabulary->weekday_follows))
+		return false;
+	const struct part day = day_after(s, mark.end);
+	const struct part month = month_at(s, skip_over(s, day.end, " ."));
+
+	return day.value && month.value &&
+	       set_date(f, (struct day){year_of(s, d), month.value, day.value}, at, month.end);
+}
+
 /* "2027年3月4日", "令和9年3月", "2027. március 4." */
 static bool scan_year_first(const struct scanner *s, size_t at, struct scanned *f)
 {
@@ -314,6 +331,7 @@ static bool scan_month_first(const struct scanner *s, size_t at, struct scanned 
 
 bool scan_date(const struct scanner *s, size_t at, struct scanned *f)
 {
-	return scan_numeric(s, at, f) || scan_year_first(s, at, f) || scan_day_first(s, at, f) ||
+	return scan_numeric(s, at, f) || scan_year_first(s, at, f) ||
+	       scan_year_day_month(s, at, f) || scan_day_first(s, at, f) ||
 	       scan_month_first(s, at, f);
 }

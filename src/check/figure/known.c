@@ -134,10 +134,7 @@ static void put_reading(struct buf *all, struct entry e)
 		return;
 	if (r->kind == READING_DATE && r->date.year && r->date.day)
 		e.weekdays = day_weekday(r->date);
-	/* A small integer in a text counts only with its word, so it does not get the first key. */
-	const bool needs_word = reading_is_small(r) && !is_typed(&e);
-
-	for (int i = needs_word ? 1 : 0; i < n; i++)
+	for (int i = 0; i < n; i++)
 		put(all, &e, key[i]);
 	if (r->kind == READING_DATE && r->date.day)
 		put(all, &e, date_key(r->date.month, 0));
@@ -165,27 +162,46 @@ static bool has_digit(struct str text)
 	return false;
 }
 
+/* In "seats=12" and "seats: 12", the word that a draft writes after the number comes before it. */
+static void put_named(struct scanner s, struct buf *all, const struct scanned *f,
+		      const struct evidence_text *text)
+{
+	struct entry e = {.reading = f->reading[0], .text = text};
+
+	s.floor = 0;
+	const size_t end = skip_back(&s, f->at, " \"=:"), start = letters_start(&s, end);
+
+	if (reading_is_small(&e.reading) && start < end &&
+	    str_has_any(plain_between(&s, end, f->at), "=:"))
+		put(all, &e, (struct key){KEY_UNIT, 0, e.reading.value, scan_unit(&s, start)});
+}
+
 static void put_text(struct arena *a, const struct vocabulary *vocabulary, struct buf *all,
 		     const struct evidence_text *text)
 {
 	struct reading typed[2];
 	const int n_typed = text->variable ? variable_readings(text->variable, typed) : 0;
 
-	for (int i = 0; i < n_typed; i++)
+	for (int i = 0; i < n_typed; i++) {
 		put_reading(all, (struct entry){.reading = typed[i], .text = text});
+		put_year(a, all, &typed[i], text);
+	}
 	if (n_typed > 0 || all->full || !has_digit(text->text))
 		return;
 
-	struct scanner s = scanner_of(a, vocabulary, text->text);
+	struct scanner s = scanner_of(
+		a, vocabulary, text->needs_words ? cells_separated(a, text->text) : text->text);
 
 	s.is_foreign = true;
-	for (struct scanned f; !all->full && scan_next(&s, &f);)
+	for (struct scanned f; !all->full && scan_next(&s, &f);) {
+		put_named(s, all, &f, text);
 		for (int i = 0; i < f.n_reading; i++) {
 			put_reading(all, (struct entry){.reading = f.reading[i],
 							.weekdays = f.weekdays,
 							.text = text});
 			put_year(a, all, &f.reading[i], text);
 		}
+	}
 }
 
 /* Whether @e adds nothing to an earlier entry with the same key. */
@@ -196,7 +212,10 @@ static bool repeats(const struct entry *e, const struct entry *earlier)
 	return a->kind == b->kind && str_eq(a->value, b->value) && a->date.year == b->date.year &&
 	       a->currencies.p == b->currencies.p && str_eq(a->zone, b->zone) &&
 	       a->has_offset == b->has_offset && a->offset_minutes == b->offset_minutes &&
-	       a->order_is_assumed == b->order_is_assumed && e->weekdays == earlier->weekdays;
+	       a->order_is_assumed == b->order_is_assumed && e->weekdays == earlier->weekdays &&
+	       (!reading_is_small(a) ||
+		(a->durations == b->durations && is_typed(e) == is_typed(earlier) &&
+		 e->text->needs_words == earlier->text->needs_words));
 }
 
 /* Removes repetitions from sorted entries, and returns how many are left. */
@@ -304,6 +323,11 @@ static bool is_copy(struct arena *a, const struct reading *r, int weekdays, cons
 
 	switch (r->kind) {
 	case READING_NUMBER:
+		/* Without the same word, "14 days" supports "14 Tage", but not "14 Monate". */
+		if (reading_is_small(r) && e->key.kind == KEY_AMOUNT &&
+		    (e->text->needs_words ||
+		     (r->durations && known->durations && !(r->durations & known->durations))))
+			return false;
 		return known->kind == READING_NUMBER ||
 		       (known->kind == READING_MONEY && !reading_is_small(r));
 	case READING_PERCENT:
@@ -328,21 +352,28 @@ static bool is_copy(struct arena *a, const struct reading *r, int weekdays, cons
 	return true;
 }
 
-/* Returns the first entry of the evidence that @r is a copy of, or NULL. */
+/* Returns the first entry of the evidence that @r is a copy of, or NULL. For a small integer, a
+ * typed variable or a text with the same word beside it is the better original. */
 static const struct entry *original_of(struct arena *a, struct evidence *e, const struct scanned *f,
 				       const struct reading *r)
 {
 	struct key key[KEYS_MAX];
 	const int n_key = keys_of(r, key);
+	const struct entry *by_value = NULL;
 
 	for (int k = 0; k < n_key; k++) {
 		size_t n;
 
-		for (const struct entry *entry = find(e, key[k], &n); n-- > 0; entry++)
-			if (is_copy(a, r, f->weekdays, entry))
+		for (const struct entry *entry = find(e, key[k], &n); n-- > 0; entry++) {
+			if (!is_copy(a, r, f->weekdays, entry))
+				continue;
+			if (!reading_is_small(r) || k > 0 || is_typed(entry))
 				return entry;
+			by_value = by_value ? by_value : entry;
+		}
 	}
-	return NULL;
+	/* The 2 of "2 p.m." is hardly the job's 2. */
+	return f->reading[0].kind == READING_NUMBER ? by_value : NULL;
 }
 
 struct str known_source(struct arena *a, struct evidence *e, const struct scanned *f)

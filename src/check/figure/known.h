@@ -39,6 +39,10 @@ bool known_resembles(struct evidence *, const struct reading *);
 /* Whether a variable has a code of this length and with these first letters, so this is one too. */
 bool known_has_series(struct evidence *, const struct reading *code);
 
+/* For known.c, in cells.c. Returns a copy of @text in which the scanner reads each cell of a CSV or
+ * TSV row by itself. */
+struct str cells_separated(struct arena *, struct str text);
+
 /* For known.c, in spelling.c. Whether the letters and digits of @value occur in a text of the job,
  * whatever separates them there. With @are_whole, they must not be part of a longer token. */
 bool known_has_spelling(struct evidence *, struct str value, bool are_whole);

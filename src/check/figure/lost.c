@@ -101,6 +101,7 @@ const struct str *figures_lost(struct arena *a, const struct job_spec *spec, str
 			   .searches_left = SEARCHED_BYTES_MAX / (before.n + after.n + 1)};
 
 	find_lost_links(&l, scratch);
+	scanner_hide_citations(&l.before.scanner, spec);
 	find_lost_figures(&l);
 	for (int i = 0; i < spec->n_variable; i++)
 		find_lost_value(&l, &spec->variable[i]);

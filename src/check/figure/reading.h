@@ -34,6 +34,7 @@ struct reading {
 	/* Those that a reader would assume, if they are fewer: "$" is CAD in Canada. Or absent. */
 	struct str assumed_currencies;
 	struct str unit, label; /* the start of the word after a number, and the name before it */
+	int durations;		/* of the word after a number, as in struct word; or 0 */
 
 	struct day date;
 	bool order_is_assumed; /* day and month could be swapped, as in 3/4/2027 */

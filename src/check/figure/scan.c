@@ -6,7 +6,7 @@
 #include "base/text.h"
 
 enum { RANGE_WORD_BYTES_MAX = 6, CITATION_DIGITS_MAX = 3, CITATIONS_MAX = 6 };
-enum { LONG_INTEGER_DIGITS = 4 };
+enum { LONG_INTEGER_DIGITS = 4, UNIT_LETTERS_MAX = 8 };
 
 struct scanner scanner_of(struct arena *a, const struct vocabulary *vocabulary, struct str text)
 {
@@ -120,6 +120,66 @@ static size_t citation_end(const struct scanner *s, size_t at)
 		end += letters_end(s, end) == end + 1; /* the S of S2 */
 	}
 	return at;
+}
+
+/* Whether the id at bytes [at, end) of a text is cited there. An id that could be a figure, such as
+ * "2026-03" or "March 5", needs a bracket. */
+static bool is_cited(struct str text, size_t at, size_t end)
+{
+	const int32_t before = text_ending_at(text, at), after = text_at(text, end);
+	const struct str id = str_sub(text, at, end - at);
+
+	if (text_is_spaced(before) || text_is_spaced(after) ||
+	    (text_is_among(after, ".,") && text_is_digit(text_at(text, end + 1))))
+		return false;
+	return (text_is_among(before, "[［【") && text_is_among(after, "]］】,;、")) ||
+	       (text_is_among(before, ",;、 ") && text_is_among(after, "]］】")) ||
+	       (locale_is_letter(text_at(id, 0)) && !str_has(id, " ") &&
+		!text_is_among(before, "-_/") && !text_is_among(after, "-_/%"));
+}
+
+void scanner_hide_citations(struct scanner *s, const struct job_spec *spec)
+{
+	for (int i = 0; i < spec->n_source; i++) {
+		const struct str id = spec->sources[i].id;
+
+		for (int64_t at = 0; id.n && (at = str_find(s->text, id, (size_t)at)) >= 0;
+		     at += (int64_t)id.n)
+			if (str_has_any(id, "0123456789") &&
+			    is_cited(s->text, (size_t)at, (size_t)at + id.n))
+				scanner_hide(s, (struct span){at, (int64_t)id.n});
+	}
+}
+
+/* Whether the figure is the 1 with which Japanese, Korean and Chinese say "per seat":
+ * 1シートあたり, 1인당, 每1个. */
+static bool means_per(const struct scanner *s, const struct scanned *f)
+{
+	static const char *const markers[] = {"あたり", "当たり", "当り", "につき", "당", NULL};
+
+	if (f->reading[0].kind != READING_NUMBER || !str_is(plain_between(s, f->at, f->end), "1"))
+		return false;
+	if (text_ending_at(s->plain, skip_back(s, f->at, " ")) == U'每')
+		return true;
+
+	size_t at = s->origin[skip_over(s, f->end, " ")];
+
+	for (int i = 0; i < UNIT_LETTERS_MAX; i++) {
+		const int32_t c = text_next(s->text, &at);
+
+		/* A particle ends the unit. */
+		if (!locale_is_letter(c) || text_is_among(c, "のでにはをがともへ"))
+			break;
+		for (const char *const *marker = markers; *marker; marker++) {
+			if (!str_starts(str_sub(s->text, at, s->text.n), *marker))
+				continue;
+			const int32_t next = text_at(s->text, at + strlen(*marker));
+
+			/* につきまして and 당첨 are other words. */
+			return next != U'ま' && (next < 0 || text_script(next) != SCRIPT_HANGUL);
+		}
+	}
+	return false;
 }
 
 /* ---- one figure ---- */
@@ -240,6 +300,8 @@ static bool find_figure(struct scanner *s, struct scanned *f)
 				continue;
 			}
 			read_figure(s, at, f);
+			if (means_per(s, f))
+				continue;
 		}
 		f->span = f->with_weekday = original_span(s, f->at, f->end);
 		read_weekday(s, f);

@@ -48,6 +48,9 @@ struct scanner scanner_of(struct arena *a, const struct vocabulary *, struct str
 /* Keeps the scanner from reading a span of the original text, such as a link. */
 void scanner_hide(struct scanner *, struct span);
 
+/* Does so for each citation of one of the job's sources, such as "[notes-1]". */
+void scanner_hide_citations(struct scanner *, const struct job_spec *);
+
 /* Finds the next figure, or returns false. Each takes constant time, besides skipping text. */
 bool scan_next(struct scanner *, struct scanned *out);
 
@@ -61,6 +64,8 @@ void scanned_add(struct scanned *, struct reading);
 
 /* Reads the number or amount whose first digit is at @at, which always succeeds. */
 void scan_amount(const struct scanner *, size_t at, struct scanned *f);
+/* Returns the start of the word after @end, as in reading.unit. */
+struct str scan_unit(const struct scanner *, size_t end);
 /* Each reads a figure whose first digit is at @at, and returns false if there is none. They set
  * f->at and f->end, and add readings. */
 bool scan_date(const struct scanner *, size_t at, struct scanned *f);

@@ -54,10 +54,25 @@ static void set_weekday(const struct scanner *s, struct scanned *f, struct word_
 	f->with_weekday = original_span(s, MIN(day.at, f->at), MAX(day.end, f->end));
 }
 
+/* Returns the end of a date with the mark of its day: "15.", "15 d." or "15(a)". */
+static size_t marked_end(const struct scanner *s, size_t end)
+{
+	const struct word_match mark = word_after(s, WORD_DATE_LITERAL, end);
+
+	if (s->vocabulary->weekday_follows && mark.word && mark.word->value == 'd' &&
+	    !word_after(s, WORD_WEEKDAY, end + (peek(s, end) == '(')).word)
+		end = mark.end;
+	else if (str_starts(plain_between(s, end, s->plain.n), "(a),"))
+		end += strlen("(a)"); /* Basque */
+	/* Before a capital, the period ends a sentence. */
+	const size_t next = skip_over(s, end + 1, BLANKS);
+
+	return end + (peek(s, end) == '.' && !count_capitals(s, next, next + 1));
+}
+
 static void scan_weekday_after(const struct scanner *s, struct scanned *f)
 {
-	const size_t at =
-		skip_over(s, f->end, peek(s, f->end + 1) == '(' ? BLANKS "." : BLANKS ",'");
+	const size_t at = skip_over(s, marked_end(s, f->end), BLANKS ",'");
 	const bool is_enclosed = peek(s, at) == '(';
 	struct word_match day = word_after(s, WORD_WEEKDAY, at + is_enclosed);
 

@@ -77,6 +77,20 @@ bool is_inside_word(const struct scanner *s, size_t at)
 	       locale_is_spaced_letter(text_ending_at(s->plain, at));
 }
 
+/* Returns the end of a date literal at @at that follows the pattern's @field, or @at. Some are
+ * attached to the month: Basque "martxoaren", Hebrew "במרץ". */
+static size_t affix_end(const struct scanner *s, size_t at, int field)
+{
+	struct word_match match[WORD_MATCHES_MAX];
+
+	for (int n = locale_words_at(s->vocabulary, WORD_DATE_LITERAL, s->plain, at, match);
+	     n-- > 0;)
+		if (match[n].word->value == field &&
+		    is_inside_word(s, field == 'M' ? at : match[n].end))
+			return match[n].end;
+	return at;
+}
+
 /* Whether the match is a whole word of the text. Extends a stem over its ending. */
 static bool accept(const struct scanner *s, enum word_kind kind, struct word_match *m)
 {
@@ -89,6 +103,8 @@ static bool accept(const struct scanner *s, enum word_kind kind, struct word_mat
 		m->end = end;
 		return n_ending > 0 && n_ending <= ENDING_LETTERS_MAX;
 	}
+	if (kind == WORD_MONTH && w->form == FORM_FULL)
+		m->end = affix_end(s, m->end, 'M');
 	/* Only their capitals tell "May", "ALL" and "M" from ordinary words and units. */
 	const bool needs_capitals = w->n_letter <= SHORT_LETTERS_MAX && kind != WORD_DAY_PERIOD;
 
@@ -107,6 +123,12 @@ static struct word_match word_at(const struct scanner *s, enum word_kind kind, s
 			if (accept(s, kind, &match[n]) && match[n].end > best.end)
 				best = match[n];
 	}
+	if (!best.word && kind == WORD_MONTH && affix_end(s, at, 'd') > at)
+		for (int n = locale_words_at(s->vocabulary, kind, s->plain, affix_end(s, at, 'd'),
+					     match);
+		     n-- > 0 && !best.word;)
+			if (match[n].word->form == FORM_FULL && accept(s, kind, &match[n]))
+				best = (struct word_match){match[n].word, at, match[n].end};
 	if (best.word && is_inside_word(s, at))
 		best.word = NULL;
 	return best;

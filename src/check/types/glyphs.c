@@ -3,6 +3,7 @@
  * language, such as Simplified Chinese in a Japanese email.
  *
  * Characters in `allow` or in the job's variables always pass, because a customer may be named 𠮷田.
+ * Of the job's other texts, only whole words pass, because a source may have the whole alphabet.
  * For languages other than English and Japanese, the check detects only corrupt characters and
  * stray East Asian ones, so it can fail but is otherwise skipped.
  */
@@ -91,13 +92,43 @@ static const uint64_t *allowed_of(struct arena *scratch, const struct glyphs *gl
 	return allowed;
 }
 
+/* Returns the word that has the foreign letter at @at. In a script without spaces, that is the run
+ * of foreign characters up to its last letter. */
+static struct span word_around(struct str text, size_t at, const struct job_spec *spec)
+{
+	const bool is_spaced = text_is_spaced(text_at(text, at));
+	size_t start = at, end = at;
+	int32_t c;
+
+	for (size_t next = at; is_spaced && text_is_spaced(text_before(text, &next));)
+		start = next;
+	while ((c = text_next(text, &at)) >= 0 &&
+	       (is_spaced ? text_is_spaced(c) : is_foreign(c, spec)))
+		end = text_is_word(c) ? at : end;
+	return span_between((int64_t)start, (int64_t)end);
+}
+
+static bool is_in_job(struct checked *checked, const struct job_spec *spec, struct str word)
+{
+	const struct evidence *evidence = check_evidence(checked, spec);
+
+	if (!limit_allows_search(checked, evidence->search_bytes))
+		return false;
+	for (const struct evidence_text *t = evidence->first; t; t = t->next)
+		if (str_find(t->text, word, 0) >= 0)
+			return true;
+	return false;
+}
+
 static void run_glyphs(struct arena *scratch, const void *args, const struct job_spec *spec,
 		       struct checked *checked, struct check_result *out)
 {
 	const struct str text = checked->text;
 	const uint64_t *allowed = NULL; /* built on demand: it is large and rarely needed */
 	struct quotes found = {0};
-	int64_t n_more = 0; /* occurrences after the list is full */
+	int64_t n_more = 0;	/* occurrences after the list is full */
+	struct span word = {0}; /* the latest that was looked up */
+	bool is_copied = false;
 	int32_t c;
 
 	for (size_t at = 0, end = 0; (c = text_next(text, &end)) >= 0; at = end) {
@@ -106,6 +137,13 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 		if (!allowed)
 			allowed = allowed_of(scratch, args, spec);
 		if (has_bit(allowed, c))
+			continue;
+		if ((int64_t)at >= span_end(word) && text_is_word(c) &&
+		    out->n_span < CHECK_SPANS_MAX) {
+			word = word_around(text, at, spec);
+			is_copied = is_in_job(checked, spec, span_text(text, word));
+		}
+		if (is_copied && (int64_t)at < span_end(word))
 			continue;
 		n_more += found.list.n == CHECK_SPANS_MAX;
 		quotes_add_character(scratch, &found, str_sub(text, at, end - at), c);
@@ -146,9 +184,9 @@ static const struct field_row glyphs_rows[] = {
 const struct check_type check_type_glyphs = {
 	.name = "glyphs",
 	.about = "Rejects characters that are foreign to the language. Latin letters, digits, "
-		 "punctuation, symbols, emoji and characters in the job's variables are always "
-		 "allowed. In languages other than en and ja it is skipped, unless it finds "
-		 "corrupt characters or stray East Asian ones.",
+		 "punctuation, symbols, emoji, characters in the job's variables and words in its "
+		 "other texts are always allowed. In languages other than en and ja it is skipped, "
+		 "unless it finds corrupt characters or stray East Asian ones.",
 	.arg = glyphs_rows,
 	DEFAULTS(struct glyphs, .allow = {0}),
 	.run = run_glyphs,

@@ -183,7 +183,8 @@ static void ground_links(struct search *s)
 		const struct str source = link_source(s, &link);
 
 		scanner_hide(&s->scanner, link.span);
-		if (source.p || may_be_abbreviation(&link)) {
+		if (source.p || may_be_abbreviation(&link) ||
+		    evidence_may_be_prose(s->evidence, s->checked->text, &link)) {
 			record(s, link.span, link.key, source);
 			continue;
 		}
@@ -402,6 +403,7 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 	};
 
 	ground_links(&s);
+	scanner_hide_citations(&s.scanner, spec);
 	for (struct scanned f; scan_next(&s.scanner, &f);)
 		ground_figure(&s, &f);
 

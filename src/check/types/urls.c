@@ -55,6 +55,7 @@ static void run_urls(struct arena *scratch, const void *args, const struct job_s
 	struct evidence *job = urls->from_job ? check_evidence(checked, spec) : NULL;
 	struct link_finder finder = {.arena = scratch, .text = checked->text};
 	struct quotes hosts = {0}, with_user = {0}, scripts = {0};
+	bool is_certain = checked->derived == DERIVED_FAILS; /* nobody would settle a doubt */
 
 	for (struct link link, before = {0}; link_next(&finder, &link); before = link) {
 		if (link.kind == LINK_EMAIL && !urls->email &&
@@ -63,12 +64,15 @@ static void run_urls(struct arena *scratch, const void *args, const struct job_s
 		if (is_allowed(urls, job, &link) ||
 		    evidence_name_source(check_evidence(checked, spec), &link).p)
 			continue;
+		is_certain = is_certain || !evidence_may_be_prose(check_evidence(checked, spec),
+								  checked->text, &link);
 		result_add_span(scratch, out, link.host_span);
 		if (link.kind == LINK_WITH_USER)
 			quotes_add_passage(&with_user, link.host);
 		else
 			quotes_add_passage(link.kind == LINK_SCRIPT ? &scripts : &hosts, link.host);
 	}
+	out->unsure = hosts.list.n > 0 && !is_certain;
 	result_fail_quoting(scratch, out, MSG_host_not_allowed, &hosts);
 	result_fail_quoting(scratch, out, MSG_link_with_user, &with_user);
 	result_fail_quoting(scratch, out, MSG_script_link, &scripts);
@@ -140,4 +144,5 @@ const struct check_type check_type_urls = {
 	.rule = rule_urls,
 	.prohibits = "a link that is not allowed",
 	.wanted = allowed_host,
+	.needs_critic_if_unsure = true,
 };
