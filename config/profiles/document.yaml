@@ -46,6 +46,11 @@ checks:
   - type: words
     min: 120
     max: 4000
+    except_languages: [ja]
+  - type: characters            # Japanese is measured in characters
+    min: 240
+    max: 8000
+    languages: [ja]
   - name: sections
     type: regex
     match: true

@@ -69,6 +69,12 @@ checks:
     field: assessment
     max: 250
     min: 8
+    except_languages: [ja]
+  - type: characters            # Japanese is measured in characters
+    field: assessment
+    max: 600
+    min: 16
+    languages: [ja]
   - type: citations             # quoted code must be in a source
     field: assessment
     code: true

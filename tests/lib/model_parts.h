@@ -15,27 +15,55 @@ enum { NONCE_DIGITS = 12, PARTS_MAX = 128 };
 
 struct format {
 	char nonce[NONCE_DIGITS + 1];
-	json_object *example; /* the example JSON object in the system message, or NULL */
+	json_object *example; /* from the system message or else the schema; or NULL */
 	char part[PARTS_MAX]
 		 [48]; /* its members but the nonce, or else the user message's delimiters */
 	int n_part;
 };
 
-static void read_example(const char *system, struct format *f)
+/* Returns an example with the objects and arrays of a schema. */
+static json_object *example_of_schema(json_object *schema)
+{
+	json_object *members = json_object_object_get(schema, "properties");
+	json_object *items = json_object_object_get(schema, "items"), *example;
+
+	if (items) {
+		example = json_object_new_array();
+		json_object_array_add(example, example_of_schema(items));
+	} else if (members) {
+		example = json_object_new_object();
+		json_object_object_foreach(members, name, member)
+			json_object_object_add(example, name, example_of_schema(member));
+	} else {
+		example = json_object_new_string("...");
+	}
+	return example;
+}
+
+static json_object *example_in_prompt(const char *system)
 {
 	const char *start = NULL;
 
 	for (const char *p = system; (p = strstr(p, "\n{\"")); p++)
 		start = p + 1;
 	if (!start)
-		return;
+		return NULL;
 	char *line = strndup(start, strcspn(start, "\n"));
 	for (char *number; (number = strstr(line, ": N"));)
 		number[2] = '0';
 	for (char *choice; (choice = strstr(line, "|false"));)
 		memset(choice, ' ', strlen("|false"));
-	f->example = json_tokener_parse(line);
+	json_object *example = json_tokener_parse(line);
+
 	free(line);
+	return example;
+}
+
+static void read_example(const char *system, json_object *schema, struct format *f)
+{
+	f->example = example_in_prompt(system);
+	if (!f->example && schema)
+		f->example = example_of_schema(schema);
 	if (!f->example)
 		return;
 	json_object_object_foreach(f->example, name, value) {
@@ -46,7 +74,7 @@ static void read_example(const char *system, struct format *f)
 }
 
 /* The caller releases f->example. */
-static void read_format(const char *system, const char *user, struct format *f)
+static void read_format(const char *system, const char *user, json_object *schema, struct format *f)
 {
 	const char *end = user; /* what follows the last fence */
 
@@ -57,7 +85,7 @@ static void read_format(const char *system, const char *user, struct format *f)
 		memcpy(f->nonce, end - NONCE_DIGITS, NONCE_DIGITS);
 	for (const char *p = end; (p = strstr(p, "\nnonce: ")); p++)
 		sscanf(p, "\nnonce: %12[0-9a-f]", f->nonce);
-	read_example(system, f);
+	read_example(system, schema, f);
 	for (const char *p = end; !f->example && f->n_part < PARTS_MAX && (p = strstr(p, "\n<"));
 	     p++)
 		f->n_part += sscanf(p, "\n<%40[a-z0-9_]-%12[0-9a-f]>", f->part[f->n_part],

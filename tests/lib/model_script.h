@@ -515,7 +515,7 @@ static void script_answer(const struct sim_request *q, struct sim_response *a)
 	long cap = q->max_tokens;
 
 	*a = (struct sim_response){.finish_reason = "stop", .refusal = read_job(q, &c)};
-	read_format(q->system, q->user, &format);
+	read_format(q->system, q->user, q->schema, &format);
 	c.writes_email = has_part(&format, "subject");
 	a->role = c.role;
 	a->scenario = c.scenario;

@@ -422,6 +422,11 @@ static void every_role_sees_the_unfilled_template(void **state)
 			assert_false(str_has(m.system, "secret") || str_has(m.user, "secret"));
 		}
 	}
+	start_job("{'checks': [], " FIELDS DECLARED "'template': {'body': '{{ body }}\\n'}}",
+		  VALUES(""));
+	assert_false(str_has(
+		messages_of(call_of(ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_JSON_SCHEMA)).system,
+		"<template"));
 }
 
 int main(void)

@@ -328,9 +328,9 @@ static struct check_message rule_citations(struct arena *a, const void *args,
 {
 	const struct citations *citations = args;
 
-	if (context->for_critic)
-		return NO_RULE;
-	return CHECK_MESSAGE(a, MSG_rule_citations, {"code", .number = citations->code});
+	/* A critic that did not know these forms would object to them. */
+	return CHECK_MESSAGE(a, MSG_rule_citations, {"code", .number = citations->code},
+			     {"for_critic", .number = context->for_critic});
 }
 
 static const struct field_row citations_rows[] = {

@@ -168,6 +168,9 @@ struct template_data *format_data(struct arena *a, const struct profile *profile
 	template_add_bool(data, "confidence", format_has_confidence(profile, call->role));
 	/* OpenAPI 3.0 has no additionalProperties, and its enums must be strings. */
 	template_add_bool(data, "openapi", call->model->schema_mode == SCHEMA_MODE_OPENAPI);
+	template_add_bool(data, "has_schema",
+			  call->model->schema_mode == SCHEMA_MODE_JSON_SCHEMA ||
+				  call->model->schema_mode == SCHEMA_MODE_OPENAPI);
 	if (call->want == WANT_CRITIQUE)
 		add_critique_format(a, profile, with_figures, data);
 	else if (with_figures)

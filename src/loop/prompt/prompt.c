@@ -16,6 +16,17 @@
 
 /* ---- the system message ---- */
 
+/* Whether a template is only the placeholder of its field. */
+static bool adds_nothing(struct str template, struct str field)
+{
+	const struct str whole = str_trim(template);
+	struct str rest = whole;
+	struct placeholder p;
+
+	return str_starts(whole, "{{") && placeholder_next(&rest, &p) && str_eq(p.name, field) &&
+	       rest.n == 0;
+}
+
 /* Their placeholders stay unfilled, so the text is the profile's own and has no private value. */
 static void add_output_templates(const struct rendering *r, struct template_data *data)
 {
@@ -26,7 +37,7 @@ static void add_output_templates(const struct rendering *r, struct template_data
 	for (int i = 0; i < n; i++) {
 		const struct str text = output_template(r->profile, r->job, field[i]);
 
-		if (!text.p)
+		if (!text.p || adds_nothing(text, field[i]))
 			continue;
 
 		struct template_data *item = template_add_object(list, NULL);
