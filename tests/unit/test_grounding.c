@@ -309,7 +309,7 @@ static void measure_typed(const char *path, struct limits limits)
 static void errors_in_typed_emails(void **state)
 {
 	const struct limits limits = {
-		.failed = 1.1, .needs_critic = 46, .missed = 2, .not_failed = 27};
+		.failed = 1.1, .needs_critic = 46, .missed = 1.8, .not_failed = 27};
 	const char *other = getenv("GROUNDING_EMAILS");
 
 	measure_typed(other ? other : "tests/data/grounding/languages.jsonl", limits);
@@ -318,7 +318,7 @@ static void errors_in_typed_emails(void **state)
 static void errors_in_single_spellings(void **state)
 {
 	const struct limits limits = {
-		.failed = 0, .needs_critic = 16, .missed = 3.2, .not_failed = 53};
+		.failed = 0, .needs_critic = 16, .missed = 2.1, .not_failed = 53};
 
 	measure_typed("tests/data/grounding/spellings.jsonl", limits);
 }

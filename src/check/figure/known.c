@@ -18,6 +18,7 @@
 
 enum { ENTRIES_MAX = 400000 /* enough for a message full of numbers */, SAME_KEY_MAX = 32 };
 enum { SERIES_DIGITS_MIN = 3, LEAP_YEAR = 2000 };
+enum { NO_DURATION = 1 << 30 }; /* in reading.durations; it matches no unit of time */
 
 enum key_kind {
 	KEY_AMOUNT, /* by value */
@@ -162,6 +163,12 @@ static bool has_digit(struct str text)
 	return false;
 }
 
+static bool has_key(struct scanner s, const struct scanned *f)
+{
+	s.floor = 0;
+	return str_has_any(plain_between(&s, skip_back(&s, f->at, " \"=:"), f->at), "=:");
+}
+
 /* In "seats=12" and "seats: 12", the word that a draft writes after the number comes before it. */
 static void put_named(struct scanner s, struct buf *all, const struct scanned *f,
 		      const struct evidence_text *text)
@@ -171,8 +178,7 @@ static void put_named(struct scanner s, struct buf *all, const struct scanned *f
 	s.floor = 0;
 	const size_t end = skip_back(&s, f->at, " \"=:"), start = letters_start(&s, end);
 
-	if (reading_is_small(&e.reading) && start < end &&
-	    str_has_any(plain_between(&s, end, f->at), "=:"))
+	if (reading_is_small(&e.reading) && start < end && has_key(s, f))
 		put(all, &e, (struct key){KEY_UNIT, 0, e.reading.value, scan_unit(&s, start)});
 }
 
@@ -195,6 +201,9 @@ static void put_text(struct arena *a, const struct vocabulary *vocabulary, struc
 	s.is_foreign = true;
 	for (struct scanned f; !all->full && scan_next(&s, &f);) {
 		put_named(s, all, &f, text);
+		/* In prose, a number that no word follows is a name, as in "Room 4." */
+		if (!f.reading[0].unit.n && f.span.n < (int64_t)text->text.n && !has_key(s, &f))
+			f.reading[0].durations = NO_DURATION;
 		for (int i = 0; i < f.n_reading; i++) {
 			put_reading(all, (struct entry){.reading = f.reading[i],
 							.weekdays = f.weekdays,
