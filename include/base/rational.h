@@ -23,6 +23,11 @@ struct rational rational_apply(struct arena *a, struct rational left, int op,
 			       struct rational right);
 
 struct rational rational_magnitude(struct rational);
+bool rational_is_negative(struct rational);
+
+/* Whether the number is rounded down, or up, to the integer @decimal. */
+bool rational_floor_is(struct rational, struct str decimal);
+bool rational_ceiling_is(struct rational, struct str decimal);
 
 /* Whether @decimal is at most half of 10^@exponent away. A tie can be rounded either way. */
 bool rational_rounds_to(struct rational, struct str decimal, int exponent);

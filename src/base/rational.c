@@ -86,9 +86,40 @@ struct rational rational_apply(struct arena *a, struct rational left, int op, st
 	return result;
 }
 
+bool rational_is_negative(struct rational r)
+{
+	return r.text && *r.text == '-';
+}
+
 struct rational rational_magnitude(struct rational r)
 {
-	return r.text && *r.text == '-' ? (struct rational){r.text + 1} : r;
+	return rational_is_negative(r) ? (struct rational){r.text + 1} : r;
+}
+
+static bool quotient_is(struct rational r, void (*divide)(mpz_ptr, mpz_srcptr, mpz_srcptr),
+			struct str decimal)
+{
+	mpq_t q, wanted;
+
+	mpq_inits(q, wanted, NULL);
+	bool is_equal = load(q, r) && load_decimal(wanted, decimal);
+
+	if (is_equal) {
+		divide(mpq_numref(q), mpq_numref(q), mpq_denref(q));
+		is_equal = mpq_cmp_z(wanted, mpq_numref(q)) == 0;
+	}
+	mpq_clears(q, wanted, NULL);
+	return is_equal;
+}
+
+bool rational_floor_is(struct rational r, struct str decimal)
+{
+	return quotient_is(r, mpz_fdiv_q, decimal);
+}
+
+bool rational_ceiling_is(struct rational r, struct str decimal)
+{
+	return quotient_is(r, mpz_cdiv_q, decimal);
 }
 
 bool rational_rounds_to(struct rational r, struct str decimal, int exponent)

@@ -16,12 +16,14 @@
 	"{'name': 'vat', 'type': 'percent'}, {'name': 'old_vat', 'type': 'percent'},"              \
 	"{'name': 'sent', 'type': 'date'}, {'name': 'renewal', 'type': 'date'},"                   \
 	"{'name': 'seats', 'type': 'number'}, {'name': 'terms', 'type': 'string'},"                \
+	"{'name': 'area', 'type': 'string'}, {'name': 'yearly', 'type': 'string'},"                \
 	"{'name': 'visits', 'type': 'list', 'items': [{'name': 'n', 'type': 'number'}]}]}"
-#define JOB                                                                                         \
+#define JOB                                                                                          \
 	"{'language': '%s', 'task': 'Allow 10 days, or 3 months. Add eight guests.', 'variables': {" \
-	"'list': 118500, 'offer': 112575, 'seat': 49.99, 'fee': 100, 'seats': 35, 'vat': 19,"       \
-	"'old_vat': 16, 'sent': '2026-12-28', 'renewal': '2027-01-31', 'terms': '45 days',"         \
-	"'visits': [{'n': 310}, {'n': 420}, {'n': 530}, {'n': 640}, {'n': 750}]},"                  \
+	"'list': 118500, 'offer': 112575, 'seat': 49.99, 'fee': 100, 'seats': 35, 'vat': 19,"        \
+	"'old_vat': 16, 'sent': '2026-12-28', 'renewal': '2027-01-31', 'terms': '45 days',"          \
+	"'area': '72 m²', 'yearly': '316,810円（税込）',"                                      \
+	"'visits': [{'n': 310}, {'n': 420}, {'n': 530}, {'n': 640}, {'n': 750}]},"                   \
 	"'sources': [{'id': 'q', 'text': 'Revenue was $1,234,567. Sold: 4200. Rates: 12.5 and 10.1.'}]}"
 
 /* `calculations` has "figure=formula" items, separated by semicolons. Those after a bar are
@@ -87,6 +89,10 @@ static void operands_are_read_as_the_job_shows_them(void **state)
 		{"$1,749.65", "$1,749.65=35 seats x $49.99", "35 seats * seat"},
 		{"$599.88", "$599.88=seat * 12 months", "seat * 12 months"},
 		{"$399.92", "$399.92=8 * seat", "8 * seat"},
+		{"$3,599.28", "$3,599.28=area * seat", "area * seat"},
+		{"$3,599.28", "$3,599.28=72 m² * seat", "72 m² * seat"},
+		{"26,401円", "26,401円=yearly / 12", "yearly / 12", "ja"},
+		{"$16.13", "$16.13=seat * 10 / 31", "seat * 10 / 31"},
 		{"$249.95", "$249.95=5 * seat", "5 * seat"},
 		{"730 visits", "730=visits[0].n + 420", "visits[0].n + visits[1].n"},
 		{"447.5 each", "447.5=(310+420+530+640+750+35) / 6",
@@ -123,7 +129,30 @@ static void a_figure_must_equal_the_result_at_its_own_precision(void **state)
 		{"about $1,200,000.00", "$1,200,000.00=1234567", "wrong_result"},
 		{"約123万ドル", "123万ドル=1234567", "1234567", "ja"},
 		{"約124万ドル", "124万ドル=1234567", "wrong_result", "ja"},
+		{"26,400円", "26,400円=yearly / 12", "yearly / 12", "ja"},
+		{"26,402円", "26,402円=yearly / 12", "wrong_result", "ja"},
+		{"2,370 seats", "2,370=list / seat", "list / seat"},
+		{"2,371 seats", "2,371=list / seat", "list / seat"},
+		{"2,369 seats", "2,369=list / seat", "wrong_result"},
+		{"$16", "$16=seat / 3", "wrong_result"},
 		{"44 people", "44=seats + 10", "wrong_result"},
+	};
+
+	assert_all(examples, COUNT(examples));
+}
+
+static void one_formula_covers_the_forms_of_its_figure(void **state)
+{
+	static const struct example examples[] = {
+		{"| -5.0% |\nIt fell by 5%", "−5.0%=(offer - list) / list",
+		 "(offer - list) / list"},
+		{"Discount: −$5,925", "$5,925=list - offer", "list - offer"},
+		{"| +5% |", "−5%=(offer - list) / list", "no_formula"},
+		{"| 2.4 |\nIt grew by $2.4 million", "+2.4=12.5 - 10.1", "12.5 - 10.1"},
+		{"$2.4 million, or 23.8%", "$2.4 million=12.5 - 10.1;23.8%=2.4 / 10.1",
+		 "2.4 / 10.1"},
+		{"$5,925 million", "5,925=list - offer", "wrong_result"},
+		{"$49.99 rounds to $50", "$50=seat", "seat"},
 	};
 
 	assert_all(examples, COUNT(examples));
@@ -273,6 +302,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(operands_are_read_as_the_job_shows_them),
 		cmocka_unit_test(a_figure_must_equal_the_result_at_its_own_precision),
+		cmocka_unit_test(one_formula_covers_the_forms_of_its_figure),
 		cmocka_unit_test(percentages_are_points_or_fractions),
 		cmocka_unit_test(time_is_added_to_dates),
 		cmocka_unit_test(results_are_operands_of_other_formulas),

@@ -1,6 +1,9 @@
 /*
  * check/figure/computed.c - finds the figure that each calculation names, evaluates the formulas,
  * and gives each figure its proof.
+ *
+ * A document writes one result in several ways: "-2.3" in a table, and "fell by $2.3 million" in a
+ * sentence. So a calculation's own figure must have the result's sign, and the text may differ.
  */
 #include "computed.h"
 
@@ -18,19 +21,30 @@ struct work {
 	struct claim stated;	    /* its figure, as the calculation gives it */
 	const struct claim *target; /* that figure in the text, or else `stated` */
 	struct evaluation evaluation;
-	bool is_replaced;
-	const struct claim *correction; /* the result in the text, if the target contradicts it */
 	const struct proven *proven;
+	bool is_contradicted;
+	const struct claim *correction; /* if so, its result in the text; or NULL */
+	bool is_replaced;
 };
 
 struct claim claim_of(const struct scanner *s, const struct scanned *f, bool is_copied)
 {
-	struct claim claim = {.is_copied = is_copied,
-			      .may_be_negative =
-				      text_is_among(text_ending_at(s->plain, f->at), "-~▲△")};
+	const struct reading *r = &f->reading[0];
+	const int32_t before = text_ending_at(s->plain, f->at);
+	struct claim claim = {.is_copied = is_copied, .sign = before == '+'};
 
-	if (f->reading[0].kind <= READING_MONEY)
-		claim.amount = f->reading[0];
+	if (r->kind <= READING_MONEY) {
+		claim.amount = *r;
+		claim.amount.value = claim.mantissa = reading_magnitude(r);
+		if (claim.mantissa.n < r->value.n || text_is_among(before, "-~▲△"))
+			claim.sign = -1;
+	}
+	if (claim.amount.scale > 0)
+		claim.mantissa = rational_to_decimal(
+			s->arena,
+			rational_apply(s->arena, rational_of_decimal(s->arena, claim.mantissa), '/',
+				       rational_power_of_ten(s->arena, r->scale)),
+			PLACES_MAX);
 	for (int i = f->n_reading; i-- > 0;)
 		if (f->reading[i].kind == READING_DATE && (i == 0 || !f->reading[i].is_guess))
 			claim.date = f->reading[i].date;
@@ -45,15 +59,16 @@ static bool are_same_day(struct day a, struct day b)
 	       (!a.year || !b.year || a.year == b.year);
 }
 
-/* A calculation may leave out the currency or the percent sign, and so may a table cell. */
-static bool names(const struct claim *stated, const struct claim *claim)
+/* Whether two figures can be the same one. Either may lack its sign, its unit or its "million". */
+static bool names(const struct claim *x, const struct claim *y)
 {
-	const struct reading *a = &stated->amount, *b = &claim->amount;
+	const struct reading *a = &x->amount, *b = &y->amount;
 
-	if (are_same_day(stated->date, claim->date))
+	if (are_same_day(x->date, y->date))
 		return true;
-	if (!a->value.p || !(str_eq(a->value, b->value) ||
-			     (claim->may_be_negative && str_eq(reading_magnitude(a), b->value))))
+	if (!a->value.p || x->sign * y->sign < 0 ||
+	    !(str_eq(a->value, b->value) ||
+	      (!a->scale != !b->scale && str_eq(x->mantissa, y->mantissa))))
 		return false;
 	if (a->kind != b->kind)
 		return a->kind == READING_NUMBER || b->kind == READING_NUMBER;
@@ -66,46 +81,68 @@ static bool is_comparable(const struct work *w, const struct claim *claim)
 {
 	const struct reading *r = &claim->amount, *target = &w->target->amount;
 	const struct evaluation *e = &w->evaluation;
-	const bool is_any_kind = w->target == &w->stated && target->kind == READING_NUMBER;
 
 	if (e->result.is_date)
 		return claim->date.month != 0;
-	return r->value.p && (r->kind == target->kind || is_any_kind) &&
-	       (!e->currencies.p || reading_has_currency(r, e->currencies));
+	return r->value.p && (!e->currencies.p || reading_has_currency(r, e->currencies)) &&
+	       (r->kind == target->kind || target->kind == READING_NUMBER ||
+		(r->kind == READING_NUMBER && !reading_is_small(r)));
 }
 
-/* Trailing zeros are rounding only in "about $5,900" for one figure. In a sum, they are a
+/* Trailing zeros are rounding only for one figure, as in "about $5,900". In a sum, they are a
  * mistake. */
 static int exponent_of(const struct evaluation *e, const struct reading *r)
 {
-	int n_zero = 0;
+	size_t n_zero = 0;
 
 	if (!e->is_one_operand || r->exponent < 0 || str_has(r->value, "."))
 		return r->exponent;
-	while ((size_t)n_zero + 1 < r->value.n &&
-	       r->value.p[r->value.n - 1 - (size_t)n_zero] == '0')
+	while (n_zero + 1 < r->value.n && r->value.p[r->value.n - 1 - n_zero] == '0')
 		n_zero++;
-	return MAX(n_zero, r->exponent);
+	return MAX((int)n_zero, r->exponent);
+}
+
+/* Whole things, such as months or boxes, are also rounded up or down, and yen are rounded down. */
+static bool is_rounded_whole(const struct evaluation *e, const struct reading *r)
+{
+	const bool is_count = r->kind == READING_NUMBER;
+	const struct rational size = rational_magnitude(e->result.value);
+
+	return r->exponent == 0 &&
+	       (is_count || currencies_overlap(r->currencies, STR_OF("JPY KRW "))) &&
+	       (rational_floor_is(size, r->value) ||
+		(is_count && rational_ceiling_is(size, r->value)));
+}
+
+static bool has_size(const struct evaluation *e, const struct claim *claim)
+{
+	const struct rational size = rational_magnitude(e->result.value);
+	const struct reading *r = &claim->amount;
+
+	/* The bare numbers of a table may be in millions already. */
+	return rational_rounds_to(size, r->value, exponent_of(e, r)) || is_rounded_whole(e, r) ||
+	       (!e->has_money && rational_rounds_to(size, claim->mantissa, r->exponent - r->scale));
+}
+
+static bool has_sign(const struct evaluation *e, const struct claim *claim)
+{
+	return (claim->sign < 0) == rational_is_negative(e->result.value) ||
+	       str_is(claim->amount.value, "0");
 }
 
 static bool agrees(const struct work *w, const struct claim *claim)
 {
-	const struct quantity result = w->evaluation.result;
+	const struct evaluation *e = &w->evaluation;
+	struct day day = quantity_day(e->result);
 
-	if (!result.is_date) {
-		const int exponent = exponent_of(&w->evaluation, &claim->amount);
-
-		return rational_rounds_to(result.value, claim->amount.value, exponent) ||
-		       (claim->may_be_negative &&
-			rational_rounds_to(rational_magnitude(result.value), claim->amount.value,
-					   exponent));
+	if (!is_comparable(w, claim))
+		return false;
+	if (e->result.is_date) {
+		day.day = claim->date.day ? day.day : 0;
+		return are_same_day(day, claim->date);
 	}
-
-	struct day day = quantity_day(result);
-
-	if (!claim->date.day)
-		day.day = 0;
-	return are_same_day(day, claim->date);
+	return has_size(e, claim) && (has_sign(e, claim) || (has_sign(e, &w->stated) &&
+							     claim->sign * w->stated.sign == 0));
 }
 
 /* ---- evaluating ---- */
@@ -114,20 +151,19 @@ static bool agrees(const struct work *w, const struct claim *claim)
 static int likeness(const struct claim *stated, const struct claim *claim)
 {
 	const struct reading *a = &stated->amount, *b = &claim->amount;
-	const bool has_same_sign = a->kind != READING_NUMBER && a->kind == b->kind;
-	const bool has_same_unit = a->unit.n && str_eq(a->unit, b->unit);
+	const bool has_same_unit = a->kind == b->kind && (a->kind != READING_NUMBER ||
+							  (a->unit.n && str_eq(a->unit, b->unit)));
 
 	if (!names(stated, claim))
 		return 0;
-	return 1 + (a->kind == b->kind) + 2 * !claim->is_copied +
-	       4 * (has_same_sign || has_same_unit);
+	return 1 + (a->kind == b->kind) + (a->exponent == b->exponent) +
+	       (stated->sign == claim->sign) + 2 * !claim->is_copied + 8 * has_same_unit;
 }
 
 static void find_target(struct calculator *c, struct work *w, const struct claim *claim, int n)
 {
-	/* At the start of a text, a minus sign would be read as a bullet. */
-	const struct str text = arena_printf(c->a, ": %.*s", STR_ARG(w->calculation->figure));
-	struct scanner scanner = scanner_of(c->a, known_vocabulary(c->checked->evidence), text);
+	struct scanner scanner =
+		scanner_of(c->a, known_vocabulary(c->checked->evidence), w->calculation->figure);
 	struct scanned figure;
 	int best = 0;
 
@@ -146,23 +182,24 @@ static void find_target(struct calculator *c, struct work *w, const struct claim
 static bool evaluate(struct calculator *c, struct work *w, const struct claim *claim, int n)
 {
 	const struct reading *amount = w->target->amount.value.p ? &w->target->amount : NULL;
-	const struct claim *written = w->target;
 
 	w->evaluation = formula_evaluate(c, w->calculation->formula, amount);
 	if (!w->evaluation.fault && !is_comparable(w, w->target))
 		w->evaluation.fault = FAULT_MALFORMED;
 	if (w->evaluation.fault)
 		return false;
-	if (!agrees(w, w->target)) {
-		for (int i = 0; !w->correction && i < n; i++)
-			if (is_comparable(w, &claim[i]) && agrees(w, &claim[i]))
-				w->correction = &claim[i];
-		written = w->correction;
-	}
+	w->is_contradicted = !agrees(w, w->target);
+	for (int i = 0; w->is_contradicted && !w->correction && i < n; i++)
+		if (claim[i].amount.kind == w->target->amount.kind && agrees(w, &claim[i]))
+			w->correction = &claim[i];
+
+	const struct claim *written = w->is_contradicted ? w->correction : w->target;
+
 	if (written) {
 		w->proven = &c->proven[c->n_proven];
-		c->proven[c->n_proven++] = (struct proven){written->amount, &w->evaluation,
-							   .is_in_text = written != &w->stated};
+		c->proven[c->n_proven++] =
+			(struct proven){written->amount, written->mantissa, &w->evaluation,
+					.is_in_text = written != &w->stated};
 	}
 	return true;
 }
@@ -181,8 +218,11 @@ static void evaluate_all(struct calculator *c, struct work *work, int n_work,
 	}
 	for (struct work *old = work; old < work + n_work; old++)
 		for (const struct work *w = work; w < work + n_work; w++)
-			old->is_replaced |= !w->evaluation.fault && w->target == old->target &&
-					    w->calculation->age < old->calculation->age;
+			old->is_replaced |=
+				!w->evaluation.fault &&
+				w->calculation->age < old->calculation->age &&
+				(w->target == old->target ||
+				 (old->is_contradicted && names(w->target, old->target)));
 }
 
 /* ---- proofs ---- */
@@ -194,7 +234,8 @@ static bool is_about(const struct work *w, const struct claim *claim)
 	const bool has_other_unit = w->stated.amount.unit.n && reading_is_small(b) && a->value.p &&
 				    !str_eq(a->unit, b->unit);
 
-	return names(w->target, claim) && a->kind == b->kind && !has_other_unit;
+	return w->target != &w->stated && names(w->target, claim) && names(&w->stated, claim) &&
+	       !has_other_unit;
 }
 
 /* Whether the writer has just calculated a date, but has not used it. If the text has a date that
@@ -205,13 +246,19 @@ static bool is_stray_date(const struct work *w)
 	       w->target == &w->stated && !w->correction && !(w->proven && w->proven->is_used);
 }
 
+/* Whether the formula leaves a figure with the same value alone, if that has another origin. It
+ * does if its own figure is right, or has been corrected since the writer gave it. */
+static bool is_settled(const struct work *w)
+{
+	return !w->is_contradicted || (w->correction && w->calculation->age > 0);
+}
+
 static void prove(struct claim *claim, const struct work *work, int n_work)
 {
-	const struct work *right = NULL, *invalid = NULL, *stray = NULL;
-	const struct work *wrong = NULL; /* preferably one that is not corrected yet */
+	const struct work *right = NULL, *invalid = NULL, *stray = NULL, *wrong = NULL;
 
 	for (const struct work *w = work; w < work + n_work; w++) {
-		const bool is_named = w->target != &w->stated && is_about(w, claim);
+		const bool is_named = is_about(w, claim);
 
 		if (is_stray_date(w) && claim->date.day && !claim->amount.value.p)
 			stray = w;
@@ -219,17 +266,14 @@ static void prove(struct claim *claim, const struct work *work, int n_work)
 			continue;
 		if (w->evaluation.fault)
 			invalid = invalid ? invalid : w;
-		else if (is_comparable(w, claim) && agrees(w, claim))
-			right = right ? right : w;
-		else if (is_named && is_comparable(w, claim) &&
-			 (!wrong || !w->correction || w->calculation->age == 0))
+		else if (agrees(w, claim))
+			right = right && w->target != claim ? right : w;
+		else if (is_named && is_comparable(w, claim) && (!wrong || !is_settled(w)))
 			wrong = w;
 	}
 	if (!wrong && !right && !invalid && !claim->is_copied)
 		wrong = stray;
-	/* Once a wrong result is corrected, the same value may remain where it is right. */
-	if (wrong &&
-	    !(wrong->correction && wrong->calculation->age > 0 && (right || claim->is_copied))) {
+	if (wrong && !(is_settled(wrong) && (right || claim->is_copied))) {
 		claim->proof = PROOF_CONTRADICTED;
 		claim->evaluation = &wrong->evaluation;
 	} else if (right || invalid) {

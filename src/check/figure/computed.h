@@ -22,10 +22,11 @@ enum proof {
 
 /* A figure of the text that a formula could be for. */
 struct claim {
-	struct reading amount; /* its value is absent if the figure is not one */
+	struct reading amount; /* without its sign; its value is absent if the figure is not one */
+	int sign;	       /* -1 or 1 if one is written, and otherwise 0 */
+	struct str mantissa;   /* the value without its multiplier: 1.2 for 1.2 million */
 	struct day date;       /* its month is 0 if the figure cannot be one */
 	bool is_copied;
-	bool may_be_negative; /* a dash or a triangle before it could be its sign */
 
 	/* Set by claims_prove(). */
 	enum proof proof;

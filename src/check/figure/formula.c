@@ -268,7 +268,6 @@ static struct quantity sum(struct formula *f)
 
 /* What a formula has, apart from its structure. */
 struct survey {
-	int n_operand;
 	int n_figure, n_percent, n_money; /* of its operands that are not constants */
 	bool has_one, has_hundred, has_percent_sign, has_division, may_be_foreign;
 };
@@ -282,7 +281,6 @@ static struct survey survey_of(const struct formula *f)
 		const struct str bare =
 			str_c(o->kind == READING_NUMBER ? o->quantity.value.text : NULL);
 
-		s.n_operand += !t->op;
 		s.n_figure += !t->op && !o->quantity.is_constant;
 		s.n_percent += o->kind == READING_PERCENT && !o->quantity.is_constant;
 		s.n_money += o->kind == READING_MONEY;
@@ -312,7 +310,8 @@ static bool is_fraction(struct rational result, const struct survey *s,
 	const bool is_below_one = rational_rounds_to(rational_magnitude(result), STR_OF("0.5"), 0);
 
 	return (s->has_division || s->has_percent_sign || s->has_one) &&
-	       (is_below_one || !rational_rounds_to(result, figure->value, figure->exponent));
+	       (is_below_one ||
+		!rational_rounds_to(rational_magnitude(result), figure->value, figure->exponent));
 }
 
 static struct evaluation evaluate(struct calculator *c, struct str formula,
@@ -337,12 +336,7 @@ static struct evaluation evaluate(struct calculator *c, struct str formula,
 	if (figure && figure->kind == READING_PERCENT && f.has_fractions &&
 	    is_fraction(out.result.value, &survey, figure))
 		out.result = apply(c->a, out.result, '*', number(c->a, 100));
-	/* The bare numbers of a table may be in millions already. */
-	if (figure && figure->scale > 0 && survey.n_money == 0 &&
-	    survey.n_figure == survey.n_operand &&
-	    !rational_rounds_to(out.result.value, figure->value, figure->exponent + 2))
-		out.result.value = rational_apply(c->a, out.result.value, '*',
-						  rational_power_of_ten(c->a, figure->scale));
+	out.has_money = survey.n_money > 0;
 	if (!out.result.value.text || f.next->op != '=' || survey.n_figure == 0)
 		out.fault = FAULT_MALFORMED;
 	if (survey.may_be_foreign && (out.fault || survey.n_money == 0))
@@ -371,8 +365,8 @@ struct evaluation formula_evaluate(struct calculator *c, struct str written,
 	const struct evaluation whole = evaluate(c, formula, figure);
 
 	if (!figure || figure->scale <= 0 ||
-	    (!whole.fault &&
-	     rational_rounds_to(whole.result.value, figure->value, figure->exponent)))
+	    (!whole.fault && rational_rounds_to(rational_magnitude(whole.result.value),
+						figure->value, figure->exponent)))
 		return whole;
 
 	const struct str unscaled = without_scaling(formula, figure->scale);

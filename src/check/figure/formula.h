@@ -41,13 +41,14 @@ struct evaluation {
 	struct str unknown; /* the operand of FAULT_OPERAND */
 	struct quantity result;
 	struct str currencies; /* as in struct reading; absent if no amount names any */
-	bool is_one_operand;
+	bool is_one_operand, has_money;
 	struct str shown; /* the formula, with variables' names where these are certain */
 };
 
 /* A figure that has been computed, and that other formulas may use. */
 struct proven {
 	struct reading figure; /* as it is written, so perhaps rounded */
+	struct str mantissa;
 	const struct evaluation *evaluation;
 	bool is_in_text; /* otherwise it is an intermediate result, and is shown as its formula */
 	bool is_used;	 /* as an operand */

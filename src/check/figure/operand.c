@@ -24,7 +24,9 @@
 enum { OPERAND_BYTES_MAX = 200, WORD_BYTES_MAX = 30, COUNT_LIMIT = 1000 };
 enum { NAME_COST_BYTES = 16 }; /* of looking at one variable, for limit_allows_search() */
 
-/* rule_formulas in the catalogs lists them for the repair. */
+/* The days of a month and of a year, which a formula can only divide by. */
+static const char *const divisors[] = {"28", "29", "30", "31", "360", "366", NULL};
+/* `operands` in the catalogs lists them for the repair. */
 static const char *const constants[] = {"1",  "2",   "4",   "7",    "12",      "24", "52",
 					"60", "100", "365", "1000", "1000000", NULL};
 
@@ -47,20 +49,19 @@ enum unit unit_named(struct str word)
 struct literal {
 	struct scanned figure;
 	enum unit unit;
+	bool is_whole; /* nothing but a description stands beside it */
+	bool is_only;  /* the text has no other digits */
 };
 
-static bool is_words(struct str text)
+/* Whether the text after an amount only describes it, as "seats", "m²" and "(net)" do. */
+static bool is_description(struct str text)
 {
-	for (size_t at = 0; at < text.n;) {
-		const int32_t c = text_next(text, &at);
-
-		if (c != ' ' && !locale_is_letter(c))
-			return false;
-	}
-	return text.n <= WORD_BYTES_MAX;
+	return text.n <= WORD_BYTES_MAX && !str_has_any(text, "0123456789+-*/") &&
+	       str_count(text, '(') == str_count(text, ')') &&
+	       str_find(text, STR_OF("("), 0) <= str_find(text, STR_OF(")"), 0);
 }
 
-/* Whether @text is one date, or one amount that words such as "seats" may follow. */
+/* Reads the first date or amount of @text, or returns false. */
 static bool read_literal(struct calculator *c, struct str text, struct literal *out)
 {
 	struct scanner s = scanner_of(c->a, known_vocabulary(c->checked->evidence), text);
@@ -76,16 +77,19 @@ static bool read_literal(struct calculator *c, struct str text, struct literal *
 	if (scan_date(&s, at, f) && f->reading[0].date.day) {
 		f->span = f->with_weekday = original_span(&s, f->at, f->end);
 		scan_weekday(&s, f);
-		if (f->with_weekday.n == (int64_t)text.n)
+		out->is_whole = out->is_only = f->with_weekday.n == (int64_t)text.n;
+		if (out->is_whole)
 			return true;
 	}
 	*f = (struct scanned){0};
 	scan_amount(&s, at, f);
 
-	const struct str rest = str_trim(plain_between(&s, f->end, s.plain.n));
+	const struct str rest = str_trim(str_sub(text, s.origin[f->end], text.n));
 
 	out->unit = rest.n ? unit_named(rest) : UNIT_NONE;
-	return f->at == 0 && is_words(rest);
+	out->is_whole = f->at == 0 && is_description(rest);
+	out->is_only = !str_has_any(rest, "0123456789");
+	return true;
 }
 
 /* Returns false if a date does not exist or has no year. */
@@ -123,7 +127,8 @@ static bool read_variable(struct calculator *c, const struct variable *v, struct
 
 	if (variable_readings(v, typed) > 0)
 		return set_value(c, &typed[0], out);
-	if (v->value.n > OPERAND_BYTES_MAX || !read_literal(c, str_trim(v->value), &literal))
+	if (v->value.n > OPERAND_BYTES_MAX || !read_literal(c, str_trim(v->value), &literal) ||
+	    !literal.is_only)
 		return false;
 	out->quantity.unit = literal.unit;
 	return set_value(c, &literal.figure.reading[0], out);
@@ -239,8 +244,15 @@ static bool accept_result(struct lookup *l, const struct proven *p)
 		return false;
 	if (e->result.is_date)
 		return accept_date(l, quantity_day(e->result));
-	return (str_eq(l->wanted->value, p->figure.value) ||
-		str_is(str_c(l->out->quantity.value.text), e->result.value.text)) &&
+
+	const struct str value = l->wanted->value;
+	const bool is_exact = str_is(str_c(l->out->quantity.value.text),
+				     rational_magnitude(e->result.value).text);
+
+	/* The result of bare numbers is one too, even if the text calls it "$2.3 million". */
+	if (!e->has_money && p->figure.kind == READING_MONEY && l->wanted->kind == READING_NUMBER)
+		return str_eq(value, p->figure.value) || str_eq(value, p->mantissa) || is_exact;
+	return (str_eq(value, p->figure.value) || is_exact) &&
 	       accept_amount(l, p->figure.kind,
 			     p->figure.kind == READING_PERCENT ? str_c(NULL) : e->currencies);
 }
@@ -355,7 +367,9 @@ static enum fault find_value(struct calculator *c, const struct reading *r,
 		count = 0;
 	out->may_be_foreign = l.has_other_currency;
 	out->quantity.is_constant =
-		is_constant || (context->op == '/' && count == context->n_operand);
+		is_constant ||
+		(context->op == '/' && count &&
+		 (count == context->n_operand || str_among(r->value, divisors) >= 0));
 	if (out->quantity.is_constant || (is_bare && is_rate(&l)) ||
 	    (count && (is_list_length(c, (int)count) || is_spelled_out(c, (int)count))))
 		return FAULT_NONE;
@@ -395,7 +409,7 @@ enum fault operand_read(struct calculator *c, struct str text,
 	if (read_name_and_unit(c, text, out))
 		return are_compatible(out->currencies, context->currencies) ? FAULT_NONE
 									    : FAULT_CURRENCY;
-	if (!read_literal(c, text, &literal))
+	if (!read_literal(c, text, &literal) || !literal.is_whole)
 		return FAULT_OPERAND;
 	for (int i = 0; i < literal.figure.n_reading; i++) {
 		const struct reading *r = &literal.figure.reading[i];

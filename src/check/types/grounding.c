@@ -62,6 +62,7 @@ struct search {
 	const struct str *supplied;    /* the sorted values of the supplied draft; made on demand */
 	size_t n_supplied;
 	struct quotes wrong, unproven, mixed;
+	int n_dependent; /* of the unproven figures, those with an unknown operand */
 	int64_t distance;
 };
 
@@ -266,20 +267,8 @@ static bool is_supplied(struct search *s, struct str value)
 	return bsearch(&value, s->supplied, s->n_supplied, sizeof(struct str), str_order) != NULL;
 }
 
-/* A table may have an amount without its currency, and without its "million". */
-static bool is_bare_in_job(struct search *s, const struct reading *r)
-{
-	const struct rational unscaled =
-		rational_apply(s->scratch, rational_of_decimal(s->scratch, r->value), '/',
-			       rational_power_of_ten(s->scratch, r->scale));
-	const struct reading written = {
-		.value = rational_to_decimal(s->scratch, unscaled, PLACES_MAX)};
-
-	return known_has_bare(s->evidence, r) ||
-	       (r->scale > 0 && known_has_bare(s->evidence, &written));
-}
-
-/* "$0" and "100%" are rarely calculated. */
+/* "$0" and "100%" are rarely calculated, and a table may have an amount without its currency and
+ * its "million". */
 static bool needs_formula(struct search *s, const struct claim *claim, const struct figure *figure)
 {
 	const struct reading *r = &claim->amount;
@@ -287,7 +276,8 @@ static bool needs_formula(struct search *s, const struct claim *claim, const str
 	return s->checked->derived == DERIVED_TO_CRITIC && !claim->is_copied &&
 	       (r->kind == READING_MONEY ||
 		(r->kind == READING_PERCENT && !str_is(r->value, "100"))) &&
-	       !str_is(r->value, "0") && !is_bare_in_job(s, r) &&
+	       !str_is(r->value, "0") && !known_has_bare(s->evidence, r) &&
+	       !known_has_bare(s->evidence, &(struct reading){.value = claim->mantissa}) &&
 	       !(s->checked->supplied.n && is_supplied(s, figure->value));
 }
 
@@ -295,8 +285,10 @@ static void fail_figure(struct search *s, struct quotes *quotes, const struct fi
 			struct str note)
 {
 	result_add_span(s->scratch, s->out, figure->span);
-	if (quotes_add_passage(quotes, span_text(s->checked->text, figure->span)))
+	if (quotes_add_passage(quotes, span_text(s->checked->text, figure->span))) {
 		quotes->kind[quotes->list.n - 1] = arena_str(s->scratch, note).p;
+		s->n_dependent += quotes == &s->unproven && note.p;
+	}
 	/* A repair that gives a valid formula has made progress, even if it contradicts the
 	 * figure. */
 	s->distance += quotes == &s->wrong ? WORD_CHARACTERS : PASSAGE_CHARACTERS;
@@ -345,7 +337,9 @@ static void verify_formulas(struct search *s, struct figure *figure)
 	if (s->distance > 0)
 		s->out->distance = s->distance + (int64_t)PASSAGE_CHARACTERS * n_other;
 	result_fail_quoting(s->scratch, s->out, MSG_wrong_result, &s->wrong);
-	result_fail_quoting(s->scratch, s->out, MSG_no_formula, &s->unproven);
+	/* These probably depend on the wrong figures. Their spans are repaired with those. */
+	if (s->wrong.list.n == 0 || s->n_dependent < s->unproven.list.n)
+		result_fail_quoting(s->scratch, s->out, MSG_no_formula, &s->unproven);
 	result_fail_quoting(s->scratch, s->out, MSG_mixed_currencies, &s->mixed);
 }
 
