@@ -32,6 +32,9 @@ enum word_kind {
 	N_WORD_KINDS
 };
 
+/* The bits of WORD_DURATION are for minutes, hours, days, weeks, months and years. */
+enum { DURATION_DAY = 1 << 2 };
+
 enum word_form {
 	FORM_FULL,
 	FORM_ABBREVIATED, /* also a symbol or code */

@@ -193,6 +193,7 @@ static void time_is_added_to_dates(void **state)
 		{"January 8", "January 7=sent + 10 days", "wrong_result"},
 		{"07.01.2027", "07.01.2027=28.12.2026 + 10 days", "sent + 10 days", "de"},
 		{"2027年1月7日", "2027年1月7日=2026年12月28日 + 10 days", "sent + 10 days", "ja"},
+		{"30.04.2027", "30.04.2027=renewal + 3 Monate", "renewal + 3 Monate", "de"},
 		{"February 11, 2027", "February 11, 2027=sent + terms", "sent + terms"},
 		{"February 28, 2027", "February 28, 2027=renewal + 1 month", "renewal + 1 month"},
 		{"April 2027", "April 2027=renewal + 3 months", "renewal + 3 months"},

@@ -61,6 +61,17 @@ static bool is_description(struct str text)
 	       str_find(text, STR_OF("("), 0) <= str_find(text, STR_OF(")"), 0);
 }
 
+/* Returns the unit of time that ends the text, in the job's language or in English. */
+static enum unit unit_of(const struct scanner *s, size_t at)
+{
+	const struct word_match m = word_after(s, WORD_DURATION, at);
+
+	for (enum unit unit = UNIT_DAY; m.word && m.end == s->plain.n && unit <= UNIT_YEAR; unit++)
+		if (m.word->value == DURATION_DAY << (unit - UNIT_DAY))
+			return unit;
+	return UNIT_OTHER;
+}
+
 /* Reads the first date or amount of @text, or returns false. */
 static bool read_literal(struct calculator *c, struct str text, struct literal *out)
 {
@@ -86,7 +97,7 @@ static bool read_literal(struct calculator *c, struct str text, struct literal *
 
 	const struct str rest = str_trim(str_sub(text, s.origin[f->end], text.n));
 
-	out->unit = rest.n ? unit_named(rest) : UNIT_NONE;
+	out->unit = rest.n ? unit_of(&s, f->end) : UNIT_NONE;
 	out->is_whole = f->at == 0 && is_description(rest);
 	out->is_only = !str_has_any(rest, "0123456789");
 	return true;
