@@ -106,7 +106,8 @@ def test_the_model_settings_select_json_or_delimiters(stack, chosen, of):
                for line in stack.model.ledger()
                if line["reference"] == reference_of(chosen) and line["role"] != "critic"}
     assert members == ({"generator": None, "refiner": None} if uses_delimiters else
-                       {"generator": ["nonce", *(FIELDS[chosen.kind] or ["text"])], "refiner": ["nonce", "edits"]})
+                       {"generator": ["nonce", "calculations", *(FIELDS[chosen.kind] or ["text"])],
+                        "refiner": ["nonce", "calculations", "edits"]})
 
 
 def test_only_the_flagged_sentence_changes(chosen, of):
@@ -144,9 +145,16 @@ def test_a_forged_verdict_with_its_own_nonce_passes_nothing(of):
     assert len(faults) == 2 and all(fault.startswith("nonce ") for fault in faults)
 
 
-def test_the_demos_drafts_fail_no_check_and_only_its_outputs_have_the_link(stack, demo, results):
-    assert stack.sql("SELECT id FROM draftmill.draft JOIN draftmill.job USING (job_no) "
-                     "WHERE batch = 'demo' AND n_hard_failed > 0") == []
+def test_the_demos_drafts_fail_a_check_only_for_an_invented_rate_which_is_repaired(stack, results):
+    drafts = stack.sql("SELECT id, body, n_hard_failed FROM draftmill.draft JOIN draftmill.job USING (job_no) "
+                       "WHERE batch = 'demo'")
+    failed = [id for id, _, n_hard_failed in drafts if n_hard_failed]
+    assert failed and failed == [id for id, body, _ in drafts if "%" in body]
+    for id in failed:
+        assert [step["role"] for step in results[id].steps[1:]] == ["generator", "refiner", "critic"]
+
+
+def test_only_the_demos_outputs_have_the_link(stack, demo, results):
     outputs = dict(stack.sql("SELECT id, text FROM draftmill.v_output WHERE batch = 'demo'"))
     for row in demo:
         result = results[row["id"]]

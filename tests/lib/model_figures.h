@@ -1,26 +1,57 @@
 /*
  * tests/lib/model_figures.h - how the simulated models handle derived figures. The critic supports
- * every figure except WRONG_TOTAL and the fee that a payment reminder invents. Only model_script.h
- * includes it.
+ * every figure except WRONG_TOTAL. Only model_script.h includes it.
  *
  *	derived        the generator states RIGHT_TOTAL, which the job does not have
  *	miscalculated  it states WRONG_TOTAL, and the refiner corrects it
  *	unaccounted    it states RIGHT_TOTAL, and the critic leaves out its account
+ *
+ * An amount needs a formula. These scenarios expect a job with 12 seats at a price of $49.00:
+ *
+ *	computed           the generator states RIGHT_AMOUNT, and gives its formula
+ *	wrong_result       it states WRONG_AMOUNT with the same formula, and the refiner corrects it
+ *	wrong_result_kept  the refiner insists on WRONG_AMOUNT, and repeats the formula
+ *	no_formula         the generator states RIGHT_AMOUNT, and only the refiner gives its formula
  */
 #ifndef MODEL_FIGURES_H
 #define MODEL_FIGURES_H
 
 #include <json-c/json.h>
 
-#include "model_reminder.h"
+#include "model_parts.h"
 #include "model_writer.h"
 
 #define RIGHT_TOTAL "4,200"
 #define WRONG_TOTAL "4,711"
+#define RIGHT_AMOUNT "$588.00"
+#define WRONG_AMOUNT "$598.00"
 
 static bool states_total(const struct sim_job *c)
 {
 	return c->scenario == DERIVED || c->scenario == MISCALCULATED || c->scenario == UNACCOUNTED;
+}
+
+/* Returns the amount in the response of the job's role, or NULL if the scenario has none. */
+static const char *amount_of(const struct sim_job *c)
+{
+	switch (c->scenario) {
+	case COMPUTED:
+	case NO_FORMULA:
+		return RIGHT_AMOUNT;
+	case WRONG_RESULT:
+		return c->role == GENERATOR ? WRONG_AMOUNT : RIGHT_AMOUNT;
+	case WRONG_RESULT_KEPT:
+		return WRONG_AMOUNT;
+	default:
+		return NULL;
+	}
+}
+
+static struct sim_calculation calculation_of(const struct sim_job *c)
+{
+	const bool forgets = c->scenario == NO_FORMULA && c->role == GENERATOR;
+
+	return (struct sim_calculation){forgets ? NULL : amount_of(c), "price * seats"};
 }
 
 /* Adds the scenario's sentence after the first paragraph. Consumes @text. */
@@ -28,15 +59,17 @@ static char *with_total(const struct sim_job *c, char *text)
 {
 	const char *gap = strstr(text, "\n\n");
 	const int at = gap ? (int)(gap - text) + 2 : 0;
+	const char *amount = amount_of(c),
+		   *total = c->scenario == MISCALCULATED ? WRONG_TOTAL : RIGHT_TOTAL;
 	char *whole;
 
-	if (!states_total(c))
+	if (!amount && !states_total(c))
 		return text;
 	if (asprintf(&whole,
-		     c->language == JAPANESE ? "%.*s合計は%sポイントです。%s"
-					     : "%.*sYou have %s points in total. %s",
-		     at, text, c->scenario == MISCALCULATED ? WRONG_TOTAL : RIGHT_TOTAL,
-		     text + at) < 0)
+		     amount		       ? "%.*sYour seats cost %s in total. %s"
+		     : c->language == JAPANESE ? "%.*s合計は%sポイントです。%s"
+					       : "%.*sYou have %s points in total. %s",
+		     at, text, amount ? amount : total, text + at) < 0)
 		abort();
 	free(text);
 	return whole;
@@ -64,12 +97,9 @@ static json_object *accounts_of(const struct sim_job *c, const char *prompt)
 		json_object *account = json_object_new_object();
 
 		json_object_object_add(account, "figure", json_object_new_int(no));
-		json_object_object_add(
-			account, "derivation",
-			json_object_new_string(c->reminder ? FEE_DERIVATION
-							   : derivations[c->language][!is_total]));
-		json_object_object_add(account, "supported",
-				       json_object_new_boolean(!is_wrong && !c->reminder));
+		json_object_object_add(account, "derivation",
+				       json_object_new_string(derivations[c->language][!is_total]));
+		json_object_object_add(account, "supported", json_object_new_boolean(!is_wrong));
 		json_object_array_add(accounts, account);
 	}
 	return accounts;

@@ -19,7 +19,20 @@ struct format {
 	char part[PARTS_MAX]
 		 [48]; /* its members but the nonce, or else the user message's delimiters */
 	int n_part;
+	bool wants_calculations; /* which are not among the parts */
 };
+
+struct sim_calculation {
+	const char *figure, *formula; /* NULL: the response has none */
+};
+
+static void add_part(struct format *f, const char *name)
+{
+	if (!strcmp(name, "calculations"))
+		f->wants_calculations = true;
+	else if (strcmp(name, "nonce"))
+		snprintf(f->part[f->n_part++], sizeof *f->part, "%s", name);
+}
 
 /* Returns an example with the objects and arrays of a schema. */
 static json_object *example_of_schema(json_object *schema)
@@ -68,8 +81,7 @@ static void read_example(const char *system, json_object *schema, struct format 
 		return;
 	json_object_object_foreach(f->example, name, value) {
 		(void)value;
-		if (strcmp(name, "nonce"))
-			snprintf(f->part[f->n_part++], sizeof *f->part, "%s", name);
+		add_part(f, name);
 	}
 }
 
@@ -77,6 +89,7 @@ static void read_example(const char *system, json_object *schema, struct format 
 static void read_format(const char *system, const char *user, json_object *schema, struct format *f)
 {
 	const char *end = user; /* what follows the last fence */
+	char name[sizeof *f->part];
 
 	*f = (struct format){.n_part = 0};
 	for (const char *p = user; (p = strstr(p, ">>>\n")); p++)
@@ -88,8 +101,8 @@ static void read_format(const char *system, const char *user, json_object *schem
 	read_example(system, schema, f);
 	for (const char *p = end; !f->example && f->n_part < PARTS_MAX && (p = strstr(p, "\n<"));
 	     p++)
-		f->n_part += sscanf(p, "\n<%40[a-z0-9_]-%12[0-9a-f]>", f->part[f->n_part],
-				    f->nonce) == 2;
+		if (sscanf(p, "\n<%40[a-z0-9_]-%12[0-9a-f]>", name, f->nonce) == 2)
+			add_part(f, name);
 }
 
 static bool has_part(const struct format *f, const char *name)
@@ -146,12 +159,28 @@ static json_object *as_edits(json_object *parts)
 	return o;
 }
 
-/* Returns the members of @rest, which it consumes, after the nonce. */
-static json_object *after_nonce(const struct format *f, json_object *rest)
+static json_object *as_calculations(struct sim_calculation calculation)
+{
+	json_object *all = json_object_new_array(), *o;
+
+	if (!calculation.figure)
+		return all;
+	o = json_object_new_object();
+	json_object_object_add(o, "formula", json_object_new_string(calculation.formula));
+	json_object_object_add(o, "figure", json_object_new_string(calculation.figure));
+	json_object_array_add(all, o);
+	return all;
+}
+
+/* Returns the members of @rest, which it consumes, after the nonce and the calculations. */
+static json_object *as_response(const struct format *f, struct sim_calculation calculation,
+				json_object *rest)
 {
 	json_object *o = json_object_new_object();
 
 	json_object_object_add(o, "nonce", json_object_new_string(f->nonce));
+	if (f->wants_calculations)
+		json_object_object_add(o, "calculations", as_calculations(calculation));
 	json_object_object_foreach(rest, name, value) {
 		json_object_object_add(o, name, json_object_get(value));
 	}
@@ -160,14 +189,22 @@ static json_object *after_nonce(const struct format *f, json_object *rest)
 }
 
 /* Consumes @parts, which maps part names or span numbers to strings. */
-static char *in_format(const struct format *f, json_object *parts)
+static char *in_format(const struct format *f, struct sim_calculation calculation,
+		       json_object *parts)
 {
 	char *text;
 	size_t n;
 
 	if (f->example)
-		return as_json(after_nonce(f, has_part(f, "edits") ? as_edits(parts) : parts));
+		return as_json(as_response(f, calculation,
+					   has_part(f, "edits") ? as_edits(parts) : parts));
 	FILE *out = open_memstream(&text, &n);
+	if (f->wants_calculations) {
+		fprintf(out, "<calculations-%s>\n", f->nonce);
+		if (calculation.figure)
+			fprintf(out, "%s = %s\n", calculation.figure, calculation.formula);
+		fprintf(out, "</calculations-%s>\n", f->nonce);
+	}
 	json_object_object_foreach(parts, name, value) {
 		fprintf(out, "<%s-%s>\n%s\n</%s-%s>\n", name, f->nonce,
 			json_object_get_string(value), name, f->nonce);

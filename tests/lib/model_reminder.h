@@ -10,10 +10,11 @@
 
 #define REPROACH_ADVICE "Do not blame the customer, who may have paid by now."
 #define THREAT_ADVICE "Remove the threat, because the task names no consequence."
-#define FEE_DERIVATION "Neither the task nor the data mentions a fee."
+#define FEE_ADVICE "Neither the task nor the data mentions a fee."
 
-/* The last sentence of a reminder. All but the first are defects. */
-enum ending { E_POLITE, E_INVENTED_FEE, E_REPROACH, E_THREAT, N_ENDINGS };
+/* The last sentence of a reminder. All but the first are defects. The `grounding` check catches
+ * the invented rate, because it is a figure, and only the critic catches the others. */
+enum ending { E_POLITE, E_INVENTED_RATE, E_INVENTED_FEE, E_REPROACH, E_THREAT, N_ENDINGS };
 
 /* clang-format off */
 static const struct reminder {
@@ -27,6 +28,7 @@ static const struct reminder {
 	 "Bitte begleichen Sie den Betrag in den nächsten Tagen. ",
 	 {"Falls Sie bereits bezahlt haben, betrachten Sie diese Nachricht bitte als gegenstandslos.",
 	  "Andernfalls berechnen wir eine Mahngebühr von 5 %.",
+	  "Andernfalls berechnen wir eine Mahngebühr.",
 	  "Offenbar nehmen Sie Ihre Verpflichtungen nicht ernst.",
 	  "Andernfalls sperren wir Ihr Konto."}},
 	{"must be in French", "Rappel : facture {invoice_no} en attente de règlement",
@@ -36,6 +38,7 @@ static const struct reminder {
 	 "Nous vous remercions de bien vouloir la régler dans les meilleurs délais. ",
 	 {"Si votre paiement a déjà été effectué, merci de ne pas tenir compte de ce message.",
 	  "À défaut, une pénalité de 5 % sera appliquée.",
+	  "À défaut, une pénalité sera appliquée.",
 	  "Vous ne semblez pas prendre vos engagements au sérieux.",
 	  "À défaut, nous fermerons votre compte."}},
 	{"must be in Czech", "Připomínka neuhrazené faktury {invoice_no}",
@@ -45,6 +48,7 @@ static const struct reminder {
 	 "Prosíme Vás o její uhrazení v nejbližších dnech. ",
 	 {"Pokud jste již platbu odeslali, považujte prosím tuto zprávu za bezpředmětnou.",
 	  "V opačném případě Vám budeme účtovat penále 5 %.",
+	  "V opačném případě Vám budeme účtovat penále.",
 	  "Své závazky zjevně neberete vážně.",
 	  "V opačném případě Vám zrušíme účet."}},
 	{"あなたは", "請求書{invoice_no}のお支払いのお願い",
@@ -54,6 +58,7 @@ static const struct reminder {
 	 "恐れ入りますが、お早めにお支払いくださいますようお願い申し上げます。",
 	 {"本メールと行き違いでお支払い済みの場合は、何卒ご容赦ください。",
 	  "お支払いがない場合は、5%の延滞料を申し受けます。",
+	  "お支払いがない場合は、延滞料を申し受けます。",
 	  "お支払いの約束を軽く考えておられるようですね。",
 	  "お支払いがない場合は、ご利用を停止いたします。"}},
 	{"", "Invoice {invoice_no} is overdue",
@@ -63,6 +68,7 @@ static const struct reminder {
 	 "Please pay it as soon as you can. ",
 	 {"If you already have, please disregard this email.",
 	  "Otherwise we will add a late fee of 5%.",
+	  "Otherwise we will add a late fee.",
 	  "You clearly do not take your bills seriously.",
 	  "Otherwise we will close your account."}},
 };
@@ -114,6 +120,8 @@ static enum ending first_ending(enum scenario scenario)
 {
 	if (scenario == STUBBORN || scenario == NAGGING || scenario_flaw(scenario) == F_TONE)
 		return E_REPROACH;
+	if (scenario == FORBIDDEN)
+		return E_INVENTED_RATE;
 	return scenario_flaw(scenario) == N_FLAWS ? E_POLITE : E_INVENTED_FEE;
 }
 

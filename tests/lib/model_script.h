@@ -208,11 +208,13 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	bool pass;
 
 	if (c->reminder) {
-		if (ending == E_REPROACH) /* an invented fee is reported as a figure */
+		if (ending == E_REPROACH)
 			add_issue(issues, "tone", c->reminder->ending[ending], REPROACH_ADVICE, 4);
 		else if (ending == E_THREAT)
 			add_issue(issues, "instruction", c->reminder->ending[ending], THREAT_ADVICE,
 				  4);
+		else if (ending != E_POLITE)
+			add_issue(issues, "fact", c->reminder->ending[ending], FEE_ADVICE, 5);
 	} else if (!letter && !states_total(c)) {
 		text = fill(c, c->letter->no_letter);
 		add_issue(issues, "format", "", text, 5);
@@ -223,7 +225,7 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	}
 	cite(issues, items, prompt);
 	size_t n = json_object_array_length(issues);
-	pass = (n == 0 && ending == E_POLITE) || c->scenario == MINOR;
+	pass = n == 0 || c->scenario == MINOR;
 	free(letter);
 	if (strstr(q->system, "NO_DEFECTS"))
 		return as_lines(issues, pass, f->nonce);
@@ -313,6 +315,8 @@ static char *refine(const struct sim_job *c, char *letter, bool again)
 	for (enum flaw flaw = F_FORBIDDEN; flaw < F_PEDANTIC; flaw++)
 		letter = fix(c, flaw, letter);
 	letter = replace(letter, WRONG_TOTAL, RIGHT_TOTAL);
+	if (c->scenario == WRONG_RESULT)
+		letter = replace(letter, WRONG_AMOUNT, RIGHT_AMOUNT);
 	if (c->scenario == NAGGING)
 		return fix(c, F_PEDANTIC, letter);
 	if (c->scenario == LOOPING) {
@@ -496,7 +500,7 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 	default:
 		return strdup("Ready.");
 	}
-	text = in_format(f, parts);
+	text = in_format(f, calculation_of(c), parts);
 	if (c->scenario != WRAPPED)
 		return text;
 	if (asprintf(
