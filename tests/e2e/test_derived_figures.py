@@ -4,6 +4,8 @@ import re
 
 import pytest
 import reviews
+import verify
+import yaml
 from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
 from jsonschema import Draft202012Validator
@@ -49,6 +51,20 @@ def letter(id, scenario, profile="grounded", **more):
     return job(id, scenario, {"reference": "R-2001"}, profile=profile, **more)
 
 
+def bill(id, scenario, profile="grounded"):
+    """The simulator multiplies the price by the seats, and its critic supports any result."""
+    return job(id, scenario, {"price": "$49.00", "seats": 12}, profile=profile)
+
+
+def add_delimited_profile(folder):
+    """Its writer has no JSON mode, so its formulas come between delimiters."""
+    path = folder / "config/draftmill.yaml"
+    settings = {key: value for key, value in yaml.safe_load(path.read_text()).items() if value is not None}
+    settings["models"]["delimited"] = {**settings["models"]["drafting"], "schema_mode": "none"}
+    path.write_text(json.dumps(settings, default=str))
+    (folder / "config/profiles/delimited.yaml").write_text(PROFILE.replace("drafting", "delimited"))
+
+
 @pytest.fixture(scope="module")
 def stack(tmp_path_factory):
     folder = tmp_path_factory.mktemp("derived")
@@ -56,6 +72,7 @@ def stack(tmp_path_factory):
     (folder / "config/profiles/grounded.yaml").write_text(PROFILE)
     (folder / "config/profiles/uncritical.yaml").write_text(ONESHOT)
     (folder / "config/profiles/in-text.yaml").write_text(PROFILE + "critique: text\n")
+    add_delimited_profile(folder)
     sources = [{"id": "visits", "text": "\n".join(f"{b}: {n}" for b, n in VISITS.items())},
                {"id": "costs", "text": "\n".join(f"{b};{n} EUR" for b, n in COSTS.items())}]
     with Stack(config=str(config)) as stack:
@@ -65,6 +82,8 @@ def stack(tmp_path_factory):
         stack.start_model(prompts=stack.prompts, **QUICK_MODEL)
         send(stack, *(letter(f"letter-{s}", s) for s in ("derived", "miscalculated", "unaccounted")),
              letter("letter-oneshot", "derived", "uncritical"),
+             *(bill(f"{profile}-{s}", s, profile) for profile in ("grounded", "delimited")
+               for s in ("computed", "wrong_result", "wrong_result_kept", "no_formula")),
              letter("review", "derived", stakes="high"),
              letter("edit", "derived", "uncritical"),
              {"id": "document", "profile": "grounded", "task": "Report on the evening hours.",
@@ -75,6 +94,67 @@ def stack(tmp_path_factory):
 
 def show(stack, *words):
     return stack.draftmill("show", *words, "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
+
+
+def prompts_of(stack, id):
+    """Returns the role and the user message of each request for a bill."""
+    *whole, _ = stack.prompts.read_text().split("\n")  # The last line may be only half written.
+    return [(p["role"], p["user"]) for p in map(json.loads, whole) if f"reference: R-{id}\n" in p["user"]]
+
+
+def figures_asked(prompt):
+    return re.findall(r"^figure \d+: (.*)", prompt, re.M)
+
+
+def amounts_of(stack, id):
+    """Returns the amount in each draft of a bill."""
+    drafts = stack.sql("SELECT body FROM draftmill.draft JOIN draftmill.job USING (job_no) "
+                       "WHERE id = %s ORDER BY draft_no", [id])
+    return [re.search(r"\$[\d.]+", body)[0] for body, in drafts]
+
+
+@pytest.mark.parametrize("profile", ["grounded", "delimited"])
+@pytest.mark.parametrize("scenario, roles, amounts", [
+    ("computed", ["generator", "critic"], ["$588.00"]),
+    ("wrong_result", ["generator", "refiner", "critic"], ["$598.00", "$588.00"]),
+    ("no_formula", ["generator", "refiner", "critic"], ["$588.00", "$588.00"])])
+def test_the_critic_sees_an_amount_only_once_it_is_computed(stack, profile, scenario, roles, amounts):
+    id = f"{profile}-{scenario}"
+    prompts = prompts_of(stack, id)
+    assert ends(stack)[id] == ("passed", "no_issues")
+    assert [role for role, _ in prompts] == roles
+    assert amounts_of(stack, id) == amounts
+    assert figures_asked(prompts[-1][1]) == ['"$588.00" = price * seats']
+
+
+def test_a_repair_is_told_the_result_of_the_formula(stack):
+    assert "588" in dict(prompts_of(stack, "grounded-wrong_result"))["refiner"]
+
+
+@pytest.mark.parametrize("profile", ["grounded", "delimited"])
+def test_a_wrong_result_that_is_kept_is_escalated(stack, profile):
+    id = f"{profile}-wrong_result_kept"
+    assert ends(stack)[id] == ("escalated", "checks_failed")
+    assert set(amounts_of(stack, id)) == {"$598.00"}
+    assert {role for role, _ in prompts_of(stack, id)} == {"generator", "refiner"}
+
+
+def test_a_repaired_formula_survives_a_kill_before_the_critique(stack):
+    scenarios = {"killed-wrong": "wrong_result", "killed-bare": "no_formula"}
+    stack.model.control("hang", count=len(scenarios), of="You are the critic.")
+    send(stack, *(bill(id, scenario) for id, scenario in scenarios.items()))
+    worker = stack.start_worker(env=QUICK_GROUP)
+    wait_until(lambda: all("critic" in dict(prompts_of(stack, id)) for id in scenarios), what="the critic's calls")
+    worker.kill()
+    stack.bury(worker)
+    assert ends(stack, "killed") == {}
+    drain(stack, env=QUICK_GROUP)
+    assert ends(stack, "killed") == dict.fromkeys(scenarios, ("passed", "no_issues"))
+    for id in scenarios:
+        prompts = prompts_of(stack, id)
+        assert [role for role, _ in prompts] == ["generator", "refiner", "critic", "critic"]
+        assert figures_asked(prompts[-1][1]) == ['"$588.00" = price * seats']
+    verify.everything(stack)
 
 
 def test_only_a_supported_figure_passes(stack):
