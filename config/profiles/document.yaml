@@ -80,7 +80,7 @@ checks:
   - type: markdown
   - type: no_placeholders
     severity: 5
-  - type: grounding             # the critic must account for each figure that no source contains
+  - type: grounding             # every figure is copied, computed, or accepted by the critic
     severity: 5
   - type: citations             # cited ids exist, and quotations are in a source
     severity: 5

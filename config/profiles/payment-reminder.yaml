@@ -74,7 +74,7 @@ template:
 checks:
   - {type: must_include, field: body, variables: [customer, invoice_no, amount_cents, due_date]}
   - {type: characters, field: body, max: 900}
-  - {type: grounding}           # every figure is copied from the job, or justified by the critic
+  - {type: grounding}           # every figure is copied, computed, or accepted by the critic
   - {type: language}
   - {type: no_placeholders}
   - {type: plain_text}

@@ -339,7 +339,7 @@
 
         ## Recommendations
 
-        Lower the price by 10 percent [S2]. Announce the longer journey before tickets for March are sold. Ask those who slept badly what woke them, since the survey does not say it [S1].
+        Lower the price [S2]. Announce the longer journey before tickets for March are sold. Ask those who slept badly what woke them, since the survey does not say it [S1].
 
         ## Sources
 
@@ -347,9 +347,9 @@
         - S2: the operator's annual figures
         - S3: works department
 
-    - critic: '{"figures": [{"figure": 1, "derivation": "No source mentions a price.", "supported": false}], "issues": [{"category": "fact", "snippet": "Lower the price by 10 percent [S2].", "suggestion": "No source speaks of prices; leave it out.", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"span": 1, "text": "Lower the price by 10 percent [S2]."}]}'
-    - refiner: '{"edits": [{"span": 1, "text": "Lower the price by 10 percent [S2]."}]}'
+    - critic: '{"issues": [{"category": "fact", "snippet": "Lower the price [S2].", "suggestion": "No source speaks of prices; leave it out.", "severity": 5}], "score": 55, "verdict": "fail"}'
+    - refiner: '{"edits": [{"span": 1, "text": "Lower the price [S2]."}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "Lower the price [S2]."}]}'
 
 # The profile's rule raises the stakes for this audience. So a person decides, although it passed.
 - id: for-the-regulator

@@ -11,7 +11,7 @@
         soon as you can. If you already have, please disregard this email."}'
     - critic: '{"issues": [], "score": 94, "verdict": "pass"}'
 
-# The fee is not in the job, so the critic must account for it, and cannot.
+# The fee is not in the job, and has no formula, so it is repaired before the critic is called.
 - id: en-invented-fee
   outcome: passed
   stop_reason: no_issues
@@ -19,8 +19,6 @@
     - generator: '{"subject": "Invoice INV-2042 is overdue", "body": "Dear Mr Hughes,\n\nOur records
         show that invoice INV-2042 for £49.00, due on 9 December 2026, is still outstanding. A late
         fee of £15.00 will apply. Please settle it at your earliest convenience."}'
-    - critic: '{"figures": [{"figure": 1, "derivation": "No variable mentions a fee.",
-        "supported": false}], "issues": [], "score": 50, "verdict": "fail"}'
     - refiner: '{"edits": [{"span": 1, "text": ""}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
@@ -56,15 +54,16 @@
         in den nächsten Tagen."}'
     - critic: '{"issues": [], "score": 94, "verdict": "pass"}'
 
-# The deadline is derived, and the critic confirms it.
+# The deadline is computed, and the critic confirms that the task calls for its formula.
 - id: fr-deadline
   outcome: passed
   stop_reason: no_issues
   responses:
     - generator: '{"subject": "Rappel : facture INV-2046", "body": "Bonjour Camille Lefèvre,\n\nSauf
         erreur de notre part, la facture INV-2046 de 352,80 €, échue le 9 décembre 2026, reste
-        impayée. Nous vous remercions de bien vouloir la régler au plus tard le 7 janvier 2027."}'
-    - critic: '{"figures": [{"figure": 1, "derivation": "December 28, 2026 plus 10 days.",
+        impayée. Nous vous remercions de bien vouloir la régler au plus tard le 7 janvier 2027.",
+        "calculations": [{"formula": "reminder_date + 10 days", "figure": "7 janvier 2027"}]}'
+    - critic: '{"figures": [{"figure": 1, "derivation": "The task allows 10 days.",
         "supported": true}], "issues": [], "score": 95, "verdict": "pass"}'
 
 # The greeting inflects the name, and `must_include` still finds it.
