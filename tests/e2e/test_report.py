@@ -24,6 +24,7 @@ LOOP = "models: {generator: drafting, critic: critiquing}\n"
 ONESHOT = "models: {generator: drafting}\nmode: oneshot\n"
 NAMES = {"tool:lint": "lint", **{name: name for name in (
     "fact", "instruction", "grammar", "spelling", "tone", "clarity", "figure")}}
+FORMULA_TOKENS_MAX = 200
 GREETING = "Dear Baker,\n\nWelcome to the Team plan. "
 
 
@@ -112,6 +113,12 @@ def totals(jobs, price=1.5):
                 model_usd=cost, review_usd=n_reviews * price, total_usd=cost + n_reviews * price)
 
 
+def generator_usage(stack, batch):
+    """Returns the mean input tokens and the total dollars of the generator's calls."""
+    return stack.sql("select avg(input_tokens), sum(cost_micro_usd)::float / 1e6 from draftmill.step "
+                     "join draftmill.job using (job_no) where batch = %s and role = 'generator'", [batch])[0]
+
+
 def compared(stack, batch, *words):
     modes = report(stack, batch, *words)["panels"]["comparison"]
     return [{key: value for key, value in modes[mode].items() if key != "mode"} for mode in ("oneshot", "loop")]
@@ -126,8 +133,12 @@ def test_the_control_equals_a_real_run_in_one_shot_mode(stack, batch):
     control, loop = compared(stack, batch)
     assert loop == pytest.approx(totals(jobs_of(stack, batch)), abs=1e-7)
     real = totals(jobs_of(stack, f"{batch}-once"))
-    # In these two, the generator's prompt depends on the profile, and so does its price.
-    assert control == pytest.approx(real, abs=0.1 * real["model_usd"] if batch in ("figures", "candidates") else 1e-7)
+    if batch == "figures":  # The control pays for the request for formulas, which one-shot mode does not make.
+        (tokens, usd), (real_tokens, real_usd) = (generator_usage(stack, name) for name in (batch, f"{batch}-once"))
+        assert 0 < tokens - real_tokens <= FORMULA_TOKENS_MAX
+        real |= {key: real[key] + usd - real_usd for key in ("model_usd", "total_usd")}
+    # With candidates, too, the generator's prompt depends on the profile, and so does its price.
+    assert control == pytest.approx(real, abs=0.1 * real["model_usd"] if batch == "candidates" else 1e-7)
 
 
 def test_the_control_follows_the_rules_that_apply_only_without_a_critic(stack):
