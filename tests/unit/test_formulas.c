@@ -86,11 +86,11 @@ static void operands_are_read_as_the_job_shows_them(void **state)
 		{"5.925,00 $", "5.925,00 $=118.500,00 $ - 112.575", "list - offer", "de"},
 		{"5 925,00 $US", "5925=118 500,00 $US - offer", "list - offer", "fr"},
 		{"差額は$5,925です", "$5,925=（list－offer）", "(list - offer)", "ja"},
-		{"$1,749.65", "$1,749.65=35 seats x $49.99", "35 seats * seat"},
+		{"$1,749.65", "$1,749.65=35 seats x $49.99", "35 * seat"},
 		{"$599.88", "$599.88=seat * 12 months", "seat * 12 months"},
 		{"$399.92", "$399.92=8 * seat", "8 * seat"},
 		{"$3,599.28", "$3,599.28=area * seat", "area * seat"},
-		{"$3,599.28", "$3,599.28=72 m² * seat", "72 m² * seat"},
+		{"$3,599.28", "$3,599.28=72 m² * seat", "72 * seat"},
 		{"26,401円", "26,401円=yearly / 12", "yearly / 12", "ja"},
 		{"$16.13", "$16.13=seat * 10 / 31", "seat * 10 / 31"},
 		{"$249.95", "$249.95=5 * seat", "5 * seat"},
@@ -146,6 +146,7 @@ static void one_formula_covers_the_forms_of_its_figure(void **state)
 	static const struct example examples[] = {
 		{"| -5.0% |\nIt fell by 5%", "−5.0%=(offer - list) / list",
 		 "(offer - list) / list"},
+		{"~$5,925", "~$5,925=list - offer", "list - offer"},
 		{"Discount: −$5,925", "$5,925=list - offer", "list - offer"},
 		{"| +5% |", "−5%=(offer - list) / list", "no_formula"},
 		{"| 2.4 |\nIt grew by $2.4 million", "+2.4=12.5 - 10.1", "12.5 - 10.1"},
@@ -170,12 +171,20 @@ static void percentages_are_points_or_fractions(void **state)
 		{"3%", "3%=vat - old_vat", "vat - old_vat"},
 		{"81%", "81%=100% - 19%", "100% - vat"},
 		{"11.3%", "11.3%=(12.5 + 10.1) / 2", "(12.5 + 10.1) / 2"},
-		{"$22,515", "$22,515=list * 19 / 100", "list * vat / 100"},
+		{"$22,515", "$22,515=list * 19 / 100", "list * 19 / 100"},
 		{"$22,515", "$22,515=list * 19%", "list * vat"},
 		{"$22,515", "$22,515=list * 0.19", "list * 0.19"},
 		{"$141,015", "$141,015=list * 1.19", "list * 1.19"},
 		{"$141,015", "$141,015=list * (1 + vat)", "list * (1 + vat)"},
 		{"$141,015", "$141,015=list * (100 + vat) / 100", "list * (100 + vat) / 100"},
+		{"$50.18", "$50.18=seat + 19%", "no_formula"},
+		{"$949.81", "$949.81=seat * 100 * 19%", "seat * 100 * vat"},
+		{"$94,981", "$94,981=seat * 100 * 19%", "wrong_result"},
+		{"1.05%", "1.05%=list / offer", "wrong_result"},
+		{"18.75%", "18.75%=(vat - old_vat) / old_vat", "(vat - old_vat) / old_vat"},
+		{"95%", "95%=100 * offer / list", "100 * offer / list"},
+		{"$18,920.17", "$18,920.17=list * 19 / 119", "list * 19 / 119"},
+		{"$95,985", "$95,985=list * 81%", "list * 81%"},
 		{"$2,251,500", "$2,251,500=list * vat", "wrong_result"},
 	};
 
@@ -201,6 +210,10 @@ static void time_is_added_to_dates(void **state)
 		{"34 days", "34=renewal - sent", "renewal - sent"},
 		{"33 days", "33 days=renewal - sent", "wrong_result"},
 		{"January 12", "January 12=sent + 10 business days", TO_CRITIC},
+		{"January 8", "January 8=sent + 10 calendar days", "wrong_result"},
+		{"8. Januar", "8. Januar=sent + 10 Tage", "wrong_result", "de"},
+		{"1月8日", "1月8日=sent + 10日", "wrong_result", "ja"},
+		{"January 9", "|January 8=sent + 10 days", "wrong_result"},
 		{"January 12", "January 12=sent + 15 days", TO_CRITIC},
 	};
 
@@ -216,6 +229,8 @@ static void results_are_operands_of_other_formulas(void **state)
 		{"$9.50 and $59.49", "$9.50=seat * vat;$59.49=seat + 9.50", "seat + 9.50"},
 		{"$9.50 and $58.99", "$9.50=seat * vat;$58.99=seat + 9", "no_formula"},
 		{"5.04%", "5975=list - offer;5.04%=5975 / list * 100", "no_formula"},
+		{"$58.99", "9=seat * vat;$58.99=seat + 9", "no_formula"},
+		{"$10,000", "5925=list - offer;$10,000=5925", "wrong_result"},
 		{"$77 and $78", "$77=78 * 1;$78=77 * 1", "no_formula"},
 	};
 

@@ -30,13 +30,13 @@ struct work {
 struct claim claim_of(const struct scanner *s, const struct scanned *f, bool is_copied)
 {
 	const struct reading *r = &f->reading[0];
-	const int32_t before = text_ending_at(s->plain, f->at);
+	const int32_t before = text_ending_at(s->text, (size_t)f->span.at);
 	struct claim claim = {.is_copied = is_copied, .sign = before == '+'};
 
 	if (r->kind <= READING_MONEY) {
 		claim.amount = *r;
 		claim.amount.value = claim.mantissa = reading_magnitude(r);
-		if (claim.mantissa.n < r->value.n || text_is_among(before, "-~▲△"))
+		if (claim.mantissa.n < r->value.n || text_is_among(before, "-−–－▲△"))
 			claim.sign = -1;
 	}
 	if (claim.amount.scale > 0)
@@ -90,14 +90,14 @@ static bool is_comparable(const struct work *w, const struct claim *claim)
 }
 
 /* Trailing zeros are rounding only for one figure, as in "about $5,900". In a sum, they are a
- * mistake. */
+ * mistake. The first two digits always count. */
 static int exponent_of(const struct evaluation *e, const struct reading *r)
 {
 	size_t n_zero = 0;
 
 	if (!e->is_one_operand || r->exponent < 0 || str_has(r->value, "."))
 		return r->exponent;
-	while (n_zero + 1 < r->value.n && r->value.p[r->value.n - 1 - n_zero] == '0')
+	while (n_zero + 2 < r->value.n && r->value.p[r->value.n - 1 - n_zero] == '0')
 		n_zero++;
 	return MAX((int)n_zero, r->exponent);
 }
@@ -238,12 +238,12 @@ static bool is_about(const struct work *w, const struct claim *claim)
 	       !has_other_unit;
 }
 
-/* Whether the writer has just calculated a date, but has not used it. If the text has a date that
+/* Whether the writer has calculated a date, but has not used it. If the text has a date that
  * nothing accounts for, it was meant to be that one. */
 static bool is_stray_date(const struct work *w)
 {
-	return w->calculation->age == 0 && !w->evaluation.fault && w->evaluation.result.is_date &&
-	       w->target == &w->stated && !w->correction && !(w->proven && w->proven->is_used);
+	return !w->evaluation.fault && w->evaluation.result.is_date && w->target == &w->stated &&
+	       !w->correction && !(w->proven && w->proven->is_used);
 }
 
 /* Whether the formula leaves a figure with the same value alone, if that has another origin. It

@@ -28,7 +28,7 @@ struct formula {
 
 	const struct token *next;
 	int depth;
-	bool is_for_money;
+	bool is_for_money, is_for_percent;
 	bool has_fractions; /* 19% is 0.19, and not 19 */
 };
 
@@ -72,17 +72,19 @@ static size_t next_operator(struct str text, size_t at)
 }
 
 /* Reads the longest operand that ends before an operator, and returns its length or 0. */
-static size_t take_operand(struct formula *f, struct str text,
-			   const struct operand_context *context, struct operand *operand)
+static size_t take_operand(struct formula *f, struct str text, struct operand_context context,
+			   struct operand *operand)
 {
 	size_t end[INNER_OPERATORS_MAX + 1] = {next_operator(text, 0)};
 	int n = 1;
 
 	for (; n <= INNER_OPERATORS_MAX && end[n - 1] < text.n; n++)
 		end[n] = next_operator(text, end[n - 1] + 1);
+	/* The first factor of "100 * 12" may be a price, unless the result is a percentage. */
+	context.is_factor |= f->is_for_percent && end[0] < text.n && text.p[end[0]] == '*';
 	while (n-- > 0) {
 		f->out->unknown = str_trim(str_sub(text, 0, end[n]));
-		f->out->fault = operand_read(f->c, f->out->unknown, context, operand);
+		f->out->fault = operand_read(f->c, f->out->unknown, &context, operand);
 		if (f->out->fault != FAULT_OPERAND)
 			break;
 	}
@@ -116,10 +118,12 @@ static void tokenize(struct formula *f, struct str text)
 
 		if (strchr(operators, text.p[0])) {
 			n = take_operator(text, &token, &shown, follows_value);
-			context.op = token.op;
+			context.is_divisor = token.op == '/';
+			context.is_factor = context.is_divisor || token.op == '*';
 		} else {
-			n = take_operand(f, text, &context, &token.operand);
+			n = take_operand(f, text, context, &token.operand);
 			token.operand.quantity.is_money = token.operand.kind == READING_MONEY;
+			token.operand.quantity.is_percent = token.operand.has_percent_sign;
 			buf_str(&shown, token.operand.shown);
 			context.n_operand++;
 			if (token.operand.currencies.p &&
@@ -184,6 +188,12 @@ static struct quantity add_time(struct arena *a, struct quantity date, int sign,
 
 /* ---- evaluation: an error leaves the value undefined ---- */
 
+/* "price + 19%" would add 19 cents, and constants could pad a sum to any amount. */
+static bool is_no_addend(struct quantity q, struct quantity other)
+{
+	return other.is_money && (q.is_constant || q.is_percent);
+}
+
 static struct quantity apply(struct arena *a, struct quantity x, int op, struct quantity y)
 {
 	const bool have_two_units = x.unit && y.unit && x.unit != y.unit;
@@ -194,8 +204,7 @@ static struct quantity apply(struct arena *a, struct quantity x, int op, struct 
 		return add_time(a, y, 1, x);
 	if ((x.is_date || y.is_date) && !(x.is_date && y.is_date && op == '-'))
 		return (struct quantity){0};
-	if ((op == '+' || op == '-') &&
-	    ((x.is_money && y.is_constant) || (y.is_money && x.is_constant)))
+	if ((op == '+' || op == '-') && (is_no_addend(x, y) || is_no_addend(y, x)))
 		return (struct quantity){0};
 	return (struct quantity){rational_apply(a, x.value, op, y.value),
 				 .is_money = op == '/' ? x.is_money && !y.is_money
@@ -230,7 +239,7 @@ static struct quantity factor(struct formula *f)
 		else if (f->next++->operand.quantity.unit)
 			q.unit = f->next[-1].operand.quantity.unit;
 	} else if (f->has_fractions && token->operand.has_percent_sign) {
-		q = apply(a, q, '/', number(a, 100));
+		q.value = apply(a, q, '/', number(a, 100)).value;
 	}
 	f->depth--;
 	return q;
@@ -270,6 +279,7 @@ static struct quantity sum(struct formula *f)
 struct survey {
 	int n_figure, n_percent, n_money; /* of its operands that are not constants */
 	bool has_one, has_hundred, has_percent_sign, has_division, may_be_foreign;
+	bool divides_by_hundred, divides_by_figure;
 };
 
 static struct survey survey_of(const struct formula *f)
@@ -286,6 +296,10 @@ static struct survey survey_of(const struct formula *f)
 		s.n_money += o->kind == READING_MONEY;
 		s.has_one |= str_is(bare, "1");
 		s.has_hundred |= str_is(bare, "100") && o->quantity.is_constant;
+		if (t > f->token && t[-1].op == '/') {
+			s.divides_by_hundred |= str_is(bare, "100");
+			s.divides_by_figure |= !o->quantity.is_constant;
+		}
 		s.has_percent_sign |= o->has_percent_sign;
 		s.has_division |= t->op == '/';
 		s.may_be_foreign |= o->may_be_foreign;
@@ -300,17 +314,21 @@ static struct survey survey_of(const struct formula *f)
  */
 static bool uses_fractions(const struct survey *s, bool is_for_money)
 {
-	return !s->has_hundred && (s->n_percent < s->n_figure || is_for_money || s->has_one);
+	if (is_for_money)
+		return !s->divides_by_hundred;
+	return !s->has_hundred &&
+	       (s->n_percent < s->n_figure || s->has_one || s->divides_by_figure);
 }
 
 /* An average of bare numbers, such as 11.3, can already be the percentage. */
 static bool is_fraction(struct rational result, const struct survey *s,
 			const struct reading *figure)
 {
+	const bool has_units = s->n_money + s->n_percent > 0;
 	const bool is_below_one = rational_rounds_to(rational_magnitude(result), STR_OF("0.5"), 0);
 
 	return (s->has_division || s->has_percent_sign || s->has_one) &&
-	       (is_below_one ||
+	       (has_units || is_below_one ||
 		!rational_rounds_to(rational_magnitude(result), figure->value, figure->exponent));
 }
 
@@ -318,8 +336,10 @@ static struct evaluation evaluate(struct calculator *c, struct str formula,
 				  const struct reading *figure)
 {
 	struct evaluation out = {0};
-	struct formula f = {
-		.c = c, .out = &out, .is_for_money = figure && figure->kind == READING_MONEY};
+	struct formula f = {.c = c,
+			    .out = &out,
+			    .is_for_money = figure && figure->kind == READING_MONEY,
+			    .is_for_percent = figure && figure->kind == READING_PERCENT};
 
 	if (figure && figure->currencies.n)
 		out.currencies = figure->assumed_currencies.p ? figure->assumed_currencies

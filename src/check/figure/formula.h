@@ -7,8 +7,8 @@
  *
  * The arithmetic is exact. Time can be added to a date or subtracted from it, and the difference of
  * two dates is in days. operand.c lists what an operand can be. At least one must be more than a
- * constant, and a constant cannot be added to money. All amounts of money, including the figure,
- * must have the same currency.
+ * constant, and neither a constant nor a percentage can be added to money. All amounts of money,
+ * including the figure, must have the same currency.
  *
  * A formula is untrusted, and everything is allocated in the calculator's arena.
  */
@@ -33,6 +33,7 @@ struct quantity {
 	struct rational value; /* of a date, its days since 1970-01-01 */
 	bool is_date;
 	bool is_money, is_constant; /* it is made of an amount; of nothing but constants */
+	bool is_percent;	    /* it is one operand with a percent sign */
 	enum unit { UNIT_NONE, UNIT_DAY, UNIT_WEEK, UNIT_MONTH, UNIT_YEAR, UNIT_OTHER } unit;
 };
 
@@ -75,10 +76,11 @@ struct day quantity_day(struct quantity);
 
 /* ---- operand.c ---- */
 
-/* What comes before an operand in its formula. */
+/* The place of an operand in its formula. */
 struct operand_context {
-	int op;		       /* the last operator, or 0 */
-	int n_operand;	       /* how many */
+	bool is_factor; /* it is multiplied, or is a divisor */
+	bool is_divisor;
+	int n_operand;	       /* before it */
 	struct str currencies; /* those that are still possible; absent for any */
 };
 

@@ -49,8 +49,9 @@ enum unit unit_named(struct str word)
 struct literal {
 	struct scanned figure;
 	enum unit unit;
-	bool is_whole; /* nothing but a description stands beside it */
-	bool is_only;  /* the text has no other digits */
+	struct str shown; /* without a description, which the evaluation ignores */
+	bool is_whole;	  /* nothing but a description stands beside it */
+	bool is_only;	  /* the text has no other digits */
 };
 
 /* Whether the text after an amount only describes it, as "seats", "m²" and "(net)" do. */
@@ -64,7 +65,10 @@ static bool is_description(struct str text)
 /* Returns the unit of time that ends the text, in the job's language or in English. */
 static enum unit unit_of(const struct scanner *s, size_t at)
 {
-	const struct word_match m = word_after(s, WORD_DURATION, at);
+	const char *const filler = " calendar";
+	const bool has_filler = str_starts(plain_between(s, at, s->plain.n), filler);
+	const struct word_match m =
+		word_after(s, WORD_DURATION, has_filler ? at + strlen(filler) : at);
 
 	for (enum unit unit = UNIT_DAY; m.word && m.end == s->plain.n && unit <= UNIT_YEAR; unit++)
 		if (m.word->value == DURATION_DAY << (unit - UNIT_DAY))
@@ -79,7 +83,7 @@ static bool read_literal(struct calculator *c, struct str text, struct literal *
 	struct scanned *f = &out->figure;
 	size_t at = 0;
 
-	*out = (struct literal){0};
+	*out = (struct literal){.shown = text};
 	s.is_foreign = true;
 	while (at < s.plain.n && !digit_at(&s, at))
 		at++;
@@ -98,6 +102,8 @@ static bool read_literal(struct calculator *c, struct str text, struct literal *
 	const struct str rest = str_trim(str_sub(text, s.origin[f->end], text.n));
 
 	out->unit = rest.n ? unit_of(&s, f->end) : UNIT_NONE;
+	if (out->unit == UNIT_OTHER)
+		out->shown = str_sub(text, 0, s.origin[f->end]);
 	out->is_whole = f->at == 0 && is_description(rest);
 	out->is_only = !str_has_any(rest, "0123456789");
 	return true;
@@ -220,6 +226,16 @@ static bool accept_date(struct lookup *l, struct day date)
 	       set_value(l->c, &(struct reading){READING_DATE, .date = date}, l->out);
 }
 
+/* Whether a literal says enough to be replaced by a name. A bare small number or constant is often
+ * in the task too, and a bare 19 is not the same as a name for 19%. */
+static bool is_distinctive(const struct reading *literal, const struct reading *known)
+{
+	if (literal->kind != READING_NUMBER)
+		return true;
+	return known->kind != READING_PERCENT && str_among(literal->value, constants) < 0 &&
+	       !(known->kind == READING_NUMBER && reading_is_small(literal));
+}
+
 /* A formula may take a negative figure of the job without its sign, which reads as an operator. */
 static bool find_in_job(struct lookup *l)
 {
@@ -237,8 +253,7 @@ static bool find_in_job(struct lookup *l)
 				    : !accept_amount(l, r->kind,
 						     r->currencies.n ? r->currencies : str_c(NULL)))
 				continue;
-			/* A small number is often in the task too. */
-			if (!(reading_is_small(l->wanted) && r->kind == READING_NUMBER) &&
+			if (is_distinctive(l->wanted, r) &&
 			    is_certainly(l->c, l->out, known.variable))
 				l->out->shown = variable_label(known.variable);
 			return true;
@@ -256,7 +271,9 @@ static bool accept_result(struct lookup *l, const struct proven *p)
 	if (e->result.is_date)
 		return accept_date(l, quantity_day(e->result));
 
-	const struct str value = l->wanted->value;
+	/* Nobody sees an intermediate result, so it may be rounded only slightly. */
+	const bool may_round = p->is_in_text || p->figure.exponent <= -2 || p->figure.value.n >= 4;
+	const struct str value = may_round ? l->wanted->value : str_c(NULL);
 	const bool is_exact = str_is(str_c(l->out->quantity.value.text),
 				     rational_magnitude(e->result.value).text);
 
@@ -281,26 +298,32 @@ static bool find_result(struct lookup *l)
 	return false;
 }
 
-/* Whether the literal is a percentage of the job as a fraction, or 1 plus or minus that. */
+static bool has_percentage(struct lookup *l, struct rational points)
+{
+	const struct reading wanted = {READING_PERCENT,
+				       .value = rational_to_decimal(l->c->a, points, PLACES_MAX)};
+	struct known_figure known;
+
+	for (size_t i = 0; known_figure(l->c->checked->evidence, &wanted, i, &known); i++)
+		if (known.reading->kind == READING_PERCENT)
+			return true;
+	return false;
+}
+
+/* Whether the literal is another form of a job's 19%: 0.19, 1.19, 0.81, 119, 119% or 81%. */
 static bool is_rate(struct lookup *l)
 {
 	struct arena *a = l->c->a;
-	const struct rational value = l->out->quantity.value, one = rational_of_int(a, 1);
-	const struct rational rate[] = {value, rational_apply(a, value, '-', one),
-					rational_apply(a, one, '-', value)};
-	struct known_figure known;
+	const struct rational hundred = rational_of_int(a, 100), value = l->out->quantity.value;
+	const bool is_bare = l->wanted->kind == READING_NUMBER;
+	const bool is_fraction = is_bare && rational_rounds_to(value, STR_OF("0"), 1) &&
+				 str_has(l->wanted->value, ".");
+	const struct rational points = is_fraction ? rational_apply(a, value, '*', hundred) : value;
 
-	for (size_t k = 0; str_has(l->wanted->value, ".") && k < ARRAY_LEN(rate); k++) {
-		const struct rational points =
-			rational_apply(a, rate[k], '*', rational_of_int(a, 100));
-		const struct reading wanted = {READING_PERCENT,
-					       .value = rational_to_decimal(a, points, PLACES_MAX)};
-
-		for (size_t i = 0; known_figure(l->c->checked->evidence, &wanted, i, &known); i++)
-			if (known.reading->kind == READING_PERCENT)
-				return true;
-	}
-	return false;
+	return (is_fraction && has_percentage(l, points)) ||
+	       has_percentage(l, rational_apply(a, points, '-', hundred)) ||
+	       ((is_fraction || !is_bare) &&
+		has_percentage(l, rational_apply(a, hundred, '-', points)));
 }
 
 /* A task is often in English, whatever the language of the output. */
@@ -366,7 +389,7 @@ static enum fault find_value(struct calculator *c, const struct reading *r,
 
 	if (find_in_job(&l) || find_result(&l)) {
 		/* In "a / b * 100", it is a coincidence if the job has 100 of something. */
-		if (is_constant && is_bare && (context->op == '*' || context->op == '/')) {
+		if (is_constant && is_bare && context->is_factor) {
 			*out = literal;
 			out->quantity.is_constant = true;
 		}
@@ -379,9 +402,9 @@ static enum fault find_value(struct calculator *c, const struct reading *r,
 	out->may_be_foreign = l.has_other_currency;
 	out->quantity.is_constant =
 		is_constant ||
-		(context->op == '/' && count &&
+		(context->is_divisor && count &&
 		 (count == context->n_operand || str_among(r->value, divisors) >= 0));
-	if (out->quantity.is_constant || (is_bare && is_rate(&l)) ||
+	if (out->quantity.is_constant || (r->kind <= READING_PERCENT && is_rate(&l)) ||
 	    (count && (is_list_length(c, (int)count) || is_spelled_out(c, (int)count))))
 		return FAULT_NONE;
 	return FAULT_OPERAND;
@@ -427,12 +450,13 @@ enum fault operand_read(struct calculator *c, struct str text,
 
 		if (r->is_partial)
 			continue;
-		*out = (struct operand){.quantity.unit = literal.unit, .shown = text};
+		*out = (struct operand){.quantity.unit = literal.unit, .shown = literal.shown};
 
 		const enum fault found = find_value(c, r, context, out);
 
 		if (found == FAULT_NONE) {
-			if (literal.unit != UNIT_NONE) /* a name would lose the unit */
+			if (literal.unit != UNIT_NONE &&
+			    literal.unit != UNIT_OTHER) /* a name would lose the unit */
 				out->shown = text;
 			return FAULT_NONE;
 		}
