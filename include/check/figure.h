@@ -57,4 +57,9 @@ struct figures {
 const struct str *figures_lost(struct arena *a, const struct job_spec *, struct str before,
 			       struct str after, int *n);
 
+struct evidence;
+
+/* Returns the amounts of money, percentages and dates of @text that the job lacks, in @a. */
+struct figures figures_uncopied(struct arena *a, struct evidence *, struct str text);
+
 #endif

@@ -31,8 +31,10 @@ struct failed_checks {
 struct failed_checks failed_checks_of(struct arena *a, const struct profile *, const struct job *,
 				      const struct answer *text);
 
-/* The same for a reviewer's edit, whose derived figures are recorded but never fail. */
+/* The same for a reviewer's @edit of @draft, whose text is absent if the job has none. The draft's
+ * calculations apply to the edit, in which a derived figure fails only if it contradicts one. */
 struct failed_checks failed_checks_of_edit(struct arena *a, const struct profile *,
-					   const struct job *, const struct answer *text);
+					   const struct job *, const struct answer *draft,
+					   const struct answer *edit);
 
 #endif

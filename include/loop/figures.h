@@ -18,12 +18,21 @@ struct draft_figure {
 	/* The number of a derived figure, from 1. It is 0 if the critic is not asked: the figure is
 	 * copied, fails a hard check, or exceeds DERIVED_FIGURES_MAX. */
 	int no;
+	bool has_failed;  /* a hard check fails on it */
+	struct str value; /* as in struct figure; absent after a replay */
+
+	/* Only in a reviewer's edit. */
+	struct str draft_text; /* as the draft writes it; absent if it is copied or was added */
+	/* It is an amount, a percentage or a date that is neither copied nor computed, and the
+	 * draft lacks it or has failed a check on it. */
+	bool needs_confirmation;
 };
 
 struct draft_figures {
 	const struct draft_figure *figure; /* in reading order */
 	int n;
-	int n_derived; /* the highest number */
+	int n_derived;		    /* the highest number */
+	bool is_edit, is_confirmed; /* the reviewer has confirmed those that need it */
 };
 
 enum { DERIVATION_BYTES_MAX = 1000 }; /* a longer one is truncated */
@@ -37,9 +46,16 @@ struct account {
  * report the same span, it is listed once, as derived if any of them says so. Allocates in @a. */
 struct draft_figures figures_gather(struct arena *a, const struct check_result *, int n);
 
+/* Returns the origin of figure @i, by the same rules as the view v_figure, which lists the values.
+ * @account is the critic's account of that figure, or NULL. */
+const char *figure_origin(const struct draft_figures *, int i, const struct account *account);
+
+/* Writes the members `text`, `at` and `length` (bytes of @text), and perhaps `source`, or the
+ * number `figure` and the `formula`. */
+void figure_put(struct json_out *, const struct draft_figure *, struct str text);
+
 /* Returns the figures of @text as a JSON array in @a, or an absent string if there are none. An
- * item has `text`, `at` and `length` (bytes), and perhaps `source`, or its number `figure` and its
- * `formula`. */
+ * item has the members of figure_put(), and perhaps `failed`, `draft_text` and `confirmed`. */
 struct str figures_json(struct arena *a, const struct draft_figures *, struct str text);
 
 /* Writes the member `calculations`, an array of {figure, formula, age}, if they were required. A

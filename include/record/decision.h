@@ -14,6 +14,10 @@
 #define REVIEWED_KIND "reviewed"
 #define CLOSED_KIND "closed"
 
+/* In a decision's `override`, it says that the reviewer has confirmed the figures of the edit that
+ * need it (loop/figures.h). No check can have this name. */
+#define CONFIRMED_FIGURES "confirmed:figures"
+
 /* The values of review_end.reason; NULL at the end. */
 enum { N_REVIEW_ENDS = 9 };
 extern const char *const review_end_names[N_REVIEW_ENDS + 1];
@@ -38,6 +42,8 @@ struct review_ending {
 	/* With @closed_reason: the decision that was pending then, or NULL. */
 	const struct decision_row *decision;
 	struct answer text;	     /* the edit, or else the draft that was shown */
+	struct answer draft;	     /* that was shown, without its calculations */
+	struct str draft_checks;     /* the column draft.checks, which has them */
 	const struct output *output; /* NULL unless an approval or an edit takes effect */
 	int64_t at_ms;		     /* Unix time */
 };

@@ -87,14 +87,15 @@ select json_build_object(
 		n_failed, n_hard_failed, checks::json, fields::json
 	from draftmill.draft where job_no = $1::bigint) x),
 -- The distinct figures of the final edit, else of the outcome's draft or the latest one.
-'figures', (select coalesce(json_agg(x order by source, at), '[]') from (
-	select text, min(at) as at, source, derivation, supported from draftmill.v_figure
+'figures', (select coalesce(json_agg(x order by origin <> 'copied', source, at), '[]') from (
+	select text, min(at) as at, origin, source, formula, derivation, supported
+	from draftmill.v_figure
 	where job_no = $1::bigint and case when exists (select from draftmill.review_end
 			where job_no = $1::bigint and reason = 'edit') then draft_no is null
 		else draft_no = coalesce(
 			(select draft_no from draftmill.outcome where job_no = $1::bigint),
 			(select max(draft_no) from draftmill.draft where job_no = $1::bigint)) end
-	group by text, source, derivation, supported) x),
+	group by text, origin, source, formula, derivation, supported) x),
 'critiques', (select coalesce(json_agg(x order by step_no), '[]') from (
 	select step_no, draft_no, valid, invalid_reason, verdict, score, reasons,
 		n_issue, shape, n_cut, n_unlisted,

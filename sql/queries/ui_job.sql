@@ -28,9 +28,8 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 	'has_one_short_source', r #> '{request,sources,1}' is null
 		and length(r #>> '{request,sources,0,text}') < 2000,
 	-- A pending edit has no figures until it takes effect.
-	'figures', (select json_agg(json_build_object('at', at, 'length', length, 'source', source)
-			order by at)
-		from v_figure where job_no = $1 and case when r #>> '{status,verdict}' = 'edit'
+	'figures', (select json_agg(f order by at)
+		from v_figure f where job_no = $1 and case when r #>> '{status,verdict}' = 'edit'
 			then draft_no is null
 			else draft_no = (r #>> '{outcome,draft_no}')::int end),
 	-- For variables.html and private_variables.html, until job_view_load() can read the job.

@@ -135,8 +135,9 @@ entries (kind, x) as (
 			'has_failed', valid and (score < pass_score or is_serious),
 			'pass_score', case when score < pass_score then pass_score end,
 			'checks', (select s.x from summaries s where critique_step_no = c.step_no),
-			'confirmed', (select jsonb_agg(distinct jsonb_build_object(
-					'figure', f.text, 'derivation', derivation))
+			'accepted', (select jsonb_agg(distinct jsonb_build_object(
+					'figure', f.text, 'formula', formula,
+					'derivation', derivation))
 				from v_figure f where job_no = $1 and f.draft_no = c.draft_no
 					and supported and valid and tool is null))
 	from rules, critiques c, lateral (
@@ -150,7 +151,10 @@ entries (kind, x) as (
 :timeline_job
 entries (kind, x) as (
 	select 'decision', x || jsonb_build_object('before', (select body from draft
-		where job_no = $1 and draft_no = (r #>> '{outcome,draft_no}')::int))
+		where job_no = $1 and draft_no = (r #>> '{outcome,draft_no}')::int),
+		'confirmed', (select jsonb_agg(f -> 'text')
+			from jsonb_array_elements(r -> 'figures') f
+			where f ->> 'origin' = 'confirmed' and x ->> 'state' = 'final'))
 	from this, jsonb_array_elements(r -> 'decisions') x
 	union all
 	select case reason when 'undone' then 'undo' else 'refusal' end,

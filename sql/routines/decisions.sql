@@ -141,7 +141,8 @@ begin
 			'The review has no text to approve. Write one with the verdict edit.']
 	when octet_length(d.body) > 2000000 or length(d.note) > 10000 then
 		array['invalid', 'A text may have 2,000,000 bytes, and a note 10,000 characters.']
-	when d.override !~ '^\[("[a-z0-9_-]{1,40}",?)+\]$' or length(d.override) > 10000 then
+	when d.override !~ '^\[("([a-z0-9_-]{1,40}|confirmed:figures)",?)+\]$'
+		or length(d.override) > 10000 then
 		array['invalid', '`override` must be a list of names of checks.']
 	when forbidden is not null then array['override_forbidden',
 		format('These checks cannot be overridden: %s. The text must pass them.',

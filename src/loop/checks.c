@@ -6,6 +6,7 @@
  */
 #include "loop/failed_checks.h"
 
+#include "edited_figures.h"
 #include "job/given.h"
 #include "loop/history.h"
 
@@ -140,28 +141,21 @@ static void set_spans(struct arena *a, const struct draft *draft, const struct c
 	}
 }
 
-static struct failed_checks explain_failures(struct arena *a, const struct profile *profile,
-					     const struct job *job, const struct answer *text,
-					     bool is_edit)
+static struct failed_checks explain_failures(struct arena *a, const struct draft *draft)
 {
-	const struct history history = {.arena = a, .profile = profile, .job = job};
-	struct draft draft = draft_of_answer(text);
-
-	draft.is_edit = is_edit;
-	history_check_draft(&history, &draft);
-	struct failed_check *failed = arena_array(a, struct failed_check, draft.n_failed);
+	struct failed_check *failed = arena_array(a, struct failed_check, draft->n_failed);
 	const struct failed_checks all = {
 		.failed = failed,
-		.n = draft.n_failed,
-		.figures = draft.figures,
-		.skipped = check_skipped_names(a, draft.result, draft.n_result)};
-	for (const struct check_result *result = draft.result;
-	     result < draft.result + draft.n_result; result++) {
+		.n = draft->n_failed,
+		.figures = draft->figures,
+		.skipped = check_skipped_names(a, draft->result, draft->n_result)};
+	for (const struct check_result *result = draft->result;
+	     result < draft->result + draft->n_result; result++) {
 		if (result->status != CHECK_FAILED)
 			continue;
 		*failed = (struct failed_check){.check = result->check,
 						.hard = check_is_hard(result)};
-		set_spans(a, &draft, result, failed);
+		set_spans(a, draft, result, failed);
 		for (enum language language = 0; language < N_LANGUAGES; language++)
 			failed->sentence[language] = check_explain(a, result, language);
 		failed++;
@@ -172,11 +166,57 @@ static struct failed_checks explain_failures(struct arena *a, const struct profi
 struct failed_checks failed_checks_of(struct arena *a, const struct profile *profile,
 				      const struct job *job, const struct answer *text)
 {
-	return explain_failures(a, profile, job, text, false);
+	const struct history history = {.arena = a, .profile = profile, .job = job};
+	struct draft draft = draft_of_answer(text);
+
+	history_check_draft(&history, &draft);
+	return explain_failures(a, &draft);
 }
 
-struct failed_checks failed_checks_of_edit(struct arena *a, const struct profile *profile,
-					   const struct job *job, const struct answer *text)
+static struct draft check_edit(const struct history *history, const struct draft *draft,
+			       const struct answer *text, struct calculations calculations)
 {
-	return explain_failures(a, profile, job, text, true);
+	struct draft edit = draft_of_answer(text);
+
+	edit.is_edit = true;
+	edit.calculations = calculations;
+	history_check_draft(history, &edit);
+	edit.figures = edited_figures(history, draft, &edit);
+	edit.figures.is_edit = true;
+	return edit;
+}
+
+static bool keeps_failed_figure(const struct draft *edit)
+{
+	for (int i = 0; i < edit->figures.n; i++)
+		if (edit->figures.figure[i].needs_confirmation &&
+		    edit->figures.figure[i].draft_text.p)
+			return true;
+	return false;
+}
+
+/* An edit makes the calculations older, as a refinement does, so a date that the reviewer chooses
+ * is not mistaken for a wrong result. That must not excuse the date that the model got wrong. */
+struct failed_checks failed_checks_of_edit(struct arena *a, const struct profile *profile,
+					   const struct job *job, const struct answer *draft,
+					   const struct answer *edit)
+{
+	const struct history history = {.arena = a,
+					.profile = profile,
+					.job = job,
+					.evidence = job_evidence(a, job, profile)};
+	const struct calculations given = draft->calculations;
+	const struct calculations none = {.are_required = given.are_required};
+	struct draft before = draft_of_answer(draft);
+
+	if (before.text.p)
+		history_check_draft(&history, &before);
+	else
+		before.text = STR_OF("");
+
+	struct draft after = check_edit(&history, &before, edit, calculations_join(a, none, given));
+
+	if (given.n > 0 && keeps_failed_figure(&after))
+		after = check_edit(&history, &before, edit, given);
+	return explain_failures(a, &after);
 }

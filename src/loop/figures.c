@@ -63,8 +63,11 @@ static struct draft_figures merge(struct arena *a, const struct finding *finding
 
 		if (i > 0 && found->span.at == finding[i - 1].figure->span.at)
 			continue;
-		figure[all.n] = (struct draft_figure){
-			.span = found->span, .source = found->source, .formula = found->formula};
+		figure[all.n] = (struct draft_figure){.span = found->span,
+						      .source = found->source,
+						      .formula = found->formula,
+						      .has_failed = finding[i].has_failed,
+						      .value = found->value};
 		if (!found->source.p && !finding[i].has_failed)
 			figure[all.n].no = number_of(known, &all.n_derived, found->value);
 		all.n++;
@@ -92,7 +95,39 @@ struct draft_figures figures_gather(struct arena *a, const struct check_result *
 	return merge(a, finding, n_found);
 }
 
-/* The check budget bounds the number of figures, so these buffers need no limit of their own. */
+const char *figure_origin(const struct draft_figures *all, int i, const struct account *account)
+{
+	const struct draft_figure *f = &all->figure[i];
+
+	if (f->has_failed || (!all->is_edit && !f->source.p && !f->no))
+		return "failed";
+	if (f->source.p)
+		return "copied";
+	if (f->needs_confirmation && all->is_confirmed)
+		return "confirmed";
+	if (account && !account->supported)
+		return "rejected";
+	if (f->formula.p)
+		return "computed";
+	if (account)
+		return "accepted";
+	return all->is_edit && !f->draft_text.p ? "added" : "unverified";
+}
+
+void figure_put(struct json_out *o, const struct draft_figure *f, struct str text)
+{
+	json_put_str(o, "text", span_text(text, f->span));
+	json_put_int(o, "at", f->span.at);
+	json_put_int(o, "length", f->span.n);
+	if (f->source.p)
+		json_put_str(o, "source", f->source);
+	if (f->no)
+		json_put_int(o, "figure", f->no);
+	if (f->formula.p)
+		json_put_str(o, "formula", f->formula);
+}
+
+/* The size of a text bounds the number of figures, so these buffers need no limit of their own. */
 struct str figures_json(struct arena *a, const struct draft_figures *all, struct str text)
 {
 	struct buf json = BUF(SIZE_MAX / 2);
@@ -103,15 +138,13 @@ struct str figures_json(struct arena *a, const struct draft_figures *all, struct
 	json_open(&o, NULL, '[');
 	for (const struct draft_figure *f = all->figure; f < all->figure + all->n; f++) {
 		json_open(&o, NULL, '{');
-		json_put_str(&o, "text", span_text(text, f->span));
-		json_put_int(&o, "at", f->span.at);
-		json_put_int(&o, "length", f->span.n);
-		if (f->source.p)
-			json_put_str(&o, "source", f->source);
-		if (f->no)
-			json_put_int(&o, "figure", f->no);
-		if (f->formula.p)
-			json_put_str(&o, "formula", f->formula);
+		figure_put(&o, f, text);
+		if (f->has_failed)
+			json_put_bool(&o, "failed", true);
+		if (f->draft_text.p)
+			json_put_str(&o, "draft_text", f->draft_text);
+		if (f->needs_confirmation && all->is_confirmed)
+			json_put_bool(&o, "confirmed", true);
 		json_close(&o, '}');
 	}
 	json_close(&o, ']');

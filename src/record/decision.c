@@ -136,9 +136,8 @@ static bool is_named(const struct json *names, struct str name)
 
 /* Returns the names of the hard checks that an edit fails without a valid override, as "a, b". */
 static struct str blocking_checks(struct arena *a, struct failed_checks all,
-				  const struct decision_row *edit)
+				  const struct json *override)
 {
-	struct json *override = column_json(edit->override);
 	struct str names = STR("");
 
 	for (const struct failed_check *failed = all.failed; failed < all.failed + all.n; failed++)
@@ -146,13 +145,12 @@ static struct str blocking_checks(struct arena *a, struct failed_checks all,
 		    !(failed->check->overridable && is_named(override, failed->check->name)))
 			names = arena_printf(a, "%s%s%.*s", names.p, names.n ? ", " : "",
 					     STR_ARG(failed->check->name));
-	json_free(override);
 	return names;
 }
 
 /* Records the figures of an edit. Returns false and sets *refusal if it must not be released. */
 static bool check_edit(struct arena *a, const struct profile *profile, const struct job *job,
-		       const struct decision_row *edit, struct output_source *source,
+		       const struct review_ending *ending, struct output_source *source,
 		       struct decision_refusal *refusal)
 {
 	const struct draft_defect defect = output_find_defect(a, profile, job, &source->draft);
@@ -162,10 +160,19 @@ static bool check_edit(struct arena *a, const struct profile *profile, const str
 						     catalog_text(a, LANG_EN, defect.message)};
 		return false;
 	}
-	const struct failed_checks all = failed_checks_of_edit(a, profile, job, &source->draft);
+	struct json *checks = column_json(ending->draft_checks);
+	struct json *override = column_json(ending->decision->override);
+	struct answer draft = ending->draft;
 
+	draft.calculations = calculations_of_checks(a, checks);
+	struct failed_checks all = failed_checks_of_edit(a, profile, job, &draft, &source->draft);
+
+	all.figures.is_confirmed = is_named(override, STR_OF(CONFIRMED_FIGURES));
 	source->figures = figures_json(a, &all.figures, source->draft.text);
-	*refusal = (struct decision_refusal){STR("failed_check"), blocking_checks(a, all, edit)};
+	*refusal =
+		(struct decision_refusal){STR("failed_check"), blocking_checks(a, all, override)};
+	json_free(checks);
+	json_free(override);
 	return refusal->detail.n == 0;
 }
 
@@ -179,7 +186,7 @@ const struct output *decision_output(struct arena *a, const struct profile *prof
 		.job_no = decision->job_no, .draft = ending->text, .previous = decision->hash};
 	struct err err;
 
-	if (decision->body.p && !check_edit(a, profile, job, decision, &source, refusal))
+	if (decision->body.p && !check_edit(a, profile, job, ending, &source, refusal))
 		return NULL;
 	if (!output_may_release(profile, job, &source.draft, &err)) {
 		*refusal = (struct decision_refusal){STR("invalid"), arena_str(a, str_c(err.text))};

@@ -87,6 +87,7 @@ static const struct field_row figure_rows[] = {
 	TEXT("source", source),
 	TEXT("formula", formula),
 	COUNT("no", no, DERIVED_FIGURES_MAX),
+	FLAG("failed", has_failed),
 	{0},
 };
 #undef ROW
@@ -204,7 +205,7 @@ static struct journal_draft draft_entry(struct arena *a, const struct draft *dra
 		const struct draft_figure *found = &draft->figures.figure[i];
 
 		figure[i] = (struct journal_figure){found->span, found->source, found->formula,
-						    found->no};
+						    found->no, found->has_failed};
 	}
 	return (struct journal_draft){.bytes = (int64_t)draft->text.n,
 				      .sha = journal_sha(a, draft->text),

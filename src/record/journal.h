@@ -27,6 +27,7 @@ struct journal_draft {
 		struct span span;
 		struct str source, formula;
 		int64_t no;
+		bool has_failed;
 	} * figure;
 	int n_figure;
 	const struct str *lost;

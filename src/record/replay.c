@@ -67,7 +67,7 @@ static void restore_findings(const struct replay *r, struct draft *draft)
 		const struct journal_figure *found = &stored->figure[i];
 
 		figure[i] = (struct draft_figure){found->span, found->source, found->formula,
-						  (int)found->no};
+						  (int)found->no, .has_failed = found->has_failed};
 		draft->figures.n_derived = MAX(draft->figures.n_derived, figure[i].no);
 	}
 	draft->lost = stored->lost;

@@ -6,18 +6,17 @@
 #include "base/os/log.h"
 #include "config/profile.h"
 #include "job/variables.h"
+#include "record/decision.h"
 #include "record/row.h"
 
-static void read_text(struct ui_request *req, struct job_view *view)
+static struct answer read_text(struct ui_request *req, const struct job_view *view, struct str body,
+			       const struct json *spans)
 {
 	struct field *field = arena_array(req->a, struct field, view->profile->n_field);
 
-	view->text.text = member_str(view->row, "body");
-	view->text.field = field;
-	view->text.n_field = view->profile->n_field;
 	for (int i = 0; i < view->profile->n_field; i++) {
 		const struct str name = view->profile->field[i];
-		const struct json *span = json_get(json_get(view->row, "spans"), name.p);
+		const struct json *span = json_get(spans, name.p);
 
 		field[i].name = name;
 		if (json_size(span) == 2) {
@@ -25,6 +24,7 @@ static void read_text(struct ui_request *req, struct job_view *view)
 			field[i].n = json_int(json_item(span, 1));
 		}
 	}
+	return (struct answer){.text = body, .field = field, .n_field = view->profile->n_field};
 }
 
 bool job_view_load(struct ui_request *req, const char *job_no, struct job_view *out)
@@ -50,7 +50,11 @@ bool job_view_load(struct ui_request *req, const char *job_no, struct job_view *
 			  L_STR("hint", "run the same version of draftmill as the workers"));
 		return false;
 	}
-	read_text(req, out);
+	out->text = read_text(req, out, member_str(row, "body"), json_get(row, "spans"));
+	out->draft = read_text(req, out,
+			       member_str(row, job_view_is_edited(out) ? "edited_body" : "body"),
+			       json_get(row, "draft_spans"));
+	out->draft.calculations = calculations_of_checks(req->a, json_get(row, "checks"));
 	return true;
 }
 
@@ -123,9 +127,17 @@ struct failed_checks job_view_check(struct ui_request *req, const struct job_vie
 {
 	if (!view->text.text.p)
 		return (struct failed_checks){.n = 0};
-	if (job_view_is_edited(view))
-		return failed_checks_of_edit(req->a, view->profile, &view->job, &view->text);
-	return failed_checks_of(req->a, view->profile, &view->job, &view->text);
+	if (!job_view_is_edited(view))
+		return failed_checks_of(req->a, view->profile, &view->job, &view->draft);
+
+	const struct json *override = json_get(view->row, "override");
+	struct failed_checks checks =
+		failed_checks_of_edit(req->a, view->profile, &view->job, &view->draft, &view->text);
+
+	for (size_t i = 0; i < json_size(override); i++)
+		checks.figures.is_confirmed |=
+			str_is(json_str(json_item(override, i)), CONFIRMED_FIGURES);
+	return checks;
 }
 
 static struct str find_subject(const struct answer *text)

@@ -16,6 +16,9 @@ struct job_view {
 	struct job job;
 	/* The reviewer's edit, if any, or else the draft. text.text is absent if neither exists. */
 	struct answer text;
+	struct answer draft; /* with its calculations */
+	/* If the page shows stored figures, their rows of v_figure; otherwise NULL. */
+	const struct json *const *figure_row;
 };
 
 /* Returns false if the job does not exist, was erased or is unreadable. @job_no may be NULL. */

@@ -170,22 +170,49 @@ static int first_figure(const struct layout *l, int i)
 	return i;
 }
 
+/* Returns an object with the critic's `derivation` and `supported` for figure @i, or NULL. */
+static const struct json *account_of(const struct layout *l, int i)
+{
+	const struct draft_figure *figure = &l->figures.figure[i];
+	const struct str text = l->figures.is_edit ? figure->draft_text
+						   : span_text(l->view->text.text, figure->span);
+
+	if (l->view->figure_row)
+		return member_str(l->view->figure_row[i], "derivation").p ? l->view->figure_row[i]
+									  : NULL;
+	if (figure->source.p || !text.p)
+		return NULL;
+	return json_get(json_get(l->view->row, "accounts"), arena_str(l->req->a, text).p);
+}
+
+static const char *origin_of(const struct layout *l, int i)
+{
+	const struct json *found = account_of(l, i);
+	const struct account account = {.supported = member_bool(found, "supported")};
+
+	if (l->view->figure_row)
+		return member_str(l->view->figure_row[i], "origin").p;
+	return figure_origin(&l->figures, i, found ? &account : NULL);
+}
+
 static void put_figure(struct layout *l, const char *key, int i)
 {
 	struct json_out *out = &l->req->data;
 	const struct draft_figure *figure = &l->figures.figure[i];
-	const struct str text = arena_str(l->req->a, span_text(l->view->text.text, figure->span));
-	const struct str variable = without_prefix(figure->source, "variables.");
-	const struct str source = without_prefix(figure->source, "sources.");
+	const struct str place = figure->has_failed ? str_c(NULL) : figure->source;
+	const struct str variable = without_prefix(place, "variables.");
+	const struct str source = without_prefix(place, "sources.");
 
 	json_open(out, key, '{');
 	json_put_int(out, "row", first_figure(l, i) + 1);
-	json_put_str(out, "text", text);
+	json_put_str(out, "text", span_text(l->view->text.text, figure->span));
+	request_put(l->req, "origin", origin_of(l, i));
+	json_put_str(out, "formula", figure->formula);
 	json_put_str(out, "variable", variable);
 	json_put_str(out, "source", source);
-	json_put_str(out, "origin", variable.p || source.p ? str_c(NULL) : figure->source);
-	json_put_bool(out, "is_derived", !figure->source.p);
-	request_put_json(l->req, "account", json_get(json_get(l->view->row, "accounts"), text.p));
+	json_put_str(out, "place", variable.p || source.p ? str_c(NULL) : place);
+	json_put_bool(out, "is_derived", !place.p);
+	request_put_json(l->req, "account", account_of(l, i));
 	json_close(out, '}');
 }
 
@@ -195,7 +222,8 @@ static void put_figures(struct layout *l)
 
 	json_open(&l->req->data, "figures", '[');
 	for (int i = 0; i < l->figures.n; i++) {
-		has_other |= !str_starts(l->figures.figure[i].source, "variables.");
+		has_other |= l->figures.figure[i].has_failed ||
+			     !str_starts(l->figures.figure[i].source, "variables.");
 		if (first_figure(l, i) == i)
 			put_figure(l, NULL, i);
 	}

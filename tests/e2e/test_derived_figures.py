@@ -203,7 +203,7 @@ def test_a_reviewer_sees_the_derivation(stack):
         {"figure": 1, "derivation": "The values add up to 4,200.", "supported": True}]
     with WebUI(stack) as ui:
         page = ui.person("ana").get(f"/review/{review.job_no}")
-    assert "4,200 The values add up to 4,200." in page.text
+    assert "The values add up to 4,200." in page.text
     golden(lines_with(page.text_of("tr"), "4,200"))
 
 

@@ -8,6 +8,7 @@
 #include "loop/compare.h"
 #include "loop/refinement.h"
 #include "loop/unwrap.h"
+#include "record/decision.h"
 
 static bool has_status(const struct json *check, enum check_status status)
 {
@@ -125,12 +126,17 @@ static void put_rejected_refinement(const struct page *p, const struct json *cal
 
 static void put_decision(const struct page *p, const struct json *decision)
 {
+	const struct json *override = json_get(decision, "override");
+
 	terminal_fill(p->term, decision, "  *Review* by {reviewer}: {verdict}");
 	if (!str_is(member_str(decision, "state"), "final"))
 		terminal_fill(p->term, decision, " ({state})");
 	terminal_fill(p->term, decision, "\n[    {detail}\n][    Note: {note}\n]");
-	terminal_fill_each(p->term, json_get(decision, "override"),
-			   "    Overrode the failed check \"{}\"\n");
+	for (size_t i = 0; i < json_size(override); i++)
+		terminal_fill(p->term, json_item(override, i),
+			      str_is(json_str(json_item(override, i)), CONFIRMED_FIGURES)
+				      ? "    Confirmed the figures that are not in the job\n"
+				      : "    Overrode the failed check \"{}\"\n");
 	show_version(p, show_draft_of(p, json_get(p->record, "outcome"), "draft_no"), decision);
 	if (p->is_full)
 		terminal_fill(p->term, decision,

@@ -33,13 +33,13 @@ enum { OUTCOME_HEAD, CLOSED_REASON, N_CRASH };
 	" and draft_no = (select draft_no from draftmill.outcome where job_no = $1)"
 static const char decision_sql[] =
 	"select @, (select body" OF_FINAL_DRAFT "), (select fields" OF_FINAL_DRAFT "),"
-	" (select body from draftmill.profile"
+	" (select checks" OF_FINAL_DRAFT "), (select body from draftmill.profile"
 	"   where profile_sha = (select profile_sha from draftmill.job where job_no = $1)),"
 	" case verdict when 'revise' then draftmill.allocate_job_numbers() end"
 	" from draftmill.decision where job_no = $1 and n not in ("
 	"   select n from draftmill.revocation where job_no = $1"
 	"   and reason not in (select reason from draftmill.review_end where job_no = $1))";
-enum { DRAFT_BODY, DRAFT_FIELDS, PROFILE_JSON, ROUND_NO };
+enum { DRAFT_BODY, DRAFT_FIELDS, DRAFT_CHECKS, PROFILE_JSON, ROUND_NO };
 /* clang-format on */
 
 static void load_review(struct coordinator *f, struct op *op, int64_t job_no)
@@ -76,12 +76,13 @@ static struct review *read_review(struct coordinator *f, const struct op *op, in
 	r->ending.decision = &r->decision;
 	r->round_no = pg_int(decision, 0, after_decision + ROUND_NO);
 	r->profile_json = arena_str(a, pg_text(decision, 0, after_decision + PROFILE_JSON));
-	if (r->decision.body.p)
-		r->ending.text = decision_stored_text(a, r->decision.body, r->decision.fields);
-	else
-		r->ending.text = decision_stored_text(
-			a, arena_str(a, pg_text(decision, 0, after_decision + DRAFT_BODY)),
-			pg_text(decision, 0, after_decision + DRAFT_FIELDS));
+	r->ending.draft = decision_stored_text(
+		a, arena_str(a, pg_text(decision, 0, after_decision + DRAFT_BODY)),
+		pg_text(decision, 0, after_decision + DRAFT_FIELDS));
+	r->ending.draft_checks = arena_str(a, pg_text(decision, 0, after_decision + DRAFT_CHECKS));
+	r->ending.text = r->decision.body.p
+				 ? decision_stored_text(a, r->decision.body, r->decision.fields)
+				 : r->ending.draft;
 	return r;
 }
 

@@ -61,6 +61,26 @@ static void put_request(struct json_out *o, const struct job *job, const struct 
 		put_sources(o, &job->spec);
 }
 
+static void put_figures(struct json_out *o, const struct history *history, const struct draft *d)
+{
+	const struct critique *critique = history_critique_of(history, d->no);
+
+	if (d->figures.n == 0)
+		return;
+	json_open(o, "figures", '[');
+	for (int i = 0; i < d->figures.n; i++) {
+		const int no = d->figures.figure[i].no;
+		const struct account *account =
+			no && no <= critique->n_account ? &critique->account[no - 1] : NULL;
+
+		json_open(o, NULL, '{');
+		figure_put(o, &d->figures.figure[i], d->text);
+		json_put_str(o, "origin", str_c(figure_origin(&d->figures, i, account)));
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+}
+
 static void put_drafts(struct json_out *o, const struct history *history, bool with_content)
 {
 	json_open(o, "drafts", '[');
@@ -74,8 +94,7 @@ static void put_drafts(struct json_out *o, const struct history *history, bool w
 			json_put_int(o, "from", d->from);
 		if (with_content) {
 			event_put_draft(o, "text", "fields", d);
-			put_optional_json(o, "figures",
-					  figures_json(history->arena, &d->figures, d->text));
+			put_figures(o, history, d);
 		}
 		event_put_optional_int(o, "score", d->score);
 		json_open(o, "checks", '[');

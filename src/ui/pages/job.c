@@ -30,6 +30,8 @@ static void respond_not_found(struct ui_request *req)
 static void put_output(struct ui_request *req, const char *job_no, const struct json *figures)
 {
 	struct draft_figure *figure = arena_array(req->a, struct draft_figure, json_size(figures));
+	const struct json **figure_row =
+		arena_array(req->a, const struct json *, json_size(figures));
 	struct failed_checks stored = {.figures.figure = figure};
 	struct job_view view;
 
@@ -39,10 +41,16 @@ static void put_output(struct ui_request *req, const char *job_no, const struct 
 		const struct json *row = json_item(figures, i);
 		const struct span span = {member_int(row, "at"), member_int(row, "length")};
 
-		if (span.at >= 0 && span.n > 0 && span_end(span) <= (int64_t)view.text.text.n)
-			figure[stored.figures.n++] = (struct draft_figure){
-				.span = span, .source = member_str(row, "source")};
+		if (span.at < 0 || span.n <= 0 || span_end(span) > (int64_t)view.text.text.n)
+			continue;
+		figure_row[stored.figures.n] = row;
+		figure[stored.figures.n++] = (struct draft_figure){
+			.span = span,
+			.source = member_str(row, "source"),
+			.formula = member_str(row, "formula"),
+			.has_failed = str_is(member_str(row, "origin"), "failed")};
 	}
+	view.figure_row = figure_row;
 	json_put_bool(&req->data, "has_figure_table", true);
 	job_view_put_request(req, &view);
 	job_view_put_output(req, &view, stored, NULL, NULL);

@@ -1,9 +1,10 @@
 /*
  * ui/pages/review_decide.c - handles decisions, live checks of edits, and undo.
  *
- * The SQL function decide() enforces the rules. The web UI adds two guards against accidents: an
- * override covers only the failures that the reviewer saw, and a reviewer cannot decide twice
- * within half a second. When a form is rejected, the new page preserves what the reviewer typed.
+ * The SQL function decide() enforces the rules. The web UI adds three guards against accidents: an
+ * override covers only the failures that the reviewer saw, a reviewer must confirm the figures that
+ * an edit adds, and cannot decide twice within half a second. When a form is rejected, the new page
+ * preserves what the reviewer typed.
  */
 #include "review.h"
 
@@ -11,6 +12,7 @@
 #include "job/anchor.h"
 #include "job/output.h"
 #include "loop/format.h"
+#include "record/decision.h"
 #include "ui/pages.h"
 #include "ui/queue.h"
 
@@ -18,11 +20,71 @@
 struct proposal {
 	struct answer text;
 	struct failed_checks checks;
+	const struct str
+		*added; /* the distinct figures that need confirmation, as they are written */
+	int n_added;
 	bool has_serious_issue;
 	const char *fatal_error; /* an error that cannot be overridden, or NULL */
 };
 
 enum { EDIT_BYTES_MAX = 2000000 }; /* as in decide() */
+enum { ADDED_FIGURES_MAX = 1000, CONFIRMATION_BYTES = 8 };
+
+static void find_added(struct ui_request *req, struct proposal *edit)
+{
+	const struct draft_figures *all = &edit->checks.figures;
+	struct str *added = arena_array(req->a, struct str, all->n);
+
+	for (int i = 0; i < all->n && edit->n_added <= ADDED_FIGURES_MAX; i++) {
+		const struct str text = span_text(edit->text.text, all->figure[i].span);
+
+		if (all->figure[i].needs_confirmation && !str_row(text, added, edit->n_added))
+			added[edit->n_added++] = text;
+	}
+	edit->added = added;
+	if (edit->n_added > ADDED_FIGURES_MAX && !edit->fatal_error)
+		edit->fatal_error = tr(
+			req, "An edit can add at most 1,000 amounts, percentages and dates.", NULL);
+}
+
+/* Returns the value of the `confirm` field that confirms exactly the figures of this edit. */
+static const char *confirmation_token(struct ui_request *req, const struct proposal *edit)
+{
+	struct buf words = BUF(PAGE_BYTES_MAX);
+
+	for (int i = 0; i < edit->n_added; i++) {
+		uint8_t sha[SHA_BYTES];
+
+		sha256(edit->added[i], sha);
+		buf_puts(&words, words.n ? " " : "");
+		buf_hex(&words, sha, CONFIRMATION_BYTES);
+	}
+	return arena_take(req->a, &words).p;
+}
+
+/* Whether the form's @field has each word of @token. */
+static bool has_token(struct ui_request *req, const char *field, const char *token)
+{
+	const struct str given = str_c(request_field(req, field));
+	struct str needed = str_c(token), word;
+
+	while (needed.n && str_part(&needed, " ", &word)) {
+		if (str_find(given, word, 0) < 0)
+			return false;
+	}
+	return true;
+}
+
+static bool has_override(struct ui_request *req, const struct proposal *p)
+{
+	return has_token(req, "override", review_override_token(req, p->checks, p->text.text)) &&
+	       (!p->has_serious_issue || has_token(req, "override", SERIOUS_ISSUES));
+}
+
+static bool has_confirmation(struct ui_request *req, const struct proposal *p)
+{
+	return has_token(req, "confirm", confirmation_token(req, p));
+}
 
 /* @value has the text of each field. */
 static struct proposal check_edit(struct ui_request *req, const struct job_view *view,
@@ -48,9 +110,11 @@ static struct proposal check_edit(struct ui_request *req, const struct job_view 
 
 	if (!edit.fatal_error && defect.field.p)
 		edit.fatal_error = catalog_text(req->a, req->language, defect.message).p;
-	edit.checks = failed_checks_of_edit(req->a, view->profile, &view->job, &edit.text);
+	edit.checks =
+		failed_checks_of_edit(req->a, view->profile, &view->job, &view->draft, &edit.text);
 	if (!edit.fatal_error)
 		edit.fatal_error = review_override_refusal(req, edit.checks);
+	find_added(req, &edit);
 	return edit;
 }
 
@@ -69,7 +133,17 @@ static struct proposal read_edit(struct ui_request *req, const struct job_view *
 	return check_edit(req, view, value);
 }
 
-/* Adds the data of verdict.html. */
+static void put_question(struct ui_request *req, const struct proposal *edit)
+{
+	json_open(&req->data, "question", '{');
+	request_put(req, "confirm", confirmation_token(req, edit));
+	json_put_bool(&req->data, "is_confirmed", has_confirmation(req, edit));
+	json_put_int(&req->data, "n_added", edit->n_added);
+	json_put_strs(&req->data, "added", edit->added, edit->n_added);
+	json_close(&req->data, '}');
+}
+
+/* Adds the data of verdict.html. A box stays checked while it covers what the page shows. */
 static void put_verdict(struct ui_request *req, const struct job_view *view,
 			const struct proposal *edit)
 {
@@ -80,6 +154,9 @@ static void put_verdict(struct ui_request *req, const struct job_view *view,
 	if (!edit->fatal_error)
 		request_put(req, "override",
 			    review_override_token(req, edit->checks, edit->text.text));
+	json_put_bool(&req->data, "is_overridden", has_override(req, edit));
+	if (!edit->fatal_error && edit->n_added > 0)
+		put_question(req, edit);
 	json_open(&req->data, "errors", '[');
 	for (int i = 0; i < edit->checks.n; i++)
 		request_put(req, NULL, job_view_check_message(req, view, &edit->checks.failed[i]));
@@ -144,19 +221,7 @@ void review_check_post(struct ui_request *req)
 	request_fragment(req, HTTP_OK, "verdict");
 }
 
-static bool has_override(struct ui_request *req, const struct proposal *p)
-{
-	const struct str given = str_c(request_field(req, "override"));
-	struct str needed = str_c(review_override_token(req, p->checks, p->text.text)), word;
-
-	while (needed.n && str_part(&needed, " ", &word)) {
-		if (str_find(given, word, 0) < 0)
-			return false;
-	}
-	return !p->has_serious_issue || str_has(given, SERIOUS_ISSUES);
-}
-
-/* Returns the names of what the decision overrides, separated by commas. */
+/* Returns the names of what the decision overrides or confirms, separated by commas. */
 static const char *override_names(struct ui_request *req, const struct proposal *p)
 {
 	const struct failed_checks checks = p->checks;
@@ -168,6 +233,8 @@ static const char *override_names(struct ui_request *req, const struct proposal 
 			buf_printf(&names, "%s%.*s", names.n ? "," : "",
 				   STR_ARG(checks.failed[i].check->name));
 	}
+	if (p->n_added > 0)
+		buf_printf(&names, "%s" CONFIRMED_FIGURES, names.n ? "," : "");
 	return arena_take(req->a, &names).p;
 }
 
@@ -271,6 +338,11 @@ void review_decide_post(struct ui_request *req)
 	if (refusal || p.fatal_error || !has_override(req, &p)) {
 		reject_form(req, HTTP_UNPROCESSABLE, &view, edit,
 			    refusal ? refusal : translate_name(req, "refusals", "failed_check"));
+		return;
+	}
+	if (!has_confirmation(req, &p)) {
+		reject_form(req, HTTP_UNPROCESSABLE, &view, edit,
+			    translate_name(req, "refusals", "unconfirmed_figures"));
 		return;
 	}
 	respond(req, &view, edit, store(req, &view, &p, verdict == EDIT));

@@ -1,0 +1,30 @@
+/*
+ * check/figure/uncopied.c - lists the amounts, percentages and dates of a text that the job lacks.
+ */
+#include "known.h"
+
+#include "check/figure.h"
+#include "check/link.h"
+
+struct figures figures_uncopied(struct arena *a, struct evidence *evidence, struct str text)
+{
+	struct scanner scanner = scanner_of(a, known_vocabulary(evidence), text);
+	struct link_finder finder = {.arena = a, .text = text};
+	struct buf all = BUF(INT32_MAX); /* the size of the text is the real limit */
+
+	for (struct link link; link_next(&finder, &link);)
+		scanner_hide(&scanner, link.span);
+	for (struct scanned f; scan_next(&scanner, &f);) {
+		const enum reading_kind kind = f.reading[0].kind;
+
+		if ((kind == READING_MONEY || kind == READING_PERCENT || kind == READING_DATE) &&
+		    !known_source(a, evidence, &f).p)
+			buf_put(&all,
+				&(struct figure){f.span, .value = scanned_value(&scanner, &f)},
+				sizeof(struct figure));
+	}
+
+	const int n = (int)(all.n / sizeof(struct figure));
+
+	return (struct figures){(const void *)arena_take(a, &all).p, n};
+}

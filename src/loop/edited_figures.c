@@ -1,0 +1,104 @@
+/*
+ * loop/edited_figures.c - finds out which figures of an edit were kept, and which were added.
+ *
+ * Figures are compared by value, so one that is only written differently is still the model's.
+ */
+#include "edited_figures.h"
+
+#include <stdlib.h>
+
+/* A value of the draft that is not copied. */
+struct earlier {
+	struct str value; /* first, for str_order() */
+	struct str text;
+	bool has_failed;
+};
+
+struct earlier_values {
+	struct earlier *item; /* sorted and distinct */
+	size_t n;
+};
+
+/* Among equal values, one that has failed a check comes first, and then the first in the draft. */
+static int earlier_order(const void *a, const void *b)
+{
+	const struct earlier *x = a, *y = b;
+
+	if (!str_eq(x->value, y->value))
+		return str_order(a, b);
+	if (x->has_failed != y->has_failed)
+		return x->has_failed ? -1 : 1;
+	return (x->text.p > y->text.p) - (x->text.p < y->text.p);
+}
+
+static struct earlier_values values_of(const struct history *history, const struct draft *draft)
+{
+	const struct figures found =
+		figures_uncopied(history->arena, history->evidence, draft->text);
+	struct earlier *item =
+		arena_array(history->arena, struct earlier, draft->figures.n + found.n);
+	size_t n = 0, n_distinct = 0;
+
+	for (int i = 0; i < draft->figures.n; i++) {
+		const struct draft_figure *f = &draft->figures.figure[i];
+
+		if (!f->source.p)
+			item[n++] = (struct earlier){f->value, span_text(draft->text, f->span),
+						     f->has_failed};
+	}
+	for (const struct figure *f = found.figure; f < found.figure + found.n; f++)
+		item[n++] = (struct earlier){f->value, .text = span_text(draft->text, f->span)};
+	qsort(item, n, sizeof(*item), earlier_order);
+	for (size_t i = 0; i < n; i++)
+		if (i == 0 || !str_eq(item[i].value, item[n_distinct - 1].value))
+			item[n_distinct++] = item[i];
+	return (struct earlier_values){item, n_distinct};
+}
+
+static const struct earlier *find(struct earlier_values all, struct str value)
+{
+	return bsearch(&value, all.item, all.n, sizeof(*all.item), str_order);
+}
+
+/* A figure that has failed in the draft counts as new. Otherwise any edit would release it without
+ * a question, although an approval needs an override. */
+static bool is_new(struct earlier_values all, struct str value)
+{
+	const struct earlier *earlier = find(all, value);
+
+	return !earlier || earlier->has_failed;
+}
+
+struct draft_figures edited_figures(const struct history *history, const struct draft *draft,
+				    const struct draft *edit)
+{
+	const struct earlier_values before = values_of(history, draft);
+	const struct figures found =
+		figures_uncopied(history->arena, history->evidence, edit->text);
+	const struct draft_figure *checked = edit->figures.figure;
+	struct draft_figure *figure =
+		arena_array(history->arena, struct draft_figure, edit->figures.n + found.n);
+	int n = 0, next = 0;
+
+	for (const struct figure *f = found.figure; f < found.figure + found.n; f++) {
+		if (!is_new(before, f->value))
+			continue;
+		while (next < edit->figures.n && checked[next].span.at < span_end(f->span))
+			figure[n++] = checked[next++];
+		if (n == 0 || span_overlap(figure[n - 1].span, f->span).n <= 0)
+			figure[n++] = (struct draft_figure){.span = f->span, .value = f->value};
+
+		struct draft_figure *last = &figure[n - 1];
+
+		last->needs_confirmation = !last->source.p && !last->formula.p && !last->has_failed;
+	}
+	while (next < edit->figures.n)
+		figure[n++] = checked[next++];
+	for (struct draft_figure *f = figure; f < figure + n; f++) {
+		const struct earlier *earlier = f->source.p ? NULL : find(before, f->value);
+
+		if (earlier)
+			f->draft_text = earlier->text;
+	}
+	return (struct draft_figures){figure, n, .n_derived = edit->figures.n_derived};
+}
