@@ -312,7 +312,8 @@ static void no_figure_passes_without_an_account(struct fuzz *f)
 	};
 	static const struct draft_figure figure[] = {
 		{{0, 2}, .no = 1}, {{6, 2}, .no = 2}, {{10, 2}, .no = 1}};
-	const struct draft derived = {.text = STR("30 or 45, 30"), .figures = {figure, 3, 2}};
+	const struct draft derived = {.text = STR("30 or 45, 30"),
+				      .figures = {figure, 3, .n_derived = 2}};
 	const struct str response = fuzz_mutate(f, seeds, sizeof(seeds) / sizeof(*seeds));
 	struct profile p = {
 		.score_max = 100, .category = &category, .n_category = 1, .severity_threshold = 3};

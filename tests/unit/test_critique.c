@@ -140,7 +140,8 @@ static void an_unknown_member_is_invalid_at_any_level(void **state)
 static void an_unknown_member_of_an_account_is_invalid(void **state)
 {
 	static const struct draft_figure figure = {{0, 2}, .no = 1};
-	const struct draft draft = {.text = STR("30 days"), .figures = {&figure, 1, 1}};
+	const struct draft draft = {.text = STR("30 days"),
+				    .figures = {&figure, 1, .n_derived = 1}};
 	struct critique c;
 
 	critique_read(arena, &(struct profile){.score_max = 100}, &no_job, &call_nonce,
