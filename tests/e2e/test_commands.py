@@ -480,7 +480,7 @@ def test_try_of_a_job_that_does_not_pass_has_another_status(only_model, tmp_path
 
 
 @pytest.mark.parametrize("text, reason", [("{", "not_json"), ("", "empty"), ('{"id": [4], "profile": "customer-letter"}', "wrong_type"),
-                                          ('{"id": "a"}', "missing_field"), ('{"id": "a", "profile": "none"}', "unknown_profile")])
+                                          ('{"id": "a"}', "--profile"), ('{"id": "a", "profile": "none"}', "unknown_profile")])
 def test_try_explains_an_invalid_job(only_model, text, reason):
     done = only_model.draftmill("try", "-", input=text, check=False)
     assert done.returncode == 65 and reason in done.stderr and "Sanitizer" not in done.stderr

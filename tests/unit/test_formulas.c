@@ -15,14 +15,15 @@
 	"{'name': 'fee', 'type': 'money', 'currency': 'EUR'},"                                     \
 	"{'name': 'vat', 'type': 'percent'}, {'name': 'old_vat', 'type': 'percent'},"              \
 	"{'name': 'sent', 'type': 'date'}, {'name': 'renewal', 'type': 'date'},"                   \
-	"{'name': 'seats', 'type': 'number'}, {'name': 'terms', 'type': 'string'},"                \
+	"{'name': 'seats', 'type': 'number'}, {'name': 'peso_kg', 'type': 'number'},"              \
+	" {'name': 'terms', 'type': 'string'},"                                                    \
 	"{'name': 'area', 'type': 'string'}, {'name': 'yearly', 'type': 'string'},"                \
 	"{'name': 'visits', 'type': 'list', 'items': [{'name': 'n', 'type': 'number'}]}]}"
 #define JOB                                                                                          \
 	"{'language': '%s', 'task': 'Allow 10 days, or 3 months. Add eight guests.', 'variables': {" \
 	"'list': 118500, 'offer': 112575, 'seat': 49.99, 'fee': 100, 'seats': 35, 'vat': 19,"        \
 	"'old_vat': 16, 'sent': '2026-12-28', 'renewal': '2027-01-31', 'terms': '45 days',"          \
-	"'area': '72 m²', 'yearly': '316,810円（税込）',"                                      \
+	"'peso_kg': 313, 'area': '72 m²', 'yearly': '316,810円（税込）',"                      \
 	"'visits': [{'n': 310}, {'n': 420}, {'n': 530}, {'n': 640}, {'n': 750}]},"                   \
 	"'sources': [{'id': 'q', 'text': 'Revenue was $1,234,567. Sold: 4200. Rates: 12.5 and 10.1.'}]}"
 
@@ -93,6 +94,7 @@ static void operands_are_read_as_the_job_shows_them(void **state)
 		{"$3,599.28", "$3,599.28=72 m² * seat", "72 * seat"},
 		{"26,401円", "26,401円=yearly / 12", "yearly / 12", "ja"},
 		{"$16.13", "$16.13=seat * 10 / 31", "seat * 10 / 31"},
+		{"1.252 kg", "1.252 kg=4 * peso_kg", "4 * peso_kg", "pt-BR"},
 		{"$249.95", "$249.95=5 * seat", "5 * seat"},
 		{"730 visits", "730=visits[0].n + 420", "visits[0].n + visits[1].n"},
 		{"447.5 each", "447.5=(310+420+530+640+750+35) / 6",
@@ -214,6 +216,7 @@ static void time_is_added_to_dates(void **state)
 		{"8. Januar", "8. Januar=sent + 10 Tage", "wrong_result", "de"},
 		{"1月8日", "1月8日=sent + 10日", "wrong_result", "ja"},
 		{"January 9", "|January 8=sent + 10 days", "wrong_result"},
+		{"January 13", "January 13=sent + 15 days", "wrong_result"},
 		{"January 12", "January 12=sent + 15 days", TO_CRITIC},
 	};
 
@@ -231,7 +234,7 @@ static void results_are_operands_of_other_formulas(void **state)
 		{"5.04%", "5975=list - offer;5.04%=5975 / list * 100", "no_formula"},
 		{"$58.99", "9=seat * vat;$58.99=seat + 9", "no_formula"},
 		{"$10,000", "5925=list - offer;$10,000=5925", "wrong_result"},
-		{"$77 and $78", "$77=78 * 1;$78=77 * 1", "no_formula"},
+		{"$77 and $154", "$77=154 / 2;$154=77 * 2", "no_formula"},
 	};
 
 	assert_all(examples, COUNT(examples));
@@ -265,7 +268,7 @@ static void an_amount_without_a_valid_formula_fails(void **state)
 		{"$4,200", "", TO_CRITIC},
 		{"$12.5 million", "", TO_CRITIC},
 		{"730 visits", "", TO_CRITIC},
-		{"$49.99", "$49.99=the price;nothing=1 +", COPIED},
+		{"$49.99", "$49.99=the price;nothing=1 +;$49.99=4999", COPIED},
 	};
 
 	assert_all(examples, COUNT(examples));

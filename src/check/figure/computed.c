@@ -186,9 +186,14 @@ static bool evaluate(struct calculator *c, struct work *w, const struct claim *c
 	w->evaluation = formula_evaluate(c, w->calculation->formula, amount);
 	if (!w->evaluation.fault && !is_comparable(w, w->target))
 		w->evaluation.fault = FAULT_MALFORMED;
+	/* With an unknown operand, a formula cannot prove its figure, but can still contradict
+	 * it. */
+	w->is_contradicted = w->evaluation.result.value.text && is_comparable(w, w->target) &&
+			     !agrees(w, w->target) &&
+			     (!w->evaluation.fault ||
+			      (w->evaluation.fault == FAULT_OPERAND && !w->target->is_copied));
 	if (w->evaluation.fault)
 		return false;
-	w->is_contradicted = !agrees(w, w->target);
 	for (int i = 0; w->is_contradicted && !w->correction && i < n; i++)
 		if (claim[i].amount.kind == w->target->amount.kind && agrees(w, &claim[i]))
 			w->correction = &claim[i];
@@ -202,6 +207,17 @@ static bool evaluate(struct calculator *c, struct work *w, const struct claim *c
 					.is_in_text = written != &w->stated};
 	}
 	return true;
+}
+
+/* An invalid formula can replace only another invalid one. */
+static bool replaces(const struct work *w, const struct work *old)
+{
+	const bool is_as_good =
+		!w->evaluation.fault || (old->evaluation.fault && w->evaluation.result.value.text);
+
+	return is_as_good && w->calculation->age < old->calculation->age &&
+	       (w->target == old->target ||
+		(old->is_contradicted && names(w->target, old->target)));
 }
 
 static void evaluate_all(struct calculator *c, struct work *work, int n_work,
@@ -218,11 +234,7 @@ static void evaluate_all(struct calculator *c, struct work *work, int n_work,
 	}
 	for (struct work *old = work; old < work + n_work; old++)
 		for (const struct work *w = work; w < work + n_work; w++)
-			old->is_replaced |=
-				!w->evaluation.fault &&
-				w->calculation->age < old->calculation->age &&
-				(w->target == old->target ||
-				 (old->is_contradicted && names(w->target, old->target)));
+			old->is_replaced |= replaces(w, old);
 }
 
 /* ---- proofs ---- */
@@ -264,9 +276,9 @@ static void prove(struct claim *claim, const struct work *work, int n_work)
 			stray = w;
 		if (w->is_replaced || (!is_named && !w->correction))
 			continue;
-		if (w->evaluation.fault)
+		if (w->evaluation.fault && (!w->is_contradicted || claim->is_copied))
 			invalid = invalid ? invalid : w;
-		else if (agrees(w, claim))
+		else if (!w->evaluation.fault && agrees(w, claim))
 			right = right && w->target != claim ? right : w;
 		else if (is_named && is_comparable(w, claim) && (!wrong || !is_settled(w)))
 			wrong = w;

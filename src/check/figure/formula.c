@@ -83,12 +83,19 @@ static size_t take_operand(struct formula *f, struct str text, struct operand_co
 	/* The first factor of "100 * 12" may be a price, unless the result is a percentage. */
 	context.is_factor |= f->is_for_percent && end[0] < text.n && text.p[end[0]] == '*';
 	while (n-- > 0) {
-		f->out->unknown = str_trim(str_sub(text, 0, end[n]));
-		f->out->fault = operand_read(f->c, f->out->unknown, &context, operand);
-		if (f->out->fault != FAULT_OPERAND)
-			break;
+		const struct str part = str_trim(str_sub(text, 0, end[n]));
+		const enum fault fault = operand_read(f->c, part, &context, operand);
+		const bool has_value = operand->quantity.value.text != NULL;
+
+		if (fault == FAULT_OPERAND && !has_value && n > 0)
+			continue;
+		if (fault == FAULT_CURRENCY || (fault && !f->out->fault)) {
+			f->out->fault = fault;
+			f->out->unknown = part;
+		}
+		return fault == FAULT_CURRENCY || (fault && !has_value) ? 0 : end[n];
 	}
-	return f->out->fault ? 0 : end[n];
+	return 0;
 }
 
 /* Reads an operator, and the unit that may follow a parenthesis. Returns their length. */
@@ -106,15 +113,16 @@ static size_t take_operator(struct str text, struct token *token, struct buf *sh
 	return end;
 }
 
-static void tokenize(struct formula *f, struct str text)
+/* Returns false if it stops at an operand without a value. */
+static bool tokenize(struct formula *f, struct str text)
 {
 	struct operand_context context = {.currencies = f->out->currencies};
 	struct buf shown = BUF(SHOWN_BYTES_MAX), tokens = BUF(INT32_MAX);
 	bool follows_value = false;
+	size_t n = 1;
 
-	for (text = str_trim(text); text.n > 0 && !f->out->fault; f->n_token++) {
+	for (text = str_trim(text); text.n > 0 && n > 0; f->n_token++) {
 		struct token token = {0};
-		size_t n;
 
 		if (strchr(operators, text.p[0])) {
 			n = take_operator(text, &token, &shown, follows_value);
@@ -141,6 +149,7 @@ static void tokenize(struct formula *f, struct str text)
 	f->next = f->token = (void *)arena_take(f->c->a, &tokens).p;
 	f->out->shown = arena_take(f->c->a, &shown);
 	f->out->currencies = context.currencies;
+	return n > 0;
 }
 
 /* ---- dates ---- */
@@ -344,8 +353,7 @@ static struct evaluation evaluate(struct calculator *c, struct str formula,
 	if (figure && figure->currencies.n)
 		out.currencies = figure->assumed_currencies.p ? figure->assumed_currencies
 							      : figure->currencies;
-	tokenize(&f, formula);
-	if (out.fault)
+	if (!tokenize(&f, formula))
 		return out;
 
 	const struct survey survey = survey_of(&f);
@@ -357,7 +365,11 @@ static struct evaluation evaluate(struct calculator *c, struct str formula,
 	    is_fraction(out.result.value, &survey, figure))
 		out.result = apply(c->a, out.result, '*', number(c->a, 100));
 	out.has_money = survey.n_money > 0;
-	if (!out.result.value.text || f.next->op != '=' || survey.n_figure == 0)
+	if (f.next->op != '=')
+		out.result = (struct quantity){0};
+	if (out.fault)
+		return out;
+	if (!out.result.value.text || survey.n_figure == 0)
 		out.fault = FAULT_MALFORMED;
 	if (survey.may_be_foreign && (out.fault || survey.n_money == 0))
 		out.fault = FAULT_CURRENCY;

@@ -39,9 +39,9 @@ struct quantity {
 
 struct evaluation {
 	enum fault fault;
-	struct str unknown; /* the operand of FAULT_OPERAND */
-	struct quantity result;
-	struct str currencies; /* as in struct reading; absent if no amount names any */
+	struct str unknown;	/* the operand of FAULT_OPERAND */
+	struct quantity result; /* it may be defined after FAULT_OPERAND, too */
+	struct str currencies;	/* as in struct reading; absent if no amount names any */
 	bool is_one_operand, has_money;
 	struct str shown; /* the formula, with variables' names where these are certain */
 };
@@ -93,7 +93,8 @@ struct operand {
 	struct str shown;
 };
 
-/* Reads all of @text as one operand, with its unit. */
+/* Reads all of @text as one operand, with its unit. After a fault, *out still has the value of a
+ * literal. */
 enum fault operand_read(struct calculator *, struct str text, const struct operand_context *,
 			struct operand *out);
 

@@ -57,7 +57,7 @@ struct literal {
 /* Whether the text after an amount only describes it, as "seats", "m²" and "(net)" do. */
 static bool is_description(struct str text)
 {
-	return text.n <= WORD_BYTES_MAX && !str_has_any(text, "0123456789+-*/") &&
+	return text.n <= WORD_BYTES_MAX && !str_has_any(text, "0123456789") &&
 	       str_count(text, '(') == str_count(text, ')') &&
 	       str_find(text, STR_OF("("), 0) <= str_find(text, STR_OF(")"), 0);
 }
@@ -104,7 +104,7 @@ static bool read_literal(struct calculator *c, struct str text, struct literal *
 	out->unit = rest.n ? unit_of(&s, f->end) : UNIT_NONE;
 	if (out->unit == UNIT_OTHER)
 		out->shown = str_sub(text, 0, s.origin[f->end]);
-	out->is_whole = f->at == 0 && is_description(rest);
+	out->is_whole = f->at == 0 && !str_has_any(text, "+-*/") && is_description(rest);
 	out->is_only = !str_has_any(rest, "0123456789");
 	return true;
 }
@@ -463,5 +463,7 @@ enum fault operand_read(struct calculator *c, struct str text,
 		if (found == FAULT_CURRENCY)
 			fault = found;
 	}
+	*out = (struct operand){.quantity.unit = literal.unit, .shown = literal.shown};
+	(void)set_value(c, &literal.figure.reading[0], out);
 	return fault;
 }
