@@ -45,6 +45,7 @@ struct calculations {
 	bool are_required;
 	const struct calculation *item; /* the newest first */
 	int n;
+	bool may_be_unused; /* a reviewer has edited the text, and may have dropped their results */
 };
 
 struct figures {

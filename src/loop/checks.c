@@ -195,8 +195,8 @@ static bool keeps_failed_figure(const struct draft *edit)
 	return false;
 }
 
-/* An edit makes the calculations older, as a refinement does, so a date that the reviewer chooses
- * is not mistaken for a wrong result. That must not excuse the date that the model got wrong. */
+/* A date that the reviewer chooses in place of a calculated one is not a wrong result. That must
+ * not excuse a date that the model got wrong, so an edit that keeps one is checked as a draft. */
 struct failed_checks failed_checks_of_edit(struct arena *a, const struct profile *profile,
 					   const struct job *job, const struct answer *draft,
 					   const struct answer *edit)
@@ -214,7 +214,11 @@ struct failed_checks failed_checks_of_edit(struct arena *a, const struct profile
 	else
 		before.text = STR_OF("");
 
-	struct draft after = check_edit(&history, &before, edit, calculations_join(a, none, given));
+	struct calculations older = calculations_join(a, none, given);
+
+	older.may_be_unused = true;
+
+	struct draft after = check_edit(&history, &before, edit, older);
 
 	if (given.n > 0 && keeps_failed_figure(&after))
 		after = check_edit(&history, &before, edit, given);

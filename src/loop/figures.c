@@ -183,14 +183,14 @@ struct calculations calculations_of_checks(struct arena *a, const struct json *c
 					       arena_str(a, json_str(json_get(stored, "formula"))),
 					       json_int(json_get(stored, "age"))};
 	}
-	return (struct calculations){list != NULL, item, n};
+	return (struct calculations){.are_required = list != NULL, .item = item, .n = n};
 }
 
 struct calculations calculations_join(struct arena *a, struct calculations newer,
 				      struct calculations older)
 {
 	struct calculation *item = arena_array(a, struct calculation, newer.n + older.n);
-	struct calculations all = {newer.are_required, item, 0};
+	struct calculations all = {.are_required = newer.are_required, .item = item};
 	size_t n_bytes = 0;
 
 	for (int i = 0; i < newer.n + older.n && all.n < CALCULATIONS_MAX; i++) {

@@ -87,7 +87,8 @@ static void no_formula_proves_an_unreachable_amount(struct fuzz *f)
 	const struct str text =
 		arena_printf(f->a, "$987,654,321.09\n\n%.*s", STR_ARG(item[1].figure));
 	const struct check_result r =
-		run(f, GROUNDING, &spec, text, (struct calculations){true, item, 2});
+		run(f, GROUNDING, &spec, text,
+		    (struct calculations){.are_required = true, .item = item, .n = 2});
 
 	FUZZ_TRUE(f, r.status == CHECK_FAILED && r.at == 0 && text_is_utf8(r.instruction));
 }

@@ -265,7 +265,7 @@ static bool is_settled(const struct work *w)
 	return !w->is_contradicted || (w->correction && w->calculation->age > 0);
 }
 
-static void prove(struct claim *claim, const struct work *work, int n_work)
+static void prove(struct claim *claim, const struct work *work, int n_work, bool may_be_unused)
 {
 	const struct work *right = NULL, *invalid = NULL, *stray = NULL, *wrong = NULL;
 
@@ -283,7 +283,7 @@ static void prove(struct claim *claim, const struct work *work, int n_work)
 		else if (is_named && is_comparable(w, claim) && (!wrong || !is_settled(w)))
 			wrong = w;
 	}
-	if (!wrong && !right && !invalid && !claim->is_copied)
+	if (!wrong && !right && !invalid && !claim->is_copied && !may_be_unused)
 		wrong = stray;
 	if (wrong && !(is_settled(wrong) && (right || claim->is_copied))) {
 		claim->proof = PROOF_CONTRADICTED;
@@ -306,7 +306,7 @@ void claims_prove(struct arena *a, struct checked *checked, struct claim *claim,
 	}
 	evaluate_all(&calculator, work, n_work, claim, n);
 	for (int i = 0; i < n; i++)
-		prove(&claim[i], work, n_work);
+		prove(&claim[i], work, n_work, checked->calculations.may_be_unused);
 }
 
 struct str claim_result(struct arena *a, const struct claim *claim)

@@ -192,7 +192,8 @@ static struct calculations read_calculations(struct parser r, const struct json 
 	}
 
 	const int n = (int)(all.n / sizeof(struct calculation));
-	const struct calculations found = {true, (const void *)arena_take(r.a, &all).p, n};
+	const struct calculations found = {
+		.are_required = true, .item = (const void *)arena_take(r.a, &all).p, .n = n};
 
 	return calculations_join(r.a, found, (struct calculations){0});
 }
