@@ -1,6 +1,7 @@
 # A multi-page Markdown report based only on the job's sources, which it cites by ID, as in [S1].
 
 mode: critic_refiner
+format: markdown
 
 models:
   generator: drafting           # writes and refines drafts

@@ -78,6 +78,9 @@ struct name_label {
 	struct str text[N_LANGUAGES]; /* absent: the name itself */
 };
 
+enum output_format { OUTPUT_TEXT, OUTPUT_MARKDOWN };
+extern const char *const output_format_names[]; /* NULL at the end */
+
 struct profile {
 	struct str name;
 	struct str json;	/* the canonical text */
@@ -107,6 +110,7 @@ struct profile {
 	int n_constraint;
 	const struct str *field; /* names of the draft's fields; may be empty */
 	int n_field;
+	enum output_format format;	       /* see profile_is_markdown() */
 	const struct field_template *template; /* only of the fields that have one */
 	int n_template;
 	int64_t candidates; /* first drafts, 1 or 2; see loop/compare.h */
@@ -155,5 +159,8 @@ bool profile_uses(const struct profile *, struct str model_name);
 /* Whether the generator and the refiner each have a batch API or a flex tier. If not, *err names
  * the model and its setting. The profile must come from a file; see model_discount(). */
 bool profile_offers_batch_api(const struct profile *, struct err *err);
+
+/* Whether a part of the output, as in profile_parts(), is Markdown. A subject never is. */
+bool profile_is_markdown(const struct profile *, struct str part);
 
 #endif

@@ -32,6 +32,20 @@ static const struct field_type as_stakes_rule, as_tool, as_arm, as_language;
 #define PROFILE(member) KEYS(profile.member)
 #define PROFILE_LIST(member) LIST(struct profile_keys, profile.member, profile.n_##member)
 
+static bool read_format(struct field_reader *r, const struct field_row *row, const struct node *node,
+			void *member)
+{
+	return as_choice.read(r, row, node, member);
+}
+
+/* The default is left out, so that the profile versions of 0.1.0 keep their hashes. */
+static struct node *write_format(struct arena *a, const struct field_row *row, const void *member)
+{
+	return *(const enum output_format *)member == OUTPUT_TEXT ? NULL : as_choice.write(a, row, member);
+}
+
+static const struct field_type as_format = {"string", FIELD_TEXT_KINDS, read_format, write_format, NULL};
+
 static const struct field_row model_name_rows[] = {
 	{"generator", &as_text, "Model that writes the first draft.",
 	 PROFILE(model[ROLE_GENERATOR].name), .required = true},
@@ -200,6 +214,8 @@ const struct field_row profile_rows[] = {
 	{"fields", &as_name, "Named parts of a draft, such as subject and body.",
 	 PROFILE_LIST(field), .max = NAME_BYTES_MAX, .min_items = 1, .max_items = FIELDS_MAX,
 	 .is_unique = true},
+	{"format", &as_format, "Format of the output. A field named subject is always text.",
+	 PROFILE(format), .choices = output_format_names, .fallback = "text"},
 	{"template", &as_templates,
 	 "Fixed text around each field of the draft, such as a greeting and a legal footer. Each "
 	 "is a string, or a map by language.",

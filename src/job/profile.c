@@ -62,3 +62,10 @@ const struct str *profile_parts(const struct profile *profile, int *n)
 	*n = profile->n_field ? profile->n_field : 1;
 	return profile->n_field ? profile->field : &text;
 }
+
+const char *const output_format_names[] = {"text", "markdown", NULL};
+
+bool profile_is_markdown(const struct profile *profile, struct str part)
+{
+	return profile->format == OUTPUT_MARKDOWN && !str_is(part, "subject");
+}

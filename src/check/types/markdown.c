@@ -7,7 +7,7 @@
  */
 #include "check/types.h"
 
-#include <cmark.h>
+#include <cmark-gfm.h>
 
 enum {
 	HEADING_LEVELS = 6,
