@@ -8,6 +8,7 @@
 #     draftmill profile test sql-answer
 
 mode: critic_refiner
+format: markdown
 
 models:
   generator: drafting           # writes and refines drafts

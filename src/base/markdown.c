@@ -70,3 +70,8 @@ struct str markdown_to_html(struct arena *a, struct str text)
 	cmark_parser_free(parser);
 	return copy;
 }
+
+struct cmark_parser *markdown_parser_new(void)
+{
+	return parser_new();
+}

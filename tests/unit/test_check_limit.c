@@ -50,11 +50,15 @@ static void a_flaw_at_the_end_of_a_long_text_has_its_span(void **state)
 static void hostile_texts_take_linear_time(void **state)
 {
 	static const char *const cases[][2] = {
-		{"markdown", "![[]()"}, {"markdown", "![`]`[]()"}, {"markdown", "a <!--"},
-		{"markdown", "* "},	{"markdown", "> "},	   {"markdown", "*a **b "},
-		{"markdown", "[a](<b"}, {"citations", "「"},	   {"citations", "[a]("},
-		{"citations", "`"},	{"citations", "“a "},	   {"plain_text", "["},
-		{"plain_text", "<a "},	{"no_placeholders", "{"},
+		{"markdown", "![[]()"},	      {"markdown", "![`]`[]()"},
+		{"markdown", "a <!--"},	      {"markdown", "* "},
+		{"markdown", "> "},	      {"markdown", "*a **b "},
+		{"markdown", "[a](<b"},	      {"citations", "「"},
+		{"citations", "[a]("},	      {"citations", "`"},
+		{"citations", "“a "},	      {"plain_text", "["},
+		{"plain_text", "<a "},	      {"no_placeholders", "{"},
+		{"markdown", "a|b\n-|-|-\n"}, {"markdown", "a|\n-|\n"},
+		{"markdown", "~~a ~"},	      {"markdown", "a|b\n-|-\n1|2\n\n"},
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -65,6 +69,17 @@ static void hostile_texts_take_linear_time(void **state)
 		if (clock() - begin > CPU_S_MAX * CLOCKS_PER_SEC)
 			fail_msg("%s is slow on %s", cases[i][0], cases[i][1]);
 	}
+}
+
+static void a_table_that_would_take_quadratic_time_fails(void **state)
+{
+	const struct str wide = arena_printf(arena, "%s\n%s\n%s", repeated("a|", 2000).p,
+					     repeated("-|", 2000).p, repeated("a\n", 20000).p);
+	const struct str tall =
+		arena_printf(arena, "a|b\n-|-\n%s", repeated("1|2\n", HOSTILE_BYTES).p);
+
+	assert_check_fails("\"type\": \"markdown\"", wide.p, MSG_too_many_checks, NULL);
+	assert_check_passes("\"type\": \"markdown\"", tall.p);
 }
 
 static void a_search_for_disguises_that_gives_up_fails(void **state)
@@ -149,6 +164,7 @@ int main(void)
 		T(the_largest_draft_passes),
 		T(a_flaw_at_the_end_of_a_long_text_has_its_span),
 		T(hostile_texts_take_linear_time),
+		T(a_table_that_would_take_quadratic_time_fails),
 		T(a_search_for_disguises_that_gives_up_fails),
 		T(quotations_that_are_not_looked_up_do_not_pass),
 		T(a_job_may_list_a_thousand_terms_for_a_long_text),

@@ -3,10 +3,13 @@
  * that are rejected because of them. test_profiles.c tests the errors in a template itself.
  */
 #include "../lib/loop_case.h"
+#include "common.h"
 #include "error_rate.h"
 #include "golden.h"
 #include "history_fixture.h"
 
+#include "base/array.h"
+#include "base/markdown.h"
 #include "job/variables.h"
 #include "loop/refinement.h"
 
@@ -78,6 +81,78 @@ static void neither_values_nor_drafts_are_expanded(void **state)
 		  VALUES(", 'note': '{{url}} {{text}}'"));
 	assert_string_equal(render("{{url}} {{note}}"),
 			    "{{url}} {{text}}\n{{url}} {{note}} https://a.com/secret");
+}
+
+static void values_are_escaped_only_in_markdown(void **state)
+{
+#define TEMPLATES                                                                                  \
+	DECLARED "'checks': [], 'fields': ['subject', 'cc', 'body'], 'template': {"                \
+		 "'subject': '{{name}} {{subject}}', 'cc': '{{name}} {{cc}}',"                     \
+		 "'body': '{{body}}\\n{{name}} {{url}}\\n```\\n{{name}}\\n```\\n{{name}}'}}"
+	static const char values[] =
+		"{'variables': {'name': 'a*b', 'url': 'https://a.com/secret'}}";
+
+	start_job("{'format': 'markdown', " TEMPLATES, values);
+	assert_string_equal(render("S|C|*B*"),
+			    "a*b S|a*b C|*B*\na\\*b <https://a.com/secret>\n```\na*b\n```\na\\*b");
+	start_job("{" TEMPLATES, values);
+	assert_string_equal(render("S|C|*B*"),
+			    "a*b S|a*b C|*B*\na*b https://a.com/secret\n```\na*b\n```\na*b");
+}
+
+static struct str html_with(const char *above, const char *before, const char *value,
+			    const char *after, bool is_link)
+{
+	struct buf out = BUF(FRAME_BYTES_MAX);
+
+	buf_printf(&out, "%s%s", above, before);
+	markdown_escape(&out, str_c(value), is_link,
+			(struct markdown_place){str_c(before), str_c(after), false});
+	buf_puts(&out, after);
+	return markdown_to_html(arena, arena_take(arena, &out));
+}
+
+static void an_escaped_value_adds_no_markup(void **state)
+{
+	static const char *const values[] = {
+		"*a* **b**", "_a_ b_c", "`a`", "[a](b)", "![a](b)", "a | b", "~~a~~",
+		"# a",	     "a #",	"- a", "+ a",	 "1. a",    "2) a",  "---",
+		"===",	     ":-:",	"a\\", "a!",	 "(a)",	    "[a]: b"};
+	static const char *const places[][3] = {{"", "", ""},
+						{"Above\n", "", ""},
+						{"", "- ", ""},
+						{"", "## ", ""},
+						{"", "[see]", ""},
+						{"", "", "[link](/x)"},
+						{"a|b\n-|-\n", "| ", " | c |"}};
+
+	for (size_t i = 0; i < ARRAY_LEN(places); i++) {
+		const char *const *place = places[i];
+		struct str tail = html_with(place[0], place[1], "VALUE", place[2], false), head;
+
+		str_part(&tail, "VALUE", &head);
+		for (size_t k = 0; k < ARRAY_LEN(values); k++)
+			assert_str(html_with(place[0], place[1], values[k], place[2], false),
+				   arena_printf(arena, "%.*s%s%s", STR_ARG(head), values[k], tail.p)
+					   .p);
+	}
+	assert_str(html_with("", "", "<b> &copy;\n    # 4", "", false),
+		   "<p>&lt;b&gt; &amp;copy;<br />\n# 4</p>\n");
+	assert_str(html_with("", "`", "a*b", "`", false), "<p><code>a*b</code></p>\n");
+}
+
+static void an_escaped_link_keeps_its_target(void **state)
+{
+	static const char *const places[][2] = {
+		{"Pay: ", "."}, {"[Pay](", ")"}, {"[Pay](<", ">)"}, {"<", ">"}, {"**", "**"}};
+
+	for (size_t i = 0; i < ARRAY_LEN(places); i++)
+		assert_true(str_has(html_with("", places[i][0], "https://a.com/_x_/*y*)?a=1&b=(2",
+					      places[i][1], true),
+				    "href=\"https://a.com/_x_/*y*)?a=1&amp;b=(2\""));
+	assert_true(str_has(html_with("", "", "_a_@b.com", "", true), "\"mailto:_a_@b.com\""));
+	assert_str(html_with("", "", "https://a.com/_x_", "/pay", true),
+		   "<p>https://a.com/_x_/pay</p>\n");
 }
 
 static void undeclared_variables_are_found_by_their_path(void **state)
@@ -429,12 +504,38 @@ static void every_role_sees_the_unfilled_template(void **state)
 		"<template"));
 }
 
+static size_t mentions_of_markdown(const char *members)
+{
+	struct str part;
+	size_t n = 0;
+
+	start_job(members, VALUES(""));
+	struct str rest =
+		messages_of(call_of(ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_JSON_SCHEMA)).system;
+
+	while (str_part(&rest, "Markdown", &part))
+		n++;
+	return n - 1;
+}
+
+static void the_writer_is_told_once_that_it_writes_markdown(void **state)
+{
+	assert_int_equal(mentions_of_markdown("{'checks': []}"), 0);
+	assert_int_equal(mentions_of_markdown("{'format': 'markdown', 'checks': []}"), 1);
+	assert_int_equal(
+		mentions_of_markdown("{'format': 'markdown', 'checks': [{'type': 'markdown'}]}"),
+		1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(lines_without_a_value_are_left_out_with_their_paragraph),
 		cmocka_unit_test(lines_are_repeated_for_each_item),
 		cmocka_unit_test(neither_values_nor_drafts_are_expanded),
+		cmocka_unit_test(values_are_escaped_only_in_markdown),
+		cmocka_unit_test(an_escaped_value_adds_no_markup),
+		cmocka_unit_test(an_escaped_link_keeps_its_target),
 		cmocka_unit_test(undeclared_variables_are_found_by_their_path),
 		cmocka_unit_test(the_most_specific_language_is_used),
 		cmocka_unit_test(unsafe_values_are_rejected),
@@ -449,6 +550,7 @@ int main(void)
 		cmocka_unit_test(a_supplied_draft_cannot_have_a_defect),
 		cmocka_unit_test(an_edit_with_a_defect_is_not_applied),
 		cmocka_unit_test(every_role_sees_the_unfilled_template),
+		cmocka_unit_test(the_writer_is_told_once_that_it_writes_markdown),
 		GOLDEN_TEST,
 	};
 

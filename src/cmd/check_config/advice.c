@@ -133,11 +133,14 @@ static void note_html(const struct profile *profile, const struct field_template
 	for (int i = 0; i < t->text.n; i++) {
 		if (!has_html(t->text.translation[i].text))
 			continue;
-		diagnostics_add(
-			notes, NULL,
-			"profile %s: template.%s contains HTML, but outputs are plain text, "
-			"and neither values nor drafts are escaped; add the HTML in your sender",
-			profile->name.p, t->field.p);
+		diagnostics_add(notes, NULL,
+				"profile %s: template.%s contains HTML, but %s; "
+				"add the HTML in your sender",
+				profile->name.p, t->field.p,
+				profile_is_markdown(profile, t->field)
+					? "HTML in Markdown is displayed as text"
+					: "outputs are plain text, "
+					  "and neither values nor drafts are escaped");
 		return;
 	}
 }

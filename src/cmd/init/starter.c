@@ -16,7 +16,8 @@ enum { COMMENT_COLUMNS = 100, NAME_BYTES_MAX = 60 };
 static const char email_rules[] = "\nfields: [subject, body]\n"
 				  "limits: {max_cost_usd: 0.10}  # for each email\n";
 static const char document_rules[] =
-	"\nmax_output_tokens: {generator: 8000, critic: 2000, refiner: 8000}\n"
+	"\nformat: markdown\n"
+	"max_output_tokens: {generator: 8000, critic: 2000, refiner: 8000}\n"
 	"limits: {max_cost_usd: 1.00, max_total_tokens: 200000, max_active_ms: 840000}\n";
 static const char source_rules[] =
 	"prompts: {critic: critic-sources}  # compares each claim with the sources\n";
@@ -331,7 +332,7 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 		   "  - {type: grounding}  # every figure must follow from the data\n"
 		   "  - {type: language}\n"
 		   "  - {type: no_placeholders}\n%s%s",
-		   init->is_email ? "  - {type: plain_text}\n" : "",
+		   init->is_email ? "  - {type: plain_text}\n" : "  - {type: markdown}\n",
 		   has_sources ? "  - {type: citations}\n" : "");
 	return arena_take(a, &out);
 }

@@ -104,11 +104,16 @@ static bool has_line_break(struct str text)
 
 /* ---- headers ---- */
 
+bool is_address_header(struct arena *scratch, struct str field)
+{
+	return str_among(text_lower(scratch, field), address_headers) >= 0;
+}
+
 static bool is_header_safe(const struct inspection *in)
 {
 	const struct rendered *field = in->field;
 	const struct str name = text_lower(in->s->scratch, field->field);
-	const bool has_addresses = str_among(name, address_headers) >= 0;
+	const bool has_addresses = is_address_header(in->s->scratch, name);
 	const struct printed *p;
 
 	if (!has_addresses && !str_is(name, "subject"))

@@ -8,6 +8,8 @@
 #include "render.h"
 
 bool is_line_break(int32_t c);
+/* Whether a field with this name becomes an email header with addresses, such as `cc`. */
+bool is_address_header(struct arena *scratch, struct str field);
 
 /* Whether each value in the field does no more than fill its place. If not, sets s->err, which
  * names the variable but does not quote it. */

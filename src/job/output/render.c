@@ -3,13 +3,16 @@
  * a draft.
  *
  * A template is rendered line by line into the text before its field and the text after it. The
- * draft is only placed between the two, so nothing in it can be expanded.
+ * draft is only placed between the two, so nothing in it can be expanded. In Markdown, the values
+ * are escaped. They are validated without that, because it is how a reader sees them.
  */
 #include "render.h"
 
+#include "base/markdown.h"
 #include "job/variables.h"
+#include "printed.h"
 
-enum { NO_ITEM = -1 };
+enum { NO_ITEM = -1, ESCAPED_BYTES_MAX = 6 * FRAME_BYTES_MAX };
 
 bool placeholder_next(struct str *rest, struct placeholder *out)
 {
@@ -42,6 +45,7 @@ struct str output_template(const struct profile *profile, const struct job *job,
 struct renderer {
 	const struct job *job;
 	struct str field;
+	bool escapes, in_code_block;
 	struct buf out;
 	size_t field_at;    /* where in `out` the draft belongs */
 	struct buf printed; /* of struct printed, with spans in `out` */
@@ -68,11 +72,18 @@ static bool has_all_values(const struct renderer *r, struct str line, int item)
 	return true;
 }
 
-static void put_value(struct renderer *r, const struct job_variable *variable)
+static void put_value(struct renderer *r, const struct job_variable *variable,
+		      struct markdown_place place)
 {
 	const struct str value = variable->typed.value;
 	const struct printed printed = {variable, {(int64_t)r->out.n, (int64_t)value.n}};
+	const enum variable_type type = variable->typed.type;
 
+	if (r->escapes) {
+		markdown_escape(&r->out, value, type == VARIABLE_URL || type == VARIABLE_EMAIL,
+				place);
+		return;
+	}
 	buf_str(&r->out, value);
 	if (value.n > 0) /* a default may be empty */
 		buf_put(&r->printed, &printed, sizeof(printed));
@@ -80,14 +91,18 @@ static void put_value(struct renderer *r, const struct job_variable *variable)
 
 static void put_line(struct renderer *r, struct str line, int item)
 {
+	const char *const begin = line.p;
 	struct str rest = line;
 
 	for (struct placeholder p; placeholder_next(&rest, &p); line = rest) {
+		const struct str before = {begin, (size_t)(p.whole.p - begin)};
+
 		buf_put(&r->out, line.p, (size_t)(p.whole.p - line.p));
 		if (str_eq(p.name, r->field))
 			r->field_at = r->out.n;
 		else
-			put_value(r, variables_find(r->job, p.name, item));
+			put_value(r, variables_find(r->job, p.name, item),
+				  (struct markdown_place){before, rest, r->in_code_block});
 	}
 	buf_str(&r->out, line);
 	buf_putc(&r->out, '\n');
@@ -107,6 +122,13 @@ static bool put_lines(struct renderer *r, struct str line)
 	return is_written;
 }
 
+static bool is_code_fence(struct str line)
+{
+	line = str_trim(line);
+	return str_starts(line, "~~~") ||
+	       (str_starts(line, "```") && str_count(line, '`') == strspn(line.p, "`"));
+}
+
 /* A paragraph that is left out entirely takes the blank line after it along. */
 static void put_template(struct renderer *r, struct str template)
 {
@@ -116,6 +138,7 @@ static void put_template(struct renderer *r, struct str template)
 		if (str_trim(line).n > 0) {
 			is_line_left_out = !put_lines(r, line);
 			is_paragraph_written |= !is_line_left_out;
+			r->in_code_block ^= is_code_fence(line);
 			continue;
 		}
 		if (is_paragraph_written || !is_line_left_out)
@@ -127,7 +150,7 @@ static void put_template(struct renderer *r, struct str template)
 /* The caller releases r->printed. */
 static struct frame fill_frame(struct arena *a, const struct profile *profile, struct renderer *r)
 {
-	buf_init(&r->out, FRAME_BYTES_MAX);
+	buf_init(&r->out, r->escapes ? ESCAPED_BYTES_MAX : FRAME_BYTES_MAX);
 	buf_init(&r->printed, SIZE_MAX / 2);
 	put_template(r, output_template(profile, r->job, r->field));
 	const bool is_too_large = r->out.full;
@@ -144,11 +167,22 @@ static struct frame fill_frame(struct arena *a, const struct profile *profile, s
 struct frame output_frame(struct arena *a, const struct profile *profile, const struct job *job,
 			  struct str field)
 {
-	struct renderer r = {.job = job, .field = field};
+	const bool escapes = profile_is_markdown(profile, field) && !is_address_header(a, field);
+	struct renderer r = {.job = job, .field = field, .escapes = escapes};
 	const struct frame frame = fill_frame(a, profile, &r);
 
 	buf_release(&r.printed);
 	return frame;
+}
+
+static struct str framed(struct arena *a, struct frame frame, struct str draft)
+{
+	struct buf whole = BUF(SIZE_MAX / 2);
+
+	buf_str(&whole, frame.before);
+	buf_str(&whole, draft);
+	buf_str(&whole, frame.after);
+	return arena_take(a, &whole);
 }
 
 struct rendered render_field(struct arena *a, const struct profile *profile, const struct job *job,
@@ -158,17 +192,13 @@ struct rendered render_field(struct arena *a, const struct profile *profile, con
 	const struct frame frame = fill_frame(a, profile, &r);
 	const int n = (int)(r.printed.n / sizeof(struct printed));
 	struct printed *printed = (void *)arena_take(a, &r.printed).p;
-	struct buf whole = BUF(SIZE_MAX / 2);
 
 	if (!frame.before.p)
 		return (struct rendered){.field = field};
 	for (int i = 0; i < n; i++)
 		if (printed[i].span.at >= (int64_t)r.field_at)
 			printed[i].span.at += (int64_t)draft.n;
-	buf_str(&whole, frame.before);
-	buf_str(&whole, draft);
-	buf_str(&whole, frame.after);
-	return (struct rendered){field, arena_take(a, &whole), printed, n};
+	return (struct rendered){field, framed(a, frame, draft), printed, n};
 }
 
 /* ---- the output ---- */
@@ -184,8 +214,8 @@ struct answer output_render(struct arena *a, const struct profile *profile, cons
 	if (!profile->n_template)
 		return *draft;
 	for (int i = 0; i < n; i++)
-		text[i] =
-			render_field(a, profile, job, field[i], answer_part(draft, field[i])).text;
+		text[i] = framed(a, output_frame(a, profile, job, field[i]),
+				 answer_part(draft, field[i]));
 	answer_join(a, profile, text, &output);
 	return output;
 }

@@ -18,7 +18,7 @@ struct rendered {
 	int n_printed;
 };
 
-/* Puts the template of @field around @draft, in @a. */
+/* Puts the template of @field around @draft, in @a. The values are not escaped. */
 struct rendered render_field(struct arena *a, const struct profile *, const struct job *,
 			     struct str field, struct str draft);
 

@@ -87,6 +87,17 @@ static void add_check_rule(const struct rendering *r, struct rules *rules,
 	buf_release(&text);
 }
 
+/* The `markdown` check has a rule that says the same. */
+static bool needs_markdown_rule(const struct rendering *r)
+{
+	const struct profile *p = r->profile;
+
+	for (const struct check *c = p->check; c < p->check + p->n_check; c++)
+		if (c->type->plain_rule == MSG_rule_markdown && check_applies(c, &r->job->spec))
+			return false;
+	return p->format == OUTPUT_MARKDOWN && r->call->role != ROLE_CRITIC;
+}
+
 void add_general_rules(const struct rendering *r, struct template_data *data)
 {
 	const struct profile *p = r->profile;
@@ -98,6 +109,8 @@ void add_general_rules(const struct rendering *r, struct template_data *data)
 	for (int i = 0; i < p->n_check; i++)
 		if (!p->check[i].type->quotes_job)
 			add_check_rule(r, &rules, &p->check[i]);
+	template_add_bool(data, "is_markdown", needs_markdown_rule(r));
+	template_add_bool(data, "has_subject", str_row(STR_OF("subject"), p->field, p->n_field));
 }
 
 /* The rules that differ from job to job, and the changes that the job requests. */
