@@ -4,11 +4,12 @@
 Events are first copied into a SQLite file, which has one row for each delivery_key, and emails are
 sent from there. It is safe to kill. README.md says what can still be sent twice.
 Without BROKERS, it uses the Kafka of `draftmill local` in the current directory.
-Requires python3-confluent-kafka.
+Requires python3-confluent-kafka and python3-markdown-it.
 """
 import email.message
 import email.utils
 import fcntl
+import html
 import json
 import os
 import re
@@ -20,12 +21,14 @@ import time
 import urllib.parse
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
+from markdown_it import MarkdownIt
 
 TOPIC, DEFAULT_SUBJECT = "draftmill.results", "A message for you"
 RECIPIENT = os.environ.get("RECIPIENT_VARIABLE", "email")  # the job's variable with the address
 KAFKA = {"group.id": "send-email", "auto.offset.reset": "earliest"}  # add your login here
 TRIES_MAX = 18  # the waits double from one second, so this is about three days
 ADDRESS_PART = r'[^\s\x00-\x1f\x7f@,;:<>()\[\]\\"]+'
+STYLE = "table { border-collapse: collapse } th, td { border: 1px solid #ccc; padding: 4px 10px }"
 
 
 def local_kafka():
@@ -80,6 +83,17 @@ def addresses(value):
     return found
 
 
+def html_of(markdown):
+    """Raw HTML appears as text, and an image as its description, so nothing is loaded."""
+    def describe(renderer, tokens, i, options, env):
+        return html.escape(renderer.renderInlineAsText(tokens[i].children or [], options, env))
+
+    parser = MarkdownIt("commonmark", {"html": False}).enable(["table", "strikethrough"])
+    parser.add_render_rule("image", describe)
+    return (f"<!doctype html>\n<html><head><style>{STYLE}</style></head>\n"
+            f'<body><div dir="auto">\n{parser.render(markdown)}</div></body></html>\n')
+
+
 def compose(key, event, sender, recipients):
     fields, message = event.get("fields", {}), email.message.EmailMessage()
     message["From"], message["To"] = sender, ", ".join(recipients)
@@ -88,7 +102,10 @@ def compose(key, event, sender, recipients):
         raise ValueError("more than one header")
     message["Date"] = email.utils.formatdate()
     message["Message-ID"] = f"<{key}@{email.utils.parseaddr(sender)[1].split('@')[-1]}>"
-    message.set_content(fields.get("body", event["text"]), cte="quoted-printable")
+    body = fields.get("body", event["text"])
+    message.set_content(body, cte="quoted-printable")
+    if event.get("format") == "markdown":
+        message.add_alternative(html_of(body), subtype="html", cte="quoted-printable")
     return message
 
 

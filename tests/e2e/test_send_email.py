@@ -75,6 +75,21 @@ def test_each_output_is_sent_once_unless_it_is_held_or_withdrawn(stack, mailbox)
     assert b"@example.com" not in pathlib.Path(mailbox.state_file).read_bytes()
 
 
+def test_markdown_is_sent_as_html_that_loads_nothing(stack, mailbox):
+    text = ("| a | b |\n|---|--:|\n| A\\*B | 2 |\n\n<script>x</script> ![chart](https://evil.example/c.png)\n\n"
+            "[run](javascript:x) <https://pay.example.com/_7_>\n")
+    publish(stack, {**output("report"), "text": text, "format": "markdown"})
+    mailbox.start_sender()
+    wait_logged(mailbox, "report sent")
+    (message,) = mailbox.to("report@example.com")
+    plain, rich = message.iter_parts()
+    assert (message.get_content_type(), rich.get_content_type()) == ("multipart/alternative", "text/html")
+    assert plain.get_content().splitlines() == text.splitlines()
+    page = rich.get_content()
+    assert all(part in page for part in ("<td>A*B</td>", "chart", 'href="https://pay.example.com/_7_"'))
+    assert not any(part in page for part in ("<script", "<img", "evil.example", 'href="javascript'))
+
+
 def test_only_temporary_errors_are_retried(stack, mailbox):
     mailbox.refusals = {"busy@example.com": ["451 later"], "gone@example.com": ["550 gone@example.com", "250 OK"],
                         "full@example.com": ["452 later"] * 100, "relay@example.com": ["554 5.7.1 Relay access denied"]}
