@@ -339,6 +339,7 @@ $(call embedder,check/text/language.c): src/check/text/language.data
 $(call embedder,loop/prompt/builtin.c): $(shell find config/prompts/builtin -type f)
 $(call embedder,db/schema.c): sql/after_routines.sql $(wildcard sql/migrations/* sql/routines/*)
 $(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh
+$(call embedder,admin/output_file.c): src/admin/output_page.css
 $(call embedder,db/snapshot.c): sql/invariants.sql
 
 # These files record the command lines, so that a change of flags recompiles or relinks.

@@ -10,6 +10,7 @@
 /* An output as it is stored and published. */
 struct output {
 	struct answer text;
+	enum output_format format;
 	struct output_row row;
 };
 

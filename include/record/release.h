@@ -20,8 +20,9 @@ struct output_change {
 	const uint8_t *output_hash;
 	bool is_withdrawal; /* else it is a release */
 	struct answer text; /* of the output */
-	struct str people;  /* a JSON object with the event's members about who did it, and why */
-	int64_t at_ms;	    /* Unix time */
+	enum output_format format;
+	struct str people; /* a JSON object with the event's members about who did it, and why */
+	int64_t at_ms;	   /* Unix time */
 };
 
 /* Builds the event `released` or `withdrawn` in @a. */

@@ -35,7 +35,7 @@ select advance_export_cursor($1, $2, $3);
 'source', source, 'revision', revision, 'batch', batch, 'profile', profile,
 'reviewer', reviewer, 'login', login, 'override', override,
 'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'),
-'delivery_key', delivery_key
+'delivery_key', delivery_key, 'format', format
 
 -- name: export_outputs
 -- $1 is the batch or null, and [$2, $3) is the window. An altered output has no JSON. Its columns
@@ -46,6 +46,27 @@ select case when is_intact then json_build_object(
 from v_output join v_output_integrity using (job_no)
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 order by ready_at, job_no;
+
+-- fragment: output_files
+-- Like export_outputs, with the JSON that admin/output_file.h describes. Only the message has the
+-- region and the script of the language.
+select case when is_intact then json_build_object('id', id, 'source', source, 'revision', revision,
+	'delivery_key', delivery_key, 'format', format, 'text', text, 'fields', fields,
+	'language', (select coalesce(message_of(payload) ->> 'language', language)
+		from job j where j.job_no = o.job_no)) end, job_no, to_json(id)
+from v_output o join v_output_integrity using (job_no)
+
+-- name: export_files
+-- The parameters are those of export_outputs.
+:output_files
+where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
+order by ready_at, job_no;
+
+-- name: export_file
+-- The output of job $1, if export_files would have it.
+select file from (
+	:output_files
+	where job_no = $1::bigint and ready_at is not null) f (file);
 
 -- name: export_count_pruned
 -- The outputs that export_outputs leaves out because they were pruned. The parameters are the same.
@@ -107,7 +128,7 @@ with shapes as (
 	from matching_jobs($1) join job j using (job_no) left join output t using (job_no)
 	group by 2, 3, 4)
 select json_object_agg(key, null) from unnest('{state, reason, source, revision, batch, profile,
-	reviewer, login, override, ready_at, delivery_key}'::text[]) key
+	reviewer, login, override, ready_at, delivery_key, format}'::text[]) key
 union all (
 	select case when has_output then json_build_object('text', null, 'fields', fields::json,
 			'variables', variables::json)

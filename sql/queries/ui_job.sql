@@ -10,6 +10,7 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 	'person', coalesce(j.data_subject, l.email, l.customer),
 	'version', left(encode(j.profile_sha, 'hex'), 7),
 	'is_released', r -> 'output' <> 'null',
+	'file_format', (select format from v_output where job_no = $1::bigint and text is not null),
 	'may_withdraw', j.salt is not null
 		and r #>> '{status,state}' in ('held', 'released', 'approved', 'edited'),
 	'reason', coalesce((select reason from withdrawal where job_no = $1::bigint),

@@ -144,7 +144,10 @@ select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.st
 	variables_of(j.payload) as variables, r.ready_at,
 	case when t.body is not null then delivery_key(j.source, j.id, j.revision) end
 		as delivery_key,
-	p.login, p.override::json
+	p.login, p.override::json,
+	case when j.profile_sha in (select v.profile_sha from profile v
+		where v.body::json ->> 'format' = 'markdown')
+		then 'markdown' else 'text' end as format
 from job j
 join outcome o using (job_no)
 left join review_end e using (job_no)

@@ -14,6 +14,7 @@
 #include "base/duration.h"
 #include "base/timestamp.h"
 #include "base/zone.h"
+#include "cmd/export/directory.h"
 #include "db/snapshot.h"
 #include "loop/stop_reason.h"
 
@@ -25,6 +26,7 @@ enum { TIME_BYTES_MAX = 32, ROW_BYTES_MAX = 16 << 20 };
 struct outputs_query {
 	const char *batch;	    /* NULL: all */
 	const char *cursor;	    /* the NAME of --since-last, or NULL */
+	const char *dir;	    /* NULL: rows go to standard output */
 	int64_t since_ms, until_ms; /* Unix time; the window is [since, until) */
 	bool wants_missing;	    /* the window then applies to intake time */
 };
@@ -76,15 +78,18 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 	arena_free(a);
 }
 
-/* The columns of export_outputs. */
+/* The columns of export_outputs and export_files. */
 enum { OUTPUT_JSON, OUTPUT_JOB_NO, OUTPUT_ID };
 
 /* Returns false, and names the job, if the output fails its integrity check. */
-static bool add_output(struct export *export, const struct pg_rows *rows, int i)
+static bool add_output(struct export *export, struct directory *directory,
+		       const struct pg_rows *rows, int i)
 {
 	const struct str json = pg_text(rows, i, OUTPUT_JSON), id = pg_text(rows, i, OUTPUT_ID);
 
-	if (json.p)
+	if (json.p && directory)
+		directory_add(directory, json);
+	else if (json.p)
 		export_add(export, json);
 	else
 		fprintf(stderr, "draftmill export: job %s (%s) was altered, so it is left out\n",
@@ -127,11 +132,14 @@ static const char *time_text(struct arena *a, int64_t ms)
 	return arena_take(a, &text).p;
 }
 
-/* Adds the rows, oldest first, and returns how many were altered. Runs in a transaction. */
+/* Adds the rows, oldest first, and returns how many were altered. Runs in a transaction.
+ * One of @export and @directory is NULL. */
 static long long read_rows(struct invocation *cmd, const struct outputs_query *query,
-			   struct export *export)
+			   struct export *export, struct directory *directory)
 {
-	const char *sql = query->wants_missing ? SQL(export_missing) : SQL(export_outputs);
+	const char *sql = query->wants_missing ? SQL(export_missing)
+			  : directory	       ? SQL(export_files)
+					       : SQL(export_outputs);
 	const char *param[] = {query->batch, time_text(cmd->a, query->since_ms),
 			       time_text(cmd->a, query->until_ms)};
 	struct cursor c = {0};
@@ -141,7 +149,7 @@ static long long read_rows(struct invocation *cmd, const struct outputs_query *q
 	while (cursor_has_row(&c)) {
 		if (query->wants_missing)
 			add_missing(export, c.rows, c.at);
-		else if (!add_output(export, c.rows, c.at))
+		else if (!add_output(export, directory, c.rows, c.at))
 			n_altered++;
 		command_check(cmd, cursor_next(&c, &cmd->err));
 	}
@@ -245,7 +253,8 @@ static void lock_cursor(struct invocation *cmd, struct outputs_query *query)
 
 static void advance_cursor(struct invocation *cmd, const struct outputs_query *query)
 {
-	if (fsync(STDOUT_FILENO) != 0 && errno != EINVAL) /* EINVAL: a pipe or a terminal */
+	/* EINVAL: a pipe or a terminal */
+	if (!query->dir && fsync(STDOUT_FILENO) != 0 && errno != EINVAL)
 		command_die(cmd, EXIT_IO, "the output is incomplete: %s", strerror(errno));
 	cmd->consequence = "the output is complete, but the next export may repeat it";
 	command_execute(cmd, SQL(export_advance_cursor), query->cursor, query->batch,
@@ -269,13 +278,33 @@ static void print_summary(const struct invocation *cmd, const struct outputs_que
 		fprintf(stderr, "%lld output%s.\n", n, plural(n));
 }
 
-/* Nothing is written until all rows are read, so a failed query leaves no partial export. */
+static void check_file_options(struct invocation *cmd, const struct outputs_query *query)
+{
+	const char *format = command_value(cmd, "format");
+
+	if (query->dir && !*query->dir)
+		command_die(cmd, EXIT_USAGE, "--dir: expected a directory, such as reports");
+	if (query->dir && (query->wants_missing || command_value(cmd, "json")))
+		command_die(cmd, EXIT_USAGE, "--dir: cannot be used with --json or --missing");
+	if (format && !query->dir)
+		command_die(cmd, EXIT_USAGE,
+			    "--format: applies only to --dir; for JSON lines, use --json");
+	if (format && strcmp(format, "html") != 0)
+		command_die(cmd, EXIT_USAGE,
+			    "--format: expected html; omit it to get text or Markdown, "
+			    "as each output's profile says");
+}
+
+/* No row is printed until all are read, so a failed query leaves no partial export. Files are
+ * written at once, because the next run completes them. */
 static int run(struct invocation *cmd)
 {
 	struct outputs_query query = {.batch = command_value(cmd, "batch"),
 				      .cursor = command_value(cmd, "since-last"),
+				      .dir = command_value(cmd, "dir"),
 				      .wants_missing = command_value(cmd, "missing")};
 
+	check_file_options(cmd, &query);
 	command_refuse_evaluation(cmd, query.batch);
 	if (query.cursor && !*query.cursor)
 		command_die(cmd, EXIT_USAGE, "--since-last: expected a name, such as mailer");
@@ -291,22 +320,25 @@ static int run(struct invocation *cmd)
 	if (query.cursor)
 		lock_cursor(cmd, &query);
 
-	struct export *export = export_new(command_value(cmd, "json") ? EXPORT_JSONL : EXPORT_CSV);
-	const long long n_altered = read_rows(cmd, &query, export);
+	const enum export_format format = command_value(cmd, "json") ? EXPORT_JSONL : EXPORT_CSV;
+	struct export *export = query.dir ? NULL : export_new(format);
+	struct directory *directory =
+		query.dir ? directory_open(cmd, query.dir, command_value(cmd, "format")) : NULL;
+	const long long n_altered = read_rows(cmd, &query, export, directory);
+	const long long n = directory ? directory_close(directory) : export_count(export);
 
-	if (query.batch && export_count(export) == 0 &&
-	    !pg_n(command_rows(cmd, SQL(export_find_batch), query.batch)))
+	if (query.batch && n == 0 && !pg_n(command_rows(cmd, SQL(export_find_batch), query.batch)))
 		command_die(cmd, EXIT_DATA,
 			    "--batch: no batch has this name; `draftmill batch` lists them");
 	if (!query.cursor)
 		command_script(cmd, SQL(commit));
-	if (export_write(export, stdout, &cmd->err) != ST_OK)
+	if (export && export_write(export, stdout, &cmd->err) != ST_OK)
 		command_die(cmd, EXIT_IO, "%s", cmd->err.text);
 	if (query.cursor)
 		advance_cursor(cmd, &query);
 
 	fputs(held_notice, stderr);
-	print_summary(cmd, &query, export_count(export));
+	print_summary(cmd, &query, n);
 	export_free(export);
 	if (n_altered)
 		command_die(cmd, EXIT_NO,
@@ -323,13 +355,15 @@ static const struct option options[] = {
 	{"until", "TIME", "export outputs released before this time"},
 	{"missing", NULL, "list the jobs without an output, with the reason"},
 	{"json", NULL, "write JSON lines instead of CSV"},
+	{"dir", "DIR", "write one file per output, named after the job's id"},
+	{"format", "html", "with --dir, write HTML pages instead of text or Markdown"},
 	{.name = NULL},
 };
 
 const struct command export_command = {
 	.name = "export",
 	.usage = "[OPTION...]",
-	.summary = "Export released outputs as CSV or JSON lines",
+	.summary = "Export released outputs as CSV, JSON lines or files",
 	.option = options,
 	.run = run,
 	.notes = "TIME is yesterday, today, now, a date such as 2027-05-01, or a timestamp such\n"

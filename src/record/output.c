@@ -9,6 +9,7 @@ const struct output *output_new(struct arena *a, const struct profile *profile,
 	struct output *output = arena_alloc(a, sizeof(*output));
 
 	output->text = output_render(a, profile, job, &source->draft);
+	output->format = profile->format;
 	output->row = (struct output_row){
 		.job_no = source->job_no,
 		.body = output->text.text,

@@ -1,5 +1,6 @@
 """The commands of config/batches.md, in the order of the page, and those that start the web UI."""
 import re
+import zipfile
 
 import pytest
 from golden import golden
@@ -101,6 +102,13 @@ def test_withdraw_and_export(page, shell):
     assert exported(page.run(shell, "yesterday")) == set()
     assert exported(page.run(shell, "--since-last")) == {"order-1043", "jan-1", "jan-2"}
     assert exported(page.run(shell)) == {"order-1042", "review-1"}
+
+
+@runs(MANUAL, "Export files")
+def test_export_files_and_convert_them(page, shell):
+    page.run(shell)
+    first_line = shell.read("reports/order-1043.txt").splitlines()[0]
+    assert first_line in zipfile.ZipFile(shell.folder / "order-1043.docx").read("word/document.xml").decode()
 
 
 @runs("config/operations.md", "Serve the web UI")

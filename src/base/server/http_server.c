@@ -231,6 +231,16 @@ static ssize_t on_read(void *owner, uint64_t position, char *out, size_t max)
 	return n ? n : MHD_CONTENT_READER_END_OF_STREAM;
 }
 
+/* RFC 6266 */
+static const char *disposition_of(const struct http_exchange *x)
+{
+	const struct str encoded = text_percent_encode(x->a, str_c(x->file_name), "");
+
+	if (str_is(encoded, x->file_name))
+		return arena_printf(x->a, "attachment; filename=\"%s\"", encoded.p).p;
+	return arena_printf(x->a, "attachment; filename*=UTF-8''%s", encoded.p).p;
+}
+
 static enum MHD_Result send_response(const struct http_server *server, struct request *request)
 {
 	struct http_exchange *x = &request->exchange;
@@ -247,9 +257,7 @@ static enum MHD_Result send_response(const struct http_server *server, struct re
 	if (x->cookie)
 		MHD_add_response_header(response, "Set-Cookie", x->cookie);
 	if (x->file_name)
-		MHD_add_response_header(
-			response, "Content-Disposition",
-			arena_printf(x->a, "attachment; filename=\"%s\"", x->file_name).p);
+		MHD_add_response_header(response, "Content-Disposition", disposition_of(x));
 	if (x->location)
 		MHD_add_response_header(response, "Location", x->location);
 	for (const struct http_pair *header = server->setup.headers; header->name; header++)

@@ -16,8 +16,10 @@ enum { CLAIM_MAX = 100 };
 
 /* clang-format off */
 static const char load_sql[] =
-	"select @, o.* from draftmill.job, draftmill.load_output($1, $2) o where job_no = $1";
-enum { OUTCOME_HEAD, OUTPUT_HASH, BODY, FIELDS, PEOPLE, NOTE, ROUND_NO, IS_WITHDRAWAL };
+	"select @, o.*, (select p.body::json ->> 'format' from draftmill.profile p"
+	"   where p.profile_sha = job.profile_sha)"
+	" from draftmill.job, draftmill.load_output($1, $2) o where job_no = $1";
+enum { OUTCOME_HEAD, OUTPUT_HASH, BODY, FIELDS, PEOPLE, NOTE, ROUND_NO, IS_WITHDRAWAL, FORMAT };
 /* clang-format on */
 
 static const uint8_t *read_sha(struct arena *a, const struct pg_rows *rows, int column)
@@ -43,6 +45,8 @@ static void read_output(struct arena *a, const struct pg_rows *rows, struct clai
 				       .text = text,
 				       .people = arena_str(a, pg_text(rows, 0, after + PEOPLE)),
 				       .at_ms = clock_unix_ms()};
+	if (str_is(pg_text(rows, 0, after + FORMAT), output_format_names[OUTPUT_MARKDOWN]))
+		out->change.format = OUTPUT_MARKDOWN;
 	out->round_no = pg_int(rows, 0, after + ROUND_NO);
 	out->note = arena_str(a, pg_text(rows, 0, after + NOTE));
 }

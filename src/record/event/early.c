@@ -48,6 +48,7 @@ static void put_early(struct arena *a, struct json_out *o, const void *source, b
 	json_put_int(o, "draft_no", draft->no);
 	event_put_optional_int(o, "from", draft->from);
 	json_put_int(o, "n_hard_failed", draft->n_hard_failed);
+	event_put_format(o, early->history->profile->format);
 	if (!with_content)
 		return;
 	if (draft->from < 0)

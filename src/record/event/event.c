@@ -31,6 +31,12 @@ void event_put_draft(struct json_out *o, const char *text_key, const char *field
 	answer_put(o, text_key, fields_key, &text);
 }
 
+void event_put_format(struct json_out *o, enum output_format format)
+{
+	if (format != OUTPUT_TEXT)
+		json_put_str(o, "format", str_c(output_format_names[format]));
+}
+
 void event_put_variables(struct json_out *o, struct str originals)
 {
 	json_put_raw(o, "variables", originals.p ? originals : STR_OF("{}"));

@@ -32,6 +32,7 @@ static void put_result(struct json_out *o, const struct ending *ending)
 	json_put_optional(o, "arm", ending->arm);
 	json_put_str(o, "sha256", arena_hex(a, profile->sha, SHA_BYTES));
 	json_close(o, '}');
+	event_put_format(o, profile->format);
 	json_put_str(o, "outcome", end->outcome);
 	json_put_str(o, "stop_reason", end->stop_reason);
 	json_put_str(o, "reason",

@@ -64,6 +64,8 @@ static void put_reviewed(struct arena *a, struct json_out *o, const void *source
 	json_put_str(o, "chain_head",
 		     arena_hex(a, ending->output ? ending->output->row.hash : decision->hash,
 			       SHA_BYTES));
+	if (ending->output)
+		event_put_format(o, ending->output->format);
 	if (with_content)
 		put_content(a, o, ending->job,
 			    ending->output && !ending->job->held ? &ending->output->text : NULL);
@@ -115,6 +117,8 @@ static void put_change(struct arena *a, struct json_out *o, const void *source, 
 
 	if (change->is_withdrawal)
 		event_put_key(o, "withdrawn_key", job->source, job->id, job->revision);
+	else
+		event_put_format(o, change->format);
 	if (json_read(change->people, &people, &unused) == JSON_OK) {
 		json_put_members(o, people, (const char *const[]){NULL});
 		json_free(people);

@@ -7,6 +7,7 @@
 #include "ui/pages.h"
 
 #include "admin/job_record.h"
+#include "admin/output_file.h"
 #include "base/array.h"
 #include "db/snapshot.h"
 #include "db/verify.h"
@@ -205,6 +206,26 @@ static void download_get(struct ui_request *req)
 	json_free(record);
 }
 
+/* Like `export --dir`, this has only outputs that are released, intact and not withdrawn. */
+static void file_get(struct ui_request *req)
+{
+	const char *job_no = request_number(req, "no", INT64_MAX);
+	const struct json *output = job_no ? request_query(req, SQL(export_file), job_no) : NULL;
+
+	if (!output) {
+		request_error_page(req, HTTP_NOT_FOUND,
+				   tr(req, "This job has no output to download.", NULL));
+		return;
+	}
+	const struct output_file file =
+		output_file_of(req->a, output, str_is(str_c(request_field(req, "format")), "html"));
+
+	req->exchange->status = HTTP_OK;
+	req->exchange->type = file.media_type;
+	req->exchange->file_name = file.name;
+	req->exchange->body = file.content;
+}
+
 static void withdraw_post(struct ui_request *req)
 {
 	const char *job_no = request_number(req, "no", INT64_MAX);
@@ -237,5 +258,6 @@ const struct page job_page = {
 	.section = &jobs_page,
 	.route = {{"GET", "/job", job_get, FOR_OPERATORS},
 		  {"GET", "/job.json", download_get, FOR_OPERATORS},
+		  {"GET", "/job/output", file_get, FOR_OPERATORS},
 		  {"POST", "/withdraw", withdraw_post, FOR_OPERATORS}},
 };

@@ -1,0 +1,218 @@
+/*
+ * admin/output_file.c - names an output's file, and writes its content.
+ *
+ * A name is ID[~rREVISION][~KEY].EXTENSION. The key is needed if the job has a source, or if its id
+ * had to be changed. An unchanged id has no "~", so different outputs never get the same name.
+ */
+#include "admin/output_file.h"
+
+#include "base/embed.h"
+#include "base/locale.h"
+#include "base/markdown.h"
+#include "base/text.h"
+#include "db/query.h"
+
+#define DIGITS "0123456789"
+#define PORTABLE DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_.-"
+
+enum { STEM_BYTES_MAX = 100, KEY_DIGITS = 16 };
+
+EMBED(output_page_css, "src/admin/output_page.css");
+
+/* ---- the name ---- */
+
+/* Windows reserves these names with any extension. */
+static bool is_device(struct arena *a, struct str id)
+{
+	static const char *const names[] = {"con", "prn", "aux", "nul", NULL};
+	struct str rest = text_lower(a, id), first;
+
+	str_part(&rest, ".", &first);
+	return str_among(first, names) >= 0 ||
+	       (first.n == strlen("com1") && text_is_digit(text_ending_at(first, first.n)) &&
+		(str_starts(first, "com") || str_starts(first, "lpt")));
+}
+
+static bool is_portable(struct arena *a, struct str id)
+{
+	return id.n > 0 && id.n <= STEM_BYTES_MAX && str_only(id, PORTABLE) && id.p[0] != '.' &&
+	       id.p[0] != '-' && !is_device(a, id);
+}
+
+/* Returns the words of @id, in any script, joined by hyphens. */
+static struct str words_of(struct arena *a, struct str id)
+{
+	struct buf out = BUF(2 * STEM_BYTES_MAX);
+	bool has_gap = false;
+	int32_t c;
+
+	id = str_cut(id, STEM_BYTES_MAX);
+	for (size_t at = 0; (c = text_next(id, &at)) >= 0;) {
+		const bool is_kept =
+			(text_is_word(c) || (out.n && text_is_mark(c))) && !text_is_invisible(c);
+
+		if (is_kept && has_gap && out.n)
+			buf_putc(&out, '-');
+		if (is_kept)
+			text_put(&out, c);
+		has_gap = !is_kept;
+	}
+	buf_puts(&out, out.n ? "" : "output");
+	return arena_take(a, &out);
+}
+
+static void set_names(struct arena *a, const struct json *output, const char *extension,
+		      struct output_file *file)
+{
+	const struct str id = member_str(output, "id"), key = member_str(output, "delivery_key");
+	const long long revision = member_int(output, "revision");
+	const bool keeps_id = is_portable(a, id);
+	struct str stem = keeps_id ? arena_str(a, id) : words_of(a, id);
+	char digits[KEY_DIGITS + 1] = {0};
+
+	for (size_t i = 0, n = 0; i < key.n && n < KEY_DIGITS; i++)
+		if (key.p[i] != '-')
+			digits[n++] = key.p[i];
+	if (revision)
+		stem = arena_printf(a, "%s~r%lld", stem.p, revision);
+	file->unique_name = arena_printf(a, "%s~%s.%s", stem.p, digits, extension).p;
+	file->name = keeps_id && !member_str(output, "source").n
+			     ? arena_printf(a, "%s.%s", stem.p, extension).p
+			     : file->unique_name;
+}
+
+/* ---- Markdown ---- */
+
+/* A subject is plain text, so it is escaped. It becomes the heading. */
+static void put_markdown(struct buf *out, const struct json *output)
+{
+	const struct json *fields = json_get(output, "fields"), *value;
+	const struct str subject = member_str(fields, "subject");
+	struct str name;
+
+	if (!subject.n) {
+		buf_str(out, member_str(output, "text"));
+		return;
+	}
+	buf_puts(out, "# ");
+	markdown_escape(out, subject, false, (struct markdown_place){STR("# "), STR(""), false});
+	for (size_t i = 0; i < json_size(fields) && json_member(fields, i, &name, &value); i++) {
+		if (!str_is(name, "subject")) {
+			buf_puts(out, "\n\n");
+			buf_str(out, json_str(value));
+		}
+	}
+}
+
+/* ---- HTML ---- */
+
+static void put_element(struct buf *out, const char *open, struct str text, const char *close)
+{
+	buf_puts(out, open);
+	for (size_t i = 0; i < text.n; i++) {
+		if (text.p[i] == '<' || text.p[i] == '&')
+			buf_puts(out, text.p[i] == '<' ? "&lt;" : "&amp;");
+		else
+			buf_putc(out, text.p[i]);
+	}
+	buf_puts(out, close);
+}
+
+static void put_part(struct arena *a, struct buf *out, struct str text, bool is_markdown)
+{
+	if (is_markdown)
+		buf_str(out, markdown_to_html(a, text));
+	else
+		put_element(out, "<div class=\"text\">", text, "</div>\n");
+}
+
+static struct str body_of(struct arena *a, const struct json *output, bool is_markdown)
+{
+	const struct json *fields = json_get(output, "fields"), *value;
+	struct buf out = BUF(SIZE_MAX / 2);
+	struct str name;
+
+	if (member_str(fields, "subject").n)
+		put_element(&out, "<h1>", member_str(fields, "subject"), "</h1>\n");
+	if (!json_size(fields))
+		put_part(a, &out, member_str(output, "text"), is_markdown);
+	for (size_t i = 0; i < json_size(fields) && json_member(fields, i, &name, &value); i++)
+		if (!str_is(name, "subject"))
+			put_part(a, &out, json_str(value), is_markdown);
+	return arena_take(a, &out);
+}
+
+/* The title is the text of the main heading, or else the job's id. */
+static void put_title(struct buf *out, struct str body, struct str id)
+{
+	const int64_t end = str_starts(body, "<h1>") ? str_find(body, STR_OF("</h1>"), 0) : -1;
+	bool in_tag = false;
+
+	buf_puts(out, "<title>");
+	for (int64_t i = 0; i < end; i++) {
+		if (!in_tag && body.p[i] != '<')
+			buf_putc(out, body.p[i]);
+		else
+			in_tag = body.p[i] != '>';
+	}
+	put_element(out, "", end > (int64_t)strlen("<h1>") ? STR_OF("") : id, "</title>\n");
+}
+
+/* dir="auto" would go by the first letter, which is often that of a name in another script. */
+static bool is_mostly_right_to_left(struct str text)
+{
+	int64_t balance = 0;
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
+		if (text_is_word(c) && !text_is_digit(c))
+			balance +=
+				text_is_right_to_left(c) ? 2 : -1; /* links are Latin, and long */
+	return balance > 0;
+}
+
+static void put_page(struct arena *a, struct buf *out, const struct json *output, bool is_markdown)
+{
+	const struct str body = body_of(a, output, is_markdown);
+	const struct str language = str_trim(member_str(output, "language"));
+	struct locale locale;
+
+	buf_puts(out, "<!doctype html>\n<html");
+	if (language.n && locale_read(a, language, &locale))
+		buf_printf(out, " lang=\"%.*s\"", STR_ARG(locale.tag));
+	buf_printf(out,
+		   " dir=\"%s\">\n<head>\n<meta charset=\"utf-8\">\n"
+		   "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; "
+		   "style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'\">\n"
+		   "<meta name=\"referrer\" content=\"no-referrer\">\n"
+		   "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n",
+		   is_mostly_right_to_left(member_str(output, "text")) ? "rtl" : "ltr");
+	put_title(out, body, member_str(output, "id"));
+	buf_printf(out, "<style>\n%s</style>\n</head>\n<body>\n<main>\n", output_page_css);
+	buf_str(out, body);
+	buf_puts(out, "</main>\n</body>\n</html>");
+}
+
+struct output_file output_file_of(struct arena *a, const struct json *output, bool as_html)
+{
+	const bool is_markdown = str_is(member_str(output, "format"), "markdown");
+	struct buf content = BUF(SIZE_MAX / 2);
+	struct output_file file;
+
+	if (as_html) {
+		set_names(a, output, "html", &file);
+		file.media_type = "text/html; charset=utf-8";
+		put_page(a, &content, output, is_markdown);
+	} else if (is_markdown) {
+		set_names(a, output, "md", &file);
+		file.media_type = "text/markdown; charset=utf-8";
+		put_markdown(&content, output);
+	} else {
+		set_names(a, output, "txt", &file);
+		file.media_type = "text/plain; charset=utf-8";
+		buf_str(&content, member_str(output, "text"));
+	}
+	buf_putc(&content, '\n');
+	file.content = arena_take(a, &content);
+	return file;
+}

@@ -1,0 +1,18 @@
+/*
+ * cmd/export/directory.h - the directory of `export --dir`. Each function dies if it fails.
+ */
+#ifndef CMD_EXPORT_DIRECTORY_H
+#define CMD_EXPORT_DIRECTORY_H
+
+#include "cmd/shared/command.h"
+
+struct directory;
+
+/* Creates the directory if necessary, and waits for other exports to it. */
+struct directory *directory_open(struct invocation *, const char *path, bool as_html);
+/* Writes the file of an output, which is JSON as admin/output_file.h describes it. */
+void directory_add(struct directory *, struct str output);
+/* Makes the files durable. Returns how many outputs were added. */
+long long directory_close(struct directory *);
+
+#endif
