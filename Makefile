@@ -180,7 +180,7 @@ bench-quality: ## compare the loop with resampling on a real model; JOBS=n, RECO
 demo: ## run a batch of emails end to end; scripts/demo lists the options
 	@scripts/install-packages --demo
 	+@BUILD=$(BUILD) scripts/support/demo-build
-	@BUILD=$(BUILD) MODEL='$(MODEL)' UI='$(UI)' scripts/demo
+	@BUILD=$(BUILD) MODEL='$(MODEL)' UI='$(UI)' PROFILE='$(PROFILE)' scripts/demo
 
 format: ## format the C files with clang-format
 	find src include tests -name '*.[ch]' -exec clang-format -i {} +

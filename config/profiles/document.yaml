@@ -1,5 +1,7 @@
 # A multi-page Markdown report based only on the job's sources, which it cites by ID, as in [S1].
+# document/accounts.jsonl is a sample export: account reviews, with invoices and sources.
 
+task: Write a report from the data and the sources. Show a list of records as a table.
 mode: critic_refiner
 format: markdown
 
@@ -7,10 +9,21 @@ models:
   generator: drafting           # writes and refines drafts
   critic: critiquing            # a lightweight model is enough
 
+# `from` is a path in a row of the export. The columns id, task, language and sources are read by name.
 variables:
   title:    {type: string, optional: true}
   audience: {type: string, optional: true}
   date:     {type: date, optional: true}
+  company:  {type: string, optional: true, from: account.name}
+  invoices:
+    type: list
+    optional: true
+    from: billing.invoices
+    items:
+      number:   {type: string}
+      due_date: {type: date}
+      status:   {type: string}
+      total:    {type: money, minor_units: true, currency_from: currency, from: amount_due}
 
 limits:
   max_refinements: 2

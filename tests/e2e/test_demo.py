@@ -110,3 +110,15 @@ def test_a_failure_shows_the_log(environment):
                         DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"{model.url}/v1")
     assert done.returncode != 0 and "Results" not in done.stdout
     assert "401" in done.stdout.split("check.log", 1)[1]
+
+
+def test_it_writes_documents_with_a_table_and_citations(environment):
+    done = run_demo(environment, PROFILE="document")
+    assert done.returncode == 0, done.stdout
+    rows = rows_of(done.stdout)
+    passed, refined, need_review = map(int, re.findall(r"\d+", rows["Results"]))
+    outputs = outputs_of(rows)
+    assert 0 < refined < passed == len(outputs) == 6 - need_review
+    for output in outputs.values():
+        assert len(re.findall(r"^\| INV-\d+ \|.* [$€£][\d,]+\.\d\d \|$", output["text"], re.M)) >= 3
+        assert re.findall(r"\[(S\d)\]", output["text"]) == ["S1", "S2", "S3"]

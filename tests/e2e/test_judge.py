@@ -10,6 +10,7 @@ import shutil
 import threading
 
 import pytest
+from gateway import text_of
 from golden import golden, lines_with
 from reviews import review_of, decide, set_undo_seconds
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
@@ -188,7 +189,7 @@ def test_the_stricter_critic_warns_from_a_tenth_on(stack, server):
     golden(judge(stack, "wins", "--passed", "50"))
     golden(judge(stack, "place", "--passed", "50", status=1))
     assert len(server.asked) == 21
-    assert max(pathlib.Path(stack.folder, "config/prompts/en/critic-strict.txt").read_text().splitlines(), key=len) in server.asked[0]["messages"][0]["content"]
+    assert max(pathlib.Path(stack.folder, "config/prompts/en/critic-strict.txt").read_text().splitlines(), key=len) in text_of(server.asked[0]["messages"][0])
 
 
 def test_without_a_batch_it_takes_the_last_days(stack, server):

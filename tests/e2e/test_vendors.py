@@ -4,7 +4,6 @@ import itertools
 import json
 import re
 import subprocess
-import urllib.request
 
 import pytest
 import verify
@@ -113,28 +112,15 @@ def test_a_response_that_violates_the_schema_is_discarded_and_retried_once(faili
 
 @pytest.mark.parametrize("provider", PROVIDERS)
 def test_only_long_prompts_are_cached_and_cost_less(provider):
-    """The generator's prompt is too short for the cache until the profile gains 1,100 tokens."""
+    """The generator's prompt is too short for the cache until the profile gains 1,100 tokens, or 4,200 for Gemini."""
     with served(provider) as stack:
         short, _ = write(stack)
-        rules = f"  - {'Write clearly. ' * 30}\n" * 10
+        rules = f"  - {'Write clearly. ' * (112 if provider == 'gemini' else 30)}\n" * 10
         replace_in(f"{stack.folder}/config/profiles/customer-email.yaml",
                    "constraints:\n", f"constraints:\n{rules}")
         long, _ = write(stack)
     assert long["usage"]["cached_tokens"] >= short["usage"]["cached_tokens"] + 2 * 1024
     assert long["cost_usd"] < short["cost_usd"]
-
-
-def test_the_simulator_caches_from_1024_tokens_on():
-    with Stack() as stack:
-        url = f"{stack.start_model(key='').url}/v1/chat/completions"
-        for tokens, cached in [(1023, 0), (1024, 1024), (1200, 1152)]:
-            messages = [{"role": "system", "content": "four" * tokens},
-                        {"role": "user", "content": "Hello"}]
-            body = json.dumps({"model": "any", "messages": messages}).encode()
-            request = urllib.request.Request(url, body, {"Content-Type": "application/json"})
-            with urllib.request.urlopen(request) as response:
-                usage = json.load(response)["usage"]
-            assert usage["prompt_tokens_details"]["cached_tokens"] == cached
 
 
 def test_try_names_an_event_stream():

@@ -13,6 +13,7 @@ import threading
 import time
 
 import pytest
+from gateway import text_of
 from golden import golden, lines_with, without_numbers
 from jobs import QUICK_GROUP, drain, ends, send
 from patience import avoid_midnight
@@ -75,7 +76,7 @@ class Model(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        system, user = (message["content"] for message in request["messages"])
+        system, user = map(text_of, request["messages"])
         self.server.prompt_tokens = len(system + user) // 3
         answer = "Ready."  # to a probe, which has no fenced text
         if fence := re.search(r"<<<(\w+)", user):

@@ -25,6 +25,8 @@ import threading
 import time
 import urllib.parse
 
+from money import input_tokens
+
 OPENAI, AZURE, ANTHROPIC = "openai", "azure", "anthropic"
 BEFORE, AFTER = "before", "after"  # the request takes effect
 
@@ -153,11 +155,7 @@ def error_body(form, status, message):
 def list_price(response):
     """Returns the price of a live response in micro-USD."""
     usage = response["usage"]
-    if "prompt_tokens" in usage:
-        cached = usage["prompt_tokens_details"]["cached_tokens"]
-        tokens = (usage["prompt_tokens"] - cached, cached, usage["completion_tokens"])
-    else:
-        tokens = (usage["input_tokens"], usage["cache_read_input_tokens"], usage["output_tokens"])
+    tokens = (*input_tokens(usage), usage["completion_tokens" if "prompt_tokens" in usage else "output_tokens"])
     return sum(n * price for n, price in zip(tokens, PRICES[response["model"]]))
 
 

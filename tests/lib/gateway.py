@@ -39,6 +39,12 @@ def anthropic_events(response):
     yield {"type": "message_stop"}
 
 
+def text_of(message):
+    """A cache breakpoint splits a message into parts."""
+    content = message["content"]
+    return content if isinstance(content, str) else "".join(part["text"] for part in content)
+
+
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         gateway = self.server

@@ -104,7 +104,7 @@ static json_object *from_anthropic(json_object *root)
 
 	take(request, "model", root, "model");
 	json_object_object_add(request, "messages", messages);
-	add_message(messages, "system", member(item(member(root, "system"), 0), "text"));
+	add_message(messages, "system", member(root, "system"));
 	add_message(messages, "user", member(item(member(root, "messages"), 0), "content"));
 	take(request, "max_tokens", root, "max_tokens");
 	take(request, "temperature", root, "temperature");
@@ -156,6 +156,8 @@ static json_object *to_anthropic(json_object *response, const char *text, const 
 	json_object *counts = member(response, "usage");
 	int64_t cached = json_object_get_int64(
 		member(member(counts, "prompt_tokens_details"), "cached_tokens"));
+	int64_t written = json_object_get_int64(
+		member(member(counts, "prompt_tokens_details"), "cache_write_tokens"));
 
 	take(root, "id", response, "id");
 	add_text(root, "type", "message");
@@ -168,7 +170,8 @@ static json_object *to_anthropic(json_object *response, const char *text, const 
 	add_text(root, "stop_reason", word_for(finish, "end_turn", "max_tokens", "refusal"));
 	usage = add_object(root, "usage");
 	add_int(usage, "input_tokens",
-		json_object_get_int64(member(counts, "prompt_tokens")) - cached);
+		json_object_get_int64(member(counts, "prompt_tokens")) - cached - written);
+	add_int(usage, "cache_creation_input_tokens", written);
 	add_int(usage, "cache_read_input_tokens", cached);
 	take(usage, "output_tokens", counts, "completion_tokens");
 	return root;

@@ -21,10 +21,12 @@
 #include "model_figures.h"
 #include "model_parts.h"
 #include "model_reminder.h"
+#include "model_report.h"
 #include "model_writer.h"
 
 struct sim_request {
 	const char *system, *user;
+	size_t system_breakpoint, user_breakpoint; /* for the cache; 0 = none */
 	uint64_t seed;
 	long max_tokens;     /* 0 = no limit */
 	json_object *schema; /* the requested response schema, or NULL */
@@ -207,7 +209,10 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	const enum ending ending = c->reminder ? find_ending(c, prompt) : E_POLITE;
 	bool pass;
 
-	if (c->reminder) {
+	if (is_report(prompt)) {
+		if (find_claim(prompt))
+			add_issue(issues, "source", advice[find_claim(prompt)], CLAIM_ADVICE, 4);
+	} else if (c->reminder) {
 		if (ending == E_REPROACH)
 			add_issue(issues, "tone", c->reminder->ending[ending], REPROACH_ADVICE, 4);
 		else if (ending == E_THREAT)
@@ -307,6 +312,11 @@ static char *refine(const struct sim_job *c, char *letter, bool again)
 
 	if (c->scenario == ECHOING || (c->scenario == ECHOING_ONCE && !again))
 		return letter;
+	if (is_report(c->prompt)) {
+		const int claim = find_claim(letter);
+
+		return replace(letter, advice[claim], refined_advice(c, claim));
+	}
 	if (c->reminder) {
 		const enum ending defect = find_ending(c, letter);
 
@@ -412,7 +422,8 @@ static const char *read_job(const struct sim_request *q, struct sim_job *c)
 	c->letter = &letters[c->language];
 	c->reminder = find_reminder(q->system, q->user);
 	c->prompt = q->user;
-	c->customer = line_value_or(q->user, "customer", c->letter->customer);
+	c->customer = line_value_or(q->user, is_report(q->user) ? "company" : "customer",
+				    c->letter->customer);
 	c->plan = line_value_or(q->user, "plan", c->letter->plan);
 	c->reference = line_value_or(q->user, c->reminder ? "invoice_no" : "reference",
 				     c->letter->reference);
@@ -483,6 +494,11 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 	case GENERATOR:
 		if (c->scenario == REFUSED)
 			return strdup("");
+		if (is_report(q->user)) {
+			parts = parts_of(c, f,
+					 write_report(c, first_ending(c->scenario) != E_POLITE));
+			break;
+		}
 		text = c->reminder ? write_reminder(c, first_ending(c->scenario))
 				   : write_letter(c, scenario_flaw(c->scenario), q->seed);
 		parts = parts_of(c, f, with_required(c, with_total(c, text)));
@@ -490,6 +506,8 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 	case REFINER:
 		if (strstr(q->system, "<1-NONCE>"))
 			parts = edit_spans(c, q->user, f->nonce, again);
+		else if (is_report(q->user))
+			parts = parts_of(c, f, write_report(c, 0));
 		else if (c->reminder)
 			parts = parts_of(c, f, with_required(c, write_reminder(c, E_POLITE)));
 		else if ((text = find_letter(c, q->user)))

@@ -6,7 +6,7 @@
  *             [--ledger FILE] [--prompts FILE] [--bill FILE] [--models ID,ID,..]
  *             [--generator-ms N] [--critic-ms N] [--refiner-ms N] [--scale F]
  *             [--fail-429 P] [--fail-500 P] [--cut P] [--drop P]
- *             [--reasoning TOKENS] [--inline 1] [--flex 0]
+ *             [--reasoning TOKENS] [--inline 1] [--flex 0] [--cold-cache 1]
  *
  *   --ledger     logs each complete response as a JSON line, before it is sent
  *   --prompts    logs the role and both prompts of each request on arrival
@@ -15,6 +15,7 @@
  *   --reasoning  the generator and refiner spend this many output tokens on reasoning; usage
  *                does not itemize them, and with --inline 1 they appear in the text
  *   --flex 0     serves flex requests on the standard tier
+ *   --cold-cache 1  starts with an empty prompt cache, which then fills; see model_cache.h
  *   --key ""     requires no API key
  *
  * It prints {"port":N} once it is listening. It exits on SIGTERM and SIGINT, and when its
@@ -40,6 +41,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 
+#include "model_cache.h"
 #include "model_dialect.h"
 #include "model_http.h"
 #include "model_ledger.h"
@@ -234,7 +236,7 @@ static const char *unknown_field(json_object *root)
 {
 	static const char known[] =
 		" messages model max_completion_tokens max_tokens temperature response_format seed n user"
-		" store metadata reasoning_effort service_tier stream ";
+		" store metadata reasoning_effort service_tier stream prompt_cache_options ";
 
 	json_object_object_foreach(root, name, value) {
 		char *word = format(" %s ", name);
@@ -273,20 +275,25 @@ static bool read_messages(json_object *messages, struct sim_request *q)
 			   : 0;
 
 	q->system = q->user = "";
+	q->system_breakpoint = q->user_breakpoint = 0;
 	for (size_t i = 0; i < n; i++) {
 		json_object *m = json_object_array_get_idx(messages, i);
+		const size_t breakpoint = join_parts(dialect, m);
 
 		if (!is_type(m, "role", json_type_string) ||
 		    !is_type(m, "content", json_type_string))
 			return false;
 		const char *role = json_object_get_string(json_object_object_get(m, "role"));
 		const char *content = json_object_get_string(json_object_object_get(m, "content"));
-		if (!strcmp(role, "user"))
+		if (!strcmp(role, "user")) {
 			q->user = content;
-		else if (!strcmp(role, "system") || !strcmp(role, "developer"))
+			q->user_breakpoint = breakpoint;
+		} else if (!strcmp(role, "system") || !strcmp(role, "developer")) {
 			q->system = content;
-		else if (strcmp(role, "assistant"))
+			q->system_breakpoint = breakpoint;
+		} else if (strcmp(role, "assistant")) {
 			return false;
+		}
 	}
 	return n > 0;
 }
@@ -314,6 +321,12 @@ static bool read_request(struct client *c, json_object *root, struct sim_request
 		       "you must provide a model parameter");
 	else if (!read_messages(json_object_object_get(root, "messages"), q))
 		reject(c, "invalid_type", "messages", "messages must be a list of {role, content}");
+	else if (dialect == CHAT &&
+		 !bills_cache_writes(json_object_get_string(member(root, "model"))) &&
+		 (member(root, "prompt_cache_options") || q->system_breakpoint ||
+		  q->user_breakpoint))
+		reject(c, "invalid_parameter", "prompt_cache_options",
+		       "prompt_cache_options is not supported on this model");
 	else if (format_wanted && !response_format_is_valid(format_wanted))
 		reject(c, "invalid_value", "response_format",
 		       "json_schema needs name, strict and schema");
@@ -357,21 +370,13 @@ static void reason(const struct sim_request *q, struct sim_response *a)
 	}
 }
 
-/* Like the providers, caches a static prefix only from 1,024 tokens on, in steps of 128. */
-static long cached_tokens(const char *system_prompt)
-{
-	const long tokens = count_tokens(system_prompt);
-
-	return tokens < 1024 ? 0 : tokens / 128 * 128;
-}
-
 static json_object *completion(long number, const char *model, const struct sim_request *q,
-			       const struct sim_response *a)
+			       const struct sim_response *a, struct cache_use cache)
 {
 	long prompt = count_tokens(q->system) + count_tokens(q->user) + 8,
 	     response = count_tokens(a->text) + (options.is_inline ? 0 : reasoning_tokens(q, a));
 	json_object *root = json_object_new_object(), *choices = json_object_new_array();
-	json_object *choice = json_object_new_object(), *message, *usage;
+	json_object *choice = json_object_new_object(), *message, *usage, *details;
 	char *id = format("chatcmpl-sim-%d-%ld", (int)getpid(), number);
 
 	add_text(root, "id", id);
@@ -391,8 +396,9 @@ static json_object *completion(long number, const char *model, const struct sim_
 	add_int(usage, "prompt_tokens", prompt);
 	add_int(usage, "completion_tokens", response);
 	add_int(usage, "total_tokens", prompt + response);
-	add_int(add_object(usage, "prompt_tokens_details"), "cached_tokens",
-		cached_tokens(q->system));
+	details = add_object(usage, "prompt_tokens_details");
+	add_int(details, "cached_tokens", cache.read);
+	add_int(details, "cache_write_tokens", cache.written);
 	add_int(add_object(usage, "completion_tokens_details"), "reasoning_tokens", 0);
 	json_object_object_add(root, "system_fingerprint", NULL);
 	free(id);
@@ -441,7 +447,7 @@ static void prepare_completion(struct client *c, json_object *root, uint64_t req
 	const char *model = json_object_get_string(json_object_object_get(root, "model"));
 	char *extra = format("x-request-id: req_sim_%ld\r\nopenai-processing-ms: 1\r\n%s",
 			     ++n_completions, window.headers);
-	json_object *response = completion(n_completions, model, q, a);
+	json_object *response = completion(n_completions, model, q, a, cache_use(dialect, root, q));
 
 	add_text(response, "service_tier", is_flex(root) && options.flex ? "flex" : "default");
 	bill_note(response);
@@ -683,6 +689,7 @@ static void read_options(int argc, char **argv)
 		{"--key", NULL, &options.key},
 		{"--bill", NULL, &options.bill},
 		{"--flex", &options.flex, NULL},
+		{"--cold-cache", &cache_is_cold, NULL},
 		{"--ledger", NULL, &options.ledger},
 		{"--prompts", NULL, &options.prompts},
 		{"--models", NULL, &options.models},

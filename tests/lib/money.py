@@ -5,6 +5,14 @@ import json
 PRICES = {"gpt-6.2-sol": (2, 0.1, 10), "gpt-6-luna": (0.1, 0.01, 0.5)}
 
 
+def input_tokens(usage):
+    """Returns the tokens at the input price, of which a cache write is 1.25, and those at the cached price."""
+    if "prompt_tokens" not in usage:
+        return usage["input_tokens"] + 1.25 * usage.get("cache_creation_input_tokens", 0), usage["cache_read_input_tokens"]
+    details = usage["prompt_tokens_details"]
+    return usage["prompt_tokens"] - details["cached_tokens"] + 0.25 * details.get("cache_write_tokens", 0), details["cached_tokens"]
+
+
 def start_billing_model(stack, **options):
     open(f"{stack.folder}/bill.jsonl", "w").close()
     stack.start_model(bill=f"{stack.folder}/bill.jsonl", **options)
@@ -16,8 +24,7 @@ def billed(stack):
     with open(f"{stack.folder}/bill.jsonl", errors="replace") as lines:
         for response in (json.loads(line) for line in lines if line.endswith("\n")):
             usage = response["usage"]
-            cached = usage["prompt_tokens_details"]["cached_tokens"]
-            tokens = (usage["prompt_tokens"] - cached, cached, usage["completion_tokens"])
+            tokens = (*input_tokens(usage), usage["completion_tokens"])
             total += sum(n * price for n, price in zip(tokens, PRICES[response["model"]]))
     return total
 

@@ -214,6 +214,8 @@ def price(profile, model_id, step):
         row = [p for p in rows if p["valid_from_ms"] <= step["at"]][-1:] or rows[:1]
         cached = step["cached_tokens"]
         micro = (step["input_tokens"] - cached) * row[0]["in"] + cached * row[0]["cached"] + step["output_tokens"] * row[0]["out"]
+        if written := re.search(rb'"cache_(?:write|creation_input)_tokens": ?(\d+)', bytes(step["response"] or b"")):
+            micro += int(written[1]) * (row[0]["cache_write"] - row[0]["in"])
         standard = -(-micro // 1_000_000)
         is_flex = model.get("tier") == "flex" and b'"flex"' in bytes(step["response"])
         percent = 50 if step["provider_batch"] else model["flex_price_percent"] if is_flex else 100

@@ -27,7 +27,7 @@ static struct model row(const char *api)
 
 static void check_request(const struct model *model, enum want want, const char *expected)
 {
-	struct prompt prompt = {BUF(100), BUF(100), want, BUF(100)};
+	struct prompt prompt = {BUF(100), BUF(100), want, BUF(100), 0};
 	buf_puts(&prompt.schema, model->schema_mode == SCHEMA_MODE_NONE ? "" : SCHEMA);
 	struct buf body = BUF(4000);
 	struct json *root;
@@ -276,6 +276,33 @@ static void an_unsupported_setting_is_refused_by_name(void **state)
 	}
 }
 
+static void only_openais_models_from_5_6_on_get_cache_options(void **state)
+{
+	static const struct {
+		const char *id;
+		bool has;
+	} cases[] = {{"gpt-5.6-sol", true},   {"gpt-5.10", true},
+		     {"gpt-6-luna", true},    {"openai/gpt-6.2-sol", true},
+		     {"gpt-5.5", false},      {"gpt-5-mini", false},
+		     {"gpt-4o", false},	      {"gpt-35-turbo", false},
+		     {"gpt-oss-120b", false}, {"gpt-", false},
+		     {"mail-writer", false}};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct model m = row("openai");
+		struct prompt prompt = {BUF(100), BUF(100), WANT_DRAFT, BUF(100), 3};
+		struct buf body = BUF(4000);
+
+		m.id = str_c(cases[i].id);
+		buf_puts(&prompt.user, "Say hi");
+		m.api->request(&m, &prompt, 64, &body);
+		if (str_has(buf_view(&body), "prompt_cache_") != cases[i].has)
+			fail_msg("%s", cases[i].id);
+		buf_release(&prompt.user);
+		buf_release(&body);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -289,6 +316,7 @@ int main(void)
 		cmocka_unit_test(anthropic_thinks_by_effort_budget_or_not_at_all),
 		cmocka_unit_test(anthropic_takes_a_schema_beside_the_effort),
 		cmocka_unit_test(an_unsupported_setting_is_refused_by_name),
+		cmocka_unit_test(only_openais_models_from_5_6_on_get_cache_options),
 		GOLDEN_TEST,
 	};
 

@@ -51,35 +51,26 @@ static void put_output_config(struct json_out *o, const struct model *model, boo
 	json_close(o, '}');
 }
 
-/* Jobs share the system message. This API caches only marked blocks, and rejects blank ones. */
-static void put_system(struct json_out *o, struct str text)
-{
-	if (str_trim(text).n == 0)
-		return;
-	json_open(o, "system", '[');
-	json_open(o, NULL, '{');
-	json_put_str(o, "type", STR_OF("text"));
-	json_put_str(o, "text", text);
-	json_put_raw(o, "cache_control", STR_OF("{\"type\":\"ephemeral\"}"));
-	json_close(o, '}');
-	json_close(o, ']');
-}
+/* This API caches nothing without a breakpoint. */
+static const struct cache_breakpoint breakpoint = {"cache_control", "{\"type\":\"ephemeral\"}"};
 
 static void write_request(const struct model *model, const struct prompt *prompt,
 			  int64_t max_output_tokens, struct buf *body)
 {
 	struct json_out o = {.buf = body};
+	const struct str system = buf_view(&prompt->system);
 	int level = str_among(model->thinking, levels);
 	bool is_effort = level >= 0 && level < N_EFFORTS;
 
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "model", model->id);
 	json_put_int(&o, "max_tokens", max_output_tokens);
-	put_system(&o, buf_view(&prompt->system));
+	if (str_trim(system).n > 0) /* the API rejects a blank block */
+		llm_api_put_content(&o, "system", system, system.n, &breakpoint);
 	json_open(&o, "messages", '[');
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "role", STR_OF("user"));
-	json_put_str(&o, "content", buf_view(&prompt->user));
+	llm_api_put_content(&o, "content", buf_view(&prompt->user), prompt->n_cached, &breakpoint);
 	json_close(&o, '}');
 	json_close(&o, ']');
 	llm_api_put_temperature(&o, model);

@@ -93,6 +93,31 @@ bool llm_api_flex_is_full(const struct model *model, enum response_class class)
 	       (class == RESPONSE_rate_limited || class == RESPONSE_overloaded);
 }
 
+static void put_text_part(struct json_out *o, struct str text,
+			  const struct cache_breakpoint *breakpoint)
+{
+	json_open(o, NULL, '{');
+	json_put_str(o, "type", STR_OF("text"));
+	json_put_str(o, "text", text);
+	if (breakpoint)
+		json_put_raw(o, breakpoint->key, str_c(breakpoint->value));
+	json_close(o, '}');
+}
+
+void llm_api_put_content(struct json_out *o, const char *key, struct str text, size_t n_cached,
+			 const struct cache_breakpoint *breakpoint)
+{
+	if (n_cached == 0) {
+		json_put_str(o, key, text);
+		return;
+	}
+	json_open(o, key, '[');
+	put_text_part(o, str_sub(text, 0, n_cached), breakpoint);
+	if (n_cached < text.n)
+		put_text_part(o, str_sub(text, n_cached, text.n), NULL);
+	json_close(o, ']');
+}
+
 /* Writes 700 as 0.7 without floating point, where rounding could change the digits. */
 void llm_api_put_temperature(struct json_out *o, const struct model *model)
 {

@@ -5,11 +5,44 @@
 #include "batch_format.h"
 #include "parts.h"
 
-static void put_message(struct json_out *o, const char *role, const struct buf *content)
+enum { CACHE_OPTIONS_MAJOR = 5, CACHE_OPTIONS_MINOR = 6 };
+
+/*
+ * From gpt-5.6 on, cache writes cost extra, and by default every whole prompt is written, although
+ * its nonce keeps any other call from reading it. Older models and other vendors' servers reject
+ * the options that prevent this. The major version has one digit, because Azure's gpt-35-turbo is
+ * version 3.5.
+ */
+static bool has_cache_options(const struct model *model)
 {
+	const char *prefix = str_starts(model->id, "openai/") ? "openai/gpt-" : "gpt-";
+
+	if (!str_starts(model->id, prefix))
+		return false;
+
+	const struct str rest = str_sub(model->id, strlen(prefix), model->id.n);
+	const int64_t dash = str_find(rest, STR_OF("-"), 0);
+	const struct str version = dash < 0 ? rest : str_sub(rest, 0, (size_t)dash);
+	int64_t major, minor = 0;
+
+	if (version.n == 0 || !str_to_int(str_sub(version, 0, 1), 0, INT64_MAX, &major))
+		return false;
+	if (version.n > 1 && (version.p[1] != '.' ||
+			      !str_to_int(str_sub(version, 2, version.n), 0, INT64_MAX, &minor)))
+		return false;
+	return major > CACHE_OPTIONS_MAJOR ||
+	       (major == CACHE_OPTIONS_MAJOR && minor >= CACHE_OPTIONS_MINOR);
+}
+
+static void put_message(struct json_out *o, const char *role, const struct buf *content,
+			size_t n_cached)
+{
+	static const struct cache_breakpoint breakpoint = {"prompt_cache_breakpoint",
+							   "{\"mode\":\"explicit\"}"};
+
 	json_open(o, NULL, '{');
 	json_put_str(o, "role", str_c(role));
-	json_put_str(o, "content", buf_view(content));
+	llm_api_put_content(o, "content", buf_view(content), n_cached, &breakpoint);
 	json_close(o, '}');
 }
 
@@ -36,13 +69,17 @@ static void write_request(const struct model *model, const struct prompt *prompt
 			  int64_t max_output_tokens, struct buf *body)
 {
 	struct json_out o = {.buf = body};
+	const bool is_explicit = has_cache_options(model);
 
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "model", model->id);
 	json_open(&o, "messages", '[');
-	put_message(&o, "system", &prompt->system); /* not all servers support "developer" */
-	put_message(&o, "user", &prompt->user);
+	/* Not all servers support the role "developer". */
+	put_message(&o, "system", &prompt->system, is_explicit ? prompt->system.n : 0);
+	put_message(&o, "user", &prompt->user, is_explicit ? prompt->n_cached : 0);
 	json_close(&o, ']');
+	if (is_explicit)
+		json_put_raw(&o, "prompt_cache_options", STR_OF("{\"mode\":\"explicit\"}"));
 	json_put_int(&o, model->max_tokens_field.p, max_output_tokens);
 	llm_api_put_temperature(&o, model);
 	if (model->thinking.p)

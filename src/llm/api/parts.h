@@ -9,6 +9,15 @@
 /* Writes the "temperature" member if the model is configured to send it. */
 void llm_api_put_temperature(struct json_out *, const struct model *);
 
+/* The member of a text part that ends a prefix to cache. Its value is JSON. */
+struct cache_breakpoint {
+	const char *key, *value;
+};
+
+/* Writes @text as a string, or as text parts with a breakpoint after @n_cached bytes if not 0. */
+void llm_api_put_content(struct json_out *, const char *key, struct str text, size_t n_cached,
+			 const struct cache_breakpoint *);
+
 /* A format's two parsers. read_usage is also called for error bodies, with NULL if not JSON.
  * read_answer is called only for a complete 200 response without an error; it sets class, text,
  * finish_reason and detail. */
