@@ -32,8 +32,8 @@ static const struct field_type as_stakes_rule, as_tool, as_arm, as_language;
 #define PROFILE(member) KEYS(profile.member)
 #define PROFILE_LIST(member) LIST(struct profile_keys, profile.member, profile.n_##member)
 
-static bool read_format(struct field_reader *r, const struct field_row *row, const struct node *node,
-			void *member)
+static bool read_format(struct field_reader *r, const struct field_row *row,
+			const struct node *node, void *member)
 {
 	return as_choice.read(r, row, node, member);
 }
@@ -41,10 +41,13 @@ static bool read_format(struct field_reader *r, const struct field_row *row, con
 /* The default is left out, so that the profile versions of 0.1.0 keep their hashes. */
 static struct node *write_format(struct arena *a, const struct field_row *row, const void *member)
 {
-	return *(const enum output_format *)member == OUTPUT_TEXT ? NULL : as_choice.write(a, row, member);
+	const enum output_format *format = member;
+
+	return *format == OUTPUT_TEXT ? NULL : as_choice.write(a, row, member);
 }
 
-static const struct field_type as_format = {"string", FIELD_TEXT_KINDS, read_format, write_format, NULL};
+static const struct field_type as_format = {"string", FIELD_TEXT_KINDS, read_format, write_format,
+					    NULL};
 
 static const struct field_row model_name_rows[] = {
 	{"generator", &as_text, "Model that writes the first draft.",
