@@ -1,7 +1,7 @@
 /*
  * base/markdown.h - GitHub Flavored Markdown (https://github.github.com/gfm/), with cmark-gfm.
  *
- * Tables and strikethrough are the only extensions. The text may be hostile, and must be valid UTF-8.
+ * Tables and strikethrough are the only extensions. The text may be hostile, but is valid UTF-8.
  * All functions are thread-safe.
  */
 #ifndef BASE_MARKDOWN_H
