@@ -201,3 +201,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="DraftmillModelRetiring", model="old"}', value: 1}
           - {labels: '{alertname="DraftmillReviewsUndecided", reason="expired"}', value: 1}
+
+  - name: drafts that passed with high stakes are no failures
+    interval: 1m
+    input_series:
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="high_stakes"}'
+        values: 0+9x240
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
+        values: 0+1x120 129+9x119
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing", alertname="DraftmillEscalationRateHigh"})
+        eval_time: 2h
+        exp_samples: []
+      - expr: count(ALERTS{alertstate="firing", alertname="DraftmillEscalationRateHigh"})
+        eval_time: 4h
+        exp_samples:
+          - {labels: '{}', value: 1}
