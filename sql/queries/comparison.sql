@@ -13,7 +13,8 @@ versions as (select side, sha, p.name as profile, count(*) over (partition by si
 main as (select side, sha, json_build_object('profile', profile, 'version', encode(sha, 'hex'),
 		'n_other_versions', n_versions - 1) as description
 	from versions where is_main),
-regressed as (select * from counted where baseline_passed and not candidate_passed)
+regressed as (select * from counted where (baseline_passed or baseline_high_stakes)
+	and not (candidate_passed or candidate_high_stakes))
 select (select json_build_object('evaluation', e.batch, 'baseline_batch', e.baseline,
 	'baseline', b.description, 'candidate', c.description,
 	'n_pairs', (select count(*) from counted),
@@ -25,7 +26,10 @@ select (select json_build_object('evaluation', e.batch, 'baseline_batch', e.base
 	'n_ties', (select count(*) from counted where judged = 'tie'),
 	'changes', array(select to_json(x) from draftmill.profile_changes(b.sha, c.sha) x
 		where b.sha is not null),
-	'metrics', array(select to_json(x) from draftmill.compare_evaluation($1) x),
+	'metrics', array(select to_json(x) from draftmill.compare_evaluation($1, true) x),
+	'high_stakes', (select json_build_object('n_baseline', sum(baseline_high_stakes::int),
+			'n_candidate', sum(candidate_high_stakes::int))
+		from counted having bool_or(baseline_high_stakes or candidate_high_stakes)),
 	'n_newly_needs_review', (select count(*) from regressed),
 	'newly_needs_review', array(select json_build_object('job_no', job_no::text, 'id', id,
 			'stop_reason', candidate_stop_reason)

@@ -62,6 +62,7 @@ select json_build_object(
 'n_dead_letters', (select count(*) from draftmill.dead_letter),
 'n_reflect', (select coalesce(sum(n), 0) from by_version join versions using (profile_sha)
 	where (measure, kind, mode) = ('end', 'passed', 'reflect')),
+'passed', (select to_json(x) from draftmill.pass_counts($1) x),
 'outcomes', array(select to_json(x) from (
 	select kind as outcome, item as stop_reason, n, rank
 	from s left join draftmill.stop_reason on name = item where measure = 'end'
@@ -171,7 +172,7 @@ select json_build_object(
 	from s where (measure, kind) = ('wall_time', 'elapsed')),
 'own', (select json_build_object('n', n_ended, 'p50_ms', max(p50_ms), 'p95_ms', max(p95_ms))
 	from s where (measure, kind) = ('wall_time', 'own')),
-'top_issues', array(select to_json(x) from draftmill.top_issues($1) x),
+'top_issues', array(select to_json(x) from draftmill.top_issues_shown($1) x),
 'panels', draftmill.report_panels($1, null, $2::bigint / 1e6))
 from jobs, kept_back;
 

@@ -115,7 +115,7 @@ with results as (
 	union all
 	select kind, -n from rollups('replaced_result', $1, null) where kind <> 'later_review'),
 passed as (
-	select sum(n) as n_ended, sum(n * (kind = 'first')::int) as n_first,
+	select sum(n * (kind = 'first')::int) as n_first,
 		sum(n * (kind in ('first', 'refined'))::int) as n_passed
 	from results),
 -- An output that went to review for a defect counts as that review, and not as how it had ended.
@@ -127,9 +127,10 @@ reopened (outcome) as (
 		lateral (select draft_no from outcome where job_no = w.job_no limit 1) o
 	where w.reason = 'defect' and later.batch = $1),
 endings (place, outcome, series, filter, n) as (
-	select 1, 'first_draft', 's1', 'passed=first', n_first from passed
+	select 1, 'first_draft', 's1', 'passed=first&decision=not_needed', n_first from passed
 	union all
-	select 2, 'refined', 's2', 'passed=refined', n_passed - n_first from passed
+	select 2, 'refined', 's2', 'passed=refined&decision=not_needed', n_passed - n_first
+	from passed
 	union all
 	select v.*, sum(n) from rollups('review', $1, null), lateral (
 		select 3, 'approved', 's4', 'decision=approved' where item in ('approve', 'edit')
@@ -153,18 +154,19 @@ counts as (
 		n - (select count(*) from reopened r where r.outcome = e.outcome) as n
 	from endings e)
 select json_build_object('has_rates', n_ended > 0, 'first_rate', n_first / nullif(n_ended, 0),
-	'final_rate', n_passed / nullif(n_ended, 0),
+	'final_rate', n_passed / nullif(n_ended, 0), 'n_high_stakes', n_high_stakes,
+	'n_first', n_first, 'n_ended', n_ended, 'has_old_rollups', n_first is null,
 	'has_parts', exists (select from counts where n > 0),
 	'parts', array(select to_json(p) from (
 		select *, n / sum(n) over () as width,
 			(sum(n) over (order by place, outcome) - n) / sum(n) over () as x
 		from counts where n > 0 order by place, outcome) p))
-from passed;
+from pass_counts($1);
 
 -- name: ui_batch_issues
 -- Each example is shown with the rest of its sentence, up to 60 characters on each side.
 select json_build_object('rows', json_agg(x order by n_jobs desc, n_reviews desc, source, name))
-from (select source, name, n_jobs, n_reviews,
+from (select source, name, n_jobs, n_reviews, n_not_passed,
 		left(passage, 200) as passage, left(note, 200) as note,
 		upper(left(name, 1)) || translate(substr(name, 2), '_-', '  ') as label,
 		case source when 'check' then 'check' else 'category' end as filter,
@@ -173,7 +175,7 @@ from (select source, name, n_jobs, n_reviews,
 		ltrim(substring(right(before, 60) from '[^.!?。\n]*$')) as before,
 		case when passage !~ '[.!?。]$'
 			then substring(left(after, 60) from '^[^.!?。\n]*[.!?。]?') end as after
-	from top_issues($1) t left join lateral (
+	from top_issues_shown($1) t left join lateral (
 		select convert_from(substr(bytes, 1, t.at), 'UTF8') as before,
 			convert_from(substr(bytes, t.at + t.length + 1), 'UTF8') as after
 		from draft d, convert_to(body, 'UTF8') as bytes

@@ -38,7 +38,8 @@ from metrics;
 -- The page of evaluation $1's tab $2 that begins with the baseline job $3. It shows drafts, because
 -- an output may contain private values. A draft is cut at the edges of its flagged passages.
 with pairs as materialized (
-	select *, array['all', judged, case when baseline_passed and not candidate_passed
+	select *, array['all', judged, case when (baseline_passed or baseline_high_stakes)
+		and not (candidate_passed or candidate_high_stakes)
 		then 'newly-needs-review' end] as tabs
 	from v_evaluation_pair where batch = $1 and left_out is null),
 listed as (
@@ -68,8 +69,10 @@ sides as (
 					from flagged where at <= cut and cut < stop))
 			from cuts where next_cut is not null order by cut) as runs
 	from page, lateral (values
-		('baseline', baseline_no, baseline_draft_no, baseline_passed, baseline_micro_usd),
-		('candidate', job_no, candidate_draft_no, candidate_passed, candidate_micro_usd))
+		('baseline', baseline_no, baseline_draft_no,
+			baseline_passed or baseline_high_stakes, baseline_micro_usd),
+		('candidate', job_no, candidate_draft_no,
+			candidate_passed or candidate_high_stakes, candidate_micro_usd))
 		v (side, number, final_no, passed, micro_usd),
 		lateral (select language, salt from job where job_no = number limit 1) j,
 		lateral (select (select convert_to(body, 'UTF8') from draft

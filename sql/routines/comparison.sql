@@ -10,6 +10,10 @@ with side as not materialized (
 		o.outcome in ('passed', 'direct') and o.draft_no = coalesce((
 			select max(chosen_draft_no) from step s where s.job_no = j.job_no), 0)
 			as passed_first,
+		o.stop_reason = 'high_stakes' as high_stakes,
+		o.stop_reason = 'high_stakes' and o.draft_no = coalesce((
+			select max(chosen_draft_no) from step s where s.job_no = j.job_no), 0)
+			as high_stakes_first,
 		-- These ends say nothing about the profile. An evaluation has no deadlines.
 		o.outcome = 'failed' or o.stop_reason = 'expired' as was_stopped
 	from job j left join outcome o using (job_no))
@@ -23,7 +27,10 @@ select e.batch, e.job_no, e.baseline_no, b.id,
 	b.passed as baseline_passed, c.passed as candidate_passed,
 	b.passed_first as baseline_passed_first, c.passed_first as candidate_passed_first,
 	b.cost_micro_usd as baseline_micro_usd, c.cost_micro_usd as candidate_micro_usd,
-	(select result from v_judged v where v.job_no = e.job_no and kind = 'baseline') as judged
+	(select result from v_judged v where v.job_no = e.job_no and kind = 'baseline') as judged,
+	b.high_stakes as baseline_high_stakes, c.high_stakes as candidate_high_stakes,
+	b.high_stakes_first as baseline_high_stakes_first,
+	c.high_stakes_first as candidate_high_stakes_first
 from job e
 join side c using (job_no)
 left join side b on b.job_no = e.baseline_no
@@ -45,11 +52,26 @@ returns setof judge_sample language sql security definer set search_path = draft
 	select * from drawn
 $$;
 
+-- The pairs of an evaluation that count. With @high_stakes_pass, a job that ended as `high_stakes`
+-- has passed.
+create or replace function counted_pairs(of_batch text, high_stakes_pass boolean)
+returns table (baseline_no bigint, baseline_passed boolean, candidate_passed boolean,
+	baseline_passed_first boolean, candidate_passed_first boolean, baseline_micro_usd bigint,
+	candidate_micro_usd bigint, judged text) language sql stable as $$
+	select baseline_no, baseline_passed or (high_stakes_pass and baseline_high_stakes),
+		candidate_passed or (high_stakes_pass and candidate_high_stakes),
+		baseline_passed_first or (high_stakes_pass and baseline_high_stakes_first),
+		candidate_passed_first or (high_stakes_pass and candidate_high_stakes_first),
+		baseline_micro_usd, candidate_micro_usd, judged
+	from draftmill.v_evaluation_pair where batch = of_batch and left_out is null
+$$;
+
 -- The 2,000 resamples of an evaluation's pairs, with the cost per passed output on each side. It is
 -- null if none passed. Pairs are dealt into at most 1,000 groups, which are resampled whole, so the
 -- work does not grow with the evaluation. The draws come from the MINSTD generator (Park, Miller
 -- and Stockmeyer 1993) instead of random(), so that anyone can repeat them.
-create or replace function resample_costs(of_batch text)
+drop function if exists resample_costs(text);
+create or replace function resample_costs(of_batch text, high_stakes_pass boolean)
 returns table (baseline float8, candidate float8) language sql stable
 set search_path = draftmill, pg_temp set jit = off as $$
 	with recursive groups as (
@@ -60,7 +82,7 @@ set search_path = draftmill, pg_temp set jit = off as $$
 			sum(candidate_passed::int)::float8 as c_passed
 		from (select *, row_number() over (order by md5(baseline_no::text) collate "C") - 1
 				as place
-			from v_evaluation_pair where batch = of_batch and left_out is null) p
+			from counted_pairs(of_batch, high_stakes_pass)) p
 		group by 1),
 	totals as materialized (
 		select count(*) as n, array_agg(b_cost order by place) as b_cost,
@@ -85,14 +107,13 @@ $$;
 
 -- One row for each metric, in display order. Rates and differences are fractions, and costs are
 -- dollars. The difference in cost is relative to the baseline. A value that is undefined is null.
-create or replace function compare_evaluation(of_batch text)
+create or replace function compare_evaluation(of_batch text, high_stakes_pass boolean)
 returns table (metric text, n bigint, n_baseline bigint, n_candidate bigint,
 	baseline float8, baseline_low float8, baseline_high float8,
 	candidate float8, candidate_low float8, candidate_high float8,
 	difference float8, difference_low float8, difference_high float8, result text)
 language sql stable set search_path = draftmill, pg_temp set jit = off as $$
-	with pairs as materialized (
-		select * from v_evaluation_pair where batch = of_batch and left_out is null),
+	with pairs as materialized (select * from counted_pairs(of_batch, high_stakes_pass)),
 	-- `better` is the sign of a difference that favors the candidate.
 	counts as (
 		select m.*, count(b) as n,
@@ -129,7 +150,7 @@ language sql stable set search_path = draftmill, pg_temp set jit = off as $$
 	resampled as (
 		select array_agg(baseline) as bs, array_agg(candidate) as cs,
 			array_agg(candidate / nullif(baseline, 0) - 1) as differences
-		from resample_costs(of_batch) where (select n from spent) >= 10),
+		from resample_costs(of_batch, high_stakes_pass) where (select n from spent) >= 10),
 	cost as (
 		select 2, -1, 'cost_per_released_output', n, n_b, n_c,
 			b_mean, b.low, b.high, c_mean, c.low, c.high,
@@ -146,6 +167,14 @@ language sql stable set search_path = draftmill, pg_temp set jit = off as $$
 		b, b_low, b_high, c, c_low, c_high, d, d_low, d_high)
 	order by place
 $$;
+
+-- The form that 0.1.0 released. A default for the parameter would mean dropping this function.
+create or replace function compare_evaluation(of_batch text)
+returns table (metric text, n bigint, n_baseline bigint, n_candidate bigint,
+	baseline float8, baseline_low float8, baseline_high float8,
+	candidate float8, candidate_low float8, candidate_high float8,
+	difference float8, difference_low float8, difference_high float8, result text)
+language sql stable as $$ select * from draftmill.compare_evaluation(of_batch, false) $$;
 
 -- A profile version as one row for each value, or for each line of a text. The items of a list
 -- share its key, unless they have names.
@@ -189,5 +218,6 @@ $$;
 
 grant execute on routine draw_evaluation_pairs to draftmill_worker, draftmill_operator;
 grant select on v_evaluation_pair to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine resample_costs, compare_evaluation, profile_lines, profile_changes
+grant execute on routine counted_pairs, resample_costs, compare_evaluation(text),
+	compare_evaluation(text, boolean), profile_lines, profile_changes
 	to draftmill_worker, draftmill_operator, draftmill_reader;

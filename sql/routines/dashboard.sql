@@ -29,14 +29,24 @@ $$;
 
 -- ---- the cards. A null profile means all, and a card without data is null. ----
 
--- The counts of @first_day and of each later day up to today.
+-- The counts of @first_day and of each later day up to today. n_first and n_refined include the
+-- jobs that passed with high stakes, and n_review does not. n_old are those of them in the rollups
+-- of 0.1.0, which do not say which draft passed.
+drop function if exists dashboard_days(text, date);
 create or replace function dashboard_days(of_profile text, first_day date)
 returns table (day date, n_jobs numeric, n_first numeric, n_refined numeric, n_review numeric,
 	n_failed numeric, n_outputs numeric, n_held numeric, cost_usd numeric, n_checked numeric,
-	n_failed_before numeric, n_failed_after numeric, n_open numeric)
+	n_failed_before numeric, n_failed_after numeric, n_high_stakes numeric, n_old numeric,
+	n_open numeric)
 language sql stable as $$
 	with counts (day, name, n) as (
-		select day, kind, sum(n) from rollups('result', null, of_profile) group by 1, 2
+		select day,
+			case bin when 1 then 'high_first' when 2 then 'high_refined' else kind end,
+			sum(n)
+		from rollups('result', null, of_profile) group by 1, 2
+		union all
+		select day, 'high', sum(n) from rollups('end', null, of_profile)
+		where item = 'high_stakes' group by 1
 		union all
 		select day, case when item in ('approve', 'edit') then 'approved' else 'closed' end,
 			sum(n)
@@ -61,18 +71,25 @@ language sql stable as $$
 		select first_day + i, '', 0 from generate_series(0, current_date - first_day) i)
 	select * from (
 		select day,
-			sum(n * (name in ('first', 'refined', 'review', 'failed'))::int),
-			sum(n * (name = 'first')::int), sum(n * (name = 'refined')::int),
-			sum(n * (name = 'review')::int), sum(n * (name = 'failed')::int),
+			sum(n * (name in ('first', 'refined', 'failed') or is_review)::int),
+			sum(n * (name in ('first', 'high_first'))::int),
+			sum(n * (name in ('refined', 'high_refined'))::int),
+			sum(n * is_review::int) - sum(n * (name = 'high')::int),
+			sum(n * (name = 'failed')::int),
 			sum(n * (name in ('first', 'refined', 'approved'))::int)
 				- sum(n * (name = 'withdrawn')::int),
 			sum(n * (name = 'held')::int), sum(n * (name = 'cost')::int) / 1e6,
 			sum(n * (name = 'checked')::int), sum(n * (name = 'before')::int),
-			sum(n * (name = 'after')::int),
-			sum(sum(n * (name in ('review', 'later_review'))::int)
+			sum(n * (name = 'after')::int), sum(n * (name = 'high')::int),
+			sum(n * (name = 'high')::int)
+				- sum(n * (name in ('high_first', 'high_refined'))::int),
+			sum(sum(n * (is_review or name = 'later_review')::int)
 				- sum(n * (name in ('approved', 'closed'))::int))
 				over (order by day)
-		from counts group by day) history
+		from counts,
+			lateral (select name in ('review', 'high_first', 'high_refined')
+				as is_review) r
+		group by day) history
 	where day between first_day and current_date
 $$;
 
@@ -89,7 +106,7 @@ returns json language sql stable as $$
 		from ends group by item),
 	daily as (
 		select reason, d.day, coalesce(sum(n), 0) as n, d.n_day,
-			bool_and(kind in ('passed', 'direct')) as is_pass
+			bool_and(has_passed(kind, item)) as is_pass
 		from ranked cross join (select distinct day, n_day from ends) d
 		left join ends using (day, item) group by reason, d.day, d.n_day)
 	select json_agg(r order by reason = '', n desc, reason)
@@ -193,25 +210,16 @@ returns json language sql stable as $$
 	where n > 0
 $$;
 
--- loop_comparison(), with one row for each measure.
-create or replace function dashboard_worth(of_profile text, first_day date, price_usd numeric)
+drop function if exists dashboard_worth(text, date, numeric);
+
+-- The firing alerts that only an engineer can act on, or else those that a team lead can.
+create or replace function dashboard_alerts(alerts json, for_engineers boolean)
 returns json language sql stable as $$
-	with modes as (select * from loop_comparison(price_usd, null, of_profile, first_day))
-	select json_build_object('price_usd', price_usd, 'n_defects', b.n_defects,
-		'extra', sign(extra_usd)::int, 'amount_usd', abs(extra_usd),
-		'per_defect_usd', extra_usd / nullif(b.n_defects, 0),
-		'rows', array(select json_build_object('measure', measure, 'is_usd', is_usd,
-				'oneshot', oneshot, 'loop', loop, 'difference', loop - oneshot,
-				'is_more', loop > oneshot)
-			from (values ('released', false, a.n_released, b.n_released),
-				('reviews', false, a.n_reviews, b.n_reviews),
-				('defects', false, a.n_defects, b.n_defects),
-				('model_cost', true, a.model_usd, b.model_usd),
-				('review_cost', true, a.review_usd, b.review_usd))
-				v (measure, is_usd, oneshot, loop)),
-		'oneshot_usd', a.total_usd, 'loop_usd', b.total_usd, 'extra_usd', extra_usd)
-	from modes a, modes b, lateral (select b.total_usd - a.total_usd as extra_usd) e
-	where (a.mode, b.mode) = ('oneshot', 'loop')
+	select json_agg(a order by profile, alert)
+	from (select f.*, replace(nullif(command, 'draftmill ui'), 'PROFILE', profile) as command
+		from json_to_recordset(alerts) f (alert text, profile text, finding text)
+		join quality_alert_rule using (alert)
+		where for_engineers = (alert not in ('undecided', 'cost_up', 'slow'))) a
 $$;
 
 -- What replaces the charts while there are fewer than three days of data.
@@ -220,9 +228,9 @@ returns json language sql stable as $$
 	select json_build_object(
 		'languages', array(select l from (
 			select item as language, sum(n) as n_jobs,
-				sum(n * (kind = 'first')::int) as n_first,
-				sum(n * (kind = 'refined')::int) as n_refined,
-				sum(n * (kind = 'review')::int) as n_review
+				sum(n * (kind = 'first' or bin = 1)::int) as n_first,
+				sum(n * (kind = 'refined' or bin = 2)::int) as n_refined,
+				sum(n * (kind = 'review' and bin = 0)::int) as n_review
 			from rollups('result', null, of_profile)
 			where day >= first_day and kind <> 'later_review'
 			group by 1 order by 2 desc, 1) l),
@@ -264,21 +272,25 @@ declare
 	first_day constant date := current_date - 29;
 	open_reviews constant json := dashboard_open_reviews(of_profile);
 	paused constant json := dashboard_paused(of_profile);
-	alerts constant json := (select json_agg(a order by profile, alert) from v_quality_alert a
+	firing constant json := (select json_agg(a) from v_quality_alert a
 		where of_profile is null or profile = of_profile);
+	alerts constant json := dashboard_alerts(firing, false);
+	for_engineers constant json := dashboard_alerts(firing, true);
 begin
 	return (
 	with history as materialized (
 		select day - first_day as x, * from dashboard_days(of_profile, first_day - 30)),
 	days as (
-		select *, n_first + n_refined as n_passed, n_jobs - n_failed as n_not_failed,
+		select *, n_first + n_refined + n_old as n_passed,
+			n_first + n_refined as n_split, n_jobs - n_failed as n_not_failed,
 			round(100 * n_failed_before / nullif(n_checked, 0), 2) as before_percent,
 			round(100 * n_failed_after / nullif(n_checked, 0), 2) as after_percent,
 			round(cost_usd / nullif(greatest(n_outputs, 0), 0), 6) as output_usd
 		from history where x >= 0),
 	periods as (
-		select *, n_first / n_jobs as first_rate, n_review / n_jobs as review_rate,
-			(n_first + n_refined) / n_jobs as pass_rate,
+		select *, case when n_old = 0 then n_first / n_jobs end as first_rate,
+			n_review / n_jobs as review_rate, n_review + n_high_stakes as n_all_reviews,
+			(n_first + n_refined + n_old) / n_jobs as pass_rate,
 			1 - n_failed / n_jobs as not_failed_rate,
 			n_failed_before / nullif(n_checked, 0) as before_rate,
 			n_failed_after / nullif(n_checked, 0) as after_rate,
@@ -286,6 +298,7 @@ begin
 		from (select x >= 0 as is_current, count(*) filter (where n_jobs > 0) as n_days,
 				sum(n_jobs) as n_jobs, sum(n_first) as n_first,
 				sum(n_refined) as n_refined, sum(n_review) as n_review,
+				sum(n_high_stakes) as n_high_stakes, sum(n_old) as n_old,
 				sum(n_failed) as n_failed, sum(n_held) as n_held,
 				sum(n_outputs - n_held) as n_released, sum(cost_usd) as cost_usd,
 				sum(n_checked) as n_checked, sum(n_failed_after) as n_failed_after,
@@ -296,6 +309,7 @@ begin
 		'first_day', first_day, 'middle_day', first_day + 14, 'last_day', current_date,
 		'profiles', dashboard_profiles(of_profile),
 		'paused', paused, 'alerts', alerts, 'open', open_reviews,
+		'engineer_alerts', for_engineers, 'has_engineer_alerts', for_engineers is not null,
 		'has_notices', coalesce(paused, alerts, open_reviews -> 'overdue' -> 0) is not null,
 		'totals', to_json(a),
 		'early', case when a.n_days < 3
@@ -307,7 +321,7 @@ begin
 				1, 'percent'),
 			'cost_axis', chart_axis(max(output_usd), 2, 0.0001, 'usd'),
 			'queue_axis', chart_axis(max(n_open), 2, 1, 'count'),
-			'has_reviews', max(n_open + n_review) > 0) from days) end,
+			'has_reviews', max(n_open + n_review + n_high_stakes) > 0) from days) end,
 		'changes', case when a.n_days >= 3 and b.n_jobs > 0 then json_build_object(
 			'released', metric_change(b.n_released, a.n_released, false, 0),
 			'first_rate', metric_change(b.first_rate, a.first_rate, true, 1),
@@ -317,7 +331,7 @@ begin
 		'stop_reasons', dashboard_stop_reasons(of_profile, first_day),
 		'wins', dashboard_wins(of_profile, first_day, a.n_days >= 3),
 		'latency', dashboard_latency(of_profile, first_day),
-		'worth', dashboard_worth(of_profile, first_day, review_price_usd),
+		'worth', loop_worth(review_price_usd, null, of_profile, first_day),
 		'scores', dashboard_scores(of_profile, first_day))
 	from (select) always
 	left join periods a on a.is_current left join periods b on not b.is_current);

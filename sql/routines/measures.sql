@@ -19,6 +19,11 @@ $$ select day - (day - date '1970-01-05') % 7 $$;
 create or replace function is_canceled_or_superseded(stop_reason text) returns boolean
 language sql immutable parallel safe as $$ select stop_reason in ('canceled', 'superseded') $$;
 
+-- Whether a job's draft passed. High stakes send it to review only after that.
+create or replace function has_passed(outcome text, stop_reason text) returns boolean
+language sql immutable parallel safe as
+$$ select outcome in ('passed', 'direct') or stop_reason = 'high_stakes' $$;
+
 -- Durations are grouped into bins that are 2% wide.
 create or replace function time_bin(ms bigint) returns int language sql immutable parallel safe as
 $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
@@ -81,6 +86,22 @@ returns table (job_no bigint, first_no smallint, last_no smallint, first_refined
 		group by job_no) d offset 0
 $$;
 
+-- The jobs whose draft 0 failed a hard check.
+create or replace function hard_failures_in(runs int8multirange) returns table (job_no bigint)
+language sql stable as $$
+	select d.* from unnest(runs) run, lateral (
+		select job_no from draft where job_no >= lower(run) and job_no < upper(run)
+			and draft_no = 0 and n_hard_failed > 0 offset 0) d offset 0
+$$;
+
+-- The jobs that had high stakes before they had a draft.
+create or replace function high_stakes_in(runs int8multirange) returns table (job_no bigint)
+language sql stable as $$
+	select j.* from unnest(runs) run, lateral (
+		select job_no from job where job_no >= lower(run) and job_no < upper(run)
+			and stakes = 'high' offset 0) j offset 0
+$$;
+
 -- One row for each job that has attempts, with the time that the failed ones took.
 create or replace function attempts_in(runs int8multirange)
 returns table (job_no bigint, attempt_ms bigint) language sql stable as $$
@@ -129,6 +150,17 @@ language sql stable as $$
 	where round = 0 and not is_excluded group by 1, 2, 3
 $$;
 
+-- The jobs in whose draft 0 a tool found a serious issue. A tool gives no verdict.
+create or replace function flagged_by_tools(jobs finished_job[], runs int8multirange)
+returns table (job_no bigint) language sql stable as $$
+	select distinct job_no
+	from (select job_no, step_no from critiques_in(runs)
+		where verdict is null and draft_no = 0) c
+	join issues_in(runs) using (job_no, step_no)
+	join unnest(jobs) using (job_no) join profiles_of(jobs) using (group_no)
+	where severity >= severity_threshold
+$$;
+
 -- ---- outcomes and cost ----
 
 -- How jobs ended.
@@ -138,16 +170,20 @@ language sql stable as $$
 	from unnest(jobs) where round = 0 group by 1, 2, 3
 $$;
 
--- How jobs ended, as the dashboard shows it. Later rounds only add reviews.
+-- How jobs ended, as the dashboard shows it. Later rounds only add reviews. The bin of a review for
+-- high stakes is 1 if the first draft passed, or 2 if a later one did.
 create or replace function measure_result(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, case when round > 0 then 'later_review'
 			when outcome = 'escalated' then 'review'
 			when outcome = 'failed' then 'failed'
 			when draft_no <> coalesce(chosen_no, 0) then 'refined' else 'first' end,
-		coalesce(language, ''), 0, count(*), 0, null::float8, null::bigint
+		coalesce(language, ''),
+		case when stop_reason <> 'high_stakes' then 0
+			when draft_no <> coalesce(chosen_no, 0) then 2 else 1 end,
+		count(*), 0, null::float8, null::bigint
 	from unnest(jobs) left join choices_in(runs) using (job_no)
-	where not is_excluded and (round = 0 or outcome = 'escalated') group by 1, 2, 3
+	where not is_excluded and (round = 0 or outcome = 'escalated') group by 1, 2, 3, 4
 $$;
 
 -- When a batch started, for v_batch.
@@ -187,22 +223,43 @@ language sql stable as $$
 	where applies
 $$;
 
--- What the loop and its control cost, released and sent to review, for loop_comparison().
+-- What the loop and its control cost, released and sent to review, for loop_comparison(). The bins
+-- and the kind `fixed` are for loop_worth(). The bin of a cost is 1, and that of a job says:
+--   1  it was released       3  it needs review for a failed check
+--   2  it has high stakes    4  it needs review for another reason
+--   5  only a critic could clear its first draft, which passed the hard checks
 create or replace function measure_loop(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
-	select group_no, kind, item, 0, n, coalesce(total, 0), null::float8, null::bigint
-	from (select j.group_no, outcome = 'escalated' as needs_review, one_shot_passes,
+	select group_no, kind, item, bin, n, coalesce(total, 0), null::float8, null::bigint
+	from (select j.group_no,
+			case when outcome <> 'escalated' then 1
+				when stop_reason = 'high_stakes' then 2
+				when stop_reason = 'checks_failed' then 3 else 4 end as loop_bin,
+			case when one_shot_passes then 1
+				when stop_reason = 'high_stakes' then 2
+				when hard.job_no is not null then 3
+				when c.job_no is null or high.job_no is not null
+					or flagged.job_no is not null then 4
+				else 5 end as one_shot_bin,
 			count(*) as n, sum(cost) as cost, sum(one_shot_cost) as one_shot_cost,
 			sum(n_serious) filter (where c.draft_no = any(failed_nos) is not true)
-				as n_defects
+				as n_defects,
+			sum(n_serious) as n_serious,
+			count(hard.job_no) filter (where one_shot_passes is not true) as n_hard
 		from unnest(jobs) j left join first_critiques(jobs, runs) c using (job_no)
 			left join drafts_in(runs) using (job_no)
+			left join hard_failures_in(runs) hard using (job_no)
+			left join high_stakes_in(runs) high using (job_no)
+			left join flagged_by_tools(jobs, runs) flagged using (job_no)
 		where round = 0 and outcome <> 'failed' group by 1, 2, 3) sums,
-		lateral (values ('loop', 'cost', cost), ('oneshot', 'cost', one_shot_cost),
-			('loop', case when needs_review then 'review' else 'released' end,
+		lateral (values ('loop', 'cost', 1, cost), ('oneshot', 'cost', 1, one_shot_cost),
+			('loop', case loop_bin when 1 then 'released' else 'review' end, loop_bin,
 				n_defects),
-			('oneshot', case when one_shot_passes then 'released' else 'review' end, 0)
-			) v (kind, item, total)
+			('oneshot', case one_shot_bin when 1 then 'released' else 'review' end,
+				one_shot_bin, 0),
+			('fixed', 'checks', 1, n_hard), ('fixed', 'issues', 1, n_serious)
+			) v (kind, item, bin, total)
+	where kind <> 'fixed' or loop_bin <= 2
 $$;
 
 -- ---- drafts, critiques and issues ----
@@ -277,12 +334,13 @@ returns setof measurement language sql stable as $$
 $$;
 
 -- The jobs that had each issue, for top_issues(). The bins only provide several jobs to quote, in
--- case one is erased.
+-- case one is erased, but those from 8 on have the jobs that ended as `high_stakes`.
 create or replace function measure_top_issue(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
-	select group_no, source, name, (job_no % 8)::int, count(*),
+	select group_no, source, name,
+		(job_no % 8)::int + 8 * (stop_reason = 'high_stakes')::int, count(*),
 		count(*) filter (where outcome = 'escalated'), null::float8, max(job_no)
-	from (select distinct group_no, job_no, outcome, source,
+	from (select distinct group_no, job_no, outcome, stop_reason, source,
 			case when name = any(issue_names) then name else generic_name end as name
 		from (select i.* from unnest(runs) run, lateral (
 			select * from job_issues(lower(run), upper(run) - 1) offset 0) i offset 0) i
@@ -434,5 +492,5 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine week_of, is_canceled_or_superseded
+grant execute on routine week_of, is_canceled_or_superseded, has_passed
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

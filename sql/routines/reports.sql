@@ -115,6 +115,30 @@ create or replace view v_panel_latency as select * from panel_latency();
 
 create or replace view v_panel_cost as select * from panel_cost();
 
+-- ---- pass rates ----
+
+-- How many jobs of a batch (null means all) have ended and passed, without the replaced ones.
+-- n_passed and n_first include the jobs that then needed review for their high stakes. The rollups
+-- of 0.1.0 do not say which draft of such a job passed, and then n_first is null.
+create or replace function pass_counts(of_batch text)
+returns table (n_ended numeric, n_passed numeric, n_first numeric, n_high_stakes numeric)
+language sql stable set search_path = draftmill as $$
+	select n_ended, n_released + n_high_stakes,
+		case when n_split = n_to_split then n_first end, n_high_stakes
+	from (select coalesce(sum(sign * n), 0) as n_ended,
+			sum(sign * n * (kind in ('first', 'refined'))::int) as n_released,
+			sum(sign * n * (kind = 'first' or bin = 1)::int) as n_first,
+			sum(n * (sign = 1 and bin > 0)::int) as n_split
+		from (values ('result', 1), ('replaced_result', -1)) m (name, sign),
+			lateral (select * from rollups(name, of_batch, null) offset 0) r
+		where kind <> 'later_review') results,
+		(select coalesce(sum(sign * n), 0) as n_high_stakes,
+			coalesce(sum(n) filter (where sign = 1), 0) as n_to_split
+		from (values ('end', 1), ('replaced', -1)) m (name, sign),
+			lateral (select * from rollups(name, of_batch, null) offset 0) r
+		where item = 'high_stakes') stakes
+$$;
+
 -- ---- is the loop worth it? ----
 
 -- Two rows for the same jobs: what one-shot mode would have made of their first drafts, and what
@@ -133,10 +157,59 @@ language sql stable set search_path = draftmill set jit = off as $$
 			sum(total * (item <> 'cost')::int),
 			trim_scale(sum(total * (item = 'cost')::int) / 1e6) as model_usd
 		from rollups('loop', of_batch, of_profile)
-		where day >= coalesce(since, '-infinity') and profile_sha not in
+		where kind <> 'fixed' and day >= coalesce(since, '-infinity') and profile_sha not in
 			(select profile_sha from v_profile where mode = 'oneshot')
 		group by kind) modes
 	order by kind desc
+$$;
+
+-- The answer and the table that `report` and the dashboard show, or null if there are no jobs. The
+-- parameters are those of loop_comparison(), and measure_loop() explains the bins. Version 0.1.0
+-- wrote only bin 0, so the days on which it rolled up jobs of a profile version are left out.
+create or replace function loop_worth(price_usd numeric, of_batch text, of_profile text, since date)
+returns json language sql stable set search_path = draftmill set jit = off as $$
+	with period as materialized (
+		select kind, item, bin, n, total,
+			min(bin) over (partition by day, profile_sha) = 0 as is_old
+		from rollups('loop', of_batch, of_profile)
+		where day >= coalesce(since, '-infinity') and profile_sha not in
+			(select profile_sha from v_profile where mode = 'oneshot')),
+	amounts as (
+		select kind = 'oneshot' as is_control, v.* from period, lateral (
+			select (array['released', 'high_stakes', 'failed_check', 'other',
+				'released'])[bin], n::numeric where item in ('released', 'review')
+			union all select 'review_cost', n * price_usd
+				where item = 'review' and bin < 5
+			union all select 'model_cost', total / 1e6 where item = 'cost'
+			union all select 'fixed_' || item, total where kind = 'fixed'
+			) v (measure, amount)
+		where not is_old),
+	lines as (
+		select *, loop - oneshot as difference, loop > oneshot as is_more,
+			measure ~ 'cost' as is_usd
+		from unnest(array['fixed_checks', 'fixed_issues', 'released', 'high_stakes',
+			'failed_check', 'other', 'model_cost', 'review_cost'])
+			with ordinality shown (measure, place), lateral (
+			select trim_scale(coalesce(sum(amount * is_control::int), 0)) as oneshot,
+				trim_scale(coalesce(sum(amount * (not is_control)::int), 0)) as loop
+			from amounts a where a.measure = shown.measure) sums)
+	select json_build_object('price_usd', trim_scale(price_usd), 'since', since,
+		'n_jobs', n_jobs, 'n_old', n_old, 'n_trusted', n_trusted, 'rows', rows,
+		'n_defects', n_defects, 'added_usd', added_usd,
+		'per_defect_usd', added_usd / nullif(n_defects, 0),
+		'oneshot_usd', oneshot_usd, 'loop_usd', oneshot_usd + extra_usd,
+		'extra_usd', extra_usd, 'extra', sign(extra_usd)::int, 'amount_usd', abs(extra_usd),
+		'break_even_usd', extra_usd / nullif(n_defects, 0))
+	from (select sum(n * (not is_old)::int) as n_jobs, sum(n * is_old::int) as n_old,
+			sum(n * (bin = 5 and not is_old)::int) as n_trusted
+		from period where kind = 'oneshot' and item <> 'cost') counts,
+		(select json_agg(lines order by place) as rows,
+			sum(loop) filter (where measure ~ 'fixed') as n_defects,
+			sum(difference) filter (where measure = 'model_cost') as added_usd,
+			sum(oneshot) filter (where is_usd) as oneshot_usd,
+			sum(difference) filter (where is_usd) as extra_usd
+		from lines) totals
+	where n_jobs + n_old > 0
 $$;
 
 -- All of the above from one snapshot, newest week first, for `draftmill report`.
@@ -157,6 +230,9 @@ begin
 		'review_price_usd', trim_scale(review_price_usd),
 		'comparison', (select json_object_agg(mode, c)
 			from loop_comparison(review_price_usd, of_batch, of_profile) c),
+		-- Without a batch, this is the dashboard's period.
+		'worth', loop_worth(review_price_usd, of_batch, of_profile,
+			case when of_batch is null then (now() at time zone 'UTC')::date - 29 end),
 		'n_ended', coalesce(sum(n), 0),
 		'n_needs_review', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
 			select coalesce(sum(n), 0) from rollups('review', of_batch, of_profile)
@@ -201,14 +277,28 @@ language sql stable set search_path = draftmill set jit = off as $$
 	order by 3 desc, 4 desc, 1, 2
 $$;
 
+-- The same for `report` and the batch page. n_not_passed is n_reviews without the jobs that needed
+-- review only for their high stakes.
+create or replace function top_issues_shown(of_batch text)
+returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
+	draft_no smallint, at int, length int, passage text, note text, n_not_passed bigint)
+language sql stable set search_path = draftmill set jit = off as $$
+	select t.*, n_reviews - coalesce(n, 0)
+	from top_issues(of_batch) t
+	left join (select kind, item, sum(n) as n from rollups('top_issue', of_batch, null)
+		where bin >= 8 group by 1, 2) stakes on (kind, item) = (source, name)
+	order by 3 desc, 4 desc, 1, 2
+$$;
+
 -- ---- comparing profile versions ----
 
 -- The arms of A/B tests for a batch, or for all jobs if null, with one row per profile version.
--- Proportions are in permille of finished jobs, with intervals. "Delivered" is passed or direct.
+-- Proportions are in permille of finished jobs, with intervals. See has_passed().
+drop function if exists arms(text);
 create or replace function arms(of_batch text)
 returns table (profile text, arm text, profile_sha bytea,
 	n_jobs bigint, n_open bigint, n_passed bigint, n_direct bigint, n_escalated bigint,
-	n_failed bigint, delivered_permille int, delivered_low int, delivered_high int,
+	n_high_stakes bigint, n_failed bigint, passed_permille int, passed_low int, passed_high int,
 	n_drafted bigint, n_failed_before bigint, n_failed_after bigint, failed_after_permille int,
 	failed_after_low int, failed_after_high int, input_tokens bigint, output_tokens bigint,
 	cost_usd numeric, cost_usd_per_job numeric, p95_ms bigint)
@@ -233,6 +323,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 			sum(n * (kind = 'passed')::int)::bigint as n_passed,
 			sum(n * (kind = 'direct')::int)::bigint as n_direct,
 			sum(n * (kind = 'escalated')::int)::bigint as n_escalated,
+			sum(n * (item = 'high_stakes')::int)::bigint as n_high_stakes,
+			sum(n * has_passed(kind, item)::int)::bigint as n_all_passed,
 			sum(n * (kind = 'failed')::int)::bigint as n_failed,
 			sum(n * (measure = 'checks')::int)::bigint as n_drafted,
 			sum(n * (kind = 'failing')::int)::bigint as n_failed_before,
@@ -244,12 +336,12 @@ language sql stable set search_path = draftmill set jit = off as $$
 				array_agg(largest) filter (where kind = 'elapsed')) as p95_ms
 		from bins group by 1, 2, 3)
 	select profile, arm, profile_sha, n_ended + n_open, n_open, n_passed, n_direct, n_escalated,
-		n_failed, 1000 * (n_passed + n_direct) / nullif(n_ended, 0), d.low, d.high,
+		n_high_stakes, n_failed, 1000 * n_all_passed / nullif(n_ended, 0), d.low, d.high,
 		n_drafted, n_failed_before, n_failed_after,
 		1000 * n_failed_after / nullif(n_drafted, 0),
 		r.low, r.high, input_tokens, output_tokens, trim_scale(cost / 1e6),
 		round(cost / 1e6 / nullif(n_ended, 0), 6), p95_ms
-	from counted, wilson_interval(n_passed + n_direct, n_ended) d,
+	from counted, wilson_interval(n_all_passed, n_ended) d,
 		wilson_interval(n_failed_after, n_drafted) r
 $$;
 
@@ -281,7 +373,8 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine report_panels, top_issues, arms, critic_input
+grant execute on routine report_panels, pass_counts, loop_worth, top_issues, top_issues_shown, arms,
+	critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost,
 	loop_comparison

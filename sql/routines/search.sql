@@ -2,8 +2,8 @@
 --   q                                a name for jobs_named()
 --   batch, status, reason, language  a value of that column of v_job_list
 --   check, category                  a name from top_issues()
---   passed                           `first` or `refined`, as in the rollups' measure `result`
---   decision                         `approved`, with or without an edit
+--   passed                           `first` or `refined`: the draft that passed; see has_passed()
+--   decision                         `approved`, with or without an edit, or `not_needed`
 
 -- The jobs of v_job_status; see states.sql. `status` is what the list is filtered by. It is the
 -- public state, except that the kinds of `running` and of `failed` are told apart, because one of
@@ -41,10 +41,12 @@ language sql stable as $$
 					from draftmill.step s where s.job_no = o.job_no)
 				then 'first' else 'refined' end
 			from draftmill.outcome o
-			where o.job_no = l.job_no and outcome in ('passed', 'direct')))
-		and (not filter ? 'decision' or (filter ->> 'decision' = 'approved' and (
-			select reason in ('approve', 'edit') from draftmill.review_end e
-			where e.job_no = l.job_no)))
+			where o.job_no = l.job_no and draftmill.has_passed(outcome, stop_reason)))
+		and (not filter ? 'decision' or case filter ->> 'decision'
+			when 'approved' then (select reason in ('approve', 'edit')
+				from draftmill.review_end e where e.job_no = l.job_no)
+			when 'not_needed' then (select outcome in ('passed', 'direct')
+				from draftmill.outcome o where o.job_no = l.job_no) end)
 		and (not filter ? 'check' or draftmill.has_issue(job_no, true, filter ->> 'check'))
 		and (not filter ? 'category'
 			or draftmill.has_issue(job_no, false, filter ->> 'category'))
@@ -62,8 +64,10 @@ language sql stable
 		when 'no_issues' then 'select job_no, stop_reason = %1$L from outcome'
 		else 'select job_no, true from outcome where stop_reason = %1$L' end
 	when 'passed' then $$select job_no,
-		outcome in ('passed', 'direct') and (draft_no > 0 or %1$L = 'first') from outcome$$
-	when 'decision' then $$select job_no, reason in ('approve', 'edit') from review_end$$
+		has_passed(outcome, stop_reason) and (draft_no > 0 or %1$L = 'first') from outcome$$
+	when 'decision' then case value
+		when 'not_needed' then $$select job_no, outcome <> 'escalated' from outcome$$
+		else $$select job_no, reason in ('approve', 'edit') from review_end$$ end
 	-- Parsing JSON is slow, so this only looks at the text that precedes the failed status.
 	when 'check' then $$select job_no, n_failed > 1
 		or strpos(split_part(split_part(checks, '"failed"', 1), '{', -1), %1$L) > 0

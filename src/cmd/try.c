@@ -198,8 +198,10 @@ static void print_summary(const struct trial *trial)
 		terminal_printf(&term, " valid job%s", plural(trial->n_job));
 		put_count(&term, trial->n_untried, "not checked");
 	} else {
-		terminal_printf(&term, "%lld of %lld passed (%s)", (long long)trial->n_passed,
+		terminal_printf(&term, "%lld of %lld passed (%s)",
+				(long long)trial->n_passed + trial->n_high_stakes,
 				(long long)trial->n_job, usd_format(trial->spent_micro_usd).text);
+		put_count(&term, trial->n_high_stakes, "to be reviewed for high stakes");
 		put_count(&term, trial->n_job - trial->n_ended, "unfinished");
 	}
 	put_count(&term, trial->n_invalid, "invalid");

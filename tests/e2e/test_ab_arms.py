@@ -87,7 +87,7 @@ def test_arms_are_reported_side_by_side(stack):
         ("customer-letter", arm, sum(arm_of(id) == arm for id in IDS), sum(arm_of(id) == arm for id in IDS)) for arm in ("plain", "strict")]
     assert plain["version"] != strict["version"]
     for a in (plain, strict):
-        assert a["delivered_permille"] == a["delivered_high"] == 1000 > a["delivered_low"] > 600
+        assert a["passed_permille"] == a["passed_high"] == 1000 > a["passed_low"] > 600
         assert a["input_tokens"] > a["output_tokens"] > 0 and a["cost_usd_per_job"] > 0 and a["p95_ms"] > 0
     assert sum(a["n_failed_before"] for a in (plain, strict)) == stack.sql(
         "SELECT count(*) FROM draftmill.draft JOIN draftmill.job USING (job_no) "

@@ -384,6 +384,12 @@ def test_try_prints_the_result_of_each_job(only_model, tmp_path):
     golden(done.stdout)
 
 
+def test_try_counts_a_draft_with_high_stakes_as_passed(only_model, tmp_path):
+    done = only_model.draftmill("try", job_file(tmp_path, job("high", stakes="high"), job("low")), check=False)
+    assert done.returncode == 1  # one job has no output
+    golden(done.stdout.splitlines()[-1])
+
+
 def test_try_runs_jobs_at_once_and_keeps_their_order(only_model, model, tmp_path):
     """Every other job needs more calls, so it ends after the next one. The last id is a repeat."""
     ids, out = [f"c-{n % 9}" for n in range(10)], tmp_path / "out.jsonl"

@@ -18,6 +18,7 @@ CANDIDATE = {"name": "reminder", "constraints": ["Be polite.", "Do not mention s
 ENDS = dict(first=("passed", "no_issues", 0, None), direct=("direct", "oneshot", 0, None),
             chosen=("passed", "no_issues", 1, 1), refined=("passed", "no_issues", 1, None),
             review=("escalated", "max_iterations", 0, None), expired=("escalated", "expired", None, None),
+            stakes=("escalated", "high_stakes", 0, None), refined_stakes=("escalated", "high_stakes", 1, None),
             canceled=("failed", "canceled", None, None), running=(None, None, None, None))
 VERDICTS = dict(win=("first", "second"), loss=("second", "first"), tie=("first", "first"))
 
@@ -115,8 +116,8 @@ def bootstrap(rows):
 def recompute(stack, name):
     """The nine numbers of each metric, from the tables alone."""
     chosen = dict(stack.sql("select job_no, chosen_draft_no from draftmill.step where chosen_draft_no is not null"))
-    ends = {no: dict(passed=outcome != "escalated", cost=cost,
-                     first=outcome != "escalated" and draft_no == chosen.get(no, 0))
+    ends = {no: dict(passed=(passed := outcome != "escalated" or reason == "high_stakes"), cost=cost,
+                     first=passed and draft_no == chosen.get(no, 0))
             for no, outcome, reason, draft_no, cost in stack.sql(
                 "select job_no, outcome, stop_reason, draft_no, cost_micro_usd from draftmill.outcome")
             if outcome != "failed" and reason != "expired"}
@@ -169,9 +170,19 @@ def test_a_known_example(stack):
     assert len(stack.sql("select * from draftmill.compare_evaluation('known')", role="draftmill_reader")) == 4
 
 
+def test_high_stakes_are_no_regression(stack):
+    plant(stack, "stakes", [("first", "stakes")] * 3 + [("stakes", "refined_stakes"), ("stakes", "review")])
+    comparison, text = compare(stack, "stakes")
+    assert comparison["high_stakes"] == {"n_baseline": 2, "n_candidate": 4}
+    assert comparison["n_newly_needs_review"] == 1
+    golden(without_samples(text))
+    assert stack.sql("select n_baseline, n_candidate from draftmill.compare_evaluation('stakes') "
+                     "where metric = 'needs_review_rate'") == [(2, 5)]
+
+
 def test_thousands_of_pairs_with_every_kind_of_end(stack):
     ends = random.Random(1)
-    plant(stack, "large", [ends.choices(list(ENDS), [9, 3, 3, 5, 3, 1, 1, 1], k=2) for _ in range(3000)])
+    plant(stack, "large", [ends.choices(list(ENDS), [9, 3, 3, 5, 3, 1, 2, 1, 1, 1], k=2) for _ in range(3000)])
     comparison, text = compare(stack, "large")
     assert comparison["n_pairs"] + sum(comparison["left_out"].values()) == 3000
     golden(without_samples(text))

@@ -11,6 +11,7 @@ import verify
 from golden import golden, without_numbers
 from jobs import ENDS, QUICK_GROUP, QUICK_MODEL, drain, job, send
 from planted import verdict_of
+from recount import assert_worth, finished_jobs, has_passed, n_high_stakes, results
 from stack import Stack, own_config
 from test_check_tools import FAILS, NO_SANDBOX, TONE
 
@@ -147,16 +148,43 @@ def test_the_control_follows_the_rules_that_apply_only_without_a_critic(stack):
         assert compared(stack, batch)[0]["n_reviews"] == n_reviews
 
 
+@pytest.mark.parametrize("batch", VARIANTS)
+def test_the_answer_and_the_pass_rates_agree_with_the_tables(stack, batch):
+    told, jobs = report(stack, batch), finished_jobs(stack, batch=batch)
+    worth, counts = told["panels"]["worth"], results(jobs)
+    assert_worth(worth, jobs, 1.5)
+    assert told["passed"] == dict(n_ended=len(jobs), n_passed=counts["n_first"] + counts["n_refined"],
+                                  n_first=counts["n_first"], n_high_stakes=n_high_stakes(jobs))
+    # One-shot mode is credited with what a real run releases, and with what only a critic could clear.
+    # The stakes of a field that the loop then changed are not recorded, so that draft is among them.
+    assert worth["n_trusted"] == {"figures": 2, "unsure": 1, "fields": 1}.get(batch, 0)
+    released, = (row["oneshot"] for row in worth["rows"] if row["measure"] == "released")
+    assert released == totals(jobs_of(stack, f"{batch}-once"))["n_released"] + worth["n_trusted"]
+
+
+def test_the_dashboard_of_the_first_day_agrees_with_the_tables(stack):
+    (shown,), = stack.sql("select draftmill.ui_dashboard(null, 1.5)")
+    jobs = finished_jobs(stack)
+    assert shown["totals"].items() >= dict(results(jobs), n_high_stakes=n_high_stakes(jobs)).items()
+    assert shown["totals"]["n_all_reviews"] == sum(one["outcome"] == "escalated" for one in jobs)
+    assert {row.pop("language"): row for row in shown["early"]["languages"]} == {
+        language: results([one for one in jobs if one["language"] == language])
+        for language in {one["language"] for one in jobs}}
+    assert_worth(shown["worth"], jobs, 1.5)
+    assert shown["worth"] == json.loads(stack.draftmill("report", "--json").stdout)["panels"]["worth"]
+
+
 def verdict(stack, batch, *words):
     return verdict_of(stack.draftmill("report", "--batch", batch, *words).stdout)
 
 
 def test_the_verdict_can_be_no_and_depends_on_the_price_of_a_review(stack):
-    control, loop = compared(stack, "plain", "--reviews.cost_usd", "40")
+    _, loop = compared(stack, "plain", "--reviews.cost_usd", "40")
     assert loop == pytest.approx(totals(jobs_of(stack, "plain"), price=40))
-    extra = loop["total_usd"] - control["total_usd"]
+    worth = report(stack, "plain", "--reviews.cost_usd", "40")["panels"]["worth"]
+    assert_worth(worth, finished_jobs(stack, batch="plain"), 40)
     told = verdict(stack, "plain", "--reviews.cost_usd", "40")
-    assert f"${extra:.0f} " in told and f" {loop['n_defects']} " in told and f"${extra / loop['n_defects']:.2f} " in told
+    assert all(part.format(**worth) in told for part in (" {n_defects} ", "${extra_usd:.0f} ", "${break_even_usd:.2f}"))
     golden(without_numbers(told))
     golden(verdict(stack, "repair"))
     golden(verdict(stack, "repair", "--reviews.cost_usd", "0"))
@@ -180,10 +208,13 @@ def assert_top_issues(stack, batch):
     expected = collections.defaultdict(list)
     for one in jobs.values():
         for issue in issues_of(one):
-            expected[issue].append(one["outcome"] == "escalated")
+            expected[issue].append(one)
     top = report(stack, batch)["top_issues"]
     assert [(-row["n_jobs"], -row["n_reviews"], row["source"], row["name"]) for row in top] == sorted(
-        (-len(ends), -sum(ends), *issue) for issue, ends in expected.items())
+        (-len(own), -sum(one["outcome"] == "escalated" for one in own), *issue) for issue, own in expected.items())
+    for row in top:
+        assert row["n_not_passed"] == sum(one["outcome"] == "escalated" and not has_passed(one)
+                                          for one in expected[row["source"], row["name"]])
     return top, jobs
 
 
@@ -222,6 +253,9 @@ def test_a_replaced_job_counts_only_with_its_cost(stack):
         expected = totals(jobs_of(stack, "plain"))
         assert [after[1][key] for key in ("n_reviews", "n_defects")] == [expected["n_reviews"], expected["n_defects"]]
         assert_top_issues(stack, "plain")
+        told, kept = report(stack, "plain"), jobs_of(stack, "plain")
+        assert told["panels"]["worth"]["n_jobs"] == told["passed"]["n_ended"] == len(kept)
+        assert told["passed"]["n_passed"] == sum(map(has_passed, kept))
 
 
 def test_an_erased_job_gives_no_example(stack):

@@ -265,13 +265,13 @@ def test_paging_shows_each_batch_once(stack, olga):
 
 
 def test_outcomes_and_top_issues_link_to_their_jobs(stack, worker, olga):
-    run_jobs(stack, "mixed", {}, {}, {"scenario": "forbidden"}, email())
+    run_jobs(stack, "mixed", {}, {}, {"scenario": "forbidden"}, email(), {"stakes": "high"})
     page = olga.get(link("mixed"))
-    assert "50.0%" in page.text and "75.0%" in page.text
+    assert "60.0%" in page.text and "80.0%" in page.text
     golden(page.text_of("li", "[scope=row]"))
     assert "<mark" in page.html
-    counts = re.findall(r'href="(/jobs\?batch=mixed&[^"]*)"\s*>(\d+)<', page.html)
-    assert len(counts) == 4
+    counts = re.findall(r'href="(/jobs\?batch=mixed&[^"]*)"\s*>(\d+)\b', page.html)
+    assert len(counts) == 5
     for path, n in counts:
         listed = olga.get(path.replace("&amp;", "&"))
         assert len(set(re.findall(r"/job\?no=\d+", listed.html))) == int(n), path

@@ -1,30 +1,22 @@
 """The web UI's dashboard. Each number is recomputed from the tables."""
 import collections
 import datetime
+import json
 import math
+import pathlib
 import re
+import statistics
 
 import pytest
 from golden import golden, without_numbers
 from patience import avoid_midnight
 from planted import end_reviews, judge, plant, sum_all, today, verdict_of
-from stack import Stack
+from recount import assert_worth, finished_jobs, n_high_stakes, results
+from stack import ROOT, Stack
+from test_comparison import wilson
 from ui import WebUI
 
 HOSTILE = '"><b>x'
-JOBS = """
-select to_json(x) from (
-    select job_no, profile, outcome, stop_reason, draft_no, cost_micro_usd,
-        current_date - o.at::date as age, r.reason as verdict, current_date - r.at::date as ended,
-        array(select n_failed from draft where job_no = o.job_no order by draft_no) as failed,
-        array(select array[role, latency_ms::text] from step where job_no = o.job_no) as calls,
-        (select string_agg(verdict, ' ' order by first_no) from judgment
-            where job_no = o.job_no) as judged,
-        (select min(score) from score where job_no = o.job_no) as score,
-        job_no in (select job_no from withdrawal) as is_withdrawn,
-        job_no in (select job_no from output_queue) as is_held
-    from outcome o join job using (job_no) left join review_end r using (job_no)
-    where stop_reason <> 'canceled') x"""
 
 
 def sql(stack, query, *parameters):
@@ -36,7 +28,8 @@ def ui(stack):
     """Two periods, whose first and last days have jobs. The newest are not in the rollups yet."""
     avoid_midnight()
     for days_ago in (60, 59, 30, 29, 8, 3, 0):
-        first = plant(stack, 90, days_ago, batch=HOSTILE, escalates=0.5 if days_ago > 29 else 0.2)
+        first = plant(stack, 90, days_ago, batch=HOSTILE, escalates=0.5 if days_ago > 29 else 0.2,
+                      high_stakes=1 if days_ago > 29 else 3, hard=days_ago != 8)
         judge(stack, first, wins=9, ties=2, losses=3)
         end_reviews(stack, first, 5, "approve")
         end_reviews(stack, first, 2, "reject")
@@ -60,28 +53,32 @@ def summarize(jobs, ages):
         job["age"] in ages if job["outcome"] == "passed"
         else job["verdict"] == "approve" and job["ended"] in ages)]
     return dict(
-        n_jobs=len(own), n_review=sum(job["outcome"] == "escalated" for job in own),
-        n_first=sum(job["outcome"] == "passed" and job["draft_no"] == 0 for job in own),
-        n_refined=sum(job["outcome"] == "passed" and job["draft_no"] > 0 for job in own),
+        results(own), n_high_stakes=n_high_stakes(own), n_checked=len(own),
         n_held=sum(job["is_held"] for job in outputs),
         n_released=sum(not job["is_held"] for job in outputs),
-        n_failed_before=sum(job["failed"][0] for job in own),
-        n_failed_after=sum(job["failed"][job["draft_no"]] for job in own),
+        n_failed_before=sum(job["drafts"][0]["n_failed"] for job in own),
+        n_failed_after=sum(job["drafts"][job["draft_no"]]["n_failed"] for job in own),
         cost_usd=sum(job["cost_micro_usd"] for job in own) / 1e6)
 
 
 @pytest.mark.parametrize("profile", [None, "emails", "letters"])
 def test_the_numbers_agree_with_the_tables(stack, ui, profile):
     (shown,), = stack.sql("select draftmill.ui_dashboard(%s, 1.5)", [profile], role="draftmill_reviewer")
-    jobs = [job for job, in sql(stack, JOBS) if profile in (None, job["profile"])]
+    jobs = finished_jobs(stack, profile=profile)
     recent = [job for job in jobs if job["age"] < 30]
     now, before = summarize(jobs, range(30)), summarize(jobs, range(30, 60))
     assert {key: shown["totals"][key] for key in now} == pytest.approx(now)
-    assert shown["totals"]["output_usd"] == pytest.approx(now["cost_usd"] / (now["n_released"] + now["n_held"]))
+    output_usd, earlier_usd = (p["cost_usd"] / (p["n_released"] + p["n_held"]) for p in (now, before))
+    assert shown["totals"]["output_usd"] == pytest.approx(output_usd)
+    rates = dict(first_rate=now["n_first"], pass_rate=now["n_first"] + now["n_refined"],
+                 review_rate=now["n_review"], before_rate=now["n_failed_before"],
+                 after_rate=now["n_failed_after"])
+    assert {key: shown["totals"][key] * now["n_jobs"] for key in rates} == pytest.approx(rates)
 
     changes = {name: change["direction"] * float(change["size"]) for name, change in shown["changes"].items()}
     for name, key in (("released", "n_released"), ("cost", "cost_usd")):
         assert changes[name] == pytest.approx(100 * (now[key] / before[key] - 1), abs=0.501)
+    assert changes["output_cost"] == pytest.approx(100 * (output_usd / earlier_usd - 1), abs=0.501)
     for name, key in (("first_rate", "n_first"), ("review_rate", "n_review")):
         assert changes[name] == pytest.approx(
             100 * (now[key] / now["n_jobs"] - before[key] / before["n_jobs"]), abs=0.051)
@@ -97,13 +94,18 @@ def test_the_numbers_agree_with_the_tables(stack, ui, profile):
         assert day["n_open"] == sum(job["outcome"] == "escalated" and job["age"] >= age
                                     and not (job["verdict"] and job["ended"] >= age) for job in jobs)
 
-    assert {row["reason"]: row["n"] for row in shown["stop_reasons"]} == collections.Counter(
-        job["stop_reason"] for job in recent)
+    reasons = collections.Counter(job["stop_reason"] for job in recent)
+    assert {row["reason"]: row["n"] for row in shown["stop_reasons"]} == reasons
+    for row in shown["stop_reasons"]:
+        assert row["share"] == pytest.approx(row["n"] / len(recent))
+        assert row["is_pass"] == (row["reason"] in ("no_issues", "high_stakes"))
     waiting = [job for job in jobs if job["outcome"] == "escalated" and not job["verdict"]]
     assert shown["open"]["n"] == len(waiting) == sum(band["n"] for band in shown["open"]["ages"])
     assert shown["open"]["ages"][3]["n"] == sum(job["age"] > 0 for job in waiting)
     assert shown["open"]["oldest_s"] // 86400 == 60
-    assert shown["worth"]["rows"][1]["loop"] == now["n_review"]
+    assert shown["open"]["median_s"] / 86400 == pytest.approx(
+        statistics.median(job["age"] for job in waiting), abs=1)
+    assert_worth(shown["worth"], recent, 1.5)
 
     if profile == "letters":
         assert shown["wins"] is shown["scores"] is None
@@ -111,6 +113,8 @@ def test_the_numbers_agree_with_the_tables(stack, ui, profile):
     judged = collections.Counter(job["judged"] for job in recent)
     assert (shown["wins"]["n_win"], shown["wins"]["n"]) == (
         judged["second first"], judged["second first"] + judged["first second"])
+    assert [shown["wins"][key] for key in ("rate", "low", "high")] == pytest.approx(
+        [100 * share for share in wilson(shown["wins"]["n_win"], shown["wins"]["n"])], abs=0.6)
     scores = [job["score"] for job in recent if job["score"]]
     assert [row["n"] for row in shown["scores"]["counts"]] == [scores.count(s) for s in (5, 4, 3, 2, 1)]
     assert (shown["scores"]["mean"], shown["scores"]["bound"]) == ("3.0", 0.865)  # 1 defect in 3
@@ -118,6 +122,22 @@ def test_the_numbers_agree_with_the_tables(stack, ui, profile):
         values = sorted(int(ms) / 1000 for job in recent for role, ms in job["calls"] if role == stage["stage"])
         exact = values[math.ceil(95 * len(values) / 100) - 1]
         assert exact / 1.05 <= stage["p95"] <= exact * 1.05  # canceled jobs add a few calls
+
+
+def test_the_pages_and_report_show_the_same_rates(stack, ui):
+    jobs = finished_jobs(stack)
+    olga = ui.person("olga")
+
+    def rates(own):
+        counts = results(own)
+        return [f"{100 * n / len(own):.1f}%" for n in (counts["n_first"], counts["n_first"] + counts["n_refined"])]
+
+    batch = [job for job in jobs if job["batch"] == HOSTILE]
+    for own, text in (([job for job in jobs if job["age"] < 30], olga.get("/dashboard").text_of(".stats")),
+                      (batch, olga.get("/batch?name=%22%3E%3Cb%3Ex").text_of(".stats")),
+                      (batch, stack.draftmill("report", "--batch", HOSTILE).stdout)):
+        assert n_high_stakes(own) > 0
+        assert {*rates(own), str(n_high_stakes(own))} <= set(re.findall(r"[\d.]+%|\d+", text))
 
 
 def headings(page):
@@ -129,6 +149,8 @@ def test_cards_without_data_are_omitted(ui):
     golden("\n".join(headings(page)))
     golden(without_numbers(page.text_of(".stats")))
     golden("\n".join(headings(ui.person("ana").get("/dashboard?profile=letters"))))
+    assert "draftmill judge" in ui.person("ana").get("/dashboard?profile=letters").text_of("code")
+    assert "draftmill judge" not in page.text
     unknown = ui.person("ana").get("/dashboard?profile=%22%3E%3Cb%3Ex")
     assert HOSTILE in unknown.text_of(".lead") and HOSTILE not in unknown.html
     assert not headings(unknown)
@@ -144,6 +166,46 @@ def test_notices_link_only_to_what_the_role_may_use(stack, ui):
     assert 'href="/batch?name=stuck"' in operator.html and 'href="/jobs?reason=no_issues"' in operator.html
     assert not re.search('href="/(batch\\?|jobs)', reviewer.html)
     assert not any("stuck" in alerts for alerts in ui.person("ana").get("/dashboard?profile=letters").texts_of(".alerts"))
+
+
+def test_each_alert_says_what_to_do_and_those_for_engineers_come_last(stack, ui):
+    plant(stack, 300, days_ago=7, profile="drifting")
+    plant(stack, 300, profile="drifting", price=2, severity=4)
+    page = ui.person("ana").get("/dashboard?profile=drifting")
+    places = [page.html.index(part) for part in (
+        "cost per job is", 'class="card stats"', 'id="worth"', "draftmill profile test drifting")]
+    assert places == sorted(places)
+    golden(without_numbers(page.text_of(".alerts")))
+    words = json.loads(pathlib.Path(ROOT, "src/ui/translations/dashboard.json").read_text())
+    alerts = {alert for alert, in sql(stack, "select alert from quality_alert_rule")}
+    assert words["alert_actions"].keys() == alerts - {"model_retiring"}
+
+
+def test_what_the_first_release_did_not_count_is_not_guessed():
+    with Stack() as own:
+        own.create_database()
+        plant(own, 40, days_ago=1, batch="old", high_stakes=3)
+        sum_all(own)
+        sql(own, """with old as (delete from daily_rollup where measure in ('result', 'loop') returning *)
+            insert into daily_rollup (batch, measure, kind, item, day, profile, profile_sha, arm, bin, n, total)
+            select batch, measure, kind, item, day, profile, profile_sha, arm, 0, sum(n), sum(total)
+            from old where kind <> 'fixed' group by 1, 2, 3, 4, 5, 6, 7, 8""")
+        plant(own, 30, batch="new", high_stakes=3)
+        jobs = finished_jobs(own)
+        counts = results(jobs)
+        (shown,), = own.sql("select draftmill.ui_dashboard(null, 1.5)")
+        assert shown["totals"]["first_rate"] is None and shown["worth"]["n_old"] == 40
+        assert shown["totals"]["pass_rate"] == pytest.approx(1 - counts["n_review"] / 70)
+        assert_worth(shown["worth"], finished_jobs(own, batch="new"), 1.5)
+        golden(without_numbers(own.draftmill("report", "--batch", "old").stdout.split("Top issues")[0]))
+        with WebUI(own, operators=["olga"]) as ui:
+            golden(without_numbers(ui.person("olga").get("/dashboard").text_of(".stats", "footer")))
+            golden(without_numbers(ui.person("olga").get("/batch?name=old").text_of(".stats")))
+
+        sql(own, "select reset_rollups()")
+        (shown,), = own.sql("select draftmill.ui_dashboard(null, 1.5)")
+        assert shown["totals"]["first_rate"] == pytest.approx(counts["n_first"] / 70)
+        assert_worth(shown["worth"], jobs, 1.5)
 
 
 def test_the_first_days_and_the_verdicts_of_report():
@@ -162,10 +224,10 @@ def test_the_first_days_and_the_verdicts_of_report():
             golden(without_numbers(page.text_of(".head", ".stats")))
             return page
 
-        plant(own, 50, escalates=0, flagged=0)
+        plant(own, 50, escalates=0, failed=0, flagged=0, price=0)
         assert "nightly" in page_with_the_verdict("1.5").text
-        plant(own, 50, days_ago=1, escalates=0, flagged=0)
+        plant(own, 50, days_ago=1, escalates=0, failed=0, flagged=0)
         assert 'class="chart"' not in page_with_the_verdict("0").html
-        plant(own, 50, days_ago=2, escalates=0, severity=4)
+        plant(own, 50, days_ago=2, escalates=0, severity=4, hard=True)
         assert 'class="chart"' in page_with_the_verdict("0").html
         page_with_the_verdict("40")

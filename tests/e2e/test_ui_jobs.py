@@ -160,7 +160,7 @@ def test_only_intact_released_outputs_have_a_text(stack, olga, numbers):
 @pytest.fixture(scope="module")
 def planted(stack, numbers):
     """More jobs than one page counts. The rare values are among the oldest."""
-    first = plant(stack, 30, batch="old", category="rare", cap="timeout", capped=0.5)
+    first = plant(stack, 30, batch="old", category="rare", cap="timeout", capped=0.5, high_stakes=3)
     end_reviews(stack, first, 2, "reject")
     end_reviews(stack, first, 1, "expired")
     end_reviews(stack, first, 1, "approve")
@@ -180,8 +180,9 @@ def planted(stack, numbers):
     ("status=needs_review&batch=old", "state = 'needs_review' AND s.batch = 'old'"),
     ("status=released&reason=no_issues&language=en&batch=old",
      "state = 'released' AND stop_reason = 'no_issues' AND language IS NULL AND s.batch = 'old'"),
-    ("passed=first&batch=old", "s.batch = 'old' AND outcome = 'passed' AND draft_no = 0"),
-    ("passed=refined&batch=old", "s.batch = 'old' AND outcome = 'passed' AND draft_no = 1"),
+    ("passed=first&batch=old", "s.batch = 'old' AND stop_reason ~ 'no_issues|high_stakes' AND draft_no = 0"),
+    ("passed=refined&batch=old", "s.batch = 'old' AND stop_reason ~ 'no_issues|high_stakes' AND draft_no = 1"),
+    ("passed=first&decision=not_needed&batch=old", "s.batch = 'old' AND outcome = 'passed' AND draft_no = 0"),
     ("decision=approved", "reason = 'approve'"),
     ("category=other&batch=old", "job_no IN (SELECT job_no FROM draftmill.issue WHERE category = 'rare')"),
     ("check=promises&batch=large",

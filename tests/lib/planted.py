@@ -11,9 +11,11 @@ import re
 HEALTHY = dict(
     profile="emails", batch="nightly", arm=None, mode="critic_refiner",
     escalates=0.3,       # probability that a job needs review
+    high_stakes=0,       # how many of every ten jobs have high stakes
     cap="max_iterations",
     capped=0.2,          # probability that an escalated job stops because of `cap`
     failed=0.2,          # probability that a first draft has a failed check
+    hard=False,          # whether that check is a hard one
     flagged=0.15,        # probability that the critic flags a draft that would pass otherwise
     stays_failed=0.1,    # probability that the check still fails on the final draft
     slowness=1.0,        # multiplies all latencies
@@ -35,13 +37,15 @@ insert into profile values (sha256(%(body)s::bytea), %(profile)s, %(body)s) on c
 create temp table planned as
 select *, loops and (is_failed or escalates or random() < %(flagged)s) as is_refined,
     is_failed and (not loops or random() < %(stays_failed)s) as stays_failed,
-    case when not escalates then case when loops then 'no_issues' else 'oneshot' end
+    case when not escalates and is_high then 'high_stakes'
+        when not escalates then case when loops then 'no_issues' else 'oneshot' end
         when random() < %(capped)s then %(cap)s
         else (array['repeated_critique', 'no_progress', 'unactionable'])[1 + random() * 2]
     end as stop_reason
 from (select coalesce(last.job_no, job_no_at(now())) + i as job_no,
         coalesce(last."offset", 0) + i as serial, sha256(%(body)s::bytea) as sha,
         %(day)s::timestamp at time zone 'UTC' as at, %(mode)s <> 'oneshot' as loops,
+        mod(i, 10) < %(high_stakes)s as is_high,
         random() < %(failed)s as is_failed, random() < %(escalates)s as escalates
     from generate_series(1, %(n)s) i
     left join (select * from job order by job_no desc limit 1) last on true) drawn;
@@ -58,8 +62,8 @@ where step_no = 1 or (step_no = 2 and loops) or is_refined order by job_no, step
 
 insert into job (job_no, source, id, revision, batch, profile, profile_sha, arm, stakes, salt,
     cluster, topic, partition, "offset", worker_id, at, seal)
-select job_no, '', 'p' || serial, 0, %(batch)s, %(profile)s, sha, %(arm)s, 'normal', '', 'c', 't',
-    0, serial, 1, at, '' from planned;
+select job_no, '', 'p' || serial, 0, %(batch)s, %(profile)s, sha, %(arm)s,
+    case when is_high then 'high' else 'normal' end, '', 'c', 't', 0, serial, 1, at, '' from planned;
 insert into step (job_no, step_no, input, profile_sha, call_no, worker_id, at, active_ms, role,
     input_tokens, output_tokens, cost_micro_usd, latency_ms, seal, action, hash)
 select job_no, step_no, 'responded', sha, step_no - 1, 1, at, 0, role, tokens, 200, cost, ms, '',
@@ -68,7 +72,8 @@ insert into draft (job_no, draft_no, step_no, from_draft_no, origin, body, check
     n_failed, n_bytes, n_changed)
 select job_no, no, 1 + 2 * no, nullif(no - 1, -1),
     case no when 0 then 'generated' else 'refined' end, 'text',
-    case n_failed when 0 then '[]' else %(failure)s end, '', 0, n_failed, 300, 40 * no
+    case n_failed when 0 then '[]' else %(failure)s end, '', n_failed * %(hard)s::int,
+    n_failed, 300, 40 * no
 from planned, generate_series(0, is_refined::int) no,
     lateral (select case no when 0 then is_failed else stays_failed end::int) checked (n_failed);
 insert into critique (job_no, step_no, draft_no, valid, verdict, score, seal, n_issue)
@@ -81,12 +86,12 @@ insert into outcome (job_no, outcome, stop_reason, draft_no, n_iterations, n_cal
     cached_tokens, output_tokens, cost_micro_usd, active_ms, worker_id, at, head, one_shot_passes,
     one_shot_micro_usd)
 select job_no, r.outcome, stop_reason, is_refined::int, n / 2, n, tokens, 0, 200 * n, cost, ms, 1,
-    at + (ms + 500 * random()) * interval '1 ms', '', not is_failed, first_cost
+    at + (ms + 500 * random()) * interval '1 ms', '', not (is_failed or is_high), first_cost
 from planned join stop_reason r on r.name = planned.stop_reason
 join (select job_no, count(*) as n, sum(tokens) as tokens, sum(cost) as cost, sum(ms) as ms,
     sum(cost) filter (where step_no = 1) as first_cost from calls group by 1) summed using (job_no) order by job_no;
 insert into output (job_no, body, seal, hash)
-select job_no, 'text', '', '' from planned where not escalates;
+select job_no, 'text', '', '' from planned where not (escalates or is_high);
 select min(job_no) from planned
 """
 

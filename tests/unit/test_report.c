@@ -66,6 +66,7 @@ static void the_summary_fits_one_screen(void **state)
 		" 'n_dead_letters': N, 'elapsed': {'p50_ms': N, 'p95_ms': N},"
 		" 'spent': {'n_jobs': N, 'cost_usd': N, 'cost_usd_per_output': N},"
 		" 'violations': {'n_jobs': N, 'n_refined': N, 'n_before': N, 'n_after': N},"
+		" 'passed': {'n_ended': N, 'n_passed': N, 'n_first': N, 'n_high_stakes': N},"
 		" 'outcomes': [R, R, R, R, R]}";
 	struct arena *a = arena_new();
 

@@ -212,6 +212,7 @@ static void put_metric(struct terminal *term, struct arena *a, const struct json
 static void put_table(struct terminal *term, struct arena *a, const struct json *comparison)
 {
 	const int64_t n_judged = member_int(comparison, "n_judged");
+	const struct json *high_stakes = json_get(comparison, "high_stakes");
 
 	terminal_style(term, TERMINAL_BOLD);
 	put_row(term, "Metric", "Baseline", "Candidate", "Difference");
@@ -222,6 +223,10 @@ static void put_table(struct terminal *term, struct arena *a, const struct json 
 			put_metric(term, a, metric_row(comparison, m), m);
 	terminal_printf(term, "\n\nRanges are 95%% confidence intervals. "
 			      "A difference is significant when its interval excludes zero.\n");
+	if (json_kind(high_stakes) == JSON_OBJECT)
+		terminal_fill(term, high_stakes,
+			      "Reviews for high stakes alone count as passed: "
+			      "{n_baseline,} in the baseline, {n_candidate,} in the candidate.\n");
 	if (n_judged == 0)
 		terminal_fill(
 			term, comparison,

@@ -16,8 +16,8 @@ static const struct table {
 } tables[] = {
 	/* clang-format off */
 	{"Outcomes by A/B arm",
-	 {{"Arm", VERSION}, {"Jobs", "{n_jobs,}"}, {"No review", "{delivered_permille%}"},
-	  {"95% CI", "{delivered_low/1|}[-{delivered_high%}]"}}},
+	 {{"Arm", VERSION}, {"Jobs", "{n_jobs,}"}, {"Passed", "{passed_permille%}"},
+	  {"95% CI", "{passed_low/1|}[-{passed_high%}]"}, {"High stakes", "[{n_high_stakes,}]"}}},
 	{"Failed checks by A/B arm",
 	 {{"Arm", VERSION}, {"Drafts before", "{n_failed_before,}"},
 	  {"After", "{n_failed_after,}"},

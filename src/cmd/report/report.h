@@ -12,9 +12,11 @@ void report_text(const struct json *report, struct terminal *);
 
 /* ---- the parts of a report ---- */
 
-/* Prints nothing unless a job has gone through the loop. @dashboard is the result of the SQL
- * function report_panels(). */
-void report_worth(struct terminal *, struct arena *, const struct json *dashboard);
+#define RECOUNT_ADVICE "To recount them, see \"Daily rollups\" in sql/README.md."
+
+/* Prints nothing unless a job has gone through the loop. @worth is the result of the SQL
+ * function loop_worth(). */
+void report_worth(struct terminal *, struct arena *, const struct json *worth);
 /* Prints nothing if the list is empty. */
 void report_arms(struct terminal *, struct arena *, const struct json *arms);
 

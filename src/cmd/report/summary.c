@@ -5,6 +5,8 @@
 
 #include "loop/stop_reason.h"
 
+#include <math.h>
+
 enum { BATCH_NAME_BYTES = 48, TOP_REASONS = 3, TOP_ISSUES = 5, EXAMPLE_INDENT = 4 };
 
 /* ---- the summary ---- */
@@ -38,7 +40,8 @@ static void put_review_reasons(struct terminal *term, struct arena *a, const str
 		const struct json *row = json_item(outcomes, i);
 		const enum stop_reason reason = stop_reason_read(member_str(row, "stop_reason"));
 
-		if (reason == STOP_NONE || stop_reason_outcome(reason) != OUTCOME_escalated)
+		if (reason == STOP_NONE || reason == STOP_high_stakes ||
+		    stop_reason_outcome(reason) != OUTCOME_escalated)
 			continue;
 		if (n_shown++ == 0)
 			report_heading(term,
@@ -52,6 +55,26 @@ static void put_review_reasons(struct terminal *term, struct arena *a, const str
 					   stop_reason_names[reason])
 				      .p);
 	}
+}
+
+static void put_pass_rates(struct terminal *term, const struct json *counts)
+{
+	const double n_ended = member_double(counts, "n_ended");
+	const double n_first = member_double(counts, "n_first");
+
+	if (member_int(counts, "n_ended") <= 0)
+		return;
+	terminal_fill(term, counts, "*Passed*         ");
+	terminal_printf(term, "%.1f%%", 100 * member_double(counts, "n_passed") / n_ended);
+	terminal_fill(term, counts, " of {n_ended,#job}");
+	if (!isnan(n_first))
+		terminal_printf(term, ", and %.1f%% on the first draft", 100 * n_first / n_ended);
+	terminal_fill(term, counts,
+		      "\n[*High stakes*    {n_high_stakes,} passed, but went to review for "
+		      "stakes alone\n]");
+	if (isnan(n_first))
+		report_note(term, "Version 0.1.0 did not record which of their drafts passed, and "
+				  "counts them under \"Not passed\". " RECOUNT_ADVICE);
 }
 
 static void put_totals(struct terminal *term, const struct json *report)
@@ -68,6 +91,7 @@ static void put_totals(struct terminal *term, const struct json *report)
 			term, json_get(report, "elapsed"),
 			"*Latency*        p50 {p50_ms~}, p95 {p95_ms~}, from intake to outcome\n");
 	}
+	put_pass_rates(term, json_get(report, "passed"));
 	terminal_fill(term, checks, "[*Refined*        {n_refined,} of {n_jobs,#first draft}\n]");
 	if (member_int(checks, "n_before") > 0 || member_int(checks, "n_after") > 0)
 		terminal_fill(term, checks,
@@ -96,12 +120,12 @@ static void put_top_issues(struct terminal *term, struct arena *a, const struct 
 	if (!json_size(issues))
 		return;
 	terminal_fill(term, issues, "\n*Top issues* (in any draft)");
-	terminal_printf(term, "%36s  %14s\n", "Jobs", "Sent to review");
+	terminal_printf(term, "%36s  %14s\n", "Jobs", "Not passed");
 	for (size_t i = 0; i < json_size(issues) && i < TOP_ISSUES; i++) {
 		const struct json *issue = json_item(issues, i);
 
 		terminal_fill(term, issue,
-			      "  {source:-6}  {name.40:-40}{n_jobs,:11}{n_reviews,:16}\n");
+			      "  {source:-6}  {name.40:-40}{n_jobs,:11}{n_not_passed,:16}\n");
 		put_example(term, a, issue);
 	}
 }
@@ -114,7 +138,7 @@ void report_text(const struct json *report, struct terminal *term)
 	put_review_reasons(term, a, json_get(report, "outcomes"));
 	put_totals(term, report);
 	put_top_issues(term, a, json_get(report, "top_issues"));
-	report_worth(term, a, json_get(report, "panels"));
+	report_worth(term, a, json_get(json_get(report, "panels"), "worth"));
 	report_arms(term, a, json_get(report, "arms"));
 	arena_free(a);
 }

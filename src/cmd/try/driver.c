@@ -130,6 +130,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	job->has_ended = true;
 	trial->n_ended++;
 	trial->n_passed += rows->output != NULL;
+	trial->n_high_stakes += stop_reason_read(rows->outcome->stop_reason) == STOP_high_stakes;
 	trial->ended_micro_usd += rows->outcome->cost_micro_usd;
 	trial->is_self_critiqued |= rows->outcome->self_critiqued;
 }
