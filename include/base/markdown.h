@@ -11,7 +11,8 @@
 #include "base/buf.h"
 
 /* Returns an HTML fragment in @a. Raw HTML appears as text, an image as its description, and a link
- * with a scheme such as javascript: has no target. */
+ * with a scheme such as javascript: has no target. A text that could take long to parse becomes
+ * one code block. */
 struct str markdown_to_html(struct arena *a, struct str text);
 
 /* Returns a parser with our extensions, which the caller frees. Hostile text can be slow. */
@@ -26,5 +27,32 @@ struct markdown_place {
 /* Appends @value so that it is displayed as it is, and adds no markup. If @is_link, it is a URL or
  * an email address, and becomes an autolink where it stands alone. It grows sixfold at most. */
 void markdown_escape(struct buf *out, struct str value, bool is_link, struct markdown_place);
+
+enum markdown_piece_kind { MARKDOWN_START, MARKDOWN_END, MARKDOWN_TEXT };
+
+/* The start or end of an element, or a run of text. */
+struct markdown_piece {
+	enum markdown_piece_kind kind;
+	const char *tag;   /* of an element, as in HTML; "hr" and "br" also have an end */
+	const char *align; /* of a cell: "center", "right" or NULL */
+	int first_number;  /* of an "ol" */
+	int depth;	   /* how many elements enclose it */
+	struct str text;
+	/* Where it is in the source; the spans ascend. If text.n equals span.n, the bytes
+	 * correspond one to one. An element has the empty span at its start. */
+	struct span span;
+};
+
+struct markdown_pieces {
+	const struct markdown_piece *piece; /* NULL: show the source as plain text instead */
+	int n;
+};
+
+/*
+ * Returns the rendered text in reading order, in @a. Raw HTML is text. A link or an image is a "u"
+ * with its text, followed by a "small" with its destination, so that a reviewer can read that.
+ * Returns no pieces if the text could take long to parse, or cannot be matched with its source.
+ */
+struct markdown_pieces markdown_walk(struct arena *a, struct str text);
 
 #endif
