@@ -36,7 +36,7 @@ from metrics;
 
 -- name: ui_compare_pairs
 -- The page of evaluation $1's tab $2 that begins with the baseline job $3. It shows drafts, because
--- an output may contain private values. A draft is cut at the edges of its flagged passages.
+-- an output may contain private values.
 with pairs as materialized (
 	select *, array['all', judged, case when (baseline_passed or baseline_high_stakes)
 		and not (candidate_passed or candidate_high_stakes)
@@ -56,27 +56,22 @@ sides as (
 		j.salt is null as is_erased,
 		(select count(*) from draft where job_no = number and draft_no <= final_no
 			and origin in ('refined', 'repaired')) as n_refinements,
-		array(with flagged as (select at, at + length as stop, source
-				from job_issues(number, number)
-				where draft_no = final_no and at >= 0 and length > 0),
-			cuts as (select cut, lead(cut) over (order by cut) as next_cut from (
-				select unnest(array[at, stop]) from flagged
-				union values (0), (length(bytes))) c (cut))
-			select json_build_object('text',
-				convert_from(substr(bytes, cut + 1, next_cut - cut), 'UTF8'),
-				'tone', (select min(case source when 'check' then 'bad'
-						else 'warn' end)
-					from flagged where at <= cut and cut < stop))
-			from cuts where next_cut is not null order by cut) as runs
+		(select body from draft where job_no = number and draft_no = final_no) as body,
+		exists (select from profile where profile_sha = j.profile_sha
+			and body::jsonb ->> 'format' = 'markdown') as is_markdown,
+		array(select json_build_object('at', at, 'length', length, 'no', null,
+				'is_serious', source = 'check')
+			from job_issues(number, number)
+			where draft_no = final_no and at >= 0 and length > 0
+			order by at, source <> 'check') as marks
 	from page, lateral (values
 		('baseline', baseline_no, baseline_draft_no,
 			baseline_passed or baseline_high_stakes, baseline_micro_usd),
 		('candidate', job_no, candidate_draft_no,
 			candidate_passed or candidate_high_stakes, candidate_micro_usd))
 		v (side, number, final_no, passed, micro_usd),
-		lateral (select language, salt from job where job_no = number limit 1) j,
-		lateral (select (select convert_to(body, 'UTF8') from draft
-			where job_no = number and draft_no = final_no) as bytes offset 0) d)
+		lateral (select language, salt, profile_sha from job where job_no = number
+			limit 1) j)
 select json_build_object('show', $2::text,
 	'tabs', array(select json_build_object('tab', tab, 'is_current', tab = $2,
 			'n', (select count(*) from pairs where tab = any(tabs)))

@@ -34,13 +34,7 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 			then draft_no is null
 			else draft_no = (r #>> '{outcome,draft_no}')::int end),
 	-- For variables.html and private_variables.html, until job_view_load() can read the job.
-	'unfinished', (select json_build_object('has_variables', bool_or(not private),
-			'has_private_variables', bool_or(private),
-			'variables', json_agg(json_build_object('label', name, 'variable', name,
-				'value', value, 'is_private', private)))
-		from jsonb_to_recordset(r #> '{input,variables}')
-			as x (name text, value text, private boolean)
-		where r -> 'outcome' = 'null'))
+	'unfinished_variables', case when r -> 'outcome' = 'null' then r #> '{input,variables}' end)
 from record, job j, v_job_label l where j.job_no = $1 and l.job_no = $1;
 
 -- name: ui_job_withdraw

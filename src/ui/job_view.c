@@ -148,26 +148,168 @@ static struct str find_subject(const struct answer *text)
 	return str_c(NULL);
 }
 
-/* An implied currency or zone is left out, because the formatted values show it. */
-static void put_variable(struct ui_request *req, const struct job_view *view,
-			 const struct job_variable *variable)
-{
-	const char *label = profile_label(req, view, variable->typed.name);
+enum { WORD_BYTES_MAX = 20 }; /* a longer value may wrap in its cell */
 
-	if (variable_is_implied(variable))
-		return;
+static struct str label_of(struct ui_request *req, const struct job_view *view, struct str name)
+{
+	const char *label = view ? profile_label(req, view, name) : NULL;
+
+	return label ? str_c(label) : name;
+}
+
+/* The parts of a name such as "invoices[0].total". `list` is absent if it names no item. */
+struct list_path {
+	struct str list, member;
+	int64_t item;
+};
+
+static struct list_path list_path_of(struct str name)
+{
+	struct list_path path = {.item = 0};
+	struct str index;
+
+	if (!str_has(name, "]") || !str_part(&name, "[", &path.list) ||
+	    !str_part(&name, "]", &index) || !str_to_int(index, 0, INT32_MAX, &path.item))
+		return (struct list_path){.item = 0};
+	path.member = str_sub(name, str_starts(name, "."), name.n);
+	return path;
+}
+
+struct str job_view_variable_label(struct ui_request *req, const struct job_view *view,
+				   struct str name)
+{
+	const struct list_path path = list_path_of(name);
+
+	if (!path.list.p)
+		return name;
+	return arena_printf(req->a, "%.*s #%lld%s%.*s", STR_ARG(label_of(req, view, path.list)),
+			    (long long)path.item + 1, path.member.n ? ", " : "",
+			    STR_ARG(label_of(req, view, path.member)));
+}
+
+/* The public or the private values of one list. */
+struct list_table {
+	const struct shown_variable *value[JOB_VARIABLES_MAX];
+	struct list_path path[JOB_VARIABLES_MAX];
+	int column_of[JOB_VARIABLES_MAX];
+	struct str column[JOB_VARIABLES_MAX];
+	int n_value, n_column;
+};
+
+static void add_to_table(struct list_table *t, const struct shown_variable *variable)
+{
+	const struct list_path path = list_path_of(variable->name);
+	int column = 0;
+
+	while (column < t->n_column && !str_eq(t->column[column], path.member))
+		column++;
+	if (column == t->n_column)
+		t->column[t->n_column++] = path.member;
+	t->value[t->n_value] = variable;
+	t->path[t->n_value] = path;
+	t->column_of[t->n_value++] = column;
+}
+
+/* Adds the row of the item that value @first belongs to, and returns the next item's first. */
+static int put_item(struct json_out *out, const struct list_table *t, int first)
+{
+	int end = first;
+
+	while (end < t->n_value && t->path[end].item == t->path[first].item)
+		end++;
+	json_open(out, NULL, '{');
+	json_put_int(out, "no", t->path[first].item + 1);
+	json_open(out, "cells", '[');
+	for (int column = 0; column < t->n_column; column++) {
+		int i = first;
+
+		while (i < end && t->column_of[i] != column)
+			i++;
+		const struct str value = i < end ? t->value[i]->value : str_c(NULL);
+
+		json_open(out, NULL, '{');
+		json_put_str(out, "variable", i < end ? t->value[i]->name : str_c(NULL));
+		json_put_str(out, "value", value);
+		json_put_bool(out, "is_word", value.n <= WORD_BYTES_MAX && !str_has(value, " "));
+		json_close(out, '}');
+	}
+	json_close(out, ']');
+	json_close(out, '}');
+	return end;
+}
+
+static void put_table(struct ui_request *req, const struct job_view *view,
+		      const struct list_table *t)
+{
 	json_open(&req->data, NULL, '{');
-	json_put_str(&req->data, "variable", variable->typed.name);
-	json_put_str(&req->data, "label", label ? str_c(label) : variable->typed.name);
-	json_put_str(&req->data, "value", variable->typed.value);
-	json_put_bool(&req->data, "is_private", variable_is_private(variable));
+	json_put_str(&req->data, "label", label_of(req, view, t->path[0].list));
+	json_put_bool(&req->data, "is_private", t->value[0]->is_private);
+	json_open(&req->data, "columns", '[');
+	for (int i = 0; i < t->n_column && (t->n_column > 1 || t->column[0].n); i++)
+		json_put_str(&req->data, NULL, label_of(req, view, t->column[i]));
+	json_close(&req->data, ']');
+	json_open(&req->data, "items", '[');
+	for (int i = 0; i < t->n_value;)
+		i = put_item(&req->data, t, i);
+	json_close(&req->data, ']');
 	json_close(&req->data, '}');
+}
+
+static void put_lists(struct ui_request *req, const struct job_view *view,
+		      const struct shown_variable *variable, int n)
+{
+	bool *is_done = arena_array(req->a, bool, n);
+	struct list_table *t = arena_array(req->a, struct list_table, 1);
+
+	json_open(&req->data, "lists", '[');
+	for (int first = 0; first < n; first++) {
+		const struct str list = list_path_of(variable[first].name).list;
+
+		if (!list.p || is_done[first])
+			continue;
+		t->n_value = t->n_column = 0;
+		for (int i = first; i < n && t->n_value < JOB_VARIABLES_MAX; i++) {
+			const struct str own = list_path_of(variable[i].name).list;
+
+			if (!own.p || !str_eq(own, list) ||
+			    variable[i].is_private != variable[first].is_private)
+				continue;
+			is_done[i] = true;
+			add_to_table(t, &variable[i]);
+		}
+		put_table(req, view, t);
+	}
+	json_close(&req->data, ']');
+}
+
+void job_view_put_variables(struct ui_request *req, const struct job_view *view,
+			    const struct shown_variable *variable, int n)
+{
+	int n_private = 0;
+
+	json_open(&req->data, "variables", '[');
+	for (int i = 0; i < n; i++) {
+		n_private += variable[i].is_private;
+		if (list_path_of(variable[i].name).list.p)
+			continue;
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "variable", variable[i].name);
+		json_put_str(&req->data, "label", label_of(req, view, variable[i].name));
+		json_put_str(&req->data, "value", variable[i].value);
+		json_put_bool(&req->data, "is_private", variable[i].is_private);
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+	put_lists(req, view, variable, n);
+	json_put_bool(&req->data, "has_variables", n > n_private);
+	json_put_bool(&req->data, "has_private_variables", n_private > 0);
 }
 
 void job_view_put_request(struct ui_request *req, const struct job_view *view)
 {
 	const struct job *job = &view->job;
-	bool has_private = false;
+	struct shown_variable *shown = arena_array(req->a, struct shown_variable, job->n_variable);
+	int n_shown = 0;
 
 	json_put_str(&req->data, "job_id", job->id);
 	json_put_str(&req->data, "customer", job_view_variable(view, VARIABLE_NAME));
@@ -177,15 +319,15 @@ void job_view_put_request(struct ui_request *req, const struct job_view *view)
 	json_put_str(&req->data, "task", job->spec.task);
 	json_put_str(&req->data, "text_lang",
 		     job->spec.language_code.p ? job->spec.language_code : str_c("en"));
-	json_put_bool(&req->data, "has_variables", job->spec.n_variable > 0);
-	json_open(&req->data, "variables", '[');
+	/* An implied currency or zone is left out, because the formatted values show it. */
 	for (int i = 0; i < job->n_variable; i++) {
-		put_variable(req, view, &job->variable[i]);
-		has_private |= variable_is_private(&job->variable[i]) &&
-			       !variable_is_implied(&job->variable[i]);
+		const struct job_variable *one = &job->variable[i];
+
+		if (!variable_is_implied(one))
+			shown[n_shown++] = (struct shown_variable){
+				one->typed.name, one->typed.value, variable_is_private(one)};
 	}
-	json_close(&req->data, ']');
-	json_put_bool(&req->data, "has_private_variables", has_private);
+	job_view_put_variables(req, view, shown, n_shown);
 }
 
 void job_view_put_context(struct ui_request *req, const struct job_view *view)

@@ -35,6 +35,8 @@ const char *job_view_caption(struct ui_request *, const char *job_no);
 
 /* Returns the job's first value of this type, or the absent string. */
 struct str job_view_variable(const struct job_view *, enum variable_type);
+/* Returns "invoices #1, total" for the value "invoices[0].total", and any other name as it is. */
+struct str job_view_variable_label(struct ui_request *, const struct job_view *, struct str name);
 bool job_view_is_subject(struct str field);
 bool job_view_is_edited(const struct job_view *);
 /* Whether the severity of @issue reaches the profile's threshold. */
@@ -61,5 +63,15 @@ void job_view_put_context(struct ui_request *, const struct job_view *);
  */
 void job_view_put_output(struct ui_request *, const struct job_view *, struct failed_checks,
 			 const struct json *issues, const struct answer *typed);
+
+struct shown_variable {
+	struct str name, value;
+	bool is_private;
+};
+
+/* Adds the data of variables.html, with a table for each list. job_view_put_request() calls it.
+ * The view is NULL for an unfinished job. */
+void job_view_put_variables(struct ui_request *, const struct job_view *,
+			    const struct shown_variable *, int n);
 
 #endif

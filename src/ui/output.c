@@ -1,18 +1,20 @@
 /*
  * ui/output.c - lays out an output: its fields inside their templates, split into paragraphs, and
  * these into runs of plain, flagged and linked text. Flags can overlap each other and the figures,
- * and can extend from one field into the next.
+ * and can extend from one field into the next. rendering.c splits a Markdown field instead.
  */
 #include "job_view.h"
 
 #include "job/anchor.h"
 #include "job/output.h"
 #include "loop/format.h"
+#include "rendering.h"
 
 #include <stdlib.h>
 
-enum { LINE_BYTES_MAX = 60, LONG_BYTES = 2500, QUOTE_BYTES_MAX = 300 };
+enum { LINE_BYTES_MAX = 60, LONG_BYTES = 2500, LONG_LINES = 20, QUOTE_BYTES_MAX = 300 };
 enum { ROW_BYTES = 70, ROWS_MIN = 3, ROWS_MAX = 60 };
+enum { CITATIONS_MAX = 5000, SELECTION_BYTES_MAX = 4000 };
 
 /* A failed check, or an issue that the critic or a tool raised. */
 struct remark {
@@ -21,11 +23,17 @@ struct remark {
 	bool is_serious;
 	int no;		  /* from 1, in reading order; those without a span come last */
 	struct span span; /* of its first flag; empty if it has none */
+	struct str quote; /* absent unless it is in Markdown */
 };
 
 struct flag {
 	struct span span;
 	struct remark *remark;
+};
+
+struct citation {
+	struct span span;
+	int source; /* its index in the job */
 };
 
 struct layout {
@@ -36,6 +44,9 @@ struct layout {
 	int n_remark, n_flag, next_flag;
 	struct draft_figures figures;
 	int next_figure;
+	struct citation *citation;
+	int n_citation, next_citation;
+	struct span part; /* the field that is being laid out */
 };
 
 /* ---- remarks ---- */
@@ -121,7 +132,8 @@ static void put_deletion(struct layout *l, struct span span)
 static void put_remark(struct layout *l, const struct remark *remark)
 {
 	struct json_out *out = &l->req->data;
-	const struct str quote = span_text(l->view->text.text, remark->span);
+	const struct str quote =
+		remark->quote.p ? remark->quote : span_text(l->view->text.text, remark->span);
 
 	json_open(out, NULL, '{');
 	json_put_int(out, "no", remark->no);
@@ -209,6 +221,7 @@ static void put_figure(struct layout *l, const char *key, int i)
 	request_put(l->req, "origin", origin_of(l, i));
 	json_put_str(out, "formula", figure->formula);
 	json_put_str(out, "variable", variable);
+	json_put_str(out, "variable_label", job_view_variable_label(l->req, l->view, variable));
 	json_put_str(out, "source", source);
 	json_put_str(out, "place", variable.p || source.p ? str_c(NULL) : place);
 	json_put_bool(out, "is_derived", !place.p);
@@ -232,6 +245,63 @@ static void put_figures(struct layout *l)
 	json_put_bool(&l->req->data, "has_other_figures", has_other);
 }
 
+/* ---- citations ---- */
+
+/* Adds the ids of sources that the brackets at @span hold, as in [S1] or [S1, S2]. */
+static void find_ids(struct layout *l, struct span span)
+{
+	const struct job_spec *spec = &l->view->job.spec;
+	const struct str text = l->view->text.text;
+
+	for (int64_t at = span.at + 1, end; at < span_end(span) - 1; at = end + 1) {
+		for (end = at; !strchr(",;]", text.p[end]);)
+			end++;
+		const struct str id = str_trim(span_text(text, span_between(at, end)));
+		const struct source *source = str_row(id, spec->sources, spec->n_source);
+
+		if (source && id.n && l->n_citation < CITATIONS_MAX)
+			l->citation[l->n_citation++] = (struct citation){
+				(int64_t)id.n + 2 == span.n ? span : span_of(text, id),
+				(int)(source - spec->sources)};
+	}
+}
+
+static void find_citations(struct layout *l)
+{
+	const struct str text = l->view->text.text;
+	int64_t open = -1;
+
+	if (!l->view->job.spec.n_source)
+		return;
+	l->citation = arena_array(l->req->a, struct citation, CITATIONS_MAX);
+	for (int64_t at = 0; at < (int64_t)text.n; at++) {
+		if (text.p[at] == ']' && open >= 0)
+			find_ids(l, span_between(open, at + 1));
+		if (strchr("[]\n", text.p[at]))
+			open = text.p[at] == '[' ? at : -1;
+	}
+}
+
+static void put_cited_sources(struct layout *l)
+{
+	const struct job_spec *spec = &l->view->job.spec;
+	bool *is_cited = arena_array(l->req->a, bool, spec->n_source);
+
+	for (int i = 0; i < l->n_citation; i++)
+		is_cited[l->citation[i].source] = true;
+	json_open(&l->req->data, "cited", '[');
+	for (int i = 0; i < spec->n_source; i++) {
+		if (!is_cited[i])
+			continue;
+		json_open(&l->req->data, NULL, '{');
+		json_put_int(&l->req->data, "no", i + 1);
+		json_put_str(&l->req->data, "id", spec->sources[i].id);
+		json_put_str(&l->req->data, "text", spec->sources[i].text);
+		json_close(&l->req->data, '}');
+	}
+	json_close(&l->req->data, ']');
+}
+
 /* ---- text ---- */
 
 /* Whether @span covers byte @at. Moves *end back to the next edge of the span. */
@@ -244,6 +314,20 @@ static bool covers(struct span span, int64_t at, int64_t *end)
 	return span.at <= at && edge > at;
 }
 
+/* Adds what the editor selects for a flag: its source, and its offset as JavaScript counts it. */
+static void put_selection(struct layout *l, struct span flag)
+{
+	const struct span span = span_overlap(flag, l->part);
+	const struct str text = l->view->text.text;
+	int64_t n_units = 0;
+
+	for (int64_t at = l->part.at; at < span.at; at++)
+		n_units += (((uint8_t)text.p[at] & 0xC0) != 0x80) + ((uint8_t)text.p[at] >= 0xF0);
+	json_put_int(&l->req->data, "selection_at", n_units);
+	json_put_str(&l->req->data, "selection",
+		     str_cut(span_text(text, span), SELECTION_BYTES_MAX));
+}
+
 static void put_pins(struct layout *l, int64_t at)
 {
 	json_open(&l->req->data, "pins", '[');
@@ -254,41 +338,100 @@ static void put_pins(struct layout *l, int64_t at)
 		json_put_int(&l->req->data, "no", flag->remark->no);
 		json_put_bool(&l->req->data, "is_first", flag->span.at == flag->remark->span.at);
 		request_put(l->req, "tone", tone_of(flag->remark));
+		if (flag->span.at == flag->remark->span.at)
+			put_selection(l, flag->span);
 		json_close(&l->req->data, '}');
 	}
 	json_close(&l->req->data, ']');
 }
 
-/* Adds the run that begins at @at, and returns its end: the next edge of a flag or a figure. */
-static int64_t put_run(struct layout *l, int64_t at, int64_t end)
+/* Adds the run that begins at @at, and returns its end: the next edge of a flag, a citation or a
+ * figure. If there is a text to be @shown in place of the source, the run ends at @end. */
+static int64_t put_run(struct layout *l, int64_t at, int64_t end, struct str shown)
 {
 	const struct draft_figure *figure = l->figures.figure;
 	const struct remark *worst = NULL;
+	int source_no = 0;
 
-	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++)
-		if (covers(flag->span, at, &end) && (!worst || flag->remark->is_serious))
+	if (shown.p && end > at)
+		at = end - 1;
+	json_open(&l->req->data, NULL, '{');
+	json_open(&l->req->data, "flagged_by", '[');
+	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++) {
+		if (!covers(flag->span, at, &end))
+			continue;
+		json_put_int(&l->req->data, NULL, flag->remark->no);
+		if (!worst || flag->remark->is_serious)
 			worst = flag->remark;
+	}
+	json_close(&l->req->data, ']');
+	while (l->next_citation < l->n_citation &&
+	       span_end(l->citation[l->next_citation].span) <= at)
+		l->next_citation++;
+	if (l->next_citation < l->n_citation &&
+	    covers(l->citation[l->next_citation].span, at, &end))
+		source_no = l->citation[l->next_citation].source + 1;
+	json_put_int(&l->req->data, "source_no", source_no);
 	while (l->next_figure < l->figures.n && span_end(figure[l->next_figure].span) <= at)
 		l->next_figure++;
-	json_open(&l->req->data, NULL, '{');
-	if (!worst && l->next_figure < l->figures.n &&
+	if (!worst && !source_no && l->next_figure < l->figures.n &&
 	    covers(figure[l->next_figure].span, at, &end))
 		put_figure(l, "figure", l->next_figure);
 	else
 		json_put_null(&l->req->data, "figure");
 	put_pins(l, at);
 	request_put(l->req, "tone", worst ? tone_of(worst) : NULL);
-	json_put_str(&l->req->data, "run", span_text(l->view->text.text, span_between(at, end)));
+	json_put_str(&l->req->data, "run",
+		     shown.p ? shown : span_text(l->view->text.text, span_between(at, end)));
 	json_close(&l->req->data, '}');
 	return end;
+}
+
+static void put_runs_of(void *layout, struct span span, struct str shown)
+{
+	if (shown.p)
+		put_run(layout, span.at, span_end(span), shown);
+	for (int64_t at = span.at; !shown.p && at < span_end(span);)
+		at = put_run(layout, at, span_end(span), shown);
 }
 
 static void put_runs(struct layout *l, struct span span)
 {
 	json_open(&l->req->data, "runs", '[');
-	for (int64_t at = span.at; at < span_end(span);)
-		at = put_run(l, at, span_end(span));
+	put_runs_of(l, span, str_c(NULL));
 	json_close(&l->req->data, ']');
+}
+
+static void quote_markdown(struct layout *l)
+{
+	const struct str source = span_text(l->view->text.text, l->part);
+	struct markdown_pieces rest = markdown_walk(l->req->a, source);
+
+	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++) {
+		struct span span = span_overlap(flag->remark->span, l->part);
+
+		span.at -= l->part.at;
+		if (span.n && flag->span.at == l->part.at + span.at)
+			flag->remark->quote = rendering_quote(l->req->a, &rest, source, span);
+	}
+}
+
+static bool put_markdown(struct layout *l, struct frame frame)
+{
+	struct span *mark = arena_array(l->req->a, struct span, l->n_flag);
+
+	for (int i = 0; i < l->n_flag; i++)
+		mark[i] = l->flag[i].span;
+	if (l->n_flag)
+		quote_markdown(l);
+	return rendering_put(&(struct rendering){.req = l->req,
+						 .text = l->view->text.text,
+						 .field = l->part,
+						 .frame = frame,
+						 .mark = mark,
+						 .n_mark = l->n_flag,
+						 .put_runs = put_runs_of,
+						 .context = l});
 }
 
 static bool is_heading(struct str line)
@@ -322,7 +465,7 @@ static bool take_paragraph(struct str *rest, struct str *out)
 	return out->p != NULL;
 }
 
-/* Markdown is shown as written, because the recipient may get it that way. */
+/* In plain text, Markdown is shown as written, because the recipient gets it that way. */
 static const char *style_of(struct str paragraph)
 {
 	if (str_starts(paragraph, "```") || str_starts(paragraph, "|"))
@@ -385,8 +528,13 @@ static bool put_part(struct layout *l, int i, const struct answer *typed)
 	const struct frame frame = output_frame(l->req->a, view->profile, &view->job, name);
 	const bool is_body = str_among(name, bodies) >= 0;
 	const bool is_short = !is_body && i < n_part - 1 && span.n > 0 && span.n <= LINE_BYTES_MAX;
-	const bool is_line = (job_view_is_subject(name) || is_short) && !str_has(value, "\n");
+	const bool is_markdown = view->text.text.p && profile_is_markdown(view->profile, name);
+	const bool has_markup = is_markdown && (frame.before.n || frame.after.n ||
+						str_has_any(value, "#&*<[\\_`~"));
+	const bool is_line =
+		(job_view_is_subject(name) || is_short) && !str_has(value, "\n") && !has_markup;
 
+	l->part = span;
 	json_open(out, NULL, '{');
 	json_put_str(out, "field", name);
 	request_put(l->req, "label", job_view_label(l->req, view, name));
@@ -398,10 +546,17 @@ static bool put_part(struct layout *l, int i, const struct answer *typed)
 	json_put_int(out, "rows", count_rows(value));
 	if (is_line)
 		put_runs(l, span);
-	else
+	else if (!is_markdown || !put_markdown(l, frame))
 		put_paragraphs(l, span);
 	json_close(out, '}');
 	return is_line;
+}
+
+/* Whether the text is likely to be higher than a screen. Markdown has many short lines. */
+static bool is_long(const struct job_view *view)
+{
+	return view->text.text.n > LONG_BYTES || (view->profile->format == OUTPUT_MARKDOWN &&
+						  str_count(view->text.text, '\n') > LONG_LINES);
 }
 
 void job_view_put_output(struct ui_request *req, const struct job_view *view,
@@ -416,20 +571,24 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 
 	profile_parts(view->profile, &n_part);
 	find_remarks(&l, checks, issues);
+	find_citations(&l);
 	json_open(&req->data, "output", '{');
 	json_put_str(&req->data, "to_name", name);
 	json_put_str(&req->data, "to_email", email);
 	json_put_bool(&req->data, "has_recipient", has_header);
 	json_put_bool(&req->data, "has_text", view->text.text.p != NULL);
 	json_put_bool(&req->data, "is_edited", job_view_is_edited(view));
-	json_put_bool(&req->data, "is_long", view->text.text.n > LONG_BYTES);
+	json_put_bool(&req->data, "is_long", is_long(view));
 	json_open(&req->data, "parts", '[');
 	for (int i = 0; i < n_part; i++)
 		has_header |= put_part(&l, i, typed ? typed : &view->text);
 	json_close(&req->data, ']');
 	json_put_bool(&req->data, "has_header", has_header);
 	json_put_bool(&req->data, "has_remarks", l.n_remark > 0);
+	json_put_int(&req->data, "n_remarks", l.n_remark);
+	json_put_bool(&req->data, "has_several_remarks", l.n_remark > 1);
 	put_remarks(&l);
+	put_cited_sources(&l);
 	put_figures(&l);
 	json_close(&req->data, '}');
 }

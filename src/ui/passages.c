@@ -5,6 +5,7 @@
 #include "passages.h"
 
 #include "check/text/excerpt.h"
+#include "rendering.h"
 
 enum { CONTEXT_BYTES = 60, BEGINNING_BYTES = 240, LONG_BYTES = 2000 };
 
@@ -55,8 +56,166 @@ static void put_context(struct quote *q, struct str text, bool follows, bool pre
 	q->is_abridged = true;
 }
 
-void passages_put_changes(struct ui_request *req, const char *key, struct str before,
-			  struct str after)
+/* ---- Markdown ---- */
+
+/* What span[i] of a rendered text is: flagged, inserted, or the empty place of a deletion. */
+struct passage {
+	const struct json *mark;
+	struct str deleted;
+};
+
+struct passages {
+	struct quote quote;
+	struct str text;
+	struct span *span; /* ascending, without overlaps */
+	struct passage *passage;
+	int n, next;
+	bool has_pin; /* of the next passage */
+};
+
+static struct passages passages_new(struct ui_request *req, struct str text, size_t n_max)
+{
+	return (struct passages){.quote.req = req,
+				 .text = text,
+				 .span = arena_array(req->a, struct span, n_max),
+				 .passage = arena_array(req->a, struct passage, n_max)};
+}
+
+static void put_rendered_runs(void *context, struct span span, struct str shown)
+{
+	struct passages *p = context;
+
+	for (int64_t at = span.at;;) {
+		for (; p->next < p->n && span_end(p->span[p->next]) <= at; p->next++) {
+			if (p->passage[p->next].deleted.p)
+				put_run(&p->quote, "deleted", p->passage[p->next].deleted, NULL);
+			p->has_pin = false;
+		}
+		if (at == span_end(span) && !shown.p)
+			return;
+		const struct span next =
+			p->next < p->n ? p->span[p->next] : (struct span){INT32_MAX, 0};
+		const bool is_inside =
+			next.n && next.at <= (shown.p && span.n ? span_end(span) - 1 : at);
+		const int64_t edge = is_inside ? span_end(next) : next.at;
+		const int64_t end = shown.p || edge > span_end(span) ? span_end(span) : edge;
+		const struct json *mark = is_inside ? p->passage[p->next].mark : NULL;
+
+		put_run(&p->quote,
+			!is_inside   ? "kept"
+			: !mark	     ? "inserted"
+			: p->has_pin ? "continued"
+				     : "flagged",
+			shown.p ? shown : span_text(p->text, span_between(at, end)), mark);
+		p->has_pin |= is_inside;
+		shown = str_c(NULL);
+		at = end;
+	}
+}
+
+static bool put_rendered(struct passages *p, const char *key, bool may_abridge)
+{
+	struct json_out *out = &p->quote.req->data;
+	const struct json_out before = *out;
+	const size_t n_before = out->buf->n;
+	struct rendering r = {.req = p->quote.req,
+			      .text = p->text,
+			      .field.n = (int64_t)p->text.n,
+			      .mark = p->span,
+			      .n_mark = p->n,
+			      .may_abridge = may_abridge,
+			      .put_runs = put_rendered_runs,
+			      .context = p};
+
+	json_open(out, key, '{');
+	if (!rendering_put(&r)) {
+		buf_truncate(out->buf, n_before);
+		*out = before;
+		return false;
+	}
+	json_put_bool(out, "is_passage", true);
+	json_put_bool(out, "is_long", p->quote.n_bytes > LONG_BYTES);
+	json_put_bool(out, "is_abridged", r.is_abridged);
+	json_close(out, '}');
+	return true;
+}
+
+/* A deletion can move within the text that is kept around it, if that repeats its edges. Returns
+ * how far it must move to be whole lines, so that a deleted row is not shown in another row. */
+static int64_t shift_to_lines(struct str before, struct span deleted, size_t n_left, size_t n_right)
+{
+	const char *first = before.p + deleted.at, *end = first + deleted.n;
+	int64_t shift = 0;
+
+	while (shift < (int64_t)n_right && first[shift] == end[shift])
+		shift++;
+	for (;; shift--) {
+		if (end[shift - 1] == '\n' && (deleted.at + shift == 0 || first[shift - 1] == '\n'))
+			return shift;
+		if (shift == -(int64_t)n_left || first[shift - 1] != end[shift - 1])
+			return 0;
+	}
+}
+
+/* Returns the bytes of run @i that a neighbor may move over. Its other neighbor gets the rest. */
+static size_t room_in(const struct diff *run, int n, int i)
+{
+	if (i < 0 || i >= n || run[i].kind != DIFF_KEPT)
+		return 0;
+	return i == 0 || i == n - 1 ? run[i].text.n : run[i].text.n / 2;
+}
+
+static struct passages find_changes(struct ui_request *req, struct str before, struct str after,
+				    const struct diff *run, int n)
+{
+	struct passages p = passages_new(req, after, (size_t)n);
+	struct markdown_pieces old = markdown_walk(req->a, before);
+	int64_t at_before = 0, at_after = 0;
+
+	for (int i = 0; i < n; i++) {
+		const int64_t n_bytes = (int64_t)run[i].text.n;
+
+		if (run[i].kind == DIFF_DELETED && n_bytes) {
+			struct span deleted = {at_before, n_bytes};
+			const bool is_replaced = i + 1 < n && run[i + 1].kind == DIFF_INSERTED;
+			const int64_t shift = is_replaced ? 0
+							  : shift_to_lines(before, deleted,
+									   room_in(run, n, i - 1),
+									   room_in(run, n, i + 1));
+
+			deleted.at += shift;
+			p.passage[p.n].deleted = rendering_quote(req->a, &old, before, deleted);
+			p.span[p.n++] = (struct span){at_after + shift, 0};
+		} else if (run[i].kind == DIFF_INSERTED) {
+			p.span[p.n++] = (struct span){at_after, n_bytes};
+		}
+		at_before += run[i].kind == DIFF_INSERTED ? 0 : n_bytes;
+		at_after += run[i].kind == DIFF_DELETED ? 0 : n_bytes;
+	}
+	return p;
+}
+
+static struct passages find_marks(struct ui_request *req, struct str text, const struct json *marks)
+{
+	struct passages p = passages_new(req, text, json_size(marks));
+
+	for (size_t i = 0; i < json_size(marks); i++) {
+		const struct json *mark = json_item(marks, i);
+		const int64_t done = p.n ? span_end(p.span[p.n - 1]) : 0;
+
+		p.span[p.n] = span_overlap(
+			(struct span){member_int(mark, "at"), member_int(mark, "length")},
+			span_between(done, (int64_t)text.n));
+		p.passage[p.n].mark = mark;
+		p.n += p.span[p.n].n > 0;
+	}
+	return p;
+}
+
+/* ---- either format ---- */
+
+void passages_put_changes(struct ui_request *req, const char *key, enum output_format format,
+			  struct str before, struct str after)
 {
 	int n;
 
@@ -65,6 +224,13 @@ void passages_put_changes(struct ui_request *req, const char *key, struct str be
 		return;
 	}
 	const struct diff *run = diff_phrases(req->a, before, after, &n);
+
+	if (format == OUTPUT_MARKDOWN) {
+		struct passages changes = find_changes(req, before, after, run, n);
+
+		if (put_rendered(&changes, key, true))
+			return;
+	}
 	struct quote q = open_quote(req, key);
 
 	for (int i = 0; i < n; i++) {
@@ -87,9 +253,15 @@ static struct str take(struct str *rest, int64_t n)
 }
 
 /* Where marks overlap, the later one begins at the end of the earlier one. */
-void passages_put_marks(struct ui_request *req, const char *key, struct str text,
-			const struct json *marks, bool may_abridge)
+void passages_put_marks(struct ui_request *req, const char *key, enum output_format format,
+			struct str text, const struct json *marks, bool may_abridge)
 {
+	if (format == OUTPUT_MARKDOWN) {
+		struct passages flagged = find_marks(req, text, marks);
+
+		if (put_rendered(&flagged, key, may_abridge))
+			return;
+	}
 	struct quote q = open_quote(req, key);
 	struct str rest = text;
 

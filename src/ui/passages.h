@@ -4,17 +4,19 @@
 #ifndef UI_PASSAGES_H
 #define UI_PASSAGES_H
 
+#include "job/profile.h"
 #include "request.h"
 
 /* Each adds the member @key for passages.html: {runs, is_long, is_abridged}. A run is {kind, run},
- * and a flagged one also has the `mark` that it stands for. */
+ * and a flagged one also has the `mark` that it stands for. Markdown has `markdown` in place of
+ * `runs`, and is abridged to whole blocks. */
 
 /* Adds null if a text is absent, or if they are equal. */
-void passages_put_changes(struct ui_request *, const char *key, struct str before,
-			  struct str after);
+void passages_put_changes(struct ui_request *, const char *key, enum output_format,
+			  struct str before, struct str after);
 /* @marks is an array of {at, length} in bytes, sorted by `at`. Without marks, an abridged text is
  * its beginning. */
-void passages_put_marks(struct ui_request *, const char *key, struct str text,
+void passages_put_marks(struct ui_request *, const char *key, enum output_format, struct str text,
 			const struct json *marks, bool may_abridge);
 
 #endif

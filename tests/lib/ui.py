@@ -197,7 +197,8 @@ def run_jobs(stack, batch, *members):
                   for id, more in zip(ids, members)))
 
     def numbers():
-        assert not stack.sql("SELECT detail FROM draftmill.dead_letter WHERE id = ANY(%s)", [ids])
+        rejected = stack.sql("SELECT detail FROM draftmill.dead_letter WHERE id = ANY(%s)", [ids])
+        assert not rejected, rejected
         found = dict(stack.sql("SELECT id, job_no FROM draftmill.job JOIN draftmill.outcome "
                                "USING (job_no) WHERE id = ANY(%s)", [ids]))
         return len(found) == len(ids) and [found[id] for id in ids]

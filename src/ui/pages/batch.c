@@ -8,6 +8,7 @@
 
 #include "base/decimal.h"
 #include "ui/commands.h"
+#include "ui/passages.h"
 
 static void put_batch(struct ui_request *req, const char *name, const struct json *batch)
 {
@@ -17,6 +18,39 @@ static void put_batch(struct ui_request *req, const char *name, const struct jso
 		req, "check",
 		request_query(req, SQL(ui_batch_spot_check), name, request_field(req, "sample")));
 	request_put_profiles(req, member_str(batch, "profile").p, NULL);
+}
+
+/* Adds `quoted_pairs`: each pair of the list, with the drafts of its sides laid out. */
+static void put_pairs(struct ui_request *req, const struct json *list)
+{
+	const struct json *pairs = json_get(list, "pairs");
+
+	request_put_json(req, "list", list);
+	json_open(&req->data, "quoted_pairs", '[');
+	for (size_t i = 0; i < json_size(pairs); i++) {
+		const struct json *sides = json_get(json_item(pairs, i), "sides");
+
+		json_open(&req->data, NULL, '{');
+		request_put_json(req, "pair", json_item(pairs, i));
+		json_open(&req->data, "quoted_sides", '[');
+		for (size_t k = 0; k < json_size(sides); k++) {
+			const struct json *side = json_item(sides, k);
+
+			json_open(&req->data, NULL, '{');
+			request_put_json(req, "result", side);
+			json_put_str(&req->data, "text_lang", member_str(side, "language"));
+			if (member_str(side, "body").n)
+				passages_put_marks(
+					req, "draft",
+					member_bool(side, "is_markdown") ? OUTPUT_MARKDOWN
+									 : OUTPUT_TEXT,
+					member_str(side, "body"), json_get(side, "marks"), false);
+			json_close(&req->data, '}');
+		}
+		json_close(&req->data, ']');
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
 }
 
 static void put_comparison(struct ui_request *req, const char *name)
@@ -30,9 +64,8 @@ static void put_comparison(struct ui_request *req, const char *name)
 	request_put_json(
 		req, "table",
 		request_query(req, SQL(ui_compare_metrics), request_json_text(req, comparison).p));
-	request_put_json(req, "list",
-			 request_query(req, SQL(ui_compare_pairs), name, tab ? tab : "all",
-				       request_number(req, "from", INT64_MAX)));
+	put_pairs(req, request_query(req, SQL(ui_compare_pairs), name, tab ? tab : "all",
+				     request_number(req, "from", INT64_MAX)));
 }
 
 static void not_found(struct ui_request *req)

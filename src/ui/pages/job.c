@@ -27,8 +27,10 @@ static void respond_not_found(struct ui_request *req)
 	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such job.", NULL));
 }
 
-/* The figures are those that were stored, which a newer version might not find again. */
-static void put_output(struct ui_request *req, const char *job_no, const struct json *figures)
+/* The figures are those that were stored, which a newer version might not find again. Returns
+ * the format of the job's drafts. */
+static enum output_format put_output(struct ui_request *req, const char *job_no,
+				     const struct json *figures)
 {
 	struct draft_figure *figure = arena_array(req->a, struct draft_figure, json_size(figures));
 	const struct json **figure_row =
@@ -37,7 +39,7 @@ static void put_output(struct ui_request *req, const char *job_no, const struct 
 	struct job_view view;
 
 	if (!job_view_load(req, job_no, &view))
-		return;
+		return OUTPUT_TEXT;
 	for (size_t i = 0; i < json_size(figures); i++) {
 		const struct json *row = json_item(figures, i);
 		const struct span span = {member_int(row, "at"), member_int(row, "length")};
@@ -55,9 +57,26 @@ static void put_output(struct ui_request *req, const char *job_no, const struct 
 	json_put_bool(&req->data, "has_figure_table", true);
 	job_view_put_request(req, &view);
 	job_view_put_output(req, &view, stored, NULL, NULL);
+	return view.profile->format;
 }
 
-static void put_entry(struct ui_request *req, const struct json *entry)
+static void put_unfinished_variables(struct ui_request *req, const struct json *variables)
+{
+	const int n = (int)json_size(variables);
+	struct shown_variable *shown = arena_array(req->a, struct shown_variable, n);
+
+	for (int i = 0; i < n; i++) {
+		const struct json *one = json_item(variables, (size_t)i);
+
+		shown[i] =
+			(struct shown_variable){member_str(one, "name"), member_str(one, "value"),
+						member_bool(one, "private")};
+	}
+	if (n)
+		job_view_put_variables(req, NULL, shown, n);
+}
+
+static void put_entry(struct ui_request *req, enum output_format format, const struct json *entry)
 {
 	const struct str text = member_str(entry, "text");
 	const struct str stop_reason = member_str(entry, "stop_reason");
@@ -70,9 +89,9 @@ static void put_entry(struct ui_request *req, const struct json *entry)
 	if (stop_reason.p)
 		request_put(req, "explanation", translate_stop_reason(req, stop_reason));
 	if (text.p) {
-		passages_put_changes(req, "changes", member_str(entry, "before"), text);
-		passages_put_marks(req, "excerpt", text, marks, true);
-		passages_put_marks(req, "whole", text, marks, false);
+		passages_put_changes(req, "changes", format, member_str(entry, "before"), text);
+		passages_put_marks(req, "excerpt", format, text, marks, true);
+		passages_put_marks(req, "whole", format, text, marks, false);
 	}
 	json_close(&req->data, '}');
 }
@@ -120,11 +139,14 @@ static enum status put_record(struct ui_request *req, const char *job_no, const 
 
 		request_put_json(req, "record", record);
 		request_put_json(req, "page", page);
-		put_output(req, job_no, json_get(page, "figures"));
+		const enum output_format format =
+			put_output(req, job_no, json_get(page, "figures"));
+
+		put_unfinished_variables(req, json_get(page, "unfinished_variables"));
 		json_put_bool(&req->data, "is_one_day", member_bool(timeline, "is_one_day"));
 		json_open(&req->data, "timeline", '[');
 		for (size_t i = 0; i < json_size(entries); i++)
-			put_entry(req, json_item(entries, i));
+			put_entry(req, format, json_item(entries, i));
 		json_close(&req->data, ']');
 	}
 	json_free(page);

@@ -7,6 +7,7 @@
 #include "check/text/similarity.h"
 #include "ui/format.h"
 #include "ui/pages.h"
+#include "ui/passages.h"
 #include "ui/queue.h"
 
 enum { REVISIONS_MAX = 2, OVERRIDE_BYTES = 12 };
@@ -137,6 +138,11 @@ static void put_changes(struct ui_request *req, const struct job_view *view)
 
 	if (!first || !view->text.text.p)
 		return;
+	if (view->profile->format == OUTPUT_MARKDOWN) {
+		passages_put_changes(req, "rendered_changes", OUTPUT_MARKDOWN, json_str(first),
+				     view->text.text);
+		return;
+	}
 	const struct diff *run = diff_words(req->a, json_str(first), view->text.text, &n);
 
 	json_put_bool(&req->data, "has_changes", true);
