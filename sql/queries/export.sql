@@ -117,37 +117,58 @@ order by job_no;
 set local statement_timeout = '10min'; set local cursor_tuple_fraction = 0.1;
 set local plan_cache_mode = force_custom_plan;
 
--- name: export_jobs_columns
--- Rows that together have the columns of export_jobs: one for each set of fields or of variables.
-with shapes as (
-	select min(job_no) as job_no, t.job_no is not null as has_output,
-		(select json_object_agg(key, null)::text from json_object_keys(t.fields::json) key)
-			as fields,
-		(select json_object_agg(key, null)::text
-			from json_object_keys(variables_of(j.payload)) key) as variables
-	from matching_jobs($1) join job j using (job_no) left join output t using (job_no)
-	group by 2, 3, 4)
-select json_object_agg(key, null) from unnest('{state, reason, source, revision, batch, profile,
-	reviewer, login, override, ready_at, delivery_key, format}'::text[]) key
-union all (
-	select case when has_output then json_build_object('text', null, 'fields', fields::json,
-			'variables', variables::json)
-		else json_build_object('variables', variables::json) end
-	from shapes order by job_no);
+-- fragment: variable_names
+(select json_object_agg(key, null)::text from json_object_keys(variables_of(j.payload)) key)
 
--- name: export_jobs
--- Every job that matches filter $1. Only a released, intact output has its text. The reason of a
--- released job that lacks it is `erased` or `altered`.
-select case when status = 'released' and j.salt is not null and output_is_intact(job_no) then (
-		select json_build_object('state', status, 'reason', l.reason,
-			:output_members
-			) from v_output o where o.job_no = j.job_no)
-	else json_build_object('id', j.id, 'state', status,
-		'reason', case when j.salt is null then 'erased'
-			when status = 'released' then 'altered' else l.reason end,
-		'variables', case when status <> 'released' then variables_of(j.payload) end,
-		'source', source, 'revision', revision, 'batch', j.batch, 'profile', profile) end
+-- name: export_download_columns
+-- Rows that together have the columns of export_download: the first with each set of fields and
+-- variables.
+select (select json_build_object(
+	:output_members
+	) from v_output o where o.job_no = shapes.job_no)
+from (select distinct on (3, 4) job_no, ready_at,
+		(select json_object_agg(key, null)::text from json_object_keys(t.fields::json) key),
+		:variable_names
+	from matching_jobs($1) l join job j using (job_no) join release using (job_no)
+		join output t using (job_no)
+	where l.status = 'released' and j.salt is not null
+	order by 3, 4, ready_at, job_no) shapes (job_no, first_at, field_names, variable_names)
+order by first_at, job_no;
+
+-- name: export_download
+-- The rows of export_outputs for the jobs that match filter $1. They are sorted before they are
+-- verified, so that the download starts early.
+select (select json_build_object(
+	:output_members
+	) from v_output o where o.job_no = j.job_no)
+from (select job_no, status from matching_jobs($1) join release using (job_no)
+		order by ready_at, job_no offset 0) l,
+	lateral (select salt, job_no from job where job_no = l.job_no offset 0) j
+where l.status = 'released' and j.salt is not null and output_is_intact(l.job_no);
+
+-- name: export_download_missing_columns
+select json_build_object('id', null, 'state', null, 'reason', null, 'variables', names::json,
+	'source', null, 'revision', null, 'batch', null)
+from (select min(job_no) as job_no,
+		:variable_names
+		as names
+	from matching_jobs($1) l join job j using (job_no) where l.status <> 'released' group by 2
+	union all
+	select null, '{}') shapes
+order by job_no;
+
+-- name: export_download_missing
+-- The other jobs that match filter $1. As in export_missing, a job is omitted if a later revision
+-- has an output.
+select json_build_object('id', j.id, 'state', status,
+	'reason', case when j.salt is null then 'erased'
+		when status = 'released' then 'altered' else l.reason end,
+	'variables', case when status <> 'released' then variables_of(j.payload) end,
+	'source', source, 'revision', revision, 'batch', j.batch)
 from matching_jobs($1) l join job j using (job_no)
+where not exists (select from job n join release using (job_no)
+		where (n.source, n.id) = (j.source, j.id) and n.revision > j.revision)
+	and not (l.status = 'released' and j.salt is not null and output_is_intact(l.job_no))
 order by job_no;
 
 -- name: export_find_evaluation

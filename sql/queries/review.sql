@@ -1,38 +1,42 @@
 -- The queries of the web UI's review page.
 
 -- name: review_counts
--- `groups` has the open reviews and the decisions of today, by batch and language. The other two
--- members are the options of the filters.
+-- `groups` has the open reviews and the decisions of today, by batch, language and stop reason.
+-- The other members are the options of the filters.
 with counts as (
-	select batch, language, count(*) as n_open, 0 as n_decided
-	from v_review group by 1, 2
+	select batch, language, stop_reason as reason, count(*) as n_open, 0 as n_decided
+	from v_review group by 1, 2, 3
 	union all
-	select batch, coalesce(language, 'en'), 0, count(*)
-	from job where job_no = any(array(
+	select batch, coalesce(language, 'en'),
+		(select stop_reason from outcome where job_no = j.job_no), 0, count(*)
+	from job j where job_no = any(array(
 		select job_no from decision d where at >= current_date and not exists (
 			select from revocation r where (r.job_no, r.n) = (d.job_no, d.n))))
-	group by 1, 2)
+	group by 1, 2, 3)
 select json_build_object('groups', (select json_agg(counts) from counts),
 	'languages', (select json_agg(t) from (
-		select language as value, sum(n_open) as n from counts where n_open > 0
-		group by 1 order by 2 desc, 1 limit 200) t),
+		select language as value from counts where n_open > 0
+		group by 1 order by sum(n_open) desc, 1 limit 200) t),
+	'reasons', (select json_agg(t) from (
+		select reason as value from counts where n_open > 0 and reason is not null
+		group by 1 order by sum(n_open) desc, 1) t),
 	'batches', (select json_agg(t order by value) from (
-		select batch as value, sum(n_open) as n from counts
-		where n_open > 0 and batch is not null group by 1 order by 2 desc, 1 limit 200) t));
+		select batch as value from counts where n_open > 0 and batch is not null
+		group by 1 order by sum(n_open) desc, 1 limit 200) t));
 
 -- name: review_next
--- In this query and the next two, $1 is the reviewer, $2 the language filter, $3 the batch filter
--- and $4 the current job.
+-- In this query and the next two, $1 is the reviewer, $2 the language filter, $3 the batch filter,
+-- $4 the current job and $5 the reason filter.
 select to_json(job_no::text) from reviews_between($1, $2, $3,
-	coalesce(job_position($1, $4), -1), 1::bigint << 62, 1) as job_no;
+	coalesce(job_position($1, $4), -1), 1::bigint << 62, 1, $5) as job_no;
 
 -- name: review_has_higher_priority
--- $5 is a Unix time in milliseconds.
-select 1 where has_higher_priority_review($1, $2, $3, $4, to_timestamp($5 / 1000.0));
+-- $6 is a Unix time in milliseconds.
+select 1 where has_higher_priority_review($1, $2, $3, $4, to_timestamp($6 / 1000.0), $5);
 
 -- name: review_count_skipped
 -- Count at most 200 skipped reviews, because a direct link can skip very many.
-select count(*) from reviews_between($1, $2, $3, -1, job_position($1, $4), 200);
+select count(*) from reviews_between($1, $2, $3, -1, job_position($1, $4), 200, $5);
 
 -- name: review_last_decision
 -- The last decision of reviewer $1 today, with the seconds left to undo it.

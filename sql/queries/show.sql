@@ -2,9 +2,13 @@
 
 -- name: show_candidates
 -- $1 is the name if it is a number, $2 is the name, and $3 is the source or null. A job's id
--- takes precedence over the data subjects, names and email addresses of other jobs.
+-- takes precedence over the data subjects, names and email addresses of other jobs, and those over
+-- a part of a name.
 with named as materialized (
-	select job_no, id = $2 as has_id from draftmill.job
+	select job_no, case when id = $2 then 1 when data_subject = $2
+		or lower($2) = any(string_to_array(lower(contacts), E'\n')) then 2
+		else 3 end as rank
+	from draftmill.job
 	where job_no = any(array(select draftmill.jobs_named($2)))
 		and ($3::text is null or source = $3)
 		and (id = $2 or baseline_no is null)) -- an evaluation job is not about a person
@@ -13,7 +17,7 @@ select json_build_object(
 	select j.job_no::text, source, id, revision, j.at, batch, outcome
 	from draftmill.job j left join draftmill.outcome o on o.job_no = j.job_no
 	where j.job_no = any($1::bigint || array(select job_no from named
-			where has_id or not exists (select from named where has_id)))
+			where rank = (select min(rank) from named)))
 		and ($3::text is null or source = $3)
 		and (j.job_no = $1::bigint -- a name refers to the latest round
 			or not exists (select from draftmill.job n where n.parent_no = j.job_no))

@@ -37,7 +37,8 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 		select count(parent_no) from rounds where not failed_spot_check)
 		end as n_revisions,
 	o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,
-	split_part(o.stakes_rule, ' ', 2) as stakes_field,
+	case o.stop_reason when 'high_stakes' then coalesce(o.stakes_rule, j.stakes_source) end
+		as stakes_source,
 	coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as spans,
 	case when p.body is not null then d.body end as edited_body, d.fields::json as draft_spans,
 	d.checks::json, p.override::json,

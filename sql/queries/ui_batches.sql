@@ -44,6 +44,10 @@ cross join lateral (select case obstacle when 'api_key' then (select max(missing
 cross join lateral (select case when rejected_keys is null then obstacle else 'rejected_key' end
 	as waits_for) wait
 
+-- fragment: is_live
+-- Whether a batch changes without anyone's action, so that its pages update themselves.
+status in ('running', 'incomplete', 'empty', 'releasing')
+
 -- name: ui_batches
 -- The page of tab $1 that begins with batch $2, newest first.
 with batches as materialized (
@@ -60,6 +64,9 @@ select json_build_object('show', $1::text, 'n_batches', (select count(*) from ba
 	'tabs', array(select json_build_object('tab', tab, 'is_current', tab = $1,
 			'n', (select count(*) from batches where tab = any(tabs)))
 		from unnest(array['all', 'active', 'needs-attention', 'evaluations']) tab),
+	'is_live', exists (select from batches where
+		:is_live
+		),
 	'first', first, 'last', last, 'n_listed', (select count(*) from listed),
 	'previous', (select batch from listed where place = greatest(first - 10, 1) and first > 1),
 	'next', (select batch from listed where place = last + 1),
@@ -95,6 +102,8 @@ select to_json(x) from (
 		n_held <= spot_check_size(5) as is_too_small_to_sample,
 		status in ('running', 'incomplete', 'empty', 'paused', 'held', 'releasing')
 			as is_open,
+		:is_live
+			as is_live,
 		round(greatest(1, 1.5 * budget_usd, 1.2 * spent_usd,
 			1.1 * (budget_usd + shortfall_usd)), 2)::text as suggested_budget,
 		(select json_build_object('actor', actor, 'at', at) from batch_change c
@@ -107,6 +116,21 @@ select to_json(x) from (
 	from (select * from v_batch_status where batch = $1) b
 	:batch_details
 ) x;
+
+-- name: ui_batch_first_outputs
+-- The beginnings of three outputs among the first jobs of batch $1, without Markdown's marks
+-- and tables. A dash follows the first line, which is usually a subject or a title.
+select json_agg(x) from (
+	select job_no::text as no, id, nullif(split_part(contacts, E'\n', 1), '') as customer,
+		language, regexp_replace(regexp_replace(plain, '\s*\n\s*', ' — '),
+			'^(.{200}).+', '\1…') as beginning
+	from (select job_no, id, contacts, language from job where batch = $1
+			order by batch, job_no limit 2000) j,
+		lateral (select body from output where job_no = j.job_no offset 0) o,
+		lateral (select state from v_current_job where job_no = j.job_no offset 0) s,
+		regexp_replace(left(body, 1000), '^#+ |^\|.*|\*\*|\\(?=\W)', '', 'gn') as plain
+	where body is not null and state in ('held', 'released')
+	order by j.job_no limit 3) x;
 
 -- name: ui_batch_outcomes
 -- How the jobs of batch $1 ended. Each part has its position in the bar, as a fraction.

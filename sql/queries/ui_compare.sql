@@ -37,15 +37,25 @@ from metrics;
 -- name: ui_compare_pairs
 -- The page of evaluation $1's tab $2 that begins with the baseline job $3. It shows drafts, because
 -- an output may contain private values.
+-- Pairs with different outcomes come first, and then those with different texts.
 with pairs as materialized (
 	select *, array['all', judged, case when (baseline_passed or baseline_high_stakes)
 		and not (candidate_passed or candidate_high_stakes)
-		then 'newly-needs-review' end] as tabs
-	from v_evaluation_pair where batch = $1 and left_out is null),
+		then 'newly-needs-review' end] as tabs,
+		(select body from draft d
+			where (d.job_no, draft_no) = (baseline_no, baseline_draft_no))
+		= (select body from draft d
+			where (d.job_no, draft_no) = (p.job_no, candidate_draft_no)) as is_identical
+	from v_evaluation_pair p where batch = $1 and left_out is null),
 listed as (
-	select *, row_number() over (order by baseline_no) as place
+	select *, row_number() over (order by
+		(baseline_passed, baseline_high_stakes) = (candidate_passed, candidate_high_stakes),
+		is_identical is true, baseline_no) as place
 	from pairs where $2 = any(tabs)),
-page as (select * from listed where baseline_no >= coalesce($3::bigint, 0) order by place limit 10),
+page as (
+	select * from listed
+	where place >= coalesce((select min(place) from listed where baseline_no = $3::bigint), 0)
+	order by place limit 10),
 private_names as materialized (
 	select profile_sha from profile
 	where profile_sha in (select unnest(array[baseline_profile_sha, candidate_profile_sha])
@@ -83,7 +93,7 @@ select json_build_object('show', $2::text,
 		where place = greatest(first - 10, 1) and first > 1),
 	'next', (select baseline_no::text from listed where place = last + 1),
 	'pairs', array(select json_build_object('id', id, 'baseline_no', baseline_no::text,
-			'judged', judged,
+			'judged', judged, 'is_identical', is_identical,
 			'customer', (select customer from v_job_label where job_no = baseline_no
 				and not exists (select from private_names where profile_sha
 					in (baseline_profile_sha, candidate_profile_sha))),

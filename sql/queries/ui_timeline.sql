@@ -26,9 +26,7 @@ entries (kind, x) as (
 	union all
 	select 'outcome', r -> 'outcome' || jsonb_build_object('cap', cap, 'no', draft_no + 1,
 		'is_earlier_draft', draft_no < (select max(draft_no) from draft
-			where job_no = $1 and from_draft_no is not null),
-		'stakes_name', case when stop_reason = 'high_stakes'
-			then split_part(coalesce(stakes_rule, stakes_source), ' ', 2) end)
+			where job_no = $1 and from_draft_no is not null))
 	from this join outcome using (job_no))
 :timeline_entries
 

@@ -80,16 +80,37 @@ select job_no, nullif(split_part(contacts, E'\n', 1), '') as customer,
 	nullif(split_part(contacts, E'\n', 2), '') as email
 from job;
 
--- The jobs that have this id or data subject, or this value in a `name` or `email` variable. Only
--- the last ignores case, as far as the database's locale knows it. These columns have no
--- statistics, so the planner has to be told to use the indexes.
-create or replace function jobs_named(name text) returns setof bigint language sql stable strict
-set enable_seqscan = off set jit = off rows 10 as $$
-	select job_no from draftmill.job where id = name
-	union select job_no from draftmill.job_key where data_subject = name
-	union select job_no from draftmill.job where contacts is not null and name <> ''
-		and string_to_array(lower(contacts), E'\n') @> array[lower(name)]
+-- The words of names, folded as by fold_case(). Spaces and punctuation separate words, but an email
+-- address is one word. So is each Han character, because such names often have no spaces. The
+-- planner inlines this function, and the result must match the index job_contact_words.
+create or replace function contact_words(names text) returns text[] language sql immutable as $$
+	select array_remove(string_to_array(regexp_replace(
+		replace(normalize(upper(lower(normalize(names, nfkc) collate "und-x-icu"))),
+			U&'\0130', 'I') collate "C",
+		'([^\s@]+@\S+|[\u3400-\u9fff])|[-\s.,;:/&()"''`\u02bc\u2010-\u201f\u3001\u30fb]',
+		' \1 ', 'g'), ' '), '')
 $$;
+
+-- The jobs that have this id or data subject, or all these words in one `name` or `email` variable.
+-- Only the last ignores case. These columns have no statistics, so the planner has to be told to
+-- use the indexes. With less memory, it would split every name again for a common word.
+create or replace function jobs_named(name text) returns setof bigint language plpgsql stable strict
+set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off set work_mem = '32MB'
+set plan_cache_mode = force_custom_plan rows 10 as $$
+declare
+	words constant text[] collate "C" := contact_words(name);
+	han_runs constant text[] := array(
+		select '%' || run[1] || '%' from regexp_matches(name, '[\u3400-\u9fff]+', 'g') run);
+begin
+	return query select job_no from job where id = name
+	union select job_no from job_key where data_subject = name
+	union select job_no from job
+	where contacts is not null and words <> '{}' and contact_words(contacts) @> words
+		and (cardinality(words) = 1 or exists (
+			select from string_to_table(contacts, E'\n') as contact
+			where translate(contact, U&' \3000', '') like all(han_runs)
+				and contact_words(contact) @> words));
+end $$;
 
 -- One row for each figure in a draft; `at` and `length` are bytes. A copied figure has a source. A
 -- derived one has a number, which equal figures share, its formula if it is computed, and the
@@ -165,7 +186,7 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine job_issues, jobs_named
+grant execute on routine job_issues, contact_words, jobs_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -96,7 +96,8 @@ begin
 		case when is_closing then now()
 			else least(not_after, coalesce(pending_until, next_check_at(ended.at))) end,
 		batch, coalesce(language, 'en'), not_after, ended.draft_no,
-		case when round > 0 then requester_of(parent_no) end, ended.at, profile
+		case when round > 0 then requester_of(parent_no) end, ended.at, profile,
+		ended.stop_reason
 	from job where job_no = number
 	on conflict (job_no) do update set state = excluded.state, wake_at = excluded.wake_at;
 end $$;
@@ -115,7 +116,7 @@ begin
 	select job_no, case when blocker is null then 'open' else 'closing' end,
 		case when blocker is null then least(not_after, next_check_at(at)) else now() end,
 		batch, coalesce(language, 'en'), not_after, draft_no,
-		case when round > 0 then requester_of(parent_no) end, at, profile
+		case when round > 0 then requester_of(parent_no) end, at, profile, ended.stop_reason
 	from (select * from v_review_blocker where job_no = any(numbers) offset 0) j join ended
 		using (job_no)
 	where blocker is distinct from 'evaluation'
@@ -212,7 +213,7 @@ end $$;
 create or replace view v_review as
 select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
 	c.batch, c.language, c.not_after, c.changes_requested_by, c.opened_at, c.draft_no,
-	(select o.stop_reason from outcome o where o.job_no = c.job_no) as stop_reason,
+	c.stop_reason,
 	(select d.body::text from draft d
 		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)) as text,
 	(select split_fields(d.body, d.fields) from draft d

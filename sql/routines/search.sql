@@ -57,7 +57,7 @@ $$;
 create or replace function candidates_query(member text, value text) returns text
 language sql stable
 	return format(case member
-	when 'q' then 'select jobs_named(%1$L), true'
+	when 'q' then 'select unnest($6), true' -- find_jobs() passes the jobs with that name
 	when 'batch' then 'select job_no, true from job where batch = %1$L'
 	when 'language' then $$select job_no, true from job where coalesce(language, 'en') = %1$L$$
 	when 'reason' then case value
@@ -111,11 +111,13 @@ declare
 	test_cost constant int := case when filter ?| '{check, category}' then 500 else 15 end;
 	work_left int := 60000;
 	direction constant text := case when is_ascending then 'asc' else 'desc' end;
+	named constant bigint[] := array(select jobs_named(filter ->> 'q'));
 	low bigint;
 	high bigint;
 	step_query text;
 	step record;
 	n_tested int;
+	tested bigint[];
 begin
 	select min(job_no), max(job_no) into low, high from job
 	where not filter ? 'batch' or batch = filter ->> 'batch';
@@ -143,11 +145,15 @@ begin
 				/ (1.0 + coalesce(abs(reach - $5), abs($2 - $1))) limit 1$q$,
 			step_query)
 		into step using low, high, step_rows, test_cost,
-			case when is_ascending then low else high end;
+			case when is_ascending then low else high end, named;
 		n_tested := least(cardinality(step.jobs), greatest(work_left / test_cost, 25),
 			greatest(wanted - cardinality(jobs), 1000));
-		jobs := jobs || array(select job_no from matching_jobs(filter)
-			where job_no = any(step.jobs[:n_tested])
+		tested := step.jobs[:n_tested];
+		if filter ? 'q' then -- as two conditions on one index, their sizes would multiply
+			tested := array(select unnest(tested) intersect select unnest(named));
+		end if;
+		jobs := jobs || array(select job_no from matching_jobs(filter - 'q')
+			where job_no = any(tested)
 			order by case when is_ascending then job_no else -job_no end);
 		stopped_at := case when n_tested < cardinality(step.jobs) then step.jobs[n_tested]
 			else step.reach end;

@@ -40,17 +40,25 @@ begin
 		from job where job_no = number);
 end $$;
 
--- Null means all languages or all batches.
-create or replace function offered_reviews(languages text[], of_batch text) returns setof v_review
-language sql stable as $$
+-- In version 0.1.0, these had no parameter for the stop reason.
+drop function if exists offered_reviews(text[], text),
+	reviews_between(text, text[], text, bigint, bigint, int),
+	has_higher_priority_review(text, text[], text, bigint, timestamptz);
+
+-- Null means all languages, batches or reasons. @of_reason is a stop reason or `not_high_stakes`.
+create or replace function offered_reviews(languages text[], of_batch text, of_reason text)
+returns setof v_review language sql stable as $$
 	select * from draftmill.v_review where (languages is null or language = any(languages))
 		and (of_batch is null or coalesce(batch, '') = of_batch)
+		and (of_reason is null or stop_reason = of_reason
+			or (of_reason = 'not_high_stakes' and stop_reason <> 'high_stakes'))
 $$;
 
 -- The first @max_rows open reviews with a position between @low and @high, in the reviewer's order.
 -- The conditions match the expressions of open_review_bucket, so the index does the filtering.
 create or replace function reviews_between(person text, languages text[], of_batch text, low bigint,
-	high bigint, max_rows int) returns setof bigint language plpgsql stable
+	high bigint, max_rows int, of_reason text default null)
+returns setof bigint language plpgsql stable
 security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off as $$
 declare
@@ -69,29 +77,32 @@ begin
 			select job_no,
 				review_position(person, job_no, not_after,
 					changes_requested_by) as pos
-			from offered_reviews(languages, of_batch) where bucket_of(job_no) = bucket
+			from offered_reviews(languages, of_batch, of_reason)
+			where bucket_of(job_no) = bucket
 				and coalesce(not_after, 'infinity') between earliest and latest
 			order by pos) in_bucket
 		where pos >> 32 = start >> 32 and pos > low and pos < high
 		order by start fetch first (max_rows) rows with ties)
 		union all
 		select job_no, review_position(person, job_no, not_after, changes_requested_by)
-		from offered_reviews(languages, of_batch) where changes_requested_by is not null)
+		from offered_reviews(languages, of_batch, of_reason)
+		where changes_requested_by is not null)
 	select job_no from found where pos > low and pos < high order by pos limit max_rows;
 end $$;
 
 -- Whether a review in a higher tier than job @number has been revised or become due since @since.
 create or replace function has_higher_priority_review(person text, languages text[], of_batch text,
-	number bigint, since timestamptz) returns boolean language plpgsql stable
+	number bigint, since timestamptz, of_reason text default null)
+returns boolean language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 declare
 	tier constant bigint := job_position(person, number) >> 56;
 begin
-	return exists (select from offered_reviews(languages, of_batch)
+	return exists (select from offered_reviews(languages, of_batch, of_reason)
 			where changes_requested_by = person and opened_at > since
 				and tier_of(person, not_after, changes_requested_by) < tier)
 		or (tier >= tier_of(person, null, person)
-			and exists (select from offered_reviews(languages, of_batch)
+			and exists (select from offered_reviews(languages, of_batch, of_reason)
 				where not_after < now() + '24 hours'
 					and greatest(opened_at, not_after - interval '24 hours')
 						> since));

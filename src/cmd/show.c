@@ -79,8 +79,7 @@ const struct command show_command = {
 	.operands_max = 1,
 	.operands = "expected one job id or number",
 	.run = run,
-	.notes =
-		"JOB is the id or number of a job or a dead letter, or a job's data subject, or\n"
-		"the value of one of its `name` or `email` variables. Several matches are listed.\n"
-		"A warning is printed if the job's audit trail fails verification.",
+	.notes = "JOB is the id or number of a job or a dead letter, or a job's data subject, or\n"
+		 "its email address, or any word of a name in it. Several matches are listed.\n"
+		 "A warning is printed if the job's audit trail fails verification.",
 };

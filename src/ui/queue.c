@@ -13,13 +13,14 @@
 #include <sys/param.h>
 
 #define FILTER_COOKIE "draftmill_review"
+#define NOT_HIGH_STAKES "not_high_stakes" /* as a reason, it stands for all others */
 
 enum { LONG_QUEUE = 2000, CACHE_TTL_MS = 2000, COOKIE_BYTES_MAX = 4000 };
 static const int64_t TIME_MS_MAX = INT64_C(1) << 45;
 
 struct filter {
-	const char *language, *batch; /* NULL: all */
-	const char *languages;	      /* the language as an SQL array */
+	const char *language, *batch, *reason; /* NULL: all */
+	const char *languages;		       /* the language as an SQL array */
 };
 
 static const struct filter NO_FILTER;
@@ -53,7 +54,8 @@ void count_cache_free(struct count_cache *cache)
 static bool has_filter_fields(struct ui_request *req)
 {
 	return http_exchange_field(req->exchange, "language") ||
-	       http_exchange_field(req->exchange, "batch");
+	       http_exchange_field(req->exchange, "batch") ||
+	       http_exchange_field(req->exchange, "reason");
 }
 
 /* Cookie values are hexadecimal, because a batch name can have any character. */
@@ -78,7 +80,10 @@ static struct filter filter_of(struct ui_request *req)
 	struct filter filter = {
 		.batch = content_clean_batch(req->a, str_c(filter_value(req, "batch"))).p};
 	const struct str language = str_c(filter_value(req, "language"));
+	const struct str reason = str_c(filter_value(req, "reason"));
 
+	if (reason.p && str_only(reason, "abcdefghijklmnopqrstuvwxyz_"))
+		filter.reason = reason.p;
 	if (language.p && str_only(language, "abcdefghijklmnopqrstuvwxyz")) {
 		filter.language = language.p;
 		filter.languages = arena_printf(req->a, "{%s}", language.p).p;
@@ -95,10 +100,20 @@ void queue_remember_filter(struct ui_request *req)
 	buf_hex(&cookie, (const uint8_t *)filter.language, str_c(filter.language).n);
 	buf_puts(&cookie, ".batch.");
 	buf_hex(&cookie, (const uint8_t *)filter.batch, str_c(filter.batch).n);
+	buf_puts(&cookie, ".reason.");
+	buf_hex(&cookie, (const uint8_t *)filter.reason, str_c(filter.reason).n);
 	buf_puts(&cookie, "; Path=/; Max-Age=31536000; HttpOnly; SameSite=Lax");
 	if (has_filter_fields(req) && !cookie.full)
 		req->exchange->cookie = arena_str(req->a, buf_view(&cookie)).p;
 	buf_release(&cookie);
+}
+
+static bool has_reason(const struct json *group, const char *wanted)
+{
+	const struct str reason = member_str(group, "reason");
+
+	return strcmp(wanted, NOT_HIGH_STAKES) == 0 ? !str_is(reason, "high_stakes")
+						    : str_is(reason, wanted);
 }
 
 static struct queue_size sum_counts(const struct json *counts, struct filter filter)
@@ -110,6 +125,7 @@ static struct queue_size sum_counts(const struct json *counts, struct filter fil
 		const struct json *group = json_item(groups, i);
 
 		if ((filter.batch && !str_is(member_str(group, "batch"), filter.batch)) ||
+		    (filter.reason && !has_reason(group, filter.reason)) ||
 		    (filter.language && !str_is(member_str(group, "language"), filter.language)))
 			continue;
 		size.n_open += member_int(group, "n_open");
@@ -148,52 +164,66 @@ int64_t queue_waiting(struct ui_request *req)
 	return sum_counts(load_counts(req), NO_FILTER).n_open;
 }
 
-static void put_option(struct ui_request *req, const char *value, int64_t n, bool is_chosen)
+/* @member points into @filter. An option counts the reviews that choosing it would show. */
+static void put_option(struct ui_request *req, struct filter *filter, const char **member,
+		       const char *value)
 {
+	const char *selected = *member;
+
+	*member = value;
 	json_open(&req->data, NULL, '{');
 	request_put(req, "value", value);
-	json_put_int(&req->data, "n", n);
-	json_put_bool(&req->data, "is_chosen", is_chosen);
+	json_put_int(&req->data, "n", sum_counts(load_counts(req), *filter).n_open);
+	json_put_bool(&req->data, "is_chosen", str_is(str_c(selected), value));
 	json_close(&req->data, '}');
+	*member = selected;
 }
 
-/* The selected option is offered even after its last review has been decided. */
-static void put_options(struct ui_request *req, const char *name, const char *selected)
+/* The selected option is offered even after its last review is decided. @first may be NULL. */
+static void put_options(struct ui_request *req, const char *name, struct filter *filter,
+			const char **member, const char *first)
 {
 	const struct json *options = json_get(load_counts(req), name);
-	bool is_missing = selected != NULL;
+	bool is_missing = *member && !str_is(str_c(first), *member);
 
 	json_open(&req->data, name, '[');
+	if (first)
+		put_option(req, filter, member, first);
 	for (size_t i = 0; i < json_size(options); i++) {
 		const struct str value = member_str(json_item(options, i), "value");
-		const bool is_chosen = selected && str_is(value, selected);
 
-		put_option(req, value.p, member_int(json_item(options, i), "n"), is_chosen);
-		is_missing &= !is_chosen;
+		put_option(req, filter, member, value.p);
+		is_missing = is_missing && !str_is(value, *member);
 	}
 	if (is_missing)
-		put_option(req, selected, 0, true);
+		put_option(req, filter, member, *member);
 	json_close(&req->data, ']');
 }
 
 bool queue_put_filter(struct ui_request *req)
 {
-	const struct filter filter = filter_of(req);
+	struct filter filter = filter_of(req);
+	const bool has_high_stakes =
+		sum_counts(load_counts(req), (struct filter){.reason = "high_stakes"}).n_open > 0;
 
 	request_put(req, "only_language", filter.language);
 	request_put(req, "only_batch", filter.batch);
-	put_options(req, "languages", filter.language);
-	put_options(req, "batches", filter.batch);
+	request_put(req, "only_reason", filter.reason);
+	put_options(req, "languages", &filter, &filter.language, NULL);
+	put_options(req, "batches", &filter, &filter.batch, NULL);
+	put_options(req, "reasons", &filter, &filter.reason,
+		    has_high_stakes ? NOT_HIGH_STAKES : NULL);
 	json_put_int(&req->data, "n_filtered_out",
 		     queue_waiting(req) - sum_counts(load_counts(req), filter).n_open);
-	return filter.language || filter.batch || queue_waiting(req) > 0;
+	return filter.language || filter.batch || filter.reason || queue_waiting(req) > 0;
 }
 
 const char *queue_next(struct ui_request *req, const char *after)
 {
 	const struct filter filter = filter_of(req);
-	const struct json *next = request_query(req, SQL(review_next), req->reviewer,
-						filter.languages, filter.batch, after);
+	const struct json *next =
+		request_query(req, SQL(review_next), req->reviewer, filter.languages, filter.batch,
+			      after, filter.reason);
 
 	if (next)
 		return json_str(next).p;
@@ -206,7 +236,7 @@ const char *queue_resume(struct ui_request *req, const char *job_no)
 	const char *since = request_number(req, "since", TIME_MS_MAX);
 
 	if (since && request_query(req, SQL(review_has_higher_priority), req->reviewer,
-				   filter.languages, filter.batch, job_no, since))
+				   filter.languages, filter.batch, job_no, filter.reason, since))
 		return NULL;
 	return job_no;
 }
@@ -214,8 +244,9 @@ const char *queue_resume(struct ui_request *req, const char *job_no)
 const char *queue_position(struct ui_request *req, const char *job_no)
 {
 	const struct filter filter = filter_of(req);
-	const struct json *skipped = request_query(req, SQL(review_count_skipped), req->reviewer,
-						   filter.languages, filter.batch, job_no);
+	const struct json *skipped =
+		request_query(req, SQL(review_count_skipped), req->reviewer, filter.languages,
+			      filter.batch, job_no, filter.reason);
 	const struct queue_size size = sum_counts(load_counts(req), filter);
 	const int64_t n = size.n_decided_today + (skipped ? json_int(skipped) : 0) + 1;
 	const int64_t total = size.n_decided_today + size.n_open;
@@ -228,8 +259,9 @@ static const char *with_filter(struct ui_request *req, const char *link)
 {
 	const struct filter filter = filter_of(req);
 
-	return request_link(req, request_link(req, link, "batch", filter.batch), "language",
-			    filter.language);
+	link = request_link(req, link, "batch", filter.batch);
+	link = request_link(req, link, "language", filter.language);
+	return request_link(req, link, "reason", filter.reason);
 }
 
 const char *queue_link_after(struct ui_request *req, const char *job_no)

@@ -1,8 +1,8 @@
 /*
  * ui/queue.h - the queue of open reviews, as seen by one reviewer.
  *
- * The request's fields `language` and `batch` filter the queue. If it has neither, the filter is
- * the one that was last stored in a cookie. Job numbers are strings of digits.
+ * The request's fields `language`, `batch` and `reason` filter the queue. If it has none, the
+ * filter is the one that was last stored in a cookie. Job numbers are strings of digits.
  */
 #ifndef UI_QUEUE_H
 #define UI_QUEUE_H

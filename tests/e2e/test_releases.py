@@ -51,6 +51,7 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
         stack.migrate()
         stack.draftmill("verify")
         assert released.states(stack) == {id: row[:2] for id, row in released.JOBS.items()}
+        assert_found_by_name_and_reason(stack)
 
         with BatchSim(stack.model.url) as sim:
             stack.settings.update(QUICK_GROUP, TEST_SPEEDUP="20")
@@ -70,6 +71,15 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
                 if "delivery_key" in (event := json.loads(record.value))}
         assert sent == {id for id, (state, waiting_for, (end, _)) in released.JOBS.items()
                         if end == "released" and (state != "released" or waiting_for)}
+
+
+def assert_found_by_name_and_reason(stack):
+    named = stack.sql("SELECT job_no FROM draftmill.job WHERE contacts LIKE 'Baker%%' ORDER BY 1")
+    assert named and stack.sql("SELECT draftmill.jobs_named('bAKER') ORDER BY 1") == named
+    stack.sql("ANALYZE")
+    assert not stack.sql("SELECT FROM pg_stats s WHERE schemaname = 'draftmill' AND s::text LIKE '%%BAKER%%'")
+    assert stack.sql("SELECT bool_and(r.stop_reason IS NOT DISTINCT FROM o.stop_reason) FROM "
+                     "draftmill.v_review r JOIN draftmill.outcome o USING (job_no)") == [(True,)]
 
 
 def finish(stack):

@@ -77,13 +77,24 @@ def test_a_field_escalates_its_job_and_is_named_as_the_cause(stack, ruled):
     verify.everything(stack)
     shown = stack.draftmill("show", "field-open", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
     golden(lines_with(shown, "stakes_rules[0]"))
-    (number, *in_view, payload), = stack.sql(
-        "SELECT job_no, stakes, stakes_source, convert_from(b.payload, 'UTF8') FROM draftmill.outbox b "
+    (*in_view, payload), = stack.sql(
+        "SELECT stakes, stakes_source, convert_from(b.payload, 'UTF8') FROM draftmill.outbox b "
         "JOIN draftmill.v_job USING (job_no) WHERE id = 'field-open' AND kind = 'opened'")
     review = json.loads(payload)
     assert in_view == [review["stakes"], review["stakes_source"]] == ["high", "stakes_rules[0] verdict"]
-    with WebUI(stack) as ui:
-        golden(lines_with(ui.person("ana").get(f"/review/{number}").text_of("p"), "“verdict”"))
+
+
+def test_the_web_ui_names_the_rule_and_the_value(stack):
+    expected = {"stakes-segment": ["stakes_rules[0]", "segment", "Churn-Risk"],
+                "stakes-court": ["stakes_rules[1]", "規制当局", "COURT"],
+                "field-open": ["stakes_rules[0]", "harmless", "needs a person"], "stakes-own": []}
+    numbers = dict(stack.sql("SELECT id, job_no FROM draftmill.job"))
+    with WebUI(stack, operators=["olga"]) as ui:
+        for id, values in expected.items():
+            reason = ui.person("ana").get(f"/review/{numbers[id]}").text_of("#reason")
+            golden(reason)
+            audit_trail = ui.person("olga").get(f"/job?no={numbers[id]}").text_of("p")
+            assert all(value in reason and value in audit_trail for value in values)
 
 
 def test_escalations_by_a_field_do_not_count_when_a_batch_pauses_itself(stack, ruled):

@@ -185,6 +185,21 @@ def test_all_languages_are_shown_until_a_filter_is_chosen_and_remembered(stack, 
         assert page.status == 200 and "filter on" not in page.html
 
 
+def test_the_queue_is_filtered_by_reason(stack, ana):
+    *high, other, last = run_jobs(stack, "reasons", {"stakes": "high"}, {"stakes": "high"},
+                                  {"scenario": "stubborn"}, email())
+    for reason, expected in (("high_stakes", high), ("max_iterations", [other]),
+                             ("not_high_stakes", [other, last])):
+        assert sorted(skip_through(ana, f"reasons&reason={reason}")) == sorted(expected)
+    page = ana.get("/review?batch=reasons&reason=not_high_stakes")
+    assert re.search(r'value="high_stakes"[^(]*\(2\)', page.html)
+    cookie = {"Cookie": page.headers["Set-Cookie"].split(";")[0]}
+    page = ana.follow(ana.decide(page, "reject", note="wrong plan"))
+    assert page.job_no in (other, last) and ana.get("/review", cookie).job_no == page.job_no
+    assert "2 of 2" in page.text
+    assert not ana.follow(ana.decide(page, "reject", note="wrong plan")).texts_of(".reading")
+
+
 def test_an_override_is_not_offered_if_the_check_forbids_it(stack, ana):
     (number,) = run_jobs(stack, "strict", email(FAILING_BODY.replace("guaranteed", "Rivalware")))
     page = ana.get("/review?batch=strict")

@@ -174,7 +174,7 @@ def test_a_spot_check_leads_to_a_release(stack, olga):
     plant_held(stack, "q4", 400)
     page = olga.get(link("q4"))
     assert_says(page)
-    assert page.texts_of("#csv-note") and not olga.get(link("poor")).texts_of("#csv-note")
+    assert ".csv" not in page.html and "data-live" not in page.html
     assert olga.post("/batch/release", page).status == 409
     assert [olga.post("/batch/spot-check", page, target=bad).status
             for bad in ("x", 0, 51)] == [400, 409, 409]
@@ -327,3 +327,22 @@ def test_an_evaluation_is_compared_with_its_baseline(stack, worker, olga):
     won = olga.get(link("eval:1", "compare") + "&show=win")
     golden("\n".join([won.text_of(".lead"), won.texts_of(".tabs")[-1]]))
     golden(olga.get(link("eval:1", "compare") + "&show=tie&from=x").texts_of("footer")[-1])
+
+
+def test_pairs_that_differ_come_first(stack, worker, olga):
+    pairs = stack.sql("SELECT baseline_no, job_no FROM draftmill.v_evaluation_pair ORDER BY 1")
+    reworded, failed = pairs[-2:]
+    stack.sql("UPDATE draftmill.draft d SET body = b.body, fields = b.fields FROM draftmill.v_evaluation_pair p, "
+              "draftmill.draft b WHERE (d.job_no, d.draft_no, b.job_no, b.draft_no) = "
+              "(p.job_no, candidate_draft_no, baseline_no, baseline_draft_no)")
+    stack.sql("""SET session_replication_role = replica;
+        UPDATE draftmill.draft SET body = body || ' Thanks.' WHERE job_no = %s;
+        UPDATE draftmill.outcome SET outcome = CASE outcome WHEN 'passed' THEN 'escalated' ELSE 'passed' END,
+            stop_reason = CASE outcome WHEN 'passed' THEN 'no_progress' ELSE 'no_issues' END
+        WHERE job_no = %s""", [reworded[1], failed[1]])
+    first = olga.get(link("eval:1", "compare"))
+    second = olga.get(link("eval:1", "compare") + "&from=" + re.search(r"from=(\d+)", first.html)[1])
+    shown = [int(number) for number in re.findall(r'href="/job\?no=(\d+)"', first.html + second.html)]
+    baselines = [baseline for baseline, _ in pairs]
+    assert [number for number in dict.fromkeys(shown) if number in baselines] == [
+        failed[0], reworded[0], *baselines[:-2]]

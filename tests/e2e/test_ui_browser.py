@@ -8,10 +8,11 @@ import urllib.parse
 import pytest
 from browser import Browser
 from golden import golden, without_numbers
+from jobs import job, send
 from reviews import set_undo_seconds
 from ui import BODY, FAILING_BODY, WebUI, decisions, email, proxy_headers, run_jobs
-from patience import avoid_midnight
-from stack import BUILD, ROOT
+from patience import avoid_midnight, wait_until
+from stack import BUILD, HELD_MS, ROOT
 
 SELECTED = "(f => f.value.slice(f.selectionStart, f.selectionEnd))(document.activeElement)"
 TYPED = "document.querySelector('#edit textarea').value"
@@ -399,3 +400,23 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
         name = " ".join("".join(filter(str.isprintable, f"a {text[:45]}")).split())
         shown = html.escape(name).replace("&#x27;", "&#39;")
         assert f">{shown}</" in ui.person(name).get("/none").html
+
+
+def test_a_running_batch_updates_itself(stack, sit, request):
+    """It comes last, because its outputs would join the daily sample."""
+    run_jobs(stack, "updating", *[{}] * 10)
+    stack.model.control(latency_ms=HELD_MS)
+    request.addfinalizer(lambda: stack.model.control(latency_ms=-1))
+    send(stack, job("updating-last", batch="updating"))
+    wait_until(lambda: stack.model.stats()["in_flight"])
+    tab, plain = sit("/batch?name=updating"), sit("/batch?name=updating", script=False)
+    assert tab.value("document.querySelectorAll('#first-outputs article').length") == 3
+    assert is_visible(plain, "main [href='/batch?name=updating']")
+    tab.tab_to("#downloads summary")
+    loaded_at = tab.value("performance.timeOrigin")
+    send(stack, job("updating-added", batch="updating"))
+    wait_for(tab, "progress[value='10'][max='12']")
+    stack.model.control(latency_ms=-1)
+    tab.wait("!document.querySelector('main[data-live]')")
+    assert tab.text(".big") == "12" and tab.value("performance.timeOrigin") == loaded_at
+    assert tab.value("document.activeElement.matches('#downloads summary')")

@@ -83,11 +83,11 @@ def rows_of(text):
 
 def test_an_empty_database(olga):
     golden(olga.get("/jobs").text_of(".lead"))
-    assert rows_of(olga.get("/jobs.csv").html) == []
+    assert rows_of(olga.get("/jobs.csv").html) == rows_of(olga.get("/jobs-missing.csv").html) == []
 
 
 def test_reviewers_are_refused(ui):
-    for path in ("/jobs", "/jobs.csv", "/compare.csv?name=eval:1"):
+    for path in ("/jobs", "/jobs.csv", "/jobs-missing.csv", "/compare.csv?name=eval:1"):
         assert ui.person("ana").get(path).status == 403
 
 
@@ -99,6 +99,38 @@ def test_search(stack, olga, numbers):
     golden(olga.get("/jobs?q=tidewater").text_of(".lead"))
     (id,), = stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", [numbers["Cole"]])
     assert olga.get(f"/jobs?q={id}").headers["Location"] == f"/job?no={numbers['Cole']}"
+
+
+@pytest.fixture(scope="module")
+def people(stack, numbers):
+    """The second name of a job is its manager's."""
+    names = [("Tom Archer",), ("Archer",), ("Jürgen MÜLLER-Weiß", "Tom Novak"), ("Seán O’Neill",),
+             ("山田太郎",), ("田山 花子",), ("Οδυσσέας İnce",)]
+    jobs = [job(name, manager=manager and manager[0]) for name, *manager in names]
+    for one in jobs:
+        one["variables"]["email"] = "office@tidewater.com"
+    return run_jobs(stack, "people", *jobs)
+
+
+@pytest.mark.parametrize("text, expected", [
+    ("archer", [0, 1]), ("TOM", [0, 2]), ("Archer, Tom", [0]), ("ｔｏｍ\u3000ａｒｃｈｅｒ", [0]),
+    ("müller", [2]), ("mu\u0308ller", [2]), ("weiss", [2]), ("novak", [2]), ("o'neill", [3]),
+    ("山田", [4]), ("太郎", [4]), ("山田 太郎", [4]), ("田山花子", [5]), ("ΟΔΥΣΣΈΑΣ", [6]), ("ince", [6]),
+    ("arch", []), ("Tom Müller", []), ("office", []), ("-", []), ("%", [])])
+def test_any_whole_word_of_a_name_finds_its_jobs(olga, people, text, expected):
+    assert sorted(find(olga, q=text)) == sorted(people[i] for i in expected)
+
+
+def test_the_search_can_use_the_index_of_words(stack):
+    """The migration and contact_words() each have a copy of the expression."""
+    plan = stack.sql("SET enable_seqscan = off; EXPLAIN SELECT FROM draftmill.job WHERE contacts "
+                     "IS NOT NULL AND draftmill.contact_words(contacts) @> draftmill.contact_words('Tom') COLLATE \"C\"")
+    assert any("Index Cond" in line and "TOM" in line for line, in plan), plan
+
+
+def test_show_prefers_a_whole_name_to_a_word(stack, people):
+    for text, number in (("archer", people[1]), ("müller", people[2])):
+        assert int(json.loads(stack.draftmill("show", "--json", text).stdout)["job"]["job_no"]) == number
 
 
 def test_show_finds_the_same_jobs(stack, numbers):
@@ -116,17 +148,18 @@ def test_hostile_parameters(olga, numbers, name):
         assert page.status == 200 and HOSTILE not in page.html
 
 
-def test_the_download_has_the_columns_and_rows_of_export(stack, olga, numbers):
+def test_the_download_is_the_export_and_the_other_rows_are_a_second_file(stack, olga, numbers):
     page = olga.get("/jobs.csv?batch=jan")
     assert page.headers["Content-Disposition"] == 'attachment; filename="jan.csv"'
+    assert page.html.splitlines() == stack.draftmill("export", "--batch", "jan").stdout.splitlines()
     rows = {row["customer"]: row for row in rows_of(page.html)}
-    exported = rows_of(stack.draftmill("export", "--batch", "jan").stdout)
-    assert len(rows) == 5 and len(exported) == 4 and rows["Baker"]["plan"] == "'=Team"
-    for row in exported:
-        assert rows[row["customer"]] == row | {"state": "released", "reason": "no_issues"}
-    assert (rows["Diaz"]["state"], rows["Diaz"]["text"]) == ("needs_review", "")
-    held, = rows_of(olga.get("/jobs.csv?status=held").html)
-    assert (held["customer"], held["text"], held["delivery_key"]) == ("Gray", "", "")
+    assert len(rows) == 4 and (rows["Baker"]["plan"], rows["Baker"]["format"]) == ("'=Team", "text")
+    page = olga.get("/jobs-missing.csv?batch=jan")
+    assert page.headers["Content-Disposition"] == 'attachment; filename="jan-missing.csv"'
+    assert [(row["customer"], row["state"]) for row in rows_of(page.html)] == [("Diaz", "needs_review")]
+    assert rows_of(olga.get("/jobs.csv?status=held").html) == []
+    held, = rows_of(olga.get("/jobs-missing.csv?status=held").html)
+    assert held["customer"] == "Gray" and "text" not in held
 
 
 def test_a_comparison_has_both_drafts_and_no_private_value(stack, olga, numbers):
@@ -140,8 +173,8 @@ def test_a_comparison_has_both_drafts_and_no_private_value(stack, olga, numbers)
 
 
 def test_erasure_clears_the_index(stack, olga, numbers):
-    named = "SELECT count(*) FROM draftmill.jobs_named('ford@tidewater.com')"
-    assert stack.sql(named) == [(2,)]  # with its evaluation job
+    named = "SELECT count(*) FROM unnest('{ford@tidewater.com, ford}'::text[]) n, draftmill.jobs_named(n)"
+    assert stack.sql(named) == [(4,)]  # with its evaluation job
     stack.sql("SELECT draftmill.erase('subject-Ford')")
     assert stack.sql(named) == [(0,)] and not find(olga, q="Ford") + find(olga, q="subject-Ford")
     stack.sql("ANALYZE")
@@ -152,8 +185,9 @@ def test_only_intact_released_outputs_have_a_text(stack, olga, numbers):
     stack.draftmill("withdraw", str(numbers["Cole"]), "--note", "paid")
     stack.sql("UPDATE draftmill.job SET contacts = 'Mallory' WHERE job_no = %s", [numbers["Egan"]])
     rows = rows_of(olga.get("/jobs.csv?batch=jan").html)
-    assert [row["customer"] for row in rows if row["text"]] == ["Baker"]
-    assert {"altered", "erased"} < {row["reason"] for row in rows}
+    assert [row["customer"] for row in rows] == ["Baker"]
+    rows = rows_of(olga.get("/jobs-missing.csv?batch=jan").html)
+    assert len(rows) == 4 and {"altered", "erased"} < {row["reason"] for row in rows}
     assert find(olga, status="withdrawn") == [numbers["Cole"]]
 
 
@@ -196,7 +230,8 @@ def test_paging_visits_each_match_once(stack, olga, planted, filter, condition):
         pages.append(olga.get(link(pages[-1], "next")))
     assert expected and sum(map(listed, pages), []) == expected
     assert re.findall(r"\d+", pages[-1].text_of("footer"))[1:] == [str(len(expected))] * 2
-    assert len(rows_of(olga.get(f"/jobs.csv?{filter}").html)) == len(expected)
+    assert sum(len(rows_of(olga.get(f"/{name}.csv?{filter}").html))
+               for name in ("jobs", "jobs-missing")) == len(expected)
 
 
 def test_previous_pages_and_a_capped_count(olga, planted):
@@ -212,7 +247,8 @@ def test_previous_pages_and_a_capped_count(olga, planted):
 def test_a_download_that_fails_midway_is_broken(stack, olga, planted):
     stack.sql("ALTER FUNCTION draftmill.output_is_intact RENAME TO original; "
               "CREATE FUNCTION draftmill.output_is_intact(n bigint) RETURNS boolean LANGUAGE sql "
-              "STABLE SECURITY DEFINER RETURN 1 / (n - (SELECT max(job_no) FROM draftmill.release)) > 1; "
+              "STABLE SECURITY DEFINER RETURN 1 / (n - (SELECT job_no FROM draftmill.v_output "
+              "WHERE batch = 'large' ORDER BY ready_at DESC NULLS LAST, job_no DESC LIMIT 1)) < 2; "
               "GRANT EXECUTE ON FUNCTION draftmill.output_is_intact TO PUBLIC")
     for _ in range(5):  # more than may run at once, so each must give its connection back
         with pytest.raises(http.client.IncompleteRead) as broken:

@@ -155,6 +155,7 @@ def downloaded(stack, ui, browser):
     browser.call("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(folder),
                  browserContextId=olga.tab.context)
     olga.open_batch("may")
+    olga.press("#downloads summary")
     olga.press("[href^='/jobs.csv']")
     (path,) = wait_until(lambda: list(folder.glob("*.csv")))
     return list(csv.DictReader(io.StringIO(path.read_text(encoding="utf-8-sig"))))
@@ -177,8 +178,8 @@ def evaluation(stack, ui, browser, downloaded):
 def test_a_csv_file_becomes_a_checked_released_and_downloaded_batch(stack, downloaded):
     released = dict(stack.sql("SELECT id, fields ->> 'body' FROM draftmill.v_output "
                               "WHERE batch = 'may' AND text IS NOT NULL"))
-    assert len(downloaded) == 6 and released and "may-large" not in released
-    assert {row["id"]: row["body"] for row in downloaded if row["body"]} == released
+    assert released and "may-large" not in released
+    assert {row["id"]: row["body"] for row in downloaded} == released
     assert stack.sql("SELECT check_state, n_checked, is_override, actor, login FROM "
                      "draftmill.batch_release WHERE batch = 'may'") == [
         ("met", len(released), False, "olga", "draftmill_operator")]

@@ -13,6 +13,7 @@
 #include "db/verify.h"
 #include "ui/job_view.h"
 #include "ui/passages.h"
+#include "ui/stakes.h"
 
 /* request_fail() unless @status is ST_OK. Returns whether it is. */
 static bool succeeds(struct ui_request *req, enum status status, const struct err *err)
@@ -54,6 +55,7 @@ static enum output_format put_output(struct ui_request *req, const char *job_no,
 			.has_failed = str_is(member_str(row, "origin"), "failed")};
 	}
 	view.figure_row = figure_row;
+	request_put(req, "stakes_cause", stakes_cause(req, &view));
 	json_put_bool(&req->data, "has_figure_table", true);
 	job_view_put_request(req, &view);
 	job_view_put_output(req, &view, stored, NULL, NULL);

@@ -61,11 +61,20 @@ static void show_jobs(struct ui_request *req)
 	request_page(req, HTTP_OK, "jobs", tr(req, "Jobs", NULL));
 }
 
-static void download_jobs(struct ui_request *req)
+static void download_outputs(struct ui_request *req)
 {
 	const char *batch = request_batch(req, "batch");
 
-	download_csv(req, batch ? batch : "jobs", SQL(export_jobs_columns), SQL(export_jobs),
+	download_csv(req, batch ? batch : "jobs", SQL(export_download_columns),
+		     SQL(export_download), read_filter(req).json);
+}
+
+static void download_missing(struct ui_request *req)
+{
+	const char *batch = request_batch(req, "batch");
+
+	download_csv(req, arena_printf(req->a, "%.90s-missing", batch ? batch : "jobs").p,
+		     SQL(export_download_missing_columns), SQL(export_download_missing),
 		     read_filter(req).json);
 }
 
@@ -83,6 +92,7 @@ static void download_comparison(struct ui_request *req)
 const struct page jobs_page = {
 	.title = "Jobs",
 	.route = {{"GET", "/jobs", show_jobs, FOR_OPERATORS},
-		  {"GET", "/jobs.csv", download_jobs, FOR_OPERATORS},
+		  {"GET", "/jobs.csv", download_outputs, FOR_OPERATORS},
+		  {"GET", "/jobs-missing.csv", download_missing, FOR_OPERATORS},
 		  {"GET", "/compare.csv", download_comparison, FOR_OPERATORS}},
 };

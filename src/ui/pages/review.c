@@ -9,6 +9,7 @@
 #include "ui/pages.h"
 #include "ui/passages.h"
 #include "ui/queue.h"
+#include "ui/stakes.h"
 
 enum { REVISIONS_MAX = 2, OVERRIDE_BYTES = 12 };
 
@@ -157,12 +158,11 @@ static void put_changes(struct ui_request *req, const struct job_view *view)
 
 static const char *reason_text(struct ui_request *req, const struct job_view *view)
 {
-	const char *field = member_str(view->row, "stakes_field").p;
+	const char *cause = stakes_cause(req, view);
 	const struct str reason = member_str(view->row, "stop_reason");
 
-	if (field)
-		return tr(req, "It passed, but the value of “{field}” requires a review.", "field",
-			  field, NULL);
+	if (cause)
+		return join_sentences(req, translate_stop_reason(req, reason), cause);
 	if (str_is(reason, "no_progress")) {
 		const struct json *who = request_query(req, SQL(review_requester), view->job_no);
 
