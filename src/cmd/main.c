@@ -32,22 +32,22 @@
 	X(rerun)                                                                                   \
 	X(withdraw)                                                                                \
 	X(export)                                                                                  \
-	X(ui)                                                                                      \
 	X(show)                                                                                    \
 	X(report)                                                                                  \
 	X(eval)                                                                                    \
 	X(judge)                                                                                   \
-	X(erase)                                                                                   \
-	X(prune)                                                                                   \
-	X(verify)                                                                                  \
 	X(check_config)                                                                            \
 	X(check_text)                                                                              \
+	X(profile_test)                                                                            \
 	X(profile_list)                                                                            \
 	X(profile_retire)                                                                          \
-	X(profile_test)                                                                            \
 	X(migrate)                                                                                 \
 	X(topics)                                                                                  \
 	X(worker)                                                                                  \
+	X(ui)                                                                                      \
+	X(erase)                                                                                   \
+	X(prune)                                                                                   \
+	X(verify)                                                                                  \
 	X(help)
 
 #define X(name) extern const struct command name##_command;
@@ -57,6 +57,20 @@ COMMANDS(X)
 #define X(name) &name##_command,
 static const struct command *const commands[] = {COMMANDS(X)};
 #undef X
+
+/* Each heading of the help covers the commands up to the next one. */
+static const struct {
+	const struct command *first;
+	const char *text;
+} headings[] = {
+	{&init_command, "Get started, in a directory of your own"},
+	{&submit_command, "Run batches"},
+	{&show_command, "Inspect results"},
+	{&check_config_command, "Work on profiles"},
+	{&migrate_command, "Run in production"},
+	{&erase_command, "Manage the audit trail"},
+	{&help_command, "Learn more"},
+};
 
 enum { N_COMMANDS = ARRAY_LEN(commands) };
 enum { NAME_BYTES_MAX = 100, VERSION_BYTES_MAX = 1000 };
@@ -92,11 +106,13 @@ static void print_help(FILE *out)
 {
 	fputs("usage: draftmill COMMAND ...\n\n"
 	      "Generate emails and documents in bulk with LLMs. Checks and a critic model\n"
-	      "review every draft, and anything that still fails is escalated to a human.\n\n"
-	      "commands:\n",
+	      "review every draft, and anything that still fails is escalated to a human.\n",
 	      out);
-	for (int i = 0; i < N_COMMANDS; i++)
+	for (size_t i = 0, h = 0; i < N_COMMANDS; i++) {
+		if (h < ARRAY_LEN(headings) && headings[h].first == commands[i])
+			fprintf(out, "\n%s:\n", headings[h++].text);
 		fprintf(out, "  %-16s %s\n", commands[i]->name, commands[i]->summary);
+	}
 	fputs("\nRun `draftmill COMMAND --help` for the options of a command.\n"
 	      "Run `draftmill --version` for the program and library versions.\n",
 	      out);
