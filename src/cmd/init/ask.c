@@ -259,7 +259,7 @@ static int print_within(const char *text, int width)
 
 static const char *sample_of(struct arena *a, const struct column *column)
 {
-	return column->n_cell ? printable(a, column->cell[0]) : "(empty)";
+	return column->n_cell ? printable(a, text_normalize(a, column->cell[0])) : "(empty)";
 }
 
 void show_columns(const struct init *init)
