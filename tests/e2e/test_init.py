@@ -1,22 +1,17 @@
 """`draftmill init` asks about an export, and `try` then runs the profile that it wrote, unchanged."""
-import contextlib
 import json
-import os
 import pathlib
-import pty
 import re
-import select
 import shlex
 import shutil
 import signal
-import subprocess
-import time
 import unicodedata
 
+import dialogue
 import pytest
 from golden import golden
 from jobs import QUICK_MODEL, try_totals
-from stack import DRAFTMILL, PATIENCE_S, ROOT, Stack
+from stack import DRAFTMILL, ROOT, Stack
 
 EXPORTS = pathlib.Path(ROOT, "tests/data/exports")
 USUAL = {"task": "Tell the customer.", "id": "none", "to": "none", "language": "en-US"}
@@ -54,25 +49,7 @@ def init(stack, path, check=True, env=None, **answers):
 
 
 def converse(stack, path, *answers):
-    """Types each answer after its prompt on a terminal. Returns the exit status and the screen."""
-    master, slave = pty.openpty()
-    process = subprocess.Popen(["setsid", "--ctty", DRAFTMILL, "init", "starter", "--from", path],
-                               stdin=slave, stdout=slave, stderr=slave, env=stack.environment())
-    os.close(slave)
-    screen, left, deadline = b"", list(answers), time.monotonic() + PATIENCE_S
-    try:
-        with contextlib.suppress(OSError):  # Reading fails once the program has ended.
-            while select.select([master], [], [], max(deadline - time.monotonic(), 0))[0]:
-                screen += os.read(master, 65536)
-                if re.search(rb"\?[^\n]*[?.\]] \Z|\? \Z", screen):
-                    assert left, screen.decode(errors="replace")
-                    answer = left.pop(0)
-                    os.write(master, answer if isinstance(answer, bytes) else f"{answer}\n".encode())
-        assert not left, screen.decode(errors="replace")
-        return process.wait(PATIENCE_S), screen.decode(errors="replace").replace("\r\n", "\n")
-    finally:
-        process.kill()
-        os.close(master)
+    return dialogue.converse([DRAFTMILL, "init", "starter", "--from", path], answers, env=stack.environment())
 
 
 def declarations(profile):

@@ -13,16 +13,20 @@ import shutil
 import subprocess
 import sys
 import time
+import types
 import urllib.error
+import urllib.parse
 import urllib.request
 
+import dialogue
 import pytest
 from confluent_kafka import KafkaException
 from confluent_kafka.admin import AdminClient
 from jobs import QUICK_MODEL
 from mailbox_server import Mailbox
-from manuals import runs
-from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, Process, Stack, wait_until
+from manuals import blocks, runs
+from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, Process, Stack, free_port, wait_until
+from ui import Person
 
 CACHE = f"{BUILD}/kafka/cache"  # the first test downloads Kafka into it
 START_S = 300  # including that download, on a busy machine
@@ -35,12 +39,11 @@ def export(first, n):
 
 
 class Project:
-    """A directory that `init` has set up. With `user`, it has its own copy of the program."""
+    """A directory for `draftmill local`. With `user`, it has its own copy of the program."""
 
-    def __init__(self, stack, name, user=None):
+    def __init__(self, stack, name, user=None, is_empty=False):
         self.stack, self.path, self.local = stack, pathlib.Path(stack.folder, name), None
         self.path.mkdir()
-        (self.path / "invoices.csv").write_text(export(0, 20))
         self.become, program, cache = [], BUILD, CACHE
         if user:
             clone = pathlib.Path(stack.folder, "clone")
@@ -55,8 +58,10 @@ class Project:
         self.env = {"PATH": f"{program}:{os.environ['PATH']}", "HOME": os.environ["HOME"],
                     "XDG_CACHE_HOME": str(cache), "OPENAI_API_KEY": "test-key",
                     "OPENAI_BASE_URL": f"{stack.model.url}/v1", "PROJECT_UNDER_TEST": str(self.path)}
-        self.shell("draftmill init reminders --from invoices.csv --task 'Remind the customer.' "
-                   "--id Invoice --to E-Mail --columns 1,2 --language en-US")
+        if not is_empty:
+            (self.path / "invoices.csv").write_text(export(0, 20))
+            self.shell("draftmill init reminders --from invoices.csv --task 'Remind the customer.' "
+                       "--id Invoice --to E-Mail --columns 1,2 --language en-US")
 
     def shell(self, command, check=True, **env):
         done = subprocess.run([*self.become, "bash", "-ec", command], cwd=self.path, text=True,
@@ -75,11 +80,12 @@ class Project:
         assert self.local.alive, self.local.log()
         self.url, self.token = re.search(r"(http://\S+)/\?token=(\w+)", self.local.log()).groups()
 
-    def page(self, path):
-        browser = urllib.request.build_opener(urllib.request.ProxyHandler({}),
-                                              urllib.request.HTTPCookieProcessor())
-        browser.open(f"{self.url}/?token={self.token}")
-        return browser.open(self.url + path).read().decode()
+    def person(self):
+        """The browser of the project's user, after it has opened the printed address."""
+        person = Person(types.SimpleNamespace(url=self.url, port=urllib.parse.urlsplit(self.url).port,
+                                              process=self.local), "", "en")
+        person.headers["Cookie"] = person.get(f"/?token={self.token}").headers["Set-Cookie"].split(";")[0]
+        return person
 
     def sql(self, query):
         return self.shell(f'. .draftmill/environment; psql "$DRAFTMILL_DATABASE_CONNINFO" -Atc "{query}"'
@@ -121,11 +127,47 @@ def project(stack):
     return Project(stack, "my prøject")
 
 
+@runs("config/tutorial.md", "Tutorial", "Describe the emails", "Try it", "Run the batch", "Review and release",
+      "Send the emails", "Write documents")
+def test_the_tutorial(page, stack):
+    project, script = Project(stack, "tutorial", is_empty=True), []
+    project.path.rmdir()
+    page.run(script.append, "cd ~")
+    subprocess.run(["bash", "-ec", "\n".join(script)], cwd=ROOT, check=True, env={**project.env, "HOME": stack.folder})
+
+    answers = ["", "Remind the customer of the overdue invoice. Be firm but friendly.", "1", "", "1 2 4-7", "", "1 7",
+               "en-US", "USD"]
+    status, screen = page.run(lambda command: dialogue.converse(command.split(), answers, env=project.env,
+                                                                cwd=project.path), "draftmill init")
+    printed = blocks("config/tutorial.md", "Describe the emails")[0].text.partition("\n")[2]
+    assert status == 0 and re.sub(" +\n", "\n", screen).startswith(printed), screen
+    page.run(project.shell, "cat >>")
+    assert page.run(project.shell, "draftmill try", check=False).stdout.count("Acme Billing") == 6
+    page.run(project.start, "draftmill local")
+    page.run(project.shell, "submit", check=False)
+
+    person = project.person()
+    review = person.get("/review")
+    review = person.follow(review) if review.status == 303 else review
+    assert "INV-9" in review.text and person.decide(review, "approve").status == 303
+    page.run(project.shell, "batch release")
+
+    script = []
+    page.run(script.append, "send_email.py", {"8025": free_port()})
+    script.append("until [ $(ls mailbox/new 2>/dev/null | wc -l) = 6 ]; do sleep 0.2; done")
+    page.run(script.append, "kill")
+    emails = project.shell("\n".join(script)).stdout
+    assert emails.count("Kind regards,\nAcme Billing") == 6 and "$1,318.90" in emails and "Key account" not in emails
+
+    page.run(project.shell)
+    assert len(list(project.path.glob("reviews/review-*.html"))) == 6
+
+
 @runs("config/local.md", "Running a project on your machine", "Use the other commands", "Move to production")
 def test_from_a_file_to_production(page, stack, project):
     page.run(project.start, "draftmill local")
     page.run(project.shell, "draftmill verify")
-    assert len(project.outputs("may")) == 20 and "may" in project.page("/batches")
+    assert len(project.outputs("may")) == 20 and "may" in project.person().get("/batches").html
     project.shell("draftmill check config")
     assert project.shell("git init -q; git status --porcelain").stdout.split()[1::2] == [
         "draftmill.yaml", "invoices.csv", "may.csv", "profiles/"]
@@ -194,8 +236,8 @@ def test_projects_run_side_by_side_and_keep_strangers_out(stack, project):
     other = Project(stack, "other", user="nobody" if IS_ROOT else None)
     other.start()
     other.shell("draftmill submit --batch theirs --wait invoices.csv")
-    assert "theirs" in other.page("/batches") and "theirs" not in project.page("/batches")
-    assert project.shell("draftmill local", check=False).returncode == 78 and project.page("/batches")
+    assert "theirs" in other.person().get("/batches").html and "theirs" not in project.person().get("/batches").html
+    assert project.shell("draftmill local", check=False).returncode == 78 and project.person().get("/batches").status == 200
 
     with pytest.raises(urllib.error.HTTPError, match="403"):
         urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{project.url}/?token={other.token}")
@@ -213,7 +255,7 @@ def test_a_batch_waits_for_a_missing_key(project):
     project.start(OPENAI_API_KEY="")
     assert "OPENAI_API_KEY" in project.local.log()
     project.shell("draftmill submit --batch may invoices.csv", OPENAI_API_KEY="")
-    wait_until(lambda: "OPENAI_API_KEY" in project.page("/batch?name=may"))
+    wait_until(lambda: "OPENAI_API_KEY" in project.person().get("/batch?name=may").html)
     assert project.local.terminate() == 0
     project.start()
     project.shell(f"draftmill submit --batch may --wait --timeout {PATIENCE_S} invoices.csv")
@@ -224,7 +266,7 @@ def test_a_rejected_key_is_named_once(stack, project):
     stack.model.control("401")
     project.start()
     project.shell("draftmill submit --batch may invoices.csv")
-    wait_until(lambda: "OPENAI_API_KEY" in project.page("/batch?name=may"))
+    wait_until(lambda: "OPENAI_API_KEY" in project.person().get("/batch?name=may").html)
     wait_until(lambda: "OPENAI_API_KEY" in project.local.log())
 
     (ui,) = [p for p in project.processes() if b"\0ui\0" in (p / "cmdline").read_bytes()]
