@@ -55,8 +55,7 @@ def test_it_shows_one_edited_email_and_the_totals(environment):
     assert rows["Edit"].strip('"') in rows["Body"]
 
     quoted = rows_of(blocks("README.md", "Quick start")[1].text)
-    del quoted["Outputs"], quoted["Next"], quoted["Cost"]  # These vary with the directory and the prompts.
-    assert "Body" in quoted and quoted.items() <= rows.items()
+    assert "Figures" in quoted and quoted.items() <= rows.items()
 
     outputs = outputs_of(rows)
     passed, refined, need_review = map(int, re.findall(r"\d+", rows["Results"]))
