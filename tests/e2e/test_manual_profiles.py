@@ -38,10 +38,8 @@ def test_create_a_profile(page, shell):
         return shell(f"(cd project; unset DRAFTMILL_PROVIDERS_{{GEMINI,ANTHROPIC}}_BASE_URL; {command})")
 
     shell("mkdir project && cp invoices.csv project")
-    assert try_totals(page.run(in_project, "draftmill try", replace=INIT_ANSWERS))[0] == N_ROWS
-    page.run(in_project, "init overdue")
+    assert try_totals(page.run(in_project, replace=INIT_ANSWERS))[0] == N_ROWS
     shell("cp project/profiles/*.yaml config/profiles")
-    assert try_totals(page.run(shell))[0] == 3
 
 
 @runs(MANUAL, "Profile versions")
@@ -52,27 +50,25 @@ def test_retire_a_version(page, shell):
     assert any(version["retired_at"] for version in json.loads(shell("draftmill profile list --json customer-email")))
 
 
-@runs(MANUAL, "Evaluate a change", "Is a light generator with a strong refiner good enough?")
+@runs(MANUAL, "Evaluate a change", "Measure quality with a judge")
 def test_evaluate_a_change(page, stack, shell):
     shell("draftmill submit --profile reminders --batch may --wait invoices.csv")
     profile = shell.read("config/profiles/reminders.yaml")
     (light,) = (block.text for block in blocks(MANUAL) if block.text.startswith("models: {"))
-    shell.write("config/profiles/reminders-next.yaml", profile)
-    shell.write("config/profiles/reminders-light.yaml", re.sub(r"^models:.*\n(  .*\n)*", light, profile, flags=re.M))
+    shell.write("config/profiles/reminders-next.yaml", re.sub(r"^models:.*\n(  .*\n)*", light, profile, flags=re.M))
 
     assert "reminders-next" in page.run(shell, "reminders-next")
-    assert "reminders-light" in page.run(shell, "reminders-light")
-    page.run(shell, replace={"eval:3": evaluations(stack)[1]})
+    page.run(shell, "eval:3", {"eval:3": evaluations(stack)[0]})
     assert n_judged(stack, "baseline") == N_ROWS
-
-
-@runs(MANUAL, "Test the critic", "Measure quality with a judge")
-def test_the_critic_and_the_judge(page, stack, shell):
-    assert "%" in page.run(shell, "profile test")
     page.run(shell, "--batch may")
     assert n_judged(stack, "loop")
     page.run(shell)
     assert n_judged(stack, "passed")
+
+
+@runs(MANUAL, "Test the critic")
+def test_the_critic(page, shell):
+    assert "%" in page.run(shell)
 
 
 @runs("config/prometheus/README.md", "Monitoring", "Alerts")
