@@ -248,7 +248,7 @@ const struct field_row profile_rows[] = {
 	{"prompts", &as_map, "Template files in prompts/en and prompts/ja, named without .txt.",
 	 .rows = prompt_file_rows, .form = FIELD_GIVEN},
 	{"stakes", &as_choice,
-	 "Default stakes of a job. With `high`, even a draft that passes needs review.",
+	 "Minimum stakes of a job. With `high`, even a draft that passes needs review.",
 	 PROFILE(stakes), .fallback = "normal", .choices = stakes_names},
 	{"stakes_rules", &as_stakes_rule,
 	 "Rules that raise the stakes of a job based on its variables or its draft's fields.",
