@@ -1,4 +1,4 @@
--- The web UI's dashboard. "The dashboard" in sql/README.md defines its metrics. Reviewers may call
+-- The web UI's dashboard. "Metrics" in sql/README.md defines the main ones. Reviewers may call
 -- ui_dashboard(), so it must return only totals, and never the text or identity of a job.
 
 -- ---- presentation ----

@@ -1,7 +1,7 @@
 -- Keeps people's open transactions from stalling the workers, and names the cause of a stall.
 --
--- A person can leave any function that they may call in an open transaction. sql/README.md lists
--- what each one holds, and how workers avoid waiting for it. Two rules keep that list short:
+-- A person can leave any function that they may call in an open transaction. That may delay only
+-- the job, review or batch that it touches. Two rules make this possible:
 --   * People and workers share only row locks. Any login can take any advisory lock, and PREPARE
 --     takes a ROW EXCLUSIVE lock on a table without checking privileges.
 --   * A function that leaves a person with a lock calls limit_idle_time(), unless the lock

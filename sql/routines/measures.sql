@@ -1,8 +1,7 @@
 -- What the daily rollups measure. routines/rollups.sql stores and reads the results.
 --
 -- Each measure is one function, which turns a set of finished jobs into rows of `measurement`.
--- job_rollups() at the end of the file calls them. The table under "Daily rollups" in sql/README.md
--- says what the columns mean for each measure.
+-- job_rollups() at the end of the file calls them. Money is in micro-USD, and time in milliseconds.
 --
 -- Every job passes through these queries, so they are written for speed:
 --   * Jobs finish roughly in numerical order, so tables are read in `runs` of consecutive numbers

@@ -98,7 +98,7 @@ def percentiles(values):
 
 
 def bootstrap(rows):
-    """Follows sql/README.md. A row has the cost and the number of outputs of each side."""
+    """Follows sql/routines/comparison.sql. A row has the cost and the number of outputs of each side."""
     def costs(sample):
         b_cost, b_passed, c_cost, c_passed = map(sum, zip(*sample))
         b, c = b_cost / b_passed / 1e6 if b_passed else None, c_cost / c_passed / 1e6 if c_passed else None

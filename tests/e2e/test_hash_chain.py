@@ -113,7 +113,7 @@ def rows_of(stack, table):
 
 
 def test_each_table_is_chained_or_hashed_or_bookkeeping(stack):
-    manual = open(f"{ROOT}/sql/README.md").read().split("| bookkeeping |")[1].split("\n\n")[0]
+    manual = open(f"{ROOT}/sql/README.md").read().split("| Bookkeeping |")[1].split("\n\n")[0]
     bookkeeping = {name for line in manual.splitlines()[2:] for name in re.findall(r"`(\w+)`", line.split("|")[1])}
     hashed = tables_where(stack, "EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid "
                                  "AND attname IN ('hash', 'head', 'seal'))")

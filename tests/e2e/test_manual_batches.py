@@ -1,4 +1,4 @@
-"""The commands of config/batches.md, in the order of the page, and those that start the web UI."""
+"""The commands of config/batches.md, and those that start the web UI."""
 import re
 import zipfile
 
@@ -39,10 +39,8 @@ def n_revisions(stack, id):
 
 
 @runs(MANUAL, "Running batches")
-def test_a_typical_batch(page, stack, shell):
+def test_a_typical_batch(page, shell):
     write_emails(shell, "order-1042", "order-1043", "review-1")
-    page.run(shell, "submit")
-    assert page.run(shell.start_ui, "draftmill ui", {"host=localhost dbname=draftmill": stack.conninfo}).terminate() == 0
     page.run(shell)
     assert exported(shell.read("may.csv")) == {"order-1042", "order-1043"}
 
@@ -95,8 +93,13 @@ def test_fix_a_bad_batch(page, stack, shell):
     wait_settled(stack)
 
 
-@runs(MANUAL, "Withdraw an output", "Export outputs")
-def test_withdraw_and_export(page, shell):
+@runs(MANUAL, "Withdraw an output")
+def test_withdraw(page, shell):
+    page.run(shell)
+
+
+@runs(MANUAL, "Export outputs")
+def test_export_leaves_out_the_withdrawn_output(page, shell):
     page.run(shell, "> may.csv")
     assert exported(shell.read("may.csv")) == {"order-1043"}
     assert exported(page.run(shell, "yesterday")) == set()

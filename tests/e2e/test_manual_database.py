@@ -40,40 +40,12 @@ def test_deciding(page, stack, shell):
     stack.sql("SELECT draftmill.undo(%s)", [decisions[1][0]], role=REVIEWER)
 
 
-@runs(MANUAL, "Holding, releasing and withdrawing")
-def test_holding(page, stack, shell):
-    page.run(shell.sql, "hold_batch")
-    jobs = job("m-1", data_subject="customer-4711"), job("m-2"), job("m-3")
+@runs(MANUAL, "Database")
+def test_querying_a_batch(page, stack, shell):
+    jobs = job("m-1", data_subject="customer-4711"), job("m-2")
     shell("draftmill submit --profile customer-letter --batch may --wait -", input="\n".join(map(json.dumps, jobs)))
-    assert page.run(shell.sql, "count_held_outputs") == [["3"]]
-    page.run(shell.sql, "release_batch")
-    wait_settled(stack)
-    page.run(shell.sql, replace={JOB_NO: job_no(stack, "m-3")})
-    assert stack.sql("SELECT id FROM draftmill.v_output WHERE text IS NOT NULL ORDER BY 1") == [("m-1",), ("m-2",)]
-
-
-@runs(MANUAL, "Spot checks")
-def test_spot_checks(page, stack, shell):
-    page.run(shell.sql, "start_spot_check")
-    first, _ = page.run(shell.sql, "v_spot_check_sample", role=REVIEWER)
-    assert page.run(shell.sql, "add_score", {JOB_NO: first[0]}, role=REVIEWER) == [["t"]]
-    assert page.run(shell.sql, role=REVIEWER)[0][:5] == ["1", "scoring", "2", "1", "1"]
-
-
-@runs(MANUAL, "Queries")
-def test_the_example_of_a_query(page, shell):
-    page.run(shell.sql, replace={"$1": "'may'"})
-
-
-@runs(MANUAL, "Alerts")
-def test_cron_has_nothing_to_email(page, shell):
-    assert page.run(shell.cron) == ""
-
-
-@runs(MANUAL, "Daily rollups")
-def test_recomputing_the_rollups(page, stack, shell):
-    page.run(shell.sql, role="postgres")
-    assert stack.sql("SELECT FROM draftmill.daily_rollup")
+    assert sorted(page.run(shell.sql, "v_job_status", role="draftmill_reader")) == [["m-1", "released"], ["m-2", "released"]]
+    assert {"m-1", "m-2"} <= {row[0] for row in page.run(shell.sql, role="draftmill_reader")}
 
 
 @runs("config/mappings.md", "Dead letters")
