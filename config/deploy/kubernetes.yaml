@@ -19,7 +19,7 @@ spec:
       # Anyone can write to an emptyDir, and a worker needs a private directory.
       initContainers:
         - name: state
-          image: &image registry.example.com/draftmill:0.1.0
+          image: &image registry.example.com/draftmill:0.2.0
           command: [mkdir, -p, -m, "700", /volume/private]
           volumeMounts: [{name: state, mountPath: /volume}]
           securityContext: &restricted

@@ -48,6 +48,12 @@ def test_querying_a_batch(page, stack, shell):
     assert {"m-1", "m-2"} <= {row[0] for row in page.run(shell.sql, role="draftmill_reader")}
 
 
+@runs(MANUAL, "Daily rollups")
+def test_recomputing_the_rollups(page, stack, shell):
+    page.run(shell.sql, role="postgres")
+    assert stack.sql("SELECT FROM draftmill.daily_rollup")
+
+
 @runs("config/mappings.md", "Dead letters")
 def test_finding_a_mapped_topics_dead_letters(page, stack, shell):
     send(stack, {"id": "dead"}, partition=0)
