@@ -10,7 +10,7 @@ import verify
 from batch_sim import BatchSim
 from jobs import QUICK_GROUP, QUICK_MODEL, n_left
 from reviews import decide, review_of, set_undo_seconds
-from stack import ROOT, Stack, wait_until
+from stack import ROOT, Stack, own_config, wait_until
 
 EACH_RELEASE = pytest.mark.parametrize("release", released.RELEASES, ids=lambda path: path.name)
 HASHES = ("SELECT job_no, step_no, hash::text FROM draftmill.step "
@@ -41,6 +41,7 @@ def test_nothing_was_removed_from_the_interface(release):
 
 @EACH_RELEASE
 def test_its_database_is_migrated_and_its_jobs_finish(release):
+    jobs = released.jobs_of(release)
     with Stack() as stack:
         stack.start_pg()
         stack.start_broker()
@@ -50,13 +51,15 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
         hashes = set(stack.sql(HASHES))
         stack.migrate()
         stack.draftmill("verify")
-        assert released.states(stack) == {id: row[:2] for id, row in released.JOBS.items()}
+        assert released.states(stack) == {id: row[:2] for id, row in jobs.items()}
         assert_found_by_name_and_reason(stack)
 
         with BatchSim(stack.model.url) as sim:
-            stack.settings.update(QUICK_GROUP, TEST_SPEEDUP="20")
+            stack.config = own_config(stack.folder)
+            released.add_other_provider(stack, stack.config)
+            stack.settings.update(QUICK_GROUP, TEST_SPEEDUP="20", OTHER_API_KEY="test-key")
             released.use_simulators(stack, sim)
-            finish(stack)
+            finish(stack, jobs)
 
         assert set(stack.sql(HASHES)) > hashes
         trail, errors = verify.Trail(stack), verify.Errors()
@@ -69,7 +72,7 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
         # Exactly the outputs that had not been published before are published now.
         sent = {event["job"]["id"] for record in stack.consume("draftmill.results")
                 if "delivery_key" in (event := json.loads(record.value))}
-        assert sent == {id for id, (state, waiting_for, (end, _)) in released.JOBS.items()
+        assert sent == {id for id, (state, waiting_for, (end, _)) in jobs.items()
                         if end == "released" and (state != "released" or waiting_for)}
 
 
@@ -82,7 +85,7 @@ def assert_found_by_name_and_reason(stack):
                      "draftmill.v_review r JOIN draftmill.outcome o USING (job_no)") == [(True,)]
 
 
-def finish(stack):
+def finish(stack, jobs):
     """Follows "Failover and restore" in config/operations.md, and does what people were to do."""
     stack.sql("UPDATE draftmill.worker_lease SET lease_until = '-infinity'")
     stack.start_worker()
@@ -99,6 +102,6 @@ def finish(stack):
     def differences():
         stack.sql(END_ALL_WAITS)
         found = {id: (state, reason) for id, state, reason in stack.sql("SELECT id, state, reason FROM draftmill.v_job_status")}
-        return {id: found[id] for id, (*_, end) in released.JOBS.items() if found[id] != end}
+        return {id: found[id] for id, (*_, end) in jobs.items() if found[id] != end}
 
     wait_until(lambda: not differences() and not n_left(stack), every_s=0.2, what=lambda: f"{differences()}\n{stack.describe()}")

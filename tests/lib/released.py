@@ -8,7 +8,7 @@ import pathlib
 import re
 
 from batch_sim import KEY
-from stack import ROOT
+from stack import ROOT, replace_in
 
 RELEASES = sorted(path.parent for path in pathlib.Path(ROOT, "tests/upgrade").glob("*/database.sql.gz"))
 
@@ -45,12 +45,29 @@ JOBS = {
     "over-cap":      ("running",      "day",       ("released", "no_issues")),
     "no-room":       ("running",      "turn",      ("released", "no_issues")),
     "unknown-model": ("running",      "settings",  ("released", "no_issues")),
+    "no-key":        ("running",      "api_key",   ("released", "no_issues")),
     "flex-full":     ("running",      "flex",      ("released", "no_issues")),
     "retrying":      ("running",      "retry",     ("released", "no_issues")),
     "model-down":    ("running",      "model",     ("released", "no_issues")),
     "gathering":     ("running",      "batch_api", ("released", "no_issues")),
     "at-provider":   ("running",      "batch_api", ("released", "no_issues")),
 }
+ADDED_IN = {"no-key": "0.2.0"}  # earlier releases lack these jobs
+
+
+def jobs_of(release):
+    def number(version):
+        return [int(part) for part in version.split(".")]
+
+    return {id: row for id, row in JOBS.items() if number(ADDED_IN.get(id, "0")) <= number(release.name)}
+
+
+def add_other_provider(stack, config):
+    """Defines the model `other`, whose key OTHER_API_KEY no worker had when a release was recorded."""
+    replace_in(config, "\nproviders:\n",
+               f'\nproviders:\n  other: {{base_url: "{stack.model.url}/v1", key: "env:OTHER_API_KEY"}}\n')
+    replace_in(config, "\nmodels:\n", "\nmodels:\n  other: {id: other, provider: other, prices: "
+               "[{valid_from: 2026-01-01, input_usd_per_mtok: 1, output_usd_per_mtok: 1}]}\n")
 
 
 def use_simulators(stack, sim):
