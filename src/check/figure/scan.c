@@ -3,6 +3,7 @@
  */
 #include "scan.h"
 
+#include "base/rational.h"
 #include "base/text.h"
 
 enum { RANGE_WORD_BYTES_MAX = 6, CITATION_DIGITS_MAX = 3, CITATIONS_MAX = 6 };
@@ -325,6 +326,28 @@ static bool is_range(const struct scanner *s, const struct scanned *from, const 
 	       skip_over(s, end, BLANKS "'") == to->at;
 }
 
+/* "14 to 16 million" begins at 14 million, but "500 to 2 million" does not begin at 500 million. */
+static void share_multiplier(struct arena *a, struct scanned *from, const struct scanned *to)
+{
+	const struct reading own = from->reading[0];
+	struct reading r = to->reading[0];
+
+	if (own.kind > READING_MONEY || own.scale > 0 || r.scale <= 0)
+		return;
+
+	const struct rational scaled = rational_apply(a, rational_of_decimal(a, own.value), '*',
+						      rational_power_of_ten(a, r.scale));
+
+	if (!rational_is_negative(rational_apply(a, scaled, '-', rational_of_decimal(a, r.value))))
+		return;
+	if (own.kind != READING_NUMBER)
+		r = own;
+	r.value = rational_to_decimal(a, scaled, 0);
+	r.exponent = own.exponent + to->reading[0].scale;
+	r.scale = to->reading[0].scale;
+	scanned_add(from, r);
+}
+
 /* Gives one end of a range what only the other states: a unit, a month or a day period. */
 static void complete(struct scanned *f, const struct scanned *other)
 {
@@ -360,6 +383,7 @@ bool scan_next(struct scanner *s, struct scanned *out)
 		return false;
 	s->has_ahead = find_figure(s, &s->ahead);
 	if (s->has_ahead && is_range(s, out, &s->ahead)) {
+		share_multiplier(s->arena, out, &s->ahead);
 		complete(out, &s->ahead);
 		complete(&s->ahead, out);
 		/* In "Friday, March 1-3", the weekday may belong to either day. */
