@@ -82,14 +82,14 @@ checks:
     type: regex
     match: true
     pattern: '\[[A-Za-z0-9_-]{1,20}\]'
-    describe: Follow each statement of fact with the id of its source in brackets, as in [S1]. The
-      last section lists exactly the ids that are cited.
+    describe: Follow each fact from a source with that source's id in brackets, as in [S1]. Variables
+      need no citation. The last section lists exactly the ids that are cited.
     except_languages: [ja]
   - name: cites-ja
     type: regex
     match: true
     pattern: '\[[A-Za-z0-9_-]{1,20}\]'
-    describe: 事実を述べるごとに、その資料の id を [S1] のように角括弧で示すこと。最後の節には、引用した id を過不足なく挙げること。
+    describe: 資料にある事実を述べるごとに、その資料の id を [S1] のように角括弧で示すこと。変数の値に出典は要らない。最後の節には、引用した id を過不足なく挙げること。
     languages: [ja]
   - type: markdown
   - type: no_placeholders
