@@ -34,5 +34,5 @@ def test_the_arms_share_first_drafts_and_a_second_run_is_replayed(tmp_path):
 def test_a_server_needs_no_key(tmp_path):
     (tmp_path / "draftmill").symlink_to(pathlib.Path(ROOT, BUILD, "draftmill"))
     with Stack() as stack:
-        model = stack.start_model(shares="clean=1", **QUICK_MODEL)
+        model = stack.start_model(key="", shares="clean=1", **QUICK_MODEL)
         assert bench(tmp_path, model, "--jobs", "2", MODEL="own-model")["one-shot"][1] == 2

@@ -13,7 +13,8 @@ from stack import PATIENCE_S
 def converse(command, answers, **options):
     """Types each answer after its prompt on a terminal. Returns the exit status and the screen."""
     master, slave = pty.openpty()
-    process = subprocess.Popen(["setsid", "--ctty", *command], stdin=slave, stdout=slave, stderr=slave, **options)
+    process = subprocess.Popen(["setsid", "--ctty", "env", "--default-signal", *command],
+                               stdin=slave, stdout=slave, stderr=slave, **options)
     os.close(slave)
     screen, left, deadline = b"", list(answers), time.monotonic() + PATIENCE_S
     try:

@@ -26,7 +26,8 @@ static double cache_is_cold;
 
 static bool bills_cache_writes(const char *model)
 {
-	return !strncmp(model, "gpt-5.6", 7) || !strncmp(model, "gpt-6", 5);
+	return !strncmp(model, "gpt-5.6", 7) || !strncmp(model, "gpt-6", 5) ||
+	       !strncmp(model, "gpt-7", 5);
 }
 
 struct prefix {
