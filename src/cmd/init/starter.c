@@ -19,6 +19,8 @@ static const char document_rules[] =
 	"\nformat: markdown\n"
 	"max_output_tokens: {generator: 8000, critic: 2000, refiner: 8000}\n"
 	"limits: {max_cost_usd: 1.00, max_total_tokens: 200000, max_active_ms: 840000}\n";
+static const char citations_check[] =
+	"  - {type: citations}  # readers see a source's id in brackets, unless the task forbids it\n";
 static const char source_rules[] =
 	"prompts: {critic: critic-sources}  # compares each claim with the sources\n";
 
@@ -279,6 +281,9 @@ static void put_variables(const struct init *init, struct buf *out)
 		put_recipient(init, out, recipient);
 		buf_printf(out, "data_subject: %s  # identifies the person, for erasure requests\n",
 			   scalar(init->a, recipient->name));
+	} else {
+		buf_puts(out, "# data_subject: VARIABLE  # who a job is about; "
+			      "`draftmill erase` needs it to find them\n");
 	}
 	put_unused(init, out);
 }
@@ -333,7 +338,7 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 		   "  - {type: language}\n"
 		   "  - {type: no_placeholders}\n%s%s",
 		   init->is_email ? "  - {type: plain_text}\n" : "  - {type: markdown}\n",
-		   has_sources ? "  - {type: citations}\n" : "");
+		   has_sources ? citations_check : "");
 	return arena_take(a, &out);
 }
 
