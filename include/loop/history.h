@@ -29,6 +29,7 @@ struct history {
 	const struct job *job;
 	const struct profile *profile;
 	struct evidence *evidence; /* cached job_evidence(); if NULL, recomputed for each draft */
+	struct prompt_memo *memo;  /* may be NULL; see loop/prompt.h */
 
 	struct draft draft[LOOP_DRAFTS];
 	int n_draft;

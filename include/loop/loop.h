@@ -26,6 +26,8 @@ struct loop; /* lives in the job's arena, so there is no loop_free() */
 
 /* Borrows the job and the profile for the lifetime of the arena. Call job_bind() first. */
 struct loop *loop_new(struct arena *, const struct job *, const struct profile *);
+/* The loop then renders its prompts with @memo, which must outlive it. */
+void loop_use_memo(struct loop *, struct prompt_memo *memo);
 
 /* Whether the input is possible in the loop's state. A response to a call that is not open is
  * not. */

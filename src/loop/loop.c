@@ -559,6 +559,11 @@ struct loop *loop_new(struct arena *arena, const struct job *job, const struct p
 	return loop;
 }
 
+void loop_use_memo(struct loop *loop, struct prompt_memo *memo)
+{
+	loop->history.memo = memo;
+}
+
 const struct call *loop_open(const struct loop *loop)
 {
 	return loop->is_open ? &loop->open : NULL;

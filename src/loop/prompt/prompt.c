@@ -47,15 +47,40 @@ static void add_output_templates(const struct rendering *r, struct template_data
 	}
 }
 
-static void write_system_message(struct rendering *r, struct str template,
-				 struct template_data *data)
+static void render_shared_parts(struct rendering *r, struct str template,
+				struct template_data *data, struct prompt *out)
 {
+	format_render_schema(r->profile, r->call, data, &out->schema);
+	r->out = &out->system;
 	render_role_template(r, template);
 	buf_putc(r->out, '\n');
 	if (!r->is_brief)
 		add_general_rules(r, data);
 	add_output_templates(r, data);
 	builtin_render(r->job->spec.language, "system", data, r->out);
+}
+
+/* Writes the schema and the system message, which have nothing of the job but its language. */
+static void write_shared_parts(struct rendering *r, struct str template, struct template_data *data,
+			       struct prompt *out)
+{
+	struct prompt_memo *memo = r->history->memo;
+
+	if (!memo || !memo_recall(memo, r, out)) {
+		render_shared_parts(r, template, data, out);
+		if (memo)
+			memo_store(memo, out);
+		return;
+	}
+#ifdef DRAFTMILL_FAILPOINTS /* so every test of a worker proves that the memo's key is complete */
+	struct prompt fresh = PROMPT;
+
+	render_shared_parts(r, template, data, &fresh);
+	if (!str_eq(buf_view(&fresh.system), buf_view(&out->system)) ||
+	    !str_eq(buf_view(&fresh.schema), buf_view(&out->schema)))
+		BUG("a system message depends on more than its key in the memo");
+	prompt_release(&fresh);
+#endif
 }
 
 /* ---- the user message ---- */
@@ -211,9 +236,6 @@ void prompt_write(const struct history *history, const struct call *call, struct
 			      .draft = call->draft_no < 0 ? NULL : &history->draft[call->draft_no],
 			      .is_brief = call->is_repair && call->role == ROLE_REFINER &&
 					  !repair_needs_data(history->refinement)};
-	const bool with_figures = call->role == ROLE_CRITIC
-					  ? history_figures_asked(history, call) > 0
-					  : history_needs_formulas(history);
 	struct str system, user;
 
 	if (call->role == ROLE_TOOL)
@@ -222,14 +244,14 @@ void prompt_write(const struct history *history, const struct call *call, struct
 		BUG("the %s template has no separator", role_names[call->role]);
 	r.a = arena_new();
 	r.data_nonce = data_nonce_of(r.job, call);
+	r.with_figures = call->role == ROLE_CRITIC ? history_figures_asked(history, call) > 0
+						   : history_needs_formulas(history);
 
 	/* The job's data is added last, so it cannot reach the schema or the system message. */
-	struct template_data *data = format_data(r.a, p, call, with_figures);
+	struct template_data *data = format_data(r.a, p, call, r.with_figures);
 
 	out->want = call->want;
-	format_render_schema(p, call, data, &out->schema);
-	r.out = &out->system;
-	write_system_message(&r, system, data);
+	write_shared_parts(&r, system, data, out);
 	r.out = &out->user;
 	write_user_message(&r, user, data);
 	out->n_cached = is_worth_caching(&r) ? r.sources_end : 0;

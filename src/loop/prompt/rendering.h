@@ -17,6 +17,7 @@ struct rendering {
 	const struct call *call;
 	const struct draft *draft; /* the call's draft, or NULL */
 	bool is_brief; /* a repair that adds no content needs neither sources nor general rules */
+	bool with_figures;	 /* the response has formulas, or the critic's accounts */
 	struct nonce data_nonce; /* fences the job's own data */
 	bool varies;		 /* the message so far has text that differs from call to call */
 	size_t sources_end;	 /* where the sources end if no such text precedes them, or 0 */
@@ -27,6 +28,12 @@ struct rendering {
 
 /* Returns the nonce that fences the job's own data: the role's shared one, or the call's. */
 struct nonce data_nonce_of(const struct job *, const struct call *);
+
+/* ---- memo.c ---- */
+
+/* Writes out->system and out->schema if it has them. Otherwise memo_store() may follow. */
+bool memo_recall(struct prompt_memo *, const struct rendering *, struct prompt *out);
+void memo_store(struct prompt_memo *, const struct prompt *);
 
 /* ---- builtin.c ---- */
 

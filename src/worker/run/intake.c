@@ -172,6 +172,7 @@ static enum run_state accept_job(struct run *r, const struct profile_binding *bi
 	run_join_lane(r, r->message->topic, &capacity);
 	r->chain = chain_from(r->row.hash);
 	r->loop = loop_new(r->arena, r->job, r->profile);
+	loop_use_memo(r->loop, r->runs->memo);
 	/* A job with an initial draft could pass without a call, and so without meeting a gate. */
 	const enum stop_reason stop = admit_stop_reason(&r->request);
 	if (stop == STOP_canceled || stop == STOP_superseded)

@@ -71,6 +71,7 @@ struct runs {
 	struct gates gates; /* its `bytes` include those of the jobs */
 	struct lanes *lanes;
 	struct prober *prober;
+	struct prompt_memo *memo;
 	struct profile_binding *bindings;
 	LIST_HEAD(, run) all;
 	TAILQ_HEAD(, run) due; /* those that wait for a turn, in order */

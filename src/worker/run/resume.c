@@ -320,8 +320,10 @@ enum run_state resume_replay(struct run *r, const struct run_event *event)
 	run_begin_processing(r);
 	if (!r->loop) {
 		status = read_job(r, o, &err);
-		if (status == ST_OK)
+		if (status == ST_OK) {
 			r->loop = loop_new(r->arena, r->job, r->profile);
+			loop_use_memo(r->loop, r->runs->memo);
+		}
 	} else if (r->n_replayed < o->n_step) {
 		failpoint("replay", o->job->id);
 		status = replay_next(r, &err);

@@ -239,6 +239,7 @@ enum status runs_new(const struct runs_config *c, struct runs **out, struct err 
 					.may_send = may_send,
 					.owner = runs},
 			      .n_skipped = arena_array(a, int64_t, c->settings->n_mapping),
+			      .memo = prompt_memo_new(a),
 			      .lanes = lanes_new(c->settings),
 			      .prober = prober_new(&runs->gates, recheck_all, runs)};
 	if (c->is_trial) /* it cannot park its jobs, and one brief outage may fail them all */
@@ -262,6 +263,7 @@ void runs_free(struct runs *runs)
 	reactor_turn_end(runs->config.reactor, runs);
 	prober_free(runs->prober);
 	lanes_free(runs->lanes);
+	prompt_memo_release(runs->memo);
 	health_free(runs->gates.health);
 	services_free(runs->gates.services);
 	arena_free(runs->arena);
