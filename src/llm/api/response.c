@@ -159,14 +159,17 @@ static int64_t largest_count(const struct json *usage)
 	     i++) {
 		const bool is_count = str_has(key, "token") || str_has(key, "Token");
 		char digits[JSON_INT_BYTES];
-		struct str number = {NULL, 0};
+		int64_t n;
 
-		if (is_count && json_kind(value) == JSON_STRING)
-			number = json_str(value);
-		else if (is_count &&
-			 (json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE))
-			number = json_number(value, digits);
-		largest = MAX(largest, number.n ? count_of(number) : largest_count(value));
+		if (is_count && json_kind(value) == JSON_INT)
+			n = MIN(json_int(value), (int64_t)TOKENS_MAX);
+		else if (is_count && json_kind(value) == JSON_STRING)
+			n = count_of(json_str(value));
+		else if (is_count && json_kind(value) == JSON_DOUBLE)
+			n = count_of(json_number(value, digits));
+		else
+			n = largest_count(value);
+		largest = MAX(largest, n);
 	}
 	return largest;
 }
