@@ -254,6 +254,7 @@ static int read_grams(const struct table *t, const int32_t *text, int n, int32_t
 {
 	const int32_t blank = child(t, ROOT, ' ');
 	int32_t node[GRAM_MAX] = {blank, NOWHERE}; /* of the last 1, 2, 3 characters */
+	int32_t ascii_node[0x80] = {ROOT};	   /* ROOT until it has been looked up */
 	int32_t before = ' ';
 	bool capitals = false;
 	int n_out = 0;
@@ -264,7 +265,9 @@ static int read_grams(const struct table *t, const int32_t *text, int n, int32_t
 			continue;
 		node[2] = before == ' ' ? NOWHERE : child(t, node[1], c);
 		node[1] = child(t, node[0], c);
-		node[0] = child(t, ROOT, c);
+		if (c < 0x80 && ascii_node[c] == ROOT)
+			ascii_node[c] = child(t, ROOT, c);
+		node[0] = c < 0x80 ? ascii_node[c] : child(t, ROOT, c);
 		capitals = text_is_upper(c) && (capitals || text_is_upper(before));
 		before = c;
 		for (int k = c == ' '; k < GRAM_MAX && !capitals; k++) {

@@ -66,7 +66,11 @@ static struct letter_counts count_letters(struct str text)
 	int32_t c;
 
 	for (size_t at = 0; (c = text_next(text, &at)) >= 0;) {
-		n.letters += text_is_word(c) && !text_is_digit(c) && c != '_';
+		if (c < 0x80) {
+			n.letters += (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+			continue;
+		}
+		n.letters += text_is_word(c) && !text_is_digit(c);
 		n.kana += c >= (int32_t)U'ぁ' && c <= (int32_t)U'ヺ';
 		n.han += c >= (int32_t)U'一' && c <= (int32_t)U'鿿';
 		n.hangul += c >= (int32_t)U'가' && c <= (int32_t)U'힣';
