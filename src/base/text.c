@@ -126,16 +126,26 @@ bool text_is_space(int32_t c)
 	return c < 0x80 ? c == ' ' || (c >= '\t' && c <= '\r') : u_isUWhiteSpace(c);
 }
 
+static bool is_ascii_digit(int32_t c)
+{
+	return c >= '0' && c <= '9';
+}
+
+static bool is_ascii_alphanumeric(int32_t c)
+{
+	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || is_ascii_digit(c);
+}
+
 bool text_is_word(int32_t c)
 {
 	if (c < 0x80)
-		return c >= 0 && (isalnum(c) || c == '_');
+		return is_ascii_alphanumeric(c) || c == '_';
 	return U_GET_GC_MASK(c) & (U_GC_L_MASK | U_GC_N_MASK);
 }
 
 bool text_is_digit(int32_t c)
 {
-	return c < 0x80 ? isdigit(c) : u_isdigit(c);
+	return c < 0x80 ? is_ascii_digit(c) : u_isdigit(c);
 }
 
 bool text_is_upper(int32_t c)
@@ -151,7 +161,7 @@ bool text_is_mark(int32_t c)
 bool text_is_spaced(int32_t c)
 {
 	if (c < 0x80)
-		return isalnum(c);
+		return is_ascii_alphanumeric(c);
 	const int kind = u_getIntPropertyValue(c, UCHAR_WORD_BREAK);
 
 	return kind == U_WB_ALETTER || kind == U_WB_HEBREW_LETTER || kind == U_WB_NUMERIC ||
