@@ -312,6 +312,10 @@ static void print_result(const struct init *init, const char *note)
 	if (init->n_job < init->n_id)
 		terminal_printf(&term, "%s without an address will be rejected.\n",
 				counted(init->a, init->n_id - init->n_job, "job"));
+	for_columns(c, init, REQUIRED)
+		if (c->n_job_gap > 0)
+			terminal_printf(&term, "%s without %s will be rejected.\n",
+					counted(init->a, c->n_job_gap, "job"), c->label);
 	if (init->n_job_row < init->n_row)
 		terminal_printf(&term, "%s without an id will be rejected.\n",
 				counted(init->a, init->n_row - init->n_job_row, "row"));

@@ -225,6 +225,14 @@ def test_only_what_the_file_leaves_open_is_asked(stack, profile, export, rows, a
     sent_by_next_command(stack, done.stdout, rows.count("\n"))
 
 
+def test_a_column_that_must_appear_is_not_optional(stack, profile, export):
+    path = export("Customer,Plan\nDana,Team\nLee,#N/A\nSam,Pro\n")
+    done = init(stack, path, columns="1 2", require="Plan")
+    assert declarations(profile)["plan"] == "string, from: Plan"
+    golden(done.stdout.splitlines()[-2])
+    sent_by_next_command(stack, done.stdout, 2, n_invalid=1)
+
+
 def test_any_heading_becomes_a_valid_name(stack, profile, export):
     headings = ["id", "Subject", "subject!", "Tags [old]", "a.b", "a", "{{x}}", "#", "null", 'Say ""hi"": \\', "2027", "Total", "Total"]
     values = [f"value-{letter}" for letter in "abcdefghijklm"]

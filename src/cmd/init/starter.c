@@ -162,8 +162,11 @@ static struct str reference_of(struct arena *a, const struct column *column)
 	return source->list == column->list ? source->path : column_path(a, source);
 }
 
-static bool has_gaps(const struct column *column)
+/* What must appear in every output is never optional, so a row without it is rejected. */
+static bool is_optional(const struct column *column)
 {
+	if (column->traits & REQUIRED)
+		return false;
 	if (column->list)
 		return column->n_value < column->list->n_item;
 	return column->traits & LISTED ? column->n_row_gap : column->n_job_gap;
@@ -184,7 +187,7 @@ static void put_declaration(struct arena *a, struct buf *out, const struct colum
 	put_key(a, out, "input_zone", spec->input_zone);
 	put_key(a, out, "format", spec->format);
 	buf_printf(out, "%s%s}\n", spec->is_minor_units ? ", minor_units: true" : "",
-		   has_gaps(column) ? ", optional: true" : "");
+		   is_optional(column) ? ", optional: true" : "");
 }
 
 /* Begins the line of a variable or member, aligned with the others of its level. */
@@ -202,12 +205,13 @@ static void put_name(const struct init *init, struct buf *out, const struct colu
 
 static void put_list(const struct init *init, struct buf *out, const struct column *first)
 {
-	bool is_optional = true;
+	bool may_be_empty = true;
 
 	for_columns(c, init, VISIBLE)
-		is_optional &= !are_in_one_list(c, first) || c->n_job_gap > 0;
+		may_be_empty &=
+			!are_in_one_list(c, first) || (c->n_job_gap > 0 && !(c->traits & REQUIRED));
 	buf_printf(out, "  %s:\n    type: list\n%s", scalar(init->a, first->list_name),
-		   is_optional ? "    optional: true\n" : "");
+		   may_be_empty ? "    optional: true\n" : "");
 	if (first->list)
 		buf_printf(out, "    from: %s\n", scalar(init->a, first->list->path));
 	buf_puts(out, first->name.n ? "    items:\n" : "    items: ");
