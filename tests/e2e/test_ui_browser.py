@@ -416,6 +416,10 @@ def test_a_running_batch_updates_itself(stack, sit, request):
     loaded_at = tab.value("performance.timeOrigin")
     send(stack, job("updating-added", batch="updating"))
     wait_for(tab, "progress[value='10'][max='12']")
+    tab.value("window.connected = fetch; window.fetch = () => Promise.reject(); 0")
+    tab.wait("!document.querySelector('#stale').hidden")
+    tab.value("window.fetch = connected; 0")
+    tab.wait("document.querySelector('#stale').hidden")
     stack.model.control(latency_ms=-1)
     tab.wait("!document.querySelector('main[data-live]')")
     assert tab.text(".big") == "12" and tab.value("performance.timeOrigin") == loaded_at
