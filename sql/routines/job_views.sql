@@ -91,9 +91,10 @@ create or replace function contact_words(names text) returns text[] language sql
 		' \1 ', 'g'), ' '), '')
 $$;
 
--- The jobs that have this id or data subject, or all these words in one `name` or `email` variable.
--- Only the last ignores case. These columns have no statistics, so the planner has to be told to
--- use the indexes. With less memory, it would split every name again for a common word.
+-- The jobs that have this id or data subject, or all these words in their `name` and `email`
+-- variables, because a first and a last name may be two. Only the words ignore case. These columns
+-- have no statistics, so the planner has to be told to use the indexes. With less memory, it would
+-- split every name again for a common word.
 create or replace function jobs_named(name text) returns setof bigint language plpgsql stable strict
 set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off set work_mem = '32MB'
 set plan_cache_mode = force_custom_plan rows 10 as $$
@@ -106,10 +107,7 @@ begin
 	union select job_no from job_key where data_subject = name
 	union select job_no from job
 	where contacts is not null and words <> '{}' and contact_words(contacts) @> words
-		and (cardinality(words) = 1 or exists (
-			select from string_to_table(contacts, E'\n') as contact
-			where translate(contact, U&' \3000', '') like all(han_runs)
-				and contact_words(contact) @> words));
+		and translate(contacts, U&' \3000\000A', '') like all(han_runs);
 end $$;
 
 -- One row for each figure in a draft; `at` and `length` are bytes. A copied figure has a source. A

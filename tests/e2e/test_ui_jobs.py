@@ -116,7 +116,7 @@ def people(stack, numbers):
     ("archer", [0, 1]), ("TOM", [0, 2]), ("Archer, Tom", [0]), ("ｔｏｍ\u3000ａｒｃｈｅｒ", [0]),
     ("müller", [2]), ("mu\u0308ller", [2]), ("weiss", [2]), ("novak", [2]), ("o'neill", [3]),
     ("山田", [4]), ("太郎", [4]), ("山田 太郎", [4]), ("田山花子", [5]), ("ΟΔΥΣΣΈΑΣ", [6]), ("ince", [6]),
-    ("arch", []), ("Tom Müller", []), ("office", []), ("-", []), ("%", [])])
+    ("arch", []), ("Tom Müller", [2]), ("Archer Müller", []), ("office", []), ("-", []), ("%", [])])
 def test_any_whole_word_of_a_name_finds_its_jobs(olga, people, text, expected):
     assert sorted(find(olga, q=text)) == sorted(people[i] for i in expected)
 
