@@ -158,7 +158,7 @@ static int64_t shift_to_lines(struct str before, struct span deleted, size_t n_l
 }
 
 /* Returns the bytes of run @i that a neighbor may move over. Its other neighbor gets the rest. */
-static size_t room_in(const struct diff *run, int n, int i)
+static size_t slack_in(const struct diff *run, int n, int i)
 {
 	if (i < 0 || i >= n || run[i].kind != DIFF_KEPT)
 		return 0;
@@ -180,8 +180,8 @@ static struct passages find_changes(struct ui_request *req, struct str before, s
 			const bool is_replaced = i + 1 < n && run[i + 1].kind == DIFF_INSERTED;
 			const int64_t shift = is_replaced ? 0
 							  : shift_to_lines(before, deleted,
-									   room_in(run, n, i - 1),
-									   room_in(run, n, i + 1));
+									   slack_in(run, n, i - 1),
+									   slack_in(run, n, i + 1));
 
 			deleted.at += shift;
 			p.passage[p.n].deleted = rendering_quote(req->a, &old, before, deleted);

@@ -318,7 +318,7 @@ static void errors_in_typed_emails(void **state)
 static void errors_in_single_spellings(void **state)
 {
 	const struct limits limits = {
-		.failed = 0, .needs_critic = 16, .missed = 2.1, .not_failed = 53};
+		.failed = 0, .needs_critic = 16, .missed = 2.1, .not_failed = 54};
 
 	measure_typed("tests/data/grounding/spellings.jsonl", limits);
 }

@@ -20,7 +20,7 @@ static const char document_rules[] =
 	"max_output_tokens: {generator: 8000, critic: 2000, refiner: 8000}\n"
 	"limits: {max_cost_usd: 1.00, max_total_tokens: 200000, max_active_ms: 840000}\n";
 static const char citations_check[] =
-	"  - {type: citations}  # readers see a source's id in brackets, unless the task forbids it\n";
+	"  - {type: citations}  # readers see source ids in brackets, unless the task says no\n";
 static const char source_rules[] =
 	"prompts: {critic: critic-sources}  # compares each claim with the sources\n";
 
