@@ -242,7 +242,7 @@ def test_of_two_people_the_second_learns_who_was_first_and_keeps_her_text(stack,
     ana.wait_text("#checks", "ben")
     ana.submit("Ctrl+Enter")
     assert "My words." in ana.text("#kept")
-    golden(ana.text(".notice"))
+    golden(ana.text("main .notice"))
     ana.submit("s")
     assert job_of(ana) == other
     assert decisions(stack, number, columns="reviewer") == [("ben",)]
