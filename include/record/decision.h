@@ -54,7 +54,8 @@ struct decision_refusal {
 };
 
 /* Renders the output of an approval or an edit in @a. Returns NULL and sets *refusal if an edit has
- * a defect (job/output.h), or fails a hard check that it does not or may not override. */
+ * a defect (job/output.h), fails a hard check that it does not or may not override, or has a figure
+ * that needs CONFIRMED_FIGURES. Every way to decide a review ends here. */
 const struct output *decision_output(struct arena *a, const struct profile *, const struct job *,
 				     const struct review_ending *,
 				     struct decision_refusal *refusal);

@@ -295,7 +295,7 @@ begin
 end $$;
 
 -- Revokes a pending decision. @reason is `failed_check`, with the names of the checks in @detail;
--- `invalid`, with a message; or `unchecked`.
+-- `invalid`, with a message; `unconfirmed_figures`; or `unchecked`.
 create or replace function refuse_decision(number bigint, decision_n int, reason text, detail text)
 returns v_decision language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -307,6 +307,10 @@ begin
 		perform add_revocation(d, reason, case reason
 			when 'failed_check' then failed_checks_message(detail)
 			when 'invalid' then detail
+			when 'unconfirmed_figures' then
+				'The edit has an amount, percentage or date that the job''s data '
+				'does not support. Correct it, or add `confirmed:figures` to '
+				'`override`.'
 			else 'The worker could not check or render the text. Its log says why.'
 			end);
 	end if;

@@ -148,6 +148,14 @@ static struct str blocking_checks(struct arena *a, struct failed_checks all,
 	return names;
 }
 
+static bool has_unconfirmed(const struct draft_figures *all)
+{
+	for (int i = 0; i < all->n && !all->is_confirmed; i++)
+		if (all->figure[i].needs_confirmation)
+			return true;
+	return false;
+}
+
 /* Records the figures of an edit. Returns false and sets *refusal if it must not be released. */
 static bool check_edit(struct arena *a, const struct profile *profile, const struct job *job,
 		       const struct review_ending *ending, struct output_source *source,
@@ -173,7 +181,11 @@ static bool check_edit(struct arena *a, const struct profile *profile, const str
 		(struct decision_refusal){STR("failed_check"), blocking_checks(a, all, override)};
 	json_free(checks);
 	json_free(override);
-	return refusal->detail.n == 0;
+	if (refusal->detail.n > 0)
+		return false;
+	/* The figures are not quoted, because a refusal is logged and outlives an erasure. */
+	*refusal = (struct decision_refusal){STR("unconfirmed_figures"), STR("")};
+	return !has_unconfirmed(&all.figures);
 }
 
 /* decide() has validated an approval against the stored check results of its draft. */

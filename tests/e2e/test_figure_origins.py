@@ -85,9 +85,9 @@ def ui(stack):
         yield ui
 
 
-def escalate(stack, id, case="right", profile="grounded"):
+def escalate(stack, id, case="right", profile="grounded", **members):
     send(stack, {"id": id, "profile": profile, "task": f"Ask for the rest of the price. Case: {case}", "stakes": "high",
-                 "variables": {"price": "1185.00", "paid": "1125.75", "sent": "2026-12-28", "terms": 10}})
+                 "variables": {"price": "1185.00", "paid": "1125.75", "sent": "2026-12-28", "terms": 10}, **members})
     return wait_until(lambda: reviews.review_of(stack, id), what=f"the review of {id}")
 
 
@@ -235,13 +235,39 @@ def test_a_failed_check_and_an_added_figure_are_one_step(stack, ui):
     assert decisions(stack, review.job_no, columns="override") == [('["promises","confirmed:figures"]',)]
 
 
-def test_a_decision_through_kafka_is_not_confirmed(stack, ui):
-    review = escalate(stack, "kafka")
-    message = reviews.message(review, "edit", text=RIGHT.replace("7,", "14,") + " We refund $20.00.")
+def edit_through_kafka(stack, review, **members):
+    message = reviews.message(review, "edit", **members)
     stack.produce("draftmill.decisions", json.dumps(message))
-    wait_until(lambda: reviews.state_of(stack, message["decision_id"]) == ("final", None))
-    assert origins(ui, "kafka", review) == {"$1,185.00": "copied", "$59.25": "computed", "48": "accepted",
-                                            "January 14, 2027": "added", "$20.00": "added"}
+    return message["decision_id"]
+
+
+def edit_in_sql(stack, review, **members):
+    return reviews.decide(stack, review, "edit", **members).decision_id
+
+
+@pytest.mark.parametrize("profile", ["grounded", "ungrounded"])
+@pytest.mark.parametrize("decide", [edit_through_kafka, edit_in_sql])
+def test_every_way_to_decide_needs_the_confirmation(stack, ui, decide, profile):
+    id = f"{decide.__name__}-{profile}"
+    review = escalate(stack, id, "right", profile)
+    text = RIGHT + " We refund $9,999.00."
+    for override in [], ["promises", "grounding"]:
+        refused = decide(stack, review, text=text, override=override)
+        wait_until(lambda: reviews.state_of(stack, refused) == ("refused", "unconfirmed_figures"))
+        assert reviews.review_of(stack, id) == review
+    assert not stack.sql("SELECT FROM draftmill.output WHERE job_no = %s", [review.job_no])
+    confirmed = decide(stack, review, text=text, override=["confirmed:figures"])
+    wait_until(lambda: reviews.state_of(stack, confirmed) == ("final", None))
+    assert origins(ui, id, review)["$9,999.00"] == "confirmed"
+
+
+@pytest.mark.parametrize("given, language, not_after", [
+    ({}, "en", None),
+    ({"language": "en-GB", "not_after": "2099-03-15 12:00:00+09"}, "en-GB", "2099-03-15T03:00:00.000Z"),
+])
+def test_opened_has_the_language_and_the_deadline(stack, given, language, not_after):
+    event = opened_event(stack, escalate(stack, f"opened-{language}", **given))
+    assert (event["language"], event.get("not_after")) == (language, not_after)
 
 
 def test_the_live_check_keeps_a_confirmation_until_a_figure_changes(stack, ui, tmp_path):

@@ -215,6 +215,9 @@ void event_put_review(struct json_out *o, const struct ending *ending, bool with
 	const struct str rule = ending->outcome->stakes_rule;
 	uint8_t sha[SHA_BYTES];
 
+	json_put_str(o, "language", job->spec.locale.p ? job->spec.locale : STR_OF("en"));
+	if (job->not_after_ms)
+		event_put_time(o, "not_after", job->not_after_ms);
 	json_put_str(o, "stakes", str_c(stakes_names[rule.p ? STAKES_HIGH : job->stakes]));
 	json_put_optional(o, "stakes_source", rule.p ? rule : job->stakes_source);
 	if (with_content)

@@ -1,10 +1,10 @@
 /*
  * ui/pages/review_decide.c - handles decisions, live checks of edits, and undo.
  *
- * The SQL function decide() enforces the rules. The web UI adds three guards against accidents: an
- * override covers only the failures that the reviewer saw, a reviewer must confirm the figures that
- * an edit adds, and cannot decide twice within half a second. When a form is rejected, the new page
- * preserves what the reviewer typed.
+ * The SQL function decide() and record/decision.c enforce the rules. The web UI adds two guards
+ * against accidents: an override or a confirmation covers only what the reviewer saw, and nobody
+ * can decide twice within half a second. When a form is rejected, the new page preserves what the
+ * reviewer typed.
  */
 #include "review.h"
 
