@@ -11,9 +11,9 @@
 
 struct producer;
 
-/* A delivery report. On ST_OK, @partition and @offset locate the record. Otherwise @why is
- * librdkafka's message: ST_INVALID means that the record is too large or invalid, and ST_DOWN that
- * it should be retried. */
+/* A delivery report. On ST_OK, @partition and @offset locate the record. Otherwise @why has the
+ * reason: ST_INVALID means that the record is too large or invalid, and ST_DOWN that it should be
+ * retried, although it may have been written. A report without an offset is always a failure. */
 typedef void producer_done(void *owner, void *cookie, enum status, const char *why,
 			   int32_t partition, int64_t offset);
 

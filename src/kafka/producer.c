@@ -41,12 +41,19 @@ static enum status report_status(rd_kafka_resp_err_t code)
 static void on_report(rd_kafka_t *rk, const rd_kafka_message_t *m, void *owner)
 {
 	struct producer *p = owner;
+	enum status status = report_status(m->err);
+	const char *why = rd_kafka_err2str(m->err);
 
 	p->n_queued--;
 	kafka_warn_code(&p->log_throttle, rk, m->err);
+	/* When a write succeeds, librdkafka assumes that the earlier ones did too, and reports them
+	 * without an offset. But a broker that was becoming the leader may have refused them. */
+	if (status == ST_OK && m->offset < 0) {
+		status = ST_DOWN;
+		why = "the broker did not confirm the record with an offset";
+	}
 	if (p->done)
-		p->done(p->owner, m->_private, report_status(m->err), rd_kafka_err2str(m->err),
-			m->partition, m->offset);
+		p->done(p->owner, m->_private, status, why, m->partition, m->offset);
 }
 
 static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)

@@ -24,7 +24,7 @@ struct fixture {
 	struct reactor *reactor;
 	struct producer *producer;
 	struct timer *limit;
-	int n_reports, stop_at;
+	int n_reports, n_delivered, stop_at;
 	enum status status; /* of the last report */
 	int64_t offset;
 	void *cookie;
@@ -43,6 +43,7 @@ static void reported(void *owner, void *cookie, enum status status, const char *
 	struct err err;
 
 	w->n_reports++;
+	w->n_delivered += status == ST_OK;
 	w->status = status;
 	w->offset = offset;
 	w->cookie = cookie;
@@ -225,6 +226,26 @@ static void a_transient_error_is_not_reported(void **state)
 	assert_int_equal(w->status, ST_OK);
 }
 
+/* The broker refuses the first write, and accepts the second, which is already in flight. */
+static void only_records_in_the_topic_count_as_delivered(void **state)
+{
+	static const struct kafka_option one_per_write[] = {{"batch.num.messages", "1"}};
+	struct fixture *w = *state;
+
+	reopen(w, fake_kafka_brokers(w->kafka), one_per_write, 1);
+	fake_kafka_fail(w->kafka, PRODUCE, 1, NOT_ENOUGH_REPLICAS, 300);
+	send(w, "refused", STR_OF("v"), NULL, 0);
+	send(w, "accepted", STR_OF("v"), NULL, 0);
+	assert_int_equal(producer_flush(w->producer, PATIENCE_MS), ST_OK);
+	const int n_delivered = w->n_delivered;
+
+	/* The next offset is the number of records in the topic. */
+	send(w, "next", STR_OF("v"), NULL, 0);
+	assert_int_equal(producer_flush(w->producer, PATIENCE_MS), ST_OK);
+	assert_int_equal(w->status, ST_OK);
+	assert_int_equal(w->offset, n_delivered);
+}
+
 static void after_a_fatal_error_all_is_reported_and_a_new_producer_goes_on(void **state)
 {
 	static const struct kafka_option one_batch[] = {{"linger.ms", "100000"},
@@ -308,6 +329,7 @@ static void wrong_options_are_named(void **state)
 {
 	static const struct kafka_option unknown[] = {{"linger.mss", "1"}};
 	static const struct kafka_option fixed[] = {{"acks", "1"}};
+	static const struct kafka_option no_offsets[] = {{"topic.acks", "0"}};
 	struct fixture *w = *state;
 	struct producer *p;
 	struct err err;
@@ -318,6 +340,9 @@ static void wrong_options_are_named(void **state)
 	assert_int_equal(producer_open(w->reactor, "b:1", fixed, 1, reported, w, &p, &err),
 			 ST_INVALID);
 	assert_non_null(strstr(err.text, "kafka.options.acks"));
+	assert_int_equal(producer_open(w->reactor, "b:1", no_offsets, 1, reported, w, &p, &err),
+			 ST_INVALID);
+	assert_non_null(strstr(err.text, "acks"));
 }
 
 int main(void)
@@ -331,6 +356,7 @@ int main(void)
 		TEST(a_record_of_2_MiB_passes),
 		TEST(a_record_that_the_broker_finds_too_large_is_invalid),
 		TEST(a_transient_error_is_not_reported),
+		TEST(only_records_in_the_topic_count_as_delivered),
 		TEST(after_a_fatal_error_all_is_reported_and_a_new_producer_goes_on),
 		TEST(a_fatal_error_does_not_hold_up_the_loop),
 		TEST(without_a_broker_a_record_times_out),
