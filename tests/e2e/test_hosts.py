@@ -1,5 +1,6 @@
 """With host=A,B, every kind of connection reaches B, whatever is wrong with A."""
 import contextlib
+import signal
 import socket
 import threading
 
@@ -94,6 +95,32 @@ def test_a_running_worker_leaves_a_host_that_goes_silent(stack):
     with socket.create_server(("127.0.0.1", proxy.port), backlog=100):
         send(stack, job("moved"))
         wait_ended(stack, "moved")
+    assert worker.terminate() == 0
+
+
+def test_a_worker_waits_for_a_silent_host_only_once(stack):
+    with socket.create_server(("127.0.0.1", 0), backlog=100) as silent:
+        worker = stack.start_worker(env=both(stack, silent.getsockname()))
+        send(stack, job("once"))
+        wait_ended(stack, "once")
+        assert worker.terminate() == 0
+        silent.setblocking(False)
+        silent.accept()[0].close()
+        with pytest.raises(BlockingIOError):
+            silent.accept()
+
+
+def test_a_worker_returns_to_the_first_host_when_the_second_fails(stack):
+    first, second = stack.start_proxy(), stack.start_proxy()
+    conninfo = (f"host=127.0.0.1,127.0.0.1 port={first.port},{second.port} dbname=postgres "
+                "user=draftmill_worker connect_timeout=2")
+    first.child.send_signal(signal.SIGSTOP)
+    worker = stack.start_worker(env={"DRAFTMILL_DATABASE_CONNINFO": conninfo})
+    wait_until(lambda: events(worker, "worker_ready"))
+    first.child.send_signal(signal.SIGCONT)
+    second.end()
+    send(stack, job("returned"))
+    wait_ended(stack, "returned")
     assert worker.terminate() == 0
 
 

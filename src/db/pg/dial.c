@@ -30,6 +30,9 @@ enum { TIMEOUT_S = 5, TIMEOUT_MIN_S = 2 /* libpq's */, SILENCE_MS = 5000, PASSWO
 
 /* A process has only one database. */
 static const char *const *password_command;
+/* The index of the host that last accepted a connection. Attempts start there, because otherwise
+ * each connection would wait for a silent host again. */
+static atomic_int last_good_host;
 
 /* A conninfo, completed from the service file and the environment. */
 struct target {
@@ -242,22 +245,34 @@ static bool try_hosts(struct dial *d)
 	return false;
 }
 
-/* Drops the hosts up to the one at which @conn failed, and returns whether any are left. */
-static bool drop_tried_hosts(struct target *t, const PGconn *conn)
+/* Drops the hosts up to and including @conn's, and returns how many that is. */
+static int drop_tried_hosts(struct target *t, const PGconn *conn)
 {
 	const bool has_ports = str_has(t->port, ",");
-	struct str host, hostaddr, port = {0};
+	int n = 0;
 
-	do {
+	while (t->host.n || t->hostaddr.n) {
+		struct str host = {0}, hostaddr = {0}, port = {0};
+
 		str_part(&t->host, ",", &host);
 		str_part(&t->hostaddr, ",", &hostaddr);
 		if (has_ports)
 			str_part(&t->port, ",", &port);
-		if (!t->host.n && !t->hostaddr.n)
-			return false;
-	} while (!str_is(host.n ? host : hostaddr, PQhost(conn)) ||
-		 (port.n && !str_is(port, PQport(conn))));
-	return true;
+		n++;
+		if (str_is(host.n ? host : hostaddr, PQhost(conn)) &&
+		    (!port.n || str_is(port, PQport(conn))))
+			break;
+	}
+	return n;
+}
+
+/* Moves the first @n items of a list to its end. */
+static void rotate(struct arena *a, struct str *list, int n)
+{
+	for (struct str first; n > 0 && str_has(*list, ","); n--) {
+		str_part(list, ",", &first);
+		*list = arena_printf(a, "%.*s,%.*s", STR_ARG(*list), STR_ARG(first));
+	}
 }
 
 /* libpq moves on from a host that it cannot reach, but stops at one that rejects it or hangs up, as
@@ -265,12 +280,23 @@ static bool drop_tried_hosts(struct target *t, const PGconn *conn)
 static void *run_thread(void *dial)
 {
 	struct dial *d = dial;
+	struct target *t = &d->target;
+	int next_host = last_good_host;
 
-	for (bool has_hosts = true; has_hosts && !try_hosts(d);) {
-		has_hosts = drop_tried_hosts(&d->target, d->conn);
+	rotate(d->arena, &t->host, next_host);
+	rotate(d->arena, &t->hostaddr, next_host);
+	rotate(d->arena, &t->port, next_host);
+	do {
+		const bool is_connected = try_hosts(d);
+
+		next_host += drop_tried_hosts(t, d->conn);
+		if (is_connected) {
+			last_good_host = (next_host - 1) % t->n_host;
+			break;
+		}
 		PQfinish(d->conn);
 		d->conn = NULL;
-	}
+	} while (t->host.n || t->hostaddr.n);
 	eventfd_write(d->done_fd, 1);
 	release(d);
 	return NULL;
