@@ -65,8 +65,8 @@ def story(rig, batch):
 
 @pytest.mark.parametrize("form", [OPENAI, AZURE, ANTHROPIC])
 def test_outcomes_and_audit_trail_are_those_of_live_calls(rig, form):
-    scenarios = [name for name in ENDS if name not in ("slow", "rejected")] if form == OPENAI else ["clean", "tone", "refused"]
-    jobs = letters(form, *scenarios)
+    scenarios = [name for name in ENDS if name not in ("slow", "rejected", "refused")]
+    jobs = letters(form, *(scenarios if form == OPENAI else ["clean", "tone"]))
     rig.start(form, jobs, form=form)
     finish(rig, form, jobs, is_exact=True)
     assert sizes(rig)[0] == len(jobs) and not rig.failures(form)
@@ -77,6 +77,15 @@ def test_outcomes_and_audit_trail_are_those_of_live_calls(rig, form):
     rig.finish(f"live-{form}", live)
     assert set(rig.transports(f"live-{form}")) == {"generator live", "refiner live", "critic live"}
     assert story(rig, form) == story(rig, f"live-{form}")
+
+
+@BOTH
+def test_a_refusal_counts_once_a_live_call_confirms_it(rig, form):
+    batch = f"declined-{form}"
+    jobs = letters(batch, "refused")
+    rig.start(batch, jobs, "--budget", "1", form=form)
+    finish(rig, batch, jobs, budget_usd=1)
+    assert sizes(rig) == [1] and rig.transports(batch) == {"generator live": 1}
 
 
 def test_the_key_of_a_job_selects_it_and_a_near_deadline_does_not(rig):
@@ -304,7 +313,7 @@ def test_a_file_is_not_reused_with_the_row_of_a_job_that_has_ended(rig):
     assert sizes(rig) == [3] and not rig.sim.leftovers()
 
 
-def test_a_row_without_its_nonce_leaves_only_its_hash_and_its_cost(rig):
+def test_a_row_without_its_nonce_leaves_only_its_hash(rig):
     hashes = []
 
     def confuse(rows):
@@ -330,7 +339,7 @@ def test_a_row_without_its_nonce_leaves_only_its_hash_and_its_cost(rig):
                         "SELECT job_no, detail FROM attempt) t (job_no, text) JOIN job USING (job_no) WHERE batch = 'stray'")
     assert "Mr Ito" not in trail and all(digest in trail for digest in hashes)
     assert rig.count("public.seen") >= 4 and not rig.count("public.seen WHERE position('Mr Ito' IN response) > 0")
-    assert sorted(reason for _, reason in ends(rig.stack, "stray-").values()) == ["model_refusal"] + ["no_issues"] * 3
+    assert sorted(reason for _, reason in ends(rig.stack, "stray-").values()) == ["no_issues"] * 4
     rig.check("stray", budget_usd=1)
 
 
@@ -370,6 +379,28 @@ def test_a_response_reaches_only_its_own_job(rig, form):
     finish(rig, batch, jobs, budget_usd=1)
     assert rig.failures(batch) == {"unreadable": 4}
     assert rig.count("attempt JOIN job USING (job_no) WHERE batch = %s AND reason = 'unreadable' AND call_no > 0", batch) == 2
+
+
+@pytest.mark.parametrize("name, message", [
+    ("probe", {"content": "OK"}),
+    ("refusal", {"content": None, "refusal": "I cannot help with that."}),
+    ("draft", {"content": json.dumps({"nonce": "d41c07be92a5", "text": "Hello."})})])
+def test_another_rows_response_decides_neither_the_outcome_nor_the_cost(rig, name, message):
+    def replace(rows):
+        rows[0].body["choices"][0]["message"] = message
+        rows[0].body["usage"] = {"prompt_tokens": 10, "completion_tokens": 1}
+        return rows
+
+    batch = f"other-{name}"
+    jobs = letters(batch, "tone")
+    rig.sim.plan()  # the draft
+    for _ in range(2):
+        rig.sim.plan(edit=replace)
+    rig.start(batch, jobs, "--budget", "1")
+    rig.finish(batch, jobs)
+    assert ends(rig.stack, batch) == {f"{batch}-0": ("passed", "no_issues")}
+    rig.check(batch, budget_usd=1)
+    assert rig.failures(batch) == {"unreadable": 1} and rig.transports(batch)["refiner live"] == 1
 
 
 def test_a_budget_takes_several_rounds_and_pauses_the_batch_when_it_is_spent(rig):

@@ -296,20 +296,10 @@ static int by_job(const void *job_no, const void *call)
 	return (a > b) - (a < b);
 }
 
-/* Only the nonce shows that a row was returned under the right id. Without it, a refusal, an
- * error or a malformed text keeps its meaning, and another call's response becomes unreadable. */
-static struct str storable_body(struct arena *a, const struct sent_call *call,
-				const struct response *response, struct str body)
+/* Only the nonce shows that a row was returned under the right id. */
+static bool has_nonce_of(const struct sent_call *call, struct str text)
 {
-	const struct str text = response->text.n ? response->text : body;
-
-	if (call && *call->nonce.text && format_has_trace_of(text, &call->nonce))
-		return body;
-	const struct nonce other = format_first_nonce(response->text);
-
-	if (response->class == RESPONSE_unreadable || *other.text)
-		return redact_all(a, body);
-	return redact_text(a, body);
+	return call && *call->nonce.text && format_has_trace_of(text, &call->nonce);
 }
 
 static struct batch_result result_of(const struct collector *c, struct arena *a, int64_t job_no,
@@ -328,7 +318,17 @@ static struct batch_result result_of(const struct collector *c, struct arena *a,
 	if (!http->status)
 		return result;
 	c->model->api->response(http, c->batch.sent_ms, a, &response);
-	result.body = storable_body(a, call, &response, http->body);
+	if (has_nonce_of(call, response.text.n ? response.text : http->body)) {
+		result.body = http->body;
+	} else if (response_is_answer(response.class) || response.class == RESPONSE_unreadable) {
+		/* Even a refusal may be another row's, and so may its usage. The attempt fails, and
+		 * is charged its reservation. A probe has no nonce to return. */
+		result.body = redact_all(a, http->body);
+		if (call && job_no > 0)
+			response.class = RESPONSE_unreadable;
+	} else {
+		result.body = redact_text(a, http->body); /* an error keeps its code */
+	}
 	if (call)
 		cost_check_usage(a, call->n_bytes, call->max_output_tokens, &response);
 	response.provider_batch = c->info.id;

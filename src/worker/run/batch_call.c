@@ -6,8 +6,11 @@
  * then treats the result as the reply to an attempt that it has just made.
  *
  * A row that was not run is simply sent again. After a row that the provider rejects, or after a
- * few that fail, the call goes live, where a probe can tell whether the request is the cause. An
- * error that hits every row never gets here; see sql/routines/provider_batches.sql.
+ * few that fail, the call goes live, where a probe can tell whether the request is the cause. It
+ * also goes live after an unreadable row, which includes any response without the call's nonce,
+ * because only a live refusal is known to be this job's.
+ *
+ * An error that hits every row never gets here; see sql/routines/provider_batches.sql.
  */
 #include "private.h"
 
@@ -42,7 +45,8 @@ void batch_call_count_failure(struct run *r, enum response_class class, int64_t 
 	/* The model or the access to it can go away in the middle of a provider batch. */
 	const bool is_about_model = http_status == HTTP_NOT_FOUND || http_status == HTTP_FORBIDDEN;
 
-	if ((class == RESPONSE_rejected && !is_about_model) || class == RESPONSE_too_large)
+	if ((class == RESPONSE_rejected && !is_about_model) || class == RESPONSE_too_large ||
+	    class == RESPONSE_unreadable)
 		r->call.n_batch_failures = FAILURES_MAX;
 	else if (class < N_RESPONSE_CLASSES && class != RESPONSE_unsent)
 		r->call.n_batch_failures++;
