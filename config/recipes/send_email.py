@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""send_email.py [BROKERS] SMTP_URL FROM STATE_FILE - sends each released output as an email.
+"""send_email.py --profiles NAME[,NAME...] [BROKERS] SMTP_URL FROM STATE_FILE
 
+Sends each released output of those profiles as an email, and ignores all other outputs.
 Events are first copied into a SQLite file, which has one row for each delivery_key, and emails are
 sent from there. It is safe to kill. README.md says what can still be sent twice.
 Without BROKERS, it uses the Kafka of `draftmill local` in the current directory.
@@ -23,9 +24,9 @@ import urllib.parse
 from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
 from markdown_it import MarkdownIt
 
-TOPIC, DEFAULT_SUBJECT = "draftmill.results", "A message for you"
+TOPIC = "draftmill.results"
 RECIPIENT = os.environ.get("RECIPIENT_VARIABLE", "email")  # the job's variable with the address
-KAFKA = {"group.id": "send-email", "auto.offset.reset": "earliest"}  # add your login here
+KAFKA = {"auto.offset.reset": "earliest"}  # add your login here
 TRIES_MAX = 18  # the waits double from one second, so this is about three days
 ADDRESS_PART = r'[^\s\x00-\x1f\x7f@,;:<>()\[\]\\"]+'
 STYLE = "table { border-collapse: collapse } th, td { border: 1px solid #ccc; padding: 4px 10px }"
@@ -45,9 +46,11 @@ def local_kafka():
     return {"bootstrap.servers": options.pop("brokers"), **options}
 
 
-def store(db, event):
+def store(db, event, profiles):
     """A withdrawal leaves its key behind, so that a replay of the output cannot send it."""
     if key := event.get("delivery_key"):
+        if (profile := event.get("profile", {}).get("name", "not named")) not in profiles:
+            return print(key, f"ignored (profile {profile})", flush=True)
         db.execute("INSERT OR IGNORE INTO email (key, event) VALUES (?, ?)", (key, json.dumps(event)))
     elif key := event.get("withdrawn_key"):
         db.execute("INSERT OR IGNORE INTO email (key) VALUES (?)", (key,))
@@ -95,9 +98,9 @@ def html_of(markdown):
 
 
 def compose(key, event, sender, recipients):
-    fields, message = event.get("fields", {}), email.message.EmailMessage()
+    fields, message = event["fields"], email.message.EmailMessage()
     message["From"], message["To"] = sender, ", ".join(recipients)
-    message["Subject"] = fields.get("subject", DEFAULT_SUBJECT)
+    message["Subject"] = fields["subject"]
     if len(f"{message['Subject']}.".splitlines()) > 1:
         raise ValueError("more than one header")
     message["Date"] = email.utils.formatdate()
@@ -134,6 +137,8 @@ def send(db, smtp, sender, key, event, n_tries):
     db.commit()
     if n_tries >= TRIES_MAX:
         return finish(db, key, "failed", f"too many attempts {job}")
+    if "subject" not in event.get("fields", {}):
+        return finish(db, key, "failed", f"its profile has no field `subject` {job}")
     try:
         recipients = addresses(event["variables"][RECIPIENT])
         refused = smtp.send_message(compose(key, event, sender, recipients), to_addrs=recipients)
@@ -161,7 +166,7 @@ def send(db, smtp, sender, key, event, n_tries):
         print(key, "deferred", why, job, flush=True)
 
 
-def main(brokers, smtp_url, sender, path):
+def main(profiles, brokers, smtp_url, sender, path):
     os.umask(0o077)
     try:
         fcntl.flock(os.open(f"{path}.lock", os.O_CREAT), fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -175,7 +180,9 @@ def main(brokers, smtp_url, sender, path):
                                           n_tries DEFAULT 0, due DEFAULT 0);
         CREATE INDEX IF NOT EXISTS queued ON email (due) WHERE state = 'queued'""")
     server = {"bootstrap.servers": brokers} if brokers else local_kafka()
-    kafka = Consumer({**KAFKA, **server, "enable.auto.commit": False, "enable.partition.eof": True})
+    # Each list of profiles has its own offsets, so a misspelled name loses no email.
+    kafka = Consumer({**KAFKA, **server, "group.id": ".".join(["send-email", *profiles]),
+                      "enable.auto.commit": False, "enable.partition.eof": True})
     behind = set(kafka.list_topics(TOPIC, 60).topics[TOPIC].partitions)
     if not behind:
         sys.exit(f"The topic {TOPIC} does not exist.")
@@ -188,7 +195,7 @@ def main(brokers, smtp_url, sender, path):
         for record in kafka.consume(1000, 0.5 if is_idle else 0):
             behind.discard(record.partition())
             if not record.error():
-                store(db, json.loads(record.value()))
+                store(db, json.loads(record.value()), profiles)
                 partition = TopicPartition(TOPIC, record.partition(), record.offset() + 1)
                 stored[record.partition()] = partition
                 if partition.offset < kafka.get_watermark_offsets(partition, cached=True)[1]:
@@ -200,7 +207,8 @@ def main(brokers, smtp_url, sender, path):
             kafka.commit(offsets=list(stored.values()), asynchronous=False)
         # A withdrawal follows its output, so nothing is sent while there is more to read.
         due = db.execute("SELECT key, event, n_tries FROM email WHERE state = 'queued' AND due <= ? "
-                         "ORDER BY due LIMIT 1", (time.time(),)).fetchone()
+                         "AND event ->> '$.profile.name' IN (SELECT value FROM json_each(?)) "
+                         "ORDER BY due LIMIT 1", (time.time(), json.dumps(profiles))).fetchone()
         is_idle = behind or not due or time.time() < paused_until
         try:
             if not is_idle:
@@ -217,6 +225,7 @@ def main(brokers, smtp_url, sender, path):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) not in (4, 5):
+    if len(sys.argv) not in (6, 7) or sys.argv[1] != "--profiles":
         sys.exit(__doc__)
-    main(sys.argv[1] if len(sys.argv) == 5 else None, *sys.argv[-3:])
+    main(sorted(sys.argv[2].split(",")), sys.argv[3] if len(sys.argv) == 7 else None,
+         *sys.argv[-3:])

@@ -45,6 +45,7 @@ def publish(stack, *events):
 
 def output(name, address=None):
     return {"job": {"id": name}, "delivery_key": name, "text": "Hello.",
+            "profile": {"name": "reminders"}, "fields": {"subject": "Hi"},
             "variables": {"email": address or f"{name}@example.com"}}
 
 
@@ -73,6 +74,19 @@ def test_each_output_is_sent_once_unless_it_is_held_or_withdrawn(stack, mailbox)
     wait_logged(mailbox, f"{events(stack, 'held')[-1]['delivery_key']} sent")
     assert "example.com" not in mailbox.log()
     assert b"@example.com" not in pathlib.Path(mailbox.state_file).read_bytes()
+
+
+def test_only_the_named_profiles_are_sent(stack, mailbox):
+    review, unnamed = {"profile": {"name": "reviews"}}, output("unnamed")
+    del unnamed["profile"]
+    publish(stack, {**output("internal"), **review}, unnamed, {**output("untitled"), "fields": {}},
+            {**output("memo"), "profile": {"name": "memos"}, "variables": {}}, output("wanted"))
+    mailbox.start_sender()
+    wait_logged(mailbox, "internal ignored", "untitled failed", "wanted sent")
+    assert not any(mailbox.to(f"{id}@example.com") for id in ("internal", "unnamed", "untitled"))
+    mailbox.kill_sender()
+    mailbox.start_sender(profiles="reviews")
+    wait_logged(mailbox, "internal sent")
 
 
 def test_markdown_is_sent_as_html_that_loads_nothing(stack, mailbox):
@@ -160,7 +174,8 @@ def test_a_restart_after_catching_up_skips_nothing(stack, mailbox):
     mailbox.start_sender()
     wait_logged(mailbox, "before sent")
     mailbox.kill_sender()
-    group = confluent_kafka.Consumer({"bootstrap.servers": stack.brokers, "group.id": "send-email"})
+    group = confluent_kafka.Consumer({"bootstrap.servers": stack.brokers,
+                                      "group.id": "send-email.payment-reminder.reminders"})
     partitions = group.list_topics("draftmill.results", PATIENCE_S).topics["draftmill.results"].partitions
     for at in group.committed([confluent_kafka.TopicPartition("draftmill.results", n) for n in partitions], PATIENCE_S):
         assert max(at.offset, 0) == group.get_watermark_offsets(at, PATIENCE_S)[1]
@@ -194,12 +209,14 @@ def test_a_failed_login_is_logged_with_its_cause(stack, mailbox, tmp_path):
     url = f"smtp://billing@127.0.0.1:{mailbox.server.sockets[0].getsockname()[1]}"
     with open(f"{mailbox.state_file}.log", "a") as log:
         mailbox.sender = subprocess.Popen(
-            [f"{ROOT}/config/recipes/send_email.py", stack.brokers, url, "a@acme.example", tmp_path / "emails.db"],
+            [f"{ROOT}/config/recipes/send_email.py", "--profiles", "reminders", stack.brokers, url,
+             "a@acme.example", tmp_path / "emails.db"],
             stdout=log, stderr=log, env={"SMTP_PASSWORD": "secret"})
     wait_logged(mailbox, "SMTP failed: SMTPNotSupportedError: ")
 
 
 def test_a_missing_directory_is_explained(tmp_path):
-    done = subprocess.run([f"{ROOT}/config/recipes/send_email.py", "kafka", "smtp://localhost", "a@example.com",
+    done = subprocess.run([f"{ROOT}/config/recipes/send_email.py", "--profiles", "reminders",
+                           "kafka", "smtp://localhost", "a@example.com",
                            tmp_path / "missing/emails.db"], capture_output=True, text=True)
     assert done.returncode == 1 and f"{tmp_path}/missing/emails.db" in done.stderr and "Traceback" not in done.stderr

@@ -49,14 +49,15 @@ class Mailbox:
     def to(self, address):
         return [message for message in self.messages if message["To"] == address]
 
-    def start_sender(self, project=None):
+    def start_sender(self, project=None, profiles="payment-reminder,reminders"):
         """In the directory of a project, the sender finds the broker itself."""
         brokers = [] if project else [self.stack.brokers]
         url = f"smtp://127.0.0.1:{self.server.sockets[0].getsockname()[1]}"
         with open(f"{self.state_file}.log", "a") as log:
             self.sender = subprocess.Popen(
-                [f"{ROOT}/config/recipes/send_email.py", *brokers, url, "Acme <billing@acme.example>",
-                 self.state_file], cwd=project, stdout=log, stderr=log)
+                [f"{ROOT}/config/recipes/send_email.py", "--profiles", profiles, *brokers, url,
+                 "Acme <billing@acme.example>", self.state_file],
+                cwd=project, stdout=log, stderr=log)
 
     def kill_sender(self):
         if self.sender:

@@ -30,6 +30,9 @@ static void put_content(struct arena *a, struct json_out *o, const struct job_ro
 {
 	if (output) {
 		event_put_key(o, "delivery_key", job->source, job->id, job->revision);
+		json_open(o, "profile", '{');
+		json_put_str(o, "name", job->profile);
+		json_close(o, '}');
 		answer_put(o, "text", "fields", output);
 	}
 	put_variables(a, o, job);
