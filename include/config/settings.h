@@ -82,11 +82,14 @@ struct flag {
 	const char *key, *value;
 };
 
+/* As the path for settings_read(), selects the shipped file. */
+extern const char settings_shipped[];
+
 /*
  * Reads the file, the environment and the flags into @a. If @path is NULL, the file is
- * DRAFTMILL_CONFIG, draftmill.yaml in the working directory, which the user must own,
- * config/draftmill.yaml there or in the program's source tree, the one in /etc/draftmill, or the
- * installed one.
+ * DRAFTMILL_CONFIG, draftmill.yaml in the working directory, config/draftmill.yaml in the program's
+ * source tree, the one in /etc/draftmill, or the installed one. A file that the user has not named
+ * must pass file_read_trusted().
  * Environment variables can only configure providers and models that the file defines.
  * Returns false after reporting errors, in which case only `path` is valid in *out.
  */

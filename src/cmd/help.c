@@ -239,9 +239,9 @@ static void put_man(struct arena *a)
 	put_term("NO_COLOR", NULL);
 	fputs("Disables colored output.\n.SH FILES\n", stdout);
 	put_term("./draftmill.yaml", NULL);
-	fputs("The settings file of a project, which you must own. If it is missing, "
-	      "config/draftmill.yaml is used, then the one in /etc/draftmill, and then the "
-	      "installed sample.\n",
+	fputs("The settings file of a project. If it is missing, the one in /etc/draftmill is "
+	      "used, and then the installed sample. Each must belong to you, to root or to the "
+	      "owner of the program.\n",
 	      stdout);
 	put_term("~/.config/draftmill/profiles", NULL);
 	fputs("More profiles for the installed settings, if their directory is read-only.\n",

@@ -19,8 +19,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+const char settings_shipped[] = SETTINGS_SHIPPED;
 static const char project_path[] = SETTINGS_PROJECT;
-static const char local_path[] = SETTINGS_SHIPPED;
 static const char system_path[] = "/etc/draftmill/draftmill.yaml";
 static const char installed_path[] = DRAFTMILL_DATADIR "/" SETTINGS_SHIPPED;
 
@@ -36,7 +36,7 @@ const char *settings_data_directory(struct arena *a)
 	for (char *path = dirname(program); strlen(path) > 1;) {
 		is_build = is_build || strcmp(strrchr(path, '/'), "/build") == 0;
 		path = dirname(path);
-		if (is_build && access(file_path(a, path, local_path), F_OK) == 0)
+		if (is_build && access(file_path(a, path, SETTINGS_SHIPPED), F_OK) == 0)
 			return arena_str(a, str_c(path)).p;
 		is_build = false;
 	}
@@ -57,10 +57,10 @@ const char *settings_own_or_shipped(struct arena *a, const struct settings *s, c
 /* Returns the file that applies outside a project, or NULL. */
 static const char *find_default(struct arena *a)
 {
-	const char *shipped = file_path(a, settings_data_directory(a), local_path);
+	const char *shipped = file_path(a, settings_data_directory(a), SETTINGS_SHIPPED);
 	const bool is_installed = strcmp(shipped, installed_path) == 0;
-	const char *const defaults[] = {local_path, is_installed ? system_path : shipped,
-					system_path, installed_path};
+	const char *const defaults[] = {is_installed ? system_path : shipped, system_path,
+					installed_path};
 
 	for (size_t i = 0; i < ARRAY_LEN(defaults); i++)
 		if (access(defaults[i], F_OK) == 0)
@@ -69,15 +69,11 @@ static const char *find_default(struct arena *a)
 }
 
 /* Returns NULL if there is no file. */
-static const char *find_file(struct arena *a, const char *path)
+static const char *find_file(struct arena *a)
 {
+	const char *path = find_default(a);
 	struct stat here, usual;
 
-	if (!path)
-		path = getenv("DRAFTMILL_CONFIG");
-	if (path)
-		return path;
-	path = find_default(a);
 	if (lstat(project_path, &here) != 0)
 		return path;
 	/* The directory of the default file, such as /etc/draftmill, is not a project. */
@@ -85,25 +81,6 @@ static const char *find_file(struct arena *a, const char *path)
 	    usual.st_ino == here.st_ino)
 		return path;
 	return project_path;
-}
-
-/* Settings can run programs and send API keys anywhere, so a file that is merely found must be the
- * user's own. For a symbolic link, that applies to both the link and its target. */
-static bool check_owner(struct diagnostics *errors)
-{
-	struct stat link, file;
-
-	if (lstat(project_path, &link) != 0 || stat(project_path, &file) != 0)
-		diagnostics_add(errors, project_path, "cannot be opened (%s); fix or remove it",
-				strerror(errno));
-	else if (link.st_uid != geteuid() || file.st_uid != geteuid())
-		diagnostics_add(errors, project_path,
-				"this file belongs to another user; if you trust it, add --config "
-				"%s, or else change to another directory",
-				project_path);
-	else
-		return true;
-	return false;
 }
 
 /* Returns NULL if the user can add profiles to the settings' own directory. A project, which has no
@@ -132,12 +109,15 @@ const char *settings_profile_path(struct arena *a, const struct settings *s, str
 static const char *directory_of(struct arena *a, const char *path)
 {
 	if (!path)
-		path = access("config", F_OK) == 0 ? local_path : installed_path;
+		path = installed_path;
 	const char *slash = strrchr(path, '/');
 	return slash ? arena_str(a, (struct str){path, (size_t)(slash - path)}).p : ".";
 }
 
-struct node *settings_read_yaml(struct arena *a, const char *path, struct diagnostics *errors)
+/* Settings can run programs and send API keys anywhere, so the owner of a file is checked unless
+ * the user has named it. */
+static struct node *read_yaml(struct arena *a, const char *path, bool is_named,
+			      struct diagnostics *errors)
 {
 	struct node_source *source = arena_alloc(a, sizeof(*source));
 	struct node *root;
@@ -145,11 +125,20 @@ struct node *settings_read_yaml(struct arena *a, const char *path, struct diagno
 	struct err err;
 
 	*source = (struct node_source){.name = path, .directory = directory_of(a, path)};
-	if (file_read(a, path, &text, &err) == ST_OK &&
-	    yaml_read(a, source, text, &root, &err) == ST_OK)
+	const enum status status =
+		is_named ? file_read(a, path, &text, &err)
+			 : file_read_trusted(a, path, "if you trust it, name it with --config",
+					     &text, &err);
+
+	if (status == ST_OK && yaml_read(a, source, text, &root, &err) == ST_OK)
 		return root;
 	diagnostics_add(errors, NULL, "%s", err.text);
 	return NULL;
+}
+
+struct node *settings_read_yaml(struct arena *a, const char *path, struct diagnostics *errors)
+{
+	return read_yaml(a, path, true, errors);
 }
 
 /* Adds the prefix to the job topics, and appends the mapped topics. */
@@ -171,7 +160,12 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	struct field_reader r = {.a = a, .errors = errors};
 	const int n_before = errors->n;
 
-	path = find_file(a, path);
+	if (!path)
+		path = getenv("DRAFTMILL_CONFIG");
+	const bool is_named = path && path != settings_shipped;
+
+	if (!is_named)
+		path = path ? file_path(a, settings_data_directory(a), path) : find_file(a);
 	*out = (struct settings){.arena = a,
 				 .path = path,
 				 .retention_days = -1,
@@ -179,11 +173,9 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 				 .modified_ms = path ? file_modified_ms(path) : 0};
 	out->user_profiles = user_profiles_of(a, out->directory);
 	out->is_project = path == project_path;
-	if (out->is_project && !check_owner(errors))
-		return false;
 
 	struct node *root =
-		path ? settings_read_yaml(a, path, errors) : node_new(a, NODE_MAP, str_c(NULL));
+		path ? read_yaml(a, path, is_named, errors) : node_new(a, NODE_MAP, str_c(NULL));
 
 	if (!root)
 		return false;

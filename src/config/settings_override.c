@@ -231,7 +231,7 @@ enum servers settings_use_local_servers(struct field_reader *r, struct node *roo
 		return SERVERS_NAMED;
 	if (access(path, F_OK) != 0 && errno != EACCES)
 		return SERVERS_DEFAULT;
-	if (file_read(r->a, path, &text, &err) != ST_OK) {
+	if (file_read_trusted(r->a, path, "run the command as that user", &text, &err) != ST_OK) {
 		diagnostics_add(r->errors, NULL, "%s", err.text);
 		return SERVERS_LOCAL;
 	}

@@ -164,6 +164,37 @@ def test_settings_of_another_user_are_refused(project, foreign):
     project("try --dry-run --config draftmill.yaml invoices.csv")
 
 
+@as_root
+def test_every_link_on_the_way_is_checked(project):
+    settings, middle = project.path / "draftmill.yaml", project.path / "profiles/middle"
+    settings.rename(project.path / "real.yaml")
+    middle.symlink_to("../real.yaml")
+    settings.symlink_to("profiles/middle")
+    project.config()
+    os.lchown(middle, NOBODY, -1)
+    project("try --dry-run invoices.csv", status=78)
+
+
+@as_root
+def test_local_servers_of_another_user_are_refused(project):
+    planted = project.path / ".draftmill/environment"
+    planted.parent.mkdir()
+    planted.touch()
+    project.config()
+    os.chown(planted, NOBODY, -1)
+    assert ".draftmill/environment" in project("report", status=78).stderr
+
+
+@as_root
+def test_shipped_settings_of_another_user_are_refused_unless_the_program_is_theirs(stack, tree):
+    here = Directory(stack, tree / "mine", tree / "build/draftmill")
+    os.chown(tree / "config/draftmill.yaml", NOBODY, -1)
+    for command in ("report", f"init reminders {ANSWERS}"):
+        assert f"{tree}/config/draftmill.yaml" in here(command, status=78).stderr
+    os.chown(here.program, NOBODY, -1)
+    here.config()
+
+
 def test_a_dangling_link_is_neither_skipped_nor_followed(empty):
     (empty.path / "draftmill.yaml").symlink_to("missing.yaml")
     empty("try --dry-run --profile payment-reminder invoices.csv", status=78)
@@ -192,9 +223,9 @@ def test_nothing_is_written_into_etc(empty):
     golden(empty(f"init reminders --from {EXPORT}", status=64).stderr)
 
 
-def test_a_new_project_does_not_hide_the_settings_in_config(empty):
+def test_settings_in_config_are_used_only_if_they_are_named(empty):
     shutil.copytree(f"{ROOT}/config", empty.path / "config")
-    golden(empty(f"init reminders {ANSWERS}", status=64).stderr)
+    assert empty.config()["file"] == f"{ROOT}/config/draftmill.yaml"
     empty(f"init reminders {ANSWERS} --config config/draftmill.yaml")
     assert (empty.path / "config/profiles/reminders.yaml").exists() and not (empty.path / "draftmill.yaml").exists()
 

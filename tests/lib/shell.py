@@ -4,6 +4,7 @@ import pathlib
 import re
 import select
 import shlex
+import shutil
 import signal
 import subprocess
 
@@ -17,7 +18,8 @@ class Shell:
     def __init__(self, stack):
         self.stack, self.folder = stack, pathlib.Path(stack.folder, "clone")
         stack.config = own_config(self.folder)
-        (self.folder / "build").symlink_to(os.path.dirname(DRAFTMILL))
+        (self.folder / "build").mkdir()
+        shutil.copy(DRAFTMILL, self.folder / "build")  # It finds config/ from its real path.
         (self.folder / "scripts").symlink_to(f"{ROOT}/scripts")
         env = stack.environment(HOME=str(self.folder), PATH=f"{self.folder}/build:{os.environ['PATH']}",
                                 DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of("draftmill_operator"))

@@ -16,6 +16,12 @@ enum { FILE_BYTES_MAX = 1 << 20 };
 enum status file_read(struct arena *a, const char *path, struct str *out,
 		      struct err *err) MUST_CHECK;
 
+/* Like file_read(), for a file that was found and not named. The file, and each symbolic link that
+ * leads to it, must belong to the user, to root or to the owner of this program, all of whom can
+ * already run code as the user. Otherwise, @err ends with @fix. */
+enum status file_read_trusted(struct arena *a, const char *path, const char *fix, struct str *out,
+			      struct err *err) MUST_CHECK;
+
 /* Opens an unnamed file, so that a crash leaves no personal data behind. It is in memory if there
  * is no writable temporary directory. Returns NULL and sets errno on failure. */
 FILE *file_temporary(void);

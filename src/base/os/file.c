@@ -43,10 +43,10 @@ static bool is_pipe(int fd)
 	return fstat(fd, &info) == 0 && S_ISFIFO(info.st_mode);
 }
 
-enum status file_read(struct arena *a, const char *path, struct str *out, struct err *err)
+/* Closes @fd, which is the result of opening @path. */
+static enum status read_opened(struct arena *a, int fd, const char *path, struct str *out,
+			       struct err *err)
 {
-	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-
 	if (fd < 0)
 		return err_set(err, ST_INVALID, "%s: cannot be opened (%s); fix its path", path,
 			       strerror(errno));
@@ -66,6 +66,54 @@ enum status file_read(struct arena *a, const char *path, struct str *out, struct
 	(void)close(fd);
 	buf_release(&text);
 	return status;
+}
+
+enum status file_read(struct arena *a, const char *path, struct str *out, struct err *err)
+{
+	return read_opened(a, open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), path, out, err);
+}
+
+static bool has_trusted_owner(int fd)
+{
+	struct stat file, program;
+
+	return fstat(fd, &file) == 0 &&
+	       (file.st_uid == geteuid() || file.st_uid == 0 ||
+		(stat("/proc/self/exe", &program) == 0 && file.st_uid == program.st_uid));
+}
+
+/* Each link and the file are checked and read through one descriptor, so none can be swapped. */
+enum status file_read_trusted(struct arena *a, const char *path, const char *fix, struct str *out,
+			      struct err *err)
+{
+	enum { LINKS_MAX = 40 }; /* as in Linux */
+	const char *next = path;
+
+	for (int i = 0; i < LINKS_MAX; i++) {
+		int fd = open(next, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
+		const bool is_link = fd < 0 && errno == ELOOP;
+		char target[PATH_MAX] = "";
+
+		if (is_link)
+			fd = open(next, O_PATH | O_CLOEXEC | O_NOFOLLOW);
+		if (fd >= 0 && !has_trusted_owner(fd)) {
+			(void)close(fd);
+			return err_set(err, ST_INVALID, "%s: this file belongs to another user; %s",
+				       path, fix);
+		}
+		if (fd < 0 || !is_link)
+			return read_opened(a, fd, path, out, err);
+		if (readlinkat(fd, "", target, sizeof(target) - 1) > 0) {
+			const char *slash = *target == '/' ? NULL : strrchr(next, '/');
+
+			next = arena_printf(a, "%.*s%s", slash ? (int)(slash + 1 - next) : 0, next,
+					    target)
+				       .p;
+		}
+		(void)close(fd);
+	}
+	errno = ELOOP;
+	return read_opened(a, -1, path, out, err);
 }
 
 FILE *file_temporary(void)

@@ -68,10 +68,6 @@ static void check_place(const struct init *init, const char *directory)
 			    : getenv("DRAFTMILL_CONFIG") ? " without DRAFTMILL_CONFIG"
 							 : "",
 			    name, name);
-	if (init->is_new_project && exists(SETTINGS_SHIPPED))
-		command_die(cmd, EXIT_USAGE,
-			    "a project here would hide " SETTINGS_SHIPPED "; make a directory for "
-			    "it, or add the profile with --config " SETTINGS_SHIPPED);
 	if (access(place, W_OK) != 0)
 		command_die(cmd, EXIT_IO, "%s: %s; run init in a directory of your own", real,
 			    strerror(errno));
@@ -80,12 +76,11 @@ static void check_place(const struct init *init, const char *directory)
 void project_open(struct init *init)
 {
 	struct invocation *cmd = init->cmd;
-	const char *shipped = file_path(cmd->a, settings_data_directory(cmd->a), SETTINGS_SHIPPED);
 	const char *name = cmd->operand[0];
 
 	init->is_new_project =
 		!cmd->config && !getenv("DRAFTMILL_CONFIG") && !exists(SETTINGS_PROJECT);
-	command_read_settings(cmd, init->is_new_project ? shipped : cmd->config);
+	command_read_settings(cmd, init->is_new_project ? settings_shipped : cmd->config);
 	const char *directory = init->is_new_project ? "." : cmd->settings.directory;
 
 	init->profiles_path =
