@@ -1,5 +1,5 @@
 /*
- * kafka/cluster.h - fetches a Kafka cluster's id, topics, offsets and records, and creates topics.
+ * kafka/cluster.h - fetches a Kafka cluster's id, topics, offsets and records, and manages topics.
  *
  * Every call blocks, for at most the timeout of cluster_open() per request, so use these functions
  * at startup and in commands, never on the event loop. Transient errors, such as a new topic
@@ -42,6 +42,10 @@ enum status cluster_topic(struct cluster *, const char *name, struct topic *out,
 enum status cluster_create(struct cluster *, const char *name, struct topic *,
 			   struct err *err) MUST_CHECK;
 
+/* Replaces the topic's whole configuration. With a @retention_ms of -1, nothing expires. */
+enum status cluster_set_retention(struct cluster *, const char *name, int64_t retention_ms,
+				  int64_t segment_ms, struct err *err) MUST_CHECK;
+
 struct partition_end {
 	struct str topic;
 	int32_t partition;
@@ -61,5 +65,9 @@ enum status cluster_committed(struct cluster *, const char *group, struct partit
 enum status cluster_read(struct cluster *, const struct partition_end *, int n,
 			 void (*take)(void *owner, const struct record *), void *owner,
 			 struct err *err) MUST_CHECK;
+
+/* Deletes the records in [low, end) of the partitions. See also kafka/segments.h. */
+enum status cluster_delete(struct cluster *, const struct partition_end *, int n,
+			   struct err *err) MUST_CHECK;
 
 #endif

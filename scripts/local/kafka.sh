@@ -69,14 +69,19 @@ kafka_properties() { # DATA_DIRECTORY PORT CONTROLLER_PORT PASSWORD
 		listener.name.broker.plain.sasl.jaas.config=$login
 		listener.name.controller.plain.sasl.jaas.config=$login
 
-		# There is no replica, so every write is synced. Nothing expires, because a project may
-		# be stopped for longer than its topics' retention.
+		# There is no replica, so every write is synced. Nothing expires until
+		# "draftmill topics --trim" has set a topic's policy, so unread jobs are safe.
 		log.flush.interval.messages=1
 		log.cleanup.policy=
+		log.retention.check.interval.ms=5000
+		log.segment.delete.delay.ms=1000
 		offsets.retention.minutes=52560000
 		auto.create.topics.enable=false
 		offsets.topic.replication.factor=1
 		offsets.topic.num.partitions=1
+		transaction.state.log.replication.factor=1
+		transaction.state.log.min.isr=1
+		transaction.state.log.num.partitions=1
 
 		# Start quickly, also after a crash, and fit into a small heap.
 		group.initial.rebalance.delay.ms=0

@@ -1,11 +1,16 @@
 /*
- * cmd/topics.c - `draftmill topics --create` creates the missing Kafka topics.
+ * cmd/topics.c - `draftmill topics --create` creates the missing Kafka topics, and `--trim` removes
+ * the records that `draftmill local` no longer needs.
  */
 #include "cmd/shared/command.h"
 
+#include "base/duration.h"
+#include "db/startup.h"
+#include "kafka/segments.h"
 #include "kafka/topics.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 enum { BROKER_TIMEOUT_MS = 5000 };
 
@@ -36,15 +41,89 @@ static struct topic create_if_missing(struct invocation *cmd, struct cluster *cl
 	return topic;
 }
 
+/* Returns the partitions that have stored records, with `end` lowered to the offset at which a new
+ * worker would start to read. */
+static struct partition_end *find_stored(struct invocation *cmd, struct cluster *cluster,
+					 const char *const *topic, int n_topics, int *n)
+{
+	struct partition_end *end = NULL;
+	struct intake_offset *stored = NULL;
+	int n_ends = 0, n_stored = 0;
+	const char *id = NULL;
+
+	check_broker(cmd, cluster_id(cluster, &id, &cmd->err));
+	command_check(cmd, startup_read_offsets(command_connect(cmd), id, cmd->a, &stored,
+						&n_stored, &cmd->err));
+	check_broker(cmd, cluster_ends(cluster, topic, n_topics, cmd->a, &end, &n_ends, &cmd->err));
+	check_broker(cmd, cluster_committed(cluster, settings_topics(&cmd->settings)->group, end,
+					    n_ends, &cmd->err));
+	*n = 0;
+	for (int i = 0; i < n_ends; i++) {
+		end[i].end = 0;
+		for (int j = 0; j < n_stored; j++)
+			if (str_eq(stored[j].topic, end[i].topic) &&
+			    stored[j].partition == end[i].partition)
+				end[i].end = MIN(stored[j].next_offset, end[i].committed);
+		if (end[i].end > end[i].low)
+			end[(*n)++] = end[i];
+	}
+	return end;
+}
+
+static void note_record(void *has_records, const struct record *record)
+{
+	*(bool *)has_records = true;
+}
+
+/* Events expire as in production. Jobs and decisions never do, because a project may be stopped for
+ * any length of time, so they are deleted once they are stored. A mapped topic is the user's. */
+static void trim(struct invocation *cmd, struct cluster *cluster, const struct topic_need *need,
+		 int n_needs)
+{
+	const char **input = arena_array(cmd->a, const char *, n_needs);
+	bool has_records = false;
+	int n_inputs = 0, n;
+
+	for (int i = 0; i < n_needs; i++) {
+		const bool is_input = strcmp(need[i].operation, "Read") == 0;
+
+		if (need[i].is_mapped)
+			continue;
+		if (is_input)
+			input[n_inputs++] = need[i].name;
+		check_broker(cmd,
+			     cluster_set_retention(cluster, need[i].name,
+						   is_input ? -1 : need[i].recommended.retention_ms,
+						   is_input ? SEGMENT_ROLL_MS : DAY_MS, &cmd->err));
+	}
+	const struct partition_end *stored = find_stored(cmd, cluster, input, n_inputs, &n);
+
+	if (!n)
+		return;
+	/* The last roll has used offsets too, which are no reason to roll again. Deleting comes
+	 * last, so that the next run repeats an interrupted roll. */
+	check_broker(cmd, cluster_read(cluster, stored, n, note_record, &has_records, &cmd->err));
+	if (has_records)
+		check_broker(cmd, segments_roll(settings_topics(&cmd->settings), stored, n,
+						BROKER_TIMEOUT_MS, &cmd->err));
+	check_broker(cmd, cluster_delete(cluster, stored, n, &cmd->err));
+}
+
 static int run(struct invocation *cmd)
 {
 	const struct settings *settings = &cmd->settings;
+	const bool should_create = command_value(cmd, "create"),
+		   should_trim = command_value(cmd, "trim");
 	struct cluster *cluster = NULL;
 	int exit_status = EXIT_DONE;
 	struct err err;
 	int n_topics;
 
-	if (!command_value(cmd, "create"))
+	if (should_trim && settings->servers != SERVERS_LOCAL)
+		command_die(cmd, EXIT_USAGE,
+			    "--trim is only for the servers of `draftmill local`; on your "
+			    "own cluster, set each topic's retention.ms");
+	if (!should_create && !should_trim)
 		command_die(cmd, EXIT_USAGE,
 			    "--create is required; `draftmill check config` lists missing topics");
 
@@ -53,7 +132,7 @@ static int run(struct invocation *cmd)
 	check_broker(cmd, cluster_open(settings->kafka_brokers, settings->kafka_option,
 				       settings->n_kafka_option, BROKER_TIMEOUT_MS, &cluster,
 				       &cmd->err));
-	for (int i = 0; i < n_topics; i++) {
+	for (int i = 0; should_create && i < n_topics; i++) {
 		const struct topic topic = create_if_missing(cmd, cluster, &need[i]);
 
 		if (topics_error(settings_topics(settings), &need[i], topic.state, &err)) {
@@ -61,12 +140,15 @@ static int run(struct invocation *cmd)
 			exit_status = EXIT_NO;
 		}
 	}
+	if (should_trim)
+		trim(cmd, cluster, need, n_topics);
 	cluster_close(cluster);
 	return exit_status;
 }
 
 static const struct option options[] = {
 	{"create", NULL, "create the missing topics"},
+	{"trim", NULL, "delete the stored jobs; `draftmill local` runs this"},
 	{.name = NULL},
 };
 

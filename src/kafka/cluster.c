@@ -316,6 +316,33 @@ enum status cluster_create(struct cluster *c, const char *name, struct topic *to
 	return status;
 }
 
+enum status cluster_set_retention(struct cluster *c, const char *name, int64_t retention_ms,
+				  int64_t segment_ms, struct err *err)
+{
+	rd_kafka_ConfigResource_t *topic =
+		rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, name);
+	rd_kafka_AdminOptions_t *options = admin_options(c, RD_KAFKA_ADMIN_OP_ALTERCONFIGS);
+	char retention[24], segment[24];
+	rd_kafka_event_t *answer;
+	size_t n;
+
+	snprintf(retention, sizeof(retention), "%lld", (long long)retention_ms);
+	snprintf(segment, sizeof(segment), "%lld", (long long)segment_ms);
+	rd_kafka_ConfigResource_set_config(topic, "cleanup.policy", "delete");
+	rd_kafka_ConfigResource_set_config(topic, "retention.ms", retention);
+	rd_kafka_ConfigResource_set_config(topic, "segment.ms", segment);
+	rd_kafka_AlterConfigs(c->rk, &topic, 1, options, c->answers);
+	rd_kafka_resp_err_t code = await_code(c, &answer);
+
+	if (!code)
+		code = rd_kafka_ConfigResource_error(rd_kafka_AlterConfigs_result_resources(
+			rd_kafka_event_AlterConfigs_result(answer), &n)[0]);
+	rd_kafka_event_destroy(answer);
+	rd_kafka_AdminOptions_destroy(options);
+	rd_kafka_ConfigResource_destroy(topic);
+	return status_of(c, code, err);
+}
+
 /* ---- offsets ---- */
 
 static enum status topic_ends(struct cluster *c, const char *name, struct buf *ends,
@@ -452,5 +479,35 @@ enum status cluster_read(struct cluster *c, const struct partition_end *end, int
 	}
 	rd_kafka_assign(c->rk, NULL);
 	rd_kafka_topic_partition_list_destroy(unread);
+	return status_of(c, code, err);
+}
+
+enum status cluster_delete(struct cluster *c, const struct partition_end *end, int n,
+			   struct err *err)
+{
+	rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(n);
+	rd_kafka_AdminOptions_t *options = admin_options(c, RD_KAFKA_ADMIN_OP_DELETERECORDS);
+	rd_kafka_event_t *answer;
+
+	for (int i = 0; i < n; i++)
+		rd_kafka_topic_partition_list_add(list, end[i].topic.p, end[i].partition)->offset =
+			end[i].end;
+	rd_kafka_DeleteRecords_t *records = rd_kafka_DeleteRecords_new(list);
+
+	rd_kafka_DeleteRecords(c->rk, &records, 1, options, c->answers);
+	rd_kafka_resp_err_t code = await_code(c, &answer);
+
+	if (!code) {
+		const rd_kafka_topic_partition_list_t *result =
+			rd_kafka_DeleteRecords_result_offsets(
+				rd_kafka_event_DeleteRecords_result(answer));
+
+		for (int i = 0; i < result->cnt && !code; i++)
+			code = result->elems[i].err;
+	}
+	rd_kafka_event_destroy(answer);
+	rd_kafka_DeleteRecords_destroy(records);
+	rd_kafka_AdminOptions_destroy(options);
+	rd_kafka_topic_partition_list_destroy(list);
 	return status_of(c, code, err);
 }

@@ -3,6 +3,7 @@ import contextlib
 import csv
 import glob
 import io
+import json
 import os
 import pathlib
 import pwd
@@ -10,6 +11,7 @@ import random
 import re
 import shlex
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -20,7 +22,7 @@ import urllib.request
 
 import dialogue
 import pytest
-from confluent_kafka import KafkaException
+from confluent_kafka import KafkaException, Producer
 from confluent_kafka.admin import AdminClient
 from jobs import QUICK_MODEL
 from mailbox_server import Mailbox
@@ -104,6 +106,17 @@ class Project:
                         os.readlink(process / "cwd").startswith(data)):
                     found.append(process)
         return found
+
+    def kafka_login(self):
+        text = (self.path / ".draftmill/environment").read_text()
+        found = re.findall(r"KAFKA_(?:OPTIONS_)?(\w+)='(.*)'", text)
+        options = {name.lower().replace("_", "."): value for name, value in found}
+        return {"bootstrap.servers": options.pop("brokers"), **options}
+
+    def topics_with(self, text):
+        """Searches the broker's files, which may still hold what a consumer no longer gets."""
+        paths = self.shell(f"grep -rlsF {text} .draftmill/kafka", check=False).stdout.split()
+        return {pathlib.Path(path).parent.name.rpartition("-")[0] for path in paths}
 
     def kill(self):
         self.local.kill()
@@ -231,6 +244,38 @@ def test_kills_at_random_moments_lose_nothing(stack, project):
     assert memory_kb < 1_000_000
 
 
+def test_stored_jobs_and_old_events_leave_the_disk_but_unread_jobs_stay(project):
+    def produce(topic, value, age_days):
+        producer = Producer(project.kafka_login())
+        producer.produce(topic, value, partition=0,
+                         timestamp=int((time.time() - age_days * 86400) * 1000))
+        assert producer.flush(PATIENCE_S) == 0 and topic in project.topics_with("Quackenbush")
+
+    project.start()
+    (worker,) = [p for p in project.processes() if b"\0worker\0" in (p / "cmdline").read_bytes()]
+    os.kill(int(worker.name), signal.SIGSTOP)
+    job = {"id": "Quackenbush", "profile": "reminders",
+           "variables": {"invoice": "INV-99", "customer": "Ana Lee", "email": "ana@example.com"}}
+    produce("draftmill.jobs", json.dumps(job), 400)
+    produce("draftmill.results", "Quackenbush", 15)
+    project.shell("draftmill submit --batch may invoices.csv; draftmill topics --trim")
+    wait_until(lambda: "draftmill.results" not in project.topics_with("Quackenbush"),
+               timeout_s=START_S)
+    assert project.topics_with("Quackenbush") == {"draftmill.jobs"}
+    assert project.topics_with("dana7@")
+
+    os.kill(int(worker.name), signal.SIGCONT)
+    wait_until(lambda: project.sql("SELECT count(*) FROM draftmill.release") == "21")
+    wait_until(lambda: project.topics_with("@example.com") == {"draftmill.results"},
+               timeout_s=START_S)
+    assert project.local.terminate() == 0
+    project.start()
+    (project.path / "june.csv").write_text(export(20, 20))
+    project.shell("draftmill submit --batch june --wait june.csv; draftmill verify --results")
+    assert project.sql("SELECT count(*) FROM draftmill.dead_letter") == "0"
+    assert "offsets_lost" not in project.shell("cat .draftmill/logs*/worker.log").stdout
+
+
 def test_projects_run_side_by_side_and_keep_strangers_out(stack, project):
     project.start()
     other = Project(stack, "other", user="nobody" if IS_ROOT else None)
@@ -301,7 +346,8 @@ def test_a_copy_or_a_moved_project_is_stopped(project):
             done = project.shell(f"cd {directory}; draftmill {command}", check=False)
             assert done.returncode != 0 and "draftmill local" in done.stdout + done.stderr, done
         sender = project.shell(f"cd {directory}; timeout 20 {sys.executable} {ROOT}/config/recipes/send_email.py "
-                               "smtp://127.0.0.1:1 billing@example.com sent.db", check=False)
+                               "--profiles reminders smtp://127.0.0.1:1 a@example.com sent.db",
+                               check=False)
         assert sender.returncode == 1 and "draftmill local" in sender.stderr, sender
 
     project.start()
