@@ -202,14 +202,17 @@ from release join job j using (job_no) where held and not exists (select from ba
 union all
 select 'I8', job_no, null, 'withdrawal', 'the output was released although it was ' || reason
 from release join withdrawal using (job_no) where reason not in ('withdrawn', 'defect')
+	and not (reason = 'erased' and exists (select from erasure z
+		where z.job_no = release.job_no))
 union all
 select 'I8', job_no, null, 'output_queue',
 	'the queue has lost the output; draftmill.requeue() rebuilds the queue'
 from output t join job using (job_no) left join release x using (job_no)
 left join withdrawal w using (job_no)
 where case when w.reason is null then x.ready_at is null and baseline_no is null
-		else x.ready_at is not null and salt is not null and not exists (
-			select from outbox b where b.job_no = t.job_no and kind = 'withdrawn') end
+		else x.ready_at is not null and (salt is not null or w.reason = 'erased')
+			and not exists (select from outbox b
+				where b.job_no = t.job_no and kind = 'withdrawn') end
 	and not exists (select from output_queue q where q.job_no = t.job_no)
 union all
 select 'I8', job_no, null, 'release', 'a held output has the event `released` once it is released'

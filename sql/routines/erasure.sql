@@ -9,8 +9,8 @@
 --              and its held output. Workers give up the events that they failed to publish.
 --              The caller commits, and asks again.
 --   erased     An unfinished job stays in the queue, and the next worker stores its outcome without
---              reading its message. Events that were not sent are dropped, but a `withdrawn` event
---              is created again.
+--              reading its message. Events that were not sent are dropped, and outputs are
+--              withdrawn. A released one is in erased_output until a worker has published that.
 
 -- A regular expression that finds @word in a malformed message after encode(message, 'escape').
 -- Each character may be UTF-8 or a JSON escape, including a surrogate pair (RFC 8259, section 7).
@@ -163,14 +163,8 @@ begin
 	-- As for any job that stops, the reservation stays with the provider batch.
 	delete from batch_call where job_no = any(numbers);
 	-- An unsent `withdrawn` event has lost its payload, so a worker must create it again.
-	with unsent as (
-		delete from outbox where kind = 'withdrawn' and job_no = any(array(
-			select job_no from queue
-			where job_no = any(numbers) and kind = 'withdrawn'))
-		returning job_no)
-	insert into output_queue (job_no, batch, due_at, profile)
-	select job_no, batch, '-infinity', profile from job
-	where job_no = any(array(table unsent));
+	delete from outbox where kind = 'withdrawn' and job_no = any(array(
+		select job_no from queue where job_no = any(numbers) and kind = 'withdrawn'));
 	-- An evaluation job needs no outcome, because nobody waits for its event.
 	delete from queue where job_no = any(numbers) and (kind <> 'run' or job_no = any(array(
 		select job_no from job where job_no = any(numbers) and baseline_no is not null)));
@@ -179,10 +173,22 @@ begin
 	perform end_blocked_review(job_no) from open_review where job_no = any(numbers);
 	perform add_withdrawal(job_no, 'erased', 'draftmill', null)
 	from output_queue where job_no = any(numbers);
-	-- A worker still announces the withdrawal of a released output, but needs the job's id.
-	delete from output_queue where job_no = any(array(
-		select job_no from job where job_no = any(numbers) and id is null));
 end $$;
+
+-- Once the withdrawal of an erased output is published, nothing may remain of a generated id.
+create or replace function forget_erased_output() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	delete from erased_output where job_no = new.job_no;
+	if found then
+		update outbox set event_id = null, key = null, payload = null
+		where job_no = new.job_no and kind = new.kind;
+	end if;
+	return null;
+end $$;
+
+create or replace trigger forget_erased_output after insert on outbox_sent
+	for each row when (new.kind = 'withdrawn') execute function forget_erased_output();
 
 -- Atomically erases the jobs and dead letters with these numbers, including those jobs' revisions,
 -- rounds, evaluation jobs and dead letters. Returns how many were newly erased. It changes nothing
@@ -216,6 +222,13 @@ begin
 		union select dead_letter_no from dead_letter where dead_letter_no = any(numbers)
 		on conflict do nothing;
 	get diagnostics n_erased = row_count;
+	-- This includes pruned jobs, because their outputs may still be on the results topic.
+	insert into erased_output
+	select job_no, case when id ~ content_id then id end from job j join release using (job_no)
+	where job_no = any(numbers) and id is not null and case when job_no = any(fresh)
+		then not exists (select from outbox_sent s
+			where s.job_no = j.job_no and kind = 'withdrawn')
+		else not exists (select from withdrawal w where w.job_no = j.job_no) end;
 	update job set id = null where job_no = any(numbers) and id ~ content_id;
 	-- A correction that was rejected must go on blocking a job that is not erased.
 	delete from expected_job e where (dead_letter_no = any(numbers) and revision = 0)
@@ -226,6 +239,8 @@ begin
 	update job_key set sha = null, data_subject = null where job_no = any(numbers);
 	perform null_personal_columns(fresh);
 	perform end_erased_jobs(fresh);
+	perform add_withdrawal(job_no, 'erased', 'draftmill', null), refresh_output(job_no)
+	from erased_output where job_no = any(numbers);
 	delete from erasure_request where job_no = any(numbers);
 	return n_erased;
 end $$;
@@ -307,13 +322,13 @@ begin
 	return n_erased;
 end $$;
 
--- The withdrawals of released outputs that are not published yet, and cannot be after an erasure,
--- because their event is derived from a generated id.
-create or replace function withdrawals_at_risk(numbers bigint[]) returns setof withdrawal
-language sql stable set search_path = draftmill, pg_temp as $$
-	select w.* from withdrawal w join release using (job_no) join job_key using (job_no)
-	where job_no = any(numbers) and is_content_id and not exists (
-		select from outbox_sent s where s.job_no = w.job_no and kind = 'withdrawn')
+drop function if exists withdrawals_at_risk;
+
+-- How many withdrawals of erased outputs are not published yet, and whether a worker is running.
+create or replace function unannounced_withdrawals(out n bigint, out has_worker boolean)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select count(*), exists (select from worker_lease where lease_until > now())
+	from erased_output
 $$;
 
 -- What erasing these requested jobs and dead letters removes, and where it leaves copies.
@@ -329,14 +344,13 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		'n_reviews_closed', count(*) filter (where state = 'needs_review'),
 		'n_held_withdrawn', count(*) filter (where state = 'held'),
 		'n_released', (select count(*) from release where job_no = any(numbers)),
-		'n_sendable', (select count(*) from release r where job_no = any(numbers)
+		'n_released_withdrawn', (select count(*) from release r where job_no = any(numbers)
 			and not exists (select from withdrawal w where w.job_no = r.job_no)),
 		'n_unread_revisions', (select count(distinct key) from v_expected_job
 			where state in ('sending', 'unread', 'interrupted') and first_key in (
 				select first_key from job_key where job_no = any(numbers))),
 		'n_unread', (select count(distinct key) from v_expected_job
 			where state in ('sending', 'unread', 'interrupted')),
-		'n_unannounced', (select count(*) from withdrawals_at_risk(numbers)),
 		'n_content_ids', count(*) filter (where is_content_id and round = 0),
 		'not_erased', array(select jsonb_build_object('column_name', 'job.id',
 				'n_rows', count(*), 'job_no', min(job_no)::text)
@@ -360,8 +374,8 @@ language sql stable set search_path = draftmill, pg_temp as $$
 $$;
 
 -- For `draftmill erase`: erases a @data_subject, or the job or dead letter @number, and returns
--- describe_erasure(). If it returns null, workers have yet to let go of a job or to announce its
--- withdrawal, or somebody has locked one: commit, and call it again.
+-- describe_erasure(). If it returns null, workers have yet to let go of a job, or somebody has
+-- locked one: commit, and call it again.
 create or replace function request_erasure(data_subject text, number bigint default null)
 returns jsonb language plpgsql security definer set search_path = draftmill, pg_temp
 set lock_timeout = '1s' set jit = off as $$
@@ -383,12 +397,6 @@ begin
 	exception when lock_not_available then -- by another erasure
 		return null;
 	end;
-	-- The wait is bounded, because the workers may be unable to publish.
-	if exists (select from withdrawals_at_risk(numbers) where at > now() - interval '30 s')
-		and exists (select from worker_lease where lease_until > now())
-	then
-		return null;
-	end if;
 	summary := describe_erasure(array(select unnest(numbers)
 		except select job_no from erasure e where job_no = any(numbers) and not exists (
 			select from job_key k
@@ -426,5 +434,5 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine is_erased_id to draftmill_worker;
-grant execute on routine request_erasure, count_jobs_without_subject, columns_with_address
-	to draftmill_privacy;
+grant execute on routine request_erasure, count_jobs_without_subject, columns_with_address,
+	unannounced_withdrawals to draftmill_privacy;

@@ -1,6 +1,6 @@
 -- Holding outputs back, releasing them, and withdrawing them.
 --
---   stored --not held--> released --withdraw(), or a score of 1 or 2--> withdrawn, with an event
+--   stored --not held--> released --withdraw(), erasure, or a defect--> withdrawn, with an event
 --     |                     ^
 --     +--> held ------------+  release_batch(), and then a worker; with an event
 --           |
@@ -142,8 +142,10 @@ begin
 	from job j where job_no = number and baseline_no is null and case
 		when why is null then not is_released
 			and exists (select from output where job_no = number)
-		when is_released then salt is not null and not exists (
-			select from outbox where job_no = number and kind = 'withdrawn')
+		when is_released then not exists (
+				select from outbox where job_no = number and kind = 'withdrawn')
+			and (salt is not null
+				or exists (select from erased_output where job_no = number))
 		else why = 'defect' and last_round(number) = number end;
 end $$;
 

@@ -23,7 +23,7 @@ static void put_list(struct terminal *term, const char *title, const struct json
 		terminal_printf(term, "\n");
 }
 
-static void put_result(const struct json *result, struct terminal *term, const char *in_kafka)
+static void put_result(const struct json *result, struct terminal *term)
 {
 	if (member_int(result, "n_jobs") || member_int(result, "n_dead_letters") ||
 	    member_int(result, "n_evaluation_jobs")) {
@@ -35,12 +35,10 @@ static void put_result(const struct json *result, struct terminal *term, const c
 			"[  Canceled {n_canceled#unfinished job}.\n]"
 			"[  Closed {n_reviews_closed#review}.\n]"
 			"[  Withdrew {n_held_withdrawn#held output}.\n]"
-			"[  *{n_sendable#released output} may still be sent*, unless you stop "
-			"that in your sender.\n]"
-			"[  *Could not announce {n_unannounced#withdrawal}*, so a sender "
-			"may still use the output.\n]"
+			"[  Withdrew {n_released_withdrawn#released output}, which may have been "
+			"sent already.\n]"
 			"\nCopies remain\n");
-		put_list(term, in_kafka, json_get(result, "topics"));
+		put_list(term, "  in Kafka, until they expire: ", json_get(result, "topics"));
 		put_list(term, "  at the providers of: ", json_get(result, "models"));
 		terminal_fill(
 			term, result,
@@ -56,26 +54,17 @@ static void put_result(const struct json *result, struct terminal *term, const c
 	terminal_fill(term, result,
 		      "[Not searched: {n_jobs_without_subject#job} without a data subject; see "
 		      "--job.\n]"
-		      "[Not searched: {n_unread#submitted job} that workers have not read yet.\n]");
+		      "[Not searched: {n_unread#submitted job} that workers have not read yet.\n]"
+		      "[*Not published yet: {n_unannounced#withdrawal}.* Run a worker before you "
+		      "run a sender.\n]");
 	terminal_fill_each(term, json_get(result, "not_erased"),
 			   "*Not erased:* the address remains in {column_name} of {n_rows#row}"
 			   "[, such as job {job_no}].\n");
 }
 
-static void put_text(const struct json *result, struct terminal *term)
-{
-	put_result(result, term, "  in Kafka, until they expire: ");
-}
-
-static void put_local_text(const struct json *result, struct terminal *term)
-{
-	put_result(result, term, "  in Kafka, until you delete .draftmill/: ");
-}
-
 static void print_result(struct invocation *cmd, const struct json *result)
 {
-	command_print(cmd, result,
-		      cmd->settings.servers == SERVERS_LOCAL ? put_local_text : put_text);
+	command_print(cmd, result, put_result);
 	if (member_int(result, "n_unread_revisions"))
 		command_die(cmd, EXIT_TEMPORARY,
 			    "a newer revision of an erased job is still in Kafka; run this "
@@ -98,7 +87,7 @@ static const char *erase(struct invocation *cmd, const char *key, const char *jo
 		const struct pg_rows *rows = command_loop_rows(cmd, SQL(erase_request), key, job);
 
 		if (pg_n(rows))
-			return pg_text(rows, 0, 0).p;
+			return arena_str(cmd->a, pg_text(rows, 0, 0)).p;
 		if (!begin_ms)
 			begin_ms = clock_mono_ms();
 		const int64_t waited_ms = clock_mono_ms() - begin_ms;
@@ -115,6 +104,18 @@ static const char *erase(struct invocation *cmd, const char *key, const char *jo
 			is_quiet = false;
 		}
 	}
+}
+
+/* A sender learns of a withdrawal only from its event. Returns false if a running worker has not
+ * published all of them in time. */
+static bool await_withdrawals(struct invocation *cmd, int64_t timeout_ms)
+{
+	const int64_t until_ms = clock_mono_ms() + timeout_ms;
+
+	for (; pg_n(command_loop_rows(cmd, SQL(erase_is_announcing))); poll(NULL, 0, POLL_MS))
+		if (clock_mono_ms() >= until_ms)
+			return false;
+	return true;
 }
 
 static int run(struct invocation *cmd)
@@ -138,8 +139,14 @@ static int run(struct invocation *cmd)
 
 	cmd->activity = ACTIVITY_ERASE;
 	const char *erased = erase(cmd, key, job, timeout_s * 1000);
+	const bool is_in_time = await_withdrawals(cmd, timeout_s * 1000);
 
 	print_result(cmd, command_query(cmd, SQL(erase_result), erased, key));
+	if (!is_in_time)
+		command_die(cmd, EXIT_TEMPORARY,
+			    "the data is erased, but the workers have not published every "
+			    "withdrawal; check their logs and the brokers, and "
+			    "run this command again");
 	return EXIT_DONE;
 }
 
@@ -159,7 +166,7 @@ const struct command erase_command = {
 	.run = run,
 	.notes =
 		"Erases all revisions, rounds, evaluation jobs and dead letters. Unfinished jobs\n"
-		"are canceled, reviews are closed, and held outputs are withdrawn. If KEY is an\n"
+		"are canceled, reviews are closed, and all outputs are withdrawn. If KEY is an\n"
 		"email address, it erases everything that contains it in any letter case, and\n"
 		"reads the whole database to do so. It needs the login draftmill_privacy, but no\n"
 		"worker. It exits with 0 once the data is gone, also if nothing matches, with 1\n"

@@ -79,6 +79,8 @@ def test_no_text_and_no_hash_is_left(stack, hashes):
     assert tables_with(stack, NAME) == set("job step attempt draft critique issue output outbox decision dead_letter".split())
     assert tables_with(stack, *hashes) == {"job", "job_key", "outbox", "dead_letter"}
     assert [erase(stack, "nobody"), erase(stack, ""), erase(stack, PERSON), erase(stack, PERSON)] == [0, 0, 9, 0]
+    assert not tables_with(stack, NAME) and tables_with(stack, *hashes) == {"erased_output"}
+    drain(stack)  # publishes the withdrawals
     assert not tables_with(stack, NAME, *hashes)
 
 

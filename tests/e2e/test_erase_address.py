@@ -112,13 +112,13 @@ def test_an_address_that_cannot_be_erased_is_a_failure(stack):
     connection.close()
 
 
-def test_it_says_what_may_still_be_sent_and_that_check_names_are_kept(stack):
+def test_it_says_what_it_withdrew_and_that_check_names_are_kept(stack):
     send(stack, *(job(id, data_subject="4715") for id in ("sendable", "taken-back")))
     drain(stack)
     stack.sql("SELECT draftmill.withdraw(%s)", [number_of(stack, "taken-back")])
     drain(stack)
     text = erase(stack, "4715")
-    golden("\n".join(text.splitlines()[:-1]))  # The last line counts the jobs of earlier tests.
+    golden("\n".join(text.splitlines()[:10]))  # The other lines count the jobs of earlier tests.
 
 
 def test_pruned_jobs_are_found_by_their_hash(stack):

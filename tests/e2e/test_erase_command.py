@@ -11,6 +11,7 @@ from batch_api import Rig
 from batch_sim import BatchSim
 from golden import golden
 from jobs import PAUSE_HOLDS_S, QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, n_left, number_of, send, wait_ended
+from mailbox_server import Mailbox
 from reviews import decide, review_of, set_undo_seconds
 from stack import HELD_MS, Stack, own_config, wait_until
 
@@ -28,10 +29,10 @@ def erase(stack, *words, role="draftmill_privacy", status=0):
     return done
 
 
-def traces(stack):
+def traces(stack, words=(MARKER, KEY)):
     """The lines of the dump and of the workers' logs that contain the marker or the key."""
     dump = subprocess.run(["pg_dump", "--data-only", stack.conninfo], capture_output=True, text=True, check=True).stdout
-    forms = [form for word in (MARKER, KEY) for form in (word, word.encode().hex())]
+    forms = [form for word in words for form in (word, word.encode().hex())]
     lines = "\n".join([dump, *(worker.log() for worker in stack.workers)]).split("\n")
     return [line[:200] for line in lines if any(form in line for form in forms)]
 
@@ -122,10 +123,11 @@ def test_nothing_is_left_of_jobs_in_any_state(rig, is_alive):
     rig.sql("SELECT release_batch('hold', override => true), change_batch('paused', 'running')")
     if not is_alive:
         stack.start_worker()
-    rig.until(lambda: not n_left(stack) and not rig.count("provider_batch WHERE state <> 'closed'"), "the rest", ["batched"])
+    rig.until(lambda: not n_left(stack) and not rig.count("erased_output") and
+              not rig.count("provider_batch WHERE state <> 'closed'"), "the rest", ["batched"])
     assert {ends(stack, id)[id] for id in OPEN} == {("failed", "canceled")}
     assert ends(stack, "fellow") == {"fellow": ("passed", "no_issues")} and rig.count("release") == n_releases + 1
-    assert rig.count("outbox JOIN outbox_sent USING (job_no, kind) WHERE kind = 'withdrawn'") == (not is_alive)
+    assert rig.count("outbox JOIN outbox_sent USING (job_no, kind) WHERE kind = 'withdrawn'") == 7
     assert not traces(stack)
     assert not [record for record in stack.consume("draftmill.results")
                 if json.loads(record.value).get("stop_reason") == "canceled" and MARKER.encode() in record.value]
@@ -158,19 +160,13 @@ def test_the_command_line(stack):
     assert worker.terminate() == 0
 
 
-def test_a_withdrawal_is_announced_or_reported(stack):
+def test_a_withdrawal_that_was_not_published_is_created_again(stack):
     without_id = {key: value for key, value in theirs("x").items() if key != "id"}
     stack.draftmill("submit", "--profile", "customer-letter", "-", input="\n".join(map(json.dumps, [theirs("unsent"), without_id])))
     drain(stack)
     number = number_of(stack, "unsent")
     stack.sql("SELECT draftmill.withdraw(%s, note => %s)", [number, MARKER])
     drain(stack)
-    with contextlib.closing(stack.connect()) as connection, connection.cursor() as cursor:
-        cursor.execute("BEGIN; SELECT draftmill.withdraw(job_no) FROM draftmill.job_key WHERE is_content_id;"
-                       "WITH live AS (INSERT INTO draftmill.worker (host, pid, version) VALUES ('', 0, '') RETURNING worker_id) "
-                       "INSERT INTO draftmill.worker_lease (worker_id, lease_until) SELECT worker_id, 'infinity' FROM live;"
-                       "SELECT draftmill.request_erasure(%s)", [KEY])
-        assert cursor.fetchall() == [(None,)]  # It waits for a running worker to announce the withdrawal.
     # As if the worker had died before it sent the event.
     stack.sql("DELETE FROM draftmill.outbox_sent WHERE job_no = %(no)s AND kind = 'withdrawn';"
               "INSERT INTO draftmill.queue VALUES (%(no)s, 'withdrawn');"
@@ -182,6 +178,39 @@ def test_a_withdrawal_is_announced_or_reported(stack):
     assert after["withdrawn_key"] == before["withdrawn_key"] and MARKER not in str(after)
     assert not traces(stack)
     stack.draftmill("verify", "--results")
+
+
+@pytest.mark.parametrize("case", ["live worker", "no worker", "pruned"])
+def test_a_sender_that_starts_afterward_sends_nothing(rig, case):
+    stack = rig.stack
+    variables = {"customer": "Dana Miller", "invoice_no": "INV-7", "amount_cents": 58800,
+                 "currency": "USD", "due_date": "2026-11-16", "email": "ana@example.com",
+                 "pay_url": "https://pay.example.com/i/7"}
+    row = {"language": "en", "data_subject": KEY, "variables": variables}
+    rows = [row, {**row, "id": "named"}, {**row, "id": "other", "data_subject": "ben"}]
+    stack.draftmill("submit", "--profile", "payment-reminder", "-",
+                    input="\n".join(map(json.dumps, rows)))
+    drain(stack)
+    ((content_id,),) = rig.sql("SELECT id FROM job WHERE starts_with(id, 'content-')")
+    if case != "no worker":
+        stack.start_worker()
+        wait_until(lambda: rig.count("v_worker"))
+    if case == "pruned":
+        rig.sql("SELECT process_rollup_queue()")
+        assert rig.sql("SELECT n_jobs FROM prune_jobs(0, null, 0)") == [(3,)]
+    result = json.loads(erase(stack, "--data-subject", KEY, "--json").stdout)
+    assert result["n_released_withdrawn"] == 2
+    assert result["n_unannounced"] == (2 if case == "no worker" else 0)
+    if case == "no worker":
+        rig.sql("SELECT requeue()")
+        rig.operator("verify", "--results")
+        drain(stack)
+    with Mailbox(stack) as mailbox:
+        mailbox.start_sender()
+        wait_until(lambda: " sent" in mailbox.log(), what=mailbox.log)
+        assert mailbox.log().count(" withdrawn") == 2 and len(mailbox.messages) == 1
+    rig.operator("verify", "--results")
+    assert not traces(stack, (KEY, content_id))
 
 
 def test_events_that_cannot_be_published_do_not_block_it(stack):

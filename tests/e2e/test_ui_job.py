@@ -232,11 +232,13 @@ def test_an_erased_job_keeps_its_timeline_without_text(stack, olga):
     no, _ = run(stack, "erased", scenario="tone", data_subject="cus/7 8")
     before = page_of(olga, no)
     assert 'href="/jobs?q=cus%2F7%208"' in before.html and "Baker" in before.text
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue WHERE job_no = %s", [no]))
     stack.sql("SELECT draftmill.erase('cus/7 8')")
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.erased_output"))
     page = page_of(olga, no)
     assert is_verified(page)
     golden(story(page))
-    assert len(steps(page)) == len(steps(before)) + 1
+    assert len(steps(page)) == len(steps(before)) + 2
     assert "Baker" not in page.html and "cus" not in page.text.replace("customer", "")
 
 

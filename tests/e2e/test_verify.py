@@ -11,6 +11,8 @@ from jobs import drain, job, send
 TABLES = "job job_key step attempt draft critique issue outcome output outbox outbox_sent decision revocation review_end".split()
 NO_TRIGGERS = "SET session_replication_role = replica;"
 VICTIM = "(SELECT job_no FROM public.job WHERE id = 'victim')"
+RESTORED = (*TABLES, "dead_letter", "profile", "erasure", "release", "chain_link", "withdrawal",
+            "output_queue", "erased_output")
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -26,7 +28,7 @@ def trail(stack):
     decide(stack, review, "approve", note="This one")
     drain(stack)
     stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_operator")
-    for table in (*TABLES, "dead_letter", "profile", "erasure", "release", "chain_link"):
+    for table in RESTORED:
         stack.sql(f"CREATE TABLE public.{table} AS TABLE draftmill.{table}")
     return verify.everything(stack)
 
@@ -38,7 +40,7 @@ def tampered(stack, statements, parameters=None):
         yield
     finally:
         stack.sql(NO_TRIGGERS + ";".join(f"DELETE FROM draftmill.{table}; INSERT INTO draftmill.{table} TABLE public.{table}"
-                           for table in (*TABLES, "dead_letter", "profile", "erasure", "release", "chain_link")))
+                           for table in RESTORED))
 
 
 def run(stack, *words, status=0):

@@ -17,9 +17,11 @@ enum { CLAIM_MAX = 100 };
 /* clang-format off */
 static const char load_sql[] =
 	"select @, o.*, (select p.body::json ->> 'format' from draftmill.profile p"
-	"   where p.profile_sha = job.profile_sha)"
+	"   where p.profile_sha = job.profile_sha),"
+	"  (select e.id from draftmill.erased_output e where e.job_no = $1)"
 	" from draftmill.job, draftmill.load_output($1, $2) o where job_no = $1";
-enum { OUTCOME_HEAD, OUTPUT_HASH, BODY, FIELDS, PEOPLE, NOTE, ROUND_NO, IS_WITHDRAWAL, FORMAT };
+enum { OUTCOME_HEAD, OUTPUT_HASH, BODY, FIELDS, PEOPLE, NOTE, ROUND_NO, IS_WITHDRAWAL, FORMAT,
+       ERASED_ID };
 /* clang-format on */
 
 static const uint8_t *read_sha(struct arena *a, const struct pg_rows *rows, int column)
@@ -37,6 +39,8 @@ static void read_output(struct arena *a, const struct pg_rows *rows, struct clai
 		a, arena_str(a, pg_text(rows, 0, after + BODY)), pg_text(rows, 0, after + FIELDS));
 
 	row_read(&job_table, rows, 0, a, &out->job);
+	if (!out->job.id.p)
+		out->job.id = arena_str(a, pg_text(rows, 0, after + ERASED_ID));
 	out->change =
 		(struct output_change){.job = &out->job,
 				       .outcome_head = read_sha(a, rows, after + OUTCOME_HEAD),
