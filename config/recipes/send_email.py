@@ -93,6 +93,9 @@ def html_of(markdown):
 
     parser = MarkdownIt("commonmark", {"html": False}).enable(["table", "strikethrough"])
     parser.add_render_rule("image", describe)
+    # Like draftmill, drop an unsafe target. By default, the link's source would appear as text.
+    normalize, is_safe = parser.normalizeLink, parser.validateLink
+    parser.normalizeLink = lambda url: normalize(url) if is_safe(normalize(url)) else ""
     return (f"<!doctype html>\n<html><head><style>{STYLE}</style></head>\n"
             f'<body><div dir="auto">\n{parser.render(markdown)}</div></body></html>\n')
 

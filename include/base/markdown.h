@@ -30,13 +30,22 @@ void markdown_escape(struct buf *out, struct str value, bool is_link, struct mar
 
 enum markdown_piece_kind { MARKDOWN_START, MARKDOWN_END, MARKDOWN_TEXT };
 
+struct markdown_link {
+	struct str url, title; /* decoded */
+	struct span span;      /* its destination in the source, or else the whole link */
+	bool is_image, is_autolink;
+};
+
 /* The start or end of an element, or a run of text. */
 struct markdown_piece {
 	enum markdown_piece_kind kind;
-	const char *tag;   /* of an element, as in HTML; "hr" and "br" also have an end */
-	const char *align; /* of a cell: "center", "right" or NULL */
-	int first_number;  /* of an "ol" */
-	int depth;	   /* how many elements enclose it */
+	const char *tag;     /* of an element, as in HTML; "hr" and "br" also have an end */
+	const char *align;   /* of a cell: "center", "right" or NULL */
+	int first_number;    /* of an "ol" */
+	int item_number;     /* of an "li", as it is displayed; -1 for a bullet */
+	struct str language; /* of a "pre": the first word after its fence */
+	const struct markdown_link *link; /* at the start of a "u" or a "small" */
+	int depth;			  /* how many elements enclose it */
 	struct str text;
 	/* Where it is in the source; the spans ascend. If text.n equals span.n, the bytes
 	 * correspond one to one. An element has the empty span at its start. */
@@ -46,6 +55,7 @@ struct markdown_piece {
 struct markdown_pieces {
 	const struct markdown_piece *piece; /* NULL: show the source as plain text instead */
 	int n;
+	bool has_html;
 };
 
 /*
@@ -54,5 +64,10 @@ struct markdown_pieces {
  * Returns no pieces if the text could take long to parse, or cannot be matched with its source.
  */
 struct markdown_pieces markdown_walk(struct arena *a, struct str text);
+
+/* Whether @text displays the same characters and links between @before and @after as it does
+ * alone, and they keep the text, links and formatting that they have around a plain word. Returns
+ * false if that could take long to find out. */
+bool markdown_is_contained(struct str before, struct str text, struct str after);
 
 #endif

@@ -18,6 +18,7 @@
 #include "check/evidence.h"
 #include "check/figure.h"
 #include "check/job_spec.h"
+#include "check/view.h"
 
 struct check_type;
 
@@ -83,6 +84,7 @@ struct check_usage {
 struct checked {
 	struct arena *scratch; /* the caller frees it after the last check */
 	struct str text;
+	struct markdown_parts markdown;	  /* checks read a view of these; see check/view.h */
 	struct span subject;		  /* the `subject` field, if it is part of `text` */
 	struct evidence *evidence;	  /* if NULL, built from the job spec */
 	struct check_usage *shared_usage; /* for a field, that of the whole draft; or NULL */
@@ -94,6 +96,7 @@ struct checked {
 	struct str folded, closed;
 	struct look_alikes *look_alikes; /* an index of `folded`, also computed on demand */
 	struct check_usage usage;
+	struct checked_view *view[N_VIEW_KINDS]; /* made on demand */
 };
 
 /* The prompt that a check's rule is written for. */
@@ -152,6 +155,12 @@ struct check_type {
 	bool (*takes_formulas)(const void *args);
 
 	bool needs_data; /* the default for its results */
+
+	enum view_kind view; /* what run() gets of a text with Markdown */
+	/* Optional. Whether no added text can make it pass. If so, it gets VIEW_ALL and then the
+	 * source, because an exported Markdown file also has text that is not displayed. */
+	bool (*only_forbids)(const void *args);
+	bool judges_links; /* so it fails a link target that check/link.h cannot read */
 };
 
 /* ---- reading ---- */
@@ -193,7 +202,8 @@ void check_rule(const struct check *, const struct rule_context *, struct buf *o
 
 /* ---- running ---- */
 
-/* Runs one check; there is no error return. Pointers in *out are allocated in @a or static. */
+/* Runs one check; there is no error return. Pointers in *out are allocated in @a or static. Its
+ * spans refer to checked->text, even if the check has read a view of it. */
 void check_run(struct arena *a, const struct check *, const struct job_spec *, struct checked *,
 	       struct check_result *out);
 

@@ -72,9 +72,19 @@ struct draft_defect {
 	struct check_message message; /* for models and reviewers; quotes only the profile */
 };
 
-/* Finds a placeholder of the job's templates in @draft, the mask of a private value, or a subject
- * that is not one plain line. The message is allocated in @a. */
+/* Finds a placeholder of the job's templates in @draft, the mask of a private value, a subject
+ * that is not one plain line, or a defect of its Markdown. The message is allocated in @a. */
 struct draft_defect output_find_defect(struct arena *a, const struct profile *, const struct job *,
 				       const struct answer *draft);
+
+/* Finds raw HTML, Markdown that cannot be checked, or Markdown that changes how a template or
+ * another field is displayed. */
+struct draft_defect output_find_markdown_defect(const struct profile *, const struct job *,
+						const struct answer *draft);
+
+/* Returns the parts of @draft that are Markdown, in @a. If @field is not NULL, the result is for
+ * the text of that field alone. */
+struct markdown_parts output_markdown_parts(struct arena *a, const struct profile *,
+					    const struct answer *draft, const struct field *field);
 
 #endif

@@ -22,12 +22,19 @@ static cmark_parser *parser_new(void)
 	return parser;
 }
 
+static bool is_html(cmark_node *node)
+{
+	const cmark_node_type type = cmark_node_get_type(node);
+
+	return type == CMARK_NODE_HTML_BLOCK || type == CMARK_NODE_HTML_INLINE;
+}
+
 /* Replaces raw HTML by its source, and an image by its description. */
 static void disarm(cmark_node *node)
 {
 	const cmark_node_type type = cmark_node_get_type(node);
 
-	if (type == CMARK_NODE_HTML_BLOCK || type == CMARK_NODE_HTML_INLINE) {
+	if (is_html(node)) {
 		cmark_node *text = cmark_node_new(
 			type == CMARK_NODE_HTML_BLOCK ? CMARK_NODE_CODE_BLOCK : CMARK_NODE_TEXT);
 
@@ -89,7 +96,7 @@ static size_t nesting_of(struct str line)
  */
 static bool is_quick_to_parse(struct str text)
 {
-	enum { BYTES_MAX = 256 << 10, NESTING_MAX = 100, PIPES_MAX = 200, CELLS_MAX = 100000 };
+	enum { BYTES_MAX = 1 << 20, NESTING_MAX = 100, PIPES_MAX = 200, CELLS_MAX = 100000 };
 	enum { WORK_MAX = 100000000, DELIMITER_ROW_WORK = 100, DEFINITION_WORK = 16 };
 	uint64_t work = 0, n_cells = 0;
 
@@ -159,7 +166,7 @@ struct walk {
 	int n_line;
 	struct buf pieces;
 	int depth, column;
-	bool is_in_autolink, is_lost;
+	bool is_in_autolink, is_lost, has_html;
 };
 
 static struct str rest_of(const struct walk *w)
@@ -320,30 +327,55 @@ static void skip_label(struct walk *w, cmark_node *link)
 	w->at += peek(w, 0) != 0;
 }
 
+/* Whether the link displays nothing but its own target. */
+static bool shows_target(cmark_node *link)
+{
+	cmark_node *text = cmark_node_first_child(link);
+	const char *shown = cmark_node_get_literal(text), *url = cmark_node_get_url(link);
+
+	return cmark_node_get_type(text) == CMARK_NODE_TEXT && !cmark_node_next(text) &&
+	       !*cmark_node_get_title(link) &&
+	       (strcmp(url, shown) == 0 ||
+		(str_starts(str_c(url), "mailto:") && strcmp(url + strlen("mailto:"), shown) == 0));
+}
+
 static void visit_link(struct walk *w, cmark_node *node, bool is_start)
 {
+	struct markdown_link *link = cmark_node_get_user_data(node);
+
 	if (is_start) {
 		skip_to(w, "<[");
-		w->is_in_autolink = peek(w, 0) == '<';
+		w->is_in_autolink = peek(w, 0) == '<' && shows_target(node);
+		link = arena_alloc(w->a, sizeof(*link));
+		*link = (struct markdown_link){
+			.url = arena_str(w->a, str_c(cmark_node_get_url(node))),
+			.title = arena_str(w->a, str_c(cmark_node_get_title(node))),
+			.span.at = (int64_t)w->at,
+			.is_image = cmark_node_get_type(node) == CMARK_NODE_IMAGE,
+			.is_autolink = w->is_in_autolink};
+		cmark_node_set_user_data(node, link);
 		w->at += peek(w, 0) != 0;
-		add_tag(w, true, "u");
+		add_element(w, true, (struct markdown_piece){.tag = "u", .link = link});
 		return;
 	}
 	skip_to(w, w->is_in_autolink ? ">" : "]");
 	w->at += peek(w, 0) != 0;
 	add_tag(w, false, "u");
+	link->span.n = (int64_t)w->at - link->span.at;
 	if (w->is_in_autolink) {
 		w->is_in_autolink = false;
 		return;
 	}
 	const size_t n = destination_bytes(w);
 
-	add_tag(w, true, "small");
+	add_element(w, true, (struct markdown_piece){.tag = "small", .link = link});
 	if (n) {
+		link->span = (struct span){(int64_t)w->at, (int64_t)n};
 		add_text(w, str_sub(rest_of(w), 0, n), n);
 	} else {
 		add_text(w, arena_printf(w->a, "(%s)", cmark_node_get_url(node)), 0);
 		skip_label(w, node);
+		link->span.n = (int64_t)w->at - link->span.at;
 	}
 	add_tag(w, false, "small");
 }
@@ -448,6 +480,24 @@ static void visit_inline(struct walk *w, cmark_node *node, bool is_start)
 	}
 }
 
+/* Returns the number that a list item displays, or -1. Call it once for each item, in order,
+ * because it counts in the list's node. */
+static int take_item_number(cmark_node *item)
+{
+	cmark_node *list = cmark_node_parent(item);
+	const int number = cmark_node_get_list_start(list);
+
+	cmark_node_set_list_start(list, number + 1);
+	return cmark_node_get_list_type(list) == CMARK_ORDERED_LIST ? number : -1;
+}
+
+static struct str language_of(struct arena *a, cmark_node *block)
+{
+	const char *info = cmark_node_get_fence_info(block);
+
+	return info ? arena_str(a, (struct str){info, strcspn(info, " \t")}) : STR_OF("");
+}
+
 static void visit(struct walk *w, cmark_node *node, bool is_start)
 {
 	static const char *const headings[] = {"h1", "h2", "h3", "h4", "h5", "h6"};
@@ -455,6 +505,7 @@ static void visit(struct walk *w, cmark_node *node, bool is_start)
 	int n_fence, fence_offset;
 	char fence;
 
+	w->has_html |= is_html(node);
 	if (str_starts(str_c(cmark_node_get_type_string(node)), "table")) {
 		visit_table_part(w, node, is_start);
 		return;
@@ -476,7 +527,10 @@ static void visit(struct walk *w, cmark_node *node, bool is_start)
 				    .first_number = cmark_node_get_list_start(node)});
 		break;
 	case CMARK_NODE_ITEM:
-		add_tag(w, is_start, "li");
+		add_element(w, is_start,
+			    (struct markdown_piece){.tag = "li",
+						    .item_number = is_start ? take_item_number(node)
+									    : -1});
 		break;
 	case CMARK_NODE_PARAGRAPH:
 		add_tag(w, is_start, "p");
@@ -488,7 +542,9 @@ static void visit(struct walk *w, cmark_node *node, bool is_start)
 		break;
 	case CMARK_NODE_CODE_BLOCK:
 	case CMARK_NODE_HTML_BLOCK:
-		add_tag(w, true, "pre");
+		add_element(
+			w, true,
+			(struct markdown_piece){.tag = "pre", .language = language_of(w->a, node)});
 		if (cmark_node_get_fenced(node, &n_fence, &fence_offset, &fence))
 			skip_line(w);
 		add_literal(w, node, false);
@@ -529,9 +585,101 @@ struct markdown_pieces markdown_walk(struct arena *a, struct str text)
 		out.piece = memcpy(arena_alloc(a, w.pieces.n), buf_view(&w.pieces).p, w.pieces.n);
 		out.n = (int)(w.pieces.n / sizeof(*out.piece));
 	}
+	out.has_html = w.has_html;
 	buf_release(&w.pieces);
 	cmark_iter_free(iter);
 	cmark_node_free(root);
 	cmark_parser_free(parser);
 	return out;
+}
+
+/* ---- a text inside another ---- */
+
+/* What a document displays, apart from whitespace. It does not depend on source positions. */
+struct display {
+	struct str bytes;
+	const uint64_t *style; /* for each byte, a hash of the elements around it */
+};
+
+static void put_styled(struct buf *bytes, struct buf *styles, const char *text, uint64_t style)
+{
+	for (; text && *text; text++)
+		if (!strchr(" \t\n", *text)) {
+			buf_putc(bytes, *text);
+			buf_put(styles, &style, sizeof(style));
+		}
+}
+
+/* The bytes are absent if the text could take long to parse. */
+static struct display display_of(struct arena *a, struct str before, struct str text,
+				 struct str after)
+{
+	enum { HASH_FACTOR = 1000003, HEADING_SHIFT = 16 };
+	struct buf bytes = BUF(SIZE_MAX / 2), styles = BUF(SIZE_MAX / 2);
+
+	text = arena_printf(a, "%.*s%.*s%.*s", STR_ARG(before), STR_ARG(text), STR_ARG(after));
+	if (!is_quick_to_parse(text))
+		return (struct display){0};
+	cmark_parser *parser = parser_new();
+
+	cmark_parser_feed(parser, text.p, text.n);
+
+	cmark_node *root = cmark_parser_finish(parser);
+	cmark_iter *iter = cmark_iter_new(root);
+
+	for (cmark_event_type event; (event = cmark_iter_next(iter)) != CMARK_EVENT_DONE;) {
+		if (event != CMARK_EVENT_ENTER)
+			continue;
+		cmark_node *node = cmark_iter_get_node(iter);
+		const cmark_node_type type = cmark_node_get_type(node);
+		const uint64_t *outer = cmark_node_get_user_data(cmark_node_parent(node));
+		const int number = type == CMARK_NODE_ITEM ? take_item_number(node) : -1;
+		uint64_t *style = arena_alloc(a, sizeof(*style));
+
+		*style = (outer ? *outer * HASH_FACTOR : 0) + type +
+			 ((uint64_t)cmark_node_get_heading_level(node) << HEADING_SHIFT);
+		cmark_node_set_user_data(node, style);
+		if (number >= 0)
+			put_styled(&bytes, &styles, arena_printf(a, "%d.", number).p, *style);
+		if (is_html(node) || cmark_node_get_url(node)) /* no text has this byte */
+			put_styled(&bytes, &styles, "\xff", *style);
+		put_styled(&bytes, &styles, cmark_node_get_url(node), *style);
+		put_styled(&bytes, &styles, cmark_node_get_title(node), *style);
+		put_styled(&bytes, &styles, cmark_node_get_literal(node), *style);
+	}
+	cmark_iter_free(iter);
+	cmark_node_free(root);
+	cmark_parser_free(parser);
+	return (struct display){arena_take(a, &bytes), (const void *)arena_take(a, &styles).p};
+}
+
+static bool look_alike(struct display x, size_t x_at, struct display y, size_t y_at, size_t n)
+{
+	return str_eq(str_sub(x.bytes, x_at, n), str_sub(y.bytes, y_at, n)) &&
+	       memcmp(x.style + x_at, y.style + y_at, n * sizeof(*x.style)) == 0;
+}
+
+bool markdown_is_contained(struct str before, struct str text, struct str after)
+{
+	if (before.n == 0 && after.n == 0)
+		return true;
+	struct arena *a = arena_new();
+	const struct str alone = display_of(a, STR_OF(""), text, STR_OF("")).bytes;
+	const struct display whole = display_of(a, before, text, after);
+	/* The two differ only in the byte that stands for @text. */
+	const struct display frame = display_of(a, before, STR_OF("x"), after);
+	const struct str other = display_of(a, before, STR_OF("y"), after).bytes;
+	size_t at = 0;
+
+	while (at < frame.bytes.n && at < other.n && frame.bytes.p[at] == other.p[at])
+		at++;
+	const bool is_contained =
+		alone.p && whole.bytes.p && at < frame.bytes.n &&
+		whole.bytes.n == frame.bytes.n - 1 + alone.n &&
+		look_alike(whole, 0, frame, 0, at) &&
+		str_eq(str_sub(whole.bytes, at, alone.n), alone) &&
+		look_alike(whole, at + alone.n, frame, at + 1, frame.bytes.n - at - 1);
+
+	arena_free(a);
+	return is_contained;
 }

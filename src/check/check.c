@@ -114,6 +114,117 @@ void check_rule(const struct check *check, const struct rule_context *context, s
 		put_rule(check, context, context->spec->language, out);
 }
 
+/* ---- Markdown ---- */
+
+struct checked_view {
+	struct view view;
+	struct checked checked;
+};
+
+static struct checked_view *view_for(struct checked *source, const struct job_spec *spec,
+				     enum view_kind kind)
+{
+	if (source->view[kind])
+		return source->view[kind];
+	struct checked_view *v = arena_alloc(source->scratch, sizeof(*v));
+
+	v->view = view_of(source->scratch, source->text, source->markdown, kind);
+	check_evidence(source, spec);
+	v->checked = *source;
+	v->checked.text = v->view.text;
+	v->checked.folded = v->checked.closed = str_c(NULL);
+	v->checked.look_alikes = NULL;
+	v->checked.shared_usage = source->shared_usage ? source->shared_usage : &source->usage;
+	if (source->subject.n > 0) /* it is plain text, so the view has it verbatim */
+		v->checked.subject.at =
+			str_find(v->view.text, span_text(source->text, source->subject), 0);
+	return source->view[kind] = v;
+}
+
+/* Whether a check that reads @target as prose finds the place that it leads to. */
+static bool is_readable_target(struct arena *a, struct str target)
+{
+	struct link_finder finder = {.arena = a, .text = target};
+	struct link link;
+
+	if (target.n == 0 || str_starts(target, "#"))
+		return true;
+	if (str_starts(target, "tel:"))
+		return str_only(str_sub(target, strlen("tel:"), target.n), "+0123456789-.()");
+	if (!link_next(&finder, &link))
+		return false;
+	const struct str rest = str_sub(target, (size_t)span_end(link.span), target.n);
+
+	if (link.kind == LINK_EMAIL)
+		return str_is(str_sub(target, 0, (size_t)link.span.at), "mailto:") &&
+		       (rest.n == 0 || (str_starts(rest, "?") && !str_has(rest, "%40")));
+	const struct str after_host = str_sub(target, (size_t)span_end(link.host_span), target.n);
+	size_t n_port = 0;
+
+	while (n_port < after_host.n && strchr(":0123456789", after_host.p[n_port]))
+		n_port++;
+	return link.span.at == 0 && strchr(" /?#", byte_at(after_host, n_port));
+}
+
+static void reject_unreadable_targets(struct arena *a, const struct view *view,
+				      struct check_result *out)
+{
+	struct quotes targets = {0};
+
+	for (int i = 0; i < view->n_target; i++) {
+		const struct str target = span_text(view->text, view->target[i]);
+
+		if (is_readable_target(a, target))
+			continue;
+		quotes_add_passage(&targets, target);
+		result_add_span(a, out, view->target[i]);
+		out->unsure = false;
+	}
+	result_fail_quoting(a, out, MSG_script_link, &targets);
+}
+
+static void run_on_view(struct arena *a, const struct job_spec *spec, struct checked_view *v,
+			struct check_result *out)
+{
+	const struct check *check = out->check;
+
+	check->type->run(a, check->args, spec, &v->checked, out);
+	if (check->type->judges_links && (out->status != CHECK_FAILED || out->unsure))
+		reject_unreadable_targets(a, &v->view, out);
+
+	const struct check_result found = *out;
+
+	if (found.at >= 0) {
+		const struct span span =
+			view_source_span(&v->view, (struct span){found.at, found.n});
+
+		out->at = span.at;
+		out->n = span.n;
+	}
+	out->span = NULL;
+	out->n_span = 0;
+	for (int i = 0; i < found.n_span; i++)
+		result_add_span(a, out, view_source_span(&v->view, found.span[i]));
+	out->local = found.local;
+	out->figures = view_source_figures(a, &v->view, found.figures);
+}
+
+static void run_on_markdown(struct arena *a, const struct job_spec *spec, struct checked *source,
+			    struct check_result *out)
+{
+	const struct check_type *type = out->check->type;
+	const bool only_forbids = type->only_forbids && type->only_forbids(out->check->args);
+
+	run_on_view(a, spec, view_for(source, spec, only_forbids ? VIEW_ALL : type->view), out);
+	if (only_forbids && out->status == CHECK_PASSED)
+		type->run(a, out->check->args, spec, source, out);
+}
+
+bool check_always(const void *args)
+{
+	return true;
+}
+
 /* ---- running ---- */
 
 static bool covers(const struct str *range, int n, struct str tag)
@@ -171,6 +282,8 @@ void check_run(struct arena *a, const struct check *check, const struct job_spec
 		.check = check, .at = -1, .needs_data = check->type->needs_data};
 	if (check->is_from_job && !limit_allows_check(checked, check, spec))
 		result_fail(out, (struct check_message){.id = MSG_too_many_checks});
+	else if (checked->markdown.n > 0)
+		run_on_markdown(scratch, spec, checked, out);
 	else
 		check->type->run(scratch, check->args, spec, checked, out);
 	if (out->status != CHECK_FAILED && skip_reason(check, spec) != MSG_NONE)

@@ -36,6 +36,9 @@ struct str check_folded(struct checked *);
 
 struct evidence *check_evidence(struct checked *, const struct job_spec *);
 
+/* Returns true, for a predicate of check_type that does not depend on the arguments. */
+bool check_always(const void *args);
+
 /* ---- limit.c ---- */
 
 /* Whether the text is short enough for one more of the job's own checks. */

@@ -8,6 +8,7 @@
 #include "base/os/file.h"
 #include "base/text.h"
 #include "config/job_line.h"
+#include "job/output.h"
 #include "loop/answer.h"
 
 #include <errno.h>
@@ -295,14 +296,17 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 		       struct check_result *result)
 {
 	static const struct profile no_profile;
+	const struct profile *profile = list->profile ? list->profile : &no_profile;
 	struct checked whole = {.scratch = a, .text = answer->text}, part[FIELDS_MAX];
 	bool passed = true;
 
-	whole.evidence = job_evidence(a, &list->job, list->profile ? list->profile : &no_profile);
+	whole.evidence = job_evidence(a, &list->job, profile);
+	whole.markdown = output_markdown_parts(a, profile, answer, NULL);
 	whole.derived = list->profile ? profile_derived_policy(list->profile) : DERIVED_TO_CRITIC;
 	for (int i = 0; i < answer->n_field; i++) {
 		part[i] = whole;
 		part[i].shared_usage = &whole.usage;
+		part[i].markdown = output_markdown_parts(a, profile, answer, &answer->field[i]);
 		part[i].text = field_text(&answer->field[i], answer->text);
 	}
 	whole.subject = subject_of(answer->field, answer->n_field);
@@ -314,6 +318,22 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 		passed = passed && (result[i].status != CHECK_FAILED || !check_is_hard(&result[i]));
 	}
 	return passed;
+}
+
+/* Prints an error and returns false for Markdown that fails whichever checks are listed. */
+static bool check_markdown(struct invocation *cmd, const struct checklist *list, const char *name,
+			   const struct answer *answer)
+{
+	if (!list->profile)
+		return true;
+	const struct draft_defect defect =
+		output_find_markdown_defect(list->profile, &list->job, answer);
+
+	if (defect.field.p)
+		command_error(cmd, arena_printf(cmd->a, "%s: %s", name,
+						catalog_text(cmd->a, LANG_EN, defect.message).p)
+					   .p);
+	return !defect.field.p;
 }
 
 /* @name "-" is standard input. Returns an exit status. */
@@ -328,7 +348,8 @@ static int check_file(struct invocation *cmd, const struct checklist *list, cons
 	if (read_text(name, &text, &err) == ST_OK &&
 	    read_fields(a, list->profile, buf_view(&text), &answer, &err) == ST_OK) {
 		struct check_result *result = arena_array(a, struct check_result, list->n_check);
-		const bool passed = run_checks(a, list, &answer, result);
+		const bool is_releasable = check_markdown(cmd, list, name, &answer);
+		const bool passed = run_checks(a, list, &answer, result) && is_releasable;
 
 		if (list->as_json)
 			print_json(name, &answer, result, list->n_check, passed);

@@ -4,6 +4,7 @@
 #include "job/stakes.h"
 
 #include "base/text.h"
+#include "job/output.h"
 #include "job/variables.h"
 
 static void raise_to(struct job *job, enum stakes stakes, struct str by)
@@ -125,6 +126,14 @@ void stakes_stored(struct arena *a, struct job *job, struct str name, struct str
 	job->stakes_source = arena_str(a, source);
 }
 
+static struct str displayed(struct arena *a, const struct profile *profile,
+			    const struct answer *draft, const struct field *field)
+{
+	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, field);
+
+	return view_of(a, field_text(field, draft->text), parts, VIEW_VISIBLE).text;
+}
+
 const struct stakes_rule *stakes_raised_by(const struct job *job, const struct profile *profile,
 					   const struct answer *draft)
 {
@@ -139,7 +148,8 @@ const struct stakes_rule *stakes_raised_by(const struct job *job, const struct p
 
 		const struct field *field = str_row(rule->field, draft->field, draft->n_field);
 
-		if (!field || matches(scratch, rule, field_text(field, draft->text)))
+		if (!field || matches(scratch, rule, field_text(field, draft->text)) ||
+		    matches(scratch, rule, displayed(scratch, profile, draft, field)))
 			highest = rule;
 	}
 	arena_free(scratch);

@@ -8,6 +8,7 @@
 
 #include "edited_figures.h"
 #include "job/given.h"
+#include "job/output.h"
 #include "loop/history.h"
 
 /* Makes the spans of a field's result relative to the whole draft. */
@@ -86,14 +87,21 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 	struct check_result *result = history_new_results(history, &draft->n_result);
 	struct checked whole = {.scratch = scratch, .text = draft->text};
 	struct checked fields[FIELDS_MAX];
+	const struct answer answer = answer_of_draft(draft);
 
+	whole.markdown = output_markdown_parts(scratch, profile, &answer, NULL);
 	whole.evidence =
 		history->evidence ? history->evidence : job_evidence(scratch, job, profile);
 	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
 	whole.calculations = draft->calculations;
 	/* In a later round, the job's draft is the one that a model wrote in the round before. */
-	if (draft->calculations.are_required && job->n_draft_part > 0 && job->round == 0)
-		whole.supplied = given_draft(scratch, job, profile).text;
+	if (draft->calculations.are_required && job->n_draft_part > 0 && job->round == 0) {
+		const struct answer given = given_draft(scratch, job, profile);
+		const struct markdown_parts parts =
+			output_markdown_parts(scratch, profile, &given, NULL);
+
+		whole.supplied = view_of(scratch, given.text, parts, VIEW_ALL).text;
+	}
 	whole.subject = subject_of(draft->field, draft->n_field);
 	for (int i = 0; i < draft->n_field; i++)
 		fields[i] = (struct checked){.scratch = scratch,
@@ -102,6 +110,8 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 					     .calculations = whole.calculations,
 					     .supplied = whole.supplied,
 					     .shared_usage = &whole.usage,
+					     .markdown = output_markdown_parts(
+						     scratch, profile, &answer, &draft->field[i]),
 					     .text = field_text(&draft->field[i], draft->text)};
 	for (struct check_result *r = result; r < result + draft->n_result; r++) {
 		run_check(history, r->check, draft, &whole, fields, r);

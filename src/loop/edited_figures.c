@@ -5,6 +5,8 @@
  */
 #include "edited_figures.h"
 
+#include "job/output.h"
+
 #include <stdlib.h>
 
 /* A value of the draft that is not copied. */
@@ -31,10 +33,20 @@ static int earlier_order(const void *a, const void *b)
 	return (x->text.p > y->text.p) - (x->text.p < y->text.p);
 }
 
+static struct figures uncopied_in(const struct history *history, const struct draft *draft)
+{
+	struct arena *a = history->arena;
+	const struct answer answer = answer_of_draft(draft);
+	const struct markdown_parts parts =
+		output_markdown_parts(a, history->profile, &answer, NULL);
+	const struct view view = view_of(a, draft->text, parts, VIEW_ALL);
+
+	return view_source_figures(a, &view, figures_uncopied(a, history->evidence, view.text));
+}
+
 static struct earlier_values values_of(const struct history *history, const struct draft *draft)
 {
-	const struct figures found =
-		figures_uncopied(history->arena, history->evidence, draft->text);
+	const struct figures found = uncopied_in(history, draft);
 	struct earlier *item =
 		arena_array(history->arena, struct earlier, draft->figures.n + found.n);
 	size_t n = 0, n_distinct = 0;
@@ -73,8 +85,7 @@ struct draft_figures edited_figures(const struct history *history, const struct 
 				    const struct draft *edit)
 {
 	const struct earlier_values before = values_of(history, draft);
-	const struct figures found =
-		figures_uncopied(history->arena, history->evidence, edit->text);
+	const struct figures found = uncopied_in(history, edit);
 	const struct draft_figure *checked = edit->figures.figure;
 	struct draft_figure *figure =
 		arena_array(history->arena, struct draft_figure, edit->figures.n + found.n);

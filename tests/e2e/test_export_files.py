@@ -22,7 +22,8 @@ fields: [subject, body]
 template: {body: "{{body}}\\n\\nFor {{client}}"}
 """
 SUBJECT = "Q1 *draft* <i>"
-BODY = ("## Summary\n\n| Item | Total |\n|---|--:|\n| Desk | 12 |\n\n<script>document.title = 1</script>\n\n"
+BODY = ("## Summary\n\n| Item | Total |\n|---|--:|\n| Desk | 12 |\n\n"
+        "`<script>document.title = 1</script>`\n\n"
         "![chart](https://evil.example/c.png) [run](javascript:x)")
 ODD_IDS = ["../../up", "/etc/passwd", "a/b", "a:b", "a-b", "A-B", ".hidden", "-rf", "NUL", "com1.x", "..",
            "請求書 7", "é", "É", "x" * 150 + "1", "x" * 150 + "2", "a-b~r1"]

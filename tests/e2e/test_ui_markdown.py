@@ -111,6 +111,15 @@ def browser(stack):
         yield started
 
 
+def store_unchecked(stack, batch, drafts):
+    """Opens reviews of drafts that are now rejected, but that version 0.2.0 may have stored."""
+    numbers = run_jobs(stack, batch, *({**ESCALATED, "draft": "excess"} for _ in drafts))
+    for number, draft in zip(numbers, drafts):
+        stack.sql("SET LOCAL session_replication_role = replica;"
+                  "UPDATE draftmill.draft SET body = %s WHERE job_no = %s", [draft, number])
+    return numbers
+
+
 def texts(tab, selector):
     return tab.value(f"[...document.querySelectorAll(`{selector}`)].map(one => one.textContent)")
 
@@ -162,7 +171,7 @@ def test_a_document_is_rendered_with_its_marks(ui, browser, number):
 
 @pytest.mark.parametrize("draft", [HOSTILE, "[a](" * 9000 + "\n\n" + HOSTILE], ids=["parsed", "too slow"])
 def test_hostile_markdown_is_only_text(stack, ui, browser, draft):
-    (number,) = run_jobs(stack, "hostile", {**JOB, "draft": draft, "limits": {"max_total_tokens": 1000}})
+    (number,) = store_unchecked(stack, "hostile", [draft])
     for path in (f"/review/{number}", f"/job?no={number}"):
         tab = open_tab(browser, ui, path)
         assert len(texts(tab, ".written table")) == (draft == HOSTILE)
@@ -179,7 +188,7 @@ def test_marks_and_edits_in_random_markup(stack, ui):
               "\n- ", "\n# ", "\n> ", "\n|a|b|\n|-|-|\n", "<b>", "\n[a]: ", "\n---\n", "surely", "doubled", "$80.00"]
     choose = random.Random(1)
     drafts = [["a", *choose.choices(tokens, k=12), "excess", *choose.choices(tokens, k=12), "a"] for _ in range(40)]
-    numbers = run_jobs(stack, "random", *({**ESCALATED, "draft": "".join(draft)} for draft in drafts))
+    numbers = store_unchecked(stack, "random", ["".join(draft) for draft in drafts])
     ana = ui.person("ana")
     set_undo_seconds(stack, 0)
     for number, draft in zip(numbers, drafts):

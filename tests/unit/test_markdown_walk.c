@@ -4,6 +4,7 @@
  */
 #include "base/array.h"
 #include "base/markdown.h"
+#include "check/view.h"
 #include "common.h"
 
 #include <setjmp.h>
@@ -87,6 +88,18 @@ static const char *letters_of(struct arena *a, struct markdown_pieces pieces)
 	return arena_take(a, &out).p;
 }
 
+static void assert_view_maps_to_source(struct arena *a, struct str source, enum view_kind kind)
+{
+	const struct span whole = span_of(source, source);
+	const struct view view = view_of(a, source, (struct markdown_parts){&whole, 1}, kind);
+
+	for (int64_t at = 0; at < (int64_t)view.text.n; at++) {
+		const struct span span = view_source_span(&view, (struct span){at, 1});
+
+		assert_true(span.at >= 0 && span.n >= 0 && span_end(span) <= whole.n);
+	}
+}
+
 static void test_random_markup_gives_balanced_pieces_in_order(void **state)
 {
 	static const char *const token[] = {
@@ -107,6 +120,9 @@ static void test_random_markup_gives_balanced_pieces_in_order(void **state)
 		for (int i = 0; i < N_TOKENS; i++)
 			buf_puts(&text, token[(size_t)rand_r(&seed) % ARRAY_LEN(token)]);
 		const struct str source = arena_take(a, &text);
+
+		assert_view_maps_to_source(a, source, n % VIEW_SOURCE);
+
 		const struct markdown_pieces pieces = markdown_walk(a, source);
 
 		n_lost += !pieces.piece;

@@ -348,6 +348,7 @@ const struct check_type check_type_citations = {
 	.arg = citations_rows,
 	DEFAULTS(struct citations, .code = false),
 	.run = run_citations,
+	.view = VIEW_CODE,
 	.rule = rule_citations,
 	.needs_data = true,
 };

@@ -200,6 +200,7 @@ const struct check_type check_type_forbidden = {
 	DEFAULTS(struct terms, .term = {0}),
 	.prepare = prepare_forbidden,
 	.run = run_forbidden,
+	.only_forbids = check_always,
 	.rule = rule_forbidden,
 	.variable = terms_variable,
 	.prohibits = "a forbidden term",

@@ -451,6 +451,7 @@ const struct check_type check_type_grounding = {
 	.arg = grounding_rows,
 	DEFAULTS(struct grounding, .derived = RULE_CRITIC),
 	.run = run_grounding,
+	.judges_links = true,
 	.rule = rule_grounding,
 	.takes_formulas = takes_formulas,
 	.needs_data = true,

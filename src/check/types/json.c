@@ -21,5 +21,6 @@ const struct check_type check_type_json = {
 	.name = "json",
 	.about = "Requires the whole text to be a single JSON value.",
 	.run = run_json,
+	.view = VIEW_SOURCE,
 	.plain_rule = MSG_rule_json,
 };

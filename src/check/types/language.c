@@ -143,6 +143,7 @@ const struct check_type check_type_language = {
 	.about = "Requires the text to be in the job's language. Skipped if the text is too "
 		 "short or the language cannot be detected.",
 	.run = run_language,
+	.view = VIEW_VISIBLE,
 	.skip_reason = skip_language,
 	.rule = rule_language,
 };

@@ -192,6 +192,7 @@ const struct check_type check_type_characters = {
 	DEFAULTS(struct length, .unit = &graphemes, .min = -1, .max = INT64_MAX),
 	.prepare = prepare_length,
 	.run = run_length,
+	.view = VIEW_VISIBLE,
 	.rule = rule_length,
 };
 
@@ -203,5 +204,6 @@ const struct check_type check_type_words = {
 	DEFAULTS(struct length, .unit = &words, .min = -1, .max = INT64_MAX),
 	.prepare = prepare_length,
 	.run = run_length,
+	.view = VIEW_VISIBLE,
 	.rule = rule_length,
 };

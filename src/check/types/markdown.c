@@ -326,6 +326,7 @@ const struct check_type check_type_markdown = {
 	.about = "Rejects broken Markdown: unclosed code blocks, links without a target, "
 		 "skipped heading levels, and table rows that do not match the header.",
 	.run = run_markdown,
+	.view = VIEW_SOURCE,
 	.plain_rule = MSG_rule_markdown,
 };
 

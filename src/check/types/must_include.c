@@ -171,6 +171,7 @@ const struct check_type check_type_must_include = {
 	DEFAULTS(struct terms, .term = {0}),
 	.prepare = prepare_must_include,
 	.run = run_must_include,
+	.view = VIEW_VISIBLE,
 	.rule = rule_must_include,
 	.quotes_job = true,
 	.wanted = wanted_value,

@@ -319,6 +319,7 @@ const struct check_type check_type_plain_text = {
 	DEFAULTS(struct plain, .markup = {NULL}),
 	.prepare = prepare_plain_text,
 	.run = run_plain_text,
+	.view = VIEW_MARKUP,
 	.plain_rule = MSG_rule_plain_text,
 	.prohibits = "markup, an HTML entity or a hidden character",
 };

@@ -45,6 +45,11 @@ static void run_regex(struct arena *scratch, const void *args, const struct job_
 	}
 }
 
+static bool only_forbids(const void *args)
+{
+	return !((const struct wanted *)args)->match;
+}
+
 /* A description explains the draft's form to the critic, which a pattern would not. */
 static struct check_message rule_regex(struct arena *a, const void *args,
 				       const struct rule_context *context)
@@ -76,6 +81,8 @@ const struct check_type check_type_regex = {
 	.arg = regex_rows,
 	DEFAULTS(struct wanted, .match = true),
 	.run = run_regex,
+	.view = VIEW_MARKUP,
+	.only_forbids = only_forbids,
 	.rule = rule_regex,
 	.needs_data = true,
 };

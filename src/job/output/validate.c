@@ -140,6 +140,12 @@ enum dead_reason output_validate_job(const struct profile *profile, const struct
 bool output_may_release(const struct profile *profile, const struct job *job,
 			const struct answer *draft, struct err *err)
 {
+	const struct draft_defect defect = output_find_markdown_defect(profile, job, draft);
+
+	if (defect.field.p) /* in a draft that an earlier version stored */
+		return ERR_SET(
+			err, false, "%.*s",
+			STR_ARG(catalog_entry(LANG_EN, message_id_names[defect.message.id], "")));
 	return variables_recheck(job, err) &&
 	       validate_fields(profile, job, draft, err) == DEAD_NONE;
 }
@@ -205,5 +211,5 @@ struct draft_defect output_find_defect(struct arena *a, const struct profile *pr
 		if (str_has(answer_part(draft, field[i]), "{{"))
 			defect = find_placeholder(a, profile, job, field[i],
 						  answer_part(draft, field[i]));
-	return defect;
+	return defect.field.p ? defect : output_find_markdown_defect(profile, job, draft);
 }

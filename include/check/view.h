@@ -1,0 +1,46 @@
+/*
+ * check/view.h - what a reader gets from a draft that has Markdown, and where it is in the source.
+ *
+ * A view has the parsed text: escapes and entities are decoded, inline markup is gone, and lists
+ * have the numbers that are displayed. Headings, lists, tables and code blocks keep their usual
+ * signs. Link targets follow the text, so that a link cannot split a word.
+ */
+#ifndef CHECK_VIEW_H
+#define CHECK_VIEW_H
+
+#include "check/figure.h"
+
+enum view_kind {
+	VIEW_ALL,     /* the text, and the targets and titles of links and images */
+	VIEW_VISIBLE, /* without titles and the targets of images, which a reader may never see */
+	VIEW_CODE,    /* VIEW_ALL, with backticks around code spans and the languages of blocks */
+	VIEW_MARKUP,  /* the visible text and link targets within the source's markup */
+	VIEW_SOURCE,
+	N_VIEW_KINDS
+};
+
+/* The parts of a text that are Markdown documents, in order. The rest is plain text. */
+struct markdown_parts {
+	const struct span *span;
+	int n;
+};
+
+struct view {
+	struct str text;
+	const struct span *target; /* the link targets in `text`; none in the last two kinds */
+	int n_target;
+	const struct view_run *run; /* private */
+	size_t n_run;
+};
+
+/* Returns a view in @a. A part that markdown_walk() refuses stays as it is, and job/output.h
+ * keeps such a draft from being released. */
+struct view view_of(struct arena *a, struct str source, struct markdown_parts, enum view_kind);
+
+/* Returns the bytes of the source that a span of the view's text comes from. */
+struct span view_source_span(const struct view *, struct span);
+
+/* Returns the figures of the view's text with the spans and the order of the source, in @a. */
+struct figures view_source_figures(struct arena *a, const struct view *, struct figures);
+
+#endif

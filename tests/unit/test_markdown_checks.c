@@ -1,0 +1,138 @@
+/*
+ * tests/unit/test_markdown_checks.c - checks read what a reader gets from Markdown, and a draft
+ * cannot change its template.
+ */
+#include "common.h"
+#include "history_fixture.h"
+
+#include "base/array.h"
+#include "job/output.h"
+#include "loop/failed_checks.h"
+
+#define URLS "'urls', 'hosts': ['example.com']"
+#define FORBIDDEN "'forbidden', 'terms': ['guarantee']"
+#define GROUNDING "'grounding', 'derived': 'never'"
+#define REQUIRED "'must_include', 'variables': ['plan']"
+#define REGEX(match, pattern) "'regex', 'match': " #match ", 'pattern': '" pattern "'"
+
+static void start(struct str members)
+{
+	start_job(
+		arena_printf(arena, "{'format': 'markdown', %s}", members.p).p,
+		"{'task': 'Ask for $12 at https://example.com/a_b', 'variables': {'plan': 'Gold'}}");
+}
+
+static struct answer draft_of(const char *first, const char *second)
+{
+	struct answer draft;
+
+	answer_join(arena, &profile, (struct str[]){str_c(first), str_c(second)}, &draft);
+	return draft;
+}
+
+static void checks_read_the_parsed_text_and_mark_its_source(void **state)
+{
+	static const struct {
+		const char *check, *draft, *marked;
+	} cases[] = {
+		{URLS, "[pay](https\\://evil\\.org/x)", "(https\\://evil\\.org/x)"},
+		{URLS, "[pay][a]\n\n[a]: https&#58;//evil&#46;org", "[pay][a]"},
+		{URLS, "![a](//evil.org/x)", "evil.org"},
+		{URLS, "[a](java&#9;script:x)", "(java&#9;script:x)"},
+		{URLS, "[a](../x)", "../x"},
+		{URLS, "<sms:123>", "sms:123"},
+		{URLS, "[a](https://example.com!x)", "https://example.com!x"},
+		{URLS, "[a](https://example.com/x 'A') [b](#b) <a@example.com>", "passes"},
+		{FORBIDDEN, "We gua**ran**tee it.", "gua**ran**tee"},
+		{FORBIDDEN, "We gua`ran`t[e](#a)e it.", "gua`ran`t[e](#a)e"},
+		{FORBIDDEN, "[a](#a 'gu&#97;rantee')", "(#a 'gu&#97;rantee')"},
+		{GROUNDING, "Pay &#36;9&#57;9.", "&#36;9&#57;9"},
+		{GROUNDING, "Pay $12*12* now.", "$12*12"},
+		{GROUNDING, "[Call](tel:+12025550123)", "+12025550123"},
+		{GROUNDING, "## 1. A\n\n1. **\\$12**\n1. [B](https://example.com/a\\_b)", "passes"},
+		{REQUIRED, "G*ol*d", "passes"},
+		{REQUIRED, "[a](#a 'Gold') ![b](Gold)\n\n[c]: Gold", "fails"},
+		{REQUIRED, "```Gold\na\n```\n\n|a|\n|-|\n|b|Gold|", "fails"},
+		{REGEX(true, "Gold"), "[a](#a 'Gold')\n\n[c]: Gold", "fails"},
+		{REGEX(true, "^## _A_\\n1. b\\n```sql\\nc\\n```$"), "## _A_\n1. b\n```sql\nc\n```",
+		 "passes"},
+		{REGEX(false, "Gold"), "A G*ol*d", "G*ol*d"},
+		{REGEX(false, "8. b"), "7. a\n1. b", "1. b"},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		start(arena_printf(arena, "'checks': [{'type': %s}]", cases[i].check));
+		const struct answer draft = draft_of(cases[i].draft, NULL);
+		const struct failed_checks all = failed_checks_of(arena, &profile, &job, &draft);
+		const struct str marked = all.n && all.failed->n_span
+						  ? span_text(draft.text, all.failed->span[0])
+						  : str_c(all.n ? "fails" : "passes");
+
+		if (!str_is(marked, cases[i].marked))
+			fail_msg("%s: %.*s", cases[i].draft, STR_ARG(marked));
+	}
+}
+
+static void a_draft_stays_inside_its_field(void **state)
+{
+	static const struct {
+		const char *template, *draft;
+		enum message_id defect;
+	} cases[] = {
+		{"{{a}}", "gua<!-- -->rantee", MSG_raw_html},
+		{"{{a}}", "<script>x</script>", MSG_raw_html},
+		{"{{a}}", "`<b>` \\<b> 1 < 2", MSG_NONE},
+		{"{{a}}", "```\nThe next field is code.", MSG_uncontained_markdown},
+		{"{{a}}", "A\n\n[next]: #a", MSG_uncontained_markdown},
+		{"{{a}}\\n\\nFooter", "~~~\nA", MSG_uncontained_markdown},
+		{"{{a}}\\n\\n[Terms]", "A\n\n[terms]: #a", MSG_uncontained_markdown},
+		{"{{a}}\\n\\n[T]\\n\\n[T]: #b", "A\n\n[t]: #a", MSG_uncontained_markdown},
+		{"{{a}} Footer*", "*A", MSG_uncontained_markdown},
+		{"{{a}}\\nFooter", "A\n\n[a]:", MSG_uncontained_markdown},
+		{"{{a}}\\nFooter", "> A", MSG_uncontained_markdown},
+		{"{{a}}\\n\\n1. Pay", "5. A", MSG_uncontained_markdown},
+		{"Hi\\n{{a}}", "===\nA", MSG_uncontained_markdown},
+		{"Hi\\n{{a}}", "|-|\nA", MSG_uncontained_markdown},
+		{"Hi\\n{{a}}", "    <b>", MSG_uncontained_markdown},
+		{"Hi\\n{{a}}\\nFooter", "# A\n\n1. **B**\n\n[C](#c)", MSG_NONE},
+		{"# {{a}}", "A *b*", MSG_NONE},
+		{"Hi\\n\\n{{a}}\\n\\n- Footer", "|a|\n|-|\n|b|\n\n- c", MSG_NONE},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		start(arena_printf(arena,
+				   "'checks': [], 'fields': ['a', 'b'], 'template': {'a': '%s'}",
+				   cases[i].template));
+		const struct answer draft = draft_of(cases[i].draft, "The [next] field");
+		struct err err;
+
+		if (output_find_defect(arena, &profile, &job, &draft).message.id != cases[i].defect)
+			fail_msg("%s in %s", cases[i].draft, cases[i].template);
+		assert_int_equal(output_may_release(&profile, &job, &draft, &err),
+				 !cases[i].defect);
+	}
+}
+
+static void an_encoded_amount_in_an_edit_needs_confirmation(void **state)
+{
+	start(STR_OF("'checks': []"));
+	const struct answer draft = draft_of("Pay $12.", NULL),
+			    edit = draft_of("Pay &#36;&#57;.", NULL);
+	const struct failed_checks all =
+		failed_checks_of_edit(arena, &profile, &job, &draft, &edit);
+
+	assert_int_equal(all.figures.n, 1);
+	assert_true(all.figures.figure->needs_confirmation);
+	assert_true(str_is(span_text(edit.text, all.figures.figure->span), "&#36;&#57;"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(checks_read_the_parsed_text_and_mark_its_source),
+		cmocka_unit_test(a_draft_stays_inside_its_field),
+		cmocka_unit_test(an_encoded_amount_in_an_edit_needs_confirmation),
+	};
+
+	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);
+}
