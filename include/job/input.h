@@ -37,6 +37,7 @@ struct input {
 	int n_binding;
 	bool has_id_key; /* the profile has `id`, even if it names no column */
 	bool group_rows;
+	bool continuation_rows;	   /* a row without an id may add an item to the group above */
 	bool unique_items;	   /* of the rows that have the same item, only one adds it */
 	struct str encoding;	   /* of CSV files that are not Unicode; may be absent */
 	const struct str *literal; /* NAME=VALUE, see struct job */
@@ -62,7 +63,7 @@ bool binding_reads(const struct binding *, struct str key);
 bool input_is_message(const struct input *, const struct json *object);
 
 /* Returns the id of a row in @a, or absent if it has no valid one. *continues says whether it
- * has no id and all its values are in lists, so that it belongs to the row above. */
+ * has no id and all its values are in lists, so that it may belong to the row above. */
 struct str input_row_id(struct arena *a, const struct input *, const struct json *row,
 			bool *continues);
 

@@ -30,6 +30,9 @@ const struct field_row input_rows[] = {
 	 "Whether rows with the same id are one job. Each row then adds an item to the lists that "
 	 "have no `from`.",
 	 INPUT(group_rows), .fallback = "false"},
+	{"continuation_rows", &as_bool,
+	 "Whether a grouped row without an id adds an item to the job above it.",
+	 INPUT(continuation_rows), .fallback = "false"},
 	{"unique_items", &as_bool,
 	 "Whether grouped rows with equal items add only one, as the lines of an invoice do in a "
 	 "list of invoices.",

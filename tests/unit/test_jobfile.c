@@ -10,7 +10,8 @@
 
 #define BOM "\xEF\xBB\xBF"
 #define INVOICES                                                                                   \
-	"input: {id: No, group_rows: true}, variables: {due: {type: string, from: Due}, "          \
+	"input: {id: No, group_rows: true, continuation_rows: true}, "                             \
+	"variables: {due: {type: string, from: Due}, "                                             \
 	"items: {type: list, items: {name: {type: string, from: Item}}}}"
 
 static struct arena *a;
@@ -416,6 +417,31 @@ static void a_row_without_an_id_continues_the_row_above(void **state)
 	ASSERT_READ("No,Due,Item\n8,June,Pans\n,May,Tea\n,,Cups\n", "2|" PANS "3!missing_field\n");
 }
 
+static void a_job_neither_gains_a_total_nor_loses_an_item(void **state)
+{
+#define OPEN                                                                                       \
+	"variables: {open: {type: list, items: {type: string, from: Open}}, "                      \
+	"nos: {type: list, items: {type: string, from: Invoice}}}"
+#define ROWS "Who,Invoice,Open\nAnn,R-1,10.00\nAnn,R-2,20.00\nBo,R-3,5.00\n"
+#define ANN "2|{'id':'Ann','variables':{'open':['10.00','20.00'],'nos':['R-1','R-2']}}\n"
+#define BO "4|{'id':'Bo','variables':{'open':['5.00'],'nos':['R-3']}}\n"
+	use("input: {id: Who, group_rows: true}, " OPEN);
+	ASSERT_READ(ROWS ",Total,35.00\n", ANN BO "5!missing_field\n");
+	ASSERT_READ(ROWS ",Yhteensä,\"35,00 €\"\n", ANN BO "5!missing_field\n");
+	ASSERT_READ(ROWS ",R-4,7.00\n", ANN "4!missing_field\n5!missing_field\n");
+	ASSERT_READ("Who,Invoice,Open,Note\nAnn,R-1,10.00,\nAnn,R-2,20.00,\n,,,Page 1\n",
+		    ANN "4!missing_field\n");
+
+	use("input: {id: Who, group_rows: true, continuation_rows: true}, " OPEN);
+	ASSERT_READ(ROWS ",R-4,7.00\n,Total,42.00\n",
+		    ANN "4|{'id':'Bo','variables':{'open':['5.00','7.00'],'nos':['R-3','R-4']}}\n"
+			"6!missing_field\n");
+	ASSERT_READ(ROWS ",Subtotal,5.00\n", ANN BO "5!missing_field\n");
+	ASSERT_READ(ROWS ",Yhteensä,35.00\n", ANN "4!missing_field\n5!missing_field\n");
+	ASSERT_READ(ROWS ",Välisumma,5.00\n", ANN "4!missing_field\n");
+	ASSERT_READ(ROWS ",Total Care,7.00\n", ANN "4!missing_field\n5!missing_field\n");
+}
+
 static void no_group_is_submitted_in_part(void **state)
 {
 	use(INVOICES);
@@ -446,7 +472,8 @@ static void overlapping_files_do_not_add_up(void **state)
 
 static void a_currency_belongs_to_the_job_unless_it_differs_by_item(void **state)
 {
-	use("input: {id: No, group_rows: true}, variables: {open: {type: list, "
+	use("input: {id: No, group_rows: true, continuation_rows: true}, "
+	    "variables: {open: {type: list, "
 	    "items: {sum: {type: money, currency_from: Unit}}}}");
 	ASSERT_READ("No,sum,Unit\n1,5,EUR\n,6,\n2,5,EUR\n2,6,USD\n",
 		    "2|{'id':'1','variables':{'open':[{'sum':'5'},{'sum':'6'}],'Unit':'EUR'}}\n"
@@ -499,6 +526,7 @@ int main(void)
 		T(text_that_is_wrapped_for_spreadsheets_is_unwrapped),
 		T(equal_items_can_be_listed_once),
 		T(a_row_without_an_id_continues_the_row_above),
+		T(a_job_neither_gains_a_total_nor_loses_an_item),
 		T(no_group_is_submitted_in_part),
 		T(overlapping_files_do_not_add_up),
 		T(a_currency_belongs_to_the_job_unless_it_differs_by_item),

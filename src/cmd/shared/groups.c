@@ -1,14 +1,16 @@
 /*
  * cmd/shared/groups.c - groups the rows of an export by their id.
  *
- * A row without an id continues the row above if all its values are in lists. Otherwise it is
- * invalid, and so is the group above if the row could be a part of it.
+ * A row without an id continues the row above if the profile says so, all its values are in lists,
+ * and it does not look like a total. Otherwise it is invalid, and so is the group above if the row
+ * could be a part of it. A job thus neither gains a total nor loses an item.
  */
 #include "groups.h"
 
 #include "base/array.h"
 #include "base/memory.h"
 #include "base/os/file.h"
+#include "totals.h"
 
 #include <errno.h>
 #include <search.h>
@@ -21,7 +23,8 @@ struct spooled_row {
 	size_t bytes;
 	int64_t no;
 	int file;
-	bool is_doubtful; /* it has no id but other values, and is reported as a group of its own */
+	bool is_doubtful; /* it has no id, and is reported as a group of its own */
+	struct total_signs signs;
 	struct spooled_row *next;
 };
 
@@ -30,6 +33,7 @@ struct group {
 	struct spooled_row *first, *last;
 	int n_rows;	       /* that are not doubtful */
 	int64_t unreadable_no; /* of a row that seems to have this id, or 0 */
+	bool is_continued;     /* by a row without an id */
 	struct group *next;
 };
 
@@ -46,6 +50,11 @@ struct groups {
 	struct group *first, **end;
 	struct group *above; /* of the previous row */
 	int above_file;
+
+	struct totals totals; /* of the current file */
+	off_t last_id_at;     /* of the last row that has an id */
+	int64_t n_continued,
+		n_summed; /* the groups that are continued, and the rows with their sum */
 };
 
 struct groups *groups_new(const struct input *input, const char *const *path)
@@ -53,6 +62,7 @@ struct groups *groups_new(const struct input *input, const char *const *path)
 	struct groups *g = mem_new(struct groups);
 
 	*g = (struct groups){input, path, arena_new(), file_temporary(), .end = &g->first};
+	g->totals.arena = g->arena;
 	g->error = g->spool ? 0 : errno;
 	return g;
 }
@@ -100,17 +110,15 @@ static struct group *group_of(struct groups *g, struct str id)
 	return group;
 }
 
-/* Returns the group of a row. *above is set if the row has no id and does not continue that one. */
-static struct group *place_row(struct groups *g, int file, const struct json *object,
-			       struct group **above)
+/* Returns the group to which a row that cannot be read seems to belong. */
+static struct group *likely_group(struct groups *g, int file, const struct json *object)
 {
 	struct arena *a = arena_new();
-	bool continues;
-	const struct str id = input_row_id(a, g->input, object, &continues);
-	struct group *previous = file == g->above_file ? g->above : NULL;
-	struct group *group = continues && previous ? previous : group_of(g, id);
+	bool is_item;
+	const struct str id = input_row_id(a, g->input, object, &is_item);
+	struct group *group =
+		is_item && g->above && file == g->above_file ? g->above : group_of(g, id);
 
-	*above = id.p || continues ? NULL : previous;
 	arena_free(a);
 	return group;
 }
@@ -129,23 +137,46 @@ void groups_add(struct groups *g, int file, const struct file_row *row, const st
 {
 	struct spooled_row spooled = {
 		.at = g->spool_bytes, .bytes = row->text.n, .no = row->no, .file = file};
-	struct group *above;
+	struct group *above = file == g->above_file ? g->above : NULL;
+	struct arena *a = arena_new();
+	bool is_item;
+	const struct str id = input_row_id(a, g->input, object, &is_item);
+	struct group *own = id.p ? group_of(g, id) : NULL;
 
+	arena_free(a);
 	if (!g->error && fwrite(row->text.p, row->text.n, 1, g->spool) != 1)
 		g->error = errno;
 	g->spool_bytes += (off_t)row->text.n;
-	g->above = place_row(g, file, object, &above);
+	if (!above)
+		g->totals = (struct totals){.arena = g->arena};
+	if (own && own != above)
+		totals_begin_group(&g->totals);
+	spooled.signs = totals_add(&g->totals, object, own != NULL);
+	if (own) {
+		g->last_id_at = spooled.at;
+	} else if (above && is_item && g->input->continuation_rows && !spooled.signs.has_label &&
+		   !spooled.signs.sums_file) {
+		own = above;
+		g->n_continued += !own->is_continued;
+		g->n_summed += spooled.signs.sums_group;
+		own->is_continued = true;
+	}
+	g->above = own ? own : group_of(g, str_c(NULL));
 	g->above_file = file;
 	append(g, g->above, spooled);
 	spooled.is_doubtful = true;
-	if (above && above->n_rows)
+	if (own || !above || !above->n_rows)
+		return;
+	if (spooled.signs.has_value)
 		append(g, above, spooled);
+	else
+		g->above = above; /* this row has no item, but the next one may */
 }
 
 void groups_add_unreadable(struct groups *g, int file, const struct file_row *row)
 {
 	const struct str reading[] = {row->text, row->shifted};
-	struct group *first = NULL, *unused;
+	struct group *first = NULL;
 
 	for (size_t i = 0; i < ARRAY_LEN(reading) && reading[i].p; i++) {
 		struct json *object;
@@ -156,7 +187,7 @@ void groups_add_unreadable(struct groups *g, int file, const struct file_row *ro
 		}
 		/* A footer of one cell is no item, although no other cell says so. */
 		if (json_size(object) > 1 || !row->shifted.p) {
-			struct group *group = place_row(g, file, object, &unused);
+			struct group *group = likely_group(g, file, object);
 
 			group->unreadable_no = row->no;
 			first = first ? first : group;
@@ -204,6 +235,31 @@ static enum dead_reason load(struct groups *g, const struct spooled_row *row, st
 	return DEAD_NONE;
 }
 
+/* A sum may be a coincidence, so it also takes a label, or a place where no item is expected. */
+static bool is_surely_total(const struct groups *g, const struct spooled_row *row)
+{
+	if (row->signs.has_label)
+		return row->signs.sums_group || row->signs.sums_file;
+	return row->signs.sums_file && row->at > g->last_id_at && !g->input->continuation_rows;
+}
+
+/* Two items often have the same price, but not in half of the groups. */
+static bool may_be_subtotal(const struct groups *g, const struct spooled_row *row)
+{
+	return row->signs.sums_group && 2 * g->n_summed >= g->n_continued;
+}
+
+static enum dead_reason reject_for(const struct groups *g, const struct spooled_row *row,
+				   struct err *err)
+{
+	return ERR_CODE(err, DEAD_missing_field, "incomplete_group",
+			"row %lld may belong to this job, but has no id; fill it in, %s",
+			(long long)row->no,
+			g->input->continuation_rows
+				? "or delete that row if it is a total"
+				: "delete that row, or set input.continuation_rows");
+}
+
 /* Rejects the part if a doubtful row agrees with it, and so may be one of its items. */
 static enum dead_reason check_doubtful(struct groups *g, struct arena *a,
 				       const struct spooled_row *row, struct part *part,
@@ -215,10 +271,7 @@ static enum dead_reason check_doubtful(struct groups *g, struct arena *a,
 	if (reason != DEAD_NONE)
 		return reason;
 	if (input_job(a, g->input, part->row, part->n, &unused, NULL) != DEAD_conflict)
-		reason = ERR_CODE(err, DEAD_missing_field, "incomplete_group",
-				  "row %lld may belong to this job, but has no id; fill it in, or "
-				  "delete that row",
-				  (long long)row->no);
+		reason = reject_for(g, row, err);
 	json_free(part->object[--part->n]);
 	return reason;
 }
@@ -241,8 +294,10 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 	if (reason == DEAD_NONE)
 		reason = input_job(a, g->input, part.row, part.n, message, err);
 	for (row = first; row != *next && reason == DEAD_NONE; row = row->next)
-		if (row->is_doubtful)
+		if (row->is_doubtful && !is_surely_total(g, row))
 			reason = check_doubtful(g, a, row, &part, err);
+		else if (!row->is_doubtful && may_be_subtotal(g, row))
+			reason = reject_for(g, row, err);
 	while (part.n > 0)
 		json_free(part.object[--part.n]);
 	return reason;

@@ -1,0 +1,41 @@
+/*
+ * cmd/shared/totals.h - finds the signs that a row without an id is a total of the rows above it.
+ *
+ * A label can be in any language, and an item can be called "Total Care", so the figures are added
+ * up too. No sign is proof by itself, and groups.c weighs them.
+ */
+#ifndef CMD_SHARED_TOTALS_H
+#define CMD_SHARED_TOTALS_H
+
+#include "base/arena.h"
+#include "base/json.h"
+
+enum { TOTALS_COLUMNS_MAX = 100 };
+
+/* The running sums of one file. Set the arena, which gets the columns' names, and zero the rest. */
+struct totals {
+	struct arena *arena;
+	struct column_sum {
+		struct str name;
+		double file, group;
+		double subtotals; /* the part of `file` from rows that equal their group's sum */
+	} column[TOTALS_COLUMNS_MAX];
+	int n_column;
+	int64_t n_group;
+};
+
+struct total_signs {
+	bool has_value, has_label; /* in the columns that the profile reads */
+	/* The row's largest figure is the sum of its column in the group above, or in the file. */
+	bool sums_group, sums_file;
+};
+
+/* Call this before a row whose id differs from that of the row above. */
+void totals_begin_group(struct totals *);
+/* Adds the next row and returns its signs. A row with an id is never a total. */
+struct total_signs totals_add(struct totals *, const struct json *row, bool has_id);
+
+/* Whether the cell begins with a word such as "Total". */
+bool is_total_label(struct str cell);
+
+#endif
