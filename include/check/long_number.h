@@ -6,9 +6,8 @@
 
 #include "base/str.h"
 
-/* Returns the number of digits in the longest code or row of digits in @text, or 0 if it has none.
- * Dates, times and amounts with a currency are neither. @text must be valid UTF-8. Time is linear.
- */
-int long_number_digits(struct str text);
+/* Whether @name, which must be valid UTF-8, has what may be a phone or account number. Dates, times
+ * and amounts with a currency are neither. Time is linear. */
+bool long_number_in_name(struct str name);
 
 #endif

@@ -53,10 +53,12 @@ struct frame output_frame(struct arena *a, const struct profile *, const struct 
 struct answer output_render(struct arena *a, const struct profile *, const struct job *,
 			    const struct answer *draft);
 
+struct doubt;
+
 /* Checks that the templates can be filled in safely with the job's values. Errors are as for
- * job_bind(), which calls it. */
+ * job_bind(), which calls it. An empty *doubt is set if a person must judge a value. */
 enum dead_reason output_validate_job(const struct profile *, const struct job *,
-				     struct err *err) MUST_CHECK;
+				     struct doubt *doubt, struct err *err) MUST_CHECK;
 
 /* Checks the job's values again, now around @draft. This stops a draft that completes a link with a
  * value, and a job that an earlier version accepted. *err names the variable but not its value. */

@@ -32,15 +32,34 @@ struct stakes_rule {
 	struct str by, by_doubt; /* stakes_source for a match, and for an overlong value */
 };
 
-/* Sets stakes and stakes_source of a newly parsed job; the source may be in @a. Whatever the rules
- * say, a `name` that contains a domain makes the stakes high. */
+/* The stakes_source for a value that a person must judge, followed by the variable's name. These
+ * codes are stored, so they never change. */
+#define DOUBT_DOMAIN "a domain name in "
+#define DOUBT_NUMBER "a long number in "
+#define DOUBT_WORDING "a placeholder or markup in "
+#define DOUBT_LINE "a misleading line in "
+/* The whole stakes_source if a draft may repeat a domain that only a variable has. */
+#define DOUBT_COPIED_DOMAIN "a domain name from a variable"
+
+struct doubt {
+	const char *why; /* one of the above, or NULL if there is no doubt */
+	struct str variable;
+};
+
+/* Sets stakes and stakes_source of a newly parsed job; the source may be in @a. */
 void stakes_settle(struct arena *a, struct job *, const struct profile *);
+
+/* Finds a `name` variable that contains a domain or a long number. */
+struct doubt stakes_doubt_about_names(const struct job *);
+
+/* Makes the stakes high if there is a doubt. The source is allocated in @a. */
+void stakes_raise_for(struct arena *a, struct job *, struct doubt);
 
 /* Restores both from their stored values. Unknown stakes are treated as high. */
 void stakes_stored(struct arena *, struct job *, struct str name, struct str source);
 
 /* Returns the rule by which a field of @draft raises the stakes above the job's, or NULL. Of
- * several, it is the first with the highest stakes. */
+ * several, it is the first with the highest stakes. DOUBT_COPIED_DOMAIN is a built-in rule. */
 const struct stakes_rule *stakes_raised_by(const struct job *, const struct profile *,
 					   const struct answer *draft);
 

@@ -15,7 +15,7 @@ struct known_link {
 	const struct evidence_text *text;
 	bool vouched;
 	size_t order;
-	struct str name_source; /* of a `name` variable that has this key too; or absent */
+	struct str name_source; /* of a variable that has this key as a bare domain; or absent */
 };
 
 void evidence_add(struct evidence *e, struct str text, struct str source, enum trust trust)
@@ -71,9 +71,9 @@ struct evidence *evidence_new(struct arena *a, const struct job_spec *spec)
 /* ---- links ---- */
 
 static void put_link(struct buf *all, struct str key, const struct evidence_text *text,
-		     bool vouched)
+		     bool vouched, struct str name_source)
 {
-	const struct known_link known = {key, text, vouched, .order = all->n};
+	const struct known_link known = {key, text, vouched, all->n, name_source};
 
 	buf_put(all, &known, sizeof(known));
 }
@@ -86,9 +86,10 @@ static void put_links(struct arena *a, struct buf *all, const struct evidence_te
 	for (struct link link; link_next(&finder, &link);) {
 		if (link.kind == LINK_SCRIPT)
 			continue;
-		put_link(all, link.key, text, trusted || link.kind == LINK_EMAIL);
+		put_link(all, link.key, text, trusted || link.kind == LINK_EMAIL,
+			 text->variable && link_is_bare_domain(&link) ? text->source : str_c(NULL));
 		if (link.kind == LINK_URL || (link.kind == LINK_EMAIL && trusted))
-			put_link(all, link_site(link.host), text, trusted);
+			put_link(all, link_site(link.host), text, trusted, str_c(NULL));
 	}
 }
 
@@ -120,8 +121,10 @@ static void index_links(struct evidence *e)
 	for (size_t i = 0; i < n; i++) {
 		if (i == 0 || !str_eq(sorted[i].key, sorted[i - 1].key))
 			distinct[e->n_link++] = sorted[i];
-		if (sorted[i].text->variable && sorted[i].text->variable->type == VARIABLE_NAME)
-			distinct[e->n_link - 1].name_source = sorted[i].text->source;
+		/* What the job vouches for needs no review, but a `name` gets one anyway. */
+		if (sorted[i].name_source.p && (!distinct[e->n_link - 1].vouched ||
+						sorted[i].text->variable->type == VARIABLE_NAME))
+			distinct[e->n_link - 1].name_source = sorted[i].name_source;
 	}
 	e->link = distinct;
 	buf_release(&all);

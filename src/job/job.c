@@ -138,7 +138,10 @@ enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile
 		return reason;
 	end_binding(a, job, profile);
 	stakes_settle(a, job, profile);
-	reason = output_validate_job(profile, job, err);
+	struct doubt doubt = stakes_doubt_about_names(job);
+
+	reason = output_validate_job(profile, job, &doubt, err);
+	stakes_raise_for(a, job, doubt);
 	if (reason == DEAD_NONE)
 		reason = feasible_validate(job, profile, err);
 	return reason == DEAD_NONE ? given_bind(job, profile, err) : reason;

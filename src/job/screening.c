@@ -12,12 +12,11 @@ struct screening screening_new(const struct job *job, const struct profile *prof
 {
 	struct screening s = {arena_new(), job, profile, .err = err};
 
-	/* Unlike in a draft, a private address or name vouches for itself as a public one does. */
+	/* Unlike in a draft, a private address or text vouches for itself as a public one does. */
 	s.evidence = job_evidence(s.scratch, job, profile);
 	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable;
 	     v++) {
-		if (!variable_is_private(v) ||
-		    !(is_address(&v->typed) || v->typed.type == VARIABLE_NAME))
+		if (!variable_is_private(v) || !(is_address(&v->typed) || is_free_text(&v->typed)))
 			continue;
 		evidence_add(s.evidence, v->typed.value, v->typed.name,
 			     v->typed.type == VARIABLE_URL ? TRUSTED : UNTRUSTED);
@@ -63,6 +62,20 @@ static enum screened run_check(struct screening *s, const struct check *check,
 	return result.message[0].id == MSG_too_many_checks ? SCREENED_UNDECIDED : SCREENED_FAILED;
 }
 
+void screening_doubt(struct screening *s, const char *why, struct str variable)
+{
+	if (s->doubt && !s->doubt->why)
+		*s->doubt = (struct doubt){why, variable};
+}
+
+/* These checks go by appearance, and "XXX-Large" only looks like a placeholder. The others enforce
+ * a list that the profile gives. Markup in a value that a draft must copy is not worth a repair. */
+static bool leaves_doubt(const struct screening *s, const struct check *check)
+{
+	return check->overridable && (strcmp(check->type->name, "no_placeholders") == 0 ||
+				      (s->doubt && strcmp(check->type->name, "plain_text") == 0));
+}
+
 enum screened screening_run(struct screening *s, const struct variable *variable, struct str field)
 {
 	struct checked checked = {
@@ -75,7 +88,9 @@ enum screened screening_run(struct screening *s, const struct variable *variable
 
 		const enum screened result = run_check(s, check, variable, &checked);
 
-		if (result == SCREENED_FAILED)
+		if (result == SCREENED_FAILED && leaves_doubt(s, check))
+			screening_doubt(s, DOUBT_WORDING, variable->name);
+		else if (result == SCREENED_FAILED)
 			return ERR_IN_VARIABLE(
 				s->err, result, variable->name,
 				"contains %s, which fails the check \"%s\"; "

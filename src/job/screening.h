@@ -6,6 +6,7 @@
 #define JOB_SCREENING_H
 
 #include "bind.h"
+#include "job/stakes.h"
 
 struct screening {
 	struct arena *scratch; /* the caller frees it */
@@ -15,12 +16,16 @@ struct screening {
 	struct check_usage usage; /* all values share the limits of one draft */
 	size_t required_bytes;	  /* of the values that feasible.c has screened */
 	struct err *err;
+	struct doubt *doubt; /* gets the first doubt; NULL unless a template prints the values */
 };
 
 struct screening screening_new(const struct job *, const struct profile *, struct err *err);
 
 /* Iterates over the checks of the profile, then those of the job. Returns NULL past the end. */
 const struct check *screening_check(const struct screening *, int i);
+
+/* Notes that a person must judge the variable. @why is one of the DOUBT_ constants. */
+void screening_doubt(struct screening *, const char *why, struct str variable);
 
 enum screened {
 	SCREENED_PASSED,

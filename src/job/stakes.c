@@ -4,6 +4,8 @@
 #include "job/stakes.h"
 
 #include "base/text.h"
+#include "bind.h"
+#include "check/long_number.h"
 #include "job/output.h"
 #include "job/variables.h"
 
@@ -91,16 +93,25 @@ static void apply(struct arena *scratch, const struct stakes_rule *rule, struct 
 		raise_to(job, rule->stakes, rule->by);
 }
 
+void stakes_raise_for(struct arena *a, struct job *job, struct doubt doubt)
+{
+	if (doubt.why)
+		raise_to(job, STAKES_HIGH,
+			 arena_printf(a, "%s%.*s", doubt.why, STR_ARG(doubt.variable)));
+}
+
 /* Email clients turn "Shoply.com" into a link. Only a person can tell a company from a trick. */
-static void raise_for_domains(struct arena *a, struct job *job)
+struct doubt stakes_doubt_about_names(const struct job *job)
 {
 	for (int i = 0; i < job->n_variable; i++) {
 		const struct variable *v = &job->variable[i].typed;
 
 		if (v->type == VARIABLE_NAME && link_occurs_in(v->value))
-			raise_to(job, STAKES_HIGH,
-				 arena_printf(a, "a domain name in %s", v->name.p));
+			return (struct doubt){DOUBT_DOMAIN, v->name};
+		if (v->type == VARIABLE_NAME && long_number_in_name(v->value))
+			return (struct doubt){DOUBT_NUMBER, v->name};
 	}
+	return (struct doubt){0};
 }
 
 void stakes_settle(struct arena *a, struct job *job, const struct profile *profile)
@@ -114,7 +125,6 @@ void stakes_settle(struct arena *a, struct job *job, const struct profile *profi
 	for (int i = 0; i < profile->n_stakes_rule; i++)
 		if (profile->stakes_rule[i].variable.p)
 			apply(scratch, &profile->stakes_rule[i], job);
-	raise_for_domains(a, job);
 	arena_free(scratch);
 }
 
@@ -134,6 +144,55 @@ static struct str displayed(struct arena *a, const struct profile *profile,
 	return view_of(a, field_text(field, draft->text), parts, VIEW_VISIBLE).text;
 }
 
+static bool judges_links(const struct check *check, int n)
+{
+	for (int i = 0; i < n; i++)
+		if (check[i].type->judges_links)
+			return true;
+	return false;
+}
+
+/* Whether @text has a domain that the checks accept only because a variable has it. */
+static bool has_unvouched_domain(struct arena *a, const struct job *job,
+				 const struct profile *profile, struct evidence **evidence,
+				 struct str text)
+{
+	struct link_finder finder = {.arena = a, .text = text};
+
+	for (struct link link; link_next(&finder, &link);) {
+		if (!link_is_bare_domain(&link))
+			continue;
+		*evidence = *evidence ? *evidence : job_evidence(a, job, profile);
+		if (evidence_name_source(*evidence, &link).p)
+			return true;
+	}
+	return false;
+}
+
+static bool copies_domain(struct arena *a, const struct job *job, const struct profile *profile,
+			  const struct answer *draft)
+{
+	struct evidence *evidence = NULL;
+	bool is_offered = false;
+
+	if (!judges_links(profile->check, profile->n_check) &&
+	    !judges_links(job->spec.check, job->spec.n_check))
+		return false;
+	for (int i = 0; i < job->spec.n_variable && !is_offered; i++)
+		is_offered = has_unvouched_domain(a, job, profile, &evidence,
+						  job->spec.variable[i].value);
+	if (!is_offered)
+		return false;
+	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, NULL);
+	const struct str parsed = view_of(a, draft->text, parts, VIEW_ALL).text;
+
+	return has_unvouched_domain(a, job, profile, &evidence, draft->text) ||
+	       has_unvouched_domain(a, job, profile, &evidence, parsed);
+}
+
+static const struct stakes_rule copied_domain = {.stakes = STAKES_HIGH,
+						 .by = STR(DOUBT_COPIED_DOMAIN)};
+
 const struct stakes_rule *stakes_raised_by(const struct job *job, const struct profile *profile,
 					   const struct answer *draft)
 {
@@ -152,6 +211,9 @@ const struct stakes_rule *stakes_raised_by(const struct job *job, const struct p
 		    matches(scratch, rule, displayed(scratch, profile, draft, field)))
 			highest = rule;
 	}
+	if ((highest ? highest->stakes : job->stakes) < STAKES_HIGH &&
+	    copies_domain(scratch, job, profile, draft))
+		highest = &copied_domain;
 	arena_free(scratch);
 	return highest;
 }

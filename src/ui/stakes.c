@@ -3,10 +3,9 @@
  */
 #include "stakes.h"
 
+#include "base/array.h"
 #include "job/stakes.h"
 #include "job/variables.h"
-
-#define DOMAIN_SOURCE "a domain name in "
 
 enum { VALUE_BYTES_MAX = 100 };
 
@@ -93,12 +92,25 @@ const char *stakes_cause(struct ui_request *req, const struct job_view *view)
 		return tr(req, "The job was submitted with high stakes.", NULL);
 	if (str_is(source, "profile"))
 		return tr(req, "The profile gives all its jobs high stakes.", NULL);
-	if (str_starts(source, DOMAIN_SOURCE)) {
-		const struct str name = str_c(source.p + strlen(DOMAIN_SOURCE));
+	if (str_is(source, DOUBT_COPIED_DOMAIN))
+		return tr(req, "A value contains a domain, which may become a link.", NULL);
+	const struct {
+		const char *code, *text;
+	} doubts[] = {
+		{DOUBT_DOMAIN,
+		 tr(req, "A value contains a domain, which may become a link.", NULL)},
+		{DOUBT_NUMBER, tr(req, "A name may contain a phone or account number.", NULL)},
+		{DOUBT_WORDING, tr(req, "A value may contain a placeholder or markup.", NULL)},
+		{DOUBT_LINE, tr(req, "A value looks like a line of the template.", NULL)},
+	};
 
-		return join_sentences(
-			req, tr(req, "A name contains a domain, which may become a link.", NULL),
-			state_values(req, name, values_of(req, view, name, false)));
+	for (size_t i = 0; i < ARRAY_LEN(doubts); i++) {
+		if (!str_starts(source, doubts[i].code))
+			continue;
+		const struct str name = str_c(source.p + strlen(doubts[i].code));
+
+		return join_sentences(req, doubts[i].text,
+				      state_values(req, name, values_of(req, view, name, false)));
 	}
 	for (int i = 0; i < view->profile->n_stakes_rule; i++) {
 		const struct stakes_rule *rule = &view->profile->stakes_rule[i];

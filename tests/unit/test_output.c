@@ -37,13 +37,14 @@ static const char *render(const char *draft)
 	return with_bars(output.text, output.field, output.n_field);
 }
 
+static struct job other;
+
 /* Binds another job to the current profile. */
 static enum dead_reason bind_other(const char *members, struct err *err)
 {
 	const struct str message = double_quoted(
 		arena_printf(arena, "{'id': 'j', 'profile': 'p', 'task': 'Write.', %s}", members)
 			.p);
-	struct job other;
 
 	assert_int_equal(job_read(arena, &(struct record){.value = message}, &other, err),
 			 DEAD_NONE);
@@ -189,8 +190,8 @@ static void unsafe_values_are_rejected(void **state)
 		"'name': 'A\\u2028B'",
 		"'name': '=?utf-8?q?=0A?='",
 		"'name': 'A', 'note': 'pay at bit.ly/x'",
-		"'name': 'A', 'note': 'a\\u202Eb'",
-		"'name': 'A', 'items': [{'what': 'a'}, {'what': 'evil.com'}]",
+		"'name': 'A', 'note': 'a\\u001Bb'",
+		"'name': 'A', 'items': [{'what': 'a'}, {'what': 'www.evil.com'}]",
 	};
 
 	start_job(letter, VALUES(", 'note': 'Two\\nlines'"));
@@ -210,7 +211,7 @@ static void unsafe_values_are_rejected(void **state)
 
 struct printing {
 	const char *template, *values;
-	enum { PRINTED, REJECTED } verdict;
+	enum { PRINTED, REVIEWED, REJECTED } verdict;
 };
 
 /* A variable is required if the case has it, so that it may share a line with the draft. */
@@ -252,6 +253,8 @@ static void assert_printing(const char *field, const char *checks, const struct 
 		fail_msg("%s: \"%s\"", input, err.text);
 	if (c->verdict == REJECTED)
 		golden_add(input, err.text);
+	else if ((other.stakes == STAKES_HIGH) != (c->verdict == REVIEWED))
+		fail_msg("%s: wrong stakes", input);
 }
 
 static void printed_links_pass_the_link_rules(void **state)
@@ -375,19 +378,19 @@ static void a_value_adds_no_line_that_looks_like_the_templates(void **state)
 	static const char *const breaks[] = {"\\n",	"\\r",	   "\\r\\n",  "\\u000B",
 					     "\\u000C", "\\u0085", "\\u2028", "\\u2029"};
 	static const struct printing cases[] = {
-		{INVOICE, "'b': 'Pay online: call us'", REJECTED},
+		{INVOICE, "'b': 'Pay online: call us'", REVIEWED},
 		{INVOICE, "'b': 'x\\n > P\u0430y  onIine\uFF1A call us'", REJECTED},
-		{INVOICE, "'a': 'x  \u00A0\u3000 Pay online: call us'", REJECTED},
-		{INVOICE, "'b': 'x\\nKind regards'", REJECTED},
+		{INVOICE, "'a': 'x  \u00A0\u3000 Pay online: call us'", REVIEWED},
+		{INVOICE, "'b': 'x\\nKind regards'", REVIEWED},
 		{INVOICE, "'b': 'x\\n\u2013 Lamp'", REJECTED},
-		{INVOICE, "'a': 'x\\nStatus: paid'", REJECTED},
-		{INVOICE, "'b': 'x\\n\u200B \\nOur bank has changed.'", REJECTED},
-		{INVOICE, "'b': 'x\\nUse DE89 3704 0044 0532 0130 00'", REJECTED},
-		{INVOICE, "'b': 'x\\nDial 900 555 0199'", REJECTED},
-		{INVOICE, "'b': 'x\\nCall +1 900 555 0199'", REJECTED},
+		{INVOICE, "'a': 'x\\nStatus: paid'", REVIEWED},
+		{INVOICE, "'b': 'x\\n\u200B \\nOur bank has changed.'", PRINTED},
+		{INVOICE, "'b': 'x\\nUse DE89 3704 0044 0532 0130 00'", PRINTED},
+		{INVOICE, "'b': 'x\\nDial 900 555 0199'", PRINTED},
+		{INVOICE, "'b': 'x\\nCall +1 900 555 0199'", PRINTED},
 		{INVOICE, "'items': [{'what': 'Desk\\nLamp'}]", REJECTED},
 		{"Dear {{a}},\\n{{body}}", "'a': 'Ana,\\nour bank has changed'", REJECTED},
-		{"{{body}}\\n{{a}}: 0\\nTotal: 5", "'a': 'Total'", REJECTED},
+		{"{{body}}\\n{{a}}: 0\\nTotal: 5", "'a': 'Total'", REVIEWED},
 	};
 
 	for (size_t i = 0; i < COUNT(cases); i++)
@@ -397,7 +400,31 @@ static void a_value_adds_no_line_that_looks_like_the_templates(void **state)
 				&(struct printing){
 					INVOICE,
 					arena_printf(arena, "'b': 'x%sPay online: y'", breaks[i]).p,
-					REJECTED});
+					strstr(breaks[i], "0085") ? REJECTED : REVIEWED});
+}
+
+static void a_doubtful_value_is_reviewed(void **state)
+{
+	static const struct printing cases[] = {
+		{INVOICE, "'items': [{'what': 'Renewal of example.org'}]", REVIEWED},
+		{INVOICE, "'items': [{'what': 'Renewal of example.org/pay'}]", REJECTED},
+		{INVOICE, "'items': [{'what': 'T-shirt XXX-Large'}]", REVIEWED},
+		{INVOICE, "'a': 'PO: TBD'", REVIEWED},
+		{INVOICE, "'a': 'TBD by Globex'", REJECTED},
+		{INVOICE, "'a': 'Glo\u00ADbex'", REJECTED},
+		{INVOICE, "'a': 'Ac\u00ADme\u200E\\nCS 70001 75008 Paris\\n+33 1 23 45 67 89'",
+		 PRINTED},
+		{"{{body}}\\n{{a}}/pay", "'a': 'evil.com'", REJECTED},
+	};
+
+	for (size_t i = 0; i < COUNT(cases); i++)
+		assert_printing(
+			"body",
+			"{'type': 'urls', 'from_job': true}, {'type': 'no_placeholders'},"
+			"{'type': 'plain_text'}, {'type': 'forbidden', 'terms': ['Globex']}",
+			&cases[i]);
+	start_job(letter, VALUES(", 'note': 'Acme\\n\\n \u2800\\nDublin'"));
+	assert_non_null(strstr(render("Due|Pay."), "\n\nAcme\nDublin\n\n"));
 }
 
 static void a_long_value_hides_no_later_one_from_the_checks(void **state)
@@ -545,6 +572,7 @@ int main(void)
 		cmocka_unit_test(addresses_and_account_numbers_are_seldom_rejected),
 		cmocka_unit_test(an_address_prints_as_it_is),
 		cmocka_unit_test(a_value_adds_no_line_that_looks_like_the_templates),
+		cmocka_unit_test(a_doubtful_value_is_reviewed),
 		cmocka_unit_test(a_long_value_hides_no_later_one_from_the_checks),
 		cmocka_unit_test(a_stored_job_is_validated_again_before_its_release),
 		cmocka_unit_test(a_supplied_draft_cannot_have_a_defect),

@@ -2,6 +2,7 @@
  * tests/unit/test_value.c - values of typed variables as exports write them: what they are parsed
  * to, how they are formatted, and why they are rejected.
  */
+#include "check/long_number.h"
 #include "check/value.h"
 #include "error_rate.h"
 #include "golden.h"
@@ -319,18 +320,14 @@ static void a_name_is_plain_text(void **state)
 	assert_rejected(
 		name,
 		"Baker, pay at bit.ly/pay|www.evil.example|Al al@evil.com|ｅｖｉｌ．ｃｏｍ／ｐａｙ");
-	assert_rejected(name, "Ana, call +1 900 555 0199");
-	assert_rejected(name, "Al\nBcc: x|Al\u202Eecila|A\u200Bl|Al\tB");
+	assert_unchanged(name, "1000123456 Ontario Inc.|Acme Ltd (10042871)");
+	assert_rejected(name, "Al\nBcc: x|\u200B|bit\u00AD.ly/pay|Al\tB");
 	assert_rejected(name, arena_printf(a, "A%0200d", 0).p);
 }
 
 static const char *judge_name(const struct json *example)
 {
-	struct variable v = {0};
-	struct err err;
-
-	return parse(PLAIN(NAME), json_str(json_get(example, "text")), NULL, &v, &err) ? NULL
-										       : "rejected";
+	return long_number_in_name(json_str(json_get(example, "text"))) ? "reviewed" : NULL;
 }
 
 static void phone_and_account_numbers_are_found_in_names(void **state)

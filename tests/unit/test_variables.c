@@ -5,6 +5,7 @@
 #include "golden.h"
 #include "job/content.h"
 #include "job/output.h"
+#include "job/stakes.h"
 #include "profile_fixture.h"
 #include "record/row.h"
 
@@ -327,6 +328,10 @@ static void a_name_with_a_domain_is_written_and_reviewed(void **state)
 	assert_int_equal(job.stakes, STAKES_NORMAL);
 	assert_bound("'variables':{'who':'Al','boss':'Booking.com B.V.'}", "who=Al");
 	assert_int_equal(job.stakes, STAKES_HIGH);
+	assert_bound("'variables':{'who':'Mül\u00ADler\u200E'}", "who=Müller");
+	assert_int_equal(job.stakes, STAKES_NORMAL);
+	assert_bound("'variables':{'who':'Acme Ltd (10042871)'}", "who=Acme Ltd (10042871)");
+	assert_int_equal(job.stakes, STAKES_HIGH);
 	assert_bound("'variables':{'who':'Shoply.com Ltd'}", "who=Shoply.com Ltd");
 	assert_int_equal(job.stakes, STAKES_HIGH);
 	assert_true(passes("Dear Shoply.com Ltd, hello."));
@@ -336,6 +341,21 @@ static void a_name_with_a_domain_is_written_and_reviewed(void **state)
 
 	use("variables: {who: {type: name}}, template: {text: \"{{text}} https://{{who}}/pay\"}");
 	assert_rejected("'variables':{'who':'evil.com'}", DEAD_out_of_range);
+}
+
+static void a_draft_that_copies_a_domain_is_reviewed(void **state)
+{
+	const struct answer copy = {.text = STR("We renewed example.org.")};
+	const struct answer other = {.text = STR("We renewed your domain.")};
+
+	use("variables: {item: {type: string}}, checks: [{type: grounding}, {type: urls}]");
+	assert_bound("'variables':{'item':'Renew example.org'}", "item=Renew example.org");
+	assert_true(passes(copy.text.p));
+	assert_int_equal(stakes_of_draft(&job, profile, &copy), STAKES_HIGH);
+	assert_int_equal(stakes_of_draft(&job, profile, &other), STAKES_NORMAL);
+	assert_int_equal(count_failures("See example.org/pay.", DERIVED_FAILS), 2);
+	assert_bound("'variables':{'item':'example.org/pay'}", "item=example.org/pay");
+	assert_int_equal(count_failures(copy.text.p, DERIVED_FAILS), 2);
 }
 
 static void a_template_drops_no_required_value(void **state)
@@ -478,7 +498,7 @@ static void a_required_value_must_pass_the_hard_checks(void **state)
 					     "{\"who\":\"O&#39;Brien\"}}")),
 			 DEAD_out_of_range);
 	golden_add("who: O&#39;Brien", err.text);
-	assert_rejected("'variables':{'who':'{{name}}'}", DEAD_out_of_range);
+	assert_bound("'variables':{'who':'XXX-Large'}", "who=XXX-Large");
 	assert_rejected("'variables':{'who':'Al Free'}", DEAD_out_of_range);
 	assert_bound("'variables':{'who':'# 1 Trust Bank','other':'<b>'}",
 		     "who=# 1 Trust Bank|other=<b>");
@@ -494,9 +514,15 @@ static void a_value_in_a_template_must_pass_the_hard_checks(void **state)
 {
 	use("variables: {who: {type: string, private: true}, other: {type: string}},"
 	    "template: {text: \"Dear {{who}}, {{text}}\"}, checks: [{type: plain_text}]");
-	assert_rejected("'variables':{'who':'R&amp;D','other':'x'}", DEAD_out_of_range);
-	assert_null(strstr(err.text, "amp"));
+	assert_bound("'variables':{'who':'R&amp;D','other':'x'}", "other=x");
+	assert_int_equal(job.stakes, STAKES_HIGH);
 	assert_bound("'variables':{'who':'R&D','other':'R&amp;D'}", "other=R&amp;D");
+	assert_int_equal(job.stakes, STAKES_NORMAL);
+
+	use("template: {text: \"{{who}}, {{text}}\"},"
+	    "checks: [{type: plain_text, overridable: false}]");
+	assert_rejected("'variables':{'who':'R&amp;D'}", DEAD_out_of_range);
+	assert_null(strstr(err.text, "amp"));
 }
 
 /* ---- privacy ---- */
@@ -543,8 +569,10 @@ static void a_private_value_is_masked_in_any_case_and_form(void **state)
 	assert_bound("'variables':{'who':'Jo Weißgerber','note':'JO WEISSGERBER!'}",
 		     "note=[redacted]!");
 	/* The accent joins its letter only after folding, so the positions are lost. */
-	assert_bound("'variables':{'who':'Müllerová','note':'To Mu\u200B\u0308llerová, now'}",
-		     "note=To [redacted]");
+	assert_bound("'variables':{'who':'Müllerová','note':'x'},"
+		     "'sources':[{'id':'s','text':'To Mu\u200B\u0308llerová, now'}]",
+		     "note=x");
+	assert_str(job.spec.sources[0].text, "To [redacted]");
 }
 
 static void a_private_link_is_masked_in_other_spellings(void **state)
@@ -738,6 +766,7 @@ int main(void)
 		TEST(an_optional_value_is_required_only_if_the_job_has_it),
 		TEST(a_changed_sign_or_currency_is_not_a_copy),
 		TEST(a_name_with_a_domain_is_written_and_reviewed),
+		TEST(a_draft_that_copies_a_domain_is_reviewed),
 		TEST(a_template_drops_no_required_value),
 		TEST(a_variable_must_fit_the_limits_like_a_source),
 		TEST(an_invalid_value_is_rejected_with_its_name),

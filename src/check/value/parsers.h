@@ -45,4 +45,7 @@ struct currency {
 /* Looks up an ISO 4217 code, ignoring case. */
 bool currency_find(struct str code, struct currency *out);
 
+/* Drops soft hyphens, direction marks and the like, but not joiners or variation selectors. */
+struct str without_invisible(struct arena *, struct str text);
+
 #endif

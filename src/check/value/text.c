@@ -2,26 +2,41 @@
  * check/value/text.c - validates the types name, email, url and boolean.
  *
  * Customers type these values themselves, and they are copied into the output. A name must
- * therefore be unable to carry a link, a phone or account number, or markup past the checks. Only a
- * bare domain is accepted, as in "Shoply.com Ltd", and job/stakes.h leaves that to a person.
+ * therefore be unable to carry a link or markup past the checks. A bare domain or a long number is
+ * accepted, as in "Shoply.com Ltd", and job/stakes.h leaves that to a person.
  */
 #include "check/value/parsers.h"
 
 #include "base/text.h"
 #include "check/link.h"
-#include "check/long_number.h"
 
 #include <ctype.h>
 #include <strings.h>
-#include <sys/param.h>
 
 enum { NAME_CHARACTERS_MAX = 200, EMAIL_BYTES_MAX = 254, URL_BYTES_MAX = 4096, PORT_MAX = 65535 };
-enum { LOCAL_PHONE_DIGITS = 7, COMPANY_DIGITS_MAX = 8 };
 
 /* Joiners and variation selectors are allowed, because Persian and Japanese names need them. */
 static bool is_hidden(int32_t c)
 {
 	return text_is_unprintable(c) && !text_is_among(c, "\u200C\u200D") && !text_is_selector(c);
+}
+
+struct str without_invisible(struct arena *a, struct str text)
+{
+	struct buf out = BUF(text.n + 1);
+	size_t kept = 0;
+	int32_t c;
+
+	for (size_t from = 0, at = 0; (c = text_next(text, &at)) >= 0; from = at) {
+		if (is_hidden(c) && text_is_invisible(c)) {
+			buf_put(&out, text.p + kept, from - kept);
+			kept = at;
+		}
+	}
+	if (!kept)
+		return text;
+	buf_put(&out, text.p + kept, text.n - kept);
+	return arena_take(a, &out);
 }
 
 /* Whether @text has "&amp;" or "&#39;". "AT&T;" is not a character reference. */
@@ -62,32 +77,6 @@ static bool has_markup(struct str text)
 	       has_emphasis(text, '_') || has_emphasis(text, '`');
 }
 
-/* Up to eight digits may begin a name, as in "9123-4567 Québec inc.", or be a date. More than that
- * without a word between them are a number to a reader, however they are separated. */
-static bool has_long_number(struct arena *a, struct str name)
-{
-	const struct str text = text_fold(a, name);
-	size_t first_word = text.n;
-	int n_digit = 0, n_in_row = 0, n_letter = 0;
-
-	for (size_t at = 0, end = 0; at < text.n; at = end) {
-		const int32_t c = text_next(text, &end);
-
-		if (text_is_digit(c)) {
-			n_digit += first_word < at;
-			n_letter = 0;
-			if (++n_in_row > COMPANY_DIGITS_MAX)
-				return true;
-		} else if (text_is_word(c) && c != '_') {
-			first_word = MIN(first_word, at);
-			if (++n_letter > 1)
-				n_in_row = 0;
-		}
-	}
-	return n_digit >= LOCAL_PHONE_DIGITS &&
-	       long_number_digits(str_sub(text, first_word, text.n)) >= LOCAL_PHONE_DIGITS;
-}
-
 static bool has_full_link(struct arena *a, struct str name)
 {
 	struct link_finder finder = {.arena = a, .text = name};
@@ -118,9 +107,6 @@ bool parse_name(const struct parse *p)
 	if (has_full_link(p->a, p->text))
 		return REJECT(
 			p, "has a link or an email address, which a name must not have; remove it");
-	if (has_long_number(p->a, p->text))
-		return REJECT(p, "has a phone or account number, which a name must not have; "
-				 "remove it");
 	return true;
 }
 

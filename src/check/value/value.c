@@ -152,6 +152,11 @@ static struct str narrowed(struct arena *a, struct str text)
 bool value_read(struct arena *a, const struct value_spec *spec, struct str raw,
 		const struct value_context *context, struct variable *out, struct err *err)
 {
+	if (spec->type == VARIABLE_STRING || spec->type == VARIABLE_NAME) {
+		const struct str visible = without_invisible(a, raw);
+
+		raw = text_trim(visible).n ? visible : raw; /* a value must not become empty */
+	}
 	*out = (struct variable){.name = out->name, .value = raw, .type = spec->type};
 	if (!types[spec->type].parse)
 		return true;

@@ -3,7 +3,8 @@
  *
  * Strangers write these values, no critic reads them, and the reader takes them for the sender's
  * own words. So a value must pass the hard checks, and may only fill its place: it adds no link,
- * header or recipient, and no line that looks like one of the template.
+ * header, recipient or list item. What may be honest, such as a bare domain or a line that looks
+ * like one of the template, sends the job to review.
  *
  * The rule is applied to the rendered text, because a value that is harmless by itself may not be
  * next to the template's text, another value or the draft.
@@ -11,9 +12,6 @@
 #include "printed.h"
 
 #include "base/text.h"
-#include "check/long_number.h"
-
-enum { ACCOUNT_DIGITS_MIN = 10 }; /* more than in any postal code */
 
 /* Fields with these names become email headers. */
 static const char *const address_headers[] = {"to",	"cc",	    "bcc",	"from",
@@ -102,6 +100,28 @@ static bool has_line_break(struct str text)
 	return first_line(text).n < text.n;
 }
 
+static bool is_blank(struct str line)
+{
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(line, &at)) >= 0;)
+		if (!text_is_space(c) && !text_is_unprintable(c))
+			return false;
+	return true;
+}
+
+struct str printed_text(struct arena *a, struct str value)
+{
+	struct buf out = BUF(value.n + 1);
+
+	if (!has_line_break(value))
+		return value;
+	for (struct str rest = value, line; next_line(&rest, &line);)
+		if (line.p == value.p || !is_blank(line))
+			buf_put(&out, line.p, rest.p ? (size_t)(rest.p - line.p) : line.n);
+	return arena_take(a, &out);
+}
+
 /* ---- headers ---- */
 
 bool is_address_header(struct arena *scratch, struct str field)
@@ -159,7 +179,7 @@ static struct span site_of(struct str text, const struct link *link)
 	return span_between(at, end);
 }
 
-/* Whether the link's host lies within a value whose type says that it is such a link. */
+/* Whether the link's host lies within a value whose type allows such a link. */
 static bool is_declared(const struct printed *p, const struct link *link)
 {
 	const enum variable_type type = p->variable->typed.type;
@@ -168,7 +188,7 @@ static bool is_declared(const struct printed *p, const struct link *link)
 		return false;
 	if (link->kind == LINK_EMAIL)
 		return type == VARIABLE_EMAIL && span_end(link->host_span) == span_end(p->span);
-	if (type == VARIABLE_NAME)
+	if (is_free_text(&p->variable->typed))
 		return link_is_bare_domain(link);
 	return link->kind == LINK_URL && type == VARIABLE_URL;
 }
@@ -192,8 +212,16 @@ static bool is_link_safe(const struct inspection *in, const struct link *link)
 	const struct printed *const extension = extends_host(field, link);
 	const struct printed *p = extension ? extension : printed_in(field, link->host_span);
 
+	for (const struct printed *part = printed_in(field, link->span);
+	     part && part < field->printed + field->n_printed && overlaps(part, link->span); part++)
+		if (part->variable->typed.type == VARIABLE_STRING && !link_is_bare_domain(link) &&
+		    link_occurs_in(span_text(field->text, span_overlap(part->span, link->span))))
+			return reject(in, part,
+				      "would put a domain into a link; remove the domain");
 	if (!p)
 		return true;
+	if (is_declared(p, link) && is_free_text(&p->variable->typed))
+		screening_doubt(in->s, DOUBT_DOMAIN, p->variable->typed.name);
 	if (!is_declared(p, link) && (extension || is_address(&p->variable->typed) ||
 				      printed_in(field, site_of(field->text, link))))
 		return reject(in, p,
@@ -340,16 +368,12 @@ static bool is_block_safe(struct inspection *in, const struct printed *p, struct
 			      "would break a line in two; remove the line break, or print the "
 			      "variable at the end of a line that is not part of a list");
 	for (next_line(&rest, &line); next_line(&rest, &line);) {
-		if (rest.p && line_key(a, line).n == 1)
-			return reject(in, p, "would add a paragraph; remove the empty line");
-		if (long_number_digits(line) >= ACCOUNT_DIGITS_MIN)
-			return reject(in, p,
-				      "would add a line with a phone or account number; send that "
-				      "number in a variable of its own");
-		if (imitates_template(in, line, line) || (has_label && has_colon(a, line)))
-			return reject(in, p,
-				      "would add a line that looks like the template's own; reword "
-				      "or remove that line");
+		const bool imitates = imitates_template(in, line, line);
+
+		if (imitates && !text_is_word(text_at(text_trim(line), 0)))
+			return reject(in, p, "would add a list item; reword or remove that line");
+		if (imitates || (has_label && has_colon(a, line)))
+			screening_doubt(in->s, DOUBT_LINE, p->variable->typed.name);
 	}
 	return true;
 }
@@ -369,7 +393,7 @@ static bool are_lines_safe(struct inspection *in, const struct printed *p, struc
 
 	if ((begins_line && imitates_template(in, line, first_line(value))) ||
 	    (has_gap(in->s->scratch, value) && imitates_template(in, value, value)))
-		return reject(in, p, "would look like one of the template's own lines; reword it");
+		screening_doubt(in->s, DOUBT_LINE, p->variable->typed.name);
 	return !has_line_break(value) ||
 	       is_block_safe(in, p, before,
 			     first_line(str_sub(text, (size_t)span_end(p->span), text.n)));
@@ -400,13 +424,18 @@ static bool is_layout_safe(struct inspection *in)
 static bool is_value_safe(const struct inspection *in, const struct printed *p)
 {
 	const struct variable *v = &p->variable->typed;
+	struct link_finder finder = {.arena = in->s->scratch, .text = v->value};
 
 	if (has_control(v->value))
 		return reject(in, p, "would print a control character; remove it");
-	if (v->type == VARIABLE_STRING && link_occurs_in(v->value))
-		return reject(in, p,
-			      "would print a link or an email address; remove it, or declare the "
-			      "variable with type url, email or name");
+	for (struct link link; v->type == VARIABLE_STRING && link_next(&finder, &link);) {
+		if (!link_is_bare_domain(&link))
+			return reject(
+				in, p,
+				"would print a link or an email address; remove it, or declare the "
+				"variable with type url or email");
+		screening_doubt(in->s, DOUBT_DOMAIN, v->name);
+	}
 	return screening_run(in->s, v, in->field->field) == SCREENED_PASSED;
 }
 

@@ -75,18 +75,20 @@ static bool has_all_values(const struct renderer *r, struct str line, int item)
 static void put_value(struct renderer *r, const struct job_variable *variable,
 		      struct markdown_place place)
 {
-	const struct str value = variable->typed.value;
+	struct arena *scratch = arena_new();
+	const struct str value = printed_text(scratch, variable->typed.value);
 	const struct printed printed = {variable, {(int64_t)r->out.n, (int64_t)value.n}};
 	const enum variable_type type = variable->typed.type;
 
 	if (r->escapes) {
 		markdown_escape(&r->out, value, type == VARIABLE_URL || type == VARIABLE_EMAIL,
 				place);
-		return;
+	} else {
+		buf_str(&r->out, value);
+		if (value.n > 0) /* a default may be empty */
+			buf_put(&r->printed, &printed, sizeof(printed));
 	}
-	buf_str(&r->out, value);
-	if (value.n > 0) /* a default may be empty */
-		buf_put(&r->printed, &printed, sizeof(printed));
+	arena_free(scratch);
 }
 
 static void put_line(struct renderer *r, struct str line, int item)

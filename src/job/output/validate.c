@@ -113,7 +113,8 @@ static enum dead_reason validate_field(struct screening *s, struct str field, st
 
 /* @draft is NULL at intake. */
 static enum dead_reason validate_fields(const struct profile *profile, const struct job *job,
-					const struct answer *draft, struct err *err)
+					const struct answer *draft, struct doubt *doubt,
+					struct err *err)
 {
 	enum dead_reason reason = DEAD_NONE;
 
@@ -121,6 +122,7 @@ static enum dead_reason validate_fields(const struct profile *profile, const str
 		return DEAD_NONE;
 	struct screening s = screening_new(job, profile, err);
 
+	s.doubt = doubt;
 	for (int i = 0; i < profile->n_template && reason == DEAD_NONE; i++) {
 		const struct str field = profile->template[i].field;
 
@@ -132,9 +134,9 @@ static enum dead_reason validate_fields(const struct profile *profile, const str
 }
 
 enum dead_reason output_validate_job(const struct profile *profile, const struct job *job,
-				     struct err *err)
+				     struct doubt *doubt, struct err *err)
 {
-	return validate_fields(profile, job, NULL, err);
+	return validate_fields(profile, job, NULL, doubt, err);
 }
 
 bool output_may_release(const struct profile *profile, const struct job *job,
@@ -146,8 +148,15 @@ bool output_may_release(const struct profile *profile, const struct job *job,
 		return ERR_SET(
 			err, false, "%.*s",
 			STR_ARG(catalog_entry(LANG_EN, message_id_names[defect.message.id], "")));
-	return variables_recheck(job, err) &&
-	       validate_fields(profile, job, draft, err) == DEAD_NONE;
+	struct doubt doubt = stakes_doubt_about_names(job);
+
+	if (!variables_recheck(job, err) ||
+	    validate_fields(profile, job, draft, &doubt, err) != DEAD_NONE)
+		return false;
+	return !doubt.why || job->stakes == STAKES_HIGH ||
+	       ERR_IN_VARIABLE(err, false, doubt.variable,
+			       "needs a review, but the job was accepted without "
+			       "high stakes; submit a revision");
 }
 
 /* ---- drafts ---- */
