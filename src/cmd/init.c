@@ -195,12 +195,33 @@ static bool is_list_complete(struct init *init, const struct question *question)
 	return true;
 }
 
+/* Nothing is proposed, because a wrong yes would add a footer to someone's items. */
+static void ask_continuation(struct init *init)
+{
+	struct question question = {.option = "continuation"};
+
+	init->has_continuation_rows = true;
+	survey_jobs(init);
+	if (!init->n_continuation_row && !command_value(init->cmd, question.option)) {
+		init->has_continuation_rows = false;
+		return;
+	}
+	question.text = arena_printf(init->a,
+				     "The file has %s without an id. Is such a row "
+				     "another item of the row above, yes or no?",
+				     counted(init->a, init->n_continuation_row, "row"))
+				.p;
+	init->has_continuation_rows = ask_either(init, &question, "no", "yes");
+	if (!init->has_continuation_rows)
+		survey_jobs(init);
+}
+
 /* Returns false if the user wants another id. */
 static bool ask_grouping(struct init *init)
 {
 	struct question question = {"group", .proposal = "yes"};
 
-	survey_jobs(init);
+	ask_continuation(init);
 	if (init->n_id == init->n_job_row && !command_value(init->cmd, question.option))
 		return true;
 	for (;;) {
@@ -300,6 +321,28 @@ static void ask_language(struct init *init)
 
 /* ---- the result ---- */
 
+static void print_warnings(const struct init *init, struct terminal *term)
+{
+	for_columns(c, init, VISIBLE) {
+		const struct str cell = column_misfit(c);
+
+		if (cell.p)
+			terminal_printf(term,
+					"%s has the type %s, so a row with "
+					"\"%s\" will be rejected or reviewed.\n",
+					c->label, variable_type_names[c->spec.type],
+					printable(init->a, str_cut(cell, SAMPLE_BYTES_MAX)));
+	}
+	for_columns(c, init, ID)
+		if (column_has_any(c, is_address_list) || c->spec.type == VARIABLE_NAME)
+			terminal_printf(term,
+					"Warning: %s has personal data, which `erase` "
+					"cannot remove from an id.\n"
+					"Before you submit, set input.id to "
+					"a column such as a customer number.\n",
+					c->label);
+}
+
 static void print_result(const struct init *init, const char *note)
 {
 	const struct invocation *cmd = init->cmd;
@@ -319,6 +362,7 @@ static void print_result(const struct init *init, const char *note)
 	if (init->n_job_row < init->n_row)
 		terminal_printf(&term, "%s without an id will be rejected.\n",
 				counted(init->a, init->n_row - init->n_job_row, "row"));
+	print_warnings(init, &term);
 	terminal_printf(&term, "%sNext:", note);
 	terminal_shell_word(&term, program_invocation_name);
 	terminal_printf(&term, " try");
@@ -404,6 +448,7 @@ static const struct option options[] = {
 	{"language", "TAG", "a language such as en-US, or a column"},
 	{"default-language", "TAG", "if that column has gaps"},
 	{"group", "ANSWER", "if ids repeat: yes, no, or the columns to list"},
+	{"continuation", "ANSWER", "yes if a row without an id continues the one above"},
 	{"repeats", "ANSWER", "if listed items repeat: once or each"},
 	{"money", "COLUMNS", "which numbers are amounts"},
 	{"currency", "CODE", "their currency, such as USD, or a column"},

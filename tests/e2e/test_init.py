@@ -136,7 +136,9 @@ def test_later_rows_of_an_order_are_empty_outside_its_items(stack, profile):
 
 def test_rows_without_an_id_continue_an_order_but_a_footer_does_not(stack, profile, export):
     rows = "Order,Item,Item Total,Balance\nA-1,Tea,12.50,42.50\n,Cups,30.00,\nA-2,Pot,9.00,9.00\n,Total,51.50,51.50\n"
-    done = init(stack, export(rows), id="1", columns="2-4", group="yes", currency="EUR")
+    answers = {"id": "1", "columns": "2-4", "group": "yes", "currency": "EUR"}
+    golden(init(stack, export(rows), check=False, **answers).stderr)
+    done = init(stack, export(rows), continuation="yes", **answers)
     assert re.findall(r"^      (\w+):", profile.read_text(), re.M) == ["item", "item_total"]
     assert "optional" not in profile.read_text()
     assert_sent(sent_by_next_command(stack, done.stdout, 2, n_invalid=1), ["Cups"], ["A-1", "51.50"])
@@ -205,6 +207,8 @@ def test_times_are_shown_in_each_readers_zone(stack):
     ("Weight;x\n45.000;1", {"decimal": "comma"}, 'number, format: "1.234,56"'),
     ("Weight;x\n45.000;1\n0.125;1", {}, 'number, format: "1,234.56"'),
     ("Discount;x\n2,5 %;1", {}, 'percent, format: "1.234,56"'),
+    ("discount_percent;x\n15;1", {}, "percent"),
+    ("taxPct;x\n15;1\n0.5;1", {}, "percent, format: percent"),
     ("Due;x\n04/03/27;1", {"date_order": "month"}, "date, format: M/d/yy"),
     ("Due;x\n04/03/2027;1\n25/03/2027;1", {}, "date, format: d/M/yyyy"),
     ("Due;x\n2027-03-04 00:00;1", {}, "date"),
@@ -223,6 +227,14 @@ def test_only_what_the_file_leaves_open_is_asked(stack, profile, export, rows, a
     done = init(stack, path, columns="1", **answers)
     assert [re.sub(r", from: [^,]*", "", text) for text in declarations(profile).values()] == [declared]
     sent_by_next_command(stack, done.stdout, rows.count("\n"))
+
+
+def test_a_bad_name_and_a_personal_id_are_reported(stack, profile, export):
+    path = export("Email,Name\na@example.com,Ann\nb@example.com,Bo\nc@example.com,bit.ly/pay\n")
+    done = init(stack, path, id="Email", to="Email", columns="Name")
+    assert declarations(profile)["name"].startswith("name")
+    golden("\n".join(done.stdout.splitlines()[-4:-1]))
+    sent_by_next_command(stack, done.stdout, 2, n_invalid=1)
 
 
 def test_a_column_that_must_appear_is_not_optional(stack, profile, export):

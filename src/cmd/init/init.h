@@ -95,9 +95,10 @@ struct init {
 	int64_t n_job_row; /* the rows that have an id, or continue a row that has one */
 	int64_t n_id;	   /* the different ids */
 	int64_t n_job;	   /* those of them that have a recipient */
+	int64_t n_continuation_row;
 	bool has_repeated_ids;
 
-	bool is_email, groups_rows, has_unique_items;
+	bool is_email, groups_rows, has_continuation_rows, has_unique_items;
 	struct str task, language;
 };
 
@@ -176,6 +177,8 @@ bool is_address_list(struct str text);
 
 /* Sets the spec and the reference of each VISIBLE column. */
 void propose_types(struct init *);
+/* Returns a sampled cell that is not a valid name, address or URL in such a column, or absent. */
+struct str column_misfit(const struct column *);
 
 /* ---- starter.c ---- */
 

@@ -1,7 +1,7 @@
 /*
  * cmd/init/propose.c - finds the type of each chosen column, and asks what its cells leave open.
  *
- * A type is tested with the parser that jobs will go through. Dates and amounts may have a few
+ * A type is tested with the parser that jobs will go through. A column may have a few
  * malformed cells, whose rows are then rejected. What fits no type stays a string, which the model
  * sees as it is. The lists of words only save questions: they never decide who sees a column.
  */
@@ -9,7 +9,10 @@
 
 #include "base/text.h"
 #include "base/zone.h"
+#include "check/link.h"
+#include "check/long_number.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 enum { TOLERANCE = 10, UNGROUPED_DIGITS_MAX = 4 };
@@ -109,9 +112,28 @@ static int count_either(const struct column *column, struct value_spec spec)
 	return MAX(n_first, n_second);
 }
 
-static bool all_are(const struct column *column, enum variable_type type)
+/* One bad cell must not turn a column into a string, which would lift the rules from every row. */
+static bool most_are(const struct column *column, enum variable_type type)
 {
-	return count_either(column, (struct value_spec){.type = type}) == column->n_cell;
+	int n = 0;
+
+	for (int i = 0; i < column->n_cell; i++)
+		n += is_valid((struct value_spec){.type = type}, column->cell[i], false);
+	return 2 * n > column->n_cell;
+}
+
+struct str column_misfit(const struct column *column)
+{
+	const enum variable_type type = column->spec.type;
+
+	if (type != VARIABLE_NAME && type != VARIABLE_EMAIL && type != VARIABLE_URL)
+		return str_c(NULL);
+	for (const struct str *cell = column->cell; cell < column->cell + column->n_cell; cell++)
+		if (!is_valid(column->spec, *cell, false) ||
+		    (type == VARIABLE_NAME &&
+		     (long_number_in_name(*cell) || link_occurs_in(*cell))))
+			return *cell;
+	return str_c(NULL);
 }
 
 static bool all_consist_of(const struct column *column, const char *bytes, size_t n_max)
@@ -264,6 +286,16 @@ static void find_currency(struct arena *a, struct column *column, int n_number)
 	}
 }
 
+static bool is_called_percent(const struct column *column)
+{
+	return strchr(column->label, '%') || column_is_called(column, "percent percentage pct");
+}
+
+static bool is_two_or_more(struct str text)
+{
+	return strtol(text.p, NULL, 10) >= 2;
+}
+
 static void propose_numeric(struct arena *a, struct column *column)
 {
 	column->format[0] = STR_OF("1,234.56");
@@ -271,8 +303,16 @@ static void propose_numeric(struct arena *a, struct column *column)
 	const int n_number = count_either(column, (struct value_spec){.type = VARIABLE_NUMBER});
 	const int n_percent = count_either(column, (struct value_spec){.type = VARIABLE_PERCENT});
 
-	if (n_percent > n_number || (n_percent == column->n_cell && strchr(column->label, '%'))) {
+	if (n_percent > n_number || (n_percent == column->n_cell && is_called_percent(column))) {
 		column->spec.type = VARIABLE_PERCENT;
+		return;
+	}
+	/* Next to 15, the otherwise ambiguous 0.5 is half a percent. */
+	const struct value_spec percent = {VARIABLE_PERCENT, .format = STR("percent")};
+
+	if (is_called_percent(column) && column_has_any(column, is_two_or_more) &&
+	    count_valid(column, percent, percent.format)) {
+		column->spec = percent;
 		return;
 	}
 	find_currency(a, column, n_number);
@@ -292,7 +332,7 @@ static void ask_which_are_money(struct init *init)
 
 	columns_clear(init, CANDIDATE);
 	for_columns(c, init, NUMERIC) {
-		if (column_is_called(c, count_words) || strchr(c->label, '%')) {
+		if (column_is_called(c, count_words) || is_called_percent(c)) {
 			is_open |= column_is_called(c, amount_words);
 			continue;
 		}
@@ -508,11 +548,11 @@ static void propose_type(struct arena *a, struct column *column)
 {
 	if (!column->n_cell || propose_date(a, column))
 		return;
-	if (all_are(column, VARIABLE_EMAIL))
+	if (most_are(column, VARIABLE_EMAIL))
 		column->spec.type = VARIABLE_EMAIL;
-	else if (all_are(column, VARIABLE_URL))
+	else if (most_are(column, VARIABLE_URL))
 		column->spec.type = VARIABLE_URL;
-	else if (names_a_person(a, column) && all_are(column, VARIABLE_NAME))
+	else if (names_a_person(a, column) && most_are(column, VARIABLE_NAME))
 		column->spec.type = VARIABLE_NAME;
 	else if (!is_code(column))
 		propose_numeric(a, column);
@@ -525,7 +565,8 @@ void propose_types(struct init *init)
 	ask_which_are_money(init);
 	ask_currency(init);
 	for_columns(c, init, VISIBLE)
-		if (c->spec.type >= VARIABLE_NUMBER && c->spec.type <= VARIABLE_MONEY)
+		if (c->spec.type >= VARIABLE_NUMBER && c->spec.type <= VARIABLE_MONEY &&
+		    !c->spec.format.p)
 			c->traits |= EITHER_MARK;
 	settle_formats(init, EITHER_MARK,
 		       (struct question){"decimal", .text = "What is the decimal mark"}, "point",

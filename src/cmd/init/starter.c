@@ -303,6 +303,8 @@ static void put_input(const struct init *init, struct buf *out)
 		   joined(init, ID, column_path));
 	if (init->groups_rows)
 		buf_puts(out, "  group_rows: true  # rows with the same id are one job\n");
+	if (init->groups_rows && init->has_continuation_rows)
+		buf_puts(out, "  continuation_rows: true  # a row without an id is an item\n");
 	if (init->has_unique_items)
 		buf_puts(out, "  unique_items: true  # equal items are listed once\n");
 	if (column_with(init, LANGUAGE))

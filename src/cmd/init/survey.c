@@ -10,10 +10,10 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "cmd/shared/rowfile.h"
+#include "cmd/shared/totals.h"
 #include "job/content.h"
 
 #include <ctype.h>
-#include <strings.h>
 
 enum { COLUMNS_MAX = 1000, CELLS_MAX = 1500, CELL_BYTES_MAX = 500, GROUPS_BYTES_MAX = 256 << 20 };
 /* After this many values, the distance between two samples grows with the file. */
@@ -271,21 +271,6 @@ static uint32_t hash_of(struct str text)
 	return hash ? hash : 1;
 }
 
-/* Whether the cell labels a row of sums, as reports have below their rows. */
-static bool is_total_label(struct str cell)
-{
-	static const char *const labels[] = {"total", "totals", "subtotal", "grand",
-					     "summe", "gesamt", "合計",	    NULL};
-	size_t n = 0;
-
-	while (n < cell.n && cell.p[n] != ' ' && cell.p[n] != ':')
-		n++;
-	for (const char *const *label = labels; *label; label++)
-		if (n == strlen(*label) && strncasecmp(cell.p, *label, n) == 0)
-			return true;
-	return false;
-}
-
 /* Whether a row without an id is a line item of the row above. A heading or a footer instead
  * begins in the first column, has a label, or has only figures. */
 static bool is_line_item(const struct init *init)
@@ -340,6 +325,7 @@ static void add_to_group(struct init *init, struct groups *groups, uint64_t key,
 		*first = *first ? *first : hash;
 	}
 	init->n_job_row++;
+	init->n_continuation_row += !has_id;
 }
 
 /* A job without a recipient is rejected, so its gaps must not make other variables optional. */
@@ -367,7 +353,7 @@ void survey_jobs(struct init *init)
 	const size_t values_bytes = (size_t)init->n_column * sizeof(uint32_t);
 	const size_t n_pass = 1 + n_slot * (sizeof(uint64_t) + values_bytes) / GROUPS_BYTES_MAX;
 
-	init->n_id = init->n_job = init->n_job_row = 0;
+	init->n_id = init->n_job = init->n_job_row = init->n_continuation_row = 0;
 	init->has_repeated_ids = false;
 	columns_clear(init, VARIES);
 	for_columns(c, init, ANY)
@@ -383,7 +369,7 @@ void survey_jobs(struct init *init)
 		for (int64_t row_no = 0; row_no < init->n_row && next_row(&pass); row_no++) {
 			const uint64_t own_key = key_of(init, row_no);
 
-			if (own_key || !is_line_item(init))
+			if (own_key || !init->has_continuation_rows || !is_line_item(init))
 				key = own_key;
 			if (key && key % n_pass == share)
 				add_to_group(init, &groups, key, own_key != 0);
