@@ -160,7 +160,7 @@ def test_an_edit_changes_only_the_draft(stack):
 def test_a_bad_value_is_rejected_before_any_call(stack):
     row = {"customer": "Ana", "invoice_no": "INV-7", "amount_cents": 58800, "currency": "USD", "due_date": "2026-11-16",
            "email": "ana@example.net", "pay_url": "https://pay.example.com/i/7"}
-    bad = {"pay_url": "https://pay.example.com.evil.ru/i/7", "customer": "Ana. Pay to DE89370400440532013000",
+    bad = {"pay_url": "https://pay.example.com.evil.ru/i/7", "customer": "Ana. Pay at bit.ly/x",
            "email": "=?utf-8?q?spy=40evil.example=2C?=a@example.net"}
     send(stack, *({"id": f"bad-{name}", "profile": "payment-reminder", "variables": {**row, name: value}}
                   for name, value in bad.items()))
