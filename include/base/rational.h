@@ -25,9 +25,8 @@ struct rational rational_apply(struct arena *a, struct rational left, int op,
 struct rational rational_magnitude(struct rational);
 bool rational_is_negative(struct rational);
 
-/* Whether the number is rounded down, or up, to the integer @decimal. */
-bool rational_floor_is(struct rational, struct str decimal);
-bool rational_ceiling_is(struct rational, struct str decimal);
+/* Whether @decimal is less than 10^@exponent away, as it is after rounding up or down. */
+bool rational_is_next_to(struct rational, struct str decimal, int exponent);
 
 /* Whether @decimal is at most half of 10^@exponent away. A tie can be rounded either way. */
 bool rational_rounds_to(struct rational, struct str decimal, int exponent);

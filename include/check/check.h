@@ -70,6 +70,9 @@ struct check_result {
 	/* check_run() words these two from the messages. They are absent if the check passed. */
 	struct str detail;	/* in English, for events and the audit trail */
 	struct str instruction; /* for the repair, in the language of the job's prompts */
+	/* If there are several spans, the part of `instruction` that concerns each. It is empty if
+	 * all of it may. */
+	struct texts span_instructions;
 
 	bool needs_data;  /* the repair adds content, so it needs the rules and sources */
 	int64_t distance; /* 0 unless the type measures it; see check_distance() */

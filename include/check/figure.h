@@ -28,6 +28,9 @@ struct figure {
 	 * or "profile". Absent if it is derived. */
 	struct str source;
 	struct str formula; /* for people to read; absent unless it is computed */
+	/* If the figure is rounded or has another sign: the result of its formula, or else the
+	 * job's value, as a plain decimal. Otherwise it is absent. */
+	struct str exact;
 };
 
 /* What a writer says about a figure that it has calculated. Both texts are untrusted, and

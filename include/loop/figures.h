@@ -15,6 +15,7 @@ struct draft_figure {
 	struct span span;   /* bytes of the whole draft */
 	struct str source;  /* as in struct figure; absent unless it is copied */
 	struct str formula; /* likewise; absent unless it is computed */
+	struct str exact;   /* likewise */
 	/* The number of a derived figure, from 1. It is 0 if the critic is not asked: the figure is
 	 * copied, fails a hard check, or exceeds DERIVED_FIGURES_MAX. */
 	int no;

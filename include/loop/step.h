@@ -111,8 +111,8 @@ struct span draft_part(const struct draft *, int i);
 struct refinement_result {
 	int n_spans; /* requested; 0 for a rewrite */
 	int n_edits; /* accepted */
-	/* Why it was rejected: "format", "unchanged", "shortened", "no_closer" or "check:NAME"; or
-	 * absent. */
+	/* Why it was rejected: "format", "unchanged", "shortened", "no_closer", "formula" or
+	 * "check:NAME"; or absent. */
 	struct str rejected;
 };
 
@@ -125,6 +125,7 @@ enum defect {
 	DEFECT_CHECK,
 	DEFECT_SHORTENED,
 	DEFECT_NO_CLOSER,
+	DEFECT_FORMULA, /* a repair changed only formulas, and they prove nothing new */
 	N_DEFECTS
 };
 

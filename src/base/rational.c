@@ -96,51 +96,35 @@ struct rational rational_magnitude(struct rational r)
 	return rational_is_negative(r) ? (struct rational){r.text + 1} : r;
 }
 
-static bool quotient_is(struct rational r, void (*divide)(mpz_ptr, mpz_srcptr, mpz_srcptr),
-			struct str decimal)
+/* Compares the distance to @decimal with 10^@exponent, or half of that, as strcmp() would. An
+ * undefined distance is greater. */
+static int compare_distance(struct rational r, struct str decimal, int exponent, bool is_half)
 {
-	mpq_t q, wanted;
+	mpq_t distance, rounded, unit;
+	int order = 1;
 
-	mpq_inits(q, wanted, NULL);
-	bool is_equal = load(q, r) && load_decimal(wanted, decimal);
-
-	if (is_equal) {
-		divide(mpq_numref(q), mpq_numref(q), mpq_denref(q));
-		is_equal = mpq_cmp_z(wanted, mpq_numref(q)) == 0;
+	mpq_inits(distance, rounded, unit, NULL);
+	if (abs(exponent) <= DIGITS_MAX && load(distance, r) && load_decimal(rounded, decimal)) {
+		mpq_sub(distance, distance, rounded);
+		mpq_abs(distance, distance);
+		mpz_ui_pow_ui(mpq_numref(unit), 10, (unsigned)abs(exponent));
+		if (exponent < 0)
+			mpq_inv(unit, unit);
+		mpq_div_2exp(unit, unit, is_half);
+		order = mpq_cmp(distance, unit);
 	}
-	mpq_clears(q, wanted, NULL);
-	return is_equal;
+	mpq_clears(distance, rounded, unit, NULL);
+	return order;
 }
 
-bool rational_floor_is(struct rational r, struct str decimal)
+bool rational_is_next_to(struct rational r, struct str decimal, int exponent)
 {
-	return quotient_is(r, mpz_fdiv_q, decimal);
-}
-
-bool rational_ceiling_is(struct rational r, struct str decimal)
-{
-	return quotient_is(r, mpz_cdiv_q, decimal);
+	return compare_distance(r, decimal, exponent, false) < 0;
 }
 
 bool rational_rounds_to(struct rational r, struct str decimal, int exponent)
 {
-	mpq_t distance, rounded, half_unit;
-
-	mpq_inits(distance, rounded, half_unit, NULL);
-	bool is_near =
-		abs(exponent) <= DIGITS_MAX && load(distance, r) && load_decimal(rounded, decimal);
-
-	if (is_near) {
-		mpq_sub(distance, distance, rounded);
-		mpq_abs(distance, distance);
-		mpz_ui_pow_ui(mpq_numref(half_unit), 10, (unsigned)abs(exponent));
-		if (exponent < 0)
-			mpq_inv(half_unit, half_unit);
-		mpq_div_2exp(half_unit, half_unit, 1);
-		is_near = mpq_cmp(distance, half_unit) <= 0;
-	}
-	mpq_clears(distance, rounded, half_unit, NULL);
-	return is_near;
+	return compare_distance(r, decimal, exponent, true) <= 0;
 }
 
 struct str rational_to_decimal(struct arena *a, struct rational r, int n_places)

@@ -63,12 +63,22 @@ static struct str detail_of(struct arena *a, const struct check_result *r)
 	return arena_take(a, &out);
 }
 
+/* Gives the advice of a message only if it is not yet marked in @is_advised. */
 static struct str instruction_of(struct arena *a, const struct check_result *r,
-				 enum language language)
+				 enum language language, bool is_advised[N_MESSAGE_IDS])
 {
 	struct buf out = BUF(WORDING_BYTES_MAX);
+	const bool has_fixes = put_messages(r, language, ".fix", &out);
 
-	if (put_messages(r, language, ".fix", &out))
+	for (const struct check_message *m = r->message; m < r->message + r->n_message; m++) {
+		if (is_advised[m->id] ||
+		    !catalog_entry(language, message_id_names[m->id], ".advice").p)
+			continue;
+		is_advised[m->id] = true;
+		begin_sentence(language, &out);
+		catalog_put(language, *m, ".advice", &out);
+	}
+	if (has_fixes)
 		return arena_take(a, &out);
 	begin_sentence(language, &out);
 	buf_str(&out, catalog_entry(language, r->check->type->name, ".remedy"));
@@ -79,6 +89,42 @@ static struct str instruction_of(struct arena *a, const struct check_result *r,
 	return r->check->field.p && !r->local
 		       ? arena_printf(a, "%s: %s", r->check->field.p, instruction.p)
 		       : instruction;
+}
+
+/* Sets *own to @r without the findings about other passages. Returns false if none quotes this one. */
+static bool narrow(struct arena *a, const struct check_result *r, struct str passage, bool is_exact,
+		   struct check_result *own)
+{
+	bool is_quoted = false;
+
+	*own = *r;
+	own->n_message = 0;
+	for (int i = 0, n; i < r->n_message; i++) {
+		own->message[own->n_message] =
+			check_message_about(a, r->message[i], passage, is_exact, &n);
+		own->n_message += n != 0;
+		is_quoted |= n > 0;
+	}
+	return is_quoted;
+}
+
+static struct texts span_instructions_of(struct arena *a, struct arena *scratch,
+					 const struct check_result *r, struct str text,
+					 enum language language)
+{
+	struct str *instruction = arena_array(a, struct str, r->n_span);
+	bool is_advised[N_MESSAGE_IDS] = {false};
+	struct check_result own;
+
+	for (int i = 0; i < r->n_span; i++) {
+		const struct str passage = str_cut(span_text(text, r->span[i]), PASSAGE_BYTES_MAX);
+
+		instruction[i] = STR_OF("");
+		if (narrow(scratch, r, passage, true, &own) ||
+		    narrow(scratch, r, passage, false, &own))
+			instruction[i] = instruction_of(a, &own, language, is_advised);
+	}
+	return (struct texts){instruction, r->n_span};
 }
 
 struct str check_explain(struct arena *a, const struct check_result *r, enum language language)
@@ -268,7 +314,7 @@ static struct figures copy_figures(struct arena *a, struct figures figures)
 		const struct figure *f = &figures.figure[i];
 
 		copy[i] = (struct figure){f->span, arena_str(a, f->value), arena_str(a, f->source),
-					  arena_str(a, f->formula)};
+					  arena_str(a, f->formula), arena_str(a, f->exact)};
 	}
 	return (struct figures){copy, figures.n};
 }
@@ -291,7 +337,10 @@ void check_run(struct arena *a, const struct check *check, const struct job_spec
 	if (out->status != CHECK_PASSED)
 		out->detail = detail_of(a, out);
 	if (out->status == CHECK_FAILED)
-		out->instruction = instruction_of(a, out, spec->language);
+		out->instruction = instruction_of(a, out, spec->language, (bool[N_MESSAGE_IDS]){0});
+	if (out->status == CHECK_FAILED && out->n_span > 1)
+		out->span_instructions =
+			span_instructions_of(a, scratch, out, checked->text, spec->language);
 
 	for (int i = 0; i < out->n_message; i++)
 		out->message[i].arguments = arena_str(a, out->message[i].arguments);

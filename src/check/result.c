@@ -5,8 +5,6 @@
 
 #include <sys/param.h>
 
-enum { PASSAGE_BYTES_MAX = 200 };
-
 void result_fail(struct check_result *out, struct check_message message)
 {
 	out->status = CHECK_FAILED;

@@ -64,6 +64,8 @@ void result_add_span(struct arena *scratch, struct check_result *, struct span);
 /* Distances. A wrong or missing passage outweighs the few characters that fixing it may add. */
 enum { WORD_CHARACTERS = 6, PASSAGE_CHARACTERS = 40 };
 
+enum { PASSAGE_BYTES_MAX = 200 }; /* in a quote */
+
 /* Collects what a message quotes. It starts zeroed, and `list` and `kind` become an argument. */
 struct quotes {
 	struct texts list;

@@ -8,6 +8,7 @@
 #include "base/decimal.h"
 #include "job/cost.h"
 #include "loop/prompt.h"
+#include "loop/refine/repair.h"
 
 #include <sys/param.h>
 
@@ -246,7 +247,7 @@ struct str cap_name(const struct history *history, enum stop_reason reason, cons
 		return LIMIT(history, max_refinements);
 	if (reason == STOP_checks_failed && history->profile->mode != MODE_ONESHOT &&
 	    history->n_repairs == history->job->limits.max_repairs &&
-	    history->n_repairs < REPAIRS_MAX)
+	    history->n_repairs < REPAIRS_MAX && !repair_was_about_formula(history))
 		return LIMIT(history, max_repairs);
 	if (reason == STOP_request_failed && timed_out(last, input))
 		return model_setting(history, last->model, "timeout_ms",

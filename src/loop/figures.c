@@ -66,6 +66,7 @@ static struct draft_figures merge(struct arena *a, const struct finding *finding
 		figure[all.n] = (struct draft_figure){.span = found->span,
 						      .source = found->source,
 						      .formula = found->formula,
+						      .exact = found->exact,
 						      .has_failed = finding[i].has_failed,
 						      .value = found->value};
 		if (!found->source.p && !finding[i].has_failed)

@@ -86,6 +86,7 @@ static const struct field_row figure_rows[] = {
 	COUNT("n", span.n, INT32_MAX),
 	TEXT("source", source),
 	TEXT("formula", formula),
+	TEXT("exact", exact),
 	COUNT("no", no, DERIVED_FIGURES_MAX),
 	FLAG("failed", has_failed),
 	{0},
@@ -107,6 +108,9 @@ static const struct field_row result_rows[] = {
 	OFFSET("at", result.at),
 	COUNT("n", result.n, INT32_MAX),
 	{"spans", &as_object, LIST(ROW, result.span, result.n_span), .rows = span_rows},
+	{"span_instructions", &as_text,
+	 LIST(ROW, result.span_instructions.text, result.span_instructions.n),
+	 .may_be_empty = true},
 	{0},
 };
 #undef ROW
@@ -204,8 +208,8 @@ static struct journal_draft draft_entry(struct arena *a, const struct draft *dra
 	for (int i = 0; i < draft->figures.n; i++) {
 		const struct draft_figure *found = &draft->figures.figure[i];
 
-		figure[i] = (struct journal_figure){found->span, found->source, found->formula,
-						    found->no, found->has_failed};
+		figure[i] = (struct journal_figure){found->span,  found->source, found->formula,
+						    found->exact, found->no,	 found->has_failed};
 	}
 	return (struct journal_draft){.bytes = (int64_t)draft->text.n,
 				      .sha = journal_sha(a, draft->text),
@@ -248,6 +252,8 @@ struct str journal_write(struct arena *a, const struct loop_output *out)
 		.defect = reading->defects.detail[DEFECT_CHECK],
 		.is_incomplete = reading->defects.kinds & DEFECT(DEFECT_UNCHANGED).kinds};
 
+	if (!journal.defect.p)
+		journal.defect = reading->defects.detail[DEFECT_FORMULA];
 	if (checked) {
 		journal.draft = draft_entry(scratch, checked);
 		journal.step.reading.calculations = checked->calculations;

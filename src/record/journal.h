@@ -25,7 +25,7 @@ struct journal_draft {
 	int n_check;
 	const struct journal_figure {
 		struct span span;
-		struct str source, formula;
+		struct str source, formula, exact;
 		int64_t no;
 		bool has_failed;
 	} * figure;

@@ -66,7 +66,8 @@ static void restore_findings(const struct replay *r, struct draft *draft)
 	for (int i = 0; i < stored->n_figure; i++) {
 		const struct journal_figure *found = &stored->figure[i];
 
-		figure[i] = (struct draft_figure){found->span, found->source, found->formula,
+		figure[i] = (struct draft_figure){found->span,	  found->source,
+						  found->formula, found->exact,
 						  (int)found->no, .has_failed = found->has_failed};
 		draft->figures.n_derived = MAX(draft->figures.n_derived, figure[i].no);
 	}
@@ -107,7 +108,9 @@ static struct defects restore_defects(const struct replay *r)
 	const struct str rejected = r->row->rejected;
 	struct defects defects = DEFECT(DEFECT_FORMAT);
 
-	if (r->journal->defect.p || str_starts(rejected, "check:"))
+	if (str_is(rejected, "formula"))
+		defects = DEFECT(DEFECT_FORMULA);
+	else if (r->journal->defect.p || str_starts(rejected, "check:"))
 		defects = DEFECT(DEFECT_CHECK);
 	else if (str_is(rejected, "unchanged"))
 		defects = DEFECT(DEFECT_UNCHANGED);
@@ -117,7 +120,7 @@ static struct defects restore_defects(const struct replay *r)
 		defects = DEFECT(DEFECT_NO_CLOSER);
 	if (r->journal->is_incomplete)
 		defects.kinds |= DEFECT(DEFECT_UNCHANGED).kinds;
-	defects.detail[DEFECT_CHECK] = r->journal->defect;
+	defects.detail[DEFECT_CHECK] = defects.detail[DEFECT_FORMULA] = r->journal->defect;
 	return defects;
 }
 

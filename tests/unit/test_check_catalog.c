@@ -170,6 +170,7 @@ static void every_key_is_used_and_is_in_both_catalogs(void **state)
 				str_is(key, "remedy")
 					? is_type(stem)
 					: is_message(stem) && (!key.p || str_is(key, "fix") ||
+							       str_is(key, "advice") ||
 							       str_is(key, "reviewer"));
 
 			if (is_read_by_code && !catalog_entry(!language, name, "").p)

@@ -38,18 +38,23 @@ struct example {
 #define TO_CRITIC "critic"
 #define COPIED "copied"
 
-static struct draft check(const char *language, const char *text, struct str list)
+static struct draft check_started(const char *text, struct str list)
 {
 	struct calculation *item = arena_array(arena, struct calculation, list.n);
 	struct draft draft = {.text = str_c(text), .calculations = {true, item}};
 	struct str group, one, figure;
 
-	start_job(PROFILE, arena_printf(arena, JOB, language ? language : "en-US").p);
 	for (int age = 0; str_part(&list, "|", &group); age++)
 		while (str_part(&group, ";", &one) && one.n && str_part(&one, "=", &figure))
 			item[draft.calculations.n++] = (struct calculation){figure, one, age};
 	history_check_draft(&history, &draft);
 	return draft;
+}
+
+static struct draft check(const char *language, const char *text, struct str list)
+{
+	start_job(PROFILE, arena_printf(arena, JOB, language ? language : "en-US").p);
+	return check_started(text, list);
 }
 
 static struct str outcome_of(const struct example *e)
@@ -100,7 +105,7 @@ static void operands_are_read_as_the_job_shows_them(void **state)
 		{"447.5 each", "447.5=(310+420+530+640+750+35) / 6",
 		 "(visits[0].n + visits[1].n + visits[2].n + visits[3].n + visits[4].n + 35) / 6"},
 		{"Change: –5 %", "–5 %=(offer - list) / list", "(offer - list) / list"},
-		{"Change: -$5,925", "-$5,925=list - offer", "wrong_result"},
+		{"Change: -$5,925", "-$5,925=list - offer", "list - offer"},
 		{"-$5,925", "-$5,925=offer - list", "offer - list"},
 		{"$1,238,767", "$1,238,767=1234567 + 4200", "1234567 + 4200"},
 	};
@@ -114,11 +119,11 @@ static void a_figure_must_equal_the_result_at_its_own_precision(void **state)
 		{"$5,975.00", "$5,975.00=list - offer", "wrong_result"},
 		{"$5,900", "$5,900=list - offer", "wrong_result"},
 		{"$5.9K", "$5.9K=list - offer", "list - offer"},
-		{"$5,925", "$5,925=offer - list", "wrong_result"},
+		{"$5,925", "$5,925=offer - list", "offer - list"},
 		{"$9.50", "$9.50=seat * vat", "seat * vat"},
-		{"$9.49", "$9.49=seat * vat", "wrong_result"},
+		{"$9.49", "$9.49=seat * vat", "seat * vat"},
 		{"$9", "$9=seat * vat", "seat * vat"},
-		{"$9 or $9.00", "$9=seat * vat", "wrong_result"},
+		{"$9 or $9.00", "$9=seat * vat", "seat * vat"},
 		{"$24.99", "$24.99=seat / 2", "seat / 2"},
 		{"$25.00", "$25.00=seat / 2", "seat / 2"},
 		{"about $1.2 million", "$1.2 million=1,234,567", "1,234,567"},
@@ -136,7 +141,7 @@ static void a_figure_must_equal_the_result_at_its_own_precision(void **state)
 		{"2,370 seats", "2,370=list / seat", "list / seat"},
 		{"2,371 seats", "2,371=list / seat", "list / seat"},
 		{"2,369 seats", "2,369=list / seat", "wrong_result"},
-		{"$16", "$16=seat / 3", "wrong_result"},
+		{"$16", "$16=seat / 3", "seat / 3"},
 		{"44 people", "44=seats + 10", "wrong_result"},
 	};
 
@@ -292,6 +297,105 @@ static void a_contradiction_lasts_until_it_is_corrected(void **state)
 	assert_all(examples, COUNT(examples));
 }
 
+/* Each has a task, a correct figure with its formula, what the critic is told beside the formula,
+ * and wrong figures. */
+static const struct {
+	const char *language, *task, *figure, *formula, *exact, *wrong;
+} correct[] = {
+	{"en", "A twelfth of $1,250, rounded up", "$105", "1250 / 12", "104.1667",
+	 "$106;$103;$110;$105.17"},
+	{"en", "A twelfth of $1,250, rounded", "$104.00", "1250 / 12", "104.1667",
+	 "$104.10;$104.18;$100.00"},
+	{"de", "Ein Drittel von 200 €", "66,66 €", "200 / 3", "66.6667", "66,65 €;66,68 €;66,66 $"},
+	{"ja", "10,000円の七分の一", "1,429円", "10000 / 7", "1428.5714", "1,430円;1,427円"},
+	{"en", "From $80 to $60", "25%", "(60 - 80) / 80 * 100", "-25", "+25%;24%;26%;25.5%"},
+	{"en", "The deposit is $150.", "-$150.00", "", "150", "-$151.00;-€150.00;-150%"},
+	{"fr", "Solde : -18,40 €", "18,40 €", "", "-18.4", "18,00 €;18,40 $"},
+	{"es", "Variación: -4,5 %", "4,5 %", "", "-4.5", "4,6 %;4,5 €"},
+	{"en", "From $2.5 million to $3.1 million", "24%", "(3.1 - 2.5) / 2.5 * 100", NULL,
+	 "25%;23%"},
+	{"en", "From $2.5 million to $3.1 million", "$600,000", "3.1 - 2.5", NULL,
+	 "$0.60;$0.6 billion;$60,000;€600,000"},
+	{"en", "From $2 million to $3 million", "50%", "(3 - 2) / 2 * 100", NULL, "51%"},
+	{"en", "$1.2 billion, less $800 million", "$400 million", "1.2 * 1000 - 800", NULL,
+	 "$400 billion;$400"},
+	{"en", "$3.1 million from 2.5 million users", "$1.24", "3.1 / 2.5", NULL, "$1.24 million"},
+	{"de", "Von 12,4 Mio. € auf 15,5 Mio. €", "3,1 Mio. €", "15,5 - 12,4", NULL,
+	 "3,1 Mrd. €;3,2 Mio. €;3,10 €"},
+	{"pt-BR", "De R$ 4,8 milhões para R$ 6 milhões", "25%", "(6 - 4,8) / 4,8", NULL, "20%"},
+	{"ja", "250万円から310万円に", "24%", "(310 - 250) / 250 * 100", NULL, "19%"},
+	{"ja", "年額360万円", "300,000円", "360 * 10000 / 12", NULL, "30,000円;30円"},
+	{"ja", "年額360万円", "30万円", "360 / 12", NULL, "31万円;30億円"},
+	{"en", "$35 a month", "$105.00", "35 * 3", NULL, "$104.00;$106.00;$105.01"},
+	{"es", "45 € al mes", "810 €", "18 * 45", NULL, "811 €"},
+	{"fr", "40 € par mois, TVA de 20 %", "288 €", "40 * 6 * (1 + 20 / 100)", NULL, "289 €"},
+};
+
+static struct draft check_figure(struct str figure, const char *formula)
+{
+	return check_started(
+		arena_printf(arena, "Total: %.*s", STR_ARG(figure)).p,
+		arena_printf(arena, *formula ? "%.*s=%s" : "", STR_ARG(figure), formula));
+}
+
+#define UNTYPED "{'checks': [{'name': 'g', 'type': 'grounding'}]}"
+
+static void rounding_signs_scales_and_factors_reach_the_critic(void **state)
+{
+	for (size_t i = 0; i < COUNT(correct); i++) {
+		start_job(UNTYPED, arena_printf(arena, "{'language': '%s', 'task': '%s'}",
+						correct[i].language, correct[i].task)
+					   .p);
+
+		const struct draft draft =
+			check_figure(str_c(correct[i].figure), correct[i].formula);
+
+		if (draft.n_failed)
+			fail_msg("%s", draft.result[0].detail.p);
+		assert_int_equal(draft.figures.n_derived, 1);
+		if (!str_eq(draft.figures.figure[0].exact, str_c(correct[i].exact)))
+			fail_msg("%s stands for %s", correct[i].figure,
+				 draft.figures.figure[0].exact.p);
+		for (struct str rest = str_c(correct[i].wrong), one; str_part(&rest, ";", &one);)
+			if (!check_figure(one, correct[i].formula).n_failed ||
+			    !check_figure(one, "").n_failed)
+				fail_msg("%.*s passes for %s", STR_ARG(one), correct[i].figure);
+	}
+}
+
+static void factors_cannot_invent_an_amount(void **state)
+{
+	static const struct example examples[] = {
+		{"$187", "$187=11 * 17", "no_formula"},
+		{"$66.99", "$66.99=seat + 17", "no_formula"},
+		{"$66.99", "$66.99=seat + 17 * 1", "no_formula"},
+		{"$3,115", "$3,115=seats * 89", "no_formula"},
+		{"$54.99", "$54.99=seat * 1.13", "wrong_result"},
+	};
+
+	assert_all(examples, COUNT(examples));
+}
+
+static void the_cells_of_a_source_are_copied_with_their_unit(void **state)
+{
+	struct str csv = STR("store,cost,sales,margin,staff"), table = STR("");
+
+	for (int i = 1; i <= 60; i++) {
+		csv = arena_printf(arena, "%s\\nShop,%d.50,1%03d,-%d.2,%d", csv.p, i, i, i, i);
+		table = arena_printf(arena, "%s| Shop | $%d.50 | $1,%03d | -%d.2%% | %d |\n",
+				     table.p, i, i, i, i);
+	}
+	start_job(UNTYPED,
+		  arena_printf(arena, "{'sources': [{'id': 'csv', 'text': '%s'}]}", csv.p).p);
+
+	const struct draft draft = check_started(table.p, STR_OF(""));
+
+	assert_int_equal(draft.figures.n, 240);
+	assert_int_equal(draft.n_failed + draft.figures.n_derived, 0);
+	assert_int_equal(check_started("A fee of $25 applies.", STR_OF("")).figures.n_derived, 1);
+	assert_int_equal(check_started("| Shop | $1,061 |", STR_OF("")).n_failed, 1);
+}
+
 static struct str repeated(const char *head, const char *part, size_t n_bytes)
 {
 	struct buf all = BUF(CASE_BYTES_MAX);
@@ -327,6 +431,9 @@ int main(void)
 		cmocka_unit_test(results_are_operands_of_other_formulas),
 		cmocka_unit_test(an_amount_without_a_valid_formula_fails),
 		cmocka_unit_test(a_contradiction_lasts_until_it_is_corrected),
+		cmocka_unit_test(rounding_signs_scales_and_factors_reach_the_critic),
+		cmocka_unit_test(factors_cannot_invent_an_amount),
+		cmocka_unit_test(the_cells_of_a_source_are_copied_with_their_unit),
 		cmocka_unit_test(hostile_formulas_fail_quickly),
 	};
 

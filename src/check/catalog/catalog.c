@@ -6,6 +6,7 @@
 
 #include "base/embed.h"
 #include "base/template.h"
+#include "base/text.h"
 
 #include <stdio.h>
 
@@ -57,6 +58,52 @@ struct check_message check_message_new(struct arena *a, enum message_id id,
 	}
 	json_close(&o, '}');
 	return (struct check_message){id, arena_take(a, &json)};
+}
+
+/* The result is NULL if there are none. */
+static struct json *arguments_of(struct check_message message)
+{
+	struct json *arguments = NULL;
+	struct err err;
+
+	if (message.arguments.p && json_read(message.arguments, &arguments, &err) != JSON_OK)
+		BUG("the arguments of %s: %s", message_id_names[message.id], err.text);
+	return arguments;
+}
+
+struct check_message check_message_about(struct arena *a, struct check_message message,
+					 struct str passage, bool is_exact, int *n)
+{
+	struct json *arguments = arguments_of(message);
+	const struct json *found = json_get(arguments, "found");
+	struct buf json = BUF(TEXT_BYTES_MAX);
+	struct json_out o = {.buf = &json};
+
+	*n = found ? 0 : -1;
+	if (!found) {
+		json_free(arguments);
+		return message;
+	}
+	passage = text_fold(a, passage);
+	json_open(&o, NULL, '{');
+	json_put_members(&o, arguments, (const char *const[]){"found", "n", NULL});
+	json_open(&o, "found", '[');
+	for (size_t i = 0; i < json_size(found); i++) {
+		const struct json *item = json_item(found, i);
+		const struct str text = text_fold(a, json_str(json_get(item, "text")));
+
+		if (is_exact ? !str_eq(passage, text) : str_find(passage, text, 0) < 0)
+			continue;
+		json_open(&o, NULL, '{');
+		json_put_members(&o, item, (const char *const[]){"first", NULL});
+		json_put_bool(&o, "first", ++*n == 1);
+		json_close(&o, '}');
+	}
+	json_close(&o, ']');
+	json_put_int(&o, "n", *n);
+	json_close(&o, '}');
+	json_free(arguments);
+	return (struct check_message){message.id, arena_take(a, &json)};
 }
 
 /* ---- wording ---- */
@@ -114,11 +161,8 @@ bool catalog_put(enum language language, struct check_message message, const cha
 	const struct renderer renderer = {
 		.context = &wording, .format = format_number, .partial = required_entry};
 	struct arena *scratch = arena_new();
-	struct json *arguments = NULL;
-	struct err err;
+	struct json *arguments = arguments_of(message);
 
-	if (message.arguments.p && json_read(message.arguments, &arguments, &err) != JSON_OK)
-		BUG("the arguments of %s: %s", key, err.text);
 	template_render(&renderer, entry.p ? entry : required_entry(&wording, key),
 			template_data_of_json(scratch, arguments), out);
 	arena_free(scratch);

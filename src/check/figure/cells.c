@@ -142,3 +142,19 @@ struct str cells_separated(struct arena *a, struct str text)
 	}
 	return (struct str){out, text.n};
 }
+
+/* Returns the first byte from @at on, in the direction of @step, that does not just pad a cell. */
+static char neighbor(struct str text, int64_t at, int step)
+{
+	for (; at >= 0 && at < (int64_t)text.n; at += step)
+		if (!strchr(" \"\r", text.p[at]))
+			return text.p[at];
+	return '\n';
+}
+
+bool is_whole_cell(struct str text, struct span span)
+{
+	const char ends[] = {neighbor(text, span.at - 1, -1), neighbor(text, span_end(span), 1), 0};
+
+	return str_only(str_c(ends), "|;\t\n") && strcmp(ends, "\n\n") != 0;
+}

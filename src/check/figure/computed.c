@@ -3,7 +3,7 @@
  * and gives each figure its proof.
  *
  * A document writes one result in several ways: "-2.3" in a table, and "fell by $2.3 million" in a
- * sentence. So a calculation's own figure must have the result's sign, and the text may differ.
+ * sentence. So figures are compared by magnitude, and the critic judges the sign.
  */
 #include "computed.h"
 
@@ -102,16 +102,13 @@ static int exponent_of(const struct evaluation *e, const struct reading *r)
 	return MAX((int)n_zero, r->exponent);
 }
 
-/* Whole things, such as months or boxes, are also rounded up or down, and yen are rounded down. */
-static bool is_rounded_whole(const struct evaluation *e, const struct reading *r)
+/* Only the job's wording says which way to round, so either is left to the critic, as long as that
+ * changes the figure by less than 1. "$104.00" may be a whole amount. */
+static bool is_rounded_either_way(struct rational size, const struct reading *r)
 {
-	const bool is_count = r->kind == READING_NUMBER;
-	const struct rational size = rational_magnitude(e->result.value);
+	const bool is_whole_amount = r->kind == READING_MONEY && !str_has(r->value, ".");
 
-	return r->exponent == 0 &&
-	       (is_count || currencies_overlap(r->currencies, STR_OF("JPY KRW "))) &&
-	       (rational_floor_is(size, r->value) ||
-		(is_count && rational_ceiling_is(size, r->value)));
+	return rational_is_next_to(size, r->value, is_whole_amount ? 0 : MIN(r->exponent, 0));
 }
 
 static bool has_size(const struct evaluation *e, const struct claim *claim)
@@ -120,14 +117,9 @@ static bool has_size(const struct evaluation *e, const struct claim *claim)
 	const struct reading *r = &claim->amount;
 
 	/* The bare numbers of a table may be in millions already. */
-	return rational_rounds_to(size, r->value, exponent_of(e, r)) || is_rounded_whole(e, r) ||
+	return rational_rounds_to(size, r->value, exponent_of(e, r)) ||
+	       is_rounded_either_way(size, r) ||
 	       (!e->has_money && rational_rounds_to(size, claim->mantissa, r->exponent - r->scale));
-}
-
-static bool has_sign(const struct evaluation *e, const struct claim *claim)
-{
-	return (claim->sign < 0) == rational_is_negative(e->result.value) ||
-	       str_is(claim->amount.value, "0");
 }
 
 static bool agrees(const struct work *w, const struct claim *claim)
@@ -141,8 +133,8 @@ static bool agrees(const struct work *w, const struct claim *claim)
 		day.day = claim->date.day ? day.day : 0;
 		return are_same_day(day, claim->date);
 	}
-	return has_size(e, claim) && (has_sign(e, claim) || (has_sign(e, &w->stated) &&
-							     claim->sign * w->stated.sign == 0));
+	/* A minus sign may mark a deduction, but a plus sign always means a rise. */
+	return has_size(e, claim) && !(claim->sign > 0 && rational_is_negative(e->result.value));
 }
 
 /* ---- evaluating ---- */
@@ -178,12 +170,31 @@ static void find_target(struct calculator *c, struct work *w, const struct claim
 	}
 }
 
+static bool proves_target(const struct work *w)
+{
+	return !w->evaluation.fault && agrees(w, w->target);
+}
+
+/* A 2 may be a constant or stand for the job's "2 million", so the plain reading comes first. */
+static void read_formula(struct calculator *c, struct work *w)
+{
+	const struct reading *amount = w->target->amount.value.p ? &w->target->amount : NULL;
+	struct work other = *w;
+
+	c->reads_mantissas = false;
+	w->evaluation = formula_evaluate(c, w->calculation->formula, amount);
+	if (!amount || proves_target(w))
+		return;
+	c->reads_mantissas = true;
+	other.evaluation = formula_evaluate(c, w->calculation->formula, amount);
+	if (proves_target(&other) || (w->evaluation.fault && !other.evaluation.fault))
+		w->evaluation = other.evaluation;
+}
+
 /* Returns false if the formula is invalid, and otherwise offers its result to the others. */
 static bool evaluate(struct calculator *c, struct work *w, const struct claim *claim, int n)
 {
-	const struct reading *amount = w->target->amount.value.p ? &w->target->amount : NULL;
-
-	w->evaluation = formula_evaluate(c, w->calculation->formula, amount);
+	read_formula(c, w);
 	if (!w->evaluation.fault && !is_comparable(w, w->target))
 		w->evaluation.fault = FAULT_MALFORMED;
 	/* With an unknown operand, a formula cannot prove its figure, but can still contradict
@@ -288,6 +299,8 @@ static void prove(struct claim *claim, const struct work *work, int n_work, bool
 	if (wrong && !(is_settled(wrong) && (right || claim->is_copied))) {
 		claim->proof = PROOF_CONTRADICTED;
 		claim->evaluation = &wrong->evaluation;
+		if (invalid && invalid->calculation->age < wrong->calculation->age)
+			claim->refused = &invalid->evaluation;
 	} else if (right || invalid) {
 		claim->proof = right ? PROOF_COMPUTED : PROOF_INVALID;
 		claim->evaluation = right ? &right->evaluation : &invalid->evaluation;
@@ -318,4 +331,13 @@ struct str claim_result(struct arena *a, const struct claim *claim)
 	if (result.is_date)
 		return arena_printf(a, "%04d-%02d-%02d", day.year, day.month, day.day);
 	return rational_to_decimal(a, result.value, n_places);
+}
+
+bool claim_is_exact(const struct claim *claim)
+{
+	const struct rational result = claim->evaluation->result.value;
+
+	return claim->evaluation->result.is_date ||
+	       ((claim->sign < 0) == rational_is_negative(result) &&
+		rational_rounds_to(rational_magnitude(result), claim->amount.value, -PLACES_MAX));
 }

@@ -1,9 +1,9 @@
 /*
  * check/figure/computed.h - compares the figures of a text with the formulas of its writer.
  *
- * A figure is computed if it equals the result of its formula, at the precision in which it is
- * written. A formula that contradicts its figure keeps applying to later drafts, until the writer
- * corrects the figure or gives another valid formula for it.
+ * A figure is computed if it is the magnitude of its formula's result, rounded to the precision in
+ * which it is written. A formula that contradicts its figure keeps applying to later drafts, until
+ * the writer corrects the figure or gives another valid formula for it.
  *
  * The idea of verifying numbers outside the model, and failing closed, is from "Proof-Carrying
  * Numbers" (Solatorio, 2025, arXiv 2509.06902).
@@ -31,6 +31,7 @@ struct claim {
 	/* Set by claims_prove(). */
 	enum proof proof;
 	const struct evaluation *evaluation;
+	const struct evaluation *refused; /* an invalid formula that was to replace that one */
 };
 
 /* Borrows the strings of the figure's readings. */
@@ -42,5 +43,8 @@ void claims_prove(struct arena *a, struct checked *checked, struct claim *, int 
 
 /* Returns the result of a claim's valid formula as a plain decimal, or as YYYY-MM-DD. */
 struct str claim_result(struct arena *a, const struct claim *);
+
+/* Whether a computed claim is its result, neither rounded nor with another sign. */
+bool claim_is_exact(const struct claim *);
 
 #endif

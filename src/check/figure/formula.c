@@ -80,6 +80,7 @@ static size_t take_operand(struct formula *f, struct str text, struct operand_co
 
 	for (; n <= INNER_OPERATORS_MAX && end[n - 1] < text.n; n++)
 		end[n] = next_operator(text, end[n - 1] + 1);
+	context.is_in_product = context.is_factor || str_has_any(str_sub(text, end[0], 1), "*/");
 	/* The first factor of "100 * 12" may be a price, unless the result is a percentage. */
 	context.is_factor |= f->is_for_percent && end[0] < text.n && text.p[end[0]] == '*';
 	while (n-- > 0) {
@@ -197,10 +198,24 @@ static struct quantity add_time(struct arena *a, struct quantity date, int sign,
 
 /* ---- evaluation: an error leaves the value undefined ---- */
 
-/* "price + 19%" would add 19 cents, and constants could pad a sum to any amount. */
+/* "price + 19%" would add 19 cents, and constants could pad a sum to any amount. Millions
+ * can be added only to millions. */
 static bool is_no_addend(struct quantity q, struct quantity other)
 {
-	return other.is_money && (q.is_constant || q.is_percent);
+	return (other.is_money && (q.is_constant || q.is_percent)) ||
+	       (other.scale && (q.scale || q.is_money) && q.scale != other.scale);
+}
+
+/* Millions stay millions, unless they are divided by millions or multiplied out. */
+static int scale_of(struct quantity x, int op, struct quantity y)
+{
+	const int n_zero = y.is_constant ? power_of_ten(str_c(y.value.text)) : 0;
+
+	if (op == '/')
+		return x.scale - y.scale;
+	if (op == '*' && n_zero >= SCALE_MIN && n_zero <= x.scale)
+		return x.scale - n_zero;
+	return MAX(x.scale, y.scale);
 }
 
 static struct quantity apply(struct arena *a, struct quantity x, int op, struct quantity y)
@@ -215,11 +230,11 @@ static struct quantity apply(struct arena *a, struct quantity x, int op, struct 
 		return (struct quantity){0};
 	if ((op == '+' || op == '-') && (is_no_addend(x, y) || is_no_addend(y, x)))
 		return (struct quantity){0};
-	return (struct quantity){rational_apply(a, x.value, op, y.value),
-				 .is_money = op == '/' ? x.is_money && !y.is_money
-						       : x.is_money || y.is_money,
-				 .is_constant = x.is_constant && y.is_constant,
-				 .unit = have_two_units ? UNIT_OTHER : MAX(x.unit, y.unit)};
+	return (struct quantity){
+		rational_apply(a, x.value, op, y.value),
+		.is_money = op == '/' ? x.is_money && !y.is_money : x.is_money || y.is_money,
+		.is_constant = x.is_constant && y.is_constant, .scale = scale_of(x, op, y),
+		.unit = have_two_units ? UNIT_OTHER : MAX(x.unit, y.unit)};
 }
 
 static struct quantity number(struct arena *a, int64_t n)
@@ -288,7 +303,7 @@ static struct quantity sum(struct formula *f)
 struct survey {
 	int n_figure, n_percent, n_money; /* of its operands that are not constants */
 	bool has_one, has_hundred, has_percent_sign, has_division, may_be_foreign;
-	bool divides_by_hundred, divides_by_figure;
+	bool divides_by_hundred, divides_by_figure, has_small_factor;
 };
 
 static struct survey survey_of(const struct formula *f)
@@ -310,6 +325,7 @@ static struct survey survey_of(const struct formula *f)
 			s.divides_by_figure |= !o->quantity.is_constant;
 		}
 		s.has_percent_sign |= o->has_percent_sign;
+		s.has_small_factor |= o->is_small_factor;
 		s.has_division |= t->op == '/';
 		s.may_be_foreign |= o->may_be_foreign;
 	}
@@ -364,6 +380,10 @@ static struct evaluation evaluate(struct calculator *c, struct str formula,
 	if (figure && figure->kind == READING_PERCENT && f.has_fractions &&
 	    is_fraction(out.result.value, &survey, figure))
 		out.result = apply(c->a, out.result, '*', number(c->a, 100));
+	/* A bare number, as in a table, is in the same unit as its operands. */
+	if (out.result.scale > 0 && figure && (f.is_for_money || figure->scale > 0))
+		out.result.value = rational_apply(c->a, out.result.value, '*',
+						  rational_power_of_ten(c->a, out.result.scale));
 	out.has_money = survey.n_money > 0;
 	if (f.next->op != '=')
 		out.result = (struct quantity){0};
@@ -373,6 +393,9 @@ static struct evaluation evaluate(struct calculator *c, struct str formula,
 		out.fault = FAULT_MALFORMED;
 	if (survey.may_be_foreign && (out.fault || survey.n_money == 0))
 		out.fault = FAULT_CURRENCY;
+	/* In "price * 15 / 100", 15 is not a factor but a rate that the job lacks. */
+	if (survey.has_small_factor && survey.divides_by_hundred && survey.n_percent == 0)
+		out.fault = FAULT_MALFORMED;
 	return out;
 }
 

@@ -19,7 +19,8 @@
 #include "check/check.h"
 #include "scan.h"
 
-enum { PLACES_MAX = 12 }; /* when a result is written as a decimal */
+enum { PLACES_MAX = 12 };		/* when a result is written as a decimal */
+enum { SCALE_MIN = 3, SCALE_MAX = 12 }; /* of a multiplier, from thousand to trillion */
 
 /* Why a formula proves nothing. */
 enum fault {
@@ -34,6 +35,7 @@ struct quantity {
 	bool is_date;
 	bool is_money, is_constant; /* it is made of an amount; of nothing but constants */
 	bool is_percent;	    /* it is one operand with a percent sign */
+	int scale;		    /* 6 if the value is in millions */
 	enum unit { UNIT_NONE, UNIT_DAY, UNIT_WEEK, UNIT_MONTH, UNIT_YEAR, UNIT_OTHER } unit;
 };
 
@@ -61,6 +63,7 @@ struct calculator {
 	struct checked *checked; /* only for its evidence and its limit on searches */
 	struct proven *proven;
 	int n_proven;
+	bool reads_mantissas; /* 2.5 stands for a known "2.5 million" */
 
 	struct mentions *numerals; /* of the job's texts; made on demand */
 };
@@ -80,6 +83,7 @@ struct day quantity_day(struct quantity);
 struct operand_context {
 	bool is_factor; /* it is multiplied, or is a divisor */
 	bool is_divisor;
+	bool is_in_product;    /* on either side of "*" or "/" */
 	int n_operand;	       /* before it */
 	struct str currencies; /* those that are still possible; absent for any */
 };
@@ -89,6 +93,7 @@ struct operand {
 	enum reading_kind kind;
 	bool has_percent_sign; /* in the formula, or in the variable that it names */
 	bool may_be_foreign;   /* a constant that the job also has, in another currency */
+	bool is_small_factor;  /* neither in the job nor a usual constant */
 	struct str currencies;
 	struct str shown;
 };
@@ -97,6 +102,9 @@ struct operand {
  * literal. */
 enum fault operand_read(struct calculator *, struct str text, const struct operand_context *,
 			struct operand *out);
+
+/* Returns 3 for "1000", and 0 if @digits is not a power of ten. */
+int power_of_ten(struct str digits);
 
 /* Returns the unit that an English word names, or UNIT_OTHER. */
 enum unit unit_named(struct str word);

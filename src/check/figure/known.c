@@ -42,6 +42,7 @@ struct entry {
 	size_t order; /* of insertion, so that the first text with a value is its source */
 	struct reading reading;
 	int weekdays; /* written beside a date */
+	bool is_cell;
 	const struct evidence_text *text;
 };
 
@@ -207,6 +208,7 @@ static void put_text(struct arena *a, const struct vocabulary *vocabulary, struc
 		for (int i = 0; i < f.n_reading; i++) {
 			put_reading(all, (struct entry){.reading = f.reading[i],
 							.weekdays = f.weekdays,
+							.is_cell = is_whole_cell(s.text, f.span),
 							.text = text});
 			put_year(a, all, &f.reading[i], text);
 		}
@@ -222,6 +224,7 @@ static bool repeats(const struct entry *e, const struct entry *earlier)
 	       a->currencies.p == b->currencies.p && str_eq(a->zone, b->zone) &&
 	       a->has_offset == b->has_offset && a->offset_minutes == b->offset_minutes &&
 	       a->order_is_assumed == b->order_is_assumed && e->weekdays == earlier->weekdays &&
+	       a->scale == b->scale && e->is_cell == earlier->is_cell &&
 	       (!reading_is_small(a) ||
 		(a->durations == b->durations && is_typed(e) == is_typed(earlier) &&
 		 e->text->needs_words == earlier->text->needs_words));
@@ -385,15 +388,42 @@ static const struct entry *original_of(struct arena *a, struct evidence *e, cons
 	return f->reading[0].kind == READING_NUMBER ? by_value : NULL;
 }
 
-struct str known_source(struct arena *a, struct evidence *e, const struct scanned *f)
+/* A source's table has its units in the header, and a draft's table may have them in each cell. */
+static const struct entry *original_cell(struct evidence *e, const struct reading *r)
+{
+	size_t n;
+
+	for (const struct entry *entry = find(e, (struct key){KEY_AMOUNT, .text = r->value}, &n);
+	     n-- > 0; entry++)
+		if (entry->is_cell && entry->reading.kind == READING_NUMBER)
+			return entry;
+	return NULL;
+}
+
+struct str known_source(const struct scanner *s, struct evidence *e, const struct scanned *f)
 {
 	for (const struct reading *r = f->reading; r < f->reading + f->n_reading; r++) {
-		const struct entry *original = r->is_guess ? NULL : original_of(a, e, f, r);
+		if (r->is_guess)
+			continue;
+		const struct entry *original = original_of(s->arena, e, f, r);
 
+		if (!original && r->kind <= READING_MONEY && is_whole_cell(s->text, f->span))
+			original = original_cell(e, r);
 		if (original)
 			return original->text->source;
 	}
 	return str_c(NULL);
+}
+
+struct str known_opposite(struct arena *a, struct evidence *e, const struct scanned *f)
+{
+	struct reading r = f->reading[0];
+
+	if ((r.kind != READING_MONEY && r.kind != READING_PERCENT) || known_has_bare(e, &r))
+		return str_c(NULL);
+	r.value = str_starts(r.value, "-") ? reading_magnitude(&r)
+					   : arena_printf(a, "-%.*s", STR_ARG(r.value));
+	return original_of(a, e, f, &r) || known_has_bare(e, &r) ? r.value : str_c(NULL);
 }
 
 bool known_figure(struct evidence *e, const struct reading *wanted, size_t i,

@@ -11,8 +11,12 @@
 const struct vocabulary *known_vocabulary(struct evidence *);
 
 /* Returns the source of a figure, as in struct figure, or an absent string unless the job certainly
- * has its value. @a is for temporary strings. */
-struct str known_source(struct arena *a, struct evidence *, const struct scanned *);
+ * has its value. */
+struct str known_source(const struct scanner *, struct evidence *, const struct scanned *);
+
+/* If the job has an amount or a percentage with the other sign, returns that value, perhaps in @a.
+ * Otherwise it returns an absent string. */
+struct str known_opposite(struct arena *a, struct evidence *, const struct scanned *);
 
 struct known_figure {
 	const struct reading *reading;	 /* without its value */
@@ -42,6 +46,8 @@ bool known_has_series(struct evidence *, const struct reading *code);
 /* For known.c, in cells.c. Returns a copy of @text in which the scanner reads each cell of a CSV or
  * TSV row by itself. */
 struct str cells_separated(struct arena *, struct str text);
+/* Whether @span is all that a cell of a table has. Commas do not count as delimiters. */
+bool is_whole_cell(struct str text, struct span span);
 
 /* For known.c, in spelling.c. Whether the letters and digits of @value occur in a text of the job,
  * whatever separates them there. With @are_whole, they must not be part of a longer token. */

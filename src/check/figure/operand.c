@@ -3,11 +3,10 @@
  *
  *   - The name of a variable whose value is one figure.
  *   - A figure of the job, written in any way that the scanner reads. If the job has 19%, then
- *   0.19,
- *     1.19 and 0.81 count too.
+ *     0.19, 1.19 and 0.81 count too, and if it has "2.5 million", so does 2.5.
  *   - The result of another formula, either exact or as the text rounds it.
  *   - A count: a number that the job spells out, or the length of one of its lists.
- *   - A constant, or the divisor of an average.
+ *   - A constant, a small whole factor, or the divisor of an average.
  */
 #include "formula.h"
 
@@ -24,11 +23,22 @@
 enum { OPERAND_BYTES_MAX = 200, WORD_BYTES_MAX = 30, COUNT_LIMIT = 1000 };
 enum { NAME_COST_BYTES = 16 }; /* of looking at one variable, for limit_allows_search() */
 
-/* The days of a month and of a year, which a formula can only divide by. */
-static const char *const divisors[] = {"28", "29", "30", "31", "360", "366", NULL};
-/* `operands` in the catalogs lists them for the repair. */
-static const char *const constants[] = {"1",  "2",   "4",   "7",    "12",      "24", "52",
-					"60", "100", "365", "1000", "1000000", NULL};
+/* `operands` in the catalogs describes these for the repair. */
+enum { FACTOR_MAX = 36 };
+static const char *const divisors[] = {"360", "366", NULL}; /* the days of a year */
+static const char *const constants[] = {"1", "2", "4", "7", "12", "24", "52", "60", "365", NULL};
+
+int power_of_ten(struct str digits)
+{
+	const struct str zeros = str_sub(digits, 1, digits.n);
+
+	return str_starts(digits, "1") && str_only(zeros, "0") ? (int)zeros.n : 0;
+}
+
+static bool is_usual_constant(struct str value)
+{
+	return str_among(value, constants) >= 0 || power_of_ten(value) > 1;
+}
 
 enum unit unit_named(struct str word)
 {
@@ -232,7 +242,7 @@ static bool is_distinctive(const struct reading *literal, const struct reading *
 {
 	if (literal->kind != READING_NUMBER)
 		return true;
-	return known->kind != READING_PERCENT && str_among(literal->value, constants) < 0 &&
+	return known->kind != READING_PERCENT && !is_usual_constant(literal->value) &&
 	       !(known->kind == READING_NUMBER && reading_is_small(literal));
 }
 
@@ -294,6 +304,37 @@ static bool find_result(struct lookup *l)
 		if (!p->is_in_text)
 			l->out->shown = arena_printf(l->c->a, "(%s)", p->evaluation->shown.p);
 		return true;
+	}
+	return false;
+}
+
+static bool accept_mantissa(struct lookup *l, const struct reading *r)
+{
+	if (!accept_amount(l, r->kind, r->currencies.n ? r->currencies : str_c(NULL)))
+		return false;
+	l->out->quantity.scale = r->scale;
+	return true;
+}
+
+/* Finds a result or a figure of the job that is written as the literal and a multiplier. */
+static bool find_mantissa(struct lookup *l)
+{
+	struct arena *a = l->c->a;
+	struct reading full = {READING_NUMBER};
+	struct known_figure known;
+
+	for (const struct proven *p = l->c->proven; p < l->c->proven + l->c->n_proven; p++)
+		if (p->figure.scale > 0 && p->is_in_text && str_eq(p->mantissa, l->wanted->value) &&
+		    accept_mantissa(l, &p->figure))
+			return true;
+	for (int scale = SCALE_MIN; scale <= SCALE_MAX; scale++) {
+		const struct rational unit = rational_power_of_ten(a, scale);
+
+		full.value = rational_to_decimal(
+			a, rational_apply(a, l->out->quantity.value, '*', unit), PLACES_MAX);
+		for (size_t i = 0; known_figure(l->c->checked->evidence, &full, i, &known); i++)
+			if (known.reading->scale == scale && accept_mantissa(l, known.reading))
+				return true;
 	}
 	return false;
 }
@@ -376,7 +417,7 @@ static enum fault find_value(struct calculator *c, const struct reading *r,
 {
 	struct lookup l = {c, context, r, out, false};
 	const bool is_bare = r->kind == READING_NUMBER;
-	const bool is_constant = is_bare ? str_among(r->value, constants) >= 0
+	const bool is_constant = is_bare ? is_usual_constant(r->value)
 					 : r->kind == READING_PERCENT && str_is(r->value, "100");
 	int64_t count = 0;
 
@@ -387,6 +428,8 @@ static enum fault find_value(struct calculator *c, const struct reading *r,
 
 	const struct operand literal = *out;
 
+	if (c->reads_mantissas && r->kind != READING_DATE && find_mantissa(&l))
+		return FAULT_NONE;
 	if (find_in_job(&l) || find_result(&l)) {
 		/* In "a / b * 100", it is a coincidence if the job has 100 of something. */
 		if (is_constant && is_bare && context->is_factor) {
@@ -407,7 +450,9 @@ static enum fault find_value(struct calculator *c, const struct reading *r,
 	if (out->quantity.is_constant || (r->kind <= READING_PERCENT && is_rate(&l)) ||
 	    (count && (is_list_length(c, (int)count) || is_spelled_out(c, (int)count))))
 		return FAULT_NONE;
-	return FAULT_OPERAND;
+	out->is_small_factor = context->is_in_product && count && count <= FACTOR_MAX;
+	out->quantity.is_constant = out->is_small_factor;
+	return out->is_small_factor ? FAULT_NONE : FAULT_OPERAND;
 }
 
 /* ---- an operand ---- */

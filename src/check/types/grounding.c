@@ -40,6 +40,7 @@ struct candidate {
 	size_t index; /* in `figures` */
 	int weekdays; /* written beside a date, as in struct scanned */
 	bool weekday_is_certain;
+	struct str opposite; /* from known_opposite() */
 };
 
 struct search {
@@ -62,7 +63,6 @@ struct search {
 	const struct str *supplied;    /* the sorted values of the supplied draft; made on demand */
 	size_t n_supplied;
 	struct quotes wrong, unproven, mixed;
-	int n_dependent; /* of the unproven figures, those with an unknown operand */
 	int64_t distance;
 };
 
@@ -71,14 +71,15 @@ struct search {
 /* @possible has a bit for each weekday on which the date can fall. */
 static void fail_date(struct search *s, struct span span, int day, int possible)
 {
+	const struct str date = span_text(s->checked->text, span);
+
 	result_add_span(s->scratch, s->out, span);
 	if (s->out->n_message < DATE_MESSAGES_MAX)
-		result_fail(s->out,
-			    CHECK_MESSAGE(s->scratch,
-					  possible ? MSG_wrong_weekday : MSG_no_such_day,
-					  {"date", .text = span_text(s->checked->text, span)},
-					  {"day", .number = day},
-					  {"weekday", .number = __builtin_ffs(possible)}));
+		result_fail(s->out, CHECK_MESSAGE(s->scratch,
+						  possible ? MSG_wrong_weekday : MSG_no_such_day,
+						  {"found", .list = &(struct texts){&date, 1}},
+						  {"day", .number = day},
+						  {"weekday", .number = __builtin_ffs(possible)}));
 }
 
 /* Reports a date that does not exist or has the wrong weekday, and returns whether it did. */
@@ -210,7 +211,7 @@ static bool is_invented(struct search *s, const struct scanned *f)
 
 static void ground_figure(struct search *s, const struct scanned *f)
 {
-	struct str source = known_source(s->scratch, s->evidence, f);
+	struct str source = known_source(&s->scanner, s->evidence, f);
 	const bool is_dated = f->weekdays && f->reading[0].kind == READING_DATE;
 
 	if (reject_date(s, f))
@@ -223,8 +224,9 @@ static void ground_figure(struct search *s, const struct scanned *f)
 	}
 
 	const struct str value = scanned_value(&s->scanner, f);
-	const struct candidate candidate = {s->figures.n / sizeof(struct figure), f->weekdays,
-					    f->weekday_is_certain};
+	const struct candidate candidate = {
+		s->figures.n / sizeof(struct figure), f->weekdays, f->weekday_is_certain,
+		source.p ? str_c(NULL) : known_opposite(s->scratch, s->evidence, f)};
 
 	/* The critic must see a weekday that the calendar does not confirm. */
 	if (source.p || !is_dated ||
@@ -267,6 +269,14 @@ static bool is_supplied(struct search *s, struct str value)
 	return bsearch(&value, s->supplied, s->n_supplied, sizeof(struct str), str_order) != NULL;
 }
 
+static bool has_bare(struct search *s, struct str magnitude)
+{
+	const struct str negative = arena_printf(s->scratch, "-%.*s", STR_ARG(magnitude));
+
+	return known_has_bare(s->evidence, &(struct reading){.value = magnitude}) ||
+	       known_has_bare(s->evidence, &(struct reading){.value = negative});
+}
+
 /* "$0" and "100%" are rarely calculated, and a table may have an amount without its currency and
  * its "million". */
 static bool needs_formula(struct search *s, const struct claim *claim, const struct figure *figure)
@@ -276,22 +286,42 @@ static bool needs_formula(struct search *s, const struct claim *claim, const str
 	return s->checked->derived == DERIVED_TO_CRITIC && !claim->is_copied &&
 	       (r->kind == READING_MONEY ||
 		(r->kind == READING_PERCENT && !str_is(r->value, "100"))) &&
-	       !str_is(r->value, "0") && !known_has_bare(s->evidence, r) &&
-	       !known_has_bare(s->evidence, &(struct reading){.value = claim->mantissa}) &&
+	       !str_is(r->value, "0") && !has_bare(s, r->value) && !has_bare(s, claim->mantissa) &&
 	       !(s->checked->supplied.n && is_supplied(s, figure->value));
 }
 
-static void fail_figure(struct search *s, struct quotes *quotes, const struct figure *figure,
-			struct str note)
+static void quote_figure(struct search *s, struct quotes *quotes, const struct figure *figure,
+			 struct str note)
 {
-	result_add_span(s->scratch, s->out, figure->span);
-	if (quotes_add_passage(quotes, span_text(s->checked->text, figure->span))) {
+	if (quotes_add_passage(quotes, span_text(s->checked->text, figure->span)))
 		quotes->kind[quotes->list.n - 1] = arena_str(s->scratch, note).p;
-		s->n_dependent += quotes == &s->unproven && note.p;
-	}
+}
+
+/* @e is the figure's invalid formula, or NULL if it has none. */
+static void quote_unproven(struct search *s, const struct figure *figure,
+			   const struct evaluation *e)
+{
+	const enum fault fault = e ? e->fault : FAULT_NONE;
+
+	quote_figure(s, fault == FAULT_CURRENCY ? &s->mixed : &s->unproven, figure,
+		     fault == FAULT_OPERAND ? e->unknown : str_c(NULL));
+}
+
+static void fail_figure(struct search *s, const struct claim *claim, const struct figure *figure)
+{
+	const bool is_wrong = claim->proof == PROOF_CONTRADICTED;
+
+	result_add_span(s->scratch, s->out, figure->span);
+	if (is_wrong)
+		quote_figure(s, &s->wrong, figure,
+			     arena_printf(s->scratch, "%.*s = %.*s",
+					  STR_ARG(claim->evaluation->shown),
+					  STR_ARG(claim_result(s->scratch, claim))));
+	if (!is_wrong || claim->refused)
+		quote_unproven(s, figure, is_wrong ? claim->refused : claim->evaluation);
 	/* A repair that gives a valid formula has made progress, even if it contradicts the
 	 * figure. */
-	s->distance += quotes == &s->wrong ? WORD_CHARACTERS : PASSAGE_CHARACTERS;
+	s->distance += is_wrong ? WORD_CHARACTERS : PASSAGE_CHARACTERS;
 }
 
 /* The result of a formula has a year, so it settles a weekday that the text alone leaves open. */
@@ -301,6 +331,8 @@ static void accept_computed(struct search *s, const struct claim *claim, const s
 	const struct evaluation *e = claim->evaluation;
 	const struct day date = quantity_day(e->result);
 
+	if (!claim_is_exact(claim))
+		figure->exact = claim_result(s->scratch, claim);
 	if (!e->result.is_date || !c->weekdays || c->weekdays & day_weekday(date))
 		figure->formula = e->shown;
 	else if (c->weekday_is_certain)
@@ -310,18 +342,14 @@ static void accept_computed(struct search *s, const struct claim *claim, const s
 static void judge(struct search *s, const struct claim *claim, const struct candidate *c,
 		  struct figure *figure)
 {
-	const struct evaluation *e = claim->evaluation;
-	const enum fault fault = claim->proof == PROOF_INVALID ? e->fault : FAULT_NONE;
+	const bool is_wrong = claim->proof == PROOF_CONTRADICTED;
 
-	if (claim->proof == PROOF_CONTRADICTED)
-		fail_figure(s, &s->wrong, figure,
-			    arena_printf(s->scratch, "%.*s = %.*s", STR_ARG(e->shown),
-					 STR_ARG(claim_result(s->scratch, claim))));
-	else if (claim->proof == PROOF_COMPUTED && !claim->is_copied)
+	if (claim->proof == PROOF_COMPUTED && !claim->is_copied)
 		accept_computed(s, claim, c, figure);
-	else if (needs_formula(s, claim, figure))
-		fail_figure(s, fault == FAULT_CURRENCY ? &s->mixed : &s->unproven, figure,
-			    fault == FAULT_OPERAND ? e->unknown : str_c(NULL));
+	else if (!is_wrong && c->opposite.p)
+		figure->exact = c->opposite;
+	else if (is_wrong || needs_formula(s, claim, figure))
+		fail_figure(s, claim, figure);
 }
 
 static void verify_formulas(struct search *s, struct figure *figure)
@@ -337,9 +365,7 @@ static void verify_formulas(struct search *s, struct figure *figure)
 	if (s->distance > 0)
 		s->out->distance = s->distance + (int64_t)PASSAGE_CHARACTERS * n_other;
 	result_fail_quoting(s->scratch, s->out, MSG_wrong_result, &s->wrong);
-	/* These probably depend on the wrong figures. Their spans are repaired with those. */
-	if (s->wrong.list.n == 0 || s->n_dependent < s->unproven.list.n)
-		result_fail_quoting(s->scratch, s->out, MSG_no_formula, &s->unproven);
+	result_fail_quoting(s->scratch, s->out, MSG_no_formula, &s->unproven);
 	result_fail_quoting(s->scratch, s->out, MSG_mixed_currencies, &s->mixed);
 }
 
@@ -411,7 +437,7 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 
 	if (s.unsupported.list.n > 0)
 		result_fail(out, CHECK_MESSAGE(scratch, MSG_unsupported_figure,
-					       {"figures", .list = &s.unsupported.list},
+					       {"found", .list = &s.unsupported.list},
 					       {"n", .number = s.unsupported.list.n}));
 	if (s.unsupported_host.p)
 		result_explain_link(scratch, out, evidence, s.unsupported_host);

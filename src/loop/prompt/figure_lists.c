@@ -65,6 +65,7 @@ static void add_figure(const struct rendering *r, struct template_data *list,
 	template_add_int(item, "no", first->no);
 	template_add_str(item, "text", quote_of(r->a, span_text(draft->text, first->span)));
 	template_add_str(item, "formula", first->formula);
+	template_add_str(item, "exact", first->exact);
 	for (const struct draft_figure *figure = first; figure < end; figure++) {
 		if (figure->no != first->no)
 			continue;

@@ -71,6 +71,18 @@ void add_checks(const struct rendering *r, struct template_data *data)
 
 /* ---- for the refiner ---- */
 
+/* Of a failed check's findings, a flag gets only those about its own words. */
+static struct str suggestion_for(const struct flagged *flag)
+{
+	const struct check_result *failed = flag->issue->failed;
+
+	for (int i = 0; failed && i < failed->n_span && i < failed->span_instructions.n; i++)
+		if (span_overlap(failed->span[i], flag->quote).n > 0 &&
+		    failed->span_instructions.text[i].n > 0)
+			return failed->span_instructions.text[i];
+	return flag->issue->suggestion;
+}
+
 /* Lists span @i with its issues, unless it is only a match of ambiguous snippets. */
 static void add_wrong_span(const struct rendering *r, struct template_data *list, int i)
 {
@@ -78,10 +90,12 @@ static void add_wrong_span(const struct rendering *r, struct template_data *list
 	const struct edit_span *span = &refinement->span[i];
 	const struct str text = refinement->draft->text;
 	const struct issue *last = NULL;
+	struct issue own = {0};
 	struct template_data *issues = NULL;
 
 	for (const struct flagged *flag = span->flag; flag < span->flag + span->n_flag; flag++) {
-		if (flag->issue == last || flag->issue->n_match > 0)
+		if ((flag->issue == last && str_eq(suggestion_for(flag), own.suggestion)) ||
+		    flag->issue->n_match > 0)
 			continue;
 		if (!issues) {
 			struct template_data *item = template_add_object(list, NULL);
@@ -91,8 +105,10 @@ static void add_wrong_span(const struct rendering *r, struct template_data *list
 			issues = template_add_list(item, "issues");
 		}
 		last = flag->issue;
+		own = *last;
+		own.suggestion = suggestion_for(flag);
 
-		struct template_data *issue = add_issue(r, issues, flag->issue);
+		struct template_data *issue = add_issue(r, issues, &own);
 
 		if (flag->span.n < span->range.n)
 			template_add_str(issue, "part_of_span", span_text(text, flag->span));

@@ -117,6 +117,7 @@ static void add_defects(const struct rendering *r, struct template_data *data)
 		[DEFECT_CHECK] = "check",
 		[DEFECT_SHORTENED] = "shortened",
 		[DEFECT_NO_CLOSER] = "no_closer",
+		[DEFECT_FORMULA] = "formula",
 	};
 	struct template_data *defects = template_add_object(data, "defects");
 

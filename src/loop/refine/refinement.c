@@ -320,5 +320,7 @@ const char *refinement_explain(struct str rejected)
 		return "the rewrite drops most of the text";
 	if (str_is(rejected, "no_closer"))
 		return "the result is no closer to passing its checks";
+	if (str_is(rejected, "formula"))
+		return "the new formula does not prove the figure";
 	return str_starts(rejected, "check:") ? "the edit breaks a hard check" : NULL;
 }

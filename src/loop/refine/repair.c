@@ -25,10 +25,17 @@ static bool may_start_over(const struct history *history)
 	       history->job->n_draft_part == 0 && history->job->round == 0;
 }
 
+bool repair_was_about_formula(const struct history *history)
+{
+	return history->refinement &&
+	       history->refinement->defects.kinds & DEFECT(DEFECT_FORMULA).kinds;
+}
+
 struct refinement *repair_plan(const struct history *history, const struct draft *draft)
 {
 	const bool was_discarded = history->refinement && history->refinement->draft == draft;
-	const bool is_fresh = was_discarded && may_start_over(history);
+	const bool is_fresh =
+		was_discarded && may_start_over(history) && !repair_was_about_formula(history);
 	struct issue *issue = arena_array(history->arena, struct issue, draft->n_hard_failed);
 	int n = 0;
 
@@ -75,6 +82,19 @@ static bool is_closer(const struct refinement *repair, int n_edits)
 	return gain > 0 || (gain == 0 && n_edits >= CHECK_SPANS_MAX);
 }
 
+/* If the repair changed only formulas, returns the check that still fails on them, or else NULL. */
+static const struct check_result *refused_formulas(const struct refinement *repair)
+{
+	const struct draft *after = repair->result;
+
+	if (!str_eq(after->text, repair->draft->text))
+		return NULL;
+	for (const struct check_result *r = after->result; r < after->result + after->n_result; r++)
+		if (fails_hard(r) && r->check->type->takes_formulas)
+			return r;
+	return NULL;
+}
+
 struct defects repair_apply(const struct history *history, struct refinement *repair,
 			    const struct call *call, struct str response,
 			    struct refinement_result *out)
@@ -87,6 +107,15 @@ struct defects repair_apply(const struct history *history, struct refinement *re
 	if (is_closer(repair, out->n_edits)) {
 		out->rejected = str_c(NULL);
 		return (struct defects){0};
+	}
+
+	const struct check_result *refused = refused_formulas(repair);
+
+	if (refused) {
+		defects = DEFECT(DEFECT_FORMULA);
+		defects.detail[DEFECT_FORMULA] = refused->instruction;
+		out->rejected = STR_OF("formula");
+		return defects;
 	}
 
 	const struct check_result *broken = refinement_broken_check(repair->draft, repair->result);

@@ -3,7 +3,8 @@
  *
  * A repair is a refinement (loop/refinement.h) whose issues are the failed hard checks. It has its
  * own short prompt, and its result is kept only if it is closer to passing. After a discarded
- * repair, the next one is a fresh draft, as long as nothing in the draft has to be preserved.
+ * repair, the next one is a fresh draft, as long as nothing in the draft has to be preserved. If it
+ * changed only formulas, the writer is told why they were refused instead.
  */
 #ifndef LOOP_REFINE_REPAIR_H
 #define LOOP_REFINE_REPAIR_H
@@ -16,6 +17,9 @@ int64_t repair_distance(const struct draft *);
 /* Plans the next repair of a draft that fails a hard check, in the history's arena. Its origin is
  * ORIGIN_regenerated if the generator is to write a fresh draft. */
 struct refinement *repair_plan(const struct history *, const struct draft *);
+
+/* Whether the latest discarded repair of the current draft changed only formulas. */
+bool repair_was_about_formula(const struct history *);
 
 /* Returns the call that carries out the plan, without its number, nonce and limits. */
 struct call repair_call(const struct refinement *);
