@@ -194,16 +194,16 @@ judge:
 #     Input length above which this price applies to the whole call. The first price for each date
 #     must use 0. Type: integer (0 to 1000000000 tokens). Default: `0`.
 # models.NAME.prices[].input_usd_per_mtok
-#     Price of input tokens. Type: decimal (0.001 to 10000 USD per million tokens). Required.
+#     Price of input tokens. Type: decimal (0 to 10000 USD per million tokens). Required.
 # models.NAME.prices[].cached_usd_per_mtok
 #     Price of input tokens read from the provider's cache. Defaults to the input price. Type:
-#     decimal (0.001 to 10000 USD per million tokens).
+#     decimal (0 to 10000 USD per million tokens).
 # models.NAME.prices[].cache_write_usd_per_mtok
 #     Price of input tokens written to the cache. Defaults to 1.25 times the input price. Type:
-#     decimal (0.001 to 12500 USD per million tokens).
+#     decimal (0 to 12500 USD per million tokens).
 # models.NAME.prices[].output_usd_per_mtok
-#     Price of output tokens, including reasoning tokens. Type: decimal (0.001 to 10000 USD per
-#     million tokens). Required.
+#     Price of output tokens, including reasoning tokens. Type: decimal (0 to 10000 USD per million
+#     tokens). Required.
 
 # ---- Your providers and models ----
 

@@ -16,6 +16,9 @@
  * date; each date has a base price followed by tiers of increasing prompt length. */
 bool price_follows(const struct price *before, const struct price *row);
 
+/* Returns the model's row for a prompt of this length at @at_ms. Never NULL. */
+const struct price *price_at(const struct model *, int64_t prompt_tokens, int64_t at_ms);
+
 /* Prices a call using the row for its input length at @at_ms. The earliest rows also apply before
  * their date. Usage must be known; otherwise the caller charges the call's reserve instead. */
 int64_t cost_micro_usd(const struct model *, struct usage, int64_t at_ms);

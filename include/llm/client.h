@@ -2,7 +2,7 @@
  * llm/client.h - sends HTTP POST requests to LLM APIs, using libcurl on the event loop.
  *
  * A request is sent at most once: neither this module nor libcurl retries it, because the provider
- * might bill it twice. Redirects are not followed. Plain HTTP is allowed only for loopback.
+ * might bill it twice. Redirects are not followed.
  */
 #ifndef LLM_CLIENT_H
 #define LLM_CLIENT_H
@@ -31,7 +31,7 @@ struct endpoint {
 	struct str key;		   /* absent: none is sent. Never log it */
 	const char *ca_file;	   /* NULL: the system's certificates */
 	const char *client_cert;   /* PEM file that includes the private key; NULL: none */
-	const char *proxy;	   /* NULL: from the environment. Not used for loopback */
+	const char *proxy;	   /* NULL: the environment's, for https. Not used for loopback */
 	struct str proxy_login;	   /* USER:PASSWORD, not escaped; absent: none. Never log it */
 	int64_t connect_timeout_ms;
 	const struct llm_api *stream_api; /* folds a streamed response; NULL: no streaming */
@@ -55,8 +55,10 @@ enum sent {
 typedef void client_done(void *owner, enum sent, const struct http_response *response,
 			 int64_t latency_ms, const char *why);
 
-/* ST_INVALID: the URL is neither https nor http to a loopback address. */
+/* ST_INVALID: the URL is not an http or https URL with a host. */
 enum status endpoint_check(const struct endpoint *, struct err *err) MUST_CHECK;
+/* Whether requests to @url leave this host unencrypted. */
+bool endpoint_is_cleartext(const char *url);
 
 /* @n_connections is the expected peak, at least 1. Also raises the open file limit. */
 struct client *client_open(struct reactor *, int n_connections);

@@ -47,8 +47,8 @@ int credential_apply(struct credential *, struct endpoint *endpoint);
  */
 bool credential_rejected(struct credential *, int key_no);
 
-/* Whether @text contains the current or previous key; a provider may echo a key that it rejects.
- * Keys shorter than 8 bytes are not treated as secrets. */
+/* Whether @text contains the current or previous key, or a long piece of one; a provider may echo
+ * a key that it rejects. Keys shorter than 8 bytes are not treated as secrets. */
 bool credential_is_quoted(const struct credential *, struct str text);
 
 #endif

@@ -28,8 +28,12 @@ struct report {
 
 static void put_line(const struct report *report, const char *line)
 {
-	if (!report->as_json)
-		printf("%s%s\n", report->prefix, line);
+	struct terminal term = TERMINAL(false);
+
+	if (report->as_json)
+		return;
+	terminal_say(&term, "{}{}\n", str_c(report->prefix), str_c(line));
+	terminal_print(&term);
 }
 
 static void on_error(void *owner, const struct err *err)

@@ -8,8 +8,11 @@
 #include "cmd/try/try.h"
 
 #include "base/decimal.h"
+#include "base/os/clock.h"
 #include "base/os/log.h"
 #include "base/suggest.h"
+#include "base/timestamp.h"
+#include "job/cost.h"
 
 #include <errno.h>
 #include <sys/stat.h>
@@ -186,11 +189,53 @@ static void put_estimate(struct terminal *term, const struct trial *trial)
 	terminal_printf(term, " jobs would cost about %s.", usd_format(micro_usd).text);
 }
 
+bool try_uses_model(const struct trial *trial, const struct model *model)
+{
+	for (int i = 0; i < trial->n_job; i++)
+		if (profile_uses(trial->job[i].profile, model->name))
+			return true;
+	return false;
+}
+
+static void put_price(struct terminal *term, int64_t micro_usd, const char *what)
+{
+	if (micro_usd == usd_ceil_to_cent(micro_usd))
+		terminal_printf(term, "%s %s, ", usd_format(micro_usd).text, what);
+	else /* usd_format() would round it */
+		terminal_printf(term, "$%s %s, ", decimal_format(micro_usd, ONE_USD).text, what);
+}
+
+/* Only the reader can tell that a price is outdated, or belongs to another model. */
+static void put_prices(struct terminal *term, const struct trial *trial)
+{
+	const struct settings *settings = &trial->cmd->settings;
+
+	terminal_printf(term, "Prices per million tokens, from your settings:\n");
+	for (int i = 0; i < settings->n_model; i++) {
+		const struct model *model = &settings->model[i];
+		const struct price *price = price_at(model, 0, clock_unix_ms());
+
+		if (!try_uses_model(trial, model))
+			continue;
+		terminal_say(term, "  {}: ", model->id);
+		put_price(term, price->in, "input");
+		put_price(term, price->out, "output");
+		terminal_printf(term, "valid from ");
+		const size_t date_end = term->text.n + strlen("YYYY-MM-DD");
+
+		timestamp_write(&term->text, price->valid_from_ms);
+		buf_truncate(&term->text, date_end);
+		terminal_printf(term, "\n");
+	}
+}
+
 static void print_summary(const struct trial *trial)
 {
 	const struct settings *settings = &trial->cmd->settings;
 	struct terminal term = TERMINAL(false);
 
+	if (trial->n_ended)
+		put_prices(&term, trial);
 	if (trial->is_self_critiqued)
 		terminal_printf(&term, "Note: " SELF_CRITIQUED ".\n");
 	if (trial->is_dry_run || trial->n_job == 0) {

@@ -20,7 +20,7 @@ static const struct field_type as_api, as_price;
 /* clang-format off */
 #define MODEL(member) MEMBER(struct model, member)
 #define USD(member, most) MEMBER(struct price, member), .stored_key = #member, .scale = ONE_USD, \
-	RANGE(ONE_USD / 1000, (most) * ONE_USD), .unit = "USD per million tokens"
+	RANGE(0, (most) * ONE_USD), .unit = "USD per million tokens"
 
 static const struct field_row price_rows[] = {
 	{"valid_from", &as_date,
@@ -152,6 +152,12 @@ static struct node *write_api(struct arena *a, const struct field_row *row, cons
 	return node_new(a, NODE_STRING, str_c((*api)->name));
 }
 
+/* A tiny price is probably the price of one token, which would defeat every budget. */
+static bool is_tiny(int64_t price)
+{
+	return price > 0 && price < ONE_USD / 1000;
+}
+
 static bool read_price(struct field_reader *r, const struct field_row *row, const struct node *node,
 		       void *member)
 {
@@ -160,6 +166,11 @@ static bool read_price(struct field_reader *r, const struct field_row *row, cons
 	price->cached = price->cache_write = -1;
 	if (!field_read(r, price_rows, node, price))
 		return false;
+	if (is_tiny(price->in) || is_tiny(price->cached) || is_tiny(price->cache_write) ||
+	    is_tiny(price->out))
+		return field_reject(r, node, NULL,
+				    "a price must be 0 or at least 0.001; "
+				    "enter the price of a million tokens");
 	if (price->cached < 0)
 		price->cached = price->in;
 	if (price->cache_write < 0)

@@ -376,7 +376,9 @@ struct response client_read_response(struct arena *a, const struct call *call,
 	}
 	call->model->api->response(http, clock_unix_ms(), a, &response);
 	cost_check_usage(a, call->prompt_bytes, call->max_output_tokens, &response);
-	if (response.detail.p && credential && credential_is_quoted(credential, response.detail))
+	if (response.detail.p && credential &&
+	    (credential_is_quoted(credential, response.detail) ||
+	     credential_is_quoted(credential, http->body)))
 		response.detail = STR_OF("(it quotes the key)");
 	if (http->status == HTTP_NOT_FOUND)
 		response.detail =

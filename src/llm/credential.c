@@ -26,6 +26,7 @@ enum {
 	FILE_CHECK_MS = 1000,	   /* minimum interval between routine checks of a file */
 	VALUE_BYTES_MAX = 16 << 10,
 	SECRET_BYTES_MIN = 8,
+	SECRET_PIECE_BYTES = 20, /* longer than the public prefixes of keys */
 };
 
 struct secret {
@@ -338,9 +339,15 @@ bool credential_rejected(struct credential *credential, int key_no)
 	return true;
 }
 
+/* One piece is enough, because a server may shorten the key or escape some of its characters. */
 static bool quotes(struct str text, const struct buf *key)
 {
-	return key->n >= SECRET_BYTES_MIN && str_find(text, buf_view(key), 0) >= 0;
+	const size_t n = key->n < SECRET_PIECE_BYTES ? key->n : SECRET_PIECE_BYTES;
+
+	for (size_t at = 0; n >= SECRET_BYTES_MIN && at + n <= key->n; at += n / 2)
+		if (str_find(text, str_sub(buf_view(key), at, n), 0) >= 0)
+			return true;
+	return false;
 }
 
 bool credential_is_quoted(const struct credential *credential, struct str text)

@@ -61,11 +61,17 @@ enum status endpoint_check(const struct endpoint *endpoint, struct err *err)
 		return err_set(err, ST_INVALID,
 			       "base_url is not an http or https URL with a host; "
 			       "write https://HOST/PATH");
-	if (!https && !loopback)
-		return err_set(
-			err, ST_INVALID,
-			"base_url: plain http is for loopback addresses only; write https://");
 	return ST_OK;
+}
+
+bool endpoint_is_cleartext(const char *url)
+{
+	CURLU *parsed = mem_must(curl_url());
+	bool https, loopback;
+	const bool is_cleartext = url_read(url, parsed, &https, &loopback) && !https && !loopback;
+
+	curl_url_cleanup(parsed);
+	return is_cleartext;
 }
 
 /* ---- libcurl's options ---- */
@@ -93,9 +99,9 @@ static void set_login(CURL *easy, const struct endpoint *endpoint)
 	curl_free(login);
 }
 
-static void set_proxy(CURL *easy, const struct endpoint *endpoint, bool loopback)
+static void set_proxy(CURL *easy, const struct endpoint *endpoint, bool is_direct)
 {
-	if (loopback) { /* no proxy, even if the environment names one */
+	if (is_direct) { /* no proxy, even if the environment names one */
 		EASY_SET(easy, CURLOPT_PROXY, "");
 		return;
 	}
@@ -130,14 +136,15 @@ void endpoint_apply(const struct endpoint *endpoint, CURL *easy, CURLU *url)
 {
 	bool https = false, loopback = false;
 
-	if (!url_read(endpoint->url, url, &https, &loopback) || !(https || loopback))
+	if (!url_read(endpoint->url, url, &https, &loopback))
 		BUG("the endpoint was not validated");
 	EASY_SET(easy, CURLOPT_CURLU, url); /* CURLOPT_URL is parsed again for each request */
 	EASY_SET(easy, CURLOPT_PROTOCOLS_STR, https ? "https" : "http");
 	EASY_SET(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	EASY_SET(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
 	set_tls(easy, endpoint);
-	set_proxy(easy, endpoint, loopback);
+	/* A proxy can read plain HTTP, so it is used for that only if the settings name it. */
+	set_proxy(easy, endpoint, loopback || (!https && !endpoint->proxy));
 	EASY_SET(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)endpoint->connect_timeout_ms);
 	EASY_SET(easy, CURLOPT_MAXAGE_CONN, (long)IDLE_MAX_S);
 	EASY_SET(easy, CURLOPT_TCP_KEEPALIVE, 1L);

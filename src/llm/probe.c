@@ -6,6 +6,7 @@
 
 #include "base/json.h"
 #include "job/cost.h"
+#include "llm/api/api.h"
 #include "loop/format.h"
 #include "loop/prompt.h"
 
@@ -99,11 +100,16 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 				    STR_ARG(model->provider));
 	return arena_printf(
 		a,
-		"models.%.*s (id %.*s, schema_mode %s, thinking %.*s, %s%s"
+		"models.%.*s (id %.*s, schema_mode %s, thinking %.*s, %s%s%s"
 		"asked for %lld tokens) and providers.%.*s.key",
 		STR_ARG(model->name), STR_ARG(model->id), schema_mode_names[model->schema_mode],
 		STR_ARG(model->thinking.p ? model->thinking : STR_OF("unset")),
 		model->temperature_milli == TEMPERATURE_UNSET ? "" : "temperature set, ",
 		model->tier == TIER_FLEX ? "tier flex, " : "",
+		model->api == llm_api_named(STR_OF("openai"))
+			? arena_printf(a, "max_tokens_field %.*s, ",
+				       STR_ARG(model->max_tokens_field))
+				  .p
+			: "",
 		(long long)probe->call.max_output_tokens, STR_ARG(model->provider));
 }

@@ -1,10 +1,15 @@
 /*
  * llm/redact.c - copies a response's JSON, and replaces each string that is not an id or a code.
+ * It also prepares the body of an error for display.
  */
 #include "llm/redact.h"
 
 #include "base/digest.h"
 #include "base/json.h"
+#include "base/text.h"
+#include "llm/api/api.h"
+
+enum { ERROR_BODY_BYTES_MAX = 3000 };
 
 #define CODE_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-.:/@"
 
@@ -88,4 +93,31 @@ struct str redact_text(struct arena *a, struct str body)
 struct str redact_all(struct arena *a, struct str body)
 {
 	return arena_printf(a, "{\"error\":\"%s\"}", note_of(a, body).p);
+}
+
+struct str redact_error_body(struct arena *a, const struct credential *credential,
+			     const struct http_response *http)
+{
+	struct buf text = BUF(INT32_MAX); /* the size of the body bounds it */
+	struct str shown = str_c(NULL);
+	struct json *root = NULL;
+
+	if (http->body.n == 0)
+		return shown;
+	/* Printing JSON again removes its indentation, and escapes that would disguise the key. */
+	if (json_read_exact(http->body, &root, &(struct err){0}) == JSON_OK)
+		json_print(root, &text);
+	else
+		buf_str(&text, str_trim(text_to_utf8(a, http->body)));
+	for (size_t i = 0; i < text.n; i++)
+		if (text.p[i] == '\0')
+			text.p[i] = ' ';
+	const struct str all = buf_view(&text), part = str_cut(all, ERROR_BODY_BYTES_MAX);
+
+	if ((http->status != HTTP_OK || json_kind(json_get(root, "error")) != JSON_NULL) &&
+	    !(credential && credential_is_quoted(credential, all)))
+		shown = arena_printf(a, "%.*s%s", STR_ARG(part), part.n < all.n ? "..." : "");
+	json_free(root);
+	buf_release(&text);
+	return shown;
 }

@@ -130,9 +130,9 @@ def assert_the_successor_charges_nothing(stack, dead, batch):
     assert_consistent(stack, batch, lost=0)
 
 
-def test_rate_limited_calls_cost_nothing_after_a_kill(stack):
+def test_refused_calls_cost_nothing_after_a_kill(stack):
     batch = jobs_of("refused", *["clean"] * 27)
-    stack.model.control("429", retry_after="30")
+    stack.model.control("503", retry_after="30")
     worker = stack.start_worker()
     send(stack, *batch)
     wait_until(lambda: count(stack, "v_failure") == len(batch), what="a stored end of each attempt")

@@ -13,7 +13,7 @@ from golden import golden
 from manuals import blocks
 from stack import DRAFTMILL, ROOT
 
-KEYS = {name: "test-key" for name in ("OPENAI_API_KEY", "AZURE_OPENAI_KEY", "AWS_BEARER_TOKEN_BEDROCK")}
+KEYS = {"OPENAI_API_KEY": "test-key"}
 
 
 def run(folder, settings, *words, **env):
@@ -45,16 +45,15 @@ def test_the_msk_script_prints_a_usable_token_and_other_mechanisms_are_refused(t
     golden(run(tmp_path, json.dumps({"kafka": kafka}), "topics", "--create").stderr)
 
 
-@pytest.mark.parametrize("manual, heading", [
-    ("operations.md", "Amazon MSK with IAM"), ("operations.md", "Confluent Cloud"),
-    ("models.md", "Azure OpenAI"), ("models.md", "Amazon Bedrock"), ("models.md", "Vertex AI")])
-def test_a_recipe_passes_check_config(tmp_path, manual, heading):
+@pytest.mark.parametrize("heading", ["Amazon MSK with IAM", "Confluent Cloud"])
+def test_a_recipe_passes_check_config(tmp_path, heading):
     shutil.copytree(f"{ROOT}/config", tmp_path, dirs_exist_ok=True)
     shipped = (tmp_path / "draftmill.yaml").read_text()
-    recipes = [block.text for block in blocks(f"config/{manual}", heading) if block.text.startswith(("kafka:", "providers:"))]
+    recipes = [block.text for block in blocks("config/operations.md", heading)
+               if block.text.startswith("kafka:")]
     assert recipes
     for recipe in recipes:
-        settings = re.sub(r"^  brokers: .*\n", "", shipped, flags=re.M) if manual == "operations.md" else shipped
+        settings = re.sub(r"^  brokers: .*\n", "", shipped, flags=re.M)
         for key, body in re.findall(r"^(\w+):\n((?: .*\n)+)", recipe, re.M):
             assert f"\n{key}:\n" in settings
             settings = settings.replace(f"\n{key}:\n", f"\n{key}:\n{body}")

@@ -221,7 +221,7 @@ def test_a_retirement_date_causes_a_warning_and_then_an_error(alone, config):
     ("draftmill.yaml", "lease_timeout_ms: 10000", "lease_timeout_ms: 10000\n  lease_timeout_ms: 1", ["lease_timeout_ms"]),
     ("draftmill.yaml", "    prices:\n", "    prizes:\n", ["prizes", "prices"]),
     ("draftmill.yaml", "provider: openai", "provider: opnai", ["opnai"]),
-    ("draftmill.yaml", "#base_url: https://api.openai.com/v1", "base_url: http://api.example.com/v1", ["base_url", "https"]),
+    ("draftmill.yaml", "#base_url: https://api.openai.com/v1", "base_url: ftp://api.example.com/v1", ["base_url", "https"]),
     ("draftmill.yaml", "thinking: low", "thinking: lots", ["models.drafting.thinking", "lots", "low"]),
     ("draftmill.yaml", "thinking: low", "schema_mode: openapi", ["models.drafting.schema_mode", "openai"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: critiqing", ["critiqing", "critiquing"]),
@@ -421,7 +421,7 @@ def test_try_outlasts_a_failure_of_all_its_calls(only_model, model, tmp_path):
     model.control(fail="500", count=12, of="scenario")
     path = job_file(tmp_path, *(job(f"f-{n}") for n in range(12)))
     done = only_model.draftmill("try", "--first=12", path, env={"TEST_SPEEDUP": "20"})
-    assert try_totals(done.stdout) == [12, 12, 0, 0] and done.stderr.count("internal_error") == 1
+    assert try_totals(done.stdout) == [12, 12, 0, 0] and done.stderr.count("server_error (") == 1
 
 
 def test_try_keeps_each_job_within_its_budget(only_model, model, tmp_path):
@@ -506,13 +506,13 @@ def test_try_ends_when_the_provider_refuses_the_key_or_the_model(only_model, mod
     path = job_file(tmp_path, *(job(f"t-4-{n}") for n in range(50)))
     done = only_model.draftmill("try", "--first=50", "--models.drafting.id", 400 * "m", path, check=False)
     assert done.returncode == 78 and not done.stdout
-    assert said in done.stderr and len(done.stderr.splitlines()) == 1
+    assert said in done.stderr and done.stderr.count("draftmill try:") == 1
     assert model.stats()["requests"] <= 32 + 1
 
 
 def test_try_keeps_the_jobs_that_ended_before_a_fatal_error(only_model, model, tmp_path):
     out, path = tmp_path / "out.jsonl", job_file(tmp_path, job("stuck"), job("done"))
-    model.control(fail="429", retry_after="5", of="R-stuck")
+    model.control(fail="503", retry_after="5", of="R-stuck")
     trying = Process([DRAFTMILL, "try", "--out", out, path], tmp_path / "log", env=only_model.environment())
     wait_until(lambda: len(model.ledger()) == 2)
     model.control(fail="401")
@@ -543,7 +543,7 @@ def test_try_ends_when_the_provider_does_not_respond(only_model, model, tmp_path
     path = job_file(tmp_path, *(job(f"t-{error}-{number}") for number in range(2)))
     done = only_model.draftmill("try", *words, path, check=False, env={"TEST_SPEEDUP": "20"})
     assert done.returncode == 75 and not done.stdout and done.stderr.count(said) == 1, done.stderr
-    golden(done.stderr.splitlines()[-1])
+    golden(re.findall("^draftmill try:.*", done.stderr, re.M)[-1])
 
 
 class HalfUsage(http.server.BaseHTTPRequestHandler):

@@ -42,10 +42,17 @@ def test_a_streamed_call_survives_an_idle_timeout(provider):
 
 
 def test_a_stream_without_its_last_event_is_no_draft():
-    with behind_gateway("openai", n_cut=99) as stack:
+    with behind_gateway("anthropic", n_cut=99) as stack:
         stack.settings["TEST_SPEEDUP"] = "100"
-        event, _ = write(stack, *streaming("openai"))
+        event, _ = write(stack, *streaming("anthropic"))
     assert (event["stop_reason"], event.get("text")) == ("request_failed", None)
+
+
+def test_a_finish_reason_and_usage_complete_a_stream_without_done():
+    with behind_gateway("openai", n_cut=99) as stack:
+        streamed, calls = write(stack, *streaming("openai"))
+        plain, _ = write(stack)
+    assert (streamed["outcome"], calls, streamed["cost_usd"]) == ("passed", 2, plain["cost_usd"])
 
 
 def test_streamed_responses_are_stored_and_replayed(stack):

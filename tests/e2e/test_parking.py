@@ -182,7 +182,7 @@ def test_bad_jobs_that_fail_before_a_good_one_succeeds_raise_no_alert(stack):
 
 def test_retries_honor_retry_after_and_are_spread_out(stack):
     ids = [f"told-{number}" for number in range(60)]
-    stack.model.control("429", count=60, retry_after="10")
+    stack.model.control("503", count=60, retry_after="10")
     send(stack, *(job(id) for id in ids))
     assert set(wait_ended(stack, *ids).values()) == {PASSED}
     waits = [wait for (wait,) in stack.sql(

@@ -44,6 +44,8 @@ class Rig:
         replace_in(f"{profiles}/{PROFILES[AZURE]}.yaml", "critic: critiquing", "critic: critiquing-azure")
         (recipe,) = blocks("config/models.md", "Azure OpenAI")
         providers, models = recipe.text.replace("https://ours.openai.azure.com", sim.url).split("\nmodels:\n")
+        for name in ("drafting", "critiquing"):
+            models = models.replace(f"{name}:", f"{name}-azure:")
         replace_in(stack.config, "\nproviders:\n", f"\n{providers}\n")
         replace_in(stack.config, "\nmodels:\n", f"\nmodels:\n{models.rstrip()}\n")
         stack.settings.update(DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"{sim.url}/v1", ANTHROPIC_API_KEY=KEY,

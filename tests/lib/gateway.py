@@ -56,7 +56,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body = json.dumps(request, ensure_ascii=False).encode()
         is_probe = b"This is a connection test." in body
         if status := gateway.refuse(body, is_probe):
-            return self.send_error(status)
+            return self.send_error(status) if isinstance(status, int) else self.fail(*status)
         with urllib.request.urlopen(urllib.request.Request(gateway.upstream + path, body, headers)) as reply:
             response = json.load(reply)
         gateway.rewrite(request, response)
@@ -71,6 +71,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
             gateway.n_cut -= 1
             events.pop()
         self.send(call_s, events, "text/event-stream")
+
+    def fail(self, status, headers, body):
+        self.send_response(status)
+        for header in headers.items():
+            self.send_header(*header)
+        self.end_headers()
+        self.wfile.write(body.encode(errors="surrogateescape"))
 
     def send(self, call_s, parts, content_type):
         """Spreads the parts over the duration of the call, unless the gap is too long."""
@@ -94,7 +101,7 @@ class Gateway(http.server.ThreadingHTTPServer):
 
     Each call but a probe takes `call_s`. The next `n_cut` streams lose their last event.
     `rewrite(request, response)` may change a response, and `refuse(body, is_probe)` may return an
-    error status."""
+    error status, or a tuple of status, headers and body."""
     request_queue_size = 512
 
     def __init__(self, upstream, call_s=0, idle_s=60, n_cut=0, rewrite=lambda request, response: None,

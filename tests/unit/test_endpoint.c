@@ -12,26 +12,27 @@
 
 #include <cmocka.h>
 
-static void plain_http_is_for_loopback_only(void **state)
+static void plain_http_is_cleartext_unless_it_is_loopback(void **state)
 {
 	static const struct {
 		const char *url;
 		enum status status;
+		bool is_cleartext;
 	} c[] = {
-		{"https://api.example.com/v1", ST_OK},
-		{"http://127.0.0.1:8080/v1", ST_OK},
-		{"http://127.9.9.9/", ST_OK},
-		{"http://[::1]:80/", ST_OK},
-		{"HTTP://LOCALHOST:1/", ST_OK},
-		{"http://api.example.com/v1", ST_INVALID},
-		{"http://127.0.0.1.example.com/", ST_INVALID},
-		{"http://127.0.0.1@example.com/", ST_INVALID},
-		{"http://localhost.example.com/", ST_INVALID},
-		{"http://128.0.0.1/", ST_INVALID},
-		{"ftp://127.0.0.1/", ST_INVALID},
-		{"file:///etc/passwd", ST_INVALID},
-		{"api.example.com/v1", ST_INVALID},
-		{"", ST_INVALID},
+		{"https://api.example.com/v1", .status = ST_OK},
+		{"http://127.0.0.1:8080/v1", .status = ST_OK},
+		{"http://127.9.9.9/", .status = ST_OK},
+		{"http://[::1]:80/", .status = ST_OK},
+		{"HTTP://LOCALHOST:1/", .status = ST_OK},
+		{"http://api.example.com/v1", .status = ST_OK, .is_cleartext = true},
+		{"http://127.0.0.1.example.com/", .status = ST_OK, .is_cleartext = true},
+		{"http://127.0.0.1@example.com/", .status = ST_OK, .is_cleartext = true},
+		{"http://localhost.example.com/", .status = ST_OK, .is_cleartext = true},
+		{"http://128.0.0.1/", .status = ST_OK, .is_cleartext = true},
+		{"ftp://127.0.0.1/", .status = ST_INVALID},
+		{"file:///etc/passwd", .status = ST_INVALID},
+		{"api.example.com/v1", .status = ST_INVALID},
+		{"", .status = ST_INVALID},
 	};
 
 	for (size_t i = 0; i < sizeof(c) / sizeof(c[0]); i++) {
@@ -41,6 +42,7 @@ static void plain_http_is_for_loopback_only(void **state)
 		if (status != c[i].status)
 			fail_msg("%s: %d %s", c[i].url, status, err.text);
 		assert_int_equal(err.text[0] != '\0', status != ST_OK);
+		assert_int_equal(endpoint_is_cleartext(c[i].url), c[i].is_cleartext);
 	}
 }
 
@@ -154,7 +156,7 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(plain_http_is_for_loopback_only),
+		cmocka_unit_test(plain_http_is_cleartext_unless_it_is_loopback),
 		TEST(a_rejected_proxy_login_is_a_configuration_error),
 		TEST(a_host_blocked_by_the_proxy_is_a_configuration_error),
 		TEST(a_proxy_that_cannot_reach_the_host_sent_nothing),

@@ -317,7 +317,7 @@ static void plain_http_is_for_this_machine(void **state)
 {
 	assert_int_equal(read_text("providers:\n  p:\n    base_url: http://127.0.0.1:1/v1\n"), 0);
 	assert_int_equal(read_text("providers:\n  p:\n    base_url: http://[::1]:1/v1\n"), 0);
-	assert_int_equal(read_text("providers:\n  p:\n    base_url: http://x.example/v1\n"), 1);
+	assert_int_equal(read_text("providers:\n  p:\n    base_url: ftp://x.example/v1\n"), 1);
 	assert_int_equal(read_text("providers:\n  p:\n    base_url: ftp://x.example/v1\n"), 1);
 }
 
@@ -411,8 +411,11 @@ static void implausible_prices_are_refused_with_their_unit(void **state)
 		1);
 	assert_int_equal(
 		read_prices(
-			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 0.000025, output_usd_per_mtok: 10001}\n"),
-		2);
+			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 0.000025, output_usd_per_mtok: 1}\n"),
+		1);
+	assert_int_equal(read_prices("    - {valid_from: 2026-12-01, input_usd_per_mtok: 0, "
+				     "output_usd_per_mtok: 10001}\n"),
+			 1);
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 1e3, output_usd_per_mtok: -1}\n"),

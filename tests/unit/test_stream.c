@@ -49,7 +49,7 @@ static const struct { const char *api, *events; } complete[] = {
 	 DELTA("'content':null,'reasoning_content':'Hm.'", "null") DEAR
 	 DELTA("'content':[{'type':'thinking','text':'Hm.'},{'type':'text','text':'佐藤'}]", "null") STOP
 	 "id: 7\rdata:{'model':'','choices':[],\rdata: 'usage':{'prompt_tokens':100,'completion_tokens':40,"
-	 "'prompt_tokens_details':{'cached_tokens':64}}}\r\r" DONE},
+	 "'prompt_tokens_details':{'cached_tokens':64}}}\r\r"},
 	{"gemini", PARTS("{'text':'Hm.','thought':true},{'text':'Dear '}", "}],'usageMetadata':{'promptTokenCount':100}}")
 	 PARTS("{'text':'佐藤'}", ",'finishReason':'STOP'}],'modelVersion':'m-1','responseId':'r-1','usageMetadata':"
 	       "{'promptTokenCount':100,'cachedContentTokenCount':64,'candidatesTokenCount':30,'thoughtsTokenCount':10}}")},
@@ -65,6 +65,7 @@ static const struct { const char *api; int status; const char *events; enum resp
 	{"openai", 200, DEAR DELTA("", "'length'") STOP DONE, RESPONSE_truncated},
 	{"openai", 200, DEAR STOP DELTA("", "'content_filter'") DONE, RESPONSE_blocked},
 	{"openai", 200, DELTA("'refusal':'No'", "null") DELTA("'refusal':', sorry'", "'stop'") DONE, RESPONSE_refused},
+	{"openai", 200, DEAR DATA("{'usage':{'prompt_tokens':1}}") STOP, RESPONSE_broken_off},
 	{"openai", 200, DEAR DONE, RESPONSE_broken_off},
 	{"openai", 200, DEAR STOP DATA("{'error':{'code':502,'message':'Lost'}}") DONE, RESPONSE_broken_off},
 	{"openai", 200, DEAR DATA("{'error':{'code':'content_filter'}}"), RESPONSE_blocked},

@@ -69,9 +69,10 @@ struct run_hooks {
 	/* A step is committed, and the owner must publish its events. Borrowed. May be NULL. */
 	void (*stepped)(void *owner, const struct step_rows *, const struct loop_output *,
 			const struct history *);
-	/* Replaces the log line about a failed attempt. May be NULL. */
+	/* Replaces the log line about a failed attempt. May be NULL. @body is borrowed, and comes
+	 * from redact_error_body(). */
 	void (*attempt_failed)(void *owner, int64_t job_no, const struct model *,
-			       const struct response *, int http_status);
+			       const struct response *, int http_status, struct str body);
 	/* Replaces the log line about an unavailable model. May be NULL. */
 	void (*model_unavailable)(void *owner, const struct model *, enum response_class,
 				  struct str setting);
@@ -90,7 +91,8 @@ struct runs_config {
 	struct spend *spend; /* NULL: nothing is capped */
 	const char *cluster;
 	/* For `draftmill try`. Nothing is stored or published, so jobs ignore `hold` and
-	 * `batch_api`. The owner calls service_connect() for the models that its jobs use. */
+	 * `batch_api`. The owner calls service_connect() for the models that its jobs use, and
+	 * decides how long they may wait for a rate limit. */
 	bool is_trial;
 	bool waits_for_keys; /* see worker/worker.h */
 	const struct run_hooks *hooks;

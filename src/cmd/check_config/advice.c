@@ -1,5 +1,5 @@
 /*
- * cmd/check_config/advice.c - warns about profile settings that are valid but probably mistakes.
+ * cmd/check_config/advice.c - warns about settings that are valid but probably mistakes.
  */
 #include "check_config.h"
 
@@ -180,6 +180,17 @@ static void note_mapping(const struct mapping *mapping, const struct profiles *p
 			mapping->name.p);
 }
 
+static void note_cleartext(const struct provider *provider, struct diagnostics *notes)
+{
+	if (provider->base_url && endpoint_is_cleartext(provider->base_url))
+		diagnostics_add(notes, NULL,
+				"providers.%.*s.base_url: http:// sends %s unencrypted; "
+				"use https:// unless you trust the network",
+				STR_ARG(provider->name),
+				provider->key.kind == KEY_NONE ? "prompts"
+							       : "prompts and the API key");
+}
+
 void check_config_advise(const struct settings *settings, const struct profiles *profiles,
 			 struct diagnostics *notes)
 {
@@ -187,6 +198,8 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 	struct err err;
 
 	note_unread_files(settings, notes);
+	for (int i = 0; i < settings->n_provider; i++)
+		note_cleartext(&settings->provider[i], notes);
 	for (int i = 0; i < settings->n_mapping; i++)
 		note_mapping(&settings->mapping[i], profiles, notes);
 	for (int i = 0; (profile = profiles_at(profiles, i)); i++) {

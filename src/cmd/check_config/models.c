@@ -5,12 +5,17 @@
 #include "check_config.h"
 
 #include "base/memory.h"
+#include "cmd/shared/terminal.h"
 #include "llm/probe.h"
+#include "llm/redact.h"
 #include "loop/cap.h"
 #include "loop/prompt.h"
 #include "worker/admit/admit.h"
 
-enum { FLEX_PROBE_MS = 10000 }; /* a model without the tier fails immediately */
+#include <stdio.h>
+
+enum { DETAIL_BYTES_MAX = 200 }; /* leaves room for the advice in a message */
+enum { FLEX_PROBE_MS = 10000 };	 /* a model without the tier fails immediately */
 
 struct prober {
 	const struct settings *settings;
@@ -26,6 +31,17 @@ struct prober {
 	int n_sent, cap_sent;
 	bool has_failed; /* no more probes are sent to this model */
 };
+
+/* A body is too long to be part of a problem's message, so it follows on standard error. */
+static void print_error_body(const struct prober *prober, const struct reply *reply)
+{
+	const struct str body =
+		redact_error_body(prober->arena, prober->permit.service->credential, &reply->http);
+
+	fflush(stdout);
+	if (body.n)
+		terminal_error(NULL, 0, "  response", body.p);
+}
 
 static void probe_ended(void *owner, const struct reply *reply)
 {
@@ -50,6 +66,7 @@ static void probe_ended(void *owner, const struct reply *reply)
 			STR_ARG(model->name), STR_ARG(model->id),
 			STR_ARG(response.detail.p ? response.detail
 						  : STR_OF("another tier answered")));
+		print_error_body(prober, reply);
 		return;
 	}
 	prober->has_failed = !response_is_answer(response.class);
@@ -60,8 +77,10 @@ static void probe_ended(void *owner, const struct reply *reply)
 	diagnostics_add(prober->errors, NULL,
 			"models.%.*s: a probe as %s failed (%s, %s): %.*s; check %s",
 			STR_ARG(model->name), role_names[probe->call.role],
-			response_class_names[response.class], how.p, STR_ARG(response.detail),
+			response_class_names[response.class], how.p,
+			STR_ARG(str_cut(response.detail, DETAIL_BYTES_MAX)),
 			probe_setting(prober->arena, probe, response.class, http_status).p);
+	print_error_body(prober, reply);
 }
 
 static void send_probe(void *owner)

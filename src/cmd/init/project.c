@@ -190,6 +190,12 @@ const char *project_write(struct init *init)
 	const struct node *shipped = settings_read_yaml(cmd->a, cmd->settings.path, &errors);
 	const char *note = explain_choice(init, generator);
 
+	if (str_is(generator->provider, "gemini"))
+		note = arena_printf(init->a,
+				    "%sEnable billing for your Gemini key: "
+				    "the free tier may not include %.*s.\n",
+				    note, STR_ARG(generator->id))
+			       .p;
 	if (!shipped)
 		command_die(cmd, EXIT_CONFIG, "%s", errors.first.text);
 	write_files(init, starter_profile(init, str_c(drafting), str_c(critiquing)),

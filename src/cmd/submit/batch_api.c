@@ -205,7 +205,9 @@ static int64_t count_rounds(struct workload w, double unspent, bool is_renewed)
 	int64_t n_rounds = 0;
 
 	while ((n_drafts > 0 || n_refinements >= 0.5) && n_rounds < ROUNDS_COUNTED_MAX) {
-		const double room = fmax(floor(reservable * unspent / w.call_reserve), 1);
+		const double room = w.call_reserve > 0
+					    ? fmax(floor(reservable * unspent / w.call_reserve), 1)
+					    : INFINITY;
 		const double n_refined =
 			fmin(n_refinements, fmax(room / REFINEMENT_RESERVE_FACTOR, 1));
 		const double left = fmax(room - n_refined * REFINEMENT_RESERVE_FACTOR, 0);

@@ -3,13 +3,25 @@
  * limits, retries and budgets apply.
  *
  * The audit trail acknowledges each step without storing it. Where a worker would park a job, such
- * as for an invalid API key or an outage, the whole run ends with an error.
+ * as for an invalid API key or an outage, the whole run ends with an error. Only rate limits are
+ * waited out.
  */
 #include "try.h"
 
-#include <signal.h>
+#include "base/duration.h"
+#include "base/os/clock.h"
+#include "base/os/speedup.h"
+#include "llm/api/api.h"
+#include "llm/probe.h"
+#include "llm/retry.h"
 
-enum { PROGRESS_MS = 250 };
+#include <signal.h>
+#include <sys/param.h>
+
+enum {
+	PROGRESS_MS = 250,
+	RATE_LIMIT_PATIENCE_MS = 5 * MINUTE_MS, /* without an answer to any call */
+};
 
 struct driver {
 	struct trial *trial;
@@ -17,8 +29,11 @@ struct driver {
 	struct runs *runs;
 	struct progress progress;
 	int64_t n_started, n_printed;
-	int64_t arriving_no; /* the number of the job whose message is being read */
-	struct str cause;    /* what to say if the last failed attempt ends the run */
+	int64_t arriving_no;	   /* the number of the job whose message is being read */
+	struct str cause;	   /* what to say if the last failed attempt ends the run */
+	struct str body;	   /* of that attempt's error; absent once it is printed */
+	int64_t limited_mono_ms;   /* the first rate limit since the last answer, or 0 */
+	int64_t announced_mono_ms; /* the end of the last wait that was announced */
 	bool has_reported[N_RESPONSE_CLASSES];
 	bool is_interrupted;
 	int exit_status;
@@ -45,6 +60,9 @@ static void print_error(struct driver *d, struct str failure, struct str advice)
 	terminal_error(
 		NULL, 0, "draftmill try",
 		arena_printf(d->trial->cmd->a, "%.*s; %.*s", STR_ARG(failure), STR_ARG(advice)).p);
+	if (d->body.n)
+		terminal_error(NULL, 0, "  response", d->body.p);
+	d->body = str_c(NULL);
 }
 
 /* Only the first error is printed, because the other jobs are about to meet it too. */
@@ -111,13 +129,15 @@ static void show_progress(void *owner)
 static void stepped(void *owner, const struct step_rows *rows, const struct loop_output *out,
 		    const struct history *h)
 {
-	const struct driver *d = owner;
+	struct driver *d = owner;
 	struct trial *trial = d->trial;
 	struct trial_job *job = job_of(d, rows->step.job_no);
 
 	trial->spent_micro_usd += out->cost_micro_usd;
-	if (input_read(rows->step.input) == INPUT_responded)
-		job->failure = str_c(NULL);
+	if (input_read(rows->step.input) == INPUT_responded) {
+		job->failure = job->error_body = str_c(NULL);
+		d->limited_mono_ms = 0;
+	}
 	if (trial->is_verbose && out->step_no == 0)
 		terminal_say(&job->text, "--- {}\n", job->title);
 	if (trial->is_verbose)
@@ -155,10 +175,42 @@ static struct str describe_failure(struct arena *a, const struct model *m,
 	return arena_take(a, &text);
 }
 
+/* Announces each wait once, however many jobs share it, or ends the run if it is too long. */
+static void rate_limited(struct driver *d, const struct model *m, struct str failure,
+			 int64_t wait_ms)
+{
+	struct arena *a = d->trial->cmd->a;
+	const int64_t now_ms = clock_mono_ms();
+	const long long wait_s = howmany(wait_ms, SECOND_MS);
+	const bool is_first = !d->has_reported[RESPONSE_rate_limited];
+	const struct str setting = probe_setting(a, &(struct probe){.call.model = m},
+						 RESPONSE_rate_limited, HTTP_TOO_MANY_REQUESTS);
+
+	d->cause =
+		is_first ? failure : arena_printf(a, "%.*s is still rate limited", STR_ARG(m->id));
+	if (!d->limited_mono_ms)
+		d->limited_mono_ms = now_ms;
+	if (wait_ms > RATE_LIMIT_PATIENCE_MS) {
+		fail(d, EXIT_TEMPORARY,
+		     arena_printf(a, "try again in %lld s, or check %s", wait_s, setting.p));
+	} else if (now_ms - d->limited_mono_ms > speedup_ms(RATE_LIMIT_PATIENCE_MS)) {
+		fail(d, EXIT_TEMPORARY, arena_printf(a, "check %s", setting.p));
+	} else if (wait_ms > 0 && now_ms >= d->announced_mono_ms) {
+		if (!is_first)
+			d->body = str_c(NULL);
+		print_error(d, d->cause, arena_printf(a, "waiting %lld s", wait_s));
+		d->announced_mono_ms = now_ms + wait_ms;
+	} else if (is_first) {
+		print_error(d, d->cause,
+			    arena_printf(a, "retrying for up to %d minutes",
+					 (int)(RATE_LIMIT_PATIENCE_MS / MINUTE_MS)));
+	}
+}
+
 /* Retries can take minutes, so each kind of temporary failure is reported at once, and not again.
  * The other kinds soon end their job or the run, and are reported then. */
 static void attempt_failed(void *owner, int64_t job_no, const struct model *m,
-			   const struct response *response, int http_status)
+			   const struct response *response, int http_status, struct str body)
 {
 	struct driver *d = owner;
 	struct arena *a = d->trial->cmd->a;
@@ -167,14 +219,18 @@ static void attempt_failed(void *owner, int64_t job_no, const struct model *m,
 	job->failure = describe_failure(a, m, response, http_status);
 	if (d->trial->is_verbose)
 		terminal_say(&job->text, "  {}\n", job->failure);
-	if (model_is_tool(m))
+	if (model_is_tool(m) || d->exit_status != EXIT_DONE)
 		return;
+	d->body = job->error_body = arena_str(a, body);
 	if (is_configuration_error(response->class)) {
 		d->cause = job->failure;
 		return;
 	}
-	if (!d->has_reported[response->class])
+	if (response->class == RESPONSE_rate_limited && !llm_api_flex_is_full(m, response->class))
+		rate_limited(d, m, job->failure, retry_floor_ms(response));
+	else if (!d->has_reported[response->class])
 		print_error(d, job->failure, STR_OF("retrying"));
+	d->body = str_c(NULL);
 	d->has_reported[response->class] = true;
 	d->cause = arena_printf(a, "%.*s is unavailable", STR_ARG(m->id));
 }
@@ -259,9 +315,8 @@ static enum status connect_models(const struct driver *d, struct err *err)
 	for (int i = 0; i < services->settings->n_model; i++) {
 		struct service *service = &services->model[i];
 
-		for (int k = 0; status == ST_OK && k < d->trial->n_job; k++)
-			if (profile_uses(d->trial->job[k].profile, service->model->name))
-				status = service_connect(service, true, err);
+		if (status == ST_OK && try_uses_model(d->trial, service->model))
+			status = service_connect(service, true, err);
 	}
 	return status;
 }

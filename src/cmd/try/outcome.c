@@ -100,14 +100,17 @@ static void put_if_last_is_invalid(const struct page *p, const struct critique *
 		put_note(p, "Error", list[n - 1].invalid_reason);
 }
 
-static void put_reason(const struct page *p, const struct outcome_row *o, struct str failure)
+static void put_reason(const struct page *p, const struct outcome_row *o,
+		       const struct trial_job *job)
 {
 	const struct history *h = p->history;
 
 	put_note(p, "Reason",
 		 stop_reason_explain(h->arena, stop_reason_read(o->stop_reason), o->cap, false));
-	if (failure.p) {
-		put_note(p, "Error", failure);
+	if (job->failure.p) {
+		put_note(p, "Error", job->failure);
+		if (job->error_body.n)
+			put_note(p, "Response", job->error_body);
 	} else {
 		put_if_last_is_invalid(p, h->critique, h->n_critique);
 		put_if_last_is_invalid(p, h->tool_result, h->n_tool_result);
@@ -170,7 +173,7 @@ void try_put_outcome(struct trial_job *job, const struct step_rows *last, const 
 
 	put_headline(job, last, count_edits(h, draft));
 	if (!last->output)
-		put_reason(&page, o, job->failure);
+		put_reason(&page, o, job);
 	if (draft) {
 		/* Only a pass shows that an edit has fixed its issue. */
 		put_fixes(&page, last->output ? "Fixed" : "Edited", draft);

@@ -26,8 +26,9 @@ struct trial_job {
 	const struct profile *profile;
 
 	struct terminal text;
-	struct str result;  /* for results_add() */
-	struct str failure; /* why an attempt of its open call failed; absent if none did */
+	struct str result;     /* for results_add() */
+	struct str failure;    /* why an attempt of its open call failed; absent if none did */
+	struct str error_body; /* of that attempt; may be absent */
 	bool has_ended;
 };
 
@@ -55,6 +56,9 @@ struct trial {
 	int64_t ended_micro_usd, spent_micro_usd; /* the latter includes unfinished jobs */
 	bool is_self_critiqued;
 };
+
+/* Whether the profile of any job uses the model. Not for a dry run. */
+bool try_uses_model(const struct trial *, const struct model *);
 
 /* Runs the jobs concurrently, and prints and saves them in order. Returns EXIT_DONE if all of them
  * have ended, and otherwise the exit status of the error that it has printed. */

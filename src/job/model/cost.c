@@ -54,7 +54,7 @@ static bool applies(const struct model *model, const struct price *row, int64_t 
 	       (row->over_prompt_tokens == 0 || prompt_tokens > row->over_prompt_tokens);
 }
 
-static const struct price *price_at(const struct model *model, int64_t prompt_tokens, int64_t at_ms)
+const struct price *price_at(const struct model *model, int64_t prompt_tokens, int64_t at_ms)
 {
 	const struct price *row = &model->price[model->n_price - 1];
 

@@ -159,7 +159,7 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 
 static const char *const root_keys[] = {"id", "model", "service_tier", "usage", NULL};
 
-/* The usage arrives in a last chunk without choices. */
+/* The usage arrives in a last chunk without choices. Some servers send no [DONE] after it. */
 static void fold_event(struct stream *s, const struct json *chunk)
 {
 	const struct json *choice = response_first(json_get(chunk, "choices"));
@@ -170,6 +170,8 @@ static void fold_event(struct stream *s, const struct json *chunk)
 	stream_append_parts(s, json_get(delta, "content"), response_part_is_text);
 	stream_append(s, STREAM_REFUSAL, delta, "refusal");
 	stream_finish(s, choice, "finish_reason");
+	if (json_kind(json_get(chunk, "usage")) == JSON_OBJECT)
+		stream_may_end(s);
 }
 
 static void write_folded(struct stream *s, struct str finish_reason, struct json_out *o)

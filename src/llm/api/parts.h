@@ -80,6 +80,8 @@ struct str stream_text(const struct stream *, enum stream_text);
 
 /* Takes a string member, if there is one, as the finish reason. */
 void stream_finish(struct stream *, const struct json *object, const char *key);
+/* Lets the current event stand in for the final one, if the finish reason has arrived. */
+void stream_may_end(struct stream *);
 
 /* Keeps the latest value, other than null or "", of each of these members, and writes those that
  * were kept. @keys is static and NULL-terminated. */

@@ -110,7 +110,8 @@ static struct str html_title(struct str html)
 }
 
 /* Adds what the rate limit headers say. Retry-After takes precedence, because a reset is the time
- * until the limit is fully replenished. No delay helps a request that is too large. */
+ * until the limit is fully replenished. No delay helps a request that is too large, and no
+ * reset repairs an account. */
 static void read_reset(struct str headers, int64_t received_ms, struct response *out)
 {
 	const bool is_limited = out->class == RESPONSE_rate_limited;
@@ -119,9 +120,12 @@ static void read_reset(struct str headers, int64_t received_ms, struct response 
 		out->retry_after_ms = out->reset_ms = -1;
 		return;
 	}
-	out->reset_ms = http_reset_ms(headers, received_ms, is_limited);
+	out->reset_ms = out->class == RESPONSE_credentials
+				? -1
+				: http_reset_ms(headers, received_ms, is_limited);
 	if (is_limited && out->retry_after_ms >= 0)
-		out->reset_ms = MIN(out->reset_ms, out->retry_after_ms);
+		out->reset_ms = out->reset_ms > 0 ? MIN(out->reset_ms, out->retry_after_ms)
+						  : out->retry_after_ms;
 }
 
 static const struct str EVENT_STREAM =

@@ -111,6 +111,11 @@ void stream_finish(struct stream *s, const struct json *object, const char *key)
 	buf_str(&s->finish_reason, reason);
 }
 
+void stream_may_end(struct stream *s)
+{
+	s->has_last_event |= s->finish_reason.n > 0;
+}
+
 /* ---- events ---- */
 
 #define ERROR_BODY(code, message) "{\"error\":{\"code\":\"" code "\",\"message\":\"" message "\"}}"

@@ -171,8 +171,10 @@ static void report_failure(const struct run *r, const struct response *response,
 	const bool is_harmless = status == 0 && call->role != ROLE_TOOL;
 
 	if (config->hooks->attempt_failed && !r->call.has_new_key)
-		config->hooks->attempt_failed(config->owner, r->job_no, call->model, response,
-					      status);
+		config->hooks->attempt_failed(
+			config->owner, r->job_no, call->model, response, status,
+			redact_error_body(r->arena, r->permit.service->credential,
+					  &r->call.last.http));
 	else if (!llm_api_flex_is_full(call->model, response->class))
 		log_warn("call_failed", L_INT("job_no", r->job_no), L_INT("call_no", call->no),
 			 L_STRN("model", call->model->id),
@@ -209,6 +211,12 @@ static enum run_state store_failure(struct run *r, int status)
 	return RUN_STORING_FAILURE;
 }
 
+/* A trial cannot park a job, so it waits out a rate limit in memory, until its owner gives up. */
+static bool waits_in_memory(const struct run *r)
+{
+	return r->runs->config.is_trial && r->call.last.response.class == RESPONSE_rate_limited;
+}
+
 /* Tells the circuit breaker about a live attempt, and sets the backoff. */
 static enum run_state failed(struct run *r, const struct reply *reply)
 {
@@ -225,6 +233,13 @@ static enum run_state failed(struct run *r, const struct reply *reply)
 			      status, r->active_ms + TIMER_SLACK_MS >= r->request.call->end_ms);
 	r->request.health.is_trial = false;
 
+	if (waits_in_memory(r)) { /* its few jobs need no jitter on top of the provider's delay */
+		const int64_t backoff_ms = retry_wait_ms(c->n_failed + 1, -1, arc4random());
+
+		c->retry_mono_ms = clock_mono_ms() +
+				   MAX(retry_floor_ms(response), MIN(backoff_ms, LONG_WAIT_MS));
+		return store_failure(r, status);
+	}
 	/* The blame is kept in memory, so the waits between suspect failures must be short. */
 	const int64_t wait_ms = retry_wait_ms(
 		(retry_may_be_request_error(response->class) ? c->blame.n_failures : c->n_failed) +
@@ -336,7 +351,7 @@ static enum run_state retry(struct run *r)
 {
 	if (loop_may_retry(r->loop, r->call.n_maybe_billed, r->active_ms) != STOP_NONE)
 		return step_feed(r, &r->call.last);
-	if (run_backoff_ms(r) > LONG_WAIT_MS)
+	if (run_backoff_ms(r) > LONG_WAIT_MS && !waits_in_memory(r))
 		return run_park(r, (struct park_key){.reason = PARK_retry});
 	return RUN_BACKING_OFF;
 }
@@ -397,16 +412,19 @@ enum run_state call_failure_stored(struct run *r, const struct run_event *event)
 		c->n_overloads++;
 		return run_park(r, (struct park_key){.reason = PARK_flex});
 	}
-	if (c->has_new_key || !retry_wants_probe(response, c->n_failed))
+	if (c->has_new_key || waits_in_memory(r) || !retry_wants_probe(response, c->n_failed))
 		return retry_without_charge(r);
 	/* Two attempts go without a probe between them. Otherwise a load balancer with one broken
 	 * server of two would answer every probe and fail every attempt. */
 	if (retry_is_server_error(response->class) && c->blame.n_failures == 1)
 		return blame_request(r);
 
-	/* A long Retry-After may apply only to this request; the probe will show. */
-	c->probe_no =
-		health_request_probe(r->runs->gates.health, r->permit.service, &r->request,
-				     retry_after_ms <= LONG_WAIT_MS ? MAX(retry_after_ms, 0) : 0);
+	/* A long Retry-After may apply only to this request, and no delay repairs an account, so
+	 * those probes are sent at once. */
+	const bool is_delayed =
+		retry_after_ms <= LONG_WAIT_MS && response->class != RESPONSE_credentials;
+
+	c->probe_no = health_request_probe(r->runs->gates.health, r->permit.service, &r->request,
+					   is_delayed ? MAX(retry_after_ms, 0) : 0);
 	return call_diagnose(r, event);
 }
