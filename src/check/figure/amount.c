@@ -192,6 +192,18 @@ static struct word_match sign_after(const struct scanner *s, enum word_kind kind
 	return is_next ? (struct word_match){NULL, end, end} : m;
 }
 
+/* A multiplier may end in a period, or take a preposition: "3 Mio. €", "3 millions d'euros". */
+static struct word_match currency_after_multiplier(const struct scanner *s, size_t end)
+{
+	const size_t word = skip_over(s, end, BLANKS), word_end = letters_end(s, word);
+	const bool has_preposition = peek(s, word) == 'd' && word_end - word <= strlen("de");
+	const bool has_period = peek(s, end) == '.' && end - letters_start(s, end) <= strlen("Mio");
+	const struct word_match m = sign_after(
+		s, WORD_CURRENCY, has_preposition ? skip_over(s, word_end, "'") : end + has_period);
+
+	return m.word ? m : (struct word_match){NULL, end, end};
+}
+
 /* Only a symbol or a code stands before its number. A minus sign may come between a symbol and the
  * number, but "ALL-5" is not an amount. */
 static struct word_match currency_before(const struct scanner *s, size_t at)
@@ -216,6 +228,8 @@ static void read_signs(const struct scanner *s, struct scanned *f, struct readin
 	struct word_match before = currency_before(s, f->at);
 	struct word_match after = sign_after(s, WORD_CURRENCY, end);
 
+	if (!before.word && !after.word && r->scale > 0)
+		after = currency_after_multiplier(s, end);
 	if (is_foreign_letter(s, after))
 		after = none;
 	if (before.word && after.word && !narrows(before.word->names, after.word->names)) {
@@ -255,7 +269,7 @@ void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 {
 	const struct number bare = number_at(s, at);
 	struct number number = multiplied(s, bare);
-	struct reading r = {.kind = READING_NUMBER};
+	struct reading r = {.kind = READING_NUMBER, .scale = number.exponent - bare.exponent};
 
 	f->at = at;
 	f->end = number.end;
@@ -270,7 +284,6 @@ void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 	}
 	r.value = number.value;
 	r.exponent = number.exponent;
-	r.scale = number.exponent - bare.exponent;
 	if (r.kind == READING_NUMBER) {
 		const struct word_match duration =
 			word_after(s, WORD_DURATION, skip_over(s, f->end, "-"));
