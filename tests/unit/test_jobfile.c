@@ -428,6 +428,8 @@ static void a_job_neither_gains_a_total_nor_loses_an_item(void **state)
 	use("input: {id: Who, group_rows: true}, " OPEN);
 	ASSERT_READ(ROWS ",Total,35.00\n", ANN BO "5!missing_field\n");
 	ASSERT_READ(ROWS ",Yhteensä,\"35,00 €\"\n", ANN BO "5!missing_field\n");
+	ASSERT_READ(ROWS "Bo,Total,5.00\n", ANN "4!conflict\n");
+	ASSERT_READ(ROWS "Total,All,35.00\n", ANN BO "5!conflict\n");
 	ASSERT_READ(ROWS ",R-4,7.00\n", ANN "4!missing_field\n5!missing_field\n");
 	ASSERT_READ("Who,Invoice,Open,Note\nAnn,R-1,10.00,\nAnn,R-2,20.00,\n,,,Page 1\n",
 		    ANN "4!missing_field\n");
@@ -438,6 +440,7 @@ static void a_job_neither_gains_a_total_nor_loses_an_item(void **state)
 			"6!missing_field\n");
 	ASSERT_READ(ROWS ",Subtotal,5.00\n", ANN BO "5!missing_field\n");
 	ASSERT_READ(ROWS ",Yhteensä,35.00\n", ANN "4!missing_field\n5!missing_field\n");
+	ASSERT_READ(ROWS ",2026,35.00\n", ANN "4!missing_field\n5!missing_field\n");
 	ASSERT_READ(ROWS ",Välisumma,5.00\n", ANN "4!missing_field\n");
 	ASSERT_READ(ROWS ",Total Care,7.00\n", ANN "4!missing_field\n5!missing_field\n");
 }

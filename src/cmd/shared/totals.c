@@ -85,6 +85,7 @@ struct total_signs totals_add(struct totals *t, const struct json *row, bool has
 	struct arena *scratch = arena_new();
 	struct total_signs signs = {0};
 	double figure[TOTALS_COLUMNS_MAX] = {0}, largest = 0;
+	bool has_amount = false;
 	const struct json *value;
 	struct str name;
 
@@ -94,17 +95,25 @@ struct total_signs totals_add(struct totals *t, const struct json *row, bool has
 		const struct column_sum *sum = own != 0 ? column_named(t, name) : NULL;
 
 		signs.has_value |= cell.n > 0;
-		signs.has_label |= !has_id && cell.n && is_total_label(text_trim(cell));
+		/* A row with an id may be that of the Grand Hotel. */
+		signs.has_label |= cell.n && is_total_label(text_trim(cell)) &&
+				   !(has_id && str_has(text_trim(cell), " "));
 		if (!sum)
 			continue;
 		figure[sum - t->column] = own;
-		if (has_id || fabs(own) <= largest)
+		const bool has_mark = str_has_any(cell, ".,");
+
+		/* 35.00 is more likely the row's amount than 2026. */
+		if (has_mark == has_amount ? fabs(own) <= largest : !has_mark)
 			continue;
+		has_amount = has_mark;
 		largest = fabs(own);
 		signs.sums_group = is_sum(own, sum->group);
 		signs.sums_file = t->n_group > 1 && (is_sum(own, sum->file) ||
 						     is_sum(own, sum->file - sum->subtotals));
 	}
+	if (has_id && !signs.has_label)
+		signs.sums_group = signs.sums_file = false;
 	for (int i = 0; i < t->n_column; i++) {
 		t->column[i].file += figure[i];
 		t->column[i].group += figure[i];

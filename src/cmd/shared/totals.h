@@ -26,13 +26,13 @@ struct totals {
 
 struct total_signs {
 	bool has_value, has_label; /* in the columns that the profile reads */
-	/* The row's largest figure is the sum of its column in the group above, or in the file. */
+	/* The row's largest amount is the sum of its column in the group above, or in the file. */
 	bool sums_group, sums_file;
 };
 
 /* Call this before a row whose id differs from that of the row above. */
 void totals_begin_group(struct totals *);
-/* Adds the next row and returns its signs. A row with an id is never a total. */
+/* Adds the next row and returns its signs. A row with an id has a sum only with a label. */
 struct total_signs totals_add(struct totals *, const struct json *row, bool has_id);
 
 /* Whether the cell begins with a word such as "Total". */
