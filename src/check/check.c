@@ -203,13 +203,16 @@ static bool is_readable_target(struct arena *a, struct str target)
 
 	if (link.kind == LINK_EMAIL)
 		return str_is(str_sub(target, 0, (size_t)link.span.at), "mailto:") &&
-		       (rest.n == 0 || (str_starts(rest, "?") && !str_has(rest, "%40")));
+		       (rest.n == 0 ||
+			(str_starts(rest, "?") && !str_has(rest, "@") && !str_has(rest, "%40")));
 	const struct str after_host = str_sub(target, (size_t)span_end(link.host_span), target.n);
 	size_t n_port = 0;
 
 	while (n_port < after_host.n && strchr(":0123456789", after_host.p[n_port]))
 		n_port++;
-	return link.span.at == 0 && strchr(" /?#", byte_at(after_host, n_port));
+	/* A link in prose ends at some characters, and the rest must not lead somewhere else. */
+	return link.span.at == 0 && !str_has(rest, "/.") && !str_has(rest, "%2") &&
+	       strchr(" /?#", byte_at(after_host, n_port));
 }
 
 static void reject_unreadable_targets(struct arena *a, const struct view *view,

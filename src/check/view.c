@@ -126,8 +126,12 @@ static void put_targets(struct writer *w, struct str source, struct markdown_pie
 static void put_text(struct writer *w, struct str source, struct markdown_pieces all)
 {
 	const struct markdown_piece *const end = all.piece + all.n;
+	bool is_in_block = false;
 
 	for (const struct markdown_piece *p = all.piece; p < end; p++) {
+		if (p->kind != MARKDOWN_TEXT)
+			is_in_block =
+				is_start_of(p, "pre") || (is_in_block && is_start_of(p, "code"));
 		if (p->link && p->link->is_autolink) {
 			put_target(w, source, p->link);
 			while (p->kind != MARKDOWN_END)
@@ -135,7 +139,9 @@ static void put_text(struct writer *w, struct str source, struct markdown_pieces
 		} else if (is_start_of(p, "small")) {
 			p++;
 		} else if (p->kind == MARKDOWN_TEXT) {
-			put(w, p->text, p->span);
+			/* A soft line break is displayed as a space. */
+			put(w, !is_in_block && str_is(p->text, "\n") ? STR_OF(" ") : p->text,
+			    p->span);
 		} else {
 			const struct str sign = str_c(sign_of(w, p));
 

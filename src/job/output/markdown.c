@@ -6,8 +6,11 @@
  */
 #include "base/markdown.h"
 
+#include "base/text.h"
 #include "printed.h"
 #include "render.h"
+
+#include <ctype.h>
 
 static bool is_markdown(struct arena *a, const struct profile *profile, struct str field)
 {
@@ -30,6 +33,58 @@ struct markdown_parts output_markdown_parts(struct arena *a, const struct profil
 	return (struct markdown_parts){span, n};
 }
 
+static bool has_tag(struct str source)
+{
+	for (int64_t at = 0; (at = str_find(source, STR_OF("<"), (size_t)at) + 1) > 0;) {
+		size_t end = (size_t)at;
+
+		while (end < source.n && isalnum((unsigned char)source.p[end]))
+			end++;
+		if (end > (size_t)at && text_is_among(text_at(source, end), " \t\n/>"))
+			return true;
+	}
+	return false;
+}
+
+/* The parser drops definitions and surplus cells, but an exported Markdown file has them. */
+static bool has_dropped_html(struct str text, struct markdown_pieces all)
+{
+	int64_t at = 0;
+
+	for (const struct markdown_piece *p = all.piece; p < all.piece + all.n; p++) {
+		if (p->link && has_tag(p->link->title))
+			return true;
+		if (p->kind != MARKDOWN_TEXT || p->span.at < at)
+			continue;
+		if (has_tag(span_text(text, span_between(at, p->span.at))))
+			return true;
+		at = span_end(p->span);
+	}
+	return has_tag(str_sub(text, (size_t)at, text.n));
+}
+
+/* Whether the text has a directional override, or an embedding or isolate that reaches beyond its
+ * run (Unicode Standard Annex 9). The reader would see other words than the checks do. */
+static bool reorders_text(struct markdown_pieces all)
+{
+	enum { LRE = 0x202A, RLE, PDF, LRO, RLO, LRI = 0x2066, RLI, FSI, PDI };
+	int n_embedding = 0, n_isolate = 0;
+
+	for (const struct markdown_piece *p = all.piece; p < all.piece + all.n; p++) {
+		for (size_t at = 0; at < p->text.n;) {
+			const int32_t c = text_next(p->text, &at);
+
+			if (c == LRO || c == RLO)
+				return true;
+			n_embedding += (c == LRE || c == RLE) - (c == PDF && n_embedding > 0);
+			n_isolate += (c >= LRI && c <= FSI) - (c == PDI && n_isolate > 0);
+		}
+		if (p->kind != MARKDOWN_TEXT && n_embedding + n_isolate > 0)
+			return true;
+	}
+	return false;
+}
+
 /* Appends the field's output to *earlier, which has that of the fields before it. */
 static enum message_id defect_of(struct arena *a, struct frame frame, struct str text,
 				 struct str *earlier)
@@ -41,10 +96,12 @@ static enum message_id defect_of(struct arena *a, struct frame frame, struct str
 	const struct str before =
 		earlier->n ? arena_printf(a, "%s\n\n***\n\n", earlier->p) : *earlier;
 
-	if (pieces.has_html)
+	if (pieces.has_html || (pieces.piece && has_dropped_html(text, pieces)))
 		return MSG_raw_html;
 	if (!pieces.piece)
 		return MSG_complex_markdown;
+	if (reorders_text(pieces))
+		return MSG_reordered_text;
 	if (!markdown_is_contained(frame.before, text, frame.after) ||
 	    (earlier->n && !markdown_is_contained(STR_OF(""), *earlier, STR_OF("\n\nText"))) ||
 	    !markdown_is_contained(before, output, STR_OF("")))
