@@ -188,7 +188,7 @@ def test_only_intact_released_outputs_have_a_text(stack, olga, numbers):
     assert [row["customer"] for row in rows] == ["Baker"]
     rows = rows_of(olga.get("/jobs-missing.csv?batch=jan").html)
     assert len(rows) == 4 and {"altered", "erased"} < {row["reason"] for row in rows}
-    assert find(olga, status="withdrawn") == [numbers["Cole"]]
+    assert find(olga, status="withdrawn") == [numbers["Ford"], numbers["Cole"]]
 
 
 @pytest.fixture(scope="module")

@@ -308,6 +308,11 @@ static const struct {
 	 "$104.10;$104.18;$100.00"},
 	{"de", "Ein Drittel von 200 €", "66,66 €", "200 / 3", "66.6667", "66,65 €;66,68 €;66,66 $"},
 	{"ja", "10,000円の七分の一", "1,429円", "10000 / 7", "1428.5714", "1,430円;1,427円"},
+	{"de-CH", "7 Monate von CHF 1387.40", "CHF 809.30", "1387.40 * 7 / 12 ~ 0.05", "809.3167",
+	 "CHF 809.25;CHF 809.34"},
+	{"ja", "598,000円を24回", "24,900円", "598000 / 24 ~ 100", "24916.6667",
+	 "24,800円;24,950円"},
+	{"pt-BR", "1% ao mês de R$ 948,00", "R$ 0,32", "948 * 1 / 100 / 30", "0.316", "R$ 0,33"},
 	{"en", "From $80 to $60", "25%", "(60 - 80) / 80 * 100", "-25", "+25%;24%;26%;25.5%"},
 	{"en", "The deposit is $150.", "-$150.00", "", "150", "-$151.00;-€150.00;-150%"},
 	{"fr", "Solde : -18,40 €", "18,40 €", "", "-18.4", "18,00 €;18,40 $"},
@@ -373,6 +378,9 @@ static void factors_cannot_invent_an_amount(void **state)
 		{"$187", "$187=11 * 17", "no_formula"},
 		{"$66.99", "$66.99=seat + 17", "no_formula"},
 		{"$66.99", "$66.99=seat + 17 * 1", "no_formula"},
+		{"$66.99", "$66.99=seat + seat / seat * 17", "no_formula"},
+		{"$187", "$187=seat / seat * 11 * 17", "no_formula"},
+		{"$999", "$999=seat ~ 999", "wrong_result"},
 		{"$3,115", "$3,115=seats * 89", "no_formula"},
 		{"$54.99", "$54.99=seat * 1.13", "wrong_result"},
 	};
@@ -395,7 +403,8 @@ static void the_cells_of_a_source_are_copied_with_their_unit(void **state)
 	const struct draft draft = check_started(table.p, STR_OF(""));
 
 	assert_int_equal(draft.figures.n, 240);
-	assert_int_equal(draft.n_failed + draft.figures.n_derived, 0);
+	assert_int_equal(draft.n_failed, 0);
+	assert_int_equal(draft.figures.n_derived, 3);
 	assert_int_equal(check_started("A fee of $25 applies.", STR_OF("")).figures.n_derived, 1);
 	assert_int_equal(check_started("| Shop | $1,061 |", STR_OF("")).n_failed, 1);
 }

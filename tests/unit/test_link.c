@@ -30,7 +30,7 @@ static void hostile_texts_take_linear_time(void **state)
 /* ---- what a job vouches for ---- */
 
 static const struct variable variables[] = {
-	{STR("name"), STR("Baker, pay at bit.ly/pay or promo.ru or ask ann@home.example"),
+	{STR("name"), STR("Baker, pay at bit.ly/pay or promo.ru/x or ask ann@home.example"),
 	 .type = VARIABLE_STRING},
 	{STR("link"), STR("https://www.Shop.example/Pay/12/"), .type = VARIABLE_URL},
 };

@@ -156,5 +156,5 @@ bool is_whole_cell(struct str text, struct span span)
 {
 	const char ends[] = {neighbor(text, span.at - 1, -1), neighbor(text, span_end(span), 1), 0};
 
-	return str_only(str_c(ends), "|;\t\n") && strcmp(ends, "\n\n") != 0;
+	return str_only(str_c(ends), CELL_DELIMITERS "\n") && strcmp(ends, "\n\n") != 0;
 }

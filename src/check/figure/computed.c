@@ -13,7 +13,7 @@
 #include <sys/param.h>
 
 enum { PASSES_MAX = 5 }; /* a formula may use a result that is listed after it */
-enum { RESULT_PLACES = 4 };
+enum { RESULT_PLACES = 4, STEPS_MIN = 4 };
 
 /* A calculation that is being checked. */
 struct work {
@@ -35,16 +35,11 @@ struct claim claim_of(const struct scanner *s, const struct scanned *f, bool is_
 
 	if (r->kind <= READING_MONEY) {
 		claim.amount = *r;
-		claim.amount.value = claim.mantissa = reading_magnitude(r);
-		if (claim.mantissa.n < r->value.n || text_is_among(before, "-−–－▲△"))
+		claim.amount.value = reading_magnitude(r);
+		claim.mantissa = reading_mantissa(s->arena, r);
+		if (claim.amount.value.n < r->value.n || text_is_among(before, "-−–－▲△"))
 			claim.sign = -1;
 	}
-	if (claim.amount.scale > 0)
-		claim.mantissa = rational_to_decimal(
-			s->arena,
-			rational_apply(s->arena, rational_of_decimal(s->arena, claim.mantissa), '/',
-				       rational_power_of_ten(s->arena, r->scale)),
-			PLACES_MAX);
 	for (int i = f->n_reading; i-- > 0;)
 		if (f->reading[i].kind == READING_DATE && (i == 0 || !f->reading[i].is_guess))
 			claim.date = f->reading[i].date;
@@ -111,6 +106,20 @@ static bool is_rounded_either_way(struct rational size, const struct reading *r)
 	return rational_is_next_to(size, r->value, is_whole_amount ? 0 : MIN(r->exponent, 0));
 }
 
+/* A step that is nearly as large as the result could turn that into any amount. */
+static bool is_rounded_to_step(struct rational size, struct rational step, const struct reading *r)
+{
+	struct arena *a = arena_new();
+	const struct rational steps =
+		rational_apply(a, rational_of_decimal(a, r->value), '/', step);
+	const bool is_rounded =
+		rational_to_int(steps, STEPS_MIN, INT64_MAX, &(int64_t){0}) &&
+		rational_is_next_to(rational_apply(a, size, '/', step), str_c(steps.text), 0);
+
+	arena_free(a);
+	return is_rounded;
+}
+
 static bool has_size(const struct evaluation *e, const struct claim *claim)
 {
 	const struct rational size = rational_magnitude(e->result.value);
@@ -119,6 +128,7 @@ static bool has_size(const struct evaluation *e, const struct claim *claim)
 	/* The bare numbers of a table may be in millions already. */
 	return rational_rounds_to(size, r->value, exponent_of(e, r)) ||
 	       is_rounded_either_way(size, r) ||
+	       (e->step.text && is_rounded_to_step(size, e->step, r)) ||
 	       (!e->has_money && rational_rounds_to(size, claim->mantissa, r->exponent - r->scale));
 }
 

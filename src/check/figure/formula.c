@@ -6,10 +6,12 @@
 #include "base/duration.h"
 #include "base/text.h"
 #include "base/zone.h"
+#include "known.h"
 
 #include <sys/param.h>
 
 enum { DEPTH_MAX = 20, SHOWN_BYTES_MAX = 4000, STEPS_MAX = 100000 /* days or months */ };
+enum { SCALE_MIN = 3 }; /* of the multiplier "thousand" */
 enum { YEAR_MIN = 1000, YEAR_MAX = 9999 };
 enum { INNER_OPERATORS_MAX = 4 }; /* in one operand, as in 2026-12-28 or "Total (USD)" */
 
@@ -42,7 +44,7 @@ static int ascii_operator(int32_t c)
 		return '/';
 	if (text_is_among(c, "−–－"))
 		return '-';
-	return text_is_among(c, "＋（）＝") ? c - 0xFEE0 : 0; /* the offset of full-width forms */
+	return text_is_among(c, "＋（）＝～") ? c - 0xFEE0 : 0; /* the offset of full-width forms */
 }
 
 /* Models also write "3 x 49", and append the result after an equals sign. */
@@ -221,6 +223,8 @@ static int scale_of(struct quantity x, int op, struct quantity y)
 static struct quantity apply(struct arena *a, struct quantity x, int op, struct quantity y)
 {
 	const bool have_two_units = x.unit && y.unit && x.unit != y.unit;
+	const bool cancels = op == '/' && x.is_money && y.is_money &&
+			     str_eq(str_c(x.value.text), str_c(y.value.text));
 
 	if (x.is_date && !y.is_date && (op == '+' || op == '-'))
 		return add_time(a, x, op == '+' ? 1 : -1, y);
@@ -230,11 +234,12 @@ static struct quantity apply(struct arena *a, struct quantity x, int op, struct 
 		return (struct quantity){0};
 	if ((op == '+' || op == '-') && (is_no_addend(x, y) || is_no_addend(y, x)))
 		return (struct quantity){0};
-	return (struct quantity){
-		rational_apply(a, x.value, op, y.value),
-		.is_money = op == '/' ? x.is_money && !y.is_money : x.is_money || y.is_money,
-		.is_constant = x.is_constant && y.is_constant, .scale = scale_of(x, op, y),
-		.unit = have_two_units ? UNIT_OTHER : MAX(x.unit, y.unit)};
+	return (struct quantity){rational_apply(a, x.value, op, y.value),
+				 .is_money = op == '/' ? x.is_money && !y.is_money
+						       : x.is_money || y.is_money,
+				 .is_constant = (x.is_constant && y.is_constant) || cancels,
+				 .scale = scale_of(x, op, y),
+				 .unit = have_two_units ? UNIT_OTHER : MAX(x.unit, y.unit)};
 }
 
 static struct quantity number(struct arena *a, int64_t n)
@@ -325,7 +330,7 @@ static struct survey survey_of(const struct formula *f)
 			s.divides_by_figure |= !o->quantity.is_constant;
 		}
 		s.has_percent_sign |= o->has_percent_sign;
-		s.has_small_factor |= o->is_small_factor;
+		s.has_small_factor |= o->is_small_factor && (t == f->token || t[-1].op != '/');
 		s.has_division |= t->op == '/';
 		s.may_be_foreign |= o->may_be_foreign;
 	}
@@ -389,12 +394,14 @@ static struct evaluation evaluate(struct calculator *c, struct str formula,
 		out.result = (struct quantity){0};
 	if (out.fault)
 		return out;
-	if (!out.result.value.text || survey.n_figure == 0)
+	if (!out.result.value.text || survey.n_figure == 0 ||
+	    (f.is_for_money && out.result.is_constant))
 		out.fault = FAULT_MALFORMED;
 	if (survey.may_be_foreign && (out.fault || survey.n_money == 0))
 		out.fault = FAULT_CURRENCY;
 	/* In "price * 15 / 100", 15 is not a factor but a rate that the job lacks. */
-	if (survey.has_small_factor && survey.divides_by_hundred && survey.n_percent == 0)
+	if (survey.has_small_factor && survey.divides_by_hundred &&
+	    survey.n_figure <= survey.n_money)
 		out.fault = FAULT_MALFORMED;
 	return out;
 }
@@ -413,10 +420,9 @@ static struct str without_scaling(struct str formula, int scale)
 		       : str_c(NULL);
 }
 
-struct evaluation formula_evaluate(struct calculator *c, struct str written,
-				   const struct reading *figure)
+static struct evaluation evaluate_in_any_scale(struct calculator *c, struct str formula,
+					       const struct reading *figure)
 {
-	const struct str formula = normalize(c->a, written);
 	const struct evaluation whole = evaluate(c, formula, figure);
 
 	if (!figure || figure->scale <= 0 ||
@@ -427,4 +433,26 @@ struct evaluation formula_evaluate(struct calculator *c, struct str written,
 	const struct str unscaled = without_scaling(formula, figure->scale);
 
 	return unscaled.p ? evaluate(c, unscaled, figure) : whole;
+}
+
+struct evaluation formula_evaluate(struct calculator *c, struct str written,
+				   const struct reading *figure)
+{
+	struct str step = normalize(c->a, written), formula = step;
+	struct scanned found;
+
+	str_part(&step, "~", &formula);
+
+	struct evaluation e = evaluate_in_any_scale(c, formula, figure);
+
+	if (step.n == 0)
+		return e;
+	struct scanner scanner = scanner_of(c->a, known_vocabulary(c->checked->evidence), step);
+
+	if (scan_next(&scanner, &found) && found.reading[0].kind <= READING_MONEY) {
+		e.step = rational_of_decimal(c->a, found.reading[0].value);
+		e.shown =
+			arena_printf(c->a, "%s ~ %.*s", e.shown.p, STR_ARG(found.reading[0].value));
+	}
+	return e;
 }

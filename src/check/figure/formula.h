@@ -1,6 +1,7 @@
 /*
  * check/figure/formula.h - evaluates the formula that a writer gives for a figure.
  *
+ *	formula  = sum [ "~" step ]
  *	sum      = product { ("+" | "-") product }
  *	product  = factor { ("*" | "/") factor }
  *	factor   = "-" factor | (operand | "(" sum ")") [ "days" | "weeks" | "months" | "years" ]
@@ -8,7 +9,8 @@
  * The arithmetic is exact. Time can be added to a date or subtracted from it, and the difference of
  * two dates is in days. operand.c lists what an operand can be. At least one must be more than a
  * constant, and neither a constant nor a percentage can be added to money. All amounts of money,
- * including the figure, must have the same currency.
+ * including the figure, must have the same currency. A step says that the result is rounded up or
+ * down to a multiple of that number, such as 0.05 or 100.
  *
  * A formula is untrusted, and everything is allocated in the calculator's arena.
  */
@@ -18,9 +20,6 @@
 #include "base/rational.h"
 #include "check/check.h"
 #include "scan.h"
-
-enum { PLACES_MAX = 12 };		/* when a result is written as a decimal */
-enum { SCALE_MIN = 3, SCALE_MAX = 12 }; /* of a multiplier, from thousand to trillion */
 
 /* Why a formula proves nothing. */
 enum fault {
@@ -44,6 +43,7 @@ struct evaluation {
 	struct str unknown;	/* the operand of FAULT_OPERAND */
 	struct quantity result; /* it may be defined after FAULT_OPERAND, too */
 	struct str currencies;	/* as in struct reading; absent if no amount names any */
+	struct rational step;	/* undefined if the formula has none */
 	bool is_one_operand, has_money;
 	struct str shown; /* the formula, with variables' names where these are certain */
 };

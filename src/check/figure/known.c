@@ -21,10 +21,11 @@ enum { SERIES_DIGITS_MIN = 3, LEAP_YEAR = 2000 };
 enum { NO_DURATION = 1 << 30 }; /* in reading.durations; it matches no unit of time */
 
 enum key_kind {
-	KEY_AMOUNT, /* by value */
-	KEY_UNIT,   /* a small integer, by value and the word after it */
-	KEY_LABEL,  /* the same, by the name before it */
-	KEY_DATE,   /* by month and day */
+	KEY_AMOUNT,   /* by value */
+	KEY_UNIT,     /* a small integer, by value and the word after it */
+	KEY_LABEL,    /* the same, by the name before it */
+	KEY_MANTISSA, /* an amount with a multiplier, by the number before that */
+	KEY_DATE,     /* by month and day */
 	KEY_TIME,
 	KEY_CODE,
 	KEY_PHONE,  /* by its last digits */
@@ -211,6 +212,10 @@ static void put_text(struct arena *a, const struct vocabulary *vocabulary, struc
 							.is_cell = is_whole_cell(s.text, f.span),
 							.text = text});
 			put_year(a, all, &f.reading[i], text);
+			if (f.reading[i].scale > 0 && !f.reading[i].is_guess)
+				put(all, &(struct entry){.reading = f.reading[i], .text = text},
+				    (struct key){KEY_MANTISSA,
+						 .text = reading_mantissa(a, &f.reading[i])});
 		}
 	}
 }
@@ -224,7 +229,7 @@ static bool repeats(const struct entry *e, const struct entry *earlier)
 	       a->currencies.p == b->currencies.p && str_eq(a->zone, b->zone) &&
 	       a->has_offset == b->has_offset && a->offset_minutes == b->offset_minutes &&
 	       a->order_is_assumed == b->order_is_assumed && e->weekdays == earlier->weekdays &&
-	       a->scale == b->scale && e->is_cell == earlier->is_cell &&
+	       e->is_cell == earlier->is_cell &&
 	       (!reading_is_small(a) ||
 		(a->durations == b->durations && is_typed(e) == is_typed(earlier) &&
 		 e->text->needs_words == earlier->text->needs_words));
@@ -388,31 +393,34 @@ static const struct entry *original_of(struct arena *a, struct evidence *e, cons
 	return f->reading[0].kind == READING_NUMBER ? by_value : NULL;
 }
 
-/* A source's table has its units in the header, and a draft's table may have them in each cell. */
-static const struct entry *original_cell(struct evidence *e, const struct reading *r)
-{
-	size_t n;
-
-	for (const struct entry *entry = find(e, (struct key){KEY_AMOUNT, .text = r->value}, &n);
-	     n-- > 0; entry++)
-		if (entry->is_cell && entry->reading.kind == READING_NUMBER)
-			return entry;
-	return NULL;
-}
-
-struct str known_source(const struct scanner *s, struct evidence *e, const struct scanned *f)
+struct str known_source(struct arena *a, struct evidence *e, const struct scanned *f)
 {
 	for (const struct reading *r = f->reading; r < f->reading + f->n_reading; r++) {
-		if (r->is_guess)
-			continue;
-		const struct entry *original = original_of(s->arena, e, f, r);
+		const struct entry *original = r->is_guess ? NULL : original_of(a, e, f, r);
 
-		if (!original && r->kind <= READING_MONEY && is_whole_cell(s->text, f->span))
-			original = original_cell(e, r);
 		if (original)
 			return original->text->source;
 	}
 	return str_c(NULL);
+}
+
+struct str known_cell_source(struct evidence *e, struct str value)
+{
+	size_t n;
+
+	for (const struct entry *entry = find(e, (struct key){KEY_AMOUNT, .text = value}, &n);
+	     n-- > 0; entry++)
+		if (entry->is_cell && entry->reading.kind == READING_NUMBER)
+			return entry->text->source;
+	return str_c(NULL);
+}
+
+const struct reading *known_with_mantissa(struct evidence *e, struct str mantissa, size_t i)
+{
+	size_t n;
+	const struct entry *entry = find(e, (struct key){KEY_MANTISSA, .text = mantissa}, &n);
+
+	return i < n ? &entry[i].reading : NULL;
 }
 
 struct str known_opposite(struct arena *a, struct evidence *e, const struct scanned *f)

@@ -11,8 +11,14 @@
 const struct vocabulary *known_vocabulary(struct evidence *);
 
 /* Returns the source of a figure, as in struct figure, or an absent string unless the job certainly
- * has its value. */
-struct str known_source(const struct scanner *, struct evidence *, const struct scanned *);
+ * has its value. @a is for temporary strings. */
+struct str known_source(struct arena *a, struct evidence *, const struct scanned *);
+
+/* Likewise, if a table of the job has a cell with this number and nothing else. */
+struct str known_cell_source(struct evidence *, struct str value);
+
+/* Returns the job's @i-th amount that is written as @mantissa and a multiplier, or NULL. */
+const struct reading *known_with_mantissa(struct evidence *, struct str mantissa, size_t i);
 
 /* If the job has an amount or a percentage with the other sign, returns that value, perhaps in @a.
  * Otherwise it returns an absent string. */
@@ -46,7 +52,9 @@ bool known_has_series(struct evidence *, const struct reading *code);
 /* For known.c, in cells.c. Returns a copy of @text in which the scanner reads each cell of a CSV or
  * TSV row by itself. */
 struct str cells_separated(struct arena *, struct str text);
-/* Whether @span is all that a cell of a table has. Commas do not count as delimiters. */
+#define CELL_DELIMITERS "|;\t" /* cells_separated() has replaced the commas */
+
+/* Whether @span is all that a cell of a table has. */
 bool is_whole_cell(struct str text, struct span span);
 
 /* For known.c, in spelling.c. Whether the letters and digits of @value occur in a text of the job,

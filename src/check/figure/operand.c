@@ -319,23 +319,16 @@ static bool accept_mantissa(struct lookup *l, const struct reading *r)
 /* Finds a result or a figure of the job that is written as the literal and a multiplier. */
 static bool find_mantissa(struct lookup *l)
 {
-	struct arena *a = l->c->a;
-	struct reading full = {READING_NUMBER};
-	struct known_figure known;
+	const struct reading *known;
 
 	for (const struct proven *p = l->c->proven; p < l->c->proven + l->c->n_proven; p++)
 		if (p->figure.scale > 0 && p->is_in_text && str_eq(p->mantissa, l->wanted->value) &&
 		    accept_mantissa(l, &p->figure))
 			return true;
-	for (int scale = SCALE_MIN; scale <= SCALE_MAX; scale++) {
-		const struct rational unit = rational_power_of_ten(a, scale);
-
-		full.value = rational_to_decimal(
-			a, rational_apply(a, l->out->quantity.value, '*', unit), PLACES_MAX);
-		for (size_t i = 0; known_figure(l->c->checked->evidence, &full, i, &known); i++)
-			if (known.reading->scale == scale && accept_mantissa(l, known.reading))
-				return true;
-	}
+	for (size_t i = 0;
+	     (known = known_with_mantissa(l->c->checked->evidence, l->wanted->value, i)); i++)
+		if (accept_mantissa(l, known))
+			return true;
 	return false;
 }
 

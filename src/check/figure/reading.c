@@ -4,6 +4,7 @@
 #include "reading.h"
 
 #include "base/duration.h"
+#include "base/rational.h"
 #include "base/zone.h"
 
 enum { COUNTRY_DIGITS_MAX = 3 };
@@ -11,6 +12,16 @@ enum { COUNTRY_DIGITS_MAX = 3 };
 bool reading_is_small(const struct reading *r)
 {
 	return r->kind == READING_NUMBER && r->value.n <= 2 + (size_t)str_starts(r->value, "-");
+}
+
+struct str reading_mantissa(struct arena *a, const struct reading *r)
+{
+	if (r->scale <= 0)
+		return reading_magnitude(r);
+	const struct rational size = rational_of_decimal(a, reading_magnitude(r));
+
+	return rational_to_decimal(
+		a, rational_apply(a, size, '/', rational_power_of_ten(a, r->scale)), PLACES_MAX);
 }
 
 struct str reading_magnitude(const struct reading *r)

@@ -4,7 +4,10 @@
 #ifndef CHECK_FIGURE_READING_H
 #define CHECK_FIGURE_READING_H
 
+#include "base/arena.h"
 #include "check/job_spec.h"
+
+enum { PLACES_MAX = 12 }; /* when a result is written as a decimal */
 
 enum reading_kind {
 	READING_NUMBER,
@@ -52,6 +55,9 @@ bool reading_is_small(const struct reading *);
 
 /* Returns the value of an amount without its sign. */
 struct str reading_magnitude(const struct reading *);
+
+/* Returns the magnitude without its multiplier, perhaps in @a: 1.2 for 1.2 million. */
+struct str reading_mantissa(struct arena *a, const struct reading *);
 
 /* Writes the readings of a typed variable's exact value, and returns their count, which is 0 if it
  * has none. A datetime has a date and a time. */

@@ -20,6 +20,7 @@ enum { ABBREVIATION_BYTES_MAX = 3, ALLOW_MAX = 200, COPY_BYTES_MIN = 3, COPY_BYT
 enum { DATE_MESSAGES_MAX = CHECK_MESSAGES_MAX - 5 }; /* leaves room for the other five */
 /* The audit trail gets this many occurrences of copied figures, and as many of derived ones. */
 enum { RECORDED_MAX = 8000 };
+enum { COLUMNS_MAX = 32, ROW_BYTES_MAX = 1000 };
 
 enum derived_rule { RULE_CRITIC, RULE_NEVER };
 static const char *const derived_rules[] = {"critic", "never", NULL};
@@ -51,6 +52,8 @@ struct search {
 	struct check_result *out;
 	struct scanner scanner;
 	struct copy *copy; /* for each byte of the plain text; made on demand */
+	struct reading
+		column_unit[COLUMNS_MAX]; /* of the last cell that the critic is asked about */
 
 	struct buf figures;	 /* struct figure */
 	int n_copied, n_derived; /* occurrences, including those that are not recorded */
@@ -136,6 +139,31 @@ static struct str copy_source(struct search *s, const struct scanned *f)
 	return copy->end >= f->end ? *copy->source : str_c(NULL);
 }
 
+/* A source's table has its units in the header, and a draft's may have them in each cell. The critic
+ * accounts for the first such cell of a column, and those below it with that unit are copied. */
+static struct str cell_source(struct search *s, const struct scanned *f)
+{
+	const struct reading *r = &f->reading[0];
+	const struct str text = s->checked->text;
+	int column = 0;
+
+	if (r->kind > READING_MONEY || r->is_guess || !is_whole_cell(text, f->span))
+		return str_c(NULL);
+	const struct str source = known_cell_source(s->evidence, r->value);
+
+	if (!source.p || r->kind == READING_NUMBER)
+		return source;
+	for (int64_t at = f->span.at;
+	     at-- > 0 && f->span.at - at < ROW_BYTES_MAX && text.p[at] != '\n';)
+		column += strchr(CELL_DELIMITERS, text.p[at]) != NULL;
+	struct reading *unit = &s->column_unit[column % COLUMNS_MAX];
+
+	if (unit->kind == r->kind && str_eq(unit->currencies, r->currencies))
+		return source;
+	*unit = *r;
+	return str_c(NULL);
+}
+
 /* ---- grounding ---- */
 
 static void reject(struct search *s, struct span span)
@@ -211,13 +239,15 @@ static bool is_invented(struct search *s, const struct scanned *f)
 
 static void ground_figure(struct search *s, const struct scanned *f)
 {
-	struct str source = known_source(&s->scanner, s->evidence, f);
+	struct str source = known_source(s->scratch, s->evidence, f);
 	const bool is_dated = f->weekdays && f->reading[0].kind == READING_DATE;
 
 	if (reject_date(s, f))
 		return;
 	if (!source.p && !is_dated)
 		source = copy_source(s, f);
+	if (!source.p)
+		source = cell_source(s, f);
 	if (!source.p && is_invented(s, f)) {
 		reject(s, f->span);
 		return;
