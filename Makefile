@@ -332,7 +332,7 @@ compile_commands.json: FORCE ## write the compilation database for clangd and ot
 		$(call entries,$(COMPILE_TOOL),$(TOOL_C)); \
 	} | sed '1s/^/[/; $$!s/$$/,/; $$s/$$/]/' >$@
 
-# Files that base/embed.h embeds into an object.
+# Files that base/core/embed.h embeds into an object.
 embedder = $(call objects,$(BUILD),src/$(1)) $(call objects,$T,src/$(1))
 $(call embedder,check/catalog/catalog.c): $(wildcard src/check/catalog/*.txt)
 $(call embedder,check/text/language.c): src/check/text/language.data

@@ -9,7 +9,7 @@
 #ifndef ADMIN_EXPORT_H
 #define ADMIN_EXPORT_H
 
-#include "base/err.h"
+#include "base/core/err.h"
 
 #include <stdio.h>
 

@@ -12,7 +12,7 @@
 #ifndef ADMIN_JOB_RECORD_H
 #define ADMIN_JOB_RECORD_H
 
-#include "base/json.h"
+#include "base/json/json.h"
 #include "db/pg/pg.h"
 
 /* `job` is null if there is no such job. The caller frees *out with json_free(). Blocks, and fails

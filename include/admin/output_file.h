@@ -7,7 +7,7 @@
 #ifndef ADMIN_OUTPUT_FILE_H
 #define ADMIN_OUTPUT_FILE_H
 
-#include "base/json.h"
+#include "base/json/json.h"
 
 /* The names are safe on every common file system. */
 struct output_file {

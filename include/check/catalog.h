@@ -7,7 +7,7 @@
 #ifndef CHECK_CATALOG_H
 #define CHECK_CATALOG_H
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 #include "check/job_spec.h"
 
 /* clang-format off */
@@ -71,9 +71,9 @@ struct check_message check_message_new(struct arena *a, enum message_id,
 #define CHECK_MESSAGE(a, id, ...)                                                                  \
 	check_message_new(a, id, (const struct message_argument[]){__VA_ARGS__, {0}})
 
-/* Returns @message, in @a, with only those items of its list `found` that are in @passage, and with their
- * count as `n`. If @is_exact, an item must be the whole passage. Sets *n to that count, or to -1 if
- * the message has no list. */
+/* Returns @message, in @a, with only those items of its list `found` that are in @passage, and with
+ * their count as `n`. If @is_exact, an item must be the whole passage. Sets *n to that count, or to
+ * -1 if the message has no list. */
 struct check_message check_message_about(struct arena *a, struct check_message message,
 					 struct str passage, bool is_exact, int *n);
 

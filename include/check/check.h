@@ -13,7 +13,7 @@
 #ifndef CHECK_CHECK_H
 #define CHECK_CHECK_H
 
-#include "base/field.h"
+#include "base/schema/field.h"
 #include "check/catalog.h"
 #include "check/evidence.h"
 #include "check/figure.h"

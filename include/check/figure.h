@@ -9,7 +9,7 @@
 #ifndef CHECK_FIGURE_H
 #define CHECK_FIGURE_H
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 #include "check/job_spec.h"
 
 enum { DERIVED_FIGURES_MAX = 200 }; /* distinct values in one text; with more, grounding fails */

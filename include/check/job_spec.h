@@ -6,7 +6,7 @@
 #ifndef CHECK_JOB_SPEC_H
 #define CHECK_JOB_SPEC_H
 
-#include "base/str.h"
+#include "base/core/str.h"
 
 struct check;
 
@@ -59,7 +59,7 @@ struct job_spec {
 
 	/* The language of the prompts: LANG_JA for Japanese output, otherwise LANG_EN. */
 	enum language language;
-	/* The output language (base/locale.h). Both are absent if the job specifies none. */
+	/* The output language (base/locale/locale.h). Both are absent if the job specifies none. */
 	struct str language_code, language_name;
 	/* The BCP 47 tag that values are formatted for, such as "pt-BR". Absent means "en". */
 	struct str locale;

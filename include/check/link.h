@@ -16,7 +16,7 @@
 #ifndef CHECK_LINK_H
 #define CHECK_LINK_H
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 
 enum link_kind {
 	LINK_URL,

@@ -4,7 +4,7 @@
 #ifndef CHECK_LONG_NUMBER_H
 #define CHECK_LONG_NUMBER_H
 
-#include "base/str.h"
+#include "base/core/str.h"
 
 /* Whether @name, which must be valid UTF-8, has what may be a phone or account number. Dates, times
  * and amounts with a currency are neither. Time is linear. */

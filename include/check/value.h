@@ -8,8 +8,8 @@
 #ifndef CHECK_VALUE_H
 #define CHECK_VALUE_H
 
-#include "base/arena.h"
-#include "base/err.h"
+#include "base/core/arena.h"
+#include "base/core/err.h"
 #include "check/job_spec.h"
 
 /* Indexed by enum variable_type, and terminated by NULL. */

@@ -4,7 +4,7 @@
 #ifndef CONFIG_MODEL_H
 #define CONFIG_MODEL_H
 
-#include "base/field.h"
+#include "base/schema/field.h"
 #include "job/profile.h"
 
 /* Upper bounds for key ranges. */

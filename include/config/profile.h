@@ -7,7 +7,7 @@
 #ifndef CONFIG_PROFILE_H
 #define CONFIG_PROFILE_H
 
-#include "base/field.h"
+#include "base/schema/field.h"
 #include "job/profile.h"
 
 extern const struct field_row profile_rows[];

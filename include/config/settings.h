@@ -9,7 +9,7 @@
 #ifndef CONFIG_SETTINGS_H
 #define CONFIG_SETTINGS_H
 
-#include "base/field.h"
+#include "base/schema/field.h"
 #include "job/mapping.h"
 #include "job/profile.h"
 #include "kafka/consumer.h"

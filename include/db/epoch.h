@@ -7,8 +7,8 @@
 #ifndef DB_EPOCH_H
 #define DB_EPOCH_H
 
-#include "base/arena.h"
-#include "base/diagnostics.h"
+#include "base/core/arena.h"
+#include "base/schema/diagnostics.h"
 #include "db/pg/pg.h"
 
 struct epoch {

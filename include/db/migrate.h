@@ -8,8 +8,8 @@
 #ifndef DB_MIGRATE_H
 #define DB_MIGRATE_H
 
-#include "base/buf.h"
-#include "base/err.h"
+#include "base/core/buf.h"
+#include "base/core/err.h"
 #include "db/pg/pg.h"
 
 struct sql_file {

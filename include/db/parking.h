@@ -8,7 +8,7 @@
 #ifndef DB_PARKING_H
 #define DB_PARKING_H
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 
 #define PARK_REASONS(X)                                                                            \
 	X(model)                                                                                   \

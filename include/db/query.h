@@ -5,7 +5,7 @@
 #ifndef DB_QUERY_H
 #define DB_QUERY_H
 
-#include "base/json.h"
+#include "base/json/json.h"
 #include "db/pg/pg.h"
 
 struct job_row;

@@ -12,7 +12,7 @@
 #ifndef DB_TRAIL_H
 #define DB_TRAIL_H
 
-#include "base/err.h"
+#include "base/core/err.h"
 #include "base/os/reactor.h"
 #include "db/parking.h"
 #include "record/step_rows.h"

@@ -8,7 +8,7 @@
 #ifndef DB_VERIFY_H
 #define DB_VERIFY_H
 
-#include "base/json.h"
+#include "base/json/json.h"
 #include "db/pg/pg.h"
 #include "kafka/cluster.h"
 

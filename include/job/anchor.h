@@ -17,7 +17,7 @@
 #ifndef JOB_ANCHOR_H
 #define JOB_ANCHOR_H
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 
 enum { ISSUE_SEVERITY_MIN = 1, ISSUE_SEVERITY_MAX = 5, INVALID_CITATION_BYTES_MAX = 200 };
 enum { ANCHOR_MATCHES_MAX = 64 };

@@ -7,8 +7,8 @@
 #ifndef JOB_CONTENT_H
 #define JOB_CONTENT_H
 
-#include "base/digest.h"
-#include "base/json.h"
+#include "base/core/digest.h"
+#include "base/json/json.h"
 
 /* Returns a string, number or boolean as text in @a, with its exact digits; otherwise absent. */
 struct str content_text(struct arena *a, const struct json *value);

@@ -8,7 +8,7 @@
 #ifndef JOB_JOB_H
 #define JOB_JOB_H
 
-#include "base/digest.h"
+#include "base/core/digest.h"
 #include "job/message.h"
 #include "job/profile.h"
 

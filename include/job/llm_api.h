@@ -8,7 +8,7 @@
 #ifndef JOB_LLM_API_H
 #define JOB_LLM_API_H
 
-#include "base/buf.h"
+#include "base/core/buf.h"
 #include "job/profile.h"
 #include "job/response.h"
 

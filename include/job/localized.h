@@ -6,7 +6,7 @@
 #ifndef JOB_LOCALIZED_H
 #define JOB_LOCALIZED_H
 
-#include "base/field.h"
+#include "base/schema/field.h"
 
 #define LOCALIZED_DEFAULT "default"
 

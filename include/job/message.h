@@ -12,7 +12,7 @@
 #ifndef JOB_MESSAGE_H
 #define JOB_MESSAGE_H
 
-#include "base/field.h"
+#include "base/schema/field.h"
 
 /* Why a message becomes a dead letter, in the order in which the reasons are tested. */
 #define DEAD_REASONS(X)                                                                            \
@@ -83,8 +83,8 @@ enum dead_reason message_read(struct arena *a, const struct record *, struct mes
 bool message_has(const struct json *body, const char *key);
 
 /* Reads a message's @body (node_of_json()) into the struct at @base, with the rules for untrusted
- * input in base/field.h. Values are allocated in @a. Errors are as for message_read(); the valid
- * members are filled in even on failure. */
+ * input in base/schema/field.h. Values are allocated in @a. Errors are as for message_read(); the
+ * valid members are filled in even on failure. */
 enum dead_reason message_read_members(struct arena *a, const struct field_row *rows,
 				      const struct node *body, void *base,
 				      struct err *err) MUST_CHECK;

@@ -6,7 +6,7 @@
 #ifndef JOB_MODEL_H
 #define JOB_MODEL_H
 
-#include "base/str.h"
+#include "base/core/str.h"
 
 enum { TEMPERATURE_UNSET = -1 };
 enum tier { TIER_STANDARD, TIER_FLEX };

@@ -8,9 +8,9 @@
 #ifndef JOB_PROFILE_H
 #define JOB_PROFILE_H
 
-#include "base/diagnostics.h"
-#include "base/digest.h"
-#include "base/locale.h"
+#include "base/core/digest.h"
+#include "base/locale/locale.h"
+#include "base/schema/diagnostics.h"
 #include "check/check.h"
 #include "job/localized.h"
 #include "job/model.h"

@@ -8,7 +8,7 @@
 #ifndef JOB_RESPONSE_H
 #define JOB_RESPONSE_H
 
-#include "base/str.h"
+#include "base/core/str.h"
 
 /*
  * Response classes. The first four are answers, which complete the call. For the others, the worker

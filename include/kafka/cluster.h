@@ -11,7 +11,7 @@
 #ifndef KAFKA_CLUSTER_H
 #define KAFKA_CLUSTER_H
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 #include "job/message.h"
 #include "kafka/option.h"
 

@@ -16,8 +16,8 @@
 #ifndef KAFKA_CONSUMER_H
 #define KAFKA_CONSUMER_H
 
-#include "base/buf.h"
-#include "base/err.h"
+#include "base/core/buf.h"
+#include "base/core/err.h"
 #include "base/os/reactor.h"
 #include "job/message.h"
 #include "kafka/option.h"

@@ -5,8 +5,8 @@
 #ifndef KAFKA_OPTION_H
 #define KAFKA_OPTION_H
 
-#include "base/arena.h"
-#include "base/err.h"
+#include "base/core/arena.h"
+#include "base/core/err.h"
 
 /* Any property, except those that draftmill must set itself. */
 struct kafka_option {

@@ -7,8 +7,8 @@
 #ifndef LLM_CLIENT_H
 #define LLM_CLIENT_H
 
-#include "base/buf.h"
-#include "base/err.h"
+#include "base/core/buf.h"
+#include "base/core/err.h"
 #include "base/os/reactor.h"
 #include "llm/api/api.h"
 

@@ -7,7 +7,7 @@
 #ifndef LLM_REDACT_H
 #define LLM_REDACT_H
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 #include "llm/credential.h"
 
 /* Keeps only numbers, ids and codes, so that the result still has the usage, the model, the finish

@@ -8,7 +8,7 @@
 #ifndef LOOP_FIGURES_H
 #define LOOP_FIGURES_H
 
-#include "base/json.h"
+#include "base/json/json.h"
 #include "check/check.h"
 
 struct draft_figure {

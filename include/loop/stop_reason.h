@@ -7,7 +7,7 @@
 #ifndef LOOP_STOP_REASON_H
 #define LOOP_STOP_REASON_H
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 
 #define OUTCOMES(X)                                                                                \
 	X(passed)    /* the checks and the critic accepted the text */                             \

@@ -11,7 +11,7 @@
 #ifndef LOOP_UNWRAP_H
 #define LOOP_UNWRAP_H
 
-#include "base/json.h"
+#include "base/json/json.h"
 
 /* What surrounded the object. The first shape that applies is stored in the audit trail. */
 #define SHAPES(X)                                                                                  \

@@ -46,7 +46,7 @@ void event_put_variables(struct json_out *, struct str originals);
 
 /* The id of a dead letter's event: a UUIDv5 over cluster, topic, partition, offset and the value's
  * SHA-256. That of any other event is over source, id, revision, kind, 0, and the round unless it
- * is 0. Both use the canonical fields of base/digest.h. */
+ * is 0. Both use the canonical fields of base/core/digest.h. */
 void event_dead_letter_id(const struct dead_letter_row *, uint8_t out[UUID_BYTES]);
 
 /* Builds the *n final events of a job, in the job's arena. */

@@ -278,9 +278,9 @@ void job_row_seal(struct job_row *);
 /* Builds a job's row in the job_key table. @key is its job_key(). The result borrows from @job. */
 struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTES]);
 
-/* SHA-256 over canonical fields (base/digest.h): "draftmill/TABLE/2", @previous (NULL is null),
- * then the plain columns in table order, then the name and value of each added column that is not
- * NULL. Times are Unix milliseconds, and booleans are 0 or 1. */
+/* SHA-256 over canonical fields (base/core/digest.h): "draftmill/TABLE/2", @previous (NULL is
+ * null), then the plain columns in table order, then the name and value of each added column that
+ * is not NULL. Times are Unix milliseconds, and booleans are 0 or 1. */
 void row_digest(const struct table *, const void *row, const uint8_t *previous,
 		uint8_t out[SHA_BYTES]);
 /* Like row_digest(), over "draftmill/seal/2", @salt and the personal columns. */

@@ -7,7 +7,7 @@
 #ifndef UI_UI_H
 #define UI_UI_H
 
-#include "base/err.h"
+#include "base/core/err.h"
 
 struct settings;
 struct ui;

@@ -4,10 +4,10 @@
  */
 #include "admin/export.h"
 
-#include "base/csv.h"
-#include "base/json.h"
-#include "base/memory.h"
-#include "base/text.h"
+#include "base/core/memory.h"
+#include "base/format/csv.h"
+#include "base/json/json.h"
+#include "base/text/text.h"
 #include "job/content.h"
 
 #include <errno.h>

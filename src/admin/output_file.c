@@ -6,10 +6,10 @@
  */
 #include "admin/output_file.h"
 
-#include "base/embed.h"
-#include "base/locale.h"
-#include "base/markdown.h"
-#include "base/text.h"
+#include "base/core/embed.h"
+#include "base/format/markdown.h"
+#include "base/locale/locale.h"
+#include "base/text/text.h"
 #include "db/query.h"
 
 #define DIGITS "0123456789"

@@ -4,8 +4,8 @@
 #include "check/check.h"
 #include "types.h"
 
-#include "base/locale.h"
-#include "base/text.h"
+#include "base/locale/locale.h"
+#include "base/text/text.h"
 
 enum { WHOLE_TEXT_DISTANCE = 10000 };
 enum { WORDING_BYTES_MAX = INT32_MAX }; /* the size of a job is the real limit */
@@ -91,7 +91,8 @@ static struct str instruction_of(struct arena *a, const struct check_result *r,
 		       : instruction;
 }
 
-/* Sets *own to @r without the findings about other passages. Returns false if none quotes this one. */
+/* Sets *own to @r without the findings about other passages. Returns false if none quotes this
+ * one. */
 static bool narrow(struct arena *a, const struct check_result *r, struct str passage, bool is_exact,
 		   struct check_result *own)
 {

@@ -4,7 +4,7 @@
 #include "check/evidence.h"
 #include "check/check.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <stdlib.h>
 

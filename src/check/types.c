@@ -3,10 +3,10 @@
  */
 #include "types.h"
 
-#include "base/array.h"
-#include "base/locale.h"
-#include "base/suggest.h"
-#include "base/text.h"
+#include "base/core/array.h"
+#include "base/locale/locale.h"
+#include "base/text/suggest.h"
+#include "base/text/text.h"
 
 enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, NAME_BYTES_MAX = 40 };
 

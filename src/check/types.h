@@ -4,7 +4,7 @@
 #ifndef CHECK_TYPES_H
 #define CHECK_TYPES_H
 
-#include "base/regex.h"
+#include "base/text/regex.h"
 #include "check/check.h"
 
 /* Returns the byte at @at, or a space past the end. */

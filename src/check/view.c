@@ -3,8 +3,8 @@
  */
 #include "check/view.h"
 
-#include "base/array.h"
-#include "base/markdown.h"
+#include "base/core/array.h"
+#include "base/format/markdown.h"
 
 #include <ctype.h>
 #include <stdlib.h>

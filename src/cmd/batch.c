@@ -5,7 +5,7 @@
 #include "cmd/shared/command.h"
 #include "cmd/shared/provider_wait.h"
 
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "loop/stop_reason.h"
 #include "record/row.h"
 

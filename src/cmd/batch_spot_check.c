@@ -6,7 +6,7 @@
  */
 #include "cmd/shared/command.h"
 
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 
 enum { TARGET_PERMILLE_MAX = 500 };
 

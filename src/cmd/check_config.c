@@ -4,7 +4,7 @@
  */
 #include "cmd/shared/command.h"
 
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "base/os/clock.h"
 #include "cmd/check_config/check_config.h"
 #include "db/pg/pg.h"

@@ -4,9 +4,9 @@
  */
 #include "cmd/shared/command.h"
 
-#include "base/decode.h"
 #include "base/os/file.h"
-#include "base/text.h"
+#include "base/text/decode.h"
+#include "base/text/text.h"
 #include "config/job_line.h"
 #include "job/output.h"
 #include "loop/answer.h"

@@ -8,7 +8,7 @@
 #include "cmd/shared/command.h"
 
 #include "base/os/clock.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <poll.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include "cmd/eval/comparison.h"
 
 #include "admin/evaluation.h"
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "cmd/shared/wait.h"
 #include "db/query.h"
 

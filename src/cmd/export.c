@@ -11,9 +11,9 @@
 #include "cmd/shared/command.h"
 
 #include "admin/export.h"
-#include "base/duration.h"
-#include "base/timestamp.h"
-#include "base/zone.h"
+#include "base/time/duration.h"
+#include "base/time/timestamp.h"
+#include "base/time/zone.h"
 #include "cmd/export/directory.h"
 #include "db/snapshot.h"
 #include "loop/stop_reason.h"

@@ -6,10 +6,10 @@
  */
 #include "cmd/init/init.h"
 
-#include "base/decode.h"
-#include "base/locale.h"
+#include "base/locale/locale.h"
 #include "base/os/file.h"
-#include "base/text.h"
+#include "base/text/decode.h"
+#include "base/text/text.h"
 
 #include <errno.h>
 #include <strings.h>

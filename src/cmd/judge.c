@@ -11,7 +11,7 @@
  */
 #include "cmd/shared/command.h"
 
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "cmd/judge/drafts.h"
 #include "cmd/judge/summary.h"
 #include "cmd/shared/grader.h"

@@ -5,7 +5,7 @@
  */
 #include "cmd/shared/command.h"
 
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "base/os/file.h"
 #include "cmd/shared/grader.h"
 #include "config/critic_test.h"

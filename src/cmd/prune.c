@@ -7,7 +7,7 @@
 #include "cmd/shared/command.h"
 
 #include "base/os/clock.h"
-#include "base/timestamp.h"
+#include "base/time/timestamp.h"
 
 enum { DROP_ATTEMPTS_MAX = 60 }; /* each waits for about 5 s */
 enum { RESULT_BYTES_MAX = 1 << 20 };

@@ -4,9 +4,9 @@
  */
 #include "cmd/submit/submit.h"
 
-#include "base/decimal.h"
-#include "base/duration.h"
+#include "base/number/decimal.h"
 #include "base/os/clock.h"
+#include "base/time/duration.h"
 #include "cmd/shared/wait.h"
 
 #include <errno.h>

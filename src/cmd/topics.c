@@ -4,7 +4,7 @@
  */
 #include "cmd/shared/command.h"
 
-#include "base/duration.h"
+#include "base/time/duration.h"
 #include "db/startup.h"
 #include "kafka/segments.h"
 #include "kafka/topics.h"

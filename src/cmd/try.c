@@ -7,11 +7,11 @@
  */
 #include "cmd/try/try.h"
 
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
-#include "base/suggest.h"
-#include "base/timestamp.h"
+#include "base/text/suggest.h"
+#include "base/time/timestamp.h"
 #include "job/cost.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
  */
 #include "cmd/shared/command.h"
 
-#include "base/timestamp.h"
+#include "base/time/timestamp.h"
 #include "cmd/verify/errors.h"
 #include "db/verify.h"
 #include "record/event.h"

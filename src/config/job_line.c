@@ -4,7 +4,7 @@
  */
 #include "config/job_line.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "base/os/clock.h"
 #include "job/content.h"
 #include "job/variables.h"

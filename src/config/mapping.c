@@ -4,9 +4,9 @@
  */
 #include "config/mapping.h"
 
-#include "base/decimal.h"
-#include "base/suggest.h"
-#include "base/timestamp.h"
+#include "base/number/decimal.h"
+#include "base/text/suggest.h"
+#include "base/time/timestamp.h"
 #include "config/profiles.h"
 #include "config/settings_types.h"
 #include "job/content.h"

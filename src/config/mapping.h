@@ -4,7 +4,7 @@
 #ifndef CONFIG_MAPPING_H
 #define CONFIG_MAPPING_H
 
-#include "base/field.h"
+#include "base/schema/field.h"
 
 extern const struct field_row mapping_rows[];
 extern const struct field_type as_mapping; /* struct mapping */

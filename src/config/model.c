@@ -6,8 +6,8 @@
  */
 #include "config/model.h"
 
-#include "base/decimal.h"
-#include "base/duration.h"
+#include "base/number/decimal.h"
+#include "base/time/duration.h"
 #include "job/cost.h"
 #include "llm/api/api.h"
 

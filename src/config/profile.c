@@ -7,9 +7,9 @@
  */
 #include "config/profile.h"
 
-#include "base/decimal.h"
-#include "base/duration.h"
-#include "base/text.h"
+#include "base/number/decimal.h"
+#include "base/text/text.h"
+#include "base/time/duration.h"
 #include "config/model.h"
 #include "config/profile_keys.h"
 #include "config/profiles.h"

@@ -9,8 +9,8 @@
 
 #include "base/os/clock.h"
 #include "base/os/file.h"
-#include "base/suggest.h"
-#include "base/text.h"
+#include "base/text/suggest.h"
+#include "base/text/text.h"
 #include "config/profile_keys.h"
 #include "job/model.h"
 #include "loop/prompt.h"

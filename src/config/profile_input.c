@@ -5,7 +5,7 @@
  */
 #include "config/profile_keys.h"
 
-#include "base/decode.h"
+#include "base/text/decode.h"
 #include "job/input.h"
 
 enum { COLUMNS_PER_KEY_MAX = 20 };

@@ -6,7 +6,7 @@
  */
 #include "config/profile_keys.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "job/stakes.h"
 #include "loop/format.h"
 

@@ -4,11 +4,11 @@
  */
 #include "config/profiles.h"
 
-#include "base/duration.h"
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/os/log.h"
-#include "base/suggest.h"
+#include "base/text/suggest.h"
+#include "base/time/duration.h"
 #include "config/model.h"
 #include "config/profile.h"
 #include "config/profile_file.h"

@@ -6,8 +6,8 @@
  */
 #include "config/settings.h"
 
-#include "base/decimal.h"
-#include "base/duration.h"
+#include "base/number/decimal.h"
+#include "base/time/duration.h"
 #include "config/mapping.h"
 #include "config/model.h"
 #include "config/settings_types.h"

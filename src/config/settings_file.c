@@ -2,14 +2,14 @@
  * config/settings_file.c - finds the settings file, and reads the settings.
  *
  * The file is parsed into a tree whose nodes record their source. Environment variables and flags
- * override nodes, base/field.h reads the result, and finally the keys are checked against each
- * other. Every error names the line, variable or flag that the value came from.
+ * override nodes, base/schema/field.h reads the result, and finally the keys are checked against
+ * each other. Every error names the line, variable or flag that the value came from.
  */
 #include "config/settings_types.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "base/os/file.h"
-#include "base/yaml.h"
+#include "base/schema/yaml.h"
 
 #include <errno.h>
 #include <libgen.h>

@@ -8,7 +8,7 @@
 #include "config/settings_types.h"
 
 #include "base/os/file.h"
-#include "base/suggest.h"
+#include "base/text/suggest.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -4,7 +4,7 @@
  */
 #include "config/settings_types.h"
 
-#include "base/suggest.h"
+#include "base/text/suggest.h"
 
 static void check_model(struct field_reader *r, const struct settings *s, const struct model *model,
 			const struct node *node)

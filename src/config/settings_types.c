@@ -6,8 +6,8 @@
 
 #include "base/os/file.h"
 #include "base/server/http_server.h"
-#include "base/suggest.h"
-#include "base/zone.h"
+#include "base/text/suggest.h"
+#include "base/time/zone.h"
 #include "config/model.h"
 #include "config/settings.h"
 #include "db/pg/pg.h"

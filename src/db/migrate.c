@@ -10,7 +10,7 @@
  */
 #include "db/migrate.h"
 
-#include "base/digest.h"
+#include "base/core/digest.h"
 #include "base/os/clock.h"
 #include "loop/stop_reason.h"
 

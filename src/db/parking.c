@@ -3,7 +3,7 @@
  */
 #include "db/parking.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 
 #define NAME(name) #name,
 const char *const park_reason_names[] = {PARK_REASONS(NAME) NULL};

@@ -3,7 +3,7 @@
  */
 #include "db/migrate.h"
 
-#include "base/embed.h"
+#include "base/core/embed.h"
 
 /* Raise this with the first change to sql/routines after a release. See sql/released.txt. */
 enum { ROUTINES_VERSION = 3 };

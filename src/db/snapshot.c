@@ -3,7 +3,7 @@
  */
 #include "db/snapshot.h"
 
-#include "base/embed.h"
+#include "base/core/embed.h"
 #include "db/pg/row.h"
 
 EMBED(invariants_sql, "sql/invariants.sql");

@@ -3,7 +3,7 @@
  */
 #include "db/startup.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "record/row.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
  */
 #include "job/anchor.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 enum {
 	SENTENCE_BYTES_MAX = 500,

@@ -3,7 +3,7 @@
  */
 #include "job/arm.h"
 
-#include "base/digest.h"
+#include "base/core/digest.h"
 
 #include <limits.h>
 

@@ -4,7 +4,7 @@
 #ifndef JOB_BIND_H
 #define JOB_BIND_H
 
-#include "base/locale.h"
+#include "base/locale/locale.h"
 #include "job/variables.h"
 
 /* Like ERR_SET(), for an error whose place is the variable @name, a struct str. */

@@ -4,8 +4,8 @@
  */
 #include "job/content.h"
 
-#include "base/locale.h"
-#include "base/text.h"
+#include "base/locale/locale.h"
+#include "base/text/text.h"
 #include "job/job.h"
 
 #include <ctype.h>

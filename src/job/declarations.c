@@ -3,7 +3,7 @@
  */
 #include "job/variables.h"
 
-#include "base/suggest.h"
+#include "base/text/suggest.h"
 
 #include <ctype.h>
 

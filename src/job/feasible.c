@@ -8,7 +8,7 @@
  */
 #include "bind.h"
 
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "job/cost.h"
 #include "screening.h"
 

@@ -6,7 +6,7 @@
  */
 #include "mapper.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "bind.h"
 #include "job/content.h"
 

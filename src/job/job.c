@@ -4,9 +4,9 @@
  */
 #include "bind.h"
 
-#include "base/decimal.h"
-#include "base/duration.h"
-#include "base/text.h"
+#include "base/number/decimal.h"
+#include "base/text/text.h"
+#include "base/time/duration.h"
 #include "job/given.h"
 #include "job/output.h"
 #include "job/stakes.h"

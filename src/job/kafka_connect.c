@@ -7,9 +7,9 @@
  */
 #include "kafka_connect.h"
 
-#include "base/array.h"
-#include "base/duration.h"
-#include "base/zone.h"
+#include "base/core/array.h"
+#include "base/time/duration.h"
+#include "base/time/zone.h"
 
 #include <inttypes.h>
 

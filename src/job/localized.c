@@ -3,7 +3,7 @@
  */
 #include "job/localized.h"
 
-#include "base/locale.h"
+#include "base/locale/locale.h"
 
 #include <stdlib.h>
 

@@ -6,7 +6,7 @@
  */
 #include "job/mapping.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "job/content.h"
 #include "job/variables.h"
 #include "mapper.h"

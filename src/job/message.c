@@ -4,7 +4,7 @@
  */
 #include "job/message.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "kafka_connect.h"
 
 #include <stdlib.h>

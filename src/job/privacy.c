@@ -11,7 +11,7 @@
  */
 #include "bind.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <ctype.h>
 

@@ -8,10 +8,10 @@
  */
 #include "bind.h"
 
-#include "base/decimal.h"
-#include "base/locale.h"
-#include "base/text.h"
-#include "base/timestamp.h"
+#include "base/locale/locale.h"
+#include "base/number/decimal.h"
+#include "base/text/text.h"
+#include "base/time/timestamp.h"
 #include "job/content.h"
 #include "job/given.h"
 

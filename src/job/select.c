@@ -5,7 +5,7 @@
  */
 #include "bind.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "job/content.h"
 
 #include <strings.h>

@@ -3,7 +3,7 @@
  */
 #include "job/stakes.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "bind.h"
 #include "check/long_number.h"
 #include "job/output.h"

@@ -7,8 +7,8 @@
  */
 #include "bind.h"
 
-#include "base/suggest.h"
-#include "base/text.h"
+#include "base/text/suggest.h"
+#include "base/text/text.h"
 #include "job/content.h"
 
 #include <ctype.h>

@@ -4,7 +4,7 @@
  */
 #include "client.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "login.h"

@@ -5,7 +5,7 @@
 #ifndef KAFKA_CLIENT_H
 #define KAFKA_CLIENT_H
 
-#include "base/err.h"
+#include "base/core/err.h"
 #include "base/os/reactor.h"
 #include "kafka/consumer.h"
 

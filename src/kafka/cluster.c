@@ -3,9 +3,9 @@
  */
 #include "kafka/cluster.h"
 
-#include "base/array.h"
-#include "base/buf.h"
-#include "base/memory.h"
+#include "base/core/array.h"
+#include "base/core/buf.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "client.h"
 #include "login.h"

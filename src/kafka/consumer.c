@@ -18,8 +18,8 @@
  *  - Two workers read one record during a rebalance. PostgreSQL deduplicates it.
  *  - Retention has deleted unread records. report_loss() logs how many.
  */
-#include "base/array.h"
-#include "base/memory.h"
+#include "base/core/array.h"
+#include "base/core/memory.h"
 #include "base/os/log.h"
 #include "login.h"
 #include "member.h"

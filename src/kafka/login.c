@@ -11,10 +11,10 @@
  */
 #include "login.h"
 
+#include "base/format/token.h"
 #include "base/os/child.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
-#include "base/token.h"
 #include "client.h"
 
 #include <ctype.h>

@@ -5,7 +5,7 @@
 #ifndef KAFKA_LOGIN_H
 #define KAFKA_LOGIN_H
 
-#include "base/err.h"
+#include "base/core/err.h"
 
 #include <librdkafka/rdkafka.h>
 

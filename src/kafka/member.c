@@ -15,7 +15,7 @@
  */
 #include "member.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "login.h"
 
 enum { RETRY_MS = 1000, COMMIT_MS = 1000 };

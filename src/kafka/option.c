@@ -4,7 +4,7 @@
  */
 #include "kafka/option.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "client.h"
 #include "login.h"
 

@@ -3,8 +3,8 @@
  */
 #include "kafka/producer.h"
 
-#include "base/array.h"
-#include "base/memory.h"
+#include "base/core/array.h"
+#include "base/core/memory.h"
 #include "base/os/log.h"
 #include "client.h"
 #include "login.h"

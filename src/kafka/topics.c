@@ -4,8 +4,8 @@
  */
 #include "kafka/topics.h"
 
-#include "base/array.h"
-#include "base/duration.h"
+#include "base/core/array.h"
+#include "base/time/duration.h"
 #include "record/decision.h"
 #include "record/event.h"
 

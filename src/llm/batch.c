@@ -11,8 +11,8 @@
  * An operation fails on an HTTP error, a lost connection, a missing key or a full disk. Only after
  * a creation does it matter whether the provider may have acted anyway; see on_created().
  */
-#include "base/memory.h"
-#include "base/text.h"
+#include "base/core/memory.h"
+#include "base/text/text.h"
 #include "bulk.h"
 #include "llm/api/batch_format.h"
 #include "llm/credential.h"

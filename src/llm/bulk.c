@@ -3,7 +3,7 @@
  */
 #include "bulk.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "endpoint.h"
 
 #include <sys/param.h>

@@ -8,9 +8,9 @@
  * A transfer can fail before the request is sent, after it is sent, or during the response. Only
  * the last two can be billed, so the owner is told which case occurred.
  */
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "bulk.h"
 #include "endpoint.h"
 #include "http_pool.h"

@@ -7,12 +7,12 @@
  */
 #include "llm/credential.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
+#include "base/format/token.h"
 #include "base/os/child.h"
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/os/log.h"
-#include "base/token.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  */
 #include "endpoint.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -9,7 +9,7 @@
  */
 #include "http_pool.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "endpoint.h"
 
 #include <sys/epoll.h>

@@ -9,9 +9,9 @@
  */
 #include "llm/limit.h"
 
-#include "base/duration.h"
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
+#include "base/time/duration.h"
 #include "share.h"
 
 #include <sys/param.h>

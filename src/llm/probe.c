@@ -4,7 +4,7 @@
  */
 #include "llm/probe.h"
 
-#include "base/json.h"
+#include "base/json/json.h"
 #include "job/cost.h"
 #include "llm/api/api.h"
 #include "loop/format.h"

@@ -4,7 +4,7 @@
  */
 #include "llm/provider.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <errno.h>
 #include <unistd.h>

@@ -4,9 +4,9 @@
  */
 #include "llm/redact.h"
 
-#include "base/digest.h"
-#include "base/json.h"
-#include "base/text.h"
+#include "base/core/digest.h"
+#include "base/json/json.h"
+#include "base/text/text.h"
 #include "llm/api/api.h"
 
 enum { ERROR_BODY_BYTES_MAX = 3000 };

@@ -3,7 +3,7 @@
  */
 #include "spool.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "llm/api/raw.h"
 #include "llm/client.h"
 

@@ -6,7 +6,7 @@
 #ifndef LLM_SPOOL_H
 #define LLM_SPOOL_H
 
-#include "base/str.h"
+#include "base/core/str.h"
 
 #include <stdio.h>
 

@@ -4,8 +4,8 @@
  */
 #include "loop/cap.h"
 
-#include "base/array.h"
-#include "base/decimal.h"
+#include "base/core/array.h"
+#include "base/number/decimal.h"
 #include "job/cost.h"
 #include "loop/prompt.h"
 #include "loop/refine/repair.h"

@@ -4,7 +4,7 @@
  */
 #include "loop/compare.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "loop/refine/repair.h"
 #include "loop/unwrap.h"
 

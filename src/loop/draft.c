@@ -3,7 +3,7 @@
  */
 #include "loop/step.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 struct draft draft_of_answer(const struct answer *answer)
 {

@@ -4,7 +4,7 @@
  */
 #include "stuck.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "check/text/similarity.h"
 #include "job/anchor.h"
 

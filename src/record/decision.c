@@ -4,7 +4,7 @@
  */
 #include "record/decision.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "loop/failed_checks.h"
 
 #include <ctype.h>

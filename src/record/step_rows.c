@@ -6,7 +6,7 @@
  */
 #include "record/step_rows.h"
 
-#include "base/json.h"
+#include "base/json/json.h"
 #include "job/cost.h"
 #include "job/stakes.h"
 #include "journal.h"

@@ -8,7 +8,7 @@
  */
 #include "access.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "config/settings.h"
 
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #include "download.h"
 
 #include "admin/export.h"
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "db/snapshot.h"

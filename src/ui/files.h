@@ -5,8 +5,8 @@
 #ifndef UI_FILES_H
 #define UI_FILES_H
 
-#include "base/status.h"
-#include "base/str.h"
+#include "base/core/status.h"
+#include "base/core/str.h"
 
 struct ui_file {
 	const char *name; /* without its directory, such as "review.html"; NULL ends the list */

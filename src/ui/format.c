@@ -3,13 +3,13 @@
  */
 #include "format.h"
 
-#include "base/array.h"
-#include "base/decimal.h"
-#include "base/duration.h"
-#include "base/locale.h"
-#include "base/text.h"
-#include "base/timestamp.h"
-#include "base/zone.h"
+#include "base/core/array.h"
+#include "base/locale/locale.h"
+#include "base/number/decimal.h"
+#include "base/text/text.h"
+#include "base/time/duration.h"
+#include "base/time/timestamp.h"
+#include "base/time/zone.h"
 
 #include <math.h>
 #include <time.h>

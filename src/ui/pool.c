@@ -3,7 +3,7 @@
  */
 #include "pool.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "db/query.h"
 
 #include <pthread.h>

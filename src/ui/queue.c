@@ -4,9 +4,9 @@
  */
 #include "queue.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "job/content.h"
 
 #include <pthread.h>

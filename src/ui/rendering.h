@@ -4,7 +4,7 @@
 #ifndef UI_RENDERING_H
 #define UI_RENDERING_H
 
-#include "base/markdown.h"
+#include "base/format/markdown.h"
 #include "job/output.h"
 #include "request.h"
 

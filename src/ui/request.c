@@ -4,8 +4,8 @@
 #include "request.h"
 
 #include "access.h"
+#include "base/format/template.h"
 #include "base/os/log.h"
-#include "base/template.h"
 #include "files.h"
 #include "format.h"
 #include "job/content.h"

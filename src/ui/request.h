@@ -9,7 +9,7 @@
 #ifndef UI_REQUEST_H
 #define UI_REQUEST_H
 
-#include "base/http_status.h"
+#include "base/format/http_status.h"
 #include "base/server/http_server.h"
 #include "db/query.h"
 #include "job/job.h"

@@ -3,7 +3,7 @@
  */
 #include "stakes.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "job/stakes.h"
 #include "job/variables.h"
 

@@ -6,8 +6,8 @@
 
 #include "loop/stop_reason.h"
 
-#include "base/locale.h"
-#include "base/text.h"
+#include "base/locale/locale.h"
+#include "base/text/text.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -8,8 +8,8 @@
 #include "ui/ui.h"
 
 #include "access.h"
-#include "base/array.h"
-#include "base/text.h"
+#include "base/core/array.h"
+#include "base/text/text.h"
 #include "config/profiles.h"
 #include "db/migrate.h"
 #include "files.h"

@@ -4,7 +4,7 @@
  */
 #include "uploads.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
 

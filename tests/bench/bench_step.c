@@ -15,7 +15,7 @@
 #include "../lib/agreed.h"
 #include "bench_text.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "check/text/similarity.h"
 #include "loop/loop.h"
 #include "record/event.h"

@@ -5,7 +5,7 @@
 #ifndef BENCH_TEXT_H
 #define BENCH_TEXT_H
 
-#include "base/buf.h"
+#include "base/core/buf.h"
 
 #include <string.h>
 

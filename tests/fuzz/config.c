@@ -5,7 +5,7 @@
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
 
-#include "base/yaml.h"
+#include "base/schema/yaml.h"
 #include "config/profile.h"
 #include "config/settings.h"
 #include "loop/prompt.h"

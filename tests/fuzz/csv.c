@@ -4,7 +4,7 @@
  */
 #include "../lib/fuzz.h"
 
-#include "base/csv.h"
+#include "base/format/csv.h"
 
 static bool needs_quotes(struct str s)
 {

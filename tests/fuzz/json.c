@@ -4,7 +4,7 @@
  */
 #include "../lib/fuzz.h"
 
-#include "base/json.h"
+#include "base/json/json.h"
 
 static const struct str corpus[] = {
 	STR("{\"a\": [1, -2.5e3, \"x\\n\\u00e9\\ud83d\\ude00\", true, null], \"b\": {\"c\": {}}, \"\": \"\"}"),

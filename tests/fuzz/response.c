@@ -5,7 +5,7 @@
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
 
-#include "base/regex.h"
+#include "base/text/regex.h"
 #include "loop/answer.h"
 #include "loop/compare.h"
 #include "loop/critique.h"

@@ -4,7 +4,7 @@
  */
 #include "../lib/fuzz.h"
 
-#include "base/locale.h"
+#include "base/locale/locale.h"
 #include "check/value.h"
 
 #define COUNT(array) (int)(sizeof(array) / sizeof(*(array)))

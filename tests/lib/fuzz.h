@@ -14,10 +14,10 @@
 #ifndef TESTS_LIB_FUZZ_H
 #define TESTS_LIB_FUZZ_H
 
-#include "base/arena.h"
-#include "base/buf.h"
+#include "base/core/arena.h"
+#include "base/core/buf.h"
 #include "base/os/clock.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <dirent.h>
 #include <stdio.h>

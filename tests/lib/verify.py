@@ -18,7 +18,7 @@ import uuid
 import jsonschema
 from stack import ROOT
 
-# --- canonical bytes, as include/base/digest.h defines them
+# --- canonical bytes, as include/base/core/digest.h defines them
 
 
 def field(value):

@@ -7,7 +7,7 @@
 #define TESTS_PROPERTY_SIM_PROCESS_H
 
 #include "../lib/loop_case.h"
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/reactor.h"
 

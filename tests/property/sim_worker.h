@@ -5,7 +5,7 @@
 #ifndef TESTS_PROPERTY_SIM_WORKER_H
 #define TESTS_PROPERTY_SIM_WORKER_H
 
-#include "base/timestamp.h"
+#include "base/time/timestamp.h"
 #include "sim_database.h"
 #include "sim_provider.h"
 

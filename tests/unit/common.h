@@ -2,7 +2,7 @@
 #ifndef TESTS_COMMON_H
 #define TESTS_COMMON_H
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,7 +5,7 @@
 #ifndef TESTS_ERROR_RATE_H
 #define TESTS_ERROR_RATE_H
 
-#include "base/json.h"
+#include "base/json/json.h"
 
 /* Returns the heuristic's answer for one example of the corpus, or NULL if it finds nothing. */
 typedef const char *heuristic_fn(const struct json *example);

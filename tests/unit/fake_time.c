@@ -11,7 +11,7 @@
 
 #include "fake_time.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* tests/unit/golden.c - collects the messages of a test program, and compares them with a file. */
 #include "golden.h"
 
-#include "base/buf.h"
+#include "base/core/buf.h"
 
 #include <errno.h>
 #include <unicode/uchar.h>

@@ -3,7 +3,7 @@
 #define TESTS_PROFILE_FIXTURE_H
 
 #include "../lib/loop_case.h"
-#include "base/yaml.h"
+#include "base/schema/yaml.h"
 #include "config/profile_keys.h"
 
 #include <setjmp.h>

@@ -2,7 +2,7 @@
  * tests/unit/test_check_catalog.c - the catalogs have the same keys, and a wording for every
  * message. The golden files tests/data/checks/wording-*.txt show that wording.
  */
-#include "base/array.h"
+#include "base/core/array.h"
 #include "job/profile.h"
 
 #include "check_fixture.h"

@@ -2,7 +2,7 @@
  * tests/unit/test_check_limit.c - length never fails a valid text, and no text takes quadratic
  * time. test_job_hostile.c tests hostile jobs.
  */
-#include "base/array.h"
+#include "base/core/array.h"
 #include "job/message.h"
 
 #include "check_fixture.h"

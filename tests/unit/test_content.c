@@ -2,7 +2,7 @@
  * tests/unit/test_content.c - values, IDs and languages as exports write them, and which
  * differences between two messages change their content hash.
  */
-#include "base/locale.h"
+#include "base/locale/locale.h"
 #include "common.h"
 #include "error_rate.h"
 #include "job/content.h"

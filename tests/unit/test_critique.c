@@ -7,7 +7,7 @@
 #include "loop/critique.h"
 #include "loop/stuck.h"
 
-#include "base/buf.h"
+#include "base/core/buf.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* tests/unit/test_csv.c - the CSV reader: rows, quoting, size limits and encodings. */
-#include "base/csv.h"
+#include "base/format/csv.h"
 #include "golden.h"
 
 #include <errno.h>

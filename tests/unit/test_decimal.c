@@ -1,5 +1,5 @@
 /* tests/unit/test_decimal.c - parsing, normalizing and formatting exact decimal numbers. */
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* tests/unit/test_digest.c - SHA-256, digests of fields, UUIDs and hex, against known values. */
-#include "base/digest.h"
+#include "base/core/digest.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* tests/unit/test_field.c - the configuration reader and writer, on a test table. */
-#include "base/field.h"
-#include "base/yaml.h"
+#include "base/schema/field.h"
+#include "base/schema/yaml.h"
 #include "golden.h"
 
 #include <setjmp.h>

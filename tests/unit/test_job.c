@@ -2,7 +2,7 @@
  * tests/unit/test_job.c - reading a job from a message: its members, limits and dead-letter
  * reasons.
  */
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "golden.h"
 #include "job/job.h"
 

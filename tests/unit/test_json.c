@@ -1,5 +1,5 @@
 /* tests/unit/test_json.c - the strict JSON reader, its getters, and the writer. */
-#include "base/json.h"
+#include "base/json/json.h"
 #include "golden.h"
 
 #include <setjmp.h>

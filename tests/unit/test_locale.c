@@ -4,7 +4,7 @@
  */
 #include "check_fixture.h"
 
-#include "base/locale.h"
+#include "base/locale/locale.h"
 
 #include <pthread.h>
 #include <stdlib.h>

@@ -2,10 +2,10 @@
  * tests/unit/test_log.c - the log: one line per event, with escaped and bounded values. It never
  * blocks.
  */
-#include "base/json.h"
+#include "base/json/json.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
-#include "base/timestamp.h"
+#include "base/time/timestamp.h"
 #include "patience.h"
 
 #include <errno.h>

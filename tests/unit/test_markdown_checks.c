@@ -5,7 +5,7 @@
 #include "common.h"
 #include "history_fixture.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "job/output.h"
 #include "loop/failed_checks.h"
 

@@ -2,8 +2,8 @@
  * tests/unit/test_markdown_walk.c - where rendered Markdown is in its source, and the texts that
  * are too slow to parse.
  */
-#include "base/array.h"
-#include "base/markdown.h"
+#include "base/core/array.h"
+#include "base/format/markdown.h"
 #include "check/view.h"
 #include "common.h"
 

@@ -1,6 +1,6 @@
 /* tests/unit/test_memory.c - arenas and bounded buffers. */
-#include "base/arena.h"
-#include "base/buf.h"
+#include "base/core/arena.h"
+#include "base/core/buf.h"
 #include "common.h"
 
 #include <setjmp.h>

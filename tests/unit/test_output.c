@@ -8,8 +8,8 @@
 #include "golden.h"
 #include "history_fixture.h"
 
-#include "base/array.h"
-#include "base/markdown.h"
+#include "base/core/array.h"
+#include "base/format/markdown.h"
 #include "job/variables.h"
 #include "loop/refinement.h"
 

@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "base/os/clock.h"
 #include "database.h"
 #include "db/pg/pg.h"

@@ -2,7 +2,7 @@
  * tests/unit/test_prompt_shipped.c - the prompts of every shipped profile, for each role and in
  * several languages. Run it with PRINT=1 to read them.
  */
-#include "base/text.h"
+#include "base/text/text.h"
 #include "config/profiles.h"
 #include "loop/prompt.h"
 #include "loop/refine/repair.h"

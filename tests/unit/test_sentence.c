@@ -1,6 +1,6 @@
 /* tests/unit/test_sentence.c - where a sentence ends. */
-#include "base/buf.h"
-#include "base/text.h"
+#include "base/core/buf.h"
+#include "base/text/text.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

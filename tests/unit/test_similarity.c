@@ -1,7 +1,7 @@
 /* tests/unit/test_similarity.c - the trigram similarity of two texts, and their word diff. */
 #include "check/text/similarity.h"
 
-#include "base/buf.h"
+#include "base/core/buf.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "database.h"
 #include "db/pg/pg.h"
 #include "job/content.h"

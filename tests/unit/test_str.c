@@ -1,7 +1,7 @@
 /* tests/unit/test_str.c - string views, error messages and timestamps. */
-#include "base/buf.h"
-#include "base/err.h"
-#include "base/timestamp.h"
+#include "base/core/buf.h"
+#include "base/core/err.h"
+#include "base/time/timestamp.h"
 #include "common.h"
 
 #include <setjmp.h>

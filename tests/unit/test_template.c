@@ -1,8 +1,8 @@
 /*
  * tests/unit/test_template.c - the template engine of the web pages and the prompts.
  */
-#include "base/array.h"
-#include "base/template.h"
+#include "base/core/array.h"
+#include "base/format/template.h"
 #include "common.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* tests/unit/test_text.c - Unicode text: UTF-8, graphemes, words, folding and whitespace. */
-#include "base/text.h"
+#include "base/text/text.h"
 #include "common.h"
 
 #include <pthread.h>

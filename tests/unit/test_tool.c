@@ -3,7 +3,7 @@
 #include "golden.h"
 #include "loop/tool.h"
 
-#include "base/json.h"
+#include "base/json/json.h"
 #include "job/cost.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* tests/unit/test_yaml.c - the reader for the subset of YAML that the configuration uses. */
-#include "base/yaml.h"
+#include "base/schema/yaml.h"
 #include "common.h"
 #include "golden.h"
 

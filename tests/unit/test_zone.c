@@ -1,9 +1,9 @@
 /*
  * tests/unit/test_zone.c - compares the TZif reader with the C library's, in every zone.
  */
-#include "base/zone.h"
+#include "base/time/zone.h"
 
-#include "base/duration.h"
+#include "base/time/duration.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -9,8 +9,8 @@
 #ifndef BASE_OS_CHILD_H
 #define BASE_OS_CHILD_H
 
-#include "base/buf.h"
-#include "base/err.h"
+#include "base/core/buf.h"
+#include "base/core/err.h"
 #include "base/os/reactor.h"
 
 enum { CHILD_OUTPUT_MAX = 64 << 10 }; /* bytes; more is a failure */

@@ -19,7 +19,7 @@
 #ifndef BASE_OS_FAILPOINT_H
 #define BASE_OS_FAILPOINT_H
 
-#include "base/str.h"
+#include "base/core/str.h"
 
 #ifdef DRAFTMILL_FAILPOINTS
 void failpoint(const char *name, struct str subject);

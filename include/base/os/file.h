@@ -4,8 +4,8 @@
 #ifndef BASE_OS_FILE_H
 #define BASE_OS_FILE_H
 
-#include "base/arena.h"
-#include "base/err.h"
+#include "base/core/arena.h"
+#include "base/core/err.h"
 
 #include <stdio.h>
 

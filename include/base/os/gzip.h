@@ -4,7 +4,7 @@
 #ifndef BASE_OS_GZIP_H
 #define BASE_OS_GZIP_H
 
-#include "base/err.h"
+#include "base/core/err.h"
 
 #include <stdint.h>
 #include <stdio.h>

@@ -10,7 +10,7 @@
 #ifndef BASE_OS_LOG_H
 #define BASE_OS_LOG_H
 
-#include "base/str.h"
+#include "base/core/str.h"
 
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR };
 

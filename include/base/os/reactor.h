@@ -11,9 +11,9 @@
 #ifndef BASE_OS_REACTOR_H
 #define BASE_OS_REACTOR_H
 
-#include "base/buf.h"
-#include "base/status.h"
-#include "base/str.h"
+#include "base/core/buf.h"
+#include "base/core/status.h"
+#include "base/core/str.h"
 
 struct reactor;
 struct watch; /* a file descriptor */

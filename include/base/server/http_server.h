@@ -8,9 +8,9 @@
 #ifndef BASE_SERVER_HTTP_SERVER_H
 #define BASE_SERVER_HTTP_SERVER_H
 
-#include "base/arena.h"
-#include "base/buf.h"
-#include "base/err.h"
+#include "base/core/arena.h"
+#include "base/core/buf.h"
+#include "base/core/err.h"
 
 #include <sys/types.h>
 

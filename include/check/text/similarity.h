@@ -4,7 +4,7 @@
 #ifndef CHECK_TEXT_SIMILARITY_H
 #define CHECK_TEXT_SIMILARITY_H
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 
 /* Returns the cosine similarity of the texts' 3-gram counts, in thousandths, rounded down. A 3-gram
  * is three consecutive code points. Returns 0 if either text is shorter than that. */

@@ -15,8 +15,8 @@
 #ifndef DB_COORDINATOR_COORDINATOR_H
 #define DB_COORDINATOR_COORDINATOR_H
 
-#include "base/arena.h"
-#include "base/err.h"
+#include "base/core/arena.h"
+#include "base/core/err.h"
 #include "base/os/reactor.h"
 #include "db/parking.h"
 #include "job/response.h"

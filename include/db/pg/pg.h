@@ -10,9 +10,9 @@
 #ifndef DB_PG_PG_H
 #define DB_PG_PG_H
 
-#include "base/arena.h"
-#include "base/buf.h"
-#include "base/err.h"
+#include "base/core/arena.h"
+#include "base/core/buf.h"
+#include "base/core/err.h"
 #include "base/os/reactor.h"
 
 struct pg;

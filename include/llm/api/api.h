@@ -8,8 +8,8 @@
 #ifndef LLM_API_API_H
 #define LLM_API_API_H
 
-#include "base/http_status.h"
-#include "base/json.h"
+#include "base/format/http_status.h"
+#include "base/json/json.h"
 #include "job/llm_api.h"
 #include "job/model.h"
 

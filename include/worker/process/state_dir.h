@@ -10,7 +10,7 @@
 #ifndef WORKER_PROCESS_STATE_DIR_H
 #define WORKER_PROCESS_STATE_DIR_H
 
-#include "base/err.h"
+#include "base/core/err.h"
 
 #include <dirent.h>
 #include <sys/stat.h>

@@ -20,7 +20,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
 
 enum { ERROR_MAX = 200 }; /* bytes of standard error that are kept */

@@ -3,7 +3,7 @@
  */
 #include "base/os/clock.h"
 
-#include "base/status.h"
+#include "base/core/status.h"
 
 #include <time.h>
 

@@ -3,8 +3,8 @@
  */
 #include "base/os/file.h"
 
-#include "base/buf.h"
-#include "base/memory.h"
+#include "base/core/buf.h"
+#include "base/core/memory.h"
 
 #include <dirent.h>
 #include <errno.h>

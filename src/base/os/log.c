@@ -3,9 +3,9 @@
  * allocates nothing.
  */
 #include "base/os/log.h"
-#include "base/json.h"
+#include "base/json/json.h"
 #include "base/os/clock.h"
-#include "base/timestamp.h"
+#include "base/time/timestamp.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -7,7 +7,7 @@
  */
 #include "base/os/reactor.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 
 #include <uv.h>
 

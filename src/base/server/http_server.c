@@ -4,9 +4,9 @@
  */
 #include "base/server/http_server.h"
 
-#include "base/http_status.h"
-#include "base/memory.h"
-#include "base/text.h"
+#include "base/core/memory.h"
+#include "base/format/http_status.h"
+#include "base/text/text.h"
 #include "framing.h"
 #include "listener.h"
 #include "multipart.h"

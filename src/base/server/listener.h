@@ -4,8 +4,8 @@
 #ifndef BASE_SERVER_LISTENER_H
 #define BASE_SERVER_LISTENER_H
 
-#include "base/buf.h"
-#include "base/err.h"
+#include "base/core/buf.h"
+#include "base/core/err.h"
 
 #include <netdb.h>
 

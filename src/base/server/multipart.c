@@ -6,8 +6,8 @@
  */
 #include "multipart.h"
 
-#include "base/http_status.h"
-#include "base/memory.h"
+#include "base/core/memory.h"
+#include "base/format/http_status.h"
 #include "base/os/clock.h"
 
 #include <fcntl.h>

@@ -4,9 +4,9 @@
  */
 #include "check/catalog.h"
 
-#include "base/embed.h"
-#include "base/template.h"
-#include "base/text.h"
+#include "base/core/embed.h"
+#include "base/format/template.h"
+#include "base/text/text.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
  */
 #include "scan.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <stdlib.h>
 

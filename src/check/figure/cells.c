@@ -7,7 +7,7 @@
  */
 #include "known.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <ctype.h>
 

@@ -6,7 +6,7 @@
  */
 #include "scan.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 enum { TOKEN_BYTES_MAX = 128, IBAN_GROUP = 4 };
 enum { ROW_DIGITS_MIN = 7, PHONE_DIGITS_MIN = 9, PHONE_DIGITS_MAX = 15, GROUPS_MAX = 12 };

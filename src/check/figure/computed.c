@@ -7,7 +7,7 @@
  */
 #include "computed.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "known.h"
 
 #include <sys/param.h>

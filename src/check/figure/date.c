@@ -14,7 +14,7 @@
  */
 #include "scan.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 enum { MONTHS = 12, DAYS_MAX = 31, ORDINAL_BYTES_MAX = 6 };
 enum { FIRST_UNCASED = 0x590 }; /* Hebrew; the alphabets before it have capitals */

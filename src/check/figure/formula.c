@@ -3,9 +3,9 @@
  */
 #include "formula.h"
 
-#include "base/duration.h"
-#include "base/text.h"
-#include "base/zone.h"
+#include "base/text/text.h"
+#include "base/time/duration.h"
+#include "base/time/zone.h"
 #include "known.h"
 
 #include <sys/param.h>

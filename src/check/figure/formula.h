@@ -17,7 +17,7 @@
 #ifndef CHECK_FIGURE_FORMULA_H
 #define CHECK_FIGURE_FORMULA_H
 
-#include "base/rational.h"
+#include "base/number/rational.h"
 #include "check/check.h"
 #include "scan.h"
 

@@ -11,7 +11,7 @@
  */
 #include "known.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <ctype.h>
 #include <stdlib.h>

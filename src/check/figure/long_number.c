@@ -4,7 +4,7 @@
 #include "check/long_number.h"
 #include "scan.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <sys/param.h>
 

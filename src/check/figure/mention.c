@@ -3,7 +3,7 @@
  */
 #include "mention.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 enum { NOON = 12 * 60, LAST_MINUTE = 24 * 60 - 1 };
 

@@ -7,7 +7,7 @@
  */
 #include "mention.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 enum {
 	WORDS_MAX = 8,

@@ -10,10 +10,10 @@
  */
 #include "formula.h"
 
-#include "base/array.h"
-#include "base/duration.h"
-#include "base/text.h"
-#include "base/zone.h"
+#include "base/core/array.h"
+#include "base/text/text.h"
+#include "base/time/duration.h"
+#include "base/time/zone.h"
 #include "check/types.h"
 #include "known.h"
 #include "mention.h"

@@ -3,9 +3,9 @@
  */
 #include "reading.h"
 
-#include "base/duration.h"
-#include "base/rational.h"
-#include "base/zone.h"
+#include "base/number/rational.h"
+#include "base/time/duration.h"
+#include "base/time/zone.h"
 
 enum { COUNTRY_DIGITS_MAX = 3 };
 

@@ -4,7 +4,7 @@
 #ifndef CHECK_FIGURE_READING_H
 #define CHECK_FIGURE_READING_H
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 #include "check/job_spec.h"
 
 enum { PLACES_MAX = 12 }; /* when a result is written as a decimal */

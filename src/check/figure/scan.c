@@ -3,8 +3,8 @@
  */
 #include "scan.h"
 
-#include "base/rational.h"
-#include "base/text.h"
+#include "base/number/rational.h"
+#include "base/text/text.h"
 
 enum { RANGE_WORD_BYTES_MAX = 6, CITATION_DIGITS_MAX = 3, CITATIONS_MAX = 6 };
 enum { LONG_INTEGER_DIGITS = 4, UNIT_LETTERS_MAX = 8 };

@@ -8,7 +8,7 @@
 #ifndef CHECK_FIGURE_SCAN_H
 #define CHECK_FIGURE_SCAN_H
 
-#include "base/locale_words.h"
+#include "base/locale/locale_words.h"
 #include "reading.h"
 
 enum { READINGS_MAX = 6 };

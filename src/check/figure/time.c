@@ -3,8 +3,8 @@
  */
 #include "scan.h"
 
-#include "base/array.h"
-#include "base/text.h"
+#include "base/core/array.h"
+#include "base/text/text.h"
 
 enum { HOUR = 60, HALF_DAY = 12 * HOUR, DAY = 24 * HOUR };
 enum { ZONE_LETTERS_MIN = 3, ZONE_LETTERS_MAX = 4 };

@@ -7,7 +7,7 @@
  */
 #include "scan.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <sys/param.h>
 

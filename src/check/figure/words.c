@@ -3,7 +3,7 @@
  */
 #include "scan.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 enum { SKIPPED_MAX = 4, LETTER_BYTES_MAX = 48, DIGITS_READ = 9 };
 enum { ENDING_LETTERS_MAX = 3, SHORT_LETTERS_MAX = 3 };

@@ -3,7 +3,7 @@
  */
 #include "chars.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 
 enum { WIDE_FIRST = 0xFF01, WIDE_LAST = 0xFF5E }; /* the full-width forms of '!' to '~' */
 

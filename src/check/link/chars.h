@@ -4,7 +4,7 @@
 #ifndef CHECK_LINK_CHARS_H
 #define CHECK_LINK_CHARS_H
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "check/link.h"
 
 #include <ctype.h>

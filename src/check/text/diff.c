@@ -8,7 +8,7 @@
  *    budget lasts.
  * 3. The whole rest, if there are too many lines.
  */
-#include "base/text.h"
+#include "base/text/text.h"
 #include "check/text/similarity.h"
 
 #include <stdlib.h>

@@ -10,9 +10,9 @@
  */
 #include "language.h"
 
-#include "base/array.h"
-#include "base/embed.h"
-#include "base/text.h"
+#include "base/core/array.h"
+#include "base/core/embed.h"
+#include "base/text/text.h"
 
 #include <sys/param.h>
 

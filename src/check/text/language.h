@@ -11,8 +11,8 @@
 #ifndef CHECK_TEXT_LANGUAGE_H
 #define CHECK_TEXT_LANGUAGE_H
 
-#include "base/arena.h"
-#include "base/str.h"
+#include "base/core/arena.h"
+#include "base/core/str.h"
 
 enum { LANGUAGE_CHARACTERS_MAX = 10000 }; /* the rest of a text is ignored */
 

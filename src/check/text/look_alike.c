@@ -9,7 +9,7 @@
  */
 #include "look_alike.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <sys/param.h>
 

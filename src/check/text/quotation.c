@@ -3,7 +3,7 @@
  */
 #include "quotation.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #define GAP "\n" /* separates the parts of a quotation; text_fold() leaves no line break */
 

@@ -5,7 +5,7 @@
  * machine gets the same result.
  */
 #include "check/text/similarity.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 enum { CODE_POINT_BITS = 21, GRAM = 3 }; /* 3 * 21 bits: a 3-gram is one integer */
 enum { DIGIT_BITS = 8, DIGITS = 1 << DIGIT_BITS };

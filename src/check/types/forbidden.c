@@ -6,8 +6,8 @@
  */
 #include "terms.h"
 
-#include "base/locale.h"
-#include "base/text.h"
+#include "base/locale/locale.h"
+#include "base/text/text.h"
 #include "check/text/look_alike.h"
 
 enum { SECRET_BYTES_MAX = 1000 }; /* the beginning of a longer value is enough to reveal it */

@@ -12,7 +12,7 @@
 #include "check/figure/known.h"
 #include "check/types.h"
 
-#include "base/locale.h"
+#include "base/locale/locale.h"
 
 #include <stdlib.h>
 
@@ -139,8 +139,9 @@ static struct str copy_source(struct search *s, const struct scanned *f)
 	return copy->end >= f->end ? *copy->source : str_c(NULL);
 }
 
-/* A source's table has its units in the header, and a draft's may have them in each cell. The critic
- * accounts for the first such cell of a column, and those below it with that unit are copied. */
+/* A source's table has its units in the header, and a draft's may have them in each cell. The
+ * critic accounts for the first such cell of a column, and those below it with that unit are
+ * copied. */
 static struct str cell_source(struct search *s, const struct scanned *f)
 {
 	const struct reading *r = &f->reading[0];

@@ -7,8 +7,8 @@
 #include "check/text/language.h"
 #include "check/types.h"
 
-#include "base/array.h"
-#include "base/text.h"
+#include "base/core/array.h"
+#include "base/text/text.h"
 
 enum { SOFT_LETTERS = 60, HARD_LETTERS = 120 };	     /* minimum for a soft and a hard finding */
 enum { VALUE_BYTES_MIN = 4, VALUE_BYTES_MAX = 200 }; /* of a value that may be a name or a title */

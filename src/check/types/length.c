@@ -3,8 +3,8 @@
  */
 #include "check/types.h"
 
-#include "base/locale.h"
-#include "base/text.h"
+#include "base/locale/locale.h"
+#include "base/text/text.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -10,7 +10,7 @@
  */
 #include "check/types.h"
 
-#include "base/markdown.h"
+#include "base/format/markdown.h"
 
 #include <cmark-gfm.h>
 #include <sys/param.h>

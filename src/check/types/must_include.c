@@ -7,7 +7,7 @@
  */
 #include "terms.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "check/figure/known.h"
 #include "check/figure/mention.h"
 

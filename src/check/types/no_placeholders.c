@@ -9,8 +9,8 @@
  */
 #include "check/types.h"
 
-#include "base/array.h"
-#include "base/text.h"
+#include "base/core/array.h"
+#include "base/text/text.h"
 
 #include <ctype.h>
 

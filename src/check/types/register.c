@@ -8,8 +8,8 @@
  */
 #include "check/types.h"
 
-#include "base/array.h"
-#include "base/text.h"
+#include "base/core/array.h"
+#include "base/text/text.h"
 
 enum { PARTICLES_MAX = 4 };
 enum { NAMED_MAX = 5 }; /* sentences in the message */

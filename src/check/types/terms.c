@@ -3,7 +3,7 @@
  */
 #include "terms.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 void terms_prepare(struct field_reader *r, const struct node *spec, struct terms *terms,
 		   const char *key)

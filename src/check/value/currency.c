@@ -7,7 +7,7 @@
  */
 #include "check/value/parsers.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 
 #include <strings.h>
 

@@ -6,9 +6,9 @@
  */
 #include "check/value/parsers.h"
 
-#include "base/array.h"
-#include "base/locale.h"
-#include "base/text.h"
+#include "base/core/array.h"
+#include "base/locale/locale.h"
+#include "base/text/text.h"
 
 #include <ctype.h>
 #include <sys/param.h>

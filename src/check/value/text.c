@@ -7,7 +7,7 @@
  */
 #include "check/value/parsers.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "check/link.h"
 
 #include <ctype.h>

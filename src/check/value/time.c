@@ -6,10 +6,10 @@
  */
 #include "check/value/parsers.h"
 
-#include "base/duration.h"
-#include "base/locale.h"
-#include "base/text.h"
-#include "base/zone.h"
+#include "base/locale/locale.h"
+#include "base/text/text.h"
+#include "base/time/duration.h"
+#include "base/time/zone.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -3,9 +3,9 @@
  */
 #include "check/value.h"
 
-#include "base/array.h"
-#include "base/text.h"
-#include "base/zone.h"
+#include "base/core/array.h"
+#include "base/text/text.h"
+#include "base/time/zone.h"
 #include "check/value/parsers.h"
 
 const char *const variable_type_names[] = {

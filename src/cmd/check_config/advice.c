@@ -4,7 +4,7 @@
 #include "check_config.h"
 
 #include "base/os/file.h"
-#include "base/suggest.h"
+#include "base/text/suggest.h"
 #include "config/job_line.h"
 #include "job/output.h"
 #include "job/stakes.h"

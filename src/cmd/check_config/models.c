@@ -4,7 +4,7 @@
  */
 #include "check_config.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "cmd/shared/terminal.h"
 #include "llm/probe.h"
 #include "llm/redact.h"

@@ -8,7 +8,7 @@
 #include "directory.h"
 
 #include "admin/output_file.h"
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/file.h"
 
 #include <dirent.h>

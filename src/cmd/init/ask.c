@@ -3,7 +3,7 @@
  */
 #include "cmd/init/init.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <limits.h>
 #include <strings.h>

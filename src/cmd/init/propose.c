@@ -7,8 +7,8 @@
  */
 #include "cmd/init/init.h"
 
-#include "base/text.h"
-#include "base/zone.h"
+#include "base/text/text.h"
+#include "base/time/zone.h"
 #include "check/link.h"
 #include "check/long_number.h"
 

@@ -7,7 +7,7 @@
 #include "cmd/init/init.h"
 
 #include "base/os/file.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <sys/param.h>
 

@@ -6,9 +6,9 @@
  */
 #include "cmd/init/init.h"
 
-#include "base/digest.h"
-#include "base/memory.h"
-#include "base/text.h"
+#include "base/core/digest.h"
+#include "base/core/memory.h"
+#include "base/text/text.h"
 #include "cmd/shared/rowfile.h"
 #include "cmd/shared/totals.h"
 #include "job/content.h"

@@ -3,7 +3,7 @@
  */
 #include "report.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 
 #define VERSION "{profile}[ {arm}] {version.6}"
 

@@ -4,8 +4,8 @@
  */
 #include "report.h"
 
-#include "base/array.h"
-#include "base/decimal.h"
+#include "base/core/array.h"
+#include "base/number/decimal.h"
 
 #include <math.h>
 

@@ -4,9 +4,9 @@
  */
 #include "columns.h"
 
-#include "base/array.h"
-#include "base/suggest.h"
-#include "base/text.h"
+#include "base/core/array.h"
+#include "base/text/suggest.h"
+#include "base/text/text.h"
 #include "job/content.h"
 #include "job/variables.h"
 

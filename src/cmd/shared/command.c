@@ -4,7 +4,7 @@
 #include "command.h"
 
 #include "base/os/log.h"
-#include "base/suggest.h"
+#include "base/text/suggest.h"
 #include "job/content.h"
 #include "job/job.h"
 

@@ -7,8 +7,8 @@
  */
 #include "groups.h"
 
-#include "base/array.h"
-#include "base/memory.h"
+#include "base/core/array.h"
+#include "base/core/memory.h"
 #include "base/os/file.h"
 #include "totals.h"
 

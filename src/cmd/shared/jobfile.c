@@ -3,7 +3,7 @@
  */
 #include "jobfile.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "columns.h"
 #include "groups.h"
 

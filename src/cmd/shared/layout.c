@@ -4,7 +4,7 @@
  */
 #include "layout.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "job/message.h"
 
 #include <strings.h>

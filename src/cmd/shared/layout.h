@@ -4,8 +4,8 @@
 #ifndef CMD_SHARED_LAYOUT_H
 #define CMD_SHARED_LAYOUT_H
 
-#include "base/arena.h"
-#include "base/csv.h"
+#include "base/core/arena.h"
+#include "base/format/csv.h"
 #include "rowfile.h"
 
 /* Sets the delimiter, header_no and has_title from the rows that follow the offset @start. It

@@ -4,7 +4,7 @@
 #ifndef CMD_SHARED_PROGRESS_H
 #define CMD_SHARED_PROGRESS_H
 
-#include "base/buf.h"
+#include "base/core/buf.h"
 
 enum { PROGRESS_BYTES_MAX = 80 };
 

@@ -4,11 +4,11 @@
  */
 #include "rowfile.h"
 
-#include "base/array.h"
-#include "base/memory.h"
+#include "base/core/array.h"
+#include "base/core/memory.h"
 #include "base/os/file.h"
 #include "base/os/gzip.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "job/message.h"
 #include "layout.h"
 

@@ -11,8 +11,8 @@
 #ifndef CMD_SHARED_ROWFILE_H
 #define CMD_SHARED_ROWFILE_H
 
-#include "base/err.h"
-#include "base/str.h"
+#include "base/core/err.h"
+#include "base/core/str.h"
 
 enum row_format {
 	FORMAT_DETECTED, /* from the file's name and content; standard input is JSON Lines */

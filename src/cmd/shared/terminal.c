@@ -3,9 +3,9 @@
  */
 #include "terminal.h"
 
-#include "base/decimal.h"
-#include "base/text.h"
-#include "base/timestamp.h"
+#include "base/number/decimal.h"
+#include "base/text/text.h"
+#include "base/time/timestamp.h"
 
 #include <inttypes.h>
 #include <math.h>

@@ -7,7 +7,7 @@
 #ifndef CMD_SHARED_TERMINAL_H
 #define CMD_SHARED_TERMINAL_H
 
-#include "base/json.h"
+#include "base/json/json.h"
 
 enum terminal_style { TERMINAL_PLAIN, TERMINAL_BOLD, TERMINAL_RED, TERMINAL_GREEN };
 

@@ -3,7 +3,7 @@
  */
 #include "totals.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "job/content.h"
 
 #include <ctype.h>

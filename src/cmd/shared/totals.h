@@ -7,8 +7,8 @@
 #ifndef CMD_SHARED_TOTALS_H
 #define CMD_SHARED_TOTALS_H
 
-#include "base/arena.h"
-#include "base/json.h"
+#include "base/core/arena.h"
+#include "base/json/json.h"
 
 enum { TOTALS_COLUMNS_MAX = 100 };
 

@@ -3,7 +3,7 @@
  */
 #include "page.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "check/check.h"
 #include "loop/compare.h"
 #include "loop/refinement.h"

@@ -6,7 +6,7 @@
 #ifndef CMD_SHOW_JOB_RECORD_H
 #define CMD_SHOW_JOB_RECORD_H
 
-#include "base/json.h"
+#include "base/json/json.h"
 #include "cmd/shared/terminal.h"
 #include "db/pg/pg.h"
 

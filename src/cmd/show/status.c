@@ -3,7 +3,7 @@
  */
 #include "page.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "cmd/shared/provider_wait.h"
 #include "db/parking.h"
 

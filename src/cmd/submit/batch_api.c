@@ -7,7 +7,7 @@
  */
 #include "submit.h"
 
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "base/os/clock.h"
 #include "db/query.h"
 #include "job/cost.h"

@@ -6,7 +6,7 @@
  */
 #include "submit.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "db/query.h"
 
 #include <search.h>

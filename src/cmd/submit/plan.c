@@ -4,7 +4,7 @@
  */
 #include "submit.h"
 
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "base/os/file.h"
 #include "db/query.h"
 #include "job/cost.h"

@@ -8,9 +8,9 @@
  */
 #include "try.h"
 
-#include "base/duration.h"
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
+#include "base/time/duration.h"
 #include "llm/api/api.h"
 #include "llm/probe.h"
 #include "llm/retry.h"

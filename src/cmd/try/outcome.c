@@ -9,7 +9,7 @@
  */
 #include "try.h"
 
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 
 #include <ctype.h>
 #include <sys/param.h>

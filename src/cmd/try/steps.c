@@ -3,7 +3,7 @@
  */
 #include "try.h"
 
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "loop/compare.h"
 #include "loop/refinement.h"
 

@@ -10,7 +10,7 @@
  */
 #include "private.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/log.h"
 
 #include <sys/param.h>

@@ -4,8 +4,8 @@
  */
 #include "private.h"
 
-#include "base/duration.h"
 #include "base/os/clock.h"
+#include "base/time/duration.h"
 
 enum { NUMBER_BLOCK = 4096 }; /* per allocate_job_numbers() call */
 

@@ -3,7 +3,7 @@
  */
 #include "private.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
 

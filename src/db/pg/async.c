@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "conn.h"
 #include "dial.h"
 

@@ -20,8 +20,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "base/array.h"
-#include "base/memory.h"
+#include "base/core/array.h"
+#include "base/core/memory.h"
 #include "base/os/child.h"
 #include "base/os/log.h"
 #include "conn.h"

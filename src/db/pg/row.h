@@ -7,7 +7,7 @@
 #ifndef DB_PG_ROW_H
 #define DB_PG_ROW_H
 
-#include "base/json.h"
+#include "base/json/json.h"
 #include "db/pg/pg.h"
 #include "record/row.h"
 

@@ -6,8 +6,8 @@
  */
 #include "commit.h"
 
-#include "base/digest.h"
-#include "base/memory.h"
+#include "base/core/digest.h"
+#include "base/core/memory.h"
 #include "job/profile.h"
 
 /* ---- versions ---- */

@@ -6,7 +6,7 @@
  */
 #include "statements.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "db/pg/row.h"
 #include "db/trail.h"
 

@@ -20,7 +20,7 @@
  */
 #include "db/trail.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "commit.h"

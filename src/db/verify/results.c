@@ -10,7 +10,7 @@
  */
 #include "private.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "db/query.h"
 #include "record/decision.h"
 #include "record/event.h"

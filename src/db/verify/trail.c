@@ -4,7 +4,7 @@
  */
 #include "private.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "db/pg/row.h"
 #include "db/query.h"
 

@@ -4,7 +4,7 @@
  */
 #include "job/cost.h"
 
-#include "base/duration.h"
+#include "base/time/duration.h"
 #include "job/model.h"
 
 #include <sys/param.h>

@@ -3,7 +3,7 @@
  */
 #include "job/model.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "job/llm_api.h"
 
 #define DIGITS "0123456789"

@@ -4,9 +4,9 @@
  * Checks parse each field alone, whereas a reader gets it inside a template, and perhaps in one
  * document with the other fields. A draft has a defect unless that makes no difference.
  */
-#include "base/markdown.h"
+#include "base/format/markdown.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "printed.h"
 #include "render.h"
 

@@ -11,7 +11,7 @@
  */
 #include "printed.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 /* Fields with these names become email headers. */
 static const char *const address_headers[] = {"to",	"cc",	    "bcc",	"from",

@@ -8,7 +8,7 @@
  */
 #include "render.h"
 
-#include "base/markdown.h"
+#include "base/format/markdown.h"
 #include "job/variables.h"
 #include "printed.h"
 

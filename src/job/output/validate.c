@@ -7,7 +7,7 @@
  */
 #include "printed.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 /* Stands for the draft at intake. Its spaces keep it from joining a value. */
 #define ANY_DRAFT " x "

@@ -4,7 +4,7 @@
  */
 #include "batch_format.h"
 
-#include "base/timestamp.h"
+#include "base/time/timestamp.h"
 
 #include <sys/param.h>
 

@@ -4,7 +4,7 @@
  */
 #include "batch_format.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 
 #include <stdlib.h>
 

@@ -13,9 +13,9 @@
  */
 #include "parts.h"
 
-#include "base/array.h"
-#include "base/duration.h"
-#include "base/timestamp.h"
+#include "base/core/array.h"
+#include "base/time/duration.h"
+#include "base/time/timestamp.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
  */
 #include "batch_format.h"
 
-#include "base/duration.h"
+#include "base/time/duration.h"
 
 #include <sys/param.h>
 

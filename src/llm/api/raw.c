@@ -3,7 +3,7 @@
  */
 #include "raw.h"
 
-#include "base/json.h"
+#include "base/json/json.h"
 
 static const int64_t COUNT_MAX = INT64_C(1) << 40;
 

@@ -2,14 +2,14 @@
  * llm/api/raw.h - finds the values in a JSON text without parsing or validating it.
  *
  * A result of a batch API wraps a live response. It must keep its bytes, and its id must be found
- * even if the response is cut, very large or not valid JSON, which rules out base/json.h.
+ * even if the response is cut, very large or not valid JSON, which rules out base/json/json.h.
  *
  * A raw value is a part of the text. One that is cut extends to the end of the text.
  */
 #ifndef LLM_API_RAW_H
 #define LLM_API_RAW_H
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 
 /* Returns the rest of @value for raw_next(); absent unless it starts with @bracket. */
 struct str raw_open(struct str value, const char *bracket);

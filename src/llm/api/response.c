@@ -5,7 +5,7 @@
  */
 #include "parts.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,8 +6,8 @@
  */
 #include "rendering.h"
 
-#include "base/array.h"
-#include "base/embed.h"
+#include "base/core/array.h"
+#include "base/core/embed.h"
 
 /* clang-format off */
 #define FILES_OF_EACH_LANGUAGE(X) \

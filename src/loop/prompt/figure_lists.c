@@ -6,7 +6,7 @@
  */
 #include "rendering.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <sys/param.h>
 

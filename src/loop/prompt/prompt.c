@@ -142,7 +142,7 @@ static void write_user_message(struct rendering *r, struct str template, struct 
 	if (!str_ends(buf_view(r->out), STR_OF("\n")))
 		buf_putc(r->out, '\n');
 	template_add_str(data, "nonce", str_c(call->nonce.text));
-	/* The name is from our own list (base/locale.h), so it needs no fence. */
+	/* The name is from our own list (base/locale/locale.h), so it needs no fence. */
 	template_add_str(data, "language", r->job->spec.language_name);
 	template_add_bool(data, "has_author", r->job->n_draft_part > 0);
 	if (call->want == WANT_EDITS)

@@ -5,7 +5,7 @@
 #ifndef LOOP_PROMPT_RENDERING_H
 #define LOOP_PROMPT_RENDERING_H
 
-#include "base/template.h"
+#include "base/format/template.h"
 #include "loop/prompt.h"
 #include "loop/refinement.h"
 

@@ -7,7 +7,7 @@
  */
 #include "edits.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "job/anchor.h"
 
 #include <sys/param.h>

@@ -13,7 +13,7 @@
  */
 #include "edits.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <sys/param.h>
 

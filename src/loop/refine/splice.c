@@ -6,7 +6,7 @@
  */
 #include "edits.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 
 static bool is_deletion(struct str edit)
 {

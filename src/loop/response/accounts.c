@@ -4,7 +4,7 @@
  */
 #include "accounts.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "job/anchor.h"
 #include "loop/refinement.h"
 

@@ -7,7 +7,7 @@
  */
 #include "loop/answer.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "loop/prompt.h"
 #include "loop/response/reasoning.h"
 #include "loop/unwrap.h"

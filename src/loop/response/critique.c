@@ -5,7 +5,7 @@
 #include "loop/critique.h"
 
 #include "accounts.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "job/anchor.h"
 #include "loop/response/reasoning.h"
 

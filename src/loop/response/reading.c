@@ -3,7 +3,7 @@
  */
 #include "loop/reading.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "job/given.h"
 #include "loop/cap.h"
 #include "loop/compare.h"

@@ -3,7 +3,7 @@
  */
 #include "loop/response/reasoning.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 
 #include <string.h>
 #include <strings.h>

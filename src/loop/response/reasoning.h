@@ -8,7 +8,7 @@
 #ifndef LOOP_RESPONSE_REASONING_H
 #define LOOP_RESPONSE_REASONING_H
 
-#include "base/str.h"
+#include "base/core/str.h"
 
 /* Advances *at past the block that starts there, or returns false if none does. If the block is
  * unterminated, *at becomes s.n + 1. */

@@ -4,7 +4,7 @@
  */
 #include "loop/unwrap.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "loop/response/reasoning.h"
 
 #include <strings.h>

@@ -7,7 +7,7 @@
  */
 #include "private.h"
 
-#include "base/timestamp.h"
+#include "base/time/timestamp.h"
 
 enum { TIME_BYTES_MAX = 64 };
 

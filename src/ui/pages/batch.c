@@ -6,7 +6,7 @@
  */
 #include "ui/pages.h"
 
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "ui/commands.h"
 #include "ui/passages.h"
 

@@ -8,7 +8,7 @@
 
 #include "admin/job_record.h"
 #include "admin/output_file.h"
-#include "base/array.h"
+#include "base/core/array.h"
 #include "db/snapshot.h"
 #include "db/verify.h"
 #include "ui/job_view.h"

@@ -3,10 +3,10 @@
  */
 #include "new_batch.h"
 
-#include "base/csv.h"
+#include "base/format/csv.h"
 #include "base/os/file.h"
 #include "base/os/gzip.h"
-#include "base/text.h"
+#include "base/text/text.h"
 #include "config/job_line.h"
 #include "job/content.h"
 #include "job/input.h"

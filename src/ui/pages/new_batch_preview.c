@@ -5,8 +5,8 @@
  */
 #include "new_batch.h"
 
-#include "base/csv.h"
-#include "base/decimal.h"
+#include "base/format/csv.h"
+#include "base/number/decimal.h"
 #include "ui/commands.h"
 
 #include <math.h>

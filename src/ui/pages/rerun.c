@@ -4,7 +4,7 @@
 #include "ui/pages.h"
 
 #include "admin/evaluation.h"
-#include "base/decimal.h"
+#include "base/number/decimal.h"
 #include "ui/commands.h"
 
 enum { SAMPLE_MAX = 100000 };

@@ -8,7 +8,7 @@
  */
 #include "review.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "job/anchor.h"
 #include "job/output.h"
 #include "loop/format.h"

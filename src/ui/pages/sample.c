@@ -5,7 +5,7 @@
  */
 #include "ui/job_view.h"
 
-#include "base/text.h"
+#include "base/text/text.h"
 #include "ui/pages.h"
 
 enum { SCORE_MAX = 5, NOTE_CHARACTERS_MAX = 10000 };

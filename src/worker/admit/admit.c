@@ -7,7 +7,7 @@
  */
 #include "worker/admit/admit.h"
 
-#include "base/array.h"
+#include "base/core/array.h"
 #include "base/os/clock.h"
 #include "health.h"
 #include "job/cost.h"

@@ -3,7 +3,7 @@
  */
 #include "worker/admit/lane.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 
 #include <search.h>
 #include <sys/queue.h>

@@ -3,7 +3,7 @@
  */
 #include "prober.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/log.h"
 #include "loop/prompt.h"
 

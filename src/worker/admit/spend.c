@@ -5,7 +5,7 @@
  */
 #include "worker/admit/spend.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "job/cost.h"

@@ -4,7 +4,7 @@
  */
 #include "streak.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "llm/retry.h"
 

@@ -20,7 +20,7 @@
  */
 #include "collector.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
 #include "config/model.h"

@@ -4,10 +4,10 @@
  */
 #include "dead_letter.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
-#include "base/text.h"
+#include "base/text/text.h"
 
 #include <sys/queue.h>
 

@@ -4,7 +4,7 @@
  */
 #include "offsets.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 
 #include <sys/queue.h>
 

@@ -8,7 +8,7 @@
 #ifndef WORKER_MESSAGE_OFFSETS_H
 #define WORKER_MESSAGE_OFFSETS_H
 
-#include "base/str.h"
+#include "base/core/str.h"
 
 struct offsets;
 

@@ -14,8 +14,8 @@
  */
 #include "publish.h"
 
-#include "base/json.h"
-#include "base/memory.h"
+#include "base/core/memory.h"
+#include "base/json/json.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "kafka/producer.h"

@@ -5,7 +5,7 @@
  */
 #include "crash_note.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "worker/process/state_dir.h"
 

@@ -14,7 +14,7 @@
 #ifndef WORKER_PROCESS_CRASH_NOTE_H
 #define WORKER_PROCESS_CRASH_NOTE_H
 
-#include "base/err.h"
+#include "base/core/err.h"
 #include "db/coordinator/coordinator.h"
 #include "job/message.h"
 

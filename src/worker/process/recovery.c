@@ -7,7 +7,7 @@
  */
 #include "recovery.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/log.h"
 #include "db/epoch.h"
 #include "db/query.h"

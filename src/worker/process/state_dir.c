@@ -5,7 +5,7 @@
  */
 #include "worker/process/state_dir.h"
 
-#include "base/arena.h"
+#include "base/core/arena.h"
 
 #include <errno.h>
 #include <fcntl.h>

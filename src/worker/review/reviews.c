@@ -15,7 +15,7 @@
  */
 #include "reviews.h"
 
-#include "base/memory.h"
+#include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"

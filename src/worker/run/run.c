@@ -3,8 +3,8 @@
  */
 #include "private.h"
 
-#include "base/locale_words.h"
-#include "base/memory.h"
+#include "base/core/memory.h"
+#include "base/locale/locale_words.h"
 #include "base/os/clock.h"
 
 #include <search.h>

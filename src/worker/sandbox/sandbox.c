@@ -4,8 +4,8 @@
  */
 #include "sandbox.h"
 
-#include "base/array.h"
-#include "base/embed.h"
+#include "base/core/array.h"
+#include "base/core/embed.h"
 #include "base/os/file.h"
 #include "syscalls.h"
 

@@ -4,8 +4,8 @@
  */
 #include "syscalls.h"
 
-#include "base/array.h"
-#include "base/memory.h"
+#include "base/core/array.h"
+#include "base/core/memory.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,7 +5,7 @@
 #ifndef WORKER_SANDBOX_SYSCALLS_H
 #define WORKER_SANDBOX_SYSCALLS_H
 
-#include "base/str.h"
+#include "base/core/str.h"
 
 /* Returns the filter as a BPF program for `bwrap --seccomp`. It lives as long as the process. On
  * failure it is empty, and bubblewrap rejects it. Not thread-safe. */

@@ -4,8 +4,8 @@
  */
 #include "worker/watch/metrics.h"
 
-#include "base/array.h"
-#include "base/memory.h"
+#include "base/core/array.h"
+#include "base/core/memory.h"
 #include "loop/stop_reason.h"
 #include "record/decision.h"
 

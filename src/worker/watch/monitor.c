@@ -7,8 +7,8 @@
  */
 #include "monitor.h"
 
-#include "base/http_status.h"
-#include "base/memory.h"
+#include "base/core/memory.h"
+#include "base/format/http_status.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "base/server/http_server.h"

@@ -1,0 +1,221 @@
+/*
+ * base/format/csv.c - splits decoded text into rows and fields. After the first error, reads return
+ * END, so only csv_next() has to test for errors.
+ */
+#include "base/format/csv.h"
+#include "base/core/memory.h"
+
+enum { END = -1 }; /* end of file, or an error */
+
+struct csv {
+	struct decode *decode;
+	struct str ahead; /* decoded but not yet consumed */
+	char delimiter;
+	int64_t row_no;	    /* of the next byte */
+	enum status status; /* once it is not ST_OK, nothing more is read */
+	struct err why;
+	struct buf text; /* of the row */
+	bool has_stray_quote;
+	bool unwraps_text;
+};
+
+struct csv *csv_new(FILE *f, const char *encoding, char delimiter, size_t row_bytes_max)
+{
+	struct csv *c = mem_new(struct csv);
+
+	c->decode = decode_new(f, encoding);
+	c->delimiter = delimiter;
+	c->row_no = 1;
+	buf_init(&c->text, row_bytes_max);
+	return c;
+}
+
+void csv_unwrap_text(struct csv *c)
+{
+	c->unwraps_text = true;
+}
+
+void csv_free(struct csv *c)
+{
+	if (!c)
+		return;
+	decode_free(c->decode);
+	buf_release(&c->text);
+	free(c);
+}
+
+/* ---- bytes ---- */
+
+static void give_up(struct csv *c, enum status status, const char *why)
+{
+	if (c->status != ST_OK)
+		return;
+	c->status = err_set(&c->why, status, "%s", why);
+}
+
+static int peek(struct csv *c)
+{
+	struct err err;
+
+	if (c->status == ST_OK && c->ahead.n == 0) {
+		enum status status = decode_next(c->decode, &c->ahead, &err);
+		if (status != ST_OK) {
+			give_up(c, status, err.text);
+			err_set_code(&c->why, err.code);
+		}
+	}
+	return c->status != ST_OK || c->ahead.n == 0 ? END : (unsigned char)c->ahead.p[0];
+}
+
+static int take(struct csv *c)
+{
+	int byte = peek(c);
+
+	if (byte == END)
+		return END;
+	c->ahead = str_sub(c->ahead, 1, c->ahead.n);
+	if (byte == '\0') {
+		give_up(c, ST_INVALID, "found a NUL byte; save the file as CSV in UTF-8");
+		err_set_code(&c->why, "not_text");
+		return END;
+	}
+	return byte;
+}
+
+/* Salesforce puts a NUL before rich text. Several in a row are a hole in a damaged file. */
+static int take_quoted(struct csv *c)
+{
+	if (peek(c) == '\0')
+		c->ahead = str_sub(c->ahead, 1, c->ahead.n);
+	return take(c);
+}
+
+static bool take_if(struct csv *c, char byte)
+{
+	return peek(c) == (unsigned char)byte && take(c) != END;
+}
+
+static bool take_line_end(struct csv *c)
+{
+	const bool has_return = take_if(c, '\r');
+
+	if (take_if(c, '\n')) {
+		c->row_no++;
+		return true;
+	}
+	if (has_return)
+		give_up(c, ST_INVALID,
+			"unquoted carriage return without a line feed; "
+			"save the file with LF or CRLF line endings");
+	return false;
+}
+
+/* ---- fields ---- */
+
+/* The opening quote has been consumed. */
+static void read_quoted(struct csv *c)
+{
+	int byte;
+
+	while ((byte = take_quoted(c)) != END && (byte != '"' || take_if(c, '"')))
+		buf_putc(&c->text, (char)byte);
+	if (byte == END)
+		give_up(c, ST_INVALID, "a quote that opens in this row is never closed");
+}
+
+static bool is_field_end(const struct csv *c, int byte)
+{
+	return byte == END || byte == '\r' || byte == '\n' || byte == (unsigned char)c->delimiter;
+}
+
+/* Replaces ="00042" by 00042 in the field that begins at @start. */
+static void unwrap(struct csv *c, size_t start)
+{
+	const struct str field = str_sub(buf_view(&c->text), start, c->text.n);
+
+	if (field.n < strlen("=\"\"") || !str_starts(field, "=\"") ||
+	    memchr(field.p + 2, '"', field.n - 2) != field.p + field.n - 1)
+		return;
+	memmove(c->text.p + start, field.p + 2, field.n - 3);
+	buf_truncate(&c->text, c->text.n - 3);
+}
+
+static void read_field(struct csv *c)
+{
+	const size_t start = c->text.n;
+	const bool is_quoted = take_if(c, '"');
+
+	if (is_quoted)
+		read_quoted(c);
+	while (!is_quoted && !is_field_end(c, peek(c)))
+		buf_putc(&c->text, (char)take(c));
+	if (!is_field_end(c, peek(c)))
+		give_up(c, ST_INVALID,
+			"text follows a closing quote; close each quote of this row, and double "
+			"the quotes inside a field");
+	if (c->unwraps_text)
+		unwrap(c, start);
+	c->has_stray_quote |=
+		!is_quoted && str_has(str_sub(buf_view(&c->text), start, c->text.n), "\"");
+	buf_putc(&c->text, '\0');
+}
+
+enum status csv_next(struct csv *c, struct csv_row *row, struct err *err)
+{
+	while (take_line_end(c)) /* skip empty lines */
+		;
+	*row = (struct csv_row){.row_no = c->row_no};
+	buf_clear(&c->text);
+	c->has_stray_quote = false;
+	if (peek(c) != END) {
+		do {
+			read_field(c);
+			row->n_field++;
+		} while (take_if(c, c->delimiter));
+		(void)take_line_end(c);
+	}
+	row->text = buf_view(&c->text);
+	row->is_too_long = c->text.full;
+	row->has_stray_quote = c->has_stray_quote;
+	return c->status == ST_OK ? ST_OK : err_copy(err, c->status, &c->why);
+}
+
+struct str csv_field(struct str *rest)
+{
+	size_t n = strnlen(rest->p, rest->n);
+	struct str field = str_sub(*rest, 0, n);
+
+	*rest = str_sub(*rest, n + 1, rest->n);
+	return field;
+}
+
+int64_t csv_bytes(const struct csv *c)
+{
+	return decode_bytes(c->decode);
+}
+
+/* ---- writing ---- */
+
+/* Whether a spreadsheet would evaluate the cell. Signed amounts and phone numbers are harmless. */
+static bool is_formula(struct str cell)
+{
+	cell = str_trim(cell);
+	return cell.n && strchr("=+-@", cell.p[0]) && !str_only(cell, "+-0123456789 .,()/%");
+}
+
+void csv_put_cell(struct buf *out, struct str cell, bool is_first)
+{
+	bool is_quoted = false;
+
+	for (size_t i = 0; i < cell.n; i++)
+		is_quoted |= strchr("\",;\t\r\n", cell.p[i]) != NULL;
+	buf_puts(out, is_first ? "" : ",");
+	buf_puts(out, is_quoted ? "\"" : "");
+	buf_puts(out, is_formula(cell) ? "'" : "");
+	for (size_t i = 0; i < cell.n; i++) {
+		if (cell.p[i] == '"')
+			buf_putc(out, '"');
+		buf_putc(out, cell.p[i]);
+	}
+	buf_puts(out, is_quoted ? "\"" : "");
+}

@@ -1,0 +1,164 @@
+/*
+ * base/schema/node.c - builds and merges configuration trees, formats locations in them, and
+ * converts them to and from JSON.
+ */
+#include "base/schema/node.h"
+
+enum { SHOWN_KEY_BYTES_MAX = 64 };
+
+struct node *node_new(struct arena *a, enum node_kind kind, struct str text)
+{
+	struct node *node = arena_array(a, struct node, 1);
+
+	node->kind = kind;
+	node->text = arena_str(a, text);
+	return node;
+}
+
+struct node *node_append(struct node *parent, struct str key, struct node *child)
+{
+	child->key = key;
+	child->parent = parent;
+	child->index = parent->n_child++;
+	if (parent->last_child)
+		parent->last_child->next = child;
+	else
+		parent->child = child;
+	parent->last_child = child;
+	return child;
+}
+
+struct node *node_get(const struct node *map, struct str key)
+{
+	struct node *member = map && map->kind == NODE_MAP ? map->child : NULL;
+
+	while (member && !str_eq(member->key, key))
+		member = member->next;
+	return member;
+}
+
+const struct node *node_item(const struct node *list, int index)
+{
+	const struct node *item = list ? list->child : NULL;
+
+	while (item && item->index != index)
+		item = item->next;
+	return item;
+}
+
+void node_merge(struct arena *a, struct node *map, struct str key, const struct node *value)
+{
+	struct node *own = node_get(map, key);
+
+	if (!own)
+		own = node_append(map, key, node_new(a, NODE_NULL, str_c(NULL)));
+	if (own->kind != NODE_MAP || value->kind != NODE_MAP) {
+		own->kind = value->kind;
+		own->text = value->text;
+		own->source = value->source;
+		own->line = value->line;
+		own->child = own->last_child = NULL;
+		own->n_child = 0;
+	}
+	for (const struct node *child = value->child; child; child = child->next)
+		node_merge(a, own, child->key, child);
+}
+
+void node_put_path(const struct node *node, struct buf *out)
+{
+	if (!node->parent)
+		return;
+	node_put_path(node->parent, out);
+	if (node->parent->kind == NODE_LIST) {
+		buf_printf(out, "[%d]", node->index);
+		return;
+	}
+	/* Keys from a job can be any length; a long one would crowd out the error message. */
+	const struct str key = str_cut(node->key, SHOWN_KEY_BYTES_MAX);
+	buf_printf(out, "%s%.*s%s", node->parent->parent ? "." : "", STR_ARG(key),
+		   key.n < node->key.n ? "..." : "");
+}
+
+void node_put_location(const struct node *node, struct buf *out)
+{
+	if (node->source)
+		buf_puts(out, node->source->name);
+	if (node->line)
+		buf_printf(out, ":%d", node->line);
+}
+
+struct node *node_of_json(struct arena *a, const struct json *json)
+{
+	char digits[JSON_INT_BYTES];
+	const struct json *value;
+	struct node *node;
+	struct str key;
+
+	switch (json_kind(json)) {
+	case JSON_NULL:
+		return node_new(a, NODE_NULL, str_c(NULL));
+	case JSON_BOOL:
+		return node_new(a, NODE_LITERAL, str_c(json_bool(json) ? "true" : "false"));
+	case JSON_INT:
+	case JSON_DOUBLE:
+		return node_new(a, NODE_LITERAL, json_number(json, digits));
+	case JSON_STRING:
+		return node_new(a, NODE_STRING, json_str(json));
+	case JSON_ARRAY:
+		node = node_new(a, NODE_LIST, str_c(NULL));
+		for (size_t i = 0; i < json_size(json); i++)
+			node_append(node, str_c(NULL), node_of_json(a, json_item(json, i)));
+		return node;
+	default:
+		node = node_new(a, NODE_MAP, str_c(NULL));
+		for (size_t i = 0; json_member(json, i, &key, &value); i++)
+			node_append(node, arena_str(a, key), node_of_json(a, value));
+		return node;
+	}
+}
+
+/* Returns the member whose key follows that of @previous in byte order. NULL selects the first. */
+static const struct node *member_after(const struct node *map, const struct node *previous)
+{
+	const struct node *least = NULL;
+
+	for (const struct node *member = map->child; member; member = member->next) {
+		if (previous && str_cmp(member->key, previous->key) <= 0)
+			continue;
+		if (!least || str_cmp(member->key, least->key) < 0)
+			least = member;
+	}
+	return least;
+}
+
+static void put_json(struct json_out *out, const char *key, const struct node *node)
+{
+	const struct node *child = NULL;
+
+	if (node->kind == NODE_MAP) {
+		json_open(out, key, '{');
+		while ((child = member_after(node, child)))
+			put_json(out, child->key.p, child);
+		json_close(out, '}');
+	} else if (node->kind == NODE_LIST) {
+		json_open(out, key, '[');
+		for (child = node->child; child; child = child->next)
+			put_json(out, NULL, child);
+		json_close(out, ']');
+	} else if (node->kind == NODE_LITERAL) {
+		json_put_raw(out, key, node->text);
+	} else {
+		json_put_str(out, key, node->text);
+	}
+}
+
+struct str node_to_json(struct arena *a, const struct node *node, size_t max_bytes)
+{
+	struct buf text = BUF(max_bytes);
+
+	put_json(&(struct json_out){.buf = &text}, NULL, node);
+	if (!text.full)
+		return arena_take(a, &text);
+	buf_release(&text);
+	return str_c(NULL);
+}

@@ -1,0 +1,121 @@
+/*
+ * base/text/regex.c - compiles and runs PCRE2 patterns. A callout at each step counts the work and
+ * stops a search that costs too much.
+ */
+#include "base/text/regex.h"
+#include "base/core/memory.h"
+
+#define PCRE2_CODE_UNIT_WIDTH 8
+#include <pcre2.h>
+
+enum { MATCH_LIMIT = 1000000, DEPTH_LIMIT = 10000, HEAP_LIMIT_KIB = 20 << 10 };
+enum { STEP_WORK = 64, CALL_WORK = 400 }; /* for each item tried, and for each search */
+enum { ERROR_BYTES_MAX = 200 };
+
+static void *allocate(size_t size, void *arena)
+{
+	return arena_alloc(arena, size);
+}
+
+/* A no-op replacement for free(), because the arena owns the memory. */
+static void leave_to_arena(void *p, void *arena)
+{
+}
+
+static enum status compile(struct arena *a, struct str pattern, uint32_t options, struct regex *out,
+			   struct err *err)
+{
+	pcre2_general_context *memory = pcre2_general_context_create(allocate, leave_to_arena, a);
+	pcre2_compile_context *context = pcre2_compile_context_create(memory);
+	char why[ERROR_BYTES_MAX];
+	int error;
+	size_t at;
+
+	options |= PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C;
+	out->pattern = arena_str(a, pattern);
+	out->code = pcre2_compile((PCRE2_SPTR)pattern.p, pattern.n, options, &error, &at, context);
+	if (!out->code) {
+		pcre2_get_error_message(error, (PCRE2_UCHAR *)why, sizeof(why));
+		return err_set(err, ST_INVALID, "%s, at byte %zu", why, at);
+	}
+	return ST_OK;
+}
+
+enum status regex_compile(struct arena *a, struct str pattern, struct regex *out, struct err *err)
+{
+	return compile(a, pattern, PCRE2_UCP | PCRE2_AUTO_CALLOUT, out, err);
+}
+
+struct walk {
+	int64_t *work_left;
+	size_t at; /* the position in the text at the last step */
+};
+
+/* PCRE2 calls this before each item of the pattern. A negative result ends the search. */
+static int count_work(pcre2_callout_block *step, void *data)
+{
+	struct walk *walk = data;
+	size_t at = step->current_position;
+
+	*walk->work_left -= STEP_WORK + (int64_t)(at > walk->at ? at - walk->at : walk->at - at);
+	walk->at = at;
+	return *walk->work_left < 0 ? PCRE2_ERROR_MATCHLIMIT : 0;
+}
+
+enum regex_result regex_find(const struct regex *regex, struct str text, size_t from,
+			     int64_t *work_left, struct span *match, struct err *why)
+{
+	pcre2_match_context *limits = mem_must(pcre2_match_context_create(NULL));
+	pcre2_match_data *found = mem_must(pcre2_match_data_create(1, NULL));
+	struct walk walk = {work_left, from};
+
+	*work_left -= CALL_WORK;
+	pcre2_set_match_limit(limits, MATCH_LIMIT);
+	pcre2_set_depth_limit(limits, DEPTH_LIMIT);
+	pcre2_set_heap_limit(limits, HEAP_LIMIT_KIB);
+	pcre2_set_callout(limits, count_work, &walk);
+	int rc = pcre2_match(regex->code, (PCRE2_SPTR)text.p, text.n, from, PCRE2_NO_UTF_CHECK,
+			     found, limits);
+	const size_t *end = pcre2_get_ovector_pointer(found);
+
+	if (rc >= 0)
+		*match = (struct span){(int64_t)end[0], (int64_t)(end[1] - end[0])};
+	else
+		pcre2_get_error_message(rc, (PCRE2_UCHAR *)why->text, sizeof(why->text));
+	pcre2_match_data_free(found);
+	pcre2_match_context_free(limits);
+	if (rc >= 0)
+		return REGEX_FOUND;
+	return rc == PCRE2_ERROR_NOMATCH ? REGEX_NOT_FOUND : REGEX_UNDECIDED;
+}
+
+const struct regex *regex_builtin(struct arena *a, const char *pattern)
+{
+	struct regex *regex = arena_array(a, struct regex, 1);
+	struct err err;
+
+	if (compile(a, str_c(pattern), PCRE2_ANCHORED, regex, &err) != ST_OK)
+		BUG("the pattern /%s/: %s", pattern, err.text);
+	return regex;
+}
+
+int64_t regex_match(const struct regex *regex, struct str text, size_t at)
+{
+	pcre2_match_data *found = mem_must(pcre2_match_data_create(1, NULL));
+	const int rc = pcre2_match(regex->code, (PCRE2_SPTR)(text.p ? text.p : ""), text.n, at,
+				   PCRE2_NO_UTF_CHECK, found, NULL);
+	const int64_t bytes = rc >= 0 ? (int64_t)(pcre2_get_ovector_pointer(found)[1] - at) : -1;
+
+	if (rc < 0 && rc != PCRE2_ERROR_NOMATCH)
+		BUG("the pattern /%s/: PCRE2 error %d", regex->pattern.p, rc);
+	pcre2_match_data_free(found);
+	return bytes;
+}
+
+void regex_library(struct buf *out)
+{
+	char version[64]; /* PCRE2 needs at least 24 bytes */
+
+	pcre2_config(PCRE2_CONFIG_VERSION, version);
+	buf_printf(out, "PCRE2 %s", version);
+}
