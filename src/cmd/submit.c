@@ -7,6 +7,7 @@
 #include "base/number/decimal.h"
 #include "base/os/clock.h"
 #include "base/time/duration.h"
+#include "cmd/shared/input_options.h"
 #include "cmd/shared/wait.h"
 
 #include <errno.h>
@@ -251,7 +252,7 @@ static void read_options(struct invocation *cmd, struct submit_config *config)
 			     .batch = str_c(command_value(cmd, "batch")),
 			     .source = str_c(command_value(cmd, "source"))},
 		.topic = str_c(command_value(cmd, "topic")),
-		.format = jobfile_format(cmd),
+		.format = input_options_format(cmd),
 		.file = (const char *const *)cmd->operand,
 		.n_file = cmd->n_operand,
 		.rewrites = changed && strcmp(changed, "rewrite") == 0,
@@ -346,7 +347,7 @@ static const struct option options[] = {
 	{"topic", "TOPIC", "full topic name (default: last of kafka.job_topics)"},
 	{"json", NULL, "print the counts as JSON"},
 	{"preview", NULL, "with --dry-run --json, add example and invalid rows"},
-	JOBFILE_OPTIONS,
+	INPUT_OPTIONS,
 	{.name = NULL},
 };
 
@@ -361,5 +362,5 @@ const struct command submit_command = {
 	.reports_codes = true,
 	.run = run,
 	.notes = "When FILE is -, read standard input. Submitting is idempotent: rows that were\n"
-		 "submitted before are skipped.\n\n" JOBFILE_NOTES,
+		 "submitted before are skipped.\n\n" INPUT_NOTES,
 };

@@ -12,6 +12,7 @@
 #include "base/os/log.h"
 #include "base/text/suggest.h"
 #include "base/time/timestamp.h"
+#include "cmd/shared/input_options.h"
 #include "job/cost.h"
 
 #include <errno.h>
@@ -280,7 +281,7 @@ static void read_options(struct invocation *cmd, struct trial *trial)
 	*trial = (struct trial){.cmd = cmd,
 				.profile_name = str_c(command_profile_name(cmd)),
 				.path = cmd->n_operand ? cmd->operand[0] : "-",
-				.format = jobfile_format(cmd),
+				.format = input_options_format(cmd),
 				.is_verbose = command_value(cmd, "verbose") != NULL,
 				.is_dry_run = command_value(cmd, "dry-run") != NULL,
 				.first_prompt = TERMINAL(false)};
@@ -384,7 +385,7 @@ static const struct option options[] = {
 	{"verbose", NULL, "also print each call, check and critique"},
 	{"out", "FILE", "save the results: CSV for *.csv, otherwise JSON lines"},
 	{"arm", "NAME", "run all jobs with this A/B arm of their profile"},
-	JOBFILE_OPTIONS,
+	INPUT_OPTIONS,
 	{.name = NULL},
 };
 
@@ -402,5 +403,5 @@ const struct command try_command = {
 		 "\n"
 		 "The jobs run concurrently, and the providers bill their calls. --dry-run makes\n"
 		 "no call, needs no API key and writes no file.\n"
-		 "\n" JOBFILE_NOTES,
+		 "\n" INPUT_NOTES,
 };

@@ -1,7 +1,7 @@
 /* tests/unit/test_jobfile.c - from the bytes of an export to job messages. */
-#include "cmd/shared/jobfile.h"
 #include "common.h"
 #include "golden.h"
+#include "input/jobfile.h"
 #include "profile_fixture.h"
 
 #include <stdlib.h>

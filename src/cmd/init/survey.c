@@ -9,8 +9,8 @@
 #include "base/core/digest.h"
 #include "base/core/memory.h"
 #include "base/text/text.h"
-#include "cmd/shared/rowfile.h"
-#include "cmd/shared/totals.h"
+#include "input/rowfile.h"
+#include "input/totals.h"
 #include "job/content.h"
 
 #include <ctype.h>

@@ -18,8 +18,8 @@
 #define CMD_SUBMIT_SUBMIT_H
 
 #include "cmd/shared/command.h"
-#include "cmd/shared/jobfile.h"
 #include "config/job_line.h"
+#include "input/jobfile.h"
 #include "loop/stop_reason.h"
 
 #include <stdio.h>

@@ -7,8 +7,9 @@
 #ifndef CMD_TRY_TRY_H
 #define CMD_TRY_TRY_H
 
-#include "cmd/shared/jobfile.h"
+#include "cmd/shared/command.h"
 #include "config/job_line.h"
+#include "input/jobfile.h"
 #include "worker/run/run.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /*
- * cmd/shared/columns.c - compares a header with the profile's `input` or, if the profile has none,
+ * input/columns.c - compares a header with the profile's `input` or, if the profile has none,
  * matches the columns by their names.
  */
 #include "columns.h"

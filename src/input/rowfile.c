@@ -1,8 +1,8 @@
 /*
- * cmd/shared/rowfile.c - opens an export, and reads its rows. layout.c finds the header of a CSV
+ * input/rowfile.c - opens an export, and reads its rows. layout.c finds the header of a CSV
  * file.
  */
-#include "rowfile.h"
+#include "input/rowfile.h"
 
 #include "base/core/array.h"
 #include "base/core/memory.h"

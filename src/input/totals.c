@@ -1,7 +1,7 @@
 /*
- * cmd/shared/totals.c - adds up the columns of an export, to recognize its rows of totals.
+ * input/totals.c - adds up the columns of an export, to recognize its rows of totals.
  */
-#include "totals.h"
+#include "input/totals.h"
 
 #include "base/text/text.h"
 #include "job/content.h"

@@ -1,7 +1,7 @@
 /*
- * cmd/shared/jobfile.c - reads one file after the other, and turns their rows into jobs.
+ * input/jobfile.c - reads one file after the other, and turns their rows into jobs.
  */
-#include "jobfile.h"
+#include "input/jobfile.h"
 
 #include "base/core/memory.h"
 #include "columns.h"
@@ -23,15 +23,6 @@ struct jobfile {
 	bool is_refused;      /* because of its header */
 	int64_t done_bytes;   /* of the files before it */
 };
-
-enum row_format jobfile_format(struct invocation *cmd)
-{
-	const struct str format = str_c(command_value(cmd, "format"));
-
-	if (format.p && !str_is(format, "csv") && !str_is(format, "jsonl"))
-		command_die(cmd, EXIT_USAGE, "--format: expected csv or jsonl");
-	return !format.p ? FORMAT_DETECTED : str_is(format, "csv") ? FORMAT_CSV : FORMAT_JSON_LINES;
-}
 
 struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_format format,
 			     const struct profile *profile)

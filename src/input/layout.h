@@ -1,12 +1,12 @@
 /*
- * cmd/shared/layout.h - finds the delimiter and the header of a CSV file, for rowfile.c.
+ * input/layout.h - finds the delimiter and the header of a CSV file, for rowfile.c.
  */
-#ifndef CMD_SHARED_LAYOUT_H
-#define CMD_SHARED_LAYOUT_H
+#ifndef INPUT_LAYOUT_H
+#define INPUT_LAYOUT_H
 
 #include "base/core/arena.h"
 #include "base/format/csv.h"
-#include "rowfile.h"
+#include "input/rowfile.h"
 
 /* Sets the delimiter, header_no and has_title from the rows that follow the offset @start. It
  * cannot fail: reading the file with that layout reports the errors. */

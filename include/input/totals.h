@@ -1,11 +1,11 @@
 /*
- * cmd/shared/totals.h - finds the signs that a row without an id is a total of the rows above it.
+ * input/totals.h - finds the signs that a row without an id is a total of the rows above it.
  *
  * A label can be in any language, and an item can be called "Total Care", so the figures are added
  * up too. No sign is proof by itself, and groups.c weighs them.
  */
-#ifndef CMD_SHARED_TOTALS_H
-#define CMD_SHARED_TOTALS_H
+#ifndef INPUT_TOTALS_H
+#define INPUT_TOTALS_H
 
 #include "base/core/arena.h"
 #include "base/json/json.h"

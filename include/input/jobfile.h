@@ -1,30 +1,15 @@
 /*
- * cmd/shared/jobfile.h - reads files of jobs for a profile, and returns each job as a message.
+ * input/jobfile.h - reads files of jobs for a profile, and returns each job as a message.
  *
  * `try`, `submit` and the web UI's uploads all read through here. rowfile.h supplies the rows, and
  * job/input.h turns a row, or a group of rows with the same id, into a job. A profile with
  * `group_rows` gets its first job after all files have been read.
  */
-#ifndef CMD_SHARED_JOBFILE_H
-#define CMD_SHARED_JOBFILE_H
+#ifndef INPUT_JOBFILE_H
+#define INPUT_JOBFILE_H
 
-#include "command.h"
+#include "input/rowfile.h"
 #include "job/input.h"
-#include "rowfile.h"
-
-/* The option that `submit` and `try` share, and their help. */
-/* clang-format off */
-#define JOBFILE_OPTIONS \
-	{"format", "csv|jsonl", "input format (default: detected, but jsonl for stdin)"}
-
-#define JOBFILE_NOTES \
-	"The profile's `input` and `variables` say which columns are read. Without\n" \
-	"`input`, columns such as id, task and language set those job members, and all\n" \
-	"others are variables. See config/input.md for details."
-/* clang-format on */
-
-/* Reads --format, and dies if it is wrong. */
-enum row_format jobfile_format(struct invocation *);
 
 enum jobfile_result {
 	JOBFILE_JOB,

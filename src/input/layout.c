@@ -1,5 +1,5 @@
 /*
- * cmd/shared/layout.c - reads the first rows of a file with each delimiter, and keeps the reading
+ * input/layout.c - reads the first rows of a file with each delimiter, and keeps the reading
  * that looks most like a table.
  */
 #include "layout.h"

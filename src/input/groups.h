@@ -1,13 +1,13 @@
 /*
- * cmd/shared/groups.h - collects rows by their id, and makes one job of each group, for jobfile.c.
+ * input/groups.h - collects rows by their id, and makes one job of each group, for jobfile.c.
  *
  * A group becomes a job only if it is known to be complete. The rows wait in a temporary file, so
  * memory grows by about 50 bytes for each row and 100 for each group, however wide the rows are.
  */
-#ifndef CMD_SHARED_GROUPS_H
-#define CMD_SHARED_GROUPS_H
+#ifndef INPUT_GROUPS_H
+#define INPUT_GROUPS_H
 
-#include "jobfile.h"
+#include "input/jobfile.h"
 
 struct groups;
 

@@ -1,5 +1,5 @@
 /*
- * cmd/shared/groups.c - groups the rows of an export by their id.
+ * input/groups.c - groups the rows of an export by their id.
  *
  * A row without an id continues the row above if the profile says so, all its values are in lists,
  * and it does not look like a total. Otherwise it is invalid, and so is the group above if the row
@@ -10,7 +10,7 @@
 #include "base/core/array.h"
 #include "base/core/memory.h"
 #include "base/os/file.h"
-#include "totals.h"
+#include "input/totals.h"
 
 #include <errno.h>
 #include <search.h>

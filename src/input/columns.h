@@ -1,11 +1,11 @@
 /*
- * cmd/shared/columns.h - decides which columns of a file are read, for jobfile.c.
+ * input/columns.h - decides which columns of a file are read, for jobfile.c.
  */
-#ifndef CMD_SHARED_COLUMNS_H
-#define CMD_SHARED_COLUMNS_H
+#ifndef INPUT_COLUMNS_H
+#define INPUT_COLUMNS_H
 
+#include "input/rowfile.h"
 #include "job/input.h"
-#include "rowfile.h"
 
 /* The functions accept a @profile that is NULL, and allocate their results in @a. */
 

@@ -1,0 +1,24 @@
+/*
+ * cmd/shared/input_options.h - the option and the help that `submit` and `try` share, because both
+ * read exports.
+ */
+#ifndef CMD_SHARED_INPUT_OPTIONS_H
+#define CMD_SHARED_INPUT_OPTIONS_H
+
+#include "command.h"
+#include "input/rowfile.h"
+
+/* clang-format off */
+#define INPUT_OPTIONS \
+	{"format", "csv|jsonl", "input format (default: detected, but jsonl for stdin)"}
+
+#define INPUT_NOTES \
+	"The profile's `input` and `variables` say which columns are read. Without\n" \
+	"`input`, columns such as id, task and language set those job members, and all\n" \
+	"others are variables. See config/input.md for details."
+/* clang-format on */
+
+/* Reads --format, and dies if it is wrong. */
+enum row_format input_options_format(struct invocation *);
+
+#endif
