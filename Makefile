@@ -185,7 +185,7 @@ demo: ## run a batch of emails end to end; scripts/demo lists the options
 format: ## format the C files with clang-format
 	find src include tests -name '*.[ch]' -exec clang-format -i {} +
 
-# .gitignore lists the files in which config/deploy/README.md has users put their passwords.
+# .gitignore lists the files in which config/manual/containers.md has users put their passwords.
 SECRETS = $(or $(shell grep '^config/' .gitignore),$(error .gitignore is missing))
 PROGRAM := $(BUILD)/draftmill
 install: all ## install into PREFIX (/usr/local), under DESTDIR if set

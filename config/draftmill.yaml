@@ -22,7 +22,7 @@ kafka:
   # (not empty). Default: `[jobs]`.
   job_topics: [jobs]
   # Topics whose own events become jobs, keyed by a name that you choose, which also names their
-  # daily batches. See config/mappings.md.
+  # daily batches. See config/manual/mappings.md.
   #mappings:
   # Additional librdkafka configuration properties. Set passwords in the environment. Type: map of
   # strings (up to 200 items).

@@ -1,5 +1,5 @@
 # draftmill on one host: Kafka, PostgreSQL, the migration, a worker and the web UI.
-# README.md has the commands. Passwords and API keys come from the file .env.
+# ../manual/containers.md has the commands. Passwords and API keys come from the file .env.
 
 x-draftmill: &draftmill
   image: ${DRAFTMILL_IMAGE:-draftmill}
@@ -40,7 +40,7 @@ services:
     restart: unless-stopped
     environment:
       POSTGRES_DB: draftmill
-      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?see README.md}
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?see config/manual/containers.md}
     shm_size: 256mb
     volumes: ["postgres:/var/lib/postgresql/data"]
     healthcheck:
@@ -57,10 +57,10 @@ services:
     environment:
       DRAFTMILL_KAFKA_BROKERS: kafka:9092
       DRAFTMILL_DATABASE_CONNINFO: postgresql://postgres:${POSTGRES_PASSWORD}@postgres/draftmill
-      WORKER_PASSWORD: ${WORKER_PASSWORD:?see README.md}
-      OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see README.md}
-      REVIEWER_PASSWORD: ${REVIEWER_PASSWORD:?see README.md}
-      PRIVACY_PASSWORD: ${PRIVACY_PASSWORD:?see README.md}
+      WORKER_PASSWORD: ${WORKER_PASSWORD:?see config/manual/containers.md}
+      OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see config/manual/containers.md}
+      REVIEWER_PASSWORD: ${REVIEWER_PASSWORD:?see config/manual/containers.md}
+      PRIVACY_PASSWORD: ${PRIVACY_PASSWORD:?see config/manual/containers.md}
     volumes: [*settings, *profiles]
     entrypoint: [sh, -ec]
     command:

@@ -1,4 +1,4 @@
-# draftmill workers on Kubernetes. README.md creates the secret and the config maps.
+# draftmill workers on Kubernetes. ../manual/containers.md creates the secret and the config maps.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,4 +1,4 @@
-# The nightly batch on Kubernetes 1.27 or later. See README.md for the image and the secret.
+# The nightly batch on Kubernetes 1.27 or later. See ../manual/recipes.md for the setup.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -1,6 +1,7 @@
--- Prints the dead letters with one reason as JSON lines for `draftmill submit`. See README.md.
+-- Prints the dead letters with one reason as JSON lines for `draftmill submit`.
+-- See config/manual/recipes.md.
 -- Selects the latest one for each ID, and skips IDs that have since been accepted as jobs.
--- `submit` refuses those of a mapped topic; for them, see "Dead letters" in ../mappings.md.
+-- `submit` refuses those of a mapped topic; for them, see "Dead letters" in mappings.md.
 \set ON_ERROR_STOP on
 \encoding UTF8
 select distinct on (source, id)

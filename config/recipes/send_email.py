@@ -3,7 +3,7 @@
 
 Sends each released output of those profiles as an email, and ignores all other outputs.
 Events are first copied into a SQLite file, which has one row for each delivery_key, and emails are
-sent from there. It is safe to kill. README.md says what can still be sent twice.
+sent from there. It is safe to kill. config/manual/recipes.md says what can be sent twice.
 Without BROKERS, it uses the Kafka of `draftmill local` in the current directory.
 Requires python3-confluent-kafka and python3-markdown-it.
 """

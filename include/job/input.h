@@ -3,7 +3,7 @@
  *
  * A row is a JSON object. An input binds the job's members and variables to the columns of a row.
  * It comes from a profile's `input` and `from`, from the names in a CSV header, or from the mapping
- * of a topic (job/mapping.h). config/input.md is the manual.
+ * of a topic (job/mapping.h). config/manual/input.md is the manual.
  *
  * A column is named by its key, by a path such as "company.contacts.0.name", or by a JSON Pointer.
  * A path continues into a string that holds JSON. Unless it is a pointer, a key that differs only

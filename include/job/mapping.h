@@ -1,10 +1,10 @@
 /*
  * job/mapping.h - turns an event that knows nothing of draftmill into a job message.
  *
- * A mapping (see config/mappings.md) names the event's members by JSON Pointers (RFC 6901). If its
- * profile describes an input (job/input.h), that supplies the rest. The job has only those members,
- * and takes its profile, source, batch and hold from the mapping. Errors never quote the event,
- * because its other members must not be stored.
+ * A mapping (see config/manual/mappings.md) names the event's members by JSON Pointers (RFC 6901).
+ * If its profile describes an input (job/input.h), that supplies the rest. The job has only those
+ * members, and takes its profile, source, batch and hold from the mapping. Errors never quote the
+ * event, because its other members must not be stored.
  */
 #ifndef JOB_MAPPING_H
 #define JOB_MAPPING_H

@@ -1,4 +1,4 @@
--- The queries of `draftmill report`. "Metrics" in sql/README.md defines the main ones.
+-- The queries of `draftmill report`. "Metrics" in config/manual/database.md defines the main ones.
 
 -- name: report_metrics
 -- All metrics, as one JSON object from one snapshot. $1 is a batch, or null for all jobs, and $2

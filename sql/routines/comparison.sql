@@ -1,5 +1,5 @@
--- Compares the jobs of an evaluation with the baseline jobs that they repeat. sql/README.md gives
--- an overview under "Comparing an evaluation".
+-- Compares the jobs of an evaluation with the baseline jobs that they repeat.
+-- config/manual/database.md gives an overview under "Comparing an evaluation".
 
 -- One row for each evaluation job. A pair counts only if left_out is null. Erasure keeps outcomes
 -- and costs, so it changes no statistic.

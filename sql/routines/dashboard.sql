@@ -1,5 +1,5 @@
--- The web UI's dashboard. "Metrics" in sql/README.md defines the main ones. Reviewers may call
--- ui_dashboard(), so it must return only totals, and never the text or identity of a job.
+-- The web UI's dashboard. "Metrics" in config/manual/database.md defines the main ones. Reviewers
+-- may call ui_dashboard(), so it must return only totals, and never the text or identity of a job.
 
 -- ---- presentation ----
 

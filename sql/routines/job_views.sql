@@ -114,7 +114,7 @@ end $$;
 -- derived one has a number, which equal figures share, its formula if it is computed, and the
 -- critic's account once there is one. The figures of a reviewer's final edit have no draft_no, and
 -- those that it has kept have their account from the draft.
--- sql/README.md explains the origins, and figure_origin() in C has the same rules.
+-- config/manual/database.md explains the origins, and figure_origin() in C has the same rules.
 create or replace view v_figure as
 select d.job_no, d.draft_no, f.at, f.length, f.text, f.source, f.figure, a.derivation, a.supported,
 	case when f.failed or (d.draft_no is not null and f.source is null and f.figure is null)

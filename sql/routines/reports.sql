@@ -143,8 +143,8 @@ $$;
 
 -- Two rows for the same jobs: what one-shot mode would have made of their first drafts, and what
 -- the loop did. A review costs @review_price_usd. It covers the jobs that ended on or after
--- @since, or all if that is null, and has no rows if there are none. sql/README.md explains the
--- comparison.
+-- @since, or all if that is null, and has no rows if there are none. config/manual/database.md
+-- explains the comparison.
 create or replace function loop_comparison(review_price_usd numeric, of_batch text default null,
 	of_profile text default null, since date default null)
 returns table (mode text, n_released bigint, n_reviews bigint, n_defects bigint,

@@ -246,7 +246,7 @@ static void put_man(struct arena *a)
 	put_term("~/.config/draftmill/profiles", NULL);
 	fputs("More profiles for the installed settings, if their directory is read-only.\n",
 	      stdout);
-	put_term(DRAFTMILL_DATADIR "/config/README.md", NULL);
+	put_term(DRAFTMILL_DATADIR "/config/manual/README.md", NULL);
 	fputs("The index of the manuals. Messages refer to its directory as config/.\n", stdout);
 }
 

@@ -76,5 +76,5 @@ const struct command local_command = {
 	.notes = "Run it in a directory that `draftmill init` has set up. It prints the web UI's\n"
 		 "address and runs until Ctrl-C. Meanwhile, the other commands use its servers in\n"
 		 "this directory. Everything is kept in .draftmill/, so unfinished batches\n"
-		 "continue the next time. See config/local.md for details.",
+		 "continue the next time. See config/manual/local.md for details.",
 };

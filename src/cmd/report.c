@@ -1,8 +1,8 @@
 /*
  * cmd/report.c - `draftmill report` shows outcomes, cost and quality metrics, or the drift alerts.
  *
- * One query, report_metrics, returns all metrics as JSON from a single snapshot, and sql/README.md
- * defines the main ones. The files in report/ only format them.
+ * One query, report_metrics, returns all metrics as JSON from a single snapshot, and
+ * config/manual/database.md defines the main ones. The files in report/ only format them.
  */
 #include "cmd/report/report.h"
 

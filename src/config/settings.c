@@ -37,7 +37,7 @@ static const struct field_row kafka_rows[] = {
 	 .has_commas = true},
 	{"mappings", &as_mapping,
 	 "Topics whose own events become jobs, keyed by a name that you choose, which also names "
-	 "their daily batches. See config/mappings.md.",
+	 "their daily batches. See config/manual/mappings.md.",
 	 LIST(struct settings, mapping, n_mapping), .is_named = true, .max_items = NAMED_MAX,
 	 .rows = mapping_rows},
 	{"options", &as_kafka_option,

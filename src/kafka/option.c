@@ -167,7 +167,7 @@ static const struct {
 	{"Failed to resolve", 0,
 	 "fix the host in kafka.brokers, or the broker's advertised.listeners"},
 	{"Topic authorization failed", 0,
-	 "grant this user access to the topic with kafka-acls (see config/operations.md)"},
+	 "grant this user access to the topic with kafka-acls (see config/manual/operations.md)"},
 	{"Unknown topic", 0, "create the topic with `draftmill topics --create`, or fix its name"},
 	{"Message size too large", 0,
 	 "raise the topic's max.message.bytes; if the record is smaller, keep "

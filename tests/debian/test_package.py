@@ -1,5 +1,5 @@
 """The package from `make deb` installs on a fresh Debian system and generates an email there,
-with the steps of config/operations.md.
+with the steps of config/manual/operations.md.
 
 The database, broker and model run on the host, so the fresh system gets only what the package
 depends on. `make test-debian` already runs in a temporary system, and sets DISPOSABLE_SYSTEM to
@@ -71,7 +71,7 @@ test ! -e /etc/draftmill
 """
 
 
-@runs("config/operations.md", "Run as a service", "(set -a; . /etc/draftmill/environment")
+@runs("config/manual/operations.md", "Run as a service", "(set -a; . /etc/draftmill/environment")
 def test_the_package_installs_and_runs(page):
     (path,) = glob.glob(f"{BUILD}/deb/draftmill_*+deb{RELEASE['VERSION_ID']}_*.deb")
     with Stack() as stack, open(path, "rb") as package:

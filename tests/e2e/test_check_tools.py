@@ -218,7 +218,7 @@ def test_the_json_schema_tool_explains_bad_schemas_and_drafts(tmp_path, schema, 
 
 
 @needs_bubblewrap
-@runs("config/tools/README.md", "Run code from a draft")
+@runs("config/manual/tools.md", "Run code from a draft")
 def test_the_manuals_tool_runs_a_draft(page, stack, tmp_path):
     script, config = [], own_config(tmp_path)
     page.run(script.append)

@@ -38,7 +38,7 @@ def test_a_bad_token_command_is_reported_without_its_output(tmp_path, script):
 
 def test_the_msk_script_prints_a_usable_token_and_other_mechanisms_are_refused(tmp_path):
     """The signer is a stand-in. Options are checked only after a token has been accepted."""
-    (tmp_path / "msk.py").write_text(blocks("config/operations.md", "Amazon MSK with IAM")[0].text)
+    (tmp_path / "msk.py").write_text(blocks("config/manual/operations.md", "Amazon MSK with IAM")[0].text)
     (tmp_path / "aws_msk_iam_sasl_signer.py").write_text(
         "class MSKAuthTokenProvider:\n    generate_auth_token = lambda region: ('aHR0cHM6Ly9r', 4102444800000)\n")
     kafka = {"token_command": [sys.executable, f"{tmp_path}/msk.py"], "options": {"security.protocol": "ssl"}}
@@ -49,7 +49,7 @@ def test_the_msk_script_prints_a_usable_token_and_other_mechanisms_are_refused(t
 def test_a_recipe_passes_check_config(tmp_path, heading):
     shutil.copytree(f"{ROOT}/config", tmp_path, dirs_exist_ok=True)
     shipped = (tmp_path / "draftmill.yaml").read_text()
-    recipes = [block.text for block in blocks("config/operations.md", heading)
+    recipes = [block.text for block in blocks("config/manual/operations.md", heading)
                if block.text.startswith("kafka:")]
     assert recipes
     for recipe in recipes:

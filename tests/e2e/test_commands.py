@@ -81,7 +81,7 @@ def test_the_man_page_documents_every_command_and_setting(alone, tmp_path):
     (tmp_path / "draftmill.1").write_text(page)
     lint = subprocess.run(["man", "--warnings", "-l", tmp_path / "draftmill.1"], capture_output=True, text=True,
                           env={**os.environ, "MANWIDTH": "120", "MANROFFOPT": "-ww", "LC_ALL": "C.UTF-8"}, check=True)
-    assert not lint.stderr and "share/draftmill/config/README.md" in lint.stdout
+    assert not lint.stderr and "share/draftmill/config/manual/README.md" in lint.stdout
     for one in COMMANDS:
         assert re.search(r"draftmill\s+" + one.replace(" ", r"\s+") + r"\s", lint.stdout)
     for table in ("settings", "profile", "checks", "critic-test"):
@@ -95,7 +95,7 @@ def test_the_readme_has_the_exit_statuses_of_the_man_page(alone):
     page = alone.draftmill("help", "--man").stdout.replace("\\-", "-")
     statuses = re.findall(r"^\.TP\n\\fB(\d+)\\fR\n(.*)$", page, re.M)
     assert len(statuses) > 5
-    with open(f"{ROOT}/config/operations.md", encoding="utf-8") as readme:
+    with open(f"{ROOT}/config/manual/operations.md", encoding="utf-8") as readme:
         assert re.findall(r"^\| (\d+) \| (.*) \|$", readme.read(), re.M)[:len(statuses)] == statuses
 
 

@@ -266,9 +266,9 @@ def test_a_password_on_the_command_line_or_in_the_file_is_refused(stack, conninf
 
 # ---- no superuser
 
-@runs("sql/README.md", "create role draftmill_owner")
+@runs("config/manual/database.md", "create role draftmill_owner")
 def test_an_unprivileged_user_can_migrate_once_the_roles_exist(page):
-    """A DBA runs the SQL of the README. Then a plain user runs `migrate`, or its script."""
+    """A DBA runs the SQL of the manual. Then a plain user runs `migrate`, or its script."""
     with started_stack() as stack:
         for statement in ("ROLE deployer LOGIN", "DATABASE draftmill", "DATABASE printed"):
             stack.sql(f"CREATE {statement}")

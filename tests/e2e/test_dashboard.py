@@ -88,7 +88,7 @@ def test_the_views_agree_with_the_tables(stack, batch, profile):
             assert exact <= row["p95_ms"] <= 1.02 * exact and row["p95_ms"] in values
 
 
-@runs("sql/README.md", "Metrics")
+@runs("config/manual/database.md", "Metrics")
 def test_the_queries_for_grafana_run(page, stack):
     between = f"week BETWEEN '{mondays()[1]}T00:00:00Z' AND '{today()}T23:00:00Z'"  # as in Grafana
     for panel in PANELS:

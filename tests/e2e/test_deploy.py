@@ -42,7 +42,7 @@ def start(stack, name, words, env):
 
 
 def test_compose(stack, tmp_path):
-    assert "README.md" in compose_config(tmp_path).stderr  # There is no default password.
+    assert "containers.md" in compose_config(tmp_path).stderr  # There is no default password.
     done = compose_config(tmp_path, **PASSWORDS)
     assert done.returncode == 0, done.stderr
     services = yaml.safe_load(done.stdout)["services"]

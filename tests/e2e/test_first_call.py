@@ -39,7 +39,7 @@ def refusing(stack, status, body, headers=None):
 @pytest.mark.parametrize("heading", ["Use a local model", "Azure OpenAI", "Amazon Bedrock",
                                      "Vertex AI", "OpenRouter"])
 def test_a_recipe_works_before_and_after_init(stack, keyless, project, heading):
-    (recipe,) = blocks("config/models.md", heading)
+    (recipe,) = blocks("config/manual/models.md", heading)
     key, requests = project.env.pop("OPENAI_API_KEY"), []
     project.env.update({name: key for name in re.findall(r"env:(\w+)", recipe.text)})
     model = stack.model if "key:" in recipe.text and "auth_header" not in recipe.text else keyless

@@ -1,7 +1,7 @@
 """Everything that people do is hash-chained, so `verify` detects a superuser's changes to it.
 
 The tables come from the catalog. A new table fails these tests until it is chained and the fixture
-adds a row to it, or until sql/README.md lists it as bookkeeping.
+adds a row to it, or until config/manual/database.md lists it as bookkeeping.
 """
 import contextlib
 import json
@@ -113,7 +113,7 @@ def rows_of(stack, table):
 
 
 def test_each_table_is_chained_or_hashed_or_bookkeeping(stack):
-    manual = open(f"{ROOT}/sql/README.md").read().split("| Bookkeeping |")[1].split("\n\n")[0]
+    manual = open(f"{ROOT}/config/manual/database.md").read().split("| Bookkeeping |")[1].split("\n\n")[0]
     bookkeeping = {name for line in manual.splitlines()[2:] for name in re.findall(r"`(\w+)`", line.split("|")[1])}
     hashed = tables_where(stack, "EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid "
                                  "AND attname IN ('hash', 'head', 'seal'))")

@@ -6,7 +6,7 @@ from manuals import runs
 from stack import Stack
 
 
-@runs("sql/README.md", "create role ana")
+@runs("config/manual/database.md", "create role ana")
 def test_the_master_user_can_install_upgrade_and_operate(page):
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP)

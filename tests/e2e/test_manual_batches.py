@@ -1,4 +1,4 @@
-"""The commands of config/batches.md, and those that start the web UI."""
+"""The commands of config/manual/batches.md, and those that start the web UI."""
 import re
 import zipfile
 
@@ -10,7 +10,7 @@ from patience import avoid_midnight
 from reviews import pass_spot_check, wait_settled
 from stack import replace_in, wait_until
 
-MANUAL = "config/batches.md"
+MANUAL = "config/manual/batches.md"
 TASK = "Confirm the change of plan."
 
 
@@ -114,7 +114,7 @@ def test_export_files_and_convert_them(page, shell):
     assert first_line in zipfile.ZipFile(shell.folder / "order-1043.docx").read("word/document.xml").decode()
 
 
-@runs("config/operations.md", "Serve the web UI")
+@runs("config/manual/operations.md", "Serve the web UI")
 def test_the_web_ui_for_one_user_and_for_a_team(page, stack, shell):
     ui = page.run(shell.start_ui, "--as ana", {"host=localhost dbname=draftmill": stack.conninfo})
     url = re.search(r"http://[\d.:]+", ui.log())[0]

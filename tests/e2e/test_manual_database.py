@@ -1,4 +1,4 @@
-"""The statements and commands of sql/README.md, each with the login that the manual names."""
+"""The statements and commands of config/manual/database.md, each with the login that the manual names."""
 import json
 import time
 
@@ -10,7 +10,7 @@ from patience import avoid_midnight
 from reviews import REVIEWER, review_of, wait_settled
 from stack import wait_until
 
-MANUAL = "sql/README.md"
+MANUAL = "config/manual/database.md"
 JOB_NO = "64841163864104965"
 
 
@@ -54,7 +54,7 @@ def test_recomputing_the_rollups(page, stack, shell):
     assert stack.sql("SELECT FROM draftmill.daily_rollup")
 
 
-@runs("config/mappings.md", "Dead letters")
+@runs("config/manual/mappings.md", "Dead letters")
 def test_finding_a_mapped_topics_dead_letters(page, stack, shell):
     send(stack, {"id": "dead"}, partition=0)
     found = wait_until(lambda: stack.sql('SELECT partition::text, "offset"::text FROM draftmill.dead_letter'))

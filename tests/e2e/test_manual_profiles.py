@@ -7,7 +7,7 @@ from jobs import try_totals
 from manuals import INIT_ANSWERS, blocks, runs
 from stack import free_port, replace_in
 
-MANUAL = "config/profiles/README.md"
+MANUAL = "config/manual/profiles.md"
 N_ROWS = 8
 METRICS = f"127.0.0.1:{free_port()}"
 
@@ -71,7 +71,7 @@ def test_the_critic(page, shell):
     assert "%" in page.run(shell)
 
 
-@runs("config/prometheus/README.md", "Monitoring", "Alerts")
+@runs("config/manual/monitoring.md", "Monitoring", "Alerts")
 def test_monitoring(page, shell):
     assert "database" in page.run(shell, "curl", {"127.0.0.1:9464": METRICS})
     page.run(shell, "LOGIN=", {"/etc/draftmill/operator": "/dev/null"})
@@ -80,9 +80,9 @@ def test_monitoring(page, shell):
     page.run(shell.cron)
 
 
-@runs("config/mappings.md", "Mapping your own events")
+@runs("config/manual/mappings.md", "Mapping your own events")
 def test_try_a_mapping(page, stack, shell):
-    mapping = blocks("config/mappings.md")[0].text
+    mapping = blocks("config/manual/mappings.md")[0].text
     replace_in(stack.config, "\nkafka:\n", f"\n{mapping}")
     assert "INV-4105" in page.run(shell, "invoice-overdue.json")
     event = shell.read("config/examples/invoice-overdue.json")
@@ -90,7 +90,7 @@ def test_try_a_mapping(page, stack, shell):
     assert "INV-4105" in page.run(shell, replace={"kafka:9092": stack.brokers})
 
 
-@runs("config/models.md", "Choose models")
+@runs("config/manual/models.md", "Choose models")
 def test_switch_to_gemini(page, shell):
     page.run(shell)
     shell("unset OPENAI_API_KEY")

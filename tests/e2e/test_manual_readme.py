@@ -58,7 +58,7 @@ def test_running_in_production(page, stack, shell):
         assert worker.terminate() == 0
 
 
-@runs("config/settings.md", "Settings")
+@runs("config/manual/settings.md", "Settings")
 def test_a_flag_and_a_variable_override_the_file(page, stack, shell):
     shell.log_in("draftmill_worker")
     for id, command in (("flag", "--kafka.brokers"), ("variable", "DRAFTMILL_KAFKA_BROKERS")):

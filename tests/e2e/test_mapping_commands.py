@@ -1,4 +1,4 @@
-"""The example of config/mappings.md in `try` and `check config`, and Connect's envelope on a job topic."""
+"""The example of config/manual/mappings.md in `try` and `check config`, and Connect's envelope on a job topic."""
 import json
 from pathlib import Path
 
@@ -9,7 +9,7 @@ from jobs import drain, ends, job
 from manuals import blocks
 from stack import ROOT, own_config, replace_in
 
-EXAMPLE = blocks("config/mappings.md")[0].text
+EXAMPLE = blocks("config/manual/mappings.md")[0].text
 EVENT = Path(f"{ROOT}/config/examples/invoice-overdue.json").read_text()
 
 

@@ -14,7 +14,7 @@ from stack import DRAFTMILL, PATIENCE_S, ROOT, wait_until
 
 RECIPES = pathlib.Path(ROOT, "config/recipes")
 PATH = f"{os.path.dirname(DRAFTMILL)}:{RECIPES}:{os.environ['PATH']}"
-MANUAL = "config/recipes/README.md"
+MANUAL = "config/manual/recipes.md"
 INSTALLED = {"/usr/share/draftmill/config/recipes": RECIPES}
 NIGHTLY = f"nightly customer-email {RECIPES}/renewals.sql"
 

@@ -86,7 +86,7 @@ def assert_found_by_name_and_reason(stack):
 
 
 def finish(stack, jobs):
-    """Follows "Failover and restore" in config/operations.md, and does what people were to do."""
+    """Follows "Failover and restore" in config/manual/operations.md, and does what people were to do."""
     stack.sql("UPDATE draftmill.worker_lease SET lease_until = '-infinity'")
     stack.start_worker()
     paused = wait_until(lambda: stack.sql("SELECT batch FROM draftmill.batch WHERE reason = 'lost_commits'"))

@@ -37,7 +37,7 @@ def test_a_draft_is_content_and_is_stored_once(stack):
     verify.everything(stack)
 
 
-@runs("config/recipes/proofread.md", "Proofread existing text")
+@runs("config/manual/proofreading.md", "Proofread existing text")
 def test_the_recipe_works_as_documented(page, stack):
     worker = stack.start_worker()
     told = {name: page.run(lambda command: stack.draftmill(*command.split()[1:]).stdout, f"draftmill {name}")

@@ -1,4 +1,4 @@
-"""access - logs in to the broker's TLS listener, and grants the ACLs listed in config/operations.md."""
+"""access - logs in to the broker's TLS listener, and grants the ACLs listed in config/manual/operations.md."""
 import json
 import re
 
@@ -22,8 +22,8 @@ def login(broker, brokers=None, **options):
 
 
 def rights():
-    """Yields the rows of the ACL table in config/operations.md as (program, resources, operations)."""
-    with open(f"{ROOT}/config/operations.md") as file:
+    """Yields the rows of the ACL table in config/manual/operations.md as (program, resources, operations)."""
+    with open(f"{ROOT}/config/manual/operations.md") as file:
         table = re.search(r"<!-- acl: .*?-->\n(.*?)<!-- end -->", file.read(), re.S)[1]
     for line in table.splitlines()[2:]:
         program, kind, names, operations = (cell.strip() for cell in line.strip("|").split("|"))

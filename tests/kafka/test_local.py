@@ -140,7 +140,7 @@ def project(stack):
     return Project(stack, "my prøject")
 
 
-@runs("config/tutorial.md", "Tutorial", "Describe the emails", "Try it", "Run the batch", "Review and release",
+@runs("config/manual/tutorial.md", "Tutorial", "Describe the emails", "Try it", "Run the batch", "Review and release",
       "Send the emails", "Write documents")
 def test_the_tutorial(page, stack):
     project, script = Project(stack, "tutorial", is_empty=True), []
@@ -152,7 +152,7 @@ def test_the_tutorial(page, stack):
                "en-US", "USD"]
     status, screen = page.run(lambda command: dialogue.converse(command.split(), answers, env=project.env,
                                                                 cwd=project.path), "draftmill init")
-    printed = blocks("config/tutorial.md", "Describe the emails")[0].text.partition("\n")[2]
+    printed = blocks("config/manual/tutorial.md", "Describe the emails")[0].text.partition("\n")[2]
     assert status == 0 and re.sub(" +\n", "\n", screen).startswith(printed), screen
     page.run(project.shell, "cat >>")
     assert page.run(project.shell, "draftmill try", check=False).stdout.count("Acme Billing") == 6
@@ -176,7 +176,7 @@ def test_the_tutorial(page, stack):
     assert len(list(project.path.glob("reviews/review-*.html"))) == 6
 
 
-@runs("config/local.md", "Running a project on your machine", "Use the other commands", "Move to production")
+@runs("config/manual/local.md", "Running a project on your machine", "Use the other commands", "Move to production")
 def test_from_a_file_to_production(page, stack, project):
     page.run(project.start, "draftmill local")
     page.run(project.shell, "draftmill verify")

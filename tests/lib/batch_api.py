@@ -42,7 +42,7 @@ class Rig:
             path = shutil.copy(f"{profiles}/customer-letter.yaml", f"{profiles}/{PROFILES[form]}.yaml")
             replace_in(path, "generator: drafting", f"generator: drafting-{form}")
         replace_in(f"{profiles}/{PROFILES[AZURE]}.yaml", "critic: critiquing", "critic: critiquing-azure")
-        (recipe,) = blocks("config/models.md", "Azure OpenAI")
+        (recipe,) = blocks("config/manual/models.md", "Azure OpenAI")
         providers, models = recipe.text.replace("https://ours.openai.azure.com", sim.url).split("\nmodels:\n")
         for name in ("drafting", "critiquing"):
             models = models.replace(f"{name}:", f"{name}-azure:")

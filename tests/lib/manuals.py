@@ -1,11 +1,11 @@
 """manuals - extracts the code blocks of the manuals, so that tests run what people will paste.
 
-    @runs("config/batches.md", "Withdraw an output")
+    @runs("config/manual/batches.md", "Withdraw an output")
     def test_withdraw(page, shell):
         page.run(shell, replace={"order-1042": "email-1"})
 
 scripts/checks/manual reads these decorators from the sources. It reports each block of commands
-that no decorator claims, unless the paragraph after the block begins with MARK.
+that no decorator claims, unless UNTESTED lists it.
 """
 import collections
 import functools
@@ -16,12 +16,12 @@ import subprocess
 import textwrap
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-MARK = "Not run by our tests"
+UNTESTED = "config/manual/untested.md"
 # What a reader would type when `init` asks about the invoices.csv of payment-reminder.
 INIT_ANSWERS = {"init reminders": "init reminders --task 'Remind the customer.' --id id --to email "
                                   "--columns customer,amount_cents,due_date --language en-US"}
 
-Block = collections.namedtuple("Block", "line heading language text is_marked")
+Block = collections.namedtuple("Block", "line heading language text is_untested")
 
 PART = re.compile(r"""
       ^\#+\ (?P<heading>.*)
@@ -36,6 +36,15 @@ NOT_COMMANDS = re.compile(r"""
     | (\w+=[^\s$]*\n)+\Z             # a file of environment variables""", re.X)
 
 
+@functools.cache
+def untested():
+    """Returns a (manual, beginning of a block) for each command in the tables of UNTESTED."""
+    page = ROOT / UNTESTED
+    rows = re.findall(r"^\| \[.*?\]\(([^#)]+).*?\) \| ((?:`.*?`(?:, )?)+)", page.read_text(), re.M)
+    return [(str((page.parent / link).resolve().relative_to(ROOT)), beginning)
+            for link, cell in rows for beginning in re.findall(r"`(.*?)`", cell)]
+
+
 def blocks(manual, heading=None):
     """Returns the code blocks of a manual, or those directly under one of its headings."""
     text, found, current = (ROOT / manual).read_text(encoding="utf-8"), [], None
@@ -43,9 +52,10 @@ def blocks(manual, heading=None):
         if part["heading"]:
             current = part["heading"]
         elif heading in (None, current):
-            is_marked = text[part.end():].lstrip().startswith(MARK)
+            code = textwrap.dedent(part["fenced"] or part["indented"])
+            is_untested = any(manual == listed and code.startswith(beginning) for listed, beginning in untested())
             found.append(Block(text.count("\n", 0, part.start()) + 1, current, part["language"],
-                               textwrap.dedent(part["fenced"] or part["indented"]), is_marked))
+                               code, is_untested))
     return found
 
 
@@ -73,11 +83,11 @@ def commands(block):
 
 def claimed(manual, *places):
     """Returns blocks of commands, in the order of the manual. A place is a heading, which stands
-    for the unmarked blocks directly under it, or else the beginning of a block."""
+    for the blocks directly under it that UNTESTED does not list, or else the beginning of a block."""
     found = set()
     for place in places:
         here = [block for block in blocks(manual) if has_commands(block) and
-                (block.text.startswith(place) or block.heading == place and not block.is_marked)]
+                (block.text.startswith(place) or block.heading == place and not block.is_untested)]
         if not here:
             raise LookupError(f'{manual} has no commands at "{place}"')
         found.update(here)

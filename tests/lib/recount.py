@@ -1,5 +1,5 @@
 """recount - recomputes what the dashboard and `report` show, from the audit trail and by the
-definitions in sql/README.md. It uses none of the rollups, views or functions that they use."""
+definitions in config/manual/database.md. It uses none of the rollups, views or functions that they use."""
 import collections
 
 import pytest

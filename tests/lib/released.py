@@ -104,8 +104,8 @@ def interface():
     def read(path):
         return pathlib.Path(ROOT, "config", path).read_text(encoding="utf-8")
 
-    lines = [f"exit status {status}" for status in re.findall(r"^\| (\d+) \|", read("operations.md"), re.M)]
-    for topic, table in re.findall(r"<!-- draftmill help (\S+) --markdown -->(.*?)<!-- end -->", read("settings.md"), re.S):
+    lines = [f"exit status {status}" for status in re.findall(r"^\| (\d+) \|", read("manual/operations.md"), re.M)]
+    for topic, table in re.findall(r"<!-- draftmill help (\S+) --markdown -->(.*?)<!-- end -->", read("manual/settings.md"), re.S):
         for key, value in re.findall(r"^\| \**`(\S+)`\** \|.*\|(.*)\|.*\|$", table, re.M):
             choices = re.search(r"one of: ([\w, -]+)", value)
             lines += [f"{topic} {key}", *(f"{topic} {key} = {one.strip()}" for one in (choices[1].split(",") if choices else []))]

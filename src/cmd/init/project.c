@@ -108,7 +108,8 @@ static const struct model *choose_model(struct invocation *cmd, const char *pref
 	const struct model *first = NULL;
 
 	if (!settings->n_model)
-		command_die(cmd, EXIT_CONFIG, "%s: there are no `models`; see config/models.md",
+		command_die(cmd, EXIT_CONFIG,
+			    "%s: there are no `models`; see config/manual/models.md",
 			    settings->path);
 	for (int i = 0; i < settings->n_model; i++) {
 		const struct model *model = &settings->model[i];

@@ -12,7 +12,7 @@ void report_text(const struct json *report, struct terminal *);
 
 /* ---- the parts of a report ---- */
 
-#define RECOUNT_ADVICE "To recount them, see \"Daily rollups\" in sql/README.md."
+#define RECOUNT_ADVICE "To recount them, see \"Daily rollups\" in config/manual/database.md."
 
 /* Prints nothing unless a job has gone through the loop. @worth is the result of the SQL
  * function loop_worth(). */

@@ -15,7 +15,7 @@
 #define INPUT_NOTES \
 	"The profile's `input` and `variables` say which columns are read. Without\n" \
 	"`input`, columns such as id, task and language set those job members, and all\n" \
-	"others are variables. See config/input.md for details."
+	"others are variables. See config/manual/input.md for details."
 /* clang-format on */
 
 /* Reads --format, and dies if it is wrong. */

@@ -12,7 +12,7 @@
  *
  * Nothing is sent before all input is read. A step that fails ends the command, except while it
  * reads or sends: then each job that is affected is counted as not delivered.
- * config/batches.md covers resubmitted rows.
+ * config/manual/batches.md covers resubmitted rows.
  */
 #ifndef CMD_SUBMIT_SUBMIT_H
 #define CMD_SUBMIT_SUBMIT_H

@@ -323,7 +323,7 @@ static const char *retired_hint(const struct run *r)
 		return "submit the job with the current profile, or omit this field";
 	if (r->mapping)
 		return "update the profile's files on the workers, and rewind the consumer group "
-		       "to this event; see \"Dead letters\" in config/mappings.md";
+		       "to this event; see \"Dead letters\" in config/manual/mappings.md";
 	return "update the profile's files on the workers, and send the job again";
 }
 
