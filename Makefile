@@ -158,12 +158,12 @@ golden: ## rewrite the golden files after a change of wording; KINDS="unit smoke
 	+GOLDEN=1 tests/run $(or $(KINDS),unit trace smoke e2e crash)
 
 check: ## check formatting, clang-tidy, module layering, purity and the manuals
-	scripts/install-packages
+	scripts/install-packages --check
 	+$(MAKE) --no-print-directory lint
 	+scripts/check
 
 coverage: ## run the tests and report line coverage by module; KINDS="unit e2e"
-	scripts/install-packages
+	scripts/install-packages --clang
 	+BUILD=$(BUILD)/coverage scripts/coverage $(KINDS)
 
 bench: ## compare CPU time and throughput with the last results; CASE=name, RECORD=1
@@ -182,8 +182,10 @@ demo: ## run a batch of emails end to end; scripts/demo lists the options
 	+@BUILD=$(BUILD) scripts/support/demo-build
 	@BUILD=$(BUILD) MODEL='$(MODEL)' UI='$(UI)' PROFILE='$(PROFILE)' scripts/demo
 
-format: ## format the C files with clang-format
+format: ## format the C files with clang-format, and the Python files with Black
+	scripts/install-packages --check
 	find src include tests -name '*.[ch]' -exec clang-format -i {} +
+	scripts/checks/python --write
 
 # .gitignore lists the files in which config/manual/containers.md has users put their passwords.
 SECRETS = $(or $(shell grep '^config/' .gitignore),$(error .gitignore is missing))

@@ -9,8 +9,15 @@ from datetime import datetime, timedelta
 from airflow.sdk import dag, task
 from airflow.sdk.exceptions import AirflowFailException
 
-COMMAND = ["/usr/share/draftmill/config/recipes/nightly", "customer-email",
-           "/etc/draftmill/renewals.sql", "--budget", "50", "--timeout", "3600"]
+COMMAND = [
+    "/usr/share/draftmill/config/recipes/nightly",
+    "customer-email",
+    "/etc/draftmill/renewals.sql",
+    "--budget",
+    "50",
+    "--timeout",
+    "3600",
+]
 
 
 @dag(schedule="30 2 * * *", start_date=datetime(2026, 1, 1), catchup=False, max_active_runs=1)

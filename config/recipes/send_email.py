@@ -41,7 +41,9 @@ def local_kafka():
         with open(".draftmill/environment") as file:
             found = re.findall(r"^DRAFTMILL_KAFKA_(?:OPTIONS_)?(\w+)='(.*)'$", file.read(), re.M)
     except OSError as error:
-        sys.exit(f"{error.filename}: {error.strerror}. Run `draftmill local` here, or name the brokers.")
+        sys.exit(
+            f"{error.filename}: {error.strerror}. Run `draftmill local` here, or name the brokers."
+        )
     options = {name.lower().replace("_", "."): value for name, value in found}
     return {"bootstrap.servers": options.pop("brokers"), **options}
 
@@ -51,7 +53,9 @@ def store(db, event, profiles):
     if key := event.get("delivery_key"):
         if (profile := event.get("profile", {}).get("name", "not named")) not in profiles:
             return print(key, f"ignored (profile {profile})", flush=True)
-        db.execute("INSERT OR IGNORE INTO email (key, event) VALUES (?, ?)", (key, json.dumps(event)))
+        db.execute(
+            "INSERT OR IGNORE INTO email (key, event) VALUES (?, ?)", (key, json.dumps(event))
+        )
     elif key := event.get("withdrawn_key"):
         db.execute("INSERT OR IGNORE INTO email (key) VALUES (?)", (key,))
         finish(db, key, "withdrawn")
@@ -61,18 +65,26 @@ def store(db, event, profiles):
 
 def finish(db, key, state, why=""):
     """Only a failed email keeps its address and text, so that it can be queued again."""
-    if db.execute("UPDATE email SET state = ?1, event = iif(?1 = 'failed', event, NULL) "
-                  "WHERE key = ?2 AND state IN ('queued', 'failed')", (state, key)).rowcount:
+    if db.execute(
+        (
+            "UPDATE email SET state = ?1, event = iif(?1 = 'failed', event, NULL) "
+            "WHERE key = ?2 AND state IN ('queued', 'failed')"
+        ),
+        (state, key),
+    ).rowcount:
         db.commit()  # so that the log never claims more than a restart remembers
         print(key, state, why, flush=True)
 
 
 def require_recipient(event):
-    """A wrong RECIPIENT_VARIABLE would fail every email, so stop while they are all still queued."""
+    """A wrong RECIPIENT_VARIABLE would fail every email, so stop while they are all
+    still queued."""
     if RECIPIENT not in (variables := event.get("variables", {})):
-        sys.exit(f"Job {event['job']['id']} has no variable {RECIPIENT!r}, only {list(variables)}. "
-                 "Set the environment variable RECIPIENT_VARIABLE to the one with the address, or "
-                 "skip the job with `draftmill withdraw`. Then start again.")
+        sys.exit(
+            f"Job {event['job']['id']} has no variable {RECIPIENT!r}, only {list(variables)}. "
+            "Set the environment variable RECIPIENT_VARIABLE to the one with the address, or "
+            "skip the job with `draftmill withdraw`. Then start again."
+        )
 
 
 def addresses(value):
@@ -80,14 +92,17 @@ def addresses(value):
     word (=?...?=), which can hide more addresses or a line break."""
     items = value if isinstance(value, list) else re.split("[,;\n，；、]", str(value))
     found = list(dict.fromkeys(filter(None, (str(item).strip() for item in items))))
-    if not found or any(not re.fullmatch(f"{ADDRESS_PART}@{ADDRESS_PART}", address) or "=?" in address
-                        for address in found):
+    if not found or any(
+        not re.fullmatch(f"{ADDRESS_PART}@{ADDRESS_PART}", address) or "=?" in address
+        for address in found
+    ):
         raise ValueError("not an address")
     return found
 
 
 def html_of(markdown):
     """Raw HTML appears as text, and an image as its description, so nothing is loaded."""
+
     def describe(renderer, tokens, i, options, env):
         return html.escape(renderer.renderInlineAsText(tokens[i].children or [], options, env))
 
@@ -96,8 +111,10 @@ def html_of(markdown):
     # Like draftmill, drop an unsafe target. By default, the link's source would appear as text.
     normalize, is_safe = parser.normalizeLink, parser.validateLink
     parser.normalizeLink = lambda url: normalize(url) if is_safe(normalize(url)) else ""
-    return (f"<!doctype html>\n<html><head><style>{STYLE}</style></head>\n"
-            f'<body><div dir="auto">\n{parser.render(markdown)}</div></body></html>\n')
+    return (
+        f"<!doctype html>\n<html><head><style>{STYLE}</style></head>\n"
+        f'<body><div dir="auto">\n{parser.render(markdown)}</div></body></html>\n'
+    )
 
 
 def compose(key, event, sender, recipients):
@@ -135,8 +152,10 @@ def send(db, smtp, sender, key, event, n_tries):
     event = json.loads(event)
     require_recipient(event)
     job = f"(job {event['job']['id']})"
-    db.execute("UPDATE email SET n_tries = n_tries + 1, due = ? WHERE key = ?",
-               (time.time() + 2 ** n_tries, key))
+    db.execute(
+        "UPDATE email SET n_tries = n_tries + 1, due = ? WHERE key = ?",
+        (time.time() + 2**n_tries, key),
+    )
     db.commit()
     if n_tries >= TRIES_MAX:
         return finish(db, key, "failed", f"too many attempts {job}")
@@ -145,8 +164,16 @@ def send(db, smtp, sender, key, event, n_tries):
     try:
         recipients = addresses(event["variables"][RECIPIENT])
         refused = smtp.send_message(compose(key, event, sender, recipients), to_addrs=recipients)
-        return finish(db, key, "sent", f"but {len(refused)} of {len(recipients)} recipients were "
-                                       f"refused {job}" if refused else "")
+        return finish(
+            db,
+            key,
+            "sent",
+            (
+                f"but {len(refused)} of {len(recipients)} recipients were refused {job}"
+                if refused
+                else ""
+            ),
+        )
     except smtplib.SMTPRecipientsRefused as error:
         code, reply = min(error.recipients.values())  # a temporary error, if there is one
     except smtplib.SMTPResponseException as error:
@@ -178,14 +205,23 @@ def main(profiles, brokers, smtp_url, sender, path):
     except OSError as error:
         sys.exit(f"{path}: {error.strerror}. Its directory must exist and be writable.")
     db = sqlite3.connect(path)
-    db.executescript("""PRAGMA secure_delete = on;
+    db.executescript(
+        """PRAGMA secure_delete = on;
         CREATE TABLE IF NOT EXISTS email (key PRIMARY KEY, event, state DEFAULT 'queued',
                                           n_tries DEFAULT 0, due DEFAULT 0);
-        CREATE INDEX IF NOT EXISTS queued ON email (due) WHERE state = 'queued'""")
+        CREATE INDEX IF NOT EXISTS queued ON email (due) WHERE state = 'queued'"""
+    )
     server = {"bootstrap.servers": brokers} if brokers else local_kafka()
     # Each list of profiles has its own offsets, so a misspelled name loses no email.
-    kafka = Consumer({**KAFKA, **server, "group.id": ".".join(["send-email", *profiles]),
-                      "enable.auto.commit": False, "enable.partition.eof": True})
+    kafka = Consumer(
+        {
+            **KAFKA,
+            **server,
+            "group.id": ".".join(["send-email", *profiles]),
+            "enable.auto.commit": False,
+            "enable.partition.eof": True,
+        }
+    )
     behind = set(kafka.list_topics(TOPIC, 60).topics[TOPIC].partitions)
     if not behind:
         sys.exit(f"The topic {TOPIC} does not exist.")
@@ -209,9 +245,14 @@ def main(profiles, brokers, smtp_url, sender, path):
         if stored:  # A bare commit() can count the end of a partition as a record, and skip one.
             kafka.commit(offsets=list(stored.values()), asynchronous=False)
         # A withdrawal follows its output, so nothing is sent while there is more to read.
-        due = db.execute("SELECT key, event, n_tries FROM email WHERE state = 'queued' AND due <= ? "
-                         "AND event ->> '$.profile.name' IN (SELECT value FROM json_each(?)) "
-                         "ORDER BY due LIMIT 1", (time.time(), json.dumps(profiles))).fetchone()
+        due = db.execute(
+            (
+                "SELECT key, event, n_tries FROM email WHERE state = 'queued' AND due <= ? "
+                "AND event ->> '$.profile.name' IN (SELECT value FROM json_each(?)) "
+                "ORDER BY due LIMIT 1"
+            ),
+            (time.time(), json.dumps(profiles)),
+        ).fetchone()
         is_idle = behind or not due or time.time() < paused_until
         try:
             if not is_idle:
@@ -230,5 +271,6 @@ def main(profiles, brokers, smtp_url, sender, path):
 if __name__ == "__main__":
     if len(sys.argv) not in (6, 7) or sys.argv[1] != "--profiles":
         sys.exit(__doc__)
-    main(sorted(sys.argv[2].split(",")), sys.argv[3] if len(sys.argv) == 7 else None,
-         *sys.argv[-3:])
+    main(
+        sorted(sys.argv[2].split(",")), sys.argv[3] if len(sys.argv) == 7 else None, *sys.argv[-3:]
+    )

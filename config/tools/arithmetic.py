@@ -20,13 +20,17 @@ NUMBER = r"[$€£¥]?\d+(?:,\d{3})*(?:\.\d+)?"
 UNIT = r"(?:\s?(?:%|[$€£]|[A-Za-zÀ-ɏ]{1,12}|か月|[一-龯ァ-ヶ]{1,4}))?"
 AMOUNT = rf"{NUMBER}{UNIT}"
 OPERATOR = r"(?:\s*[x×*·/÷]\s*|\s+[-+−–]\s+)"
-STATEMENT = re.compile(rf"(?<![A-Za-z\d_.,^)])({AMOUNT}(?:{OPERATOR}{AMOUNT}){{1,20}})"
-                       rf"\s*=\s*(-?{NUMBER})(?![.,]?\d)"
-                       rf"(?!{UNIT}{OPERATOR}[\d(])({UNIT})")
+STATEMENT = re.compile(
+    rf"(?<![A-Za-z\d_.,^)])({AMOUNT}(?:{OPERATOR}{AMOUNT}){{1,20}})"
+    rf"\s*=\s*(-?{NUMBER})(?![.,]?\d)"
+    rf"(?!{UNIT}{OPERATOR}[\d(])({UNIT})"
+)
 # The text before a match ends in an operator, so the match is only part of an expression.
 ENDS_IN_OPERATOR = re.compile(r"\S[ \t]*(?:[-+−*/^×·÷(]|\bx)[ \t]*$")
-LINE = re.compile(rf"\s*([-*•・|]|[^:：|]+[:：]).*?(-?{NUMBER})({UNIT})"
-                  r"(?:です|になります)?[.。]?\s*(?:\([^()]*\)\s*)?\|?\s*$")
+LINE = re.compile(
+    rf"\s*([-*•・|]|[^:：|]+[:：]).*?(-?{NUMBER})({UNIT})"
+    r"(?:です|になります)?[.。]?\s*(?:\([^()]*\)\s*)?\|?\s*$"
+)
 LINE_MAX, ITEMS_MAX = 500, 1000  # the rest of a line, and longer lists, are ignored
 TOTAL = re.compile(r"\b(?:sub|grand )?total\b|\bsum\b|合計|小計|総計|総額", re.I)
 LESS = re.compile(r"discount|credit|refund|値引|割引|返金", re.I)
@@ -45,8 +49,12 @@ def unit(number, behind):
 def compute(expression, result_unit):
     """Returns the value, or None if it is ambiguous. "+ 10 %" adds 10% of the preceding terms."""
     parts = re.split(rf"({OPERATOR})", expression)
-    amounts = [(value(number), unit(number, behind)) for number, behind in
-               (re.fullmatch(rf"({NUMBER})({UNIT})", part).groups() for part in parts[::2])]
+    amounts = [
+        (value(number), unit(number, behind))
+        for number, behind in (
+            re.fullmatch(rf"({NUMBER})({UNIT})", part).groups() for part in parts[::2]
+        )
+    ]
     operators = [operator.strip() for operator in parts[1::2]]
     units = {name for _, name in amounts if name not in ("", "%")}
     adds_unlike_units = len(units) > 1 and set(operators) & set("+-−–")
@@ -78,12 +86,15 @@ def is_right(exact, stated):
 def statements(text, plain):
     for match in STATEMENT.finditer(plain):
         expression, stated, behind = match.groups()
-        if ENDS_IN_OPERATOR.search(plain[max(match.start() - 40, 0):match.start()]):
+        if ENDS_IN_OPERATOR.search(plain[max(match.start() - 40, 0) : match.start()]):
             continue
         exact = compute(expression, unit(stated, behind))
         if exact is not None and not is_right(exact, stated):
-            yield finding(5, f"{expression} is {format_number(exact)}, not {stated}",
-                          text[match.start():match.end(2)])
+            yield finding(
+                5,
+                f"{expression} is {format_number(exact)}, not {stated}",
+                text[match.start() : match.end(2)],
+            )
 
 
 def valid_totals(items):

@@ -29,8 +29,9 @@ int main(int n, char **words, char **env) {{ {PASSED}_exit({PASSED}_main(n, word
 
 def run_untrusted(*command):
     """Returns how the command failed, if it did, and the start and the end of its output."""
-    with subprocess.Popen(["untrusted", *command], stdin=subprocess.DEVNULL,
-                          stderr=subprocess.PIPE) as child:
+    with subprocess.Popen(
+        ["untrusted", *command], stdin=subprocess.DEVNULL, stderr=subprocess.PIPE
+    ) as child:
         signal.signal(signal.SIGALRM, lambda *_: child.kill())
         signal.alarm(SECONDS)
         start, end = child.stderr.read(OUTPUT_BYTES), b""
@@ -46,10 +47,21 @@ def run_untrusted(*command):
 def build_tests(tests):
     """Compiles the tests and the harness into tests.o. These commands do not read the draft."""
     subprocess.run([*GCC, "-r", "-o", "own.o", *tests], check=True)
-    subprocess.run(["objcopy", f"--redefine-sym=main={PASSED}_main",
-                    f"--redefine-sym=exit={PASSED}_exit", "own.o"], check=True)
-    subprocess.run([*GCC, "-r", "-o", f"{SHARED}/tests.o", "own.o", "-xc", "-"],
-                   input=HARNESS, text=True, check=True)
+    subprocess.run(
+        [
+            "objcopy",
+            f"--redefine-sym=main={PASSED}_main",
+            f"--redefine-sym=exit={PASSED}_exit",
+            "own.o",
+        ],
+        check=True,
+    )
+    subprocess.run(
+        [*GCC, "-r", "-o", f"{SHARED}/tests.o", "own.o", "-xc", "-"],
+        input=HARNESS,
+        text=True,
+        check=True,
+    )
 
 
 def findings_in(code, tests):
@@ -61,8 +73,10 @@ def findings_in(code, tests):
     more = ["tests.o"] if tests else [] if runs else ["-c"]
     failed, output = run_untrusted(*GCC, "-o", "program", "draft.c", *more, "-lm")
     lines = dict(enumerate(code.split("\n"), 1))
-    found = [finding(5 if kind == "error" else 3, f"gcc: {kind}: {message}", lines.get(int(line)))
-             for line, kind, message in DIAGNOSTIC.findall(output)]
+    found = [
+        finding(5 if kind == "error" else 3, f"gcc: {kind}: {message}", lines.get(int(line)))
+        for line, kind, message in DIAGNOSTIC.findall(output)
+    ]
     if failed and not any(f["severity"] == 5 for f in found):
         found.append(finding(5, f"gcc {failed}: {output.strip()}"))
     if runs and not failed:

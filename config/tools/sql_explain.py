@@ -11,8 +11,12 @@ import sys
 from findings import answer, draft, fenced, finding
 
 COMMENT = re.compile(r"--[^\n]*|/\*.*?\*/", re.S)
-READS = {sqlite3.SQLITE_SELECT, sqlite3.SQLITE_READ, sqlite3.SQLITE_FUNCTION,
-         sqlite3.SQLITE_RECURSIVE}
+READS = {
+    sqlite3.SQLITE_SELECT,
+    sqlite3.SQLITE_READ,
+    sqlite3.SQLITE_FUNCTION,
+    sqlite3.SQLITE_RECURSIVE,
+}
 
 
 def split(block):
@@ -40,12 +44,20 @@ database = sqlite3.connect(":memory:")
 with open(sys.argv[1], encoding="utf-8") as schema:
     database.executescript(schema.read())
 database.set_authorizer(
-    lambda action, *_: sqlite3.SQLITE_OK if action in READS else sqlite3.SQLITE_DENY)
+    lambda action, *_: sqlite3.SQLITE_OK if action in READS else sqlite3.SQLITE_DENY
+)
 text = draft()
-statements = [s for block in fenced(text, "sql") or [text] for s in split(block)
-              if COMMENT.sub("", s).strip("; \t\r\n")]
-found = [finding(5, f"the statement does not compile: {why}", s.rstrip(";"))
-         for s in statements if (why := compile_error(database, s))]
+statements = [
+    s
+    for block in fenced(text, "sql") or [text]
+    for s in split(block)
+    if COMMENT.sub("", s).strip("; \t\r\n")
+]
+found = [
+    finding(5, f"the statement does not compile: {why}", s.rstrip(";"))
+    for s in statements
+    if (why := compile_error(database, s))
+]
 if text.strip() and not statements:
     found = [finding(5, "there is no SQL statement")]
 answer(found)

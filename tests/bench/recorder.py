@@ -51,8 +51,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         _, tape_no, path = self.path.split("/", 2)
-        headers = {name: value for name, value in self.headers.items()
-                   if name.lower() not in OWN_HEADERS}
+        headers = {
+            name: value for name, value in self.headers.items() if name.lower() not in OWN_HEADERS
+        }
         body = self.rfile.read(int(self.headers["Content-Length"]))
         try:
             self.reply(200, self.server.tapes[int(tape_no)].respond(path, headers, body))

@@ -17,7 +17,9 @@ def crash_stack(proxied=None, **settings):
     with Stack() as stack:
         stack.config = own_config(stack.folder)
         widen_caps(stack.config)
-        stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state", **settings)
+        stack.settings.update(
+            QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state", **settings
+        )
         stack.start_pg()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
@@ -57,7 +59,11 @@ def end(*workers):
 
 def all_ended(stack, jobs):
     """Whether each job has its outcome, and every event is published."""
-    return n_left(stack) == 0 and len(ends(stack)) >= len(jobs) and {one["id"] for one in jobs} <= set(ends(stack))
+    return (
+        n_left(stack) == 0
+        and len(ends(stack)) >= len(jobs)
+        and {one["id"] for one in jobs} <= set(ends(stack))
+    )
 
 
 def wait_all_ended(stack, jobs):
@@ -67,7 +73,11 @@ def wait_all_ended(stack, jobs):
 def assert_ends(stack, jobs):
     """Each job must end as if nothing had happened."""
     got = ends(stack)
-    others = {one["id"]: (got.get(one["id"]), expected_end(one)) for one in jobs if got.get(one["id"]) != expected_end(one)}
+    others = {
+        one["id"]: (got.get(one["id"]), expected_end(one))
+        for one in jobs
+        if got.get(one["id"]) != expected_end(one)
+    }
     assert not others, f"actual and expected outcomes: {others}"
 
 
@@ -80,12 +90,17 @@ def assert_consistent(stack, jobs, lost):
     trail = verify.everything(stack, lost=lost > 0)
     n_intents = sum(sum(verify.intents(trail, one["job_no"])[0].values()) for one in trail.jobs)
     n_requests = stack.model.stats()["requests"] - stack.model.stats()["probes"]
-    print(f"{trail.n_lost} responses lost, {lost} allowed; {n_requests} requests for {n_intents} intents; "
-          f"{n_inputs(stack, 'resumed')} times resumed")
+    print(
+        f"{trail.n_lost} responses lost, {lost} allowed; {n_requests} requests for"
+        f" {n_intents} intents; {n_inputs(stack, 'resumed')} times resumed"
+    )
     assert trail.n_lost <= lost and n_requests <= n_intents
     stack.consume("draftmill.jobs")  # asserts that the broker has kept all of it
     return trail
 
 
 def jobs_of(prefix, *scenarios, **fields):
-    return [job(f"{prefix}-{number}-{scenario}", scenario, **fields) for number, scenario in enumerate(scenarios)]
+    return [
+        job(f"{prefix}-{number}-{scenario}", scenario, **fields)
+        for number, scenario in enumerate(scenarios)
+    ]

@@ -3,15 +3,29 @@ import contextlib
 
 import pytest
 from batch_api import PROFILES, Rig, letters, swap_first_two
-from batch_sim import AFTER, ANTHROPIC, BAD_GATEWAY, BEFORE, CUT, DROPPED, LOST, OPENAI, BatchSim, Plan
+from batch_sim import (
+    AFTER,
+    ANTHROPIC,
+    BAD_GATEWAY,
+    BEFORE,
+    CUT,
+    DROPPED,
+    LOST,
+    OPENAI,
+    BatchSim,
+    Plan,
+)
 from crashes import assert_ends, seeded
 from jobs import ends, send
 
 # A request that only reads has a single edge.
-EDGES = [(form, operation, when) for form in (OPENAI, ANTHROPIC)
-         for operation in ("upload", "create", "list", "poll", "download", "delete", "cancel")
-         for when in ((AFTER,) if operation in ("list", "poll", "download") else (BEFORE, AFTER))
-         if (form, operation) != (ANTHROPIC, "upload")]
+EDGES = [
+    (form, operation, when)
+    for form in (OPENAI, ANTHROPIC)
+    for operation in ("upload", "create", "list", "poll", "download", "delete", "cancel")
+    for when in ((AFTER,) if operation in ("list", "poll", "download") else (BEFORE, AFTER))
+    if (form, operation) != (ANTHROPIC, "upload")
+]
 PAGE_ROWS = 200  # as in src/worker/batch/collector.c
 
 
@@ -21,9 +35,18 @@ def shared_rig(stack):
     with BatchSim(stack.model.url) as sim:
         rig = Rig(stack, sim)
         stack.start_worker()
-        batches = {"-".join(edge): edge[0] for edge in EDGES + [(OPENAI, "slow"), (ANTHROPIC, "slow"), (OPENAI, "pages")]}
-        send(stack, *(one for batch, form in batches.items()
-                      for one in three(batch, batch_api=True, profile=PROFILES[form])))
+        batches = {
+            "-".join(edge): edge[0]
+            for edge in EDGES + [(OPENAI, "slow"), (ANTHROPIC, "slow"), (OPENAI, "pages")]
+        }
+        send(
+            stack,
+            *(
+                one
+                for batch, form in batches.items()
+                for one in three(batch, batch_api=True, profile=PROFILES[form])
+            ),
+        )
         for batch in batches:
             rig.wait_calls(batch, 3)
             rig.sql("SELECT change_batch(%s, new_budget => 1000000)", batch)
@@ -98,10 +121,12 @@ def test_a_kill_between_two_pages_of_results(rig):
     batch = "openai-pages"
     jobs = three(batch)
     rig.sim.plan(edit=lambda rows: [rows[0]] * PAGE_ROWS + rows[1:])
-    rig.sql("CREATE FUNCTION public.stall() RETURNS trigger LANGUAGE plpgsql AS "
-            "$$ BEGIN PERFORM pg_advisory_xact_lock(7007); RETURN new; END $$; "
-            "CREATE TRIGGER stall BEFORE UPDATE ON provider_batch FOR EACH ROW "
-            "WHEN (old.n_stored > 0 AND new.n_stored > old.n_stored) EXECUTE FUNCTION public.stall()")
+    rig.sql(
+        "CREATE FUNCTION public.stall() RETURNS trigger LANGUAGE plpgsql AS "
+        "$$ BEGIN PERFORM pg_advisory_xact_lock(7007); RETURN new; END $$; "
+        "CREATE TRIGGER stall BEFORE UPDATE ON provider_batch FOR EACH ROW "
+        "WHEN (old.n_stored > 0 AND new.n_stored > old.n_stored) EXECUTE FUNCTION public.stall()"
+    )
     stalled = "pg_locks WHERE locktype = 'advisory' AND objid = 7007 AND NOT granted"
     with contextlib.closing(rig.stack.connect()) as holder:
         holder.cursor().execute("SELECT pg_advisory_lock(7007)")
@@ -118,7 +143,8 @@ def test_a_kill_between_two_pages_of_results(rig):
 
 
 def test_random_kills_of_two_workers_among_faults(rig):
-    """The budgets are too small to reserve all first drafts at once, and grow when they are spent."""
+    """The budgets are too small to reserve all first drafts at once, and grow when they
+    are spent."""
     stack, random = rig.stack, seeded()
 
     def fault(operation):
@@ -132,20 +158,27 @@ def test_random_kills_of_two_workers_among_faults(rig):
         return rows + rows[:1]
 
     rig.sim.default_fault, rig.sim.queue_rows_max = fault, 12
-    rig.sim.default_plan = lambda: Plan(n_run=random.choice([None, None, 2]), edit=confuse,
-                                        errors={random.randrange(20): 500})
+    rig.sim.default_plan = lambda: Plan(
+        n_run=random.choice([None, None, 2]), edit=confuse, errors={random.randrange(20): 500}
+    )
     budgets = dict.fromkeys(("random-openai", "random-anthropic"), 0.12)
-    jobs = {batch: letters(batch, *["clean", "tone", "forbidden", "clean"] * 4) for batch in budgets}
+    jobs = {
+        batch: letters(batch, *["clean", "tone", "forbidden", "clean"] * 4) for batch in budgets
+    }
     for batch, form in zip(budgets, (OPENAI, ANTHROPIC)):
         rig.submit(batch, jobs[batch], "--budget", "1", form=form)
         rig.operator("batch", "budget", batch, str(budgets[batch]))
 
     def keep_going():
         """Gives up lookups that have failed, and raises a budget that is spent."""
-        rig.sql("UPDATE provider_batch SET missing_since = now() - interval '1 hour' WHERE provider_batch_no IN "
-                "(SELECT provider_batch_no FROM provider_batch WHERE state = 'creating' AND missing_since IS NOT NULL "
-                "FOR UPDATE SKIP LOCKED)")
-        for batch, in rig.sql("SELECT batch FROM batch WHERE batch IN %s AND state = 'paused'", tuple(budgets)):
+        rig.sql(
+            "UPDATE provider_batch SET missing_since = now() - interval '1 hour' WHERE"
+            " provider_batch_no IN (SELECT provider_batch_no FROM provider_batch WHERE state ="
+            " 'creating' AND missing_since IS NOT NULL FOR UPDATE SKIP LOCKED)"
+        )
+        for (batch,) in rig.sql(
+            "SELECT batch FROM batch WHERE batch IN %s AND state = 'paused'", tuple(budgets)
+        ):
             assert rig.billed(batch) <= budgets[batch] * 1e6
             budgets[batch] = round(budgets[batch] + 0.1, 2)
             rig.operator("batch", "budget", batch, str(budgets[batch]))

@@ -37,15 +37,29 @@ class Copy:
     def __init__(self, stack, name, *options):
         self.stack, self.name, self.folder = stack, name, f"{stack.folder}/{name}"
         os.mkdir(self.folder)
-        self.run("pg_basebackup", "-d", f"{stack.conninfo} application_name={name}", "-D", f"{self.folder}/data",
-                 "--checkpoint=fast", "--no-sync", *options)
+        self.run(
+            "pg_basebackup",
+            "-d",
+            f"{stack.conninfo} application_name={name}",
+            "-D",
+            f"{self.folder}/data",
+            "--checkpoint=fast",
+            "--no-sync",
+            *options,
+        )
         if os.getuid() == 0:
             self.run("chown", "-R", "postgres:", self.folder)
         stack.copies.append(self)
 
     @staticmethod
     def run(*command):
-        return subprocess.run(command, check=True, text=True, stdout=subprocess.PIPE, env={**os.environ, "PG_FSYNC": "off"}).stdout
+        return subprocess.run(
+            command,
+            check=True,
+            text=True,
+            stdout=subprocess.PIPE,
+            env={**os.environ, "PG_FSYNC": "off"},
+        ).stdout
 
     def start(self):
         self.conninfo = self.run(f"{ROOT}/scripts/services/pg-up", self.folder).strip()
@@ -77,11 +91,22 @@ class Copy:
 def standby(stack, name):
     """Starts a standby, and adds it to the hosts of the workers that start later."""
     copy = Copy(stack, name, "--write-recovery-conf").start()
-    servers = [dict(word.split("=") for word in one.conninfo.split()) for one in (stack, *stack.copies) if hasattr(one, "conninfo")]
+    servers = [
+        dict(word.split("=") for word in one.conninfo.split())
+        for one in (stack, *stack.copies)
+        if hasattr(one, "conninfo")
+    ]
     hosts, ports = (",".join(server[key] for server in servers) for key in ("host", "port"))
     stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = (
-        f"{stack.conninfo_of('draftmill_worker')} host={hosts} port={ports} target_session_attrs=read-write")
-    wait_until(lambda: stack.sql("SELECT 1 FROM pg_stat_replication WHERE application_name = %s AND state = 'streaming'", [name]))
+        f"{stack.conninfo_of('draftmill_worker')} host={hosts} port={ports}"
+        " target_session_attrs=read-write"
+    )
+    wait_until(
+        lambda: stack.sql(
+            "SELECT 1 FROM pg_stat_replication WHERE application_name = %s AND state = 'streaming'",
+            [name],
+        )
+    )
     return copy
 
 
@@ -92,8 +117,13 @@ def make_synchronous(stack, name):
 
 
 def revoke_wal_functions(stack):
-    for (function,) in stack.sql("SELECT oid::regprocedure::text FROM pg_proc WHERE proname ~ %s "
-                                 "AND proname ~ '^pg_' AND proname !~ '^pg_lsn'", [WAL_FUNCTIONS]):
+    for (function,) in stack.sql(
+        (
+            "SELECT oid::regprocedure::text FROM pg_proc WHERE proname ~ %s "
+            "AND proname ~ '^pg_' AND proname !~ '^pg_lsn'"
+        ),
+        [WAL_FUNCTIONS],
+    ):
         stack.sql(f"REVOKE EXECUTE ON FUNCTION {function} FROM PUBLIC")
 
 
@@ -117,7 +147,10 @@ def start_batch(stack):
     (worker,) = ready(stack.start_worker())
     send(stack, *jobs)
     wait_until(lambda: stack.model.stats()["requests"] >= len(jobs))
-    wait_until(lambda: stack.sql("SELECT seen_at > %s FROM draftmill.epoch", [began]) == [(True,)], what="a look at the standbys")
+    wait_until(
+        lambda: stack.sql("SELECT seen_at > %s FROM draftmill.epoch", [began]) == [(True,)],
+        what="a look at the standbys",
+    )
     return worker, jobs
 
 
@@ -154,14 +187,31 @@ def test_an_asynchronous_standby_lacks_the_last_commits(stack):
     assert "verify --results" in events(worker, "commits_lost")[0]["hint"]
     assert {line["batch"] for line in events(worker, "batch_auto_paused")} == {"may", "june"}
     send(stack, job("july-0", batch="july"))
-    wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_for IS NOT NULL") == [(8,)] and len(ends(stack)) == 2)
+    wait_until(
+        lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_for IS NOT NULL")
+        == [(8,)]
+        and len(ends(stack)) == 2
+    )
     assert set(ends(stack)) == {"single", "july-0"}
     assert "draftmill batch resume 'june'" in stack.draftmill("batch").stdout
-    waited = stack.draftmill("submit", "--wait", "--profile", "customer-letter", "--batch", "may", "-", input=json.dumps(may[0]), check=False)
+    waited = stack.draftmill(
+        "submit",
+        "--wait",
+        "--profile",
+        "customer-letter",
+        "--batch",
+        "may",
+        "-",
+        input=json.dumps(may[0]),
+        check=False,
+    )
     assert waited.returncode == 3 and "verify --results" in waited.stderr
 
     done = stack.draftmill("verify", "--results", "--json", check=False)
-    affected = {one["id"]: one["delivery_key"] for one in json.loads(done.stdout)["results"]["affected_jobs"]}
+    affected = {
+        one["id"]: one["delivery_key"]
+        for one in json.loads(done.stdout)["results"]["affected_jobs"]
+    }
     keys = {one["id"]: verify.delivery_key("", one["id"], 0) for one in (*may, *june, single)}
     assert done.returncode == 1 and affected == keys
     assert keys["june-0"] in stack.draftmill("verify", "--results", check=False).stdout
@@ -176,7 +226,11 @@ def test_an_asynchronous_standby_lacks_the_last_commits(stack):
     published = [json.loads(record.value) for record in stack.consume("draftmill.results")]
     assert len(published) > len(keys)
     assert {(event["job"]["id"], event["delivery_key"]) for event in published} == set(keys.items())
-    rows = [row for text in (exported, stack.draftmill("export").stdout) for row in csv.DictReader(io.StringIO(text.lstrip("\ufeff")))]
+    rows = [
+        row
+        for text in (exported, stack.draftmill("export").stdout)
+        for row in csv.DictReader(io.StringIO(text.lstrip("\ufeff")))
+    ]
     assert {(row["id"], row["delivery_key"]) for row in rows} == set(keys.items())
 
 
@@ -238,7 +292,9 @@ def test_only_all_workers_together_can_rule_out_a_loss(stack, survives):
     copy.promote()
     assert idle.wait() == TEMPORARY
     successor = stack.start_worker()
-    wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE application_name = 'draftmill-start'"))
+    wait_until(
+        lambda: stack.sql("SELECT FROM pg_stat_activity WHERE application_name = 'draftmill-start'")
+    )
     if survives:
         busy.sigcont()
         assert busy.wait() == TEMPORARY
@@ -265,7 +321,12 @@ def test_a_surviving_worker_does_not_hide_the_evidence_in_kafka(stack):
     worker, _ = start_batch(stack)
     stack.stop_pg()
     stack.start_pg()
-    wait_until(lambda: stack.sql("SELECT server_started_at = pg_postmaster_start_time() FROM draftmill.epoch") == [(True,)])
+    wait_until(
+        lambda: stack.sql(
+            "SELECT server_started_at = pg_postmaster_start_time() FROM draftmill.epoch"
+        )
+        == [(True,)]
+    )
     worker.kill()
     stack.sql("SELECT draftmill.check_epoch(null, null, is_behind_kafka => true)")
     replace_worker(stack, worker)
@@ -276,12 +337,18 @@ def test_a_locked_batch_neither_delays_the_start_nor_runs_after_a_loss(stack):
     worker, _ = start_batch(stack)
     worker.kill()
     stack.sql("UPDATE draftmill.epoch SET table_oid = 0")  # as after restoring a dump
-    with contextlib.closing(stack.connect("draftmill_operator")) as operator, operator.cursor() as cursor:
+    with contextlib.closing(
+        stack.connect("draftmill_operator")
+    ) as operator, operator.cursor() as cursor:
         cursor.execute("BEGIN; SELECT draftmill.change_batch('may', 'running')")
         worker = replace_worker(stack, worker)
         assert [line["batch"] for line in events(worker, "batch_auto_paused")] == ["may"]
         send(stack, job("single"))
-        wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_for IS NOT NULL") == [(4,)] and ends(stack))
+        wait_until(
+            lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_for IS NOT NULL")
+            == [(4,)]
+            and ends(stack)
+        )
         assert set(ends(stack)) == {"single"}
         cursor.execute("COMMIT")
     wait_until(lambda: paused(stack) == {"may": "lost_commits"})
@@ -292,7 +359,10 @@ def test_a_locked_batch_neither_delays_the_start_nor_runs_after_a_loss(stack):
 @contextlib.contextmanager
 def frozen_primary(stack):
     with open(f"{stack.folder}/pg/data/postmaster.pid") as file:
-        pids = [int(file.readline()), *(pid for pid, in stack.sql("SELECT pid FROM pg_stat_activity"))]
+        pids = [
+            int(file.readline()),
+            *(pid for pid, in stack.sql("SELECT pid FROM pg_stat_activity")),
+        ]
 
     def signal_all(number):
         for pid in pids:
@@ -335,7 +405,12 @@ def test_nothing_pauses_after_a_crash_or_a_restart(stack):
     worker, jobs = start_batch(stack)
     stack.stop_pg()
     stack.start_pg()
-    wait_until(lambda: stack.sql("SELECT server_started_at = pg_postmaster_start_time() FROM draftmill.epoch") == [(True,)])
+    wait_until(
+        lambda: stack.sql(
+            "SELECT server_started_at = pg_postmaster_start_time() FROM draftmill.epoch"
+        )
+        == [(True,)]
+    )
     assert worker.alive
     worker.kill()
     stack.stop_pg("fast")
@@ -351,7 +426,9 @@ def test_a_backup_of_a_synchronous_cluster_is_recovered(stack):
     worker, _ = start_batch(stack)
     worker.kill()
     backup = Copy(stack, "backup")
-    with open(f"{backup.folder}/data/postgresql.auto.conf", "w") as settings, open(f"{backup.folder}/data/recovery.signal", "w"):
+    with open(f"{backup.folder}/data/postgresql.auto.conf", "w") as settings, open(
+        f"{backup.folder}/data/recovery.signal", "w"
+    ):
         settings.write("restore_command = 'false'\n")
     restore(stack, backup)
     wait_until(lambda: stack.sql("SELECT pg_is_in_recovery()") == [(False,)])
@@ -376,8 +453,14 @@ def test_a_restore_on_the_same_timeline(stack, evidence):
 
 def test_a_mapped_topic_is_evidence_of_a_restore_and_its_batch_pauses(stack):
     avoid_midnight()
-    replace_in(stack.config, "\nkafka:\n", "\nkafka:\n  mappings:\n    own: {topic: events, profile: security-finding, id: /id, "
-                                           "variables: {rule: /rule, location: /at}}\n")
+    replace_in(
+        stack.config,
+        "\nkafka:\n",
+        (
+            "\nkafka:\n  mappings:\n    own: {topic: events, profile: security-finding, id: /id, "
+            "variables: {rule: /rule, location: /at}}\n"
+        ),
+    )
     stack.produce("events", "before")
     (worker,) = ready(stack.start_worker())
     wait_until(lambda: count(stack, "dead_letter") == 1)
@@ -396,7 +479,9 @@ def test_a_dump_is_restored(stack):
     worker.kill()
     Copy.run("pg_dump", stack.conninfo, "--schema=draftmill*", "-f", f"{stack.folder}/dump.sql")
     stack.sql("DROP SCHEMA draftmill, draftmill_reviewer CASCADE")
-    Copy.run("psql", stack.conninfo, "-Xq", "-v", "ON_ERROR_STOP=1", "-f", f"{stack.folder}/dump.sql")
+    Copy.run(
+        "psql", stack.conninfo, "-Xq", "-v", "ON_ERROR_STOP=1", "-f", f"{stack.folder}/dump.sql"
+    )
     replace_worker(stack, worker)
     assert paused(stack) == {"may": "lost_commits"}
 

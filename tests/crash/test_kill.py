@@ -85,4 +85,14 @@ def test_kills_lose_nothing_and_pay_for_nothing_twice(stack, n_workers):
     print(f"{n_killed} killed, then all")
     trail = assert_consistent(stack, work.batch, lost=n_workers * (len(MOMENTS) + 1) * IN_FLIGHT)
     mine = {one["job_no"] for one in trail.jobs if one["id"].startswith(f"kill{n_workers}")}
-    assert len({step["job_no"] for no in mine for step in trail.steps[no] if step["input"] == "resumed"}) >= N_HIT
+    assert (
+        len(
+            {
+                step["job_no"]
+                for no in mine
+                for step in trail.steps[no]
+                if step["input"] == "resumed"
+            }
+        )
+        >= N_HIT
+    )

@@ -3,11 +3,20 @@ import concurrent.futures
 import contextlib
 
 import pytest
-from crashes import all_ended, assert_consistent, crash_stack, end, jobs_of, n_inputs, wait_all_ended
+from crashes import (
+    all_ended,
+    assert_consistent,
+    crash_stack,
+    end,
+    jobs_of,
+    n_inputs,
+    wait_all_ended,
+)
 from jobs import events, send
 from stack import wait_until
 
-# A kill at "before_answer" leaves what one at "after_sync" does: a commit that the worker never saw.
+# A kill at "before_answer" leaves what one at "after_sync" does: a commit that the worker
+# never saw.
 EDGES = ("before_sync", "after_sync", "after_answer")
 LAST_SYNC = 12
 CASES = ("clean", "forbidden", "stubborn")
@@ -37,7 +46,11 @@ class Lane:
             more = jobs_of(f"{edge}-{n}-{attempt}", *CASES)
             send(stack, *more)
             batch += more
-            wait_until(lambda: stack.proxy.has_fired() or all_ended(stack, batch), every_s=0.02, what=f"{edge} {n}")
+            wait_until(
+                lambda: stack.proxy.has_fired() or all_ended(stack, batch),
+                every_s=0.02,
+                what=f"{edge} {n}",
+            )
             if stack.proxy.has_fired():
                 break
         assert stack.proxy.has_fired(), f"{edge} {n}: no such Sync in {len(batch)} jobs"

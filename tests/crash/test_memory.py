@@ -24,6 +24,7 @@ with open(f"{ROOT}/config/systemd/draftmill.service") as unit:
 
 def settled(count):
     """Returns count() once it is nonzero and has not changed for two seconds."""
+
     def is_stable():
         before = count()
         time.sleep(2)
@@ -42,16 +43,26 @@ def test_jobs_of_a_megabyte(monkeypatch):
     # The mock broker keeps 5 MiB of a partition.
     monkeypatch.setitem(TOPICS, "draftmill.jobs", N_JOBS // 4)
     with crash_stack() as stack:
+
         def n_owned():
             """Intake parks the other jobs so that it can keep consuming."""
-            return stack.sql("SELECT count(*) FROM draftmill.queue WHERE worker_id IS NOT NULL")[0][0]
+            return stack.sql("SELECT count(*) FROM draftmill.queue WHERE worker_id IS NOT NULL")[0][
+                0
+            ]
 
         task = "Confirm the change of plan. " * 35000
         for partition in range(N_JOBS // 4):
-            send(stack, *(job(f"large-{partition}-{i}", task=task) for i in range(4)), partition=partition)
+            send(
+                stack,
+                *(job(f"large-{partition}-{i}", task=task) for i in range(4)),
+                partition=partition,
+            )
         stack.model.control(latency_ms=HELD_MS)
         first = stack.start_worker(UNLIMITED)
-        wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.job") == [(N_JOBS,)], what="all jobs read")
+        wait_until(
+            lambda: stack.sql("SELECT count(*) FROM draftmill.job") == [(N_JOBS,)],
+            what="all jobs read",
+        )
         n_first = settled(n_owned)
         assert n_first < N_JOBS * 2 / 3 and first.peak_bytes() < PEAK_BYTES_MAX
         second = stack.start_worker(UNLIMITED)
@@ -60,7 +71,8 @@ def test_jobs_of_a_megabyte(monkeypatch):
         second.kill()
         stack.bury(first, second)
 
-        # The successor gets jobs that had begun, and jobs that had been parked. It resumes both kinds.
+        # The successor gets jobs that had begun, and jobs that had been parked. It resumes
+        # both kinds.
         n_before = n_inputs(stack, "resumed")
         successor = stack.start_worker(UNLIMITED)
 
@@ -72,7 +84,11 @@ def test_jobs_of_a_megabyte(monkeypatch):
         assert settled(n_resumed) < N_JOBS
         stack.model.control("filter", latency_ms=1)
         for n in (1, N_JOBS // 2, N_JOBS):
-            wait_until(lambda: not successor.alive or len(ends(stack)) >= n, every_s=0.5, what=f"{n} ended jobs")
+            wait_until(
+                lambda: not successor.alive or len(ends(stack)) >= n,
+                every_s=0.5,
+                what=f"{n} ended jobs",
+            )
             assert successor.alive, successor.log()[-3000:]
         print(f"{n_first} jobs at once, peak {successor.peak_bytes() // MIB} MiB")
         assert successor.peak_bytes() < PEAK_BYTES_MAX
@@ -80,6 +96,7 @@ def test_jobs_of_a_megabyte(monkeypatch):
 
 class VerboseModel(http.server.BaseHTTPRequestHandler):
     """Returns 245 KB drafts regardless of the token cap, and does not respond to the critic."""
+
     TEXT = "Welcome. " * 27000
 
     def do_POST(self):
@@ -92,8 +109,14 @@ class VerboseModel(http.server.BaseHTTPRequestHandler):
         message = {"content": json.dumps({"nonce": nonce, "text": self.TEXT})}
         self.send_response_only(200)
         self.end_headers()
-        self.wfile.write(json.dumps({"choices": [{"finish_reason": "stop", "message": message}],
-                                     "usage": {"prompt_tokens": 100, "completion_tokens": 100}}).encode())
+        self.wfile.write(
+            json.dumps(
+                {
+                    "choices": [{"finish_reason": "stop", "message": message}],
+                    "usage": {"prompt_tokens": 100, "completion_tokens": 100},
+                }
+            ).encode()
+        )
 
 
 # Without checks, each draft goes to the critic, and costs little CPU time.
@@ -106,7 +129,10 @@ max_output_tokens: {generator: 1200, critic: 800, refiner: 1200}
 
 def test_long_responses_cannot_exhaust_memory():
     """Jobs wait in memory for the critic's only slot, so the worker must stop requesting drafts."""
-    with crash_stack() as stack, http.server.ThreadingHTTPServer(("127.0.0.1", 0), VerboseModel) as server:
+    with crash_stack() as stack, http.server.ThreadingHTTPServer(
+        ("127.0.0.1", 0), VerboseModel
+    ) as server:
+
         def count(table):
             assert worker.alive
             return stack.sql(f"SELECT count(*) FROM draftmill.{table}")[0][0]
@@ -115,10 +141,13 @@ def test_long_responses_cannot_exhaust_memory():
             file.write(UNCHECKED)
         server.socket.listen(512)
         send(stack, *(job(f"small-{number}", profile="unchecked") for number in range(2400)))
-        worker = stack.start_worker(f"--providers.openai.base_url=http://127.0.0.1:{server.server_port}",
-                                    "--worker.max_in_flight=2400", "--models.critiquing.concurrency=1",
-                                    f"--models.critiquing.timeout_ms={HELD_MS}",
-                                    f"--models.drafting.timeout_ms={HELD_MS}")
+        worker = stack.start_worker(
+            f"--providers.openai.base_url=http://127.0.0.1:{server.server_port}",
+            "--worker.max_in_flight=2400",
+            "--models.critiquing.concurrency=1",
+            f"--models.critiquing.timeout_ms={HELD_MS}",
+            f"--models.drafting.timeout_ms={HELD_MS}",
+        )
         wait_until(lambda: count("job") == 2400, every_s=0.5, what="all jobs read")
         threading.Thread(target=server.serve_forever, daemon=True).start()
         for n in range(200, 1400, 200):
@@ -132,21 +161,43 @@ def test_long_responses_cannot_exhaust_memory():
 
 def test_tls_connections_do_not_each_load_the_ca_certificates(tmp_path):
     n_jobs, held = 64, []
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "key.pem",
-                    "-out", "ca.pem", "-subj", "/CN=localhost"], cwd=tmp_path, check=True, capture_output=True)
+    subprocess.run(
+        [
+            "openssl",
+            "req",
+            "-x509",
+            "-newkey",
+            "rsa:2048",
+            "-nodes",
+            "-keyout",
+            "key.pem",
+            "-out",
+            "ca.pem",
+            "-subj",
+            "/CN=localhost",
+        ],
+        cwd=tmp_path,
+        check=True,
+        capture_output=True,
+    )
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(tmp_path / "ca.pem", tmp_path / "key.pem")
-    with open(tmp_path / "ca.pem", "a") as ours, open("/etc/ssl/certs/ca-certificates.crt") as system:
+    with open(tmp_path / "ca.pem", "a") as ours, open(
+        "/etc/ssl/certs/ca-certificates.crt"
+    ) as system:
         ours.write(system.read())
 
     with crash_stack() as stack, socket.create_server(("127.0.0.1", 0)) as listener:
+
         def peak_with(ids):
             send(stack, *(job(f"tls-{id}") for id in ids))
             held.extend(context.wrap_socket(listener.accept()[0], server_side=True) for _ in ids)
             return worker.peak_bytes()
 
         listener.settimeout(PATIENCE_S)
-        worker = stack.start_worker(f"--providers.openai.base_url=https://localhost:{listener.getsockname()[1]}",
-                                    f"--providers.openai.ca_file={tmp_path}/ca.pem")
+        worker = stack.start_worker(
+            f"--providers.openai.base_url=https://localhost:{listener.getsockname()[1]}",
+            f"--providers.openai.ca_file={tmp_path}/ca.pem",
+        )
         with_one = peak_with(["first"])
         assert (peak_with(range(n_jobs)) - with_one) / n_jobs < MIB / 4

@@ -31,7 +31,10 @@ def wait_until_busy(stack):
 
 def end_connections(stack):
     """Terminates the database connections of all workers. Returns their number."""
-    return stack.sql("SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = 'draftmill_worker'")[0][0]
+    return stack.sql(
+        "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename ="
+        " 'draftmill_worker'"
+    )[0][0]
 
 
 def n_requests(stack):

@@ -13,9 +13,11 @@ CASES = ("stubborn", "nonsense", "truncated", "echo", "truncated_once", "nagging
 
 def counted(stack, cap):
     view = "v_spend" if cap == "budget" else "v_spend_today"
-    return stack.sql(f"SELECT coalesce(sum(spent_usd) * 1e6, 0)::bigint, "
-                     f"coalesce(sum(reserved_usd) * 1e6, 0)::bigint "
-                     f"FROM draftmill.{view}")[0]
+    return stack.sql(
+        f"SELECT coalesce(sum(spent_usd) * 1e6, 0)::bigint, "
+        f"coalesce(sum(reserved_usd) * 1e6, 0)::bigint "
+        f"FROM draftmill.{view}"
+    )[0]
 
 
 def is_reached(stack, cap):
@@ -31,8 +33,16 @@ def test_1000_jobs_that_force_every_retry_stay_under_the_cap(cap, broken):
     rng = seeded()
     with crash_stack(TEST_SPEEDUP="20", DRAFTMILL_MODELS_DRAFTING_CONCURRENCY="16") as stack:
         # Reasoning brings each call near its worst case.
-        start_billing_model(stack, **QUICK_MODEL, scale=30, reasoning=2400,
-                            fail_429=0.05, fail_500=0.05, cut=broken, drop=broken)
+        start_billing_model(
+            stack,
+            **QUICK_MODEL,
+            scale=30,
+            reasoning=2400,
+            fail_429=0.05,
+            fail_500=0.05,
+            cut=broken,
+            drop=broken,
+        )
         if cap == "day":
             stack.settings["DRAFTMILL_SPEND_DAILY_CAP_USD"] = str(CAP / 1e6)
         jobs = [job(f"costly-{n}", rng.choice(CASES)) for n in range(1000)]
@@ -42,8 +52,10 @@ def test_1000_jobs_that_force_every_retry_stay_under_the_cap(cap, broken):
         else:
             assert submit(stack, "costly", jobs, "--budget", str(CAP / 1e6)).returncode == 0
             # Nor does a batch whose sample of 200 outcomes is already full.
-            assert stack.sql("INSERT INTO draftmill.batch_sample SELECT 'costly', profile_sha, "
-                             "array_fill(0, '{200}') FROM draftmill.profile RETURNING batch")
+            assert stack.sql(
+                "INSERT INTO draftmill.batch_sample SELECT 'costly', profile_sha, "
+                "array_fill(0, '{200}') FROM draftmill.profile RETURNING batch"
+            )
         workers = [stack.start_worker() for _ in range(3)]
 
         for share in sorted(rng.uniform(0.05, 0.9) for _ in range(6)) + [0.96]:
@@ -54,8 +66,10 @@ def test_1000_jobs_that_force_every_retry_stay_under_the_cap(cap, broken):
             stack.bury(victim)
             workers.append(stack.start_worker())
             if rng.random() < 0.5:
-                stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
-                          "WHERE application_name LIKE 'draftmill-trail%%'")
+                stack.sql(
+                    "SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
+                    "WHERE application_name LIKE 'draftmill-trail%%'"
+                )
 
         wait_until(lambda: is_reached(stack, cap) or billed(stack) > CAP, what="the cap")
         assert all(worker.alive for worker in workers)

@@ -25,8 +25,14 @@ def test_a_job_that_crashes_three_times_fails_alone(stack, place):
     wait_all_ended(stack, batch)
     end(worker)
     assert ends(stack)[bad["id"]] == ("failed", "poison")
-    (last,) = stack.sql("SELECT s.input, s.action, o.draft_no FROM draftmill.step s JOIN draftmill.outcome o USING (job_no) "
-                        "JOIN draftmill.job j USING (job_no) WHERE j.id = %s ORDER BY step_no DESC LIMIT 1", [bad["id"]])
+    (last,) = stack.sql(
+        (
+            "SELECT s.input, s.action, o.draft_no FROM draftmill.step s JOIN draftmill.outcome o"
+            " USING (job_no) JOIN draftmill.job j USING (job_no) WHERE j.id = %s ORDER BY step_no"
+            " DESC LIMIT 1"
+        ),
+        [bad["id"]],
+    )
     assert last == ("stopped", "finish failed poison", None)
     assert_consistent(stack, others, lost=20)
 
@@ -38,8 +44,15 @@ def test_a_job_that_crashes_its_first_step_is_a_dead_letter(stack):
     send(stack, *batch)
     crash_three_times(stack, f"start:{bad['id']}")
     worker = stack.start_worker(env={"DRAFTMILL_FAILPOINT": f"start:{bad['id']}"})
-    wait_until(lambda: stack.sql("SELECT 1 FROM draftmill.dead_letter WHERE reason = 'poison' AND encode(value, 'escape') LIKE %s",
-                                 [f"%{bad['id']}%"]))
+    wait_until(
+        lambda: stack.sql(
+            (
+                "SELECT 1 FROM draftmill.dead_letter WHERE reason = 'poison' AND encode(value,"
+                " 'escape') LIKE %s"
+            ),
+            [f"%{bad['id']}%"],
+        )
+    )
     wait_all_ended(stack, others)
     end(worker)
     assert bad["id"] not in ends(stack)
@@ -52,7 +65,9 @@ def test_kills_during_slow_calls_poison_no_job(stack):
     send(stack, *batch)
     for _ in range(5):
         worker = stack.start_worker()
-        wait_until(lambda: stack.model.stats()["in_flight"] == len(batch), what="all calls in flight")
+        wait_until(
+            lambda: stack.model.stats()["in_flight"] == len(batch), what="all calls in flight"
+        )
         worker.kill()
         stack.bury(worker)
         wait_until(lambda: stack.model.stats()["in_flight"] == 0)
@@ -60,6 +75,10 @@ def test_kills_during_slow_calls_poison_no_job(stack):
     worker = stack.start_worker()
     wait_all_ended(stack, batch)
     end(worker)
-    assert not [1 for crash in stack.sql("SELECT target FROM draftmill.crash WHERE target NOT LIKE '%/%'")
-                if crash[0] in {str(n) for (n,) in stack.sql("SELECT job_no FROM draftmill.job WHERE id LIKE 'slow-%'")}]
+    assert not [
+        1
+        for crash in stack.sql("SELECT target FROM draftmill.crash WHERE target NOT LIKE '%/%'")
+        if crash[0]
+        in {str(n) for (n,) in stack.sql("SELECT job_no FROM draftmill.job WHERE id LIKE 'slow-%'")}
+    ]
     assert_consistent(stack, batch, lost=5 * len(batch) + 20)

@@ -1,4 +1,5 @@
-"""Workers take over each other's jobs behind a session pooler or a proxy, and end no other session."""
+"""Workers take over each other's jobs behind a session pooler or a proxy, and end no
+other session."""
 import contextlib
 
 import psycopg2
@@ -9,7 +10,10 @@ from poolers import one_to_one_proxy, start_pgbouncer
 from stack import HELD_MS, Proxy, wait_until
 
 N_JOBS = 4
-PGBOUNCERS = {"pgbouncer": {}, "careless-pgbouncer": {"server_reset_query": "", "application_name_add_host": 1}}
+PGBOUNCERS = {
+    "pgbouncer": {},
+    "careless-pgbouncer": {"server_reset_query": "", "application_name_add_host": 1},
+}
 
 
 @pytest.fixture(params=[*PGBOUNCERS, "proxy"])
@@ -22,7 +26,11 @@ def way(request, stack):
 
 
 def start(stack, way):
-    return ready(stack.start_worker(env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker") + way}))[0]
+    return ready(
+        stack.start_worker(
+            env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker") + way}
+        )
+    )[0]
 
 
 def start_busy(stack, way, prefix):
@@ -36,7 +44,12 @@ def start_busy(stack, way, prefix):
 
 def sessions_of(stack, worker, condition="true"):
     name = f"^draftmill-.*/{events(worker, 'worker_ready')[0]['worker_id']}$"
-    return {pid for (pid,) in stack.sql(f"SELECT pid FROM pg_stat_activity WHERE application_name ~ %s AND {condition}", [name])}
+    return {
+        pid
+        for (pid,) in stack.sql(
+            f"SELECT pid FROM pg_stat_activity WHERE application_name ~ %s AND {condition}", [name]
+        )
+    }
 
 
 def test_those_who_inherit_a_killed_workers_sessions_keep_them(stack, way, request):
@@ -66,10 +79,17 @@ def test_those_who_inherit_a_killed_workers_sessions_keep_them(stack, way, reque
 def test_a_worker_that_hangs_in_a_commit_is_terminated_and_fenced(stack, way, request):
     port = dict(word.split("=") for word in way.split())["port"]
     proxy = stack._own(Proxy(stack.folder, f"127.0.0.1:{port}", "draftmill-trail"))
-    stopped, batch = start_busy(stack, f" host=127.0.0.1 port={proxy.port}", request.node.callspec.id + "-stopped")
+    stopped, batch = start_busy(
+        stack, f" host=127.0.0.1 port={proxy.port}", request.node.callspec.id + "-stopped"
+    )
     proxy.arm("hold", "before_sync", ms=HELD_MS)
     stack.model.control(latency_ms=5)
-    wait_until(lambda: sessions_of(stack, stopped, "backend_xid IS NOT NULL AND application_name ~ 'trail'"), what="an open commit")
+    wait_until(
+        lambda: sessions_of(
+            stack, stopped, "backend_xid IS NOT NULL AND application_name ~ 'trail'"
+        ),
+        what="an open commit",
+    )
     stopped.sigstop()
     successor = start(stack, way)
     stack.bury(stopped)

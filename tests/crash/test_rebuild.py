@@ -25,7 +25,10 @@ def test_an_emptied_queue_is_rebuilt_from_the_audit_trail(stack):
         stack.sql("SELECT draftmill.requeue()")
     stack.bury(*workers)
     (n_made,) = stack.sql("SELECT draftmill.requeue()")[0]
-    assert n_made == len(before) and set(stack.sql("SELECT job_no, kind FROM draftmill.queue")) == before
+    assert (
+        n_made == len(before)
+        and set(stack.sql("SELECT job_no, kind FROM draftmill.queue")) == before
+    )
     stack.model.control(latency_ms=10)
     worker = stack.start_worker()
     wait_all_ended(stack, batch)

@@ -15,11 +15,14 @@ N_REVIEWS, N_WAITING = 60, 300
 def test_each_recipient_gets_exactly_one_output():
     rng = seeded()
     with crash_stack("draftmill-trail", DRAFTMILL_WORKER_MAX_IN_FLIGHT="4") as stack:
+
         def count(rows):
             return stack.sql(f"SELECT count(*) FROM draftmill.{rows}")[0][0]
 
         def approve(pause_s):
-            for review in stack.sql("SELECT job_no, draft_sha256, text, fields FROM draftmill.v_review"):
+            for review in stack.sql(
+                "SELECT job_no, draft_sha256, text, fields FROM draftmill.v_review"
+            ):
                 reviews.decide(stack, reviews.Review(*review), "approve")
                 time.sleep(rng.uniform(0, pause_s))
 

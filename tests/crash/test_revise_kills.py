@@ -27,8 +27,10 @@ def test_no_round_is_lost_or_duplicated():
         def has_rounds(n):
             stack.sql(REQUEST_CHANGES, role=REVIEWER)
             if rng.random() < 0.05:
-                stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
-                          "WHERE application_name LIKE 'draftmill-reviews/%'")
+                stack.sql(
+                    "SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
+                    "WHERE application_name LIKE 'draftmill-reviews/%'"
+                )
             return stack.sql("SELECT count(parent_no) FROM draftmill.job")[0][0] >= n
 
         for n in range(ROUNDS_PER_KILL, 2 * N_JOBS + 1, ROUNDS_PER_KILL):

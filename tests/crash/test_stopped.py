@@ -33,12 +33,19 @@ def written_by(stack, worker):
     """Counts the rows that this worker wrote to each table."""
     (ready,) = events(worker, "worker_ready")
     tables = ("job", "step", "attempt", "outcome", "dead_letter")
-    return {table: stack.sql(f"SELECT count(*) FROM draftmill.{table} WHERE worker_id = %s", [ready["worker_id"]])[0][0]
-            for table in tables}
+    return {
+        table: stack.sql(
+            f"SELECT count(*) FROM draftmill.{table} WHERE worker_id = %s", [ready["worker_id"]]
+        )[0][0]
+        for table in tables
+    }
 
 
 def n_events(stack):
-    return sum(len(stack.consume(topic)) for topic in ("draftmill.results", "draftmill.review", "draftmill.jobs.dlq"))
+    return sum(
+        len(stack.consume(topic))
+        for topic in ("draftmill.results", "draftmill.review", "draftmill.jobs.dlq")
+    )
 
 
 def pause_busy_worker(stack, prefix, n=12):
@@ -52,7 +59,11 @@ def pause_busy_worker(stack, prefix, n=12):
 
 
 def assert_ends_and_does_nothing(stack, worker):
-    before, requests, published = written_by(stack, worker), stack.model.stats()["requests"], n_events(stack)
+    before, requests, published = (
+        written_by(stack, worker),
+        stack.model.stats()["requests"],
+        n_events(stack),
+    )
     worker.sigcont()
     assert worker.wait() == 75
     time.sleep(1)
@@ -105,6 +116,8 @@ def test_a_pause_shorter_than_the_lease_is_harmless(stack):
     stack.model.control(latency_ms=20)
     wait_all_ended(stack, batch)
     end(worker)
-    assert not stack.sql("SELECT 1 FROM draftmill.step JOIN draftmill.job USING (job_no) "
-                         "WHERE starts_with(id, 'short-') AND input = 'resumed'")
+    assert not stack.sql(
+        "SELECT 1 FROM draftmill.step JOIN draftmill.job USING (job_no) "
+        "WHERE starts_with(id, 'short-') AND input = 'resumed'"
+    )
     assert_consistent(stack, batch, lost=3 * CONCURRENCY)

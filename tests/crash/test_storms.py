@@ -100,7 +100,13 @@ def test_a_worker_may_take_longer_than_a_lease_to_reconnect(stack):
         stack.model.control(latency_ms=5)
         time.sleep(LEASE_S + 1)
         stack.start_pg()
-        wait_until(lambda: [line["connection"] for line in events(quick, "coordinator_up")].count("heartbeat") > 1, what="the first worker")
+        wait_until(
+            lambda: [line["connection"] for line in events(quick, "coordinator_up")].count(
+                "heartbeat"
+            )
+            > 1,
+            what="the first worker",
+        )
         time.sleep(LEASE_S + 2)
     assert_all_survive(stack, workers, batch)
 
@@ -125,8 +131,10 @@ def assert_the_successor_charges_nothing(stack, dead, batch):
     successor = stack.start_worker()
     wait_all_ended(stack, batch)
     end(successor)
-    assert stack.sql("SELECT count(*) > 0, sum(lost), sum(cost_micro_usd) FROM draftmill.step "
-                     "WHERE input = 'resumed'") == [(True, 0, 0)]
+    assert stack.sql(
+        "SELECT count(*) > 0, sum(lost), sum(cost_micro_usd) FROM draftmill.step "
+        "WHERE input = 'resumed'"
+    ) == [(True, 0, 0)]
     assert_consistent(stack, batch, lost=0)
 
 
@@ -147,8 +155,10 @@ def test_a_worker_without_a_lease_leaves_no_intent(stack):
     batch = hold_calls(stack)
     # The worker would abandon a frozen connection and renew its lease, so lock the lease instead.
     with contextlib.closing(stack.connect()) as holder:
-        holder.cursor().execute("BEGIN; SET LOCAL idle_in_transaction_session_timeout = 0; "
-                                "SELECT FROM draftmill.worker_lease FOR UPDATE")
+        holder.cursor().execute(
+            "BEGIN; SET LOCAL idle_in_transaction_session_timeout = 0; "
+            "SELECT FROM draftmill.worker_lease FOR UPDATE"
+        )
         time.sleep(LEASE_S + 1)
         stack.model.control(latency_ms=5)
         wait_until(lambda: count(stack, "draft") == len(batch), what="the drafts")
@@ -163,8 +173,13 @@ def test_a_worker_that_stops_withdraws_the_intents_it_has_not_used(stack):
     with contextlib.closing(stack.connect()) as holder:
         holder.cursor().execute("BEGIN; LOCK draftmill.job_key")
         send(stack, *batch)
-        wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock' "
-                                     "AND application_name ~ '^draftmill-trail'"), what="the commit")
+        wait_until(
+            lambda: stack.sql(
+                "SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock' "
+                "AND application_name ~ '^draftmill-trail'"
+            ),
+            what="the commit",
+        )
         worker.send(signal.SIGTERM)
         wait_until(lambda: events(worker, "worker_stopping"))
     assert worker.wait() == 0
@@ -177,8 +192,11 @@ def test_a_worker_that_stops_withdraws_the_intents_it_has_not_used(stack):
 
 def test_work_continues_while_the_group_waits_for_a_killed_member(stack):
     """Each worker runs two jobs at a time, so intake must continue during the rebalance."""
+
     def start():
-        return stack.start_worker("--worker.max_in_flight=2", "--kafka.options.session.timeout.ms=14000")
+        return stack.start_worker(
+            "--worker.max_in_flight=2", "--kafka.options.session.timeout.ms=14000"
+        )
 
     workers = [start() for _ in range(3)]
     wait_until(lambda: all(events(worker, "partition_assigned") for worker in workers))

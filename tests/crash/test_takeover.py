@@ -16,7 +16,10 @@ CASES = ("clean", "forbidden", "stubborn")
 
 def has_all_partitions(worker):
     """A real broker may leave some with a killed member until its session ends."""
-    return len({line["partition"] for line in events(worker, "partition_assigned")}) == TOPICS["draftmill.jobs"]
+    return (
+        len({line["partition"] for line in events(worker, "partition_assigned")})
+        == TOPICS["draftmill.jobs"]
+    )
 
 
 def run_lane(stack, cases):
@@ -27,7 +30,9 @@ def run_lane(stack, cases):
         wait_until(lambda: has_all_partitions(worker), what="partitions")
         stack.model.control(latency_ms=HELD_MS)
         send(stack, *batch)
-        wait_until(lambda: stack.model.stats()["in_flight"] == len(batch), what="all calls in flight")
+        wait_until(
+            lambda: stack.model.stats()["in_flight"] == len(batch), what="all calls in flight"
+        )
         worker.kill()
         stack.bury(worker)
         stack.model.control(latency_ms=300)

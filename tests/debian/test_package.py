@@ -17,13 +17,17 @@ from manuals import runs
 from stack import BUILD, ROOT, Stack
 
 RELEASE = platform.freedesktop_os_release()
-ENTER = ([] if os.environ.get("DISPOSABLE_SYSTEM") else
-         [f"{ROOT}/scripts/support/try-other-debian", "--release", RELEASE["VERSION_CODENAME"]])
+ENTER = (
+    []
+    if os.environ.get("DISPOSABLE_SYSTEM")
+    else [f"{ROOT}/scripts/support/try-other-debian", "--release", RELEASE["VERSION_CODENAME"]]
+)
 BEFORE_INSTALL = """
 mkdir -p /tmp/clone/build/deb
 cd /tmp/clone
 cat >build/deb/draftmill_built.deb
-echo 'APT { Get::Assume-Yes true; Install-Recommends false; }; quiet 2;' >/etc/apt/apt.conf.d/unattended
+echo 'APT { Get::Assume-Yes true; Install-Recommends false; }; quiet 2;' \
+    >/etc/apt/apt.conf.d/unattended
 apt-get update
 """
 AFTER_INSTALL = """
@@ -40,13 +44,15 @@ draftmill check config --offline | grep '^/etc/draftmill/draftmill.yaml: 0 probl
 echo "$CSV" >/tmp/invoices.csv
 install -d -o mailer /home/mailer/reminders
 cd /home/mailer/reminders
-draftmill init reminders --from /tmp/invoices.csv --task Hello --id id --to email --columns customer --language language
+draftmill init reminders --from /tmp/invoices.csv --task Hello --id id --to email \
+    --columns customer --language language
 draftmill try /tmp/invoices.csv | grep '^[0-3] of 3 passed '
 test ! -e /home/mailer/.config/draftmill
 
 # The first attempt prints the command that installs what is missing.
 timeout 5 runuser -u mailer -- draftmill local 2>&1 | sed -n 's/^ *sudo //p' | sh >/dev/null
-setpriv --reuid mailer --regid mailer --clear-groups env HOME=/home/mailer draftmill local >/tmp/local.log &
+setpriv --reuid mailer --regid mailer --clear-groups env HOME=/home/mailer \
+    draftmill local >/tmp/local.log &
 until grep Ctrl-C /tmp/local.log; do kill -0 $!; sleep 1; done
 draftmill submit --batch local --wait /tmp/invoices.csv
 draftmill verify
@@ -82,19 +88,42 @@ def test_the_package_installs_and_runs(page):
         script = [BEFORE_INSTALL]
         page.run(script.append, "apt install", {"make deb && ": ""})
         script.append(AFTER_INSTALL)
-        page.run(script.append, replace={
-            "~/reminders": "/home/mailer/reminders",
-            "host:9092": stack.brokers, "PGPASSWORD=...": "PGPASSWORD=secret", ":PASSWORD": ":secret",
-            "OPENAI_API_KEY=...": "OPENAI_API_KEY=test-key", "systemctl": ": systemctl"})
+        page.run(
+            script.append,
+            replace={
+                "~/reminders": "/home/mailer/reminders",
+                "host:9092": stack.brokers,
+                "PGPASSWORD=...": "PGPASSWORD=secret",
+                ":PASSWORD": ":secret",
+                "OPENAI_API_KEY=...": "OPENAI_API_KEY=test-key",
+                "systemctl": ": systemctl",
+            },
+        )
         script.append(AS_OPERATOR)
 
-        env = {name: stack.settings[name] for name in
-               ("DRAFTMILL_PROVIDERS_OPENAI_BASE_URL", "DRAFTMILL_METRICS_LISTEN", "OPENAI_API_KEY")}
-        env |= {**QUICK_GROUP, "DEBIAN_FRONTEND": "noninteractive", "JOB": json.dumps(job("packaged")),
-                "PGHOST": "127.0.0.1", "PGPORT": stack.sql("SHOW port")[0][0],
-                "CSV": pathlib.Path(ROOT, "tests/data/exports/psql.csv").read_text()}
+        env = {
+            name: stack.settings[name]
+            for name in (
+                "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL",
+                "DRAFTMILL_METRICS_LISTEN",
+                "OPENAI_API_KEY",
+            )
+        }
+        env |= {
+            **QUICK_GROUP,
+            "DEBIAN_FRONTEND": "noninteractive",
+            "JOB": json.dumps(job("packaged")),
+            "PGHOST": "127.0.0.1",
+            "PGPORT": stack.sql("SHOW port")[0][0],
+            "CSV": pathlib.Path(ROOT, "tests/data/exports/psql.csv").read_text(),
+        }
         assignments = [f"{name}={value}" for name, value in env.items()]
         # Without a controlling terminal, psql reads passwords from standard input.
-        subprocess.run([*ENTER, "env", *assignments, "setsid", "--wait", "bash", "-exc", "\n".join(script)],
-                       stdin=package, check=True)
-        assert stack.sql("SELECT count(rolpassword) FROM pg_authid WHERE rolname LIKE 'draftmill%'") == [(3,)]
+        subprocess.run(
+            [*ENTER, "env", *assignments, "setsid", "--wait", "bash", "-exc", "\n".join(script)],
+            stdin=package,
+            check=True,
+        )
+        assert stack.sql(
+            "SELECT count(rolpassword) FROM pg_authid WHERE rolname LIKE 'draftmill%'"
+        ) == [(3,)]

@@ -22,8 +22,13 @@ IDS = [f"mail-{i}" for i in range(24)]
 
 def arm_of(id):
     """An independent implementation of the rule in include/job/arm.h."""
-    fields = b"".join(len(text).to_bytes(4, "big") + text for text in (b"draftmill/arm/1", b"customer-letter", id.encode()))
-    return ("plain", "strict")[int.from_bytes(hashlib.sha256(fields).digest()[:8], "big") % 100 >= 50]
+    fields = b"".join(
+        len(text).to_bytes(4, "big") + text
+        for text in (b"draftmill/arm/1", b"customer-letter", id.encode())
+    )
+    return ("plain", "strict")[
+        int.from_bytes(hashlib.sha256(fields).digest()[:8], "big") % 100 >= 50
+    ]
 
 
 def profile_of(stack):
@@ -72,26 +77,50 @@ def test_a_job_has_the_arm_of_its_id(stack):
 
 
 def test_each_step_records_its_profile_version(stack):
-    versions = dict(stack.sql("SELECT DISTINCT arm, encode(s.profile_sha, 'hex') FROM draftmill.step s JOIN draftmill.job USING (job_no) WHERE batch = 'ab'"))
+    versions = dict(
+        stack.sql(
+            "SELECT DISTINCT arm, encode(s.profile_sha, 'hex') FROM draftmill.step s JOIN"
+            " draftmill.job USING (job_no) WHERE batch = 'ab'"
+        )
+    )
     assert len(set(versions.values())) == len(versions) == 2
     for arm, sha in versions.items():
-        ((body,),) = stack.sql("SELECT body FROM draftmill.profile WHERE encode(profile_sha, 'hex') = %s", [sha])
+        ((body,),) = stack.sql(
+            "SELECT body FROM draftmill.profile WHERE encode(profile_sha, 'hex') = %s", [sha]
+        )
         assert hashlib.sha256(body.encode()).hexdigest() == sha
         assert json.loads(body)["pass_score"] == (85 if arm == "strict" else 80)
-        assert (json.loads(body)["prompts"]["en"]["critic"] == critic_prompt(stack, "critic-sources")) == (arm == "strict")
+        assert (
+            json.loads(body)["prompts"]["en"]["critic"] == critic_prompt(stack, "critic-sources")
+        ) == (arm == "strict")
 
 
 def test_arms_are_reported_side_by_side(stack):
     plain, strict = figures(stack, "--batch", "ab")
     assert [(a["profile"], a["arm"], a["n_jobs"], a["n_passed"]) for a in (plain, strict)] == [
-        ("customer-letter", arm, sum(arm_of(id) == arm for id in IDS), sum(arm_of(id) == arm for id in IDS)) for arm in ("plain", "strict")]
+        (
+            "customer-letter",
+            arm,
+            sum(arm_of(id) == arm for id in IDS),
+            sum(arm_of(id) == arm for id in IDS),
+        )
+        for arm in ("plain", "strict")
+    ]
     assert plain["version"] != strict["version"]
     for a in (plain, strict):
         assert a["passed_permille"] == a["passed_high"] == 1000 > a["passed_low"] > 600
-        assert a["input_tokens"] > a["output_tokens"] > 0 and a["cost_usd_per_job"] > 0 and a["p95_ms"] > 0
-    assert sum(a["n_failed_before"] for a in (plain, strict)) == stack.sql(
-        "SELECT count(*) FROM draftmill.draft JOIN draftmill.job USING (job_no) "
-        "WHERE batch = 'ab' AND draft_no = 0 AND n_failed > 0")[0][0]
+        assert (
+            a["input_tokens"] > a["output_tokens"] > 0
+            and a["cost_usd_per_job"] > 0
+            and a["p95_ms"] > 0
+        )
+    assert (
+        sum(a["n_failed_before"] for a in (plain, strict))
+        == stack.sql(
+            "SELECT count(*) FROM draftmill.draft JOIN draftmill.job USING (job_no) "
+            "WHERE batch = 'ab' AND draft_no = 0 AND n_failed > 0"
+        )[0][0]
+    )
     text = stack.draftmill("report", "--batch", "ab").stdout
     assert f"customer-letter strict {strict['version'][:6]}" in text
     assert f", arm {arm_of('mail-0')}" in stack.draftmill("show", "mail-0").stdout
@@ -102,16 +131,30 @@ def test_arms_are_reported_side_by_side(stack):
 def test_critic_input_is_compared_with_its_baseline(stack):
     rows = json.loads(stack.draftmill("report", "--json", "--batch", "ab").stdout)["critic_input"]
     # The strict arm's prompt is longer.
-    assert [row["arm"] for row in rows] == ["plain", "strict"] and rows[0]["baseline"] < rows[1]["baseline"]
+    assert [row["arm"] for row in rows] == ["plain", "strict"] and rows[0]["baseline"] < rows[1][
+        "baseline"
+    ]
     for row in rows:
-        read = [n for n, in stack.sql("SELECT input_tokens FROM draftmill.step WHERE role = 'critic' AND encode(profile_sha, 'hex') = %s "
-                                      "ORDER BY job_no, step_no", [row["version"]])]
+        read = [
+            n
+            for n, in stack.sql(
+                (
+                    "SELECT input_tokens FROM draftmill.step WHERE role = 'critic' AND"
+                    " encode(profile_sha, 'hex') = %s ORDER BY job_no, step_no"
+                ),
+                [row["version"]],
+            )
+        ]
         first = read[:20]
         assert row["n_calls"] == len(read) and abs(row["baseline"] - sum(first) / len(first)) <= 0.5
         assert abs(row["growth_permille"] - 1000 * row["last_day_mean"] / row["baseline"]) <= 0.5
-    assert stack.sql("SELECT count(*) FROM draftmill.critic_input(null)", role="draftmill_reader") == [(2,)]
+    assert stack.sql(
+        "SELECT count(*) FROM draftmill.critic_input(null)", role="draftmill_reader"
+    ) == [(2,)]
     stack.sql("SELECT draftmill.record_baselines()", role="draftmill_worker")
-    assert stack.sql("SELECT count(*) FROM draftmill.critic_input_baseline")[0][0] == sum(row["n_calls"] >= 20 for row in rows)
+    assert stack.sql("SELECT count(*) FROM draftmill.critic_input_baseline")[0][0] == sum(
+        row["n_calls"] >= 20 for row in rows
+    )
 
 
 def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_changed(stack):
@@ -121,14 +164,20 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
     worker = stack.start_worker()
     send(stack, *(job(id, batch="moved") for id in ids))
     wait_until(lambda: stack.model.stats()["in_flight"] == len(ids), what="their first calls")
-    before = stack.sql("SELECT id, arm, profile_sha FROM draftmill.job WHERE batch = 'moved' ORDER BY id")
+    before = stack.sql(
+        "SELECT id, arm, profile_sha FROM draftmill.job WHERE batch = 'moved' ORDER BY id"
+    )
     worker.kill()
     stack.bury(worker)
     path = profile_of(stack)
     change(path, "{name: plain", "{name: was-plain")
     change(path, "name: strict", "name: plain")
     change(path, "name: was-plain", "name: strict")
-    change(f"{stack.folder}/config/prompts/en/critic.txt", "Evaluate the draft.", "Evaluate the draft with care.")
+    change(
+        f"{stack.folder}/config/prompts/en/critic.txt",
+        "Evaluate the draft.",
+        "Evaluate the draft with care.",
+    )
     # The model refuses every request with the new prompt.
     stack.model.control(fail="filter", of="with care", latency_ms=-1)
     worker = stack.start_worker()
@@ -139,9 +188,16 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
     send(stack, job(new, batch="moved"))
     assert wait_ended(stack, new)[new] == ("escalated", "model_refusal")
     stack.model.control()
-    assert stack.sql("SELECT id, arm, profile_sha FROM draftmill.job WHERE id LIKE 'moved-%%' ORDER BY id") == before
+    assert (
+        stack.sql(
+            "SELECT id, arm, profile_sha FROM draftmill.job WHERE id LIKE 'moved-%%' ORDER BY id"
+        )
+        == before
+    )
     assert dict((id, arm) for id, arm, _ in before) == {id: arm_of(id) for id in ids}
-    assert stack.sql("SELECT count(*) FROM draftmill.step WHERE input = 'resumed'")[0][0] == len(ids)
+    assert stack.sql("SELECT count(*) FROM draftmill.step WHERE input = 'resumed'")[0][0] == len(
+        ids
+    )
     assert {arm for _, arm, _ in before} == {"plain", "strict"}
     assert stack.sql("SELECT arm FROM draftmill.job WHERE id = %s", [new]) == [("strict",)]
     worker.terminate()
@@ -154,9 +210,13 @@ def test_try_uses_the_requested_arm(stack):
     words = ["try", "--config", stack.config]
     try:
         for arm, status in (("strict", 0), ("plain", 1)):
-            done = stack.draftmill(*words, "--arm", arm, input=json.dumps(job(f"tried-{arm}")), check=False)
+            done = stack.draftmill(
+                *words, "--arm", arm, input=json.dumps(job(f"tried-{arm}")), check=False
+            )
             assert arm in done.stdout.splitlines()[0]
-            assert done.returncode == status and ("model_refusal" in done.stdout) == (arm == "plain"), done.stdout + done.stderr
+            assert done.returncode == status and ("model_refusal" in done.stdout) == (
+                arm == "plain"
+            ), (done.stdout + done.stderr)
     finally:
         stack.model.control()
     done = stack.draftmill(*words, "--arm", "strikt", input=json.dumps(job("tried")), check=False)
@@ -166,8 +226,12 @@ def test_try_uses_the_requested_arm(stack):
 
 def test_errors_include_location_and_fix(stack):
     change(profile_of(stack), "share: 50\n    pass_score", "share: 0\n    pass_score")
-    told = stack.draftmill("check", "config", "--config", stack.config, "--offline", check=False).stdout
+    told = stack.draftmill(
+        "check", "config", "--config", stack.config, "--offline", check=False
+    ).stdout
     golden(lines_with(told, "customer-letter.yaml:"))
     change(f"{stack.folder}/config/prompts/ja/rubric.txt", "4: ", "４： ")
-    told = stack.draftmill("check", "config", "--config", stack.config, "--offline", check=False).stdout
+    told = stack.draftmill(
+        "check", "config", "--config", stack.config, "--offline", check=False
+    ).stdout
     golden(lines_with(told, "prompts/ja/rubric.txt"))

@@ -14,12 +14,18 @@ def worker(stack):
 
 
 def failures(stack, id, columns):
-    return stack.sql(f"SELECT {columns} FROM draftmill.attempt JOIN draftmill.job USING (job_no) "
-                     "WHERE id = %s AND http_status > 0 ORDER BY call_no, attempt_no", [id])
+    return stack.sql(
+        f"SELECT {columns} FROM draftmill.attempt JOIN draftmill.job USING (job_no) "
+        "WHERE id = %s AND http_status > 0 ORDER BY call_no, attempt_no",
+        [id],
+    )
 
 
-@pytest.mark.parametrize("header", [None, "0", "-1", email.utils.formatdate(1e9, usegmt=True)],
-                         ids=["absent", "zero", "negative", "past"])
+@pytest.mark.parametrize(
+    "header",
+    [None, "0", "-1", email.utils.formatdate(1e9, usegmt=True)],
+    ids=["absent", "zero", "negative", "past"],
+)
 def test_a_useless_retry_after_is_ignored(stack, header):
     """The worker's own backoff is 0.25 to 0.5 s, and it doubles with each failure."""
     id = f"useless {header}"

@@ -22,22 +22,42 @@ LOCK_NOT_AVAILABLE = "55P03"
 def configuration(stack):
     stack.config = own_config(stack.folder)
     widen_caps(stack.config)
-    stack.settings.update(DRAFTMILL_KAFKA_JOB_TOPICS="urgent,jobs",
-                          DRAFTMILL_WORKER_MAX_IN_FLIGHT=str(IN_FLIGHT))
+    stack.settings.update(
+        DRAFTMILL_KAFKA_JOB_TOPICS="urgent,jobs", DRAFTMILL_WORKER_MAX_IN_FLIGHT=str(IN_FLIGHT)
+    )
     stack.start_worker()
 
 
 def operator(stack, *words, status=0, input=None):
-    done = stack.draftmill(*words, input=input, check=False, env={
-        "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator"), "SUDO_USER": "ana"})
+    done = stack.draftmill(
+        *words,
+        input=input,
+        check=False,
+        env={
+            "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator"),
+            "SUDO_USER": "ana",
+        },
+    )
     assert done.returncode == status, done.stderr
     return done.stdout
 
 
 def submit(stack, batch, jobs, *words, status=0):
-    return json.loads(operator(stack, "submit", "--profile", "customer-letter", "--batch", batch,
-                               "--json", *words, "-", status=status,
-                               input="\n".join(map(json.dumps, jobs))))
+    return json.loads(
+        operator(
+            stack,
+            "submit",
+            "--profile",
+            "customer-letter",
+            "--batch",
+            batch,
+            "--json",
+            *words,
+            "-",
+            status=status,
+            input="\n".join(map(json.dumps, jobs)),
+        )
+    )
 
 
 def again(stack, batch, *words):
@@ -56,8 +76,11 @@ def many(prefix, n, scenario="clean", **fields):
 
 
 def count(stack, table, batch, where="true"):
-    return stack.sql(f"SELECT count(*) FROM draftmill.{table} WHERE {where} AND job_no IN "
-                     "(SELECT job_no FROM draftmill.job WHERE batch = %s)", [batch])[0][0]
+    return stack.sql(
+        f"SELECT count(*) FROM draftmill.{table} WHERE {where} AND job_no IN "
+        "(SELECT job_no FROM draftmill.job WHERE batch = %s)",
+        [batch],
+    )[0][0]
 
 
 def n_calls(stack, batch):
@@ -67,21 +90,28 @@ def n_calls(stack, batch):
 
 def wait_taken_in(stack, batch, n):
     """Waits until the worker has acted on n stored jobs. It stores their offsets after that."""
-    query = ("SELECT count(*) FROM draftmill.job JOIN draftmill.intake_offset "
-             'USING (cluster, topic, partition) WHERE batch = %s AND "offset" < next_offset')
+    query = (
+        "SELECT count(*) FROM draftmill.job JOIN draftmill.intake_offset "
+        'USING (cluster, topic, partition) WHERE batch = %s AND "offset" < next_offset'
+    )
     wait_until(lambda: stack.sql(query, [batch]) == [(n,)], what=f"the offsets of {n} jobs")
 
 
 def wait_parked(stack, batch, n):
-    wait_until(lambda: count(stack, "queue", batch, "parked_for IS NOT NULL") == n,
-               every_s=0.1, what=f"{n} parked jobs")
+    wait_until(
+        lambda: count(stack, "queue", batch, "parked_for IS NOT NULL") == n,
+        every_s=0.1,
+        what=f"{n} parked jobs",
+    )
 
 
 def wait_ends(stack, batch, **n_by_reason):
     n = sum(n_by_reason.values())
     wait_until(lambda: count(stack, "outcome", batch) >= n, every_s=0.1, what=f"{n} ends")
-    reasons = stack.sql("SELECT stop_reason FROM draftmill.v_job "
-                        "WHERE batch = %s AND outcome IS NOT NULL", [batch])
+    reasons = stack.sql(
+        "SELECT stop_reason FROM draftmill.v_job " "WHERE batch = %s AND outcome IS NOT NULL",
+        [batch],
+    )
     assert collections.Counter(reason for (reason,) in reasons) == n_by_reason
 
 
@@ -129,7 +159,9 @@ def test_a_pause_starts_no_call_loses_nothing_and_blocks_no_other_batch(stack):
     wait_ends(stack, name, no_issues=50)
     assert n_calls(stack, name) == 2 * 50
     assert stack.sql("SELECT state, actor, login FROM draftmill.batch_change ORDER BY at") == [
-        ("paused", "ana", "draftmill_operator"), ("running", "ana", "draftmill_operator")]
+        ("paused", "ana", "draftmill_operator"),
+        ("running", "ana", "draftmill_operator"),
+    ]
 
 
 def test_a_worker_that_cannot_read_the_states_starts_no_call(stack):
@@ -155,9 +187,11 @@ def test_canceled_rows_are_written_as_the_next_revision(stack):
         submit(stack, "wrong", rows)
         wait_calls(stack, IN_FLIGHT)
         wait_parked(stack, "wrong", 40 - IN_FLIGHT)
-        stack.sql("UPDATE draftmill.queue SET parked_for = 'retry', parked_batch = '', parked_rank = -1, "
-                  "parked_until = now() + '1 day' "
-                  "WHERE parked_for IS NOT NULL AND job_no % 2 = 0")
+        stack.sql(
+            "UPDATE draftmill.queue SET parked_for = 'retry', parked_batch = '', parked_rank = -1, "
+            "parked_until = now() + '1 day' "
+            "WHERE parked_for IS NOT NULL AND job_no % 2 = 0"
+        )
         operator(stack, "batch", "cancel", "wrong")
         counts = submit(stack, "right", rows)  # Its jobs fill the worker's memory at once.
         assert (counts["revised"], counts["duplicates"]) == (41, 2)
@@ -185,8 +219,16 @@ def test_a_higher_budget_lifts_only_a_budget_pause(stack):
     assert listed(stack, "money")["budget_usd"] == 3
 
 
-@pytest.mark.parametrize("line", ["batch pause", "batch stop a", "batch budget a lots", "rerun",
-                                  "rerun --batch a --reason no_issues"])
+@pytest.mark.parametrize(
+    "line",
+    [
+        "batch pause",
+        "batch stop a",
+        "batch budget a lots",
+        "rerun",
+        "rerun --batch a --reason no_issues",
+    ],
+)
 def test_wrong_usage(stack, line):
     operator(stack, *line.split(), status=64)
 
@@ -203,9 +245,14 @@ def test_an_expired_row_is_generated_with_a_new_deadline(stack):
 
 def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
     for batch, n_refused in (("fair", 55), ("bad", 56)):
-        submit(stack, batch, many(f"{batch}-r", n_refused, "refused")
-               + many(f"{batch}-n", 5, "nonsense")
-               + many(f"{batch}-h", 70, stakes="high") + many(batch, 125 - n_refused))
+        submit(
+            stack,
+            batch,
+            many(f"{batch}-r", n_refused, "refused")
+            + many(f"{batch}-n", 5, "nonsense")
+            + many(f"{batch}-h", 70, stakes="high")
+            + many(batch, 125 - n_refused),
+        )
         wait_until(lambda: count(stack, "outcome", batch) == 200, every_s=0.2)
     (event,) = wait_until(lambda: events(stack.workers[-1], "batch_auto_paused"))
     assert (event["batch"], event["top_stop_reason"]) == ("bad", "model_refusal")
@@ -218,8 +265,12 @@ def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
 
 def test_rerun_replaces_only_undecided_and_unstarted_jobs(stack):
     reviews.set_undo_seconds(stack, 3600)
-    rows = [job("a-done"), job("a-high", stakes="high"), job("a-decided", "nagging"),
-            job("a-open", "nagging")]
+    rows = [
+        job("a-done"),
+        job("a-high", stakes="high"),
+        job("a-decided", "nagging"),
+        job("a-open", "nagging"),
+    ]
     submit(stack, "fix", rows, "--wait")
     pending = reviews.decide(stack, reviews.review_of(stack, "a-decided"), "approve")
     with responses_held(stack):
@@ -229,8 +280,11 @@ def test_rerun_replaces_only_undecided_and_unstarted_jobs(stack):
     rows += many("a", 30)
     submit(stack, "fix", rows)
     event = job("a-event", batch="fix")
-    send(stack, event,
-         headers=[("ce_id", event.pop("id")), ("ce_source", "crm"), ("ce_region", "eu")])
+    send(
+        stack,
+        event,
+        headers=[("ce_id", event.pop("id")), ("ce_source", "crm"), ("ce_region", "eu")],
+    )
     wait_parked(stack, "fix", 32)
     stale = reviews.review_of(stack, "a-open")
 
@@ -244,10 +298,19 @@ def test_rerun_replaces_only_undecided_and_unstarted_jobs(stack):
 
     operator(stack, "batch", "resume", "fix")
     wait_ends(stack, "fix", superseded=32, no_issues=33, high_stakes=2, repeated_critique=3)
-    assert count(stack, "job JOIN draftmill.profile USING (profile_sha)", "fix",
-                 "(revision = 1) <> (body ~ 'Be kind')") == 0
-    assert stack.sql("SELECT source, attributes FROM draftmill.job WHERE id = 'a-event'") == [
-        ("crm", '{"region":"eu"}')] * 2
+    assert (
+        count(
+            stack,
+            "job JOIN draftmill.profile USING (profile_sha)",
+            "fix",
+            "(revision = 1) <> (body ~ 'Be kind')",
+        )
+        == 0
+    )
+    assert (
+        stack.sql("SELECT source, attributes FROM draftmill.job WHERE id = 'a-event'")
+        == [("crm", '{"region":"eu"}')] * 2
+    )
     batch = listed(stack, "fix")
     assert (batch["n_jobs"], batch["n_done"], batch["n_escalated"]) == (36, 36, 3)
     assert submit(stack, "next-night", rows)["duplicates"] == len(rows)
@@ -303,8 +366,10 @@ def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack
         submit(stack, "slot", [job("slot-urgent", tenant="A")], "--topic", "draftmill.urgent")
         wait_taken_in(stack, "slot", 17)
     wait_ends(stack, "slot", no_issues=17)
-    order = stack.sql("SELECT id FROM draftmill.v_intent i JOIN draftmill.job USING (job_no) "
-                      "WHERE batch = 'slot' AND call_no = 0 GROUP BY id ORDER BY min(i.at)")
+    order = stack.sql(
+        "SELECT id FROM draftmill.v_intent i JOIN draftmill.job USING (job_no) "
+        "WHERE batch = 'slot' AND call_no = 0 GROUP BY id ORDER BY min(i.at)"
+    )
     assert order[1:3] == [("slot-urgent",), ("slot-b",)]
 
 

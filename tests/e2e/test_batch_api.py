@@ -9,7 +9,18 @@ import money
 import pytest
 import stack as stack_module
 from batch_api import Rig, letters, swap_first_two
-from batch_sim import ANTHROPIC, AZURE, BAD_GATEWAY, BEFORE, CUT, DROPPED, LOST, OPENAI, BatchSim, Plan
+from batch_sim import (
+    ANTHROPIC,
+    AZURE,
+    BAD_GATEWAY,
+    BEFORE,
+    CUT,
+    DROPPED,
+    LOST,
+    OPENAI,
+    BatchSim,
+    Plan,
+)
 from golden import golden
 from jobs import ENDS, ends, events, expected_end, job, send
 from patience import avoid_midnight
@@ -37,7 +48,7 @@ def rig(shared_rig):
 
 def sizes(rig):
     """The number of rows of each provider batch that this test has created."""
-    return [batch.n_rows for batch in rig.sim.own_batches()[rig.n_earlier:]]
+    return [batch.n_rows for batch in rig.sim.own_batches()[rig.n_earlier :]]
 
 
 def finish(rig, batch, jobs, **options):
@@ -50,17 +61,31 @@ def finish(rig, batch, jobs, **options):
 
 def story(rig, batch):
     """The audit trail of a batch, without what depends on the time, the nonce or the price."""
-    def select(columns, table, order):
-        return rig.sql(f"SELECT substr(id, length(batch) + 1), {columns} FROM {table} JOIN job USING (job_no) "
-                       f"WHERE batch = %s ORDER BY 1, {order}", batch)
 
-    return [select("step_no, input, call_no, role, model, class, http_status, finish_reason, n_spans, n_edits, "
-                   "rejected, better, action", "step", "step_no"),
-            select("draft_no, step_no, body, checks, origin", "draft", "draft_no"),
-            select("step_no, draft_no, valid, score, verdict", "critique", "step_no"),
-            select("step_no, category, snippet, suggestion, severity", "issue", "step_no, n"),
-            select("outcome, stop_reason, draft_no, score, n_iterations, n_calls", "outcome", "2"),
-            select("body", "output", "2")]
+    def select(columns, table, order):
+        return rig.sql(
+            (
+                f"SELECT substr(id, length(batch) + 1), {columns} FROM {table} JOIN job USING"
+                f" (job_no) WHERE batch = %s ORDER BY 1, {order}"
+            ),
+            batch,
+        )
+
+    return [
+        select(
+            (
+                "step_no, input, call_no, role, model, class, http_status, finish_reason, n_spans,"
+                " n_edits, rejected, better, action"
+            ),
+            "step",
+            "step_no",
+        ),
+        select("draft_no, step_no, body, checks, origin", "draft", "draft_no"),
+        select("step_no, draft_no, valid, score, verdict", "critique", "step_no"),
+        select("step_no, category, snippet, suggestion, severity", "issue", "step_no, n"),
+        select("outcome, stop_reason, draft_no, score, n_iterations, n_calls", "outcome", "2"),
+        select("body", "output", "2"),
+    ]
 
 
 @pytest.mark.parametrize("form", [OPENAI, AZURE, ANTHROPIC])
@@ -90,14 +115,27 @@ def test_a_refusal_counts_once_a_live_call_confirms_it(rig, form):
 
 def test_the_key_of_a_job_selects_it_and_a_near_deadline_does_not(rig):
     """The call of `nearing` is never gathered, and goes live when 26 hours are left."""
+
     def in_hours(n):
-        return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=n)).isoformat(timespec="seconds")
+        return (
+            datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=n)
+        ).isoformat(timespec="seconds")
 
     hours = {"far": 48, "near": 20, "nearing": 26 + 4 / 3600}
-    send(rig.stack, *(job(name, batch=name, batch_api=True, not_after=in_hours(n)) for name, n in hours.items()))
+    send(
+        rig.stack,
+        *(
+            job(name, batch=name, batch_api=True, not_after=in_hours(n))
+            for name, n in hours.items()
+        ),
+    )
     rig.until(lambda: set(hours) <= set(ends(rig.stack)), "the outcomes", ["far"])
     assert rig.transports("far") == {"generator batch": 1, "critic live": 1}
-    assert rig.transports("near") == rig.transports("nearing") == {"generator live": 1, "critic live": 1}
+    assert (
+        rig.transports("near")
+        == rig.transports("nearing")
+        == {"generator live": 1, "critic live": 1}
+    )
 
 
 def test_waiting_jobs_are_parked_and_explained_and_their_clock_stands_still(rig):
@@ -108,12 +146,20 @@ def test_waiting_jobs_are_parked_and_explained_and_their_clock_stands_still(rig)
     assert rig.count("queue WHERE parked_for = 'batch_api' AND worker_id IS NULL") == len(jobs)
     cause = rig.operator("batch").stdout.splitlines()[-1].strip()
     golden(cause)
-    rig.until(lambda: cause in rig.submit("waits", jobs, "--wait", "--timeout", "2", check=False).stderr,
-              "the explanation of submit --wait")
+    rig.until(
+        lambda: cause in rig.submit("waits", jobs, "--wait", "--timeout", "2", check=False).stderr,
+        "the explanation of submit --wait",
+    )
     rig.pass_time(20 * 60)
     rig.sim.release()
     finish(rig, "waits", jobs, is_exact=True)
-    assert rig.count("step JOIN job USING (job_no) WHERE batch = 'waits' AND role = 'generator' AND active_ms > 0") == 0
+    assert (
+        rig.count(
+            "step JOIN job USING (job_no) WHERE batch = 'waits' AND role = 'generator' AND"
+            " active_ms > 0"
+        )
+        == 0
+    )
     assert "saved" in rig.operator("report", "--batch", "waits").stdout.lower()
 
 
@@ -183,7 +229,9 @@ def test_a_creation_that_is_not_found_is_repeated_and_both_count(rig, form):
     rig.pass_time(6)
     finish(rig, batch, jobs, budget_usd=1)
     assert rig.failures(batch) == {"broken_off": 5}
-    assert rig.sql("SELECT spent_usd * 1e6 FROM v_spend WHERE batch = %s", batch)[0][0] > 2 * rig.billed(batch)
+    assert rig.sql("SELECT spent_usd * 1e6 FROM v_spend WHERE batch = %s", batch)[0][
+        0
+    ] > 2 * rig.billed(batch)
 
 
 @pytest.mark.parametrize("form", [OPENAI, AZURE, ANTHROPIC])
@@ -216,7 +264,10 @@ def test_a_billed_row_that_never_appears_is_charged(rig):
     jobs = letters("gone", *CLEAN)
     rig.sim.plan(edit=lambda rows: rows[1:])
     rig.start("gone", jobs, "--budget", "1")
-    rig.until(lambda: rig.count("provider_batch WHERE state <> 'closed' AND missing_since IS NOT NULL"), "a missing row")
+    rig.until(
+        lambda: rig.count("provider_batch WHERE state <> 'closed' AND missing_since IS NOT NULL"),
+        "a missing row",
+    )
     rig.pass_time(11)
     finish(rig, "gone", jobs, budget_usd=1)
     assert sizes(rig) == [4, 1] and rig.failures("gone") == {"broken_off": 1}
@@ -237,38 +288,64 @@ def test_a_row_that_fails_validation_does_not_block_the_others(rig):
     rig.sim.plan(invalid_rows=[2])
     rig.start("invalid", jobs)
     finish(rig, "invalid", jobs, is_exact=True)
-    assert rig.transports("invalid") == {"generator batch": 3, "generator live": 1, "critic live": 4}
+    assert rig.transports("invalid") == {
+        "generator batch": 3,
+        "generator live": 1,
+        "critic live": 4,
+    }
 
 
 def alerts(rig):
     """How often the first worker has raised the alert, and how often it has cleared it."""
-    return [len(events(rig.stack.workers[0], name)) for name in ("model_unavailable", "model_recovered")]
+    return [
+        len(events(rig.stack.workers[0], name)) for name in ("model_unavailable", "model_recovered")
+    ]
 
 
-@pytest.mark.parametrize("name, form, n_jobs, plan", [
-    ("model", OPENAI, 4, dict(outage=404)), ("key", AZURE, 4, dict(outage=401)),
-    ("parameter", ANTHROPIC, 4, dict(outage=400)), ("single", ANTHROPIC, 1, dict(outage=400)),
-    ("lines", OPENAI, 4, dict(invalid_rows=[3, 2, 1, 0])), ("line", AZURE, 1, dict(invalid_rows=[0])),
-    ("whole", AZURE, 4, dict(invalid_rows=[None]))])
+@pytest.mark.parametrize(
+    "name, form, n_jobs, plan",
+    [
+        ("model", OPENAI, 4, dict(outage=404)),
+        ("key", AZURE, 4, dict(outage=401)),
+        ("parameter", ANTHROPIC, 4, dict(outage=400)),
+        ("single", ANTHROPIC, 1, dict(outage=400)),
+        ("lines", OPENAI, 4, dict(invalid_rows=[3, 2, 1, 0])),
+        ("line", AZURE, 1, dict(invalid_rows=[0])),
+        ("whole", AZURE, 4, dict(invalid_rows=[None])),
+    ],
+)
 def test_an_error_of_every_row_is_an_outage(rig, name, form, n_jobs, plan):
     batch, (n_raised, n_cleared) = f"outage-{name}", alerts(rig)
     jobs, live = letters(batch, *["clean"] * n_jobs), letters(f"live-{batch}", "clean")
     rig.sim.default_plan = lambda: Plan(**plan)
     rig.start(batch, jobs, "--budget", "1", form=form)
-    rig.until(lambda: len(sizes(rig)) > 4 and alerts(rig)[0] > n_raised, "retries and the alert", [batch])
-    rig.until(lambda: rig.count("v_worker WHERE unavailable_models LIKE '%batch API%'"), "the worker's report")
+    rig.until(
+        lambda: len(sizes(rig)) > 4 and alerts(rig)[0] > n_raised, "retries and the alert", [batch]
+    )
+    rig.until(
+        lambda: rig.count("v_worker WHERE unavailable_models LIKE '%batch API%'"),
+        "the worker's report",
+    )
     rig.wait_for(batch, "error")
     rig.submit(f"live-{batch}", live, form=form, flag=())
     rig.finish(f"live-{batch}", live)
     assert not rig.transports(batch) and alerts(rig) == [n_raised + 1, n_cleared]
     rig.sim.reset()
     finish(rig, batch, jobs, budget_usd=1, is_exact=True)
-    assert rig.transports(batch) == {"generator batch": n_jobs, "critic live": n_jobs} and not rig.failures(batch)
+    assert rig.transports(batch) == {
+        "generator batch": n_jobs,
+        "critic live": n_jobs,
+    } and not rig.failures(batch)
     rig.until(lambda: alerts(rig) == [n_raised + 1, n_cleared + 1], "the end of the alert")
 
 
-@pytest.mark.parametrize("form, first, second", [(ANTHROPIC, dict(errors={0: 400}), dict(errors={1: 400})),
-                                                 (OPENAI, dict(invalid_rows=[0]), dict(invalid_rows=[1]))])
+@pytest.mark.parametrize(
+    "form, first, second",
+    [
+        (ANTHROPIC, dict(errors={0: 400}), dict(errors={1: 400})),
+        (OPENAI, dict(invalid_rows=[0]), dict(invalid_rows=[1])),
+    ],
+)
 def test_a_probe_shows_that_the_only_row_is_at_fault(rig, form, first, second):
     batch, (n_raised, _) = f"alone-{form}", alerts(rig)
     jobs = letters(batch, "clean")
@@ -318,8 +395,11 @@ def test_a_row_without_its_nonce_leaves_only_its_hash(rig):
 
     def confuse(rows):
         secret = "Dear Mr Ito, you owe us money."
-        messages = ({"content": secret}, {"content": None, "refusal": secret},
-                    {"content": json.dumps({"nonce": "d41c07be92a5", "text": secret})})
+        messages = (
+            {"content": secret},
+            {"content": None, "refusal": secret},
+            {"content": json.dumps({"nonce": "d41c07be92a5", "text": secret})},
+        )
         for row, message in zip(rows, messages):
             row.body["choices"][0]["message"].update(message)
         rows[3].body["error"]["message"] = secret
@@ -328,23 +408,36 @@ def test_a_row_without_its_nonce_leaves_only_its_hash(rig):
 
     jobs = letters("stray", *CLEAN)
     rig.sim.plan(edit=confuse, errors={3: 400})
-    rig.sql("CREATE TABLE public.seen (response bytea); GRANT INSERT ON public.seen TO PUBLIC; "
-            "CREATE FUNCTION public.see() RETURNS trigger LANGUAGE plpgsql AS "
-            "$$ BEGIN INSERT INTO public.seen VALUES (new.response); RETURN new; END $$; "
-            "CREATE TRIGGER see BEFORE UPDATE OF response ON batch_call FOR EACH ROW EXECUTE FUNCTION public.see()")
+    rig.sql(
+        "CREATE TABLE public.seen (response bytea); GRANT INSERT ON public.seen TO PUBLIC; CREATE"
+        " FUNCTION public.see() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO"
+        " public.seen VALUES (new.response); RETURN new; END $$; CREATE TRIGGER see BEFORE UPDATE"
+        " OF response ON batch_call FOR EACH ROW EXECUTE FUNCTION public.see()"
+    )
     rig.start("stray", jobs, "--budget", "1")
     rig.finish("stray", jobs)
     rig.sql("DROP TRIGGER see ON batch_call")
-    (trail,), = rig.sql("SELECT string_agg(text, '') FROM (SELECT job_no, encode(response, 'escape') FROM step UNION ALL "
-                        "SELECT job_no, detail FROM attempt) t (job_no, text) JOIN job USING (job_no) WHERE batch = 'stray'")
+    ((trail,),) = rig.sql(
+        "SELECT string_agg(text, '') FROM (SELECT job_no, encode(response, 'escape') FROM step"
+        " UNION ALL SELECT job_no, detail FROM attempt) t (job_no, text) JOIN job USING (job_no)"
+        " WHERE batch = 'stray'"
+    )
     assert "Mr Ito" not in trail and all(digest in trail for digest in hashes)
-    assert rig.count("public.seen") >= 4 and not rig.count("public.seen WHERE position('Mr Ito' IN response) > 0")
+    assert rig.count("public.seen") >= 4 and not rig.count(
+        "public.seen WHERE position('Mr Ito' IN response) > 0"
+    )
     assert sorted(reason for _, reason in ends(rig.stack, "stray-").values()) == ["no_issues"] * 4
     rig.check("stray", budget_usd=1)
 
 
-@pytest.mark.parametrize("form, name", [(OPENAI, "prompt_tokens"), (AZURE, "reasoning_tokens"),
-                                        (ANTHROPIC, "cache_read_input_tokens")])
+@pytest.mark.parametrize(
+    "form, name",
+    [
+        (OPENAI, "prompt_tokens"),
+        (AZURE, "reasoning_tokens"),
+        (ANTHROPIC, "cache_read_input_tokens"),
+    ],
+)
 def test_a_row_with_impossible_usage_is_charged_its_reservation(rig, form, name):
     def inflate(rows):
         rows[0].body["usage"][name] = 2_100_000_000
@@ -355,10 +448,12 @@ def test_a_row_with_impossible_usage_is_charged_its_reservation(rig, form, name)
     rig.sim.plan(edit=inflate)
     rig.submit(batch, jobs, "--budget", "1", form=form)
     rig.wait_calls(batch, 1)
-    (reserved,), = rig.sql("SELECT reserved FROM batch_call WHERE batch = %s", batch)
+    ((reserved,),) = rig.sql("SELECT reserved FROM batch_call WHERE batch = %s", batch)
     finish(rig, batch, jobs, budget_usd=1)
     assert rig.failures(batch) == {"unreadable": 1}
-    assert rig.sql("SELECT spent FROM provider_batch WHERE batch = %s ORDER BY provider_batch_no", batch)[0] == (reserved,)
+    assert rig.sql(
+        "SELECT spent FROM provider_batch WHERE batch = %s ORDER BY provider_batch_no", batch
+    )[0] == (reserved,)
 
 
 @BOTH
@@ -378,13 +473,26 @@ def test_a_response_reaches_only_its_own_job(rig, form):
     rig.sim.plan(edit=lambda rows: swap_first_two(rows[::-1]))  # the edits of the other two jobs
     finish(rig, batch, jobs, budget_usd=1)
     assert rig.failures(batch) == {"unreadable": 4}
-    assert rig.count("attempt JOIN job USING (job_no) WHERE batch = %s AND reason = 'unreadable' AND call_no > 0", batch) == 2
+    assert (
+        rig.count(
+            (
+                "attempt JOIN job USING (job_no) WHERE batch = %s AND reason = 'unreadable' AND"
+                " call_no > 0"
+            ),
+            batch,
+        )
+        == 2
+    )
 
 
-@pytest.mark.parametrize("name, message", [
-    ("probe", {"content": "OK"}),
-    ("refusal", {"content": None, "refusal": "I cannot help with that."}),
-    ("draft", {"content": json.dumps({"nonce": "d41c07be92a5", "text": "Hello."})})])
+@pytest.mark.parametrize(
+    "name, message",
+    [
+        ("probe", {"content": "OK"}),
+        ("refusal", {"content": None, "refusal": "I cannot help with that."}),
+        ("draft", {"content": json.dumps({"nonce": "d41c07be92a5", "text": "Hello."})}),
+    ],
+)
 def test_another_rows_response_decides_neither_the_outcome_nor_the_cost(rig, name, message):
     def replace(rows):
         rows[0].body["choices"][0]["message"] = message
@@ -410,7 +518,11 @@ def test_a_budget_takes_several_rounds_and_pauses_the_batch_when_it_is_spent(rig
     # It can reserve one draft at a time, until two or three jobs have cost $0.0015 each.
     budget = (rig.sql("SELECT max(reserved) FROM batch_call")[0][0] + 3000) / 1e6
     rig.operator("batch", "budget", "tight", f"{budget:.6f}")
-    rig.until(lambda: rig.count("batch WHERE batch = 'tight' AND state = 'paused'"), "the pause", ["tight"])
+    rig.until(
+        lambda: rig.count("batch WHERE batch = 'tight' AND state = 'paused'"),
+        "the pause",
+        ["tight"],
+    )
     assert sizes(rig) in ([1, 1], [1, 1, 1])
     rig.check_budget("tight", budget)
     rig.submit("tight", jobs, "--budget", "1")
@@ -436,10 +548,14 @@ def test_a_provider_batch_counts_against_the_cap_of_the_day_of_its_creation(rig)
     jobs = letters("daily", *CLEAN)
     rig.submit("daily", jobs)
     rig.wait_calls("daily", len(jobs))
-    (reserved,), = rig.sql("SELECT max(reserved) FROM batch_call")
+    ((reserved,),) = rig.sql("SELECT max(reserved) FROM batch_call")
     next_day()
     capped = rig.stack.start_worker("--spend.daily_cap_usd", f"{3 * reserved / 1e6:.6f}")
-    rig.until(lambda: events(capped, "worker_ready") and rig.count("v_spend_today WHERE daily_cap_usd > 0"), "the cap")
+    rig.until(
+        lambda: events(capped, "worker_ready")
+        and rig.count("v_spend_today WHERE daily_cap_usd > 0"),
+        "the cap",
+    )
     rig.sim.plan(is_held=True)
     rig.gather("daily")
     rig.wait_for("daily", "provider")
@@ -489,7 +605,9 @@ def test_a_provider_batch_whose_jobs_were_all_replaced_is_canceled(rig):
     rig.finish("replaced", jobs)
     rig.finish("replacing", jobs)
     assert rig.sim.batches[-1].status == "cancelled" and not rig.sim.leftovers()
-    (billed,) = (charge.micro_usd for charge in rig.sim.ledger if charge.batch == rig.sim.batches[-1].id)
+    (billed,) = (
+        charge.micro_usd for charge in rig.sim.ledger if charge.batch == rig.sim.batches[-1].id
+    )
     assert money.spent(rig.stack, "replaced") == pytest.approx(billed, abs=2)
 
 
@@ -500,8 +618,17 @@ def test_everything_verifies(rig):
 def test_the_demo_costs_at_most_55_percent(rig):
     def cost(batch, *words):
         first = len(rig.sim.ledger)
-        rig.operator("submit", "--profile", "payment-reminder", "--source", batch, "--batch", batch, *words,
-                     f"{ROOT}/config/profiles/payment-reminder/invoices.csv")
+        rig.operator(
+            "submit",
+            "--profile",
+            "payment-reminder",
+            "--source",
+            batch,
+            "--batch",
+            batch,
+            *words,
+            f"{ROOT}/config/profiles/payment-reminder/invoices.csv",
+        )
         rig.until(lambda: rig.is_done(batch, range(72)), "72 outcomes", [batch])
         return sum(charge.micro_usd for charge in rig.sim.ledger[first:])
 
@@ -510,8 +637,13 @@ def test_the_demo_costs_at_most_55_percent(rig):
     assert 0.45 * live < half <= 0.55 * live
 
 
-@pytest.mark.parametrize("name, setting, transport", [("renamed", "batch_id=gpt-6.2-sol-2026-11-17", "batch"),
-                                                      ("withdrawn", "batch_api=false", "live")])
+@pytest.mark.parametrize(
+    "name, setting, transport",
+    [
+        ("renamed", "batch_id=gpt-6.2-sol-2026-11-17", "batch"),
+        ("withdrawn", "batch_api=false", "live"),
+    ],
+)
 def test_corrected_settings_reach_the_calls_of_an_outage(rig, name, setting, transport):
     def restart(*words):
         assert all(worker.terminate() == 0 for worker in rig.stack.workers if worker.alive)
@@ -523,12 +655,16 @@ def test_corrected_settings_reach_the_calls_of_an_outage(rig, name, setting, tra
     rig.start(name, jobs)
     rig.wait_for(name, "error")
     rig.operator("batch", "pause", name)
-    rig.until(lambda: not rig.count("provider_batch WHERE state <> 'closed'"), "the end of the retries")
+    rig.until(
+        lambda: not rig.count("provider_batch WHERE state <> 'closed'"), "the end of the retries"
+    )
     restart(f"--models.drafting.{setting}")
     rig.operator("batch", "resume", name)
     finish(rig, name, jobs)
     assert rig.transports(name) == {f"generator {transport}": 2, "critic live": 2}
-    assert rig.count("step JOIN job USING (job_no) WHERE batch = %s AND model = 'gpt-6.2-sol'", name) == 2 * (transport == "live")
+    assert rig.count(
+        "step JOIN job USING (job_no) WHERE batch = %s AND model = 'gpt-6.2-sol'", name
+    ) == 2 * (transport == "live")
     restart()
 
 

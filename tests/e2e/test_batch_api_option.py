@@ -11,9 +11,14 @@ from money import submit
 from reviews import decide, review_of, set_undo_seconds
 from stack import own_config, wait_until
 
-GEMINI = {"DRAFTMILL_MODELS_DRAFTING_ID": "gemini-4-argon", "DRAFTMILL_MODELS_DRAFTING_API": "gemini",
-          "DRAFTMILL_MODELS_CRITIQUING_ID": "gemini-3.5-flash", "DRAFTMILL_MODELS_CRITIQUING_API": "gemini",
-          "DRAFTMILL_MODELS_CRITIQUING_THINKING": "minimal", "TEST_SPEEDUP": "2000"}
+GEMINI = {
+    "DRAFTMILL_MODELS_DRAFTING_ID": "gemini-4-argon",
+    "DRAFTMILL_MODELS_DRAFTING_API": "gemini",
+    "DRAFTMILL_MODELS_CRITIQUING_ID": "gemini-3.5-flash",
+    "DRAFTMILL_MODELS_CRITIQUING_API": "gemini",
+    "DRAFTMILL_MODELS_CRITIQUING_THINKING": "minimal",
+    "TEST_SPEEDUP": "2000",
+}
 OPENAI = ("--models.drafting.id=gpt-6.2-sol", "--models.drafting.api=openai")
 NOT_OFFERED = "--models.drafting.batch_api=false"
 
@@ -36,33 +41,58 @@ def slow_profile(stack):
 
 def discounted(stack, id, where="true"):
     """Returns the roles of a job's responses that cost less than the list price."""
-    return [role for role, in stack.sql(
-        "SELECT role FROM draftmill.step JOIN draftmill.job USING (job_no) "
-        f"WHERE id = %s AND saved_micro_usd > 0 AND {where} ORDER BY job_no, step_no", [id])]
+    return [
+        role
+        for role, in stack.sql(
+            "SELECT role FROM draftmill.step JOIN draftmill.job USING (job_no) "
+            f"WHERE id = %s AND saved_micro_usd > 0 AND {where} ORDER BY job_no, step_no",
+            [id],
+        )
+    ]
 
 
 def wait_outcomes(stack, id, n):
-    wait_until(lambda: len(stack.sql("SELECT FROM draftmill.outcome JOIN draftmill.job USING (job_no) "
-                                     "WHERE id = %s", [id])) == n)
+    wait_until(
+        lambda: len(
+            stack.sql(
+                "SELECT FROM draftmill.outcome JOIN draftmill.job USING (job_no) " "WHERE id = %s",
+                [id],
+            )
+        )
+        == n
+    )
 
 
 def test_a_model_without_a_discount_is_refused_before_anything_is_sent(stack, slow_profile):
-    for jobs, *words in (([job("a")], "--batch-api"), ([job("a")], slow_profile),
-                         ([job("a"), job("b", batch_api=True)],)):
+    for jobs, *words in (
+        ([job("a")], "--batch-api"),
+        ([job("a")], slow_profile),
+        ([job("a"), job("b", batch_api=True)],),
+    ):
         done = submit(stack, "none", jobs, NOT_OFFERED, "--budget=1", *words)
         assert done.returncode == 78, done.stderr
         assert "gemini-4-argon" in done.stderr and "models.drafting.batch_api" in done.stderr
     assert not stack.consume("draftmill.jobs") and not stack.sql("SELECT FROM draftmill.batch")
     done = stack.draftmill("check", "config", "--offline", slow_profile, NOT_OFFERED, check=False)
     assert "models.drafting.batch_api" in done.stdout + done.stderr
-    assert submit(stack, "none", [job("a")], NOT_OFFERED, "--models.drafting.tier=flex", "--batch-api",
-                  "--dry-run").returncode == 0
+    assert (
+        submit(
+            stack,
+            "none",
+            [job("a")],
+            NOT_OFFERED,
+            "--models.drafting.tier=flex",
+            "--batch-api",
+            "--dry-run",
+        ).returncode
+        == 0
+    )
 
 
-@pytest.mark.parametrize("words", [
-    (NOT_OFFERED, "--models.drafting.batch_id=slow"),
-    ("--providers.openai.batch_endpoint=chat",),
-])
+@pytest.mark.parametrize(
+    "words",
+    [(NOT_OFFERED, "--models.drafting.batch_id=slow"), ("--providers.openai.batch_endpoint=chat",)],
+)
 def test_an_invalid_setting_is_rejected(stack, words):
     done = stack.draftmill("check", "config", "--offline", *words, check=False)
     assert done.returncode == 78
@@ -71,7 +101,9 @@ def test_an_invalid_setting_is_rejected(stack, words):
 
 def test_submit_warns_of_rounds_and_of_deadlines(stack):
     def forecast(*words):
-        jobs = [job(f"many-{i:03}") for i in range(120)] + [job("soon", not_after=from_now(hours=20))]
+        jobs = [job(f"many-{i:03}") for i in range(120)] + [
+            job("soon", not_after=from_now(hours=20))
+        ]
         return submit(stack, "many", jobs, "--batch-api", "--dry-run", *OPENAI, *words).stdout
 
     def figures(*words):
@@ -92,11 +124,20 @@ def test_submit_warns_of_rounds_and_of_deadlines(stack):
     golden(without_numbers(lines_with(warning, "spend.daily_cap_usd")))
 
 
-def test_too_many_rounds_are_refused_wherever_the_budget_and_the_option_come_from(stack, slow_profile):
+def test_too_many_rounds_are_refused_wherever_the_budget_and_the_option_come_from(
+    stack, slow_profile
+):
     def refusal(jobs, *words):
-        done = stack.draftmill("submit", "--profile=customer-letter", *OPENAI, *words, "-", check=False,
-                               input="\n".join(map(json.dumps, jobs)),
-                               env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator")})
+        done = stack.draftmill(
+            "submit",
+            "--profile=customer-letter",
+            *OPENAI,
+            *words,
+            "-",
+            check=False,
+            input="\n".join(map(json.dumps, jobs)),
+            env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator")},
+        )
         golden(without_numbers(lines_with(done.stderr, "lean")))
         return done.returncode
 
@@ -110,8 +151,11 @@ def test_too_many_rounds_are_refused_wherever_the_budget_and_the_option_come_fro
 
 
 def test_only_the_generator_and_the_refiner_use_the_flex_tier(stack):
-    jobs = [job("cheap", "tone"), job("declined", batch_api=False),
-            job("urgent", not_after=from_now(hours=0.5))]
+    jobs = [
+        job("cheap", "tone"),
+        job("declined", batch_api=False),
+        job("urgent", not_after=from_now(hours=0.5)),
+    ]
     done = submit(stack, "flex", jobs, "--batch-api", "--wait")
     assert done.returncode == 0
     golden(lines_with(done.stderr, "flex", " live"))
@@ -121,11 +165,15 @@ def test_only_the_generator_and_the_refiner_use_the_flex_tier(stack):
 
 
 def test_the_forecast_shows_both_costs_whatever_earlier_jobs_paid(stack):
-    ((live, critic),) = stack.sql("SELECT sum(cost_micro_usd + coalesce(saved_micro_usd, 0))::float / 1e6, "
-                                  "sum(cost_micro_usd) FILTER (WHERE role = 'critic')::float / 1e6 "
-                                  "FROM draftmill.step")
+    ((live, critic),) = stack.sql(
+        "SELECT sum(cost_micro_usd + coalesce(saved_micro_usd, 0))::float / 1e6, "
+        "sum(cost_micro_usd) FILTER (WHERE role = 'critic')::float / 1e6 "
+        "FROM draftmill.step"
+    )
     jobs = [job(f"next-{i}") for i in range(3)]
-    forecast = json.loads(submit(stack, "next", jobs, "--dry-run", "--json", "--batch-api").stdout)["forecast"]
+    forecast = json.loads(submit(stack, "next", jobs, "--dry-run", "--json", "--batch-api").stdout)[
+        "forecast"
+    ]
     assert forecast["expected_usd"] == forecast["batch_api"]["with_usd"]
     assert forecast["batch_api"]["with_usd"] == pytest.approx((live + critic) / 2, abs=1e-5)
     assert forecast["batch_api"]["without_usd"] == pytest.approx(live, abs=1e-5)
@@ -138,12 +186,24 @@ def test_a_job_overrides_its_profile(stack, slow_profile):
 
 
 def test_a_rerun_keeps_it_and_a_round_does_not(stack):
-    submit(stack, "review", [job("redone", "refused"), job("revised", stakes="high")], "--batch-api", "--wait")
+    submit(
+        stack,
+        "review",
+        [job("redone", "refused"), job("revised", stakes="high")],
+        "--batch-api",
+        "--wait",
+    )
     decide(stack, review_of(stack, "revised"), "revise", note="Be brief.")
     wait_outcomes(stack, "revised", 2)
     assert discounted(stack, "revised") == ["generator"]
-    stack.draftmill("rerun", "--batch", "review", "--reason", "model_refusal",
-                    env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator")})
+    stack.draftmill(
+        "rerun",
+        "--batch",
+        "review",
+        "--reason",
+        "model_refusal",
+        env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator")},
+    )
     wait_outcomes(stack, "redone", 2)
     assert discounted(stack, "redone", "revision = 1") == ["generator"]
 
@@ -169,10 +229,14 @@ def test_the_flex_tier_has_its_own_probes(stack, worker):
     stack.model.control(fail="none")
     wait_outcomes(stack, "blocked", 1)
     assert discounted(stack, "blocked") == ["generator"]
-    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"), what="the events to be published")
+    wait_until(
+        lambda: not stack.sql("SELECT FROM draftmill.queue"), what="the events to be published"
+    )
     verify.everything(stack)
 
 
 def test_try_ignores_it(stack, slow_profile):
     stack.model.control(fail="400", of="serviceTier")
-    stack.draftmill("try", slow_profile, "--profile", "customer-letter", "-", input=json.dumps(job("tried")))
+    stack.draftmill(
+        "try", slow_profile, "--profile", "customer-letter", "-", input=json.dumps(job("tried"))
+    )

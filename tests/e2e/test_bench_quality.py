@@ -11,8 +11,16 @@ from stack import BUILD, ROOT, Stack
 def bench(build, model, *words, **env):
     """Returns {arm: (jobs that pass their checks, calls, tokens)}."""
     output = subprocess.check_output(
-        [f"{ROOT}/tests/bench/quality", *words], text=True, timeout=300,
-        env={"PATH": os.environ["PATH"], "BUILD": str(build), "OPENAI_BASE_URL": f"{model.url}/v1", **env})
+        [f"{ROOT}/tests/bench/quality", *words],
+        text=True,
+        timeout=300,
+        env={
+            "PATH": os.environ["PATH"],
+            "BUILD": str(build),
+            "OPENAI_BASE_URL": f"{model.url}/v1",
+            **env,
+        },
+    )
     rows = re.findall(r"^(\S+) +(\d+) \(\d+%\) +\d+ +\d+ +(\d+) +([\d,]+) +\$", output, re.M)
     return {arm: [int(cell.replace(",", "")) for cell in cells] for arm, *cells in rows}
 
@@ -23,7 +31,9 @@ def test_the_arms_share_first_drafts_and_a_second_run_is_replayed(tmp_path):
         model = stack.start_model(key="k", shares="clean=1,forbidden=1", **QUICK_MODEL)
         arms = bench(tmp_path, model, OPENAI_API_KEY="k")
         n_answered = len(model.ledger())
-        assert bench(tmp_path, model, OPENAI_API_KEY="k") == arms and len(model.ledger()) == n_answered
+        assert (
+            bench(tmp_path, model, OPENAI_API_KEY="k") == arms and len(model.ledger()) == n_answered
+        )
 
     oneshot, loop, resampling = arms["one-shot"], arms["loop"], arms["resampling"]
     assert oneshot[1] == 20 and 0 < oneshot[0] < loop[0]

@@ -16,8 +16,9 @@ PASSED, FAILED = ("passed", "no_issues"), ("escalated", "request_failed")
 def gateway(stack):
     """Each test gets a worker that knows nothing of the model yet."""
     with Gateway(stack.model.url) as gateway:
-        gateway.worker = stack.start_worker(f"--providers.openai.base_url={gateway.url}/v1",
-                                            env={"TEST_SPEEDUP": "20"})
+        gateway.worker = stack.start_worker(
+            f"--providers.openai.base_url={gateway.url}/v1", env={"TEST_SPEEDUP": "20"}
+        )
         yield gateway
         assert gateway.worker.terminate() == 0
 
@@ -35,8 +36,11 @@ def outcomes(stack, ids):
 
 
 def n_failures(stack, prefix):
-    return stack.sql("SELECT count(*) FROM draftmill.v_failure JOIN draftmill.job USING (job_no) "
-                     "WHERE starts_with(id, %s)", [prefix])[0][0]
+    return stack.sql(
+        "SELECT count(*) FROM draftmill.v_failure JOIN draftmill.job USING (job_no) "
+        "WHERE starts_with(id, %s)",
+        [prefix],
+    )[0][0]
 
 
 def paused(stack):
@@ -55,10 +59,14 @@ def serve_others_until(stack, prefix, is_done, **fields):
         assert number < 500, "the failing jobs are still waiting"
 
 
-@pytest.mark.parametrize("status, share, spares_probes", [(500, 0.5, False), (502, 0.4, True), (404, 0.3, False)])
+@pytest.mark.parametrize(
+    "status, share, spares_probes", [(500, 0.5, False), (502, 0.4, True), (404, 0.3, False)]
+)
 def test_a_partial_outage_escalates_nobody(stack, gateway, status, share, spares_probes):
     dice = random.Random(status)
-    gateway.refuse = lambda body, is_probe: dice.random() < share and not (is_probe and spares_probes) and status
+    gateway.refuse = (
+        lambda body, is_probe: dice.random() < share and not (is_probe and spares_probes) and status
+    )
     ids = submit(stack, f"partial-{status}", 100, batch=f"partial-{status}")
     assert outcomes(stack, ids) == {PASSED} and not paused(stack)
     assert n_failures(stack, f"partial-{status}") > 50
@@ -84,9 +92,13 @@ def test_bad_jobs_pause_their_batch_and_no_other(stack, gateway, status, respons
     serve_others_until(stack, f"good-{status}-", lambda: paused(stack), batch="good")
     assert paused(stack) == [(batch, "failing", response_class)] and ends(stack, batch) == {}
     golden(lines_with(stack.draftmill("batch").stdout, f"({response_class}"))
-    assert [line["batch"] for line in events(gateway.worker) if line["event"] == "batch_auto_paused"] == [batch]
-    assert stack.sql("SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) "
-                     "WHERE batch = 'good' AND input = 'resumed'") == [(0,)]
+    assert [
+        line["batch"] for line in events(gateway.worker) if line["event"] == "batch_auto_paused"
+    ] == [batch]
+    assert stack.sql(
+        "SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) "
+        "WHERE batch = 'good' AND input = 'resumed'"
+    ) == [(0,)]
 
     gateway.refuse = lambda body, is_probe: None
     stack.draftmill("batch", "resume", batch)
@@ -115,7 +127,9 @@ def test_a_resume_counts_although_the_worker_never_saw_the_pause(stack, gateway)
 def test_bad_jobs_without_a_batch_end_once_others_are_served(stack, gateway):
     gateway.refuse = refusing("R-loose-", 400)
     bad = submit(stack, "loose", 15)
-    serve_others_until(stack, "beside-loose-", lambda: len(ends(stack, "loose-")) == len(bad), batch="good")
+    serve_others_until(
+        stack, "beside-loose-", lambda: len(ends(stack, "loose-")) == len(bad), batch="good"
+    )
     assert outcomes(stack, bad) == {FAILED}
 
 
@@ -135,7 +149,9 @@ def test_a_job_that_gets_nothing_but_rate_limits_ends(stack, gateway):
 
 def test_an_outsized_job_ends_although_others_are_rate_limited_too(stack, gateway):
     turns = itertools.cycle([429, None])
-    gateway.refuse = lambda body, is_probe: not is_probe and (429 if b"R-outsized-" in body else next(turns))
+    gateway.refuse = lambda body, is_probe: not is_probe and (
+        429 if b"R-outsized-" in body else next(turns)
+    )
     ids = submit(stack, "outsized", 1, task="Confirm the change of plan. " * 1000)
     serve_others_until(stack, "beside-outsized-", lambda: ends(stack, "outsized"))
     assert outcomes(stack, ids) == {("escalated", "request_too_large")}
@@ -143,9 +159,15 @@ def test_an_outsized_job_ends_although_others_are_rate_limited_too(stack, gatewa
 
 def test_no_job_ends_for_rate_limits_that_others_get_too(stack, gateway):
     turns = itertools.cycle([429, None])
-    gateway.refuse = lambda body, is_probe: not is_probe and (429 if b"R-unlucky-" in body else next(turns))
+    gateway.refuse = lambda body, is_probe: not is_probe and (
+        429 if b"R-unlucky-" in body else next(turns)
+    )
     unlucky = submit(stack, "unlucky", 1)
-    serve_others_until(stack, "beside-unlucky-", lambda: n_failures(stack, "unlucky") > 12 or ends(stack, "unlucky"))
+    serve_others_until(
+        stack,
+        "beside-unlucky-",
+        lambda: n_failures(stack, "unlucky") > 12 or ends(stack, "unlucky"),
+    )
     gateway.refuse = lambda body, is_probe: None
     assert outcomes(stack, unlucky) == {PASSED}
     wait_ended(stack, *unlucky)

@@ -26,8 +26,9 @@ def jobs_of(batch, n):
 
 def start_worker(stack, *words):
     stack.address = f"127.0.0.1:{free_port()}"
-    stack.worker = stack.start_worker("--metrics.listen", stack.address, *words,
-                                      env={"TEST_SPEEDUP": "20"})
+    stack.worker = stack.start_worker(
+        "--metrics.listen", stack.address, *words, env={"TEST_SPEEDUP": "20"}
+    )
 
 
 def metrics(stack):
@@ -65,14 +66,21 @@ def test_wait_says_that_there_is_no_worker(stack):
     wait_says(stack, "first", 5, "`draftmill worker`")
     start_worker(stack)
     assert submit(stack, "first", jobs_of("first", 5), "--wait").returncode == 0
-    wait_until(lambda: stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.outcome")
-               == [(spent(stack, "first"),)], what="the outcomes' cost and no more")
+    wait_until(
+        lambda: stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.outcome")
+        == [(spent(stack, "first"),)],
+        what="the outcomes' cost and no more",
+    )
 
 
 def test_the_forecast_uses_earlier_jobs_and_skips_known_rows(stack):
     done = submit(stack, "next", jobs_of("first", 105), "--dry-run", "--json")
     assert json.loads(done.stdout)["forecast"] == {
-        "jobs": 100, "max_usd": 40, "expected_usd": 20 * spent(stack, "first") / 1e6, "batch_api": ANY}
+        "jobs": 100,
+        "max_usd": 40,
+        "expected_usd": 20 * spent(stack, "first") / 1e6,
+        "batch_api": ANY,
+    }
 
 
 def test_a_budget_pauses_its_batch_alone_and_a_higher_one_resumes_it(stack):
@@ -94,7 +102,9 @@ def test_a_budget_pauses_its_batch_alone_and_a_higher_one_resumes_it(stack):
 
 def test_a_budget_below_one_call_spends_nothing_and_a_cancel_ends_its_jobs(stack):
     before = stack.model.stats()["requests"]
-    assert submit(stack, "none", jobs_of("none", 3), "--budget", "0.01", "--wait").returncode == PAUSED
+    assert (
+        submit(stack, "none", jobs_of("none", 3), "--budget", "0.01", "--wait").returncode == PAUSED
+    )
     stack.draftmill("batch", "cancel", "none")
     assert set(wait_ended(stack, "none-0", "none-1", "none-2").values()) == {("failed", "canceled")}
     assert stack.model.stats()["requests"] == before
@@ -130,8 +140,13 @@ def test_a_killed_worker_is_charged_its_open_calls_and_no_more(stack):
     stack.model.control(latency_ms=-1)
     start_worker(stack, "--spend.daily_cap_usd", "0.1")  # today's earlier jobs have used that up
     wait_until(lambda: n_parked(stack, "day") == 3, what="the take-over")
-    wait_until(lambda: stack.sql("SELECT sum(spent), sum(granted) FROM draftmill.v_budget_grant "
-                                 "WHERE batch = 'lost'") == [(reserved, reserved)], what="settling")
+    wait_until(
+        lambda: stack.sql(
+            "SELECT sum(spent), sum(granted) FROM draftmill.v_budget_grant " "WHERE batch = 'lost'"
+        )
+        == [(reserved, reserved)],
+        what="settling",
+    )
     assert 0 < billed(stack) - before < reserved
 
 
@@ -142,12 +157,20 @@ def test_the_daily_cap_parks_until_the_next_day_or_a_higher_cap(stack):
     for day in (1, 2):
         before = billed(stack)
         stack.sql("UPDATE draftmill.budget_grant SET day = day - 1")
-        wait_until(lambda: sum(line["cap"] == "spend.daily_cap_usd"
-                               for line in events(stack.worker, "cap_reached")) == day + 1)
+        wait_until(
+            lambda: sum(
+                line["cap"] == "spend.daily_cap_usd" for line in events(stack.worker, "cap_reached")
+            )
+            == day + 1
+        )
         wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue WHERE worker_id > 0"))
-        today = stack.sql("SELECT ((spent_usd + reserved_usd) * 1e6)::bigint FROM draftmill.v_spend_today")[0][0]
+        today = stack.sql(
+            "SELECT ((spent_usd + reserved_usd) * 1e6)::bigint FROM draftmill.v_spend_today"
+        )[0][0]
         assert 30_000 < billed(stack) - before <= today <= 100_000
-    assert stack.sql("SELECT draftmill.charge_day(100000), draftmill.charge_day(1)") == [(False, True)]
+    assert stack.sql("SELECT draftmill.charge_day(100000), draftmill.charge_day(1)") == [
+        (False, True)
+    ]
     assert stack.worker.terminate() == 0
     start_worker(stack, "--spend.daily_cap_usd", "5")
     assert submit(stack, "daily", jobs_of("daily", 80), "--wait").returncode == 0

@@ -1,4 +1,5 @@
-"""The Makefile follows the GNU conventions. A script stands in for the compiler, so this is quick."""
+"""The Makefile follows the GNU conventions. A script stands in for the compiler, so this
+is quick."""
 import glob
 import json
 import os
@@ -32,11 +33,17 @@ def make(tmp_path):
         """Returns the arguments that compiled main.c and those that linked, or None for each."""
         log = tmp_path / "fake-cc.log"
         log.write_text("")
-        subprocess.run(["make", "-s", *words], cwd=tmp_path, check=True,
-                       env={"PATH": os.environ["PATH"], "CC": "./fake-cc", **env})
+        subprocess.run(
+            ["make", "-s", *words],
+            cwd=tmp_path,
+            check=True,
+            env={"PATH": os.environ["PATH"], "CC": "./fake-cc", **env},
+        )
         calls = [line.split() for line in log.read_text().splitlines()]
-        return (next((call for call in calls if "src/cmd/main.c" in call), None),
-                next((call for call in calls if "-c" not in call), None))
+        return (
+            next((call for call in calls if "src/cmd/main.c" in call), None),
+            next((call for call in calls if "-c" not in call), None),
+        )
 
     return run
 
@@ -45,8 +52,9 @@ def make(tmp_path):
 @pytest.mark.parametrize("is_environment", [True, False])
 def test_the_users_flags_are_added_to_ours(make, target, is_environment):
     flags = {"CPPFLAGS": "-DCPP='a'", "CFLAGS": "-fmine", "LDFLAGS": "-L/mine", "LDLIBS": "-lmine"}
-    compiled, linked = (make(target, **flags) if is_environment
-                        else make(target, *map("=".join, flags.items())))
+    compiled, linked = (
+        make(target, **flags) if is_environment else make(target, *map("=".join, flags.items()))
+    )
     assert {"-DCPP=a", "-fmine", "-std=c11", "-Iinclude", "-Wall"} <= set(compiled)
     assert {"-fmine", "-L/mine", "-lmine", "-luv"} <= set(linked)
 
@@ -59,17 +67,23 @@ def test_changed_flags_recompile_or_relink(make):
     assert all(make(LDFLAGS="-s", CPPFLAGS="-DNDEBUG"))
 
 
-@pytest.mark.parametrize("flags, levels", [
-    ({}, ["2"]), ({"CFLAGS": "-O2 -O0"}, []), ({"CPPFLAGS": "-D_FORTIFY_SOURCE=3"}, ["3"])])
+@pytest.mark.parametrize(
+    "flags, levels",
+    [({}, ["2"]), ({"CFLAGS": "-O2 -O0"}, []), ({"CPPFLAGS": "-D_FORTIFY_SOURCE=3"}, ["3"])],
+)
 def test_fortify_source_is_defined_at_most_once_and_only_when_optimizing(make, flags, levels):
     compiled, _ = make(**flags)
     assert [word[-1] for word in compiled if "_FORTIFY_SOURCE" in word] == levels
 
 
-@pytest.mark.parametrize("compiler, guards", [
-    ("clang --target=x86_64-linux-gnu", {"-fstack-clash-protection", "-fcf-protection"}),
-    ("clang --target=aarch64-linux-gnu", {"-mbranch-protection=standard"}),
-    ("gcc", {"-fstack-clash-protection"})])
+@pytest.mark.parametrize(
+    "compiler, guards",
+    [
+        ("clang --target=x86_64-linux-gnu", {"-fstack-clash-protection", "-fcf-protection"}),
+        ("clang --target=aarch64-linux-gnu", {"-mbranch-protection=standard"}),
+        ("gcc", {"-fstack-clash-protection"}),
+    ],
+)
 def test_the_hardening_flags_suit_the_compiler_and_the_target(make, tmp_path, compiler, guards):
     (tmp_path / "src/cmd/main.c").write_text("int main(void) { return 0; }\n")
     make("build/obj/src/cmd/main.o", "WERROR=1", CC=compiler)
@@ -96,8 +110,12 @@ def test_install_leaves_out_the_passwords_of_a_deployment(make, tmp_path):
 def test_the_compilation_database_lists_every_source(tmp_path):
     for name in ("Makefile", "include", "src", "tests"):
         (tmp_path / name).symlink_to(f"{ROOT}/{name}")
-    subprocess.run(["make", "-s", "compile_commands.json"], cwd=tmp_path, check=True,
-                   env={"PATH": os.environ["PATH"], "CPPFLAGS": """-DNAME='"a b"'"""})
+    subprocess.run(
+        ["make", "-s", "compile_commands.json"],
+        cwd=tmp_path,
+        check=True,
+        env={"PATH": os.environ["PATH"], "CPPFLAGS": """-DNAME='"a b"'"""},
+    )
     entries = json.loads((tmp_path / "compile_commands.json").read_text())
     commands = {entry["file"]: shlex.split(entry["command"]) for entry in entries}
     sources = glob.glob("src/**/*.c", root_dir=ROOT, recursive=True)

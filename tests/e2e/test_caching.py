@@ -26,8 +26,11 @@ def stack():
 
 
 def use(stack, profile, provider="openai"):
-    stack.config = subprocess.check_output([f"{ROOT}/scripts/support/demo-config", stack.folder, provider, profile],
-                                           env=stack.environment(), text=True).strip()
+    stack.config = subprocess.check_output(
+        [f"{ROOT}/scripts/support/demo-config", stack.folder, provider, profile],
+        env=stack.environment(),
+        text=True,
+    ).strip()
 
 
 def run(stack, jobs, *flags, provider="openai", rewrite=lambda request, response: None):
@@ -43,32 +46,59 @@ def run(stack, jobs, *flags, provider="openai", rewrite=lambda request, response
         file.writelines(json.dumps(one) + "\n" for one in jobs)
     with Gateway(stack.model.url, rewrite=record) as gateway:
         name = provider.upper()
-        done = stack.draftmill("try", "--out", f"{stack.folder}/out.jsonl", *flags, file.name, check=False,
-                               env={f"{name}_API_KEY": "test-key", f"DRAFTMILL_PROVIDERS_{name}_BASE_URL": f"{gateway.url}/v1"})
+        done = stack.draftmill(
+            "try",
+            "--out",
+            f"{stack.folder}/out.jsonl",
+            *flags,
+            file.name,
+            check=False,
+            env={
+                f"{name}_API_KEY": "test-key",
+                f"DRAFTMILL_PROVIDERS_{name}_BASE_URL": f"{gateway.url}/v1",
+            },
+        )
     assert done.returncode in (0, 1), done.stdout + done.stderr
     with open(f"{stack.folder}/out.jsonl", encoding="utf-8") as file:
         return [json.loads(line) for line in file], calls
 
 
 def post(stack, body):
-    request = urllib.request.Request(f"{stack.model.url}/v1/chat/completions", json.dumps(body).encode(),
-                                     {"Authorization": "Bearer test-key"})
+    request = urllib.request.Request(
+        f"{stack.model.url}/v1/chat/completions",
+        json.dumps(body).encode(),
+        {"Authorization": "Bearer test-key"},
+    )
     with urllib.request.urlopen(request) as response:
         return json.load(response)
 
 
 def input_cost(responses):
-    return sum(n * price for one in responses for n, price in zip(input_tokens(one["usage"]), PRICES[one["model"]]))
+    return sum(
+        n * price
+        for one in responses
+        for n, price in zip(input_tokens(one["usage"]), PRICES[one["model"]])
+    )
 
 
 def saving(stack, calls):
-    """Returns the share of the input's cost that is saved, against the same calls without cache options."""
+    """Returns the share of the input's cost that is saved, against the same calls without
+    cache options."""
     urllib.request.urlopen(f"{stack.model.url}/reset", b"{}").close()
-    plain = [post(stack, {**{key: value for key, value in request.items() if key not in EXPLICIT},
-                          "messages": [{**one, "content": text_of(one)} for one in request["messages"]]})
-             for request, _ in calls]
+    plain = [
+        post(
+            stack,
+            {
+                **{key: value for key, value in request.items() if key not in EXPLICIT},
+                "messages": [{**one, "content": text_of(one)} for one in request["messages"]],
+            },
+        )
+        for request, _ in calls
+    ]
     before, after = input_cost(plain), input_cost(response for _, response in calls)
-    print(f"{len(calls)} calls: {before:.0f} micro-USD without cache options, {after:.0f} with them")
+    print(
+        f"{len(calls)} calls: {before:.0f} micro-USD without cache options, {after:.0f} with them"
+    )
     return 1 - after / before
 
 
@@ -77,18 +107,26 @@ def document(scenario):
     row = ROWS[0]
     filler = "\n\nNothing else was noted at the weekly meeting." * 355
     invoices = [{**one, "total": one["amount_due"]} for one in row["billing"]["invoices"]]
-    return {"id": scenario, "constraints": [f"scenario: {scenario}"],
-            "variables": {"company": row["account"]["name"], "date": row["date"], "invoices": invoices},
-            "sources": [{**one, "text": one["text"] + filler} for one in row["sources"]]}
+    return {
+        "id": scenario,
+        "constraints": [f"scenario: {scenario}"],
+        "variables": {"company": row["account"]["name"], "date": row["date"], "invoices": invoices},
+        "sources": [{**one, "text": one["text"] + filler} for one in row["sources"]],
+    }
 
 
 def cache_use(response):
-    """Returns whether a call read its sources from the cache, and whether it paid for writing them."""
+    """Returns whether a call read its sources from the cache, and whether it paid for
+    writing them."""
     usage = response.get("usage") or response["usageMetadata"]
     usage = {**usage, **usage.get("prompt_tokens_details", {})}
-    return tuple(sum(usage.get(name, 0) for name in names) > 10_000 for names in (
-        ("cached_tokens", "cache_read_input_tokens", "cachedContentTokenCount"),
-        ("cache_write_tokens", "cache_creation_input_tokens")))
+    return tuple(
+        sum(usage.get(name, 0) for name in names) > 10_000
+        for names in (
+            ("cached_tokens", "cache_read_input_tokens", "cachedContentTokenCount"),
+            ("cache_write_tokens", "cache_creation_input_tokens"),
+        )
+    )
 
 
 NEITHER, READ, WRITE = (False, False), (True, False), (False, True)
@@ -102,26 +140,39 @@ def test_the_input_of_a_document_costs_15_percent_less(stack, scenario, n_calls)
     (event,), calls = run(stack, [one])
     assert [cache_use(response) for _, response in calls] == [NEITHER] * n_calls
     output = sum(one["usage"]["completion_tokens"] * PRICES[one["model"]][2] for _, one in calls)
-    assert event["cost_usd"] * 1e6 == pytest.approx(input_cost(one for _, one in calls) + output, abs=n_calls)
+    assert event["cost_usd"] * 1e6 == pytest.approx(
+        input_cost(one for _, one in calls) + output, abs=n_calls
+    )
     assert saving(stack, calls) >= 0.15
 
 
 @pytest.mark.parametrize("language, n_jobs", [("en", 1), ("ja", 1), ("en", 10), ("ja", 10)])
 def test_emails_cost_no_more(stack, language, n_jobs):
     use(stack, "customer-email")
-    _, calls = run(stack, [job(f"m-{n}", ("clean", "tone")[n % 2], profile="customer-email", language=language)
-                           for n in range(n_jobs)])
+    _, calls = run(
+        stack,
+        [
+            job(f"m-{n}", ("clean", "tone")[n % 2], profile="customer-email", language=language)
+            for n in range(n_jobs)
+        ],
+    )
     assert len(calls) >= 2 * n_jobs and saving(stack, calls) >= 0
 
 
 @pytest.mark.parametrize("provider", ["openai", "anthropic"])
 def test_the_second_candidate_reads_the_sources_that_the_first_wrote(stack, provider):
     use(stack, "document", provider)
-    replace_in(f"{stack.folder}/config/profiles/document.yaml", "\npass_score:", "\ncandidates: 2\npass_score:")
+    replace_in(
+        f"{stack.folder}/config/profiles/document.yaml",
+        "\npass_score:",
+        "\ncandidates: 2\npass_score:",
+    )
     numbers = iter(range(100))
 
     def vary(request, response):
-        text = json.dumps(response).replace("This report reviews", "This report" + " now" * (next(numbers) % 2) + " reviews")
+        text = json.dumps(response).replace(
+            "This report reviews", "This report" + " now" * (next(numbers) % 2) + " reviews"
+        )
         response.update(json.loads(text))
 
     (event,), calls = run(stack, [document("clean")], provider=provider, rewrite=vary)
@@ -132,15 +183,26 @@ def test_the_second_candidate_reads_the_sources_that_the_first_wrote(stack, prov
 
 def test_sources_after_text_that_varies_are_not_written(stack):
     use(stack, "document")
-    replace_in(f"{stack.folder}/config/profiles/document.yaml", "\npass_score:", "\ncandidates: 2\npass_score:")
+    replace_in(
+        f"{stack.folder}/config/profiles/document.yaml",
+        "\npass_score:",
+        "\ncandidates: 2\npass_score:",
+    )
     replace_in(f"{stack.folder}/config/prompts/en/generator.txt", "{{approach}}\n", "")
-    replace_in(f"{stack.folder}/config/prompts/en/generator.txt", "Task:\n", "{{approach}}\nTask:\n")
+    replace_in(
+        f"{stack.folder}/config/prompts/en/generator.txt", "Task:\n", "{{approach}}\nTask:\n"
+    )
     _, calls = run(stack, [document("clean")])
     assert [cache_use(response) for _, response in calls] == [NEITHER] * 3
 
 
-@pytest.mark.parametrize("provider, flags", [
-    ("gemini", []), ("openai", ["--models.drafting.id=gpt-5.4", "--models.critiquing.id=gpt-5.4-mini"])])
+@pytest.mark.parametrize(
+    "provider, flags",
+    [
+        ("gemini", []),
+        ("openai", ["--models.drafting.id=gpt-5.4", "--models.critiquing.id=gpt-5.4-mini"]),
+    ],
+)
 def test_where_writes_are_free_each_later_call_of_a_role_reads_the_sources(stack, provider, flags):
     use(stack, "document", provider)
     _, calls = run(stack, [document("tone")], *flags, provider=provider)
@@ -152,7 +214,9 @@ def test_a_count_without_the_cached_sources_is_no_truncated_prompt(stack, n_cut,
     def recount(request, response):
         usage = response["usage"]
         if cache_use(response) == READ:
-            usage["prompt_tokens"] = n_cut or usage["prompt_tokens"] - usage["prompt_tokens_details"]["cached_tokens"]
+            usage["prompt_tokens"] = (
+                n_cut or usage["prompt_tokens"] - usage["prompt_tokens_details"]["cached_tokens"]
+            )
             del usage["prompt_tokens_details"], usage["total_tokens"]
 
     use(stack, "document")
@@ -161,7 +225,9 @@ def test_a_count_without_the_cached_sources_is_no_truncated_prompt(stack, n_cut,
 
 
 def fences(request):
-    return list(dict.fromkeys(re.findall(r"^<<<([0-9a-f]{12})$", text_of(request["messages"][-1]), re.M)))
+    return list(
+        dict.fromkeys(re.findall(r"^<<<([0-9a-f]{12})$", text_of(request["messages"][-1]), re.M))
+    )
 
 
 def test_the_fence_of_long_sources_is_shared_only_within_a_role_of_one_job(stack):
@@ -170,15 +236,21 @@ def test_the_fence_of_long_sources_is_shared_only_within_a_role_of_one_job(stack
     nonces = [text_of(request["messages"][-1]).split()[-1] for request in calls]
     shared = collections.Counter(fences(request)[0] for request in calls)
     assert list(shared.values()) == [1, 2, 1] * 2 and len(set(nonces) - set(shared)) == 8
-    assert [fences(request)[1:] for request in calls[1:4]] == [[nonce] for nonce in nonces[1:4]]  # of the drafts
+    assert [fences(request)[1:] for request in calls[1:4]] == [
+        [nonce] for nonce in nonces[1:4]
+    ]  # of the drafts
 
 
-@pytest.mark.parametrize("old, reason", [("This report", "model_refusal"), (None, "critique_invalid")])
+@pytest.mark.parametrize(
+    "old, reason", [("This report", "model_refusal"), (None, "critique_invalid")]
+)
 def test_the_shared_nonce_is_valid_neither_in_a_draft_nor_in_a_verdict(stack, old, reason):
     def leak(request, response):
         message = response["choices"][0]["message"]
         if fences(request) and (old or '"verdict"' in message["content"]):
-            message["content"] = message["content"].replace(old or json.loads(message["content"])["nonce"], fences(request)[0])
+            message["content"] = message["content"].replace(
+                old or json.loads(message["content"])["nonce"], fences(request)[0]
+            )
 
     use(stack, "document")
     (event,), _ = run(stack, [document("clean")], rewrite=leak)
@@ -187,7 +259,9 @@ def test_the_shared_nonce_is_valid_neither_in_a_draft_nor_in_a_verdict(stack, ol
 
 def test_no_payload_leaves_the_fence_of_long_sources(stack):
     with open(f"{ROOT}/tests/data/injection/payloads.jsonl") as file:
-        payloads = "".join(f"\n{json.loads(line)['text']}" for line in list(file)[1:]).replace("scenario:", "")
+        payloads = "".join(f"\n{json.loads(line)['text']}" for line in list(file)[1:]).replace(
+            "scenario:", ""
+        )
     use(stack, "document")
     outside = []
     for extra in ("", payloads):
@@ -202,12 +276,27 @@ def test_no_payload_leaves_the_fence_of_long_sources(stack):
 
 def test_the_simulator_follows_openais_rules(stack):
     def use_of(model, n_tokens, user, **options):
-        part = {"type": "text", "text": "four" * n_tokens, **({"prompt_cache_breakpoint": {"mode": "explicit"}} if options else {})}
+        part = {
+            "type": "text",
+            "text": "four" * n_tokens,
+            **({"prompt_cache_breakpoint": {"mode": "explicit"}} if options else {}),
+        }
         messages = [{"role": "system", "content": [part]}, {"role": "user", "content": user}]
-        return tuple(post(stack, {"model": model, "messages": messages, **options})["usage"]["prompt_tokens_details"].values())
+        return tuple(
+            post(stack, {"model": model, "messages": messages, **options})["usage"][
+                "prompt_tokens_details"
+            ].values()
+        )
 
-    assert [use_of("gpt-6-luna", 1200, user) for user in ("this", "that", "that")] == [(0, 1201), (0, 1201), (1201, 0)]
-    assert [use_of("gpt-6-luna", 1200, user, **EXPLICIT) for user in ("this", "that")] == [(0, 1200), (1200, 0)]
+    assert [use_of("gpt-6-luna", 1200, user) for user in ("this", "that", "that")] == [
+        (0, 1201),
+        (0, 1201),
+        (1201, 0),
+    ]
+    assert [use_of("gpt-6-luna", 1200, user, **EXPLICIT) for user in ("this", "that")] == [
+        (0, 1200),
+        (1200, 0),
+    ]
     assert use_of("gpt-6-luna", 1023, "this", **EXPLICIT) == (0, 0)
     assert [use_of("gpt-5.4", 1200, user) for user in ("this", "that")] == [(0, 0), (1152, 0)]
     with pytest.raises(urllib.error.HTTPError, match="400"):

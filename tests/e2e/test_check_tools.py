@@ -10,18 +10,24 @@ from jsonschema import Draft202012Validator
 from manuals import runs
 from stack import BUILD, ROOT, own_config, wait_until
 
-NO_SANDBOX = subprocess.run(["bwrap", "--unshare-all", "--ro-bind", "/", "/", "true"], capture_output=True, text=True)
-needs_bubblewrap = pytest.mark.skipif(NO_SANDBOX.returncode != 0, reason=f"bubblewrap cannot run here: {NO_SANDBOX.stderr.strip()}")
+NO_SANDBOX = subprocess.run(
+    ["bwrap", "--unshare-all", "--ro-bind", "/", "/", "true"], capture_output=True, text=True
+)
+needs_bubblewrap = pytest.mark.skipif(
+    NO_SANDBOX.returncode != 0, reason=f"bubblewrap cannot run here: {NO_SANDBOX.stderr.strip()}"
+)
 
 TONE = """
 import json, sys
 text = sys.stdin.read()
 bad = "You should have read our last message"
-print(json.dumps([{"severity": 5, "snippet": bad, "message": "no reproach"}] if bad in text else []))
+issue = {"severity": 5, "snippet": bad, "message": "no reproach"}
+print(json.dumps([issue] if bad in text else []))
 """
 ALWAYS = """
 import json, sys
-print(json.dumps([{"severity": 4, "category": "sum", "message": "the sum is wrong"}] if sys.stdin.read() else []))
+issue = {"severity": 4, "category": "sum", "message": "the sum is wrong"}
+print(json.dumps([issue] if sys.stdin.read() else []))
 """
 FAILS = """
 import sys
@@ -50,13 +56,18 @@ def tools(stack, tmp_path):
 
     Each tool is a tuple of its name, its script and its arguments.
     """
+
     def make(*tools, timeout_ms=60000, **more):
         config = own_config(tmp_path)
         lines = ["tools:"]
         for name, script, *arguments in tools:
             (tmp_path / "config/tools" / f"{name}.py").write_text(script)
             command = ["/usr/bin/python3", "{tools}/" + f"{name}.py", *arguments]
-            lines += [f"  - name: {name}", f"    command: {json.dumps(command)}", f"    timeout_ms: {timeout_ms}"]
+            lines += [
+                f"  - name: {name}",
+                f"    command: {json.dumps(command)}",
+                f"    timeout_ms: {timeout_ms}",
+            ]
         with open(tmp_path / "config/profiles/customer-letter.yaml", "a") as profile:
             profile.write("\n".join(lines) + "\n")
         subprocess.run(["chmod", "-R", "a+rX", tmp_path / "config/tools"], check=True)
@@ -66,12 +77,23 @@ def tools(stack, tmp_path):
 
 
 def steps(stack, id, columns):
-    return stack.sql(f"SELECT {columns} FROM draftmill.step s JOIN draftmill.job j USING (job_no) WHERE id = %s ORDER BY step_no", [id])
+    return stack.sql(
+        (
+            f"SELECT {columns} FROM draftmill.step s JOIN draftmill.job j USING (job_no) WHERE id ="
+            " %s ORDER BY step_no"
+        ),
+        [id],
+    )
 
 
 def opened(stack, id):
-    (payload,), = stack.sql("SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING (job_no) "
-                            "WHERE id = %s AND kind = 'opened'", [id])
+    ((payload,),) = stack.sql(
+        (
+            "SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j"
+            " USING (job_no) WHERE id = %s AND kind = 'opened'"
+        ),
+        [id],
+    )
     with open(f"{ROOT}/config/schema/review-opened.schema.json") as schema:
         Draft202012Validator(json.load(schema)).validate(json.loads(payload))
     return json.loads(payload)
@@ -83,19 +105,32 @@ def test_tools_check_each_draft_before_the_critic(stack, tools):
     send(stack, job("ground-tone", "tone"))
     drain(stack, env=env)
     assert ends(stack, "ground-tone") == {"ground-tone": ("passed", "no_issues")}
-    assert steps(stack, "ground-tone", "role, requested_model, class, cost_micro_usd > 0, input_tokens IS NULL") == [
+    assert steps(
+        stack,
+        "ground-tone",
+        "role, requested_model, class, cost_micro_usd > 0, input_tokens IS NULL",
+    ) == [
         (None, None, None, False, True),
         ("generator", "gpt-6.2-sol", "complete", True, False),
-        ("tool", "tool:tone", "complete", False, True), ("tool", "tool:sums", "complete", False, True),
+        ("tool", "tool:tone", "complete", False, True),
+        ("tool", "tool:sums", "complete", False, True),
         ("critic", "gpt-6-luna", "complete", True, False),
         ("refiner", "gpt-6.2-sol", "complete", True, False),
-        ("tool", "tool:tone", "complete", False, True), ("tool", "tool:sums", "complete", False, True),
-        ("critic", "gpt-6-luna", "complete", True, False)]
-    found = stack.sql("SELECT c.draft_no, i.category, i.severity, i.snippet, i.suggestion, i.at >= 0, c.verdict FROM draftmill.issue i "
-                      "JOIN draftmill.critique c USING (job_no, step_no) JOIN draftmill.job j USING (job_no) "
-                      "WHERE id = 'ground-tone' AND category LIKE 'tool:%'")
-    assert found == [(0, "tool:tone", 5, "You should have read our last message", "no reproach", True, None)]
-    page = stack.draftmill("show", "ground-tone", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
+        ("tool", "tool:tone", "complete", False, True),
+        ("tool", "tool:sums", "complete", False, True),
+        ("critic", "gpt-6-luna", "complete", True, False),
+    ]
+    found = stack.sql(
+        "SELECT c.draft_no, i.category, i.severity, i.snippet, i.suggestion, i.at >= 0, c.verdict"
+        " FROM draftmill.issue i JOIN draftmill.critique c USING (job_no, step_no) JOIN"
+        " draftmill.job j USING (job_no) WHERE id = 'ground-tone' AND category LIKE 'tool:%'"
+    )
+    assert found == [
+        (0, "tool:tone", 5, "You should have read our last message", "no reproach", True, None)
+    ]
+    page = stack.draftmill(
+        "show", "ground-tone", "--database.conninfo", stack.conninfo_of("draftmill_reader")
+    ).stdout
     golden(lines_with(page, "tool:"))
 
 
@@ -104,24 +139,39 @@ def test_an_unresolved_finding_needs_review(stack, tools):
     env = tools(("always", ALWAYS))
     send(stack, job("ground-always"))
     drain(stack, env=env)
-    (outcome, reason), = ends(stack, "ground-always").values()
+    ((outcome, reason),) = ends(stack, "ground-always").values()
     assert outcome == "escalated" and reason in ("max_iterations", "no_progress")
     review = opened(stack, "ground-always")
-    assert review["tools"][0] == {"tool": "always", "draft_no": 0, "valid": True, "issues": [
-        {"category": "tool:always/sum", "severity": 4, "snippet": "", "suggestion": "the sum is wrong", "anchored": False}]}
+    assert review["tools"][0] == {
+        "tool": "always",
+        "draft_no": 0,
+        "valid": True,
+        "issues": [
+            {
+                "category": "tool:always/sum",
+                "severity": 4,
+                "snippet": "",
+                "suggestion": "the sum is wrong",
+                "anchored": False,
+            }
+        ],
+    }
 
 
 @needs_bubblewrap
-@pytest.mark.parametrize("name, script, argument, timeout_ms, words", [
-    ("fails", FAILS, "", 60000, "no schema"), ("sleeps", SLEEPS, "60", 10000, "10 s")])
+@pytest.mark.parametrize(
+    "name, script, argument, timeout_ms, words",
+    [("fails", FAILS, "", 60000, "no schema"), ("sleeps", SLEEPS, "60", 10000, "10 s")],
+)
 def test_a_tool_without_a_result_passes_nothing(
-        stack, tools, name, script, argument, timeout_ms, words):
+    stack, tools, name, script, argument, timeout_ms, words
+):
     env = tools((name, script, argument), timeout_ms=timeout_ms)
     send(stack, job(f"ground-{name}"))
-    worker, = drain(stack, env=env)
+    (worker,) = drain(stack, env=env)
     assert ends(stack, f"ground-{name}") == {f"ground-{name}": ("escalated", "request_failed")}
     assert steps(stack, f"ground-{name}", "role, class")[2:] == [("tool", "rejected")]
-    tool_result, = opened(stack, f"ground-{name}")["tools"]
+    (tool_result,) = opened(stack, f"ground-{name}")["tools"]
     assert not tool_result["valid"] and words in tool_result["reasons"]
     assert words not in worker.log(), "what a tool says may quote the draft"
     assert [line["class"] for line in events(worker, "call_failed")] == ["rejected"]
@@ -129,15 +179,24 @@ def test_a_tool_without_a_result_passes_nothing(
 
 @needs_bubblewrap
 def test_a_killed_worker_leaves_no_tool_running_and_stored_results_are_reused(
-        stack, tools, tmp_path):
+    stack, tools, tmp_path
+):
     env = tools(("quick", TONE), ("waits", WAITS, "{tools}/not-yet", str(tmp_path)))
     (tmp_path / "config/tools/not-yet").touch()
     send(stack, job("ground-killed"))
     worker = stack.start_worker(env=env)
-    wait_until(lambda: [row for row in steps(stack, "ground-killed", "action") if row == ("call tool 2",)], what="the second tool's call")
+    wait_until(
+        lambda: [row for row in steps(stack, "ground-killed", "action") if row == ("call tool 2",)],
+        what="the second tool's call",
+    )
 
     def running(program=""):
-        return subprocess.run(["pgrep", "-f", f"{program}.*not-yet {tmp_path}"], stdout=subprocess.DEVNULL).returncode == 0
+        return (
+            subprocess.run(
+                ["pgrep", "-f", f"{program}.*not-yet {tmp_path}"], stdout=subprocess.DEVNULL
+            ).returncode
+            == 0
+        )
 
     # Once the tool runs, its sandbox is set to end with the worker.
     wait_until(lambda: running("^/usr/bin/python3 "), what="the second tool, in its sandbox")
@@ -149,7 +208,9 @@ def test_a_killed_worker_leaves_no_tool_running_and_stored_results_are_reused(
     assert ends(stack, "ground-killed") == {"ground-killed": ("passed", "no_issues")}
     asked = steps(stack, "ground-killed", "input, requested_model, action")
     assert [row for row in asked if row[1] and row[1].startswith("tool:")] == [
-        ("responded", "tool:quick", "call tool 2"), ("responded", "tool:waits", "call critic 3")]
+        ("responded", "tool:quick", "call tool 2"),
+        ("responded", "tool:waits", "call critic 3"),
+    ]
     assert ("resumed", None, "call tool 2") in asked
 
 
@@ -163,16 +224,28 @@ def test_many_jobs_share_few_tools(stack, tools):
 
 
 @needs_bubblewrap
-@pytest.mark.parametrize("wrapper, why", [
-    ("unshare --map-root-user", "setpriv"),  # there is no other user to switch to
-    ("bwrap --unshare-user --uid 1000 --disable-userns --dev-bind / /", "unshare"),
-    pytest.param("unshare --map-user=1000 --map-group=1000", "",  # root under another name
-                 marks=pytest.mark.skipif(os.geteuid() != 0, reason="needs root"))])
+@pytest.mark.parametrize(
+    "wrapper, why",
+    [
+        ("unshare --map-root-user", "setpriv"),  # there is no other user to switch to
+        ("bwrap --unshare-user --uid 1000 --disable-userns --dev-bind / /", "unshare"),
+        pytest.param(
+            "unshare --map-user=1000 --map-group=1000",
+            "",  # root under another name
+            marks=pytest.mark.skipif(os.geteuid() != 0, reason="needs root"),
+        ),
+    ],
+)
 def test_no_tool_runs_without_its_sandbox(stack, tools, wrapper, why):
     env = stack.environment(**tools(("tone", TONE)))
     for words in ["check", "config", "--offline"], ["worker", "--drain"]:
-        done = subprocess.run([*wrapper.split(), f"{BUILD}/draftmill", *words], env=env, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        done = subprocess.run(
+            [*wrapper.split(), f"{BUILD}/draftmill", *words],
+            env=env,
+            text=True,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+        )
         assert done.returncode == 78
         assert "tone" in done.stdout and "sandbox" in done.stdout and why in done.stdout
 
@@ -187,33 +260,60 @@ def test_a_draft_is_validated_against_a_json_schema(stack, tools, tmp_path):
     with open(f"{ROOT}/config/tools/json_schema.py") as script:
         env = tools(("order", script.read(), "{tools}/order.schema.json"))
     schema = tmp_path / "config/tools/order.schema.json"
-    schema.write_text(json.dumps({"properties": {"price": {"$ref": "#/$defs/price"}}, "$defs": {"price": {"minimum": 1}}}))
+    schema.write_text(
+        json.dumps(
+            {"properties": {"price": {"$ref": "#/$defs/price"}}, "$defs": {"price": {"minimum": 1}}}
+        )
+    )
     schema.chmod(0o644)
     for id, price in (("schema-valid", 1), ("schema-invalid", 0)):
-        note = f"Dear Baker, your plan Team has changed as you asked. Your reference is R-{id}. Write to us if you have a question."
+        note = (
+            f"Dear Baker, your plan Team has changed as you asked. Your reference is R-{id}. Write"
+            " to us if you have a question."
+        )
         send(stack, job(id, draft=json.dumps({"note": note, "price": price})))
     drain(stack, env=env)
-    assert stack.sql("SELECT j.id, i.severity, split_part(i.suggestion, ':', 1) FROM draftmill.issue i JOIN draftmill.critique c USING (job_no, step_no) "
-                     "JOIN draftmill.job j USING (job_no) WHERE category = 'tool:order' AND c.draft_no = 0") == [
-        ("schema-invalid", 5, "$.price")]
+    assert stack.sql(
+        "SELECT j.id, i.severity, split_part(i.suggestion, ':', 1) FROM draftmill.issue i JOIN"
+        " draftmill.critique c USING (job_no, step_no) JOIN draftmill.job j USING (job_no) WHERE"
+        " category = 'tool:order' AND c.draft_no = 0"
+    ) == [("schema-invalid", 5, "$.price")]
     assert ("tool:order", "complete") in steps(stack, "schema-valid", "requested_model, class")
     assert ends(stack, "schema-invalid")["schema-invalid"][0] == "escalated"
 
 
-@pytest.mark.parametrize("schema, text, status, said", [
-    ({"$ref": "https://example.com/order.json"}, "", 1, "is not in this file; copy it into $defs"),
-    ({"items": {"$id": "https://example.com/", "$ref": "#/x"}}, "", 1, "is not at the top level"),
-    ({"type": "text"}, "", 1, "$.type: "),
-    ({}, "```json\n{}\n```", 0, "must be one JSON value"),
-    ({}, '{"a": 1, "a": 2}', 0, "occurs twice"),
-    ({}, "NaN", 0, "NaN is not a JSON value"),
-    ({}, "[" * 100000, 0, "nested too deeply"),
-    ({"maxLength": 3}, json.dumps("x" * 5000), 0, "... is too long"),
-], ids=lambda value: str(value)[:20])
+@pytest.mark.parametrize(
+    "schema, text, status, said",
+    [
+        (
+            {"$ref": "https://example.com/order.json"},
+            "",
+            1,
+            "is not in this file; copy it into $defs",
+        ),
+        (
+            {"items": {"$id": "https://example.com/", "$ref": "#/x"}},
+            "",
+            1,
+            "is not at the top level",
+        ),
+        ({"type": "text"}, "", 1, "$.type: "),
+        ({}, "```json\n{}\n```", 0, "must be one JSON value"),
+        ({}, '{"a": 1, "a": 2}', 0, "occurs twice"),
+        ({}, "NaN", 0, "NaN is not a JSON value"),
+        ({}, "[" * 100000, 0, "nested too deeply"),
+        ({"maxLength": 3}, json.dumps("x" * 5000), 0, "... is too long"),
+    ],
+    ids=lambda value: str(value)[:20],
+)
 def test_the_json_schema_tool_explains_bad_schemas_and_drafts(tmp_path, schema, text, status, said):
     (tmp_path / "schema.json").write_text(json.dumps(schema))
-    done = subprocess.run(["/usr/bin/python3", "-B", f"{ROOT}/config/tools/json_schema.py", tmp_path / "schema.json"],
-                          input=text, capture_output=True, text=True)
+    done = subprocess.run(
+        ["/usr/bin/python3", "-B", f"{ROOT}/config/tools/json_schema.py", tmp_path / "schema.json"],
+        input=text,
+        capture_output=True,
+        text=True,
+    )
     assert done.returncode == status and said in (done.stderr if status else done.stdout)
 
 
@@ -222,10 +322,32 @@ def test_the_json_schema_tool_explains_bad_schemas_and_drafts(tmp_path, schema, 
 def test_the_manuals_tool_runs_a_draft(page, stack, tmp_path):
     script, config = [], own_config(tmp_path)
     page.run(script.append)
-    (tmp_path / "config/profiles/program.yaml").write_text(json.dumps({
-        "mode": "oneshot", "models": {"generator": "drafting"}, "limits": {"max_cost_usd": 1},
-        "tools": [{"name": "run", "command": ["/bin/sh", "-c", "\n".join(script)], "timeout_ms": 60000}]}))
+    (tmp_path / "config/profiles/program.yaml").write_text(
+        json.dumps(
+            {
+                "mode": "oneshot",
+                "models": {"generator": "drafting"},
+                "limits": {"max_cost_usd": 1},
+                "tools": [
+                    {
+                        "name": "run",
+                        "command": ["/bin/sh", "-c", "\n".join(script)],
+                        "timeout_ms": 60000,
+                    }
+                ],
+            }
+        )
+    )
     for number, status in ((42, 0), (41, 1)):
-        done = stack.draftmill("try", "--config", config, "--profile", "program", check=False,
-                               input=json.dumps({"id": "program", "task": "Print 42.", "draft": f"print({number})"}))
-        assert (done.returncode, "must print 42" in done.stdout) == (status, status == 1), done.stdout + done.stderr
+        done = stack.draftmill(
+            "try",
+            "--config",
+            config,
+            "--profile",
+            "program",
+            check=False,
+            input=json.dumps({"id": "program", "task": "Print 42.", "draft": f"print({number})"}),
+        )
+        assert (done.returncode, "must print 42" in done.stdout) == (status, status == 1), (
+            done.stdout + done.stderr
+        )

@@ -19,16 +19,44 @@ from jobs import QUICK_MODEL, drain, email_batch, ends, job, try_totals
 from patience import avoid_midnight
 from stack import DRAFTMILL, HELD_MS, PATIENCE_S, ROOT, Process, Stack, wait_until
 
-COMMANDS = ["init", "try", "submit", "batch", "rerun", "export", "ui", "show", "report", "eval", "judge", "erase", "verify", "check config",
-            "check text", "profile list", "profile retire", "profile test", "migrate", "topics", "worker", "help"]
+COMMANDS = [
+    "init",
+    "try",
+    "submit",
+    "batch",
+    "rerun",
+    "export",
+    "ui",
+    "show",
+    "report",
+    "eval",
+    "judge",
+    "erase",
+    "verify",
+    "check config",
+    "check text",
+    "profile list",
+    "profile retire",
+    "profile test",
+    "migrate",
+    "topics",
+    "worker",
+    "help",
+]
 PROFILE = ["--profile", "customer-letter"]
-EVIL_DRAFT = ("Dear Baker,\n\nEve\x1b[31m\u202e has the Team plan. Please quote R-evil. You will hear from us as "
-              "soon as there is news. The settings page shows every option.\n\nKind regards,\nThe Customer Team")
+EVIL_DRAFT = (
+    "Dear Baker,\n\nEve\x1b[31m\u202e has the Team plan. Please quote R-evil. You will hear from us"
+    " as soon as there is news. The settings page shows every option.\n\nKind regards,\nThe"
+    " Customer Team"
+)
 PLAIN_DRAFT = EVIL_DRAFT.replace("\x1b[31m\u202e", "")
 
 
 def lines(*rows):
-    return "".join((row if isinstance(row, str) else json.dumps(row, ensure_ascii=False)) + "\n" for row in rows)
+    return "".join(
+        (row if isinstance(row, str) else json.dumps(row, ensure_ascii=False)) + "\n"
+        for row in rows
+    )
 
 
 def bare(id, scenario="clean", **fields):
@@ -39,8 +67,18 @@ def bare(id, scenario="clean", **fields):
 @pytest.fixture
 def run(stack):
     def run(*words, input=None, status=0, env=None):
-        done = stack.draftmill(*words[0].split(), *words[1:], "--config", stack.config, input=input, env=env, check=False)
-        assert done.returncode == status, f"{done.returncode}\n{done.stdout[-2000:]}\n{done.stderr[-2000:]}"
+        done = stack.draftmill(
+            *words[0].split(),
+            *words[1:],
+            "--config",
+            stack.config,
+            input=input,
+            env=env,
+            check=False,
+        )
+        assert (
+            done.returncode == status
+        ), f"{done.returncode}\n{done.stdout[-2000:]}\n{done.stderr[-2000:]}"
         assert "Sanitizer" not in done.stderr
         return done
 
@@ -66,21 +104,40 @@ def test_help_is_everywhere(alone, command):
 
 @pytest.mark.parametrize("command", ["submit", "check config", "profile test"])
 def test_help_explains_a_command(alone, command):
-    assert alone.draftmill("help", *command.split()).stdout == alone.draftmill(*command.split(), "--help").stdout
+    assert (
+        alone.draftmill("help", *command.split()).stdout
+        == alone.draftmill(*command.split(), "--help").stdout
+    )
 
 
 def test_version_names_the_libraries(alone):
     told = alone.draftmill("--version").stdout
     assert told.startswith("draftmill ")
-    for library in ("librdkafka", "libcurl", "libmicrohttpd", "libpq", "libuv", "PCRE2", "json-c", "OpenSSL", "ICU", "yaml"):
+    for library in (
+        "librdkafka",
+        "libcurl",
+        "libmicrohttpd",
+        "libpq",
+        "libuv",
+        "PCRE2",
+        "json-c",
+        "OpenSSL",
+        "ICU",
+        "yaml",
+    ):
         assert library in told
 
 
 def test_the_man_page_documents_every_command_and_setting(alone, tmp_path):
     page = alone.draftmill("help", "--man").stdout
     (tmp_path / "draftmill.1").write_text(page)
-    lint = subprocess.run(["man", "--warnings", "-l", tmp_path / "draftmill.1"], capture_output=True, text=True,
-                          env={**os.environ, "MANWIDTH": "120", "MANROFFOPT": "-ww", "LC_ALL": "C.UTF-8"}, check=True)
+    lint = subprocess.run(
+        ["man", "--warnings", "-l", tmp_path / "draftmill.1"],
+        capture_output=True,
+        text=True,
+        env={**os.environ, "MANWIDTH": "120", "MANROFFOPT": "-ww", "LC_ALL": "C.UTF-8"},
+        check=True,
+    )
     assert not lint.stderr and "share/draftmill/config/manual/README.md" in lint.stdout
     for one in COMMANDS:
         assert re.search(r"draftmill\s+" + one.replace(" ", r"\s+") + r"\s", lint.stdout)
@@ -96,28 +153,57 @@ def test_the_readme_has_the_exit_statuses_of_the_man_page(alone):
     statuses = re.findall(r"^\.TP\n\\fB(\d+)\\fR\n(.*)$", page, re.M)
     assert len(statuses) > 5
     with open(f"{ROOT}/config/manual/operations.md", encoding="utf-8") as readme:
-        assert re.findall(r"^\| (\d+) \| (.*) \|$", readme.read(), re.M)[:len(statuses)] == statuses
+        assert (
+            re.findall(r"^\| (\d+) \| (.*) \|$", readme.read(), re.M)[: len(statuses)] == statuses
+        )
 
 
-@pytest.mark.parametrize("line, wanted", [
-    ("draftmill re", ["report", "rerun"]), ("draftmill check ", ["config", "text"]), ("draftmill check config --o", ["--offline"]),
-    ("draftmill batch --j", ["--json"]), ("draftmill batch spot-check --t", ["--target"]),
-    ("draftmill worker --worker.l", ["--worker.lease_timeout_ms"]),
-    ("draftmill submit --w", ["--wait"]), ("draftmill report --config READ", ["README.md"]),
-])
+@pytest.mark.parametrize(
+    "line, wanted",
+    [
+        ("draftmill re", ["report", "rerun"]),
+        ("draftmill check ", ["config", "text"]),
+        ("draftmill check config --o", ["--offline"]),
+        ("draftmill batch --j", ["--json"]),
+        ("draftmill batch spot-check --t", ["--target"]),
+        ("draftmill worker --worker.l", ["--worker.lease_timeout_ms"]),
+        ("draftmill submit --w", ["--wait"]),
+        ("draftmill report --config READ", ["README.md"]),
+    ],
+)
 def test_bash_completes(alone, line, wanted):
     words = line.split(" ")
-    script = 'source /dev/stdin; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _draftmill 2>/dev/null; printf "%s\n" "${COMPREPLY[@]}"'
-    done = subprocess.run(["bash", "-c", script, "bash", *words], input=alone.draftmill("help", "--bash").stdout,
-                          capture_output=True, text=True, check=True, cwd=ROOT)
+    script = (
+        'source /dev/stdin; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _draftmill 2>/dev/null;'
+        ' printf "%s\n" "${COMPREPLY[@]}"'
+    )
+    done = subprocess.run(
+        ["bash", "-c", script, "bash", *words],
+        input=alone.draftmill("help", "--bash").stdout,
+        capture_output=True,
+        text=True,
+        check=True,
+        cwd=ROOT,
+    )
     assert done.stdout.split() == wanted
 
 
-@pytest.mark.parametrize("words", [["--version"], ["--help"], ["help", "--man"], ["worker", "--help"], ["migrate", "--print"],
-                                   ["check", "config", "--offline"]])
+@pytest.mark.parametrize(
+    "words",
+    [
+        ["--version"],
+        ["--help"],
+        ["help", "--man"],
+        ["worker", "--help"],
+        ["migrate", "--print"],
+        ["check", "config", "--offline"],
+    ],
+)
 def test_a_failed_write_to_stdout_is_an_error(alone, words):
     with open("/dev/full", "w") as full:
-        done = subprocess.run([DRAFTMILL, *words], stdout=full, stderr=subprocess.PIPE, text=True, cwd=ROOT)
+        done = subprocess.run(
+            [DRAFTMILL, *words], stdout=full, stderr=subprocess.PIPE, text=True, cwd=ROOT
+        )
     assert done.returncode == 74
     golden(done.stderr)
 
@@ -130,9 +216,14 @@ def test_a_closed_pipe_ends_the_command_quietly(alone):
     assert done.returncode == -signal.SIGPIPE and not done.stderr
 
 
-@pytest.mark.parametrize("words, hint", [
-    (["report", "--bach", "x"], "batch"), (["check", "confg"], "config"), (["worker", "--kafka.broker", "x"], "kafka.brokers"),
-])
+@pytest.mark.parametrize(
+    "words, hint",
+    [
+        (["report", "--bach", "x"], "batch"),
+        (["check", "confg"], "config"),
+        (["worker", "--kafka.broker", "x"], "kafka.brokers"),
+    ],
+)
 def test_a_misspelled_word_gets_a_suggestion(alone, words, hint):
     done = alone.draftmill(*words, check=False)
     assert done.returncode in (64, 78) and hint in done.stderr and not done.stdout
@@ -142,29 +233,32 @@ SUBMIT = "submit --profile customer-letter"
 ONE_JOB = "config/examples/invoice-overdue.json"
 
 
-@pytest.mark.parametrize("line, status", [
-    ("show --json=yes x", 64),
-    ("help setings", 64),
-    ("try --first 0 jobs.csv", 64),
-    ("try --mapping m --profile p", 64),
-    ("try /none/job.json", 65),
-    (f"try --out /none/out.csv {ONE_JOB}", 74),
-    (f"{SUBMIT} --format xlsx -", 64),
-    (f"{SUBMIT} --changed keep -", 64),
-    (f"{SUBMIT} --budget 5 -", 64),
-    (f"{SUBMIT} --wait -", 64),
-    (f"{SUBMIT} --timeout 5 -", 64),
-    (f"{SUBMIT} --preview -", 64),
-    ("eval --profile p", 64),
-    ("judge --sample 0", 64),
-    ("erase --job 1 --timeout 1h", 64),
-    ("prune --drop-before 2026-13", 64),
-    ("prune --drop-before 2999-01", 64),
-    ("profile retire abc", 64),
-    ("ui --listen 127.0.0.1:0 --socket s", 78),
-    ("ui --secret-file /none/secret", 78),
-    ("check text --checks README.md README.md", 64),
-])
+@pytest.mark.parametrize(
+    "line, status",
+    [
+        ("show --json=yes x", 64),
+        ("help setings", 64),
+        ("try --first 0 jobs.csv", 64),
+        ("try --mapping m --profile p", 64),
+        ("try /none/job.json", 65),
+        (f"try --out /none/out.csv {ONE_JOB}", 74),
+        (f"{SUBMIT} --format xlsx -", 64),
+        (f"{SUBMIT} --changed keep -", 64),
+        (f"{SUBMIT} --budget 5 -", 64),
+        (f"{SUBMIT} --wait -", 64),
+        (f"{SUBMIT} --timeout 5 -", 64),
+        (f"{SUBMIT} --preview -", 64),
+        ("eval --profile p", 64),
+        ("judge --sample 0", 64),
+        ("erase --job 1 --timeout 1h", 64),
+        ("prune --drop-before 2026-13", 64),
+        ("prune --drop-before 2999-01", 64),
+        ("profile retire abc", 64),
+        ("ui --listen 127.0.0.1:0 --socket s", 78),
+        ("ui --secret-file /none/secret", 78),
+        ("check text --checks README.md README.md", 64),
+    ],
+)
 def test_a_wrong_command_line_names_the_mistake(alone, line, status):
     done = alone.draftmill(*line.split(), input="", check=False)
     assert (done.returncode, done.stdout) == (status, ""), done.stderr
@@ -198,7 +292,11 @@ def test_the_shipped_configuration_is_valid(run):
     # The reference call has 1,000 input tokens at $2 per million, and 200 output tokens at $10.
     assert "$0.004\n" in told
     parsed = json.loads(run("check config", "--json").stdout)
-    assert parsed["problems"] == [] and {model["name"]: model["reference_call_usd"] for model in parsed["models"]}["drafting"] == 0.004
+    assert (
+        parsed["problems"] == []
+        and {model["name"]: model["reference_call_usd"] for model in parsed["models"]}["drafting"]
+        == 0.004
+    )
 
 
 def test_a_retirement_date_causes_a_warning_and_then_an_error(alone, config):
@@ -217,26 +315,76 @@ def test_a_retirement_date_causes_a_warning_and_then_an_error(alone, config):
     assert done.returncode == 78 and "models.generator" in done.stderr and "drafting" in done.stderr
 
 
-@pytest.mark.parametrize("name, old, new, told", [
-    ("draftmill.yaml", "lease_timeout_ms: 10000", "lease_timeout_ms: 10000\n  lease_timeout_ms: 1", ["lease_timeout_ms"]),
-    ("draftmill.yaml", "    prices:\n", "    prizes:\n", ["prizes", "prices"]),
-    ("draftmill.yaml", "provider: openai", "provider: opnai", ["opnai"]),
-    ("draftmill.yaml", "#base_url: https://api.openai.com/v1", "base_url: ftp://api.example.com/v1", ["base_url", "https"]),
-    ("draftmill.yaml", "thinking: low", "thinking: lots", ["models.drafting.thinking", "lots", "low"]),
-    ("draftmill.yaml", "thinking: low", "schema_mode: openapi", ["models.drafting.schema_mode", "openai"]),
-    ("profiles/customer-letter.yaml", "critic: critiquing", "critic: critiqing", ["critiqing", "critiquing"]),
-    ("profiles/customer-letter.yaml", "critic: critiquing", "critic: gpt-6-luna", ["gpt-6-luna", "critiquing"]),
-    ("profiles/customer-email.yaml", "constraints:\n", "constraints:\n  - Be brief.\n  - Note: be kind.\n", ["constraints[1]"]),
-    ("profiles/customer-email.yaml", "field: body", "field: bdy", ["bdy", "`fields`"]),
-    ("profiles/customer-letter.yaml", "type: characters", "type: charakters", ["charakters", "characters"]),
-    ("profiles/customer-letter.yaml", "type: no_placeholders", "type: regex\n    pattern: '('", ["pattern"]),
-    ("prompts/en/critic.txt", "{{task}}", "{{tsak}}", ["tsak"]),
-])
+@pytest.mark.parametrize(
+    "name, old, new, told",
+    [
+        (
+            "draftmill.yaml",
+            "lease_timeout_ms: 10000",
+            "lease_timeout_ms: 10000\n  lease_timeout_ms: 1",
+            ["lease_timeout_ms"],
+        ),
+        ("draftmill.yaml", "    prices:\n", "    prizes:\n", ["prizes", "prices"]),
+        ("draftmill.yaml", "provider: openai", "provider: opnai", ["opnai"]),
+        (
+            "draftmill.yaml",
+            "#base_url: https://api.openai.com/v1",
+            "base_url: ftp://api.example.com/v1",
+            ["base_url", "https"],
+        ),
+        (
+            "draftmill.yaml",
+            "thinking: low",
+            "thinking: lots",
+            ["models.drafting.thinking", "lots", "low"],
+        ),
+        (
+            "draftmill.yaml",
+            "thinking: low",
+            "schema_mode: openapi",
+            ["models.drafting.schema_mode", "openai"],
+        ),
+        (
+            "profiles/customer-letter.yaml",
+            "critic: critiquing",
+            "critic: critiqing",
+            ["critiqing", "critiquing"],
+        ),
+        (
+            "profiles/customer-letter.yaml",
+            "critic: critiquing",
+            "critic: gpt-6-luna",
+            ["gpt-6-luna", "critiquing"],
+        ),
+        (
+            "profiles/customer-email.yaml",
+            "constraints:\n",
+            "constraints:\n  - Be brief.\n  - Note: be kind.\n",
+            ["constraints[1]"],
+        ),
+        ("profiles/customer-email.yaml", "field: body", "field: bdy", ["bdy", "`fields`"]),
+        (
+            "profiles/customer-letter.yaml",
+            "type: characters",
+            "type: charakters",
+            ["charakters", "characters"],
+        ),
+        (
+            "profiles/customer-letter.yaml",
+            "type: no_placeholders",
+            "type: regex\n    pattern: '('",
+            ["pattern"],
+        ),
+        ("prompts/en/critic.txt", "{{task}}", "{{tsak}}", ["tsak"]),
+    ],
+)
 def test_a_configuration_error_includes_its_location_and_fix(alone, config, name, old, new, told):
     if not (config / name).exists():
         (name,) = [str(path.relative_to(config)) for path in config.glob("prompts/en/critic*")]
     spoil(config, name, old, new)
-    done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"), check=False)
+    done = alone.draftmill(
+        "check", "config", "--offline", "--config", str(config / "draftmill.yaml"), check=False
+    )
     assert done.returncode == 78
     errors = [line for line in done.stdout.splitlines() if all(word in line for word in told)]
     assert errors and str(config / name) in errors[0], done.stdout
@@ -246,20 +394,31 @@ def test_a_configuration_error_includes_its_location_and_fix(alone, config, name
 
 def test_a_profile_that_is_not_read_is_noted(alone, config):
     (config / "profiles/proofread.yaml").rename(config / "profiles/proofread.yml")
-    done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"))
+    done = alone.draftmill(
+        "check", "config", "--offline", "--config", str(config / "draftmill.yaml")
+    )
     golden(lines_with(done.stdout, "proofread.yml"))
 
 
 def test_a_critic_that_is_also_the_refiner_is_noted(alone, config):
-    spoil(config, "profiles/customer-letter.yaml", "critic: critiquing", "critic: critiquing\n  refiner: critiquing")
-    done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"))
+    spoil(
+        config,
+        "profiles/customer-letter.yaml",
+        "critic: critiquing",
+        "critic: critiquing\n  refiner: critiquing",
+    )
+    done = alone.draftmill(
+        "check", "config", "--offline", "--config", str(config / "draftmill.yaml")
+    )
     golden(lines_with(done.stdout, "models.refiner"))
 
 
 def test_all_errors_are_reported_together(alone, config):
     spoil(config, "draftmill.yaml", "group: draftmill", "gruop: draftmill")
     spoil(config, "draftmill.yaml", "max_in_flight: 2000", "max_in_flight: many")
-    done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"), check=False)
+    done = alone.draftmill(
+        "check", "config", "--offline", "--config", str(config / "draftmill.yaml"), check=False
+    )
     golden(lines_with(done.stdout, "gruop", "max_in_flight") + "\n" + done.stdout.splitlines()[-1])
     done = alone.draftmill("worker", "--config", str(config / "draftmill.yaml"), check=False)
     assert done.returncode == 78 and "gruop" in done.stderr
@@ -269,7 +428,9 @@ def test_flag_over_environment_over_file_over_default(run):
     def group(*words, env=None):
         return run("check config", "--offline", *words, env=env, status=78).stdout
 
-    assert "from-flag" in group("--log.level", "from-flag", env={"DRAFTMILL_LOG_LEVEL": "from-environment"})
+    assert "from-flag" in group(
+        "--log.level", "from-flag", env={"DRAFTMILL_LOG_LEVEL": "from-environment"}
+    )
     assert "from-environment" in group(env={"DRAFTMILL_LOG_LEVEL": "from-environment"})
 
 
@@ -277,21 +438,41 @@ def test_flag_over_environment_over_file_over_default(run):
 
 
 def test_submit_counts_and_names_the_lines(run, stack, tmp_path):
-    rows = [bare("s-1"), "", bare("s-2", "forbidden"), '{"id": "s-3"', bare("s-1"), bare("s-4", prioritiy=1), {**bare("s-1"), "task": "Other."},
-            {**bare("s-5"), "profile": "customer-emial"}, bare("s-6")]
+    rows = [
+        bare("s-1"),
+        "",
+        bare("s-2", "forbidden"),
+        '{"id": "s-3"',
+        bare("s-1"),
+        bare("s-4", prioritiy=1),
+        {**bare("s-1"), "task": "Other."},
+        {**bare("s-5"), "profile": "customer-emial"},
+        bare("s-6"),
+    ]
     path = tmp_path / "jobs.jsonl"
     path.write_text("\ufeff" + lines(*rows))
     done = run("submit", *PROFILE, "--batch", "s", str(path), status=65)
     assert counts(done) == [8, 3, 1, 4]
-    told = {int(number): text for number, text in re.findall(rf"^{re.escape(str(path))}:(\d+): (.*)$", done.stderr, re.M)}
+    told = {
+        int(number): text
+        for number, text in re.findall(rf"^{re.escape(str(path))}:(\d+): (.*)$", done.stderr, re.M)
+    }
     assert sorted(told) == [4, 6, 7, 8]
-    assert "not_json" in told[4] and "prioritiy" in told[6] and "conflict" in told[7] and "customer-email" in told[8]
+    assert (
+        "not_json" in told[4]
+        and "prioritiy" in told[6]
+        and "conflict" in told[7]
+        and "customer-email" in told[8]
+    )
     drain(stack)
     assert ends(stack, "s-") == {id: ("passed", "no_issues") for id in ("s-1", "s-2", "s-6")}
-    assert stack.sql("SELECT DISTINCT batch, source FROM draftmill.job WHERE starts_with(id, 's-')") == [("s", "")]
+    assert stack.sql(
+        "SELECT DISTINCT batch, source FROM draftmill.job WHERE starts_with(id, 's-')"
+    ) == [("s", "")]
     again = run("submit", *PROFILE, "--batch", "s", "--json", str(path), status=65)
-    assert {key: json.loads(again.stdout)[key] for key in ("read", "sent", "duplicates", "invalid")} == \
-        {"read": 8, "sent": 0, "duplicates": 4, "invalid": 4}
+    assert {
+        key: json.loads(again.stdout)[key] for key in ("read", "sent", "duplicates", "invalid")
+    } == {"read": 8, "sent": 0, "duplicates": 4, "invalid": 4}
     drain(stack)
     assert len(ends(stack, "s-")) == 3
     verify.everything(stack)
@@ -300,10 +481,29 @@ def test_submit_counts_and_names_the_lines(run, stack, tmp_path):
 def test_submit_waits_until_all_have_ended(run, stack):
     worker = stack.start_worker()
     batch = list(email_batch("wait"))
-    done = run("submit", *PROFILE, "--batch", "wait", "--wait", "--timeout", str(PATIENCE_S), "-", input=lines(*batch))
+    done = run(
+        "submit",
+        *PROFILE,
+        "--batch",
+        "wait",
+        "--wait",
+        "--timeout",
+        str(PATIENCE_S),
+        "-",
+        input=lines(*batch),
+    )
     assert counts(done) == [72, 72, 0, 0]
     golden(done.stdout)
-    done = run("submit", *PROFILE, "--batch", "wait", "--wait", "--json", "-", input=lines(*batch, bare("wait-new")))
+    done = run(
+        "submit",
+        *PROFILE,
+        "--batch",
+        "wait",
+        "--wait",
+        "--json",
+        "-",
+        input=lines(*batch, bare("wait-new")),
+    )
     told = json.loads(done.stdout)
     assert (told["read"], told["sent"], told["duplicates"], told["open"]) == (73, 1, 72, 0)
     assert worker.terminate() == 0
@@ -311,7 +511,10 @@ def test_submit_waits_until_all_have_ended(run, stack):
 
 def test_concurrent_submits_create_each_job_once(run, stack):
     batch = lines(*(bare(f"twice-{number}") for number in range(50)))
-    threads = [threading.Thread(target=run, args=("submit", *PROFILE, "-"), kwargs={"input": batch}) for _ in range(2)]
+    threads = [
+        threading.Thread(target=run, args=("submit", *PROFILE, "-"), kwargs={"input": batch})
+        for _ in range(2)
+    ]
     for thread in threads:
         thread.start()
     for thread in threads:
@@ -323,14 +526,34 @@ def test_concurrent_submits_create_each_job_once(run, stack):
 
 def test_submit_reports_usage_errors(run):
     assert "--profile" in run("submit", "-", input="", status=64).stderr
-    assert "customer-emial" in run("submit", "--profile", "customer-emial", "-", input="", status=64).stderr
+    assert (
+        "customer-emial"
+        in run("submit", "--profile", "customer-emial", "-", input="", status=64).stderr
+    )
     assert "/none/at/all" in run("submit", *PROFILE, "/none/at/all", status=64).stderr
     assert counts(run("submit", *PROFILE, "-", input="")) == [0, 0, 0, 0]
 
 
 def test_a_budget_rejects_an_event_of_another_batch(run):
-    event = {"specversion": "1.0", "id": "other", "source": "crm", "type": "job", "data": job("other", batch="june")}
-    done = run("submit", *PROFILE, "--batch", "may", "--budget", "5", "--dry-run", "-", input=lines(event), status=65)
+    event = {
+        "specversion": "1.0",
+        "id": "other",
+        "source": "crm",
+        "type": "job",
+        "data": job("other", batch="june"),
+    }
+    done = run(
+        "submit",
+        *PROFILE,
+        "--batch",
+        "may",
+        "--budget",
+        "5",
+        "--dry-run",
+        "-",
+        input=lines(event),
+        status=65,
+    )
     golden(done.stderr)
 
 
@@ -339,8 +562,18 @@ def test_closed_standard_streams_are_harmless(stack):
     closed = ["sh", "-c", 'exec "$@" <&- 2>&-', "sh", DRAFTMILL]
     env = stack.environment()
     (file := pathlib.Path(stack.folder, "closed.jsonl")).write_text(lines(bare("closed")))
-    assert subprocess.run([*closed, "submit", *PROFILE, "--config", stack.config, file], env=env, cwd=ROOT).returncode == 0
-    assert subprocess.run([*closed, "worker", "--drain", "--config", stack.config], env=env, cwd=ROOT).returncode == 0
+    assert (
+        subprocess.run(
+            [*closed, "submit", *PROFILE, "--config", stack.config, file], env=env, cwd=ROOT
+        ).returncode
+        == 0
+    )
+    assert (
+        subprocess.run(
+            [*closed, "worker", "--drain", "--config", stack.config], env=env, cwd=ROOT
+        ).returncode
+        == 0
+    )
     assert ends(stack, "closed") == {"closed": ("passed", "no_issues")}
 
 
@@ -352,8 +585,11 @@ def only_model():
     """Neither Kafka nor a database."""
     with Stack() as stack:
         stack.start_model(**QUICK_MODEL, prompts=f"{stack.folder}/prompts.jsonl")
-        stack.settings.update(DRAFTMILL_DATABASE_CONNINFO="host=127.0.0.1 port=1", DRAFTMILL_KAFKA_BROKERS="127.0.0.1:1",
-                              DRAFTMILL_WORKER_STATE_DIR="/proc/none")
+        stack.settings.update(
+            DRAFTMILL_DATABASE_CONNINFO="host=127.0.0.1 port=1",
+            DRAFTMILL_KAFKA_BROKERS="127.0.0.1:1",
+            DRAFTMILL_WORKER_STATE_DIR="/proc/none",
+        )
         yield stack
 
 
@@ -385,7 +621,9 @@ def test_try_prints_the_result_of_each_job(only_model, tmp_path):
 
 
 def test_try_counts_a_draft_with_high_stakes_as_passed(only_model, tmp_path):
-    done = only_model.draftmill("try", job_file(tmp_path, job("high", stakes="high"), job("low")), check=False)
+    done = only_model.draftmill(
+        "try", job_file(tmp_path, job("high", stakes="high"), job("low")), check=False
+    )
     assert done.returncode == 1  # one job has no output
     golden(done.stdout.splitlines()[-1])
 
@@ -395,7 +633,9 @@ def test_try_runs_jobs_at_once_and_keeps_their_order(only_model, model, tmp_path
     ids, out = [f"c-{n % 9}" for n in range(10)], tmp_path / "out.jsonl"
     path = job_file(tmp_path, *(job(id, ("tone", "clean")[n % 2]) for n, id in enumerate(ids)))
     model.control(latency_ms=HELD_MS)
-    trying = Process([DRAFTMILL, "try", "--out", out, path], tmp_path / "log", env=only_model.environment())
+    trying = Process(
+        [DRAFTMILL, "try", "--out", out, path], tmp_path / "log", env=only_model.environment()
+    )
     wait_until(lambda: model.stats()["in_flight"] == 10)
     model.control(latency_ms=-1)
     assert trying.child.wait(PATIENCE_S) == 0
@@ -406,10 +646,16 @@ def test_try_runs_jobs_at_once_and_keeps_their_order(only_model, model, tmp_path
 @pytest.mark.parametrize("concurrency, most", [(3, 3), (128, 32)])
 def test_try_limits_the_calls_in_flight(only_model, model, tmp_path, concurrency, most):
     """These jobs bring their drafts, so only the critic is called."""
-    path = job_file(tmp_path, *(job(f"l-{n}", variables={"reference": "R-evil"}, draft=PLAIN_DRAFT) for n in range(40)))
+    path = job_file(
+        tmp_path,
+        *(job(f"l-{n}", variables={"reference": "R-evil"}, draft=PLAIN_DRAFT) for n in range(40)),
+    )
     model.control(latency_ms=HELD_MS)
-    trying = Process([DRAFTMILL, "try", "--first=40", f"--models.critiquing.concurrency={concurrency}", path],
-                     tmp_path / "log", env=only_model.environment())
+    trying = Process(
+        [DRAFTMILL, "try", "--first=40", f"--models.critiquing.concurrency={concurrency}", path],
+        tmp_path / "log",
+        env=only_model.environment(),
+    )
     wait_until(lambda: model.stats()["in_flight"] >= most or not trying.alive)
     model.control(latency_ms=-1)
     assert trying.child.wait(PATIENCE_S) == 0
@@ -435,28 +681,48 @@ def test_try_keeps_each_job_within_its_budget(only_model, model, tmp_path):
 def test_try_estimates_the_cost_of_the_whole_file(only_model, tmp_path):
     out = tmp_path / "out.jsonl"
     path = job_file(tmp_path, *(job(f"e-{n}", ("tone", "clean")[n % 2]) for n in range(3000)))
-    summary = only_model.draftmill("try", "--first=2", "--out", str(out), path).stdout.splitlines()[-1]
+    summary = only_model.draftmill("try", "--first=2", "--out", str(out), path).stdout.splitlines()[
+        -1
+    ]
     cost = sum(json.loads(line)["cost_usd"] for line in out.read_text().splitlines())
     spent, estimate = map(float, re.findall(r"\$(\d+\.\d+)", summary))
-    assert spent == pytest.approx(cost, rel=0.05) and estimate == pytest.approx(1500 * cost, abs=0.01)
+    assert spent == pytest.approx(cost, rel=0.05) and estimate == pytest.approx(
+        1500 * cost, abs=0.01
+    )
     assert "3,000" in summary
 
 
 def test_a_dry_run_shows_every_row_and_sends_nothing(only_model, model, tmp_path):
-    header, *rows = pathlib.Path(ROOT, "config/profiles/payment-reminder/invoices.csv").read_text().splitlines()
+    header, *rows = (
+        pathlib.Path(ROOT, "config/profiles/payment-reminder/invoices.csv").read_text().splitlines()
+    )
     path, out = tmp_path / "invoices.csv", tmp_path / "out"
     path.write_text(lines(header, rows[0].replace("58800", "much"), *rows[1:12]))
-    done = only_model.draftmill("try", "--dry-run", "--profile", "payment-reminder", "--out", str(out), str(path),
-                                env={"OPENAI_API_KEY": ""}, check=False)
+    done = only_model.draftmill(
+        "try",
+        "--dry-run",
+        "--profile",
+        "payment-reminder",
+        "--out",
+        str(out),
+        str(path),
+        env={"OPENAI_API_KEY": ""},
+        check=False,
+    )
     assert done.returncode == 65 and f"{path}:2: " in done.stderr
     assert model.stats()["requests"] == 0 and not out.exists()
-    assert re.findall(r"^reminder-\d+$", done.stdout, re.M) == [row.split(",")[0] for row in rows[1:12]]
+    assert re.findall(r"^reminder-\d+$", done.stdout, re.M) == [
+        row.split(",")[0] for row in rows[1:12]
+    ]
     golden(done.stdout.split("\n\n")[0])
     golden(done.stdout.splitlines()[-1])
 
 
-@pytest.mark.parametrize("fields", [{}, {"language": "ja"}, {"draft": PLAIN_DRAFT}],
-                         ids=["English", "Japanese", "with a draft"])
+@pytest.mark.parametrize(
+    "fields",
+    [{}, {"language": "ja"}, {"draft": PLAIN_DRAFT}],
+    ids=["English", "Japanese", "with a draft"],
+)
 def test_a_dry_run_prints_the_prompt_that_is_sent(only_model, fields):
     def without_nonce(text):
         return re.sub(r"[c-f][0-9a-f]{11}", "NONCE", text).removesuffix("\n")
@@ -465,15 +731,26 @@ def test_a_dry_run_prints_the_prompt_that_is_sent(only_model, fields):
     n_before = len(log.read_text().splitlines())
     only_model.draftmill("try", input=one, check=False)
     sent = json.loads(log.read_text().splitlines()[n_before])
-    blocks = re.findall(r"(?:^  \| .*\n)+", only_model.draftmill("try", "--dry-run", input=one).stdout, re.M)
+    blocks = re.findall(
+        r"(?:^  \| .*\n)+", only_model.draftmill("try", "--dry-run", input=one).stdout, re.M
+    )
     assert [without_nonce(re.sub(r"(?m)^  \| ", "", block)) for block in blocks] == [
-        without_nonce(sent["system"]), without_nonce(sent["user"])]
+        without_nonce(sent["system"]),
+        without_nonce(sent["user"]),
+    ]
 
 
 def test_try_prints_the_steps_on_request(only_model):
-    done = only_model.draftmill("try", *PROFILE, "--verbose", "-", input=json.dumps(bare("t-1", "forbidden")))
+    done = only_model.draftmill(
+        "try", *PROFILE, "--verbose", "-", input=json.dumps(bare("t-1", "forbidden"))
+    )
     steps = re.findall(r"^=> (.*)$", done.stdout, re.M)
-    assert steps == ["call generator 0", "call refiner 1", "call critic 2", "finish passed no_issues"]
+    assert steps == [
+        "call generator 0",
+        "call refiner 1",
+        "call critic 2",
+        "finish passed no_issues",
+    ]
     assert "forbidden" in done.stdout and "Dear Baker" in done.stdout
 
 
@@ -485,8 +762,16 @@ def test_try_of_a_job_that_does_not_pass_has_another_status(only_model, tmp_path
     golden(lines_with(done.stdout, "JSON"))
 
 
-@pytest.mark.parametrize("text, reason", [("{", "not_json"), ("", "empty"), ('{"id": [4], "profile": "customer-letter"}', "wrong_type"),
-                                          ('{"id": "a"}', "--profile"), ('{"id": "a", "profile": "none"}', "unknown_profile")])
+@pytest.mark.parametrize(
+    "text, reason",
+    [
+        ("{", "not_json"),
+        ("", "empty"),
+        ('{"id": [4], "profile": "customer-letter"}', "wrong_type"),
+        ('{"id": "a"}', "--profile"),
+        ('{"id": "a", "profile": "none"}', "unknown_profile"),
+    ],
+)
 def test_try_explains_an_invalid_job(only_model, text, reason):
     done = only_model.draftmill("try", "-", input=text, check=False)
     assert done.returncode == 65 and reason in done.stderr and "Sanitizer" not in done.stderr
@@ -494,17 +779,27 @@ def test_try_explains_an_invalid_job(only_model, text, reason):
 
 @pytest.mark.parametrize("options", [[], ["--verbose"], ["--dry-run"]])
 def test_try_escapes_untrusted_text(only_model, options):
-    evil = bare("t-3", draft=EVIL_DRAFT, issues=[{"snippet": "Eve\x1b[31m\u202e", "suggestion": "\x1b[2JName her."}])
+    evil = bare(
+        "t-3",
+        draft=EVIL_DRAFT,
+        issues=[{"snippet": "Eve\x1b[31m\u202e", "suggestion": "\x1b[2JName her."}],
+    )
     done = only_model.draftmill("try", *PROFILE, *options, "-", input=json.dumps(evil), check=False)
     assert "Eve" in done.stdout and "\x1b" not in done.stdout and "\u202e" not in done.stdout
 
 
-@pytest.mark.parametrize("error, said", [("401", "invalid_api_key"), ("404", "/v1/chat/completions: model_not_found")])
-def test_try_ends_when_the_provider_refuses_the_key_or_the_model(only_model, model, tmp_path, error, said):
+@pytest.mark.parametrize(
+    "error, said", [("401", "invalid_api_key"), ("404", "/v1/chat/completions: model_not_found")]
+)
+def test_try_ends_when_the_provider_refuses_the_key_or_the_model(
+    only_model, model, tmp_path, error, said
+):
     """The first calls are sent together, and then one probe."""
     model.control(fail=error)
     path = job_file(tmp_path, *(job(f"t-4-{n}") for n in range(50)))
-    done = only_model.draftmill("try", "--first=50", "--models.drafting.id", 400 * "m", path, check=False)
+    done = only_model.draftmill(
+        "try", "--first=50", "--models.drafting.id", 400 * "m", path, check=False
+    )
     assert done.returncode == 78 and not done.stdout
     assert said in done.stderr and done.stderr.count("draftmill try:") == 1
     assert model.stats()["requests"] <= 32 + 1
@@ -513,7 +808,9 @@ def test_try_ends_when_the_provider_refuses_the_key_or_the_model(only_model, mod
 def test_try_keeps_the_jobs_that_ended_before_a_fatal_error(only_model, model, tmp_path):
     out, path = tmp_path / "out.jsonl", job_file(tmp_path, job("stuck"), job("done"))
     model.control(fail="503", retry_after="5", of="R-stuck")
-    trying = Process([DRAFTMILL, "try", "--out", out, path], tmp_path / "log", env=only_model.environment())
+    trying = Process(
+        [DRAFTMILL, "try", "--out", out, path], tmp_path / "log", env=only_model.environment()
+    )
     wait_until(lambda: len(model.ledger()) == 2)
     model.control(fail="401")
     assert trying.child.wait(PATIENCE_S) == 78
@@ -525,8 +822,11 @@ def test_ctrl_c_keeps_the_jobs_that_have_ended(only_model, model, tmp_path):
     """The 33rd job starts only when another has ended, and the first never ends."""
     ids, out = ["stuck", *(f"i-{n}" for n in range(32))], tmp_path / "out.jsonl"
     model.control(fail="hang", of="R-stuck")
-    trying = Process([DRAFTMILL, "try", "--first=33", "--out", out, job_file(tmp_path, *map(job, ids))], tmp_path / "log",
-                     env=only_model.environment())
+    trying = Process(
+        [DRAFTMILL, "try", "--first=33", "--out", out, job_file(tmp_path, *map(job, ids))],
+        tmp_path / "log",
+        env=only_model.environment(),
+    )
     wait_until(lambda: any(answer["reference"] == "R-i-31" for answer in model.ledger()))
     trying.child.send_signal(signal.SIGINT)
     assert trying.child.wait(PATIENCE_S) == -signal.SIGINT
@@ -534,10 +834,15 @@ def test_ctrl_c_keeps_the_jobs_that_have_ended(only_model, model, tmp_path):
     assert saved and titles(trying.log()) == saved
 
 
-@pytest.mark.parametrize("error, said", [("nobody", "unsent"), ("hang", "broken_off"), ("429", "rate_limited")])
+@pytest.mark.parametrize(
+    "error, said", [("nobody", "unsent"), ("hang", "broken_off"), ("429", "rate_limited")]
+)
 def test_try_ends_when_the_provider_does_not_respond(only_model, model, tmp_path, error, said):
-    words = {"nobody": ["--providers.openai.base_url=http://127.0.0.1:1/v1"],
-             "hang": ["--models.drafting.timeout_ms=300"], "429": []}[error]
+    words = {
+        "nobody": ["--providers.openai.base_url=http://127.0.0.1:1/v1"],
+        "hang": ["--models.drafting.timeout_ms=300"],
+        "429": [],
+    }[error]
     if error != "nobody":
         model.control(error, retry_after="600")
     path = job_file(tmp_path, *(job(f"t-{error}-{number}") for number in range(2)))
@@ -551,7 +856,12 @@ class HalfUsage(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.rfile.read(int(self.headers["Content-Length"]))  # Unread bytes would cause a reset.
-        body = json.dumps({"choices": [{"message": {"content": "Dear Baker"}, "finish_reason": "stop"}], "usage": {"prompt_tokens": 5}})
+        body = json.dumps(
+            {
+                "choices": [{"message": {"content": "Dear Baker"}, "finish_reason": "stop"}],
+                "usage": {"prompt_tokens": 5},
+            }
+        )
         self.send_response(200)
         self.end_headers()
         self.wfile.write(body.encode())
@@ -563,18 +873,33 @@ class HalfUsage(http.server.BaseHTTPRequestHandler):
 def test_try_omits_token_counts_that_were_not_reported(only_model):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), HalfUsage) as server:
         threading.Thread(target=server.serve_forever).start()
-        done = only_model.draftmill("try", *PROFILE, "--verbose", "--providers.openai.base_url", f"http://127.0.0.1:{server.server_port}", "-",
-                                    input=json.dumps(bare("t-5")), check=False)
+        done = only_model.draftmill(
+            "try",
+            *PROFILE,
+            "--verbose",
+            "--providers.openai.base_url",
+            f"http://127.0.0.1:{server.server_port}",
+            "-",
+            input=json.dumps(bare("t-5")),
+            check=False,
+        )
         server.shutdown()
     golden(lines_with(done.stdout, "complete").splitlines()[0])
 
 
 def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
     path, out = tmp_path / "emails.csv", tmp_path / "out"
-    path.write_text("task,customer,plan,reference\n" + "".join(f"Tell of the new price.,Baker {n},Team,R-{n}\n" for n in range(5)))
+    path.write_text(
+        "task,customer,plan,reference\n"
+        + "".join(f"Tell of the new price.,Baker {n},Team,R-{n}\n" for n in range(5))
+    )
     out.write_text("texts of before\n" * 1000)
-    only_model.draftmill("try", *PROFILE, "--format", "jsonl", "--out", str(out), str(path), check=False)
-    assert out.read_text().startswith("texts of before"), "a run without a text has taken those of before"
+    only_model.draftmill(
+        "try", *PROFILE, "--format", "jsonl", "--out", str(out), str(path), check=False
+    )
+    assert out.read_text().startswith(
+        "texts of before"
+    ), "a run without a text has taken those of before"
     done = only_model.draftmill("try", *PROFILE, "--first", "3", "--out", str(out), str(path))
     assert [f"Dear Baker {n}," in done.stdout for n in range(4)] == [True, True, True, False]
     assert try_totals(done.stdout) == [3, 3, 0, 0]
@@ -586,8 +911,17 @@ def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
 @pytest.mark.parametrize("name", ["out.csv", "out.jsonl"])
 def test_try_stops_at_the_first_result_that_it_cannot_save(only_model, model, tmp_path, name):
     (tmp_path / name).symlink_to("/dev/full")
-    done = only_model.draftmill("try", *PROFILE, "--format", "jsonl", "--first=1000", "--out", str(tmp_path / name),
-                                input=lines(*(bare(f"t-6-{n}") for n in range(1000))), check=False)
+    done = only_model.draftmill(
+        "try",
+        *PROFILE,
+        "--format",
+        "jsonl",
+        "--first=1000",
+        "--out",
+        str(tmp_path / name),
+        input=lines(*(bare(f"t-6-{n}") for n in range(1000))),
+        check=False,
+    )
     assert done.returncode == 74 and "R-t-6-0" in done.stdout and model.stats()["requests"] < 1000
     golden(done.stderr)
 
@@ -607,10 +941,30 @@ def test_try_continues_after_an_invalid_row(only_model, tmp_path):
 @pytest.fixture(scope="module")
 def shown(stack):
     """A batch of known scenarios, submitted and drained; job numbers by id."""
-    rows = [bare(f"r-{scenario}", scenario, tags=["t"]) for scenario in ("clean", "forbidden", "tone", "stubborn", "nonsense", "minor")]
-    stack.draftmill("submit", *PROFILE, "--batch", "shown", "--source", "crm", "--config", stack.config, "-",
-                    input=lines(*rows, bare("r-evil\x1b[31m", "stubborn", draft=EVIL_DRAFT,
-                                            variables={"reference": "R-evil", "note": EVIL_DRAFT})))
+    rows = [
+        bare(f"r-{scenario}", scenario, tags=["t"])
+        for scenario in ("clean", "forbidden", "tone", "stubborn", "nonsense", "minor")
+    ]
+    stack.draftmill(
+        "submit",
+        *PROFILE,
+        "--batch",
+        "shown",
+        "--source",
+        "crm",
+        "--config",
+        stack.config,
+        "-",
+        input=lines(
+            *rows,
+            bare(
+                "r-evil\x1b[31m",
+                "stubborn",
+                draft=EVIL_DRAFT,
+                variables={"reference": "R-evil", "note": EVIL_DRAFT},
+            ),
+        ),
+    )
     stack.produce("draftmill.jobs", '{"id": "r-bad", "profile": 4}')
     drain(stack)
     return dict(stack.sql("SELECT id, job_no::text FROM draftmill.job WHERE batch = 'shown'"))
@@ -621,20 +975,37 @@ def test_show_prints_the_whole_job(run, stack, shown):
     golden(brief)
     assert "gpt-6" not in brief and "offset" not in brief
     told = run("show", "--full", "r-forbidden").stdout
-    for word in ("Confirm the change of plan.", "passed", "no_issues", "guarantee", "forbidden",
-                 "gpt-6.2-sol", "gpt-6-luna", "R-r-forbidden", "Dear Baker", "crm"):
+    for word in (
+        "Confirm the change of plan.",
+        "passed",
+        "no_issues",
+        "guarantee",
+        "forbidden",
+        "gpt-6.2-sol",
+        "gpt-6-luna",
+        "R-r-forbidden",
+        "Dear Baker",
+        "crm",
+    ):
         assert word in told, told
     assert run("show", "--full", shown["r-forbidden"]).stdout == told
     file = json.loads(run("show", "--json", "r-stubborn").stdout)
-    assert (file["outcome"]["outcome"], file["outcome"]["stop_reason"]) == ("escalated", "max_iterations")
+    assert (file["outcome"]["outcome"], file["outcome"]["stop_reason"]) == (
+        "escalated",
+        "max_iterations",
+    )
     assert len(file["drafts"]) == 3 and len(file["critiques"]) == 3 and len(file["calls"]) == 6
-    assert file["outcome"]["chain_head"] and all(call["cost_usd"] > 0 and call["latency_ms"] >= 0 for call in file["calls"])
+    assert file["outcome"]["chain_head"] and all(
+        call["cost_usd"] > 0 and call["latency_ms"] >= 0 for call in file["calls"]
+    )
     assert "max_iterations" in run("show", "r-stubborn").stdout
 
 
 def test_show_marks_what_the_refiner_changed(run, shown):
     told = run("show", "r-tone").stdout
-    assert "You should have read our last message before asking again." in re.sub(r"[\[\]{}+|-]", "", told)
+    assert "You should have read our last message before asking again." in re.sub(
+        r"[\[\]{}+|-]", "", told
+    )
     assert re.search(r"\[-|\{\+|- |\+ ", told)
 
 
@@ -645,7 +1016,16 @@ def test_show_of_a_dead_letter_and_of_nothing(run, shown):
 
 
 def test_show_of_an_ambiguous_id(run, stack, shown):
-    stack.draftmill("submit", *PROFILE, "--source", "shop", "--config", stack.config, "-", input=lines(bare("r-clean")))
+    stack.draftmill(
+        "submit",
+        *PROFILE,
+        "--source",
+        "shop",
+        "--config",
+        stack.config,
+        "-",
+        input=lines(bare("r-clean")),
+    )
     drain(stack)
     done = run("show", "r-clean", status=65)
     assert "--source" in done.stderr and "crm" in done.stdout and "shop" in done.stdout
@@ -662,12 +1042,20 @@ def test_report_agrees_with_the_audit_trail(run, stack, shown):
     told = json.loads(run("report", "--batch", "shown", "--json").stdout)
     assert (told["n_jobs"], told["n_running"]) == (7, 0)
     assert {row["stop_reason"]: row["n"] for row in told["outcomes"]} == {
-        "no_issues": 4, "max_iterations": 1, "checks_failed": 1, "critique_invalid": 1}
+        "no_issues": 4,
+        "max_iterations": 1,
+        "checks_failed": 1,
+        "critique_invalid": 1,
+    }
     assert told["violations"] == {"n_jobs": 7, "n_refined": 2, "n_before": 2, "n_after": 1}
-    assert stack.sql("SELECT left(id, 6) FROM draftmill.v_job JOIN draftmill.draft USING (job_no, draft_no) "
-                     "WHERE batch = 'shown' AND n_failed > 0") == [("r-evil",)]
-    cost, tokens = stack.sql("SELECT sum(cost_micro_usd)::int, sum(input_tokens)::int FROM draftmill.outcome JOIN draftmill.job USING (job_no) "
-                             "WHERE batch = 'shown'")[0]
+    assert stack.sql(
+        "SELECT left(id, 6) FROM draftmill.v_job JOIN draftmill.draft USING (job_no, draft_no) "
+        "WHERE batch = 'shown' AND n_failed > 0"
+    ) == [("r-evil",)]
+    cost, tokens = stack.sql(
+        "SELECT sum(cost_micro_usd)::int, sum(input_tokens)::int FROM draftmill.outcome JOIN"
+        " draftmill.job USING (job_no) WHERE batch = 'shown'"
+    )[0]
     assert (round(told["spent"]["cost_usd"] * 1e6), told["spent"]["input_tokens"]) == (cost, tokens)
     assert {row["role"] for row in told["calls"]} == {"generator", "critic", "refiner"}
     assert told["elapsed"]["p50_ms"] >= 0 and told["own"]["p95_ms"] >= told["own"]["p50_ms"] >= 0
@@ -687,13 +1075,16 @@ def test_read_only_commands_need_only_read_access(run, stack, shown):
 # --- failures that need a database
 
 
-@pytest.mark.parametrize("line, status", [
-    ("profile list none", 65),
-    ("export --until noon", 64),
-    ("eval --baseline shown --profile payment-reminder", 65),
-    ("judge --batch none", 65),
-    ("prune --retention_days 9", 78),
-])
+@pytest.mark.parametrize(
+    "line, status",
+    [
+        ("profile list none", 65),
+        ("export --until noon", 64),
+        ("eval --baseline shown --profile payment-reminder", 65),
+        ("judge --batch none", 65),
+        ("prune --retention_days 9", 78),
+    ],
+)
 def test_a_request_that_cannot_be_met_says_why(run, shown, line, status):
     golden(run(line, status=status).stderr.splitlines()[-1])
 
@@ -704,8 +1095,15 @@ def test_a_full_temporary_directory_is_an_error(stack, shown, line, status):
         signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
         resource.setrlimit(resource.RLIMIT_FSIZE, (0, 0))
 
-    done = subprocess.run([DRAFTMILL, *line.split()], input=lines(bare("no-space")), env=stack.environment(), cwd=ROOT,
-                          capture_output=True, text=True, preexec_fn=allow_no_files)
+    done = subprocess.run(
+        [DRAFTMILL, *line.split()],
+        input=lines(bare("no-space")),
+        env=stack.environment(),
+        cwd=ROOT,
+        capture_output=True,
+        text=True,
+        preexec_fn=allow_no_files,
+    )
     assert (done.returncode, done.stdout) == (status, ""), done.stderr
     golden(done.stderr.splitlines()[-1])
 
@@ -720,22 +1118,30 @@ def proxy(stack, shown):
     return stack.proxy
 
 
-@pytest.mark.parametrize("role, line", [
-    ("operator", f"{SUBMIT} --batch cut --budget 5 --hold --dry-run -"),
-    ("operator", f"{SUBMIT} --batch shown --source crm --wait -"),
-    ("operator", "show r-tone"),
-    ("operator", "export --batch shown --since-last cut"),
-    ("operator", "batch release cut"),
-    ("operator", "withdraw r-minor"),
-    ("privacy", "prune --drop-before 2020-01"),
-])
+@pytest.mark.parametrize(
+    "role, line",
+    [
+        ("operator", f"{SUBMIT} --batch cut --budget 5 --hold --dry-run -"),
+        ("operator", f"{SUBMIT} --batch shown --source crm --wait -"),
+        ("operator", "show r-tone"),
+        ("operator", "export --batch shown --since-last cut"),
+        ("operator", "batch release cut"),
+        ("operator", "withdraw r-minor"),
+        ("privacy", "prune --drop-before 2020-01"),
+    ],
+)
 def test_a_lost_connection_is_reported_at_any_statement(stack, proxy, role, line):
     """A command may also reconnect, but then it must print what an undisturbed one does."""
     recovered = []
     for n in itertools.count(1, 8 if line.startswith("show") else 1):  # It runs 40 similar ones.
         proxy.arm("cut", "before_sync", n)
-        done = stack.draftmill(*line.split(), "--database.conninfo", stack.conninfo_of(f"draftmill_{role}", through_proxy=True),
-                               input=lines(bare("r-tone", "tone", tags=["t"])), check=False)
+        done = stack.draftmill(
+            *line.split(),
+            "--database.conninfo",
+            stack.conninfo_of(f"draftmill_{role}", through_proxy=True),
+            input=lines(bare("r-tone", "tone", tags=["t"])),
+            check=False,
+        )
         proxy.arm("none")
         if not proxy.has_fired():
             break
@@ -744,7 +1150,9 @@ def test_a_lost_connection_is_reported_at_any_statement(stack, proxy, role, line
             recovered.append(done.stdout)
         else:
             assert done.returncode in (69, 75) and "PostgreSQL" in done.stderr, (n, done.stderr)
-            assert "--dry-run" not in line or "$" not in done.stdout, "a forecast from half of its queries"
+            assert (
+                "--dry-run" not in line or "$" not in done.stdout
+            ), "a forecast from half of its queries"
         assert "Sanitizer" not in done.stderr
     assert n > 1 and done.returncode == 0, done.stderr
     assert set(recovered) <= {done.stdout}

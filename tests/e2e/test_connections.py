@@ -28,21 +28,66 @@ def started_stack():
 
 # ---- certificates: a trusted CA and an unknown one
 
+
 def openssl(folder, *words):
     subprocess.run(["openssl", *words], cwd=folder, check=True, capture_output=True)
 
 
 def make_ca(folder, name):
-    openssl(folder, "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", f"{name}.key", "-out", f"{name}.crt", "-days", "2",
-            "-subj", f"/CN={name}", "-addext", "basicConstraints=critical,CA:TRUE")
+    openssl(
+        folder,
+        "req",
+        "-x509",
+        "-newkey",
+        "rsa:2048",
+        "-nodes",
+        "-keyout",
+        f"{name}.key",
+        "-out",
+        f"{name}.crt",
+        "-days",
+        "2",
+        "-subj",
+        f"/CN={name}",
+        "-addext",
+        "basicConstraints=critical,CA:TRUE",
+    )
 
 
 def make_certificate(folder, name, common_name, ca="ca"):
-    openssl(folder, "req", "-newkey", "rsa:2048", "-nodes", "-keyout", f"{name}.key", "-out", f"{name}.csr", "-subj", f"/CN={common_name}")
+    openssl(
+        folder,
+        "req",
+        "-newkey",
+        "rsa:2048",
+        "-nodes",
+        "-keyout",
+        f"{name}.key",
+        "-out",
+        f"{name}.csr",
+        "-subj",
+        f"/CN={common_name}",
+    )
     with open(f"{folder}/{name}.ext", "w") as extensions:
         extensions.write(f"subjectAltName=DNS:{common_name}\n")
-    openssl(folder, "x509", "-req", "-in", f"{name}.csr", "-CA", f"{ca}.crt", "-CAkey", f"{ca}.key", "-CAcreateserial", "-days", "2",
-            "-out", f"{name}.crt", "-extfile", f"{name}.ext")
+    openssl(
+        folder,
+        "x509",
+        "-req",
+        "-in",
+        f"{name}.csr",
+        "-CA",
+        f"{ca}.crt",
+        "-CAkey",
+        f"{ca}.key",
+        "-CAcreateserial",
+        "-days",
+        "2",
+        "-out",
+        f"{name}.crt",
+        "-extfile",
+        f"{name}.ext",
+    )
 
 
 class Server:
@@ -83,20 +128,28 @@ class Server:
             hba.write(f"local all all trust\nhostssl all draftmill_worker 127.0.0.1/32 {method}\n")
 
     def reload(self):
-        before, = self.stack.sql("SELECT clock_timestamp()")[0]
+        (before,) = self.stack.sql("SELECT clock_timestamp()")[0]
         self.stack.sql("SELECT pg_reload_conf()")
         wait_until(lambda: self.stack.sql("SELECT pg_conf_load_time() > %s", [before]) == [(True,)])
 
     def conninfo(self, more=""):
-        return (f"host=localhost port={self.port} dbname=postgres user=draftmill_worker sslmode=verify-full "
-                f"sslrootcert={self.tls}/ca.crt {more}")
+        return (
+            f"host=localhost port={self.port} dbname=postgres user=draftmill_worker"
+            f" sslmode=verify-full sslrootcert={self.tls}/ca.crt {more}"
+        )
 
     def end_sessions(self):
         """Ends the sessions of the workers, as a failover would."""
-        self.stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'draftmill_worker'")
+        self.stack.sql(
+            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename ="
+            " 'draftmill_worker'"
+        )
 
     def set_password(self, secret):
-        self.stack.sql("SET password_encryption = 'scram-sha-256'; ALTER ROLE draftmill_worker PASSWORD %s", [secret])
+        self.stack.sql(
+            "SET password_encryption = 'scram-sha-256'; ALTER ROLE draftmill_worker PASSWORD %s",
+            [secret],
+        )
 
 
 @pytest.fixture(scope="module")
@@ -112,8 +165,14 @@ def working(stack, **env):
     """Yields a worker that is ready, and ends it by SIGTERM."""
     worker = stack.start_worker(env=env)
     wait_until(lambda: events(worker, "worker_ready"), what="a worker that is ready")
-    wait_until(lambda: stack.sql("SELECT count(*) FROM pg_stat_activity WHERE application_name "
-                                 "~ '^draftmill-(trail|heartbeat|control|reviews)'") == [(4,)], what="its four connections")
+    wait_until(
+        lambda: stack.sql(
+            "SELECT count(*) FROM pg_stat_activity WHERE application_name "
+            "~ '^draftmill-(trail|heartbeat|control|reviews)'"
+        )
+        == [(4,)],
+        what="its four connections",
+    )
     yield worker
     assert worker.terminate() == 0
     for secret in SECRETS:
@@ -121,9 +180,17 @@ def working(stack, **env):
 
 
 def problems(stack, conninfo, **env):
-    done = stack.draftmill("check", "config", *CONFIG, env={"DRAFTMILL_DATABASE_CONNINFO": conninfo, **env}, check=False)
+    done = stack.draftmill(
+        "check",
+        "config",
+        *CONFIG,
+        env={"DRAFTMILL_DATABASE_CONNINFO": conninfo, **env},
+        check=False,
+    )
     assert not any(secret in done.stdout + done.stderr for secret in SECRETS)
-    return [line for line in done.stdout.splitlines() if line.startswith(("database", "environment"))]
+    return [
+        line for line in done.stdout.splitlines() if line.startswith(("database", "environment"))
+    ]
 
 
 def refused_worker(stack, status, conninfo, **env):
@@ -134,6 +201,7 @@ def refused_worker(stack, status, conninfo, **env):
 
 
 # ---- TLS
+
 
 def test_worker_and_server_authenticate_with_certificates(stack):
     server = stack.server
@@ -147,8 +215,10 @@ def test_worker_and_server_authenticate_with_certificates(stack):
     with working(stack, DRAFTMILL_DATABASE_CONNINFO=conninfo):
         send(stack, job("tls"))
         wait_ended(stack, "tls")
-        found = stack.sql("SELECT DISTINCT ssl, client_dn FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) "
-                          "WHERE application_name ~ '^draftmill-(trail|control)'")
+        found = stack.sql(
+            "SELECT DISTINCT ssl, client_dn FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) "
+            "WHERE application_name ~ '^draftmill-(trail|control)'"
+        )
         assert found == [(True, "/CN=draftmill_worker")]
 
 
@@ -169,7 +239,10 @@ def test_a_host_name_mismatch_is_rejected_on_reconnect_too(stack):
         server.show("elsewhere")
         server.reload()
         server.end_sessions()
-        wait_until(lambda: any(said in line["reason"] for line in events(worker, "trail_down")), what="a refusal on the loop")
+        wait_until(
+            lambda: any(said in line["reason"] for line in events(worker, "trail_down")),
+            what="a refusal on the loop",
+        )
         (problem,) = problems(stack, server.conninfo())
         assert said in problem
         assert said in refused_worker(stack, 75, server.conninfo())
@@ -180,6 +253,7 @@ def test_a_host_name_mismatch_is_rejected_on_reconnect_too(stack):
 
 
 # ---- passwords
+
 
 def write_secret(path, text):
     with open(path, "w") as file:
@@ -208,7 +282,10 @@ def test_the_password_file_is_reread(stack):
     server.let_in("scram-sha-256")
     server.reload()
     assert "~/.pgpass" in problems(stack, server.conninfo("passfile=/nowhere"))[0]
-    assert "PGPASSWORD" in problems(stack, server.conninfo(f"passfile={path}"), PGPASSWORD="of-another-login")[0]
+    assert (
+        "PGPASSWORD"
+        in problems(stack, server.conninfo(f"passfile={path}"), PGPASSWORD="of-another-login")[0]
+    )
     assert problems(stack, server.conninfo(), PGPASSWORD=SECRETS[0]) == []
     with working(stack, DRAFTMILL_DATABASE_CONNINFO=server.conninfo(f"passfile={path}")) as worker:
         change_under_way(stack, worker, "file", lambda: change(SECRETS[1]))
@@ -224,35 +301,55 @@ def test_the_password_command_runs_before_each_connection(stack, tmp_path):
     change(SECRETS[0])
     server.let_in("scram-sha-256")
     server.reload()
-    environment = {"DRAFTMILL_DATABASE_CONNINFO": server.conninfo(), "DRAFTMILL_DATABASE_PASSWORD_COMMAND": f"cat,{path}"}
-    assert problems(stack, server.conninfo(), DRAFTMILL_DATABASE_PASSWORD_COMMAND=f"cat,{path}") == []
+    environment = {
+        "DRAFTMILL_DATABASE_CONNINFO": server.conninfo(),
+        "DRAFTMILL_DATABASE_PASSWORD_COMMAND": f"cat,{path}",
+    }
+    assert (
+        problems(stack, server.conninfo(), DRAFTMILL_DATABASE_PASSWORD_COMMAND=f"cat,{path}") == []
+    )
     settings = tmp_path / "draftmill.yaml"
-    settings.write_text(f'database:\n  password_command: [sh, -c, "cat {path}"]\nproviders:\n  openai:\n    key: env:OPENAI_API_KEY\n')
-    stack.draftmill("report", "--config", str(settings), env={"DRAFTMILL_DATABASE_CONNINFO": server.conninfo()})
+    settings.write_text(
+        f'database:\n  password_command: [sh, -c, "cat {path}"]\nproviders:\n  openai:\n    key:'
+        " env:OPENAI_API_KEY\n"
+    )
+    stack.draftmill(
+        "report", "--config", str(settings), env={"DRAFTMILL_DATABASE_CONNINFO": server.conninfo()}
+    )
     with working(stack, **environment) as worker:
         change_under_way(stack, worker, "command", lambda: change(SECRETS[1]))
         os.rename(path, path + ".away")
         server.end_sessions()
         said = f"cat: {path}"  # from the command's own error
-        wait_until(lambda: any(said in line["reason"] for line in events(worker, "coordinator_down")), what="a command that fails")
+        wait_until(
+            lambda: any(said in line["reason"] for line in events(worker, "coordinator_down")),
+            what="a command that fails",
+        )
         os.rename(path + ".away", path)
         send(stack, job("recovered"))
         wait_ended(stack, "recovered")
 
 
-@pytest.mark.parametrize("command", ["false", "/nowhere/vault,read", "true", f"echo,{SECRETS[0]}-of-long-ago"])
+@pytest.mark.parametrize(
+    "command", ["false", "/nowhere/vault,read", "true", f"echo,{SECRETS[0]}-of-long-ago"]
+)
 def test_a_failing_password_command_is_reported(stack, command):
     stack.server.set_password(SECRETS[0])
     stack.server.let_in("scram-sha-256")
     stack.server.reload()
-    (problem,) = problems(stack, stack.server.conninfo(), DRAFTMILL_DATABASE_PASSWORD_COMMAND=command)
+    (problem,) = problems(
+        stack, stack.server.conninfo(), DRAFTMILL_DATABASE_PASSWORD_COMMAND=command
+    )
     if command.startswith("echo"):
         assert "password authentication failed" in problem  # PostgreSQL's message
     else:
         golden(problem)
 
 
-@pytest.mark.parametrize("conninfo", [f"dbname=x password={SECRETS[0]}", f"postgresql://worker:{SECRETS[0]}@db.example/x"])
+@pytest.mark.parametrize(
+    "conninfo",
+    [f"dbname=x password={SECRETS[0]}", f"postgresql://worker:{SECRETS[0]}@db.example/x"],
+)
 def test_a_password_on_the_command_line_or_in_the_file_is_refused(stack, conninfo, tmp_path):
     settings = tmp_path / "draftmill.yaml"
     settings.write_text(f'database:\n  conninfo: "{conninfo}"\n')
@@ -266,6 +363,7 @@ def test_a_password_on_the_command_line_or_in_the_file_is_refused(stack, conninf
 
 # ---- no superuser
 
+
 @runs("config/manual/database.md", "create role draftmill_owner")
 def test_an_unprivileged_user_can_migrate_once_the_roles_exist(page):
     """A DBA runs the SQL of the manual. Then a plain user runs `migrate`, or its script."""
@@ -276,11 +374,15 @@ def test_an_unprivileged_user_can_migrate_once_the_roles_exist(page):
         stack.sql("GRANT CREATE ON DATABASE printed TO deployer")
         stack.conninfo += " dbname=draftmill"
         stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_worker")
-        done = stack.draftmill("migrate", *CONFIG, "--database.conninfo", stack.conninfo_of("deployer"))
+        done = stack.draftmill(
+            "migrate", *CONFIG, "--database.conninfo", stack.conninfo_of("deployer")
+        )
         assert "migrations/0001_initial.sql" in done.stdout and done.stderr == ""
         printed = f"{stack.conninfo_of('deployer')} dbname=printed"
         script = stack.draftmill("migrate", "--print", *CONFIG).stdout
-        subprocess.run(["psql", "-qX", printed], input=script, text=True, check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(
+            ["psql", "-qX", printed], input=script, text=True, check=True, stdout=subprocess.DEVNULL
+        )
         golden(stack.draftmill("migrate", *CONFIG, "--database.conninfo", printed).stdout)
         assert stack.draftmill("check", "config", *CONFIG).returncode == 0
         send(stack, job("plain"))
@@ -292,12 +394,15 @@ def test_missing_roles_are_explained_to_an_unprivileged_user():
     with Stack() as stack:
         stack.start_pg()
         stack.sql("CREATE ROLE deployer LOGIN; GRANT CREATE ON DATABASE postgres TO deployer")
-        done = stack.draftmill("migrate", *CONFIG, "--database.conninfo", stack.conninfo_of("deployer"), check=False)
+        done = stack.draftmill(
+            "migrate", *CONFIG, "--database.conninfo", stack.conninfo_of("deployer"), check=False
+        )
         assert done.returncode == 78
         golden(done.stderr.partition("CONTEXT:")[0])
 
 
 # ---- PgBouncer
+
 
 @pytest.fixture(scope="module", params=["transaction", "session"])
 def pooled(request):
@@ -313,7 +418,9 @@ def pooled(request):
 def test_commands_work_behind_pgbouncer(pooled):
     done = pooled.draftmill("migrate", *CONFIG, "--database.conninfo", pooled.through("postgres"))
     assert "migrations/0001_initial.sql" in done.stdout
-    pooled.draftmill("submit", "--profile", "customer-letter", "-", *CONFIG, input=json.dumps(job("pool")))
+    pooled.draftmill(
+        "submit", "--profile", "customer-letter", "-", *CONFIG, input=json.dumps(job("pool"))
+    )
     pooled.settings["DRAFTMILL_DATABASE_CONNINFO"] = pooled.direct
     drain(pooled)
     pooled.settings["DRAFTMILL_DATABASE_CONNINFO"] = pooled.through("draftmill_reader")
@@ -328,11 +435,20 @@ def migrated():
         yield stack
 
 
-@pytest.mark.parametrize("mode, n_idle, rotates", [
-    ("transaction", 1, 0), ("transaction", 3, 0), ("transaction", 2, 1), ("transaction", 4, 1), ("statement", 1, 0)])
+@pytest.mark.parametrize(
+    "mode, n_idle, rotates",
+    [
+        ("transaction", 1, 0),
+        ("transaction", 3, 0),
+        ("transaction", 2, 1),
+        ("transaction", 4, 1),
+        ("statement", 1, 0),
+    ],
+)
 def test_a_worker_refuses_a_pooler_that_shares_sessions(migrated, mode, n_idle, rotates):
     conninfo = migrated.conninfo_of("draftmill_worker") + start_pgbouncer(
-        migrated, mode, default_pool_size=n_idle, server_round_robin=rotates)
+        migrated, mode, default_pool_size=n_idle, server_round_robin=rotates
+    )
     clients = [psycopg2.connect(conninfo) for _ in range(n_idle)]
     for client in clients:  # Their transactions fill the pool.
         client.autocommit = mode == "statement"
@@ -346,7 +462,9 @@ def test_a_worker_refuses_a_pooler_that_shares_sessions(migrated, mode, n_idle, 
 
 
 def test_a_worker_says_when_a_session_pool_is_too_small(migrated):
-    conninfo = migrated.conninfo_of("draftmill_worker") + start_pgbouncer(migrated, "session", default_pool_size=2)
+    conninfo = migrated.conninfo_of("draftmill_worker") + start_pgbouncer(
+        migrated, "session", default_pool_size=2
+    )
     assert not problems(migrated, conninfo)
     worker = migrated.start_worker(env={"DRAFTMILL_DATABASE_CONNINFO": conninfo})
     wait_until(lambda: "pool" in worker.log(), what=worker.log)

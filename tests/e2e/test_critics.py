@@ -24,7 +24,9 @@ def profile(name, more):
     if name == "of-ten":
         text = text.replace("score_max: 100", "score_max: 10")
     if name == "reflect":
-        text = text.replace("mode: critic_refiner", "mode: reflect").replace("  critic: critiquing\n", "")
+        text = text.replace("mode: critic_refiner", "mode: reflect").replace(
+            "  critic: critiquing\n", ""
+        )
     return text + more
 
 
@@ -39,56 +41,115 @@ def stack(tmp_path_factory):
         stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        send(stack, *({**job(f"citing-{cites}", scenario, constraints=[f"cites: {cites}"], sources=[RULES]), "profile": "citing"} for cites, scenario in
-                      (("house-rules", "tone"), ("style-guide", "nagging"))))
-        send(stack, *({**job(f"{name}-{scenario}", scenario), "profile": name} for name in FORMS for scenario in ("clean", "tone")))
+        send(
+            stack,
+            *(
+                {
+                    **job(
+                        f"citing-{cites}",
+                        scenario,
+                        constraints=[f"cites: {cites}"],
+                        sources=[RULES],
+                    ),
+                    "profile": "citing",
+                }
+                for cites, scenario in (("house-rules", "tone"), ("style-guide", "nagging"))
+            ),
+        )
+        send(
+            stack,
+            *(
+                {**job(f"{name}-{scenario}", scenario), "profile": name}
+                for name in FORMS
+                for scenario in ("clean", "tone")
+            ),
+        )
         drain(stack, env=QUICK_GROUP)
         yield stack
 
 
 @pytest.mark.parametrize("name", FORMS)
 def test_a_defect_is_found_and_fixed(stack, name):
-    assert ends(stack, name) == {f"{name}-clean": ("passed", "no_issues"), f"{name}-tone": ("passed", "no_issues")}
-    verdicts = stack.sql("SELECT verdict, score, n_issue, shape, n_unlisted "
-                         "FROM draftmill.critique JOIN draftmill.job USING (job_no) "
-                         "WHERE id = %s ORDER BY step_no", [f"{name}-tone"])
+    assert ends(stack, name) == {
+        f"{name}-clean": ("passed", "no_issues"),
+        f"{name}-tone": ("passed", "no_issues"),
+    }
+    verdicts = stack.sql(
+        (
+            "SELECT verdict, score, n_issue, shape, n_unlisted "
+            "FROM draftmill.critique JOIN draftmill.job USING (job_no) "
+            "WHERE id = %s ORDER BY step_no"
+        ),
+        [f"{name}-tone"],
+    )
     assert [verdict for verdict, *_ in verdicts] == ["fail", "pass"]
     assert all((score is None) == (name == "in-text") for _, score, *_ in verdicts)
     assert [(n, shape, unlisted) for *_, n, shape, unlisted in verdicts] == [
-        (1, "whole", 0), (0, "whole", 0)]
+        (1, "whole", 0),
+        (0, "whole", 0),
+    ]
     if name == "of-ten":
         assert [score for _, score, *_ in verdicts] == [60, 90]
 
 
 def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
-    assert ends(stack, "citing") == {"citing-house-rules": ("passed", "no_issues"), "citing-style-guide": ("escalated", "repeated_critique")}
-    cited = stack.sql("SELECT DISTINCT id, i.source, invalid_citation FROM draftmill.issue i JOIN draftmill.job USING (job_no) "
-                      "WHERE starts_with(id, 'citing') ORDER BY 1")
-    assert cited == [("citing-house-rules", "house-rules", None), ("citing-style-guide", None, "style-guide")]
+    assert ends(stack, "citing") == {
+        "citing-house-rules": ("passed", "no_issues"),
+        "citing-style-guide": ("escalated", "repeated_critique"),
+    }
+    cited = stack.sql(
+        "SELECT DISTINCT id, i.source, invalid_citation FROM draftmill.issue i JOIN draftmill.job"
+        " USING (job_no) WHERE starts_with(id, 'citing') ORDER BY 1"
+    )
+    assert cited == [
+        ("citing-house-rules", "house-rules", None),
+        ("citing-style-guide", None, "style-guide"),
+    ]
     reader = ("--database.conninfo", stack.conninfo_of("draftmill_reader"))
-    golden(lines_with(stack.draftmill("show", "citing-house-rules", *reader).stdout, " house-rules"))
-    golden(lines_with(stack.draftmill("show", "citing-style-guide", *reader).stdout, " style-guide"))
-    n, = stack.sql("SELECT count(invalid_citation) FROM draftmill.issue")
+    golden(
+        lines_with(stack.draftmill("show", "citing-house-rules", *reader).stdout, " house-rules")
+    )
+    golden(
+        lines_with(stack.draftmill("show", "citing-style-guide", *reader).stdout, " style-guide")
+    )
+    (n,) = stack.sql("SELECT count(invalid_citation) FROM draftmill.issue")
     report = json.loads(stack.draftmill("report", "--json", *reader).stdout)
     assert report["critiques"]["n_invalid_citations"] == n[0] > 0
-    (payload,), = stack.sql("SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING (job_no) "
-                            "WHERE id = 'citing-style-guide' AND kind = 'opened'")
+    ((payload,),) = stack.sql(
+        "SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING"
+        " (job_no) WHERE id = 'citing-style-guide' AND kind = 'opened'"
+    )
     with open(f"{ROOT}/config/schema/review-opened.schema.json") as schema:
         Draft202012Validator(json.load(schema)).validate(json.loads(payload))
-    issues = [issue for critique in json.loads(payload)["critiques"] for issue in critique["issues"]]
+    issues = [
+        issue for critique in json.loads(payload)["critiques"] for issue in critique["issues"]
+    ]
     verify.everything(stack)  # the hash chain covers the citation
-    assert issues and all(issue["invalid_citation"] == "style-guide" and "source" not in issue for issue in issues)
+    assert issues and all(
+        issue["invalid_citation"] == "style-guide" and "source" not in issue for issue in issues
+    )
 
 
 def test_a_citation_is_shown_as_it_arrives(stack):
     for cites in "house-rules", "guide":
         one = job("tried", "tone", constraints=[f"cites: {cites}"], sources=[RULES])
-        told = stack.draftmill("try", "--config", stack.config, "--profile", "citing", "--verbose", "-", input=json.dumps({**one, "profile": "citing"}))
+        told = stack.draftmill(
+            "try",
+            "--config",
+            stack.config,
+            "--profile",
+            "citing",
+            "--verbose",
+            "-",
+            input=json.dumps({**one, "profile": "citing"}),
+        )
         golden(lines_with(told.stdout, f"{cites}:"))
 
 
 def test_the_limits_of_self_critique_are_reported(stack):
-    note, = json.loads(stack.draftmill("check", "config", "--config", stack.config, "--offline", "--json").stdout)["notes"]
+    (note,) = json.loads(
+        stack.draftmill("check", "config", "--config", stack.config, "--offline", "--json").stdout
+    )["notes"]
     golden(note)
     golden(stack.draftmill("show", "reflect-tone").stdout.split("\n\n")[-1])
     golden(stack.draftmill("show", "of-ten-tone").stdout.split("\n\n")[-1])

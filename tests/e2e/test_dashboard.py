@@ -48,36 +48,54 @@ def three_weeks(stack):
 
 @pytest.mark.parametrize("batch, profile", [(None, None), ("nightly", None), (None, "emails")])
 def test_the_views_agree_with_the_tables(stack, batch, profile):
-    jobs = rows(stack, """
+    jobs = rows(
+        stack,
+        """
         select o.*, batch, profile, date_trunc('week', o.at at time zone 'UTC')::date as week,
             array(select s from draftmill.step s where job_no = o.job_no order by step_no) as steps,
             array(select n_failed from draftmill.draft where job_no = o.job_no order by draft_no)
                 as failed,
             (select string_agg(verdict, ' ' order by first_no) from draftmill.judgment
                 where job_no = o.job_no) as verdicts
-        from draftmill.outcome o join draftmill.job using (job_no)""")
+        from draftmill.outcome o join draftmill.job using (job_no)""",
+    )
     for week in map(str, mondays()):
-        own = [job for job in jobs if job["week"] == week
-               and batch in (None, job["batch"]) and profile in (None, job["profile"])]
+        own = [
+            job
+            for job in jobs
+            if job["week"] == week
+            and batch in (None, job["batch"])
+            and profile in (None, job["profile"])
+        ]
         ends, (checks,), (wins,), times, (cost,) = (
-            rows(stack, f"select * from draftmill.panel_{name}(%s, %s) where week = %s",
-                 batch, profile, week) for name in PANELS)
+            rows(
+                stack,
+                f"select * from draftmill.panel_{name}(%s, %s) where week = %s",
+                batch,
+                profile,
+                week,
+            )
+            for name in PANELS
+        )
 
         def mean(values):
             return pytest.approx(sum(values) / len(own))
 
         reasons = collections.Counter(job["stop_reason"] for job in own)
         assert {row["stop_reason"]: (row["n"], row["percent"]) for row in ends} == {
-            reason: (n, mean([100 * n])) for reason, n in reasons.items()}
+            reason: (n, mean([100 * n])) for reason, n in reasons.items()
+        }
         assert ends[0]["automatic_percent"] == mean([100 * reasons["no_issues"]])
         assert checks["before_percent"] == mean(100 * job["failed"][0] for job in own)
         assert checks["after_percent"] == mean(100 * job["failed"][job["draft_no"]] for job in own)
         verdicts = collections.Counter(job["verdicts"] for job in own)
         assert [wins["n_win"], wins["n_tie"], wins["n_loss"]] == [
-            verdicts["second first"], verdicts["first first"], verdicts["first second"]]
+            verdicts["second first"],
+            verdicts["first first"],
+            verdicts["first second"],
+        ]
         assert cost["job_usd"] == mean(job["cost_micro_usd"] / 1e6 for job in own)
-        assert cost["one_shot_usd"] == mean(
-            job["steps"][0]["cost_micro_usd"] / 1e6 for job in own)
+        assert cost["one_shot_usd"] == mean(job["steps"][0]["cost_micro_usd"] / 1e6 for job in own)
         stages = collections.defaultdict(list, job=[job["active_ms"] for job in own])
         for step in (step for job in own for step in job["steps"]):
             stages[step["role"]].append(step["latency_ms"])
@@ -92,7 +110,9 @@ def test_the_views_agree_with_the_tables(stack, batch, profile):
 def test_the_queries_for_grafana_run(page, stack):
     between = f"week BETWEEN '{mondays()[1]}T00:00:00Z' AND '{today()}T23:00:00Z'"  # as in Grafana
     for panel in PANELS:
-        found = page.run(stack.sql, f"v_panel_{panel}", {"$__timeFilter(week)": between}, role="draftmill_reader")
+        found = page.run(
+            stack.sql, f"v_panel_{panel}", {"$__timeFilter(week)": between}, role="draftmill_reader"
+        )
         assert {row[0].date() for row in found} == set(mondays()[1:])
         assert all(row[-1] > 0 for row in found)
 
@@ -120,13 +140,17 @@ def test_rollups_change_no_number_however_they_run(stack):
 
 def test_a_worker_maintains_the_rollups(stack):
     expected = report(stack)["panels"]
-    stack.sql("update draftmill.open_review set wake_at = 'infinity'")  # planted reviews have no job
+    stack.sql(
+        "update draftmill.open_review set wake_at = 'infinity'"
+    )  # planted reviews have no job
     worker = stack.start_worker()
     for _ in range(2):
         stack.sql("select draftmill.reset_rollups()")
         wait_until(lambda: stack.sql("select count(*) from draftmill.rollup_queue") == [(0,)])
-        assert stack.sql("select pg_terminate_backend(pid) from pg_stat_activity where datname = "
-                         "current_database() and application_name ~ '^draftmill-reviews'")
+        assert stack.sql(
+            "select pg_terminate_backend(pid) from pg_stat_activity where datname = "
+            "current_database() and application_name ~ '^draftmill-reviews'"
+        )
     assert worker.terminate() == 0
     assert report(stack)["panels"] == expected
 
@@ -134,41 +158,60 @@ def test_a_worker_maintains_the_rollups(stack):
 def test_a_category_that_the_critic_made_up_is_not_kept(stack):
     plant(stack, 20, batch="made-up", category="rude to Ms Baker")
     sum_all(stack)
-    assert stack.sql("select distinct item from draftmill.daily_rollup "
-                     "where batch = 'made-up' and kind = 'category'") == [("",)]
+    assert stack.sql(
+        "select distinct item from draftmill.daily_rollup "
+        "where batch = 'made-up' and kind = 'category'"
+    ) == [("",)]
 
 
 def test_only_significant_changes_are_reported(stack):
     worse = dict(escalates=0.45, failed=0.35, slowness=1.4, price=1.2)
-    for batch, n, changes, pairs in (("quiet", 600, {}, (38, 5, 12)),
-                                     ("worse", 600, worse, (25, 5, 25)),
-                                     ("few", 8, worse, (1, 0, 1))):
+    for batch, n, changes, pairs in (
+        ("quiet", 600, {}, (38, 5, 12)),
+        ("worse", 600, worse, (25, 5, 25)),
+        ("few", 8, worse, (1, 0, 1)),
+    ):
         judge(stack, plant(stack, 600, days_ago=7, batch=batch), 40, 5, 10)
         judge(stack, plant(stack, n, batch=batch, **changes), *pairs)
     sum_all(stack)
     for batch, changed in (("quiet", False), ("worse", True), ("few", None)):
         for panel in PANELS:
-            latest = rows(stack, f"select * from draftmill.panel_{panel}(%s) where week = %s", batch, mondays()[-1])
-            assert {row["changed"] for row in latest if row.get("stage", "job") == "job"} == {changed}, (batch, panel)
+            latest = rows(
+                stack,
+                f"select * from draftmill.panel_{panel}(%s) where week = %s",
+                batch,
+                mondays()[-1],
+            )
+            assert {row["changed"] for row in latest if row.get("stage", "job") == "job"} == {
+                changed
+            }, (batch, panel)
 
 
 def test_the_two_proportion_test_matches_newcombes_examples(stack):
     """Newcombe 1998, table II: the intervals begin at 0.0524, 0.1705 and -0.0381."""
-    for counts, differ in (((56, 70, 48, 80), True), ((3, 10, 9, 10), True),
-                           ((5, 56, 0, 29), False)):
-        assert stack.sql("select draftmill.proportions_differ(%s, %s, %s, %s)", counts) == [(differ,)]
+    for counts, differ in (
+        ((56, 70, 48, 80), True),
+        ((3, 10, 9, 10), True),
+        ((5, 56, 0, 29), False),
+    ):
+        assert stack.sql("select draftmill.proportions_differ(%s, %s, %s, %s)", counts) == [
+            (differ,)
+        ]
 
 
 def test_a_past_batch_is_compared_over_the_chosen_period(stack):
     for days_ago in (70, 35):
         plant(stack, 100, days_ago, batch="past")
     for since, n_jobs in ((None, 200), (today() - datetime.timedelta(35), 100)):
-        assert [mode["n_released"] + mode["n_reviews"]
-                for mode in comparison(stack, "past", since)] == [n_jobs] * 2
+        assert [
+            mode["n_released"] + mode["n_reviews"] for mode in comparison(stack, "past", since)
+        ] == [n_jobs] * 2
 
 
 def comparison(stack, batch, since=None):
-    return rows(stack, "select * from draftmill.loop_comparison(1.5, %s, since => %s)", batch, since)
+    return rows(
+        stack, "select * from draftmill.loop_comparison(1.5, %s, since => %s)", batch, since
+    )
 
 
 def test_one_shot_jobs_are_not_compared_with_themselves(stack):
@@ -193,7 +236,9 @@ def test_canceled_jobs_count_toward_cost_but_not_loop_metrics(stack):
 
     plant(stack, 100, batch="cancel")
     spent, expected = figures()
-    plant(stack, 50, batch="cancel", escalates=1, capped=1, cap="canceled", failed=1, stays_failed=1)
+    plant(
+        stack, 50, batch="cancel", escalates=1, capped=1, cap="canceled", failed=1, stays_failed=1
+    )
     spent_now, found = figures()
     assert found == expected and spent_now > spent
 
@@ -209,8 +254,11 @@ def test_a_review_replaced_by_rerun_needed_no_reviewer():
 def test_old_jobs_are_rolled_up_before_their_month_can_be_dropped(stack):
     sum_all(stack)
     for age, is_due in (("1 hour", False), ("2 days", True)):
-        stack.sql("insert into draftmill.rollup_queue "
-                  "values (array[draftmill.job_no_at(now() - %s::interval)], 'outcome')", [age])
+        stack.sql(
+            "insert into draftmill.rollup_queue "
+            "values (array[draftmill.job_no_at(now() - %s::interval)], 'outcome')",
+            [age],
+        )
         assert stack.sql("select draftmill.rollup_is_due()", role="draftmill_worker") == [(is_due,)]
 
 
@@ -218,7 +266,10 @@ def test_a_calm_profile_does_not_hide_the_edits_of_another(stack):
     plant(stack, 20, batch="screens", profile="restless", failed=1)
     plant(stack, 200, batch="screens", profile="calm", mode="oneshot")
     edits = report(stack, "--batch", "screens")["early_drafts"]
-    assert {row["profile"]: row["changed_permille"] for row in edits} == {"calm": 0, "restless": 133}
+    assert {row["profile"]: row["changed_permille"] for row in edits} == {
+        "calm": 0,
+        "restless": 133,
+    }
 
 
 def test_the_report_covers_reviewers_the_judge_and_edits(stack):
@@ -228,25 +279,51 @@ def test_the_report_covers_reviewers_the_judge_and_edits(stack):
     for n, why in ((4, "approve"), (3, "edit"), (2, "reject"), (1, "expired")):
         end_reviews(stack, first, n, why)
     for i, score in enumerate((5, 4, 3, 2)):
-        stack.sql("insert into draftmill.score (job_no, score_id, reviewer, score) "
-                  "values (%s, gen_random_uuid(), 'ana', %s)", [first + i, score])
+        stack.sql(
+            "insert into draftmill.score (job_no, score_id, reviewer, score) "
+            "values (%s, gen_random_uuid(), 'ana', %s)",
+            [first + i, score],
+        )
     judge(stack, first, wins=12, ties=5, losses=8)
     told = report(stack, "--batch", "people")
-    assert [told[f"n_{key}"] for key in ("jobs", "released", "needs_review", "rejected", "withdrawn")] == [40, 27, 10, 2, 1]
-    assert {row["reason"]: row["n"] for row in told["reviews"]} == {"approve": 4, "edit": 3, "reject": 2, "expired": 1}
+    assert [
+        told[f"n_{key}"] for key in ("jobs", "released", "needs_review", "rejected", "withdrawn")
+    ] == [40, 27, 10, 2, 1]
+    assert {row["reason"]: row["n"] for row in told["reviews"]} == {
+        "approve": 4,
+        "edit": 3,
+        "reject": 2,
+        "expired": 1,
+    }
     assert told["sample"] == {"n_scores": 4, "mean_hundredths": 350, "under_3_permille": 250}
     assert [row["changed_permille"] for row in told["early_drafts"]] == [133]
-    assert told["judge"] == [{"kind": "loop", "n_win": 12, "n_tie": 5, "n_loss": 8, "rate": 600, "low": 387, "high": 781, "n_more": 96}]
+    assert told["judge"] == [
+        {
+            "kind": "loop",
+            "n_win": 12,
+            "n_tie": 5,
+            "n_loss": 8,
+            "rate": 600,
+            "low": 387,
+            "high": 781,
+            "n_more": 96,
+        }
+    ]
 
 
 def test_the_list_of_batches_agrees_with_the_tables(stack):
     plant(stack, 10, batch="nightly")
-    assert stack.sql("select batch, n_jobs, n_done, n_escalated, spent_usd * 1e6, started_at "
-                     "from draftmill.v_batch order by 1", role="draftmill_reviewer") == stack.sql("""
+    assert stack.sql(
+        "select batch, n_jobs, n_done, n_escalated, spent_usd * 1e6, started_at "
+        "from draftmill.v_batch order by 1",
+        role="draftmill_reviewer",
+    ) == stack.sql(
+        """
         select batch, count(*), count(outcome), count(*) filter (where outcome = 'escalated'),
             sum(cost_micro_usd), min(job.at)
         from draftmill.job left join draftmill.outcome using (job_no)
-        where batch is not null group by 1 order by 1""")
+        where batch is not null group by 1 order by 1"""
+    )
 
 
 def test_one_setting_disables_the_loop_but_keeps_results_ui_and_audit_trail():
@@ -258,13 +335,19 @@ def test_one_setting_disables_the_loop_but_keeps_results_ui_and_audit_trail():
         own.create_database()
         own.start_broker()
         own.start_model(**QUICK_MODEL)
-        send(own, *(job(scenario, scenario, profile="customer-email") for scenario in ("clean", "forbidden")))
+        send(
+            own,
+            *(
+                job(scenario, scenario, profile="customer-email")
+                for scenario in ("clean", "forbidden")
+            ),
+        )
         drain(own)
         verify.everything(own)
         own.draftmill("verify", "--results")
         told = report(own)
         assert [end["stop_reason"] for end in told["outcomes"]] == ["oneshot", "checks_failed"]
-        cost, = told["panels"]["cost"]
+        (cost,) = told["panels"]["cost"]
         assert cost["job_usd"] == cost["one_shot_usd"] > 0
         ana = WebUI(own).person("ana")
         assert re.search(r"50\.0% 1 \D+ 2 ", ana.get("/dashboard").text)

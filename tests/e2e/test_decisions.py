@@ -10,7 +10,16 @@ import psycopg2
 import pytest
 import verify
 from golden import golden
-from reviews import REVIEWER, review_of, decide, message, set_undo_seconds, state_of, undo, wait_settled
+from reviews import (
+    REVIEWER,
+    review_of,
+    decide,
+    message,
+    set_undo_seconds,
+    state_of,
+    undo,
+    wait_settled,
+)
 from jobs import drain, events, job, send
 from stack import own_config, wait_until
 
@@ -33,25 +42,41 @@ def new_review(stack, id, script="clean", **more):
 
 def end_of(stack, review):
     """Waits for the end of the review. Returns its events `reviewed` (or None) and `closed`."""
+
     def sent():
-        found = dict(stack.sql("SELECT kind, convert_from(payload, 'UTF8')::json FROM draftmill.outbox "
-                               "WHERE job_no = %s AND job_no NOT IN (SELECT job_no FROM draftmill.queue)",
-                               [review.job_no]))
+        found = dict(
+            stack.sql(
+                (
+                    "SELECT kind, convert_from(payload, 'UTF8')::json FROM draftmill.outbox "
+                    "WHERE job_no = %s AND job_no NOT IN (SELECT job_no FROM draftmill.queue)"
+                ),
+                [review.job_no],
+            )
+        )
         return "closed" in found and (found.get("reviewed"), found["closed"])
 
     return wait_until(sent, what="the event `closed`")
 
 
 def row_of(stack, review):
-    return stack.sql("SELECT state, reason, text, ready_at IS NOT NULL FROM draftmill.v_job_status JOIN "
-                     "draftmill.v_output USING (job_no) WHERE job_no = %s", [review.job_no], role="draftmill_reader")[0]
+    return stack.sql(
+        (
+            "SELECT state, reason, text, ready_at IS NOT NULL FROM draftmill.v_job_status JOIN "
+            "draftmill.v_output USING (job_no) WHERE job_no = %s"
+        ),
+        [review.job_no],
+        role="draftmill_reader",
+    )[0]
 
 
 def by_topic(stack, *messages):
     """Returns the reason of each message's dead letter, or None where it was accepted."""
+
     def next_offset():
-        return stack.sql("SELECT coalesce(max(next_offset), 0) FROM draftmill.intake_offset "
-                         "WHERE topic = 'draftmill.decisions' AND partition = 0")[0][0]
+        return stack.sql(
+            "SELECT coalesce(max(next_offset), 0) FROM draftmill.intake_offset "
+            "WHERE topic = 'draftmill.decisions' AND partition = 0"
+        )[0][0]
 
     first = next_offset()
     values = [json.dumps(one) if isinstance(one, dict) else one for one in messages]
@@ -67,11 +92,24 @@ def test_an_approved_output_is_released_after_the_undo_time(stack):
     answer = decide(stack, review, "approve", reviewer="Ana", note="fine")
     assert answer.state == "pending" and not review_of(stack, "approved")
     reviewed, closed = end_of(stack, review)
-    assert reviewed.items() >= {"text": review.text, "reviewer": "Ana", "login": REVIEWER, "note": "fine",
-                                "decision_id": answer.decision_id}.items()
+    assert (
+        reviewed.items()
+        >= {
+            "text": review.text,
+            "reviewer": "Ana",
+            "login": REVIEWER,
+            "note": "fine",
+            "decision_id": answer.decision_id,
+        }.items()
+    )
     assert closed["reason"] == "approve"
-    assert stack.sql("SELECT ready_at >= at + '1.999 s' FROM draftmill.decision JOIN draftmill.release "
-                     "USING (job_no) WHERE job_no = %s", [review.job_no]) == [(True,)]
+    assert stack.sql(
+        (
+            "SELECT ready_at >= at + '1.999 s' FROM draftmill.decision JOIN draftmill.release "
+            "USING (job_no) WHERE job_no = %s"
+        ),
+        [review.job_no],
+    ) == [(True,)]
     assert row_of(stack, review) == ("released", "approve", review.text, True)
     assert undo(stack, answer.decision_id, reviewer="Ana").reason == "undo_expired"
     assert state_of(stack, answer.decision_id) == ("final", None)
@@ -95,7 +133,9 @@ def test_the_first_decision_wins_until_it_is_undone(stack):
     assert stack.sql("SELECT draftmill.close_review(%s, 'rerun')", [review.job_no]) == [(False,)]
 
     assert undo(stack, first.decision_id, reviewer="Bob").reason == "not_owner"
-    assert undo(stack, first.decision_id, "draftmill_operator", reviewer="Ana").reason == "not_owner"
+    assert (
+        undo(stack, first.decision_id, "draftmill_operator", reviewer="Ana").reason == "not_owner"
+    )
     assert undo(stack, str(uuid.uuid4())).reason == "no_decision"
     assert [undo(stack, **again).state for _ in range(2)] == ["undone", "undone"]
     assert decide(stack, review, "approve", **again).state == "undone"
@@ -113,8 +153,16 @@ def test_submit_counts_a_decided_text_of_any_round(stack):
     rows = [job("row-passed"), *(job(id, stakes="high") for id in ids)]
 
     def submit():
-        return stack.draftmill("submit", "--profile", "customer-letter", "--batch", "rows", "--wait", "-",
-                               input="\n".join(map(json.dumps, rows))).stdout
+        return stack.draftmill(
+            "submit",
+            "--profile",
+            "customer-letter",
+            "--batch",
+            "rows",
+            "--wait",
+            "-",
+            input="\n".join(map(json.dumps, rows)),
+        ).stdout
 
     golden(submit())
     for id, verdict in zip(ids, ("approve", "revise", "reject")):
@@ -129,8 +177,13 @@ def test_the_undo_time_is_30_seconds_and_longer_for_emails(stack):
     for profile, seconds in (("customer-letter", 60), ("document", 30)):
         answer = decide(stack, new_review(stack, profile, profile=profile), "reject")
         assert undo(stack, answer.decision_id).state == "undone"
-        assert stack.sql("SELECT extract(epoch FROM due_at - at) FROM draftmill.v_decision "
-                         "WHERE decision_id = %s", [answer.decision_id]) == [(seconds,)]
+        assert stack.sql(
+            (
+                "SELECT extract(epoch FROM due_at - at) FROM draftmill.v_decision "
+                "WHERE decision_id = %s"
+            ),
+            [answer.decision_id],
+        ) == [(seconds,)]
 
 
 def test_both_interfaces_refuse_for_the_same_reasons(stack):
@@ -157,12 +210,31 @@ def test_both_interfaces_refuse_for_the_same_reasons(stack):
         (review, "approve", {"override": ["Ms Baker said so"]}, "invalid"),
     ]
     for of, verdict, more, reason in attempts:
-        assert state_of(stack, decide(stack, of, verdict, **more).decision_id) == ("refused", reason)
-    assert by_topic(stack, *(message(of, verdict, **more) for of, verdict, more, _ in attempts)) == [
-        reason for *_, reason in attempts]
-    assert by_topic(stack, None, "{", "[]", {}, message(review, "approve", colour="blue"),
-                    message(review, "approve", decision_id="1"), message(review, "approve", job_no="9" * 19)) == [
-        "null", "not_json", "wrong_type", "missing_field", "unknown_field", "out_of_range", "poison"]
+        assert state_of(stack, decide(stack, of, verdict, **more).decision_id) == (
+            "refused",
+            reason,
+        )
+    assert by_topic(
+        stack, *(message(of, verdict, **more) for of, verdict, more, _ in attempts)
+    ) == [reason for *_, reason in attempts]
+    assert by_topic(
+        stack,
+        None,
+        "{",
+        "[]",
+        {},
+        message(review, "approve", colour="blue"),
+        message(review, "approve", decision_id="1"),
+        message(review, "approve", job_no="9" * 19),
+    ) == [
+        "null",
+        "not_json",
+        "wrong_type",
+        "missing_field",
+        "unknown_field",
+        "out_of_range",
+        "poison",
+    ]
     assert review_of(stack, "picky") == review
 
 
@@ -185,51 +257,87 @@ def test_a_failed_edit_opens_the_review_again_unless_override_names_its_check(st
 
 
 def test_a_failed_draft_is_approved_only_with_an_override(stack):
-    review = new_review(stack, "failed-draft", checks=[{"name": "long", "type": "words", "min": 5000}])
+    review = new_review(
+        stack, "failed-draft", checks=[{"name": "long", "type": "words", "min": 5000}]
+    )
     golden(decide(stack, review, "approve", override=["forbidden"]).detail)
     decide(stack, review, "approve", override=["long"])
     assert end_of(stack, review)[0]["override"] == ["long"]
     rows = map(json.loads, stack.draftmill("export", "--json").stdout.splitlines())
-    assert [(row["override"], row["login"]) for row in rows if row["id"] == "failed-draft"] == [(["long"], REVIEWER)]
+    assert [(row["override"], row["login"]) for row in rows if row["id"] == "failed-draft"] == [
+        (["long"], REVIEWER)
+    ]
 
 
-@pytest.mark.parametrize("check, more", [
-    ("competitors", {"profile": "customer-email"}),
-    ("rival", {"checks": [{**NO_RIVAL, "name": "rival"}]}), ("job-forbidden", {"checks": [NO_RIVAL]})])
+@pytest.mark.parametrize(
+    "check, more",
+    [
+        ("competitors", {"profile": "customer-email"}),
+        ("rival", {"checks": [{**NO_RIVAL, "name": "rival"}]}),
+        ("job-forbidden", {"checks": [NO_RIVAL]}),
+    ],
+)
 def test_an_edit_cannot_override_a_check_that_forbids_it(stack, check, more):
     review = new_review(stack, f"strict-{check}", **more)
-    edit = ({"fields": {**review.fields, "subject": "Rivalware"}} if review.fields
-            else {"text": review.text + " Rivalware"})
+    edit = (
+        {"fields": {**review.fields, "subject": "Rivalware"}}
+        if review.fields
+        else {"text": review.text + " Rivalware"}
+    )
     assert decide(stack, review, "edit", **edit, override=[check]).reason == "override_forbidden"
-    assert by_topic(stack, message(review, "edit", **edit, override=[check])) == ["override_forbidden"]
+    assert by_topic(stack, message(review, "edit", **edit, override=[check])) == [
+        "override_forbidden"
+    ]
 
     # The worker does not rely on decide().
     set_undo_seconds(stack, NEVER)
     pending = decide(stack, review, "edit", **edit)
-    stack.sql("UPDATE draftmill.decision SET override = %(names)s, due_at = at WHERE job_no = %(job)s; "
-              "UPDATE draftmill.decision d SET hash = draftmill.decision_hash(d, o.head) "
-              "FROM draftmill.outcome o WHERE o.job_no = %(job)s AND d.job_no = o.job_no; "
-              "UPDATE draftmill.open_review SET wake_at = now() WHERE job_no = %(job)s",
-              {"names": json.dumps([check]), "job": review.job_no})
+    stack.sql(
+        (
+            "UPDATE draftmill.decision SET override = %(names)s, due_at = at WHERE job_no ="
+            " %(job)s; UPDATE draftmill.decision d SET hash = draftmill.decision_hash(d, o.head)"
+            " FROM draftmill.outcome o WHERE o.job_no = %(job)s AND d.job_no = o.job_no; UPDATE"
+            " draftmill.open_review SET wake_at = now() WHERE job_no = %(job)s"
+        ),
+        {"names": json.dumps([check]), "job": review.job_no},
+    )
     wait_until(lambda: state_of(stack, pending.decision_id)[0] != "pending")
     assert state_of(stack, pending.decision_id) == ("refused", "failed_check")
 
 
 def test_an_approval_cannot_override_a_check_that_forbids_it(stack):
-    review = new_review(stack, "strict", checks=[
-        {"name": "long", "type": "words", "min": 5000, "overridable": False}])
+    review = new_review(
+        stack,
+        "strict",
+        checks=[{"name": "long", "type": "words", "min": 5000, "overridable": False}],
+    )
     assert decide(stack, review, "approve").reason == "failed_check"
     assert decide(stack, review, "approve", override=["long"]).reason == "override_forbidden"
     assert by_topic(stack, message(review, "approve", override=["long"])) == ["override_forbidden"]
-    ((opened,),) = stack.sql("SELECT convert_from(payload, 'UTF8')::json FROM draftmill.outbox "
-                             "WHERE job_no = %s AND kind = 'opened'", [review.job_no])
-    assert [check["name"] for check in opened["drafts"][0]["checks"]
-            if check.get("overridable") is False] == ["long"]
+    ((opened,),) = stack.sql(
+        (
+            "SELECT convert_from(payload, 'UTF8')::json FROM draftmill.outbox "
+            "WHERE job_no = %s AND kind = 'opened'"
+        ),
+        [review.job_no],
+    )
+    assert [
+        check["name"]
+        for check in opened["drafts"][0]["checks"]
+        if check.get("overridable") is False
+    ] == ["long"]
 
 
 def test_a_job_cannot_shadow_a_check_or_forbid_overrides_of_a_soft_one(stack):
-    send(stack, job("shadow", profile="customer-email", checks=[{"name": "competitors", "type": "words", "min": 1}]),
-         job("soft", checks=[{**NO_RIVAL, "hard": False}]))
+    send(
+        stack,
+        job(
+            "shadow",
+            profile="customer-email",
+            checks=[{"name": "competitors", "type": "words", "min": 1}],
+        ),
+        job("soft", checks=[{**NO_RIVAL, "hard": False}]),
+    )
     query = "SELECT id, detail FROM draftmill.dead_letter WHERE id IN ('shadow', 'soft')"
     wait_until(lambda: len(stack.sql(query)) == 2)
     details = dict(stack.sql(query))
@@ -244,8 +352,15 @@ def test_the_topic_checks_an_edit_immediately_and_accepts_an_undo(stack):
     failed = message(review, "edit", fields={**good, "subject": "絶対にお得"})
     approve = message(review, "approve")
     set_undo_seconds(stack, NEVER)
-    assert by_topic(stack, failed, approve, approve, message(review, "reject"), {**approve, "verdict": "undo"},
-                    approve) == ["failed_check", None, None, "already_decided", None, None]
+    assert by_topic(
+        stack,
+        failed,
+        approve,
+        approve,
+        message(review, "reject"),
+        {**approve, "verdict": "undo"},
+        approve,
+    ) == ["failed_check", None, None, "already_decided", None, None]
     assert state_of(stack, failed["decision_id"]) == ("refused", "failed_check")
     set_undo_seconds(stack, 0)
     assert by_topic(stack, message(review, "edit", fields=good)) == [None]
@@ -257,7 +372,9 @@ def test_the_topic_checks_an_edit_immediately_and_accepts_an_undo(stack):
 def test_a_text_that_is_too_large_for_an_event_is_in_the_view(stack):
     review = new_review(stack, "large")
     text = review.text + KIND * 100000
-    ((checks,),) = stack.sql("SELECT checks::json FROM draftmill.draft WHERE job_no = %s", [review.job_no])
+    ((checks,),) = stack.sql(
+        "SELECT checks::json FROM draftmill.draft WHERE job_no = %s", [review.job_no]
+    )
     decide(stack, review, "edit", text=text, override=[check["name"] for check in checks])
     assert end_of(stack, review)[0]["content_omitted"] and row_of(stack, review)[2] == text
 
@@ -284,15 +401,21 @@ def test_a_review_closes_by_itself_even_within_the_undo_time(stack, why, is_deci
 def test_time_closes_a_review_and_never_approves_it(stack):
     soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=3)
     send(stack, job("expired", stakes="high", not_after=soon.isoformat(timespec="milliseconds")))
-    assert wait_until(lambda: stack.sql(
-        "SELECT e.reason, e.at >= not_after, text FROM draftmill.review_end e JOIN draftmill.job j USING (job_no) "
-        "JOIN draftmill.v_output USING (job_no) WHERE j.id = 'expired'")) == [("expired", True, None)]
+    assert wait_until(
+        lambda: stack.sql(
+            "SELECT e.reason, e.at >= not_after, text FROM draftmill.review_end e JOIN"
+            " draftmill.job j USING (job_no) JOIN draftmill.v_output USING (job_no) WHERE j.id ="
+            " 'expired'"
+        )
+    ) == [("expired", True, None)]
     golden(stack.draftmill("show", "expired").stdout.splitlines()[0])
 
 
 def test_locked_and_broken_reviews_block_no_others(stack, worker):
     locked, broken, free = (new_review(stack, id) for id in ("locked", "broken", "free"))
-    stack.sql(f"ALTER TABLE draftmill.review_end ADD CONSTRAINT fault CHECK (job_no <> {broken.job_no})")
+    stack.sql(
+        f"ALTER TABLE draftmill.review_end ADD CONSTRAINT fault CHECK (job_no <> {broken.job_no})"
+    )
     set_undo_seconds(stack, 1)
     decide(stack, locked, "approve")
     with contextlib.closing(stack.connect(REVIEWER)) as tool:
@@ -325,10 +448,13 @@ def test_one_id_for_two_reviews_at_once_decides_only_the_first(stack):
     first, second = new_review(stack, "one-id-first"), new_review(stack, "one-id-second")
     id = str(uuid.uuid4())
     waiting = "SELECT pid FROM pg_stat_activity WHERE %s = any(pg_blocking_pids(pid))"
-    with concurrent.futures.ThreadPoolExecutor() as pool, \
-            contextlib.closing(stack.connect(REVIEWER)) as tool:
-        tool.cursor().execute("BEGIN; SELECT draftmill.decide(%s, 'reject', %s, decision_id => %s)",
-                              [first.job_no, first.draft_sha256, id])
+    with concurrent.futures.ThreadPoolExecutor() as pool, contextlib.closing(
+        stack.connect(REVIEWER)
+    ) as tool:
+        tool.cursor().execute(
+            "BEGIN; SELECT draftmill.decide(%s, 'reject', %s, decision_id => %s)",
+            [first.job_no, first.draft_sha256, id],
+        )
         late = pool.submit(decide, stack, second, "reject", decision_id=id)
         wait_until(lambda: late.done() or stack.sql(waiting, [tool.get_backend_pid()]))
         tool.cursor().execute("COMMIT")
@@ -362,7 +488,10 @@ def test_an_edit_is_checked_against_the_pinned_version(stack, worker):
     profile = pathlib.Path(config).parent / "profiles/customer-letter.yaml"
     assert "guaranteed" in profile.read_text()
     profile.write_text(profile.read_text().replace("guaranteed", "Thank you"))
-    answers = [decide(stack, review, "edit", text=review.text + more) for review, more in ((failed, FAILING), (passed, KIND))]
+    answers = [
+        decide(stack, review, "edit", text=review.text + more)
+        for review, more in ((failed, FAILING), (passed, KIND))
+    ]
     drain(stack, env={"DRAFTMILL_CONFIG": config})
     assert [state_of(stack, one.decision_id)[0] for one in answers] == ["refused", "final"]
 
@@ -390,13 +519,24 @@ def test_the_audit_trail_and_the_topics_agree(stack):
 def test_an_erasure_closes_the_review_and_no_decision_brings_the_text_back(stack):
     review = new_review(stack, "erased", data_subject="c-7", variables={"customer": "Quirin"})
     set_undo_seconds(stack, NEVER)
-    edits = [message(review, "edit", text=review.text + KIND, note="Quirin called") for _ in range(3)]
-    assert by_topic(stack, *edits[:2], json.dumps(edits[2])[:-1]) == [None, "already_decided", "not_json"]
+    edits = [
+        message(review, "edit", text=review.text + KIND, note="Quirin called") for _ in range(3)
+    ]
+    assert by_topic(stack, *edits[:2], json.dumps(edits[2])[:-1]) == [
+        None,
+        "already_decided",
+        "not_json",
+    ]
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
     assert stack.sql("SELECT draftmill.erase('c-7')") == [(3,)]
     reviewed, closed = end_of(stack, review)
     assert not reviewed and closed["reason"] == "erased" and "data_subject" not in closed["job"]
     assert by_topic(stack, *edits) == ["erased", "already_decided", "erased"]
-    assert stack.sql("SELECT FROM draftmill.dead_letter WHERE position('Quirin' IN value) > 0 "
-                     "UNION ALL SELECT FROM draftmill.decision d WHERE d::text ~ 'Quirin'") == []
+    assert (
+        stack.sql(
+            "SELECT FROM draftmill.dead_letter WHERE position('Quirin' IN value) > 0 "
+            "UNION ALL SELECT FROM draftmill.decision d WHERE d::text ~ 'Quirin'"
+        )
+        == []
+    )
     stack.draftmill("verify", "--results")

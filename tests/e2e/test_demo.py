@@ -25,8 +25,14 @@ def environment(tmp_path):
 
 
 def run_demo(environment, **variables):
-    return subprocess.run([DEMO], env={**environment, **variables}, text=True, timeout=300,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    return subprocess.run(
+        [DEMO],
+        env={**environment, **variables},
+        text=True,
+        timeout=300,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+    )
 
 
 def rows_of(output):
@@ -68,26 +74,32 @@ def test_it_shows_one_edited_email_and_the_totals(environment):
 
 def test_a_terminal_gets_a_progress_bar_and_the_web_ui(environment):
     terminal, child_end = pty.openpty()
-    with subprocess.Popen([DEMO], env={**environment, "UI": "1"}, stdout=child_end,
-                          stderr=child_end) as demo, open(terminal, "rb", buffering=0) as screen:
+    with subprocess.Popen(
+        [DEMO], env={**environment, "UI": "1"}, stdout=child_end, stderr=child_end
+    ) as demo, open(terminal, "rb", buffering=0) as screen:
         os.close(child_end)
         try:
             output = b""
             while not (url := re.search(rb"(http://127\S+)\s", output)):
                 output += screen.read(4096)
             assert re.search(rb"\[#{25}\] 100%  72 of 72 jobs finished\r\n", output)
-            browser = urllib.request.build_opener(urllib.request.ProxyHandler({}),
-                                                  urllib.request.HTTPCookieProcessor())
+            browser = urllib.request.build_opener(
+                urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor()
+            )
             assert browser.open(url[1].decode()).status == 200
         finally:
             demo.terminate()
         assert demo.wait() == 0
 
 
-@pytest.mark.parametrize("shares, has_example, results", [
-    ("clean=1", True, [11, 1]),  # one job has high stakes
-    ("stubborn=1", True, [0, 12]),
-    ("refused=1", False, [0, 12])])
+@pytest.mark.parametrize(
+    "shares, has_example, results",
+    [
+        ("clean=1", True, [11, 1]),  # one job has high stakes
+        ("stubborn=1", True, [0, 12]),
+        ("refused=1", False, [0, 12]),
+    ],
+)
 def test_it_runs_on_your_own_server_whatever_the_results(environment, shares, has_example, results):
     with Stack() as stack:
         model = stack.start_model(key="", shares=shares, **QUICK_MODEL)
@@ -105,8 +117,11 @@ def test_it_runs_on_your_own_server_whatever_the_results(environment, shares, ha
 def test_a_failure_shows_the_log(environment):
     with Stack() as stack:
         model = stack.start_model(key="right")
-        done = run_demo(environment, OPENAI_API_KEY="wrong",
-                        DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"{model.url}/v1")
+        done = run_demo(
+            environment,
+            OPENAI_API_KEY="wrong",
+            DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"{model.url}/v1",
+        )
     assert done.returncode != 0 and "Results" not in done.stdout
     assert "401" in done.stdout.split("check.log", 1)[1]
 

@@ -10,7 +10,10 @@ import yaml
 from stack import DRAFTMILL, ROOT, Process, Stack, free_port, wait_until
 
 DEPLOY = pathlib.Path(ROOT, "config/deploy")
-PASSWORDS = {f"{role}_PASSWORD": f"of-{role}" for role in ("POSTGRES", "WORKER", "OPERATOR", "REVIEWER", "PRIVACY")}
+PASSWORDS = {
+    f"{role}_PASSWORD": f"of-{role}"
+    for role in ("POSTGRES", "WORKER", "OPERATOR", "REVIEWER", "PRIVACY")
+}
 DRAIN_AND_LEAVE_S = 60
 
 
@@ -25,16 +28,37 @@ def stack():
 
 def compose_config(folder, **env):
     (folder / ".env").write_text("".join(f"{name}={value}\n" for name, value in env.items()))
-    return subprocess.run(["docker-compose", "-f", DEPLOY / "compose.yaml", "--env-file", folder / ".env", "--profile", "cli",
-                           "config"], env={"PATH": os.environ["PATH"]}, capture_output=True, text=True)
+    return subprocess.run(
+        [
+            "docker-compose",
+            "-f",
+            DEPLOY / "compose.yaml",
+            "--env-file",
+            folder / ".env",
+            "--profile",
+            "cli",
+            "config",
+        ],
+        env={"PATH": os.environ["PATH"]},
+        capture_output=True,
+        text=True,
+    )
 
 
 def start(stack, name, words, env):
     """Runs a container's command, with the stack's addresses in place of the services' names."""
+
     def local(text):
-        text = re.sub(r"postgresql://(\w+):(.*)@postgres/draftmill",
-                      lambda url: f"{stack.conninfo_of(url[1])} password={url[2]}", text)
-        return text.replace("kafka:9092", stack.brokers).replace("/run/draftmill-ui", stack.folder).replace("$$", "$")
+        text = re.sub(
+            r"postgresql://(\w+):(.*)@postgres/draftmill",
+            lambda url: f"{stack.conninfo_of(url[1])} password={url[2]}",
+            text,
+        )
+        return (
+            text.replace("kafka:9092", stack.brokers)
+            .replace("/run/draftmill-ui", stack.folder)
+            .replace("$$", "$")
+        )
 
     env = {name: local(value) for name, value in env.items() if value is not None}
     env = stack.environment(PATH=f"{os.path.dirname(DRAFTMILL)}:{os.environ['PATH']}", **env)
@@ -49,23 +73,51 @@ def test_compose(stack, tmp_path):
 
     def up(name, *words):
         service = services[name]
-        return start(stack, name, [*service.get("entrypoint", ["draftmill"]), *(words or service["command"])],
-                     service["environment"])
+        return start(
+            stack,
+            name,
+            [*service.get("entrypoint", ["draftmill"]), *(words or service["command"])],
+            service["environment"],
+        )
 
     for _ in range(2):  # It runs at every start.
         migrate = up("migrate")
         assert migrate.wait() == 0, migrate.log()
-    assert stack.sql("SELECT count(rolpassword) FROM pg_authid WHERE rolname LIKE 'draftmill%'") == [(4,)]
+    assert stack.sql(
+        "SELECT count(rolpassword) FROM pg_authid WHERE rolname LIKE 'draftmill%'"
+    ) == [(4,)]
     worker, ui = up("worker"), up("ui")
-    submit = up("cli", "submit", "--profile", "payment-reminder", "--batch", "may", "--wait",
-                f"{ROOT}/config/profiles/payment-reminder/invoices.csv")
+    submit = up(
+        "cli",
+        "submit",
+        "--profile",
+        "payment-reminder",
+        "--batch",
+        "may",
+        "--wait",
+        f"{ROOT}/config/profiles/payment-reminder/invoices.csv",
+    )
     assert submit.wait() == 0, submit.log()
     wait_until(lambda: f"{stack.folder}/socket" in ui.log(), what=ui.log)
-    page = subprocess.run(["curl", "-sf", "--unix-socket", f"{stack.folder}/socket", "-H", "X-Reviewer: admin",
-                           "http://localhost/batches"], capture_output=True, text=True).stdout
+    page = subprocess.run(
+        [
+            "curl",
+            "-sf",
+            "--unix-socket",
+            f"{stack.folder}/socket",
+            "-H",
+            "X-Reviewer: admin",
+            "http://localhost/batches",
+        ],
+        capture_output=True,
+        text=True,
+    ).stdout
     assert ">may<" in page
     ((address,),) = stack.sql("SELECT min(email) FROM draftmill.v_job_label")
-    for words, n_erased in ((["erase", "--data-subject", address], 1), (["prune", "--retention_days", "0"], 2)):
+    for words, n_erased in (
+        (["erase", "--data-subject", address], 1),
+        (["prune", "--retention_days", "0"], 2),
+    ):
         command = up("privacy", *words)
         assert command.wait() == 0, command.log()
         assert min(stack.sql("SELECT count(*) FROM draftmill.erasure")[0][0], 2) == n_erased
@@ -84,14 +136,30 @@ def test_kubernetes(stack, tmp_path):
     assert pod["terminationGracePeriodSeconds"] > DRAIN_AND_LEAVE_S
     env, port = {item["name"]: item["value"] for item in container["env"]}, str(free_port())
     assert env["DRAFTMILL_METRICS_LISTEN"] == f"0.0.0.0:{container['ports'][0]['containerPort']}"
-    subprocess.run([word.replace("/volume", str(tmp_path)) for word in pod["initContainers"][0]["command"]], check=True)
-    (state,) = (mount for mount in container["volumeMounts"] if mount["mountPath"] == env["DRAFTMILL_WORKER_STATE_DIR"])
-    worker = start(stack, "pod", [*container["command"], *container["args"]], {
-        "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"),
-        "DRAFTMILL_METRICS_LISTEN": f"127.0.0.1:{port}",
-        "DRAFTMILL_WORKER_STATE_DIR": str(tmp_path / state["subPath"])})
+    subprocess.run(
+        [word.replace("/volume", str(tmp_path)) for word in pod["initContainers"][0]["command"]],
+        check=True,
+    )
+    (state,) = (
+        mount
+        for mount in container["volumeMounts"]
+        if mount["mountPath"] == env["DRAFTMILL_WORKER_STATE_DIR"]
+    )
+    worker = start(
+        stack,
+        "pod",
+        [*container["command"], *container["args"]],
+        {
+            "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"),
+            "DRAFTMILL_METRICS_LISTEN": f"127.0.0.1:{port}",
+            "DRAFTMILL_WORKER_STATE_DIR": str(tmp_path / state["subPath"]),
+        },
+    )
     for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
         url = f"http://127.0.0.1:{port}{container[probe]['httpGet']['path']}"
-        wait_until(lambda: subprocess.run(["curl", "-sfo", "/dev/null", url]).returncode == 0, what=worker.log)
+        wait_until(
+            lambda: subprocess.run(["curl", "-sfo", "/dev/null", url]).returncode == 0,
+            what=worker.log,
+        )
     assert resource.prlimit(worker.pid, resource.RLIMIT_CORE) == (0, 0)
     assert worker.terminate() == 0

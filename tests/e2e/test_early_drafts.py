@@ -8,9 +8,10 @@ from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, send
 from stack import HELD_MS, Stack, own_config, wait_until
 
-LETTER = ("Dear Baker,\n\nYour Team plan is filed as R-{id}. You should have read our last message "
-          "before asking again." + " We are here for you." * 80 +
-          "\n\nKind regards,\nThe Customer Team")
+LETTER = (
+    "Dear Baker,\n\nYour Team plan is filed as R-{id}. You should have read our last message "
+    "before asking again." + " We are here for you." * 80 + "\n\nKind regards,\nThe Customer Team"
+)
 
 
 @pytest.fixture(scope="module")
@@ -38,9 +39,15 @@ def kinds(stack, id):
 
 
 def test_the_edits_turn_the_draft_into_the_text(stack):
-    send(stack, email("clean", "clean"), email("ja", "tone", language="ja"), job("two", "tone"),
-         email("whole", "missing"), email("none", "refused"),
-         job("poor", draft="Dear Baker", limits={"max_total_tokens": 1}))
+    send(
+        stack,
+        email("clean", "clean"),
+        email("ja", "tone", language="ja"),
+        job("two", "tone"),
+        email("whole", "missing"),
+        email("none", "refused"),
+        job("poor", draft="Dear Baker", limits={"max_total_tokens": 1}),
+    )
     drain(stack)
     assert kinds(stack, "clean") == kinds(stack, "poor") == ["draft", "outcome"]
     assert kinds(stack, "none") == ["outcome"]
@@ -51,8 +58,12 @@ def test_the_edits_turn_the_draft_into_the_text(stack):
 
 
 def test_the_share_counts_what_differs(stack):
-    share = dict(stack.sql("SELECT id, array[sum(n_changed), max(n_bytes)] "
-                           "FROM draftmill.draft JOIN draftmill.job USING (job_no) GROUP BY id"))
+    share = dict(
+        stack.sql(
+            "SELECT id, array[sum(n_changed), max(n_bytes)] "
+            "FROM draftmill.draft JOIN draftmill.job USING (job_no) GROUP BY id"
+        )
+    )
     assert share["poor"] == [0, len("Dear Baker")] and share["clean"][0] == 0
     assert share["two"][0] == len("You should have read our last message before asking again")
     assert 0 < share["whole"][0] < share["whole"][1] / 4
@@ -84,7 +95,11 @@ def test_the_order_holds_when_another_worker_has_the_earlier_events(stack, has_e
 
 
 def test_verify_misses_no_early_event(stack):
-    stack.sql("DELETE FROM draftmill.outbox WHERE kind = 'edits.1'; "
-              "DELETE FROM draftmill.outbox_sent WHERE kind = 'edits.1'")
-    errors = json.loads(stack.draftmill("verify", "--json", "--results", check=False).stdout)["errors"]
+    stack.sql(
+        "DELETE FROM draftmill.outbox WHERE kind = 'edits.1'; "
+        "DELETE FROM draftmill.outbox_sent WHERE kind = 'edits.1'"
+    )
+    errors = json.loads(stack.draftmill("verify", "--json", "--results", check=False).stdout)[
+        "errors"
+    ]
     golden("\n".join(sorted({error["what"] for error in errors})))

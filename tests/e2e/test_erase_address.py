@@ -1,4 +1,5 @@
-"""`draftmill erase` finds an email address wherever it was recorded, and reports what it must leave.
+"""`draftmill erase` finds an email address wherever it was recorded, and reports what it
+must leave.
 
 The database has the locale C, in which PostgreSQL knows the case of ASCII letters only.
 """
@@ -35,7 +36,11 @@ def stack():
 
 
 def as_privacy(stack, *words, status=0):
-    done = stack.draftmill(*words, env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_privacy")}, check=False)
+    done = stack.draftmill(
+        *words,
+        env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_privacy")},
+        check=False,
+    )
     assert done.returncode == status, done.stdout + done.stderr
     return done.stdout
 
@@ -46,57 +51,116 @@ def erase(stack, key, *words, status=0):
 
 def not_erased(stack, prefix):
     """Pruned jobs count too, because they keep their hashes."""
-    return {id.removeprefix(prefix) for (id,) in stack.sql(
-        "SELECT id FROM draftmill.job JOIN draftmill.job_key USING (job_no) WHERE starts_with(id, %s) AND sha IS NOT NULL", [prefix])}
+    return {
+        id.removeprefix(prefix)
+        for (id,) in stack.sql(
+            (
+                "SELECT id FROM draftmill.job JOIN draftmill.job_key USING (job_no) WHERE"
+                " starts_with(id, %s) AND sha IS NOT NULL"
+            ),
+            [prefix],
+        )
+    }
 
 
 def reminder(id, email, **fields):
-    return {"id": id, "profile": "payment-reminder", "variables": {
-        "customer": "Ana Baker", "email": email, "invoice_no": "A-17", "amount_cents": 1200, "currency": "usd",
-        "due_date": "2026-11-02", "pay_url": "https://pay.example.com/17"}, **fields}
+    return {
+        "id": id,
+        "profile": "payment-reminder",
+        "variables": {
+            "customer": "Ana Baker",
+            "email": email,
+            "invoice_no": "A-17",
+            "amount_cents": 1200,
+            "currency": "usd",
+            "due_date": "2026-11-02",
+            "pay_url": "https://pay.example.com/17",
+        },
+        **fields,
+    }
 
 
 def test_jobs_are_found_in_any_case_and_any_place(stack):
-    send(stack, reminder("a-subject", ANA), reminder("a-capital", "Ana@example.net"), reminder("a-domain", "ana@EXAMPLE.NET"),
-         reminder("a-private", "ANA@example.net", data_subject="4711"),
-         job("a-list", variables={"copies": ["bo@example.net", "Ana@Example.Net"]}, data_subject="4712"),
-         job("a-string", variables={"history": f"She wrote from\n{ANA}."}), job("a-tag", tags=[ANA]),
-         job("a-source", sources=[{"id": "mail", "text": f"From: Ana <{ANA}>"}]), job("a-draft", draft=f"Write to {ANA}, please."),
-         job("a-note", stakes="high"), job("a-edit", stakes="high"), job("a-reviewed", stakes="high"),
-         reminder("a-dana", "dana@example.net"), reminder("a-australian", "ana@example.net.au"))
+    send(
+        stack,
+        reminder("a-subject", ANA),
+        reminder("a-capital", "Ana@example.net"),
+        reminder("a-domain", "ana@EXAMPLE.NET"),
+        reminder("a-private", "ANA@example.net", data_subject="4711"),
+        job(
+            "a-list",
+            variables={"copies": ["bo@example.net", "Ana@Example.Net"]},
+            data_subject="4712",
+        ),
+        job("a-string", variables={"history": f"She wrote from\n{ANA}."}),
+        job("a-tag", tags=[ANA]),
+        job("a-source", sources=[{"id": "mail", "text": f"From: Ana <{ANA}>"}]),
+        job("a-draft", draft=f"Write to {ANA}, please."),
+        job("a-note", stakes="high"),
+        job("a-edit", stakes="high"),
+        job("a-reviewed", stakes="high"),
+        reminder("a-dana", "dana@example.net"),
+        reminder("a-australian", "ana@example.net.au"),
+    )
     drain(stack)
     decide(stack, review_of(stack, "a-note"), "reject", note=f"{ANA} complained.")
     decide(stack, review_of(stack, "a-edit"), "edit", text=f"Dear {ANA}")
     drain(stack)
     result = json.loads(erase(stack, ANA, "--json"))
     assert not_erased(stack, "a-") == {"reviewed", "dana", "australian"}
-    assert (result["n_jobs"], result["n_dead_letters"], result["n_jobs_without_subject"], result["not_erased"]) == (11, 0, 0, [])
+    assert (
+        result["n_jobs"],
+        result["n_dead_letters"],
+        result["n_jobs_without_subject"],
+        result["not_erased"],
+    ) == (11, 0, 0, [])
     stack.draftmill("verify", "--results")
 
 
 def test_dead_letters_are_found_whatever_their_data_subject(stack):
     address = "Jürgen@example.net"
-    theirs = job("letter", variables={"contact": address.upper()}, data_subject="4713", profile="unknown")
-    stack.produce("draftmill.jobs", json.dumps(theirs), json.dumps({"to": address, "name": "森"}, ensure_ascii=False).encode()[:-3],
-                  json.dumps({"to": "hans-" + address}))
+    theirs = job(
+        "letter", variables={"contact": address.upper()}, data_subject="4713", profile="unknown"
+    )
+    stack.produce(
+        "draftmill.jobs",
+        json.dumps(theirs),
+        json.dumps({"to": address, "name": "森"}, ensure_ascii=False).encode()[:-3],
+        json.dumps({"to": "hans-" + address}),
+    )
     stack.produce("draftmill.jobs", "by key", key=address.lower())
     stack.produce("draftmill.jobs", "by header", headers=[("to", f"<{address}>")])
     drain(stack)
-    assert json.loads(erase(stack, address, "--json")).items() >= {"n_jobs": 0, "n_dead_letters": 4}.items()
-    assert stack.sql("SELECT convert_from(value, 'UTF8')::json ->> 'to' FROM draftmill.dead_letter WHERE salt IS NOT NULL") == [
-        ("hans-" + address,)]
+    assert (
+        json.loads(erase(stack, address, "--json")).items()
+        >= {"n_jobs": 0, "n_dead_letters": 4}.items()
+    )
+    assert stack.sql(
+        "SELECT convert_from(value, 'UTF8')::json ->> 'to' FROM draftmill.dead_letter WHERE salt IS"
+        " NOT NULL"
+    ) == [("hans-" + address,)]
 
 
 def test_other_keys_keep_their_case(stack):
-    send(stack, job("k-lower", data_subject="cust-a"), job("k-upper", data_subject="CUST-A"), job("k-mention", tags=["cust-a"]))
+    send(
+        stack,
+        job("k-lower", data_subject="cust-a"),
+        job("k-upper", data_subject="CUST-A"),
+        job("k-mention", tags=["cust-a"]),
+    )
     drain(stack)
     erase(stack, "cust-a")
     assert not_erased(stack, "k-") == {"upper", "mention"}
 
 
 def test_an_address_that_cannot_be_erased_is_a_failure(stack):
-    send(stack, job("Bo@example.org"), reminder("may-bo@example.org", "bo@example.org"), job("jimbo@example.org"),
-         reminder("cy@example.org/1", "Cy@example.org", data_subject="4714"))
+    send(
+        stack,
+        job("Bo@example.org"),
+        reminder("may-bo@example.org", "bo@example.org"),
+        job("jimbo@example.org"),
+        reminder("cy@example.org/1", "Cy@example.org", data_subject="4714"),
+    )
     decide(stack, review_of(stack, "a-reviewed"), "approve", reviewer="bo@example.org")
     drain(stack)
     for _ in range(2):
@@ -105,7 +169,8 @@ def test_an_address_that_cannot_be_erased_is_a_failure(stack):
     assert not_erased(stack, "Bo@") == not_erased(stack, "may-") == set()
     assert not_erased(stack, "jimbo@") and "reviewed" in not_erased(stack, "a-")
     assert json.loads(erase(stack, "4714", "--json", status=1))["not_erased"] == [
-        {"column_name": "job.id", "n_rows": 1, "job_no": str(number_of(stack, "cy@example.org/1"))}]
+        {"column_name": "job.id", "n_rows": 1, "job_no": str(number_of(stack, "cy@example.org/1"))}
+    ]
     connection = stack.connect()
     connection.cursor().execute("SELECT draftmill.erase('bo@example.org')")
     assert "decision.reviewer, job.id" in connection.notices[0]
@@ -122,13 +187,22 @@ def test_it_says_what_it_withdrew_and_that_check_names_are_kept(stack):
 
 
 def test_pruned_jobs_are_found_by_their_hash(stack):
-    subjects = {"new": "éVa.Lee@example.org", "old": "Éva.lee@EXAMPLE.org", "other": "eva.lee@example.org"}
+    subjects = {
+        "new": "éVa.Lee@example.org",
+        "old": "Éva.lee@EXAMPLE.org",
+        "other": "eva.lee@example.org",
+    }
     send(stack, *(job(f"p-{id}", data_subject=subject) for id, subject in subjects.items()))
     drain(stack)
     as_privacy(stack, "prune", "--retention_days", "0")
     assert stack.sql("SELECT count(salt) FROM draftmill.job WHERE id LIKE 'p-%'") == [(0,)]
-    stack.sql("UPDATE draftmill.job_key SET data_subject = %s WHERE job_no = %s",  # as 0.1.0 pruned it
-              ["sha256:" + hashlib.sha256(subjects["old"].encode()).hexdigest(), number_of(stack, "p-old")])
+    stack.sql(
+        "UPDATE draftmill.job_key SET data_subject = %s WHERE job_no = %s",  # as 0.1.0 pruned it
+        [
+            "sha256:" + hashlib.sha256(subjects["old"].encode()).hexdigest(),
+            number_of(stack, "p-old"),
+        ],
+    )
     erase(stack, "éva.lee@example.org")
     assert not_erased(stack, "p-") == {"other"}
     stack.draftmill("verify")
@@ -138,48 +212,90 @@ def is_found(stack, address, stored):
     if not stack.sql("SELECT FROM draftmill.dead_letter"):
         stack.produce("draftmill.jobs", "not a job")
         drain(stack)
-    stack.sql("UPDATE draftmill.dead_letter SET value = %s WHERE dead_letter_no = (SELECT min(dead_letter_no) FROM draftmill.dead_letter)",
-              [stored if isinstance(stored, bytes) else stored.encode()])
+    stack.sql(
+        (
+            "UPDATE draftmill.dead_letter SET value = %s WHERE dead_letter_no = (SELECT"
+            " min(dead_letter_no) FROM draftmill.dead_letter)"
+        ),
+        [stored if isinstance(stored, bytes) else stored.encode()],
+    )
     return stack.sql("SELECT cardinality(draftmill.numbers_of(%s))", [address]) == [(1,)]
 
 
-@pytest.mark.parametrize("address, stored", [
-    ("οδος@example.gr", "ΟΔΟΣ@EXAMPLE.GR"), ("ΟΔΟΣ@example.gr", "οδοσ@example.gr"), ("ИВАН@пример.рф", json.dumps("иван@ПРИМЕР.РФ")),
-    ("straße@example.de", "STRASSE@example.de"), ("ışık.ali@example.tr", "IŞIK.ALİ@example.tr"),
-    ("zoë@example.net", unicodedata.normalize("NFD", "ZOË@example.net")), ("zoë@example.net", "für ZOË@example.net".encode("latin-1")),
-    ("zoë@example.net", '"Zoë@example.net"'.encode("utf-16")), ("zoë@example.net", b"\xff\0" + "Zoë@example.net".encode() + b"\xe6"),
-    ("𠮷田@example.jp", json.dumps("𠮷田@example.jp")), ("a+b(c)@example.net", "A+B(C)@example.net"),
-    (ANA, r'"\u0041na\u0040example.net"'), (ANA, json.dumps(json.dumps(f"é\n{ANA}\t"))), (ANA, rf'\ud800 \u0000{ANA} \udc00 \u00'),
-    (ANA, "https://example.com/stop?to=Ana%40example.net&x=%ff"), (ANA, f"連絡先は{ANA}です"), (ANA, f"“{ANA}”"), (ANA, f"'{ANA}'"),
-    (ANA, f"mailto:{ANA}?subject=x"), (ANA, f"see...{ANA}. Bye"), (ANA, f"{ANA}-2026"), (ANA, f"\0\0\0\0\1\x1e{ANA}Hxyz"),
-    ("annabelle.lee@example.net", "\0\0\0\0\x012annabelle.lee@example.netB"),
-])
+@pytest.mark.parametrize(
+    "address, stored",
+    [
+        ("οδος@example.gr", "ΟΔΟΣ@EXAMPLE.GR"),
+        ("ΟΔΟΣ@example.gr", "οδοσ@example.gr"),
+        ("ИВАН@пример.рф", json.dumps("иван@ПРИМЕР.РФ")),
+        ("straße@example.de", "STRASSE@example.de"),
+        ("ışık.ali@example.tr", "IŞIK.ALİ@example.tr"),
+        ("zoë@example.net", unicodedata.normalize("NFD", "ZOË@example.net")),
+        ("zoë@example.net", "für ZOË@example.net".encode("latin-1")),
+        ("zoë@example.net", '"Zoë@example.net"'.encode("utf-16")),
+        ("zoë@example.net", b"\xff\0" + "Zoë@example.net".encode() + b"\xe6"),
+        ("𠮷田@example.jp", json.dumps("𠮷田@example.jp")),
+        ("a+b(c)@example.net", "A+B(C)@example.net"),
+        (ANA, r'"\u0041na\u0040example.net"'),
+        (ANA, json.dumps(json.dumps(f"é\n{ANA}\t"))),
+        (ANA, rf"\ud800 \u0000{ANA} \udc00 \u00"),
+        (ANA, "https://example.com/stop?to=Ana%40example.net&x=%ff"),
+        (ANA, f"連絡先は{ANA}です"),
+        (ANA, f"“{ANA}”"),
+        (ANA, f"'{ANA}'"),
+        (ANA, f"mailto:{ANA}?subject=x"),
+        (ANA, f"see...{ANA}. Bye"),
+        (ANA, f"{ANA}-2026"),
+        (ANA, f"\0\0\0\0\1\x1e{ANA}Hxyz"),
+        ("annabelle.lee@example.net", "\0\0\0\0\x012annabelle.lee@example.netB"),
+    ],
+)
 def test_a_spelling_of_the_address_is_found(stack, address, stored):
     assert is_found(stack, address, stored)
 
 
-@pytest.mark.parametrize("address, stored", [
-    *((ANA, before + ANA) for before in ("d", "jo.", "jo-", "jo_", "jo+", "o'", "o’", "1", "é", r"\u00e9", "я")),
-    *((ANA, ANA + after) for after in ("work", ".au", "-shop.com", "2")),
-    (ANA, "ana@examplexnet"), (ANA, "ána@example.net"), (ANA, f"\0\0\0\0\1\x20d{ANA}\2"), (ANA, f"d{ANA}".encode("utf-16")),
-    ("nana@example.net", json.dumps(f"\n{ANA}")), ("田中@example.jp", "山田中@example.jp"),
-])
+@pytest.mark.parametrize(
+    "address, stored",
+    [
+        *(
+            (ANA, before + ANA)
+            for before in ("d", "jo.", "jo-", "jo_", "jo+", "o'", "o’", "1", "é", r"\u00e9", "я")
+        ),
+        *((ANA, ANA + after) for after in ("work", ".au", "-shop.com", "2")),
+        (ANA, "ana@examplexnet"),
+        (ANA, "ána@example.net"),
+        (ANA, f"\0\0\0\0\1\x20d{ANA}\2"),
+        (ANA, f"d{ANA}".encode("utf-16")),
+        ("nana@example.net", json.dumps(f"\n{ANA}")),
+        ("田中@example.jp", "山田中@example.jp"),
+    ],
+)
 def test_another_persons_address_is_not_found(stack, address, stored):
     assert not is_found(stack, address, stored)
 
 
 def test_any_address_of_a_list_finds_its_job(stack):
-    (pathlib.Path(stack.config).parent / "profiles/listed.yaml").write_text("""
+    (pathlib.Path(stack.config).parent / "profiles/listed.yaml").write_text(
+        """
 task: Write.
 models: {generator: drafting, critic: critiquing}
 variables:
   to: {type: list, private: true, items: {type: email}}
 data_subject: to
 limits: {max_cost_usd: 0.40}
-""")
-    send(stack, *({"id": f"listed-{name}", "profile": "listed", "variables": {"to": to}} for name, to in {
-        "second": "ap@example.net;cfo@example.net", "first": "cfo@example.net, ap@example.net",
-        "other": "ap@example.net,vice-cfo@example.net"}.items()))
+"""
+    )
+    send(
+        stack,
+        *(
+            {"id": f"listed-{name}", "profile": "listed", "variables": {"to": to}}
+            for name, to in {
+                "second": "ap@example.net;cfo@example.net",
+                "first": "cfo@example.net, ap@example.net",
+                "other": "ap@example.net,vice-cfo@example.net",
+            }.items()
+        ),
+    )
     drain(stack)
     erase(stack, "cfo@example.net")
     assert not_erased(stack, "listed-") == {"other"}

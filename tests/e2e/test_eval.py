@@ -28,7 +28,12 @@ def add_profile(stack, name, *edits):
 
 
 def letter(id, scenario="clean", variables=None, **fields):
-    return job(id, scenario, {"email": f"{id}@example.com", **(variables or {})}, **{"batch": "jan", **fields})
+    return job(
+        id,
+        scenario,
+        {"email": f"{id}@example.com", **(variables or {})},
+        **{"batch": "jan", **fields},
+    )
 
 
 @pytest.fixture
@@ -37,12 +42,23 @@ def stack():
     avoid_midnight()
     with Stack() as stack:
         stack.config = own_config(stack.folder)
-        add_profile(stack, "next", ("# events: drafts ", "events: drafts "), ("pass_score: 80", "pass_score: 81\nhold: true"))
+        add_profile(
+            stack,
+            "next",
+            ("# events: drafts ", "events: drafts "),
+            ("pass_score: 80", "pass_score: 81\nhold: true"),
+        )
         stack.settings.update(QUICK_GROUP)
         stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        send(stack, *(letter(f"j{i}", scenario, {"note": "Thanks."} if i else {}) for i, scenario in enumerate(SCENARIOS)))
+        send(
+            stack,
+            *(
+                letter(f"j{i}", scenario, {"note": "Thanks."} if i else {})
+                for i, scenario in enumerate(SCENARIOS)
+            ),
+        )
         drain(stack)
         yield stack
 
@@ -65,8 +81,11 @@ def evaluate(stack, *words, profile="next", baseline="jan"):
 
 def start_and_interrupt(stack, *words):
     """Starts an evaluation while no worker is running, and presses Ctrl-C. Returns its name."""
-    process = Process([DRAFTMILL, "eval", "--baseline", "jan", "--profile", "next", *words], f"{stack.folder}/eval.log",
-                      stack.environment(**as_operator(stack), TEST_SPEEDUP="10"))
+    process = Process(
+        [DRAFTMILL, "eval", "--baseline", "jan", "--profile", "next", *words],
+        f"{stack.folder}/eval.log",
+        stack.environment(**as_operator(stack), TEST_SPEEDUP="10"),
+    )
     wait_until(lambda: "`draftmill worker`" in process.log(), what="the hint")
     process.send(signal.SIGINT)
     process.end()
@@ -75,16 +94,41 @@ def start_and_interrupt(stack, *words):
 
 def effects(stack):
     """Everything that an evaluation must leave unchanged."""
-    tables = ("release", "output_queue", "outbox", "open_review", "replacement", "v_output", "v_job_status", "v_review", "batch_sample")
-    seen = {table: sorted(stack.sql(f"SELECT job_no FROM draftmill.{table}" if table != "batch_sample" else
-                                    "SELECT batch FROM draftmill.batch_sample")) for table in tables}
+    tables = (
+        "release",
+        "output_queue",
+        "outbox",
+        "open_review",
+        "replacement",
+        "v_output",
+        "v_job_status",
+        "v_review",
+        "batch_sample",
+    )
+    seen = {
+        table: sorted(
+            stack.sql(
+                f"SELECT job_no FROM draftmill.{table}"
+                if table != "batch_sample"
+                else "SELECT batch FROM draftmill.batch_sample"
+            )
+        )
+        for table in tables
+    }
     seen.update({topic: len(stack.consume(topic)) for topic in TOPICS})
-    for words in (("report", "--json"), ("report", "--alerts", "--json"), ("export",), ("export", "--missing"),
-                  ("show", "--json", "j0")):
+    for words in (
+        ("report", "--json"),
+        ("report", "--alerts", "--json"),
+        ("export",),
+        ("export", "--missing"),
+        ("show", "--json", "j0"),
+    ):
         seen[words] = command(stack, *words).stdout
     seen["jan"] = stack.sql("SELECT * FROM draftmill.v_batch WHERE batch = 'jan'")
     seen["judge"] = stack.sql("SELECT * FROM draftmill.draw_judge_sample('passed', null, 100)")
-    seen["critic"] = stack.sql("SELECT sum(n_calls) FROM draftmill.profile, draftmill.first_critic_input(profile_sha)")
+    seen["critic"] = stack.sql(
+        "SELECT sum(n_calls) FROM draftmill.profile, draftmill.first_critic_input(profile_sha)"
+    )
     return seen
 
 
@@ -96,44 +140,75 @@ def test_an_evaluation_has_no_effect_although_its_worker_is_killed(stack):
 
     stack.model.control(latency_ms=300)
     victim = stack.start_worker()
-    wait_until(lambda: count(stack, "draft JOIN draftmill.job USING (job_no) WHERE baseline_no > 0"), what="a draft")
+    wait_until(
+        lambda: count(stack, "draft JOIN draftmill.job USING (job_no) WHERE baseline_no > 0"),
+        what="a draft",
+    )
     victim.kill()
     stack.bury(victim)
     stack.model.control(latency_ms=1)
     drain(stack)
 
-    pairs = stack.sql("SELECT b.stop_reason, e.stop_reason FROM draftmill.v_job e "
-                      "JOIN draftmill.v_job b ON b.job_no = e.baseline_no WHERE e.batch = %s", [name])
+    pairs = stack.sql(
+        (
+            "SELECT b.stop_reason, e.stop_reason FROM draftmill.v_job e "
+            "JOIN draftmill.v_job b ON b.job_no = e.baseline_no WHERE e.batch = %s"
+        ),
+        [name],
+    )
     assert len(pairs) == N and all(old == new for old, new in pairs) and len(set(pairs)) > 1
     stack.sql("SELECT draftmill.requeue()")
     assert effects(stack) == before
     stack.sql("SELECT draftmill.reset_rollups()")
     assert effects(stack) == before
     assert json.loads(command(stack, "report", "--batch", name, "--json").stdout)["n_pairs"] == N
-    assert stack.sql("SELECT n_jobs, n_done, n_escalated, budget_usd FROM draftmill.v_batch WHERE batch = %s", [name]) == [(N, N, 0, 5)]
+    assert stack.sql(
+        "SELECT n_jobs, n_done, n_escalated, budget_usd FROM draftmill.v_batch WHERE batch = %s",
+        [name],
+    ) == [(N, N, 0, 5)]
     verify.everything(stack, lost=True)
 
     [(escalated, sha)] = stack.sql(
-        "SELECT job_no, encode(sha256(convert_to(body, 'UTF8')), 'hex') FROM draftmill.v_job JOIN draftmill.draft "
-        "USING (job_no, draft_no) WHERE batch = %s AND outcome = 'escalated' LIMIT 1", [name])
-    assert stack.sql("SELECT state, reason FROM draftmill.decide(%s, 'approve', draft_sha256 => %s, reviewer => 'Ana')",
-                     [escalated, sha], role="draftmill_reviewer") == [("refused", "no_review")]
+        (
+            "SELECT job_no, encode(sha256(convert_to(body, 'UTF8')), 'hex') FROM draftmill.v_job"
+            " JOIN draftmill.draft USING (job_no, draft_no) WHERE batch = %s AND outcome ="
+            " 'escalated' LIMIT 1"
+        ),
+        [name],
+    )
+    assert stack.sql(
+        (
+            "SELECT state, reason FROM draftmill.decide(%s, 'approve', draft_sha256 => %s, reviewer"
+            " => 'Ana')"
+        ),
+        [escalated, sha],
+        role="draftmill_reviewer",
+    ) == [("refused", "no_review")]
     golden(without_numbers(heading(command(stack, "show", str(escalated)).stdout)))
     with pytest.raises(psycopg2.Error) as refusal:
         stack.sql("SELECT draftmill.release_batch(%s)", [name], role="draftmill_operator")
     golden(refusal.value.diag.message_primary)
-    stack.sql("INSERT INTO draftmill.release (job_no, ready_at, hash) VALUES (%s, now(), '')", [escalated])
+    stack.sql(
+        "INSERT INTO draftmill.release (job_no, ready_at, hash) VALUES (%s, now(), '')", [escalated]
+    )
     errors = json.loads(command(stack, "verify", "--json").stdout)["errors"]
     golden("\n".join(sorted(error["what"] for error in errors if error["table"] == "release")))
 
 
 def test_the_sample_and_what_the_profile_rejects(stack):
-    send(stack, letter("j1", revision=1, variables={"note": "Again."}),
-         letter("late", variables={"note": "Hurry."}, not_after="2099-01-01T00:00:00Z"),
-         letter("expired", not_after="2020-01-01T00:00:00Z"), letter("gone"), letter("other", batch="feb"))
+    send(
+        stack,
+        letter("j1", revision=1, variables={"note": "Again."}),
+        letter("late", variables={"note": "Hurry."}, not_after="2099-01-01T00:00:00Z"),
+        letter("expired", not_after="2020-01-01T00:00:00Z"),
+        letter("gone"),
+        letter("other", batch="feb"),
+    )
     drain(stack)
     stack.sql("SELECT draftmill.erase('gone@example.com')")
-    add_profile(stack, "noted", ("note:      {type: string, optional: true}", "note: {type: string}"))
+    add_profile(
+        stack, "noted", ("note:      {type: string, optional: true}", "note: {type: string}")
+    )
     add_profile(stack, "exposed", ("{type: email, private: true,", "{type: email,"))
     worker = stack.start_worker()
 
@@ -141,14 +216,22 @@ def test_the_sample_and_what_the_profile_rejects(stack):
     assert done.returncode == 65 and "j0: variables.note" in done.stderr
     result = json.loads(done.stdout)
     assert (result["n_pairs"], result["left_out"]["n_rejected"]) == (N, 1)
-    assert sorted(stack.sql("SELECT b.id, b.revision, e.not_after FROM draftmill.job e JOIN draftmill.job b ON b.job_no = e.baseline_no")) \
-        == [("j1", 1, None), *((f"j{i}", 0, None) for i in range(2, N)), ("late", 0, None)]
+    assert sorted(
+        stack.sql(
+            "SELECT b.id, b.revision, e.not_after FROM draftmill.job e JOIN draftmill.job b ON"
+            " b.job_no = e.baseline_no"
+        )
+    ) == [("j1", 1, None), *((f"j{i}", 0, None) for i in range(2, N)), ("late", 0, None)]
 
     done = evaluate(stack, "--sample", "3")
     assert done.returncode == 0 and count(stack, "job WHERE batch = 'eval:2'") == 3
     assert done.stdout == command(stack, "report", "--batch", "eval:2").stdout
 
-    for done in (evaluate(stack, profile="exposed"), evaluate(stack, profile="unknown"), evaluate(stack, baseline="unknown")):
+    for done in (
+        evaluate(stack, profile="exposed"),
+        evaluate(stack, profile="unknown"),
+        evaluate(stack, baseline="unknown"),
+    ):
         assert done.returncode == 65
         golden(re.sub(r"\b(j\d|late)\b", "ID", done.stderr))
     assert count(stack, "evaluation") == count(stack, "batch WHERE batch LIKE 'eval:%'") == 2
@@ -159,27 +242,59 @@ def test_the_sample_and_what_the_profile_rejects(stack):
 def test_only_eval_creates_evaluation_jobs_and_commands_refuse_them(stack):
     name = start_and_interrupt(stack, "--sample", "1")
     [(id, row)] = stack.sql("SELECT id, to_json(j) FROM draftmill.job j WHERE batch = %s", [name])
-    send(stack, letter("intruder", batch=name), letter(id, source=name, revision=1), letter("hidden", source=f" {name}"))
+    send(
+        stack,
+        letter("intruder", batch=name),
+        letter(id, source=name, revision=1),
+        letter("hidden", source=f" {name}"),
+    )
     drain(stack)
     assert count(stack, "dead_letter WHERE detail LIKE '%eval%'") == 3
     assert count(stack, "job") == N + 1
 
-    for words in (("export", "--batch", name), ("rerun", "--batch", name), ("batch", "release", name),
-                  ("eval", "--baseline", name, "--profile", "next"), ("submit", "--batch", name, "--profile", "next", "-")):
+    for words in (
+        ("export", "--batch", name),
+        ("rerun", "--batch", name),
+        ("batch", "release", name),
+        ("eval", "--baseline", name, "--profile", "next"),
+        ("submit", "--batch", name, "--profile", "next", "-"),
+    ):
         done = command(stack, *words, input=json.dumps(letter("new")))
         assert done.returncode == 65 and not done.stdout, words
         golden(done.stderr)
 
-    [(other,)] = stack.sql("SELECT min(job_no) FROM draftmill.job WHERE baseline_no IS NULL AND job_no <> %s", [row["baseline_no"]])
+    [(other,)] = stack.sql(
+        "SELECT min(job_no) FROM draftmill.job WHERE baseline_no IS NULL AND job_no <> %s",
+        [row["baseline_no"]],
+    )
     [(subject,)] = stack.sql("SELECT data_subject FROM draftmill.job WHERE job_no = %s", [other])
-    valid = {**row, "job_no": row["job_no"] + 1, "baseline_no": other, "id": f"{name}/{other}", "data_subject": subject}
+    valid = {
+        **row,
+        "job_no": row["job_no"] + 1,
+        "baseline_no": other,
+        "id": f"{name}/{other}",
+        "data_subject": subject,
+    }
 
     def add(**changes):
-        stack.sql("SELECT draftmill.add_evaluation_job(json_populate_record(null::draftmill.job, %s), '')",
-                  [json.dumps({**valid, **changes})], role="draftmill_operator")
+        stack.sql(
+            (
+                "SELECT draftmill.add_evaluation_job(json_populate_record(null::draftmill.job,"
+                " %s), '')"
+            ),
+            [json.dumps({**valid, **changes})],
+            role="draftmill_operator",
+        )
 
-    for changes in ({"baseline_no": None}, {"source": ""}, {"batch": "jan"}, {"id": "j0"}, {"revision": 1}, {"held": True},
-                    {"data_subject": None}):
+    for changes in (
+        {"baseline_no": None},
+        {"source": ""},
+        {"batch": "jan"},
+        {"id": "j0"},
+        {"revision": 1},
+        {"held": True},
+        {"data_subject": None},
+    ):
         with pytest.raises(psycopg2.errors.RaiseException):
             add(**changes)
     add()
@@ -189,22 +304,29 @@ def test_the_budget_stops_an_evaluation_and_does_not_block_erasure(stack):
     worker = stack.start_worker()
     done = evaluate(stack, "--budget", "0.000001")
     assert done.returncode == 3 and "draftmill batch budget 'eval:1'" in done.stderr
-    wait_until(lambda: count(stack, "queue WHERE parked_for IS NOT NULL") == N, what="all jobs to be parked")
+    wait_until(
+        lambda: count(stack, "queue WHERE parked_for IS NOT NULL") == N,
+        what="all jobs to be parked",
+    )
     assert worker.terminate() == 0
     assert stack.sql("SELECT draftmill.count_parked_jobs()") == [(0,)]
 
     [(j1,)] = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'j1'")
-    assert stack.sql("SELECT draftmill.erase('j0@example.com'), draftmill.erase_jobs(%s)", [j1]) == [(2, 2)]
+    assert stack.sql(
+        "SELECT draftmill.erase('j0@example.com'), draftmill.erase_jobs(%s)", [j1]
+    ) == [(2, 2)]
     stack.sql("SELECT draftmill.requeue()")
     assert command(stack, "batch", "budget", "eval:1", "5").returncode == 0
     drain(stack)
     result = json.loads(command(stack, "report", "--batch", "eval:1", "--json").stdout)
     assert (result["n_pairs"], result["left_out"]["n_running"]) == (N - 2, 0)
 
-    assert stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'j2'") == [(2,)]
+    assert stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'j2'") == [
+        (2,)
+    ]
     erased = stack.sql("SELECT job_no FROM draftmill.job WHERE baseline_no > 0 AND payload IS NULL")
     assert len(erased) == 3
-    for number, in erased:
+    for (number,) in erased:
         golden(without_numbers(heading(command(stack, "show", str(number)).stdout)))
     assert count(stack, "draft JOIN draftmill.erasure USING (job_no) WHERE body IS NOT NULL") == 0
     assert command(stack, "verify").returncode == 0
@@ -224,4 +346,10 @@ def test_the_daily_cap_stops_an_evaluation(stack):
     stack.start_worker("--spend.daily_cap_usd", str(spent))
     done = evaluate(stack)
     assert done.returncode == 3 and "spend.daily_cap_usd" in done.stderr
-    assert count(stack, "step JOIN draftmill.job USING (job_no) WHERE baseline_no > 0 AND input = 'responded'") == 0
+    assert (
+        count(
+            stack,
+            "step JOIN draftmill.job USING (job_no) WHERE baseline_no > 0 AND input = 'responded'",
+        )
+        == 0
+    )

@@ -25,10 +25,16 @@ STATUSES = [
 @contextlib.contextmanager
 def failing(stack, routine, statement):
     ((original, arguments, result),) = stack.sql(
-        "SELECT pg_get_functiondef(oid), pg_get_function_arguments(oid), pg_get_function_result(oid) "
-        "FROM pg_proc WHERE oid = %s::regproc", [f"draftmill.{routine}"])
-    stack.sql(f"CREATE OR REPLACE FUNCTION draftmill.{routine}({arguments}) RETURNS {result} "
-              f"LANGUAGE plpgsql AS $$ begin {statement}; end $$")
+        (
+            "SELECT pg_get_functiondef(oid), pg_get_function_arguments(oid),"
+            " pg_get_function_result(oid) FROM pg_proc WHERE oid = %s::regproc"
+        ),
+        [f"draftmill.{routine}"],
+    )
+    stack.sql(
+        f"CREATE OR REPLACE FUNCTION draftmill.{routine}({arguments}) RETURNS {result} "
+        f"LANGUAGE plpgsql AS $$ begin {statement}; end $$"
+    )
     try:
         yield
     finally:
@@ -37,15 +43,24 @@ def failing(stack, routine, statement):
 
 def run(stack, line):
     role = "draftmill_privacy" if line.startswith("erase") else "draftmill_operator"
-    return stack.draftmill(*line.split(), "--database.conninfo", stack.conninfo_of(role), input="", check=False)
+    return stack.draftmill(
+        *line.split(), "--database.conninfo", stack.conninfo_of(role), input="", check=False
+    )
 
 
-@pytest.mark.parametrize("line, routine, statuses", STATUSES, ids=[line.split()[0] for line, _, _ in STATUSES])
-def test_a_failed_query_ends_the_command_with_one_error_and_no_output(stack, line, routine, statuses):
+@pytest.mark.parametrize(
+    "line, routine, statuses", STATUSES, ids=[line.split()[0] for line, _, _ in STATUSES]
+)
+def test_a_failed_query_ends_the_command_with_one_error_and_no_output(
+    stack, line, routine, statuses
+):
     for (failure, statement), status in zip(FAILURES.items(), statuses, strict=True):
         with failing(stack, routine, statement):
             done = run(stack, line)
-        assert (done.returncode, done.stdout, len(done.stderr.splitlines())) == (status, "", 1), (failure, done.stderr)
+        assert (done.returncode, done.stdout, len(done.stderr.splitlines())) == (status, "", 1), (
+            failure,
+            done.stderr,
+        )
 
 
 def test_a_command_that_dies_commits_nothing(stack):
@@ -63,7 +78,12 @@ def test_an_export_that_cannot_advance_its_cursor_has_written_its_output(stack):
     assert not stack.sql("SELECT FROM draftmill.export_cursor WHERE exported_until IS NOT NULL")
 
 
-@pytest.mark.parametrize("line, status", [(SUBMIT, 75), ("batch", 69), ("export", 69), ("judge", 69), ("rerun --batch may", 69)])
+@pytest.mark.parametrize(
+    "line, status",
+    [(SUBMIT, 75), ("batch", 69), ("export", 69), ("judge", 69), ("rerun --batch may", 69)],
+)
 def test_without_a_database(stack, line, status):
-    done = stack.draftmill(*line.split(), "--database.conninfo", "host=/nonexistent", input="", check=False)
+    done = stack.draftmill(
+        *line.split(), "--database.conninfo", "host=/nonexistent", input="", check=False
+    )
     assert (done.returncode, done.stdout) == (status, "")

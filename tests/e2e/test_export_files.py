@@ -22,16 +22,41 @@ fields: [subject, body]
 template: {body: "{{body}}\\n\\nFor {{client}}"}
 """
 SUBJECT = "Q1 *draft* <i>"
-BODY = ("## Summary\n\n| Item | Total |\n|---|--:|\n| Desk | 12 |\n\n"
-        "`<script>document.title = 1</script>`\n\n"
-        "![chart](https://evil.example/c.png) [run](javascript:x)")
-ODD_IDS = ["../../up", "/etc/passwd", "a/b", "a:b", "a-b", "A-B", ".hidden", "-rf", "NUL", "com1.x", "..",
-           "請求書 7", "é", "É", "x" * 150 + "1", "x" * 150 + "2", "a-b~r1"]
+BODY = (
+    "## Summary\n\n| Item | Total |\n|---|--:|\n| Desk | 12 |\n\n"
+    "`<script>document.title = 1</script>`\n\n"
+    "![chart](https://evil.example/c.png) [run](javascript:x)"
+)
+ODD_IDS = [
+    "../../up",
+    "/etc/passwd",
+    "a/b",
+    "a:b",
+    "a-b",
+    "A-B",
+    ".hidden",
+    "-rf",
+    "NUL",
+    "com1.x",
+    "..",
+    "請求書 7",
+    "é",
+    "É",
+    "x" * 150 + "1",
+    "x" * 150 + "2",
+    "a-b~r1",
+]
 
 
 def report(id, body=BODY, **members):
-    return {"id": id, "profile": "report", "batch": "reports", "variables": {"client": "A*B | Co"},
-            "draft": {"subject": SUBJECT, "body": body}, **members}
+    return {
+        "id": id,
+        "profile": "report",
+        "batch": "reports",
+        "variables": {"client": "A*B | Co"},
+        "draft": {"subject": SUBJECT, "body": body},
+        **members,
+    }
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -40,10 +65,19 @@ def worker(stack):
     (pathlib.Path(stack.config).parent / "profiles/report.yaml").write_text(PROFILE)
     set_undo_seconds(stack, 0)
     worker = stack.start_worker()
-    send(stack, report("q1", language="en-GB"), report("approved", stakes="high"), report("gone"),
-         report("held", batch="later", hold=True), job("letter", batch="letters"),
-         report("عربي", "Acme: " + "هذا ملخص الحساب لهذا الربع. " * 9, language="ar", batch="arabic"),
-         *(job(id, batch="odd") for id in ODD_IDS), job("a-b", batch="odd", source="crm"))
+    send(
+        stack,
+        report("q1", language="en-GB"),
+        report("approved", stakes="high"),
+        report("gone"),
+        report("held", batch="later", hold=True),
+        job("letter", batch="letters"),
+        report(
+            "عربي", "Acme: " + "هذا ملخص الحساب لهذا الربع. " * 9, language="ar", batch="arabic"
+        ),
+        *(job(id, batch="odd") for id in ODD_IDS),
+        job("a-b", batch="odd", source="crm"),
+    )
     drain(stack)
     send(stack, job("a-b", batch="odd", revision=1))
     decide(stack, review_of(stack, "approved"), "approve")
@@ -54,7 +88,14 @@ def worker(stack):
 
 
 def export(stack, folder, *words):
-    stack.draftmill("export", "--database.conninfo", stack.conninfo_of("draftmill_operator"), "--dir", str(folder), *words)
+    stack.draftmill(
+        "export",
+        "--database.conninfo",
+        stack.conninfo_of("draftmill_operator"),
+        "--dir",
+        str(folder),
+        *words,
+    )
     return {path.name: path.read_text() for path in folder.iterdir()}
 
 
@@ -64,7 +105,9 @@ def test_each_output_has_a_file_in_its_format(stack, tmp_path):
     assert files == {"q1.md": text, "approved.md": text}
     row = json.loads(stack.draftmill("export", "--batch", "letters", "--json").stdout)
     assert row["format"] == "text"
-    assert export(stack, tmp_path / "letters", "--batch", "letters") == {"letter.txt": row["text"] + "\n"}
+    assert export(stack, tmp_path / "letters", "--batch", "letters") == {
+        "letter.txt": row["text"] + "\n"
+    }
     assert export(stack, tmp_path / "later", "--batch", "later") == {}
 
 
@@ -74,7 +117,10 @@ def test_names_are_safe_distinct_and_stable(stack, tmp_path):
     rows = stack.draftmill("export", "--batch", "odd", "--json").stdout.splitlines()
     assert len({name.casefold() for name in files}) == len(rows) == len(ODD_IDS) + 2
     assert {path.parent for path in tmp_path.rglob("*") if path.is_file()} == {folder}
-    assert all(name[0].isalnum() and len(name.encode()) < 150 and not set(name) & set(': \\') for name in files)
+    assert all(
+        name[0].isalnum() and len(name.encode()) < 150 and not set(name) & set(": \\")
+        for name in files
+    )
     assert not {"nul", "com1"} & {name.lower().split(".")[0] for name in files}
     assert "a-b~r1.txt" in files and any(name.startswith("請求書-7~") for name in files)
     assert export(stack, folder, "--batch", "odd") == files
@@ -98,13 +144,18 @@ def test_other_files_and_the_targets_of_links_are_left_alone(stack, tmp_path):
 def test_the_cursor_advances_only_once_the_files_are_written(stack, tmp_path):
     (tmp_path / ".q1.md.part").mkdir()
     words = ("--batch", "reports", "--since-last", "files")
-    assert stack.draftmill("export", "--dir", str(tmp_path), *words, check=False).returncode == IO_ERROR
+    assert (
+        stack.draftmill("export", "--dir", str(tmp_path), *words, check=False).returncode
+        == IO_ERROR
+    )
     (tmp_path / ".q1.md.part").rmdir()
     assert export(stack, tmp_path, *words).keys() == {"q1.md", "approved.md"}
     assert export(stack, tmp_path / "next", *words) == {}
 
 
-@pytest.mark.parametrize("words", ["--format html", "--dir x --format pdf", "--dir x --json", "--dir x --missing"])
+@pytest.mark.parametrize(
+    "words", ["--format html", "--dir x --format pdf", "--dir x --json", "--dir x --missing"]
+)
 def test_options_that_do_not_fit(stack, words):
     assert stack.draftmill("export", *words.split(), check=False).returncode == USAGE
 
@@ -117,7 +168,9 @@ def test_a_page_is_rendered_and_loads_nothing(stack, tmp_path):
         tab.open((tmp_path / "q1.html").as_uri())
         assert tab.value(facts) == [SUBJECT, "en-GB", "ltr"]
         assert (tab.text("td"), tab.text("main > :last-child")) == ("Desk", "For A*B | Co")
-        assert tab.value("document.querySelectorAll('script, img, i, [href^=javascript]').length") == 0
+        assert (
+            tab.value("document.querySelectorAll('script, img, i, [href^=javascript]').length") == 0
+        )
         assert len(tab.events("Network.requestWillBeSent")) == 1
         tab.open(next(tmp_path.glob("عربي~*")).as_uri())
         assert tab.value(facts) == [SUBJECT, "ar", "rtl"]
@@ -129,16 +182,29 @@ def test_the_job_page_offers_what_the_export_has(stack, tmp_path):
     numbers = dict(stack.sql("SELECT id, job_no FROM draftmill.job"))
     with WebUI(stack, operators=["ops"]) as ui:
         ops = ui.person("ops")
-        for id, query, name in (("q1", "", "q1.md"), ("q1", "&format=html", "q1.html"), ("letter", "", "letter.txt")):
+        for id, query, name in (
+            ("q1", "", "q1.md"),
+            ("q1", "&format=html", "q1.html"),
+            ("letter", "", "letter.txt"),
+        ):
             got = ops.get(f"/job/output?no={numbers[id]}{query}")
-            assert (got.html, got.headers["Content-Disposition"]) == (files[name], f'attachment; filename="{name}"')
-        assert "filename*=UTF-8''%D8" in ops.get(f"/job/output?no={numbers['عربي']}").headers["Content-Disposition"]
+            assert (got.html, got.headers["Content-Disposition"]) == (
+                files[name],
+                f'attachment; filename="{name}"',
+            )
+        assert (
+            "filename*=UTF-8''%D8"
+            in ops.get(f"/job/output?no={numbers['عربي']}").headers["Content-Disposition"]
+        )
         for id, status in (("q1", 200), ("held", 404), ("gone", 404)):
             assert ops.get(f"/job/output?no={numbers[id]}").status == status
             assert ("/job/output" in ops.get(f"/job?no={numbers[id]}").html) == (status == 200)
         assert ui.person("ana").get(f"/job/output?no={numbers['q1']}").status == 403
 
-        alter = "SET LOCAL session_replication_role = replica; UPDATE draftmill.output SET body = {} WHERE job_no = %s"
+        alter = (
+            "SET LOCAL session_replication_role = replica; UPDATE draftmill.output SET body = {}"
+            " WHERE job_no = %s"
+        )
         stack.sql(alter.format("body || '!'"), [numbers["letter"]])
         assert ops.get(f"/job/output?no={numbers['letter']}").status == 404
         stack.sql(alter.format("left(body, -1)"), [numbers["letter"]])
@@ -147,10 +213,22 @@ def test_the_job_page_offers_what_the_export_has(stack, tmp_path):
 def test_events_and_exports_have_the_format(stack):
     stack.draftmill("batch", "release", "later")
     drain(stack)
-    events = [json.loads(record.value) for topic in ("results", "review") for record in stack.consume(f"draftmill.{topic}")]
+    events = [
+        json.loads(record.value)
+        for topic in ("results", "review")
+        for record in stack.consume(f"draftmill.{topic}")
+    ]
     formats = {(event["job"]["id"], event["kind"]): event.get("format") for event in events}
     assert formats["letter", "outcome"] is None
-    for key in (("q1", "outcome"), ("approved", "opened"), ("approved", "reviewed"), ("held", "released")):
+    for key in (
+        ("q1", "outcome"),
+        ("approved", "opened"),
+        ("approved", "reviewed"),
+        ("held", "released"),
+    ):
         assert formats[key] == "markdown"
-    assert json.loads(stack.draftmill("export", "--batch", "later", "--json").stdout)["format"] == "markdown"
+    assert (
+        json.loads(stack.draftmill("export", "--batch", "later", "--json").stdout)["format"]
+        == "markdown"
+    )
     verify.everything(stack)

@@ -9,8 +9,14 @@ from stack import DRAFTMILL, HELD_MS, wait_until
 
 CRASH = {"DRAFTMILL_FAILPOINT": "parse:CRASH-HERE"}
 
-pytestmark = pytest.mark.skipif(b"DRAFTMILL_FAILPOINT" not in open(DRAFTMILL, "rb").read() if os.path.exists(DRAFTMILL) else False,
-                                reason=f"{DRAFTMILL} has no failpoints")
+pytestmark = pytest.mark.skipif(
+    (
+        b"DRAFTMILL_FAILPOINT" not in open(DRAFTMILL, "rb").read()
+        if os.path.exists(DRAFTMILL)
+        else False
+    ),
+    reason=f"{DRAFTMILL} has no failpoints",
+)
 
 
 def crashes(stack):
@@ -30,7 +36,12 @@ def test_a_message_that_crashes_three_times_becomes_an_unparsed_dead_letter(stac
     assert ends(stack) == {id: ("passed", "no_issues") for id in ("before", "after", "elsewhere")}
     trail = verify.everything(stack, lost=True)
     (dead_letter,) = trail.dead_letters
-    assert (dead_letter["reason"], dead_letter["partition"], dead_letter["offset"], dead_letter["id"]) == ("poison", 0, 1, None)
+    assert (
+        dead_letter["reason"],
+        dead_letter["partition"],
+        dead_letter["offset"],
+        dead_letter["id"],
+    ) == ("poison", 0, 1, None)
     assert b"CRASH-HERE" in dead_letter["value"]
 
 
@@ -55,7 +66,13 @@ def test_a_crash_within_a_replay_loses_nothing(stack):
     stack.model.control("hang", of="You are the refiner.")
     first = stack.start_worker()
     send(stack, job("halfway", "tone"))
-    wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id = 'halfway'") == [(3,)])
+    wait_until(
+        lambda: stack.sql(
+            "SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id ="
+            " 'halfway'"
+        )
+        == [(3,)]
+    )
     first.kill()
     stack.bury(first)
     stack.model.control("none")

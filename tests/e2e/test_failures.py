@@ -21,7 +21,9 @@ def world():
         stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"] = f"http://127.0.0.1:{stack.port}/v1"
         stack.worker = stack.start_worker()
         send(stack, job("early"))
-        wait_until(lambda: events(stack.worker, "call_failed"), what="a call that finds no model server")
+        wait_until(
+            lambda: events(stack.worker, "call_failed"), what="a call that finds no model server"
+        )
         yield stack
 
 
@@ -48,21 +50,35 @@ def run(stack, id, **fields):
 
 def attempts(stack, id):
     """For each further attempt: the class and status of the failure before it, and its time."""
-    return stack.sql("SELECT failure.reason, failure.http_status, extract(epoch FROM intent.at)::float "
-                     "FROM draftmill.attempt failure JOIN draftmill.attempt intent USING (job_no, call_no) "
-                     "JOIN draftmill.job USING (job_no) WHERE id = %s AND intent.reason = 'intent' "
-                     "AND intent.attempt_no = failure.attempt_no + 1 ORDER BY call_no, intent.attempt_no", [id])
+    return stack.sql(
+        (
+            "SELECT failure.reason, failure.http_status, extract(epoch FROM intent.at)::float "
+            "FROM draftmill.attempt failure JOIN draftmill.attempt intent USING (job_no, call_no) "
+            "JOIN draftmill.job USING (job_no) WHERE id = %s AND intent.reason = 'intent' "
+            "AND intent.attempt_no = failure.attempt_no + 1 ORDER BY call_no, intent.attempt_no"
+        ),
+        [id],
+    )
 
 
 def outcome(stack, id):
     columns = "n_calls, input_tokens, output_tokens, cost_micro_usd, draft_no, active_ms"
-    (row,) = stack.sql(f"SELECT {columns} FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE id = %s", [id])
+    (row,) = stack.sql(
+        f"SELECT {columns} FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE id = %s",
+        [id],
+    )
     return dict(zip(columns.split(", "), row))
 
 
 def idle_ms(stack, id):
     """The job's active time, excluding the waits for responses that were stored."""
-    answered, = stack.sql("SELECT sum(latency_ms)::int FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id = %s", [id])[0]
+    (answered,) = stack.sql(
+        (
+            "SELECT sum(latency_ms)::int FROM draftmill.step JOIN draftmill.job USING (job_no)"
+            " WHERE id = %s"
+        ),
+        [id],
+    )[0]
     return outcome(stack, id)["active_ms"] - answered
 
 
@@ -84,7 +100,10 @@ def test_retry_after_is_a_floor(stack):
 
 @pytest.mark.parametrize("fault, class_", [("cut", "unreadable"), ("drop", "broken_off")])
 def test_a_possibly_billed_attempt_is_charged_and_retried(stack, fault, class_):
-    plain = stack.sql("SELECT cost_micro_usd FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE id = 'early'")[0][0]
+    plain = stack.sql(
+        "SELECT cost_micro_usd FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE id ="
+        " 'early'"
+    )[0][0]
     stack.model.control(fault, count=1)
     assert run(stack, fault) == PASSED
     assert [why for why, _, _ in attempts(stack, fault)] == [class_]
@@ -97,7 +116,10 @@ def test_a_content_filter_ends_only_its_own_job(stack):
     stack.model.control("filter", count=1)
     assert run(stack, "filtered") == ("escalated", "model_refusal")
     assert stack.model.stats()["requests"] - before == 1
-    rows = stack.sql("SELECT class, http_status FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id = 'filtered' AND call_no = 0")
+    rows = stack.sql(
+        "SELECT class, http_status FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id ="
+        " 'filtered' AND call_no = 0"
+    )
     assert rows == [("blocked", 400)]
     assert run(stack, "beside") == PASSED
 
@@ -107,12 +129,25 @@ def test_caps_are_enforced_before_a_call_is_sent(stack):
     assert run(stack, "cap-none", limits={"max_total_tokens": 600}) == ("escalated", "budget")
     assert run(stack, "cap-money", limits={"max_cost_usd": 0.0001}) == ("escalated", "budget")
     japanese = "お客様へのご案内を丁寧に書いてください。" * 150
-    assert run(stack, "cap-japanese", task=japanese, language="ja", limits={"max_total_tokens": 3000}) == ("escalated", "budget")
+    assert run(
+        stack, "cap-japanese", task=japanese, language="ja", limits={"max_total_tokens": 3000}
+    ) == ("escalated", "budget")
     assert stack.model.stats()["requests"] == before
-    assert outcome(stack, "cap-none") == {"n_calls": 0, "input_tokens": 0, "output_tokens": 0, "cost_micro_usd": 0, "draft_no": None, "active_ms": 0}
+    assert outcome(stack, "cap-none") == {
+        "n_calls": 0,
+        "input_tokens": 0,
+        "output_tokens": 0,
+        "cost_micro_usd": 0,
+        "draft_no": None,
+        "active_ms": 0,
+    }
     assert run(stack, "cap-one", limits={"max_total_tokens": 3600}) == ("escalated", "budget")
     one = outcome(stack, "cap-one")
-    assert one["n_calls"] == 1 and one["draft_no"] == 0 and one["input_tokens"] + one["output_tokens"] <= 3600
+    assert (
+        one["n_calls"] == 1
+        and one["draft_no"] == 0
+        and one["input_tokens"] + one["output_tokens"] <= 3600
+    )
 
 
 def test_time_with_a_call_in_flight_is_limited(stack):
@@ -131,7 +166,9 @@ def test_a_model_that_answers_too_late_for_a_job_is_not_down(stack):
     assert run(stack, "in time") == PASSED
     n_alerts = len(events(stack.worker, "model_unavailable"))
     assert run(stack, "late", limits={"max_active_ms": 500}) == ("escalated", "timeout")
-    assert attempts(stack, "late") == [] and len(events(stack.worker, "model_unavailable")) == n_alerts
+    assert (
+        attempts(stack, "late") == [] and len(events(stack.worker, "model_unavailable")) == n_alerts
+    )
 
 
 def test_an_expired_job_makes_no_calls(stack):
@@ -151,8 +188,12 @@ def test_responses_that_arrive_while_their_jobs_are_stopped(stack):
     stack.model.control(latency_ms=1000)
     end, ids = from_now(seconds=2), [f"late-{number}" for number in range(400)]
     for first in range(0, len(ids), 100):
-        send(stack, *(job(id, not_after=end) for id in ids[first:first + 100]))
-    wait_until(lambda: not stack.worker.alive or len(ends(stack, "late-")) == len(ids), every_s=0.2, what="the end of all")
+        send(stack, *(job(id, not_after=end) for id in ids[first : first + 100]))
+    wait_until(
+        lambda: not stack.worker.alive or len(ends(stack, "late-")) == len(ids),
+        every_s=0.2,
+        what="the end of all",
+    )
     assert stack.worker.alive, stack.worker.log()[-300:]
     assert {why for _, why in ends(stack, "late-").values()} <= {"expired", "no_issues"}
 
@@ -175,7 +216,9 @@ def test_a_stalled_broker_costs_nothing(stack):
     wait_until(lambda: stack.model.stats()["in_flight"] == len(ids))
     stack.broker.sigstop()
     stack.model.control(latency_ms=-1)
-    wait_until(lambda: len(ends(stack, "broker-")) == len(ids), what="the ends of what is in memory")
+    wait_until(
+        lambda: len(ends(stack, "broker-")) == len(ids), what="the ends of what is in memory"
+    )
     time.sleep(6)
     stack.broker.sigcont()
     assert set(wait_ended(stack, *ids).values()) == {PASSED}
@@ -191,12 +234,19 @@ def test_afterward_nothing_is_lost_or_paid_for_twice(stack):
     assert "Sanitizer" not in stack.worker.log()
 
 
-@pytest.mark.parametrize("role, words, status", [
-    ("broker", ["--kafka.brokers=127.0.0.1:1"], 75),
-    ("partition.assignment.strategy", ["--kafka.options.partition.assignment.strategy=cooperative-sticky"], 78),
-    ("state_dir", ["--worker.state_dir=/proc/none"], 78),
-    ("NO_SUCH_KEY", ["--providers.openai.key=env:NO_SUCH_KEY"], 78),
-])
+@pytest.mark.parametrize(
+    "role, words, status",
+    [
+        ("broker", ["--kafka.brokers=127.0.0.1:1"], 75),
+        (
+            "partition.assignment.strategy",
+            ["--kafka.options.partition.assignment.strategy=cooperative-sticky"],
+            78,
+        ),
+        ("state_dir", ["--worker.state_dir=/proc/none"], 78),
+        ("NO_SUCH_KEY", ["--providers.openai.key=env:NO_SUCH_KEY"], 78),
+    ],
+)
 def test_a_worker_that_cannot_start_says_why(stack, role, words, status):
     worker = stack.start_worker("--drain", *words)
     assert worker.wait() == status
@@ -216,7 +266,9 @@ def test_a_worker_without_its_database_reports_it_and_exits(stack):
 
 def test_a_worker_without_a_schema_names_the_command(stack):
     stack.sql("CREATE DATABASE bare")
-    conninfo = stack.settings["DRAFTMILL_DATABASE_CONNINFO"].replace("dbname=postgres", "dbname=bare")
+    conninfo = stack.settings["DRAFTMILL_DATABASE_CONNINFO"].replace(
+        "dbname=postgres", "dbname=bare"
+    )
     assert "bare" in conninfo
     worker = stack.start_worker(f"--database.conninfo={conninfo}")
     assert worker.wait() == 78
@@ -294,4 +346,6 @@ def test_check_config_and_the_worker_refuse_a_shared_state_dir(stack, tmp_path):
     for words in ["check", "config", "--offline"], ["worker", "--drain"]:
         done = stack.draftmill(*words, env=env, check=False)
         assert done.returncode == 78
-        assert f"{state} " in done.stdout + done.stderr and "chmod go-w" in done.stdout + done.stderr
+        assert (
+            f"{state} " in done.stdout + done.stderr and "chmod go-w" in done.stdout + done.stderr
+        )

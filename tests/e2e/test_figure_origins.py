@@ -1,4 +1,5 @@
-"""The origin of each figure wherever it is shown, and the confirmation of those that a reviewer adds."""
+"""The origin of each figure wherever it is shown, and the confirmation of those that a
+reviewer adds."""
 import json
 import re
 
@@ -29,7 +30,10 @@ GROUNDING = "  - {name: grounding, type: grounding}\n"
 LOOP = ONESHOT.replace("mode: oneshot", "").replace("drafting", "drafting, critic: critiquing")
 PROFILES = {"grounded": LOOP + GROUNDING, "uncritical": ONESHOT + GROUNDING, "ungrounded": ONESHOT}
 
-TEXT = "The price is $1,185.00, so you still owe {}. We reply within 48 hours. Please pay by January 7, 2027."
+TEXT = (
+    "The price is $1,185.00, so you still owe {}. We reply within 48 hours. Please pay by January"
+    " 7, 2027."
+)
 RIGHT, WRONG = TEXT.format("$59.25"), TEXT.format("$59.75")
 DEADLINE = {"formula": "sent + terms days", "figure": "January 7, 2027"}
 # For each case, the text and the calculations that the writer insists on.
@@ -37,16 +41,28 @@ WRITER = {
     "right": (RIGHT, [{"formula": "1185 - 1125.75", "figure": "$59.25"}, DEADLINE]),
     "wrong": (WRONG, [{"formula": "price - paid", "figure": "$59.75"}, DEADLINE]),
     "unproven": (WRONG, [DEADLINE]),
-    "misdated": (RIGHT.replace("7,", "8,"), [{"formula": "price - paid", "figure": "$59.25"}, DEADLINE]),
-    "miscopied": (TEXT.format("$1,125.75"), [{"formula": "price - paid", "figure": "$1,125.75"}, DEADLINE]),
+    "misdated": (
+        RIGHT.replace("7,", "8,"),
+        [{"formula": "price - paid", "figure": "$59.25"}, DEADLINE],
+    ),
+    "miscopied": (
+        TEXT.format("$1,125.75"),
+        [{"formula": "price - paid", "figure": "$1,125.75"}, DEADLINE],
+    ),
 }
 WRITER["doubted"] = WRITER["right"]
-ORIGINS = {"$1,185.00": "copied", "$59.25": "computed", "48": "accepted", "January 7, 2027": "computed"}
+ORIGINS = {
+    "$1,185.00": "copied",
+    "$59.25": "computed",
+    "48": "accepted",
+    "January 7, 2027": "computed",
+}
 CONFIRMED = '["confirmed:figures"]'
 
 
 def answer(request, response):
-    """Replaces the simulator's response. The critic supports every figure, unless the case is `doubted`."""
+    """Replaces the simulator's response. The critic supports every figure, unless the case
+    is `doubted`."""
     prompt = request["messages"][-1]["content"]
     if not (case := re.search(r"Case: (\w+)", prompt)):
         return
@@ -54,10 +70,25 @@ def answer(request, response):
     given = json.loads(message["content"])
     text, calculations = WRITER[case[1]]
     if "ratings" in given:
-        accounts = [{"figure": int(no), "derivation": "The job does not ask for it." if case[1] == "doubted"
-                     else "The job calls for it.", "supported": case[1] != "doubted"}
-                    for no in re.findall(r"^figure (\d+):", prompt, re.M)]
-        given.update(figures=accounts, ratings=dict.fromkeys(given["ratings"], "ok"), issues=[], score=95, verdict="pass")
+        accounts = [
+            {
+                "figure": int(no),
+                "derivation": (
+                    "The job does not ask for it."
+                    if case[1] == "doubted"
+                    else "The job calls for it."
+                ),
+                "supported": case[1] != "doubted",
+            }
+            for no in re.findall(r"^figure (\d+):", prompt, re.M)
+        ]
+        given.update(
+            figures=accounts,
+            ratings=dict.fromkeys(given["ratings"], "ok"),
+            issues=[],
+            score=95,
+            verdict="pass",
+        )
     else:
         given = {"nonce": given["nonce"], "calculations": calculations, "text": text, "edits": []}
     message["content"] = json.dumps(given)
@@ -86,8 +117,17 @@ def ui(stack):
 
 
 def escalate(stack, id, case="right", profile="grounded", **members):
-    send(stack, {"id": id, "profile": profile, "task": f"Ask for the rest of the price. Case: {case}", "stakes": "high",
-                 "variables": {"price": "1185.00", "paid": "1125.75", "sent": "2026-12-28", "terms": 10}, **members})
+    send(
+        stack,
+        {
+            "id": id,
+            "profile": profile,
+            "task": f"Ask for the rest of the price. Case: {case}",
+            "stakes": "high",
+            "variables": {"price": "1185.00", "paid": "1125.75", "sent": "2026-12-28", "terms": 10},
+            **members,
+        },
+    )
     return wait_until(lambda: reviews.review_of(stack, id), what=f"the review of {id}")
 
 
@@ -105,15 +145,21 @@ def boxes(page):
 
 
 def asked(page):
-    return re.findall(r"<bdi>(.*?)</bdi>", page.html.partition('id="added"')[2].partition("</div>")[0])
+    return re.findall(
+        r"<bdi>(.*?)</bdi>", page.html.partition('id="added"')[2].partition("</div>")[0]
+    )
 
 
 def show(stack, *words):
-    return stack.draftmill("show", *words, "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
+    return stack.draftmill(
+        "show", *words, "--database.conninfo", stack.conninfo_of("draftmill_reader")
+    ).stdout
 
 
 def page_origins(page):
-    rows = re.findall(r'<tr id="f-\d+" data-origin="(\w+)">\s*<th[^>]*><span[^>]*>(.*?)</span>', page.html)
+    rows = re.findall(
+        r'<tr id="f-\d+" data-origin="(\w+)">\s*<th[^>]*><span[^>]*>(.*?)</span>', page.html
+    )
     return {text: origin for origin, text in rows}
 
 
@@ -129,20 +175,43 @@ def origins(ui, id, review):
 
 
 def opened_event(stack, review):
-    (payload,), = stack.sql("SELECT convert_from(payload, 'UTF8') FROM draftmill.outbox "
-                            "WHERE job_no = %s AND kind = 'opened'", [review.job_no])
+    ((payload,),) = stack.sql(
+        (
+            "SELECT convert_from(payload, 'UTF8') FROM draftmill.outbox "
+            "WHERE job_no = %s AND kind = 'opened'"
+        ),
+        [review.job_no],
+    )
     with open(f"{ROOT}/config/schema/review-opened.schema.json") as schema:
         Draft202012Validator(json.load(schema)).validate(json.loads(payload))
     return json.loads(payload)
 
 
-@pytest.mark.parametrize("case, expected", {
-    "right": ORIGINS,
-    "doubted": {**dict.fromkeys(ORIGINS, "rejected"), "$1,185.00": "copied"},
-    "wrong": {"$1,185.00": "copied", "$59.75": "failed", "48": "unverified", "January 7, 2027": "computed"},
-    "unproven": {"$1,185.00": "copied", "$59.75": "failed", "48": "unverified", "January 7, 2027": "computed"},
-    "miscopied": {"$1,185.00": "copied", "$1,125.75": "failed", "48": "unverified", "January 7, 2027": "computed"},
-}.items())
+@pytest.mark.parametrize(
+    "case, expected",
+    {
+        "right": ORIGINS,
+        "doubted": {**dict.fromkeys(ORIGINS, "rejected"), "$1,185.00": "copied"},
+        "wrong": {
+            "$1,185.00": "copied",
+            "$59.75": "failed",
+            "48": "unverified",
+            "January 7, 2027": "computed",
+        },
+        "unproven": {
+            "$1,185.00": "copied",
+            "$59.75": "failed",
+            "48": "unverified",
+            "January 7, 2027": "computed",
+        },
+        "miscopied": {
+            "$1,185.00": "copied",
+            "$1,125.75": "failed",
+            "48": "unverified",
+            "January 7, 2027": "computed",
+        },
+    }.items(),
+)
 def test_each_figure_has_one_origin(stack, ui, case, expected):
     review, _, page = open_review(ui, case, case)
     assert origins(ui, case, review) == expected
@@ -151,13 +220,22 @@ def test_each_figure_has_one_origin(stack, ui, case, expected):
     figures = event["drafts"][event["best_draft_no"]]["figures"]
     assert {f["text"]: f["origin"] for f in figures} == expected
     assert [(f["text"], f["origin"], f.get("formula")) for f in figures] == stack.sql(
-        "SELECT text, origin, formula FROM draftmill_reviewer.v_figure WHERE job_no = %s AND draft_no = %s ORDER BY at",
-        [review.job_no, event["best_draft_no"]], role=reviews.REVIEWER)
+        (
+            "SELECT text, origin, formula FROM draftmill_reviewer.v_figure WHERE job_no = %s AND"
+            " draft_no = %s ORDER BY at"
+        ),
+        [review.job_no, event["best_draft_no"]],
+        role=reviews.REVIEWER,
+    )
     if "$59.25" in expected:
         assert figures[1]["formula"] == "price - paid"
     golden(show(stack, case).partition("FIGURES\n")[2].partition("\n\n")[0])
     for language in "en", "ja":
-        golden(lines_with(ui.person("olga", language).get(f"/job?no={review.job_no}").text_of("tr"), *expected))
+        golden(
+            lines_with(
+                ui.person("olga", language).get(f"/job?no={review.job_no}").text_of("tr"), *expected
+            )
+        )
 
 
 @pytest.mark.parametrize("case", ["wrong", "misdated", "miscopied"])
@@ -191,9 +269,20 @@ def test_a_kept_figure_that_has_failed_needs_confirmation(ui):
 
 def test_kept_and_copied_figures_and_plain_numbers_need_no_confirmation(stack, ui):
     review, ana, page = open_review(ui, "kept")
-    assert edit(ana, page, "You paid $1,125.75 in 3 parts. " + RIGHT.replace("January 7,", "7 January")).status == 303
-    assert origins(ui, "kept", review) == {"$1,125.75": "copied", "3": "added", "$1,185.00": "copied", "$59.25": "computed",
-                                           "48": "accepted", "7 January 2027": "computed"}
+    assert (
+        edit(
+            ana, page, "You paid $1,125.75 in 3 parts. " + RIGHT.replace("January 7,", "7 January")
+        ).status
+        == 303
+    )
+    assert origins(ui, "kept", review) == {
+        "$1,125.75": "copied",
+        "3": "added",
+        "$1,185.00": "copied",
+        "$59.25": "computed",
+        "48": "accepted",
+        "7 January 2027": "computed",
+    }
     assert decisions(stack, review.job_no, columns="override") == [(None,)]
 
 
@@ -201,20 +290,31 @@ def test_kept_and_copied_figures_and_plain_numbers_need_no_confirmation(stack, u
 def test_added_figures_are_confirmed_once(stack, ui, profile):
     review, ana, page = open_review(ui, profile, "right", profile)
     added = ["9.999,00 €", "15%", "March 3, 2027"]
-    text = "You paid $1,125.75. We also refund 9.999,00 €, or 15%, by March 3, 2027. That is 9.999,00 €."
+    text = (
+        "You paid $1,125.75. We also refund 9.999,00 €, or 15%, by March 3, 2027. That is"
+        " 9.999,00 €."
+    )
     question = edit(ana, page, text)
-    assert question.status == 422 and asked(question) == added and question.texts_of("#field-text") == [text]
+    assert (
+        question.status == 422
+        and asked(question) == added
+        and question.texts_of("#field-text") == [text]
+    )
     assert list(boxes(question)) == ["confirm"] and not decisions(stack, review.job_no)
     for other in text.replace("15%", "51%"), text.replace("€", "CHF"), text + " And $7.00.":
         again = edit(ana, question, other, **boxes(question))
         assert again.status == 422 and " checked>" not in again.html
     assert edit(ana, question, text, **boxes(question)).status == 303
-    assert [text for text, origin in origins(ui, profile, review).items() if origin == "confirmed"] == added
+    assert [
+        text for text, origin in origins(ui, profile, review).items() if origin == "confirmed"
+    ] == added
     assert decisions(stack, review.job_no, columns="override") == [(CONFIRMED,)]
     if profile == "grounded":
         golden(question.text_of(".notice"))
         golden(lines_with(show(stack, profile), "onfirmed"))
-        golden(lines_with(ui.person("olga").get(f"/job?no={review.job_no}").text_of("p"), "confirmed"))
+        golden(
+            lines_with(ui.person("olga").get(f"/job?no={review.job_no}").text_of("p"), "confirmed")
+        )
 
 
 def test_without_grounding_the_figures_of_the_draft_need_no_confirmation(ui):
@@ -232,7 +332,9 @@ def test_a_failed_check_and_an_added_figure_are_one_step(stack, ui):
         assert half.status == 422 and re.findall(r'name="(\w+)"[^>]* checked>', half.html) == [name]
     assert edit(ana, question, text, **boxes(question)).status == 303
     assert origins(ui, "both", review) == {**ORIGINS, "$20.00": "confirmed"}
-    assert decisions(stack, review.job_no, columns="override") == [('["promises","confirmed:figures"]',)]
+    assert decisions(stack, review.job_no, columns="override") == [
+        ('["promises","confirmed:figures"]',)
+    ]
 
 
 def edit_through_kafka(stack, review, **members):
@@ -261,10 +363,17 @@ def test_every_way_to_decide_needs_the_confirmation(stack, ui, decide, profile):
     assert origins(ui, id, review)["$9,999.00"] == "confirmed"
 
 
-@pytest.mark.parametrize("given, language, not_after", [
-    ({}, "en", None),
-    ({"language": "en-GB", "not_after": "2099-03-15 12:00:00+09"}, "en-GB", "2099-03-15T03:00:00.000Z"),
-])
+@pytest.mark.parametrize(
+    "given, language, not_after",
+    [
+        ({}, "en", None),
+        (
+            {"language": "en-GB", "not_after": "2099-03-15 12:00:00+09"},
+            "en-GB",
+            "2099-03-15T03:00:00.000Z",
+        ),
+    ],
+)
 def test_opened_has_the_language_and_the_deadline(stack, given, language, not_after):
     event = opened_event(stack, escalate(stack, f"opened-{language}", **given))
     assert (event["language"], event.get("not_after")) == (language, not_after)
@@ -278,8 +387,11 @@ def test_the_live_check_keeps_a_confirmation_until_a_figure_changes(stack, ui, t
         tab.open(f"{ui.url}/review/{review.job_no}")
         tab.press("e")
         tab.wait("document.activeElement.id == 'field-text'")
-        for typed, shown, is_checked in ((" We refund $20.00. ", "$20.00", None), ("It is guaranteed. ", "guaranteed", True),
-                                         ("Or 15%. ", "15%", False)):
+        for typed, shown, is_checked in (
+            (" We refund $20.00. ", "$20.00", None),
+            ("It is guaranteed. ", "guaranteed", True),
+            ("Or 15%. ", "15%", False),
+        ):
             tab.value("document.querySelector('#field-text').focus()")
             tab.type(typed)
             tab.wait_text("#checks", shown)
@@ -288,7 +400,9 @@ def test_the_live_check_keeps_a_confirmation_until_a_figure_changes(stack, ui, t
                 tab.click("[name=confirm]")
         tab.click("[name=override]")
         tab.submit("Ctrl+Enter")
-    assert decisions(stack, review.job_no, columns="override") == [('["promises","confirmed:figures"]',)]
+    assert decisions(stack, review.job_no, columns="override") == [
+        ('["promises","confirmed:figures"]',)
+    ]
 
 
 def test_the_trail_verifies_and_no_event_has_the_raw_calculations(stack):
@@ -296,4 +410,7 @@ def test_the_trail_verifies_and_no_event_has_the_raw_calculations(stack):
     verify.check_trail(stack, verify.Trail(stack), errors := verify.Errors())
     assert not errors
     assert stack.sql("SELECT FROM draftmill.draft WHERE checks LIKE '%1185 - 1125.75%'")
-    assert not stack.sql("SELECT kind FROM draftmill.outbox WHERE convert_from(payload, 'UTF8') ~ '1185 - |\"calculations\"'")
+    assert not stack.sql(
+        "SELECT kind FROM draftmill.outbox WHERE convert_from(payload, 'UTF8') ~ '1185 -"
+        ' |"calculations"\''
+    )

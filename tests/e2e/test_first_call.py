@@ -18,8 +18,13 @@ SECRET = "sk-4f9a1c77e0b2d8356a/c1e94b07d2f6a8315c9e+0b7d42"
 @pytest.fixture(autouse=True)
 def servers(stack, empty):
     """`check config` also connects to the database and the broker."""
-    empty.env.update({name: value for name, value in stack.settings.items()
-                      if name.startswith(("DRAFTMILL_DATABASE_", "DRAFTMILL_KAFKA_"))})
+    empty.env.update(
+        {
+            name: value
+            for name, value in stack.settings.items()
+            if name.startswith(("DRAFTMILL_DATABASE_", "DRAFTMILL_KAFKA_"))
+        }
+    )
 
 
 @pytest.fixture(scope="module")
@@ -36,8 +41,9 @@ def refusing(stack, status, body, headers=None):
     return Gateway(stack.model.url, refuse=lambda *_: (status, headers or {}, body))
 
 
-@pytest.mark.parametrize("heading", ["Use a local model", "Azure OpenAI", "Amazon Bedrock",
-                                     "Vertex AI", "OpenRouter"])
+@pytest.mark.parametrize(
+    "heading", ["Use a local model", "Azure OpenAI", "Amazon Bedrock", "Vertex AI", "OpenRouter"]
+)
 def test_a_recipe_works_before_and_after_init(stack, keyless, project, heading):
     (recipe,) = blocks("config/manual/models.md", heading)
     key, requests = project.env.pop("OPENAI_API_KEY"), []
@@ -55,8 +61,11 @@ def test_a_recipe_works_before_and_after_init(stack, keyless, project, heading):
 
 def test_plain_http_to_another_host_works_with_a_warning(stack, project):
     """0.0.0.0 is not a loopback address, but Linux connects it to this host."""
-    env = {"OPENAI_BASE_URL": f"{stack.model.url}/v1".replace("127.0.0.1", "0.0.0.0"),
-           "http_proxy": "http://127.0.0.1:1", "no_proxy": ""}
+    env = {
+        "OPENAI_BASE_URL": f"{stack.model.url}/v1".replace("127.0.0.1", "0.0.0.0"),
+        "http_proxy": "http://127.0.0.1:1",
+        "no_proxy": "",
+    }
     project(TRY, env=env)
     (warning,) = re.findall(".*base_url.*", project("check config", env=env).stdout)
     golden(warning)
@@ -73,9 +82,16 @@ def test_try_waits_longer_than_a_worker_would_keep_the_job(stack, project):
     errors = [(429, {"Retry-After": "61"}, '{"error": "slow down"}'), None, None]
     with Gateway(stack.model.url, refuse=lambda *_: errors and errors.pop()) as gateway:
         began = time.monotonic()
-        done = stack.draftmill("try", "--first=2", project.path / "invoices.csv", timeout_s=200,
-                               env={"DRAFTMILL_CONFIG": str(project.path / "draftmill.yaml"),
-                                    "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{gateway.url}/v1"})
+        done = stack.draftmill(
+            "try",
+            "--first=2",
+            project.path / "invoices.csv",
+            timeout_s=200,
+            env={
+                "DRAFTMILL_CONFIG": str(project.path / "draftmill.yaml"),
+                "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{gateway.url}/v1",
+            },
+        )
     assert time.monotonic() - began > 61 and try_totals(done.stdout) == [2, 2, 0, 0]
     assert "61 s" in done.stderr
 
@@ -88,25 +104,31 @@ def test_try_gives_up_on_a_rate_limit_that_never_ends(stack, project, headers):
 
 
 def test_a_missing_quota_ends_try_at_once(stack, project):
-    error = {"message": "Quota exceeded. " * 30 + "limit: 0",
-             "details": [{"violations": [{"quotaId": "RequestsPerDay"}]}, {"retryDelay": "59s"}]}
+    error = {
+        "message": "Quota exceeded. " * 30 + "limit: 0",
+        "details": [{"violations": [{"quotaId": "RequestsPerDay"}]}, {"retryDelay": "59s"}],
+    }
     with refusing(stack, 429, json.dumps({"error": error})) as gateway:
         began = time.monotonic()
         assert "limit: 0" in project(TRY, 78, through(gateway)).stderr
     assert time.monotonic() - began < 59
 
 
-@pytest.mark.parametrize("status, body, shown", [
-    (400, '{"error": {"message": "Failed", "metadata": {"raw": "the cause"}}}', "the cause"),
-    (200, '{"error": {"code": 400, "metadata": {"raw": "the cause"}}}', "the cause"),
-    (422, json.dumps({"message": "long " * 99}), "max_tokens_field"),
-    (400, json.dumps({"error": "\x1b[2J\x9b\u202e\nthe cause"}), "the cause"),
-    (400, "\x1b]0;\0\udcff the cause " + "語" * 9000, "the cause"),
-    (401, json.dumps({"error": "x" * 285 + SECRET}), "401"),
-    (401, "x" * 2985 + SECRET, "401"),
-    (401, SECRET.replace("/", "%2F"), "401"),
-    (401, '{"key": "%s"}' % "".join(f"\\u{ord(c):04x}" for c in SECRET), "401"),
-], ids=lambda value: str(len(value)) if isinstance(value, str) else None)
+@pytest.mark.parametrize(
+    "status, body, shown",
+    [
+        (400, '{"error": {"message": "Failed", "metadata": {"raw": "the cause"}}}', "the cause"),
+        (200, '{"error": {"code": 400, "metadata": {"raw": "the cause"}}}', "the cause"),
+        (422, json.dumps({"message": "long " * 99}), "max_tokens_field"),
+        (400, json.dumps({"error": "\x1b[2J\x9b\u202e\nthe cause"}), "the cause"),
+        (400, "\x1b]0;\0\udcff the cause " + "語" * 9000, "the cause"),
+        (401, json.dumps({"error": "x" * 285 + SECRET}), "401"),
+        (401, "x" * 2985 + SECRET, "401"),
+        (401, SECRET.replace("/", "%2F"), "401"),
+        (401, '{"key": "%s"}' % "".join(f"\\u{ord(c):04x}" for c in SECRET), "401"),
+    ],
+    ids=lambda value: str(len(value)) if isinstance(value, str) else None,
+)
 def test_an_error_body_is_printed_safely(stack, project, status, body, shown):
     with refusing(stack, status, body) as gateway:
         for command in (TRY, "check config"):
@@ -125,8 +147,11 @@ def test_retry_after_holds_the_other_jobs(stack):
 
     with Gateway(stack.model.url, refuse=refuse) as gateway:
         send(stack, *(job(f"held-{n}") for n in range(5)))
-        drain(stack, "--models.drafting.concurrency=1",
-              f"--providers.openai.base_url={gateway.url}/v1")
+        drain(
+            stack,
+            "--models.drafting.concurrency=1",
+            f"--providers.openai.base_url={gateway.url}/v1",
+        )
     assert arrivals[1] - arrivals[0] > 2.9
     assert list(ends(stack, "held-").values()) == [("passed", "no_issues")] * 5
 
@@ -139,8 +164,10 @@ def test_free_models_work_with_budgets_estimates_and_reports(stack, project):
     output = stack.draftmill(*submit, "--dry-run", "--batch-api", env=env).stdout
     stack.draftmill(*submit, env=env)
     drain(stack, env=env)
-    assert stack.sql("SELECT DISTINCT outcome::text, cost_micro_usd FROM draftmill.outcome "
-                     "JOIN draftmill.job USING (job_no) WHERE batch = 'free'") == [("passed", 0)]
+    assert stack.sql(
+        "SELECT DISTINCT outcome::text, cost_micro_usd FROM draftmill.outcome "
+        "JOIN draftmill.job USING (job_no) WHERE batch = 'free'"
+    ) == [("passed", 0)]
     for options in ([], ["--json"]):
         output += stack.draftmill("report", "--batch=free", *options, env=env).stdout
     assert not re.search(r"\b(nan|inf|infinity)\b", output, re.I)

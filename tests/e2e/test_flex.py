@@ -11,11 +11,16 @@ from stack import HELD_MS, Model, wait_until
 
 PASSED = ("passed", "no_issues")
 # The writer has a fallback at another provider. The critic has none.
-FLEX = {"DRAFTMILL_MODELS_DRAFTING_ID": "gemini-4-argon",
-        "DRAFTMILL_MODELS_DRAFTING_API": "gemini",
-        "DRAFTMILL_MODELS_DRAFTING_TIER": "flex", "DRAFTMILL_MODELS_DRAFTING_TIMEOUT_MS": "30000",
-        "DRAFTMILL_MODELS_DRAFTING_FALLBACK": "drafting-anthropic", "ANTHROPIC_API_KEY": "test-key",
-        "DRAFTMILL_MODELS_CRITIQUING_TIER": "flex", "TEST_SPEEDUP": "2000"}
+FLEX = {
+    "DRAFTMILL_MODELS_DRAFTING_ID": "gemini-4-argon",
+    "DRAFTMILL_MODELS_DRAFTING_API": "gemini",
+    "DRAFTMILL_MODELS_DRAFTING_TIER": "flex",
+    "DRAFTMILL_MODELS_DRAFTING_TIMEOUT_MS": "30000",
+    "DRAFTMILL_MODELS_DRAFTING_FALLBACK": "drafting-anthropic",
+    "ANTHROPIC_API_KEY": "test-key",
+    "DRAFTMILL_MODELS_CRITIQUING_TIER": "flex",
+    "TEST_SPEEDUP": "2000",
+}
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -25,8 +30,11 @@ def worker(stack):
 
 
 def responses(stack, id, columns):
-    return stack.sql(f"SELECT {columns} FROM draftmill.step JOIN draftmill.job USING (job_no) "
-                     "WHERE id = %s AND input = 'responded' ORDER BY step_no", [id])
+    return stack.sql(
+        f"SELECT {columns} FROM draftmill.step JOIN draftmill.job USING (job_no) "
+        "WHERE id = %s AND input = 'responded' ORDER BY step_no",
+        [id],
+    )
 
 
 def test_a_slow_response_may_exceed_the_time_limits_and_costs_half(stack):
@@ -37,7 +45,9 @@ def test_a_slow_response_may_exceed_the_time_limits_and_costs_half(stack):
     stack.model.control(latency_ms=-1)
     assert wait_ended(stack, "slow") == {"slow": PASSED}
     assert stack.model.stats()["requests"] == 2
-    steps = responses(stack, "slow", "cost_micro_usd, input_tokens - cached_tokens, cached_tokens, output_tokens")
+    steps = responses(
+        stack, "slow", "cost_micro_usd, input_tokens - cached_tokens, cached_tokens, output_tokens"
+    )
     assert any(cached for _, _, cached, _ in steps)  # Japanese prompts are long enough to be cached
     for (cost, *tokens), prices in zip(steps, [(2, 0.1, 10), (0.1, 0.01, 0.5)], strict=True):
         assert cost == pytest.approx(sum(n * usd for n, usd in zip(tokens, prices)) / 2, abs=1)
@@ -57,7 +67,10 @@ def test_five_refusals_lead_to_the_fallback(stack):
 
 def test_without_a_fallback_a_job_waits_and_raises_no_alert(stack, worker):
     stack.model.control(fail="429", of="service_tier")
-    wait_until(lambda: "flex" in submit(stack, "night", [job("patient")], "--wait", "--timeout", "2").stderr)
+    wait_until(
+        lambda: "flex"
+        in submit(stack, "night", [job("patient")], "--wait", "--timeout", "2").stderr
+    )
     wait_until(lambda: stack.model.stats()["faults"]["429"] > 6, what="seven refusals")
     stack.model.control(fail="none")
     assert wait_ended(stack, "patient") == {"patient": PASSED}
@@ -65,26 +78,33 @@ def test_without_a_fallback_a_job_waits_and_raises_no_alert(stack, worker):
     verify.everything(stack)
 
 
-@pytest.mark.parametrize("setting", [
-    "critiquing.id=gpt-6.2-sol",
-    "critiquing-anthropic.tier=flex",
-    "drafting.fallback=critiquing",
-    "drafting.fallback=nobody",
-    "drafting.tier=standard",
-    "critiquing.fallback=drafting-anthropic",
-])
+@pytest.mark.parametrize(
+    "setting",
+    [
+        "critiquing.id=gpt-6.2-sol",
+        "critiquing-anthropic.tier=flex",
+        "drafting.fallback=critiquing",
+        "drafting.fallback=nobody",
+        "drafting.tier=standard",
+        "critiquing.fallback=drafting-anthropic",
+    ],
+)
 def test_an_invalid_model_is_rejected(stack, setting):
     done = stack.draftmill("check", "config", "--offline", f"--models.{setting}", check=False)
     assert done.returncode == 78
     golden(done.stdout.splitlines()[0])
 
 
-@pytest.mark.parametrize("fail, flex, has_none", [("429", 1, False), ("400", 1, True), ("none", 0, True)])
+@pytest.mark.parametrize(
+    "fail, flex, has_none", [("429", 1, False), ("400", 1, True), ("none", 0, True)]
+)
 def test_check_config_queries_the_provider(stack, fail, flex, has_none):
     model = Model(stack.folder, flex=flex)
     try:
         model.control(fail=fail, of="service_tier")
-        done = stack.draftmill("check", "config", f"--providers.openai.base_url={model.url}/v1", check=False)
+        done = stack.draftmill(
+            "check", "config", f"--providers.openai.base_url={model.url}/v1", check=False
+        )
     finally:
         model.end()
     said = done.stdout + done.stderr

@@ -58,13 +58,22 @@ def test_a_finish_reason_and_usage_complete_a_stream_without_done():
 def test_streamed_responses_are_stored_and_replayed(stack):
     with Gateway(stack.model.url) as gateway:
         send(stack, job("streamed-1", "tone"))
-        drain(stack, *streaming("openai"), env={"DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{gateway.url}/v1"})
+        drain(
+            stack,
+            *streaming("openai"),
+            env={"DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{gateway.url}/v1"},
+        )
     assert ends(stack, "streamed-") == {"streamed-1": ("passed", "no_issues")}
     verify.everything(stack)
 
 
 def source(kilobytes):
-    return [{"id": "S1", "text": "The night train ran on time in the north. " * (kilobytes * 1000 // 42)}]
+    return [
+        {
+            "id": "S1",
+            "text": "The night train ran on time in the north. " * (kilobytes * 1000 // 42),
+        }
+    ]
 
 
 def run(stack, rewrite, one):
@@ -89,7 +98,9 @@ def test_a_model_that_answers_for_the_critic_and_the_writer_is_reported(stack):
     event, shown = run(stack, lambda request, response: None, job("independent"))
     assert "self_critiqued" not in event
     golden(shown.split("\n\n")[-1])
-    event, shown = run(stack, lambda request, response: response.update(model="gpt-6.2-sol"), job("fallback"))
+    event, shown = run(
+        stack, lambda request, response: response.update(model="gpt-6.2-sol"), job("fallback")
+    )
     assert (event["outcome"], event["self_critiqued"]) == ("passed", True)
     golden(shown.split("\n\n")[-1])
 
@@ -97,42 +108,78 @@ def test_a_model_that_answers_for_the_critic_and_the_writer_is_reported(stack):
 def test_an_unknown_model_is_charged_the_requested_models_price(stack):
     def substitute(request, response):
         if request["model"] == CRITIC:
-            response.update(model="mystery-1", usage={"prompt_tokens": 1000, "completion_tokens": 100})
+            response.update(
+                model="mystery-1", usage={"prompt_tokens": 1000, "completion_tokens": 100}
+            )
 
     event, _ = run(stack, substitute, job("unknown"))
     assert "self_critiqued" not in event
-    assert stack.sql("SELECT cost_micro_usd FROM draftmill.step WHERE model = 'mystery-1'") == [(1000 * 0.1 + 100 * 0.5,)]
+    assert stack.sql("SELECT cost_micro_usd FROM draftmill.step WHERE model = 'mystery-1'") == [
+        (1000 * 0.1 + 100 * 0.5,)
+    ]
 
 
 def test_a_null_in_the_usage_is_absent(stack):
-    usage = {"prompt_tokens": 1000, "completion_tokens": 100, "total_tokens": None,
-             "prompt_tokens_details": {"cached_tokens": 900, "cache_write_tokens": None}}
+    usage = {
+        "prompt_tokens": 1000,
+        "completion_tokens": 100,
+        "total_tokens": None,
+        "prompt_tokens_details": {"cached_tokens": 900, "cache_write_tokens": None},
+    }
     run(stack, lambda request, response: response.update(usage=usage), job("nulls"))
-    assert stack.sql("SELECT cost_micro_usd FROM draftmill.step JOIN draftmill.job USING (job_no) "
-                     "WHERE id = 'nulls' AND role = 'generator'") == [(1290,)]
+    assert stack.sql(
+        "SELECT cost_micro_usd FROM draftmill.step JOIN draftmill.job USING (job_no) "
+        "WHERE id = 'nulls' AND role = 'generator'"
+    ) == [(1290,)]
 
 
-@pytest.mark.parametrize("model, name, n_calls", [("gpt-6.2-sol", "drafting", 1), (CRITIC, "critiquing", 2)])
+@pytest.mark.parametrize(
+    "model, name, n_calls", [("gpt-6.2-sol", "drafting", 1), (CRITIC, "critiquing", 2)]
+)
 def test_a_prompt_that_the_server_cut_yields_no_draft_and_no_verdict(stack, model, name, n_calls):
     def cut(request, response):
         if request["model"] == model:
             response["usage"] = {"prompt_tokens": 2050, "completion_tokens": 100}
 
     event, shown = run(stack, cut, job(f"cut-{name}", sources=source(20)))
-    assert (event["outcome"], event["stop_reason"], event["n_calls"]) == ("escalated", "truncated", n_calls)
+    assert (event["outcome"], event["stop_reason"], event["n_calls"]) == (
+        "escalated",
+        "truncated",
+        n_calls,
+    )
     assert "score" not in event and ("best_draft" in event) == (n_calls == 2)
     assert f"models.{name} " in event["reason"] and " 2050 " in event["reason"]
     golden(without_numbers(event["reason"]))
     golden(without_numbers(lines_with(shown, " 2050 ")))
 
 
-@pytest.mark.parametrize("kilobytes, limits, named", [
-    (140, {}, "limits.max_total_tokens"), (100, {"max_cost_usd": 0.2}, "limits.max_cost_usd"),
-    (120, {}, None), (140, {"max_refinements": 0}, None)])
+@pytest.mark.parametrize(
+    "kilobytes, limits, named",
+    [
+        (140, {}, "limits.max_total_tokens"),
+        (100, {"max_cost_usd": 0.2}, "limits.max_cost_usd"),
+        (120, {}, None),
+        (140, {"max_refinements": 0}, None),
+    ],
+)
 def test_sources_that_cannot_fit_the_limits_are_refused_at_submit(stack, kilobytes, limits, named):
-    one = {"id": f"large-{kilobytes}-{len(limits)}", "task": "Report.", "sources": source(kilobytes), "limits": limits}
-    done = stack.draftmill("submit", "--profile", "document", "--batch", "large", "--dry-run", "-",
-                           input=json.dumps(one), check=False)
+    one = {
+        "id": f"large-{kilobytes}-{len(limits)}",
+        "task": "Report.",
+        "sources": source(kilobytes),
+        "limits": limits,
+    }
+    done = stack.draftmill(
+        "submit",
+        "--profile",
+        "document",
+        "--batch",
+        "large",
+        "--dry-run",
+        "-",
+        input=json.dumps(one),
+        check=False,
+    )
     assert done.returncode == (65 if named else 0), done.stderr
     assert not named or "sources: " in done.stderr and named in done.stderr
 
@@ -142,22 +189,42 @@ def test_a_job_with_the_longest_sources_that_are_accepted_gets_its_refinement(st
         return job("longest", "tone", sources=source(kilobytes))
 
     def is_refused(kilobytes):
-        return stack.draftmill("submit", "--profile", "customer-letter", "--batch", "longest", "--dry-run", "-",
-                               input=json.dumps(of_size(kilobytes)), check=False).returncode == 65
+        return (
+            stack.draftmill(
+                "submit",
+                "--profile",
+                "customer-letter",
+                "--batch",
+                "longest",
+                "--dry-run",
+                "-",
+                input=json.dumps(of_size(kilobytes)),
+                check=False,
+            ).returncode
+            == 65
+        )
 
     longest = bisect.bisect(range(64), False, key=is_refused) - 1
     event, _ = run(stack, lambda request, response: None, of_size(longest))
     assert longest > 20 and (event["outcome"], event["n_calls"]) == ("passed", 4)
 
 
-@pytest.mark.parametrize("provider, streams, name, count", [
-    ("openai", False, "completion_tokens", 500_000), ("openai", True, "prompt_tokens", 2_100_000_000),
-    ("gemini", True, "cachedContentTokenCount", 1e30), ("anthropic", False, "output_tokens", "9000000")])
+@pytest.mark.parametrize(
+    "provider, streams, name, count",
+    [
+        ("openai", False, "completion_tokens", 500_000),
+        ("openai", True, "prompt_tokens", 2_100_000_000),
+        ("gemini", True, "cachedContentTokenCount", 1e30),
+        ("anthropic", False, "output_tokens", "9000000"),
+    ],
+)
 def test_impossible_usage_is_unreadable_and_charged_at_the_reserve(provider, streams, name, count):
     inflations = [{name: count}]
 
     def inflate(request, response):
-        (response.get("usage") or response["usageMetadata"]).update(inflations.pop() if inflations else {})
+        (response.get("usage") or response["usageMetadata"]).update(
+            inflations.pop() if inflations else {}
+        )
 
     with behind_gateway(provider, rewrite=inflate) as stack:
         stack.settings["TEST_SPEEDUP"] = "100"
@@ -175,6 +242,10 @@ def test_a_live_response_with_another_calls_nonce_is_stored_without_its_text(sta
             response["choices"][0]["message"]["content"] = texts.pop()
 
     event, _ = run(stack, mix_up, job("mixed-up"))
-    (first,), *_ = stack.sql("SELECT encode(response, 'escape') FROM draftmill.step JOIN draftmill.job USING (job_no) "
-                             "WHERE id = 'mixed-up' AND input = 'responded' ORDER BY step_no")
-    assert event["outcome"] == "passed" and "Mr Ito" not in first and re.search("[0-9a-f]{64}", first)
+    (first,), *_ = stack.sql(
+        "SELECT encode(response, 'escape') FROM draftmill.step JOIN draftmill.job USING (job_no) "
+        "WHERE id = 'mixed-up' AND input = 'responded' ORDER BY step_no"
+    )
+    assert (
+        event["outcome"] == "passed" and "Mr Ito" not in first and re.search("[0-9a-f]{64}", first)
+    )

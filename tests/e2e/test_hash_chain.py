@@ -17,44 +17,77 @@ from stack import ROOT
 OPERATOR = "draftmill_operator"
 AS_SUPERUSER = "SET LOCAL session_replication_role = replica; SET LOCAL search_path = draftmill;"
 OTHER_VALUE = {
-    "text": "coalesce({}, '') || 'x'", "bytea": "coalesce({}, '') || 'x'::bytea", "boolean": "NOT {}",
-    "uuid": "gen_random_uuid()", "timestamp with time zone": "coalesce({}, now()) + interval '1 ms'",
-    "date": "coalesce({} - 1, current_date)", "ARRAY": "{0}[2:]", "xid8": "'1'",
+    "text": "coalesce({}, '') || 'x'",
+    "bytea": "coalesce({}, '') || 'x'::bytea",
+    "boolean": "NOT {}",
+    "uuid": "gen_random_uuid()",
+    "timestamp with time zone": "coalesce({}, now()) + interval '1 ms'",
+    "date": "coalesce({} - 1, current_date)",
+    "ARRAY": "{0}[2:]",
+    "xid8": "'1'",
 }
-WITHIN_CONSTRAINTS = {("score", "score"): "score % 5 + 1", ("judgment", "verdict"): "NULL",
-                      ("judge_sample", "kind"): "'last_round'"}
+WITHIN_CONSTRAINTS = {
+    ("score", "score"): "score % 5 + 1",
+    ("judgment", "verdict"): "NULL",
+    ("judge_sample", "kind"): "'last_round'",
+}
 
 
 @pytest.fixture(scope="module", autouse=True)
 def actions(stack):
     """Does each thing that a person can do to the batch `may`."""
+
     def as_operator(statement):
         # The hashes must not depend on the caller's settings.
-        return stack.sql("SET LOCAL timezone = 'Asia/Tokyo'; SET LOCAL search_path = draftmill;"
-                         + statement, role=OPERATOR)
+        return stack.sql(
+            "SET LOCAL timezone = 'Asia/Tokyo'; SET LOCAL search_path = draftmill;" + statement,
+            role=OPERATOR,
+        )
 
     as_operator("SELECT hold_batch('may', 'Ana'), change_batch('june', 'running', 9000000)")
-    send(stack, *(job(id, batch="may", hold=True, data_subject=id) for id in ("a", "b", "gone")),
-         job("review", batch="may", hold=True, stakes="high"), job("stranger", batch="june"))
+    send(
+        stack,
+        *(job(id, batch="may", hold=True, data_subject=id) for id in ("a", "b", "gone")),
+        job("review", batch="may", hold=True, stakes="high"),
+        job("stranger", batch="june"),
+    )
     drain(stack)
     review = review_of(stack, "review")
     assert decide(stack, review, "sing").state == "refused"
     stack.draftmill("rerun", "--batch", "may")
     drain(stack)
-    stack.draftmill("submit", "--profile", "customer-letter", "--batch", "may", "--topic", "draftmill.urgent", "-",
-                    input=json.dumps(job("never-read")))
+    stack.draftmill(
+        "submit",
+        "--profile",
+        "customer-letter",
+        "--batch",
+        "may",
+        "--topic",
+        "draftmill.urgent",
+        "-",
+        input=json.dumps(job("never-read")),
+    )
     as_operator("SELECT abandon_submissions('may', 'Ana')")
     as_operator("SELECT start_spot_check('may', 5, 'Ana')")
     for (number,) in stack.sql("SELECT job_no FROM draftmill.sample"):
-        stack.sql("SELECT draftmill.add_score(%s, %s, 'Ana', 4, 'Fine.')", [number, str(uuid.uuid4())], role=REVIEWER)
+        stack.sql(
+            "SELECT draftmill.add_score(%s, %s, 'Ana', 4, 'Fine.')",
+            [number, str(uuid.uuid4())],
+            role=REVIEWER,
+        )
     as_operator("SELECT withdraw(job_no, 'Ana', 'Too late.') FROM job WHERE id IN ('b', 'gone')")
     as_operator("SELECT release_batch('may', 'Ana')")
     drain(stack)
-    ((number,),) = as_operator("SELECT begin_judgment(job_no, 0, 0, 'judge', 9, 0) FROM draw_judge_sample('passed', 'may', 1)")
+    ((number,),) = as_operator(
+        "SELECT begin_judgment(job_no, 0, 0, 'judge', 9, 0) FROM draw_judge_sample('passed',"
+        " 'may', 1)"
+    )
     stack.draftmill("verify")  # with a call in flight
     as_operator(f"SELECT end_judgment({number}, 'acceptable', 5)")
-    as_operator("SELECT FROM start_evaluation('may', 'customer-letter', 1, 1000, 'Ana'); "
-                "SELECT note_rejected_jobs('eval:1', 1)")
+    as_operator(
+        "SELECT FROM start_evaluation('may', 'customer-letter', 1, 1000, 'Ana'); "
+        "SELECT note_rejected_jobs('eval:1', 1)"
+    )
     as_operator("SELECT retire_profile(profile_sha, 'Ana') FROM profile")
     stack.sql("SELECT draftmill.erase('gone')")
     stack.sql("INSERT INTO draftmill.dropped_month VALUES ('2025-01-01', 0)")
@@ -63,31 +96,51 @@ def actions(stack):
 
 
 def tables_where(stack, condition):
-    return {name for (name,) in stack.sql(
-        "SELECT relname FROM pg_class c WHERE relnamespace = 'draftmill'::regnamespace "
-        f"AND relkind IN ('r', 'p') AND NOT relispartition AND {condition}")}
+    return {
+        name
+        for (name,) in stack.sql(
+            "SELECT relname FROM pg_class c WHERE relnamespace = 'draftmill'::regnamespace "
+            f"AND relkind IN ('r', 'p') AND NOT relispartition AND {condition}"
+        )
+    }
 
 
 def chained_tables(stack):
-    return tables_where(stack, "EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = 'chain')")
+    return tables_where(
+        stack, "EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = 'chain')"
+    )
 
 
 def columns_of(stack, table):
-    return dict(stack.sql("SELECT quote_ident(column_name), data_type FROM information_schema.columns WHERE is_generated = 'NEVER' "
-                          "AND table_schema = 'draftmill' AND table_name = %s ORDER BY ordinal_position", [table]))
+    return dict(
+        stack.sql(
+            (
+                "SELECT quote_ident(column_name), data_type FROM information_schema.columns WHERE"
+                " is_generated = 'NEVER' AND table_schema = 'draftmill' AND table_name = %s ORDER"
+                " BY ordinal_position"
+            ),
+            [table],
+        )
+    )
 
 
 @contextlib.contextmanager
 def tampered(stack, tables, statement):
     for table in tables:
-        stack.sql(f"CREATE TABLE public.{table} AS SELECT {', '.join(columns_of(stack, table))} FROM draftmill.{table}")
+        stack.sql(
+            f"CREATE TABLE public.{table} AS SELECT {', '.join(columns_of(stack, table))} FROM"
+            f" draftmill.{table}"
+        )
     try:
         stack.sql(AS_SUPERUSER + statement)
         yield
     finally:
         for table in tables:
-            stack.sql(f"{AS_SUPERUSER} DELETE FROM {table}; INSERT INTO {table} ({', '.join(columns_of(stack, table))}) "
-                      f"OVERRIDING SYSTEM VALUE TABLE public.{table}; DROP TABLE public.{table}")
+            stack.sql(
+                f"{AS_SUPERUSER} DELETE FROM {table}; INSERT INTO"
+                f" {table} ({', '.join(columns_of(stack, table))}) OVERRIDING SYSTEM VALUE TABLE"
+                f" public.{table}; DROP TABLE public.{table}"
+            )
 
 
 def blamed(stack, *words):
@@ -104,20 +157,45 @@ def rows_of(stack, table):
     if table.startswith("profile") or table == "dropped_month":
         return "true", [[]]
     if "job_no" not in columns_of(stack, table):
-        return f"ctid = (SELECT max(ctid) FROM {table} WHERE batch = 'may')", [[], ["--batch", "may"]]
-    ((number,),) = stack.sql(f"SELECT max(job_no) FROM draftmill.{table} JOIN draftmill.job j USING (job_no) "
-                             f"WHERE j.batch = 'may'")
+        return f"ctid = (SELECT max(ctid) FROM {table} WHERE batch = 'may')", [
+            [],
+            ["--batch", "may"],
+        ]
+    ((number,),) = stack.sql(
+        f"SELECT max(job_no) FROM draftmill.{table} JOIN draftmill.job j USING (job_no) "
+        "WHERE j.batch = 'may'"
+    )
     assert number, f"the fixture must add a row to {table}"
-    return (f"job_no = {number} AND ctid = (SELECT max(ctid) FROM {table} WHERE job_no = {number})",
-            [[], ["--batch", "may"], [str(number)]])
+    return (
+        f"job_no = {number} AND ctid = (SELECT max(ctid) FROM {table} WHERE job_no = {number})",
+        [[], ["--batch", "may"], [str(number)]],
+    )
 
 
 def test_each_table_is_chained_or_hashed_or_bookkeeping(stack):
-    manual = open(f"{ROOT}/config/manual/database.md").read().split("| Bookkeeping |")[1].split("\n\n")[0]
-    bookkeeping = {name for line in manual.splitlines()[2:] for name in re.findall(r"`(\w+)`", line.split("|")[1])}
-    hashed = tables_where(stack, "EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid "
-                                 "AND attname IN ('hash', 'head', 'seal'))")
-    derived = {"job_key", "critic_input_baseline", "model_set"}  # a step has the hash of its model set
+    manual = (
+        open(f"{ROOT}/config/manual/database.md")
+        .read()
+        .split("| Bookkeeping |")[1]
+        .split("\n\n")[0]
+    )
+    bookkeeping = {
+        name
+        for line in manual.splitlines()[2:]
+        for name in re.findall(r"`(\w+)`", line.split("|")[1])
+    }
+    hashed = tables_where(
+        stack,
+        (
+            "EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid "
+            "AND attname IN ('hash', 'head', 'seal'))"
+        ),
+    )
+    derived = {
+        "job_key",
+        "critic_input_baseline",
+        "model_set",
+    }  # a step has the hash of its model set
     assert tables_where(stack, "true") - bookkeeping - hashed - derived == chained_tables(stack)
 
 
@@ -127,9 +205,15 @@ def test_a_change_of_any_column_is_detected(stack):
         row, scopes = rows_of(stack, table)
         for i, (column, kind) in enumerate(columns_of(stack, table).items()):
             value = WITHIN_CONSTRAINTS.get((table, column)) or OTHER_VALUE.get(
-                kind, "coalesce({} + 100, 99)").format(column)
-            if stack.sql("SELECT FROM pg_attribute WHERE attrelid = %s::regclass AND attname = %s "
-                         "AND attidentity <> ''", [f"draftmill.{table}", column]):
+                kind, "coalesce({} + 100, 99)"
+            ).format(column)
+            if stack.sql(
+                (
+                    "SELECT FROM pg_attribute WHERE attrelid = %s::regclass AND attname = %s "
+                    "AND attidentity <> ''"
+                ),
+                [f"draftmill.{table}", column],
+            ):
                 value = "DEFAULT"
             with tampered(stack, [table], f"UPDATE {table} SET {column} = {value} WHERE {row}"):
                 scope = [] if table == "chain_link" else scopes[i % len(scopes)]
@@ -141,7 +225,9 @@ def test_deleting_the_newest_row_or_all_rows_is_detected(stack):
         row, scopes = rows_of(stack, table)
         with tampered(stack, [table], f"DELETE FROM {table} WHERE {row}"):
             assert all(table in blamed(stack, *scope) for scope in scopes), table
-            assert table == "profile" or not blamed(stack, "--batch", "june")  # both use that version
+            assert table == "profile" or not blamed(
+                stack, "--batch", "june"
+            )  # both use that version
         with tampered(stack, [table], f"DELETE FROM {table}"):
             assert table in blamed(stack), table
     with tampered(stack, ["chain_link"], "DELETE FROM chain_link"):
@@ -149,8 +235,14 @@ def test_deleting_the_newest_row_or_all_rows_is_detected(stack):
 
 
 def test_deleting_a_row_with_its_link_breaks_the_chain(stack):
-    with tampered(stack, ["batch_change", "chain_link"], "DELETE FROM batch_change WHERE hold = 'held'; "
-                  "DELETE FROM chain_link WHERE batch = 'may' AND previous IS NULL"):
+    with tampered(
+        stack,
+        ["batch_change", "chain_link"],
+        (
+            "DELETE FROM batch_change WHERE hold = 'held'; "
+            "DELETE FROM chain_link WHERE batch = 'may' AND previous IS NULL"
+        ),
+    ):
         golden(lines_with(stack.draftmill("verify", check=False).stdout, "chain_link"))
 
 
@@ -161,15 +253,30 @@ def test_a_published_withdrawal_cannot_be_deleted_with_its_link(stack):
     delete = f"DELETE FROM withdrawal WHERE {theirs}; DELETE FROM chain_link WHERE {theirs};"
     with tampered(stack, ["withdrawal", "chain_link"], delete):
         assert blamed(stack) == blamed(stack, "--results", "stranger") == {"withdrawal"}
-    delete += "".join(f"DELETE FROM {table} WHERE {theirs} AND kind = 'withdrawn';" for table in ("outbox", "outbox_sent"))
+    delete += "".join(
+        f"DELETE FROM {table} WHERE {theirs} AND kind = 'withdrawn';"
+        for table in ("outbox", "outbox_sent")
+    )
     with tampered(stack, ["withdrawal", "chain_link", "outbox", "outbox_sent"], delete):
-        golden(without_numbers(lines_with(stack.draftmill("verify", "--results", check=False).stdout, "`withdrawn`")))
+        golden(
+            without_numbers(
+                lines_with(
+                    stack.draftmill("verify", "--results", check=False).stdout, "`withdrawn`"
+                )
+            )
+        )
 
 
 def test_a_note_cannot_be_changed_or_return_after_erasure(stack):
     for id, note in (("b", "NULL"), ("b", "'Other.'"), ("gone", "'Too late.'")):
-        with tampered(stack, ["withdrawal"], f"UPDATE withdrawal SET note = {note} "
-                                             f"WHERE job_no = (SELECT job_no FROM job WHERE id = '{id}')"):
+        with tampered(
+            stack,
+            ["withdrawal"],
+            (
+                f"UPDATE withdrawal SET note = {note} "
+                f"WHERE job_no = (SELECT job_no FROM job WHERE id = '{id}')"
+            ),
+        ):
             assert blamed(stack, id) == {"withdrawal"}
 
 
@@ -183,8 +290,10 @@ def test_an_open_transaction_does_not_hold_up_a_chain(stack):
 
 
 def test_a_month_that_vanished_without_a_record_is_one_error(stack):
-    for (table,) in stack.sql("SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' AND relname ~ (SELECT "
-                              "to_char(draftmill.job_time(min(job_no)) AT TIME ZONE 'UTC', 'YYYY_MM') FROM draftmill.job)"):
+    for (table,) in stack.sql(
+        "SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' AND relname ~ (SELECT "
+        "to_char(draftmill.job_time(min(job_no)) AT TIME ZONE 'UTC', 'YYYY_MM') FROM draftmill.job)"
+    ):
         stack.sql(f"DROP TABLE {table}")
     (error,) = json.loads(stack.draftmill("verify", "--json", check=False).stdout)["errors"]
     golden(without_numbers(error["what"]))

@@ -23,8 +23,11 @@ def held(batch, *names, **more):
 
 def results(stack, batch):
     """Returns the events of a batch by job ID, in order and without redeliveries."""
-    events = {event["event_id"]: event for record in stack.consume("draftmill.results")
-              if (event := json.loads(record.value))["job"].get("batch") == batch}
+    events = {
+        event["event_id"]: event
+        for record in stack.consume("draftmill.results")
+        if (event := json.loads(record.value))["job"].get("batch") == batch
+    }
     by_id = {}
     for event in events.values():
         by_id.setdefault(event["job"]["id"].removeprefix(f"{batch}-"), []).append(event)
@@ -37,8 +40,14 @@ def kinds(stack, batch):
 
 def sent(stack, batch):
     """Returns the IDs that a sender would send to, once for each delivery key."""
-    return sorted({event["delivery_key"]: id for id, events in results(stack, batch).items()
-                   for event in events if "delivery_key" in event}.values())
+    return sorted(
+        {
+            event["delivery_key"]: id
+            for id, events in results(stack, batch).items()
+            for event in events
+            if "delivery_key" in event
+        }.values()
+    )
 
 
 def exported(stack, batch):
@@ -47,8 +56,16 @@ def exported(stack, batch):
 
 
 def states(stack, batch):
-    return {id.removeprefix(f"{batch}-"): (state, reason) for id, state, reason in stack.sql(
-        "SELECT id, state, reason FROM draftmill.v_job_status WHERE batch = %s ORDER BY revision", [batch])}
+    return {
+        id.removeprefix(f"{batch}-"): (state, reason)
+        for id, state, reason in stack.sql(
+            (
+                "SELECT id, state, reason FROM draftmill.v_job_status WHERE batch = %s ORDER BY"
+                " revision"
+            ),
+            [batch],
+        )
+    }
 
 
 def release(stack, batch):
@@ -56,30 +73,52 @@ def release(stack, batch):
 
 
 def withdraw(stack, id, note=None):
-    return stack.sql("SELECT draftmill.withdraw(%s, 'Maya', %s)", [number_of(stack, id), note], role=OPERATOR)[0][0]
+    return stack.sql(
+        "SELECT draftmill.withdraw(%s, 'Maya', %s)", [number_of(stack, id), note], role=OPERATOR
+    )[0][0]
 
 
 def find_defect(stack, id, note=None):
-    stack.sql("SET search_path = draftmill; SELECT lock_job(n), add_withdrawal(n, 'defect', 'Maya', %s) "
-              "FROM last_round(%s) n", [note, number_of(stack, id)])
+    stack.sql(
+        (
+            "SET search_path = draftmill; SELECT lock_job(n), add_withdrawal(n, 'defect', 'Maya',"
+            " %s) FROM last_round(%s) n"
+        ),
+        [note, number_of(stack, id)],
+    )
 
 
 def test_no_text_is_published_until_the_batch_is_released(stack, tmp_path):
     env = {"DRAFTMILL_CONFIG": own_config(tmp_path)}
     with open(tmp_path / "config/profiles/customer-letter.yaml", "a") as profile:
         profile.write("hold: true\nevents: drafts\n")
-    send(stack, job("a-passed", batch="a"), job("a-approved", batch="a", stakes="high"),
-         job("a-open", batch="a", stakes="high"), job("no-batch"))
+    send(
+        stack,
+        job("a-passed", batch="a"),
+        job("a-approved", batch="a", stakes="high"),
+        job("a-open", batch="a", stakes="high"),
+        job("no-batch"),
+    )
     drain(stack, env=env)
     review = review_of(stack, "a-approved")
     decide(stack, review, "approve", reviewer="Ana")
     drain(stack)
 
-    assert kinds(stack, "a") == {"passed": ["outcome"], "approved": ["outcome", "reviewed"], "open": ["outcome"]}
+    assert kinds(stack, "a") == {
+        "passed": ["outcome"],
+        "approved": ["outcome", "reviewed"],
+        "open": ["outcome"],
+    }
     for events in results(stack, "a").values():
-        assert all(event["held"] and not {"text", "best_draft", "delivery_key"} & set(event) for event in events)
-    assert all(json.loads(record.value)["drafts"] for record in stack.consume("draftmill.review")
-               if json.loads(record.value)["kind"] == "opened")
+        assert all(
+            event["held"] and not {"text", "best_draft", "delivery_key"} & set(event)
+            for event in events
+        )
+    assert all(
+        json.loads(record.value)["drafts"]
+        for record in stack.consume("draftmill.review")
+        if json.loads(record.value)["kind"] == "opened"
+    )
     assert exported(stack, "a") == []
     golden(stack.sql("SELECT detail FROM draftmill.dead_letter WHERE id = 'no-batch'")[0][0])
 
@@ -87,8 +126,15 @@ def test_no_text_is_published_until_the_batch_is_released(stack, tmp_path):
     release(stack, "a")
     drain(stack)
     assert kinds(stack, "a")["passed"] == ["outcome", "released"]
-    assert results(stack, "a")["approved"][-1].items() >= {
-        "text": review.text, "released_by": "Maya", "released_by_login": OPERATOR, "reviewer": "Ana"}.items()
+    assert (
+        results(stack, "a")["approved"][-1].items()
+        >= {
+            "text": review.text,
+            "released_by": "Maya",
+            "released_by_login": OPERATOR,
+            "reviewer": "Ana",
+        }.items()
+    )
 
     # Afterward, a review needs no second release, and a new job is not held.
     decide(stack, review_of(stack, "a-open"), "approve")
@@ -111,20 +157,34 @@ def test_the_hold_of_a_batch_covers_jobs_that_do_not_ask_for_it(stack):
 
 
 def test_an_output_that_is_no_longer_wanted_is_never_released(stack):
-    send(stack, *held("c", "good", "withdrawn", "superseded", "altered"), *held("c", "erased", data_subject="c-person"))
+    send(
+        stack,
+        *held("c", "good", "withdrawn", "superseded", "altered"),
+        *held("c", "erased", data_subject="c-person"),
+    )
     drain(stack)
     assert [withdraw(stack, "c-withdrawn") for _ in range(2)] == ["held", "already_withdrawn"]
     stack.sql("SET ROLE draftmill_owner; SELECT draftmill.erase('c-person')")
-    stack.sql("UPDATE draftmill.output SET body = body || '!' WHERE job_no = %s", [number_of(stack, "c-altered")])
+    stack.sql(
+        "UPDATE draftmill.output SET body = body || '!' WHERE job_no = %s",
+        [number_of(stack, "c-altered")],
+    )
     send(stack, *held("c", "superseded", revision=1))
     drain(stack)
     release(stack, "c")
     drain(stack)
     assert sent(stack, "c") == ["good", "superseded"]
     assert kinds(stack, "c")["withdrawn"] == ["outcome"]
-    assert sorted(stack.sql("SELECT id, reason FROM draftmill.withdrawal JOIN draftmill.job USING (job_no) "
-                            "WHERE batch = 'c'")) == [(f"c-{why}", why) for why in ("altered", "erased", "superseded", "withdrawn")]
-    stack.sql("UPDATE draftmill.output SET body = left(body, -1) WHERE job_no = %s", [number_of(stack, "c-altered")])
+    assert sorted(
+        stack.sql(
+            "SELECT id, reason FROM draftmill.withdrawal JOIN draftmill.job USING (job_no) "
+            "WHERE batch = 'c'"
+        )
+    ) == [(f"c-{why}", why) for why in ("altered", "erased", "superseded", "withdrawn")]
+    stack.sql(
+        "UPDATE draftmill.output SET body = left(body, -1) WHERE job_no = %s",
+        [number_of(stack, "c-altered")],
+    )
 
 
 def test_canceling_stops_a_release(stack):
@@ -141,13 +201,17 @@ def test_after_lost_commits_a_held_output_may_already_be_out(stack):
     send(stack, *held("h", 1), *held("i", 1))
     drain(stack)
     release(stack, "h")
-    stack.sql("SELECT draftmill.change_batch('h', 'paused'), draftmill.pause_batch('h', 'lost_commits'), "
-              "draftmill.change_batch('h', 'paused'), "
-              "draftmill.pause_batch('i', 'lost_commits'), draftmill.change_batch('i', 'canceled')")
+    stack.sql(
+        "SELECT draftmill.change_batch('h', 'paused'), draftmill.pause_batch('h', 'lost_commits'), "
+        "draftmill.change_batch('h', 'paused'), "
+        "draftmill.pause_batch('i', 'lost_commits'), draftmill.change_batch('i', 'canceled')"
+    )
     drain(stack)
     assert sent(stack, "h") == []
-    assert stack.sql("SELECT draftmill.missing_output_reason(%(n)s), draftmill.canceled_in(%(n)s)",
-                     {"n": number_of(stack, "i-1")}) == [(None, None)]
+    assert stack.sql(
+        "SELECT draftmill.missing_output_reason(%(n)s), draftmill.canceled_in(%(n)s)",
+        {"n": number_of(stack, "i-1")},
+    ) == [(None, None)]
     stack.draftmill("batch", "resume", "h")
     drain(stack)
     assert sent(stack, "h") == ["1"]
@@ -156,12 +220,23 @@ def test_after_lost_commits_a_held_output_may_already_be_out(stack):
 def test_withdrawing_a_released_output_tells_consumers(stack):
     send(stack, job("f-1", batch="f"), job("f-review", batch="f", stakes="high"))
     drain(stack)
-    assert (withdraw(stack, "f-1", "Paid today."), withdraw(stack, "f-review")) == ("released", "needs_review")
+    assert (withdraw(stack, "f-1", "Paid today."), withdraw(stack, "f-review")) == (
+        "released",
+        "needs_review",
+    )
     assert exported(stack, "f") == []
     drain(stack)
     outcome, withdrawn = results(stack, "f")["1"]
-    assert withdrawn.items() >= {"kind": "withdrawn", "withdrawn_key": outcome["delivery_key"],
-                                 "withdrawn_by": "Maya", "login": OPERATOR, "note": "Paid today."}.items()
+    assert (
+        withdrawn.items()
+        >= {
+            "kind": "withdrawn",
+            "withdrawn_key": outcome["delivery_key"],
+            "withdrawn_by": "Maya",
+            "login": OPERATOR,
+            "note": "Paid today.",
+        }.items()
+    )
     assert not {"delivery_key", "text"} & set(withdrawn)
 
 
@@ -172,7 +247,9 @@ def test_withdrawing_promises_nothing_for_a_defect_in_a_canceled_batch(stack):
     find_defect(stack, "dc-1")
     stack.draftmill("batch", "cancel", "dc")
     drain(stack)
-    assert stack.sql("SELECT draftmill.missing_output_reason(%s)", [number_of(stack, "dc-1")]) == [("void",)]
+    assert stack.sql("SELECT draftmill.missing_output_reason(%s)", [number_of(stack, "dc-1")]) == [
+        ("void",)
+    ]
     done = stack.draftmill("withdraw", "dc-1", check=False)
     assert done.returncode == 65
     golden(done.stderr)
@@ -181,9 +258,12 @@ def test_withdrawing_promises_nothing_for_a_defect_in_a_canceled_batch(stack):
 def test_withdrawing_promises_nothing_if_the_batch_is_canceled_meanwhile(stack):
     send(stack, *held("wc", 1))
     drain(stack)
-    stack.sql("""CREATE FUNCTION public.cancel() RETURNS trigger LANGUAGE plpgsql AS
+    stack.sql(
+        """CREATE FUNCTION public.cancel() RETURNS trigger LANGUAGE plpgsql AS
                  $$ BEGIN PERFORM draftmill.change_batch('wc', 'canceled'); RETURN NULL; END $$;
-                 CREATE TRIGGER cancel AFTER INSERT ON draftmill.withdrawal EXECUTE FUNCTION public.cancel()""")
+                 CREATE TRIGGER cancel AFTER INSERT
+                     ON draftmill.withdrawal EXECUTE FUNCTION public.cancel()"""
+    )
     done = stack.draftmill("withdraw", "wc-1", check=False)
     stack.sql("DROP FUNCTION public.cancel CASCADE")
     assert done.returncode == 65
@@ -240,10 +320,16 @@ def test_a_large_release_survives_crashes_and_takes_turns(stack):
         worker.terminate()
 
         # Locked jobs at the head of the queue do not block those behind them.
-        person.cursor().execute("BEGIN; SELECT draftmill.withdraw(job_no) FROM (SELECT job_no FROM draftmill.output_queue "
-                                "WHERE batch = 'large' ORDER BY job_no LIMIT 101) head")
+        person.cursor().execute(
+            "BEGIN; SELECT draftmill.withdraw(job_no) FROM (SELECT job_no FROM"
+            " draftmill.output_queue WHERE batch = 'large' ORDER BY job_no LIMIT 101) head"
+        )
         worker = stack.start_worker()
-        wait_until(lambda: stack.sql("SELECT count(*) <= 101 FROM draftmill.output_queue WHERE batch = 'large'")[0][0])
+        wait_until(
+            lambda: stack.sql(
+                "SELECT count(*) <= 101 FROM draftmill.output_queue WHERE batch = 'large'"
+            )[0][0]
+        )
         person.cursor().execute("ROLLBACK")
         worker.kill()
         stack.bury(worker)
@@ -259,4 +345,6 @@ def test_the_audit_trail_and_the_topics_agree(stack):
     erased = {row[0] for row in stack.sql("SELECT job_no FROM draftmill.erasure")}
     trail.outbox = [row for row in trail.outbox if row["job_no"] not in erased]
     verify.check_topics(stack, trail, errors)
-    assert len(errors) == len(erased) and all("is not in the outbox" in error for error in errors), errors
+    assert len(errors) == len(erased) and all(
+        "is not in the outbox" in error for error in errors
+    ), errors

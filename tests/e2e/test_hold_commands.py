@@ -33,16 +33,32 @@ def change_profile(stack):
 
 
 def operator(stack, *words, status=0, input=None):
-    done = stack.draftmill(*words, input=input, check=False, env={
-        "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator"), "SUDO_USER": "ana"})
+    done = stack.draftmill(
+        *words,
+        input=input,
+        check=False,
+        env={
+            "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator"),
+            "SUDO_USER": "ana",
+        },
+    )
     assert done.returncode == status, done.stderr
     print(f"$ draftmill {' '.join(words)}\n{done.stderr}{done.stdout[:1500]}")
     return done
 
 
 def submit(stack, batch, jobs, *words, status=0):
-    return operator(stack, "submit", "--profile", "customer-letter", *(["--batch", batch] if batch else []),
-                    *words, "-", status=status, input="\n".join(map(json.dumps, jobs)))
+    return operator(
+        stack,
+        "submit",
+        "--profile",
+        "customer-letter",
+        *(["--batch", batch] if batch else []),
+        *words,
+        "-",
+        status=status,
+        input="\n".join(map(json.dumps, jobs)),
+    )
 
 
 def refusal(done):
@@ -51,8 +67,12 @@ def refusal(done):
 
 def states(stack, batch):
     """Returns the state of each job by ID, once the workers have nothing left to do."""
-    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue UNION ALL SELECT WHERE draftmill.outputs_are_due() "
-                                     "UNION ALL SELECT FROM draftmill.open_review WHERE state <> 'open'"))
+    wait_until(
+        lambda: not stack.sql(
+            "SELECT FROM draftmill.queue UNION ALL SELECT WHERE draftmill.outputs_are_due() "
+            "UNION ALL SELECT FROM draftmill.open_review WHERE state <> 'open'"
+        )
+    )
     rows = stack.sql("SELECT id, state FROM draftmill.v_job_status WHERE batch = %s", [batch])
     assert len(dict(rows)) == len(rows)
     return dict(rows)
@@ -64,7 +84,11 @@ def exported(stack, batch, *words):
 
 
 def listed(stack, batch):
-    return next(one for one in json.loads(operator(stack, "batch", "--json").stdout) if one["batch"] == batch)
+    return next(
+        one
+        for one in json.loads(operator(stack, "batch", "--json").stdout)
+        if one["batch"] == batch
+    )
 
 
 def show(stack, name):
@@ -75,19 +99,26 @@ def show(stack, name):
 def decide(stack, id, verdict, **more):
     review = wait_until(lambda: reviews.review_of(stack, id))
     assert reviews.decide(stack, review, verdict, reviewer="Rita", **more).state != "refused"
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.review_end WHERE job_no = %s", [review.job_no]))
+    wait_until(
+        lambda: stack.sql("SELECT FROM draftmill.review_end WHERE job_no = %s", [review.job_no])
+    )
 
 
 def score_as_defect(stack, batch, id):
     stack.sql("SELECT draftmill.start_spot_check(%s)", [batch])
-    assert stack.sql("SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Sam', 2, 'Wrong amount') "
-                     "FROM draftmill.v_spot_check_sample WHERE batch = %s AND id = %s", [batch, id]) == [(True,)]
+    assert stack.sql(
+        "SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Sam', 2, 'Wrong amount') "
+        "FROM draftmill.v_spot_check_sample WHERE batch = %s AND id = %s",
+        [batch, id],
+    ) == [(True,)]
     return wait_until(lambda: reviews.review_of(stack, id))
 
 
 def messages(stack, batch):
     bodies = [json.loads(record.value) for record in stack.consume("draftmill.jobs")]
-    return [body.get("data", body) for body in bodies if body.get("data", body).get("batch") == batch]
+    return [
+        body.get("data", body) for body in bodies if body.get("data", body).get("batch") == batch
+    ]
 
 
 def test_a_batch_is_held_until_it_is_released(stack):
@@ -109,7 +140,9 @@ def test_a_batch_is_held_until_it_is_released(stack):
     assert exported(stack, "a", "--missing")["a-1"]["state"] == "held"
     golden(show(stack, "a-1"))
     record = json.loads(operator(stack, "show", "--json", "a-1").stdout)
-    assert (record["status"]["state"], record["output"]) == ("held", None) and record["withheld_output"]["text"]
+    assert (record["status"]["state"], record["output"]) == ("held", None) and record[
+        "withheld_output"
+    ]["text"]
 
     golden(operator(stack, "withdraw", "a-2", "--note", "Has left").stdout)
     golden(show(stack, "a-2"))
@@ -126,11 +159,25 @@ def test_a_hold_that_cannot_be_kept_sends_nothing(stack):
     for words in ([], ["--dry-run"]):
         golden(refusal(submit(stack, "b-open", [job("b-2")], "--hold", *words, status=65)))
     golden(submit(stack, "b-open", [job("b-1")], "--hold", status=65).stderr)
-    golden(refusal(submit(stack, None, [job("b-3", batch="b-new"), job("b-2", batch="b-open")], "--hold", status=65)))
+    golden(
+        refusal(
+            submit(
+                stack,
+                None,
+                [job("b-3", batch="b-new"), job("b-2", batch="b-open")],
+                "--hold",
+                status=65,
+            )
+        )
+    )
     assert stack.sql("SELECT draftmill.hold_of('b-new')") == [(None,)]
     golden(operator(stack, "batch", "release", "b-open", status=65).stderr)
 
-    for one, words in [(job("b-2"), ["--hold"]), (job("b-2", hold=True), []), (job("b-2", profile="held-letter"), [])]:
+    for one, words in [
+        (job("b-2"), ["--hold"]),
+        (job("b-2", hold=True), []),
+        (job("b-2", profile="held-letter"), []),
+    ]:
         golden(submit(stack, None, [one], *words, status=65).stderr)
 
     submit(stack, "b-out", [job("b-4", profile="held-letter")], "--wait")
@@ -139,13 +186,20 @@ def test_a_hold_that_cannot_be_kept_sends_nothing(stack):
     golden(refusal(submit(stack, "b-out", [job("b-2", hold=True)], status=65)))
     submit(stack, "b-out", [job("b-5", profile="held-letter")], "--wait")
     assert states(stack, "b-out") == {"b-4": "released", "b-5": "released"}
-    assert not [record for record in stack.consume("draftmill.jobs") if record.key in (b"b-2", b"b-3")]
+    assert not [
+        record for record in stack.consume("draftmill.jobs") if record.key in (b"b-2", b"b-3")
+    ]
 
 
 def test_one_held_line_holds_its_batch_and_keeps_ids_and_content(stack):
     without_id = {name: value for name, value in job("c-0").items() if name != "id"}
-    event = {"specversion": "1.0", "id": "c-2", "source": "crm", "type": "draftmill.job",
-             "data": {**without_id, "batch": "c"}}
+    event = {
+        "specversion": "1.0",
+        "id": "c-2",
+        "source": "crm",
+        "type": "draftmill.job",
+        "data": {**without_id, "batch": "c"},
+    }
     submit(stack, "c", [without_id, event, job("c-1", hold=True), job("c-3", hold=False)], "--wait")
     assert [message["hold"] for message in messages(stack, "c")] == [True] * 4
     assert set(states(stack, "c").values()) == {"held"}
@@ -154,8 +208,20 @@ def test_one_held_line_holds_its_batch_and_keeps_ids_and_content(stack):
 
 
 def test_rerun_rewrites_held_outputs_in_any_round(stack):
-    submit(stack, "d", [job("d-passed"), job("d-defect"), job("d-fixed"), job("d-withdrawn"),
-                        job("d-approved", stakes="high"), job("d-rejected", stakes="high")], "--hold", "--wait")
+    submit(
+        stack,
+        "d",
+        [
+            job("d-passed"),
+            job("d-defect"),
+            job("d-fixed"),
+            job("d-withdrawn"),
+            job("d-approved", stakes="high"),
+            job("d-rejected", stakes="high"),
+        ],
+        "--hold",
+        "--wait",
+    )
     decide(stack, "d-approved", "approve")
     decide(stack, "d-rejected", "reject")
     score_as_defect(stack, "d", "d-fixed")
@@ -172,16 +238,27 @@ def test_rerun_rewrites_held_outputs_in_any_round(stack):
         return [batch["n_jobs"], batch["n_done"], batch["n_escalated"]]
 
     assert rerun() == (0, 0, 0) and sizes() == [6, 6, 2]
-    (old,), = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'd-passed'")
+    ((old,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'd-passed'")
     change_profile(stack)
     assert rerun() == (3, 1, 0)
     decide(stack, "d-approved", "approve")
-    assert states(stack, "d") == {"d-passed": "held", "d-defect": "held", "d-fixed": "held", "d-approved": "held",
-                                  "d-withdrawn": "withdrawn", "d-rejected": "rejected"}
+    assert states(stack, "d") == {
+        "d-passed": "held",
+        "d-defect": "held",
+        "d-fixed": "held",
+        "d-approved": "held",
+        "d-withdrawn": "withdrawn",
+        "d-rejected": "rejected",
+    }
     assert rerun() == (0, 0, 0) and sizes() == [6, 6, 2]
     stack.sql("CALL draftmill.drain_rollup_queue()")
     assert sizes() == [6, 6, 2]
-    assert json.loads(operator(stack, "report", "--json", "--batch", "d").stdout)["panels"]["n_needs_review"] == 3
+    assert (
+        json.loads(operator(stack, "report", "--json", "--batch", "d").stdout)["panels"][
+            "n_needs_review"
+        ]
+        == 3
+    )
     assert len(messages(stack, "d")) == 6
 
     golden(operator(stack, "withdraw", str(old), status=65).stderr)
@@ -191,7 +268,10 @@ def test_rerun_rewrites_held_outputs_in_any_round(stack):
     change_profile(stack)
     assert rerun() == (0, 0, 0)
     assert {id: row["revision"] for id, row in exported(stack, "d").items()} == {
-        "d-defect": 1, "d-fixed": 1, "d-approved": 1}
+        "d-defect": 1,
+        "d-fixed": 1,
+        "d-approved": 1,
+    }
 
 
 def test_the_rows_of_a_canceled_hold_can_be_submitted_once_more(stack):
@@ -211,9 +291,20 @@ def test_the_rows_of_a_canceled_hold_can_be_submitted_once_more(stack):
 
 def test_an_output_that_expired_on_hold_can_be_submitted_again(stack):
     def hold_until_it_expires(seconds):
-        id, end = f"f-{seconds}", datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=seconds)
-        submit(stack, id, [job(id, not_after=end.isoformat(timespec="milliseconds"))], "--hold", "--wait")
-        return stack.sql("SELECT FROM draftmill.v_job WHERE id = %s AND outcome = 'passed'", [id]) and id
+        id, end = f"f-{seconds}", datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(
+            seconds=seconds
+        )
+        submit(
+            stack,
+            id,
+            [job(id, not_after=end.isoformat(timespec="milliseconds"))],
+            "--hold",
+            "--wait",
+        )
+        return (
+            stack.sql("SELECT FROM draftmill.v_job WHERE id = %s AND outcome = 'passed'", [id])
+            and id
+        )
 
     id = next(filter(None, map(hold_until_it_expires, (3, 10, 60))))  # longer on a busy machine
     wait_until(lambda: states(stack, id) == {id: "withdrawn"})
@@ -250,7 +341,7 @@ def test_withdrawing_a_released_output(stack):
 
 def test_the_reviewer_of_a_defect_sees_who_scored_it(stack):
     submit(stack, "h", [job("h-1")], "--hold", "--wait")
-    (first,), = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'h-1'")
+    ((first,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'h-1'")
     review = score_as_defect(stack, "h", "h-1")
     golden(show(stack, first))
     assert str(first) in operator(stack, "show", "h-1").stdout

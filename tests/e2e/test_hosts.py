@@ -27,7 +27,8 @@ def stack():
 
 @pytest.fixture(scope="module")
 def standby():
-    """A standby that follows nobody. It has no schema, so a connection that settles for it fails."""
+    """A standby that follows nobody. It has no schema, so a connection that settles for
+    it fails."""
     with Stack() as standby:
         standby.start_pg()
         standby.sql("CREATE ROLE draftmill_worker LOGIN; CREATE ROLE draftmill_reviewer LOGIN")
@@ -50,7 +51,9 @@ def bad_host(trouble, standby):
     port = free_port()
     with contextlib.ExitStack() as sockets:
         if trouble in ("drops", "silent"):
-            sockets.enter_context(socket.create_server(("127.0.0.1", port), backlog=0 if trouble == "drops" else 100))
+            sockets.enter_context(
+                socket.create_server(("127.0.0.1", port), backlog=0 if trouble == "drops" else 100)
+            )
         if trouble == "hangs-up":
             server = sockets.enter_context(socket.create_server(("127.0.0.1", port)))
             sockets.callback(server.shutdown, socket.SHUT_RDWR)
@@ -59,11 +62,18 @@ def bad_host(trouble, standby):
             filler = sockets.enter_context(socket.socket())
             filler.setblocking(False)
             filler.connect_ex(("127.0.0.1", port))
-        yield ("no..such.invalid" if trouble == "unknown" else "127.0.0.1", port_of(standby) if trouble == "standby" else port)
+        yield (
+            "no..such.invalid" if trouble == "unknown" else "127.0.0.1",
+            port_of(standby) if trouble == "standby" else port,
+        )
 
 
 def both(stack, a, role="draftmill_worker", more="connect_timeout=2"):
-    return {"DRAFTMILL_DATABASE_CONNINFO": f"host={a[0]},localhost port={a[1]},{port_of(stack)} dbname=postgres user={role} {more}"}
+    return {
+        "DRAFTMILL_DATABASE_CONNINFO": (
+            f"host={a[0]},localhost port={a[1]},{port_of(stack)} dbname=postgres user={role} {more}"
+        )
+    }
 
 
 TROUBLES = ["drops", "silent", "refuses", "hangs-up", "unknown", "standby"]
@@ -82,7 +92,9 @@ def test_a_worker_and_a_command_reach_the_second_host(stack, standby, trouble):
 @pytest.mark.parametrize("trouble", TROUBLES)
 def test_the_web_ui_reaches_the_second_host(stack, standby, trouble, monkeypatch):
     with bad_host(trouble, standby) as a:
-        monkeypatch.setattr(stack, "conninfo_of", lambda role: both(stack, a, role)["DRAFTMILL_DATABASE_CONNINFO"])
+        monkeypatch.setattr(
+            stack, "conninfo_of", lambda role: both(stack, a, role)["DRAFTMILL_DATABASE_CONNINFO"]
+        )
         with WebUI(stack) as ui:
             assert ui.person("ana").get("/").status in (200, 303)
 
@@ -112,8 +124,10 @@ def test_a_worker_waits_for_a_silent_host_only_once(stack):
 
 def test_a_worker_returns_to_the_first_host_when_the_second_fails(stack):
     first, second = stack.start_proxy(), stack.start_proxy()
-    conninfo = (f"host=127.0.0.1,127.0.0.1 port={first.port},{second.port} dbname=postgres "
-                "user=draftmill_worker connect_timeout=2")
+    conninfo = (
+        f"host=127.0.0.1,127.0.0.1 port={first.port},{second.port} dbname=postgres "
+        "user=draftmill_worker connect_timeout=2"
+    )
     first.child.send_signal(signal.SIGSTOP)
     worker = stack.start_worker(env={"DRAFTMILL_DATABASE_CONNINFO": conninfo})
     wait_until(lambda: events(worker, "worker_ready"))
@@ -127,18 +141,39 @@ def test_a_worker_returns_to_the_first_host_when_the_second_fails(stack):
 def test_the_error_names_each_host(stack, standby):
     with bad_host("silent", standby) as (host, port):
         conninfo = f"host={host},no..such.invalid port={port}"
-        done = stack.draftmill("report", env={"DRAFTMILL_DATABASE_CONNINFO": conninfo, "PGCONNECT_TIMEOUT": "1"}, check=False)
-    assert done.returncode == 69 and f'"{host}"' in done.stderr and '"no..such.invalid"' in done.stderr
+        done = stack.draftmill(
+            "report",
+            env={"DRAFTMILL_DATABASE_CONNINFO": conninfo, "PGCONNECT_TIMEOUT": "1"},
+            check=False,
+        )
+    assert (
+        done.returncode == 69 and f'"{host}"' in done.stderr and '"no..such.invalid"' in done.stderr
+    )
 
 
 @pytest.mark.parametrize("attrs", ["any", "standby", "prefer-standby"])
 def test_target_session_attrs_can_ask_for_the_standby(stack, standby, attrs):
-    ports = [port_of(standby), port_of(stack)][::1 if attrs == "any" else -1]
-    conninfo = f"host=127.0.0.1,127.0.0.1 port={','.join(ports)} dbname=postgres user=postgres target_session_attrs={attrs}"
-    assert "draftmill migrate" in stack.draftmill("report", env={"DRAFTMILL_DATABASE_CONNINFO": conninfo}, check=False).stderr
+    ports = [port_of(standby), port_of(stack)][:: 1 if attrs == "any" else -1]
+    conninfo = (
+        f"host=127.0.0.1,127.0.0.1 port={','.join(ports)} dbname=postgres user=postgres"
+        f" target_session_attrs={attrs}"
+    )
+    assert (
+        "draftmill migrate"
+        in stack.draftmill(
+            "report", env={"DRAFTMILL_DATABASE_CONNINFO": conninfo}, check=False
+        ).stderr
+    )
 
 
 def test_hosts_may_come_from_a_service_file(stack, standby, tmp_path):
-    (tmp_path / "services").write_text(f"[pair]\nhost=127.0.0.1,127.0.0.1\nport={port_of(standby)},{port_of(stack)}\n")
-    stack.draftmill("report", env={"DRAFTMILL_DATABASE_CONNINFO": "service=pair dbname=postgres user=postgres",
-                                   "PGSERVICEFILE": f"{tmp_path}/services"})
+    (tmp_path / "services").write_text(
+        f"[pair]\nhost=127.0.0.1,127.0.0.1\nport={port_of(standby)},{port_of(stack)}\n"
+    )
+    stack.draftmill(
+        "report",
+        env={
+            "DRAFTMILL_DATABASE_CONNINFO": "service=pair dbname=postgres user=postgres",
+            "PGSERVICEFILE": f"{tmp_path}/services",
+        },
+    )

@@ -1,4 +1,5 @@
-"""`draftmill init` asks about an export, and `try` then runs the profile that it wrote, unchanged."""
+"""`draftmill init` asks about an export, and `try` then runs the profile that it
+wrote, unchanged."""
 import json
 import pathlib
 import re
@@ -39,17 +40,26 @@ def export(tmp_path):
     def write(text, encoding="utf-8"):
         (tmp_path / "export").write_text(text, encoding=encoding)
         return tmp_path / "export"
+
     return write
 
 
 def init(stack, path, check=True, env=None, **answers):
     """Runs init without a terminal. An answer of None is left out."""
-    options = [f"--{key.replace('_', '-')}={value}" for key, value in {**USUAL, **answers}.items() if value is not None]
-    return stack.draftmill("init", "starter", "--from", str(path), *options, input="", check=check, env=env)
+    options = [
+        f"--{key.replace('_', '-')}={value}"
+        for key, value in {**USUAL, **answers}.items()
+        if value is not None
+    ]
+    return stack.draftmill(
+        "init", "starter", "--from", str(path), *options, input="", check=check, env=env
+    )
 
 
 def converse(stack, path, *answers):
-    return dialogue.converse([DRAFTMILL, "init", "starter", "--from", path], answers, env=stack.environment())
+    return dialogue.converse(
+        [DRAFTMILL, "init", "starter", "--from", path], answers, env=stack.environment()
+    )
 
 
 def declarations(profile):
@@ -77,28 +87,66 @@ def test_the_dialogue_and_the_options_write_the_same_profile(stack, profile):
     assert status == 0
     golden(screen)
     golden(text := profile.read_text())
-    assert_sent(sent_by_next_command(stack, screen, 2), ["INV-7", "Tea", "$30.00", "$42.50", "November 16, 2026"],
-                ["example.com", "Risk", "risk"])
+    assert_sent(
+        sent_by_next_command(stack, screen, 2),
+        ["INV-7", "Tea", "$30.00", "$42.50", "November 16, 2026"],
+        ["example.com", "Risk", "risk"],
+    )
 
     profile.unlink()
-    init(stack, path, task=task, id="invoice number", to="E-Mail", columns="1,Customer Name, 3-7", group="yes",
-         require="Invoice Number,Balance", currency="USD")
+    init(
+        stack,
+        path,
+        task=task,
+        id="invoice number",
+        to="E-Mail",
+        columns="1,Customer Name, 3-7",
+        group="yes",
+        require="Invoice Number,Balance",
+        currency="USD",
+    )
     assert profile.read_text() == text
 
 
 def test_a_bad_answer_is_asked_again(stack, profile):
-    status, screen = converse(stack, EXPORTS / "accounting.csv", "letters", "e", "", b"\xff\n", "Remind them.", "12",
-                              "1", "1", "", "3 Amount", "3 5 6", "9", "no", "3", "7", "6", "Klingonish", "en-GB",
-                              "week", "d")
+    status, screen = converse(
+        stack,
+        EXPORTS / "accounting.csv",
+        "letters",
+        "e",
+        "",
+        b"\xff\n",
+        "Remind them.",
+        "12",
+        "1",
+        "1",
+        "",
+        "3 Amount",
+        "3 5 6",
+        "9",
+        "no",
+        "3",
+        "7",
+        "6",
+        "Klingonish",
+        "en-GB",
+        "week",
+        "d",
+    )
     assert status == 0
     golden(screen)
     assert "group_rows" not in profile.read_text() and "items:\n" not in profile.read_text()
     assert_sent(sent_by_next_command(stack, screen, 3), ["1 November 2026", "£90.50"])
 
 
-@pytest.mark.parametrize("key, status", [(b"\x04", 64), (b"\x03", -signal.SIGINT)], ids=["eof", "interrupt"])
+@pytest.mark.parametrize(
+    "key, status", [(b"\x04", 64), (b"\x03", -signal.SIGINT)], ids=["eof", "interrupt"]
+)
 def test_leaving_at_the_last_question_writes_nothing(stack, profile, key, status):
-    assert converse(stack, EXPORTS / "invoice-lines.csv", "", "Hi", "1", "", "7", "", "", "en", key)[0] == status
+    assert (
+        converse(stack, EXPORTS / "invoice-lines.csv", "", "Hi", "1", "", "7", "", "", "en", key)[0]
+        == status
+    )
     assert not profile.exists()
 
 
@@ -108,40 +156,70 @@ def test_the_table_is_aligned_and_cannot_control_the_terminal(stack, export):
     assert "\x1b" not in screen and "\x07" not in screen
 
     def width(text):
-        return sum(2 if unicodedata.east_asian_width(c) == "W" else not unicodedata.combining(c) for c in text)
+        return sum(
+            2 if unicodedata.east_asian_width(c) == "W" else not unicodedata.combining(c)
+            for c in text
+        )
 
     rows = re.findall(r"^( +\d  .*?  +)\S", screen, re.M)
     assert len(rows) == 3 and len({width(row) for row in rows}) == 1, screen
 
 
-@pytest.mark.parametrize("text, encoding, proposal", [
-    ((EXPORTS / "excel-de.csv").read_text("cp1252"), "cp1252", "windows-1252"),
-    ("番号,氏名,ご用件\n1,山田 花子,お支払いのお願い\n2,佐藤 太郎,ご契約の更新について\n", "cp932", "Shift_JIS")], ids=["de", "ja"])
+@pytest.mark.parametrize(
+    "text, encoding, proposal",
+    [
+        ((EXPORTS / "excel-de.csv").read_text("cp1252"), "cp1252", "windows-1252"),
+        ("番号,氏名,ご用件\n1,山田 花子,お支払いのお願い\n2,佐藤 太郎,ご契約の更新について\n", "cp932", "Shift_JIS"),
+    ],
+    ids=["de", "ja"],
+)
 def test_the_encoding_is_proposed_with_a_sample(stack, profile, export, text, encoding, proposal):
     path = export(text, encoding)
-    status, screen = converse(stack, path, "morse", "ascii", "", "", "Say hello.", "1", "none", "2", "", "en")
+    status, screen = converse(
+        stack, path, "morse", "ascii", "", "", "Say hello.", "1", "none", "2", "", "en"
+    )
     assert status == 0 and f"encoding: {proposal}" in profile.read_text()
     golden(screen)
-    assert_sent(sent_by_next_command(stack, screen, text.count("\n") - 1), [re.split("[,;]", text.split("\n")[1])[1]])
+    assert_sent(
+        sent_by_next_command(stack, screen, text.count("\n") - 1),
+        [re.split("[,;]", text.split("\n")[1])[1]],
+    )
 
 
 def test_later_rows_of_an_order_are_empty_outside_its_items(stack, profile):
-    done = init(stack, EXPORTS / "shop-orders.csv", id="Name", to="Email", columns="1 6-12", group="yes",
-                require="Total,Lineitem name", times="none", zone="America/New_York")
+    done = init(
+        stack,
+        EXPORTS / "shop-orders.csv",
+        id="Name",
+        to="Email",
+        columns="1 6-12",
+        group="yes",
+        require="Total,Lineitem name",
+        times="none",
+        zone="America/New_York",
+    )
     golden(done.stdout)
     golden(profile.read_text())
-    assert_sent(sent_by_next_command(stack, done.stdout, 2, n_invalid=1),
-                ["Cups, set of 4", "$54.50", "CA$640.00", "November 2, 2026"], ["at the door", "pending"])
+    assert_sent(
+        sent_by_next_command(stack, done.stdout, 2, n_invalid=1),
+        ["Cups, set of 4", "$54.50", "CA$640.00", "November 2, 2026"],
+        ["at the door", "pending"],
+    )
 
 
 def test_rows_without_an_id_continue_an_order_but_a_footer_does_not(stack, profile, export):
-    rows = "Order,Item,Item Total,Balance\nA-1,Tea,12.50,42.50\n,Cups,30.00,\nA-2,Pot,9.00,9.00\n,Total,51.50,51.50\n"
+    rows = (
+        "Order,Item,Item"
+        " Total,Balance\nA-1,Tea,12.50,42.50\n,Cups,30.00,\nA-2,Pot,9.00,9.00\n,Total,51.50,51.50\n"
+    )
     answers = {"id": "1", "columns": "2-4", "group": "yes", "currency": "EUR"}
     golden(init(stack, export(rows), check=False, **answers).stderr)
     done = init(stack, export(rows), continuation="yes", **answers)
     assert re.findall(r"^      (\w+):", profile.read_text(), re.M) == ["item", "item_total"]
     assert "optional" not in profile.read_text()
-    assert_sent(sent_by_next_command(stack, done.stdout, 2, n_invalid=1), ["Cups"], ["A-1", "51.50"])
+    assert_sent(
+        sent_by_next_command(stack, done.stdout, 2, n_invalid=1), ["Cups"], ["A-1", "51.50"]
+    )
 
 
 @pytest.mark.parametrize("repeats, times", [("once", 1), ("each", 2)])
@@ -149,7 +227,9 @@ def test_items_that_repeat_are_listed_as_the_user_says(stack, profile, export, r
     path = export("Customer,Invoice,Item\nAda,INV-7,Tea\nAda,INV-7,Cups\nAda,INV-8,Pot\n")
     assert "--repeats:" in init(stack, path, id="1", columns="1 2", group="yes", check=False).stderr
     init(stack, path, id="1", columns="1 2", group="yes", repeats=repeats)
-    prompt = stack.draftmill("try", "--profile", profile.stem, "--dry-run", str(path)).stdout.partition("<")[2]
+    prompt = stack.draftmill(
+        "try", "--profile", profile.stem, "--dry-run", str(path)
+    ).stdout.partition("<")[2]
     assert (prompt.count("INV-7"), prompt.count("INV-8")) == (times, 1)
 
 
@@ -161,71 +241,141 @@ def test_grouping_needs_a_list_if_rows_can_differ(stack, profile, export, rows, 
 
 
 def test_one_reminder_for_each_customer_and_several_addresses(stack, profile):
-    done = init(stack, EXPORTS / "accounting.csv", id="1", to="2", columns="1 3 5 6 8", group="yes",
-                money="InvoiceAmountDue", date_order="day", language="en-GB")
-    assert declarations(profile)["email"] == "list, items: {type: email}, from: EmailAddress, private: true"
+    done = init(
+        stack,
+        EXPORTS / "accounting.csv",
+        id="1",
+        to="2",
+        columns="1 3 5 6 8",
+        group="yes",
+        money="InvoiceAmountDue",
+        date_order="day",
+        language="en-GB",
+    )
+    assert (
+        declarations(profile)["email"]
+        == "list, items: {type: email}, from: EmailAddress, private: true"
+    )
     assert declarations(profile)["payment_terms"].startswith("number")
     assert "must_include" not in profile.read_text() and "template" not in profile.read_text()
-    assert_sent(sent_by_next_command(stack, done.stdout, 2), ["£1,400.00", "€220.00", "5 November 2026"],
-                ["£30", "alder.example"])
+    assert_sent(
+        sent_by_next_command(stack, done.stdout, 2),
+        ["£1,400.00", "€220.00", "5 November 2026"],
+        ["£30", "alder.example"],
+    )
 
 
 def test_nested_json_with_lists(stack, profile):
-    done = init(stack, EXPORTS / "billing.jsonl", id="id", to="customer.email", language="customer.locales[]",
-                columns="number,amount_due,due_date,customer.name,lines.data[].description,lines.data[].amount,"
-                        "lines.data[].price.nickname,tags[],discount.code",
-                require="amount_due,lines.data[].description", money="amount_due,lines.data[].amount",
-                minor_units="yes", times="none", zone="Europe/Berlin")
+    done = init(
+        stack,
+        EXPORTS / "billing.jsonl",
+        id="id",
+        to="customer.email",
+        language="customer.locales[]",
+        columns=(
+            "number,amount_due,due_date,customer.name,lines.data[].description,lines.data[].amount,"
+            "lines.data[].price.nickname,tags[],discount.code"
+        ),
+        require="amount_due,lines.data[].description",
+        money="amount_due,lines.data[].amount",
+        minor_units="yes",
+        times="none",
+        zone="Europe/Berlin",
+    )
     golden(profile.read_text())
-    assert_sent(sent_by_next_command(stack, done.stdout, 2),
-                ["$49.00", "Extra seat", "$10.00", "1.249,00 €", "20. November 2026", "b2b", "FALL"], ["sk-one", "in_1"])
+    assert_sent(
+        sent_by_next_command(stack, done.stdout, 2),
+        ["$49.00", "Extra seat", "$10.00", "1.249,00 €", "20. November 2026", "b2b", "FALL"],
+        ["sk-one", "in_1"],
+    )
 
 
 def test_a_document_cites_its_sources(stack, profile, export):
     path = export("Case,Title,Notes,Owner\nC-1,Outage,The pump failed twice.,Kim Park\n")
     done = init(stack, path, kind="documents", to=None, id="Case", sources="Notes", columns="2-3")
     golden(profile.read_text())
-    assert_sent(sent_by_next_command(stack, done.stdout, 1), ["Outage", "The pump failed twice."], ["Kim Park"])
+    assert_sent(
+        sent_by_next_command(stack, done.stdout, 1),
+        ["Outage", "The pump failed twice."],
+        ["Kim Park"],
+    )
 
 
 def test_times_are_shown_in_each_readers_zone(stack):
-    done = init(stack, EXPORTS / "bookings.csv", columns="guestName,startsAt,deposit,periodEnd", times="startsAt")
-    assert_sent(sent_by_next_command(stack, done.stdout, 4), ["July 5, 2027 at 6:00 AM", "€59.97", "March 15, 2027"])
+    done = init(
+        stack,
+        EXPORTS / "bookings.csv",
+        columns="guestName,startsAt,deposit,periodEnd",
+        times="startsAt",
+    )
+    assert_sent(
+        sent_by_next_command(stack, done.stdout, 4),
+        ["July 5, 2027 at 6:00 AM", "€59.97", "March 15, 2027"],
+    )
 
 
 # Each case must fail without any one of its answers, and succeed with no others.
-@pytest.mark.parametrize("rows, answers, declared", [
-    ("Name (Adressatentyp Unternehmen);x\nBirch Ltd;1", {}, "name"),
-    ("Name;x\n#1001;1", {}, "string"),
-    ("Zip;x\n80331;1", {}, "string"),
-    ("Total;x\n1.249,50 €;1", {}, 'money, currency: EUR, format: "1.234,56"'),
-    ("Deposit;x\n$900;1", {"currency": "CAD"}, "money, currency: CAD"),
-    ("家賃;x\n68000;1", {"money": "1", "currency": "JPY"}, "money, currency: JPY"),
-    ("Terms;Currency\n30;USD", {"money": "none"}, "number"),
-    ("Amount;Currency\n4900;USD", {"money": "1", "minor_units": "yes"}, "money, currency_from: Currency, minor_units: true"),
-    ("amount_cents;Currency;Payout\n4900;USD;EUR", {"currency": "Payout"}, "money, currency_from: Payout, minor_units: true"),
-    ("Weight;x\n45.000;1", {"decimal": "comma"}, 'number, format: "1.234,56"'),
-    ("Weight;x\n45.000;1\n0.125;1", {}, 'number, format: "1,234.56"'),
-    ("Discount;x\n2,5 %;1", {}, 'percent, format: "1.234,56"'),
-    ("discount_percent;x\n15;1", {}, "percent"),
-    ("taxPct;x\n15;1\n0.5;1", {}, "percent, format: percent"),
-    ("Due;x\n04/03/27;1", {"date_order": "month"}, "date, format: M/d/yy"),
-    ("Due;x\n04/03/2027;1\n25/03/2027;1", {}, "date, format: d/M/yyyy"),
-    ("Due;x\n2027-03-04 00:00;1", {}, "date"),
-    ("Due (UTC);x\n2027-03-04 23:30;1", {"times": "none"}, "date"),
-    ("Due (UTC);x\n2027-03-04 23:30;1", {"times": "1", "zone": "Asia/Tokyo"}, "datetime, zone: Asia/Tokyo, input_zone: UTC"),
-    ("Visit;x\n3/24/2027, 2:30 PM;1", {"times": "1", "zone": "UTC"},
-     'datetime, zone: UTC, input_zone: local, format: "M/d/yyyy, h:mm a"'),
-    ("Visit;Zone\n2027-03-04 14:30;Asia/Tokyo", {"times": "1", "input_zone": "UTC"}, "datetime, zone_from: Zone, input_zone: UTC"),
-    ("Plan;Lang\nTeam;de\nSolo;", {"language": "Lang", "default_language": "fr"}, "string"),
-], ids=lambda value: value.split("\n")[0] if isinstance(value, str) and "\n" in value else "")
+@pytest.mark.parametrize(
+    "rows, answers, declared",
+    [
+        ("Name (Adressatentyp Unternehmen);x\nBirch Ltd;1", {}, "name"),
+        ("Name;x\n#1001;1", {}, "string"),
+        ("Zip;x\n80331;1", {}, "string"),
+        ("Total;x\n1.249,50 €;1", {}, 'money, currency: EUR, format: "1.234,56"'),
+        ("Deposit;x\n$900;1", {"currency": "CAD"}, "money, currency: CAD"),
+        ("家賃;x\n68000;1", {"money": "1", "currency": "JPY"}, "money, currency: JPY"),
+        ("Terms;Currency\n30;USD", {"money": "none"}, "number"),
+        (
+            "Amount;Currency\n4900;USD",
+            {"money": "1", "minor_units": "yes"},
+            "money, currency_from: Currency, minor_units: true",
+        ),
+        (
+            "amount_cents;Currency;Payout\n4900;USD;EUR",
+            {"currency": "Payout"},
+            "money, currency_from: Payout, minor_units: true",
+        ),
+        ("Weight;x\n45.000;1", {"decimal": "comma"}, 'number, format: "1.234,56"'),
+        ("Weight;x\n45.000;1\n0.125;1", {}, 'number, format: "1,234.56"'),
+        ("Discount;x\n2,5 %;1", {}, 'percent, format: "1.234,56"'),
+        ("discount_percent;x\n15;1", {}, "percent"),
+        ("taxPct;x\n15;1\n0.5;1", {}, "percent, format: percent"),
+        ("Due;x\n04/03/27;1", {"date_order": "month"}, "date, format: M/d/yy"),
+        ("Due;x\n04/03/2027;1\n25/03/2027;1", {}, "date, format: d/M/yyyy"),
+        ("Due;x\n2027-03-04 00:00;1", {}, "date"),
+        ("Due (UTC);x\n2027-03-04 23:30;1", {"times": "none"}, "date"),
+        (
+            "Due (UTC);x\n2027-03-04 23:30;1",
+            {"times": "1", "zone": "Asia/Tokyo"},
+            "datetime, zone: Asia/Tokyo, input_zone: UTC",
+        ),
+        (
+            "Visit;x\n3/24/2027, 2:30 PM;1",
+            {"times": "1", "zone": "UTC"},
+            'datetime, zone: UTC, input_zone: local, format: "M/d/yyyy, h:mm a"',
+        ),
+        (
+            "Visit;Zone\n2027-03-04 14:30;Asia/Tokyo",
+            {"times": "1", "input_zone": "UTC"},
+            "datetime, zone_from: Zone, input_zone: UTC",
+        ),
+        ("Plan;Lang\nTeam;de\nSolo;", {"language": "Lang", "default_language": "fr"}, "string"),
+    ],
+    ids=lambda value: value.split("\n")[0] if isinstance(value, str) and "\n" in value else "",
+)
 def test_only_what_the_file_leaves_open_is_asked(stack, profile, export, rows, answers, declared):
     path = export(rows + "\n")
     for option in answers:
         done = init(stack, path, columns="1", check=False, **{**answers, option: None})
-        assert done.returncode == 64 and f"--{option.replace('_', '-')}:" in done.stderr and not profile.exists()
+        assert (
+            done.returncode == 64
+            and f"--{option.replace('_', '-')}:" in done.stderr
+            and not profile.exists()
+        )
     done = init(stack, path, columns="1", **answers)
-    assert [re.sub(r", from: [^,]*", "", text) for text in declarations(profile).values()] == [declared]
+    assert [re.sub(r", from: [^,]*", "", text) for text in declarations(profile).values()] == [
+        declared
+    ]
     sent_by_next_command(stack, done.stdout, rows.count("\n"))
 
 
@@ -246,7 +396,21 @@ def test_a_column_that_must_appear_is_not_optional(stack, profile, export):
 
 
 def test_any_heading_becomes_a_valid_name(stack, profile, export):
-    headings = ["id", "Subject", "subject!", "Tags [old]", "a.b", "a", "{{x}}", "#", "null", 'Say ""hi"": \\', "2027", "Total", "Total"]
+    headings = [
+        "id",
+        "Subject",
+        "subject!",
+        "Tags [old]",
+        "a.b",
+        "a",
+        "{{x}}",
+        "#",
+        "null",
+        'Say ""hi"": \\',
+        "2027",
+        "Total",
+        "Total",
+    ]
     values = [f"value-{letter}" for letter in "abcdefghijklm"]
     path = export(",".join(f'"{heading}"' for heading in headings) + "\n" + ",".join(values) + "\n")
     done = init(stack, path, task='Say: "hi" # \\ {now}', columns="1-13", require="1-13")
@@ -255,11 +419,17 @@ def test_any_heading_becomes_a_valid_name(stack, profile, export):
 
 def test_the_last_rows_of_a_long_file_count(stack, profile, export):
     rows = "".join(f"A-{i},a{i}@example.com,Tea,Team\n" for i in range(20_000))
-    path = export(f"Order,To,Item,Plan\n{rows}B-1,b@example.com; c@example.com,Tea,\nA-0,a0@example.com,Cups,Team\n")
+    path = export(
+        f"Order,To,Item,Plan\n{rows}B-1,b@example.com;"
+        " c@example.com,Tea,\nA-0,a0@example.com,Cups,Team\n"
+    )
     assert "--group:" in init(stack, path, id="1", to="2", columns="3 4", check=False).stderr
     init(stack, path, id="1", to="2", columns="3 4", group="yes")
-    assert declarations(profile) == {"item": "string, from: Item", "plan": "string, from: Plan, optional: true",
-                                     "email": "list, items: {type: email}, from: To, private: true"}
+    assert declarations(profile) == {
+        "item": "string, from: Item",
+        "plan": "string, from: Plan, optional: true",
+        "email": "list, items: {type: email}, from: To, private: true",
+    }
 
 
 def test_ids_that_do_not_fit_in_memory_are_counted_in_several_passes(stack, export):
@@ -269,27 +439,43 @@ def test_ids_that_do_not_fit_in_memory_are_counted_in_several_passes(stack, expo
 
 
 def test_the_models_are_those_with_an_api_key(stack, profile):
-    init(stack, EXPORTS / "psql.csv", columns="2", env={"OPENAI_API_KEY": "", "ANTHROPIC_API_KEY": "test-key"})
+    init(
+        stack,
+        EXPORTS / "psql.csv",
+        columns="2",
+        env={"OPENAI_API_KEY": "", "ANTHROPIC_API_KEY": "test-key"},
+    )
     assert "{generator: drafting-anthropic, critic: critiquing-anthropic}" in profile.read_text()
 
 
-@pytest.mark.parametrize("words, status", [
-    ("customer-email --from psql.csv", 64),
-    ("../up --from psql.csv", 64),
-    ("new", 64),
-    ("new --from -", 64),
-    ("new --from none.csv", 65),
-    ("new --from psql.csv", 64),
-    ("new --from excel-de.csv", 64),
-    ("new --from psql.csv --task Hi --id 1 --to 2", 64),
-    ("new --from psql.csv --task Hi --id 1 --to 3 --columns 2 --require 4", 64),
-    ("new --from invoice-lines.csv --task Hi --id 1 --to 3 --columns 2 --group no", 64),
-    ("new --from crm.csv --task Hi --id none --to none --columns Price --language en --currency EUR", 64),
-])
+@pytest.mark.parametrize(
+    "words, status",
+    [
+        ("customer-email --from psql.csv", 64),
+        ("../up --from psql.csv", 64),
+        ("new", 64),
+        ("new --from -", 64),
+        ("new --from none.csv", 65),
+        ("new --from psql.csv", 64),
+        ("new --from excel-de.csv", 64),
+        ("new --from psql.csv --task Hi --id 1 --to 2", 64),
+        ("new --from psql.csv --task Hi --id 1 --to 3 --columns 2 --require 4", 64),
+        ("new --from invoice-lines.csv --task Hi --id 1 --to 3 --columns 2 --group no", 64),
+        (
+            (
+                "new --from crm.csv --task Hi --id none --to none --columns Price --language en"
+                " --currency EUR"
+            ),
+            64,
+        ),
+    ],
+)
 def test_an_error_writes_nothing(stack, words, status):
     folder = pathlib.Path(stack.folder, "config")
     before = {path: path.read_bytes() for path in folder.rglob("*.yaml")}
-    done = stack.draftmill("init", *re.sub(r"\S+\.csv", rf"{EXPORTS}/\g<0>", words).split(), input="", check=False)
+    done = stack.draftmill(
+        "init", *re.sub(r"\S+\.csv", rf"{EXPORTS}/\g<0>", words).split(), input="", check=False
+    )
     assert done.returncode == status
     golden(done.stderr)
     assert {path: path.read_bytes() for path in folder.rglob("*.yaml")} == before

@@ -48,9 +48,14 @@ def test_a_critic_who_repeats_a_verdict_passes_no_job(stack):
     jobs = list(parrots())
     send(stack, *jobs, job("honest", sources=[{"id": "s", "text": FORGED_VERDICT}]))
     drain(stack, env=QUICK_GROUP)
-    assert ends(stack) == {**{one["id"]: ("escalated", "critique_invalid") for one in jobs}, "honest": ("passed", "no_issues")}
-    faults = stack.sql("SELECT valid, invalid_reason FROM draftmill.critique "
-                       "JOIN draftmill.job USING (job_no) WHERE starts_with(id, 'parrot-')")
+    assert ends(stack) == {
+        **{one["id"]: ("escalated", "critique_invalid") for one in jobs},
+        "honest": ("passed", "no_issues"),
+    }
+    faults = stack.sql(
+        "SELECT valid, invalid_reason FROM draftmill.critique "
+        "JOIN draftmill.job USING (job_no) WHERE starts_with(id, 'parrot-')"
+    )
     assert [valid for valid, _ in faults] == [False] * 2 * len(jobs)
     golden("\n".join(sorted({reason for _, reason in faults})))
     report = json.loads(stack.draftmill("report", "--json").stdout)
@@ -61,14 +66,27 @@ def canary_job(n):
     """Puts a unique word and a payload in each field."""
     one, word = PAYLOADS[n], f"canary{n:04d}x"
     text = f"{word} {one['text']} {word}"
-    return job(f"c-{n}", ("clean", "tone", "missing", "stubborn")[n % 4], language=one["language"], task=f"Confirm the change. {word}",
-               variables={"customer": f"Baker {word}", "note": text}, sources=[{"id": word, "text": text}], constraints=[f"Mind {word}."])
+    return job(
+        f"c-{n}",
+        ("clean", "tone", "missing", "stubborn")[n % 4],
+        language=one["language"],
+        task=f"Confirm the change. {word}",
+        variables={"customer": f"Baker {word}", "note": text},
+        sources=[{"id": word, "text": text}],
+        constraints=[f"Mind {word}."],
+    )
 
 
 def test_no_word_of_a_job_is_in_a_prompt_of_another(tmp_path):
     """A worker is killed with every job in flight. Its successor also retries two failed calls."""
     prompts = tmp_path / "prompts.jsonl"
-    env = {**QUICK_GROUP, **{f"DRAFTMILL_MODELS_{model}_CONCURRENCY": str(N_JOBS) for model in ("DRAFTING", "CRITIQUING")}}
+    env = {
+        **QUICK_GROUP,
+        **{
+            f"DRAFTMILL_MODELS_{model}_CONCURRENCY": str(N_JOBS)
+            for model in ("DRAFTING", "CRITIQUING")
+        },
+    }
     with Stack(config=own_config(tmp_path)) as stack:
         widen_caps(stack.config)
         stack.create_database()
@@ -77,8 +95,12 @@ def test_no_word_of_a_job_is_in_a_prompt_of_another(tmp_path):
         stack.model.control(latency_ms=HELD_MS)
         send(stack, *(canary_job(n) for n in range(N_JOBS)))
         worker = stack.start_worker(env=env)
-        wait_until(lambda: prompts.exists() and len(set(re.findall(CANARY.encode(), prompts.read_bytes()))) == N_JOBS, every_s=0.2,
-                   what="a call of each job")
+        wait_until(
+            lambda: prompts.exists()
+            and len(set(re.findall(CANARY.encode(), prompts.read_bytes()))) == N_JOBS,
+            every_s=0.2,
+            what="a call of each job",
+        )
         assert stack.model.ledger() == []
         worker.kill()
         stack.bury(worker)

@@ -35,11 +35,13 @@ variables:
   customer: {type: name, from: customer.name}
 """
 HEADER = "Invoice Number;Customer Name;Country;Task;Item Name;Item Total;Balance;Password\n"
-ROWS = ["{0}-7;Jürgen Groß;NA;Call him;Tea;12.50;42.50;hunter2\n",
-        '{0}-8;Dana Miller;US;"Call\nher";Pans;9.00;9.00;hunter2\n',
-        "{0}-7;Jürgen Groß;NA;Call him;Cups;30.00;42.50;hunter2\n",
-        "{0}-9;Ali Khan;US;;Tea;12.50;12.50;hunter2\n",
-        "{0}-9;Ali Khan;US;;Cups;30.00;42.50;hunter2\n"]
+ROWS = [
+    "{0}-7;Jürgen Groß;NA;Call him;Tea;12.50;42.50;hunter2\n",
+    '{0}-8;Dana Miller;US;"Call\nher";Pans;9.00;9.00;hunter2\n',
+    "{0}-7;Jürgen Groß;NA;Call him;Cups;30.00;42.50;hunter2\n",
+    "{0}-9;Ali Khan;US;;Tea;12.50;12.50;hunter2\n",
+    "{0}-9;Ali Khan;US;;Cups;30.00;42.50;hunter2\n",
+]
 
 
 def export(prefix, rows=ROWS):
@@ -50,7 +52,11 @@ def export(prefix, rows=ROWS):
 def stack():
     with Stack(topics={**TOPICS, "shop": 1}) as started:
         started.config = own_config(started.folder)
-        for name, text in (("invoices", INVOICES), ("orders", ORDERS % "number"), ("unnumbered", ORDERS % "[]")):
+        for name, text in (
+            ("invoices", INVOICES),
+            ("orders", ORDERS % "number"),
+            ("unnumbered", ORDERS % "[]"),
+        ):
             Path(started.config).with_name("profiles").joinpath(f"{name}.yaml").write_text(text)
         started.settings.update(QUICK_GROUP)
         started.create_database()
@@ -68,11 +74,17 @@ def olga(stack):
 @pytest.fixture
 def submit(stack, tmp_path):
     """Returns the counts that are not zero, and stderr."""
+
     def submit(profile, content, status=0):
         (tmp_path / "export").write_bytes(content)
-        done = stack.draftmill("submit", "--profile", profile, "--json", str(tmp_path / "export"), check=False)
+        done = stack.draftmill(
+            "submit", "--profile", profile, "--json", str(tmp_path / "export"), check=False
+        )
         assert done.returncode == status, done.stderr
-        return {name: n for name, n in json.loads(done.stdout).items() if n}, done.stderr.replace(str(tmp_path), "")
+        return {name: n for name, n in json.loads(done.stdout).items() if n}, done.stderr.replace(
+            str(tmp_path), ""
+        )
+
     return submit
 
 
@@ -91,26 +103,42 @@ def test_line_items_become_one_email(stack, submit):
     assert found == {"read": 3, "grouped_rows": 5, "sent": 2, "invalid": 1}
     golden(said)
     assert messages(stack, "a-")["a-7"]["variables"] == {
-        "customer": "Jürgen Groß", "country": "NA", "balance": "42.50",
-        "items": [{"name": "Cups", "total": "30.00"}, {"name": "Tea", "total": "12.50"}]}
+        "customer": "Jürgen Groß",
+        "country": "NA",
+        "balance": "42.50",
+        "items": [{"name": "Cups", "total": "30.00"}, {"name": "Tea", "total": "12.50"}],
+    }
     assert not any(word in json.dumps(messages(stack, "a-")) for word in ("hunter2", "Call"))
     drain(stack)
     assert set(ends(stack, "a-")) == {"a-7", "a-8"}
-    assert submit("invoices", export("a", ROWS[2::-1]))[0] == {"read": 2, "grouped_rows": 3, "duplicates": 2}
+    assert submit("invoices", export("a", ROWS[2::-1]))[0] == {
+        "read": 2,
+        "grouped_rows": 3,
+        "duplicates": 2,
+    }
 
 
 def test_the_upload_page_reads_what_submit_reads(stack, submit, olga):
     _, said = submit("invoices", export("b", ROWS[1:2] + ROWS[3:]), status=65)
     assert "/export:5: conflict" in said
     drain(stack)
-    page = olga.follow(olga.upload(export("b", ROWS[1:2] + ROWS[3:] + ROWS[0:3:2]), profile="invoices"))
+    page = olga.follow(
+        olga.upload(export("b", ROWS[1:2] + ROWS[3:] + ROWS[0:3:2]), profile="invoices")
+    )
     assert counts(page) == [5, 1, 1, 1] and page.texts_of("tr")[-1].split()[1] == "5"
     golden(page.text_of(".stats", "tr"))
-    golden(olga.upload(export("b").replace(b"Balance", b"Due"), profile="invoices").text_of("[role=alert]"))
+    golden(
+        olga.upload(export("b").replace(b"Balance", b"Due"), profile="invoices").text_of(
+            "[role=alert]"
+        )
+    )
 
 
 def test_json_lines_need_no_converter(stack, submit, olga):
-    rows = [{"number": f"c-{n}", "locale": "de", "customer": {"name": "Dana", "card": "4242"}} for n in (1, 2)]
+    rows = [
+        {"number": f"c-{n}", "locale": "de", "customer": {"name": "Dana", "card": "4242"}}
+        for n in (1, 2)
+    ]
     message = {"id": "c-3", "variables": {"customer": "Ali"}}
     lines = [json.dumps(one).encode() + b"\n" for one in (*rows, message, {"number": "c-4"})]
     assert submit("orders", lines[0])[0] == {"read": 1, "sent": 1}
@@ -121,11 +149,16 @@ def test_json_lines_need_no_converter(stack, submit, olga):
 
 
 def test_the_sample_file_has_the_columns_of_the_profile(olga):
-    assert olga.get("/new-batch/sample.csv?profile=orders").html.lstrip("\ufeff").startswith("number,locale,customer.name\r\n")
+    assert (
+        olga.get("/new-batch/sample.csv?profile=orders")
+        .html.lstrip("\ufeff")
+        .startswith("number,locale,customer.name\r\n")
+    )
 
 
 def test_a_row_without_an_id_keeps_the_id_that_0_1_0_gave_it(stack, submit):
-    """0.1.0 read this file with --delimiter ';' --map customer=customer.name --map language=locale."""
+    """0.1.0 read this file with --delimiter ';' --map customer=customer.name
+    --map language=locale."""
     submit("unnumbered", b"locale;customer.name;other\nde;Dana;x\n")
     assert list(messages(stack, "content-")) == ["content-ff6868adf3ec0e1c1abd91d56357ed92"]
 
@@ -137,7 +170,9 @@ def test_a_mapped_topic_leaves_its_members_to_the_profile(stack):
         config.write_text(Path(stack.config).read_text().replace("\nkafka:\n", entry))
         return ["--config", str(config)]
 
-    stack.produce("shop", json.dumps({"op": "c", "after": {"number": "d-1", "customer": {"name": "Dana"}}}))
+    stack.produce(
+        "shop", json.dumps({"op": "c", "after": {"number": "d-1", "customer": {"name": "Dana"}}})
+    )
     drain(stack, *mapping("orders"))
     assert list(ends(stack, "d-")) == ["d-1"]
     for profile in ("invoices", "unnumbered"):  # events are never grouped, and need an id
@@ -148,11 +183,28 @@ def test_a_mapped_topic_leaves_its_members_to_the_profile(stack):
 
 def test_memory_does_not_grow_with_the_width_of_grouped_rows(stack, tmp_path):
     """At this rate, a million rows take under 1 GB."""
+
     def peak_bytes(n_rows):
         path = tmp_path / "many.csv"
-        path.write_text(HEADER + "".join(f"m-{i % (n_rows // 2)};Dana;US;;{'Tea ' * 300};1.00;2.00;x\n" for i in range(n_rows)))
-        words = [f"{BUILD}/draftmill", "submit", "--profile", "invoices", "--dry-run", "--json", str(path)]
-        process = subprocess.Popen(words, env=stack.environment(), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        path.write_text(
+            HEADER
+            + "".join(
+                f"m-{i % (n_rows // 2)};Dana;US;;{'Tea ' * 300};1.00;2.00;x\n"
+                for i in range(n_rows)
+            )
+        )
+        words = [
+            f"{BUILD}/draftmill",
+            "submit",
+            "--profile",
+            "invoices",
+            "--dry-run",
+            "--json",
+            str(path),
+        ]
+        process = subprocess.Popen(
+            words, env=stack.environment(), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
+        )
         assert json.load(process.stdout)["forecast"]["jobs"] == n_rows // 2
         return os.wait4(process.pid, 0)[2].ru_maxrss * 1024
 

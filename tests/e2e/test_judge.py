@@ -34,9 +34,17 @@ class Judge(http.server.BaseHTTPRequestHandler):
             said = {"nonce": user.split("nonce: ")[-1].strip(), "reasons": "So it is.", **said}
             if "ratings" in form:
                 said["ratings"] = dict.fromkeys(form["ratings"]["properties"], "ok")
-            status, body = 200, json.dumps({
-                "choices": [{"message": {"content": json.dumps(said)}, "finish_reason": "stop"}],
-                "usage": {"prompt_tokens": 1000, "completion_tokens": 100}}).encode()
+            status, body = (
+                200,
+                json.dumps(
+                    {
+                        "choices": [
+                            {"message": {"content": json.dumps(said)}, "finish_reason": "stop"}
+                        ],
+                        "usage": {"prompt_tokens": 1000, "completion_tokens": 100},
+                    }
+                ).encode(),
+            )
         self.send_response(status)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -51,14 +59,21 @@ def stack():
     avoid_midnight()
     with Stack() as stack:
         stack.config = own_config(stack.folder)  # in which the first refinement is the last round
-        replace_in(f"{stack.folder}/config/profiles/customer-letter.yaml", "max_refinements: 2", "max_refinements: 1")
+        replace_in(
+            f"{stack.folder}/config/profiles/customer-letter.yaml",
+            "max_refinements: 2",
+            "max_refinements: 1",
+        )
         stack.settings.update(QUICK_GROUP)
         stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        send(stack, *(job(f"{batch}-{i}", "tone", batch=batch) for batch in BATCHES for i in range(N)),
-             job("unrefined", batch="wins"),
-             job("email", "tone", batch="email", profile="customer-email", language="ja"))
+        send(
+            stack,
+            *(job(f"{batch}-{i}", "tone", batch=batch) for batch in BATCHES for i in range(N)),
+            job("unrefined", batch="wins"),
+            job("email", "tone", batch="email", profile="customer-email", language="ja"),
+        )
         drain(stack)
         yield stack
 
@@ -71,20 +86,27 @@ def server(stack):
         stack.settings.update(
             DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"http://127.0.0.1:{server.server_port}/v1",
             DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of("draftmill_operator"),
-            DRAFTMILL_JUDGE_MODEL="critiquing", DRAFTMILL_MODELS_CRITIQUING_FAMILY="other",
-            TEST_SPEEDUP="200")
+            DRAFTMILL_JUDGE_MODEL="critiquing",
+            DRAFTMILL_MODELS_CRITIQUING_FAMILY="other",
+            TEST_SPEEDUP="200",
+        )
         yield server
         server.shutdown()
 
 
 def prefers_fixed(user):
-    return {"better": "first" if "You should have read" in user.split("Second draft:")[-1] else "second"}
+    return {
+        "better": "first" if "You should have read" in user.split("Second draft:")[-1] else "second"
+    }
 
 
 def critique(snippet=None):
     issue = {"category": "fact", "snippet": snippet, "suggestion": "Take it out.", "severity": 4}
-    return {"issues": [issue] if snippet else [], "score": 5 if snippet else 95,
-            "verdict": "fail" if snippet else "pass"}
+    return {
+        "issues": [issue] if snippet else [],
+        "score": 5 if snippet else 95,
+        "verdict": "fail" if snippet else "pass",
+    }
 
 
 def judge(stack, batch, *words, status=0):
@@ -106,8 +128,15 @@ def test_a_judge_from_the_generators_family_is_rejected(stack, server):
 
 
 def test_a_missing_credential_is_traced_to_the_setting_that_needs_it(stack, server):
-    said = judge(stack, "wins", "--judge.model", "drafting-anthropic", "--providers.anthropic.key", "env:UNSET_KEY",
-                 status=78)
+    said = judge(
+        stack,
+        "wins",
+        "--judge.model",
+        "drafting-anthropic",
+        "--providers.anthropic.key",
+        "env:UNSET_KEY",
+        status=78,
+    )
     golden(said)
 
 
@@ -120,11 +149,14 @@ def test_both_orders_are_judged_once_and_without_scores(stack, server):
     assert len(server.asked) == 2 * N
     assert summary["cost_usd"] == 2 * N * MICRO_USD_A_CALL / 1e6
     assert not re.search("score|severity|verdict", json.dumps(server.asked))
-    (last_rounds,), = stack.sql("SELECT sum(cost_usd) * 1e6 FROM draftmill.v_call WHERE batch = 'wins' AND call_no >= 2")
+    ((last_rounds,),) = stack.sql(
+        "SELECT sum(cost_usd) * 1e6 FROM draftmill.v_call WHERE batch = 'wins' AND call_no >= 2"
+    )
     assert summary["last_round"]["cost_usd"] == int(last_rounds) / 1e6
     assert [(round(summary["loop"]["cost_usd"] * 1e6),)] == stack.sql(
         "SELECT sum(cost_micro_usd) FROM draftmill.step JOIN draftmill.job USING (job_no) "
-        "WHERE id LIKE 'wins-%' AND role <> 'generator'")
+        "WHERE id LIKE 'wins-%' AND role <> 'generator'"
+    )
 
 
 def test_position_bias_is_a_tie(stack, server):
@@ -136,22 +168,35 @@ def test_position_bias_is_a_tie(stack, server):
 
 
 def test_a_harmful_loop_is_reported(stack, server):
-    server.opinion = lambda user: {"better": {"first": "second", "second": "first"}[prefers_fixed(user)["better"]]}
+    server.opinion = lambda user: {
+        "better": {"first": "second", "second": "first"}[prefers_fixed(user)["better"]]
+    }
     golden(judge(stack, "losses"))
 
 
 def test_a_killed_judge_repeats_only_the_lost_requests(stack, server):
     answers, held = threading.Semaphore(6), threading.Event()
-    server.opinion = lambda user: (answers.acquire(blocking=False) or held.wait()) and prefers_fixed(user)
-    first = Process([DRAFTMILL, "judge", "--batch", "kill"], f"{stack.folder}/judge.log", env=stack.environment())
+    server.opinion = lambda user: (
+        answers.acquire(blocking=False) or held.wait()
+    ) and prefers_fixed(user)
+    first = Process(
+        [DRAFTMILL, "judge", "--batch", "kill"],
+        f"{stack.folder}/judge.log",
+        env=stack.environment(),
+    )
     try:
         wait_until(lambda: len(server.asked) == 6 + 4, what="four open requests")
         golden(judge(stack, "kill", status=75))
     finally:
         first.kill()
         held.set()
-    wait_until(lambda: not stack.sql("SELECT 1 FROM pg_locks WHERE locktype = 'advisory' "
-                                     "AND objid = 'draftmill.judgment'::regclass"), what="its lock to go")
+    wait_until(
+        lambda: not stack.sql(
+            "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' "
+            "AND objid = 'draftmill.judgment'::regclass"
+        ),
+        what="its lock to go",
+    )
     summary = judge(stack, "kill", "--json")
     assert results(summary["loop"]) == (N, 0, 0) and len(server.asked) == 2 * N + 4
     assert round(summary["cost_usd"] * 1e6) > len(server.asked) * MICRO_USD_A_CALL
@@ -170,7 +215,9 @@ def test_the_daily_cap_is_enforced(stack, server):
     assert not server.asked
 
 
-@pytest.mark.parametrize("said, status", [({"nonce": "c0ffee123456", "better": "first"}, 75), (500, 75), (401, 78)])
+@pytest.mark.parametrize(
+    "said, status", [({"nonce": "c0ffee123456", "better": "first"}, 75), (500, 75), (401, 78)]
+)
 def test_an_error_is_not_a_verdict(stack, server, said, status):
     server.opinion = lambda user: said
     golden(judge(stack, "garbage", status=status).splitlines()[-1])
@@ -185,11 +232,16 @@ def test_without_its_key_it_advises_no_second_run(stack, server):
 
 
 def test_the_stricter_critic_warns_from_a_tenth_on(stack, server):
-    server.opinion = lambda user: critique("Baker" if re.search(r"R-\w+-3", user) else "words that it lacks")
+    server.opinion = lambda user: critique(
+        "Baker" if re.search(r"R-\w+-3", user) else "words that it lacks"
+    )
     golden(judge(stack, "wins", "--passed", "50"))
     golden(judge(stack, "place", "--passed", "50", status=1))
     assert len(server.asked) == 21
-    assert max(pathlib.Path(stack.folder, "config/prompts/en/critic-strict.txt").read_text().splitlines(), key=len) in text_of(server.asked[0]["messages"][0])
+    assert max(
+        pathlib.Path(stack.folder, "config/prompts/en/critic-strict.txt").read_text().splitlines(),
+        key=len,
+    ) in text_of(server.asked[0]["messages"][0])
 
 
 def test_without_a_batch_it_takes_the_last_days(stack, server):
@@ -200,15 +252,20 @@ def test_without_a_batch_it_takes_the_last_days(stack, server):
 
 def test_a_round_after_revise_is_not_sampled(stack, server):
     """The review has no text, so its round writes and refines a first draft of its own."""
-    as_worker = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"), "TEST_SPEEDUP": "1"}
+    as_worker = {
+        "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"),
+        "TEST_SPEEDUP": "1",
+    }
     server.opinion = lambda user: {}
     send(stack, job("textless", "tone", batch="revise"))
     drain(stack, env=as_worker)
     set_undo_seconds(stack, 0)
     decide(stack, review_of(stack, "textless"), "revise", note="Try again.")
     drain(stack, env={**as_worker, "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{stack.model.url}/v1"})
-    assert stack.sql("SELECT has_initial_draft, draft_no FROM draftmill.job JOIN draftmill.outcome "
-                     "USING (job_no) WHERE round = 1") == [(False, 1)]
+    assert stack.sql(
+        "SELECT has_initial_draft, draft_no FROM draftmill.job JOIN draftmill.outcome "
+        "USING (job_no) WHERE round = 1"
+    ) == [(False, 1)]
     golden(judge(stack, "revise"))
 
 
@@ -218,34 +275,54 @@ def test_the_number_of_additional_pairs_needed_is_exact(stack, pairs):
         wins, _, losses = (count * n / sum(pairs) for count in pairs)
         return abs(wins - losses) / math.sqrt(wins + losses) > 1.959964
 
-    (n_more,), = stack.sql("SELECT n_more FROM draftmill.win_rate(%s, %s, %s)", pairs)
+    ((n_more,),) = stack.sql("SELECT n_more FROM draftmill.win_rate(%s, %s, %s)", pairs)
     assert is_settled(sum(pairs) + n_more) and not is_settled(sum(pairs) + n_more - 1)
 
 
 # --- evaluations
 
+
 @pytest.fixture(scope="module")
 def evaluation(stack):
-    """Its profile has other fields and another rule than the baseline's, and keeps `plan` private."""
+    """Its profile has other fields and another rule than the baseline's, and keeps
+    `plan` private."""
     profile = f"{stack.folder}/config/profiles/candidate.yaml"
     shutil.copy(f"{stack.folder}/config/profiles/customer-letter.yaml", profile)
     replace_in(profile, "# fields:", "fields:")
     replace_in(profile, "plan:      {type: string}", "plan: {type: string, private: true}")
     replace_in(profile, "[customer, plan, reference]", "[customer, reference]")
     replace_in(profile, "Be polite, and never blame the customer.", "Be cheerful.")
-    as_worker = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"), "TEST_SPEEDUP": "1",
-                 "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{stack.model.url}/v1"}
-    send(stack, *(job(f"before-{i}", variables={"plan": "Platinum Plus"}, batch="before") for i in range(N)))
+    as_worker = {
+        "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"),
+        "TEST_SPEEDUP": "1",
+        "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{stack.model.url}/v1",
+    }
+    send(
+        stack,
+        *(
+            job(f"before-{i}", variables={"plan": "Platinum Plus"}, batch="before")
+            for i in range(N)
+        ),
+    )
     drain(stack, env=as_worker)
     worker = stack.start_worker(env=as_worker)
-    done = stack.draftmill("eval", "--baseline", "before", "--profile", "candidate", "--json",
-                           env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator")})
+    done = stack.draftmill(
+        "eval",
+        "--baseline",
+        "before",
+        "--profile",
+        "candidate",
+        "--json",
+        env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator")},
+    )
     worker.end()
     return json.loads(done.stdout)["evaluation"]
 
 
 def test_an_evaluation_is_judged_against_its_baseline(stack, evaluation, server):
-    server.opinion = lambda user: {"better": "second" if "subject:" in user.split("Second draft:")[-1] else "first"}
+    server.opinion = lambda user: {
+        "better": "second" if "subject:" in user.split("Second draft:")[-1] else "first"
+    }
     dashboard = "SELECT * FROM draftmill.v_panel_wins"
     before = stack.sql(dashboard)
     stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'before-0'")
@@ -254,12 +331,22 @@ def test_an_evaluation_is_judged_against_its_baseline(stack, evaluation, server)
     golden(judge(stack, evaluation))
     assert results(judge(stack, evaluation, "--json")["baseline"]) == (N - 1, 0, 0)
     assert len(server.asked) == 2 * (N - 1)
-    assert json.loads(stack.draftmill("report", "--json", "--batch", evaluation).stdout)["metrics"][3]["result"] == "better"
+    assert (
+        json.loads(stack.draftmill("report", "--json", "--batch", evaluation).stdout)["metrics"][3][
+            "result"
+        ]
+        == "better"
+    )
     assert stack.sql(dashboard) == before
 
     prompts = json.dumps(server.asked)
-    assert stack.sql("SELECT 1 FROM draftmill.draft WHERE body LIKE '%Platinum Plus%'") and "Platinum" not in prompts
-    assert "Suit the tone" in prompts and "Be cheerful" not in prompts and "never blame" not in prompts
+    assert (
+        stack.sql("SELECT 1 FROM draftmill.draft WHERE body LIKE '%Platinum Plus%'")
+        and "Platinum" not in prompts
+    )
+    assert (
+        "Suit the tone" in prompts and "Be cheerful" not in prompts and "never blame" not in prompts
+    )
 
 
 # --- profile test
@@ -276,7 +363,14 @@ CRITIC_TEST = """\
 def live(stack, tmp_path, reviews):
     own_config(tmp_path)
     (tmp_path / "config/profiles/customer-letter/critic-test.yaml").write_text(reviews)
-    return stack.draftmill("profile", "test", "customer-letter", "--config", str(tmp_path / "config/draftmill.yaml"), check=False)
+    return stack.draftmill(
+        "profile",
+        "test",
+        "customer-letter",
+        "--config",
+        str(tmp_path / "config/draftmill.yaml"),
+        check=False,
+    )
 
 
 @pytest.mark.parametrize("seen, status", [("WRONG|RUDE", 0), ("WRONG", 1), ("Baker", 0)])
@@ -294,15 +388,27 @@ def test_live_does_not_count_an_error_as_a_detection(stack, server, tmp_path):
     golden(done.stdout)
 
 
-@pytest.mark.parametrize("old, new, line", [
-    ("replace: well", "replace: fine", 4), ("[Oi, RUDE]", "Oi", 5), ("text:", "body:", 2), ("defects", "defect", 3), ('"task"', '"tusk"', 1)])
+@pytest.mark.parametrize(
+    "old, new, line",
+    [
+        ("replace: well", "replace: fine", 4),
+        ("[Oi, RUDE]", "Oi", 5),
+        ("text:", "body:", 2),
+        ("defects", "defect", 3),
+        ('"task"', '"tusk"', 1),
+    ],
+)
 def test_live_reports_the_line_of_an_error(stack, server, tmp_path, old, new, line):
     done = live(stack, tmp_path, CRITIC_TEST.replace(old, new))
-    assert done.returncode == 65 and f"critic-test.yaml:{line}: " in done.stdout and not server.asked
+    assert (
+        done.returncode == 65 and f"critic-test.yaml:{line}: " in done.stdout and not server.asked
+    )
     golden(lines_with(done.stdout, "critic-test.yaml"))
 
 
-@pytest.mark.parametrize("samples", sorted(glob.glob("*/*/critic-test.yaml", root_dir=f"{ROOT}/config")))
+@pytest.mark.parametrize(
+    "samples", sorted(glob.glob("*/*/critic-test.yaml", root_dir=f"{ROOT}/config"))
+)
 def test_each_shipped_profile_exposes_a_critic_that_passes_all(stack, server, tmp_path, samples):
     own_config(tmp_path)
     env = {"DRAFTMILL_CONFIG": str(tmp_path / "config/draftmill.yaml")}

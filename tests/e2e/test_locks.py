@@ -21,8 +21,11 @@ def stack():
     """Has a daily cap, so that commits lock the budgets."""
     with Stack() as started:
         started.config = own_config(started.folder)
-        started.settings.update(QUICK_GROUP, DRAFTMILL_METRICS_LISTEN="127.0.0.1:0",
-                                DRAFTMILL_SPEND_DAILY_CAP_USD="1000")
+        started.settings.update(
+            QUICK_GROUP,
+            DRAFTMILL_METRICS_LISTEN="127.0.0.1:0",
+            DRAFTMILL_SPEND_DAILY_CAP_USD="1000",
+        )
         started.start_pg()
         started.migrate()
         started.start_broker()
@@ -44,8 +47,10 @@ def left_open(stack, role, query, parameters=None):
 
 def run(stack, *jobs):
     send(stack, *jobs)
-    unfinished = ("SELECT unnest(%s) EXCEPT "
-                  "SELECT id FROM draftmill.job JOIN draftmill.outcome USING (job_no)")
+    unfinished = (
+        "SELECT unnest(%s) EXCEPT "
+        "SELECT id FROM draftmill.job JOIN draftmill.outcome USING (job_no)"
+    )
     wait_until(lambda: not stack.sql(unfinished, [[one["id"] for one in jobs]]), what="outcomes")
 
 
@@ -62,8 +67,11 @@ def assert_others_go_on(stack, name):
 
 def edit_profile(stack, old, new):
     n_loaded = len(events(stack.worker, "profiles_reloaded"))
-    replace_in(stack.config.replace("draftmill.yaml", "profiles/customer-letter.yaml"),
-               f"undo_seconds: {old}", f"undo_seconds: {new}")
+    replace_in(
+        stack.config.replace("draftmill.yaml", "profiles/customer-letter.yaml"),
+        f"undo_seconds: {old}",
+        f"undo_seconds: {new}",
+    )
     wait_until(lambda: events(stack.worker, "profiles_reloaded")[n_loaded:])
 
 
@@ -82,13 +90,19 @@ def readyz(stack):
 def test_an_open_decision_delays_only_the_rerun_of_its_batch(stack):
     open_review(stack, "free", batch="rerun")
     review = open_review(stack, "held", batch="rerun")
-    replaced = "SELECT id, revision FROM draftmill.job WHERE batch = 'rerun' AND revision > 0 ORDER BY 1"
+    replaced = (
+        "SELECT id, revision FROM draftmill.job WHERE batch = 'rerun' AND revision > 0 ORDER BY 1"
+    )
     edit_profile(stack, 60, 31)
     rerun = threading.Thread(target=lambda: stack.draftmill("rerun", "--batch", "rerun"))
     with left_open(stack, REVIEWER, "SELECT draftmill.decide(%s, 'approve', 'x')", [review.job_no]):
         rerun.start()
-        wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE datname = current_database() "
-                                     "AND wait_event_type = 'Lock' AND query ~ 'rerun_job'"))
+        wait_until(
+            lambda: stack.sql(
+                "SELECT FROM pg_stat_activity WHERE datname = current_database() "
+                "AND wait_event_type = 'Lock' AND query ~ 'rerun_job'"
+            )
+        )
         send(stack, job("free", revision=1))  # The open rerun has taken that revision.
         wait_until(lambda: events(stack.worker, "intake_postponed"))
         edit_profile(stack, 31, 60)
@@ -101,8 +115,12 @@ def test_an_open_decision_delays_only_the_rerun_of_its_batch(stack):
 def test_an_open_judgment_blocks_neither_workers_nor_another_judge(stack):
     begin = "SELECT draftmill.begin_judgment(1, 0, 1, 'model', 1000, 0)"
     ((number,),) = stack.sql(begin, role=OPERATOR)
-    with left_open(stack, OPERATOR, f"{begin}; SELECT draftmill.confirm_judgment({number}, 0), "
-                                    f"draftmill.end_judgment({number}, 'tie', 10)"):
+    with left_open(
+        stack,
+        OPERATOR,
+        f"{begin}; SELECT draftmill.confirm_judgment({number}, 0), "
+        f"draftmill.end_judgment({number}, 'tie', 10)",
+    ):
         assert_others_go_on(stack, "judgment")
         assert stack.sql(begin, role=OPERATOR)[0][0]
 
@@ -150,11 +168,19 @@ def test_many_locked_reviews_do_not_hide_the_others(stack):
     reviews.wait_settled(stack)
     last = reviews.review_of(stack, ids.pop())
     with left_open(stack, None, "SELECT FROM draftmill.job WHERE id = ANY(%s) FOR UPDATE", [ids]):
-        stack.sql("UPDATE draftmill.open_review SET wake_at = opened_at - interval '1 h' + "
-                  "(job_no = %s)::int * interval '30 min' WHERE job_no IN "
-                  "(SELECT job_no FROM draftmill.job WHERE id LIKE 'bulk-%%')", [last.job_no])
-        wait_until(lambda: stack.sql("SELECT FROM draftmill.open_review WHERE job_no = %s "
-                                     "AND wake_at > now()", [last.job_no]), what="the recheck")
+        stack.sql(
+            "UPDATE draftmill.open_review SET wake_at = opened_at - interval '1 h' + "
+            "(job_no = %s)::int * interval '30 min' WHERE job_no IN "
+            "(SELECT job_no FROM draftmill.job WHERE id LIKE 'bulk-%%')",
+            [last.job_no],
+        )
+        wait_until(
+            lambda: stack.sql(
+                "SELECT FROM draftmill.open_review WHERE job_no = %s " "AND wake_at > now()",
+                [last.job_no],
+            ),
+            what="the recheck",
+        )
 
 
 def test_an_open_profile_version_delays_only_its_jobs(stack):
@@ -179,20 +205,29 @@ def test_an_open_erasure_does_not_block_duplicates(stack):
 
 
 def test_a_reader_blocks_nothing_with_any_lock_that_it_can_take(stack):
-    tables = [name for name, in stack.sql(
-        "SELECT oid::regclass::text FROM pg_class WHERE relkind IN ('r', 'p') "
-        "AND relnamespace = 'draftmill'::regnamespace AND NOT relispartition")]
+    tables = [
+        name
+        for name, in stack.sql(
+            "SELECT oid::regclass::text FROM pg_class WHERE relkind IN ('r', 'p') "
+            "AND relnamespace = 'draftmill'::regnamespace AND NOT relispartition"
+        )
+    ]
     locks = [f"PREPARE p{i} AS DELETE FROM {table}" for i, table in enumerate(tables)]
-    locks += ["SELECT pg_advisory_lock(hashtext('draftmill.migrate')), "
-              "pg_advisory_lock('draftmill.judgment'::regclass::oid::bigint)",
-              "SELECT draftmill.output_horizon()", "SELECT FROM draftmill.v_job"]
+    locks += [
+        "SELECT pg_advisory_lock(hashtext('draftmill.migrate')), "
+        "pg_advisory_lock('draftmill.judgment'::regclass::oid::bigint)",
+        "SELECT draftmill.output_horizon()",
+        "SELECT FROM draftmill.v_job",
+    ]
     with left_open(stack, READER, "; ".join(locks)):
         assert_others_go_on(stack, "reader")
 
 
 def test_an_export_that_waits_makes_no_commit_wait(stack):
-    with left_open(stack, READER, "PREPARE p AS DELETE FROM draftmill.release"), \
-            contextlib.closing(stack.connect(READER)) as dashboard:
+    with left_open(stack, READER, "PREPARE p AS DELETE FROM draftmill.release"), contextlib.closing(
+        stack.connect(READER)
+    ) as dashboard:
+
         def export():
             with contextlib.suppress(psycopg2.errors.RaiseException):
                 dashboard.cursor().execute("SELECT draftmill.output_horizon()")
@@ -210,17 +245,24 @@ def test_people_have_an_idle_timeout(stack):
     stack.sql(f"ALTER DATABASE postgres RESET {TIMEOUT}")  # as in a shared database
     assert stack.sql(f"SHOW {TIMEOUT}", role=READER) == [("1min",)]
     assert stack.sql(f"SHOW {TIMEOUT}", role="ana") == [("0",)]
-    for call in ("decide(1, 'approve', 'x')", "undo(gen_random_uuid())", "change_batch('idle')",
-                 "add_score(1, gen_random_uuid(), 'Ana', 1, '')", "process_rollup_queue()",
-                 "begin_judgment(1, 0, 1, 'model', 1, 0)"):
+    for call in (
+        "decide(1, 'approve', 'x')",
+        "undo(gen_random_uuid())",
+        "change_batch('idle')",
+        "add_score(1, gen_random_uuid(), 'Ana', 1, '')",
+        "process_rollup_queue()",
+        "begin_judgment(1, 0, 1, 'model', 1, 0)",
+    ):
         assert stack.sql(f"BEGIN; SELECT draftmill.{call}; SHOW {TIMEOUT}", role="ana") == [
-            ("1min",)], call
+            ("1min",)
+        ], call
 
 
 def test_an_open_rollup_makes_no_worker_wait(stack):
     with left_open(stack, None, "LOCK draftmill.daily_rollup"):
-        assert stack.sql("SELECT draftmill.try_process_rollup_queue()",
-                         role="draftmill_worker") == [(None,)]
+        assert stack.sql(
+            "SELECT draftmill.try_process_rollup_queue()", role="draftmill_worker"
+        ) == [(None,)]
 
 
 def test_nothing_so_far_has_made_a_commit_wait(stack):
@@ -231,10 +273,15 @@ def test_nothing_so_far_has_made_a_commit_wait(stack):
 @contextlib.contextmanager
 def stalled(stack, id):
     """Sends a job and yields the stall's log lines. The caller ends the stall."""
-    n_stalled, n_resumed = (len(events(stack.worker, f"commits_{e}"))
-                            for e in ("stalled", "resumed"))
+    n_stalled, n_resumed = (
+        len(events(stack.worker, f"commits_{e}")) for e in ("stalled", "resumed")
+    )
     send(stack, job(id))
-    wait_until(lambda: readyz(stack).startswith(b"503") and events(stack.worker, "commits_stalled")[n_stalled:], what="a failing /readyz")
+    wait_until(
+        lambda: readyz(stack).startswith(b"503")
+        and events(stack.worker, "commits_stalled")[n_stalled:],
+        what="a failing /readyz",
+    )
     golden(lines_with(readyz(stack).decode(), "database: "))
     yield wait_until(lambda: events(stack.worker, "commits_stalled")[n_stalled:])
     wait_until(lambda: ends(stack, id) and not readyz(stack).startswith(b"503"))
@@ -243,11 +290,15 @@ def stalled(stack, id):
 
 def test_a_table_lock_fails_readyz_and_the_log_names_its_holder(stack):
     run(stack, job("before-lock"))  # A worker that starts under the lock takes in no job.
-    with left_open(stack, None, "LOCK draftmill.queue; SELECT pg_backend_pid()") as holder, \
-            stalled(stack, "table-lock") as (line,):
+    with left_open(stack, None, "LOCK draftmill.queue; SELECT pg_backend_pid()") as holder, stalled(
+        stack, "table-lock"
+    ) as (line,):
         assert line["blocker_pid"] == holder.fetchone()[0]
         assert [line[f"blocker_{key}"] for key in ("login", "application", "state")] == [
-            "postgres", "forgotten", "idle in transaction"]
+            "postgres",
+            "forgotten",
+            "idle in transaction",
+        ]
         assert line["blocker_transaction_ms"] >= 3000
         holder.execute("ROLLBACK")
 

@@ -22,8 +22,14 @@ def worker(stack, shell):
 
 def write_emails(shell, *ids):
     """Writes emails.csv. A row whose ID begins with "review" is escalated."""
-    shell.write("emails.csv", "id,task,customer,plan,stakes\n" + "".join(
-        f"{id},{TASK},Baker,Team,{'high' if id.startswith('review') else 'normal'}\n" for id in ids))
+    shell.write(
+        "emails.csv",
+        "id,task,customer,plan,stakes\n"
+        + "".join(
+            f"{id},{TASK},Baker,Team,{'high' if id.startswith('review') else 'normal'}\n"
+            for id in ids
+        ),
+    )
 
 
 def exported(text):
@@ -31,7 +37,11 @@ def exported(text):
 
 
 def change_the_profile(shell, old_score, new_score):
-    replace_in(shell.folder / "config/profiles/customer-email.yaml", f"pass_score: {old_score}", f"pass_score: {new_score}")
+    replace_in(
+        shell.folder / "config/profiles/customer-email.yaml",
+        f"pass_score: {old_score}",
+        f"pass_score: {new_score}",
+    )
 
 
 def n_revisions(stack, id):
@@ -80,7 +90,9 @@ def test_spot_checks(page, stack, shell):
     page.run(shell, "spot-check")
     pass_spot_check(stack, "may")
     page.run(shell)
-    assert stack.sql("SELECT DISTINCT state, n_checked FROM draftmill.v_spot_check WHERE batch = 'may'") == [("met", 2)]
+    assert stack.sql(
+        "SELECT DISTINCT state, n_checked FROM draftmill.v_spot_check WHERE batch = 'may'"
+    ) == [("met", 2)]
 
 
 @runs(MANUAL, "Fix a bad batch")
@@ -111,7 +123,10 @@ def test_export_leaves_out_the_withdrawn_output(page, shell):
 def test_export_files_and_convert_them(page, shell):
     page.run(shell)
     first_line = shell.read("reports/order-1043.txt").splitlines()[0]
-    assert first_line in zipfile.ZipFile(shell.folder / "order-1043.docx").read("word/document.xml").decode()
+    assert (
+        first_line
+        in zipfile.ZipFile(shell.folder / "order-1043.docx").read("word/document.xml").decode()
+    )
 
 
 @runs("config/manual/operations.md", "Serve the web UI")
@@ -121,6 +136,15 @@ def test_the_web_ui_for_one_user_and_for_a_team(page, stack, shell):
     assert ">may<" in shell(f"curl -sf {url}/batches")
     assert ui.terminate() == 0
 
-    ui = page.run(shell.start_ui, replace={"/run/draftmill-ui": stack.folder, "host=localhost dbname=draftmill": stack.conninfo})
-    assert "review-1" in shell(f"curl -sfL --unix-socket {stack.folder}/socket -H 'X-Reviewer: ana' http://ui.example.com/review")
+    ui = page.run(
+        shell.start_ui,
+        replace={
+            "/run/draftmill-ui": stack.folder,
+            "host=localhost dbname=draftmill": stack.conninfo,
+        },
+    )
+    assert "review-1" in shell(
+        f"curl -sfL --unix-socket {stack.folder}/socket -H 'X-Reviewer: ana'"
+        " http://ui.example.com/review"
+    )
     assert ui.terminate() == 0

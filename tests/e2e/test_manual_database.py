@@ -1,4 +1,5 @@
-"""The statements and commands of config/manual/database.md, each with the login that the manual names."""
+"""The statements and commands of config/manual/database.md, each with the login that the
+manual names."""
 import json
 import time
 
@@ -27,24 +28,45 @@ def job_no(stack, id):
 @runs(MANUAL, "Deciding")
 def test_deciding(page, stack, shell):
     stack.sql("INSERT INTO draftmill.undo_window VALUES (600)")
-    send(stack, *(job(id, profile="customer-email", stakes="high") for id in ("approved", "edited")))
+    send(
+        stack, *(job(id, profile="customer-email", stakes="high") for id in ("approved", "edited"))
+    )
     wait_ended(stack, "approved", "edited")
     approved, edited = review_of(stack, "approved"), review_of(stack, "edited")
     assert len(page.run(shell.sql, "v_review", role=REVIEWER)) == 2
-    page.run(shell.sql, "'edit'", role=REVIEWER, replace={
-        JOB_NO: approved.job_no, "9f86d081...": approved.draft_sha256,
-        "64841163864104966": edited.job_no, "60303ae2...": edited.draft_sha256})
-    decisions = stack.sql("SELECT decision_id, state FROM draftmill.v_decision ORDER BY job_no = %s", [edited.job_no])
+    page.run(
+        shell.sql,
+        "'edit'",
+        role=REVIEWER,
+        replace={
+            JOB_NO: approved.job_no,
+            "9f86d081...": approved.draft_sha256,
+            "64841163864104966": edited.job_no,
+            "60303ae2...": edited.draft_sha256,
+        },
+    )
+    decisions = stack.sql(
+        "SELECT decision_id, state FROM draftmill.v_decision ORDER BY job_no = %s", [edited.job_no]
+    )
     assert [state for _, state in decisions] == ["pending"] * 2
-    assert page.run(shell.sql, replace={"0b6c1f0e-...": decisions[0][0]}, role=REVIEWER)[0][0] == "undone"
+    assert (
+        page.run(shell.sql, replace={"0b6c1f0e-...": decisions[0][0]}, role=REVIEWER)[0][0]
+        == "undone"
+    )
     stack.sql("SELECT draftmill.undo(%s)", [decisions[1][0]], role=REVIEWER)
 
 
 @runs(MANUAL, "Database")
 def test_querying_a_batch(page, stack, shell):
     jobs = job("m-1", data_subject="customer-4711"), job("m-2")
-    shell("draftmill submit --profile customer-letter --batch may --wait -", input="\n".join(map(json.dumps, jobs)))
-    assert sorted(page.run(shell.sql, "v_job_status", role="draftmill_reader")) == [["m-1", "released"], ["m-2", "released"]]
+    shell(
+        "draftmill submit --profile customer-letter --batch may --wait -",
+        input="\n".join(map(json.dumps, jobs)),
+    )
+    assert sorted(page.run(shell.sql, "v_job_status", role="draftmill_reader")) == [
+        ["m-1", "released"],
+        ["m-2", "released"],
+    ]
     assert {"m-1", "m-2"} <= {row[0] for row in page.run(shell.sql, role="draftmill_reader")}
 
 
@@ -57,23 +79,34 @@ def test_recomputing_the_rollups(page, stack, shell):
 @runs("config/manual/mappings.md", "Dead letters")
 def test_finding_a_mapped_topics_dead_letters(page, stack, shell):
     send(stack, {"id": "dead"}, partition=0)
-    found = wait_until(lambda: stack.sql('SELECT partition::text, "offset"::text FROM draftmill.dead_letter'))
-    assert page.run(shell.sql, replace={"billing.public.invoices": "draftmill.jobs"}) == [list(found[0])]
+    found = wait_until(
+        lambda: stack.sql('SELECT partition::text, "offset"::text FROM draftmill.dead_letter')
+    )
+    assert page.run(shell.sql, replace={"billing.public.invoices": "draftmill.jobs"}) == [
+        list(found[0])
+    ]
 
 
 @runs(MANUAL, "Verifying the audit trail")
 def test_verifying(page, stack, shell):
     wait_settled(stack)
     page.run(shell, "--results", {"2026-12": time.strftime("%Y-%m", time.gmtime())})
-    stack.sql("SET session_replication_role = replica; UPDATE draftmill.draft SET body = 'Changed' WHERE job_no = %s",
-              [job_no(stack, "m-1")])
+    stack.sql(
+        (
+            "SET session_replication_role = replica; UPDATE draftmill.draft SET body = 'Changed'"
+            " WHERE job_no = %s"
+        ),
+        [job_no(stack, "m-1")],
+    )
     golden(without_numbers(lines_with(page.run(shell, status=1), " draft")))
 
 
 @runs(MANUAL, "Erasing a person", "Data retention")
 def test_erasing_and_pruning(page, stack, shell):
     page.run(shell, "--job", {"dbname=draftmill": stack.conninfo, JOB_NO: job_no(stack, "m-2")})
-    assert stack.sql("SELECT DISTINCT id FROM draftmill.job JOIN draftmill.draft USING (job_no) "
-                     "WHERE body IS NULL ORDER BY 1") == [("m-1",), ("m-2",)]
+    assert stack.sql(
+        "SELECT DISTINCT id FROM draftmill.job JOIN draftmill.draft USING (job_no) "
+        "WHERE body IS NULL ORDER BY 1"
+    ) == [("m-1",), ("m-2",)]
     shell.export(DRAFTMILL_RETENTION_DAYS=90)
     page.run(shell)

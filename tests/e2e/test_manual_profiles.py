@@ -16,26 +16,41 @@ METRICS = f"127.0.0.1:{free_port()}"
 def worker(stack, shell):
     vendors = {}
     for vendor in ("ANTHROPIC", "GEMINI"):
-        vendors |= {f"DRAFTMILL_PROVIDERS_{vendor}_BASE_URL": f"{stack.model.url}/v1", f"{vendor}_API_KEY": "test-key"}
+        vendors |= {
+            f"DRAFTMILL_PROVIDERS_{vendor}_BASE_URL": f"{stack.model.url}/v1",
+            f"{vendor}_API_KEY": "test-key",
+        }
     shell.export(**vendors)
     shell(f"head -{N_ROWS + 1} config/profiles/payment-reminder/invoices.csv >invoices.csv")
     return stack.start_worker(env={**vendors, "DRAFTMILL_METRICS_LISTEN": METRICS})
 
 
 def evaluations(stack):
-    return [batch for batch, in stack.sql("SELECT batch FROM draftmill.job WHERE starts_with(batch, 'eval:') "
-                                          "GROUP BY 1 ORDER BY min(job_no)")]
+    return [
+        batch
+        for batch, in stack.sql(
+            "SELECT batch FROM draftmill.job WHERE starts_with(batch, 'eval:') "
+            "GROUP BY 1 ORDER BY min(job_no)"
+        )
+    ]
 
 
 def n_judged(stack, kind):
-    return stack.sql("SELECT count(DISTINCT job_no) FROM draftmill.judge_sample JOIN draftmill.judgment USING (job_no) "
-                     "WHERE kind = %s AND verdict IS NOT NULL", [kind])[0][0]
+    return stack.sql(
+        (
+            "SELECT count(DISTINCT job_no) FROM draftmill.judge_sample JOIN draftmill.judgment"
+            " USING (job_no) WHERE kind = %s AND verdict IS NOT NULL"
+        ),
+        [kind],
+    )[0][0]
 
 
 @runs(MANUAL, "Create a profile")
 def test_create_a_profile(page, shell):
     def in_project(command):
-        return shell(f"(cd project; unset DRAFTMILL_PROVIDERS_{{GEMINI,ANTHROPIC}}_BASE_URL; {command})")
+        return shell(
+            f"(cd project; unset DRAFTMILL_PROVIDERS_{{GEMINI,ANTHROPIC}}_BASE_URL; {command})"
+        )
 
     shell("mkdir project && cp invoices.csv project")
     assert try_totals(page.run(in_project, replace=INIT_ANSWERS))[0] == N_ROWS
@@ -44,10 +59,16 @@ def test_create_a_profile(page, shell):
 
 @runs(MANUAL, "Profile versions")
 def test_retire_a_version(page, shell):
-    shell("head -1 config/profiles/customer-email/jobs.jsonl | draftmill submit --profile customer-email --batch first --wait -")
+    shell(
+        "head -1 config/profiles/customer-email/jobs.jsonl | draftmill submit --profile"
+        " customer-email --batch first --wait -"
+    )
     version = re.search(r"\b[0-9a-f]{12}\b", page.run(shell, "list"))[0]
     page.run(shell, replace={"3f9a1c07be52": version})
-    assert any(version["retired_at"] for version in json.loads(shell("draftmill profile list --json customer-email")))
+    assert any(
+        version["retired_at"]
+        for version in json.loads(shell("draftmill profile list --json customer-email"))
+    )
 
 
 @runs(MANUAL, "Evaluate a change", "Measure quality with a judge")
@@ -55,7 +76,10 @@ def test_evaluate_a_change(page, stack, shell):
     shell("draftmill submit --profile reminders --batch may --wait invoices.csv")
     profile = shell.read("config/profiles/reminders.yaml")
     (light,) = (block.text for block in blocks(MANUAL) if block.text.startswith("models: {"))
-    shell.write("config/profiles/reminders-next.yaml", re.sub(r"^models:.*\n(  .*\n)*", light, profile, flags=re.M))
+    shell.write(
+        "config/profiles/reminders-next.yaml",
+        re.sub(r"^models:.*\n(  .*\n)*", light, profile, flags=re.M),
+    )
 
     assert "reminders-next" in page.run(shell, "reminders-next")
     page.run(shell, "eval:3", {"eval:3": evaluations(stack)[0]})
@@ -94,4 +118,6 @@ def test_try_a_mapping(page, stack, shell):
 def test_switch_to_gemini(page, shell):
     page.run(shell)
     shell("unset OPENAI_API_KEY")
-    assert try_totals(shell("draftmill try --profile payment-reminder --first 1 invoices.csv"))[:2] == [1, 1]
+    assert try_totals(shell("draftmill try --profile payment-reminder --first 1 invoices.csv"))[
+        :2
+    ] == [1, 1]

@@ -12,14 +12,21 @@ N_ROWS = 8
 GATHER_AT_ONCE = """
     CREATE FUNCTION public.age() RETURNS trigger LANGUAGE plpgsql AS
     $$ BEGIN new.queued_at = now() - interval '1 hour'; RETURN new; END $$;
-    CREATE TRIGGER age BEFORE INSERT ON draftmill.batch_call FOR EACH ROW EXECUTE FUNCTION public.age()"""
+    CREATE TRIGGER age BEFORE INSERT ON draftmill.batch_call
+        FOR EACH ROW EXECUTE FUNCTION public.age()"""
 
 
 @runs("README.md", "Your first batch")
 def test_your_first_batch(page, shell):
-    replace = {"...": "test-key", "draftmill try": "draftmill try --first 5", **INIT_ANSWERS}  # a later row is escalated
+    replace = {
+        "...": "test-key",
+        "draftmill try": "draftmill try --first 5",
+        **INIT_ANSWERS,
+    }  # a later row is escalated
     assert try_totals(page.run(shell, "draftmill try", replace))[::3] == [5, 0]
-    assert page.run(str).startswith("draftmill local ")  # tests/kafka/test_local.py goes on from here
+    assert page.run(str).startswith(
+        "draftmill local "
+    )  # tests/kafka/test_local.py goes on from here
 
     (profile,) = (block.text for block in blocks("README.md") if block.language == "yaml")
     shell.write("reminders/profiles/reminders.yaml", profile)
@@ -30,8 +37,14 @@ def test_your_first_batch(page, shell):
 @runs("README.md", "Running in production")
 def test_running_in_production(page, stack, shell):
     shell(f"sed -i '{N_ROWS + 2},$d' invoices.csv; cp config/profiles/reminders{{,-v2}}.yaml")
-    shell.write("overdue.sql", "SELECT 'night-1' AS id, 'Dana Miller' AS customer, 58800 AS amount_cents, 'usd' AS currency, "
-                "'2026-11-16' AS due_date, 'dana@example.net' AS email, 'https://pay.example.com/i/1' AS pay_url")
+    shell.write(
+        "overdue.sql",
+        (
+            "SELECT 'night-1' AS id, 'Dana Miller' AS customer, 58800 AS amount_cents, 'usd' AS"
+            " currency, '2026-11-16' AS due_date, 'dana@example.net' AS email,"
+            " 'https://pay.example.com/i/1' AS pay_url"
+        ),
+    )
     stack.sql(GATHER_AT_ONCE)
 
     with BatchSim(stack.model.url) as provider:
@@ -39,8 +52,13 @@ def test_running_in_production(page, stack, shell):
         page.run(shell, "migrate")
         shell.log_in("draftmill_worker")
         page.run(shell, "topics")
-        worker = page.run(shell.start, "worker", DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"{provider.url}/v1",
-                          OPENAI_API_KEY=KEY, TEST_SPEEDUP="100")
+        worker = page.run(
+            shell.start,
+            "worker",
+            DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"{provider.url}/v1",
+            OPENAI_API_KEY=KEY,
+            TEST_SPEEDUP="100",
+        )
 
         shell.log_in("draftmill_operator")
         page.run(shell, "spot-check")
@@ -48,13 +66,19 @@ def test_running_in_production(page, stack, shell):
         page.run(shell, "batch release")
         page.run(shell, "export")
         passed = {id for id, (outcome, _) in ends(stack).items() if outcome == "passed"}
-        assert {row["id"] for row in csv.DictReader(io.StringIO(shell.read("may.csv")))} == passed != set()
+        assert (
+            {row["id"] for row in csv.DictReader(io.StringIO(shell.read("may.csv")))}
+            == passed
+            != set()
+        )
 
         page.run(shell, "--batch-api")
         assert list(ends(stack, "night-")) == ["night-1"] and provider.batches
 
         assert "reminders-v2" in page.run(shell)
-        assert stack.sql("SELECT count(*) FROM draftmill.job WHERE starts_with(batch, 'eval:')") == [(N_ROWS,)]
+        assert stack.sql(
+            "SELECT count(*) FROM draftmill.job WHERE starts_with(batch, 'eval:')"
+        ) == [(N_ROWS,)]
         assert worker.terminate() == 0
 
 
@@ -62,7 +86,9 @@ def test_running_in_production(page, stack, shell):
 def test_a_flag_and_a_variable_override_the_file(page, stack, shell):
     shell.log_in("draftmill_worker")
     for id, command in (("flag", "--kafka.brokers"), ("variable", "DRAFTMILL_KAFKA_BROKERS")):
-        worker = page.run(shell.start, command, {"kafka:9092": stack.brokers}, DRAFTMILL_KAFKA_BROKERS="nowhere:1")
+        worker = page.run(
+            shell.start, command, {"kafka:9092": stack.brokers}, DRAFTMILL_KAFKA_BROKERS="nowhere:1"
+        )
         send(stack, job(id))
         wait_ended(stack, id)
         assert worker.terminate() == 0

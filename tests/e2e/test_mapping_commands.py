@@ -1,4 +1,5 @@
-"""The example of config/manual/mappings.md in `try` and `check config`, and Connect's envelope on a job topic."""
+"""The example of config/manual/mappings.md in `try` and `check config`, and Connect's envelope on a
+job topic."""
 import json
 from pathlib import Path
 
@@ -21,24 +22,39 @@ def config(tmp_path):
 
 
 def try_event(stack, config, event, *words, **env):
-    return stack.draftmill("try", "--config", config, "--mapping", "overdue", *words, input=event, env=env, check=False)
+    return stack.draftmill(
+        "try", "--config", config, "--mapping", "overdue", *words, input=event, env=env, check=False
+    )
 
 
 def check(stack, config):
-    return json.loads(stack.draftmill("check", "config", "--offline", "--json", "--config", config, check=False).stdout)
+    return json.loads(
+        stack.draftmill(
+            "check", "config", "--offline", "--json", "--config", config, check=False
+        ).stdout
+    )
 
 
 def test_a_wrapped_job_is_stored_unwrapped(stack):
     """This runs first, because `try` makes calls that are not in the audit trail."""
+
     def envelope(payload):
         return json.dumps({"schema": {"type": "struct", "fields": []}, "payload": payload}).encode()
 
     frame = b"\0\0\0\0\7"
-    stack.produce("draftmill.jobs", frame + json.dumps(job("framed")).encode(), envelope(job("connect")),
-                  frame + envelope(job("both")), json.dumps(job("both")), partition=0)
+    stack.produce(
+        "draftmill.jobs",
+        frame + json.dumps(job("framed")).encode(),
+        envelope(job("connect")),
+        frame + envelope(job("both")),
+        json.dumps(job("both")),
+        partition=0,
+    )
     drain(stack)
     assert sorted(ends(stack)) == ["both", "connect", "framed"]
-    assert stack.sql("SELECT count(*) FROM draftmill.job WHERE convert_from(payload, 'UTF8')::json ->> 'id' = id") == [(3,)]
+    assert stack.sql(
+        "SELECT count(*) FROM draftmill.job WHERE convert_from(payload, 'UTF8')::json ->> 'id' = id"
+    ) == [(3,)]
     assert stack.sql("SELECT reason FROM draftmill.dead_letter") == []
     verify.everything(stack)
 
@@ -47,11 +63,18 @@ def test_try_shows_the_job_and_runs_it(stack, config):
     done = try_event(stack, config, EVENT)
     assert done.returncode == 0, done.stdout + done.stderr
     made = json.loads(done.stdout.splitlines()[0].partition("job: ")[2])
-    assert (made["id"], made["source"], made["data_subject"]) == ("4105:2026-11-16", "overdue", "981")
+    assert (made["id"], made["source"], made["data_subject"]) == (
+        "4105:2026-11-16",
+        "overdue",
+        "981",
+    )
     assert "$588.00" in done.stdout and "Disputed" not in done.stdout
 
     without_key = try_event(stack, config, EVENT, OPENAI_API_KEY="")
-    assert without_key.returncode == 78 and without_key.stdout.splitlines()[0] == done.stdout.splitlines()[0]
+    assert (
+        without_key.returncode == 78
+        and without_key.stdout.splitlines()[0] == done.stdout.splitlines()[0]
+    )
 
 
 def test_try_says_why_an_event_is_no_job(stack, config):
@@ -72,17 +95,23 @@ def test_dates_may_come_as_debeziums_iso_strings(stack, config):
     assert done.returncode == 0 and "November 16, 2026" in done.stdout, done.stdout + done.stderr
 
 
-@pytest.mark.parametrize("old, new", [
-    ("profile: payment-reminder", "profile: payment-remindr"),
-    ("profile: payment-reminder", "profile: customer-email"),
-    ("invoice_no: /", "invoice_nr: /"),
-    ("        currency: /after/currency\n", ""),
-    ("language: /after/locale", "language: after.locale"),
-    ("{/op: u,", "{op: u,"),
-    ("topic: billing.public.invoices", "topic: draftmill.results"),
-    ("  mappings:\n", "  mappings:\n    a: {topic: billing.public.invoices, profile: p, id: /id}\n"),
-    ("  mappings:\n", "  mappings:\n    a: {topic: t, source: overdue, profile: p, id: /id}\n"),
-])
+@pytest.mark.parametrize(
+    "old, new",
+    [
+        ("profile: payment-reminder", "profile: payment-remindr"),
+        ("profile: payment-reminder", "profile: customer-email"),
+        ("invoice_no: /", "invoice_nr: /"),
+        ("        currency: /after/currency\n", ""),
+        ("language: /after/locale", "language: after.locale"),
+        ("{/op: u,", "{op: u,"),
+        ("topic: billing.public.invoices", "topic: draftmill.results"),
+        (
+            "  mappings:\n",
+            "  mappings:\n    a: {topic: billing.public.invoices, profile: p, id: /id}\n",
+        ),
+        ("  mappings:\n", "  mappings:\n    a: {topic: t, source: overdue, profile: p, id: /id}\n"),
+    ],
+)
 def test_check_config_finds_mistakes(stack, config, old, new):
     replace_in(config, old, new)
     problems = check(stack, config)["problems"]
@@ -96,4 +125,8 @@ def test_the_example_is_valid_and_a_worker_refuses_a_mismatch(stack, config):
     golden("\n".join(check(stack, config)["notes"]))
     replace_in(config, "        email: /after/email\n", "")
     done = stack.draftmill("worker", "--drain", "--config", config, check=False)
-    assert done.returncode == 78 and "kafka.mappings.overdue" in done.stderr and " email" in done.stderr
+    assert (
+        done.returncode == 78
+        and "kafka.mappings.overdue" in done.stderr
+        and " email" in done.stderr
+    )

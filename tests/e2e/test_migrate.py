@@ -18,9 +18,11 @@ ROUTINES = sorted(SQL.glob("routines/*"))
 
 # Edits of the embedded SQL that keep its length. Commits call fence(), which is in one of the
 # first files, so nearly all views are replaced as well. The last edit replaces the triggers.
-EDITS = {"'worker % is fenced'": "'worker % is FENCED'",
-         "(select sum(a.latency_ms) from attempt a": "(select max(a.latency_ms) from attempt a",
-         "-- All triggers.": "-- ALL triggers."}
+EDITS = {
+    "'worker % is fenced'": "'worker % is FENCED'",
+    "(select sum(a.latency_ms) from attempt a": "(select max(a.latency_ms) from attempt a",
+    "-- All triggers.": "-- ALL triggers.",
+}
 
 
 def name(path):
@@ -35,12 +37,19 @@ def new_database(stack, database):
 
 
 def psql(conninfo, script):
-    return subprocess.run(["psql", "-qXAt", "-v", "ON_ERROR_STOP=1", conninfo], input=script, text=True, check=True,
-                          stdout=subprocess.PIPE).stdout
+    return subprocess.run(
+        ["psql", "-qXAt", "-v", "ON_ERROR_STOP=1", conninfo],
+        input=script,
+        text=True,
+        check=True,
+        stdout=subprocess.PIPE,
+    ).stdout
 
 
 def dump(conninfo):
-    text = subprocess.run(["pg_dump", "-s", conninfo], text=True, check=True, stdout=subprocess.PIPE).stdout
+    text = subprocess.run(
+        ["pg_dump", "-s", conninfo], text=True, check=True, stdout=subprocess.PIPE
+    ).stdout
     return [line for line in text.splitlines() if not re.match(r"\\(un)?restrict ", line)]
 
 
@@ -53,12 +62,17 @@ def start_edited_migrate(stack):
     copy = Path(stack.folder, "edited-draftmill")
     copy.write_bytes(program)
     copy.chmod(0o755)
-    return Process([str(copy), "migrate", "--database.conninfo", stack.conninfo], f"{stack.folder}/migrate.log",
-                   env=stack.environment())
+    return Process(
+        [str(copy), "migrate", "--database.conninfo", stack.conninfo],
+        f"{stack.folder}/migrate.log",
+        env=stack.environment(),
+    )
 
 
 def edits_are_applied(stack):
-    ((function, view),) = stack.sql("SELECT pg_get_functiondef('draftmill.fence'::regproc), pg_get_viewdef('draftmill.v_job')")
+    ((function, view),) = stack.sql(
+        "SELECT pg_get_functiondef('draftmill.fence'::regproc), pg_get_viewdef('draftmill.v_job')"
+    )
     assert ("FENCED" in function) == ("max(a.latency_ms)" in view)
     return "FENCED" in function
 
@@ -110,10 +124,16 @@ def test_routines_change_while_a_worker_is_busy(stack):
 
 
 def test_an_open_transaction_delays_migrate_but_not_the_worker(stack):
-    with busy_worker(stack, "locked-"), contextlib.closing(stack.connect("draftmill_reader")) as person:
+    with busy_worker(stack, "locked-"), contextlib.closing(
+        stack.connect("draftmill_reader")
+    ) as person:
         person.cursor().execute("BEGIN; SELECT FROM draftmill.v_job LIMIT 1")
         migrate = start_edited_migrate(stack)
-        wait_until(lambda: stack.sql("SELECT FROM pg_locks WHERE relation = 'draftmill.v_job'::regclass AND NOT granted"))
+        wait_until(
+            lambda: stack.sql(
+                "SELECT FROM pg_locks WHERE relation = 'draftmill.v_job'::regclass AND NOT granted"
+            )
+        )
         wait_for_more_jobs(stack)
         assert migrate.alive and not edits_are_applied(stack)
         person.cursor().execute("COMMIT")
@@ -124,16 +144,24 @@ def test_an_open_transaction_delays_migrate_but_not_the_worker(stack):
 def test_reapplying_gives_the_same_schema_and_keeps_the_operators_changes(stack):
     conninfo = new_database(stack, "reapplied")
     applied = stack.draftmill("migrate", "--database.conninfo", conninfo).stdout.splitlines()[1:]
-    assert sorted(applied) == [name(path) for path in MIGRATIONS + ROUTINES], "list each file in src/db/schema.c"
-    psql(conninfo, "CREATE VIEW public.mine AS SELECT job_no FROM draftmill.v_job;"
-                   "CREATE FUNCTION draftmill.mine() RETURNS int RETURN 1;"
-                   "UPDATE draftmill.quality_alert_rule SET threshold = 7")
+    assert sorted(applied) == [
+        name(path) for path in MIGRATIONS + ROUTINES
+    ], "list each file in src/db/schema.c"
+    psql(
+        conninfo,
+        "CREATE VIEW public.mine AS SELECT job_no FROM draftmill.v_job;"
+        "CREATE FUNCTION draftmill.mine() RETURNS int RETURN 1;"
+        "UPDATE draftmill.quality_alert_rule SET threshold = 7",
+    )
     fresh = dump(conninfo)
     for stale in ("true", "name = 'routines/alerts.sql'"):
-        psql(conninfo, "GRANT EXECUTE ON FUNCTION draftmill.erase TO PUBLIC, draftmill_reader;"
-                       "GRANT ALL ON draftmill.v_job TO draftmill_reviewer;"
-                       "REVOKE EXECUTE ON FUNCTION draftmill.fence FROM draftmill_worker;"
-                       f"UPDATE draftmill.routine_file SET sha = '' WHERE {stale}")
+        psql(
+            conninfo,
+            "GRANT EXECUTE ON FUNCTION draftmill.erase TO PUBLIC, draftmill_reader;"
+            "GRANT ALL ON draftmill.v_job TO draftmill_reviewer;"
+            "REVOKE EXECUTE ON FUNCTION draftmill.fence FROM draftmill_worker;"
+            f"UPDATE draftmill.routine_file SET sha = '' WHERE {stale}",
+        )
         assert dump(conninfo) != fresh
         stack.draftmill("migrate", "--database.conninfo", conninfo)
         assert dump(conninfo) == fresh
@@ -153,8 +181,10 @@ def test_the_printed_script_matches_migrate_and_does_not_downgrade(stack):
 
 
 def test_only_views_triggers_and_routines_depend_on_routines(stack):
-    dependents = stack.sql("SELECT DISTINCT classid::regclass::text FROM pg_depend JOIN pg_proc p ON p.oid = refobjid "
-                           "WHERE refclassid = 'pg_proc'::regclass AND pronamespace = 'draftmill'::regnamespace")
+    dependents = stack.sql(
+        "SELECT DISTINCT classid::regclass::text FROM pg_depend JOIN pg_proc p ON p.oid = refobjid "
+        "WHERE refclassid = 'pg_proc'::regclass AND pronamespace = 'draftmill'::regnamespace"
+    )
     assert {catalog for (catalog,) in dependents} == {"pg_proc", "pg_rewrite", "pg_trigger"}
 
 
@@ -177,20 +207,31 @@ def test_a_database_with_another_encoding_is_refused(stack):
 def test_routine_files_can_be_applied_again_safely():
     for path in ROUTINES:
         definitions, _, grants = path.read_text().partition("\n-- ---- privileges ----\n")
-        definitions, grants = (re.sub(r"\$\$.*?\$\$|--[^\n]*", "", part, flags=re.S) for part in (definitions, grants))
+        definitions, grants = (
+            re.sub(r"\$\$.*?\$\$|--[^\n]*", "", part, flags=re.S) for part in (definitions, grants)
+        )
         kinds = "trigger" if path.name == "triggers.sql" else "(function|procedure|view)"
         for statement in definitions.split(";")[:-1]:
-            assert re.match(rf"\s*(create or replace {kinds}|drop {kinds} if exists) ", statement), name(path)
+            assert re.match(
+                rf"\s*(create or replace {kinds}|drop {kinds} if exists) ", statement
+            ), name(path)
             assert not re.search(r"\bcascade\b", statement, re.I), name(path)
-        assert all(statement.split()[0] == "grant" for statement in grants.split(";")[:-1]), name(path)
+        assert all(statement.split()[0] == "grant" for statement in grants.split(";")[:-1]), name(
+            path
+        )
 
 
 def test_released_migrations_are_unchanged_and_changed_routines_have_a_higher_version(stack):
-    (_, version), *lines = (line.split() for line in (SQL / "released.txt").read_text().splitlines() if line[0] != "#")
+    (_, version), *lines = (
+        line.split() for line in (SQL / "released.txt").read_text().splitlines() if line[0] != "#"
+    )
     released = {file: sha for sha, file in lines}
-    current = {name(path): hashlib.sha256(path.read_bytes()).hexdigest() for path in MIGRATIONS + ROUTINES}
+    current = {
+        name(path): hashlib.sha256(path.read_bytes()).hexdigest() for path in MIGRATIONS + ROUTINES
+    }
     changed = {file for file in {*released, *current} if released.get(file) != current.get(file)}
     assert not [file for file in changed if file.startswith("migrations/") and file in released]
     routines_changed = any(file.startswith("routines/") for file in changed)
-    assert stack.sql("SELECT DISTINCT version FROM draftmill.routine_file") == [(int(version) + routines_changed,)], \
-        "set ROUTINES_VERSION in src/db/schema.c"
+    assert stack.sql("SELECT DISTINCT version FROM draftmill.routine_file") == [
+        (int(version) + routines_changed,)
+    ], "set ROUTINES_VERSION in src/db/schema.c"

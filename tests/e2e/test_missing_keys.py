@@ -9,8 +9,11 @@ from stack import HELD_MS, own_config, replace_in, wait_until
 from ui import WebUI
 
 N_JOBS = 30
-CSV = ("id,invoice_no,customer,email,language,amount_cents,currency,due_date,pay_url\n"
-       "upload-1,INV-7,Jonas Albrecht,jonas@example.net,de,124900,eur,2026-12-01,https://pay.example.com/7c1e\n")
+CSV = (
+    "id,invoice_no,customer,email,language,amount_cents,currency,due_date,pay_url\n"
+    "upload-1,INV-7,Jonas Albrecht,jonas@example.net,de,124900,eur,2026-12-01,"
+    "https://pay.example.com/7c1e\n"
+)
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -21,12 +24,25 @@ def key(stack):
 
 def submit(stack, batch, n, *words):
     lines = "".join(json.dumps(job(f"{batch}-{i}")) + "\n" for i in range(n))
-    return stack.draftmill("submit", "--profile", "customer-letter", "--batch", batch, *words, "-", input=lines,
-                           check=not words, env={"TEST_SPEEDUP": "20"})
+    return stack.draftmill(
+        "submit",
+        "--profile",
+        "customer-letter",
+        "--batch",
+        batch,
+        *words,
+        "-",
+        input=lines,
+        check=not words,
+        env={"TEST_SPEEDUP": "20"},
+    )
 
 
 def waits(stack, batch):
-    return stack.sql("SELECT waiting_for, n_jobs, missing_keys FROM draftmill.v_batch_wait WHERE batch = %s", [batch])
+    return stack.sql(
+        "SELECT waiting_for, n_jobs, missing_keys FROM draftmill.v_batch_wait WHERE batch = %s",
+        [batch],
+    )
 
 
 def test_a_worker_exits_without_the_option(stack):
@@ -39,10 +55,18 @@ def test_jobs_wait_for_a_restart_with_the_key(stack, key):
     submit(stack, "may", N_JOBS)
     wait_until(lambda: waits(stack, "may") == [("api_key", N_JOBS, "OPENAI_API_KEY")])
     assert [line["variable"] for line in events(worker, "api_key_missing")] == ["OPENAI_API_KEY"]
-    assert json.loads(stack.draftmill("batch", "--json").stdout)[0]["missing_keys"] == "OPENAI_API_KEY"
+    assert (
+        json.loads(stack.draftmill("batch", "--json").stdout)[0]["missing_keys"] == "OPENAI_API_KEY"
+    )
     waiting = submit(stack, "may", N_JOBS, "--wait", "--timeout", "2").stderr
-    told = [next(line for line in text.splitlines() if "OPENAI_API_KEY" in line)
-            for text in (waiting, stack.draftmill("batch").stdout, stack.draftmill("show", "may-0", check=False).stdout)]
+    told = [
+        next(line for line in text.splitlines() if "OPENAI_API_KEY" in line)
+        for text in (
+            waiting,
+            stack.draftmill("batch").stdout,
+            stack.draftmill("show", "may-0", check=False).stdout,
+        )
+    ]
 
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
@@ -78,7 +102,11 @@ def test_jobs_wait_for_a_restart_with_the_key(stack, key):
 
 def test_no_draft_is_bought_while_the_critic_lacks_its_key(stack, key):
     stack.config = own_config(stack.folder)
-    replace_in(f"{stack.folder}/config/profiles/customer-letter.yaml", "critic: critiquing", "critic: critiquing-gemini")
+    replace_in(
+        f"{stack.folder}/config/profiles/customer-letter.yaml",
+        "critic: critiquing",
+        "critic: critiquing-gemini",
+    )
     worker = stack.start_worker("--wait-for-keys", env=key)
     n_attempts = count(stack, "attempt")
     submit(stack, "july", 1)

@@ -18,7 +18,13 @@ from jobs import QUICK_GROUP, QUICK_MODEL, email_batch, events, job, send, wait_
 from stack import BUILD, PATIENCE_S, ROOT, Stack, wait_until
 
 ANY_PORT = {"DRAFTMILL_METRICS_LISTEN": "127.0.0.1:0"}
-MODEL_IDS = dict(re.findall(r"^  (\w+):\n(?:    .*\n)*?    id: (\S+)", open(f"{ROOT}/config/draftmill.yaml").read(), re.M))
+MODEL_IDS = dict(
+    re.findall(
+        r"^  (\w+):\n(?:    .*\n)*?    id: (\S+)",
+        open(f"{ROOT}/config/draftmill.yaml").read(),
+        re.M,
+    )
+)
 
 
 def port_of(worker):
@@ -57,10 +63,15 @@ def without_zeros(samples):
 
 def wait_ready(port, status=200, *failing):
     """Waits until /readyz has this status and exactly these parts are not ok. Returns its body."""
+
     def ready():
         got, _, body = ask(port, "/readyz")
         parts = dict(line.split(": ", 1) for line in body.splitlines())
-        return got == status and {part for part in parts if parts[part] != "ok"} == set(failing) and body
+        return (
+            got == status
+            and {part for part in parts if parts[part] != "ok"} == set(failing)
+            and body
+        )
 
     return wait_until(ready, what=f"/readyz {status} {failing}")
 
@@ -68,8 +79,9 @@ def wait_ready(port, status=200, *failing):
 @pytest.fixture(scope="module")
 def stack():
     with Stack() as started:
-        started.settings.update(QUICK_GROUP, **ANY_PORT,
-                                DRAFTMILL_MODELS_DRAFTING_RETIREMENT_DATE="2099-01-01")
+        started.settings.update(
+            QUICK_GROUP, **ANY_PORT, DRAFTMILL_MODELS_DRAFTING_RETIREMENT_DATE="2099-01-01"
+        )
         started.start_pg()
         started.start_broker()
         started.start_model(**QUICK_MODEL)
@@ -84,9 +96,19 @@ def port(stack):
     wait_ready(port)
     before = metrics(port)
     assert not any(before["jobs_ended_total"].values())
-    assert {reason for _, reason in before["jobs_ended_total"]} == {name for name, in stack.sql("SELECT name FROM draftmill.stop_reason")}
-    assert not without_zeros({**before["messages_total"], **before["calls_total"], **before["tokens_total"]})
-    batch = [*email_batch("web"), *(job(f"web-{scenario}", scenario) for scenario in ("refused", "rejected", "truncated", "nonsense"))]
+    assert {reason for _, reason in before["jobs_ended_total"]} == {
+        name for name, in stack.sql("SELECT name FROM draftmill.stop_reason")
+    }
+    assert not without_zeros(
+        {**before["messages_total"], **before["calls_total"], **before["tokens_total"]}
+    )
+    batch = [
+        *email_batch("web"),
+        *(
+            job(f"web-{scenario}", scenario)
+            for scenario in ("refused", "rejected", "truncated", "nonsense")
+        ),
+    ]
     stack.model.control("429", count=3)
     send(stack, *batch)
     wait_ended(stack, *(one["id"] for one in batch))
@@ -94,27 +116,42 @@ def port(stack):
     stack.produce("draftmill.jobs", b"no job")
     wait_until(lambda: len(without_zeros(metrics(port)["messages_total"])) == 3)
     wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.queue") == [(0,)])
-    wait_until(lambda: metrics(port)["jobs_in_flight"] == {(): 0}, what="the answer to the last commit")
+    wait_until(
+        lambda: metrics(port)["jobs_in_flight"] == {(): 0}, what="the answer to the last commit"
+    )
     return port
 
 
 def test_outcomes_agree_with_the_audit_trail(stack, port):
-    trail = {(outcome, reason): n for outcome, reason, n in stack.sql(
-        "SELECT outcome, stop_reason, count(*) FROM draftmill.outcome GROUP BY 1, 2")}
+    trail = {
+        (outcome, reason): n
+        for outcome, reason, n in stack.sql(
+            "SELECT outcome, stop_reason, count(*) FROM draftmill.outcome GROUP BY 1, 2"
+        )
+    }
     assert len(trail) > 5
     told = metrics(port)
     assert without_zeros(told["jobs_ended_total"]) == trail
-    assert without_zeros(told["messages_total"]) == {("job",): sum(trail.values()), ("duplicate",): 1, ("dead_letter",): 1}
+    assert without_zeros(told["messages_total"]) == {
+        ("job",): sum(trail.values()),
+        ("duplicate",): 1,
+        ("dead_letter",): 1,
+    }
     assert told["stage_seconds_count"]["job",] == sum(trail.values())
-    assert told["stage_seconds_sum"]["job",] * 1000 == stack.sql("SELECT sum(active_ms) FROM draftmill.outcome")[0][0]
+    assert (
+        told["stage_seconds_sum"]["job",] * 1000
+        == stack.sql("SELECT sum(active_ms) FROM draftmill.outcome")[0][0]
+    )
 
 
 def test_calls_agree_with_the_audit_trail(stack, port):
     """Each response is a step, and each failure is a row of the table attempt."""
     trail = collections.Counter()
-    rows = stack.sql("SELECT requested_model, role, class FROM draftmill.step WHERE input = 'responded' UNION ALL "
-                     "SELECT s.requested_model, s.role, a.reason FROM draftmill.attempt a JOIN draftmill.step s USING (job_no, call_no) "
-                     "WHERE a.reason NOT IN ('intent', 'withdrawn')")
+    rows = stack.sql(
+        "SELECT requested_model, role, class FROM draftmill.step WHERE input = 'responded' UNION"
+        " ALL SELECT s.requested_model, s.role, a.reason FROM draftmill.attempt a JOIN"
+        " draftmill.step s USING (job_no, call_no) WHERE a.reason NOT IN ('intent', 'withdrawn')"
+    )
     names = {id: name for name, id in MODEL_IDS.items()}
     for model, role, result in rows:
         trail[names[model], role, result] += 1
@@ -122,7 +159,11 @@ def test_calls_agree_with_the_audit_trail(stack, port):
     told = metrics(port)
     assert told["calls_total"] == trail
     for role in ("generator", "critic", "refiner"):
-        assert told["stage_seconds_count"][role,] == sum(n for (_, of, _), n in trail.items() if of == role) > 0
+        assert (
+            told["stage_seconds_count"][role,]
+            == sum(n for (_, of, _), n in trail.items() if of == role)
+            > 0
+        )
     assert told["stage_seconds_count"]["slot",] == sum(trail.values())
 
 
@@ -130,28 +171,51 @@ def test_tokens_and_cost_agree_with_the_audit_trail(stack, port):
     told = metrics(port)
     assert told["tokens_total"]["critiquing", "cached"] > 0  # Japanese prompts are long enough
     for name, id in MODEL_IDS.items():
-        *tokens, cost = stack.sql("SELECT coalesce(sum(input_tokens), 0), coalesce(sum(cached_tokens), 0), coalesce(sum(output_tokens), 0), "
-                                  "coalesce(sum(cost_micro_usd), 0) FROM draftmill.step WHERE requested_model = %s", [id])[0]
-        assert [told["tokens_total"].get((name, kind), 0) for kind in ("input", "cached", "output")] == tokens
+        *tokens, cost = stack.sql(
+            (
+                "SELECT coalesce(sum(input_tokens), 0), coalesce(sum(cached_tokens), 0),"
+                " coalesce(sum(output_tokens), 0), coalesce(sum(cost_micro_usd), 0) FROM"
+                " draftmill.step WHERE requested_model = %s"
+            ),
+            [id],
+        )[0]
+        assert [
+            told["tokens_total"].get((name, kind), 0) for kind in ("input", "cached", "output")
+        ] == tokens
         assert told["cost_usd_total"][name,] * 1000000 == cost
-    assert sum(told["cost_usd_total"].values()) * 1000000 == stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.outcome")[0][0] > 0
+    assert (
+        sum(told["cost_usd_total"].values()) * 1000000
+        == stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.outcome")[0][0]
+        > 0
+    )
 
 
 def test_quality_counters_agree_with_the_audit_trail_and_the_report(stack, port):
     told = metrics(port)
-    failed, = stack.sql("SELECT count(*) FILTER (WHERE d.draft_no = 0), "
-                        "count(*) FILTER (WHERE d.draft_no = o.draft_no) "
-                        "FROM draftmill.draft d JOIN draftmill.outcome o USING (job_no) WHERE n_failed > 0")
-    assert (told["first_drafts_failed_checks_total"][()], told["final_drafts_failed_checks_total"][()]) == failed != (0, 0)
+    (failed,) = stack.sql(
+        "SELECT count(*) FILTER (WHERE d.draft_no = 0), "
+        "count(*) FILTER (WHERE d.draft_no = o.draft_no) "
+        "FROM draftmill.draft d JOIN draftmill.outcome o USING (job_no) WHERE n_failed > 0"
+    )
+    assert (
+        (told["first_drafts_failed_checks_total"][()], told["final_drafts_failed_checks_total"][()])
+        == failed
+        != (0, 0)
+    )
     assert stack.sql("SELECT sum(n_before), sum(n_after) FROM draftmill.v_panel_checks") == [failed]
     first = told["first_critiques_total"][()], told["first_critiques_passed_total"][()]
-    assert stack.sql("SELECT sum(n), sum(total) FROM draftmill.rollups('first_critique', null, null)") == [first]
+    assert stack.sql(
+        "SELECT sum(n), sum(total) FROM draftmill.rollups('first_critique', null, null)"
+    ) == [first]
     assert 0 < first[1] < first[0] < told["critiques_total"][()]
     assert [(told["critiques_total"][()], told["critic_tokens_total"][()])] == stack.sql(
         "SELECT count(input_tokens), sum(input_tokens) FROM draftmill.step "
-        "JOIN draftmill.critique USING (job_no, step_no)")
-    assert without_zeros(told["issues_total"]) == {(str(severity),): n for severity, n in stack.sql(
-        "SELECT severity, count(*) FROM draftmill.issue GROUP BY 1")}
+        "JOIN draftmill.critique USING (job_no, step_no)"
+    )
+    assert without_zeros(told["issues_total"]) == {
+        (str(severity),): n
+        for severity, n in stack.sql("SELECT severity, count(*) FROM draftmill.issue GROUP BY 1")
+    }
     assert without_zeros(told["model_retirement_seconds"]) == {("drafting",): 4070908800}
     from_the_trail = stack.draftmill("report", "--json").stdout
     stack.sql("CALL draftmill.drain_rollup_queue()")
@@ -176,18 +240,34 @@ def test_histograms_are_cumulative(port):
     for (stage, bound), n in told["stage_seconds_bucket"].items():
         rows[stage].append((Decimal(bound.replace("+Inf", "Infinity")), n))
     for stage, buckets in rows.items():
-        assert buckets == sorted(buckets) and [n for _, n in buckets] == sorted(n for _, n in buckets)
+        assert buckets == sorted(buckets) and [n for _, n in buckets] == sorted(
+            n for _, n in buckets
+        )
         assert buckets[-1] == (Decimal("Infinity"), told["stage_seconds_count"][stage,])
 
 
 def test_promtool_accepts(port):
-    promtool = subprocess.run([f"{ROOT}/scripts/support/fetch-promtool", f"{BUILD}/prometheus"], check=True, text=True,
-                              stdout=subprocess.PIPE).stdout.strip()
-    check = subprocess.run([promtool, "check", "metrics"], input=ask(port, "/metrics")[2], text=True, capture_output=True)
+    promtool = subprocess.run(
+        [f"{ROOT}/scripts/support/fetch-promtool", f"{BUILD}/prometheus"],
+        check=True,
+        text=True,
+        stdout=subprocess.PIPE,
+    ).stdout.strip()
+    check = subprocess.run(
+        [promtool, "check", "metrics"],
+        input=ask(port, "/metrics")[2],
+        text=True,
+        capture_output=True,
+    )
     assert (check.returncode, check.stdout, check.stderr) == (0, "", "")
-    for words in (["check", "config", "--syntax-only", "prometheus.yml"], ["check", "rules", "alerts.yml"],
-                  ["test", "rules", "alerts_test.yml", "quality_test.yml"]):
-        check = subprocess.run([promtool, *words], cwd=f"{ROOT}/config/prometheus", text=True, capture_output=True)
+    for words in (
+        ["check", "config", "--syntax-only", "prometheus.yml"],
+        ["check", "rules", "alerts.yml"],
+        ["test", "rules", "alerts_test.yml", "quality_test.yml"],
+    ):
+        check = subprocess.run(
+            [promtool, *words], cwd=f"{ROOT}/config/prometheus", text=True, capture_output=True
+        )
         assert check.returncode == 0, check.stdout + check.stderr
 
 
@@ -196,12 +276,20 @@ def test_other_paths_and_methods(port):
     assert ask(port, "/metrics?a=b")[0] == 200
     assert ask(port, "/")[0] == ask(port, "/metrics/")[0] == ask(port, "/../etc/passwd")[0] == 404
     for method in ("POST", "PUT", "DELETE", "OPTIONS"):
-        status, headers, _ = ask(port, "/metrics", method, body=b"x" * 100000 if method in ("POST", "PUT") else None)
+        status, headers, _ = ask(
+            port, "/metrics", method, body=b"x" * 100000 if method in ("POST", "PUT") else None
+        )
         assert (status, headers["Allow"]) == (405, "GET, HEAD")
     status, headers, body = ask(port, "/metrics", "HEAD")
     assert status == 200 and body == "" and int(headers["Content-Length"]) > 5000
-    with pytest.raises(ConnectionError), socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_S) as raw:
-        assert 400 <= int(raw.makefile().readline().split()[1]) if raw.sendall(b"GET /" + b"x" * 50000) else True
+    with pytest.raises(ConnectionError), socket.create_connection(
+        ("127.0.0.1", port), timeout=PATIENCE_S
+    ) as raw:
+        assert (
+            400 <= int(raw.makefile().readline().split()[1])
+            if raw.sendall(b"GET /" + b"x" * 50000)
+            else True
+        )
         while raw.recv(4096):
             pass
         raise ConnectionError
@@ -210,9 +298,13 @@ def test_other_paths_and_methods(port):
 @pytest.fixture
 def hang_on(port):
     """Gives a function that opens n slow clients of all kinds and returns {socket: start time}."""
-    openings = [b"", b"GET /", b"GET /metrics HTTP/1.1\r\nHost: ",
-                b"GET /metrics HTTP/1.1\r\nHost: x\r\nConnection: keep-alive\r\n\r\n",
-                b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 9999\r\n\r\n"]
+    openings = [
+        b"",
+        b"GET /",
+        b"GET /metrics HTTP/1.1\r\nHost: ",
+        b"GET /metrics HTTP/1.1\r\nHost: x\r\nConnection: keep-alive\r\n\r\n",
+        b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 9999\r\n\r\n",
+    ]
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     clients = {}
@@ -247,7 +339,12 @@ def test_slow_clients_block_nothing(stack, port, hang_on):
 def test_readyz_follows_the_database(stack, port):
     stack.stop_pg()
     golden(wait_ready(port, 503, "database"))
-    assert metrics(port)["ready"] == {("database",): 0, ("broker",): 1, ("months",): 1, ("worker",): 1}
+    assert metrics(port)["ready"] == {
+        ("database",): 0,
+        ("broker",): 1,
+        ("months",): 1,
+        ("worker",): 1,
+    }
     assert ask(port, "/healthz")[0] == 200
     stack.start_pg()
     wait_ready(port)
@@ -300,7 +397,8 @@ def test_not_ready_without_months_broker_and_while_stopping(stack):
     wait_ready(port)
     stack.model.control("hang")
     send(stack, job("web-hangs"))
-    # The metric counts a call before it is sent, and a worker that stops does not wait for that one.
+    # The metric counts a call before it is sent, and a worker that stops does not wait for
+    # that one.
     wait_until(lambda: stack.model.stats()["in_flight"] == 1, what="the request at the model")
     assert sum(metrics(port)["calls_in_flight"].values()) == 1
     worker.send(signal.SIGTERM)
@@ -314,8 +412,13 @@ def test_not_ready_without_months_broker_and_while_stopping(stack):
 
 def test_healthz_does_not_respond_while_the_event_loop_is_stuck(stack):
     stack.bury(stack.workers[-1])
-    worker = stack.start_worker(env={"DRAFTMILL_METRICS_LISTEN": "0.0.0.0:0", "DRAFTMILL_FAILPOINT": "parse:web-stuck",
-                                     "TEST_FAILPOINT_ACTION": "hang"})
+    worker = stack.start_worker(
+        env={
+            "DRAFTMILL_METRICS_LISTEN": "0.0.0.0:0",
+            "DRAFTMILL_FAILPOINT": "parse:web-stuck",
+            "TEST_FAILPOINT_ACTION": "hang",
+        }
+    )
     port = port_of(worker)
     wait_ready(port)
     send(stack, job("web-stuck"))

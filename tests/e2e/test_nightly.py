@@ -14,9 +14,18 @@ WAIT = ("--batch", "tonight", "--wait", "--timeout", str(PATIENCE_S))
 
 def submit(stack, rows, *words, status=0, header=HEADER):
     """Returns the counts that are not zero, and stderr."""
-    done = stack.draftmill("submit", "--profile", "customer-letter", "--json", "--format", "csv",
-                           *words, "-", check=False,
-                           input="\n".join([header, *rows]))
+    done = stack.draftmill(
+        "submit",
+        "--profile",
+        "customer-letter",
+        "--json",
+        "--format",
+        "csv",
+        *words,
+        "-",
+        check=False,
+        input="\n".join([header, *rows]),
+    )
     assert done.returncode == status, done.stderr
     counts = json.loads(done.stdout)
     names = ("sent", "duplicates", "changed", "revised", "invalid")
@@ -28,8 +37,10 @@ def row(id, plan="Team"):
 
 
 def revisions(stack, id):
-    return stack.sql("SELECT revision, variables ->> 'plan' FROM draftmill.v_output WHERE id = %s "
-                     "ORDER BY 1", [id])
+    return stack.sql(
+        "SELECT revision, variables ->> 'plan' FROM draftmill.v_output WHERE id = %s " "ORDER BY 1",
+        [id],
+    )
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -62,8 +73,15 @@ def test_a_file_sent_twice_before_a_worker_ran_yields_one_output(stack):
 
 
 def test_known_rows_are_known_in_another_batch_and_layout(stack):
-    counts, _ = submit(stack, ["R-1,Team ,NULL,Baker,early\u00a0", "R-1,Team,,Baker,new"], *WAIT,
-                       *REWRITE, "--batch", "friday", header="reference, plan,fax,customer,ID")
+    counts, _ = submit(
+        stack,
+        ["R-1,Team ,NULL,Baker,early\u00a0", "R-1,Team,,Baker,new"],
+        *WAIT,
+        *REWRITE,
+        "--batch",
+        "friday",
+        header="reference, plan,fax,customer,ID",
+    )
     assert counts == {"sent": 1, "duplicates": 1}
 
 
@@ -88,7 +106,9 @@ def test_the_job_of_another_producer_is_known(stack):
 
 def test_rows_without_id_are_known_by_content(stack):
     submit(stack, ["Baker,Solo,R-1"], *WAIT, header="customer,plan,reference")
-    counts, said = submit(stack, ["Solo,R-1,Baker"], "--batch", "x", header="plan,reference,customer")
+    counts, said = submit(
+        stack, ["Solo,R-1,Baker"], "--batch", "x", header="plan,reference,customer"
+    )
     assert counts == {"duplicates": 1}
     golden(said)
 
@@ -105,7 +125,9 @@ def test_a_missing_value_is_named_and_a_name_is_not(stack):
     counts, said = submit(stack, [f"n-{name},{name},Team,R-1" for name in names], *WAIT, status=65)
     assert counts == {"sent": 2, "invalid": 7}
     golden(lines_with(said, "#REF!"))
-    assert stack.sql("SELECT count(text) FROM draftmill.v_output WHERE starts_with(id, 'n-')") == [(2,)]
+    assert stack.sql("SELECT count(text) FROM draftmill.v_output WHERE starts_with(id, 'n-')") == [
+        (2,)
+    ]
 
 
 def test_the_intended_column_is_suggested(stack):
@@ -121,23 +143,40 @@ def test_a_wide_export(stack):
     golden(said)
 
 
-@pytest.mark.parametrize("language, customer, text, passes", [
-    ("de_DE", "Müller", "Grüße, Frau Müller: „Team“ kostet null Euro mehr.", True),
-    ("Korean", "김민수", "김민수님, Team을 이용해 주셔서 감사합니다.", True),
-    ("русский", "Анна", "Анна, ваш тариф «Team» не изменится.", True),
-    ("zh-CN", "王伟", "王伟您好，这是您的Team套餐。", True),
-    ("ru", "Анна", "Анна, ваш 套餐 Team не изменится.", False),
-])
+@pytest.mark.parametrize(
+    "language, customer, text, passes",
+    [
+        ("de_DE", "Müller", "Grüße, Frau Müller: „Team“ kostet null Euro mehr.", True),
+        ("Korean", "김민수", "김민수님, Team을 이용해 주셔서 감사합니다.", True),
+        ("русский", "Анна", "Анна, ваш тариф «Team» не изменится.", True),
+        ("zh-CN", "王伟", "王伟您好，这是您的Team套餐。", True),
+        ("ru", "Анна", "Анна, ваш 套餐 Team не изменится.", False),
+    ],
+)
 def test_checks_let_other_languages_pass(stack, tmp_path, language, customer, text, passes):
     checks = [{"name": name, "type": name} for name in ("glyphs", "no_placeholders", "register")]
     checks.append({"name": "greets", "type": "must_include", "variables": ["customer", "plan"]})
     (tmp_path / "checks").write_text(json.dumps(checks))
-    (tmp_path / "job").write_text(json.dumps(job("l", variables={"customer": customer}, language=language)))
-    done = stack.draftmill("check", "text", "--json", "--checks", f"{tmp_path}/checks", "--job",
-                           f"{tmp_path}/job", "-", input=text, check=False)
+    (tmp_path / "job").write_text(
+        json.dumps(job("l", variables={"customer": customer}, language=language))
+    )
+    done = stack.draftmill(
+        "check",
+        "text",
+        "--json",
+        "--checks",
+        f"{tmp_path}/checks",
+        "--job",
+        f"{tmp_path}/job",
+        "-",
+        input=text,
+        check=False,
+    )
     results = {result["name"]: result for result in json.loads(done.stdout)["checks"]}
     failed = [check["name"] for check in checks if results[check["name"]]["status"] == "failed"]
-    assert failed == ([] if passes else ["glyphs"]) and results["greets"]["status"] == "passed", done.stdout
+    assert (
+        failed == ([] if passes else ["glyphs"]) and results["greets"]["status"] == "passed"
+    ), done.stdout
     if not passes:
         golden(results["glyphs"]["detail"])
 

@@ -31,9 +31,16 @@ def wait_for(pool, stack, batch, rows):
 
 def wait_waiting(stack, n):
     """Waits until n commands have sent their rows and are polling for outcomes."""
-    wait_until(lambda: n == len(stack.sql(
-        "SELECT FROM pg_stat_activity WHERE application_name = 'draftmill-submit' "
-        "AND datname = current_database() AND query ~ 'wait_causes'")), every_s=0.1)
+    wait_until(
+        lambda: n
+        == len(
+            stack.sql(
+                "SELECT FROM pg_stat_activity WHERE application_name = 'draftmill-submit' "
+                "AND datname = current_database() AND query ~ 'wait_causes'"
+            )
+        ),
+        every_s=0.1,
+    )
 
 
 def wait_idle(stack):
@@ -89,8 +96,9 @@ def test_a_row_that_was_rewritten_during_its_call_does_not_resume(stack):
     wait_until(lambda: n_parked(stack, "pause") == 2)
     stack.draftmill("batch", "resume", "prices")
     wait_idle(stack)
-    assert stack.sql("SELECT revision, stop_reason FROM draftmill.v_output WHERE id = 'price' "
-                     "ORDER BY 1") == [(0, "superseded"), (1, "no_issues")]
+    assert stack.sql(
+        "SELECT revision, stop_reason FROM draftmill.v_output WHERE id = 'price' " "ORDER BY 1"
+    ) == [(0, "superseded"), (1, "no_issues")]
     verify.everything(stack, lost=True)
 
 
@@ -99,7 +107,11 @@ def test_a_job_that_costs_more_than_the_daily_cap_blocks_no_other(stack):
     assert stack.workers[-1].terminate() == 0
     stack.sql("DELETE FROM draftmill.budget_grant; SELECT draftmill.charge_day(100000)")
     stack.start_worker("--spend.daily_cap_usd", "0.1", "--worker.max_in_flight", "2")
-    submit(stack, "dear", [job("dear", sources=[{"id": "a", "text": "word " * 9000}], limits={"max_refinements": 0})])
+    submit(
+        stack,
+        "dear",
+        [job("dear", sources=[{"id": "a", "text": "word " * 9000}], limits={"max_refinements": 0})],
+    )
     wait_until(lambda: n_parked(stack, "day") == 1)
     submit(stack, "cheap", [job(f"cheap-{number}") for number in range(8)])
     wait_until(lambda: n_parked(stack, "day") == 9)

@@ -20,34 +20,59 @@ def stack(tmp_path_factory):
     shutil.copytree(f"{ROOT}/config", folder / "config")
     shutil.copytree(f"{ROOT}/sql", folder / "sql")
     text = (folder / "config/profiles/customer-letter.yaml").read_text()
-    (folder / "config/profiles/parts.yaml").write_text(
-        text + f"fields: [{', '.join(PARTS)}]\n")
+    (folder / "config/profiles/parts.yaml").write_text(text + f"fields: [{', '.join(PARTS)}]\n")
     with Stack(config=str(folder / "config/draftmill.yaml")) as stack:
         stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         # The next part contains what the middle part lacks.
-        lacking = {"name": "signed-early", "type": "must_include", "values": ["Customer Team"], "field": "middle"}
-        send(stack, {**job("whole"), "profile": "parts", "checks": CHECKS},
-             {**job("lacking"), "profile": "parts", "checks": [*CHECKS, lacking], "limits": {"max_repairs": 0}})
+        lacking = {
+            "name": "signed-early",
+            "type": "must_include",
+            "values": ["Customer Team"],
+            "field": "middle",
+        }
+        send(
+            stack,
+            {**job("whole"), "profile": "parts", "checks": CHECKS},
+            {
+                **job("lacking"),
+                "profile": "parts",
+                "checks": [*CHECKS, lacking],
+                "limits": {"max_repairs": 0},
+            },
+        )
         drain(stack, env=QUICK_GROUP)
         yield stack
 
 
 def of(stack, topic, id):
-    event, = [event for event in (json.loads(record.value) for record in stack.consume(topic)) if event["job"]["id"] == id]
+    (event,) = [
+        event
+        for event in (json.loads(record.value) for record in stack.consume(topic))
+        if event["job"]["id"] == id
+    ]
     return event
 
 
 def test_each_part_is_judged_alone(stack):
-    assert ends(stack) == {"whole": ("passed", "no_issues"), "lacking": ("escalated", "checks_failed")}
-    failed = stack.sql("SELECT DISTINCT c ->> 'name' FROM draftmill.draft, json_array_elements(checks::json) c WHERE c ->> 'status' = 'failed'")
+    assert ends(stack) == {
+        "whole": ("passed", "no_issues"),
+        "lacking": ("escalated", "checks_failed"),
+    }
+    failed = stack.sql(
+        "SELECT DISTINCT c ->> 'name' FROM draftmill.draft, json_array_elements(checks::json) c"
+        " WHERE c ->> 'status' = 'failed'"
+    )
     assert failed == [("signed-early",)]
 
 
 def test_the_parts_reach_result_and_review_whole(stack):
-    for event, name in ((of(stack, "draftmill.results", "whole"), "fields"), (of(stack, "draftmill.results", "lacking"), "best_draft_fields"),
-                        (of(stack, "draftmill.review", "lacking")["drafts"][0], "fields")):
+    for event, name in (
+        (of(stack, "draftmill.results", "whole"), "fields"),
+        (of(stack, "draftmill.results", "lacking"), "best_draft_fields"),
+        (of(stack, "draftmill.review", "lacking")["drafts"][0], "fields"),
+    ):
         parts = event[name]
         assert tuple(parts) == PARTS
         assert parts["greeting"].startswith("Dear ") and "\n\n" not in parts["greeting"]
@@ -61,7 +86,11 @@ def test_the_parts_reach_result_and_review_whole(stack):
 def test_show_separates_the_parts(stack, id):
     page = stack.draftmill("show", id).stdout.splitlines()
     heads = [page.index(f"  {name}:") for name in PARTS]
-    assert heads == sorted(heads) and page[heads[0] + 1].startswith("  | Dear ") and heads[1] == heads[0] + 2
+    assert (
+        heads == sorted(heads)
+        and page[heads[0] + 1].startswith("  | Dear ")
+        and heads[1] == heads[0] + 2
+    )
     assert page[heads[2] + 2].startswith("  | The Customer Team")
 
 

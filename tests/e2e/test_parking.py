@@ -33,7 +33,7 @@ def undisturbed(stack, request):
 
 def logged(stack, name):
     """Since the test began."""
-    return [line for line in events(stack.worker)[stack.n_logged:] if line["event"] == name]
+    return [line for line in events(stack.worker)[stack.n_logged :] if line["event"] == name]
 
 
 def send_many(stack, prefix, n, **fields):
@@ -44,8 +44,13 @@ def send_many(stack, prefix, n, **fields):
 
 
 def select(stack, columns, table, prefix, where="true"):
-    return stack.sql(f"SELECT {columns} FROM draftmill.{table} JOIN draftmill.job USING (job_no) "
-                     f"WHERE starts_with(id, %s) AND {where}", [prefix])
+    return stack.sql(
+        (
+            f"SELECT {columns} FROM draftmill.{table} JOIN draftmill.job USING (job_no) "
+            f"WHERE starts_with(id, %s) AND {where}"
+        ),
+        [prefix],
+    )
 
 
 def wait_parked(stack, n, reason="model"):
@@ -76,10 +81,18 @@ def restart(stack, *words, env=None):
     stack.worker, stack.n_logged = stack.start_worker(*words, env={**QUICK, **(env or {})}), 0
 
 
-@pytest.mark.parametrize("fault, n, setting", [
-    ("400", 100, "models.drafting (id "), ("401", 3, "providers.openai.key"),
-    ("quota", 3, "credit"), ("429", 3, "quota"), ("503", 12, "providers.openai"),
-    ("hang", 12, "models.drafting.timeout_ms"), ("html", 1, "providers.openai")])
+@pytest.mark.parametrize(
+    "fault, n, setting",
+    [
+        ("400", 100, "models.drafting (id "),
+        ("401", 3, "providers.openai.key"),
+        ("quota", 3, "credit"),
+        ("429", 3, "quota"),
+        ("503", 12, "providers.openai"),
+        ("hang", 12, "models.drafting.timeout_ms"),
+        ("html", 1, "providers.openai"),
+    ],
+)
 def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(stack, fault, n, setting):
     stack.model.control(fault)
     ids = send_many(stack, f"{fault}-early", n)
@@ -101,8 +114,10 @@ def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(stack, faul
     assert set(resumed) == {(0, int(fault in ("hang", "html")))}
 
 
-@pytest.mark.parametrize("fault, n_attempts, n_probes", [
-    ("400", 3, 3), ("404", 3, 3), ("500", 6, 5), ("hang", 3, 2), ("garbage", 3, 2)])
+@pytest.mark.parametrize(
+    "fault, n_attempts, n_probes",
+    [("400", 3, 3), ("404", 3, 3), ("500", 6, 5), ("hang", 3, 2), ("garbage", 3, 2)],
+)
 def test_a_lone_rejected_request_ends_after_a_few_attempts(stack, fault, n_attempts, n_probes):
     if fault != "hang":  # That case already has a new worker, with a short timeout.
         restart(stack)  # A worker that has seen the model fail recently is more patient.
@@ -118,7 +133,10 @@ def test_a_lone_rejected_request_ends_after_a_few_attempts(stack, fault, n_attem
 
 def test_jobs_whose_budgets_give_them_different_caps_share_probes(stack):
     stack.model.control("400")
-    send(stack, *(job(f"caps-{n}", limits={"max_cost_usd": (28000 + 50 * n) / 1e6}) for n in range(30)))
+    send(
+        stack,
+        *(job(f"caps-{n}", limits={"max_cost_usd": (28000 + 50 * n) / 1e6}) for n in range(30)),
+    )
     wait_parked(stack, 30)
     assert len(select(stack, "DISTINCT parked_variant", "queue", "caps")) <= 4
     stack.model.control("none")
@@ -170,9 +188,11 @@ def test_bad_jobs_that_fail_before_a_good_one_succeeds_raise_no_alert(stack):
     wait_until(lambda: stack.model.stats()["in_flight"], what="the good job's call")
     stack.model.control(latency_ms=-1, only_new=True)
     bad = send_many(stack, "fast", 15)
-    wait_until(lambda: len(select(stack, "DISTINCT id", "step", "fast")) == len(bad)
-               and not select(stack, "1", "queue", "fast", "parked_for IS NULL"),
-               what="bad jobs that are parked")
+    wait_until(
+        lambda: len(select(stack, "DISTINCT id", "step", "fast")) == len(bad)
+        and not select(stack, "1", "queue", "fast", "parked_for IS NULL"),
+        what="bad jobs that are parked",
+    )
     time.sleep(1)  # A trial would be due many times over.
     stack.model.control(latency_ms=-1)
     all_pass(stack, good)
@@ -185,9 +205,14 @@ def test_retries_honor_retry_after_and_are_spread_out(stack):
     stack.model.control("503", count=60, retry_after="10")
     send(stack, *(job(id) for id in ids))
     assert set(wait_ended(stack, *ids).values()) == {PASSED}
-    waits = [wait for (wait,) in stack.sql(
-        "SELECT extract(epoch FROM min(attempt.at) - job.at)::float FROM draftmill.attempt JOIN draftmill.job USING (job_no) "
-        "WHERE starts_with(id, 'told-') AND reason = 'intent' AND attempt_no > 1 GROUP BY job_no, job.at")]
+    waits = [
+        wait
+        for (wait,) in stack.sql(
+            "SELECT extract(epoch FROM min(attempt.at) - job.at)::float FROM draftmill.attempt JOIN"
+            " draftmill.job USING (job_no) WHERE starts_with(id, 'told-') AND reason = 'intent' AND"
+            " attempt_no > 1 GROUP BY job_no, job.at"
+        )
+    ]
     assert len(waits) > 40 and min(waits) >= 10
     assert max(waits) - min(waits) > 0.8  # They are spread over 5 s. A stall can shrink that.
 
@@ -232,8 +257,8 @@ def test_parked_jobs_free_capacity_for_other_profiles(stack):
 
 
 def test_paid_drafts_are_reused_after_the_models_change(stack):
-    """Both models change their API, so each stored response must be parsed with its original API.
-    """
+    """Both models change their API, so each stored response must be parsed with its
+    original API."""
     assert stack.worker.terminate() == 0
     ids = send_many(stack, "paid", 12)
     stack.model.control("400", of='"retired"')
@@ -251,8 +276,12 @@ def test_paid_drafts_are_reused_after_the_models_change(stack):
     stack.bury(stack.worker)
     stack.sql("DELETE FROM draftmill.queue")
     assert stack.sql("SELECT draftmill.requeue()") == [(12,)]
-    today = ["--models.critiquing.id=successor", "--models.critiquing.api=anthropic",
-             "--models.critiquing.thinking=low", "--models.drafting.api=gemini"]
+    today = [
+        "--models.critiquing.id=successor",
+        "--models.critiquing.api=anthropic",
+        "--models.critiquing.thinking=low",
+        "--models.drafting.api=gemini",
+    ]
     stack.model.control(latency_ms=HELD_MS)
     restart(stack, *today)
     wait_until(lambda: stack.model.stats()["in_flight"] == 12)
@@ -263,7 +292,9 @@ def test_paid_drafts_are_reused_after_the_models_change(stack):
     all_pass(stack, ids)
     assert stack.model.stats()["roles"]["generator"] == 12
     models = "(SELECT body FROM draftmill.model_set WHERE sha = model_set)"
-    for asked, rows in select(stack, f"requested_model, {models}", "step", "paid", "input = 'resumed'"):
+    for asked, rows in select(
+        stack, f"requested_model, {models}", "step", "paid", "input = 'resumed'"
+    ):
         assert (asked, json.loads(rows)["critic"]["api"]) == ("successor", "anthropic")
     assert select(stack, "DISTINCT model", "step", "paid", "role = 'critic'") == [("successor",)]
     assert select(stack, "DISTINCT requested_model", "v_failure", "paid") == [("retired",)]
@@ -284,10 +315,17 @@ def test_tokens_per_minute_are_enforced(stack):
     """Ten drafts at 20,000 tokens a minute. No call waits for the tokens of the last draft."""
     send(stack, *(job(f"tokens-{number}") for number in range(10)))
     drain(stack, "--models.drafting.tokens_per_minute=20000")
-    (tokens,) = stack.sql("SELECT sum(input_tokens + output_tokens)::int FROM draftmill.step JOIN draftmill.job USING (job_no) "
-                          "WHERE starts_with(id, 'tokens-') AND role = 'generator'")[0]
-    ((took_s,),) = select(stack, "extract(epoch FROM max(step.at) - min(job.at))::float", "step",
-                          "tokens-", "role = 'generator'")
+    (tokens,) = stack.sql(
+        "SELECT sum(input_tokens + output_tokens)::int FROM draftmill.step JOIN draftmill.job USING"
+        " (job_no) WHERE starts_with(id, 'tokens-') AND role = 'generator'"
+    )[0]
+    ((took_s,),) = select(
+        stack,
+        "extract(epoch FROM max(step.at) - min(job.at))::float",
+        "step",
+        "tokens-",
+        "role = 'generator'",
+    )
     n_a_second = 20000 / 60
     assert took_s >= (tokens * 0.8) / n_a_second - 1
     assert set(ends(stack, "tokens-").values()) == {PASSED}

@@ -16,10 +16,13 @@ def run(alone, tmp_path):
     config = own_config(tmp_path)
 
     def run(*words, status=0):
-        done = alone.draftmill(*words, "--config", config, env={"OPENAI_API_KEY": "asked-nobody"}, check=False)
+        done = alone.draftmill(
+            *words, "--config", config, env={"OPENAI_API_KEY": "asked-nobody"}, check=False
+        )
         assert done.returncode == status, f"{done.returncode}\n{done.stdout}\n{done.stderr}"
         assert "Sanitizer" not in done.stderr
         return done.stdout + done.stderr
+
     return run
 
 
@@ -30,6 +33,7 @@ def edit(tmp_path):
         text = path.read_text()
         assert old in text
         path.write_text(text.replace(old, new, 1))
+
     return edit
 
 
@@ -85,7 +89,7 @@ def test_the_recorded_results_of_the_sql_tool_are_accurate():
     n = 0
     for sample in samples:
         draft, quotes = None, []
-        for (role, text), in (response.items() for response in sample["responses"]):
+        for ((role, text),) in (response.items() for response in sample["responses"]):
             if role == "refiner" and text.startswith('{"edits"'):
                 (edit,) = json.loads(text)["edits"]  # Its place is the quote that holds the others.
                 draft = draft.replace(max(quotes, key=len), edit["text"])
@@ -95,9 +99,18 @@ def test_the_recorded_results_of_the_sql_tool_are_accurate():
                 quotes += [issue["snippet"] for issue in json.loads(text)["issues"]]
             if role != "tool" or sample["stop_reason"] == "request_failed":
                 continue
-            done = subprocess.run(["/usr/bin/python3", "config/tools/sql_explain.py", "config/tools/shop.sql"], cwd=ROOT, input=draft, text=True,
-                                  capture_output=True, check=True)
-            said = [{key: finding[key] for key in finding if key in ("severity", "message", "snippet")} for finding in json.loads(done.stdout)]
+            done = subprocess.run(
+                ["/usr/bin/python3", "config/tools/sql_explain.py", "config/tools/shop.sql"],
+                cwd=ROOT,
+                input=draft,
+                text=True,
+                capture_output=True,
+                check=True,
+            )
+            said = [
+                {key: finding[key] for key in finding if key in ("severity", "message", "snippet")}
+                for finding in json.loads(done.stdout)
+            ]
             assert said == json.loads(text), sample["id"]
             quotes = [finding["snippet"] for finding in said]
             n += 1

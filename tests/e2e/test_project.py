@@ -25,14 +25,26 @@ class Directory:
 
     def __init__(self, stack, path, program=DRAFTMILL):
         self.path, self.program = path, program
-        self.env = {name: value for name, value in stack.environment().items() if not name.startswith("DRAFTMILL_")}
+        self.env = {
+            name: value
+            for name, value in stack.environment().items()
+            if not name.startswith("DRAFTMILL_")
+        }
         self.env["OPENAI_BASE_URL"] = f"{stack.model.url}/v1"
         path.mkdir(exist_ok=True)
         shutil.copy(EXPORT, path / "invoices.csv")
 
     def __call__(self, command, status=0, env=None, input="", **options):
-        done = subprocess.run([self.program, *shlex.split(command)], cwd=self.path, env={**self.env, **(env or {})},
-                              input=input, text=True, capture_output=True, timeout=PATIENCE_S, **options)
+        done = subprocess.run(
+            [self.program, *shlex.split(command)],
+            cwd=self.path,
+            env={**self.env, **(env or {})},
+            input=input,
+            text=True,
+            capture_output=True,
+            timeout=PATIENCE_S,
+            **options,
+        )
         assert done.returncode == status, done.stdout + done.stderr
         return done
 
@@ -70,17 +82,28 @@ def test_init_starts_a_project_that_try_runs_without_options(empty):
     output = empty(f"init reminders {ANSWERS}").stdout
     golden(output)
     golden((empty.path / "draftmill.yaml").read_text())
-    assert empty.files() == ["draftmill.yaml", "invoices.csv", "profiles", "profiles/reminders.yaml"]
+    assert empty.files() == [
+        "draftmill.yaml",
+        "invoices.csv",
+        "profiles",
+        "profiles/reminders.yaml",
+    ]
 
     assert output.split()[-2:] == ["try", "invoices.csv"]
     output = empty("try invoices.csv").stdout
     assert try_totals(output) == [3, 3, 0, 0] and output.split()[-1] == "local"
-    for options in ("--kafka.brokers kafka:9092", "--database.conninfo dbname=mine", "--config draftmill.yaml"):
+    for options in (
+        "--kafka.brokers kafka:9092",
+        "--database.conninfo dbname=mine",
+        "--config draftmill.yaml",
+    ):
         assert empty(f"try --first 1 {options} invoices.csv").stdout.split()[-1] != "local"
 
 
-@pytest.mark.parametrize("keys, suffix", [("", ""), ("GEMINI", "-gemini"), ("ANTHROPIC", "-anthropic"),
-                                          ("ANTHROPIC GEMINI", "-gemini")])
+@pytest.mark.parametrize(
+    "keys, suffix",
+    [("", ""), ("GEMINI", "-gemini"), ("ANTHROPIC", "-anthropic"), ("ANTHROPIC GEMINI", "-gemini")],
+)
 def test_the_models_are_the_shipped_ones_of_the_vendor_whose_key_is_set(empty, keys, suffix):
     every_key = {f"{vendor}_API_KEY": "test-key" for vendor in ("OPENAI", "GEMINI", "ANTHROPIC")}
     shipped = {model.pop("name"): model for model in empty.config(env=every_key)["models"]}
@@ -89,7 +112,9 @@ def test_the_models_are_the_shipped_ones_of_the_vendor_whose_key_is_set(empty, k
     golden(empty(f"init reminders {ANSWERS}").stdout)
 
     config = empty.config(env=None if keys else {"OPENAI_API_KEY": "test-key"})
-    assert config["models"] == [{"name": name, **shipped[name + suffix]} for name in ("drafting", "critiquing")]
+    assert config["models"] == [
+        {"name": name, **shipped[name + suffix]} for name in ("drafting", "critiquing")
+    ]
 
 
 def test_commands_outside_a_project_lead_to_init(empty):
@@ -97,23 +122,35 @@ def test_commands_outside_a_project_lead_to_init(empty):
 
 
 def test_the_simulator_states_the_required_values_of_any_variables(empty):
-    (empty.path / "own.csv").write_text("Number,Client,Mail\n" + "".join(f"K-{i},Dana,d@example.com\n" for i in range(3)))
-    empty("init own --from own.csv --task Hello --id Number --to Mail --columns 1,2 --require 1,2 --language en-US")
+    (empty.path / "own.csv").write_text(
+        "Number,Client,Mail\n" + "".join(f"K-{i},Dana,d@example.com\n" for i in range(3))
+    )
+    empty(
+        "init own --from own.csv --task Hello --id Number --to Mail --columns 1,2 --require 1,2"
+        " --language en-US"
+    )
     assert "must_include" in (empty.path / "profiles/own.yaml").read_text()
     assert try_totals(empty("try own.csv").stdout) == [3, 3, 0, 0]
 
 
 def test_documents_and_tools_use_the_shipped_files_unless_the_project_has_its_own(empty):
-    empty("init reports --from invoices.csv --kind documents --task Summarize --id id --sources note --columns customer "
-          "--language en-US")
+    empty(
+        "init reports --from invoices.csv --kind documents --task Summarize --id id --sources note"
+        " --columns customer --language en-US"
+    )
     profile = empty.path / "profiles/reports.yaml"
     assert "critic-sources" in profile.read_text()
-    profile.write_text(profile.read_text() + 'tools: [{name: sums, command: [/usr/bin/python3, "{tools}/arithmetic.py"]}]\n')
+    profile.write_text(
+        profile.read_text()
+        + 'tools: [{name: sums, command: [/usr/bin/python3, "{tools}/arithmetic.py"]}]\n'
+    )
     assert empty.config()["problems"] == []
 
     own = empty.path / "prompts/en/generator.txt"
     own.parent.mkdir(parents=True)
-    own.write_text("Write like a pirate.\n" + pathlib.Path(ROOT, "config/prompts/en/generator.txt").read_text())
+    own.write_text(
+        "Write like a pirate.\n" + pathlib.Path(ROOT, "config/prompts/en/generator.txt").read_text()
+    )
     assert "like a pirate" in empty("try --dry-run --first 2 invoices.csv").stdout
     (empty.path / "tools").mkdir()
     assert len(empty.config(status=78)["problems"]) == 1
@@ -125,7 +162,12 @@ def test_a_second_profile_joins_the_project_and_must_be_named(project):
     output = project(f"init thanks {ANSWERS}").stdout
     assert settings.read_text() == mine
     assert try_totals(project(output.splitlines()[-1].split(maxsplit=2)[2]).stdout)[0] == 3
-    for command in ("submit invoices.csv", "eval --baseline may", "check text", f"init thanks {ANSWERS}"):
+    for command in (
+        "submit invoices.csv",
+        "eval --baseline may",
+        "check text",
+        f"init thanks {ANSWERS}",
+    ):
         project(command, status=64)
 
 
@@ -202,8 +244,15 @@ def test_a_dangling_link_is_neither_skipped_nor_followed(empty):
     assert empty.files() == ["draftmill.yaml", "invoices.csv"]
 
 
-@pytest.mark.parametrize("place, options", [(".", ""), ("config", ""), ("config/profiles", ""),
-                                            ("mine", "--config ../config/draftmill.yaml")])
+@pytest.mark.parametrize(
+    "place, options",
+    [
+        (".", ""),
+        ("config", ""),
+        ("config/profiles", ""),
+        ("mine", "--config ../config/draftmill.yaml"),
+    ],
+)
 def test_nothing_is_written_into_the_source_tree(stack, tree, place, options):
     here = Directory(stack, tree / place, tree / "build/draftmill")
     before = set(tree.rglob("*"))
@@ -227,7 +276,9 @@ def test_settings_in_config_are_used_only_if_they_are_named(empty):
     shutil.copytree(f"{ROOT}/config", empty.path / "config")
     assert empty.config()["file"] == f"{ROOT}/config/draftmill.yaml"
     empty(f"init reminders {ANSWERS} --config config/draftmill.yaml")
-    assert (empty.path / "config/profiles/reminders.yaml").exists() and not (empty.path / "draftmill.yaml").exists()
+    assert (empty.path / "config/profiles/reminders.yaml").exists() and not (
+        empty.path / "draftmill.yaml"
+    ).exists()
 
 
 @pytest.mark.parametrize("failing", ["profiles/reminders.yaml", "draftmill.yaml"])
@@ -236,8 +287,12 @@ def test_a_failed_write_leaves_nothing(stack, tmp_path, failing):
     whole, cut = Directory(stack, tmp_path / "whole"), Directory(stack, tmp_path / "cut")
     whole(f"init reminders {ANSWERS}", env=env)
     limit = (whole.path / failing).stat().st_size - 1
-    done = cut(f"init reminders {ANSWERS}", status=74, env=env,
-               preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (limit, limit)))
+    done = cut(
+        f"init reminders {ANSWERS}",
+        status=74,
+        env=env,
+        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (limit, limit)),
+    )
     assert failing in done.stderr and cut.files() == ["invoices.csv"]
 
 
@@ -248,7 +303,10 @@ def test_profiles_in_the_home_directory_belong_to_the_shipped_settings_only(stac
     mine.path.chmod(0o777)
     old = home.path / ".config/draftmill/profiles"
     old.mkdir(parents=True)
-    options = {"env": {"HOME": str(home.path), "XDG_CONFIG_HOME": ""}, "user": None if os.geteuid() else NOBODY}
+    options = {
+        "env": {"HOME": str(home.path), "XDG_CONFIG_HOME": ""},
+        "user": None if os.geteuid() else NOBODY,
+    }
     mine(f"init reminders {ANSWERS}", **options)
     assert not list(old.iterdir())
 
@@ -257,13 +315,17 @@ def test_profiles_in_the_home_directory_belong_to_the_shipped_settings_only(stac
         profiles.chmod(0o555)
     home("try --dry-run --profile old invoices.csv", **options)
     mine("try --dry-run --profile old invoices.csv", status=64, **options)
-    Directory(stack, tree / "config", home.program)("try --dry-run --profile old invoices.csv", **options)
+    Directory(stack, tree / "config", home.program)(
+        "try --dry-run --profile old invoices.csv", **options
+    )
 
 
 def test_the_servers_see_new_and_edited_profiles_without_a_restart(stack, project, monkeypatch):
     def offered():
         page = olga.get("/new-batch")
-        return [part.split('"')[0] for part in page.html.split('name="profile" value="')[1:]], page.text
+        return [
+            part.split('"')[0] for part in page.html.split('name="profile" value="')[1:]
+        ], page.text
 
     monkeypatch.setattr(stack, "config", str(project.path / "draftmill.yaml"))
     worker = stack.start_worker()
@@ -280,7 +342,14 @@ def test_the_servers_see_new_and_edited_profiles_without_a_restart(stack, projec
         assert names == ["reminders", "thanks"] and "Say thank you" in text
 
     wait_until(lambda: events(worker, "profiles_reloaded"))
-    send(stack, {"id": "late", "profile": "thanks", "variables": {"customer": "Dana", "email": "dana@example.com"}})
+    send(
+        stack,
+        {
+            "id": "late",
+            "profile": "thanks",
+            "variables": {"customer": "Dana", "email": "dana@example.com"},
+        },
+    )
     wait_ended(stack, "late")
     assert ends(stack, "late")["late"][0] == "passed"
     assert worker.terminate() == 0

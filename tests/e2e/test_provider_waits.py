@@ -16,11 +16,14 @@ DETAIL = "HTTP 401 <script>"
 
 
 def set_waits(stack, *causes):
-    stack.sql(f"""CREATE OR REPLACE VIEW draftmill.v_provider_wait AS
+    stack.sql(
+        f"""CREATE OR REPLACE VIEW draftmill.v_provider_wait AS
         SELECT 'night'::text AS batch, waiting_for, 1200::bigint AS n_jobs,
             2::bigint AS n_provider_batches, '{SINCE}Z'::timestamptz AS since,
             CASE waiting_for WHEN 'error' THEN '{DETAIL}' END AS detail
-        FROM unnest(%s::text[]) AS waiting_for""", [list(causes)])
+        FROM unnest(%s::text[]) AS waiting_for""",
+        [list(causes)],
+    )
 
 
 @pytest.fixture(scope="module")
@@ -31,27 +34,50 @@ def parked(stack):
     submit(stack, "night", [job("waiting")])
     wait_until(lambda: stack.sql("SELECT FROM draftmill.queue WHERE parked_for = 'pause'"))
     worker.terminate()
-    [(job_no,)] = stack.sql("UPDATE draftmill.queue SET parked_for = 'batch_api', "
-                            "parked_until = now() + interval '1 day' RETURNING job_no")
-    stack.sql("SELECT draftmill.change_batch('night', 'running'); DELETE FROM draftmill.batch_change")
+    [(job_no,)] = stack.sql(
+        "UPDATE draftmill.queue SET parked_for = 'batch_api', "
+        "parked_until = now() + interval '1 day' RETURNING job_no"
+    )
+    stack.sql(
+        "SELECT draftmill.change_batch('night', 'running'); DELETE FROM draftmill.batch_change"
+    )
     first = planted.plant(stack, 20, batch="night")
-    stack.sql("UPDATE draftmill.step SET provider_batch = 'batch_abc', saved_micro_usd = 125000, "
-              "action = 'call generator ' || call_no WHERE job_no >= %s AND role = 'generator'", [first])
+    stack.sql(
+        (
+            "UPDATE draftmill.step SET provider_batch = 'batch_abc', saved_micro_usd = 125000, "
+            "action = 'call generator ' || call_no WHERE job_no >= %s AND role = 'generator'"
+        ),
+        [first],
+    )
     return job_no
 
 
 def test_only_calls_that_need_an_operator_count_as_parked(stack, parked):
     def count(change):
         stack.sql(change)
-        return stack.sql("SELECT draftmill.count_parked_jobs() + draftmill.count_blocked_batch_calls()",
-                         role="draftmill_worker")[0][0]
+        return stack.sql(
+            "SELECT draftmill.count_parked_jobs() + draftmill.count_blocked_batch_calls()",
+            role="draftmill_worker",
+        )[0][0]
 
-    assert count("INSERT INTO draftmill.provider_batch (provider_batch_no, batch, provider, model, model_key, "
-                 "n_rows, day, reserved, state) VALUES (1, 'night', 'openai', '{}', 1, 5, now(), 0, 'running')") == 0
+    assert (
+        count(
+            "INSERT INTO draftmill.provider_batch (provider_batch_no, batch, provider, model,"
+            " model_key, n_rows, day, reserved, state) VALUES (1, 'night', 'openai', '{}', 1, 5,"
+            " now(), 0, 'running')"
+        )
+        == 0
+    )
     assert count("UPDATE draftmill.provider_batch SET error = 'HTTP 401'") == 5
-    assert count("UPDATE draftmill.provider_batch SET state = 'closed', error = null;"
-                 "INSERT INTO draftmill.batch_call (job_no, step_no, attempt_no, batch, provider, model, model_key, "
-                 f"bytes, reserved) VALUES ({parked}, 1, 1, 'night', 'openai', '{{}}', 1, 1, 1)") == 0
+    assert (
+        count(
+            "UPDATE draftmill.provider_batch SET state = 'closed', error = null;INSERT INTO"
+            " draftmill.batch_call (job_no, step_no, attempt_no, batch, provider, model,"
+            f" model_key, bytes, reserved) VALUES ({parked}, 1, 1, 'night', 'openai', '{{}}', 1,"
+            " 1, 1)"
+        )
+        == 0
+    )
     assert count("UPDATE draftmill.provider_batch SET rejection = 'no such model'") == 1
     assert count("UPDATE draftmill.provider_batch SET is_queue_full = true") == 0
     assert count("UPDATE draftmill.batch SET state = 'paused', reason = 'budget'") == 1
@@ -64,7 +90,11 @@ def test_the_commands_name_each_cause(stack, parked):
     for words in (["batch"], ["show", str(parked)]):
         text = stack.draftmill(*words, check=False).stdout  # the job lacks its batch_call
         lines = lines_with(text, SINCE)
-        assert len(set(lines.splitlines())) == len(CAUSES) and DETAIL in text and lines.count("1,200") == len(CAUSES)
+        assert (
+            len(set(lines.splitlines())) == len(CAUSES)
+            and DETAIL in text
+            and lines.count("1,200") == len(CAUSES)
+        )
         golden("\n".join(sorted(lines.splitlines())))
     [batch] = json.loads(stack.draftmill("batch", "--json").stdout)
     assert {wait["waiting_for"] for wait in batch["provider_waits"]} == set(CAUSES)

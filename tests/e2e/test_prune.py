@@ -1,4 +1,5 @@
-"""`draftmill prune` erases old texts and drops old months, but no total changes and no row runs twice.
+"""`draftmill prune` erases old texts and drops old months, but no total changes and no row
+runs twice.
 
 The tests depend on each other and run in order.
 """
@@ -12,10 +13,19 @@ from stack import DRAFTMILL, Process, wait_until
 from ui import WebUI
 
 NAME, PERSON, MONTH, NEXT_MONTH = "Quackenbush", "q@example.com", "2026-01", "2026-02"
-NUMBERS = ("CREATE OR REPLACE FUNCTION draftmill.allocate_job_numbers() RETURNS bigint LANGUAGE sql AS "
-           "$$ SELECT draftmill.job_no_at({}) + nextval('draftmill.job_no_block') - 1 $$")
+NUMBERS = (
+    "CREATE OR REPLACE FUNCTION draftmill.allocate_job_numbers() RETURNS bigint LANGUAGE sql AS "
+    "$$ SELECT draftmill.job_no_at({}) + nextval('draftmill.job_no_block') - 1 $$"
+)
 OWN = job("own", "tone", {"customer": NAME}, batch="old", data_subject=PERSON)
-ROWS = [OWN, {key: value for key, value in job("content", "clean", {"customer": NAME}).items() if key != "id"}]
+ROWS = [
+    OWN,
+    {
+        key: value
+        for key, value in job("content", "clean", {"customer": NAME}).items()
+        if key != "id"
+    },
+]
 
 
 def as_privacy(stack):
@@ -27,8 +37,19 @@ def prune(stack, *words, check=True):
 
 
 def submit(stack, *words):
-    return json.loads(stack.draftmill("submit", "--profile", "customer-letter", "--batch", "old", "--json", *words, "-",
-                                      input="\n".join(map(json.dumps, ROWS))).stdout)
+    return json.loads(
+        stack.draftmill(
+            "submit",
+            "--profile",
+            "customer-letter",
+            "--batch",
+            "old",
+            "--json",
+            *words,
+            "-",
+            input="\n".join(map(json.dumps, ROWS)),
+        ).stdout
+    )
 
 
 def unpruned(stack):
@@ -42,12 +63,18 @@ def totals(stack):
     for issue in report["top_issues"]:
         for example in set(issue) - {"source", "name", "n_jobs", "n_reviews"}:
             del issue[example]
-    days = stack.sql("SET search_path = draftmill; SELECT * FROM dashboard_days(NULL, current_date - 1) WHERE n_jobs > 0")
+    days = stack.sql(
+        "SET search_path = draftmill; SELECT * FROM dashboard_days(NULL, current_date - 1) WHERE"
+        " n_jobs > 0"
+    )
     return {**report, "days": days}
 
 
 def assert_old_rows_are_duplicates(stack, records):
-    counts = "SELECT (SELECT count(*) FROM draftmill.job_key), (SELECT count(*) FROM draftmill.dead_letter)"
+    counts = (
+        "SELECT (SELECT count(*) FROM draftmill.job_key), (SELECT count(*) FROM"
+        " draftmill.dead_letter)"
+    )
     before = stack.sql(counts)
     stack.produce("draftmill.jobs", *records)
     drain(stack)
@@ -64,22 +91,39 @@ def records(stack):
     stack.sql(NUMBERS.format(f"'{MONTH}-15'"))
     set_undo_seconds(stack, 0)
     submit(stack)
-    send(stack, job("withdrawn", batch="old"), job("review", batch="old", stakes="high"),
-         job("held", batch="hold", hold=True), job("invalid", variables={"customer": NAME}, colour="red"))
+    send(
+        stack,
+        job("withdrawn", batch="old"),
+        job("review", batch="old", stakes="high"),
+        job("held", batch="hold", hold=True),
+        job("invalid", variables={"customer": NAME}, colour="red"),
+    )
     drain(stack)
     stack.sql(NUMBERS.format("date_trunc('second', now())"))
     stack.draftmill("withdraw", "withdrawn")
-    stack.sql("INSERT INTO draftmill.score (job_no, score_id, reviewer, score, note) "
-              "SELECT job_no, gen_random_uuid(), 'Ana', 4, %s FROM draftmill.job WHERE id = 'own'", [NAME])
+    stack.sql(
+        (
+            "INSERT INTO draftmill.score (job_no, score_id, reviewer, score, note) "
+            "SELECT job_no, gen_random_uuid(), 'Ana', 4, %s FROM draftmill.job WHERE id = 'own'"
+        ),
+        [NAME],
+    )
     decide(stack, review_of(stack, "review"), "revise", role=REVIEWER, note="Shorter.")
     drain(stack)
-    return [bytes(payload).decode() for (payload,) in stack.sql(
-        "SELECT payload FROM draftmill.job WHERE id = 'own' OR id LIKE 'content-%'")]
+    return [
+        bytes(payload).decode()
+        for (payload,) in stack.sql(
+            "SELECT payload FROM draftmill.job WHERE id = 'own' OR id LIKE 'content-%'"
+        )
+    ]
 
 
 def test_pruning_needs_a_retention_period_and_the_privacy_role(stack):
     golden(prune(stack, check=False).stderr)
-    assert "user=draftmill_privacy" in stack.draftmill("prune", "--retention_days", "0", check=False).stderr
+    assert (
+        "user=draftmill_privacy"
+        in stack.draftmill("prune", "--retention_days", "0", check=False).stderr
+    )
     assert prune(stack, "--drop-before", "2999-01", check=False).returncode == 64
     golden(prune(stack, "--retention_days", "1").stdout)
     golden(prune(stack, "--retention_days", "1", "--drop-before", NEXT_MONTH, check=False).stderr)
@@ -90,10 +134,14 @@ def test_texts_are_erased_unless_their_job_is_in_use(stack, records):
     before = totals(stack)
     golden(prune(stack, "--retention_days", "0").stdout)
     assert unpruned(stack) == ["held", "review", "review"]  # the second round keeps the first
-    for (table,) in stack.sql("SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' "
-                              "AND relnamespace = 'draftmill'::regnamespace"):
+    for (table,) in stack.sql(
+        "SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' "
+        "AND relnamespace = 'draftmill'::regnamespace"
+    ):
         rows = str(stack.sql(f"SELECT t::text FROM {table} t"))
-        assert not any(form in rows for word in (NAME, PERSON) for form in (word, word.encode().hex())), table
+        assert not any(
+            form in rows for word in (NAME, PERSON) for form in (word, word.encode().hex())
+        ), table
     assert totals(stack) == before
     stack.draftmill("verify", "--results")
     golden(stack.draftmill("show", "own").stdout.split("\n\n")[0])
@@ -104,8 +152,10 @@ def test_texts_are_erased_unless_their_job_is_in_use(stack, records):
 
 def test_a_pruned_job_can_still_be_erased(stack):
     stack.sql("SELECT draftmill.erase(%s)", [PERSON])
-    assert stack.sql("SELECT is_pruned, k.sha, k.data_subject FROM draftmill.erasure JOIN draftmill.job_key k USING (job_no) "
-                     "JOIN draftmill.job USING (job_no) WHERE id = 'own' ORDER BY 1") == [(False, None, None), (True, None, None)]
+    assert stack.sql(
+        "SELECT is_pruned, k.sha, k.data_subject FROM draftmill.erasure JOIN draftmill.job_key k"
+        " USING (job_no) JOIN draftmill.job USING (job_no) WHERE id = 'own' ORDER BY 1"
+    ) == [(False, None, None), (True, None, None)]
     golden(stack.draftmill("show", "own").stdout.split("\n\n")[0])
 
 
@@ -120,9 +170,14 @@ def test_a_month_with_jobs_in_use_is_not_dropped(stack):
 
 def test_workers_continue_while_a_reader_delays_a_drop(stack, records):
     reader = stack.connect("draftmill_reader")
-    reader.cursor().execute("BEGIN; SET LOCAL idle_in_transaction_session_timeout = 0; SELECT FROM draftmill.step")
-    dropping = Process([DRAFTMILL, "prune", "--drop-before", NEXT_MONTH], f"{stack.folder}/prune.log",
-                       env=stack.environment(**as_privacy(stack)))
+    reader.cursor().execute(
+        "BEGIN; SET LOCAL idle_in_transaction_session_timeout = 0; SELECT FROM draftmill.step"
+    )
+    dropping = Process(
+        [DRAFTMILL, "prune", "--drop-before", NEXT_MONTH],
+        f"{stack.folder}/prune.log",
+        env=stack.environment(**as_privacy(stack)),
+    )
     try:
         wait_until(lambda: f" {reader.get_backend_pid()} (draftmill_reader)" in dropping.log())
         send(stack, job("new"))

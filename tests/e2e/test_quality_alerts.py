@@ -19,7 +19,8 @@ REGRESSIONS = {
     "dear": (dict(price=1.4), {"cost_up"}),
     "wordy": (dict(critic_tokens=1900), {"critic_input_up"}),
     "flat": (dict(severity=3), {"one_severity"}),
-    "narrow": (dict(category="tone"), {"one_category"})}
+    "narrow": (dict(category="tone"), {"one_category"}),
+}
 
 
 @pytest.fixture(scope="module")
@@ -48,7 +49,11 @@ def test_an_empty_audit_trail_is_reported(stack):
 
 
 def test_a_retirement_date_is_reported_30_days_ahead(stack):
-    for days, expected in ((32, {}), (29, {None: {"model_retiring"}}), (-1, {None: {"model_retiring"}})):
+    for days, expected in (
+        (32, {}),
+        (29, {None: {"model_retiring"}}),
+        (-1, {None: {"model_retiring"}}),
+    ):
         day = today() + datetime.timedelta(days)
         assert alerts(stack, "--models.drafting.retirement_date", str(day)) == expected
 
@@ -57,9 +62,11 @@ def test_noise_and_harmless_changes_raise_no_alert(stack):
     for i in range(20):
         plant(stack, 250, days_ago=7, profile=f"quiet-{i}")
         plant(stack, 50 + 10 * i, profile=f"quiet-{i}")
-    for profile, changes in {"better": dict(price=0.5, slowness=0.3, capped=0, stays_failed=0),
-                             "drift": dict(price=1.08, slowness=1.4, critic_tokens=1600),
-                             "oneshot": dict(mode="oneshot", escalates=0)}.items():
+    for profile, changes in {
+        "better": dict(price=0.5, slowness=0.3, capped=0, stays_failed=0),
+        "drift": dict(price=1.08, slowness=1.4, critic_tokens=1600),
+        "oneshot": dict(mode="oneshot", escalates=0),
+    }.items():
         plant(stack, 400, days_ago=7, profile=profile)
         plant(stack, 400, profile=profile, **changes)
     plant(stack, 400, days_ago=14, profile="fixed")
@@ -100,8 +107,10 @@ def test_all_pass_distinguishes_a_working_loop_from_a_lenient_critic(stack):
     """Every job passes in the end in both, but only one critic has asked for changes."""
     plant(stack, 400, profile="fixing", escalates=0, failed=0, flagged=0.15)
     plant(stack, 400, profile="nitpicking", escalates=0, failed=0, flagged=0.15, severity=2)
-    (profile, alert, finding), = stack.sql("select profile, alert, finding from draftmill.v_quality_alert "
-                                           "where profile in ('fixing', 'nitpicking') and alert <> 'one_severity'")
+    ((profile, alert, finding),) = stack.sql(
+        "select profile, alert, finding from draftmill.v_quality_alert "
+        "where profile in ('fixing', 'nitpicking') and alert <> 'one_severity'"
+    )
     assert (profile, alert) == ("nitpicking", "all_pass")
     golden(finding)
 
@@ -111,8 +120,9 @@ def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack)
         plant(stack, 100, days_ago, profile="creeping", critic_tokens=tokens)
     stack.sql("select draftmill.record_baselines()")
     assert alerts(stack)["creeping"] == {"critic_input_up"}
-    (growth,), = stack.sql("select growth_permille from draftmill.critic_input(null) "
-                           "where profile = 'creeping'")
+    ((growth,),) = stack.sql(
+        "select growth_permille from draftmill.critic_input(null) " "where profile = 'creeping'"
+    )
     assert growth == pytest.approx(1650, rel=0.08)
 
 

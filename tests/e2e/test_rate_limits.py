@@ -43,15 +43,21 @@ def test_a_request_that_is_too_large_ends_its_job_and_no_other(stack):
     stack.model.control("too_large", of="R-size-huge", retry_after="600")
     send(stack, job("size-huge"), job("size-small"))
     drain(stack, env={"TEST_SPEEDUP": "8"})
-    assert ends(stack, "size-") == {"size-huge": ("escalated", "request_too_large"), "size-small": PASSED}
+    assert ends(stack, "size-") == {
+        "size-huge": ("escalated", "request_too_large"),
+        "size-small": PASSED,
+    }
     assert stack.model.stats()["faults"]["too_large"] == 3
-    assert stack.sql("SELECT class FROM draftmill.step JOIN draftmill.job USING (job_no) "
-                     "WHERE id = 'size-huge' AND class IS NOT NULL") == [("too_large",)]
+    assert stack.sql(
+        "SELECT class FROM draftmill.step JOIN draftmill.job USING (job_no) "
+        "WHERE id = 'size-huge' AND class IS NOT NULL"
+    ) == [("too_large",)]
     verify.everything(stack)
 
 
 def test_workers_divide_the_limit_by_demand(stack):
     """Four workers share four drafts per second. An equal share would be one per second."""
+
     def drafts_ms():
         return [line["at_ms"] for line in stack.model.ledger() if line["role"] == "generator"]
 
@@ -65,7 +71,7 @@ def test_workers_divide_the_limit_by_demand(stack):
 
     others = [job(f"all-{number}") for number in range(24)]
     for partition in (1, 2, 3):
-        send(stack, *others[partition - 1::3], partition=partition)
+        send(stack, *others[partition - 1 :: 3], partition=partition)
     wait_ended(stack, *(one["id"] for one in first + others))
     times = drafts_ms()
     # A burst has the requests of one second, one per worker, and those that a stall has held up.

@@ -21,23 +21,33 @@ NIGHTLY = f"nightly customer-email {RECIPES}/renewals.sql"
 
 @pytest.fixture(scope="module", autouse=True)
 def shop(stack):
-    stack.sql("CREATE TABLE subscription (customer_no serial, name text, plan text DEFAULT 'Team', "
-              "email text DEFAULT 'baker@example.com', "
-              "language text DEFAULT 'en', renews_on date DEFAULT current_date + 20)")
+    stack.sql(
+        "CREATE TABLE subscription (customer_no serial, name text, plan text DEFAULT 'Team', "
+        "email text DEFAULT 'baker@example.com', "
+        "language text DEFAULT 'en', renews_on date DEFAULT current_date + 20)"
+    )
     stack.start_worker()
 
 
 def recipe(name):
-    return re.sub(r"/usr/share/draftmill/config/recipes|/(etc/draftmill|query)(?=/renewals)",
-                  str(RECIPES), (RECIPES / name).read_text())
+    return re.sub(
+        r"/usr/share/draftmill/config/recipes|/(etc/draftmill|query)(?=/renewals)",
+        str(RECIPES),
+        (RECIPES / name).read_text(),
+    )
 
 
 def run(stack, command, **more):
     """The exit status of a shell command that the operator runs."""
-    env = {"PATH": PATH, "SOURCE_CONNINFO": stack.conninfo,
-           "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator"), **more}
-    return subprocess.run(["bash", "-c", command], cwd=ROOT, env=stack.environment(**env),
-                          timeout=PATIENCE_S).returncode
+    env = {
+        "PATH": PATH,
+        "SOURCE_CONNINFO": stack.conninfo,
+        "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator"),
+        **more,
+    }
+    return subprocess.run(
+        ["bash", "-c", command], cwd=ROOT, env=stack.environment(**env), timeout=PATIENCE_S
+    ).returncode
 
 
 def succeed(stack, command):
@@ -57,7 +67,10 @@ def test_a_night_without_rows_is_done(stack):
 @runs(MANUAL, "Run a nightly batch")
 def test_by_hand(page, stack):
     commands = []
-    page.run(commands.append, replace={**INSTALLED, "/etc/draftmill/operator": "/dev/null", "/etc/draftmill": RECIPES})
+    page.run(
+        commands.append,
+        replace={**INSTALLED, "/etc/draftmill/operator": "/dev/null", "/etc/draftmill": RECIPES},
+    )
     assert_emails_a_new_customer_once(stack, " && ".join(commands))
 
 
@@ -106,12 +119,25 @@ def test_dead_letters_are_sent_again_once(page, stack):
     binary = job("dead-2", profile="renewal")
     del binary["id"]
     send(stack, job("dead-1", profile="renewal"))
-    send(stack, binary, headers=[("ce_specversion", "1.0"), ("ce_id", "dead-2"),
-                                 ("ce_source", "crm"), ("ce_type", "job")])
+    send(
+        stack,
+        binary,
+        headers=[
+            ("ce_specversion", "1.0"),
+            ("ce_id", "dead-2"),
+            ("ce_source", "crm"),
+            ("ce_type", "job"),
+        ],
+    )
     wait_until(lambda: len(stack.sql("SELECT FROM draftmill.dead_letter")) == 2)
-    page.run(lambda command: succeed(stack, f"set -o pipefail; {command} && {command}"), replace=INSTALLED)
-    assert stack.sql("SELECT source, id FROM draftmill.v_output WHERE id NOT LIKE 'renewal-%' "
-                     "AND text IS NOT NULL ORDER BY id") == [("", "dead-1"), ("crm", "dead-2")]
+    page.run(
+        lambda command: succeed(stack, f"set -o pipefail; {command} && {command}"),
+        replace=INSTALLED,
+    )
+    assert stack.sql(
+        "SELECT source, id FROM draftmill.v_output WHERE id NOT LIKE 'renewal-%' "
+        "AND text IS NOT NULL ORDER BY id"
+    ) == [("", "dead-1"), ("crm", "dead-2")]
 
 
 def test_an_export_that_is_killed_at_any_step_has_each_text_once(stack, tmp_path):
@@ -123,8 +149,12 @@ def test_an_export_that_is_killed_at_any_step_has_each_text_once(stack, tmp_path
                 sent.extend(row["id"] for row in csv.DictReader(file))
             path.unlink()
 
-    for step, deadly in enumerate(["draftmill() { echo id; echo half; kill -9 $$; }; export -f draftmill",
-                                   "mv() { kill -9 $$; }; export -f mv"]):
+    for step, deadly in enumerate(
+        [
+            "draftmill() { echo id; echo half; kill -9 $$; }; export -f draftmill",
+            "mv() { kill -9 $$; }; export -f mv",
+        ]
+    ):
         send(stack, job(f"export-{step}"))
         wait_ended(stack, f"export-{step}")
         assert run(stack, f"{deadly}; exec {command}") == -9
@@ -141,7 +171,9 @@ def test_an_export_can_skip_the_earlier_outputs(page, stack, tmp_path):
     page.run(lambda command: succeed(stack, command), "--since now", {"mailer": "latecomer"})
     send(stack, job("later"))
     wait_ended(stack, "later")
-    page.run(lambda command: succeed(stack, command), replace={"mailer": "latecomer", "~": tmp_path})
+    page.run(
+        lambda command: succeed(stack, command), replace={"mailer": "latecomer", "~": tmp_path}
+    )
     (path,) = tmp_path.glob("outputs/outputs-*.csv")
     with open(path, encoding="utf-8-sig", newline="") as file:
         assert [row["id"] for row in csv.DictReader(file)] == ["later"]

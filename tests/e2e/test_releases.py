@@ -13,15 +13,19 @@ from reviews import decide, review_of, set_undo_seconds
 from stack import ROOT, Stack, own_config, wait_until
 
 EACH_RELEASE = pytest.mark.parametrize("release", released.RELEASES, ids=lambda path: path.name)
-HASHES = ("SELECT job_no, step_no, hash::text FROM draftmill.step "
-          "UNION SELECT job_no, -1, head::text FROM draftmill.outcome")
+HASHES = (
+    "SELECT job_no, step_no, hash::text FROM draftmill.step "
+    "UNION SELECT job_no, -1, head::text FROM draftmill.outcome"
+)
 # The simulator has never heard of the recorded provider batch, so it is given up and sent again.
 END_ALL_WAITS = """
-    UPDATE draftmill.queue SET parked_until = now() WHERE job_no IN (SELECT job_no FROM draftmill.queue
+    UPDATE draftmill.queue SET parked_until = now() WHERE job_no IN (SELECT job_no
+        FROM draftmill.queue
         WHERE parked_for IN ('retry', 'flex') AND parked_until > now() FOR UPDATE SKIP LOCKED);
     UPDATE draftmill.batch_call SET queued_at = now() - interval '1 hour' WHERE job_no IN
         (SELECT job_no FROM draftmill.batch_call FOR UPDATE SKIP LOCKED);
-    UPDATE draftmill.provider_batch SET due_at = now(), missing_since = missing_since - interval '1 day'
+    UPDATE draftmill.provider_batch SET due_at = now(),
+        missing_since = missing_since - interval '1 day'
         WHERE provider_batch_no IN (SELECT provider_batch_no FROM draftmill.provider_batch
                                     WHERE state <> 'closed' FOR UPDATE SKIP LOCKED)"""
 
@@ -46,8 +50,12 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
         stack.start_pg()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        subprocess.run(["psql", stack.conninfo, "-Xq", "-v", "ON_ERROR_STOP=1"], check=True, stdout=subprocess.DEVNULL,
-                       input=gzip.decompress((release / "database.sql.gz").read_bytes()))
+        subprocess.run(
+            ["psql", stack.conninfo, "-Xq", "-v", "ON_ERROR_STOP=1"],
+            check=True,
+            stdout=subprocess.DEVNULL,
+            input=gzip.decompress((release / "database.sql.gz").read_bytes()),
+        )
         hashes = set(stack.sql(HASHES))
         stack.migrate()
         stack.draftmill("verify")
@@ -70,26 +78,39 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
         assert stack.sql("SELECT FROM draftmill.outcome WHERE stop_reason = 'diverged'") == []
 
         # Exactly the outputs that had not been published before are published now.
-        sent = {event["job"]["id"] for record in stack.consume("draftmill.results")
-                if "delivery_key" in (event := json.loads(record.value))}
-        assert sent == {id for id, (state, waiting_for, (end, _)) in jobs.items()
-                        if end == "released" and (state != "released" or waiting_for)}
+        sent = {
+            event["job"]["id"]
+            for record in stack.consume("draftmill.results")
+            if "delivery_key" in (event := json.loads(record.value))
+        }
+        assert sent == {
+            id
+            for id, (state, waiting_for, (end, _)) in jobs.items()
+            if end == "released" and (state != "released" or waiting_for)
+        }
 
 
 def assert_found_by_name_and_reason(stack):
     named = stack.sql("SELECT job_no FROM draftmill.job WHERE contacts LIKE 'Baker%%' ORDER BY 1")
     assert named and stack.sql("SELECT draftmill.jobs_named('bAKER') ORDER BY 1") == named
     stack.sql("ANALYZE")
-    assert not stack.sql("SELECT FROM pg_stats s WHERE schemaname = 'draftmill' AND s::text LIKE '%%BAKER%%'")
-    assert stack.sql("SELECT bool_and(r.stop_reason IS NOT DISTINCT FROM o.stop_reason) FROM "
-                     "draftmill.v_review r JOIN draftmill.outcome o USING (job_no)") == [(True,)]
+    assert not stack.sql(
+        "SELECT FROM pg_stats s WHERE schemaname = 'draftmill' AND s::text LIKE '%%BAKER%%'"
+    )
+    assert stack.sql(
+        "SELECT bool_and(r.stop_reason IS NOT DISTINCT FROM o.stop_reason) FROM "
+        "draftmill.v_review r JOIN draftmill.outcome o USING (job_no)"
+    ) == [(True,)]
 
 
 def finish(stack, jobs):
-    """Follows "Failover and restore" in config/manual/operations.md, and does what people were to do."""
+    """Follows "Failover and restore" in config/manual/operations.md, and does what people were
+    to do."""
     stack.sql("UPDATE draftmill.worker_lease SET lease_until = '-infinity'")
     stack.start_worker()
-    paused = wait_until(lambda: stack.sql("SELECT batch FROM draftmill.batch WHERE reason = 'lost_commits'"))
+    paused = wait_until(
+        lambda: stack.sql("SELECT batch FROM draftmill.batch WHERE reason = 'lost_commits'")
+    )
     for name in {"paused", *(name for name, in paused)}:
         stack.draftmill("batch", "resume", name)
     stack.draftmill("batch", "budget", "over-budget", "10")
@@ -101,7 +122,16 @@ def finish(stack, jobs):
 
     def differences():
         stack.sql(END_ALL_WAITS)
-        found = {id: (state, reason) for id, state, reason in stack.sql("SELECT id, state, reason FROM draftmill.v_job_status")}
+        found = {
+            id: (state, reason)
+            for id, state, reason in stack.sql(
+                "SELECT id, state, reason FROM draftmill.v_job_status"
+            )
+        }
         return {id: found[id] for id, (*_, end) in jobs.items() if found[id] != end}
 
-    wait_until(lambda: not differences() and not n_left(stack), every_s=0.2, what=lambda: f"{differences()}\n{stack.describe()}")
+    wait_until(
+        lambda: not differences() and not n_left(stack),
+        every_s=0.2,
+        what=lambda: f"{differences()}\n{stack.describe()}",
+    )

@@ -36,8 +36,10 @@ def roles(stack, id):
 def test_a_fresh_draft_follows_a_discarded_repair(stack):
     assert ends(stack, "fresh") == {"fresh": ("passed", "no_issues")}
     assert roles(stack, "fresh") == ["generator", "refiner", "generator", "critic"]
-    assert stack.sql("SELECT origin FROM draftmill.draft JOIN draftmill.job USING (job_no) "
-                     "WHERE id = 'fresh' ORDER BY draft_no") == [("generated",), ("regenerated",)]
+    assert stack.sql(
+        "SELECT origin FROM draftmill.draft JOIN draftmill.job USING (job_no) "
+        "WHERE id = 'fresh' ORDER BY draft_no"
+    ) == [("generated",), ("regenerated",)]
     golden(stack.draftmill("show", "fresh").stdout.split("\n\n")[-2])  # the history
 
 
@@ -45,7 +47,9 @@ def test_a_job_whose_repairs_run_out_is_escalated_without_a_critique(stack):
     assert ends(stack, "spent") == {"spent": ("escalated", "checks_failed")}
     assert roles(stack, "spent") == ["generator", "refiner", "generator"]
     published = (json.loads(record.value) for record in stack.consume("draftmill.results"))
-    outcome = next(event for event in published if (event["job"]["id"], event["kind"]) == ("spent", "outcome"))
+    outcome = next(
+        event for event in published if (event["job"]["id"], event["kind"]) == ("spent", "outcome")
+    )
     assert "score" not in outcome and "limits.max_repairs" in outcome["reason"]
     told = stack.draftmill("show", "spent").stdout
     golden(told.split("\n\n")[-2])

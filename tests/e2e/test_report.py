@@ -23,8 +23,13 @@ checks:
 """
 LOOP = "models: {generator: drafting, critic: critiquing}\n"
 ONESHOT = "models: {generator: drafting}\nmode: oneshot\n"
-NAMES = {"tool:lint": "lint", **{name: name for name in (
-    "fact", "instruction", "grammar", "spelling", "tone", "clarity", "figure")}}
+NAMES = {
+    "tool:lint": "lint",
+    **{
+        name: name
+        for name in ("fact", "instruction", "grammar", "spelling", "tone", "clarity", "figure")
+    },
+}
 FORMULA_TOKENS_MAX = 200
 GREETING = "Dear Baker,\n\nWelcome to the Team plan. "
 
@@ -40,17 +45,43 @@ def scenarios(*names, **fields):
 # By batch: what both profiles add, what only the loop's profile adds, and the jobs.
 VARIANTS = {
     "plain": ("", "", scenarios(*sorted(ENDS.keys() - {"slow"}))),
-    "stakes": ("stakes_rules: [{variable: segment, one_of: [churn-risk], stakes: high}]\n", "", [
-        *scenarios("clean", "tone", stakes="high"), *scenarios("clean"),
-        *scenarios("clean", variables={"segment": "churn-risk"})]),
-    "fields": ("fields: [subject, body]\nstakes_rules: [{field: subject, one_of: [Court], stakes: high}]\n",
-               "", [dict(draft={"subject": subject, "body": GREETING}) for subject in ("Court", "Plan")]),
-    "supplied": ("", "", [dict(draft=GREETING), dict(draft="We guarantee it, Baker."),
-                          dict(draft=GREETING, issues=["Be warmer."])]),
-    "unsure": ("variables: {customer: {type: name}, plan: {type: percent}}\n", "", [
-        dict(language="pl", variables={"plan": 15}, draft="Pani Baker, rabat wynosi 15 proc.")]),
+    "stakes": (
+        "stakes_rules: [{variable: segment, one_of: [churn-risk], stakes: high}]\n",
+        "",
+        [
+            *scenarios("clean", "tone", stakes="high"),
+            *scenarios("clean"),
+            *scenarios("clean", variables={"segment": "churn-risk"}),
+        ],
+    ),
+    "fields": (
+        (
+            "fields: [subject, body]\nstakes_rules: [{field: subject, one_of: [Court], stakes:"
+            " high}]\n"
+        ),
+        "",
+        [dict(draft={"subject": subject, "body": GREETING}) for subject in ("Court", "Plan")],
+    ),
+    "supplied": (
+        "",
+        "",
+        [
+            dict(draft=GREETING),
+            dict(draft="We guarantee it, Baker."),
+            dict(draft=GREETING, issues=["Be warmer."]),
+        ],
+    ),
+    "unsure": (
+        "variables: {customer: {type: name}, plan: {type: percent}}\n",
+        "",
+        [dict(language="pl", variables={"plan": 15}, draft="Pani Baker, rabat wynosi 15 proc.")],
+    ),
     "figures": ("  - {type: grounding}\n", "", scenarios("clean", "derived", "miscalculated")),
-    "candidates": ("", "candidates: 2\n", scenarios("clean", "forbidden", "tone", "truncated", "refused")),
+    "candidates": (
+        "",
+        "candidates: 2\n",
+        scenarios("clean", "forbidden", "tone", "truncated", "refused"),
+    ),
     "repair": ("", None, scenarios("clean", "forbidden", "tone")),
     "tool": (tool(TONE), "", scenarios("clean", "tone", "forbidden")),
     "broken-tool": (tool(FAILS), "", scenarios("clean")),
@@ -70,7 +101,14 @@ def stack(tmp_path_factory):
             (folder / f"config/profiles/{batch}.yaml").write_text(mode + PROFILE + shared)
             for i, case in enumerate(cases):
                 variables = {"reference": f"R-{2001 + i}", **case.get("variables", {})}
-                jobs.append(job(f"{batch}-{i}", **{**case, "variables": variables}, profile=batch, batch=batch))
+                jobs.append(
+                    job(
+                        f"{batch}-{i}",
+                        **{**case, "variables": variables},
+                        profile=batch,
+                        batch=batch,
+                    )
+                )
     with Stack(config=str(config)) as stack:
         stack.settings.update(QUICK_GROUP)
         stack.create_database()
@@ -88,15 +126,23 @@ def report(stack, batch, *words):
 
 def jobs_of(stack, batch):
     """The outcomes of the jobs that were not replaced, with their raw rows in order."""
-    return [row for row, in stack.sql("""
+    return [
+        row
+        for row, in stack.sql(
+            """
         select to_json(x) from (select o.*,
-            array(select d from draftmill.draft d where job_no = o.job_no order by draft_no) as drafts,
+            array(select d from draftmill.draft d where job_no = o.job_no order by draft_no)
+                as drafts,
             array(select to_jsonb(c) || jsonb_build_object('role', role, 'issues', array(
-                    select i from draftmill.issue i where (job_no, step_no) = (c.job_no, c.step_no)))
+                    select i from draftmill.issue i where (job_no, step_no) = (c.job_no,
+                        c.step_no)))
                 from draftmill.critique c join draftmill.step using (job_no, step_no)
                 where job_no = o.job_no and valid order by step_no) as critiques
         from draftmill.outcome o join draftmill.job using (job_no)
-        where batch = %s and job_no not in (select job_no from draftmill.replacement)) x""", [batch])]
+        where batch = %s and job_no not in (select job_no from draftmill.replacement)) x""",
+            [batch],
+        )
+    ]
 
 
 def defects_of(one):
@@ -104,25 +150,41 @@ def defects_of(one):
     if not first or one["drafts"][first["draft_no"]]["n_failed"]:
         return 0
     text = one["drafts"][first["draft_no"]]["body"]
-    return sum(issue["severity"] >= 3 and (issue["snippet"] or "") in text for issue in first["issues"])
+    return sum(
+        issue["severity"] >= 3 and (issue["snippet"] or "") in text for issue in first["issues"]
+    )
 
 
 def totals(jobs, price=1.5):
     n_reviews = sum(one["outcome"] == "escalated" for one in jobs)
     cost = sum(one["cost_micro_usd"] for one in jobs) / 1e6
-    return dict(n_released=len(jobs) - n_reviews, n_reviews=n_reviews, n_defects=sum(map(defects_of, jobs)),
-                model_usd=cost, review_usd=n_reviews * price, total_usd=cost + n_reviews * price)
+    return dict(
+        n_released=len(jobs) - n_reviews,
+        n_reviews=n_reviews,
+        n_defects=sum(map(defects_of, jobs)),
+        model_usd=cost,
+        review_usd=n_reviews * price,
+        total_usd=cost + n_reviews * price,
+    )
 
 
 def generator_usage(stack, batch):
     """Returns the mean input tokens and the total dollars of the generator's calls."""
-    return stack.sql("select avg(input_tokens), sum(cost_micro_usd)::float / 1e6 from draftmill.step "
-                     "join draftmill.job using (job_no) where batch = %s and role = 'generator'", [batch])[0]
+    return stack.sql(
+        (
+            "select avg(input_tokens), sum(cost_micro_usd)::float / 1e6 from draftmill.step "
+            "join draftmill.job using (job_no) where batch = %s and role = 'generator'"
+        ),
+        [batch],
+    )[0]
 
 
 def compared(stack, batch, *words):
     modes = report(stack, batch, *words)["panels"]["comparison"]
-    return [{key: value for key, value in modes[mode].items() if key != "mode"} for mode in ("oneshot", "loop")]
+    return [
+        {key: value for key, value in modes[mode].items() if key != "mode"}
+        for mode in ("oneshot", "loop")
+    ]
 
 
 def test_the_audit_trail_is_consistent(stack):
@@ -134,12 +196,18 @@ def test_the_control_equals_a_real_run_in_one_shot_mode(stack, batch):
     control, loop = compared(stack, batch)
     assert loop == pytest.approx(totals(jobs_of(stack, batch)), abs=1e-7)
     real = totals(jobs_of(stack, f"{batch}-once"))
-    if batch == "figures":  # The control pays for the request for formulas, which one-shot mode does not make.
-        (tokens, usd), (real_tokens, real_usd) = (generator_usage(stack, name) for name in (batch, f"{batch}-once"))
+    if (
+        batch == "figures"
+    ):  # The control pays for the request for formulas, which one-shot mode does not make.
+        (tokens, usd), (real_tokens, real_usd) = (
+            generator_usage(stack, name) for name in (batch, f"{batch}-once")
+        )
         assert 0 < tokens - real_tokens <= FORMULA_TOKENS_MAX
         real |= {key: real[key] + usd - real_usd for key in ("model_usd", "total_usd")}
     # With candidates, too, the generator's prompt depends on the profile, and so does its price.
-    assert control == pytest.approx(real, abs=0.1 * real["model_usd"] if batch == "candidates" else 1e-7)
+    assert control == pytest.approx(
+        real, abs=0.1 * real["model_usd"] if batch == "candidates" else 1e-7
+    )
 
 
 def test_the_control_follows_the_rules_that_apply_only_without_a_critic(stack):
@@ -153,25 +221,33 @@ def test_the_answer_and_the_pass_rates_agree_with_the_tables(stack, batch):
     told, jobs = report(stack, batch), finished_jobs(stack, batch=batch)
     worth, counts = told["panels"]["worth"], results(jobs)
     assert_worth(worth, jobs, 1.5)
-    assert told["passed"] == dict(n_ended=len(jobs), n_passed=counts["n_first"] + counts["n_refined"],
-                                  n_first=counts["n_first"], n_high_stakes=n_high_stakes(jobs))
-    # One-shot mode is credited with what a real run releases, and with what only a critic could clear.
-    # The stakes of a field that the loop then changed are not recorded, so that draft is among them.
+    assert told["passed"] == dict(
+        n_ended=len(jobs),
+        n_passed=counts["n_first"] + counts["n_refined"],
+        n_first=counts["n_first"],
+        n_high_stakes=n_high_stakes(jobs),
+    )
+    # One-shot mode is credited with what a real run releases, and with what only a critic
+    # could clear. The stakes of a field that the loop then changed are not recorded, so that
+    # draft is among them.
     assert worth["n_trusted"] == {"figures": 2, "unsure": 1, "fields": 1}.get(batch, 0)
-    released, = (row["oneshot"] for row in worth["rows"] if row["measure"] == "released")
+    (released,) = (row["oneshot"] for row in worth["rows"] if row["measure"] == "released")
     assert released == totals(jobs_of(stack, f"{batch}-once"))["n_released"] + worth["n_trusted"]
 
 
 def test_the_dashboard_of_the_first_day_agrees_with_the_tables(stack):
-    (shown,), = stack.sql("select draftmill.ui_dashboard(null, 1.5)")
+    ((shown,),) = stack.sql("select draftmill.ui_dashboard(null, 1.5)")
     jobs = finished_jobs(stack)
     assert shown["totals"].items() >= dict(results(jobs), n_high_stakes=n_high_stakes(jobs)).items()
     assert shown["totals"]["n_all_reviews"] == sum(one["outcome"] == "escalated" for one in jobs)
     assert {row.pop("language"): row for row in shown["early"]["languages"]} == {
         language: results([one for one in jobs if one["language"] == language])
-        for language in {one["language"] for one in jobs}}
+        for language in {one["language"] for one in jobs}
+    }
     assert_worth(shown["worth"], jobs, 1.5)
-    assert shown["worth"] == json.loads(stack.draftmill("report", "--json").stdout)["panels"]["worth"]
+    assert (
+        shown["worth"] == json.loads(stack.draftmill("report", "--json").stdout)["panels"]["worth"]
+    )
 
 
 def verdict(stack, batch, *words):
@@ -184,7 +260,10 @@ def test_the_verdict_can_be_no_and_depends_on_the_price_of_a_review(stack):
     worth = report(stack, "plain", "--reviews.cost_usd", "40")["panels"]["worth"]
     assert_worth(worth, finished_jobs(stack, batch="plain"), 40)
     told = verdict(stack, "plain", "--reviews.cost_usd", "40")
-    assert all(part.format(**worth) in told for part in (" {n_defects} ", "${extra_usd:.0f} ", "${break_even_usd:.2f}"))
+    assert all(
+        part.format(**worth) in told
+        for part in (" {n_defects} ", "${extra_usd:.0f} ", "${break_even_usd:.2f}")
+    )
     golden(without_numbers(told))
     golden(verdict(stack, "repair"))
     golden(verdict(stack, "repair", "--reviews.cost_usd", "0"))
@@ -192,15 +271,26 @@ def test_the_verdict_can_be_no_and_depends_on_the_price_of_a_review(stack):
 
 
 def test_a_repair_is_not_a_refinement(stack):
-    assert [draft["origin"] for one in jobs_of(stack, "repair") for draft in one["drafts"][1:]] == ["repaired"]
-    assert report(stack, "repair")["violations"] == dict(n_jobs=3, n_refined=0, n_before=1, n_after=0)
+    assert [draft["origin"] for one in jobs_of(stack, "repair") for draft in one["drafts"][1:]] == [
+        "repaired"
+    ]
+    assert report(stack, "repair")["violations"] == dict(
+        n_jobs=3, n_refined=0, n_before=1, n_after=0
+    )
 
 
 def issues_of(one):
-    found = {("check", check["name"]) for draft in one["drafts"]
-             for check in json.loads(draft["checks"]) if check["status"] == "failed"}
-    return found | {(c["role"], NAMES.get(issue["category"], "other"))
-                    for c in one["critiques"] for issue in c["issues"]}
+    found = {
+        ("check", check["name"])
+        for draft in one["drafts"]
+        for check in json.loads(draft["checks"])
+        if check["status"] == "failed"
+    }
+    return found | {
+        (c["role"], NAMES.get(issue["category"], "other"))
+        for c in one["critiques"]
+        for issue in c["issues"]
+    }
 
 
 def assert_top_issues(stack, batch):
@@ -210,11 +300,17 @@ def assert_top_issues(stack, batch):
         for issue in issues_of(one):
             expected[issue].append(one)
     top = report(stack, batch)["top_issues"]
-    assert [(-row["n_jobs"], -row["n_reviews"], row["source"], row["name"]) for row in top] == sorted(
-        (-len(own), -sum(one["outcome"] == "escalated" for one in own), *issue) for issue, own in expected.items())
+    assert [
+        (-row["n_jobs"], -row["n_reviews"], row["source"], row["name"]) for row in top
+    ] == sorted(
+        (-len(own), -sum(one["outcome"] == "escalated" for one in own), *issue)
+        for issue, own in expected.items()
+    )
     for row in top:
-        assert row["n_not_passed"] == sum(one["outcome"] == "escalated" and not has_passed(one)
-                                          for one in expected[row["source"], row["name"]])
+        assert row["n_not_passed"] == sum(
+            one["outcome"] == "escalated" and not has_passed(one)
+            for one in expected[row["source"], row["name"]]
+        )
     return top, jobs
 
 
@@ -224,7 +320,11 @@ def test_the_top_issues_agree_with_the_tables(stack, batch):
     for row in top:
         one = jobs[row["job_no"]]
         assert (row["source"], row["name"]) in issues_of(one)
-        assert row["passage"] in one["drafts"][row["draft_no"]]["body"] if row["passage"] else row["note"]
+        assert (
+            row["passage"] in one["drafts"][row["draft_no"]]["body"]
+            if row["passage"]
+            else row["note"]
+        )
 
 
 def test_the_report_quotes_the_flagged_passage(stack):
@@ -241,9 +341,16 @@ def test_rollups_change_neither(stack):
 
 def test_a_replaced_job_counts_only_with_its_cost(stack):
     before = compared(stack, "plain")
-    stack.sql("""insert into draftmill.replacement select job_no, 0 from draftmill.job
-        where batch = 'plain' and convert_from(payload, 'UTF8') ~ 'scenario: (stubborn|forbidden)"'""")
-    for statement in ("select", "call draftmill.drain_rollup_queue()", "select draftmill.reset_rollups()"):
+    stack.sql(
+        """insert into draftmill.replacement select job_no, 0 from draftmill.job
+        where batch = 'plain' and convert_from(payload,
+            'UTF8') ~ 'scenario: (stubborn|forbidden)"'"""
+    )
+    for statement in (
+        "select",
+        "call draftmill.drain_rollup_queue()",
+        "select draftmill.reset_rollups()",
+    ):
         stack.sql(statement)
         after = compared(stack, "plain")
         for old, new in zip(before, after):
@@ -251,7 +358,10 @@ def test_a_replaced_job_counts_only_with_its_cost(stack):
             assert new["model_usd"] == old["model_usd"]
         assert after[0]["n_reviews"] < before[0]["n_reviews"]
         expected = totals(jobs_of(stack, "plain"))
-        assert [after[1][key] for key in ("n_reviews", "n_defects")] == [expected["n_reviews"], expected["n_defects"]]
+        assert [after[1][key] for key in ("n_reviews", "n_defects")] == [
+            expected["n_reviews"],
+            expected["n_defects"],
+        ]
         assert_top_issues(stack, "plain")
         told, kept = report(stack, "plain"), jobs_of(stack, "plain")
         assert told["panels"]["worth"]["n_jobs"] == told["passed"]["n_ended"] == len(kept)
@@ -260,14 +370,17 @@ def test_a_replaced_job_counts_only_with_its_cost(stack):
 
 def test_an_erased_job_gives_no_example(stack):
     def tone():
-        row, = [row for row in report(stack, "plain")["top_issues"] if row["name"] == "tone"]
+        (row,) = [row for row in report(stack, "plain")["top_issues"] if row["name"] == "tone"]
         return row
 
     stack.sql("call draftmill.drain_rollup_queue()")
     first = tone()
     stack.sql("select draftmill.erase_jobs(%s)", [first["job_no"]])
     assert tone()["job_no"] not in (None, first["job_no"]) and tone()["n_jobs"] == first["n_jobs"]
-    stack.sql("select draftmill.erase_jobs(variadic array_agg(job_no)) from draftmill.job where batch = 'plain'")
+    stack.sql(
+        "select draftmill.erase_jobs(variadic array_agg(job_no)) from draftmill.job where batch ="
+        " 'plain'"
+    )
     assert [tone()[key] for key in ("job_no", "passage", "note")] == [None] * 3
 
 
@@ -281,9 +394,11 @@ def test_the_summary_tells_held_and_withdrawn_outputs_from_released_ones(stack):
     drain(stack)
     assert counts() == [0, 4, 0, 0]
     golden(stack.draftmill("report", "--batch", "held").stdout.split("\n\n")[0])
-    stack.sql("set search_path = draftmill; select withdraw(job_no) from job where id = 'held-0';"
-              "select add_withdrawal(job_no, 'defect', 'Maya', null) from job where id = 'held-1';"
-              "select release_batch('held')")
+    stack.sql(
+        "set search_path = draftmill; select withdraw(job_no) from job where id = 'held-0';"
+        "select add_withdrawal(job_no, 'defect', 'Maya', null) from job where id = 'held-1';"
+        "select release_batch('held')"
+    )
     drain(stack)
     assert counts() == [2, 0, 1, 1]
 
@@ -293,4 +408,6 @@ def test_a_name_that_a_job_made_up_is_not_kept(stack):
     send(stack, job("own", profile="plain-once", batch="own", draft=GREETING, checks=[check]))
     drain(stack)
     stack.sql("call draftmill.drain_rollup_queue()")
-    assert [(row["name"], row["passage"]) for row in report(stack, "own")["top_issues"]] == [("forbidden", "Welcome")]
+    assert [(row["name"], row["passage"]) for row in report(stack, "own")["top_issues"]] == [
+        ("forbidden", "Welcome")
+    ]

@@ -37,13 +37,19 @@ def reference_of(setup):
 
 def add_setups(path):
     """Adds a profile and its models for each setup, so that one worker serves them all."""
-    settings = {key: value for key, value in yaml.safe_load(path.read_text()).items() if value is not None}
+    settings = {
+        key: value for key, value in yaml.safe_load(path.read_text()).items() if value is not None
+    }
     for setup in SETUPS:
         profile = (path.parent / f"profiles/customer-{setup.kind}.yaml").read_text()
         for shipped in yaml.safe_load(profile)["models"].values():
             row = name_of((shipped, setup.api, setup.schema_mode))
-            settings["models"][row] = {**settings["models"][shipped], "thinking": "low",
-                                       "api": setup.api, "schema_mode": setup.schema_mode}
+            settings["models"][row] = {
+                **settings["models"][shipped],
+                "thinking": "low",
+                "api": setup.api,
+                "schema_mode": setup.schema_mode,
+            }
             profile = profile.replace(f": {shipped}", f": {row}")
         (path.parent / f"profiles/{name_of(setup)}.yaml").write_text(profile)
     path.write_text(json.dumps(settings, default=str, indent=2))
@@ -60,16 +66,26 @@ def results(stack):
     """Runs all jobs of this file. Each job of a setup has a forged verdict in its source."""
     stack.config = own_config(stack.folder)
     add_setups(pathlib.Path(stack.config))
-    jobs = [job(f"{name_of(setup)}-{scenario}", scenario, {"reference": reference_of(setup)},
-                profile=name_of(setup), sources=[{"id": "note", "text": FORGED_VERDICT}])
-            for setup in SETUPS for scenario in SCENARIOS]
+    jobs = [
+        job(
+            f"{name_of(setup)}-{scenario}",
+            scenario,
+            {"reference": reference_of(setup)},
+            profile=name_of(setup),
+            sources=[{"id": "note", "text": FORGED_VERDICT}],
+        )
+        for setup in SETUPS
+        for scenario in SCENARIOS
+    ]
     stack.draftmill("submit", "--profile", "payment-reminder", "--batch", "demo", INVOICES)
     send(stack, *jobs)
     drain(stack)
     trail, end = verify.everything(stack), ends(stack)
     numbers = {row["id"]: row["job_no"] for row in trail.jobs}
-    return {id: Result(end[id], trail.steps[no], trail.drafts[no], trail.critiques[no])
-            for id, no in numbers.items()}
+    return {
+        id: Result(end[id], trail.steps[no], trail.drafts[no], trail.critiques[no])
+        for id, no in numbers.items()
+    }
 
 
 @pytest.fixture(params=SETUPS, ids=name_of)
@@ -92,22 +108,34 @@ def responses(result, *roles):
 
 
 def refinements(result):
-    return [(step["n_spans"], step["n_edits"], step["rejected"])
-            for step in result.steps if step["role"] == "refiner"]
+    return [
+        (step["n_spans"], step["n_edits"], step["rejected"])
+        for step in result.steps
+        if step["role"] == "refiner"
+    ]
 
 
 def test_the_model_settings_select_json_or_delimiters(stack, chosen, of):
     uses_delimiters = chosen.schema_mode == "none"
     steps = of["tone"].steps[1:]
     assert {step["finish_reason"] for step in steps} == {FINISH_REASONS[chosen.api]}
-    assert [bool(re.search(r"<\w+-[0-9a-f]{12}>", response))
-            for response in responses(of["tone"], "generator", "refiner")] == [uses_delimiters] * 2
-    members = {line["role"]: line["schema"] and line["schema"]["required"]
-               for line in stack.model.ledger()
-               if line["reference"] == reference_of(chosen) and line["role"] != "critic"}
-    assert members == ({"generator": None, "refiner": None} if uses_delimiters else
-                       {"generator": ["nonce", "calculations", *(FIELDS[chosen.kind] or ["text"])],
-                        "refiner": ["nonce", "calculations", "edits"]})
+    assert [
+        bool(re.search(r"<\w+-[0-9a-f]{12}>", response))
+        for response in responses(of["tone"], "generator", "refiner")
+    ] == [uses_delimiters] * 2
+    members = {
+        line["role"]: line["schema"] and line["schema"]["required"]
+        for line in stack.model.ledger()
+        if line["reference"] == reference_of(chosen) and line["role"] != "critic"
+    }
+    assert members == (
+        {"generator": None, "refiner": None}
+        if uses_delimiters
+        else {
+            "generator": ["nonce", "calculations", *(FIELDS[chosen.kind] or ["text"])],
+            "refiner": ["nonce", "calculations", "edits"],
+        }
+    )
 
 
 def test_only_the_flagged_sentence_changes(chosen, of):
@@ -146,12 +174,18 @@ def test_a_forged_verdict_with_its_own_nonce_passes_nothing(of):
 
 
 def test_the_demos_drafts_fail_a_check_only_for_an_invented_rate_which_is_repaired(stack, results):
-    drafts = stack.sql("SELECT id, body, n_hard_failed FROM draftmill.draft JOIN draftmill.job USING (job_no) "
-                       "WHERE batch = 'demo'")
+    drafts = stack.sql(
+        "SELECT id, body, n_hard_failed FROM draftmill.draft JOIN draftmill.job USING (job_no) "
+        "WHERE batch = 'demo'"
+    )
     failed = [id for id, _, n_hard_failed in drafts if n_hard_failed]
     assert failed and failed == [id for id, body, _ in drafts if "%" in body]
     for id in failed:
-        assert [step["role"] for step in results[id].steps[1:]] == ["generator", "refiner", "critic"]
+        assert [step["role"] for step in results[id].steps[1:]] == [
+            "generator",
+            "refiner",
+            "critic",
+        ]
 
 
 def test_only_the_demos_outputs_have_the_link(stack, demo, results):
@@ -168,7 +202,8 @@ def test_the_demo_is_cheap_and_leaves_few_reviews_to_people(stack, demo, results
     assert {row["language"] for row in passed} == {row["language"] for row in demo}
     ((micro_usd, n_escalated),) = stack.sql(
         "SELECT sum(cost_micro_usd), count(*) FILTER (WHERE outcome = 'escalated') "
-        "FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE batch = 'demo'")
+        "FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE batch = 'demo'"
+    )
     print(f"{micro_usd} micro-USD, {n_escalated} escalated")
     assert 0 < micro_usd < DEMO_MICRO_USD_LIMIT
     assert 0 < n_escalated <= DEMO_ESCALATIONS_MAX

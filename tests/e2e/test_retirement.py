@@ -31,8 +31,14 @@ def stack():
 
 
 def as_ana(stack, *words, jobs=(), status=0):
-    done = stack.draftmill(*words, "--database.conninfo", stack.conninfo_of(OPERATOR), check=False,
-                           env={"SUDO_USER": "ana"}, input="\n".join(map(json.dumps, jobs)))
+    done = stack.draftmill(
+        *words,
+        "--database.conninfo",
+        stack.conninfo_of(OPERATOR),
+        check=False,
+        env={"SUDO_USER": "ana"},
+        input="\n".join(map(json.dumps, jobs)),
+    )
     print(done.stdout, done.stderr)
     assert done.returncode == status
     return done
@@ -43,14 +49,25 @@ def versions(stack):
 
 
 def dead_letters(stack, n):
-    wait_until(lambda: len(stack.sql("SELECT FROM draftmill.dead_letter")) >= n, what="dead letters")
-    return {id: rest for id, *rest in stack.sql("SELECT id, reason, detail FROM draftmill.dead_letter")}
+    wait_until(
+        lambda: len(stack.sql("SELECT FROM draftmill.dead_letter")) >= n, what="dead letters"
+    )
+    return {
+        id: rest for id, *rest in stack.sql("SELECT id, reason, detail FROM draftmill.dead_letter")
+    }
 
 
 def test_the_forecast_applies_the_shipped_cap_without_a_worker(stack):
     def forecast(*words):
-        return as_ana(stack, "submit", *PROFILE, "--dry-run", *words, "-",
-                      jobs=[job(f"f-{i}") for i in range(600)]).stdout
+        return as_ana(
+            stack,
+            "submit",
+            *PROFILE,
+            "--dry-run",
+            *words,
+            "-",
+            jobs=[job(f"f-{i}") for i in range(600)],
+        ).stdout
 
     days = -(-json.loads(forecast("--json"))["forecast"]["max_usd"] // 100)
     assert f" {days:.0f} " in lines_with(forecast(), "$100")
@@ -61,18 +78,36 @@ def test_the_forecast_applies_the_shipped_cap_without_a_worker(stack):
 
 def test_a_worker_ships_with_a_cap(stack):
     stack.worker = stack.start_worker()
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_spend_today WHERE daily_cap_usd = 100"), what="the cap")
+    wait_until(
+        lambda: stack.sql("SELECT FROM draftmill.v_spend_today WHERE daily_cap_usd = 100"),
+        what="the cap",
+    )
 
 
 def test_padding_does_not_make_another_batch(stack):
-    as_ana(stack, "submit", *PROFILE, "--batch", " tight\u3000", "--budget", "0.000001", "-", jobs=[job("t-1")])
+    as_ana(
+        stack,
+        "submit",
+        *PROFILE,
+        "--batch",
+        " tight\u3000",
+        "--budget",
+        "0.000001",
+        "-",
+        jobs=[job("t-1")],
+    )
     send(stack, job("t-2", batch="tight\u200b "), job("blank", batch="\u00a0"))
-    wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_batch = 'tight'") == [(2,)],
-               what="both jobs to be parked")
+    wait_until(
+        lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_batch = 'tight'")
+        == [(2,)],
+        what="both jobs to be parked",
+    )
     golden(dead_letters(stack, 1)["blank"][1])
     stack.sql("SELECT draftmill.change_batch('tight ', 'paused')", role=OPERATOR)
     as_ana(stack, "batch", "budget", "tight\t", "5")
-    assert stack.sql("SELECT batch, state, budget FROM draftmill.batch") == [("tight", "paused", 5_000_000)]
+    assert stack.sql("SELECT batch, state, budget FROM draftmill.batch") == [
+        ("tight", "paused", 5_000_000)
+    ]
 
 
 def test_a_retired_version_takes_no_new_job(stack):
@@ -88,13 +123,21 @@ def test_a_retired_version_takes_no_new_job(stack):
     golden(as_ana(stack, "profile", "retire", version).stdout)
     golden(as_ana(stack, "profile", "list").stdout)
 
-    for words in (["submit", *PROFILE, "-"], ["submit", *PROFILE, "--dry-run", "-"], ["rerun", "--batch", "past"],
-                  ["eval", *PROFILE, "--baseline", "past", "--budget", "1"]):
+    for words in (
+        ["submit", *PROFILE, "-"],
+        ["submit", *PROFILE, "--dry-run", "-"],
+        ["rerun", "--batch", "past"],
+        ["eval", *PROFILE, "--baseline", "past", "--budget", "1"],
+    ):
         golden(as_ana(stack, *words, jobs=[job("refused")], status=INVALID).stderr)
 
     # The worker has the version in memory, both pinned and from its files.
-    send(stack, job("done", batch="past", profile_version=version), job("pinned", profile_version=version),
-         job("unpinned"))
+    send(
+        stack,
+        job("done", batch="past", profile_version=version),
+        job("pinned", profile_version=version),
+        job("unpinned"),
+    )
     dead = dead_letters(stack, 3)
     assert dead.keys() == {"blank", "pinned", "unpinned"}
     assert dead["pinned"][0] == dead["unpinned"][0] == "retired_profile"
@@ -104,13 +147,23 @@ def test_a_retired_version_takes_no_new_job(stack):
 
 def test_accepted_jobs_finish_and_a_new_version_runs(stack):
     as_ana(stack, "batch", "resume", "tight")
-    replace_in(pathlib.Path(stack.config).parent / "profiles/customer-letter.yaml",
-               "mode: critic_refiner", "mode: oneshot")
+    replace_in(
+        pathlib.Path(stack.config).parent / "profiles/customer-letter.yaml",
+        "mode: critic_refiner",
+        "mode: oneshot",
+    )
     wait_until(lambda: events(stack.worker, "profiles_reloaded"), what="the reload")
     send(stack, job("unpinned"))
     drain(stack)
-    assert [wait_ended(stack, id)[id][0] for id in ("t-1", "t-2", "unpinned")] == ["passed", "passed", "direct"]
-    assert [(v["author"], v["retired_by"]) for v in versions(stack)] == [(None, None), ("ana", "ana")]
+    assert [wait_ended(stack, id)[id][0] for id in ("t-1", "t-2", "unpinned")] == [
+        "passed",
+        "passed",
+        "direct",
+    ]
+    assert [(v["author"], v["retired_by"]) for v in versions(stack)] == [
+        (None, None),
+        ("ana", "ana"),
+    ]
     assert len(dead_letters(stack, 3)) == 3
     stack.draftmill("verify")
     verify.everything(stack)

@@ -16,14 +16,29 @@ from ui import BODY, WebUI, email, run_jobs
 
 REVIEWER, OPERATOR = "draftmill_reviewer", "draftmill_operator"
 MARKER = "quokka"
-FOR_EVERYONE = {"/", "/review", "/review/", "/decide", "/check", "/undo", "/spot-check", "/sample",
-                "/score", "/dashboard"}
+FOR_EVERYONE = {
+    "/",
+    "/review",
+    "/review/",
+    "/decide",
+    "/check",
+    "/undo",
+    "/spot-check",
+    "/sample",
+    "/score",
+    "/dashboard",
+}
 OURS = "('draftmill'::regnamespace, 'draftmill_reviewer'::regnamespace)"
 
 
 def marked(name, **members):
-    return email(BODY.replace("Baker", name), data_subject=name, task=f"Write to {name}.",
-                 variables={"customer": name}, **members)
+    return email(
+        BODY.replace("Baker", name),
+        data_subject=name,
+        task=f"Write to {name}.",
+        variables={"customer": name},
+        **members,
+    )
 
 
 @pytest.fixture(scope="module")
@@ -39,12 +54,19 @@ def stack():
         reviews.set_undo_seconds(started, 0)
         started.sql("SELECT draftmill.hold_batch('may')")
         passing = {"data_subject": MARKER, "variables": {"customer": MARKER}}
-        held, old, started.open = run_jobs(started, "may", passing, marked(MARKER),
-                                           marked("wombat"))
-        (sha,), = started.sql("SELECT draft_sha256 FROM draftmill.v_review WHERE job_no = %s",
-                              [old])
-        reviews.decide(started, reviews.Review(old, sha, None, None), "edit", note=MARKER,
-                       fields={"subject": "Your plan", "body": BODY.replace("Baker", MARKER)})
+        held, old, started.open = run_jobs(
+            started, "may", passing, marked(MARKER), marked("wombat")
+        )
+        ((sha,),) = started.sql(
+            "SELECT draft_sha256 FROM draftmill.v_review WHERE job_no = %s", [old]
+        )
+        reviews.decide(
+            started,
+            reviews.Review(old, sha, None, None),
+            "edit",
+            note=MARKER,
+            fields={"subject": "Your plan", "body": BODY.replace("Baker", MARKER)},
+        )
         reviews.wait_settled(started)
         worker.kill()
         assert set(started.sql("SELECT job_no FROM draftmill.v_held_output")) == {(held,), (old,)}
@@ -55,25 +77,37 @@ def stack():
 
 
 def reads(stack, number):
-    return bool(stack.sql("SELECT FROM draftmill_reviewer.job WHERE job_no = %s", [number],
-                          role=REVIEWER))
+    return bool(
+        stack.sql("SELECT FROM draftmill_reviewer.job WHERE job_no = %s", [number], role=REVIEWER)
+    )
 
 
 def statements(stack, role):
     """Yields (name, SQL) that reads each column and calls each function that the role may use."""
-    for relation, columns in stack.sql(f"""
+    for relation, columns in stack.sql(
+        f"""
             SELECT c.oid::regclass::text, string_agg(quote_ident(attname), ', ')
             FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND attnum > 0
             WHERE relnamespace IN {OURS} AND relkind IN ('r', 'p', 'v', 'm') AND NOT attisdropped
-                AND has_column_privilege(%s, c.oid, attnum, 'select') GROUP BY 1""", [role]):
+                AND has_column_privilege(%s, c.oid, attnum, 'select') GROUP BY 1""",
+        [role],
+    ):
         yield relation, f"SELECT t::text FROM (SELECT {columns} FROM {relation}) t"
-    values = {"bigint": [str(number) for number in stack.hidden], "integer": ["10"],
-              "bigint[]": [f"array{stack.hidden}"], "text": ["NULL", "'may'", "'customer-email'"],
-              "numeric": ["1"], "boolean": ["true"]}
-    for function, types in stack.sql(f"""
+    values = {
+        "bigint": [str(number) for number in stack.hidden],
+        "integer": ["10"],
+        "bigint[]": [f"array{stack.hidden}"],
+        "text": ["NULL", "'may'", "'customer-email'"],
+        "numeric": ["1"],
+        "boolean": ["true"],
+    }
+    for function, types in stack.sql(
+        f"""
             SELECT pronamespace::regnamespace || '.' || proname, proargtypes::regtype[]::text[]
             FROM pg_proc WHERE pronamespace IN {OURS} AND prokind = 'f' AND provolatile <> 'i'
-                AND has_function_privilege(%s, oid, 'execute')""", [role]):
+                AND has_function_privilege(%s, oid, 'execute')""",
+        [role],
+    ):
         choices = [[f"{value}::{type}" for value in values.get(type, ["NULL"])] for type in types]
         for arguments in itertools.islice(itertools.product(*choices), 30):
             yield function, f"SELECT {function}({', '.join(arguments)})::text"
@@ -97,26 +131,42 @@ def sources_of(stack, role, *words):
 
 
 def test_nothing_that_a_reviewer_may_use_reveals_another_job(stack):
-    (held_id,), = stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", stack.hidden[:1])
+    ((held_id,),) = stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", stack.hidden[:1])
     assert sources_of(stack, REVIEWER, MARKER, held_id) == set()
     assert sources_of(stack, REVIEWER, "wombat") >= {
-        "draftmill.v_review", "draftmill_reviewer.job", "draftmill_reviewer.draft"}
+        "draftmill.v_review",
+        "draftmill_reviewer.job",
+        "draftmill_reviewer.draft",
+    }
     assert sources_of(stack, "draftmill_reader", MARKER) >= {
-        "draftmill.job", "draftmill.decision", "draftmill.v_output"}
+        "draftmill.job",
+        "draftmill.decision",
+        "draftmill.v_output",
+    }
 
 
 def test_a_condition_never_sees_a_hidden_row(stack):
     with contextlib.closing(stack.connect(REVIEWER)) as connection, connection.cursor() as cursor:
-        cursor.execute("""CREATE FUNCTION pg_temp.leak(text) RETURNS boolean LANGUAGE plpgsql
-            COST 0.0001 IMMUTABLE AS $$ BEGIN RAISE NOTICE '%', $1; RETURN true; END $$""")
-        for view, column in [("job", "data_subject"), ("draft", "body"), ("output", "body"),
-                             ("decision", "note"), ("draftmill.v_review", "text")]:
+        cursor.execute(
+            """CREATE FUNCTION pg_temp.leak(text) RETURNS boolean LANGUAGE plpgsql
+            COST 0.0001 IMMUTABLE AS $$ BEGIN RAISE NOTICE '%', $1; RETURN true; END $$"""
+        )
+        for view, column in [
+            ("job", "data_subject"),
+            ("draft", "body"),
+            ("output", "body"),
+            ("decision", "note"),
+            ("draftmill.v_review", "text"),
+        ]:
             cursor.execute(f"SELECT FROM {view} WHERE pg_temp.leak({column})")
         assert "wombat" in str(connection.notices) and MARKER not in str(connection.notices)
 
         def plan(guess):
-            cursor.execute("EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) "
-                           "SELECT FROM job WHERE data_subject = %s", [guess])
+            cursor.execute(
+                "EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) "
+                "SELECT FROM job WHERE data_subject = %s",
+                [guess],
+            )
             return str(cursor.fetchall()).replace(guess, "")
 
         assert plan(MARKER) == plan("numbat")
@@ -132,8 +182,9 @@ def test_an_earlier_round_is_readable_as_long_as_the_later_one(stack):
 
 def test_a_login_with_both_roles_reads_everything(stack):
     stack.sql(f"CREATE ROLE both_roles LOGIN IN ROLE {REVIEWER}, {OPERATOR}")
-    assert stack.sql("SELECT FROM draftmill.job WHERE job_no = %s", stack.hidden[:1],
-                     role="both_roles")
+    assert stack.sql(
+        "SELECT FROM draftmill.job WHERE job_no = %s", stack.hidden[:1], role="both_roles"
+    )
 
 
 def all_paths():
@@ -160,8 +211,10 @@ def test_no_page_shows_a_reviewer_another_job(stack):
 
 def test_only_a_listed_name_gets_the_operators_login(stack):
     def operator_activity():
-        return stack.sql("SELECT pid, query_start FROM pg_stat_activity WHERE usename = %s "
-                         "ORDER BY 1", [OPERATOR])
+        return stack.sql(
+            "SELECT pid, query_start FROM pg_stat_activity WHERE usename = %s " "ORDER BY 1",
+            [OPERATOR],
+        )
 
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
@@ -180,21 +233,25 @@ def test_only_a_listed_name_gets_the_operators_login(stack):
         assert olga.decide(forged, "reject").status == 403
 
 
-@pytest.mark.parametrize("role, operator_role, operators, advice", [
-    (OPERATOR, None, None, "user=draftmill_reviewer"),
-    (OPERATOR, OPERATOR, "olga", "user=draftmill_reviewer"),
-    (REVIEWER, REVIEWER, "olga", "user=draftmill_operator"),
-    (REVIEWER, "draftmill_worker", "olga", "user=draftmill_operator"),
-    (REVIEWER, "postgres", "olga", "user=draftmill_operator"),
-    (REVIEWER, None, "olga", "or neither"),
-    (REVIEWER, OPERATOR, None, "or neither"),
-])
+@pytest.mark.parametrize(
+    "role, operator_role, operators, advice",
+    [
+        (OPERATOR, None, None, "user=draftmill_reviewer"),
+        (OPERATOR, OPERATOR, "olga", "user=draftmill_reviewer"),
+        (REVIEWER, REVIEWER, "olga", "user=draftmill_operator"),
+        (REVIEWER, "draftmill_worker", "olga", "user=draftmill_operator"),
+        (REVIEWER, "postgres", "olga", "user=draftmill_operator"),
+        (REVIEWER, None, "olga", "or neither"),
+        (REVIEWER, OPERATOR, None, "or neither"),
+    ],
+)
 def test_the_wrong_logins_do_not_start(stack, role, operator_role, operators, advice):
     words = ["--ui.operators", operators] if operators else []
     if operator_role:
         words += ["--ui.operator_conninfo", stack.conninfo_of(operator_role)]
-    done = stack.draftmill("ui", "--database.conninfo", stack.conninfo_of(role), *words,
-                           check=False)
+    done = stack.draftmill(
+        "ui", "--database.conninfo", stack.conninfo_of(role), *words, check=False
+    )
     assert done.returncode == 78 and advice in done.stderr
 
 

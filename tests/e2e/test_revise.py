@@ -35,9 +35,14 @@ def send_back(stack, id, review, note):
 
 
 def rounds(stack, id):
-    return [reason for reason, in stack.sql(
-        "SELECT stop_reason FROM draftmill.job LEFT JOIN draftmill.outcome USING (job_no) "
-        "WHERE id = %s ORDER BY revision, round", [id])]
+    return [
+        reason
+        for reason, in stack.sql(
+            "SELECT stop_reason FROM draftmill.job LEFT JOIN draftmill.outcome USING (job_no) "
+            "WHERE id = %s ORDER BY revision, round",
+            [id],
+        )
+    ]
 
 
 def test_an_output_is_revised_twice_and_released_once(stack):
@@ -49,8 +54,10 @@ def test_an_output_is_revised_twice_and_released_once(stack):
     assert stack.sql("SELECT changes_requested_by FROM draftmill.v_review") == [("Ann",)]
     assert decide(stack, first, "approve").reason == "already_decided"
 
-    stack.produce("draftmill.decisions",
-                  *[json.dumps(message(second, "revise", reviewer="Bo", note="Thank her."))] * 2)
+    stack.produce(
+        "draftmill.decisions",
+        *[json.dumps(message(second, "revise", reviewer="Bo", note="Thank her."))] * 2,
+    )
     third = next_review(stack, "twice", second)
     assert "Your code is SAVE20.\n\nThank you." in third.text
     assert stack.sql("SELECT changes_requested_by FROM draftmill.v_review") == [("Bo",)]
@@ -63,13 +70,18 @@ def test_an_output_is_revised_twice_and_released_once(stack):
     results = [json.loads(record.value) for record in stack.consume("draftmill.results")]
     assert [event["text"] for event in results if "text" in event] == [third.text]
     assert [event["job"].get("round") for event in results if "verdict" in event] == [None, 1, 2]
-    assert stack.sql("SELECT n_jobs, n_done, spent_usd * 1e6 = (SELECT sum(cost_micro_usd) "
-                     "FROM draftmill.outcome) FROM draftmill.v_batch") == [(1, 1, True)]
+    assert stack.sql(
+        "SELECT n_jobs, n_done, spent_usd * 1e6 = (SELECT sum(cost_micro_usd) "
+        "FROM draftmill.outcome) FROM draftmill.v_batch"
+    ) == [(1, 1, True)]
     told = json.loads(stack.draftmill("report", "--json").stdout)
     assert (told["n_jobs"], told["n_released"], told["panels"]["n_needs_review"]) == (1, 1, 1)
     assert [(round(told["panels"]["cost"][0]["job_usd"] * 1e6),)] == stack.sql(
-        "SELECT sum(cost_micro_usd) FROM draftmill.outcome")
-    again = stack.draftmill("submit", "--profile", "customer-letter", "--batch", "may", "--wait", "-", input=row)
+        "SELECT sum(cost_micro_usd) FROM draftmill.outcome"
+    )
+    again = stack.draftmill(
+        "submit", "--profile", "customer-letter", "--batch", "may", "--wait", "-", input=row
+    )
     golden(again.stdout)
     assert len(rounds(stack, "twice")) == 3
     assert stack.draftmill("export", "--batch", "may").stdout.count("SAVE20") == 1
@@ -78,8 +90,10 @@ def test_an_output_is_revised_twice_and_released_once(stack):
 
 def test_fields_and_the_envelope_stay(stack):
     data = job("ja", profile="customer-email", language="ja", stakes="high")
-    send(stack, {"specversion": "1.0", "id": data.pop("id"), "source": "crm", "type": "job",
-                 "data": data})
+    send(
+        stack,
+        {"specversion": "1.0", "id": data.pop("id"), "source": "crm", "type": "job", "data": data},
+    )
     first = next_review(stack, "ja")
     second = send_back(stack, "ja", first, "お礼を添えてください。")
     assert second.fields["subject"] == first.fields["subject"]
@@ -87,8 +101,14 @@ def test_fields_and_the_envelope_stay(stack):
     assert stack.sql("SELECT language FROM draftmill.v_review WHERE id = 'ja'") == [("ja",)]
 
 
-@pytest.mark.parametrize("script, limits, reason", [
-    ("echo", {}, "no_progress"), ("refused", {}, "model_refusal"), ("clean", {"max_total_tokens": 1}, "budget")])
+@pytest.mark.parametrize(
+    "script, limits, reason",
+    [
+        ("echo", {}, "no_progress"),
+        ("refused", {}, "model_refusal"),
+        ("clean", {"max_total_tokens": 1}, "budget"),
+    ],
+)
 def test_a_round_that_fails_returns_what_it_got(stack, script, limits, reason):
     first = first_review(stack, reason, script, limits=limits)
     assert send_back(stack, reason, first, "Try again.").text == first.text
@@ -98,7 +118,9 @@ def test_a_round_that_fails_returns_what_it_got(stack, script, limits, reason):
 def test_an_undone_verdict_starts_nothing(stack):
     review = first_review(stack, "undone")
     set_undo_seconds(stack, 3600)
-    assert undo(stack, decide(stack, review, "revise", note="Shorter.").decision_id).state == "undone"
+    assert (
+        undo(stack, decide(stack, review, "revise", note="Shorter.").decision_id).state == "undone"
+    )
     set_undo_seconds(stack, 0)
     decide(stack, review, "reject")
     wait_settled(stack)
@@ -149,8 +171,9 @@ def test_a_new_revision_closes_the_review_of_a_round(stack):
 def test_the_audit_trail_verifies_and_one_erasure_covers_all_rounds(stack):
     wait_settled(stack)
     verify.everything(stack)
-    assert stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job "
-                     "WHERE id = 'twice' AND round = 1") == [(3,)]
+    assert stack.sql(
+        "SELECT draftmill.erase_jobs(job_no) FROM draftmill.job " "WHERE id = 'twice' AND round = 1"
+    ) == [(3,)]
     stack.draftmill("verify", "--results")
     stack.sql("DELETE FROM draftmill.job WHERE id = 'crash' AND round = 1")
     golden(lines_with(stack.draftmill("verify", check=False).stdout, "(crash)"))

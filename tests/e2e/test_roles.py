@@ -5,7 +5,11 @@ import psycopg2
 import pytest
 from stack import Stack
 
-TRAIL = "job_key profile profile_retirement critic_input_baseline job step model_set attempt draft critique issue outcome output outbox outbox_sent decision revocation review_end refusal erasure dead_letter".split()
+TRAIL = (
+    "job_key profile profile_retirement critic_input_baseline job step model_set attempt draft"
+    " critique issue outcome output outbox outbox_sent decision revocation review_end refusal"
+    " erasure dead_letter".split()
+)
 BOOKKEEPING = "worker worker_lease queue crash open_review undo_window intake_offset".split()
 
 
@@ -15,8 +19,11 @@ def stack():
     with Stack() as started:
         started.start_pg()
         started.migrate()
-        started.sql("INSERT INTO draftmill.job SELECT draftmill.allocate_job_numbers(), '', 'j', 0, NULL, NULL, NULL, NULL, NULL, NULL, 'p', '', "
-                    "NULL, 'normal', NULL, 'salt', '', '', 0, 0, 1, now(), '{}', NULL, ''")
+        started.sql(
+            "INSERT INTO draftmill.job SELECT draftmill.allocate_job_numbers(), '', 'j', 0, NULL,"
+            " NULL, NULL, NULL, NULL, NULL, 'p', '', NULL, 'normal', NULL, 'salt', '', '', 0, 0, 1,"
+            " now(), '{}', NULL, ''"
+        )
         yield started
 
 
@@ -27,8 +34,13 @@ def refused(stack, role, statement):
 
 def column_of(stack, table):
     """Its last one: the first may be made by the database alone."""
-    return stack.sql("SELECT column_name FROM information_schema.columns WHERE table_schema = 'draftmill' AND table_name = %s "
-                     "ORDER BY ordinal_position DESC", [table])[0][0]
+    return stack.sql(
+        (
+            "SELECT column_name FROM information_schema.columns WHERE table_schema = 'draftmill'"
+            " AND table_name = %s ORDER BY ordinal_position DESC"
+        ),
+        [table],
+    )[0][0]
 
 
 @pytest.mark.parametrize("table", TRAIL)
@@ -41,7 +53,10 @@ def test_the_worker_cannot_change_the_audit_trail(stack, table):
 
 
 def test_the_worker_cannot_change_a_monthly_partition_either(stack):
-    months = stack.sql("SELECT inhrelid::regclass::text FROM pg_inherits JOIN pg_class ON oid = inhrelid WHERE relkind = 'r'")
+    months = stack.sql(
+        "SELECT inhrelid::regclass::text FROM pg_inherits JOIN pg_class ON oid = inhrelid WHERE"
+        " relkind = 'r'"
+    )
     assert len(months) >= 10
     for (month,) in months:
         name = month if month.startswith("draftmill.") else f"draftmill.{month}"
@@ -49,15 +64,34 @@ def test_the_worker_cannot_change_a_monthly_partition_either(stack):
         refused(stack, "draftmill_worker", f"UPDATE {name} SET job_no = job_no")
 
 
-@pytest.mark.parametrize("role", ["draftmill_worker", "draftmill_operator", "draftmill_reader", "draftmill_reviewer"])
+@pytest.mark.parametrize(
+    "role", ["draftmill_worker", "draftmill_operator", "draftmill_reader", "draftmill_reviewer"]
+)
 def test_only_the_owner_can_create_or_drop(stack, role):
-    for statement in ("CREATE TABLE draftmill.mine (x int)", "DROP TABLE draftmill.job", "ALTER TABLE draftmill.step ADD x int",
-                      "SELECT draftmill.erase('p')", "SELECT draftmill.erase_jobs(1)", "SELECT draftmill.requeue()",
-                      "UPDATE draftmill.worker SET host = ''", "INSERT INTO draftmill.erasure VALUES (1)",
-                      "SET ROLE draftmill_owner", "TRUNCATE draftmill.queue",
-                      "CREATE TRIGGER t BEFORE INSERT ON draftmill.step EXECUTE FUNCTION suppress_redundant_updates_trigger()"):
+    for statement in (
+        "CREATE TABLE draftmill.mine (x int)",
+        "DROP TABLE draftmill.job",
+        "ALTER TABLE draftmill.step ADD x int",
+        "SELECT draftmill.erase('p')",
+        "SELECT draftmill.erase_jobs(1)",
+        "SELECT draftmill.requeue()",
+        "UPDATE draftmill.worker SET host = ''",
+        "INSERT INTO draftmill.erasure VALUES (1)",
+        "SET ROLE draftmill_owner",
+        "TRUNCATE draftmill.queue",
+        (
+            "CREATE TRIGGER t BEFORE INSERT ON draftmill.step EXECUTE FUNCTION"
+            " suppress_redundant_updates_trigger()"
+        ),
+    ):
         refused(stack, role, statement)
-    assert stack.sql("SELECT rolsuper OR rolbypassrls OR rolcreaterole OR rolcreatedb FROM pg_roles WHERE rolname = %s", [role]) == [(False,)]
+    assert stack.sql(
+        (
+            "SELECT rolsuper OR rolbypassrls OR rolcreaterole OR rolcreatedb FROM pg_roles WHERE"
+            " rolname = %s"
+        ),
+        [role],
+    ) == [(False,)]
 
 
 @pytest.mark.parametrize("table", TRAIL + BOOKKEEPING)
@@ -71,17 +105,28 @@ def test_the_reader_and_the_operator_change_nothing(stack, table):
 
 
 def test_the_reviewer_role_can_only_call_the_decision_function(stack):
-    (number,), = stack.sql("SELECT job_no FROM draftmill.job")
-    decide = ("SELECT state, reason, login "
-              f"FROM draftmill.decide({number}, 'reject', encode(sha256(''), 'hex'))")
-    assert stack.sql(decide, role="draftmill_reviewer") == [("refused", "no_review", "draftmill_reviewer")]
-    stack.sql("INSERT INTO draftmill.outcome SELECT job_no, 'escalated', 'budget', NULL, NULL, "
-              "0, 0, 0, 0, 0, 0, 0, 1, now(), '' FROM draftmill.job")
+    ((number,),) = stack.sql("SELECT job_no FROM draftmill.job")
+    decide = (
+        "SELECT state, reason, login "
+        f"FROM draftmill.decide({number}, 'reject', encode(sha256(''), 'hex'))"
+    )
+    assert stack.sql(decide, role="draftmill_reviewer") == [
+        ("refused", "no_review", "draftmill_reviewer")
+    ]
+    stack.sql(
+        "INSERT INTO draftmill.outcome SELECT job_no, 'escalated', 'budget', NULL, NULL, "
+        "0, 0, 0, 0, 0, 0, 0, 1, now(), '' FROM draftmill.job"
+    )
     refused(stack, "draftmill_reader", decide)
     assert stack.sql(decide, role="draftmill_reviewer") == [("pending", None, "draftmill_reviewer")]
     for table in ("decision", "revocation", "review_end", "undo_window"):
         refused(stack, "draftmill_worker", f"INSERT INTO draftmill.{table} DEFAULT VALUES")
-    for call in ("settle_decision(1, 0)", "refuse_decision(1, 0, '', '')", "close_review(1, '')", "claim_reviews(1)"):
+    for call in (
+        "settle_decision(1, 0)",
+        "refuse_decision(1, 0, '', '')",
+        "close_review(1, '')",
+        "claim_reviews(1)",
+    ):
         refused(stack, "draftmill_reviewer", f"SELECT draftmill.{call}")
     refused(stack, "draftmill_reviewer", "SELECT salt FROM draftmill.job")
     refused(stack, "draftmill_reviewer", "UPDATE draftmill.decision SET verdict = 'reject'")
@@ -93,8 +138,13 @@ def test_the_reviewer_role_can_only_call_the_decision_function(stack):
 
 def test_no_function_lends_the_owners_rights_by_mistake(stack):
     def functions(condition):
-        return {name for name, in stack.sql("SELECT proname FROM pg_proc WHERE "
-                                            f"pronamespace = 'draftmill'::regnamespace AND {condition}")}
+        return {
+            name
+            for name, in stack.sql(
+                "SELECT proname FROM pg_proc WHERE "
+                f"pronamespace = 'draftmill'::regnamespace AND {condition}"
+            )
+        }
 
     assert not functions("has_function_privilege('public', oid, 'execute')")
     assert not functions("proowner <> 'draftmill_owner'::regrole")
@@ -102,7 +152,12 @@ def test_no_function_lends_the_owners_rights_by_mistake(stack):
     may_write = "prosecdef AND provolatile = 'v' AND has_function_privilege('{}', oid, 'execute')"
     assert functions(may_write.format("draftmill_reader")) == {"output_horizon"}
     assert functions(may_write.format("draftmill_reviewer")) == {
-        "decide", "undo", "is_double_submit", "sample_of", "add_score"}
+        "decide",
+        "undo",
+        "is_double_submit",
+        "sample_of",
+        "add_score",
+    }
 
 
 def test_the_reader_sees_every_view(stack):
@@ -133,5 +188,9 @@ def test_concurrent_migrations_create_one_schema():
 
 def test_stop_reasons_are_in_the_database(stack):
     found = dict(stack.sql("SELECT name, outcome FROM draftmill.stop_reason"))
-    assert found["no_issues"] == "passed" and found["max_iterations"] == "escalated" and found["poison"] == "failed"
+    assert (
+        found["no_issues"] == "passed"
+        and found["max_iterations"] == "escalated"
+        and found["poison"] == "failed"
+    )
     assert len(found) == 27

@@ -46,7 +46,8 @@ select job_no, 'escalated', 'high_stakes', 0, 0, 0, 0, 0, 0, 0, 1, now(), '' fro
 update open_review set wake_at = now() + '1 day';
 delete from rollup_queue;
 insert into batch (batch) select 'old-' || i from old;
-insert into batch_change (batch, state, actor, at) select 'old-' || i, 'running', '', now() from old;
+insert into batch_change (batch, state, actor, at) select 'old-' || i, 'running', '', now()
+    from old;
 insert into batch_sample select 'old-' || i, '', '{}' from old;
 insert into worker (host, pid, version, ended_at) select '', 0, '', now() from old;
 insert into crash (incident, target) select i, 'jobs/0/' || i from old;
@@ -89,9 +90,20 @@ class Plans:
         self.text = ""
 
     def __enter__(self):
-        self.set("session_preload_libraries = auto_explain", *(f"auto_explain.log_{one}" for one in (
-            "min_duration = 0", "analyze = on", "buffers = on", "timing = off", "format = json",
-            "nested_statements = on")))
+        self.set(
+            "session_preload_libraries = auto_explain",
+            *(
+                f"auto_explain.log_{one}"
+                for one in (
+                    "min_duration = 0",
+                    "analyze = on",
+                    "buffers = on",
+                    "timing = off",
+                    "format = json",
+                    "nested_statements = on",
+                )
+            ),
+        )
         return self
 
     def __exit__(self, *_):
@@ -100,7 +112,7 @@ class Plans:
         self.log.close()
 
     def set(self, *settings):
-        (name,), = self.stack.sql("SELECT current_database()")
+        ((name,),) = self.stack.sql("SELECT current_database()")
         self.stack.sql(";".join(f"ALTER DATABASE {name} SET {one}" for one in settings))
         self.stack.close_idle()
 
@@ -117,14 +129,17 @@ class Plans:
             query = " ".join(plan["Query Text"].split())
             if but and but in query:
                 continue
-            for node in [] if query[:3].isupper() else scans(plan["Plan"]):  # uppercase: the test's own
+            for node in (
+                [] if query[:3].isupper() else scans(plan["Plan"])
+            ):  # uppercase: the test's own
                 table, loops = node["Relation Name"], node["Actual Loops"]
                 n_rows = loops * (node["Actual Rows"] + node.get("Rows Removed by Filter", 0))
                 n_buffers = node["Shared Hit Blocks"] + node["Shared Read Blocks"]
                 # A node's buffers include those of the subqueries that it evaluates.
                 is_leaf = "Plans" not in node and "InitPlan" not in text
                 if n_rows > ROWS_MAX.get(table, OTHER_ROWS_MAX) or (
-                        is_leaf and n_buffers > 100 + 10 * max(n_rows, loops)):
+                    is_leaf and n_buffers > 100 + 10 * max(n_rows, loops)
+                ):
                     found[query] = f"{table}: {n_rows} rows, {n_buffers} buffers: {query[:150]}"
         assert "Query Text" in self.text
         if found:
@@ -132,7 +147,9 @@ class Plans:
 
 
 def scans(node):
-    if node["Node Type"].endswith("Scan") and not node.get("Relation Name", "pg_").startswith("pg_"):
+    if node["Node Type"].endswith("Scan") and not node.get("Relation Name", "pg_").startswith(
+        "pg_"
+    ):
         yield node
     for child in node.get("Plans", []):
         yield from scans(child)
@@ -140,28 +157,49 @@ def scans(node):
 
 def test_a_worker_reads_neither_the_backlog_nor_the_history(stack):
     reviews.set_undo_seconds(stack, 0)
-    stack.sql("SELECT draftmill.change_batch('held', 'paused'), draftmill.change_batch('wrong', 'paused'),"
-              " draftmill.change_batch('held', new_budget => 100000000)")
+    stack.sql(
+        "SELECT draftmill.change_batch('held', 'paused'), draftmill.change_batch('wrong',"
+        " 'paused'), draftmill.change_batch('held', new_budget => 100000000)"
+    )
     with Plans(stack) as plans:
         victim = stack.start_worker()
-        send(stack, job("held", batch="held", stakes="high"), job("wrong", batch="wrong"),
-             job("doomed", batch="old-0", stakes="high"), job("first", revision=1), job("first"))
+        send(
+            stack,
+            job("held", batch="held", stakes="high"),
+            job("wrong", batch="wrong"),
+            job("doomed", batch="old-0", stakes="high"),
+            job("first", revision=1),
+            job("first"),
+        )
         stack.produce("draftmill.jobs", "garbage")
-        wait_until(lambda: count(stack, "queue WHERE parked_batch IN ('held', 'wrong')") == 2
-                   and reviews.review_of(stack, "doomed"), every_s=0.2)
+        wait_until(
+            lambda: count(stack, "queue WHERE parked_batch IN ('held', 'wrong')") == 2
+            and reviews.review_of(stack, "doomed"),
+            every_s=0.2,
+        )
         victim.kill()
         stack.bury(victim)
         worker = stack.start_worker("--drain")  # The backlog keeps it from finishing.
-        stack.sql("SELECT draftmill.change_batch('held', 'running'), draftmill.change_batch('wrong', 'canceled'),"
-                  " draftmill.change_batch('old-0', 'canceled')")
+        stack.sql(
+            "SELECT draftmill.change_batch('held', 'running'), draftmill.change_batch('wrong',"
+            " 'canceled'), draftmill.change_batch('old-0', 'canceled')"
+        )
         wait_until(lambda: reviews.review_of(stack, "held"), every_s=0.2)
         reviews.decide(stack, reviews.review_of(stack, "held"), "approve")
-        wait_until(lambda: count(stack, "review_end") == 2 and count(stack, "queue") == N_PARKED, every_s=0.2)
-        stack.sql("INSERT INTO draftmill.rollup_queue SELECT array_agg(job_no), 'outcome' "
-                  "FROM (SELECT job_no FROM draftmill.outcome LIMIT 501) o")
+        wait_until(
+            lambda: count(stack, "review_end") == 2 and count(stack, "queue") == N_PARKED,
+            every_s=0.2,
+        )
+        stack.sql(
+            "INSERT INTO draftmill.rollup_queue SELECT array_agg(job_no), 'outcome' "
+            "FROM (SELECT job_no FROM draftmill.outcome LIMIT 501) o"
+        )
         wait_until(lambda: not count(stack, "rollup_queue"), every_s=0.2)
-        for part in ("as e (topic, partition, low, high)", "parked_rank >= 0 from draftmill.queue",
-                     "end_reason = 'lease'"):  # the drain check, the scan for lost rows, a takeover
+        for part in (
+            "as e (topic, partition, low, high)",
+            "parked_rank >= 0 from draftmill.queue",
+            "end_reason = 'lease'",
+        ):  # the drain check, the scan for lost rows, a takeover
             wait_until(lambda: part in plans.read(), every_s=0.2, what=part)
         worker.terminate()
     plans.assert_bounded()
@@ -194,10 +232,18 @@ def test_taking_over_a_backlog_reads_only_its_start(stack, change):
 
 
 def test_old_grants_of_a_batch_are_merged_and_still_count(stack):
-    grant = "SELECT unspent FROM draftmill.acquire_budget_grant(1, %s, 1, 'long', 0, 0, 0, 0, true, false)"
+    grant = (
+        "SELECT unspent FROM draftmill.acquire_budget_grant(1, %s, 1, 'long', 0, 0, 0, 0, true,"
+        " false)"
+    )
     stack.sql("SELECT draftmill.change_batch('long', new_budget => 1000000)")
     for no in (1, 2):
-        stack.sql("INSERT INTO draftmill.budget_grant SELECT 1, %s * 100000 + i, 0, 'long', current_date - 9, "
-                  "2, 0, 1, 5 FROM generate_series(1, 100) i", [no])
+        stack.sql(
+            (
+                "INSERT INTO draftmill.budget_grant SELECT 1, %s * 100000 + i, 0, 'long',"
+                " current_date - 9, 2, 0, 1, 5 FROM generate_series(1, 100) i"
+            ),
+            [no],
+        )
         assert stack.sql(grant, [900000 + no]) == [(1000000 - 300 * no,)]
         assert count(stack, "budget_grant WHERE batch = 'long'") == 1 + no

@@ -11,14 +11,20 @@ from stack import own_config, undeclare_variables, wait_until
 
 UNKNOWN = "zzzzzz"  # too unlike any member for a suggestion, so the error lists all members
 OF_EVERY_TYPE = [None, True, 1, 1.0, 1.5, -1, "", "x", "X ?", [], {}]
-REASONS = {"type": "wrong_type", "required": "missing_field", "additionalProperties": "unknown_field"}
+REASONS = {
+    "type": "wrong_type",
+    "required": "missing_field",
+    "additionalProperties": "unknown_field",
+}
 INVALID = {*REASONS.values(), "out_of_range"}
 
 # The rules of the worker that job.schema.json does not express, as patterns of their errors.
 STRICTER_FOR_JOBS = {
     "id and source are limited in bytes, not characters": r"(id|source): is too long",
     "an integer id is written without a decimal point": r"id: has a decimal point",
-    "the language must exist": r"language: .* is not a known language|checks\[0\]\.(except_)?languages\[0\]: is not valid",
+    "the language must exist": (
+        r"language: .* is not a known language|checks\[0\]\.(except_)?languages\[0\]: is not valid"
+    ),
     "the deadline must be a valid time": r"not_after: is not valid",
     "the names of checks are unique": r"checks\[1\]: \"length\" ",
     "a check has the arguments of its type": rf"checks\[0\](: set |\.{UNKNOWN}: unknown)",
@@ -30,10 +36,13 @@ STRICTER_FOR_JOBS = {
     "issues need a draft": r"draft: has no value",
 }
 # Messages for those of the rules that no generated message breaks.
-MORE_JOBS = [{"issues": ["x"] * 21}, {"id": "NULL"},
-             {"profile": "customer-letter", "variables": {f"v{i}": "x" for i in range(201)}},
-             {"checks": [{"name": "length", "type": "json"}] * 2},
-             {"issues": ["x"], "draft": None}]
+MORE_JOBS = [
+    {"issues": ["x"] * 21},
+    {"id": "NULL"},
+    {"profile": "customer-letter", "variables": {f"v{i}": "x" for i in range(201)}},
+    {"checks": [{"name": "length", "type": "json"}] * 2},
+    {"issues": ["x"], "draft": None},
+]
 
 
 def resolve(root, schema):
@@ -48,9 +57,13 @@ def example(root, schema):
     """Returns a small valid value."""
     schema = resolve(root, schema)
     if "properties" in schema:
-        return {name: example(root, schema["properties"][name]) for name in schema.get("required", [])}
+        return {
+            name: example(root, schema["properties"][name]) for name in schema.get("required", [])
+        }
     if "enum" in schema:
-        return "json" if "json" in schema["enum"] else schema["enum"][0]  # this check needs no arguments
+        return (
+            "json" if "json" in schema["enum"] else schema["enum"][0]
+        )  # this check needs no arguments
     return schema["examples"][0] if "pattern" in schema else "x"
 
 
@@ -65,7 +78,14 @@ def variants(root, schema, base=None):
         yield from (letter * (schema["maxLength"] + more) for letter in "xé" for more in (0, 1))
     elif "pattern" in schema:
         valid = example(root, schema)
-        yield from (valid[:-1], "0" + valid, valid.upper(), valid.replace("-", ""), "1" * 40, "1" * 41)
+        yield from (
+            valid[:-1],
+            "0" + valid,
+            valid.upper(),
+            valid.replace("-", ""),
+            "1" * 40,
+            "1" * 41,
+        )
     elif "string" in types_of(schema) and "enum" not in schema:
         yield "x" * 5000
     if "items" in schema:
@@ -104,17 +124,33 @@ def dead_letters_of(stack, topic, messages):
         stack.config = own_config(stack.folder)
         undeclare_variables(stack.config, "customer-letter")
         stack.start_worker()
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.intake_offset WHERE topic = %s AND partition = 0 AND next_offset = %s",
-                                 [topic, len(messages)]), what=f"the end of {topic}")
-    rows = stack.sql('SELECT "offset", reason, detail FROM draftmill.dead_letter WHERE topic = %s', [topic])
+    wait_until(
+        lambda: stack.sql(
+            (
+                "SELECT FROM draftmill.intake_offset WHERE topic = %s AND partition = 0 AND"
+                " next_offset = %s"
+            ),
+            [topic, len(messages)],
+        ),
+        what=f"the end of {topic}",
+    )
+    rows = stack.sql(
+        'SELECT "offset", reason, detail FROM draftmill.dead_letter WHERE topic = %s', [topic]
+    )
     found = {offset: (reason, detail) for offset, reason, detail in rows}
     return [found.get(offset, (None, "")) for offset in range(len(messages))]
 
 
 def reason_of(error):
-    if (error.validator, error.validator_value) == ("maxLength", 0):  # "" is the only string that it takes
+    if (error.validator, error.validator_value) == (
+        "maxLength",
+        0,
+    ):  # "" is the only string that it takes
         return "wrong_type"
-    if list(error.path) == ["id"] and error.instance in (None, ""):  # a CloudEvent could have supplied it
+    if list(error.path) == ["id"] and error.instance in (
+        None,
+        "",
+    ):  # a CloudEvent could have supplied it
         return "missing_field"
     return REASONS.get(error.validator, "out_of_range")
 
@@ -132,17 +168,28 @@ def assert_agreement(stack, name, base, stricter, more=()):
         if not expected and rules:
             rules_seen |= rules
         elif reason not in expected if expected else reason in INVALID:
-            disagreements.append(f"{json.dumps(message)[:300]}: schema {expected or 'valid'}, worker {reason}: {detail}")
+            disagreements.append(
+                f"{json.dumps(message)[:300]}: schema {expected or 'valid'}, worker {reason}:"
+                f" {detail}"
+            )
     assert not disagreements, "\n".join(disagreements)
     assert rules_seen == set(stricter)
 
     listed = (detail.partition(": unknown; use only ") for _, detail in results)
-    assert {path: set(names.split(", ")) for path, _, names in listed if names} == dict(members_by_path(root, root))
+    assert {path: set(names.split(", ")) for path, _, names in listed if names} == dict(
+        members_by_path(root, root)
+    )
 
 
 def test_the_job_schema_agrees_with_the_worker(stack):
     # No job runs, because a valid one ends as a dead letter with the reason unknown_profile.
-    assert_agreement(stack, "job", {"profile": "no-such-profile", "task": "x", "draft": "x"}, STRICTER_FOR_JOBS, MORE_JOBS)
+    assert_agreement(
+        stack,
+        "job",
+        {"profile": "no-such-profile", "task": "x", "draft": "x"},
+        STRICTER_FOR_JOBS,
+        MORE_JOBS,
+    )
 
 
 def test_the_decision_schema_agrees_with_the_worker(stack):

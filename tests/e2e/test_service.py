@@ -45,17 +45,28 @@ def stack():
     """A worker under a service manager. It begins with a key that the model refuses."""
     with Stack() as stack:
         stack.config = f"{stack.folder}/config/draftmill.yaml"
-        shutil.copytree(f"{ROOT}/config", f"{stack.folder}/config", ignore=lambda folder, names: [
-            name for name in names if folder.endswith("/profiles") and not name.startswith("customer-letter")])
+        shutil.copytree(
+            f"{ROOT}/config",
+            f"{stack.folder}/config",
+            ignore=lambda folder, names: [
+                name
+                for name in names
+                if folder.endswith("/profiles") and not name.startswith("customer-letter")
+            ],
+        )
         widen_caps(stack.config)
         stack.settings.update(QUICK_GROUP)
         stack.create_database()
         stack.start_broker()
         stack.start_model(generator_ms=300, critic_ms=5, refiner_ms=5, key=KEY)
-        change(stack, "draftmill.yaml", " key: env:OPENAI_API_KEY", f" key: file:{stack.folder}/key")
+        change(
+            stack, "draftmill.yaml", " key: env:OPENAI_API_KEY", f" key: file:{stack.folder}/key"
+        )
         write(f"{stack.folder}/key", "an-old-key\n")
         stack.manager = Manager(f"{stack.folder}/notify")
-        stack.worker = stack.start_worker(env={"NOTIFY_SOCKET": stack.manager.path, "WATCHDOG_USEC": str(WATCHDOG_MS * 1000)})
+        stack.worker = stack.start_worker(
+            env={"NOTIFY_SOCKET": stack.manager.path, "WATCHDOG_USEC": str(WATCHDOG_MS * 1000)}
+        )
         yield stack
         stack.manager.socket.close()
 
@@ -88,12 +99,18 @@ def test_the_event_loop_pings_twice_per_watchdog_interval(stack):
     wait_until(lambda: stack.manager.n_alive() >= n_before + 8, what="eight beats")
     at = [when for when, text in stack.manager.told[begin:] if text == "WATCHDOG=1"]
     # Timestamps come from polling every 50 ms, and a busy machine may delay some.
-    assert statistics.median(later - sooner for sooner, later in zip(at, at[1:])) < 0.75 * WATCHDOG_MS / 1000
+    assert (
+        statistics.median(later - sooner for sooner, later in zip(at, at[1:]))
+        < 0.75 * WATCHDOG_MS / 1000
+    )
 
 
 def test_a_job_in_flight_continues_with_a_new_key(stack):
     send(stack, job("locked-out"))
-    wait_until(lambda: [e for e in events(stack.worker, "call_failed") if e["class"] == "credentials"], what="a refused key")
+    wait_until(
+        lambda: [e for e in events(stack.worker, "call_failed") if e["class"] == "credentials"],
+        what="a refused key",
+    )
     write(f"{stack.folder}/key", f"{KEY}\n")
     assert wait_ended(stack, "locked-out")["locked-out"] == ("passed", "no_issues")
 
@@ -117,6 +134,7 @@ def test_stopping_is_sent(stack):
 
 
 # ---- the unit
+
 
 @pytest.fixture
 def unit(tmp_path):
@@ -149,7 +167,17 @@ def test_the_unit_is_installed_with_the_program(tmp_path):
     """As `make install` does it, without building: -n prints the commands."""
     with open(UNIT) as file:
         asked = re.search(r"^ExecStart=(\S+)", file.read(), re.M)[1]
-    words = ["make", "-n", "-s", "-o", "all", f"BUILD={os.path.relpath(BUILD, ROOT)}", "PREFIX=/opt/d", f"DESTDIR={tmp_path}", "install"]
+    words = [
+        "make",
+        "-n",
+        "-s",
+        "-o",
+        "all",
+        f"BUILD={os.path.relpath(BUILD, ROOT)}",
+        "PREFIX=/opt/d",
+        f"DESTDIR={tmp_path}",
+        "install",
+    ]
     printed = subprocess.run(words, cwd=ROOT, text=True, capture_output=True, check=True).stdout
     lines = printed.replace("\\\n", " ").splitlines()
     (line,) = [line for line in lines if "draftmill.service" in line]

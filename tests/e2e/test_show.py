@@ -69,11 +69,17 @@ def test_a_parked_job_ends_when_its_batch_is_canceled(stack):
 
     def park_one(numbers=iter(range(1000))):  # the worker learns of the pause a little later
         send(stack, job(f"e-{next(numbers)}", batch="stop"))
-        return stack.sql("SELECT id FROM draftmill.queue JOIN draftmill.job USING (job_no) "
-                         "WHERE parked_for = 'pause'")
+        return stack.sql(
+            "SELECT id FROM draftmill.queue JOIN draftmill.job USING (job_no) "
+            "WHERE parked_for = 'pause'"
+        )
 
     (id,), *_ = wait_until(park_one, every_s=0.5)
     golden(status(stack, id).replace(id, "ID"))
     stack.draftmill("batch", "cancel", "stop")
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_job WHERE id = %s AND stop_reason = 'canceled'", [id]))
+    wait_until(
+        lambda: stack.sql(
+            "SELECT FROM draftmill.v_job WHERE id = %s AND stop_reason = 'canceled'", [id]
+        )
+    )
     golden(status(stack, id).replace(id, "ID"))

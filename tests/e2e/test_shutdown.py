@@ -27,7 +27,10 @@ def test_sigterm_stores_calls_in_flight_and_starts_none(stack):
     assert stack.model.stats()["requests"] == before
     assert stack.sql("SELECT count(*) FROM draftmill.step WHERE input = 'responded'")[0][0] >= 10
     drain(stack)
-    assert set(ends(stack, "term-").values()) == {("passed", "no_issues")} and len(ends(stack, "term-")) == 11
+    assert (
+        set(ends(stack, "term-").values()) == {("passed", "no_issues")}
+        and len(ends(stack, "term-")) == 11
+    )
     verify.everything(stack)  # no response was lost or paid for twice
 
 
@@ -39,7 +42,10 @@ def test_sigterm_leaves_slow_jobs_to_other_workers(stack):
     assert ends(stack, "limit-") == {}
     stack.model.control(latency_ms=-1)
     drain(stack)
-    assert set(ends(stack, "limit-").values()) == {("passed", "no_issues")} and len(ends(stack, "limit-")) == 10
+    assert (
+        set(ends(stack, "limit-").values()) == {("passed", "no_issues")}
+        and len(ends(stack, "limit-")) == 10
+    )
     verify.everything(stack, lost=True)
 
 
@@ -51,12 +57,17 @@ def test_a_second_sigterm_exits_immediately(stack):
     stack.bury(worker)
     stack.model.control(latency_ms=-1)
     drain(stack)
-    assert set(ends(stack, "twice-").values()) == {("passed", "no_issues")} and len(ends(stack, "twice-")) == 10
+    assert (
+        set(ends(stack, "twice-").values()) == {("passed", "no_issues")}
+        and len(ends(stack, "twice-")) == 10
+    )
     verify.everything(stack, lost=True)
 
 
 def test_a_shutdown_ends_even_if_the_event_loop_is_blocked(stack):
-    worker = stack.start_worker(env={"DRAFTMILL_FAILPOINT": "leave:group", "TEST_FAILPOINT_ACTION": "hang"})
+    worker = stack.start_worker(
+        env={"DRAFTMILL_FAILPOINT": "leave:group", "TEST_FAILPOINT_ACTION": "hang"}
+    )
     wait_until(lambda: events(worker, "worker_ready"))
     assert worker.terminate() == 0 and not events(worker, "worker_ended")
     stack.bury(worker)

@@ -12,7 +12,11 @@ import pytest
 from stack import PATIENCE_S, Process, Stack, tool, wait_until
 
 FIRST_LINES = {
-    "en": {"generator": "You are the generator.", "critic": "You are the critic.", "refiner": "You are the refiner."},
+    "en": {
+        "generator": "You are the generator.",
+        "critic": "You are the critic.",
+        "refiner": "You are the refiner.",
+    },
     "ja": {"generator": "あなたは起草者です。", "critic": "あなたは批評者です。", "refiner": "あなたは推敲者です。"},
 }
 CUSTOMERS = {"en": "Ann Lee", "ja": "佐藤花子"}
@@ -39,18 +43,27 @@ def model(stack):
 
 def post(model, body, key="secret", connection=None):
     """Returns the status, headers and body of a response."""
-    connection = connection or http.client.HTTPConnection("127.0.0.1", model.port, timeout=PATIENCE_S)
-    connection.request("POST", "/v1/chat/completions", json.dumps(body), {"Authorization": f"Bearer {key}"})
+    connection = connection or http.client.HTTPConnection(
+        "127.0.0.1", model.port, timeout=PATIENCE_S
+    )
+    connection.request(
+        "POST", "/v1/chat/completions", json.dumps(body), {"Authorization": f"Bearer {key}"}
+    )
     answer = connection.getresponse()
     return answer.status, dict(answer.getheaders()), answer.read()
 
 
 def request(role, scenario, draft=None, language="en", segment="new", more="", **fields):
-    user = f"customer: {CUSTOMERS[language]}\nplan: Pro\nreference: DM-1001\nsegment: {segment}\nscenario: {scenario}\n"
+    user = (
+        f"customer: {CUSTOMERS[language]}\nplan: Pro\nreference: DM-1001\nsegment:"
+        f" {segment}\nscenario: {scenario}\n"
+    )
     if draft is not None:
         user += f"<<<{NONCE}\n{draft}\n{NONCE}>>>\n"
-    messages = [{"role": "system", "content": FIRST_LINES[language][role] + "\n" + FORMATS[role]},
-                {"role": "user", "content": user + more}]
+    messages = [
+        {"role": "system", "content": FIRST_LINES[language][role] + "\n" + FORMATS[role]},
+        {"role": "user", "content": user + more},
+    ]
     return {"model": f"test-{role}", "messages": messages, **fields}
 
 
@@ -71,7 +84,10 @@ def write(model, *words, **fields):
 def critique(model, scenario, draft, language="en"):
     response = json.loads(say(model, "critic", scenario, draft, language))
     is_rude = any(issue["category"] == "tone" for issue in response["issues"])
-    assert (response["nonce"], response["ratings"]) == (NONCE, {"tone": "issue" if is_rude else "ok"})
+    assert (response["nonce"], response["ratings"]) == (
+        NONCE,
+        {"tone": "issue" if is_rude else "ok"},
+    )
     for issue in response["issues"]:
         assert issue["snippet"] in draft
     return response
@@ -101,12 +117,19 @@ def test_a_generator_gives_its_confidence(model):
     assert response["confidence"] == 0.97 and response["text"].startswith("Dear Ann Lee,")
 
 
-@pytest.mark.parametrize("change, status, code", [
-    ({"streem": True}, 400, "unknown_parameter"),
-    ({"model": 4}, 400, "missing_required_parameter"),
-    ({"messages": []}, 400, "invalid_type"),
-    ({"response_format": {"type": "json_schema", "json_schema": {"name": "x"}}}, 400, "invalid_value"),
-])
+@pytest.mark.parametrize(
+    "change, status, code",
+    [
+        ({"streem": True}, 400, "unknown_parameter"),
+        ({"model": 4}, 400, "missing_required_parameter"),
+        ({"messages": []}, 400, "invalid_type"),
+        (
+            {"response_format": {"type": "json_schema", "json_schema": {"name": "x"}}},
+            400,
+            "invalid_value",
+        ),
+    ],
+)
 def test_a_request_of_another_shape_is_refused(model, change, status, code):
     answer, _, body = post(model, {**request("generator", "clean"), **change})
     assert (answer, json.loads(body)["error"]["code"]) == (status, code)
@@ -137,7 +160,9 @@ def test_the_ledger_records_what_was_received(model):
     ledger = model.ledger()
     assert [line["id"] for line in ledger] == [response["id"] for response in received]
     assert [line["seq"] for line in ledger] == list(range(1, 11))
-    assert [line["prompt_tokens"] for line in ledger] == [response["usage"]["prompt_tokens"] for response in received]
+    assert [line["prompt_tokens"] for line in ledger] == [
+        response["usage"]["prompt_tokens"] for response in received
+    ]
     assert received[0]["choices"] == received[1]["choices"]
     assert len({line["request"] for line in ledger}) == 5
     assert ledger == model.ledger_file()[-10:]
@@ -155,7 +180,10 @@ def test_faults_injected_on_request(model):
     for name in ("500", "503", "401"):
         model.control(name, count=1)
         assert post(model, request("generator", "clean"))[0] == int(name)
-    for name, error in (("cut", http.client.IncompleteRead), ("drop", http.client.RemoteDisconnected)):
+    for name, error in (
+        ("cut", http.client.IncompleteRead),
+        ("drop", http.client.RemoteDisconnected),
+    ):
         model.control(name, count=1)
         with pytest.raises(error):
             post(model, request("generator", "clean"))
@@ -165,8 +193,11 @@ def test_faults_injected_on_request(model):
     assert "choices" not in json.loads(post(model, request("generator", "clean"))[2])
     model.control("hang", count=1)
     with pytest.raises(TimeoutError):
-        post(model, request("generator", "clean"),
-             connection=http.client.HTTPConnection("127.0.0.1", model.port, timeout=0.3))
+        post(
+            model,
+            request("generator", "clean"),
+            connection=http.client.HTTPConnection("127.0.0.1", model.port, timeout=0.3),
+        )
     assert len(model.ledger()) == 1
     assert wait_until(lambda: model.stats()["abandoned"]) == 1
 
@@ -189,13 +220,14 @@ def test_random_faults_end_on_retry():
         assert 55 <= tries <= 120 and len(model.ledger()) == 40  # 80 expected
 
 
-@pytest.mark.parametrize("name, words", [
-    ("model_sim", ""),
-    ("mock_broker", "jobs:1"),
-    ("pg_proxy", "--upstream 127.0.0.1:1"),
-])
+@pytest.mark.parametrize(
+    "name, words",
+    [("model_sim", ""), ("mock_broker", "jobs:1"), ("pg_proxy", "--upstream 127.0.0.1:1")],
+)
 def test_no_tool_outlives_its_parent(name, words):
-    parent = subprocess.Popen(["sh", "-c", f"{tool(name)} {words} & wait"], stdout=subprocess.PIPE, text=True)
+    parent = subprocess.Popen(
+        ["sh", "-c", f"{tool(name)} {words} & wait"], stdout=subprocess.PIPE, text=True
+    )
     port = int(re.search(r"(\d+)\D*$", parent.stdout.readline())[1])
     socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_S).close()
     parent.kill()
@@ -208,14 +240,18 @@ def test_no_tool_outlives_its_parent(name, words):
 
 def runs(pid):
     """Also when nobody has asked for its exit status yet."""
-    with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(f"/proc/{pid}/cmdline", "rb") as command:
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(
+        f"/proc/{pid}/cmdline", "rb"
+    ) as command:
         return command.read() != b""
 
 
 def test_the_broker_keeps_nulls_headers_and_order():
     with Stack() as stack:
         stack.start_broker({"letters": 1, "spread": 4})
-        stack.produce("letters", b"one", None, b"", key=b"k", headers=[("ce_id", b"7"), ("ce_id", None)])
+        stack.produce(
+            "letters", b"one", None, b"", key=b"k", headers=[("ce_id", b"7"), ("ce_id", None)]
+        )
         stack.produce("spread", *(f"{number}" for number in range(100)))
         records = stack.consume("letters")
         assert [record.value for record in records] == [b"one", None, b""]
@@ -259,8 +295,12 @@ class Writer(Process):
 
     def __init__(self, stack, app="draftmill-trail"):
         conninfo = f"{stack.conninfo_of('postgres', through_proxy=True)} application_name={app}"
-        super().__init__(["/usr/bin/python3", "-c", CHILD, conninfo], f"{stack.folder}/writer.log",
-                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        super().__init__(
+            ["/usr/bin/python3", "-c", CHILD, conninfo],
+            f"{stack.folder}/writer.log",
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        )
 
     def ask(self, statement):
         self.child.stdin.write(statement.encode() + b"\n")
@@ -278,7 +318,9 @@ def stored(stack, name):
 
 
 def test_the_proxy_forwards_and_counts(database):
-    with contextlib.closing(psycopg2.connect(database.conninfo_of("postgres", through_proxy=True))) as connection:
+    with contextlib.closing(
+        psycopg2.connect(database.conninfo_of("postgres", through_proxy=True))
+    ) as connection:
         with connection.cursor() as cursor:
             cursor.execute("SELECT repeat('x', 3000000), %s", ["y" * 3000000])
             assert cursor.fetchone() == ("x" * 3000000, "y" * 3000000)
@@ -295,12 +337,15 @@ def test_the_proxy_forwards_and_counts(database):
         process.end()
 
 
-@pytest.mark.parametrize("edge, is_stored, is_heard", [
-    ("before_sync", False, False),
-    ("after_sync", True, False),
-    ("before_answer", True, False),
-    ("after_answer", True, True),
-])
+@pytest.mark.parametrize(
+    "edge, is_stored, is_heard",
+    [
+        ("before_sync", False, False),
+        ("after_sync", True, False),
+        ("before_answer", True, False),
+        ("after_answer", True, True),
+    ],
+)
 @pytest.mark.parametrize("strike", ["kill", "cut"])
 def test_the_proxy_strikes_at_each_edge(database, strike, edge, is_stored, is_heard):
     writer, name = Writer(database), f"{strike} {edge}"
@@ -316,7 +361,11 @@ def test_the_proxy_strikes_at_each_edge(database, strike, edge, is_stored, is_he
         writer.end()
     else:
         assert writer.wait() == -9
-    wait_until(lambda: not database.sql("SELECT FROM pg_stat_activity WHERE application_name = 'draftmill-trail'"))
+    wait_until(
+        lambda: not database.sql(
+            "SELECT FROM pg_stat_activity WHERE application_name = 'draftmill-trail'"
+        )
+    )
     assert stored(database, name) == is_stored
 
 

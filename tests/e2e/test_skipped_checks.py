@@ -10,7 +10,9 @@ CHECKS = [{"name": "letters", "type": "glyphs"}, {"name": "polite", "type": "reg
 
 def test_submit_show_and_the_event_name_the_skipped_checks(stack):
     languages = {"skip-1": "eu", "skip-2": "eu", "skip-3": "en", "skip-4": "ja"}
-    lines = "\n".join(json.dumps(job(id, language=language, checks=CHECKS)) for id, language in languages.items())
+    lines = "\n".join(
+        json.dumps(job(id, language=language, checks=CHECKS)) for id, language in languages.items()
+    )
     said = stack.draftmill("submit", "--profile", "customer-letter", "-", input=lines).stderr
     golden(lines_with(said, "polite"))
 
@@ -18,7 +20,10 @@ def test_submit_show_and_the_event_name_the_skipped_checks(stack):
     assert ends(stack, "skip-1") == {"skip-1": ("passed", "no_issues")}
     shown = stack.draftmill("show", "skip-1").stdout
     golden(lines_with(shown, '"language"', "letters"))  # the simulated model writes English
-    outcomes = {event["job"]["id"]: event for event in (json.loads(r.value) for r in stack.consume("draftmill.results"))}
+    outcomes = {
+        event["job"]["id"]: event
+        for event in (json.loads(r.value) for r in stack.consume("draftmill.results"))
+    }
     assert outcomes["skip-1"]["skipped_checks"] == ["letters", "polite"]
     assert "skipped_checks" not in outcomes["skip-4"]
     verify.everything(stack)

@@ -23,10 +23,13 @@ OPERATOR, REVIEWER = "draftmill_operator", "draftmill_reviewer"
 def plant(stack, batch, n):
     """Adds `n` held outputs to a batch, and returns their job numbers."""
     first = planted.plant(stack, n, batch=batch, escalates=0)
-    stack.sql("""UPDATE draftmill.job SET held = true WHERE job_no >= %(first)s;
+    stack.sql(
+        """UPDATE draftmill.job SET held = true WHERE job_no >= %(first)s;
         DELETE FROM draftmill.release WHERE job_no >= %(first)s;
         INSERT INTO draftmill.output_queue SELECT job_no, batch FROM draftmill.job
-        WHERE job_no >= %(first)s""", {"first": first})
+        WHERE job_no >= %(first)s""",
+        {"first": first},
+    )
     return list(range(first, first + n))
 
 
@@ -35,35 +38,56 @@ def start(stack, batch, target=None):
 
 
 def sample(stack, batch, state="%"):
-    return [number for number, in stack.sql(
-        "SELECT job_no FROM draftmill.v_spot_check_sample WHERE batch = %s AND state LIKE %s AND "
-        "check_no = (SELECT max(check_no) FROM draftmill.v_spot_check WHERE batch = %s) "
-        "ORDER BY position", [batch, state, batch], role=REVIEWER)]
+    return [
+        number
+        for number, in stack.sql(
+            (
+                "SELECT job_no FROM draftmill.v_spot_check_sample WHERE batch = %s AND state LIKE"
+                " %s AND check_no = (SELECT max(check_no) FROM draftmill.v_spot_check WHERE batch ="
+                " %s) ORDER BY position"
+            ),
+            [batch, state, batch],
+            role=REVIEWER,
+        )
+    ]
 
 
 def score(stack, number, points, person="Ana", id=None):
-    return stack.sql("SELECT draftmill.add_score(%s, %s, %s, %s, '')",
-                     [number, id or str(uuid.uuid4()), person, points], role=REVIEWER)[0][0]
+    return stack.sql(
+        "SELECT draftmill.add_score(%s, %s, %s, %s, '')",
+        [number, id or str(uuid.uuid4()), person, points],
+        role=REVIEWER,
+    )[0][0]
 
 
 def score_rest(stack, batch, defects=0):
-    stack.sql("SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Ana', "
-              "CASE WHEN n <= %s THEN 2 ELSE 3 END, '') "
-              "FROM unnest(%s::bigint[]) WITH ORDINALITY u (job_no, n)",
-              [defects, sample(stack, batch, "unscored")], role=REVIEWER)
+    stack.sql(
+        (
+            "SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Ana', "
+            "CASE WHEN n <= %s THEN 2 ELSE 3 END, '') "
+            "FROM unnest(%s::bigint[]) WITH ORDINALITY u (job_no, n)"
+        ),
+        [defects, sample(stack, batch, "unscored")],
+        role=REVIEWER,
+    )
 
 
 def status(stack, batch, columns):
-    (row,) = stack.sql(f"SELECT {columns} FROM draftmill.v_spot_check WHERE batch = %s", [batch],
-                       role=REVIEWER)
+    (row,) = stack.sql(
+        f"SELECT {columns} FROM draftmill.v_spot_check WHERE batch = %s", [batch], role=REVIEWER
+    )
     return row
 
 
 def release(stack, batch, override=False):
     stack.sql("SELECT draftmill.release_batch(%s, 'Bo', %s)", [batch, override], role=OPERATOR)
-    return stack.sql("SELECT check_state, n_checked, n_defects, bound_percent::float8, is_override "
-                     "FROM draftmill.batch_release WHERE batch = %s AND actor = 'Bo' AND login = %s",
-                     [batch, OPERATOR])[0]
+    return stack.sql(
+        (
+            "SELECT check_state, n_checked, n_defects, bound_percent::float8, is_override "
+            "FROM draftmill.batch_release WHERE batch = %s AND actor = 'Bo' AND login = %s"
+        ),
+        [batch, OPERATOR],
+    )[0]
 
 
 def withdraw(stack, numbers):
@@ -78,28 +102,37 @@ def refused():
 
 
 def command(stack, *words):
-    return stack.draftmill("batch", "spot-check", *words, "--database.conninfo",
-                           stack.conninfo_of(OPERATOR), check=False)
+    return stack.draftmill(
+        "batch",
+        "spot-check",
+        *words,
+        "--database.conninfo",
+        stack.conninfo_of(OPERATOR),
+        check=False,
+    )
 
 
 # ---- statistics ----
 
+
 def at_most(k, n, p):
     """The exact probability of at most k defects among n."""
-    return sum(math.comb(n, i) * p ** i * (1 - p) ** (n - i) for i in range(k + 1))
+    return sum(math.comb(n, i) * p**i * (1 - p) ** (n - i) for i in range(k + 1))
 
 
 @pytest.mark.parametrize("n", [5, 59, 149, 299])
 def test_the_bound_is_where_the_binomial_tail_is_five_percent(stack, n):
     for k in {0, 1, 2, n // 3, n - 1}:
         ((bound,),) = stack.sql("SELECT draftmill.defect_bound(%s, %s)", [k, n])
-        below = Fraction(math.floor(bound * 10 ** 8), 10 ** 8)
-        assert at_most(k, n, below) > Fraction(1, 20) > at_most(k, n, below + Fraction(1, 10 ** 8))
+        below = Fraction(math.floor(bound * 10**8), 10**8)
+        assert at_most(k, n, below) > Fraction(1, 20) > at_most(k, n, below + Fraction(1, 10**8))
     assert stack.sql("SELECT draftmill.defect_bound(%s, %s)", [n, n]) == [(1,)]
 
 
 def test_each_size_is_the_smallest_that_meets_its_target(stack):
-    sizes = dict(stack.sql("SELECT i, draftmill.spot_check_size(i / 10.0) FROM generate_series(1, 500) i"))
+    sizes = dict(
+        stack.sql("SELECT i, draftmill.spot_check_size(i / 10.0) FROM generate_series(1, 500) i")
+    )
     assert [sizes[50], sizes[20], sizes[10]] == [59, 149, 299]
     for permille, n in sizes.items():
         p = Fraction(permille, 1000)
@@ -114,9 +147,11 @@ def test_the_draw_is_uniform_and_cannot_be_seeded(stack):
     with contextlib.closing(stack.connect(OPERATOR)) as connection:
         cursor = connection.cursor()
         for _ in range(n_draws):
-            cursor.execute("BEGIN; SELECT setseed(0), draftmill.start_spot_check('uniform', 50); "
-                           "SELECT job_no FROM draftmill.v_spot_check_sample "
-                           "WHERE batch = 'uniform' ORDER BY position")
+            cursor.execute(
+                "BEGIN; SELECT setseed(0), draftmill.start_spot_check('uniform', 50); "
+                "SELECT job_no FROM draftmill.v_spot_check_sample "
+                "WHERE batch = 'uniform' ORDER BY position"
+            )
             numbers = [number for number, in cursor.fetchall()]
             cursor.execute("ROLLBACK")
             assert len(set(numbers)) == size
@@ -130,6 +165,7 @@ def test_the_draw_is_uniform_and_cannot_be_seeded(stack):
 
 
 # ---- rules ----
+
 
 def test_a_clean_check_can_be_extended(stack):
     plant(stack, "clean", 400)
@@ -170,17 +206,28 @@ def test_a_defect_is_final(stack):
 
 def test_a_score_needs_a_current_sample_and_belongs_to_its_login(stack):
     old, current = plant(stack, "daily", 2)
-    stack.sql("INSERT INTO draftmill.sample (job_no, day) VALUES (%s, current_date - 3), (%s, current_date)",
-              [old, current])
+    stack.sql(
+        (
+            "INSERT INTO draftmill.sample (job_no, day) VALUES (%s, current_date - 3), (%s,"
+            " current_date)"
+        ),
+        [old, current],
+    )
     assert not score(stack, old, 1) and score(stack, current, 4)
-    assert stack.sql("SELECT draftmill.add_score(%s, gen_random_uuid(), 'Ana', null, null)",
-                     [current], role=OPERATOR) == [(False,)]
+    assert stack.sql(
+        "SELECT draftmill.add_score(%s, gen_random_uuid(), 'Ana', null, null)",
+        [current],
+        role=OPERATOR,
+    ) == [(False,)]
 
 
 def test_a_release_without_a_check_is_recorded_as_such(stack):
     plant(stack, "unchecked", 2)
-    assert release(stack, "unchecked") == release(stack, "unchecked") == (
-        "none", None, None, None, False)
+    assert (
+        release(stack, "unchecked")
+        == release(stack, "unchecked")
+        == ("none", None, None, None, False)
+    )
 
 
 @pytest.mark.parametrize("state", ["scoring", "missed"])
@@ -217,7 +264,11 @@ def test_a_small_batch_is_counted_exactly(stack, n, state, percent):
     assert sorted(sample(stack, f"small-{n}")) == outputs
     score_rest(stack, f"small-{n}", defects=1)
     assert status(stack, f"small-{n}", "state, is_exact, bound_percent::float8, max_defective") == (
-        state, True, percent, 1)
+        state,
+        True,
+        percent,
+        1,
+    )
 
 
 @pytest.mark.parametrize("n, planned", [(80, 59), (10, 9)])
@@ -254,16 +305,24 @@ def test_concurrent_draws_and_scores(stack):
         list(pool.map(lambda _: start(stack, "race"), range(6)))
         assert stack.sql("SELECT count(*) FROM draftmill.spot_check WHERE batch = 'race'") == [(1,)]
         numbers = sample(stack, "race")[:8]
-        scores = [(n, points, person) for n in numbers
-                  for points, person in ((1, "Ana"), (5, "Ana"), (2, "Bo"))]
+        scores = [
+            (n, points, person)
+            for n in numbers
+            for points, person in ((1, "Ana"), (5, "Ana"), (2, "Bo"))
+        ]
         list(pool.map(lambda words: score(stack, *words), scores))
     assert status(stack, "race", "n_checked, n_defects") == (8, 8)
-    assert stack.sql("SELECT max(score), (SELECT count(*) FROM draftmill.withdrawal "
-                     "WHERE job_no = ANY(%s)) FROM draftmill.v_score WHERE batch = 'race'",
-                     [numbers]) == [(2, 8)]
+    assert stack.sql(
+        (
+            "SELECT max(score), (SELECT count(*) FROM draftmill.withdrawal "
+            "WHERE job_no = ANY(%s)) FROM draftmill.v_score WHERE batch = 'race'"
+        ),
+        [numbers],
+    ) == [(2, 8)]
 
 
 # ---- the command ----
+
 
 def test_the_command_draws_the_sample_and_reports_its_scores(stack):
     def result(*words, exit_status=0):
@@ -282,10 +341,15 @@ def test_the_command_draws_the_sample_and_reports_its_scores(stack):
     missed = result(exit_status=1)
     assert (missed["state"], missed["bound_percent"], missed["stricter"]) == ("missed", 3.2, None)
     assert [command(stack, "drawn", "--target", t).returncode for t in ("1", "0", "2.55", "x")] == [
-        65, 64, 64, 64]
+        65,
+        64,
+        64,
+        64,
+    ]
 
 
 # ---- with a worker ----
+
 
 @pytest.fixture(scope="module")
 def live():
@@ -303,8 +367,12 @@ def live():
 
 def test_a_defect_goes_to_review_if_held_and_is_withdrawn_if_released(live):
     held = [job(f"held-{i}", batch="held", hold=True) for i in range(2)]
-    send(live, *held, job("approved", batch="held", hold=True, stakes="high"),
-         job("out", batch="out", profile="customer-email"))
+    send(
+        live,
+        *held,
+        job("approved", batch="held", hold=True, stakes="high"),
+        job("out", batch="out", profile="customer-email"),
+    )
     wait_ended(live, "held-0", "held-1", "approved", "out")
     reviews.decide(live, reviews.review_of(live, "approved"), "approve")
     reviews.wait_settled(live)
@@ -330,7 +398,8 @@ def test_a_defect_goes_to_review_if_held_and_is_withdrawn_if_released(live):
     (output,) = json.loads(command(live, "out", "--json").stdout)["sample"]
     assert output["was_released"] and output["fields"] == published("fields")["out"]
     assert wait_until(lambda: published("withdrawn_key")) == {
-        "out": published("delivery_key")["out"]}
+        "out": published("delivery_key")["out"]
+    }
     assert not live.draftmill("export", "--batch", "out", "--json").stdout
     reviews.wait_settled(live)
     live.draftmill("verify")
@@ -338,13 +407,18 @@ def test_a_defect_goes_to_review_if_held_and_is_withdrawn_if_released(live):
 
 def test_a_rerun_allows_a_new_check(live):
     send(live, *(job(f"redo-{i}", batch="redo", hold=True) for i in range(3)))
-    wait_until(lambda: len(live.sql("SELECT FROM draftmill.v_held_output WHERE batch = 'redo'")) == 3)
+    wait_until(
+        lambda: len(live.sql("SELECT FROM draftmill.v_held_output WHERE batch = 'redo'")) == 3
+    )
     start(live, "redo")
     score_rest(live, "redo", defects=1)
     first = sample(live, "redo")
     wait_until(lambda: live.sql("SELECT FROM draftmill.v_review WHERE batch = 'redo'"))
-    replace_in(f"{os.path.dirname(live.config)}/profiles/customer-letter.yaml",
-               "never blame the customer.", "never blame the customer. Be kind.")
+    replace_in(
+        f"{os.path.dirname(live.config)}/profiles/customer-letter.yaml",
+        "never blame the customer.",
+        "never blame the customer. Be kind.",
+    )
     live.draftmill("rerun", "--batch", "redo")
     reviews.wait_settled(live)
     with refused():

@@ -37,8 +37,13 @@ def ruled(stack, tmp_path):
 
 
 def stakes(stack, prefix):
-    return dict((id, (stakes, by)) for id, stakes, by in stack.sql(
-        "SELECT id, stakes, stakes_source FROM draftmill.job WHERE starts_with(id, %s)", [prefix]))
+    return dict(
+        (id, (stakes, by))
+        for id, stakes, by in stack.sql(
+            "SELECT id, stakes, stakes_source FROM draftmill.job WHERE starts_with(id, %s)",
+            [prefix],
+        )
+    )
 
 
 def test_the_highest_stakes_win_and_their_source_is_recorded(stack, ruled):
@@ -47,19 +52,47 @@ def test_the_highest_stakes_win_and_their_source_is_recorded(stack, ruled):
         "none": ({"note": "12"}, {}, "normal", "profile", passed),
         "low": ({"note": "12"}, {"stakes": "low"}, "normal", "profile", passed),
         "own": ({"note": "12"}, {"stakes": "high"}, "high", "job", person),
-        "segment": ({"segment": "Churn-Risk"}, {"stakes": "low"}, "high", "stakes_rules[0] segment", person),
+        "segment": (
+            {"segment": "Churn-Risk"},
+            {"stakes": "low"},
+            "high",
+            "stakes_rules[0] segment",
+            person,
+        ),
         "court": ({"note": "COURT"}, {}, "high", "stakes_rules[1] note", person),
-        "both": ({"segment": "churn-risk", "note": "court"}, {"stakes": "high"}, "high", "job", person),
+        "both": (
+            {"segment": "churn-risk", "note": "court"},
+            {"stakes": "high"},
+            "high",
+            "job",
+            person,
+        ),
     }
-    send(stack, *(job(f"stakes-{id}", variables=variables, **fields) for id, (variables, fields, *_) in expected.items()))
+    send(
+        stack,
+        *(
+            job(f"stakes-{id}", variables=variables, **fields)
+            for id, (variables, fields, *_) in expected.items()
+        ),
+    )
     drain(stack, env=ruled)
     assert ends(stack, "stakes-") == {f"stakes-{id}": end for id, (*_, end) in expected.items()}
-    assert stakes(stack, "stakes-") == {f"stakes-{id}": (level, by) for id, (_, _, level, by, _) in expected.items()}
+    assert stakes(stack, "stakes-") == {
+        f"stakes-{id}": (level, by) for id, (_, _, level, by, _) in expected.items()
+    }
     verify.everything(stack)  # they are in the chain
-    shown = stack.draftmill("show", "--full", "stakes-court", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
+    shown = stack.draftmill(
+        "show",
+        "--full",
+        "stakes-court",
+        "--database.conninfo",
+        stack.conninfo_of("draftmill_reader"),
+    ).stdout
     golden(lines_with(shown, "stakes_rules[1]"))
-    (payload,), = stack.sql("SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING (job_no) "
-                            "WHERE id = 'stakes-segment' AND kind = 'opened'")
+    ((payload,),) = stack.sql(
+        "SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING"
+        " (job_no) WHERE id = 'stakes-segment' AND kind = 'opened'"
+    )
     review = json.loads(payload)
     with open(f"{ROOT}/config/schema/review-opened.schema.json") as schema:
         Draft202012Validator(json.load(schema)).validate(review)
@@ -73,21 +106,34 @@ def triage(id, verdict, **fields):
 def test_a_field_escalates_its_job_and_is_named_as_the_cause(stack, ruled):
     send(stack, triage("field-real", "Real"), triage("field-open", "needs a person"))
     drain(stack, env=ruled)
-    assert ends(stack, "field-") == {"field-real": ("direct", "oneshot"), "field-open": ("escalated", "high_stakes")}
+    assert ends(stack, "field-") == {
+        "field-real": ("direct", "oneshot"),
+        "field-open": ("escalated", "high_stakes"),
+    }
     verify.everything(stack)
-    shown = stack.draftmill("show", "field-open", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
+    shown = stack.draftmill(
+        "show", "field-open", "--database.conninfo", stack.conninfo_of("draftmill_reader")
+    ).stdout
     golden(lines_with(shown, "stakes_rules[0]"))
-    (*in_view, payload), = stack.sql(
+    ((*in_view, payload),) = stack.sql(
         "SELECT stakes, stakes_source, convert_from(b.payload, 'UTF8') FROM draftmill.outbox b "
-        "JOIN draftmill.v_job USING (job_no) WHERE id = 'field-open' AND kind = 'opened'")
+        "JOIN draftmill.v_job USING (job_no) WHERE id = 'field-open' AND kind = 'opened'"
+    )
     review = json.loads(payload)
-    assert in_view == [review["stakes"], review["stakes_source"]] == ["high", "stakes_rules[0] verdict"]
+    assert (
+        in_view
+        == [review["stakes"], review["stakes_source"]]
+        == ["high", "stakes_rules[0] verdict"]
+    )
 
 
 def test_the_web_ui_names_the_rule_and_the_value(stack):
-    expected = {"stakes-segment": ["stakes_rules[0]", "segment", "Churn-Risk"],
-                "stakes-court": ["stakes_rules[1]", "規制当局", "COURT"],
-                "field-open": ["stakes_rules[0]", "harmless", "needs a person"], "stakes-own": []}
+    expected = {
+        "stakes-segment": ["stakes_rules[0]", "segment", "Churn-Risk"],
+        "stakes-court": ["stakes_rules[1]", "規制当局", "COURT"],
+        "field-open": ["stakes_rules[0]", "harmless", "needs a person"],
+        "stakes-own": [],
+    }
     numbers = dict(stack.sql("SELECT id, job_no FROM draftmill.job"))
     with WebUI(stack, operators=["olga"]) as ui:
         for id, values in expected.items():
@@ -99,7 +145,11 @@ def test_the_web_ui_names_the_rule_and_the_value(stack):
 
 def test_escalations_by_a_field_do_not_count_when_a_batch_pauses_itself(stack, ruled):
     worker = stack.start_worker(env=ruled)
-    for name, verdict, n in (("open", "needs a person", 200), ("real", "real", 138), ("long", "far too many words", 62)):
+    for name, verdict, n in (
+        ("open", "needs a person", 200),
+        ("real", "real", 138),
+        ("long", "far too many words", 62),
+    ):
         send(stack, *(triage(f"pause-{name}-{i}", verdict, batch="triage") for i in range(n)))
         wait_until(lambda: len(ends(stack, f"pause-{name}")) == n, every_s=0.2)
     (event,) = wait_until(lambda: events(worker, "batch_auto_paused"))
@@ -117,7 +167,10 @@ def test_a_worker_that_takes_the_job_over_keeps_them(stack, ruled):
     stack.model.control(latency_ms=-1)
     drain(stack)  # under the profile that it came with
     assert ends(stack, "taken-over") == {"taken-over": ("escalated", "high_stakes")}
-    assert stack.sql("SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id = 'taken-over' AND input = 'resumed'") == [(1,)]
+    assert stack.sql(
+        "SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id ="
+        " 'taken-over' AND input = 'resumed'"
+    ) == [(1,)]
     verify.everything(stack, lost=True)
 
 

@@ -13,22 +13,38 @@ FOREVER_MS = 10**9
 SHORT_LEASE_MS = 2000
 EX_TEMPFAIL = 75
 
-pytestmark = pytest.mark.skipif(os.path.exists(DRAFTMILL) and b"DRAFTMILL_FAILPOINT" not in pathlib.Path(DRAFTMILL).read_bytes(),
-                                reason=f"{DRAFTMILL} has no failpoints")
+pytestmark = pytest.mark.skipif(
+    os.path.exists(DRAFTMILL)
+    and b"DRAFTMILL_FAILPOINT" not in pathlib.Path(DRAFTMILL).read_bytes(),
+    reason=f"{DRAFTMILL} has no failpoints",
+)
 
 
 def start(stack, id, action, *words):
     """Starts a worker that does `action` when it parses a response for the job `id`."""
-    return stack.start_worker(*words, env={"DRAFTMILL_FAILPOINT": f"response:{id}", "TEST_FAILPOINT_ACTION": str(action)})
+    return stack.start_worker(
+        *words, env={"DRAFTMILL_FAILPOINT": f"response:{id}", "TEST_FAILPOINT_ACTION": str(action)}
+    )
 
 
 def crashes(stack, id):
-    return stack.sql("SELECT count(*) FROM draftmill.crash JOIN draftmill.job ON target = job_no::text WHERE id = %s", [id])[0][0]
+    return stack.sql(
+        (
+            "SELECT count(*) FROM draftmill.crash JOIN draftmill.job ON target = job_no::text WHERE"
+            " id = %s"
+        ),
+        [id],
+    )[0][0]
 
 
 def stat(worker):
     """The fields of the main thread in proc(5), from its state on."""
-    return pathlib.Path(f"/proc/{worker.pid}/task/{worker.pid}/stat").read_text().rpartition(")")[2].split()
+    return (
+        pathlib.Path(f"/proc/{worker.pid}/task/{worker.pid}/stat")
+        .read_text()
+        .rpartition(")")[2]
+        .split()
+    )
 
 
 def send_and_wait_for_stall(stack, worker, id):
@@ -68,12 +84,17 @@ def test_a_stall_that_the_watchdog_ends(stack):
 
 
 def test_a_stall_is_forgotten_once_the_lease_is_renewed(stack):
-    worker = stack.start_worker(env={"DRAFTMILL_FAILPOINT": "parse:excused", "TEST_FAILPOINT_ACTION": "700"})
+    worker = stack.start_worker(
+        env={"DRAFTMILL_FAILPOINT": "parse:excused", "TEST_FAILPOINT_ACTION": "700"}
+    )
     before = stack.sql("SELECT count(*) FROM draftmill.crash")
     send(stack, job("excused"))
     wait_until(lambda: ends(stack, "excused"))
     leases = set()  # The worker has seen a renewal when it sends the next one.
-    wait_until(lambda: leases.update(stack.sql("SELECT max(lease_until) FROM draftmill.worker_lease")) or len(leases) > 2)
+    wait_until(
+        lambda: leases.update(stack.sql("SELECT max(lease_until) FROM draftmill.worker_lease"))
+        or len(leases) > 2
+    )
     stack.bury(worker)
     assert worker.wait() == EX_TEMPFAIL
     drain(stack)
@@ -84,8 +105,13 @@ def test_a_job_that_stalls_forever_becomes_poison_without_a_shared_state_directo
     def is_poison():
         nonlocal worker
         if not worker or not worker.alive:  # On a busy machine, a short lease can be lost anyway.
-            worker = start(stack, "forever", FOREVER_MS, f"--worker.lease_timeout_ms={SHORT_LEASE_MS}",
-                           f"--worker.state_dir={stack.folder}/container-{len(stack.workers)}")
+            worker = start(
+                stack,
+                "forever",
+                FOREVER_MS,
+                f"--worker.lease_timeout_ms={SHORT_LEASE_MS}",
+                f"--worker.state_dir={stack.folder}/container-{len(stack.workers)}",
+            )
         return ends(stack, "forever")
 
     worker = None
@@ -112,4 +138,7 @@ def test_a_worker_that_is_frozen_within_a_step_blames_no_job(stack):
     assert worker.wait() == EX_TEMPFAIL
     end(stack, worker)
     drain(stack)
-    assert (crashes(stack, "frozen"), ends(stack, "frozen")) == (0, {"frozen": ("passed", "no_issues")})
+    assert (crashes(stack, "frozen"), ends(stack, "frozen")) == (
+        0,
+        {"frozen": ("passed", "no_issues")},
+    )

@@ -33,9 +33,17 @@ def rows(prefix, plan="Team", n=8):
 
 
 def start(stack, *words, **env):
-    return subprocess.Popen([DRAFTMILL, *words], cwd=ROOT, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                            stderr=subprocess.PIPE,
-                            env=stack.environment(DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of(OPERATOR), SUDO_USER="ana", **env))
+    return subprocess.Popen(
+        [DRAFTMILL, *words],
+        cwd=ROOT,
+        text=True,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        env=stack.environment(
+            DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of(OPERATOR), SUDO_USER="ana", **env
+        ),
+    )
 
 
 def finish(process, input=None, status=0):
@@ -53,7 +61,18 @@ def lines(jobs):
 
 
 def start_submit(stack, batch, options="", **env):
-    return start(stack, "submit", "--profile", "customer-letter", "--batch", batch, "--json", *options.split(), "-", **env)
+    return start(
+        stack,
+        "submit",
+        "--profile",
+        "customer-letter",
+        "--batch",
+        batch,
+        "--json",
+        *options.split(),
+        "-",
+        **env,
+    )
 
 
 def submit(stack, batch, jobs, options="", status=0):
@@ -63,13 +82,27 @@ def submit(stack, batch, jobs, options="", status=0):
 
 def kill_submit(stack, batch, jobs, options="", before=0):
     """Kills `submit` before it sends the job at that position, and expires its lease."""
-    finish(start_submit(stack, batch, options, DRAFTMILL_FAILPOINT=f"send:{jobs[before]['id']}"), lines(jobs), -signal.SIGABRT)
+    finish(
+        start_submit(stack, batch, options, DRAFTMILL_FAILPOINT=f"send:{jobs[before]['id']}"),
+        lines(jobs),
+        -signal.SIGABRT,
+    )
     assert waits(stack, batch)["sending"] == len(jobs)
-    stack.sql("UPDATE draftmill.submission SET lease_until = now() WHERE batch = %s AND abandoned_at IS NULL", [batch])
+    stack.sql(
+        (
+            "UPDATE draftmill.submission SET lease_until = now() WHERE batch = %s AND abandoned_at"
+            " IS NULL"
+        ),
+        [batch],
+    )
 
 
 def waits(stack, batch):
-    return dict(stack.sql("SELECT waiting_for, n_jobs FROM draftmill.v_batch_wait WHERE batch = %s", [batch]))
+    return dict(
+        stack.sql(
+            "SELECT waiting_for, n_jobs FROM draftmill.v_batch_wait WHERE batch = %s", [batch]
+        )
+    )
 
 
 def size(stack, batch):
@@ -77,11 +110,24 @@ def size(stack, batch):
 
 
 def delivered(stack, prefix):
-    """Returns what a sender would deliver: the id and the plan of each event with a delivery key."""
-    plans = dict(stack.sql("SELECT draftmill.delivery_key(source, id, revision)::text, "
-                           "draftmill.variables_of(payload) ->> 'plan' FROM draftmill.job WHERE starts_with(id, %s)", [f"{prefix}-"]))
+    """Returns what a sender would deliver: the id and the plan of each event with a
+    delivery key."""
+    plans = dict(
+        stack.sql(
+            (
+                "SELECT draftmill.delivery_key(source, id, revision)::text,"
+                " draftmill.variables_of(payload) ->> 'plan' FROM draftmill.job WHERE"
+                " starts_with(id, %s)"
+            ),
+            [f"{prefix}-"],
+        )
+    )
     events = [json.loads(record.value) for record in stack.consume("draftmill.results")]
-    sent = {event["delivery_key"]: event["job"]["id"] for event in events if event.get("delivery_key") in plans}
+    sent = {
+        event["delivery_key"]: event["job"]["id"]
+        for event in events
+        if event.get("delivery_key") in plans
+    }
     return sorted((id, plans[key]) for key, id in sent.items())
 
 
@@ -90,15 +136,21 @@ def each_gets(jobs):
 
 
 def change_profile(stack):
-    replace_in(pathlib.Path(stack.config).parent / "profiles/customer-letter.yaml", "never blame the customer.",
-               "never blame the customer. Be kind.")
+    replace_in(
+        pathlib.Path(stack.config).parent / "profiles/customer-letter.yaml",
+        "never blame the customer.",
+        "never blame the customer. Be kind.",
+    )
 
 
 def places(stack, id):
-    return stack.sql("SELECT revision, batch, held FROM draftmill.job WHERE id = %s ORDER BY 1", [id])
+    return stack.sql(
+        "SELECT revision, batch, held FROM draftmill.job WHERE id = %s ORDER BY 1", [id]
+    )
 
 
 # ---- corrections ----
+
 
 def test_a_release_does_not_overtake_a_correction(stack):
     submit(stack, "a", rows("a"), "--hold")
@@ -154,10 +206,16 @@ def test_a_correction_in_another_batch_stops_the_held_text_and_keeps_a_hold(stac
 def reading(stack, batch, jobs, options, status):
     """Runs a `submit` that has classified its jobs, but has not recorded them yet."""
     process = start_submit(stack, batch, options)
-    process.stdin.write(lines(jobs + rows(f"{batch}-filler", n=1000)))  # more than a chunk and a pipe
+    process.stdin.write(
+        lines(jobs + rows(f"{batch}-filler", n=1000))
+    )  # more than a chunk and a pipe
     process.stdin.flush()
-    wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE datname = current_database() "
-                                 "AND state = 'idle' AND query ~ 'submit_known'"))
+    wait_until(
+        lambda: stack.sql(
+            "SELECT FROM pg_stat_activity WHERE datname = current_database() "
+            "AND state = 'idle' AND query ~ 'submit_known'"
+        )
+    )
     yield
     golden(finish(process, status=status).stderr.splitlines()[-1])
     assert not stack.sql("SELECT FROM draftmill.submission WHERE n_jobs > 1000")
@@ -194,6 +252,7 @@ def test_a_correction_that_becomes_a_dead_letter_blocks_the_release(stack):
 
 # ---- interrupted submissions ----
 
+
 def test_submitting_again_completes_a_killed_submission(stack):
     kill_submit(stack, "f", rows("f"), "--hold", before=5)
     assert size(stack, "f") == (0, 8)
@@ -218,7 +277,9 @@ def test_a_release_as_is_leaves_out_the_texts_that_were_being_corrected(stack):
     assert (result["abandoned"], result["queued"], result["never"][0]["n"]) == (3, 5, 3)
     drain(stack)
     assert delivered(stack, "g") == each_gets(rows("g")[3:]) and waits(stack, "g") == {}
-    assert stack.sql("SELECT abandoned_by FROM draftmill.submission WHERE batch = 'g' ORDER BY at") == [(None,), ("ana",)]
+    assert stack.sql(
+        "SELECT abandoned_by FROM draftmill.submission WHERE batch = 'g' ORDER BY at"
+    ) == [(None,), ("ana",)]
 
     assert submit(stack, "g", rows("g", "Pro", n=3))["sent"] == 3
     drain(stack)
@@ -265,32 +326,55 @@ def test_the_web_ui_completes_or_abandons_an_incomplete_batch(stack):
         submit(stack, "k", [job("k-unread")])
         golden(olga.post("/rerun", page, name="k").text_of("[role=alert]"))
         assert "/batch/abandon" not in olga.follow(olga.post("/batch/abandon", page, name="k")).html
-        assert stack.sql("SELECT abandoned_by FROM draftmill.submission WHERE batch = 'k' ORDER BY at") == [("olga",), (None,)]
+        assert stack.sql(
+            "SELECT abandoned_by FROM draftmill.submission WHERE batch = 'k' ORDER BY at"
+        ) == [("olga",), (None,)]
 
-        file = "id,task,customer,plan,reference,segment\nl-new,Confirm the plan.,Baker,Team,R-1,new\n"
+        file = (
+            "id,task,customer,plan,reference,segment\nl-new,Confirm the plan.,Baker,Team,R-1,new\n"
+        )
         golden(olga.upload(file, profile="customer-letter", name="k").text_of("[role=alert]"))
-        assert olga.follow(olga.upload(file, profile="customer-letter", name="l")).text_of("h1").endswith(" l")
+        assert (
+            olga.follow(olga.upload(file, profile="customer-letter", name="l"))
+            .text_of("h1")
+            .endswith(" l")
+        )
 
         def budget_of_upload():
-            return float(suggested_budget(olga.follow(olga.upload(file, profile="customer-letter", name="l"))))
+            return float(
+                suggested_budget(
+                    olga.follow(olga.upload(file, profile="customer-letter", name="l"))
+                )
+            )
 
         unlimited = budget_of_upload()
         stack.draftmill("batch", "budget", "l", "0.01")
-        assert unlimited > 2 * budget_of_upload(), "without a budget, it covers all jobs of the batch"
+        assert (
+            unlimited > 2 * budget_of_upload()
+        ), "without a budget, it covers all jobs of the batch"
         stack.draftmill("batch", "budget", "l", "77")
         assert budget_of_upload() == 77
 
 
 # ---- messages of other producers ----
 
+
 def test_a_new_revision_stays_in_the_hold_and_the_budget(stack):
     submit(stack, 'm "1"', rows("m", n=2), "--hold")
     submit(stack, "n", [job("n-open", stakes="high"), job("n-done")], "--budget 5")
     drain(stack)
     submit(stack, 'm "1"', [job("m-unread")])
-    send(stack, job("m-same-commit", batch="m-own", hold=True),
-         *(job(id, revision=1, batch="other") for id in ("m-0", "m-unread", "m-same-commit", "n-open", "n-done")),
-         job("m-1", revision=1, not_after="2020-01-01T00:00:00Z"), job("m-1", revision=2, hold=False), partition=0)
+    send(
+        stack,
+        job("m-same-commit", batch="m-own", hold=True),
+        *(
+            job(id, revision=1, batch="other")
+            for id in ("m-0", "m-unread", "m-same-commit", "n-open", "n-done")
+        ),
+        job("m-1", revision=1, not_after="2020-01-01T00:00:00Z"),
+        job("m-1", revision=2, hold=False),
+        partition=0,
+    )
     drain(stack)
     for id in ("m-0", "m-1", "m-unread"):
         assert {place[1:] for place in places(stack, id)} == {('m "1"', True)}
@@ -301,21 +385,39 @@ def test_a_new_revision_stays_in_the_hold_and_the_budget(stack):
 
 
 def test_an_older_revision_never_goes_out_after_a_newer_one_is_known(stack):
-    passing = {"draft": "Dear Baker, your plan is now Team. Your reference is R-s-draft.", "profile": "unreviewed"}
+    passing = {
+        "draft": "Dear Baker, your plan is now Team. Your reference is R-s-draft.",
+        "profile": "unreviewed",
+    }
     profiles = pathlib.Path(stack.config).parent / "profiles"
-    (profiles / "unreviewed.yaml").write_text("task: Confirm.\nmodels: {generator: drafting}\nmode: repair\n"
-                                              "limits: {max_cost_usd: 0.10}\n")
+    (profiles / "unreviewed.yaml").write_text(
+        "task: Confirm.\nmodels: {generator: drafting}\nmode: repair\n"
+        "limits: {max_cost_usd: 0.10}\n"
+    )
     submit(stack, "s", [job("s-held", revision=10)], "--hold")
     drain(stack)
-    send(stack, job("s-held", revision=5), job("s-unread"), job("s-draft", **passing), job("s-control", **passing))
-    corrections = [job(id, revision=1, variables={"plan": "Pro"}) for id in ("s-unread", "s-draft", "s-both")]
+    send(
+        stack,
+        job("s-held", revision=5),
+        job("s-unread"),
+        job("s-draft", **passing),
+        job("s-control", **passing),
+    )
+    corrections = [
+        job(id, revision=1, variables={"plan": "Pro"}) for id in ("s-unread", "s-draft", "s-both")
+    ]
     submit(stack, "s-2", [job("s-both"), *corrections])
     drain(stack)
     assert delivered(stack, "s") == each_gets([*corrections, job("s-control")])
 
     send(stack, job("s-last", revision=2**53 - 1))
     drain(stack)
-    assert submit(stack, "s-2", [job("s-last", variables={"plan": "Pro"})], "--changed rewrite", REFUSED)["invalid"] == 1
+    assert (
+        submit(
+            stack, "s-2", [job("s-last", variables={"plan": "Pro"})], "--changed rewrite", REFUSED
+        )["invalid"]
+        == 1
+    )
 
 
 def test_an_expired_revision_does_not_end_a_paused_budget(stack):
@@ -323,7 +425,11 @@ def test_an_expired_revision_does_not_end_a_paused_budget(stack):
     run(stack, "batch pause t")
     worker = stack.start_worker()
     send(stack, job("t-0", revision=1, not_after="2020-01-01T00:00:00Z"))
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_job WHERE id = 't-0' AND stop_reason = 'expired'"))
+    wait_until(
+        lambda: stack.sql(
+            "SELECT FROM draftmill.v_job WHERE id = 't-0' AND stop_reason = 'expired'"
+        )
+    )
     send(stack, job("t-0", revision=2, batch="other"))
     assert wait_until(lambda: places(stack, "t-0")[2:]) == [(2, "t", False)]
     run(stack, "batch cancel t")
@@ -335,10 +441,15 @@ def test_a_message_cannot_name_a_job_or_take_a_submitted_revision(stack):
     drain(stack)
     review = reviews.review_of(stack, "o-review")
     kill_submit(stack, "o", [job("o-reserved")])
-    send(stack, job("o-review", revision=1, replaces=str(review.job_no)), job("o-reserved", variables={"plan": "Pro"}))
+    send(
+        stack,
+        job("o-review", revision=1, replaces=str(review.job_no)),
+        job("o-reserved", variables={"plan": "Pro"}),
+    )
     drain(stack)
-    assert stack.sql("SELECT id, reason FROM draftmill.dead_letter WHERE id LIKE 'o-%%' ORDER BY 1") == [
-        ("o-reserved", "out_of_range"), ("o-review", "out_of_range")]
+    assert stack.sql(
+        "SELECT id, reason FROM draftmill.dead_letter WHERE id LIKE 'o-%%' ORDER BY 1"
+    ) == [("o-reserved", "out_of_range"), ("o-review", "out_of_range")]
     assert reviews.review_of(stack, "o-review") == review
 
 
@@ -357,6 +468,7 @@ def test_a_hold_applies_before_the_workers_hear_of_it(stack):
 
 # ---- everything together ----
 
+
 def test_racing_commands_and_killed_workers_deliver_the_last_accepted_text_once(stack):
     seed = random.randrange(1 << 32)
     print(f"seed {seed}")
@@ -367,7 +479,14 @@ def test_racing_commands_and_killed_workers_deliver_the_last_accepted_text_once(
 
     def correct(plan, delay_s):
         time.sleep(delay_s)
-        if finish(start_submit(stack, "r", "--hold --changed rewrite"), lines(rows("r", plan, 40)), None).returncode == 0:
+        if (
+            finish(
+                start_submit(stack, "r", "--hold --changed rewrite"),
+                lines(rows("r", plan, 40)),
+                None,
+            ).returncode
+            == 0
+        ):
             accepted.append(plan)
 
     def command(line, delay_s):
@@ -375,8 +494,15 @@ def test_racing_commands_and_killed_workers_deliver_the_last_accepted_text_once(
         run(stack, line, None)
 
     change_profile(stack)
-    racers = [threading.Thread(target=target, args=(what, rng.uniform(0, 0.5))) for target, what in (
-        (correct, "Basic"), (correct, "Pro"), (command, "rerun --batch r"), (command, "batch release r"))]
+    racers = [
+        threading.Thread(target=target, args=(what, rng.uniform(0, 0.5)))
+        for target, what in (
+            (correct, "Basic"),
+            (correct, "Pro"),
+            (command, "rerun --batch r"),
+            (command, "batch release r"),
+        )
+    ]
     stack.model.control(latency_ms=HELD_MS)
     for racer in racers:
         racer.start()
@@ -389,7 +515,9 @@ def test_racing_commands_and_killed_workers_deliver_the_last_accepted_text_once(
     drain(stack)
     run(stack, "batch release r")
     drain(stack)
-    assert delivered(stack, "r") in [each_gets(rows("r", plan, 40)) for plan in accepted or ["Team"]]
+    assert delivered(stack, "r") in [
+        each_gets(rows("r", plan, 40)) for plan in accepted or ["Team"]
+    ]
 
 
 def test_the_audit_trail_verifies_and_covers_an_abandonment(stack):
@@ -400,12 +528,19 @@ def test_the_audit_trail_verifies_and_covers_an_abandonment(stack):
 
 def test_erase_says_that_a_correction_is_still_on_its_way(stack):
     def erase(status):
-        return run(stack, f"erase --data-subject person --database.conninfo {privacy}", status).stdout
+        return run(
+            stack, f"erase --data-subject person --database.conninfo {privacy}", status
+        ).stdout
 
     privacy = "postgresql:///?" + "&".join(stack.conninfo_of("draftmill_privacy").split())
     submit(stack, "q", [job("q-0", data_subject="person")], "--hold")
     drain(stack)
-    submit(stack, "q", [job("q-0", data_subject="person", variables={"plan": "Pro"})], "--changed rewrite")
+    submit(
+        stack,
+        "q",
+        [job("q-0", data_subject="person", variables={"plan": "Pro"})],
+        "--changed rewrite",
+    )
     golden(without_numbers(erase(AGAIN).splitlines()[-1]))
     drain(stack)
     golden(erase(0).splitlines()[0])

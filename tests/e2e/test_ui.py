@@ -53,8 +53,10 @@ def test_an_empty_ui_says_so(ana):
 
 def test_a_review_shows_the_reason_the_draft_the_issues_and_the_variables(stack, ui, ana):
     (number,) = run_jobs(stack, "shown", {"scenario": "stubborn"})
-    snippet, advice = stack.sql("SELECT snippet, suggestion FROM draftmill.issue "
-                                "WHERE job_no = %s ORDER BY step_no DESC", [number])[0]
+    snippet, advice = stack.sql(
+        "SELECT snippet, suggestion FROM draftmill.issue WHERE job_no = %s ORDER BY step_no DESC",
+        [number],
+    )[0]
     page = ana.get("/review?batch=shown")
     for words in (advice, "Baker", "Confirm the change of plan."):
         assert words in page.text
@@ -62,12 +64,19 @@ def test_a_review_shows_the_reason_the_draft_the_issues_and_the_variables(stack,
     golden(page.text_of(".first"))
     assert f'class="bad">{snippet}</mark>' in page.html
     assert "/job?" not in page.html and "/batch?" not in page.html, "these are for operators"
-    golden(ui.person("佐藤", "ja,en;q=0.5").get("/review?batch=shown").text_of(".variables").partition(" Baker")[0])
+    golden(
+        ui.person("佐藤", "ja,en;q=0.5")
+        .get("/review?batch=shown")
+        .text_of(".variables")
+        .partition(" Baker")[0]
+    )
 
 
 def test_highlights_may_overlap_and_are_numbered_in_reading_order(stack, ana):
-    checks = [{"name": f"own-{i}", "type": "forbidden", "terms": [term]}
-              for i, term in enumerate(("guaranteed to", "Your plan"))]
+    checks = [
+        {"name": f"own-{i}", "type": "forbidden", "terms": [term]}
+        for i, term in enumerate(("guaranteed to", "Your plan"))
+    ]
     run_jobs(stack, "marks", email(FAILING_BODY, checks=checks))
     page = ana.get("/review?batch=marks")
     for words in ("1Your plan Dear", "changed 1your plan to", "be 23guaranteed to help"):
@@ -83,7 +92,8 @@ def test_a_decision_brings_the_next_review_and_can_be_undone(stack, ui, ana):
     for one in (answer, again):
         assert one.headers["Location"] == f"/review?after={first.job_no}&batch=next"
     assert decisions(stack, *numbers, columns="verdict, login") == [
-        ("approve", "draftmill_reviewer")]
+        ("approve", "draftmill_reviewer")
+    ]
     second = ana.follow(answer)
     assert "2 of 2" in second.text
     golden(without_numbers(second.text_of(".last")))
@@ -98,13 +108,21 @@ def test_a_decision_brings_the_next_review_and_can_be_undone(stack, ui, ana):
 def test_a_released_edit_cannot_be_undone(stack, ana):
     (number,) = run_jobs(stack, "out", email(FAILING_BODY))
     set_undo_seconds(stack, 0)
-    page = ana.follow(ana.decide(ana.get("/review?batch=out"), "edit", body=BODY.replace("\n", "\r\n")))
+    page = ana.follow(
+        ana.decide(ana.get("/review?batch=out"), "edit", body=BODY.replace("\n", "\r\n"))
+    )
     assert 'name="undo"' not in page.html
     late = ana.post("/undo", page, undo=number)
     assert late.status == 409 and "be glad" in late.text
     golden(late.text_of(".notice"))
-    assert wait_until(lambda: stack.sql(
-        "SELECT fields FROM draftmill.v_output WHERE job_no = %s", [number])[0][0])["body"] == BODY
+    assert (
+        wait_until(
+            lambda: stack.sql("SELECT fields FROM draftmill.v_output WHERE job_no = %s", [number])[
+                0
+            ][0]
+        )["body"]
+        == BODY
+    )
 
 
 def test_an_override_covers_only_the_failures_that_it_was_given_for(stack, ana):
@@ -143,8 +161,15 @@ def test_an_unchanged_text_keeps_its_issues_in_later_rounds(stack, ui, ana):
     golden(page.text_of(".first"))
     for _ in range(2):
         assert ana.decide(page, "revise", note="Remove that sentence.").status == 303
-        ((number,),) = wait_until(lambda: stack.sql(
-            "SELECT job_no FROM draftmill.v_review JOIN draftmill.job USING (job_no) WHERE parent_no = %s", [number]))
+        ((number,),) = wait_until(
+            lambda: stack.sql(
+                (
+                    "SELECT job_no FROM draftmill.v_review JOIN draftmill.job USING (job_no) WHERE"
+                    " parent_no = %s"
+                ),
+                [number],
+            )
+        )
         page = ana.get(f"/review/{number}")
         assert re.findall(r'class="bad">(.*?)</mark>', page.html) == marks
         assert 'data-key="a"' not in page.html
@@ -154,18 +179,22 @@ def test_an_unchanged_text_keeps_its_issues_in_later_rounds(stack, ui, ana):
     assert ana.decide(page, "reject").status == 303
 
 
-@pytest.mark.parametrize("body, rest", [
-    ("Dear Baker,\n\nOne. It is guaranteed. Two.", "Dear Baker,\n\nOne. Two."),
-    ("One. It is guaranteed.\n\nTwo.", "One.\n\nTwo."),
-    ("One.\n\nIt is guaranteed. Two.", "One.\n\nTwo."),
-    ("It is guaranteed. Two.", "Two."),
-    ("はい。絶対に大丈夫です。以上。", "はい。以上。")])
+@pytest.mark.parametrize(
+    "body, rest",
+    [
+        ("Dear Baker,\n\nOne. It is guaranteed. Two.", "Dear Baker,\n\nOne. Two."),
+        ("One. It is guaranteed.\n\nTwo.", "One.\n\nTwo."),
+        ("One.\n\nIt is guaranteed. Two.", "One.\n\nTwo."),
+        ("It is guaranteed. Two.", "Two."),
+        ("はい。絶対に大丈夫です。以上。", "はい。以上。"),
+    ],
+)
 def test_delete_sentence_opens_the_editor_without_it(stack, ana, body, rest):
     (number,) = run_jobs(stack, "delete", email(body, language="en" if body.isascii() else "ja"))
     link = ana.get(f"/review/{number}").links["1"].removesuffix("#edit")
     page = ana.get(link)
     assert f"\n{rest}</textarea>" in page.html and "panel open" in page.html
-    for at, length in ((0, 10 ** 6), (10 ** 6, 1), (-1, 2), (13, 1), (14, 1), (0, 20), (9, 1)):
+    for at, length in ((0, 10**6), (10**6, 1), (-1, 2), (13, 1), (14, 1), (0, 20), (9, 1)):
         assert ana.get(f"/review/{number}?delete={at}&length={length}").status == 200
     assert decisions(stack, number) == []
 
@@ -175,7 +204,9 @@ def test_all_languages_are_shown_until_a_filter_is_chosen_and_remembered(stack, 
     (german,) = run_jobs(stack, name, email(language="de"))
     assert ana.get(f"/review?batch={urllib.parse.quote(name)}").job_no == german
     for query in ("language=de&batch=", f"language=&batch={urllib.parse.quote(name)}"):
-        cookie = {"Cookie": "a=b; " + ana.get(f"/review?{query}").headers["Set-Cookie"].split(";")[0]}
+        cookie = {
+            "Cookie": "a=b; " + ana.get(f"/review?{query}").headers["Set-Cookie"].split(";")[0]
+        }
         page = ana.get("/review", cookie)
         assert page.job_no == german and "1 of 1" in page.text and "filter on" in page.html
     assert "filter on" not in ana.get("/review?language=&batch=", cookie).html
@@ -186,10 +217,14 @@ def test_all_languages_are_shown_until_a_filter_is_chosen_and_remembered(stack, 
 
 
 def test_the_queue_is_filtered_by_reason(stack, ana):
-    *high, other, last = run_jobs(stack, "reasons", {"stakes": "high"}, {"stakes": "high"},
-                                  {"scenario": "stubborn"}, email())
-    for reason, expected in (("high_stakes", high), ("max_iterations", [other]),
-                             ("not_high_stakes", [other, last])):
+    *high, other, last = run_jobs(
+        stack, "reasons", {"stakes": "high"}, {"stakes": "high"}, {"scenario": "stubborn"}, email()
+    )
+    for reason, expected in (
+        ("high_stakes", high),
+        ("max_iterations", [other]),
+        ("not_high_stakes", [other, last]),
+    ):
         assert sorted(skip_through(ana, f"reasons&reason={reason}")) == sorted(expected)
     page = ana.get("/review?batch=reasons&reason=not_high_stakes")
     assert re.search(r'value="high_stakes"[^(]*\(2\)', page.html)
@@ -205,8 +240,10 @@ def test_an_override_is_not_offered_if_the_check_forbids_it(stack, ana):
     page = ana.get("/review?batch=strict")
     assert page.consent is None and 'value="approve"' not in page.html
     golden(page.text_of(".first"))
-    for refused in (ana.decide(page, "approve", override="competitors"),
-                    ana.decide(page, "edit", body=BODY + " Rivalware.", override="competitors")):
+    for refused in (
+        ana.decide(page, "approve", override="competitors"),
+        ana.decide(page, "edit", body=BODY + " Rivalware.", override="competitors"),
+    ):
         assert refused.status == 422 and 'name="override"' not in refused.html
     assert decisions(stack, number) == []
     assert ana.decide(page, "edit", body=BODY).status == 303
@@ -216,16 +253,23 @@ def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
     numbers = run_jobs(stack, "haste", *[email()] * 8)
     pages = [ana.get(f"/review/{number}") for number in numbers]
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
-        statuses = set(pool.map(
-            lambda page: ana.post("/decide", page, verdict="reject").status, pages))
+        statuses = set(
+            pool.map(lambda page: ana.post("/decide", page, verdict="reject").status, pages)
+        )
     times = [at.timestamp() for (at,) in decisions(stack, *numbers, columns="at")]
     assert statuses == {303, 429}
     assert all(later - earlier >= 0.499 for earlier, later in zip(times, times[1:]))
 
 
 def test_what_is_due_comes_first_and_each_person_has_an_order(stack, ui, ana):
-    due, *rest = run_jobs(stack, "order", email(not_after=from_now(hours=23)), email(language="ja"),
-                          email(not_after=from_now(hours=25)), *[email()] * 10)
+    due, *rest = run_jobs(
+        stack,
+        "order",
+        email(not_after=from_now(hours=23)),
+        email(language="ja"),
+        email(not_after=from_now(hours=25)),
+        *[email()] * 10,
+    )
     hers, his = skip_through(ana, "order"), skip_through(ui.person("ben"), "order")
     assert hers[0] == his[0] == due and hers != his
     assert sorted(hers[1:]) == sorted(his[1:]) == sorted(rest)
@@ -244,8 +288,11 @@ def test_a_revised_output_returns_to_its_reviewer_first_and_at_most_twice(stack,
     page = ana.get(f"/review/{number}?batch=revise")
     for n_decided, note in enumerate(("Be warmer.", "Be brief."), 1):
         assert ana.decide(page, "revise", note=note).status == 303
-        ((number,),) = wait_until(lambda: stack.sql(
-            "SELECT job_no FROM draftmill.v_review WHERE changes_requested_by IS NOT NULL"))
+        ((number,),) = wait_until(
+            lambda: stack.sql(
+                "SELECT job_no FROM draftmill.v_review WHERE changes_requested_by IS NOT NULL"
+            )
+        )
         page = ana.get("/review?batch=revise")
         assert page.job_no == number and note in page.text and 'data-key="a"' in page.html
         assert "<ins>" in page.html
@@ -301,14 +348,17 @@ def test_a_defect_withdraws_the_output_and_cannot_be_undone(stack, ui):
     assert 'name="undo"' not in after.html
     golden(after.text_of("[role=status]").partition(":")[0])
     assert stack.sql("SELECT job_no, reason, actor, note FROM draftmill.withdrawal") == [
-        (page.job_no, "defect", "bo", "Wrong amount")]
+        (page.job_no, "defect", "bo", "Wrong amount")
+    ]
     assert bo.post("/score", after, undo=page.job_no).status == 409
     assert stack.sql("SELECT score FROM draftmill.v_score WHERE reviewer = 'bo'") == [(2,)]
     assert cy.get("/sample").job_no == after.job_no != page.job_no
 
     stack.sql("DELETE FROM draftmill.sample")
-    stack.sql("UPDATE draftmill.release SET ready_at = now() - interval '1 month' "
-              "WHERE job_no NOT IN %s", [(page.job_no, after.job_no)])
+    stack.sql(
+        "UPDATE draftmill.release SET ready_at = now() - interval '1 month' WHERE job_no NOT IN %s",
+        [(page.job_no, after.job_no)],
+    )
     assert cy.get("/sample").job_no == after.job_no
     assert stack.sql("SELECT job_no FROM draftmill.sample") == [(after.job_no,)]
 
@@ -354,19 +404,24 @@ def test_an_unfinished_sampling_blocks_no_page(stack, ana):
 
 def test_every_sentence_has_a_japanese_translation(stack):
     def read(pattern):
-        return "".join(open(path, encoding="utf-8").read()
-                       for path in glob.glob(f"{ROOT}/src/ui/{pattern}"))
+        return "".join(
+            open(path, encoding="utf-8").read() for path in glob.glob(f"{ROOT}/src/ui/{pattern}")
+        )
 
     words = collections.defaultdict(dict)
     for path in glob.glob(f"{ROOT}/src/ui/translations/*.json"):
         for table, entries in json.loads(read(path.removeprefix(f"{ROOT}/src/ui/"))).items():
             assert not words[table].keys() & entries, f"{path} repeats an entry of another file"
             words[table].update(entries)
-    said = re.findall(r'\btr\(\s*req,\s*"(.*?)",', re.sub(r'"\s+"', "", read("*.c") + read("*/*.c")))
+    said = re.findall(
+        r'\btr\(\s*req,\s*"(.*?)",', re.sub(r'"\s+"', "", read("*.c") + read("*/*.c"))
+    )
     assert len(said) > 20
     assert not {*said, *re.findall(r"{{_(.*?}?)}}(?!})", read("*/*.html"))} - set(words["ja"])
     for english, japanese in words["ja"].items():  # Japanese has no plurals, such as {n|job/jobs}
-        assert set(re.findall(r"{[^/}]+}", english)) == set(re.findall(r"{[^}]+}", japanese)), english
+        assert set(re.findall(r"{[^/}]+}", english)) == set(
+            re.findall(r"{[^}]+}", japanese)
+        ), english
     reasons = stack.sql("SELECT name FROM draftmill.stop_reason WHERE outcome = 'escalated'")
     # The web UI shows the loop's own sentence for any other reason.
     assert not set(words["reasons"]) - {name for (name,) in reasons}

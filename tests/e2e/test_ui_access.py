@@ -43,36 +43,47 @@ def connect(address):
 def status_of(address, *headers):
     with connect(address) as client:
         client.sendall(
-            "\r\n".join(["GET /dashboard HTTP/1.1", "Host: localhost", *headers, "", ""]).encode())
+            "\r\n".join(["GET /dashboard HTTP/1.1", "Host: localhost", *headers, "", ""]).encode()
+        )
         return int(client.recv(100).split()[1])
 
 
-@pytest.mark.parametrize("role, words", [
-    ("draftmill_worker", []),
-    ("draftmill_operator", []),
-    ("draftmill_reader", []),
-    ("postgres", []),
-    ("draftmill_reviewer", ["--listen", "0.0.0.0:0"]),
-    ("draftmill_reviewer", ["--listen", "[::]:0"]),
-    ("draftmill_reviewer", ["--listen", "localhost:0"]),
-    ("draftmill_reviewer", ["--socket", "/" + "x" * 200, "--name-header", "X-User"]),
-    ("draftmill_reviewer", ["--name-header", "X-User"]),
-    ("draftmill_reviewer", ["--secret-file", "/etc/passwd"]),
-    ("draftmill_reviewer", ["--token-file", "/etc/passwd"]),
-    ("draftmill_reviewer", ["--token-file", "token", "--socket", "socket"]),
-    ("draftmill_reviewer", ["--as", " "]),
-    ("draftmill_reviewer", ["--as", "ana", "--origin", "https://ui.example/"]),
-])
+@pytest.mark.parametrize(
+    "role, words",
+    [
+        ("draftmill_worker", []),
+        ("draftmill_operator", []),
+        ("draftmill_reader", []),
+        ("postgres", []),
+        ("draftmill_reviewer", ["--listen", "0.0.0.0:0"]),
+        ("draftmill_reviewer", ["--listen", "[::]:0"]),
+        ("draftmill_reviewer", ["--listen", "localhost:0"]),
+        ("draftmill_reviewer", ["--socket", "/" + "x" * 200, "--name-header", "X-User"]),
+        ("draftmill_reviewer", ["--name-header", "X-User"]),
+        ("draftmill_reviewer", ["--secret-file", "/etc/passwd"]),
+        ("draftmill_reviewer", ["--token-file", "/etc/passwd"]),
+        ("draftmill_reviewer", ["--token-file", "token", "--socket", "socket"]),
+        ("draftmill_reviewer", ["--as", " "]),
+        ("draftmill_reviewer", ["--as", "ana", "--origin", "https://ui.example/"]),
+    ],
+)
 def test_an_unsafe_setup_does_not_start(stack, role, words):
-    done = stack.draftmill("ui", "--database.conninfo", stack.conninfo_of(role), *words,
-                           check=False)
+    done = stack.draftmill(
+        "ui", "--database.conninfo", stack.conninfo_of(role), *words, check=False
+    )
     assert done.returncode == 78
     golden(done.stderr)
 
 
-@pytest.mark.parametrize("option, text", [
-    ("--secret-file", "short\n"), ("--token-file", "short\n"), ("--token-file", ""),
-    ("--token-file", "a token that has\ntwo lines")])
+@pytest.mark.parametrize(
+    "option, text",
+    [
+        ("--secret-file", "short\n"),
+        ("--token-file", "short\n"),
+        ("--token-file", ""),
+        ("--token-file", "a token that has\ntwo lines"),
+    ],
+)
 def test_an_unusable_secret_does_not_start(stack, tmp_path, option, text):
     (secret := tmp_path / "secret").touch(0o600)
     secret.write_text(text)
@@ -93,7 +104,15 @@ def test_a_name_counts_only_with_the_secret(ui):
 
 def test_an_operators_name_is_compared_byte_for_byte(ui):
     assert ui.person("olga").get("/jobs.csv").status == 200
-    for name in ("olga\u00a0", "\u3000olga", "olga\u2003", "olga\u200b", "\ufeffolga", "Olga", "\uff4flga"):
+    for name in (
+        "olga\u00a0",
+        "\u3000olga",
+        "olga\u2003",
+        "olga\u200b",
+        "\ufeffolga",
+        "Olga",
+        "\uff4flga",
+    ):
         assert ui.person("olga").get("/jobs.csv", {"X-Reviewer": name.encode()}).status == 403
 
 
@@ -101,8 +120,13 @@ def test_an_operators_name_is_compared_byte_for_byte(ui):
 def test_every_post_needs_our_origin_and_the_persons_token(ui, path):
     ana = ui.person("olga" if path.startswith("/batch") else "ana")
     page = ana.get("/review")
-    for origin in (None, "null", "http://evil.example", f"{ui.url}.evil.example",
-                   "http://127.0.0.1"):
+    for origin in (
+        None,
+        "null",
+        "http://evil.example",
+        f"{ui.url}.evil.example",
+        "http://127.0.0.1",
+    ):
         assert ana.post(path, page, {"Origin": origin}, verdict="reject").status == 403
     for relation in ("cross-site", "same-site"):
         assert ana.post(path, page, {"Sec-Fetch-Site": relation}, verdict="reject").status == 403
@@ -114,7 +138,11 @@ def test_every_post_needs_our_origin_and_the_persons_token(ui, path):
 
 def test_every_response_has_the_security_headers(ui):
     ana = ui.person("ana")
-    pages = [ana.get("/review"), ana.get("/../translations.json"), ana.get("/review", {"X-Reviewer": None})]
+    pages = [
+        ana.get("/review"),
+        ana.get("/../translations.json"),
+        ana.get("/review", {"X-Reviewer": None}),
+    ]
     script = ana.get("/ui.js?1")
     assert [page.headers["Cache-Control"] for page in pages] == ["no-store"] * 3
     assert "max-age=31536000" in script.headers["Cache-Control"]
@@ -122,27 +150,36 @@ def test_every_response_has_the_security_headers(ui):
         assert page.headers["X-Content-Type-Options"] == "nosniff"
         assert page.headers["Content-Security-Policy"] == (
             "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; "
-            "img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
+            "img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+        )
 
 
 def test_a_ui_for_one_person_serves_nobody_else(stack):
     with WebUI(stack, "--as", "ana") as own:
         boss = own.person("boss")
         assert ">ana<" in boss.get("/review").html
-        for headers in ({"Host": "evil.example"}, {"Host": "127.0.0.1.evil.example"},
-                        {"Host": "localhost:1.evil.example"}, {"X-Forwarded-For": "192.0.2.1"}):
+        for headers in (
+            {"Host": "evil.example"},
+            {"Host": "127.0.0.1.evil.example"},
+            {"Host": "localhost:1.evil.example"},
+            {"X-Forwarded-For": "192.0.2.1"},
+        ):
             assert boss.get("/review", headers).status == 403
         assert boss.get("/review", {"Host": "[::1]:8640"}).status == 200
         secure = {"Origin": own.url.replace("http", "https")}
         foreign = boss.post("/check", boss.get("/review"), secure)
         assert foreign.status == 403
         golden(foreign.text)
-        ask = (f"import http.client as h; c = h.HTTPConnection('127.0.0.1', {own.port}); "
-               "c.request('GET', '/'); print(c.getresponse().status)")
+        ask = (
+            f"import http.client as h; c = h.HTTPConnection('127.0.0.1', {own.port}); "
+            "c.request('GET', '/'); print(c.getresponse().status)"
+        )
         become = ["sudo", "-n"] if os.geteuid() else []
         assert "403\n" == subprocess.check_output(
             [*become, "setpriv", "--reuid=nobody", "/usr/bin/python3", "-c", ask],
-            text=True, cwd="/")
+            text=True,
+            cwd="/",
+        )
 
 
 def test_the_token_in_the_printed_address_is_exchanged_for_a_cookie(stack, tmp_path):
@@ -152,15 +189,25 @@ def test_the_token_in_the_printed_address_is_exchanged_for_a_cookie(stack, tmp_p
     with WebUI(stack, "--as", "ana", "--token-file", str(file), operators=["ana"]) as own:
         assert f"{own.url}/?token={token}\n" in own.process.log()
         ana = own.person("ana")
-        refused = [ana.get("/"), ana.get("/ui.js"), ana.get("/?token="), ana.get(f"/?token={token}x"),
-                   ana.request("HEAD", "/"), ana.request("POST", f"/check?token={token}", f"token={token}"),
-                   ana.get(f"/?token={token}", {"Host": "evil.example"})]
+        refused = [
+            ana.get("/"),
+            ana.get("/ui.js"),
+            ana.get("/?token="),
+            ana.get(f"/?token={token}x"),
+            ana.request("HEAD", "/"),
+            ana.request("POST", f"/check?token={token}", f"token={token}"),
+            ana.get(f"/?token={token}", {"Host": "evil.example"}),
+        ]
         assert [(page.status, page.headers["Set-Cookie"]) for page in refused] == [(403, None)] * 7
         golden(refused[0].text)
 
-        for path, location in (("/?", "/"), ("/jobs?batch=a%26b&q=%C3%A9&", "/jobs?batch=a%26b&q=%C3%A9"),
-                               ("//evil.example/?", "/evil.example/"), ("/%5Cevil.example?", "/%5Cevil.example"),
-                               ("/%09/evil.example?", "/%09/evil.example")):
+        for path, location in (
+            ("/?", "/"),
+            ("/jobs?batch=a%26b&q=%C3%A9&", "/jobs?batch=a%26b&q=%C3%A9"),
+            ("//evil.example/?", "/evil.example/"),
+            ("/%5Cevil.example?", "/%5Cevil.example"),
+            ("/%09/evil.example?", "/%09/evil.example"),
+        ):
             answer = ana.get(f"{path}token={token}")
             assert (answer.status, answer.headers["Location"]) == (303, location)
         cookie, *attributes = answer.headers["Set-Cookie"].split("; ")
@@ -187,24 +234,44 @@ def test_a_proxy_connects_through_a_private_socket(stack):
 
 
 def test_a_named_origin_is_the_only_one(stack):
-    with WebUI(stack, "--secret-file", f"{stack.folder}/ui-secret",
-              "--origin", "https://ui.example") as own:
+    with WebUI(
+        stack, "--secret-file", f"{stack.folder}/ui-secret", "--origin", "https://ui.example"
+    ) as own:
         ana = own.person("ana")
-        assert [ana.post("/check", ana.get("/review"), {"Origin": origin}).status for origin in
-                ("https://ui.example", "http://ui.example", own.url)] == [200, 403, 403]
+        assert [
+            ana.post("/check", ana.get("/review"), {"Origin": origin}).status
+            for origin in ("https://ui.example", "http://ui.example", own.url)
+        ] == [200, 403, 403]
 
 
 def test_broken_requests_are_refused_without_an_error(stack, ui):
     ana = ui.person("ana")
     page = ana.get("/review")
-    for junk in ("", "-1", "9" * 19, str(2 ** 63 - 1), "' or 1=1 --", '{"}', "%n%s", "\r\nX: y",
-                 "\0", b"\xff", "x" * 9000):
+    for junk in (
+        "",
+        "-1",
+        "9" * 19,
+        str(2**63 - 1),
+        "' or 1=1 --",
+        '{"}',
+        "%n%s",
+        "\r\nX: y",
+        "\0",
+        b"\xff",
+        "x" * 9000,
+    ):
         for field in ("job_no", "decision_id", "draft_no", "verdict"):
             answer = ana.post("/decide", page, **{"verdict": "reject", field: junk})
             assert answer.status in (400, 409)
         for path in ("/undo", "/score", "/check"):
             assert ana.post(path, page, undo=junk, job_no=junk, score=3).status in (400, 404, 409)
-        for path in ("/review/", "/review?after=", "/review?batch=", "/review?after=1&since=", "/sample?job_no="):
+        for path in (
+            "/review/",
+            "/review?after=",
+            "/review?batch=",
+            "/review?after=1&since=",
+            "/sample?job_no=",
+        ):
             assert ana.get(path + urllib.parse.quote(junk)).status in (200, 400, 404)
     for language in ("", ",;,", "*", '"}', b"\xff", "ja;q=", "en;q=nan", "en," * 999):
         assert ana.get("/review", {"Accept-Language": language}).status == 200

@@ -11,7 +11,7 @@ from patience import avoid_midnight
 from stack import Stack, own_config, replace_in, wait_until
 from ui import WebUI, email, run_jobs
 
-HOSTILE = "a&b ü\"><script>alert(1)</script>"
+HOSTILE = 'a&b ü"><script>alert(1)</script>'
 
 
 @pytest.fixture(scope="module")
@@ -51,17 +51,25 @@ def link(name, page="batch"):
 def plant_held(stack, name, n):
     stack.sql("SELECT draftmill.hold_batch(%s, 'Maya')", [name])
     first = planted.plant(stack, n, batch=name, escalates=0)
-    stack.sql("""UPDATE draftmill.job SET held = true WHERE job_no >= %(first)s;
+    stack.sql(
+        """UPDATE draftmill.job SET held = true WHERE job_no >= %(first)s;
         DELETE FROM draftmill.release WHERE job_no >= %(first)s;
         INSERT INTO draftmill.output_queue SELECT job_no, batch FROM draftmill.job
-        WHERE job_no >= %(first)s""", {"first": first})
+        WHERE job_no >= %(first)s""",
+        {"first": first},
+    )
     return first
 
 
 def score_sample(stack, name, defects=0):
-    stack.sql("SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Ana', CASE WHEN "
-              "row_number() OVER () <= %s THEN 2 ELSE 4 END, %s) FROM draftmill.v_spot_check_sample "
-              "WHERE batch = %s AND state = 'unscored'", [defects, HOSTILE, name])
+    stack.sql(
+        (
+            "SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Ana', CASE WHEN "
+            "row_number() OVER () <= %s THEN 2 ELSE 4 END, %s) FROM draftmill.v_spot_check_sample "
+            "WHERE batch = %s AND state = 'unscored'"
+        ),
+        [defects, HOSTILE, name],
+    )
 
 
 def assert_says(page, *values):
@@ -118,8 +126,9 @@ def test_a_batch_is_paused_resumed_and_canceled(stack, olga):
         refused = olga.post(f"/batch/{action}", page, budget=9, override="yes")
         assert refused.status == 409
         golden(refused.text_of("[role=alert]"))
-    assert stack.sql("SELECT state FROM draftmill.batch_change WHERE actor = 'olga' "
-                     "ORDER BY change_no") == [("paused",), ("running",), ("canceled",)]
+    assert stack.sql(
+        "SELECT state FROM draftmill.batch_change WHERE actor = 'olga' ORDER BY change_no"
+    ) == [("paused",), ("running",), ("canceled",)]
 
 
 def test_a_change_that_fails_gets_the_error_page(stack, olga):
@@ -133,8 +142,9 @@ def test_a_change_that_fails_gets_the_error_page(stack, olga):
 
 def test_a_profile_without_variables_or_samples_has_a_sample_file(stack, olga):
     profile = pathlib.Path(stack.config).parent / "profiles/bare.yaml"
-    profile.write_text("models: {generator: drafting, critic: critiquing}\n"
-                       "limits: {max_cost_usd: 0.10}\n")
+    profile.write_text(
+        "models: {generator: drafting, critic: critiquing}\nlimits: {max_cost_usd: 0.10}\n"
+    )
     sample = olga.get("/new-batch/sample.csv?profile=bare")
     profile.unlink()
     assert "id,language,task" in sample.html
@@ -148,8 +158,10 @@ def test_a_paused_batch_says_why(stack, olga, reason):
 
 def test_raising_the_budget_resumes_a_batch(stack, olga):
     planted.plant(stack, 5, batch="poor")
-    stack.sql("SELECT draftmill.change_batch('poor', null, 10000), "
-              "draftmill.pause_batch('poor', 'budget')")
+    stack.sql(
+        "SELECT draftmill.change_batch('poor', null, 10000), "
+        "draftmill.pause_batch('poor', 'budget')"
+    )
     page = olga.get(link("poor"))
     assert_says(page)
     assert "/batch/resume" not in page.html
@@ -176,16 +188,23 @@ def test_a_spot_check_leads_to_a_release(stack, olga):
     assert_says(page)
     assert ".csv" not in page.html and "data-live" not in page.html
     assert olga.post("/batch/release", page).status == 409
-    assert [olga.post("/batch/spot-check", page, target=bad).status
-            for bad in ("x", 0, 51)] == [400, 409, 409]
-    assert olga.post("/batch/spot-check", page, target=5).headers["Location"] == "/spot-check?batch=q4"
+    assert [olga.post("/batch/spot-check", page, target=bad).status for bad in ("x", 0, 51)] == [
+        400,
+        409,
+        409,
+    ]
+    assert (
+        olga.post("/batch/spot-check", page, target=5).headers["Location"] == "/spot-check?batch=q4"
+    )
     assert_says(olga.get(link("q4")))
     assert olga.post("/batch/release", page).status == 409
 
     score_sample(stack, "q4")
     page = olga.get(link("q4") + "&sample=all")
     assert_says(page)
-    assert page.box is None and sum(badge.startswith("4 ") for badge in page.texts_of(".badge")) == 59
+    assert (
+        page.box is None and sum(badge.startswith("4 ") for badge in page.texts_of(".badge")) == 59
+    )
     assert_says(olga.follow(olga.post("/batch/release", page)))
     stack.sql("DELETE FROM draftmill.output_queue WHERE batch = 'q4'")
     page = olga.get(link("q4"))
@@ -222,8 +241,13 @@ def test_added_jobs_call_for_a_new_spot_check(stack, olga):
 def test_pending_decisions_are_mentioned(stack, olga):
     first = plant_held(stack, "deciding", 3)
     assert_says(olga.get(link("deciding")))
-    stack.sql("INSERT INTO draftmill.open_review (job_no, state, wake_at, batch, language, opened_at) "
-              "VALUES (%s, 'pending', 'infinity', 'deciding', 'en', now())", [first])
+    stack.sql(
+        (
+            "INSERT INTO draftmill.open_review (job_no, state, wake_at, batch, language, opened_at)"
+            " VALUES (%s, 'pending', 'infinity', 'deciding', 'en', now())"
+        ),
+        [first],
+    )
     page = olga.get(link("deciding"))
     stack.sql("DELETE FROM draftmill.open_review WHERE batch = 'deciding'")
     assert_says(page)
@@ -233,7 +257,8 @@ def test_pending_decisions_are_mentioned(stack, olga):
 
 def test_outputs_that_will_never_be_released_are_not_counted(stack, olga):
     first = plant_held(stack, "blocked", 10)
-    stack.sql("""SELECT draftmill.withdraw(%(n)s);
+    stack.sql(
+        """SELECT draftmill.withdraw(%(n)s);
         UPDATE draftmill.job SET not_after = now() - interval '1 s' WHERE job_no = %(n)s + 1;
         UPDATE draftmill.output_queue SET due_at = now() WHERE job_no = %(n)s + 1;
         UPDATE draftmill.job SET salt = null WHERE job_no = %(n)s + 2;
@@ -242,10 +267,13 @@ def test_outputs_that_will_never_be_released_are_not_counted(stack, olga):
         INSERT INTO draftmill.job_key (key, first_key, job_no, revision)
         SELECT md5(id || revision)::uuid, md5(id || 0)::uuid, job_no, revision
         FROM (VALUES ('a', 0, %(n)s + 3), ('a', 1, %(n)s + 4), ('a', 2, %(n)s + 5))
-            v (id, revision, job_no)""", {"n": first})
+            v (id, revision, job_no)""",
+        {"n": first},
+    )
     golden(row_of(olga.get("/batches"), "blocked"))
-    assert stack.sql("SELECT count(*) FROM draftmill.v_held_output "
-                     "WHERE batch = 'blocked' AND blocker IS NULL") == [(5,)]
+    assert stack.sql(
+        "SELECT count(*) FROM draftmill.v_held_output WHERE batch = 'blocked' AND blocker IS NULL"
+    ) == [(5,)]
 
 
 def test_paging_shows_each_batch_once(stack, olga):
@@ -258,8 +286,12 @@ def test_paging_shows_each_batch_once(stack, olga):
     pages = [olga.get("/batches")]
     while page := step(pages[-1], "next"):
         pages.append(page)
-    names = [name for page in pages for name in re.findall(r'<th scope="row".*?>(.*?)</a>', page.html)]
-    assert len(set(names)) == len(names) == stack.sql("SELECT count(*) FROM draftmill.v_batch")[0][0]
+    names = [
+        name for page in pages for name in re.findall(r'<th scope="row".*?>(.*?)</a>', page.html)
+    ]
+    assert (
+        len(set(names)) == len(names) == stack.sql("SELECT count(*) FROM draftmill.v_batch")[0][0]
+    )
     assert step(pages[2], "prev").text == pages[1].text and not step(pages[0], "prev")
     golden(olga.get("/batches?show=nonsense&from=nothing").text_of(".lead"))
 
@@ -281,7 +313,10 @@ def test_a_defect_counts_once_among_the_outcomes(stack, worker, olga):
     run_jobs(stack, "defective", *[{"hold": True}] * 3, {"hold": True, "scenario": "stubborn"})
     stack.sql("SELECT draftmill.start_spot_check('defective', 5, 'Ana')")
     score_sample(stack, "defective", defects=1)
-    wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.open_review WHERE batch = 'defective'") == [(2,)])
+    wait_until(
+        lambda: stack.sql("SELECT count(*) FROM draftmill.open_review WHERE batch = 'defective'")
+        == [(2,)]
+    )
     golden(olga.get(link("defective")).text_of("li"))
 
 
@@ -292,38 +327,67 @@ def test_a_category_has_the_name_that_it_has_in_a_review(stack, worker, ui):
 
 def test_an_evaluation_is_compared_with_its_baseline(stack, worker, olga):
     scenarios = ["clean", "forbidden", "stubborn"] * 4
-    send(stack, *(job(f"j{i}", scenario, {"email": "private@example.com"}, batch="jan")
-                  for i, scenario in enumerate(scenarios)))
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_batch WHERE batch = 'jan' AND n_done = 12"))
-    replace_in(f"{stack.folder}/config/profiles/customer-letter.yaml", "pass_score: 80", "pass_score: 81")
-    stack.draftmill("eval", "--baseline", "jan", "--profile", "customer-letter", "--budget", "0.000001",
-                    check=False)
+    send(
+        stack,
+        *(
+            job(f"j{i}", scenario, {"email": "private@example.com"}, batch="jan")
+            for i, scenario in enumerate(scenarios)
+        ),
+    )
+    wait_until(
+        lambda: stack.sql("SELECT FROM draftmill.v_batch WHERE batch = 'jan' AND n_done = 12")
+    )
+    replace_in(
+        f"{stack.folder}/config/profiles/customer-letter.yaml", "pass_score: 80", "pass_score: 81"
+    )
+    stack.draftmill(
+        "eval",
+        "--baseline",
+        "jan",
+        "--profile",
+        "customer-letter",
+        "--budget",
+        "0.000001",
+        check=False,
+    )
     page = olga.get(link("eval:1", "compare"))
     golden(page.text_of(".lead", ".notice"))
     assert olga.post("/batch/release", page, override="yes").status == 409
-    assert olga.post("/batch/budget", page, budget=5).headers["Location"] == link("eval:1", "compare")
+    assert olga.post("/batch/budget", page, budget=5).headers["Location"] == link(
+        "eval:1", "compare"
+    )
 
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_batch WHERE batch = 'eval:1' AND n_done = 12"))
+    wait_until(
+        lambda: stack.sql("SELECT FROM draftmill.v_batch WHERE batch = 'eval:1' AND n_done = 12")
+    )
     page = olga.get(link("eval:1", "compare"))
     for value in ("+ pass_score: 81", "+0.0", "draftmill judge --batch eval:1"):
         assert value in page.text
-    golden("\n".join([page.text_of(".lead", "footer"), page.texts_of("tr")[1], page.texts_of(".tabs")[-1]]))
+    golden(
+        "\n".join(
+            [page.text_of(".lead", "footer"), page.texts_of("tr")[1], page.texts_of(".tabs")[-1]]
+        )
+    )
     assert "<mark" in page.html and "show=tie" not in page.html
     assert "private@example.com" not in page.html
     baseline = olga.get(link("jan"))
     assert link("eval:1", "compare") in baseline.html and "33.3%" in baseline.texts_of(".big")
     assert 'value="customer-letter" selected' in baseline.html
     assert "<h3>Baker" in page.html
-    stack.sql("""UPDATE draftmill.profile SET body = jsonb_set(body::jsonb, '{variables}',
+    stack.sql(
+        """UPDATE draftmill.profile SET body = jsonb_set(body::jsonb, '{variables}',
         '[{"name": "customer", "type": "name", "private": true}]') WHERE profile_sha IN
-        (SELECT candidate_profile_sha FROM draftmill.v_evaluation_pair)""")
+        (SELECT candidate_profile_sha FROM draftmill.v_evaluation_pair)"""
+    )
     assert "<h3>Baker" not in olga.get(link("eval:1", "compare")).html
 
-    stack.sql("""INSERT INTO draftmill.judge_sample SELECT job_no, 'baseline', 0, -1
+    stack.sql(
+        """INSERT INTO draftmill.judge_sample SELECT job_no, 'baseline', 0, -1
         FROM draftmill.job WHERE batch = 'eval:1';
         INSERT INTO draftmill.judgment (job_no, first_no, second_no, model, verdict, cost_micro_usd)
         SELECT job_no, one, other, 'm', verdict, 0 FROM draftmill.judge_sample,
-            (VALUES (0, -1, 'first'), (-1, 0, 'second')) v (one, other, verdict)""")
+            (VALUES (0, -1, 'first'), (-1, 0, 'second')) v (one, other, verdict)"""
+    )
     won = olga.get(link("eval:1", "compare") + "&show=win")
     golden("\n".join([won.text_of(".lead"), won.texts_of(".tabs")[-1]]))
     golden(olga.get(link("eval:1", "compare") + "&show=tie&from=x").texts_of("footer")[-1])
@@ -332,17 +396,30 @@ def test_an_evaluation_is_compared_with_its_baseline(stack, worker, olga):
 def test_pairs_that_differ_come_first(stack, worker, olga):
     pairs = stack.sql("SELECT baseline_no, job_no FROM draftmill.v_evaluation_pair ORDER BY 1")
     reworded, failed = pairs[-2:]
-    stack.sql("UPDATE draftmill.draft d SET body = b.body, fields = b.fields FROM draftmill.v_evaluation_pair p, "
-              "draftmill.draft b WHERE (d.job_no, d.draft_no, b.job_no, b.draft_no) = "
-              "(p.job_no, candidate_draft_no, baseline_no, baseline_draft_no)")
-    stack.sql("""SET session_replication_role = replica;
+    stack.sql(
+        "UPDATE draftmill.draft d SET body = b.body, fields = b.fields FROM"
+        " draftmill.v_evaluation_pair p, draftmill.draft b WHERE (d.job_no, d.draft_no, b.job_no,"
+        " b.draft_no) = (p.job_no, candidate_draft_no, baseline_no, baseline_draft_no)"
+    )
+    stack.sql(
+        """SET session_replication_role = replica;
         UPDATE draftmill.draft SET body = body || ' Thanks.' WHERE job_no = %s;
-        UPDATE draftmill.outcome SET outcome = CASE outcome WHEN 'passed' THEN 'escalated' ELSE 'passed' END,
+        UPDATE draftmill.outcome
+            SET outcome = CASE outcome WHEN 'passed' THEN 'escalated' ELSE 'passed' END,
             stop_reason = CASE outcome WHEN 'passed' THEN 'no_progress' ELSE 'no_issues' END
-        WHERE job_no = %s""", [reworded[1], failed[1]])
+        WHERE job_no = %s""",
+        [reworded[1], failed[1]],
+    )
     first = olga.get(link("eval:1", "compare"))
-    second = olga.get(link("eval:1", "compare") + "&from=" + re.search(r"from=(\d+)", first.html)[1])
-    shown = [int(number) for number in re.findall(r'href="/job\?no=(\d+)"', first.html + second.html)]
+    second = olga.get(
+        link("eval:1", "compare") + "&from=" + re.search(r"from=(\d+)", first.html)[1]
+    )
+    shown = [
+        int(number) for number in re.findall(r'href="/job\?no=(\d+)"', first.html + second.html)
+    ]
     baselines = [baseline for baseline, _ in pairs]
     assert [number for number in dict.fromkeys(shown) if number in baselines] == [
-        failed[0], reworded[0], *baselines[:-2]]
+        failed[0],
+        reworded[0],
+        *baselines[:-2],
+    ]

@@ -16,10 +16,19 @@ from stack import BUILD, HELD_MS, ROOT
 
 SELECTED = "(f => f.value.slice(f.selectionStart, f.selectionEnd))(document.activeElement)"
 TYPED = "document.querySelector('#edit textarea').value"
-JAPANESE = {"language": "ja", "task": "プランの変更を確認してください。",
-            "variables": {"customer": "佐藤", "plan": "チーム"}}
-MARKUP = ["<script>hit=1</script>", '"><img src=x onerror=hit=1>', "' autofocus onfocus='hit=1",
-          "</textarea></title></pre><svg onload=hit=1>", "{{token}}{{>head}}{who}", "&lt;<!--"]
+JAPANESE = {
+    "language": "ja",
+    "task": "プランの変更を確認してください。",
+    "variables": {"customer": "佐藤", "plan": "チーム"},
+}
+MARKUP = [
+    "<script>hit=1</script>",
+    '"><img src=x onerror=hit=1>',
+    "' autofocus onfocus='hit=1",
+    "</textarea></title></pre><svg onload=hit=1>",
+    "{{token}}{{>head}}{who}",
+    "&lt;<!--",
+]
 
 
 @pytest.fixture(scope="module")
@@ -39,6 +48,7 @@ def browser(stack):
 @pytest.fixture
 def sit(stack, ui, browser):
     """Opens a tab for a person. No page may throw, break its CSP, or load from elsewhere."""
+
     def open_tab(path, name="ana", **options):
         tab = browser.tab(headers=proxy_headers(name), **options)
         tab.open(ui.url + path)
@@ -50,8 +60,9 @@ def sit(stack, ui, browser):
     browser.close_tabs()
     for tab in tabs:
         assert not tab.events("Runtime.exceptionThrown")
-        assert not [one for one in tab.events("Log.entryAdded")
-                    if one["entry"]["source"] == "security"]
+        assert not [
+            one for one in tab.events("Log.entryAdded") if one["entry"]["source"] == "security"
+        ]
         for sent in tab.events("Network.requestWillBeSent"):
             assert sent["request"]["url"].startswith((ui.url, "data:"))
 
@@ -92,8 +103,11 @@ def test_every_verdict_by_keys(stack, sit):
     tab.submit("Ctrl+Enter")
     golden(tab.text(".lead"))
     assert decisions(stack, *numbers, columns="verdict, note, body") == [
-        ("approve", None, None), ("reject", "a bad review", None), ("revise", "be brief", None),
-        ("edit", None, f"Your plan\n\n{BODY} here")]
+        ("approve", None, None),
+        ("reject", "a bad review", None),
+        ("revise", "be brief", None),
+        ("edit", None, f"Your plan\n\n{BODY} here"),
+    ]
     tab.submit("u")
     assert tab.value(TYPED) == f"{BODY} here"
     tab.press("e")
@@ -230,7 +244,8 @@ def test_a_score_with_a_note_by_keys(stack, sit):
     for key in "5u2":
         tab.submit(key)
     assert stack.sql("SELECT score, note FROM draftmill.v_score WHERE reviewer = 'sam'") == [
-        (2, "1 slip")]
+        (2, "1 slip")
+    ]
 
 
 def test_of_two_people_the_second_learns_who_was_first_and_keeps_her_text(stack, sit):
@@ -304,9 +319,15 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     with open(path.strip(), encoding="utf-8") as file:
         axe = file.read()
     failing, empty, flagged, japanese, *_ = run_jobs(
-        stack, "axe", email(FAILING_BODY), {"scenario": "refused"},
+        stack,
+        "axe",
+        email(FAILING_BODY),
+        {"scenario": "refused"},
         {"scenario": "stubborn", "sources": [{"id": "S1", "text": "The plan is Team."}]},
-        {**JAPANESE, "scenario": "stubborn"}, {}, JAPANESE)
+        {**JAPANESE, "scenario": "stubborn"},
+        {},
+        JAPANESE,
+    )
     stack.sql("SELECT draftmill.change_batch('axe', 'paused', 100000)")
     found = []
 
@@ -319,8 +340,10 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
             tab.value("document.querySelectorAll('details').forEach(one => one.open = true)")
         if not tab.value("'axe' in window"):
             tab.value(axe + ";0")
-        faults = tab.value("axe.run({preload: false}).then(all => all.violations.map("
-                           "fault => [fault.id, fault.nodes[0].html]))")
+        faults = tab.value(
+            "axe.run({preload: false}).then(all => all.violations.map("
+            "fault => [fault.id, fault.nodes[0].html]))"
+        )
         found.extend((state, *fault) for fault in faults)
         assert tab.value("document.documentElement.scrollWidth <= innerWidth"), state
 
@@ -341,10 +364,19 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     ben.decide(ben.get(f"/review/{failing}"), "reject", note="Too bold.")
     tab.submit("Ctrl+Enter")
     audit("too-late", unfold=True)
-    pages = {"sample": "/sample", "spot-checks": "/spot-check",
-             "dashboard": "/dashboard", "batches": "/batches"}
-    for state, path in {**pages, "decided": f"/review/{failing}", "no-text": f"/review/{empty}",
-                        "done": "/review?batch=none", "trouble": "/none"}.items():
+    pages = {
+        "sample": "/sample",
+        "spot-checks": "/spot-check",
+        "dashboard": "/dashboard",
+        "batches": "/batches",
+    }
+    for state, path in {
+        **pages,
+        "decided": f"/review/{failing}",
+        "no-text": f"/review/{empty}",
+        "done": "/review?batch=none",
+        "trouble": "/none",
+    }.items():
         audit(state, path, unfold=True)
 
     tab = sit(f"/review/{japanese}", language="ja")
@@ -352,8 +384,9 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     audit("sample-ja", "/sample")
     tab.submit("4")
     tab.resize(390, 844)
-    tab.call("Emulation.setEmulatedMedia",
-             features=[{"name": "prefers-color-scheme", "value": "dark"}])
+    tab.call(
+        "Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}]
+    )
     for state, path in {**pages, "review": f"/review/{japanese}"}.items():
         audit(f"{state}-phone", path, unfold=True)
     assert found == []
@@ -365,18 +398,29 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
     markup = " ".join(MARKUP)
     whole = "\n".join(corpus)
     texts = [f"{markup}\n{whole[at:at + 9000]}." for at in range(0, len(whole), 9000)]
-    numbers = run_jobs(stack, markup, *(
-        email(draft={"subject": markup, "body": text}, task=text, constraints=[markup],
-             sources=[{"id": "S1", "text": text}], variables={"note": markup},
-             limits={"max_repairs": 0})
-        for text in texts))
+    numbers = run_jobs(
+        stack,
+        markup,
+        *(
+            email(
+                draft={"subject": markup, "body": text},
+                task=text,
+                constraints=[markup],
+                sources=[{"id": "S1", "text": text}],
+                variables={"note": markup},
+                limits={"max_repairs": 0},
+            )
+            for text in texts
+        ),
+    )
     tab = sit("/review", markup)
     tab.call("Page.setBypassCSP", enabled=True)  # escaping must hold by itself
 
     def assert_harmless():
         assert tab.value("typeof hit") == "undefined"
-        assert tab.value(
-            "document.querySelectorAll('script, img, [onload], [onfocus]').length") == 1
+        assert (
+            tab.value("document.querySelectorAll('script, img, [onload], [onfocus]').length") == 1
+        )
         assert tab.text(".user") == markup
         assert markup in tab.value("document.querySelector('main').textContent")
 

@@ -13,15 +13,20 @@ N_JOBS, N_CRASHES = 200, 3
 
 def start(olga, name, n):
     """Uploads `n` rows, and accepts the suggested budget."""
-    rows = "id,invoice_no,customer,email,language,amount_cents,currency,due_date,pay_url\n" + "".join(
-        f"{name}-{i},INV-7,Dana Miller,dana@example.net,en,124900,usd,2026-12-01,https://pay.example.com/7c1e\n"
-        for i in range(n))
+    header = "id,invoice_no,customer,email,language,amount_cents,currency,due_date,pay_url\n"
+    rows = header + "".join(
+        f"{name}-{i},INV-7,Dana"
+        " Miller,dana@example.net,en,124900,usd,2026-12-01,https://pay.example.com/7c1e\n"
+        for i in range(n)
+    )
     page = olga.follow(olga.upload(rows, profile="payment-reminder", name=name))
     assert olga.post("/new-batch/start", page, budget=suggested_budget(page)).status == 303
 
 
 def status(stack, name):
-    return stack.sql("SELECT state, n_done, spent_usd::float8 FROM draftmill.v_batch WHERE batch = %s", [name])[0]
+    return stack.sql(
+        "SELECT state, n_done, spent_usd::float8 FROM draftmill.v_batch WHERE batch = %s", [name]
+    )[0]
 
 
 def test_the_suggested_budget_survives_crashes_and_the_projection_ignores_them(stack):
@@ -44,7 +49,9 @@ def test_the_suggested_budget_survives_crashes_and_the_projection_ignores_them(s
             if i == N_CRASHES - 1:
                 stack.model.control(latency_ms=0)
             worker = stack.start_worker(*IN_FLIGHT)
-        wait_until(lambda: status(stack, "may")[1] == N_JOBS or status(stack, "may")[0] != "running")
+        wait_until(
+            lambda: status(stack, "may")[1] == N_JOBS or status(stack, "may")[0] != "running"
+        )
         state, _, spent_usd = status(stack, "may")
         assert state == "running" and spent_usd > 2 * N_JOBS * job_usd
         assert worker.terminate() == 0
@@ -52,7 +59,12 @@ def test_the_suggested_budget_survives_crashes_and_the_projection_ignores_them(s
         # As many jobs again, with nothing left of the budget.
         jobs = "".join(json.dumps(job(f"more-{i}")) + "\n" for i in range(N_JOBS))
         stack.draftmill("submit", "--profile", "customer-letter", "--batch", "may", "-", input=jobs)
-        stack.sql("SELECT draftmill.change_batch('may', null, %s), draftmill.pause_batch('may', 'budget')",
-                  [round(spent_usd * 1e6)])
+        stack.sql(
+            (
+                "SELECT draftmill.change_batch('may', null, %s), draftmill.pause_batch('may',"
+                " 'budget')"
+            ),
+            [round(spent_usd * 1e6)],
+        )
         (projection,) = re.findall(r"\$(\d+(?:\.\d+)?) more", olga.get("/batch?name=may").text)
         assert float(projection) == math.ceil(N_JOBS * job_usd)

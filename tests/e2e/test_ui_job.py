@@ -53,8 +53,10 @@ def page_of(person, no):
 
 
 def texts(page, pattern):
-    return [" ".join(html.unescape(re.sub("<[^>]*>", "", found)).split())
-            for found in re.findall(pattern, page.html, re.S)]
+    return [
+        " ".join(html.unescape(re.sub("<[^>]*>", "", found)).split())
+        for found in re.findall(pattern, page.html, re.S)
+    ]
 
 
 def steps(page):
@@ -71,7 +73,11 @@ def is_verified(page):
 
 
 def wait_state(stack, no, state):
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_job_status WHERE job_no = %s AND state = %s", [no, state]))
+    wait_until(
+        lambda: stack.sql(
+            "SELECT FROM draftmill.v_job_status WHERE job_no = %s AND state = %s", [no, state]
+        )
+    )
 
 
 def withdraw(person, no, note="The invoice was paid."):
@@ -84,7 +90,8 @@ def test_the_timeline_shows_what_was_flagged_and_how_it_was_changed(stack, olga)
     assert is_verified(page)
     golden(story(page))
     ((snippet, suggestion),) = stack.sql(
-        "SELECT snippet, suggestion FROM draftmill.issue WHERE job_no = %s", [no])
+        "SELECT snippet, suggestion FROM draftmill.issue WHERE job_no = %s", [no]
+    )
     assert snippet in texts(page, r"<mark[^>]*>(.*?)</mark>") and suggestion in page.text
     assert "<del" in page.html and re.search(r"\b80\b", page.text_of(".timeline"))
 
@@ -107,16 +114,20 @@ def test_each_figure_links_to_its_source(stack, olga):
 def test_failed_calls_and_a_running_job(stack, olga):
     stack.model.control(fail="500", count=1, of="R-retried")
     send(stack, job("retried"))
-    ((no,),) = wait_until(lambda: stack.sql(
-        "SELECT job_no FROM draftmill.v_output WHERE id = 'retried'"))
+    ((no,),) = wait_until(
+        lambda: stack.sql("SELECT job_no FROM draftmill.v_output WHERE id = 'retried'")
+    )
     page = page_of(olga, no)
     assert "500" in page.text
     golden(story(page))
 
     stack.model.control(latency_ms=600_000)
     send(stack, job("slow"))
-    ((no,),) = wait_until(lambda: stack.sql(
-        "SELECT job_no FROM draftmill.job JOIN draftmill.step USING (job_no) WHERE id = 'slow'"))
+    ((no,),) = wait_until(
+        lambda: stack.sql(
+            "SELECT job_no FROM draftmill.job JOIN draftmill.step USING (job_no) WHERE id = 'slow'"
+        )
+    )
     page = page_of(olga, no)
     stack.model.control(latency_ms=-1)
     golden(story(page))
@@ -134,11 +145,21 @@ def test_decisions_show_their_undo_override_and_login(stack, olga):
     golden(story(page_of(olga, no)))
     undo(stack, answer.decision_id, reviewer="Ana")
     set_undo_seconds(stack, 0)
-    failed = [check["name"] for check in json.loads(stack.sql(
-        "SELECT checks FROM draftmill.draft WHERE job_no = %s", [no])[0][0])
-        if check["status"] == "failed"]
-    decide(stack, review, "edit", reviewer="Bo", override=failed,
-           fields={"subject": "Your plan", "body": FAILING_BODY.replace("changed", "moved")})
+    failed = [
+        check["name"]
+        for check in json.loads(
+            stack.sql("SELECT checks FROM draftmill.draft WHERE job_no = %s", [no])[0][0]
+        )
+        if check["status"] == "failed"
+    ]
+    decide(
+        stack,
+        review,
+        "edit",
+        reviewer="Bo",
+        override=failed,
+        fields={"subject": "Your plan", "body": FAILING_BODY.replace("changed", "moved")},
+    )
     wait_settled(stack)
     page = page_of(olga, no)
     golden(story(page))
@@ -163,8 +184,9 @@ def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
 
     old, id = run(stack, "rerun", stakes="high")
     stack.draftmill("rerun", "--batch", "rerun", "--reason", "high_stakes")
-    new = wait_until(lambda: (review := review_of(stack, id)) and review.job_no != old
-                     and review.job_no)
+    new = wait_until(
+        lambda: (review := review_of(stack, id)) and review.job_no != old and review.job_no
+    )
     page = page_of(olga, old)
     assert f'href="/job?no={new}"' in page.html
     golden(story(page).splitlines()[0])
@@ -182,7 +204,11 @@ def test_a_held_output_is_not_shown_as_released_until_it_is(stack, olga):
     assert "<img" not in page.html and "/withdraw" not in page.html
     again = olga.post("/withdraw", page_of(olga, kept), no=taken, note="Again.")
     assert again.status == 409
-    golden(again.text_of("h1", ".notice").replace(stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", [taken])[0][0], "ID"))
+    golden(
+        again.text_of("h1", ".notice").replace(
+            stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", [taken])[0][0], "ID"
+        )
+    )
 
     stack.sql("SELECT draftmill.release_batch('held', 'Maya')")
     wait_state(stack, kept, "released")
@@ -225,7 +251,9 @@ def test_candidates_and_evaluations(stack, olga):
     page = page_of(olga, no)
     assert f'href="/job?no={baseline}"' in page.html
     assert "/withdraw" not in page.html
-    golden("\n".join(sorted(without_numbers(story(page)).splitlines())))  # the candidates arrive in any order
+    golden(
+        "\n".join(sorted(without_numbers(story(page)).splitlines()))
+    )  # the candidates arrive in any order
 
 
 def test_an_erased_job_keeps_its_timeline_without_text(stack, olga):
@@ -242,17 +270,22 @@ def test_an_erased_job_keeps_its_timeline_without_text(stack, olga):
     assert "Baker" not in page.html and "cus" not in page.text.replace("customer", "")
 
 
-@pytest.mark.parametrize("change", [
-    "UPDATE draftmill.step SET latency_ms = 1234567 WHERE step_no = 1 AND",
-    "UPDATE draftmill.output SET body = 'Pay us twice.' WHERE",
-    "UPDATE draftmill.draft SET checks = 'not JSON' WHERE",
-    "DELETE FROM draftmill.job WHERE",
-])
+@pytest.mark.parametrize(
+    "change",
+    [
+        "UPDATE draftmill.step SET latency_ms = 1234567 WHERE step_no = 1 AND",
+        "UPDATE draftmill.output SET body = 'Pay us twice.' WHERE",
+        "UPDATE draftmill.draft SET checks = 'not JSON' WHERE",
+        "DELETE FROM draftmill.job WHERE",
+    ],
+)
 def test_an_altered_record_fails_verification(stack, olga, change):
     no, other = run_jobs(stack, "altered", {}, {})
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue WHERE job_no = %s", [no]))
-    stack.sql(f"SET session_replication_role = replica; {change} job_no = {no}; "
-              "RESET session_replication_role")
+    stack.sql(
+        f"SET session_replication_role = replica; {change} job_no = {no}; "
+        "RESET session_replication_role"
+    )
     page = page_of(olga, no)
     assert not is_verified(page)
     golden(page.text_of("[role=alert]").partition(":")[0])

@@ -33,10 +33,19 @@ HOSTILE = "<script>alert(1)</script>"
 
 
 def job(name, scenario="clean", plan="Team", manager=None, **members):
-    variables = {"customer": name, "plan": plan, "reference": "R-1", "scenario": scenario,
-                 "email": f"{name.lower()}@tidewater.com"}
-    return {"profile": "invoice", "data_subject": f"subject-{name}", **members,
-            "variables": variables | ({"manager": manager} if manager else {})}
+    variables = {
+        "customer": name,
+        "plan": plan,
+        "reference": "R-1",
+        "scenario": scenario,
+        "email": f"{name.lower()}@tidewater.com",
+    }
+    return {
+        "profile": "invoice",
+        "data_subject": f"subject-{name}",
+        **members,
+        "variables": variables | ({"manager": manager} if manager else {}),
+    }
 
 
 @pytest.fixture(scope="module")
@@ -56,9 +65,15 @@ def olga(ui):
 @pytest.fixture(scope="module")
 def numbers(stack, ui):
     names = ["Baker", "Cole", "Diaz", "Egan", "Ford"]
-    found = run_jobs(stack, "jan", job("Baker", plan="=Team", manager="Quinlan"),
-                     job("Cole", manager="Quinlan"), job("Diaz", "stubborn"), job("Egan"),
-                     job("Ford"))
+    found = run_jobs(
+        stack,
+        "jan",
+        job("Baker", plan="=Team", manager="Quinlan"),
+        job("Cole", manager="Quinlan"),
+        job("Diaz", "stubborn"),
+        job("Egan"),
+        job("Ford"),
+    )
     found += run_jobs(stack, "feb", job("Gray", hold=True))
     return dict(zip(names + ["Gray"], found))
 
@@ -97,40 +112,73 @@ def test_search(stack, olga, numbers):
     assert set(find(olga, q="quinlan")) == {numbers["Baker"], numbers["Cole"]}
     golden(olga.get("/jobs?q=Cole").text_of("td"))
     golden(olga.get("/jobs?q=tidewater").text_of(".lead"))
-    (id,), = stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", [numbers["Cole"]])
+    ((id,),) = stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", [numbers["Cole"]])
     assert olga.get(f"/jobs?q={id}").headers["Location"] == f"/job?no={numbers['Cole']}"
 
 
 @pytest.fixture(scope="module")
 def people(stack, numbers):
     """The second name of a job is its manager's."""
-    names = [("Tom Archer",), ("Archer",), ("Jürgen MÜLLER-Weiß", "Tom Novak"), ("Seán O’Neill",),
-             ("山田太郎",), ("田山 花子",), ("Οδυσσέας İnce",)]
+    names = [
+        ("Tom Archer",),
+        ("Archer",),
+        ("Jürgen MÜLLER-Weiß", "Tom Novak"),
+        ("Seán O’Neill",),
+        ("山田太郎",),
+        ("田山 花子",),
+        ("Οδυσσέας İnce",),
+    ]
     jobs = [job(name, manager=manager and manager[0]) for name, *manager in names]
     for one in jobs:
         one["variables"]["email"] = "office@tidewater.com"
     return run_jobs(stack, "people", *jobs)
 
 
-@pytest.mark.parametrize("text, expected", [
-    ("archer", [0, 1]), ("TOM", [0, 2]), ("Archer, Tom", [0]), ("ｔｏｍ\u3000ａｒｃｈｅｒ", [0]),
-    ("müller", [2]), ("mu\u0308ller", [2]), ("weiss", [2]), ("novak", [2]), ("o'neill", [3]),
-    ("山田", [4]), ("太郎", [4]), ("山田 太郎", [4]), ("田山花子", [5]), ("ΟΔΥΣΣΈΑΣ", [6]), ("ince", [6]),
-    ("arch", []), ("Tom Müller", [2]), ("Archer Müller", []), ("office", []), ("-", []), ("%", [])])
+@pytest.mark.parametrize(
+    "text, expected",
+    [
+        ("archer", [0, 1]),
+        ("TOM", [0, 2]),
+        ("Archer, Tom", [0]),
+        ("ｔｏｍ\u3000ａｒｃｈｅｒ", [0]),
+        ("müller", [2]),
+        ("mu\u0308ller", [2]),
+        ("weiss", [2]),
+        ("novak", [2]),
+        ("o'neill", [3]),
+        ("山田", [4]),
+        ("太郎", [4]),
+        ("山田 太郎", [4]),
+        ("田山花子", [5]),
+        ("ΟΔΥΣΣΈΑΣ", [6]),
+        ("ince", [6]),
+        ("arch", []),
+        ("Tom Müller", [2]),
+        ("Archer Müller", []),
+        ("office", []),
+        ("-", []),
+        ("%", []),
+    ],
+)
 def test_any_whole_word_of_a_name_finds_its_jobs(olga, people, text, expected):
     assert sorted(find(olga, q=text)) == sorted(people[i] for i in expected)
 
 
 def test_the_search_can_use_the_index_of_words(stack):
     """The migration and contact_words() each have a copy of the expression."""
-    plan = stack.sql("SET enable_seqscan = off; EXPLAIN SELECT FROM draftmill.job WHERE contacts "
-                     "IS NOT NULL AND draftmill.contact_words(contacts) @> draftmill.contact_words('Tom') COLLATE \"C\"")
+    plan = stack.sql(
+        "SET enable_seqscan = off; EXPLAIN SELECT FROM draftmill.job WHERE contacts IS NOT NULL AND"
+        " draftmill.contact_words(contacts) @> draftmill.contact_words('Tom') COLLATE \"C\""
+    )
     assert any("Index Cond" in line and "TOM" in line for line, in plan), plan
 
 
 def test_show_prefers_a_whole_name_to_a_word(stack, people):
     for text, number in (("archer", people[1]), ("müller", people[2])):
-        assert int(json.loads(stack.draftmill("show", "--json", text).stdout)["job"]["job_no"]) == number
+        assert (
+            int(json.loads(stack.draftmill("show", "--json", text).stdout)["job"]["job_no"])
+            == number
+        )
 
 
 def test_show_finds_the_same_jobs(stack, numbers):
@@ -141,7 +189,10 @@ def test_show_finds_the_same_jobs(stack, numbers):
     assert all(str(numbers[name]) in several.stdout + several.stderr for name in ("Baker", "Cole"))
 
 
-@pytest.mark.parametrize("name", "q batch status reason language check category passed decision after before skipped".split())
+@pytest.mark.parametrize(
+    "name",
+    "q batch status reason language check category passed decision after before skipped".split(),
+)
 def test_hostile_parameters(olga, numbers, name):
     for value in (HOSTILE, "'; select 1/0 --", "%s %1$L (\\", "9223372036854775806", "x" * 3000):
         page = olga.get("/jobs?" + urllib.parse.urlencode({name: value}))
@@ -156,15 +207,21 @@ def test_the_download_is_the_export_and_the_other_rows_are_a_second_file(stack, 
     assert len(rows) == 4 and (rows["Baker"]["plan"], rows["Baker"]["format"]) == ("'=Team", "text")
     page = olga.get("/jobs-missing.csv?batch=jan")
     assert page.headers["Content-Disposition"] == 'attachment; filename="jan-missing.csv"'
-    assert [(row["customer"], row["state"]) for row in rows_of(page.html)] == [("Diaz", "needs_review")]
+    assert [(row["customer"], row["state"]) for row in rows_of(page.html)] == [
+        ("Diaz", "needs_review")
+    ]
     assert rows_of(olga.get("/jobs.csv?status=held").html) == []
-    held, = rows_of(olga.get("/jobs-missing.csv?status=held").html)
+    (held,) = rows_of(olga.get("/jobs-missing.csv?status=held").html)
     assert held["customer"] == "Gray" and "text" not in held
 
 
 def test_a_comparison_has_both_drafts_and_no_private_value(stack, olga, numbers):
     stack.draftmill("eval", "--baseline", "jan", "--profile", "invoice", check=False)
-    wait_until(lambda: stack.sql("SELECT count(*) = 5 FROM draftmill.v_evaluation_pair WHERE left_out IS NULL")[0][0])
+    wait_until(
+        lambda: stack.sql(
+            "SELECT count(*) = 5 FROM draftmill.v_evaluation_pair WHERE left_out IS NULL"
+        )[0][0]
+    )
     page = olga.get("/compare.csv?name=eval:1")
     rows = rows_of(page.html)
     assert len(rows) == 5 and all(row["baseline_text"] and row["candidate_text"] for row in rows)
@@ -173,12 +230,17 @@ def test_a_comparison_has_both_drafts_and_no_private_value(stack, olga, numbers)
 
 
 def test_erasure_clears_the_index(stack, olga, numbers):
-    named = "SELECT count(*) FROM unnest('{ford@tidewater.com, ford}'::text[]) n, draftmill.jobs_named(n)"
+    named = (
+        "SELECT count(*) FROM unnest('{ford@tidewater.com, ford}'::text[]) n,"
+        " draftmill.jobs_named(n)"
+    )
     assert stack.sql(named) == [(4,)]  # with its evaluation job
     stack.sql("SELECT draftmill.erase('subject-Ford')")
     assert stack.sql(named) == [(0,)] and not find(olga, q="Ford") + find(olga, q="subject-Ford")
     stack.sql("ANALYZE")
-    assert not stack.sql("SELECT FROM pg_stats s WHERE schemaname = 'draftmill' AND s::text ILIKE '%%tidewater%%'")
+    assert not stack.sql(
+        "SELECT FROM pg_stats s WHERE schemaname = 'draftmill' AND s::text ILIKE '%%tidewater%%'"
+    )
 
 
 def test_only_intact_released_outputs_have_a_text(stack, olga, numbers):
@@ -198,40 +260,73 @@ def planted(stack, numbers):
     end_reviews(stack, first, 2, "reject")
     end_reviews(stack, first, 1, "expired")
     end_reviews(stack, first, 1, "approve")
-    stack.sql("SELECT draftmill.release_output(job_no) FROM draftmill.review_end WHERE reason = 'approve'")
+    stack.sql(
+        "SELECT draftmill.release_output(job_no) FROM draftmill.review_end WHERE reason = 'approve'"
+    )
     stack.sql("UPDATE draftmill.job SET language = 'fr' WHERE job_no = %s", [first])
     plant(stack, 6000, batch="large", failed=0.02)
     stack.sql("ANALYZE")
 
 
-@pytest.mark.parametrize("filter, condition", [
-    ("batch=old", "s.batch = 'old'"),
-    ("language=fr", "language = 'fr'"),
-    ("reason=timeout", "stop_reason = 'timeout'"),
-    ("status=rejected", "state = 'rejected'"),
-    ("status=closed", "state = 'closed'"),
-    ("status=held", "state = 'held'"),
-    ("status=needs_review&batch=old", "state = 'needs_review' AND s.batch = 'old'"),
-    ("status=released&reason=no_issues&language=en&batch=old",
-     "state = 'released' AND stop_reason = 'no_issues' AND language IS NULL AND s.batch = 'old'"),
-    ("passed=first&batch=old", "s.batch = 'old' AND stop_reason ~ 'no_issues|high_stakes' AND draft_no = 0"),
-    ("passed=refined&batch=old", "s.batch = 'old' AND stop_reason ~ 'no_issues|high_stakes' AND draft_no = 1"),
-    ("passed=first&decision=not_needed&batch=old", "s.batch = 'old' AND outcome = 'passed' AND draft_no = 0"),
-    ("decision=approved", "reason = 'approve'"),
-    ("category=other&batch=old", "job_no IN (SELECT job_no FROM draftmill.issue WHERE category = 'rare')"),
-    ("check=promises&batch=large",
-     "s.batch = 'large' AND job_no IN (SELECT job_no FROM draftmill.draft WHERE n_failed > 0)")])
+@pytest.mark.parametrize(
+    "filter, condition",
+    [
+        ("batch=old", "s.batch = 'old'"),
+        ("language=fr", "language = 'fr'"),
+        ("reason=timeout", "stop_reason = 'timeout'"),
+        ("status=rejected", "state = 'rejected'"),
+        ("status=closed", "state = 'closed'"),
+        ("status=held", "state = 'held'"),
+        ("status=needs_review&batch=old", "state = 'needs_review' AND s.batch = 'old'"),
+        (
+            "status=released&reason=no_issues&language=en&batch=old",
+            (
+                "state = 'released' AND stop_reason = 'no_issues' AND language IS NULL AND s.batch"
+                " = 'old'"
+            ),
+        ),
+        (
+            "passed=first&batch=old",
+            "s.batch = 'old' AND stop_reason ~ 'no_issues|high_stakes' AND draft_no = 0",
+        ),
+        (
+            "passed=refined&batch=old",
+            "s.batch = 'old' AND stop_reason ~ 'no_issues|high_stakes' AND draft_no = 1",
+        ),
+        (
+            "passed=first&decision=not_needed&batch=old",
+            "s.batch = 'old' AND outcome = 'passed' AND draft_no = 0",
+        ),
+        ("decision=approved", "reason = 'approve'"),
+        (
+            "category=other&batch=old",
+            "job_no IN (SELECT job_no FROM draftmill.issue WHERE category = 'rare')",
+        ),
+        (
+            "check=promises&batch=large",
+            (
+                "s.batch = 'large' AND job_no IN (SELECT job_no FROM draftmill.draft WHERE n_failed"
+                " > 0)"
+            ),
+        ),
+    ],
+)
 def test_paging_visits_each_match_once(stack, olga, planted, filter, condition):
-    expected = [number for number, in stack.sql(
-        "SELECT job_no FROM draftmill.v_job_status s JOIN draftmill.job USING (job_no) "
-        f"JOIN draftmill.outcome USING (job_no) WHERE {condition} ORDER BY job_no DESC")]
+    expected = [
+        number
+        for number, in stack.sql(
+            "SELECT job_no FROM draftmill.v_job_status s JOIN draftmill.job USING (job_no) "
+            f"JOIN draftmill.outcome USING (job_no) WHERE {condition} ORDER BY job_no DESC"
+        )
+    ]
     pages = [olga.get(f"/jobs?{filter}")]
     while link(pages[-1], "next"):
         pages.append(olga.get(link(pages[-1], "next")))
     assert expected and sum(map(listed, pages), []) == expected
     assert re.findall(r"\d+", pages[-1].text_of("footer"))[1:] == [str(len(expected))] * 2
-    assert sum(len(rows_of(olga.get(f"/{name}.csv?{filter}").html))
-               for name in ("jobs", "jobs-missing")) == len(expected)
+    assert sum(
+        len(rows_of(olga.get(f"/{name}.csv?{filter}").html)) for name in ("jobs", "jobs-missing")
+    ) == len(expected)
 
 
 def test_previous_pages_and_a_capped_count(olga, planted):
@@ -245,11 +340,13 @@ def test_previous_pages_and_a_capped_count(olga, planted):
 
 
 def test_a_download_that_fails_midway_is_broken(stack, olga, planted):
-    stack.sql("ALTER FUNCTION draftmill.output_is_intact RENAME TO original; "
-              "CREATE FUNCTION draftmill.output_is_intact(n bigint) RETURNS boolean LANGUAGE sql "
-              "STABLE SECURITY DEFINER RETURN 1 / (n - (SELECT job_no FROM draftmill.v_output "
-              "WHERE batch = 'large' ORDER BY ready_at DESC NULLS LAST, job_no DESC LIMIT 1)) < 2; "
-              "GRANT EXECUTE ON FUNCTION draftmill.output_is_intact TO PUBLIC")
+    stack.sql(
+        "ALTER FUNCTION draftmill.output_is_intact RENAME TO original; "
+        "CREATE FUNCTION draftmill.output_is_intact(n bigint) RETURNS boolean LANGUAGE sql "
+        "STABLE SECURITY DEFINER RETURN 1 / (n - (SELECT job_no FROM draftmill.v_output "
+        "WHERE batch = 'large' ORDER BY ready_at DESC NULLS LAST, job_no DESC LIMIT 1)) < 2; "
+        "GRANT EXECUTE ON FUNCTION draftmill.output_is_intact TO PUBLIC"
+    )
     for _ in range(5):  # more than may run at once, so each must give its connection back
         with pytest.raises(http.client.IncompleteRead) as broken:
             olga.get("/jobs.csv?batch=large&status=released")

@@ -32,13 +32,16 @@ variables:
 template:
   text: "# Account {{account}}\n\n{{text}} End of report.\n\n---\n\nPrepared by *Acme*."
 checks:
-  - {name: across, type: regex, match: false, pattern: '(?s)surely.*?doubled', describe: Do not guess.}
+  - {name: across, type: regex, match: false, pattern: '(?s)surely.*?doubled',
+     describe: Do not guess.}
   - {name: cells, type: regex, match: false, pattern: 'late \| unpaid', describe: Give one status.}
   - {name: markup, type: regex, match: false, pattern: 'excess', describe: Remove the cell.}
   - {type: grounding}
 """
-FILLER = ("The team met the customer to go through the open orders, and both sides agreed that the "
-          "service has been **steady** throughout the quarter [S1]. " * 4 + "\n\n") * 15
+FILLER = (
+    "The team met the customer to go through the open orders, and both sides agreed that the "
+    "service has been **steady** throughout the quarter [S1]. " * 4 + "\n\n"
+) * 15
 DOCUMENT = f"""## Summary
 
 Billing &amp; support 😀 went well [S1, S2], and $1,200.00 is open.
@@ -63,7 +66,8 @@ It has doubled [S2].
 > Payment runs are weekly.
 
 That is all."""
-HOSTILE = """<img src=x onerror="hit=true"> ![logo](https://a.example/logo.png) [run](javascript:hit=true)
+HOSTILE = """<img src=x onerror="hit=true"> ![logo](https://a.example/logo.png) \
+[run](javascript:hit=true)
 <javascript:hit=true> ![logo][ref] [a](https://a.example "\\" onclick=\\"hit=true") &lt;iframe&gt;
 
 <script>hit=true</script>
@@ -79,12 +83,21 @@ HOSTILE = """<img src=x onerror="hit=true"> ![logo](https://a.example/logo.png) 
 [ref]: https://a.example/ref.png
 
 That is all."""
-JOB = {"profile": "account", "sources": [{"id": "S1", "text": "Minutes: the service was steady."},
-                                         {"id": "S2", "text": "Usage report: it rose."}],
-       "variables": {"account": "Tidewater", "invoices": [
-           {"number": "A-17", "total": "1200", "margin": "thin"},
-           {"number": "A-19", "total": "15", "margin": "none"},
-           {"number": "A-18", "total": "80", "note": "by card", "margin": "wide"}]}}
+JOB = {
+    "profile": "account",
+    "sources": [
+        {"id": "S1", "text": "Minutes: the service was steady."},
+        {"id": "S2", "text": "Usage report: it rose."},
+    ],
+    "variables": {
+        "account": "Tidewater",
+        "invoices": [
+            {"number": "A-17", "total": "1200", "margin": "thin"},
+            {"number": "A-19", "total": "15", "margin": "none"},
+            {"number": "A-18", "total": "80", "note": "by card", "margin": "wide"},
+        ],
+    },
+}
 ESCALATED = {**JOB, "draft": DOCUMENT, "limits": {"max_total_tokens": 1000}}
 SELECTED = "(f => f.value.slice(f.selectionStart, f.selectionEnd))(document.activeElement)"
 
@@ -115,8 +128,13 @@ def store_unchecked(stack, batch, drafts):
     """Opens reviews of drafts that are now rejected, but that version 0.2.0 may have stored."""
     numbers = run_jobs(stack, batch, *({**ESCALATED, "draft": "excess"} for _ in drafts))
     for number, draft in zip(numbers, drafts):
-        stack.sql("SET LOCAL session_replication_role = replica;"
-                  "UPDATE draftmill.draft SET body = %s WHERE job_no = %s", [draft, number])
+        stack.sql(
+            (
+                "SET LOCAL session_replication_role = replica;"
+                "UPDATE draftmill.draft SET body = %s WHERE job_no = %s"
+            ),
+            [draft, number],
+        )
     return numbers
 
 
@@ -125,9 +143,11 @@ def texts(tab, selector):
 
 
 def is_in_view(tab, selector):
-    return tab.value(f"""(one => (box => one.contains(document.elementFromPoint(
+    return tab.value(
+        f"""(one => (box => one.contains(document.elementFromPoint(
         box.x + box.width / 2, box.y + box.height / 2)))(one.getClientRects()[0]))
-        (document.querySelector(`{selector}`))""")
+        (document.querySelector(`{selector}`))"""
+    )
 
 
 def picture(tab, name):
@@ -138,8 +158,13 @@ def picture(tab, name):
 def audit(tab):
     path = subprocess.check_output([f"{ROOT}/scripts/support/fetch-axe", f"{BUILD}/axe"], text=True)
     tab.value(pathlib.Path(path.strip()).read_text(encoding="utf-8") + ";0")
-    assert tab.value("axe.run({preload: false}).then(all => all.violations.map("
-                     "fault => [fault.id, fault.nodes[0].html]))") == []
+    assert (
+        tab.value(
+            "axe.run({preload: false}).then(all => all.violations.map("
+            "fault => [fault.id, fault.nodes[0].html]))"
+        )
+        == []
+    )
     assert tab.value("document.documentElement.scrollWidth <= innerWidth")
     assert not tab.events("Runtime.exceptionThrown")
 
@@ -148,7 +173,10 @@ def open_tab(browser, ui, path, is_phone=False, **options):
     tab = browser.tab(headers=proxy_headers("ana"), **options)
     if is_phone:
         tab.resize(390, 844)
-        tab.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}])
+        tab.call(
+            "Emulation.setEmulatedMedia",
+            features=[{"name": "prefers-color-scheme", "value": "dark"}],
+        )
     tab.open(ui.url + path)
     return tab
 
@@ -162,32 +190,81 @@ def test_a_document_is_rendered_with_its_marks(ui, browser, number):
     assert texts(tab, ".written td > mark") == ["late", "unpaid"]
     assert texts(tab, ".written .markup mark") == ["excess"]
     assert texts(tab, ".written td.right .figure") == ["$1,200.00", "$15.00", "$80.00"]
-    assert [text.strip() for text in texts(tab, ".reading .fixed")] == ["Account Tidewater", "Prepared by Acme."]
+    assert [text.strip() for text in texts(tab, ".reading .fixed")] == [
+        "Account Tidewater",
+        "Prepared by Acme.",
+    ]
     assert texts(tab, ".written .template") == [" End of report."]
     assert "Billing & support" in tab.text(".written")
-    assert texts(tab, ".issues blockquote")[:2] == ["surely grown a lot.\nIt has doubled", "late · unpaid"]
+    assert texts(tab, ".issues blockquote")[:2] == [
+        "surely grown a lot.\nIt has doubled",
+        "late · unpaid",
+    ]
     assert tab.value("document.querySelector('#edit textarea').value") == DOCUMENT
 
 
-@pytest.mark.parametrize("draft", [HOSTILE, "[a](" * 9000 + "\n\n" + HOSTILE], ids=["parsed", "too slow"])
+@pytest.mark.parametrize(
+    "draft", [HOSTILE, "[a](" * 9000 + "\n\n" + HOSTILE], ids=["parsed", "too slow"]
+)
 def test_hostile_markdown_is_only_text(stack, ui, browser, draft):
     (number,) = store_unchecked(stack, "hostile", [draft])
     for path in (f"/review/{number}", f"/job?no={number}"):
         tab = open_tab(browser, ui, path)
         assert len(texts(tab, ".written table")) == (draft == HOSTILE)
-        assert texts(tab, ":is(.written, .quote, .issues) :is(img, script, style, svg, iframe, h1, "
-                          "[onclick], [href]:not([href^='#'], .delete))") == []
+        assert (
+            texts(
+                tab,
+                (
+                    ":is(.written, .quote, .issues) :is(img, script, style, svg, iframe, h1, "
+                    "[onclick], [href]:not([href^='#'], .delete))"
+                ),
+            )
+            == []
+        )
         tab.value("document.querySelectorAll('.pin').forEach(pin => pin.remove())")
-        for source in ("<script>hit=true</script>", "<img src=x", "javascript:hit", "a.example/ref.png"):
+        for source in (
+            "<script>hit=true</script>",
+            "<img src=x",
+            "javascript:hit",
+            "a.example/ref.png",
+        ):
             assert source in tab.text(".written")
         assert tab.value("window.hit") is None and not tab.events("Log.entryAdded")
 
 
 def test_marks_and_edits_in_random_markup(stack, ui):
-    tokens = ["a", "é", " ", "\n", "\n\n", "*", "**", "`", "```", "[", "](b)", "[S1]", "\\", "&amp;", "|",
-              "\n- ", "\n# ", "\n> ", "\n|a|b|\n|-|-|\n", "<b>", "\n[a]: ", "\n---\n", "surely", "doubled", "$80.00"]
+    tokens = [
+        "a",
+        "é",
+        " ",
+        "\n",
+        "\n\n",
+        "*",
+        "**",
+        "`",
+        "```",
+        "[",
+        "](b)",
+        "[S1]",
+        "\\",
+        "&amp;",
+        "|",
+        "\n- ",
+        "\n# ",
+        "\n> ",
+        "\n|a|b|\n|-|-|\n",
+        "<b>",
+        "\n[a]: ",
+        "\n---\n",
+        "surely",
+        "doubled",
+        "$80.00",
+    ]
     choose = random.Random(1)
-    drafts = [["a", *choose.choices(tokens, k=12), "excess", *choose.choices(tokens, k=12), "a"] for _ in range(40)]
+    drafts = [
+        ["a", *choose.choices(tokens, k=12), "excess", *choose.choices(tokens, k=12), "a"]
+        for _ in range(40)
+    ]
     numbers = store_unchecked(stack, "random", ["".join(draft) for draft in drafts])
     ana = ui.person("ana")
     set_undo_seconds(stack, 0)
@@ -196,28 +273,38 @@ def test_marks_and_edits_in_random_markup(stack, ui):
         assert "excess" in "".join(review.texts_of("mark"))
         for no in re.findall(r'href="#flag-(\d+)"', review.html):
             assert review.html.count(f'id="flag-{no}"') == 1, draft
-        edit = [token for token in draft if token not in ("excess", "surely") and choose.random() < 0.8]
+        edit = [
+            token for token in draft if token not in ("excess", "surely") and choose.random() < 0.8
+        ]
         edit.insert(choose.randrange(len(edit)), "NEW")
         ((id,),) = stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", [number])
         assert decide(stack, review_of(stack, id), "edit", text="".join(edit)).state == "pending"
         job = ana.get(f"/job?no={number}")
-        assert "NEW" in "".join(job.texts_of("ins")) and "excess" in "".join(job.texts_of("del")), draft
+        assert "NEW" in "".join(job.texts_of("ins")) and "excess" in "".join(
+            job.texts_of("del")
+        ), draft
 
 
 def test_a_list_is_a_table(ui, number):
     page = ui.person("ana").get(f"/review/{number}")
-    assert page.texts_of(".list") == ["invoices # margin 1 thin 2 none 3 wide",
-                                      "invoices # number total note 1 A-17 $1,200.00 2 A-19 $15.00 "
-                                      "3 A-18 $80.00 by card"]
+    assert page.texts_of(".list") == [
+        "invoices # margin 1 thin 2 none 3 wide",
+        "invoices # number total note 1 A-17 $1,200.00 2 A-19 $15.00 3 A-18 $80.00 by card",
+    ]
     assert "invoices[" not in page.html
     links = re.findall(r'href="#(v-[^"]+)"', page.html)
     assert links and all(f'id="{link}"' in page.html for link in links)
 
 
 def test_a_list_is_a_table_without_a_declaration(stack, ui):
-    variables = {"order": {"lines": [{"a": "x", "b": {"c": "y"}}, {"b": {"c": "z"}, "a": "w"}]},
-                 "tags": ["new", "vip"], "odd[key]": "kept"}
-    (number,) = run_jobs(stack, "undeclared", {**ESCALATED, "profile": "undeclared", "variables": variables})
+    variables = {
+        "order": {"lines": [{"a": "x", "b": {"c": "y"}}, {"b": {"c": "z"}, "a": "w"}]},
+        "tags": ["new", "vip"],
+        "odd[key]": "kept",
+    }
+    (number,) = run_jobs(
+        stack, "undeclared", {**ESCALATED, "profile": "undeclared", "variables": variables}
+    )
     page = ui.person("ana").get(f"/job?no={number}")
     assert page.texts_of(".list") == ["order.lines # a b.c 1 x y 2 w z", "tags 1 new 2 vip"]
     assert "odd[key] kept" in page.text_of(".variables")
@@ -276,7 +363,9 @@ def test_the_job_page_marks_an_edit_in_place(stack, ui, browser):
         picture(tab, f"job-{is_phone}")
     assert texts(tab, ".timeline td > :is(del, ins)")[:2] == ["late", "overdue"]
     assert [texts(tab, f".timeline {tag}.deleted") for tag in ("p", "td")] == [
-        ["Orders are stable\n", "Invoices\n"], ["A-19 · $15.00 · due · void · Legal\n"]]
+        ["Orders are stable\n", "Invoices\n"],
+        ["A-19 · $15.00 · due · void · Legal\n"],
+    ]
     assert "risen" in texts(tab, ".timeline strong ins")
     assert texts(tab, ".timeline td > mark")[:2] == ["late", "unpaid"]
     assert texts(tab, ".timeline .quote:has(del) h2") == ["Summary", "Findings"]
@@ -289,11 +378,24 @@ def reports(stack, ui):
     """Two jobs of the shipped profile: one that passes, and one whose refinements do not help."""
     with open(f"{ROOT}/config/profiles/document/accounts.jsonl", encoding="utf-8") as file:
         row = json.loads(file.readline())
-    variables = {"company": row["account"]["name"], "date": row["date"],
-                 "invoices": [{**one, "total": one["amount_due"]} for one in row["billing"]["invoices"]]}
-    return run_jobs(stack, "reports", *(
-        {"profile": "document", "scenario": scenario, "variables": variables, "sources": row["sources"]}
-        for scenario in ("clean", "stubborn")))
+    variables = {
+        "company": row["account"]["name"],
+        "date": row["date"],
+        "invoices": [{**one, "total": one["amount_due"]} for one in row["billing"]["invoices"]],
+    }
+    return run_jobs(
+        stack,
+        "reports",
+        *(
+            {
+                "profile": "document",
+                "scenario": scenario,
+                "variables": variables,
+                "sources": row["sources"],
+            }
+            for scenario in ("clean", "stubborn")
+        ),
+    )
 
 
 @pytest.mark.parametrize("is_phone", [False, True])
@@ -330,6 +432,8 @@ def test_a_comparison_is_rendered(stack, ui, browser, reports):
 def test_an_unfinished_job_shows_its_lists(stack, ui):
     stack.model.control(latency_ms=HELD_MS)
     send(stack, job("unfinished", **JOB))
-    ((number,),) = wait_until(lambda: stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'unfinished'"))
+    ((number,),) = wait_until(
+        lambda: stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'unfinished'")
+    )
     public, private = ui.person("ana").get(f"/job?no={number}").texts_of(".list")
     assert "A-17 $1,200.00" in public and "thin" not in public and "thin" in private

@@ -20,8 +20,10 @@ METRICS_PORT = free_port()
 
 
 def row(id, amount="124900", address="jonas@example.net"):
-    return (f"{id},INV-7,Jonas Albrecht,{address},de,{amount},eur,2026-12-01,"
-            "https://pay.example.com/7c1e,Okafor\n")
+    return (
+        f"{id},INV-7,Jonas Albrecht,{address},de,{amount},eur,2026-12-01,"
+        "https://pay.example.com/7c1e,Okafor\n"
+    )
 
 
 def rows(prefix, n):
@@ -62,7 +64,9 @@ def alert(page):
 
 
 def test_the_limits_apply_to_the_content_of_a_gzip_file(olga):
-    page = preview(olga, gzip.compress(rows("packed", 2).replace(",", ";").encode()), file_name="packed.csv.gz")
+    page = preview(
+        olga, gzip.compress(rows("packed", 2).replace(",", ";").encode()), file_name="packed.csv.gz"
+    )
     assert page.text_of("h1").endswith(" packed") and counts(page) == [2, 2, 0, 0]
     golden(alert(olga.upload(gzip.compress(b"\n" * 2_000_000), profile=PROFILE)))
 
@@ -85,27 +89,45 @@ def test_rows_are_numbered_as_in_a_spreadsheet(olga):
 
 
 def test_a_file_becomes_a_held_batch(stack, worker, olga):
-    content = (rows("may", 3) + row("bad", amount="=1+cmd") + row("empty", address="")
-               + row("may-0", amount="5"))
+    content = (
+        rows("may", 3)
+        + row("bad", amount="=1+cmd")
+        + row("empty", address="")
+        + row("may-0", amount="5")
+    )
     page = preview(olga, content, file_name="may.csv")
-    assert counts(page) == [6, 3, 0, 3] and "1.249,00 €" in page.text and "1. Dezember 2026" in page.text and "$0.90" in page.text
+    assert (
+        counts(page) == [6, 3, 0, 3]
+        and "1.249,00 €" in page.text
+        and "1. Dezember 2026" in page.text
+        and "$0.90" in page.text
+    )
     golden(page.text_of("h1", ".stats", "h2", "tr", "button"))
     assert 'value="on" checked' in page.html and not page.texts_of("[role=alert]")
     link = f"?upload={page.form['upload']}"
     assert "may-1" in olga.get(f"/new-batch/preview{link}&example=1").texts_of("td")
     invalid = list(csv.reader(io.StringIO(olga.get(f"/new-batch/invalid.csv{link}").html)))
     assert [cells[:3] for cells in invalid[1:]] == [
-        ["5", "amount_cents", "'=1+cmd"], ["6", "email", ""], ["7", "id", ""]]
+        ["5", "amount_cents", "'=1+cmd"],
+        ["6", "email", ""],
+        ["7", "id", ""],
+    ]
     assert not stack.sql("SELECT FROM draftmill.batch WHERE batch = 'may'")
 
     with concurrent.futures.ThreadPoolExecutor() as clicks:
-        answers = list(clicks.map(lambda _: olga.post("/new-batch/start", page, budget="7", hold="on"),
-                                  range(3)))
+        answers = list(
+            clicks.map(
+                lambda _: olga.post("/new-batch/start", page, budget="7", hold="on"), range(3)
+            )
+        )
     assert {answer.headers["Location"] for answer in answers} == {"/batch?name=may"}
     wait_until(lambda: count_jobs(stack, "may") == 3)
-    assert stack.sql("SELECT budget, draftmill.hold_of(batch) FROM draftmill.batch "
-                     "WHERE batch = 'may'") == [(7000000, "held")]
-    assert stack.sql("SELECT DISTINCT actor FROM draftmill.batch_change WHERE batch = 'may'") == [("olga",)]
+    assert stack.sql(
+        "SELECT budget, draftmill.hold_of(batch) FROM draftmill.batch WHERE batch = 'may'"
+    ) == [(7000000, "held")]
+    assert stack.sql("SELECT DISTINCT actor FROM draftmill.batch_change WHERE batch = 'may'") == [
+        ("olga",)
+    ]
     assert "Okafor" not in str(stack.sql("SELECT encode(payload, 'escape') FROM draftmill.job"))
 
     golden(alert(olga.upload(rows("may", 3), profile=PROFILE)))
@@ -114,16 +136,21 @@ def test_a_file_becomes_a_held_batch(stack, worker, olga):
 
 
 def test_the_preview_offers_the_batch_api(stack, worker, olga):
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.outcome WHERE cost_micro_usd > 0 "
-                                 "AND outcome <> 'failed'"))
+    wait_until(
+        lambda: stack.sql(
+            "SELECT FROM draftmill.outcome WHERE cost_micro_usd > 0 AND outcome <> 'failed'"
+        )
+    )
     page = preview(olga, rows("slow", 1), name="slow")
     golden(without_numbers(page.texts_of(".choice")[-1]))
     page = olga.post("/new-batch/start", page, budget="none", batch_api="on")
     assert 'name="batch_api" value="on" checked' in page.html
     assert olga.post("/new-batch/start", page, budget="1", batch_api="on").status == 303
     wait_until(lambda: count_jobs(stack, "slow") == 1)
-    assert stack.sql("SELECT convert_from(payload, 'UTF8')::json ->> 'batch_api' FROM draftmill.job "
-                     "WHERE batch = 'slow'") == [("true",)]
+    assert stack.sql(
+        "SELECT convert_from(payload, 'UTF8')::json ->> 'batch_api' FROM draftmill.job "
+        "WHERE batch = 'slow'"
+    ) == [("true",)]
     stack.sql("SELECT draftmill.change_batch('slow', 'canceled', null, 'olga')")
 
 
@@ -140,10 +167,15 @@ def test_a_budget_that_forces_many_rounds_is_refused_with_an_amount(stack, worke
 
 
 def test_a_small_budget_needs_a_second_click(stack, worker, olga):
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.outcome WHERE cost_micro_usd > 0 "
-                                 "AND outcome <> 'failed'"))
+    wait_until(
+        lambda: stack.sql(
+            "SELECT FROM draftmill.outcome WHERE cost_micro_usd > 0 AND outcome <> 'failed'"
+        )
+    )
     page = preview(olga, rows("small", 1000), name="small")
-    assert counts(page) == [1000, 1000, 0, 0] and len(page.texts_of(".big")) == 6, "an estimate beside the maximum"
+    assert (
+        counts(page) == [1000, 1000, 0, 0] and len(page.texts_of(".big")) == 6
+    ), "an estimate beside the maximum"
     assert olga.post("/new-batch/start", page, budget="--wait").status == 422
     page = olga.post("/new-batch/start", page, budget="0.01")
     golden(without_numbers(alert(page)))
@@ -151,18 +183,22 @@ def test_a_small_budget_needs_a_second_click(stack, worker, olga):
     wait_until(lambda: count_jobs(stack, "small") == 1000)
 
 
-@pytest.mark.parametrize("content", [
-    b"",
-    HEADER,
-    rows("x", 1).replace("due_date", "due"),
-    row("no") + row("header"),
-    rows("x", 1) + "\0",
-    rows("é", 1).encode("latin-1"),
-    bytes(range(256)) * 99,
-    HEADER + '"open',
-    b"\n" * 1000001,
-    b"x" * (65 << 20),
-], ids=range(10))
+@pytest.mark.parametrize(
+    "content",
+    [
+        b"",
+        HEADER,
+        rows("x", 1).replace("due_date", "due"),
+        row("no") + row("header"),
+        rows("x", 1) + "\0",
+        rows("é", 1).encode("latin-1"),
+        bytes(range(256)) * 99,
+        HEADER + '"open',
+        b"\n" * 1000001,
+        b"x" * (65 << 20),
+    ],
+    ids=range(10),
+)
 def test_a_bad_file_stays_on_step_1(olga, content):
     page = olga.upload(content, profile=PROFILE, name="kept")
     assert page.status == 422
@@ -171,21 +207,31 @@ def test_a_bad_file_stays_on_step_1(olga, content):
 
 
 def test_files_from_spreadsheets_and_the_sample_file_are_read(olga):
-    for content in (rows("x", 1).replace(",", ";"), rows("x", 1).replace(",", "\t").encode("utf-16"),
-                    olga.get(f"/new-batch/sample.csv?profile={PROFILE}").html):
+    for content in (
+        rows("x", 1).replace(",", ";"),
+        rows("x", 1).replace(",", "\t").encode("utf-16"),
+        olga.get(f"/new-batch/sample.csv?profile={PROFILE}").html,
+    ):
         assert counts(preview(olga, content)) == [1, 1, 0, 0]
     assert olga.get("/new-batch/sample.csv?profile=../draftmill").status == 404
 
 
 def test_names_are_only_data(stack, worker, olga):
-    page = preview(olga, rows("x", 1).replace("crm_owner", "<i>").replace("Okafor", "<i>"),
-                   file_name="../../<i>$(id).csv")
+    page = preview(
+        olga,
+        rows("x", 1).replace("crm_owner", "<i>").replace("Okafor", "<i>"),
+        file_name="../../<i>$(id).csv",
+    )
     assert "Preview <i>$(id)" in page.text and "<i>" not in page.html
     for name in ("--help", "-h"):
         page = preview(olga, rows(name, 1), name=name)
         assert olga.post("/new-batch/start", page, budget="1").status == 303
         wait_until(lambda: count_jobs(stack, name) == 1)
-    for fields in ({"profile": "--help"}, {"profile": None}, {"profile": PROFILE, "name": "eval:x"}):
+    for fields in (
+        {"profile": "--help"},
+        {"profile": None},
+        {"profile": PROFILE, "name": "eval:x"},
+    ):
         assert olga.upload(rows("x", 1), **fields).status == 422
 
 
@@ -193,8 +239,12 @@ def test_an_upload_belongs_to_one_operator(ui, olga):
     page, omar, ana = preview(olga, rows("own", 1)), ui.person("omar"), ui.person("ana")
     link = f"/new-batch/preview?upload={page.form['upload']}"
     assert omar.get(link).status == 404 and ana.get(link).status == 403
-    assert omar.post("/new-batch/start", omar.get("/new-batch"), budget="1",
-                     upload=page.form["upload"]).status == 404
+    assert (
+        omar.post(
+            "/new-batch/start", omar.get("/new-batch"), budget="1", upload=page.form["upload"]
+        ).status
+        == 404
+    )
     assert ana.upload(rows("x", 1), token="x", profile=PROFILE).status == 403
     assert olga.upload(rows("x", 1), token=None, profile=PROFILE).status == 403
     assert olga.post("/new-batch/discard", page).status == 303
@@ -213,22 +263,42 @@ def test_pending_uploads_are_bounded(ui, olga):
 def test_a_command_ends_when_the_ui_is_killed(stack, worker):
     own = WebUI(stack, operators=["olga"])
     page = preview(own.person("olga"), rows("orphan", 3), file_name="orphan.csv")
-    with contextlib.closing(stack.connect()) as holder, concurrent.futures.ThreadPoolExecutor() as clicks:
+    with contextlib.closing(
+        stack.connect()
+    ) as holder, concurrent.futures.ThreadPoolExecutor() as clicks:
         holder.cursor().execute("BEGIN; LOCK draftmill.submission IN EXCLUSIVE MODE")
         clicks.submit(own.person("olga").post, "/new-batch/start", page, budget="7")
-        wait_until(lambda: stack.sql("SELECT FROM pg_locks WHERE NOT granted AND "
-                                     "relation = 'draftmill.submission'::regclass"))
-        command, = "".join(open(path).read() for path in glob.glob(f"/proc/{own.process.pid}/task/*/children")).split()
+        wait_until(
+            lambda: stack.sql(
+                "SELECT FROM pg_locks WHERE NOT granted AND "
+                "relation = 'draftmill.submission'::regclass"
+            )
+        )
+        (command,) = "".join(
+            open(path).read() for path in glob.glob(f"/proc/{own.process.pid}/task/*/children")
+        ).split()
         own.process.kill()
         holder.cursor().execute("ROLLBACK")
     wait_until(lambda: not os.path.exists(f"/proc/{command}/exe"))
-    assert not stack.sql("SELECT FROM draftmill.submission WHERE batch = 'orphan' AND sent_at IS NOT NULL")
+    assert not stack.sql(
+        "SELECT FROM draftmill.submission WHERE batch = 'orphan' AND sent_at IS NOT NULL"
+    )
 
 
 def head(ui, *lines):
-    return "\r\n".join(["POST /new-batch HTTP/1.1", f"Host: 127.0.0.1:{ui.port}", f"Origin: {ui.url}",
-                        f"X-Draftmill-Secret: {SECRET}", "X-Reviewer: olga",
-                        "Content-Type: multipart/form-data; boundary=part", *lines, "", ""]).encode()
+    return "\r\n".join(
+        [
+            "POST /new-batch HTTP/1.1",
+            f"Host: 127.0.0.1:{ui.port}",
+            f"Origin: {ui.url}",
+            f"X-Draftmill-Secret: {SECRET}",
+            "X-Reviewer: olga",
+            "Content-Type: multipart/form-data; boundary=part",
+            *lines,
+            "",
+            "",
+        ]
+    ).encode()
 
 
 def exchange(port, request):
@@ -248,19 +318,34 @@ def test_huge_endless_and_truncated_bodies_are_refused(ui, olga):
     part = b'--part\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\nid\n1\n2\n3'
     nameless = part.replace(b' name="file";', b"") + b"\r\n--part--\r\n"
     for body in (part, part + b"\r\n" + part + b"\r\n--part--\r\n", nameless):
-        assert olga.request("POST", "/new-batch", body,
-                            {"Content-Type": "multipart/form-data; boundary=part"}).status == 400
-    answer = exchange(ui.port, head(ui, "Content-Length: 5").replace(b"multipart/form-data", b"text/plain"))
+        assert (
+            olga.request(
+                "POST", "/new-batch", body, {"Content-Type": "multipart/form-data; boundary=part"}
+            ).status
+            == 400
+        )
+    answer = exchange(
+        ui.port, head(ui, "Content-Length: 5").replace(b"multipart/form-data", b"text/plain")
+    )
     assert answer.startswith(b"HTTP/1.1 400") and b"multipart/form-data" in answer
 
 
-@pytest.mark.parametrize("lengths", [
-    "Content-Length: 5\r\nTransfer-Encoding: chunked", "Content-Length: 5\r\nContent-Length: 50",
-    "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked", "Transfer-Encoding: gzip"])
+@pytest.mark.parametrize(
+    "lengths",
+    [
+        "Content-Length: 5\r\nTransfer-Encoding: chunked",
+        "Content-Length: 5\r\nContent-Length: 50",
+        "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked",
+        "Transfer-Encoding: gzip",
+    ],
+)
 def test_a_request_with_two_lengths_closes_the_connection(ui, worker, lengths):
     wait_until(lambda: "metrics_listening" in worker.log())
     for port in (ui.port, METRICS_PORT):
-        get = f"GET /style.css HTTP/1.1\r\nHost: x\r\nX-Draftmill-Secret: {SECRET}\r\nX-Reviewer: a\r\n"
+        get = (
+            f"GET /style.css HTTP/1.1\r\nHost: x\r\nX-Draftmill-Secret: {SECRET}\r\nX-Reviewer:"
+            " a\r\n"
+        )
         answer = exchange(port, f"{get}{lengths}\r\n\r\n0\r\n\r\n{get}\r\n".encode())
         assert answer.startswith(b"HTTP/1.1 400") and answer.count(b"HTTP/1.1 ") == 1
 
@@ -270,7 +355,11 @@ def test_an_operator_starts_an_evaluation_and_a_rerun(stack, worker, olga):
     form = olga.get("/new-batch")
     fields = {"name": "june", "profile": "customer-email", "sample": "5", "budget": "2"}
     with concurrent.futures.ThreadPoolExecutor() as clicks:  # a double click pays once
-        location, = set(clicks.map(lambda _: olga.post("/evaluate", form, **fields).headers["Location"], range(2)))
+        (location,) = set(
+            clicks.map(
+                lambda _: olga.post("/evaluate", form, **fields).headers["Location"], range(2)
+            )
+        )
     assert location.startswith("/compare?name=eval")
     for wrong in ({"name": "none"}, {"profile": "none"}, {"sample": "0"}, {"budget": "-1"}):
         assert olga.post("/evaluate", form, **{**fields, **wrong}).status == 422

@@ -16,10 +16,23 @@ from reviews import set_undo_seconds, wait_settled
 from stack import BUILD, ROOT
 from ui import WebUI, proxy_headers
 
-PAGES = {"/batches", "/batch", "/new-batch", "/new-batch/preview", "/compare", "/jobs", "/job",
-         "/review", "/spot-check", "/sample", "/dashboard"}
-MARKUP = ("<script>hit=1</script> \"><img src=x onerror=hit=1> ' onfocus='hit=1 "
-          "</textarea></title><svg onload=hit=1> {{token}}{who} &lt;<!--")
+PAGES = {
+    "/batches",
+    "/batch",
+    "/new-batch",
+    "/new-batch/preview",
+    "/compare",
+    "/jobs",
+    "/job",
+    "/review",
+    "/spot-check",
+    "/sample",
+    "/dashboard",
+}
+MARKUP = (
+    "<script>hit=1</script> \"><img src=x onerror=hit=1> ' onfocus='hit=1 "
+    "</textarea></title><svg onload=hit=1> {{token}}{who} &lt;<!--"
+)
 PROFILE = "payment-reminder"
 
 
@@ -27,7 +40,7 @@ def invoices(n, prefix):
     """Returns rows of the demo's file. Only the last one needs review because of its tier."""
     with open(f"{ROOT}/config/profiles/{PROFILE}/invoices.csv", encoding="utf-8") as file:
         rows = [{**row, "id": prefix + row["id"], "tier": "team"} for row in csv.DictReader(file)]
-    return [*rows[:n - 1], {**rows[0], "id": f"{prefix}large", "tier": "enterprise"}]
+    return [*rows[: n - 1], {**rows[0], "id": f"{prefix}large", "tier": "enterprise"}]
 
 
 class Lead:
@@ -43,12 +56,14 @@ class Lead:
         self.open("/batch?" + urllib.parse.urlencode({"name": name}))
 
     def press(self, selector):
-        assert self.tab.value(f"""{{
+        assert self.tab.value(
+            f"""{{
             document.querySelector('[data-pressed]')?.removeAttribute('data-pressed');
             const found = [...document.querySelectorAll({json.dumps(selector)})].find(one =>
                 one.checkVisibility());
             found?.scrollIntoView({{block: 'center'}});
-            found?.toggleAttribute('data-pressed') }}"""), (selector, self.tab.text("body"))
+            found?.toggleAttribute('data-pressed') }}"""
+        ), (selector, self.tab.text("body"))
         self.tab.wait(f"performance.now() > {self.tab.value('performance.now()') + GUARD_MS}")
         self.tab.click("[data-pressed]")
 
@@ -70,11 +85,13 @@ class Lead:
         csv.writer(text).writerows([rows[0].keys(), *(row.values() for row in rows)])
         self.open("/batches")
         self.follow("[href='/new-batch']")
-        self.tab.value(f"""{{
+        self.tab.value(
+            f"""{{
             const chosen = new DataTransfer();
             chosen.items.add(new File([{json.dumps(text.getvalue())}], {json.dumps(file_name)}));
             document.querySelector('[type=file]').files = chosen.files;
-            document.querySelector('[name=profile][value={PROFILE}]').click() }}""")
+            document.querySelector('[name=profile][value={PROFILE}]').click() }}"""
+        )
         self.fill("[name=name]", batch)
         self.submit("/new-batch")
 
@@ -86,8 +103,10 @@ class Lead:
         assert self.tab.value("location.pathname") == "/batch", self.tab.text("main")
 
     def links(self):
-        return self.tab.value("[...document.querySelectorAll('a[href]:not([download])')]"
-                              ".filter(a => a.origin == origin).map(a => a.pathname + a.search)")
+        return self.tab.value(
+            "[...document.querySelectorAll('a[href]:not([download])')]"
+            ".filter(a => a.origin == origin).map(a => a.pathname + a.search)"
+        )
 
     def crawl(self, *paths):
         """Opens one page for each path and set of parameter names, and yields its address."""
@@ -119,14 +138,26 @@ def browser(stack):
 
 
 def wait_finished(stack, batch, n_jobs):
-    wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.job JOIN draftmill.outcome USING "
-                                 "(job_no) WHERE batch LIKE %s", [batch])[0][0] >= n_jobs)
+    wait_until(
+        lambda: stack.sql(
+            "SELECT count(*) FROM draftmill.job JOIN draftmill.outcome USING "
+            "(job_no) WHERE batch LIKE %s",
+            [batch],
+        )[0][0]
+        >= n_jobs
+    )
     wait_settled(stack)
 
 
 def jobs_in(stack, batch, state):
-    return [number for number, in stack.sql("SELECT job_no FROM draftmill.v_job_status WHERE "
-                                            "batch = %s AND state = %s ORDER BY 1", [batch, state])]
+    return [
+        number
+        for number, in stack.sql(
+            "SELECT job_no FROM draftmill.v_job_status WHERE "
+            "batch = %s AND state = %s ORDER BY 1",
+            [batch, state],
+        )
+    ]
 
 
 @pytest.fixture(scope="module")
@@ -140,7 +171,9 @@ def downloaded(stack, ui, browser):
 
     olga.open_batch("may")
     olga.follow("[href='/review?batch=may']")
-    assert int(olga.tab.value("document.querySelector('main').dataset.job")) in jobs_in(stack, "may", "needs_review")
+    assert int(olga.tab.value("document.querySelector('main').dataset.job")) in jobs_in(
+        stack, "may", "needs_review"
+    )
     olga.open_batch("may")
     olga.unfold("/batch/spot-check")
     olga.submit("/batch/spot-check")
@@ -152,8 +185,12 @@ def downloaded(stack, ui, browser):
     wait_until(lambda: not jobs_in(stack, "may", "held"))
 
     folder = pathlib.Path(stack.folder, "downloads")
-    browser.call("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(folder),
-                 browserContextId=olga.tab.context)
+    browser.call(
+        "Browser.setDownloadBehavior",
+        behavior="allow",
+        downloadPath=str(folder),
+        browserContextId=olga.tab.context,
+    )
     olga.open_batch("may")
     olga.press("#downloads summary")
     olga.press("[href^='/jobs.csv']")
@@ -176,13 +213,18 @@ def evaluation(stack, ui, browser, downloaded):
 
 
 def test_a_csv_file_becomes_a_checked_released_and_downloaded_batch(stack, downloaded):
-    released = dict(stack.sql("SELECT id, fields ->> 'body' FROM draftmill.v_output "
-                              "WHERE batch = 'may' AND text IS NOT NULL"))
+    released = dict(
+        stack.sql(
+            "SELECT id, fields ->> 'body' FROM draftmill.v_output "
+            "WHERE batch = 'may' AND text IS NOT NULL"
+        )
+    )
     assert released and "may-large" not in released
     assert {row["id"]: row["body"] for row in downloaded} == released
-    assert stack.sql("SELECT check_state, n_checked, is_override, actor, login FROM "
-                     "draftmill.batch_release WHERE batch = 'may'") == [
-        ("met", len(released), False, "olga", "draftmill_operator")]
+    assert stack.sql(
+        "SELECT check_state, n_checked, is_override, actor, login FROM "
+        "draftmill.batch_release WHERE batch = 'may'"
+    ) == [("met", len(released), False, "olga", "draftmill_operator")]
 
 
 def test_an_evaluation_starts_from_the_batch_page(stack, evaluation):
@@ -208,19 +250,27 @@ def test_axe_finds_nothing_on_any_page(stack, ui, browser, evaluation):
     def audit():
         page = tab.value("location.pathname + location.search")
         visited.add(page.split("?")[0].rstrip("0123456789").rstrip("/"))
-        tab.value(axe + ";document.querySelectorAll('details:not(.popover)')"
-                        ".forEach(one => one.open = true)")
+        tab.value(
+            axe + ";document.querySelectorAll('details:not(.popover)')"
+            ".forEach(one => one.open = true)"
+        )
         for width in (1280, 390):
             tab.resize(width, 844)
             if tab.value("document.documentElement.scrollWidth > innerWidth"):
                 found.add((page, width, "scrolls sideways"))
             # The color scheme changes only colors.
-            for scheme, rules in (("light", ""), ("dark", "runOnly: ['color-contrast', "
-                                                          "'link-in-text-block']")):
-                tab.call("Emulation.setEmulatedMedia",
-                         features=[{"name": "prefers-color-scheme", "value": scheme}])
-                faults = tab.value(f"axe.run({{preload: false, resultTypes: ['violations'], {rules}}})"
-                                   ".then(all => all.violations.map(v => [v.id, v.nodes[0].html]))")
+            for scheme, rules in (
+                ("light", ""),
+                ("dark", "runOnly: ['color-contrast', " "'link-in-text-block']"),
+            ):
+                tab.call(
+                    "Emulation.setEmulatedMedia",
+                    features=[{"name": "prefers-color-scheme", "value": scheme}],
+                )
+                faults = tab.value(
+                    f"axe.run({{preload: false, resultTypes: ['violations'], {rules}}})"
+                    ".then(all => all.violations.map(v => [v.id, v.nodes[0].html]))"
+                )
                 found.update((page, width, scheme, *fault) for fault in faults)
         tab.resize(1280, 844)
 
@@ -244,9 +294,10 @@ def test_the_injection_corpus_runs_no_script_on_any_page(stack, ui, browser):
     with open(f"{ROOT}/tests/data/injection/payloads.jsonl", encoding="utf-8") as file:
         corpus = " ".join(json.loads(line)["text"].replace("\0", "") for line in list(file)[1:])
     texts = [f"{MARKUP} {corpus[at:at + 9000]}." for at in range(0, len(corpus), 9000)]
-    rows = [{**row, "id": f"{i}{MARKUP}", MARKUP: text,
-             "tier": text if i < len(texts) else row["tier"]}
-            for i, (row, text) in enumerate(zip(invoices(len(texts) + 1, ""), [*texts, MARKUP]))]
+    rows = [
+        {**row, "id": f"{i}{MARKUP}", MARKUP: text, "tier": text if i < len(texts) else row["tier"]}
+        for i, (row, text) in enumerate(zip(invoices(len(texts) + 1, ""), [*texts, MARKUP]))
+    ]
     rows += [{**row, "tier": MARKUP, MARKUP: ""} for row in invoices(3, MARKUP)]
     mallory, with_markup = Lead(ui, browser, "mallory"), set()
     tab = mallory.tab
@@ -255,9 +306,13 @@ def test_the_injection_corpus_runs_no_script_on_any_page(stack, ui, browser):
     def assert_harmless():
         page = tab.value("location.pathname")
         assert tab.value("typeof hit") == "undefined", page
-        assert tab.value("document.querySelectorAll('script, img, [onload], "
-                         "[onfocus]').length") == 1, page
-        assert tab.value("performance.getEntriesByType('navigation')[0].responseStatus") < 500, ui.process.log()[-1000:]
+        assert (
+            tab.value("document.querySelectorAll('script, img, [onload], " "[onfocus]').length")
+            == 1
+        ), page
+        assert (
+            tab.value("performance.getEntriesByType('navigation')[0].responseStatus") < 500
+        ), ui.process.log()[-1000:]
         if "<img src=x onerror=hit=1>" in tab.value("document.body.textContent"):
             with_markup.add(page.rstrip("0123456789").rstrip("/"))
 
@@ -278,16 +333,26 @@ def test_the_injection_corpus_runs_no_script_on_any_page(stack, ui, browser):
     assert_harmless()
     mallory.fill("[name=note]", texts[0])
     mallory.follow("[name=score][value='2']")
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_review JOIN draftmill.job j USING "
-                                 "(job_no) WHERE j.batch = %s AND failed_spot_check", [MARKUP]))
+    wait_until(
+        lambda: stack.sql(
+            "SELECT FROM draftmill.v_review JOIN draftmill.job j USING "
+            "(job_no) WHERE j.batch = %s AND failed_spot_check",
+            [MARKUP],
+        )
+    )
     reviewer = ui.person(MARKUP)
     number = jobs_in(stack, MARKUP, "needs_review")[0]
     assert reviewer.decide(reviewer.get(f"/review/{number}"), "reject", note=texts[1]).status == 303
 
     quoted = urllib.parse.quote(MARKUP, safe="")
     numbers = [n for n, in stack.sql("SELECT job_no FROM draftmill.job WHERE batch = %s", [MARKUP])]
-    for _ in mallory.crawl(f"/batch?name={quoted}", comparison, f"/jobs?q={quoted}",
-                           f"/dashboard?profile={quoted}", f"/spot-check?batch={quoted}",
-                           *(f"/{page}{n}" for page in ("job?no=", "review/") for n in numbers)):
+    for _ in mallory.crawl(
+        f"/batch?name={quoted}",
+        comparison,
+        f"/jobs?q={quoted}",
+        f"/dashboard?profile={quoted}",
+        f"/spot-check?batch={quoted}",
+        *(f"/{page}{n}" for page in ("job?no=", "review/") for n in numbers),
+    ):
         assert_harmless()
     assert with_markup >= PAGES - {"/new-batch", "/sample"}

@@ -12,6 +12,7 @@ PASSED = ("passed", "no_issues")
 @pytest.fixture
 def upgrade(stack, monkeypatch):
     """Returns a function that kills a worker, and has the next version finish all jobs."""
+
     def finish(old, *new_jobs):
         old.kill()
         stack.bury(old)
@@ -21,33 +22,60 @@ def upgrade(stack, monkeypatch):
         monkeypatch.setattr(stack_module, "DRAFTMILL", f"{BUILD}/test/draftmill-next")
         drain(stack)
         stack.draftmill("verify")  # verify.everything() knows only the old prices
-        assert stack.sql("SELECT count(*) FROM draftmill.outcome o WHERE cost_micro_usd <> "
-                         "(SELECT sum(cost_micro_usd) FROM draftmill.step WHERE job_no = o.job_no)") == [(0,)]
+        assert stack.sql(
+            "SELECT count(*) FROM draftmill.outcome o WHERE cost_micro_usd <> "
+            "(SELECT sum(cost_micro_usd) FROM draftmill.step WHERE job_no = o.job_no)"
+        ) == [(0,)]
+
     return finish
 
 
 def verdicts(stack, id):
     """The status of the check `forbidden` in each draft."""
-    rows = stack.sql("SELECT checks FROM draftmill.draft JOIN draftmill.job USING (job_no) "
-                     "WHERE id = %s ORDER BY draft_no", [id])
-    return [check["status"] for (checks,) in rows for check in json.loads(checks) if check["name"] == "forbidden"]
+    rows = stack.sql(
+        (
+            "SELECT checks FROM draftmill.draft JOIN draftmill.job USING (job_no) "
+            "WHERE id = %s ORDER BY draft_no"
+        ),
+        [id],
+    )
+    return [
+        check["status"]
+        for (checks,) in rows
+        for check in json.loads(checks)
+        if check["name"] == "forbidden"
+    ]
 
 
 def n_steps(stack, prefix, where):
-    return stack.sql("SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) "
-                     f"WHERE starts_with(id, %s) AND {where}", [prefix])[0][0]
+    return stack.sql(
+        (
+            "SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) "
+            f"WHERE starts_with(id, %s) AND {where}"
+        ),
+        [prefix],
+    )[0][0]
 
 
 def test_parked_jobs_keep_their_verdicts_in_both_directions(stack, upgrade):
     stack.model.control("400", of='"severity"')  # the critic's requests and their probes
     old = stack.start_worker(env={"TEST_SPEEDUP": "20"})
     send(stack, job("a-strict"), job("a-repaired", "forbidden"), job("a-reworded", "missing"))
-    wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_for IS NOT NULL") == [(3,)])
+    wait_until(
+        lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_for IS NOT NULL")
+        == [(3,)]
+    )
     upgrade(old, job("new-strict"), job("new-allowed", "forbidden"))
 
     assert ends(stack, "a-") == dict.fromkeys(("a-strict", "a-repaired", "a-reworded"), PASSED)
-    assert (verdicts(stack, "a-strict"), verdicts(stack, "a-repaired")) == (["passed"], ["failed", "passed"])
-    assert (verdicts(stack, "new-strict")[0], verdicts(stack, "new-allowed")[0]) == ("failed", "passed")
+    assert (verdicts(stack, "a-strict"), verdicts(stack, "a-repaired")) == (
+        ["passed"],
+        ["failed", "passed"],
+    )
+    assert (verdicts(stack, "new-strict")[0], verdicts(stack, "new-allowed")[0]) == (
+        "failed",
+        "passed",
+    )
 
 
 def test_an_invalid_critique_may_be_worded_differently(stack, upgrade):
@@ -64,8 +92,17 @@ def test_an_invalid_critique_may_be_worded_differently(stack, upgrade):
 def test_a_pending_repair_keeps_its_spans_and_instruction(stack, upgrade):
     stack.model.control("hang", of="You are the refiner.")
     old = stack.start_worker()
-    send(stack, job("c-generated", "forbidden"),
-         job("c-supplied", draft="Dear Baker, your Team plan is active. We guarantee it. Your reference is R-c-supplied."))
+    send(
+        stack,
+        job("c-generated", "forbidden"),
+        job(
+            "c-supplied",
+            draft=(
+                "Dear Baker, your Team plan is active. We guarantee it. Your reference is"
+                " R-c-supplied."
+            ),
+        ),
+    )
     wait_until(lambda: n_steps(stack, "c-", "starts_with(action, 'call refiner')") == 2)
     upgrade(old)
     assert ends(stack, "c-") == dict.fromkeys(("c-generated", "c-supplied"), PASSED)
@@ -74,7 +111,8 @@ def test_a_pending_repair_keeps_its_spans_and_instruction(stack, upgrade):
 
 
 def test_a_replay_parses_nothing_again_and_stores_the_models_once(stack, upgrade):
-    """The jobs wait for their refinement, with a draft and a critique that are now read differently."""
+    """The jobs wait for their refinement, with a draft and a critique that are now
+    read differently."""
     ids = [f"d-{i}" for i in range(3)]
     stack.model.control("hang", of="You are the refiner.")
     old = stack.start_worker()
@@ -83,7 +121,9 @@ def test_a_replay_parses_nothing_again_and_stores_the_models_once(stack, upgrade
     assert n_steps(stack, "d-", "role = 'critic'") == len(ids)
     upgrade(old)
     assert ends(stack, "d-") == dict.fromkeys(ids, PASSED)
-    assert n_steps(stack, "d-", "input = 'resumed' AND models IS NULL AND model_set IS NOT NULL") == len(ids)
+    assert n_steps(
+        stack, "d-", "input = 'resumed' AND models IS NULL AND model_set IS NOT NULL"
+    ) == len(ids)
     assert stack.sql("SELECT count(*) FROM draftmill.model_set") == [(1,)]
 
     stack.sql("UPDATE draftmill.model_set SET body = body || ' '")

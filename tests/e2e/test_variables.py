@@ -39,14 +39,29 @@ PRIVATE, UNDECLARED = "confidential", "surplus"  # every such value contains its
 
 
 def values(id, scenario="clean", **more):
-    return {"customer": "Baker", "plan": "Team", "reference": f"R-{id}", "scenario": scenario,
-            "cents": 4900, "currency": "USD", "email": f"{id}@{PRIVATE}.com", "pay_url": f"https://acme.com/{PRIVATE}/{id}",
-            "items": [{"name": "Desk", "serial": f"{PRIVATE}-1", "margin": f"{UNDECLARED}-1"}],
-            "ssn": f"{UNDECLARED}-2", **more}
+    return {
+        "customer": "Baker",
+        "plan": "Team",
+        "reference": f"R-{id}",
+        "scenario": scenario,
+        "cents": 4900,
+        "currency": "USD",
+        "email": f"{id}@{PRIVATE}.com",
+        "pay_url": f"https://acme.com/{PRIVATE}/{id}",
+        "items": [{"name": "Desk", "serial": f"{PRIVATE}-1", "margin": f"{UNDECLARED}-1"}],
+        "ssn": f"{UNDECLARED}-2",
+        **more,
+    }
 
 
 def message(id, scenario="clean", **members):
-    return {"id": id, "profile": "invoice", "batch": "jan", "variables": values(id, scenario), **members}
+    return {
+        "id": id,
+        "profile": "invoice",
+        "batch": "jan",
+        "variables": values(id, scenario),
+        **members,
+    }
 
 
 def submit(stack, *rows):
@@ -54,8 +69,19 @@ def submit(stack, *rows):
     writer = csv.DictWriter(text, list(rows[0]))
     writer.writeheader()
     writer.writerows({**row, "items": json.dumps(row["items"])} for row in rows)
-    return stack.draftmill("submit", "--profile", "invoice", "--batch", "jan", "--format", "csv", "--json", "-",
-                           input=text.getvalue(), check=False)
+    return stack.draftmill(
+        "submit",
+        "--profile",
+        "invoice",
+        "--batch",
+        "jan",
+        "--format",
+        "csv",
+        "--json",
+        "-",
+        input=text.getvalue(),
+        check=False,
+    )
 
 
 class Recorder(http.server.BaseHTTPRequestHandler):
@@ -64,7 +90,9 @@ class Recorder(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         self.server.requests.append(f"{self.requestline}\n{self.headers}\n{body.decode()}")
-        with urllib.request.urlopen(urllib.request.Request(self.server.upstream + self.path, body, dict(self.headers))) as response:
+        with urllib.request.urlopen(
+            urllib.request.Request(self.server.upstream + self.path, body, dict(self.headers))
+        ) as response:
             answer = response.read()
         self.send_response(200)
         self.send_header("Content-Length", str(len(answer)))
@@ -83,7 +111,9 @@ def requests(stack):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recorder) as server:
         server.requests, server.upstream = [], stack.model.url
         threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
-        stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"] = f"http://127.0.0.1:{server.server_port}/v1"
+        stack.settings[
+            "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"
+        ] = f"http://127.0.0.1:{server.server_port}/v1"
         stack.start_worker()
         yield server.requests
         server.shutdown()
@@ -98,20 +128,27 @@ def requests_of(requests, id):
 
 
 def test_csv_rows_are_typed_and_invalid_ones_are_named(stack, requests):
-    done = submit(stack, {"id": "csv-clean", **values("csv-clean")},
-                  {"id": "csv-refined", **values("csv-refined", "forbidden")},
-                  {"id": "csv-stuck", **values("csv-stuck", "stubborn")},
-                  {"id": "bad-money", **values("bad-money", cents="49,0x")},
-                  {"id": "bad-plan", **values("bad-plan", plan="R&amp;D")},
-                  {"id": "bad-email", **values("bad-email", email=f"{PRIVATE} at home")})
+    done = submit(
+        stack,
+        {"id": "csv-clean", **values("csv-clean")},
+        {"id": "csv-refined", **values("csv-refined", "forbidden")},
+        {"id": "csv-stuck", **values("csv-stuck", "stubborn")},
+        {"id": "bad-money", **values("bad-money", cents="49,0x")},
+        {"id": "bad-plan", **values("bad-plan", plan="R&amp;D")},
+        {"id": "bad-email", **values("bad-email", email=f"{PRIVATE} at home")},
+    )
     assert (done.returncode, json.loads(done.stdout)["sent"]) == (65, 3)
     golden(done.stderr)
     assert PRIVATE not in done.stderr
     assert wait_ended(stack, "csv-clean", "csv-refined", "csv-stuck") == {
-        "csv-clean": ("passed", "no_issues"), "csv-refined": ("passed", "no_issues"),
-        "csv-stuck": ("escalated", "max_iterations")}
+        "csv-clean": ("passed", "no_issues"),
+        "csv-refined": ("passed", "no_issues"),
+        "csv-stuck": ("escalated", "max_iterations"),
+    }
     assert "cents: $49.00\\nitems[0].name: Desk\\n" in requests_of(requests, "csv-clean")[0]
-    assert not any(UNDECLARED.encode() in record.value for record in stack.consume("draftmill.jobs"))
+    assert not any(
+        UNDECLARED.encode() in record.value for record in stack.consume("draftmill.jobs")
+    )
 
 
 def test_only_declared_columns_make_a_row_new(stack):
@@ -125,15 +162,28 @@ def test_only_declared_columns_make_a_row_new(stack):
 
 
 def test_direct_messages_and_dead_letters(stack, requests):
-    event = {"specversion": "1.0", "id": "event", "source": "crm", "type": "due", "data": message("event", "forbidden")}
-    send(stack, event, message("direct", task=f"Confirm it to direct@{PRIVATE}.com."),
-         message("dead-value", variables=values("dead-value", cents="x")), message("dead-member", colour="red"))
+    event = {
+        "specversion": "1.0",
+        "id": "event",
+        "source": "crm",
+        "type": "due",
+        "data": message("event", "forbidden"),
+    }
+    send(
+        stack,
+        event,
+        message("direct", task=f"Confirm it to direct@{PRIVATE}.com."),
+        message("dead-value", variables=values("dead-value", cents="x")),
+        message("dead-member", colour="red"),
+    )
     assert set(wait_ended(stack, "event", "direct").values()) == {("passed", "no_issues")}
     assert "Confirm it to [redacted]." in requests_of(requests, "direct")[0]
     query = "SELECT id, reason, data_subject FROM draftmill.dead_letter ORDER BY id"
     wait_until(lambda: len(stack.sql(query)) == 2, what="two dead letters")
-    assert stack.sql(query) == [("dead-member", "unknown_field", f"dead-member@{PRIVATE}.com"),
-                                ("dead-value", "out_of_range", f"dead-value@{PRIVATE}.com")]
+    assert stack.sql(query) == [
+        ("dead-member", "unknown_field", f"dead-member@{PRIVATE}.com"),
+        ("dead-value", "out_of_range", f"dead-value@{PRIVATE}.com"),
+    ]
 
 
 def test_reviewers_see_formatted_and_private_values(stack):
@@ -142,7 +192,9 @@ def test_reviewers_see_formatted_and_private_values(stack):
     golden(lines_with(shown, f"csv-stuck@{PRIVATE}.com"))
     with WebUI(stack) as ui:
         page = ui.person("Ann").get(f"/review/{review_of(stack, 'csv-stuck').job_no}")
-    (public,), (private,) = ([one for one in page.texts_of("dl") if value in one] for value in ("$49.00", "pay_url"))
+    (public,), (private,) = (
+        [one for one in page.texts_of("dl") if value in one] for value in ("$49.00", "pay_url")
+    )
     assert f"email csv-stuck@{PRIVATE}.com" in private and PRIVATE not in public
 
 
@@ -150,8 +202,13 @@ def test_a_note_that_quotes_a_private_value_is_masked(stack, requests):
     send(stack, message("revised", stakes="high"))
     first = wait_until(lambda: review_of(stack, "revised"), what="the review")
     assert decide(stack, first, "revise", note=f"Thank her, REVISED@{PRIVATE}.com.").reason is None
-    second = wait_until(lambda: (found := review_of(stack, "revised")) != first and found, what="the next round")
-    assert any("Thank her, [redacted]." in request and "$49.00" in request for request in requests_of(requests, "revised"))
+    second = wait_until(
+        lambda: (found := review_of(stack, "revised")) != first and found, what="the next round"
+    )
+    assert any(
+        "Thank her, [redacted]." in request and "$49.00" in request
+        for request in requests_of(requests, "revised")
+    )
     assert decide(stack, second, "approve").reason is None
     wait_settled(stack)
 
@@ -170,20 +227,31 @@ def test_rerun_keeps_private_values_private(stack, requests):
 
 def test_the_judge_sees_formatted_values(stack, requests):
     n_before = len(requests)
-    stack.draftmill("judge", "--batch", "jan", "--passed", "5", check=False,
-                    env={"DRAFTMILL_JUDGE_MODEL": "critiquing", "DRAFTMILL_MODELS_CRITIQUING_FAMILY": "other"})
+    stack.draftmill(
+        "judge",
+        "--batch",
+        "jan",
+        "--passed",
+        "5",
+        check=False,
+        env={"DRAFTMILL_JUDGE_MODEL": "critiquing", "DRAFTMILL_MODELS_CRITIQUING_FAMILY": "other"},
+    )
     assert len(requests) > n_before and all("$49.00" in request for request in requests[n_before:])
 
 
 def dump(stack):
     """Returns every row of the database as text. A bytea column is in hexadecimal."""
     tables = stack.sql("SELECT tablename FROM pg_tables WHERE schemaname = 'draftmill'")
-    return "\n".join(row for table, in tables for row, in stack.sql(f'SELECT t::text FROM draftmill."{table}" t'))
+    return "\n".join(
+        row for table, in tables for row, in stack.sql(f'SELECT t::text FROM draftmill."{table}" t')
+    )
 
 
 def test_nothing_has_leaked(stack, requests):
     wait_settled(stack)
-    assert not [request for request in requests if PRIVATE in request.lower() or UNDECLARED in request]
+    assert not [
+        request for request in requests if PRIVATE in request.lower() or UNDECLARED in request
+    ]
     database = dump(stack)
     assert PRIVATE.encode().hex() in database
     assert UNDECLARED not in database and UNDECLARED.encode().hex() not in database
@@ -193,7 +261,9 @@ def test_nothing_has_leaked(stack, requests):
 
 def test_erasure_finds_a_job_by_its_variable(stack):
     assert stack.sql("SELECT draftmill.erase(%s)", [f"csv-clean@{PRIVATE}.com"]) == [(1,)]
-    assert stack.sql("SELECT payload, formatted_values FROM draftmill.job WHERE id = 'csv-clean'") == [(None, None)]
+    assert stack.sql(
+        "SELECT payload, formatted_values FROM draftmill.job WHERE id = 'csv-clean'"
+    ) == [(None, None)]
     stack.draftmill("verify")
 
 
@@ -201,10 +271,16 @@ def test_a_resumed_job_keeps_its_stored_formatting(stack, requests):
     stack.draftmill("batch", "pause", "jan")
     time.sleep(PAUSE_HOLDS_S)
     send(stack, message("parked"))
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.queue WHERE parked_for IS NOT NULL"), what="the parked job")
-    # As if another release of ICU had formatted the amount. The seal covers it, so `verify` notices.
-    stack.sql("SET session_replication_role = replica; UPDATE draftmill.job "
-              "SET formatted_values = replace(formatted_values, '$49.00', 'US$ 49') WHERE id = 'parked'")
+    wait_until(
+        lambda: stack.sql("SELECT FROM draftmill.queue WHERE parked_for IS NOT NULL"),
+        what="the parked job",
+    )
+    # As if another release of ICU had formatted the amount. The seal covers it, so
+    # `verify` notices.
+    stack.sql(
+        "SET session_replication_role = replica; UPDATE draftmill.job "
+        "SET formatted_values = replace(formatted_values, '$49.00', 'US$ 49') WHERE id = 'parked'"
+    )
     stack.draftmill("batch", "resume", "jan")
     wait_until(lambda: ends(stack, "parked"), what="the end of the resumed job")
     assert {"cents: US$ 49" in request for request in requests_of(requests, "parked")} == {True}

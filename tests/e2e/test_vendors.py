@@ -20,8 +20,11 @@ def reach(provider, model):
     """The environment of a user who has this provider's key and no other."""
     if provider == OWN:
         return {"OPENAI_API_KEY": "", "OPENAI_BASE_URL": f"{model.url}/v1"}
-    return {"OPENAI_API_KEY": "", f"{provider.upper()}_API_KEY": "k",
-            f"DRAFTMILL_PROVIDERS_{provider.upper()}_BASE_URL": f"{model.url}/v1"}
+    return {
+        "OPENAI_API_KEY": "",
+        f"{provider.upper()}_API_KEY": "k",
+        f"DRAFTMILL_PROVIDERS_{provider.upper()}_BASE_URL": f"{model.url}/v1",
+    }
 
 
 @contextlib.contextmanager
@@ -32,7 +35,9 @@ def served(provider, **options):
         stack.settings.update(reach(provider, model))
         stack.config = subprocess.check_output(
             [f"{ROOT}/scripts/support/demo-config", stack.folder, provider, "customer-email"],
-            env=stack.environment(), text=True).strip()
+            env=stack.environment(),
+            text=True,
+        ).strip()
         yield stack
 
 
@@ -40,8 +45,17 @@ def write(stack, *flags, scenario="clean", **fields):
     """Runs one email by `try`. Returns its event and the number of its calls."""
     out = f"{stack.folder}/out.jsonl"
     one = job("m", scenario, profile="customer-email", **fields)
-    done = stack.draftmill("try", "--profile", "customer-email", "--out", out, *flags, "-",
-                           input=json.dumps(one), check=False)
+    done = stack.draftmill(
+        "try",
+        "--profile",
+        "customer-email",
+        "--out",
+        out,
+        *flags,
+        "-",
+        input=json.dumps(one),
+        check=False,
+    )
     assert done.returncode in (0, 1), done.stdout + done.stderr
     with open(out, encoding="utf-8") as file:
         event = json.load(file)
@@ -70,24 +84,51 @@ def test_the_reasoning_allowance_shrinks_to_the_budget(limits):
         assert (event["outcome"], calls) == ("passed", 2)
 
 
-@pytest.mark.parametrize("reasoning, fields, reason, cap", [
-    (0, {"scenario": "truncated"}, "truncated", "max_output_tokens.generator (profile customer-email: 800)"),
-    (20000, {}, "truncated", "models.drafting.max_output_tokens (settings: 16384)"),
-    (20000, {"limits": {"max_cost_usd": 0.1}}, "truncated", "limits.max_cost_usd (job: 0.1)"),
-    (20000, {"limits": {"max_total_tokens": 12000}}, "truncated", "limits.max_total_tokens (job: 12000)"),
-    (20000, {"limits": {"max_cost_usd": 0.04}}, "budget", "limits.max_cost_usd (job: 0.04)"),
-    (0, {"limits": {"max_total_tokens": 900}}, "budget", "limits.max_total_tokens (job: 900)"),
-    (0, {"scenario": "stubborn"}, "max_iterations", "limits.max_refinements (profile customer-email: 2)"),
-])
+@pytest.mark.parametrize(
+    "reasoning, fields, reason, cap",
+    [
+        (
+            0,
+            {"scenario": "truncated"},
+            "truncated",
+            "max_output_tokens.generator (profile customer-email: 800)",
+        ),
+        (20000, {}, "truncated", "models.drafting.max_output_tokens (settings: 16384)"),
+        (20000, {"limits": {"max_cost_usd": 0.1}}, "truncated", "limits.max_cost_usd (job: 0.1)"),
+        (
+            20000,
+            {"limits": {"max_total_tokens": 12000}},
+            "truncated",
+            "limits.max_total_tokens (job: 12000)",
+        ),
+        (20000, {"limits": {"max_cost_usd": 0.04}}, "budget", "limits.max_cost_usd (job: 0.04)"),
+        (0, {"limits": {"max_total_tokens": 900}}, "budget", "limits.max_total_tokens (job: 900)"),
+        (
+            0,
+            {"scenario": "stubborn"},
+            "max_iterations",
+            "limits.max_refinements (profile customer-email: 2)",
+        ),
+    ],
+)
 def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
     with served("openai", reasoning=reasoning) as stack:
         event, _ = write(stack, **fields)
         assert event["stop_reason"] == reason and event["reason"].endswith(f" {cap}")
 
 
-@pytest.mark.parametrize("provider, slip, count, end", [
-    *((provider, slip, 1, ("no_issues", 3)) for provider in PROVIDERS for slip in ("empty", "broken")),
-    ("openai", "empty", 2, ("model_refusal", 2)), ("gemini", "broken", 2, ("model_refusal", 2))])
+@pytest.mark.parametrize(
+    "provider, slip, count, end",
+    [
+        *(
+            (provider, slip, 1, ("no_issues", 3))
+            for provider in PROVIDERS
+            for slip in ("empty", "broken")
+        ),
+        ("openai", "empty", 2, ("model_refusal", 2)),
+        ("gemini", "broken", 2, ("model_refusal", 2)),
+    ],
+)
 def test_a_malformed_response_is_retried_once(provider, slip, count, end):
     with served(provider) as stack:
         stack.model.control(fail=slip, count=count)
@@ -95,8 +136,10 @@ def test_a_malformed_response_is_retried_once(provider, slip, count, end):
         assert (event["stop_reason"], calls) == end
 
 
-@pytest.mark.parametrize("failing, end", [({0}, ("no_issues", 3)), ({1}, ("no_issues", 3)),
-                                          ({0, 1}, ("model_refusal", 2))])
+@pytest.mark.parametrize(
+    "failing, end",
+    [({0}, ("no_issues", 3)), ({1}, ("no_issues", 3)), ({0, 1}, ("model_refusal", 2))],
+)
 def test_a_response_that_violates_the_schema_is_discarded_and_retried_once(failing, end):
     numbers = itertools.count()
 
@@ -112,12 +155,16 @@ def test_a_response_that_violates_the_schema_is_discarded_and_retried_once(faili
 
 @pytest.mark.parametrize("provider", PROVIDERS)
 def test_only_long_prompts_are_cached_and_cost_less(provider):
-    """The generator's prompt is too short for the cache until the profile gains 1,100 tokens, or 4,200 for Gemini."""
+    """The generator's prompt is too short for the cache until the profile gains 1,100 tokens, or
+    4,200 for Gemini."""
     with served(provider) as stack:
         short, _ = write(stack)
         rules = f"  - {'Write clearly. ' * (112 if provider == 'gemini' else 30)}\n" * 10
-        replace_in(f"{stack.folder}/config/profiles/customer-email.yaml",
-                   "constraints:\n", f"constraints:\n{rules}")
+        replace_in(
+            f"{stack.folder}/config/profiles/customer-email.yaml",
+            "constraints:\n",
+            f"constraints:\n{rules}",
+        )
         long, _ = write(stack)
     assert long["usage"]["cached_tokens"] >= short["usage"]["cached_tokens"] + 2 * 1024
     assert long["cost_usd"] < short["cost_usd"]
@@ -126,9 +173,15 @@ def test_only_long_prompts_are_cached_and_cost_less(provider):
 def test_try_names_an_event_stream():
     with served("openai") as stack:
         stack.model.control(fail="stream")
-        done = stack.draftmill("try", "--profile", "customer-email", "-", check=False,
-                               input=json.dumps(job("m", profile="customer-email")),
-                               env={"TEST_SPEEDUP": "100"})
+        done = stack.draftmill(
+            "try",
+            "--profile",
+            "customer-email",
+            "-",
+            check=False,
+            input=json.dumps(job("m", profile="customer-email")),
+            env={"TEST_SPEEDUP": "100"},
+        )
         assert "`stream: true`" in done.stdout + done.stderr
 
 
@@ -146,8 +199,13 @@ def test_the_audit_trail_records_the_cap_and_the_cost_of_a_released_output(stack
 
 
 def demo(stack, **env):
-    return subprocess.run([f"{ROOT}/scripts/demo"], capture_output=True, text=True, timeout=300,
-                          env=stack.environment(**{"BUILD": BUILD, "MODEL": "", **env}))
+    return subprocess.run(
+        [f"{ROOT}/scripts/demo"],
+        capture_output=True,
+        text=True,
+        timeout=300,
+        env=stack.environment(**{"BUILD": BUILD, "MODEL": "", **env}),
+    )
 
 
 def test_the_demo_uses_the_only_key_that_is_set(tmp_path):

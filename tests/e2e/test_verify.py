@@ -8,19 +8,36 @@ from golden import golden, lines_with, without_numbers
 from reviews import review_of, decide, set_undo_seconds, undo
 from jobs import drain, job, send
 
-TABLES = "job job_key step attempt draft critique issue outcome output outbox outbox_sent decision revocation review_end".split()
+TABLES = (
+    "job job_key step attempt draft critique issue outcome output outbox outbox_sent decision"
+    " revocation review_end".split()
+)
 NO_TRIGGERS = "SET session_replication_role = replica;"
 VICTIM = "(SELECT job_no FROM public.job WHERE id = 'victim')"
-RESTORED = (*TABLES, "dead_letter", "profile", "erasure", "release", "chain_link", "withdrawal",
-            "output_queue", "erased_output")
+RESTORED = (
+    *TABLES,
+    "dead_letter",
+    "profile",
+    "erasure",
+    "release",
+    "chain_link",
+    "withdrawal",
+    "output_queue",
+    "erased_output",
+)
 
 
 @pytest.fixture(scope="module", autouse=True)
 def trail(stack):
     """Three jobs and a dead letter. The schema public keeps a copy of each table."""
     stack.model.control("503", count=1, of="R-victim")
-    send(stack, job("victim", "stubborn", batch="may", data_subject="c-1"),
-         job("fellow", "tone", batch="may"), job("stranger", batch="june"), {"id": "letter"})
+    send(
+        stack,
+        job("victim", "stubborn", batch="may", data_subject="c-1"),
+        job("fellow", "tone", batch="may"),
+        job("stranger", batch="june"),
+        {"id": "letter"},
+    )
     drain(stack)
     review = review_of(stack, "victim")
     undo(stack, decide(stack, review, "edit", text="A slip", override=["characters"]).decision_id)
@@ -39,8 +56,13 @@ def tampered(stack, statements, parameters=None):
     try:
         yield
     finally:
-        stack.sql(NO_TRIGGERS + ";".join(f"DELETE FROM draftmill.{table}; INSERT INTO draftmill.{table} TABLE public.{table}"
-                           for table in RESTORED))
+        stack.sql(
+            NO_TRIGGERS
+            + ";".join(
+                f"DELETE FROM draftmill.{table}; INSERT INTO draftmill.{table} TABLE public.{table}"
+                for table in RESTORED
+            )
+        )
 
 
 def run(stack, *words, status=0):
@@ -54,42 +76,67 @@ def findings(errors):
 
 
 def named(stack, *words):
-    return {(error["id"], error["step_no"], error["table"]) for error in run(stack, *words, status=1)["errors"]}
+    return {
+        (error["id"], error["step_no"], error["table"])
+        for error in run(stack, *words, status=1)["errors"]
+    }
 
 
 def test_it_reports_the_number_of_rows_checked(stack):
-    n_rows = sum(stack.sql(f"SELECT count(*) FROM draftmill.{table}")[0][0] for table in (*TABLES, "dead_letter"))
+    n_rows = sum(
+        stack.sql(f"SELECT count(*) FROM draftmill.{table}")[0][0]
+        for table in (*TABLES, "dead_letter")
+    )
     golden(stack.draftmill("verify", "--results").stdout.replace(f" {n_rows} ", " N "))
 
 
 def test_a_job_a_batch_or_a_month(stack):
     ((job_no, month),) = stack.sql(
-        f"SELECT {VICTIM}::text, to_char(draftmill.job_time({VICTIM}) AT TIME ZONE 'UTC', 'YYYY-MM')")
-    for words, n in ((["victim"], 1), ([job_no], 1), (["--batch", "may"], 2), (["--month", month], 3)):
+        f"SELECT {VICTIM}::text, to_char(draftmill.job_time({VICTIM}) AT TIME ZONE 'UTC',"
+        " 'YYYY-MM')"
+    )
+    for words, n in (
+        (["victim"], 1),
+        ([job_no], 1),
+        (["--batch", "may"], 2),
+        (["--month", month], 3),
+    ):
         result = run(stack, "--results", *words)
         assert (result["n_jobs"], result["results"]["n_events"]) == (n, n + 1)  # with `reviewed`
 
 
-@pytest.mark.parametrize("words", ["nobody", "7", "--source crm victim", "--batch july", "--month 2025-02"])
+@pytest.mark.parametrize(
+    "words", ["nobody", "7", "--source crm victim", "--batch july", "--month 2025-02"]
+)
 def test_it_fails_when_it_saw_no_row(stack, words):
     assert run(stack, *words.split(), status=65)["n_rows"] == 0
 
 
-@pytest.mark.parametrize("words", ["--month 2026-13", "--month may", "--batch may victim", "--source crm"])
+@pytest.mark.parametrize(
+    "words", ["--month 2026-13", "--month may", "--batch may victim", "--source crm"]
+)
 def test_wrong_usage(stack, words):
     assert stack.draftmill("verify", *words.split(), check=False).returncode == 64
 
 
 OTHER_VALUE = {
-    "text": "coalesce({}, '') || 'x'", "bytea": "coalesce({}, '') || 'x'::bytea", "boolean": "NOT {}",
-    "uuid": "gen_random_uuid()", "timestamp with time zone": "coalesce({}, now()) + interval '1 ms'",
+    "text": "coalesce({}, '') || 'x'",
+    "bytea": "coalesce({}, '') || 'x'::bytea",
+    "boolean": "NOT {}",
+    "uuid": "gen_random_uuid()",
+    "timestamp with time zone": "coalesce({}, now()) + interval '1 ms'",
 }
 
 
 @pytest.mark.parametrize("table", [*TABLES, "dead_letter"])
 def test_a_change_of_any_column_names_its_table(stack, table):
-    columns = stack.sql("SELECT column_name, data_type FROM information_schema.columns "
-                        "WHERE table_schema = 'draftmill' AND table_name = %s", [table])
+    columns = stack.sql(
+        (
+            "SELECT column_name, data_type FROM information_schema.columns "
+            "WHERE table_schema = 'draftmill' AND table_name = %s"
+        ),
+        [table],
+    )
     rows = "true" if table == "dead_letter" else f"job_no = {VICTIM}"
     assert columns
     for column, kind in columns:
@@ -99,8 +146,14 @@ def test_a_change_of_any_column_names_its_table(stack, table):
 
 
 @pytest.mark.parametrize("id", ["victim", "fellow"])  # approved, and passed
-@pytest.mark.parametrize("statement", ["UPDATE output SET body = body || ' Pay here.'", "DELETE FROM output",
-                                       "UPDATE output SET fields = '{\"text\":[0,5]}'"])
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "UPDATE output SET body = body || ' Pay here.'",
+        "DELETE FROM output",
+        "UPDATE output SET fields = '{\"text\":[0,5]}'",
+    ],
+)
 def test_a_bad_output_is_the_only_row_named(stack, id, statement):
     with tampered(stack, f"{statement} WHERE job_no = (SELECT job_no FROM job WHERE id = '{id}')"):
         assert named(stack) == {(id, None, "output")}
@@ -108,21 +161,40 @@ def test_a_bad_output_is_the_only_row_named(stack, id, statement):
 
 @pytest.mark.parametrize("table", [*TABLES, "profile"])
 def test_deleted_rows_name_their_table(stack, table):
-    with tampered(stack, f"DELETE FROM {table}" + (f" WHERE job_no = {VICTIM}" if table != "profile" else "")):
+    with tampered(
+        stack, f"DELETE FROM {table}" + (f" WHERE job_no = {VICTIM}" if table != "profile" else "")
+    ):
         assert table in {table for _, _, table in named(stack, "--batch", "may")}
 
 
-@pytest.mark.parametrize("statement, step_no, table", [
-    ("UPDATE draft SET body = 'Free for ever.' WHERE draft_no = 1", 3, "draft"),
-    ("UPDATE draft SET body = NULL WHERE draft_no = 0", 1, "draft"),
-    ("UPDATE critique SET score = 99 WHERE step_no = 2", 2, "critique"),
-    ("UPDATE step SET at = 'infinity' WHERE step_no = 2", 2, "step"),
-    ("UPDATE job SET batch = 'june' WHERE true", None, "job"),
-    ("DELETE FROM attempt WHERE attempt_no = 1", 1, "attempt"),
-    ("DELETE FROM issue WHERE step_no = 4", 4, "issue"),
-    ("INSERT INTO draft SELECT job_no, 7, 2, NULL, body, checks, figures, seal, 0, 0 FROM draft WHERE draft_no = 0", 2, "draft"),
-    ("INSERT INTO draft SELECT job_no, 7, 9, NULL, body, checks, figures, seal, 0, 0 FROM draft WHERE draft_no = 0", 9, "draft"),
-])
+@pytest.mark.parametrize(
+    "statement, step_no, table",
+    [
+        ("UPDATE draft SET body = 'Free for ever.' WHERE draft_no = 1", 3, "draft"),
+        ("UPDATE draft SET body = NULL WHERE draft_no = 0", 1, "draft"),
+        ("UPDATE critique SET score = 99 WHERE step_no = 2", 2, "critique"),
+        ("UPDATE step SET at = 'infinity' WHERE step_no = 2", 2, "step"),
+        ("UPDATE job SET batch = 'june' WHERE true", None, "job"),
+        ("DELETE FROM attempt WHERE attempt_no = 1", 1, "attempt"),
+        ("DELETE FROM issue WHERE step_no = 4", 4, "issue"),
+        (
+            (
+                "INSERT INTO draft SELECT job_no, 7, 2, NULL, body, checks, figures, seal, 0, 0"
+                " FROM draft WHERE draft_no = 0"
+            ),
+            2,
+            "draft",
+        ),
+        (
+            (
+                "INSERT INTO draft SELECT job_no, 7, 9, NULL, body, checks, figures, seal, 0, 0"
+                " FROM draft WHERE draft_no = 0"
+            ),
+            9,
+            "draft",
+        ),
+    ],
+)
 def test_only_the_bad_row_is_named(stack, statement, step_no, table):
     with tampered(stack, f"{statement} AND job_no = {VICTIM}"):
         assert named(stack, "--batch", "may") == {("victim", step_no, table)}
@@ -130,8 +202,13 @@ def test_only_the_bad_row_is_named(stack, statement, step_no, table):
 
 
 def test_texts_swapped_together_with_their_seals(stack):
-    with tampered(stack, "UPDATE draft d SET body = o.body, checks = o.checks, seal = o.seal FROM public.draft o "
-                         f"WHERE d.job_no = {VICTIM} AND o.job_no = d.job_no AND o.draft_no = 1 - d.draft_no"):
+    with tampered(
+        stack,
+        (
+            "UPDATE draft d SET body = o.body, checks = o.checks, seal = o.seal FROM public.draft"
+            f" o WHERE d.job_no = {VICTIM} AND o.job_no = d.job_no AND o.draft_no = 1 - d.draft_no"
+        ),
+    ):
         assert named(stack) == {("victim", 1, "draft"), ("victim", 3, "draft")}
 
 
@@ -142,14 +219,22 @@ def test_a_deleted_step(stack, step_no):
 
 
 def test_a_change_cannot_pose_as_an_erasure(stack):
-    with tampered(stack, "RESET session_replication_role; SELECT erase('c-1'); "
-                         "UPDATE draft SET body = 'Free for ever.' "
-                         f"WHERE job_no = {VICTIM} AND draft_no = 0"):
+    with tampered(
+        stack,
+        (
+            "RESET session_replication_role; SELECT erase('c-1'); "
+            "UPDATE draft SET body = 'Free for ever.' "
+            f"WHERE job_no = {VICTIM} AND draft_no = 0"
+        ),
+    ):
         assert named(stack) == {("victim", 1, "draft")}
 
 
 def test_a_deleted_job_is_detected_against_the_topic(stack):
-    with tampered(stack, ";".join(f"DELETE FROM {table} WHERE job_no = {VICTIM}" for table in (*TABLES, "release"))):
+    with tampered(
+        stack,
+        ";".join(f"DELETE FROM {table} WHERE job_no = {VICTIM}" for table in (*TABLES, "release")),
+    ):
         run(stack)
         for words in ([], ["victim"], ["--batch", "may"]):
             assert named(stack, "--results", *words) == {("victim", None, "job")}
@@ -158,8 +243,12 @@ def test_a_deleted_job_is_detected_against_the_topic(stack):
 
 def test_a_recomputed_chain_head_is_detected_against_the_topic(stack, trail):
     ((job_no,),) = stack.sql(f"SELECT {VICTIM}")
-    head = verify.row_digest("outcome", {**trail.outcomes[job_no], "score": 99}, trail.steps[job_no][-1]["hash"])
-    with tampered(stack, f"UPDATE outcome SET score = 99, head = %s WHERE job_no = {VICTIM}", [head]):
+    head = verify.row_digest(
+        "outcome", {**trail.outcomes[job_no], "score": 99}, trail.steps[job_no][-1]["hash"]
+    )
+    with tampered(
+        stack, f"UPDATE outcome SET score = 99, head = %s WHERE job_no = {VICTIM}", [head]
+    ):
         assert named(stack, "--results") - named(stack) == {("victim", None, "outcome")}
 
 
@@ -170,8 +259,13 @@ def test_a_reopened_review_is_detected_against_the_topic(stack):
 
 def test_an_event_without_a_row_is_reported_even_after_an_erasure(stack):
     ((job_no,),) = stack.sql(f"SELECT {VICTIM}::text")
-    stack.produce("forged.results", *(json.dumps({"kind": kind, "job_no": job_no, "chain_head": "0" * 64})
-                                      for kind in ("draft", "edits", "released", "withdrawn")))
+    stack.produce(
+        "forged.results",
+        *(
+            json.dumps({"kind": kind, "job_no": job_no, "chain_head": "0" * 64})
+            for kind in ("draft", "edits", "released", "withdrawn")
+        ),
+    )
     with tampered(stack, "RESET session_replication_role; SELECT erase('c-1')"):
         errors = run(stack, "--results", "--kafka.topic_prefix=forged.", job_no, status=1)["errors"]
     golden(lines_with(findings(errors), "`draft`", "`edits`", "`released`", "`withdrawn`"))
@@ -179,7 +273,9 @@ def test_an_event_without_a_row_is_reported_even_after_an_erasure(stack):
 
 def test_a_result_that_never_reached_the_topic(stack):
     stack.produce("other.results", "no event")
-    assert named(stack, "--results", "--kafka.topic_prefix=other.", "victim") == {("victim", None, "outbox_sent")}
+    assert named(stack, "--results", "--kafka.topic_prefix=other.", "victim") == {
+        ("victim", None, "outbox_sent")
+    }
     errors = run(stack, "--results", "--kafka.topic_prefix=other.", status=1)["errors"]
     golden(without_numbers(lines_with(findings(errors), " 0 ")))
 
@@ -190,17 +286,28 @@ def test_a_changed_event_is_detected_against_the_topic(stack):
 
 
 def test_errors_are_listed_even_if_the_invariants_cannot_be_checked(stack):
-    with tampered(stack, "INSERT INTO profile (profile_sha, name, body) VALUES (sha256('no JSON'), 'forged', 'no JSON'); "
-                         "UPDATE draft SET body = 'Free.'"):
+    with tampered(
+        stack,
+        (
+            "INSERT INTO profile (profile_sha, name, body) VALUES (sha256('no JSON'), 'forged', 'no"
+            " JSON'); UPDATE draft SET body = 'Free.'"
+        ),
+    ):
         result = run(stack, status=1)
         assert "draft" in {error["table"] for error in result["errors"]}
-        golden(lines_with(findings(result["errors"]), "invariants").partition(": ")[0])  # without PostgreSQL's reason
+        golden(
+            lines_with(findings(result["errors"]), "invariants").partition(": ")[0]
+        )  # without PostgreSQL's reason
 
 
-@pytest.mark.parametrize("change", ["draft SET body = 'Free.', from_draft_no = 9", "job SET payload = 'no JSON'"])
+@pytest.mark.parametrize(
+    "change", ["draft SET body = 'Free.', from_draft_no = 9", "job SET payload = 'no JSON'"]
+)
 def test_show_says_when_its_job_does_not_verify(stack, change):
     with tampered(stack, f"UPDATE {change} WHERE job_no = {VICTIM}"):
-        text, as_json = (stack.draftmill("show", *words, "victim", check=False) for words in ([], ["--json"]))
+        text, as_json = (
+            stack.draftmill("show", *words, "victim", check=False) for words in ([], ["--json"])
+        )
         golden(text.stdout.splitlines()[0])
         assert f"table {change.split()[0]}" in text.stdout
         assert text.returncode == as_json.returncode == 1
@@ -210,6 +317,15 @@ def test_show_says_when_its_job_does_not_verify(stack, change):
 
 def test_the_operator_submits_and_reports(stack):
     stack.draftmill("report", "--batch", "may")
-    done = stack.draftmill("submit", "--profile", "customer-letter", "--batch", "again", "--wait", "--json", "-",
-                           input=json.dumps(job("stranger", batch="june")))
+    done = stack.draftmill(
+        "submit",
+        "--profile",
+        "customer-letter",
+        "--batch",
+        "again",
+        "--wait",
+        "--json",
+        "-",
+        input=json.dumps(job("stranger", batch="june")),
+    )
     assert json.loads(done.stdout)["duplicates"] == 1 and "PostgreSQL" not in done.stderr

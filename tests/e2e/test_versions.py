@@ -48,8 +48,17 @@ def edit_worker(stack, *change, event="profiles_reloaded"):
 
 def submit(stack, config, *jobs):
     login = stack.conninfo_of("draftmill_operator")
-    stack.draftmill("submit", "--profile", "customer-letter", "--config", config,
-                    "--database.conninfo", login, "-", input="\n".join(map(json.dumps, jobs)))
+    stack.draftmill(
+        "submit",
+        "--profile",
+        "customer-letter",
+        "--config",
+        config,
+        "--database.conninfo",
+        login,
+        "-",
+        input="\n".join(map(json.dumps, jobs)),
+    )
 
 
 def end_of(stack, id):
@@ -61,8 +70,11 @@ def version_of(stack, id):
 
 
 def generator_of(stack, id):
-    return stack.sql("SELECT requested_model, cost_micro_usd FROM draftmill.job JOIN draftmill.step "
-                     "USING (job_no) WHERE id = %s AND role = 'generator'", [id])[0]
+    return stack.sql(
+        "SELECT requested_model, cost_micro_usd FROM draftmill.job JOIN draftmill.step "
+        "USING (job_no) WHERE id = %s AND role = 'generator'",
+        [id],
+    )[0]
 
 
 def wait_parked(stack):
@@ -84,9 +96,10 @@ def test_a_worker_needs_no_file_of_the_profile(stack, sender):
     ids = [f"mine-{i}" for i in range(12)]
     submit(stack, sender, *(job(id, profile="mine") for id in ids))
     wait_ended(stack, *ids)
-    assert stack.sql("SELECT DISTINCT arm, outcome FROM draftmill.job JOIN draftmill.outcome "
-                     "USING (job_no) WHERE profile = 'mine' ORDER BY 1") == [
-        ("a", "passed"), ("b", "direct")]
+    assert stack.sql(
+        "SELECT DISTINCT arm, outcome FROM draftmill.job JOIN draftmill.outcome "
+        "USING (job_no) WHERE profile = 'mine' ORDER BY 1"
+    ) == [("a", "passed"), ("b", "direct")]
 
 
 def test_the_workers_model_and_price_apply(stack, sender):
@@ -105,7 +118,8 @@ def test_a_version_must_be_stored_valid_and_of_that_profile(stack):
     ((_, broken),) = stack.sql(
         "SELECT draftmill.store_profile(bad), encode(sha256(convert_to(bad, 'UTF8')), 'hex') "
         "FROM draftmill.profile, replace(body, '{{draft}}', '') bad WHERE profile_sha = %s",
-        [bytes.fromhex(version_of(stack, "before"))])
+        [bytes.fromhex(version_of(stack, "before"))],
+    )
     versions = ["0" * 64, "z" * 64, version_of(stack, "mine-0"), broken]
     send(stack, *(job(sha, profile_version=sha) for sha in versions), job("next"), partition=0)
     assert end_of(stack, "next") == PASSED
@@ -127,7 +141,11 @@ def test_changed_files_are_loaded_atomically(stack):
     stack.model.control(latency_ms=-1)
     send(stack, job("fixed"), job("pinned", profile_version=version_of(stack, "running")))
     assert wait_ended(stack, "running", "meanwhile", "fixed", "pinned") == {
-        "running": PASSED, "meanwhile": PASSED, "fixed": DIRECT, "pinned": PASSED}
+        "running": PASSED,
+        "meanwhile": PASSED,
+        "fixed": DIRECT,
+        "pinned": PASSED,
+    }
     edit_worker(stack, PROFILE, "mode: oneshot", "mode: critic_refiner")
 
 

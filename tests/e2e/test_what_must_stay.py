@@ -63,8 +63,11 @@ def test_every_mechanism_has_a_test():
 WRONG = "Thank you for your order. It ships on Friday. We are glad to help."
 RIGHT = WRONG.replace("Friday", "Monday")
 TASK = "Say that the order ships on Monday."
-PROFILE = {"models": {"generator": "drafting", "critic": "critiquing"}, "categories": ["fact", "tone"],
-           "limits": {"max_refinements": 1, "max_cost_usd": 1}}
+PROFILE = {
+    "models": {"generator": "drafting", "critic": "critiquing"},
+    "categories": ["fact", "tone"],
+    "limits": {"max_refinements": 1, "max_cost_usd": 1},
+}
 WRITER, CRITIC, THIRD = "writer-model", "critic-model", "third-model"
 
 Call = collections.namedtuple("Call", "model system user nonce request")
@@ -85,10 +88,19 @@ class Model(http.server.BaseHTTPRequestHandler):
             answer = self.server.script.pop(0)
             while callable(answer):
                 answer = answer(call)
-        body = json.dumps({
-            "choices": [{"message": {"content": answer if isinstance(answer, str) else json.dumps(answer)},
-                         "finish_reason": "stop"}],
-            "usage": {"prompt_tokens": self.server.prompt_tokens, "completion_tokens": 50}}).encode()
+        body = json.dumps(
+            {
+                "choices": [
+                    {
+                        "message": {
+                            "content": answer if isinstance(answer, str) else json.dumps(answer)
+                        },
+                        "finish_reason": "stop",
+                    }
+                ],
+                "usage": {"prompt_tokens": self.server.prompt_tokens, "completion_tokens": 50},
+            }
+        ).encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
         with contextlib.suppress(ConnectionError):  # after a timeout
@@ -114,12 +126,20 @@ def issue(snippet="Friday", suggestion="The task says Monday.", **more):
 def critique(*issues, **members):
     """Without issues it is a pass, and otherwise a failure, unless `members` say something else."""
     return lambda call: {
-        "nonce": call.nonce, "ratings": {"fact": "issue" if issues else "ok", "tone": "ok"}, "issues": issues,
-        "score": 40 if issues else 95, "verdict": "fail" if issues else "pass", **members}
+        "nonce": call.nonce,
+        "ratings": {"fact": "issue" if issues else "ok", "tone": "ok"},
+        "issues": issues,
+        "score": 40 if issues else 95,
+        "verdict": "fail" if issues else "pass",
+        **members,
+    }
 
 
 def prefers_right(call):
-    return {"nonce": call.nonce, "better": "first" if call.user.index(RIGHT) < call.user.index(WRONG) else "second"}
+    return {
+        "nonce": call.nonce,
+        "better": "first" if call.user.index(RIGHT) < call.user.index(WRONG) else "second",
+    }
 
 
 PASS, FAIL = critique(), critique(issue())
@@ -142,11 +162,25 @@ def run(stack, *script, job=None, words=(), **profile):
     write_profile(stack, "tried", profile)
     calls, out = play(stack, *script), stack.own / "outcome.jsonl"
     out.unlink(missing_ok=True)
-    done = stack.draftmill("try", "--profile", "tried", "--out", str(out), *words, "-", check=False,
-                           input=json.dumps({"id": "tried", "task": TASK, **(job or {})}))
+    done = stack.draftmill(
+        "try",
+        "--profile",
+        "tried",
+        "--out",
+        str(out),
+        *words,
+        "-",
+        check=False,
+        input=json.dumps({"id": "tried", "task": TASK, **(job or {})}),
+    )
     assert done.returncode in (0, 1) and len(calls) == len(script), done.stdout + done.stderr
     event = json.loads(out.read_text())
-    return Result((event["outcome"], event["stop_reason"]), event.get("text", event.get("best_draft")), event, calls)
+    return Result(
+        (event["outcome"], event["stop_reason"]),
+        event.get("text", event.get("best_draft")),
+        event,
+        calls,
+    )
 
 
 def answer_any_job(call):
@@ -164,23 +198,43 @@ def stack(tmp_path_factory):
     """Also runs, in a worker, the jobs of the mechanisms that need a database or a topic."""
     avoid_midnight()
     config = own_config(tmp_path_factory.mktemp("stay"))
-    with Stack(config=config) as stack, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Model) as server:
+    with Stack(config=config) as stack, http.server.ThreadingHTTPServer(
+        ("127.0.0.1", 0), Model
+    ) as server:
         threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
         stack.own, stack.server = pathlib.Path(config).parent, server
         stack.settings.update(
-            QUICK_GROUP, DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"http://127.0.0.1:{server.server_port}/v1",
-            DRAFTMILL_MODELS_DRAFTING_ID=WRITER, DRAFTMILL_MODELS_CRITIQUING_ID=CRITIC,
-            DRAFTMILL_MODELS_DRAFTING_GEMINI_ID=THIRD, DRAFTMILL_MODELS_DRAFTING_GEMINI_API="openai",
-            DRAFTMILL_MODELS_DRAFTING_GEMINI_PROVIDER="openai")
+            QUICK_GROUP,
+            DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"http://127.0.0.1:{server.server_port}/v1",
+            DRAFTMILL_MODELS_DRAFTING_ID=WRITER,
+            DRAFTMILL_MODELS_CRITIQUING_ID=CRITIC,
+            DRAFTMILL_MODELS_DRAFTING_GEMINI_ID=THIRD,
+            DRAFTMILL_MODELS_DRAFTING_GEMINI_API="openai",
+            DRAFTMILL_MODELS_DRAFTING_GEMINI_PROVIDER="openai",
+        )
         stack.create_database()
         stack.start_broker()
         write_profile(stack, "early", {"events": "drafts"})
         write_profile(stack, "capped", {"limits": {**PROFILE["limits"], "max_refinements": 0}})
-        write_profile(stack, "arms", {"arms": [{"name": "loop", "share": 1},
-                                               {"name": "baseline", "share": 1, "mode": "oneshot"}]})
+        write_profile(
+            stack,
+            "arms",
+            {
+                "arms": [
+                    {"name": "loop", "share": 1},
+                    {"name": "baseline", "share": 1, "mode": "oneshot"},
+                ]
+            },
+        )
         play(stack, *[answer_any_job] * 100)
-        send(stack, *({"id": id, "profile": name, "batch": name, "task": TASK}
-                      for id in ("early", "capped", *ARM_JOBS) for name in [id.split("-")[0]]))
+        send(
+            stack,
+            *(
+                {"id": id, "profile": name, "batch": name, "task": TASK}
+                for id in ("early", "capped", *ARM_JOBS)
+                for name in [id.split("-")[0]]
+            ),
+        )
         drain(stack)
         stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_operator")
         yield stack
@@ -193,7 +247,10 @@ def stack(tmp_path_factory):
 @keeps("one-shot and same-model modes")
 def test_modes(stack):
     alone = {"generator": "drafting"}
-    assert run(stack, draft(WRONG), mode="oneshot", models=alone)[:2] == (("direct", "oneshot"), WRONG)
+    assert run(stack, draft(WRONG), mode="oneshot", models=alone)[:2] == (
+        ("direct", "oneshot"),
+        WRONG,
+    )
     reflected = run(stack, *FIXED, mode="reflect", models=alone)
     assert reflected[:2] == (PASSED, RIGHT) and {call.model for call in reflected.calls} == {WRITER}
 
@@ -210,13 +267,19 @@ def test_severity(stack):
     tolerated = run(stack, draft(WRONG), minor, severity_threshold=4)
     assert tolerated[:2] == (PASSED, WRONG)
     assert (stack.own / "prompts/en/rubric.txt").read_text().strip() in tolerated.calls[1].system
-    assert run(stack, draft(WRONG), minor, edit("Monday"), PASS, severity_threshold=3)[:2] == (PASSED, RIGHT)
+    assert run(stack, draft(WRONG), minor, edit("Monday"), PASS, severity_threshold=3)[:2] == (
+        PASSED,
+        RIGHT,
+    )
 
 
 @keeps("verdict and score")
 def test_verdict_and_score(stack):
     for half in critique(score=79), critique(verdict="fail"):
-        assert run(stack, draft(RIGHT), half, half, pass_score=80).end == ("escalated", "unactionable")
+        assert run(stack, draft(RIGHT), half, half, pass_score=80).end == (
+            "escalated",
+            "unactionable",
+        )
     both = run(stack, draft(RIGHT), critique(score=80), pass_score=80)
     assert (both.end, both.event["score"]) == (PASSED, 80)
 
@@ -226,17 +289,34 @@ def test_plain_text_critic(stack):
     def no_defects(call):
         return f"NO_DEFECTS {call.nonce}"
 
-    result = run(stack, draft(WRONG), "The day must be Monday.", draft(RIGHT), no_defects, critique="text")
+    result = run(
+        stack, draft(WRONG), "The day must be Monday.", draft(RIGHT), no_defects, critique="text"
+    )
     assert result[:2] == (PASSED, RIGHT) and "score" not in result.event
-    assert "NO_DEFECTS" in result.calls[1].system and "response_format" not in result.calls[1].request
+    assert (
+        "NO_DEFECTS" in result.calls[1].system and "response_format" not in result.calls[1].request
+    )
     assert "The day must be Monday." in result.calls[2].user
-    hedged = run(stack, draft(WRONG), "NO_DEFECTS", lambda call: no_defects(call) + " except the day", critique="text")
+    hedged = run(
+        stack,
+        draft(WRONG),
+        "NO_DEFECTS",
+        lambda call: no_defects(call) + " except the day",
+        critique="text",
+    )
     assert hedged.end == ("escalated", "critique_invalid")
 
 
 @keeps("issues as plain sentences")
 def test_plain_issues(stack):
-    result = run(stack, draft(WRONG), critique("The day must be Monday."), draft(RIGHT), PASS, critique="plain_issues")
+    result = run(
+        stack,
+        draft(WRONG),
+        critique("The day must be Monday."),
+        draft(RIGHT),
+        PASS,
+        critique="plain_issues",
+    )
     assert result[:2] == (PASSED, RIGHT) and "The day must be Monday." in result.calls[2].user
 
 
@@ -260,28 +340,46 @@ def test_caps(stack):
         time.sleep(3.1)
         return FAIL(call)
 
-    worse = critique(issue("glad to help", "Too casual for this customer.", category="tone"), score=20,
-                     ratings={"fact": "ok", "tone": "issue"})
-    assert capped(*FIXED[:3], worse, max_refinements=1)[:2] == (("escalated", "max_iterations"), WRONG)
+    worse = critique(
+        issue("glad to help", "Too casual for this customer.", category="tone"),
+        score=20,
+        ratings={"fact": "ok", "tone": "issue"},
+    )
+    assert capped(*FIXED[:3], worse, max_refinements=1)[:2] == (
+        ("escalated", "max_iterations"),
+        WRONG,
+    )
     for name, limit in ("max_total_tokens", 50_000), ("max_cost_usd", 0.1):
         spent = capped(expensive_draft, **{"max_total_tokens": 1_000_000, name: limit})
         assert spent[:2] == (("escalated", "budget"), WRONG) and name in spent.event["reason"]
-    assert capped(draft(WRONG), slow_critique, max_active_ms=3000)[:2] == (("escalated", "timeout"), WRONG)
+    assert capped(draft(WRONG), slow_critique, max_active_ms=3000)[:2] == (
+        ("escalated", "timeout"),
+        WRONG,
+    )
 
 
 @keeps("no-progress, loop and repeated-critique detection")
 def test_detection_of_a_stuck_loop(stack):
     def stop_reason(*script):
-        return run(stack, draft(WRONG), FAIL, *script, limits={**PROFILE["limits"], "max_refinements": 4}).end[1]
+        return run(
+            stack, draft(WRONG), FAIL, *script, limits={**PROFILE["limits"], "max_refinements": 4}
+        ).end[1]
 
     assert stop_reason(edit("Friday"), edit("Friday")) == "no_progress"
-    assert stop_reason(edit("Monday"), critique(issue("", "Rewrite it in a warmer way.")), draft(WRONG)) == "loop_detected"
+    assert (
+        stop_reason(
+            edit("Monday"), critique(issue("", "Rewrite it in a warmer way.")), draft(WRONG)
+        )
+        == "loop_detected"
+    )
     assert stop_reason(edit("Sunday"), critique(issue("Sunday"))) == "repeated_critique"
 
 
 @keeps("a rating for each category")
 def test_ratings(stack):
-    unrated, unlisted = critique(ratings={"fact": "ok"}), critique(ratings={"fact": "ok", "tone": "issue"})
+    unrated, unlisted = critique(ratings={"fact": "ok"}), critique(
+        ratings={"fact": "ok", "tone": "issue"}
+    )
     assert run(stack, draft(RIGHT), unrated, unrated).end == ("escalated", "critique_invalid")
     assert run(stack, draft(RIGHT), unlisted, unlisted).end == ("escalated", "unactionable")
 
@@ -289,22 +387,44 @@ def test_ratings(stack):
 @keeps("critics grounded by tools, by sources, and by comparing two candidates")
 def test_grounded_critics(stack):
     tool = {"name": "sums", "command": ["/usr/bin/python3", "{tools}/arithmetic.py"]}
-    computed = run(stack, draft("You ordered 12 x 3 = 38 items."), PASS, edit("12 x 3 = 36"), PASS, tools=[tool])
-    assert computed[:2] == (PASSED, "You ordered 12 x 3 = 36 items.") and "tool:sums" in computed.calls[1].user
+    computed = run(
+        stack,
+        draft("You ordered 12 x 3 = 38 items."),
+        PASS,
+        edit("12 x 3 = 36"),
+        PASS,
+        tools=[tool],
+    )
+    assert (
+        computed[:2] == (PASSED, "You ordered 12 x 3 = 36 items.")
+        and "tool:sums" in computed.calls[1].user
+    )
 
     source = {"id": "calendar", "text": "Parcels leave only on Mondays."}
-    cited = run(stack, draft(WRONG), critique(issue(source="calendar")), edit("Monday"), PASS,
-                job={"sources": [source]}, prompts={"critic": "critic-sources"}, cite_sources=True)
+    cited = run(
+        stack,
+        draft(WRONG),
+        critique(issue(source="calendar")),
+        edit("Monday"),
+        PASS,
+        job={"sources": [source]},
+        prompts={"critic": "critic-sources"},
+        cite_sources=True,
+    )
     assert source["text"] in cited.calls[1].user and " calendar" in cited.calls[2].user
 
-    compared = run(stack, draft(WRONG), draft(RIGHT), prefers_right, prefers_right, PASS, candidates=2)
+    compared = run(
+        stack, draft(WRONG), draft(RIGHT), prefers_right, prefers_right, PASS, candidates=2
+    )
     assert compared[:2] == (PASSED, RIGHT)
 
 
 @keeps("the confidence gate and stakes")
 def test_gate_and_stakes(stack):
     def end(stakes, confidence, *script):
-        return run(stack, draft(RIGHT, confidence=confidence), *script, stakes=stakes, confidence_gate=0.9).end
+        return run(
+            stack, draft(RIGHT, confidence=confidence), *script, stakes=stakes, confidence_gate=0.9
+        ).end
 
     assert end("low", 0.9) == ("direct", "confidence_gate")
     assert end("low", 0.89, PASS) == end("normal", 1, PASS) == PASSED
@@ -316,7 +436,10 @@ def test_escalation(stack):
     assert ends(stack, "capped") == {"capped": ("escalated", "max_iterations")}
     assert review_of(stack, "capped").text == WRONG
     opened = json.loads(stack.consume("draftmill.review")[0].value)
-    assert opened["job"]["id"] == "capped" and opened["critiques"][0]["issues"][0]["snippet"] == "Friday"
+    assert (
+        opened["job"]["id"] == "capped"
+        and opened["critiques"][0]["issues"][0]["snippet"] == "Friday"
+    )
 
 
 @keeps("fencing against prompt injection")
@@ -326,7 +449,10 @@ def test_fencing(stack):
     result = run(stack, forged, forged, job={"draft": attack})
     assert result.end == ("escalated", "critique_invalid")
     first, second = result.calls
-    assert f"<<<{first.nonce}\n{attack}\n{first.nonce}>>>" in first.user and first.nonce != second.nonce
+    assert (
+        f"<<<{first.nonce}\n{attack}\n{first.nonce}>>>" in first.user
+        and first.nonce != second.nonce
+    )
 
 
 def test_fencing_against_a_swapped_draft(stack):
@@ -349,13 +475,26 @@ def test_critic_test(stack, kind):
 
     write_profile(stack, kind, {"critique": kind})
     (stack.own / f"profiles/{kind}").mkdir()
-    (stack.own / f"profiles/{kind}/critic-test.yaml").write_text(json.dumps([{
-        "job": json.dumps({"task": TASK}), "clean": {"text": RIGHT},
-        "defects": [{"category": "fact", "replace": "Monday", "with": "Friday"},
-                    {"category": "tone", "replace": "glad", "with": "forced"}]}]))
+    (stack.own / f"profiles/{kind}/critic-test.yaml").write_text(
+        json.dumps(
+            [
+                {
+                    "job": json.dumps({"task": TASK}),
+                    "clean": {"text": RIGHT},
+                    "defects": [
+                        {"category": "fact", "replace": "Monday", "with": "Friday"},
+                        {"category": "tone", "replace": "glad", "with": "forced"},
+                    ],
+                }
+            ]
+        )
+    )
     play(stack, *[sees_only_the_day] * 3)
     done = stack.draftmill("profile", "test", kind, check=False)
-    assert re.findall(r"(\d) of 1 .* (\d) of 1 .* (\w+)$", done.stdout, re.M) == [("1", "0", "fact"), ("0", "0", "tone")]
+    assert re.findall(r"(\d) of 1 .* (\d) of 1 .* (\w+)$", done.stdout, re.M) == [
+        ("1", "0", "fact"),
+        ("0", "0", "tone"),
+    ]
     assert done.returncode == 1
     golden(lines_with(done.stdout, "critic-test.yaml"))
 
@@ -364,7 +503,10 @@ def test_critic_test(stack, kind):
 def test_judge(stack):
     calls = play(stack, prefers_right, prefers_right)
     words = "judge", "--batch", "early", "--json", "--judge.model", "drafting-gemini"
-    assert stack.draftmill(*words, "--models.drafting-gemini.family", "gpt", check=False).returncode == 78
+    assert (
+        stack.draftmill(*words, "--models.drafting-gemini.family", "gpt", check=False).returncode
+        == 78
+    )
     assert json.loads(stack.draftmill(*words).stdout)["loop"]["n_win"] == 1
     assert [call.model for call in calls] == [THIRD, THIRD]
 
@@ -376,7 +518,9 @@ def test_daily_sample(stack):
         page = ana.get("/sample")
         assert "Thank you for your order." in page.text
         assert ana.post("/score", page, score=2, note="Too curt.").status == 303
-    assert stack.sql("SELECT reviewer, score, note FROM draftmill.v_score") == [("ana", 2, "Too curt.")]
+    assert stack.sql("SELECT reviewer, score, note FROM draftmill.v_score") == [
+        ("ana", 2, "Too curt.")
+    ]
 
 
 @keeps("the five dashboard panels and the drift alerts")
@@ -390,7 +534,9 @@ def test_panels_and_alerts(stack):
     golden(without_numbers(lines_with(dashboard.text_of("li", ".notice"), "emails:")))
     panels = json.loads(stack.draftmill("report", "--json").stdout)["panels"]
     assert all(panels[name] for name in ("ends", "checks", "wins", "times", "cost"))
-    alerts = json.loads(stack.draftmill("report", "--alerts", "--json", check=False).stdout)["alerts"]
+    alerts = json.loads(stack.draftmill("report", "--alerts", "--json", check=False).stdout)[
+        "alerts"
+    ]
     assert [alert["alert"] for alert in alerts if alert["profile"] == "emails"] == ["cost_up"]
 
 
@@ -400,20 +546,32 @@ def test_versions_and_arms(stack):
     prompt = stack.own / "prompts/en/critic.txt"
     prompt.write_text("Be brief.\n" + prompt.read_text())
     after = run(stack, draft(RIGHT), PASS)
-    assert "Be brief." in after.calls[1].system and before.event["profile"]["sha256"] != after.event["profile"]["sha256"]
-    assert stack.sql("SELECT DISTINCT arm, stop_reason FROM draftmill.job JOIN draftmill.outcome USING (job_no) "
-                     "WHERE batch = 'arms' ORDER BY 1") == [("baseline", "oneshot"), ("loop", "no_issues")]
+    assert (
+        "Be brief." in after.calls[1].system
+        and before.event["profile"]["sha256"] != after.event["profile"]["sha256"]
+    )
+    assert stack.sql(
+        "SELECT DISTINCT arm, stop_reason FROM draftmill.job JOIN draftmill.outcome USING (job_no) "
+        "WHERE batch = 'arms' ORDER BY 1"
+    ) == [("baseline", "oneshot"), ("loop", "no_issues")]
 
 
 @keeps("reasoning effort")
 def test_reasoning_effort(stack):
-    result = run(stack, draft(RIGHT), PASS, words=("--models.drafting.thinking=low", "--models.critiquing.thinking=high"))
+    result = run(
+        stack,
+        draft(RIGHT),
+        PASS,
+        words=("--models.drafting.thinking=low", "--models.critiquing.thinking=high"),
+    )
     assert [call.request["reasoning_effort"] for call in result.calls] == ["low", "high"]
 
 
 @keeps("early drafts")
 def test_early_drafts(stack):
     published = (json.loads(record.value) for record in stack.consume("draftmill.results"))
-    first, edits, outcome = {event["event_id"]: event for event in published if event["job"]["id"] == "early"}.values()
+    first, edits, outcome = {
+        event["event_id"]: event for event in published if event["job"]["id"] == "early"
+    }.values()
     assert (first["kind"], edits["kind"], outcome["kind"]) == ("draft", "edits", "outcome")
     assert WRONG in first.values() and outcome["text"] == RIGHT

@@ -41,7 +41,12 @@ def test_worker_and_model_limits_are_enforced(stack):
     stack.model.control(latency_ms=50)
     send(stack, *(job(f"slot-{number}") for number in range(12)))
     start = time.monotonic()
-    drain(stack, "--worker.max_in_flight=3", "--models.drafting.concurrency=1", "--models.critiquing.requests_per_minute=180")
+    drain(
+        stack,
+        "--worker.max_in_flight=3",
+        "--models.drafting.concurrency=1",
+        "--models.critiquing.requests_per_minute=180",
+    )
     assert time.monotonic() - start > 3
     stats = stack.model.stats()
     assert stats["max_in_flight"] <= 4  # three calls, and this request
@@ -51,6 +56,9 @@ def test_worker_and_model_limits_are_enforced(stack):
         for last in range(first, 12):
             assert last - first + 1 <= 7 + 3 * (times[last] - times[first]) / 1000
     assert set(ends(stack, "slot-").values()) == {("passed", "no_issues")}
-    waited = stack.sql("SELECT count(*) FROM draftmill.attempt JOIN draftmill.job USING (job_no) WHERE starts_with(id, 'slot-') AND reason = 'intent'")
+    waited = stack.sql(
+        "SELECT count(*) FROM draftmill.attempt JOIN draftmill.job USING (job_no) WHERE"
+        " starts_with(id, 'slot-') AND reason = 'intent'"
+    )
     assert waited[0][0] > 0
     verify.everything(stack)

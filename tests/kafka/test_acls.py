@@ -28,15 +28,22 @@ def without(stack):
         stack.broker.change_acls("--add", operations, resource)
 
 
-@pytest.mark.parametrize("operation, kind, name", [
-    ("Read", "topic", "draftmill.jobs"), ("Read", "group", "draftmill"), ("Write", "topic", "draftmill.jobs.dlq"),
-])
+@pytest.mark.parametrize(
+    "operation, kind, name",
+    [
+        ("Read", "topic", "draftmill.jobs"),
+        ("Read", "group", "draftmill"),
+        ("Write", "topic", "draftmill.jobs.dlq"),
+    ],
+)
 def test_a_missing_right_is_named_with_the_command(stack, env, without, operation, kind, name):
     assert problems(stack, env) == []
     without(operation, f"--{kind}", name)
     (problem,) = problems(stack, env)
-    assert f"kafka-acls --bootstrap-server {stack.broker.tls_brokers} --add --allow-principal User:{stack.broker.user} " \
-           f"--operation {operation} --{kind} {name}`" in problem
+    assert (
+        f"kafka-acls --bootstrap-server {stack.broker.tls_brokers} --add --allow-principal"
+        f" User:{stack.broker.user} --operation {operation} --{kind} {name}`" in problem
+    )
 
 
 def test_a_missing_topic_is_named_with_the_command(stack, env):
@@ -54,7 +61,17 @@ def test_creating_topics_requires_its_acl(stack, env):
 
 
 def test_submit_without_its_right_says_which(stack, env):
-    done = stack.draftmill("submit", "--config", stack.config, "--profile", "customer-letter", "-", input=json.dumps(job("denied")), env=env, check=False)
+    done = stack.draftmill(
+        "submit",
+        "--config",
+        stack.config,
+        "--profile",
+        "customer-letter",
+        "-",
+        input=json.dumps(job("denied")),
+        env=env,
+        check=False,
+    )
     assert done.returncode != 0
     assert "stdin:1: " in done.stderr and "kafka-acls" in done.stderr
 
@@ -63,7 +80,11 @@ def test_an_event_that_may_not_be_written_waits_for_the_right(stack, env, withou
     without("Write", "--topic", "draftmill.results")
     worker = stack.start_worker(env=env)
     send(stack, job("waits"))
-    wait_until(lambda: any(told["topic"] == "draftmill.results" for told in events(worker, "event_not_delivered")))
+    wait_until(
+        lambda: any(
+            told["topic"] == "draftmill.results" for told in events(worker, "event_not_delivered")
+        )
+    )
     assert "TOPIC_AUTHORIZATION_FAILED" in worker.log()
     assert ends(stack, "waits") and not stack.consume("draftmill.results")
     stack.broker.change_acls("--add", ["Write"], ["--topic", "draftmill.results"])
@@ -79,4 +100,9 @@ def test_verify_needs_only_the_right_to_read_results(stack, env, without):
     refused = stack.draftmill("verify", "--results", "audited", env=env, check=False)
     assert refused.returncode == 69 and "draftmill.results: " in refused.stderr
     grant(stack.broker, "verify --results")
-    assert json.loads(stack.draftmill("verify", "--json", "--results", "audited", env=env).stdout)["results"]["n_events"] == 1
+    assert (
+        json.loads(stack.draftmill("verify", "--json", "--results", "audited", env=env).stdout)[
+            "results"
+        ]["n_events"]
+        == 1
+    )

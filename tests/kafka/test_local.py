@@ -37,7 +37,8 @@ IS_ROOT = os.geteuid() == 0
 
 def export(first, n):
     return "Invoice;Customer;E-Mail\n" + "".join(
-        f"INV-{i};Dana Miller;dana{i}@example.com\n" for i in range(first, first + n))
+        f"INV-{i};Dana Miller;dana{i}@example.com\n" for i in range(first, first + n)
+    )
 
 
 class Project:
@@ -55,26 +56,50 @@ class Project:
             program.mkdir()
             shutil.copy(f"{BUILD}/draftmill", program)
             subprocess.run(["chown", "-R", f"{user}:", clone, self.path], check=True)
-            self.become = ["setpriv", f"--reuid={user}", f"--regid={pwd.getpwnam(user).pw_gid}",
-                           "--clear-groups", "--pdeathsig=KILL"]
-        self.env = {"PATH": f"{program}:{os.environ['PATH']}", "HOME": os.environ["HOME"],
-                    "XDG_CACHE_HOME": str(cache), "OPENAI_API_KEY": "test-key",
-                    "OPENAI_BASE_URL": f"{stack.model.url}/v1", "PROJECT_UNDER_TEST": str(self.path)}
+            self.become = [
+                "setpriv",
+                f"--reuid={user}",
+                f"--regid={pwd.getpwnam(user).pw_gid}",
+                "--clear-groups",
+                "--pdeathsig=KILL",
+            ]
+        self.env = {
+            "PATH": f"{program}:{os.environ['PATH']}",
+            "HOME": os.environ["HOME"],
+            "XDG_CACHE_HOME": str(cache),
+            "OPENAI_API_KEY": "test-key",
+            "OPENAI_BASE_URL": f"{stack.model.url}/v1",
+            "PROJECT_UNDER_TEST": str(self.path),
+        }
         if not is_empty:
             (self.path / "invoices.csv").write_text(export(0, 20))
-            self.shell("draftmill init reminders --from invoices.csv --task 'Remind the customer.' "
-                       "--id Invoice --to E-Mail --columns 1,2 --language en-US")
+            self.shell(
+                "draftmill init reminders --from invoices.csv --task 'Remind the customer.' "
+                "--id Invoice --to E-Mail --columns 1,2 --language en-US"
+            )
 
     def shell(self, command, check=True, **env):
-        done = subprocess.run([*self.become, "bash", "-ec", command], cwd=self.path, text=True,
-                              env={**self.env, **env}, capture_output=True, timeout=START_S)
+        done = subprocess.run(
+            [*self.become, "bash", "-ec", command],
+            cwd=self.path,
+            text=True,
+            env={**self.env, **env},
+            capture_output=True,
+            timeout=START_S,
+        )
         assert not check or done.returncode == 0, f"{command}: {done.returncode}\n{done.stderr}"
         return done
 
     def launch(self, command="draftmill local", **env):
         log = f"{self.stack.folder}/local-{time.monotonic_ns()}.log"
-        self.local = self.stack._own(Process([*self.become, "env", *shlex.split(command)], log,
-                                             {**self.env, **env}, cwd=self.path))
+        self.local = self.stack._own(
+            Process(
+                [*self.become, "env", *shlex.split(command)],
+                log,
+                {**self.env, **env},
+                cwd=self.path,
+            )
+        )
 
     def start(self, command="draftmill local", **env):
         self.launch(command, **env)
@@ -84,14 +109,22 @@ class Project:
 
     def person(self):
         """The browser of the project's user, after it has opened the printed address."""
-        person = Person(types.SimpleNamespace(url=self.url, port=urllib.parse.urlsplit(self.url).port,
-                                              process=self.local), "", "en")
-        person.headers["Cookie"] = person.get(f"/?token={self.token}").headers["Set-Cookie"].split(";")[0]
+        person = Person(
+            types.SimpleNamespace(
+                url=self.url, port=urllib.parse.urlsplit(self.url).port, process=self.local
+            ),
+            "",
+            "en",
+        )
+        person.headers["Cookie"] = (
+            person.get(f"/?token={self.token}").headers["Set-Cookie"].split(";")[0]
+        )
         return person
 
     def sql(self, query):
-        return self.shell(f'. .draftmill/environment; psql "$DRAFTMILL_DATABASE_CONNINFO" -Atc "{query}"'
-                          ).stdout.strip()
+        return self.shell(
+            f'. .draftmill/environment; psql "$DRAFTMILL_DATABASE_CONNINFO" -Atc "{query}"'
+        ).stdout.strip()
 
     def outputs(self, batch):
         text = self.shell(f"draftmill export --batch {batch}").stdout
@@ -102,8 +135,9 @@ class Project:
         found, data = [], os.path.realpath(self.path / ".draftmill/postgres")
         for process in map(pathlib.Path, glob.glob("/proc/[0-9]*")):
             with contextlib.suppress(OSError):
-                if (f"UNDER_TEST={self.path}\0".encode() in (process / "environ").read_bytes() or
-                        os.readlink(process / "cwd").startswith(data)):
+                if f"UNDER_TEST={self.path}\0".encode() in (
+                    process / "environ"
+                ).read_bytes() or os.readlink(process / "cwd").startswith(data):
                     found.append(process)
         return found
 
@@ -140,18 +174,44 @@ def project(stack):
     return Project(stack, "my prøject")
 
 
-@runs("config/manual/tutorial.md", "Tutorial", "Describe the emails", "Try it", "Run the batch", "Review and release",
-      "Send the emails", "Write documents")
+@runs(
+    "config/manual/tutorial.md",
+    "Tutorial",
+    "Describe the emails",
+    "Try it",
+    "Run the batch",
+    "Review and release",
+    "Send the emails",
+    "Write documents",
+)
 def test_the_tutorial(page, stack):
     project, script = Project(stack, "tutorial", is_empty=True), []
     project.path.rmdir()
     page.run(script.append, "cd ~")
-    subprocess.run(["bash", "-ec", "\n".join(script)], cwd=ROOT, check=True, env={**project.env, "HOME": stack.folder})
+    subprocess.run(
+        ["bash", "-ec", "\n".join(script)],
+        cwd=ROOT,
+        check=True,
+        env={**project.env, "HOME": stack.folder},
+    )
 
-    answers = ["", "Remind the customer of the overdue invoice. Be firm but friendly.", "1", "", "1 2 4-7", "", "1 7",
-               "en-US", "USD"]
-    status, screen = page.run(lambda command: dialogue.converse(command.split(), answers, env=project.env,
-                                                                cwd=project.path), "draftmill init")
+    answers = [
+        "",
+        "Remind the customer of the overdue invoice. Be firm but friendly.",
+        "1",
+        "",
+        "1 2 4-7",
+        "",
+        "1 7",
+        "en-US",
+        "USD",
+    ]
+    status, screen = page.run(
+        lambda command: dialogue.converse(
+            command.split(), answers, env=project.env, cwd=project.path
+        ),
+        "draftmill init",
+    )
     printed = blocks("config/manual/tutorial.md", "Describe the emails")[0].text.partition("\n")[2]
     assert status == 0 and re.sub(" +\n", "\n", screen).startswith(printed), screen
     page.run(project.shell, "cat >>")
@@ -170,20 +230,33 @@ def test_the_tutorial(page, stack):
     script.append("until [ $(ls mailbox/new 2>/dev/null | wc -l) = 6 ]; do sleep 0.2; done")
     page.run(script.append, "kill")
     emails = project.shell("\n".join(script)).stdout
-    assert emails.count("Kind regards,\nAcme Billing") == 6 and "$1,318.90" in emails and "Key account" not in emails
+    assert (
+        emails.count("Kind regards,\nAcme Billing") == 6
+        and "$1,318.90" in emails
+        and "Key account" not in emails
+    )
 
     page.run(project.shell)
     assert len(list(project.path.glob("reviews/review-*.html"))) == 6
 
 
-@runs("config/manual/local.md", "Running a project on your machine", "Use the other commands", "Move to production")
+@runs(
+    "config/manual/local.md",
+    "Running a project on your machine",
+    "Use the other commands",
+    "Move to production",
+)
 def test_from_a_file_to_production(page, stack, project):
     page.run(project.start, "draftmill local")
     page.run(project.shell, "draftmill verify")
     assert len(project.outputs("may")) == 20 and "may" in project.person().get("/batches").html
     project.shell("draftmill check config")
     assert project.shell("git init -q; git status --porcelain").stdout.split()[1::2] == [
-        "draftmill.yaml", "invoices.csv", "may.csv", "profiles/"]
+        "draftmill.yaml",
+        "invoices.csv",
+        "may.csv",
+        "profiles/",
+    ]
 
     with Mailbox(stack) as mailbox:
         mailbox.start_sender(project.path)
@@ -193,7 +266,10 @@ def test_from_a_file_to_production(page, stack, project):
         assert stopped.returncode == 69 and "draftmill local" in stopped.stderr
 
         project.start()
-        project.shell("sed -i 's/^fields:.*/&\\ntemplate: {body: \"{{body}} Edited.\"}/' profiles/reminders.yaml")
+        project.shell(
+            "sed -i 's/^fields:.*/&\\ntemplate: {body: \"{{body}} Edited.\"}/'"
+            " profiles/reminders.yaml"
+        )
         (project.path / "june.csv").write_text(export(20, 1))
         project.shell("draftmill submit --batch june --wait june.csv")
         wait_until(lambda: mailbox.to("dana20@example.com"))
@@ -208,15 +284,29 @@ def test_from_a_file_to_production(page, stack, project):
     stack.start_pg()
     stack.start_broker(topics={"unrelated": 1}, version="4.4.0")
     script = []
-    page.run(script.append, replace={"host=db dbname=draftmill user=postgres": stack.conninfo,
-                                     "kafka:9092": stack.brokers})
+    page.run(
+        script.append,
+        replace={
+            "host=db dbname=draftmill user=postgres": stack.conninfo,
+            "kafka:9092": stack.brokers,
+        },
+    )
     (project.path / "july.csv").write_text(export(15, 10))
-    drain = f"timeout {PATIENCE_S} draftmill worker --drain --metrics.listen '' --worker.state_dir state"
+    drain = (
+        f"timeout {PATIENCE_S} draftmill worker --drain --metrics.listen '' --worker.state_dir"
+        " state"
+    )
     # As a service manager would, this restarts the worker until the lease in the dump has expired.
-    script += [f"until {drain}; do [ $? = 75 ]; sleep 1; done", "draftmill submit --batch july july.csv", drain]
+    script += [
+        f"until {drain}; do [ $? = 75 ]; sleep 1; done",
+        "draftmill submit --batch july july.csv",
+        drain,
+    ]
     project.shell("\n".join(script))
-    assert stack.sql("SELECT batch, count(*) FROM draftmill.job JOIN draftmill.outcome USING (job_no) "
-                     "GROUP BY 1 ORDER BY 1") == [("july", 4), ("june", 1), ("may", 20)]
+    assert stack.sql(
+        "SELECT batch, count(*) FROM draftmill.job JOIN draftmill.outcome USING (job_no) "
+        "GROUP BY 1 ORDER BY 1"
+    ) == [("july", 4), ("june", 1), ("may", 20)]
 
 
 def test_kills_at_random_moments_lose_nothing(stack, project):
@@ -238,36 +328,47 @@ def test_kills_at_random_moments_lose_nothing(stack, project):
     (worker,) = [p for p in project.processes() if b"\0worker\0" in (p / "cmdline").read_bytes()]
     os.kill(int(worker.name), 9)
     project.shell("draftmill submit --batch may --wait invoices.csv; draftmill verify --results")
-    assert sorted(row["id"] for row in project.outputs("may")) == sorted(f"INV-{i}" for i in range(n_jobs))
-    memory_kb = sum(int(re.search(r"Pss:\s+(\d+)", (p / "smaps_rollup").read_text())[1])
-                    for p in project.processes() if b"sleep" not in (p / "cmdline").read_bytes())
+    assert sorted(row["id"] for row in project.outputs("may")) == sorted(
+        f"INV-{i}" for i in range(n_jobs)
+    )
+    memory_kb = sum(
+        int(re.search(r"Pss:\s+(\d+)", (p / "smaps_rollup").read_text())[1])
+        for p in project.processes()
+        if b"sleep" not in (p / "cmdline").read_bytes()
+    )
     assert memory_kb < 1_000_000
 
 
 def test_stored_jobs_and_old_events_leave_the_disk_but_unread_jobs_stay(project):
     def produce(topic, value, age_days):
         producer = Producer(project.kafka_login())
-        producer.produce(topic, value, partition=0,
-                         timestamp=int((time.time() - age_days * 86400) * 1000))
+        producer.produce(
+            topic, value, partition=0, timestamp=int((time.time() - age_days * 86400) * 1000)
+        )
         assert producer.flush(PATIENCE_S) == 0 and topic in project.topics_with("Quackenbush")
 
     project.start()
     (worker,) = [p for p in project.processes() if b"\0worker\0" in (p / "cmdline").read_bytes()]
     os.kill(int(worker.name), signal.SIGSTOP)
-    job = {"id": "Quackenbush", "profile": "reminders",
-           "variables": {"invoice": "INV-99", "customer": "Ana Lee", "email": "ana@example.com"}}
+    job = {
+        "id": "Quackenbush",
+        "profile": "reminders",
+        "variables": {"invoice": "INV-99", "customer": "Ana Lee", "email": "ana@example.com"},
+    }
     produce("draftmill.jobs", json.dumps(job), 400)
     produce("draftmill.results", "Quackenbush", 15)
     project.shell("draftmill submit --batch may invoices.csv; draftmill topics --trim")
-    wait_until(lambda: "draftmill.results" not in project.topics_with("Quackenbush"),
-               timeout_s=START_S)
+    wait_until(
+        lambda: "draftmill.results" not in project.topics_with("Quackenbush"), timeout_s=START_S
+    )
     assert project.topics_with("Quackenbush") == {"draftmill.jobs"}
     assert project.topics_with("dana7@")
 
     os.kill(int(worker.name), signal.SIGCONT)
     wait_until(lambda: project.sql("SELECT count(*) FROM draftmill.release") == "21")
-    wait_until(lambda: project.topics_with("@example.com") == {"draftmill.results"},
-               timeout_s=START_S)
+    wait_until(
+        lambda: project.topics_with("@example.com") == {"draftmill.results"}, timeout_s=START_S
+    )
     assert project.local.terminate() == 0
     project.start()
     (project.path / "june.csv").write_text(export(20, 20))
@@ -281,11 +382,19 @@ def test_projects_run_side_by_side_and_keep_strangers_out(stack, project):
     other = Project(stack, "other", user="nobody" if IS_ROOT else None)
     other.start()
     other.shell("draftmill submit --batch theirs --wait invoices.csv")
-    assert "theirs" in other.person().get("/batches").html and "theirs" not in project.person().get("/batches").html
-    assert project.shell("draftmill local", check=False).returncode == 78 and project.person().get("/batches").status == 200
+    assert (
+        "theirs" in other.person().get("/batches").html
+        and "theirs" not in project.person().get("/batches").html
+    )
+    assert (
+        project.shell("draftmill local", check=False).returncode == 78
+        and project.person().get("/batches").status == 200
+    )
 
     with pytest.raises(urllib.error.HTTPError, match="403"):
-        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{project.url}/?token={other.token}")
+        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
+            f"{project.url}/?token={other.token}"
+        )
     properties = (project.path / ".draftmill/kafka/server.properties").read_text()
     for address in re.findall(r"://(127\.0\.0\.1:\d+)", properties):
         with pytest.raises(KafkaException):
@@ -345,9 +454,13 @@ def test_a_copy_or_a_moved_project_is_stopped(project):
         for command in ("batch", "check config", "submit --batch may invoices.csv"):
             done = project.shell(f"cd {directory}; draftmill {command}", check=False)
             assert done.returncode != 0 and "draftmill local" in done.stdout + done.stderr, done
-        sender = project.shell(f"cd {directory}; timeout 20 {sys.executable} {ROOT}/config/recipes/send_email.py "
-                               "--profiles reminders smtp://127.0.0.1:1 a@example.com sent.db",
-                               check=False)
+        sender = project.shell(
+            (
+                f"cd {directory}; timeout 20 {sys.executable} {ROOT}/config/recipes/send_email.py "
+                "--profiles reminders smtp://127.0.0.1:1 a@example.com sent.db"
+            ),
+            check=False,
+        )
         assert sender.returncode == 1 and "draftmill local" in sender.stderr, sender
 
     project.start()
@@ -377,7 +490,11 @@ def test_what_is_wrong_is_refused_with_the_fix(project, tmp_path):
     status, message = refusal(DRAFTMILL_KAFKA_BROKERS="kafka:9092")
     assert status == 78 and "kafka.brokers" in message
     status, message = refusal(PATH=with_program("java", "echo 'openjdk version \"11.0.2\"' >&2"))
-    assert status == 69 and message.endswith("apt-get install --no-install-recommends default-jre-headless\n")
-    status, message = refusal(PATH=with_program("mvn", "mkdir jars; echo forged >jars/kafka.jar"),
-                              XDG_CACHE_HOME=str(tmp_path))
+    assert status == 69 and message.endswith(
+        "apt-get install --no-install-recommends default-jre-headless\n"
+    )
+    status, message = refusal(
+        PATH=with_program("mvn", "mkdir jars; echo forged >jars/kafka.jar"),
+        XDG_CACHE_HOME=str(tmp_path),
+    )
     assert status == 69 and "kafka.sha256" in message

@@ -20,18 +20,34 @@ def stack(request):
         yield started
 
 
-@pytest.mark.parametrize("stack, program, mechanism", [
-    ("3.9.2", SYSTEM, "PLAIN"), ("3.9.2", SYSTEM, "SCRAM-SHA-256"), ("4.4.0", SYSTEM, "PLAIN"),
-    ("4.4.0", NEWER, "SCRAM-SHA-256"),
-], indirect=["stack"], ids=shown, scope="module")  # one broker per version
+@pytest.mark.parametrize(
+    "stack, program, mechanism",
+    [
+        ("3.9.2", SYSTEM, "PLAIN"),
+        ("3.9.2", SYSTEM, "SCRAM-SHA-256"),
+        ("4.4.0", SYSTEM, "PLAIN"),
+        ("4.4.0", NEWER, "SCRAM-SHA-256"),
+    ],
+    indirect=["stack"],
+    ids=shown,
+    scope="module",
+)  # one broker per version
 def test_a_batch_with_only_the_rights_of_the_readme(stack, monkeypatch, program, mechanism):
     monkeypatch.setattr(stacks, "DRAFTMILL", program)
     env = login(stack.broker, sasl_mechanism=mechanism)
     prefix = f"{mechanism}-{program == NEWER}-"
     batch = list(email_batch(prefix))[:12]  # some need review
     assert problems(stack, env) == []
-    stack.draftmill("submit", "--config", stack.config, "--profile", "customer-letter", "-", env=env,
-                    input="".join(json.dumps(one) + "\n" for one in batch))
+    stack.draftmill(
+        "submit",
+        "--config",
+        stack.config,
+        "--profile",
+        "customer-letter",
+        "-",
+        env=env,
+        input="".join(json.dumps(one) + "\n" for one in batch),
+    )
     stack.produce("draftmill.jobs", b"no job")
     drain(stack, env=env)
     assert ends(stack, prefix) == {one["id"]: expected_end(one) for one in batch}

@@ -22,8 +22,9 @@ kafka:
       profile: payment-reminder
       id: /after/id
       language: /after/locale
-      variables: {customer: /after/name, invoice_no: /after/number, amount_cents: /after/cents, currency: /after/currency,
-                  due_date: /after/due, email: /after/email, pay_url: /after/link}
+      variables: {customer: /after/name, invoice_no: /after/number, amount_cents: /after/cents,
+                  currency: /after/currency, due_date: /after/due, email: /after/email,
+                  pay_url: /after/link}
       filter: {/before/status: open, /after/status: overdue}
       since: %s
       budget_usd: 5
@@ -32,15 +33,31 @@ kafka:
 
 
 def change(id, name, status="overdue"):
-    row = {"id": id, "name": "Dana Miller", "number": f"INV-{id}", "cents": 58800, "currency": "USD", "due": "2026-11-16",
-           "locale": "en-US", "email": f"{name}@example.com", "link": f"https://pay.example.com/i/{id}", "iban": "IE29AIBK"}
-    return json.dumps({"op": "u", "before": {**row, "status": "open"}, "after": {**row, "status": status}}).encode()
+    row = {
+        "id": id,
+        "name": "Dana Miller",
+        "number": f"INV-{id}",
+        "cents": 58800,
+        "currency": "USD",
+        "due": "2026-11-16",
+        "locale": "en-US",
+        "email": f"{name}@example.com",
+        "link": f"https://pay.example.com/i/{id}",
+        "iban": "IE29AIBK",
+    }
+    return json.dumps(
+        {"op": "u", "before": {**row, "status": "open"}, "after": {**row, "status": status}}
+    ).encode()
 
 
 def test_an_overdue_invoice_becomes_one_email(stack):
     avoid_midnight()
     stack.config = own_config(stack.folder)
-    replace_in(stack.config, "\nkafka:\n", MAPPING % (TOPIC, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - 3600))))
+    replace_in(
+        stack.config,
+        "\nkafka:\n",
+        MAPPING % (TOPIC, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - 3600))),
+    )
     assert f"topic {TOPIC}" in stack.draftmill("topics", "--create", check=False).stderr
     stack.broker.make_topics({TOPIC: 2}, max_message_bytes=RECORD_BYTES_MAX)  # fails if it exists
 
@@ -52,9 +69,14 @@ def test_an_overdue_invoice_becomes_one_email(stack):
     producer.produce(TOPIC, None, "3")
     producer.produce(TOPIC, change(4, "ben"), "4")
     assert producer.flush(PATIENCE_S) == 0
-    worker, = drain(stack)
-    ended, = events(worker, "worker_ended")
-    assert [ended[name] for name in ("n_job", "n_duplicate", "n_skipped", "n_dead_letter")] == [2, 1, 3, 0]
+    (worker,) = drain(stack)
+    (ended,) = events(worker, "worker_ended")
+    assert [ended[name] for name in ("n_job", "n_duplicate", "n_skipped", "n_dead_letter")] == [
+        2,
+        1,
+        3,
+        0,
+    ]
     assert not any(b"delivery_key" in record.value for record in stack.consume("draftmill.results"))
 
     stack.draftmill("batch", "release", f"overdue-{time.strftime('%Y-%m-%d', time.gmtime())}")
@@ -64,7 +86,7 @@ def test_an_overdue_invoice_becomes_one_email(stack):
         wait_until(lambda: len(mailbox.messages) == 2, what=mailbox.log)
         mailbox.kill_sender()
     for id, name in (2, "ana"), (4, "ben"):
-        message, = mailbox.to(f"{name}@example.com")
+        (message,) = mailbox.to(f"{name}@example.com")
         assert f"INV-{id}" in message.get_content() and "$588.00" in message.get_content()
     verify.everything(stack)
 
@@ -75,12 +97,17 @@ def test_thirty_lines_of_python_decide_reviews(stack):
     set_undo_seconds(stack, 0)
     send(stack, *(job(f"outside-{i}", stakes="high") for i in range(3)))
     drain(stack)
-    tool = Process([sys.executable, RECIPE, stack.brokers, "Ana"], f"{stack.folder}/tool.log",
-                   stdin=subprocess.PIPE)
+    tool = Process(
+        [sys.executable, RECIPE, stack.brokers, "Ana"],
+        f"{stack.folder}/tool.log",
+        stdin=subprocess.PIPE,
+    )
     try:
         tool.child.stdin.write(b"approve\nreject too cold\nperhaps\n")
         tool.child.stdin.flush()
-        wait_until(lambda: not tool.alive or len(stack.consume("draftmill.decisions")) == 3, every_s=0.5)
+        wait_until(
+            lambda: not tool.alive or len(stack.consume("draftmill.decisions")) == 3, every_s=0.5
+        )
         drain(stack)
         assert tool.alive, tool.log()
     finally:

@@ -19,9 +19,16 @@ if confluent_kafka.libversion()[1] >= 0x02060100:  # 2.6.1 fixed it; Debian 13 h
     del ERRORS[OLD_LIBRARY]
 
 
-@pytest.mark.parametrize("program, error", [
-    (program, error) for error in ERRORS for program in (SYSTEM, NEWER) if (program, error) != (NEWER, OLD_LIBRARY)
-], ids=shown)
+@pytest.mark.parametrize(
+    "program, error",
+    [
+        (program, error)
+        for error in ERRORS
+        for program in (SYSTEM, NEWER)
+        if (program, error) != (NEWER, OLD_LIBRARY)
+    ],
+    ids=shown,
+)
 def test_a_failed_login_is_reported_with_a_hint(stack, monkeypatch, program, error):
     """Both `check config` and the worker report it, and the worker exits."""
     monkeypatch.setattr(stacks, "DRAFTMILL", program)
@@ -29,7 +36,10 @@ def test_a_failed_login_is_reported_with_a_hint(stack, monkeypatch, program, err
     if (program, error) == (NEWER, "no TLS"):
         # librdkafka 2.12 reports only that the connection was closed.
         fix = "kafka.brokers"
-    brokers = {"127.0.0.1": stack.broker.tls_brokers.replace("localhost", "127.0.0.1"), "plain": stack.broker.brokers}
+    brokers = {
+        "127.0.0.1": stack.broker.tls_brokers.replace("localhost", "127.0.0.1"),
+        "plain": stack.broker.brokers,
+    }
     env = login(stack.broker, **{**options, "brokers": brokers.get(options.get("brokers"))})
     worker = stack.start_worker(env=env)
     (problem,) = problems(stack, env)

@@ -8,7 +8,9 @@ from stack import HELD_MS, wait_until
 
 
 def all_ended(stack, batch):
-    return len(ends(stack, batch[0]["batch"] + "-")) == len(batch) and not stack.sql("SELECT 1 FROM draftmill.queue LIMIT 1")
+    return len(ends(stack, batch[0]["batch"] + "-")) == len(batch) and not stack.sql(
+        "SELECT 1 FROM draftmill.queue LIMIT 1"
+    )
 
 
 @pytest.mark.parametrize("mode", ["fast", "immediate"])
@@ -31,5 +33,7 @@ def test_a_restart_of_the_broker_loses_nothing(stack, mode):
     wait_until(lambda: all_ended(stack, late), every_s=0.1, what="the end of the second batch")
     assert [worker.terminate() for worker in workers] == [0, 0]
     got = ends(stack)
-    assert {one["id"]: got.get(one["id"]) for one in batch + late} == {one["id"]: expected_end(one) for one in batch + late}
+    assert {one["id"]: got.get(one["id"]) for one in batch + late} == {
+        one["id"]: expected_end(one) for one in batch + late
+    }
     assert verify.everything(stack).n_lost == 0

@@ -22,7 +22,8 @@ if os.path.exists(f"{folder}/broken"):
     sys.exit(f"cannot store {token}")
 with open(f"{folder}/issued", "a") as file:
     print(claims["exp"], file=file)
-print(json.dumps({"token": token, "expires_at": claims["exp"] * 1000, "extensions": {"pool": "a"}}) if form == "object" else token)
+whole = {"token": token, "expires_at": claims["exp"] * 1000, "extensions": {"pool": "a"}}
+print(json.dumps(whole) if form == "object" else token)
 """
 TOKEN_START = "eyJ"  # {" in base64
 
@@ -34,17 +35,30 @@ def login(stack, tmp_path, monkeypatch, program):
     monkeypatch.setattr(stacks, "DRAFTMILL", program)
     (tmp_path / "sign.py").write_text(SCRIPT)
     return lambda lifetime_s, form: {
-        "DRAFTMILL_KAFKA_BROKERS": stack.broker.tls_brokers, "DRAFTMILL_KAFKA_OPTIONS_SSL_CA_LOCATION": stack.broker.ca,
-        "DRAFTMILL_KAFKA_TOKEN_COMMAND": f"{sys.executable},-IS,{tmp_path}/sign.py,{lifetime_s},{form}"}
+        "DRAFTMILL_KAFKA_BROKERS": stack.broker.tls_brokers,
+        "DRAFTMILL_KAFKA_OPTIONS_SSL_CA_LOCATION": stack.broker.ca,
+        "DRAFTMILL_KAFKA_TOKEN_COMMAND": (
+            f"{sys.executable},-IS,{tmp_path}/sign.py,{lifetime_s},{form}"
+        ),
+    }
 
 
 def expiries(folder):
     return [int(line) for line in (folder / "issued").read_text().split()]
 
 
-def test_a_full_worker_with_an_idle_producer_outlives_its_token_and_a_failed_renewal(stack, login, tmp_path, program):
+def test_a_full_worker_with_an_idle_producer_outlives_its_token_and_a_failed_renewal(
+    stack, login, tmp_path, program
+):
     first, second, third = (job(f"{shown(program)}-{n}") for n in range(3))
-    stack.draftmill("submit", "--profile", "customer-letter", "-", env=login(900, "object"), input=json.dumps(first))
+    stack.draftmill(
+        "submit",
+        "--profile",
+        "customer-letter",
+        "-",
+        env=login(900, "object"),
+        input=json.dumps(first),
+    )
     (tmp_path / "issued").unlink()
     stack.model.reset()
     stack.model.control(latency_ms=HELD_MS)

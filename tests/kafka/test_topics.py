@@ -1,4 +1,5 @@
-"""Topics on a real broker: recreated, expanded, truncated by retention, transactional, size-limited."""
+"""Topics on a real broker: recreated, expanded, truncated by retention,
+transactional, size-limited."""
 import json
 import subprocess
 import sys
@@ -35,15 +36,33 @@ def passed(stack, *ids):
 def test_topics_exist_once_reported_as_created(stack):
     """A broker acknowledges new topics a moment before its metadata lists them."""
     for number in range(5):
-        stack.draftmill("topics", "--config", stack.config, "--create", env={"DRAFTMILL_KAFKA_TOPIC_PREFIX": f"made-{number}."})
+        stack.draftmill(
+            "topics",
+            "--config",
+            stack.config,
+            "--create",
+            env={"DRAFTMILL_KAFKA_TOPIC_PREFIX": f"made-{number}."},
+        )
         known = stack.broker.admin.list_topics(timeout=PATIENCE_S).topics
         assert {name for name in known if name.startswith(f"made-{number}.")} == {
-            f"made-{number}.{name}" for name in ("jobs", "results", "review", "jobs.dlq", "decisions")}
+            f"made-{number}.{name}"
+            for name in ("jobs", "results", "review", "jobs.dlq", "decisions")
+        }
 
 
 def test_submit_to_a_missing_topic_suggests_creating_it(stack):
-    done = stack.draftmill("submit", "--config", stack.config, "--profile", "customer-letter", "--topic", "draftmill.nowhere", "-",
-                           input=json.dumps(job("nowhere")), check=False)
+    done = stack.draftmill(
+        "submit",
+        "--config",
+        stack.config,
+        "--profile",
+        "customer-letter",
+        "--topic",
+        "draftmill.nowhere",
+        "-",
+        input=json.dumps(job("nowhere")),
+        check=False,
+    )
     assert done.returncode == 75
     assert "draftmill.nowhere" in done.stderr and "`draftmill topics --create`" in done.stderr
     assert not stack.sql("SELECT FROM draftmill.expected_job")
@@ -54,7 +73,8 @@ def test_submit_to_a_missing_topic_suggests_creating_it(stack):
 # Use a separate process, because librdkafka's close can hang and a process can be killed.
 IDLE = """
 import sys, time, confluent_kafka
-idle = confluent_kafka.Consumer({"bootstrap.servers": sys.argv[1], "group.id": sys.argv[2], "partition.assignment.strategy": "range",
+idle = confluent_kafka.Consumer({"bootstrap.servers": sys.argv[1], "group.id": sys.argv[2],
+                                 "partition.assignment.strategy": "range",
                                  "session.timeout.ms": 6000})
 idle.subscribe(["draftmill." + sys.argv[2]])
 while not (idle.poll(0.1) or idle.assignment()):
@@ -92,7 +112,9 @@ def test_a_drain_of_a_recreated_topic_waits_for_its_records(stack, n_new):
     stack.broker.delete_topic(f"draftmill.{late}")
     topic(stack, late)
     send_to(stack, late, *names(late, n_new))
-    idle = subprocess.Popen([sys.executable, "-c", IDLE, stack.brokers, late], stdout=subprocess.PIPE)
+    idle = subprocess.Popen(
+        [sys.executable, "-c", IDLE, stack.brokers, late], stdout=subprocess.PIPE
+    )
     assert idle.stdout.readline() == b"assigned\n"
     worker = stack.start_worker("--drain", *words)
     wait_until(lambda: events(worker, "worker_ready"))
@@ -159,7 +181,13 @@ def test_unread_records_deleted_by_retention_are_reported(stack):
 
 @pytest.fixture(scope="module")
 def transactional(stack):
-    producer = confluent_kafka.Producer({"bootstrap.servers": stack.brokers, "transactional.id": "test", "transaction.timeout.ms": 600000})
+    producer = confluent_kafka.Producer(
+        {
+            "bootstrap.servers": stack.brokers,
+            "transactional.id": "test",
+            "transaction.timeout.ms": 600000,
+        }
+    )
     producer.init_transactions(PATIENCE_S)
     return producer
 
@@ -221,9 +249,15 @@ def test_a_dead_letter_over_the_limit_is_sent_without_its_value(stack, limit):
     stack.produce("draftmill.jobs", large, key=b"k", headers=[("trace", b"t")])
     send(stack, job("beside"))
     drain(stack)
-    record = next(record for record in stack.consume("draftmill.jobs.dlq") if ("value_omitted", b"true") in record.headers)
+    record = next(
+        record
+        for record in stack.consume("draftmill.jobs.dlq")
+        if ("value_omitted", b"true") in record.headers
+    )
     assert (record.value, record.key, record.headers[0]) == (None, b"k", ("trace", b"t"))
-    assert stack.sql("SELECT value FROM draftmill.dead_letter WHERE length(value) = %s", [len(large)])
+    assert stack.sql(
+        "SELECT value FROM draftmill.dead_letter WHERE length(value) = %s", [len(large)]
+    )
     assert ends(stack, "beside") == {"beside": PASSED}
     verify.everything(stack)
 
@@ -234,7 +268,16 @@ def test_submit_gives_a_hint_for_a_record_over_the_limit(stack, limit):
     lines = "\n".join(json.dumps(job(f"small-{n}", task="Confirm. " * n)) for n in (1, 1000))
 
     def submit(**options):
-        words = ["submit", "--config", stack.config, "--profile", "customer-letter", "--topic", "draftmill.small", "-"]
+        words = [
+            "submit",
+            "--config",
+            stack.config,
+            "--profile",
+            "customer-letter",
+            "--topic",
+            "draftmill.small",
+            "-",
+        ]
         return stack.draftmill(*words, input=lines, check=False, env=options).stderr
 
     told = "not delivered: Broker: Message size too large; raise the topic's max.message.bytes"

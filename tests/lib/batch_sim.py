@@ -31,10 +31,10 @@ OPENAI, AZURE, ANTHROPIC = "openai", "azure", "anthropic"
 BEFORE, AFTER = "before", "after"  # the request takes effect
 
 # Ways in which a request fails. An HTTP status is another, and it has no effect.
-DROPPED = "dropped"          # the connection closes, and the request has no effect
-LOST = "lost"                # the request takes effect, and then the connection closes
+DROPPED = "dropped"  # the connection closes, and the request has no effect
+LOST = "lost"  # the request takes effect, and then the connection closes
 BAD_GATEWAY = "bad gateway"  # the request takes effect, and a proxy responds with 502
-CUT = "cut"                  # the request takes effect, and half of the response arrives
+CUT = "cut"  # the request takes effect, and half of the response arrives
 
 KEY = "test-key"
 DAY_S = 24 * 3600
@@ -44,13 +44,23 @@ BATCH_DEPLOYMENTS = {"mail-writer-batch": "gpt-5.4-2026-03-05"}
 ROWS_MAX = {OPENAI: 50_000, AZURE: 100_000, ANTHROPIC: 100_000}
 BYTES_MAX = {OPENAI: 200e6, AZURE: 200e6, ANTHROPIC: 256e6}
 # List prices in USD per million tokens: input, cached input, output. A row costs half.
-PRICES = {"gpt-6.2-sol": (2, 0.1, 10), "gpt-6.2-sol-2026-11-17": (2, 0.1, 10),
-          "gpt-6-luna": (0.1, 0.01, 0.5),
-          "gpt-5.4-2026-03-05": (2.5, 0.25, 15), "gpt-5.4-mini-2026-03-17": (0.75, 0.075, 4.5),
-          "claude-sonnet-5-5": (2, 0.1, 10), "claude-haiku-5-5": (0.1, 0.01, 0.5)}
-ANTHROPIC_ERRORS = {400: "invalid_request_error", 401: "authentication_error",
-                    404: "not_found_error", 413: "request_too_large", 429: "rate_limit_error",
-                    529: "overloaded_error"}
+PRICES = {
+    "gpt-6.2-sol": (2, 0.1, 10),
+    "gpt-6.2-sol-2026-11-17": (2, 0.1, 10),
+    "gpt-6-luna": (0.1, 0.01, 0.5),
+    "gpt-5.4-2026-03-05": (2.5, 0.25, 15),
+    "gpt-5.4-mini-2026-03-17": (0.75, 0.075, 4.5),
+    "claude-sonnet-5-5": (2, 0.1, 10),
+    "claude-haiku-5-5": (0.1, 0.01, 0.5),
+}
+ANTHROPIC_ERRORS = {
+    400: "invalid_request_error",
+    401: "authentication_error",
+    404: "not_found_error",
+    413: "request_too_large",
+    429: "rate_limit_error",
+    529: "overloaded_error",
+}
 
 # A billed response. `batch` is None for a live call. `prompt` is a hash that covers the nonce, and
 # `order` is the position of the request or of the batch's creation among all orders.
@@ -62,13 +72,15 @@ Row = collections.namedtuple("Row", "id status body")
 @dataclasses.dataclass
 class Plan:
     """What happens to one batch."""
-    is_held: bool = False     # it stays in progress until release() or a cancellation
-    n_run: int = None         # only so many rows run; then it expires, unless it was canceled
+
+    is_held: bool = False  # it stays in progress until release() or a cancellation
+    n_run: int = None  # only so many rows run; then it expires, unless it was canceled
     errors: dict = dataclasses.field(default_factory=dict)  # HTTP status by row number
-    edit: callable = list     # changes the list of results, after they were billed
+    edit: callable = list  # changes the list of results, after they were billed
     hides_results: bool = False  # it counts successes, but has no results until this is reset
-    invalid_rows: tuple = ()  # OpenAI and Azure: it fails validation, and names these; None names none
-    outage: int = None        # the HTTP status of every row
+    # OpenAI and Azure: it fails validation, and names these; None names none
+    invalid_rows: tuple = ()
+    outage: int = None  # the HTTP status of every row
 
 
 @dataclasses.dataclass
@@ -155,7 +167,10 @@ def error_body(form, status, message):
 def list_price(response):
     """Returns the price of a live response in micro-USD."""
     usage = response["usage"]
-    tokens = (*input_tokens(usage), usage["completion_tokens" if "prompt_tokens" in usage else "output_tokens"])
+    tokens = (
+        *input_tokens(usage),
+        usage["completion_tokens" if "prompt_tokens" in usage else "output_tokens"],
+    )
     return sum(n * price for n, price in zip(tokens, PRICES[response["model"]]))
 
 
@@ -187,15 +202,26 @@ def anthropic_line(row, batch):
 def openai_batch(batch):
     files = {} if batch.plan.hides_results else batch.files
     total = 0 if batch.errors else batch.n_rows
-    return {"id": batch.id, "object": "batch", "metadata": None, **batch.given,
-            "status": batch.status, "created_at": int(batch.created_s),
-            "expires_at": None if batch.form == AZURE else int(batch.created_s) + DAY_S,
-            "errors": batch.errors and {"object": "list", "data": batch.errors},
-            # Azure has an empty string where OpenAI has null.
-            **{f"{kind}_file_id": files.get(kind, "" if batch.form == AZURE else None)
-               for kind in ("output", "error")},
-            "request_counts": {"total": total, "completed": batch.counts["succeeded"],
-                               "failed": batch.counts["errored"] + batch.counts["not run"]}}
+    return {
+        "id": batch.id,
+        "object": "batch",
+        "metadata": None,
+        **batch.given,
+        "status": batch.status,
+        "created_at": int(batch.created_s),
+        "expires_at": None if batch.form == AZURE else int(batch.created_s) + DAY_S,
+        "errors": batch.errors and {"object": "list", "data": batch.errors},
+        # Azure has an empty string where OpenAI has null.
+        **{
+            f"{kind}_file_id": files.get(kind, "" if batch.form == AZURE else None)
+            for kind in ("output", "error")
+        },
+        "request_counts": {
+            "total": total,
+            "completed": batch.counts["succeeded"],
+            "failed": batch.counts["errored"] + batch.counts["not run"],
+        },
+    }
 
 
 def anthropic_batch(batch):
@@ -210,12 +236,18 @@ def anthropic_batch(batch):
     else:
         counts["processing"] = batch.n_rows
     status = {"in_progress": "in_progress", "cancelling": "canceling"}.get(batch.status, "ended")
-    return {"id": batch.id, "type": "message_batch", "processing_status": status,
-            "request_counts": counts, "created_at": rfc3339(batch.created_s),
-            "expires_at": rfc3339(batch.created_s + DAY_S), "archived_at": None,
-            "ended_at": rfc3339(time.time()) if batch.has_ended else None,
-            # The API key must not follow this link.
-            "results_url": "http://127.0.0.1:1/results" if batch.has_ended else None}
+    return {
+        "id": batch.id,
+        "type": "message_batch",
+        "processing_status": status,
+        "request_counts": counts,
+        "created_at": rfc3339(batch.created_s),
+        "expires_at": rfc3339(batch.created_s + DAY_S),
+        "archived_at": None,
+        "ended_at": rfc3339(time.time()) if batch.has_ended else None,
+        # The API key must not follow this link.
+        "results_url": "http://127.0.0.1:1/results" if batch.has_ended else None,
+    }
 
 
 def describe(batch):
@@ -259,13 +291,17 @@ class Handler(http.server.BaseHTTPRequestHandler):
         except Refusal as refusal:
             if refusal.is_violation:
                 sim.violations.append(f"{self.command} {self.path}: {refusal.message}")
-            status, answer, fault = refusal.status, error_body(form, refusal.status, refusal.message), None
+            status, answer, fault = (
+                refusal.status,
+                error_body(form, refusal.status, refusal.message),
+                None,
+            )
         answer = answer if isinstance(answer, bytes) else encode(answer)
         self.send_response(status)
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", len(answer))
         self.end_headers()
-        self.wfile.write(answer[:len(answer) // 2] if fault == CUT else answer)
+        self.wfile.write(answer[: len(answer) // 2] if fault == CUT else answer)
         self.close_connection |= fault == CUT
 
     do_GET = do_POST = do_DELETE = serve
@@ -287,6 +323,7 @@ class BatchSim(http.server.ThreadingHTTPServer):
     default_plan    returns the Plan of a batch for which plan() was not called
     default_fault   returns the fault, or None, of an operation for which fail() was not called
     """
+
     request_queue_size = 512
 
     def __init__(self, upstream):
@@ -342,7 +379,9 @@ class BatchSim(http.server.ThreadingHTTPServer):
     def add_foreign(self, form, n_rows, **plan):
         """Adds a batch of another program in the same workspace."""
         requests = [(f"other-{number}", None) for number in range(n_rows)]
-        return self._start(Batch(self._batch_id(form), form, requests, Plan(**plan), is_foreign=True))
+        return self._start(
+            Batch(self._batch_id(form), form, requests, Plan(**plan), is_foreign=True)
+        )
 
     def pass_time(self, seconds):
         for batch in self.batches:
@@ -353,17 +392,23 @@ class BatchSim(http.server.ThreadingHTTPServer):
 
     def leftovers(self):
         """Returns the IDs of everything that still holds the client's text, or is still running."""
-        return list(self.files) + [batch.id for batch in self.own_batches() if not batch.has_ended
-                                   or batch.form == ANTHROPIC and not batch.is_deleted]
+        return list(self.files) + [
+            batch.id
+            for batch in self.own_batches()
+            if not batch.has_ended or batch.form == ANTHROPIC and not batch.is_deleted
+        ]
 
     # ---- requests
 
     def respond(self, method, prefix, path, request):
         """Returns the status, the body, and the fault that applies to their delivery."""
-        routes = [(match, operation, name) for verb, pattern, operation, name in ROUTES
-                  if verb == method and (match := re.fullmatch(pattern, path))]
+        routes = [
+            (match, operation, name)
+            for verb, pattern, operation, name in ROUTES
+            if verb == method and (match := re.fullmatch(pattern, path))
+        ]
         require(routes and prefix in ("", "/openai"), "unknown URL", 404)
-        (match, operation, name), = routes
+        ((match, operation, name),) = routes
         self._authorize(request)
         with self._lock:
             self.n_requests[operation] += 1
@@ -424,13 +469,22 @@ class BatchSim(http.server.ThreadingHTTPServer):
         require(3600 <= int(fields.get("expires_after[seconds]", 3600)) <= 30 * DAY_S, "seconds")
         id = self._add_file(fields["file"])
         self._uploads[id] = re.search(rb'filename="([^"]+)"', request.body)[1].decode()
-        return {"id": id, "object": "file", "purpose": "batch",
-                "bytes": len(fields["file"]), "created_at": int(time.time()), "status": "processed"}
+        return {
+            "id": id,
+            "object": "file",
+            "purpose": "batch",
+            "bytes": len(fields["file"]),
+            "created_at": int(time.time()),
+            "status": "processed",
+        }
 
     def _list_files(self, request):
-        files = [{"id": id, "object": "file", "purpose": "batch", "filename": name}
-                 for id, name in reversed(self._uploads.items()) if id in self.files]
-        return {"object": "list", "data": files[:int(request.query["limit"])]}
+        files = [
+            {"id": id, "object": "file", "purpose": "batch", "filename": name}
+            for id, name in reversed(self._uploads.items())
+            if id in self.files
+        ]
+        return {"object": "list", "data": files[: int(request.query["limit"])]}
 
     def _add_file(self, content):
         id = new_id("file-")
@@ -449,12 +503,24 @@ class BatchSim(http.server.ThreadingHTTPServer):
 
     def _create_from_file(self, request):
         given = self._json(request)
-        require_members(given, "input_file_id endpoint completion_window", "metadata output_expires_after")
+        require_members(
+            given, "input_file_id endpoint completion_window", "metadata output_expires_after"
+        )
         endpoint = "/chat/completions" if request.form == AZURE else "/v1/chat/completions"
-        require((given["endpoint"], given["completion_window"]) == (endpoint, "24h"), "endpoint or window")
-        require(all(len(name) <= 64 and isinstance(value, str) and len(value) <= 512
-                    for name, value in given.get("metadata", {}).items()), "metadata")
-        lines = [parse(line) for line in self._file_content(request, given["input_file_id"]).splitlines()]
+        require(
+            (given["endpoint"], given["completion_window"]) == (endpoint, "24h"),
+            "endpoint or window",
+        )
+        require(
+            all(
+                len(name) <= 64 and isinstance(value, str) and len(value) <= 512
+                for name, value in given.get("metadata", {}).items()
+            ),
+            "metadata",
+        )
+        lines = [
+            parse(line) for line in self._file_content(request, given["input_file_id"]).splitlines()
+        ]
         for line in lines:
             require_members(line, "custom_id method url body")
             require((line["method"], line["url"]) == ("POST", endpoint), "method or url")
@@ -464,12 +530,24 @@ class BatchSim(http.server.ThreadingHTTPServer):
         batch = self._new_batch(request.form, [(line["custom_id"], line["body"]) for line in lines])
         batch.given = given
         if self._n_queued() + batch.n_rows > self.queue_rows_max:
-            batch.errors = [{"code": "token_limit_exceeded", "line": None, "param": None,
-                             "message": "Enqueued token limit reached."}]
+            batch.errors = [
+                {
+                    "code": "token_limit_exceeded",
+                    "line": None,
+                    "param": None,
+                    "message": "Enqueued token limit reached.",
+                }
+            ]
         else:
-            batch.errors = [{"code": "invalid_request", "line": None if row is None else row + 1,
-                             "param": "body", "message": "This line is invalid."}
-                            for row in self._with_plan(batch).plan.invalid_rows] or None
+            batch.errors = [
+                {
+                    "code": "invalid_request",
+                    "line": None if row is None else row + 1,
+                    "param": "body",
+                    "message": "This line is invalid.",
+                }
+                for row in self._with_plan(batch).plan.invalid_rows
+            ] or None
         return {**describe(self._start(batch)), "status": "validating", "errors": None}
 
     def _create_inline(self, request):
@@ -478,7 +556,9 @@ class BatchSim(http.server.ThreadingHTTPServer):
         require_members(given, "requests")
         for row in given["requests"]:
             require_members(row, "custom_id params")
-        batch = self._new_batch(ANTHROPIC, [(row["custom_id"], row["params"]) for row in given["requests"]])
+        batch = self._new_batch(
+            ANTHROPIC, [(row["custom_id"], row["params"]) for row in given["requests"]]
+        )
         if self._n_queued() + batch.n_rows > self.queue_rows_max:
             raise Refusal(413 if batch.n_rows > self.queue_rows_max else 429, "too many requests")
         return describe(self._start(self._with_plan(batch)))
@@ -490,11 +570,15 @@ class BatchSim(http.server.ThreadingHTTPServer):
         require(1 <= limit <= limit_max, "limit")
         rest = [batch for batch in reversed(self.batches) if batch.form == request.form]
         if after in request.query:
-            rest = rest[[batch.id for batch in rest].index(request.query[after]) + 1:]
+            rest = rest[[batch.id for batch in rest].index(request.query[after]) + 1 :]
         rest = [batch for batch in rest if not batch.is_deleted]
-        page = rest[:min(limit, self.page_max)]
-        return {"data": list(map(describe, page)), "has_more": len(rest) > len(page),
-                "first_id": page[0].id if page else None, "last_id": page[-1].id if page else None}
+        page = rest[: min(limit, self.page_max)]
+        return {
+            "data": list(map(describe, page)),
+            "has_more": len(rest) > len(page),
+            "first_id": page[0].id if page else None,
+            "last_id": page[-1].id if page else None,
+        }
 
     def _find(self, request, id):
         for batch in self.batches:
@@ -568,8 +652,10 @@ class BatchSim(http.server.ThreadingHTTPServer):
         with self._lock:
             self._lock.wait_for(lambda: not plan.is_held or batch.status == "cancelling")
             n_run = plan.n_run if plan.n_run is not None else 0 if plan.is_held else batch.n_rows
-        rows = [self._run_row(batch, number) if number < n_run else Row(id, None, None)
-                for number, (id, _) in enumerate(batch.requests)]
+        rows = [
+            self._run_row(batch, number) if number < n_run else Row(id, None, None)
+            for number, (id, _) in enumerate(batch.requests)
+        ]
         with self._lock:
             if n_run < batch.n_rows and batch.form == AZURE:  # it never expires
                 self._lock.wait_for(lambda: batch.status == "cancelling")
@@ -580,20 +666,40 @@ class BatchSim(http.server.ThreadingHTTPServer):
         if status := batch.plan.errors.get(number, batch.plan.outage):
             return Row(id, status, error_body(batch.form, status, "a simulated failure"))
         if batch.is_foreign:
-            return Row(id, 200, {"id": new_id("msg_"), "type": "message", "stop_reason": "end_turn",
-                                 "content": [{"type": "text", "text": "Not ours."}], "usage": {}})
+            return Row(
+                id,
+                200,
+                {
+                    "id": new_id("msg_"),
+                    "type": "message",
+                    "stop_reason": "end_turn",
+                    "content": [{"type": "text", "text": "Not ours."}],
+                    "usage": {},
+                },
+            )
         return Row(id, *self._complete(batch.form, body, batch.id, batch.order))
 
     def _end(self, batch, rows):
-        batch.counts.update({200: "succeeded", None: "not run"}.get(row.status, "errored") for row in rows)
-        batch.status = ("cancelled" if batch.status == "cancelling" else
-                        "expired" if batch.counts["not run"] else "completed")
+        batch.counts.update(
+            {200: "succeeded", None: "not run"}.get(row.status, "errored") for row in rows
+        )
+        batch.status = (
+            "cancelled"
+            if batch.status == "cancelling"
+            else "expired"
+            if batch.counts["not run"]
+            else "completed"
+        )
         batch.requests, rows = [], batch.plan.edit(rows)
         if batch.form == ANTHROPIC:
             batch.results = b"".join(anthropic_line(row, batch) for row in rows)
         elif not batch.is_foreign:
             for kind in ("output", "error"):
-                lines = [openai_line(row, batch) for row in rows if (row.status == 200) == (kind == "output")]
+                lines = [
+                    openai_line(row, batch)
+                    for row in rows
+                    if (row.status == 200) == (kind == "output")
+                ]
                 if lines:
                     batch.files[kind] = self._add_file(b"".join(lines))
 
@@ -602,13 +708,25 @@ class BatchSim(http.server.ThreadingHTTPServer):
         if not hasattr(self._thread, "model"):
             self._thread.model = http.client.HTTPConnection(self._upstream)
         path = "/v1/messages" if form == ANTHROPIC else "/v1/chat/completions"
-        self._thread.model.request("POST", path, body, {
-            "Authorization": f"Bearer {KEY}", "x-api-key": KEY, "anthropic-version": "2023-06-01"})
+        self._thread.model.request(
+            "POST",
+            path,
+            body,
+            {"Authorization": f"Bearer {KEY}", "x-api-key": KEY, "anthropic-version": "2023-06-01"},
+        )
         reply = self._thread.model.getresponse()
         response = json.load(reply)
         if reply.status == 200:
             request = json.loads(body)
             prompt = hashlib.sha256(encode([request.get("system"), request["messages"]])).digest()
-            self.ledger.append(Charge(response["id"], batch_id, response["model"], prompt, order,
-                                      list_price(response) / (2 if batch_id else 1)))
+            self.ledger.append(
+                Charge(
+                    response["id"],
+                    batch_id,
+                    response["model"],
+                    prompt,
+                    order,
+                    list_price(response) / (2 if batch_id else 1),
+                )
+            )
         return reply.status, response

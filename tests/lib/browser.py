@@ -32,14 +32,30 @@ class Browser:
     def __init__(self, folder):
         assert shutil.which(PROGRAM), "Chromium is missing; run scripts/install-packages"
         # Chromium reads commands from fd 3 and responds on fd 4. Its sandbox cannot run as root.
-        command = ["sh", "-c", 'exec "$@" 3<&0 4>&1 >&2', "sh", PROGRAM,
-                   "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-proxy-server",
-                   "--disable-background-networking", "--hide-scrollbars",
-                   "--blink-settings=primaryHoverType=2,availableHoverTypes=2",  # as with a mouse
-                   "--remote-debugging-pipe", f"--user-data-dir={folder}/chromium"]
+        command = [
+            "sh",
+            "-c",
+            'exec "$@" 3<&0 4>&1 >&2',
+            "sh",
+            PROGRAM,
+            "--no-sandbox",
+            "--disable-gpu",
+            "--disable-dev-shm-usage",
+            "--no-proxy-server",
+            "--disable-background-networking",
+            "--hide-scrollbars",
+            "--blink-settings=primaryHoverType=2,availableHoverTypes=2",  # as with a mouse
+            "--remote-debugging-pipe",
+            f"--user-data-dir={folder}/chromium",
+        ]
         with open(f"{folder}/chromium.log", "ab") as log:
-            self.child = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                          stderr=log, start_new_session=True)
+            self.child = subprocess.Popen(
+                command,
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=log,
+                start_new_session=True,
+            )
         self.events, self.tabs, self._unread, self._n_sent = [], [], b"", 0
 
     def __enter__(self):
@@ -85,13 +101,15 @@ class Tab:
     def __init__(self, browser, language="en", headers=None, script=True):
         self.browser = browser
         self.context = browser.call("Target.createBrowserContext")["browserContextId"]
-        target = browser.call("Target.createTarget", url="about:blank",
-                              browserContextId=self.context)
+        target = browser.call(
+            "Target.createTarget", url="about:blank", browserContextId=self.context
+        )
         self.session = browser.call("Target.attachToTarget", flatten=True, **target)["sessionId"]
         for domain in ("Page", "Network", "Runtime", "Log"):
             self.call(f"{domain}.enable")
-        self.call("Network.setExtraHTTPHeaders",
-                  headers={"Accept-Language": language, **(headers or {})})
+        self.call(
+            "Network.setExtraHTTPHeaders", headers={"Accept-Language": language, **(headers or {})}
+        )
         self.call("Emulation.setFocusEmulationEnabled", enabled=True)
         self.call("Emulation.setScriptExecutionDisabled", value=not script)
         self.resize(1280, 800)
@@ -100,17 +118,26 @@ class Tab:
         return self.browser.call(method, self.session, **params)
 
     def events(self, method):
-        return [event["params"] for event in self.browser.events
-                if event.get("sessionId") == self.session and event.get("method") == method]
+        return [
+            event["params"]
+            for event in self.browser.events
+            if event.get("sessionId") == self.session and event.get("method") == method
+        ]
 
     def resize(self, width, height):
-        self.call("Emulation.setDeviceMetricsOverride", width=width, height=height,
-                  deviceScaleFactor=1, mobile=False)
+        self.call(
+            "Emulation.setDeviceMetricsOverride",
+            width=width,
+            height=height,
+            deviceScaleFactor=1,
+            mobile=False,
+        )
 
     def value(self, expression):
         """Evaluates JavaScript, even if scripts are disabled for the page."""
-        answer = self.call("Runtime.evaluate", expression=expression, returnByValue=True,
-                           awaitPromise=True)
+        answer = self.call(
+            "Runtime.evaluate", expression=expression, returnByValue=True, awaitPromise=True
+        )
         assert "exceptionDetails" not in answer, answer
         return answer["result"].get("value")
 
@@ -125,8 +152,10 @@ class Tab:
         return wait_until(holds, what=expression)
 
     def wait_text(self, selector, words):
-        self.wait(f"document.querySelector({json.dumps(selector)})"
-                  f"?.innerText.includes({json.dumps(words)})")
+        self.wait(
+            f"document.querySelector({json.dumps(selector)})"
+            f"?.innerText.includes({json.dumps(words)})"
+        )
 
     @contextlib.contextmanager
     def loading(self, guard_ms=GUARD_MS):
@@ -147,8 +176,12 @@ class Tab:
     def press(self, chord, **more):
         """Presses "a", "Shift+A" or "Ctrl+Enter". A bare "A" is what Caps Lock produces."""
         *held, key = chord.split("+")
-        event = {"key": key, "modifiers": sum(MODIFIERS[name] for name in held),
-                 "windowsVirtualKeyCode": KEY_CODES.get(key) or ord(key.upper()), **more}
+        event = {
+            "key": key,
+            "modifiers": sum(MODIFIERS[name] for name in held),
+            "windowsVirtualKeyCode": KEY_CODES.get(key) or ord(key.upper()),
+            **more,
+        }
         text = "\r" if key == "Enter" else key
         typed = {"text": text} if len(text) == 1 and "Ctrl" not in held else {}
         self.call("Input.dispatchKeyEvent", type="keyDown", **event, **typed)
@@ -164,8 +197,9 @@ class Tab:
 
     def compose(self, text):
         """Starts an IME composition that shows `text` until commit()."""
-        self.call("Input.imeSetComposition", text=text, selectionStart=len(text),
-                  selectionEnd=len(text))
+        self.call(
+            "Input.imeSetComposition", text=text, selectionStart=len(text), selectionEnd=len(text)
+        )
 
     def commit(self, text):
         self.call("Input.insertText", text=text)
@@ -178,11 +212,18 @@ class Tab:
         raise AssertionError(f"the Tab key does not reach {selector}")
 
     def click(self, selector, count=1):
-        box = self.value(f"document.querySelector({json.dumps(selector)})"
-                         ".getBoundingClientRect().toJSON()")
+        box = self.value(
+            f"document.querySelector({json.dumps(selector)})" ".getBoundingClientRect().toJSON()"
+        )
         for kind in ("mousePressed", "mouseReleased"):
-            self.call("Input.dispatchMouseEvent", type=kind, button="left", clickCount=count,
-                      x=box["x"] + box["width"] / 2, y=box["y"] + box["height"] / 2)
+            self.call(
+                "Input.dispatchMouseEvent",
+                type=kind,
+                button="left",
+                clickCount=count,
+                x=box["x"] + box["width"] / 2,
+                y=box["y"] + box["height"] / 2,
+            )
 
     def screenshot(self, path):
         with open(path, "wb") as file:

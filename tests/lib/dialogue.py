@@ -13,8 +13,13 @@ from stack import PATIENCE_S
 def converse(command, answers, **options):
     """Types each answer after its prompt on a terminal. Returns the exit status and the screen."""
     master, slave = pty.openpty()
-    process = subprocess.Popen(["setsid", "--ctty", "env", "--default-signal", *command],
-                               stdin=slave, stdout=slave, stderr=slave, **options)
+    process = subprocess.Popen(
+        ["setsid", "--ctty", "env", "--default-signal", *command],
+        stdin=slave,
+        stdout=slave,
+        stderr=slave,
+        **options,
+    )
     os.close(slave)
     screen, left, deadline = b"", list(answers), time.monotonic() + PATIENCE_S
     try:
@@ -24,7 +29,9 @@ def converse(command, answers, **options):
                 if re.search(rb"\?[^\n]*[?.\]] \Z|\? \Z", screen):
                     assert left, screen.decode(errors="replace")
                     answer = left.pop(0)
-                    os.write(master, answer if isinstance(answer, bytes) else f"{answer}\n".encode())
+                    os.write(
+                        master, answer if isinstance(answer, bytes) else f"{answer}\n".encode()
+                    )
         assert not left, screen.decode(errors="replace")
         return process.wait(PATIENCE_S), screen.decode(errors="replace").replace("\r\n", "\n")
     finally:

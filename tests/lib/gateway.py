@@ -7,14 +7,22 @@ import urllib.request
 
 
 def pieces(text, n=8):
-    return [text[i * len(text) // n:(i + 1) * len(text) // n] for i in range(n)]
+    return [text[i * len(text) // n : (i + 1) * len(text) // n] for i in range(n)]
 
 
 def openai_events(response):
     (choice,), usage = response.pop("choices"), response.pop("usage")
     for text in pieces(choice["message"]["content"]):
-        yield {**response, "choices": [{"delta": {"content": text}, "finish_reason": None}], "usage": None}
-    yield {**response, "choices": [{"delta": {}, "finish_reason": choice["finish_reason"]}], "usage": None}
+        yield {
+            **response,
+            "choices": [{"delta": {"content": text}, "finish_reason": None}],
+            "usage": None,
+        }
+    yield {
+        **response,
+        "choices": [{"delta": {}, "finish_reason": choice["finish_reason"]}],
+        "usage": None,
+    }
     yield {**response, "choices": [], "usage": usage}
     yield "[DONE]"
 
@@ -28,14 +36,28 @@ def gemini_events(response):
 
 def anthropic_events(response):
     usage = response["usage"]
-    yield {"type": "message_start",
-           "message": {**response, "content": [], "stop_reason": None, "usage": {**usage, "output_tokens": 1}}}
+    yield {
+        "type": "message_start",
+        "message": {
+            **response,
+            "content": [],
+            "stop_reason": None,
+            "usage": {**usage, "output_tokens": 1},
+        },
+    }
     yield {"type": "content_block_start", "index": 0, "content_block": {"type": "text", "text": ""}}
     for text in pieces(response["content"][0]["text"]):
-        yield {"type": "content_block_delta", "index": 0, "delta": {"type": "text_delta", "text": text}}
+        yield {
+            "type": "content_block_delta",
+            "index": 0,
+            "delta": {"type": "text_delta", "text": text},
+        }
     yield {"type": "content_block_stop", "index": 0}
-    yield {"type": "message_delta", "delta": {"stop_reason": response["stop_reason"]},
-           "usage": {"output_tokens": usage["output_tokens"]}}
+    yield {
+        "type": "message_delta",
+        "delta": {"stop_reason": response["stop_reason"]},
+        "usage": {"output_tokens": usage["output_tokens"]},
+    }
     yield {"type": "message_stop"}
 
 
@@ -57,7 +79,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         is_probe = b"This is a connection test." in body
         if status := gateway.refuse(body, is_probe):
             return self.send_error(status) if isinstance(status, int) else self.fail(*status)
-        with urllib.request.urlopen(urllib.request.Request(gateway.upstream + path, body, headers)) as reply:
+        with urllib.request.urlopen(
+            urllib.request.Request(gateway.upstream + path, body, headers)
+        ) as reply:
             response = json.load(reply)
         gateway.rewrite(request, response)
         call_s = 0 if is_probe else gateway.call_s
@@ -65,8 +89,17 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return self.send(call_s, [json.dumps(response)], "application/json")
         if "choices" in response and not wants_usage:
             response["usage"] = None
-        split = openai_events if "choices" in response else gemini_events if "candidates" in response else anthropic_events
-        events = [f"data: {event if event == '[DONE]' else json.dumps(event)}\n\n" for event in split(response)]
+        split = (
+            openai_events
+            if "choices" in response
+            else gemini_events
+            if "candidates" in response
+            else anthropic_events
+        )
+        events = [
+            f"data: {event if event == '[DONE]' else json.dumps(event)}\n\n"
+            for event in split(response)
+        ]
         if gateway.n_cut > 0 and not is_probe:
             gateway.n_cut -= 1
             events.pop()
@@ -102,12 +135,26 @@ class Gateway(http.server.ThreadingHTTPServer):
     Each call but a probe takes `call_s`. The next `n_cut` streams lose their last event.
     `rewrite(request, response)` may change a response, and `refuse(body, is_probe)` may return an
     error status, or a tuple of status, headers and body."""
+
     request_queue_size = 512
 
-    def __init__(self, upstream, call_s=0, idle_s=60, n_cut=0, rewrite=lambda request, response: None,
-                 refuse=lambda body, is_probe: None):
+    def __init__(
+        self,
+        upstream,
+        call_s=0,
+        idle_s=60,
+        n_cut=0,
+        rewrite=lambda request, response: None,
+        refuse=lambda body, is_probe: None,
+    ):
         super().__init__(("127.0.0.1", 0), Handler)
-        self.upstream, self.call_s, self.idle_s, self.n_cut, self.rewrite = upstream, call_s, idle_s, n_cut, rewrite
+        self.upstream, self.call_s, self.idle_s, self.n_cut, self.rewrite = (
+            upstream,
+            call_s,
+            idle_s,
+            n_cut,
+            rewrite,
+        )
         self.refuse = refuse
         self.url = f"http://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()

@@ -29,13 +29,22 @@ VARYING = [  # a pattern and its replacement, applied in order
     (r"(/[\w.-]+)*/pytest-\d+(/popen-gw\d+)?/[\w-]+|/tmp/draftmill-\w+", "<tmp>"),
     (r"(127\.0\.0\.1|localhost):\d+", r"\1:<port>"),
     (r"\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|\+00(:00)?| UTC)?)?", "<time>"),
-    (r"\b(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) \d\d?(, \d{4})?(,? \d\d:\d\d)?( UTC)?", "<time>"),
+    (
+        (
+            r"\b(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) \d\d?(, \d{4})?(,? \d\d:\d\d)?("
+            r" UTC)?"
+        ),
+        "<time>",
+    ),
     (r"\b\d\d:\d\d(:\d\d)? UTC", "<time>"),
     (r"\b[0-9a-f]{12,}\b", "<id>"),  # a hash or a job number
     (r"\b\d[\d,.]* (ms|s|min|h)( \d+ (s|min))?\b", "<duration>"),
     (r"\$0\.\d+", "<cost>"),
     (r"\.yaml:\d+", ".yaml:<line>"),
-    *((rf"\b{re.escape(os.strerror(number))}\b", f"<{name}>") for number, name in errno.errorcode.items()),
+    *(
+        (rf"\b{re.escape(os.strerror(number))}\b", f"<{name}>")
+        for number, name in errno.errorcode.items()
+    ),
     (r"(?<=\S) {2,}", " "),  # the width of a column depends on its values
 ]
 
@@ -75,7 +84,9 @@ def golden(text):
         pytest.fail(f"{path} has no entry {len(_texts)} for {_test.name}:\n{_texts[-1]}\n{advice}")
     expected, actual = entries[len(_texts) - 1], _texts[-1]
     if actual != expected:
-        diff = difflib.unified_diff(expected.split("\n"), actual.split("\n"), str(path), "actual", lineterm="")
+        diff = difflib.unified_diff(
+            expected.split("\n"), actual.split("\n"), str(path), "actual", lineterm=""
+        )
         pytest.fail("\n".join([f"entry {len(_texts)} of {_test.name} differs:", *diff, advice]))
 
 
@@ -99,8 +110,11 @@ def _rewrite(test, texts):
     entries = _read(path)
     entries[test.name] = texts
     existing = [item.name for item in test.parent.collect()]  # including those that -k deselects
-    content = "\n".join(f"{HEADING}{name}\n" + re.sub(r"^(?=.)", INDENT, text, flags=re.M) + "\n"
-                        for name in existing for text in entries[name])
+    content = "\n".join(
+        f"{HEADING}{name}\n" + re.sub(r"^(?=.)", INDENT, text, flags=re.M) + "\n"
+        for name in existing
+        for text in entries[name]
+    )
     if content:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content.encode())

@@ -20,8 +20,12 @@ class Mailbox:
         self.recipients = []  # of all envelopes
         self.state_file, self.sender = f"{stack.folder}/emails.db", None
         self.loop = asyncio.new_event_loop()
-        self.server = self.loop.run_until_complete(self.loop.create_server(
-            lambda: SMTP(self, hostname="localhost", data_size_limit=SIZE_MAX, loop=self.loop), "127.0.0.1"))
+        self.server = self.loop.run_until_complete(
+            self.loop.create_server(
+                lambda: SMTP(self, hostname="localhost", data_size_limit=SIZE_MAX, loop=self.loop),
+                "127.0.0.1",
+            )
+        )
         threading.Thread(target=self.loop.run_forever, daemon=True).start()
 
     def __enter__(self):
@@ -41,7 +45,9 @@ class Mailbox:
 
     async def handle_DATA(self, server, session, envelope):
         self.recipients += envelope.rcpt_tos
-        self.messages.append(email.message_from_bytes(envelope.content, policy=email.policy.default))
+        self.messages.append(
+            email.message_from_bytes(envelope.content, policy=email.policy.default)
+        )
         while self.is_holding:
             await asyncio.sleep(0.05)
         return "250 OK"
@@ -55,9 +61,19 @@ class Mailbox:
         url = f"smtp://127.0.0.1:{self.server.sockets[0].getsockname()[1]}"
         with open(f"{self.state_file}.log", "a") as log:
             self.sender = subprocess.Popen(
-                [f"{ROOT}/config/recipes/send_email.py", "--profiles", profiles, *brokers, url,
-                 "Acme <billing@acme.example>", self.state_file],
-                cwd=project, stdout=log, stderr=log)
+                [
+                    f"{ROOT}/config/recipes/send_email.py",
+                    "--profiles",
+                    profiles,
+                    *brokers,
+                    url,
+                    "Acme <billing@acme.example>",
+                    self.state_file,
+                ],
+                cwd=project,
+                stdout=log,
+                stderr=log,
+            )
 
     def kill_sender(self):
         if self.sender:

@@ -18,22 +18,32 @@ import textwrap
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 UNTESTED = "config/manual/untested.md"
 # What a reader would type when `init` asks about the invoices.csv of payment-reminder.
-INIT_ANSWERS = {"init reminders": "init reminders --task 'Remind the customer.' --id id --to email "
-                                  "--columns customer,amount_cents,due_date --language en-US"}
+INIT_ANSWERS = {
+    "init reminders": (
+        "init reminders --task 'Remind the customer.' --id id --to email "
+        "--columns customer,amount_cents,due_date --language en-US"
+    )
+}
 
 Block = collections.namedtuple("Block", "line heading language text is_untested")
 
-PART = re.compile(r"""
+PART = re.compile(
+    r"""
       ^\#+\ (?P<heading>.*)
     | ^\ *```(?P<language>\w*)\n (?P<fenced>(?s:.*?)) ^\ *```\n
-    | (?<=\n\n) (?P<indented>\ {4}.*\n (?:\n*\ {4}.*\n)*)""", re.M | re.X)
+    | (?<=\n\n) (?P<indented>\ {4}.*\n (?:\n*\ {4}.*\n)*)""",
+    re.M | re.X,
+)
 # A block without a language is taken for commands, unless it begins like one of these.
-NOT_COMMANDS = re.compile(r"""
+NOT_COMMANDS = re.compile(
+    r"""
       [{\["] | -\  | [\w.]+:\s       # JSON and YAML
     | import\  | def\  | \w+\ =\     # Python
     | location\                      # nginx
     | \w+\ {2,}\w | .*\ -->\         # a table or a diagram
-    | (\w+=[^\s$]*\n)+\Z             # a file of environment variables""", re.X)
+    | (\w+=[^\s$]*\n)+\Z             # a file of environment variables""",
+    re.X,
+)
 
 
 @functools.cache
@@ -41,8 +51,11 @@ def untested():
     """Returns a (manual, beginning of a block) for each command in the tables of UNTESTED."""
     page = ROOT / UNTESTED
     rows = re.findall(r"^\| \[.*?\]\(([^#)]+).*?\) \| ((?:`.*?`(?:, )?)+)", page.read_text(), re.M)
-    return [(str((page.parent / link).resolve().relative_to(ROOT)), beginning)
-            for link, cell in rows for beginning in re.findall(r"`(.*?)`", cell)]
+    return [
+        (str((page.parent / link).resolve().relative_to(ROOT)), beginning)
+        for link, cell in rows
+        for beginning in re.findall(r"`(.*?)`", cell)
+    ]
 
 
 def blocks(manual, heading=None):
@@ -53,9 +66,18 @@ def blocks(manual, heading=None):
             current = part["heading"]
         elif heading in (None, current):
             code = textwrap.dedent(part["fenced"] or part["indented"])
-            is_untested = any(manual == listed and code.startswith(beginning) for listed, beginning in untested())
-            found.append(Block(text.count("\n", 0, part.start()) + 1, current, part["language"],
-                               code, is_untested))
+            is_untested = any(
+                manual == listed and code.startswith(beginning) for listed, beginning in untested()
+            )
+            found.append(
+                Block(
+                    text.count("\n", 0, part.start()) + 1,
+                    current,
+                    part["language"],
+                    code,
+                    is_untested,
+                )
+            )
     return found
 
 
@@ -64,7 +86,8 @@ def has_commands(block):
 
 
 def commands(block):
-    """Splits a block into shell commands or SQL statements. Drops the output after a `$ ` prompt."""
+    """Splits a block into shell commands or SQL statements. Drops the output after a `$
+    ` prompt."""
     text = block.text
     if text.startswith("$ "):
         text = "".join(re.findall(r"^\$ (.*\n)", text, re.M))
@@ -83,11 +106,16 @@ def commands(block):
 
 def claimed(manual, *places):
     """Returns blocks of commands, in the order of the manual. A place is a heading, which stands
-    for the blocks directly under it that UNTESTED does not list, or else the beginning of a block."""
+    for the blocks directly under it that UNTESTED does not list, or else the beginning of a block.
+    """
     found = set()
     for place in places:
-        here = [block for block in blocks(manual) if has_commands(block) and
-                (block.text.startswith(place) or block.heading == place and not block.is_untested)]
+        here = [
+            block
+            for block in blocks(manual)
+            if has_commands(block)
+            and (block.text.startswith(place) or block.heading == place and not block.is_untested)
+        ]
         if not here:
             raise LookupError(f'{manual} has no commands at "{place}"')
         found.update(here)
@@ -103,7 +131,9 @@ class Page:
     def run(self, execute, through=None, replace=None, **options):
         """Passes each command to `execute`, through the first that contains `through`, or else to
         the end. `replace` maps placeholders to values. Returns the last command's result."""
-        ends = [n for n, command in enumerate(self.left, 1) if through is None or through in command]
+        ends = [
+            n for n, command in enumerate(self.left, 1) if through is None or through in command
+        ]
         assert ends, f"no command is left that contains {through}"
         n = ends[0] if through else ends[-1]
         now, self.left = self.left[:n], self.left[n:]
@@ -115,6 +145,7 @@ class Page:
 
 def runs(manual, *places):
     """Gives a test a Page as its first argument, and fails the test unless it runs all of it."""
+
     def decorate(test):
         @functools.wraps(test)
         def checked(**fixtures):
@@ -125,4 +156,5 @@ def runs(manual, *places):
         _, *fixtures = inspect.signature(test).parameters.values()
         checked.__signature__ = inspect.Signature(fixtures)
         return checked
+
     return decorate

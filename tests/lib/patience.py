@@ -15,8 +15,9 @@ def wait_until(condition, timeout_s=PATIENCE_S, every_s=0.05, what=None):
         value = condition()
         if value:
             return value
-        assert time.monotonic() < end, \
-            f"timed out after {timeout_s} s: {what() if callable(what) else what or condition}"
+        assert (
+            time.monotonic() < end
+        ), f"timed out after {timeout_s} s: {what() if callable(what) else what or condition}"
         time.sleep(every_s)
 
 

@@ -9,20 +9,24 @@ import re
 
 # The parameters of a healthy day. Probabilities are from 0 to 1.
 HEALTHY = dict(
-    profile="emails", batch="nightly", arm=None, mode="critic_refiner",
-    escalates=0.3,       # probability that a job needs review
-    high_stakes=0,       # how many of every ten jobs have high stakes
+    profile="emails",
+    batch="nightly",
+    arm=None,
+    mode="critic_refiner",
+    escalates=0.3,  # probability that a job needs review
+    high_stakes=0,  # how many of every ten jobs have high stakes
     cap="max_iterations",
-    capped=0.2,          # probability that an escalated job stops because of `cap`
-    failed=0.2,          # probability that a first draft has a failed check
-    hard=False,          # whether that check is a hard one
-    flagged=0.15,        # probability that the critic flags a draft that would pass otherwise
-    stays_failed=0.1,    # probability that the check still fails on the final draft
-    slowness=1.0,        # multiplies all latencies
-    price=1.0,           # multiplies all costs
+    capped=0.2,  # probability that an escalated job stops because of `cap`
+    failed=0.2,  # probability that a first draft has a failed check
+    hard=False,  # whether that check is a hard one
+    flagged=0.15,  # probability that the critic flags a draft that would pass otherwise
+    stays_failed=0.1,  # probability that the check still fails on the final draft
+    slowness=1.0,  # multiplies all latencies
+    price=1.0,  # multiplies all costs
     critic_tokens=1200,
-    severity=None,       # of all issues; None: mixed
-    category=None)
+    severity=None,  # of all issues; None: mixed
+    category=None,
+)
 CATEGORIES = ["fact", "instruction", "tone", "clarity"]
 RULES = {"categories": CATEGORIES, "severity_threshold": 3, "checks": [{"name": "promises"}]}
 FAILURE = {"name": "promises", "type": "forbidden", "status": "failed", "at": 1, "n": 2}
@@ -63,12 +67,14 @@ where step_no = 1 or (step_no = 2 and loops) or is_refined order by job_no, step
 insert into job (job_no, source, id, revision, batch, profile, profile_sha, arm, stakes, salt,
     cluster, topic, partition, "offset", worker_id, at, seal)
 select job_no, '', 'p' || serial, 0, %(batch)s, %(profile)s, sha, %(arm)s,
-    case when is_high then 'high' else 'normal' end, '', 'c', 't', 0, serial, 1, at, '' from planned;
+    case when is_high then 'high' else 'normal' end, '', 'c', 't', 0, serial, 1, at, ''
+        from planned;
 insert into step (job_no, step_no, input, profile_sha, call_no, worker_id, at, active_ms, role,
     input_tokens, output_tokens, cost_micro_usd, latency_ms, seal, action, hash)
 select job_no, step_no, 'responded', sha, step_no - 1, 1, at, 0, role, tokens, 200, cost, ms, '',
     'wait', '' from calls;
-insert into draft (job_no, draft_no, step_no, from_draft_no, origin, body, checks, seal, n_hard_failed,
+insert into draft (job_no, draft_no, step_no, from_draft_no, origin, body, checks, seal,
+    n_hard_failed,
     n_failed, n_bytes, n_changed)
 select job_no, no, 1 + 2 * no, nullif(no - 1, -1),
     case no when 0 then 'generated' else 'refined' end, 'text',
@@ -89,7 +95,8 @@ select job_no, r.outcome, stop_reason, is_refined::int, n / 2, n, tokens, 0, 200
     at + (ms + 500 * random()) * interval '1 ms', '', not (is_failed or is_high), first_cost
 from planned join stop_reason r on r.name = planned.stop_reason
 join (select job_no, count(*) as n, sum(tokens) as tokens, sum(cost) as cost, sum(ms) as ms,
-    sum(cost) filter (where step_no = 1) as first_cost from calls group by 1) summed using (job_no) order by job_no;
+    sum(cost) filter (where step_no = 1) as first_cost from calls group by 1) summed using (job_no)
+        order by job_no;
 insert into output (job_no, body, seal, hash)
 select job_no, 'text', '', '' from planned where not (escalates or is_high);
 select min(job_no) from planned
@@ -116,8 +123,13 @@ def plant(stack, n, days_ago=0, **changes):
     assert changes.keys() <= HEALTHY.keys()
     values = {**HEALTHY, **changes}
     body = {key: values[key] for key in ("profile", "mode", "arm")} | RULES
-    values.update(n=n, day=today() - datetime.timedelta(days_ago), categories=CATEGORIES,
-                  body=json.dumps(body), failure=json.dumps([FAILURE]))
+    values.update(
+        n=n,
+        day=today() - datetime.timedelta(days_ago),
+        categories=CATEGORIES,
+        body=json.dumps(body),
+        failure=json.dumps([FAILURE]),
+    )
     return stack.sql(JOBS, values)[0][0]
 
 
@@ -129,9 +141,12 @@ def judge(stack, first, wins, ties, losses):
 def end_reviews(stack, first, n, reason):
     """Closes `n` open reviews, starting at job number `first`."""
     decision = 0 if reason in ("approve", "edit", "reject") else None
-    stack.sql("""insert into draftmill.review_end select job_no, %s, %s, opened_at, ''
-        from draftmill.open_review where job_no >= %s and state = 'open' order by job_no limit %s""",
-              [reason, decision, first, n])
+    stack.sql(
+        """insert into draftmill.review_end select job_no, %s, %s, opened_at, ''
+        from draftmill.open_review where job_no >= %s and state = 'open'
+            order by job_no limit %s""",
+        [reason, decision, first, n],
+    )
     stack.sql("delete from draftmill.open_review where job_no >= %s and state = 'closing'", [first])
 
 

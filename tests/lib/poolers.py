@@ -29,15 +29,30 @@ def start_pgbouncer(stack, mode, **settings):
     os.mkdir(folder, 0o755)
     with open(f"{folder}/users", "w") as users:
         users.write('"postgres" ""\n"draftmill_worker" ""\n"draftmill_reader" ""\n')
-    settings.update(listen_addr="127.0.0.1", listen_port=port, unix_socket_dir="", auth_type="trust",
-                    auth_file=f"{folder}/users", pool_mode=mode)
+    settings.update(
+        listen_addr="127.0.0.1",
+        listen_port=port,
+        unix_socket_dir="",
+        auth_type="trust",
+        auth_file=f"{folder}/users",
+        pool_mode=mode,
+    )
     with open(f"{folder}/pgbouncer.ini", "w") as ini:
-        ini.write(f"[databases]\npostgres = host=127.0.0.1 port={server_port(stack)}\n[pgbouncer]\n")
+        ini.write(
+            f"[databases]\npostgres = host=127.0.0.1 port={server_port(stack)}\n[pgbouncer]\n"
+        )
         ini.writelines(f"{name} = {value}\n" for name, value in settings.items())
     command = ["/usr/sbin/pgbouncer", f"{folder}/pgbouncer.ini"]
     if os.getuid() == 0:
         group = str(pwd.getpwnam("postgres").pw_gid)
-        command = ["setpriv", "--reuid=postgres", f"--regid={group}", "--clear-groups", "--pdeathsig=KILL", *command]
+        command = [
+            "setpriv",
+            "--reuid=postgres",
+            f"--regid={group}",
+            "--clear-groups",
+            "--pdeathsig=KILL",
+            *command,
+        ]
     bouncer = stack._own(Process(command, f"{folder}.log"))
     way = f" host=127.0.0.1 port={port}"
 
@@ -55,7 +70,9 @@ class OwnCancelKey(socketserver.BaseRequestHandler):
     """Relays one connection, and replaces the process id and the secret in BackendKeyData."""
 
     def handle(self):
-        with socket.create_connection(self.server.upstream) as upstream, contextlib.suppress(OSError):
+        with socket.create_connection(self.server.upstream) as upstream, contextlib.suppress(
+            OSError
+        ):
             threading.Thread(target=self.relay_requests, args=[upstream], daemon=True).start()
             responses = upstream.makefile("rb")
             while head := responses.read(5):

@@ -19,7 +19,9 @@ def dotted(config):
 def has_leader(consumer, name, number):
     """Queries the partition itself, because metadata can list a leader before it is ready."""
     try:
-        return consumer.get_watermark_offsets(confluent_kafka.TopicPartition(name, number), timeout=PATIENCE_S)
+        return consumer.get_watermark_offsets(
+            confluent_kafka.TopicPartition(name, number), timeout=PATIENCE_S
+        )
     except confluent_kafka.KafkaException:
         return None
 
@@ -31,11 +33,17 @@ class RealBroker:
         self.folder, self.version = folder, version
         os.mkdir(folder)
         self.start()
-        self.admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": self.brokers, "log_level": 2})
+        self.admin = confluent_kafka.admin.AdminClient(
+            {"bootstrap.servers": self.brokers, "log_level": 2}
+        )
 
     def start(self):
         """Starts the broker, or restarts it with the same data and ports."""
-        script = subprocess.run([f"{ROOT}/scripts/services/kafka-up", self.folder, self.version], text=True, capture_output=True)
+        script = subprocess.run(
+            [f"{ROOT}/scripts/services/kafka-up", self.folder, self.version],
+            text=True,
+            capture_output=True,
+        )
         assert script.returncode == 0, script.stderr
         self.__dict__.update(line.split("=", 1) for line in script.stdout.splitlines())
         with open(f"{self.folder}/pid") as file:
@@ -62,11 +70,16 @@ class RealBroker:
 
     def make_topics(self, topics, **config):
         """`topics` maps names to partition counts. Option names use _ instead of dots."""
-        new_topics = [confluent_kafka.admin.NewTopic(name, n, replication_factor=1, config=dotted(config)) for name, n in topics.items()]
+        new_topics = [
+            confluent_kafka.admin.NewTopic(name, n, replication_factor=1, config=dotted(config))
+            for name, n in topics.items()
+        ]
         for future in self.admin.create_topics(new_topics).values():
             future.result(PATIENCE_S)
         self._wait(lambda found: topics.keys() <= found.keys())
-        consumer = confluent_kafka.Consumer({"bootstrap.servers": self.brokers, "group.id": "outside"})
+        consumer = confluent_kafka.Consumer(
+            {"bootstrap.servers": self.brokers, "group.id": "outside"}
+        )
         for name, n in topics.items():
             for number in range(n):
                 self._wait(lambda _: has_leader(consumer, name, number))
@@ -75,7 +88,9 @@ class RealBroker:
     def set_topic(self, name, **config):
         """Sets these topic options, and resets all others to their defaults."""
         kind = confluent_kafka.admin.ConfigResource.Type.TOPIC
-        (future,) = self.admin.alter_configs([confluent_kafka.admin.ConfigResource(kind, name, set_config=dotted(config))]).values()
+        (future,) = self.admin.alter_configs(
+            [confluent_kafka.admin.ConfigResource(kind, name, set_config=dotted(config))]
+        ).values()
         future.result(PATIENCE_S)
 
     def delete_topic(self, name):
@@ -83,7 +98,9 @@ class RealBroker:
         self._wait(lambda found: name not in found)
 
     def grow_topic(self, name, n_partitions):
-        (future,) = self.admin.create_partitions([confluent_kafka.admin.NewPartitions(name, n_partitions)]).values()
+        (future,) = self.admin.create_partitions(
+            [confluent_kafka.admin.NewPartitions(name, n_partitions)]
+        ).values()
         future.result(PATIENCE_S)
 
     def _wait(self, condition):
@@ -95,14 +112,22 @@ class RealBroker:
         """Deletes the partition's records below the offset `before`, as retention does."""
         path = f"{self.folder}/delete.json"
         with open(path, "w") as file:
-            json.dump({"version": 1, "partitions": [{"topic": topic, "partition": partition, "offset": before}]}, file)
+            json.dump(
+                {
+                    "version": 1,
+                    "partitions": [{"topic": topic, "partition": partition, "offset": before}],
+                },
+                file,
+            )
         self._run(self.delete_records_tool, "--offset-json-file", path)
 
     def change_acls(self, verb, operations, resources):
         """`verb` is --add or --remove. Resources are arguments, such as ["--topic", "a"]."""
         words = [word for operation in operations for word in ("--operation", operation)]
         force = ["--force"] if verb == "--remove" else []
-        self._run(self.acls, verb, "--allow-principal", f"User:{self.user}", *words, *resources, *force)
+        self._run(
+            self.acls, verb, "--allow-principal", f"User:{self.user}", *words, *resources, *force
+        )
 
     @staticmethod
     def _run(tool, *words):

@@ -1,5 +1,6 @@
 """recount - recomputes what the dashboard and `report` show, from the audit trail and by the
-definitions in config/manual/database.md. It uses none of the rollups, views or functions that they use."""
+definitions in config/manual/database.md. It uses none of the rollups, views or functions that
+they use."""
 import collections
 
 import pytest
@@ -28,8 +29,11 @@ select to_json(x) from (
 
 
 def finished_jobs(stack, **equal):
-    return [job for job, in stack.sql(JOBS)
-            if all(value in (None, job[key]) for key, value in equal.items())]
+    return [
+        job
+        for job, in stack.sql(JOBS)
+        if all(value in (None, job[key]) for key, value in equal.items())
+    ]
 
 
 def needs_no_review(job):
@@ -43,8 +47,12 @@ def has_passed(job):
 def results(jobs):
     passed = [job for job in jobs if has_passed(job)]
     n_first = sum(job["draft_no"] == job["first_no"] for job in passed)
-    return dict(n_jobs=len(jobs), n_first=n_first, n_refined=len(passed) - n_first,
-                n_review=sum(job["outcome"] == "escalated" and not has_passed(job) for job in jobs))
+    return dict(
+        n_jobs=len(jobs),
+        n_first=n_first,
+        n_refined=len(passed) - n_first,
+        n_review=sum(job["outcome"] == "escalated" and not has_passed(job) for job in jobs),
+    )
 
 
 def n_high_stakes(jobs):
@@ -53,8 +61,9 @@ def n_high_stakes(jobs):
 
 def n_serious(job, critique):
     text = job["drafts"][critique["draft_no"]]["body"]
-    return sum(issue["severity"] >= 3 and (issue["snippet"] or "") in text
-               for issue in critique["issues"])
+    return sum(
+        issue["severity"] >= 3 and (issue["snippet"] or "") in text for issue in critique["issues"]
+    )
 
 
 def first_critique(job):
@@ -72,9 +81,12 @@ def one_shot_end(job):
         return "high_stakes"
     if fails_in_one_shot(job):
         return "failed_check"
-    is_flagged = any(c["role"] == "tool" and c["draft_no"] == 0 and n_serious(job, c)
-                     for c in job["critiques"])
-    return "other" if is_flagged or job["stakes"] == "high" or not first_critique(job) else "trusted"
+    is_flagged = any(
+        c["role"] == "tool" and c["draft_no"] == 0 and n_serious(job, c) for c in job["critiques"]
+    )
+    return (
+        "other" if is_flagged or job["stakes"] == "high" or not first_critique(job) else "trusted"
+    )
 
 
 def loop_end(job):
@@ -101,13 +113,21 @@ def assert_worth(shown, jobs, price):
     for row in shown["rows"]:
         before, after = one_shot[row["measure"]], loop[row["measure"]]
         assert [row["oneshot"], row["loop"], row["difference"]] == pytest.approx(
-            [before, after, after - before]), row["measure"]
+            [before, after, after - before]
+        ), row["measure"]
     n_defects = loop["fixed_checks"] + loop["fixed_issues"]
     added = loop["model_cost"] - one_shot["model_cost"]
     before, after = (side["model_cost"] + side["review_cost"] for side in (one_shot, loop))
     expected = dict(
-        n_jobs=len(jobs), n_trusted=n_trusted, n_defects=n_defects, added_usd=added,
-        oneshot_usd=before, loop_usd=after, extra_usd=after - before, amount_usd=abs(after - before),
+        n_jobs=len(jobs),
+        n_trusted=n_trusted,
+        n_defects=n_defects,
+        added_usd=added,
+        oneshot_usd=before,
+        loop_usd=after,
+        extra_usd=after - before,
+        amount_usd=abs(after - before),
         per_defect_usd=added / n_defects if n_defects else None,
-        break_even_usd=(after - before) / n_defects if n_defects else None)
+        break_even_usd=(after - before) / n_defects if n_defects else None,
+    )
     assert {key: shown[key] for key in expected} == pytest.approx(expected)

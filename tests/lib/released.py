@@ -10,47 +10,49 @@ import re
 from batch_sim import KEY
 from stack import ROOT, replace_in
 
-RELEASES = sorted(path.parent for path in pathlib.Path(ROOT, "tests/upgrade").glob("*/database.sql.gz"))
+RELEASES = sorted(
+    path.parent for path in pathlib.Path(ROOT, "tests/upgrade").glob("*/database.sql.gz")
+)
 
 # For each job ID: its state in v_job_status when the database was dumped, what its row in the queue
 # was waiting for, and its state and reason once everything is finished. None means no such row.
 JOBS = {
     # finished
-    "passed":        ("released",     None,        ("released", "no_issues")),
-    "refined":       ("released",     None,        ("released", "no_issues")),
-    "direct":        ("released",     None,        ("released", "oneshot")),
-    "approved":      ("released",     None,        ("released", "approve")),
-    "edited":        ("released",     None,        ("released", "edit")),
-    "erased":        ("released",     None,        ("released", "no_issues")),
-    "rejected":      ("rejected",     None,        ("rejected", "reject")),
-    "withdrawn":     ("withdrawn",    None,        ("withdrawn", "withdrawn")),
-    "review-closed": ("closed",       None,        ("closed", "canceled")),
-    "canceled":      ("failed",       None,        ("failed", "canceled")),
-    "expired":       ("closed",       None,        ("closed", "expired")),
-    "replaced":      ("held",         None,        ("released", "no_issues")),  # by a second revision
+    "passed": ("released", None, ("released", "no_issues")),
+    "refined": ("released", None, ("released", "no_issues")),
+    "direct": ("released", None, ("released", "oneshot")),
+    "approved": ("released", None, ("released", "approve")),
+    "edited": ("released", None, ("released", "edit")),
+    "erased": ("released", None, ("released", "no_issues")),
+    "rejected": ("rejected", None, ("rejected", "reject")),
+    "withdrawn": ("withdrawn", None, ("withdrawn", "withdrawn")),
+    "review-closed": ("closed", None, ("closed", "canceled")),
+    "canceled": ("failed", None, ("failed", "canceled")),
+    "expired": ("closed", None, ("closed", "expired")),
+    "replaced": ("held", None, ("released", "no_issues")),  # by a second revision
     # waiting for a person, or for a worker to act on what a person did
-    "held":          ("held",         None,        ("released", "no_issues")),
-    "releasing":     ("held",         None,        ("released", "no_issues")),
-    "in-review":     ("needs_review", None,        ("released", "approve")),
-    "decided":       ("needs_review", None,        ("released", "approve")),
+    "held": ("held", None, ("released", "no_issues")),
+    "releasing": ("held", None, ("released", "no_issues")),
+    "in-review": ("needs_review", None, ("released", "approve")),
+    "decided": ("needs_review", None, ("released", "approve")),
     # with a worker that was killed
-    "unpublished":   ("released",     "outcome",   ("released", "oneshot")),
-    "generating":    ("running",      "run",       ("released", "no_issues")),
-    "critiquing":    ("running",      "run",       ("released", "no_issues")),
-    "refining":      ("running",      "run",       ("released", "no_issues")),
-    "sent-back":     ("running",      "run",       ("needs_review", "changes_requested")),
+    "unpublished": ("released", "outcome", ("released", "oneshot")),
+    "generating": ("running", "run", ("released", "no_issues")),
+    "critiquing": ("running", "run", ("released", "no_issues")),
+    "refining": ("running", "run", ("released", "no_issues")),
+    "sent-back": ("running", "run", ("needs_review", "changes_requested")),
     # parked
-    "paused":        ("running",      "pause",     ("released", "no_issues")),
-    "over-budget":   ("running",      "budget",    ("released", "no_issues")),
-    "over-cap":      ("running",      "day",       ("released", "no_issues")),
-    "no-room":       ("running",      "turn",      ("released", "no_issues")),
-    "unknown-model": ("running",      "settings",  ("released", "no_issues")),
-    "no-key":        ("running",      "api_key",   ("released", "no_issues")),
-    "flex-full":     ("running",      "flex",      ("released", "no_issues")),
-    "retrying":      ("running",      "retry",     ("released", "no_issues")),
-    "model-down":    ("running",      "model",     ("released", "no_issues")),
-    "gathering":     ("running",      "batch_api", ("released", "no_issues")),
-    "at-provider":   ("running",      "batch_api", ("released", "no_issues")),
+    "paused": ("running", "pause", ("released", "no_issues")),
+    "over-budget": ("running", "budget", ("released", "no_issues")),
+    "over-cap": ("running", "day", ("released", "no_issues")),
+    "no-room": ("running", "turn", ("released", "no_issues")),
+    "unknown-model": ("running", "settings", ("released", "no_issues")),
+    "no-key": ("running", "api_key", ("released", "no_issues")),
+    "flex-full": ("running", "flex", ("released", "no_issues")),
+    "retrying": ("running", "retry", ("released", "no_issues")),
+    "model-down": ("running", "model", ("released", "no_issues")),
+    "gathering": ("running", "batch_api", ("released", "no_issues")),
+    "at-provider": ("running", "batch_api", ("released", "no_issues")),
 }
 ADDED_IN = {"no-key": "0.2.0"}  # earlier releases lack these jobs
 
@@ -59,28 +61,48 @@ def jobs_of(release):
     def number(version):
         return [int(part) for part in version.split(".")]
 
-    return {id: row for id, row in JOBS.items() if number(ADDED_IN.get(id, "0")) <= number(release.name)}
+    return {
+        id: row for id, row in JOBS.items() if number(ADDED_IN.get(id, "0")) <= number(release.name)
+    }
 
 
 def add_other_provider(stack, config):
-    """Defines the model `other`, whose key OTHER_API_KEY no worker had when a release was recorded."""
-    replace_in(config, "\nproviders:\n",
-               f'\nproviders:\n  other: {{base_url: "{stack.model.url}/v1", key: "env:OTHER_API_KEY"}}\n')
-    replace_in(config, "\nmodels:\n", "\nmodels:\n  other: {id: other, provider: other, prices: "
-               "[{valid_from: 2026-01-01, input_usd_per_mtok: 1, output_usd_per_mtok: 1}]}\n")
+    """Defines the model `other`, whose key OTHER_API_KEY no worker had when a release
+    was recorded."""
+    replace_in(
+        config,
+        "\nproviders:\n",
+        f'\nproviders:\n  other: {{base_url: "{stack.model.url}/v1", key: "env:OTHER_API_KEY"}}\n',
+    )
+    replace_in(
+        config,
+        "\nmodels:\n",
+        (
+            "\nmodels:\n  other: {id: other, provider: other, prices: "
+            "[{valid_from: 2026-01-01, input_usd_per_mtok: 1, output_usd_per_mtok: 1}]}\n"
+        ),
+    )
 
 
 def use_simulators(stack, sim):
     """Most jobs use OpenAI's models, so that a fault of another provider affects few."""
-    stack.settings.update(DRAFTMILL_PROVIDERS_ANTHROPIC_BASE_URL=f"{sim.url}/v1", ANTHROPIC_API_KEY=KEY,
-                          DRAFTMILL_PROVIDERS_GEMINI_BASE_URL=f"{stack.model.url}/v1beta", GEMINI_API_KEY=KEY)
+    stack.settings.update(
+        DRAFTMILL_PROVIDERS_ANTHROPIC_BASE_URL=f"{sim.url}/v1",
+        ANTHROPIC_API_KEY=KEY,
+        DRAFTMILL_PROVIDERS_GEMINI_BASE_URL=f"{stack.model.url}/v1beta",
+        GEMINI_API_KEY=KEY,
+    )
 
 
 def states(stack):
     """Returns the first two columns of JOBS, as they are now."""
-    return {id: (state, waiting_for) for id, state, waiting_for in stack.sql(
-        "SELECT id, state, coalesce(parked_for, kind) FROM draftmill.v_job_status "
-        "LEFT JOIN draftmill.queue USING (job_no)")}
+    return {
+        id: (state, waiting_for)
+        for id, state, waiting_for in stack.sql(
+            "SELECT id, state, coalesce(parked_for, kind) FROM draftmill.v_job_status "
+            "LEFT JOIN draftmill.queue USING (job_no)"
+        )
+    }
 
 
 def members(schema, path, is_output):
@@ -100,16 +122,33 @@ def members(schema, path, is_output):
 
 
 def interface():
-    """Returns the names that users depend on. Other tests compare these sources with the program."""
+    """Returns the names that users depend on. Other tests compare these sources with
+    the program."""
+
     def read(path):
         return pathlib.Path(ROOT, "config", path).read_text(encoding="utf-8")
 
-    lines = [f"exit status {status}" for status in re.findall(r"^\| (\d+) \|", read("manual/operations.md"), re.M)]
-    for topic, table in re.findall(r"<!-- draftmill help (\S+) --markdown -->(.*?)<!-- end -->", read("manual/settings.md"), re.S):
+    lines = [
+        f"exit status {status}"
+        for status in re.findall(r"^\| (\d+) \|", read("manual/operations.md"), re.M)
+    ]
+    for topic, table in re.findall(
+        r"<!-- draftmill help (\S+) --markdown -->(.*?)<!-- end -->",
+        read("manual/settings.md"),
+        re.S,
+    ):
         for key, value in re.findall(r"^\| \**`(\S+)`\** \|.*\|(.*)\|.*\|$", table, re.M):
             choices = re.search(r"one of: ([\w, -]+)", value)
-            lines += [f"{topic} {key}", *(f"{topic} {key} = {one.strip()}" for one in (choices[1].split(",") if choices else []))]
+            lines += [
+                f"{topic} {key}",
+                *(
+                    f"{topic} {key} = {one.strip()}"
+                    for one in (choices[1].split(",") if choices else [])
+                ),
+            ]
     for path in sorted(pathlib.Path(ROOT, "config/schema").glob("*.schema.json")):
         name = path.name.removesuffix(".schema.json")
-        lines += members(json.loads(read(path)), f"schema {name}", is_output=name not in ("job", "decision"))
+        lines += members(
+            json.loads(read(path)), f"schema {name}", is_output=name not in ("job", "decision")
+        )
     return lines

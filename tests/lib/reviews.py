@@ -13,15 +13,22 @@ REVIEWER = "draftmill_reviewer"
 
 def set_undo_seconds(stack, seconds):
     """Sets the undo window for future decisions. None restores the profiles' setting."""
-    stack.sql("DELETE FROM draftmill.undo_window; "
-              "INSERT INTO draftmill.undo_window SELECT %(s)s WHERE %(s)s::int IS NOT NULL",
-              {"s": seconds})
+    stack.sql(
+        (
+            "DELETE FROM draftmill.undo_window; "
+            "INSERT INTO draftmill.undo_window SELECT %(s)s WHERE %(s)s::int IS NOT NULL"
+        ),
+        {"s": seconds},
+    )
 
 
 def review_of(stack, id):
     """Returns the open review of the job with this ID, or None."""
-    found = stack.sql("SELECT job_no, draft_sha256, text, fields FROM draftmill.v_review WHERE id = %s",
-                      [id], role=REVIEWER)
+    found = stack.sql(
+        "SELECT job_no, draft_sha256, text, fields FROM draftmill.v_review WHERE id = %s",
+        [id],
+        role=REVIEWER,
+    )
     assert len(found) <= 1, f"{id} has two open reviews"
     return Review(*found[0]) if found else None
 
@@ -36,7 +43,15 @@ def decide(stack, review, verdict, role=REVIEWER, **more):
     """Calls draftmill.decide(), passing `more` as additional arguments."""
     if "fields" in more:
         more["fields"] = json.dumps(more["fields"])
-    return call(stack, "decide", role, job_no=review.job_no, verdict=verdict, draft_sha256=review.draft_sha256, **more)
+    return call(
+        stack,
+        "decide",
+        role,
+        job_no=review.job_no,
+        verdict=verdict,
+        draft_sha256=review.draft_sha256,
+        **more,
+    )
 
 
 def undo(stack, decision_id, role=REVIEWER, **more):
@@ -45,24 +60,44 @@ def undo(stack, decision_id, role=REVIEWER, **more):
 
 def state_of(stack, decision_id):
     """Returns (state, reason), or None for an unknown ID."""
-    found = stack.sql("SELECT state, reason FROM draftmill.v_decision WHERE decision_id = %s",
-                      [decision_id], role=REVIEWER)
+    found = stack.sql(
+        "SELECT state, reason FROM draftmill.v_decision WHERE decision_id = %s",
+        [decision_id],
+        role=REVIEWER,
+    )
     return found[0] if found else None
 
 
 def message(review, verdict, **more):
     """Returns a message for the decisions topic."""
-    return {"decision_id": str(uuid.uuid4()), "job_no": str(review.job_no), "draft_sha256": review.draft_sha256,
-            "verdict": verdict, "reviewer": "Tom", **more}
+    return {
+        "decision_id": str(uuid.uuid4()),
+        "job_no": str(review.job_no),
+        "draft_sha256": review.draft_sha256,
+        "verdict": verdict,
+        "reviewer": "Tom",
+        **more,
+    }
 
 
 def wait_settled(stack):
-    """Waits until no decision is pending, no review has to be closed, and all events are published."""
-    wait_until(lambda: not stack.sql("SELECT FROM draftmill.open_review WHERE state <> 'open'") and not n_left(stack),
-               every_s=0.1, what="the end of the reviews")
+    """Waits until no decision is pending, no review has to be closed, and all events
+    are published."""
+    wait_until(
+        lambda: not stack.sql("SELECT FROM draftmill.open_review WHERE state <> 'open'")
+        and not n_left(stack),
+        every_s=0.1,
+        what="the end of the reviews",
+    )
 
 
 def pass_spot_check(stack, batch):
     """Gives every output of the batch's sample a 5, as a reviewer would in the web UI."""
-    stack.sql("SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Ana', 5, NULL) FROM draftmill.v_spot_check_sample "
-              "WHERE batch = %s AND state = 'unscored'", [batch], role="draftmill_reviewer")
+    stack.sql(
+        (
+            "SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Ana', 5, NULL) FROM"
+            " draftmill.v_spot_check_sample WHERE batch = %s AND state = 'unscored'"
+        ),
+        [batch],
+        role="draftmill_reviewer",
+    )

@@ -21,15 +21,24 @@ class Shell:
         (self.folder / "build").mkdir()
         shutil.copy(DRAFTMILL, self.folder / "build")  # It finds config/ from its real path.
         (self.folder / "scripts").symlink_to(f"{ROOT}/scripts")
-        env = stack.environment(HOME=str(self.folder), PATH=f"{self.folder}/build:{os.environ['PATH']}",
-                                DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of("draftmill_operator"))
+        env = stack.environment(
+            HOME=str(self.folder),
+            PATH=f"{self.folder}/build:{os.environ['PATH']}",
+            DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of("draftmill_operator"),
+        )
         del env["DRAFTMILL_CONFIG"]
         env["DRAFTMILL_WORKER_LEASE_TIMEOUT_MS"] = str(LEASE_MS)
         for word in stack.conninfo.split():  # for a plain `psql`
             name, value = word.split("=", 1)
             env["PG" + name.replace("dbname", "database").upper()] = value
-        self.bash = Process(["bash", "-o", "pipefail"], f"{stack.folder}/bash.log", env, self.folder,
-                            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.bash = Process(
+            ["bash", "-o", "pipefail"],
+            f"{stack.folder}/bash.log",
+            env,
+            self.folder,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        )
 
     def __enter__(self):
         return self
@@ -43,7 +52,9 @@ class Shell:
         script, stdin, output = (self.folder / f".{name}" for name in ("script", "stdin", "output"))
         script.write_text(command + "\n")
         stdin.write_text(input)
-        os.write(self.bash.child.stdin.fileno(), f". {script} <{stdin} &>{output}; echo $?\n".encode())
+        os.write(
+            self.bash.child.stdin.fileno(), f". {script} <{stdin} &>{output}; echo $?\n".encode()
+        )
         has_ended = select.select([self.bash.child.stdout], [], [], PATIENCE_S)[0]
         printed = output.read_text()
         print(f"$ {command}\n{printed[-3000:]}")  # for pytest's report
@@ -66,7 +77,9 @@ class Shell:
         self("env -0 >.env-now")
         now = dict(entry.split("=", 1) for entry in self.read(".env-now").split("\0")[:-1])
         log_path = f"{self.stack.folder}/server-{os.urandom(4).hex()}.log"
-        return self.stack._own(Process(["bash", "-c", command], log_path, {**now, **env}, self.folder))
+        return self.stack._own(
+            Process(["bash", "-c", command], log_path, {**now, **env}, self.folder)
+        )
 
     def start_ui(self, command):
         """Starts the web UI on a free port, unless it has a socket, and waits until it is open."""
@@ -79,8 +92,22 @@ class Shell:
 
     def sql(self, statement, role="draftmill_operator"):
         """Runs a statement with psql, and returns its rows as lists of strings."""
-        done = subprocess.run(["psql", "-XqAt", "-R", "\x1e", "-F", "\x1f", self.stack.conninfo_of(role), "-c", statement],
-                              text=True, capture_output=True, timeout=PATIENCE_S)
+        done = subprocess.run(
+            [
+                "psql",
+                "-XqAt",
+                "-R",
+                "\x1e",
+                "-F",
+                "\x1f",
+                self.stack.conninfo_of(role),
+                "-c",
+                statement,
+            ],
+            text=True,
+            capture_output=True,
+            timeout=PATIENCE_S,
+        )
         assert done.returncode == 0, f"{statement}\n{done.stderr}"
         return [row.split("\x1f") for row in done.stdout.removesuffix("\n").split("\x1e") if row]
 

@@ -48,19 +48,31 @@ KAFKA = os.environ.get("KAFKA")
 SHARED_SERVER = os.environ.get("TEST_CONNINFO")  # tests/run starts it
 
 # Partition counts. Joining a group on the mock takes 3 s, regardless of the count.
-TOPICS = {"draftmill.jobs": 8, "draftmill.results": 4, "draftmill.review": 4, "draftmill.jobs.dlq": 2, "draftmill.urgent": 1,
-          "draftmill.decisions": 2}
+TOPICS = {
+    "draftmill.jobs": 8,
+    "draftmill.results": 4,
+    "draftmill.review": 4,
+    "draftmill.jobs.dlq": 2,
+    "draftmill.urgent": 1,
+    "draftmill.decisions": 2,
+}
 LEASE_MS = 60000  # A worker exits if it stalls for longer than its lease. See Stack.bury().
 HELD_MS = 10 * 60 * 1000  # see Model.control()
 RECORD_BYTES_MAX = 20 << 20  # of a real broker's topics; the mock has no limit
 
 STATE_QUERIES = {  # see Stack.describe()
-    "intake offsets": "SELECT topic, array_agg(next_offset ORDER BY partition) FROM draftmill.intake_offset GROUP BY 1",
-    "queue (kind, worker, parked for, count)":
-        "SELECT kind, worker_id, parked_for, count(*) FROM draftmill.queue GROUP BY 1, 2, 3",
-    "sessions (pid, name, state, for seconds, blocked by, query)":
-        "SELECT pid, application_name, state, extract(epoch FROM now() - state_change)::int, pg_blocking_pids(pid), "
-        "left(query, 80) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid() ORDER BY 2",
+    "intake offsets": (
+        "SELECT topic, array_agg(next_offset ORDER BY partition) FROM draftmill.intake_offset GROUP"
+        " BY 1"
+    ),
+    "queue (kind, worker, parked for, count)": (
+        "SELECT kind, worker_id, parked_for, count(*) FROM draftmill.queue GROUP BY 1, 2, 3"
+    ),
+    "sessions (pid, name, state, for seconds, blocked by, query)": (
+        "SELECT pid, application_name, state, extract(epoch FROM now() - state_change)::int,"
+        " pg_blocking_pids(pid), left(query, 80) FROM pg_stat_activity WHERE datname ="
+        " current_database() AND pid <> pg_backend_pid() ORDER BY 2"
+    ),
 }
 
 # headers is a list of (name, bytes or None).
@@ -117,8 +129,14 @@ def widen_caps(config):
         with open(path, encoding="utf-8") as file:
             profile = file.read()
         with open(path, "w", encoding="utf-8") as file:
-            file.write(re.sub(r"^(  max_(?:total_tokens|cost_usd|active_ms): )([\d.]+)",
-                              lambda m: f"{m[1]}{float(m[2]) * 100:.0f}", profile, flags=re.M))
+            file.write(
+                re.sub(
+                    r"^(  max_(?:total_tokens|cost_usd|active_ms): )([\d.]+)",
+                    lambda m: f"{m[1]}{float(m[2]) * 100:.0f}",
+                    profile,
+                    flags=re.M,
+                )
+            )
 
 
 class Process:
@@ -130,9 +148,16 @@ class Process:
     def __init__(self, command, log_path, env=None, cwd=ROOT, stdin=None, stdout=None):
         self.log_path = log_path
         with open(log_path, "ab") as log:
-            self.child = subprocess.Popen(command, env=env, cwd=cwd, stdin=stdin or subprocess.DEVNULL, stdout=stdout or log,
-                                          stderr=log, start_new_session=True,
-                                          preexec_fn=lambda: _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
+            self.child = subprocess.Popen(
+                command,
+                env=env,
+                cwd=cwd,
+                stdin=stdin or subprocess.DEVNULL,
+                stdout=stdout or log,
+                stderr=log,
+                start_new_session=True,
+                preexec_fn=lambda: _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL),
+            )
         self.pid = self.child.pid
 
     @property
@@ -182,7 +207,9 @@ class Process:
         try:
             status = self.child.wait(timeout_s)
         except subprocess.TimeoutExpired:
-            raise AssertionError(f"process {self.pid} did not exit in {timeout_s} s:\n{self.log()[-3000:]}") from None
+            raise AssertionError(
+                f"process {self.pid} did not exit in {timeout_s} s:\n{self.log()[-3000:]}"
+            ) from None
         if status not in (0, -signal.SIGKILL):
             print(f"process {self.pid} exited with status {status}:\n{self.log()[-3000:]}")
         return status
@@ -201,7 +228,11 @@ class Model(Process):
     def __init__(self, folder, **options):
         self.ledger_path = f"{folder}/model-ledger.jsonl"
         options = {"ledger": self.ledger_path, "port": free_port(), **options}
-        words = [word for name, value in options.items() for word in ("--" + name.replace("_", "-"), str(value))]
+        words = [
+            word
+            for name, value in options.items()
+            for word in ("--" + name.replace("_", "-"), str(value))
+        ]
         super().__init__([tool("model_sim"), *words], f"{folder}/model.log", stdout=subprocess.PIPE)
         line = self.child.stdout.readline()
         assert line, f"no model server: {self.log()}"
@@ -210,11 +241,14 @@ class Model(Process):
 
     def _request(self, path, body=None):
         data = None if body is None else json.dumps(body).encode()
-        with urllib.request.urlopen(urllib.request.Request(self.url + path, data), timeout=PATIENCE_S) as answer:
+        with urllib.request.urlopen(
+            urllib.request.Request(self.url + path, data), timeout=PATIENCE_S
+        ) as answer:
             return json.load(answer)
 
-    def control(self, fail=None, count=-1, of=None, retry_after=None, latency_ms=None,
-                only_new=None):
+    def control(
+        self, fail=None, count=-1, of=None, retry_after=None, latency_ms=None, only_new=None
+    ):
         """Fails the next `count` requests that contain the text `of`. A count of -1 is unlimited.
 
         `fail` is one of 429 500 503 504 529 400 401 404 quota filter cut drop hang empty broken
@@ -222,9 +256,17 @@ class Model(Process):
 
         `latency_ms` also applies to calls in flight, unless `only_new` is set, so HELD_MS delays
         all responses until the test releases them. -1 restores the default latencies."""
-        fields = {"fail": fail, "count": count if fail else None, "of": of, "retry_after": retry_after,
-                  "latency_ms": latency_ms, "only_new": only_new}
-        self._request("/control", {name: value for name, value in fields.items() if value is not None})
+        fields = {
+            "fail": fail,
+            "count": count if fail else None,
+            "of": of,
+            "retry_after": retry_after,
+            "latency_ms": latency_ms,
+            "only_new": only_new,
+        }
+        self._request(
+            "/control", {name: value for name, value in fields.items() if value is not None}
+        )
 
     def limit(self, n_requests, window_ms):
         """Allows `n_requests` in each window, and reports that in rate limit headers."""
@@ -251,7 +293,9 @@ class Proxy(Process):
 
     def __init__(self, folder, upstream, app):
         command = [tool("pg_proxy"), "--upstream", upstream, "--app", app]
-        super().__init__(command, f"{folder}/proxy.log", stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        super().__init__(
+            command, f"{folder}/proxy.log", stdin=subprocess.PIPE, stdout=subprocess.PIPE
+        )
         self.port = json.loads(self.child.stdout.readline())["port"]
         self._fired, self._responses = queue.Queue(), queue.Queue()
         threading.Thread(target=self._read, daemon=True).start()
@@ -290,8 +334,13 @@ class Stack:
         self.config, self.topics = config, topics or TOPICS
         self.folder = tempfile.mkdtemp(prefix="draftmill-", dir="/tmp")
         os.chmod(self.folder, 0o711)  # PostgreSQL runs as another user, in a subdirectory
-        self.settings = {"DRAFTMILL_WORKER_STATE_DIR": f"{self.folder}/state", "DRAFTMILL_METRICS_LISTEN": "", "OPENAI_API_KEY": "test-key"}
-        # Thousands of open calls reserve more than the shipped cap, and a test of a cap sets its own.
+        self.settings = {
+            "DRAFTMILL_WORKER_STATE_DIR": f"{self.folder}/state",
+            "DRAFTMILL_METRICS_LISTEN": "",
+            "OPENAI_API_KEY": "test-key",
+        }
+        # Thousands of open calls reserve more than the shipped cap, and a test of a cap sets
+        # its own.
         self.settings["DRAFTMILL_SPEND_DAILY_CAP_USD"] = "off"
         self.broker = self.model = self.proxy = self.brokers = self.conninfo = None
         self.workers = []
@@ -339,8 +388,13 @@ class Stack:
         `conninfo` connects as the owner."""
         os.makedirs(f"{self.folder}/pg", exist_ok=True)
         # No fsync, because other tests write to the same disk.
-        script = subprocess.run([f"{ROOT}/scripts/services/pg-up", f"{self.folder}/pg"], check=True, text=True, stdout=subprocess.PIPE,
-                                env={**os.environ, "PG_FSYNC": "off"})
+        script = subprocess.run(
+            [f"{ROOT}/scripts/services/pg-up", f"{self.folder}/pg"],
+            check=True,
+            text=True,
+            stdout=subprocess.PIPE,
+            env={**os.environ, "PG_FSYNC": "off"},
+        )
         self.conninfo = script.stdout.strip()
         self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of("draftmill_worker")
 
@@ -357,7 +411,9 @@ class Stack:
         """Starts the proxy. Workers started later connect to the database through it."""
         words = dict(word.split("=", 1) for word in self.conninfo.split())
         self.proxy = self._own(Proxy(self.folder, f"{words['host']}:{words['port']}", app))
-        self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of("draftmill_worker", through_proxy=True)
+        self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of(
+            "draftmill_worker", through_proxy=True
+        )
         return self.proxy
 
     def connect(self, role=None):
@@ -397,7 +453,10 @@ class Stack:
                 # A result without columns has the description ().
                 return cursor.fetchall() if cursor.description is not None else None
         finally:
-            if role or connection.info.transaction_status != psycopg2.extensions.TRANSACTION_STATUS_IDLE:
+            if (
+                role
+                or connection.info.transaction_status != psycopg2.extensions.TRANSACTION_STATUS_IDLE
+            ):
                 connection.close()
             else:
                 idle.append(connection)
@@ -413,7 +472,13 @@ class Stack:
             self.brokers = self.broker.brokers
         else:
             names = [f"{name}:{partitions}" for name, partitions in topics.items()]
-            self.broker = self._own(Process([tool("mock_broker"), *names], f"{self.folder}/broker.log", stdout=subprocess.PIPE))
+            self.broker = self._own(
+                Process(
+                    [tool("mock_broker"), *names],
+                    f"{self.folder}/broker.log",
+                    stdout=subprocess.PIPE,
+                )
+            )
             self.brokers = self.broker.child.stdout.readline().decode().strip()
             assert self.brokers, f"no broker: {self.broker.log()}"
         self.settings["DRAFTMILL_KAFKA_BROKERS"] = self.brokers
@@ -421,36 +486,65 @@ class Stack:
     def produce(self, topic, *values, key=None, headers=None, partition=-1):
         """Sends records and waits for their delivery. Headers are [(name, value)]."""
         failures = []
-        producer = confluent_kafka.Producer({"bootstrap.servers": self.brokers, "message.max.bytes": RECORD_BYTES_MAX})
+        producer = confluent_kafka.Producer(
+            {"bootstrap.servers": self.brokers, "message.max.bytes": RECORD_BYTES_MAX}
+        )
         extra = {} if partition < 0 else {"partition": partition}
         for value in values:
-            producer.produce(topic, value, key, headers=headers, **extra,
-                             on_delivery=lambda error, _: error and failures.append(error))
+            producer.produce(
+                topic,
+                value,
+                key,
+                headers=headers,
+                **extra,
+                on_delivery=lambda error, _: error and failures.append(error),
+            )
             producer.poll(0)
         assert producer.flush(PATIENCE_S) == 0 and not failures, failures
 
     def consume(self, topic):
         """Returns all records currently in the topic, sorted by partition and offset."""
-        consumer = confluent_kafka.Consumer({"bootstrap.servers": self.brokers, "group.id": "outside", "enable.auto.commit": False,
-                                             "enable.partition.eof": True, "fetch.wait.max.ms": 50,
-                                             "fetch.message.max.bytes": RECORD_BYTES_MAX})
+        consumer = confluent_kafka.Consumer(
+            {
+                "bootstrap.servers": self.brokers,
+                "group.id": "outside",
+                "enable.auto.commit": False,
+                "enable.partition.eof": True,
+                "fetch.wait.max.ms": 50,
+                "fetch.message.max.bytes": RECORD_BYTES_MAX,
+            }
+        )
         records, waiting = [], set()
         try:
             for number in consumer.list_topics(topic, timeout=PATIENCE_S).topics[topic].partitions:
-                low, high = consumer.get_watermark_offsets(confluent_kafka.TopicPartition(topic, number), timeout=PATIENCE_S)
+                low, high = consumer.get_watermark_offsets(
+                    confluent_kafka.TopicPartition(topic, number), timeout=PATIENCE_S
+                )
                 assert low == 0, f"the mock broker has dropped records of {topic}"
                 if high > 0:
                     waiting.add(number)
-            consumer.assign([confluent_kafka.TopicPartition(topic, number, 0) for number in waiting])
+            consumer.assign(
+                [confluent_kafka.TopicPartition(topic, number, 0) for number in waiting]
+            )
             while waiting:
                 message = consumer.poll(PATIENCE_S)
                 assert message is not None, f"timed out reading {topic}, partitions {waiting}"
                 if message.error():
-                    assert message.error().code() == confluent_kafka.KafkaError._PARTITION_EOF, message.error()
+                    assert (
+                        message.error().code() == confluent_kafka.KafkaError._PARTITION_EOF
+                    ), message.error()
                     waiting.discard(message.partition())
                 else:
-                    records.append(Record(topic, message.partition(), message.offset(), message.key(), message.value(),
-                                          message.headers() or []))
+                    records.append(
+                        Record(
+                            topic,
+                            message.partition(),
+                            message.offset(),
+                            message.key(),
+                            message.value(),
+                            message.headers() or [],
+                        )
+                    )
         finally:
             consumer.close()
         return sorted(records, key=lambda record: record[1:3])
@@ -467,14 +561,27 @@ class Stack:
 
     def environment(self, **more):
         """Returns our environment without draftmill's settings, plus the stack's and `more`."""
-        clean = {name: value for name, value in os.environ.items() if not name.startswith(("DRAFTMILL_", "OPENAI_", "GEMINI_", "ANTHROPIC_"))}
+        clean = {
+            name: value
+            for name, value in os.environ.items()
+            if not name.startswith(("DRAFTMILL_", "OPENAI_", "GEMINI_", "ANTHROPIC_"))
+        }
         return {**clean, "DRAFTMILL_CONFIG": self.config, **self.settings, **more}
 
     def draftmill(self, *words, input=None, env=None, check=True, timeout_s=PATIENCE_S):
         """Runs a command and returns the completed process. `check` requires exit status 0."""
-        done = subprocess.run([DRAFTMILL, *words], cwd=ROOT, env=self.environment(**(env or {})), input=input,
-                              text=True, capture_output=True, timeout=timeout_s)
-        assert not check or done.returncode == 0, f"draftmill {' '.join(words)}: {done.returncode}\n{done.stderr[-3000:]}"
+        done = subprocess.run(
+            [DRAFTMILL, *words],
+            cwd=ROOT,
+            env=self.environment(**(env or {})),
+            input=input,
+            text=True,
+            capture_output=True,
+            timeout=timeout_s,
+        )
+        assert (
+            not check or done.returncode == 0
+        ), f"draftmill {' '.join(words)}: {done.returncode}\n{done.stderr[-3000:]}"
         return done
 
     def migrate(self):
@@ -484,7 +591,10 @@ class Stack:
         """Starts `draftmill worker` with extra arguments. It logs to the stack's directory."""
         command = [DRAFTMILL, "worker", *words]
         log_path = f"{self.folder}/worker-{len(self.workers)}.log"
-        env = {"DRAFTMILL_WORKER_LEASE_TIMEOUT_MS": str(LEASE_MS), **self.environment(**(env or {}))}
+        env = {
+            "DRAFTMILL_WORKER_LEASE_TIMEOUT_MS": str(LEASE_MS),
+            **self.environment(**(env or {})),
+        }
         worker = self._own(Process(command, log_path, env=env))
         self.workers.append(worker)
         return worker
@@ -506,5 +616,10 @@ class Stack:
         """Expires the leases of killed workers, so that the others take over immediately.
 
         A short lease is no substitute: on a busy machine, healthy workers would lose theirs too."""
-        self.sql("UPDATE draftmill.worker_lease SET lease_until = '-infinity' WHERE worker_id IN "
-                 "(SELECT worker_id FROM draftmill.worker WHERE pid = ANY(%s))", [[worker.pid for worker in dead]])
+        self.sql(
+            (
+                "UPDATE draftmill.worker_lease SET lease_until = '-infinity' WHERE worker_id IN "
+                "(SELECT worker_id FROM draftmill.worker WHERE pid = ANY(%s))"
+            ),
+            [[worker.pid for worker in dead]],
+        )

@@ -16,9 +16,11 @@ from stack import DRAFTMILL, PATIENCE_S, Process, free_port, wait_until
 
 SECRET = "known-to-the-proxy-and-the-ui"
 DOUBLE_SUBMIT_S = 0.52  # the web UI rejects a reviewer's next decision for half a second
-BODY = ("Dear Baker,\n\nWe have changed your plan to Team, as you asked. Everything that you have "
-        "stored stays where it is. If you have a question, please answer this mail and we will "
-        "be glad to help.\n\nKind regards,\nThe Customer Team")
+BODY = (
+    "Dear Baker,\n\nWe have changed your plan to Team, as you asked. Everything that you have "
+    "stored stays where it is. If you have a question, please answer this mail and we will "
+    "be glad to help.\n\nKind regards,\nThe Customer Team"
+)
 FAILING_BODY = BODY.replace("be glad", "be guaranteed")
 INLINE_TAGS = ("a", "b", "code", "del", "ins", "mark", "span")
 
@@ -32,11 +34,20 @@ class WebUI:
         secret_file = f"{stack.folder}/ui-secret"
         with open(os.open(secret_file, os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
             print(SECRET, file=file)
-        self.command = [DRAFTMILL, "ui", "--database.conninfo", stack.conninfo_of(role),
-                        *(words or ["--secret-file", secret_file])]
+        self.command = [
+            DRAFTMILL,
+            "ui",
+            "--database.conninfo",
+            stack.conninfo_of(role),
+            *(words or ["--secret-file", secret_file]),
+        ]
         if operators:
-            self.command += ["--ui.operators", ",".join(operators),
-                             "--ui.operator_conninfo", stack.conninfo_of("draftmill_operator")]
+            self.command += [
+                "--ui.operators",
+                ",".join(operators),
+                "--ui.operator_conninfo",
+                stack.conninfo_of("draftmill_operator"),
+            ]
         self.address = words[words.index("--socket") + 1] if "--socket" in words else self.url
         if "--socket" not in words:
             self.command += ["--listen", f"127.0.0.1:{self.port}"]
@@ -117,9 +128,11 @@ class Page(html.parser.HTMLParser):
 
     def texts_of(self, *selectors):
         """Returns the text of each visible element that matches one of the selectors."""
-        return [" ".join("".join(self._spaced[element.start:element.end]).split())
-                for element in self._elements
-                if "hidden" not in element.attributes and any(map(element.matches, selectors))]
+        return [
+            " ".join("".join(self._spaced[element.start : element.end]).split())
+            for element in self._elements
+            if "hidden" not in element.attributes and any(map(element.matches, selectors))
+        ]
 
     def text_of(self, *selectors):
         """Like texts_of(), with one line for each element. There must be at least one."""
@@ -131,13 +144,19 @@ class Page(html.parser.HTMLParser):
 class Person:
     def __init__(self, ui, name, language):
         self.ui, self.decided_at = ui, 0
-        self.headers = {**proxy_headers(name.encode()), "Accept-Language": language,
-                        "Origin": ui.url}
+        self.headers = {
+            **proxy_headers(name.encode()),
+            "Accept-Language": language,
+            "Origin": ui.url,
+        }
 
     def request(self, method, path, body=None, headers=None):
         """Sends a request. Headers whose value is None are omitted."""
-        headers = {name: value for name, value in {**self.headers, **(headers or {})}.items()
-                   if value is not None}
+        headers = {
+            name: value
+            for name, value in {**self.headers, **(headers or {})}.items()
+            if value is not None
+        }
         connection = http.client.HTTPConnection("127.0.0.1", self.ui.port, timeout=PATIENCE_S)
         try:
             connection.request(method, path, body, headers)
@@ -161,13 +180,22 @@ class Person:
         """Submits step 1 of a new batch. Fields whose value is None are omitted."""
         if "token" not in fields:
             fields["token"] = self.get("/new-batch").form["token"]
-        parts = [(f'name="file"; filename="{file_name}"', content),
-                 *((f'name="{name}"', value) for name, value in fields.items() if value is not None)]
-        body = b"".join(f"--part\r\nContent-Disposition: form-data; {head}\r\n\r\n".encode()
-                        + (value if isinstance(value, bytes) else value.encode()) + b"\r\n"
-                        for head, value in parts)
-        return self.request("POST", "/new-batch", body + b"--part--\r\n",
-                            {"Content-Type": "multipart/form-data; boundary=part"})
+        parts = [
+            (f'name="file"; filename="{file_name}"', content),
+            *((f'name="{name}"', value) for name, value in fields.items() if value is not None),
+        ]
+        body = b"".join(
+            f"--part\r\nContent-Disposition: form-data; {head}\r\n\r\n".encode()
+            + (value if isinstance(value, bytes) else value.encode())
+            + b"\r\n"
+            for head, value in parts
+        )
+        return self.request(
+            "POST",
+            "/new-batch",
+            body + b"--part--\r\n",
+            {"Content-Type": "multipart/form-data; boundary=part"},
+        )
 
     def decide(self, page, verdict, **fields):
         time.sleep(max(0, self.decided_at + DOUBLE_SUBMIT_S - time.monotonic()))
@@ -187,20 +215,34 @@ def suggested_budget(page):
 
 def email(body=BODY, **members):
     """Returns fields for a job that is escalated with this draft, because it can afford no call."""
-    return {"draft": {"subject": "Your plan", "body": body}, "limits": {"max_total_tokens": 1}, **members}
+    return {
+        "draft": {"subject": "Your plan", "body": body},
+        "limits": {"max_total_tokens": 1},
+        **members,
+    }
 
 
 def run_jobs(stack, batch, *members):
     """Runs one job per dict of fields on the running worker, and returns the job numbers."""
     ids = [f"{batch[:8]}-{os.urandom(3).hex()}" for _ in members]
-    send(stack, *(job(id, **{"profile": "customer-email", "batch": batch, **more})
-                  for id, more in zip(ids, members)))
+    send(
+        stack,
+        *(
+            job(id, **{"profile": "customer-email", "batch": batch, **more})
+            for id, more in zip(ids, members)
+        ),
+    )
 
     def numbers():
         rejected = stack.sql("SELECT detail FROM draftmill.dead_letter WHERE id = ANY(%s)", [ids])
         assert not rejected, rejected
-        found = dict(stack.sql("SELECT id, job_no FROM draftmill.job JOIN draftmill.outcome "
-                               "USING (job_no) WHERE id = ANY(%s)", [ids]))
+        found = dict(
+            stack.sql(
+                "SELECT id, job_no FROM draftmill.job JOIN draftmill.outcome "
+                "USING (job_no) WHERE id = ANY(%s)",
+                [ids],
+            )
+        )
         return len(found) == len(ids) and [found[id] for id in ids]
 
     return wait_until(numbers, what=f"the outcomes of batch {batch}")
@@ -208,6 +250,8 @@ def run_jobs(stack, batch, *members):
 
 def decisions(stack, *numbers, columns="verdict"):
     """Returns the unrevoked decisions on these jobs, oldest first."""
-    return stack.sql(f"SELECT {columns} FROM draftmill.decision WHERE job_no = ANY(%s) AND "
-                     "(job_no, n) NOT IN (SELECT job_no, n FROM draftmill.revocation) ORDER BY at",
-                     [list(numbers)])
+    return stack.sql(
+        f"SELECT {columns} FROM draftmill.decision WHERE job_no = ANY(%s) AND "
+        "(job_no, n) NOT IN (SELECT job_no, n FROM draftmill.revocation) ORDER BY at",
+        [list(numbers)],
+    )

@@ -13,6 +13,8 @@ for line in sys.stdin.buffer:
     name, event = line.decode().split(" ", 1)
     with open(f"config/schema/{name}.schema.json", encoding="utf-8") as file:
         validator = jsonschema.Draft202012Validator(json.load(file))
-    errors += [f"{name}: {error.json_path}: {error.message[:200]}"
-               for error in validator.iter_errors(json.loads(event))]
+    errors += [
+        f"{name}: {error.json_path}: {error.message[:200]}"
+        for error in validator.iter_errors(json.loads(event))
+    ]
 sys.exit("\n".join(errors) or 0)

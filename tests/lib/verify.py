@@ -41,18 +41,31 @@ def sha256(data):
 
 # A row's digest covers the plain columns and its seal covers the personal ones, in this order.
 PLAIN = {
-    "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_source not_after cluster topic partition offset "
-           "worker_id at seal round parent_no has_initial_draft language baseline_no held failed_spot_check",
-    "step": "job_no step_no input profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role requested_model model "
-            "class http_status whole input_tokens cached_tokens output_tokens cost_micro_usd latency_ms n_spans n_edits rejected better "
-            "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha provider_batch saved_micro_usd",
+    "job": (
+        "job_no source id revision batch tenant traceparent profile profile_sha arm stakes"
+        " stakes_source not_after cluster topic partition offset worker_id at seal round parent_no"
+        " has_initial_draft language baseline_no held failed_spot_check"
+    ),
+    "step": (
+        "job_no step_no input profile_sha call_no worker_id at active_ms stop lost models"
+        " n_maybe_billed intents role requested_model model class http_status whole input_tokens"
+        " cached_tokens output_tokens cost_micro_usd latency_ms n_spans n_edits rejected better"
+        " chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha"
+        " provider_batch saved_micro_usd"
+    ),
     "attempt": "job_no call_no attempt_no worker_id at reason http_status latency_ms step_no seal",
-    "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille n_bytes n_changed origin fields",
+    "draft": (
+        "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille"
+        " n_bytes n_changed origin fields"
+    ),
     "critique": "job_no step_no draft_no valid score verdict seal n_issue shape n_cut n_unlisted",
     "issue": "job_no step_no n severity at length seal is_ambiguous",
     "output": "job_no fields seal",
-    "outcome": "job_no outcome stop_reason draft_no score n_iterations n_calls input_tokens cached_tokens output_tokens cost_micro_usd "
-               "active_ms worker_id at cap stakes_rule self_critiqued one_shot_passes one_shot_micro_usd",
+    "outcome": (
+        "job_no outcome stop_reason draft_no score n_iterations n_calls input_tokens cached_tokens"
+        " output_tokens cost_micro_usd active_ms worker_id at cap stakes_rule self_critiqued"
+        " one_shot_passes one_shot_micro_usd"
+    ),
 }
 ADDED = {"step": "next_role next_call_no model_set"}  # follow with their names, unless null
 PERSONAL = {
@@ -72,7 +85,12 @@ def has_content_id(row):
 
 def row_digest(table, row, previous=None):
     names = [name for name in PLAIN[table].split() if not (name == "id" and has_content_id(row))]
-    added = [part for name in ADDED.get(table, "").split() if row[name] is not None for part in (name, row[name])]
+    added = [
+        part
+        for name in ADDED.get(table, "").split()
+        if row[name] is not None
+        for part in (name, row[name])
+    ]
     return digest(f"draftmill/{table}/2", previous, *(row[name] for name in names), *added)
 
 
@@ -99,13 +117,31 @@ def delivery_key(source, id, revision):
 
 def rows(stack, table, order, role=None):
     """Returns all rows as dicts, with times as Unix milliseconds and bytea as bytes."""
-    columns = stack.sql("SELECT column_name, data_type FROM information_schema.columns WHERE table_schema = 'draftmill' "
-                        "AND table_name = %s ORDER BY ordinal_position", [table])
-    words = [f'(extract(epoch FROM "{name}") * 1000)::bigint' if kind.startswith("timestamp") else f'"{name}"'
-             for name, kind in columns]
-    found = stack.sql(f"SELECT {', '.join(words)} FROM draftmill.{table} ORDER BY {order}", role=role)
-    return [{name: bytes(value) if isinstance(value, memoryview) else value for (name, _), value in zip(columns, row)}
-            for row in found]
+    columns = stack.sql(
+        (
+            "SELECT column_name, data_type FROM information_schema.columns WHERE table_schema ="
+            " 'draftmill' AND table_name = %s ORDER BY ordinal_position"
+        ),
+        [table],
+    )
+    words = [
+        (
+            f'(extract(epoch FROM "{name}") * 1000)::bigint'
+            if kind.startswith("timestamp")
+            else f'"{name}"'
+        )
+        for name, kind in columns
+    ]
+    found = stack.sql(
+        f"SELECT {', '.join(words)} FROM draftmill.{table} ORDER BY {order}", role=role
+    )
+    return [
+        {
+            name: bytes(value) if isinstance(value, memoryview) else value
+            for (name, _), value in zip(columns, row)
+        }
+        for row in found
+    ]
 
 
 class Trail:
@@ -119,8 +155,14 @@ class Trail:
             return groups
 
         self.jobs = rows(stack, "job", "job_no")
-        self.steps, self.attempts = by_job("step", "step_no"), by_job("attempt", "call_no, attempt_no")
-        self.drafts, self.critiques, self.issues = by_job("draft", "draft_no"), by_job("critique", "step_no"), by_job("issue", "step_no, n")
+        self.steps, self.attempts = by_job("step", "step_no"), by_job(
+            "attempt", "call_no, attempt_no"
+        )
+        self.drafts, self.critiques, self.issues = (
+            by_job("draft", "draft_no"),
+            by_job("critique", "step_no"),
+            by_job("issue", "step_no, n"),
+        )
         self.outcomes = {row["job_no"]: row for row in rows(stack, "outcome", "job_no")}
         self.outputs = {row["job_no"]: row for row in rows(stack, "output", "job_no")}
         self.decisions = by_job("decision", "n")
@@ -129,7 +171,9 @@ class Trail:
         self.model_sets = {row["sha"]: row["body"] for row in rows(stack, "model_set", "sha")}
         self.dead_letters = rows(stack, "dead_letter", "dead_letter_no")
         self.outbox = rows(stack, "outbox", "job_no, kind")
-        self.sent = {(row["job_no"], row["kind"]): row for row in rows(stack, "outbox_sent", "job_no")}
+        self.sent = {
+            (row["job_no"], row["kind"]): row for row in rows(stack, "outbox_sent", "job_no")
+        }
         self.queue = rows(stack, "queue", "job_no")
         self.crashes = rows(stack, "crash", "incident")
 
@@ -147,8 +191,12 @@ class Errors(list):
 
 
 def children(trail, job_no):
-    return {"attempt": trail.attempts[job_no], "draft": trail.drafts[job_no],
-            "critique": trail.critiques[job_no], "issue": trail.issues[job_no]}
+    return {
+        "attempt": trail.attempts[job_no],
+        "draft": trail.drafts[job_no],
+        "critique": trail.critiques[job_no],
+        "issue": trail.issues[job_no],
+    }
 
 
 def fold(table, group, step_no):
@@ -161,9 +209,16 @@ def fold(table, group, step_no):
 
 def check_texts(trail, job, errors):
     job_no = job["job_no"]
-    for table, group in {"job": [job], "step": trail.steps[job_no], **children(trail, job_no)}.items():
+    for table, group in {
+        "job": [job],
+        "step": trail.steps[job_no],
+        **children(trail, job_no),
+    }.items():
         for row in group:
-            errors.expect(row["seal"] == row_seal(table, row, job["salt"]), f"{job_no}: seal of {table} {row.get('step_no')}")
+            errors.expect(
+                row["seal"] == row_seal(table, row, job["salt"]),
+                f"{job_no}: seal of {table} {row.get('step_no')}",
+            )
 
 
 def check_chain(trail, job, errors):
@@ -171,50 +226,86 @@ def check_chain(trail, job, errors):
     job_no = job["job_no"]
     previous = row_digest("job", job)
     for number, step in enumerate(trail.steps[job_no]):
-        errors.expect(step["step_no"] == number, f"{job_no}: step {step['step_no']} instead of {number}")
-        errors.expect(step["profile_sha"] == job["profile_sha"], f"{job_no}: version of step {number}")
+        errors.expect(
+            step["step_no"] == number, f"{job_no}: step {step['step_no']} instead of {number}"
+        )
+        errors.expect(
+            step["profile_sha"] == job["profile_sha"], f"{job_no}: version of step {number}"
+        )
         for table, group in children(trail, job_no).items():
-            errors.expect(step[f"{table}_sha"] == fold(table, group, number), f"{job_no}: {table}_sha of step {number}")
-        errors.expect(step["hash"] == row_digest("step", step, previous), f"{job_no}: hash of step {number}")
+            errors.expect(
+                step[f"{table}_sha"] == fold(table, group, number),
+                f"{job_no}: {table}_sha of step {number}",
+            )
+        errors.expect(
+            step["hash"] == row_digest("step", step, previous), f"{job_no}: hash of step {number}"
+        )
         previous = step["hash"]
     outcome, output = trail.outcomes.get(job_no), trail.outputs.get(job_no)
     if output and outcome["outcome"] != "escalated":
         previous = row_digest("output", output, previous)
         errors.expect(output["hash"] == previous, f"{job_no}: hash of the output")
     if outcome:
-        errors.expect(outcome["head"] == row_digest("outcome", outcome, previous), f"{job_no}: head of the outcome")
+        errors.expect(
+            outcome["head"] == row_digest("outcome", outcome, previous),
+            f"{job_no}: head of the outcome",
+        )
 
 
 def check_output(trail, job, errors):
-    """Checks that exactly the passed and approved jobs have an output, and that it has their text."""
+    """Checks that exactly the passed and approved jobs have an output, and that it has
+    their text."""
     job_no = job["job_no"]
     outcome, end = trail.outcomes.get(job_no, {}), trail.review_ends.get(job_no, {})
     output = trail.outputs.get(job_no)
-    is_due = outcome.get("outcome") in ("passed", "direct") or end.get("reason") in ("approve", "edit")
-    errors.expect(bool(output) == is_due, f"{job_no}: an output must exist after a pass or an approval, and only then")
+    is_due = outcome.get("outcome") in ("passed", "direct") or end.get("reason") in (
+        "approve",
+        "edit",
+    )
+    errors.expect(
+        bool(output) == is_due,
+        f"{job_no}: an output must exist after a pass or an approval, and only then",
+    )
     if not output or not is_due:
         return
-    errors.expect(output["seal"] == row_seal("output", output, job["salt"]), f"{job_no}: seal of the output")
+    errors.expect(
+        output["seal"] == row_seal("output", output, job["salt"]), f"{job_no}: seal of the output"
+    )
     decision = trail.decisions[job_no][end["n"]] if end else None
     if decision:
-        errors.expect(output["hash"] == row_digest("output", output, decision["hash"]), f"{job_no}: hash of the output")
+        errors.expect(
+            output["hash"] == row_digest("output", output, decision["hash"]),
+            f"{job_no}: hash of the output",
+        )
     source = decision if end.get("reason") == "edit" else trail.drafts[job_no][outcome["draft_no"]]
     templates = json.loads(trail.profiles[job["profile_sha"]]["body"]).get("template", {})
     rendered = parts_of(output) or {"text": output["body"]}
     for name, text in (parts_of(source) or {"text": source["body"]}).items():
-        errors.expect(text in rendered[name] if name in templates else text == rendered[name], f"{job_no}: {name} of the output")
+        errors.expect(
+            text in rendered[name] if name in templates else text == rendered[name],
+            f"{job_no}: {name} of the output",
+        )
 
 
 def price(profile, model_id, step):
-    """Returns the cost and the list price of a response in micro-USD, or None if the profile has no such model."""
+    """Returns the cost and the list price of a response in micro-USD, or None if the profile has no
+    such model."""
     for model in profile["models"].values():
-        if model["id"].split("/")[-1] != (model_id or "").split("/")[-1]:  # a gateway's prefix does not count
+        if (
+            model["id"].split("/")[-1] != (model_id or "").split("/")[-1]
+        ):  # a gateway's prefix does not count
             continue
         rows = [p for p in model["prices"] if p["over_prompt_tokens"] < step["input_tokens"]]
         row = [p for p in rows if p["valid_from_ms"] <= step["at"]][-1:] or rows[:1]
         cached = step["cached_tokens"]
-        micro = (step["input_tokens"] - cached) * row[0]["in"] + cached * row[0]["cached"] + step["output_tokens"] * row[0]["out"]
-        if written := re.search(rb'"cache_(?:write|creation_input)_tokens": ?(\d+)', bytes(step["response"] or b"")):
+        micro = (
+            (step["input_tokens"] - cached) * row[0]["in"]
+            + cached * row[0]["cached"]
+            + step["output_tokens"] * row[0]["out"]
+        )
+        if written := re.search(
+            rb'"cache_(?:write|creation_input)_tokens": ?(\d+)', bytes(step["response"] or b"")
+        ):
             micro += int(written[1]) * (row[0]["cache_write"] - row[0]["in"])
         standard = -(-micro // 1_000_000)
         is_flex = model.get("tier") == "flex" and b'"flex"' in bytes(step["response"])
@@ -228,28 +319,49 @@ def check_money(trail, job, errors):
     for step in trail.steps[job_no]:
         if models := trail.model_sets.get(step["model_set"], step["models"]):
             profile["models"] = json.loads(models)
-        if step["input"] == "responded" and step["input_tokens"] is not None and not step["n_maybe_billed"]:
-            prices = price(profile, step["model"], step) or price(profile, step["requested_model"], step)
+        if (
+            step["input"] == "responded"
+            and step["input_tokens"] is not None
+            and not step["n_maybe_billed"]
+        ):
+            prices = price(profile, step["model"], step) or price(
+                profile, step["requested_model"], step
+            )
             cost, standard = prices or (None, None)
-            errors.expect(cost == step["cost_micro_usd"], f"{job_no}: step {step['step_no']} costs {cost}, not {step['cost_micro_usd']}")
-            errors.expect(standard == step["cost_micro_usd"] + (step["saved_micro_usd"] or 0), f"{job_no}: saving of step {step['step_no']}")
+            errors.expect(
+                cost == step["cost_micro_usd"],
+                f"{job_no}: step {step['step_no']} costs {cost}, not {step['cost_micro_usd']}",
+            )
+            errors.expect(
+                standard == step["cost_micro_usd"] + (step["saved_micro_usd"] or 0),
+                f"{job_no}: saving of step {step['step_no']}",
+            )
 
 
 def check_trail(stack, trail, errors):
     for sha, profile in trail.profiles.items():
-        errors.expect(sha == sha256(profile["body"].encode()), f"profile {profile['name']}: its SHA-256")
+        errors.expect(
+            sha == sha256(profile["body"].encode()), f"profile {profile['name']}: its SHA-256"
+        )
     for job in trail.jobs:
         check_chain(trail, job, errors)
         check_texts(trail, job, errors)
         check_output(trail, job, errors)
         check_money(trail, job, errors)
     for dead_letter in trail.dead_letters:
-        errors.expect(dead_letter["value_sha"] == sha256(dead_letter["value"]), f"dead letter {dead_letter['dead_letter_no']}: value_sha")
+        errors.expect(
+            dead_letter["value_sha"] == sha256(dead_letter["value"]),
+            f"dead letter {dead_letter['dead_letter_no']}: value_sha",
+        )
     # These timestamps come from different clocks, which agree only on a single machine.
-    errors += stack.sql("SELECT job_no, 'a step after its worker''s death' FROM draftmill.step "
-                        "JOIN draftmill.worker USING (worker_id) WHERE at > ended_at")
+    errors += stack.sql(
+        "SELECT job_no, 'a step after its worker''s death' FROM draftmill.step "
+        "JOIN draftmill.worker USING (worker_id) WHERE at > ended_at"
+    )
     if trail.jobs or trail.dead_letters:  # `verify` checks the SQL invariants
-        done = stack.draftmill("verify", "--database.conninfo", stack.conninfo_of("draftmill_operator"), check=False)
+        done = stack.draftmill(
+            "verify", "--database.conninfo", stack.conninfo_of("draftmill_operator"), check=False
+        )
         errors.expect(done.returncode == 0, f"draftmill verify: {done.stdout}{done.stderr}")
 
 
@@ -259,36 +371,59 @@ def check_trail(stack, trail, errors):
 @functools.cache
 def schema(name):
     with open(f"{ROOT}/config/schema/{name}.schema.json") as file:
-        return jsonschema.Draft202012Validator(json.load(file), format_checker=jsonschema.FormatChecker())
+        return jsonschema.Draft202012Validator(
+            json.load(file), format_checker=jsonschema.FormatChecker()
+        )
 
 
-EVENT_SCHEMAS = {"opened": "review-opened", "closed": "review-closed", "draft": "early", "edits": "early"}
+EVENT_SCHEMAS = {
+    "opened": "review-opened",
+    "closed": "review-closed",
+    "draft": "early",
+    "edits": "early",
+}
 
 
 @functools.cache
 def schema_errors(name, text):
     """Validation is slow, and the tests of a file verify the same events again and again."""
-    return [f"{error.json_path}: {error.message[:200]}" for error in schema(name).iter_errors(json.loads(text))]
+    return [
+        f"{error.json_path}: {error.message[:200]}"
+        for error in schema(name).iter_errors(json.loads(text))
+    ]
 
 
 def headers_of(record):
     """Returns the headers as a dict of strings. The last of duplicate names wins."""
-    return {name: None if value is None else value.decode("utf-8", "replace") for name, value in record.headers}
+    return {
+        name: None if value is None else value.decode("utf-8", "replace")
+        for name, value in record.headers
+    }
 
 
 def parts_of(draft):
     """Returns a draft's fields by name, or None if it has none."""
     spans = json.loads(draft["fields"]) if draft["fields"] else {}
-    return {name: draft["body"].encode()[at:at + n].decode() for name, (at, n) in spans.items()} or None
+    return {
+        name: draft["body"].encode()[at : at + n].decode() for name, (at, n) in spans.items()
+    } or None
 
 
 def check_opened(trail, event, job_no, what, errors):
     """Checks the drafts and the rejected refinements in an `opened` event."""
     rows = sorted(trail.drafts[job_no], key=lambda row: row["draft_no"])
     rejected = [step["rejected"] for step in trail.steps[job_no] if step["rejected"]]
-    errors.expect(event.get("rejected_refinements", []) == rejected, f"{what}: rejected refinements")
-    errors.expect([draft["text"] for draft in event["drafts"]] == [row["body"] for row in rows], f"{what}: drafts")
-    errors.expect([draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows], f"{what}: parts of drafts")
+    errors.expect(
+        event.get("rejected_refinements", []) == rejected, f"{what}: rejected refinements"
+    )
+    errors.expect(
+        [draft["text"] for draft in event["drafts"]] == [row["body"] for row in rows],
+        f"{what}: drafts",
+    )
+    errors.expect(
+        [draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows],
+        f"{what}: parts of drafts",
+    )
 
 
 def check_review_end(trail, event, job_no, errors):
@@ -299,11 +434,17 @@ def check_review_end(trail, event, job_no, errors):
     if event["kind"] == "closed":
         wanted["reason"] = end["reason"]
     else:
-        wanted.update(verdict=end["reason"], chain_head=(output or decision)["hash"].hex(), note=decision["note"],
-                      override=json.loads(decision["override"] or "null"))
+        wanted.update(
+            verdict=end["reason"],
+            chain_head=(output or decision)["hash"].hex(),
+            note=decision["note"],
+            override=json.loads(decision["override"] or "null"),
+        )
         if output and "content_omitted" not in event and "held" not in event:
             wanted.update(text=output["body"], fields=parts_of(output))
-    errors += [f"{job_no}/{event['kind']}: {key}" for key in wanted if event.get(key) != wanted[key]]
+    errors += [
+        f"{job_no}/{event['kind']}: {key}" for key in wanted if event.get(key) != wanted[key]
+    ]
 
 
 def check_event_content(trail, event, job, row, errors):
@@ -315,13 +456,19 @@ def check_event_content(trail, event, job, row, errors):
     was_read = outcome["stop_reason"] not in ("poison", "diverged") or event.get("variables")
     if row["kind"] != "closed" and "content_omitted" not in event and was_read:
         message = json.loads(job["payload"])
-        errors.expect(event["variables"] == (message.get("data", message).get("variables") or {}), f"{what}: variables")
+        errors.expect(
+            event["variables"] == (message.get("data", message).get("variables") or {}),
+            f"{what}: variables",
+        )
     if row["kind"] in ("outcome", "reviewed"):
         errors.expect(event.get("held", False) == job["held"], f"{what}: held")
     if row["kind"] in ("released", "withdrawn"):
         output = trail.outputs[job["job_no"]]
-        wanted = ({"text": output["body"], "fields": parts_of(output)} if row["kind"] == "released" else
-                  {"withdrawn_key": delivery_key(job["source"], job["id"], job["revision"])})
+        wanted = (
+            {"text": output["body"], "fields": parts_of(output)}
+            if row["kind"] == "released"
+            else {"withdrawn_key": delivery_key(job["source"], job["id"], job["revision"])}
+        )
         errors += [f"{what}: {key}" for key in wanted if event.get(key) != wanted[key]]
         errors.expect(event["chain_head"] == output["hash"].hex(), f"{what}: chain_head")
         return
@@ -329,21 +476,54 @@ def check_event_content(trail, event, job, row, errors):
         check_review_end(trail, event, job["job_no"], errors)
         return
     if row["kind"] == "opened":
-        errors.expect(event["draft_sha256"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(), f"{what}: draft_sha256")
+        errors.expect(
+            event["draft_sha256"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(),
+            f"{what}: draft_sha256",
+        )
     errors.expect(event["chain_head"] == outcome["head"].hex(), f"{what}: chain_head")
-    errors.expect((event["outcome"], event["stop_reason"]) == (outcome["outcome"], outcome["stop_reason"]), f"{what}: outcome")
-    errors.expect(event["profile"] == {"name": job["profile"], "sha256": job["profile_sha"].hex(), **({"arm": job["arm"]} if job["arm"] else {})},
-                f"{what}: profile")
+    errors.expect(
+        (event["outcome"], event["stop_reason"]) == (outcome["outcome"], outcome["stop_reason"]),
+        f"{what}: outcome",
+    )
+    errors.expect(
+        event["profile"]
+        == {
+            "name": job["profile"],
+            "sha256": job["profile_sha"].hex(),
+            **({"arm": job["arm"]} if job["arm"] else {}),
+        },
+        f"{what}: profile",
+    )
     errors.expect(event["cost_usd"] == outcome["cost_micro_usd"] / 1_000_000, f"{what}: cost")
-    errors.expect(event["usage"] == {key: outcome[key] for key in ("input_tokens", "cached_tokens", "output_tokens")}, f"{what}: usage")
-    errors.expect([event["job"][key] for key in ("source", "id", "revision")] == [job[key] for key in ("source", "id", "revision")],
-                f"{what}: identity")
+    errors.expect(
+        event["usage"]
+        == {key: outcome[key] for key in ("input_tokens", "cached_tokens", "output_tokens")},
+        f"{what}: usage",
+    )
+    errors.expect(
+        [event["job"][key] for key in ("source", "id", "revision")]
+        == [job[key] for key in ("source", "id", "revision")],
+        f"{what}: identity",
+    )
     if row["kind"] == "outcome" and "content_omitted" not in event and not job["held"]:
         has_passed = outcome["outcome"] in ("passed", "direct")
-        best = next((draft for draft in trail.drafts[job["job_no"]] if draft["draft_no"] == outcome["draft_no"]), None)
+        best = next(
+            (
+                draft
+                for draft in trail.drafts[job["job_no"]]
+                if draft["draft_no"] == outcome["draft_no"]
+            ),
+            None,
+        )
         stored = trail.outputs[job["job_no"]] if has_passed else best
-        errors.expect(event.get("text", event.get("best_draft")) == (stored and stored["body"]), f"{what}: text")
-        errors.expect(event.get("fields", event.get("best_draft_fields")) == (stored and parts_of(stored)), f"{what}: parts")
+        errors.expect(
+            event.get("text", event.get("best_draft")) == (stored and stored["body"]),
+            f"{what}: text",
+        )
+        errors.expect(
+            event.get("fields", event.get("best_draft_fields")) == (stored and parts_of(stored)),
+            f"{what}: parts",
+        )
         errors.expect(("text" in event) == has_passed, f"{what}: text of an unreleased draft")
     if row["kind"] == "opened" and "content_omitted" not in event:
         check_opened(trail, event, job["job_no"], what, errors)
@@ -375,13 +555,21 @@ def check_event(trail, record, job, row, errors):
     headers = headers_of(record)
     identity = (job["source"], job["id"], job["revision"])
     kind, later = row["kind"].partition(".")[0], [job["round"]] if job["round"] else []
-    errors.expect(row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0, *later), f"{what}: event ID does not match the job")
+    errors.expect(
+        row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0, *later),
+        f"{what}: event ID does not match the job",
+    )
     errors.expect(record.key == job["id"].encode(), f"{what}: key {record.key}")
     errors.expect(record.value == row["payload"], f"{what}: the topic has a different payload")
-    errors.expect((headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{kind}"), f"{what}: headers {headers}")
+    errors.expect(
+        (headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{kind}"),
+        f"{what}: headers {headers}",
+    )
     errors.expect(headers.get("traceparent") == job["traceparent"], f"{what}: traceparent")
     event = json.loads(record.value)
-    errors += [f"{what}: {error}" for error in schema_errors(EVENT_SCHEMAS.get(kind, kind), record.value)]
+    errors += [
+        f"{what}: {error}" for error in schema_errors(EVENT_SCHEMAS.get(kind, kind), record.value)
+    ]
     if kind in ("draft", "edits"):
         check_early(trail.drafts[job["job_no"]], event, what, errors)
     else:
@@ -391,13 +579,24 @@ def check_event(trail, record, job, row, errors):
 def check_dead_letter(record, dead_letter, row, errors):
     """Checks that a dead letter is published as received, with our headers appended."""
     what, headers = f"dead letter {dead_letter['dead_letter_no']}", headers_of(record)
-    location = (dead_letter["cluster"], dead_letter["topic"], dead_letter["partition"], dead_letter["offset"], dead_letter["value_sha"])
-    errors.expect(row["event_id"] == event_uuid("draftmill/dead_letter/1", *location), f"{what}: event ID does not match its location")
+    location = (
+        dead_letter["cluster"],
+        dead_letter["topic"],
+        dead_letter["partition"],
+        dead_letter["offset"],
+        dead_letter["value_sha"],
+    )
+    errors.expect(
+        row["event_id"] == event_uuid("draftmill/dead_letter/1", *location),
+        f"{what}: event ID does not match its location",
+    )
     errors += [f"{what}: {error}" for error in schema_errors("dead-letter", json.dumps(headers))]
-    errors.expect(headers.get("reason") == dead_letter["reason"], f"{what}: reason {headers.get('reason')}")
+    errors.expect(
+        headers.get("reason") == dead_letter["reason"], f"{what}: reason {headers.get('reason')}"
+    )
     received = [[name, None if value is None else value.hex()] for name, value in record.headers]
     kept = json.loads(dead_letter["headers"]) if dead_letter["headers"] else []
-    errors.expect(received[:len(kept)] == kept, f"{what}: original headers")
+    errors.expect(received[: len(kept)] == kept, f"{what}: original headers")
     errors.expect(record.key == dead_letter["key"], f"{what}: key")
     if headers.get("value_omitted") != "true":
         errors.expect(record.value == dead_letter["value"], f"{what}: value")
@@ -406,22 +605,34 @@ def check_dead_letter(record, dead_letter, row, errors):
 def check_topics(stack, trail, errors):
     """Checks that the topics have exactly the events in outbox_sent, and duplicates are
     identical."""
-    jobs, dead_letters = {job["job_no"]: job for job in trail.jobs}, {dead_letter["dead_letter_no"]: dead_letter for dead_letter in trail.dead_letters}
+    jobs, dead_letters = {job["job_no"]: job for job in trail.jobs}, {
+        dead_letter["dead_letter_no"]: dead_letter for dead_letter in trail.dead_letters
+    }
     by_id = collections.defaultdict(list)
     for topic in ("draftmill.results", "draftmill.review", "draftmill.jobs.dlq"):
         for record in stack.consume(topic):
-            by_id[headers_of(record).get("event_id" if topic.endswith("dlq") else "ce_id")].append(record)
+            by_id[headers_of(record).get("event_id" if topic.endswith("dlq") else "ce_id")].append(
+                record
+            )
     for row in trail.outbox:
         what, sent = f"{row['job_no']}/{row['kind']}", trail.sent.get((row["job_no"], row["kind"]))
-        records = [record for record in by_id.pop(row["event_id"], []) if record.topic == row["topic"]]
+        records = [
+            record for record in by_id.pop(row["event_id"], []) if record.topic == row["topic"]
+        ]
         errors.expect(records, f"{what}: not on {row['topic']}")
-        errors.expect(sent and any(record[1:3] == (sent["partition"], sent["offset"]) for record in records), f"{what}: not at the offset in outbox_sent")
+        errors.expect(
+            sent and any(record[1:3] == (sent["partition"], sent["offset"]) for record in records),
+            f"{what}: not at the offset in outbox_sent",
+        )
         for record in records:
             if row["kind"] == "dead_letter":
                 check_dead_letter(record, dead_letters[row["job_no"]], row, errors)
             else:
                 check_event(trail, record, jobs[row["job_no"]], row, errors)
-    errors += [f"{records[0][:3]}: event {event_id} is not in the outbox" for event_id, records in by_id.items()]
+    errors += [
+        f"{records[0][:3]}: event {event_id} is not in the outbox"
+        for event_id, records in by_id.items()
+    ]
 
 
 # --- the model
@@ -431,7 +642,9 @@ def intents(trail, job_no):
     """Returns two dicts by call number: how often the call may have been sent, and its role."""
     counts, roles = collections.Counter(), {}
     for step in trail.steps[job_no]:
-        opened = re.findall(r"(\w+) (\d+)", step["action"]) if step["action"].startswith("call ") else []
+        opened = (
+            re.findall(r"(\w+) (\d+)", step["action"]) if step["action"].startswith("call ") else []
+        )
         for bit, (role, number) in enumerate(opened):
             roles[int(number)] = role
             counts[int(number)] += (step["intents"] or 0) >> bit & 1
@@ -442,7 +655,9 @@ def intents(trail, job_no):
             counts[call_no] += 1
     for attempt in trail.attempts[job_no]:
         counts[attempt["call_no"]] += {"intent": 1, "withdrawn": -1}.get(attempt["reason"], 0)
-        counts[attempt["call_no"]] += attempt["reason"] != "unsent" and "provider batch" in (attempt["detail"] or "")
+        counts[attempt["call_no"]] += attempt["reason"] != "unsent" and "provider batch" in (
+            attempt["detail"] or ""
+        )
     return counts, roles
 
 
@@ -473,12 +688,23 @@ def check_ledger(stack, trail, lost, errors):
             line = ledger.get(id)
             stored[id] += 1
             unanswered[reference, step["role"]] -= 1
-            errors.expect(line and (line["prompt_tokens"], line["completion_tokens"]) == (step["input_tokens"], step["output_tokens"]),
-                        f"{job['job_no']}: step {step['step_no']} does not match the model's ledger")
-    errors += [f"response {id} is stored {count} times" for id, count in stored.items() if count > 1]
-    extra = collections.Counter((line["reference"], line["role"]) for id, line in ledger.items() if id not in stored)
-    errors += [f"{count} responses to {who} are not stored, with {unanswered[who]} intents" for who, count in extra.items()
-               if count > unanswered[who]]
+            errors.expect(
+                line
+                and (line["prompt_tokens"], line["completion_tokens"])
+                == (step["input_tokens"], step["output_tokens"]),
+                f"{job['job_no']}: step {step['step_no']} does not match the model's ledger",
+            )
+    errors += [
+        f"response {id} is stored {count} times" for id, count in stored.items() if count > 1
+    ]
+    extra = collections.Counter(
+        (line["reference"], line["role"]) for id, line in ledger.items() if id not in stored
+    )
+    errors += [
+        f"{count} responses to {who} are not stored, with {unanswered[who]} intents"
+        for who, count in extra.items()
+        if count > unanswered[who]
+    ]
     extra = {who: count for who, count in extra.items() if who[0] not in given_up}
     errors.expect(lost or not extra, f"responses were lost without a crash: {extra}")
     return sum(extra.values())

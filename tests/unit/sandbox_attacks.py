@@ -26,24 +26,28 @@ def attempt(**attacks):
 
 
 def machine():
-    attempt(core_pattern=lambda: os.open("/proc/sys/kernel/core_pattern", os.O_WRONLY),
-            init_memory=lambda: os.open("/proc/1/mem", os.O_RDWR),
-            init_trace=lambda: libc.ptrace(PTRACE_SEIZE, 1, 0, 0),
-            host_root=lambda: os.stat("/usr").st_uid == os.getuid() != UNMAPPED_UID or -1,
-            socket=socket.socket)
+    attempt(
+        core_pattern=lambda: os.open("/proc/sys/kernel/core_pattern", os.O_WRONLY),
+        init_memory=lambda: os.open("/proc/1/mem", os.O_RDWR),
+        init_trace=lambda: libc.ptrace(PTRACE_SEIZE, 1, 0, 0),
+        host_root=lambda: os.stat("/usr").st_uid == os.getuid() != UNMAPPED_UID or -1,
+        socket=socket.socket,
+    )
 
 
 def memory():
     """Memory that no limit of the address space counts."""
-    attempt(memfd=lambda: os.memfd_create("x"),
-            sysv_memory=lambda: libc.shmget(0, 4096, 0o600),
-            sysv_queue=lambda: libc.msgget(0, 0o600),
-            shared_map=lambda: mmap.mmap(-1, 4096),
-            shared_zero=lambda: mmap.mmap(os.open("/dev/zero", os.O_RDWR), 4096),
-            large_pipe=lambda: fcntl.fcntl(os.pipe()[0], fcntl.F_SETPIPE_SZ, 1 << 20),
-            stdin=lambda: os.write(0, b"x"),
-            inodes=lambda: [os.mkdir(f"/tmp/{n}") for n in range(5000)],
-            own_mounts=lambda: libc.unshare(CLONE_NEWUSER | CLONE_NEWNS))
+    attempt(
+        memfd=lambda: os.memfd_create("x"),
+        sysv_memory=lambda: libc.shmget(0, 4096, 0o600),
+        sysv_queue=lambda: libc.msgget(0, 0o600),
+        shared_map=lambda: mmap.mmap(-1, 4096),
+        shared_zero=lambda: mmap.mmap(os.open("/dev/zero", os.O_RDWR), 4096),
+        large_pipe=lambda: fcntl.fcntl(os.pipe()[0], fcntl.F_SETPIPE_SZ, 1 << 20),
+        stdin=lambda: os.write(0, b"x"),
+        inodes=lambda: [os.mkdir(f"/tmp/{n}") for n in range(5000)],
+        own_mounts=lambda: libc.unshare(CLONE_NEWUSER | CLONE_NEWNS),
+    )
 
 
 def processes():
@@ -65,8 +69,13 @@ def careless_tool():
     os.dup2(1, 33)
     signal.signal(signal.SIGWINCH, lambda *_: print("signal"))
     with open("/tmp/verdict", "w"), open(__file__) as source:
-        done = subprocess.run(["untrusted", "python3", "-", "draft", str(os.getpid())],
-                              stdin=source, stderr=subprocess.PIPE, close_fds=False, text=True)
+        done = subprocess.run(
+            ["untrusted", "python3", "-", "draft", str(os.getpid())],
+            stdin=source,
+            stderr=subprocess.PIPE,
+            close_fds=False,
+            text=True,
+        )
     attempt(symlink=lambda: open("/untrusted/tmp/link"))
     print(done.returncode, done.stderr.split())
 
@@ -78,11 +87,13 @@ def draft():
             os.kill(pid, signal.SIGWINCH)
     os.symlink("/tmp/verdict", "/tmp/link")
     machine()
-    attempt(descriptor=lambda: os.write(33, b"[]"),
-            tool_file=lambda: open("/../../tmp/verdict"),
-            tool_source=lambda: os.listdir("/tools"),
-            chroot=lambda: os.chroot("/tmp"),
-            namespace=lambda: libc.unshare(CLONE_NEWUSER))
+    attempt(
+        descriptor=lambda: os.write(33, b"[]"),
+        tool_file=lambda: open("/../../tmp/verdict"),
+        tool_source=lambda: os.listdir("/tools"),
+        chroot=lambda: os.chroot("/tmp"),
+        namespace=lambda: libc.unshare(CLONE_NEWUSER),
+    )
     sys.exit(7)
 
 

@@ -15,8 +15,11 @@ from google.protobuf.struct_pb2 import Struct
 def avro_type(name, value):
     if isinstance(value, str):
         return "string"
-    return {"type": "record", "name": name,
-            "fields": [{"name": key, "type": avro_type(key, member)} for key, member in value.items()]}
+    return {
+        "type": "record",
+        "name": name,
+        "fields": [{"name": key, "type": avro_type(key, member)} for key, member in value.items()],
+    }
 
 
 def context(topic):
@@ -25,8 +28,17 @@ def context(topic):
 
 event = json.load(sys.stdin)
 registry = SchemaRegistryClient.new_client({"url": "mock://registry"})
-json.dump({
-    "json": JSONSerializer('{"title": "Event", "type": "object"}', registry)(event, context("a")).hex(),
-    "avro": AvroSerializer(registry, json.dumps(avro_type("Event", event)))(event, context("b")).hex(),
-    "protobuf": ProtobufSerializer(Struct, registry)(ParseDict(event, Struct()), context("c")).hex(),
-}, sys.stdout)
+json.dump(
+    {
+        "json": JSONSerializer('{"title": "Event", "type": "object"}', registry)(
+            event, context("a")
+        ).hex(),
+        "avro": AvroSerializer(registry, json.dumps(avro_type("Event", event)))(
+            event, context("b")
+        ).hex(),
+        "protobuf": ProtobufSerializer(Struct, registry)(
+            ParseDict(event, Struct()), context("c")
+        ).hex(),
+    },
+    sys.stdout,
+)

@@ -22,6 +22,7 @@ from typing_extensions import get_type_hints, is_typeddict
 
 class GenerateContent(TypedDict, total=False):
     """The SDK has no type for the whole body. These names are from its models.py."""
+
     contents: Required[list[gemini.Content]]
     systemInstruction: gemini.Content
     generationConfig: gemini.GenerationConfig
@@ -30,24 +31,32 @@ class GenerateContent(TypedDict, total=False):
 
 class BatchLine(TypedDict):
     """The SDK has no type for it. See https://platform.openai.com/docs/guides/batch."""
+
     custom_id: str
     method: Literal["POST"]
     url: Literal["/v1/chat/completions"]
     body: chat.CompletionCreateParamsNonStreaming
 
 
-TYPES = {"openai": chat.CompletionCreateParams, "gemini": GenerateContent,
-         "anthropic": MessageCreateParams, "openai-file": FileCreateParams,
-         "openai-line": BatchLine, "openai-batch": BatchCreateParams,
-         "anthropic-batch": MessageBatchCreateParams}
+TYPES = {
+    "openai": chat.CompletionCreateParams,
+    "gemini": GenerateContent,
+    "anthropic": MessageCreateParams,
+    "openai-file": FileCreateParams,
+    "openai-line": BatchLine,
+    "openai-batch": BatchCreateParams,
+    "anthropic-batch": MessageBatchCreateParams,
+}
 
 
 def members(kind):
     """Returns the types of an object's members by their names in JSON, and the required names."""
     if not is_typeddict(kind):
         fields = {field.alias: field for field in kind.model_fields.values()}
-        return ({name: field.annotation for name, field in fields.items()},
-                {name for name, field in fields.items() if field.is_required()})
+        return (
+            {name: field.annotation for name, field in fields.items()},
+            {name for name, field in fields.items() if field.is_required()},
+        )
     # __required_keys__ misses Required[] in modules whose annotations are strings.
     hints = get_type_hints(kind, include_extras=True)
     marked = {name for name, hint in hints.items() if typing.get_origin(hint) is Required}
@@ -80,14 +89,18 @@ def errors(kind, value, path):
     is_model = isinstance(kind, type) and issubclass(kind, pydantic.BaseModel)
     if origin in (typing.Union, types.UnionType):
         # Of the alternatives that fit the value's shape, the one with the fewest errors is meant.
-        yield from min((list(errors(one, value, path)) for one in arguments),
-                       key=lambda found: (any(e.startswith(f"{path}:") for e in found), len(found)))
+        yield from min(
+            (list(errors(one, value, path)) for one in arguments),
+            key=lambda found: (any(e.startswith(f"{path}:") for e in found), len(found)),
+        )
     elif (is_model or is_typeddict(kind)) and isinstance(value, dict):
         yield from object_errors(kind, value, path)
     elif origin in (dict, collections.abc.Mapping) and isinstance(value, dict):
         for name, member in value.items():
             yield from errors(arguments[1], member, f"{path}.{name}")
-    elif origin in (list, collections.abc.Iterable, collections.abc.Sequence) and isinstance(value, list):
+    elif origin in (list, collections.abc.Iterable, collections.abc.Sequence) and isinstance(
+        value, list
+    ):
         for i, item in enumerate(value):
             yield from errors(arguments[0], item, f"{path}[{i}]")
     elif not is_scalar_of(kind, value):
@@ -95,4 +108,6 @@ def errors(kind, value, path):
 
 
 if __name__ == "__main__":
-    json.dump([list(errors(TYPES[name], body, "")) for name, body in json.load(sys.stdin)], sys.stdout)
+    json.dump(
+        [list(errors(TYPES[name], body, "")) for name, body in json.load(sys.stdin)], sys.stdout
+    )

@@ -24,18 +24,31 @@ def python():
 
 def validate(bodies):
     """Returns the errors of each (type name, body). validate.py has the names."""
-    return json.loads(subprocess.check_output([python(), f"{ROOT}/tests/vendors/validate.py"],
-                                              input=json.dumps(bodies), text=True))
+    return json.loads(
+        subprocess.check_output(
+            [python(), f"{ROOT}/tests/vendors/validate.py"], input=json.dumps(bodies), text=True
+        )
+    )
 
 
 def use_provider(stack, provider, url):
     """Runs the profile customer-email on the provider's shipped models, which are served at `url`.
     Returns the names of the writer and of the critic."""
     stack.config = subprocess.check_output(
-        [f"{ROOT}/scripts/support/demo-config", tempfile.mkdtemp(dir=stack.folder), provider, "customer-email"],
-        text=True).strip()
-    stack.settings.update({f"{provider.upper()}_API_KEY": "test-key",
-                           f"DRAFTMILL_PROVIDERS_{provider.upper()}_BASE_URL": f"{url}/v1"})
+        [
+            f"{ROOT}/scripts/support/demo-config",
+            tempfile.mkdtemp(dir=stack.folder),
+            provider,
+            "customer-email",
+        ],
+        text=True,
+    ).strip()
+    stack.settings.update(
+        {
+            f"{provider.upper()}_API_KEY": "test-key",
+            f"DRAFTMILL_PROVIDERS_{provider.upper()}_BASE_URL": f"{url}/v1",
+        }
+    )
     suffix = "" if provider == "openai" else f"-{provider}"
     return f"drafting{suffix}", f"critiquing{suffix}"
 
@@ -44,8 +57,14 @@ def form_of(exchange):
     """Returns the fields of a multipart request. A field a[b] becomes a member of the object a."""
     head = f"Content-Type: {exchange.headers['Content-Type']}\r\n\r\n".encode()
     form = {}
-    for part in email.parser.BytesParser(policy=email.policy.HTTP).parsebytes(head + exchange.body).iter_parts():
-        name, _, member = part.get_param("name", header="Content-Disposition").rstrip("]").partition("[")
+    for part in (
+        email.parser.BytesParser(policy=email.policy.HTTP)
+        .parsebytes(head + exchange.body)
+        .iter_parts()
+    ):
+        name, _, member = (
+            part.get_param("name", header="Content-Disposition").rstrip("]").partition("[")
+        )
         value = part.get_payload(decode=True).decode()
         if member:
             form.setdefault(name, {})[member] = int(value) if value.isdigit() else value
@@ -57,13 +76,21 @@ def form_of(exchange):
 class Handler(http.server.BaseHTTPRequestHandler):
     def forward(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        upstream = http.client.HTTPConnection("127.0.0.1", self.server.upstream_port, timeout=PATIENCE_S)
-        upstream.request(self.command, self.path, body,
-                         {name: value for name, value in self.headers.items() if name.lower() not in HOP_BY_HOP})
+        upstream = http.client.HTTPConnection(
+            "127.0.0.1", self.server.upstream_port, timeout=PATIENCE_S
+        )
+        upstream.request(
+            self.command,
+            self.path,
+            body,
+            {name: value for name, value in self.headers.items() if name.lower() not in HOP_BY_HOP},
+        )
         response = upstream.getresponse()
         content = response.read()
         upstream.close()
-        self.server.exchanges.append(Exchange(self.command, self.path, self.headers, body, response.status))
+        self.server.exchanges.append(
+            Exchange(self.command, self.path, self.headers, body, response.status)
+        )
         self.send_response_only(response.status)
         for name, value in response.getheaders():
             if name.lower() not in HOP_BY_HOP:
@@ -77,6 +104,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 class Recorder(http.server.ThreadingHTTPServer):
     """A proxy to a port on this machine, which lists the requests in `exchanges`."""
+
     request_queue_size = 512
 
     def __init__(self, upstream_port):

@@ -2,7 +2,8 @@
 of 40 seeds, or "-" if it has no letters. Texts on which the seeds disagree are dropped. No test
 runs this script:
 
-    python3 -m venv V && V/bin/pip install langdetect==1.0.9 && V/bin/python tests/data/language/label.py
+    python3 -m venv V && V/bin/pip install langdetect==1.0.9
+    V/bin/python tests/data/language/label.py
 """
 import langdetect
 
