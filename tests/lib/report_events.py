@@ -2,7 +2,7 @@
 
 It writes one JSON array per line to the descriptor that --events-fd names:
 
-    ["planned", COUNT]   ["started", TEST]   ["passed", TEST]
+    ["started", TEST]   ["passed", TEST]
     ["failed", TEST, DETAILS]   ["skipped", TEST, REASON]   ["ended", TEST]
 """
 import json
@@ -39,9 +39,6 @@ class Reporter:
     def pytest_collectreport(self, report):
         if not report.passed and report.nodeid not in self.not_passed:
             self.send_problem(report)
-
-    def pytest_xdist_node_collection_finished(self, ids):
-        self.send("planned", len(ids))
 
     def pytest_runtest_logstart(self, nodeid):
         self.send("started", nodeid)
