@@ -1,11 +1,12 @@
 """jobs - builds and sends test jobs, and starts workers to run them."""
 import collections
+import contextlib
 import datetime
 import json
 import re
 import zlib
 
-from stack import wait_until
+from stack import Stack, wait_until
 
 # The outcome of each scenario of the simulated model under the shipped profile (two refinements).
 ENDS = {
@@ -91,6 +92,17 @@ CUSTOMERS = {
     "ja": ("佐藤", "鈴木", "高橋", "田中", "伊藤"),
 }
 PLANS = {"en": ("Basic", "Team", "Business"), "ja": ("ベーシック", "チーム", "ビジネス")}
+
+
+@contextlib.contextmanager
+def started_stack():
+    """Yields a stack with a migrated database, a broker and a quick model, but no worker."""
+    with Stack() as stack:
+        stack.settings.update(QUICK_GROUP)
+        stack.create_database()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        yield stack
 
 
 def job(id, scenario="clean", variables=None, constraints=(), **fields):
