@@ -187,9 +187,6 @@ begin
 	return null;
 end $$;
 
-create or replace trigger forget_erased_output after insert on outbox_sent
-	for each row when (new.kind = 'withdrawn') execute function forget_erased_output();
-
 -- Atomically erases the jobs and dead letters with these numbers, including those jobs' revisions,
 -- rounds, evaluation jobs and dead letters. Returns how many were newly erased. It changes nothing
 -- if a worker owns one of them. Only the owner may call it.

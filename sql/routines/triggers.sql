@@ -33,6 +33,9 @@ create or replace trigger arrive after insert on job_key referencing new table a
 create or replace trigger arrive after insert on dead_letter
 	for each row execute function on_dead_letter();
 
+create or replace trigger forget_erased_output after insert on outbox_sent
+	for each row when (new.kind = 'withdrawn') execute function forget_erased_output();
+
 create or replace trigger enqueue_rollup after insert on outcome referencing new table as added
 	for each statement execute function enqueue_rollup();
 
