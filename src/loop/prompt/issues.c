@@ -94,8 +94,8 @@ static void add_wrong_span(const struct rendering *r, struct template_data *list
 	struct template_data *issues = NULL;
 
 	for (const struct flagged *flag = span->flag; flag < span->flag + span->n_flag; flag++) {
-		if ((flag->issue == last && str_eq(suggestion_for(flag), own.suggestion)) ||
-		    flag->issue->n_match > 0)
+		if (flag->issue->n_match > 0 ||
+		    (flag->issue == last && str_eq(suggestion_for(flag), own.suggestion)))
 			continue;
 		if (!issues) {
 			struct template_data *item = template_add_object(list, NULL);
