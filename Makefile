@@ -104,7 +104,8 @@ FAKES    := $(call objects,$T,$(FAKE_C))
 included  = $(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))
 fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call included,$(1))))
 
-.PHONY: all test test-all test-external test-slow test-kafka test-model test-vendors test-debian \
+.PHONY: all test test-all test-external test-e2e test-alone test-fuzz test-kafka test-model \
+	test-vendors test-debian \
 	golden check bench bench-quality coverage demo format install deb test-package clean help lint \
 	tools unit trace property corpus smoke fuzz e2e crash kafka vendors debian FORCE
 .DELETE_ON_ERROR:
@@ -120,15 +121,23 @@ test: ## run the quick suite: unit, trace, property, fuzz corpus and main end-to
 
 test-all: ## run make test and the test targets below, except test-debian
 	scripts/install-packages --all
-	+scripts/support/run-stages test test-external test-slow
+	+scripts/support/run-stages test test-e2e test-alone test-fuzz test-external
 
 # The tests against other software mostly wait. `smoke` builds the files that they share.
 test-external: smoke
 	+scripts/support/run-stages test-vendors test-package test-model --meanwhile test-kafka
 
-test-slow: ## run the remaining end-to-end tests, the crash tests and the fuzzers
+test-e2e: ## run the remaining end-to-end tests, and the crash tests
 	scripts/install-packages
-	+tests/run fuzz e2e crash
+	+tests/run e2e crash
+
+test-alone: ## run 50 end-to-end tests, picked at random, each on its own
+	scripts/install-packages
+	+tests/run --alone 50 smoke e2e
+
+test-fuzz: ## run the fuzzers on random mutations
+	scripts/install-packages --test
+	+tests/run fuzz
 
 test-kafka: ## run the tests that need a real Apache Kafka broker
 	scripts/install-packages --all

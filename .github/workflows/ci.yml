@@ -18,11 +18,15 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
-        command: [.ci/run, make test-debian] # on Debian 12, and on a fresh Debian 13
+        # The slow tests run every week, and by hand before a release.
+        command: >-
+          ${{ fromJSON(contains(fromJSON('["schedule", "workflow_dispatch"]'), github.event_name)
+          && '["ORDER=random make test-all", "make test-debian"]'
+          || '[".ci/run"]') }}
     container:
       image: debian:12
       # --privileged: the tool sandbox needs user namespaces, and the tests on a fresh Debian mount
@@ -50,5 +54,5 @@ jobs:
         run: ${{ matrix.command }}
 
       - name: Fuzz with libFuzzer
-        if: github.event_name == 'schedule' && matrix.command == '.ci/run'
-        run: scripts/fuzz --seconds 60
+        if: github.event_name == 'schedule' && contains(matrix.command, 'test-all')
+        run: scripts/install-packages --clang && scripts/fuzz --seconds 60
