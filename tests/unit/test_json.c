@@ -159,6 +159,16 @@ static const char *const no_json[] = {
 	"--1",
 	"1-",
 	"\"\\ud83d\\ud83d\"",
+	"[01]",
+	"[1.]",
+	"[1,/**/2]",
+	"[TRUE]",
+	"[truefalse]",
+	"{\"a\":1 ,\n}",
+	"[\"a\":1]",
+	",]",
+	"1.5 1",
+	"\"\\\n\"",
 };
 
 static void invalid_json_is_refused(void **state)
@@ -181,6 +191,46 @@ static void numbers_end_at_64_bits_and_at_the_largest_double(void **state)
 	memset(digits, '1', sizeof(digits));
 	digits[1] = '.';
 	check_error((struct str){digits, sizeof(digits)}, JSON_NOT_JSON);
+}
+
+/* json-c alone would clamp these integers to 64 bits. */
+static void numbers_of_any_size_keep_their_text(void **state)
+{
+	static const char *const texts[] = {
+		"9223372036854775808", "-9223372036854775809", "1e999", "1e0000000000",
+		"[18446744073709551616,{\"a\":-18446744073709551616},1]"};
+	struct json *j;
+
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
+		struct buf b = BUF(1000);
+
+		assert_int_equal(json_read_exact(str_c(texts[i]), &j, NULL), JSON_OK);
+		json_print(j, &b);
+		assert_string_equal(b.p, texts[i]);
+		buf_release(&b);
+		json_free(j);
+	}
+	assert_int_equal(json_read_exact(STR_OF("1e1000000000"), &j, NULL), JSON_NOT_JSON);
+}
+
+/* json-c cannot tell that a number or a word has ended until it sees the next byte. */
+static void the_first_value_ends_where_its_token_ends(void **state)
+{
+	static const struct {
+		const char *text;
+		size_t n;
+		enum json_kind kind;
+	} cases[] = {{"1", 1, JSON_INT},     {"01", 1, JSON_INT},     {"1 1", 2, JSON_INT},
+		     {"null", 4, JSON_NULL}, {"truex", 4, JSON_BOOL}, {" {} /", 4, JSON_OBJECT}};
+	struct json *j;
+	size_t n;
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		assert_int_equal(json_read_first(str_c(cases[i].text), &j, &n, NULL), JSON_OK);
+		assert_int_equal(n, cases[i].n);
+		assert_int_equal(json_kind(j), cases[i].kind);
+		json_free(j);
+	}
 }
 
 static void text_that_is_not_utf8_is_named_by_its_first_byte(void **state)
@@ -216,6 +266,33 @@ static void keys_are_compared_as_they_read(void **state)
 	check_printed(
 		"{\"a\":{\"a\":{\"a\":1}},\"A\":[{\"a\":1},{\"a\":2}],\"\\u00e9\":1,\"e\\u0301\":2}",
 		"{\"a\":{\"a\":{\"a\":1}},\"A\":[{\"a\":1},{\"a\":2}],\"é\":1,\"e\xCC\x81\":2}");
+}
+
+/* json-c alone turns these into U+FFFD, because their low 16 bits look like a surrogate. */
+static void every_surrogate_pair_is_decoded(void **state)
+{
+	check_printed("\"\\ud876\\udc00\"", "\"\U0002D800\"");
+	check_printed("{\"\\ud837\\udf00\":0}", "{\"\U0001DF00\":0}");
+	check_error(STR_OF("{\"\\ud876\\udc00\":1,\"\U0002D800\":2}"), JSON_DUPLICATE_KEY);
+}
+
+static void a_duplicate_key_is_found_whatever_its_value(void **state)
+{
+	check_error(STR_OF("{\"pass\":false,\"pass\":true}"), JSON_DUPLICATE_KEY);
+	check_error(STR_OF("{\"\":null,\"\":null}"), JSON_DUPLICATE_KEY);
+	check_error(STR_OF("{\"a\" :\"\\\":}\\\\\",\"a\" :{}}"), JSON_DUPLICATE_KEY);
+	check_error(STR_OF("{\"a\":1,\"a\\u0000b\":2}"), JSON_NOT_JSON);
+}
+
+/* The kind selects the reason of a dead letter. A duplicate counts when its object closes. */
+static void the_first_error_in_the_text_is_reported(void **state)
+{
+	check_error(STR_OF("[{\"a\":1,\"a\":2},x]"), JSON_DUPLICATE_KEY);
+	check_error(STR_OF("{\"a\":1,\"a\":2}x"), JSON_DUPLICATE_KEY);
+	check_error(STR_OF("{\"a\":1,\"a\":2,}"), JSON_NOT_JSON);
+	check_error(STR_OF("[[] {\"a\":1,\"a\":2}]"), JSON_NOT_JSON);
+	check_error(STR_OF("[[] 1e400]"), JSON_NOT_JSON);
+	check_error(STR_OF("[\"\\ud83d\\ude00\" []]"), JSON_NOT_JSON);
 }
 
 /* Wraps @inside in @n_level pairs of brackets. */
@@ -254,6 +331,23 @@ static void the_number_of_values_is_limited(void **state)
 	json_free(j);
 	assert_int_equal(read_ones(JSON_VALUES_MAX, &err), JSON_NOT_JSON);
 	golden_add("an array of 10,000 ones", err.text);
+}
+
+static void keys_do_not_count_as_values(void **state)
+{
+	struct buf text = BUF(1 << 20);
+	struct json *j;
+
+	buf_puts(&text, "{\"\":0");
+	for (int i = 2; i < JSON_VALUES_MAX; i++)
+		buf_printf(&text, ",\"%d\":0", i);
+	buf_puts(&text, "}");
+	assert_int_equal(json_read_untrusted(buf_view(&text), &j, NULL), JSON_OK);
+	json_free(j);
+	text.n--;
+	buf_puts(&text, ",\"a\":0}");
+	assert_int_equal(json_read_untrusted(buf_view(&text), &j, NULL), JSON_NOT_JSON);
+	buf_release(&text);
 }
 
 static void sixty_four_levels_and_no_more(void **state)
@@ -440,6 +534,12 @@ int main(void)
 		cmocka_unit_test(escapes_come_out_right),
 		cmocka_unit_test(keys_are_compared_as_they_read),
 		cmocka_unit_test(the_number_of_values_is_limited),
+		cmocka_unit_test(numbers_of_any_size_keep_their_text),
+		cmocka_unit_test(the_first_value_ends_where_its_token_ends),
+		cmocka_unit_test(every_surrogate_pair_is_decoded),
+		cmocka_unit_test(a_duplicate_key_is_found_whatever_its_value),
+		cmocka_unit_test(the_first_error_in_the_text_is_reported),
+		cmocka_unit_test(keys_do_not_count_as_values),
 		cmocka_unit_test(sixty_four_levels_and_no_more),
 		cmocka_unit_test(a_long_object_is_read_and_walked_in_linear_time),
 		cmocka_unit_test(getters_never_convert),

@@ -1,10 +1,10 @@
 /*
- * base/json/json.h - a strict parser and a writer for JSON (RFC 8259).
+ * base/json/json.h - strict reading and writing of JSON (RFC 8259).
  *
- * We use json-c for values, but not for parsing. Even in its strict mode, json-c accepts duplicate
- * keys, NaN, single quotes, trailing bytes, NUL bytes and overlong UTF-8. We reject all of these,
- * and also \u0000, lone surrogates and more than 64 levels of nesting. A byte order mark at the
- * start is skipped (RFC 8259, section 8.1).
+ * json-c parses the text and holds the values. Even in its strict mode, json-c accepts duplicate
+ * keys, NaN, single quotes, trailing bytes, NUL bytes and overlong UTF-8. A guard rejects all of
+ * these, and also \u0000, lone surrogates and more than 64 levels of nesting. A byte order mark at
+ * the start is skipped (RFC 8259, section 8.1).
  *
  * The root owns all values and strings of a document, which remain valid until json_free().
  */

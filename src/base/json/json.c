@@ -1,6 +1,6 @@
 /*
  * base/json/json.c - wraps json-c's values, so that no other module sees that library. json_scan.c
- * parses them, json_print.c prints them, and json_write.c writes JSON without them.
+ * guards its parser, json_print.c prints values, and json_write.c writes JSON without them.
  */
 #include "base/json/json.h"
 #include "base/core/memory.h"

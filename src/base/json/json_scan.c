@@ -1,9 +1,11 @@
 /*
- * base/json/json_scan.c - a recursive-descent parser for RFC 8259 that builds json-c's values.
+ * base/json/json_scan.c - parses JSON with json-c, behind a guard against what json-c forgives.
  *
- * The whole input is validated as UTF-8 first. Each scan_ function then parses one production of
- * the grammar. On error it records the reason and returns false, and scan_value() frees the partial
- * result. Duplicate keys are detected by sorting an object's keys when it closes.
+ * The guard checks each token, and json-c gets only text that has passed. json-c checks how the
+ * tokens fit together, decodes them and builds the values. It keeps one of two equal keys, so a
+ * text with a duplicate key yields fewer values than the guard has counted.
+ *
+ * json-c's strict mode is off: it still accepts NaN, and in 0.18 it rejects non-ASCII strings.
  */
 #include "json_scan.h"
 #include "base/core/memory.h"
@@ -13,31 +15,29 @@
 
 #include <endian.h>
 #include <limits.h>
+#include <locale.h>
 #include <math.h>
 
-enum { MAX_NUMBER_BYTES = 255, ARRAY_ITEMS = 4 /* initial capacity of an array */ };
+enum { MAX_NUMBER_BYTES = 255 };
 /* UTF-16 encodes code points from U+10000 up as a high and a low surrogate of 10 bits each. */
 enum { HIGH_FIRST = 0xD800, LOW_FIRST = 0xDC00, LOW_LAST = 0xDFFF, PAIR_FIRST = 0x10000 };
 
+/* json-c clamps an integer to 64 bits, but keeps the text of a double. So a larger integer gets
+ * this exponent, which is too long to pass the guard, and count_down() removes it again. */
+static const char BIG_MARK[] = "e1000000000";
 static const uint64_t EACH_BYTE = 0x0101010101010101;
-
-struct key {
-	struct str name; /* unescaped */
-	size_t at;	 /* offset of its opening quote */
-};
 
 _Static_assert(JSON_VALUES_MAX == 10000 && JSON_MAX_DEPTH == 64, "messages name these limits");
 
 struct scan {
 	struct str text;
-	size_t at; /* the next byte */
-	int depth;
-	struct key *key; /* of all objects that are open, the innermost last */
-	size_t n_key, cap_key;
+	size_t at;  /* the next byte for the guard */
+	size_t fed; /* the next byte for json-c */
 	int n_value, max_values;
-	bool any_number;       /* accept numbers that fit neither 64 bits nor a double */
-	struct arena *strings; /* keys and unescaped strings */
-	enum json_error error;
+	size_t n_byte;	 /* in all keys, strings and doubles, without escapes */
+	bool any_number; /* accept numbers that fit neither 64 bits nor a double */
+	struct json_tokener *tokener;
+	struct json_object *root;
 	struct err *err;
 };
 
@@ -72,17 +72,59 @@ size_t json_literal_bytes(struct str s)
 	return n;
 }
 
-static bool fail_at(struct scan *s, enum json_error error, size_t at, const char *what)
+/* ---- json-c ---- */
+
+static bool fail_at(struct scan *s, size_t at, const char *what)
 {
-	s->error = error;
-	return ERR_SET(s->err, false, "%s at byte %zu", what, at);
+	return ERR_SET(s->err, false, "%s at byte %zu",
+		       at < s->text.n ? what : "the text ends too soon", at);
 }
 
-static bool fail(struct scan *s, const char *what)
+/* Passes @piece to json-c. On error, s->at is moved to the byte that json-c rejected. */
+static bool parse(struct scan *s, struct str piece)
 {
-	return fail_at(s, JSON_NOT_JSON, s->at,
-		       s->at < s->text.n ? what : "the text ends too soon");
+	static const char *const message[] = {
+		[json_tokener_error_parse_unexpected] = "no JSON value",
+		[json_tokener_error_parse_array] = "no ',' or ']'",
+		[json_tokener_error_parse_object_key_name] = "no key in quotes",
+		[json_tokener_error_parse_object_key_sep] = "no ':' after a key",
+		[json_tokener_error_parse_object_value_sep] = "no ',' or '}'",
+		[json_tokener_error_parse_string] = "unknown escape"};
+
+	s->root = json_tokener_parse_ex(s->tokener, piece.p, (int)piece.n);
+	const enum json_tokener_error error = json_tokener_get_error(s->tokener);
+	const size_t end = json_tokener_get_parse_end(s->tokener);
+
+	if (error == json_tokener_continue || (error == json_tokener_success && end == piece.n))
+		return true;
+	if (error >= sizeof(message) / sizeof(*message) || !message[error])
+		BUG("json-c stopped early (%s): out of memory?", json_tokener_error_desc(error));
+	s->at = s->fed + end;
+	return fail_at(s, s->at, message[error]);
 }
+
+/* Parses the text up to s->at, with the bytes from @from on replaced by @instead. */
+static bool feed(struct scan *s, size_t from, const char *instead)
+{
+	if (!parse(s, str_sub(s->text, s->fed, from - s->fed)))
+		return false;
+	s->fed = s->at;
+	return !*instead || parse(s, str_c(instead));
+}
+
+/* Reports the guard's error at byte @at, unless json-c finds an earlier one. */
+static bool reject(struct scan *s, size_t at, const char *what)
+{
+	return feed(s, s->at, "") && fail_at(s, at, what);
+}
+
+/* Rejects the next byte. json-c gets one that fits nowhere, so it reports what it expected. */
+static bool reject_stray(struct scan *s)
+{
+	return feed(s, s->at, " ") && parse(s, STR_OF("?"));
+}
+
+/* ---- the guard ---- */
 
 /* Returns the next byte, or 0 at the end. NUL is never valid in JSON, so both cases fail. */
 static char peek(const struct scan *s)
@@ -113,355 +155,245 @@ static size_t skip_digits(struct scan *s)
 	return s->at - from;
 }
 
-static bool scan_word(struct scan *s, const char *word)
+static bool take_word(struct scan *s, const char *word)
 {
 	if (!str_starts(str_sub(s->text, s->at, s->text.n), word))
-		return fail(s, "no JSON value");
+		return false;
 	s->at += strlen(word);
 	return true;
 }
 
-/* Returns NULL if the number is out of range. A double keeps its text, for json_number(). */
-static struct json_object *number_of(struct scan *s, struct str number, bool is_int)
+static bool scan_number(struct scan *s)
 {
-	struct decimal unused;
-	int64_t value = 0;
-	double real = INFINITY;
-
-	if (is_int && (str_is(number, "-0") || str_to_int(number, INT64_MIN, INT64_MAX, &value)))
-		return mem_must(json_object_new_int64(value));
-	if (!decimal_read(number, &unused))
-		return NULL;
-	struct str text = arena_str(s->strings, number);
-	if (!is_int && number.n <= MAX_NUMBER_BYTES)
-		real = strtod(text.p, NULL);
-	if (!isfinite(real) && !s->any_number)
-		return NULL;
-	return mem_must(json_object_new_double_s(real, text.p));
-}
-
-static bool scan_number(struct scan *s, struct json_object **out)
-{
-	size_t from = s->at;
-	bool is_int = true;
+	const size_t from = s->at;
+	char copy[MAX_NUMBER_BYTES + 1] = "";
+	struct decimal decimal;
+	int64_t unused;
 
 	take(s, '-');
 	if (!take(s, '0') && skip_digits(s) == 0)
-		return fail(s, "no digit");
-	if (take(s, '.')) {
-		is_int = false;
-		if (skip_digits(s) == 0)
-			return fail(s, "no digit after the point");
-	}
+		return reject(s, s->at, "no digit");
+	const size_t int_end = s->at;
+	if (take(s, '.') && skip_digits(s) == 0)
+		return reject(s, s->at, "no digit after the point");
 	if (take(s, 'e') || take(s, 'E')) {
-		is_int = false;
 		if (!take(s, '+'))
 			take(s, '-');
 		if (skip_digits(s) == 0)
-			return fail(s, "no digit in the exponent");
+			return reject(s, s->at, "no digit in the exponent");
 	}
-	*out = number_of(s, str_sub(s->text, from, s->at - from), is_int);
-	if (!*out)
-		return fail_at(s, JSON_NOT_JSON, from, "number out of range");
-	return true;
+	const struct str number = str_sub(s->text, from, s->at - from);
+	const bool is_int = s->at == int_end;
+
+	if (is_int && (str_is(number, "-0") || str_to_int(number, INT64_MIN, INT64_MAX, &unused)))
+		return true;
+	const bool ok = s->any_number || (!is_int && number.n <= MAX_NUMBER_BYTES &&
+					  isfinite(strtod(memcpy(copy, number.p, number.n), NULL)));
+	if (!ok || !decimal_read(number, &decimal))
+		return reject(s, from, "number out of range");
+	s->n_byte += number.n;
+	return !is_int || feed(s, s->at, BIG_MARK);
 }
 
-/* Consumes the four digits after "\u". */
-static bool take_hex4(struct scan *s, uint32_t *unit)
+/* Consumes "\u" and four hexadecimal digits. Returns their value, or -1 if they are not there. */
+static int take_unit(struct scan *s)
 {
 	uint8_t byte[2];
 
-	if (!hex_read(str_sub(s->text, s->at, 4), byte, sizeof(byte)))
-		return fail(s, "no four hexadecimal digits");
-	*unit = (uint32_t)byte[0] << 8 | byte[1];
+	if (!hex_read(str_sub(s->text, s->at + 2, 4), byte, sizeof(byte)) || !take_word(s, "\\u"))
+		return -1;
 	s->at += 4;
-	return true;
+	return byte[0] << 8 | byte[1];
 }
 
-static size_t encode_utf8(uint32_t c, char out[4])
+/* json-c rejects unknown escapes, but accepts \u0000 and lone surrogates. */
+static bool scan_escape(struct scan *s)
 {
-	size_t n = c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
-	static const unsigned char lead[] = {0, 0, 0xC0, 0xE0, 0xF0};
+	const size_t from = s->at;
+	int c = take_unit(s);
 
-	for (size_t i = n; i-- > 1; c >>= 6)
-		out[i] = (char)(0x80 | (c & 0x3F));
-	out[0] = (char)(lead[n] | c);
-	return n;
-}
-
-/* Consumes what follows "\u", and the second escape of a surrogate pair. Writes it as UTF-8. */
-static bool take_unicode(struct scan *s, char out[4], size_t *n)
-{
-	size_t from = s->at - 2;
-	uint32_t c, low;
-
-	if (!take_hex4(s, &c))
-		return false;
-	if (c == 0)
-		return fail_at(s, JSON_NOT_JSON, from, "\\u0000 is not allowed");
-	if (c >= HIGH_FIRST && c < LOW_FIRST) {
-		if (!take(s, '\\') || !take(s, 'u'))
-			return fail_at(s, JSON_NOT_JSON, from, "lone surrogate");
-		if (!take_hex4(s, &low))
-			return false;
-		if (low < LOW_FIRST || low > LOW_LAST)
-			return fail_at(s, JSON_NOT_JSON, from, "lone surrogate");
-		c = PAIR_FIRST + ((c - HIGH_FIRST) << 10) + (low - LOW_FIRST);
-	} else if (c >= LOW_FIRST && c <= LOW_LAST) {
-		return fail_at(s, JSON_NOT_JSON, from, "lone surrogate");
-	}
-	*n = encode_utf8(c, out);
-	return true;
-}
-
-/* Consumes what follows a backslash, and writes the *n bytes that it represents. */
-static bool take_escape(struct scan *s, char out[4], size_t *n)
-{
-	static const char byte_of[] = {
-		['"'] = '"',  ['\\'] = '\\', ['/'] = '/',  ['b'] = '\b', ['f'] = '\f',
-		['n'] = '\n', ['r'] = '\r',  ['t'] = '\t', ['u'] = 'u'};
-	unsigned char c = (unsigned char)peek(s);
-	char byte = c < sizeof(byte_of) ? byte_of[c] : '\0';
-
-	if (!byte)
-		return fail(s, "unknown escape");
-	s->at++;
-	if (c == 'u')
-		return take_unicode(s, out, n);
-	out[0] = byte;
-	*n = 1;
-	return true;
-}
-
-/* Validates a string and moves past its closing quote. Sets *escaped if it has an escape. */
-static bool walk_string(struct scan *s, bool *escaped)
-{
-	char unused[4];
-	size_t n;
-
-	*escaped = false;
-	for (s->at++; !take(s, '"');) {
-		s->at += json_literal_bytes(str_sub(s->text, s->at, s->text.n));
-		if (take(s, '\\')) {
-			*escaped = true;
-			if (!take_escape(s, unused, &n))
-				return false;
-		} else if ((unsigned char)peek(s) < 0x20) {
-			return fail(s, "control character in a string");
-		}
-	}
-	return true;
-}
-
-/* @inside has passed walk_string(). The result is never longer than the input. */
-static struct str unescape(struct scan *s, struct str inside)
-{
-	struct scan in = {.text = inside};
-	char *p = arena_alloc(s->strings, inside.n + 4), *end = p;
-
-	while (in.at < inside.n) {
-		size_t n;
-		if (!take(&in, '\\')) {
-			n = json_literal_bytes(str_sub(inside, in.at, inside.n));
-			memcpy(end, inside.p + in.at, n);
-			in.at += n;
-		} else if (!take_escape(&in, end, &n)) {
-			BUG("invalid escape in a validated string");
-		}
-		end += n;
-	}
-	return (struct str){p, (size_t)(end - p)};
-}
-
-static bool scan_string(struct scan *s, struct str *out)
-{
-	size_t from = s->at + 1;
-	bool escaped;
-
-	if (!walk_string(s, &escaped))
-		return false;
-	*out = str_sub(s->text, from, s->at - from - 1);
-	if (escaped)
-		*out = unescape(s, *out);
-	return true;
-}
-
-static bool scan_key(struct scan *s, struct str *name)
-{
-	size_t from = s->at;
-
-	if (peek(s) != '"')
-		return fail(s, "no key in quotes");
-	if (!scan_string(s, name))
-		return false;
-	*name = arena_str(s->strings, *name); /* json-c needs a C string */
-	mem_grow(s->key, s->n_key, s->cap_key);
-	s->key[s->n_key++] = (struct key){*name, from};
-	return true;
-}
-
-static int by_name(const void *a, const void *b)
-{
-	const struct key *x = a, *y = b;
-	int order = str_cmp(x->name, y->name);
-
-	return order ? order : (x->at > y->at) - (x->at < y->at);
-}
-
-/* Checks the keys of the closing object, which start at @first, for duplicates and pops them. */
-static bool keys_differ(struct scan *s, size_t first)
-{
-	size_t n = s->n_key - first;
-
-	s->n_key = first;
-	if (n < 2)
+	if (c < 0) {
+		s->at++;
+		s->n_byte += take(s, '"') || take(s, '\\'); /* any other byte counts as a literal */
 		return true;
-	struct key *key = s->key + first;
-	qsort(key, n, sizeof(*key), by_name);
-	for (size_t i = 1; i < n; i++) {
-		if (!str_eq(key[i - 1].name, key[i].name))
-			continue;
-		s->error = JSON_DUPLICATE_KEY;
-		return ERR_SET(s->err, false,
-			       "at byte %zu a second key of one object has the name '%.*s'",
-			       key[i].at, STR_ARG(key[i].name));
 	}
-	return true;
+	s->n_byte += c < 0x80 ? 1 : c < 0x800 ? 2 : c >= HIGH_FIRST && c <= LOW_LAST ? 4 : 3;
+	if (c < HIGH_FIRST || c > LOW_LAST)
+		return c != 0 || reject(s, from, "\\u0000 is not allowed");
+	const int low = take_unit(s);
+	if (c >= LOW_FIRST || low < LOW_FIRST || low > LOW_LAST)
+		return reject(s, from, "lone surrogate");
+	/* json-c mistakes code points such as U+2D800 for surrogates, so it gets UTF-8. */
+	c = PAIR_FIRST + ((c - HIGH_FIRST) << 10) + (low - LOW_FIRST);
+	const uint8_t utf8[] = {0xF0 | c >> 18, 0x80 | (c >> 12 & 0x3F), 0x80 | (c >> 6 & 0x3F),
+				0x80 | (c & 0x3F), 0};
+	return feed(s, from, (const char *)utf8);
 }
 
-static bool scan_value(struct scan *s, struct json_object **out);
-
-static bool scan_member(struct scan *s, struct json_object *object)
+static bool scan_string(struct scan *s)
 {
-	struct json_object *value;
-	struct str name;
+	for (;;) {
+		const size_t n = json_literal_bytes(str_sub(s->text, s->at, s->text.n));
 
-	skip_space(s);
-	if (!scan_key(s, &name))
-		return false;
-	skip_space(s);
-	if (!take(s, ':'))
-		return fail(s, "no ':' after a key");
-	if (!scan_value(s, &value))
-		return false;
-	/* json-c need not look for the key, because keys_differ() will find a duplicate. */
-	if (json_object_object_add_ex(object, name.p, value, JSON_C_OBJECT_ADD_KEY_IS_NEW))
-		BUG("out of memory");
-	return true;
-}
-
-static bool scan_item(struct scan *s, struct json_object *array)
-{
-	struct json_object *value;
-
-	if (!scan_value(s, &value))
-		return false;
-	if (json_object_array_add(array, value))
-		BUG("out of memory");
-	return true;
-}
-
-/* Scans an array or an object. @bracket is the one that closes it. */
-static bool scan_nest(struct scan *s, char bracket, struct json_object *into)
-{
-	size_t first_key = s->n_key;
-
-	if (s->depth == JSON_MAX_DEPTH)
-		return fail(s, "more than 64 levels");
-	s->depth++;
-	s->at++;
-	skip_space(s);
-	if (!take(s, bracket)) {
-		do {
-			if (bracket == '}' ? !scan_member(s, into) : !scan_item(s, into))
-				return false;
-		} while (take(s, ','));
-		if (!take(s, bracket))
-			return fail(s, bracket == '}' ? "no ',' or '}'" : "no ',' or ']'");
+		s->at += n;
+		s->n_byte += n;
+		if (peek(s) != '\\')
+			return take(s, '"') || reject(s, s->at, "control character in a string");
+		if (!scan_escape(s))
+			return false;
 	}
-	s->depth--;
-	return keys_differ(s, first_key);
 }
 
-/* The first byte determines the kind. The caller must free *out even after a failure. */
-static bool scan_kind(struct scan *s, struct json_object **out)
+/* Checks a token that begins a value or a key. */
+static bool scan_start(struct scan *s, int *depth)
 {
 	const char c = peek(s);
-	struct str string;
 
-	switch (c) {
-	case '{':
-		*out = mem_must(json_object_new_object());
-		return scan_nest(s, '}', *out);
-	case '[':
-		*out = mem_must(json_object_new_array_ext(ARRAY_ITEMS));
-		return scan_nest(s, ']', *out);
-	case '"':
-		if (!scan_string(s, &string))
-			return false;
-		*out = mem_must(json_object_new_string_len(string.p, (int)string.n));
-		return true;
-	case 't':
-	case 'f':
-		*out = mem_must(json_object_new_boolean(c == 't'));
-		return scan_word(s, c == 't' ? "true" : "false");
-	case 'n':
-		return scan_word(s, "null");
-	default:
-		if (c == '-' || (c >= '0' && c <= '9'))
-			return scan_number(s, out);
-		return fail(s, "no JSON value");
-	}
-}
-
-/* Parses a value and the whitespace around it. */
-static bool scan_value(struct scan *s, struct json_object **out)
-{
-	*out = NULL;
-	skip_space(s);
 	if (s->n_value++ == s->max_values)
-		return fail(s, "more than 10000 values");
-	if (!scan_kind(s, out)) {
-		json_object_put(*out);
+		return reject(s, s->at, "more than 10000 values");
+	if (take(s, '"'))
+		return scan_string(s);
+	if (take(s, '{') || take(s, '['))
+		return ++*depth <= JSON_MAX_DEPTH || reject(s, s->at - 1, "more than 64 levels");
+	if (c != '-' && (c < '0' || c > '9'))
+		return take_word(s, "true") || take_word(s, "false") || take_word(s, "null") ||
+		       reject_stray(s);
+	if (!scan_number(s))
 		return false;
-	}
-	skip_space(s);
-	return true;
+	skip_space(s); /* Only a separator may follow, or json-c would read 01 as one number. */
+	return *depth == 0 || peek(s) == ',' || peek(s) == ']' || peek(s) == '}' || reject_stray(s);
 }
 
-static bool scan_text(struct scan *s, struct json_object **out, size_t *n)
+/* Parses one value into s->root. */
+static bool scan_value(struct scan *s)
 {
-	size_t valid = utf8_valid_prefix(s->text);
+	int depth = 0;
 
-	if (valid < s->text.n)
-		return fail_at(s, JSON_NOT_UTF8, valid, "not UTF-8");
-	if (str_starts(s->text, UTF8_BOM))
-		s->at = strlen(UTF8_BOM);
+	do {
+		skip_space(s);
+		if (take(s, ':')) {
+			s->n_value--; /* that string was a key */
+		} else if (take(s, ',')) {
+			skip_space(s);
+			if (depth > 0 && (peek(s) == ']' || peek(s) == '}'))
+				return reject_stray(s);
+		} else if (take(s, ']') || take(s, '}')) {
+			depth--;
+		} else if (!scan_start(s, &depth)) {
+			return false;
+		}
+	} while (depth > 0);
+	/* json-c waits for the byte after a number or a word. */
+	return feed(s, s->at, "") &&
+	       (json_tokener_get_error(s->tokener) == json_tokener_success || feed(s, s->at, " "));
+}
+
+/* ---- duplicate keys ---- */
+
+/* Subtracts the values and bytes in @o from the guard's counts, and removes each BIG_MARK. */
+static void count_down(struct scan *s, struct json_object *o)
+{
+	const enum json_type type = json_object_get_type(o);
+
+	s->n_value--;
+	if (type == json_type_string) {
+		s->n_byte -= (size_t)json_object_get_string_len(o);
+	} else if (type == json_type_double) {
+		char *text = json_object_get_userdata(o);
+		if (str_ends(str_c(text), STR_OF(BIG_MARK)))
+			text[strlen(text) - strlen(BIG_MARK)] = '\0';
+		s->n_byte -= strlen(text);
+	} else if (type == json_type_array) {
+		for (size_t i = json_object_array_length(o); i-- > 0;)
+			count_down(s, json_object_array_get_idx(o, i));
+	} else if (type == json_type_object) {
+		for (const struct lh_entry *e = json_object_get_object(o)->head; e; e = e->next) {
+			s->n_byte -= strlen(lh_entry_k(e));
+			count_down(s, lh_entry_v(e));
+		}
+	}
+}
+
+/* Reads up to the end of the current object, and reports the first object that closes with a
+ * duplicate key. The text must be valid, but may be cut off. This is slow, so it is only used to
+ * explain a rejection. */
+static bool find_duplicate(struct scan *s)
+{
+	struct json_object *seen = mem_must(json_object_new_object()), *key;
+	struct err second = {0};
+	size_t from = 0;
+	bool found = false;
+
+	while (!found && peek(s) && peek(s) != '}') {
+		if (take(s, '{')) {
+			found = find_duplicate(s);
+		} else if (peek(s) == '"') {
+			for (from = s->at++; peek(s) && !take(s, '"');)
+				s->at += peek(s) == '\\' ? 2 : 1;
+		} else if (s->text.p[s->at++] == ':' && !second.text[0]) {
+			const struct str quoted = str_sub(s->text, from, s->at - 1 - from);
+			if (json_scan(quoted, 1, false, &key, NULL, NULL) != JSON_OK)
+				BUG("invalid key in a valid text");
+			const char *name = json_object_get_string(key);
+			if (json_object_object_get_ex(seen, name, NULL))
+				err_set(&second, ST_INVALID,
+					"at byte %zu a second key of one object has the name '%s'",
+					from, name);
+			if (json_object_object_add(seen, name, key))
+				BUG("out of memory");
+		}
+	}
+	json_object_put(seen);
+	return found ||
+	       (take(s, '}') && second.text[0] && ERR_SET(s->err, true, "%s", second.text));
+}
+
+static enum json_error scan_text(struct scan *s, struct json_object **out, size_t *n)
+{
+	const size_t n_valid = utf8_valid_prefix(s->text);
+
+	if (n_valid < s->text.n)
+		return ERR_SET(s->err, JSON_NOT_UTF8, "not UTF-8 at byte %zu", n_valid);
+	take_word(s, UTF8_BOM);
 	skip_space(s);
 	if (s->at == s->text.n)
-		return fail_at(s, JSON_EMPTY, s->at, "no value");
-	if (!scan_value(s, out))
-		return false;
-	if (n)
-		*n = s->at;
-	if (n || s->at == s->text.n)
-		return true;
-	json_object_put(*out);
-	return fail(s, "more after the value");
+		return ERR_SET(s->err, JSON_EMPTY, "no value at byte %zu", s->at);
+	s->fed = s->at;
+
+	bool ok = scan_value(s);
+	if (ok) {
+		skip_space(s);
+		ok = n || s->at == s->text.n || fail_at(s, s->at, "more after the value");
+		count_down(s, s->root);
+	}
+	if (ok && s->n_value == 0 && s->n_byte == 0) {
+		*out = s->root;
+		if (n)
+			*n = s->at;
+		return JSON_OK;
+	}
+	json_object_put(s->root);
+	if (find_duplicate(&(struct scan){.text = str_sub(s->text, 0, s->at), .err = s->err}))
+		return JSON_DUPLICATE_KEY;
+	if (ok) /* When an allocation fails, json-c 0.16 silently drops a member or some bytes. */
+		BUG("json-c lost a part of the text: out of memory?");
+	return JSON_NOT_JSON;
 }
 
 enum json_error json_scan(struct str text, int max_values, bool any_number,
 			  struct json_object **out, size_t *n, struct err *err)
 {
+	/* json-c copies the thread's locale on each call, which is free only for the C locale. */
+	locale_t before = uselocale(mem_must(newlocale(LC_ALL_MASK, "C", NULL)));
+	/* For json-c, the items of the innermost array or object are one more level. */
 	struct scan s = {.text = text,
 			 .max_values = max_values,
 			 .any_number = any_number,
-			 .strings = arena_new(),
-			 .err = err,
-			 .error = JSON_OK};
+			 .tokener = mem_must(json_tokener_new_ex(JSON_MAX_DEPTH + 1)),
+			 .err = err};
+	const enum json_error error = scan_text(&s, out, n);
 
-	(void)scan_text(&s, out, n);
-	arena_free(s.strings);
-	free(s.key);
-	return s.error;
+	json_tokener_free(s.tokener);
+	freelocale(uselocale(before));
+	return error;
 }

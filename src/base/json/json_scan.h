@@ -1,5 +1,5 @@
 /*
- * base/json/json_scan.h - the JSON parser. Other modules use it through base/json/json.h.
+ * base/json/json_scan.h - json-c's parser behind our guard. Other modules use base/json/json.h.
  */
 #ifndef BASE_JSON_SCAN_H
 #define BASE_JSON_SCAN_H
