@@ -35,7 +35,7 @@ checks:
   - {name: across, type: regex, match: false, pattern: '(?s)surely.*?doubled',
      describe: Do not guess.}
   - {name: cells, type: regex, match: false, pattern: 'late \| unpaid', describe: Give one status.}
-  - {name: markup, type: regex, match: false, pattern: 'excess', describe: Remove the cell.}
+  - {name: markup, type: regex, match: false, pattern: 'excess', describe: Remove the note.}
   - {type: grounding}
 """
 FILLER = (
@@ -61,7 +61,9 @@ It has doubled [S2].
 |---|--:|---|---|---|
 | A-17 | $1,200.00 | late | unpaid | Accounts receivable |
 | A-19 | $15.00 | due | void | Legal |
-| A-18 | $80.00 | early | paid | Procurement | excess |
+| A-18 | $80.00 | early | paid | Procurement |
+
+[note]: #excess
 
 > Payment runs are weekly.
 
@@ -354,7 +356,7 @@ def test_the_job_page_marks_an_edit_in_place(stack, ui, browser):
     set_undo_seconds(stack, 0)
     ana = ui.person("ana")
     edit = DOCUMENT.replace("surely **grown a lot**", "**risen**").replace("late |", "overdue |")
-    edit = re.sub(r" excess \||\| A-19.*\n|### Invoices\n\n|- Orders.*\n", "", edit)
+    edit = re.sub(r"\[note.*\n\n|\| A-19.*\n|### Invoices\n\n|- Orders.*\n", "", edit)
     answer = ana.decide(ana.get(f"/review/{number}"), "edit", **{"field.text": edit})
     assert answer.status == 303, answer.text
     for is_phone in (False, True):
@@ -363,7 +365,7 @@ def test_the_job_page_marks_an_edit_in_place(stack, ui, browser):
         picture(tab, f"job-{is_phone}")
     assert texts(tab, ".timeline td > :is(del, ins)")[:2] == ["late", "overdue"]
     assert [texts(tab, f".timeline {tag}.deleted") for tag in ("p", "td")] == [
-        ["Orders are stable\n", "Invoices\n"],
+        ["Orders are stable\n", "Invoices\n", "[note]: #excess\n\n"],
         ["A-19 · $15.00 · due · void · Legal\n"],
     ]
     assert "risen" in texts(tab, ".timeline strong ins")

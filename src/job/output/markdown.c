@@ -38,15 +38,16 @@ static bool has_tag(struct str source)
 	for (int64_t at = 0; (at = str_find(source, STR_OF("<"), (size_t)at) + 1) > 0;) {
 		size_t end = (size_t)at;
 
-		while (end < source.n && isalnum((unsigned char)source.p[end]))
+		while (end < source.n && (isalnum((unsigned char)source.p[end]) ||
+					  (source.p[end] == '-' && end > (size_t)at)))
 			end++;
-		if (end > (size_t)at && text_is_among(text_at(source, end), " \t\n/>"))
+		if (text_is_among(text_at(source, end), end > (size_t)at ? " \t\r\n\f/>" : "!?"))
 			return true;
 	}
 	return false;
 }
 
-/* The parser drops definitions and surplus cells, but an exported Markdown file has them. */
+/* The parser drops definitions, but an exported Markdown file has them. */
 static bool has_dropped_html(struct str text, struct markdown_pieces all)
 {
 	int64_t at = 0;
@@ -61,6 +62,23 @@ static bool has_dropped_html(struct str text, struct markdown_pieces all)
 		at = span_end(p->span);
 	}
 	return has_tag(str_sub(text, (size_t)at, text.n));
+}
+
+/* The parser drops the cells that a table's header has no column for. Another parser may not take
+ * those lines for a table, and then displays what no check has read. */
+static bool has_surplus_cell(struct str text, struct markdown_pieces all)
+{
+	for (const struct markdown_piece *p = all.piece; p < all.piece + all.n; p++) {
+		if (p->kind != MARKDOWN_END || strcmp(p->tag, "tr") != 0)
+			continue;
+		size_t at = (size_t)p->span.at;
+
+		while (text_is_among(text_at(text, at), " \t|*_~>"))
+			at++;
+		if (at < text.n && !text_is_among(text_at(text, at), "\r\n"))
+			return true;
+	}
+	return false;
 }
 
 /* Whether the text has a directional override, or an embedding or isolate that reaches beyond its
@@ -100,6 +118,8 @@ static enum message_id defect_of(struct arena *a, struct frame frame, struct str
 		return MSG_raw_html;
 	if (!pieces.piece)
 		return MSG_complex_markdown;
+	if (has_surplus_cell(text, pieces))
+		return MSG_surplus_cell;
 	if (reorders_text(pieces))
 		return MSG_reordered_text;
 	if (!markdown_is_contained(frame.before, text, frame.after) ||
