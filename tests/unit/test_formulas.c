@@ -381,11 +381,21 @@ static void factors_cannot_invent_an_amount(void **state)
 		{"$66.99", "$66.99=seat + seat / seat * 17", "no_formula"},
 		{"$187", "$187=seat / seat * 11 * 17", "no_formula"},
 		{"$999", "$999=seat ~ 999", "wrong_result"},
+		{"$61.48", "$61.48=seat ~ 15.37", "wrong_result"},
+		{"$60", "$60=seat ~ 15", "wrong_result"},
 		{"$3,115", "$3,115=seats * 89", "no_formula"},
 		{"$54.99", "$54.99=seat * 1.13", "wrong_result"},
 	};
 
 	assert_all(examples, COUNT(examples));
+}
+
+static void a_duration_is_not_an_amount_without_its_unit(void **state)
+{
+	start_job(UNTYPED, "{'task': 'The fee is 25. Pay within 30 days.'}");
+	assert_int_equal(check_started("A fee of $25.00 applies.", STR_OF("")).n_failed, 0);
+	assert_int_equal(check_started("A fee of $30.00 applies.", STR_OF("")).n_failed, 1);
+	assert_int_equal(check_started("A fee of 30% applies.", STR_OF("")).n_failed, 1);
 }
 
 static void the_cells_of_a_source_are_copied_with_their_unit(void **state)
@@ -446,6 +456,7 @@ int main(void)
 		cmocka_unit_test(a_contradiction_lasts_until_it_is_corrected),
 		cmocka_unit_test(rounding_signs_scales_and_factors_reach_the_critic),
 		cmocka_unit_test(factors_cannot_invent_an_amount),
+		cmocka_unit_test(a_duration_is_not_an_amount_without_its_unit),
 		cmocka_unit_test(the_cells_of_a_source_are_copied_with_their_unit),
 		cmocka_unit_test(hostile_formulas_fail_quickly),
 	};

@@ -435,6 +435,18 @@ static struct evaluation evaluate_in_any_scale(struct calculator *c, struct str 
 	return unscaled.p ? evaluate(c, unscaled, figure) : whole;
 }
 
+/* People round to steps such as 0.05, 0.25 and 100. Any other could make a result any amount. */
+static bool is_round_step(struct str step)
+{
+	static const char *const digits[] = {"1", "2", "2.5", "25", "5", NULL};
+
+	while (step.n && strchr("0.", step.p[0]))
+		step = str_sub(step, 1, step.n);
+	while (step.n && step.p[step.n - 1] == '0')
+		step.n--;
+	return str_among(step, digits) >= 0;
+}
+
 struct evaluation formula_evaluate(struct calculator *c, struct str written,
 				   const struct reading *figure)
 {
@@ -449,7 +461,8 @@ struct evaluation formula_evaluate(struct calculator *c, struct str written,
 		return e;
 	struct scanner scanner = scanner_of(c->a, known_vocabulary(c->checked->evidence), step);
 
-	if (scan_next(&scanner, &found) && found.reading[0].kind <= READING_MONEY) {
+	if (scan_next(&scanner, &found) && found.reading[0].kind <= READING_MONEY &&
+	    is_round_step(found.reading[0].value)) {
 		e.step = rational_of_decimal(c->a, found.reading[0].value);
 		e.shown =
 			arena_printf(c->a, "%s ~ %.*s", e.shown.p, STR_ARG(found.reading[0].value));

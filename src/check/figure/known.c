@@ -454,7 +454,8 @@ bool known_has_bare(struct evidence *e, const struct reading *amount)
 	struct known_figure known;
 
 	for (size_t i = 0; known_figure(e, amount, i, &known); i++)
-		if (known.reading->kind == READING_NUMBER)
+		if (known.reading->kind == READING_NUMBER &&
+		    !(known.reading->durations & ~NO_DURATION))
 			return true;
 	return false;
 }

@@ -34,7 +34,8 @@ struct known_figure {
 bool known_figure(struct evidence *, const struct reading *wanted, size_t i,
 		  struct known_figure *out);
 
-/* Whether the job has the value of an amount without a currency or a percent sign. */
+/* Whether the job has the value of an amount without a currency or a percent sign, and not as a
+ * duration. */
 bool known_has_bare(struct evidence *, const struct reading *amount);
 
 /* Returns a bit for each weekday on which a date can fall, or 0 if there is no such day. A year
