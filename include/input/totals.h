@@ -1,5 +1,5 @@
 /*
- * input/totals.h - finds the signs that a row without an id is a total of the rows above it.
+ * input/totals.h - finds the signs that a row is a total of the rows above it.
  *
  * A label can be in any language, and an item can be called "Total Care", so the figures are added
  * up too. No sign is proof by itself, and groups.c weighs them.
@@ -22,6 +22,8 @@ struct totals {
 	} column[TOTALS_COLUMNS_MAX];
 	int n_column;
 	int64_t n_group;
+	bool is_group_empty;
+	int n_phrase; /* the cells of the row above that are like "Grand Total" or "Grand Hotel" */
 };
 
 struct total_signs {
@@ -32,7 +34,8 @@ struct total_signs {
 
 /* Call this before a row whose id differs from that of the row above. */
 void totals_begin_group(struct totals *);
-/* Adds the next row and returns its signs. A row with an id has a sum only with a label. */
+/* Adds the next row and returns its signs. Without a label, a row with an id can only be the
+ * sum of the file. */
 struct total_signs totals_add(struct totals *, const struct json *row, bool has_id);
 
 /* Whether the cell begins with a word such as "Total". */

@@ -240,6 +240,8 @@ static bool is_surely_total(const struct groups *g, const struct spooled_row *ro
 {
 	if (row->signs.has_label)
 		return row->signs.sums_group || row->signs.sums_file;
+	if (!row->is_doubtful) /* a footer, with the id filled in from above */
+		return row->signs.sums_file && row->at == g->last_id_at;
 	return row->signs.sums_file && row->at > g->last_id_at && !g->input->continuation_rows;
 }
 
@@ -296,10 +298,12 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 	for (row = first; row != *next && reason == DEAD_NONE; row = row->next)
 		if (row->is_doubtful && !is_surely_total(g, row))
 			reason = check_doubtful(g, a, row, &part, err);
-		else if (!row->is_doubtful && row->signs.has_label && is_surely_total(g, row))
-			reason = ERR_CODE(err, DEAD_conflict, "total_row",
-					  "row %lld is a total, and not an item; delete that row",
-					  (long long)row->no);
+		else if (!row->is_doubtful && is_surely_total(g, row))
+			reason = ERR_CODE(
+				err, DEAD_conflict, "total_row",
+				"row %lld is the total of the rows above it; delete it, or move it "
+				"up if it is an item",
+				(long long)row->no);
 		else if (!row->is_doubtful && may_be_subtotal(g, row))
 			reason = reject_for(g, row, err);
 	while (part.n > 0)

@@ -76,6 +76,7 @@ static struct column_sum *column_named(struct totals *t, struct str name)
 void totals_begin_group(struct totals *t)
 {
 	t->n_group++;
+	t->is_group_empty = true;
 	for (int i = 0; i < t->n_column; i++)
 		t->column[i].group = 0;
 }
@@ -86,6 +87,7 @@ struct total_signs totals_add(struct totals *t, const struct json *row, bool has
 	struct total_signs signs = {0};
 	double figure[TOTALS_COLUMNS_MAX] = {0}, largest = 0;
 	bool has_amount = false;
+	int n_phrase = 0;
 	const struct json *value;
 	struct str name;
 
@@ -95,9 +97,10 @@ struct total_signs totals_add(struct totals *t, const struct json *row, bool has
 		const struct column_sum *sum = own != 0 ? column_named(t, name) : NULL;
 
 		signs.has_value |= cell.n > 0;
-		/* A row with an id may be that of the Grand Hotel. */
-		signs.has_label |= cell.n && is_total_label(text_trim(cell)) &&
-				   !(has_id && str_has(text_trim(cell), " "));
+		if (cell.n && is_total_label(text_trim(cell))) {
+			n_phrase += str_has(text_trim(cell), " ");
+			signs.has_label |= !has_id || !str_has(text_trim(cell), " ");
+		}
 		if (!sum)
 			continue;
 		figure[sum - t->column] = own;
@@ -112,8 +115,14 @@ struct total_signs totals_add(struct totals *t, const struct json *row, bool has
 		signs.sums_file = t->n_group > 1 && (is_sum(own, sum->file) ||
 						     is_sum(own, sum->file - sum->subtotals));
 	}
-	if (has_id && !signs.has_label)
-		signs.sums_group = signs.sums_file = false;
+	/* The Grand Hotel has its name on every row, whereas a label is new. */
+	signs.has_label |= !t->is_group_empty && n_phrase > t->n_phrase;
+	if (has_id && !signs.has_label) {
+		signs.sums_group = false;
+		signs.sums_file &= has_amount && !t->is_group_empty;
+	}
+	t->is_group_empty = false;
+	t->n_phrase = n_phrase;
 	for (int i = 0; i < t->n_column; i++) {
 		t->column[i].file += figure[i];
 		t->column[i].group += figure[i];

@@ -429,6 +429,11 @@ static void a_job_neither_gains_a_total_nor_loses_an_item(void **state)
 	ASSERT_READ(ROWS ",Total,35.00\n", ANN BO "5!missing_field\n");
 	ASSERT_READ(ROWS ",Yhteensä,\"35,00 €\"\n", ANN BO "5!missing_field\n");
 	ASSERT_READ(ROWS "Bo,Total,5.00\n", ANN "4!conflict\n");
+	ASSERT_READ(ROWS "Bo,Total due,5.00\n", ANN "4!conflict\n");
+	ASSERT_READ(ROWS "Bo,Yhteensä,35.00\n", ANN "4!conflict\n");
+	ASSERT_READ(ROWS "Grand Hotel,R-4,5.00\nGrand Hotel,R-5,5.00\n",
+		    ANN BO "5|{'id':'Grand Hotel','variables':{'open':['5.00','5.00'],"
+			   "'nos':['R-4','R-5']}}\n");
 	ASSERT_READ(ROWS "Total,All,35.00\n", ANN BO "5!conflict\n");
 	ASSERT_READ(ROWS ",R-4,7.00\n", ANN "4!missing_field\n5!missing_field\n");
 	ASSERT_READ("Who,Invoice,Open,Note\nAnn,R-1,10.00,\nAnn,R-2,20.00,\n,,,Page 1\n",
