@@ -102,7 +102,9 @@ FUZZ     := $(call programs,tests/fuzz/*.c)
 FAKE_C   := $(filter-out $(wildcard tests/unit/test_*.c),$(wildcard tests/unit/*.c))
 FAKES    := $(call objects,$T,$(FAKE_C))
 included  = $(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))
-fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call included,$(1))))
+# Every test gets runner.c, and golden.c, which it calls.
+helpers   = $(sort runner golden $(call included,$(1)))
+fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call helpers,$(1))))
 
 .PHONY: all test test-all test-external test-e2e test-alone test-fuzz test-kafka test-model \
 	test-vendors test-debian \
@@ -298,7 +300,7 @@ $(TRACE): $(call objects,$T,$(wildcard tests/trace/*.c)) $T/modules.a
 $(UNIT) $(PROPERTY) $(FUZZ): $T/%: $T/obj/tests/%.o $(FAKES) $T/modules.a
 	$(call say,LD)
 	$(Q)$(LINK_TEST) -o $@ $< $(call fakes_of,tests/$*.c) $(filter %.a,$^) \
-		$(call wraps,tests/$*.c) $(LIBS) -lcmocka $(FUZZ_ENGINE)
+		$(call wraps,tests/$*.c tests/unit/runner.c) $(LIBS) -lcmocka $(FUZZ_ENGINE)
 
 # Its fakes replace single functions of the real modules.
 $T/property/test_run: private LIBS += -Wl,--allow-multiple-definition

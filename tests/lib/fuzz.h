@@ -9,7 +9,7 @@
  *   draw from. When either runs out, the PRNG continues from a fixed state. The files in
  *   tests/fuzz/corpus/PROGRAM/TEST/ run first. scripts/fuzz lets libFuzzer look for new ones.
  *
- * TEST=name runs one test; write - for each space. CORPUS_ONLY=1 runs only the files.
+ * CORPUS_ONLY=1 runs only the files. order.h describes ONLY and ORDER.
  */
 #ifndef TESTS_LIB_FUZZ_H
 #define TESTS_LIB_FUZZ_H
@@ -18,6 +18,7 @@
 #include "base/core/buf.h"
 #include "base/os/clock.h"
 #include "base/text/text.h"
+#include "order.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -316,18 +317,6 @@ static inline int64_t fuzz_setting(const char *name, int64_t otherwise)
 	return value ? strtoll(value, NULL, 10) : otherwise;
 }
 
-/* Whether TEST is unset or names this test, with - for each space. */
-static inline bool fuzz_is_wanted(const struct fuzz_test *test)
-{
-	const char *wanted = getenv("TEST"), *name = test->name;
-
-	while (wanted && *wanted && (*wanted == *name || (*wanted == '-' && *name == ' '))) {
-		wanted++;
-		name++;
-	}
-	return !wanted || (!*wanted && !*name);
-}
-
 static inline void fuzz_round_by(const struct fuzz_test *test, struct str input)
 {
 	static const struct str line = STR("\n%%\n");
@@ -405,19 +394,23 @@ static inline int fuzz_main(const struct fuzz_test *test, int n_test, const char
 {
 	int64_t *at =
 		mmap(NULL, sizeof(*at), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	int status, n_failed = 0;
+	int status, n_wanted = 0, n_run = 0, n_failed = 0;
 	char program[64];
 
 	snprintf(program, sizeof(program), "%s", strrchr(file, '/') + 1);
 	*strrchr(program, '.') = '\0';
-	printf("1..%d\n# SEED=%lld\n", n_test, (long long)fuzz_setting("SEED", SEED_DEFAULT));
-	for (int i = 0; i < n_test; i++) {
+	for (int i = 0; i < n_test; i++)
+		n_wanted += order_is_wanted(test[i].name);
+	printf("1..%d\n# SEED=%lld\n", n_wanted, (long long)fuzz_setting("SEED", SEED_DEFAULT));
+	for (int position = 0; position < n_test; position++) {
+		const int i = (int)order_index((size_t)position, (size_t)n_test);
+
+		if (!order_is_wanted(test[i].name))
+			continue;
 		*at = -1;
 		fflush(stdout);
 		pid_t child = fork();
 		if (child == 0) {
-			if (!fuzz_is_wanted(&test[i]))
-				exit(0);
 			if (fuzz_setting("ROUND", -1) < 0)
 				fuzz_replay(&test[i], program);
 			*at = 0;
@@ -431,10 +424,10 @@ static inline int fuzz_main(const struct fuzz_test *test, int n_test, const char
 			printf("# round %lld, wait status %d\n", (long long)*at, status);
 		else if (status != 0)
 			printf("# failed on the last file listed above, wait status %d\n", status);
-		printf("%s %d - %s\n", status == 0 ? "ok" : "not ok", i + 1, test[i].name);
+		printf("%s %d - %s\n", status == 0 ? "ok" : "not ok", ++n_run, test[i].name);
 		n_failed += status != 0;
 	}
-	return n_failed > 0;
+	return !order_has_matched((size_t)n_run) || n_failed > 0;
 }
 
 #ifdef FUZZ_GUIDED
@@ -448,22 +441,22 @@ static inline int fuzz_play(const uint8_t *bytes, size_t n)
 	return 0;
 }
 
-/* Lists the tests if TEST is unset, writes seed inputs if SEEDS is set, or else runs libFuzzer. */
+/* Lists the tests if ONLY is unset, writes seed inputs if SEEDS is set, or else runs libFuzzer. */
 static inline int fuzz_drive(const struct fuzz_test *test, int n_test, int argc, char **argv)
 {
 	enum { N_SEED_ROUNDS = 300 };
 
 	for (int i = 0; i < n_test; i++) {
-		if (!getenv("TEST"))
+		if (!order_setting("ONLY"))
 			puts(test[i].name);
-		else if (fuzz_is_wanted(&test[i])) {
+		else if (order_is_wanted(test[i].name)) {
 			for (int round = 0; getenv("SEEDS") && round < N_SEED_ROUNDS; round++)
 				fuzz_round(&test[i], i, round);
 			fuzz_guided = &test[i];
 			return getenv("SEEDS") ? 0 : LLVMFuzzerRunDriver(&argc, &argv, fuzz_play);
 		}
 	}
-	return getenv("TEST") ? 1 : 0;
+	return order_setting("ONLY") ? 1 : 0;
 }
 #define FUZZ_MAIN(tests) fuzz_drive((tests), (int)(sizeof(tests) / sizeof(*(tests))), argc, argv)
 #else

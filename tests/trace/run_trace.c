@@ -6,6 +6,7 @@
  * step, and resumed there; the results must be identical. Every stop reason must be covered by a
  * trace.
  */
+#include "../lib/order.h"
 #include "../lib/replay.h"
 #include "trace.h"
 
@@ -420,35 +421,76 @@ static bool plays(const char *path, bool covered[N_STOP_REASONS])
 	return ok;
 }
 
+enum result { NOT_PLAYED, PASSED, FAILED };
+
+/* The traces to run. Each is played at most once, by whichever test needs it first. */
+struct suite {
+	char **path;
+	size_t n;
+	enum result *result;
+	bool covered[N_STOP_REASONS];
+};
+
+static bool passes(struct suite *s, size_t i)
+{
+	if (s->result[i] == NOT_PLAYED)
+		s->result[i] = plays(s->path[i], s->covered) ? PASSED : FAILED;
+	return s->result[i] == PASSED;
+}
+
+static bool each_stop_reason_ends_a_trace(struct suite *s)
+{
+	bool ok = true;
+
+	for (size_t i = 0; i < s->n; i++)
+		passes(s, i);
+	for (int i = 0; i < N_STOP_REASONS; i++) {
+		if (!s->covered[i])
+			printf("# no trace ends with %s\n", stop_reason_names[i]);
+		ok &= s->covered[i];
+	}
+	return ok;
+}
+
+static const char *test_name(const struct suite *s, size_t i)
+{
+	return i < s->n ? s->path[i] : "each stop reason ends a trace";
+}
+
 int main(int argc, char **argv)
 {
 	/* Only version 0.1.0 ended jobs for these two reasons. */
-	bool covered[N_STOP_REASONS] = {[STOP_contradiction] = true, [STOP_not_converging] = true};
-	bool all = true, all_met = true;
-	char **path = argv + 1;
-	size_t n = (size_t)argc - 1;
+	struct suite s = {.path = argv + 1,
+			  .n = (size_t)argc - 1,
+			  .covered = {[STOP_contradiction] = true, [STOP_not_converging] = true}};
+	size_t n_wanted = 0, n_run = 0;
+	bool all = true;
 	glob_t found = {0};
 
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	if (argc < 2) {
 		if (glob("tests/trace/*.trace", 0, NULL, &found) != 0)
 			case_die("no tests/trace/*.trace from here");
-		path = found.gl_pathv;
-		n = found.gl_pathc;
+		s.path = found.gl_pathv;
+		s.n = found.gl_pathc;
 	}
-	printf("1..%zu\n", n + (argc < 2));
-	for (size_t i = 0; i < n; i++) {
-		bool ok = plays(path[i], covered);
-		printf("%sok %zu - %s\n", ok ? "" : "not ", i + 1, path[i]);
+	const size_t n_test = s.n + (argc < 2);
+
+	s.result = calloc(s.n, sizeof(*s.result));
+	for (size_t i = 0; i < n_test; i++)
+		n_wanted += order_is_wanted(test_name(&s, i));
+	printf("1..%zu\n", n_wanted);
+	for (size_t position = 0; position < n_test; position++) {
+		const size_t i = order_index(position, n_test);
+
+		if (!order_is_wanted(test_name(&s, i)))
+			continue;
+		const bool ok = i < s.n ? passes(&s, i) : each_stop_reason_ends_a_trace(&s);
+
+		printf("%sok %zu - %s\n", ok ? "" : "not ", ++n_run, test_name(&s, i));
 		all &= ok;
 	}
-	for (int i = 0; argc < 2 && i < N_STOP_REASONS; i++) {
-		if (!covered[i])
-			printf("# no trace ends with %s\n", stop_reason_names[i]);
-		all_met &= covered[i];
-	}
-	if (argc < 2)
-		printf("%sok %zu - each stop reason ends a trace\n", all_met ? "" : "not ", n + 1);
+	free(s.result);
 	globfree(&found);
-	return all && all_met ? 0 : 1;
+	return order_has_matched(n_run) && all ? 0 : 1;
 }

@@ -1,11 +1,19 @@
-/* tests/unit/golden.c - collects the messages of a test program, and compares them with a file. */
+/* tests/unit/golden.c - collects the messages of each test, and compares them with a file. */
 #include "golden.h"
 
 #include "base/core/buf.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sys/file.h>
 #include <unicode/uchar.h>
 #include <unicode/utf8.h>
+#include <unistd.h>
+
+#define FOLDER "tests/golden/unit"
+#define HEADING "\n== "
+#define ADVICE "if that is intended, run `make golden`"
 
 enum { INPUT_BYTES_MAX = 400, MASKS_MAX = 8 };
 
@@ -13,6 +21,8 @@ static struct mask {
 	char text[256], name[32];
 } masks[MASKS_MAX];
 
+static char root[PATH_MAX]; /* a test may leave the working directory */
+static bool is_in_test;
 static struct buf entries = BUF(FILE_BYTES_MAX);
 static struct buf last_message = BUF(FILE_BYTES_MAX); /* not in entries while inputs may follow */
 
@@ -101,6 +111,8 @@ void golden_add_str(struct str input, struct str message)
 {
 	struct buf shown = BUF(FILE_BYTES_MAX);
 
+	if (!is_in_test)
+		fail_msg("only a test or its own setup can add to the golden file");
 	if (!message.n)
 		fail_msg("no message for: %.*s", STR_ARG(str_cut(input, INPUT_BYTES_MAX)));
 	put_lines(&shown, "", "", message);
@@ -129,24 +141,117 @@ struct str golden_line(struct str text, const char *part)
 	return text;
 }
 
-void the_messages_match_the_golden_file(void **state)
+/* ---- the file ---- */
+
+/* In @text, every section begins with a blank line. On disk, the first one does not. */
+struct golden_file {
+	struct arena *a;
+	const char *name, *path;
+	struct str text;
+	int lock;
+};
+
+static struct golden_file open_file(void)
 {
-	char path[128], command[512];
+	struct golden_file file = {.a = arena_new(), .text = STR("")};
+	struct str text;
 	struct err err;
 
-	end_entry();
-	assert_true(entries.n > 0 && !entries.full);
-	snprintf(path, sizeof(path), "tests/golden/unit/%s.txt", program_invocation_short_name);
-	if (getenv("GOLDEN") && file_write(path, "w", buf_view(&entries), &err) != ST_OK)
-		fail_msg("%s", err.text);
+	file.name = arena_printf(file.a, FOLDER "/%s.txt", program_invocation_short_name).p;
+	file.path = file_path(file.a, root, file.name);
+	/* Two tests of one program may be rewriting their sections in separate processes. */
+	file.lock = open(file_path(file.a, root, FOLDER), O_RDONLY | O_CLOEXEC);
+	if (getenv("GOLDEN"))
+		assert_int_equal(flock(file.lock, LOCK_EX), 0);
+	if (file_read(file.a, file.path, &text, &err) == ST_OK)
+		file.text = arena_printf(file.a, "\n%s", text.p);
+	return file;
+}
 
-	snprintf(command, sizeof(command), "diff -u -N --label %s --label 'this run' %s -", path,
-		 path);
-	FILE *diff = popen(command, "w");
+static void show_difference(const struct golden_file *file, struct str text)
+{
+	const struct str command =
+		arena_printf(file->a, "cd '%s' && diff -u -N --label %s --label 'this run' %s -",
+			     root, file->name, file->name);
+
+	fflush(stdout);
+	FILE *diff = popen(command.p, "w");
 
 	assert_non_null(diff);
-	fwrite(entries.p, 1, entries.n, diff);
-	if (pclose(diff) != 0)
-		fail_msg("the messages differ from %s; if that is intended, run `make golden`",
-			 path);
+	fwrite(text.p, 1, text.n, diff);
+	pclose(diff);
+}
+
+/* Returns whether the file has the text @wanted, which GOLDEN=1 first gives it. */
+static bool close_file(struct golden_file *file, struct str wanted)
+{
+	const struct str text = str_sub(wanted, 1, wanted.n);
+	bool matches = str_eq(file->text, wanted);
+	struct err err;
+
+	if (!matches && getenv("GOLDEN"))
+		matches = text.n ? file_write(file->path, "w", text, &err) == ST_OK
+				 : unlink(file->path) == 0;
+	if (!matches)
+		show_difference(file, text);
+	close(file->lock);
+	arena_free(file->a);
+	return matches;
+}
+
+/* Returns where the section of the test @name is, or else the empty span at the end. */
+static struct span find_section(const struct golden_file *file, const char *name)
+{
+	const int64_t size = (int64_t)file->text.n;
+	const int64_t at = str_find(file->text, arena_printf(file->a, HEADING "%s\n", name), 0);
+
+	if (at < 0)
+		return (struct span){size, 0};
+	const int64_t next = str_find(file->text, STR_OF(HEADING), (size_t)at + 1);
+
+	return span_between(at, next < 0 ? size : next);
+}
+
+void golden_begin_program(void)
+{
+	assert_non_null(getcwd(root, sizeof(root)));
+}
+
+void golden_begin_test(void)
+{
+	buf_release(&entries);
+	buf_release(&last_message);
+	is_in_test = true;
+}
+
+void golden_end_test(const char *name)
+{
+	is_in_test = false;
+	end_entry();
+	assert_false(entries.full);
+	if (str_has(buf_view(&entries), HEADING))
+		fail_msg("a line of a message looks like a heading of the golden file");
+
+	struct golden_file file = open_file();
+	const struct span old = find_section(&file, name);
+	const char *section =
+		entries.n ? arena_printf(file.a, HEADING "%s\n%s", name, entries.p).p : "";
+	const struct str wanted = arena_printf(file.a, "%.*s%s%s", (int)old.at, file.text.p,
+					       section, file.text.p + span_end(old));
+
+	if (!close_file(&file, wanted))
+		fail_msg("the messages differ from the golden file; " ADVICE);
+}
+
+bool golden_end_program(const char *const *tests)
+{
+	struct golden_file file = open_file();
+	struct buf wanted = BUF(FILE_BYTES_MAX);
+
+	for (const char *const *name = tests; *name; name++)
+		buf_str(&wanted, span_text(file.text, find_section(&file, *name)));
+	if (close_file(&file, arena_take(file.a, &wanted)))
+		return true;
+	printf("not ok - the sections of the golden file differ from the tests; " ADVICE "\n");
+	return false;
 }

@@ -2,9 +2,10 @@
  * tests/unit/golden.h - golden files, the only place where the tests check wording. After an
  * intended change, `make golden` runs the tests with GOLDEN=1, which rewrites the files.
  *
- * A test asserts the outcome, and passes the message to golden_add(). GOLDEN_TEST, listed last in
- * main(), compares all messages of the program with tests/golden/unit/PROGRAM.txt:
+ * A test asserts the outcome, and passes the message to golden_add(). When the test returns, its
+ * messages are compared with its section of tests/golden/unit/PROGRAM.txt:
  *
+ *	== the_name_of_the_test
  *	> an input
  *	| its second line
  *	> another input with the same message
@@ -38,8 +39,14 @@ struct str golden_line(struct str text, const char *part);
  */
 void golden_mask(const char *text, const char *name);
 
-#define GOLDEN_TEST cmocka_unit_test(the_messages_match_the_golden_file)
-void the_messages_match_the_golden_file(void **state);
+/*
+ * For runner.c. A test that fails or is skipped does not reach golden_end_test(), so it keeps its
+ * section. golden_end_program() returns whether the sections follow @tests, which ends with NULL.
+ */
+void golden_begin_program(void);
+void golden_begin_test(void);
+void golden_end_test(const char *name);
+bool golden_end_program(const char *const *tests);
 
 /* Compares a whole document, such as a report, with its own file. */
 static inline void assert_golden_file(struct arena *scratch, const char *golden_path,

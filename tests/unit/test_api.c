@@ -517,7 +517,6 @@ int main(void)
 		ARENA_TEST(long_words_are_cut_between_characters),
 		ARENA_TEST(invalid_usage_is_unknown),
 		cmocka_unit_test(arbitrary_bytes_do_not_crash_the_parser),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -317,7 +317,6 @@ int main(void)
 		cmocka_unit_test(anthropic_takes_a_schema_beside_the_effort),
 		cmocka_unit_test(an_unsupported_setting_is_refused_by_name),
 		cmocka_unit_test(only_openais_models_from_5_6_on_get_cache_options),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -368,7 +368,6 @@ int main(void)
 		ARENA_TEST(no_stored_response_is_without_a_row),
 		ARENA_TEST(only_a_stop_of_gemini_is_complete),
 		ARENA_TEST(a_prompt_is_blocked_for_whatever_reason),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -484,7 +484,6 @@ int main(void)
 		TEST(what_is_gone_counts_as_deleted),
 		TEST(an_upload_that_is_too_large_counts_as_a_full_queue),
 		TEST(a_session_needs_the_providers_files),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

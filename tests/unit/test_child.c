@@ -263,7 +263,6 @@ int main(void)
 		cmocka_unit_test(test_inherits_no_file_and_no_signal),
 		cmocka_unit_test(test_blocking_run),
 		cmocka_unit_test(test_a_filter_names_the_limit_that_it_exceeded),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -598,7 +598,6 @@ int main(void)
 		TEST(one_transfer_may_drop_itself_and_another_may_drop_it),
 		TEST(open_transfers_are_dropped_at_the_end),
 		TEST(many_at_once_over_several_multi_handles),
-		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

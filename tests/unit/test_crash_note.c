@@ -356,7 +356,6 @@ int main(void)
 		TEST(files_owned_by_another_user_are_rejected),
 		TEST(a_directory_swapped_in_later_is_not_read),
 		TEST(files_planted_later_are_ignored),
-		GOLDEN_TEST,
 	};
 
 	umask(077);

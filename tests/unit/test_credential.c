@@ -388,7 +388,6 @@ int main(void)
 		TEST(a_credential_lives_while_it_is_held),
 		TEST(a_credential_can_be_closed_while_its_command_runs),
 		TEST(without_an_event_loop_nothing_is_renewed),
-		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -145,7 +145,6 @@ int main(void)
 		ARENA_TEST(observed_responses),
 		ARENA_TEST(invented_responses),
 		ARENA_TEST(bytes_that_are_no_text),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

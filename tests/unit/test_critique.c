@@ -676,7 +676,6 @@ int main(void)
 		T(converging_is_not_repeating),
 		T(empty_and_one_word_critiques_are_like_no_other),
 		T(japanese_is_compared_by_characters),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

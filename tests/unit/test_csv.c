@@ -241,7 +241,6 @@ int main(void)
 		cmocka_unit_test(the_first_byte_that_does_not_fit_is_named),
 		cmocka_unit_test(lossy_encodings_are_refused),
 		cmocka_unit_test(a_file_that_cannot_be_read_is_no_empty_file),
-		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

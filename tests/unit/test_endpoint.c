@@ -161,7 +161,6 @@ int main(void)
 		TEST(a_host_blocked_by_the_proxy_is_a_configuration_error),
 		TEST(a_proxy_that_cannot_reach_the_host_sent_nothing),
 		TEST(loopback_bypasses_the_proxy),
-		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

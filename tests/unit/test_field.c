@@ -163,7 +163,6 @@ int main(void)
 		cmocka_unit_test(an_error_names_the_place_and_the_fix),
 		cmocka_unit_test(json_keeps_its_types_and_the_stored_form_its_keys),
 		cmocka_unit_test(a_long_key_does_not_push_the_fix_out_of_the_message),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, set_up, tear_down);

@@ -80,7 +80,6 @@ int main(void)
 		ARENA_TEST(a_failed_write_names_its_path),
 		ARENA_TEST(a_gzip_bomb_is_rejected),
 		ARENA_TEST(a_full_disk_is_not_blamed_on_the_gzip_file),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

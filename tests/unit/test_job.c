@@ -532,7 +532,6 @@ int main(void)
 		TEST(a_variable_that_a_hard_check_wants_is_missing),
 		TEST(the_key_is_a_hash_of_the_identity),
 		TEST(the_schema_lists_the_check_types),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

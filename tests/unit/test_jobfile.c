@@ -539,7 +539,6 @@ int main(void)
 		T(overlapping_files_do_not_add_up),
 		T(a_currency_belongs_to_the_job_unless_it_differs_by_item),
 		T(a_huge_group_is_rejected),
-		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -549,7 +549,6 @@ int main(void)
 		cmocka_unit_test(the_writer_puts_commas_and_quotes),
 		cmocka_unit_test(strings_are_escaped_no_more_than_needed),
 		cmocka_unit_test(bytes_that_are_not_utf8_become_replacement_characters),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -149,7 +149,6 @@ int main(void)
 		cmocka_unit_test(the_names_are_librdkafkas),
 		cmocka_unit_test(a_bug_is_known_by_version_and_value),
 		cmocka_unit_test(error_messages_lead_to_their_fix),
-		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

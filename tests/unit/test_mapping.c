@@ -292,7 +292,6 @@ int main(void)
 		TEST(a_declaration_reveals_encoded_values),
 		TEST(an_ordinary_job_is_decoded_too),
 		TEST(decoding_cannot_exceed_the_size_of_a_message),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -290,7 +290,6 @@ int main(void)
 		TEST(attributes_have_caps),
 		TEST(the_plain_trace_header_comes_first),
 		TEST(a_traceparent_has_one_form),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

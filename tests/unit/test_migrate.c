@@ -306,7 +306,6 @@ int main(void)
 		TEST(a_deadlock_is_retried),
 		TEST(concurrent_runs_apply_each_file_once),
 		TEST(only_the_owner_may_migrate),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, database_start_private, database_stop);

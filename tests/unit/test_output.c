@@ -579,7 +579,6 @@ int main(void)
 		cmocka_unit_test(an_edit_with_a_defect_is_not_applied),
 		cmocka_unit_test(every_role_sees_the_unfilled_template),
 		cmocka_unit_test(the_writer_is_told_once_that_it_writes_markdown),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);

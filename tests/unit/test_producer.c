@@ -362,7 +362,6 @@ int main(void)
 		TEST(without_a_broker_a_record_times_out),
 		TEST(nothing_is_reported_after_the_end),
 		TEST(wrong_options_are_named),
-		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -367,7 +367,6 @@ int main(void)
 		ARENA_TEST(in_mode_reflect_one_model_plays_all_roles),
 		ARENA_TEST(the_first_output_cap_must_fit_the_model),
 		ARENA_TEST(oneshot_needs_no_critic_and_no_refiner),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

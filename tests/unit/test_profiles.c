@@ -638,7 +638,6 @@ int main(void)
 		TEST(errors_of_arms_have_line_and_fix),
 		TEST(no_key_of_a_profile_replaces_the_rubric),
 		TEST(a_damaged_prompt_file_is_named),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

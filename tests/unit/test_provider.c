@@ -160,7 +160,6 @@ int main(void)
 		TEST(a_wrong_entry_is_reported),
 		TEST(a_missing_file_is_reported_when_it_is_needed),
 		TEST(a_removed_provider_is_named),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

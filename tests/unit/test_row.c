@@ -215,7 +215,6 @@ int main(void)
 		cmocka_unit_test(the_digest_moves_with_each_hashed_column_and_no_other),
 		cmocka_unit_test(only_salts_and_hashes_are_unhashed),
 		cmocka_unit_test(the_audit_reports_surplus_and_missing_rows),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -399,12 +399,6 @@ static void the_self_test_reports_invalid_output(void **state)
 	golden_add("a tool that prints an empty line", err.text);
 }
 
-static void the_findings_match_the_golden_file(void **state)
-{
-	NEEDS_BUBBLEWRAP();
-	the_messages_match_the_golden_file(state);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -423,7 +417,6 @@ int main(void)
 		cmocka_unit_test(each_sandbox_has_its_own_process_limit),
 		cmocka_unit_test(a_worker_that_dies_during_the_start_leaves_no_tool),
 		cmocka_unit_test(the_self_test_reports_invalid_output),
-		cmocka_unit_test(the_findings_match_the_golden_file),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

@@ -535,7 +535,6 @@ int main(void)
 		TEST(an_empty_variable_lifts_no_cap),
 		TEST(every_setting_says_what_it_is_for),
 		TEST(a_malformed_value_is_reported_with_its_fix),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

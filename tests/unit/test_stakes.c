@@ -252,7 +252,6 @@ int main(void)
 		T(the_highest_stakes_hold_and_their_first_rule_is_named),
 		T(a_jobs_stakes_count_unless_the_profiles_are_higher),
 		T(stored_stakes_are_not_computed_again),
-		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

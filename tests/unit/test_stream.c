@@ -167,7 +167,6 @@ int main(void)
 		cmocka_unit_test(a_stream_that_is_cut_anywhere_is_no_answer),
 		cmocka_unit_test(each_ending_has_its_class),
 		cmocka_unit_test(the_limit_applies_to_the_text_and_not_to_the_stream),
-		GOLDEN_TEST,
 	};
 
 	a = arena_new();

@@ -403,7 +403,6 @@ int main(void)
 		cmocka_unit_test(a_canceled_rewrite_keeps_the_first_output),
 		cmocka_unit_test(a_rejected_record_is_reported_with_its_line),
 		cmocka_unit_test(waiting_counts_the_jobs_of_the_batch),
-		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, start_all, stop_all);
 }

@@ -177,7 +177,6 @@ int main(void)
 		cmocka_unit_test(findings_are_issues),
 		cmocka_unit_test(any_other_answer_is_invalid),
 		cmocka_unit_test(fifty_findings_and_no_more),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -77,7 +77,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_topic_is_needed_with_one_right),
 		cmocka_unit_test(a_missing_topic_or_right_comes_with_its_command),
-		GOLDEN_TEST,
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

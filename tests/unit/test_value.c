@@ -425,7 +425,6 @@ int main(void)
 		cmocka_unit_test(email_addresses_and_urls_are_validated),
 		cmocka_unit_test(invalid_declarations_name_their_key),
 		cmocka_unit_test(a_zone_from_another_variable_must_be_known),
-		GOLDEN_TEST,
 	};
 
 	a = arena_new();

@@ -788,7 +788,6 @@ int main(void)
 		TEST(a_value_is_exposed_wherever_it_was_masked),
 		TEST(a_stored_job_keeps_its_formatting),
 		TEST(models_see_no_minor_unit_in_the_name_of_an_amount),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -234,7 +234,6 @@ int main(void)
 		ARENA_TEST(a_comment_does_not_cut_a_sentence_silently),
 		ARENA_TEST(nesting_is_limited),
 		ARENA_TEST(one_map_is_merged_into_another),
-		GOLDEN_TEST,
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
