@@ -5,6 +5,7 @@
  * A group's first join takes 3 s on the mock cluster, so the tests' consumers join together, before
  * the first test runs.
  */
+#include "base/core/array.h"
 #include "fake_kafka.h"
 #include "kafka/consumer.h"
 #include "patience.h"
@@ -198,30 +199,51 @@ static int setup(void **state)
 	return 0;
 }
 
-enum { N_JOINING = 6, N_COMMITTED = 2 };
+/* Consumers that have begun to join. Each test takes one, and the rest are freed at the end. */
+static struct fixture *fresh[4], *committed[2];
 
-static struct fixture *joining[N_JOINING];
-static int n_taken;
+static struct fixture *begin_joining(int n_committed_partitions)
+{
+	struct fixture *w = fixture_new();
+
+	for (int32_t partition = 0; partition < n_committed_partitions; partition++)
+		fake_kafka_commit(w->kafka, "g", "jobs", partition, 25);
+	open_consumer(w, false);
+	consumer_poll(w->consumer, 0); /* subscribes */
+	return w;
+}
 
 static int group_setup(void **state)
 {
-	for (int i = 0; i < N_JOINING; i++) {
-		struct fixture *w = joining[i] = fixture_new();
-
-		/* The groups of the first tests have stored the records of three partitions. */
-		for (int32_t partition = 0; i < N_COMMITTED && partition < N_PARTITIONS - 1;
-		     partition++)
-			fake_kafka_commit(w->kafka, "g", "jobs", partition, 25);
-		open_consumer(w, false);
-		consumer_poll(w->consumer, 0); /* subscribes */
-	}
+	for (size_t i = 0; i < ARRAY_LEN(committed); i++)
+		committed[i] = begin_joining(N_PARTITIONS - 1);
+	for (size_t i = 0; i < ARRAY_LEN(fresh); i++)
+		fresh[i] = begin_joining(0);
 	return 0;
 }
 
-static int setup_joining(void **state)
+/* Returns false if none of the @n is left. */
+static bool take(struct fixture **joining, size_t n, void **state)
 {
-	*state = joining[n_taken++];
-	return 0;
+	for (size_t i = 0; i < n; i++) {
+		if (joining[i]) {
+			*state = joining[i];
+			joining[i] = NULL;
+			return true;
+		}
+	}
+	return false;
+}
+
+static int setup_fresh(void **state)
+{
+	return !take(fresh, ARRAY_LEN(fresh), state);
+}
+
+/* The group has stored the records of all partitions but the last. */
+static int setup_committed(void **state)
+{
+	return !take(committed, ARRAY_LEN(committed), state);
 }
 
 static int teardown(void **state)
@@ -234,6 +256,15 @@ static int teardown(void **state)
 	fake_kafka_free(w->kafka);
 	arena_free(w->arena);
 	free(w);
+	return 0;
+}
+
+static int group_teardown(void **state)
+{
+	void *w;
+
+	while (take(fresh, ARRAY_LEN(fresh), &w) || take(committed, ARRAY_LEN(committed), &w))
+		teardown(&w);
 	return 0;
 }
 
@@ -493,17 +524,18 @@ static void an_option_that_would_lose_records_is_refused(void **state)
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
-#define STORY(f) cmocka_unit_test_setup_teardown(f, setup_joining, teardown)
+#define FRESH(f) cmocka_unit_test_setup_teardown(f, setup_fresh, teardown)
+#define COMMITTED(f) cmocka_unit_test_setup_teardown(f, setup_committed, teardown)
 	const struct CMUnitTest tests[] = {
 		TEST(an_option_that_would_lose_records_is_refused),
 		TEST(a_consumer_that_never_joined_closes_too),
 		TEST(a_member_that_wants_nothing_follows_a_rebalance),
-		STORY(stored_records_return_only_for_a_lower_intake_offset),
-		STORY(a_slow_broker_at_a_rebalance_does_not_hold_up_the_loop),
-		STORY(stored_offsets_are_committed_on_closing),
-		STORY(closing_does_not_wait_for_the_committed_offsets),
-		STORY(a_record_comes_as_it_is),
-		STORY(a_pause_loses_nothing_and_gives_nothing_twice),
+		COMMITTED(stored_records_return_only_for_a_lower_intake_offset),
+		COMMITTED(a_slow_broker_at_a_rebalance_does_not_hold_up_the_loop),
+		FRESH(stored_offsets_are_committed_on_closing),
+		FRESH(closing_does_not_wait_for_the_committed_offsets),
+		FRESH(a_record_comes_as_it_is),
+		FRESH(a_pause_loses_nothing_and_gives_nothing_twice),
 	};
-	return cmocka_run_group_tests(tests, group_setup, NULL);
+	return cmocka_run_group_tests(tests, group_setup, group_teardown);
 }

@@ -3,8 +3,11 @@
 
 #include "../lib/loop_case.h"
 
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdio.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -29,7 +32,39 @@ struct fixture {
 	struct json *event[2]; /* parsed */
 };
 
-static FILE *validator; /* the standard input of tests/lib/validate_events.py */
+/* All tests share one tests/lib/validate_events.py, because Python is slow to start. */
+static struct {
+	pid_t pid;
+	FILE *events, *answers;
+} validator;
+
+static int start_validator(void **state)
+{
+	int to[2], from[2];
+
+	assert_int_equal(pipe2(to, O_CLOEXEC), 0);
+	assert_int_equal(pipe2(from, O_CLOEXEC), 0);
+	validator.pid = fork();
+	if (validator.pid == 0) {
+		dup2(to[0], STDIN_FILENO);
+		dup2(from[1], STDOUT_FILENO);
+		execl("/usr/bin/python3", "/usr/bin/python3", "tests/lib/validate_events.py",
+		      (char *)NULL);
+		_exit(127);
+	}
+	close(to[0]);
+	close(from[1]);
+	validator.events = fdopen(to[1], "w");
+	validator.answers = fdopen(from[0], "r");
+	return validator.pid < 0;
+}
+
+static int stop_validator(void **state)
+{
+	fclose(validator.events);
+	fclose(validator.answers);
+	return waitpid(validator.pid, NULL, 0) != validator.pid;
+}
 
 static int set_up(void **state)
 {
@@ -113,23 +148,19 @@ static void play(struct fixture *f, const char *job_json, const char *const *res
 	make_events(f, loop_history(loop));
 }
 
-/* The last test asserts the result, so that Python starts only once. */
 static void validate(const char *schema, const struct json *event)
 {
 	struct buf text = BUF(2 * EVENT_BYTES_MAX);
+	char *errors = NULL;
+	size_t size = 0;
 
-	if (!validator)
-		validator = popen("/usr/bin/python3 tests/lib/validate_events.py", "w");
-	assert_non_null(validator);
 	json_print(event, &text);
-	fprintf(validator, "%s %s\n", schema, text.p);
+	fprintf(validator.events, "%s %s\n", schema, text.p);
+	fflush(validator.events);
 	buf_release(&text);
-}
-
-static void all_events_matched_their_schemas(void **state)
-{
-	assert_non_null(validator);
-	assert_int_equal(pclose(validator), 0);
+	assert_true(getline(&errors, &size, validator.answers) > 0);
+	assert_string_equal(errors, "[]\n");
+	free(errors);
 }
 
 static void assert_member(const struct json *event, const char *key, const char *value)
@@ -433,8 +464,7 @@ int main(void)
 		TEST(a_job_canceled_before_its_first_draft),
 		TEST(texts_too_large_for_a_broker_are_left_out),
 		TEST(event_ids_never_change),
-		cmocka_unit_test(all_events_matched_their_schemas),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, start_validator, stop_validator);
 }

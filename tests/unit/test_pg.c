@@ -412,12 +412,22 @@ static size_t count_paths(const char *pattern)
 	return n;
 }
 
+/* The thread of an abandoned attempt, even an earlier test's, may still have a socket. */
+static size_t count_files_after_all_threads(void)
+{
+	const int64_t until_mono_ms = clock_mono_ms() + PATIENCE_MS;
+
+	while (count_paths("/proc/self/task/*") > 1 && clock_mono_ms() < until_mono_ms)
+		usleep(10000);
+	return count_paths("/proc/self/fd/*");
+}
+
 /* There are more attempts than a thread pool would have threads, and each hangs in its lookup. */
 static void test_hanging_attempts_delay_nothing_and_leak_nothing(void **state)
 {
 	struct fixture w = {.stop_after_ups = 1}, hanging = {0};
 	struct pg *attempt[8];
-	const size_t n_files = count_paths("/proc/self/fd/*");
+	const size_t n_files = count_files_after_all_threads();
 	char conninfo[800];
 	snprintf(conninfo, sizeof conninfo, "%s host=" SILENT_HOST ",localhost",
 		 database_conninfo());
@@ -436,10 +446,7 @@ static void test_hanging_attempts_delay_nothing_and_leak_nothing(void **state)
 	assert_true(count_paths("/proc/self/task/*") > ARRAY_LEN(attempt));
 	/* The lookups fail, the threads connect to the second host, and nobody wants the result. */
 	fake_resolver_hangs = false;
-	const int64_t until_mono_ms = clock_mono_ms() + PATIENCE_MS;
-	while (count_paths("/proc/self/task/*") > 1 && clock_mono_ms() < until_mono_ms)
-		usleep(10000);
-	assert_int_equal(count_paths("/proc/self/fd/*"), n_files);
+	assert_int_equal(count_files_after_all_threads(), n_files);
 }
 
 static void test_the_reconnect_time_counts_every_host(void **state)

@@ -158,6 +158,18 @@ static int start_with_rows(void **state)
 	return 0;
 }
 
+/* A test that adds jobs numbers them from 30, and gives its profiles a hash. */
+static int remove_added_rows(void **state)
+{
+	database_run(
+		"do $$ declare t text; begin"
+		" foreach t in array '{release,outcome,draft,attempt,step,queue,job}'::text[] loop"
+		" execute format('delete from draftmill.%I where job_no >= 30', t);"
+		" end loop; end $$;"
+		"delete from draftmill.profile where profile_sha <> ''");
+	return 0;
+}
+
 static struct pg *connect_reader(void)
 {
 	char conninfo[800];
@@ -369,6 +381,8 @@ static void percentiles_are_values_that_occurred(void **state)
 	json_free(r);
 }
 
+#define ADDING_TEST(f) cmocka_unit_test_teardown(f, remove_added_rows)
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -378,13 +392,13 @@ int main(void)
 		cmocka_unit_test(queries_run_without_jit),
 		cmocka_unit_test(a_batch_counts_its_own_jobs),
 		cmocka_unit_test(violations_are_counted_before_and_after),
-		cmocka_unit_test(the_profiles_of_a_batch_are_reported_separately),
+		ADDING_TEST(the_profiles_of_a_batch_are_reported_separately),
 		cmocka_unit_test(an_invalid_critique_stays_out_of_the_mean),
 		cmocka_unit_test(repaired_critiques_are_counted_by_shape),
 		cmocka_unit_test(passes_by_the_writing_model_are_counted),
 		cmocka_unit_test(tokens_and_money_are_those_of_the_outcomes),
 		cmocka_unit_test(percentiles_are_values_that_occurred),
-		cmocka_unit_test(attempts_that_failed_are_counted_by_model_and_class),
+		ADDING_TEST(attempts_that_failed_are_counted_by_model_and_class),
 	};
 	return cmocka_run_group_tests(tests, start_with_rows, database_stop);
 }
