@@ -49,7 +49,9 @@ static int setup(void **state)
 	return system("cp -r config/tools $DIR && cp tests/unit/sandbox_attacks.py $DIR/tools && "
 		      "cd $DIR/tools && "
 		      /* On a busy machine, gcc may need more than the shipped time limit. */
-		      "sed '/^SECONDS,/s/= 5,/= 1,/' c_tests.py >impatient_c_tests.py && "
+		      "sed -e '/^SECONDS,/s/= 5,/= 1,/' "
+		      "-e 's/alarm(SECONDS)/alarm(170 if command[0] == GCC[0] else SECONDS)/' "
+		      "c_tests.py >impatient_c_tests.py && "
 		      "sed -i '/^SECONDS,/s/= 5,/= 170,/' c_tests.py && "
 		      "echo 'create table orders (id integer, total numeric);' >shop.sql && "
 		      "echo 'int two(void); int main(void) { return two() != 2; }' >returns.c && "
