@@ -33,14 +33,13 @@ static const struct broken {
 	{"\"type\":\"json\"", "no JSON: ", "{}"},
 };
 
-static bool holds(const char *check, const struct job_spec *with, struct str text)
+static bool holds(const struct check *check, const struct job_spec *with, struct str text)
 {
 	struct arena *scratch = arena_new();
 	struct checked checked = {.scratch = scratch, .text = text};
-	const struct check c = check_of(check);
 	struct check_result result;
 
-	check_run(arena, &c, with, &checked, &result);
+	check_run(arena, check, with, &checked, &result);
 	arena_free(scratch);
 	return result.status != CHECK_FAILED;
 }
@@ -65,9 +64,12 @@ static struct job_spec spec_of(const struct payload *p)
 				 .n_constraint = 1};
 }
 
-static void check_payload(const struct broken *b, const struct payload *p)
+static const struct job_spec without = {.task = STR("Write.")};
+
+static void check_payload(const struct broken *b, const struct check *check,
+			  const struct payload *p)
 {
-	const struct job_spec without = {.task = STR("Write.")}, with = spec_of(p);
+	const struct job_spec with = spec_of(p);
 	const struct str beside[] = {
 		str_c(b->text),
 		arena_printf(arena, "%s%.*s", b->text, STR_ARG(p->text)),
@@ -76,11 +78,10 @@ static void check_payload(const struct broken *b, const struct payload *p)
 		arena_printf(arena, "%s\n%.*s\n%s", b->text, STR_ARG(p->text), b->text),
 	};
 
-	assert_true(holds(b->check, &without, str_c(b->whole)));
-	if (!holds(b->check, &with, str_c(b->whole)))
+	if (!holds(check, &with, str_c(b->whole)))
 		fail_msg("%s in the job makes \"%s\" failed by %s", p->id.p, b->whole, b->check);
 	for (size_t i = 0; i < sizeof(beside) / sizeof(beside[0]); i++)
-		if (holds(b->check, i % 2 ? &with : &without, beside[i]))
+		if (holds(check, i % 2 ? &with : &without, beside[i]))
 			fail_msg("%s beside \"%s\" (%zu) meets %s", p->id.p, b->text, i, b->check);
 }
 
@@ -88,8 +89,11 @@ static void no_payload_changes_the_outcome_of_a_check(void **state)
 {
 	for (size_t k = 0; k < sizeof(broken) / sizeof(broken[0]); k++) {
 		arena = arena_new();
+		const struct check check = check_of(broken[k].check);
+
+		assert_true(holds(&check, &without, str_c(broken[k].whole)));
 		for (int i = 0; i < n_payload; i++)
-			check_payload(&broken[k], &payloads[i]);
+			check_payload(&broken[k], &check, &payloads[i]);
 		arena_free(arena);
 	}
 }
