@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 import verify
-from golden import golden
+from golden import golden, without_progress
 from jobs import drain, ends, job
 from stack import DRAFTMILL, PATIENCE_S, ROOT, undeclare_variables
 
@@ -247,7 +247,7 @@ def test_the_columns_are_reported(stack, lenient):
         "-",
         input="id,langauge\nC-1,ja\n",
     )
-    columns, _no_data_subject, cost = done.stderr.splitlines()
+    columns, _no_data_subject, cost = without_progress(done.stderr).splitlines()
     golden(columns)
     assert "$0.40" in cost
 
@@ -296,7 +296,7 @@ def test_the_same_file_yields_the_same_ids(stack, submit, name, rows):
 
 def test_a_dead_letter_ends_the_wait(stack, submit):
     """Only the worker finds out that the database refuses this job."""
-    stack.sql("CREATE INDEX ON draftmill.job ((1 / (id <> 'D-2')::int))")
+    stack.sql("CREATE INDEX fault ON draftmill.job ((1 / (id <> 'D-2')::int))")
     worker = stack.start_worker()
     counts, _, _ = submit(
         "id,profile,customer,plan,reference\nD-1,,Baker,Team,R-1\nD-2,,Baker,Team,R-2\n",
@@ -310,6 +310,7 @@ def test_a_dead_letter_ends_the_wait(stack, submit):
     assert counts == [2, 2, 0, 0]
     assert worker.terminate() == 0
     assert "(poison: " in stack.draftmill("rerun", "--batch", "dead").stderr
+    stack.sql("DROP INDEX draftmill.fault")
 
 
 def test_progress_is_reported(stack, tmp_path):
@@ -336,7 +337,7 @@ def test_progress_is_reported(stack, tmp_path):
         text=True,
         capture_output=True,
     )
-    cost, *progress = plain.stderr.splitlines()
+    cost, *progress = without_progress(plain.stderr).splitlines()
     assert plain.returncode == 75 and "$" in cost
     golden("\n".join(progress))
     terminal, its_end = pty.openpty()

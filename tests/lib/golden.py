@@ -70,6 +70,12 @@ def without_numbers(text):
     return re.sub(r"\d+([,.]\d+)*", "N", normalize(text))
 
 
+def without_progress(stderr):
+    """Leaves out the progress that `submit` and `try` report once they have run for two seconds,
+    which any run does on a busy machine. The progress of `--wait` stays."""
+    return re.sub(r"(?m)^\d+ (read|delivered, \d+ in flight|of \d+ jobs)\n", "", stderr)
+
+
 def golden(text):
     """Fails unless the text equals the test's next entry."""
     __tracebackhide__ = True
