@@ -1,13 +1,12 @@
 """An A/B comparison: which arm a job gets, that it keeps its arm, and how arms are reported."""
 import hashlib
 import json
-import shutil
 
 import pytest
 import verify
 from golden import golden, lines_with
-from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send, wait_ended
-from stack import HELD_MS, ROOT, Stack, wait_until
+from jobs import drain, job, send, wait_ended
+from stack import HELD_MS, own_config, wait_until
 
 ARMS = """
 arms:
@@ -48,22 +47,21 @@ def change(path, old, new):
         file.write(text.replace(old, new))
 
 
+def add_arms(stack):
+    stack.config = own_config(stack.folder)
+    with open(profile_of(stack), "a") as file:
+        file.write(ARMS)
+    return stack
+
+
 @pytest.fixture(scope="module")
-def stack():
-    with Stack() as stack:
-        stack.config = f"{stack.folder}/config/draftmill.yaml"
-        shutil.copytree(f"{ROOT}/config", f"{stack.folder}/config")
-        shutil.copytree(f"{ROOT}/sql", f"{stack.folder}/sql")
-        with open(profile_of(stack), "a") as file:
-            file.write(ARMS)
-        stack.settings.update(QUICK_GROUP)
-        stack.create_database()
-        stack.start_broker()
-        stack.start_model(**QUICK_MODEL)
-        jobs = [job(id, "tone" if i % 3 == 0 else "clean", batch="ab") for i, id in enumerate(IDS)]
-        send(stack, *jobs, *jobs[:5])  # some come twice
-        drain(stack, n=2)
-        yield stack
+def stack(stack):
+    """Has finished the batch `ab`."""
+    add_arms(stack)
+    jobs = [job(id, "tone" if i % 3 == 0 else "clean", batch="ab") for i, id in enumerate(IDS)]
+    send(stack, *jobs, *jobs[:5])  # some come twice
+    drain(stack, n=2)
+    return stack
 
 
 def figures(stack, *words):
@@ -157,8 +155,9 @@ def test_critic_input_is_compared_with_its_baseline(stack):
     )
 
 
-def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_changed(stack):
+def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_changed(own_stack):
     """Before the next worker starts, the arms swap names and the critic's prompt changes."""
+    stack = add_arms(own_stack)
     ids = [f"moved-{i}" for i in range(8)]
     stack.model.control(latency_ms=HELD_MS)
     worker = stack.start_worker()
@@ -187,7 +186,6 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
     new = next(f"new-{i}" for i in range(20) if arm_of(f"new-{i}") == "plain")
     send(stack, job(new, batch="moved"))
     assert wait_ended(stack, new)[new] == ("escalated", "model_refusal")
-    stack.model.control()
     assert (
         stack.sql(
             "SELECT id, arm, profile_sha FROM draftmill.job WHERE id LIKE 'moved-%%' ORDER BY id"
@@ -204,27 +202,25 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
     verify.everything(stack, lost=True)
 
 
-def test_try_uses_the_requested_arm(stack):
-    """The test before this one has swapped the names of the arms."""
+def test_try_uses_the_requested_arm(own_stack):
+    """The model refuses the prompt of the strict arm's critic."""
+    stack = add_arms(own_stack)
     stack.model.control(fail="filter", of="into individual claims")
     words = ["try", "--config", stack.config]
-    try:
-        for arm, status in (("strict", 0), ("plain", 1)):
-            done = stack.draftmill(
-                *words, "--arm", arm, input=json.dumps(job(f"tried-{arm}")), check=False
-            )
-            assert arm in done.stdout.splitlines()[0]
-            assert done.returncode == status and ("model_refusal" in done.stdout) == (
-                arm == "plain"
-            ), (done.stdout + done.stderr)
-    finally:
-        stack.model.control()
+    for arm, status in (("plain", 0), ("strict", 1)):
+        done = stack.draftmill(
+            *words, "--arm", arm, input=json.dumps(job(f"tried-{arm}")), check=False
+        )
+        assert arm in done.stdout.splitlines()[0]
+        assert done.returncode == status, done.stdout + done.stderr
+        assert ("model_refusal" in done.stdout) == (arm == "strict")
     done = stack.draftmill(*words, "--arm", "strikt", input=json.dumps(job("tried")), check=False)
     assert done.returncode == 64
     golden(done.stderr)
 
 
-def test_errors_include_location_and_fix(stack):
+def test_errors_include_location_and_fix(own_stack):
+    stack = add_arms(own_stack)
     change(profile_of(stack), "share: 50\n    pass_score", "share: 0\n    pass_score")
     told = stack.draftmill(
         "check", "config", "--config", stack.config, "--offline", check=False

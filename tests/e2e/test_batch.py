@@ -19,12 +19,35 @@ LOCK_NOT_AVAILABLE = "55P03"
 
 
 @pytest.fixture(scope="module", autouse=True)
-def configuration(stack):
+def running(stack):
+    """One worker is running before and after each test. In the end, checks all that they did."""
     stack.config = own_config(stack.folder)
     widen_caps(stack.config)
     stack.settings.update(
         DRAFTMILL_KAFKA_JOB_TOPICS="urgent,jobs", DRAFTMILL_WORKER_MAX_IN_FLIGHT=str(IN_FLIGHT)
     )
+    stack.start_worker()
+    yield
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
+    assert stack.sql("SELECT id FROM draftmill.v_output GROUP BY id HAVING count(text) > 1") == []
+    # On a busy machine a test may hold its lock for longer than the worker waits for it.
+    troubles = [line for worker in stack.workers for line in events(worker, "coordinator_error")]
+    assert not [line for line in troubles if line["sqlstate"] != LOCK_NOT_AVAILABLE]
+    verify.everything(stack, lost=True)
+
+
+def stop_worker(stack):
+    wait_until(lambda: events(stack.workers[-1], "worker_ready"))
+    assert stack.workers[-1].terminate() == 0
+
+
+@pytest.fixture
+def one_slot(stack):
+    """The worker makes only one call of the generator at a time."""
+    stop_worker(stack)
+    stack.start_worker("--models.drafting.concurrency=1")
+    yield
+    stop_worker(stack)
     stack.start_worker()
 
 
@@ -153,12 +176,13 @@ def test_a_pause_starts_no_call_loses_nothing_and_blocks_no_other_batch(stack):
     submit(stack, "other", many("other", 30))
     wait_ends(stack, "other", no_issues=30)
     assert n_calls(stack, name) == IN_FLIGHT
-    golden(lines_with(operator(stack, "batch"), " ana "))
+    golden(lines_with(lines_with(operator(stack, "batch"), name), " ana "))
 
     operator(stack, "batch", "resume", name)
     wait_ends(stack, name, no_issues=50)
     assert n_calls(stack, name) == 2 * 50
-    assert stack.sql("SELECT state, actor, login FROM draftmill.batch_change ORDER BY at") == [
+    changes = "SELECT state, actor, login FROM draftmill.batch_change WHERE batch = %s ORDER BY at"
+    assert stack.sql(changes, [name]) == [
         ("paused", "ana", "draftmill_operator"),
         ("running", "ana", "draftmill_operator"),
     ]
@@ -176,7 +200,7 @@ def test_a_worker_that_cannot_read_the_states_starts_no_call(stack):
     wait_ends(stack, "blind", no_issues=1)
 
 
-def test_canceled_rows_are_written_as_the_next_revision(stack):
+def test_a_cancel_is_final_and_its_rows_are_written_as_the_next_revision(stack):
     reviews.set_undo_seconds(stack, 0)
     first = [job("c-done"), job("c-open", stakes="high"), job("c-rejected", stakes="high")]
     submit(stack, "wrong", first, "--wait")
@@ -201,8 +225,6 @@ def test_canceled_rows_are_written_as_the_next_revision(stack):
     wait_ends(stack, "right", no_issues=40, high_stakes=1)
     assert submit(stack, "tomorrow", rows)["duplicates"] == len(rows)
 
-
-def test_a_cancel_is_final(stack):
     operator(stack, "batch", "cancel", "wrong")
     operator(stack, "batch", "resume", "wrong", status=65)
     operator(stack, "rerun", "--batch", "wrong", status=65)
@@ -317,10 +339,12 @@ def test_rerun_replaces_only_undecided_and_unstarted_jobs(stack):
 
 
 def test_a_rewrite_ends_the_revision_that_still_waits(stack):
-    submit(stack, "money", [job("edit")])
-    wait_parked(stack, "money", 1)
+    operator(stack, "batch", "budget", "unedited", "3")  # creates the batch
+    change(stack, "pause", "unedited")
+    submit(stack, "unedited", [job("edit")])
+    wait_parked(stack, "unedited", 1)
     submit(stack, "edited", [job("edit", variables={"plan": "Pro"})], "--changed", "rewrite")
-    wait_ends(stack, "money", superseded=1)
+    wait_ends(stack, "unedited", superseded=1)
     wait_ends(stack, "edited", no_issues=1)
 
 
@@ -345,20 +369,21 @@ def test_a_row_whose_canceled_copy_was_still_unread_gets_an_output(stack):
     def copies():
         return [record for record in stack.consume("draftmill.jobs") if record.key == b"unread"]
 
-    assert stack.workers[-1].terminate() == 0
+    submit(stack, "filler", [job("filler")], "--wait")
+    stop_worker(stack)
     submit(stack, "unread", [job("unread")])
     # These separate the two copies. Otherwise the second one could be stored first.
-    send(stack, *[job("c-done")] * 500, partition=copies()[0].partition)
+    send(stack, *[job("filler")] * 500, partition=copies()[0].partition)
     operator(stack, "batch", "cancel", "unread")
     with concurrent.futures.ThreadPoolExecutor() as pool:
         waiting = pool.submit(submit, stack, "second", [job("unread")], "--wait")
         wait_until(lambda: len(copies()) == 2)
-        stack.start_worker("--models.drafting.concurrency=1")  # the next test needs the limit
+        stack.start_worker()
         assert (waiting.result()["sent"], waiting.result()["ready"]) == (1, 1)
     assert submit(stack, "second", [job("unread")], "--wait")["ended"]["passed"] == 1
 
 
-def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack):
+def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack, one_slot):
     with responses_held(stack):
         submit(stack, "slot", many("slot", 15, tenant="A"))
         wait_calls(stack, 1)
@@ -371,12 +396,3 @@ def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack
         "WHERE batch = 'slot' AND call_no = 0 GROUP BY id ORDER BY min(i.at)"
     )
     assert order[1:3] == [("slot-urgent",), ("slot-b",)]
-
-
-def test_no_row_has_two_outputs_and_the_audit_trail_verifies(stack):
-    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
-    assert stack.sql("SELECT id FROM draftmill.v_output GROUP BY id HAVING count(text) > 1") == []
-    # On a busy machine a test may hold its lock for longer than the worker waits for it.
-    troubles = [line for worker in stack.workers for line in events(worker, "coordinator_error")]
-    assert not [line for line in troubles if line["sqlstate"] != LOCK_NOT_AVAILABLE]
-    verify.everything(stack, lost=True)

@@ -1,4 +1,5 @@
 """Generator and refiner calls through the providers' batch APIs, against a faulty batch server."""
+import contextlib
 import datetime
 import hashlib
 import json
@@ -21,7 +22,7 @@ from batch_sim import (
     BatchSim,
     Plan,
 )
-from golden import golden
+from golden import golden, lines_with
 from jobs import ENDS, ends, events, expected_end, job, send
 from patience import avoid_midnight
 from stack import BUILD, ROOT, own_config
@@ -30,18 +31,39 @@ BOTH = pytest.mark.parametrize("form", [OPENAI, ANTHROPIC])
 CLEAN = ("clean",) * 4
 
 
-@pytest.fixture(scope="module")
-def shared_rig(stack):
+@contextlib.contextmanager
+def started_rig(stack):
     stack.config = own_config(stack.folder)
     with BatchSim(stack.model.url) as sim:
         rig = Rig(stack, sim)
-        stack.start_worker()
+        rig.worker = stack.start_worker()
         yield rig
+
+
+@pytest.fixture
+def own_rig(own_stack):
+    with started_rig(own_stack) as rig:
+        yield rig
+
+
+@pytest.fixture(scope="module")
+def shared_rig(stack):
+    """In the end, verifies all that the tests did."""
+    with started_rig(stack) as rig:
+        yield rig
+        revive_worker(rig)
+        rig.verify()
+
+
+def revive_worker(rig):
+    if not rig.worker.alive:
+        rig.worker = rig.stack.start_worker()
 
 
 @pytest.fixture
 def rig(shared_rig):
     shared_rig.sim.reset()
+    revive_worker(shared_rig)
     shared_rig.n_earlier = len(shared_rig.sim.own_batches())
     return shared_rig
 
@@ -129,7 +151,7 @@ def test_the_key_of_a_job_selects_it_and_a_near_deadline_does_not(rig):
             for name, n in hours.items()
         ),
     )
-    rig.until(lambda: set(hours) <= set(ends(rig.stack)), "the outcomes", ["far"])
+    rig.until(lambda: all(rig.is_done(name, [name]) for name in hours), "the outcomes", ["far"])
     assert rig.transports("far") == {"generator batch": 1, "critic live": 1}
     assert (
         rig.transports("near")
@@ -144,7 +166,7 @@ def test_waiting_jobs_are_parked_and_explained_and_their_clock_stands_still(rig)
     rig.start("waits", jobs)
     rig.wait_for("waits", "provider")
     assert rig.count("queue WHERE parked_for = 'batch_api' AND worker_id IS NULL") == len(jobs)
-    cause = rig.operator("batch").stdout.splitlines()[-1].strip()
+    cause = lines_with(rig.operator("batch").stdout, f"({len(jobs)} jobs)").strip()
     golden(cause)
     rig.until(
         lambda: cause in rig.submit("waits", jobs, "--wait", "--timeout", "2", check=False).stderr,
@@ -296,10 +318,8 @@ def test_a_row_that_fails_validation_does_not_block_the_others(rig):
 
 
 def alerts(rig):
-    """How often the first worker has raised the alert, and how often it has cleared it."""
-    return [
-        len(events(rig.stack.workers[0], name)) for name in ("model_unavailable", "model_recovered")
-    ]
+    """How often the worker has raised the alert, and how often it has cleared it."""
+    return [len(events(rig.worker, name)) for name in ("model_unavailable", "model_recovered")]
 
 
 @pytest.mark.parametrize(
@@ -387,6 +407,7 @@ def test_a_file_is_not_reused_with_the_row_of_a_job_that_has_ended(rig):
     rig.wait_requests("create", 2)
     rig.sim.reset()
     rig.finish("shrunk", jobs)
+    rig.finish("shrunk-again", jobs[:1])
     assert sizes(rig) == [3] and not rig.sim.leftovers()
 
 
@@ -611,10 +632,6 @@ def test_a_provider_batch_whose_jobs_were_all_replaced_is_canceled(rig):
     assert money.spent(rig.stack, "replaced") == pytest.approx(billed, abs=2)
 
 
-def test_everything_verifies(rig):
-    rig.verify()
-
-
 def test_the_demo_costs_at_most_55_percent(rig):
     def cost(batch, *words):
         first = len(rig.sim.ledger)
@@ -645,11 +662,6 @@ def test_the_demo_costs_at_most_55_percent(rig):
     ],
 )
 def test_corrected_settings_reach_the_calls_of_an_outage(rig, name, setting, transport):
-    def restart(*words):
-        assert all(worker.terminate() == 0 for worker in rig.stack.workers if worker.alive)
-        rig.sim.reset()
-        rig.stack.start_worker(*words)
-
     jobs = letters(name, "clean", "clean")
     rig.sim.default_plan = lambda: Plan(outage=404)
     rig.start(name, jobs)
@@ -658,22 +670,25 @@ def test_corrected_settings_reach_the_calls_of_an_outage(rig, name, setting, tra
     rig.until(
         lambda: not rig.count("provider_batch WHERE state <> 'closed'"), "the end of the retries"
     )
-    restart(f"--models.drafting.{setting}")
+    assert rig.worker.terminate() == 0
+    rig.sim.reset()
+    corrected = rig.stack.start_worker(f"--models.drafting.{setting}")
     rig.operator("batch", "resume", name)
     finish(rig, name, jobs)
     assert rig.transports(name) == {f"generator {transport}": 2, "critic live": 2}
     assert rig.count(
         "step JOIN job USING (job_no) WHERE batch = %s AND model = 'gpt-6.2-sol'", name
     ) == 2 * (transport == "live")
-    restart()
+    assert corrected.terminate() == 0
 
 
-def test_the_next_version_collects_with_other_models_and_drains(rig, monkeypatch):
+def test_the_next_version_collects_with_other_models_and_drains(own_rig, monkeypatch):
+    rig = own_rig  # Rig.verify() does not know the next version's prices.
     jobs = letters("upgrade", "clean", "tone")
     rig.sim.plan(is_held=True)
     rig.start("upgrade", jobs)
     rig.wait_for("upgrade", "provider")
-    assert rig.stack.workers[-1].terminate() == 0
+    assert rig.worker.terminate() == 0
     rig.sim.release()
     monkeypatch.setattr(stack_module, "DRAFTMILL", f"{BUILD}/test/draftmill-next")
     worker = rig.stack.start_worker("--drain", "--models.drafting.thinking=high")

@@ -23,17 +23,29 @@ OPENAI = ("--models.drafting.id=gpt-6.2-sol", "--models.drafting.api=openai")
 NOT_OFFERED = "--models.drafting.batch_api=false"
 
 
-@pytest.fixture(scope="module", autouse=True)
-def worker(stack):
+@pytest.fixture(scope="module")
+def stack(stack):
     stack.settings.update(GEMINI)
+    return stack
+
+
+@pytest.fixture
+def unused(own_stack):
+    """Has no worker, and no earlier jobs to base a forecast on."""
+    own_stack.settings.update(GEMINI)
+    return own_stack
+
+
+@pytest.fixture(scope="module")
+def worker(stack):
     set_undo_seconds(stack, 0)
     return stack.start_worker()
 
 
 @pytest.fixture(scope="module")
-def slow_profile(stack):
+def slow_profile(tmp_path_factory):
     """The option that selects a configuration whose customer-letter has `batch_api: true`."""
-    config = pathlib.Path(own_config(f"{stack.folder}/slow"))
+    config = pathlib.Path(own_config(tmp_path_factory.mktemp("slow")))
     with open(config.parent / "profiles/customer-letter.yaml", "a") as profile:
         profile.write("batch_api: true\n")
     return f"--config={config}"
@@ -63,21 +75,21 @@ def wait_outcomes(stack, id, n):
     )
 
 
-def test_a_model_without_a_discount_is_refused_before_anything_is_sent(stack, slow_profile):
+def test_a_model_without_a_discount_is_refused_before_anything_is_sent(unused, slow_profile):
     for jobs, *words in (
         ([job("a")], "--batch-api"),
         ([job("a")], slow_profile),
         ([job("a"), job("b", batch_api=True)],),
     ):
-        done = submit(stack, "none", jobs, NOT_OFFERED, "--budget=1", *words)
+        done = submit(unused, "none", jobs, NOT_OFFERED, "--budget=1", *words)
         assert done.returncode == 78, done.stderr
         assert "gemini-4-argon" in done.stderr and "models.drafting.batch_api" in done.stderr
-    assert not stack.consume("draftmill.jobs") and not stack.sql("SELECT FROM draftmill.batch")
-    done = stack.draftmill("check", "config", "--offline", slow_profile, NOT_OFFERED, check=False)
+    assert not unused.consume("draftmill.jobs") and not unused.sql("SELECT FROM draftmill.batch")
+    done = unused.draftmill("check", "config", "--offline", slow_profile, NOT_OFFERED, check=False)
     assert "models.drafting.batch_api" in done.stdout + done.stderr
     assert (
         submit(
-            stack,
+            unused,
             "none",
             [job("a")],
             NOT_OFFERED,
@@ -99,16 +111,18 @@ def test_an_invalid_setting_is_rejected(stack, words):
     golden(lines_with(done.stdout + done.stderr, "batch_"))
 
 
-def test_submit_warns_of_rounds_and_of_deadlines(stack):
+def test_submit_warns_of_rounds_and_of_deadlines(unused):
     def forecast(*words):
         jobs = [job(f"many-{i:03}") for i in range(120)] + [
             job("soon", not_after=from_now(hours=20))
         ]
-        return submit(stack, "many", jobs, "--batch-api", "--dry-run", *OPENAI, *words).stdout
+        return submit(unused, "many", jobs, "--batch-api", "--dry-run", *OPENAI, *words).stdout
 
     def figures(*words):
         return json.loads(forecast("--json", *words))["forecast"]["batch_api"]
 
+    worker = unused.start_worker()
+    wait_until(lambda: events(worker, "worker_ready"))
     said, tight = forecast("--budget=0.50"), figures("--budget=0.50")
     golden(without_numbers(said))
     half, full = map(float, re.findall(r"\$(\d+\.\d+)", lines_with(said, "--batch-api"))[:2])
@@ -117,18 +131,18 @@ def test_submit_warns_of_rounds_and_of_deadlines(stack):
     assert int(rounds) > 2 * half / 0.45  # what the first drafts need if they cost nothing, twice
     assert tight["live_jobs"] == 1
     golden(without_numbers(forecast(f"--budget={enough}")))
-    stack.sql("UPDATE draftmill.worker_lease SET daily_cap = %s", [round(half / 4 * 1e6)])
+    unused.sql("UPDATE draftmill.worker_lease SET daily_cap = %s", [round(half / 4 * 1e6)])
     capped, warning = figures(), forecast()  # the running worker's cap applies, not the sender's
-    stack.sql("UPDATE draftmill.worker_lease SET daily_cap = NULL")
+    unused.sql("UPDATE draftmill.worker_lease SET daily_cap = NULL")
     assert 6 <= capped["rounds"] <= 9
     golden(without_numbers(lines_with(warning, "spend.daily_cap_usd")))
 
 
 def test_too_many_rounds_are_refused_wherever_the_budget_and_the_option_come_from(
-    stack, slow_profile
+    unused, slow_profile
 ):
     def refusal(jobs, *words):
-        done = stack.draftmill(
+        done = unused.draftmill(
             "submit",
             "--profile=customer-letter",
             *OPENAI,
@@ -136,56 +150,55 @@ def test_too_many_rounds_are_refused_wherever_the_budget_and_the_option_come_fro
             "-",
             check=False,
             input="\n".join(map(json.dumps, jobs)),
-            env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator")},
+            env={"DRAFTMILL_DATABASE_CONNINFO": unused.conninfo_of("draftmill_operator")},
         )
         golden(without_numbers(lines_with(done.stderr, "lean")))
         return done.returncode
 
     jobs = [job(f"lean-{i}") for i in range(20)]
     assert refusal(jobs, "--batch=lean", "--budget=0.1", "--batch-api", "--hold") == 78
-    assert not stack.sql("SELECT FROM draftmill.batch")
-    stack.sql("SELECT draftmill.change_batch('lean', new_budget => 100000)")
+    assert not unused.sql("SELECT FROM draftmill.batch")
+    unused.sql("SELECT draftmill.change_batch('lean', new_budget => 100000)")
     assert refusal(jobs, "--batch=lean", slow_profile) == 78
     assert refusal([{**one, "batch": "lean", "batch_api": True} for one in jobs]) == 78
-    assert not stack.consume("draftmill.jobs")
+    assert not unused.consume("draftmill.jobs")
 
 
-def test_only_the_generator_and_the_refiner_use_the_flex_tier(stack):
+def test_only_the_writers_use_the_flex_tier_and_the_next_forecast_shows_both_costs(unused):
+    unused.start_worker()
     jobs = [
         job("cheap", "tone"),
         job("declined", batch_api=False),
         job("urgent", not_after=from_now(hours=0.5)),
     ]
-    done = submit(stack, "flex", jobs, "--batch-api", "--wait")
+    done = submit(unused, "flex", jobs, "--batch-api", "--wait")
     assert done.returncode == 0
     golden(lines_with(done.stderr, "flex", " live"))
-    assert discounted(stack, "cheap") == ["generator", "refiner"]
-    assert discounted(stack, "declined") == discounted(stack, "urgent") == []
-    assert json.loads(submit(stack, "again", jobs, "--json").stdout)["duplicates"] == 3
+    assert discounted(unused, "cheap") == ["generator", "refiner"]
+    assert discounted(unused, "declined") == discounted(unused, "urgent") == []
+    assert json.loads(submit(unused, "again", jobs, "--json").stdout)["duplicates"] == 3
 
-
-def test_the_forecast_shows_both_costs_whatever_earlier_jobs_paid(stack):
-    ((live, critic),) = stack.sql(
+    ((live, critic),) = unused.sql(
         "SELECT sum(cost_micro_usd + coalesce(saved_micro_usd, 0))::float / 1e6, "
         "sum(cost_micro_usd) FILTER (WHERE role = 'critic')::float / 1e6 "
         "FROM draftmill.step"
     )
     jobs = [job(f"next-{i}") for i in range(3)]
-    forecast = json.loads(submit(stack, "next", jobs, "--dry-run", "--json", "--batch-api").stdout)[
-        "forecast"
-    ]
+    forecast = json.loads(
+        submit(unused, "next", jobs, "--dry-run", "--json", "--batch-api").stdout
+    )["forecast"]
     assert forecast["expected_usd"] == forecast["batch_api"]["with_usd"]
     assert forecast["batch_api"]["with_usd"] == pytest.approx((live + critic) / 2, abs=1e-5)
     assert forecast["batch_api"]["without_usd"] == pytest.approx(live, abs=1e-5)
-    golden(lines_with(submit(stack, "next", jobs, "--dry-run").stdout, "--batch-api"))
+    golden(lines_with(submit(unused, "next", jobs, "--dry-run").stdout, "--batch-api"))
 
 
-def test_a_job_overrides_its_profile(stack, slow_profile):
+def test_a_job_overrides_its_profile(stack, worker, slow_profile):
     submit(stack, "profile", [job("default"), job("own", batch_api=False)], slow_profile, "--wait")
     assert (discounted(stack, "default"), discounted(stack, "own")) == (["generator"], [])
 
 
-def test_a_rerun_keeps_it_and_a_round_does_not(stack):
+def test_a_rerun_keeps_it_and_a_round_does_not(stack, worker):
     submit(
         stack,
         "review",
@@ -209,6 +222,7 @@ def test_a_rerun_keeps_it_and_a_round_does_not(stack):
 
 
 def test_a_full_flex_tier_parks_the_job_and_spares_live_ones(stack, worker):
+    earlier_alerts = events(worker, "model_unavailable")
     stack.model.control(fail="503", of="serviceTier")
     send(stack, job("patient", batch_api=True))
     wait_until(lambda: stack.model.stats()["faults"]["503"] > 6, what="seven refusals")
@@ -217,7 +231,7 @@ def test_a_full_flex_tier_parks_the_job_and_spares_live_ones(stack, worker):
     stack.model.control(fail="none")
     wait_outcomes(stack, "patient", 1)
     assert discounted(stack, "patient") == ["generator"]
-    assert not events(worker, "model_unavailable")
+    assert events(worker, "model_unavailable") == earlier_alerts
 
 
 def test_the_flex_tier_has_its_own_probes(stack, worker):
@@ -235,8 +249,8 @@ def test_the_flex_tier_has_its_own_probes(stack, worker):
     verify.everything(stack)
 
 
-def test_try_ignores_it(stack, slow_profile):
-    stack.model.control(fail="400", of="serviceTier")
-    stack.draftmill(
+def test_try_ignores_it(unused, slow_profile):
+    unused.model.control(fail="400", of="serviceTier")
+    unused.draftmill(
         "try", slow_profile, "--profile", "customer-letter", "-", input=json.dumps(job("tried"))
     )

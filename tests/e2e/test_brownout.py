@@ -85,11 +85,11 @@ def test_a_few_bad_jobs_do_not_pass_for_an_outage(stack, gateway):
 
 @pytest.mark.parametrize("status, response_class", [(400, "rejected"), (500, "server_error")])
 def test_bad_jobs_pause_their_batch_and_no_other(stack, gateway, status, response_class):
-    batch = f"bad-{status}"
+    batch, good = f"bad-{status}", f"good-{status}"
     gateway.refuse = refusing(f"R-{batch}-", status)
     bad = submit(stack, batch, 40, batch=batch)
     wait_until(lambda: n_failures(stack, batch) >= 10, what="a streak")
-    serve_others_until(stack, f"good-{status}-", lambda: paused(stack), batch="good")
+    serve_others_until(stack, f"{good}-", lambda: paused(stack), batch=good)
     assert paused(stack) == [(batch, "failing", response_class)] and ends(stack, batch) == {}
     golden(lines_with(stack.draftmill("batch").stdout, f"({response_class}"))
     assert [
@@ -97,7 +97,8 @@ def test_bad_jobs_pause_their_batch_and_no_other(stack, gateway, status, respons
     ] == [batch]
     assert stack.sql(
         "SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) "
-        "WHERE batch = 'good' AND input = 'resumed'"
+        "WHERE batch = %s AND input = 'resumed'",
+        [good],
     ) == [(0,)]
 
     gateway.refuse = lambda body, is_probe: None

@@ -5,8 +5,8 @@ from unittest.mock import ANY
 
 import pytest
 import verify
-from golden import golden, lines_with
-from jobs import QUICK_MODEL, ends, events, job, wait_ended
+from golden import golden, lines_with, without_progress
+from jobs import QUICK_MODEL, ends, events, job, started_stack, wait_ended
 from money import billed, n_parked, spent, start_billing_model, submit
 from patience import avoid_midnight
 from stack import HELD_MS, free_port, wait_until
@@ -14,10 +14,20 @@ from stack import HELD_MS, free_port, wait_until
 PAUSED, AGAIN = 3, 75
 
 
-@pytest.fixture(scope="module", autouse=True)
-def billing(stack):
+@pytest.fixture
+def stack(own_stack):
+    """Forecasts and caps depend on all earlier jobs, so most tests begin without any."""
     avoid_midnight()
-    start_billing_model(stack, **QUICK_MODEL)
+    start_billing_model(own_stack, **QUICK_MODEL)
+    return own_stack
+
+
+@pytest.fixture(scope="module")
+def running():
+    """A stack with a worker, for the tests that finish all their jobs and lose no response."""
+    with started_stack() as stack:
+        start_worker(stack)
+        yield stack
 
 
 def jobs_of(batch, n):
@@ -29,6 +39,12 @@ def start_worker(stack, *words):
     stack.worker = stack.start_worker(
         "--metrics.listen", stack.address, *words, env={"TEST_SPEEDUP": "20"}
     )
+
+
+def start_worker_at_its_cap(stack):
+    """Its daily cap is $0.10, and today that much has been spent."""
+    assert stack.sql("SELECT draftmill.charge_day(100000)") == [(True,)]
+    start_worker(stack, "--spend.daily_cap_usd", "0.1")
 
 
 def metrics(stack):
@@ -49,7 +65,7 @@ def wait_says(stack, batch, n, words):
 def test_a_dry_run_prints_the_maximum_cost_and_changes_nothing(stack):
     jobs = jobs_of("dry", 10) + [job("dry-cheap", limits={"max_cost_usd": 0.05})]
     done = submit(stack, "dry", jobs, "--dry-run", "--budget", "2.5", "--wait")
-    (warning,) = done.stderr.splitlines()
+    (warning,) = without_progress(done.stderr).splitlines()
     assert done.returncode == 0
     golden(warning)
     golden(done.stdout)
@@ -58,11 +74,11 @@ def test_a_dry_run_prints_the_maximum_cost_and_changes_nothing(stack):
 
 
 @pytest.mark.parametrize("budget", ["-1", "ten", "1e3", ""])
-def test_an_invalid_budget_sends_nothing(stack, budget):
-    assert submit(stack, "wrong", jobs_of("wrong", 1), f"--budget={budget}").returncode == 64
+def test_an_invalid_budget_sends_nothing(running, budget):
+    assert submit(running, "wrong", jobs_of("wrong", 1), f"--budget={budget}").returncode == 64
 
 
-def test_wait_says_that_there_is_no_worker(stack):
+def test_wait_says_that_there_is_no_worker_and_the_next_forecast_uses_the_finished_jobs(stack):
     wait_says(stack, "first", 5, "`draftmill worker`")
     start_worker(stack)
     assert submit(stack, "first", jobs_of("first", 5), "--wait").returncode == 0
@@ -72,8 +88,7 @@ def test_wait_says_that_there_is_no_worker(stack):
         what="the outcomes' cost and no more",
     )
 
-
-def test_the_forecast_uses_earlier_jobs_and_skips_known_rows(stack):
+    # The first five of these rows are known, so they do not count.
     done = submit(stack, "next", jobs_of("first", 105), "--dry-run", "--json")
     assert json.loads(done.stdout)["forecast"] == {
         "jobs": 100,
@@ -84,6 +99,8 @@ def test_the_forecast_uses_earlier_jobs_and_skips_known_rows(stack):
 
 
 def test_a_budget_pauses_its_batch_alone_and_a_higher_one_resumes_it(stack):
+    start_worker(stack)
+    assert submit(stack, "earlier", jobs_of("earlier", 5), "--wait").returncode == 0  # a forecast
     jobs, before = jobs_of("tight", 60), billed(stack)
     done = submit(stack, "tight", jobs, "--budget", "0.10", "--wait")
     print(done.stderr, done.stdout)
@@ -100,26 +117,30 @@ def test_a_budget_pauses_its_batch_alone_and_a_higher_one_resumes_it(stack):
     assert 'draftmill_caps_reached{cap="budget"} 0' in metrics(stack)
 
 
-def test_a_budget_below_one_call_spends_nothing_and_a_cancel_ends_its_jobs(stack):
-    before = stack.model.stats()["requests"]
+def test_a_budget_below_one_call_spends_nothing_and_a_cancel_ends_its_jobs(running):
+    before = running.model.stats()["requests"]
     assert (
-        submit(stack, "none", jobs_of("none", 3), "--budget", "0.01", "--wait").returncode == PAUSED
+        submit(running, "none", jobs_of("none", 3), "--budget", "0.01", "--wait").returncode
+        == PAUSED
     )
-    stack.draftmill("batch", "cancel", "none")
-    assert set(wait_ended(stack, "none-0", "none-1", "none-2").values()) == {("failed", "canceled")}
-    assert stack.model.stats()["requests"] == before
+    running.draftmill("batch", "cancel", "none")
+    assert set(wait_ended(running, "none-0", "none-1", "none-2").values()) == {
+        ("failed", "canceled")
+    }
+    assert running.model.stats()["requests"] == before
 
 
 @pytest.mark.parametrize("fail, words", [("401", "key refused"), ("503", "model down")])
-def test_wait_names_an_unavailable_model(stack, fail, words):
-    stack.model.control(fail=fail)
-    wait_says(stack, fail, 2, f"{words}: drafting")
-    stack.model.control(fail="none")
-    wait_ended(stack, f"{fail}-0", f"{fail}-1")
-    verify.everything(stack)
+def test_wait_names_an_unavailable_model(running, fail, words):
+    running.model.control(fail=fail)
+    wait_says(running, fail, 2, f"{words}: drafting")
+    running.model.control(fail="none")
+    wait_ended(running, f"{fail}-0", f"{fail}-1")
+    verify.everything(running)
 
 
 def test_probes_stay_within_the_budget_and_another_batch_takes_them_over(stack):
+    start_worker(stack)
     stack.model.control(fail="cut")
     before = stack.model.stats()["requests"]
     done = submit(stack, "probed", jobs_of("probed", 1), "--budget", "0.15", "--wait")
@@ -130,6 +151,7 @@ def test_probes_stay_within_the_budget_and_another_batch_takes_them_over(stack):
 
 
 def test_a_killed_worker_is_charged_its_open_calls_and_no_more(stack):
+    start_worker(stack)
     stack.model.control(latency_ms=HELD_MS)
     before = billed(stack)
     submit(stack, "lost", jobs_of("lost", 3), "--budget", "50")
@@ -138,7 +160,7 @@ def test_a_killed_worker_is_charged_its_open_calls_and_no_more(stack):
     stack.worker.kill()
     stack.bury(stack.worker)
     stack.model.control(latency_ms=-1)
-    start_worker(stack, "--spend.daily_cap_usd", "0.1")  # today's earlier jobs have used that up
+    start_worker_at_its_cap(stack)
     wait_until(lambda: n_parked(stack, "day") == 3, what="the take-over")
     wait_until(
         lambda: stack.sql(
@@ -151,8 +173,9 @@ def test_a_killed_worker_is_charged_its_open_calls_and_no_more(stack):
 
 
 def test_the_daily_cap_parks_until_the_next_day_or_a_higher_cap(stack):
+    start_worker_at_its_cap(stack)
     wait_says(stack, "daily", 80, "spend.daily_cap_usd")
-    wait_until(lambda: n_parked(stack, "day") == 83, what="all jobs parked")
+    wait_until(lambda: n_parked(stack, "day") == 80, what="all jobs parked")
     assert 'draftmill_caps_reached{cap="day"} 1' in metrics(stack)
     for day in (1, 2):
         before = billed(stack)

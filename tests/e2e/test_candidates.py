@@ -110,7 +110,9 @@ def test_a_reviewer_sees_both_candidates_and_the_reason(stack):
     assert event["candidates"]["chosen_draft_no"] in (0, 1) and len(event["drafts"]) >= 2
 
 
-def test_a_kill_between_two_comparisons_repeats_no_completed_call(stack):
+def test_a_kill_between_two_comparisons_repeats_no_completed_call(own_stack, config):
+    stack = own_stack
+    stack.config = str(config / "draftmill.yaml")
     stack.model.control(latency_ms=400)
     worker = stack.start_worker()
     jobs = [job(f"killed-{i}", "clean") for i in range(6)]

@@ -1,4 +1,5 @@
 """`check config` reports each problem in turn, from an empty server to a complete setup."""
+import contextlib
 import json
 import subprocess
 
@@ -10,13 +11,20 @@ from stack import Stack, own_config, replace_in
 CONFIG = ["--config", "config/draftmill.yaml"]
 
 
-@pytest.fixture(scope="module")
-def stack():
-    """Database, broker and model, nothing migrated."""
+@contextlib.contextmanager
+def empty_servers():
+    """Database, broker and model, nothing migrated. Not even the roles exist."""
     with Stack() as stack:
         stack.start_model(key="sk-never-shown")
         stack.start_pg()
         stack.start_broker()
+        yield stack
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with empty_servers() as stack:
+        stack.migrate()
         yield stack
 
 
@@ -29,17 +37,17 @@ def problems(stack, *words, env=None):
     return found
 
 
-def test_problems_are_reported_until_none_remain(stack):
-    owner = ("--database.conninfo", stack.conninfo)
-    (found,) = problems(stack)
-    assert found.startswith("database: ") and '"draftmill_worker"' in found
-    golden("\n".join(problems(stack, *owner)))
-    stack.migrate()
-    assert problems(stack) == []
+def test_problems_are_reported_until_none_remain():
+    with empty_servers() as stack:
+        owner = ("--database.conninfo", stack.conninfo)
+        (found,) = problems(stack)
+        assert found.startswith("database: ") and '"draftmill_worker"' in found
+        golden("\n".join(problems(stack, *owner)))
+        stack.migrate()
+        assert problems(stack) == []
 
 
 def test_a_worker_rejects_an_older_schema_and_accepts_a_newer_one(stack):
-    stack.migrate()
     stack.sql("INSERT INTO draftmill.migration (version, sha) VALUES (99, '')")
     assert problems(stack) == []
     stack.sql("DELETE FROM draftmill.migration WHERE version = 99")
@@ -57,7 +65,6 @@ def test_a_worker_rejects_an_older_schema_and_accepts_a_newer_one(stack):
 
 
 def test_a_user_with_the_wrong_privileges_is_rejected(stack):
-    stack.migrate()
     (found,) = problems(stack, "--database.conninfo", stack.conninfo)
     golden(found)
     (found,) = problems(stack, "--database.conninfo", stack.conninfo_of("draftmill_reader"))
@@ -65,7 +72,6 @@ def test_a_user_with_the_wrong_privileges_is_rejected(stack):
 
 
 def test_a_missing_broker_and_credential_are_reported(stack):
-    stack.migrate()
     found = problems(stack, "--kafka.brokers=127.0.0.1:1", env={"OPENAI_API_KEY": ""})
     assert [problem.split(":")[0] for problem in found] == ["providers.openai", "broker"]
     assert "OPENAI_API_KEY" in found[0] and "kafka.brokers" in found[1]
@@ -97,7 +103,6 @@ def test_a_missing_broker_and_credential_are_reported(stack):
     ],
 )
 def test_a_probe_shows_a_retired_model_and_a_refused_schema(stack, error, of, model, setting):
-    stack.migrate()
     stack.model.control(error, of=of)
     found = problems(stack, "--models.critiquing.id=retired")
     stack.model.reset()
@@ -105,7 +110,6 @@ def test_a_probe_shows_a_retired_model_and_a_refused_schema(stack, error, of, mo
 
 
 def test_probes_show_a_wrong_key_once_for_each_model_but_not_offline(stack):
-    stack.migrate()
     stack.model.reset()
     assert problems(stack, "--offline", env={"OPENAI_API_KEY": "wrong"}) == []
     assert stack.model.stats()["requests"] == 0
@@ -180,7 +184,6 @@ def test_a_missing_prompt_and_a_broken_tool_are_named_with_their_line(stack, tmp
 )
 def test_incompatible_options_are_reported(stack, option, with_it):
     """A worker would not start either. One pair is the producer's, the other the consumer's."""
-    stack.migrate()
     (problem,) = problems(stack, f"--kafka.options.{option}")
     assert option.split("=")[0] in problem and with_it in problem
 
@@ -240,7 +243,6 @@ def test_an_unreachable_database_has_its_own_exit_status(stack):
 
 
 def test_the_printed_script_creates_the_same_schema(stack):
-    stack.migrate()
     stack.sql("CREATE DATABASE printed")
     printed = f"{stack.conninfo} dbname=printed"
     script = stack.draftmill("migrate", "--print", *CONFIG).stdout

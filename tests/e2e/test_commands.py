@@ -1,4 +1,5 @@
 """The commands, run the way a user runs them."""
+import concurrent.futures
 import datetime
 import http.server
 import itertools
@@ -14,8 +15,8 @@ import threading
 
 import pytest
 import verify
-from golden import golden, lines_with
-from jobs import QUICK_MODEL, drain, email_batch, ends, job, try_totals
+from golden import golden, lines_with, without_progress
+from jobs import QUICK_MODEL, drain, email_batch, ends, job, send, try_totals
 from patience import avoid_midnight
 from stack import DRAFTMILL, HELD_MS, PATIENCE_S, ROOT, Process, Stack, wait_until
 
@@ -511,14 +512,9 @@ def test_submit_waits_until_all_have_ended(run, stack):
 
 def test_concurrent_submits_create_each_job_once(run, stack):
     batch = lines(*(bare(f"twice-{number}") for number in range(50)))
-    threads = [
-        threading.Thread(target=run, args=("submit", *PROFILE, "-"), kwargs={"input": batch})
-        for _ in range(2)
-    ]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        for submit in [pool.submit(run, "submit", *PROFILE, "-", input=batch) for _ in range(2)]:
+            submit.result()
     drain(stack)
     assert len(ends(stack, "twice-")) == 50
     verify.everything(stack)
@@ -554,7 +550,7 @@ def test_a_budget_rejects_an_event_of_another_batch(run):
         input=lines(event),
         status=65,
     )
-    golden(done.stderr)
+    golden(without_progress(done.stderr))
 
 
 def test_closed_standard_streams_are_harmless(stack):
@@ -615,7 +611,7 @@ def test_try_prints_the_result_of_each_job(only_model, tmp_path):
     scenarios = ["clean", "forbidden", "miscalculated", "stubborn", "rejected"]
     path = job_file(tmp_path, *(job(name, name, profile="customer-email") for name in scenarios))
     done = only_model.draftmill("try", path, check=False)
-    assert done.returncode == 1 and not done.stderr
+    assert done.returncode == 1 and not without_progress(done.stderr)
     assert titles(done.stdout) == scenarios and try_totals(done.stdout) == [5, 3, 2, 0]
     golden(done.stdout)
 
@@ -815,7 +811,7 @@ def test_try_keeps_the_jobs_that_ended_before_a_fatal_error(only_model, model, t
     model.control(fail="401")
     assert trying.child.wait(PATIENCE_S) == 78
     assert titles(trying.log()) == ["done"] and json.loads(out.read_text())["job"]["id"] == "done"
-    golden(trying.log().splitlines()[-1])
+    golden(without_progress(trying.log()).splitlines()[-1])
 
 
 def test_ctrl_c_keeps_the_jobs_that_have_ended(only_model, model, tmp_path):
@@ -903,7 +899,7 @@ def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
     done = only_model.draftmill("try", *PROFILE, "--first", "3", "--out", str(out), str(path))
     assert [f"Dear Baker {n}," in done.stdout for n in range(4)] == [True, True, True, False]
     assert try_totals(done.stdout) == [3, 3, 0, 0]
-    golden(done.stderr)
+    golden(without_progress(done.stderr))
     kept = [json.loads(line) for line in out.read_text().splitlines()]
     assert [f"Dear Baker {n}," in event["text"] for n, event in enumerate(kept)] == [True] * 3
 
@@ -923,7 +919,7 @@ def test_try_stops_at_the_first_result_that_it_cannot_save(only_model, model, tm
         check=False,
     )
     assert done.returncode == 74 and "R-t-6-0" in done.stdout and model.stats()["requests"] < 1000
-    golden(done.stderr)
+    golden(without_progress(done.stderr))
 
 
 def test_try_continues_after_an_invalid_row(only_model, tmp_path):
@@ -966,6 +962,7 @@ def shown(stack):
         ),
     )
     stack.produce("draftmill.jobs", '{"id": "r-bad", "profile": 4}')
+    send(stack, job("r-withdrawn"))  # outside the batch, because a test changes it
     drain(stack)
     return dict(stack.sql("SELECT id, job_no::text FROM draftmill.job WHERE batch = 'shown'"))
 
@@ -1110,8 +1107,8 @@ def test_a_full_temporary_directory_is_an_error(stack, shown, line, status):
 
 @pytest.fixture(scope="module")
 def proxy(stack, shown):
-    """Only a command that asks for it connects through it. The batch `cut` is on hold."""
-    stack.sql("SELECT draftmill.hold_batch('cut', 'Maya')")
+    """Only a command that asks for it connects through it. `cut` and `ready` are on hold."""
+    stack.sql("SELECT draftmill.hold_batch('cut', 'Maya'), draftmill.hold_batch('ready', 'Maya')")
     settings = dict(stack.settings)
     stack.start_proxy(app="draftmill")
     stack.settings = settings
@@ -1125,8 +1122,8 @@ def proxy(stack, shown):
         ("operator", f"{SUBMIT} --batch shown --source crm --wait -"),
         ("operator", "show r-tone"),
         ("operator", "export --batch shown --since-last cut"),
-        ("operator", "batch release cut"),
-        ("operator", "withdraw r-minor"),
+        ("operator", "batch release ready"),
+        ("operator", "withdraw r-withdrawn"),
         ("privacy", "prune --drop-before 2020-01"),
     ],
 )

@@ -323,9 +323,11 @@ def test_too_little_data_is_never_significant(stack, name, pairs, judged, prices
 
 
 def test_erasure_changes_no_statistic(stack):
-    before, _ = compare(stack, "worse")
+    plant(stack, "erased", [("first", "review")] * 20 + [("first", "first")] * 20, ["loss"] * 40)
+    before, _ = compare(stack, "erased")
+    assert before["n_pairs"] == 40
     stack.sql(
         "select draftmill.erase_jobs(variadic array(select baseline_no from draftmill.job where"
-        " batch = 'worse'))"
+        " batch = 'erased'))"
     )
-    assert compare(stack, "worse")[0]["metrics"] == before["metrics"]
+    assert compare(stack, "erased")[0]["metrics"] == before["metrics"]

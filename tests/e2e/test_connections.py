@@ -234,6 +234,8 @@ def test_a_server_with_an_unknown_ca_is_rejected(stack):
 def test_a_host_name_mismatch_is_rejected_on_reconnect_too(stack):
     """The worker resolves the name itself, and still verifies the certificate against it."""
     server = stack.server
+    server.let_in("trust")
+    server.reload()
     said = 'server certificate for "db.example" does not match host name "localhost"'
     with working(stack, DRAFTMILL_DATABASE_CONNINFO=server.conninfo()) as worker:
         server.show("elsewhere")

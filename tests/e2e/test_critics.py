@@ -130,10 +130,11 @@ def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
     )
 
 
-def test_a_citation_is_shown_as_it_arrives(stack):
+def test_a_citation_is_shown_as_it_arrives(stack, own_stack):
+    """It calls another model, whose ledger no test compares with the audit trail."""
     for cites in "house-rules", "guide":
         one = job("tried", "tone", constraints=[f"cites: {cites}"], sources=[RULES])
-        told = stack.draftmill(
+        told = own_stack.draftmill(
             "try",
             "--config",
             stack.config,

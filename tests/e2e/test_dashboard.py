@@ -12,7 +12,7 @@ import pytest
 import verify
 from manuals import runs
 from ui import WebUI
-from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
+from jobs import drain, job, send, started_stack
 from patience import avoid_midnight
 from planted import end_reviews, judge, plant, sum_all, today, verdict_of
 from stack import Stack, own_config, wait_until
@@ -34,22 +34,33 @@ def report(stack, *words):
     return json.loads(stack.draftmill("report", "--json", *words).stdout)
 
 
-@pytest.fixture(scope="module", autouse=True)
-def three_weeks(stack):
-    """The newest jobs are not in the rollups yet."""
+@pytest.fixture
+def stack():
+    """An empty database, because what plant() draws depends on the jobs that are there."""
     avoid_midnight()
-    assert report(stack)["n_jobs"] == 0
-    for days_ago in (14, 7, 0):
-        judge(stack, plant(stack, 300, days_ago), wins=30 + days_ago, ties=9, losses=11)
-        sum_all(stack)
-        plant(stack, 100, days_ago, batch=None, profile="letters", price=2, arm="a")
-        judge(stack, plant(stack, 80, days_ago, batch="other", slowness=2), 3, 2, 5)
+    with Stack() as stack:
+        stack.create_database()
+        yield stack
+
+
+@pytest.fixture(scope="module")
+def three_weeks():
+    """A stack whose newest jobs are not in the rollups yet. Tests add no jobs to it."""
+    avoid_midnight()
+    with started_stack() as stack:
+        assert report(stack)["n_jobs"] == 0
+        for days_ago in (14, 7, 0):
+            judge(stack, plant(stack, 300, days_ago), wins=30 + days_ago, ties=9, losses=11)
+            sum_all(stack)
+            plant(stack, 100, days_ago, batch=None, profile="letters", price=2, arm="a")
+            judge(stack, plant(stack, 80, days_ago, batch="other", slowness=2), 3, 2, 5)
+        yield stack
 
 
 @pytest.mark.parametrize("batch, profile", [(None, None), ("nightly", None), (None, "emails")])
-def test_the_views_agree_with_the_tables(stack, batch, profile):
+def test_the_views_agree_with_the_tables(three_weeks, batch, profile):
     jobs = rows(
-        stack,
+        three_weeks,
         """
         select o.*, batch, profile, date_trunc('week', o.at at time zone 'UTC')::date as week,
             array(select s from draftmill.step s where job_no = o.job_no order by step_no) as steps,
@@ -69,7 +80,7 @@ def test_the_views_agree_with_the_tables(stack, batch, profile):
         ]
         ends, (checks,), (wins,), times, (cost,) = (
             rows(
-                stack,
+                three_weeks,
                 f"select * from draftmill.panel_{name}(%s, %s) where week = %s",
                 batch,
                 profile,
@@ -107,52 +118,55 @@ def test_the_views_agree_with_the_tables(stack, batch, profile):
 
 
 @runs("config/manual/database.md", "Metrics")
-def test_the_queries_for_grafana_run(page, stack):
+def test_the_queries_for_grafana_run(page, three_weeks):
     between = f"week BETWEEN '{mondays()[1]}T00:00:00Z' AND '{today()}T23:00:00Z'"  # as in Grafana
     for panel in PANELS:
         found = page.run(
-            stack.sql, f"v_panel_{panel}", {"$__timeFilter(week)": between}, role="draftmill_reader"
+            three_weeks.sql,
+            f"v_panel_{panel}",
+            {"$__timeFilter(week)": between},
+            role="draftmill_reader",
         )
         assert {row[0].date() for row in found} == set(mondays()[1:])
         assert all(row[-1] > 0 for row in found)
 
 
-def test_rollups_change_no_number_however_they_run(stack):
-    end_reviews(stack, 0, 5, "approve")
-    expected = report(stack)
-    stack.sql("select draftmill.reset_rollups()")
-    assert stack.sql("select count(*) from draftmill.daily_rollup") == [(0,)]
-    with contextlib.closing(stack.connect("draftmill_worker")) as cut_off:
+def test_rollups_change_no_number_however_they_run(three_weeks):
+    end_reviews(three_weeks, 0, 5, "approve")
+    expected = report(three_weeks)
+    three_weeks.sql("select draftmill.reset_rollups()")
+    assert three_weeks.sql("select count(*) from draftmill.daily_rollup") == [(0,)]
+    with contextlib.closing(three_weeks.connect("draftmill_worker")) as cut_off:
         cut_off.cursor().execute("begin; select draftmill.process_rollup_queue(500)")
-        assert report(stack) == expected
+        assert report(three_weeks) == expected
 
     def sum_in_pieces():
-        while stack.sql("select count(*) from draftmill.rollup_queue") != [(0,)]:
-            stack.sql("select draftmill.process_rollup_queue(40)", role="draftmill_worker")
+        while three_weeks.sql("select count(*) from draftmill.rollup_queue") != [(0,)]:
+            three_weeks.sql("select draftmill.process_rollup_queue(40)", role="draftmill_worker")
 
     with concurrent.futures.ThreadPoolExecutor() as pool:
         summers = [pool.submit(sum_in_pieces) for _ in range(3)]
-        assert report(stack) == expected
+        assert report(three_weeks) == expected
         for summer in summers:
             summer.result()
-    assert report(stack) == expected
+    assert report(three_weeks) == expected
 
 
-def test_a_worker_maintains_the_rollups(stack):
-    expected = report(stack)["panels"]
-    stack.sql(
+def test_a_worker_maintains_the_rollups(three_weeks):
+    expected = report(three_weeks)["panels"]
+    three_weeks.sql(
         "update draftmill.open_review set wake_at = 'infinity'"
     )  # planted reviews have no job
-    worker = stack.start_worker()
+    worker = three_weeks.start_worker()
     for _ in range(2):
-        stack.sql("select draftmill.reset_rollups()")
-        wait_until(lambda: stack.sql("select count(*) from draftmill.rollup_queue") == [(0,)])
-        assert stack.sql(
+        three_weeks.sql("select draftmill.reset_rollups()")
+        wait_until(lambda: three_weeks.sql("select count(*) from draftmill.rollup_queue") == [(0,)])
+        assert three_weeks.sql(
             "select pg_terminate_backend(pid) from pg_stat_activity where datname = "
             "current_database() and application_name ~ '^draftmill-reviews'"
         )
     assert worker.terminate() == 0
-    assert report(stack)["panels"] == expected
+    assert report(three_weeks)["panels"] == expected
 
 
 def test_a_category_that_the_critic_made_up_is_not_kept(stack):
@@ -243,16 +257,12 @@ def test_canceled_jobs_count_toward_cost_but_not_loop_metrics(stack):
     assert found == expected and spent_now > spent
 
 
-def test_a_review_replaced_by_rerun_needed_no_reviewer():
-    with Stack() as own:
-        own.create_database()
-        end_reviews(own, plant(own, 20, escalates=1), 15, "rerun")
-        panels = report(own)["panels"]
-        assert panels["n_needs_review"] == 5
+def test_a_review_replaced_by_rerun_needed_no_reviewer(stack):
+    end_reviews(stack, plant(stack, 20, escalates=1), 15, "rerun")
+    assert report(stack)["panels"]["n_needs_review"] == 5
 
 
 def test_old_jobs_are_rolled_up_before_their_month_can_be_dropped(stack):
-    sum_all(stack)
     for age, is_due in (("1 hour", False), ("2 days", True)):
         stack.sql(
             "insert into draftmill.rollup_queue "
@@ -312,6 +322,15 @@ def test_the_report_covers_reviewers_the_judge_and_edits(stack):
 
 
 def test_the_list_of_batches_agrees_with_the_tables(stack):
+    for days_ago in (70, 7, 0):
+        plant(stack, 50, days_ago, batch="nightly")
+    plant(stack, 20, batch=None)
+    plant(stack, 20, batch="oneshot", mode="oneshot")
+    plant(stack, 20, batch="cancel", escalates=1, capped=1, cap="canceled")
+    first = plant(stack, 20, batch="people", escalates=1)
+    sum_all(stack)
+    for why in ("approve", "edit", "reject", "expired"):
+        end_reviews(stack, first, 2, why)
     plant(stack, 10, batch="nightly")
     assert stack.sql(
         "select batch, n_jobs, n_done, n_escalated, spent_usd * 1e6, started_at "
@@ -326,28 +345,20 @@ def test_the_list_of_batches_agrees_with_the_tables(stack):
     )
 
 
-def test_one_setting_disables_the_loop_but_keeps_results_ui_and_audit_trail():
-    with Stack() as own:
-        own.config = own_config(own.folder)
-        path = pathlib.Path(own.folder, "config/profiles/customer-email.yaml")
-        path.write_bytes(path.read_bytes().replace(b"mode: critic_refiner", b"mode: oneshot"))
-        own.settings.update(QUICK_GROUP)
-        own.create_database()
-        own.start_broker()
-        own.start_model(**QUICK_MODEL)
-        send(
-            own,
-            *(
-                job(scenario, scenario, profile="customer-email")
-                for scenario in ("clean", "forbidden")
-            ),
-        )
-        drain(own)
-        verify.everything(own)
-        own.draftmill("verify", "--results")
-        told = report(own)
-        assert [end["stop_reason"] for end in told["outcomes"]] == ["oneshot", "checks_failed"]
-        (cost,) = told["panels"]["cost"]
-        assert cost["job_usd"] == cost["one_shot_usd"] > 0
-        ana = WebUI(own).person("ana")
-        assert re.search(r"50\.0% 1 \D+ 2 ", ana.get("/dashboard").text)
+def test_one_setting_disables_the_loop_but_keeps_results_ui_and_audit_trail(own_stack):
+    own_stack.config = own_config(own_stack.folder)
+    path = pathlib.Path(own_stack.folder, "config/profiles/customer-email.yaml")
+    path.write_bytes(path.read_bytes().replace(b"mode: critic_refiner", b"mode: oneshot"))
+    send(
+        own_stack,
+        *(job(scenario, scenario, profile="customer-email") for scenario in ("clean", "forbidden")),
+    )
+    drain(own_stack)
+    verify.everything(own_stack)
+    own_stack.draftmill("verify", "--results")
+    told = report(own_stack)
+    assert [end["stop_reason"] for end in told["outcomes"]] == ["oneshot", "checks_failed"]
+    (cost,) = told["panels"]["cost"]
+    assert cost["job_usd"] == cost["one_shot_usd"] > 0
+    ana = WebUI(own_stack).person("ana")
+    assert re.search(r"50\.0% 1 \D+ 2 ", ana.get("/dashboard").text)

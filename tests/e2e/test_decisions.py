@@ -28,11 +28,25 @@ KIND, FAILING = " Thank you.", " This is guaranteed."  # The second fails the ch
 NO_RIVAL = {"type": "forbidden", "terms": ["Rivalware"], "overridable": False}
 
 
+def running_worker(stack):
+    alive = [one for one in stack.workers if one.alive]
+    return alive[0] if alive else stack.start_worker()
+
+
+@pytest.fixture(scope="module")
+def stack(stack):
+    """In the end, the audit trail and the topics must agree on all that the tests did."""
+    yield stack
+    running_worker(stack)
+    wait_settled(stack)
+    verify.everything(stack)
+    stack.draftmill("verify", "--results")
+
+
 @pytest.fixture(autouse=True)
 def worker(stack):
     set_undo_seconds(stack, 0)
-    alive = [one for one in stack.workers if one.alive]
-    return alive[0] if alive else stack.start_worker()
+    return running_worker(stack)
 
 
 def new_review(stack, id, script="clean", **more):
@@ -72,17 +86,18 @@ def row_of(stack, review):
 def by_topic(stack, *messages):
     """Returns the reason of each message's dead letter, or None where it was accepted."""
 
+    where = "WHERE topic = 'draftmill.decisions' AND partition = 0"
+
     def next_offset():
         return stack.sql(
-            "SELECT coalesce(max(next_offset), 0) FROM draftmill.intake_offset "
-            "WHERE topic = 'draftmill.decisions' AND partition = 0"
+            f"SELECT coalesce(max(next_offset), 0) FROM draftmill.intake_offset {where}"
         )[0][0]
 
-    first = next_offset()
+    first = len(stack.consume("draftmill.decisions"))  # All tests use partition 0.
     values = [json.dumps(one) if isinstance(one, dict) else one for one in messages]
     stack.produce("draftmill.decisions", *values, partition=0)
     wait_until(lambda: next_offset() == first + len(messages), what="the offset of the decisions")
-    reasons = dict(stack.sql('SELECT "offset", reason FROM draftmill.dead_letter'))
+    reasons = dict(stack.sql(f'SELECT "offset", reason FROM draftmill.dead_letter {where}'))
     return [reasons.get(first + i) for i in range(len(messages))]
 
 
@@ -399,6 +414,7 @@ def test_a_review_closes_by_itself_even_within_the_undo_time(stack, why, is_deci
 
 
 def test_time_closes_a_review_and_never_approves_it(stack):
+    new_review(stack, "timeless")  # From here on the worker takes a job at once.
     soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=3)
     send(stack, job("expired", stakes="high", not_after=soon.isoformat(timespec="milliseconds")))
     assert wait_until(
@@ -498,6 +514,7 @@ def test_an_edit_is_checked_against_the_pinned_version(stack, worker):
 
 def test_an_edit_that_crashes_three_workers_is_refused(stack, worker):
     review = new_review(stack, "deadly")
+    wait_settled(stack)  # A crash would lose the response of a job that is still running.
     assert worker.terminate() == 0
     answer = decide(stack, review, "edit", text=review.text + " Boom.")
     crashing = {"DRAFTMILL_FAILPOINT": "edit:Boom"}
@@ -510,13 +527,9 @@ def test_an_edit_that_crashes_three_workers_is_refused(stack, worker):
     assert state_of(stack, answer.decision_id) == ("refused", "unchecked")
 
 
-def test_the_audit_trail_and_the_topics_agree(stack):
-    wait_settled(stack)
-    verify.everything(stack)
-    stack.draftmill("verify", "--results")
-
-
-def test_an_erasure_closes_the_review_and_no_decision_brings_the_text_back(stack):
+def test_an_erasure_closes_the_review_and_no_decision_brings_the_text_back(own_stack):
+    stack = own_stack  # verify.everything() needs the texts that this test erases.
+    stack.start_worker()
     review = new_review(stack, "erased", data_subject="c-7", variables={"customer": "Quirin"})
     set_undo_seconds(stack, NEVER)
     edits = [

@@ -17,7 +17,7 @@ PASSWORDS = {
 DRAIN_AND_LEAVE_S = 60
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def stack():
     with Stack() as stack:  # The migration sets passwords, so the server is private.
         stack.start_pg()
@@ -131,6 +131,7 @@ def test_no_unit_dumps_core():
 
 
 def test_kubernetes(stack, tmp_path):
+    stack.migrate()
     pod = yaml.safe_load((DEPLOY / "kubernetes.yaml").read_text())["spec"]["template"]["spec"]
     (container,) = pod["containers"]
     assert pod["terminationGracePeriodSeconds"] > DRAIN_AND_LEAVE_S

@@ -289,11 +289,8 @@ def test_a_derived_figure_does_not_block_a_reviewers_edit(stack):
             == 422
         )
         assert ana.decide(page, "edit", **{"field.text": text}).status == 303
-    stack.start_worker(env=QUICK_GROUP)
-    wait_until(
-        lambda: stack.sql("SELECT FROM draftmill.release WHERE job_no = %s", [review.job_no]),
-        what="the release of the edit",
-    )
+    drain(stack, env=QUICK_GROUP)
+    assert stack.sql("SELECT FROM draftmill.release WHERE job_no = %s", [review.job_no])
     golden(lines_with(show(stack, "edit"), '"5,300"'))
 
 
