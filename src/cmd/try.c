@@ -74,8 +74,7 @@ static void add_job(struct trial *trial, struct arena *a, int64_t row_no, struct
 
 	if (line.job.n_ignored && !trial->has_named_ignored)
 		name_ignored(trial, &line.job);
-	if (why == DEAD_missing_field && trial->n_job == 0 &&
-	    str_starts(str_c(err.text), "profile: "))
+	if (why == DEAD_missing_field && trial->n_job == 0 && str_is(err_place(&err), "profile"))
 		command_die(cmd, EXIT_DATA,
 			    "%s names no profile; add --profile NAME, or create a "
 			    "profile for it with `draftmill init`",

@@ -363,14 +363,10 @@ static enum status report_blocker(struct pg *pg, const struct plan_step *step, s
 	return status;
 }
 
-/* The server's hint recommends CASCADE, which would drop the user's objects. */
 static void explain_dependency(struct err *err)
 {
-	struct err server = *err;
-	char *hint = strstr(server.text, " HINT:");
+	const struct err server = *err;
 
-	if (hint)
-		*hint = '\0';
 	err_set(err, ST_INVALID,
 		"%s; nothing was changed. Drop the dependent objects, run `draftmill migrate`, and "
 		"create them again",

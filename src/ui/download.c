@@ -58,10 +58,7 @@ static void write_next_row(struct download *d)
 	if (export_write_row(d->export, pg_text(d->cursor.rows, d->cursor.at, 0), d->out, &err) !=
 		    ST_OK ||
 	    cursor_next(&d->cursor, &err) != ST_OK) {
-		struct str text = str_c(err.text), summary;
-
-		str_part(&text, " DETAIL:", &summary); /* the detail can quote personal data */
-		log_error("download_failed", L_STRN("reason", summary));
+		log_error("download_failed", L_STR("reason", err.text));
 		fputs("ERROR: This file is incomplete. Download it again.\r\n", d->out);
 		d->has_failed = true;
 	}

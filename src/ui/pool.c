@@ -48,9 +48,11 @@ struct pg *pool_acquire(struct pool *pool, struct err *err)
 	if (pg && pg_script(pg, "", err) == ST_OK)
 		return pg;
 	pg_free(pg);
-	if (pg_connect(pool->conninfo, "draftmill-ui", &pg, err) == ST_OK &&
-	    pg_script(pg, SQL(ui_session), err) == ST_OK)
-		return pg;
+	if (pg_connect(pool->conninfo, "draftmill-ui", &pg, err) == ST_OK) {
+		pg_omit_error_details(pg); /* errors are logged */
+		if (pg_script(pg, SQL(ui_session), err) == ST_OK)
+			return pg;
+	}
 	pool_release(pool, pg, true);
 	return NULL;
 }

@@ -59,12 +59,9 @@ const char *request_uuid(const struct ui_request *req, const char *name)
 
 void request_fail(struct ui_request *req, const struct err *err)
 {
-	struct str text = str_c(err->text), summary;
-
-	str_part(&text, " DETAIL:", &summary); /* the detail can quote personal data */
 	if (!req->failed)
 		log_error("ui_failed", L_STR("path", req->exchange->path),
-			  L_STRN("reason", summary));
+			  L_STR("reason", err->text));
 	req->failed = true;
 }
 

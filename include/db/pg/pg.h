@@ -69,6 +69,9 @@ void pg_library(struct buf *out);
 /* ST_INVALID: @conninfo is malformed. ST_DOWN: could not connect or get the password. */
 enum status pg_connect(const char *conninfo, const char *application_name, struct pg **out,
 		       struct err *err) MUST_CHECK;
+/* From now on, errors have only the server's primary message, because its detail and context can
+ * quote personal data. */
+void pg_omit_error_details(struct pg *);
 /* The parameters are text, and NULL is SQL's NULL. The caller frees *out; @out may be NULL.
  * ST_INVALID: the server reported an error. ST_DOWN: the connection is gone. */
 enum status pg_query(struct pg *, const char *sql, const char *const *param, int n_param,

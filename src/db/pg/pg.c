@@ -148,6 +148,22 @@ enum status pg_connect(const char *conninfo, const char *application_name, struc
 	return ST_OK;
 }
 
+void pg_omit_error_details(struct pg *pg)
+{
+	PQsetErrorVerbosity(pg->conn, PQERRORS_TERSE);
+}
+
+/* Omits the server's hint, which recommends CASCADE. That would drop the user's objects. */
+static void describe_dependents(char why[PG_MESSAGE_BYTES], const PGresult *r)
+{
+	const char *detail = PQresultErrorField(r, PG_DIAG_MESSAGE_DETAIL);
+	struct err both;
+
+	(void)err_set(&both, ST_INVALID, "%s%s%s", PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY),
+		      detail ? ": " : "", detail ? detail : "");
+	conn_copy_line(why, PG_MESSAGE_BYTES, both.text);
+}
+
 /* Returns @r in *rows, or frees it and reports its error. */
 static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, struct err *err)
 {
@@ -177,6 +193,8 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 	conn_copy_line(code, sizeof code, constraint ? constraint : "");
 	if (is_plain)
 		conn_copy_line(why, sizeof why, PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY));
+	else if (pg_failed_with(pg, PG_DEPENDENT_OBJECTS))
+		describe_dependents(why, r);
 	PQclear(r);
 	if (PQstatus(pg->conn) != CONNECTION_OK)
 		return err_set(err, ST_DOWN, "lost the connection to PostgreSQL: %s", why);
