@@ -68,14 +68,12 @@ where n is not null;
 
 -- name: verify_batch
 -- A job's event also names its batch, so the job is found even if its row was changed or deleted.
+-- Parsing is slow, so it is limited to the events that contain the name anywhere.
 select coalesce(min(n), 0), coalesce(max(n), 0), coalesce(array_agg(n), '{}')
 from (select job_no from job where batch = $1
-	union select job_no
-		from outbox, convert_to('"batch":' || to_json($1::text), 'UTF8') as member
-		where kind = 'outcome' and position(member in payload) > 0
-			and position('"attributes":' in payload)
-				not between 1 and position(member in payload)
-			and position('"job_no":' in payload) > position(member in payload)
+	union select job_no from outbox
+		where kind = 'outcome' and case when position(convert_to(to_json($1)::text, 'UTF8')
+			in payload) > 0 then event_may_have_batch(payload, $1) end
 	) as found (n)
 where n is not null;
 

@@ -160,6 +160,25 @@ select profile_sha, name, body::json ->> 'mode' as mode,
 	array(select json_array_elements_text(body::json -> 'categories')) as categories
 from profile;
 
+-- Whether an event is about a job of this batch, or is so damaged that it cannot be parsed.
+create or replace function event_may_have_batch(payload bytea, batch text) returns boolean
+language plpgsql stable as $$
+begin
+	return replace(convert_from(payload, 'UTF8'), '\u0000', '\ufffd')::json
+		#>> '{job,batch}' = batch;
+exception when data_exception then
+	return true;
+end $$;
+
+-- The failed results in a draft's `checks`. PostgreSQL's text cannot hold the character U+0000.
+create or replace function failed_checks(checks text)
+returns table (name text, type text, detail text, at int, n int) language sql stable as $$
+	select name, type, detail, at, n
+	from json_to_recordset(replace(checks, '\u0000', '\ufffd')::json)
+		as c (name text, type text, status text, detail text, at int, n int)
+	where status = 'failed'
+$$;
+
 -- The failed checks and the issues of all drafts of the jobs numbered @low to @high, unless they
 -- were erased. `source` is check, critic or tool. `at` and `length` are bytes of the draft.
 -- A name that a job or a critic made up may contain personal data, so reports use generic_name
@@ -168,9 +187,8 @@ create or replace function job_issues(low bigint, high bigint)
 returns table (job_no bigint, draft_no smallint, source text, name text, generic_name text,
 	at int, length int, note text) language sql stable as $$
 	select job_no, draft_no, 'check', c.name, c.type, nullif(c.at, -1), c.n, c.detail
-	from draftmill.draft, json_to_recordset(replace(checks, '\u0000', '\ufffd')::json)
-		as c (name text, type text, status text, detail text, at int, n int)
-	where job_no between low and high and n_failed > 0 and c.status = 'failed'
+	from draftmill.draft, draftmill.failed_checks(checks) c
+	where job_no between low and high and n_failed > 0
 	union all
 	select job_no, draft_no, case when verdict is null then 'tool' else 'critic' end,
 		case when verdict is not null then category end,
@@ -184,7 +202,7 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine job_issues, contact_words, jobs_named
+grant execute on routine event_may_have_batch, failed_checks, job_issues, contact_words, jobs_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

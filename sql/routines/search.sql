@@ -68,10 +68,8 @@ language sql stable
 	when 'decision' then case value
 		when 'not_needed' then $$select job_no, outcome <> 'escalated' from outcome$$
 		else $$select job_no, reason in ('approve', 'edit') from review_end$$ end
-	-- Parsing JSON is slow, so this only looks at the text that precedes the failed status.
-	when 'check' then $$select job_no, n_failed > 1
-		or strpos(split_part(split_part(checks, '"failed"', 1), '{', -1), %1$L) > 0
-		from draft where n_failed > 0$$
+	when 'check' then $$select job_no, exists (select from failed_checks(checks)
+		where %1$L in (name, type)) from draft where n_failed > 0$$
 	when 'category' then $$select job_no, category = %1$L or %1$L = 'other'
 		or starts_with(category, 'tool:' || %1$L) from issue$$
 	when 'status' then case
@@ -104,10 +102,10 @@ create or replace function find_jobs(filter jsonb, start bigint, is_ascending bo
 language plpgsql stable set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare
-	step_rows constant int := 10000;
 	-- The unit of work is about a microsecond.
-	read_cost constant int := case when filter ? 'check' then 6
+	read_cost constant int := case when filter ? 'check' then 50 -- it parses JSON
 		when filter ? 'category' then 2 else 1 end;
+	step_rows constant int := least(10000, 50000 / read_cost);
 	test_cost constant int := case when filter ?| '{check, category}' then 500 else 15 end;
 	work_left int := 60000;
 	direction constant text := case when is_ascending then 'asc' else 'desc' end;
