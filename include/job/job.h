@@ -77,7 +77,8 @@ struct job {
 	struct limits limits;
 	enum stakes stakes;
 	bool has_stakes;	  /* set by the message */
-	struct str stakes_source; /* what set them, see job/stakes.h */
+	struct str stakes_source; /* what set them, as stakes_cause_text() */
+	struct str stakes_cause;  /* the same as stakes_cause_json(); absent once restored */
 
 	int64_t not_after_ms;			/* Unix time; 0: none */
 	struct str batch, tenant, data_subject; /* each may be absent */

@@ -10,9 +10,8 @@
  * a missed one. Rules see the original values, including private ones, and a rule about
  * "items.kind" matches if any item does.
  *
- * A job's stakes are determined when it arrives, and stored with it. job.stakes_source is "job",
- * "profile", or the first rule that set them, as "stakes_rules[0] audience". For a value that is
- * too long it is "stakes_rules[0] audience, not judged". Each draft may raise them further.
+ * A job's stakes are determined when it arrives, and stored with their cause: the job, the profile,
+ * the first rule that set them, or a doubt about a value. Each draft may raise them further.
  */
 #ifndef JOB_STAKES_H
 #define JOB_STAKES_H
@@ -22,6 +21,25 @@
 
 enum { STAKES_RULES_MAX = 20, STAKES_VALUE_BYTES_MAX = 1000 };
 
+/* What can set the stakes. These codes are stored, so they never change. */
+/* clang-format off */
+#define STAKES_CODES(X) \
+	X(job) X(profile) \
+	X(rule) X(overlong_value) /* a rule matches, or cannot compare the value */ \
+	X(domain) X(long_number) X(markup) X(misleading_line) /* doubts about a variable */ \
+	X(copied_domain) /* a draft may repeat a domain that only a variable has */
+/* clang-format on */
+
+#define X(code) STAKES_BY_##code,
+enum stakes_code { STAKES_BY_NOTHING, STAKES_CODES(X) };
+#undef X
+
+struct stakes_cause {
+	enum stakes_code code;
+	int rule_no;	 /* of `rule` and `overlong_value`: the index in the profile */
+	struct str name; /* the variable or field; absent if the code is about none */
+};
+
 struct stakes_rule {
 	struct str variable, field;	    /* exactly one is present */
 	const struct str *one_of, *none_of; /* as written; exactly one has items */
@@ -29,37 +47,37 @@ struct stakes_rule {
 	const struct str *value; /* that list, trimmed and folded */
 	int n_value;
 	enum stakes stakes;
-	struct str by, by_doubt; /* stakes_source for a match, and for an overlong value */
+	struct stakes_cause cause; /* of a match */
 };
 
-/* The stakes_source for a value that a person must judge, followed by the variable's name. These
- * codes are stored, so they never change. */
-#define DOUBT_DOMAIN "a domain name in "
-#define DOUBT_NUMBER "a long number in "
-#define DOUBT_WORDING "a placeholder or markup in "
-#define DOUBT_LINE "a misleading line in "
-/* The whole stakes_source if a draft may repeat a domain that only a variable has. */
-#define DOUBT_COPIED_DOMAIN "a domain name from a variable"
-
+/* A variable that a person must judge. */
 struct doubt {
-	const char *why; /* one of the above, or NULL if there is no doubt */
+	enum stakes_code why; /* STAKES_BY_NOTHING if there is no doubt */
 	struct str variable;
 };
 
-/* Sets stakes and stakes_source of a newly parsed job; the source may be in @a. */
+/* A cause as text for people, such as "stakes_rules[0] audience". No code may read it. */
+struct str stakes_cause_text(struct arena *, struct stakes_cause);
+/* A cause as it is stored, such as {"code":"rule","rule_no":0,"name":"audience"}. */
+struct str stakes_cause_json(struct arena *, struct stakes_cause);
+/* The reverse. It borrows from @stored. For NULL or an unknown code, the code is
+ * STAKES_BY_NOTHING. */
+struct stakes_cause stakes_cause_read(const struct json *stored);
+
+/* Sets stakes, stakes_source and stakes_cause of a newly parsed job, in @a. */
 void stakes_settle(struct arena *a, struct job *, const struct profile *);
 
 /* Finds a `name` variable that contains a domain or a long number. */
 struct doubt stakes_doubt_about_names(const struct job *);
 
-/* Makes the stakes high if there is a doubt. The source is allocated in @a. */
+/* Makes the stakes high if there is a doubt. The cause is allocated in @a. */
 void stakes_raise_for(struct arena *a, struct job *, struct doubt);
 
-/* Restores both from their stored values. Unknown stakes are treated as high. */
+/* Restores stakes and stakes_source as they were stored. Unknown stakes are treated as high. */
 void stakes_stored(struct arena *, struct job *, struct str name, struct str source);
 
 /* Returns the rule by which a field of @draft raises the stakes above the job's, or NULL. Of
- * several, it is the first with the highest stakes. DOUBT_COPIED_DOMAIN is a built-in rule. */
+ * several, it is the first with the highest stakes. `copied_domain` is a built-in rule. */
 const struct stakes_rule *stakes_raised_by(const struct job *, const struct profile *,
 					   const struct answer *draft);
 

@@ -20,6 +20,9 @@ struct probe probe_of(struct arena *a, const struct profile *, const struct call
 /* Returns the body of a probe that has the parameters of @request, a row of a provider batch. */
 struct str probe_like(struct arena *a, struct str request);
 
+/* Whether a failure means that the provider rejects the API key itself. */
+bool probe_blames_key(enum response_class, int http_status);
+
 /* Names the settings to check after a failure, in @a. @http_status is 0 if there was no
  * response. */
 struct str probe_setting(struct arena *a, const struct probe *, enum response_class,

@@ -210,7 +210,8 @@ struct loop_output {
 	struct str action; /* `call ROLE CALLNO` | `finish OUTCOME REASON` */
 };
 
-/* The action of @out as one line, in @a. */
+/* The action of @out as a code with its arguments, in @a. A replay compares it with the stored one,
+ * so its format never changes. */
 struct str step_action(struct arena *a, const struct loop_output *out);
 /* The outcome with which such an action ends its job, or N_OUTCOMES if it does not. */
 enum outcome step_action_outcome(struct str action);

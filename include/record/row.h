@@ -93,7 +93,8 @@ struct table {
 	H(SMALLINT, round) H(BIGINT, parent_no) H(BOOLEAN, has_initial_draft) H(TEXT, language) \
 	H(BIGINT, baseline_no) /* NULL unless it is an evaluation job */ \
 	H(BOOLEAN, held) H(BOOLEAN, failed_spot_check) \
-	U(SHA, hash)        /* the start of the chain */
+	U(SHA, hash)        /* the start of the chain */ \
+	A(TEXT, stakes_cause) /* see stakes_cause_json() */
 
 /* A job's idempotency key. It is derived from the job's row, and outlives that row's partition. */
 #define KEY_ROW(H, P, I, U, T, A) \
@@ -177,7 +178,8 @@ struct table {
 	H(TEXT, cap) /* the setting that ended the job, see loop/cap.h */ \
 	H(TEXT, stakes_rule) /* the rule by which a field of the draft escalated the job */ \
 	H(BOOLEAN, self_critiqued) /* a model that wrote also answered as the critic */ \
-	H(BOOLEAN, one_shot_passes) H(BIGINT, one_shot_micro_usd) /* see loop/one_shot.h */
+	H(BOOLEAN, one_shot_passes) H(BIGINT, one_shot_micro_usd) /* see loop/one_shot.h */ \
+	A(TEXT, stakes_cause) /* of stakes_rule; see stakes_cause_json() */
 
 /* The text for the recipient. Its hash follows that of the last step, or of the final decision. */
 #define OUTPUT_ROW(H, P, I, U, T, A) \

@@ -39,6 +39,8 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 	o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,
 	case o.stop_reason when 'high_stakes' then coalesce(o.stakes_rule, j.stakes_source) end
 		as stakes_source,
+	(case when o.stakes_rule is null then j.stakes_cause else o.stakes_cause end)::json
+		as stakes_cause,
 	coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as spans,
 	case when p.body is not null then d.body end as edited_body, d.fields::json as draft_spans,
 	d.checks::json, p.override::json,

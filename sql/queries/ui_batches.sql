@@ -37,10 +37,8 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 			* (n_jobs - n_done)) end as seconds_left offset 0) details
 cross join lateral (select case obstacle when 'api_key' then (select max(missing_keys)
 		from v_batch_wait w where w.batch = b.batch) end as missing_keys,
-	case obstacle when 'model' then (select string_agg(distinct key[1], ', ')
-		from v_worker, regexp_matches(unavailable_models,
-			' (providers\.\S+\.key.*)$', 'gn') key)
-		end as rejected_keys) keys
+	case obstacle when 'model' then (select string_agg(distinct setting, ', ')
+		from v_worker w, unnest(w.rejected_keys) setting) end as rejected_keys) keys
 cross join lateral (select case when rejected_keys is null then obstacle else 'rejected_key' end
 	as waits_for) wait
 

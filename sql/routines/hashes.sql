@@ -53,7 +53,9 @@ select job_no, (
 		hash_field(j.partition), hash_field(j.offset), hash_field(j.worker_id),
 		hash_field(j.at), j.seal, hash_field(j.round), hash_field(j.parent_no),
 		hash_field(j.has_initial_draft), hash_field(j.language),
-		hash_field(j.baseline_no), hash_field(j.held), hash_field(j.failed_spot_check)])
+		hash_field(j.baseline_no), hash_field(j.held), hash_field(j.failed_spot_check)]
+		|| case when j.stakes_cause is not null
+			then array[hash_field(text 'stakes_cause'), hash_field(j.stakes_cause)] end)
 	and t.seal = hash_of('seal', j.salt, hash_field(t.body), hash_field(t.figures))
 	and t.hash = hash_of('output',
 		case when d.n is null then (select hash from step s where s.job_no = j.job_no

@@ -159,11 +159,12 @@ begin
 end $$;
 
 -- The live workers, with the models that each one reports as unavailable, and the API keys that
--- it lacks.
+-- it lacks or that a provider rejects.
 create or replace view v_worker as
 select worker_id, host, pid, version, started_at,
 	trim_scale(daily_cap / 1e6) as daily_cap_usd, unavailable_models,
-	array(select distinct unnest(missing_keys) order by 1) as missing_keys
+	array(select distinct unnest(missing_keys) order by 1) as missing_keys,
+	array(select distinct unnest(rejected_keys) order by 1) as rejected_keys
 from worker join worker_lease using (worker_id) where lease_until >= clock_timestamp();
 
 -- ---- privileges ----

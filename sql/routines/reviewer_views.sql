@@ -27,7 +27,7 @@ create or replace view draftmill_reviewer.job as
 select j.job_no, visible.* from job j, lateral (
 	select source, id, revision, batch, tenant, data_subject, profile, profile_sha, arm,
 		stakes, stakes_source, not_after, at, payload, formatted_values, round, parent_no,
-		has_initial_draft, language, baseline_no, held, failed_spot_check
+		has_initial_draft, language, baseline_no, held, failed_spot_check, stakes_cause
 	from job where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
 
 create or replace view draftmill_reviewer.step as
@@ -56,7 +56,7 @@ select j.job_no, visible.* from job j, lateral (
 create or replace view draftmill_reviewer.outcome as
 select j.job_no, visible.* from job j, lateral (
 	select outcome, stop_reason, draft_no, score, n_iterations, n_calls, input_tokens,
-		output_tokens, cost_micro_usd, active_ms, at, cap, stakes_rule
+		output_tokens, cost_micro_usd, active_ms, at, cap, stakes_rule, stakes_cause
 	from outcome where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
 
 create or replace view draftmill_reviewer.output as

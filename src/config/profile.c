@@ -327,9 +327,8 @@ static bool read_stakes_rule(struct field_reader *r, const struct field_row *row
 					    "it has no visible character; leave it out");
 	}
 	rule->value = folded;
-	rule->by = arena_printf(r->a, "stakes_rules[%d] %s", node->index,
-				rule->field.p ? rule->field.p : rule->variable.p);
-	rule->by_doubt = arena_printf(r->a, "%s, not judged", rule->by.p);
+	rule->cause = (struct stakes_cause){STAKES_BY_rule, node->index,
+					    rule->field.p ? rule->field : rule->variable};
 	return true;
 }
 

@@ -18,7 +18,8 @@ enum { ROUTINES_VERSION = 3 };
 	X(migrations, 0006_review_buckets) \
 	X(migrations, 0007_missing_keys) \
 	X(migrations, 0008_words_and_reasons) \
-	X(migrations, 0009_erased_outputs)
+	X(migrations, 0009_erased_outputs) \
+	X(migrations, 0010_codes)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \

@@ -62,7 +62,7 @@ static enum screened run_check(struct screening *s, const struct check *check,
 	return result.message[0].id == MSG_too_many_checks ? SCREENED_UNDECIDED : SCREENED_FAILED;
 }
 
-void screening_doubt(struct screening *s, const char *why, struct str variable)
+void screening_doubt(struct screening *s, enum stakes_code why, struct str variable)
 {
 	if (s->doubt && !s->doubt->why)
 		*s->doubt = (struct doubt){why, variable};
@@ -89,7 +89,7 @@ enum screened screening_run(struct screening *s, const struct variable *variable
 		const enum screened result = run_check(s, check, variable, &checked);
 
 		if (result == SCREENED_FAILED && leaves_doubt(s, check))
-			screening_doubt(s, DOUBT_WORDING, variable->name);
+			screening_doubt(s, STAKES_BY_markup, variable->name);
 		else if (result == SCREENED_FAILED)
 			return ERR_IN_VARIABLE(
 				s->err, result, variable->name,

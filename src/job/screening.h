@@ -24,8 +24,8 @@ struct screening screening_new(const struct job *, const struct profile *, struc
 /* Iterates over the checks of the profile, then those of the job. Returns NULL past the end. */
 const struct check *screening_check(const struct screening *, int i);
 
-/* Notes that a person must judge the variable. @why is one of the DOUBT_ constants. */
-void screening_doubt(struct screening *, const char *why, struct str variable);
+/* Notes that a person must judge the variable. */
+void screening_doubt(struct screening *, enum stakes_code why, struct str variable);
 
 enum screened {
 	SCREENED_PASSED,

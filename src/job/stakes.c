@@ -9,13 +9,82 @@
 #include "job/output.h"
 #include "job/variables.h"
 
-static void raise_to(struct job *job, enum stakes stakes, struct str by)
+enum { CAUSE_BYTES_MAX = 1 << 16 };
+
+/* ---- causes ---- */
+
+#define X(code) #code,
+static const char *const code_names[] = {"", STAKES_CODES(X) NULL};
+#undef X
+
+struct str stakes_cause_text(struct arena *a, struct stakes_cause cause)
 {
-	if (stakes <= job->stakes)
-		return;
-	job->stakes = stakes;
-	job->stakes_source = by;
+	switch (cause.code) {
+	case STAKES_BY_NOTHING:
+		break;
+	case STAKES_BY_job:
+	case STAKES_BY_profile:
+		return str_c(code_names[cause.code]);
+	case STAKES_BY_rule:
+		return arena_printf(a, "stakes_rules[%d] %.*s", cause.rule_no, STR_ARG(cause.name));
+	case STAKES_BY_overlong_value:
+		return arena_printf(a, "stakes_rules[%d] %.*s, not judged", cause.rule_no,
+				    STR_ARG(cause.name));
+	case STAKES_BY_domain:
+		return arena_printf(a, "a domain name in %.*s", STR_ARG(cause.name));
+	case STAKES_BY_long_number:
+		return arena_printf(a, "a long number in %.*s", STR_ARG(cause.name));
+	case STAKES_BY_markup:
+		return arena_printf(a, "a placeholder or markup in %.*s", STR_ARG(cause.name));
+	case STAKES_BY_misleading_line:
+		return arena_printf(a, "a misleading line in %.*s", STR_ARG(cause.name));
+	case STAKES_BY_copied_domain:
+		return STR_OF("a domain name from a variable");
+	}
+	return str_c(NULL);
 }
+
+struct str stakes_cause_json(struct arena *a, struct stakes_cause cause)
+{
+	if (!cause.code)
+		return str_c(NULL);
+
+	struct buf text = BUF(CAUSE_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "code", str_c(code_names[cause.code]));
+	if (cause.code == STAKES_BY_rule || cause.code == STAKES_BY_overlong_value)
+		json_put_int(&o, "rule_no", cause.rule_no);
+	json_put_optional(&o, "name", cause.name);
+	json_close(&o, '}');
+	return arena_take(a, &text);
+}
+
+struct stakes_cause stakes_cause_read(const struct json *stored)
+{
+	struct str code = STR(""), name = {0};
+	int64_t rule_no = 0;
+
+	(void)json_get_str(stored, "code", &code);
+	(void)json_get_int(stored, "rule_no", 0, STAKES_RULES_MAX, &rule_no);
+	(void)json_get_str(stored, "name", &name);
+
+	const int found = str_among(code, code_names);
+
+	return (struct stakes_cause){found < 0 ? STAKES_BY_NOTHING : (enum stakes_code)found,
+				     (int)rule_no, name};
+}
+
+static void set_stakes(struct arena *a, struct job *job, enum stakes stakes,
+		       struct stakes_cause cause)
+{
+	job->stakes = stakes;
+	job->stakes_source = stakes_cause_text(a, cause);
+	job->stakes_cause = stakes_cause_json(a, cause);
+}
+
+/* ---- the stakes of a job ---- */
 
 static bool is_too_long(struct str value)
 {
@@ -33,14 +102,15 @@ static bool matches(struct arena *scratch, const struct stakes_rule *rule, struc
 	return rule->n_none_of ? !is_listed : is_listed;
 }
 
-/* Applies the rule to one variable. Returns false if the rule is about another. */
+/* Applies the rule to one variable, and sets *code at the first match. Returns false if the rule is
+ * about another. */
 static bool apply_to(struct arena *scratch, const struct stakes_rule *rule, struct str name,
-		     struct str value, struct job *job)
+		     struct str value, enum stakes_code *code)
 {
 	if (!variable_is_named(name, rule->variable))
 		return false;
-	if (matches(scratch, rule, value))
-		raise_to(job, rule->stakes, is_too_long(value) ? rule->by_doubt : rule->by);
+	if (!*code && matches(scratch, rule, value))
+		*code = is_too_long(value) ? STAKES_BY_overlong_value : STAKES_BY_rule;
 	return true;
 }
 
@@ -78,26 +148,31 @@ static bool is_missing_from_an_item(const struct job *job, struct str wanted)
 	return false;
 }
 
-static void apply(struct arena *scratch, const struct stakes_rule *rule, struct job *job)
+/* Returns STAKES_BY_NOTHING unless the rule matches. */
+static enum stakes_code apply(struct arena *scratch, const struct stakes_rule *rule,
+			      const struct job *job)
 {
+	enum stakes_code code = STAKES_BY_NOTHING;
 	bool is_present = false;
 
 	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable; v++)
 		is_present |= apply_to(
 			scratch, rule, v->typed.name,
-			v->typed.type == VARIABLE_BOOLEAN ? v->typed.value : v->original, job);
+			v->typed.type == VARIABLE_BOOLEAN ? v->typed.value : v->original, &code);
 	/* A word such as "NA" counts as a missing value, but a rule may list it. */
 	for (int i = 0; i < job->n_null; i++)
-		is_present |= apply_to(scratch, rule, job->null[i].name, job->null[i].value, job);
-	if (rule->n_none_of && (!is_present || is_missing_from_an_item(job, rule->variable)))
-		raise_to(job, rule->stakes, rule->by);
+		is_present |= apply_to(scratch, rule, job->null[i].name, job->null[i].value, &code);
+	if (!code && rule->n_none_of &&
+	    (!is_present || is_missing_from_an_item(job, rule->variable)))
+		return STAKES_BY_rule;
+	return code;
 }
 
 void stakes_raise_for(struct arena *a, struct job *job, struct doubt doubt)
 {
-	if (doubt.why)
-		raise_to(job, STAKES_HIGH,
-			 arena_printf(a, "%s%.*s", doubt.why, STR_ARG(doubt.variable)));
+	if (doubt.why && job->stakes < STAKES_HIGH)
+		set_stakes(a, job, STAKES_HIGH,
+			   (struct stakes_cause){.code = doubt.why, .name = doubt.variable});
 }
 
 /* Email clients turn "Shoply.com" into a link. Only a person can tell a company from a trick. */
@@ -107,9 +182,9 @@ struct doubt stakes_doubt_about_names(const struct job *job)
 		const struct variable *v = &job->variable[i].typed;
 
 		if (v->type == VARIABLE_NAME && link_occurs_in(v->value))
-			return (struct doubt){DOUBT_DOMAIN, v->name};
+			return (struct doubt){STAKES_BY_domain, v->name};
 		if (v->type == VARIABLE_NAME && long_number_in_name(v->value))
-			return (struct doubt){DOUBT_NUMBER, v->name};
+			return (struct doubt){STAKES_BY_long_number, v->name};
 	}
 	return (struct doubt){0};
 }
@@ -118,13 +193,24 @@ void stakes_settle(struct arena *a, struct job *job, const struct profile *profi
 {
 	struct arena *scratch = arena_new();
 	const bool by_job = job->has_stakes && job->stakes >= profile->stakes;
+	struct stakes_cause cause = {.code = by_job ? STAKES_BY_job : STAKES_BY_profile};
+	enum stakes stakes = by_job ? job->stakes : profile->stakes;
 
-	job->stakes_source = by_job ? STR_OF("job") : STR_OF("profile");
-	if (!by_job)
-		job->stakes = profile->stakes;
-	for (int i = 0; i < profile->n_stakes_rule; i++)
-		if (profile->stakes_rule[i].variable.p)
-			apply(scratch, &profile->stakes_rule[i], job);
+	for (int i = 0; i < profile->n_stakes_rule; i++) {
+		const struct stakes_rule *rule = &profile->stakes_rule[i];
+
+		if (!rule->variable.p || rule->stakes <= stakes)
+			continue;
+
+		const enum stakes_code code = apply(scratch, rule, job);
+
+		if (code) {
+			stakes = rule->stakes;
+			cause = rule->cause;
+			cause.code = code;
+		}
+	}
+	set_stakes(a, job, stakes, cause);
 	arena_free(scratch);
 }
 
@@ -135,6 +221,8 @@ void stakes_stored(struct arena *a, struct job *job, struct str name, struct str
 	job->stakes = stakes < 0 ? STAKES_HIGH : (enum stakes)stakes;
 	job->stakes_source = arena_str(a, source);
 }
+
+/* ---- the stakes of a draft ---- */
 
 static struct str displayed(struct arena *a, const struct profile *profile,
 			    const struct answer *draft, const struct field *field)
@@ -191,7 +279,7 @@ static bool copies_domain(struct arena *a, const struct job *job, const struct p
 }
 
 static const struct stakes_rule copied_domain = {.stakes = STAKES_HIGH,
-						 .by = STR(DOUBT_COPIED_DOMAIN)};
+						 .cause.code = STAKES_BY_copied_domain};
 
 const struct stakes_rule *stakes_raised_by(const struct job *job, const struct profile *profile,
 					   const struct answer *draft)

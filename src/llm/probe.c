@@ -73,6 +73,12 @@ struct str probe_like(struct arena *a, struct str request)
 	return arena_take(a, &body);
 }
 
+bool probe_blames_key(enum response_class class, int http_status)
+{
+	return class != RESPONSE_too_large &&
+	       (http_status == HTTP_UNAUTHORIZED || http_status == HTTP_FORBIDDEN);
+}
+
 struct str probe_setting(struct arena *a, const struct probe *probe, enum response_class class,
 			 int http_status)
 {
@@ -82,7 +88,7 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 		return arena_printf(a,
 				    "models.%.*s.max_output_tokens and the limits of the account",
 				    STR_ARG(model->name));
-	if (http_status == HTTP_UNAUTHORIZED || http_status == HTTP_FORBIDDEN)
+	if (probe_blames_key(class, http_status))
 		return arena_printf(a, "providers.%.*s.key", STR_ARG(model->provider));
 	if (http_status == HTTP_PAYMENT_REQUIRED || http_status == HTTP_TOO_MANY_REQUESTS)
 		return arena_printf(a, "the credit and the quota of providers.%.*s.key",

@@ -173,6 +173,7 @@ struct job_row job_row_of(struct arena *a, const struct job *job, const struct p
 			      .profile = profile->name,
 			      .stakes = str_c(stakes_names[job->stakes]),
 			      .stakes_source = job->stakes_source,
+			      .stakes_cause = job->stakes_cause,
 			      .language = job->spec.language_code,
 			      .not_after_ms = job->not_after_ms ? job->not_after_ms : ROW_NULL,
 			      .payload = job->payload,

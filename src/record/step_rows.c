@@ -271,15 +271,16 @@ static const struct output *make_output(const struct history *history, const str
 }
 
 /* Names the rule by which a field of the draft escalated the job, if one did. */
-static struct str escalating_rule(const struct history *history, const struct finish *finish)
+static struct stakes_cause escalating_rule(const struct history *history,
+					   const struct finish *finish)
 {
 	if (finish->reason != STOP_high_stakes)
-		return str_c(NULL);
+		return (struct stakes_cause){0};
 
 	const struct answer draft = answer_of_draft(&history->draft[finish->draft_no]);
 	const struct stakes_rule *rule = stakes_raised_by(history->job, history->profile, &draft);
 
-	return rule ? rule->by : str_c(NULL);
+	return rule ? rule->cause : (struct stakes_cause){0};
 }
 
 static const struct outcome_row *make_outcome_row(const struct history *history,
@@ -289,13 +290,15 @@ static const struct outcome_row *make_outcome_row(const struct history *history,
 	struct outcome_row *row = arena_alloc(history->arena, sizeof(*row));
 	const struct step_row *last = &rows->step;
 	const int no = out->finish.draft_no;
+	const struct stakes_cause rule = escalating_rule(history, &out->finish);
 
 	*row = (struct outcome_row){
 		.job_no = last->job_no,
 		.outcome = str_c(outcome_names[stop_reason_outcome(out->finish.reason)]),
 		.stop_reason = str_c(stop_reason_names[out->finish.reason]),
 		.cap = out->finish.cap,
-		.stakes_rule = escalating_rule(history, &out->finish),
+		.stakes_rule = stakes_cause_text(history->arena, rule),
+		.stakes_cause = stakes_cause_json(history->arena, rule),
 		.self_critiqued = history->is_self_critiqued,
 		.one_shot_passes = one_shot_passes(history),
 		.one_shot_micro_usd = history->cost_micro_usd - history->one_shot.extra_micro_usd,

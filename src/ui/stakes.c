@@ -1,77 +1,100 @@
 /*
- * ui/stakes.c - turns a job's stakes_source, as job/stakes.c has recorded it, into sentences.
+ * ui/stakes.c - turns the stored cause of a job's stakes into sentences.
  */
 #include "stakes.h"
 
-#include "base/core/array.h"
 #include "job/stakes.h"
 #include "job/variables.h"
 
 enum { VALUE_BYTES_MAX = 100 };
 
-/* Appends @value to a list of quoted values, unless it is there already. */
-static void add_value(struct ui_request *req, struct buf *list, const char *separator,
-		      struct str value)
-{
-	const struct str head = str_cut(value, VALUE_BYTES_MAX);
-	const char *text =
-		arena_printf(req->a, "%.*s%s", STR_ARG(head), head.n < value.n ? "…" : "").p;
-	const char *quoted = tr(req, "“{value}”", "value", text, NULL);
+struct values {
+	const struct str *value;
+	int n;
+};
 
-	if (!list->n || !strstr(list->p, quoted))
-		buf_printf(list, "%s%s", list->n ? separator : "", quoted);
+/* Quotes each value once. */
+static const char *quoted_list(struct ui_request *req, struct values values, const char *separator)
+{
+	struct buf list = BUF(PAGE_BYTES_MAX);
+
+	for (int i = 0; i < values.n; i++) {
+		const struct str value = values.value[i], head = str_cut(value, VALUE_BYTES_MAX);
+
+		if (str_row(value, values.value, i))
+			continue;
+
+		const char *text =
+			arena_printf(req->a, "%.*s%s", STR_ARG(head), head.n < value.n ? "…" : "")
+				.p;
+
+		buf_printf(&list, "%s%s", i ? separator : "",
+			   tr(req, "“{value}”", "value", text, NULL));
+	}
+	return arena_take(req->a, &list).p;
 }
 
 /* A member of a list has a value for each item. */
-static struct str values_of(struct ui_request *req, const struct job_view *view, struct str name,
-			    bool is_field)
+static struct values values_of(struct ui_request *req, const struct job_view *view, struct str name,
+			       bool is_field)
 {
 	const struct field *field = str_row(name, view->draft.field, view->draft.n_field);
 	const struct job *job = &view->job;
-	struct buf list = BUF(PAGE_BYTES_MAX);
+	struct str *value = arena_array(req->a, struct str, 1 + job->n_variable + job->n_null);
+	int n = 0;
 
 	if (is_field && field)
-		add_value(req, &list, ", ", field_text(field, view->draft.text));
+		value[n++] = field_text(field, view->draft.text);
 	for (int i = 0; !is_field && i < job->n_variable; i++)
 		if (variable_is_named(job->variable[i].typed.name, name))
-			add_value(req, &list, ", ", job->variable[i].original);
+			value[n++] = job->variable[i].original;
 	for (int i = 0; !is_field && i < job->n_null; i++)
 		if (variable_is_named(job->null[i].name, name))
-			add_value(req, &list, ", ", job->null[i].value);
-	return arena_take(req->a, &list);
+			value[n++] = job->null[i].value;
+	return (struct values){value, n};
 }
 
-static const char *state_values(struct ui_request *req, struct str name, struct str values)
+static bool are_all(struct values values, struct str wanted)
 {
-	return values.n ? tr(req, "Here, {name} is {values}.", "name", name.p, "values", values.p,
-			     NULL)
+	for (int i = 0; i < values.n; i++)
+		if (!str_eq(values.value[i], wanted))
+			return false;
+	return values.n > 0;
+}
+
+static const char *state_values(struct ui_request *req, struct str name, struct values values)
+{
+	return values.n ? tr(req, "Here, {name} is {values}.", "name", name.p, "values",
+			     quoted_list(req, values, ", "), NULL)
 			: tr(req, "Here, {name} has no value.", "name", name.p, NULL);
 }
 
+/* Returns NULL if the profile has no such rule. */
 static const char *state_rule(struct ui_request *req, const struct job_view *view,
-			      const struct stakes_rule *rule, bool is_in_doubt)
+			      struct stakes_cause cause)
 {
+	if (cause.rule_no >= view->profile->n_stakes_rule)
+		return NULL;
+
+	const struct stakes_rule *rule = &view->profile->stakes_rule[cause.rule_no];
 	const bool is_field = rule->field.p != NULL;
-	const struct str name = is_field ? rule->field : rule->variable;
-	const struct str found = values_of(req, view, name, is_field);
-	const char *key = arena_str(req->a, str_cut(rule->by, strcspn(rule->by.p, " "))).p;
+	const struct str name = rule->cause.name;
+	const struct values found = values_of(req, view, name, is_field);
+	const char *key = arena_printf(req->a, "stakes_rules[%d]", cause.rule_no).p;
 	const char *separator = arena_printf(req->a, " %s ", tr(req, "or", NULL)).p;
-	struct buf list = BUF(PAGE_BYTES_MAX);
+	const struct values given = {rule->n_none_of ? rule->none_of : rule->one_of, rule->n_value};
+	const char *listed = quoted_list(req, given, separator);
 	const char *text;
 
-	for (int i = 0; i < rule->n_one_of; i++)
-		add_value(req, &list, separator, rule->one_of[i]);
-	for (int i = 0; i < rule->n_none_of; i++)
-		add_value(req, &list, separator, rule->none_of[i]);
-	const char *listed = arena_take(req->a, &list).p;
-
-	if (is_in_doubt)
+	if (!str_eq(name, cause.name))
+		return NULL;
+	if (cause.code == STAKES_BY_overlong_value)
 		text = tr(req, "The rule {rule} cannot judge so long a value of {name}.", "rule",
 			  key, "name", name.p, NULL);
 	else if (rule->n_none_of)
 		text = tr(req, "The rule {rule} applies unless {name} is {values}.", "rule", key,
 			  "name", name.p, "values", listed, NULL);
-	else if (str_is(found, listed))
+	else if (given.n == 1 && are_all(found, given.value[0]))
 		return tr(req, "The rule {rule} applies because {name} is {values}.", "rule", key,
 			  "name", name.p, "values", listed, NULL);
 	else
@@ -82,42 +105,52 @@ static const char *state_rule(struct ui_request *req, const struct job_view *vie
 	return join_sentences(req, text, state_values(req, name, found));
 }
 
+/* Returns NULL if the cause is unknown. */
+static const char *state_cause(struct ui_request *req, const struct job_view *view,
+			       struct stakes_cause cause)
+{
+	const char *doubt = NULL;
+
+	switch (cause.code) {
+	case STAKES_BY_NOTHING:
+		return NULL;
+	case STAKES_BY_job:
+		return tr(req, "The job was submitted with high stakes.", NULL);
+	case STAKES_BY_profile:
+		return tr(req, "The profile gives all its jobs high stakes.", NULL);
+	case STAKES_BY_rule:
+	case STAKES_BY_overlong_value:
+		return state_rule(req, view, cause);
+	case STAKES_BY_domain:
+	case STAKES_BY_copied_domain:
+		doubt = tr(req, "A value contains a domain, which may become a link.", NULL);
+		break;
+	case STAKES_BY_long_number:
+		doubt = tr(req, "A name may contain a phone or account number.", NULL);
+		break;
+	case STAKES_BY_markup:
+		doubt = tr(req, "A value may contain a placeholder or markup.", NULL);
+		break;
+	case STAKES_BY_misleading_line:
+		doubt = tr(req, "A value looks like a line of the template.", NULL);
+		break;
+	}
+	if (!cause.name.p)
+		return doubt;
+	return join_sentences(
+		req, doubt, state_values(req, cause.name, values_of(req, view, cause.name, false)));
+}
+
 const char *stakes_cause(struct ui_request *req, const struct job_view *view)
 {
 	const struct str source = member_str(view->row, "stakes_source");
 
 	if (!source.p)
 		return NULL;
-	if (str_is(source, "job"))
-		return tr(req, "The job was submitted with high stakes.", NULL);
-	if (str_is(source, "profile"))
-		return tr(req, "The profile gives all its jobs high stakes.", NULL);
-	if (str_is(source, DOUBT_COPIED_DOMAIN))
-		return tr(req, "A value contains a domain, which may become a link.", NULL);
-	const struct {
-		const char *code, *text;
-	} doubts[] = {
-		{DOUBT_DOMAIN,
-		 tr(req, "A value contains a domain, which may become a link.", NULL)},
-		{DOUBT_NUMBER, tr(req, "A name may contain a phone or account number.", NULL)},
-		{DOUBT_WORDING, tr(req, "A value may contain a placeholder or markup.", NULL)},
-		{DOUBT_LINE, tr(req, "A value looks like a line of the template.", NULL)},
-	};
 
-	for (size_t i = 0; i < ARRAY_LEN(doubts); i++) {
-		if (!str_starts(source, doubts[i].code))
-			continue;
-		const struct str name = str_c(source.p + strlen(doubts[i].code));
+	const char *text =
+		state_cause(req, view, stakes_cause_read(json_get(view->row, "stakes_cause")));
 
-		return join_sentences(req, doubts[i].text,
-				      state_values(req, name, values_of(req, view, name, false)));
-	}
-	for (int i = 0; i < view->profile->n_stakes_rule; i++) {
-		const struct stakes_rule *rule = &view->profile->stakes_rule[i];
-		const bool is_in_doubt = str_is(source, rule->by_doubt.p);
-
-		if (is_in_doubt || str_is(source, rule->by.p))
-			return state_rule(req, view, rule, is_in_doubt);
-	}
-	return NULL;
+	/* Versions up to 0.2.0 stored only the text. */
+	return text ? text : tr(req, "Stakes set by: {source}.", "source", source.p, NULL);
 }

@@ -67,7 +67,11 @@ PLAIN = {
         " one_shot_passes one_shot_micro_usd"
     ),
 }
-ADDED = {"step": "next_role next_call_no model_set"}  # follow with their names, unless null
+ADDED = {  # follow with their names, unless null
+    "job": "stakes_cause",
+    "step": "next_role next_call_no model_set",
+    "outcome": "stakes_cause",
+}
 PERSONAL = {
     "job": "data_subject tags attributes payload formatted_values contacts",
     "step": "request_id finish_reason headers better_reasons response journal",

@@ -178,7 +178,8 @@ static void a_field_raises_the_stakes_of_its_draft(void **state)
 	draft.text = STR_OF("yep");
 	assert_int_equal(stakes_of_draft(&job, &p, &draft), STAKES_NORMAL);
 	draft.text = STR_OF("ask");
-	assert_string_equal(stakes_raised_by(&job, &p, &draft)->by.p, "stakes_rules[1] f");
+	assert_string_equal(stakes_cause_text(arena, stakes_raised_by(&job, &p, &draft)->cause).p,
+			    "stakes_rules[1] f");
 	job.stakes = STAKES_HIGH;
 	assert_null(stakes_raised_by(&job, &p, &draft));
 }

@@ -107,6 +107,8 @@ struct coordinator_events {
 	void (*blocked_keys)(void *owner, struct park_keys *);
 	/* Lists the unavailable models, one per line, for `submit --wait`. May be NULL. */
 	void (*unavailable_models)(void *owner, struct buf *lines);
+	/* Lists the settings of the rejected API keys, one per line. May be NULL. */
+	void (*rejected_keys)(void *owner, struct buf *lines);
 	/* Receives batch_api_outages() every few seconds; it is borrowed. May be NULL. */
 	void (*batch_api_outages)(void *owner, struct str lines);
 	/* Each heartbeat stores the lines of this worker's demand for rate limits, and returns

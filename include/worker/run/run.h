@@ -144,6 +144,8 @@ int runs_n_unnumbered(const struct runs *);
 void runs_blocked_keys(const struct runs *, struct park_keys *);
 /* Writes one line for each unavailable model: what is wrong, and which setting to check. */
 void runs_alerts(const struct runs *, struct buf *lines);
+/* Writes the setting of each API key that a provider rejects, one per line. They may repeat. */
+void runs_rejected_keys(const struct runs *, struct buf *lines);
 /* Each line has the name of a model whose batch API is unavailable, a tab and the error. */
 void runs_set_batch_api_outages(struct runs *, struct str lines);
 

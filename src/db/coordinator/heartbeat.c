@@ -60,7 +60,8 @@ static void beat_finish(struct coordinator *f, struct op *op)
 
 /*
  * $1: this worker; $2: lease in ms; $3: acknowledged heartbeats; $4: unavailable models;
- * $5: demand. A stored count that has fallen behind stays behind, as evidence for check_epoch().
+ * $5: demand; $6: rejected keys.
+ * A stored count that has fallen behind stays behind, as evidence for check_epoch().
  * Declaring a worker dead sets its lease to -infinity. So a heartbeat that waited for that commit
  * finds nothing to extend. Keep this statement to the two small tables of workers, so that
  * nothing else can delay it.
@@ -69,7 +70,8 @@ static const char beat_sql[] =
 	"update draftmill.worker_lease"
 	" set lease_until = clock_timestamp() + $2 * interval '1 millisecond',"
 	"     n_heartbeats = n_heartbeats + (n_heartbeats = $3)::int,"
-	"     unavailable_models = $4, demand = $5"
+	"     unavailable_models = $4, demand = $5,"
+	"     rejected_keys = array_remove(string_to_array($6, E'\\n'), '')"
 	" where worker_id = $1 and lease_until > '-infinity'"
 	"   and (select w.ended_at from draftmill.worker w where w.worker_id = $1) is null"
 	" returning"
@@ -130,6 +132,7 @@ void coordinator_send_heartbeat(struct coordinator *f)
 
 	add_lines(f, op, f->events.unavailable_models);
 	add_lines(f, op, f->events.demand);
+	add_lines(f, op, f->events.rejected_keys);
 	runner_add(&f->heartbeat, op);
 }
 

@@ -221,7 +221,7 @@ static bool is_link_safe(const struct inspection *in, const struct link *link)
 	if (!p)
 		return true;
 	if (is_declared(p, link) && is_free_text(&p->variable->typed))
-		screening_doubt(in->s, DOUBT_DOMAIN, p->variable->typed.name);
+		screening_doubt(in->s, STAKES_BY_domain, p->variable->typed.name);
 	if (!is_declared(p, link) && (extension || is_address(&p->variable->typed) ||
 				      printed_in(field, site_of(field->text, link))))
 		return reject(in, p,
@@ -373,7 +373,7 @@ static bool is_block_safe(struct inspection *in, const struct printed *p, struct
 		if (imitates && !text_is_word(text_at(text_trim(line), 0)))
 			return reject(in, p, "would add a list item; reword or remove that line");
 		if (imitates || (has_label && has_colon(a, line)))
-			screening_doubt(in->s, DOUBT_LINE, p->variable->typed.name);
+			screening_doubt(in->s, STAKES_BY_misleading_line, p->variable->typed.name);
 	}
 	return true;
 }
@@ -393,7 +393,7 @@ static bool are_lines_safe(struct inspection *in, const struct printed *p, struc
 
 	if ((begins_line && imitates_template(in, line, first_line(value))) ||
 	    (has_gap(in->s->scratch, value) && imitates_template(in, value, value)))
-		screening_doubt(in->s, DOUBT_LINE, p->variable->typed.name);
+		screening_doubt(in->s, STAKES_BY_misleading_line, p->variable->typed.name);
 	return !has_line_break(value) ||
 	       is_block_safe(in, p, before,
 			     first_line(str_sub(text, (size_t)span_end(p->span), text.n)));
@@ -434,7 +434,7 @@ static bool is_value_safe(const struct inspection *in, const struct printed *p)
 				in, p,
 				"would print a link or an email address; remove it, or declare the "
 				"variable with type url or email");
-		screening_doubt(in->s, DOUBT_DOMAIN, v->name);
+		screening_doubt(in->s, STAKES_BY_domain, v->name);
 	}
 	return screening_run(in->s, v, in->field->field) == SCREENED_PASSED;
 }

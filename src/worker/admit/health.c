@@ -40,8 +40,9 @@ struct circuit {
 	int64_t busy_until_mono_ms; /* it has recently applied a rate limit that passed */
 	int64_t most_tokens;	    /* reserved by the largest call that it has answered */
 	bool has_batch_api_outage;
-	bool is_unavailable; /* its alert is raised */
-	struct err alert;    /* its line in health_alerts() */
+	bool is_unavailable;  /* its alert is raised */
+	bool is_key_rejected; /* that is the cause of the alert */
+	struct err alert;     /* its line in health_alerts() */
 };
 
 struct health {
@@ -111,19 +112,17 @@ static struct route *route_of(struct circuit *circuit, const struct request *req
 
 /* ---- alerts: one per model, however many of its routes fail ---- */
 
-/* The web UI and `draftmill local` recognize a rejected key by the "providers.NAME.key" here. */
-static struct str setting_to_check(struct arena *a, const struct route *route,
-				   enum response_class class, int http_status)
+/* Names the setting with the model's API key, and its environment variable if it has one. */
+static struct str key_setting(struct arena *a, const struct circuit *circuit)
 {
-	const struct circuit *circuit = route->circuit;
-	const struct provider *provider = settings_provider(circuit->health->services->settings,
-							    circuit->service->model->provider);
-	const struct str setting = probe_setting(a, &route->probe, class, http_status);
+	const struct str name = circuit->service->model->provider;
+	const struct provider *provider =
+		settings_provider(circuit->health->services->settings, name);
+	const struct str setting = arena_printf(a, "providers.%.*s.key", STR_ARG(name));
 
-	if (provider->key.kind != KEY_ENV || !str_ends(setting, STR_OF(".key")) ||
-	    !str_starts(setting, "providers."))
-		return setting;
-	return arena_printf(a, "%s (%s)", setting.p, provider->key.word[0]);
+	return provider->key.kind == KEY_ENV
+		       ? arena_printf(a, "%s (%s)", setting.p, provider->key.word[0])
+		       : setting;
 }
 
 /* @detail is logged, so it must come from a probe, whose prompt is fixed. */
@@ -137,8 +136,11 @@ static void raise_alert(const struct route *route, const char *why, enum respons
 	if (circuit->is_unavailable)
 		return;
 	circuit->is_unavailable = true;
+	circuit->is_key_rejected = probe_blames_key(class, http_status);
 	struct arena *a = arena_new();
-	const struct str setting = setting_to_check(a, route, class, http_status);
+	const struct str key = circuit->is_key_rejected ? key_setting(a, circuit) : str_c(NULL);
+	const struct str setting =
+		key.p ? key : probe_setting(a, &route->probe, class, http_status);
 	const bool is_key = class == RESPONSE_credentials || http_status == HTTP_FORBIDDEN;
 	(void)err_set(&circuit->alert, ST_DOWN, "%s: %.*s (%s); check %s",
 		      is_key ? "key refused" : "model down", STR_ARG(model->name),
@@ -149,7 +151,7 @@ static void raise_alert(const struct route *route, const char *why, enum respons
 			  L_STR("role", role_names[route->parameters.role]), L_STR("reason", why),
 			  L_STR("class", response_class_names[class]),
 			  L_INT("http_status", http_status), L_STRN("provider_message", detail),
-			  L_STRN("setting", setting));
+			  L_STRN("setting", setting), L_STRN("rejected_key", key));
 	arena_free(a);
 }
 
@@ -167,7 +169,7 @@ static void clear_alert_if_healthy(struct circuit *circuit)
 		LIST_FOREACH(streak, &circuit->streaks[role].all, link)
 			if (streak_suspects_model(&circuit->streaks[role], streak))
 				return;
-	circuit->is_unavailable = false;
+	circuit->is_unavailable = circuit->is_key_rejected = false;
 	limit_slow_start(circuit->service->limit);
 	log_info("model_recovered", L_STRN("model", circuit->service->model->name));
 }
@@ -228,6 +230,16 @@ void health_alerts(const struct health *health, struct buf *lines)
 	for (int i = 0; i < health->n_circuit; i++)
 		if (health->circuit[i].is_unavailable)
 			buf_printf(lines, "%s\n", health->circuit[i].alert.text);
+}
+
+void health_rejected_keys(const struct health *health, struct buf *lines)
+{
+	struct arena *a = arena_new();
+
+	for (int i = 0; i < health->n_circuit; i++)
+		if (health->circuit[i].is_key_rejected)
+			buf_printf(lines, "%s\n", key_setting(a, &health->circuit[i]).p);
+	arena_free(a);
 }
 
 /* ---- probes ---- */

@@ -89,5 +89,7 @@ void health_set_batch_api_outages(struct health *, struct str lines);
 bool health_is_unavailable(const struct health *, const struct service *);
 /* Writes one line for each unavailable model: what is wrong, and which setting to check. */
 void health_alerts(const struct health *, struct buf *lines);
+/* Writes the setting of each API key that a provider rejects, one per line. They may repeat. */
+void health_rejected_keys(const struct health *, struct buf *lines);
 
 #endif

@@ -256,6 +256,14 @@ static void unavailable_models(void *owner, struct buf *lines)
 		runs_alerts(w->runs, lines);
 }
 
+static void rejected_keys(void *owner, struct buf *lines)
+{
+	const struct worker *w = owner;
+
+	if (w->runs)
+		runs_rejected_keys(w->runs, lines);
+}
+
 static void on_batch_api_outages(void *owner, struct str lines)
 {
 	const struct worker *w = owner;
@@ -290,6 +298,7 @@ static const struct coordinator_events coordinator_events = {
 	.is_full = is_full,
 	.blocked_keys = blocked_keys,
 	.unavailable_models = unavailable_models,
+	.rejected_keys = rejected_keys,
 	.batch_api_outages = on_batch_api_outages,
 	.demand = report_demand,
 	.others_demand = on_others_demand,

@@ -132,6 +132,11 @@ void runs_alerts(const struct runs *runs, struct buf *lines)
 	health_alerts(runs->gates.health, lines);
 }
 
+void runs_rejected_keys(const struct runs *runs, struct buf *lines)
+{
+	health_rejected_keys(runs->gates.health, lines);
+}
+
 void runs_set_batch_api_outages(struct runs *runs, struct str lines)
 {
 	health_set_batch_api_outages(runs->gates.health, lines);
