@@ -78,7 +78,7 @@ struct job {
 	enum stakes stakes;
 	bool has_stakes;	  /* set by the message */
 	struct str stakes_source; /* what set them, as stakes_cause_text() */
-	struct str stakes_cause;  /* the same as stakes_cause_json(); absent once restored */
+	struct str stakes_cause;  /* of high stakes, as stakes_cause_json(); not restored */
 
 	int64_t not_after_ms;			/* Unix time; 0: none */
 	struct str batch, tenant, data_subject; /* each may be absent */

@@ -1,5 +1,6 @@
 -- What stakes_source and stakes_rule say to people, as a JSON object with a code and its arguments;
--- see include/job/stakes.h. It has names from the profile, but no values. Null in rows up to 0.2.0.
+-- see include/job/stakes.h. It has names from the profile, but no values. It is null unless the
+-- stakes are high, and in rows up to 0.2.0.
 alter table job add column stakes_cause text;
 alter table outcome add column stakes_cause text;
 

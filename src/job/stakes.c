@@ -81,7 +81,7 @@ static void set_stakes(struct arena *a, struct job *job, enum stakes stakes,
 {
 	job->stakes = stakes;
 	job->stakes_source = stakes_cause_text(a, cause);
-	job->stakes_cause = stakes_cause_json(a, cause);
+	job->stakes_cause = stakes == STAKES_HIGH ? stakes_cause_json(a, cause) : str_c(NULL);
 }
 
 /* ---- the stakes of a job ---- */

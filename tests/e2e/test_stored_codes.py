@@ -6,6 +6,7 @@ import pytest
 import verify
 from jobs import count, drain, events, job, number_of, send
 from planted import FAILURE, plant
+from reviews import decide, review_of, set_undo_seconds
 from stack import ROOT, own_config, wait_until
 from ui import WebUI
 
@@ -107,7 +108,10 @@ def test_high_stakes_are_explained_from_their_code(own_stack):
 
 def test_the_cause_of_the_stakes_is_hashed(own_stack):
     stack = own_stack
-    send(stack, job("hashed"))
+    send(stack, job("hashed", stakes="high"))
+    drain(stack)
+    set_undo_seconds(stack, 0)
+    decide(stack, review_of(stack, "hashed"), "approve")
     drain(stack)
     assert count(stack, "v_output_integrity WHERE is_intact") == 1
     stack.sql("UPDATE draftmill.job SET stakes_cause = NULL")
