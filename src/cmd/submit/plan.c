@@ -145,7 +145,8 @@ void plan_print_forecast(const struct forecast *forecast, FILE *out)
 				usd_format(both->is_chosen ? both->live_micro_usd : both->micro_usd)
 					.text,
 				both->is_chosen ? "without" : "with");
-		fprintf(out, ", based on %lld earlier jobs", (long long)forecast->n_seen);
+		fprintf(out, ", based on %lld earlier job%s", (long long)forecast->n_seen,
+			forecast->n_seen == 1 ? "" : "s");
 	}
 	fputc('\n', out);
 	if (forecast->budget_micro_usd != ROW_NULL) {
