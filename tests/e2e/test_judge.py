@@ -1,4 +1,5 @@
 """`draftmill judge` and `profile test`, against a server with preset verdicts."""
+import contextlib
 import glob
 import http.server
 import json
@@ -8,14 +9,15 @@ import pathlib
 import re
 import shutil
 import threading
+import unittest.mock
 
 import pytest
 from gateway import text_of
 from golden import golden, lines_with
 from reviews import review_of, decide, set_undo_seconds
-from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
+from jobs import drain, job, send, wait_ended
 from patience import avoid_midnight
-from stack import DRAFTMILL, ROOT, Process, Stack, own_config, replace_in, wait_until
+from stack import DRAFTMILL, ROOT, Process, own_config, replace_in, wait_until
 
 N = 10  # refined jobs in each batch
 BATCHES = ("wins", "place", "losses", "kill", "budget", "garbage", "day")
@@ -54,44 +56,59 @@ class Judge(http.server.BaseHTTPRequestHandler):
         pass
 
 
+def allow_one_refinement(stack):
+    """Makes the first refinement the last round."""
+    stack.config = own_config(stack.folder)
+    replace_in(
+        f"{stack.folder}/config/profiles/customer-letter.yaml",
+        "max_refinements: 2",
+        "max_refinements: 1",
+    )
+
+
 @pytest.fixture(scope="module")
-def stack():
+def stack(stack):
     avoid_midnight()
-    with Stack() as stack:
-        stack.config = own_config(stack.folder)  # in which the first refinement is the last round
-        replace_in(
-            f"{stack.folder}/config/profiles/customer-letter.yaml",
-            "max_refinements: 2",
-            "max_refinements: 1",
-        )
-        stack.settings.update(QUICK_GROUP)
-        stack.create_database()
-        stack.start_broker()
-        stack.start_model(**QUICK_MODEL)
-        send(
-            stack,
-            *(job(f"{batch}-{i}", "tone", batch=batch) for batch in BATCHES for i in range(N)),
-            job("unrefined", batch="wins"),
-            job("email", "tone", batch="email", profile="customer-email", language="ja"),
-        )
-        drain(stack)
-        yield stack
+    allow_one_refinement(stack)
+    send(
+        stack,
+        *(job(f"{batch}-{i}", "tone", batch=batch) for batch in BATCHES for i in range(N)),
+        job("unrefined", batch="wins"),
+        job("email", "tone", batch="email", profile="customer-email", language="ja"),
+    )
+    drain(stack)
+    return stack
 
 
 @pytest.fixture
-def server(stack):
+def unjudged(stack):
+    """Keeps a test's judgments from the other tests."""
+    with stack.database_copy():
+        yield
+
+
+@contextlib.contextmanager
+def judging(stack):
+    """Yields the judge's server, to which the stack's commands connect until the block ends."""
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Judge) as server:
         server.asked, server.opinion = [], prefers_fixed
         threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
-        stack.settings.update(
+        with unittest.mock.patch.dict(
+            stack.settings,
             DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"http://127.0.0.1:{server.server_port}/v1",
             DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of("draftmill_operator"),
             DRAFTMILL_JUDGE_MODEL="critiquing",
             DRAFTMILL_MODELS_CRITIQUING_FAMILY="other",
             TEST_SPEEDUP="200",
-        )
-        yield server
+        ):
+            yield server
         server.shutdown()
+
+
+@pytest.fixture
+def server(stack):
+    with judging(stack) as server:
+        yield server
 
 
 def prefers_fixed(user):
@@ -119,7 +136,7 @@ def results(pairs):
     return pairs["n_win"], pairs["n_tie"], pairs["n_loss"]
 
 
-def test_a_judge_from_the_generators_family_is_rejected(stack, server):
+def test_a_judge_from_the_generators_family_is_rejected(stack, unjudged, server):
     golden(judge(stack, "wins", "--models.critiquing.family", "GPT", status=78))
     golden(judge(stack, "wins", "--judge.model", "drafting", status=78))
     golden(judge(stack, "wins", "--models.drafting.id", "newer", status=78))
@@ -127,7 +144,7 @@ def test_a_judge_from_the_generators_family_is_rejected(stack, server):
     assert not server.asked
 
 
-def test_a_missing_credential_is_traced_to_the_setting_that_needs_it(stack, server):
+def test_a_missing_credential_is_traced_to_the_setting_that_needs_it(stack, unjudged, server):
     said = judge(
         stack,
         "wins",
@@ -140,7 +157,7 @@ def test_a_missing_credential_is_traced_to_the_setting_that_needs_it(stack, serv
     golden(said)
 
 
-def test_both_orders_are_judged_once_and_without_scores(stack, server):
+def test_both_orders_are_judged_once_and_without_scores(stack, unjudged, server):
     golden(judge(stack, "wins", "--sample", "3"))
     assert len(server.asked) == 6
     summary = judge(stack, "wins", "--json")
@@ -159,7 +176,7 @@ def test_both_orders_are_judged_once_and_without_scores(stack, server):
     )
 
 
-def test_position_bias_is_a_tie(stack, server):
+def test_position_bias_is_a_tie(stack, unjudged, server):
     server.opinion = lambda user: {"better": "first"}
     assert results(judge(stack, "place", "--json")["loop"]) == (0, N, 0)
     golden(judge(stack, "place"))
@@ -167,14 +184,14 @@ def test_position_bias_is_a_tie(stack, server):
     assert "二つ目の草稿:\nsubject:\n" in server.asked[-1]["messages"][-1]["content"]
 
 
-def test_a_harmful_loop_is_reported(stack, server):
+def test_a_harmful_loop_is_reported(stack, unjudged, server):
     server.opinion = lambda user: {
         "better": {"first": "second", "second": "first"}[prefers_fixed(user)["better"]]
     }
     golden(judge(stack, "losses"))
 
 
-def test_a_killed_judge_repeats_only_the_lost_requests(stack, server):
+def test_a_killed_judge_repeats_only_the_lost_requests(stack, unjudged, server):
     answers, held = threading.Semaphore(6), threading.Event()
     server.opinion = lambda user: (
         answers.acquire(blocking=False) or held.wait()
@@ -202,7 +219,7 @@ def test_a_killed_judge_repeats_only_the_lost_requests(stack, server):
     assert round(summary["cost_usd"] * 1e6) > len(server.asked) * MICRO_USD_A_CALL
 
 
-def test_the_budget_holds_over_several_runs(stack, server):
+def test_the_budget_holds_over_several_runs(stack, unjudged, server):
     for _ in range(3):
         golden(judge(stack, "budget", "--budget", "0.002", status=3).splitlines()[-1])
     assert 0 < len(server.asked) * MICRO_USD_A_CALL <= 2000
@@ -210,7 +227,7 @@ def test_the_budget_holds_over_several_runs(stack, server):
     assert len(server.asked) == 2 * N
 
 
-def test_the_daily_cap_is_enforced(stack, server):
+def test_the_daily_cap_is_enforced(stack, unjudged, server):
     assert "spend.daily_cap_usd" in judge(stack, "day", "--spend.daily_cap_usd", "0.01", status=3)
     assert not server.asked
 
@@ -218,20 +235,20 @@ def test_the_daily_cap_is_enforced(stack, server):
 @pytest.mark.parametrize(
     "said, status", [({"nonce": "c0ffee123456", "better": "first"}, 75), (500, 75), (401, 78)]
 )
-def test_an_error_is_not_a_verdict(stack, server, said, status):
+def test_an_error_is_not_a_verdict(stack, unjudged, server, said, status):
     server.opinion = lambda user: said
     golden(judge(stack, "garbage", status=status).splitlines()[-1])
     assert not stack.sql("SELECT 1 FROM draftmill.v_judged WHERE batch = 'garbage'")
 
 
-def test_without_its_key_it_advises_no_second_run(stack, server):
+def test_without_its_key_it_advises_no_second_run(stack, unjudged, server):
     done = stack.draftmill("judge", "--batch", "garbage", env={"OPENAI_API_KEY": ""}, check=False)
     assert done.returncode == 78
     golden(done.stderr)
     golden(done.stdout)
 
 
-def test_the_stricter_critic_warns_from_a_tenth_on(stack, server):
+def test_the_stricter_critic_warns_from_a_tenth_on(stack, unjudged, server):
     server.opinion = lambda user: critique(
         "Baker" if re.search(r"R-\w+-3", user) else "words that it lacks"
     )
@@ -244,29 +261,29 @@ def test_the_stricter_critic_warns_from_a_tenth_on(stack, server):
     ) in text_of(server.asked[0]["messages"][0])
 
 
-def test_without_a_batch_it_takes_the_last_days(stack, server):
+def test_without_a_batch_it_takes_the_last_days(stack, unjudged, server):
     stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'garbage-0'")
     assert json.loads(stack.draftmill("judge", "--json").stdout)["loop"]["n"] == N * len(BATCHES)
     stack.draftmill("verify")
 
 
-def test_a_round_after_revise_is_not_sampled(stack, server):
+def test_a_round_after_revise_is_not_sampled(own_stack):
     """The review has no text, so its round writes and refines a first draft of its own."""
-    as_worker = {
-        "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"),
-        "TEST_SPEEDUP": "1",
-    }
-    server.opinion = lambda user: {}
-    send(stack, job("textless", "tone", batch="revise"))
-    drain(stack, env=as_worker)
+    stack, as_worker = own_stack, {**own_stack.settings, "TEST_SPEEDUP": "1"}
+    allow_one_refinement(stack)
     set_undo_seconds(stack, 0)
-    decide(stack, review_of(stack, "textless"), "revise", note="Try again.")
-    drain(stack, env={**as_worker, "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{stack.model.url}/v1"})
-    assert stack.sql(
-        "SELECT has_initial_draft, draft_no FROM draftmill.job JOIN draftmill.outcome "
-        "USING (job_no) WHERE round = 1"
-    ) == [(False, 1)]
-    golden(judge(stack, "revise"))
+    with judging(stack) as server:
+        server.opinion = lambda user: {}
+        send(stack, job("textless", "tone", batch="revise"))
+        url = f"http://127.0.0.1:{server.server_port}/v1"
+        drain(stack, f"--providers.openai.base_url={url}", env=as_worker)
+        decide(stack, review_of(stack, "textless"), "revise", note="Try again.")
+        drain(stack, env=as_worker)
+        assert stack.sql(
+            "SELECT has_initial_draft, draft_no FROM draftmill.job JOIN draftmill.outcome "
+            "USING (job_no) WHERE round = 1"
+        ) == [(False, 1)]
+        golden(judge(stack, "revise"))
 
 
 @pytest.mark.parametrize("pairs", [(6, 3, 2), (30, 50, 20), (9, 0, 12)])
@@ -282,30 +299,21 @@ def test_the_number_of_additional_pairs_needed_is_exact(stack, pairs):
 # --- evaluations
 
 
-@pytest.fixture(scope="module")
-def evaluation(stack):
-    """Its profile has other fields and another rule than the baseline's, and keeps
-    `plan` private."""
+@pytest.fixture
+def evaluated(own_stack):
+    """Yields a stack, the judge's server and the name of an evaluation. Its profile has other
+    fields and another rule than the baseline's, and keeps `plan` private."""
+    stack = own_stack
+    allow_one_refinement(stack)
     profile = f"{stack.folder}/config/profiles/candidate.yaml"
     shutil.copy(f"{stack.folder}/config/profiles/customer-letter.yaml", profile)
     replace_in(profile, "# fields:", "fields:")
     replace_in(profile, "plan:      {type: string}", "plan: {type: string, private: true}")
     replace_in(profile, "[customer, plan, reference]", "[customer, reference]")
     replace_in(profile, "Be polite, and never blame the customer.", "Be cheerful.")
-    as_worker = {
-        "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"),
-        "TEST_SPEEDUP": "1",
-        "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{stack.model.url}/v1",
-    }
-    send(
-        stack,
-        *(
-            job(f"before-{i}", variables={"plan": "Platinum Plus"}, batch="before")
-            for i in range(N)
-        ),
-    )
-    drain(stack, env=as_worker)
-    worker = stack.start_worker(env=as_worker)
+    worker, ids = stack.start_worker(), [f"before-{i}" for i in range(N)]
+    send(stack, *(job(id, variables={"plan": "Platinum Plus"}, batch="before") for id in ids))
+    wait_ended(stack, *ids)
     done = stack.draftmill(
         "eval",
         "--baseline",
@@ -316,10 +324,12 @@ def evaluation(stack):
         env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator")},
     )
     worker.end()
-    return json.loads(done.stdout)["evaluation"]
+    with judging(stack) as server:
+        yield stack, server, json.loads(done.stdout)["evaluation"]
 
 
-def test_an_evaluation_is_judged_against_its_baseline(stack, evaluation, server):
+def test_an_evaluation_is_judged_against_its_baseline(evaluated):
+    stack, server, evaluation = evaluated
     server.opinion = lambda user: {
         "better": "second" if "subject:" in user.split("Second draft:")[-1] else "first"
     }

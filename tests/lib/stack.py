@@ -383,6 +383,23 @@ class Stack:
         self.conninfo = SHARED_SERVER.replace("dbname=postgres", f"dbname={name}")
         self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of("draftmill_worker")
 
+    @contextlib.contextmanager
+    def database_copy(self):
+        """Uses a copy of the database for the block, so that a test can damage shared data. No
+        worker may be running or start in it, because the broker is not copied."""
+        conninfo, settings = self.conninfo, dict(self.settings)
+        ((original,),) = self.sql("SELECT current_database()")
+        name = f"test_{os.urandom(8).hex()}"
+        self.close_idle()
+        self.sql(f"CREATE DATABASE {name} TEMPLATE {original}")
+        self.conninfo += f" dbname={name}"
+        self.settings["DRAFTMILL_DATABASE_CONNINFO"] += f" dbname={name}"
+        try:
+            yield
+        finally:
+            self.close_idle()
+            self.conninfo, self.settings = conninfo, settings
+
     def start_pg(self):
         """Starts an empty private server, or restarts it on the same port after stop_pg().
         `conninfo` connects as the owner."""
