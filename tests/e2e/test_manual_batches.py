@@ -4,7 +4,6 @@ import zipfile
 
 import pytest
 from golden import golden
-from jobs import wait_ended
 from manuals import runs
 from patience import avoid_midnight
 from reviews import pass_spot_check, wait_settled
@@ -32,16 +31,19 @@ def write_emails(shell, *ids):
     )
 
 
+def submit(shell, batch, *ids, options=""):
+    write_emails(shell, *ids)
+    shell(f"draftmill submit --profile customer-email --batch {batch} {options} --wait emails.csv")
+
+
 def exported(text):
     return set(re.findall(r"^\ufeff?(\w+-\d+),", text, re.M))
 
 
-def change_the_profile(shell, old_score, new_score):
-    replace_in(
-        shell.folder / "config/profiles/customer-email.yaml",
-        f"pass_score: {old_score}",
-        f"pass_score: {new_score}",
-    )
+def change_the_profile(shell):
+    path = shell.folder / "config/profiles/customer-email.yaml"
+    score = int(re.search(r"pass_score: (\d+)", path.read_text())[1])
+    replace_in(path, f"pass_score: {score}", f"pass_score: {score - 1}")
 
 
 def n_revisions(stack, id):
@@ -58,20 +60,22 @@ def test_a_typical_batch(page, shell):
 @runs(MANUAL, "Costs and budgets", "Half price with the batch API")
 def test_an_estimate_and_the_batch_api(page, stack, shell):
     """The rows are duplicates, so none waits for a provider. README.md's test runs such a batch."""
+    submit(shell, "june", "june-1", "june-2", "review-2", options="--budget 120")
     n_records = len(stack.consume("draftmill.jobs"))
-    golden(page.run(shell, "--dry-run"))
-    golden(page.run(shell))
+    golden(page.run(shell, "--dry-run", {"may": "june"}))
+    golden(page.run(shell, replace={"may": "june"}))
     assert len(stack.consume("draftmill.jobs")) == n_records
 
 
 @runs(MANUAL, "Automatic pausing")
 def test_rerun_and_resume(page, stack, shell):
-    shell("draftmill batch pause may")
-    change_the_profile(shell, 80, 79)
-    page.run(shell)
-    wait_until(lambda: n_revisions(stack, "review-1") == 2)
+    submit(shell, "july", "july-1", "review-3")
+    shell("draftmill batch pause july")
+    change_the_profile(shell)
+    page.run(shell, replace={"may": "july"})
+    wait_until(lambda: n_revisions(stack, "review-3") == 2)
     wait_settled(stack)
-    assert n_revisions(stack, "order-1042") == 1
+    assert n_revisions(stack, "july-1") == 1
 
 
 @runs(MANUAL, "Hold, inspect and release")
@@ -87,53 +91,60 @@ def test_hold_and_release(page, stack, shell):
 
 @runs(MANUAL, "Spot checks")
 def test_spot_checks(page, stack, shell):
-    page.run(shell, "spot-check")
-    pass_spot_check(stack, "may")
-    page.run(shell)
+    submit(shell, "aug", "aug-1", "aug-2", "review-4")
+    page.run(shell, "spot-check", {"may": "aug"})
+    pass_spot_check(stack, "aug")
+    page.run(shell, replace={"may": "aug"})
     assert stack.sql(
-        "SELECT DISTINCT state, n_checked FROM draftmill.v_spot_check WHERE batch = 'may'"
+        "SELECT DISTINCT state, n_checked FROM draftmill.v_spot_check WHERE batch = 'aug'"
     ) == [("met", 2)]
 
 
 @runs(MANUAL, "Fix a bad batch")
 def test_fix_a_bad_batch(page, stack, shell):
-    write_emails(shell, "feb-1")
-    shell("draftmill submit --profile customer-email --batch feb --hold --wait emails.csv")
-    change_the_profile(shell, 79, 78)
-    page.run(shell, replace={"jan": "feb"})  # jan has been released
+    submit(shell, "feb", "feb-1", options="--hold")
+    change_the_profile(shell)
+    page.run(shell, replace={"jan": "feb"})
     wait_until(lambda: n_revisions(stack, "feb-1") == 2)
     wait_settled(stack)
 
 
 @runs(MANUAL, "Withdraw an output")
 def test_withdraw(page, shell):
-    page.run(shell)
+    submit(shell, "mar", "mar-1", "mar-2")
+    page.run(shell, replace={"order-1042": "mar-1"})
+    assert exported(shell("draftmill export --batch mar")) == {"mar-2"}
 
 
 @runs(MANUAL, "Export outputs")
 def test_export_leaves_out_the_withdrawn_output(page, shell):
-    page.run(shell, "> may.csv")
-    assert exported(shell.read("may.csv")) == {"order-1043"}
+    submit(shell, "sep", "sep-1", "sep-2", "review-5")
+    submit(shell, "oct", "oct-1")
+    released = exported(shell("draftmill export"))
+    assert released >= {"sep-1", "sep-2", "oct-1"}
+    shell("draftmill withdraw sep-1")
+    page.run(shell, "> may.csv", {"may": "sep"})
+    assert exported(shell.read("sep.csv")) == {"sep-2"}
     assert exported(page.run(shell, "yesterday")) == set()
-    assert exported(page.run(shell, "--since-last")) == {"order-1043", "jan-1", "jan-2"}
-    assert exported(page.run(shell)) == {"order-1042", "review-1"}
+    assert exported(page.run(shell, "--since-last")) == released - {"sep-1"}
+    assert exported(page.run(shell, replace={"may": "sep"})) == {"sep-1", "review-5"}
 
 
 @runs(MANUAL, "Export files")
 def test_export_files_and_convert_them(page, shell):
-    page.run(shell)
-    first_line = shell.read("reports/order-1043.txt").splitlines()[0]
-    assert (
-        first_line
-        in zipfile.ZipFile(shell.folder / "order-1043.docx").read("word/document.xml").decode()
-    )
+    submit(shell, "nov", "nov-1")
+    page.run(shell, replace={"may": "nov", "order-1043": "nov-1"})
+    first_line = shell.read("reports/nov-1.txt").splitlines()[0]
+    document = zipfile.ZipFile(shell.folder / "nov-1.docx").read("word/document.xml").decode()
+    assert first_line in document
 
 
 @runs("config/manual/operations.md", "Serve the web UI")
 def test_the_web_ui_for_one_user_and_for_a_team(page, stack, shell):
+    submit(shell, "dec", "review-6")
     ui = page.run(shell.start_ui, "--as ana", {"host=localhost dbname=draftmill": stack.conninfo})
     url = re.search(r"http://[\d.:]+", ui.log())[0]
-    assert ">may<" in shell(f"curl -sf {url}/batches")
+    assert ">dec<" in shell(f"curl -sf {url}/batches")
     assert ui.terminate() == 0
 
     ui = page.run(
@@ -143,8 +154,9 @@ def test_the_web_ui_for_one_user_and_for_a_team(page, stack, shell):
             "host=localhost dbname=draftmill": stack.conninfo,
         },
     )
-    assert "review-1" in shell(
+    next_review = shell(
         f"curl -sfL --unix-socket {stack.folder}/socket -H 'X-Reviewer: ana'"
         " http://ui.example.com/review"
     )
+    assert any(id in next_review for (id,) in stack.sql("SELECT id FROM draftmill.v_review"))
     assert ui.terminate() == 0

@@ -25,6 +25,18 @@ def job_no(stack, id):
     return stack.sql("SELECT job_no FROM draftmill.job WHERE id = %s", [id])[0][0]
 
 
+def submit(shell, batch, *jobs):
+    shell(
+        f"draftmill submit --profile customer-letter --batch {batch} --wait -",
+        input="\n".join(map(json.dumps, jobs)),
+    )
+
+
+@pytest.fixture(scope="module")
+def may(shell):
+    submit(shell, "may", job("m-1"), job("m-2"))
+
+
 @runs(MANUAL, "Deciding")
 def test_deciding(page, stack, shell):
     stack.sql("INSERT INTO draftmill.undo_window VALUES (600)")
@@ -57,12 +69,7 @@ def test_deciding(page, stack, shell):
 
 
 @runs(MANUAL, "Database")
-def test_querying_a_batch(page, stack, shell):
-    jobs = job("m-1", data_subject="customer-4711"), job("m-2")
-    shell(
-        "draftmill submit --profile customer-letter --batch may --wait -",
-        input="\n".join(map(json.dumps, jobs)),
-    )
+def test_querying_a_batch(page, shell, may):
     assert sorted(page.run(shell.sql, "v_job_status", role="draftmill_reader")) == [
         ["m-1", "released"],
         ["m-2", "released"],
@@ -71,7 +78,7 @@ def test_querying_a_batch(page, stack, shell):
 
 
 @runs(MANUAL, "Daily rollups")
-def test_recomputing_the_rollups(page, stack, shell):
+def test_recomputing_the_rollups(page, stack, shell, may):
     page.run(shell.sql, role="postgres")
     assert stack.sql("SELECT FROM draftmill.daily_rollup")
 
@@ -88,25 +95,31 @@ def test_finding_a_mapped_topics_dead_letters(page, stack, shell):
 
 
 @runs(MANUAL, "Verifying the audit trail")
-def test_verifying(page, stack, shell):
+def test_verifying(page, stack, shell, may):
     wait_settled(stack)
     page.run(shell, "--results", {"2026-12": time.strftime("%Y-%m", time.gmtime())})
-    stack.sql(
-        (
-            "SET session_replication_role = replica; UPDATE draftmill.draft SET body = 'Changed'"
-            " WHERE job_no = %s"
-        ),
-        [job_no(stack, "m-1")],
+    alter = (
+        "SET session_replication_role = replica; UPDATE draftmill.draft SET body = {}"
+        " WHERE job_no = %s"
     )
-    golden(without_numbers(lines_with(page.run(shell, status=1), " draft")))
+    stack.sql(alter.format("body || '!'"), [job_no(stack, "m-1")])
+    try:
+        golden(without_numbers(lines_with(page.run(shell, status=1), " draft")))
+    finally:
+        stack.sql(alter.format("left(body, -1)"), [job_no(stack, "m-1")])
 
 
 @runs(MANUAL, "Erasing a person", "Data retention")
 def test_erasing_and_pruning(page, stack, shell):
-    page.run(shell, "--job", {"dbname=draftmill": stack.conninfo, JOB_NO: job_no(stack, "m-2")})
-    assert stack.sql(
-        "SELECT DISTINCT id FROM draftmill.job JOIN draftmill.draft USING (job_no) "
-        "WHERE body IS NULL ORDER BY 1"
-    ) == [("m-1",), ("m-2",)]
-    shell.export(DRAFTMILL_RETENTION_DAYS=90)
-    page.run(shell)
+    submit(shell, "june", job("j-1", data_subject="customer-4711"), job("j-2"), job("j-3"))
+    try:
+        page.run(shell, "--job", {"dbname=draftmill": stack.conninfo, JOB_NO: job_no(stack, "j-2")})
+        assert stack.sql(
+            "SELECT DISTINCT id FROM draftmill.job JOIN draftmill.draft USING (job_no) "
+            "WHERE body IS NULL ORDER BY 1"
+        ) == [("j-1",), ("j-2",)]
+        shell.export(DRAFTMILL_RETENTION_DAYS=90)
+        page.run(shell)
+    finally:
+        shell("unset DRAFTMILL_RETENTION_DAYS")
+        shell.log_in("draftmill_operator")

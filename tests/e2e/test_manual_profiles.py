@@ -5,6 +5,7 @@ import re
 import pytest
 from jobs import try_totals
 from manuals import INIT_ANSWERS, blocks, runs
+from shell import Shell
 from stack import free_port, replace_in
 
 MANUAL = "config/manual/profiles.md"
@@ -12,17 +13,36 @@ N_ROWS = 8
 METRICS = f"127.0.0.1:{free_port()}"
 
 
-@pytest.fixture(scope="module", autouse=True)
-def worker(stack, shell):
-    vendors = {}
+@pytest.fixture
+def stack(own_stack):
+    """The commands change profiles, settings and variables, so each test has its own clone."""
     for vendor in ("ANTHROPIC", "GEMINI"):
-        vendors |= {
-            f"DRAFTMILL_PROVIDERS_{vendor}_BASE_URL": f"{stack.model.url}/v1",
-            f"{vendor}_API_KEY": "test-key",
-        }
-    shell.export(**vendors)
-    shell(f"head -{N_ROWS + 1} config/profiles/payment-reminder/invoices.csv >invoices.csv")
-    return stack.start_worker(env={**vendors, "DRAFTMILL_METRICS_LISTEN": METRICS})
+        own_stack.settings[f"DRAFTMILL_PROVIDERS_{vendor}_BASE_URL"] = f"{own_stack.model.url}/v1"
+        own_stack.settings[f"{vendor}_API_KEY"] = "test-key"
+    return own_stack
+
+
+@pytest.fixture
+def shell(stack):
+    with Shell(stack) as shell:
+        shell(f"head -{N_ROWS + 1} config/profiles/payment-reminder/invoices.csv >invoices.csv")
+        shell("mkdir project && cp invoices.csv project")
+        yield shell
+
+
+def in_project(shell, command):
+    return shell(
+        f"(cd project; unset DRAFTMILL_PROVIDERS_{{GEMINI,ANTHROPIC}}_BASE_URL; {command})"
+    )
+
+
+@pytest.fixture
+def may(stack, shell):
+    """A running worker has finished the batch `may` with the new profile `reminders`."""
+    in_project(shell, f"draftmill {INIT_ANSWERS['init reminders']} --from invoices.csv")
+    shell("cp project/profiles/*.yaml config/profiles")
+    stack.start_worker(env={"DRAFTMILL_METRICS_LISTEN": METRICS})
+    shell("draftmill submit --profile reminders --batch may --wait invoices.csv")
 
 
 def evaluations(stack):
@@ -47,18 +67,13 @@ def n_judged(stack, kind):
 
 @runs(MANUAL, "Create a profile")
 def test_create_a_profile(page, shell):
-    def in_project(command):
-        return shell(
-            f"(cd project; unset DRAFTMILL_PROVIDERS_{{GEMINI,ANTHROPIC}}_BASE_URL; {command})"
-        )
-
-    shell("mkdir project && cp invoices.csv project")
-    assert try_totals(page.run(in_project, replace=INIT_ANSWERS))[0] == N_ROWS
-    shell("cp project/profiles/*.yaml config/profiles")
+    output = page.run(lambda command: in_project(shell, command), replace=INIT_ANSWERS)
+    assert try_totals(output)[0] == N_ROWS
 
 
 @runs(MANUAL, "Profile versions")
-def test_retire_a_version(page, shell):
+def test_retire_a_version(page, stack, shell):
+    stack.start_worker()
     shell(
         "head -1 config/profiles/customer-email/jobs.jsonl | draftmill submit --profile"
         " customer-email --batch first --wait -"
@@ -72,8 +87,7 @@ def test_retire_a_version(page, shell):
 
 
 @runs(MANUAL, "Evaluate a change", "Measure quality with a judge")
-def test_evaluate_a_change(page, stack, shell):
-    shell("draftmill submit --profile reminders --batch may --wait invoices.csv")
+def test_evaluate_a_change(page, stack, shell, may):
     profile = shell.read("config/profiles/reminders.yaml")
     (light,) = (block.text for block in blocks(MANUAL) if block.text.startswith("models: {"))
     shell.write(
@@ -96,7 +110,7 @@ def test_the_critic(page, shell):
 
 
 @runs("config/manual/monitoring.md", "Monitoring", "Alerts")
-def test_monitoring(page, shell):
+def test_monitoring(page, shell, may):
     assert "database" in page.run(shell, "curl", {"127.0.0.1:9464": METRICS})
     page.run(shell, "LOGIN=", {"/etc/draftmill/operator": "/dev/null"})
     page.run(shell.cron, "judge")

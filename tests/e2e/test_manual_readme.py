@@ -2,18 +2,33 @@
 import csv
 import io
 
+import pytest
 from batch_sim import KEY, BatchSim
 from jobs import ends, job, send, try_totals, wait_ended
 from manuals import INIT_ANSWERS, blocks, runs
 from reviews import pass_spot_check
+from shell import Shell
 
 N_ROWS = 8
+(PROFILE,) = (block.text for block in blocks("README.md") if block.language == "yaml")
 # Calls are old enough for a provider batch as soon as they are stored.
 GATHER_AT_ONCE = """
     CREATE FUNCTION public.age() RETURNS trigger LANGUAGE plpgsql AS
     $$ BEGIN new.queued_at = now() - interval '1 hour'; RETURN new; END $$;
     CREATE TRIGGER age BEFORE INSERT ON draftmill.batch_call
         FOR EACH ROW EXECUTE FUNCTION public.age()"""
+
+
+@pytest.fixture
+def stack(own_stack):
+    """The commands change the directory and the login, so each test has its own clone."""
+    return own_stack
+
+
+@pytest.fixture
+def shell(stack):
+    with Shell(stack) as shell:
+        yield shell
 
 
 @runs("README.md", "Your first batch")
@@ -28,15 +43,15 @@ def test_your_first_batch(page, shell):
         "draftmill local "
     )  # tests/kafka/test_local.py goes on from here
 
-    (profile,) = (block.text for block in blocks("README.md") if block.language == "yaml")
-    shell.write("reminders/profiles/reminders.yaml", profile)
+    shell.write("reminders/profiles/reminders.yaml", PROFILE)
     assert "Pay online: https://" in shell("draftmill try --first 1 invoices.csv")
-    shell("cp invoices.csv ~ && cp profiles/reminders.yaml ~/config/profiles && cd ~")
 
 
 @runs("README.md", "Running in production")
 def test_running_in_production(page, stack, shell):
-    shell(f"sed -i '{N_ROWS + 2},$d' invoices.csv; cp config/profiles/reminders{{,-v2}}.yaml")
+    shell(f"head -{N_ROWS + 1} config/profiles/payment-reminder/invoices.csv >invoices.csv")
+    for name in ("reminders", "reminders-v2"):
+        shell.write(f"config/profiles/{name}.yaml", PROFILE)
     shell.write(
         "overdue.sql",
         (
