@@ -1,12 +1,11 @@
 """With `events: drafts`, a client gets the first draft, then the edits, then the outcome."""
 import json
-import pathlib
 
 import pytest
 import verify
 from golden import golden
-from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, send
-from stack import HELD_MS, Stack, own_config, wait_until
+from jobs import drain, ends, events, job, send
+from stack import HELD_MS, own_config, wait_until
 
 LETTER = (
     "Dear Baker,\n\nYour Team plan is filed as R-{id}. You should have read our last message "
@@ -14,18 +13,13 @@ LETTER = (
 )
 
 
-@pytest.fixture(scope="module")
-def stack(tmp_path_factory):
-    config = pathlib.Path(own_config(tmp_path_factory.mktemp("early")))
+@pytest.fixture
+def stack(own_stack):
+    own_stack.config = own_config(own_stack.folder)
     for name, more in (("customer-email", ""), ("customer-letter", "candidates: 2\n")):
-        with open(config.parent / f"profiles/{name}.yaml", "a") as file:
+        with open(f"{own_stack.folder}/config/profiles/{name}.yaml", "a") as file:
             file.write("events: drafts\n" + more)
-    with Stack(config=str(config)) as stack:
-        stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state")
-        stack.create_database()
-        stack.start_broker()
-        stack.start_model(**QUICK_MODEL)
-        yield stack
+    return own_stack
 
 
 def email(id, scenario, **more):
@@ -56,8 +50,7 @@ def test_the_edits_turn_the_draft_into_the_text(stack):
     verify.everything(stack)  # It applies the edits.
     stack.draftmill("verify", "--results")
 
-
-def test_the_share_counts_what_differs(stack):
+    # The share of changed bytes counts only what differs.
     share = dict(
         stack.sql(
             "SELECT id, array[sum(n_changed), max(n_bytes)] "
@@ -67,6 +60,16 @@ def test_the_share_counts_what_differs(stack):
     assert share["poor"] == [0, len("Dear Baker")] and share["clean"][0] == 0
     assert share["two"][0] == len("You should have read our last message before asking again")
     assert 0 < share["whole"][0] < share["whole"][1] / 4
+
+    # `verify` misses no early event.
+    stack.sql(
+        "DELETE FROM draftmill.outbox WHERE kind = 'edits.1'; "
+        "DELETE FROM draftmill.outbox_sent WHERE kind = 'edits.1'"
+    )
+    errors = json.loads(stack.draftmill("verify", "--json", "--results", check=False).stdout)[
+        "errors"
+    ]
+    golden("\n".join(sorted({error["what"] for error in errors})))
 
 
 @pytest.mark.parametrize("has_ended", [False, True])
@@ -92,14 +95,3 @@ def test_the_order_holds_when_another_worker_has_the_earlier_events(stack, has_e
     wait_until(lambda: id in ends(stack) and "outcome" not in queue())
     assert second.terminate() == 0
     assert kinds(stack, id) == ["draft", "edits", "outcome"]
-
-
-def test_verify_misses_no_early_event(stack):
-    stack.sql(
-        "DELETE FROM draftmill.outbox WHERE kind = 'edits.1'; "
-        "DELETE FROM draftmill.outbox_sent WHERE kind = 'edits.1'"
-    )
-    errors = json.loads(stack.draftmill("verify", "--json", "--results", check=False).stdout)[
-        "errors"
-    ]
-    golden("\n".join(sorted({error["what"] for error in errors})))

@@ -1,16 +1,16 @@
 """A batch goes from Kafka to stored, published outcomes."""
 import pytest
 import verify
-from jobs import drain, email_batch, ends, events, expected_end, job, n_left, send
+from jobs import count, drain, email_batch, ends, events, expected_end, job, n_left, number_of, send
 
 
 def test_a_batch_ends_as_its_scenarios_say(stack):
-    batch = list(email_batch("one"))
+    batch, n_before = list(email_batch("one")), count(stack, "outcome")
     send(stack, *batch)
     (worker,) = drain(stack)
     assert ends(stack, "one-") == {one["id"]: expected_end(one) for one in batch}
     trail = verify.everything(stack)
-    assert len(trail.outcomes) == len(batch) == 72
+    assert len(trail.outcomes) - n_before == len(batch) == 72
     (last,) = events(worker, "worker_ended")
     assert (
         last["n_job"],
@@ -83,6 +83,15 @@ def test_drain_with_nothing_to_do_ends(stack):
     assert len(stack.model.ledger()) == before
 
 
+@pytest.fixture(scope="module")
+def job_no(stack):
+    """A refined job, whose rows a test may change. They must verify once they are restored."""
+    send(stack, job("changed", "tone"))
+    drain(stack)
+    yield number_of(stack, "changed")
+    verify.everything(stack)
+
+
 @pytest.mark.parametrize(
     "table, column, value",
     [
@@ -100,11 +109,8 @@ def test_drain_with_nothing_to_do_ends(stack):
         ("outcome", "stop_reason", "'oneshot'"),
     ],
 )
-def test_a_row_changed_by_the_owner_is_found(stack, table, column, value):
+def test_a_row_changed_by_the_owner_is_found(stack, job_no, table, column, value):
     """The tests' own checker must find a changed row, and name its job."""
-    (job_no,) = stack.sql(
-        f"SELECT job_no FROM draftmill.{table} WHERE {column} IS NOT NULL ORDER BY job_no LIMIT 1"
-    )[0]
     one = (
         f"ctid = (SELECT ctid FROM draftmill.{table} WHERE job_no = {job_no} AND {column} IS NOT"
         f" NULL LIMIT 1) AND job_no = {job_no}"
@@ -120,7 +126,3 @@ def test_a_row_changed_by_the_owner_is_found(stack, table, column, value):
         [before, key],
     )
     assert any(str(job_no) in str(error) for error in errors)
-
-
-def test_the_restored_rows_verify(stack):
-    verify.everything(stack)

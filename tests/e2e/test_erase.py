@@ -1,7 +1,4 @@
-"""After erase(), the database has no data of the data subject, and no hash to test a guess against.
-
-The tests depend on each other and run in order.
-"""
+"""After erase(), the database has none of a person's data, and no hash to test a guess against."""
 import contextlib
 import hashlib
 import json
@@ -41,8 +38,7 @@ def tables_with(stack, *needles):
     }
 
 
-@pytest.fixture(scope="module", autouse=True)
-def hashes(stack):
+def populate(stack):
     """Makes 3 jobs and 6 dead letters of the person, and 1 job and 2 dead letters of others.
 
     Returns the hashes and ids that somebody could compute from a guess of the person's data.
@@ -108,9 +104,16 @@ def hashes(stack):
     ]
 
 
-def test_nothing_is_erased_while_a_worker_has_a_job(stack):
+@pytest.fixture(scope="module")
+def populated(stack):
+    """For tests whose erasure fails or is rolled back."""
+    populate(stack)
+    return stack
+
+
+def test_nothing_is_erased_while_a_worker_has_a_job(populated):
     with pytest.raises(psycopg2.errors.RaiseException) as refusal:
-        stack.sql(
+        populated.sql(
             (
                 "WITH live AS (INSERT INTO draftmill.worker (host, pid, version) VALUES ('', 0, '')"
                 " RETURNING worker_id) INSERT INTO draftmill.queue SELECT job_no, 'outcome',"
@@ -122,13 +125,15 @@ def test_nothing_is_erased_while_a_worker_has_a_job(stack):
     golden(without_numbers(refusal.value.diag.message_primary))
 
 
-def test_it_erases_nothing_from_an_old_snapshot(stack):
+def test_it_erases_nothing_from_an_old_snapshot(populated):
     with pytest.raises(psycopg2.errors.RaiseException) as refusal:
-        stack.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT draftmill.erase(%s)", [PERSON])
+        populated.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT draftmill.erase(%s)", [PERSON])
     golden(refusal.value.diag.message_primary)
 
 
-def test_no_text_and_no_hash_is_left(stack, hashes):
+def test_no_text_and_no_hash_is_left(own_stack):
+    stack = own_stack
+    hashes = populate(stack)
     assert tables_with(stack, NAME) == set(
         "job step attempt draft critique issue output outbox decision dead_letter".split()
     )
@@ -143,13 +148,11 @@ def test_no_text_and_no_hash_is_left(stack, hashes):
     drain(stack)  # publishes the withdrawals
     assert not tables_with(stack, NAME, *hashes)
 
-
-def test_other_data_subjects_keep_their_data(stack):
+    # Other data subjects keep their data.
     assert stack.sql("SELECT id FROM draftmill.v_output WHERE text IS NOT NULL") == [("other",)]
     assert stack.sql("SELECT count(value) FROM draftmill.dead_letter") == [(2,)]
 
-
-def test_the_chain_still_verifies(stack):
+    # The hash chain still verifies.
     result = json.loads(stack.draftmill("verify", "--json", "--results").stdout)
     assert (result["n_jobs"], result["n_dead_letters"], result["n_erased"]) == (4, 8, 9)
     for (number,) in stack.sql("SELECT job_no::text FROM draftmill.erasure"):
@@ -157,8 +160,7 @@ def test_the_chain_still_verifies(stack):
         assert NAME not in shown and "postgres" in shown
     stack.draftmill("report")
 
-
-def test_a_job_that_is_sent_again_stays_erased(stack):
+    # A job that is sent again stays erased.
     stack.draftmill(
         "submit",
         "--profile",
@@ -173,48 +175,7 @@ def test_a_job_that_is_sent_again_stays_erased(stack):
     drain(stack)
     assert not tables_with(stack, NAME)
 
-
-@pytest.mark.parametrize(
-    "person, message, n_erased",
-    [
-        ("森", '{"data_subject": "森田"', 0),
-        ("ann@x.com", '{"data_subject": "jo.ann@x.com"', 0),
-        ("a.c", '{"data_subject": "abc"', 0),
-        ("𠮷田-1", json.dumps("𠮷田-1"), 1),
-        ("c-2", json.dumps("customer:\nc-2"), 1),
-        ("c+(3)", "It is about c+(3).", 1),
-        ("c-400", "\0\0\0\0\1Hc-400x", 1),
-        ("c-5", "\0\0\0\0\1Hc-5x", 0),
-        ("c-600", "Hc-600x", 0),
-        ("c-7", "a|c-7&b", 1),
-    ],
-)
-def test_an_invalid_message_is_erased_only_with_its_data_subject(stack, person, message, n_erased):
-    with contextlib.closing(stack.connect()) as connection, connection.cursor() as cursor:
-        cursor.execute(
-            (
-                "BEGIN; UPDATE draftmill.dead_letter SET value = %s WHERE value = 'garbage';"
-                "SELECT draftmill.erase(%s)"
-            ),
-            [message.encode(), person],
-        )
-        assert cursor.fetchall() == [(n_erased,)]
-
-
-def test_a_job_without_a_data_subject_is_erased_by_number_with_its_conflict(stack):
-    send(
-        stack,
-        *(job("twice", scenario, {"customer": NAME}) for scenario in ("clean", "tone")),
-        partition=0,
-    )
-    drain(stack)
-    assert stack.sql(
-        "SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'twice'"
-    ) == [(2,)]
-    assert not tables_with(stack, NAME)
-
-
-def test_a_key_is_erased_after_its_month_is_dropped(stack):
+    # A job's key is erased even after its month is dropped.
     for (table,) in stack.sql(
         "SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' AND relname ~ (SELECT "
         "to_char(draftmill.job_time(min(job_no)) AT TIME ZONE 'UTC', 'YYYY_MM') FROM draftmill.job)"
@@ -235,3 +196,45 @@ def test_a_key_is_erased_after_its_month_is_dropped(stack):
     assert stack.sql("SELECT count(sha) FROM draftmill.job_key") == [(0,)]
     assert not tables_with(stack, PERSON)
     stack.draftmill("verify")
+
+
+@pytest.mark.parametrize(
+    "person, message, n_erased",
+    [
+        ("森", '{"data_subject": "森田"', 0),
+        ("ann@x.com", '{"data_subject": "jo.ann@x.com"', 0),
+        ("a.c", '{"data_subject": "abc"', 0),
+        ("𠮷田-1", json.dumps("𠮷田-1"), 1),
+        ("c-2", json.dumps("customer:\nc-2"), 1),
+        ("c+(3)", "It is about c+(3).", 1),
+        ("c-400", "\0\0\0\0\1Hc-400x", 1),
+        ("c-5", "\0\0\0\0\1Hc-5x", 0),
+        ("c-600", "Hc-600x", 0),
+        ("c-7", "a|c-7&b", 1),
+    ],
+)
+def test_an_invalid_message_is_erased_only_with_its_data_subject(
+    populated, person, message, n_erased
+):
+    with contextlib.closing(populated.connect()) as connection, connection.cursor() as cursor:
+        cursor.execute(
+            (
+                "BEGIN; UPDATE draftmill.dead_letter SET value = %s WHERE value = 'garbage';"
+                "SELECT draftmill.erase(%s)"
+            ),
+            [message.encode(), person],
+        )
+        assert cursor.fetchall() == [(n_erased,)]
+
+
+def test_a_job_without_a_data_subject_is_erased_by_number_with_its_conflict(own_stack):
+    send(
+        own_stack,
+        *(job("twice", scenario, {"customer": NAME}) for scenario in ("clean", "tone")),
+        partition=0,
+    )
+    drain(own_stack)
+    assert own_stack.sql(
+        "SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'twice'"
+    ) == [(2,)]
+    assert not tables_with(own_stack, NAME)

@@ -3,6 +3,7 @@ must leave.
 
 The database has the locale C, in which PostgreSQL knows the case of ASCII letters only.
 """
+import contextlib
 import hashlib
 import json
 import pathlib
@@ -10,8 +11,8 @@ import unicodedata
 
 import pytest
 from golden import golden, lines_with
-from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, number_of, send
-from reviews import decide, review_of, set_undo_seconds
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, number_of, send, wait_ended
+from reviews import decide, review_of, set_undo_seconds, wait_settled
 from stack import Stack, own_config, undeclare_variables
 
 ANA = "ana@example.net"
@@ -119,6 +120,7 @@ def test_jobs_are_found_in_any_case_and_any_place(stack):
 
 def test_dead_letters_are_found_whatever_their_data_subject(stack):
     address = "Jürgen@example.net"
+    ((last,),) = stack.sql("SELECT coalesce(max(dead_letter_no), 0) FROM draftmill.dead_letter")
     theirs = job(
         "letter", variables={"contact": address.upper()}, data_subject="4713", profile="unknown"
     )
@@ -137,7 +139,8 @@ def test_dead_letters_are_found_whatever_their_data_subject(stack):
     )
     assert stack.sql(
         "SELECT convert_from(value, 'UTF8')::json ->> 'to' FROM draftmill.dead_letter WHERE salt IS"
-        " NOT NULL"
+        " NOT NULL AND dead_letter_no > %s",
+        [last],
     ) == [("hans-" + address,)]
 
 
@@ -154,20 +157,25 @@ def test_other_keys_keep_their_case(stack):
 
 
 def test_an_address_that_cannot_be_erased_is_a_failure(stack):
+    worker = stack.start_worker()
     send(
         stack,
+        job("bos-review", stakes="high"),
         job("Bo@example.org"),
         reminder("may-bo@example.org", "bo@example.org"),
         job("jimbo@example.org"),
         reminder("cy@example.org/1", "Cy@example.org", data_subject="4714"),
+        partition=0,
     )
-    decide(stack, review_of(stack, "a-reviewed"), "approve", reviewer="bo@example.org")
-    drain(stack)
+    wait_ended(stack, "cy@example.org/1")
+    decide(stack, review_of(stack, "bos-review"), "approve", reviewer="bo@example.org")
+    wait_settled(stack)
+    assert worker.terminate() == 0
     for _ in range(2):
         text = erase(stack, "bo@example.org", status=1)
         golden(lines_with(text, "decision.reviewer", "job.id"))
     assert not_erased(stack, "Bo@") == not_erased(stack, "may-") == set()
-    assert not_erased(stack, "jimbo@") and "reviewed" in not_erased(stack, "a-")
+    assert not_erased(stack, "jimbo@") and not_erased(stack, "bos-review")
     assert json.loads(erase(stack, "4714", "--json", status=1))["not_erased"] == [
         {"column_name": "job.id", "n_rows": 1, "job_no": str(number_of(stack, "cy@example.org/1"))}
     ]
@@ -183,7 +191,7 @@ def test_it_says_what_it_withdrew_and_that_check_names_are_kept(stack):
     stack.sql("SELECT draftmill.withdraw(%s)", [number_of(stack, "taken-back")])
     drain(stack)
     text = erase(stack, "4715")
-    golden("\n".join(text.splitlines()[:10]))  # The other lines count the jobs of earlier tests.
+    golden("\n".join(text.splitlines()[:10]))  # The other lines count the jobs of other tests.
 
 
 def test_pruned_jobs_are_found_by_their_hash(stack):
@@ -208,18 +216,26 @@ def test_pruned_jobs_are_found_by_their_hash(stack):
     stack.draftmill("verify")
 
 
-def is_found(stack, address, stored):
-    if not stack.sql("SELECT FROM draftmill.dead_letter"):
-        stack.produce("draftmill.jobs", "not a job")
-        drain(stack)
-    stack.sql(
-        (
-            "UPDATE draftmill.dead_letter SET value = %s WHERE dead_letter_no = (SELECT"
-            " min(dead_letter_no) FROM draftmill.dead_letter)"
-        ),
-        [stored if isinstance(stored, bytes) else stored.encode()],
-    )
-    return stack.sql("SELECT cardinality(draftmill.numbers_of(%s))", [address]) == [(1,)]
+@pytest.fixture(scope="module")
+def is_found(stack):
+    """Tells whether an address is found in a dead letter with the given value."""
+    stack.produce("draftmill.jobs", "not a job")
+    drain(stack)
+    ((number,),) = stack.sql("SELECT max(dead_letter_no) FROM draftmill.dead_letter")
+
+    def search(address, stored):
+        cursor.execute(
+            "BEGIN; UPDATE draftmill.dead_letter SET value = %s WHERE dead_letter_no = %s;"
+            "SELECT draftmill.numbers_of(%s)",
+            [stored if isinstance(stored, bytes) else stored.encode(), number, address],
+        )
+        (found,) = cursor.fetchone()
+        cursor.execute("ROLLBACK")
+        assert found in ([], [number])
+        return bool(found)
+
+    with contextlib.closing(stack.connect()) as connection, connection.cursor() as cursor:
+        yield search
 
 
 @pytest.mark.parametrize(
@@ -250,8 +266,8 @@ def is_found(stack, address, stored):
         ("annabelle.lee@example.net", "\0\0\0\0\x012annabelle.lee@example.netB"),
     ],
 )
-def test_a_spelling_of_the_address_is_found(stack, address, stored):
-    assert is_found(stack, address, stored)
+def test_a_spelling_of_the_address_is_found(is_found, address, stored):
+    assert is_found(address, stored)
 
 
 @pytest.mark.parametrize(
@@ -270,8 +286,8 @@ def test_a_spelling_of_the_address_is_found(stack, address, stored):
         ("田中@example.jp", "山田中@example.jp"),
     ],
 )
-def test_another_persons_address_is_not_found(stack, address, stored):
-    assert not is_found(stack, address, stored)
+def test_another_persons_address_is_not_found(is_found, address, stored):
+    assert not is_found(address, stored)
 
 
 def test_any_address_of_a_list_finds_its_job(stack):

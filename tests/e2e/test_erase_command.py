@@ -10,22 +10,10 @@ import pytest
 from batch_api import Rig
 from batch_sim import BatchSim
 from golden import golden
-from jobs import (
-    PAUSE_HOLDS_S,
-    QUICK_GROUP,
-    QUICK_MODEL,
-    drain,
-    ends,
-    events,
-    job,
-    n_left,
-    number_of,
-    send,
-    wait_ended,
-)
+from jobs import PAUSE_HOLDS_S, drain, ends, events, job, n_left, number_of, send, wait_ended
 from mailbox_server import Mailbox
 from reviews import decide, review_of, set_undo_seconds
-from stack import HELD_MS, Stack, own_config, wait_until
+from stack import HELD_MS, own_config, wait_until
 
 MARKER, KEY = "Quackenbush", "cust-77"
 OPEN = ("running", "paused", "batched", "waiting")
@@ -56,15 +44,17 @@ def traces(stack, words=(MARKER, KEY)):
 
 
 @pytest.fixture
-def rig():
-    with Stack() as stack:
-        stack.config = own_config(stack.folder)
-        stack.settings.update(QUICK_GROUP, DRAFTMILL_LOG_LEVEL="debug")
-        stack.create_database()
-        stack.start_broker()
-        stack.start_model(**QUICK_MODEL)
-        with BatchSim(stack.model.url) as sim:
-            yield Rig(stack, sim)
+def stack(own_stack):
+    """The tests search the whole database and all logs, and `erase` counts other people's jobs."""
+    return own_stack
+
+
+@pytest.fixture
+def rig(stack):
+    stack.config = own_config(stack.folder)
+    stack.settings["DRAFTMILL_LOG_LEVEL"] = "debug"
+    with BatchSim(stack.model.url) as sim:
+        yield Rig(stack, sim)
 
 
 def make_finished_jobs(rig):

@@ -25,11 +25,11 @@ ODD = {
 }
 
 
-@pytest.fixture(scope="module", autouse=True)
-def worker(stack):
+def populate(stack):
+    """Starts a worker, and runs jobs of which three wait for a review."""
     stack.config = own_config(stack.folder)
     undeclare_variables(stack.config, "customer-email")
-    worker = stack.start_worker()
+    stack.start_worker()
     reviews.set_undo_seconds(stack, 0)
     send(
         stack,
@@ -44,7 +44,23 @@ def worker(stack):
     )
     wait_ended(stack, "letter", "other", "email", "erased", "approved", "rejected", "open")
     stack.sql("SELECT draftmill.erase('p-1')")
-    return worker
+
+
+def decide_two_reviews(stack):
+    reviews.decide(stack, reviews.review_of(stack, "rejected"), "reject")
+    reviews.decide(stack, reviews.review_of(stack, "approved"), "approve", reviewer="ana")
+    reviews.wait_settled(stack)
+
+
+@pytest.fixture(scope="module")
+def stack(stack):
+    """Whatever the tests do, the audit trail must verify afterward."""
+    populate(stack)
+    decide_two_reviews(stack)
+    export(stack, "--since-last", "used")
+    yield stack
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
+    stack.draftmill("verify")
 
 
 def texts(stack, *words, **how):
@@ -60,6 +76,10 @@ def ids(stack, *words):
     return sorted(row["id"] for row in export(stack, *words))
 
 
+def wait_released(stack, id):
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_output WHERE id = %s", [id]))
+
+
 def read_csv(text):
     assert text.startswith("\ufeffid")
     return {row["id"]: row for row in csv.DictReader(io.StringIO(text[1:]), strict=True)}
@@ -69,7 +89,7 @@ def test_csv_has_the_outputs_of_the_events_and_no_formula(stack):
     rows = read_csv(texts(stack, "--batch", "may").stdout)
     published = (json.loads(record.value) for record in stack.consume("draftmill.results"))
     events = {event["job"]["id"]: event for event in published}
-    assert rows.keys() == {"letter", "email"}
+    assert rows.keys() == {"letter", "email", "approved"}
     assert rows["letter"]["text"] == events["letter"]["text"]
     assert (
         rows["email"].items()
@@ -90,11 +110,11 @@ def test_csv_has_the_outputs_of_the_events_and_no_formula(stack):
     assert exact["variables"]["sum"] == ODD["sum"]
 
 
-def test_a_reviewed_output_is_in_the_window_of_its_decision(stack):
+def test_a_reviewed_output_is_in_the_window_of_its_decision(own_stack):
+    stack = own_stack
+    populate(stack)
     assert ids(stack, "--since-last", "reviews") == ["email", "letter", "other"]
-    reviews.decide(stack, reviews.review_of(stack, "rejected"), "reject")
-    reviews.decide(stack, reviews.review_of(stack, "approved"), "approve", reviewer="ana")
-    reviews.wait_settled(stack)
+    decide_two_reviews(stack)
     (row,) = export(stack, "--since-last", "reviews")
     assert (row["id"], row["reviewer"], row["override"]) == ("approved", "ana", None)
     assert [(row["login"],)] == stack.sql(
@@ -163,7 +183,7 @@ def test_an_output_whose_id_is_a_content_hash_is_intact(stack):
             id, batch="hashed", tags=["a"], data_subject="p-2", not_after="2999-01-01T00:00:00.123Z"
         ),
     )
-    wait_ended(stack, id)
+    wait_released(stack, id)
     assert ids(stack, "--batch", "hashed") == [id]
 
 
@@ -231,8 +251,8 @@ def test_concurrent_exports_while_a_worker_runs_have_each_output_once(stack):
         (["--batch", "mai"], 65),
         (["--since-last", ""], 64),
         (["--since-last", "new", "--missing"], 64),
-        (["--since", "today", "--since-last", "many"], 64),
-        (["--batch", "may", "--since-last", "many"], 64),
+        (["--since", "today", "--since-last", "used"], 64),
+        (["--batch", "may", "--since-last", "used"], 64),
     ],
 )
 def test_an_invalid_export_writes_nothing(stack, words, status):
@@ -278,7 +298,7 @@ def test_try_writes_the_same_csv(stack, tmp_path):
 def test_the_export_and_the_event_have_one_delivery_key(stack):
     source, id = "büro-東京", "né-😀"
     send(stack, job(id, source=source, revision=258, batch="keys"))
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_output WHERE id = %s", [id]))
+    wait_released(stack, id)
     (row,) = read_csv(texts(stack, "--batch", "keys").stdout).values()
     keys = wait_until(
         lambda: {
@@ -358,13 +378,10 @@ def test_a_job_and_a_decision_may_leave_optional_members_empty(stack, empty):
     assert json.loads(done.stdout)["invalid"] == 0
 
 
-def test_the_audit_trail_verifies(stack):
-    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
-    stack.draftmill("verify")
-
-
-def test_days_meet_at_midnight_even_if_the_clock_is_set_back(stack):
+def test_days_meet_at_midnight_even_if_the_clock_is_set_back(own_stack):
     """The horizon stands for the time that the clock showed before."""
+    stack = own_stack
+    stack.start_worker()
     for id, time in (
         ("early", "01T23:59:59.999"),
         ("first", "02T00:00"),
@@ -380,7 +397,7 @@ def test_days_meet_at_midnight_even_if_the_clock_is_set_back(stack):
             [f"2100-01-{time}Z"],
         )
         send(stack, job(id))
-        wait_until(lambda: stack.sql("SELECT FROM draftmill.v_output WHERE id = %s", [id]))
+        wait_released(stack, id)
     assert ids(stack, "--since", "yesterday") == ["first", "last"]
     assert ids(stack, "--since", "today") == ["late"]
     assert ids(stack, "--since", "2100-01-02", "--until", "now") == ["first", "last", "late"]

@@ -6,7 +6,7 @@ import pytest
 import verify
 from browser import Browser
 from jobs import drain, job, send
-from reviews import decide, review_of, set_undo_seconds, wait_settled
+from reviews import decide, review_of, set_undo_seconds
 from stack import own_config
 from ui import WebUI
 
@@ -60,17 +60,17 @@ def report(id, body=BODY, **members):
 
 
 @pytest.fixture(scope="module", autouse=True)
-def worker(stack):
+def outputs(stack):
     stack.config = own_config(stack.folder)
     (pathlib.Path(stack.config).parent / "profiles/report.yaml").write_text(PROFILE)
     set_undo_seconds(stack, 0)
-    worker = stack.start_worker()
     send(
         stack,
         report("q1", language="en-GB"),
         report("approved", stakes="high"),
         report("gone"),
         report("held", batch="later", hold=True),
+        report("freed", batch="freed", hold=True),
         job("letter", batch="letters"),
         report(
             "عربي", "Acme: " + "هذا ملخص الحساب لهذا الربع. " * 9, language="ar", batch="arabic"
@@ -82,9 +82,8 @@ def worker(stack):
     send(stack, job("a-b", batch="odd", revision=1))
     decide(stack, review_of(stack, "approved"), "approve")
     stack.draftmill("withdraw", "gone")
-    wait_settled(stack)
+    stack.draftmill("batch", "release", "freed")
     drain(stack)
-    return worker
 
 
 def export(stack, folder, *words):
@@ -211,8 +210,6 @@ def test_the_job_page_offers_what_the_export_has(stack, tmp_path):
 
 
 def test_events_and_exports_have_the_format(stack):
-    stack.draftmill("batch", "release", "later")
-    drain(stack)
     events = [
         json.loads(record.value)
         for topic in ("results", "review")
@@ -224,11 +221,11 @@ def test_events_and_exports_have_the_format(stack):
         ("q1", "outcome"),
         ("approved", "opened"),
         ("approved", "reviewed"),
-        ("held", "released"),
+        ("freed", "released"),
     ):
         assert formats[key] == "markdown"
     assert (
-        json.loads(stack.draftmill("export", "--batch", "later", "--json").stdout)["format"]
+        json.loads(stack.draftmill("export", "--batch", "freed", "--json").stdout)["format"]
         == "markdown"
     )
     verify.everything(stack)

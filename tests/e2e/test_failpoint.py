@@ -19,6 +19,12 @@ pytestmark = pytest.mark.skipif(
 )
 
 
+@pytest.fixture
+def stack(own_stack):
+    """The tests count all crashes, and name records by their offsets."""
+    return own_stack
+
+
 def crashes(stack):
     return stack.sql("SELECT target, count(*) FROM draftmill.crash GROUP BY target")
 
@@ -53,16 +59,14 @@ def test_a_kill_with_calls_in_flight_blames_no_job(stack):
     worker.kill()
     stack.bury(worker)
     stack.model.control(latency_ms=-1)
-    before = crashes(stack)
     drain(stack)
-    assert crashes(stack) == before
+    assert crashes(stack) == []
     assert set(ends(stack, "killed-").values()) == {("passed", "no_issues")}
     verify.everything(stack, lost=True)
 
 
 def test_a_crash_within_a_replay_loses_nothing(stack):
     """The second worker crashes during the replay. A third resumes where the first stopped."""
-    before = dict(crashes(stack))
     stack.model.control("hang", of="You are the refiner.")
     first = stack.start_worker()
     send(stack, job("halfway", "tone"))
@@ -81,7 +85,6 @@ def test_a_crash_within_a_replay_loses_nothing(stack):
     stack.bury(second)
     assert ends(stack, "halfway") == {}
     drain(stack)
-    new = {what: n for what, n in crashes(stack) if what not in before}
-    assert list(new.values()) == [1]
+    assert [n for _, n in crashes(stack)] == [1]
     assert ends(stack, "halfway") == {"halfway": ("passed", "no_issues")}
     verify.everything(stack, lost=True)

@@ -1,45 +1,84 @@
-"""The model, the database and the broker fail. One worker lives through most of these tests."""
+"""The model, the database and the broker fail."""
+import contextlib
+import os
 import time
 
 import pytest
 import verify
-from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, from_now, job, send, wait_ended
+from jobs import (
+    QUICK_GROUP,
+    QUICK_MODEL,
+    drain,
+    ends,
+    events,
+    from_now,
+    job,
+    n_left,
+    send,
+    started_stack,
+    wait_ended,
+)
 from stack import HELD_MS, Stack, free_port, wait_until
 
 PASSED = ("passed", "no_issues")
 
 
-@pytest.fixture(scope="module")
-def world():
-    """A stack with a worker whose model is not running yet."""
-    with Stack() as stack:
-        stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state")
-        stack.start_pg()
-        stack.start_broker()
-        stack.migrate()
-        stack.port = free_port()
-        stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"] = f"http://127.0.0.1:{stack.port}/v1"
+@contextlib.contextmanager
+def working_stack():
+    """Yields a stack whose worker has run the job `plain`, and checks it afterward."""
+    with started_stack() as stack:
         stack.worker = stack.start_worker()
-        send(stack, job("early"))
-        wait_until(
-            lambda: events(stack.worker, "call_failed"), what="a call that finds no model server"
-        )
+        assert run(stack, "plain") == PASSED
+        yield stack
+        assert_nothing_is_lost_or_paid_for_twice(stack)
+
+
+def assert_nothing_is_lost_or_paid_for_twice(stack):
+    assert stack.worker.alive
+    wait_until(lambda: not n_left(stack), what="an empty queue")
+    assert stack.worker.terminate() == 0
+    trail = verify.everything(stack, lost=True)
+    assert trail.n_lost == 0 and len(trail.outcomes) == len(trail.jobs)
+    assert "Sanitizer" not in stack.worker.log()
+
+
+@pytest.fixture(scope="module")
+def shared():
+    with working_stack() as stack:
+        yield stack
+
+
+@pytest.fixture
+def stack(shared):
+    """One worker lives through all tests that use this."""
+    yield shared
+    shared.model.control("none", latency_ms=-1)
+
+
+@pytest.fixture
+def fresh():
+    """For a test that depends on what the worker knows about the model's health, or changes it."""
+    with working_stack() as stack:
         yield stack
 
 
 @pytest.fixture(scope="module")
-def stack(world):
-    """The same stack, after its model has started."""
-    world.refused_n = len(world.sql("SELECT 1 FROM draftmill.attempt WHERE reason = 'unsent'"))
-    world.start_model(port=world.port, **QUICK_MODEL)
-    wait_ended(world, "early")
-    return world
+def idle():
+    """A stack without a worker or jobs."""
+    with started_stack() as stack:
+        yield stack
 
 
-@pytest.fixture(autouse=True)
-def undisturbed(stack):
-    yield
-    stack.model.control("none", latency_ms=-1)
+@pytest.fixture
+def private():
+    """A stack whose PostgreSQL server may be stopped."""
+    with Stack() as stack:
+        stack.settings.update(QUICK_GROUP)
+        stack.start_pg()
+        stack.migrate()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        yield stack
 
 
 def run(stack, id, **fields):
@@ -82,10 +121,19 @@ def idle_ms(stack, id):
     return outcome(stack, id)["active_ms"] - answered
 
 
-def test_an_unreachable_model_is_retried_until_it_is_up(stack):
-    assert ends(stack, "early") == {"early": PASSED}
+def test_an_unreachable_model_is_retried_until_it_is_up(own_stack):
+    stack, port = own_stack, free_port()
+    stack.model.end()
+    stack.worker = stack.start_worker(f"--providers.openai.base_url=http://127.0.0.1:{port}/v1")
+    send(stack, job("early"))
+    wait_until(
+        lambda: events(stack.worker, "call_failed"), what="a call that finds no model server"
+    )
+    stack.start_model(port=port, **QUICK_MODEL)
+    assert wait_ended(stack, "early") == {"early": PASSED}
     assert outcome(stack, "early")["n_calls"] == 2 and idle_ms(stack, "early") < 500
     assert stack.sql("SELECT DISTINCT class FROM draftmill.v_failure") == [("unsent",)]
+    assert_nothing_is_lost_or_paid_for_twice(stack)
 
 
 def test_retry_after_is_a_floor(stack):
@@ -100,10 +148,7 @@ def test_retry_after_is_a_floor(stack):
 
 @pytest.mark.parametrize("fault, class_", [("cut", "unreadable"), ("drop", "broken_off")])
 def test_a_possibly_billed_attempt_is_charged_and_retried(stack, fault, class_):
-    plain = stack.sql(
-        "SELECT cost_micro_usd FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE id ="
-        " 'early'"
-    )[0][0]
+    plain = outcome(stack, "plain")["cost_micro_usd"]
     stack.model.control(fault, count=1)
     assert run(stack, fault) == PASSED
     assert [why for why, _, _ in attempts(stack, fault)] == [class_]
@@ -150,24 +195,22 @@ def test_caps_are_enforced_before_a_call_is_sent(stack):
     )
 
 
-def test_time_with_a_call_in_flight_is_limited(stack):
-    # A worker that has seen the errors above takes them for an outage, and charges no time.
-    assert stack.worker.terminate() == 0
-    stack.worker = stack.start_worker()
-    stack.model.control("hang", of="R-time")
+def test_time_with_a_call_in_flight_is_limited(fresh):
+    # A worker that has seen other errors takes them for an outage, and charges no time.
+    fresh.model.control("hang", of="R-time")
     # The draft gets 10 s. Three eighths of the limit are kept for the calls that would follow it.
-    assert run(stack, "time", limits={"max_active_ms": 16000}) == ("escalated", "timeout")
-    assert 9950 <= outcome(stack, "time")["active_ms"] < 16000
-    assert outcome(stack, "time")["draft_no"] is None and attempts(stack, "time") == []
+    assert run(fresh, "time", limits={"max_active_ms": 16000}) == ("escalated", "timeout")
+    assert 9950 <= outcome(fresh, "time")["active_ms"] < 16000
+    assert outcome(fresh, "time")["draft_no"] is None and attempts(fresh, "time") == []
 
 
-def test_a_model_that_answers_too_late_for_a_job_is_not_down(stack):
-    stack.model.control(latency_ms=700)
-    assert run(stack, "in time") == PASSED
-    n_alerts = len(events(stack.worker, "model_unavailable"))
-    assert run(stack, "late", limits={"max_active_ms": 500}) == ("escalated", "timeout")
+def test_a_model_that_answers_too_late_for_a_job_is_not_down(fresh):
+    fresh.model.control(latency_ms=700)
+    assert run(fresh, "in time") == PASSED
+    n_alerts = len(events(fresh.worker, "model_unavailable"))
+    assert run(fresh, "late", limits={"max_active_ms": 500}) == ("escalated", "timeout")
     assert (
-        attempts(stack, "late") == [] and len(events(stack.worker, "model_unavailable")) == n_alerts
+        attempts(fresh, "late") == [] and len(events(fresh.worker, "model_unavailable")) == n_alerts
     )
 
 
@@ -177,36 +220,36 @@ def test_an_expired_job_makes_no_calls(stack):
     assert stack.model.stats()["requests"] == before
 
 
-def test_a_deadline_ends_a_job_that_waits(stack):
-    stack.model.control("429", retry_after="600")
-    assert run(stack, "deadline", not_after=from_now(seconds=2)) == ("escalated", "expired")
-    assert outcome(stack, "deadline")["draft_no"] is None
+def test_a_deadline_ends_a_job_that_waits(fresh):
+    fresh.model.control("429", retry_after="600")
+    assert run(fresh, "deadline", not_after=from_now(seconds=2)) == ("escalated", "expired")
+    assert outcome(fresh, "deadline")["draft_no"] is None
 
 
-def test_responses_that_arrive_while_their_jobs_are_stopped(stack):
+def test_responses_that_arrive_while_their_jobs_are_stopped(fresh):
     """Many jobs expire together, so some get a response before the worker has ended them."""
-    stack.model.control(latency_ms=1000)
+    fresh.model.control(latency_ms=1000)
     end, ids = from_now(seconds=2), [f"late-{number}" for number in range(400)]
     for first in range(0, len(ids), 100):
-        send(stack, *(job(id, not_after=end) for id in ids[first : first + 100]))
+        send(fresh, *(job(id, not_after=end) for id in ids[first : first + 100]))
     wait_until(
-        lambda: not stack.worker.alive or len(ends(stack, "late-")) == len(ids),
+        lambda: not fresh.worker.alive or len(ends(fresh, "late-")) == len(ids),
         every_s=0.2,
         what="the end of all",
     )
-    assert stack.worker.alive, stack.worker.log()[-300:]
-    assert {why for _, why in ends(stack, "late-").values()} <= {"expired", "no_issues"}
+    assert fresh.worker.alive, fresh.worker.log()[-300:]
+    assert {why for _, why in ends(fresh, "late-").values()} <= {"expired", "no_issues"}
 
 
-def test_a_call_interrupted_before_a_deadline_is_charged(stack):
-    before = stack.model.stats()["requests"]
-    stack.model.control("cut", count=1, latency_ms=HELD_MS)
-    send(stack, job("broken", not_after=from_now(seconds=300)))
-    wait_until(lambda: stack.model.stats()["requests"] == before + 1)
-    stack.model.control("429", of="R-broken", retry_after="600", latency_ms=5)
-    assert wait_ended(stack, "broken") == {"broken": ("escalated", "expired")}
-    assert [why for why, *_ in attempts(stack, "broken")] == ["unreadable"]
-    assert outcome(stack, "broken")["cost_micro_usd"] > 0
+def test_a_call_interrupted_before_a_deadline_is_charged(fresh):
+    before = fresh.model.stats()["requests"]
+    fresh.model.control("cut", count=1, latency_ms=HELD_MS)
+    send(fresh, job("broken", not_after=from_now(seconds=300)))
+    wait_until(lambda: fresh.model.stats()["requests"] == before + 1)
+    fresh.model.control("429", of="R-broken", retry_after="600", latency_ms=5)
+    assert wait_ended(fresh, "broken") == {"broken": ("escalated", "expired")}
+    assert [why for why, *_ in attempts(fresh, "broken")] == ["unreadable"]
+    assert outcome(fresh, "broken")["cost_micro_usd"] > 0
 
 
 def test_a_stalled_broker_costs_nothing(stack):
@@ -226,14 +269,6 @@ def test_a_stalled_broker_costs_nothing(stack):
     wait_ended(stack, "broker-after")
 
 
-def test_afterward_nothing_is_lost_or_paid_for_twice(stack):
-    assert stack.worker.alive and stack.worker.terminate() == 0
-    drain(stack)
-    trail = verify.everything(stack, lost=True)
-    assert trail.n_lost == 0 and len(trail.outcomes) == len(trail.jobs)
-    assert "Sanitizer" not in stack.worker.log()
-
-
 @pytest.mark.parametrize(
     "role, words, status",
     [
@@ -247,8 +282,8 @@ def test_afterward_nothing_is_lost_or_paid_for_twice(stack):
         ("NO_SUCH_KEY", ["--providers.openai.key=env:NO_SUCH_KEY"], 78),
     ],
 )
-def test_a_worker_that_cannot_start_says_why(stack, role, words, status):
-    worker = stack.start_worker("--drain", *words)
+def test_a_worker_that_cannot_start_says_why(idle, role, words, status):
+    worker = idle.start_worker("--drain", *words)
     assert worker.wait() == status
     assert role in worker.log() and "Sanitizer" not in worker.log()
 
@@ -256,95 +291,93 @@ def test_a_worker_that_cannot_start_says_why(stack, role, words, status):
 # --- shutdown while the database or the broker is unavailable
 
 
-def test_a_worker_without_its_database_reports_it_and_exits(stack):
-    worker = stack.start_worker("--database.conninfo=host=127.0.0.1 port=1 user=x")
+def test_a_worker_without_its_database_reports_it_and_exits(idle):
+    worker = idle.start_worker("--database.conninfo=host=127.0.0.1 port=1 user=x")
     assert worker.wait() == 75
     (end,) = events(worker, "worker_cannot_start")
     assert end["reason"].startswith("database.conninfo: ")
     assert "Sanitizer" not in worker.log()
 
 
-def test_a_worker_without_a_schema_names_the_command(stack):
-    stack.sql("CREATE DATABASE bare")
-    conninfo = stack.settings["DRAFTMILL_DATABASE_CONNINFO"].replace(
-        "dbname=postgres", "dbname=bare"
-    )
-    assert "bare" in conninfo
-    worker = stack.start_worker(f"--database.conninfo={conninfo}")
+def test_a_worker_without_a_schema_names_the_command(idle):
+    name = f"bare_{os.urandom(8).hex()}"
+    idle.sql(f"CREATE DATABASE {name}")
+    conninfo = f"{idle.conninfo_of('draftmill_worker')} dbname={name}"
+    worker = idle.start_worker(f"--database.conninfo={conninfo}")
     assert worker.wait() == 78
     (end,) = events(worker, "worker_cannot_start")
     assert "draftmill migrate" in end["reason"]
 
 
-def test_sigterm_at_any_moment_of_the_start(stack):
+def test_sigterm_at_any_moment_of_the_start(idle):
     for delay in (0, 0.02, 0.05, 0.1, 0.3):
-        worker = stack.start_worker()
+        worker = idle.start_worker()
         wait_until(lambda: events(worker, "worker_starting"), every_s=0.005)
         time.sleep(delay)
         assert worker.terminate() == 0
         assert "Sanitizer" not in worker.log()
 
 
-def test_sigterm_while_the_database_is_down(stack):
-    worker = stack.start_worker("--worker.drain_timeout_ms=500")
+def test_sigterm_while_the_database_is_down(private):
+    worker = private.start_worker("--worker.drain_timeout_ms=500")
     wait_until(lambda: events(worker, "worker_ready"))
-    stack.model.control(latency_ms=HELD_MS)
-    send(stack, *(job(f"away-{number}") for number in range(5)))
-    wait_until(lambda: stack.model.stats()["in_flight"] == 5)
-    stack.stop_pg()
+    private.model.control(latency_ms=HELD_MS)
+    send(private, *(job(f"away-{number}") for number in range(5)))
+    wait_until(lambda: private.model.stats()["in_flight"] == 5)
+    private.stop_pg()
     try:
         assert worker.terminate() == 0
     finally:
-        stack.start_pg()
-    stack.bury(worker)
+        private.start_pg()
+    private.bury(worker)
     assert "Sanitizer" not in worker.log()
-    stack.model.control(latency_ms=-1)
-    drain(stack)
-    assert set(ends(stack, "away-").values()) == {PASSED}
-    verify.everything(stack, lost=True)
+    private.model.control(latency_ms=-1)
+    drain(private)
+    assert set(ends(private, "away-").values()) == {PASSED}
+    verify.everything(private, lost=True)
 
 
-def test_sigterm_while_the_broker_is_stalled(stack):
-    worker = stack.start_worker("--worker.drain_timeout_ms=1500")
+def test_sigterm_while_the_broker_is_stalled(own_stack):
+    worker = own_stack.start_worker("--worker.drain_timeout_ms=1500")
     wait_until(lambda: events(worker, "worker_ready"))
-    stack.model.control(latency_ms=HELD_MS)
-    send(stack, *(job(f"still-{number}") for number in range(5)))
-    wait_until(lambda: stack.model.stats()["in_flight"] == 5)
-    stack.broker.sigstop()
-    stack.model.control(latency_ms=500)
+    own_stack.model.control(latency_ms=HELD_MS)
+    send(own_stack, *(job(f"still-{number}") for number in range(5)))
+    wait_until(lambda: own_stack.model.stats()["in_flight"] == 5)
+    own_stack.broker.sigstop()
+    own_stack.model.control(latency_ms=500)
     try:
         worker.send(15)
         wait_until(lambda: events(worker, "worker_leaving"))
     finally:
-        stack.broker.sigcont()  # delivery reports arrive during shutdown
+        own_stack.broker.sigcont()  # delivery reports arrive during shutdown
     assert worker.wait() == 0
     assert "Sanitizer" not in worker.log()
-    drain(stack)
-    verify.everything(stack, lost=True)
+    drain(own_stack)
+    verify.everything(own_stack, lost=True)
 
 
-def test_sigterm_exits_even_if_the_broker_never_returns(stack):
-    worker = stack.start_worker("--worker.drain_timeout_ms=500")
+def test_sigterm_exits_even_if_the_broker_never_returns(own_stack):
+    worker = own_stack.start_worker("--worker.drain_timeout_ms=500")
     wait_until(lambda: events(worker, "worker_ready"))
-    send(stack, job("gone-1"))
-    wait_ended(stack, "gone-1")
-    stack.broker.sigstop()
+    send(own_stack, job("gone-1"))
+    wait_ended(own_stack, "gone-1")
+    own_stack.broker.sigstop()
     try:
         assert worker.terminate() == 0
     finally:
-        stack.broker.sigcont()
+        own_stack.broker.sigcont()
     assert "Sanitizer" not in worker.log()
 
 
-def test_check_config_and_the_worker_refuse_a_shared_state_dir(stack, tmp_path):
+def test_check_config_and_the_worker_refuse_a_shared_state_dir(idle, tmp_path):
     env = {"HOME": str(tmp_path), "DRAFTMILL_WORKER_STATE_DIR": "~/state"}
     state = tmp_path / "state"
-    stack.draftmill("check", "config", "--offline", env=env)
+    idle.draftmill("check", "config", "--offline", env=env)
     assert not state.exists(), "a check changes nothing"
     state.mkdir()
     state.chmod(0o777)
     for words in ["check", "config", "--offline"], ["worker", "--drain"]:
-        done = stack.draftmill(*words, env=env, check=False)
+        done = idle.draftmill(*words, env=env, check=False)
         assert done.returncode == 78
         assert (
             f"{state} " in done.stdout + done.stderr and "chmod go-w" in done.stdout + done.stderr

@@ -94,6 +94,13 @@ def answer(request, response):
     message["content"] = json.dumps(given)
 
 
+def events_with_raw_calculations(stack):
+    return stack.sql(
+        "SELECT kind FROM draftmill.outbox WHERE convert_from(payload, 'UTF8') ~ '1185 -"
+        ' |"calculations"\''
+    )
+
+
 @pytest.fixture(scope="module")
 def stack(tmp_path_factory):
     folder = tmp_path_factory.mktemp("origins")
@@ -108,6 +115,10 @@ def stack(tmp_path_factory):
         with Gateway(stack.model.url, rewrite=answer) as gateway:
             stack.start_worker(f"--providers.openai.base_url={gateway.url}/v1", env=QUICK_GROUP)
             yield stack
+            # These hold for the jobs of all tests.
+            reviews.wait_settled(stack)
+            verify.check_trail(stack, verify.Trail(stack), errors := verify.Errors())
+            assert not errors and not events_with_raw_calculations(stack)
 
 
 @pytest.fixture(scope="module")
@@ -405,12 +416,10 @@ def test_the_live_check_keeps_a_confirmation_until_a_figure_changes(stack, ui, t
     ]
 
 
-def test_the_trail_verifies_and_no_event_has_the_raw_calculations(stack):
-    reviews.wait_settled(stack)
-    verify.check_trail(stack, verify.Trail(stack), errors := verify.Errors())
-    assert not errors
-    assert stack.sql("SELECT FROM draftmill.draft WHERE checks LIKE '%1185 - 1125.75%'")
-    assert not stack.sql(
-        "SELECT kind FROM draftmill.outbox WHERE convert_from(payload, 'UTF8') ~ '1185 -"
-        ' |"calculations"\''
+def test_no_event_has_the_raw_calculations(stack):
+    review = escalate(stack, "raw")
+    assert stack.sql(
+        "SELECT FROM draftmill.draft WHERE job_no = %s AND checks LIKE '%%1185 - 1125.75%%'",
+        [review.job_no],
     )
+    assert opened_event(stack, review) and not events_with_raw_calculations(stack)

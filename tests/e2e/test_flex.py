@@ -23,10 +23,22 @@ FLEX = {
 }
 
 
-@pytest.fixture(scope="module", autouse=True)
-def worker(stack):
+def use_flex(stack):
     stack.settings.update(FLEX, DRAFTMILL_PROVIDERS_ANTHROPIC_BASE_URL=f"{stack.model.url}/v1")
-    return stack.start_worker("--models.drafting.timeout_ms", "200")
+    return stack
+
+
+@pytest.fixture(scope="module")
+def idle(stack):
+    return use_flex(stack)
+
+
+@pytest.fixture
+def working(own_stack):
+    """A worker that has seen no refusal, and a model whose counters are zero."""
+    use_flex(own_stack).start_worker("--models.drafting.timeout_ms", "200")
+    yield own_stack
+    verify.everything(own_stack)
 
 
 def responses(stack, id, columns):
@@ -37,45 +49,46 @@ def responses(stack, id, columns):
     )
 
 
-def test_a_slow_response_may_exceed_the_time_limits_and_costs_half(stack):
-    stack.model.control(latency_ms=HELD_MS)
-    send(stack, job("slow", language="ja", limits={"max_active_ms": 1000}))
-    wait_until(lambda: stack.model.stats()["in_flight"], what="the call")
+def test_a_slow_response_may_exceed_the_time_limits_and_costs_half(working):
+    working.model.control(latency_ms=HELD_MS)
+    send(working, job("slow", language="ja", limits={"max_active_ms": 1000}))
+    wait_until(lambda: working.model.stats()["in_flight"], what="the call")
     time.sleep(1.2)
-    stack.model.control(latency_ms=-1)
-    assert wait_ended(stack, "slow") == {"slow": PASSED}
-    assert stack.model.stats()["requests"] == 2
+    working.model.control(latency_ms=-1)
+    assert wait_ended(working, "slow") == {"slow": PASSED}
+    assert working.model.stats()["requests"] == 2
     steps = responses(
-        stack, "slow", "cost_micro_usd, input_tokens - cached_tokens, cached_tokens, output_tokens"
+        working,
+        "slow",
+        "cost_micro_usd, input_tokens - cached_tokens, cached_tokens, output_tokens",
     )
     assert any(cached for _, _, cached, _ in steps)  # Japanese prompts are long enough to be cached
     for (cost, *tokens), prices in zip(steps, [(2, 0.1, 10), (0.1, 0.01, 0.5)], strict=True):
         assert cost == pytest.approx(sum(n * usd for n, usd in zip(tokens, prices)) / 2, abs=1)
-    saved = sum(saved for saved, in responses(stack, "slow", "saved_micro_usd"))
-    spent = json.loads(stack.draftmill("report", "--json").stdout)["spent"]
+    saved = sum(saved for saved, in responses(working, "slow", "saved_micro_usd"))
+    spent = json.loads(working.draftmill("report", "--json").stdout)["spent"]
     assert spent["saved_usd"] == saved / 1e6 == pytest.approx(spent["cost_usd"], abs=3e-6)
-    golden(lines_with(stack.draftmill("report").stdout, "flex"))
+    golden(lines_with(working.draftmill("report").stdout, "flex"))
 
 
-def test_five_refusals_lead_to_the_fallback(stack):
-    stack.model.control(fail="503", of="serviceTier")
-    send(stack, job("fallen", "tone"))
-    assert wait_ended(stack, "fallen") == {"fallen": PASSED}
-    assert stack.model.stats()["faults"]["503"] == 5
-    assert responses(stack, "fallen", "model") == [("claude-sonnet-5-5",), ("gpt-6-luna",)] * 2
+def test_five_refusals_lead_to_the_fallback(working):
+    working.model.control(fail="503", of="serviceTier")
+    send(working, job("fallen", "tone"))
+    assert wait_ended(working, "fallen") == {"fallen": PASSED}
+    assert working.model.stats()["faults"]["503"] == 5
+    assert responses(working, "fallen", "model") == [("claude-sonnet-5-5",), ("gpt-6-luna",)] * 2
 
 
-def test_without_a_fallback_a_job_waits_and_raises_no_alert(stack, worker):
-    stack.model.control(fail="429", of="service_tier")
+def test_without_a_fallback_a_job_waits_and_raises_no_alert(working):
+    working.model.control(fail="429", of="service_tier")
     wait_until(
         lambda: "flex"
-        in submit(stack, "night", [job("patient")], "--wait", "--timeout", "2").stderr
+        in submit(working, "night", [job("patient")], "--wait", "--timeout", "2").stderr
     )
-    wait_until(lambda: stack.model.stats()["faults"]["429"] > 6, what="seven refusals")
-    stack.model.control(fail="none")
-    assert wait_ended(stack, "patient") == {"patient": PASSED}
-    assert not events(worker, "model_unavailable")
-    verify.everything(stack)
+    wait_until(lambda: working.model.stats()["faults"]["429"] > 6, what="seven refusals")
+    working.model.control(fail="none")
+    assert wait_ended(working, "patient") == {"patient": PASSED}
+    assert not events(working.workers[0], "model_unavailable")
 
 
 @pytest.mark.parametrize(
@@ -89,8 +102,8 @@ def test_without_a_fallback_a_job_waits_and_raises_no_alert(stack, worker):
         "critiquing.fallback=drafting-anthropic",
     ],
 )
-def test_an_invalid_model_is_rejected(stack, setting):
-    done = stack.draftmill("check", "config", "--offline", f"--models.{setting}", check=False)
+def test_an_invalid_model_is_rejected(idle, setting):
+    done = idle.draftmill("check", "config", "--offline", f"--models.{setting}", check=False)
     assert done.returncode == 78
     golden(done.stdout.splitlines()[0])
 
@@ -98,11 +111,11 @@ def test_an_invalid_model_is_rejected(stack, setting):
 @pytest.mark.parametrize(
     "fail, flex, has_none", [("429", 1, False), ("400", 1, True), ("none", 0, True)]
 )
-def test_check_config_queries_the_provider(stack, fail, flex, has_none):
-    model = Model(stack.folder, flex=flex)
+def test_check_config_queries_the_provider(idle, fail, flex, has_none):
+    model = Model(idle.folder, flex=flex)
     try:
         model.control(fail=fail, of="service_tier")
-        done = stack.draftmill(
+        done = idle.draftmill(
             "check", "config", f"--providers.openai.base_url={model.url}/v1", check=False
         )
     finally:

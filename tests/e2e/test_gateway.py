@@ -55,16 +55,17 @@ def test_a_finish_reason_and_usage_complete_a_stream_without_done():
     assert (streamed["outcome"], calls, streamed["cost_usd"]) == ("passed", 2, plain["cost_usd"])
 
 
-def test_streamed_responses_are_stored_and_replayed(stack):
-    with Gateway(stack.model.url) as gateway:
-        send(stack, job("streamed-1", "tone"))
+def test_streamed_responses_are_stored_and_replayed(own_stack):
+    """The other tests rewrite responses, so that they differ from the model's ledger."""
+    with Gateway(own_stack.model.url) as gateway:
+        send(own_stack, job("streamed-1", "tone"))
         drain(
-            stack,
+            own_stack,
             *streaming("openai"),
             env={"DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{gateway.url}/v1"},
         )
-    assert ends(stack, "streamed-") == {"streamed-1": ("passed", "no_issues")}
-    verify.everything(stack)
+    assert ends(own_stack, "streamed-") == {"streamed-1": ("passed", "no_issues")}
+    verify.everything(own_stack)
 
 
 def source(kilobytes):

@@ -12,9 +12,19 @@ from stack import own_config, wait_until
 OPERATOR = "draftmill_operator"
 
 
-@pytest.fixture(autouse=True)
-def no_undo(stack):
+@pytest.fixture(scope="module")
+def stack(stack):
+    """Whatever the tests do, the audit trail and the topics must agree afterward."""
     set_undo_seconds(stack, 0)
+    yield stack
+    stack.draftmill("verify", "--results", "--database.conninfo", stack.conninfo_of(OPERATOR))
+    trail, errors = verify.Trail(stack), verify.Errors()
+    erased = {row[0] for row in stack.sql("SELECT job_no FROM draftmill.erasure")}
+    trail.outbox = [row for row in trail.outbox if row["job_no"] not in erased]
+    verify.check_topics(stack, trail, errors)
+    assert len(errors) == len(erased) and all(
+        "is not in the outbox" in error for error in errors
+    ), errors
 
 
 def held(batch, *names, **more):
@@ -150,7 +160,8 @@ def test_the_hold_of_a_batch_covers_jobs_that_do_not_ask_for_it(stack):
     send(stack, job("b-1", batch="b"), job("free-1", batch="free"))
     drain(stack)
     assert (sent(stack, "b"), sent(stack, "free")) == ([], ["1"])
-    for call in ("hold_batch('free')", "release_batch('free')", "hold_batch('a')"):
+    stack.sql("SELECT draftmill.hold_batch('out'), draftmill.release_batch('out')", role=OPERATOR)
+    for call in ("hold_batch('free')", "release_batch('free')", "hold_batch('out')"):
         with pytest.raises(psycopg2.Error) as refusal:
             stack.sql(f"SELECT draftmill.{call}", role=OPERATOR)
         golden(refusal.value.diag.message_primary)
@@ -337,14 +348,3 @@ def test_a_large_release_survives_crashes_and_takes_turns(stack):
     stack.sql("DELETE FROM draftmill.output_queue; SELECT draftmill.requeue()")
     drain(stack, n=2)
     assert kinds(stack, "large") == {name: ["outcome", "released"] for name in names}
-
-
-def test_the_audit_trail_and_the_topics_agree(stack):
-    stack.draftmill("verify", "--results", "--database.conninfo", stack.conninfo_of(OPERATOR))
-    trail, errors = verify.Trail(stack), verify.Errors()
-    erased = {row[0] for row in stack.sql("SELECT job_no FROM draftmill.erasure")}
-    trail.outbox = [row for row in trail.outbox if row["job_no"] not in erased]
-    verify.check_topics(stack, trail, errors)
-    assert len(errors) == len(erased) and all(
-        "is not in the outbox" in error for error in errors
-    ), errors

@@ -1,4 +1,5 @@
 """The commands around a hold: submit, batch, batch release, rerun, withdraw, export and show."""
+import contextlib
 import datetime
 import json
 import pathlib
@@ -8,19 +9,38 @@ import pytest
 import reviews
 import verify
 from golden import golden, lines_with
-from jobs import job
+from jobs import job, started_stack
 from stack import own_config, replace_in, wait_until, widen_caps
 from ui import WebUI
 
 
-@pytest.fixture(scope="module", autouse=True)
-def configuration(stack):
-    stack.config = own_config(stack.folder)
-    widen_caps(stack.config)
-    letter = profile_path(stack).read_text()
-    profile_path(stack, "held-letter").write_text(f"{letter}hold: true\n")
-    reviews.set_undo_seconds(stack, 0)
-    stack.start_worker()
+@contextlib.contextmanager
+def working_stack():
+    """Yields a stack with a worker, and verifies everything afterward."""
+    with started_stack() as stack:
+        stack.config = own_config(stack.folder)
+        widen_caps(stack.config)
+        letter = profile_path(stack).read_text()
+        profile_path(stack, "held-letter").write_text(f"{letter}hold: true\n")
+        reviews.set_undo_seconds(stack, 0)
+        stack.start_worker()
+        yield stack
+        reviews.wait_settled(stack)
+        verify.everything(stack)
+        operator(stack, "verify")
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with working_stack() as stack:
+        yield stack
+
+
+@pytest.fixture
+def fresh():
+    """For a test that lists all batches."""
+    with working_stack() as stack:
+        yield stack
 
 
 def profile_path(stack, name="customer-letter"):
@@ -121,7 +141,8 @@ def messages(stack, batch):
     ]
 
 
-def test_a_batch_is_held_until_it_is_released(stack):
+def test_a_batch_is_held_until_it_is_released(fresh):
+    stack = fresh
     jobs = [job("a-1"), job("a-2"), job("a-3", stakes="high"), job("a-4", stakes="high")]
     golden(submit(stack, "a", jobs, "--hold", "--dry-run").stdout)
     assert stack.sql("SELECT FROM draftmill.batch WHERE batch = 'a'") == []
@@ -367,5 +388,3 @@ def test_a_release_without_workers_is_completed_by_the_next_one(stack):
     golden(lines_with(operator(stack, "batch").stdout, "  i"))
     stack.start_worker()
     assert states(stack, "i") == {"i-1": "released", "i-2": "released"}
-    verify.everything(stack)
-    operator(stack, "verify")

@@ -17,8 +17,8 @@ TIMEOUT = "idle_in_transaction_session_timeout"
 
 
 @pytest.fixture(scope="module")
-def stack():
-    """Has a daily cap, so that commits lock the budgets."""
+def running():
+    """A stack with a worker. It has a daily cap, so that commits lock the budgets."""
     with Stack() as started:
         started.config = own_config(started.folder)
         started.settings.update(
@@ -32,7 +32,21 @@ def stack():
         started.start_model(**QUICK_MODEL)
         started.worker = started.start_worker()
         reviews.set_undo_seconds(started, 0)
+        run(started, job("first"))  # A worker that starts under a lock takes in no job.
         yield started
+
+
+@pytest.fixture
+def stack(running):
+    """The same stack, for a test that must not make any commit wait."""
+    n_before = len(events(running.worker))
+    yield running
+    reviews.wait_settled(running)
+    lines = events(running.worker)[n_before:]
+    assert not [line for line in lines if line.get("sqlstate") == "55P03"]
+    assert not [
+        line for line in lines if line["event"] == "commits_stalled" and "blocker_pid" in line
+    ]
 
 
 @contextlib.contextmanager
@@ -94,6 +108,7 @@ def test_an_open_decision_delays_only_the_rerun_of_its_batch(stack):
         "SELECT id, revision FROM draftmill.job WHERE batch = 'rerun' AND revision > 0 ORDER BY 1"
     )
     edit_profile(stack, 60, 31)
+    n_postponed = len(events(stack.worker, "intake_postponed"))
     rerun = threading.Thread(target=lambda: stack.draftmill("rerun", "--batch", "rerun"))
     with left_open(stack, REVIEWER, "SELECT draftmill.decide(%s, 'approve', 'x')", [review.job_no]):
         rerun.start()
@@ -104,12 +119,13 @@ def test_an_open_decision_delays_only_the_rerun_of_its_batch(stack):
             )
         )
         send(stack, job("free", revision=1))  # The open rerun has taken that revision.
-        wait_until(lambda: events(stack.worker, "intake_postponed"))
+        wait_until(lambda: events(stack.worker, "intake_postponed")[n_postponed:])
         edit_profile(stack, 31, 60)
         assert_others_go_on(stack, "decision")
         edit_profile(stack, 60, 31)
     rerun.join()
     assert stack.sql(replaced) == [("free", 1), ("held", 1)]
+    edit_profile(stack, 31, 60)
 
 
 def test_an_open_judgment_blocks_neither_workers_nor_another_judge(stack):
@@ -128,6 +144,7 @@ def test_an_open_judgment_blocks_neither_workers_nor_another_judge(stack):
 def test_judgments_that_do_not_see_each_other_cannot_exceed_the_cap(stack):
     begin = "SELECT draftmill.begin_judgment(1, 0, 1, 'model', 600000000, 0)"
     confirm = "SELECT draftmill.confirm_judgment(%s, 0)"
+    ((before,),) = stack.sql("SELECT spent_usd FROM draftmill.v_spend_today")
     with left_open(stack, OPERATOR, begin) as slow:
         (late,) = slow.fetchone()
         ((early,),) = stack.sql(begin, role=OPERATOR)
@@ -135,7 +152,9 @@ def test_judgments_that_do_not_see_each_other_cannot_exceed_the_cap(stack):
         slow.execute("COMMIT")
     assert stack.sql(confirm, [late], role=OPERATOR) == [(False,)]
     stack.sql("SELECT draftmill.end_judgment(%s, 'failed', 0)", [early], role=OPERATOR)
-    assert stack.sql("SELECT spent_usd < 1 FROM draftmill.v_spend_today") == [(True,)]
+    assert stack.sql("SELECT spent_usd < %s + 1 FROM draftmill.v_spend_today", [before]) == [
+        (True,)
+    ]
 
 
 def test_a_locked_batch_keeps_its_budget_and_pauses_afterward(stack):
@@ -184,15 +203,19 @@ def test_many_locked_reviews_do_not_hide_the_others(stack):
 
 
 def test_an_open_profile_version_delays_only_its_jobs(stack):
-    (body,) = stack.sql("SELECT body FROM draftmill.profile ORDER BY at DESC")[0]
-    body = body.replace('"undo_seconds":31', '"undo_seconds":32')
+    ((body,),) = stack.sql(
+        "SELECT body FROM draftmill.profile JOIN draftmill.job USING (profile_sha) "
+        "WHERE id = 'first'"
+    )
+    body = body.replace('"undo_seconds":60', '"undo_seconds":32')
     with left_open(stack, OPERATOR, "SELECT draftmill.store_profile(%s)", [body]):
         n_postponed = len(events(stack.worker, "intake_postponed"))
-        edit_profile(stack, 31, 32)
+        edit_profile(stack, 60, 32)
         send(stack, job("version-1"))
         wait_until(lambda: events(stack.worker, "intake_postponed")[n_postponed:])
         run(stack, job("version-2", profile="customer-email", language="en"))
     wait_until(lambda: ends(stack, "version-1"))
+    edit_profile(stack, 32, 60)
 
 
 def test_an_open_erasure_does_not_block_duplicates(stack):
@@ -256,6 +279,7 @@ def test_people_have_an_idle_timeout(stack):
         assert stack.sql(f"BEGIN; SELECT draftmill.{call}; SHOW {TIMEOUT}", role="ana") == [
             ("1min",)
         ], call
+    stack.sql(f"ALTER DATABASE postgres SET {TIMEOUT} = '1min'")
 
 
 def test_an_open_rollup_makes_no_worker_wait(stack):
@@ -263,11 +287,6 @@ def test_an_open_rollup_makes_no_worker_wait(stack):
         assert stack.sql(
             "SELECT draftmill.try_process_rollup_queue()", role="draftmill_worker"
         ) == [(None,)]
-
-
-def test_nothing_so_far_has_made_a_commit_wait(stack):
-    assert not [line for line in events(stack.worker) if line.get("sqlstate") == "55P03"]
-    assert not [line for line in events(stack.worker, "commits_stalled") if "blocker_pid" in line]
 
 
 @contextlib.contextmanager
@@ -288,11 +307,10 @@ def stalled(stack, id):
     wait_until(lambda: events(stack.worker, "commits_resumed")[n_resumed:])
 
 
-def test_a_table_lock_fails_readyz_and_the_log_names_its_holder(stack):
-    run(stack, job("before-lock"))  # A worker that starts under the lock takes in no job.
-    with left_open(stack, None, "LOCK draftmill.queue; SELECT pg_backend_pid()") as holder, stalled(
-        stack, "table-lock"
-    ) as (line,):
+def test_a_table_lock_fails_readyz_and_the_log_names_its_holder(running):
+    with left_open(
+        running, None, "LOCK draftmill.queue; SELECT pg_backend_pid()"
+    ) as holder, stalled(running, "table-lock") as (line,):
         assert line["blocker_pid"] == holder.fetchone()[0]
         assert [line[f"blocker_{key}"] for key in ("login", "application", "state")] == [
             "postgres",
@@ -304,22 +322,22 @@ def test_a_table_lock_fails_readyz_and_the_log_names_its_holder(stack):
 
 
 @pytest.mark.parametrize("table", ["queue", "batch_change"])
-def test_a_table_lock_is_reported_although_no_commit_is_pending(stack, table):
-    n_stalled = len(events(stack.worker, "commits_stalled"))
-    with left_open(stack, None, f"LOCK draftmill.{table}; SELECT pg_backend_pid()") as holder:
-        line = wait_until(lambda: events(stack.worker, "commits_stalled")[n_stalled:])[0]
+def test_a_table_lock_is_reported_although_no_commit_is_pending(running, table):
+    n_stalled = len(events(running.worker, "commits_stalled"))
+    with left_open(running, None, f"LOCK draftmill.{table}; SELECT pg_backend_pid()") as holder:
+        line = wait_until(lambda: events(running.worker, "commits_stalled")[n_stalled:])[0]
         assert line["blocker_pid"] == holder.fetchone()[0]
-        assert readyz(stack).startswith(b"503")
-    wait_until(lambda: not readyz(stack).startswith(b"503"))
+        assert readyz(running).startswith(b"503")
+    wait_until(lambda: not readyz(running).startswith(b"503"))
 
 
-def test_a_silent_synchronous_standby_fails_readyz_and_is_named(stack):
+def test_a_silent_synchronous_standby_fails_readyz_and_is_named(running):
     def require_standby(name):
-        stack.sql("ALTER SYSTEM SET synchronous_standby_names = %s", [name])
-        stack.sql("SELECT pg_reload_conf()")
+        running.sql("ALTER SYSTEM SET synchronous_standby_names = %s", [name])
+        running.sql("SELECT pg_reload_conf()")
 
     require_standby("absent")
-    wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'"))
-    with stalled(stack, "standby") as (line,):
+    wait_until(lambda: running.sql("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'"))
+    with stalled(running, "standby") as (line,):
         golden(line["reason"])
         require_standby("")

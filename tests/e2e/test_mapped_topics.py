@@ -25,8 +25,9 @@ MAPPINGS = {
 }
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def stack():
+    """The tests edit the profile, rewind the consumer group and leave parked jobs."""
     with Stack(topics={**TOPICS, **{f"crm.{name}": 2 for name in MAPPINGS}}) as started:
         started.config = own_config(started.folder)
         replace_in(
@@ -155,8 +156,7 @@ def test_only_mapped_members_are_kept(stack, today):
         assert MARKER not in place and MARKER.encode().hex() not in place
     verify.everything(stack)
 
-
-def test_a_replay_does_not_bring_back_an_erased_dead_letter(stack):
+    # A replay does not bring back an erased dead letter.
     stack.sql("SELECT draftmill.erase('customer-3')")
     before = dead_letters(stack, "crm.plain")
     assert before[1][1:] == (None, False)
@@ -166,6 +166,7 @@ def test_a_replay_does_not_bring_back_an_erased_dead_letter(stack):
 
 
 def test_a_job_cannot_claim_a_mapping_s_source_or_batch(stack):
+    emit(stack, "plain", event(1))
     send(
         stack,
         job("1", source=" plain", revision=9),
@@ -383,8 +384,6 @@ def test_a_rewind_turns_dead_letters_into_jobs_and_repeats_none(stack, today):
 
 
 def test_the_budget_holds_from_the_first_job(stack, today):
-    """This comes last, because its parked jobs would keep a later worker from draining."""
-    before = billed(stack)
     emit(stack, "tight", *(event(no) for no in range(30)))
     worker = stack.start_worker()
     wait_until(
@@ -394,4 +393,4 @@ def test_the_budget_holds_from_the_first_job(stack, today):
         what="the pause",
     )
     assert worker.terminate() == 0
-    assert 0 < billed(stack) - before <= 50_000
+    assert 0 < billed(stack) <= 50_000

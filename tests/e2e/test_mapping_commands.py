@@ -35,14 +35,14 @@ def check(stack, config):
     )
 
 
-def test_a_wrapped_job_is_stored_unwrapped(stack):
-    """This runs first, because `try` makes calls that are not in the audit trail."""
+def test_a_wrapped_job_is_stored_unwrapped(own_stack):
+    """In the other tests, `try` makes calls that are not in the audit trail."""
 
     def envelope(payload):
         return json.dumps({"schema": {"type": "struct", "fields": []}, "payload": payload}).encode()
 
     frame = b"\0\0\0\0\7"
-    stack.produce(
+    own_stack.produce(
         "draftmill.jobs",
         frame + json.dumps(job("framed")).encode(),
         envelope(job("connect")),
@@ -50,13 +50,13 @@ def test_a_wrapped_job_is_stored_unwrapped(stack):
         json.dumps(job("both")),
         partition=0,
     )
-    drain(stack)
-    assert sorted(ends(stack)) == ["both", "connect", "framed"]
-    assert stack.sql(
+    drain(own_stack)
+    assert sorted(ends(own_stack)) == ["both", "connect", "framed"]
+    assert own_stack.sql(
         "SELECT count(*) FROM draftmill.job WHERE convert_from(payload, 'UTF8')::json ->> 'id' = id"
     ) == [(3,)]
-    assert stack.sql("SELECT reason FROM draftmill.dead_letter") == []
-    verify.everything(stack)
+    assert own_stack.sql("SELECT reason FROM draftmill.dead_letter") == []
+    verify.everything(own_stack)
 
 
 def test_try_shows_the_job_and_runs_it(stack, config):

@@ -89,7 +89,7 @@ def review_position(name):
 
 @pytest.fixture(scope="module")
 def sent(stack):
-    """Returns the worker that has consumed all messages of this file.
+    """Returns the worker that has consumed these messages.
 
     Partition 0 has BAD between valid messages. Partition 1 has envelopes, duplicates and
     conflicts.
@@ -147,7 +147,7 @@ def sent(stack):
 
 @pytest.fixture(scope="module")
 def trail(stack, sent):
-    """Everything verified, before the tests below change anything."""
+    """Everything verified, before the test of redelivery adds a job."""
     found = verify.everything(stack)
     found.dlq = {
         record.headers[-1][0]
@@ -307,7 +307,7 @@ def test_redelivery_creates_only_the_job_whose_profile_was_fixed(stack, trail, t
     assert events(worker, "worker_ended")[0]["n_duplicate"] == len(trail.jobs) + 2
 
 
-def test_a_binary_header_name_is_harmless(stack, trail):
+def test_a_binary_header_name_is_harmless(own_stack):
     """Kafka header names are bytes. The record is kept, and later records are processed."""
     for value, name in (
         (b"no job", b"\xff\xfe"),
@@ -318,7 +318,7 @@ def test_a_binary_header_name_is_harmless(stack, trail):
             [
                 b"kcat",
                 b"-b",
-                stack.brokers.encode(),
+                own_stack.brokers.encode(),
                 b"-t",
                 b"draftmill.jobs",
                 b"-P",
@@ -330,12 +330,13 @@ def test_a_binary_header_name_is_harmless(stack, trail):
             input=value,
             check=True,
         )
-    drain(stack)
-    assert ends(stack, "odd-header") == {"odd-header": ("passed", "no_issues")}
-    dead_letters = stack.sql(
+    drain(own_stack)
+    assert ends(own_stack, "odd-header") == {"odd-header": ("passed", "no_issues")}
+    dead_letters = own_stack.sql(
         'SELECT value FROM draftmill.dead_letter WHERE partition = 3 ORDER BY "offset"'
     )
     assert [bytes(value) for (value,) in dead_letters] == [b"no job", b"no job either"]
+    verify.everything(own_stack)
 
 
 def test_a_dead_letter_can_be_found_by_its_id(trail):
@@ -344,15 +345,16 @@ def test_a_dead_letter_can_be_found_by_its_id(trail):
     assert dead_letter_at(trail, *review_position("a list as id"))["id"] is None
 
 
-def test_several_job_topics_may_be_named(stack, trail):
-    stack.produce("draftmill.urgent", body(id="urgent-1"))
-    drain(stack, "--kafka.job_topics=urgent,jobs")
-    assert ends(stack, "urgent-") == {"urgent-1": ("passed", "no_issues")}
+def test_several_job_topics_may_be_named(own_stack):
+    own_stack.produce("draftmill.urgent", body(id="urgent-1"))
+    drain(own_stack, "--kafka.job_topics=urgent,jobs")
+    assert ends(own_stack, "urgent-") == {"urgent-1": ("passed", "no_issues")}
+    verify.everything(own_stack)
 
 
-def test_a_broker_that_takes_large_records_gets_them_whole(stack, trail):
+def test_a_broker_that_takes_large_records_gets_them_whole(own_stack):
     value = body(id="large-again", task="y" * (2 << 20))
-    stack.produce("draftmill.jobs", value)
-    drain(stack)
-    assert value in [record.value for record in stack.consume("draftmill.jobs.dlq")]
-    verify.everything(stack)
+    own_stack.produce("draftmill.jobs", value)
+    drain(own_stack)
+    assert value in [record.value for record in own_stack.consume("draftmill.jobs.dlq")]
+    verify.everything(own_stack)

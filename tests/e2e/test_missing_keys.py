@@ -16,7 +16,13 @@ CSV = (
 )
 
 
-@pytest.fixture(scope="module", autouse=True)
+@pytest.fixture
+def stack(own_stack):
+    """The tests count all jobs and calls, and leave parked jobs."""
+    return own_stack
+
+
+@pytest.fixture(autouse=True)
 def key(stack):
     """No command gets the key unless a test passes this environment."""
     return {"OPENAI_API_KEY": stack.settings.pop("OPENAI_API_KEY")}
@@ -108,8 +114,7 @@ def test_no_draft_is_bought_while_the_critic_lacks_its_key(stack, key):
         "critic: critiquing-gemini",
     )
     worker = stack.start_worker("--wait-for-keys", env=key)
-    n_attempts = count(stack, "attempt")
     submit(stack, "july", 1)
     wait_until(lambda: waits(stack, "july") == [("api_key", 1, "GEMINI_API_KEY")])
     assert [line["variable"] for line in events(worker, "api_key_missing")] == ["GEMINI_API_KEY"]
-    assert count(stack, "attempt") == n_attempts
+    assert count(stack, "attempt") == 0

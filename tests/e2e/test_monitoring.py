@@ -77,23 +77,30 @@ def wait_ready(port, status=200, *failing):
 
 
 @pytest.fixture(scope="module")
-def stack():
-    with Stack() as started:
-        started.settings.update(
-            QUICK_GROUP, **ANY_PORT, DRAFTMILL_MODELS_DRAFTING_RETIREMENT_DATE="2099-01-01"
-        )
-        started.start_pg()
-        started.start_broker()
-        started.start_model(**QUICK_MODEL)
-        started.migrate()
-        yield started
+def stack(stack):
+    """The tests that share this only read, so the counters stay as the fixture `port` left them."""
+    stack.settings.update(ANY_PORT, DRAFTMILL_MODELS_DRAFTING_RETIREMENT_DATE="2099-01-01")
+    return stack
+
+
+@pytest.fixture
+def fresh(own_stack):
+    """For a test that sends jobs, or breaks something."""
+    own_stack.settings.update(ANY_PORT)
+    return own_stack
+
+
+def start_ready_worker(stack):
+    """Returns the port of its metrics."""
+    port = port_of(stack.start_worker())
+    wait_ready(port)
+    return port
 
 
 @pytest.fixture(scope="module")
 def port(stack):
     """The metrics after a batch with a duplicate, a dead letter and some failed attempts."""
-    port = port_of(stack.start_worker())
-    wait_ready(port)
+    port = start_ready_worker(stack)
     before = metrics(port)
     assert not any(before["jobs_ended_total"].values())
     assert {reason for _, reason in before["jobs_ended_total"]} == {
@@ -223,6 +230,9 @@ def test_quality_counters_agree_with_the_audit_trail_and_the_report(stack, port)
 
 
 def test_all_is_idle_afterwards(stack, port):
+    wait_until(
+        lambda: not any(metrics(port)["consumer_lag_records"].values()), what="Kafka's statistics"
+    )
     told = metrics(port)
     for name in ("jobs_in_flight", "jobs_parked", "events_unpublished"):
         assert told[name] == {(): 0}, name
@@ -296,7 +306,7 @@ def test_other_paths_and_methods(port):
 
 
 @pytest.fixture
-def hang_on(port):
+def hang_on():
     """Gives a function that opens n slow clients of all kinds and returns {socket: start time}."""
     openings = [
         b"",
@@ -309,7 +319,7 @@ def hang_on(port):
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     clients = {}
 
-    def connect(n):
+    def connect(port, n):
         for i in range(n):
             start = time.monotonic()
             client = socket.create_connection(("127.0.0.1", port), timeout=9)
@@ -322,8 +332,9 @@ def hang_on(port):
         client.close()
 
 
-def test_slow_clients_block_nothing(stack, port, hang_on):
-    hang_on(3000)  # three of five stay connected
+def test_slow_clients_block_nothing(fresh, hang_on):
+    port = start_ready_worker(fresh)
+    hang_on(port, 3000)  # three of five stay connected
     seconds = []
     for _ in range(21):
         start = time.monotonic()
@@ -331,13 +342,26 @@ def test_slow_clients_block_nothing(stack, port, hang_on):
         seconds.append(time.monotonic() - start)
     # A busy machine may delay some probes, but none may wait for a client's deadline.
     assert statistics.median(seconds) < 0.1 and max(seconds) < 7
-    assert len(os.listdir(f"/proc/{stack.workers[0].pid}/fd")) < 1500
-    send(stack, job("web-beside"))
-    wait_ended(stack, "web-beside")
+    assert len(os.listdir(f"/proc/{fresh.workers[0].pid}/fd")) < 1500
+    send(fresh, job("web-beside"))
+    wait_ended(fresh, "web-beside")
 
 
-def test_readyz_follows_the_database(stack, port):
-    stack.stop_pg()
+@pytest.fixture
+def private():
+    """A stack whose PostgreSQL server may be stopped."""
+    with Stack() as stack:
+        stack.settings.update(QUICK_GROUP, **ANY_PORT)
+        stack.start_pg()
+        stack.migrate()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        yield stack
+
+
+def test_readyz_follows_the_database(private):
+    port = start_ready_worker(private)
+    private.stop_pg()
     golden(wait_ready(port, 503, "database"))
     assert metrics(port)["ready"] == {
         ("database",): 0,
@@ -346,60 +370,62 @@ def test_readyz_follows_the_database(stack, port):
         ("worker",): 1,
     }
     assert ask(port, "/healthz")[0] == 200
-    stack.start_pg()
+    private.start_pg()
     wait_ready(port)
-    send(stack, job("web-after"))
-    wait_ended(stack, "web-after")
+    send(private, job("web-after"))
+    wait_ended(private, "web-after")
 
 
-def test_an_unavailable_model_and_parked_jobs(stack, port):
-    stack.model.control("401")
+def test_an_unavailable_model_and_parked_jobs(fresh):
+    port = start_ready_worker(fresh)
+    fresh.model.control("401")
     try:
-        send(stack, *(job(f"web-parked-{i}") for i in range(6)))
+        send(fresh, *(job(f"web-parked-{i}") for i in range(6)))
         wait_until(lambda: max(metrics(port)["model_unavailable"].values()) == 1)
         wait_until(lambda: metrics(port)["jobs_parked"][()] == 6)
         assert metrics(port)["jobs_in_flight"] == {(): 0}
     finally:
-        stack.model.control("none")
-    wait_ended(stack, *(f"web-parked-{i}" for i in range(6)))
+        fresh.model.control("none")
+    wait_ended(fresh, *(f"web-parked-{i}" for i in range(6)))
     wait_until(lambda: not any(metrics(port)["model_unavailable"].values()))
     assert sum(metrics(port)["probe_cost_usd_total"].values()) > 0
 
 
-def test_a_port_in_use_does_not_stop_the_worker(stack, port):
+def test_a_port_in_use_does_not_stop_the_worker(fresh):
+    port = start_ready_worker(fresh)
     with socket.create_connection(("127.0.0.1", port)):
-        assert stack.workers[0].terminate() == 0
+        assert fresh.workers[0].terminate() == 0
     taken = {"DRAFTMILL_METRICS_LISTEN": f"127.0.0.1:{port}"}
-    first = stack.start_worker(env=taken)
+    first = fresh.start_worker(env=taken)
     assert port_of(first) == port
     wait_ready(port)
-    second = stack.start_worker(env=taken)
+    second = fresh.start_worker(env=taken)
     wait_until(lambda: events(second, "metrics_not_listening") and events(second, "worker_ready"))
     first.kill()
-    stack.bury(first)
+    fresh.bury(first)
     assert port_of(second) == port and len(events(second, "metrics_not_listening")) == 1
     wait_until(lambda: events(second, "worker_ended"), what="the dead worker is ended")
     wait_ready(port)
     assert second.terminate() == 0
 
 
-def test_not_ready_without_months_broker_and_while_stopping(stack):
-    stack.sql("REVOKE EXECUTE ON FUNCTION draftmill.ensure_partitions(int) FROM draftmill_worker")
-    worker = stack.start_worker()
+def test_not_ready_without_months_broker_and_while_stopping(fresh):
+    fresh.sql("REVOKE EXECUTE ON FUNCTION draftmill.ensure_partitions(int) FROM draftmill_worker")
+    worker = fresh.start_worker()
     port = port_of(worker)
     golden(wait_ready(port, 503, "broker", "months", "worker"))
-    stack.broker.sigstop()
+    fresh.broker.sigstop()
     try:
-        stack.sql("GRANT EXECUTE ON FUNCTION draftmill.ensure_partitions(int) TO draftmill_worker")
+        fresh.sql("GRANT EXECUTE ON FUNCTION draftmill.ensure_partitions(int) TO draftmill_worker")
         golden(wait_ready(port, 503, "broker"))
     finally:
-        stack.broker.sigcont()
+        fresh.broker.sigcont()
     wait_ready(port)
-    stack.model.control("hang")
-    send(stack, job("web-hangs"))
+    fresh.model.control("hang")
+    send(fresh, job("web-hangs"))
     # The metric counts a call before it is sent, and a worker that stops does not wait for
     # that one.
-    wait_until(lambda: stack.model.stats()["in_flight"] == 1, what="the request at the model")
+    wait_until(lambda: fresh.model.stats()["in_flight"] == 1, what="the request at the model")
     assert sum(metrics(port)["calls_in_flight"].values()) == 1
     worker.send(signal.SIGTERM)
     wait_until(lambda: not metrics(port)["ready"][("worker",)], what="the start of the shutdown")
@@ -410,9 +436,8 @@ def test_not_ready_without_months_broker_and_while_stopping(stack):
     worker.kill()
 
 
-def test_healthz_does_not_respond_while_the_event_loop_is_stuck(stack):
-    stack.bury(stack.workers[-1])
-    worker = stack.start_worker(
+def test_healthz_does_not_respond_while_the_event_loop_is_stuck(fresh):
+    worker = fresh.start_worker(
         env={
             "DRAFTMILL_METRICS_LISTEN": "0.0.0.0:0",
             "DRAFTMILL_FAILPOINT": "parse:web-stuck",
@@ -421,7 +446,7 @@ def test_healthz_does_not_respond_while_the_event_loop_is_stuck(stack):
     )
     port = port_of(worker)
     wait_ready(port)
-    send(stack, job("web-stuck"))
+    send(fresh, job("web-stuck"))
 
     def is_silent():
         with socket.create_connection(("127.0.0.1", port)) as probe:
@@ -433,9 +458,8 @@ def test_healthz_does_not_respond_while_the_event_loop_is_stuck(stack):
     worker.kill()
 
 
-def test_not_ready_without_a_broker(stack):
+def test_not_ready_without_a_broker(fresh):
     """Readiness fails only when the group session expires, because the broker may return sooner."""
-    port = port_of(stack.start_worker())
-    wait_ready(port)
-    stack.broker.kill()
+    port = start_ready_worker(fresh)
+    fresh.broker.kill()
     wait_ready(port, 503, "broker")
