@@ -54,6 +54,8 @@ def stack():
         started.config = own_config(started.folder)
         for name, text in (
             ("invoices", INVOICES),
+            # A forecast uses a profile's earlier jobs, so a test that prints one has its own.
+            ("line-items", INVOICES.replace("Remind", "Kindly remind")),
             ("orders", ORDERS % "number"),
             ("unnumbered", ORDERS % "[]"),
         ):
@@ -99,7 +101,7 @@ def counts(page):
 
 
 def test_line_items_become_one_email(stack, submit):
-    found, said = submit("invoices", export("a"), status=65)
+    found, said = submit("line-items", export("a"), status=65)
     assert found == {"read": 3, "grouped_rows": 5, "sent": 2, "invalid": 1}
     golden(said)
     assert messages(stack, "a-")["a-7"]["variables"] == {
@@ -111,7 +113,7 @@ def test_line_items_become_one_email(stack, submit):
     assert not any(word in json.dumps(messages(stack, "a-")) for word in ("hunter2", "Call"))
     drain(stack)
     assert set(ends(stack, "a-")) == {"a-7", "a-8"}
-    assert submit("invoices", export("a", ROWS[2::-1]))[0] == {
+    assert submit("line-items", export("a", ROWS[2::-1]))[0] == {
         "read": 2,
         "grouped_rows": 3,
         "duplicates": 2,
