@@ -334,14 +334,21 @@ def hang_on():
 
 def test_slow_clients_block_nothing(fresh, hang_on):
     port = start_ready_worker(fresh)
-    hang_on(port, 3000)  # three of five stay connected
-    seconds = []
-    for _ in range(21):
+
+    def probe_s():
         start = time.monotonic()
         assert ask(port, "/healthz")[0] == 200
-        seconds.append(time.monotonic() - start)
+        return time.monotonic() - start
+
+    # A probe is accepted after the clients before it, and a busy machine needs many seconds to
+    # start thousands of threads, so the clients come in waves.
+    during = []
+    for _ in range(30):
+        hang_on(port, 100)  # three of five stay connected
+        during.append(probe_s())
+    after = [probe_s() for _ in range(21)]
     # A busy machine may delay some probes, but none may wait for a client's deadline.
-    assert statistics.median(seconds) < 0.1 and max(seconds) < 7
+    assert statistics.median(after) < 0.1 and max(during + after) < 7
     assert len(os.listdir(f"/proc/{fresh.workers[0].pid}/fd")) < 1500
     send(fresh, job("web-beside"))
     wait_ended(fresh, "web-beside")
