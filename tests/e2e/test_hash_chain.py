@@ -96,8 +96,8 @@ def actions(stack):
 
 
 @pytest.fixture
-def database_copy(stack):
-    with stack.database_copy():
+def copied_database(stack):
+    with stack.copied_database():
         yield
 
 
@@ -205,7 +205,7 @@ def test_each_table_is_chained_or_hashed_or_bookkeeping(stack):
     assert tables_where(stack, "true") - bookkeeping - hashed - derived == chained_tables(stack)
 
 
-def test_a_change_of_any_column_is_detected(stack, database_copy):
+def test_a_change_of_any_column_is_detected(stack, copied_database):
     stack.sql("ALTER TABLE draftmill.sample DROP CONSTRAINT sample_check")  # as an intruder could
     for table in sorted(chained_tables(stack) | {"release", "chain_link"}):
         row, scopes = rows_of(stack, table)
@@ -286,7 +286,7 @@ def test_a_note_cannot_be_changed_or_return_after_erasure(stack):
             assert blamed(stack, id) == {"withdrawal"}
 
 
-def test_an_open_transaction_does_not_hold_up_a_chain(stack, database_copy):
+def test_an_open_transaction_does_not_hold_up_a_chain(stack, copied_database):
     refuse = "SELECT draftmill.decide(7, 'sing', '')"
     with contextlib.closing(stack.connect(REVIEWER)) as person:
         person.cursor().execute(f"BEGIN; {refuse}")
@@ -295,7 +295,7 @@ def test_an_open_transaction_does_not_hold_up_a_chain(stack, database_copy):
     assert not blamed(stack)
 
 
-def test_a_month_that_vanished_without_a_record_is_one_error(stack, database_copy):
+def test_a_month_that_vanished_without_a_record_is_one_error(stack, copied_database):
     for (table,) in stack.sql(
         "SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' AND relname ~ (SELECT "
         "to_char(draftmill.job_time(min(job_no)) AT TIME ZONE 'UTC', 'YYYY_MM') FROM draftmill.job)"

@@ -83,7 +83,7 @@ def stack(stack):
 @pytest.fixture
 def unjudged(stack):
     """Keeps a test's judgments from the other tests."""
-    with stack.database_copy():
+    with stack.copied_database():
         yield
 
 

@@ -384,21 +384,25 @@ class Stack:
         self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of("draftmill_worker")
 
     @contextlib.contextmanager
-    def database_copy(self):
-        """Uses a copy of the database for the block, so that a test can damage shared data. No
-        worker may be running or start in it, because the broker is not copied."""
-        conninfo, settings = self.conninfo, dict(self.settings)
-        ((original,),) = self.sql("SELECT current_database()")
-        name = f"test_{os.urandom(8).hex()}"
+    def copied_database(self):
+        """Uses a copy of the database within the block, for a test that damages what others read.
+        No worker or web UI may be running."""
+        original, settings, name = self.conninfo, self.settings, f"test_{os.urandom(8).hex()}"
         self.close_idle()
-        self.sql(f"CREATE DATABASE {name} TEMPLATE {original}")
-        self.conninfo += f" dbname={name}"
-        self.settings["DRAFTMILL_DATABASE_CONNINFO"] += f" dbname={name}"
+        ((source,),) = self.sql("SELECT current_database()")
+        others = "SELECT FROM pg_stat_activity WHERE datname = %s AND pid <> pg_backend_pid()"
+        wait_until(lambda: not self.sql(others, [source]), what=self.describe)
+        self.sql(f"CREATE DATABASE {name} TEMPLATE {source}")
+        self.conninfo = f"{original} dbname={name}"
+        self.settings = {
+            **settings,
+            "DRAFTMILL_DATABASE_CONNINFO": self.conninfo_of("draftmill_worker"),
+            "DRAFTMILL_WORKER_STATE_DIR": f"{self.folder}/state-{name}",
+        }
         try:
             yield
         finally:
-            self.close_idle()
-            self.conninfo, self.settings = conninfo, settings
+            self.conninfo, self.settings = original, settings
 
     def start_pg(self):
         """Starts an empty private server, or restarts it on the same port after stop_pg().
