@@ -45,7 +45,8 @@ def revisions(stack, id):
 
 @pytest.fixture(scope="module", autouse=True)
 def worker(stack):
-    """Starts after retention has deleted records, and after one file was sent twice."""
+    """Starts after retention has deleted records, and after one file was sent twice. Verifies
+    the audit trail after the last test."""
     stack.config = own_config(stack.folder)
     undeclare_variables(stack.config, "customer-letter")
     for _ in range(8):  # the mock broker keeps 5 MB of a partition
@@ -55,7 +56,8 @@ def worker(stack):
     stack.address = f"127.0.0.1:{free_port()}"
     started = stack.start_worker(env={"DRAFTMILL_METRICS_LISTEN": stack.address})
     wait_ended(stack, "early", "big")
-    return started
+    yield started
+    stack.draftmill("verify")
 
 
 def test_offsets_that_retention_deleted_are_counted(stack, worker):
@@ -179,7 +181,3 @@ def test_checks_let_other_languages_pass(stack, tmp_path, language, customer, te
     ), done.stdout
     if not passes:
         golden(results["glyphs"]["detail"])
-
-
-def test_the_audit_trail_verifies(stack):
-    stack.draftmill("verify")

@@ -6,12 +6,18 @@ import time
 import pytest
 import verify
 from golden import golden, lines_with
-from jobs import PAUSE_HOLDS_S, ends, job, send
+from jobs import PAUSE_HOLDS_S, drain, ends, job, send
 from money import n_parked, submit
 from patience import avoid_midnight
 from stack import HELD_MS, wait_until
 
 DO_NOT_REPEAT = 65
+
+
+@pytest.fixture
+def stack(own_stack):
+    """Each test decides when a worker runs, and with which settings."""
+    return own_stack
 
 
 @pytest.fixture
@@ -60,12 +66,16 @@ def test_rows_that_were_canceled_unread_are_written_in_the_next_batch(stack):
     stack.draftmill("worker", "--drain")
     assert texts(stack, "unread") == [(row["id"], "right") for row in rows]
     assert not stack.sql("SELECT FROM draftmill.dead_letter WHERE value LIKE '%%Fixed%%'")
+    verify.everything(stack)
 
 
 def test_a_night_with_known_rows_alone_exports_nothing_and_succeeds(stack):
-    assert submit(stack, "quiet", [job("filler")], "--wait").returncode == 0
+    submit(stack, "earlier", [job("known")])
+    drain(stack)
+    assert submit(stack, "quiet", [job("known")], "--wait").returncode == 0
     assert stack.draftmill("export", "--json", "--batch", "quiet").stdout == ""
     assert stack.draftmill("batch").stdout.splitlines()[-1].startswith("empty")
+    verify.everything(stack)
 
 
 def test_a_cancel_during_the_wait_is_a_failure(stack, pool):
@@ -82,9 +92,12 @@ def test_a_cancel_during_the_wait_is_a_failure(stack, pool):
     golden(lines_with(first.result().stderr, "monday: "))
     assert submit(stack, "tuesday", [job("both")], "--wait").returncode == 0
     assert texts(stack, "both") == [("both", "tuesday")]
+    wait_idle(stack)
+    verify.everything(stack, lost=True)
 
 
 def test_a_row_that_was_rewritten_during_its_call_does_not_resume(stack):
+    worker = stack.start_worker()
     stack.model.control(latency_ms=HELD_MS)
     submit(stack, "prices", [job("price")])
     wait_until(lambda: stack.model.stats()["in_flight"] == 1)
@@ -100,12 +113,12 @@ def test_a_row_that_was_rewritten_during_its_call_does_not_resume(stack):
         "SELECT revision, stop_reason FROM draftmill.v_output WHERE id = 'price' " "ORDER BY 1"
     ) == [(0, "superseded"), (1, "no_issues")]
     verify.everything(stack, lost=True)
+    assert worker.terminate() == 0
 
 
 def test_a_job_that_costs_more_than_the_daily_cap_blocks_no_other(stack):
     avoid_midnight()
-    assert stack.workers[-1].terminate() == 0
-    stack.sql("DELETE FROM draftmill.budget_grant; SELECT draftmill.charge_day(100000)")
+    stack.sql("SELECT draftmill.charge_day(100000)")
     stack.start_worker("--spend.daily_cap_usd", "0.1", "--worker.max_in_flight", "2")
     submit(
         stack,

@@ -5,30 +5,43 @@ import time
 import pytest
 import verify
 from golden import golden
-from jobs import QUICK_MODEL, drain, ends, events, from_now, job, send, wait_ended
+from jobs import QUICK_MODEL, drain, ends, events, from_now, job, send, started_stack, wait_ended
 from stack import HELD_MS, wait_until
 
 PASSED, FAILED = ("passed", "no_issues"), ("escalated", "request_failed")
 QUICK = {"TEST_SPEEDUP": "20"}
+# Only a test of calls that hang gets a short timeout. A busy machine would reach it too.
 IMPATIENT = "--models.drafting.timeout_ms=5000"
 
 
-@pytest.fixture(scope="module", autouse=True)
-def worker(stack):
-    stack.worker = stack.start_worker(env=QUICK)
+@pytest.fixture(scope="module")
+def shared_stack():
+    with started_stack() as stack:
+        yield start(stack)
+        assert stack.worker.terminate() == 0
+        verify.everything(stack, lost=True)
 
 
-@pytest.fixture(autouse=True)
-def undisturbed(stack, request):
-    """Only a test of calls that hang gets a short timeout. A busy machine would reach it too."""
-    hangs = "fault" in request.fixturenames and request.node.callspec.params["fault"] == "hang"
-    if hangs:
-        restart(stack, IMPATIENT)
-    stack.model.reset()
-    stack.n_logged = len(events(stack.worker))
-    yield
-    if hangs:
-        restart(stack)
+@pytest.fixture
+def stack(shared_stack):
+    """Has a running worker. A test must end with a job that passes, so the model is available."""
+    shared_stack.model.reset()
+    shared_stack.n_logged = len(events(shared_stack.worker))
+    return shared_stack
+
+
+@pytest.fixture
+def own_stack(own_stack):
+    """For a test that needs other settings, or a worker that has never seen the model fail. One
+    that has seen it fail recently is more patient."""
+    yield own_stack
+    verify.everything(own_stack, lost=True)
+
+
+def start(stack, *words, env=None):
+    """Starts the stack's worker, and returns the stack."""
+    stack.worker, stack.n_logged = stack.start_worker(*words, env={**QUICK, **(env or {})}), 0
+    return stack
 
 
 def logged(stack, name):
@@ -78,7 +91,7 @@ def all_pass(stack, ids):
 def restart(stack, *words, env=None):
     stack.worker.kill()
     stack.bury(stack.worker)
-    stack.worker, stack.n_logged = stack.start_worker(*words, env={**QUICK, **(env or {})}), 0
+    start(stack, *words, env=env)
 
 
 @pytest.mark.parametrize(
@@ -93,7 +106,11 @@ def restart(stack, *words, env=None):
         ("html", 1, "providers.openai"),
     ],
 )
-def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(stack, fault, n, setting):
+def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(request, fault, n, setting):
+    if fault == "hang":
+        stack = start(request.getfixturevalue("own_stack"), IMPATIENT)
+    else:
+        stack = request.getfixturevalue("stack")
     stack.model.control(fault)
     ids = send_many(stack, f"{fault}-early", n)
     alert = wait_alarm(stack)
@@ -118,9 +135,8 @@ def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(stack, faul
     "fault, n_attempts, n_probes",
     [("400", 3, 3), ("404", 3, 3), ("500", 6, 5), ("hang", 3, 2), ("garbage", 3, 2)],
 )
-def test_a_lone_rejected_request_ends_after_a_few_attempts(stack, fault, n_attempts, n_probes):
-    if fault != "hang":  # That case already has a new worker, with a short timeout.
-        restart(stack)  # A worker that has seen the model fail recently is more patient.
+def test_a_lone_rejected_request_ends_after_a_few_attempts(own_stack, fault, n_attempts, n_probes):
+    stack = start(own_stack, IMPATIENT) if fault == "hang" else start(own_stack)
     id = f"lone-{fault}"
     stack.model.control(fault, of=f"R-{id}")
     send(stack, job(id))
@@ -143,8 +159,8 @@ def test_jobs_whose_budgets_give_them_different_caps_share_probes(stack):
     all_pass(stack, [f"caps-{n}" for n in range(30)])
 
 
-def test_a_rate_limited_probe_decides_nothing(stack):
-    restart(stack)
+def test_a_rate_limited_probe_decides_nothing(own_stack):
+    stack = start(own_stack)
     stack.model.control("429", count=4, of="connection test")
     send(stack, job("limited", "rejected"))
     assert wait_ended(stack, "limited") == {"limited": FAILED}
@@ -152,10 +168,10 @@ def test_a_rate_limited_probe_decides_nothing(stack):
     all_pass(stack, send_many(stack, "after-limited", 1))
 
 
-def test_a_batch_that_fails_though_probes_are_answered_is_parked(stack):
+def test_a_batch_that_fails_though_probes_are_answered_is_parked(own_stack):
     # Ten jobs must begin before the first has used up its attempts, so these waits are real.
     real_time = {"TEST_SPEEDUP": "1"}
-    restart(stack, env=real_time)
+    stack = start(own_stack, env=real_time)
     stack.model.control("400", of="R-all-")
     ids = send_many(stack, "all", 40)
     alert = wait_alarm(stack)
@@ -166,10 +182,10 @@ def test_a_batch_that_fails_though_probes_are_answered_is_parked(stack):
     assert ends(stack, "all-") == {}
     stack.model.control("none")
     all_pass(stack, ids)
-    restart(stack)
 
 
-def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(stack):
+def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(own_stack):
+    stack = start(own_stack)
     first = send_many(stack, "row-first", 9, scenario="rejected")
     assert set(wait_ended(stack, *first).values()) == {FAILED}
     later = send_many(stack, "row-tenth", 1, scenario="rejected")
@@ -181,8 +197,8 @@ def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(stack):
     assert set(wait_ended(stack, *later).values()) == {FAILED}
 
 
-def test_bad_jobs_that_fail_before_a_good_one_succeeds_raise_no_alert(stack):
-    restart(stack)
+def test_bad_jobs_that_fail_before_a_good_one_succeeds_raise_no_alert(own_stack):
+    stack = start(own_stack)
     stack.model.control("400", of="R-fast-", latency_ms=HELD_MS)
     good = send_many(stack, "slow", 1)
     wait_until(lambda: stack.model.stats()["in_flight"], what="the good job's call")
@@ -221,6 +237,8 @@ def test_a_job_told_to_wait_past_its_deadline_ends_at_once(stack):
     stack.model.control("429", retry_after="6000")
     send(stack, job("told-6000", not_after=from_now(seconds=3000)))
     assert wait_ended(stack, "told-6000") == {"told-6000": ("escalated", "expired")}
+    stack.model.control("none")
+    all_pass(stack, send_many(stack, "after-6000", 1))
 
 
 def test_a_job_told_to_wait_long_is_parked_until_then(stack):
@@ -244,25 +262,25 @@ def test_a_parked_job_ends_at_its_deadline(stack):
     all_pass(stack, ids)
 
 
-def test_parked_jobs_free_capacity_for_other_profiles(stack):
-    restart(stack, "--worker.max_in_flight=4")
+def test_parked_jobs_free_capacity_for_other_profiles(own_stack):
+    stack = start(own_stack, "--worker.max_in_flight=4")
     stack.model.control("400", of='"subject"')  # only the schema of emails has it
     emails = send_many(stack, "email", 8, profile="customer-email")
     wait_parked(stack, 8)
     send_many(stack, "letter", 6)
     wait_until(lambda: list(ends(stack, "letter-").values()) == [PASSED] * 6)
-    assert ends(stack, "mail-") == {} and not logged(stack, "model_recovered")
+    assert ends(stack, "email-") == {} and not logged(stack, "model_recovered")
     stack.model.control("none")
     all_pass(stack, emails)
 
 
-def test_paid_drafts_are_reused_after_the_models_change(stack):
+def test_paid_drafts_are_reused_after_the_models_change(own_stack):
     """Both models change their API, so each stored response must be parsed with its
     original API."""
-    assert stack.worker.terminate() == 0
+    stack = own_stack
     ids = send_many(stack, "paid", 12)
     stack.model.control("400", of='"retired"')
-    restart(stack, "--drain", "--models.critiquing.id=retired")
+    start(stack, "--drain", "--models.critiquing.id=retired")
     wait_parked(stack, 12)
     before = n_rows(stack)
     restart(stack, "--drain", "--models.critiquing.id=retired")
@@ -300,19 +318,20 @@ def test_paid_drafts_are_reused_after_the_models_change(stack):
     assert select(stack, "DISTINCT requested_model", "v_failure", "paid") == [("retired",)]
 
 
-def test_a_worker_with_a_good_key_finishes_what_one_with_a_bad_key_has_parked(stack):
+def test_a_worker_with_a_good_key_finishes_what_one_with_a_bad_key_has_parked(own_stack):
+    stack = own_stack
     stack.start_model(key="good-key", **QUICK_MODEL)
     ids = send_many(stack, "shared", 6)
-    restart(stack, env={"OPENAI_API_KEY": "bad-key"})
+    start(stack, env={"OPENAI_API_KEY": "bad-key"})
     wait_parked(stack, 6)
     drain(stack)
     all_pass(stack, ids)
     assert stack.worker.terminate() == 0
-    verify.everything(stack, lost=True)
 
 
-def test_tokens_per_minute_are_enforced(stack):
+def test_tokens_per_minute_are_enforced(own_stack):
     """Ten drafts at 20,000 tokens a minute. No call waits for the tokens of the last draft."""
+    stack = own_stack
     send(stack, *(job(f"tokens-{number}") for number in range(10)))
     drain(stack, "--models.drafting.tokens_per_minute=20000")
     (tokens,) = stack.sql(

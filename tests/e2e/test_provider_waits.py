@@ -52,6 +52,15 @@ def parked(stack):
     return job_no
 
 
+@pytest.fixture
+def worker(stack, parked):
+    """Runs only during one test, because it would act on the provider batches of another."""
+    started = stack.start_worker()
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_worker"), what="the worker")
+    yield
+    started.terminate()
+
+
 def test_only_calls_that_need_an_operator_count_as_parked(stack, parked):
     def count(change):
         stack.sql(change)
@@ -112,10 +121,8 @@ def test_submit_announces_a_wait_once(stack, parked):
     golden(lines_with(text, SINCE))
 
 
-def test_the_pages_show_the_waits_instead_of_an_estimate(stack, parked):
+def test_the_pages_show_the_waits_instead_of_an_estimate(stack, parked, worker):
     set_waits(stack, "provider", "error")
-    stack.start_worker()
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_worker"), what="the worker")
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
         for path in ("/batch?name=night", f"/job?no={parked}"):

@@ -1,8 +1,5 @@
 """`draftmill prune` erases old texts and drops old months, but no total changes and no row
-runs twice.
-
-The tests depend on each other and run in order.
-"""
+runs twice."""
 import json
 
 import pytest
@@ -82,7 +79,7 @@ def assert_old_rows_are_duplicates(stack, records):
     assert stack.sql(counts) == before
 
 
-@pytest.fixture(scope="module", autouse=True)
+@pytest.fixture
 def records(stack):
     """Makes jobs in the partitions of MONTH. Returns the Kafka records of ROWS."""
     ((source,),) = stack.sql("SELECT pg_get_functiondef('draftmill.ensure_partitions'::regproc)")
@@ -118,7 +115,7 @@ def records(stack):
     ]
 
 
-def test_pruning_needs_a_retention_period_and_the_privacy_role(stack):
+def assert_pruning_needs_a_retention_period_and_the_privacy_role(stack):
     golden(prune(stack, check=False).stderr)
     assert (
         "user=draftmill_privacy"
@@ -130,7 +127,7 @@ def test_pruning_needs_a_retention_period_and_the_privacy_role(stack):
     assert len(unpruned(stack)) == 6
 
 
-def test_texts_are_erased_unless_their_job_is_in_use(stack, records):
+def erase_texts_unless_their_job_is_in_use(stack, records):
     before = totals(stack)
     golden(prune(stack, "--retention_days", "0").stdout)
     assert unpruned(stack) == ["held", "review", "review"]  # the second round keeps the first
@@ -150,7 +147,7 @@ def test_texts_are_erased_unless_their_job_is_in_use(stack, records):
     assert_old_rows_are_duplicates(stack, records)
 
 
-def test_a_pruned_job_can_still_be_erased(stack):
+def erase_a_pruned_job(stack):
     stack.sql("SELECT draftmill.erase(%s)", [PERSON])
     assert stack.sql(
         "SELECT is_pruned, k.sha, k.data_subject FROM draftmill.erasure JOIN draftmill.job_key k"
@@ -159,7 +156,7 @@ def test_a_pruned_job_can_still_be_erased(stack):
     golden(stack.draftmill("show", "own").stdout.split("\n\n")[0])
 
 
-def test_a_month_with_jobs_in_use_is_not_dropped(stack):
+def settle_the_jobs_that_prevent_a_drop(stack):
     done = prune(stack, "--drop-before", NEXT_MONTH, check=False)
     assert done.returncode == 65
     golden(done.stderr)
@@ -168,7 +165,7 @@ def test_a_month_with_jobs_in_use_is_not_dropped(stack):
     drain(stack)
 
 
-def test_workers_continue_while_a_reader_delays_a_drop(stack, records):
+def drop_the_month_while_a_reader_delays_it(stack, records):
     reader = stack.connect("draftmill_reader")
     reader.cursor().execute(
         "BEGIN; SET LOCAL idle_in_transaction_session_timeout = 0; SELECT FROM draftmill.step"
@@ -198,3 +195,11 @@ def test_workers_continue_while_a_reader_delays_a_drop(stack, records):
     with WebUI(stack, operators=["Ana"]) as ui:
         assert ui.person("Ana").get(f"/job?no={number}").status == 200
     assert_old_rows_are_duplicates(stack, records)
+
+
+def test_old_jobs_are_pruned_and_then_their_month_is_dropped(stack, records):
+    assert_pruning_needs_a_retention_period_and_the_privacy_role(stack)
+    erase_texts_unless_their_job_is_in_use(stack, records)
+    erase_a_pruned_job(stack)
+    settle_the_jobs_that_prevent_a_drop(stack)
+    drop_the_month_while_a_reader_delays_it(stack, records)

@@ -23,8 +23,9 @@ REGRESSIONS = {
 }
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def stack():
+    """An empty database, because what plant() draws depends on the jobs that are there."""
     avoid_midnight()
     with Stack() as started:
         started.create_database()
@@ -76,7 +77,7 @@ def test_noise_and_harmless_changes_raise_no_alert(stack):
     assert alerts(stack) == {}
 
 
-def test_too_few_jobs_raise_no_alert(stack):
+def test_each_regression_raises_its_alert_and_no_other_once_it_has_enough_jobs(stack):
     for profile, (changes, _) in REGRESSIONS.items():
         plant(stack, 400, days_ago=7, profile=profile)
         plant(stack, 40, profile=profile, **changes)
@@ -84,8 +85,6 @@ def test_too_few_jobs_raise_no_alert(stack):
     text = stack.draftmill("report", "--alerts").stdout
     golden(lines_with(text, " dear "))
 
-
-def test_each_regression_raises_its_alert_and_no_other(stack):
     for profile, (changes, _) in REGRESSIONS.items():
         plant(stack, 360, profile=profile, **changes)
     expected = {profile: names for profile, (_, names) in REGRESSIONS.items()}
@@ -137,6 +136,10 @@ def test_only_a_review_that_recently_closed_undecided_raises_the_alert(stack):
 
 
 def test_the_owner_can_change_a_threshold(stack):
+    for profile in ("dear", "slow"):
+        plant(stack, 400, days_ago=7, profile=profile)
+        plant(stack, 400, profile=profile, **REGRESSIONS[profile][0])
+    assert alerts(stack) == {"dear": {"cost_up"}, "slow": {"slow"}}
     stack.sql("update draftmill.quality_alert_rule set threshold = 2 where alert = 'cost_up'")
     stack.sql("update draftmill.quality_alert_rule set threshold = null where alert = 'slow'")
-    assert not alerts(stack).keys() & {"dear", "slow"}
+    assert alerts(stack) == {}

@@ -9,9 +9,10 @@ from stack import wait_until
 PASSED = ("passed", "no_issues")
 
 
-@pytest.fixture(autouse=True)
-def fresh_model(stack):
-    stack.model.reset()
+@pytest.fixture
+def stack(own_stack):
+    """Each test sets the model's limits, and counts its responses."""
+    return own_stack
 
 
 def n_rate_limited(stack):
@@ -37,6 +38,7 @@ def test_a_429_waits_for_the_limit_that_is_exhausted(stack):
     drain(stack)
     assert ends(stack, "reset") == {"reset": PASSED}
     assert n_rate_limited(stack) <= 1  # the backoff alone would take at least three attempts
+    verify.everything(stack)
 
 
 def test_a_request_that_is_too_large_ends_its_job_and_no_other(stack):

@@ -1,6 +1,6 @@
 """The files of config/recipes, run as they are shipped. Only their paths are replaced."""
+import ast
 import csv
-import json
 import os
 import pathlib
 import re
@@ -21,12 +21,14 @@ NIGHTLY = f"nightly customer-email {RECIPES}/renewals.sql"
 
 @pytest.fixture(scope="module", autouse=True)
 def shop(stack):
+    """Has one customer, whose email is already written."""
     stack.sql(
         "CREATE TABLE subscription (customer_no serial, name text, plan text DEFAULT 'Team', "
         "email text DEFAULT 'baker@example.com', "
         "language text DEFAULT 'en', renews_on date DEFAULT current_date + 20)"
     )
     stack.start_worker()
+    assert_emails_a_new_customer_once(stack, NIGHTLY)
 
 
 def recipe(name):
@@ -61,7 +63,9 @@ def assert_emails_a_new_customer_once(stack, command, **more):
 
 
 def test_a_night_without_rows_is_done(stack):
-    assert run(stack, NIGHTLY) == 0
+    stack.sql("CREATE SCHEMA quiet; CREATE TABLE quiet.subscription (LIKE subscription)")
+    source = f"{stack.conninfo} options=-csearch_path=quiet"
+    assert run(stack, f"{NIGHTLY} --batch quiet", SOURCE_CONNINFO=source) == 0
 
 
 @runs(MANUAL, "Run a nightly batch")
@@ -98,7 +102,7 @@ def test_the_command_of_kubernetes(stack):
 
 
 def test_the_command_of_airflow(stack):
-    words = json.loads(re.search(r"COMMAND = (\[.*?\])", recipe("airflow_dag.py"), re.S)[1])
+    words = ast.literal_eval(re.search(r"COMMAND = (\[.*?\])", recipe("airflow_dag.py"), re.S)[1])
     assert_emails_a_new_customer_once(stack, " ".join(words))
 
 
@@ -135,7 +139,7 @@ def test_dead_letters_are_sent_again_once(page, stack):
         replace=INSTALLED,
     )
     assert stack.sql(
-        "SELECT source, id FROM draftmill.v_output WHERE id NOT LIKE 'renewal-%' "
+        "SELECT source, id FROM draftmill.v_output WHERE batch = 'retry' "
         "AND text IS NOT NULL ORDER BY id"
     ) == [("", "dead-1"), ("crm", "dead-2")]
 

@@ -1,9 +1,16 @@
 """Data that PostgreSQL or the broker rejects."""
 import time
 
+import pytest
 import verify
 from jobs import drain, ends, job, send
 from stack import wait_until
+
+
+@pytest.fixture
+def stack(own_stack):
+    """Each test checks all outcomes or all dead letters."""
+    return own_stack
 
 
 def test_a_job_whose_draft_is_refused_fails_alone_with_what_it_has_cost(stack):

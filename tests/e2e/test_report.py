@@ -3,16 +3,17 @@
 Each variant of the profile runs the same jobs twice: in its batch with the loop, and in a second
 batch in one-shot mode. Every number is compared with that run, or recomputed from the tables."""
 import collections
+import itertools
 import json
 import re
 
 import pytest
 import verify
 from golden import golden, without_numbers
-from jobs import ENDS, QUICK_GROUP, QUICK_MODEL, drain, job, send
+from jobs import ENDS, drain, job, send
 from planted import verdict_of
 from recount import assert_worth, finished_jobs, has_passed, n_high_stakes, results
-from stack import Stack, own_config
+from stack import own_config
 from test_check_tools import FAILS, NO_SANDBOX, TONE
 
 PROFILE = """
@@ -91,33 +92,44 @@ if NO_SANDBOX.returncode:
 
 
 @pytest.fixture(scope="module")
-def stack(tmp_path_factory):
+def config(tmp_path_factory):
+    """Has two profiles for each variant, which are named like their batches."""
     folder = tmp_path_factory.mktemp("report")
-    config = own_config(folder)
-    jobs = []
-    for name, (shared, own, cases) in VARIANTS.items():
+    path = own_config(folder)
+    for name, (shared, own, _) in VARIANTS.items():
         loop = ONESHOT.replace("oneshot", "repair") if own is None else LOOP + own
         for batch, mode in ((name, loop), (f"{name}-once", ONESHOT)):
             (folder / f"config/profiles/{batch}.yaml").write_text(mode + PROFILE + shared)
-            for i, case in enumerate(cases):
-                variables = {"reference": f"R-{2001 + i}", **case.get("variables", {})}
-                jobs.append(
-                    job(
-                        f"{batch}-{i}",
-                        **{**case, "variables": variables},
-                        profile=batch,
-                        batch=batch,
-                    )
-                )
-    with Stack(config=str(config)) as stack:
-        stack.settings.update(QUICK_GROUP)
-        stack.create_database()
-        stack.start_broker()
-        stack.start_model(**QUICK_MODEL)
-        send(stack, *jobs)
-        drain(stack)
-        assert stack.sql("select count(*) from draftmill.outcome") == [(len(jobs),)]
-        yield stack
+    return path
+
+
+@pytest.fixture(scope="module")
+def stack(stack, config):
+    """Has run all variants. Tests only read it."""
+    jobs = []
+    for name, (*_, cases) in VARIANTS.items():
+        for batch, (i, case) in itertools.product((name, f"{name}-once"), enumerate(cases)):
+            variables = {"reference": f"R-{2001 + i}", **case.get("variables", {})}
+            jobs.append(
+                job(f"{batch}-{i}", **{**case, "variables": variables}, profile=batch, batch=batch)
+            )
+    stack.config = config
+    send(stack, *jobs)
+    drain(stack)
+    assert stack.sql("select count(*) from draftmill.outcome") == [(len(jobs),)]
+    return stack
+
+
+@pytest.fixture
+def copied_database(stack):
+    with stack.copied_database():
+        yield
+
+
+@pytest.fixture
+def own_stack(own_stack, config):
+    own_stack.config = config
+    return own_stack
 
 
 def report(stack, batch, *words):
@@ -333,13 +345,13 @@ def test_the_report_quotes_the_flagged_passage(stack):
     assert re.search(r'^  critic +tone +\d+ +\d+\n    "You should have read', text, re.M)
 
 
-def test_rollups_change_neither(stack):
+def test_rollups_change_neither(stack, copied_database):
     before = [report(stack, batch) for batch in VARIANTS]
     stack.sql("call draftmill.drain_rollup_queue()")
     assert [report(stack, batch) for batch in VARIANTS] == before
 
 
-def test_a_replaced_job_counts_only_with_its_cost(stack):
+def test_a_replaced_job_counts_only_with_its_cost(stack, copied_database):
     before = compared(stack, "plain")
     stack.sql(
         """insert into draftmill.replacement select job_no, 0 from draftmill.job
@@ -368,7 +380,7 @@ def test_a_replaced_job_counts_only_with_its_cost(stack):
         assert told["passed"]["n_passed"] == sum(map(has_passed, kept))
 
 
-def test_an_erased_job_gives_no_example(stack):
+def test_an_erased_job_gives_no_example(stack, copied_database):
     def tone():
         (row,) = [row for row in report(stack, "plain")["top_issues"] if row["name"] == "tone"]
         return row
@@ -384,7 +396,9 @@ def test_an_erased_job_gives_no_example(stack):
     assert [tone()[key] for key in ("job_no", "passage", "note")] == [None] * 3
 
 
-def test_the_summary_tells_held_and_withdrawn_outputs_from_released_ones(stack):
+def test_the_summary_tells_held_and_withdrawn_outputs_from_released_ones(own_stack):
+    stack = own_stack
+
     def counts():
         told = report(stack, "held")
         assert told["panels"]["comparison"]["loop"]["n_released"] == told["n_jobs"] == 4
@@ -403,7 +417,8 @@ def test_the_summary_tells_held_and_withdrawn_outputs_from_released_ones(stack):
     assert counts() == [2, 0, 1, 1]
 
 
-def test_a_name_that_a_job_made_up_is_not_kept(stack):
+def test_a_name_that_a_job_made_up_is_not_kept(own_stack):
+    stack = own_stack
     check = {"name": "ms-baker", "type": "forbidden", "terms": ["Welcome"], "hard": False}
     send(stack, job("own", profile="plain-once", batch="own", draft=GREETING, checks=[check]))
     drain(stack)

@@ -1,6 +1,6 @@
 """A sender cannot get around a profile change, a batch's budget or the daily cap.
 
-The stack runs with the daily cap as shipped.
+Each stack runs with the daily cap as shipped.
 """
 import json
 import pathlib
@@ -8,26 +8,26 @@ import pathlib
 import pytest
 import verify
 from golden import golden, lines_with
-from jobs import QUICK_GROUP, QUICK_MODEL, drain, events, job, send, wait_ended
+from jobs import count, drain, events, job, send, wait_ended
 from patience import avoid_midnight
-from stack import Stack, own_config, replace_in, wait_until
+from stack import own_config, replace_in, wait_until
 
 OPERATOR = "draftmill_operator"
 PROFILE = ["--profile", "customer-letter"]
 INVALID = 65
 
 
-@pytest.fixture(scope="module")
-def stack():
+@pytest.fixture
+def stack(own_stack):
     avoid_midnight()
-    with Stack() as stack:
-        stack.config = own_config(stack.folder)
-        del stack.settings["DRAFTMILL_SPEND_DAILY_CAP_USD"]
-        stack.settings.update(QUICK_GROUP)
-        stack.create_database()
-        stack.start_broker()
-        stack.start_model(**QUICK_MODEL)
-        yield stack
+    own_stack.config = own_config(own_stack.folder)
+    del own_stack.settings["DRAFTMILL_SPEND_DAILY_CAP_USD"]
+    return own_stack
+
+
+@pytest.fixture
+def worker(stack):
+    return stack.start_worker()
 
 
 def as_ana(stack, *words, jobs=(), status=0):
@@ -57,6 +57,12 @@ def dead_letters(stack, n):
     }
 
 
+def wait_both_parked(stack):
+    wait_until(
+        lambda: count(stack, "queue WHERE parked_batch = 'tight'") == 2, what="two parked jobs"
+    )
+
+
 def test_the_forecast_applies_the_shipped_cap_without_a_worker(stack):
     def forecast(*words):
         return as_ana(
@@ -76,15 +82,14 @@ def test_the_forecast_applies_the_shipped_cap_without_a_worker(stack):
     assert "$100" not in forecast("--batch", "small", "--budget", "50")
 
 
-def test_a_worker_ships_with_a_cap(stack):
-    stack.worker = stack.start_worker()
+def test_a_worker_ships_with_a_cap(stack, worker):
     wait_until(
         lambda: stack.sql("SELECT FROM draftmill.v_spend_today WHERE daily_cap_usd = 100"),
         what="the cap",
     )
 
 
-def test_padding_does_not_make_another_batch(stack):
+def test_padding_does_not_make_another_batch(stack, worker):
     as_ana(
         stack,
         "submit",
@@ -97,20 +102,22 @@ def test_padding_does_not_make_another_batch(stack):
         jobs=[job("t-1")],
     )
     send(stack, job("t-2", batch="tight\u200b "), job("blank", batch="\u00a0"))
-    wait_until(
-        lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_batch = 'tight'")
-        == [(2,)],
-        what="both jobs to be parked",
-    )
+    wait_both_parked(stack)
     golden(dead_letters(stack, 1)["blank"][1])
     stack.sql("SELECT draftmill.change_batch('tight ', 'paused')", role=OPERATOR)
     as_ana(stack, "batch", "budget", "tight\t", "5")
     assert stack.sql("SELECT batch, state, budget FROM draftmill.batch") == [
         ("tight", "paused", 5_000_000)
     ]
+    as_ana(stack, "batch", "resume", "tight")
+    assert [outcome for outcome, _ in wait_ended(stack, "t-1", "t-2").values()] == ["passed"] * 2
+    verify.everything(stack)
 
 
-def test_a_retired_version_takes_no_new_job(stack):
+def test_a_retired_version_finishes_its_jobs_and_takes_no_new_one(stack, worker):
+    tight = ["--batch", "tight", "--budget", "0.000001"]
+    as_ana(stack, "submit", *PROFILE, *tight, "-", jobs=[job("t-1"), job("t-2")])
+    wait_both_parked(stack)
     (old,) = versions(stack)
     assert (old["author"], old["retired_at"]) == ("ana", None) and "operator" in old["login"]
     version = old["version"]
@@ -138,21 +145,21 @@ def test_a_retired_version_takes_no_new_job(stack):
         job("pinned", profile_version=version),
         job("unpinned"),
     )
-    dead = dead_letters(stack, 3)
-    assert dead.keys() == {"blank", "pinned", "unpinned"}
+    dead = dead_letters(stack, 2)
+    assert dead.keys() == {"pinned", "unpinned"}
     assert dead["pinned"][0] == dead["unpinned"][0] == "retired_profile"
     golden(dead["pinned"][1])
     golden(dead["unpinned"][1])
 
-
-def test_accepted_jobs_finish_and_a_new_version_runs(stack):
+    # The accepted jobs finish, and a new version runs.
+    as_ana(stack, "batch", "budget", "tight", "5")
     as_ana(stack, "batch", "resume", "tight")
     replace_in(
         pathlib.Path(stack.config).parent / "profiles/customer-letter.yaml",
         "mode: critic_refiner",
         "mode: oneshot",
     )
-    wait_until(lambda: events(stack.worker, "profiles_reloaded"), what="the reload")
+    wait_until(lambda: events(worker, "profiles_reloaded"), what="the reload")
     send(stack, job("unpinned"))
     drain(stack)
     assert [wait_ended(stack, id)[id][0] for id in ("t-1", "t-2", "unpinned")] == [
@@ -164,6 +171,6 @@ def test_accepted_jobs_finish_and_a_new_version_runs(stack):
         (None, None),
         ("ana", "ana"),
     ]
-    assert len(dead_letters(stack, 3)) == 3
+    assert len(dead_letters(stack, 2)) == 2
     stack.draftmill("verify")
     verify.everything(stack)

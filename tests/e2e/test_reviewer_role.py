@@ -257,8 +257,7 @@ def test_the_wrong_logins_do_not_start(stack, role, operator_role, operators, ad
 
 def test_rolling_back_the_daily_sample_draws_the_same_outputs():
     with Stack() as stack:
-        stack.start_pg()
-        stack.migrate()
+        stack.create_database()
         planted.plant(stack, 300, escalates=0)
         stack.sql("UPDATE draftmill.release SET ready_at = now()")
         with contextlib.closing(stack.connect(REVIEWER)) as connection:

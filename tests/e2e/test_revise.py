@@ -10,10 +10,21 @@ from jobs import PAUSE_HOLDS_S, drain, job, send
 from stack import wait_until
 
 
-@pytest.fixture(autouse=True)
-def worker(stack):
+@pytest.fixture(scope="module")
+def stack(stack):
+    """Has a worker, and is verified after the last test."""
     set_undo_seconds(stack, 0)
-    return next((one for one in stack.workers if one.alive), None) or stack.start_worker()
+    stack.start_worker()
+    yield stack
+    wait_settled(stack)
+    verify.everything(stack)
+
+
+@pytest.fixture
+def own_stack(own_stack):
+    set_undo_seconds(own_stack, 0)
+    own_stack.start_worker()
+    return own_stack
 
 
 def next_review(stack, id, before=None):
@@ -45,7 +56,8 @@ def rounds(stack, id):
     ]
 
 
-def test_an_output_is_revised_twice_and_released_once(stack):
+def test_an_output_is_revised_twice_and_released_once(own_stack):
+    stack = own_stack
     row = json.dumps(job("twice", "nonsense_once", stakes="high"))
     stack.draftmill("submit", "--profile", "customer-letter", "--batch", "may", "-", input=row)
     first = next_review(stack, "twice")
@@ -86,6 +98,13 @@ def test_an_output_is_revised_twice_and_released_once(stack):
     assert len(rounds(stack, "twice")) == 3
     assert stack.draftmill("export", "--batch", "may").stdout.count("SAVE20") == 1
     golden(lines_with(stack.draftmill("show", "twice").stdout, str(second.job_no)))
+    verify.everything(stack)
+
+    # One erasure covers all rounds.
+    assert stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE round = 1") == [
+        (3,)
+    ]
+    stack.draftmill("verify", "--results")
 
 
 def test_fields_and_the_envelope_stay(stack):
@@ -133,7 +152,8 @@ def test_a_review_that_would_be_too_large_stays_open(stack):
     assert review_of(stack, "large") == review
 
 
-def test_a_round_survives_a_crash_before_its_first_step(stack, worker):
+def test_a_round_survives_a_crash_before_its_first_step(own_stack):
+    stack, (worker,) = own_stack, own_stack.workers
     review = first_review(stack, "crash")
     assert worker.terminate() == 0
     decide(stack, review, "revise", note="Thank her.")
@@ -144,6 +164,11 @@ def test_a_round_survives_a_crash_before_its_first_step(stack, worker):
     stack.bury(doomed)
     drain(stack)
     assert rounds(stack, "crash") == ["high_stakes", "changes_requested"]
+    verify.everything(stack)
+
+    # A round that was lost would be noticed.
+    stack.sql("DELETE FROM draftmill.job WHERE round = 1")
+    golden(lines_with(stack.draftmill("verify", check=False).stdout, "(crash)"))
 
 
 def test_a_round_obeys_its_batch(stack):
@@ -166,14 +191,3 @@ def test_a_new_revision_closes_the_review_of_a_round(stack):
     send(stack, job("old", revision=1))
     wait_until(lambda: "no_issues" in rounds(stack, "old"))
     assert decide(stack, second, "approve").reason == "superseded"
-
-
-def test_the_audit_trail_verifies_and_one_erasure_covers_all_rounds(stack):
-    wait_settled(stack)
-    verify.everything(stack)
-    assert stack.sql(
-        "SELECT draftmill.erase_jobs(job_no) FROM draftmill.job " "WHERE id = 'twice' AND round = 1"
-    ) == [(3,)]
-    stack.draftmill("verify", "--results")
-    stack.sql("DELETE FROM draftmill.job WHERE id = 'crash' AND round = 1")
-    golden(lines_with(stack.draftmill("verify", check=False).stdout, "(crash)"))

@@ -3,6 +3,7 @@
 auto_explain logs the plan of every statement, including those inside functions, so a new query is
 covered without being listed here. The tests assert on rows and buffers, never on time.
 """
+import contextlib
 import json
 import re
 
@@ -59,8 +60,8 @@ select job_no - 1000000, '', '', 0, i, 'conflict', 1, now(), '{}', '', i, 'perso
 """
 
 
-@pytest.fixture(scope="module", params=["stale statistics", "fresh statistics"])
-def stack(request):
+@contextlib.contextmanager
+def planted_stack():
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state")
         stack.start_pg()
@@ -75,9 +76,32 @@ def stack(request):
         stack.sql("ANALYZE")
         stack.sql(PLANT, dict(first=21, n_parked=N_PARKED, n_old=N_OLD))
         stack.sql("SELECT draftmill.change_batch('paused', 'paused')")
-        if request.param == "fresh statistics":
-            stack.sql("VACUUM ANALYZE")
         yield stack
+
+
+@pytest.fixture(scope="module")
+def stale_statistics():
+    with planted_stack() as stack:
+        yield stack
+
+
+@pytest.fixture(scope="module")
+def fresh_statistics():
+    with planted_stack() as stack:
+        stack.sql("VACUUM ANALYZE")
+        yield stack
+
+
+@pytest.fixture(params=["stale_statistics", "fresh_statistics"])
+def stack(request):
+    """With parameters of its own, a module fixture would be rebuilt often in a shuffled run."""
+    return request.getfixturevalue(request.param)
+
+
+@pytest.fixture
+def copied_database(stack):
+    with stack.copied_database():
+        yield
 
 
 class Plans:
@@ -212,7 +236,7 @@ def test_the_job_page_reads_only_its_job(stack):
     plans.assert_bounded(but="review_counts")  # the navigation's count, which is cached
 
 
-def test_erase_does_not_read_the_history(stack):
+def test_erase_does_not_read_the_history(stack, copied_database):
     with Plans(stack) as plans:
         assert stack.sql("SET ROLE draftmill_owner; SELECT draftmill.erase('somebody')")[0][0] >= 1
     assert "where t.data_subject in" in plans.text
@@ -220,7 +244,7 @@ def test_erase_does_not_read_the_history(stack):
 
 
 @pytest.mark.parametrize("change", ["parked_until = now()", "parked_for = NULL"])
-def test_taking_over_a_backlog_reads_only_its_start(stack, change):
+def test_taking_over_a_backlog_reads_only_its_start(stack, copied_database, change):
     stack.sql(f"UPDATE draftmill.queue SET {change} WHERE parked_batch = 'late'")
     stack.sql("VACUUM draftmill.queue")
     with Plans(stack) as plans:

@@ -6,6 +6,7 @@ type, each bound and the value beyond it, leaving the member out, and an unknown
 import json
 import re
 
+import pytest
 import verify
 from stack import own_config, undeclare_variables, wait_until
 
@@ -43,6 +44,13 @@ MORE_JOBS = [
     {"checks": [{"name": "length", "type": "json"}] * 2},
     {"issues": ["x"], "draft": None},
 ]
+
+
+@pytest.fixture(scope="module", autouse=True)
+def worker(stack):
+    stack.config = own_config(stack.folder)
+    undeclare_variables(stack.config, "customer-letter")
+    stack.start_worker()
 
 
 def resolve(root, schema):
@@ -120,10 +128,6 @@ def members_by_path(root, schema, path=""):
 def dead_letters_of(stack, topic, messages):
     """Sends the messages to a worker. Returns the reason and the detail for each of them."""
     stack.produce(topic, *map(json.dumps, messages), partition=0)
-    if not stack.workers:
-        stack.config = own_config(stack.folder)
-        undeclare_variables(stack.config, "customer-letter")
-        stack.start_worker()
     wait_until(
         lambda: stack.sql(
             (

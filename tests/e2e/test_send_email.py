@@ -11,16 +11,17 @@ from mailbox_server import SIZE_MAX, Mailbox
 from stack import PATIENCE_S, ROOT, wait_until
 
 
-@pytest.fixture(scope="module")
-def shared_mailbox(stack):
-    with Mailbox(stack) as mailbox:
-        yield mailbox
+@pytest.fixture
+def stack(own_stack):
+    """A sender reads the whole topic, so it would send the emails of other tests."""
+    return own_stack
 
 
 @pytest.fixture
-def mailbox(shared_mailbox):
-    yield shared_mailbox
-    shared_mailbox.kill_sender()
+def mailbox(stack):
+    with Mailbox(stack) as mailbox:
+        yield mailbox
+        assert "example.com" not in mailbox.log()
 
 
 def write(stack, *names, language="en", words=()):
@@ -95,7 +96,6 @@ def test_each_output_is_sent_once_unless_it_is_held_or_withdrawn(stack, mailbox)
     drain(stack)
     wait_until(lambda: mailbox.to("held@example.com"))
     wait_logged(mailbox, f"{events(stack, 'held')[-1]['delivery_key']} sent")
-    assert "example.com" not in mailbox.log()
     assert b"@example.com" not in pathlib.Path(mailbox.state_file).read_bytes()
 
 
@@ -170,12 +170,11 @@ def test_only_temporary_errors_are_retried(stack, mailbox):
     assert mailbox.to("Padded@example.com")
     publish(stack, {"job": {"id": "full"}, "withdrawn_key": "full"})
     wait_logged(mailbox, "full withdrawn")
-    assert len(mailbox.to("busy@example.com")) == 1 and "example.com" not in mailbox.log()
+    assert len(mailbox.to("busy@example.com")) == 1
 
 
 def test_a_list_of_addresses_gets_one_email(stack, mailbox):
     mailbox.refusals = {"left@example.com": ["550 gone"] * 2, "slow@example.com": ["451 later"]}
-    n_before = len(mailbox.recipients)
     publish(
         stack,
         output("cell", "ap@example.com; cfo@example.com, ap@example.com;"),
@@ -183,7 +182,7 @@ def test_a_list_of_addresses_gets_one_email(stack, mailbox):
     )
     mailbox.start_sender()
     wait_logged(mailbox, "cell sent", "array deferred 451", "array sent")
-    assert mailbox.recipients[n_before:] == [
+    assert mailbox.recipients == [
         "ap@example.com",
         "cfo@example.com",
         "slow@example.com",
@@ -193,7 +192,6 @@ def test_a_list_of_addresses_gets_one_email(stack, mailbox):
 
 
 def test_an_encoded_word_adds_no_recipient_and_no_header(stack, mailbox):
-    n_before = len(mailbox.recipients)
     publish(
         stack,
         output("spy", "=?utf-8?q?spy=40evil.example=2C?=a@example.net"),
@@ -203,7 +201,7 @@ def test_an_encoded_word_adds_no_recipient_and_no_header(stack, mailbox):
     )
     mailbox.start_sender()
     wait_logged(mailbox, "plain sent")
-    assert mailbox.recipients[n_before:] == ["o'brien+x@example.net"]
+    assert mailbox.recipients == ["o'brien+x@example.net"]
     wait_logged(mailbox, *(f"{name} failed" for name in ("spy", "broken", "titled")))
 
 
@@ -231,16 +229,16 @@ def test_an_error_of_one_email_does_not_pause_the_others(stack, mailbox):
 
 
 def test_a_kill_loses_nothing_and_repeats_only_the_email_in_flight(stack, mailbox):
-    names, n_before = [f"k{n}" for n in range(20)], len(mailbox.messages)
+    names = [f"k{n}" for n in range(20)]
     publish(stack, *map(output, names))
     mailbox.is_holding = True
     mailbox.start_sender()
-    wait_until(lambda: len(mailbox.messages) > n_before)
+    wait_until(lambda: mailbox.messages)
     mailbox.kill_sender()
     mailbox.is_holding = False
     mailbox.start_sender()
     wait_logged(mailbox, *(f"{name} sent" for name in names))
-    first, *rest = mailbox.messages[n_before:]
+    first, *rest = mailbox.messages
     assert sorted(message["To"] for message in rest) == sorted(
         f"{name}@example.com" for name in names
     )

@@ -1,4 +1,5 @@
 """A worker as a service: sd_notify messages, key file rotation, and the systemd unit."""
+import contextlib
 import os
 import re
 import shutil
@@ -40,9 +41,9 @@ class Manager:
         return sum(text == "WATCHDOG=1" for _, text in self.read())
 
 
-@pytest.fixture(scope="module")
-def stack():
-    """A worker under a service manager. It begins with a key that the model refuses."""
+@contextlib.contextmanager
+def service(key):
+    """Yields a stack whose worker has sent its first state to a service manager."""
     with Stack() as stack:
         stack.config = f"{stack.folder}/config/draftmill.yaml"
         shutil.copytree(
@@ -62,13 +63,21 @@ def stack():
         change(
             stack, "draftmill.yaml", " key: env:OPENAI_API_KEY", f" key: file:{stack.folder}/key"
         )
-        write(f"{stack.folder}/key", "an-old-key\n")
+        write(f"{stack.folder}/key", f"{key}\n")
         stack.manager = Manager(f"{stack.folder}/notify")
         stack.worker = stack.start_worker(
             env={"NOTIFY_SOCKET": stack.manager.path, "WATCHDOG_USEC": str(WATCHDOG_MS * 1000)}
         )
-        yield stack
-        stack.manager.socket.close()
+        with stack.manager.socket:
+            wait_until(stack.manager.states, what="the first word")
+            yield stack
+
+
+@pytest.fixture(scope="module")
+def stack():
+    """Its worker begins with a key that the model refuses."""
+    with service("an-old-key") as started:
+        yield started
 
 
 def write(path, text):
@@ -87,7 +96,6 @@ def change(stack, name, old, new):
 
 
 def test_ready_is_sent_when_the_worker_accepts_jobs(stack):
-    wait_until(lambda: stack.manager.states(), what="the first word")
     assert stack.manager.states() == ["READY=1"]
     assert events(stack.worker, "worker_ready")
 
@@ -121,16 +129,17 @@ def test_sighup_only_logs_a_hint(stack):
     assert "restart" in line["reason"] and stack.manager.states() == ["READY=1"]
 
 
-def test_stopping_is_sent(stack):
-    stack.model.control(latency_ms=HELD_MS)
-    send(stack, job("last"))
-    wait_until(lambda: stack.model.stats()["in_flight"] > 0, what="a call to wait for")
-    n = len(stack.manager.states())  # This also empties the socket, whose queue is short.
-    stack.worker.send(signal.SIGTERM)
-    wait_until(lambda: len(stack.manager.states()) > n, what="the word of its end")
-    stack.model.control(latency_ms=-1)
-    assert stack.worker.wait() == 0
-    assert stack.manager.states()[n:] == ["STOPPING=1"]
+def test_stopping_is_sent():
+    with service(KEY) as stack:
+        stack.model.control(latency_ms=HELD_MS)
+        send(stack, job("last"))
+        wait_until(lambda: stack.model.stats()["in_flight"] > 0, what="a call to wait for")
+        n = len(stack.manager.states())  # This also empties the socket, whose queue is short.
+        stack.worker.send(signal.SIGTERM)
+        wait_until(lambda: len(stack.manager.states()) > n, what="the word of its end")
+        stack.model.control(latency_ms=-1)
+        assert stack.worker.wait() == 0
+        assert stack.manager.states()[n:] == ["STOPPING=1"]
 
 
 # ---- the unit

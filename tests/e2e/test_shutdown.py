@@ -1,9 +1,16 @@
 """SIGTERM shuts a worker down gracefully, and another worker finishes its jobs."""
 import time
 
+import pytest
 import verify
 from jobs import drain, ends, events, job, send
 from stack import HELD_MS, wait_until
+
+
+@pytest.fixture
+def stack(own_stack):
+    """Some tests lose responses, and another asserts that none was lost."""
+    return own_stack
 
 
 def start_held_jobs(stack, prefix, *words):

@@ -318,21 +318,22 @@ def stored(stack, name):
 
 
 def test_the_proxy_forwards_and_counts(database):
+    n_before = database.proxy.count()
     with contextlib.closing(
         psycopg2.connect(database.conninfo_of("postgres", through_proxy=True))
     ) as connection:
         with connection.cursor() as cursor:
             cursor.execute("SELECT repeat('x', 3000000), %s", ["y" * 3000000])
             assert cursor.fetchone() == ("x" * 3000000, "y" * 3000000)
-    assert database.proxy.count() == 0
+    assert database.proxy.count() == n_before
     writer = Writer(database)
     for number in range(3):
         writer.insert(f"count {number}")
         assert writer.hear() == "1"
-    assert database.proxy.count() == 3 and stored(database, "count 2")
+    assert database.proxy.count() == n_before + 3 and stored(database, "count 2")
     unwatched = Writer(database, "draftmill-control")
     unwatched.insert("unwatched")
-    assert unwatched.hear() == "1" and database.proxy.count() == 3
+    assert unwatched.hear() == "1" and database.proxy.count() == n_before + 3
     for process in (writer, unwatched):
         process.end()
 

@@ -2,7 +2,6 @@
 import collections
 import concurrent.futures
 import contextlib
-import contextlib
 import json
 import math
 import os
@@ -14,7 +13,7 @@ import psycopg2
 import pytest
 import reviews
 from golden import golden
-from jobs import QUICK_GROUP, QUICK_MODEL, job, send, wait_ended
+from jobs import QUICK_GROUP, QUICK_MODEL, ends, job, send
 from stack import Stack, own_config, replace_in, wait_until
 
 OPERATOR, REVIEWER = "draftmill_operator", "draftmill_reviewer"
@@ -373,13 +372,18 @@ def test_a_defect_goes_to_review_if_held_and_is_withdrawn_if_released(live):
         job("approved", batch="held", hold=True, stakes="high"),
         job("out", batch="out", profile="customer-email"),
     )
-    wait_ended(live, "held-0", "held-1", "approved", "out")
+    ids = ("held-0", "held-1", "approved", "out")
+    wait_until(lambda: all(ends(live, id) for id in ids), what="the outcomes")
     reviews.decide(live, reviews.review_of(live, "approved"), "approve")
     reviews.wait_settled(live)
 
     def published(member):
         events = (json.loads(record.value) for record in live.consume("draftmill.results"))
-        return {event["job"]["id"]: event[member] for event in events if member in event}
+        return {
+            event["job"]["id"]: event[member]
+            for event in events
+            if member in event and event["job"]["id"] in ids
+        }
 
     shown = json.loads(command(live, "held", "--json").stdout)["sample"]
     assert {one["id"] for one in shown} == {"held-0", "held-1", "approved"}

@@ -4,7 +4,7 @@ import json
 import pytest
 import verify
 from golden import golden, lines_with
-from jobs import drain, ends, events, job, send
+from jobs import drain, ends, events, job, send, wait_ended
 from jsonschema import Draft202012Validator
 from stack import HELD_MS, ROOT, own_config, undeclare_variables, wait_until
 from ui import WebUI
@@ -25,15 +25,61 @@ checks: [{type: words, max: 3}]
 stakes_rules: [{field: verdict, none_of: [real, harmless], stakes: high}]
 """
 
+PERSON, PASSED = ("escalated", "high_stakes"), ("passed", "no_issues")
+CASES = {  # id: variables, fields, stakes, by, end
+    "none": ({"note": "12"}, {}, "normal", "profile", PASSED),
+    "low": ({"note": "12"}, {"stakes": "low"}, "normal", "profile", PASSED),
+    "own": ({"note": "12"}, {"stakes": "high"}, "high", "job", PERSON),
+    "segment": (
+        {"segment": "Churn-Risk"},
+        {"stakes": "low"},
+        "high",
+        "stakes_rules[0] segment",
+        PERSON,
+    ),
+    "court": ({"note": "COURT"}, {}, "high", "stakes_rules[1] note", PERSON),
+    "both": (
+        {"segment": "churn-risk", "note": "court"},
+        {"stakes": "high"},
+        "high",
+        "job",
+        PERSON,
+    ),
+}
 
-@pytest.fixture
-def ruled(stack, tmp_path):
-    """The environment of a worker whose profile has these rules."""
-    config = own_config(tmp_path)
-    path = tmp_path / "config/profiles/customer-letter.yaml"
+
+def ruled_environment(folder):
+    """Returns the environment of a worker whose profiles have these rules."""
+    config = own_config(folder)
+    path = folder / "config/profiles/customer-letter.yaml"
     path.write_text(path.read_text() + RULES)
     (path.parent / "triage.yaml").write_text(TRIAGE)
     return {"DRAFTMILL_CONFIG": config}
+
+
+def triage(id, verdict, **fields):
+    return {"id": id, "profile": "triage", "draft": {"verdict": verdict}, **fields}
+
+
+@pytest.fixture
+def ruled(tmp_path):
+    return ruled_environment(tmp_path)
+
+
+@pytest.fixture(scope="module")
+def stack(stack, tmp_path_factory):
+    """Has run CASES and two triage jobs. Tests only read it."""
+    send(
+        stack,
+        *(
+            job(f"stakes-{id}", variables=variables, **fields)
+            for id, (variables, fields, *_) in CASES.items()
+        ),
+        triage("field-real", "Real"),
+        triage("field-open", "needs a person"),
+    )
+    drain(stack, env=ruled_environment(tmp_path_factory.mktemp("ruled")))
+    return stack
 
 
 def stakes(stack, prefix):
@@ -46,39 +92,10 @@ def stakes(stack, prefix):
     )
 
 
-def test_the_highest_stakes_win_and_their_source_is_recorded(stack, ruled):
-    person, passed = ("escalated", "high_stakes"), ("passed", "no_issues")
-    expected = {  # id: variables, fields, stakes, by, end
-        "none": ({"note": "12"}, {}, "normal", "profile", passed),
-        "low": ({"note": "12"}, {"stakes": "low"}, "normal", "profile", passed),
-        "own": ({"note": "12"}, {"stakes": "high"}, "high", "job", person),
-        "segment": (
-            {"segment": "Churn-Risk"},
-            {"stakes": "low"},
-            "high",
-            "stakes_rules[0] segment",
-            person,
-        ),
-        "court": ({"note": "COURT"}, {}, "high", "stakes_rules[1] note", person),
-        "both": (
-            {"segment": "churn-risk", "note": "court"},
-            {"stakes": "high"},
-            "high",
-            "job",
-            person,
-        ),
-    }
-    send(
-        stack,
-        *(
-            job(f"stakes-{id}", variables=variables, **fields)
-            for id, (variables, fields, *_) in expected.items()
-        ),
-    )
-    drain(stack, env=ruled)
-    assert ends(stack, "stakes-") == {f"stakes-{id}": end for id, (*_, end) in expected.items()}
+def test_the_highest_stakes_win_and_their_source_is_recorded(stack):
+    assert ends(stack, "stakes-") == {f"stakes-{id}": end for id, (*_, end) in CASES.items()}
     assert stakes(stack, "stakes-") == {
-        f"stakes-{id}": (level, by) for id, (_, _, level, by, _) in expected.items()
+        f"stakes-{id}": (level, by) for id, (_, _, level, by, _) in CASES.items()
     }
     verify.everything(stack)  # they are in the chain
     shown = stack.draftmill(
@@ -99,18 +116,11 @@ def test_the_highest_stakes_win_and_their_source_is_recorded(stack, ruled):
     assert (review["stakes"], review["stakes_source"]) == ("high", "stakes_rules[0] segment")
 
 
-def triage(id, verdict, **fields):
-    return {"id": id, "profile": "triage", "draft": {"verdict": verdict}, **fields}
-
-
-def test_a_field_escalates_its_job_and_is_named_as_the_cause(stack, ruled):
-    send(stack, triage("field-real", "Real"), triage("field-open", "needs a person"))
-    drain(stack, env=ruled)
+def test_a_field_escalates_its_job_and_is_named_as_the_cause(stack):
     assert ends(stack, "field-") == {
         "field-real": ("direct", "oneshot"),
         "field-open": ("escalated", "high_stakes"),
     }
-    verify.everything(stack)
     shown = stack.draftmill(
         "show", "field-open", "--database.conninfo", stack.conninfo_of("draftmill_reader")
     ).stdout
@@ -143,7 +153,8 @@ def test_the_web_ui_names_the_rule_and_the_value(stack):
             assert all(value in reason and value in audit_trail for value in values)
 
 
-def test_escalations_by_a_field_do_not_count_when_a_batch_pauses_itself(stack, ruled):
+def test_escalations_by_a_field_do_not_count_when_a_batch_pauses_itself(own_stack, ruled):
+    stack = own_stack
     worker = stack.start_worker(env=ruled)
     for name, verdict, n in (
         ("open", "needs a person", 200),
@@ -154,10 +165,13 @@ def test_escalations_by_a_field_do_not_count_when_a_batch_pauses_itself(stack, r
         wait_until(lambda: len(ends(stack, f"pause-{name}")) == n, every_s=0.2)
     (event,) = wait_until(lambda: events(worker, "batch_auto_paused"))
     assert (event["percent_needs_review"], event["top_stop_reason"]) == (31, "checks_failed")
+    wait_ended(stack, "pause-long-0")
     assert worker.terminate() == 0
+    verify.everything(stack)
 
 
-def test_a_worker_that_takes_the_job_over_keeps_them(stack, ruled):
+def test_a_worker_that_takes_the_job_over_keeps_them(own_stack, ruled):
+    stack = own_stack
     stack.model.control(latency_ms=HELD_MS)
     send(stack, job("taken-over", variables={"note": "court"}))
     worker = stack.start_worker(env=ruled)
@@ -174,13 +188,13 @@ def test_a_worker_that_takes_the_job_over_keeps_them(stack, ruled):
     verify.everything(stack, lost=True)
 
 
-def test_an_invalid_rule_and_an_unknown_variable_are_reported(stack, ruled, tmp_path):
+def test_an_invalid_rule_and_an_unknown_variable_are_reported(alone, ruled, tmp_path):
     def check(old, new, status):
         path = tmp_path / "config/profiles/customer-letter.yaml"
         text = path.read_text()
         assert old in text
         path.write_text(text.replace(old, new))
-        done = stack.draftmill("check", "config", "--offline", env=ruled, check=False)
+        done = alone.draftmill("check", "config", "--offline", env=ruled, check=False)
         path.write_text(text)
         assert done.returncode == status
         line = text.rsplit(old, 1)[0].count("\n") + 1  # the file shows such rules in a comment, too

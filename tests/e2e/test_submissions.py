@@ -14,7 +14,7 @@ import psycopg2
 import pytest
 import reviews
 import verify
-from golden import golden, without_numbers
+from golden import golden
 from jobs import drain, job, send
 from stack import DRAFTMILL, HELD_MS, PATIENCE_S, ROOT, own_config, replace_in, wait_until
 from ui import WebUI, suggested_budget
@@ -23,9 +23,13 @@ OPERATOR = "draftmill_operator"
 REFUSED, AGAIN = 65, 75
 
 
-@pytest.fixture(scope="module", autouse=True)
-def config(stack):
+@pytest.fixture(scope="module")
+def stack(stack):
+    """After the last test, runs what is still in Kafka and verifies everything."""
     stack.config = own_config(stack.folder)
+    yield stack
+    drain(stack)
+    verify.everything(stack, lost=True)
 
 
 def rows(prefix, plan="Team", n=8):
@@ -174,7 +178,8 @@ def test_a_release_does_not_overtake_a_correction(stack):
 
 
 @pytest.mark.parametrize("hold", ["--hold", ""])
-def test_a_correction_of_an_unread_row_wins(stack, hold):
+def test_a_correction_of_an_unread_row_wins(own_stack, hold):
+    stack = own_stack  # It counts the model's requests.
     name = "held" if hold else "open"
     submit(stack, name, rows(name), hold)
     assert submit(stack, name, rows(name))["duplicates"] == 8
@@ -182,13 +187,13 @@ def test_a_correction_of_an_unread_row_wins(stack, hold):
     for plan in ("Basic", "Pro"):
         assert submit(stack, name, rows(name, plan), "--changed rewrite")["revised"] == 8
     assert size(stack, name) == (0, 8)
-    n_requests = stack.model.stats()["requests"]
     drain(stack)
     if hold:
         run(stack, f"batch release {name}")
         drain(stack)
     assert delivered(stack, name) == each_gets(rows(name, "Pro"))
-    assert size(stack, name) == (8, 8) and stack.model.stats()["requests"] - n_requests == 2 * 8
+    assert size(stack, name) == (8, 8) and stack.model.stats()["requests"] == 2 * 8
+    verify.everything(stack)
 
 
 def test_a_correction_in_another_batch_stops_the_held_text_and_keeps_a_hold(stack):
@@ -520,13 +525,23 @@ def test_racing_commands_and_killed_workers_deliver_the_last_accepted_text_once(
     ]
 
 
-def test_the_audit_trail_verifies_and_covers_an_abandonment(stack):
-    verify.everything(stack, lost=True)
-    stack.sql("UPDATE draftmill.submission SET abandoned_by = 'eve' WHERE abandoned_by = 'olga'")
-    assert "submission" in run(stack, "verify --batch k", 1).stdout
+def test_the_audit_trail_covers_an_abandonment(stack):
+    kill_submit(stack, "v", rows("v"), "--hold")
+    run(stack, "batch release v --as-is")
+    submit(stack, "v", [job("v-late")])
+    drain(stack)
+    run(stack, "verify --batch v")
+    with stack.copied_database():
+        stack.sql(
+            "UPDATE draftmill.submission SET abandoned_by = 'eve' "
+            "WHERE abandoned_by = 'ana' AND batch = 'v'"
+        )
+        assert "submission" in run(stack, "verify --batch v", 1).stdout
 
 
-def test_erase_says_that_a_correction_is_still_on_its_way(stack):
+def test_erase_says_that_a_correction_is_still_on_its_way(own_stack):
+    stack = own_stack
+
     def erase(status):
         return run(
             stack, f"erase --data-subject person --database.conninfo {privacy}", status
@@ -541,7 +556,7 @@ def test_erase_says_that_a_correction_is_still_on_its_way(stack):
         [job("q-0", data_subject="person", variables={"plan": "Pro"})],
         "--changed rewrite",
     )
-    golden(without_numbers(erase(AGAIN).splitlines()[-1]))
+    golden(erase(AGAIN).splitlines()[-1])
     drain(stack)
     golden(erase(0).splitlines()[0])
     assert not stack.sql("SELECT FROM draftmill.expected_job WHERE batch = 'q'")

@@ -30,7 +30,8 @@ def roles(stack, id):
     ]
 
 
-def test_a_draft_is_content_and_is_stored_once(stack):
+def test_a_draft_is_content_and_is_stored_once(own_stack):
+    stack = own_stack
     send(
         stack,
         email("m"),

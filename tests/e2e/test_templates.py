@@ -8,7 +8,7 @@ import pytest
 import verify
 from browser import Browser
 from golden import golden, lines_with
-from jobs import ends, send, wait_ended
+from jobs import drain, ends, send
 from reviews import decide, review_of, set_undo_seconds, state_of, wait_settled
 from stack import own_config, replace_in, wait_until
 from ui import WebUI, proxy_headers
@@ -82,16 +82,33 @@ def rendered(id, draft):
     }
 
 
-def profile_path(stack):
-    return pathlib.Path(stack.config).parent / "profiles/invoice.yaml"
+def profile_path(stack, name="invoice"):
+    return pathlib.Path(stack.config).parent / f"profiles/{name}.yaml"
 
 
-@pytest.fixture(scope="module", autouse=True)
-def worker(stack):
+def configure(stack):
     stack.config = own_config(stack.folder)
     profile_path(stack).write_text(PROFILE)
     set_undo_seconds(stack, 0)
-    return stack.start_worker()
+
+
+@pytest.fixture(scope="module")
+def stack(stack):
+    """Has a worker, and is verified after the last test. Tests may edit only the profile
+    `changing`."""
+    configure(stack)
+    profile_path(stack, "changing").write_text(PROFILE)
+    worker = stack.start_worker()
+    yield stack
+    wait_settled(stack)
+    verify.everything(stack, lost=True)
+    assert worker.terminate() == 0
+
+
+@pytest.fixture
+def own_stack(own_stack):
+    configure(own_stack)
+    return own_stack
 
 
 def last_event(stack, id, kind):
@@ -111,6 +128,13 @@ def final_draft(stack, id):
         ),
         [id],
     )[-1][0]
+
+
+def wait_outcome(stack, id):
+    """wait_ended() requires unique ids, but other tests leave rounds and reruns."""
+    found = wait_until(lambda: ends(stack, id), what=f"the outcome of {id}")
+    wait_settled(stack)
+    return found
 
 
 def next_review(stack, id, before=None):
@@ -143,7 +167,7 @@ def assert_released(stack, id, kind, fields):
 
 def test_a_draft_that_passes(stack):
     send(stack, message("passed"))
-    assert wait_ended(stack, "passed") == {"passed": ("passed", "no_issues")}
+    assert wait_outcome(stack, "passed") == {"passed": ("passed", "no_issues")}
     fields = rendered("passed", final_draft(stack, "passed"))
     assert_released(stack, "passed", "outcome", fields)
     assert "Pay online: https://acme.com/pay/passed" in stack.draftmill("show", "passed").stdout
@@ -151,7 +175,7 @@ def test_a_draft_that_passes(stack):
 
 def test_each_language_has_its_template(stack):
     send(stack, message("japanese", language="ja-JP"), message("german", language="de"))
-    wait_ended(stack, "japanese")
+    wait_outcome(stack, "japanese")
     assert last_event(stack, "japanese", "outcome")["fields"]["body"] == (
         final_draft(stack, "japanese")["body"] + "\n\nお支払い: https://acme.com/pay/japanese"
     )
@@ -164,7 +188,7 @@ def test_each_language_has_its_template(stack):
 
 def test_a_response_with_a_placeholder_is_never_a_draft(stack):
     send(stack, message("echoed", {"plan": "{{pay_url}}"}))  # the model copies the plan
-    assert wait_ended(stack, "echoed") == {"echoed": ("escalated", "model_refusal")}
+    assert wait_outcome(stack, "echoed") == {"echoed": ("escalated", "model_refusal")}
     event = last_event(stack, "echoed", "opened")
     assert (event["n_calls"], event["drafts"], "preview" in event) == (2, [], False)
 
@@ -242,7 +266,7 @@ def test_a_bad_value_is_rejected_before_any_call(stack):
 
 def test_an_edit_cannot_form_a_link_with_a_value(stack):
     joined = PROFILE.replace("[Acme] {{subject}}", "{{subject}}{{plan}}")
-    profile_path(stack).with_name("joined.yaml").write_text(joined)
+    profile_path(stack, "joined").write_text(joined)
     stack.draftmill(
         "submit",
         "--profile",
@@ -260,7 +284,7 @@ def test_an_edit_cannot_form_a_link_with_a_value(stack):
     decide(stack, review, "edit", fields={"subject": "Your domain:", "body": "Please pay."})
     wait_settled(stack)
     assert last_event(stack, "joined", "reviewed")["fields"]["subject"] == "Your domain:.com"
-    profile_path(stack).with_name("joined.yaml").unlink()
+    profile_path(stack, "joined").unlink()
 
 
 def test_a_rejection_has_variables_but_no_output(stack):
@@ -298,8 +322,8 @@ def test_the_web_ui_shows_the_output_and_edits_the_draft(stack):
         assert '<span class="muted">[Acme] </span>' in refused.html.replace("\n\t", " ")
 
 
-def test_a_job_that_is_resumed_after_a_kill(stack, worker):
-    assert worker.terminate() == 0
+def test_a_job_that_is_resumed_after_a_kill(own_stack):
+    stack = own_stack
     send(stack, message("killed"))
     victim = stack.start_worker(env={"DRAFTMILL_FAILPOINT": "response:killed"})
     assert victim.wait() != 0
@@ -311,6 +335,7 @@ def test_a_job_that_is_resumed_after_a_kill(stack, worker):
         "(SELECT job_no FROM draftmill.job WHERE id = 'killed')"
     ) == [(1,)]
     assert_released(stack, "killed", "outcome", rendered("killed", final_draft(stack, "killed")))
+    verify.everything(stack, lost=True)
 
 
 def test_an_approval_without_a_readable_job_reopens_the_review(stack):
@@ -334,8 +359,8 @@ def test_an_approval_without_a_readable_job_reopens_the_review(stack):
 
 
 def test_a_rerun_uses_the_new_template_and_a_review_keeps_the_old_one(stack):
-    kept, replaced = escalate(stack, "kept"), escalate(stack, "rerun")
-    replace_in(profile_path(stack), "[Acme] {{", "[Apex] {{")
+    kept, replaced = (escalate(stack, id, profile="changing") for id in ("kept", "rerun"))
+    replace_in(profile_path(stack, "changing"), "[Acme] {{", "[Apex] {{")
     stack.draftmill("rerun", "--batch", "rerun")
     review = next_review(stack, "rerun", replaced)
     for one in (kept, review):
@@ -349,8 +374,9 @@ def test_a_rerun_uses_the_new_template_and_a_review_keeps_the_old_one(stack):
     )
 
 
-def test_check_config_warns_about_a_value_that_would_appear_twice(stack):
-    replace_in(profile_path(stack), "[Apex] {{", "[{{plan}}] {{")
+def test_check_config_warns_about_a_value_that_would_appear_twice(own_stack):
+    stack = own_stack
+    replace_in(profile_path(stack), "[Acme] {{", "[{{plan}}] {{")
     replace_in(
         profile_path(stack),
         "checks:\n",
@@ -360,7 +386,9 @@ def test_check_config_warns_about_a_value_that_would_appear_twice(stack):
     golden(lines_with(done.stdout + done.stderr, "{{"))
 
 
-def test_check_config_warns_about_html_but_not_about_an_address_in_brackets(stack):
+def test_check_config_warns_about_html_but_not_about_an_address_in_brackets(own_stack):
+    stack = own_stack
+
     def notes():
         done = stack.draftmill("check", "config", check=False)
         return done.stdout + done.stderr
@@ -371,9 +399,14 @@ def test_check_config_warns_about_html_but_not_about_an_address_in_brackets(stac
     golden(lines_with(notes(), "template.body"))
 
 
-def test_the_audit_trail_is_intact_before_and_after_erasure(stack):
-    wait_settled(stack)
-    verify.everything(stack, lost=True)
+def test_the_audit_trail_is_intact_before_and_after_erasure(own_stack):
+    stack = own_stack
+    stack.start_worker()
+    send(stack, message("passed"))
+    fields = {"subject": "Your invoice", "body": "Please pay $1,298.00."}
+    decide(stack, escalate(stack, "edited"), "edit", fields=fields, override=["confirmed:figures"])
+    wait_outcome(stack, "passed")
+    verify.everything(stack)
     for id in ("passed", "edited"):
         assert stack.sql("SELECT draftmill.erase(%s)", [f"{id}@example.com"]) == [(1,)]
         assert stack.sql(
@@ -387,17 +420,19 @@ def test_the_audit_trail_is_intact_before_and_after_erasure(stack):
     stack.draftmill("verify", "--results")
 
 
-def test_try_and_export_write_the_same_csv(stack):
-    profile_path(stack).write_text(PROFILE)
-    fields = rendered("killed", final_draft(stack, "killed"))
+def test_try_and_export_write_the_same_csv(own_stack):
+    stack = own_stack  # The calls of `try` would be in the shared ledger, without a job.
+    send(stack, message("tried"))
+    drain(stack)
+    fields = rendered("tried", final_draft(stack, "tried"))
     out = pathlib.Path(stack.folder) / "tried.csv"
     stack.draftmill(
-        "try", "--profile", "invoice", "--out", str(out), "-", input=json.dumps(message("killed"))
+        "try", "--profile", "invoice", "--out", str(out), "-", input=json.dumps(message("tried"))
     )
-    for text in (stack.draftmill("export", "--batch", "killed").stdout, out.read_text()):
+    for text in (stack.draftmill("export", "--batch", "tried").stdout, out.read_text()):
         [row] = csv.DictReader(io.StringIO(text.lstrip("\ufeff")))
         assert (row["subject"], row["body"], row["email"]) == (
             *fields.values(),
-            "killed@example.com",
+            "tried@example.com",
         )
-        assert (json.loads(row["items"]), row["count"]) == (variables("killed")["items"], "2.5")
+        assert (json.loads(row["items"]), row["count"]) == (variables("tried")["items"], "2.5")
