@@ -127,4 +127,6 @@ def test_a_replay_parses_nothing_again_and_stores_the_models_once(stack, upgrade
     assert stack.sql("SELECT count(*) FROM draftmill.model_set") == [(1,)]
 
     stack.sql("UPDATE draftmill.model_set SET body = body || ' '")
-    assert "model_set" in stack.draftmill("verify", check=False).stdout
+    altered = stack.draftmill("verify", check=False)
+    stack.sql("UPDATE draftmill.model_set SET body = left(body, -1)")
+    assert "model_set" in altered.stdout

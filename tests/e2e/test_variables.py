@@ -10,9 +10,9 @@ import urllib.request
 
 import pytest
 from golden import golden, lines_with
-from jobs import PAUSE_HOLDS_S, ends, send, wait_ended
+from jobs import PAUSE_HOLDS_S, ends, send
 from reviews import decide, review_of, set_undo_seconds, wait_settled
-from stack import own_config, replace_in, wait_until
+from stack import own_config, wait_until
 from ui import WebUI
 
 PROFILE = """
@@ -103,10 +103,31 @@ class Recorder(http.server.BaseHTTPRequestHandler):
         pass
 
 
+def dump(stack):
+    """Returns every row of the database as text. A bytea column is in hexadecimal."""
+    tables = stack.sql("SELECT tablename FROM pg_tables WHERE schemaname = 'draftmill'")
+    return "\n".join(
+        row for table, in tables for row, in stack.sql(f'SELECT t::text FROM draftmill."{table}" t')
+    )
+
+
+def assert_nothing_has_leaked(stack, requests):
+    wait_settled(stack)
+    assert not [
+        request for request in requests if PRIVATE in request.lower() or UNDECLARED in request
+    ]
+    database = dump(stack)
+    assert PRIVATE.encode().hex() in database
+    assert UNDECLARED not in database and UNDECLARED.encode().hex() not in database
+    assert PRIVATE not in stack.workers[0].log()
+    stack.draftmill("verify")
+
+
 @pytest.fixture(scope="module", autouse=True)
 def requests(stack):
+    """All requests to the provider. They are searched for leaks after the last test."""
     stack.config = own_config(stack.folder)
-    profile_path(stack).write_text(PROFILE)
+    profile_path(stack.config).write_text(PROFILE)
     set_undo_seconds(stack, 0)
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recorder) as server:
         server.requests, server.upstream = [], stack.model.url
@@ -116,18 +137,27 @@ def requests(stack):
         ] = f"http://127.0.0.1:{server.server_port}/v1"
         stack.start_worker()
         yield server.requests
+        assert_nothing_has_leaked(stack, server.requests)
         server.shutdown()
 
 
-def profile_path(stack):
-    return pathlib.Path(stack.config).parent / "profiles/invoice.yaml"
+def profile_path(config):
+    return pathlib.Path(config).parent / "profiles/invoice.yaml"
 
 
 def requests_of(requests, id):
     return [request for request in requests if f"R-{id}" in request]
 
 
-def test_csv_rows_are_typed_and_invalid_ones_are_named(stack, requests):
+def wait_for_ends(stack, prefix, n=1):
+    """Unlike wait_ended(), this allows other IDs to have several rounds or revisions."""
+    wait_until(lambda: len(ends(stack, prefix)) == n, what=f"the end of {prefix}")
+    return ends(stack, prefix)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def first_submission(stack, requests):
+    """Runs the first jobs of the batch `jan`, which no test changes."""
     done = submit(
         stack,
         {"id": "csv-clean", **values("csv-clean")},
@@ -137,18 +167,23 @@ def test_csv_rows_are_typed_and_invalid_ones_are_named(stack, requests):
         {"id": "bad-plan", **values("bad-plan", plan="R&amp;D")},
         {"id": "bad-email", **values("bad-email", email=f"{PRIVATE} at home")},
     )
+    wait_for_ends(stack, "csv-", 3)
+    return done
+
+
+def test_csv_rows_are_typed_and_invalid_ones_are_named(stack, requests, first_submission):
+    done = first_submission
     assert (done.returncode, json.loads(done.stdout)["sent"]) == (65, 3)
     golden(done.stderr)
     assert PRIVATE not in done.stderr
-    assert wait_ended(stack, "csv-clean", "csv-refined", "csv-stuck") == {
+    assert ends(stack, "csv-") == {
         "csv-clean": ("passed", "no_issues"),
         "csv-refined": ("passed", "no_issues"),
         "csv-stuck": ("escalated", "max_iterations"),
     }
     assert "cents: $49.00\\nitems[0].name: Desk\\n" in requests_of(requests, "csv-clean")[0]
-    assert not any(
-        UNDECLARED.encode() in record.value for record in stack.consume("draftmill.jobs")
-    )
+    sent = [record.value for record in stack.consume("draftmill.jobs") if b"R-csv-" in record.value]
+    assert len(sent) == 3 and not any(UNDECLARED.encode() in value for value in sent)
 
 
 def test_only_declared_columns_make_a_row_new(stack):
@@ -176,7 +211,8 @@ def test_direct_messages_and_dead_letters(stack, requests):
         message("dead-value", variables=values("dead-value", cents="x")),
         message("dead-member", colour="red"),
     )
-    assert set(wait_ended(stack, "event", "direct").values()) == {("passed", "no_issues")}
+    for id in ("event", "direct"):
+        assert wait_for_ends(stack, id) == {id: ("passed", "no_issues")}
     assert "Confirm it to [redacted]." in requests_of(requests, "direct")[0]
     query = "SELECT id, reason, data_subject FROM draftmill.dead_letter ORDER BY id"
     wait_until(lambda: len(stack.sql(query)) == 2, what="two dead letters")
@@ -213,19 +249,27 @@ def test_a_note_that_quotes_a_private_value_is_masked(stack, requests):
     wait_settled(stack)
 
 
-def test_rerun_keeps_private_values_private(stack, requests):
-    replace_in(profile_path(stack), "{type: url, private: true}", "{type: url}")
-    done = stack.draftmill("rerun", "--batch", "jan", check=False)
+def test_rerun_keeps_private_values_private(stack, requests, tmp_path):
+    send(stack, message("again", "stubborn", batch="feb"))
+    first = wait_until(lambda: review_of(stack, "again"), what="the review")
+    config = own_config(tmp_path)  # which the worker does not watch
+    rerun = "rerun", "--config", config, "--batch", "feb"
+
+    profile_path(config).write_text(PROFILE.replace("{type: url, private: true}", "{type: url}"))
+    done = stack.draftmill(*rerun, check=False)
     assert done.returncode == 65
     golden(done.stderr)
 
-    profile_path(stack).write_text(PROFILE.replace("Confirm the", "Announce the"))
-    assert json.loads(stack.draftmill("rerun", "--batch", "jan", "--json").stdout)["reviews"] == 1
-    wait_until(lambda: review_of(stack, "csv-stuck"), what="the end of the new revision")
-    assert "Announce the" in requests_of(requests, "csv-stuck")[-1]
+    profile_path(config).write_text(PROFILE.replace("Confirm the", "Announce the"))
+    assert json.loads(stack.draftmill(*rerun, "--json").stdout)["reviews"] == 1
+    wait_until(
+        lambda: review_of(stack, "again") not in (None, first), what="the end of the new revision"
+    )
+    assert "Announce the" in requests_of(requests, "again")[-1]
 
 
 def test_the_judge_sees_formatted_values(stack, requests):
+    wait_settled(stack)
     n_before = len(requests)
     stack.draftmill(
         "judge",
@@ -239,31 +283,14 @@ def test_the_judge_sees_formatted_values(stack, requests):
     assert len(requests) > n_before and all("$49.00" in request for request in requests[n_before:])
 
 
-def dump(stack):
-    """Returns every row of the database as text. A bytea column is in hexadecimal."""
-    tables = stack.sql("SELECT tablename FROM pg_tables WHERE schemaname = 'draftmill'")
-    return "\n".join(
-        row for table, in tables for row, in stack.sql(f'SELECT t::text FROM draftmill."{table}" t')
-    )
-
-
-def test_nothing_has_leaked(stack, requests):
-    wait_settled(stack)
-    assert not [
-        request for request in requests if PRIVATE in request.lower() or UNDECLARED in request
-    ]
-    database = dump(stack)
-    assert PRIVATE.encode().hex() in database
-    assert UNDECLARED not in database and UNDECLARED.encode().hex() not in database
-    assert PRIVATE not in stack.workers[0].log()
-    stack.draftmill("verify")
-
-
 def test_erasure_finds_a_job_by_its_variable(stack):
-    assert stack.sql("SELECT draftmill.erase(%s)", [f"csv-clean@{PRIVATE}.com"]) == [(1,)]
-    assert stack.sql(
-        "SELECT payload, formatted_values FROM draftmill.job WHERE id = 'csv-clean'"
-    ) == [(None, None)]
+    submit(stack, {"id": "erased", **values("erased")})
+    wait_for_ends(stack, "erased")
+    wait_settled(stack)
+    assert stack.sql("SELECT draftmill.erase(%s)", [f"erased@{PRIVATE}.com"]) == [(1,)]
+    assert stack.sql("SELECT payload, formatted_values FROM draftmill.job WHERE id = 'erased'") == [
+        (None, None)
+    ]
     stack.draftmill("verify")
 
 
@@ -272,16 +299,22 @@ def test_a_resumed_job_keeps_its_stored_formatting(stack, requests):
     time.sleep(PAUSE_HOLDS_S)
     send(stack, message("parked"))
     wait_until(
-        lambda: stack.sql("SELECT FROM draftmill.queue WHERE parked_for IS NOT NULL"),
+        lambda: stack.sql(
+            "SELECT FROM draftmill.queue JOIN draftmill.job USING (job_no) "
+            "WHERE id = 'parked' AND parked_for IS NOT NULL"
+        ),
         what="the parked job",
+    )
+    reformat = (
+        "SET session_replication_role = replica; UPDATE draftmill.job "
+        "SET formatted_values = replace(formatted_values, %s, %s) WHERE id = 'parked'"
     )
     # As if another release of ICU had formatted the amount. The seal covers it, so
     # `verify` notices.
-    stack.sql(
-        "SET session_replication_role = replica; UPDATE draftmill.job "
-        "SET formatted_values = replace(formatted_values, '$49.00', 'US$ 49') WHERE id = 'parked'"
-    )
+    stack.sql(reformat, ["$49.00", "US$ 49"])
     stack.draftmill("batch", "resume", "jan")
-    wait_until(lambda: ends(stack, "parked"), what="the end of the resumed job")
+    wait_for_ends(stack, "parked")
+    altered = stack.draftmill("verify", check=False)
+    stack.sql(reformat, ["US$ 49", "$49.00"])
     assert {"cents: US$ 49" in request for request in requests_of(requests, "parked")} == {True}
-    assert stack.draftmill("verify", check=False).returncode == 1
+    assert altered.returncode == 1

@@ -2,6 +2,7 @@
 
 The worker and the sender have configurations of their own, as on two machines.
 """
+import contextlib
 import json
 import pathlib
 
@@ -9,25 +10,37 @@ import psycopg2
 import pytest
 import verify
 from golden import golden
-from jobs import QUICK_GROUP, QUICK_MODEL, events, job, send, wait_ended
-from stack import HELD_MS, Stack, own_config, replace_in, wait_until, widen_caps
+from jobs import events, job, send, started_stack, wait_ended
+from stack import HELD_MS, own_config, replace_in, wait_until, widen_caps
 
 PROFILE = "profiles/customer-letter.yaml"
 ONESHOT = (PROFILE, "mode: critic_refiner", "mode: oneshot")
 PASSED, DIRECT = ("passed", "no_issues"), ("direct", "oneshot")
 
 
-@pytest.fixture(scope="module")
-def stack():
-    with Stack() as stack:
+@contextlib.contextmanager
+def stack_with_worker():
+    """Verifies the audit trail at the end."""
+    with started_stack() as stack:
         stack.config = own_config(stack.folder)
         widen_caps(stack.config)
-        stack.settings.update(QUICK_GROUP)
-        stack.create_database()
-        stack.start_broker()
-        stack.start_model(**QUICK_MODEL)
         stack.worker = stack.start_worker()
+        wait_until(lambda: events(stack.worker, "worker_ready"))
         yield stack
+        assert stack.worker.terminate() == 0
+        verify.everything(stack)
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with stack_with_worker() as started:
+        yield started
+
+
+@pytest.fixture
+def own_stack():
+    with stack_with_worker() as started:
+        yield started
 
 
 @pytest.fixture
@@ -103,24 +116,29 @@ def test_a_worker_needs_no_file_of_the_profile(stack, sender):
 
 
 def test_the_workers_model_and_price_apply(stack, sender):
+    submit(stack, sender, job("usual"))
+    assert end_of(stack, "usual") == PASSED
+    n_warnings = len(events(stack.worker, "profile_models_differ"))
     edit(sender, "draftmill.yaml", "id: gpt-6.2-sol", "id: gpt-7")
     edit(sender, "draftmill.yaml", "output_usd_per_mtok: 10.00", "output_usd_per_mtok: 0.01")
     submit(stack, sender, job("priced"))
     assert end_of(stack, "priced") == PASSED
-    model, cost = generator_of(stack, "before")
+    model, cost = generator_of(stack, "usual")
     assert generator_of(stack, "priced") == (model, pytest.approx(cost, rel=0.1))
-    assert events(stack.worker, "profile_models_differ")
+    assert events(stack.worker, "profile_models_differ")[n_warnings:]
 
 
 def test_a_version_must_be_stored_valid_and_of_that_profile(stack):
+    send(stack, job("letter"), job("email", profile="customer-email"))
+    wait_ended(stack, "letter", "email")
     with pytest.raises(psycopg2.errors.RaiseException):
         stack.sql("""SELECT draftmill.store_profile('{"name": "x"}')""", role="draftmill_operator")
     ((_, broken),) = stack.sql(
         "SELECT draftmill.store_profile(bad), encode(sha256(convert_to(bad, 'UTF8')), 'hex') "
         "FROM draftmill.profile, replace(body, '{{draft}}', '') bad WHERE profile_sha = %s",
-        [bytes.fromhex(version_of(stack, "before"))],
+        [bytes.fromhex(version_of(stack, "letter"))],
     )
-    versions = ["0" * 64, "z" * 64, version_of(stack, "mine-0"), broken]
+    versions = ["0" * 64, "z" * 64, version_of(stack, "email"), broken]
     send(stack, *(job(sha, profile_version=sha) for sha in versions), job("next"), partition=0)
     assert end_of(stack, "next") == PASSED
     details = dict(stack.sql("SELECT id, detail FROM draftmill.dead_letter"))
@@ -171,7 +189,9 @@ def test_a_job_that_no_worker_can_run_can_be_canceled(stack, sender):
     assert end_of(stack, "stuck") == ("failed", "canceled")
 
 
-def test_a_new_model_waits_for_a_restart_and_a_retired_one_has_a_successor(stack, sender):
+def test_a_new_model_waits_for_a_restart_and_a_retired_one_has_a_successor(own_stack, sender):
+    stack = own_stack
+
     def replace_model(config):
         edit(config, "draftmill.yaml", "  drafting:", "  writing:")
         edit(config, "draftmill.yaml", "id: gpt-6.2-sol", "id: gpt-7")
@@ -187,8 +207,3 @@ def test_a_new_model_waits_for_a_restart_and_a_retired_one_has_a_successor(stack
     stack.worker = stack.start_worker()
     assert wait_ended(stack, "new", "retired") == {"new": PASSED, "retired": PASSED}
     assert generator_of(stack, "new")[0] == generator_of(stack, "retired")[0] == "gpt-7"
-
-
-def test_the_audit_trail_verifies(stack):
-    assert stack.worker.terminate() == 0
-    verify.everything(stack)

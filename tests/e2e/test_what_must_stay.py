@@ -524,10 +524,17 @@ def test_daily_sample(stack):
 
 
 @keeps("the five dashboard panels and the drift alerts")
-def test_panels_and_alerts(stack):
+def test_panels_and_alerts(own_stack):
+    stack = own_stack
+    avoid_midnight()
     plant(stack, 400, days_ago=14)
     plant(stack, 400, days_ago=7)
     judge(stack, plant(stack, 400, price=1.4), wins=30, ties=9, losses=11)
+    stack.sql(
+        "SELECT draftmill.add_score(min(job_no), gen_random_uuid(), 'ana', 4, NULL) "
+        "FROM draftmill.sample_of('ana') JOIN draftmill.outcome o USING (job_no) "
+        "WHERE o.at > now() - interval '1 day'"
+    )
     with WebUI(stack) as ui:
         dashboard = ui.person("ana").get("/dashboard")
     golden(dashboard.text_of("h2"))

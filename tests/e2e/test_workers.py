@@ -47,6 +47,7 @@ def test_worker_and_model_limits_are_enforced(stack):
         "--models.drafting.concurrency=1",
         "--models.critiquing.requests_per_minute=180",
     )
+    stack.model.control(latency_ms=-1)
     assert time.monotonic() - start > 3
     stats = stack.model.stats()
     assert stats["max_in_flight"] <= 4  # three calls, and this request
