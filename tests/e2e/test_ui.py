@@ -25,6 +25,15 @@ def ui(stack):
 
 
 @pytest.fixture
+def own_ui(own_stack):
+    """For the tests of the daily sample, which is drawn from all outputs."""
+    avoid_midnight()
+    own_stack.start_worker()
+    with WebUI(own_stack) as started:
+        yield started
+
+
+@pytest.fixture
 def ana(stack, ui, request):
     """A new person for each test."""
     set_undo_seconds(stack, 3600)
@@ -46,9 +55,10 @@ def progress(page):
     return page.text_of("aside").partition(page.texts_of(".field")[0])[0]
 
 
-def test_an_empty_ui_says_so(ana):
-    golden(ana.get("/review").text_of(".lead"))
-    golden(ana.get("/sample").text_of(".lead"))
+def test_an_empty_ui_says_so(own_stack):
+    with WebUI(own_stack) as ui:
+        for path in ("/review", "/sample"):
+            golden(ui.person("ana").get(path).text_of(".lead"))
 
 
 def test_a_review_shows_the_reason_the_draft_the_issues_and_the_variables(stack, ui, ana):
@@ -201,6 +211,7 @@ def test_delete_sentence_opens_the_editor_without_it(stack, ana, body, rest):
 
 def test_all_languages_are_shown_until_a_filter_is_chosen_and_remembered(stack, ana):
     name = "für; a=b. ü"
+    run_jobs(stack, "english", email())
     (german,) = run_jobs(stack, name, email(language="de"))
     assert ana.get(f"/review?batch={urllib.parse.quote(name)}").job_no == german
     for query in ("language=de&batch=", f"language=&batch={urllib.parse.quote(name)}"):
@@ -290,7 +301,8 @@ def test_a_revised_output_returns_to_its_reviewer_first_and_at_most_twice(stack,
         assert ana.decide(page, "revise", note=note).status == 303
         ((number,),) = wait_until(
             lambda: stack.sql(
-                "SELECT job_no FROM draftmill.v_review WHERE changes_requested_by IS NOT NULL"
+                "SELECT job_no FROM draftmill.v_review "
+                "WHERE batch = 'revise' AND changes_requested_by IS NOT NULL"
             )
         )
         page = ana.get("/review?batch=revise")
@@ -311,7 +323,8 @@ def test_an_erased_review_shows_nothing(stack, ana):
         golden(answer.text_of("h1", ".notice"))
 
 
-def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
+def test_everybody_scores_the_same_thirty_texts(own_ui):
+    stack, ana = own_ui.stack, own_ui.person("ana")
     passed = run_jobs(stack, "sample", *[{}] * 40)
 
     def score_all(person, score):
@@ -327,7 +340,7 @@ def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
     assert len(set(hers)) == 30 and set(hers) < set(passed)
     golden(done.text_of(".lead"))
     (later,) = run_jobs(stack, "sample", {})
-    assert score_all(ui.person("佐藤", "ja"), 5)[0] == hers
+    assert score_all(own_ui.person("佐藤", "ja"), 5)[0] == hers
     assert ana.post("/score", first, score=3, job_no=later).status == 409
     assert ana.post("/score", first, score=3).status == 303
     assert stack.sql("SELECT count(*), avg(score) FROM draftmill.v_score") == [(60, 4)]
@@ -338,8 +351,9 @@ def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
     assert set(score_all(ana, 4)[0]) == {*passed, later} - set(hers)
 
 
-def test_a_defect_withdraws_the_output_and_cannot_be_undone(stack, ui):
-    bo, cy = ui.person("bo"), ui.person("cy", "ja")
+def test_a_defect_withdraws_the_output_and_cannot_be_undone(own_ui):
+    stack, bo, cy = own_ui.stack, own_ui.person("bo"), own_ui.person("cy", "ja")
+    run_jobs(stack, "sample", {}, {}, {})
     page = bo.get("/sample")
     golden(page.text_of(".actions"))
     golden(cy.get("/sample").text_of(".actions"))

@@ -14,7 +14,7 @@ from stack import PATIENCE_S, Stack
 
 @pytest.fixture(scope="module")
 def stack():
-    """It has one review, which no test but the last may decide."""
+    """The review of the batch `access` stays open. One test decides that of `outage`."""
     with Stack() as started:
         started.settings.update(QUICK_GROUP)
         started.start_pg()
@@ -22,7 +22,8 @@ def stack():
         started.start_broker()
         started.start_model()
         worker = started.start_worker()
-        run_jobs(started, "access", email())
+        for batch in ("access", "outage"):
+            run_jobs(started, batch, email())
         worker.kill()
         yield started
 
@@ -31,6 +32,7 @@ def stack():
 def ui(stack):
     with WebUI(stack, operators=["olga"]) as started:
         yield started
+    assert "Baker" not in started.process.log() and SECRET not in started.process.log()
 
 
 def connect(address):
@@ -298,14 +300,15 @@ def test_idle_clients_block_nobody(ui):
 
 
 def test_without_the_database_the_text_is_kept_and_the_same_form_works_later(stack, ui):
-    ana = ui.person("ana")
-    page = ana.get("/review")
+    cy = ui.person("cy")
+    page = cy.get("/review?batch=outage")
     stack.stop_pg("fast")
-    answer = ana.decide(page, "edit", body=BODY)
-    assert answer.status == 503 and BODY in answer.html and "PostgreSQL" not in answer.html
-    answer = ana.get("/review?batch=a%22b")
-    assert answer.status == 503 and 'href="?batch=a%22b"' in answer.html
-    stack.start_pg()
-    assert ana.decide(page, "edit", body=BODY).status == 303
+    try:
+        answer = cy.decide(page, "edit", body=BODY)
+        assert answer.status == 503 and BODY in answer.html and "PostgreSQL" not in answer.html
+        answer = cy.get("/review?batch=a%22b")
+        assert answer.status == 503 and 'href="?batch=a%22b"' in answer.html
+    finally:
+        stack.start_pg()
+    assert cy.decide(page, "edit", body=BODY).status == 303
     assert decisions(stack, page.job_no) == [("edit",)]
-    assert "Baker" not in ui.process.log() and SECRET not in ui.process.log()

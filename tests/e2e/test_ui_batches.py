@@ -6,7 +6,7 @@ import urllib.parse
 import planted
 import pytest
 from golden import golden, lines_with
-from jobs import QUICK_GROUP, QUICK_MODEL, job, send
+from jobs import job, send, started_stack
 from patience import avoid_midnight
 from stack import Stack, own_config, replace_in, wait_until
 from ui import WebUI, email, run_jobs
@@ -14,29 +14,31 @@ from ui import WebUI, email, run_jobs
 HOSTILE = 'a&b ü"><script>alert(1)</script>'
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def stack():
+    """A database for each test that plants jobs, whose outputs a worker would try to release."""
     avoid_midnight()
     with Stack() as stack:
         stack.config = own_config(stack.folder)
-        stack.settings.update(QUICK_GROUP)
         stack.create_database()
         yield stack
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def ui(stack):
     with WebUI(stack, operators=["olga", "佐藤"]) as started:
         yield started
 
 
 @pytest.fixture(scope="module")
-def worker(stack):
-    """The tests that use it come last, because a worker would try to release planted outputs."""
-    stack.sql("DELETE FROM draftmill.output_queue")
-    stack.start_broker()
-    stack.start_model(**QUICK_MODEL)
-    return stack.start_worker()
+def live():
+    """The web UI of a stack with a worker, which the tests that run real jobs share."""
+    avoid_midnight()
+    with started_stack() as stack:
+        stack.config = own_config(stack.folder)
+        stack.start_worker()
+        with WebUI(stack, operators=["olga", "佐藤"]) as started:
+            yield started
 
 
 @pytest.fixture
@@ -103,6 +105,7 @@ def test_a_reviewer_can_neither_see_nor_change_a_batch(stack, ui):
 
 
 def test_an_unknown_batch_is_not_created(stack, olga):
+    stack.sql("SELECT draftmill.change_batch('guarded')")
     known = olga.get(link("guarded"))
     assert_says(known)
     for name in ("unknown", "", "x" * 300):
@@ -132,12 +135,10 @@ def test_a_batch_is_paused_resumed_and_canceled(stack, olga):
 
 
 def test_a_change_that_fails_gets_the_error_page(stack, olga):
-    page = olga.get(link(HOSTILE))
+    plant_held(stack, "may", 1)
+    page = olga.get(link("may"))
     stack.sql("ALTER FUNCTION draftmill.change_batch RENAME TO missing")
-    try:
-        assert olga.post("/batch/pause", page).status == 503
-    finally:
-        stack.sql("ALTER FUNCTION draftmill.missing RENAME TO change_batch")
+    assert olga.post("/batch/pause", page).status == 503
 
 
 def test_a_profile_without_variables_or_samples_has_a_sample_file(stack, olga):
@@ -146,7 +147,6 @@ def test_a_profile_without_variables_or_samples_has_a_sample_file(stack, olga):
         "models: {generator: drafting, critic: critiquing}\nlimits: {max_cost_usd: 0.10}\n"
     )
     sample = olga.get("/new-batch/sample.csv?profile=bare")
-    profile.unlink()
     assert "id,language,task" in sample.html
 
 
@@ -177,7 +177,6 @@ def test_the_upload_page_shows_the_errors_in_profiles(stack, olga):
     broken = pathlib.Path(stack.folder, "config/profiles/broken.yaml")
     broken.write_text("task: Write.\nfields: [subject\nchecks: []\n")
     page = olga.get("/new-batch")
-    broken.unlink()
     (error,) = page.texts_of(".profile-error")
     assert re.search(r"profiles/broken.yaml:\d", error) and 'value="customer-letter"' in page.html
 
@@ -249,7 +248,6 @@ def test_pending_decisions_are_mentioned(stack, olga):
         [first],
     )
     page = olga.get(link("deciding"))
-    stack.sql("DELETE FROM draftmill.open_review WHERE batch = 'deciding'")
     assert_says(page)
     assert page.texts_of(".big")[1] == "0", "the number of open reviews"
     golden(page.texts_of("dd")[3] + "\n" + page.texts_of("li")[-1])
@@ -277,7 +275,10 @@ def test_outputs_that_will_never_be_released_are_not_counted(stack, olga):
 
 
 def test_paging_shows_each_batch_once(stack, olga):
-    stack.sql("SELECT draftmill.change_batch('page ' || n) FROM generate_series(1, 15) n")
+    planted.plant(stack, 2, batch="finished")
+    plant_held(stack, "held", 2)
+    stack.sql("SELECT draftmill.pause_batch('paused', 'failing')")
+    stack.sql("SELECT draftmill.change_batch('page ' || n) FROM generate_series(1, 22) n")
 
     def step(page, direction):
         found = re.search(rf'href="([^"]*)"\s+rel="{direction}"', page.html)
@@ -296,7 +297,8 @@ def test_paging_shows_each_batch_once(stack, olga):
     golden(olga.get("/batches?show=nonsense&from=nothing").text_of(".lead"))
 
 
-def test_outcomes_and_top_issues_link_to_their_jobs(stack, worker, olga):
+def test_outcomes_and_top_issues_link_to_their_jobs(live):
+    stack, olga = live.stack, live.person("olga")
     run_jobs(stack, "mixed", {}, {}, {"scenario": "forbidden"}, email(), {"stakes": "high"})
     page = olga.get(link("mixed"))
     assert "60.0%" in page.text and "80.0%" in page.text
@@ -309,7 +311,8 @@ def test_outcomes_and_top_issues_link_to_their_jobs(stack, worker, olga):
         assert len(set(re.findall(r"/job\?no=\d+", listed.html))) == int(n), path
 
 
-def test_a_defect_counts_once_among_the_outcomes(stack, worker, olga):
+def test_a_defect_counts_once_among_the_outcomes(live):
+    stack, olga = live.stack, live.person("olga")
     run_jobs(stack, "defective", *[{"hold": True}] * 3, {"hold": True, "scenario": "stubborn"})
     stack.sql("SELECT draftmill.start_spot_check('defective', 5, 'Ana')")
     score_sample(stack, "defective", defects=1)
@@ -320,12 +323,13 @@ def test_a_defect_counts_once_among_the_outcomes(stack, worker, olga):
     golden(olga.get(link("defective")).text_of("li"))
 
 
-def test_a_category_has_the_name_that_it_has_in_a_review(stack, worker, ui):
-    run_jobs(stack, "rude", {"hold": True, "scenario": "tone"})
-    golden(ui.person("佐藤", "ja").get(link("rude")).text_of("[scope=row]"))
+def test_a_category_has_the_name_that_it_has_in_a_review(live):
+    run_jobs(live.stack, "rude", {"hold": True, "scenario": "tone"})
+    golden(live.person("佐藤", "ja").get(link("rude")).text_of("[scope=row]"))
 
 
-def test_an_evaluation_is_compared_with_its_baseline(stack, worker, olga):
+def test_an_evaluation_is_compared_with_its_baseline(live):
+    stack, olga = live.stack, live.person("olga")
     scenarios = ["clean", "forbidden", "stubborn"] * 4
     send(
         stack,
@@ -392,8 +396,7 @@ def test_an_evaluation_is_compared_with_its_baseline(stack, worker, olga):
     golden("\n".join([won.text_of(".lead"), won.texts_of(".tabs")[-1]]))
     golden(olga.get(link("eval:1", "compare") + "&show=tie&from=x").texts_of("footer")[-1])
 
-
-def test_pairs_that_differ_come_first(stack, worker, olga):
+    # Pairs that differ come first.
     pairs = stack.sql("SELECT baseline_no, job_no FROM draftmill.v_evaluation_pair ORDER BY 1")
     reworded, failed = pairs[-2:]
     stack.sql(

@@ -35,7 +35,7 @@ MARKUP = [
 def ui(stack):
     avoid_midnight()
     stack.start_worker()
-    with WebUI(stack, operators=["ana"]) as started:
+    with WebUI(stack, operators=["ana", "nils"]) as started:
         yield started
 
 
@@ -84,6 +84,7 @@ def job_of(tab):
 
 
 def test_every_verdict_by_keys(stack, sit):
+    run_jobs(stack, "hidden", email(), email())
     numbers = run_jobs(stack, "keys", *[email()] * 4)
     tab = sit("/review?batch=keys")
     first = job_of(tab)
@@ -101,7 +102,7 @@ def test_every_verdict_by_keys(stack, sit):
     tab.press("Ctrl+End")
     tab.type(" here")
     tab.submit("Ctrl+Enter")
-    golden(tab.text(".lead"))
+    golden(without_numbers(tab.text(".lead")))
     assert decisions(stack, *numbers, columns="verdict, note, body") == [
         ("approve", None, None),
         ("reject", "a bad review", None),
@@ -172,7 +173,7 @@ def test_a_key_deletes_the_flagged_sentence_and_keeps_other_changes(stack, sit):
 
 
 def test_a_filter_applies_at_once_and_is_remembered(stack, ui, sit):
-    (german,) = run_jobs(stack, "filter", email(language="de"))
+    german, _ = run_jobs(stack, "filter", email(language="de"), email())
     tab = sit("/review")
     assert not is_visible(tab, "[action='/review'] button")
     tab.tab_to("[name=language]")
@@ -202,8 +203,8 @@ def test_an_input_method_keeps_its_keys(stack, sit):
 
 
 def test_every_action_works_without_script(stack, ui, sit):
-    *numbers, passed = run_jobs(stack, "plain", *[email()] * 4, {})
-    tab = sit("/review?batch=plain", script=False)
+    *numbers, _ = run_jobs(stack, "plain", *[email()] * 4, {})
+    tab = sit("/review?batch=plain", "nils", script=False)
     assert tab.value("typeof loadedAt") == "undefined"
 
     def use(selector):
@@ -225,8 +226,10 @@ def test_every_action_works_without_script(stack, ui, sit):
     assert decisions(stack, *numbers) == [("approve",), ("reject",), ("revise",), ("edit",)]
     tab.open(f"{ui.url}/spot-check")
     use("[href='/sample']")
+    shown = int(tab.value("document.querySelector('[name=job_no]').value"))
     use("[name=score][value='4']")
-    assert stack.sql("SELECT job_no, score FROM draftmill.v_score") == [(passed, 4)]
+    scores = stack.sql("SELECT job_no, score FROM draftmill.v_score WHERE reviewer = 'nils'")
+    assert scores == [(shown, 4)]
     stack.sql("SELECT draftmill.change_batch('plain', 'paused')")
     use("[href='/batches']")
     use("[href='/batch?name=plain']")
@@ -306,6 +309,7 @@ def test_a_text_of_a_megabyte_opens_and_scrolls(stack, sit):
     (number,) = run_jobs(stack, "long", email(profile="document", draft=text))
     tab = sit("/review?batch=long")
     assert len(text) > 1_000_000 and tab.value(TYPED) == text
+    tab.value("new Promise(requestAnimationFrame)")  # the first frame scrolls to the first issue
     tab.press("End")
     tab.wait("document.querySelector('.email').getBoundingClientRect().bottom < innerHeight")
     assert tab.value("scrollY") > 100_000
@@ -447,7 +451,6 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
 
 
 def test_a_running_batch_updates_itself(stack, sit, request):
-    """It comes last, because its outputs would join the daily sample."""
     run_jobs(stack, "updating", *[{}] * 10)
     stack.model.control(latency_ms=HELD_MS)
     request.addfinalizer(lambda: stack.model.control(latency_ms=-1))

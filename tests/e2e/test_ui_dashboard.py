@@ -25,7 +25,8 @@ def sql(stack, query, *parameters):
 
 @pytest.fixture(scope="module")
 def ui(stack):
-    """Two periods, whose first and last days have jobs. The newest are not in the rollups yet."""
+    """Two periods, whose first and last days have jobs. The newest are not in the rollups yet.
+    Tests only read them."""
     avoid_midnight()
     for days_ago in (60, 59, 30, 29, 8, 3, 0):
         first = plant(
@@ -61,6 +62,13 @@ def ui(stack):
             score,
         )
     with WebUI(stack, operators=["olga"]) as started:
+        yield started
+
+
+@pytest.fixture
+def own_ui(own_stack):
+    avoid_midnight()
+    with WebUI(own_stack, operators=["olga"]) as started:
         yield started
 
 
@@ -212,7 +220,10 @@ def test_cards_without_data_are_omitted(ui):
     assert not headings(unknown)
 
 
-def test_notices_link_only_to_what_the_role_may_use(stack, ui):
+def test_notices_link_only_to_what_the_role_may_use(own_ui):
+    stack, ui = own_ui.stack, own_ui
+    plant(stack, 30, days_ago=8, batch=HOSTILE)
+    plant(stack, 30, days_ago=3, profile="letters", batch=None)
     first = plant(stack, 2, batch="stuck", escalates=0, profile="stuck")
     sql(
         stack,
@@ -237,7 +248,8 @@ def test_notices_link_only_to_what_the_role_may_use(stack, ui):
     )
 
 
-def test_each_alert_says_what_to_do_and_those_for_engineers_come_last(stack, ui):
+def test_each_alert_says_what_to_do_and_those_for_engineers_come_last(own_ui):
+    stack, ui = own_ui.stack, own_ui
     plant(stack, 300, days_ago=7, profile="drifting")
     plant(stack, 300, profile="drifting", price=2, severity=4)
     page = ui.person("ana").get("/dashboard?profile=drifting")

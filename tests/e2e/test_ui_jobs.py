@@ -11,7 +11,8 @@ import urllib.parse
 import pytest
 from golden import golden, without_numbers
 from planted import end_reviews, plant
-from stack import own_config, wait_until
+from reviews import wait_settled
+from stack import Stack, own_config, wait_until
 from ui import WebUI, run_jobs
 
 PROFILE = """
@@ -64,6 +65,7 @@ def olga(ui):
 
 @pytest.fixture(scope="module")
 def numbers(stack, ui):
+    """Jobs that no test changes. Other jobs have other names."""
     names = ["Baker", "Cole", "Diaz", "Egan", "Ford"]
     found = run_jobs(
         stack,
@@ -96,9 +98,12 @@ def rows_of(text):
     return list(csv.DictReader(io.StringIO(text.removeprefix("\ufeff"), newline="")))
 
 
-def test_an_empty_database(olga):
-    golden(olga.get("/jobs").text_of(".lead"))
-    assert rows_of(olga.get("/jobs.csv").html) == rows_of(olga.get("/jobs-missing.csv").html) == []
+def test_an_empty_database(own_stack):
+    with WebUI(own_stack, operators=["olga"]) as ui:
+        olga = ui.person("olga")
+        golden(olga.get("/jobs").text_of(".lead"))
+        for path in ("/jobs.csv", "/jobs-missing.csv"):
+            assert rows_of(olga.get(path).html) == []
 
 
 def test_reviewers_are_refused(ui):
@@ -215,57 +220,90 @@ def test_the_download_is_the_export_and_the_other_rows_are_a_second_file(stack, 
     assert held["customer"] == "Gray" and "text" not in held
 
 
-def test_a_comparison_has_both_drafts_and_no_private_value(stack, olga, numbers):
-    stack.draftmill("eval", "--baseline", "jan", "--profile", "invoice", check=False)
-    wait_until(
-        lambda: stack.sql(
-            "SELECT count(*) = 5 FROM draftmill.v_evaluation_pair WHERE left_out IS NULL"
-        )[0][0]
-    )
-    page = olga.get("/compare.csv?name=eval:1")
+def evaluate(stack, baseline, *jobs):
+    """Runs the jobs and then an evaluation of them, whose name it returns."""
+    run_jobs(stack, baseline, *jobs)
+    stack.draftmill("eval", "--baseline", baseline, "--profile", "invoice", check=False)
+    ((name,),) = stack.sql("SELECT batch FROM draftmill.evaluation WHERE baseline = %s", [baseline])
+    pairs = "SELECT FROM draftmill.v_evaluation_pair WHERE batch = %s AND left_out IS NULL"
+    wait_until(lambda: len(stack.sql(pairs, [name])) == len(jobs))
+    return name
+
+
+def erase(stack, subject):
+    stack.sql("SELECT draftmill.erase(%s)", [subject])
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.erased_output"), what="the withdrawal")
+
+
+def test_a_comparison_has_both_drafts_and_no_private_value(stack, olga):
+    name = evaluate(stack, "mar", job("Hale", manager="Reyes"), job("Ito", "stubborn"), job("Jain"))
+    page = olga.get(f"/compare.csv?name={name}")
     rows = rows_of(page.html)
-    assert len(rows) == 5 and all(row["baseline_text"] and row["candidate_text"] for row in rows)
-    assert "tidewater" not in page.html and "Quinlan" not in page.html
-    assert olga.get("/compare.csv?name=jan").status == olga.get("/compare.csv").status == 404
+    assert len(rows) == 3 and all(row["baseline_text"] and row["candidate_text"] for row in rows)
+    assert "tidewater" not in page.html and "Reyes" not in page.html
+    assert olga.get("/compare.csv?name=mar").status == olga.get("/compare.csv").status == 404
 
 
-def test_erasure_clears_the_index(stack, olga, numbers):
+def test_erasure_clears_the_index(stack, olga):
+    evaluate(stack, "apr", job("Kerr"), job("Lund"))
+    wait_settled(stack)
     named = (
-        "SELECT count(*) FROM unnest('{ford@tidewater.com, ford}'::text[]) n,"
+        "SELECT count(*) FROM unnest('{kerr@tidewater.com, kerr}'::text[]) n,"
         " draftmill.jobs_named(n)"
     )
     assert stack.sql(named) == [(4,)]  # with its evaluation job
-    stack.sql("SELECT draftmill.erase('subject-Ford')")
-    assert stack.sql(named) == [(0,)] and not find(olga, q="Ford") + find(olga, q="subject-Ford")
+    erase(stack, "subject-Kerr")
+    assert stack.sql(named) == [(0,)] and not find(olga, q="Kerr") + find(olga, q="subject-Kerr")
     stack.sql("ANALYZE")
     assert not stack.sql(
         "SELECT FROM pg_stats s WHERE schemaname = 'draftmill' AND s::text ILIKE '%%tidewater%%'"
     )
 
 
-def test_only_intact_released_outputs_have_a_text(stack, olga, numbers):
-    stack.draftmill("withdraw", str(numbers["Cole"]), "--note", "paid")
-    stack.sql("UPDATE draftmill.job SET contacts = 'Mallory' WHERE job_no = %s", [numbers["Egan"]])
-    rows = rows_of(olga.get("/jobs.csv?batch=jan").html)
-    assert [row["customer"] for row in rows] == ["Baker"]
-    rows = rows_of(olga.get("/jobs-missing.csv?batch=jan").html)
+def test_only_intact_released_outputs_have_a_text(stack, olga):
+    jobs = [*map(job, ("Moss", "Nagy", "Ortiz", "Pike")), job("Roth", "stubborn")]
+    _, withdrawn, altered, erased, _ = run_jobs(stack, "may", *jobs)
+    wait_settled(stack)
+    earlier = find(olga, status="withdrawn")
+    stack.draftmill("withdraw", str(withdrawn), "--note", "paid")
+    stack.sql("UPDATE draftmill.job SET contacts = 'Mallory' WHERE job_no = %s", [altered])
+    erase(stack, "subject-Pike")
+    rows = rows_of(olga.get("/jobs.csv?batch=may").html)
+    assert [row["customer"] for row in rows] == ["Moss"]
+    rows = rows_of(olga.get("/jobs-missing.csv?batch=may").html)
     assert len(rows) == 4 and {"altered", "erased"} < {row["reason"] for row in rows}
-    assert find(olga, status="withdrawn") == [numbers["Ford"], numbers["Cole"]]
+    assert find(olga, status="withdrawn") == sorted([*earlier, withdrawn, erased], reverse=True)
 
 
 @pytest.fixture(scope="module")
-def planted(stack, numbers):
-    """More jobs than one page counts. The rare values are among the oldest."""
-    first = plant(stack, 30, batch="old", category="rare", cap="timeout", capped=0.5, high_stakes=3)
-    end_reviews(stack, first, 2, "reject")
-    end_reviews(stack, first, 1, "expired")
-    end_reviews(stack, first, 1, "approve")
-    stack.sql(
-        "SELECT draftmill.release_output(job_no) FROM draftmill.review_end WHERE reason = 'approve'"
-    )
-    stack.sql("UPDATE draftmill.job SET language = 'fr' WHERE job_no = %s", [first])
-    plant(stack, 6000, batch="large", failed=0.02)
-    stack.sql("ANALYZE")
+def planted():
+    """A web UI with more jobs than one page counts. The rare values are among the oldest. It has no
+    worker, whose job numbers would collide with the planted ones."""
+    with Stack() as stack:
+        stack.create_database()
+        first = plant(
+            stack, 30, batch="old", category="rare", cap="timeout", capped=0.5, high_stakes=3
+        )
+        end_reviews(stack, first, 2, "reject")
+        end_reviews(stack, first, 1, "expired")
+        end_reviews(stack, first, 1, "approve")
+        stack.sql(
+            "SELECT draftmill.release_output(job_no) FROM draftmill.review_end "
+            "WHERE reason = 'approve'"
+        )
+        stack.sql("UPDATE draftmill.job SET language = 'fr' WHERE job_no = %s", [first])
+        stack.sql("SELECT draftmill.hold_batch('held', 'Maya')")
+        held = plant(stack, 1, batch="held", escalates=0)
+        stack.sql(
+            """UPDATE draftmill.job SET held = true WHERE job_no = %(held)s;
+            DELETE FROM draftmill.release WHERE job_no = %(held)s;
+            INSERT INTO draftmill.output_queue VALUES (%(held)s, 'held')""",
+            {"held": held},
+        )
+        plant(stack, 6000, batch="large", failed=0.02)
+        stack.sql("ANALYZE")
+        with WebUI(stack, operators=["olga"]) as started:
+            yield started
 
 
 @pytest.mark.parametrize(
@@ -311,7 +349,8 @@ def planted(stack, numbers):
         ),
     ],
 )
-def test_paging_visits_each_match_once(stack, olga, planted, filter, condition):
+def test_paging_visits_each_match_once(planted, filter, condition):
+    stack, olga = planted.stack, planted.person("olga")
     expected = [
         number
         for number, in stack.sql(
@@ -329,7 +368,8 @@ def test_paging_visits_each_match_once(stack, olga, planted, filter, condition):
     ) == len(expected)
 
 
-def test_previous_pages_and_a_capped_count(olga, planted):
+def test_previous_pages_and_a_capped_count(planted):
+    olga = planted.person("olga")
     first = olga.get("/jobs")
     second = olga.get(link(first, "next"))
     third = olga.get(link(second, "next"))
@@ -339,9 +379,19 @@ def test_previous_pages_and_a_capped_count(olga, planted):
     assert olga.get(link(second, "prev")).text == first.text
 
 
-def test_a_download_that_fails_midway_is_broken(stack, olga, planted):
-    stack.sql(
-        "ALTER FUNCTION draftmill.output_is_intact RENAME TO original; "
+@pytest.fixture
+def without_output_is_intact(planted):
+    planted.stack.sql("ALTER FUNCTION draftmill.output_is_intact RENAME TO original")
+    yield
+    planted.stack.sql(
+        "DROP FUNCTION IF EXISTS draftmill.output_is_intact; "
+        "ALTER FUNCTION draftmill.original RENAME TO output_is_intact"
+    )
+
+
+def test_a_download_that_fails_midway_is_broken(planted, without_output_is_intact):
+    olga = planted.person("olga")
+    planted.stack.sql(
         "CREATE FUNCTION draftmill.output_is_intact(n bigint) RETURNS boolean LANGUAGE sql "
         "STABLE SECURITY DEFINER RETURN 1 / (n - (SELECT job_no FROM draftmill.v_output "
         "WHERE batch = 'large' ORDER BY ready_at DESC NULLS LAST, job_no DESC LIMIT 1)) < 2; "
@@ -353,8 +403,8 @@ def test_a_download_that_fails_midway_is_broken(stack, olga, planted):
         assert broken.value.partial.endswith(b"This file is incomplete. Download it again.\r\n")
 
 
-def test_a_download_that_cannot_start_gets_the_error_page(stack, olga, planted):
-    stack.sql("DROP FUNCTION draftmill.output_is_intact")
+def test_a_download_that_cannot_start_gets_the_error_page(planted, without_output_is_intact):
+    olga = planted.person("olga")
     for _ in range(5):  # as above
         page = olga.get("/jobs.csv?batch=large&status=released")
         assert page.status == 503

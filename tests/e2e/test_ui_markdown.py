@@ -431,9 +431,10 @@ def test_a_comparison_is_rendered(stack, ui, browser, reports):
     audit(tab)
 
 
-def test_an_unfinished_job_shows_its_lists(stack, ui):
+def test_an_unfinished_job_shows_its_lists(stack, ui, request):
     stack.model.control(latency_ms=HELD_MS)
-    send(stack, job("unfinished", **JOB))
+    request.addfinalizer(lambda: stack.model.control(latency_ms=-1))
+    send(stack, job("unfinished", stakes="high", **JOB))  # so that it never joins the daily sample
     ((number,),) = wait_until(
         lambda: stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'unfinished'")
     )

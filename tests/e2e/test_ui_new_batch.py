@@ -11,6 +11,7 @@ import socket
 
 import pytest
 from golden import golden, without_numbers
+from jobs import ends
 from stack import PATIENCE_S, free_port, wait_until
 from ui import SECRET, WebUI, email, run_jobs
 
@@ -52,6 +53,15 @@ def olga(ui):
 
 def preview(person, content, **fields):
     return person.follow(person.upload(content, **{"profile": PROFILE, **fields}))
+
+
+@pytest.fixture(scope="module")
+def history(stack, ui, worker):
+    """Finished jobs of the profile, from which a preview estimates the cost."""
+    olga = ui.person("olga")
+    page = preview(olga, rows("history", 3), name="history")
+    assert olga.post("/new-batch/start", page, budget="7").status == 303
+    wait_until(lambda: len(ends(stack, "history-")) == 3)
 
 
 def counts(page):
@@ -135,12 +145,7 @@ def test_a_file_becomes_a_held_batch(stack, worker, olga):
     golden(alert(olga.upload(rows("may", 4), profile=PROFILE, name="may")))
 
 
-def test_the_preview_offers_the_batch_api(stack, worker, olga):
-    wait_until(
-        lambda: stack.sql(
-            "SELECT FROM draftmill.outcome WHERE cost_micro_usd > 0 AND outcome <> 'failed'"
-        )
-    )
+def test_the_preview_offers_the_batch_api(stack, history, olga):
     page = preview(olga, rows("slow", 1), name="slow")
     golden(without_numbers(page.texts_of(".choice")[-1]))
     page = olga.post("/new-batch/start", page, budget="none", batch_api="on")
@@ -154,7 +159,7 @@ def test_the_preview_offers_the_batch_api(stack, worker, olga):
     stack.sql("SELECT draftmill.change_batch('slow', 'canceled', null, 'olga')")
 
 
-def test_a_budget_that_forces_many_rounds_is_refused_with_an_amount(stack, worker, olga):
+def test_a_budget_that_forces_many_rounds_is_refused_with_an_amount(stack, history, olga):
     page = preview(olga, rows("rounds", 40), name="rounds")
     page = olga.post("/new-batch/start", page, budget="0.2", batch_api="on")
     assert page.status == 422
@@ -166,12 +171,7 @@ def test_a_budget_that_forces_many_rounds_is_refused_with_an_amount(stack, worke
     stack.sql("SELECT draftmill.change_batch('rounds', 'canceled', null, 'olga')")
 
 
-def test_a_small_budget_needs_a_second_click(stack, worker, olga):
-    wait_until(
-        lambda: stack.sql(
-            "SELECT FROM draftmill.outcome WHERE cost_micro_usd > 0 AND outcome <> 'failed'"
-        )
-    )
+def test_a_small_budget_needs_a_second_click(stack, history, olga):
     page = preview(olga, rows("small", 1000), name="small")
     assert (
         counts(page) == [1000, 1000, 0, 0] and len(page.texts_of(".big")) == 6

@@ -2,6 +2,7 @@
 
 The tests share the batches that the fixtures create. They find the pages by following links, so a
 new page is checked as soon as another one links to it."""
+import contextlib
 import csv
 import io
 import json
@@ -122,12 +123,24 @@ class Lead:
                 yield link
 
 
-@pytest.fixture(scope="module")
-def ui(stack):
+@contextlib.contextmanager
+def ui_with_worker(stack):
     avoid_midnight()
     set_undo_seconds(stack, 0)
     stack.start_worker()
     with WebUI(stack, operators=["olga", "mallory"]) as started:
+        yield started
+
+
+@pytest.fixture(scope="module")
+def ui(stack):
+    with ui_with_worker(stack) as started:
+        yield started
+
+
+@pytest.fixture
+def own_ui(own_stack):
+    with ui_with_worker(own_stack) as started:
         yield started
 
 
@@ -231,14 +244,17 @@ def test_an_evaluation_starts_from_the_batch_page(stack, evaluation):
     assert stack.sql("SELECT baseline, profile FROM draftmill.evaluation") == [("may", PROFILE)]
 
 
-def test_a_rerun_starts_from_the_batch_page(stack, ui, browser, downloaded):
-    n_reviews = len(jobs_in(stack, "may", "needs_review"))
+def test_a_rerun_starts_from_the_batch_page(stack, ui, browser):
     olga = Lead(ui, browser, "olga")
-    olga.open_batch("may")
+    olga.preview("july", "july.csv", invoices(2, "july-"))
+    olga.start_held(2)
+    wait_finished(stack, "july", 2)
+    n_reviews = len(jobs_in(stack, "july", "needs_review"))
+    olga.open_batch("july")
     olga.unfold("/rerun")
     olga.submit("/rerun")
-    wait_finished(stack, "may", 6 + n_reviews)
-    assert stack.sql("SELECT count(*) FROM draftmill.replacement") == [(n_reviews,)]
+    wait_finished(stack, "july", 2 + n_reviews)
+    assert n_reviews and stack.sql("SELECT count(*) FROM draftmill.replacement") == [(n_reviews,)]
 
 
 def test_axe_finds_nothing_on_any_page(stack, ui, browser, evaluation):
@@ -290,7 +306,9 @@ def test_axe_finds_nothing_on_any_page(stack, ui, browser, evaluation):
     assert not found, "\n".join(map(str, sorted(found, key=str)))
 
 
-def test_the_injection_corpus_runs_no_script_on_any_page(stack, ui, browser):
+def test_the_injection_corpus_runs_no_script_on_any_page(own_ui, browser):
+    """Its batch must stay out of the pages that the other tests crawl."""
+    stack, ui = own_ui.stack, own_ui
     with open(f"{ROOT}/tests/data/injection/payloads.jsonl", encoding="utf-8") as file:
         corpus = " ".join(json.loads(line)["text"].replace("\0", "") for line in list(file)[1:])
     texts = [f"{MARKUP} {corpus[at:at + 9000]}." for at in range(0, len(corpus), 9000)]
