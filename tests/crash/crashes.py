@@ -15,6 +15,7 @@ def crash_stack(proxied=None, **settings):
     Connections whose application_name is `proxied` go through the proxy.
     """
     with Stack() as stack:
+        stack.n_lost = 0  # see assert_consistent()
         stack.config = own_config(stack.folder)
         widen_caps(stack.config)
         stack.settings.update(
@@ -84,17 +85,19 @@ def assert_ends(stack, jobs):
 def assert_consistent(stack, jobs, lost):
     """Checks that no job is lost or duplicated, and verifies and returns the audit trail.
 
-    `lost` is the maximum number of model responses that may be lost since the stack started.
+    `lost` is the maximum number of model responses that may have been lost since the last call
+    with this stack, so that each test has a bound of its own.
     """
     assert_ends(stack, jobs)
-    trail = verify.everything(stack, lost=lost > 0)
+    trail = verify.everything(stack, lost=stack.n_lost + lost > 0)
+    n_lost, stack.n_lost = trail.n_lost - stack.n_lost, trail.n_lost
     n_intents = sum(sum(verify.intents(trail, one["job_no"])[0].values()) for one in trail.jobs)
     n_requests = stack.model.stats()["requests"] - stack.model.stats()["probes"]
     print(
-        f"{trail.n_lost} responses lost, {lost} allowed; {n_requests} requests for"
+        f"{n_lost} responses lost, {lost} allowed; {n_requests} requests for"
         f" {n_intents} intents; {n_inputs(stack, 'resumed')} times resumed"
     )
-    assert trail.n_lost <= lost and n_requests <= n_intents
+    assert n_lost <= lost and n_requests <= n_intents
     stack.consume("draftmill.jobs")  # asserts that the broker has kept all of it
     return trail
 

@@ -15,7 +15,7 @@ from batch_sim import (
     BatchSim,
     Plan,
 )
-from crashes import assert_ends, seeded
+from crashes import assert_ends, end, seeded
 from jobs import ends, send
 
 # A request that only reads has a single edge.
@@ -31,7 +31,8 @@ PAGE_ROWS = 200  # as in src/worker/batch/collector.c
 
 @pytest.fixture(scope="module")
 def shared_rig(stack):
-    """Stores the jobs of most tests first, because reading Kafka resumes slowly after each kill."""
+    """Stores the jobs of most tests first, because reading Kafka resumes slowly after each kill.
+    Each test begins and ends with one worker. The whole audit trail is verified at the end."""
     with BatchSim(stack.model.url) as sim:
         rig = Rig(stack, sim)
         stack.start_worker()
@@ -51,6 +52,11 @@ def shared_rig(stack):
             rig.wait_calls(batch, 3)
             rig.sql("SELECT change_batch(%s, new_budget => 1000000)", batch)
         yield rig
+        sim.reset()
+        rig.until(  # for the tests that were not selected
+            lambda: all(rig.is_done(batch, three(batch)) for batch in batches), "all jobs", batches
+        )
+        rig.verify()
 
 
 @pytest.fixture
@@ -198,7 +204,5 @@ def test_random_kills_of_two_workers_among_faults(rig):
         assert_ends(stack, jobs[batch])
         print(batch, f"${budget}", rig.failures(batch), rig.transports(batch))
         rig.check(batch, budget_usd=budget)
-
-
-def test_everything_verifies(rig):
-    rig.verify()
+    end(*workers)
+    stack.start_worker()

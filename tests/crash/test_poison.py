@@ -34,7 +34,7 @@ def test_a_job_that_crashes_three_times_fails_alone(stack, place):
         [bad["id"]],
     )
     assert last == ("stopped", "finish failed poison", None)
-    assert_consistent(stack, others, lost=20)
+    assert_consistent(stack, others, lost=3 * len(batch))
 
 
 def test_a_job_that_crashes_its_first_step_is_a_dead_letter(stack):
@@ -56,7 +56,7 @@ def test_a_job_that_crashes_its_first_step_is_a_dead_letter(stack):
     wait_all_ended(stack, others)
     end(worker)
     assert bad["id"] not in ends(stack)
-    assert_consistent(stack, others, lost=20)
+    assert_consistent(stack, others, lost=3 * len(batch))
 
 
 def test_kills_during_slow_calls_poison_no_job(stack):
@@ -81,4 +81,4 @@ def test_kills_during_slow_calls_poison_no_job(stack):
         if crash[0]
         in {str(n) for (n,) in stack.sql("SELECT job_no FROM draftmill.job WHERE id LIKE 'slow-%'")}
     ]
-    assert_consistent(stack, batch, lost=5 * len(batch) + 20)
+    assert_consistent(stack, batch, lost=5 * len(batch))

@@ -73,7 +73,7 @@ def test_those_who_inherit_a_killed_workers_sessions_keep_them(stack, way, reque
             assert cursor.fetchall() == [(pid,)]
     assert not events(successor, "coordinator_down") and not events(successor, "coordinator_error")
     end(successor)
-    assert_consistent(stack, batch, lost=6 * N_JOBS)
+    assert_consistent(stack, batch, lost=N_JOBS)
 
 
 def test_a_worker_that_hangs_in_a_commit_is_terminated_and_fenced(stack, way, request):
@@ -98,4 +98,4 @@ def test_a_worker_that_hangs_in_a_commit_is_terminated_and_fenced(stack, way, re
     stopped.sigcont()
     assert stopped.wait() == 75
     end(successor)
-    assert_consistent(stack, batch, lost=6 * N_JOBS)
+    assert_consistent(stack, batch, lost=N_JOBS)

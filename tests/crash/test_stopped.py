@@ -94,7 +94,7 @@ def test_waking_while_a_successor_runs_the_jobs(stack):
     wait_all_ended(stack, batch)
     assert written_by(stack, stopped) == before
     end(other)
-    assert_consistent(stack, batch, lost=2 * CONCURRENCY)
+    assert_consistent(stack, batch, lost=CONCURRENCY)
 
 
 def test_waking_without_a_successor(stack):
@@ -106,7 +106,7 @@ def test_waking_without_a_successor(stack):
     other = start(stack, concurrency=100)
     wait_all_ended(stack, batch)
     end(other)
-    assert_consistent(stack, batch, lost=3 * CONCURRENCY)
+    assert_consistent(stack, batch, lost=CONCURRENCY)
 
 
 def test_a_pause_shorter_than_the_lease_is_harmless(stack):
@@ -120,4 +120,4 @@ def test_a_pause_shorter_than_the_lease_is_harmless(stack):
         "SELECT 1 FROM draftmill.step JOIN draftmill.job USING (job_no) "
         "WHERE starts_with(id, 'short-') AND input = 'resumed'"
     )
-    assert_consistent(stack, batch, lost=3 * CONCURRENCY)
+    assert_consistent(stack, batch, lost=0)
