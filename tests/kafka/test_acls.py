@@ -86,7 +86,8 @@ def test_an_event_that_may_not_be_written_waits_for_the_right(stack, env, withou
         )
     )
     assert "TOPIC_AUTHORIZATION_FAILED" in worker.log()
-    assert ends(stack, "waits") and not stack.consume("draftmill.results")
+    assert ends(stack, "waits")
+    assert b"waits" not in {record.key for record in stack.consume("draftmill.results")}
     stack.broker.change_acls("--add", ["Write"], ["--topic", "draftmill.results"])
     wait_ended(stack, "waits")
     assert worker.terminate() == 0

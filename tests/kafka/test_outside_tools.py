@@ -50,7 +50,8 @@ def change(id, name, status="overdue"):
     ).encode()
 
 
-def test_an_overdue_invoice_becomes_one_email(stack):
+def test_an_overdue_invoice_becomes_one_email(own_stack):
+    stack = own_stack
     avoid_midnight()
     stack.config = own_config(stack.folder)
     replace_in(

@@ -6,7 +6,7 @@ import time
 import pytest
 import stack as stacks
 from access import NEWER, SYSTEM, problems, shown
-from jobs import events, job, send, wait_ended
+from jobs import drain, events, job, send, wait_ended
 from patience import wait_until
 from stack import HELD_MS
 
@@ -81,7 +81,9 @@ def test_a_full_worker_with_an_idle_producer_outlives_its_token_and_a_failed_ren
     assert TOKEN_START not in worker.log()
 
 
-def test_commands_share_one_token_among_their_clients(stack, login, tmp_path):
+def test_commands_share_one_token_among_their_clients(stack, login, tmp_path, program):
+    send(stack, job(f"verified-{shown(program)}"))  # `verify` fails on an empty audit trail
+    drain(stack)
     env = login(900, "object")
     assert problems(stack, env) == []
     assert len(expiries(tmp_path)) == 1

@@ -8,7 +8,7 @@ import time
 import confluent_kafka
 import pytest
 import verify
-from jobs import drain, ends, events, job, send, wait_ended
+from jobs import count, drain, ends, events, job, send, wait_ended
 from stack import PATIENCE_S, RECORD_BYTES_MAX, wait_until
 
 PASSED = ("passed", "no_issues")
@@ -51,6 +51,7 @@ def test_topics_exist_once_reported_as_created(stack):
 
 
 def test_submit_to_a_missing_topic_suggests_creating_it(stack):
+    n_expected = count(stack, "expected_job")
     done = stack.draftmill(
         "submit",
         "--config",
@@ -65,7 +66,7 @@ def test_submit_to_a_missing_topic_suggests_creating_it(stack):
     )
     assert done.returncode == 75
     assert "draftmill.nowhere" in done.stderr and "`draftmill topics --create`" in done.stderr
-    assert not stack.sql("SELECT FROM draftmill.expected_job")
+    assert count(stack, "expected_job") == n_expected
 
 
 # --- recreated

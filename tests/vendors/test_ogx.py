@@ -73,8 +73,9 @@ class Ogx(Process):
             return False
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def stack():
+    """One for each test, because each compares the whole audit trail with the model's ledger."""
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP)
         stack.create_database()
@@ -83,9 +84,9 @@ def stack():
         yield stack
 
 
-@pytest.fixture(scope="module")
-def ogx(stack, tmp_path_factory):
-    server = Ogx(tmp_path_factory.mktemp("ogx"), stack.model)
+@pytest.fixture
+def ogx(stack, tmp_path):
+    server = Ogx(tmp_path, stack.model)
     try:
         wait_until(
             server.is_ready, every_s=0.2, what=lambda: f"ogx to start:\n{server.log()[-3000:]}"
