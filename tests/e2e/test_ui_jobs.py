@@ -391,10 +391,13 @@ def without_output_is_intact(planted):
 
 def test_a_download_that_fails_midway_is_broken(planted, without_output_is_intact):
     olga = planted.person("olga")
+    ((last,),) = planted.stack.sql(
+        "SELECT job_no FROM draftmill.v_output WHERE batch = 'large' "
+        "ORDER BY ready_at DESC NULLS LAST, job_no DESC LIMIT 1"
+    )
     planted.stack.sql(
         "CREATE FUNCTION draftmill.output_is_intact(n bigint) RETURNS boolean LANGUAGE sql "
-        "STABLE SECURITY DEFINER RETURN 1 / (n - (SELECT job_no FROM draftmill.v_output "
-        "WHERE batch = 'large' ORDER BY ready_at DESC NULLS LAST, job_no DESC LIMIT 1)) < 2; "
+        f"STABLE RETURN 1 / (n - {last}) < 2; "
         "GRANT EXECUTE ON FUNCTION draftmill.output_is_intact TO PUBLIC"
     )
     for _ in range(5):  # more than may run at once, so each must give its connection back
