@@ -53,6 +53,7 @@ _texts = []  # what it has passed to golden()
 
 
 def normalize(text):
+    text = without_progress(text)
     for pattern, replacement in VARYING:
         text = re.sub(pattern, replacement, text)
     return "\n".join(line.rstrip() for line in text.strip("\n").split("\n")).rstrip()
