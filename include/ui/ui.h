@@ -18,6 +18,7 @@ struct ui;
 struct ui_setup {
 	const struct settings *settings;  /* for the logins, the operators and the profile files */
 	const char *listen, *socket_path; /* see base/server/http_server.h */
+	bool is_published;		  /* see ui/access.c; `listen` may then be any address */
 	const char *name;
 	const char *name_header;
 	struct str secret;	     /* optional */

@@ -45,11 +45,13 @@ static void read_setup(struct invocation *cmd, struct ui_setup *setup)
 {
 	const char *secret_file = command_value(cmd, "secret-file");
 	const char *token_file = command_value(cmd, "token-file");
+	const char *published = command_value(cmd, "published");
 
 	*setup = (struct ui_setup){
 		.settings = &cmd->settings,
 		.listen = command_value(cmd, "listen"),
 		.socket_path = command_value(cmd, "socket"),
+		.is_published = published != NULL,
 		.name = command_value(cmd, "as"),
 		.name_header = command_value(cmd, "name-header"),
 		.origin = command_value(cmd, "origin"),
@@ -57,6 +59,8 @@ static void read_setup(struct invocation *cmd, struct ui_setup *setup)
 	pass_settings(cmd, setup);
 	if (setup->listen && setup->socket_path)
 		command_die(cmd, EXIT_CONFIG, "use either --listen or --socket, not both");
+	if (setup->listen && published)
+		command_die(cmd, EXIT_CONFIG, "use either --listen or --published, not both");
 	if (setup->name && setup->name_header)
 		command_die(cmd, EXIT_CONFIG, "use either --as or --name-header, not both");
 
@@ -70,6 +74,8 @@ static void read_setup(struct invocation *cmd, struct ui_setup *setup)
 	const struct passwd *account = getpwuid(geteuid());
 	if (!has_proxy && !setup->name && account)
 		setup->name = arena_str(cmd->a, str_c(account->pw_name)).p;
+	if (published)
+		setup->listen = arena_printf(cmd->a, "0.0.0.0:%s", published).p;
 	if (!setup->listen)
 		setup->listen = "127.0.0.1:8640";
 	if (!setup->name_header)
@@ -111,6 +117,7 @@ static const struct option options[] = {
 	{"as", "NAME", "reviewer name (default: your user name)"},
 	{"listen", "IP:PORT", "loopback address to listen on (default: 127.0.0.1:8640)"},
 	{"token-file", "FILE", "file with a token that the browser must present"},
+	{"published", "PORT", "in a container: listen on this port of all interfaces"},
 	{"socket", "PATH", "proxy: listen on this Unix socket"},
 	{"secret-file", "FILE", "proxy: file with the secret sent in X-Draftmill-Secret"},
 	{"name-header", "NAME", "proxy: reviewer name header (default: X-Reviewer)"},

@@ -3,8 +3,9 @@
  *
  * In single-user mode, the web UI serves only the local user who started it, and only under a
  * loopback host name. With a login token, the browser also needs the cookie that it gets for that
- * token. Behind a proxy, the web UI trusts the proxy's header. Every POST needs the web UI's own
- * Origin and a CSRF token.
+ * token. A container's published port hides the client's user, so there the token is required.
+ * Behind a proxy, the web UI trusts the proxy's header. Every POST needs the web UI's own Origin
+ * and a CSRF token.
  */
 #include "access.h"
 
@@ -69,6 +70,8 @@ enum status access_check_setup(const struct ui_setup *setup, struct err *err)
 	if (!setup->name && !setup->socket_path && !setup->secret.p)
 		return err_set(err, ST_INVALID,
 			       "set --as NAME, or --socket or --secret-file behind a proxy");
+	if (setup->is_published && !setup->login_token.p)
+		return err_set(err, ST_INVALID, "--published needs --token-file");
 	if (setup->name && !is_name(str_c(setup->name)))
 		return err_set(err, ST_INVALID,
 			       "--as: expected a name of 1 to %d bytes on one line",
@@ -145,7 +148,7 @@ const char *access_denial(const struct ui_setup *setup, struct http_exchange *x)
 		if (http_exchange_header(x, "X-Forwarded-For").p ||
 		    http_exchange_header(x, "Forwarded").p)
 			return "Behind a proxy, start the web UI with --socket or --secret-file.";
-		if (!is_own_user(http_exchange_peer_user(x)))
+		if (!setup->is_published && !is_own_user(http_exchange_peer_user(x)))
 			return "This web UI serves only the user who started it.";
 	}
 	if (strcmp(x->method, "POST") == 0 && !has_own_origin(setup, x))

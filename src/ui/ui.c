@@ -185,6 +185,7 @@ static enum status start(struct ui *ui, struct err *err)
 {
 	const struct http_server_setup server = {
 		.listen = ui->setup.listen,
+		.allows_remote = ui->setup.is_published,
 		.socket_path = ui->setup.socket_path,
 		.headers = headers,
 		.admit = admit,
@@ -247,6 +248,9 @@ const char *ui_address(const struct ui *ui)
 
 	if (!token.p)
 		return address;
+	if (ui->setup.is_published)
+		address =
+			arena_printf(ui->a, "http://127.0.0.1:%d/", http_server_port(ui->server)).p;
 	return arena_printf(ui->a, "%s?token=%s", address, text_percent_encode(ui->a, token, "").p)
 		.p;
 }

@@ -67,6 +67,8 @@ def status_of(address, *headers):
         ("draftmill_reviewer", ["--token-file", "token", "--socket", "socket"]),
         ("draftmill_reviewer", ["--as", " "]),
         ("draftmill_reviewer", ["--as", "ana", "--origin", "https://ui.example/"]),
+        ("draftmill_reviewer", ["--published", "0"]),
+        ("draftmill_reviewer", ["--published", "0", "--listen", "127.0.0.1:0"]),
     ],
 )
 def test_an_unsafe_setup_does_not_start(stack, role, words):
