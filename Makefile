@@ -109,7 +109,8 @@ fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call helpers,
 .PHONY: all test test-all test-external test-e2e test-alone test-fuzz test-kafka test-model \
 	test-vendors test-debian \
 	golden check bench bench-quality coverage demo format install deb test-package clean help lint \
-	tools unit trace property corpus smoke fuzz e2e crash kafka vendors debian FORCE
+	tools unit trace property corpus smoke fuzz e2e crash kafka vendors debian FORCE \
+	requirements
 .DELETE_ON_ERROR:
 ifneq ($(filter clean,$(MAKECMDGOALS)),)
 .NOTPARALLEL: # for `make clean all`
@@ -354,6 +355,12 @@ $(call embedder,db/schema.c): sql/after_routines.sql $(wildcard sql/migrations/*
 $(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh
 $(call embedder,admin/output_file.c): src/admin/output_page.css
 $(call embedder,db/snapshot.c): sql/invariants.sql
+
+# Before the first file is compiled, this names everything that is missing or too old.
+$(BUILD)/flags $T/flags $(BUILD)/link-flags: | requirements
+requirements:
+	$(Q)CC=$(call quote,$(CC)) PKG_CONFIG=$(call quote,$(PKG_CONFIG)) \
+		scripts/support/find-missing cc pkg-config glibc $(PACKAGES)
 
 # These files record the command lines, so that a change of flags recompiles or relinks.
 remember = @mkdir -p $(@D); line=$(call quote,$(strip $(1))); \

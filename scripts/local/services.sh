@@ -98,15 +98,7 @@ stop_all() {
 # PostgreSQL refuses to run as root.
 database_user=$(id -un 2>/dev/null || true)
 [ "$EUID" -ne 0 ] || database_user=postgres
-
-# Prints the directory of the programs for the database in DIRECTORY, or else of the newest ones.
-postgres_programs() { # DIRECTORY
-	if [ -e "$1/data/PG_VERSION" ]; then
-		echo "/usr/lib/postgresql/$(<"$1/data/PG_VERSION")/bin"
-	else
-		printf '%s\n' /usr/lib/postgresql/*/bin/initdb | sort -V | tail -n 1 | xargs dirname
-	fi
-}
+find_postgres=$(dirname "${BASH_SOURCE[0]}")/find-postgres
 
 # `requirepeer` keeps clients from trusting another user's server at the path of a stopped one.
 conninfo_of() { # ROLE
@@ -120,7 +112,8 @@ conninfo_of() { # ROLE
 start_database() { # DIRECTORY
 	local bin in_directory=$1 as_user=
 
-	bin=$(postgres_programs "$1")
+	bin=$("$find_postgres" "$1/data") ||
+		die "$EXIT_UNAVAILABLE" "PostgreSQL 15 or later is not installed; add it to the PATH"
 	socket_directory=$(mktemp -d /tmp/draftmill.XXXXXXXX)
 	if [ "$EUID" -eq 0 ]; then
 		as_user=$database_user

@@ -90,11 +90,14 @@ def test_the_hardening_flags_suit_the_compiler_and_the_target(make, tmp_path, co
     assert guards <= set((tmp_path / "build/flags").read_text().split())
 
 
-def test_jemalloc_is_optional(make):
+def test_jemalloc_is_optional(make, tmp_path):
+    without = tmp_path / "pkg-config"
+    without.write_text('#!/bin/bash\n[[ $* != *jemalloc* ]] && exec pkg-config "$@"\n')
+    without.chmod(0o755)
     assert "-ljemalloc" in make()[1]
+    assert "-ljemalloc" not in make(PKG_CONFIG=str(without))[1]
+    assert "-ljemalloc" in make("JEMALLOC=1", PKG_CONFIG=str(without))[1]
     assert "-ljemalloc" not in make("JEMALLOC=0")[1]
-    assert "-ljemalloc" not in make(PKG_CONFIG="false")[1]
-    assert "-ljemalloc" in make("JEMALLOC=1", PKG_CONFIG="false")[1]
 
 
 def test_install_leaves_out_the_passwords_of_a_deployment(make, tmp_path):
