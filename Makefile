@@ -110,7 +110,7 @@ fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call helpers,
 	test-vendors test-debian \
 	golden check bench bench-quality coverage demo format install deb test-package clean help lint \
 	tools unit trace property corpus smoke fuzz e2e crash kafka vendors debian FORCE \
-	requirements
+	test-container container requirements
 .DELETE_ON_ERROR:
 ifneq ($(filter clean,$(MAKECMDGOALS)),)
 .NOTPARALLEL: # for `make clean all`
@@ -128,7 +128,8 @@ test-all: ## run make test and the test targets below, except test-debian
 
 # The tests against other software mostly wait. `smoke` builds the files that they share.
 test-external: smoke
-	+scripts/support/run-stages test-vendors test-package test-model --meanwhile test-kafka
+	+scripts/support/run-stages test-vendors test-package test-container test-model \
+		--meanwhile test-kafka
 
 test-e2e: ## run the remaining end-to-end tests, and the crash tests
 	scripts/install-packages
@@ -149,6 +150,11 @@ test-kafka: ## run the tests that need a real Apache Kafka broker
 test-package: deb ## install and try the package on a fresh system of this Debian release
 	$(if $(DISPOSABLE_SYSTEM),,scripts/install-packages --all)
 	+tests/run debian
+
+test-container: ## build both images with Podman, and run a batch and the compose file in them
+	scripts/install-packages --container
+	@echo "Not run: Docker's engine, Docker Desktop, Kubernetes, and other CPU architectures."
+	+tests/run container
 
 test-debian: ## run make demo, test and test-package on the other Debian release (12 or 13)
 	scripts/install-packages --all
@@ -234,7 +240,7 @@ unit:     $(UNIT)
 trace:    $(TRACE)
 property: $(PROPERTY)
 corpus fuzz: $(FUZZ)
-tools debian: $(TOOLS)
+tools debian container: $(TOOLS)
 vendors: $T/draftmill $(TOOLS)
 smoke e2e crash: $(BUILD)/draftmill $T/draftmill $(TOOLS)
 e2e: $T/draftmill-next

@@ -139,4 +139,5 @@ volumes:
   kafka:
   postgres:
   ui-socket:
-    driver_opts: {type: tmpfs, device: tmpfs, o: "uid=10001,gid=10001,mode=750"}
+    # The socket's own mode protects it. With `uid` here, Compose 1 cannot reuse Podman's volume.
+    driver_opts: {type: tmpfs, device: tmpfs, o: "mode=1777"}

@@ -19,6 +19,7 @@ has_kafka() { # DIRECTORY
 download_kafka() {
 	local lock partial=$kafka_jars.partial
 
+	! has_kafka "$kafka_jars" || return 0 # in the container, the cache cannot be written
 	mkdir -p "$kafka_cache"
 	exec {lock}>"$kafka_jars.lock"
 	flock "$lock" # another project may be downloading

@@ -150,13 +150,15 @@ new_secret() {
 }
 
 # USER is both reviewer and operator. Sets $ui_address, which includes the token. Uses the web UI's
-# usual port if it is free, so that a bookmark keeps working.
+# usual port if it is free, so that a bookmark keeps working. In a container with a network of its
+# own, scripts/container/draftmill has chosen the port.
 start_ui() { # USER TOKEN_FILE [OPTION...]
-	local port
+	local address addresses=(--listen=127.0.0.1:{8640,0})
 
+	[ -z "${PUBLISHED_PORT-}" ] || addresses=(--published="$PUBLISHED_PORT")
 	[ -s "$2" ] || (umask 077 && new_secret >"$2")
-	for port in 8640 0; do
-		start ui "$draftmill" ui --listen "127.0.0.1:$port" --token-file "$2" \
+	for address in "${addresses[@]}"; do
+		start ui "$draftmill" ui "$address" --token-file "$2" \
 			--as "$1" --database.conninfo "$(conninfo_of draftmill_reviewer)" \
 			--ui.operators "$1" --ui.operator_conninfo "$(conninfo_of draftmill_operator)" \
 			"${@:3}"

@@ -103,7 +103,7 @@ def test_jemalloc_is_optional(make, tmp_path):
 def test_install_leaves_out_the_passwords_of_a_deployment(make, tmp_path):
     (tmp_path / ".gitignore").symlink_to(f"{ROOT}/.gitignore")
     shutil.copytree(f"{ROOT}/config", tmp_path / "config")
-    for name in (".env", "users", "worker.env"):
+    for name in (".env", "ui.env", "users", "worker.env"):
         (tmp_path / "config/deploy" / name).write_text("secret")
     make("-o", "all", "install", "PROGRAM=/bin/true", "DESTDIR=root")
     installed = list((tmp_path / "root/usr/local/share/draftmill/config/deploy").iterdir())

@@ -60,7 +60,7 @@ def test_it_shows_one_edited_email_and_the_totals(environment):
     assert rows["Flagged"].strip('"') not in rows["Body"] and rows["Critic"]
     assert rows["Edit"].strip('"') in rows["Body"]
 
-    quoted = rows_of(blocks("README.md", "Quick start")[1].text)
+    quoted = rows_of(blocks("README.md", "Quick start")[-1].text)
     assert "Figures" in quoted and quoted.items() <= rows.items()
 
     outputs = outputs_of(rows)
