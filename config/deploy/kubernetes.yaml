@@ -1,4 +1,4 @@
-# draftmill workers on Kubernetes. ../manual/containers.md creates the secret and the config maps.
+# Workers and the web UI on Kubernetes. ../manual/containers.md creates the secrets and config maps.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -63,3 +63,73 @@ spec:
         - {name: state, emptyDir: {}}
         - {name: settings, configMap: {name: draftmill-settings}}
         - {name: profiles, configMap: {name: draftmill-profiles}}
+---
+# The web UI has no user accounts, so a proxy checks passwords. It is the only way to the socket.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: draftmill-ui
+spec:
+  replicas: 1 # An upload stays in one pod until its batch starts.
+  selector:
+    matchLabels: {app.kubernetes.io/name: draftmill-ui}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: draftmill-ui}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext: {fsGroup: 10001} # the group of the socket
+      containers:
+        - name: ui
+          image: registry.example.com/draftmill:0.2.0
+          command: [prlimit, --core=0, draftmill]
+          # The origin is the address that the browser shows.
+          args: [ui, --socket, /run/draftmill-ui/socket, --origin, "http://localhost:8640"]
+          envFrom: [{secretRef: {name: draftmill-ui}}]
+          resources:
+            requests: {cpu: 100m, memory: 256Mi}
+            limits: {memory: 1Gi}
+          volumeMounts:
+            - {name: socket, mountPath: /run/draftmill-ui}
+            - {name: uploads, mountPath: /tmp}
+            - {name: settings, mountPath: /etc/draftmill/draftmill.yaml, subPath: draftmill.yaml}
+            - {name: profiles, mountPath: /etc/draftmill/profiles}
+          readinessProbe:
+            exec: {command: [test, -S, /run/draftmill-ui/socket]}
+          securityContext: &restricted
+            runAsNonRoot: true
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+        - name: proxy
+          image: nginxinc/nginx-unprivileged:1.28
+          ports: [{name: http, containerPort: 8080}]
+          readinessProbe:
+            tcpSocket: {port: http}
+          resources:
+            requests: {cpu: 10m, memory: 32Mi}
+            limits: {memory: 256Mi}
+          volumeMounts:
+            - {name: socket, mountPath: /run/draftmill-ui}
+            - {name: buffers, mountPath: /tmp}
+            - {name: proxy, mountPath: /etc/nginx/conf.d}
+            - {name: users, mountPath: /etc/nginx/users, subPath: users}
+          securityContext: *restricted
+      volumes:
+        - {name: socket, emptyDir: {}}
+        - {name: uploads, emptyDir: {}}
+        - {name: buffers, emptyDir: {}}
+        - {name: settings, configMap: {name: draftmill-settings}}
+        - {name: profiles, configMap: {name: draftmill-profiles}}
+        - {name: proxy, configMap: {name: draftmill-proxy}}
+        - {name: users, secret: {secretName: draftmill-users}}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: draftmill-ui
+spec:
+  selector: {app.kubernetes.io/name: draftmill-ui}
+  ports: [{name: http, port: 8640, targetPort: http}]

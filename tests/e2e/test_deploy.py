@@ -7,6 +7,7 @@ import subprocess
 
 import pytest
 import yaml
+from manuals import blocks
 from stack import DRAFTMILL, ROOT, Process, Stack, free_port, wait_until
 
 DEPLOY = pathlib.Path(ROOT, "config/deploy")
@@ -130,9 +131,14 @@ def test_no_unit_dumps_core():
     assert units and all("\nLimitCORE=0\n" in unit.read_text() for unit in units)
 
 
+def kubernetes(kind, name):
+    objects = yaml.safe_load_all((DEPLOY / "kubernetes.yaml").read_text())
+    return next(o["spec"] for o in objects if (o["kind"], o["metadata"]["name"]) == (kind, name))
+
+
 def test_kubernetes(stack, tmp_path):
     stack.migrate()
-    pod = yaml.safe_load((DEPLOY / "kubernetes.yaml").read_text())["spec"]["template"]["spec"]
+    pod = kubernetes("Deployment", "draftmill-worker")["template"]["spec"]
     (container,) = pod["containers"]
     assert pod["terminationGracePeriodSeconds"] > DRAIN_AND_LEAVE_S
     env, port = {item["name"]: item["value"] for item in container["env"]}, str(free_port())
@@ -164,3 +170,30 @@ def test_kubernetes(stack, tmp_path):
         )
     assert resource.prlimit(worker.pid, resource.RLIMIT_CORE) == (0, 0)
     assert worker.terminate() == 0
+
+
+def test_the_web_ui_on_kubernetes(own_stack):
+    template = kubernetes("Deployment", "draftmill-ui")["template"]
+    service, nginx = kubernetes("Service", "draftmill-ui"), (DEPLOY / "nginx.conf").read_text()
+    ui, proxy = template["spec"]["containers"]
+    assert service["selector"] == template["metadata"]["labels"] and "ports" not in ui
+    ports = {port["name"]: port["containerPort"] for port in proxy["ports"]}
+    assert f"listen {ports[service['ports'][0]['targetPort']]};" in nginx
+    (shared,) = (mount for mount in ui["volumeMounts"] if mount in proxy["volumeMounts"])
+    assert f"unix:{shared['mountPath']}/socket;" in nginx
+
+    logins, commands = (block.text for block in blocks("config/manual/containers.md", "Kubernetes"))
+    needed = re.findall(
+        r"(?:(?:secretRef|configMap): {name|secretName): ([\w-]+)",
+        (DEPLOY / "kubernetes.yaml").read_text(),
+    )
+    assert set(needed) == set(re.findall(r"(?:generic|configmap) (\S+)", commands))
+
+    env = dict(line.split("=") for line in logins.replace("@db/", "@postgres/").split())
+    server = start(own_stack, "ui", [*ui["command"], *ui["args"]], env)
+    is_ready = ui["readinessProbe"]["exec"]["command"]
+    wait_until(lambda: start(own_stack, "probe", is_ready, {}).wait() == 0, what=server.log)
+    curl = ["curl", "-sf", "--unix-socket", f"{own_stack.folder}/socket", "-H", "X-Reviewer: admin"]
+    subprocess.run([*curl, "http://localhost/new-batch"], check=True)  # only for operators
+    assert resource.prlimit(server.pid, resource.RLIMIT_CORE) == (0, 0)
+    assert server.terminate() == 0
