@@ -162,7 +162,7 @@ start_ui() { # USER TOKEN_FILE [OPTION...]
 			--as "$1" --database.conninfo "$(conninfo_of draftmill_reviewer)" \
 			--ui.operators "$1" --ui.operator_conninfo "$(conninfo_of draftmill_operator)" \
 			"${@:3}"
-		wait_for_line ui 'http://[^ ]*token=.*' && ui_address=$line && return
+		wait_for_line ui 'http://[^ ]*token=[^ ]*' && ui_address=$line && return
 	done
 	fail ui
 }
