@@ -5,7 +5,7 @@ import random
 
 import verify
 from jobs import QUICK_GROUP, QUICK_MODEL, ends, events, expected_end, job, n_left
-from stack import Stack, own_config, wait_until, widen_caps
+from stack import BACKING_OFF, Stack, own_config, wait_until, widen_caps
 
 
 @contextlib.contextmanager
@@ -68,7 +68,9 @@ def all_ended(stack, jobs):
 
 
 def wait_all_ended(stack, jobs):
-    wait_until(lambda: all_ended(stack, jobs), every_s=0.1, what=f"the end of {len(jobs)} jobs")
+    wait_until(
+        lambda: all_ended(stack, jobs), every_s=BACKING_OFF, what=f"the end of {len(jobs)} jobs"
+    )
 
 
 def assert_ends(stack, jobs):

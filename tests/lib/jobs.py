@@ -6,7 +6,7 @@ import json
 import re
 import zlib
 
-from stack import Stack, wait_until
+from stack import BACKING_OFF, Stack, wait_until
 
 # The outcome of each scenario of the simulated model under the shipped profile (two refinements).
 ENDS = {
@@ -254,7 +254,7 @@ def wait_ended(stack, *ids):
         got = ends(stack)
         return not n_left(stack) and all(id in got for id in ids) and {id: got[id] for id in ids}
 
-    return wait_until(ended, every_s=0.1, what=lambda: unfinished(stack, ids))
+    return wait_until(ended, every_s=BACKING_OFF, what=lambda: unfinished(stack, ids))
 
 
 def try_totals(output):

@@ -4,13 +4,17 @@ import time
 # No test step takes this long, even on a busy machine. Use a shorter timeout only to test timing.
 PATIENCE_S = 180
 DAY_S = 24 * 3600
+# For `every_s`: the pauses grow with the wait. It suits a final state that is expensive to query,
+# because polling competes for the CPU with the work that it waits for.
+BACKING_OFF = object()
 
 
 def wait_until(condition, timeout_s=PATIENCE_S, every_s=0.05, what=None):
     """Returns the first true result of `condition`. Raises AssertionError on timeout.
 
     `what` describes the condition. If it is a function, it is called after the timeout."""
-    end = time.monotonic() + timeout_s
+    start = time.monotonic()
+    end = start + timeout_s
     while True:
         value = condition()
         if value:
@@ -18,7 +22,8 @@ def wait_until(condition, timeout_s=PATIENCE_S, every_s=0.05, what=None):
         assert (
             time.monotonic() < end
         ), f"timed out after {timeout_s} s: {what() if callable(what) else what or condition}"
-        time.sleep(every_s)
+        growing_s = min(0.1 + (time.monotonic() - start) / 5, 1)
+        time.sleep(growing_s if every_s is BACKING_OFF else every_s)
 
 
 def avoid_midnight():

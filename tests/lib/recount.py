@@ -7,6 +7,7 @@ import pytest
 
 JOBS = """
 set search_path = draftmill; set timezone = 'UTC';
+set jit = off; -- compiling this query takes 20 times as long as running it
 select to_json(x) from (
     select job_no, batch, profile, coalesce(language, '') as language, stakes, outcome, stop_reason,
         draft_no, cost_micro_usd, one_shot_passes, one_shot_micro_usd,

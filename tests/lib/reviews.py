@@ -4,7 +4,7 @@ import json
 import uuid
 
 from jobs import n_left
-from patience import wait_until
+from patience import BACKING_OFF, wait_until
 
 Answer = collections.namedtuple("Answer", "decision_id state reason detail")
 Review = collections.namedtuple("Review", "job_no draft_sha256 text fields")
@@ -86,7 +86,7 @@ def wait_settled(stack):
     wait_until(
         lambda: not stack.sql("SELECT FROM draftmill.open_review WHERE state <> 'open'")
         and not n_left(stack),
-        every_s=0.1,
+        every_s=BACKING_OFF,
         what="the end of the reviews",
     )
 

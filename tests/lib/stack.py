@@ -38,7 +38,7 @@ import urllib.request
 
 import confluent_kafka
 import psycopg2
-from patience import PATIENCE_S, wait_until  # noqa: F401 - re-exported for tests
+from patience import BACKING_OFF, PATIENCE_S, wait_until  # noqa: F401 - re-exported for tests
 from real_broker import RealBroker
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
