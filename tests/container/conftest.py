@@ -1,5 +1,6 @@
 """The tests use a Podman store of their own, so they never replace one of the user's images. It is
 kept as a cache of layers."""
+import fcntl
 import os
 import pathlib
 import subprocess
@@ -27,11 +28,13 @@ network_backend = "netavark"
 """
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def store():
+    """The files take turns, because their tests remove images and all containers."""
     STORE.mkdir(0o711, exist_ok=True)
     assert STORE.lstat().st_uid == os.geteuid(), f"{STORE} belongs to another user"
-    with pytest.MonkeyPatch.context() as patch:
+    with open(STORE / "lock", "w") as lock, pytest.MonkeyPatch.context() as patch:
+        fcntl.flock(lock, fcntl.LOCK_EX)
         for variable, text in ("STORAGE_CONF", STORAGE_CONF), ("CONF", CONTAINERS_CONF):
             (STORE / variable.lower()).write_text(text)
             patch.setenv(f"CONTAINERS_{variable}", str(STORE / variable.lower()))
@@ -43,7 +46,7 @@ def store():
         podman("rm --all --depend --force --time 0")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def images(store):
     """Builds both images with the manual's commands, which test_image.py claims."""
     (block,) = claimed("config/manual/containers.md", "podman build")
@@ -51,7 +54,7 @@ def images(store):
         podman(command.replace("podman build", f"build {HOST_NETWORK}"), timeout_s=BUILD_S)
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def own_network(images):
     """The flags for a network, or a skip if the machine allows none. The default network would
     have the same addresses as that of the user's store."""
