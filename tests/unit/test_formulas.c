@@ -342,9 +342,9 @@ static const struct {
 
 static struct draft check_figure(struct str figure, const char *formula)
 {
-	return check_started(
-		arena_printf(arena, "Total: %.*s", STR_ARG(figure)).p,
-		arena_printf(arena, *formula ? "%.*s=%s" : "", STR_ARG(figure), formula));
+	return check_started(arena_printf(arena, "Total: %.*s", STR_ARG(figure)).p,
+			     *formula ? arena_printf(arena, "%.*s=%s", STR_ARG(figure), formula)
+				      : STR_OF(""));
 }
 
 #define UNTYPED "{'checks': [{'name': 'g', 'type': 'grounding'}]}"
