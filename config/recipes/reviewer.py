@@ -6,17 +6,10 @@ import uuid
 
 from confluent_kafka import Consumer, KafkaException, Producer
 
-kafka, name = {"bootstrap.servers": sys.argv[1]}, sys.argv[2]
-decisions, errors = Producer(kafka), []
-reviews = Consumer(
-    {
-        **kafka,
-        "group.id": "reviewer",
-        "auto.offset.reset": "earliest",
-        "enable.auto.commit": False,
-        "max.poll.interval.ms": 86400000,
-    }
-)
+kafka, name, errors = {"bootstrap.servers": sys.argv[1]}, sys.argv[2], []
+decisions = Producer({**kafka, "on_delivery": lambda error, _: error and errors.append(error)})
+group = {"group.id": "reviewer", "auto.offset.reset": "earliest", "enable.auto.commit": False}
+reviews = Consumer({**kafka, **group, "max.poll.interval.ms": 86400000})
 reviews.subscribe(["draftmill.review"])
 while True:
     record = reviews.poll()
@@ -26,20 +19,9 @@ while True:
     if review["kind"] == "opened" and "content_omitted" not in review:
         print(review["job"]["id"], review["reason"], review.get("preview"), sep="\n")
         verdict, _, note = input("approve, reject or revise, then a note: ").partition(" ")
-        decision = {
-            "decision_id": str(uuid.uuid4()),
-            "job_no": review["job_no"],
-            "note": note,
-            "draft_sha256": review["draft_sha256"],
-            "reviewer": name,
-            "verdict": verdict,
-        }
-        decisions.produce(
-            "draftmill.decisions",
-            json.dumps(decision),
-            key=record.key(),
-            on_delivery=lambda error, _: error and errors.append(error),
-        )
+        decision = {"job_no": review["job_no"], "draft_sha256": review["draft_sha256"]}
+        decision.update(decision_id=str(uuid.uuid4()), reviewer=name, verdict=verdict, note=note)
+        decisions.produce("draftmill.decisions", json.dumps(decision), key=record.key())
         if decisions.flush(60) or errors:
             sys.exit(f"The decision was not sent: {errors or 'Kafka did not respond'}")
     reviews.commit(record, asynchronous=False)  # Rejected decisions go to draftmill.jobs.dlq.
