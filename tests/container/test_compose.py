@@ -31,7 +31,8 @@ def servers(request, own_network):
 def stack(servers):
     with Stack() as stack:
         yield stack
-        podman("rm --all --depend --force --time 0")
+        podman("rm --force --ignore --time 0 model")  # It is on the worker's network.
+        podman("rm --all --force --time 0")
         podman("volume prune --force")
         podman("network rm --force deploy_default", check=False)
 
@@ -73,7 +74,8 @@ def test_a_batch_and_the_web_ui(page, stack):
     assert up.wait() == 0
 
     worker = shell("docker compose ps -q worker").split()[-1]
-    podman(f"run -d --network container:{worker} draftmill-local shell -c '{MODEL} --key test-key'")
+    model = f"draftmill-local shell -c '{MODEL} --key test-key'"
+    podman(f"run -d --name model --network container:{worker} {model}")
     page.run(shell, "cli submit", {"--format": "--wait --format"})
     assert "reminder-4105" in shell("docker compose run --rm -T cli export --batch may")
     page.run(shell)
