@@ -13,6 +13,7 @@
 
 enum jobfile_result {
 	JOBFILE_JOB,
+	JOBFILE_FILTERED, /* the profile's filter drops a row, or all rows of a group */
 	JOBFILE_INVALID,  /* a row or a group is rejected */
 	JOBFILE_REFUSED,  /* a whole file is rejected */
 	JOBFILE_IO_ERROR, /* a file could not be read to its end */
@@ -21,10 +22,14 @@ enum jobfile_result {
 };
 
 struct jobfile_line {
-	int file;		   /* an index of the paths */
-	int64_t row_no;		   /* see struct file_row; of a group, its first row; 0: none */
-	int n_rows;		   /* how many rows it stands for */
-	struct str text;	   /* JOBFILE_JOB: the message */
+	int file;	 /* an index of the paths */
+	int64_t row_no;	 /* see struct file_row; of a group, its first row; 0: none */
+	int n_rows;	 /* how many rows it stands for */
+	struct str text; /* JOBFILE_JOB: the message */
+	/* JOBFILE_FILTERED, JOBFILE_INVALID: a message with the row's `id`, and its `source`,
+	 * `profile` and `batch` if it has them; absent if the id cannot be read. A CSV row with the
+	 * wrong number of cells can be read in two ways, and then has both. */
+	struct str identity[2];
 	const struct input *input; /* what it was read with; NULL if it came as a message */
 	int64_t title_rows;	   /* JOBFILE_NOTE: how many rows above the header were skipped */
 	const char *error;	   /* otherwise: the error in one word */

@@ -36,6 +36,9 @@ enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES, CRITIQUE_TEXT };
 /* The results topic carries only a job's outcome, or also its drafts before that. */
 enum events { EVENTS_OUTCOME, EVENTS_DRAFTS };
 
+/* An id gets one output ever, or one in each batch. */
+enum once_per { ONCE_PER_CAMPAIGN, ONCE_PER_BATCH };
+
 /* NULL-terminated lists of the names of the enum values. */
 extern const char *const role_names[], *const stakes_names[], *const want_names[];
 extern const char *const language_names[];
@@ -91,6 +94,10 @@ struct profile {
 	bool hold;
 	bool batch_api;	      /* the default of its jobs */
 	int64_t undo_seconds; /* not used in C: decide() in SQL reads it from the JSON */
+
+	/* The ids of submitted rows; see config/job_line.h. */
+	struct str campaign; /* may be absent */
+	enum once_per once_per;
 
 	/* The data of a job. */
 	struct str task;	 /* for jobs that have none; may be absent */

@@ -3,7 +3,8 @@
  * writes and reads the stored JSON whose hash identifies a profile version.
  *
  * SQL reads these members of the stored JSON: name, mode, events, candidates, pass_score,
- * severity_threshold, undo_seconds, categories, checks, fields, limits.max_refinements and models.
+ * severity_threshold, undo_seconds, categories, checks, fields, limits.max_refinements, models,
+ * campaign and once_per.
  */
 #include "config/profile.h"
 
@@ -23,6 +24,7 @@ enum { NAME_BYTES_MAX = 40, RULE_BYTES_MAX = 200 };
 /* In the order of their enums. */
 static const char *const mode_names[] = {"oneshot", "repair", "critic_refiner", "reflect", NULL};
 static const char *const critique_names[] = {"json", "plain_issues", "text", NULL};
+static const char *const once_per_names[] = {"campaign", "batch", NULL};
 static const char *const events_names[] = {"outcome", "drafts", NULL};
 
 static const struct field_type as_stakes_rule, as_tool, as_arm, as_language;
@@ -32,22 +34,21 @@ static const struct field_type as_stakes_rule, as_tool, as_arm, as_language;
 #define PROFILE(member) KEYS(profile.member)
 #define PROFILE_LIST(member) LIST(struct profile_keys, profile.member, profile.n_##member)
 
-static bool read_format(struct field_reader *r, const struct field_row *row,
-			const struct node *node, void *member)
+static bool read_added_choice(struct field_reader *r, const struct field_row *row,
+			      const struct node *node, void *member)
 {
 	return as_choice.read(r, row, node, member);
 }
 
-/* The default is left out, so that the profile versions of 0.1.0 keep their hashes. */
-static struct node *write_format(struct arena *a, const struct field_row *row, const void *member)
+/* The first choice is the default. It is left out, so that older versions keep their hashes. */
+static struct node *write_added_choice(struct arena *a, const struct field_row *row,
+				       const void *member)
 {
-	const enum output_format *format = member;
-
-	return *format == OUTPUT_TEXT ? NULL : as_choice.write(a, row, member);
+	return *(const int *)member == 0 ? NULL : as_choice.write(a, row, member);
 }
 
-static const struct field_type as_format = {"string", FIELD_TEXT_KINDS, read_format, write_format,
-					    NULL};
+static const struct field_type as_added_choice = {"string", FIELD_TEXT_KINDS, read_added_choice,
+						  write_added_choice, NULL};
 
 static const struct field_row model_name_rows[] = {
 	{"generator", &as_text, "Model that writes the first draft.",
@@ -200,6 +201,13 @@ const struct field_row profile_rows[] = {
 	 PROFILE(task)},
 	{"language", &as_language, "Language and region of the output, for jobs that have none.",
 	 PROFILE(language)},
+	{"campaign", &as_name,
+	 "Name that the ids of submitted rows belong to. If unset, they are shared with all other "
+	 "profiles that have none.",
+	 PROFILE(campaign), .max = PROFILE_NAME_BYTES_MAX},
+	{"once_per", &as_added_choice,
+	 "Whether an id gets one output ever, or one in each batch, as for a monthly statement.",
+	 PROFILE(once_per), .choices = once_per_names, .fallback = "campaign"},
 	{"input", &as_input,
 	 "How to read an export. With this key, only the columns that the profile names are read.",
 	 PROFILE(input), .rows = input_rows},
@@ -217,7 +225,7 @@ const struct field_row profile_rows[] = {
 	{"fields", &as_name, "Named parts of a draft, such as subject and body.",
 	 PROFILE_LIST(field), .max = NAME_BYTES_MAX, .min_items = 1, .max_items = FIELDS_MAX,
 	 .is_unique = true},
-	{"format", &as_format, "Format of the output. A field named subject is always text.",
+	{"format", &as_added_choice, "Format of the output. A field named subject is always text.",
 	 PROFILE(format), .choices = output_format_names, .fallback = "text"},
 	{"template", &as_templates,
 	 "Fixed text around each field of the draft, such as a greeting and a legal footer. Each "
@@ -352,7 +360,8 @@ static bool read_arm(struct field_reader *r, const struct field_row *row, const 
 		     void *member)
 {
 	/* A job's id, which selects its arm, may be the hash of its declared variables. */
-	static const char *const shared[] = {"input", "variables", "data_subject", NULL};
+	static const char *const shared[] = {"input",	 "variables", "data_subject",
+					     "campaign", "once_per",  NULL};
 
 	if (node_get(node, STR_OF("arms")))
 		return field_reject(r, node, "arms", "arms cannot be nested; remove this key");

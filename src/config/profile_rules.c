@@ -4,6 +4,7 @@
  */
 #include "config/profile_keys.h"
 
+#include "job/input.h"
 #include "job/model.h"
 #include "job/stakes.h"
 #include "loop/prompt.h"
@@ -165,6 +166,10 @@ bool profile_check_rules(struct field_reader *r, const struct node *root, const 
 	for (int language = 0; language < N_LANGUAGES; language++)
 		check_prompts(r, root, p, language);
 
+	if (p->campaign.p && p->input && input_member(p->input, "source"))
+		field_reject(r, root, "campaign",
+			     "is stored as the source of each job, so it cannot be used with "
+			     "input.source; remove one of the two keys");
 	if (p->score_max != 10 && p->score_max != 100)
 		field_reject(r, root, "score_max", "%d is not valid; expected one of: 10, 100",
 			     (int)p->score_max);
