@@ -53,6 +53,17 @@ struct value_context {
 bool value_read(struct arena *a, const struct value_spec *, struct str raw,
 		const struct value_context *, struct variable *out, struct err *err) MUST_CHECK;
 
+/* Returns the number in @raw like variable.exact, or absent after setting *err. If @spec has a
+ * numeric type, it says how the number is written, and its `min` is ignored. Otherwise it may be
+ * NULL, and the number may have a percent sign or the sign of a common currency. */
+struct str value_read_number(struct arena *a, const struct value_spec *spec, struct str raw,
+			     const struct value_context *, struct err *err);
+
+/* Whether @text is a number without a unit or grouping, such as variable.exact or "-0.50". */
+bool value_is_exact(struct str text);
+/* Compares two such numbers. */
+bool value_is_less(struct str exact, struct str other);
+
 /* Cuts the next item off a cell of email addresses, which commas, semicolons or line breaks
  * separate. Returns false at the end. The item is trimmed and not empty, but is not validated. */
 bool value_next_address(struct str *rest, struct str *address);

@@ -25,6 +25,7 @@ struct jobfile_line {
 	int file;	 /* an index of the paths */
 	int64_t row_no;	 /* see struct file_row; of a group, its first row; 0: none */
 	int n_rows;	 /* how many rows it stands for */
+	int n_filtered;	 /* JOBFILE_JOB: how many of those the filter has dropped from its group */
 	struct str text; /* JOBFILE_JOB: the message */
 	/* JOBFILE_FILTERED, JOBFILE_INVALID: a message with the row's `id`, and its `source`,
 	 * `profile` and `batch` if it has them; absent if the id cannot be read. A CSV row with the
@@ -45,6 +46,11 @@ struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_forma
 void jobfile_close(struct jobfile *);
 /* *out is valid until the next call. */
 enum jobfile_result jobfile_next(struct jobfile *, struct jobfile_line *out);
+
+/* After JOBFILE_END: whether every file has been read to its end and holds a set of rows, so that
+ * an id that was not returned is not in the input. A CSV header without rows, or "[]", is an empty
+ * set. A file without any text is not, nor is one that is rejected or ends within a row. */
+bool jobfile_is_whole(const struct jobfile *);
 
 /* Returns how many bytes of the files have been read. */
 int64_t jobfile_bytes(const struct jobfile *);

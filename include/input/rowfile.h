@@ -27,6 +27,7 @@ struct rowfile_options {
 	const struct str *expected; /* names that the header probably has, which help to find it */
 	int n_expected;
 	bool unwraps_text; /* see csv_unwrap_text() */
+	bool is_reread;	   /* rowfile_rewind() will be called, so a pipe is copied first */
 };
 
 struct csv_column {
@@ -72,6 +73,13 @@ struct rowfile;
 struct rowfile *rowfile_open(const char *path, const struct rowfile_options *);
 void rowfile_close(struct rowfile *); /* accepts NULL */
 enum row_result rowfile_next(struct rowfile *, struct file_row *out);
+
+/* Begins again at the first row, unless reading has failed. */
+void rowfile_rewind(struct rowfile *);
+
+/* After ROW_END: whether the file could be read to its end, and holds a set of rows. A CSV header
+ * or "[]" is an empty set, but a file without any text is none. Nor is one that ends within a row. */
+bool rowfile_is_whole(const struct rowfile *);
 
 /* Valid until rowfile_close(). It has no columns if the file is rejected. */
 const struct layout *rowfile_layout(const struct rowfile *);

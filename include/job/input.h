@@ -13,6 +13,7 @@
 #define JOB_INPUT_H
 
 #include "job/message.h"
+#include "job/predicate.h"
 #include "job/profile.h"
 
 #define DRAFT_FIELD_PREFIX "draft."
@@ -31,6 +32,15 @@ struct binding {
 	const struct declaration *list;	       /* of a BINDING_ITEM */
 };
 
+enum { FILTER_CONDITIONS_MAX = 20 };
+
+/* See job/filter.h. */
+struct filter_condition {
+	struct str column;
+	struct predicate test;
+	const struct binding *reader; /* of that column, or NULL; input_with_variables() sets it */
+};
+
 /* All strings are NUL-terminated. A profile's own input has only the bindings of members. */
 struct input {
 	const struct binding *binding;
@@ -42,6 +52,8 @@ struct input {
 	struct str encoding;	   /* of CSV files that are not Unicode; may be absent */
 	const struct str *literal; /* NAME=VALUE, see struct job */
 	int n_literal;
+	const struct filter_condition *filter;
+	int n_filter;
 };
 
 /* Whether the profile has `input` or a `from`, so that any JSON object can be a row. */
@@ -54,8 +66,10 @@ struct input input_with_variables(struct arena *a, const struct input *members,
 /* Returns the first binding of the member @name, or NULL. */
 const struct binding *input_member(const struct input *, const char *name);
 
-/* Whether the binding reads the top-level @key of a row, or a part of its value. */
-bool binding_reads(const struct binding *, struct str key);
+/* Whether @column is the top-level @key of a row, or a part of its value. */
+bool column_is_in(struct str column, struct str key);
+/* Whether a binding or the filter reads such a column. */
+bool input_reads(const struct input *, struct str key);
 
 /* Whether @object is a job message and not a row. It is a row if the input reads a key of it that
  * no message has. Otherwise it is a message if it has `variables`, or only a message's keys, of
@@ -69,7 +83,8 @@ struct str input_row_id(struct arena *a, const struct input *, const struct json
 
 struct input_row {
 	const struct json *object;
-	int64_t no; /* for errors */
+	int64_t no;	 /* for errors */
+	bool is_dropped; /* it adds no item, and other values only where no other row has them */
 };
 
 /*
@@ -86,5 +101,10 @@ struct input_row {
  */
 enum dead_reason input_job(struct arena *a, const struct input *, const struct input_row *,
 			   int n_row, struct str *message, struct err *err) MUST_CHECK;
+
+/* Returns a message in @a with only the id of such rows, and the first source, profile and batch
+ * that they have. It is absent if they have no valid id. */
+struct str input_identity(struct arena *a, const struct input *, const struct input_row *,
+			  int n_row);
 
 #endif

@@ -4,11 +4,10 @@
  * The effective stakes are the maximum of the job's, the profile's, and those of every matching
  * rule, so none of these can lower what another has raised.
  *
- * A rule tests a variable of the job or a field of the draft, after trimming and text_fold(). It
- * matches a value that is in `one_of`, or any value, even a missing one, that is not in `none_of`.
- * A value that is too long to compare always matches, because an unnecessary review costs less than
- * a missed one. Rules see the original values, including private ones, and a rule about
- * "items.kind" matches if any item does.
+ * A rule tests a variable of the job or a field of the draft, with a predicate (job/predicate.h).
+ * A value that cannot be compared always matches, because an unnecessary review costs less than a
+ * missed one. Rules see the original values, including private ones, and a rule about "items.kind"
+ * matches if any item does.
  *
  * A job's stakes are determined when it arrives, and stored with their cause: the job, the profile,
  * the first rule that set them, or a doubt about a value. Each draft may raise them further.
@@ -18,6 +17,7 @@
 
 #include "job/fields.h"
 #include "job/job.h"
+#include "job/predicate.h"
 
 enum { STAKES_RULES_MAX = 20, STAKES_VALUE_BYTES_MAX = 1000 };
 
@@ -25,7 +25,7 @@ enum { STAKES_RULES_MAX = 20, STAKES_VALUE_BYTES_MAX = 1000 };
 /* clang-format off */
 #define STAKES_CODES(X) \
 	X(job) X(profile) \
-	X(rule) X(overlong_value) /* a rule matches, or cannot compare the value */ \
+	X(rule) X(overlong_value) X(not_a_number) /* a rule matches, or cannot compare the value */ \
 	X(domain) X(long_number) X(markup) X(misleading_line) /* doubts about a variable */ \
 	X(copied_domain) /* a draft may repeat a domain that only a variable has */
 /* clang-format on */
@@ -36,16 +36,13 @@ enum stakes_code { STAKES_BY_NOTHING, STAKES_CODES(X) };
 
 struct stakes_cause {
 	enum stakes_code code;
-	int rule_no;	 /* of `rule` and `overlong_value`: the index in the profile */
+	int rule_no;	 /* of a rule: its index in the profile */
 	struct str name; /* the variable or field; absent if the code is about none */
 };
 
 struct stakes_rule {
-	struct str variable, field;	    /* exactly one is present */
-	const struct str *one_of, *none_of; /* as written; exactly one has items */
-	int n_one_of, n_none_of;
-	const struct str *value; /* that list, trimmed and folded */
-	int n_value;
+	struct str variable, field; /* exactly one is present */
+	struct predicate test;
 	enum stakes stakes;
 	struct stakes_cause cause; /* of a match */
 };

@@ -157,6 +157,8 @@ static void read_input(struct trial *trial)
 			add_row(trial, line.row_no, line.text);
 		else if (got == JOBFILE_NOTE)
 			terminal_error(NULL, 0, name, line.why.text);
+		else if (got == JOBFILE_FILTERED)
+			continue;
 		else if (got == JOBFILE_IO_ERROR)
 			command_die(trial->cmd, EXIT_CONFIG, "%s: %s", name, line.why.text);
 		else

@@ -19,7 +19,7 @@
 #include "loop/tool.h"
 
 enum { VERSION = 1, JSON_BYTES_MAX = 4 << 20 };
-enum { NAME_BYTES_MAX = 40, RULE_BYTES_MAX = 200 };
+enum { NAME_BYTES_MAX = 40 };
 
 /* In the order of their enums. */
 static const char *const mode_names[] = {"oneshot", "repair", "critic_refiner", "reflect", NULL};
@@ -138,13 +138,7 @@ static const struct field_row stakes_rule_rows[] = {
 	 MEMBER(struct stakes_rule, variable), .max = RULE_BYTES_MAX},
 	{"field", &as_text, "Draft field to test.",
 	 MEMBER(struct stakes_rule, field), .max = RULE_BYTES_MAX},
-	{"one_of", &as_text, "Values that match the rule, ignoring case and character width.",
-	 LIST(struct stakes_rule, one_of, n_one_of), .max = RULE_BYTES_MAX,
-	 .min_items = 1, .max_items = 100},
-	{"none_of", &as_text,
-	 "Instead of `one_of`: the only values that do not match. A missing value matches.",
-	 LIST(struct stakes_rule, none_of, n_none_of), .max = RULE_BYTES_MAX,
-	 .min_items = 1, .max_items = 100},
+	PREDICATE_ROWS(struct stakes_rule),
 	{"stakes", &as_choice, "Stakes assigned when the rule matches.",
 	 MEMBER(struct stakes_rule, stakes), .required = true, .choices = stakes_names},
 	{0},
@@ -320,24 +314,9 @@ static bool read_stakes_rule(struct field_reader *r, const struct field_row *row
 		return false;
 	if (!rule->variable.p == !rule->field.p)
 		return field_reject(r, node, NULL, "a rule needs either `variable` or `field`");
-	if (!rule->n_one_of == !rule->n_none_of)
-		return field_reject(r, node, NULL, "a rule needs either `one_of` or `none_of`");
-
-	const struct node *list = node_get(node, str_c(rule->n_one_of ? "one_of" : "none_of"));
-	const struct str *given = rule->n_one_of ? rule->one_of : rule->none_of;
-
-	rule->n_value = rule->n_one_of + rule->n_none_of;
-	struct str *folded = arena_array(r->a, struct str, rule->n_value);
-	for (int i = 0; i < rule->n_value; i++) {
-		folded[i] = text_fold(r->a, text_trim(given[i]));
-		if (folded[i].n == 0)
-			return field_reject(r, node_item(list, i), NULL,
-					    "it has no visible character; leave it out");
-	}
-	rule->value = folded;
 	rule->cause = (struct stakes_cause){STAKES_BY_rule, node->index,
 					    rule->field.p ? rule->field : rule->variable};
-	return true;
+	return profile_complete_predicate(r, node, &rule->test);
 }
 
 static bool read_tool(struct field_reader *r, const struct field_row *row, const struct node *node,

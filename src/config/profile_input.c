@@ -10,7 +10,8 @@
 
 enum { COLUMNS_PER_KEY_MAX = 20 };
 
-static const struct field_type as_column, as_columns, as_draft, as_binding, as_encoding, as_literal;
+static const struct field_type as_column, as_columns, as_draft, as_binding, as_encoding, as_literal,
+	as_condition;
 
 /* clang-format off */
 #define INPUT(member) MEMBER(struct input, member)
@@ -19,6 +20,13 @@ static const struct field_type as_column, as_columns, as_draft, as_binding, as_e
 static const struct field_row binding_rows[] = {
 	{"name", &as_text, MEMBER(struct binding, name), .required = true},
 	{"from", &as_text, MEMBER(struct binding, from), .required = true},
+	{0},
+};
+
+static const struct field_row condition_rows[] = {
+	{"column", &as_text, "Column to test.", MEMBER(struct filter_condition, column),
+	 .required = true, .max = COLUMN_BYTES_MAX},
+	PREDICATE_ROWS(struct filter_condition),
 	{0},
 };
 
@@ -37,6 +45,9 @@ const struct field_row input_rows[] = {
 	 "Whether grouped rows with equal items add only one, as the lines of an invoice do in a "
 	 "list of invoices.",
 	 INPUT(unique_items), .fallback = "false"},
+	{"filter", &as_condition, "Conditions that a row must all meet. Other rows are skipped.",
+	 LIST(struct input, filter, n_filter), .rows = condition_rows,
+	 .max_items = FILTER_CONDITIONS_MAX},
 	{"language", &as_column, "Column with the output's language.", COLUMN},
 	{"sources", &as_columns, "Columns with texts that the output may cite.", COLUMN},
 	{"encoding", &as_encoding,
@@ -121,6 +132,15 @@ static bool read_literal(struct field_reader *r, const struct field_row *row,
 	return str_has(node->text, "=") && as_text.read(r, row, node, member);
 }
 
+static bool read_condition(struct field_reader *r, const struct field_row *row,
+			   const struct node *node, void *member)
+{
+	struct filter_condition *condition = member;
+
+	return field_read(r, condition_rows, node, condition) &&
+	       profile_complete_predicate(r, node, &condition->test);
+}
+
 static bool read_input(struct field_reader *r, const struct field_row *row, const struct node *node,
 		       void *member)
 {
@@ -151,6 +171,8 @@ static bool read_binding(struct field_reader *r, const struct field_row *row,
 
 const struct field_type as_input = {"map", NODE_MAP, read_input, write_input, NULL};
 static const struct field_type as_binding = {"map", NODE_MAP, read_binding, field_write_map, NULL};
+static const struct field_type as_condition = {"map", NODE_MAP, read_condition, field_write_map,
+					       NULL};
 static const struct field_type as_column = {"column", FIELD_TEXT_KINDS, .read = read_column};
 static const struct field_type as_columns = {"column", FIELD_TEXT_KINDS | NODE_LIST, read_columns,
 					     .syntax = "or a list of columns"};

@@ -6,6 +6,7 @@
 
 #include "config/profile.h"
 #include "config/profile_file.h"
+#include "job/predicate.h"
 #include "job/variables.h"
 
 /* A profile, and the keys that matter only while it is read. */
@@ -34,6 +35,34 @@ enum { COLUMN_BYTES_MAX = 1000 }; /* of a column's name or path */
 
 extern const struct field_type as_input; /* const struct input *, or NULL */
 extern const struct field_row input_rows[];
+
+/* ---- profile_predicate.c ---- */
+
+enum { RULE_BYTES_MAX = 200, LISTED_MAX = 100 };
+
+extern const struct field_type as_bound, as_emptiness;
+
+/* clang-format off */
+/* The rows of the struct predicate that @type has as its member `test`. */
+#define PREDICATE_ROWS(type) \
+	{"one_of", &as_text, "Values that match, ignoring case and character width.", \
+	 LIST(type, test.one_of, test.n_one_of), .max = RULE_BYTES_MAX, .may_be_empty = true, \
+	 .min_items = 1, .max_items = LISTED_MAX}, \
+	{"none_of", &as_text, \
+	 "Instead of `one_of`: the only values that do not match. A missing value matches.", \
+	 LIST(type, test.none_of, test.n_none_of), .max = RULE_BYTES_MAX, .may_be_empty = true, \
+	 .min_items = 1, .max_items = LISTED_MAX}, \
+	{"at_least", &as_bound, "Instead of a list: the lowest number that matches.", \
+	 MEMBER(type, test.at_least)}, \
+	{"at_most", &as_bound, "Instead of a list: the highest number that matches.", \
+	 MEMBER(type, test.at_most)}, \
+	{"empty", &as_emptiness, \
+	 "Instead of a list or bounds: whether the value must be missing, or must be present.", \
+	 MEMBER(type, test.empty)}
+/* clang-format on */
+
+/* Validates the predicate that those rows have read from @node, and folds its list. */
+bool profile_complete_predicate(struct field_reader *, const struct node *node, struct predicate *);
 
 /* ---- profile_variables.c ---- */
 

@@ -313,11 +313,17 @@ static bool can_match(const struct profile *p, const struct stakes_rule *rule, s
 {
 	const struct declaration *list, *found = declarations_find(p, rule->variable, &list);
 
-	for (int i = 0; found && found->value.type == VARIABLE_BOOLEAN && i < rule->n_value; i++)
-		if (!str_is(rule->value[i], "true") && !str_is(rule->value[i], "false"))
-			return ERR_SET(err, false,
-				       "\"%s\" is a boolean; compare it with true or false",
-				       rule->variable.p);
+	const enum variable_type type = found ? found->value.type : VARIABLE_STRING;
+
+	if (type == VARIABLE_BOOLEAN && rule->test.n_value &&
+	    !predicate_lists_booleans(&rule->test))
+		return ERR_SET(err, false, "\"%s\" is a boolean; compare it with true or false",
+			       rule->variable.p);
+	if (predicate_has_bounds(&rule->test) && type != VARIABLE_STRING &&
+	    (type < VARIABLE_NUMBER || type > VARIABLE_MONEY))
+		return ERR_SET(err, false,
+			       "\"%s\" has the type %s, but at_least and at_most compare numbers",
+			       rule->variable.p, variable_type_names[type]);
 	return true;
 }
 

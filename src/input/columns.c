@@ -135,10 +135,10 @@ static enum status check_names(const struct profile *profile, const struct layou
 
 /* ---- the columns that a profile names ---- */
 
-static bool is_in_header(const struct layout *header, const struct binding *b)
+static bool is_in_header(const struct layout *header, struct str column)
 {
 	for (int i = 0; i < header->n_column; i++)
-		if (binding_reads(b, header->column[i].name))
+		if (column_is_in(column, header->column[i].name))
 			return true;
 	return false;
 }
@@ -180,8 +180,14 @@ static enum status check_input(const struct layout *header, const struct input *
 			       struct err *err)
 {
 	for (const struct binding *b = input->binding; b < input->binding + input->n_binding; b++)
-		if (is_required(b) && !is_in_header(header, b))
+		if (is_required(b) && !is_in_header(header, b->from))
 			return reject_missing(header, b, err);
+	for (int i = 0; i < input->n_filter; i++)
+		if (!is_in_header(header, input->filter[i].column))
+			return reject_missing(
+				header,
+				&(struct binding){STR("filter"), .from = input->filter[i].column},
+				err);
 	/* Adding `input` to a profile must not turn the rows that it has sent into new jobs. */
 	for (int i = 0; i < header->n_column && !input->has_id_key; i++)
 		if (variable_is_named(header->column[i].heading, STR_OF("id")))
@@ -209,11 +215,17 @@ struct rowfile_options columns_options(struct arena *a, const struct profile *pr
 
 	if (profile)
 		input = input_with_variables(a, profile->input ? profile->input : &input, profile);
-	struct str *expected = arena_array(a, struct str, input.n_binding);
+	struct str *expected = arena_array(a, struct str, input.n_binding + input.n_filter);
 
 	for (int i = 0; i < input.n_binding; i++)
 		expected[i] = input.binding[i].from;
-	return (struct rowfile_options){format, input.encoding.p, expected, input.n_binding,
+	for (int i = 0; i < input.n_filter; i++)
+		expected[input.n_binding + i] = input.filter[i].column;
+	return (struct rowfile_options){format,
+					input.encoding.p,
+					expected,
+					input.n_binding + input.n_filter,
+					.is_reread = input.n_filter > 0,
 					.unwraps_text =
 						profile && profile_describes_input(profile)};
 }
@@ -236,12 +248,8 @@ enum status columns_of_header(struct arena *a, const struct profile *profile,
 			      const struct layout *header, struct input *out, struct err *err)
 {
 	*out = input_of(a, profile, header);
-	for (int i = 0; profile && profile_describes_input(profile) && i < header->n_column; i++) {
-		header->column[i].is_skipped = true;
-		for (int k = 0; k < out->n_binding; k++)
-			header->column[i].is_skipped &=
-				!binding_reads(&out->binding[k], header->column[i].name);
-	}
+	for (int i = 0; profile && profile_describes_input(profile) && i < header->n_column; i++)
+		header->column[i].is_skipped = !input_reads(out, header->column[i].name);
 	return profile && profile->input ? check_input(header, out, err)
 					 : check_names(profile, header, out, err);
 }
@@ -302,7 +310,7 @@ struct str columns_describe(struct arena *a, const struct profile *profile,
 	if (input_member(input, "profile"))
 		begin_part(&out, "--profile applies only where the profile column is empty");
 	for (const struct binding *b = input->binding; b < input->binding + input->n_binding; b++)
-		if (b->declaration && b->declaration->from.p && !is_in_header(header, b))
+		if (b->declaration && b->declaration->from.p && !is_in_header(header, b->from))
 			begin_part(&out, arena_printf(a, "there is no column \"%s\" for %s",
 						      b->from.p, b->name.p)
 						 .p);

@@ -11,6 +11,7 @@
 #include "base/core/memory.h"
 #include "base/os/file.h"
 #include "input/totals.h"
+#include "job/filter.h"
 
 #include <errno.h>
 #include <search.h>
@@ -34,6 +35,7 @@ struct group {
 	int n_rows;	       /* that are not doubtful */
 	int64_t unreadable_no; /* of a row that seems to have this id, or 0 */
 	bool is_continued;     /* by a row without an id */
+	uint32_t *first_cells; /* see filter_survey_add() */
 	struct group *next;
 };
 
@@ -51,6 +53,7 @@ struct groups {
 	struct group *above; /* of the previous row */
 	int above_file;
 
+	struct filter_survey survey;
 	struct totals totals; /* of the current file */
 	off_t last_id_at;     /* of the last row that has an id */
 	int64_t n_continued,
@@ -133,6 +136,15 @@ static void append(struct groups *g, struct group *group, struct spooled_row row
 	group->n_rows += !row.is_doubtful;
 }
 
+static void survey(struct groups *g, struct group *group, int file, const struct json *object)
+{
+	const bool is_first = !group->last || group->last->file != file;
+
+	if (is_first)
+		group->first_cells = arena_array(g->arena, uint32_t, g->input->n_filter);
+	filter_survey_add(&g->survey, g->input, object, is_first, group->first_cells);
+}
+
 void groups_add(struct groups *g, int file, const struct file_row *row, const struct json *object)
 {
 	struct spooled_row spooled = {
@@ -163,6 +175,8 @@ void groups_add(struct groups *g, int file, const struct file_row *row, const st
 	}
 	g->above = own ? own : group_of(g, str_c(NULL));
 	g->above_file = file;
+	if (own && g->input->n_filter)
+		survey(g, own, file, object);
 	append(g, g->above, spooled);
 	spooled.is_doubtful = true;
 	if (own || !above || !above->n_rows)
@@ -229,7 +243,7 @@ static enum dead_reason load(struct groups *g, const struct spooled_row *row, st
 	free(text);
 	if (!is_read)
 		return ERR_SET(err, DEAD_not_json, "the temporary copy of this row is damaged");
-	part->row[part->n] = (struct input_row){part->object[part->n], row->no};
+	part->row[part->n] = (struct input_row){part->object[part->n], .no = row->no};
 	part->n++;
 	part->bytes += row->bytes;
 	return DEAD_NONE;
@@ -278,11 +292,13 @@ static enum dead_reason check_doubtful(struct groups *g, struct arena *a,
 	return reason;
 }
 
-/* Makes the job of the rows from *next on that are in the same file, and advances *next. */
+/* Makes the job of the rows from *next on that are in the same file, and advances *next. If the
+ * filter drops them all, there is neither an error nor a text. */
 static enum dead_reason job_of_part(struct groups *g, struct arena *a,
-				    const struct spooled_row **next, struct str *message,
-				    struct err *err)
+				    const struct spooled_row **next, struct jobfile_line *out)
 {
+	struct err *err = &out->why;
+	enum filter_verdict verdict = FILTER_DROP;
 	const struct spooled_row *first = *next, *row;
 	enum dead_reason reason = DEAD_NONE;
 	struct part part;
@@ -294,17 +310,25 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 			reason = load(g, row, &part, err);
 	*next = row;
 	if (reason == DEAD_NONE)
-		reason = input_job(a, g->input, part.row, part.n, message, err);
-	for (row = first; row != *next && reason == DEAD_NONE; row = row->next)
-		if (row->is_doubtful && !is_surely_total(g, row))
-			reason = check_doubtful(g, a, row, &part, err);
-		else if (!row->is_doubtful && is_surely_total(g, row))
+		verdict = filter_rows(a, g->input, &g->survey, part.row, part.n, err);
+	if (verdict == FILTER_INVALID)
+		reason = DEAD_out_of_range;
+	if (verdict == FILTER_KEEP)
+		reason = input_job(a, g->input, part.row, part.n, &out->text, err);
+	row = verdict == FILTER_KEEP ? first : *next;
+	for (int i = 0; row != *next && reason == DEAD_NONE; row = row->next)
+		if (row->is_doubtful)
+			reason = is_surely_total(g, row) ? DEAD_NONE
+							 : check_doubtful(g, a, row, &part, err);
+		else if (part.row[i++].is_dropped)
+			out->n_filtered++;
+		else if (is_surely_total(g, row))
 			reason = ERR_CODE(
 				err, DEAD_conflict, "total_row",
 				"row %lld is the total of the rows above it; delete it, or move it "
 				"up if it is an item",
 				(long long)row->no);
-		else if (!row->is_doubtful && may_be_subtotal(g, row))
+		else if (may_be_subtotal(g, row))
 			reason = reject_for(g, row, err);
 	while (part.n > 0)
 		json_free(part.object[--part.n]);
@@ -321,20 +345,38 @@ static enum dead_reason job_of_group(struct groups *g, struct arena *a, const st
 		return ERR_CODE(&out->why, DEAD_missing_field, "incomplete_group",
 				"row %lld may belong to this job, but cannot be read; correct it",
 				(long long)group->unreadable_no);
-	enum dead_reason reason = job_of_part(g, a, &next, &out->text, &out->why);
+	enum dead_reason reason = job_of_part(g, a, &next, out);
 
 	while (next && reason == DEAD_NONE) {
 		const struct spooled_row *other = next;
-		struct str message;
+		struct jobfile_line again = {0};
 
-		if (job_of_part(g, a, &next, &message, NULL) != DEAD_NONE ||
-		    !str_eq(message, out->text))
+		if (job_of_part(g, a, &next, &again) != DEAD_NONE || !str_eq(again.text, out->text))
 			reason = ERR_SET(&out->why, DEAD_conflict,
 					 "%s:%lld has the same id with other rows; put all rows of "
 					 "an id into one file",
 					 g->path[other->file], (long long)other->no);
+		out->n_filtered += again.n_filtered;
 	}
 	return reason;
+}
+
+/* The first row that has a member speaks for the group. */
+static struct str identity_of(struct groups *g, struct arena *a, const struct group *group)
+{
+	struct part part;
+	struct str identity = {0};
+
+	part.n = 0;
+	part.bytes = 0;
+	for (const struct spooled_row *row = group->first; row; row = row->next)
+		if (!row->is_doubtful && load(g, row, &part, NULL) != DEAD_NONE)
+			break;
+	if (part.n)
+		identity = input_identity(a, g->input, part.row, part.n);
+	while (part.n > 0)
+		json_free(part.object[--part.n]);
+	return identity;
 }
 
 enum jobfile_result groups_next(struct groups *g, struct arena *a, struct jobfile_line *out)
@@ -365,8 +407,10 @@ enum jobfile_result groups_next(struct groups *g, struct arena *a, struct jobfil
 
 	const enum dead_reason reason = job_of_group(g, a, group, out);
 
-	if (reason == DEAD_NONE)
+	if (reason == DEAD_NONE && out->text.p)
 		return JOBFILE_JOB;
-	out->error = dead_names[reason];
-	return JOBFILE_INVALID;
+	out->n_filtered = 0;
+	out->identity[0] = identity_of(g, a, group);
+	out->error = reason == DEAD_NONE ? "filtered" : dead_names[reason];
+	return reason == DEAD_NONE ? JOBFILE_FILTERED : JOBFILE_INVALID;
 }

@@ -3,9 +3,11 @@
  */
 #include "input/jobfile.h"
 
+#include "base/core/array.h"
 #include "base/core/memory.h"
 #include "columns.h"
 #include "groups.h"
+#include "job/filter.h"
 
 struct jobfile {
 	const char *const *path;
@@ -22,6 +24,7 @@ struct jobfile {
 	struct input csv;     /* what its rows are read with, if it is CSV */
 	bool is_refused;      /* because of its header */
 	int64_t done_bytes;   /* of the files before it */
+	bool is_partial;      /* see jobfile_is_whole() */
 };
 
 struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_format format,
@@ -59,18 +62,72 @@ static enum jobfile_result refuse(struct jobfile *j, struct jobfile_line *line)
 	return JOBFILE_REFUSED;
 }
 
+/* Returns how an object is read, or NULL if it is a job message. */
+static const struct input *input_of_object(struct jobfile *j, struct arena *a,
+					   const struct json *object)
+{
+	if (json_kind(object) != JSON_OBJECT)
+		return NULL;
+	if (rowfile_layout(j->rows)->format == FORMAT_CSV)
+		return &j->csv;
+	struct input *input = arena_alloc(a, sizeof(*input));
+
+	*input = columns_of_object(a, j->profile, object);
+	return input_is_message(input, object) ? NULL : input;
+}
+
+/* JSON has no header, and omits empty values. So a column is missing if no row has it, which must
+ * be known before the first row passes a condition such as `none_of`. */
+static enum status find_filter_columns(struct jobfile *j, struct err *err)
+{
+	const struct input *input = j->profile ? j->profile->input : NULL;
+	bool is_found[FILTER_CONDITIONS_MAX] = {false}, has_row = false;
+	int missing = 0;
+	struct file_row row;
+	enum row_result got;
+
+	if (!input || !input->n_filter)
+		return ST_OK;
+	while (missing < input->n_filter && (got = rowfile_next(j->rows, &row)) != ROW_END) {
+		struct arena *a = arena_new();
+		struct json *object = NULL;
+
+		if (got == ROW_READ && json_read_exact(row.text, &object, NULL) == JSON_OK &&
+		    input_of_object(j, a, object)) {
+			has_row = true;
+			for (int i = missing; i < input->n_filter; i++)
+				is_found[i] |= filter_finds_column(&input->filter[i], object);
+		}
+		while (missing < input->n_filter && is_found[missing])
+			missing++;
+		json_free(object);
+		arena_free(a);
+	}
+	rowfile_rewind(j->rows);
+	if (missing == input->n_filter || !has_row)
+		return ST_OK;
+	err_set(err, ST_INVALID,
+		"no row has this column; correct input.filter in the profile, or export the "
+		"column even where it is null");
+	err_in(err, "%s", input->filter[missing].column.p);
+	err_set_code(err, "missing_column");
+	return ST_INVALID;
+}
+
 static enum jobfile_result open_file(struct jobfile *j, struct jobfile_line *line)
 {
 	j->rows = rowfile_open(j->path[j->file], &j->options);
 	const struct layout *layout = rowfile_layout(j->rows);
 
-	if (!layout->n_column)
-		return JOBFILE_END;
-	if (columns_of_header(j->arena, j->profile, layout, &j->csv, &line->why) != ST_OK) {
+	if ((layout->n_column &&
+	     columns_of_header(j->arena, j->profile, layout, &j->csv, &line->why) != ST_OK) ||
+	    find_filter_columns(j, &line->why) != ST_OK) {
 		j->is_refused = true;
 		line->row_no = layout->header_no;
 		return refuse(j, line);
 	}
+	if (!layout->n_column)
+		return JOBFILE_END;
 	const struct str note = columns_describe(j->line_arena, j->profile, layout, &j->csv);
 
 	line->title_rows = layout->has_title ? layout->header_no - 1 : 0;
@@ -80,36 +137,31 @@ static enum jobfile_result open_file(struct jobfile *j, struct jobfile_line *lin
 static void close_file(struct jobfile *j)
 {
 	j->done_bytes += rowfile_bytes(j->rows);
+	j->is_partial |= !rowfile_is_whole(j->rows);
 	rowfile_close(j->rows);
 	j->rows = NULL;
 	j->is_refused = false;
 	j->file++;
 }
 
-/* Returns how an object is read, or NULL if it is a job message. */
-static const struct input *input_of_object(struct jobfile *j, const struct json *object)
-{
-	if (json_kind(object) != JSON_OBJECT)
-		return NULL;
-	struct input *input = arena_alloc(j->line_arena, sizeof(*input));
-
-	*input = columns_of_object(j->line_arena, j->profile, object);
-	return input_is_message(input, object) ? NULL : input;
-}
-
 static enum jobfile_result job_of_object(struct jobfile *j, const struct json *object,
 					 struct jobfile_line *line)
 {
+	struct input_row row = {object, .no = line->row_no};
+	const enum filter_verdict verdict =
+		filter_rows(j->line_arena, line->input, NULL, &row, 1, &line->why);
 	enum dead_reason reason = DEAD_out_of_range;
 
-	if (columns_check_row(j->profile, line->input, object, &line->why) == ST_OK)
-		reason = input_job(j->line_arena, line->input,
-				   &(struct input_row){object, line->row_no}, 1, &line->text,
-				   &line->why);
+	if (verdict == FILTER_KEEP &&
+	    columns_check_row(j->profile, line->input, object, &line->why) == ST_OK)
+		reason = input_job(j->line_arena, line->input, &row, 1, &line->text, &line->why);
 	if (reason == DEAD_NONE)
 		return JOBFILE_JOB;
-	line->error = dead_names[reason];
-	return JOBFILE_INVALID;
+	if (verdict != FILTER_KEEP)
+		line->text = str_c(NULL);
+	line->identity[0] = input_identity(j->line_arena, line->input, &row, 1);
+	line->error = verdict == FILTER_DROP ? "filtered" : dead_names[reason];
+	return verdict == FILTER_DROP ? JOBFILE_FILTERED : JOBFILE_INVALID;
 }
 
 /* A line that is not JSON is returned as a message too, because its reader explains the error. */
@@ -125,7 +177,7 @@ static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *
 		return result;
 	if (json_read_exact(row->text, &object, NULL) != JSON_OK && j->groups)
 		groups_give_up(j->groups);
-	line->input = is_csv && object ? &j->csv : input_of_object(j, object);
+	line->input = input_of_object(j, j->line_arena, object);
 	if (line->input && j->groups) {
 		groups_add(j->groups, j->file, row, object);
 		result = JOBFILE_END;
@@ -134,6 +186,25 @@ static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *
 	}
 	json_free(object);
 	return result;
+}
+
+static void identify_unreadable(struct jobfile *j, const struct file_row *row,
+				struct jobfile_line *line)
+{
+	const struct str reading[] = {row->text, row->shifted};
+	int n = 0;
+
+	for (size_t i = 0; i < ARRAY_LEN(reading) && reading[i].p; i++) {
+		struct json *object = NULL;
+
+		if (json_read_exact(reading[i], &object, NULL) == JSON_OK)
+			line->identity[n] = input_identity(
+				j->line_arena, &j->csv, &(struct input_row){.object = object}, 1);
+		n += line->identity[n].p != NULL;
+		json_free(object);
+	}
+	if (n > 1 && str_eq(line->identity[0], line->identity[1]))
+		line->identity[1] = str_c(NULL);
 }
 
 static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line)
@@ -153,6 +224,8 @@ static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line
 	line->why = row.why;
 	if (got == ROW_REFUSED)
 		return refuse(j, line);
+	if (got == ROW_INVALID && row.text.p)
+		identify_unreadable(j, &row, line);
 	if (j->groups && got == ROW_INVALID && row.text.p)
 		groups_add_unreadable(j->groups, j->file, &row);
 	else if (j->groups)
@@ -166,15 +239,24 @@ enum jobfile_result jobfile_next(struct jobfile *j, struct jobfile_line *out)
 		arena_free(j->line_arena);
 		j->line_arena = arena_new();
 		*out = (struct jobfile_line){0};
-		if (j->file == j->n_path)
-			return j->groups ? groups_next(j->groups, j->line_arena, out) : JOBFILE_END;
-		out->file = j->file;
+		const bool has_files = j->file < j->n_path;
+		enum jobfile_result result = JOBFILE_END;
 
-		const enum jobfile_result result = j->rows ? read_row(j, out) : open_file(j, out);
-
-		if (result != JOBFILE_END)
+		if (has_files) {
+			out->file = j->file;
+			result = j->rows ? read_row(j, out) : open_file(j, out);
+		} else if (j->groups) {
+			result = groups_next(j->groups, j->line_arena, out);
+		}
+		j->is_partial |= result == JOBFILE_REFUSED || result == JOBFILE_IO_ERROR;
+		if (result != JOBFILE_END || !has_files)
 			return result;
 	}
+}
+
+bool jobfile_is_whole(const struct jobfile *j)
+{
+	return j->file == j->n_path && !j->is_partial;
 }
 
 int64_t jobfile_bytes(const struct jobfile *j)

@@ -183,8 +183,6 @@ enum status layout_name_columns(struct arena *a, const struct csv_row *header,
 {
 	struct str rest = header->text;
 
-	if (header->n_field == 0)
-		return err_set(err, ST_INVALID, "the file is empty; expected a header row");
 	if (header->is_too_long || header->has_stray_quote)
 		return err_set(err, ST_INVALID, "the header %s",
 			       header->is_too_long ? "is over 1 MiB"
@@ -199,6 +197,8 @@ enum status layout_name_columns(struct arena *a, const struct csv_row *header,
 		if (layout->column[i].heading.n) /* a trailing delimiter adds no column */
 			layout->n_column = i + 1;
 	}
+	if (layout->n_column == 0)
+		return err_set(err, ST_INVALID, "the file is empty; expected a header row");
 	for (int i = 0; i < layout->n_column; i++) {
 		layout->column[i].name = unique_name(a, layout, i);
 		if (str_row(layout->column[i].name, layout->column, i))

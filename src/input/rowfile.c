@@ -28,8 +28,12 @@ struct rowfile {
 	struct layout layout;
 	struct csv *csv;
 	bool unwraps_text;
+	const char *encoding;
+	off_t start;
+	bool ends_well; /* see rowfile_is_whole() */
 	int64_t row_no; /* of the last row, or of the error */
 	struct buf text, shifted;
+	struct buf line_above; /* in JSON Lines */
 
 	enum status status; /* anything but ST_OK stops reading */
 	struct err why;
@@ -183,12 +187,25 @@ static enum status detect_format(struct rowfile *f, const char *path)
 
 /* ---- JSON ---- */
 
+static bool is_object(struct str text)
+{
+	struct json *value = NULL;
+	const enum json_error error = json_read_exact(text, &value, NULL);
+	const bool is = error == JSON_DUPLICATE_KEY || json_kind(value) == JSON_OBJECT;
+
+	json_free(value);
+	return is;
+}
+
 static enum row_result next_line(struct rowfile *f, struct file_row *row)
 {
 	const bool is_one = f->layout.format == FORMAT_ONE_OBJECT;
+	const struct buf spare = f->line_above;
 	struct str text;
 	int c;
 
+	f->line_above = f->text;
+	f->text = spare;
 	do {
 		buf_clear(&f->text);
 		while ((c = getc_unlocked(f->file)) != EOF && (c != '\n' || is_one))
@@ -203,6 +220,8 @@ static enum row_result next_line(struct rowfile *f, struct file_row *row)
 	if (f->text.full)
 		return too_large(row);
 	row->text = text;
+	if (!text.n)
+		f->ends_well = is_object(buf_view(&f->line_above));
 	return text.n || (is_one && f->row_no == 1) ? ROW_READ : ROW_END;
 }
 
@@ -216,14 +235,13 @@ static enum status next_cells(struct rowfile *f, struct csv_row *cells)
 	return status;
 }
 
-/* Begins again at @start, and reads up to and including the header. */
-static enum status read_header(struct rowfile *f, off_t start, const char *encoding,
-			       struct csv_row *header)
+/* Begins again, and reads up to and including the header. */
+static enum status read_header(struct rowfile *f, struct csv_row *header)
 {
-	enum status status = fseeko(f->file, start, SEEK_SET) == 0 ? ST_OK : io_error(f);
+	enum status status = fseeko(f->file, f->start, SEEK_SET) == 0 ? ST_OK : io_error(f);
 
 	csv_free(f->csv);
-	f->csv = csv_new(f->file, encoding, f->layout.delimiter, MESSAGE_BYTES_MAX);
+	f->csv = csv_new(f->file, f->encoding, f->layout.delimiter, MESSAGE_BYTES_MAX);
 	if (f->unwraps_text)
 		csv_unwrap_text(f->csv);
 	while (status == ST_OK && (status = next_cells(f, header)) == ST_OK && header->n_field &&
@@ -234,18 +252,18 @@ static enum status read_header(struct rowfile *f, off_t start, const char *encod
 
 static enum status open_csv(struct rowfile *f, const struct rowfile_options *options)
 {
-	const off_t start = ftello(f->file);
-	const char *encoding = decode_detect(f->file, options->encoding);
 	struct csv_row cells = {0};
 
-	layout_detect(f->file, start, encoding, options, &f->layout);
-	enum status status = read_header(f, start, encoding, &cells);
+	f->encoding = decode_detect(f->file, options->encoding);
+	f->ends_well = true;
+	layout_detect(f->file, f->start, f->encoding, options, &f->layout);
+	enum status status = read_header(f, &cells);
 
 	if (status == ST_OK)
 		status = layout_name_columns(f->arena, &cells, &f->layout, &f->why);
 	while (status == ST_OK && cells.n_field)
 		status = next_cells(f, &cells);
-	return status == ST_OK ? read_header(f, start, encoding, &cells) : status;
+	return status == ST_OK ? read_header(f, &cells) : status;
 }
 
 /* Writes the cells from the one at @first on, which is negative if some are missing on the left.
@@ -284,6 +302,7 @@ static enum row_result next_row(struct rowfile *f, struct file_row *row)
 	const struct str surplus = put_cells(&f->layout, cells.text, 0, &f->text);
 	const bool is_ragged = n_surplus < 0 || surplus.n != (size_t)n_surplus;
 
+	f->ends_well = n_surplus >= 0 || cells.has_line_end;
 	row->text = buf_view(&f->text);
 	if (is_ragged) {
 		put_cells(&f->layout, cells.text, n_surplus, &f->shifted);
@@ -316,9 +335,10 @@ static enum status open_file(struct rowfile *f, const char *path,
 		f->layout.format = FORMAT_JSON_LINES;
 	enum status status = open_binary(f);
 
-	if (status == ST_OK &&
-	    (f->layout.format == FORMAT_DETECTED || f->layout.format == FORMAT_CSV))
+	if (status == ST_OK && (f->layout.format == FORMAT_DETECTED ||
+				f->layout.format == FORMAT_CSV || options->is_reread))
 		status = make_seekable(f);
+	f->start = ftello(f->file);
 	if (status == ST_OK && f->layout.format == FORMAT_DETECTED)
 		status = detect_format(f, path);
 	return status == ST_OK && f->layout.format == FORMAT_CSV ? open_csv(f, options) : status;
@@ -334,6 +354,7 @@ struct rowfile *rowfile_open(const char *path, const struct rowfile_options *opt
 	f->compression = 1;
 	buf_init(&f->text, 2 * MESSAGE_BYTES_MAX);
 	buf_init(&f->shifted, 2 * MESSAGE_BYTES_MAX);
+	buf_init(&f->line_above, 2 * MESSAGE_BYTES_MAX);
 	f->status = open_file(f, path, options);
 	if (f->status != ST_OK)
 		f->layout.n_column = 0;
@@ -352,6 +373,7 @@ void rowfile_close(struct rowfile *f)
 	arena_free(f->arena);
 	buf_release(&f->text);
 	buf_release(&f->shifted);
+	buf_release(&f->line_above);
 	free(f);
 }
 
@@ -369,6 +391,26 @@ enum row_result rowfile_next(struct rowfile *f, struct file_row *out)
 	out->why = f->why;
 	out->error = f->status == ST_DOWN ? "unread" : "refused";
 	return f->status == ST_DOWN ? ROW_IO_ERROR : ROW_REFUSED;
+}
+
+void rowfile_rewind(struct rowfile *f)
+{
+	struct csv_row header;
+
+	f->is_finished = false;
+	if (f->status != ST_OK)
+		return;
+	f->row_no = 0;
+	buf_clear(&f->text);
+	if (f->csv)
+		f->status = read_header(f, &header);
+	else if (fseeko(f->file, f->start, SEEK_SET) != 0)
+		f->status = io_error(f);
+}
+
+bool rowfile_is_whole(const struct rowfile *f)
+{
+	return f->status == ST_OK && f->ends_well;
 }
 
 const struct layout *rowfile_layout(const struct rowfile *f)

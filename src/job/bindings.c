@@ -32,6 +32,16 @@ static bool is_list_of_rows(const struct input *input, const struct declaration 
 	return input->group_rows && list->n_member && !list->from.p && column_of(list->member).n;
 }
 
+/* A variable comes before a member, because it says how its cells are written. */
+static const struct binding *reader_of(const struct input *input, struct str column)
+{
+	for (int i = input->n_binding - 1; i >= 0; i--)
+		if (input->binding[i].from.n == column.n &&
+		    strncasecmp(input->binding[i].from.p, column.p, column.n) == 0)
+			return &input->binding[i];
+	return NULL;
+}
+
 struct input input_with_variables(struct arena *a, const struct input *members,
 				  const struct profile *profile)
 {
@@ -61,6 +71,14 @@ struct input input_with_variables(struct arena *a, const struct input *members,
 	}
 	input.binding = binding;
 	input.n_binding = n;
+
+	struct filter_condition *filter = arena_array(a, struct filter_condition, input.n_filter);
+
+	for (int i = 0; i < input.n_filter; i++) {
+		filter[i] = members->filter[i];
+		filter[i].reader = reader_of(&input, filter[i].column);
+	}
+	input.filter = filter;
 	return input;
 }
 
@@ -79,11 +97,21 @@ static bool begins_with_key(struct str path, struct str key, char separator)
 	       (path.n == key.n || (path.p[key.n] == separator && path.n > key.n + 1));
 }
 
-bool binding_reads(const struct binding *b, struct str key)
+bool column_is_in(struct str column, struct str key)
 {
-	return begins_with_key(b->from, key, '.') ||
-	       (str_starts(b->from, "/") &&
-		begins_with_key(str_sub(b->from, 1, b->from.n), key, '/'));
+	return begins_with_key(column, key, '.') ||
+	       (str_starts(column, "/") && begins_with_key(str_sub(column, 1, column.n), key, '/'));
+}
+
+bool input_reads(const struct input *input, struct str key)
+{
+	for (int i = 0; i < input->n_binding; i++)
+		if (column_is_in(input->binding[i].from, key))
+			return true;
+	for (int i = 0; i < input->n_filter; i++)
+		if (column_is_in(input->filter[i].column, key))
+			return true;
+	return false;
 }
 
 bool input_is_message(const struct input *input, const struct json *object)
@@ -98,16 +126,12 @@ bool input_is_message(const struct input *input, const struct json *object)
 	for (size_t i = 0; json_member(object, i, &key, &value); i++) {
 		const bool is_member = job_has_member(key);
 
+		if (!is_member && input_reads(input, key))
+			return false;
 		has_other_keys |= !is_member;
-		for (int k = 0; k < input->n_binding; k++) {
-			const struct binding *b = &input->binding[k];
-
-			if (!binding_reads(b, key))
-				continue;
-			if (!is_member)
-				return false;
-			has_other_keys |= b->kind != BINDING_MEMBER;
-		}
+		for (int k = 0; k < input->n_binding; k++)
+			has_other_keys |= input->binding[k].kind != BINDING_MEMBER &&
+					  column_is_in(input->binding[k].from, key);
 	}
 	return !has_other_keys || json_get(object, "variables");
 }

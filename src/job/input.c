@@ -46,8 +46,7 @@ static struct str printed(struct arena *a, const struct json *value)
 	return arena_take(a, &text);
 }
 
-/* Returns a value in a form for comparison, or absent if it is empty or a null marker. */
-static struct str content_of(struct mapper *m, const struct binding *b, const struct json *value)
+struct str mapper_content(struct mapper *m, const struct binding *b, const struct json *value)
 {
 	const struct job keeper = {.literal = m->input->literal, .n_literal = m->input->n_literal};
 
@@ -63,17 +62,19 @@ static const struct json *value_in(struct mapper *m, const struct json *object, 
 	return path_follow(m, (struct typed_json){object, NULL}, from, NULL).value;
 }
 
-/* Sets *out to the first value that a row has for @b. Returns false if another row disagrees. */
-static bool find_agreed(struct mapper *m, const struct binding *b, const struct json **out,
-			struct err *why)
+/* Sets *out to the first value that a row has for @b, among the rows that the filter has dropped or
+ * among the others. Returns false if another of them disagrees. */
+static bool find_among(struct mapper *m, const struct binding *b, bool is_dropped,
+		       const struct json **out, struct err *why)
 {
 	struct str first = {0};
 	int64_t first_no = 0;
 
-	*out = NULL;
 	for (const struct input_row *row = m->row; row < m->row + m->n_row; row++) {
+		if (row->is_dropped != is_dropped)
+			continue;
 		const struct json *value = value_in(m, row->object, b->from);
-		const struct str content = m->n_row > 1 ? content_of(m, b, value) : str_c(NULL);
+		const struct str content = m->n_row > 1 ? mapper_content(m, b, value) : str_c(NULL);
 
 		if (first.p && content.p && !str_eq(first, content))
 			return ERR_CODE(
@@ -89,6 +90,17 @@ static bool find_agreed(struct mapper *m, const struct binding *b, const struct 
 		first_no = row->no;
 	}
 	return true;
+}
+
+/* A customer's address may stand only beside the first invoice, which may have been paid. */
+static bool find_agreed(struct mapper *m, const struct binding *b, const struct json **out,
+			struct err *why)
+{
+	*out = NULL;
+	if (!find_among(m, b, false, out, why))
+		return false;
+	return (m->n_row == 1 && *out) || mapper_content(m, b, *out).p ||
+	       find_among(m, b, true, out, why);
 }
 
 /* Returns the value of a binding that is outside the lists, or NULL. */
@@ -116,7 +128,7 @@ static struct str find_text(struct mapper *m, const struct binding *b, bool is_r
 
 	if (is_container(value))
 		reason = ERR_SET(&why, DEAD_wrong_type, "is not a string or a number");
-	else if (content_of(m, b, value).p)
+	else if (mapper_content(m, b, value).p)
 		return text;
 	else if (!is_required)
 		return str_c(NULL);
@@ -196,7 +208,7 @@ static void put_source(struct mapper *m, const struct binding *b, struct str id,
 {
 	const struct json *text = json_get(value, "text");
 	const struct str own_id = content_text(m->a, json_get(value, "id"));
-	const struct str content = content_of(m, b, text ? text : value);
+	const struct str content = mapper_content(m, b, text ? text : value);
 
 	if (!content.p)
 		return;
@@ -324,7 +336,7 @@ static const char *item_of_row(struct mapper *m, const struct binding *first, co
 	for (int i = 0; i < first->list->n_member; i++) {
 		const struct json *value = is_read[i] ? value_in(m, row, first[i].from) : NULL;
 
-		if (!content_of(m, &first[i], value).p)
+		if (!mapper_content(m, &first[i], value).p)
 			continue;
 		has_value |= !first[i].declaration->is_implied;
 		put_value(&o, is_object ? first[i].declaration->name.p : NULL, value);
@@ -351,7 +363,8 @@ static void put_rows_as_list(struct mapper *m, const struct binding *first)
 	for (int i = 0; i < first->list->n_member; i++)
 		is_read[i] = !first[i].declaration->is_implied || differs_by_item(m, &first[i]);
 	for (int i = 0; i < m->n_row; i++)
-		if ((item[n] = item_of_row(m, first, is_read, m->row[i].object)))
+		if (!m->row[i].is_dropped &&
+		    (item[n] = item_of_row(m, first, is_read, m->row[i].object)))
 			n++;
 	qsort(item, n, sizeof(*item), in_natural_order);
 	json_open(&m->job, first->list->name.p, '[');
@@ -404,13 +417,36 @@ enum dead_reason input_job(struct arena *a, const struct input *input, const str
 struct str input_row_id(struct arena *a, const struct input *input, const struct json *row,
 			bool *continues)
 {
-	struct mapper m = {a, input, &(struct input_row){row, 0}, 1, .reason = DEAD_NONE};
+	struct mapper m = {a, input, &(struct input_row){.object = row}, 1, .reason = DEAD_NONE};
 	const struct str id = find_id(&m);
 
 	*continues = !id.p;
 	EACH_BINDING(b, input)
 		if (*continues && !is_in_list(input, b->from))
-			*continues = !content_of(&m, b, find(&m, b)).p;
+			*continues = !mapper_content(&m, b, find(&m, b)).p;
 	mapper_release(&m);
 	return id.p ? content_clean_id(a, id) : id;
+}
+
+struct str input_identity(struct arena *a, const struct input *input, const struct input_row *row,
+			  int n_row)
+{
+	static const char *const members[] = {"source", "profile", "batch", NULL};
+	struct buf text = BUF(4 * MESSAGE_BYTES_MAX);
+	struct mapper m = {a, input, row, n_row, .job.buf = &text, .reason = DEAD_NONE};
+	const struct str id = find_id(&m);
+
+	json_open(&m.job, NULL, '{');
+	json_put_optional(&m.job, "id", id);
+	EACH_BINDING(b, input)
+		if (b->kind == BINDING_MEMBER && str_among(b->name, members) >= 0)
+			put_member(&m, b);
+	if (input->n_literal)
+		json_put_strs(&m.job, "literal", input->literal, input->n_literal);
+	json_close(&m.job, '}');
+	mapper_release(&m);
+
+	const struct str message = arena_take(a, &text);
+
+	return id.p ? message : id;
 }

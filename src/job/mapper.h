@@ -1,5 +1,6 @@
 /*
- * job/mapper.h - what input.c, which writes the job of some rows, shares with mapping.c.
+ * job/mapper.h - what input.c, which writes the job of some rows, shares with filter.c and
+ * mapping.c.
  */
 #ifndef JOB_MAPPER_H
 #define JOB_MAPPER_H
@@ -35,6 +36,9 @@ void mapper_release(struct mapper *);
 
 /* ---- input.c ---- */
 
+/* Returns a value in a form for comparison, or absent if it is empty or a null marker. */
+struct str mapper_content(struct mapper *, const struct binding *, const struct json *value);
+
 /* Records an error in the column of a binding, unless there is an earlier one. */
 void mapper_reject(struct mapper *, enum dead_reason, const struct binding *,
 		   const struct err *why);
@@ -42,5 +46,11 @@ void mapper_reject(struct mapper *, enum dead_reason, const struct binding *,
 /* Returns the message, which after an error has the members that could be read. It is absent if it
  * is too large. */
 struct str mapper_write(struct mapper *);
+
+/* ---- filter.c ---- */
+
+/* Applies the profile's filter to an event. Returns false if it drops the event, and then *err says
+ * why. If a value is missing or cannot be compared, it records that error and returns true. */
+bool mapper_filter(struct mapper *);
 
 #endif

@@ -49,8 +49,11 @@ struct input mapping_input_of(struct arena *a, const struct mapping *mapping,
 	struct binding *binding = arena_array(a, struct binding,
 					      mapping->n_id + (int)ARRAY_LEN(members) +
 						      mapping->n_variable + described.n_binding);
-	struct input own = {
-		.binding = binding, .literal = described.literal, .n_literal = described.n_literal};
+	struct input own = {.binding = binding,
+			    .literal = described.literal,
+			    .n_literal = described.n_literal,
+			    .filter = described.filter,
+			    .n_filter = described.n_filter};
 
 	for (int i = 0; i < mapping->n_id; i++)
 		binding[own.n_binding++] = (struct binding){STR("id"), .from = mapping->id[i]};
@@ -243,7 +246,7 @@ enum mapping_verdict mapping_apply(struct arena *a, const struct mapping *mappin
 	else if (json_kind(e.payload.value) != JSON_OBJECT)
 		m->reason = ERR_SET(err, DEAD_wrong_type, "the event is %s, must be an object",
 				    json_kind_names[json_kind(e.payload.value)]);
-	else if (!is_wanted(&e))
+	else if (!is_wanted(&e) || !mapper_filter(m))
 		is_skipped = true;
 	else
 		out->message = mapper_write(m);

@@ -28,6 +28,7 @@ struct str stakes_cause_text(struct arena *a, struct stakes_cause cause)
 	case STAKES_BY_rule:
 		return arena_printf(a, "stakes_rules[%d] %.*s", cause.rule_no, STR_ARG(cause.name));
 	case STAKES_BY_overlong_value:
+	case STAKES_BY_not_a_number:
 		return arena_printf(a, "stakes_rules[%d] %.*s, not judged", cause.rule_no,
 				    STR_ARG(cause.name));
 	case STAKES_BY_domain:
@@ -54,7 +55,7 @@ struct str stakes_cause_json(struct arena *a, struct stakes_cause cause)
 
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "code", str_c(code_names[cause.code]));
-	if (cause.code == STAKES_BY_rule || cause.code == STAKES_BY_overlong_value)
+	if (cause.code >= STAKES_BY_rule && cause.code <= STAKES_BY_not_a_number)
 		json_put_int(&o, "rule_no", cause.rule_no);
 	json_put_optional(&o, "name", cause.name);
 	json_close(&o, '}');
@@ -86,31 +87,46 @@ static void set_stakes(struct arena *a, struct job *job, enum stakes stakes,
 
 /* ---- the stakes of a job ---- */
 
-static bool is_too_long(struct str value)
+static struct operand operand_of(struct str text)
 {
-	return text_trim(value).n > STAKES_VALUE_BYTES_MAX;
+	return (struct operand){text, .is_empty = !text_trim(text).n};
 }
 
-static bool matches(struct arena *scratch, const struct stakes_rule *rule, struct str value)
+static struct operand operand_of_variable(const struct job_variable *v)
 {
-	if (is_too_long(value))
-		return true;
+	const enum variable_type type = v->typed.type;
+	struct operand operand =
+		operand_of(type == VARIABLE_BOOLEAN ? v->typed.value : v->original);
 
-	const bool is_listed =
-		str_row(text_fold(scratch, text_trim(value)), rule->value, rule->n_value);
+	if (type >= VARIABLE_NUMBER && type <= VARIABLE_MONEY)
+		operand.number = v->typed.exact;
+	return operand;
+}
 
-	return rule->n_none_of ? !is_listed : is_listed;
+/* Returns STAKES_BY_NOTHING unless the rule matches. */
+static enum stakes_code match(struct arena *scratch, const struct stakes_rule *rule,
+			      struct operand v)
+{
+	static const enum stakes_code codes[] = {[TRUTH_FALSE] = STAKES_BY_NOTHING,
+						 [TRUTH_UNKNOWN] = STAKES_BY_not_a_number,
+						 [TRUTH_TRUE] = STAKES_BY_rule};
+
+	if (!v.is_empty && !rule->test.empty && text_trim(v.text).n > STAKES_VALUE_BYTES_MAX)
+		return STAKES_BY_overlong_value;
+	if (!v.is_empty && !v.number.p && predicate_has_bounds(&rule->test))
+		v.number =
+			value_read_number(scratch, NULL, v.text, &(struct value_context){0}, NULL);
+	return codes[predicate_test(scratch, &rule->test, v)];
 }
 
 /* Applies the rule to one variable, and sets *code at the first match. Returns false if the rule is
  * about another. */
 static bool apply_to(struct arena *scratch, const struct stakes_rule *rule, struct str name,
-		     struct str value, enum stakes_code *code)
+		     struct operand value, enum stakes_code *code)
 {
 	if (!variable_is_named(name, rule->variable))
 		return false;
-	if (!*code && matches(scratch, rule, value))
-		*code = is_too_long(value) ? STAKES_BY_overlong_value : STAKES_BY_rule;
+	*code = *code ? *code : match(scratch, rule, value);
 	return true;
 }
 
@@ -156,15 +172,14 @@ static enum stakes_code apply(struct arena *scratch, const struct stakes_rule *r
 	bool is_present = false;
 
 	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable; v++)
-		is_present |= apply_to(
-			scratch, rule, v->typed.name,
-			v->typed.type == VARIABLE_BOOLEAN ? v->typed.value : v->original, &code);
+		is_present |= apply_to(scratch, rule, v->typed.name, operand_of_variable(v), &code);
 	/* A word such as "NA" counts as a missing value, but a rule may list it. */
 	for (int i = 0; i < job->n_null; i++)
-		is_present |= apply_to(scratch, rule, job->null[i].name, job->null[i].value, &code);
-	if (!code && rule->n_none_of &&
-	    (!is_present || is_missing_from_an_item(job, rule->variable)))
-		return STAKES_BY_rule;
+		is_present |=
+			apply_to(scratch, rule, job->null[i].name,
+				 (struct operand){job->null[i].value, .is_empty = true}, &code);
+	if (!code && (!is_present || is_missing_from_an_item(job, rule->variable)))
+		return match(scratch, rule, (struct operand){.is_empty = true});
 	return code;
 }
 
@@ -295,8 +310,8 @@ const struct stakes_rule *stakes_raised_by(const struct job *job, const struct p
 
 		const struct field *field = str_row(rule->field, draft->field, draft->n_field);
 
-		if (!field || matches(scratch, rule, field_text(field, draft->text)) ||
-		    matches(scratch, rule, displayed(scratch, profile, draft, field)))
+		if (!field || match(scratch, rule, operand_of(field_text(field, draft->text))) ||
+		    match(scratch, rule, operand_of(displayed(scratch, profile, draft, field))))
 			highest = rule;
 	}
 	if ((highest ? highest->stakes : job->stakes) < STAKES_HIGH &&

@@ -77,12 +77,13 @@ static const char *state_rule(struct ui_request *req, const struct job_view *vie
 		return NULL;
 
 	const struct stakes_rule *rule = &view->profile->stakes_rule[cause.rule_no];
+	const struct predicate *test = &rule->test;
 	const bool is_field = rule->field.p != NULL;
 	const struct str name = rule->cause.name;
 	const struct values found = values_of(req, view, name, is_field);
 	const char *key = arena_printf(req->a, "stakes_rules[%d]", cause.rule_no).p;
 	const char *separator = arena_printf(req->a, " %s ", tr(req, "or", NULL)).p;
-	const struct values given = {rule->n_none_of ? rule->none_of : rule->one_of, rule->n_value};
+	const struct values given = {test->n_none_of ? test->none_of : test->one_of, test->n_value};
 	const char *listed = quoted_list(req, given, separator);
 	const char *text;
 
@@ -91,7 +92,26 @@ static const char *state_rule(struct ui_request *req, const struct job_view *vie
 	if (cause.code == STAKES_BY_overlong_value)
 		text = tr(req, "The rule {rule} cannot judge so long a value of {name}.", "rule",
 			  key, "name", name.p, NULL);
-	else if (rule->n_none_of)
+	else if (cause.code == STAKES_BY_not_a_number)
+		text = tr(req, "The rule {rule} applies because {name} cannot be read as a number.",
+			  "rule", key, "name", name.p, NULL);
+	else if (test->empty == EMPTY_REQUIRED)
+		text = tr(req, "The rule {rule} applies if a value of {name} is missing.", "rule",
+			  key, "name", name.p, NULL);
+	else if (test->empty)
+		text = tr(req, "The rule {rule} applies if {name} has a value.", "rule", key,
+			  "name", name.p, NULL);
+	else if (test->at_least.p && test->at_most.p)
+		text = tr(req, "The rule {rule} applies if {name} is from {least} to {most}.",
+			  "rule", key, "name", name.p, "least", test->at_least.p, "most",
+			  test->at_most.p, NULL);
+	else if (test->at_least.p)
+		text = tr(req, "The rule {rule} applies if {name} is at least {least}.", "rule",
+			  key, "name", name.p, "least", test->at_least.p, NULL);
+	else if (test->at_most.p)
+		text = tr(req, "The rule {rule} applies if {name} is at most {most}.", "rule", key,
+			  "name", name.p, "most", test->at_most.p, NULL);
+	else if (test->n_none_of)
 		text = tr(req, "The rule {rule} applies unless {name} is {values}.", "rule", key,
 			  "name", name.p, "values", listed, NULL);
 	else if (given.n == 1 && are_all(found, given.value[0]))
@@ -120,6 +140,7 @@ static const char *state_cause(struct ui_request *req, const struct job_view *vi
 		return tr(req, "The profile gives all its jobs high stakes.", NULL);
 	case STAKES_BY_rule:
 	case STAKES_BY_overlong_value:
+	case STAKES_BY_not_a_number:
 		return state_rule(req, view, cause);
 	case STAKES_BY_domain:
 	case STAKES_BY_copied_domain:

@@ -17,6 +17,10 @@
 static struct arena *a;
 static const struct profile *profile;
 static enum row_format format;
+/* Of the last input: jobfile_is_whole(), and for each result "JOB", or its identities and its error.
+ * "+N" says that it stands for N rows, and "-N" that the filter dropped N of them. */
+static bool is_whole;
+static const char *accounts;
 
 static int set_up(void **state)
 {
@@ -37,16 +41,32 @@ static void use(const char *yaml)
 	assert_string_equal(profile_from_yaml(a, yaml, &profile), "");
 }
 
+static void put_account(struct buf *out, enum jobfile_result result,
+			const struct jobfile_line *line)
+{
+	if (result == JOBFILE_NOTE)
+		return;
+	buf_puts(out, out->n ? " " : "");
+	for (size_t i = 0; i < 2; i++)
+		for (size_t k = 0; k < line->identity[i].n; k++)
+			if (line->identity[i].p[k] != '"')
+				buf_putc(out, line->identity[i].p[k]);
+	buf_printf(out, "%s+%d", result == JOBFILE_JOB ? "JOB" : line->error, line->n_rows);
+	if (line->n_filtered)
+		buf_printf(out, "-%d", line->n_filtered);
+}
+
 /* Returns a line for each result: "ROW|message" with ' for ", or "ROW!error". The explanations and
  * the notes go into the golden file, under @key. */
 static const char *read_paths(const char *const *path, int n, struct str key)
 {
 	struct jobfile *jobs = jobfile_open(path, n, format, profile);
-	struct buf got = BUF(4 << 20);
+	struct buf got = BUF(4 << 20), account = BUF(4 << 20);
 	struct jobfile_line line;
 	enum jobfile_result result;
 
 	while ((result = jobfile_next(jobs, &line)) != JOBFILE_END) {
+		put_account(&account, result, &line);
 		if (result == JOBFILE_JOB) {
 			buf_printf(&got, "%lld|", (long long)line.row_no);
 			for (size_t i = 0; i < line.text.n; i++)
@@ -59,6 +79,8 @@ static const char *read_paths(const char *const *path, int n, struct str key)
 		if (key.p)
 			golden_add_str(key, str_c(line.why.text));
 	}
+	is_whole = jobfile_is_whole(jobs);
+	accounts = arena_take(a, &account).p;
 	jobfile_close(jobs);
 	return arena_take(a, &got).p;
 }
@@ -502,6 +524,234 @@ static void a_huge_group_is_rejected(void **state)
 	assert_string_equal(read_files(&text, 1), "2!too_large\n");
 }
 
+/* ---- the filter ---- */
+
+/* Returns a letter for each of the @cells, which '|' separates: kept, filtered or invalid. */
+static const char *verdicts(const char *condition, const char *variables, const char *cells)
+{
+	struct buf file = BUF(1 << 16), letters = BUF(1 << 16);
+	struct str rest = str_c(cells), cell, line;
+
+	use(arena_printf(
+		    a,
+		    "input: {id: No, filter: [{column: X, %s}]}, variables: {No: {type: string}, %s}",
+		    condition, variables)
+		    .p);
+	buf_puts(&file, "No,x,Unit\n");
+	while (str_part(&rest, "|", &cell))
+		buf_printf(&file, "1,\"%.*s\",JPY\n", STR_ARG(cell));
+	const struct str text = arena_take(a, &file);
+
+	for (rest = str_trim(str_c(read_files(&text, 1))); str_part(&rest, "\n", &line);)
+		buf_putc(&letters, str_has(line, "|")		? 'k'
+				   : str_has(line, "!filtered") ? 'f'
+								: 'i');
+	return arena_take(a, &letters).p;
+}
+
+#define ASSERT_KEPT(condition, cells, want)                                                        \
+	assert_string_equal(verdicts(condition, "", cells), want)
+
+static void a_filter_compares_texts(void **state)
+{
+	ASSERT_KEPT("one_of: [Open, Past due]", "Open| OPEN |past due|Ｏｐｅｎ|Paid|Opened||NULL",
+		    "kkkkffff");
+	ASSERT_KEPT("none_of: [Paid, N/A]", "Open|PAID||NULL|n/a", "kfkkf");
+	ASSERT_KEPT("one_of: [Open, '']", "Open|Paid||NULL", "kfkk");
+	ASSERT_KEPT("empty: true", "| |NULL|x|0", "kkkff");
+	ASSERT_KEPT("empty: false", "| |NULL|x|0", "fffkk");
+	ASSERT_KEPT("none_of: [true]", "TRUE|t|Yes|1|f|no|0||maybe", "ffffkkkki");
+	ASSERT_KEPT("none_of: [0, 7]", "0|0.00|$0.00|7.0|007|0.01|seven", "ffffkkk");
+}
+
+static void a_filter_compares_numbers_exactly(void **state)
+{
+	ASSERT_KEPT("at_least: 0.01", "0.01|0.009|0.00|-5.00|(5.00)|5.00-|$ -|42", "kffffffk");
+	ASSERT_KEPT("at_least: 1234.5",
+		    "$1,234.50|1.234,56 €|1.234,49 €|USD 1,235|£1,234|¥1,235|1 235 zł", "kkfkfkk");
+	ASSERT_KEPT("at_most: 9007199254740992", "9007199254740992|9007199254740993", "kf");
+	ASSERT_KEPT("at_least: -1, at_most: 20", "-1.01|-1|20%|20.5%", "fkkf");
+	ASSERT_KEPT("at_least: 1", "1,234|1.234|5k|5.00 CR|2026-01-05|many||#REF!", "iiiiiiii");
+	assert_string_equal(verdicts("at_least: 1000",
+				     "n: {type: number, from: X, format: '1.234,56'}",
+				     "1.234|1,234|1.5"),
+			    "kfi");
+	assert_string_equal(
+		verdicts("at_least: 10",
+			 "n: {type: money, from: X, currency: USD, minor_units: true, min: 5}",
+			 "1000|999|0"),
+		"kff");
+	assert_string_equal(
+		verdicts("at_least: 10",
+			 "n: {type: money, from: X, currency_from: Unit, minor_units: true}",
+			 "10|9"),
+		"kf");
+}
+
+static void a_row_that_is_dropped_is_not_invalid(void **state)
+{
+	use("input: {id: No, filter: [{column: Sum, at_least: 1}, {column: Status, one_of: [Open]}]}, "
+	    "variables: {x: {type: string}}");
+	ASSERT_READ("No,Status,Sum,x\n1,Paid,many,a\n,Paid,5,a\n3,Open,many,a\n4,Open,5,a\n",
+		    "2!filtered\n3!filtered\n4!out_of_range\n5|{'id':'4','variables':{'x':'a'}}\n");
+	assert_string_equal(accounts, "{id:1}filtered+1 filtered+1 {id:3}out_of_range+1 JOB+1");
+}
+
+static void a_column_that_the_filter_misses_rejects_the_file(void **state)
+{
+	use("input: {id: No, filter: [{column: Meta.Status, none_of: [Paid]}]}");
+	ASSERT_READ("No,Mta\n", "1!refused\n");
+	ASSERT_READ("No,Meta\n1,\"{\"\"State\"\":1}\"\n", "1!refused\n");
+	assert_json("{'No':1,'Meta':{'State':'Paid'}}\n{'No':2}", "0!refused\n");
+	assert_false(is_whole);
+	assert_json(
+		"{'No':1}\n{'No':2,'Meta':{'Status':null}}\n{'No':3,'Meta':{'Status':'Paid'}}\n"
+		"{'No':4,'Meta':{'Status':['Paid']}}",
+		"1|{'id':'1','variables':{}}\n2|{'id':'2','variables':{}}\n3!filtered\n4!out_of_range\n");
+	assert_true(is_whole);
+}
+
+static void a_wrong_condition_is_an_error_of_the_profile(void **state)
+{
+	static const char *const wrong[] = {"one_of: [a]",
+					    "column: a",
+					    "column: a, one_of: [a], empty: true",
+					    "column: a, at_least: '1,000'",
+					    "column: a, at_most: 2026-01-01",
+					    "column: a, at_least: 2, at_most: 1",
+					    "column: a, empty: maybe"};
+
+	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
+		const char *error = profile_from_yaml(
+			a, arena_printf(a, "input: {filter: [{%s}]}", wrong[i]).p, &profile);
+
+		assert_string_not_equal(error, "");
+		golden_add(wrong[i], error);
+	}
+}
+
+static void use_groups(const char *condition, const char *variable, const char *member)
+{
+	use(arena_printf(
+		    a,
+		    "input: {id: No, group_rows: true, continuation_rows: true, filter: [{column: X, %s}]}, "
+		    "variables: {due: {type: string, from: Due}, %s "
+		    "items: {type: list, items: {name: {type: string, from: Item}, %s}}}",
+		    condition, variable, member)
+		    .p);
+}
+
+static void the_filter_drops_single_rows_of_a_group(void **state)
+{
+	use_groups("one_of: [Open]", "", "");
+	ASSERT_READ(
+		"No,Due,Item,X\n7,April,Rice,Paid\n7,May,Tea,Open\n9,May,Rice,Paid\n7,May,Cups,Open\n9,July,Tea,Paid\n",
+		"2|" TEA_AND_CUPS "4!filtered\n");
+	assert_string_equal(accounts, "JOB+3-1 {id:9}filtered+2");
+	/* The dropped row has the only due date. */
+	ASSERT_READ("No,Due,Item,X\n7,May,Rice,Paid\n,,Tea,Open\n,,Cups,Open\n", "2|" TEA_AND_CUPS);
+	use_groups("at_least: 1", "", "");
+	ASSERT_READ("No,Due,Item,X\n7,May,Tea,5\n7,May,Cups,many\n", "2!out_of_range\n");
+	assert_string_equal(accounts, "{id:7}out_of_range+2");
+}
+
+static void a_status_on_the_first_row_applies_to_the_rows_below(void **state)
+{
+	static const char *const conditions[] = {"one_of: [paid]", "none_of: [refunded]"};
+
+	for (size_t i = 0; i < 2; i++) {
+		use_groups(conditions[i], "", "");
+		ASSERT_READ(
+			"No,Due,Item,X\n7,May,Tea,paid\n7,May,Cups,\n9,May,Tea,refunded\n9,May,Rice,\n",
+			"2|" TEA_AND_CUPS "4!filtered\n");
+		ASSERT_READ("No,Due,Item,X\n7,May,Tea,paid\n,,Cups,\n9,May,Tea,refunded\n,,Rice,\n",
+			    "2|" TEA_AND_CUPS "4!filtered\n");
+		/* One customer has two orders. */
+		ASSERT_READ(
+			"No,Due,Item,X\n7,May,Rice,refunded\n7,May,Pans,\n7,May,Tea,paid\n7,May,Cups,\n",
+			"2|" TEA_AND_CUPS);
+		ASSERT_READ("No,Due,Item,X\n7,,Cups,\n7,May,Tea,paid\n", "2|" TEA_AND_CUPS);
+		ASSERT_READ("No,Due,Item,X\n7,May,Cups,\n7,May,Tea,paid\n",
+			    i ? "2|" TEA_AND_CUPS : "2!out_of_range\n");
+	}
+}
+
+static void an_opt_out_is_told_from_a_payment_date(void **state)
+{
+#define MARKED "No,Due,Item,X\n7,May,Rice,May 1\n7,May,Tea,\n7,May,Cups,\n"
+	use_groups("empty: true", "", "");
+	ASSERT_READ("No,Due,Item,X\n7,May,Rice,May 1\n7,,Tea,\n", "2!filtered\n");
+	ASSERT_READ(MARKED, "2!out_of_range\n");
+	ASSERT_READ(MARKED "8,June,Tea,May 2\n8,June,Pans,May 2\n", "2!out_of_range\n5!filtered\n");
+	ASSERT_READ(MARKED "8,June,Pans,\n8,June,Tea,May 2\n", "2|" TEA_AND_CUPS "5|" PANS);
+	use_groups("empty: true", "X: {type: string, optional: true},", "");
+	ASSERT_READ(MARKED "8,June,Pans,\n8,June,Tea,May 2\n", "2!filtered\n5!filtered\n");
+	use_groups("empty: true", "", "X: {type: string, optional: true}");
+	ASSERT_READ(MARKED, "2|" TEA_AND_CUPS);
+}
+
+static void a_total_includes_the_rows_that_are_dropped(void **state)
+{
+#define SOME_PAID                                                                                  \
+	"Who,Invoice,Open,Status\nAnn,R-1,10.00,Open\nAnn,R-2,20.00,Open\nAnn,R-0,7.00,Paid\nBo,R-3,5.00,Open\n"
+	use("input: {id: Who, group_rows: true, filter: [{column: Status, none_of: [Paid]}]}, " OPEN);
+	ASSERT_READ(SOME_PAID ",Yhteensä,42.00,\n", ANN
+		    "5|{'id':'Bo','variables':{'open':['5.00'],'nos':['R-3']}}\n6!missing_field\n");
+	ASSERT_READ(SOME_PAID "Bo,Yhteensä,42.00,\n", ANN "5!conflict\n");
+}
+
+/* ---- what `submit` needs to cancel a job ---- */
+
+static void a_rejected_row_keeps_its_identity(void **state)
+{
+	use("input: {id: No, source: S, task: T}");
+	ASSERT_READ("S,T,No\na,t,1,2\na,t\"t,3\na,t,\n",
+		    "2!ragged\n3!stray_quote\n4!missing_field\n");
+	assert_string_equal(
+		accounts,
+		"{id:1,source:a}{id:2,source:t}ragged+1 {id:3,source:a}stray_quote+1 missing_field+1");
+	assert_json("{'No':4,'T':[1]}", "1!wrong_type\n");
+	assert_string_equal(accounts, "{id:4}wrong_type+1");
+	use(INVOICES);
+	ASSERT_READ("No,Due,Item\n7,May,Tea\n,,Cups, large\n8,May,Tea\n8,June,Tea\n",
+		    "3!ragged\n2!missing_field\n4!conflict\n");
+	assert_string_equal(accounts, "ragged+1 {id:7}missing_field+1 {id:8}conflict+2");
+}
+
+static bool reads_whole(const char *text)
+{
+	const struct str file[] = {STR("{\"No\":1}\n"), str_c(with_double_quotes(a, text))};
+
+	read_files(file, 2);
+	return is_whole;
+}
+
+static void an_empty_set_is_told_from_an_empty_or_broken_input(void **state)
+{
+	static const char *const whole[] = {
+		"No,x\n",   "No,x",	    "No,x\n1\n2,a",	  "No,x\n2,a\n1\n",
+		"{'No':1}", "{\n'No':1}\n", "{'No\n{'No':2}\n\n", "{'No':1}\n{'No':1,'No':2}"};
+	static const char *const partial[] = {"",
+					      " \n\n",
+					      "Nr\n",
+					      "No,x\n1,'a",
+					      "No,x\n1,a\n2",
+					      "{'No':1}\n{'No",
+					      "{'No':1}\n{'No\n",
+					      "\x1F\x8B\x08"};
+
+	use("input: {id: No}");
+	for (size_t i = 0; i < sizeof(whole) / sizeof(*whole); i++)
+		if (!reads_whole(whole[i]))
+			fail_msg("%s", whole[i]);
+	for (size_t i = 0; i < sizeof(partial) / sizeof(*partial); i++)
+		if (reads_whole(partial[i]))
+			fail_msg("%s", partial[i]);
+	format = FORMAT_JSON_LINES;
+	assert_false(reads_whole("") || reads_whole("\n \n") ||
+		     reads_whole("ERROR: no such table\n"));
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -539,6 +789,17 @@ int main(void)
 		T(overlapping_files_do_not_add_up),
 		T(a_currency_belongs_to_the_job_unless_it_differs_by_item),
 		T(a_huge_group_is_rejected),
+		T(a_filter_compares_texts),
+		T(a_filter_compares_numbers_exactly),
+		T(a_row_that_is_dropped_is_not_invalid),
+		T(a_column_that_the_filter_misses_rejects_the_file),
+		T(a_wrong_condition_is_an_error_of_the_profile),
+		T(the_filter_drops_single_rows_of_a_group),
+		T(a_status_on_the_first_row_applies_to_the_rows_below),
+		T(an_opt_out_is_told_from_a_payment_date),
+		T(a_total_includes_the_rows_that_are_dropped),
+		T(a_rejected_row_keeps_its_identity),
+		T(an_empty_set_is_told_from_an_empty_or_broken_input),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,6 +26,7 @@ struct csv_row {
 	int n_field;	  /* 0 at the end of the file */
 	bool is_too_long; /* the row exceeded the limit and was truncated */
 	bool has_stray_quote;
+	bool has_line_end; /* only the last row may lack one */
 };
 
 /* Borrows the file and @encoding, which decode_supports() must accept. */

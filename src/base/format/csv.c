@@ -172,7 +172,7 @@ enum status csv_next(struct csv *c, struct csv_row *row, struct err *err)
 			read_field(c);
 			row->n_field++;
 		} while (take_if(c, c->delimiter));
-		(void)take_line_end(c);
+		row->has_line_end = take_line_end(c);
 	}
 	row->text = buf_view(&c->text);
 	row->is_too_long = c->text.full;

@@ -284,10 +284,10 @@ static bool read_number(const struct parse *p, const struct cell *cell, struct s
 	return true;
 }
 
-/* ---- the minimum ---- */
+/* ---- bounds ---- */
 
-/* It is written in one way, whatever the format of the cells. */
-static bool read_min(struct str text, struct number *out)
+/* A bound is written in one way, whatever the format of the cells. */
+static bool read_exact(struct str text, struct number *out)
 {
 	const bool is_negative = str_starts(text, "-");
 	const struct str digits = str_sub(text, is_negative, text.n);
@@ -301,11 +301,16 @@ static bool read_min(struct str text, struct number *out)
 	return true;
 }
 
+bool value_is_exact(struct str text)
+{
+	struct number number;
+
+	return read_exact(text, &number);
+}
+
 bool validate_min(const struct value_spec *spec, struct err *err)
 {
-	struct number min;
-
-	return read_min(spec->min, &min) ||
+	return value_is_exact(spec->min) ||
 	       ERR_SET(err, false, "expected a number without a unit or grouping, such as 0.01");
 }
 
@@ -327,6 +332,13 @@ static bool is_less(const struct number *a, const struct number *b)
 	return sign_of(a) * order < 0;
 }
 
+bool value_is_less(struct str exact, struct str other)
+{
+	struct number a, b;
+
+	return read_exact(exact, &a) && read_exact(other, &b) && is_less(&a, &b);
+}
+
 /* ---- the types ---- */
 
 /* Sets out->exact, if the number is within its limits. */
@@ -337,7 +349,7 @@ static bool write_exact(const struct parse *p, const struct number *number, int 
 	struct number min;
 	size_t n = 0;
 
-	if (p->spec->min.p && read_min(p->spec->min, &min) && is_less(number, &min))
+	if (p->spec->min.p && read_exact(p->spec->min, &min) && is_less(number, &min))
 		return REJECT_AS(
 			p, "below_min",
 			"is below the profile's minimum of %.*s; correct it, or leave the row out",
@@ -430,6 +442,25 @@ static bool is_unit_of(const struct parse *p, struct str unit, struct str curren
 	    locale_is_currency_sign(p->a, p->context->locale, currency, STR_OF("$")))
 		return true;
 	return locale_is_currency_sign(p->a, p->context->locale, currency, unit);
+}
+
+struct str currency_of_sign(const struct parse *p)
+{
+	static const char *const common[] = {"USD", "EUR", "GBP", "JPY", "CAD", "AUD", "NZD",
+					     "CHF", "INR", "BRL", "MXN", "CNY", "KRW", "SEK",
+					     "DKK", "PLN", "CZK", "TRY", "ILS", NULL};
+	struct currency named;
+	struct cell cell;
+
+	if ((!split_cell(p->text, &cell) && !split_zero(p->text, &cell)) || !has_unit(&cell))
+		return str_c(NULL);
+	if (currency_find(cell.head, &named) || currency_find(cell.tail, &named))
+		return named.code;
+	for (const char *const *code = common; *code; code++)
+		if (is_unit_of(p, cell.head, str_c(*code)) &&
+		    is_unit_of(p, cell.tail, str_c(*code)))
+			return str_c(*code);
+	return str_c(NULL);
 }
 
 /* "4900.0" is an integer that went through a float, but "49.00" is written like a price. */

@@ -30,6 +30,9 @@ bool parse_money(const struct parse *);
 bool parse_date(const struct parse *);
 bool parse_datetime(const struct parse *);
 
+/* Returns the code of a currency whose sign is in the text, or absent. */
+struct str currency_of_sign(const struct parse *);
+
 /* These validate the declaration's `format`, which is set. */
 bool validate_number_format(const struct value_spec *, struct err *);
 bool validate_time_format(const struct value_spec *, struct err *);

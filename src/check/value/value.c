@@ -166,3 +166,24 @@ bool value_read(struct arena *a, const struct value_spec *spec, struct str raw,
 	out->value = text_trim(raw);
 	return types[spec->type].parse(&(struct parse){a, spec, context, out->value, out, err});
 }
+
+struct str value_read_number(struct arena *a, const struct value_spec *declared, struct str raw,
+			     const struct value_context *context, struct err *err)
+{
+	const bool is_declared = declared && is_numeric(declared);
+	struct value_spec spec = is_declared ? *declared : (struct value_spec){0};
+	struct variable number = {0};
+	const struct parse p = {a, &spec, context, text_trim(narrowed(a, raw)), &number, err};
+
+	spec.min = str_c(NULL);
+	if (!is_declared) {
+		spec.currency = currency_of_sign(&p);
+		spec.type = spec.currency.p ? VARIABLE_MONEY : VARIABLE_NUMBER;
+		spec.type = str_has(p.text, "%") ? VARIABLE_PERCENT : spec.type;
+	} else if (spec.currency_from.p && !context->currency.p && !spec.is_minor_units) {
+		/* A row that nobody owes anything for may well lack its currency. */
+		spec.currency = currency_of_sign(&p);
+		spec.type = spec.currency.p ? VARIABLE_MONEY : VARIABLE_NUMBER;
+	}
+	return types[spec.type].parse(&p) ? number.exact : str_c(NULL);
+}

@@ -160,7 +160,7 @@ static void take_line(struct reader *r, enum jobfile_result got, const struct jo
 		submit_log(s, NULL, submit_file_name(s, line->file), line->why.text);
 	else if (got == JOBFILE_IO_ERROR)
 		submit_log(s, &item, "cannot read the rest of the file", line->why.text);
-	else
+	else if (got != JOBFILE_FILTERED)
 		reject(s, &item, line->error, &line->why);
 }
 
