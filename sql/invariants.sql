@@ -195,6 +195,12 @@ select 'I8', job_no, null, 'release', 'the output is not held, but was not relea
 from output t join job using (job_no)
 where not held and baseline_no is null
 	and not exists (select from release x where x.job_no = t.job_no)
+	and not exists (select from outcome o join withdrawal using (job_no)
+		where o.job_no = t.job_no and withheld)
+union all
+select 'I8', job_no, null, 'cancellation', 'the output was released although its job was canceled'
+from release join job_key k using (job_no)
+where job_no in (select job_no from cancellation) or k.key in (select key from cancellation)
 union all
 select 'I8', job_no, null, 'release', 'the output was released while its batch was on hold'
 from release join job j using (job_no) where held and not exists (select from batch_change c

@@ -2,7 +2,8 @@
  * config/job_line.h - converts an input line to a job message pinned to a profile version.
  *
  * The profile, batch and source from the command line apply, unless the line is a CloudEvent.
- * A line without an id gets the hash of its content as its id (job/content.h).
+ * A line without an id gets the hash of its content as its id (job/content.h). The source of a
+ * submitted line is its profile's campaign, if that has one.
  */
 #ifndef CONFIG_JOB_LINE_H
 #define CONFIG_JOB_LINE_H
@@ -17,7 +18,13 @@
 /* Values from the command line, applied to each line. Absent members are ignored. */
 struct job_defaults {
 	struct str profile, batch, source;
+	bool is_submitted; /* so the profile's `campaign` and `once_per` apply */
 };
+
+/* Returns, in @a, the source that the ids of the profile's rows belong to: its campaign, or else
+ * @source, followed by "/" and the @batch under `once_per: batch`. Both may be absent. */
+struct str job_line_source(struct arena *a, const struct profile *, struct str source,
+			   struct str batch);
 
 /* A validated line, allocated in the arena. */
 struct job_line {
@@ -32,7 +39,8 @@ struct job_line {
 };
 
 /* Returns DEAD_NONE, or the reason a worker would reject the line. out->value is always pinned to
- * the current profile version. Call profile_store(out->profile) before sending it. */
+ * the current profile version. Call profile_store(out->profile) before sending it. After a
+ * failure, the job has its source and id if they could be read, and the profile is set if known. */
 enum dead_reason job_line_read(struct arena *a, const struct profiles *,
 			       const struct job_defaults *, struct str line, struct job_line *out,
 			       struct err *err) MUST_CHECK;

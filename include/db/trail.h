@@ -27,6 +27,8 @@ enum stored {
 	STORED_RESERVED,   /* `submit` has announced different content for this identity */
 	STORED_MOVED,	   /* the job is new, but must be stored with another batch or hold */
 	STORED_SUPERSEDED, /* the job is new, but must be stored as superseded by a newer one */
+	STORED_CANCELED,   /* the job is new, but must be stored as canceled */
+	STORED_BLOCKED,	   /* the step would release the job, so its outcome must be `withheld` */
 	STORED_REJECTED,   /* PostgreSQL rejected the data; nothing was stored */
 };
 
@@ -34,7 +36,6 @@ enum stored {
 struct stored_detail {
 	int64_t first_job_no;	      /* CONFLICT, DUPLICATE: the job that has the identity */
 	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: the hash of that job's content */
-	struct str canceled_in;	      /* the batch in which that job was canceled, or absent */
 	const char *sqlstate, *text;  /* REJECTED: the server's error */
 	struct str profile_json;      /* from trail_find_profile(); absent if not found */
 	int64_t profile_stored_ms;    /* Unix time */
@@ -77,7 +78,7 @@ void trail_free(struct trail *);
 struct intake {
 	const struct job_row *job;
 	uint8_t key[UUID_BYTES];       /* job_key() */
-	bool is_superseded;	       /* its first step ends it for that reason */
+	bool is_stopped;	       /* its first step ends it as superseded or canceled */
 	const struct step_rows *first; /* may end the job immediately */
 	const struct profile *profile; /* stored if not yet in the database */
 };

@@ -179,7 +179,8 @@ struct table {
 	H(TEXT, stakes_rule) /* the rule by which a field of the draft escalated the job */ \
 	H(BOOLEAN, self_critiqued) /* a model that wrote also answered as the critic */ \
 	H(BOOLEAN, one_shot_passes) H(BIGINT, one_shot_micro_usd) /* see loop/one_shot.h */ \
-	A(TEXT, stakes_cause) /* of stakes_rule; see stakes_cause_json() */
+	A(TEXT, stakes_cause) /* of stakes_rule; see stakes_cause_json() */ \
+	U(BOOLEAN, withheld) /* it passed, but was canceled or replaced, so it is not released */
 
 /* The text for the recipient. Its hash follows that of the last step, or of the final decision. */
 #define OUTPUT_ROW(H, P, I, U, T, A) \

@@ -112,6 +112,13 @@ union all (
 	order by source, id, dead_letter_no desc)
 order by job_no;
 
+-- name: export_invalid_rows
+-- The rows that never became jobs, with the parameters and columns of export_missing.
+select null, 'invalid', reason, draftmill.invalid_row_message(r), null, null::bigint, batch, '{}',
+	false
+from invalid_row r where ($1::text is null or batch = $1) and at >= $2 and at < $3
+order by batch, file, row_no;
+
 -- name: export_download_session
 -- Finding the columns of a million jobs takes longer than a page may. Rows are then wanted early.
 set local statement_timeout = '10min'; set local cursor_tuple_fraction = 0.1;

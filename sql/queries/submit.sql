@@ -1,36 +1,59 @@
 -- The queries of `draftmill submit`. Arrays are compared with `any`, so that PostgreSQL uses an
 -- index under all planner settings.
 
--- name: submit_known
--- $1 lists the revision 0 keys. Returns all revisions of each key, newest first, with the result of
--- missing_output_reason(). An expected job has no number, and is `unread` if Kafka has its message
--- and `unsent` if that is not certain. A first revision that became a dead letter is forgotten.
-with k as materialized (select * from draftmill.job_key
-		where key = any($1::uuid[])
-			or ((revision > 0 or round > 0) and first_key = any($1))),
-	r as (select *, first_value(job_no) over
-		(partition by first_key, revision order by round desc) as last_round_no from k),
-	e as materialized (select * from draftmill.v_expected_job
-		where key = any($1) or (revision > 0 and first_key = any($1))),
-	known as (
-		select first_key, revision, sha::bytea, job_no,
-			draftmill.missing_output_reason(last_round_no) as reason
-		from r where round = 0
-		union all
-		(select distinct on (key) first_key, revision, sha, null, case
-			when b.state = 'canceled' and changed_at > now() - interval '2 seconds'
-				then 'ending'
-			when b.state = 'canceled' or is_replaced then 'void'
-			when e.state = 'unread' then 'unread' else 'unsent' end
-		from e left join draftmill.batch b using (batch)
-		where key not in (select key from k) and (revision > 0 or dead_letter_no is null)
-		order by key, submission_no desc))
-select w.n - 1, revision, encode(sha, 'hex'), job_no, reason
-from unnest($1) with ordinality w(key, n) join known on first_key = w.key
-order by w.n, revision desc;
+-- fragment: input_rows
+array(select r from json_populate_recordset(null::draftmill.input_row, $1) r)
 
--- name: submit_canceled_batches
-select batch from draftmill.batch where state = 'canceled';
+-- name: submit_plan
+-- $1 is a JSON array of rows, and $2 is --again.
+select * from draftmill.plan_rows(
+	:input_rows
+	, $2);
+
+-- name: submit_apply
+-- The same, with the actor in $3.
+select * from draftmill.apply_rows(
+	:input_rows
+	, $2, $3, may_wait => true);
+
+-- name: submit_messages
+-- The position in $1, from 0, and the message of each of these jobs that still has one.
+select n - 1, convert_from(payload, 'UTF8')
+from unnest($1::bigint[]) with ordinality as wanted (job_no, n) join draftmill.job using (job_no)
+where job_no = any($1) and payload is not null;
+
+-- name: submit_other_versions
+-- The versions of profile $1 whose ids did not belong to campaign $2, as they do now. $3 says
+-- whether they now belong to each batch.
+select array_agg(profile_sha) from draftmill.profile
+where name = $1 and (body::json ->> 'campaign' is distinct from $2
+	or not $3 and body::json ->> 'once_per' = 'batch');
+
+-- name: submit_earlier_jobs
+-- $1 is a JSON array of new rows. $2 and $3 are the last arguments of earlier_jobs().
+select cause, job_batch, count(*)
+from (select array_agg(id) as ids, array_agg(sha) as shas, array_agg(source) as sources,
+		array_agg(batch) as batches
+	from json_to_recordset($1) as r (id text, sha bytea, source text, batch text)) r,
+	draftmill.earlier_jobs(ids, shas, sources, batches, $2, $3)
+group by 1, 2;
+
+-- name: submit_unsettled_ids
+select distinct draftmill.unsettled_ids($1, $2, $3) order by 1;
+
+-- name: submit_invalid_keys
+select distinct replace(first_key::text, '-', '') from draftmill.invalid_row
+where batch = $1 and first_key is not null;
+
+-- name: submit_store_invalid
+-- $2, $3 and $4 are JSON arrays for the last arguments of store_invalid_rows().
+select draftmill.store_invalid_rows($1,
+	array(select r from json_populate_recordset(null::draftmill.invalid_row, $2) r),
+	array(select json_array_elements_text($3)::uuid),
+	case when $4::json is not null then array(select json_array_elements_text($4)) end);
+
+-- name: submit_again
+select draftmill.begin_again($1, $2);
 
 -- name: submit_probable_cost
 -- $1 is the profile, $2 its version in hex, $3 the number of jobs. The mean is that of the
@@ -76,21 +99,22 @@ select (select budget from draftmill.batch where batch = $1),
 select draftmill.change_batch($1, null, $2, $3);
 
 -- name: submit_hold
--- $1 maps batches to `explicit`, `profile` or `none`, and $2 is the actor. Returns those that are
--- on hold. A profile's hold does not apply to a released batch, but an explicit one is an error.
+-- $1 maps batches to `required`, `if_possible` or `none`, and $2 is the actor. Returns those that
+-- are on hold. It is an error if a required hold is not possible.
 select batch, draftmill.hold_batch(batch, $2)
 from (select key as batch from json_each_text($1::json)
-	where value = 'explicit' or coalesce(draftmill.hold_of(key) = 'held', value = 'profile')
+	where value = 'required' or coalesce(draftmill.hold_of(key) = 'held', value = 'if_possible'
+			and not exists (select from draftmill.job where batch = key))
+		and key not in (select batch from draftmill.batch where state = 'canceled')
 	order by 1 offset 0) wanted;
 
 -- name: submit_begin
 select draftmill.begin_submission();
 
 -- name: submit_expect
--- $1 is the submission, $2 a JSON array of its jobs, $3 the milliseconds since the command began to
--- read them, and $4 the actor.
+-- $1 is the submission, $2 a JSON array of its jobs, and $3 the actor.
 select draftmill.expect_jobs($1,
-	array(select j from json_populate_recordset(null::draftmill.expected_job, $2) j), $3, $4);
+	array(select j from json_populate_recordset(null::draftmill.expected_job, $2) j), $3);
 
 -- name: submit_update
 select draftmill.update_submission($1, $2);

@@ -100,63 +100,7 @@ begin
 		or exists (select from draftmill.pending_pause where batch = name);
 end $$;
 
--- Whether the job is held in a batch that was canceled before it was released. No round of such a
--- job can ever be released. An output that a person withdrew does not count, because it must not be
--- written again.
-create or replace function is_canceled_on_hold(number bigint) returns boolean
-language plpgsql stable as $$
-begin
-	return exists (select from draftmill.job j where job_no = number and held
-			and (select state = 'canceled' and hold is distinct from 'released'
-				from draftmill.batch b where b.batch = j.batch)
-			and not draftmill.has_lost_commits(batch))
-		and not exists (select from draftmill.withdrawal
-			where job_no = draftmill.last_round(number) and reason = 'withdrawn')
-		and not exists (select from draftmill.review_end
-			where job_no = draftmill.last_round(number) and reason = 'reject');
-end $$;
-
--- For `submit`: the reason why a job has no output and may be resubmitted. Returns null if the job
--- has an output or may still get one, was rejected or withdrawn by a person, or is poison.
---   void     It was canceled or replaced.
---   expired  Its not_after passed before it was finished, reviewed or released.
---   ending   It is about to become one of these, unless its output is being committed right now.
-create or replace function missing_output_reason(number bigint) returns text
-language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
-declare
-	end_reason text;
-	canceled_at timestamptz;
-	has_expired boolean;
-begin
-	if exists (select from release where job_no = number) or (select has_lost_commits(batch)
-		from output_queue where job_no = number) then -- then it may have been released
-		return null;
-	end if;
-	end_reason := coalesce((select reason from withdrawal where job_no = number),
-		(select reason from review_end where job_no = number),
-		(select stop_reason from outcome where job_no = number));
-	if end_reason in ('reject', 'withdrawn', 'poison') then
-		return null;
-	elsif end_reason in ('canceled', 'superseded', 'rerun') or is_canceled_on_hold(number)
-		or (exists (select from output_queue where job_no = number)
-			and next_revision(number) is not null)
-	then
-		return 'void';
-	end if;
-	select (select changed_at from batch b where b.batch = j.batch and state = 'canceled'),
-		end_reason is not null and not_after <= now()
-		into canceled_at, has_expired from job j where job_no = number;
-	return case
-		when canceled_at is null and has_expired is not true then null
-		when canceled_at > now() - interval '2 seconds' -- workers may not know yet
-			or exists (select from queue
-				where job_no = number and kind = 'run' and worker_id is not null)
-			or exists (select from output_queue where job_no = number)
-			or ((current_decision(number)).n is not null
-				and not exists (select from review_end where job_no = number))
-			then 'ending'
-		when canceled_at is null then 'expired' else 'void' end;
-end $$;
+drop function if exists is_canceled_on_hold, missing_output_reason;
 
 -- Adds finished jobs to their batches' samples. When a sample fills up and over 30% of it needs
 -- review, the batch is paused. Returns the paused batches. Jobs that a field of their draft
@@ -278,22 +222,12 @@ begin
 		where first_key = own.first_key and revision > 0 and revision > own.revision));
 end $$;
 
--- The batch in which a job was canceled, which allows the next revision to run instead. Null if
--- the job was not canceled, if it was erased, or if the producer has skipped that revision.
-create or replace function canceled_in(number bigint) returns text language plpgsql stable as $$
-begin
-	perform from draftmill.outcome where job_no = number and stop_reason = 'canceled';
-	if not found and not draftmill.is_canceled_on_hold(number) then
-		return null;
-	end if;
-	return (select batch from draftmill.job where job_no = number and salt is not null
-		and coalesce(draftmill.next_revision(number) - revision, 1) = 1);
-end $$;
+-- For the workers of 0.2.0, which run the next revision of a duplicate whose job this names.
+create or replace function canceled_in(number bigint) returns text language sql return null::text;
 
 -- ---- privileges ----
 
 grant execute on routine pause_batch, pause_failing_batch, sample_batches, wake_canceled,
-	next_revision, canceled_in, changed_batches to draftmill_worker;
-grant execute on routine has_lost_commits to draftmill_worker, draftmill_operator;
-grant execute on routine change_batch, missing_output_reason, is_canceled_on_hold
-	to draftmill_worker, draftmill_operator;
+	canceled_in, changed_batches to draftmill_worker;
+grant execute on routine has_lost_commits, next_revision to draftmill_worker, draftmill_operator;
+grant execute on routine change_batch to draftmill_worker, draftmill_operator;

@@ -88,7 +88,7 @@ select job_no, batch, blocker from output_queue q,
 where not exists (select from withdrawal w where w.job_no = q.job_no);
 
 -- The number of a batch's rows in v_held_output that have no blocker. A batch can hold a million,
--- so it looks up only those that are due, were erased or have a later revision.
+-- so it looks up only those that are due, were erased or canceled, or have a later revision.
 create or replace function count_held_outputs(name text) returns bigint language plpgsql stable
 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
 begin
@@ -101,6 +101,7 @@ begin
 		select count(*) from (
 			select job_no from queued where due_at <= now()
 			union select job_no from queued join erasure using (job_no)
+			union select job_no from queued join cancellation using (job_no)
 			union select job_no from queued join job_key own using (job_no)
 			where exists (select from expected_job later
 				where later.first_key = own.first_key and later.revision > 0)
@@ -115,7 +116,8 @@ begin
 			where h.job_no = s.job_no and blocker is null offset 0));
 end $$;
 
--- Completes the sentence "It is withdrawn because", for a withdrawal's reason or a blocker.
+-- Completes the sentence "It is withdrawn because", for a blocker or the reason of a withdrawal or
+-- a cancellation.
 create or replace function withdrawal_message(reason text) returns text language sql immutable as $$
 	select case reason
 		when 'withdrawn' then 'a person took it back'
@@ -123,6 +125,10 @@ create or replace function withdrawal_message(reason text) returns text language
 		when 'rerun' then '`draftmill rerun` replaced it'
 		when 'expired' then 'its not_after has passed'
 		when 'canceled' then 'its batch was canceled'
+		when 'filtered' then 'its row was filtered out'
+		when 'invalid' then 'its row became invalid'
+		when 'absent' then 'its row is no longer in the file'
+		when 'deleted' then 'its row was deleted'
 		when 'superseded' then 'a newer revision exists'
 		when 'erased' then 'its data was erased'
 		when 'altered' then 'it does not match its seal'
@@ -165,18 +171,47 @@ begin
 	return true;
 end $$;
 
--- Takes back the output of job @job_no, or of its last round. Returns what it found:
+-- Why a job was canceled, or null if it was not, or only together with its batch.
+create or replace function cancellation_reason(number bigint) returns text language plpgsql stable
+security definer set search_path = draftmill, pg_temp set enable_seqscan = off as $$
+begin
+	return (select reason from cancellation
+		where job_no = number or key = (select key from job_key where job_no = number)
+		order by reason <> 'withdrawn', at limit 1);
+end $$;
+
+-- Cancels jobs that are not released, and has workers end the ones that wait. A job in a worker's
+-- memory or in a provider batch runs to its end, but is not released. The caller must hold the lock
+-- of each job, or of its row of expected_job.
+create or replace function cancel_jobs(jobs cancellation[]) returns void
+language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+	numbers constant bigint[] := array(select job_no from unnest(jobs) where job_no is not null);
+begin
+	insert into cancellation (job_no, key, batch, reason, actor, note)
+	select job_no, key, batch, reason, coalesce(actor, session_user), nullif(note, '')
+	from unnest(jobs);
+	perform refresh_review(job_no) from open_review where job_no = any(numbers);
+	update output_queue set due_at = now() where job_no = any(numbers);
+	update queue set not_after = date_trunc('second', now()) where ctid = any(array(
+		select ctid from queue where job_no = any(numbers) and kind = 'run'
+			and worker_id is null and parked_for is distinct from 'batch_api'
+		for update skip locked));
+end $$;
+
+-- Takes back job @job_no in whatever state its last round is. Returns what it has done:
 --   held               The output is withdrawn, and will never be released.
 --   released           The output is withdrawn, but may have been sent. An event tells consumers.
---   already_withdrawn  By anyone and for any reason, which is in the table `withdrawal`.
---   running, needs_review
---                      Nothing was changed, and the job may still get an output.
---   no_output          Nothing was changed, because the job has no output or was erased.
+--   canceled           The job had no output to release, and will never get one.
+--   already_withdrawn  Nothing, because a person has withdrawn it, or it was released and withdrawn.
+--   no_output          Nothing, because it was erased or replaced, or is an evaluation job.
 create or replace function withdraw(job_no bigint, actor text default null, note text default null)
 returns text language plpgsql security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 declare
 	number bigint;
+	j job;
+	why text;
 begin
 	perform require_name_and_note(coalesce(actor, session_user), note);
 	loop -- until no round was added while it waited
@@ -184,23 +219,47 @@ begin
 		perform lock_job(number);
 		exit when last_round(number) is not distinct from number;
 	end loop;
-	if not exists (select from job
-		where job_no = number and salt is not null and baseline_no is null) then
+	select * into j from job where job_no = number and salt is not null and baseline_no is null;
+	why := (select reason from withdrawal where job_no = number);
+	if j.job_no is null then
 		return 'no_output';
-	elsif not exists (select from output where job_no = number) then
-		return coalesce((select state from v_job_status where job_no = number
-			and state in ('running', 'needs_review')), 'no_output');
+	elsif exists (select from release where job_no = number) then
+		return case when add_withdrawal(number, 'withdrawn', actor, note)
+			then 'released' else 'already_withdrawn' end;
+	elsif 'withdrawn' in (why, cancellation_reason(number)) then
+		return 'already_withdrawn';
+	elsif next_revision(number) is not null then
+		return 'no_output';
+	elsif exists (select from v_held_output where job_no = number and blocker is null) then
+		perform add_withdrawal(number, 'withdrawn', actor, note);
+		return 'held';
 	end if;
-	-- The row of a canceled or expired output may already have been submitted again, so the
-	-- caller must not be told that it is stopped.
-	perform add_withdrawal(number, blocker, 'draftmill', null) from v_held_output
-		where job_no = number and blocker is not null;
-	if not add_withdrawal(number, 'withdrawn', actor, note) then
-		return case (select state from v_job_status where job_no = number)
-			when 'needs_review' then 'needs_review' else 'already_withdrawn' end;
+	perform cancel_jobs(array[row(number, null, j.batch, 'withdrawn', actor, null, note,
+		null)::cancellation]);
+	return 'canceled';
+end $$;
+
+-- The same for the job with this @identity in expected_job. Returns null if that row is gone or
+-- replaced, so that the caller must look for the job again.
+create or replace function withdraw_expected(identity uuid, actor text default null) returns text
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	e expected_job;
+begin
+	perform require_name_and_note(coalesce(actor, session_user), null),
+		require_read_committed(), limit_idle_time();
+	perform from expected_job where key = identity for update;
+	select * into e from expected_job where key = identity and not is_replaced
+		and not exists (select from job_key where key = identity)
+		order by submission_no desc limit 1;
+	if not found then
+		return null;
+	elsif exists (select from cancellation where key = identity and reason = 'withdrawn') then
+		return 'already_withdrawn';
 	end if;
-	return case when exists (select from release where job_no = number)
-		then 'released' else 'held' end;
+	perform cancel_jobs(array[row(null, identity, nullif(e.batch, ''), 'withdrawn', actor, null,
+		null, null)::cancellation]);
+	return 'canceled';
 end $$;
 
 -- ---- for workers ----
@@ -344,9 +403,9 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine outputs_are_due, claim_outputs, load_output to draftmill_worker;
-grant execute on routine hold_batch, release_batch, withdraw
+grant execute on routine hold_batch, release_batch, withdraw, withdraw_expected
 	to draftmill_worker, draftmill_operator;
-grant execute on routine hold_of, withdrawal_message
+grant execute on routine hold_of, withdrawal_message, cancellation_reason
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine count_held_outputs
 	to draftmill_worker, draftmill_operator, draftmill_reader;

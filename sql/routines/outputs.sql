@@ -38,19 +38,53 @@ begin
 	from draftmill.job where job_no = any(jobs) and baseline_no is null;
 	if on_hold is not null then
 		insert into draftmill.output_queue
-			select job_no, batch, not_after, profile, draftmill.output_day(job_no)
-			from draftmill.job where job_no = any(on_hold);
+			select job_no, batch, coalesce((select min(at) from draftmill.cancellation c
+					where c.job_no = j.job_no), not_after),
+				profile, draftmill.output_day(job_no)
+			from draftmill.job j where job_no = any(on_hold);
 	end if;
 	if free is not null then
 		perform draftmill.release_output(variadic free);
 	end if;
 end $$;
 
+-- Locks the jobs that a worker's commit ends, so that none is canceled or replaced until it is done.
+-- Returns those that cannot end as the worker has planned:
+--   is_locked  Another transaction has locked the job. Try again later.
+--   otherwise  The job is among those that have @passed, and would be released although it has a
+--              blocker. Its outcome must be `withheld`, and its event must have no delivery key.
+create or replace function ending_obstacles(numbers bigint[], passed bigint[])
+returns table (number bigint, is_locked boolean)
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_seqscan = off set jit = off as $$
+begin
+	return query select job_no, true from job where job_no = any(numbers)
+		except select job_no, true from (select job_no from job where job_no = any(numbers)
+			for key share skip locked) own;
+	return query select job_no, false from v_review_blocker
+		where job_no = any(array(select job_no from job
+				where job_no = any(passed) and not held))
+			and blocker in ('erased', 'canceled', 'superseded');
+end $$;
+
+-- Fails the commit if one of its outcomes has an obstacle. A worker of 0.2.0 takes DM004 for a
+-- transient error. It takes 23DM5 for invalid data, and ends the job without an output.
 create or replace function release_passed() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	passed constant bigint[] := array(select job_no from ended
+		where outcome in ('passed', 'direct') and withheld is not true);
+	is_any_locked constant boolean := (select bool_or(is_locked)
+		from ending_obstacles(array(select job_no from ended), passed));
 begin
-	perform release_or_hold(variadic array(
-		select job_no from ended where outcome in ('passed', 'direct')));
+	if is_any_locked then
+		raise sqlstate 'DM004' using message = 'a job that ends is locked';
+	elsif not is_any_locked then
+		raise sqlstate '23DM5' using message = 'a job that passed was canceled or replaced';
+	end if;
+	perform release_or_hold(variadic passed);
+	perform add_withdrawal(job_no, coalesce(review_blocker(job_no), 'superseded'), 'draftmill',
+		null) from ended where withheld;
 	return null;
 end $$;
 
@@ -159,6 +193,7 @@ where not exists (select from job n where n.parent_no = j.job_no) and j.baseline
 
 -- ---- privileges ----
 
+grant execute on routine ending_obstacles to draftmill_worker;
 grant execute on routine output_horizon to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine lock_export_cursor, advance_export_cursor
 	to draftmill_worker, draftmill_operator;

@@ -27,13 +27,15 @@ begin
 		(select head from outcome where job_no = number));
 end $$;
 
--- One row for each job. If `blocker` is not null, the job's review can no longer release an output.
+-- One row for each job. If `blocker` is not null, its review or its hold can no longer release an
+-- output. Neither can its outcome, unless the blocker is `expired`, which the worker enforces.
 create or replace view v_review_blocker as
 select job_no, batch, language, not_after, round, parent_no, case
 	when baseline_no is not null then 'evaluation'
 	when salt is null or (select true from erasure_request r where r.job_no = j.job_no)
 		then 'erased'
-	when (select state from batch b where b.batch = j.batch) = 'canceled' then 'canceled'
+	when (select state from batch b where b.batch = j.batch) = 'canceled'
+		or (select true from cancellation c where c.job_no = j.job_no limit 1) then 'canceled'
 	when revision < (select max(k.revision) from job_key k where k.revision > 0
 		and k.first_key = (select first_key from job_key where job_no = j.job_no))
 		or revision < (select max(e.revision) from expected_job e where e.revision > 0
@@ -56,7 +58,7 @@ end $$;
 create or replace function closed_message(reason text) returns text language sql immutable as $$
 	select 'The review is closed: ' || case reason
 		when 'erased' then 'the person''s data were erased.'
-		when 'canceled' then 'its batch was canceled.'
+		when 'canceled' then 'the job was canceled.'
 		when 'expired' then 'its not_after has passed.'
 		else 'a newer revision exists.' end
 $$;

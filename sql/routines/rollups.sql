@@ -169,7 +169,7 @@ with parts (batch, n_running, n_done, n_escalated, cost, started_at) as (
 	select batch, count(*), -count(corrects) filter (where not exists (
 			select from replacement where job_no = corrects)), 0, 0, null
 	from v_expected_job
-	where batch <> '' and state not in ('replaced', 'abandoned') group by batch
+	where batch <> '' and state not in ('replaced', 'canceled', 'abandoned') group by batch
 	union all
 	select batch, 0, n, n * (kind = 'escalated')::int, 0, null from batch_rollups('end')
 	where item <> 'superseded'

@@ -12,17 +12,19 @@
 -- any of these states, unless an operator abandons them.
 
 -- The jobs that have not been stored. Besides the states above, a job can be `replaced` by a
--- correction or `abandoned`; nothing waits for those. Workers skip a row of expected_job that is
--- locked, so the view does not rely on their deleting it.
+-- correction, `canceled` or `abandoned`; nothing waits for those. A message that `submit` sends
+-- again may have a row although its job is stored.
 create or replace view v_expected_job as
-select e.*, case
+select key, first_key, revision, sha, batch, submission_no, message_sha, dead_letter_no, corrects,
+	is_replaced, case
 	when is_replaced then 'replaced'
+	when exists (select from cancellation c where c.key = e.key) then 'canceled'
 	when abandoned_at is not null then 'abandoned'
 	when dead_letter_no is null and sent_at is not null then 'unread'
 	when e.batch in (select batch from batch where state = 'canceled') then 'abandoned'
 	when dead_letter_no is not null then 'dead_letter'
 	when lease_until > now() then 'sending'
-	else 'interrupted' end as state
+	else 'interrupted' end as state, source, id, profile_sha
 from expected_job e join submission s using (submission_no, batch)
 where not exists (select from job_key k where k.key = e.key and (k.sha = e.sha) is not false);
 
@@ -47,7 +49,8 @@ select w.batch, stage, case
 	string_agg(missing_key, ', ' order by missing_key) as missing_keys
 from (select batch, 'intake' as stage, state as cause, count(*) as n_jobs, null as missing_key
 		from v_expected_job
-		where state not in ('replaced', 'abandoned') and batch <> '' group by 1, 3
+		where state not in ('replaced', 'canceled', 'abandoned') and batch <> ''
+		group by 1, 3
 	union all
 	select job_batch, 'run', case when has_key then 'turn' else parked_for end, n_jobs,
 			case when not has_key then key_name end
@@ -141,77 +144,27 @@ begin
 	return nextval('submission_no');
 end $$;
 
--- Adds @jobs to submission @number, in the transaction of begin_submission(). The caller chose
--- their revisions without a lock, during the last @reading_ms. If that choice is out of date, this
--- raises object_in_use, and the caller can start over.
-create or replace function expect_jobs(number bigint, jobs expected_job[], reading_ms bigint,
-	person text default null) returns void
-language plpgsql security definer set search_path = draftmill, pg_temp
+drop function if exists expect_jobs(bigint, expected_job[], bigint, text);
+
+-- Adds @jobs to submission @number. Their revisions and batches must come from apply_rows(), in the
+-- same transaction.
+create or replace function expect_jobs(number bigint, jobs expected_job[], person text default null)
+returns void language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_seqscan = off set jit = off as $$
-declare
-	c record;
 begin
-	perform lock_batch(batch) from (select distinct batch from unnest(jobs)
-		where batch <> '' order by 1) own;
-	for c in select name, j.batch, bool_or(is_open) as is_open,
-			bool_or(revision > 0) as is_correction
-		from (select * from unnest(jobs) j where revision > 0
-			or exists (select from expected_job e where e.key = j.key offset 0)) j,
-			latest_revision(first_key, revision)
-		where name is not null group by 1, 2 order by 1
-	loop
-		perform lock_batch(c.name);
-		if c.is_correction and exists (select from batch_release where batch = c.name
-			and at > now() - reading_ms * interval '1 ms')
-		then
-			raise exception 'batch % was released while these rows were being read, so '
-				'a correction may now be a second output; submit them again if you '
-				'want that', c.name;
-		elsif c.is_open and hold_of(c.name) = 'held'
-			and hold_of(c.batch) is distinct from 'held'
-		then
-			raise exception 'some of these rows are on hold in batch %; submit them to '
-				'that batch, or add --hold', c.name;
-		end if;
-	end loop;
-
-	-- The messages of an interrupted submission may be ahead of these.
-	if exists (select from unnest(jobs) j, lateral (select batch from expected_job
-			where key = j.key and batch <> j.batch and dead_letter_no is null
-			offset 0) e
-		where hold_of(j.batch) = 'held' and hold_of(e.batch) is distinct from 'held')
-	then
-		raise exception 'some of these rows were already submitted without a hold; cancel '
-			'that batch first, or submit them to it again';
-	end if;
-	-- A job that is sent again already has its revision.
-	if exists (select from unnest(jobs) j, lateral (
-		select bool_or(key = j.key and (sha = j.sha) is not false) as is_known from (
-			select key, sha from job_key where key = j.key or (revision > 0
-				and first_key = j.first_key and revision > j.revision)
-			union all
-			select key, sha from expected_job where submission_no <> number
-				and ((key = j.key and dead_letter_no is null) or (revision > 0
-					and first_key = j.first_key and revision > j.revision))
-			) taken) t
-		where not is_known)
-	then
-		raise object_in_use using message = 'another command has submitted or rerun some '
-			'of these rows meanwhile; run this command again';
-	end if;
-
 	update expected_job set is_replaced = true where ctid = any(array(
 		select e.ctid from unnest(jobs) j, lateral (select ctid from expected_job
 			where (key = j.first_key or (first_key = j.first_key and revision > 0))
 				and revision < j.revision and submission_no <> number offset 0) e
 		where j.revision > 0));
 	insert into expected_job (key, first_key, revision, sha, batch, submission_no, message_sha,
-		corrects)
+		corrects, source, id, profile_sha)
 	select distinct on (key, batch) key, first_key, revision, sha, batch, number, message_sha,
-		case when revision > 0 then corrected_job(j) end
+		case when revision > 0 then corrected_job(j) end, source, id, profile_sha
 	from unnest(jobs) j
 	on conflict (key, batch) do update set sha = excluded.sha, submission_no = number,
-		message_sha = excluded.message_sha, dead_letter_no = null;
+		message_sha = excluded.message_sha, dead_letter_no = null,
+		source = excluded.source, id = excluded.id, profile_sha = excluded.profile_sha;
 	insert into submission as s (submission_no, batch, n_jobs, actor)
 	select number, batch, count(*), coalesce(person, session_user) from unnest(jobs) group by 2
 	on conflict (submission_no, batch) do update set n_jobs = s.n_jobs + excluded.n_jobs;
@@ -266,9 +219,11 @@ end $$;
 -- or has a budget and is paused or not done with the job. Returns the jobs that must not be stored:
 --   superseded  A newer revision is known, so the job must come with that outcome, as @have_ended
 --               says.
+--   canceled    The same for a job that was canceled while it was in Kafka.
 --   moved       It belongs in the batch `home`, with the hold `is_held`.
 --   reserved    `submit` has announced different content for this revision.
---   later       Try again. Its previous revision is in this commit, or that one's batch is locked.
+--   later       Try again. Its previous revision is in this commit, that one's batch is locked, or
+--               a correction has locked its row of expected_job.
 create or replace function place_jobs(keys uuid[], shas bytea[], numbers bigint[],
 	revisions bigint[], first_keys uuid[], batches text[], holds boolean[],
 	have_ended boolean[])
@@ -278,6 +233,10 @@ set enable_seqscan = off set jit = off as $$
 declare
 	on_hold constant text[] := array(select batch from unnest(batches, holds) t (batch, held)
 		group by batch having coalesce(hold_of(batch) = 'held', bool_or(held)));
+	locked constant uuid[] := array(select key from expected_job where key = any(keys)
+		except select key from (select key from expected_job where key = any(keys)
+			for update skip locked) own);
+	canceled constant uuid[] := array(select key from cancellation where key = any(keys));
 	j record;
 	previous record;
 begin
@@ -294,7 +253,7 @@ begin
 				where first_key = any(first_keys) and revision > 0
 			) newer on newer.first_key = t.first_key
 		group by 1, 2, 3, 4, 5, 6, 7, 8
-		having t.revision > 0 or max(newer.revision) > 0
+		having t.revision > 0 or max(newer.revision) > 0 or t.key = any(locked || canceled)
 			or (not t.held and t.batch = any(on_hold))
 			or bool_or(e.sha <> t.sha or e.batch <> coalesce(t.batch, ''))
 	loop
@@ -303,10 +262,14 @@ begin
 		home := j.batch;
 		is_held := j.held or (j.batch = any(on_hold)) is true;
 		verdict := null;
-		if j.is_reserved then
+		if j.key = any(locked) then
+			verdict := 'later';
+		elsif j.is_reserved then
 			verdict := 'reserved';
 		elsif j.is_superseded then
 			verdict := case when not j.has_ended then 'superseded' end;
+		elsif j.key = any(canceled) then
+			verdict := case when not j.has_ended then 'canceled' end;
 		elsif not j.is_recorded then
 			previous := latest_revision(j.first_key, j.revision);
 			if not try_share_batch(previous.name) or exists (

@@ -50,6 +50,8 @@ create or replace trigger chain after insert on batch_change
 	for each row execute function append_link();
 create or replace trigger chain after insert on batch_release
 	for each row execute function append_link();
+create or replace trigger chain after insert on cancellation
+	for each row execute function append_link();
 create or replace trigger chain after insert on dropped_month
 	for each row execute function append_link();
 create or replace trigger chain after insert on erasure

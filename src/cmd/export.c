@@ -71,11 +71,21 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 	json_put_str(&o, "detail", why);
 	json_put_raw(&o, "variables", pg_text(rows, i, VARIABLES));
 	json_put_str(&o, "source", pg_text(rows, i, SOURCE));
-	json_put_int(&o, "revision", pg_int(rows, i, REVISION));
+	json_put_raw(&o, "revision",
+		     pg_text(rows, i, REVISION).p ? pg_text(rows, i, REVISION) : STR_OF("null"));
 	json_put_str(&o, "batch", pg_text(rows, i, BATCH));
 	json_close(&o, '}');
 	export_add(export, arena_take(a, &text));
 	arena_free(a);
+}
+
+static void add_invalid_rows(struct invocation *cmd, struct export *export,
+			     const char *const param[3])
+{
+	const struct pg_rows *rows = command_rows_params(cmd, SQL(export_invalid_rows), param, 3);
+
+	for (int i = 0; i < pg_n(rows); i++)
+		add_missing(export, rows, i);
 }
 
 /* The columns of export_outputs and export_files. */
@@ -154,7 +164,9 @@ static long long read_rows(struct invocation *cmd, const struct outputs_query *q
 		command_check(cmd, cursor_next(&c, &cmd->err));
 	}
 	cursor_release(&c);
-	if (!query->wants_missing)
+	if (query->wants_missing)
+		add_invalid_rows(cmd, export, param);
+	else
 		mention_pruned(cmd, param);
 	command_check(cmd, cursor_close_all(cmd->pg, &cmd->err));
 	return n_altered;
@@ -353,7 +365,7 @@ static const struct option options[] = {
 	{"since", "TIME", "export outputs released at or after this time"},
 	{"since-last", "NAME", "export what is new since the last export with this name"},
 	{"until", "TIME", "export outputs released before this time"},
-	{"missing", NULL, "list the jobs without an output, with the reason"},
+	{"missing", NULL, "list the jobs and rows without an output, and why"},
 	{"json", NULL, "write JSON lines instead of CSV"},
 	{"dir", "DIR", "write one file per output, named after the job's id"},
 	{"format", "html", "with --dir, write HTML pages instead of text or Markdown"},

@@ -9,6 +9,7 @@
 #include "base/time/duration.h"
 #include "cmd/shared/input_options.h"
 #include "cmd/shared/wait.h"
+#include "job/variables.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -32,15 +33,21 @@ void submit_log(struct submit *s, const struct item *item, const char *what, con
 		       why);
 }
 
-void submit_mark_undelivered(struct submit *s, struct item *item, const char *why, const char *fix)
+struct str submit_place(const struct err *why, bool *is_variable)
 {
-	struct err err;
+	static const char variables[] = "variables.";
 
-	item->state = ITEM_DONE;
-	s->counts->n_duplicate -= item->is_repeat;
-	s->counts->n_undelivered++;
-	(void)err_set(&err, ST_DOWN, "%s%s%s", why, *fix ? "; " : "", fix);
-	submit_log(s, item, "not delivered", err.text);
+	*is_variable = str_starts(err_place(why), variables);
+	return str_sub(err_place(why), *is_variable ? strlen(variables) : 0, SIZE_MAX);
+}
+
+const struct binding *submit_binding(const struct input *input, struct str place, bool is_variable)
+{
+	for (int i = 0; input && i < input->n_binding; i++)
+		if ((input->binding[i].kind != BINDING_MEMBER) == is_variable &&
+		    variable_is_under(place, input->binding[i].name))
+			return &input->binding[i];
+	return NULL;
 }
 
 /* ---- the run ---- */
@@ -49,12 +56,15 @@ static void read_and_send(struct submit *s)
 {
 	const struct submit_config *config = s->config;
 
+	record_begin(s);
 	submit_read(s);
+	accidents_check(s);
 	notices_print(s);
 	plan_finish(s);
 	if (!config->is_dry_run && s->counts->forecast.n_jobs)
 		submit_check_topic(s);
 	record_submission(s);
+	tally_items(s);
 	if (config->is_dry_run)
 		return;
 
@@ -89,28 +99,37 @@ static void await_batch(struct submit *s)
 			    .goal = UNTIL_FINISHED,
 			    .obstacles = obstacles,
 			    .timeout_ms = s->config->timeout_ms};
+	const int64_t deadline_mono_ms = clock_mono_ms() + wait.timeout_ms;
+	int64_t n_paused = 0;
 
 	progress_clear(&s->cmd->progress);
 	s->cmd->consequence = "the jobs were sent, but their progress is unknown";
-	wait_for_batch(s->cmd, &wait);
-	count_ends(s, wait.batch);
-	wait_explain(&wait);
-	counts->n_dead = wait_count(&wait, "dead_letter");
-	counts->n_open += wait.n_left - counts->n_dead;
-	counts->is_paused = counts->n_open == wait_count(&wait, "paused");
+	/* Replacements may have stayed in the batches of their jobs. */
+	for (const char *const *other = hold_other_batches(s); wait.batch; wait.batch = *other++) {
+		wait_for_batch(s->cmd, &wait);
+		if (wait.batch == s->config->defaults.batch.p)
+			count_ends(s, wait.batch);
+		wait_explain(&wait);
+		counts->n_dead += wait_count(&wait, "dead_letter");
+		counts->n_open += wait.n_left - wait_count(&wait, "dead_letter");
+		n_paused += wait_count(&wait, "paused");
+		if (wait.timeout_ms)
+			wait.timeout_ms = MAX(1, deadline_mono_ms - clock_mono_ms());
+	}
+	counts->is_paused = counts->n_open == n_paused;
 }
 
 void submit_run(struct invocation *cmd, const struct submit_config *config,
 		struct submit_counts *counts)
 {
 	const struct settings *settings = config->settings;
-	const struct profile *profile =
-		profiles_named(config->profiles, config->defaults.profile, NULL);
+	const struct profile *profile = config->profile;
 	struct submit s = {.cmd = cmd,
 			   .config = config,
 			   .counts = counts,
 			   .arena = cmd->a,
 			   .topic = config->topic,
+			   .end = &s.first,
 			   .began_mono_ms = clock_mono_ms()};
 
 	*counts = (struct submit_counts){0};
@@ -129,7 +148,7 @@ void submit_run(struct invocation *cmd, const struct submit_config *config,
 		await_batch(&s);
 	cmd->consequence = NULL;
 	progress_clear(&cmd->progress);
-	hold_forget(&s);
+	rows_forget(&s);
 }
 
 /* ---- the result ---- */
@@ -149,12 +168,8 @@ static void put_next_steps(const struct json *counts, struct terminal *term)
 
 static void put_text(const struct json *counts, struct terminal *term)
 {
-	terminal_fill(
-		term, counts,
-		"read {read}[ from {grouped_rows} rows], sent {sent}, duplicates {duplicates}, "
-		"invalid {invalid}"
-		"[, changed and skipped {changed}][, new revisions {revised}]"
-		"[, NOT DELIVERED {undelivered}]\n");
+	tally_put_text(counts, false, term);
+	terminal_fill(term, counts, "[NOT DELIVERED: {undelivered#job}\n]");
 	if (!json_get(counts, "ended")) {
 		if (member_bool(counts, "hold"))
 			put_next_steps(counts, term);
@@ -199,10 +214,7 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 	if (counts->n_rows > counts->n_read)
 		json_put_int(&o, "grouped_rows", counts->n_rows);
 	json_put_int(&o, "sent", counts->n_sent);
-	json_put_int(&o, "duplicates", counts->n_duplicate);
-	json_put_int(&o, "invalid", counts->n_invalid);
-	json_put_int(&o, "changed", counts->n_changed);
-	json_put_int(&o, "revised", counts->n_revised);
+	tally_put(counts, &o);
 	json_put_int(&o, "undelivered", counts->n_undelivered);
 	if (counts->forecast.is_held) {
 		json_put_bool(&o, "hold", true);
@@ -234,7 +246,8 @@ static int exit_status_of(const struct submit_counts *counts)
 		return EXIT_TEMPORARY;
 	if (counts->n_open)
 		return counts->is_paused ? EXIT_PAUSED : EXIT_TEMPORARY;
-	return counts->n_invalid || counts->n_dead || counts->is_canceled ? EXIT_DATA : EXIT_DONE;
+	return counts->n[TALLY_invalid] || counts->n_dead || counts->is_canceled ? EXIT_DATA
+										 : EXIT_DONE;
 }
 
 /* ---- the command ---- */
@@ -242,7 +255,6 @@ static int exit_status_of(const struct submit_counts *counts)
 static void read_options(struct invocation *cmd, struct submit_config *config)
 {
 	const char *timeout = command_value(cmd, "timeout");
-	const char *changed = command_value(cmd, "changed");
 	const char *budget = command_value(cmd, "budget");
 	int64_t seconds = 0;
 
@@ -250,24 +262,32 @@ static void read_options(struct invocation *cmd, struct submit_config *config)
 		.settings = &cmd->settings,
 		.defaults = {.profile = str_c(command_profile_name(cmd)),
 			     .batch = str_c(command_value(cmd, "batch")),
-			     .source = str_c(command_value(cmd, "source"))},
+			     .source = str_c(command_value(cmd, "source")),
+			     .is_submitted = true},
 		.topic = str_c(command_value(cmd, "topic")),
 		.format = input_options_format(cmd),
 		.file = (const char *const *)cmd->operand,
 		.n_file = cmd->n_operand,
-		.rewrites = changed && strcmp(changed, "rewrite") == 0,
+		.again = command_value(cmd, "again") != NULL,
+		.is_complete = command_value(cmd, "complete") != NULL,
 		.holds = command_value(cmd, "hold") != NULL,
 		.batch_api = command_value(cmd, "batch-api") != NULL,
 		.wait = command_value(cmd, "wait") != NULL,
 		.is_dry_run = command_value(cmd, "dry-run") != NULL,
 		.has_budget = budget != NULL,
 	};
+	if (command_value(cmd, "changed"))
+		command_die(
+			cmd, EXIT_USAGE,
+			"--changed was removed. A changed row now replaces its job until that is "
+			"released, so omit the option. To write to people again after that, use "
+			"--again with a new --batch");
 	if (!config->defaults.profile.p)
 		command_die(cmd, EXIT_USAGE,
 			    "--profile is required unless there is just one profile; it applies to "
 			    "jobs that do not specify one");
-	if (changed && !config->rewrites && strcmp(changed, "skip") != 0)
-		command_die(cmd, EXIT_USAGE, "--changed: expected skip or rewrite");
+	if (config->again && !config->defaults.batch.n)
+		command_die(cmd, EXIT_USAGE, "--again requires --batch");
 	if (budget && !config->defaults.batch.n)
 		command_die(cmd, EXIT_USAGE, "--budget requires --batch");
 	if (budget && !usd_read(str_c(budget), &config->budget_micro_usd))
@@ -287,24 +307,37 @@ static void read_options(struct invocation *cmd, struct submit_config *config)
 
 static void check_arguments(struct invocation *cmd, const struct submit_config *config)
 {
-	struct err err;
+	const struct profile *profile = config->profile;
 
-	if (!profiles_named(config->profiles, config->defaults.profile, &err))
-		command_die(cmd, EXIT_USAGE, "--profile: %s", err.text);
+	if (profile->campaign.p && config->defaults.source.p)
+		command_die(cmd, EXIT_USAGE,
+			    "--source: the profile's campaign, %s, is already the source of its "
+			    "jobs; omit the option",
+			    profile->campaign.p);
+	if (profile->once_per == ONCE_PER_BATCH && !config->defaults.batch.n && profile->input &&
+	    !input_member(profile->input, "batch"))
+		command_die(cmd, EXIT_USAGE, "the profile's `once_per: batch` requires --batch");
+	if (config->is_complete)
+		absent_check_options(cmd, config);
 	for (int i = 0; i < config->n_file; i++)
 		if (strcmp(config->file[i], "-") != 0 && access(config->file[i], R_OK) != 0)
 			command_die(cmd, EXIT_USAGE, "%s: %s", config->file[i], strerror(errno));
 }
 
-static void print_estimate(struct invocation *cmd, const struct submit_counts *counts)
+static void put_forecast_text(const struct json *counts, struct terminal *term)
+{
+	tally_put_text(counts, true, term);
+}
+
+static void print_estimate(struct invocation *cmd, const struct submit_counts *counts,
+			   struct str json)
 {
 	if (exit_status_of(counts) == EXIT_TEMPORARY)
 		command_die(cmd, EXIT_TEMPORARY,
 			    "no estimate, because some rows could not be checked; "
 			    "run this command again");
+	command_print_json(cmd, json, put_forecast_text);
 	plan_print_forecast(&counts->forecast, stdout);
-	if (counts->n_duplicate)
-		printf("duplicates: %lld would be skipped\n", (long long)counts->n_duplicate);
 	if (counts->forecast.is_held)
 		puts("hold: outputs would be held until `draftmill batch release`");
 }
@@ -318,16 +351,20 @@ static int run(struct invocation *cmd)
 	command_refuse_evaluation(cmd, config.defaults.batch.p);
 	command_profiles(cmd, config.defaults.profile.p);
 	config.profiles = cmd->profiles;
+	config.profile = profiles_named(config.profiles, config.defaults.profile, &cmd->err);
+	if (!config.profile)
+		command_die(cmd, EXIT_USAGE, "--profile: %s", cmd->err.text);
 	check_arguments(cmd, &config);
 	if (command_value(cmd, "preview"))
-		config.preview = preview_new(
-			cmd->a, profiles_named(config.profiles, config.defaults.profile, NULL));
+		config.preview = preview_new(cmd->a, config.profile);
 
 	submit_run(cmd, &config, &counts);
+	const struct str json = counts_json(cmd->a, &config, &counts);
+
 	if (config.is_dry_run && !command_value(cmd, "json"))
-		print_estimate(cmd, &counts);
+		print_estimate(cmd, &counts, json);
 	else
-		command_print_json(cmd, counts_json(cmd->a, &config, &counts), put_text);
+		command_print_json(cmd, json, put_text);
 	if (config.preview)
 		preview_release(config.preview);
 	return exit_status_of(&counts);
@@ -342,12 +379,14 @@ static const struct option options[] = {
 	{"dry-run", NULL, "estimate the cost without submitting anything"},
 	{"wait", NULL, "wait until the batch has finished or is paused"},
 	{"timeout", "SECONDS", "stop waiting after this time, with exit status 75"},
-	{"changed", "MODE", "how to handle changed rows: skip (default) or rewrite"},
-	{"source", "SOURCE", "namespace of the job ids; use the same one in every run"},
+	{"complete", NULL, "cancel the pending jobs whose rows are not in the input"},
+	{"again", NULL, "also write to people who got an output in another batch"},
+	{"source", "SOURCE", "namespace of the ids, for a profile without a campaign"},
 	{"topic", "TOPIC", "full topic name (default: last of kafka.job_topics)"},
 	{"json", NULL, "print the counts as JSON"},
 	{"preview", NULL, "with --dry-run --json, add example and invalid rows"},
 	INPUT_OPTIONS,
+	{"changed", "MODE", NULL},
 	{.name = NULL},
 };
 
@@ -361,6 +400,8 @@ const struct command submit_command = {
 	.operands = "expected CSV or JSON lines files, or - for standard input",
 	.reports_codes = true,
 	.run = run,
-	.notes = "When FILE is -, read standard input. Submitting is idempotent: rows that were\n"
-		 "submitted before are skipped.\n\n" INPUT_NOTES,
+	.notes =
+		"When FILE is -, read standard input. Submitting is idempotent. Until an output is\n"
+		"released, a changed row replaces it, and a row that is filtered out or invalid\n"
+		"cancels it. After that, the row is skipped unless you add --again.\n\n" INPUT_NOTES,
 };

@@ -31,6 +31,59 @@ static struct str with_version(struct arena *a, const struct job_line *line)
 	return message_with_members(a, line->value, KEYS("profile_version", "profile_arm"), values);
 }
 
+struct str job_line_source(struct arena *a, const struct profile *profile, struct str source,
+			   struct str batch)
+{
+	const struct str name = profile->campaign.p ? profile->campaign : source;
+
+	if (profile->once_per == ONCE_PER_CAMPAIGN)
+		return name;
+	return arena_printf(a, "%.*s/%.*s", STR_ARG(name.p ? name : STR_OF("")),
+			    STR_ARG(batch.p ? batch : STR_OF("")));
+}
+
+static bool owns_ids(const struct profile *profile)
+{
+	return profile && (profile->campaign.p || profile->once_per == ONCE_PER_BATCH);
+}
+
+/* Returns the defaults of one line, with the source that its profile calls for. */
+static struct job_defaults for_line(struct arena *a, struct job_defaults d, const struct json *body,
+				    const struct profile *profile)
+{
+	struct str batch = d.batch;
+
+	if (!d.is_submitted || !owns_ids(profile))
+		return d;
+	if (!batch.p)
+		batch = content_clean_batch(a, content_text(a, json_get(body, "batch")));
+	d.source = job_line_source(a, profile, d.source, batch);
+	return d;
+}
+
+static enum dead_reason check_source(struct arena *a, const struct job_defaults *d,
+				     const struct job_line *line, struct err *err)
+{
+	const struct job *job = &line->job;
+	const bool is_owned = d->is_submitted && owns_ids(line->profile);
+
+	if (is_owned && line->profile->once_per == ONCE_PER_BATCH && !job->batch.p)
+		return ERR_IN(err, DEAD_missing_field, "batch",
+			      "missing; the profile's `once_per: batch` needs one, so add --batch "
+			      "NAME");
+	if (!d->source.p || str_eq(job->source, content_clean_id(a, d->source)))
+		return DEAD_NONE;
+	if (is_owned)
+		return ERR_IN(err, DEAD_conflict, "source",
+			      "is \"%.*s\", but the ids of the profile %s belong to \"%.*s\"; "
+			      "remove the source",
+			      STR_ARG(job->source), line->profile->name.p, STR_ARG(d->source));
+	return ERR_IN(err, DEAD_conflict, "source",
+		      "is \"%.*s\", but --source says \"%.*s\"; send the lines "
+		      "that name a source apart, without the option",
+		      STR_ARG(job->source), STR_ARG(d->source));
+}
+
 /* --batch overrides the line's batch, so that pausing it stops every job submitted with it. */
 static struct str with_defaults(struct arena *a, const struct job_defaults *d,
 				const struct json *body, struct str made_id)
@@ -74,8 +127,8 @@ static void derive_id_from_declared(struct arena *a, const struct profile *profi
 }
 
 enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
-			       const struct job_defaults *d, struct str line, struct job_line *out,
-			       struct err *err)
+			       const struct job_defaults *defaults, struct str line,
+			       struct job_line *out, struct err *err)
 {
 	struct job *job = &out->job;
 	struct message m;
@@ -84,20 +137,24 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	if (reason != DEAD_NONE)
 		return reason;
 	const bool is_event = m.body != m.doc;
+	struct str name = defaults->profile;
+
+	if (message_has(m.body, "profile"))
+		name = content_text(a, json_get(m.body, "profile"));
+	out->profile = name.p ? profiles_named(profiles, name, NULL) : NULL;
+	const struct job_defaults d = for_line(a, *defaults, m.body, out->profile);
+
 	out->has_revision = message_has(m.body, "revision");
 	out->is_id_made = !is_event && !json_get(m.body, "id");
 	const struct str made_id = out->is_id_made ? content_id(a, line) : str_c(NULL);
-	out->value = is_event ? arena_str(a, line) : with_defaults(a, d, m.body, made_id);
+	out->value = is_event ? arena_str(a, line) : with_defaults(a, &d, m.body, made_id);
 	out->arm = str_c(NULL);
 	json_free(m.doc);
 	reason = job_read(a, &(struct record){.value = out->value}, job, err);
+	if (reason == DEAD_NONE)
+		reason = check_source(a, &d, out, err);
 	if (reason != DEAD_NONE)
 		return reason;
-	if (d->source.p && !str_eq(job->source, content_clean_id(a, d->source)))
-		return ERR_IN(err, DEAD_conflict, "source",
-			      "is \"%.*s\", but --source says \"%.*s\"; send the lines "
-			      "that name a source apart, without the option",
-			      STR_ARG(job->source), STR_ARG(d->source));
 	out->profile = profiles_named(profiles, job->profile_name, err);
 	if (!out->profile) {
 		err_in(err, "profile");

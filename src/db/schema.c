@@ -19,7 +19,8 @@ enum { ROUTINES_VERSION = 3 };
 	X(migrations, 0007_missing_keys) \
 	X(migrations, 0008_words_and_reasons) \
 	X(migrations, 0009_erased_outputs) \
-	X(migrations, 0010_codes)
+	X(migrations, 0010_codes) \
+	X(migrations, 0011_rows)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
@@ -39,6 +40,7 @@ enum { ROUTINES_VERSION = 3 };
 	X(routines, decisions) \
 	X(routines, holds) \
 	X(routines, submissions) \
+	X(routines, rows) \
 	X(routines, reruns) \
 	X(routines, evaluations) \
 	X(routines, addresses) \

@@ -343,7 +343,7 @@ def test_a_rewrite_ends_the_revision_that_still_waits(stack):
     change(stack, "pause", "unedited")
     submit(stack, "unedited", [job("edit")])
     wait_parked(stack, "unedited", 1)
-    submit(stack, "edited", [job("edit", variables={"plan": "Pro"})], "--changed", "rewrite")
+    submit(stack, "edited", [job("edit", variables={"plan": "Pro"})], "--budget", "3")
     wait_ends(stack, "unedited", superseded=1)
     wait_ends(stack, "edited", no_issues=1)
 

@@ -86,11 +86,6 @@ def run(stack):
     return run
 
 
-def counts(done):
-    """The numbers of rows that were read, sent, duplicates and invalid."""
-    return [int(number) for number in re.findall(r"\d+", done.stdout)[:4]]
-
-
 # --- without servers
 
 
@@ -453,7 +448,7 @@ def test_submit_counts_and_names_the_lines(run, stack, tmp_path):
     path = tmp_path / "jobs.jsonl"
     path.write_text("\ufeff" + lines(*rows))
     done = run("submit", *PROFILE, "--batch", "s", str(path), status=65)
-    assert counts(done) == [8, 3, 1, 4]
+    golden(done.stdout)
     told = {
         int(number): text
         for number, text in re.findall(rf"^{re.escape(str(path))}:(\d+): (.*)$", done.stderr, re.M)
@@ -493,7 +488,6 @@ def test_submit_waits_until_all_have_ended(run, stack):
         "-",
         input=lines(*batch),
     )
-    assert counts(done) == [72, 72, 0, 0]
     golden(done.stdout)
     done = run(
         "submit",
@@ -527,7 +521,7 @@ def test_submit_reports_usage_errors(run):
         in run("submit", "--profile", "customer-emial", "-", input="", status=64).stderr
     )
     assert "/none/at/all" in run("submit", *PROFILE, "/none/at/all", status=64).stderr
-    assert counts(run("submit", *PROFILE, "-", input="")) == [0, 0, 0, 0]
+    assert run("submit", *PROFILE, "-", input="").stdout == "0 rows\n"
 
 
 def test_a_budget_rejects_an_event_of_another_batch(run):

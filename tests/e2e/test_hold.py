@@ -82,6 +82,13 @@ def release(stack, batch):
     stack.sql("SELECT draftmill.release_batch(%s, 'Maya')", [batch], role=OPERATOR)
 
 
+def state_for_rows(stack, id):
+    """The state of the job as `submit` sees it. None lets its row be written again."""
+    return stack.sql(
+        "SELECT state FROM draftmill.revisions_of(ARRAY[draftmill.delivery_key('', %s, 0)])", [id]
+    )[0][0]
+
+
 def withdraw(stack, id, note=None):
     return stack.sql(
         "SELECT draftmill.withdraw(%s, 'Maya', %s)", [number_of(stack, id), note], role=OPERATOR
@@ -219,10 +226,7 @@ def test_after_lost_commits_a_held_output_may_already_be_out(stack):
     )
     drain(stack)
     assert sent(stack, "h") == []
-    assert stack.sql(
-        "SELECT draftmill.missing_output_reason(%(n)s), draftmill.canceled_in(%(n)s)",
-        {"n": number_of(stack, "i-1")},
-    ) == [(None, None)]
+    assert state_for_rows(stack, "i-1") == "released"
     stack.draftmill("batch", "resume", "h")
     drain(stack)
     assert sent(stack, "h") == ["1"]
@@ -233,7 +237,7 @@ def test_withdrawing_a_released_output_tells_consumers(stack):
     drain(stack)
     assert (withdraw(stack, "f-1", "Paid today."), withdraw(stack, "f-review")) == (
         "released",
-        "needs_review",
+        "canceled",
     )
     assert exported(stack, "f") == []
     drain(stack)
@@ -251,34 +255,14 @@ def test_withdrawing_a_released_output_tells_consumers(stack):
     assert not {"delivery_key", "text"} & set(withdrawn)
 
 
-def test_withdrawing_promises_nothing_for_a_defect_in_a_canceled_batch(stack):
-    """Its row may be submitted again, and then gets a new output."""
+def test_withdrawing_settles_a_defect_in_a_canceled_batch(stack):
     send(stack, *held("dc", 1))
     drain(stack)
     find_defect(stack, "dc-1")
     stack.draftmill("batch", "cancel", "dc")
     drain(stack)
-    assert stack.sql("SELECT draftmill.missing_output_reason(%s)", [number_of(stack, "dc-1")]) == [
-        ("void",)
-    ]
-    done = stack.draftmill("withdraw", "dc-1", check=False)
-    assert done.returncode == 65
-    golden(done.stderr)
-
-
-def test_withdrawing_promises_nothing_if_the_batch_is_canceled_meanwhile(stack):
-    send(stack, *held("wc", 1))
-    drain(stack)
-    stack.sql(
-        """CREATE FUNCTION public.cancel() RETURNS trigger LANGUAGE plpgsql AS
-                 $$ BEGIN PERFORM draftmill.change_batch('wc', 'canceled'); RETURN NULL; END $$;
-                 CREATE TRIGGER cancel AFTER INSERT
-                     ON draftmill.withdrawal EXECUTE FUNCTION public.cancel()"""
-    )
-    done = stack.draftmill("withdraw", "wc-1", check=False)
-    stack.sql("DROP FUNCTION public.cancel CASCADE")
-    assert done.returncode == 65
-    golden(done.stderr)
+    assert state_for_rows(stack, "dc-1") is None
+    assert withdraw(stack, "dc-1") == "canceled" and state_for_rows(stack, "dc-1") == "withdrawn"
 
 
 def test_a_held_output_with_a_defect_goes_to_review_without_a_call(stack):

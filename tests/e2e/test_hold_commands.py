@@ -302,7 +302,6 @@ def test_the_rows_of_a_canceled_hold_can_be_submitted_once_more(stack):
     score_as_defect(stack, "e", "e-defect")
     operator(stack, "withdraw", "e-withdrawn")
     operator(stack, "batch", "cancel", "e")
-    golden(operator(stack, "withdraw", "e-passed", status=65).stderr)
     golden(operator(stack, "batch", "release", "e", status=65).stderr)
 
     assert json.loads(submit(stack, "e-2", jobs, "--wait", "--json").stdout)["sent"] == 2
@@ -344,12 +343,11 @@ def test_withdrawing_a_released_output(stack):
     assert json.loads(operator(stack, "show", "--json", "g-1").stdout)["output"] is None
     golden(submit(stack, "g", [job("g-1"), job("g-2")], "--wait").stdout)
 
-    golden(operator(stack, "withdraw", "g-review", status=65).stderr)
     decide(stack, "g-review", "reject")
-    golden(operator(stack, "withdraw", "g-review", status=65).stderr)
+    golden(operator(stack, "withdraw", "g-review").stdout)
     golden(operator(stack, "withdraw", "g-unknown", status=65).stderr)
 
-    submit(stack, "g", [job("g-2", variables={"plan": "Basic"})], "--changed", "rewrite", "--wait")
+    submit(stack, "g-again", [job("g-2", variables={"plan": "Basic"})], "--again", "--wait")
     first, second = re.findall(r"\d{12,}", operator(stack, "withdraw", "g-2", status=65).stdout)
     golden(operator(stack, "withdraw", second).stdout.replace(first, "FIRST"))
     assert exported(stack, "g")["g-2"]["revision"] == 0

@@ -8,7 +8,6 @@ from jobs import events, job, send, wait_ended
 from stack import PATIENCE_S, free_port, own_config, undeclare_variables, wait_until
 
 HEADER = "id,customer,plan,reference"
-REWRITE = ("--changed", "rewrite")
 WAIT = ("--batch", "tonight", "--wait", "--timeout", str(PATIENCE_S))
 
 
@@ -79,7 +78,6 @@ def test_known_rows_are_known_in_another_batch_and_layout(stack):
         stack,
         ["R-1,Team ,NULL,Baker,early\u00a0", "R-1,Team,,Baker,new"],
         *WAIT,
-        *REWRITE,
         "--batch",
         "friday",
         header="reference, plan,fax,customer,ID",
@@ -92,10 +90,10 @@ def test_a_change_is_written_only_on_request(stack):
     counts, said = submit(stack, [row("edit", "Pro")], *WAIT)
     assert counts == {"changed": 1}
     golden(lines_with(said, "stdin:2: "))
-    assert "--" not in said
     for plan in ("Pro", "Team"):
-        assert submit(stack, [row("edit", plan)], *WAIT, *REWRITE)[0] == {"sent": 1, "revised": 1}
-        assert submit(stack, [row("edit", plan)], *WAIT, *REWRITE)[0] == {"duplicates": 1}
+        again = (*WAIT, "--again", "--batch", f"again-{plan}")
+        assert submit(stack, [row("edit", plan)], *again)[0] == {"sent": 1, "revised": 1}
+        assert submit(stack, [row("edit", plan)], *again)[0] == {"duplicates": 1}
     assert revisions(stack, "edit") == [(0, "Team"), (1, "Pro"), (2, "Team")]
 
 

@@ -103,7 +103,7 @@ def test_a_row_that_was_rewritten_during_its_call_does_not_resume(stack):
     wait_until(lambda: stack.model.stats()["in_flight"] == 1)
     stack.draftmill("batch", "pause", "prices")
     time.sleep(PAUSE_HOLDS_S)
-    submit(stack, "prices", [job("price", variables={"plan": "Pro"})], "--changed", "rewrite")
+    submit(stack, "prices", [job("price", variables={"plan": "Pro"})])
     wait_until(lambda: n_parked(stack, "pause") == 1)
     stack.model.control(latency_ms=-1)
     wait_until(lambda: n_parked(stack, "pause") == 2)

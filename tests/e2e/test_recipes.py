@@ -10,12 +10,13 @@ import pytest
 import yaml
 from jobs import ends, job, send, wait_ended
 from manuals import runs
-from stack import DRAFTMILL, PATIENCE_S, ROOT, wait_until
+from stack import DRAFTMILL, PATIENCE_S, ROOT, own_config, replace_in, wait_until
 
 RECIPES = pathlib.Path(ROOT, "config/recipes")
 PATH = f"{os.path.dirname(DRAFTMILL)}:{RECIPES}:{os.environ['PATH']}"
 MANUAL = "config/manual/recipes.md"
 INSTALLED = {"/usr/share/draftmill/config/recipes": RECIPES}
+CAMPAIGN = "\ncampaign: renewals\nmode:"
 NIGHTLY = f"nightly customer-email {RECIPES}/renewals.sql"
 
 
@@ -59,7 +60,10 @@ def succeed(stack, command):
 def assert_emails_a_new_customer_once(stack, command, **more):
     stack.sql("INSERT INTO subscription (name) VALUES ('Baker')")
     assert run(stack, command, **more) == 0
-    assert len(ends(stack, "renewal-")) == len(stack.sql("SELECT FROM subscription"))
+    written = stack.sql(
+        "SELECT FROM draftmill.v_output WHERE starts_with(id, 'renewal-') AND source = ''"
+    )
+    assert len(written) == len(stack.sql("SELECT FROM subscription"))
 
 
 def test_a_night_without_rows_is_done(stack):
@@ -69,13 +73,32 @@ def test_a_night_without_rows_is_done(stack):
 
 
 @runs(MANUAL, "Run a nightly batch")
-def test_by_hand(page, stack):
+def test_by_hand(page, stack, tmp_path):
     commands = []
     page.run(
         commands.append,
         replace={**INSTALLED, "/etc/draftmill/operator": "/dev/null", "/etc/draftmill": RECIPES},
     )
-    assert_emails_a_new_customer_once(stack, " && ".join(commands))
+    config = own_config(tmp_path)
+    replace_in(pathlib.Path(config).parent / "profiles/customer-email.yaml", "\nmode:", CAMPAIGN)
+    stack.sql(
+        "CREATE SCHEMA mine; CREATE TABLE mine.subscription (LIKE subscription INCLUDING ALL)"
+    )
+    stack.sql("INSERT INTO mine.subscription (name) VALUES ('Baker'), ('Sato')")
+    own = {"DRAFTMILL_CONFIG": config, "PGOPTIONS": "-csearch_path=mine"}
+    command = " && ".join(commands) + " --hold --batch by-hand"
+    assert run(stack, command, **own) == 0
+
+    def n_held():
+        return stack.sql("SELECT draftmill.count_held_outputs('by-hand')")[0][0]
+
+    # psql has printed the header and one row when this query fails.
+    broken = tmp_path / "broken.sql"
+    broken.write_text("select 'renewal-0' as id; select 1 / 0;")
+    assert run(stack, command.replace(f"{RECIPES}/renewals.sql", str(broken)), **own) == 78
+    assert n_held() == 2
+    stack.sql("DELETE FROM mine.subscription WHERE name = 'Sato'")
+    assert run(stack, command, **own) == 0 and n_held() == 1
 
 
 def test_cron(stack):

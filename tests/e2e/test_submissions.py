@@ -1,7 +1,6 @@
 """The database knows what was submitted: corrections, interrupted submissions, and the hold.
 
 No worker runs unless a test starts one, so each test decides what is still in Kafka."""
-import contextlib
 import json
 import pathlib
 import random
@@ -160,7 +159,7 @@ def test_a_release_does_not_overtake_a_correction(stack):
     submit(stack, "a", rows("a"), "--hold")
     assert size(stack, "a") == (0, 8) and waits(stack, "a") == {"no_worker": 8}
     drain(stack)
-    assert submit(stack, "a", rows("a", "Pro"), "--hold --changed rewrite")["revised"] == 8
+    assert submit(stack, "a", rows("a", "Pro"), "--hold")["revised"] == 8
     assert size(stack, "a") == (0, 8)
 
     golden(run(stack, "batch release a --override", AGAIN).stderr)
@@ -183,9 +182,8 @@ def test_a_correction_of_an_unread_row_wins(own_stack, hold):
     name = "held" if hold else "open"
     submit(stack, name, rows(name), hold)
     assert submit(stack, name, rows(name))["duplicates"] == 8
-    assert submit(stack, name, rows(name, "Basic"))["changed"] == 8
     for plan in ("Basic", "Pro"):
-        assert submit(stack, name, rows(name, plan), "--changed rewrite")["revised"] == 8
+        assert submit(stack, name, rows(name, plan))["revised"] == 8
     assert size(stack, name) == (0, 8)
     drain(stack)
     if hold:
@@ -196,54 +194,22 @@ def test_a_correction_of_an_unread_row_wins(own_stack, hold):
     verify.everything(stack)
 
 
-def test_a_correction_in_another_batch_stops_the_held_text_and_keeps_a_hold(stack):
+def test_a_correction_of_a_rerun_job_replaces_that(stack):
     submit(stack, "c", rows("c"), "--hold")
     drain(stack)
-    golden(submit(stack, "c-2", rows("c", "Pro"), "--changed rewrite --budget 1", REFUSED))
-    assert not stack.sql("SELECT FROM draftmill.batch WHERE batch = 'c-2'")
-    submit(stack, "c-2", rows("c", "Pro"), "--changed rewrite --hold")
-    golden(run(stack, "batch release c").stdout)
+    change_profile(stack)
+    assert json.loads(run(stack, "rerun --json --batch c").stdout)["held"] == 8
+    assert submit(stack, "c-2", rows("c", "Pro"), "--budget 1")["replacement_batch"] == "c"
     drain(stack)
-    assert delivered(stack, "c") == []
-
-
-@contextlib.contextmanager
-def reading(stack, batch, jobs, options, status):
-    """Runs a `submit` that has classified its jobs, but has not recorded them yet."""
-    process = start_submit(stack, batch, options)
-    process.stdin.write(
-        lines(jobs + rows(f"{batch}-filler", n=1000))
-    )  # more than a chunk and a pipe
-    process.stdin.flush()
-    wait_until(
-        lambda: stack.sql(
-            "SELECT FROM pg_stat_activity WHERE datname = current_database() "
-            "AND state = 'idle' AND query ~ 'submit_known'"
-        )
-    )
-    yield
-    golden(finish(process, status=status).stderr.splitlines()[-1])
-    assert not stack.sql("SELECT FROM draftmill.submission WHERE n_jobs > 1000")
-
-
-def test_a_correction_is_refused_if_another_command_got_there_first(stack):
-    submit(stack, "d", rows("d"), "--hold")
-    with reading(stack, "d", rows("d", "Basic"), "--changed rewrite", AGAIN):
-        submit(stack, "d", rows("d", "Pro"), "--changed rewrite")
+    run(stack, "batch release c")
     drain(stack)
-    with reading(stack, "d", rows("d", "Basic"), "--changed rewrite", AGAIN):
-        change_profile(stack)
-        assert json.loads(run(stack, "rerun --json --batch d").stdout)["held"] == 8
-    with reading(stack, "d", rows("d", "Basic"), "--changed rewrite", REFUSED):
-        run(stack, "batch release d")
-    drain(stack)
-    assert delivered(stack, "d") == each_gets(rows("d", "Pro"))
+    assert delivered(stack, "c") == each_gets(rows("c", "Pro"))
 
 
 def test_a_correction_that_becomes_a_dead_letter_blocks_the_release(stack):
     submit(stack, "e", rows("e"), "--hold")
     drain(stack)
-    submit(stack, "e", rows("e", "Pro"), "--changed rewrite")
+    submit(stack, "e", rows("e", "Pro"))
     stack.sql("SELECT draftmill.retire_profile(profile_sha) FROM draftmill.job WHERE id = 'e-0'")
     drain(stack)
     golden(run(stack, "batch release e", AGAIN).stderr)
@@ -265,9 +231,8 @@ def test_submitting_again_completes_a_killed_submission(stack):
     golden("\n".join(line for line in listing.splitlines() if "f" in line.split()))
     golden(run(stack, "batch release f --override", AGAIN).stderr)
     assert submit(stack, "f", [job("f-0")], "--wait --timeout 1", AGAIN)["open"] == 8
-    golden(submit(stack, "f-2", rows("f"), status=REFUSED))
 
-    assert submit(stack, "f", rows("f"))["sent"] == 7
+    assert submit(stack, "f-2", rows("f"))["sent"] == 7  # They stay on hold.
     drain(stack)
     run(stack, "batch release f")
     drain(stack)
@@ -277,7 +242,7 @@ def test_submitting_again_completes_a_killed_submission(stack):
 def test_a_release_as_is_leaves_out_the_texts_that_were_being_corrected(stack):
     submit(stack, "g", rows("g"), "--hold")
     drain(stack)
-    kill_submit(stack, "g", rows("g", "Pro", n=3), "--changed rewrite")
+    kill_submit(stack, "g", rows("g", "Pro", n=3))
     result = json.loads(run(stack, "batch release g --as-is --json").stdout)
     assert (result["abandoned"], result["queued"], result["never"][0]["n"]) == (3, 5, 3)
     drain(stack)
@@ -293,10 +258,17 @@ def test_a_release_as_is_leaves_out_the_texts_that_were_being_corrected(stack):
 
 def test_a_batch_without_a_hold_is_not_incomplete_forever(stack):
     kill_submit(stack, "h", rows("h"))
-    golden(submit(stack, "h-2", rows("h"), "--hold", REFUSED))
     run(stack, "batch release h", REFUSED)
     run(stack, "batch release h --as-is")
     assert waits(stack, "h") == {}
+
+
+def test_the_messages_of_a_killed_submission_cannot_overtake_a_hold(stack):
+    kill_submit(stack, "j", rows("j"), before=5)
+    assert submit(stack, "j-2", rows("j"), "--hold")["new"] == 8
+    drain(stack)
+    assert delivered(stack, "j") == [] and waits(stack, "j") == {}
+    assert size(stack, "j-2") == (8, 8)
 
 
 def test_a_wait_does_not_succeed_because_its_jobs_were_abandoned(stack):
@@ -417,12 +389,8 @@ def test_an_older_revision_never_goes_out_after_a_newer_one_is_known(stack):
 
     send(stack, job("s-last", revision=2**53 - 1))
     drain(stack)
-    assert (
-        submit(
-            stack, "s-2", [job("s-last", variables={"plan": "Pro"})], "--changed rewrite", REFUSED
-        )["invalid"]
-        == 1
-    )
+    last = job("s-last", variables={"plan": "Pro"})
+    golden(submit(stack, "s-3", [last], "--again", REFUSED).splitlines()[-1])
 
 
 def test_an_expired_revision_does_not_end_a_paused_budget(stack):
@@ -486,7 +454,7 @@ def test_racing_commands_and_killed_workers_deliver_the_last_accepted_text_once(
         time.sleep(delay_s)
         if (
             finish(
-                start_submit(stack, "r", "--hold --changed rewrite"),
+                start_submit(stack, "r", "--hold"),
                 lines(rows("r", plan, 40)),
                 None,
             ).returncode
@@ -554,7 +522,6 @@ def test_erase_says_that_a_correction_is_still_on_its_way(own_stack):
         stack,
         "q",
         [job("q-0", data_subject="person", variables={"plan": "Pro"})],
-        "--changed rewrite",
     )
     golden(erase(AGAIN).splitlines()[-1])
     drain(stack)

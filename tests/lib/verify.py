@@ -464,8 +464,9 @@ def check_event_content(trail, event, job, row, errors):
             event["variables"] == (message.get("data", message).get("variables") or {}),
             f"{what}: variables",
         )
+    is_held = job["held"] or bool(outcome.get("withheld"))
     if row["kind"] in ("outcome", "reviewed"):
-        errors.expect(event.get("held", False) == job["held"], f"{what}: held")
+        errors.expect(event.get("held", False) == is_held, f"{what}: held")
     if row["kind"] in ("released", "withdrawn"):
         output = trail.outputs[job["job_no"]]
         wanted = (
@@ -509,7 +510,7 @@ def check_event_content(trail, event, job, row, errors):
         == [job[key] for key in ("source", "id", "revision")],
         f"{what}: identity",
     )
-    if row["kind"] == "outcome" and "content_omitted" not in event and not job["held"]:
+    if row["kind"] == "outcome" and "content_omitted" not in event and not is_held:
         has_passed = outcome["outcome"] in ("passed", "direct")
         best = next(
             (

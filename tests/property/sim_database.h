@@ -30,7 +30,8 @@ struct sim_job {
 	struct issue_row issue[ROWS_MAX];
 	int n_step, n_attempt, n_draft, n_critique, n_issue;
 	bool has_intent; /* its last row is an intent that no request has used */
-	bool is_parked, has_ended, was_canceled;
+	bool is_parked, has_ended;
+	bool is_blocked; /* it was canceled or replaced while a worker had it */
 	struct park_row parking;
 	enum { NO_CALL, CALL_WAITS, CALL_IS_SENT, CALL_HAS_ENDED } batch_state;
 	struct batch_call batch_call; /* its `http` is the answer, even before it has a result */
@@ -233,7 +234,7 @@ static void store_step(const struct step_rows *rows)
 	if (!rows->outcome)
 		return;
 	job->has_ended = true;
-	job->was_canceled = str_is(rows->outcome->stop_reason, "canceled");
+	REQUIRE(rows->outcome->withheld == (job->is_blocked && rows->output));
 	REQUIRE(job->is_corrupt || !str_is(rows->outcome->stop_reason, "diverged"));
 }
 
@@ -302,7 +303,6 @@ static void store_job(struct write *w)
 		w->stored = memcmp(first->key.sha, key.sha, SHA_BYTES) == 0 ? STORED_DUPLICATE
 									    : STORED_CONFLICT;
 		w->detail.first_job_no = first->row.job_no;
-		w->detail.canceled_in = first->was_canceled ? first->row.batch : str_c(NULL);
 		return;
 	}
 	struct sim_job *job = arena_alloc(process.arena, sizeof(*job));
@@ -366,12 +366,20 @@ static bool commit_send(void)
 	return true;
 }
 
+/* Follows ending_obstacles() in sql/routines/outputs.sql. */
+static bool would_release_blocked_job(const struct step_rows *rows)
+{
+	return rows->output && !rows->outcome->withheld && held_job(rows->step.job_no)->is_blocked;
+}
+
 static void commit_apply(void)
 {
 	note("the commit is stored");
 	for (struct write *w = connection.write; w < connection.write + connection.n_sent; w++) {
 		if (w->version)
 			find_version(w);
+		else if (w->step && would_release_blocked_job(w->step))
+			w->stored = STORED_BLOCKED;
 		else if (w->step)
 			store_step(w->step);
 		else if (w->attempt)

@@ -27,7 +27,7 @@ static bool deliver_message(void)
 
 static bool submit_job(void)
 {
-	if (world.n_messages >= MESSAGES_MAX / 2) /* the others are for resubmit_job() */
+	if (world.n_messages >= MESSAGES_MAX / 2)
 		return false;
 	if (chance(4))
 		produce(STR_OF("{\"id\":[]}"));
@@ -36,19 +36,14 @@ static bool submit_job(void)
 	return true;
 }
 
-/* `submit` sends a canceled job again, in a batch that may be another. */
-static bool resubmit_job(void)
+/* `submit` replaces a job, which learns of that only when it passes. */
+static bool replace_job(void)
 {
-	const struct sim_job *job = db.n_jobs ? db.job[draw(db.n_jobs)] : NULL;
-	struct arena *a = process.arena;
+	struct sim_job *job = db.n_jobs ? db.job[draw(db.n_jobs)] : NULL;
 
-	if (!job || !job->was_canceled || world.n_messages == MESSAGES_MAX)
+	if (!job || job->has_ended || job->is_blocked)
 		return false;
-	produce(case_patch(
-		a, job->row.payload,
-		arena_printf(a,
-			     "{\"batch\":\"%s\",\"profile\":\"plain\",\"profile_version\":\"%s\"}",
-			     PICK(batch_names), arena_hex(a, versions[0]->sha, SHA_BYTES).p)));
+	job->is_blocked = true;
 	return true;
 }
 
@@ -332,7 +327,7 @@ static const struct event {
 	bool is_fault; /* a seed has only some of the faults, so that each can pile up */
 } events[] = {
 	{submit_job, 12, false},
-	{resubmit_job, 20, false},
+	{replace_job, 2, false},
 	{deliver_message, 30, false},
 	{resume_job, 20, false},
 	{take_turn, 100, false},

@@ -69,6 +69,7 @@ struct orphan_job {
 	int64_t batch_changed_ms; /* Unix time of its batch's last change, or 0 */
 	bool was_parked;
 	bool was_in_lane; /* it was parked for its turn or for a pause */
+	bool is_canceled; /* see table `cancellation` */
 	bool is_replaced; /* by a newer revision; it must end without an output */
 	bool is_erased;	  /* or about to be; it must end without sending anything */
 };

@@ -27,6 +27,8 @@ struct pg_param {
 #define PG_FENCED "DM001"	   /* the SQLSTATE of fence() in sql/routines/queue.sql */
 #define PG_PROFILE_LOCKED "DM002"  /* of store_profile_nowait() in sql/routines/jobs.sql */
 #define PG_PROFILE_RETIRED "DM003" /* of refuse_retired_profiles(), in the same file */
+#define PG_ENDING_LOCKED "DM004" /* these two are of release_passed() in sql/routines/outputs.sql */
+#define PG_ENDING_BLOCKED "23DM5"
 #define PG_OBJECT_IN_USE "55006" /* a refusal that may not last; see sql/routines/submissions.sql */
 #define PG_LOCK_NOT_AVAILABLE "55P03"
 #define PG_INSUFFICIENT_PRIVILEGE "42501"

@@ -29,6 +29,7 @@ struct request {
 	const struct profile *profile;
 	struct str blocked_version; /* that profile's, if this worker cannot run it */
 	int64_t not_after_ms;	    /* Unix time; 0: no deadline */
+	bool is_canceled;	    /* on its own, and not with its batch */
 	bool is_replaced;	    /* by a newer revision */
 	bool is_erased;		    /* or about to be */
 	int64_t batch_changed_ms; /* Unix time of its last pause or resume, if the job was parked */

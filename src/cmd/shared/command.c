@@ -141,7 +141,7 @@ void command_check(struct invocation *cmd, enum status status)
 
 static void print_options(const struct option *option)
 {
-	for (; option && option->name; option++) {
+	for (; option && option->text; option++) {
 		char left[NAME_BYTES_MAX];
 		snprintf(left, sizeof(left), "--%s%s%s", option->name, option->value ? " " : "",
 			 option->value ? option->value : "");

@@ -99,10 +99,8 @@ void batch_api_add(struct submit *s, struct share *share, const struct job_line 
 	if (job->has_batch_api && !job->batch_api)
 		return;
 	if (!profile_offers_batch_api(line->profile, &why)) {
-		if (job->batch_api && !s->refusal_status) {
-			s->refusal = why;
-			s->refusal_status = EXIT_CONFIG;
-		}
+		if (job->batch_api)
+			command_die_with(s->cmd, EXIT_CONFIG, &why);
 		return;
 	}
 	if (!job_can_wait(job, model_discount(&line->profile->model[ROLE_GENERATOR]),

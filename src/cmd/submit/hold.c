@@ -1,8 +1,5 @@
 /*
  * cmd/submit/hold.c - puts batches on hold before any of their jobs is sent.
- *
- * Each message of such a batch carries the hold too, so that a worker that has not heard of it yet
- * need not read the message twice. That changes neither its content hash nor a generated id.
  */
 #include "submit.h"
 
@@ -14,12 +11,12 @@
 enum { LIST_BYTES_MAX = 512 << 20 };
 
 /* Why a batch should be on hold, from the weakest reason to the strongest. See submit_hold. */
-enum request { REQUEST_NONE, REQUEST_PROFILE, REQUEST_EXPLICIT };
+enum request { REQUEST_NONE, REQUEST_IF_POSSIBLE, REQUEST_REQUIRED };
 
 struct target {
 	struct str batch; /* first, for str_order() */
 	enum request request;
-	bool is_held;
+	bool has_new_jobs, is_held;
 	struct target *next;
 };
 
@@ -31,31 +28,45 @@ static struct target *find_target(const struct submit *s, struct str batch)
 	return found ? *found : NULL;
 }
 
-void hold_add(struct submit *s, const struct item *item, const struct job_line *line)
+static void add_target(struct submit *s, const char *batch, enum request request, bool has_new_jobs)
 {
-	const enum request request = line->job.is_held	   ? REQUEST_EXPLICIT
-				     : line->profile->hold ? REQUEST_PROFILE
-							   : REQUEST_NONE;
-
-	/* A row that was submitted before changes nothing, but --hold must not be ignored. */
-	if (!item->batch.p || (item->state != ITEM_READ && !s->config->holds))
-		return;
-
-	struct target *target = find_target(s, item->batch);
+	struct target *target = find_target(s, str_c(batch));
 
 	if (!target) {
 		target = arena_alloc(s->arena, sizeof(*target));
-		*target = (struct target){.batch = item->batch, .next = s->targets};
+		*target = (struct target){.batch = str_c(batch), .next = s->targets};
 		s->targets = target;
 		mem_must(tsearch(target, &s->by_batch, str_order));
 	}
 	if (request > target->request)
 		target->request = request;
+	target->has_new_jobs |= has_new_jobs;
+}
+
+static void find_targets(struct submit *s)
+{
+	const struct submit_config *config = s->config;
+
+	/* On a night without new rows, a script can then still release the batch. */
+	if (config->defaults.batch.n && (s->is_whole || s->first))
+		add_target(s, config->defaults.batch.p,
+			   config->holds	   ? REQUEST_REQUIRED
+			   : config->profile->hold ? REQUEST_IF_POSSIBLE
+						   : REQUEST_NONE,
+			   false);
+	for (const struct item *item = s->first; item; item = item->next) {
+		const bool is_new = item_is_new_job(item);
+		const bool needs_hold = item->asks_for_hold || item->profile->hold;
+
+		if (item->batch && item->action >= ACTION_repeat)
+			add_target(s, item->batch,
+				   is_new && needs_hold ? REQUEST_REQUIRED : REQUEST_NONE, is_new);
+	}
 }
 
 static const struct pg_rows *query_holds(struct submit *s)
 {
-	static const char *const names[] = {"none", "profile", "explicit"};
+	static const char *const names[] = {"none", "if_possible", "required"};
 	struct buf text = BUF(LIST_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
@@ -69,32 +80,39 @@ static const struct pg_rows *query_holds(struct submit *s)
 
 void hold_batches(struct submit *s)
 {
+	int n_held = 0;
+
+	find_targets(s);
 	const struct pg_rows *rows = s->targets ? query_holds(s) : NULL;
 
-	for (int i = 0; i < pg_n(rows); i++)
-		find_target(s, pg_text(rows, i, 0))->is_held = true;
-	s->counts->forecast.is_held = pg_n(rows) > 0;
-	if (pg_n(rows) == 1)
-		s->counts->held_batch = pg_text(rows, 0, 0);
+	for (int i = 0; i < pg_n(rows); i++) {
+		struct target *target = find_target(s, pg_text(rows, i, 0));
+
+		target->is_held = true;
+		if (target->has_new_jobs || (s->config->holds && pg_n(rows) == 1))
+			s->counts->held_batch = n_held++ ? str_c(NULL) : target->batch;
+	}
+	s->counts->forecast.is_held = n_held > 0;
 }
 
-struct str hold_message(const struct submit *s, struct arena *a, const struct item *item,
-			struct str message)
+bool hold_covers(const struct submit *s, const char *batch)
 {
-	const struct target *target = find_target(s, item->batch);
+	const struct target *target = find_target(s, str_c(batch));
 
-	if (!target || !target->is_held)
-		return message;
-	return message_with_members(a, message, (const char *const[]){"hold", NULL},
-				    (const struct str[]){STR_OF("true")});
+	return target && target->is_held;
 }
 
-static void keep_target(void *target)
+const char *const *hold_other_batches(const struct submit *s)
 {
-	/* The targets belong to the run's arena, not to the tree. */
-}
+	int n = 0;
 
-void hold_forget(struct submit *s)
-{
-	tdestroy(s->by_batch, keep_target);
+	for (const struct target *target = s->targets; target; target = target->next)
+		n++;
+	const char **batch = arena_array(s->arena, const char *, n + 1);
+
+	n = 0;
+	for (const struct target *target = s->targets; target; target = target->next)
+		if (target->has_new_jobs && !str_eq(target->batch, s->config->defaults.batch))
+			batch[n++] = target->batch.p;
+	return batch;
 }

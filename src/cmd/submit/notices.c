@@ -4,7 +4,13 @@
  */
 #include "submit.h"
 
-enum { NULL_ROWS_NAMED_MAX = 10, NOTICE_BYTES_MAX = 1000 };
+enum { NULL_ROWS_NAMED_MAX = 10, NOTICE_BYTES_MAX = 1000, COMPARED_MAX = 2000 };
+
+struct changed_column {
+	struct str name;
+	int64_t n_rows;
+	struct changed_column *next;
+};
 
 struct skip_notice {
 	struct str profile, language;
@@ -88,6 +94,105 @@ void notices_add_new(struct submit *s, const struct job_line *line)
 	s->notices.n_without_subject += !line->job.data_subject.p;
 }
 
+/* ---- what has changed ---- */
+
+static struct str normal_json(struct arena *a, const struct json *value)
+{
+	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+
+	if (value)
+		json_normal(value, &text);
+	return arena_take(a, &text);
+}
+
+static void count_change(struct submit *s, const struct input *input, struct str name,
+			 bool is_variable)
+{
+	const struct binding *b = submit_binding(input, name, is_variable);
+	struct changed_column *column = s->notices.changes;
+
+	if (b && b->kind != BINDING_ITEM)
+		name = b->from;
+	while (column && !str_eq(column->name, name))
+		column = column->next;
+	if (!column) {
+		column = arena_alloc(s->arena, sizeof(*column));
+		*column = (struct changed_column){arena_str(s->arena, name), 0, s->notices.changes};
+		s->notices.changes = column;
+	}
+	column->n_rows++;
+}
+
+static void compare_messages(struct submit *s, const struct chunk *chunk, struct str old_text,
+			     struct str new_text)
+{
+	static const char *const members[] = {"task", "language", "sources", "draft", NULL};
+	struct arena *a = chunk->arena;
+	struct message old = {0}, new = {0};
+	const struct json *value;
+	struct str name;
+
+	if (message_read(a, &(struct record){.value = old_text}, &old, NULL) == DEAD_NONE &&
+	    message_read(a, &(struct record){.value = new_text}, &new, NULL) == DEAD_NONE) {
+		const struct json *before = json_get(old.body, "variables"),
+				  *after = json_get(new.body, "variables");
+
+		s->notices.n_compared++;
+		for (const char *const *key = members; *key; key++)
+			if (!str_eq(normal_json(a, json_get(old.body, *key)),
+				    normal_json(a, json_get(new.body, *key))))
+				count_change(s, chunk->input, str_c(*key), false);
+		for (size_t i = 0; after && json_member(after, i, &name, &value); i++)
+			if (!str_eq(normal_json(a, json_get(before, arena_str(a, name).p)),
+				    normal_json(a, value)))
+				count_change(s, chunk->input, name, true);
+		for (size_t i = 0; before && json_member(before, i, &name, &value); i++)
+			if (!json_get(after, arena_str(a, name).p))
+				count_change(s, chunk->input, name, true);
+	}
+	json_free(old.doc);
+	json_free(new.doc);
+}
+
+void notices_add_changes(struct submit *s, const struct chunk *chunk)
+{
+	struct buf numbers = BUF(MESSAGE_BYTES_MAX);
+	bool has_any = false;
+
+	if (s->notices.n_compared >= COMPARED_MAX)
+		return;
+	for (int i = 0; i < chunk->n; i++) {
+		const struct item *item = chunk->item[i];
+		const bool is_compared = item->action == ACTION_replace && item->job_no != ROW_NULL;
+
+		buf_printf(&numbers, "%c%lld", i ? ',' : '{',
+			   (long long)(is_compared ? item->job_no : 0));
+		has_any |= is_compared;
+	}
+	buf_putc(&numbers, '}');
+	const char *list = arena_take(chunk->arena, &numbers).p;
+	const struct pg_rows *rows =
+		has_any ? command_loop_rows(s->cmd, SQL(submit_messages), list) : NULL;
+
+	for (int i = 0; i < pg_n(rows); i++)
+		compare_messages(s, chunk, pg_text(rows, i, 1),
+				 chunk->line[pg_int(rows, i, 0)].value);
+}
+
+static void find_changed_column(struct submit *s)
+{
+	int64_t most = s->notices.n_compared / 2;
+
+	for (const struct changed_column *c = s->notices.changes; c; c = c->next) {
+		if (c->n_rows <= most)
+			continue;
+		most = c->n_rows;
+		s->counts->changed_column = c->name;
+	}
+}
+
+/* ---- printing ---- */
+
 static void log_ignored(struct submit *s)
 {
 	struct buf names = BUF(MESSAGE_BYTES_MAX);
@@ -111,6 +216,7 @@ void notices_print(struct submit *s)
 {
 	const int64_t n = s->notices.n_without_subject;
 
+	find_changed_column(s);
 	if (s->notices.n_ignored)
 		log_ignored(s);
 	log_count(s, "rows with null markers", s->notices.n_with_null,

@@ -12,10 +12,10 @@
 #include <errno.h>
 #include <sys/param.h>
 
-/* In the spool, each job is this header, its id and its message. */
+/* In the spool, each job is this header, its source, its id and its message. */
 struct spool_header {
 	struct item *item;
-	size_t n_id, n_value;
+	size_t n_source, n_id, n_value;
 };
 
 /* ---- the spool ---- */
@@ -49,33 +49,62 @@ static void add_to_forecast(struct submit *s, const struct job_line *line)
 
 void plan_add(struct submit *s, struct item *item, const struct job_line *line)
 {
-	const struct spool_header head = {
-		.item = item, .n_id = line->job.id.n, .n_value = line->value.n};
+	const struct spool_header head = {item, line->job.source.n, line->job.id.n, line->value.n};
 
-	if (!item->is_repeat) {
+	if (item_is_new_job(item)) {
 		notices_add_new(s, line);
 		add_to_forecast(s, line);
 	}
+	item->delivery = DELIVERY_SPOOLED;
 	if (s->config->is_dry_run)
 		return;
 	fwrite(&head, sizeof(head), 1, s->spool);
+	fwrite(line->job.source.p, 1, head.n_source, s->spool);
 	fwrite(line->job.id.p, 1, head.n_id, s->spool);
 	fwrite(line->value.p, 1, head.n_value, s->spool);
 }
 
-void plan_each(struct submit *s, plan_message_fn *fn, void *owner)
+/* A message of a held batch carries the hold too, so that a worker that has not heard of it yet
+ * need not read the message twice. None of this changes its content hash or a generated id. */
+static struct str placed(const struct submit *s, struct arena *a, const struct item *item,
+			 struct str message)
+{
+	enum { MEMBERS_MAX = 3 };
+	const char *key[MEMBERS_MAX + 1] = {NULL};
+	struct str value[MEMBERS_MAX];
+	int n = 0;
+
+	if (item->revision != item->named_revision) {
+		key[n] = "revision";
+		value[n++] = arena_printf(a, "%lld", (long long)item->revision);
+	}
+	if (item->batch != item->given_batch) {
+		key[n] = "batch";
+		value[n++] = item->batch ? json_quote(a, str_c(item->batch)) : str_c(NULL);
+	}
+	if (hold_covers(s, item->batch)) {
+		key[n] = "hold";
+		value[n++] = STR_OF("true");
+	}
+	return n ? message_with_members(a, message, key, value) : message;
+}
+
+void plan_each(struct submit *s, plan_job_fn *fn, void *owner)
 {
 	struct spool_header head;
 
 	rewind(s->spool);
 	while (!ferror(s->spool) && fread(&head, sizeof(head), 1, s->spool) == 1) {
 		struct arena *a = arena_new();
-		char *bytes = arena_alloc(a, head.n_id + head.n_value);
-		const struct str message = {bytes + head.n_id, head.n_value};
+		const size_t n_bytes = head.n_source + head.n_id + head.n_value;
+		char *bytes = arena_alloc(a, n_bytes);
+		const struct str message = {bytes + head.n_source + head.n_id, head.n_value};
 
-		if (fread(bytes, head.n_id + head.n_value, 1, s->spool) == 1)
-			fn(owner, head.item, (struct str){bytes, head.n_id},
-			   hold_message(s, a, head.item, message));
+		if (fread(bytes, n_bytes, 1, s->spool) == 1 && head.item->action >= ACTION_repeat)
+			fn(owner, &(struct planned_job){head.item,
+							{bytes, head.n_source},
+							{bytes + head.n_source, head.n_id},
+							placed(s, a, head.item, message)});
 		arena_free(a);
 	}
 }
@@ -171,8 +200,6 @@ void plan_print_forecast(const struct forecast *forecast, FILE *out)
 
 void plan_finish(struct submit *s)
 {
-	if (s->refusal_status)
-		command_die_with(s->cmd, s->refusal_status, &s->refusal);
 	if (fflush(s->spool) != 0 || ferror(s->spool))
 		command_die(s->cmd, EXIT_TEMPORARY, "/tmp has no space for the jobs");
 	find_probable(s, &s->counts->forecast);

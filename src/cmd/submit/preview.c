@@ -50,17 +50,6 @@ struct preview *preview_new(struct arena *a, const struct profile *profile)
 	return p;
 }
 
-/* Returns the binding of the member or variable at @place, such as "items[1].price", or NULL. */
-static const struct binding *binding_of(const struct input *input, struct str place,
-					bool is_variable)
-{
-	for (int i = 0; input && i < input->n_binding; i++)
-		if ((input->binding[i].kind != BINDING_MEMBER) == is_variable &&
-		    variable_is_under(place, input->binding[i].name))
-			return &input->binding[i];
-	return NULL;
-}
-
 /* Columns that are matched by name may lack a variable. Those of an `input` reject the file. */
 static void find_missing(struct preview *p, const struct input *input)
 {
@@ -199,20 +188,17 @@ void preview_valid(struct preview *p, const struct job_line *line)
 
 /* ---- invalid rows ---- */
 
-/* The place of an error about one value is a member of the job, "variables.NAME", or a column. */
 static void put_problem(struct preview *p, struct json_out *o, const struct err *why)
 {
-	static const char variables[] = "variables.";
-	const bool is_variable = str_starts(err_place(why), variables);
-	const struct str name =
-		str_sub(err_place(why), is_variable ? strlen(variables) : 0, SIZE_MAX);
+	bool is_variable;
+	const struct str name = submit_place(why, &is_variable);
 
 	json_put_str(o, "code", str_c(*why->code ? why->code : NULL));
 	json_put_str(o, "problem", str_c(name.n ? err_problem(why) : why->text));
 	if (!name.n)
 		return;
 
-	const struct binding *b = binding_of(p->line->input, name, is_variable);
+	const struct binding *b = submit_binding(p->line->input, name, is_variable);
 	struct arena *a = arena_new();
 
 	json_put_str(o, "column", b ? b->from : name);
@@ -236,7 +222,7 @@ static void note_refusal(struct preview *p, const struct err *why)
 
 void preview_invalid(struct preview *p, const struct err *why, int64_t same_id_row_no)
 {
-	const struct binding *id = binding_of(p->line->input, STR_OF("id"), false);
+	const struct binding *id = submit_binding(p->line->input, STR_OF("id"), false);
 	struct json_out *o = &p->invalid.out;
 
 	if (p->is_refusal) {

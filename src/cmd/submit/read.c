@@ -1,71 +1,104 @@
 /*
  * cmd/submit/read.c - reads the input files, and collects their jobs in chunks.
  *
- * A line must be a valid job, and the first with its identity in the input. Any other line is
- * reported and skipped.
+ * The first valid row with an id is the one that counts. A row that is filtered out or invalid
+ * counts only if its id has no valid row, so those are planned after all input is read.
  */
 #include "submit.h"
 
+#include "base/core/array.h"
 #include "base/core/memory.h"
+#include "base/os/clock.h"
 
-#include <search.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 struct reader {
 	struct submit *submit;
 	struct chunk chunk;
-	struct item **end;     /* of the list of items */
-	void *by_key;	       /* the items as a tree; see tsearch(3) */
-	struct str last_batch; /* items share one copy of the name */
+	const struct jobfile_line *line; /* the current one */
 };
 
 /* ---- one line ---- */
 
-static int compare_keys(const void *a, const void *b)
+static struct item item_of(struct reader *r, const struct job_line *line, enum row_kind kind)
 {
-	return memcmp(a, b, UUID_BYTES);
+	struct item item = {.profile = line->profile ? line->profile : r->submit->config->profile,
+			    .given_batch = rows_batch_name(r->submit, line->job.batch),
+			    .row_no = r->line->row_no,
+			    .file = r->line->file,
+			    .kind = kind};
+
+	job_key(&(struct job){.source = line->job.source, .id = line->job.id}, item.first_key);
+	return item;
 }
 
-static struct item *add_item(struct reader *r, const struct item *item)
+/* Notes that the id of @line needs no output, and returns its item. NULL: it has no id. */
+static const struct item *add_unwanted(struct reader *r, const struct job_line *line,
+				       enum row_kind kind)
 {
-	struct item *added = arena_alloc(r->submit->arena, sizeof(*added));
+	if (!line->job.id.p || !line->job.source.p || line->is_id_made)
+		return NULL;
+	const struct item item = item_of(r, line, kind);
+	const struct item *known = rows_find(r->submit, item.first_key, -1);
 
-	*added = *item;
-	*r->end = added;
-	r->end = &added->next;
-	mem_must(tsearch(added, &r->by_key, compare_keys));
-	return added;
+	return known ? known : rows_add(r->submit, &item);
 }
 
-static void reject(struct submit *s, const struct item *item, const char *reason,
-		   const struct err *why)
+/* The same for a row that has not become a message. */
+static const struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 {
-	s->counts->n_invalid++;
-	submit_log(s, item, reason, why->text);
+	const struct submit_config *config = r->submit->config;
+	const struct item *first = NULL;
+
+	for (size_t i = 0; i < ARRAY_LEN(r->line->identity); i++) {
+		struct job_line line = {0};
+		struct err unused;
+
+		if (!r->line->identity[i].p)
+			continue;
+		const enum dead_reason ignored =
+			job_line_read(r->chunk.arena, config->profiles, &config->defaults,
+				      r->line->identity[i], &line, &unused);
+		const struct item *item = add_unwanted(r, &line, kind);
+
+		(void)ignored;
+		first = first ? first : item;
+	}
+	return first;
+}
+
+/* @same_id_row_no is as for preview_invalid(). */
+static void reject(struct reader *r, const struct item *id, const char *reason,
+		   const struct err *why, int64_t same_id_row_no)
+{
+	struct submit *s = r->submit;
+
+	s->counts->n[TALLY_invalid]++;
+	submit_log(s, &(struct item){.file = r->line->file, .row_no = r->line->row_no}, reason,
+		   why->text);
+	invalid_add(s, r->line, id, reason, why);
 	if (s->config->preview)
-		preview_invalid(s->config->preview, why, 0);
+		preview_invalid(s->config->preview, why, same_id_row_no);
 }
 
 /* Counts an item whose identity came earlier in the input, as @first. */
-static void count_repeat(struct submit *s, const struct item *first, const struct item *item,
+static void count_repeat(struct reader *r, const struct item *first, const struct item *item,
 			 bool is_id_made)
 {
+	struct submit *s = r->submit;
 	const bool is_same = memcmp(first->sha, item->sha, SHA_BYTES) == 0;
 	struct err why;
 
-	(void)err_set(&why, ST_INVALID, "%s:%lld %s", submit_file_name(s, first->file),
-		      (long long)first->row_no,
-		      is_same ? "is the same"
-			      : "has the same id but different content; only that row is used");
+	(void)ERR_CODE(&why, false, "same_id", "%s:%lld %s", submit_file_name(s, first->file),
+		       (long long)first->row_no,
+		       is_same ? "is the same"
+			       : "has the same id but different content; only that row is used");
 	if (!is_same) {
-		s->counts->n_invalid++;
-		submit_log(s, item, dead_names[DEAD_conflict], why.text);
-		if (s->config->preview)
-			preview_invalid(s->config->preview, &why, first->row_no);
+		reject(r, first, dead_names[DEAD_conflict], &why, first->row_no);
 		return;
 	}
-	s->counts->n_duplicate++;
+	s->counts->n[TALLY_repeated]++;
 	/* Identical rows without an id may be meant for two recipients, so warn. */
 	if (is_id_made)
 		submit_log(s, item, "duplicate", why.text);
@@ -89,57 +122,68 @@ static enum dead_reason check_hold(const struct submit_config *config, struct jo
 		      config->defaults.batch.p ? "add it to the event's data" : "add --batch NAME");
 }
 
-/* @item has the line's location. It is copied if the job enters the chunk. */
-static void process_line(struct reader *r, struct item *item, struct str text)
+static enum dead_reason read_job(struct reader *r, struct job_line *line, struct err *err)
 {
-	struct submit *s = r->submit;
-	const struct submit_config *config = s->config;
-	struct job_line line = {0};
-	struct err err = {0};
+	const struct submit_config *config = r->submit->config;
 	enum dead_reason reason = job_line_read(r->chunk.arena, config->profiles, &config->defaults,
-						text, &line, &err);
+						r->line->text, line, err);
 
-	notices_add_ignored(s, &line.job);
-	if (reason == DEAD_NONE && settings_reserve(config->settings, &line.job, &err))
+	notices_add_ignored(r->submit, &line->job);
+	if (reason == DEAD_NONE && settings_reserve(config->settings, &line->job, err))
 		reason = DEAD_out_of_range;
 	if (reason == DEAD_NONE)
-		reason = check_hold(config, &line, &err);
-	if (reason != DEAD_NONE) {
-		reject(s, item, dead_names[reason], &err);
-		return;
-	}
+		reason = check_hold(config, line, err);
 	/* --batch overrides the batch of every job except a CloudEvent. */
-	if ((config->has_budget || config->wait) &&
-	    !str_eq(line.job.batch, config->defaults.batch)) {
-		(void)err_set(&err, ST_INVALID,
-			      "%s would not cover this event; set its batch to match --batch",
-			      config->has_budget ? "--budget" : "--wait");
-		reject(s, item, dead_names[DEAD_conflict], &err);
+	if (reason == DEAD_NONE && (config->has_budget || config->wait || config->again) &&
+	    !str_eq(line->job.batch, config->defaults.batch))
+		reason = ERR_SET(err, DEAD_conflict,
+				 "%s would not cover this event; set its batch to match --batch",
+				 config->has_budget ? "--budget"
+				 : config->wait	    ? "--wait"
+						    : "--again");
+	return reason;
+}
+
+static void add_valid(struct reader *r, const struct job_line *line)
+{
+	struct submit *s = r->submit;
+	struct item item = item_of(r, line, KIND_valid);
+
+	item.named_revision = line->job.revision;
+	item.has_revision = line->has_revision;
+	item.has_time = !line->job.not_after_ms || line->job.not_after_ms > clock_unix_ms();
+	item.asks_for_hold = line->job.is_held;
+	memcpy(item.sha, line->sha, SHA_BYTES);
+	notices_add_valid(s, &item, line);
+
+	struct item *known = rows_find(s, item.first_key, -1);
+
+	if (known && known->kind != KIND_valid) { /* the only item of this id, so the tree holds */
+		item.next = known->next;
+		*known = item;
+	} else if (known && (known = rows_find(s, item.first_key, item.named_revision))) {
+		count_repeat(r, known, &item, line->is_id_made);
 		return;
 	}
-	if (config->batch_api)
+	if (s->config->preview)
+		preview_valid(s->config->preview, line);
+	r->chunk.item[r->chunk.n] = known ? known : rows_add(s, &item);
+	r->chunk.line[r->chunk.n++] = *line;
+}
+
+static void process_job(struct reader *r)
+{
+	struct job_line line = {0};
+	struct err err = {0};
+	const enum dead_reason reason = read_job(r, &line, &err);
+
+	if (reason != DEAD_NONE) {
+		reject(r, add_unwanted(r, &line, KIND_invalid), dead_names[reason], &err, 0);
+		return;
+	}
+	if (r->submit->config->batch_api)
 		batch_api_apply(r->chunk.arena, &line);
-	notices_add_valid(s, item, &line);
-
-	if (!str_eq(line.job.batch, r->last_batch))
-		r->last_batch = arena_str(s->arena, line.job.batch);
-	item->batch = r->last_batch;
-	memcpy(item->line_key, line.key, UUID_BYTES);
-	memcpy(item->key, line.key, UUID_BYTES);
-	job_key(&(struct job){.source = line.job.source, .id = line.job.id}, item->first_key);
-	item->revision = line.job.revision;
-	memcpy(item->sha, line.sha, SHA_BYTES);
-
-	struct item *const *first = tfind(item->line_key, &r->by_key, compare_keys);
-
-	if (first) {
-		count_repeat(s, *first, item, line.is_id_made);
-		return;
-	}
-	if (config->preview)
-		preview_valid(config->preview, &line);
-	r->chunk.item[r->chunk.n] = add_item(r, item);
-	r->chunk.line[r->chunk.n++] = line;
+	add_valid(r, &line);
 }
 
 /* ---- the files ---- */
@@ -147,21 +191,26 @@ static void process_line(struct reader *r, struct item *item, struct str text)
 static void take_line(struct reader *r, enum jobfile_result got, const struct jobfile_line *line)
 {
 	struct submit *s = r->submit;
-	struct item item = {.file = line->file, .row_no = line->row_no, .state = ITEM_READ};
 
+	r->line = line;
 	if (s->config->preview)
 		preview_line(s->config->preview, got, line);
 	s->counts->n_rows += line->n_rows;
 	s->counts->n_read += got != JOBFILE_NOTE && got != JOBFILE_IO_ERROR;
 	s->counts->n_unread += got == JOBFILE_IO_ERROR;
+	s->counts->n[TALLY_filtered] += got == JOBFILE_FILTERED;
+	s->counts->n[TALLY_filtered_in_groups] += line->n_filtered;
 	if (got == JOBFILE_JOB)
-		process_line(r, &item, line->text);
+		process_job(r);
+	else if (got == JOBFILE_FILTERED)
+		add_unwanted_row(r, KIND_filtered);
 	else if (got == JOBFILE_NOTE)
 		submit_log(s, NULL, submit_file_name(s, line->file), line->why.text);
 	else if (got == JOBFILE_IO_ERROR)
-		submit_log(s, &item, "cannot read the rest of the file", line->why.text);
-	else if (got != JOBFILE_FILTERED)
-		reject(s, &item, line->error, &line->why);
+		submit_log(s, &(struct item){.file = line->file, .row_no = line->row_no},
+			   "cannot read the rest of the file", line->why.text);
+	else
+		reject(r, add_unwanted_row(r, KIND_invalid), line->error, &line->why, 0);
 }
 
 /* Returns 0 if any size is unknown, as for a pipe. */
@@ -180,9 +229,9 @@ static int64_t size_of_all(const struct submit_config *config)
 	return all_bytes;
 }
 
-static void keep_item(void *item)
+static bool is_unwanted(const struct item *item)
 {
-	/* The items belong to the run's arena, not to the tree. */
+	return item->kind != KIND_valid;
 }
 
 void submit_read(struct submit *s)
@@ -190,15 +239,17 @@ void submit_read(struct submit *s)
 	const struct submit_config *config = s->config;
 	const int64_t all_bytes = size_of_all(config);
 	struct jobfile *jobs =
-		jobfile_open(config->file, config->n_file, config->format,
-			     profiles_named(config->profiles, config->defaults.profile, NULL));
+		jobfile_open(config->file, config->n_file, config->format, config->profile);
+	const struct input columns = input_with_variables(
+		s->arena, config->profile->input ? config->profile->input : &(struct input){0},
+		config->profile);
 	struct reader *r = mem_new(struct reader);
 	struct jobfile_line line;
 	enum jobfile_result got;
 
 	r->submit = s;
-	r->end = &s->first;
 	r->chunk.submit = s;
+	r->chunk.input = &columns;
 	r->chunk.arena = arena_new();
 	while ((got = jobfile_next(jobs, &line)) != JOBFILE_END) {
 		take_line(r, got, &line);
@@ -207,9 +258,12 @@ void submit_read(struct submit *s)
 		progress_show(&s->cmd->progress, jobfile_bytes(jobs), all_bytes, "%lld read",
 			      (long long)s->counts->n_read);
 	}
+	s->is_whole = jobfile_is_whole(jobs);
 	jobfile_close(jobs);
 	chunk_end(&r->chunk);
-	tdestroy(r->by_key, keep_item);
 	arena_free(r->chunk.arena);
 	free(r);
+	if (config->is_complete)
+		absent_check_input(s);
+	rows_plan_all(s, is_unwanted, false);
 }

@@ -1,8 +1,9 @@
 /*
  * cmd/submit/record.c - records the submission in PostgreSQL before any of its jobs is sent.
  *
- * The holds, the budget and the expected jobs are committed together, so a run that is refused or
- * killed before that leaves nothing behind. sql/routines/submissions.sql has the rules.
+ * The cancellations, the holds, the budget and the expected jobs are committed together, so a run
+ * that is refused or killed before that leaves nothing behind. Jobs may have been released while the
+ * input was read, so the rows that change anything are planned again, under their jobs' locks.
  */
 #include "submit.h"
 
@@ -19,47 +20,41 @@ struct recorder {
 	int n_listed;
 };
 
-static void put_hex(struct json_out *o, const char *key, const char *prefix, const uint8_t *bytes,
-		    size_t n)
-{
-	char text[sizeof("\\x") + 2 * SHA_BYTES];
-
-	hex_text(bytes, n, stpcpy(text, prefix));
-	json_put_str(o, key, str_c(text));
-}
-
 static void store_listed(struct recorder *r)
 {
 	struct submit *s = r->submit;
-	const struct str reading_ms =
-		arena_printf(s->arena, "%lld", (long long)(s->recorded_mono_ms - s->began_mono_ms));
 
 	json_close(&r->out, ']');
-	command_execute(s->cmd, SQL(submit_expect), s->number, r->list.p, reading_ms.p,
-			command_user_name());
+	command_execute(s->cmd, SQL(submit_expect), s->number, r->list.p, command_user_name());
 	buf_clear(&r->list);
 	r->n_listed = 0;
 }
 
-static void list_job(void *owner, struct item *item, struct str id, struct str message)
+static void list_job(void *owner, const struct planned_job *job)
 {
 	struct recorder *r = owner;
-	uint8_t message_sha[SHA_BYTES];
+	const struct item *item = job->item;
+	uint8_t key[UUID_BYTES], message_sha[SHA_BYTES];
 
-	if (item->is_repeat)
+	if (!item_is_new_job(item))
 		return;
 	if (r->n_listed++ == 0) {
 		r->out = (struct json_out){.buf = &r->list};
 		json_open(&r->out, NULL, '[');
 	}
-	sha256(message, message_sha);
+	sha256(job->message, message_sha);
+	job_key(&(struct job){.source = job->source, .id = job->id, .revision = item->revision},
+		key);
 	json_open(&r->out, NULL, '{');
-	put_hex(&r->out, "key", "", item->key, UUID_BYTES);
-	put_hex(&r->out, "first_key", "", item->first_key, UUID_BYTES);
+	rows_put_key(&r->out, "key", key);
+	rows_put_key(&r->out, "first_key", item->first_key);
 	json_put_int(&r->out, "revision", item->revision);
-	put_hex(&r->out, "sha", "\\x", item->sha, SHA_BYTES);
-	put_hex(&r->out, "message_sha", "\\x", message_sha, SHA_BYTES);
-	json_put_str(&r->out, "batch", item->batch.p ? item->batch : STR_OF(""));
+	rows_put_sha(&r->out, "sha", item->sha);
+	rows_put_sha(&r->out, "message_sha", message_sha);
+	json_put_str(&r->out, "batch", str_c(item->batch ? item->batch : ""));
+	json_put_str(&r->out, "source", job->source);
+	json_put_str(&r->out, "id", job->id);
+	rows_put_sha(&r->out, "profile_sha", item->profile->sha);
 	json_close(&r->out, '}');
 	if (r->n_listed == JOBS_AT_ONCE)
 		store_listed(r);
@@ -78,32 +73,62 @@ static void expect_jobs(struct submit *s)
 	command_execute(s->cmd, SQL(submit_update), s->number, "sending");
 }
 
-/* Sets the budget. A batch without new rows is registered too, or the `export --batch` that follows
+/* Sets the budget. A batch without new jobs is registered too, or the `export --batch` that follows
  * in a nightly script would reject its name. */
 static void store_batch(struct submit *s)
 {
 	const struct submit_config *config = s->config;
-	const bool has_nothing_new = !s->counts->forecast.n_jobs && !s->counts->n_invalid;
+	const char *batch = config->defaults.batch.p;
+	const long long reading_ms = clock_mono_ms() - s->began_mono_ms;
 	const char *budget = arena_printf(s->arena, "%lld", (long long)config->budget_micro_usd).p;
 
-	if (config->defaults.batch.n && (config->has_budget || has_nothing_new))
-		command_execute(s->cmd, SQL(submit_store_batch), config->defaults.batch.p,
-				config->has_budget ? budget : NULL, command_user_name());
+	if (!batch || !(s->is_whole || s->first || config->has_budget))
+		return;
+	command_execute(s->cmd, SQL(submit_store_batch), batch, config->has_budget ? budget : NULL,
+			command_user_name());
+	if (config->again)
+		command_execute(s->cmd, SQL(submit_again), batch,
+				arena_printf(s->arena, "%lld", reading_ms).p);
+	invalid_store(s);
+}
+
+static bool acts(const struct item *item)
+{
+	return item->action == ACTION_cancel || item_is_new_job(item);
+}
+
+static bool is_idle(const struct item *item)
+{
+	return !acts(item);
+}
+
+void record_begin(struct submit *s)
+{
+	if (!s->config->is_dry_run)
+		s->early_number = pg_int(command_rows(s->cmd, SQL(submit_begin)), 0, 0);
 }
 
 void record_submission(struct submit *s)
 {
-	s->recorded_mono_ms = clock_mono_ms();
 	command_script(s->cmd, SQL(begin));
 	if (s->config->is_dry_run) {
-		hold_batches(s); /* so that a dry run reports the same errors */
+		absent_add(s);
+		hold_batches(s);
 		command_script(s->cmd, SQL(rollback));
 		return;
 	}
-	s->number = pg_text(command_rows(s->cmd, SQL(submit_begin)), 0, 0).p;
+	const struct pg_rows *number = command_rows(s->cmd, SQL(submit_begin));
+
+	s->number = pg_text(number, 0, 0).p;
+	s->has_rival = pg_int(number, 0, 0) != s->early_number + 1;
+	if (s->has_rival) /* it may have given a job to a row that had nothing to cancel */
+		rows_plan_all(s, is_idle, false);
+	absent_add(s);
+	rows_plan_all(s, acts, true);
 	hold_batches(s);
 	store_batch(s);
 	expect_jobs(s);
+	s->recorded_mono_ms = clock_mono_ms();
 	command_script(s->cmd, SQL(commit));
 }
 

@@ -20,6 +20,17 @@ struct sender {
 	bool has_given_up;
 };
 
+/* @fix may be empty. */
+static void mark_undelivered(struct submit *s, struct item *item, const char *why, const char *fix)
+{
+	struct err err;
+
+	item->delivery = DELIVERY_ENDED;
+	s->counts->n_undelivered++;
+	(void)err_set(&err, ST_DOWN, "%s%s%s", why, *fix ? "; " : "", fix);
+	submit_log(s, item, "not delivered", err.text);
+}
+
 static void on_delivery(void *owner, void *cookie, enum status status, const char *why,
 			int32_t partition, int64_t offset)
 {
@@ -30,11 +41,11 @@ static void on_delivery(void *owner, void *cookie, enum status status, const cha
 	if (status != ST_OK) {
 		const char *fix = kafka_error_hint(why);
 
-		submit_mark_undelivered(sender->submit, item, why, *fix ? fix : "submit it again");
+		mark_undelivered(sender->submit, item, why, *fix ? fix : "submit it again");
 		return;
 	}
-	item->state = ITEM_DONE;
-	sender->submit->counts->n_sent += !item->is_repeat;
+	item->delivery = DELIVERY_ENDED;
+	sender->submit->counts->n_sent += item_is_new_job(item);
 }
 
 /* Runs the producer for one tick, and gives up if the broker has not responded for too long. */
@@ -53,9 +64,10 @@ static void wait_for_broker(struct sender *sender)
 	sender->has_given_up = clock_mono_ms() - sender->last_report_mono_ms > SILENCE_MAX_MS;
 }
 
-static void send_message(void *owner, struct item *item, struct str id, struct str value)
+static void send_message(void *owner, const struct planned_job *job)
 {
 	struct sender *sender = owner;
+	struct item *item = job->item;
 	enum status status = ST_AGAIN;
 	struct err err = {.text = "the broker is not responding"};
 
@@ -65,17 +77,17 @@ static void send_message(void *owner, struct item *item, struct str id, struct s
 	while (producer_queued(sender->producer) > QUEUED_MAX && !sender->has_given_up)
 		wait_for_broker(sender);
 
-	failpoint("send", id);
+	failpoint("send", job->id);
 	record_sending(sender->submit);
-	item->state = ITEM_SENT;
+	item->delivery = DELIVERY_PENDING;
 	while (status == ST_AGAIN && !sender->has_given_up) {
-		status = producer_send(sender->producer, sender->submit->topic, id, value, NULL, 0,
-				       item, &err);
+		status = producer_send(sender->producer, sender->submit->topic, job->id,
+				       job->message, NULL, 0, item, &err);
 		if (status == ST_AGAIN)
 			wait_for_broker(sender);
 	}
 	if (status != ST_OK)
-		submit_mark_undelivered(sender->submit, item, err.text, "");
+		mark_undelivered(sender->submit, item, err.text, "");
 }
 
 static void await_reports(struct sender *sender)
@@ -83,13 +95,13 @@ static void await_reports(struct sender *sender)
 	while (producer_queued(sender->producer) && !sender->has_given_up)
 		wait_for_broker(sender);
 	for (struct item *item = sender->submit->first; item; item = item->next) {
-		if (item->state == ITEM_SENT)
-			submit_mark_undelivered(sender->submit, item,
-						"the broker is not responding", "submit it again");
-		else if (item->state == ITEM_READ)
-			submit_mark_undelivered(sender->submit, item,
-						"cannot read the temporary file in /tmp",
-						"submit it again");
+		if (item->delivery == DELIVERY_PENDING)
+			mark_undelivered(sender->submit, item, "the broker is not responding",
+					 "submit it again");
+		else if (item->delivery == DELIVERY_SPOOLED && item->action >= ACTION_repeat)
+			mark_undelivered(sender->submit, item,
+					 "cannot read the temporary file in /tmp",
+					 "submit it again");
 	}
 }
 

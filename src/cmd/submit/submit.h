@@ -1,18 +1,21 @@
 /*
  * cmd/submit/submit.h - the state of one run of `draftmill submit`, and its steps.
  *
- *	read.c       reads and checks each job
- *	chunk.c      drops the jobs that are already in the database
+ *	read.c       reads and checks each row
+ *	chunk.c      has the database say what each row would do, through rows.c
+ *	accidents.c  refuses the inputs that probably write to people again by mistake
  *	notices.c    points out what may surprise the sender
  *	preview.c    with --preview, describes the columns and the invalid rows
  *	plan.c       spools the new jobs to a file, and forecasts their cost
  *	batch_api.c  adds what --batch-api saves to the forecast, and how long it takes
- *	record.c     commits the submission, with the budget and the holds of hold.c
+ *	record.c     commits the submission, with the rows of absent.c and invalid.c and the holds
+ *	             of hold.c
+ *	tally.c      counts and reports what became of each row
  *	send.c       sends the jobs to Kafka
  *
- * Nothing is sent before all input is read. A step that fails ends the command, except while it
- * reads or sends: then each job that is affected is counted as not delivered.
- * config/manual/batches.md covers resubmitted rows.
+ * Nothing changes before all input is read. A step that fails ends the command, except while it
+ * sends: then each job that is affected is counted as not delivered. sql/routines/rows.sql decides
+ * what a row does, and config/manual/batches.md explains it.
  */
 #ifndef CMD_SUBMIT_SUBMIT_H
 #define CMD_SUBMIT_SUBMIT_H
@@ -29,11 +32,12 @@ struct submit_config {
 	const struct settings *settings;
 	struct profiles *profiles;
 	struct job_defaults defaults;
-	struct str topic; /* absent: the last job topic of the settings */
+	const struct profile *profile; /* of those defaults */
+	struct str topic;	       /* absent: the last job topic of the settings */
 	enum row_format format;
 	const char *const *file; /* "-" is standard input */
 	int n_file;
-	bool rewrites; /* a changed row becomes the next revision; otherwise it is skipped */
+	bool again, is_complete;
 	bool holds;
 	bool batch_api; /* for the jobs that do not set it themselves */
 	bool wait;
@@ -71,17 +75,55 @@ struct forecast {
 	bool is_held; /* a batch of the input is on hold */
 };
 
-/* n_read = n_sent + n_duplicate + n_changed + n_invalid + n_undelivered */
+/* The counts of tally.c, by their names in --json. Those up to `invalid` add up to n_read. */
+#define TALLIES(X)                                                                                 \
+	X(new)                                                                                     \
+	X(replacing)                                                                               \
+	X(again)                                                                                   \
+	X(unchanged) /* and pending */                                                             \
+	X(released)                                                                                \
+	X(rejected)                                                                                \
+	X(withdrawn)                                                                               \
+	X(failed)                                                                                  \
+	X(expired)                                                                                 \
+	X(erased)                                                                                  \
+	X(foreign)  /* another profile has a pending job with the id */                            \
+	X(repeated) /* it equals an earlier row of the input */                                    \
+	X(filtered)                                                                                \
+	X(invalid)                                                                                 \
+	X(changed)	      /* and skipped */                                                    \
+	X(filtered_in_groups) /* rows whose group still became a job */                            \
+	X(released_changed)                                                                        \
+	X(filtered_released)                                                                       \
+	X(invalid_released)                                                                        \
+	X(canceled_filtered)                                                                       \
+	X(canceled_invalid)                                                                        \
+	X(canceled_absent)                                                                         \
+	X(absent)      /* a pending job that --complete would cancel */                            \
+	X(revised)     /* the row got a higher revision than it came with */                       \
+	X(needs_again) /* it is skipped, but --again would write it */                             \
+	X(needs_again_released)
+#define X(name) TALLY_##name,
+enum tally { TALLIES(X) N_TALLIES };
+#undef X
+
+/* A likely accident; see accidents.c. */
+struct accident {
+	struct err why; /* its code is empty if there is none */
+	int64_t n_rows;
+	struct str batch; /* that has their earlier jobs; may be absent */
+};
+
 struct submit_counts {
-	int64_t n_rows;	     /* more than n_read if they are grouped */
-	int64_t n_read;	     /* rows, or groups of rows; a rejected file counts as one */
-	int64_t n_sent;	     /* new jobs that were delivered */
-	int64_t n_duplicate; /* the same id and content as in the input or in the database */
-	int64_t n_changed;   /* submitted before with different content; skipped */
-	int64_t n_invalid;
-	int64_t n_undelivered;
-	int64_t n_revised; /* rows that got the next revision */
-	int64_t n_unread;  /* files that could not be read completely */
+	int64_t n_rows; /* more than n_read if they are grouped */
+	int64_t n_read; /* rows, or groups of rows; a rejected file counts as one */
+	int64_t n[N_TALLIES];
+	int64_t n_sent, n_undelivered; /* new jobs */
+	int64_t n_unread;	       /* files that could not be read completely */
+	struct str other_profile;      /* it has the jobs of some skipped rows; may be absent */
+	struct str changed_column;     /* in most of the replaced rows; may be absent */
+	struct str replacement_batch;  /* one in which some stay, if not the submitted one */
+	struct accident accident;      /* only a preview goes on after one */
 	struct forecast forecast;
 	struct str held_batch; /* absent unless exactly one is on hold */
 
@@ -93,28 +135,63 @@ struct submit_counts {
 	bool is_canceled;
 };
 
-enum item_state {
-	ITEM_READ, /* to be sent */
-	ITEM_SENT, /* the delivery report is pending */
-	ITEM_DONE  /* it was skipped, or its delivery has succeeded or failed */
+/* These three are as in plan_rows(), in sql/routines/rows.sql. */
+enum row_kind { KIND_valid, KIND_filtered, KIND_invalid, KIND_absent };
+
+enum row_action {
+	ACTION_none,
+	ACTION_keep,
+	ACTION_skip,
+	ACTION_cancel,
+	ACTION_repeat, /* its message is sent in case Kafka has lost it, but is not recorded */
+	ACTION_write,  /* from here on, the row is a job of this submission */
+	ACTION_replace,
+	ACTION_resend,
 };
 
-/* One valid job of the input. It omits the payload, so that millions fit in memory. */
+enum job_state {
+	JOB_none,
+	JOB_pending,
+	JOB_released,
+	JOB_rejected,
+	JOB_withdrawn,
+	JOB_failed,
+	JOB_expired,
+	JOB_erased,
+};
+
+enum delivery { DELIVERY_NONE, DELIVERY_SPOOLED, DELIVERY_PENDING, DELIVERY_ENDED };
+
+/* One id of the input. It omits the payload, so that millions fit in memory. */
 struct item {
-	uint8_t line_key[UUID_BYTES];  /* of the line's identity; first, as the tree sorts by it */
-	uint8_t first_key[UUID_BYTES]; /* of revision 0 */
-	uint8_t key[UUID_BYTES];       /* of the revision that is sent */
+	uint8_t first_key[UUID_BYTES]; /* these two sort the tree of items */
+	int64_t named_revision;	       /* by the line, or 0 */
+	uint8_t sha[SHA_BYTES];	       /* of the content */
+	const uint8_t *compared_sha;   /* under the name of another profile, or NULL */
+	const struct profile *profile;
+	const char *given_batch; /* NULL: none */
+	int64_t row_no;		 /* see struct jobfile_line */
+	int file;		 /* an index of submit_config.file */
+	enum row_kind kind;
+	bool has_revision, has_time, asks_for_hold;
+
+	/* What the database has answered last. */
+	bool is_changed, needs_again;
+	bool is_foreign, is_in_given_batch; /* of the id's job: by its profile, and by its batch */
+	enum row_action action;
+	enum job_state job_state;
+	int64_t job_no; /* ROW_NULL: the id's job is not stored, or there is none */
 	int64_t revision;
-	uint8_t sha[SHA_BYTES]; /* of the content */
-	struct str batch;
-	int file;	/* an index of submit_config.file */
-	int64_t row_no; /* see struct jobfile_line */
-	enum item_state state;
-	/* A duplicate of a job that no worker has read. It is sent again, in case Kafka has lost
-	 * that message, but it is not part of this submission. */
-	bool is_repeat;
+	const char *batch;
+
+	enum delivery delivery;
 	struct item *next; /* in input order */
 };
+
+static inline bool item_is_new_job(const struct item *item)
+{
+	return item->action >= ACTION_write;
+}
 
 /* The planned jobs of one profile version. */
 struct share {
@@ -140,6 +217,8 @@ struct notices {
 	int n_ignored;
 	bool has_more_ignored;
 	struct skip_notice *skips; /* those printed so far */
+	struct changed_column *changes;
+	int64_t n_compared; /* replaced rows whose changes are counted there */
 };
 
 struct submit {
@@ -148,7 +227,11 @@ struct submit {
 	struct submit_counts *counts;
 	struct arena *arena;
 	struct str topic;
-	struct item *first;
+	struct item *first, **end;
+	void *by_key;		  /* the items as a tree; see tsearch(3) */
+	void *names;		  /* of batches, as a tree; see rows_batch_name() */
+	int64_t early_number;	  /* a number that it took before it began to read */
+	bool has_rival;		  /* another run has begun or has been recorded since then */
 	const char *number;	  /* of the submission, once it is recorded */
 	int64_t began_mono_ms;	  /* when it began to read */
 	int64_t recorded_mono_ms; /* when it last wrote to the submission's row */
@@ -156,11 +239,11 @@ struct submit {
 	FILE *spool;	      /* the messages that will be sent */
 	struct share *shares; /* message counts by profile version */
 	struct notices notices;
-	struct target *targets; /* the batches that hold_add() has seen */
-	void *by_batch;		/* the same as a tree; see tsearch(3) */
-
-	struct err refusal; /* why nothing may be sent, such as a retired version */
-	int refusal_status; /* the exit status for it; 0: there is no refusal */
+	struct accidents *accidents;
+	struct invalid_row *invalid_rows; /* the last one first */
+	bool is_whole;			  /* see jobfile_is_whole() */
+	struct target *targets;		  /* the batches of the items; see hold.c */
+	void *by_batch;			  /* the same as a tree */
 };
 
 /* ---- cmd/submit.c ---- */
@@ -170,37 +253,79 @@ void submit_run(struct invocation *, const struct submit_config *, struct submit
 
 /* Prints "FILE:ROW: what: why" to stderr, or "what: why" if @item is NULL. */
 void submit_log(struct submit *, const struct item *, const char *what, const char *why);
-/* Counts and reports the item as not delivered. @fix may be empty. */
-void submit_mark_undelivered(struct submit *, struct item *, const char *why, const char *fix);
 const char *submit_file_name(const struct submit *, int file);
+/* Returns the member of the job, the variable or the column that an error is about, or "". */
+struct str submit_place(const struct err *, bool *is_variable);
+/* Returns the binding of the member or variable at @place, such as "items[1].price", or NULL. */
+const struct binding *submit_binding(const struct input *, struct str place, bool is_variable);
 
 /* ---- the steps ---- */
 
-/* Builds the list of items. */
+/* Builds the list of items, each with what it would do. */
 void submit_read(struct submit *);
 
 enum { CHUNK_JOBS = 500, CHUNK_BYTES = 8 << 20 }; /* either limit ends a chunk */
 
-/* The jobs that have been read, but not yet compared with the database. */
+/* The valid rows that have been read, but not yet compared with the database. */
 struct chunk {
 	struct submit *submit;
 	struct arena *arena; /* for the lines */
 	struct item *item[CHUNK_JOBS];
 	struct job_line line[CHUNK_JOBS];
+	const struct input *input; /* the columns that the profile reads */
 	int n;
-
-	/* These cover the whole run. */
-	int64_t ending_waited_ms;
-	bool has_logged_canceled;
 };
 
-/* Passes each new job to plan_add(), and empties the chunk. */
+/* Passes each job that will be sent to plan_add(), and empties the chunk. */
 void chunk_end(struct chunk *);
+
+/* Adds a copy of the item to the list and the tree. */
+struct item *rows_add(struct submit *, const struct item *);
+/* Returns the item with this id and revision, or with any revision if that is negative. */
+struct item *rows_find(const struct submit *, const uint8_t first_key[UUID_BYTES],
+		       int64_t named_revision);
+/* Returns the run's one copy of a batch name, or NULL if it is absent. */
+const char *rows_batch_name(struct submit *, struct str name);
+void rows_forget(struct submit *);
+/* Write a uuid and a bytea as PostgreSQL reads them from JSON. */
+void rows_put_key(struct json_out *, const char *name, const uint8_t key[UUID_BYTES]);
+void rows_put_sha(struct json_out *, const char *name, const uint8_t sha[SHA_BYTES]);
+
+/* Sets what up to CHUNK_JOBS items would do, and dies if one of them cannot be submitted. Returns
+ * the profile of each one's job, in @a; that is absent if it has no job. */
+const struct str *rows_plan(struct submit *, struct arena *a, struct item *const *, int n);
+/* The same for all items that @wants, without returning anything. With @applies, the result holds
+ * until the open transaction ends, and jobs are canceled in it. */
+void rows_plan_all(struct submit *, bool (*wants)(const struct item *), bool applies);
+
+/* Call the first for each chunk once it is planned, and the second at the end. */
+void accidents_add(struct submit *, const struct chunk *);
+void accidents_check(struct submit *);
+
+/* Dies unless --complete is possible: before the input is read, and after. */
+void absent_check_options(struct invocation *, const struct submit_config *);
+void absent_check_input(struct submit *);
+/* Finds the pending jobs that the input lacks. With --complete, they become items. */
+void absent_add(struct submit *);
+
+/* Notes an invalid row for its batch. @id is NULL unless the row's id could be read. */
+void invalid_add(struct submit *, const struct jobfile_line *, const struct item *id,
+		 const char *reason, const struct err *why);
+/* Replaces what the batch remembers of its invalid rows, in the open transaction. */
+void invalid_store(struct submit *);
+
+/* Counts the items by what they did, and reports those that need attention. */
+void tally_items(struct submit *);
+void tally_put(const struct submit_counts *, struct json_out *);
+/* Writes the lines that account for every row and every canceled job. */
+void tally_put_text(const struct json *counts, bool is_forecast, struct terminal *);
 
 /* Call these for each line, each valid line, and each job that will be sent. */
 void notices_add_ignored(struct submit *, const struct job *);
 void notices_add_valid(struct submit *, const struct item *, const struct job_line *);
 void notices_add_new(struct submit *, const struct job_line *);
+/* Call this for each chunk once it is planned. It compares the replaced rows with their jobs. */
+void notices_add_changes(struct submit *, const struct chunk *);
 void notices_print(struct submit *);
 
 struct preview *preview_new(struct arena *, const struct profile *);
@@ -221,9 +346,14 @@ void plan_print_forecast(const struct forecast *, FILE *);
 /* Returns the number of days, including today, over which the daily cap spreads the probable cost,
  * or the maximum cost if there is no estimate. */
 int64_t plan_days(const struct forecast *);
-/* Passes each planned message to @fn, in order. After a read error the rest stays ITEM_READ. */
-typedef void plan_message_fn(void *owner, struct item *, struct str id, struct str value);
-void plan_each(struct submit *, plan_message_fn *fn, void *owner);
+/* Passes each message that is to be sent to @fn, in order, with the revision, the batch and the
+ * hold of its item. It stops at a read error. */
+struct planned_job {
+	struct item *item;
+	struct str source, id, message;
+};
+typedef void plan_job_fn(void *owner, const struct planned_job *);
+void plan_each(struct submit *, plan_job_fn *fn, void *owner);
 
 /* Sets `batch_api` in the line's job and message, unless the line has that member. */
 void batch_api_apply(struct arena *, struct job_line *);
@@ -236,16 +366,16 @@ void batch_api_check_rounds(struct submit *);
 void batch_api_print(const struct forecast *, FILE *);
 void batch_api_put(const struct forecast *, struct json_out *);
 
-/* Notes the batch of a classified item, and whether its job asks for a hold. */
-void hold_add(struct submit *, const struct item *, const struct job_line *);
-/* Puts those that need it on hold, in the open transaction. */
+/* Puts the batches that need it on hold, in the open transaction. */
 void hold_batches(struct submit *);
-/* Returns the item's message, with `"hold": true` if its batch is on hold. */
-struct str hold_message(const struct submit *, struct arena *, const struct item *,
-			struct str message);
-void hold_forget(struct submit *);
+bool hold_covers(const struct submit *, const char *batch);
+/* Returns the batches that have got jobs, other than the submitted one, ending with NULL. */
+const char *const *hold_other_batches(const struct submit *);
 
-/* Commits the holds, the budget and the planned jobs, unless this is a dry run. */
+/* Call this before the input is read. */
+void record_begin(struct submit *);
+/* Commits the cancellations, the holds, the budget and the planned jobs. A dry run only reports the
+ * same errors. */
 void record_submission(struct submit *);
 /* Call the first often while sending, which renews the submission's lease, and then the second. */
 void record_sending(struct submit *);

@@ -54,7 +54,7 @@ enum {
 	JOB_EARLY_EVENTS,
 	JOB_BATCH_CALL
 };
-enum { N_CRASHES, PARKED_RANK, N_REPLACEMENTS, BATCH_CHANGED, N_ERASURES };
+enum { N_CRASHES, PARKED_RANK, N_REPLACEMENTS, BATCH_CHANGED, N_ERASURES, N_CANCELLATIONS };
 
 /* Reads all rows of statement @i into an array in @a. */
 static void *read_rows(struct arena *a, const struct op *op, int i, const struct table *table,
@@ -143,6 +143,7 @@ static struct orphan_job *read_job(struct coordinator *f, const struct op *op)
 		.batch_changed_ms = pg_int(op->rows[JOB_STATE], 0, BATCH_CHANGED),
 		.was_parked = parked_rank != ROW_NULL,
 		.was_in_lane = parked_rank >= 0,
+		.is_canceled = pg_int(op->rows[JOB_STATE], 0, N_CANCELLATIONS) > 0,
 		.is_replaced = pg_int(op->rows[JOB_STATE], 0, N_REPLACEMENTS) > 0,
 		.is_erased = pg_int(op->rows[JOB_STATE], 0, N_ERASURES) > 0,
 	};
@@ -217,7 +218,8 @@ static const char state_sql[] =
 	"                 from draftmill.batch b where b.batch ="
 	"                     (select batch from draftmill.job where job_no = $2)), 0),"
 	"       (select count(*) from draftmill.erasure_request where job_no = $2)"
-	"       + (select count(*) from draftmill.erasure where job_no = $2)";
+	"       + (select count(*) from draftmill.erasure where job_no = $2),"
+	"       (select count(*) from draftmill.cancellation where job_no = $2)";
 static const char batch_call_sql[] =
 	"select step_no, attempt_no, result, provider_batch, detail, coalesce(http_status, 0),"
 	"       headers, response, whole,"

@@ -119,13 +119,24 @@ static void add_key(struct commit *c, const struct write *w)
 				    .revision = w->key.revision,
 				    .batch = w->intake.job->batch,
 				    .held = w->intake.job->held,
-				    .is_superseded = w->intake.is_superseded,
+				    .is_stopped = w->intake.is_stopped,
 				    .data_subject = w->key.data_subject,
 				    .is_content_id = w->key.is_content_id};
 	memcpy(row->key, w->key.key, UUID_BYTES);
 	memcpy(row->sha, w->key.sha, SHA_BYTES);
 	memcpy(row->first_key, w->key.first_key, UUID_BYTES);
 	statements_add(c->sql, KEY, row);
+}
+
+static void add_outcome(struct commit *c, enum statement which, const struct step_rows *rows)
+{
+	struct ending_row *ending = arena_array(c->arena, struct ending_row, 1);
+	const int64_t job_no = rows->outcome->job_no;
+
+	*ending = (struct ending_row){job_no,
+				      rows->output && !rows->outcome->withheld ? job_no : ROW_NULL};
+	statements_add(c->sql, OBSTACLES, ending);
+	statements_add(c->sql, which, rows->outcome);
 }
 
 static void add_intake(struct commit *c, struct write *w)
@@ -155,7 +166,7 @@ static void add_intake(struct commit *c, struct write *w)
 	if (first->output)
 		statements_add(c->sql, NEW_OUTPUT, &first->output->row);
 	if (first->outcome)
-		statements_add(c->sql, NEW_OUTCOME, first->outcome);
+		add_outcome(c, NEW_OUTCOME, first);
 	else
 		add_queue_row(c, NEW_QUEUE, job->job_no, STR_OF("run"));
 	add_events(c, first->event, first->n_event, NEW_OUTBOX, NEW_QUEUE);
@@ -177,7 +188,7 @@ static void add_step(struct commit *c, const struct step_rows *rows)
 	if (rows->output)
 		statements_add(c->sql, OUTPUT, &rows->output->row);
 	if (rows->outcome) {
-		statements_add(c->sql, OUTCOME, rows->outcome);
+		add_outcome(c, OUTCOME, rows);
 		statements_add(c->sql, RUN_DEQUEUE, rows->outcome);
 	}
 	add_events(c, rows->event, rows->n_event, OUTBOX, EVENT_QUEUE);
@@ -197,8 +208,11 @@ static void add_write(struct commit *c, struct write *w)
 	/* The lock may have belonged to our own earlier attempt, on a connection that broke. */
 	c->is_retry |= w->was_postponed;
 	w->is_locked_out = false;
-	w->stored = STORED;
+	w->obstacle = OBSTACLE_NONE;
+	w->stored = w->is_blocked ? STORED_BLOCKED : STORED;
 	w->why = (struct stored_detail){.first_job_no = ROW_NULL};
+	if (w->is_blocked)
+		return;
 	switch (w->kind) {
 	case WRITE_INTAKE:
 		add_intake(c, w);
@@ -276,14 +290,41 @@ static void read_placement(struct commit *c, const struct pg_rows *rows, int i)
 		w->stored = STORED_MOVED;
 	else if (str_is(verdict, "superseded"))
 		w->stored = STORED_SUPERSEDED;
+	else if (str_is(verdict, "canceled"))
+		w->stored = STORED_CANCELED;
 	else if (str_is(verdict, "reserved"))
 		w->stored = STORED_RESERVED;
+}
+
+static void read_obstacle(struct commit *c, const struct pg_rows *rows, int i)
+{
+	enum { JOB_NO, IS_LOCKED };
+
+	for (int k = 0; k < c->n_write; k++) {
+		struct write *w = c->write[k];
+
+		if ((w->kind == WRITE_INTAKE || w->kind == WRITE_STEP) &&
+		    w->job_no == pg_int(rows, i, JOB_NO))
+			w->obstacle =
+				pg_bool(rows, i, IS_LOCKED) ? OBSTACLE_LOCK : OBSTACLE_BLOCKER;
+	}
+}
+
+void commit_endings_refused(struct commit *c)
+{
+	for (int i = 0; i < c->n_write; i++) {
+		struct write *w = c->write[i];
+
+		w->is_locked_out = w->obstacle == OBSTACLE_LOCK;
+		w->is_blocked |= w->obstacle == OBSTACLE_BLOCKER;
+	}
+	c->is_retry = true;
 }
 
 /* Reads which job has the key: this one, or an earlier one. */
 static void read_key(struct commit *c, const struct pg_rows *rows, int i)
 {
-	enum { POSITION, JOB_NO, SHA, CANCELED_IN };
+	enum { POSITION, JOB_NO, SHA };
 	struct write *w = c->intake[pg_int(rows, i, POSITION) - 1];
 	const int64_t first_job_no = pg_int(rows, i, JOB_NO);
 
@@ -294,7 +335,6 @@ static void read_key(struct commit *c, const struct pg_rows *rows, int i)
 	const struct str sha = pg_bytes(rows, c->arena, i, SHA);
 	w->why.first_job_no = first_job_no;
 	w->stored = STORED_DUPLICATE;
-	w->why.canceled_in = arena_str(c->arena, pg_text(rows, i, CANCELED_IN));
 	/* An erased job has no hash. Reporting a conflict would store the erased data again. */
 	if (sha.n == SHA_BYTES && memcmp(sha.p, w->key.sha, SHA_BYTES) != 0) {
 		w->stored = STORED_CONFLICT;
@@ -354,6 +394,8 @@ void commit_read_result(struct commit *c, const struct pg_rows *rows)
 	for (int i = 0; i < pg_n(rows); i++) {
 		if (which == KEY)
 			read_placement(c, rows, i);
+		else if (which == OBSTACLES)
+			read_obstacle(c, rows, i);
 		else if (which == KEY_FOUND)
 			read_key(c, rows, i);
 		else if (which == PROFILE_FOUND)

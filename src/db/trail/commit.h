@@ -58,5 +58,8 @@ void commit_succeeded(struct commit *);
  * marks its jobs as locked out, and the second leaves them out whenever a commit is built. */
 void commit_profile_locked(struct commit *, const char *version);
 void commit_profile_retired(struct commit *, const char *version);
+/* The server has rolled the commit back for ending_obstacles(). This marks the writes that a retry
+ * has found them for: a locked one as locked out, and a blocked one to be left out. */
+void commit_endings_refused(struct commit *);
 
 #endif

@@ -38,9 +38,11 @@ static const struct table new_key_table = TABLE("job_key",
 	COLUMN(BIGINT, struct new_key_row, job_no), COLUMN(BIGINT, struct new_key_row, revision),
 	COLUMN(UUID, struct new_key_row, first_key), COLUMN(TEXT, struct new_key_row, batch),
 	COLUMN(BOOLEAN, struct new_key_row, held),
-	COLUMN(BOOLEAN, struct new_key_row, is_superseded),
+	COLUMN(BOOLEAN, struct new_key_row, is_stopped),
 	COLUMN(TEXT, struct new_key_row, data_subject),
 	COLUMN(BOOLEAN, struct new_key_row, is_content_id));
+static const struct table ending_table = TABLE("outcome",
+	COLUMN(BIGINT, struct ending_row, job_no), COLUMN(BIGINT, struct ending_row, passed_no));
 static const struct table offset_table = TABLE("intake_offset",
 	COLUMN(TEXT, struct intake_offset, cluster), COLUMN(TEXT, struct intake_offset, topic),
 	COLUMN(INTEGER, struct intake_offset, partition),
@@ -98,12 +100,14 @@ static const char key_sql[] =
 	" select number, verdict, home, is_held from placed";
 
 static const char key_found_sql[] =
-	"select t.n, k.job_no, k.sha,"
-	"       case when k.job_no <> t.job_no then draftmill.canceled_in(k.job_no) end"
-	" from unnest($1::uuid[], $2::bytea[], $3::bigint[])"
-	"      with ordinality as t (key, sha, job_no, n)"
+	"select t.n, k.job_no, k.sha from unnest($1::uuid[]) with ordinality as t (key, n)"
 	" join draftmill.job_key k on k.key = t.key"
 	" where k.key = any($1)";
+
+/* An earlier attempt of the commit may have stored the outcomes already. */
+static const char obstacles_sql[] =
+	"select number, is_locked from draftmill.ending_obstacles($1, $2)"
+	" where number not in (select job_no from draftmill.outcome where job_no = any($1))";
 
 static const char profile_sql[] =
 	"select draftmill.store_profile_nowait(sha, name, body)"
@@ -197,11 +201,13 @@ static const struct spec specs[N_STATEMENTS] = {
 	[NEW_STEP] = {.name = "new_step", .table = &step_table, .where = has_key},
 	[NEW_DRAFT] = {.name = "new_draft", .table = &draft_table, .where = has_key},
 	[NEW_OUTPUT] = {.name = "new_output", .table = &output_table, .where = has_key},
+	[OBSTACLES] = {.name = "obstacles", .table = &ending_table, .sql = obstacles_sql,
+		.n_param = 2, .is_only_for_retry = true},
 	[NEW_OUTCOME] = {.name = "new_outcome", .table = &outcome_table, .where = has_key},
 	[NEW_OUTBOX] = {.name = "new_outbox", .table = &outbox_table, .where = has_key},
 	[NEW_QUEUE] = {.name = "new_queue", .table = &queue_table, .where = has_key},
 	[KEY_FOUND] = {.name = "key_found", .table = &key_table,
-		.sql = key_found_sql, .n_param = 3},
+		.sql = key_found_sql, .n_param = 1},
 
 	[DEAD_LETTER_OUTBOX] = {.name = "dead_letter_outbox", .table = &outbox_table,
 		.where = has_dead_letter},

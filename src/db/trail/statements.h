@@ -30,11 +30,12 @@ enum statement {
 	NEW_STEP,
 	NEW_DRAFT,
 	NEW_OUTPUT,
+	OBSTACLES, /* ending_row of any job; on a retry it returns its ending_obstacles() */
 	NEW_OUTCOME,
 	NEW_OUTBOX,
 	NEW_QUEUE,
-	/* key_row. For each key, returns its position (from 1), and the job_no, sha and
-	 * canceled_in() of the job that has the key, which may be the new job. */
+	/* key_row. For each key, returns its position (from 1), and the job_no and sha of the
+	 * job that has the key, which may be the new job. */
 	KEY_FOUND,
 
 	/* These rows are stored only if their dead letter is. */
@@ -75,9 +76,14 @@ struct new_key_row { /* a key_row, and where its job is */
 	int64_t job_no, revision;
 	uint8_t first_key[UUID_BYTES];
 	struct str batch;
-	bool held, is_superseded;
+	bool held, is_stopped;
 	struct str data_subject;
 	bool is_content_id;
+};
+
+struct ending_row {
+	int64_t job_no;
+	int64_t passed_no; /* job_no if the outcome releases an output, otherwise ROW_NULL */
 };
 
 struct queue_row {

@@ -6,11 +6,13 @@
  * 15 ms. Sent events and offsets are deferred: nothing waits for them, so they trigger a commit
  * only after 100 ms.
  *
- * A commit can fail in three ways:
+ * A commit can fail in four ways:
  *
  *   The connection breaks, or the server reports a transient error. The commit may have succeeded,
  *   so it is retried with statements that skip existing rows.
  *   The server rejects the data. Each write is resent on its own, and only the bad one fails.
+ *   A job that it ends is locked, or must no longer be released. A retry finds out which jobs, and
+ *   the commit is sent again without them.
  *   The fence finds that the worker was declared dead, or that there was a failover or a restore.
  *   Nothing more is written.
  *
@@ -159,11 +161,11 @@ static void postpone_locked_out(struct trail *t)
 			c->write[n_kept++] = w;
 			continue;
 		}
-		if (!w->was_postponed)
+		if (!w->was_postponed && w->kind != WRITE_STEP)
 			log_info("intake_postponed", L_INT("job_no", w->job_no),
 				 L_STR("reason",
 				       "it waits for its previous revision, or an open transaction "
-				       "has locked its profile version or its batch"));
+				       "has locked its profile version, its batch or its id"));
 		w->was_postponed = true;
 		if (STAILQ_EMPTY(&t->postponed))
 			timer_start(t->postpone_timer, POSTPONE_MS, 0);
@@ -361,6 +363,13 @@ static void on_profile_retired(struct trail *t, const char *version)
 	commit_profile_retired(&t->commit, version);
 }
 
+static void on_endings_refused(struct trail *t)
+{
+	t->pending_mono_ms = 0;
+	commit_endings_refused(&t->commit);
+	postpone_locked_out(t);
+}
+
 static void on_transient_error(struct trail *t, const struct pg_error *error)
 {
 	log_warn("trail_error", L_STR("sqlstate", error->sqlstate), L_STR("message", error->text),
@@ -401,6 +410,9 @@ static void on_synced(void *owner, const struct pg_error *error)
 		on_profile_locked(t, error->text);
 	else if (strcmp(error->sqlstate, PG_PROFILE_RETIRED) == 0)
 		on_profile_retired(t, error->text);
+	else if (strcmp(error->sqlstate, PG_ENDING_LOCKED) == 0 ||
+		 strcmp(error->sqlstate, PG_ENDING_BLOCKED) == 0)
+		on_endings_refused(t);
 	else if (is_data_error(error->sqlstate))
 		on_data_error(t, error);
 	else

@@ -50,9 +50,15 @@ struct write {
 	enum stored stored;
 	struct stored_detail why;
 	bool is_locked_out; /* an open transaction has locked a row that it needs */
+	enum {
+		OBSTACLE_NONE,
+		OBSTACLE_LOCK,
+		OBSTACLE_BLOCKER
+	} obstacle; /* to the end of its job */
 
 	bool was_postponed;
-	char text[]; /* the strings of `sent` or `offset` */
+	bool is_blocked; /* its job must not be released, so its rows are left out */
+	char text[];	 /* the strings of `sent` or `offset` */
 };
 
 /* Queues a copy of the write for the next commit. */

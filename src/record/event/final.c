@@ -93,7 +93,7 @@ static void put_outcome(struct arena *a, struct json_out *o, const void *source,
 	put_result(o, ending);
 	event_put_optional_int(o, "draft_no", ending->outcome->draft_no);
 	put_skipped_checks(o, ending_draft(ending));
-	if (ending->history->job->is_held)
+	if (ending->history->job->is_held || ending->outcome->withheld)
 		json_put_bool(o, "held", true);
 	else if (with_content)
 		put_text(o, ending);

@@ -34,7 +34,7 @@ enum stop_reason admit_stop_reason(const struct request *request)
 		return STOP_canceled;
 	if (request->is_replaced)
 		return STOP_superseded;
-	if (request->lane && lane_state(request->lane) == BATCH_CANCELED)
+	if (request->is_canceled || (request->lane && lane_state(request->lane) == BATCH_CANCELED))
 		return STOP_canceled;
 	if (request->not_after_ms && clock_unix_ms() >= request->not_after_ms)
 		return STOP_expired;

@@ -93,6 +93,8 @@ enum run_state act_on_step(struct run *r, const struct run_event *event)
 
 	if (event->stored == STORED_REJECTED)
 		return replace_rejected_step(r, event->detail);
+	if (event->stored == STORED_BLOCKED)
+		return step_withhold(r);
 	r->chain = chain_from(r->rows.step.hash);
 	r->has_batch_call = false;
 	buf_release(&r->response);

@@ -13,7 +13,8 @@
  *    message that its mapping makes. Intake then waits for the database to open the day's batch.
  *  - The job would leave a hold or a budget; see place_jobs() in sql/routines/submissions.sql. The
  *    message is read again with the batch and the hold that the database names.
- *  - A newer revision is known. The message is read again, and its job ends at once.
+ *  - The job was canceled, or a newer revision is known. The message is read again, and its job ends
+ *    at once.
  *  - The same job is already stored. The message is a duplicate and is dropped.
  *  - The message is invalid, uses a retired profile version, reuses an identity with different
  *    content, is rejected by PostgreSQL, or has crashed workers. The owner stores it as a dead
@@ -301,22 +302,6 @@ enum run_state intake_begin(struct run *r, const struct record *m, int n_crash)
 
 /* ---- after the commit ---- */
 
-/* `submit` assigns the next revision to a row whose job was canceled. If the job is canceled only
- * after that, intake does it. Other producers manage their own revisions. */
-static bool follows_canceled(const struct run *r, const struct stored_detail *first)
-{
-	return first->canceled_in.p && !str_eq(first->canceled_in, r->job->batch) &&
-	       r->job->profile_version && lane_state(r->request.lane) != BATCH_CANCELED;
-}
-
-/* Keeps the unused job number, because intake reserves only two numbers per message. */
-static enum run_state reread_as_next_revision(struct run *r)
-{
-	r->request.is_replaced = false;
-	set_value(r, message_with_revision(r->arena, r->message->value, r->job->revision + 1));
-	return RUN_REREADING;
-}
-
 static const char *retired_hint(const struct run *r)
 {
 	if (r->job->profile_version)
@@ -355,16 +340,17 @@ enum run_state intake_stored(struct run *r, const struct run_event *event)
 			r, DEAD_out_of_range,
 			STR_OF("revision: is reserved for a job with different content "
 			       "that was submitted before; use a higher one"));
-	if (event->stored == STORED_SUPERSEDED) {
-		r->request.is_replaced = true;
+	if (event->stored == STORED_SUPERSEDED || event->stored == STORED_CANCELED) {
+		r->request.is_replaced = event->stored == STORED_SUPERSEDED;
+		r->request.is_canceled = event->stored == STORED_CANCELED;
 		return RUN_REREADING;
 	}
+	if (event->stored == STORED_BLOCKED)
+		return step_withhold(r);
 	if (event->stored == STORED_MOVED) {
 		set_batch(r, why);
 		return RUN_REREADING;
 	}
-	if (follows_canceled(r, why))
-		return reread_as_next_revision(r);
 	/* Change data capture sends many updates of one row, and only the first becomes a job. */
 	if (event->stored == STORED_CONFLICT && !r->mapping)
 		return reject(

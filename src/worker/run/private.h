@@ -185,6 +185,8 @@ void step_run_loop(struct run *, const char *failpoint_name);
 /* Makes the rows of that step, which may include the intent of its call. */
 enum run_state step_make_rows(struct run *);
 run_handler step_compute, step_add_final_events;
+/* Takes the delivery key out of the last step, whose job was canceled or replaced meanwhile. */
+enum run_state step_withhold(struct run *);
 /* Ends the open call, and has the loop take this input in the job's next turn. */
 enum run_state step_feed(struct run *, const struct loop_input *);
 /* Does the same with the input `stopped`. */

@@ -346,6 +346,7 @@ enum run_state resume_begin(struct run *r, struct orphan_job *o)
 	run_join_lane(r, o->job->topic, NULL);
 	r->has_batch_call = o->batch_call != NULL;
 	r->request.is_replaced = o->is_replaced;
+	r->request.is_canceled = o->is_canceled;
 	r->request.is_erased = o->is_erased;
 	r->request.batch_changed_ms = o->batch_changed_ms;
 	r->chain = chain_from(o->n_step ? o->step[o->n_step - 1].hash : o->job->hash);

@@ -16,6 +16,7 @@
  *  - An attempt fails. STORING_FAILURE -> BACKING_OFF -> ADMITTING, until the loop gets the failure
  *    as its input. DIAGNOSING comes first if a probe, a short test request, must find the cause.
  *  - The job is canceled or expires. It goes to STEPPING with the input `stopped`.
+ *  - The job passes after it was canceled or replaced. It returns to ENDING, and is not released.
  *  - PostgreSQL is down. The job stays in its state while the write is retried.
  *  - PostgreSQL rejects the job's data. It ends as `poison`.
  *  - The job is parked, and leaves memory. The table in parking.c says why, and what wakes it. Any
@@ -84,8 +85,8 @@ static const struct state states[N_RUN_STATES] = {
 	[RUN_OPENING_BATCH] = {FOR_COMMIT, open_batch, intake_join_batch,
 			       .next = AFTER_FIRST_STEP | TO(OPENING_BATCH)},
 
-	/* The message is read again, because it belongs in another batch or on hold, is
-	 * superseded, or duplicates a canceled job and becomes its next revision. */
+	/* The message is read again, because it belongs in another batch or on hold, or is
+	 * superseded or canceled. */
 	[RUN_REREADING] = {FOR_TURN, .wake = intake_read, .next = AFTER_FIRST_STEP},
 
 	/* The job was taken over. Each turn feeds one stored step to its loop. */
@@ -102,7 +103,7 @@ static const struct state states[N_RUN_STATES] = {
 
 	/* The job is stored with its first step, unless it turns out to be a duplicate. */
 	[RUN_STORING_JOB] = {FOR_COMMIT, write_job, intake_stored, .has_permit = true,
-			     .next = AFTER_INTENT | AFTER_GATES | TO(REREADING)},
+			     .next = AFTER_INTENT | AFTER_GATES | TO(REREADING) | TO(ENDING)},
 
 	/* A later step is stored. Its permit is open if the step includes the next intent. */
 	[RUN_STORING_STEP] = {FOR_COMMIT, write_step, act_on_step, .has_permit = true,
@@ -214,7 +215,7 @@ static void open_batch(struct run *r)
 static void write_job(struct run *r)
 {
 	struct intake in = {.job = &r->row,
-			    .is_superseded = r->request.is_replaced,
+			    .is_stopped = r->request.is_replaced || r->request.is_canceled,
 			    .first = &r->rows,
 			    .profile = r->profile};
 

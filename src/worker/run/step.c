@@ -76,6 +76,16 @@ enum run_state step_add_final_events(struct run *r, const struct run_event *even
 	return ready_to_store(r);
 }
 
+enum run_state step_withhold(struct run *r)
+{
+	struct outcome_row *outcome = arena_alloc(r->arena, sizeof(*outcome));
+
+	*outcome = *r->rows.outcome;
+	outcome->withheld = true;
+	r->rows.outcome = outcome;
+	return RUN_ENDING;
+}
+
 enum run_state step_feed(struct run *r, const struct loop_input *input)
 {
 	r->input = *input;

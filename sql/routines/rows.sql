@@ -1,0 +1,376 @@
+-- Outputs follow their data: what a row of an export or of a mapped topic does to the jobs of its
+-- id. Until an output is released, the newest data wins. After that, nobody is written to again
+-- unless a person asks. row_action() is the whole rule.
+--
+-- A job is replaced by recording its next revision in expected_job, and canceled by a row of
+-- `cancellation`. Either gives it a review_blocker(). Both happen under the job's lock, and every
+-- path to a release checks the blocker under the same lock: an outcome (release_passed), a decision
+-- (settle_decision), and the end of a hold (claim_outputs). A job that is still in Kafka is locked
+-- through its row of expected_job, which intake needs too (place_jobs).
+
+-- ---- the jobs of an id ----
+
+-- All revisions of these ids, stored or expected. `job_no` is the last round. `state` is null for
+-- one that was canceled or replaced, `pending`, or how it was settled at `settled_at`:
+--   released   Or it may have been: the database has lost commits, or its month was dropped.
+--   rejected, withdrawn, failed, expired, erased
+-- `arrival` is null for a stored job, and otherwise its state in v_expected_job.
+create or replace function revisions_of(identities uuid[])
+returns table (first_key uuid, revision bigint, sha bytea, job_no bigint, batch text, profile text,
+	state text, settled_at timestamptz, arrival text)
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
+set jit = off as $$
+#variable_conflict use_column
+declare
+	lost constant text[] := array(select batch from batch
+		where state <> 'running' and reason = 'lost_commits' union table pending_pause);
+	canceled constant text[] := array(select batch from batch where state = 'canceled');
+begin
+	return query with keys as (
+		select k.* from unnest(identities) as identity, lateral (
+			select * from job_key where key = identity
+			union all
+			select * from job_key where first_key = identity and (revision > 0 or round > 0)
+			offset 0) k),
+	stored as (
+		select distinct on (first_key, revision) first_key, revision, job_no,
+			first_value(key) over rounds as key, first_value(sha) over rounds as sha
+		from keys window rounds as (partition by first_key, revision order by round)
+		order by first_key, revision, round desc),
+	expected as (
+		select distinct on (key) e.* from unnest(identities) as identity, lateral (
+			select * from v_expected_job
+			where key = identity or (first_key = identity and revision > 0) offset 0) e
+		where not exists (select from job_key k where k.key = e.key offset 0)
+		order by key, submission_no desc),
+	known as (
+		select first_key, revision, key, sha::bytea, job_no, j.batch, j.profile, j.not_after,
+			null as arrival, j.profile is null as is_dropped
+		from stored s left join lateral (select batch, profile, not_after from job
+			where job_no = s.job_no offset 0) j on true
+		union all
+		select first_key, revision, key, sha, null, nullif(batch, ''),
+			(select name from profile p where p.profile_sha = e.profile_sha), null,
+			state, false
+		from expected e)
+	select first_key, revision, sha, job_no, batch, profile, case
+			when sha is null or job_no in (select job_no from erasure_request)
+				then 'erased'
+			when ready_at is not null then
+				case when w.reason is null then 'released' else 'withdrawn' end
+			when ended.reason = 'reject' then 'rejected'
+			when w.reason = 'withdrawn' or c.is_by_person then 'withdrawn'
+			when c.at is not null or ended.reason in ('superseded', 'rerun') then null
+			when is_dropped then case when is_newest then 'released'
+				when (select true from replacement x where x.job_no = k.job_no)
+					then null else 'released' end
+			when batch = any(lost) and is_newest then 'released'
+			when ended.reason in ('poison', 'altered') then 'failed'
+			when ended.reason = 'canceled' or batch = any(canceled) or not is_newest
+				then null
+			when not_after <= now() then 'expired'
+			else 'pending' end,
+		coalesce(ready_at, greatest(ended.at, c.at)), arrival
+	from (select *, revision = max(revision) over (partition by first_key) as is_newest
+		from known) k
+	left join lateral (select ready_at from release where job_no = k.job_no offset 0) r on true
+	left join lateral (select reason, at from withdrawal where job_no = k.job_no offset 0) w
+		on true
+	left join lateral (select * from (
+			select w.reason, w.at where w.reason is not null
+			union all select reason, at from review_end where job_no = k.job_no
+			union all select stop_reason, at from outcome where job_no = k.job_no) ends
+		where ready_at is null limit 1) ended on true
+	left join lateral (select bool_or(reason = 'withdrawn') as is_by_person, max(at) as at
+		from (select reason, at from cancellation where job_no = k.job_no
+			union all select reason, at from cancellation where key = k.key) either
+		where ready_at is null) c on true;
+end $$;
+
+-- The ids of a source whose job may be pending. It reads the queues, not all jobs. @of_batch and
+-- @of_profile may be null.
+create or replace function unsettled_ids(of_source text, of_batch text, of_profile text)
+returns setof text language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set jit = off as $$
+begin
+	return query select id from job join (select job_no from queue where kind = 'run'
+			union all select job_no from open_review
+			union all select job_no from output_queue) unsettled using (job_no)
+		where source = of_source and id is not null
+			and (of_batch is null or batch = of_batch)
+			and (of_profile is null or profile = of_profile)
+	union all
+	select id from expected_job where source = of_source
+		and (of_batch is null or batch = of_batch)
+		and (of_profile is null
+			or profile_sha in (select profile_sha from profile where name = of_profile));
+end $$;
+
+-- ---- the rule ----
+
+-- @job_state is that of the id's newest revision that was neither canceled nor replaced.
+create or replace function row_action(kind text, is_changed boolean, job_state text,
+	is_asked_for boolean) returns text language sql immutable as $$
+	select case
+		when kind <> 'valid' then
+			case when job_state = 'pending' then 'cancel' else 'none' end
+		when job_state is null then 'write'
+		when job_state = 'pending' then case when is_changed then 'replace' else 'keep' end
+		when is_asked_for then 'write'
+		else 'skip' end
+$$;
+
+-- What each of @rows would do. It takes no locks, and changes nothing. A row has:
+--   first_key   Its id, as in job_key.
+--   kind        `valid`, or a reason of table `cancellation`.
+--   sha         The hash of its content, if it is valid.
+--   batch       Where a new job would go, and whether that batch `is_held` or `has_budget` by the
+--               end of the caller's transaction even if it has none now.
+--   profile     It may replace and cancel only this profile's jobs. Null: those of any.
+--   has_time    It has no deadline, or one in the future.
+--   revision    Null, unless it is a job message that names one.
+-- @again is `submit --again`, which would write the rows that are marked `needs_again`. The result
+-- has the position `n` of each row, its id's job, and an action of row_action() or one of these:
+--   resend          Kafka may lack the job's message, so record and send that revision again.
+--   repeat          Like `keep`, but no worker has read the job yet.
+--   batch_canceled  The row needs a job, but its batch is canceled.
+--   escapes_budget  Its replacement would have to leave either a budget or a hold.
+-- `revision`, `batch` and `is_held` are those of the message to send.
+create or replace function plan_rows(rows input_row[], again boolean) returns setof row_plan
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+begin
+	return query with r as (select *, ordinality::int as n from unnest(rows) with ordinality),
+	known as materialized (select * from revisions_of(array(select distinct first_key from r))),
+	batches as materialized (
+		select name, hold_of(name) = 'held' as is_held, budget, state, again_at
+		from (select batch from r union select batch from known) named (name)
+		left join lateral (select * from batch where batch = name offset 0) b on true
+		where name is not null),
+	-- An expired job counts as canceled once its row has a later deadline.
+	matched as (
+		select distinct on (n) n, r.kind, r.batch, r.is_held, r.has_budget, r.profile,
+			r.revision, r.sha <> k.sha as is_changed,
+			k.revision as job_revision, k.job_no, k.batch as job_batch,
+			k.profile as job_profile, k.settled_at, k.arrival, s.job_state,
+			max(k.revision) over id as newest,
+			bool_or(k.state = 'erased') over id as is_erased,
+			bool_or((k.revision, k.sha) = (r.revision, r.sha)) over id as names_its_job
+		from r left join known k using (first_key), lateral (
+			select case when k.state <> 'expired' or not has_time then k.state end
+			) s (job_state)
+		window id as (partition by n)
+		order by n, job_state is null, k.revision desc),
+	judged as (
+		select m.*, own.state = 'canceled' as is_canceled,
+			m.is_held or own.is_held as goes_on_hold,
+			other.is_held as job_is_held,
+			m.revision > newest as is_new_revision,
+			job_state = 'pending' and m.profile <> job_profile as is_foreign,
+			job_state = 'pending' and job_batch is distinct from m.batch
+				and other.budget is not null and own.budget is null and not has_budget
+				as would_leave_budget,
+			-- Repeating the command must not write what was settled in the meantime.
+			job_state not in ('pending', 'expired') and not is_erased and case
+				when job_batch is not distinct from m.batch and job_profile is not null
+					then is_changed and job_state in ('rejected', 'withdrawn')
+				else own.again_at is null or settled_at < own.again_at
+					or job_profile is null end as may_again
+		from matched m left join batches own on own.name = m.batch
+		left join batches other on other.name = job_batch),
+	ruled as (
+		select j.*, case
+				when is_new_revision then
+					case when job_state = 'pending' then 'replace' else 'write' end
+				when is_foreign then case kind when 'valid' then 'skip' else 'none' end
+				else row_action(kind, is_changed and names_its_job is not true,
+					job_state, again and may_again) end as rule,
+			case when job_state = 'pending' and (job_is_held or would_leave_budget)
+				then job_batch else batch end as home
+		from judged j),
+	planned as (
+		select p.*, case
+			when rule = 'keep' and not is_changed and arrival = 'unread' then 'repeat'
+			when rule = 'keep' and not is_changed and arrival is not null then
+				case when home is not distinct from job_batch
+					then 'resend' else 'write' end
+			when rule = 'replace' and arrival = 'dead_letter' and is_new_revision is not true
+				and home is not distinct from job_batch then 'resend'
+			else rule end as action
+		from ruled p)
+	select n, case
+			when action not in ('write', 'replace', 'resend') then action
+			when is_canceled and home = batch then 'batch_canceled'
+			when would_leave_budget and goes_on_hold and job_is_held is not true
+				then 'escapes_budget'
+			else action end,
+		case when action in ('resend', 'repeat') then job_revision
+			else greatest(revision, newest + 1, 0) end,
+		case when action = 'repeat' then job_batch else home end,
+		case when action = 'repeat' or home is distinct from batch
+			then job_is_held else goes_on_hold end is true,
+		job_state, (job_state is not null and is_changed and names_its_job is not true) is true,
+		case when job_state is not null then job_no end,
+		case when job_state is not null then job_batch end,
+		case when job_state is not null then job_profile end,
+		(action = 'skip' and may_again) is true
+	from planned order by n;
+end $$;
+
+-- ---- acting on it ----
+
+-- Locks the unreleased jobs of these ids, after their batches and @batches, which is the order of
+-- `rerun`. Unless it @may_wait, it returns the ids that another transaction has locked.
+create or replace function lock_ids(identities uuid[], batches text[], may_wait boolean)
+returns uuid[] language plpgsql set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
+set jit = off as $$
+declare
+	wanted record;
+	own_batches text[] := '{}';
+	own_keys uuid[] := '{}';
+	own_jobs bigint[] := '{}';
+	is_last boolean := false;
+begin
+	loop -- until no job was stored and no round was added while it waited
+		select array_agg(distinct identity) as identities, array_agg(key) as keys,
+			array_agg(job_no) as jobs, array_agg(distinct name) as batches into wanted
+		from unnest(identities, batches) as i (identity, own_batch), lateral (
+			select null::uuid, null::bigint, own_batch
+			union all
+			select key, null, nullif(batch, '') from expected_job
+			where key = identity or (first_key = identity and revision > 0)
+			union all
+			select null, job_no, batch from (
+					select job_no from job_key where key = identity
+					union all select job_no from job_key
+					where first_key = identity and (revision > 0 or round > 0)) k,
+				lateral (select batch from job where job_no = k.job_no offset 0) j
+			where (select true from release r where r.job_no = k.job_no) is null
+			offset 0) held (key, job_no, name)
+		where name not in (select unnest(own_batches)) and name is not null
+			or key not in (select unnest(own_keys)) and key is not null
+			or job_no not in (select unnest(own_jobs)) and job_no is not null;
+		if wanted.identities is null or is_last then
+			return coalesce(wanted.identities, '{}');
+		elsif may_wait then
+			perform lock_batch(name) from unnest(wanted.batches) as name
+				where name is not null;
+			perform from expected_job where key = any(wanted.keys) for update;
+			perform from job where job_no = any(wanted.jobs) order by job_no for update;
+			own_batches := array_remove(own_batches || wanted.batches, null);
+			own_keys := array_remove(own_keys || wanted.keys, null);
+			own_jobs := array_remove(own_jobs || wanted.jobs, null);
+		else
+			own_batches := array(select name from unnest(wanted.batches) as name
+				where name is not null and try_share_batch(name));
+			own_keys := array(select key from expected_job where key = any(wanted.keys)
+				for update skip locked);
+			own_jobs := array(select job_no from job where job_no = any(wanted.jobs)
+				for update skip locked);
+			is_last := true;
+		end if;
+	end loop;
+end $$;
+
+-- Like plan_rows(), but the plan holds until commit, and its cancellations are made. The caller
+-- must pass each `write`, `replace` and `resend` to expect_jobs() in the same transaction. Unless it
+-- @may_wait, a row whose job or batch is locked gets the action `later`.
+create or replace function apply_rows(rows input_row[], again boolean, person text,
+	may_wait boolean) returns setof row_plan
+language plpgsql security definer set search_path = draftmill, pg_temp set jit = off as $$
+declare
+	busy uuid[];
+	plans row_plan[];
+begin
+	perform require_read_committed(), limit_idle_time();
+	select lock_ids(array_agg(first_key), array_agg(batch), may_wait) into busy
+		from unnest(rows);
+	plans := array(select p from plan_rows(rows, again) p);
+	for i in 1..cardinality(busy) loop
+		plans[array_position(array(select first_key from unnest(rows)), busy[i])].action :=
+			'later';
+	end loop;
+	perform cancel_jobs(array_agg(row(p.job_no, e.key, p.job_batch, r.kind, person, null, null,
+			null)::cancellation))
+		from unnest(plans) p join unnest(rows) with ordinality r on r.ordinality = p.n
+		left join lateral (select key from expected_job where p.job_no is null
+				and (key = r.first_key or (first_key = r.first_key and revision > 0))
+			order by revision desc limit 1) e on true
+		where p.action = 'cancel' having count(*) > 0;
+	return query select * from unnest(plans);
+end $$;
+
+-- ---- for `submit` ----
+
+-- Records that `submit --again` began to read an input for a batch @reading_ms ago.
+create or replace function begin_again(name text, reading_ms bigint) returns void
+language sql security definer set search_path = draftmill, pg_temp as $$
+	select lock_batch(name);
+	update batch set again_at = clock_timestamp() - reading_ms * interval '1 ms'
+	where batch = name and again_at is null;
+$$;
+
+-- The jobs that other sources have for these @ids, which are about to get their first job. They
+-- reveal two accidents. Returns the position of each id, with one of these causes:
+--   campaign  One of the profile's @other_versions, which had another campaign, has written it.
+--             Under `once_per: batch`, that counts only in the same batch.
+--   batch     Only under `once_per: batch`: another batch has a job with the same content.
+create or replace function earlier_jobs(ids text[], shas bytea[], sources text[], batches text[],
+	other_versions bytea[], is_once_per_batch boolean)
+returns table (n bigint, cause text, job_batch text)
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+begin
+	return query with found as materialized (
+		select r.n, e.*, e.sha = r.sha as is_same, e.profile_sha = any(other_versions)
+			and (not is_once_per_batch or e.batch = r.batch) as is_of_other_campaign
+		from unnest(ids, shas, sources, batches) with ordinality as r (id, sha, source, batch, n),
+		lateral (
+			select k.first_key, k.sha::bytea, j.source, j.batch, j.profile_sha
+			from job j, lateral (select * from job_key where job_no = j.job_no offset 0) k
+			where j.id = r.id and j.round = 0 and j.baseline_no is null
+			union all
+			select x.first_key, x.sha, x.source, nullif(x.batch, ''), x.profile_sha
+			from expected_job x where x.id = r.id offset 0) e
+		where e.source <> r.source)
+	select f.n, 'campaign', max(f.batch) from found f
+	where is_of_other_campaign and f.first_key in (select k.first_key from revisions_of(array(
+			select distinct first_key from found where is_of_other_campaign)) k
+		where k.state is not null)
+	group by f.n
+	union
+	select f.n, 'batch', f.batch from found f where is_once_per_batch and is_same
+		and f.batch not in (select b.batch from batch b where state = 'canceled');
+end $$;
+
+-- Replaces what a batch remembers of its invalid rows. It forgets those whose id is among
+-- @corrected, and those without an id that came from one of these @files, or from any if null.
+create or replace function store_invalid_rows(name text, added invalid_row[], corrected uuid[],
+	files text[]) returns void
+language sql security definer set search_path = draftmill, pg_temp as $$
+	select lock_batch(name);
+	delete from invalid_row where batch = name and (files is null
+		or first_key in (select unnest(corrected)) or first_key is null and file = any(files));
+	insert into invalid_row (batch, file, row_no, reason, code, column_name, first_key)
+	select name, file, row_no, reason, code, column_name, first_key from unnest(added);
+$$;
+
+-- Says which row is invalid, and why.
+create or replace function invalid_row_message(r invalid_row) returns text
+language sql immutable as $$
+	select format('%s, row %s: ', r.file, r.row_no) || case
+		when r.code = 'same_id' then 'an earlier row has the same id'
+		when r.code = 'no_value' then coalesce(r.column_name, 'a cell') || ' has no value'
+		when r.code = 'rows_disagree' then 'the rows with its id disagree on ' || r.column_name
+		when r.column_name is not null then r.column_name || ' is not valid'
+		else replace(coalesce(r.code, r.reason), '_', ' ') end
+$$;
+
+-- ---- privileges ----
+
+grant execute on routine unsettled_ids, plan_rows, apply_rows, begin_again, earlier_jobs,
+	store_invalid_rows, revisions_of to draftmill_worker, draftmill_operator;
+grant execute on routine invalid_row_message
+	to draftmill_worker, draftmill_operator, draftmill_reader;

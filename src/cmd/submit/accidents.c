@@ -1,0 +1,143 @@
+/*
+ * cmd/submit/accidents.c - refuses two inputs whose rows are new to their campaign, but probably
+ * write to people a second time by mistake. --again allows both.
+ *
+ *  - The profile has changed its campaign, and gets ids that it has written before.
+ *  - Under `once_per: batch`, most rows equal those of an earlier batch: it is last month's file.
+ */
+#include "submit.h"
+
+/* What is known about the new rows of one profile. */
+struct accidents {
+	struct str profile;
+	const char *other_versions; /* an array for earlier_jobs(), or NULL if there are none */
+	int64_t n_valid;
+	struct earlier {
+		struct str cause, batch;
+		int64_t n_rows;
+		struct earlier *next;
+	} * earlier;
+	struct accidents *next;
+};
+
+static const char *once_per_batch(const struct profile *profile)
+{
+	return profile->once_per == ONCE_PER_BATCH ? "true" : "false";
+}
+
+static struct accidents *of_profile(struct submit *s, const struct profile *profile)
+{
+	struct accidents *found = s->accidents;
+
+	while (found && !str_eq(found->profile, profile->name))
+		found = found->next;
+	if (found)
+		return found;
+	const struct pg_rows *rows =
+		command_rows(s->cmd, SQL(submit_other_versions), profile->name.p,
+			     profile->campaign.p, once_per_batch(profile));
+
+	found = arena_alloc(s->arena, sizeof(*found));
+	*found = (struct accidents){profile->name, pg_text(rows, 0, 0).p, .next = s->accidents};
+	return s->accidents = found;
+}
+
+static void count_earlier(struct submit *s, struct accidents *of, const struct pg_rows *rows, int i)
+{
+	enum { CAUSE, BATCH, N_ROWS };
+	const struct str cause = pg_text(rows, i, CAUSE);
+	const struct str batch = str_is(cause, "batch") ? pg_text(rows, i, BATCH) : str_c(NULL);
+	struct earlier *e = of->earlier;
+
+	while (e && !(str_eq(e->cause, cause) && str_eq(e->batch, batch)))
+		e = e->next;
+	if (!e) {
+		e = arena_alloc(s->arena, sizeof(*e));
+		*e = (struct earlier){arena_str(s->arena, cause), arena_str(s->arena, batch), 0,
+				      of->earlier};
+		of->earlier = e;
+	}
+	e->n_rows += pg_int(rows, i, N_ROWS);
+}
+
+/* Looks at the rows of the chunk that have this profile, from @first on. */
+static void add_rows(struct submit *s, const struct chunk *chunk, int first)
+{
+	const struct profile *profile = chunk->line[first].profile;
+	struct accidents *of = of_profile(s, profile);
+	const bool is_possible = of->other_versions || profile->once_per == ONCE_PER_BATCH;
+	struct buf list = BUF(CHUNK_BYTES);
+	struct json_out o = {.buf = &list};
+	int n_new = 0;
+
+	json_open(&o, NULL, '[');
+	for (int i = first; i < chunk->n; i++) {
+		const struct job *job = &chunk->line[i].job;
+		const struct item *item = chunk->item[i];
+
+		if (item->profile != profile)
+			continue;
+		of->n_valid++;
+		if (!is_possible || item->action != ACTION_write ||
+		    item->revision != item->named_revision)
+			continue;
+		n_new++;
+		json_open(&o, NULL, '{');
+		json_put_str(&o, "id", job->id);
+		rows_put_sha(&o, "sha", item->sha);
+		json_put_str(&o, "source", job->source);
+		json_put_str(&o, "batch", job->batch);
+		json_close(&o, '}');
+	}
+	json_close(&o, ']');
+	const char *new_rows = arena_take(chunk->arena, &list).p;
+	const struct pg_rows *rows =
+		n_new ? command_loop_rows(s->cmd, SQL(submit_earlier_jobs), new_rows,
+					  of->other_versions, once_per_batch(profile))
+		      : NULL;
+
+	for (int i = 0; i < pg_n(rows); i++)
+		count_earlier(s, of, rows, i);
+}
+
+void accidents_add(struct submit *s, const struct chunk *chunk)
+{
+	for (int i = 0; i < chunk->n && !s->config->again; i++) {
+		int first = 0;
+
+		while (chunk->line[first].profile != chunk->line[i].profile)
+			first++;
+		if (first == i)
+			add_rows(s, chunk, i);
+	}
+}
+
+static void describe(struct accident *out, const struct accidents *of, const struct earlier *e)
+{
+	*out = (struct accident){.n_rows = e->n_rows, .batch = e->batch};
+	if (e->batch.p)
+		(void)ERR_CODE(
+			&out->why, false, "same_as_earlier_batch",
+			"%lld of the %lld rows are the same as in batch %s, so this may be an "
+			"old file; to write to these people again, add --again",
+			(long long)e->n_rows, (long long)of->n_valid, e->batch.p);
+	else
+		(void)ERR_CODE(&out->why, false, "campaign_changed",
+			       "the profile %s has already written %lld of these ids, before its "
+			       "`campaign` or `once_per` was changed; undo that change, or add "
+			       "--again to write to these people again",
+			       of->profile.p, (long long)e->n_rows);
+}
+
+void accidents_check(struct submit *s)
+{
+	struct accident *worst = &s->counts->accident;
+
+	for (const struct accidents *of = s->accidents; of; of = of->next)
+		for (const struct earlier *e = of->earlier; e; e = e->next)
+			if ((!e->batch.p || 2 * e->n_rows > of->n_valid) &&
+			    e->n_rows > worst->n_rows)
+				describe(worst, of, e);
+	if (worst->n_rows && !s->config->preview)
+		command_die_with(s->cmd, EXIT_DATA, &worst->why);
+}

@@ -1,0 +1,242 @@
+/*
+ * cmd/submit/rows.c - keeps the items of the input, and asks the database what they do. The answers
+ * come from plan_rows() and apply_rows() in sql/routines/rows.sql.
+ */
+#include "submit.h"
+
+#include "base/core/memory.h"
+
+#include <search.h>
+
+enum { LIST_BYTES_MAX = 8 << 20 };
+
+/* The columns of row_plan. */
+enum {
+	N,
+	VERB,
+	REVISION,
+	BATCH,
+	IS_HELD,
+	JOB_STATE,
+	IS_CHANGED,
+	JOB_NO,
+	JOB_BATCH,
+	JOB_PROFILE,
+	NEEDS_AGAIN
+};
+
+/* In the order of their enums. */
+static const char *const kind_names[] = {"valid", "filtered", "invalid", "absent"};
+static const char *const action_names[] = {"none",  "keep",    "skip",	 "cancel", "repeat",
+					   "write", "replace", "resend", NULL};
+static const char *const state_names[] = {"",	    "pending", "released", "rejected", "withdrawn",
+					  "failed", "expired", "erased",   NULL};
+
+/* ---- the items ---- */
+
+static int compare_items(const void *x, const void *y)
+{
+	const struct item *a = x, *b = y;
+	const int order = memcmp(a->first_key, b->first_key, UUID_BYTES);
+
+	if (order || a->named_revision < 0 || b->named_revision < 0)
+		return order;
+	return (a->named_revision > b->named_revision) - (a->named_revision < b->named_revision);
+}
+
+struct item *rows_add(struct submit *s, const struct item *item)
+{
+	struct item *added = arena_alloc(s->arena, sizeof(*added));
+
+	*added = *item;
+	*s->end = added;
+	s->end = &added->next;
+	mem_must(tsearch(added, &s->by_key, compare_items));
+	return added;
+}
+
+struct item *rows_find(const struct submit *s, const uint8_t first_key[UUID_BYTES],
+		       int64_t named_revision)
+{
+	struct item wanted = {.named_revision = named_revision};
+
+	memcpy(wanted.first_key, first_key, UUID_BYTES);
+	struct item *const *found = tfind(&wanted, &s->by_key, compare_items);
+
+	return found ? *found : NULL;
+}
+
+const char *rows_batch_name(struct submit *s, struct str name)
+{
+	if (!name.p)
+		return NULL;
+	struct str *const *found = tfind(&name, &s->names, str_order);
+
+	if (found)
+		return (*found)->p;
+	struct str *added = arena_alloc(s->arena, sizeof(*added));
+
+	*added = arena_str(s->arena, name);
+	mem_must(tsearch(added, &s->names, str_order));
+	return added->p;
+}
+
+static void keep_node(void *node)
+{
+	/* It belongs to the run's arena, not to the tree. */
+}
+
+void rows_forget(struct submit *s)
+{
+	tdestroy(s->by_key, keep_node);
+	tdestroy(s->names, keep_node);
+	tdestroy(s->by_batch, keep_node);
+}
+
+/* ---- the question ---- */
+
+static void put_hex(struct json_out *o, const char *name, const char *prefix, const uint8_t *bytes,
+		    size_t n)
+{
+	char text[sizeof("\\x") + 2 * SHA_BYTES];
+
+	hex_text(bytes, n, stpcpy(text, prefix));
+	json_put_str(o, name, str_c(text));
+}
+
+void rows_put_key(struct json_out *o, const char *name, const uint8_t key[UUID_BYTES])
+{
+	put_hex(o, name, "", key, UUID_BYTES);
+}
+
+void rows_put_sha(struct json_out *o, const char *name, const uint8_t sha[SHA_BYTES])
+{
+	put_hex(o, name, "\\x", sha, SHA_BYTES);
+}
+
+static void put_row(const struct submit *s, struct json_out *o, const struct item *item)
+{
+	json_open(o, NULL, '{');
+	rows_put_key(o, "first_key", item->first_key);
+	json_put_str(o, "kind", str_c(kind_names[item->kind]));
+	if (!item->profile->campaign.p)
+		json_put_str(o, "profile", item->profile->name);
+	if (item->kind == KIND_valid) {
+		rows_put_sha(o, "sha", item->compared_sha ? item->compared_sha : item->sha);
+		json_put_optional(o, "batch", str_c(item->given_batch));
+		json_put_bool(o, "is_held", item->asks_for_hold || item->profile->hold);
+		json_put_bool(o, "has_budget", s->config->has_budget);
+		json_put_bool(o, "has_time", item->has_time);
+	}
+	if (item->has_revision)
+		json_put_int(o, "revision", item->named_revision);
+	json_close(o, '}');
+}
+
+/* ---- the answer ---- */
+
+static _Noreturn void refuse(struct submit *s, const struct pg_rows *plan, int i)
+{
+	struct err err;
+
+	if (str_is(pg_text(plan, i, VERB), "batch_canceled"))
+		(void)ERR_CODE(&err, false, "batch_canceled",
+			       "batch %s is canceled; choose another name",
+			       pg_text(plan, i, BATCH).p);
+	else
+		(void)ERR_CODE(&err, false, "escapes_budget",
+			       "some rows replace jobs of batch %s, which has a budget; give this "
+			       "batch one too, with --budget",
+			       pg_text(plan, i, JOB_BATCH).p);
+	command_die_with(s->cmd, EXIT_DATA, &err);
+}
+
+/* Whether another run has changed the id's job since the row was read, so that it may have had
+ * newer data. */
+static bool is_overtaken(const struct submit *s, const struct item *before, const struct item *now)
+{
+	return now->delivery == DELIVERY_NONE ||
+	       (s->has_rival && (now->revision != before->revision ||
+				 (now->job_state == JOB_none && before->job_state != JOB_none)));
+}
+
+static void read_plan(struct submit *s, const struct pg_rows *plan, int i, struct item *item)
+{
+	const int action = str_among(pg_text(plan, i, VERB), action_names);
+	const struct str state = pg_text(plan, i, JOB_STATE), owner = pg_text(plan, i, JOB_PROFILE);
+	const struct item before = *item;
+
+	if (action < 0)
+		refuse(s, plan, i);
+	item->action = (enum row_action)action;
+	item->job_state = state.p ? (enum job_state)str_among(state, state_names) : JOB_none;
+	item->is_changed = pg_bool(plan, i, IS_CHANGED);
+	item->needs_again = pg_bool(plan, i, NEEDS_AGAIN);
+	item->is_foreign = owner.p && !str_eq(owner, item->profile->name);
+	if (item->is_foreign && item->action == ACTION_repeat) /* this message is not that job's */
+		item->action = ACTION_keep;
+	item->is_in_given_batch =
+		item->given_batch && str_is(pg_text(plan, i, JOB_BATCH), item->given_batch);
+	item->job_no = pg_int(plan, i, JOB_NO);
+	item->revision = pg_int(plan, i, REVISION);
+	item->batch = rows_batch_name(s, pg_text(plan, i, BATCH));
+	if (item->is_foreign && item->kind == KIND_valid && !item_is_new_job(item) &&
+	    !s->counts->other_profile.p)
+		s->counts->other_profile = arena_str(s->arena, owner);
+	if (s->number && item_is_new_job(item) && is_overtaken(s, &before, item))
+		command_die(s->cmd, EXIT_TEMPORARY,
+			    "another command has submitted some of these rows meanwhile; run this "
+			    "command again if its input is the newer one");
+	if (item_is_new_job(item) && item->revision > JOB_REVISION_MAX)
+		command_die(s->cmd, EXIT_DATA,
+			    "%s:%lld: this id has the highest possible revision; use another id",
+			    submit_file_name(s, item->file), (long long)item->row_no);
+}
+
+static const struct pg_rows *ask(struct submit *s, struct item *const *item, int n, bool applies)
+{
+	const char *again = s->config->again ? "true" : "false";
+	struct buf list = BUF(LIST_BYTES_MAX);
+	struct json_out o = {.buf = &list};
+	struct arena *a = arena_new();
+
+	json_open(&o, NULL, '[');
+	for (int i = 0; i < n; i++)
+		put_row(s, &o, item[i]);
+	json_close(&o, ']');
+	const char *rows = arena_take(a, &list).p;
+	const struct pg_rows *plan =
+		applies ? command_loop_rows(s->cmd, SQL(submit_apply), rows, again,
+					    command_user_name())
+			: command_loop_rows(s->cmd, SQL(submit_plan), rows, again);
+
+	arena_free(a);
+	for (int i = 0; i < n; i++)
+		read_plan(s, plan, i, item[i]);
+	return plan;
+}
+
+const struct str *rows_plan(struct submit *s, struct arena *a, struct item *const *item, int n)
+{
+	const struct pg_rows *plan = ask(s, item, n, false);
+	struct str *owner = arena_array(a, struct str, n);
+
+	for (int i = 0; i < n; i++)
+		owner[i] = arena_str(a, pg_text(plan, i, JOB_PROFILE));
+	return owner;
+}
+
+void rows_plan_all(struct submit *s, bool (*wants)(const struct item *), bool applies)
+{
+	struct item *chunk[CHUNK_JOBS];
+	int n = 0;
+
+	for (struct item *item = s->first; item; item = item->next) {
+		if (wants(item))
+			chunk[n++] = item;
+		if (n == CHUNK_JOBS || (n && !item->next)) {
+			ask(s, chunk, n, applies);
+			n = 0;
+		}
+	}
+}

@@ -1,0 +1,197 @@
+/*
+ * cmd/submit/tally.c - accounts for every row of the input and every job that it affects.
+ */
+#include "submit.h"
+
+enum { CHANGED_NAMED_MAX = 100 };
+
+#define X(name) #name,
+static const char *const tally_names[] = {TALLIES(X)};
+#undef X
+
+/* A row that is skipped, by the state of its id's job, and what a message says of that job. */
+static const struct {
+	enum tally tally;
+	const char *job;
+} skipped[] = {
+	[JOB_pending] = {TALLY_foreign, "belongs to another profile"},
+	[JOB_released] = {TALLY_released, "was already released"},
+	[JOB_rejected] = {TALLY_rejected, "was rejected"},
+	[JOB_withdrawn] = {TALLY_withdrawn, "was withdrawn"},
+	[JOB_failed] = {TALLY_failed, "has failed"},
+	[JOB_expired] = {TALLY_expired, "has expired, and the row has no later deadline"},
+	[JOB_erased] = {TALLY_erased, "was erased"},
+};
+
+static void count_skipped(struct submit *s, const struct item *item)
+{
+	int64_t *n = s->counts->n;
+	const bool is_released = item->job_state == JOB_released;
+	struct err why;
+
+	n[skipped[item->job_state].tally]++;
+	n[TALLY_needs_again] += item->needs_again;
+	n[TALLY_needs_again_released] += item->needs_again && is_released;
+	if (!item->is_changed)
+		return;
+	n[TALLY_released_changed] += is_released;
+	if (n[TALLY_changed]++ >= CHANGED_NAMED_MAX)
+		return;
+	if (item->job_no == ROW_NULL)
+		(void)err_set(&why, ST_INVALID, "skipped, because its job %s",
+			      skipped[item->job_state].job);
+	else
+		(void)err_set(&why, ST_INVALID, "skipped, because job %lld %s",
+			      (long long)item->job_no, skipped[item->job_state].job);
+	submit_log(s, item, "changed", why.text);
+}
+
+static void count_valid(struct submit *s, const struct item *item)
+{
+	int64_t *n = s->counts->n;
+
+	if (item->action == ACTION_skip)
+		count_skipped(s, item);
+	else if (!item_is_new_job(item))
+		n[TALLY_unchanged]++;
+	else if (item->action == ACTION_replace)
+		n[TALLY_replacing]++;
+	else
+		n[item->job_state > JOB_pending ? TALLY_again : TALLY_new]++;
+	if (!item_is_new_job(item))
+		return;
+	n[TALLY_revised] += item->revision != item->named_revision;
+	if (item->batch != item->given_batch)
+		s->counts->replacement_batch = str_c(item->batch);
+}
+
+void tally_items(struct submit *s)
+{
+	static const enum tally canceled[] = {[KIND_filtered] = TALLY_canceled_filtered,
+					      [KIND_invalid] = TALLY_canceled_invalid,
+					      [KIND_absent] = TALLY_canceled_absent};
+	int64_t *n = s->counts->n;
+
+	for (const struct item *item = s->first; item; item = item->next) {
+		if (item->kind == KIND_valid)
+			count_valid(s, item);
+		else if (item->action == ACTION_cancel)
+			n[canceled[item->kind]]++;
+		else if (item->job_state == JOB_released && item->kind != KIND_absent)
+			n[item->kind == KIND_filtered ? TALLY_filtered_released
+						      : TALLY_invalid_released]++;
+	}
+	if (n[TALLY_changed] > CHANGED_NAMED_MAX)
+		submit_log(s, NULL, "changed",
+			   arena_printf(s->arena, "%lld more rows are skipped",
+					(long long)n[TALLY_changed] - CHANGED_NAMED_MAX)
+				   .p);
+}
+
+void tally_put(const struct submit_counts *counts, struct json_out *o)
+{
+	const int64_t *n = counts->n;
+	int64_t n_known = 0;
+
+	for (int i = 0; i < N_TALLIES; i++) {
+		json_put_int(o, tally_names[i], n[i]);
+		n_known += i >= TALLY_unchanged && i <= TALLY_repeated ? n[i] : 0;
+	}
+	json_put_int(o, "duplicates", n_known - n[TALLY_changed]);
+	json_put_int(o, "canceled",
+		     n[TALLY_canceled_filtered] + n[TALLY_canceled_invalid] +
+			     n[TALLY_canceled_absent]);
+	json_put_optional(o, "other_profile", counts->other_profile);
+	json_put_optional(o, "changed_column", counts->changed_column);
+	json_put_optional(o, "replacement_batch", counts->replacement_batch);
+	if (!counts->accident.n_rows)
+		return;
+	json_open(o, "accident", '{');
+	json_put_str(o, "code", str_c(counts->accident.why.code));
+	json_put_int(o, "rows", counts->accident.n_rows);
+	json_put_optional(o, "batch", counts->accident.batch);
+	json_close(o, '}');
+}
+
+/* ---- as text ---- */
+
+struct part {
+	const char *key, *text; /* the text follows the count, unless that is 0 */
+};
+
+static void put_parts(const struct json *counts, const struct part *part, struct terminal *term)
+{
+	const char *separator = ": ";
+
+	for (; part->key; part++) {
+		if (!member_int(counts, part->key))
+			continue;
+		terminal_printf(term, "%s", separator);
+		terminal_fill(term, json_get(counts, part->key), "{,} ");
+		terminal_fill(term, counts, part->text);
+		separator = ", ";
+	}
+	terminal_printf(term, "\n");
+}
+
+static void put_advice(const struct json *counts, struct terminal *term)
+{
+	const int64_t n_replacing = member_int(counts, "replacing");
+
+	terminal_fill(term, counts, "[Replacements stay in batch {replacement_batch}.\n]");
+	if (n_replacing)
+		terminal_fill(
+			term, counts,
+			n_replacing > 1 && n_replacing > member_int(counts, "unchanged")
+				? "[Most replaced rows have a new \"{changed_column}\". If "
+				  "that changes in every export, each one is paid for again.\n]"
+				: "[Most replaced rows have a new \"{changed_column}\".\n]");
+	terminal_fill(term, counts,
+		      "[Some rows are skipped because the profile {other_profile} wrote them. If "
+		      "this is another mailing, give this profile a `campaign` of its own.\n]");
+	if (member_int(counts, "needs_again") && !member_int(counts, "new") && !n_replacing)
+		terminal_printf(term, "To write to the same people again, add --again.\n");
+}
+
+void tally_put_text(const struct json *counts, bool is_forecast, struct terminal *term)
+{
+	const struct part rows[] = {
+		{"new", "new"},
+		{"replacing", member_int(counts, "replacing") == 1 ? "replaces a pending output"
+								   : "replace a pending output"},
+		{"again", "written again"},
+		{"unchanged", "pending and unchanged"},
+		{"released", "already released[ ({released_changed,} changed since)]"},
+		{"rejected", "rejected before"},
+		{"withdrawn", "withdrawn before"},
+		{"failed", "failed before"},
+		{"expired", "expired"},
+		{"erased", "erased"},
+		{"foreign", "pending under another profile"},
+		{"repeated", "repeated in the input"},
+		{"filtered", "filtered out[ ({filtered_released,} already released)]"},
+		{"invalid", "invalid[ ({invalid_released,} already released)]"},
+		{NULL, NULL}};
+	static const struct part canceled[] = {{"canceled_filtered", "filtered out"},
+					       {"canceled_invalid", "invalid"},
+					       {"canceled_absent", "no longer in the input"},
+					       {NULL, NULL}};
+	const int64_t n_read = member_int(counts, "read"),
+		      n_canceled = member_int(counts, "canceled");
+
+	terminal_fill(term, counts, "[{grouped_rows,} rows in ]{read,} ");
+	terminal_printf(term, "%s%s", json_get(counts, "grouped_rows") ? "group" : "row",
+			plural(n_read));
+	put_parts(counts, rows, term);
+	terminal_fill(term, counts,
+		      "[Filtered out of the other groups: {filtered_in_groups#row}\n]");
+	if (n_canceled) {
+		terminal_fill(term, counts, "{canceled,} pending output");
+		terminal_printf(term, "%s %s canceled", plural(n_canceled),
+				is_forecast	  ? "would be"
+				: n_canceled == 1 ? "is"
+						  : "are");
+		put_parts(counts, canceled, term);
+	}
+	put_advice(counts, term);
+}

@@ -1,0 +1,174 @@
+"""Corrections and withdrawals that race with workers, releases and other submissions."""
+import contextlib
+import json
+import os
+import pathlib
+import subprocess
+
+import pytest
+import reviews
+from golden import golden
+from invoices import (
+    AGAIN,
+    HEADER,
+    OPERATOR,
+    PENDING,
+    Mailing,
+    calls_in_flight,
+    decide,
+    mailing_stack,
+    only,
+    row,
+    said,
+    settle,
+)
+from jobs import drain, job, send
+from stack import DRAFTMILL, PATIENCE_S, ROOT, wait_until
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with mailing_stack() as stack:
+        yield stack
+
+
+# ---- races ----
+
+
+def test_a_job_that_passes_while_a_correction_is_being_recorded_waits_for_it(stack):
+    m = Mailing(stack, "race")
+    settle(stack)
+    m.submit("1", [row("locked"), row("free")])
+    with calls_in_flight(stack, 2), stack.connect(OPERATOR) as connection:
+        connection.cursor().execute(
+            "BEGIN; SELECT FROM draftmill.apply_rows(ARRAY[(draftmill.delivery_key('race', "
+            "'locked', 0), 'filtered', NULL, NULL, NULL, NULL, NULL, NULL, NULL)"
+            "::draftmill.input_row], false, 'ana', true)"
+        )
+        stack.model.control(latency_ms=-1)
+        wait_until(lambda: m.emails() == [("free", "Team")])
+        send(stack, job("race-bystander"))
+        wait_until(
+            lambda: stack.sql(
+                "SELECT FROM draftmill.job JOIN draftmill.release USING (job_no) "
+                "WHERE id = 'race-bystander'"
+            )
+        )
+        connection.cursor().execute("COMMIT")
+    assert m.emails() == [("free", "Team")]
+    assert stack.sql(
+        "SELECT outcome, withheld, reason FROM draftmill.job JOIN draftmill.outcome USING (job_no) "
+        "JOIN draftmill.withdrawal USING (job_no) WHERE source = 'race'"
+    ) == [("passed", True, "canceled")]
+
+
+@contextlib.contextmanager
+def reading(m, batch, rows, options="", status=0):
+    """Runs a `submit` that has planned these rows, but has not recorded them yet. Yields a list
+    that gets its result."""
+    folder = pathlib.Path(m.stack.folder)
+    first, second = folder / f"{m.name}.csv", folder / f"{m.name}-pipe.csv"
+    first.write_text(HEADER + "".join([*rows, *(row(f"filler-{i}") for i in range(500))]))
+    os.mkfifo(second)
+    process = subprocess.Popen(
+        [DRAFTMILL, *m.words(batch, f"--json {options}")[:-1], first, second],
+        cwd=ROOT,
+        text=True,
+        env=m.stack.environment(DRAFTMILL_DATABASE_CONNINFO=m.stack.conninfo_of(OPERATOR)),
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+    )
+    result = []
+    with second.open("w") as pipe:  # It opens this after a full chunk of the first file.
+        yield result
+        pipe.write(HEADER)
+    out, errors = process.communicate(timeout=PATIENCE_S)
+    assert process.returncode == status, errors
+    result.append(json.loads(out) if out else errors.splitlines()[-1])
+    m.run("batch", "cancel", m.batch(batch), status=None)  # The filler need not run.
+
+
+def test_a_row_that_is_released_while_the_input_is_read_is_not_written_again(stack):
+    m = Mailing(stack, "slow", hold=True)
+    m.submit("1", [row("a"), row("b")])
+    drain(stack)
+    with reading(m, "2", [row("a", "Pro"), row("b", status="Paid")]) as result:
+        m.release("1")
+    assert only(result[0], "released_changed", "filtered_released", *PENDING) == dict(
+        released_changed=1, filtered_released=1
+    )
+    drain(stack)
+    assert m.emails() == [("a", "Team"), ("b", "Team")]
+
+
+@pytest.mark.parametrize("newer", [row("a", "Pro"), row("a", status="Paid")], ids=["new", "paid"])
+@pytest.mark.parametrize("older", ["Team", "Basic"])
+def test_a_slow_input_does_not_undo_a_newer_one(stack, older, newer):
+    m = Mailing(stack, f"rival-{older.lower()}-{len(newer)}", hold=True)
+    m.submit("1", [row("a")])
+    drain(stack)
+    with reading(m, "2", [row("a", older)], status=AGAIN) as result:
+        m.submit("1", [newer])
+    golden(result[0])
+    m.release("1")
+    assert m.emails() == ([("a", "Pro")] if "Pro" in newer else [])
+
+
+def test_a_paid_row_cancels_a_job_that_was_submitted_while_it_was_read(stack):
+    m = Mailing(stack, "late", hold=True)
+    with reading(m, "2", [row("b"), row("a", status="Paid")]) as result:
+        m.submit("1", [row("a")])
+    assert result[0]["canceled_filtered"] == 1
+    m.release("1")
+    assert m.emails() == []
+
+
+def test_a_message_supersedes_a_running_revision_but_adds_to_a_released_one(stack):
+    settle(stack)
+    send(stack, job("producer"))
+    with calls_in_flight(stack, 1):
+        send(stack, job("producer", revision=1))
+        wait_until(lambda: stack.sql("SELECT FROM draftmill.job WHERE id = 'producer' OFFSET 1"))
+    send(stack, job("producer", revision=2))
+    drain(stack)
+    assert stack.sql(
+        "SELECT revision FROM draftmill.v_output WHERE id = 'producer' AND text IS NOT NULL "
+        "ORDER BY 1"
+    ) == [(1,), (2,)]
+
+
+# ---- withdraw ----
+
+
+@pytest.mark.parametrize("state", ["kafka", "running", "review", "approved", "canceled"])
+def test_withdraw_works_in_any_state(stack, state):
+    m = Mailing(stack, f"back-{state}", hold=state == "canceled")
+    rows = [row(m.name, review=state in ("review", "approved"))]
+    settle(stack)
+    m.submit("1", rows)
+    if state not in ("kafka", "running"):
+        drain(stack)
+    if state == "approved":
+        decide(stack, m.name, "approve")
+    if state == "canceled":
+        m.submit("1", [], "--complete")
+    with calls_in_flight(stack, 1) if state == "running" else contextlib.nullcontext():
+        golden(said(m.run("withdraw", m.name, "--note", "Wrong customer.")))
+        assert json.loads(m.run("withdraw", m.name, "--json").stdout)["result"] == (
+            "already_withdrawn"
+        )
+        assert m.submit("2", rows)["withdrawn"] == 1
+    drain(stack)
+    assert m.submit("2", [row(m.name, "Pro")])["withdrawn"] == 1
+    assert m.emails() == [] and not reviews.review_of(stack, m.name)
+    assert json.loads(m.run("withdraw", m.name, "--json").stdout)["result"] == "already_withdrawn"
+
+
+def test_withdraw_finds_a_correction_that_is_still_in_kafka(stack):
+    m = Mailing(stack, "back-new", hold=True)
+    m.submit("1", [row("back-new")])
+    drain(stack)
+    m.submit("1", [row("back-new", "Pro")])
+    assert json.loads(m.run("withdraw", "back-new", "--json").stdout)["revision"] == 1
+    m.release("1")
+    assert m.emails() == []
