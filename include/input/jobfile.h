@@ -32,9 +32,10 @@ struct jobfile_line {
 	 * wrong number of cells can be read in two ways, and then has both. */
 	struct str identity[2];
 	const struct input *input; /* what it was read with; NULL if it came as a message */
-	int64_t title_rows;	   /* JOBFILE_NOTE: how many rows above the header were skipped */
-	const char *error;	   /* otherwise: the error in one word */
-	struct err why;		   /* and in a sentence */
+	struct str filter_of; /* the name of the profile whose filter it has passed, or absent */
+	int64_t title_rows;   /* JOBFILE_NOTE: how many rows above the header were skipped */
+	const char *error;    /* otherwise: the error in one word */
+	struct err why;	      /* and in a sentence */
 };
 
 struct jobfile;
@@ -47,9 +48,15 @@ void jobfile_close(struct jobfile *);
 /* *out is valid until the next call. */
 enum jobfile_result jobfile_next(struct jobfile *, struct jobfile_line *out);
 
+/* Rejects a job that has bypassed the filter of its own @profile, because it came as a message, or
+ * its row was read with another profile. Call it for each JOBFILE_JOB once @profile is known. */
+enum dead_reason jobfile_check_filter(const struct jobfile_line *, const struct profile *profile,
+				      struct err *err) MUST_CHECK;
+
 /* After JOBFILE_END: whether every file has been read to its end and holds a set of rows, so that
  * an id that was not returned is not in the input. A CSV header without rows, or "[]", is an empty
- * set. A file without any text is not, nor is one that is rejected or ends within a row. */
+ * set. These are no sets: a file without any text, one that is rejected or ends within a row, and
+ * JSON in which no row has an id, such as the error response of an API. */
 bool jobfile_is_whole(const struct jobfile *);
 
 /* Returns how many bytes of the files have been read. */

@@ -1,12 +1,12 @@
 /*
  * input/rowfile.h - reads the rows of an export, each as a JSON object.
  *
- * In JSON Lines, every line that is not blank is a row. A row of a CSV file becomes an object with
- * a string for each cell, under the name of its column. The format, the gzip
- * compression, the encoding, the delimiter and the header's position are detected.
+ * In JSON Lines, every line that is not blank is a row, and in a JSON array every item. A row of a
+ * CSV file becomes an object with a string for each cell, under the name of its column. The format,
+ * the gzip compression, the encoding, the delimiter and the header's position are detected.
  *
- * A CSV file is read twice. The first pass finds errors that affect the whole file, such as a wrong
- * encoding or an unclosed quote; such a file has no rows.
+ * A CSV file or a JSON array is read twice. The first pass finds errors that affect the whole file,
+ * such as a wrong encoding or an unclosed quote; such a file has no rows.
  */
 #ifndef INPUT_ROWFILE_H
 #define INPUT_ROWFILE_H
@@ -19,6 +19,7 @@ enum row_format {
 	FORMAT_CSV,
 	FORMAT_JSON_LINES,
 	FORMAT_ONE_OBJECT, /* the whole file is one row, which may span many lines */
+	FORMAT_JSON_ARRAY, /* never requested, but detected unless CSV is; see array.h */
 };
 
 struct rowfile_options {
@@ -26,8 +27,10 @@ struct rowfile_options {
 	const char *encoding;	    /* of a CSV file that is not Unicode; may be NULL */
 	const struct str *expected; /* names that the header probably has, which help to find it */
 	int n_expected;
-	bool unwraps_text; /* see csv_unwrap_text() */
-	bool is_reread;	   /* rowfile_rewind() will be called, so a pipe is copied first */
+	/* The rows are not job messages or events, so csv_unwrap_text() applies, and an envelope
+	 * around a JSON array is removed. */
+	bool is_export;
+	bool is_reread; /* rowfile_rewind() will be called, so a pipe is copied first */
 };
 
 struct csv_column {
@@ -55,7 +58,7 @@ enum row_result {
 };
 
 struct file_row {
-	int64_t no; /* from 1, as a spreadsheet numbers rows, or an editor lines; 0: no row */
+	int64_t no; /* from 1: a spreadsheet's row, an editor's line or an array's item; 0: none */
 	/* Valid until the next call. A line of JSON is returned as it is, so it may be
 	 * malformed. */
 	struct str text;
@@ -77,8 +80,8 @@ enum row_result rowfile_next(struct rowfile *, struct file_row *out);
 /* Begins again at the first row, unless reading has failed. */
 void rowfile_rewind(struct rowfile *);
 
-/* After ROW_END: whether the file could be read to its end, and holds a set of rows. A CSV header
- * or "[]" is an empty set, but a file without any text is none. Nor is one that ends within a row. */
+/* After ROW_END: whether the file has been read to its end, and holds a set of rows. A CSV header
+ * or "[]" is an empty set. A file without any text is none, nor is one that ends within a row. */
 bool rowfile_is_whole(const struct rowfile *);
 
 /* Valid until rowfile_close(). It has no columns if the file is rejected. */

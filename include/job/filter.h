@@ -22,13 +22,14 @@ struct filter_survey {
 		bool has_match;	   /* a cell that is not empty meets the condition */
 		bool varies;	   /* a later row of a group has a value that the first has not */
 		bool starts_empty; /* and in one such group, the first row has no value */
+		bool is_in_continuation; /* a value is in a row that omits the id or a variable */
 	} column[FILTER_CONDITIONS_MAX];
 };
 
-/* Adds a row to the survey. @first belongs to its group, and has room for a number for each
- * condition. */
+/* Adds a row to the survey. @first belongs to its group, and has room for one number more
+ * than there are conditions. */
 void filter_survey_add(struct filter_survey *, const struct input *, const struct json *row,
-		       bool is_first, uint32_t *first);
+		       bool is_first, uint64_t *first);
 
 /* Tests one row, or the rows of a group, and sets is_dropped in each. Only a group needs a survey.
  * FILTER_DROP: all rows are dropped. Unless it keeps some, *why has a column as its place. */

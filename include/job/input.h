@@ -71,6 +71,9 @@ bool column_is_in(struct str column, struct str key);
 /* Whether a binding or the filter reads such a column. */
 bool input_reads(const struct input *, struct str key);
 
+/* Whether a job message may have a member with this key. */
+bool job_has_member(struct str key);
+
 /* Whether @object is a job message and not a row. It is a row if the input reads a key of it that
  * no message has. Otherwise it is a message if it has `variables`, or only a message's keys, of
  * which none is read as a variable. */

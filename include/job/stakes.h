@@ -25,7 +25,7 @@ enum { STAKES_RULES_MAX = 20, STAKES_VALUE_BYTES_MAX = 1000 };
 /* clang-format off */
 #define STAKES_CODES(X) \
 	X(job) X(profile) \
-	X(rule) X(overlong_value) X(not_a_number) /* a rule matches, or cannot compare the value */ \
+	X(rule) X(overlong_value) X(not_a_number) /* a rule matches, or cannot compare */ \
 	X(domain) X(long_number) X(markup) X(misleading_line) /* doubts about a variable */ \
 	X(copied_domain) /* a draft may repeat a domain that only a variable has */
 /* clang-format on */

@@ -63,15 +63,18 @@ static struct str title_of(struct arena *a, const struct job_line *line, int64_t
 }
 
 /* Adds a missing profile or id as `submit` would. */
-static void add_job(struct trial *trial, struct arena *a, int64_t row_no, struct str message)
+static void add_job(struct trial *trial, struct arena *a, const struct jobfile_line *row,
+		    struct str message)
 {
+	const int64_t row_no = row->row_no;
 	struct invocation *cmd = trial->cmd;
 	const struct job_defaults defaults = {.profile = trial->profile_name};
 	struct job_line line = {0};
 	struct err err;
-	const enum dead_reason why =
-		job_line_read(a, cmd->profiles, &defaults, message, &line, &err);
+	enum dead_reason why = job_line_read(a, cmd->profiles, &defaults, message, &line, &err);
 
+	if (why == DEAD_NONE && !trial->mapping)
+		why = jobfile_check_filter(row, line.profile, &err);
 	if (line.job.n_ignored && !trial->has_named_ignored)
 		name_ignored(trial, &line.job);
 	if (why == DEAD_missing_field && trial->n_job == 0 && str_is(err_place(&err), "profile"))
@@ -98,9 +101,10 @@ static void add_job(struct trial *trial, struct arena *a, int64_t row_no, struct
 }
 
 /* Shows what the mapping makes of an event, and adds that job. */
-static void add_event(struct trial *trial, struct arena *a, int64_t row_no, struct str value)
+static void add_event(struct trial *trial, struct arena *a, const struct jobfile_line *row)
 {
-	const struct mapping_input event = {.value = value, .profile = trial->profile};
+	const int64_t row_no = row->row_no;
+	const struct mapping_input event = {.value = row->text, .profile = trial->profile};
 	struct terminal term = TERMINAL(false);
 	struct mapping_result mapped;
 	struct err err;
@@ -120,17 +124,17 @@ static void add_event(struct trial *trial, struct arena *a, int64_t row_no, stru
 	if (verdict == MAPPING_SKIP)
 		trial->n_skipped++;
 	else
-		add_job(trial, a, row_no, mapped.message);
+		add_job(trial, a, row, mapped.message);
 }
 
-static void add_row(struct trial *trial, int64_t row_no, struct str text)
+static void add_row(struct trial *trial, const struct jobfile_line *row)
 {
 	struct arena *a = arena_new();
 
 	if (trial->mapping)
-		add_event(trial, a, row_no, text);
+		add_event(trial, a, row);
 	else
-		add_job(trial, a, row_no, text);
+		add_job(trial, a, row, row->text);
 	arena_free(a);
 }
 
@@ -140,6 +144,14 @@ static bool can_count_jobs(const struct trial *trial)
 	struct stat file;
 
 	return !trial->mapping && stat(trial->path, &file) == 0 && S_ISREG(file.st_mode);
+}
+
+static void count_filtered(struct trial *trial, enum jobfile_result got,
+			   const struct jobfile_line *line)
+{
+	trial->n_filtered += got == JOBFILE_FILTERED ? line->n_rows : line->n_filtered;
+	if (got == JOBFILE_FILTERED && trial->is_verbose)
+		terminal_error(input_name(trial), line->row_no, line->error, line->why.text);
 }
 
 /* Adds the first jobs, and counts the others. */
@@ -153,20 +165,21 @@ static void read_input(struct trial *trial)
 
 	while (trial->n_job + trial->n_invalid + trial->n_skipped < trial->n_first &&
 	       (got = jobfile_next(file, &line)) != JOBFILE_END) {
+		count_filtered(trial, got, &line);
 		if (got == JOBFILE_JOB)
-			add_row(trial, line.row_no, line.text);
+			add_row(trial, &line);
 		else if (got == JOBFILE_NOTE)
 			terminal_error(NULL, 0, name, line.why.text);
-		else if (got == JOBFILE_FILTERED)
-			continue;
 		else if (got == JOBFILE_IO_ERROR)
 			command_die(trial->cmd, EXIT_CONFIG, "%s: %s", name, line.why.text);
-		else
+		else if (got != JOBFILE_FILTERED)
 			reject(trial, line.row_no, line.error, &line.why);
 	}
 	if (can_count_jobs(trial))
-		while ((got = jobfile_next(file, &line)) != JOBFILE_END)
+		while ((got = jobfile_next(file, &line)) != JOBFILE_END) {
+			count_filtered(trial, got, &line);
 			trial->n_untried += got == JOBFILE_JOB;
+		}
 	jobfile_close(file);
 }
 
@@ -253,6 +266,8 @@ static void print_summary(const struct trial *trial)
 	}
 	put_count(&term, trial->n_invalid, "invalid");
 	put_count(&term, trial->n_skipped, "skipped");
+	put_count(&term, trial->n_filtered,
+		  trial->n_filtered == 1 ? "row filtered out" : "rows filtered out");
 	terminal_printf(&term, ".");
 	if (trial->n_untried && trial->n_ended)
 		put_estimate(&term, trial);

@@ -226,8 +226,7 @@ struct rowfile_options columns_options(struct arena *a, const struct profile *pr
 					expected,
 					input.n_binding + input.n_filter,
 					.is_reread = input.n_filter > 0,
-					.unwraps_text =
-						profile && profile_describes_input(profile)};
+					.is_export = profile && profile_describes_input(profile)};
 }
 
 struct input columns_of_object(struct arena *a, const struct profile *profile,

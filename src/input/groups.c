@@ -35,7 +35,7 @@ struct group {
 	int n_rows;	       /* that are not doubtful */
 	int64_t unreadable_no; /* of a row that seems to have this id, or 0 */
 	bool is_continued;     /* by a row without an id */
-	uint32_t *first_cells; /* see filter_survey_add() */
+	uint64_t *first_cells; /* see filter_survey_add() */
 	struct group *next;
 };
 
@@ -141,7 +141,7 @@ static void survey(struct groups *g, struct group *group, int file, const struct
 	const bool is_first = !group->last || group->last->file != file;
 
 	if (is_first)
-		group->first_cells = arena_array(g->arena, uint32_t, g->input->n_filter);
+		group->first_cells = arena_array(g->arena, uint64_t, g->input->n_filter + 1);
 	filter_survey_add(&g->survey, g->input, object, is_first, group->first_cells);
 }
 

@@ -19,12 +19,13 @@ struct jobfile {
 	struct input grouped;  /* what the groups read */
 	struct groups *groups; /* NULL unless the profile groups its rows */
 
-	int file;	      /* an index of `path`; n_path after the last */
-	struct rowfile *rows; /* of that file, or NULL if it is not open yet */
-	struct input csv;     /* what its rows are read with, if it is CSV */
-	bool is_refused;      /* because of its header */
-	int64_t done_bytes;   /* of the files before it */
-	bool is_partial;      /* see jobfile_is_whole() */
+	int file;	       /* an index of `path`; n_path after the last */
+	struct rowfile *rows;  /* of that file, or NULL if it is not open yet */
+	struct input csv;      /* what its rows are read with, if it is CSV */
+	bool is_refused;       /* because of its header */
+	bool has_id, lacks_id; /* some of its rows, if it is JSON */
+	int64_t done_bytes;    /* of the files before it */
+	bool is_partial;       /* see jobfile_is_whole() */
 };
 
 struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_format format,
@@ -137,10 +138,10 @@ static enum jobfile_result open_file(struct jobfile *j, struct jobfile_line *lin
 static void close_file(struct jobfile *j)
 {
 	j->done_bytes += rowfile_bytes(j->rows);
-	j->is_partial |= !rowfile_is_whole(j->rows);
+	j->is_partial |= !rowfile_is_whole(j->rows) || (j->lacks_id && !j->has_id);
 	rowfile_close(j->rows);
 	j->rows = NULL;
-	j->is_refused = false;
+	j->is_refused = j->has_id = j->lacks_id = false;
 	j->file++;
 }
 
@@ -178,6 +179,13 @@ static enum jobfile_result job_of_row(struct jobfile *j, const struct file_row *
 	if (json_read_exact(row->text, &object, NULL) != JSON_OK && j->groups)
 		groups_give_up(j->groups);
 	line->input = input_of_object(j, j->line_arena, object);
+	if (!is_csv && object && !j->has_id) {
+		j->has_id = !line->input || !input_member(line->input, "id") ||
+			    input_identity(j->line_arena, line->input,
+					   &(struct input_row){.object = object}, 1)
+				    .p;
+		j->lacks_id = !j->has_id;
+	}
 	if (line->input && j->groups) {
 		groups_add(j->groups, j->file, row, object);
 		result = JOBFILE_END;
@@ -248,10 +256,25 @@ enum jobfile_result jobfile_next(struct jobfile *j, struct jobfile_line *out)
 		} else if (j->groups) {
 			result = groups_next(j->groups, j->line_arena, out);
 		}
+		if (out->input && out->input->n_filter)
+			out->filter_of = j->profile->name;
 		j->is_partial |= result == JOBFILE_REFUSED || result == JOBFILE_IO_ERROR;
 		if (result != JOBFILE_END || !has_files)
 			return result;
 	}
+}
+
+enum dead_reason jobfile_check_filter(const struct jobfile_line *line,
+				      const struct profile *profile, struct err *err)
+{
+	if (!profile->input || !profile->input->n_filter || str_eq(line->filter_of, profile->name))
+		return DEAD_NONE;
+	return ERR_CODE(err, DEAD_conflict, "not_filtered",
+			"the input.filter of the profile %s cannot test %s; use the export itself, "
+			"with --profile %s",
+			profile->name.p,
+			line->input ? "a row that is read without it" : "a job message",
+			profile->name.p);
 }
 
 bool jobfile_is_whole(const struct jobfile *j)

@@ -1,9 +1,10 @@
 /*
  * input/rowfile.c - opens an export, and reads its rows. layout.c finds the header of a CSV
- * file.
+ * file, and array.c the items of a JSON array.
  */
 #include "input/rowfile.h"
 
+#include "array.h"
 #include "base/core/array.h"
 #include "base/core/memory.h"
 #include "base/os/file.h"
@@ -12,6 +13,7 @@
 #include "job/message.h"
 #include "layout.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <strings.h>
 
@@ -171,10 +173,6 @@ static enum status detect_format(struct rowfile *f, const char *path)
 
 	if (ferror(f->file) || fseeko(f->file, -(off_t)n, SEEK_CUR) != 0)
 		return io_error(f);
-	if (str_starts(head, "[") && str_starts(str_trim(str_sub(head, 1, head.n)), "{"))
-		return ERR_CODE(&f->why, ST_INVALID, "json_array",
-				"it is a JSON array; convert it to JSON Lines, for example with "
-				"jq -c '.[]'");
 	if (n < MESSAGE_BYTES_MAX && str_has(head, "\n") &&
 	    json_read_exact(head, &object, NULL) == JSON_OK)
 		f->layout.format = FORMAT_ONE_OBJECT;
@@ -186,6 +184,61 @@ static enum status detect_format(struct rowfile *f, const char *path)
 }
 
 /* ---- JSON ---- */
+
+/* Reads the first line that is not blank, and puts it back, because a pipe cannot seek. */
+static bool may_be_array(struct rowfile *f, const struct rowfile_options *options)
+{
+	bool has_text = false;
+
+	for (int c; f->text.n < MESSAGE_BYTES_MAX && (c = getc_unlocked(f->file)) != EOF;) {
+		buf_putc(&f->text, (char)c);
+		if (c == '\n' && has_text)
+			break;
+		has_text |= isgraph(c) != 0;
+	}
+	const bool may_be = array_may_begin(&f->text, options);
+
+	for (size_t i = f->text.n; i-- > 0;)
+		if (ungetc((unsigned char)f->text.p[i], f->file) == EOF) /* glibc has no limit */
+			BUG("out of memory");
+	buf_clear(&f->text);
+	return may_be;
+}
+
+/* Sets the format if the file is a JSON array. */
+static enum status open_array(struct rowfile *f, const struct rowfile_options *options)
+{
+	if (ftello(f->file) < 0 && !may_be_array(f, options))
+		return ST_OK;
+	if (make_seekable(f) != ST_OK)
+		return ST_DOWN;
+	const off_t before = ftello(f->file);
+	off_t start;
+	const enum status status = array_find(f->file, options, &start, &f->why);
+
+	if (ferror(f->file) || fseeko(f->file, start < 0 ? before : start, SEEK_SET) != 0)
+		return io_error(f);
+	if (start >= 0)
+		f->layout.format = FORMAT_JSON_ARRAY;
+	return status;
+}
+
+static enum row_result next_item(struct rowfile *f, struct file_row *row)
+{
+	const enum row_result result = array_next(f->file, f->row_no++ == 0, &f->text);
+
+	if (result == ROW_REFUSED)
+		f->status = ferror(f->file) ? io_error(f)
+					    : err_set(&f->why, ST_INVALID,
+						      "the file has changed while it was read");
+	f->ends_well = result == ROW_END;
+	if (result != ROW_READ)
+		return result;
+	if (f->text.full)
+		return too_large(row);
+	row->text = buf_view(&f->text);
+	return ROW_READ;
+}
 
 static bool is_object(struct str text)
 {
@@ -338,6 +391,8 @@ static enum status open_file(struct rowfile *f, const char *path,
 	if (status == ST_OK && (f->layout.format == FORMAT_DETECTED ||
 				f->layout.format == FORMAT_CSV || options->is_reread))
 		status = make_seekable(f);
+	if (status == ST_OK && f->layout.format != FORMAT_CSV)
+		status = open_array(f, options);
 	f->start = ftello(f->file);
 	if (status == ST_OK && f->layout.format == FORMAT_DETECTED)
 		status = detect_format(f, path);
@@ -350,7 +405,7 @@ struct rowfile *rowfile_open(const char *path, const struct rowfile_options *opt
 
 	f->arena = arena_new();
 	f->layout.format = options->format;
-	f->unwraps_text = options->unwraps_text;
+	f->unwraps_text = options->is_export;
 	f->compression = 1;
 	buf_init(&f->text, 2 * MESSAGE_BYTES_MAX);
 	buf_init(&f->shifted, 2 * MESSAGE_BYTES_MAX);
@@ -382,7 +437,9 @@ enum row_result rowfile_next(struct rowfile *f, struct file_row *out)
 	enum row_result result = ROW_END;
 
 	*out = (struct file_row){0};
-	if (f->status == ST_OK)
+	if (f->status == ST_OK && f->layout.format == FORMAT_JSON_ARRAY)
+		result = next_item(f, out);
+	else if (f->status == ST_OK)
 		result = f->csv ? next_row(f, out) : next_line(f, out);
 	out->no = f->row_no;
 	if (f->status == ST_OK || f->is_finished)

@@ -29,9 +29,6 @@ static inline bool is_address(const struct variable *variable)
 enum dead_reason job_read_stored(struct arena *a, const struct stored_job *, struct job *out,
 				 struct err *err) MUST_CHECK;
 
-/* Whether a job message may have a member with this key. */
-bool job_has_member(struct str key);
-
 void job_set_locale(struct job *, const struct locale *);
 
 /* Whether @text means "no value" for the variable or member @name of this job. */

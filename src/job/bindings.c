@@ -3,7 +3,7 @@
  */
 #include "job/input.h"
 
-#include "bind.h"
+#include "job/variables.h"
 
 #include <strings.h>
 

@@ -18,7 +18,7 @@ struct cell {
 /* @row is NULL for an event. */
 static const struct json *value_at(struct mapper *m, const struct input_row *row, struct str column)
 {
-	if (!row)
+	if (m->find_in_event)
 		return m->find_in_event(m, &(struct binding){column, .from = column});
 	return path_follow(m, (struct typed_json){row->object, NULL}, column, NULL).value;
 }
@@ -57,8 +57,13 @@ static struct str number_in(struct mapper *m, const struct filter_condition *c,
 					      .is_json_number =
 						      json_kind(cell.value) == JSON_INT ||
 						      json_kind(cell.value) == JSON_DOUBLE};
+	const struct str number = value_read_number(m->a, spec, cell.operand.text, &context, why);
 
-	return value_read_number(m->a, spec, cell.operand.text, &context, why);
+	if (!number.p && !spec && why && strcmp(why->code, "ambiguous_number") == 0)
+		return ERR_CODE(why, number, "ambiguous_number",
+				"is ambiguous, because its separator may mark either thousands or "
+				"decimals; declare this column as a variable with a `format`");
+	return number;
 }
 
 static bool has_leading_zero(struct str text)
@@ -116,18 +121,36 @@ static enum truth test(struct mapper *m, const struct filter_condition *c,
 
 /* ---- empty cells in a group ---- */
 
+/* Returns a bit for each value of the whole job, such as the customer's name, that @row has. A row
+ * that lacks one of another row is said to continue it. */
+static uint64_t job_values(struct mapper *m, const struct input_row *row)
+{
+	enum { BITS = 64 };
+	uint64_t filled = 0;
+
+	for (int i = 0; i < m->input->n_binding; i++) {
+		const struct binding *b = &m->input->binding[i];
+
+		if (b->kind != BINDING_ITEM && mapper_content(m, b, value_at(m, row, b->from)).p)
+			filled |= UINT64_C(1) << i % BITS;
+	}
+	return filled;
+}
+
 void filter_survey_add(struct filter_survey *survey, const struct input *input,
-		       const struct json *object, bool is_first, uint32_t *first)
+		       const struct json *object, bool is_first, uint64_t *first)
 {
 	const struct input_row row = {.object = object};
 	struct mapper m = {arena_new(), input, &row, 1, .reason = DEAD_NONE};
+	const uint64_t filled = job_values(&m, &row);
 
+	first[input->n_filter] = is_first ? filled : first[input->n_filter];
 	for (int i = 0; i < input->n_filter; i++) {
 		const struct filter_condition *c = &input->filter[i];
 		struct column_survey *column = &survey->column[i];
 		const struct cell cell = cell_at(&m, c, &row);
 		uint8_t sha[SHA_BYTES];
-		uint32_t hash;
+		uint64_t hash;
 
 		if (cell.operand.is_empty)
 			continue;
@@ -136,6 +159,7 @@ void filter_survey_add(struct filter_survey *survey, const struct input *input,
 		hash |= 1; /* 0 stands for an empty cell */
 		first[i] = is_first ? hash : first[i];
 		column->varies |= hash != first[i];
+		column->is_in_continuation |= (first[input->n_filter] & ~filled) != 0;
 		column->starts_empty |= !first[i];
 		column->has_match =
 			column->has_match || test(&m, c, &row, cell, NULL) == TRUTH_TRUE;
@@ -144,32 +168,29 @@ void filter_survey_add(struct filter_survey *survey, const struct input *input,
 	arena_free(m.a);
 }
 
-/* Whether @row leaves a value of the whole job, such as the customer's name, to @other. */
-static bool continues(struct mapper *m, const struct input_row *row, const struct input_row *other)
-{
-	for (int i = 0; i < m->input->n_binding; i++) {
-		const struct binding *b = &m->input->binding[i];
+/* What the other rows of a group say about one condition. */
+struct context {
+	bool has_other;
+	const struct input_row *other; /* whose value an empty cell may stand for */
+	enum truth above;	       /* of the row above; TRUTH_UNKNOWN in the first */
+};
 
-		if (b->kind != BINDING_ITEM && !mapper_content(m, b, value_at(m, row, b->from)).p &&
-		    mapper_content(m, b, value_at(m, other, b->from)).p)
-			return true;
-	}
-	return false;
-}
-
-/* Tests a row of a group whose cell is empty, whereas that of @other is not. */
+/* Tests a row of a group whose cell is empty, whereas another row has a value. */
 static enum truth test_empty(struct mapper *m, const struct filter_condition *c,
 			     const struct column_survey *column, const struct input_row *row,
-			     const struct input_row *other, struct err *why)
+			     struct context context, struct err *why)
 {
+	const struct input_row *other = context.other;
 	const enum truth own = test(m, c, row, cell_at(m, c, row), why);
 
 	if (c->reader && c->reader->kind == BINDING_ITEM)
 		return own;
 	const enum truth inherited = test(m, c, other, cell_at(m, c, other), why);
 
-	if (own == inherited || c->reader || continues(m, row, other))
+	if (own == inherited || c->reader)
 		return inherited;
+	if (!column->is_in_continuation && (job_values(m, other) & ~job_values(m, row)))
+		return context.above == TRUTH_UNKNOWN ? inherited : context.above;
 	/* Any value in such a column drops a row: it is a payment date, or else an opt-out. */
 	const bool is_mark = own == TRUTH_TRUE && !column->has_match;
 
@@ -186,55 +207,41 @@ static enum truth test_empty(struct mapper *m, const struct filter_condition *c,
 
 /* ---- rows ---- */
 
-static enum filter_verdict drop(struct arena *a, const struct filter_condition *c, struct err *why)
-{
-	err_set(why, ST_INVALID, "does not meet the filter's %s", predicate_text(a, &c->test).p);
-	err_in(why, "%s", c->column.p);
-	err_set_code(why, "filtered");
-	return FILTER_DROP;
-}
-
-/* @other has, for each condition, the row whose value an empty cell may stand for, or NULL. */
+/* @row is NULL for an event. */
 static enum filter_verdict filter_row(struct mapper *m, const struct filter_survey *survey,
-				      const struct input_row *row,
-				      const struct input_row *const *other, struct err *why)
+				      const struct input_row *row, struct context *context,
+				      struct err *why)
 {
-	enum filter_verdict verdict = FILTER_KEEP;
+	enum truth worst = TRUTH_TRUE;
 
 	for (int i = 0; i < m->input->n_filter; i++) {
 		const struct filter_condition *c = &m->input->filter[i];
+		const struct cell cell = cell_at(m, c, row);
 		struct err problem;
 		enum truth truth;
 
-		if (other && other[i] && other[i] != row) {
-			truth = test_empty(m, c, &survey->column[i], row, other[i], &problem);
-		} else {
-			const struct cell cell = cell_at(m, c, row);
-
-			/* No other event can show that the name of the column is right. */
-			truth = row || cell.value
-					? test(m, c, row, cell, &problem)
-					: ERR_SET(&problem, TRUTH_UNKNOWN,
-						  "the event has no such member for input.filter");
-		}
-		if (truth == TRUTH_FALSE)
-			return drop(m->a, c, why);
-		if (truth == TRUTH_TRUE || verdict == FILTER_INVALID)
+		if (m->find_in_event && !cell.value) /* no other row can vouch for the name */
+			truth = ERR_SET(&problem, TRUTH_UNKNOWN,
+					"the event has no such member for input.filter");
+		else if (cell.operand.is_empty && context[i].has_other)
+			truth = test_empty(m, c, &survey->column[i], row, context[i], &problem);
+		else
+			truth = test(m, c, row, cell, &problem);
+		if (!cell.operand.is_empty)
+			context[i] = (struct context){.has_other = true, .other = row};
+		context[i].above = truth;
+		if (truth >= worst)
 			continue;
-		verdict = FILTER_INVALID;
+		worst = truth;
+		if (truth == TRUTH_FALSE)
+			err_set(&problem, ST_INVALID, "does not meet the filter's %s",
+				predicate_text(m->a, &c->test).p);
 		err_copy(why, ST_INVALID, &problem);
 		err_in(why, "%s", c->column.p);
 	}
-	return verdict;
-}
-
-/* Makes @row the `other` of each condition for which it has a value. */
-static void note_values(struct mapper *m, const struct input_row *row,
-			const struct input_row **other)
-{
-	for (int i = 0; m->n_row > 1 && i < m->input->n_filter; i++)
-		if (!cell_at(m, &m->input->filter[i], row).operand.is_empty)
-			other[i] = row;
+	return worst == TRUTH_TRUE    ? FILTER_KEEP
+	       : worst == TRUTH_FALSE ? FILTER_DROP
+				      : FILTER_INVALID;
 }
 
 enum filter_verdict filter_rows(struct arena *scratch, const struct input *input,
@@ -242,17 +249,19 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *input
 				int n_row, struct err *why)
 {
 	struct mapper m = {scratch, input, row, n_row, .reason = DEAD_NONE};
-	const struct input_row *other[FILTER_CONDITIONS_MAX] = {NULL};
+	struct context context[FILTER_CONDITIONS_MAX];
 	enum filter_verdict verdict = FILTER_DROP;
 
 	/* An empty cell looks to the nearest value above it, or else to the first one below. */
-	for (int i = n_row - 1; i >= 0; i--)
-		note_values(&m, &row[i], other);
+	for (int k = 0; k < input->n_filter; k++) {
+		context[k] = (struct context){.above = TRUTH_UNKNOWN};
+		for (int i = 1; i < n_row && !context[k].has_other; i++)
+			if (!cell_at(&m, &input->filter[k], &row[i]).operand.is_empty)
+				context[k] = (struct context){true, &row[i], TRUTH_UNKNOWN};
+	}
 	for (int i = 0; i < n_row && verdict != FILTER_INVALID; i++) {
 		struct err problem;
-
-		note_values(&m, &row[i], other);
-		const enum filter_verdict own = filter_row(&m, survey, &row[i], other, &problem);
+		const enum filter_verdict own = filter_row(&m, survey, &row[i], context, &problem);
 
 		row[i].is_dropped = own == FILTER_DROP;
 		verdict = own == FILTER_DROP ? verdict : own;
@@ -279,8 +288,9 @@ bool filter_finds_column(const struct filter_condition *c, const struct json *ob
 
 bool mapper_filter(struct mapper *m)
 {
+	struct context none[FILTER_CONDITIONS_MAX] = {0};
 	struct err why;
-	const enum filter_verdict verdict = filter_row(m, NULL, NULL, NULL, &why);
+	const enum filter_verdict verdict = filter_row(m, NULL, NULL, none, &why);
 
 	if (verdict == FILTER_DROP || (verdict == FILTER_INVALID && m->reason == DEAD_NONE))
 		err_copy(m->err, ST_INVALID, &why);

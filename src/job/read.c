@@ -14,6 +14,7 @@
 #include "base/time/timestamp.h"
 #include "job/content.h"
 #include "job/given.h"
+#include "job/input.h"
 
 #define EXACT_INTEGER_MAX ((INT64_C(1) << 53) - 1) /* exact in every JSON parser */
 

@@ -81,6 +81,16 @@ def assert_sent(sent, present, absent=()):
     assert [value for value in absent if value in sent] == [], sent
 
 
+@pytest.mark.parametrize("wrap", [list, lambda rows: {"tickets": rows}], ids=["bare", "envelope"])
+def test_the_items_of_a_json_array_are_rows(stack, tmp_path, wrap):
+    """R520"""
+    path = tmp_path / "tickets.json"
+    path.write_text(json.dumps(wrap([{"id": 1, "name": "Dana"}, {"id": 2, "name": "Ali"}])))
+    init(stack, path, id="id", columns="name")
+    done = stack.draftmill("try", "--dry-run", "--profile", "starter", str(path))
+    assert done.stdout.splitlines()[-1] == "2 valid jobs."
+
+
 def test_the_dialogue_and_the_options_write_the_same_profile(stack, profile):
     path, task = EXPORTS / "invoice-lines.csv", "Remind the customer of the overdue invoice."
     status, screen = converse(stack, path, "", task, "1", "", "1 2 4-7", "", "1 7", "en-US", "USD")

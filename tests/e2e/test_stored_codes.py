@@ -22,9 +22,13 @@ fields: [verdict]
 variables:
   reporter: {type: name}
   team: {type: string}
+  cents: {type: money, currency: USD, minor_units: true, default: 0}
+  count: {type: string, default: 0}
 stakes_rules:
   - {field: verdict, none_of: [real], stakes: high}
   - {variable: team, one_of: [legal], stakes: high}
+  - {variable: cents, at_least: 1000, stakes: high}
+  - {variable: count, at_least: 5, stakes: high}
 """
 CAUSES = {  # id: verdict, variables, members, the stored cause, the page's sentence, its arguments
     "own": (
@@ -50,6 +54,22 @@ CAUSES = {  # id: verdict, variables, members, the stored cause, the page's sent
         {"code": "rule", "rule_no": 0, "name": "verdict"},
         "The rule {rule} applies unless {name} is {values}.",
         {"rule": "stakes_rules[0]", "name": "verdict", "values": "「real」"},
+    ),
+    "amount": (
+        "real",
+        {"cents": 100000},
+        {},
+        {"code": "rule", "rule_no": 2, "name": "cents"},
+        "The rule {rule} applies if {name} is at least {least}.",
+        {"rule": "stakes_rules[2]", "name": "cents", "least": "1000"},
+    ),
+    "no-number": (
+        "real",
+        {"cents": 99999, "count": "many"},
+        {},
+        {"code": "not_a_number", "rule_no": 3, "name": "count"},
+        "The rule {rule} applies because {name} cannot be read as a number.",
+        {"rule": "stakes_rules[3]", "name": "count"},
     ),
     "domain": (
         "real",

@@ -17,8 +17,8 @@
 static struct arena *a;
 static const struct profile *profile;
 static enum row_format format;
-/* Of the last input: jobfile_is_whole(), and for each result "JOB", or its identities and its error.
- * "+N" says that it stands for N rows, and "-N" that the filter dropped N of them. */
+/* Of the last input: jobfile_is_whole(), and for each result "JOB", or its identities and its
+ * error. "+N" says that it stands for N rows, and "-N" that the filter dropped N of them. */
 static bool is_whole;
 static const char *accounts;
 
@@ -146,7 +146,7 @@ static void the_content_gives_the_format(void **state)
 	ASSERT_READ(BOM "\n{}\n{\n", "2|{}\n3|{\n");
 	ASSERT_READ("{\n \"id\": 1\n}\n", "1|{\n 'id': 1\n}\n");
 	ASSERT_READ("[a],b\n1,2\n", "2|{'variables':{'[a]':'1','b':'2'}}\n");
-	ASSERT_READ("[\n {\"id\": 1}\n]", "0!refused\n");
+	ASSERT_READ("[\n {\"id\": 1}\n]", "1|{'id': 1}\n");
 	ASSERT_READ("PK\3\4", "0!refused\n");
 }
 
@@ -524,6 +524,96 @@ static void a_huge_group_is_rejected(void **state)
 	assert_string_equal(read_files(&text, 1), "2!too_large\n");
 }
 
+/* ---- JSON arrays ---- */
+
+#define TWO_ROWS "1|{'id':'1','variables':{}}\n2|{'id':'2','variables':{}}\n"
+
+/* Reads @json, which has ' for ", from a file and from a pipe. */
+static void assert_array(const char *json, const char *want)
+{
+	const char *text = with_double_quotes(a, json);
+	int end[2];
+
+	format = FORMAT_DETECTED;
+	assert_json(json, want);
+	assert_int_equal(pipe(end), 0);
+	assert_int_equal(write(end[1], text, strlen(text)), strlen(text));
+	close(end[1]);
+	format = FORMAT_JSON_LINES;
+	assert_string_equal(read_paths((const char *[]){arena_printf(a, "/dev/fd/%d", end[0]).p}, 1,
+				       str_c(NULL)),
+			    want);
+	close(end[0]);
+}
+
+static void the_items_of_an_array_are_rows(void **state)
+{
+	use("input: {id: No}");
+	assert_array("[{'No':1},{'No':2}]", TWO_ROWS);
+	assert_true(is_whole);
+	assert_array(BOM
+		     "\r\n [\r\n {'No': 1, 'x': '],\\'}\\\\'} ,\n {'x': [[], {}], 'No': 2}\n]\n",
+		     TWO_ROWS);
+	assert_array("[{'No':1},{'No':2},null,{'No':3,'No':4}]",
+		     TWO_ROWS "3|null\n4|{'No':3,'No':4}\n");
+	assert_array(" [ ]", "");
+	assert_true(is_whole);
+
+	const struct str large = long_line("[{\"x\":\"", 'x', "\"},{\"No\":2}]");
+
+	assert_string_equal(read_files(&large, 1), "1!too_large\n2|{'id':'2','variables':{}}\n");
+}
+
+static void an_envelope_around_the_array_is_removed(void **state)
+{
+	use("input: {id: No}");
+	assert_array("{'tickets':[{'No':1},{'No':2}]}", TWO_ROWS);
+	assert_array(
+		"{\n'errors':[],'data':{'tags':['a'],'all':[{'No':1},{'No':2}]},\n'count':2}\n",
+		TWO_ROWS);
+	assert_array("{'tickets':[],'next':null}", "");
+	assert_true(is_whole);
+	assert_array("{'tickets':[{'No':1}],'users':[{'No':2}]}", "0!refused\n");
+	assert_array("{'errors':[{'message':'Not allowed'}]}", "1!missing_field\n");
+	assert_false(is_whole);
+	/* These are rows that have a list. */
+	assert_array("{'notes':[{'No':7}],'No':1}", "1|{'id':'1','variables':{}}\n");
+	assert_array("{'notes':[{'No':7}]}\n{'No':2}\n",
+		     "1!missing_field\n2|{'id':'2','variables':{}}\n");
+	profile = NULL;
+	assert_array("{'notes':[{'No':7}]}", "1|{'notes':[{'No':7}]}\n");
+}
+
+static void a_damaged_array_has_no_rows(void **state)
+{
+	static const char *const damaged[] = {"[",
+					      "[{'No':1}",
+					      "[{'No':1},",
+					      "[{'No':1},{'No':'2]",
+					      "[{'No':1},]",
+					      "[{'No':1} {'No':2}]",
+					      "[{'No':1},{'No':}]",
+					      "[{'No':1},{'No':2]}]",
+					      "[{'No':1}]]",
+					      "[{'No':1}]\n[{'No':2}]",
+					      "{'tickets':[{'No':1}]",
+					      "{'tickets':[{'No':1}],'count':}"};
+
+	use("input: {id: No}");
+	for (size_t i = 0; i < sizeof(damaged) / sizeof(*damaged); i++) {
+		assert_array(damaged[i], "0!refused\n");
+		assert_false(is_whole);
+	}
+}
+
+static void an_array_is_filtered_like_any_export(void **state)
+{
+	use("input: {id: No, filter: [{column: x, empty: true}]}");
+	assert_array("[{'No':1},{'No':2},{'No':3,'x':1}]", TWO_ROWS "3!filtered\n");
+	assert_array("[{'No':1},{'No':2}]", "0!refused\n");
+	assert_array("[]", "");
+}
+
 /* ---- the filter ---- */
 
 /* Returns a letter for each of the @cells, which '|' separates: kept, filtered or invalid. */
@@ -569,6 +659,10 @@ static void a_filter_compares_numbers_exactly(void **state)
 	ASSERT_KEPT("at_least: 0.01", "0.01|0.009|0.00|-5.00|(5.00)|5.00-|$ -|42", "kffffffk");
 	ASSERT_KEPT("at_least: 1234.5",
 		    "$1,234.50|1.234,56 €|1.234,49 €|USD 1,235|£1,234|¥1,235|1 235 zł", "kkfkfkk");
+	ASSERT_KEPT(
+		"at_most: 5",
+		"US$5|C$5|CA$5|A$5|AU$5|NZ$5|HK$5|MX$5|R$ 5|￥5|5円|5元|₩5|₹5|Rs 5|Rs.5|Fr. 5|5 kr|5 kr.|5 Kč|₺5|₪5",
+		"kkkkkkkkkkkkkkkkkkkkkk");
 	ASSERT_KEPT("at_most: 9007199254740992", "9007199254740992|9007199254740993", "kf");
 	ASSERT_KEPT("at_least: -1, at_most: 20", "-1.01|-1|20%|20.5%", "fkkf");
 	ASSERT_KEPT("at_least: 1", "1,234|1.234|5k|5.00 CR|2026-01-05|many||#REF!", "iiiiiiii");
@@ -630,6 +724,18 @@ static void a_wrong_condition_is_an_error_of_the_profile(void **state)
 	}
 }
 
+static void a_stakes_rule_compares_only_numbers_with_bounds(void **state)
+{
+	const char *error =
+		profile_from_yaml(a,
+				  "variables: {due: {type: date}}, "
+				  "stakes_rules: [{variable: due, at_least: 1, stakes: high}]",
+				  &profile);
+
+	assert_string_not_equal(error, "");
+	golden_add("date", error);
+}
+
 static void use_groups(const char *condition, const char *variable, const char *member)
 {
 	use(arena_printf(
@@ -684,6 +790,14 @@ static void an_opt_out_is_told_from_a_payment_date(void **state)
 	ASSERT_READ(MARKED, "2!out_of_range\n");
 	ASSERT_READ(MARKED "8,June,Tea,May 2\n8,June,Pans,May 2\n", "2!out_of_range\n5!filtered\n");
 	ASSERT_READ(MARKED "8,June,Pans,\n8,June,Tea,May 2\n", "2|" TEA_AND_CUPS "5|" PANS);
+	/* The invoices of a customer who is named once, and the items of a canceled order. */
+	ASSERT_READ("No,Due,Item,X\n7,May,Rice,May 1\n,,Tea,\n,,Pans,May 2\n,,Cups,\n",
+		    "2|" TEA_AND_CUPS);
+	ASSERT_READ("No,Due,Item,X\n7,May,Tea,\n7,,Cups,\n7,May,Rice,May 2\n7,,Pans,\n",
+		    "2|" TEA_AND_CUPS);
+	ASSERT_READ(
+		"No,Due,Item,X\n7,May,Rice,May 1\n7,,Pans,\n7,May,Tea,\n7,,Cups,\n7,May,Salt,May 2\n",
+		"2|" TEA_AND_CUPS);
 	use_groups("empty: true", "X: {type: string, optional: true},", "");
 	ASSERT_READ(MARKED "8,June,Pans,\n8,June,Tea,May 2\n", "2!filtered\n5!filtered\n");
 	use_groups("empty: true", "", "X: {type: string, optional: true}");
@@ -789,11 +903,16 @@ int main(void)
 		T(overlapping_files_do_not_add_up),
 		T(a_currency_belongs_to_the_job_unless_it_differs_by_item),
 		T(a_huge_group_is_rejected),
+		T(the_items_of_an_array_are_rows),
+		T(an_envelope_around_the_array_is_removed),
+		T(a_damaged_array_has_no_rows),
+		T(an_array_is_filtered_like_any_export),
 		T(a_filter_compares_texts),
 		T(a_filter_compares_numbers_exactly),
 		T(a_row_that_is_dropped_is_not_invalid),
 		T(a_column_that_the_filter_misses_rejects_the_file),
 		T(a_wrong_condition_is_an_error_of_the_profile),
+		T(a_stakes_rule_compares_only_numbers_with_bounds),
 		T(the_filter_drops_single_rows_of_a_group),
 		T(a_status_on_the_first_row_applies_to_the_rows_below),
 		T(an_opt_out_is_told_from_a_payment_date),

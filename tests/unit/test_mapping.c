@@ -87,6 +87,26 @@ static void a_mapping_may_leave_its_members_to_the_profile(void **state)
 	assert_has(map(ROW), "'variables':{'name':'x'}}");
 }
 
+static void the_filter_of_the_profile_applies_to_events(void **state)
+{
+	assert_string_equal(
+		profile_from_yaml(a,
+				  "input: {id: id, filter: [{column: owed, at_least: 1}, "
+				  "{column: status, none_of: [paid]}]}",
+				  &input.profile),
+		"");
+	mapping.n_id = mapping.n_variable = 0;
+	assert_string_equal(
+		map("{'op':'u','after':{'id':7,'owed':1.234,'status':null}}"),
+		with_double_quotes(a, "{'id':'7','source':'s','profile':'p','variables':{}}"));
+	assert_string_equal(map("{'op':'u','after':{'id':7,'owed':5,'status':'Paid'}}"), "skip");
+	assert_string_equal(map("{'owed':'secret','status':'paid'}"), "skip");
+	assert_string_equal(map("{'id':7,'owed':5,'state':'paid'}"), "out_of_range");
+	assert_string_equal(map("{'id':7,'owed':'secret','status':'open'}"), "out_of_range");
+	assert_has(result.message.p, "'id':'7'");
+	assert_false(strstr(result.message.p, "secret") || strstr(err.text, "secret"));
+}
+
 static void only_mapped_members_reach_the_job(void **state)
 {
 	mapping.language = STR_OF("/a~1b/0");
@@ -282,6 +302,7 @@ static void decoding_cannot_exceed_the_size_of_a_message(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(the_filter_of_the_profile_applies_to_events),
 		TEST(only_mapped_members_reach_the_job),
 		TEST(a_mapping_may_leave_its_members_to_the_profile),
 		TEST(an_invalid_event_keeps_what_erasure_needs),

@@ -162,6 +162,31 @@ static void none_of_matches_every_other_value_and_a_missing_one(void **state)
 	assert_by(rules, NULL, HOLDS);
 }
 
+static void bounds_are_exact_and_fail_closed(void **state)
+{
+	static const char large[] = "[" RULE("\"at_least\":\"1000\"") "]",
+			  band[] = "[" RULE("\"at_least\":\"-5\",\"at_most\":\"0\"") "]";
+	static const char *const unreadable[] = {"1,000", "lots", "1k", "", NULL};
+
+	assert_by(large, "$1,000.00", HOLDS);
+	assert_by(large, "999,99 €", HOLDS_NOT);
+	assert_by(band, "(5.00)", HOLDS);
+	assert_by(band, "-5.01", HOLDS_NOT);
+	assert_by(band, "0.001", HOLDS_NOT);
+	for (size_t i = 0; i < sizeof(unreadable) / sizeof(*unreadable); i++)
+		assert_by(large, unreadable[i], IN_DOUBT);
+}
+
+static void a_rule_can_test_for_a_missing_value(void **state)
+{
+	static const char *const values[] = {NULL, " ", "x"};
+
+	for (int i = 0; i < 3; i++) {
+		assert_by("[" RULE("\"empty\":true") "]", values[i], i < 2 ? HOLDS : HOLDS_NOT);
+		assert_by("[" RULE("\"empty\":false") "]", values[i], i < 2 ? HOLDS_NOT : HOLDS);
+	}
+}
+
 static void a_field_raises_the_stakes_of_its_draft(void **state)
 {
 	static const char rules[] =
@@ -248,6 +273,8 @@ int main(void)
 		T(texts_are_compared_as_people_read_them),
 		T(a_long_value_is_not_judged),
 		T(no_rule_holds_for_an_absent_variable),
+		T(bounds_are_exact_and_fail_closed),
+		T(a_rule_can_test_for_a_missing_value),
 		T(none_of_matches_every_other_value_and_a_missing_one),
 		T(a_field_raises_the_stakes_of_its_draft),
 		T(the_highest_stakes_hold_and_their_first_rule_is_named),

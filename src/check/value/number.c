@@ -446,20 +446,25 @@ static bool is_unit_of(const struct parse *p, struct str unit, struct str curren
 
 struct str currency_of_sign(const struct parse *p)
 {
-	static const char *const common[] = {"USD", "EUR", "GBP", "JPY", "CAD", "AUD", "NZD",
-					     "CHF", "INR", "BRL", "MXN", "CNY", "KRW", "SEK",
-					     "DKK", "PLN", "CZK", "TRY", "ILS", NULL};
+	/* A sign of several currencies stands for one that writes its amounts in the same way. */
+	static const char *const signs[][2] = {
+		{"$", "USD"},	{"US$", "USD"}, {"C$", "CAD"},	{"CA$", "CAD"}, {"A$", "AUD"},
+		{"AU$", "AUD"}, {"NZ$", "NZD"}, {"HK$", "HKD"}, {"MX$", "MXN"}, {"R$", "BRL"},
+		{"€", "EUR"},	{"£", "GBP"},	{"¥", "JPY"},	{"￥", "JPY"},	{"円", "JPY"},
+		{"元", "CNY"},	{"₩", "KRW"},	{"₹", "INR"},	{"Rs", "INR"},	{"Rs.", "INR"},
+		{"Fr.", "CHF"}, {"kr", "SEK"},	{"kr.", "DKK"}, {"zł", "PLN"},	{"Kč", "CZK"},
+		{"₺", "TRY"},	{"₪", "ILS"},
+	};
 	struct currency named;
 	struct cell cell;
 
-	if ((!split_cell(p->text, &cell) && !split_zero(p->text, &cell)) || !has_unit(&cell))
+	if (!split_cell(p->text, &cell) && !split_zero(p->text, &cell))
 		return str_c(NULL);
 	if (currency_find(cell.head, &named) || currency_find(cell.tail, &named))
 		return named.code;
-	for (const char *const *code = common; *code; code++)
-		if (is_unit_of(p, cell.head, str_c(*code)) &&
-		    is_unit_of(p, cell.tail, str_c(*code)))
-			return str_c(*code);
+	for (size_t i = 0; i < ARRAY_LEN(signs); i++)
+		if (str_is(cell.head, signs[i][0]) || str_is(cell.tail, signs[i][0]))
+			return str_c(signs[i][1]);
 	return str_c(NULL);
 }
 

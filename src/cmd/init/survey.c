@@ -187,7 +187,7 @@ static void read_value(struct pass *pass, struct list *list, struct str path,
 static void begin_pass(struct pass *pass)
 {
 	pass->options.encoding = pass->init->encoding.p;
-	pass->options.unwraps_text = true;
+	pass->options.is_export = true;
 	pass->file = rowfile_open(pass->init->path, &pass->options);
 }
 

@@ -129,6 +129,8 @@ static enum dead_reason read_job(struct reader *r, struct job_line *line, struct
 						r->line->text, line, err);
 
 	notices_add_ignored(r->submit, &line->job);
+	if (reason == DEAD_NONE)
+		reason = jobfile_check_filter(r->line, line->profile, err);
 	if (reason == DEAD_NONE && settings_reserve(config->settings, &line->job, err))
 		reason = DEAD_out_of_range;
 	if (reason == DEAD_NONE)

@@ -47,7 +47,8 @@ struct trial {
 	/* The input. */
 	struct trial_job *job; /* the valid ones; a dry run only counts them */
 	int64_t n_job, n_invalid, n_skipped;
-	int64_t n_untried; /* the rest of the file; 0 if that is unknown */
+	int64_t n_filtered; /* rows */
+	int64_t n_untried;  /* the rest of the file; 0 if that is unknown */
 	bool has_named_ignored;
 	struct terminal first_prompt; /* of a dry run */
 

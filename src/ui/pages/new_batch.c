@@ -286,6 +286,8 @@ static void write_sample(struct arena *a, const struct profile *profile, const s
 	for (const struct binding *b = input.binding; b < input.binding + input.n_binding; b++)
 		put_column(sample, b->from,
 			   json_get(b->kind == BINDING_MEMBER ? job : variables, b->name.p));
+	for (int i = 0; i < input.n_filter; i++)
+		put_column(sample, input.filter[i].column, NULL);
 }
 
 static void download_sample(struct ui_request *req)

@@ -1,0 +1,31 @@
+/*
+ * input/array.h - finds the rows of an export that is one JSON array of objects, for rowfile.c.
+ *
+ * The array is the whole file, or else the only list of objects in an envelope, as in
+ * {"tickets": [...], "count": 2}. An object is no envelope if it has a key that a row or a job
+ * message would have. Only one item is in memory at a time.
+ */
+#ifndef INPUT_ARRAY_H
+#define INPUT_ARRAY_H
+
+#include "base/core/buf.h"
+#include "input/rowfile.h"
+
+#include <stdio.h>
+#include <sys/types.h>
+
+/* Whether a file that begins with the line @head may be such an export. */
+bool array_may_begin(const struct buf *head, const struct rowfile_options *);
+
+/* Reads a seekable file from its current position, and sets *start to the offset after the array's
+ * bracket, or to -1 if the file is something else. The caller checks ferror().
+ *
+ * ST_INVALID: the array is truncated or malformed, or an envelope has several. */
+enum status array_find(FILE *, const struct rowfile_options *, off_t *start,
+		       struct err *err) MUST_CHECK;
+
+/* Copies the next item to @out, which may become full. ROW_READ, ROW_END, or ROW_REFUSED if the
+ * file is malformed here. */
+enum row_result array_next(FILE *, bool is_first, struct buf *out);
+
+#endif
