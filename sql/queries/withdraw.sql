@@ -20,17 +20,18 @@ select coalesce(json_agg(x), '[]') from (
 	select job_no::text, key, source, id, revision, batch, state from (
 		select *, bool_or(is_live) over revisions as has_live,
 			max(revision) over revisions as latest,
-			max(revision) filter (where key is not null) over revisions as latest_expected
+			max(revision) filter (where key is not null) over revisions as submitted
 		from (select *, null::uuid as key from (
 				:select_revisions
-				and (j.job_no = (select draftmill.last_round($1::bigint)) or j.id = $2)
-				) stored
+				and (j.job_no = (select draftmill.last_round($1::bigint))
+					or j.id = $2)) stored
 			union
-			select null, source, id, revision, nullif(batch, ''), 'submitted', false, key
+			select null, source, id, revision, nullif(batch, ''), 'submitted', false,
+				key
 			from draftmill.v_expected_job where id = $2) r
 		where $3::text is null or source = $3
 		window revisions as (partition by source, id)) ranked
-	where case when latest_expected = latest then revision = latest
+	where case when submitted = latest then revision = latest
 		else is_live or (revision = latest and not has_live) end
 	order by ranked.job_no limit 100) x;
 

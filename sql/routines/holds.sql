@@ -186,7 +186,7 @@ end $$;
 create or replace function cancel_jobs(jobs cancellation[]) returns void
 language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
 declare
-	numbers constant bigint[] := array(select job_no from unnest(jobs) where job_no is not null);
+	numbers constant bigint[] := array(select job_no from unnest(jobs));
 begin
 	insert into cancellation (job_no, key, batch, reason, actor, note)
 	select job_no, key, batch, reason, coalesce(actor, session_user), nullif(note, '')
@@ -203,7 +203,7 @@ end $$;
 --   held               The output is withdrawn, and will never be released.
 --   released           The output is withdrawn, but may have been sent. An event tells consumers.
 --   canceled           The job had no output to release, and will never get one.
---   already_withdrawn  Nothing, because a person has withdrawn it, or it was released and withdrawn.
+--   already_withdrawn  Nothing, because it was taken back before.
 --   no_output          Nothing, because it was erased or replaced, or is an evaluation job.
 create or replace function withdraw(job_no bigint, actor text default null, note text default null)
 returns text language plpgsql security definer set search_path = draftmill, pg_temp as $$

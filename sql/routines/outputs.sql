@@ -48,7 +48,7 @@ begin
 	end if;
 end $$;
 
--- Locks the jobs that a worker's commit ends, so that none is canceled or replaced until it is done.
+-- Locks the jobs that a worker's commit ends, so that none is canceled or replaced meanwhile.
 -- Returns those that cannot end as the worker has planned:
 --   is_locked  Another transaction has locked the job. Try again later.
 --   otherwise  The job is among those that have @passed, and would be released although it has a

@@ -31,8 +31,8 @@ begin
 		select k.* from unnest(identities) as identity, lateral (
 			select * from job_key where key = identity
 			union all
-			select * from job_key where first_key = identity and (revision > 0 or round > 0)
-			offset 0) k),
+			select * from job_key
+			where first_key = identity and (revision > 0 or round > 0) offset 0) k),
 	stored as (
 		select distinct on (first_key, revision) first_key, revision, job_no,
 			first_value(key) over rounds as key, first_value(sha) over rounds as sha
@@ -45,8 +45,8 @@ begin
 		where not exists (select from job_key k where k.key = e.key offset 0)
 		order by key, submission_no desc),
 	known as (
-		select first_key, revision, key, sha::bytea, job_no, j.batch, j.profile, j.not_after,
-			null as arrival, j.profile is null as is_dropped
+		select first_key, revision, key, sha::bytea, job_no, j.batch, j.profile,
+			j.not_after, null as arrival, j.profile is null as is_dropped
 		from stored s left join lateral (select batch, profile, not_after from job
 			where job_no = s.job_no offset 0) j on true
 		union all
@@ -103,8 +103,8 @@ begin
 	union all
 	select id from expected_job where source = of_source
 		and (of_batch is null or batch = of_batch)
-		and (of_profile is null
-			or profile_sha in (select profile_sha from profile where name = of_profile));
+		and (of_profile is null or profile_sha in (
+			select profile_sha from profile where name = of_profile));
 end $$;
 
 -- ---- the rule ----
@@ -151,71 +151,72 @@ begin
 	-- An expired job counts as canceled once its row has a later deadline.
 	matched as (
 		select distinct on (n) n, r.kind, r.batch, r.is_held, r.has_budget, r.profile,
-			r.revision, r.sha <> k.sha as is_changed,
-			k.revision as job_revision, k.job_no, k.batch as job_batch,
+			r.revision, k.revision as job_revision, k.job_no, k.batch as job_batch,
 			k.profile as job_profile, k.settled_at, k.arrival, s.job_state,
+			r.sha = k.sha as is_same,
+			-- A message that repeats an older revision is no correction.
+			bool_or((k.revision, k.sha) = (r.revision, r.sha)) over id as is_repeated,
 			max(k.revision) over id as newest,
-			bool_or(k.state = 'erased') over id as is_erased,
-			bool_or((k.revision, k.sha) = (r.revision, r.sha)) over id as names_its_job
+			bool_or(k.state = 'erased') over id as is_erased
 		from r left join known k using (first_key), lateral (
 			select case when k.state <> 'expired' or not has_time then k.state end
 			) s (job_state)
 		window id as (partition by n)
 		order by n, job_state is null, k.revision desc),
 	judged as (
-		select m.*, own.state = 'canceled' as is_canceled,
-			m.is_held or own.is_held as goes_on_hold,
-			other.is_held as job_is_held,
-			m.revision > newest as is_new_revision,
-			job_state = 'pending' and m.profile <> job_profile as is_foreign,
-			job_state = 'pending' and job_batch is distinct from m.batch
-				and other.budget is not null and own.budget is null and not has_budget
-				as would_leave_budget,
-			-- Repeating the command must not write what was settled in the meantime.
+		select m.*, is_changed, own.state = 'canceled' as is_batch_canceled,
+			(m.is_held or own.is_held) is true as goes_on_hold,
+			other.is_held is true as job_is_held,
+			job_state = 'pending' and is_elsewhere and other.budget is not null
+				and own.budget is null and not has_budget as would_leave_budget,
 			job_state not in ('pending', 'expired') and not is_erased and case
-				when job_batch is not distinct from m.batch and job_profile is not null
-					then is_changed and job_state in ('rejected', 'withdrawn')
-				else own.again_at is null or settled_at < own.again_at
-					or job_profile is null end as may_again
+				-- A repeated command skips what was settled in the meantime.
+				when is_elsewhere then (settled_at < own.again_at) is not false
+				else is_changed and job_state in ('rejected', 'withdrawn')
+				end as may_again
 		from matched m left join batches own on own.name = m.batch
-		left join batches other on other.name = job_batch),
+		left join batches other on other.name = job_batch,
+		lateral (select job_batch is distinct from m.batch,
+			(job_state is not null and not is_same and is_repeated is not true) is true
+			) facts (is_elsewhere, is_changed)),
 	ruled as (
 		select j.*, case
-				when is_new_revision then
-					case when job_state = 'pending' then 'replace' else 'write' end
-				when is_foreign then case kind when 'valid' then 'skip' else 'none' end
-				else row_action(kind, is_changed and names_its_job is not true,
-					job_state, again and may_again) end as rule,
+			when revision > newest then
+				case job_state when 'pending' then 'replace' else 'write' end
+			when job_state = 'pending' and profile <> job_profile then
+				case kind when 'valid' then 'skip' else 'none' end
+			else row_action(kind, is_changed, job_state, again and may_again)
+			end as rule,
 			case when job_state = 'pending' and (job_is_held or would_leave_budget)
 				then job_batch else batch end as home
 		from judged j),
+	-- The message of a job that is not stored may have to be sent again.
 	planned as (
 		select p.*, case
-			when rule = 'keep' and not is_changed and arrival = 'unread' then 'repeat'
-			when rule = 'keep' and not is_changed and arrival is not null then
-				case when home is not distinct from job_batch
-					then 'resend' else 'write' end
-			when rule = 'replace' and arrival = 'dead_letter' and is_new_revision is not true
+			when arrival is null or revision > newest then rule
+			when rule = 'keep' and is_same then case
+				when arrival = 'unread' then 'repeat'
+				when home is distinct from job_batch then 'write' else 'resend' end
+			when rule = 'replace' and arrival = 'dead_letter'
 				and home is not distinct from job_batch then 'resend'
 			else rule end as action
 		from ruled p)
 	select n, case
 			when action not in ('write', 'replace', 'resend') then action
-			when is_canceled and home = batch then 'batch_canceled'
-			when would_leave_budget and goes_on_hold and job_is_held is not true
+			when is_batch_canceled and home = batch then 'batch_canceled'
+			when would_leave_budget and goes_on_hold and not job_is_held
 				then 'escapes_budget'
 			else action end,
 		case when action in ('resend', 'repeat') then job_revision
 			else greatest(revision, newest + 1, 0) end,
 		case when action = 'repeat' then job_batch else home end,
 		case when action = 'repeat' or home is distinct from batch
-			then job_is_held else goes_on_hold end is true,
-		job_state, (job_state is not null and is_changed and names_its_job is not true) is true,
-		case when job_state is not null then job_no end,
-		case when job_state is not null then job_batch end,
-		case when job_state is not null then job_profile end,
-		(action = 'skip' and may_again) is true
-	from planned order by n;
+			then job_is_held else goes_on_hold end,
+		job_state, is_changed, j.*, (action = 'skip' and may_again) is true
+	from planned left join lateral (
+		select job_no, job_batch, job_profile where job_state is not null
+		) j (number, batch_name, profile_name) on true
+	order by n;
 end $$;
 
 -- ---- acting on it ----
@@ -243,9 +244,9 @@ begin
 			where key = identity or (first_key = identity and revision > 0)
 			union all
 			select null, job_no, batch from (
-					select job_no from job_key where key = identity
-					union all select job_no from job_key
-					where first_key = identity and (revision > 0 or round > 0)) k,
+				select job_no from job_key where key = identity
+				union all select job_no from job_key
+				where first_key = identity and (revision > 0 or round > 0)) k,
 				lateral (select batch from job where job_no = k.job_no offset 0) j
 			where (select true from release r where r.job_no = k.job_no) is null
 			offset 0) held (key, job_no, name)
@@ -275,8 +276,8 @@ begin
 end $$;
 
 -- Like plan_rows(), but the plan holds until commit, and its cancellations are made. The caller
--- must pass each `write`, `replace` and `resend` to expect_jobs() in the same transaction. Unless it
--- @may_wait, a row whose job or batch is locked gets the action `later`.
+-- must pass each `write`, `replace` and `resend` to expect_jobs() in the same transaction. Unless
+-- it @may_wait, a row whose job or batch is locked gets the action `later`.
 create or replace function apply_rows(rows input_row[], again boolean, person text,
 	may_wait boolean) returns setof row_plan
 language plpgsql security definer set search_path = draftmill, pg_temp set jit = off as $$
@@ -296,7 +297,7 @@ begin
 			null)::cancellation))
 		from unnest(plans) p join unnest(rows) with ordinality r on r.ordinality = p.n
 		left join lateral (select key from expected_job where p.job_no is null
-				and (key = r.first_key or (first_key = r.first_key and revision > 0))
+			and (key = r.first_key or (first_key = r.first_key and revision > 0))
 			order by revision desc limit 1) e on true
 		where p.action = 'cancel' having count(*) > 0;
 	return query select * from unnest(plans);
@@ -326,10 +327,12 @@ begin
 	return query with found as materialized (
 		select r.n, e.*, e.sha = r.sha as is_same, e.profile_sha = any(other_versions)
 			and (not is_once_per_batch or e.batch = r.batch) as is_of_other_campaign
-		from unnest(ids, shas, sources, batches) with ordinality as r (id, sha, source, batch, n),
+		from unnest(ids, shas, sources, batches)
+			with ordinality as r (id, sha, source, batch, n),
 		lateral (
 			select k.first_key, k.sha::bytea, j.source, j.batch, j.profile_sha
-			from job j, lateral (select * from job_key where job_no = j.job_no offset 0) k
+			from job j, lateral (
+				select * from job_key where job_no = j.job_no offset 0) k
 			where j.id = r.id and j.round = 0 and j.baseline_no is null
 			union all
 			select x.first_key, x.sha, x.source, nullif(x.batch, ''), x.profile_sha
@@ -352,7 +355,8 @@ create or replace function store_invalid_rows(name text, added invalid_row[], co
 language sql security definer set search_path = draftmill, pg_temp as $$
 	select lock_batch(name);
 	delete from invalid_row where batch = name and (files is null
-		or first_key in (select unnest(corrected)) or first_key is null and file = any(files));
+		or first_key in (select unnest(corrected))
+		or first_key is null and file = any(files));
 	insert into invalid_row (batch, file, row_no, reason, code, column_name, first_key)
 	select name, file, row_no, reason, code, column_name, first_key from unnest(added);
 $$;
@@ -363,7 +367,8 @@ language sql immutable as $$
 	select format('%s, row %s: ', r.file, r.row_no) || case
 		when r.code = 'same_id' then 'an earlier row has the same id'
 		when r.code = 'no_value' then coalesce(r.column_name, 'a cell') || ' has no value'
-		when r.code = 'rows_disagree' then 'the rows with its id disagree on ' || r.column_name
+		when r.code = 'rows_disagree'
+			then 'the rows of its id disagree on ' || r.column_name
 		when r.column_name is not null then r.column_name || ' is not valid'
 		else replace(coalesce(r.code, r.reason), '_', ' ') end
 $$;

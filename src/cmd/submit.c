@@ -400,8 +400,8 @@ const struct command submit_command = {
 	.operands = "expected CSV or JSON lines files, or - for standard input",
 	.reports_codes = true,
 	.run = run,
-	.notes =
-		"When FILE is -, read standard input. Submitting is idempotent. Until an output is\n"
-		"released, a changed row replaces it, and a row that is filtered out or invalid\n"
-		"cancels it. After that, the row is skipped unless you add --again.\n\n" INPUT_NOTES,
+	.notes = "When FILE is -, read standard input. Submitting is idempotent. Until an output\n"
+		 "is released, a changed row replaces it, and a row that is filtered out or\n"
+		 "invalid cancels it. After that, the row is skipped unless you add --again.\n"
+		 "\n" INPUT_NOTES,
 };

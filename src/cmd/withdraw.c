@@ -1,5 +1,5 @@
 /*
- * cmd/withdraw.c - `draftmill withdraw` takes back a job in any state, and its output if it has one.
+ * cmd/withdraw.c - `draftmill withdraw` takes back a job in any state, with its output.
  *
  * It exits with 0 only if that job is withdrawn in the audit trail.
  */

@@ -228,7 +228,7 @@ def test_a_cancel_is_final_and_its_rows_are_written_as_the_next_revision(stack):
     operator(stack, "batch", "cancel", "wrong")
     operator(stack, "batch", "resume", "wrong", status=65)
     operator(stack, "rerun", "--batch", "wrong", status=65)
-    assert submit(stack, "wrong", [job("c-late")], status=65)["sent"] == 0
+    assert submit(stack, "wrong", [job("c-late")], status=65)["error"]["code"] == "batch_canceled"
     assert stack.sql("SELECT draftmill.pause_batch('wrong', 'budget')") == [(False,)]
 
 

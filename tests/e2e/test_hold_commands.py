@@ -205,8 +205,8 @@ def test_a_hold_that_cannot_be_kept_sends_nothing(stack):
     operator(stack, "batch", "release", "b-out")
     golden(refusal(submit(stack, "b-out", [job("b-2")], "--hold", status=65)))
     golden(refusal(submit(stack, "b-out", [job("b-2", hold=True)], status=65)))
-    submit(stack, "b-out", [job("b-5", profile="held-letter")], "--wait")
-    assert states(stack, "b-out") == {"b-4": "released", "b-5": "released"}
+    golden(refusal(submit(stack, "b-out", [job("b-5", profile="held-letter")], status=65)))
+    assert states(stack, "b-out") == {"b-4": "released"}
     assert not [
         record for record in stack.consume("draftmill.jobs") if record.key in (b"b-2", b"b-3")
     ]

@@ -66,13 +66,9 @@ def only(counts, *keys):
 
 
 def said(done):
-    """The output without what depends on other tests: costs and job numbers."""
+    """The output without the costs, which depend on other tests."""
     lines = (without_progress(done.stderr) + done.stdout).splitlines()
-    kept = [line for line in lines if not line.startswith(("cost:", "warning:"))]
-    return "\n".join(
-        " ".join("N" if word.isdigit() and len(word) > 12 else word for word in line.split(" "))
-        for line in kept
-    )
+    return "\n".join(line for line in lines if not line.startswith(("cost:", "warning:")))
 
 
 def decide(stack, id, verdict, **more):

@@ -63,9 +63,14 @@ void chunk_end(struct chunk *chunk)
 		accidents_add(s, chunk);
 		notices_add_changes(s, chunk);
 	}
-	for (int i = 0; i < chunk->n; i++)
-		if (chunk->item[i]->action >= ACTION_repeat)
-			plan_add(s, chunk->item[i], &chunk->line[i]);
+	for (int i = 0; i < chunk->n; i++) {
+		struct item *item = chunk->item[i];
+
+		if (item->is_changed)
+			item->id = arena_str(s->arena, chunk->line[i].job.id).p;
+		if (item->action >= ACTION_repeat)
+			plan_add(s, item, &chunk->line[i]);
+	}
 	arena_free(chunk->arena);
 	chunk->arena = arena_new();
 	chunk->n = 0;

@@ -2,8 +2,8 @@
  * cmd/submit/record.c - records the submission in PostgreSQL before any of its jobs is sent.
  *
  * The cancellations, the holds, the budget and the expected jobs are committed together, so a run
- * that is refused or killed before that leaves nothing behind. Jobs may have been released while the
- * input was read, so the rows that change anything are planned again, under their jobs' locks.
+ * that is refused or killed before that leaves nothing behind. Jobs may have been released while
+ * the input was read, so the rows that change anything are planned again, under their jobs' locks.
  */
 #include "submit.h"
 

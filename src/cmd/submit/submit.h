@@ -168,6 +168,7 @@ struct item {
 	int64_t named_revision;	       /* by the line, or 0 */
 	uint8_t sha[SHA_BYTES];	       /* of the content */
 	const uint8_t *compared_sha;   /* under the name of another profile, or NULL */
+	const char *id;		       /* only of a changed row */
 	const struct profile *profile;
 	const char *given_batch; /* NULL: none */
 	int64_t row_no;		 /* see struct jobfile_line */

@@ -37,12 +37,8 @@ static void count_skipped(struct submit *s, const struct item *item)
 	n[TALLY_released_changed] += is_released;
 	if (n[TALLY_changed]++ >= CHANGED_NAMED_MAX)
 		return;
-	if (item->job_no == ROW_NULL)
-		(void)err_set(&why, ST_INVALID, "skipped, because its job %s",
-			      skipped[item->job_state].job);
-	else
-		(void)err_set(&why, ST_INVALID, "skipped, because job %lld %s",
-			      (long long)item->job_no, skipped[item->job_state].job);
+	(void)err_set(&why, ST_INVALID, "skipped, because the job of %s %s",
+		      item->id ? item->id : "this id", skipped[item->job_state].job);
 	submit_log(s, item, "changed", why.text);
 }
 

@@ -13,8 +13,8 @@
  *    message that its mapping makes. Intake then waits for the database to open the day's batch.
  *  - The job would leave a hold or a budget; see place_jobs() in sql/routines/submissions.sql. The
  *    message is read again with the batch and the hold that the database names.
- *  - The job was canceled, or a newer revision is known. The message is read again, and its job ends
- *    at once.
+ *  - The job was canceled, or a newer revision is known. The message is read again, and its job
+ *    ends at once.
  *  - The same job is already stored. The message is a duplicate and is dropped.
  *  - The message is invalid, uses a retired profile version, reuses an identity with different
  *    content, is rejected by PostgreSQL, or has crashed workers. The owner stores it as a dead
