@@ -39,5 +39,9 @@ struct profile_file {
 /* Reads profiles/@name, such as "customer-email.yaml", into @a. */
 void profile_file_read(struct arena *a, const struct settings *, const struct prompt_texts *,
 		       const char *name, struct profile_file *out, struct diagnostics *);
+/* The same for the parsed YAML of the profile @stem, such as "customer-email". */
+void profile_file_load(struct arena *a, const struct settings *, const struct prompt_texts *,
+		       struct str stem, struct node *root, struct profile_file *out,
+		       struct diagnostics *);
 
 #endif

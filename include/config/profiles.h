@@ -18,6 +18,10 @@ struct profiles;
  * names a profile, errors in any other profile are deferred until it is looked up. */
 struct profiles *profiles_open(const struct settings *, const char *only,
 			       struct diagnostics *) MUST_CHECK;
+/* Loads only the profile @name, from the text of a file that is not written yet. All arguments are
+ * borrowed. Returns NULL if it has errors. */
+struct profiles *profiles_of_text(const struct settings *, struct str name,
+				  struct str yaml) MUST_CHECK;
 void profiles_free(struct profiles *); /* accepts NULL */
 
 /* Returns the name of the only profile file, valid or not, or NULL if there are several or none. */

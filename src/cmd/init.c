@@ -18,21 +18,6 @@
 
 enum { SAMPLE_BYTES_MAX = 40 };
 
-static const char *kind_of(const struct init *init)
-{
-	return init->is_email ? "email" : "document";
-}
-
-/* Returns "1,312 rows". */
-static const char *counted(struct arena *a, int64_t n, const char *noun)
-{
-	struct buf out = BUF(FILE_BYTES_MAX);
-
-	buf_number(&out, n);
-	buf_printf(&out, " %s%s", noun, plural(n));
-	return arena_take(a, &out).p;
-}
-
 /* ---- the file ---- */
 
 /* Returns a name or a cell that shows whether the encoding is right. */
@@ -96,10 +81,7 @@ static void show_file(const struct init *init)
 /* Returns the number of the only column that holds such values, or NULL. */
 static const char *only_column(struct init *init, bool (*is_valid)(struct str))
 {
-	if (find_candidates(init, is_valid) != 1)
-		return NULL;
-	return arena_printf(init->a, "%d", (int)(column_with(init, CANDIDATE) - init->column) + 1)
-		.p;
+	return find_candidates(init, is_valid) == 1 ? columns_numbered(init, CANDIDATE) : NULL;
 }
 
 static void ask_task(struct init *init)
@@ -121,6 +103,28 @@ static void ask_id(struct init *init)
 		question.text = "Which column identifies a document, so that it is written once?";
 	while (ask_columns(init, &question, ID, ANY) && !column_with(init, ID)->n_value)
 		ask_reject(init, &question, "%s is empty", column_with(init, ID)->label);
+}
+
+/* The default is the answer that cannot write to anyone twice. */
+static void ask_once_per(struct init *init)
+{
+	const struct str text = arena_printf(
+		init->a, "Does an id get one %s ever, or one in each batch, such as monthly?",
+		kind_of(init));
+	const struct question question = {"once-per", text.p, "ever", .is_assumed = true};
+
+	for (;;) {
+		const struct str answer = ask(init, &question);
+
+		if (answer_is(answer, "batch") ||
+		    (answer.n > 1 && answer_is(answer, "each batch"))) {
+			init->once_per = ONCE_PER_BATCH;
+			return;
+		}
+		if (answer_is(answer, "ever") || answer_is(answer, "campaign"))
+			return;
+		ask_reject(init, &question, "expected ever or batch");
+	}
 }
 
 static void ask_recipient(struct init *init)
@@ -319,6 +323,35 @@ static void ask_language(struct init *init)
 			ask_reject(init, &fallback, "expected a language such as en-US");
 }
 
+static void ask_types(struct init *init)
+{
+	const char *given;
+
+	for (int at = 0; (given = next_option(init, "type", &at));)
+		accept_type(init, &(struct question){.option = "type"}, str_c(given));
+	propose_types(init);
+}
+
+static void confirm_types(struct init *init)
+{
+	const struct question question = {
+		"type", "Are the types right? If not, correct one, as in \"2 name\".",
+		.proposal = "yes"};
+
+	preview_job(init);
+	if (!init->is_interactive || command_value(init->cmd, question.option) ||
+	    !column_with(init, VISIBLE))
+		return;
+	for (struct str answer; !answer_is(answer = ask(init, &question), "yes");) {
+		if (!accept_type(init, &question, answer))
+			continue;
+		init->reuses_answers = true;
+		propose_types(init);
+		init->reuses_answers = false;
+		preview_job(init);
+	}
+}
+
 /* ---- the result ---- */
 
 static void print_warnings(const struct init *init, struct terminal *term)
@@ -343,25 +376,22 @@ static void print_warnings(const struct init *init, struct terminal *term)
 					c->label);
 }
 
-static void print_result(const struct init *init, const char *note)
+static void finish(struct init *init)
 {
+	const struct census census = preview_count(init);
+	const char *note = project_write(init);
 	const struct invocation *cmd = init->cmd;
 	struct terminal term = TERMINAL(false);
 
 	terminal_say(&term, "\nWrote {}{}. The file has rows for {}.\n",
 		     str_c(init->is_new_project ? SETTINGS_PROJECT " and " : ""),
 		     str_c(init->profile_path),
-		     str_c(counted(init->a, init->n_job, kind_of(init))));
-	if (init->n_job < init->n_id)
-		terminal_printf(&term, "%s without an address will be rejected.\n",
-				counted(init->a, init->n_id - init->n_job, "job"));
-	for_columns(c, init, REQUIRED)
-		if (c->n_job_gap > 0)
-			terminal_printf(&term, "%s without %s will be rejected.\n",
-					counted(init->a, c->n_job_gap, "job"), c->label);
-	if (init->n_job_row < init->n_row)
-		terminal_printf(&term, "%s without an id will be rejected.\n",
-				counted(init->a, init->n_row - init->n_job_row, "row"));
+		     str_c(counted(init->a, census.n_job, kind_of(init))));
+	if (census.n_invalid)
+		terminal_printf(&term, "%s will be rejected:\n",
+				counted(init->a, census.n_invalid, "row"));
+	for (int i = 0; i < census.n_reason; i++)
+		terminal_say(&term, "  {}\n", census.reason[i]);
 	print_warnings(init, &term);
 	terminal_printf(&term, "%sNext:", note);
 	terminal_shell_word(&term, program_invocation_name);
@@ -377,16 +407,6 @@ static void print_result(const struct init *init, const char *note)
 	terminal_print(&term);
 }
 
-static void finish(struct init *init)
-{
-	struct invocation *cmd = init->cmd;
-	const char *note = project_write(init);
-
-	if (!command_try_profiles(cmd, cmd->operand[0]))
-		command_die(cmd, EXIT_CONFIG, "wrote %s; fix the errors above", init->profile_path);
-	print_result(init, note);
-}
-
 /* ---- the command ---- */
 
 static void check_arguments(struct invocation *cmd, const char *from)
@@ -395,7 +415,7 @@ static void check_arguments(struct invocation *cmd, const char *from)
 	struct stat file;
 
 	if (!from)
-		command_die(cmd, EXIT_USAGE, "--from: missing; name a CSV or JSON Lines file");
+		command_die(cmd, EXIT_USAGE, "--from: missing; name a CSV or JSON file");
 	if (strcmp(from, "-") == 0 || (stat(from, &file) == 0 && !S_ISREG(file.st_mode)))
 		command_die(cmd, EXIT_USAGE, "--from: expected a file, because it is read twice");
 	if (!name.n || name.n > PROFILE_NAME_BYTES_MAX || name.p[0] == '-' ||
@@ -421,6 +441,7 @@ static int run(struct invocation *cmd)
 
 	ask_task(&init);
 	ask_id(&init);
+	ask_once_per(&init);
 	if (init.is_email)
 		ask_recipient(&init);
 	else
@@ -431,16 +452,20 @@ static int run(struct invocation *cmd)
 	ask_repeats(&init);
 	ask_required(&init);
 	ask_language(&init);
-	propose_types(&init);
+	ask_types(&init);
+	ask_filter(&init);
+	confirm_types(&init);
 	finish(&init);
 	return EXIT_DONE;
 }
 
 static const struct option options[] = {
-	{"from", "FILE", "a CSV or JSON Lines file like those you will submit"},
+	{"from", "FILE", "a CSV or JSON file like those you will submit"},
 	{"kind", "KIND", "emails (the default) or documents"},
 	{"task", "TEXT", "what each one should say"},
 	{"id", "COLUMNS", "what identifies one, so that it is written once"},
+	{"once-per", "WHAT", "campaign (the default), or batch for one in each batch"},
+	{"keep", "COLUMN=VALUES", "which rows to keep, or all; may be repeated"},
 	{"to", "COLUMN", "the address of an email's recipient"},
 	{"sources", "COLUMNS", "the texts that a document may cite"},
 	{"columns", "COLUMNS", "what the model may see"},
@@ -450,12 +475,13 @@ static const struct option options[] = {
 	{"group", "ANSWER", "if ids repeat: yes, no, or the columns to list"},
 	{"continuation", "ANSWER", "yes if a row without an id continues the one above"},
 	{"repeats", "ANSWER", "if listed items repeat: once or each"},
+	{"type", "COLUMNS=TYPE", "a type such as name or date; may be repeated"},
 	{"money", "COLUMNS", "which numbers are amounts"},
 	{"currency", "CODE", "their currency, such as USD, or a column"},
 	{"minor-units", "ANSWER", "yes if 4900 means 49.00, or no"},
 	{"decimal", "MARK", "point or comma"},
 	{"date-order", "FIRST", "day or month"},
-	{"times", "COLUMNS", "which dates are shown with their time of day"},
+	{"times", "COLUMNS", "which dates keep their time of day (default: all)"},
 	{"zone", "ZONE", "a time zone such as Europe/Berlin, or a column"},
 	{"input-zone", "ZONE", "the zone of the file's times, if it is another"},
 	{"encoding", "NAME", "if the file is not Unicode, such as windows-1252"},
@@ -475,6 +501,11 @@ const struct command init_command = {
 	.notes = "Each option answers a question. Without a terminal, a missing answer is an\n"
 		 "error that names its option. COLUMNS are numbers as in \"1 2 4-7\", names as in\n"
 		 "\"Customer,Due Date\", or none.\n"
+		 "\n"
+		 "--keep takes values, as in \"Status=Open,Overdue\", or the words positive, zero\n"
+		 "and negative for numbers, and filled or empty for any column. A row must meet\n"
+		 "each condition. Without a terminal, all rows are kept by default, unless the\n"
+		 "model would see an amount that is zero or negative.\n"
 		 "\n"
 		 "The profile is written to profiles/NAME.yaml, and never overwrites one. In a\n"
 		 "directory without draftmill.yaml, init also writes that file, with models for\n"

@@ -240,8 +240,16 @@ void profile_file_read(struct arena *a, const struct settings *settings,
 {
 	const struct str stem = arena_str(a, (struct str){name, strlen(name) - strlen(".yaml")});
 	const char *path = arena_printf(a, "%s.yaml", settings_profile_path(a, settings, stem)).p;
+
+	profile_file_load(a, settings, shared, stem, settings_read_yaml(a, path, errors), out,
+			  errors);
+}
+
+void profile_file_load(struct arena *a, const struct settings *settings,
+		       const struct prompt_texts *shared, struct str stem, struct node *root,
+		       struct profile_file *out, struct diagnostics *errors)
+{
 	struct loader l = {{.a = a, .errors = errors}, settings, shared};
-	struct node *root = settings_read_yaml(a, path, errors);
 	const int n_before = errors->n;
 
 	*out = (struct profile_file){.name = stem};

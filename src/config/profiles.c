@@ -7,6 +7,7 @@
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/os/log.h"
+#include "base/schema/yaml.h"
 #include "base/text/suggest.h"
 #include "base/time/duration.h"
 #include "config/model.h"
@@ -285,6 +286,25 @@ struct profiles *profiles_open(const struct settings *settings, const char *only
 	keep_files(p);
 	warn_of_retirements(p);
 	return p;
+}
+
+struct profiles *profiles_of_text(const struct settings *settings, struct str name, struct str yaml)
+{
+	static const struct node_source source = {.name = "profile"};
+	struct diagnostics errors = {.report = NULL};
+	struct arena *a = arena_new();
+	struct profiles *p = arena_array(a, struct profiles, 1);
+	struct prompt_texts texts;
+	struct node *root;
+
+	*p = (struct profiles){a, settings, arena_array(a, struct profile_file, 1), .n_file = 1};
+	prompt_texts_read(a, settings, &errors, &texts);
+	if (yaml_read(a, &source, yaml, &root, &(struct err){0}) == ST_OK)
+		profile_file_load(a, settings, &texts, name, root, p->file, &errors);
+	if (p->file->profile)
+		return p;
+	profiles_free(p);
+	return NULL;
 }
 
 static bool files_are_stable(struct profiles *p)

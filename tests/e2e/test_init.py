@@ -45,10 +45,11 @@ def export(tmp_path):
 
 
 def init(stack, path, check=True, env=None, **answers):
-    """Runs init without a terminal. An answer of None is left out."""
+    """Runs init without a terminal. An answer of None is left out, and a list is repeated."""
     options = [
         f"--{key.replace('_', '-')}={value}"
-        for key, value in {**USUAL, **answers}.items()
+        for key, values in {**USUAL, **answers}.items()
+        for value in (values if isinstance(values, list) else [values])
         if value is not None
     ]
     return stack.draftmill(
@@ -93,7 +94,9 @@ def test_the_items_of_a_json_array_are_rows(stack, tmp_path, wrap):
 
 def test_the_dialogue_and_the_options_write_the_same_profile(stack, profile):
     path, task = EXPORTS / "invoice-lines.csv", "Remind the customer of the overdue invoice."
-    status, screen = converse(stack, path, "", task, "1", "", "1 2 4-7", "", "1 7", "en-US", "USD")
+    status, screen = converse(
+        stack, path, "", task, "1", "", "", "1 2 4-7", "", "1 7", "en-US", "USD", "", ""
+    )
     assert status == 0
     golden(screen)
     golden(text := profile.read_text())
@@ -129,6 +132,8 @@ def test_a_bad_answer_is_asked_again(stack, profile):
         "Remind them.",
         "12",
         "1",
+        "twice",
+        "",
         "1",
         "",
         "3 Amount",
@@ -142,6 +147,12 @@ def test_a_bad_answer_is_asked_again(stack, profile):
         "en-GB",
         "week",
         "d",
+        "7",
+        "CHF",
+        "gbp, eur",
+        "no",
+        "3 date",
+        "",
     )
     assert status == 0
     golden(screen)
@@ -154,7 +165,22 @@ def test_a_bad_answer_is_asked_again(stack, profile):
 )
 def test_leaving_at_the_last_question_writes_nothing(stack, profile, key, status):
     assert (
-        converse(stack, EXPORTS / "invoice-lines.csv", "", "Hi", "1", "", "7", "", "", "en", key)[0]
+        converse(
+            stack,
+            EXPORTS / "invoice-lines.csv",
+            "",
+            "Hi",
+            "1",
+            "",
+            "",
+            "7",
+            "",
+            "",
+            "en",
+            "USD",
+            "",
+            key,
+        )[0]
         == status
     )
     assert not profile.exists()
@@ -186,7 +212,21 @@ def test_the_table_is_aligned_and_cannot_control_the_terminal(stack, export):
 def test_the_encoding_is_proposed_with_a_sample(stack, profile, export, text, encoding, proposal):
     path = export(text, encoding)
     status, screen = converse(
-        stack, path, "morse", "ascii", "", "", "Say hello.", "1", "none", "2", "", "en"
+        stack,
+        path,
+        "morse",
+        "ascii",
+        "",
+        "",
+        "Say hello.",
+        "1",
+        "",
+        "none",
+        "2",
+        "",
+        "en",
+        "none",
+        "",
     )
     assert status == 0 and f"encoding: {proposal}" in profile.read_text()
     golden(screen)
@@ -206,7 +246,6 @@ def test_later_rows_of_an_order_are_empty_outside_its_items(stack, profile):
         group="yes",
         require="Total,Lineitem name",
         times="none",
-        zone="America/New_York",
     )
     golden(done.stdout)
     golden(profile.read_text())
@@ -330,6 +369,10 @@ def test_times_are_shown_in_each_readers_zone(stack):
     [
         ("Name (Adressatentyp Unternehmen);x\nBirch Ltd;1", {}, "name"),
         ("Name;x\n#1001;1", {}, "string"),
+        ("Donor First Name;x\nAnn;1", {}, "name"),
+        ("Employee_Name;x\nBaker, Ann;1", {}, "name"),
+        ("Place;x\nAustin, TX;1", {}, "string"),
+        ("Item Name;x\nTea, green;1", {}, "string"),
         ("Zip;x\n80331;1", {}, "string"),
         ("Total;x\n1.249,50 €;1", {}, 'money, currency: EUR, format: "1.234,56"'),
         ("Deposit;x\n$900;1", {"currency": "CAD"}, "money, currency: CAD"),
@@ -353,20 +396,20 @@ def test_times_are_shown_in_each_readers_zone(stack):
         ("Due;x\n04/03/27;1", {"date_order": "month"}, "date, format: M/d/yy"),
         ("Due;x\n04/03/2027;1\n25/03/2027;1", {}, "date, format: d/M/yyyy"),
         ("Due;x\n2027-03-04 00:00;1", {}, "date"),
-        ("Due (UTC);x\n2027-03-04 23:30;1", {"times": "none"}, "date"),
+        ("Due;x\n2027-03-04T00:00:00-05:00;1", {}, "date"),
         (
             "Due (UTC);x\n2027-03-04 23:30;1",
-            {"times": "1", "zone": "Asia/Tokyo"},
+            {"zone": "Asia/Tokyo"},
             "datetime, zone: Asia/Tokyo, input_zone: UTC",
         ),
         (
             "Visit;x\n3/24/2027, 2:30 PM;1",
-            {"times": "1", "zone": "UTC"},
+            {"zone": "UTC"},
             'datetime, zone: UTC, input_zone: local, format: "M/d/yyyy, h:mm a"',
         ),
         (
             "Visit;Zone\n2027-03-04 14:30;Asia/Tokyo",
-            {"times": "1", "input_zone": "UTC"},
+            {"input_zone": "UTC"},
             "datetime, zone_from: Zone, input_zone: UTC",
         ),
         ("Plan;Lang\nTeam;de\nSolo;", {"language": "Lang", "default_language": "fr"}, "string"),
@@ -389,6 +432,153 @@ def test_only_what_the_file_leaves_open_is_asked(stack, profile, export, rows, a
     sent_by_next_command(stack, done.stdout, rows.count("\n"))
 
 
+def filter_of(profile):
+    return re.findall(r"^    - \{column: (.*)\}$", profile.read_text(), re.M)
+
+
+def test_paid_invoices_get_no_email(stack, profile, export):
+    """Enter cannot skip the question, and a script must answer it, too."""
+    path = export("No,Status,Balance\n1,Open,42.50\n2,Paid,0.00\n3,Credit,-5.00\n")
+    answers = {"id": "1", "columns": "3", "currency": "USD"}
+    done = init(stack, path, check=False, **answers)
+    assert done.returncode == 64 and not profile.exists()
+    golden(done.stderr)
+
+    start = ["", "Remind them.", "1", "", "none", "3", "", "en-US", "USD"]
+    status, screen = converse(stack, path, *start, "", "3", "", "")
+    assert status == 0 and "keeps 1 of 3 rows" in screen and "rows for 1 email." in screen
+    assert_sent(sent_by_next_command(stack, screen, 1), ["$42.50"], ["$0.00", "$5.00", "Open"])
+
+    profile.unlink()
+    assert "rows for 3 emails" in init(stack, path, keep="all", **answers).stdout
+
+
+MEMBERS = """No,Member,Status,Balance,Opted Out,Left On,Region
+1,Ann,Open,42.50,,,North
+2,Bo,Paid,0.00,,,North
+3,Cy,open,10.00,yes,,South
+4,Di,"Overdue, final",7.00,no,,South
+5,Ed,Open,,no,,South
+6,Flo,Open,-5.00,no,,North
+7,Gus,Open,8.00,no,2026-05-01,North
+"""
+
+
+def test_several_conditions_and_a_new_value_next_month(stack, profile, export):
+    path = export(MEMBERS)
+    start = ["", "Remind them.", "1", "batch", "none", "2 4", "", "en-US", "USD"]
+    nothing = ["3 4", "Paid", "positive negative", "positive"]
+    kept = ["3-6", "open overdue, final", "", "no, empty", "empty"]
+    status, screen = converse(stack, path, *start, *nothing, *kept, "")
+    assert status == 0
+    golden(screen)
+    golden(text := profile.read_text())
+    assert_sent(sent_by_next_command(stack, screen, 2), ["$42.50", "$7.00"], ["final", "$10.00"])
+    export(MEMBERS + "8,Hal,Disputed,9.00,no,,North\n9,Ida,Open,6.00,by phone,,North\n")
+    assert_sent(sent_by_next_command(stack, screen, 2), [], ["$9.00", "$6.00"])
+
+    profile.unlink()
+    keep = ["Status=Open,Overdue, final", "4=positive", "Opted Out=no,empty", "Left On=empty"]
+    answers = {"task": "Remind them.", "id": "1", "columns": "2 4", "currency": "USD"}
+    init(stack, export(MEMBERS), once_per="batch", keep=keep, **answers)
+    assert profile.read_text() == text
+
+
+def test_a_script_is_told_what_was_assumed(stack, profile, export):
+    golden(init(stack, export(MEMBERS), id="1", columns="2").stdout)
+    assert "campaign: starter " in profile.read_text() and not filter_of(profile)
+    assert "once_per: campaign " in profile.read_text()
+
+
+@pytest.mark.parametrize(
+    "keep, conditions, n_kept",
+    [
+        ("Balance=positive,zero", ["Balance, empty: false", "Balance, at_least: 0"], 5),
+        ("Balance=negative", ["Balance, empty: false", "Balance, at_most: -0.01"], 1),
+        ("Balance=zero,empty", ['Balance, one_of: [0, ""]'], 2),
+        ("Opted Out=filled", ["Opted Out, empty: false"], 5),
+        ("Opted Out=empty", ["Opted Out, empty: true"], 2),
+    ],
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_each_choice_keeps_the_rows_that_it_counted(
+    stack, profile, export, keep, conditions, n_kept
+):
+    done = init(stack, export(MEMBERS), id="1", columns="2", keep=keep)
+    assert filter_of(profile) == conditions and f"keeps {n_kept} of 7 rows" in done.stdout
+    sent_by_next_command(stack, done.stdout, n_kept)
+
+
+def test_an_order_is_kept_with_all_its_items(stack):
+    answers = {"id": "Name", "columns": "Lineitem name", "group": "yes"}
+    done = init(stack, EXPORTS / "shop-orders.csv", keep="Financial Status=paid", **answers)
+    assert "keeps 3 of 4 rows, for 2 emails" in done.stdout
+    assert_sent(sent_by_next_command(stack, done.stdout, 2), ["Cups, set of 4"], ["Samovar"])
+
+
+def test_a_json_array_is_an_export(stack, export):
+    rows = [{"id": n, "plan": f"Plan {n}", "user": {"active": n != 2}} for n in range(3)]
+    done = init(
+        stack, export(json.dumps(rows, indent=2)), id="id", columns="plan", keep="user.active=true"
+    )
+    assert_sent(sent_by_next_command(stack, done.stdout, 2), ["Plan 0", "Plan 1"], ["Plan 2"])
+
+
+def test_equal_rows_without_an_id_are_one_email(stack, export):
+    done = init(stack, export("Plan,Seat\nTeam,a\nSolo,b\nTeam,c\n"), columns="Plan")
+    assert "rows for 2 emails" in done.stdout
+
+
+def test_a_row_is_shown_again_after_each_correction(stack, profile, export):
+    """The zone is asked once, and the currency only when a column becomes an amount."""
+    path = export(
+        "Ref,Student,Tutor,Email,Appointment,Lesson Rate\n"
+        "A-1,Ann Baker,Kim Park,abaker@example.com,2027-01-12T14:30:00-05:00,45.50\n"
+    )
+    start = ["", "Remind them.", "1", "", "", "2 3 5 6", "", "en-US", "", "America/New_York", ""]
+    status, screen = converse(
+        stack, path, *start, "Tutor name", "6 money", "USD", "5 date", "5 datetime", ""
+    )
+    assert status == 0
+    golden(screen)
+    types = {name: text.split(",")[0] for name, text in declarations(profile).items()}
+    assert types["student"] == types["tutor"] == "name"
+    assert_sent(sent_by_next_command(stack, screen, 1), ["January 12, 2027 at 2:30", "$45.50"])
+
+
+@pytest.mark.parametrize(
+    "cell, answers, shown",
+    [
+        ("2027-03-04 23:30", {"times": "none"}, "date March 4, 2027"),
+        ("2027-03-04 23:30", {"type": "1=date"}, "date March 4, 2027"),
+        ("1805112000", {"type": "1=date", "zone": "UTC"}, "date March 15, 2027"),
+        ("2027", {"type": "1=string"}, "string 2027"),
+        ("120000", {"type": "1=number"}, "number 120,000"),
+        ("0.25", {"type": "1=percent"}, "percent 25%"),
+        ("Y", {"type": "1=boolean"}, "boolean true"),
+    ],
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_an_option_sets_a_type(stack, export, cell, answers, shown):
+    done = init(stack, export(f"Value;x\n{cell};1\n"), columns="1", **answers)
+    assert f"1 Value {shown}\n" in re.sub(" +", " ", done.stdout)
+
+
+@pytest.mark.parametrize("kind, status", [(None, 0), ("1=string", 1)])
+def test_a_name_may_be_turned_around(stack, export, tmp_path, kind, status):
+    init(stack, export('Employee_Name,x\n"Baker, Ann",1\n'), columns="1", require="1", type=kind)
+    job = {"id": "1", "variables": {"employee_name": "Baker, Ann"}}
+    (tmp_path / "job.json").write_text(json.dumps(job))
+    done = stack.draftmill(
+        *["check", "text", "--profile", "starter", "--job", str(tmp_path / "job.json")],
+        input=json.dumps(
+            {"subject": "Your review", "body": "Dear Ann Baker, thank you for your work."}
+        ),
+        check=False,
+    )
+    assert done.returncode == status, done.stdout + done.stderr
+
+
 def test_a_bad_name_and_a_personal_id_are_reported(stack, profile, export):
     path = export("Email,Name\na@example.com,Ann\nb@example.com,Bo\nc@example.com,bit.ly/pay\n")
     done = init(stack, path, id="Email", to="Email", columns="Name")
@@ -401,7 +591,7 @@ def test_a_column_that_must_appear_is_not_optional(stack, profile, export):
     path = export("Customer,Plan\nDana,Team\nLee,#N/A\nSam,Pro\n")
     done = init(stack, path, columns="1 2", require="Plan")
     assert declarations(profile)["plan"] == "string, from: Plan"
-    golden(done.stdout.splitlines()[-2])
+    golden("\n".join(done.stdout.splitlines()[-3:-1]))
     sent_by_next_command(stack, done.stdout, 2, n_invalid=1)
 
 
@@ -470,6 +660,10 @@ def test_the_models_are_those_with_an_api_key(stack, profile):
         ("new --from excel-de.csv", 64),
         ("new --from psql.csv --task Hi --id 1 --to 2", 64),
         ("new --from psql.csv --task Hi --id 1 --to 3 --columns 2 --require 4", 64),
+        *[
+            (f"new --from psql.csv --task Hi --id 1 --to 3 --columns 2 --language en {last}", 64)
+            for last in ("--keep 2", "--keep 2=Nobody", "--type 2=money", "--type 2=text")
+        ],
         ("new --from invoice-lines.csv --task Hi --id 1 --to 3 --columns 2 --group no", 64),
         (
             (

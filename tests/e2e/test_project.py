@@ -109,7 +109,7 @@ def test_the_models_are_the_shipped_ones_of_the_vendor_whose_key_is_set(empty, k
     shipped = {model.pop("name"): model for model in empty.config(env=every_key)["models"]}
     del empty.env["OPENAI_API_KEY"]
     empty.env |= {f"{vendor}_API_KEY": "test-key" for vendor in keys.split()}
-    golden(empty(f"init reminders {ANSWERS}").stdout)
+    golden(empty(f"init reminders {ANSWERS}").stdout.rpartition("\n\n")[2])
 
     config = empty.config(env=None if keys else {"OPENAI_API_KEY": "test-key"})
     assert config["models"] == [

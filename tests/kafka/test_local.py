@@ -200,11 +200,15 @@ def test_the_tutorial(page, stack):
         "Remind the customer of the overdue invoice. Be firm but friendly.",
         "1",
         "",
+        "",
         "1 2 4-7",
         "",
         "1 7",
         "en-US",
         "USD",
+        "9",
+        "Open",
+        "",
     ]
     status, screen = page.run(
         lambda command: dialogue.converse(

@@ -21,14 +21,75 @@ const char *printable(struct arena *a, struct str text)
 	return arena_take(a, &term.text).p;
 }
 
+const char *counted(struct arena *a, int64_t n, const char *noun)
+{
+	struct buf out = BUF(ANSWER_BYTES_MAX);
+
+	buf_number(&out, n);
+	buf_printf(&out, " %s%s", noun, plural(n));
+	return arena_take(a, &out).p;
+}
+
+const char *kind_of(const struct init *init)
+{
+	return init->is_email ? "email" : "document";
+}
+
+/* Returns @fallback if the width is not known. */
+static int screen_width(int fallback)
+{
+	struct winsize screen = {0};
+
+	(void)ioctl(STDOUT_FILENO, TIOCGWINSZ, &screen);
+	return screen.ws_col ? screen.ws_col : fallback;
+}
+
+/* Prints @text and a space, and breaks lines between words instead of within them. */
+static void print_prompt(struct arena *a, struct str text)
+{
+	const int width = screen_width(INT_MAX);
+
+	for (struct str line; str_part(&text, "\n", &line);) {
+		int used = 0;
+
+		for (struct str word; str_part(&line, " ", &word);) {
+			const int own = display_width(arena_str(a, word).p) + 1;
+
+			if (used && used + own >= width)
+				used = printf("\n  ") - 1;
+			printf("%.*s%s", STR_ARG(word), line.p || !text.p ? " " : "\n");
+			used += own;
+		}
+	}
+}
+
 /* ---- answers ---- */
+
+const char *next_option(const struct init *init, const char *option, int *at)
+{
+	while (*at < init->cmd->n_option)
+		if (strcmp(init->cmd->option[(*at)++].key, option) == 0)
+			return init->cmd->option[*at - 1].value;
+	return NULL;
+}
+
+static struct flag *last_answer(struct init *init, const struct question *question)
+{
+	struct flag *answer = init->answer;
+
+	while (answer->key && strcmp(answer->key, question->option) != 0)
+		answer++;
+	answer->key = question->option;
+	return answer;
+}
 
 static struct str read_answer(struct init *init, const struct question *question)
 {
 	struct buf line = BUF(ANSWER_BYTES_MAX);
 	int c;
 
-	printf(question->proposal ? "%s [%s] " : "%s ", question->text, question->proposal);
+	print_prompt(init->a, arena_printf(init->a, question->proposal ? "%s [%s]" : "%s",
+					   question->text, question->proposal));
 	fflush(stdout);
 	while ((c = getchar()) != EOF && c != '\n')
 		buf_putc(&line, (char)c);
@@ -39,13 +100,16 @@ static struct str read_answer(struct init *init, const struct question *question
 	return arena_take(init->a, &line);
 }
 
-struct str ask(struct init *init, const struct question *question)
+static struct str new_answer(struct init *init, const struct question *question)
 {
 	const char *given = command_value(init->cmd, question->option);
 
 	if (!given && !init->is_interactive && !question->is_assumed)
 		command_die(init->cmd, EXIT_USAGE, "--%s: missing; it answers: %s",
 			    question->option, question->text);
+	if (!given && !init->is_interactive)
+		printf("%s Assumed %s; see --%s.\n", question->text, question->proposal,
+		       question->option);
 	for (;;) {
 		const struct str answer = given			 ? str_c(given)
 					  : init->is_interactive ? read_answer(init, question)
@@ -62,6 +126,15 @@ struct str ask(struct init *init, const struct question *question)
 	}
 }
 
+struct str ask(struct init *init, const struct question *question)
+{
+	struct flag *last = last_answer(init, question);
+
+	if (!last->value || !init->reuses_answers)
+		last->value = new_answer(init, question).p;
+	return str_c(last->value);
+}
+
 void ask_reject(struct init *init, const struct question *question, const char *format, ...)
 {
 	struct err problem;
@@ -74,6 +147,7 @@ void ask_reject(struct init *init, const struct question *question, const char *
 
 	if (!init->is_interactive || command_value(init->cmd, question->option))
 		command_die(init->cmd, EXIT_USAGE, "--%s: %s", question->option, text);
+	last_answer(init, question)->value = NULL;
 	printf("  Try again: %s.\n", text);
 }
 
@@ -209,6 +283,20 @@ struct str ask_value_or_column(struct init *init, const struct question *questio
 	}
 }
 
+int column_number(const struct init *init, const struct column *column)
+{
+	return (int)(column - init->column) + 1;
+}
+
+const char *columns_numbered(const struct init *init, enum trait trait)
+{
+	struct buf out = BUF(ANSWER_BYTES_MAX);
+
+	for_columns(c, init, trait)
+		buf_printf(&out, "%s%d", out.n ? " " : "", column_number(init, c));
+	return arena_take(init->a, &out).p;
+}
+
 const char *columns_named(const struct init *init, enum trait trait)
 {
 	struct buf out = BUF(ANSWER_BYTES_MAX);
@@ -216,7 +304,7 @@ const char *columns_named(const struct init *init, enum trait trait)
 	for_columns(c, init, trait) {
 		if (out.n)
 			buf_puts(&out, column_from(init, c + 1, trait) ? ", " : " and ");
-		buf_printf(&out, "%s (%d)", c->label, (int)(c - init->column) + 1);
+		buf_printf(&out, "%s (%d)", c->label, column_number(init, c));
 	}
 	return arena_take(init->a, &out).p;
 }
@@ -257,6 +345,17 @@ static int print_within(const char *text, int width)
 	return width - used;
 }
 
+void show_line(const struct init *init, const struct column *column, const char *label, int width,
+	       const char *text)
+{
+	width = MIN(width, LABEL_WIDTH_MAX);
+	printf("%4d  ", column_number(init, column));
+	printf("%*s", print_within(label, width) + 2, "");
+	print_within(text, MAX(screen_width(SCREEN_WIDTH) - width - (int)strlen("   1    "),
+			       SAMPLE_WIDTH_MAX));
+	putchar('\n');
+}
+
 static const char *sample_of(struct arena *a, const struct column *column)
 {
 	return column->n_cell ? printable(a, text_normalize(a, column->cell[0])) : "(empty)";
@@ -264,7 +363,6 @@ static const char *sample_of(struct arena *a, const struct column *column)
 
 void show_columns(const struct init *init)
 {
-	struct winsize screen = {0};
 	int label_width = 0, sample_width = 0;
 
 	for_columns(c, init, ANY) {
@@ -273,9 +371,8 @@ void show_columns(const struct init *init)
 	}
 	label_width = MIN(label_width, LABEL_WIDTH_MAX);
 	sample_width = MIN(sample_width, SAMPLE_WIDTH_MAX);
-	(void)ioctl(STDOUT_FILENO, TIOCGWINSZ, &screen);
 	const int width = (int)strlen("   1    ") + label_width + sample_width;
-	const bool has_two_halves = 2 * width <= (screen.ws_col ? screen.ws_col : SCREEN_WIDTH);
+	const bool has_two_halves = 2 * width <= screen_width(SCREEN_WIDTH);
 	const int n_line = has_two_halves ? (init->n_column + 1) / 2 : init->n_column;
 
 	for (int line = 0; line < n_line; line++) {

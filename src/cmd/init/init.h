@@ -4,6 +4,9 @@
  *	survey.c    reads the export: its columns, and how its rows form jobs
  *	ask.c       gets an answer from the terminal or from an option
  *	propose.c   finds the type of each chosen column, and asks what the cells leave open
+ *	filter.c    asks which rows to keep
+ *	preview.c   shows one job as the model will see it
+ *	census.c    counts the jobs with the reader of `submit`
  *	starter.c   formats the profile and the settings
  *	project.c   chooses their place and their models, and writes them
  *
@@ -14,6 +17,7 @@
 #define CMD_INIT_INIT_H
 
 #include "check/value.h"
+#include "cmd/init/census.h"
 #include "cmd/shared/command.h"
 
 #include <stdio.h>
@@ -33,15 +37,17 @@ enum trait {
 	ZONE = 1 << 9,
 	MONEY = 1 << 10,
 	SHOWS_CLOCK = 1 << 11,
+	FILTERS = 1 << 12,
+	RETYPED = 1 << 13, /* the user has named its type */
 
 	/* found in the file */
-	VARIES = 1 << 12,  /* among the rows of one id */
-	NUMERIC = 1 << 13, /* numbers without a unit, which may be amounts */
-	HAS_CLOCK = 1 << 14,
-	EITHER_MARK = 1 << 15,	/* format[0] has a decimal point, and format[1] a comma */
-	EITHER_ORDER = 1 << 16, /* format[0] has the day first, and format[1] the month */
-	NEEDS_CURRENCY = 1 << 17,
-	CANDIDATE = 1 << 18, /* for the current question */
+	VARIES = 1 << 14,  /* among the rows of one id */
+	NUMERIC = 1 << 15, /* numbers without a unit, which may be amounts */
+	HAS_CLOCK = 1 << 16,
+	EITHER_MARK = 1 << 17,	/* format[0] has a decimal point, and format[1] a comma */
+	EITHER_ORDER = 1 << 18, /* format[0] has the day first, and format[1] the month */
+	NEEDS_CURRENCY = 1 << 19,
+	CANDIDATE = 1 << 20, /* for the current question */
 };
 
 /* An array in the rows of a JSON file. */
@@ -49,6 +55,19 @@ struct list {
 	struct str path;
 	int64_t n_item; /* in the whole file */
 };
+
+enum { VALUES_MAX = 30, QUESTIONS_MAX = 32 };
+enum sign { POSITIVE, ZERO, NEGATIVE, N_SIGNS };
+
+/* How often a column has one value, or one kind of value. */
+struct tally {
+	struct str text;
+	int64_t n_row, n_id;
+	bool is_kept;
+};
+
+/* How a filter tells a column's rows apart. */
+enum division { BY_VALUE, BY_SIGN, BY_PRESENCE };
 
 /* A column of a CSV file, or a scalar at some path in the rows of a JSON file. */
 struct column {
@@ -63,7 +82,15 @@ struct column {
 	int n_cell;
 	bool has_json_numbers;
 	int64_t n_row_gap, n_job_gap; /* how many rows and jobs have no value */
+	struct tally value[VALUES_MAX], sign[N_SIGNS], filled;
+	int n_distinct;		      /* VALUES_MAX + 1 if `value` cannot hold them all */
+	int n_compared, n_in_address; /* cells, and those that the recipient's address repeats */
 
+	enum division division;
+	struct tally *choice; /* what a filter can keep; the last one is the empty cell */
+	int n_choice;
+
+	enum variable_type chosen_type; /* if it is RETYPED */
 	struct str format[2];
 	struct value_spec spec;
 	const struct column *reference; /* holds its currency or time zone */
@@ -94,12 +121,15 @@ struct init {
 	int64_t n_row;
 	int64_t n_job_row; /* the rows that have an id, or continue a row that has one */
 	int64_t n_id;	   /* the different ids */
-	int64_t n_job;	   /* those of them that have a recipient */
 	int64_t n_continuation_row;
 	bool has_repeated_ids;
 
 	bool is_email, groups_rows, has_continuation_rows, has_unique_items;
+	enum once_per once_per;
 	struct str task, language;
+
+	struct flag answer[QUESTIONS_MAX]; /* the last one for each option */
+	bool reuses_answers;		   /* those questions are not asked again */
 };
 
 /* Loops over the columns that have any of the traits. */
@@ -157,11 +187,24 @@ int ask_columns(struct init *, const struct question *, enum trait trait, enum t
 struct str ask_value_or_column(struct init *, const struct question *, enum trait trait,
 			       bool (*is_valid)(struct str), const char *expected);
 
+/* Returns the next value of an option that may be repeated, or NULL. *at starts at 0. */
+const char *next_option(const struct init *, const char *option, int *at);
+
+/* Returns "1,312 rows". */
+const char *counted(struct arena *, int64_t n, const char *noun);
+/* Returns "email" or "document". */
+const char *kind_of(const struct init *);
+int column_number(const struct init *, const struct column *);
+/* Returns "6 7" for the columns with @trait. */
+const char *columns_numbered(const struct init *, enum trait trait);
 /* Returns "Total (6) and Balance (7)" for the columns with @trait. */
 const char *columns_named(const struct init *, enum trait trait);
 /* Returns @text with its control characters escaped. */
 const char *printable(struct arena *, struct str text);
 int display_width(const char *text);
+/* Prints a column's number, @label in @width columns, and as much of @text as fits the screen. */
+void show_line(const struct init *, const struct column *, const char *label, int width,
+	       const char *text);
 /* Prints each column's number and name, and a sample. */
 void show_columns(const struct init *);
 
@@ -175,13 +218,31 @@ int find_candidates(struct init *, bool (*is_valid)(struct str));
 /* Whether @text is one or more email addresses. */
 bool is_address_list(struct str text);
 
-/* Sets the spec and the reference of each VISIBLE column. */
+/* Sets the spec and the reference of each VISIBLE column. It may be called again. */
 void propose_types(struct init *);
+/* Keeps an answer such as "2 4 name" for propose_types(). Returns false if it is rejected. */
+bool accept_type(struct init *, const struct question *, struct str answer);
+/* Returns a copy of any column, with the type and the traits that its cells suggest. */
+struct column column_guessed(struct arena *, const struct column *);
 /* Returns a sampled cell that is not a valid name, address or URL in such a column, or absent. */
 struct str column_misfit(const struct column *);
 
+/* ---- filter.c ---- */
+
+/* Marks the columns that decide whether a row is kept as FILTERS, and sets their choices. */
+void ask_filter(struct init *);
+
+/* ---- preview.c ---- */
+
+/* Returns what `submit` would make of the export with the answers so far. Do not use `first`. */
+struct census preview_count(struct init *);
+/* Prints the type of each variable, and its value in the first valid job. */
+void preview_job(struct init *);
+
 /* ---- starter.c ---- */
 
+/* Returns "balance" or "items.price". The names are set by starter_profile(). */
+struct str variable_name(struct arena *, const struct column *);
 struct str starter_profile(struct init *, struct str generator, struct str critic);
 /* Returns settings with these two models and their providers, as the tree @shipped has them. */
 struct str starter_settings(struct arena *, const struct node *shipped,
@@ -191,7 +252,10 @@ struct str starter_settings(struct arena *, const struct node *shipped,
 
 /* Reads the settings, and dies unless the profile can be written. */
 void project_open(struct init *);
-/* Writes the files. Returns a line for the user about the API key, or "". */
+/* Loads the profile as it would be written now. The caller frees the result. If the profile has an
+ * error, it is written so that the answers are not lost, and the process ends. */
+struct profiles *project_load(struct init *);
+/* Writes and checks the files. Returns a line for the user about the API key, or "". */
 const char *project_write(struct init *);
 
 #endif

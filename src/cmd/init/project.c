@@ -175,7 +175,7 @@ static void write_files(const struct init *init, struct str profile, struct str 
 	sigprocmask(SIG_SETMASK, &before, NULL);
 }
 
-const char *project_write(struct init *init)
+static const char *write_project(struct init *init)
 {
 	struct invocation *cmd = init->cmd;
 	const struct model *generator = choose_model(cmd, drafting);
@@ -205,4 +205,27 @@ const char *project_write(struct init *init)
 		command_die(cmd, EXIT_CONFIG, "wrote " SETTINGS_PROJECT " and %s; now fix this: %s",
 			    init->profile_path, errors.first.text);
 	return note;
+}
+
+const char *project_write(struct init *init)
+{
+	struct invocation *cmd = init->cmd;
+	const char *note = write_project(init);
+
+	if (!command_try_profiles(cmd, cmd->operand[0]))
+		command_die(cmd, EXIT_CONFIG, "wrote %s; fix the errors above", init->profile_path);
+	return note;
+}
+
+struct profiles *project_load(struct init *init)
+{
+	struct invocation *cmd = init->cmd;
+	const struct str text = starter_profile(init, choose_model(cmd, drafting)->name,
+						choose_model(cmd, critiquing)->name);
+	struct profiles *profiles = profiles_of_text(&cmd->settings, str_c(cmd->operand[0]), text);
+
+	if (profiles)
+		return profiles;
+	project_write(init);
+	command_die(cmd, EXIT_CONFIG, "wrote %s, but cannot load it", init->profile_path);
 }

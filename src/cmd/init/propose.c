@@ -31,6 +31,7 @@ static const char *const name_words[] = {
 /* These are recognized in a column's name, or by their signs in its cells. */
 static const char currencies[] = "USD EUR GBP JPY CNY CHF CAD AUD INR BRL PLN KRW SEK NOK DKK";
 
+static const struct str number_formats[2] = {STR("1,234.56"), STR("1.234,56")};
 /* Each has the day first, and then the month first if that is in use too. */
 static const char *const date_patterns[][2] = {{"d/M/yyyy", "M/d/yyyy"},
 					       {"d/M/yy", "M/d/yy"},
@@ -188,15 +189,39 @@ static bool has_digit(struct str text)
 	return str_has_any(text, "0123456789");
 }
 
-/* True for "Customer" and "Name (billing)", but not for "Item Name" or a "Name" like #1001. */
-static bool names_a_person(struct arena *a, const struct column *column)
+/* True for "Customer", "Name (billing)" and "Donor First Name", but not for "Item Name". */
+static bool has_name_heading(struct arena *a, const struct column *column)
 {
 	const struct str heading = {column->path.p, strcspn(column->path.p, "(")};
+	int n_word = 0, n_known = 0; /* at the end */
 
-	for (struct str rest = snake_case(a, heading), word; str_part(&rest, "_", &word);)
-		if (str_among(word, name_words) < 0)
-			return false;
-	return !column->list && !(column->traits & LISTED) && !column_holds(column, has_digit);
+	for (struct str rest = snake_case(a, heading), word; str_part(&rest, "_", &word); n_word++)
+		n_known = str_among(word, name_words) < 0 ? 0 : n_known + 1;
+	return n_known >= MIN(n_word, 2);
+}
+
+static bool is_capitalized(struct str text)
+{
+	return text_is_upper(text_at(text, 0));
+}
+
+/* True for "Baker, Ann" and "de la Cruz, Ana M.", but not for "Tea, green" or "Austin, TX". */
+static bool is_inverted_name(struct str text)
+{
+	struct str family;
+
+	return str_count(text, ',') == 1 && str_part(&text, ", ", &family) && text.n > 2 &&
+	       is_capitalized(text);
+}
+
+/* The heading, the form of the cells or the recipient's address may show it. */
+static bool names_a_person(struct arena *a, const struct column *column)
+{
+	if (column->list || column->traits & LISTED || column_holds(column, has_digit))
+		return false;
+	return has_name_heading(a, column) || column_holds(column, is_inverted_name) ||
+	       (4 * column->n_in_address > column->n_compared &&
+		column_has_any(column, is_capitalized));
 }
 
 /* ---- two readings ---- */
@@ -298,8 +323,7 @@ static bool is_two_or_more(struct str text)
 
 static void propose_numeric(struct arena *a, struct column *column)
 {
-	column->format[0] = STR_OF("1,234.56");
-	column->format[1] = STR_OF("1.234,56");
+	memcpy(column->format, number_formats, sizeof(number_formats));
 	const int n_number = count_either(column, (struct value_spec){.type = VARIABLE_NUMBER});
 	const int n_percent = count_either(column, (struct value_spec){.type = VARIABLE_PERCENT});
 
@@ -422,14 +446,16 @@ static bool is_zone(struct str text)
 	return zone_find(text);
 }
 
+static bool is_plain_number(const struct column *column)
+{
+	return all_consist_of(column, "0123456789.", SIZE_MAX) &&
+	       str_count(column->cell[0], '.') < 2 &&
+	       (!column_is_called(column, time_words) || column_is_called(column, amount_words));
+}
+
 static bool propose_date(struct arena *a, struct column *column)
 {
 	struct column trial = *column;
-
-	if (all_consist_of(column, "0123456789.", SIZE_MAX) &&
-	    str_count(column->cell[0], '.') < 2 &&
-	    (!column_is_called(column, time_words) || column_is_called(column, amount_words)))
-		return false;
 	int n_best = count_either(column, any_date);
 
 	for (int i = 0; date_patterns[i][0] && n_best < column->n_cell; i++) {
@@ -458,6 +484,20 @@ static bool propose_date(struct arena *a, struct column *column)
 	return true;
 }
 
+static bool is_past_midnight(struct str text)
+{
+	return !str_has(text, "T00:00") && !str_has(text, " 00:00");
+}
+
+/* The date of an instant depends on the zone, unless the cell has its local offset. */
+static bool date_needs_zone(const struct column *column)
+{
+	const struct str format = column->spec.format;
+
+	return count_valid(column, (struct value_spec){.type = VARIABLE_DATE}, format) <
+	       count_valid(column, instant, format);
+}
+
 /* Midnight is how systems without a date type write a date. */
 static bool has_time_of_day(struct arena *a, const struct column *column)
 {
@@ -466,8 +506,7 @@ static bool has_time_of_day(struct arena *a, const struct column *column)
 
 	spec.format = column->spec.format;
 	if (count_valid(column, instant, spec.format))
-		return count_valid(column, column->spec, spec.format) <
-		       count_valid(column, instant, spec.format);
+		return date_needs_zone(column) || column_has_any(column, is_past_midnight);
 	for (int i = 0; i < column->n_cell; i++)
 		if (read_cell(a, &spec, column->cell[i], false, &time) &&
 		    !str_has(time.exact, "T00:00:00"))
@@ -480,13 +519,13 @@ static bool is_input_zone(struct str text)
 	return is_zone(text) || str_is(text, "local");
 }
 
-/* The date of an instant depends on the zone, but that of a local time does not. */
 static void ask_zones(struct init *init)
 {
 	struct question input = {"input-zone",
 				 .text = "In which time zone are the file's times, such as "
 					 "UTC, or local for each reader's own?"};
-	struct question shown = {"zone", .text = "In which time zone are the readers?"};
+	struct question shown = {
+		"zone", .text = "In which time zone are the readers, such as America/New_York?"};
 	struct str input_zone = STR("local");
 	bool has_local_times = false;
 
@@ -495,7 +534,7 @@ static void ask_zones(struct init *init)
 
 		if (c->traits & SHOWS_CLOCK)
 			c->spec.type = VARIABLE_DATETIME;
-		else if (!is_instant)
+		else if (!date_needs_zone(c))
 			c->traits &= ~HAS_CLOCK;
 		if (is_instant || !(c->traits & SHOWS_CLOCK))
 			continue;
@@ -524,15 +563,22 @@ static void ask_zones(struct init *init)
 
 static void ask_times(struct init *init)
 {
+	columns_clear(init, CANDIDATE);
 	for_columns(c, init, VISIBLE)
 		if (c->spec.type == VARIABLE_DATE && has_time_of_day(init->a, c))
-			c->traits |= HAS_CLOCK;
-	if (!column_with(init, HAS_CLOCK))
-		return;
+			c->traits |= HAS_CLOCK | (c->traits & RETYPED ? 0 : CANDIDATE);
 	const struct str text = arena_printf(init->a, "Which need their time of day: %s, or none?",
-					     columns_named(init, HAS_CLOCK));
+					     columns_named(init, CANDIDATE));
+	const struct question question = {"times", text.p, columns_numbered(init, CANDIDATE),
+					  .is_assumed = true};
 
-	ask_columns(init, &(struct question){"times", .text = text.p}, SHOWS_CLOCK, VISIBLE);
+	if (column_with(init, CANDIDATE))
+		ask_columns(init, &question, SHOWS_CLOCK, VISIBLE);
+	for_columns(c, init, RETYPED) {
+		c->traits &= ~SHOWS_CLOCK;
+		if (c->chosen_type == VARIABLE_DATETIME)
+			c->traits |= HAS_CLOCK | SHOWS_CLOCK;
+	}
 	ask_zones(init);
 }
 
@@ -546,7 +592,7 @@ static bool is_code(const struct column *column)
 
 static void propose_type(struct arena *a, struct column *column)
 {
-	if (!column->n_cell || propose_date(a, column))
+	if (!column->n_cell || (!is_plain_number(column) && propose_date(a, column)))
 		return;
 	if (most_are(column, VARIABLE_EMAIL))
 		column->spec.type = VARIABLE_EMAIL;
@@ -558,10 +604,91 @@ static void propose_type(struct arena *a, struct column *column)
 		propose_numeric(a, column);
 }
 
+/* Returns false if the cells do not have that type. */
+static bool impose_type(struct arena *a, struct column *column, enum variable_type type)
+{
+	const struct value_spec number = {.type = VARIABLE_NUMBER};
+
+	if (type == VARIABLE_DATE || type == VARIABLE_DATETIME)
+		return propose_date(a, column) &&
+		       (type == VARIABLE_DATE || count_either(column, any_time));
+	column->spec.type = type;
+	if (type < VARIABLE_NUMBER || type > VARIABLE_MONEY)
+		return type == VARIABLE_STRING || most_are(column, type);
+	memcpy(column->format, number_formats, sizeof(number_formats));
+	const int n_number = count_either(column, number);
+
+	if (type == VARIABLE_MONEY) {
+		find_currency(a, column, n_number);
+		column->traits |= n_number ? MONEY : 0;
+		return column->traits & MONEY;
+	}
+	if (count_either(column, column->spec) >= MAX(n_number, 1))
+		return true;
+	/* These are percentages without their sign, and the preview shows how 0.5 is read. */
+	column->spec.format =
+		str_c(column_has_any(column, is_two_or_more) ? "percent" : "fraction");
+	return type == VARIABLE_PERCENT && count_valid(column, column->spec, column->spec.format);
+}
+
+static struct column without_type(struct column column)
+{
+	column.traits &= ~(MONEY | NUMERIC | NEEDS_CURRENCY | CURRENCY | EITHER_MARK |
+			   EITHER_ORDER | HAS_CLOCK | SHOWS_CLOCK | ZONE);
+	column.spec = (struct value_spec){0};
+	column.format[0] = column.format[1] = str_c(NULL);
+	column.reference = NULL;
+	return column;
+}
+
+struct column column_guessed(struct arena *a, const struct column *column)
+{
+	struct column copy = without_type(*column);
+
+	if (copy.traits & RETYPED)
+		impose_type(a, &copy, copy.chosen_type);
+	else
+		propose_type(a, &copy);
+	return copy;
+}
+
+bool accept_type(struct init *init, const struct question *question, struct str answer)
+{
+	size_t at = answer.n;
+
+	while (at && !strchr(" =", answer.p[at - 1]))
+		at--;
+	const int type = str_among(str_sub(answer, at, answer.n), variable_type_names);
+
+	if (!at || type < 0) {
+		ask_reject(init, question,
+			   "expected columns and then a type: string, name, number, percent, "
+			   "money, date, datetime, email, url or boolean");
+		return false;
+	}
+	if (columns_accept(init, question, text_trim(str_sub(answer, 0, at - 1)), CANDIDATE,
+			   VISIBLE) < 0)
+		return false;
+	for_columns(c, init, CANDIDATE) {
+		struct column copy = without_type(*c);
+
+		if (!impose_type(init->a, &copy, (enum variable_type)type)) {
+			ask_reject(init, question, "the values of %s do not have the type %s",
+				   c->label, variable_type_names[type]);
+			return false;
+		}
+	}
+	for_columns(c, init, CANDIDATE) {
+		c->traits |= RETYPED;
+		c->chosen_type = (enum variable_type)type;
+	}
+	return true;
+}
+
 void propose_types(struct init *init)
 {
-	for_columns(c, init, VISIBLE)
-		propose_type(init->a, c);
+	for_columns(c, init, ANY)
+		*c = c->traits & VISIBLE ? column_guessed(init->a, c) : without_type(*c);
 	ask_which_are_money(init);
 	ask_currency(init);
 	for_columns(c, init, VISIBLE)

@@ -114,6 +114,8 @@ static struct str new_name(const struct init *init, struct str words, const stru
 
 static void name_variables(struct init *init)
 {
+	for_columns(c, init, ANY)
+		c->name = c->list_name = str_c(NULL);
 	/* A sender can then find the address without knowing the export. */
 	for_columns(c, init, RECIPIENT)
 		c->name = STR_OF("email");
@@ -136,7 +138,7 @@ static void name_variables(struct init *init)
 	}
 }
 
-static struct str variable_name(struct arena *a, const struct column *column)
+struct str variable_name(struct arena *a, const struct column *column)
 {
 	if (!is_member(column))
 		return column->name;
@@ -248,7 +250,8 @@ static void put_unused(const struct init *init, struct buf *out)
 	const char *separator = "# Not used, so neither sent nor stored:";
 
 	for_columns(c, init, ANY) {
-		if (c->traits & (ID | RECIPIENT | SOURCE | VISIBLE | LANGUAGE | CURRENCY | ZONE))
+		if (c->traits &
+		    (ID | RECIPIENT | SOURCE | VISIBLE | LANGUAGE | CURRENCY | ZONE | FILTERS))
 			continue;
 		const char *name = scalar(init->a, str_c(c->label));
 
@@ -294,12 +297,47 @@ static void put_variables(const struct init *init, struct buf *out)
 
 /* ---- the profile ---- */
 
+static void put_condition(struct arena *a, struct buf *out, const struct column *c)
+{
+	const struct tally *choice = c->choice, *empty = &choice[c->n_choice - 1];
+	const char *start = arena_printf(a, "    - {column: %s, ", scalar(a, c->path)).p;
+	const char *separator = "";
+	int n_kept = 0;
+
+	for (int i = 0; i < c->n_choice; i++)
+		n_kept += choice[i].is_kept;
+	if (c->division == BY_PRESENCE || (empty->is_kept && n_kept == 1)) {
+		buf_printf(out, "%sempty: %s}\n", start, empty->is_kept ? "true" : "false");
+	} else if (c->division == BY_SIGN && choice[POSITIVE].is_kept != choice[NEGATIVE].is_kept) {
+		/* An empty cell cannot be compared, which would make its row invalid. */
+		if (empty->n_row && (c->traits & VARIES || empty->n_id))
+			buf_printf(out, "%sempty: false}\n", start);
+		buf_printf(out, "%s%s: %s}\n", start,
+			   choice[POSITIVE].is_kept ? "at_least" : "at_most",
+			   choice[ZERO].is_kept	      ? "0"
+			   : choice[POSITIVE].is_kept ? "0.01"
+						      : "-0.01");
+	} else {
+		buf_printf(out, "%sone_of: [", start);
+		for (; choice <= empty; choice++) {
+			if (!choice->is_kept)
+				continue;
+			buf_printf(out, "%s%s", separator,
+				   choice == empty	    ? "\"\""
+				   : c->division == BY_SIGN ? "0"
+							    : scalar(a, choice->text));
+			separator = ", ";
+		}
+		buf_puts(out, "]}\n");
+	}
+}
+
 static void put_input(const struct init *init, struct buf *out)
 {
 	struct column *id = column_with(init, ID);
 	const bool is_one_column = id && !column_from(init, id + 1, ID);
 
-	buf_printf(out, is_one_column ? "\ninput:\n  id: %s\n" : "\ninput:\n  id: [%s]\n",
+	buf_printf(out, is_one_column ? "input:\n  id: %s\n" : "input:\n  id: [%s]\n",
 		   joined(init, ID, column_path));
 	if (init->groups_rows)
 		buf_puts(out, "  group_rows: true  # rows with the same id are one job\n");
@@ -307,6 +345,10 @@ static void put_input(const struct init *init, struct buf *out)
 		buf_puts(out, "  continuation_rows: true  # a row without an id is an item\n");
 	if (init->has_unique_items)
 		buf_puts(out, "  unique_items: true  # equal items are listed once\n");
+	if (column_with(init, FILTERS))
+		buf_puts(out, "  filter:  # a row is skipped unless it meets all of these\n");
+	for_columns(c, init, FILTERS)
+		put_condition(init->a, out, c);
 	if (column_with(init, LANGUAGE))
 		buf_printf(out, "  language: %s\n", joined(init, LANGUAGE, column_path));
 	if (column_with(init, SOURCE))
@@ -330,6 +372,13 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 		buf_printf(&out, "language: %s\n", scalar(a, init->language));
 	buf_printf(&out, "models: {generator: %s, critic: %s}\n", scalar(a, generator),
 		   scalar(a, critic));
+	buf_printf(&out, "\ncampaign: %s  # the ids belong to this name, so keep it\n",
+		   scalar(a, str_c(init->cmd->operand[0])));
+	if (init->once_per == ONCE_PER_BATCH)
+		buf_printf(&out, "once_per: batch  # an id gets one %s in each batch\n",
+			   kind_of(init));
+	else
+		buf_printf(&out, "once_per: campaign  # an id gets one %s ever\n", kind_of(init));
 	put_input(init, &out);
 	put_variables(init, &out);
 	buf_printf(&out, "%s%s", init->is_email ? email_rules : document_rules,

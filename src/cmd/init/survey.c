@@ -14,10 +14,12 @@
 #include "job/content.h"
 
 #include <ctype.h>
+#include <strings.h>
 
 enum { COLUMNS_MAX = 1000, CELLS_MAX = 1500, CELL_BYTES_MAX = 500, GROUPS_BYTES_MAX = 256 << 20 };
 /* After this many values, the distance between two samples grows with the file. */
 enum { CONSECUTIVE_CELLS = 100 };
+enum { VALUE_BYTES_MAX = 100, NAME_PART_BYTES_MIN = 3 };
 
 /* ---- columns ---- */
 
@@ -306,8 +308,63 @@ static uint64_t key_of(const struct init *init, int64_t row_no)
 	return has_id ? key : 0;
 }
 
+static void count(struct tally *tally, bool is_first_of_id)
+{
+	tally->n_row++;
+	tally->n_id += is_first_of_id;
+}
+
+/* This needs no format, so it works before the column has a type. */
+static enum sign sign_of(struct str number)
+{
+	if (!str_has_any(number, "123456789"))
+		return ZERO;
+	return str_has_any(number, "-(") || str_has(number, "−") ? NEGATIVE : POSITIVE;
+}
+
+/* A filter ignores case, so the values do, too. */
+static void count_value(struct init *init, struct column *c, bool is_first_of_id)
+{
+	const struct str text = c->current;
+	int i = 0;
+
+	count(&c->filled, is_first_of_id);
+	if (str_has_any(text, "0123456789"))
+		count(&c->sign[sign_of(text)], is_first_of_id);
+	if (c->n_distinct > VALUES_MAX)
+		return;
+	while (i < c->n_distinct && (c->value[i].text.n != text.n ||
+				     strncasecmp(c->value[i].text.p, text.p, text.n) != 0))
+		i++;
+	if (i == VALUES_MAX || text.n > VALUE_BYTES_MAX) {
+		c->n_distinct = VALUES_MAX + 1;
+		return;
+	}
+	if (i == c->n_distinct)
+		c->value[c->n_distinct++] = (struct tally){.text = arena_str(init->a, text)};
+	count(&c->value[i], is_first_of_id);
+}
+
+/* "Ann Baker" is evidently a name next to abaker@example.com. */
+static void compare_with_address(struct arena *a, struct column *c, struct str address)
+{
+	struct str mailbox, word;
+
+	if (!str_part(&address, "@", &mailbox) || c->n_compared == CONSECUTIVE_CELLS)
+		return;
+	c->n_compared++;
+	mailbox = text_lower(a, mailbox);
+	for (struct str rest = snake_case(a, str_cut(c->current, VALUE_BYTES_MAX));
+	     str_part(&rest, "_", &word);)
+		if (word.n >= NAME_PART_BYTES_MIN && str_find(mailbox, word, 0) >= 0) {
+			c->n_in_address++;
+			return;
+		}
+}
+
 static void add_to_group(struct init *init, struct groups *groups, uint64_t key, bool has_id)
 {
+	const struct column *recipient = column_with(init, RECIPIENT);
 	size_t slot = (key >> 32) % groups->n_slot;
 
 	while (groups->key[slot] && groups->key[slot] != key)
@@ -321,6 +378,10 @@ static void add_to_group(struct init *init, struct groups *groups, uint64_t key,
 
 		if (hash && (!has_id || (*first && *first != hash)))
 			c->traits |= VARIES;
+		if (hash)
+			count_value(init, c, !*first);
+		if (hash && recipient && c->traits & VISIBLE)
+			compare_with_address(init->a, c, recipient->current);
 		c->n_row_gap += !hash;
 		*first = *first ? *first : hash;
 	}
@@ -341,7 +402,6 @@ static void count_jobs(struct init *init, const struct groups *groups)
 		init->n_id++;
 		if (recipient && !first[recipient - init->column])
 			continue;
-		init->n_job++;
 		for_columns(c, init, ANY)
 			c->n_job_gap += !first[c - init->column];
 	}
@@ -353,11 +413,15 @@ void survey_jobs(struct init *init)
 	const size_t values_bytes = (size_t)init->n_column * sizeof(uint32_t);
 	const size_t n_pass = 1 + n_slot * (sizeof(uint64_t) + values_bytes) / GROUPS_BYTES_MAX;
 
-	init->n_id = init->n_job = init->n_job_row = init->n_continuation_row = 0;
+	init->n_id = init->n_job_row = init->n_continuation_row = 0;
 	init->has_repeated_ids = false;
 	columns_clear(init, VARIES);
-	for_columns(c, init, ANY)
+	for_columns(c, init, ANY) {
 		c->n_row_gap = c->n_job_gap = 0;
+		c->n_distinct = c->n_compared = c->n_in_address = 0;
+		c->filled = c->sign[POSITIVE] = c->sign[ZERO] = c->sign[NEGATIVE] =
+			(struct tally){0};
+	}
 	for (size_t share = 0; share < n_pass; share++) {
 		struct groups groups = {.n_slot = n_slot / n_pass};
 		struct pass pass = {.init = init};

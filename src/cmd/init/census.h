@@ -1,0 +1,25 @@
+/*
+ * cmd/init/census.h - counts the jobs of an export with the reader that `submit` uses.
+ */
+#ifndef CMD_INIT_CENSUS_H
+#define CMD_INIT_CENSUS_H
+
+#include "check/job_spec.h"
+#include "config/profiles.h"
+
+enum { CENSUS_REASONS_MAX = 3 };
+
+struct census {
+	int64_t n_job, n_filtered, n_invalid;  /* the last two are rows */
+	struct str reason[CENSUS_REASONS_MAX]; /* the first different errors, with their rows */
+	int n_reason;
+	struct job_spec first; /* what the models see of the first valid job, or all zero */
+	int64_t first_row_no;
+};
+
+/* Reads @path with the only profile in @profiles, and stops after @n_max valid jobs. The result is
+ * in @a, but `first` also borrows from @profiles. A file that cannot be read is a reason. */
+struct census census_take(struct arena *a, const struct profiles *, const char *path,
+			  int64_t n_max);
+
+#endif

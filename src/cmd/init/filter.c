@@ -1,0 +1,301 @@
+/*
+ * cmd/init/filter.c - asks which rows to keep.
+ *
+ * The user always names what is kept, and never what is dropped. If a later export has a new value,
+ * such as "Disputed", its rows are then skipped and reported instead of being written to.
+ */
+#include "cmd/init/init.h"
+
+#include "base/os/file.h"
+#include "base/text/text.h"
+
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/param.h>
+
+enum { FEW_VALUES = 8, SHORT_VALUE_BYTES = 30 };
+
+static const struct question keep_option = {.option = "keep"};
+
+/* ---- the choices of a column ---- */
+
+static int most_frequent_first(const void *a, const void *b)
+{
+	const struct tally *x = a, *y = b;
+
+	return x->n_row != y->n_row ? (x->n_row < y->n_row ? 1 : -1) : str_cmp(x->text, y->text);
+}
+
+/* A column that the model does not see has no type yet. */
+static struct column typed(struct arena *a, const struct column *c)
+{
+	return c->traits & VISIBLE ? *c : column_guessed(a, c);
+}
+
+static bool is_not_one_digit(struct str text)
+{
+	return text.n > 1;
+}
+
+/* Single digits are flags or codes, and dates differ in every export. */
+static enum division division_of(const struct column *c)
+{
+	if (c->traits & MONEY || c->spec.type == VARIABLE_PERCENT ||
+	    ((c->traits & NUMERIC || c->spec.type == VARIABLE_NUMBER) &&
+	     column_has_any(c, is_not_one_digit)))
+		return BY_SIGN;
+	if (c->n_distinct > VALUES_MAX || c->spec.type == VARIABLE_DATE ||
+	    c->spec.type == VARIABLE_DATETIME)
+		return BY_PRESENCE;
+	return BY_VALUE;
+}
+
+static void divide(struct init *init, struct column *c, enum division division)
+{
+	static const char *const signs[N_SIGNS] = {"positive", "zero", "negative"};
+	const int n = division == BY_VALUE ? c->n_distinct : division == BY_SIGN ? N_SIGNS : 1;
+	const struct tally *counts = division == BY_VALUE  ? c->value
+				     : division == BY_SIGN ? c->sign
+							   : &c->filled;
+
+	c->division = division;
+	c->n_choice = n + 1;
+	c->choice = arena_array(init->a, struct tally, c->n_choice);
+	for (int i = 0; i < n; i++) {
+		c->choice[i] = counts[i];
+		if (division != BY_VALUE)
+			c->choice[i].text = str_c(division == BY_SIGN ? signs[i] : "filled");
+	}
+	if (division == BY_VALUE)
+		qsort(c->choice, (size_t)n, sizeof(*c->choice), most_frequent_first);
+	c->choice[n] =
+		(struct tally){STR("empty"), c->n_row_gap, .n_id = init->n_id - c->filled.n_id};
+}
+
+/* An order's status may stand only in its first row, so what the rows share is counted per id. */
+static int64_t count_of(const struct column *c, const struct tally *choice)
+{
+	return c->traits & VARIES ? choice->n_row : choice->n_id;
+}
+
+/* Returns "Open (212), Paid (61), empty (3)". */
+static const char *choices_of(struct arena *a, const struct column *c)
+{
+	struct buf out = BUF(FILE_BYTES_MAX);
+
+	for (const struct tally *choice = c->choice; choice < c->choice + c->n_choice; choice++) {
+		if (!count_of(c, choice))
+			continue;
+		buf_printf(&out, "%s%s (", out.n ? ", " : "", printable(a, choice->text));
+		buf_number(&out, count_of(c, choice));
+		buf_putc(&out, ')');
+	}
+	return arena_take(a, &out).p;
+}
+
+/* ---- suggestions ---- */
+
+static bool is_long(struct str text)
+{
+	return text.n > SHORT_VALUE_BYTES;
+}
+
+static bool has_nothing_due(const struct column *c)
+{
+	return c->sign[ZERO].n_row || c->sign[NEGATIVE].n_row;
+}
+
+/* A status has a few values that repeat, and an opt-out has a mark or a date in some rows. */
+static bool is_likely(const struct init *init, const struct column *c, enum variable_type type)
+{
+	const int n_kind = c->n_distinct + (count_of(c, &c->choice[c->n_choice - 1]) > 0);
+
+	if (c->traits & (ID | RECIPIENT | SOURCE | LANGUAGE | CURRENCY | ZONE) || !c->filled.n_row)
+		return false;
+	if (c->division == BY_SIGN)
+		return has_nothing_due(c) && (c->sign[POSITIVE].n_row || c->traits & MONEY);
+	if (c->division == BY_PRESENCE)
+		return type != VARIABLE_STRING && type != VARIABLE_NAME && n_kind > c->n_distinct;
+	if (c->traits & LISTED && type == VARIABLE_NUMBER) /* a quantity */
+		return false;
+	return (type == VARIABLE_STRING || type == VARIABLE_NUMBER || type == VARIABLE_BOOLEAN) &&
+	       n_kind > 1 && n_kind <= FEW_VALUES && !column_has_any(c, is_long) &&
+	       (c->n_distinct <= 2 || c->n_distinct < count_of(c, &c->filled)) &&
+	       n_kind < (c->traits & VARIES ? init->n_job_row : init->n_id);
+}
+
+/* Every column that a filter can read gets its choices, and the likely ones become CANDIDATE. */
+static void find_likely(struct init *init)
+{
+	columns_clear(init, CANDIDATE);
+	for_columns(c, init, ANY) {
+		if (c->list)
+			continue;
+		const struct column guess = typed(init->a, c);
+
+		divide(init, c, division_of(&guess));
+		c->traits |= is_likely(init, c, guess.spec.type) ? CANDIDATE : 0;
+	}
+}
+
+static void show_likely(const struct init *init)
+{
+	int width = 0;
+
+	if (!column_with(init, CANDIDATE))
+		return;
+	for_columns(c, init, CANDIDATE)
+		width = MAX(width, display_width(c->label));
+	printf("\nThese columns may show that a row needs no %s:\n\n", kind_of(init));
+	for_columns(c, init, CANDIDATE)
+		show_line(init, c, c->label, width, choices_of(init->a, c));
+	putchar('\n');
+}
+
+/* ---- answers ---- */
+
+/* Values may have commas and spaces, so the longest one that *rest begins with is cut off. */
+static struct tally *next_choice(struct column *c, struct str *rest)
+{
+	struct tally *found = NULL;
+
+	for (struct tally *choice = c->choice; choice < c->choice + c->n_choice; choice++) {
+		const size_t n = choice->text.n;
+
+		if (n <= rest->n && strncasecmp(choice->text.p, rest->p, n) == 0 &&
+		    strchr(", ", rest->p[n]) && (!found || n > found->text.n))
+			found = choice;
+	}
+	if (found)
+		*rest = str_c(rest->p + found->text.n + strspn(rest->p + found->text.n, ", "));
+	return found;
+}
+
+/* @answer is NUL-terminated. Returns false if it is rejected. */
+static bool accept_choices(struct init *init, const struct question *question, struct column *c,
+			   struct str answer)
+{
+	if (str_is(answer, "filled") && !str_row(answer, c->value, MIN(c->n_distinct, VALUES_MAX)))
+		divide(init, c, BY_PRESENCE);
+	for (int i = 0; i < c->n_choice; i++)
+		c->choice[i].is_kept = false;
+	do {
+		struct tally *choice = next_choice(c, &answer);
+
+		if (!choice) {
+			ask_reject(init, question, "\"%s\" is not among %s", answer.p,
+				   choices_of(init->a, c));
+			return false;
+		}
+		choice->is_kept = true;
+	} while (answer.n);
+	const struct tally *choice = c->choice;
+
+	if (c->division == BY_SIGN &&
+	    choice[POSITIVE].is_kept + choice[NEGATIVE].is_kept > !choice[N_SIGNS].is_kept) {
+		ask_reject(init, question, "only zero can be kept together with another kind");
+		return false;
+	}
+	if (c->division == BY_PRESENCE && choice[0].is_kept == choice[1].is_kept) {
+		ask_reject(init, question, "expected either filled or empty");
+		return false;
+	}
+	return true;
+}
+
+static bool can_filter(struct init *init, const struct question *question, enum trait trait)
+{
+	for_columns(c, init, trait)
+		if (c->list) {
+			ask_reject(init, question, "%s is in a list, which a filter cannot read",
+				   c->label);
+			return false;
+		}
+	return true;
+}
+
+static void read_options(struct init *init)
+{
+	const char *given;
+
+	for (int at = 0; (given = next_option(init, keep_option.option, &at));) {
+		struct str values = str_c(given), name;
+
+		if (str_is(values, "all"))
+			continue;
+		if (!str_part(&values, "=", &name) || !values.p ||
+		    columns_accept(init, &keep_option, name, CANDIDATE, ANY) != 1)
+			ask_reject(init, &keep_option,
+				   "expected all, or one column and its values, "
+				   "as in Status=Open,Overdue");
+		can_filter(init, &keep_option, CANDIDATE);
+		accept_choices(init, &keep_option, column_with(init, CANDIDATE), values);
+		column_with(init, CANDIDATE)->traits |= FILTERS;
+	}
+}
+
+/* A demand for $0.00 is never harmless, so a script must say that it wants those rows. */
+static void assume_all(struct init *init)
+{
+	for_columns(c, init, MONEY)
+		if (init->is_email && !c->list && !(c->traits & LISTED) && has_nothing_due(c))
+			ask_reject(init, &keep_option,
+				   "missing; %s is %s, so add --keep %d=positive or --keep all",
+				   c->label, choices_of(init->a, c), column_number(init, c));
+	show_likely(init);
+	printf("Which rows are kept? Assumed all; see --keep.\n");
+}
+
+/* Enter keeps every row only if no column suggests otherwise. */
+static void ask_conditions(struct init *init)
+{
+	const struct str text = arena_printf(init->a, "Which columns decide whether a row gets %s?",
+					     init->is_email ? "an email" : "a document");
+	struct question question = {keep_option.option, text.p,
+				    .proposal = column_with(init, CANDIDATE) ? NULL : "none"};
+
+	do
+		ask_columns(init, &question, FILTERS, ANY);
+	while (!can_filter(init, &question, FILTERS));
+	for_columns(c, init, FILTERS) {
+		question.text = arena_printf(init->a, "%s: %s\n  Keep which?", c->label,
+					     choices_of(init->a, c))
+					.p;
+		question.proposal = c->division == BY_SIGN ? "positive" : NULL;
+		while (!accept_choices(init, &question, c, ask(init, &question)))
+			continue;
+	}
+}
+
+/* Returns how many rows the filter keeps, after saying so. */
+static int64_t report_kept(struct init *init)
+{
+	if (!column_with(init, FILTERS))
+		return init->n_row;
+	const struct census census = preview_count(init);
+	const int64_t n_kept = init->n_row - census.n_filtered;
+	struct buf number = BUF(FILE_BYTES_MAX);
+
+	buf_number(&number, n_kept);
+	printf("That keeps %s of %s", arena_take(init->a, &number).p,
+	       counted(init->a, init->n_row, "row"));
+	printf(init->groups_rows ? ", for %s.\n" : ".\n",
+	       counted(init->a, census.n_job, kind_of(init)));
+	return n_kept;
+}
+
+void ask_filter(struct init *init)
+{
+	find_likely(init);
+	if (command_value(init->cmd, keep_option.option)) {
+		read_options(init);
+		report_kept(init);
+	} else if (init->is_interactive) {
+		show_likely(init);
+		do
+			ask_conditions(init);
+		while (!report_kept(init));
+	} else {
+		assume_all(init);
+	}
+}
