@@ -53,6 +53,7 @@ end $$;
 --   is_locked  Another transaction has locked the job. Try again later.
 --   otherwise  The job is among those that have @passed, and would be released although it has a
 --              blocker. Its outcome must be `withheld`, and its event must have no delivery key.
+-- It repeats v_review_blocker, because `migrate` could not replace a view that each commit reads.
 create or replace function ending_obstacles(numbers bigint[], passed bigint[])
 returns table (number bigint, is_locked boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -61,10 +62,15 @@ begin
 	return query select job_no, true from job where job_no = any(numbers)
 		except select job_no, true from (select job_no from job where job_no = any(numbers)
 			for key share skip locked) own;
-	return query select job_no, false from v_review_blocker
-		where job_no = any(array(select job_no from job
-				where job_no = any(passed) and not held))
-			and blocker in ('erased', 'canceled', 'superseded');
+	return query select job_no, false from job j join job_key k using (job_no)
+	where j.job_no = any(passed) and k.job_no = any(passed) and not held and baseline_no is null
+		and (exists (select from cancellation c where c.job_no = j.job_no offset 0)
+			or exists (select from erasure_request r where r.job_no = j.job_no offset 0)
+			or (select state from batch b where b.batch = j.batch) = 'canceled'
+			or exists (select from job_key n where n.first_key = k.first_key
+				and n.revision > 0 and n.revision > j.revision offset 0)
+			or exists (select from expected_job e where e.first_key = k.first_key
+				and e.revision > 0 and e.revision > j.revision offset 0));
 end $$;
 
 -- Fails the commit if one of its outcomes has an obstacle. A worker of 0.2.0 takes DM004 for a

@@ -102,7 +102,7 @@ def counts(page):
 
 def test_line_items_become_one_email(stack, submit):
     found, said = submit("line-items", export("a"), status=65)
-    assert found == {"read": 3, "grouped_rows": 5, "sent": 2, "invalid": 1}
+    assert found == {"read": 3, "grouped_rows": 5, "new": 2, "sent": 2, "invalid": 1}
     golden(said)
     assert messages(stack, "a-")["a-7"]["variables"] == {
         "customer": "Jürgen Groß",
@@ -143,7 +143,7 @@ def test_json_lines_need_no_converter(stack, submit, olga):
     ]
     message = {"id": "c-3", "variables": {"customer": "Ali"}}
     lines = [json.dumps(one).encode() + b"\n" for one in (*rows, message, {"number": "c-4"})]
-    assert submit("orders", lines[0])[0] == {"read": 1, "sent": 1}
+    assert submit("orders", lines[0])[0] == {"read": 1, "new": 1, "sent": 1}
     assert messages(stack, "c-")["c-1"]["variables"] == {"customer": "Dana"}
     page = olga.follow(olga.upload(b"".join(lines), profile="orders", file_name="orders.jsonl"))
     assert counts(page) == [4, 2, 1, 1]

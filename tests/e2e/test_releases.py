@@ -68,6 +68,7 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
             stack.settings.update(QUICK_GROUP, TEST_SPEEDUP="20", OTHER_API_KEY="test-key")
             released.use_simulators(stack, sim)
             finish(stack, jobs)
+            assert_nothing_is_written_twice(stack)
 
         assert set(stack.sql(HASHES)) > hashes
         trail, errors = verify.Trail(stack), verify.Errors()
@@ -88,6 +89,23 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
             for id, (state, waiting_for, (end, _)) in jobs.items()
             if end == "released" and (state != "released" or waiting_for)
         }
+
+
+def assert_nothing_is_written_twice(stack):
+    """Submits the latest message of each id as a new row, without a deadline."""
+    rows = stack.sql(
+        "SELECT DISTINCT ON (id) draftmill.message_of(payload)::jsonb - "
+        "'{revision,replaces,not_after,batch,hold,batch_api,profile_version}'::text[] "
+        "FROM draftmill.job WHERE round = 0 AND baseline_no IS NULL AND payload IS NOT NULL "
+        "AND profile = 'customer-letter' ORDER BY id, revision DESC"
+    )
+    done = stack.draftmill(
+        *"submit --profile customer-letter --batch next --dry-run --json -".split(),
+        input="".join(json.dumps(row) + "\n" for row, in rows),
+    )
+    counts, ids = json.loads(done.stdout), {row["id"] for row, in rows}
+    assert counts["new"] == counts["forecast"]["jobs"] == 3 < counts["released"]
+    assert counts["duplicates"] == len(ids - {"canceled", "review-closed", "expired"})
 
 
 def assert_found_by_name_and_reason(stack):

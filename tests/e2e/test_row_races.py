@@ -21,8 +21,9 @@ from invoices import (
     row,
     said,
     settle,
+    working,
 )
-from jobs import drain, job, send
+from jobs import drain, job, send, wait_ended
 from stack import DRAFTMILL, PATIENCE_S, ROOT, wait_until
 
 
@@ -135,6 +136,23 @@ def test_a_message_supersedes_a_running_revision_but_adds_to_a_released_one(stac
         "SELECT revision FROM draftmill.v_output WHERE id = 'producer' AND text IS NOT NULL "
         "ORDER BY 1"
     ) == [(1,), (2,)]
+
+
+def test_a_job_that_passes_at_once_is_withheld_if_its_batch_was_just_canceled(stack):
+    (pathlib.Path(stack.config).parent / "profiles/unreviewed.yaml").write_text(
+        "models: {generator: drafting}\nmode: repair\nlimits: {max_cost_usd: 0.10}\n"
+    )
+    message = {"id": "at-once", "profile": "unreviewed", "draft": "Your plan is now Team."}
+    with working(stack):
+        send(stack, {**message, "id": "at-once-first"})
+        wait_ended(stack, "at-once-first")
+        stack.sql("INSERT INTO draftmill.batch VALUES ('at-once', 'canceled')")  # announces nothing
+        send(stack, {**message, "batch": "at-once"})
+        wait_ended(stack, "at-once")
+    assert stack.sql(
+        "SELECT withheld, reason FROM draftmill.job JOIN draftmill.outcome USING (job_no) "
+        "JOIN draftmill.withdrawal USING (job_no) WHERE id = 'at-once'"
+    ) == [(True, "canceled")]
 
 
 # ---- withdraw ----

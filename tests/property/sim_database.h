@@ -305,6 +305,13 @@ static void store_job(struct write *w)
 		w->detail.first_job_no = first->row.job_no;
 		return;
 	}
+	/* These are the verdicts of place_jobs() that have the message read again. */
+	if (!w->intake.is_stopped && w->intake.job->batch.p && chance(6)) {
+		w->stored =
+			(enum stored[]){STORED_MOVED, STORED_SUPERSEDED, STORED_CANCELED}[draw(3)];
+		w->detail.batch = w->intake.job->batch;
+		return;
+	}
 	struct sim_job *job = arena_alloc(process.arena, sizeof(*job));
 
 	REQUIRE(db.n_jobs < JOBS_MAX);

@@ -345,6 +345,9 @@ static const char *missing_case(void)
 			/* No topic is mapped here; see e2e/test_mapped_topics.py. */
 			if (from == RUN_OPENING_BATCH || to == RUN_OPENING_BATCH)
 				continue;
+			/* No job passes in its first step here; see e2e/test_row_races.py. */
+			if (from == RUN_STORING_JOB && to == RUN_ENDING)
+				continue;
 			if (n_moves[from][to] || !(to == RUN_GONE || states[from].next & 1u << to))
 				continue;
 			snprintf(move, sizeof(move), "%s -> %s", state_names[from],

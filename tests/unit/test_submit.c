@@ -31,7 +31,8 @@ static struct profiles *profiles;
 
 static enum dead_reason read_line(const char *text, struct job_line *out)
 {
-	static const struct job_defaults defaults = {STR("customer-letter"), STR("b1"), STR("crm")};
+	static const struct job_defaults defaults = {STR("customer-letter"), STR("b1"), STR("crm"),
+						     true};
 	struct err err = {0};
 
 	return job_line_read(a, profiles, &defaults, str_c(text), out, &err);
@@ -159,6 +160,7 @@ static void run(const char *text, bool wait, const char *conninfo, struct run_re
 		.profiles = profiles,
 		.defaults = {.profile = STR_OF("customer-letter"),
 			     .batch = str_c(wait ? "w" : NULL)},
+		.profile = profiles_named(profiles, STR_OF("customer-letter"), NULL),
 		.file = file,
 		.n_file = 1,
 		.wait = wait,
@@ -188,10 +190,14 @@ static void run(const char *text, bool wait, const char *conninfo, struct run_re
 static void assert_counts(const struct run_result *r, int n_read, int n_sent, int n_duplicate,
 			  int n_invalid)
 {
+	int64_t n_skipped = 0;
+
+	for (int i = TALLY_unchanged; i <= TALLY_repeated; i++)
+		n_skipped += r->counts.n[i];
 	assert_int_equal(r->counts.n_read, n_read);
 	assert_int_equal(r->counts.n_sent, n_sent);
-	assert_int_equal(r->counts.n_duplicate, n_duplicate);
-	assert_int_equal(r->counts.n_invalid, n_invalid);
+	assert_int_equal(n_skipped, n_duplicate);
+	assert_int_equal(r->counts.n[TALLY_invalid], n_invalid);
 }
 
 /*
@@ -214,8 +220,8 @@ static void store_job(int job_no, const char *id, const char *value, int offset,
 		 " values ('%s', '%s', '\\x%s', %d);"
 		 "insert into draftmill.job (job_no, source, id, revision, profile, profile_sha, "
 		 "stakes, cluster, topic, partition, \"offset\","
-		 " worker_id, at, seal) values (%d, '', '%s', 0, 'p', '', 'normal', 'c', '" TOPIC
-		 "', 3, %d, 1, now(), '')",
+		 " worker_id, at, seal) values (%d, '', '%s', 0, 'customer-letter', '', "
+		 "'normal', 'c', '" TOPIC "', 3, %d, 1, now(), '')",
 		 uuid, uuid, hex, job_no, job_no, id, offset);
 	database_run(sql);
 	if (!outcome)
