@@ -62,6 +62,60 @@ groups:
             Jobs outlived the topic's retention. Run `kafka-topics.sh --describe`. Raise the
             retention and resubmit the same file.
 
+      # The second condition covers a worker whose first sample already has dead letters.
+      - alert: DraftmillDeadLetters
+        expr: >-
+          sum(increase(draftmill_messages_total{result="dead_letter"}[1h]) > 0
+            or (draftmill_messages_total{result="dead_letter"} > 0
+              unless draftmill_messages_total offset 1h))
+        annotations:
+          summary: "messages became dead letters in the last hour"
+          runbook: >-
+            These messages are not valid, and get no output. Run `draftmill export --missing`. Fix
+            the producer or the profile, and send them again.
+
+      # A series of this metric begins with its first event. Filtered events do not count.
+      - record: draftmill:mapped_events:recent
+        expr: >-
+          sum by (mapped_topic, result) (increase(draftmill_mapped_events_total[1h]) > 0
+            or (draftmill_mapped_events_total > 0 unless draftmill_mapped_events_total offset 1h))
+      - alert: DraftmillFeedRejected
+        expr: >-
+          sum by (mapped_topic) (draftmill:mapped_events:recent{result="dead_letter"})
+          unless on (mapped_topic) draftmill:mapped_events:recent{result="job"}
+        for: 15m
+        annotations:
+          summary: "{{ $labels.mapped_topic }} has given only dead letters for an hour"
+          runbook: >-
+            The events no longer fit their mapping, so nobody gets an output. Run `draftmill report
+            --json`. Adapt the mapping or the profile to the reason under "dead_letters".
+
+      - alert: DraftmillEventsUnpublished
+        expr: draftmill_oldest_unpublished_event_age_seconds > 300
+        annotations:
+          summary: "{{ $labels.instance }} has been unable to publish an event for 5 minutes"
+          runbook: >-
+            Events are safe in the database, but consumers do not get them. Run `draftmill check
+            config`. Restore the broker, the topic or the permission to write to it.
+
+      # Every worker reports the reviews of all workers, so these take the maximum, not the sum.
+      - alert: DraftmillReviewBacklog
+        expr: max(draftmill_reviews_open) > 500
+        for: 1h
+        annotations:
+          summary: "{{ $value }} reviews are open"
+          runbook: >-
+            Jobs are escalated faster than people decide them. Run `draftmill report`. Add
+            reviewers, or fix the most common stop reason and use `draftmill rerun`.
+
+      - alert: DraftmillReviewOverdue
+        expr: max(draftmill_oldest_review_age_seconds) > 86400
+        annotations:
+          summary: "a review has been waiting for over 24 hours"
+          runbook: >-
+            Its output is not released until someone decides. Run `draftmill ui`. The dashboard
+            names the batches with the oldest reviews.
+
       - alert: DraftmillEscalationRateHigh
         expr: sum(rate(draftmill_jobs_ended_total{outcome="escalated", stop_reason!="high_stakes"}[1h])) > 0.3 * sum(rate(draftmill_jobs_ended_total[1h]))
         for: 30m
@@ -82,7 +136,7 @@ groups:
       - alert: DraftmillReviewsUndecided
         expr: >-
           sum by (reason) (increase(
-            draftmill_reviews_ended_total{reason=~"expired|superseded|canceled|erased"}[6h])) > 0
+            draftmill_reviews_ended_total{reason=~"expired|erased"}[6h])) > 0
         annotations:
           summary: "reviews were closed without a decision: {{ $labels.reason }}"
           runbook: >-
@@ -154,10 +208,13 @@ groups:
             A stage has become much slower. Run `draftmill check config`. Wait for the provider,
             lower the model's reasoning, or switch models.
 
+      # The cost includes jobs that were replaced or canceled halfway, so they share in it.
       - alert: DraftmillCostIncreased
         expr: >-
-          sum(increase(draftmill_cost_usd_total[6h])) / draftmill:jobs:recent
+          sum(increase(draftmill_cost_usd_total[6h]))
+            / sum(increase(draftmill_jobs_ended_total{stop_reason!="poison"}[6h]))
           > 1.2 * sum(increase(draftmill_cost_usd_total[7d] offset 1d)) / draftmill:jobs:before
+          and draftmill:jobs:recent
         for: 30m
         annotations:
           summary: "the cost per job is up more than 20% from last week"

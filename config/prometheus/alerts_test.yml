@@ -85,3 +85,70 @@ tests:
               runbook: >-
                 The workers are stuck. Run `draftmill check config`. Restore the model or the
                 database.
+
+  - name: dead letters, and a feed that has nothing else
+    interval: 1m
+    input_series:
+      - series: 'draftmill_messages_total{instance="a", result="dead_letter"}'
+        values: "0x70 1x100"
+      - series: 'draftmill_messages_total{instance="a", result="job"}'
+        values: "0+5x170"
+      - series: 'draftmill_mapped_events_total{instance="a", mapped_topic="broken", result="job"}'
+        values: "9x170"
+      - series: 'draftmill_mapped_events_total{instance="a", mapped_topic="broken", result="skipped"}'
+        values: "0+5x170"
+      - series: 'draftmill_mapped_events_total{instance="a", mapped_topic="broken", result="dead_letter"}'
+        values: "_x71 3x99"
+      - series: 'draftmill_mapped_events_total{instance="a", mapped_topic="mixed", result="dead_letter"}'
+        values: "1+1x170"
+      - series: 'draftmill_mapped_events_total{instance="b", mapped_topic="mixed", result="job"}'
+        values: "1+1x170"
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 69m
+        exp_samples: []
+      - expr: count without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="DraftmillDeadLetters"}', value: 1}
+          - {labels: '{alertname="DraftmillFeedRejected", mapped_topic="broken"}', value: 1}
+      - expr: ALERTS
+        eval_time: 140m
+        exp_samples: []
+
+  - name: dead letters before the first scrape
+    interval: 1m
+    input_series:
+      - series: 'draftmill_messages_total{instance="a", result="dead_letter"}'
+        values: "40x10"
+    promql_expr_test:
+      - expr: count without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="DraftmillDeadLetters"}', value: 1}
+
+  - name: unpublished events and open reviews, as two workers report them
+    interval: 1m
+    input_series:
+      - series: 'draftmill_events_unpublished{instance="a"}'
+        values: "50x140"
+      - series: 'draftmill_oldest_unpublished_event_age_seconds{instance="a"}'
+        values: "0.1x70 60+60x70"
+      - series: 'draftmill_reviews_open{instance="a"}'
+        values: "300x70 545x70"
+      - series: 'draftmill_reviews_open{instance="b"}'
+        values: "300x70 545x70"
+      - series: 'draftmill_oldest_review_age_seconds{instance="a"}'
+        values: "80000+60x140"
+      - series: 'draftmill_oldest_review_age_seconds{instance="b"}'
+        values: "80000+60x140"
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 69m
+        exp_samples: []
+      - expr: count without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 135m
+        exp_samples:
+          - {labels: '{alertname="DraftmillEventsUnpublished", instance="a"}', value: 1}
+          - {labels: '{alertname="DraftmillReviewBacklog"}', value: 1}
+          - {labels: '{alertname="DraftmillReviewOverdue"}', value: 1}

@@ -217,3 +217,23 @@ tests:
         eval_time: 4h
         exp_samples:
           - {labels: '{}', value: 1}
+
+  - name: jobs that are replaced or canceled, even after most of their calls, raise no alert
+    interval: 1h
+    input_series:
+      - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
+        values: 0+100x38
+      - series: 'draftmill_jobs_ended_total{outcome="failed", stop_reason="superseded"}'
+        values: 0x29 100+100x8
+      - series: 'draftmill_jobs_ended_total{outcome="failed", stop_reason="canceled"}'
+        values: 0x29 100+100x8
+      - series: 'draftmill_cost_usd_total'
+        values: 0+10x29 315+25x8
+      - series: 'draftmill_reviews_ended_total{reason="superseded"}'
+        values: 0x29 50+50x8
+      - series: 'draftmill_reviews_ended_total{reason="canceled"}'
+        values: 0x29 50+50x8
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 38h
+        exp_samples: []

@@ -43,11 +43,12 @@ select draftmill.abandon_submissions($1, $2), draftmill.hold_of($1);
 -- Jobs that were replaced are not counted, because their successors are. An output that was
 -- withdrawn after its release counts as released. $2 is the number of abandoned jobs.
 with counts as (
-	select case when h.blocker is not null then 'withdrawn'
+	select case when state = 'held' and h.blocker is not null then 'withdrawn'
 			when state = 'withdrawn'
 				and exists (select from draftmill.release where job_no = s.job_no)
 			then 'released' else state end as state,
-		coalesce(h.blocker, reason) as reason, count(*) as n
+		coalesce(case state when 'held' then h.blocker end, reason) as reason,
+		count(*) as n
 	from draftmill.v_job_status s left join draftmill.v_held_output h using (job_no, batch)
 	where batch = $1 group by 1, 2)
 select to_json(x) from (
@@ -57,7 +58,8 @@ select to_json(x) from (
 		coalesce(sum(n) filter (where state = 'running'), 0) as running,
 		coalesce(json_agg(json_build_object('reason', reason, 'n', n,
 				'detail', draftmill.withdrawal_message(reason))
-			order by n desc, reason) filter (where state = 'withdrawn'), '[]') as never,
+			order by n desc, reason) filter (where state in ('withdrawn', 'canceled')),
+			'[]') as never,
 		$2::bigint as abandoned, exists (select from draftmill.v_worker) as has_worker,
 		draftmill.has_lost_commits($1) as lost_commits
 	from counts) x;

@@ -83,6 +83,7 @@ select r.id, case when j.salt is null then 'erased' else r.state end,
 	case when is_pruned then 'it had no output when it was pruned' when j.salt is null then null
 		when r.state = 'withdrawn'
 			then 'withdrawn, because ' || withdrawal_message(r.reason)
+		when r.state = 'canceled' then 'canceled, because ' || withdrawal_message(r.reason)
 		when r.state = 'held' then coalesce('it will never be released, because ' || (
 			select withdrawal_message(blocker) from v_held_output
 			where job_no = r.job_no), 'the output is on hold')
@@ -110,6 +111,19 @@ union all (
 				'"batch"\s*:\s*', '"batch":', 'g'),
 			encode(convert_to('"batch":' || to_json($1), 'UTF8'), 'escape')) > 0)
 	order by source, id, dead_letter_no desc)
+union all
+-- The jobs that no worker has stored. A first revision that is a dead letter is listed above.
+select id, case when canceled_for = 'withdrawn' then 'withdrawn'
+		when canceled_for is not null then 'canceled'
+		when state in ('abandoned', 'dead_letter') then state else 'running' end,
+	canceled_for, case when canceled_for is null then 'no worker has stored the job'
+		else 'canceled, because ' || withdrawal_message(canceled_for) end,
+	source, revision, nullif(batch, ''), '{}'::json,
+	exists (select from job j join release using (job_no)
+		where (j.source, j.id) = (e.source, e.id)), null
+from v_unstored_job e join submission s using (submission_no, batch)
+where id is not null and ($1 is null or batch = $1) and s.at >= $2 and s.at < $3
+	and (revision > 0 or dead_letter_no is null)
 order by job_no;
 
 -- name: export_invalid_rows
@@ -169,7 +183,7 @@ order by job_no;
 -- has an output.
 select json_build_object('id', j.id, 'state', status,
 	'reason', case when j.salt is null then 'erased'
-		when status = 'released' then 'altered' else l.reason end,
+		when status = 'released' then 'altered' else coalesce(canceled_for, l.reason) end,
 	'variables', case when status <> 'released' then variables_of(j.payload) end,
 	'source', source, 'revision', revision, 'batch', j.batch)
 from matching_jobs($1) l join job j using (job_no)

@@ -7,7 +7,7 @@ with by_version as materialized (
 	select measure, kind, item, profile_sha, bin, sum(n) as n, sum(total) as total,
 		max(largest) as largest
 	from unnest(array['end', 'usage', 'checks', 'time', 'wall_time', 'call', 'critique',
-		'issue', 'failure', 'review', 'edits', 'withdrawal', 'score']) as wanted,
+		'issue', 'failure', 'review', 'edits', 'canceled', 'score']) as wanted,
 		lateral (select * from draftmill.rollups(wanted, $1, null) offset 0) rollups
 	group by 1, 2, 3, 4, 5),
 s as materialized (
@@ -19,53 +19,37 @@ s as materialized (
 	group by 1, 2, 3),
 versions as materialized (select * from draftmill.v_profile),
 running as materialized (
-	select job_no, round from draftmill.v_running
+	select job_no from draftmill.v_running
 	where baseline_no is null and ($1::text is null or batch = $1)),
--- The outputs that are not out. A held one with a defect counts in the round that reviews it.
-kept_back as (
-	select sum(n) as n_taken_back, sum(n_given_up) as n_given_up,
-		(select count(*) from draftmill.output_queue q
-			where ($1::text is null or batch = $1) and not exists (
-				select from draftmill.withdrawal where job_no = q.job_no)) as n_held
-	from (select count(*), count(*) filter (where reason <> 'defect'
-			or exists (select from draftmill.release r where r.job_no = w.job_no))
-		from draftmill.withdrawal w join draftmill.job using (job_no)
-		where $1::text is null or batch = $1
-		union all -- of dropped months
-		select n, n * (kind = 'given_up')::int from s where measure = 'withdrawal'
-		) withdrawn (n, n_given_up)),
+ends as materialized (
+	select kind, item, profile_sha, sum(n) as n from draftmill.counted_rollups('end', $1, null)
+	where item <> 'superseded' group by 1, 2, 3 having sum(n) > 0),
+-- n_ended includes the replaced jobs, like the latencies.
 jobs as (
-	select coalesce(sum(n) filter (where measure = 'end'), 0) as n_ended,
-		coalesce(sum(n) filter (where kind in ('passed', 'direct')
-			or item in ('approve', 'edit')), 0)
-			- (select n_taken_back from kept_back) as n_outputs,
-		coalesce(sum(n) filter (where item = 'reject'), 0) as n_rejected,
-		coalesce(sum(n) filter (where kind in ('closed undecided', 'replaced')
-			or draftmill.is_canceled_or_superseded(item)), 0)
-			+ (select n_given_up from kept_back) as n_withdrawn,
-		coalesce(sum(n) filter (where kind = 'failed'
-			and not draftmill.is_canceled_or_superseded(item)), 0) as n_failed,
-		(select count(*) from running where round = 0) as n_open
-	from s where measure in ('end', 'review'))
+	select *, (select coalesce(sum(n), 0) from s where measure = 'end') as n_ended,
+		(select coalesce(sum(n), 0) from ends)
+			+ (select coalesce(sum(n), 0) from s where measure = 'canceled') as n_done
+	from draftmill.job_counts($1))
 
 select json_build_object(
 'batch', $1::text,
-'n_jobs', n_ended + n_open,
-'n_released', n_outputs - n_held,
+'n_jobs', n_jobs,
+'n_released', n_released,
 'n_held', n_held,
-'n_needs_review', (select count(*) from draftmill.open_review
-	where state <> 'closing' and ($1::text is null or batch = $1)),
+'n_needs_review', n_needs_review,
 'n_rejected', n_rejected,
 'n_withdrawn', n_withdrawn,
+'n_canceled', n_canceled,
+'cancellations', cancellations,
 'n_failed', n_failed,
-'n_running', (select count(*) from running), -- includes later rounds, unlike n_jobs
+'n_running', n_running,
 'n_dead_letters', (select count(*) from draftmill.dead_letter),
-'n_reflect', (select coalesce(sum(n), 0) from by_version join versions using (profile_sha)
-	where (measure, kind, mode) = ('end', 'passed', 'reflect')),
+'n_reflect', (select coalesce(sum(n), 0) from ends join versions using (profile_sha)
+	where (kind, mode) = ('passed', 'reflect')),
 'passed', (select to_json(x) from draftmill.pass_counts($1) x),
 'outcomes', array(select to_json(x) from (
-	select kind as outcome, item as stop_reason, n, rank
-	from s left join draftmill.stop_reason on name = item where measure = 'end'
+	select kind as outcome, item as stop_reason, sum(n) as n, rank
+	from ends left join draftmill.stop_reason on name = item group by 1, 2, 4
 	order by n desc, rank) x),
 'reviews', array(select to_json(x) from (
 	select kind as state, item as reason, n from s where measure = 'review' order by 1, 2) x),
@@ -91,7 +75,7 @@ select json_build_object(
 	select coalesce(sum(n), 0) as n_jobs, coalesce(sum(total), 0) as n_refined,
 		coalesce(sum(n) filter (where kind = 'failing'), 0) as n_before,
 		coalesce(sum(n) filter (where item = 'failing'), 0) as n_after
-	from s where measure = 'checks') x),
+	from draftmill.counted_rollups('checks', $1, null)) x),
 'profiles', array(select to_json(x) from (
 	select name as profile, mode, encode(checks_sha, 'hex') as checks,
 		sum(n * (measure = 'end')::int) as n_jobs,
@@ -127,16 +111,16 @@ select json_build_object(
 	from by_version join versions using (profile_sha) where measure = 'edits'
 	group by 1 order by 1) x),
 'spent', (select to_json(x) from (
-	select n_ended as n_jobs,
+	select n_done as n_jobs,
 		coalesce(sum(total) filter (where kind = 'input_tokens'), 0) as input_tokens,
 		coalesce(sum(total) filter (where kind = 'cached_tokens'), 0) as cached_tokens,
 		coalesce(sum(total) filter (where kind = 'output_tokens'), 0) as output_tokens,
 		trim_scale(coalesce(sum(total) filter (where kind = 'cost'), 0) / 1e6) as cost_usd,
 		(select trim_scale(coalesce(sum(total), 0) / 1e6) from s
 			where (measure, item) = ('call', 'saved')) as saved_usd,
-		round(sum(total) filter (where kind = 'cost') / 1e6 / nullif(n_outputs, 0), 6)
-			as cost_usd_per_output,
-		round(sum(total) filter (where kind = 'cost') / 1e6 / nullif(n_ended, 0), 6)
+		round(sum(total) filter (where kind = 'cost') / 1e6
+			/ nullif(n_released + n_held, 0), 6) as cost_usd_per_output,
+		round(sum(total) filter (where kind = 'cost') / 1e6 / nullif(n_done, 0), 6)
 			as cost_usd_per_job
 	from s where measure = 'usage') x),
 'calls', array(select to_json(x) from (
@@ -174,7 +158,7 @@ select json_build_object(
 	from s where (measure, kind) = ('wall_time', 'own')),
 'top_issues', array(select to_json(x) from draftmill.top_issues_shown($1) x),
 'panels', draftmill.report_panels($1, null, $2::bigint / 1e6))
-from jobs, kept_back;
+from jobs;
 
 -- name: report_is_slow
 -- Whether so many jobs are missing from the daily rollups that the report will be slow.

@@ -68,9 +68,15 @@ select json_build_object(
 		case when z.is_pruned then 'retention period' end as erased_for
 	from draftmill.job j left join draftmill.outcome o using (job_no)
 		left join draftmill.release r using (job_no)
-		left join draftmill.withdrawal w using (job_no)
+		left join lateral (select * from (
+				select 1, reason, actor, note, at from draftmill.v_cancellation
+				where job_no = j.job_no
+				union all
+				select 2, reason, actor, note, at from draftmill.withdrawal
+				where job_no = j.job_no) either (rank)
+			order by rank, reason <> 'withdrawn' limit 1) w on true
 		left join draftmill.v_held_output h using (job_no)
-		left join draftmill.replacement p using (job_no)
+		left join draftmill.v_replacement p using (job_no)
 		left join draftmill.review_end e using (job_no)
 		left join lateral (select * from draftmill.erasure where job_no = j.job_no
 			order by is_pruned limit 1) z on true

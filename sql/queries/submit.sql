@@ -120,18 +120,13 @@ select draftmill.expect_jobs($1,
 select draftmill.update_submission($1, $2);
 
 -- name: submit_result
--- What became of the jobs of batch $1, without those that a newer revision has superseded or
--- replaced. The outputs include those of later rounds. $2 is this run's submission.
-with ended as (
-	select outcome from draftmill.job j join draftmill.outcome using (job_no)
-	where batch = $1 and round = 0 and stop_reason <> 'superseded'
-		and not exists (select from draftmill.replacement r where r.job_no = j.job_no))
+-- What became of the jobs of batch $1. The outputs include those of later rounds. $2 is this run's
+-- submission.
 select json_build_object(
-	'ended', (select json_object_agg(outcome, n)
-		from (select outcome, count(*) as n from ended group by 1) counted),
-	'released', (select count(*) from draftmill.job j join draftmill.release using (job_no)
-		where batch = $1 and not exists (
-			select from draftmill.withdrawal w where w.job_no = j.job_no)),
+	'ended', (select json_object_agg(kind, n) from (select kind, sum(n) as n
+		from draftmill.counted_rollups('end', $1, null)
+		where item <> 'superseded' group by 1) counted),
+	'released', (select n_released from draftmill.job_counts($1)),
 	'held', draftmill.count_held_outputs($1),
 	'abandoned', (select count(*) from draftmill.v_expected_job
 		where batch = $1 and submission_no = $2 and state = 'abandoned'),

@@ -5,8 +5,8 @@
 -- Sorting by batch makes the planner use the index, even if most jobs are in one batch.
 left join lateral (select profile, left(encode(profile_sha, 'hex'), 7) as version from job j
 	where j.batch >= b.batch and j.batch <= b.batch order by j.batch limit 1) any_job on true
-left join (select batch as ended_batch, sum(n) as n_canceled from batch_rollups('end')
-	where item = 'canceled' group by 1) canceled on ended_batch = b.batch
+cross join lateral (select sum(n) as n_canceled from counted_rollups('end', b.batch, null)
+	where item = 'canceled' and b.state = 'canceled') canceled
 cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 	n_jobs - n_done as n_left,
 	case when hold = 'held' or status = 'releasing' then count_held_outputs(b.batch) else 0 end
@@ -133,9 +133,7 @@ select json_agg(x) from (
 -- name: ui_batch_outcomes
 -- How the jobs of batch $1 ended. Each part has its position in the bar, as a fraction.
 with results as (
-	select kind, n from rollups('result', $1, null) where kind <> 'later_review'
-	union all
-	select kind, -n from rollups('replaced_result', $1, null) where kind <> 'later_review'),
+	select kind, n from counted_rollups('result', $1, null) where kind <> 'later_review'),
 passed as (
 	select sum(n * (kind = 'first')::int) as n_first,
 		sum(n * (kind in ('first', 'refined'))::int) as n_passed
@@ -145,7 +143,8 @@ reopened (outcome) as (
 	select case when exists (select from review_end e where e.job_no = w.job_no) then 'approved'
 		when o.draft_no = (select coalesce(max(chosen_draft_no), 0) from step s
 			where s.job_no = w.job_no) then 'first_draft' else 'refined' end
-	from withdrawal w, lateral (select batch from job where parent_no = w.job_no limit 1) later,
+	from v_withdrawn_output w,
+		lateral (select batch from job where parent_no = w.job_no limit 1) later,
 		lateral (select draft_no from outcome where job_no = w.job_no limit 1) o
 	where w.reason = 'defect' and later.batch = $1),
 endings (place, outcome, series, filter, n) as (
@@ -154,10 +153,11 @@ endings (place, outcome, series, filter, n) as (
 	select 2, 'refined', 's2', 'passed=refined&decision=not_needed', n_passed - n_first
 	from passed
 	union all
-	select v.*, sum(n) from rollups('review', $1, null), lateral (
+	select v.*, sum(n) from counted_rollups('review', $1, null), lateral (
 		select 3, 'approved', 's4', 'decision=approved' where item in ('approve', 'edit')
 		union all select 5, 'rejected', 's5', 'status=rejected' where item = 'reject'
-		union all select 6, 'closed', 's5', 'status=closed' where kind = 'closed undecided'
+		union all select 6, 'closed', 's5', 'status=closed'
+			where kind = 'closed undecided' and item <> 'superseded'
 		) v (place, outcome, series, filter)
 	group by 1, 2, 3, 4
 	union all
@@ -169,8 +169,17 @@ endings (place, outcome, series, filter, n) as (
 	union all
 	select 7, outcome, 's5', 'status=' || outcome, sum(n) from (
 		select case item when 'canceled' then item else 'failed' end as outcome, n
-		from rollups('end', $1, null) where kind = 'failed' and item <> 'superseded') e
-	group by outcome),
+		from counted_rollups('end', $1, null)
+		where kind = 'failed' and item <> 'superseded') e
+	group by outcome
+	union all
+	select 8, reason, 's5',
+		'status=' || case reason when 'withdrawn' then reason else 'canceled' end, sum(n)
+	from (select kind, n from rollups('canceled', $1, null)
+		union all
+		select canceled_for, 1 from v_unfinished_job where batch = $1 and round = 0
+		) c (reason, n)
+	where reason is not null group by reason),
 counts as (
 	select place, outcome, series, filter,
 		n - (select count(*) from reopened r where r.outcome = e.outcome) as n

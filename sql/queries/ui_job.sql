@@ -12,8 +12,9 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 	'is_released', r -> 'output' <> 'null',
 	'file_format', (select format from v_output where job_no = $1::bigint and text is not null),
 	'may_withdraw', j.salt is not null
-		and r #>> '{status,state}' in ('held', 'released', 'approved', 'edited'),
-	'reason', coalesce((select reason from withdrawal where job_no = $1::bigint),
+		and r #>> '{status,state}' in ('running', 'parked', 'needs_review', 'pending',
+			'held', 'released', 'approved', 'edited'),
+	'reason', coalesce(r #>> '{status,withdrawal_reason}',
 		(select blocker from v_held_output where job_no = $1),
 		(select reason from review_end where job_no = $1 and n is null)),
 	'approved_by', case when r #>> '{status,verdict}' in ('approve', 'edit')

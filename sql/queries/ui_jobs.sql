@@ -14,7 +14,7 @@ found as materialized (
 listed as (
 	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at
 	from found, unnest(page) as job_no, lateral (
-		select id, batch, state, reason, language
+		select id, batch, state, reason, language, canceled_for
 		from v_job_list l where l.job_no = job_no.job_no offset 0) l, lateral (
 		select customer, email,
 			exists (select from erasure z where z.job_no = j.job_no) as is_erased,
@@ -43,7 +43,7 @@ with options as (
 		select * from filter_values()
 		union all
 		select 'status', * from unnest('{parked, running, needs_review, held, released,
-			withdrawn, rejected, closed, canceled, superseded, failed}'::text[])
+			withdrawn, rejected, closed, canceled, failed}'::text[])
 			with ordinality
 		union all
 		select key, value, null from jsonb_each_text($1)) o

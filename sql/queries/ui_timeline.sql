@@ -17,7 +17,8 @@ select jsonb_agg(x || jsonb_build_object('kind', kind)) from entries;
 :timeline_job
 entries (kind, x) as (
 	select 'submission', jsonb_build_object('at', at, 'no', round + 1,
-		'replaces', (select min(job_no)::text from replacement where by_job_no = $1),
+		'replaces', (select min(job_no)::text from replacement where by_job_no = $1
+			or by_key = (select key from job_key where job_no = $1)),
 		'requested', (select jsonb_agg(case jsonb_typeof(i) when 'string'
 				then jsonb_build_object('snippet', null, 'suggestion', i)
 				else i end)
@@ -162,7 +163,8 @@ entries (kind, x) as (
 	(select 'refusal', jsonb_build_object('at', at, 'detail', detail, 'login', login)
 	from refusal where job_no = $1 order by at limit 100)
 	union all
-	select 'closed', jsonb_build_object('at', at, 'reason', reason)
+	select 'closed', jsonb_build_object('at', at, 'reason', case reason
+		when 'canceled' then coalesce(cancellation_reason($1), reason) else reason end)
 	from review_end where job_no = $1 and n is null
 	union all
 	select 'score', jsonb_build_object('at', at, 'reviewer', reviewer, 'login', login,
@@ -173,7 +175,11 @@ entries (kind, x) as (
 		(select to_jsonb(b) from batch_release b where held and b.batch = this.batch))
 	from this join release using (job_no)
 	union all
-	select 'withdrawal', to_jsonb(w) from withdrawal w where job_no = $1
+	select 'withdrawal', to_jsonb(w) from withdrawal w
+	where job_no = $1 and (reason <> 'canceled' or cancellation_reason($1) is null)
+	union all
+	select case reason when 'withdrawn' then 'withdrawal' else 'cancellation' end, to_jsonb(c)
+	from v_cancellation c where job_no = $1
 	union all
 	select 'erasure', jsonb_build_object('at', at, 'login', login)
 	from erasure where job_no = $1)
@@ -183,14 +189,15 @@ entries (kind, x) as (
 -- The job's replacement, next round and other revisions, and the messages that conflicted with it.
 :timeline_job
 relatives (kind, at, other_no, no) as (
-	select 'replaced', at, by_job_no, null::bigint from replacement where job_no = $1
+	select 'replaced', at, by_job_no, null::bigint from v_replacement where job_no = $1
 	union all
 	select 'round', at, job_no, round + 1 from job where parent_no = $1
 	union all
 	(select 'revision', n.at, n.job_no, n.revision from this, job n
 	where n.id = this.id and n.source = this.source and n.revision <> this.revision
 		and n.round = 0 and n.baseline_no is null
-		and n.job_no not in (select by_job_no from replacement where job_no = $1)
+		and n.job_no not in (select by_job_no from v_replacement
+			where job_no = $1 and by_job_no is not null)
 	order by abs(n.revision - this.revision) limit 20)
 	union all
 	(select 'conflict', at, dead_letter_no, null from dead_letter

@@ -9,8 +9,8 @@ language sql stable set search_path = draftmill as $$
 	with days as (
 		select profile, day, sum(n) as n,
 			sum(sum(n)) over (partition by profile order by day desc) as n_since
-		from rollups('end', null, null)
-		where not is_canceled_or_superseded(item) group by 1, 2),
+		from counted_rollups('end', null, null)
+		where not is_canceled_or_superseded(item) group by 1, 2 having sum(n) > 0),
 	recent as (
 		select profile, min(day) as since, sum(n)::bigint as n_jobs,
 			week_of(min(day)) as monday
@@ -38,10 +38,10 @@ returns table (profile text, is_recent boolean, kind text, item text, profile_sh
 	n numeric, total numeric, squares float8, largest bigint) language sql stable as $$
 	select profile, day >= since, kind, item, profile_sha, sum(n), sum(total), sum(squares),
 		max(largest)
-	from rollups(of_measure, null, null) join unnest(periods) using (profile)
+	from counted_rollups(of_measure, null, null) join unnest(periods) using (profile)
 	where has_enough and (day >= since or day <@ before) and day > current_date - 44
 		and not is_canceled_or_superseded(item)
-	group by 1, 2, 3, 4, 5, bin
+	group by 1, 2, 3, 4, 5, bin having sum(n) > 0
 $$;
 
 -- all_pass and failed_checks_stay: the critic or the refiner is not doing its job.
@@ -151,13 +151,15 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	where recent.is_recent and not earlier.is_recent and recent.low > earlier.high
 $$;
 
--- undecided: reviews have closed without a decision.
+-- undecided: reviews have closed without a decision, and not because their jobs were replaced or
+-- canceled.
 create or replace function review_findings()
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	select 'undecided', profile, sum(n),
 		format('reviews that closed undecided since yesterday: %s (%s)', sum(n), item)
 	from rollups('review', null, null)
 	where kind = 'closed undecided' and day >= (now() at time zone 'UTC')::date - 1
+		and not is_canceled_or_superseded(item)
 	group by profile, item
 $$;
 

@@ -104,8 +104,8 @@ drop function if exists is_canceled_on_hold, missing_output_reason;
 
 -- Adds finished jobs to their batches' samples. When a sample fills up and over 30% of it needs
 -- review, the batch is paused. Returns the paused batches. Jobs that a field of their draft
--- escalated are not sampled. The lock timeout is short because heartbeats queue behind this
--- function.
+-- escalated are not sampled, and those that were replaced or canceled leave the sample. The lock
+-- timeout is short because heartbeats queue behind this function.
 create or replace function sample_batches(ended bigint[])
 returns table (name text, percent int, reason text)
 language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = 200 as $$
@@ -123,10 +123,13 @@ begin
 		continue when exists (select from batch_sample
 			where batch = name and profile_sha = version and cardinality(jobs) = size);
 		insert into batch_sample values (name, version, '{}') on conflict do nothing;
-		update batch_sample set jobs = array(select job_no from outcome
+		update batch_sample set jobs = array(select job_no from outcome o
 				where job_no = any(jobs || sample) and stakes_rule is null
 					and stop_reason
 						not in ('canceled', 'superseded', 'expired')
+					and cancellation_reason(last_round(job_no)) is null
+					and (select true from replacement x
+						where x.job_no = o.job_no) is null
 				order by at, job_no limit size)
 			where batch = name and profile_sha = version and cardinality(jobs) < size
 			returning jobs into sample;

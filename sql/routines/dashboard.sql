@@ -43,29 +43,34 @@ language sql stable as $$
 		select day,
 			case bin when 1 then 'high_first' when 2 then 'high_refined' else kind end,
 			sum(n)
-		from rollups('result', null, of_profile) group by 1, 2
+		from counted_rollups('result', null, of_profile) group by 1, 2
 		union all
-		select day, 'high', sum(n) from rollups('end', null, of_profile)
+		select day, 'high', sum(n) from counted_rollups('end', null, of_profile)
 		where item = 'high_stakes' group by 1
 		union all
-		select day, case when item in ('approve', 'edit') then 'approved' else 'closed' end,
-			sum(n)
-		from rollups('review', null, of_profile) group by 1, 2
+		select day, 'approved', sum(n) from counted_rollups('review', null, of_profile)
+		where item in ('approve', 'edit') group by 1
+		union all
+		-- A review was open on those days even if its job has been replaced since.
+		select day, 'open', sum(n) from rollups('result', null, of_profile)
+		where kind in ('review', 'later_review') group by 1
+		union all
+		select day, 'open', -sum(n) from rollups('review', null, of_profile) group by 1
 		union all
 		select day, 'cost', sum(total) from rollups('usage', null, of_profile)
 		where kind = 'cost' group by 1
 		union all
-		select day, v.* from rollups('checks', null, of_profile),
+		select day, v.* from counted_rollups('checks', null, of_profile),
 			lateral (values ('checked', n), ('before', n * (kind = 'failing')::int),
 				('after', n * (item = 'failing')::int)) v
 		union all
 		-- The outputs that are not out, by the day on which they were counted.
-		select day, 'withdrawn', count(*) from withdrawal
+		select day, 'withdrawn', count(*) from v_withdrawn_output
 		where day >= first_day and (of_profile is null or profile = of_profile) group by 1
 		union all
 		select day, 'withdrawn', n from rollups('withdrawal', null, of_profile) -- dropped
 		union all
-		select day, 'held', count(*) from output_queue
+		select day, 'held', count(*) from v_counted_hold
 		where day >= first_day and (of_profile is null or profile = of_profile) group by 1
 		union all
 		select first_day + i, '', 0 from generate_series(0, current_date - first_day) i)
@@ -83,9 +88,7 @@ language sql stable as $$
 			sum(n * (name = 'after')::int), sum(n * (name = 'high')::int),
 			sum(n * (name = 'high')::int)
 				- sum(n * (name in ('high_first', 'high_refined'))::int),
-			sum(sum(n * (is_review or name = 'later_review')::int)
-				- sum(n * (name in ('approved', 'closed'))::int))
-				over (order by day)
+			sum(sum(n * (name = 'open')::int)) over (order by day)
 		from counts,
 			lateral (select name in ('review', 'high_first', 'high_refined')
 				as is_review) r
@@ -98,8 +101,9 @@ create or replace function dashboard_stop_reasons(of_profile text, first_day dat
 returns json language sql stable as $$
 	with ends as (
 		select day, kind, item, sum(n) as n, sum(sum(n)) over (partition by day) as n_day
-		from rollups('end', null, of_profile)
-		where day >= first_day and not is_canceled_or_superseded(item) group by 1, 2, 3),
+		from counted_rollups('end', null, of_profile)
+		where day >= first_day and not is_canceled_or_superseded(item)
+		group by 1, 2, 3 having sum(n) > 0),
 	ranked as (
 		select item, case when row_number() over (order by sum(n) desc, item) <= 5
 			or count(*) over () = 6 then item else '' end as reason
@@ -231,14 +235,14 @@ returns json language sql stable as $$
 				sum(n * (kind = 'first' or bin = 1)::int) as n_first,
 				sum(n * (kind = 'refined' or bin = 2)::int) as n_refined,
 				sum(n * (kind = 'review' and bin = 0)::int) as n_review
-			from rollups('result', null, of_profile)
+			from counted_rollups('result', null, of_profile)
 			where day >= first_day and kind <> 'later_review'
-			group by 1 order by 2 desc, 1) l),
+			group by 1 having sum(n) > 0 order by 2 desc, 1) l),
 		'first_batch', (select min(batch) from batch_rollups('end')
 			having min(batch) = max(batch) and min(day) = current_date),
 		'n_approved', coalesce(sum(n) filter (where item in ('approve', 'edit')), 0),
 		'n_rejected', coalesce(sum(n) filter (where item = 'reject'), 0))
-	from rollups('review', null, of_profile) where day >= first_day
+	from counted_rollups('review', null, of_profile) where day >= first_day
 $$;
 
 -- The batches that are paused for their budget, with the number of jobs that wait.

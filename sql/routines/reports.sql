@@ -14,8 +14,9 @@ returns table (week date, outcome text, stop_reason text, n bigint, percent floa
 	with ends as (
 		select draftmill.week_of(day) as week, kind as outcome, item as stop_reason,
 			sum(n) as n
-		from draftmill.rollups('end', of_batch, of_profile)
-		where not draftmill.is_canceled_or_superseded(item) group by 1, 2, 3),
+		from draftmill.counted_rollups('end', of_batch, of_profile)
+		where not draftmill.is_canceled_or_superseded(item)
+		group by 1, 2, 3 having sum(n) > 0),
 	weeks as (
 		select week, sum(n) as n_jobs,
 			sum(n * (outcome in ('passed', 'direct'))::int) as n_automatic
@@ -41,7 +42,8 @@ returns table (week date, n_outputs bigint, n_before bigint, n_after bigint, bef
 	from (select draftmill.week_of(day) as week, sum(n) as n,
 			sum(n * (kind = 'failing')::int) as n_before,
 			sum(n * (item = 'failing')::int) as n_after
-		from draftmill.rollups('checks', of_batch, of_profile) group by 1) weeks
+		from draftmill.counted_rollups('checks', of_batch, of_profile)
+		group by 1 having sum(n) > 0) weeks
 	window w as (order by week)
 $$;
 
@@ -114,6 +116,63 @@ create or replace view v_panel_wins as select * from panel_wins();
 create or replace view v_panel_latency as select * from panel_latency();
 
 create or replace view v_panel_cost as select * from panel_cost();
+
+-- ---- counts ----
+
+-- How many jobs of a batch (null means all) are in each state. n_jobs is that of v_batch, and the
+-- sum of the others. n_canceled are those that were canceled because of their rows, which
+-- `cancellations` has by reason. n_withdrawn is the rest: taken back, expired, erased or canceled
+-- with their batch.
+create or replace function job_counts(of_batch text)
+returns table (n_jobs numeric, n_released numeric, n_held numeric, n_needs_review numeric,
+	n_rejected numeric, n_failed numeric, n_running numeric, n_canceled numeric,
+	n_withdrawn numeric, cancellations json)
+language sql stable set search_path = draftmill set jit = off as $$
+	with counts (name, n) as materialized (
+		select v.* from counted_rollups('end', of_batch, null), lateral (values ('job', n),
+			(case when kind in ('passed', 'direct') then 'output'
+				when item <> 'canceled' then kind end, n)) v
+		where item <> 'superseded'
+		union all
+		select case when item in ('approve', 'edit') then 'output' else item end, n
+		from counted_rollups('review', of_batch, null) where kind = 'decided'
+		union all
+		select unnest(array['job', kind]), n from rollups('canceled', of_batch, null)
+		union all
+		select unnest(array[case when round = 0 then 'job' end,
+			case when canceled_for is null then 'running'
+				when round = 0 then canceled_for end]), count(*)
+		from v_unfinished_job
+		where baseline_no is null and (of_batch is null or batch = of_batch)
+		group by round, canceled_for
+		union all
+		select 'output', -count(*) from v_withdrawn_output w where of_batch is null
+			or (select batch from job where job_no = w.job_no) = of_batch
+		union all
+		select 'output', -n from rollups('withdrawal', of_batch, null) -- of dropped months
+		union all
+		select 'held', count(*) from v_counted_hold
+		where of_batch is null or batch = of_batch
+		union all
+		select 'review', count(*) from open_review
+		where state <> 'closing' and (of_batch is null or batch = of_batch)),
+	reasons as (
+		select name as reason, sum(n) as n, withdrawal_message(name) as detail from counts
+		where name in ('filtered', 'invalid', 'absent', 'deleted')
+		group by 1 having sum(n) > 0)
+	select jobs, outputs - held, held, reviews, rejected, failed, running, canceled,
+		jobs - outputs - reviews - rejected - failed - running - canceled,
+		(select coalesce(json_agg(reasons order by n desc, reason), '[]') from reasons)
+	from (select coalesce(sum(n) filter (where name = 'job'), 0) as jobs,
+			sum(n) filter (where name = 'output') as outputs,
+			sum(n) filter (where name = 'held') as held,
+			sum(n) filter (where name = 'review') as reviews,
+			coalesce(sum(n) filter (where name = 'reject'), 0) as rejected,
+			coalesce(sum(n) filter (where name = 'failed'), 0) as failed,
+			coalesce(sum(n) filter (where name = 'running'), 0) as running,
+			(select coalesce(sum(n), 0) from reasons) as canceled
+		from counts) sums
+$$;
 
 -- ---- pass rates ----
 
@@ -234,13 +293,12 @@ begin
 		'worth', loop_worth(review_price_usd, of_batch, of_profile,
 			case when of_batch is null then (now() at time zone 'UTC')::date - 29 end),
 		'n_ended', coalesce(sum(n), 0),
-		'n_needs_review', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
-			select coalesce(sum(n), 0) from rollups('review', of_batch, of_profile)
-			where kind = 'replaced' and bin = 0), -- a later round was not counted
+		'n_needs_review', coalesce(sum(n) filter (where kind = 'escalated'), 0),
 		'cost_usd', (select trim_scale(coalesce(sum(total), 0) / 1e6)
 			from rollups('usage', of_batch, of_profile)
 			where kind = 'cost'))
-	from rollups('end', of_batch, of_profile) where not is_canceled_or_superseded(item));
+	from counted_rollups('end', of_batch, of_profile)
+	where not is_canceled_or_superseded(item));
 end $$;
 
 -- ---- top issues ----
@@ -373,8 +431,8 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine report_panels, pass_counts, loop_worth, top_issues, top_issues_shown, arms,
-	critic_input
+grant execute on routine report_panels, job_counts, pass_counts, loop_worth, top_issues,
+	top_issues_shown, arms, critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost,
 	loop_comparison

@@ -72,8 +72,6 @@ begin
 		end if;
 		replaced := 'waiting';
 	end if;
-	insert into replacement values (number, j.job_no), (last_no, j.job_no)
-		on conflict do nothing;
 	insert into job_key (key, sha, job_no, data_subject, is_content_id, revision, first_key)
 	select delivery_key(j.source, j.id, j.revision), content_sha, j.job_no, j.data_subject,
 		is_content_id, j.revision, first_key

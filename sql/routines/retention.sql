@@ -137,10 +137,8 @@ language sql set search_path = draftmill, pg_temp as $$
 	insert into daily_rollup as old
 	select scope, measure, kind, '', day, profile, profile_sha, coalesce(arm, ''), 0,
 		count(*), sum(total)
-	from (select job_no, 'withdrawal', case when reason = 'defect' and not exists (
-				select from release r where r.job_no = w.job_no)
-			then 'in_review' else 'given_up' end, coalesce(day, '-infinity'), 0
-		from withdrawal w
+	from (select job_no, 'withdrawal', '', coalesce(day, '-infinity'), 0
+		from v_withdrawn_output
 		union all
 		select job_no, 'score', case when score < 3 then 'defect' else 'acceptable' end,
 			(at at time zone 'UTC')::date, score

@@ -134,33 +134,6 @@ begin
 	return null;
 end $$;
 
--- Closes the reviews of a new job's older revisions, and wakes those that no worker owns, so that
--- they end as `superseded`. Intake must not wait for a person, so this skips a job that is locked.
--- The woken jobs count as replaced, and so does the one that corrected_job() has found.
-create or replace function on_new_revision() returns trigger
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
-declare
-	older constant bigint[] := array(select job_no from job_key where revision < new.revision
-		and (key = new.first_key
-			or (first_key = new.first_key and (revision > 0 or round > 0))));
-begin
-	perform refresh_review(job_no) from (select job_no from job
-		where job_no = any(array(select job_no from open_review where job_no = any(older)))
-		for update skip locked) free;
-	with woken as (
-		update queue set not_after = date_trunc('second', now())
-		where kind = 'run' and worker_id is null and job_no = any(array(
-			select job_no from job where job_no = any(older) and round = 0
-			for key share skip locked)) -- an open erasure also holds the queue row
-		returning job_no)
-	insert into replacement select job_no, new.job_no from woken on conflict do nothing;
-	insert into replacement select unnest(array[corrects, last_round(corrects)]), new.job_no
-		from expected_job where key = new.key and corrects is not null
-			and (select true from release where job_no = last_round(corrects)) is null
-		on conflict do nothing;
-	return null;
-end $$;
-
 -- The caller of the next two functions must hold the job's lock.
 create or replace function add_revocation(d decision, reason text, detail text) returns void
 language plpgsql as $$

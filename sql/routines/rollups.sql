@@ -1,18 +1,64 @@
 -- Daily rollups, which let reports avoid reading millions of jobs. routines/measures.sql defines
 -- what they contain.
 --
--- The commit that ends a job or a review, or replaces a job, also queues it in `rollup_queue`. A
--- worker later adds queued jobs to `daily_rollup` and dequeues them in one transaction. Readers add
--- the queued jobs to the stored rollups, so every snapshot counts each job once, even if no worker
--- is running.
+-- The commit that ends a job or a review, or replaces or cancels a job, also queues it in
+-- `rollup_queue`. A worker later adds queued jobs to `daily_rollup` and dequeues them in one
+-- transaction. Readers add the queued jobs to the stored rollups, so every snapshot counts each job
+-- once, even if no worker is running.
 
 create or replace function enqueue_rollup() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	insert into rollup_queue select array_agg(job_no), tg_table_name
-		from added having count(*) > 0;
+	if tg_table_name = 'replacement' then
+		insert into rollup_queue select array_agg(job_no), tg_table_name,
+			cancellation_reason(last_round(job_no)) from added group by 3;
+	else
+		insert into rollup_queue select array_agg(job_no), tg_table_name
+			from added having count(*) > 0;
+	end if;
 	return null;
 end $$;
+
+-- The cancellations of stored jobs. `earlier_reason` is null unless a person has withdrawn a job
+-- that its row had already canceled.
+create or replace view v_cancellation as
+select *, case when reason = 'withdrawn' then (select min(reason) from cancellation o
+	where o.reason <> 'withdrawn' and (o.job_no = c.job_no
+		or o.key = (select key from job_key where job_no = c.job_no))) end as earlier_reason
+from (select job_no, key, reason, actor, login, note, at from cancellation where job_no is not null
+	union all
+	select k.job_no, key, reason, actor, login, note, at
+	from cancellation join job_key k using (key)) c;
+
+-- The rows of rollup_queue for these rows of v_cancellation.
+create or replace function cancellation_entries(added v_cancellation[])
+returns setof rollup_queue language sql stable as $$
+	select array_agg(number), case when earlier_reason is null then 'cancellation'
+		else 'withdrawal' end, coalesce(earlier_reason, reason)
+	from unnest(added), draftmill.rounds_of(array[job_no]) number group by 2, 3
+$$;
+
+-- The measure that records what replaced and canceled jobs had added to @measure.
+create or replace function replaced_measure(measure text) returns text language sql immutable as
+$$ select case measure when 'end' then 'replaced' else 'replaced_' || measure end $$;
+
+-- The rollups that take these jobs out of the totals. What they cost stays in.
+create or replace function removal_rollups(numbers bigint[], of_measure text, of_batch text,
+	of_profile text)
+returns setof daily_rollup language sql stable set search_path = draftmill, pg_temp as $$
+	select batch, target, kind, item, day, profile, profile_sha, arm, bin, sign * n,
+		sign * total, squares, largest
+	from (select source, replaced_measure(source), 1
+			from unnest('{end, result, review, checks, first_critique, issue}'::text[])
+				as source
+		union all values ('loop', 'loop', -1), ('top_issue', 'top_issue', -1)
+		) adjustments (source, target, sign),
+		lateral (select * from job_rollups(numbers, source, of_batch, of_profile)
+				where source <> 'review'
+			union all select * from review_rollups(numbers, of_batch, of_profile)
+				where source = 'review') r
+	where target = coalesce(of_measure, target) and (source, item) <> ('loop', 'cost')
+$$;
 
 -- The rollups of these rows of the queue. Several rows of the result may have the same key.
 create or replace function queued_rollups(queued rollup_queue[], of_measure text, of_batch text,
@@ -23,28 +69,42 @@ declare
 		array(select unnest(jobs) from unnest(queued) where ended = 'outcome');
 	reviewed constant bigint[] :=
 		array(select unnest(jobs) from unnest(queued) where ended = 'review_end');
-	replaced constant bigint[] :=
-		array(select unnest(jobs) from unnest(queued) where ended = 'replacement');
+	removed bigint[];
+	why text;
+	sign int;
+	removes boolean;
 begin
-	if of_measure is distinct from 'review' then
+	if of_measure is null or of_measure !~ '^(review|replaced|canceled)' then
 		return query select * from job_rollups(finished, of_measure, of_batch, of_profile);
 	end if;
 	if coalesce(of_measure, 'review') = 'review' then
 		return query select * from review_rollups(reviewed, of_batch, of_profile);
 	end if;
-	-- A replaced job is taken out of `loop` and `top_issue` again, except for what it cost. For
-	-- v_batch and the batch page, two measures record how it had ended. If it failed, it had
-	-- not ended when it was replaced.
-	return query
-		select batch, target, kind, item, day, profile, profile_sha, arm, bin, sign * n,
-			sign * total, squares, largest
-		from (values ('loop', 'loop', -1), ('top_issue', 'top_issue', -1),
-				('end', 'replaced', 1), ('result', 'replaced_result', 1)
-			) adjustments (source, target, sign),
-			job_rollups(replaced, source, of_batch, of_profile)
-		where target = coalesce(of_measure, target)
-			and (source, item) <> ('loop', 'cost')
-			and (source, kind) <> ('end', 'failed');
+	if of_measure !~ '^(replaced|canceled|loop|top_issue)' then
+		return;
+	end if;
+	-- A `cancellation` moves a job to the measure `canceled`, under its reason. A `withdrawal`
+	-- changes that reason, and a `replacement` takes the job out of wherever it is.
+	for removed, removes, why, sign in
+		select array_agg(number), move.removes, move.reason, move.sign
+		from unnest(queued) q, lateral (values ('cancellation', true, reason, 1),
+				('withdrawal', false, reason, -1),
+				('withdrawal', false, 'withdrawn', 1),
+				('replacement', reason is null, reason, -1)
+			) move (ended, removes, reason, sign), unnest(jobs) number
+		where move.ended = q.ended group by 2, 3, 4
+	loop
+		if removes then
+			return query select *
+			from removal_rollups(removed, of_measure, of_batch, of_profile);
+		end if;
+		if why is not null and coalesce(of_measure, 'canceled') = 'canceled' then
+			return query select batch, 'canceled' collate "C", why collate "C",
+				'' collate "C", day, profile, profile_sha, arm, bin, sign * n,
+				total, squares, largest
+			from job_rollups(removed, 'end', of_batch, of_profile);
+		end if;
+	end loop;
 end $$;
 
 -- The rollups of the whole queue. A reviewer may call this, but may not choose the jobs.
@@ -67,7 +127,18 @@ returns setof daily_rollup language sql stable as $$
 	select * from draftmill.pending_rollups(of_measure, of_batch, of_profile)
 $$;
 
--- The same, separately for each batch.
+-- The same without the jobs that were replaced or have a cancellation. The rows of a key may add up
+-- to 0.
+create or replace function counted_rollups(of_measure text, of_batch text, of_profile text)
+returns setof daily_rollup language sql stable as $$
+	select * from draftmill.rollups(of_measure, of_batch, of_profile)
+	union all
+	select batch, of_measure, kind, item, day, profile, profile_sha, arm, bin, -n, -total,
+		squares, largest
+	from draftmill.rollups(draftmill.replaced_measure(of_measure), of_batch, of_profile)
+$$;
+
+-- rollups(), separately for each batch.
 create or replace function batch_rollups(of_measure text)
 returns setof daily_rollup language sql stable as $$
 	select * from (
@@ -85,6 +156,13 @@ create or replace function rollup_is_due() returns boolean language sql stable a
 	from (select unnest(jobs) as job_no from draftmill.rollup_queue limit 501) queued
 $$;
 
+-- Whether a job's output is released and not withdrawn.
+create or replace function is_out(number bigint) returns boolean language plpgsql stable as $$
+begin
+	return exists (select from draftmill.release where job_no = number)
+		and not exists (select from draftmill.withdrawal where job_no = number);
+end $$;
+
 -- Moves about @max_rows queued jobs into the rollups, and returns their number. Concurrent calls
 -- are safe, because each takes different jobs and all lock the rollups in the same order.
 create or replace function process_rollup_queue(max_rows int default 10000) returns int
@@ -94,12 +172,26 @@ declare
 	entries cursor for select * from rollup_queue for update skip locked;
 	taken rollup_queue[] := '{}';
 	n_taken int := 0;
+	unfinished bigint[];
 begin
 	perform limit_idle_time();
 	lock table daily_rollup in row exclusive mode; -- waits for reset_rollups()
 	for entry in entries loop
 		delete from rollup_queue where current of entries;
-		taken := taken || (entry.jobs, entry.ended)::rollup_queue;
+		-- What a job adds to the rollups can be taken out only once it is complete.
+		if entry.ended not in ('outcome', 'review_end') then
+			unfinished := array(select number from unnest(entry.jobs) number
+				where (select true from queue
+						where job_no = number and kind = 'run')
+					or (select true from open_review where job_no = number));
+			insert into rollup_queue
+				select unfinished, entry.ended, entry.reason
+				where unfinished <> '{}';
+			-- A job message can replace an output just as it is being released.
+			entry.jobs := array(select number from unnest(entry.jobs) number
+				where not is_out(number) except select unnest(unfinished));
+		end if;
+		taken := taken || (entry.jobs, entry.ended, entry.reason)::rollup_queue;
 		n_taken := n_taken + cardinality(entry.jobs);
 		exit when n_taken >= max_rows;
 	end loop;
@@ -143,13 +235,17 @@ returns void language sql set search_path = draftmill, pg_temp as $$
 	delete from daily_rollup;
 	with emptied as (delete from rollup_queue)
 	insert into rollup_queue
-	select array_agg(job_no), ended
-	from (select job_no, ended, row_number() over (order by job_no) / 100 as chunk
-		from (select job_no, 'outcome' as ended from outcome
-			union all select job_no, 'review_end' from review_end
-			union all select job_no, 'replacement' from replacement) every_end
+	(select array_agg(job_no), ended, reason
+	from (select *, row_number() over (order by job_no) / 100 as chunk
+		from (select job_no, 'outcome' as ended, null as reason from outcome
+			union all select job_no, 'review_end', null from review_end
+			union all
+			select job_no, 'replacement', cancellation_reason(last_round(job_no))
+			from replacement) every_end
 		) numbered
-	group by chunk, ended order by chunk;
+	group by chunk, ended, reason order by chunk)
+	union all
+	select * from cancellation_entries(array(select c from v_cancellation c));
 $$;
 
 -- One row for each job that has not ended. It reads the queue, not all jobs.
@@ -157,24 +253,53 @@ create or replace view v_running as
 select job_no, batch, profile, profile_sha, arm, round, at, baseline_no
 from queue join job using (job_no) where kind = 'run';
 
+-- The rows of v_expected_job that no later revision has replaced. As for a stored job, only one in
+-- the same batch replaces a canceled job. `canceled_for` is the reason of a cancellation, or null.
+create or replace view v_unstored_job as
+select source, id, revision, batch, submission_no, dead_letter_no, state,
+	case when state in ('canceled', 'replaced') then (select reason from cancellation c
+		where c.key = e.key order by reason <> 'withdrawn' limit 1) end as canceled_for
+from v_expected_job e
+where not is_replaced or exists (select from cancellation c where c.key = e.key)
+	and not exists (select from expected_job n where n.revision > 0
+		and (n.first_key, n.batch) = (e.first_key, e.batch) and n.revision > e.revision);
+
+-- The jobs that count, but are not in the rollups yet.
+create or replace view v_unfinished_job as
+select batch, round, at, baseline_no, case when exists (select from cancellation c
+	where c.job_no = r.job_no) then cancellation_reason(job_no) end as canceled_for
+from v_running r where not exists (select from replacement where job_no = r.job_no)
+union all
+select nullif(batch, ''), 0::smallint, null, null, canceled_for from v_unstored_job
+where state <> 'abandoned';
+
+-- The outputs that counted_rollups() has as passed or approved, and that were withdrawn since.
+create or replace view v_withdrawn_output as
+select job_no, reason, profile, day from withdrawal w
+where not exists (select from replacement where job_no = w.job_no)
+	and not exists (select from cancellation where job_no = w.job_no)
+	and (reason <> 'defect' or cancellation_reason(last_round(job_no)) is null);
+
+-- The outputs of the same that are still on hold.
+create or replace view v_counted_hold as
+select batch, profile, day from output_queue q
+where day is not null and not exists (select from replacement where job_no = q.job_no)
+	and not exists (select from cancellation where job_no = q.job_no);
+
 -- One row for each batch that has a job or was changed. A submitted job counts before it is
 -- stored, and a replaced job does not count. spent_usd is what counts against the budget.
 create or replace view v_batch as
 with parts (batch, n_running, n_done, n_escalated, cost, started_at) as (
-	select batch, count(*), 0, 0, 0, min(at) from v_running r
-	where batch is not null and round = 0
-		and not exists (select from replacement where job_no = r.job_no)
-	group by batch
-	union all
-	select batch, count(*), -count(corrects) filter (where not exists (
-			select from replacement where job_no = corrects)), 0, 0, null
-	from v_expected_job
-	where batch <> '' and state not in ('replaced', 'canceled', 'abandoned') group by batch
+	select batch, count(*) - count(canceled_for), count(canceled_for), 0, 0, min(at)
+	from v_unfinished_job where batch is not null and round = 0 group by batch
 	union all
 	select batch, 0, n, n * (kind = 'escalated')::int, 0, null from batch_rollups('end')
 	where item <> 'superseded'
 	union all
 	select batch, 0, -n, -n * (kind = 'escalated')::int, 0, null from batch_rollups('replaced')
+	where item <> 'superseded'
+	union all
+	select batch, 0, n, 0, 0, null from batch_rollups('canceled')
 	union all
 	select batch, 0, 0, 0, total, null from batch_rollups('usage') where kind = 'cost'
 	union all
@@ -204,8 +329,9 @@ left join batch b using (batch) left join v_spend s using (batch);
 grant execute on routine rollup_is_due, process_rollup_queue, drain_rollup_queue
 	to draftmill_worker, draftmill_operator;
 grant execute on routine try_process_rollup_queue to draftmill_worker;
-grant execute on routine pending_rollups, rollups, batch_rollups
+grant execute on routine pending_rollups, rollups, counted_rollups, replaced_measure, batch_rollups
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_running to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_running, v_cancellation, v_unstored_job, v_unfinished_job, v_withdrawn_output,
+	v_counted_hold to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -7,12 +7,14 @@
 
 -- The jobs of v_job_status; see states.sql. `status` is what the list is filtered by. It is the
 -- public state, except that the kinds of `running` and of `failed` are told apart, because one of
--- them can hide the others. `reason` is always the stop reason.
+-- them can hide the others. `reason` is always the stop reason, and `canceled_for` says what
+-- became of a canceled job's row.
 create or replace view v_job_list as
 select job_no, s.id, s.batch,
 	case when public_state in ('running', 'failed') then state else public_state end as status,
 	(select stop_reason from outcome o where o.job_no = s.job_no) as reason,
-	(select coalesce(language, 'en') from job j where j.job_no = s.job_no) as language, state
+	(select coalesce(language, 'en') from job j where j.job_no = s.job_no) as language, state,
+	case public_state when 'canceled' then s.reason end as canceled_for
 from v_current_job s;
 
 -- Whether top_issues() counts the job under this name, for a check or else for a critic or a tool.
@@ -36,13 +38,13 @@ language sql stable as $$
 		and (not filter ? 'status' or status = filter ->> 'status')
 		and (not filter ? 'reason' or reason = filter ->> 'reason')
 		and (not filter ? 'language' or language = filter ->> 'language')
-		and (not filter ? 'passed' or filter ->> 'passed' = (
+		and (not filter ? 'passed' or canceled_for is null and filter ->> 'passed' = (
 			select case draft_no when (select coalesce(max(chosen_draft_no), 0)
 					from draftmill.step s where s.job_no = o.job_no)
 				then 'first' else 'refined' end
 			from draftmill.outcome o
 			where o.job_no = l.job_no and draftmill.has_passed(outcome, stop_reason)))
-		and (not filter ? 'decision' or case filter ->> 'decision'
+		and (not filter ? 'decision' or canceled_for is null and case filter ->> 'decision'
 			when 'approved' then (select reason in ('approve', 'edit')
 				from draftmill.review_end e where e.job_no = l.job_no)
 			when 'not_needed' then (select outcome in ('passed', 'direct')
@@ -79,12 +81,14 @@ language sql stable
 			union all select job_no, reason = 'defect' from withdrawal$$
 		when value = 'held' then 'select job_no, true from output_queue'
 		when value = 'released' then 'select job_no, true from release'
-		when value = 'withdrawn' then 'select job_no, true from withdrawal'
+		when value = 'withdrawn' then $$select job_no, true from withdrawal
+			union all select job_no, reason = 'withdrawn' from v_cancellation$$
 		when value in ('rejected', 'closed') then $$select job_no,
 			(reason = 'reject') = (%1$L = 'rejected')
 			from review_end where reason not in ('approve', 'edit')$$
-		when value in ('canceled', 'superseded')
-			then 'select job_no, true from outcome where stop_reason = %1$L'
+		when value = 'canceled' then $$select job_no, true from outcome
+			where stop_reason = 'canceled'
+			union all select job_no, true from v_cancellation$$
 		when value = 'failed' then $$select job_no, true from outcome
 			where stop_reason = 'poison'$$
 		else 'select 0::bigint, false' end

@@ -71,7 +71,8 @@ left join lateral (select * from output where job_no = d.job_no limit 1) t on tr
 left join lateral (select * from v_score where job_no = d.job_no order by score, at limit 1) s
 	on true;
 
--- The number of jobs that a batch has ever had, without later rounds.
+-- The number of jobs that a batch has ever had, without later rounds. Unlike v_batch's, it changes
+-- when one is replaced.
 create or replace function count_batch_jobs(name text) returns bigint language plpgsql stable as $$
 begin
 	return (select coalesce(sum(n), 0) from draftmill.rollups('end', name, null))
@@ -188,12 +189,9 @@ begin
 	if status.state is null or status.state = 'outdated' then
 		perform require_stored_jobs(name);
 		-- One statement, so that no job can arrive or finish between these three.
-		select count_batch_jobs(name),
-				count(*) filter (where not exists (
-					select from outcome where job_no = j.job_no)),
-				array(select live_outputs(name))
+		select count_batch_jobs(name), count(*), array(select live_outputs(name))
 			into d.n_jobs, n_running, candidates
-			from job j where batch = name;
+			from v_unfinished_job where batch = name and canceled_for is null;
 		if n_running > 0 or candidates = '{}' then
 			raise object_not_in_prerequisite_state using constraint = case
 				when d.n_jobs = 0 then 'batch_has_no_jobs'

@@ -25,16 +25,17 @@ end $$;
 --   released      released      passed, and its output was released
 --                 approved      the same after a reviewer approved it
 --                 edited        the same after a reviewer edited it
---   withdrawn     withdrawn     has an output that was taken back
+--   withdrawn     withdrawn     was taken back, with or without an output
 --                 defect        failed a spot check before its release
 --   rejected      rejected      was rejected in review
 --   closed        closed        had a review that ended without a decision
 --                 revised       was sent back, and has a next round
+--   canceled      canceled      was canceled because of its row; see table `cancellation`
 --   failed        failed        ended without a draft to review
---                 canceled      was canceled, or was erased before it ended
+--                 canceled      was canceled with its batch, or was erased before it ended
 --                 superseded    was stopped by a newer revision
 --   any           evaluated     is part of an evaluation, and has ended
---   any           replaced      was replaced by a newer revision, and has no output to send
+--   any           replaced      was replaced by a newer revision; see replacements.sql
 --
 -- A subquery runs only for the rows that reach it, and those of `state` only if it is selected.
 create or replace view v_job_state as
@@ -45,7 +46,7 @@ select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, j.round, j.base
 		when (r.job_no is null or w.job_no is not null)
 			and (select true from replacement x where x.job_no = j.job_no)
 			then 'replaced'
-		when w.reason = 'defect' and r.job_no is null then 'defect'
+		when w.reason = 'defect' and r.job_no is null and canceled_for is null then 'defect'
 		else coalesce(case public_state
 			when 'running' then (select 'parked' from queue q
 				where q.job_no = j.job_no and kind = 'run'
@@ -60,11 +61,17 @@ select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, j.round, j.base
 				when o.stop_reason in ('canceled', 'superseded')
 				then o.stop_reason end
 			end, public_state) end as state,
-	coalesce(w.reason, e.reason, o.stop_reason, case when j.salt is null then 'canceled' end)
-		as reason
+	coalesce(canceled_for, w.reason, e.reason, o.stop_reason,
+		case when j.salt is null then 'canceled' end) as reason
 from job j left join outcome o using (job_no) left join review_end e using (job_no)
 left join release r using (job_no) left join withdrawal w using (job_no)
+cross join lateral (select case when r.job_no is not null then null
+	when o.job_no is null or o.stop_reason in ('canceled', 'superseded')
+		or exists (select from cancellation c where c.job_no = j.job_no)
+	then cancellation_reason(j.job_no) end as canceled_for offset 0) c
 cross join lateral (select case
+	when canceled_for = 'withdrawn' then 'withdrawn'
+	when canceled_for is not null then 'canceled'
 	when o.outcome is null and j.salt is null then 'failed' -- a worker will cancel it
 	when o.outcome is null then 'running'
 	when w.reason = 'defect' and r.job_no is null
@@ -79,17 +86,20 @@ cross join lateral (select case
 	else 'closed' end as public_state) p;
 
 -- The jobs that stand for a (source, id, revision): its last round, unless it was replaced or is an
--- evaluation job.
+-- evaluation job. One that arrived after a newer revision is `superseded`, and never counted.
 create or replace view v_current_job as
 select * from v_job_state j
 where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null
-	and not exists (select from replacement x where x.job_no = j.job_no);
+	and not exists (select from replacement x
+		where x.job_no = j.job_no and public_state <> 'released')
+	and (reason is distinct from 'superseded' or public_state <> 'failed');
 
 -- The same for users. The reason of each state is:
 --   running       null
 --   held          the stop reason, `approve` or `edit`
 --   released      the same
 --   withdrawn     withdrawal.reason
+--   canceled      filtered, invalid, absent or deleted
 --   needs_review  the stop reason, or `defect`
 --   rejected      `reject`
 --   closed        review_end.reason

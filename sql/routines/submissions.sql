@@ -117,22 +117,7 @@ end $$;
 
 -- ---- for `submit` ----
 
--- The latest stored revision of a submitted job, if it is in review or on hold in the same batch.
--- Such a job will never be released, so it stops counting toward the batch.
-create or replace function corrected_job(e expected_job) returns bigint
-language plpgsql stable set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
-set jit = off as $$
-declare
-	number constant bigint := (select job_no from job_key where round = 0
-			and (key = e.first_key or (first_key = e.first_key and revision > 0))
-		order by revision desc limit 1);
-	last_no constant bigint := last_round(number);
-begin
-	return (select number from v_job_status where job_no = last_no and batch = e.batch
-		and revision < e.revision
-		and (state = 'needs_review' or (state = 'held' and hold_of(batch) = 'held')));
-end $$;
+drop function if exists corrected_job;
 
 -- Returns the number of a new submission. Submissions are recorded one at a time, so this waits
 -- for any other. The lock does not block the updates of earlier submissions.
@@ -152,19 +137,16 @@ create or replace function expect_jobs(number bigint, jobs expected_job[], perso
 returns void language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_seqscan = off set jit = off as $$
 begin
-	update expected_job set is_replaced = true where ctid = any(array(
-		select e.ctid from unnest(jobs) j, lateral (select ctid from expected_job
-			where (key = j.first_key or (first_key = j.first_key and revision > 0))
-				and revision < j.revision and submission_no <> number offset 0) e
-		where j.revision > 0));
 	insert into expected_job (key, first_key, revision, sha, batch, submission_no, message_sha,
-		corrects, source, id, profile_sha)
+		source, id, profile_sha)
 	select distinct on (key, batch) key, first_key, revision, sha, batch, number, message_sha,
-		case when revision > 0 then corrected_job(j) end, source, id, profile_sha
+		source, id, profile_sha
 	from unnest(jobs) j
 	on conflict (key, batch) do update set sha = excluded.sha, submission_no = number,
 		message_sha = excluded.message_sha, dead_letter_no = null,
 		source = excluded.source, id = excluded.id, profile_sha = excluded.profile_sha;
+	perform replace_older_revisions(array(
+		select first_key from unnest(jobs) where revision > 0));
 	insert into submission as s (submission_no, batch, n_jobs, actor)
 	select number, batch, count(*), coalesce(person, session_user) from unnest(jobs) group by 2
 	on conflict (submission_no, batch) do update set n_jobs = s.n_jobs + excluded.n_jobs;

@@ -9,6 +9,10 @@ create or replace trigger release_passed after insert on outcome referencing new
 create or replace trigger open_reviews after insert on outcome referencing new table as ended
 	for each statement execute function open_reviews();
 
+-- Triggers fire in the order of their names, so the reviews are open by now.
+create or replace trigger resume_reviews after insert on outcome referencing new table as ended
+	for each statement execute function resume_reviews();
+
 create or replace trigger refresh after insert on decision
 	for each row execute function on_review_changed();
 
@@ -24,8 +28,19 @@ create or replace trigger refresh after insert on outbox for each row when (new.
 create or replace trigger refresh after update of salt on job
 	for each row execute function on_review_changed();
 
-create or replace trigger supersede after insert on job_key for each row when (new.revision > 0)
-	execute function on_new_revision();
+drop trigger if exists supersede on job_key;
+create or replace trigger supersede after insert on job referencing new table as stored
+	for each statement execute function on_new_revision();
+
+create or replace trigger recount after insert on withdrawal referencing new table as added
+	for each statement execute function on_withdrawal();
+
+create or replace trigger recount after insert on cancellation referencing new table as added
+	for each statement execute function on_cancellation();
+
+create or replace trigger recount after insert on outcome
+	for each row when (new.stop_reason in ('canceled', 'superseded'))
+	execute function on_canceled_arrival();
 
 create or replace trigger arrive after insert on job_key referencing new table as stored
 	for each statement execute function on_jobs_stored();

@@ -20,7 +20,8 @@ enum { ROUTINES_VERSION = 3 };
 	X(migrations, 0008_words_and_reasons) \
 	X(migrations, 0009_erased_outputs) \
 	X(migrations, 0010_codes) \
-	X(migrations, 0011_rows)
+	X(migrations, 0011_rows) \
+	X(migrations, 0012_replacements)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
@@ -55,6 +56,7 @@ enum { ROUTINES_VERSION = 3 };
 	X(routines, measures) \
 	X(routines, rollups) \
 	X(routines, states) \
+	X(routines, replacements) \
 	X(routines, search) \
 	X(routines, retention) \
 	X(routines, reports) \

@@ -259,6 +259,7 @@ def test_canceled_jobs_count_toward_cost_but_not_loop_metrics(stack):
 
 def test_a_review_replaced_by_rerun_needed_no_reviewer(stack):
     end_reviews(stack, plant(stack, 20, escalates=1), 15, "rerun")
+    stack.sql("insert into draftmill.replacement select job_no, 0 from draftmill.review_end")
     assert report(stack)["panels"]["n_needs_review"] == 5
 
 

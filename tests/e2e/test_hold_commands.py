@@ -278,7 +278,7 @@ def test_rerun_rewrites_held_outputs_in_any_round(stack):
         json.loads(operator(stack, "report", "--json", "--batch", "d").stdout)["panels"][
             "n_needs_review"
         ]
-        == 3
+        == 2
     )
     assert len(messages(stack, "d")) == 6
 

@@ -15,7 +15,7 @@ from decimal import Decimal
 import pytest
 from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, email_batch, events, job, send, wait_ended
-from stack import BUILD, PATIENCE_S, ROOT, Stack, wait_until
+from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, Stack, wait_until
 
 ANY_PORT = {"DRAFTMILL_METRICS_LISTEN": "127.0.0.1:0"}
 MODEL_IDS = dict(
@@ -396,6 +396,34 @@ def test_an_unavailable_model_and_parked_jobs(fresh):
     wait_ended(fresh, *(f"web-parked-{i}" for i in range(6)))
     wait_until(lambda: not any(metrics(port)["model_unavailable"].values()))
     assert sum(metrics(port)["probe_cost_usd_total"].values()) > 0
+
+
+def test_every_worker_reports_the_open_reviews(fresh):
+    ports = [start_ready_worker(fresh) for _ in range(2)]
+    send(fresh, *(job(f"review-{i}", stakes="high") for i in range(3)))
+    wait_ended(fresh, *(f"review-{i}" for i in range(3)))
+    fresh.sql("UPDATE draftmill.open_review SET opened_at = now() - interval '2 hours'")
+    for port in ports:
+        wait_until(lambda: 7200 <= metrics(port)["oldest_review_age_seconds"][()] < 9000)
+        assert metrics(port)["reviews_open"] == {(): 3}
+
+
+def test_the_age_of_an_event_that_the_broker_does_not_take(fresh):
+    def age():
+        return metrics(port)["oldest_unpublished_event_age_seconds"][()]
+
+    fresh.model.control(latency_ms=HELD_MS)
+    port = start_ready_worker(fresh)
+    send(fresh, job("stuck"))
+    wait_until(lambda: any(metrics(port)["calls_in_flight"].values()))
+    assert age() == 0
+    fresh.broker.sigstop()
+    try:
+        fresh.model.control(latency_ms=1)
+        wait_until(lambda: age() > 1)
+    finally:
+        fresh.broker.sigcont()
+    wait_until(lambda: age() == 0)
 
 
 def test_a_port_in_use_does_not_stop_the_worker(fresh):

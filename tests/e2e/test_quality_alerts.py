@@ -128,7 +128,7 @@ def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack)
 def test_only_a_review_that_recently_closed_undecided_raises_the_alert(stack):
     end_reviews(stack, plant(stack, 30, days_ago=3, profile="reviews"), 1, "expired")
     first = plant(stack, 15, profile="reviews", escalates=1)
-    for why in ("approve", "reject", "rerun"):
+    for why in ("approve", "reject", "rerun", "superseded", "canceled"):
         end_reviews(stack, first, 1, why)
     assert "reviews" not in alerts(stack)
     end_reviews(stack, first, 1, "expired")

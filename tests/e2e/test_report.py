@@ -358,6 +358,10 @@ def test_a_replaced_job_counts_only_with_its_cost(stack, copied_database):
         where batch = 'plain' and convert_from(payload,
             'UTF8') ~ 'scenario: (stubborn|forbidden)"'"""
     )
+    stack.sql(
+        "select draftmill.withdraw(job_no) from draftmill.replacement"
+        " join draftmill.release using (job_no)"
+    )
     for statement in (
         "select",
         "call draftmill.drain_rollup_queue()",

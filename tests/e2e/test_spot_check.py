@@ -290,6 +290,7 @@ def test_a_withdrawn_output_is_still_scored_and_an_erased_one_is_replaced(stack,
 def test_an_unfinished_batch_cannot_be_checked(stack):
     last = plant(stack, "unfinished", 3)[-1]
     stack.sql("DELETE FROM draftmill.outcome WHERE job_no = %s", [last])
+    stack.sql("INSERT INTO draftmill.queue VALUES (%s, 'run')", [last])
     planted.plant(stack, 2, batch="escalated", escalates=1)
     for batch in ("unfinished", "escalated", "typo"):
         done = command(stack, batch)

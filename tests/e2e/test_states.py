@@ -28,7 +28,7 @@ JOBS = {
     "closed": ("closed", "closed"),
     "failed": ("failed", "failed"),
     "canceled": ("failed", "canceled"),
-    "superseded": ("failed", "superseded"),
+    "superseded": (None, None),
     "revised": (None, None),
     "replaced": (None, None),
     "evaluated": (None, None),
@@ -108,7 +108,7 @@ def finish_jobs(stack):
     )
     stack.draftmill("rerun", "--batch", "to-be-replaced", "--reason", "high_stakes")
     stack.draftmill("eval", "--baseline", "finished", "--profile", "customer-letter", check=False)
-    send(stack, job("superseded", revision=1))
+    send(stack, job("superseded"))
     wait_until(
         lambda: count(stack, "outcome WHERE stop_reason = 'superseded'")
         and not review_of(stack, "closed")
@@ -188,7 +188,7 @@ def test_every_state_that_has_a_name_is_tested():
 def test_a_job_has_the_same_state_everywhere(stack, olga, lists, state):
     condition = {
         "evaluated": "baseline_no IS NOT NULL",
-        "superseded": "id = 'superseded' AND revision = 1",
+        "superseded": "id = 'superseded' AND revision = 0",
     }
     [(no,)] = stack.sql(
         f"SELECT min(job_no) FROM draftmill.job WHERE {condition.get(state, f'id = {state!r}')}"

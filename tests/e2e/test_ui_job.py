@@ -131,7 +131,7 @@ def test_failed_calls_and_a_running_job(stack, olga):
     page = page_of(olga, no)
     stack.model.control(latency_ms=-1)
     golden(story(page))
-    assert "R-slow" in page.text and "/withdraw" not in page.html
+    assert "R-slow" in page.text and "/withdraw" in page.html
 
 
 def test_decisions_show_their_undo_override_and_login(stack, olga):
@@ -180,7 +180,8 @@ def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
     assert "Be warmer." in page.text and f'href="/job?no={first}"' in page.html
 
     send(stack, job(id, revision=7))
-    wait_until(lambda: any(" 7 " in step for step in steps(page_of(olga, second))))
+    newer = wait_until(lambda: stack.sql("SELECT job_no FROM draftmill.job WHERE revision = 7"))
+    assert f'href="/job?no={newer[0][0]}"' in page_of(olga, second).html
 
     old, id = run(stack, "rerun", stakes="high")
     stack.draftmill("rerun", "--batch", "rerun", "--reason", "high_stakes")

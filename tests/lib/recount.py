@@ -132,3 +132,63 @@ def assert_worth(shown, jobs, price):
         break_even_usd=(after - before) / n_defects if n_defects else None,
     )
     assert {key: shown[key] for key in expected} == pytest.approx(expected)
+
+
+REVISIONS = """
+set search_path = draftmill; set jit = off;
+select to_json(x) from (
+    select distinct on (source, id, j.revision) id, j.revision, batch, job_no, outcome, stop_reason,
+        e.reason as review, w.reason as withdrawal, r.job_no is not null as was_released,
+        array(select reason from cancellation c where c.job_no = j.job_no or c.key = k.key)
+            as cancellations,
+        (select sum(cost_micro_usd) from job n join outcome using (job_no)
+            where (n.source, n.id, n.revision) = (j.source, j.id, j.revision)) as cost,
+        (select outcome || ' ' || stop_reason from job n join outcome using (job_no)
+            where (n.source, n.id, n.revision, n.round) = (j.source, j.id, j.revision, 0))
+            as first_end
+    from job j join job_key k using (job_no) left join outcome using (job_no)
+    left join review_end e using (job_no) left join withdrawal w using (job_no)
+    left join release r using (job_no)
+    order by source, id, j.revision, j.round desc) x
+union all
+select to_json(x) from (
+    select id, revision, batch,
+        array(select reason from cancellation c where c.key = e.key) as cancellations
+    from expected_job e where key not in (select key from job_key) order by 1, 2) x"""
+
+
+def state_of(revision):
+    """The state of a revision's last round, as if no newer revision existed."""
+    one = collections.defaultdict(lambda: None, revision)
+    if one["cancellations"]:
+        return "withdrawn" if "withdrawn" in one["cancellations"] else "canceled"
+    if one["withdrawal"]:
+        return "withdrawn"
+    if one["was_released"]:
+        return "released"
+    if not one["outcome"]:
+        return "running"
+    if needs_no_review(one) or one["review"] in ("approve", "edit"):
+        return "held"
+    if one["outcome"] == "failed":
+        return "failed"
+    return {None: "needs_review", "reject": "rejected"}.get(one["review"], "closed")
+
+
+def is_replaced(one, newer):
+    if not newer or one["state"] == "released":
+        return False
+    was_pending = not one["cancellations"] and (
+        one["state"] in ("running", "needs_review", "held")
+        or {"superseded", "rerun"} & {one.get(k) for k in ("stop_reason", "review", "withdrawal")}
+    )
+    return was_pending or any(other["batch"] == one["batch"] for other in newer)
+
+
+def revisions(stack):
+    """All revisions, stored or submitted, each with its `state` and whether it `counts`."""
+    found = [one | {"state": state_of(one)} for one, in stack.sql(REVISIONS)]
+    for one in found:
+        newer = [n for n in found if n["id"] == one["id"] and n["revision"] > one["revision"]]
+        one["counts"] = not is_replaced(one, newer)
+    return found

@@ -189,6 +189,11 @@ int64_t coordinator_n_heartbeats(const struct coordinator *); /* that were ackno
 
 /* The number of parked jobs in the database; a few seconds stale, and estimated above 10,000. */
 int64_t coordinator_n_parked(const struct coordinator *);
+/* The open reviews of all workers, equally stale; see review_backlog() in SQL. */
+struct review_backlog {
+	int64_t n_open, oldest_ms;
+};
+struct review_backlog coordinator_review_backlog(const struct coordinator *);
 
 /* The intake offset of a partition, as of the last heartbeat. -1: it has none. */
 int64_t coordinator_offset(const struct coordinator *, const char *cluster, struct str topic,

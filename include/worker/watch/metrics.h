@@ -57,6 +57,10 @@
 	  "jobs and messages in memory") \
 	X(jobs_parked, gauge, 1, (NONE), \
 	  "parked jobs, except routine waits for capacity or a batch API; estimated above 10,000") \
+	X(reviews_open, gauge, 1, (NONE), \
+	  "reviews that wait for a decision; estimated above 10,000") \
+	X(oldest_review_age_seconds, gauge, 1000, (NONE), \
+	  "how long the oldest review has waited, including the reviews that its job replaced") \
 	X(reviews_ended_total, counter, 1, (REASON), \
 	  "reviews that this worker has ended, by verdict or close reason") \
 	X(calls_total, counter, 1, (MODEL, ROLE, CLASS), \
@@ -81,6 +85,8 @@
 	  "latency of a slot wait, an attempt, a commit, a delivery, or all calls of a job") \
 	X(events_unpublished, gauge, 1, (NONE), \
 	  "events committed but not yet delivered to Kafka") \
+	X(oldest_unpublished_event_age_seconds, gauge, 1000, (NONE), \
+	  "how long this worker has been trying to deliver the oldest of those events") \
 	X(consumer_lag_records, gauge, 1, (TOPIC), \
 	  "unread records in the assigned partitions; not updated while the worker is full") \
 	X(offsets_lost_total, counter, 1, (TOPIC, PARTITION), \

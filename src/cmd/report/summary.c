@@ -11,6 +11,14 @@ enum { BATCH_NAME_BYTES = 48, TOP_REASONS = 3, TOP_ISSUES = 5, EXAMPLE_INDENT = 
 
 /* ---- the summary ---- */
 
+static void put_cancellations(struct terminal *term, const struct json *report)
+{
+	const struct json *reasons = json_get(report, "cancellations");
+
+	for (size_t i = 0; i < json_size(reasons); i++)
+		terminal_fill(term, json_item(reasons, i), "  Canceled      {n,:11}  ({detail})\n");
+}
+
 static void put_jobs(struct terminal *term, struct arena *a, const struct json *report)
 {
 	const struct str batch = str_c(terminal_filled(a, report, "[Batch {batch}]"));
@@ -29,9 +37,10 @@ static void put_jobs(struct terminal *term, struct arena *a, const struct json *
 		"[  On hold       {n_held,:11}\n]"
 		"[  Needs review  {n_needs_review,:11}\n]"
 		"[  Rejected      {n_rejected,:11}\n]"
-		"[  Withdrawn     {n_withdrawn,:11}  (taken back, canceled, expired or replaced)\n]"
+		"[  Withdrawn     {n_withdrawn,:11}  (taken back, expired or batch canceled)\n]"
 		"[  Failed        {n_failed,:11}\n]"
 		"[  Running       {n_running,:11}\n]");
+	put_cancellations(term, report);
 }
 
 static void put_review_reasons(struct terminal *term, struct arena *a, const struct json *outcomes)
@@ -81,7 +90,7 @@ static void put_totals(struct terminal *term, const struct json *report)
 {
 	const struct json *checks = json_get(report, "violations");
 
-	if (member_int(json_get(report, "spent"), "n_jobs") > 0) {
+	if (member_int(json_get(report, "elapsed"), "n") > 0) {
 		terminal_fill(
 			term, json_get(report, "spent"),
 			"\n*Cost*           {cost_usd$}"

@@ -35,9 +35,9 @@ static const struct state {
 	 "*changes requested by {reviewer} at {at@}*\n"
 	 "[For the next round, run `draftmill show {next_job_no}`.\n]"},
 	{"replaced", OTHER,
-	 "*replaced at {at@}*\nFor the new job, run `draftmill show {next_job_no}`.\n"},
+	 "*replaced at {at@}*\n[For the new job, run `draftmill show {next_job_no}`.\n]"},
 	{"closed", OTHER, "*closed without a decision at {at@}*\n{detail}\n"},
-	{"canceled", STOPPED, "*canceled at {at@}*\n"},
+	{"canceled", STOPPED, "*canceled at {at@}*\n[Reason: {detail}\n]"},
 	{"superseded", STOPPED, "*superseded at {at@}*\n"},
 	{"evaluated", STOPPED, "*part of an evaluation, and never released*\n"},
 	{"failed", STOPPED, "*failed at {at@}*\n"},
@@ -120,9 +120,15 @@ bool show_has_ended(const struct page *p)
 	return json_kind(json_get(p->record, "outcome")) == JSON_OBJECT;
 }
 
+/* A job can be canceled or withdrawn in any state, which then no longer explains anything. */
+static bool is_withdrawn(const struct page *p)
+{
+	return member_str(json_get(p->record, "status"), "withdrawal_reason").p != NULL;
+}
+
 bool show_status_has_outcome(const struct page *p)
 {
-	return state_of(p)->kind == STOPPED && show_has_ended(p);
+	return state_of(p)->kind == STOPPED && show_has_ended(p) && !is_withdrawn(p);
 }
 
 /* The output of a held job is released by whoever releases its batch. */
@@ -159,7 +165,7 @@ void show_status(const struct page *p)
 	if (strcmp(state_of(p)->name, "needs_review") == 0)
 		terminal_printf(p->term,
 				"A reviewer can approve, edit or reject it in `draftmill ui`.\n");
-	if (!show_has_ended(p) && state_of(p)->kind != STOPPED)
+	if (!show_has_ended(p) && state_of(p)->kind != STOPPED && !is_withdrawn(p))
 		put_progress(p);
 	terminal_fill(p->term, status, ERASURE);
 }

@@ -79,6 +79,8 @@ void coordinator_add_orphan(struct coordinator *f)
 static void parked_finish(struct coordinator *f, struct op *op)
 {
 	f->n_parked = pg_int(op->rows[0], 0, 0);
+	f->review_backlog.n_open = pg_int(op->rows[0], 0, 3);
+	f->review_backlog.oldest_ms = pg_int(op->rows[0], 0, 4);
 	f->count_parked_mono_ms = clock_mono_ms() + COUNT_PARKED_MS;
 	if (pg_bool(op->rows[0], 0, 1))
 		coordinator_update_rollups(f);
@@ -86,10 +88,11 @@ static void parked_finish(struct coordinator *f, struct op *op)
 		f->events.batch_api_outages(f->owner, pg_text(op->rows[0], 0, 2));
 }
 
-/* The other two columns are included because they are needed at the same interval. */
+/* The other columns are included because they are needed at the same interval. */
 static const char parked_sql[] =
 	"select draftmill.count_parked_jobs() + draftmill.count_blocked_batch_calls(),"
-	"    draftmill.rollup_is_due(), draftmill.batch_api_outages()";
+	"    draftmill.rollup_is_due(), draftmill.batch_api_outages(), n_open, oldest_ms"
+	" from draftmill.review_backlog()";
 
 static const struct op_kind count_parked = {
 	.name = "count_parked",
@@ -108,6 +111,11 @@ void coordinator_count_parked(struct coordinator *f)
 int64_t coordinator_n_parked(const struct coordinator *f)
 {
 	return f->n_parked;
+}
+
+struct review_backlog coordinator_review_backlog(const struct coordinator *f)
+{
+	return f->review_backlog;
 }
 
 /* ---- adopting ---- */

@@ -268,7 +268,7 @@ static void withdraw_post(struct ui_request *req)
 
 		found = result ? json_str(result) : found;
 	}
-	if (str_is(found, "held") || str_is(found, "released")) {
+	if (str_is(found, "held") || str_is(found, "released") || str_is(found, "canceled")) {
 		request_redirect(req, request_link(req, "/job", "no", job_no));
 		return;
 	}

@@ -362,6 +362,15 @@ int publisher_count(const struct publisher *p)
 	return p->n;
 }
 
+int64_t publisher_oldest_ms(const struct publisher *p)
+{
+	const struct event *e, *oldest = NULL;
+
+	LIST_FOREACH(e, &p->all, link) /* newest first */
+		oldest = e;
+	return oldest ? clock_mono_ms() - oldest->since_mono_ms : 0;
+}
+
 size_t publisher_bytes(const struct publisher *p)
 {
 	return p->bytes;

@@ -33,8 +33,9 @@ void publisher_add(struct publisher *, const struct outbox_row *,
 typedef void publish_dropped_fn(void *owner, int64_t job_no, struct str kind);
 void publisher_give_up(struct publisher *, int64_t job_no, publish_dropped_fn *);
 
-int publisher_count(const struct publisher *);	  /* the events that are not delivered yet */
-size_t publisher_bytes(const struct publisher *); /* the memory of those events */
+int publisher_count(const struct publisher *);	       /* the events that are not delivered yet */
+size_t publisher_bytes(const struct publisher *);      /* the memory of those events */
+int64_t publisher_oldest_ms(const struct publisher *); /* the age of the oldest one, or 0 */
 bool publisher_has(const struct publisher *, int64_t job_no, struct str kind);
 
 #endif

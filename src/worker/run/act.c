@@ -23,6 +23,13 @@ static void count_first_critique(struct metrics *m, const struct history *h,
 	metrics_add(m, first_critiques_passed_total, passed, 0);
 }
 
+/* A job that was cut short says nothing about the quality or the latency of the loop. */
+static bool ran_to_its_end(const struct run *r)
+{
+	return r->out.finished && r->out.finish.reason != STOP_canceled &&
+	       r->out.finish.reason != STOP_superseded;
+}
+
 /* Updates the metrics behind the quality alerts. */
 static void count_quality(const struct run *r)
 {
@@ -37,7 +44,7 @@ static void count_quality(const struct run *r)
 		metrics_add(m, issues_total, 1, (int)critique->issue[i].severity - 1);
 	if (critique && critique->valid && r->job->round == 0)
 		count_first_critique(m, loop_history(r->loop), critique);
-	if (!r->out.finished || r->out.finish.draft_no < 0 || !r->loop)
+	if (!ran_to_its_end(r) || r->out.finish.draft_no < 0 || !r->loop)
 		return;
 
 	const struct history *h = loop_history(r->loop);
@@ -64,10 +71,10 @@ static void count_stored(const struct run *r)
 	for (int kind = 0; kind < N_TOKEN_KINDS; kind++)
 		if (tokens[kind] != ROW_NULL)
 			metrics_add(m, tokens_total, tokens[kind], model, kind);
-	if (r->out.finished) {
+	if (r->out.finished)
 		metrics_add(m, jobs_ended_total, 1, (int)r->out.finish.reason);
+	if (ran_to_its_end(r))
 		metrics_observe(m, stage_seconds, r->rows.outcome->active_ms, STAGE_job);
-	}
 }
 
 /* PostgreSQL rejected the step's data, so replace the step with one that ends the job. The

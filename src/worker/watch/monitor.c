@@ -105,10 +105,15 @@ static int serve_readyz(const struct monitor *m, struct buf *body)
 static void set_gauges(const struct monitor *m)
 {
 	const struct monitored *of = &m->of;
+	const struct review_backlog reviews = coordinator_review_backlog(of->coordinator);
 
 	metrics_set(of->metrics, jobs_in_flight, runs_count(of->runs), 0);
 	metrics_set(of->metrics, jobs_parked, coordinator_n_parked(of->coordinator), 0);
+	metrics_set(of->metrics, reviews_open, reviews.n_open, 0);
+	metrics_set(of->metrics, oldest_review_age_seconds, reviews.oldest_ms, 0);
 	metrics_set(of->metrics, events_unpublished, publisher_count(of->publisher), 0);
+	metrics_set(of->metrics, oldest_unpublished_event_age_seconds,
+		    publisher_oldest_ms(of->publisher), 0);
 	for (int i = 0; i < N_READY_PARTS; i++)
 		metrics_set(of->metrics, ready, !not_ready_reason(m, (enum ready_part)i), i);
 	runs_measure_models(of->runs);

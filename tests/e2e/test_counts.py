@@ -1,0 +1,351 @@
+"""A batch is the latest revision of each of its ids, on every page and in every command."""
+import collections
+import json
+import os
+import random
+import re
+
+import pytest
+import recount
+import verify
+from golden import golden
+from jobs import count, drain, job, n_left, number_of, send
+from money import submit
+from patience import avoid_midnight
+from reviews import decide, review_of, set_undo_seconds
+from stack import HELD_MS, wait_until
+from ui import WebUI
+
+STATES = ("released", "held", "needs_review", "rejected", "withdrawn", "canceled", "running")
+
+
+@pytest.fixture
+def stack(own_stack):
+    avoid_midnight()
+    set_undo_seconds(own_stack, 0)
+    return own_stack
+
+
+@pytest.fixture
+def olga(stack):
+    with WebUI(stack, operators=["olga"]) as ui:
+        yield ui.person("olga")
+
+
+def row(id, version=0, **members):
+    return job(id, variables={"reference": f"R-{id}-{version}"}, **members)
+
+
+def submit_rows(stack, batch, rows, *words):
+    """Only the batch `held` is on hold."""
+    hold = ["--hold"] * (batch == "held")
+    done = submit(stack, batch, rows, "--source", "crm", *hold, *words)
+    assert done.returncode in (0, 65), done.stderr
+    return done
+
+
+def output_of(stack, *words):
+    return json.loads(stack.draftmill(*words, "--json").stdout)
+
+
+def assert_batch(stack, olga, listed, revisions):
+    """Checks the batch that `draftmill batch` has `listed`, and returns its totals."""
+    batch = listed["batch"]
+    latest_output = {one["id"]: one["revision"] for one in revisions if one.get("was_released")}
+    revisions = [one for one in revisions if one["batch"] == batch]
+    jobs = [one for one in revisions if one["counts"]]
+    states = collections.Counter(one["state"] for one in jobs)
+    cost = sum(one.get("cost") or 0 for one in revisions) / 1e6
+    n_outputs = states["released"] + states["held"]
+    stored = {(one["job_no"], one["state"]) for one in jobs if "job_no" in one}
+    ends = [one["first_end"] for one in jobs if one.get("first_end") and not one["cancellations"]]
+    n_escalated = sum(end.startswith("escalated") for end in ends)
+
+    report = output_of(stack, "report", "--batch", batch)
+    assert {state: report[f"n_{state}"] for state in STATES} == {s: states[s] for s in STATES}
+    assert (report["n_jobs"], report["n_failed"]) == (len(jobs), 0)
+    assert report["passed"]["n_ended"] == report["violations"]["n_jobs"] == len(ends)
+    assert report["spent"]["cost_usd"] == pytest.approx(cost)
+    if cost and n_outputs:
+        assert report["spent"]["cost_usd_per_output"] == pytest.approx(cost / n_outputs, abs=1e-6)
+    assert {c["reason"]: c["n"] for c in report["cancellations"]} == collections.Counter(
+        one["cancellations"][0] for one in jobs if one["state"] == "canceled"
+    )
+
+    assert [listed[key] for key in ("n_jobs", "n_escalated", "n_held")] == [
+        len(jobs),
+        n_escalated,
+        states["held"],
+    ]
+    assert listed["spent_usd"] >= cost - 1e-9
+    status = stack.sql("SELECT job_no, state FROM draftmill.v_job_status WHERE batch = %s", [batch])
+    assert set(status) == stored
+
+    missing = stack.draftmill("export", "--missing", "--json", "--batch", batch).stdout.splitlines()
+    assert sorted(
+        (one["id"], one["state"]) for one in map(json.loads, missing) if one["state"] != "invalid"
+    ) == sorted(
+        (one["id"], one["state"])
+        for one in jobs
+        if one["state"] != "released" and one["revision"] >= latest_output.get(one["id"], 0)
+    )
+
+    page = olga.get(f"/batch?name={batch}")
+    if jobs:
+        assert re.search(rf" of {len(jobs)} jobs?\b", page.text_of("dl"))
+    parts = re.findall(r'class="num push" href="[^"]*?&amp;([^"]*)">(\d+)<', page.html)
+    for state in ("needs_review", "rejected", "canceled"):
+        assert sum(int(n) for link, n in parts if link.endswith(state)) == states[state], state
+    for state in ("canceled", "withdrawn", "needs_review", "failed"):
+        links = re.findall(
+            r'href="/job\?no=(\d+)"', olga.get(f"/jobs?batch={batch}&status={state}").html
+        )
+        assert set(map(int, links)) == {no for no, its in stored if its == state}, state
+    return len(ends), states, cost
+
+
+def assert_counts(stack, olga):
+    revisions = recount.revisions(stack)
+    totals = [assert_batch(stack, olga, one, revisions) for one in output_of(stack, "batch")]
+    [(dashboard,)] = stack.sql("SELECT draftmill.ui_dashboard(null, 1)", role="draftmill_reviewer")
+    if n_ended := sum(n for n, _, _ in totals):
+        states = sum((states for _, states, _ in totals), collections.Counter())
+        assert [dashboard["totals"][k] for k in ("n_jobs", "n_released", "n_held", "cost_usd")] == [
+            n_ended,
+            states["released"],
+            states["held"],
+            pytest.approx(sum(cost for _, _, cost in totals)),
+        ]
+    assert not count(stack, "v_quality_alert")
+
+
+def start_calls(stack):
+    """Returns a worker that has stored all jobs, and whose calls do not return."""
+    stack.model.control(latency_ms=HELD_MS)
+    worker = stack.start_worker()
+    wait_until(
+        lambda: not count(stack, "expected_job")
+        and not count(stack, "queue WHERE worker_id IS NULL AND parked_for IS NULL")
+    )
+    return worker
+
+
+def finish_calls(stack, worker):
+    stack.model.control(latency_ms=1)
+    wait_until(lambda: not count(stack, "expected_job") and not n_left(stack))
+    worker.terminate()
+
+
+def test_ten_corrected_rows_are_ten_jobs_at_every_moment(stack, olga):
+    def correct(version):
+        submit_rows(stack, "held", [row(f"c{i}", version) for i in range(10)])
+
+    def check():
+        assert stack.sql("SELECT n_jobs FROM draftmill.v_batch") == [(10,)]
+        assert output_of(stack, "report", "--batch", "held")["n_jobs"] == 10
+
+    correct(0)
+    drain(stack)
+    cost = output_of(stack, "report")["spent"]["cost_usd_per_output"]
+    for version in (1, 2):  # on hold, and then in Kafka
+        correct(version)
+        check()
+    assert_counts(stack, olga)
+    worker = start_calls(stack)
+    wait_until(lambda: count(stack, "v_intent") >= 30)
+    correct(3)
+    check()
+    wait_until(lambda: not count(stack, "expected_job"))
+    check()
+    stack.model.control(latency_ms=1)
+    waited = submit_rows(stack, "held", [row(f"c{i}", 3) for i in range(10)], "--wait", "--json")
+    assert +collections.Counter(json.loads(waited.stdout)["ended"]) == {"passed": 10}
+    finish_calls(stack, worker)
+    assert_counts(stack, olga)
+    assert output_of(stack, "report")["spent"]["cost_usd_per_output"] > 2 * cost
+
+    stack.start_worker()
+    wait_until(lambda: count(stack, "v_worker"))
+    released = output_of(stack, "batch", "release", "held")
+    assert (released["released"], released["never"]) == (10, [])
+
+
+def test_a_job_that_its_row_canceled_says_so_everywhere(stack, olga):
+    submit_rows(stack, "held", [row("kept"), row("on-hold"), row("in-review", stakes="high")])
+    drain(stack)
+    submit_rows(stack, "held", [row("running")])
+    worker = start_calls(stack)
+    submit_rows(stack, "held", [row("kept")], "--complete")
+    shown = stack.draftmill("show", "running").stdout
+    assert "canceled" in shown and "waiting" not in shown
+    finish_calls(stack, worker)
+    submit_rows(stack, "held", [row("in-kafka")])
+    submit_rows(stack, "held", [row("kept")], "--complete")
+    assert_counts(stack, olga)
+    drain(stack)
+    assert_counts(stack, olga)
+
+    for id in ("on-hold", "in-review", "running", "in-kafka"):
+        headline, reason, after = (stack.draftmill("show", id).stdout.splitlines() + [""])[:3]
+        assert headline.startswith(f"{id}: canceled at ") and not after
+        assert "no longer in the file" in reason
+        for language, words in (("en", "no longer in the file"), ("ja", "ファイルからなくなりました")):
+            page = olga.ui.person("olga", language).get(f"/job?no={number_of(stack, id)}")
+            assert words in page.text_of(".notice")
+            assert "batch was canceled" not in page.html and "Withdrawn" not in page.html
+    assert olga.get("/jobs?status=canceled").html.count("no longer in the file") == 4
+    assert "no longer in the file" in olga.get("/batch?name=held").html
+    golden(stack.draftmill("report", "--batch", "held").stdout.split("\n\n")[0])
+    verify.everything(stack)
+
+
+def test_a_job_in_review_can_be_withdrawn_on_its_page(stack, olga):
+    submit_rows(stack, "first", [row("unwanted", stakes="high")])
+    drain(stack)
+    no = number_of(stack, "unwanted")
+    page = olga.get(f"/job?no={no}")
+    assert 'action="/withdraw"' in page.html
+    page = olga.follow(olga.post("/withdraw", page, no=no, note="Paid by phone."))
+    assert "by olga: Paid by phone." in page.text_of(".notice")
+    assert_counts(stack, olga)
+
+
+class Story:
+    """Random events for a few ids. No worker runs between two events."""
+
+    def __init__(self, stack, seed):
+        self.stack = stack
+        self.random = random.Random(seed)
+        self.rows = {f"r{i}": None for i in range(10)}
+        self.version = 0
+
+    def some(self, items, share=0.4):
+        return [item for item in items if self.random.random() < share]
+
+    def changed(self, id, **members):
+        self.version += 1
+        return row(id, self.version, stakes=self.random.choice(["normal", "high"]), **members)
+
+    def submit(self, batch=None):
+        """Some rows are new, have changed, have become invalid or are gone."""
+        for id in self.some(self.rows, 0.5):
+            self.rows[id] = self.changed(id)
+        rows = self.some(filter(None, self.rows.values()), 0.8) + [self.changed(f"n{self.version}")]
+        rows = [one | {"stakes": "?"} if self.random.random() < 0.1 else one for one in rows]
+        batch = batch or self.random.choice(["held", "first", "second"])
+        submit_rows(self.stack, batch, rows, *self.some(["--complete", "--again"]))
+
+    def send_messages(self):
+        latest = {one["id"]: one["revision"] for one in recount.revisions(self.stack)}
+        batch = self.random.choice(["first", "second"])
+        for id in self.some(sorted(latest), 0.2):
+            send(self.stack, self.changed(id, source="crm", batch=batch, revision=latest[id] + 1))
+        self.work()
+
+    def work(self):
+        drain(self.stack)
+
+    def submit_during_calls(self):
+        self.submit()
+        worker = start_calls(self.stack)
+        self.random.choice([self.submit, self.withdraw])()
+        finish_calls(self.stack, worker)
+
+    def decide(self):
+        for (id,) in self.some(self.stack.sql("SELECT id FROM draftmill.v_review ORDER BY 1"), 0.6):
+            verdict = self.random.choice(["approve", "reject", "revise"])
+            decide(self.stack, review_of(self.stack, id), verdict, note="Be warmer.")
+        self.work()
+
+    def withdraw(self):
+        for id in self.some(self.rows, 0.25):
+            self.stack.draftmill("withdraw", id, check=False)
+
+    def rerun(self):
+        self.stack.draftmill("rerun", "--batch", self.random.choice(["held", "first"]), check=False)
+
+    def submit_while_parked(self):
+        self.stack.sql("SELECT draftmill.change_batch('second', 'paused')")
+        self.submit("second")
+        worker = start_calls(self.stack)
+        self.submit()
+        self.stack.sql("SELECT draftmill.change_batch('second', 'running')")
+        finish_calls(self.stack, worker)
+
+    def roll_up(self):
+        self.stack.sql("CALL draftmill.drain_rollup_queue()")
+
+
+def test_every_number_agrees_with_a_recount_after_random_events(stack, olga):
+    seed = int(os.environ.get("SEED", random.randrange(10**6)))
+    print(f"SEED={seed}")
+    story = Story(stack, seed)
+    events = [story.submit] * 4 + [story.decide] * 2 + [story.roll_up, story.send_messages]
+    events += [story.submit_during_calls, story.submit_while_parked, story.withdraw, story.rerun]
+    for event in [story.submit, story.work, *story.random.sample(events, len(events))]:
+        print(event.__name__)
+        event()
+        assert_counts(stack, olga)
+    stack.sql("SELECT draftmill.reset_rollups()")
+    assert_counts(stack, olga)
+    story.roll_up()
+    assert_counts(stack, olga)
+
+
+def backlog(stack):
+    [(n_open, oldest_ms)] = stack.sql(
+        "SELECT * FROM draftmill.review_backlog()", role="draftmill_worker"
+    )
+    return n_open, oldest_ms // 3_600_000
+
+
+def test_a_review_keeps_its_age_until_its_id_needs_none(stack):
+    submit_rows(stack, "held", [row("old", stakes="high")])
+    drain(stack)
+    stack.sql("UPDATE draftmill.open_review SET opened_at = opened_at - interval '30 hours'")
+    for replace in (
+        lambda: [submit_rows(stack, "held", [row("old", v, stakes="high")]) for v in (1, 2)],
+        lambda: stack.draftmill("rerun", "--batch", "held"),
+    ):
+        replace()
+        assert backlog(stack) == (0, 30)
+        worker = start_calls(stack)
+        assert backlog(stack) == (0, 30)
+        finish_calls(stack, worker)
+        assert backlog(stack) == (1, 30)
+    send(stack, row("old", 3, stakes="high", source="crm", batch="held", revision=9))
+    drain(stack)
+    assert backlog(stack) == (1, 30)
+
+    submit_rows(stack, "held", [row("old", 4)])
+    assert backlog(stack) == (0, 30)
+    drain(stack)
+    assert backlog(stack) == (0, 0)
+    submit_rows(stack, "held", [row("old", 5, stakes="high")])
+    drain(stack)
+    assert backlog(stack) == (1, 0)
+    assert not count(stack, "v_quality_alert")
+
+
+def test_an_abandoned_correction_has_no_age_and_is_listed_as_missing(stack):
+    submit_rows(stack, "held", [row("old", stakes="high")])
+    drain(stack)
+    stack.sql("UPDATE draftmill.open_review SET opened_at = opened_at - interval '30 hours'")
+    submit_rows(stack, "held", [row("old", 1)])
+    stack.sql("SELECT draftmill.abandon_submissions('held')")
+    assert backlog(stack) == (0, 0)
+    missing = output_of(stack, "export", "--missing")
+    assert (missing["id"], missing["state"]) == ("old", "abandoned")
+
+
+def test_a_row_that_is_corrected_every_night_does_not_pause_its_batch(stack):
+    """Together, the revisions of these 45 rows would be over 30% of the first 200 jobs."""
+    for version in (0, 1):
+        submit_rows(stack, "held", [row(f"s{i}", version, scenario="stubborn") for i in range(45)])
+        drain(stack)
+    submit_rows(stack, "held", [row(f"c{i}") for i in range(160)])
+    drain(stack)
+    assert stack.sql("SELECT state, n_jobs, n_escalated FROM draftmill.v_batch") == [
+        ("running", 205, 45)
+    ]
+    assert stack.sql("SELECT cardinality(jobs) FROM draftmill.batch_sample") == [(200,)]
