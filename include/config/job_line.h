@@ -40,7 +40,8 @@ struct job_line {
 
 /* Returns DEAD_NONE, or the reason a worker would reject the line. out->value is always pinned to
  * the current profile version. Call profile_store(out->profile) before sending it. After a
- * failure, the job has its source and id if they could be read, and the profile is set if known. */
+ * failure, the job has its id and its source unless those are wrong, and the profile is set if
+ * it is known. */
 enum dead_reason job_line_read(struct arena *a, const struct profiles *,
 			       const struct job_defaults *, struct str line, struct job_line *out,
 			       struct err *err) MUST_CHECK;

@@ -14,24 +14,28 @@ where j.baseline_no is null and not exists (select from draftmill.job where pare
 
 -- name: withdraw_find
 -- $1 is the name if it is a number, $2 is the name, and $3 is the source or null. An id refers to
--- its revision that is still in Kafka, which has a `key` instead of a number; or else to its live
--- revisions; or else to its latest one.
+-- its live revision that is still in Kafka, which has a `key` instead of a number; or else to its
+-- live revisions; or else to its latest one.
 select coalesce(json_agg(x), '[]') from (
-	select job_no::text, key, source, id, revision, batch, state from (
+	select job_no::text, key, source, id, revision, batch, state, other_revisions from (
 		select *, bool_or(is_live) over revisions as has_live,
 			max(revision) over revisions as latest,
-			max(revision) filter (where key is not null) over revisions as submitted
+			bool_or(is_live and key is not null) over revisions as is_in_kafka,
+			json_agg(json_build_object('job_no', job_no::text, 'revision', revision,
+					'batch', batch, 'state', state))
+				filter (where is_live and key is null) over revisions
+				as other_revisions
 		from (select *, null::uuid as key from (
 				:select_revisions
 				and (j.job_no = (select draftmill.last_round($1::bigint))
 					or j.id = $2)) stored
 			union
-			select null, source, id, revision, nullif(batch, ''), 'submitted', false,
-				key
+			select null, source, id, revision, nullif(batch, ''), 'submitted',
+				state not in ('canceled', 'replaced'), key
 			from draftmill.v_expected_job where id = $2) r
 		where $3::text is null or source = $3
 		window revisions as (partition by source, id)) ranked
-	where case when submitted = latest then revision = latest
+	where case when is_in_kafka then is_live and key is not null
 		else is_live or (revision = latest and not has_live) end
 	order by ranked.job_no limit 100) x;
 

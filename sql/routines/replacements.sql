@@ -172,7 +172,8 @@ begin
 	oldest := least(oldest, now(), (select opened_at from replaced_review r
 		where not exists (select from v_expected_job e
 			where e.first_key = r.first_key and revision > 0
-				and state in ('interrupted', 'dead_letter', 'abandoned') offset 0)
+				and state in ('interrupted', 'dead_letter', 'abandoned', 'canceled')
+			offset 0)
 		order by opened_at limit 1));
 	oldest_ms := extract(epoch from now() - oldest) * 1000;
 end $$;

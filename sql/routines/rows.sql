@@ -66,7 +66,8 @@ begin
 				when (select true from replacement x where x.job_no = k.job_no)
 					then null else 'released' end
 			when batch = any(lost) and is_newest then 'released'
-			when ended.reason in ('poison', 'altered') then 'failed'
+			when ended.reason in ('poison', 'altered') and not exists (
+				select from replacement x where x.job_no = k.job_no) then 'failed'
 			when ended.reason = 'canceled' or batch = any(canceled) or not is_newest
 				then null
 			when not_after <= now() then 'expired'
@@ -152,24 +153,28 @@ begin
 	matched as (
 		select distinct on (n) n, r.kind, r.batch, r.is_held, r.has_budget, r.profile,
 			r.revision, k.revision as job_revision, k.job_no, k.batch as job_batch,
-			k.profile as job_profile, k.settled_at, k.arrival, s.job_state,
+			k.profile as job_profile, k.settled_at, k.arrival,
+			-- Only a job that is on its way already can follow an erasure.
+			case when s.state = 'pending' and coalesce(k.arrival, 'unread') = 'unread'
+					then s.state
+				when bool_or(k.state = 'erased') over id then 'erased'
+				else s.state end as job_state,
 			r.sha = k.sha as is_same,
 			-- A message that repeats an older revision is no correction.
 			bool_or((k.revision, k.sha) = (r.revision, r.sha)) over id as is_repeated,
-			max(k.revision) over id as newest,
-			bool_or(k.state = 'erased') over id as is_erased
+			max(k.revision) over id as newest
 		from r left join known k using (first_key), lateral (
 			select case when k.state <> 'expired' or not has_time then k.state end
-			) s (job_state)
+			) s (state)
 		window id as (partition by n)
-		order by n, job_state is null, k.revision desc),
+		order by n, s.state is null, k.revision desc),
 	judged as (
 		select m.*, is_changed, own.state = 'canceled' as is_batch_canceled,
 			(m.is_held or own.is_held) is true as goes_on_hold,
 			other.is_held is true as job_is_held,
 			job_state = 'pending' and is_elsewhere and other.budget is not null
 				and own.budget is null and not has_budget as would_leave_budget,
-			job_state not in ('pending', 'expired') and not is_erased and case
+			job_state not in ('pending', 'expired', 'erased') and case
 				-- A repeated command skips what was settled in the meantime.
 				when is_elsewhere then (settled_at < own.again_at) is not false
 				else is_changed and job_state in ('rejected', 'withdrawn')
@@ -177,14 +182,15 @@ begin
 		from matched m left join batches own on own.name = m.batch
 		left join batches other on other.name = job_batch,
 		lateral (select job_batch is distinct from m.batch,
-			(job_state is not null and not is_same and is_repeated is not true) is true
+			(job_state <> 'erased' and not is_same and is_repeated is not true) is true
 			) facts (is_elsewhere, is_changed)),
 	ruled as (
 		select j.*, case
+			when job_state = 'erased'
+				or job_state = 'pending' and profile <> job_profile
+				then case kind when 'valid' then 'skip' else 'none' end
 			when revision > newest then
 				case job_state when 'pending' then 'replace' else 'write' end
-			when job_state = 'pending' and profile <> job_profile then
-				case kind when 'valid' then 'skip' else 'none' end
 			else row_action(kind, is_changed, job_state, again and may_again)
 			end as rule,
 			case when job_state = 'pending' and (job_is_held or would_leave_budget)

@@ -151,8 +151,13 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	out->arm = str_c(NULL);
 	json_free(m.doc);
 	reason = job_read(a, &(struct record){.value = out->value}, job, err);
+	const enum dead_reason of_source =
+		job->source.p ? check_source(a, &d, out, reason == DEAD_NONE ? err : NULL) : reason;
+
+	if (of_source != DEAD_NONE)
+		job->source = str_c(NULL);
 	if (reason == DEAD_NONE)
-		reason = check_source(a, &d, out, err);
+		reason = of_source;
 	if (reason != DEAD_NONE)
 		return reason;
 	out->profile = profiles_named(profiles, job->profile_name, err);

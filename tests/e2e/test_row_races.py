@@ -89,11 +89,12 @@ def reading(m, batch, rows, options="", status=0):
     m.run("batch", "cancel", m.batch(batch), status=None)  # The filler need not run.
 
 
-def test_a_row_that_is_released_while_the_input_is_read_is_not_written_again(stack):
-    m = Mailing(stack, "slow", hold=True)
+@pytest.mark.parametrize("options", ["", "--again"])
+def test_a_row_that_is_released_while_the_input_is_read_is_not_written_again(stack, options):
+    m = Mailing(stack, f"slow{options}", hold=True)
     m.submit("1", [row("a"), row("b")])
     drain(stack)
-    with reading(m, "2", [row("a", "Pro"), row("b", status="Paid")]) as result:
+    with reading(m, "2", [row("a", "Pro"), row("b", status="Paid")], options) as result:
         m.release("1")
     assert only(result[0], "released_changed", "filtered_released", *PENDING) == dict(
         released_changed=1, filtered_released=1
@@ -190,3 +191,13 @@ def test_withdraw_finds_a_correction_that_is_still_in_kafka(stack):
     assert json.loads(m.run("withdraw", "back-new", "--json").stdout)["revision"] == 1
     m.release("1")
     assert m.emails() == []
+
+
+def test_withdraw_names_the_released_output_before_one_in_kafka(stack):
+    m = Mailing(stack, "back-twice")
+    m.submit("1", [row("back-twice")])
+    drain(stack)
+    m.submit("2", [row("back-twice")], "--again")
+    first, second = (json.loads(m.run("withdraw", m.name, "--json").stdout) for _ in range(2))
+    assert [one["state"] for one in first["other_revisions"]] == ["released"]
+    assert (first["result"], second["result"]) == ("canceled", "released")

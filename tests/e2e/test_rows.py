@@ -21,7 +21,7 @@ from invoices import (
     said,
     settle,
 )
-from jobs import drain, n_left
+from jobs import drain, job, n_left
 from stack import wait_until
 
 
@@ -126,6 +126,35 @@ def test_a_valid_row_outweighs_other_rows_with_its_id(stack):
     m.submit("1", [row("a"), row("b")])
     both = [row("a", status="Paid"), row("a"), row("b"), row("b", customer="")]
     assert only(m.submit("1", both, "--complete", REFUSED), *PENDING) == dict(unchanged=2)
+
+
+def test_a_mistake_in_the_command_cancels_nothing(stack):
+    m = Mailing(stack, "mistake", hold=True)
+    m.submit("1", [row("a"), row("b")])
+    counts = m.submit(None, [row("a"), row("b")], "--complete", REFUSED)
+    assert only(counts, "invalid", *PENDING) == dict(invalid=2)
+
+    line = json.dumps({"id": "a", "source": "mistake", "profile": "customer-letter"})
+    words = "submit --profile customer-letter --source crm --json -".split()
+    assert json.loads(m.run(*words, input=line, status=REFUSED).stdout)["canceled"] == 0
+    assert m.submit("1", [row("a"), row("b")])["unchanged"] == 2
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_the_highest_revision_in_an_input_counts(stack, order):
+    m, id = Mailing(stack, "revisions"), f"revisions{order}"
+    lines = [job(id), job(id, revision=1, variables={"plan": "Pro"})][::order]
+    for batch in (f"{id}-1", f"{id}-2"):
+        words = f"submit --profile customer-letter --batch {batch} --json -".split()
+        done = m.run(*words, input="".join(json.dumps(line) + "\n" for line in lines))
+        assert only(json.loads(done.stdout), "sent", "repeated") == dict(sent=1, repeated=1)
+        if batch.endswith("-1"):
+            m.run("batch", "cancel", batch)
+    drain(stack)
+    assert stack.sql(
+        "SELECT variables ->> 'plan' FROM draftmill.v_output WHERE id = %s AND text IS NOT NULL",
+        [id],
+    ) == [("Pro",)]
 
 
 def test_a_row_with_a_surplus_cell_cancels_its_job(stack):

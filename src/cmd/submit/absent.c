@@ -109,7 +109,7 @@ void absent_add(struct submit *s)
 		struct item item = {.kind = KIND_absent, .profile = profile};
 
 		job_key(&(struct job){.source = source, .id = pg_text(ids, i, 0)}, item.first_key);
-		if (rows_find(s, item.first_key, -1))
+		if (rows_find(s, item.first_key))
 			continue;
 		rows_add(s, &item);
 		id[n++] = pg_text(ids, i, 0);

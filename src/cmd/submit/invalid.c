@@ -66,9 +66,8 @@ static void put_corrected(const struct submit *s, struct json_out *o)
 	uint8_t key[UUID_BYTES];
 
 	for (int i = 0; i < pg_n(keys); i++) {
-		const struct item *item = hex_read(pg_text(keys, i, 0), key, UUID_BYTES)
-						  ? rows_find(s, key, -1)
-						  : NULL;
+		const struct item *item =
+			hex_read(pg_text(keys, i, 0), key, UUID_BYTES) ? rows_find(s, key) : NULL;
 
 		if (item && item->kind != KIND_absent)
 			rows_put_key(o, NULL, key);

@@ -1,8 +1,8 @@
 /*
  * cmd/submit/read.c - reads the input files, and collects their jobs in chunks.
  *
- * The first valid row with an id is the one that counts. A row that is filtered out or invalid
- * counts only if its id has no valid row, so those are planned after all input is read.
+ * Of the valid rows with one id, the first with the highest revision counts. A row that is filtered
+ * out or invalid counts only if its id has no valid row, so those are planned at the end.
  */
 #include "submit.h"
 
@@ -37,10 +37,11 @@ static struct item item_of(struct reader *r, const struct job_line *line, enum r
 static const struct item *add_unwanted(struct reader *r, const struct job_line *line,
 				       enum row_kind kind)
 {
-	if (!line->job.id.p || !line->job.source.p || line->is_id_made)
+	if (!line->job.id.p || !line->job.source.p || line->is_id_made ||
+	    settings_reserve(r->submit->config->settings, &line->job, NULL))
 		return NULL;
 	const struct item item = item_of(r, line, kind);
-	const struct item *known = rows_find(r->submit, item.first_key, -1);
+	const struct item *known = rows_find(r->submit, item.first_key);
 
 	return known ? known : rows_add(r->submit, &item);
 }
@@ -122,15 +123,12 @@ static enum dead_reason check_hold(const struct submit_config *config, struct jo
 		      config->defaults.batch.p ? "add it to the event's data" : "add --batch NAME");
 }
 
-static enum dead_reason read_job(struct reader *r, struct job_line *line, struct err *err)
+/* Rejects a valid job that does not fit the command's options. */
+static enum dead_reason check_options(struct reader *r, struct job_line *line, struct err *err)
 {
 	const struct submit_config *config = r->submit->config;
-	enum dead_reason reason = job_line_read(r->chunk.arena, config->profiles, &config->defaults,
-						r->line->text, line, err);
+	enum dead_reason reason = jobfile_check_filter(r->line, line->profile, err);
 
-	notices_add_ignored(r->submit, &line->job);
-	if (reason == DEAD_NONE)
-		reason = jobfile_check_filter(r->line, line->profile, err);
 	if (reason == DEAD_NONE && settings_reserve(config->settings, &line->job, err))
 		reason = DEAD_out_of_range;
 	if (reason == DEAD_NONE)
@@ -158,32 +156,41 @@ static void add_valid(struct reader *r, const struct job_line *line)
 	memcpy(item.sha, line->sha, SHA_BYTES);
 	notices_add_valid(s, &item, line);
 
-	struct item *known = rows_find(s, item.first_key, -1);
+	const struct item *known = rows_find(s, item.first_key);
 
-	if (known && known->kind != KIND_valid) { /* the only item of this id, so the tree holds */
-		item.next = known->next;
-		*known = item;
-	} else if (known && (known = rows_find(s, item.first_key, item.named_revision))) {
-		count_repeat(r, known, &item, line->is_id_made);
-		return;
+	if (known && known->kind == KIND_valid) {
+		if (known->named_revision == item.named_revision) {
+			count_repeat(r, known, &item, line->is_id_made);
+			return;
+		}
+		s->counts->n[TALLY_repeated]++; /* whichever has the lower revision */
+		if (known->named_revision > item.named_revision)
+			return;
 	}
 	if (s->config->preview)
 		preview_valid(s->config->preview, line);
-	r->chunk.item[r->chunk.n] = known ? known : rows_add(s, &item);
+	r->chunk.item[r->chunk.n] = rows_add(s, &item);
 	r->chunk.line[r->chunk.n++] = *line;
 }
 
 static void process_job(struct reader *r)
 {
+	const struct submit_config *config = r->submit->config;
 	struct job_line line = {0};
 	struct err err = {0};
-	const enum dead_reason reason = read_job(r, &line, &err);
+	enum dead_reason reason = job_line_read(r->chunk.arena, config->profiles, &config->defaults,
+						r->line->text, &line, &err);
+	/* A forgotten option must not cancel the jobs of rows that have nothing wrong with them. */
+	const enum row_kind if_rejected = reason == DEAD_NONE ? KIND_ignored : KIND_invalid;
 
+	notices_add_ignored(r->submit, &line.job);
+	if (reason == DEAD_NONE)
+		reason = check_options(r, &line, &err);
 	if (reason != DEAD_NONE) {
-		reject(r, add_unwanted(r, &line, KIND_invalid), dead_names[reason], &err, 0);
+		reject(r, add_unwanted(r, &line, if_rejected), dead_names[reason], &err, 0);
 		return;
 	}
-	if (r->submit->config->batch_api)
+	if (config->batch_api)
 		batch_api_apply(r->chunk.arena, &line);
 	add_valid(r, &line);
 }
@@ -233,7 +240,7 @@ static int64_t size_of_all(const struct submit_config *config)
 
 static bool is_unwanted(const struct item *item)
 {
-	return item->kind != KIND_valid;
+	return item->kind == KIND_filtered || item->kind == KIND_invalid;
 }
 
 void submit_read(struct submit *s)

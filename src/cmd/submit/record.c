@@ -79,16 +79,12 @@ static void store_batch(struct submit *s)
 {
 	const struct submit_config *config = s->config;
 	const char *batch = config->defaults.batch.p;
-	const long long reading_ms = clock_mono_ms() - s->began_mono_ms;
 	const char *budget = arena_printf(s->arena, "%lld", (long long)config->budget_micro_usd).p;
 
 	if (!batch || !(s->is_whole || s->first || config->has_budget))
 		return;
 	command_execute(s->cmd, SQL(submit_store_batch), batch, config->has_budget ? budget : NULL,
 			command_user_name());
-	if (config->again)
-		command_execute(s->cmd, SQL(submit_again), batch,
-				arena_printf(s->arena, "%lld", reading_ms).p);
 	invalid_store(s);
 }
 
@@ -108,6 +104,15 @@ void record_begin(struct submit *s)
 		s->early_number = pg_int(command_rows(s->cmd, SQL(submit_begin)), 0, 0);
 }
 
+/* --again does not apply to a job that was released after the command began. */
+static void begin_again(struct submit *s)
+{
+	const long long reading_ms = clock_mono_ms() - s->began_mono_ms;
+
+	command_execute(s->cmd, SQL(submit_again), s->config->defaults.batch.p,
+			arena_printf(s->arena, "%lld", reading_ms).p);
+}
+
 void record_submission(struct submit *s)
 {
 	command_script(s->cmd, SQL(begin));
@@ -121,6 +126,8 @@ void record_submission(struct submit *s)
 
 	s->number = pg_text(number, 0, 0).p;
 	s->has_rival = pg_int(number, 0, 0) != s->early_number + 1;
+	if (s->config->again)
+		begin_again(s);
 	if (s->has_rival) /* it may have given a job to a row that had nothing to cancel */
 		rows_plan_all(s, is_idle, false);
 	absent_add(s);

@@ -26,7 +26,7 @@ enum {
 };
 
 /* In the order of their enums. */
-static const char *const kind_names[] = {"valid", "filtered", "invalid", "absent"};
+static const char *const kind_names[] = {"valid", "filtered", "invalid", "absent", "ignored"};
 static const char *const action_names[] = {"none",  "keep",    "skip",	 "cancel", "repeat",
 					   "write", "replace", "resend", NULL};
 static const char *const state_names[] = {"",	    "pending", "released", "rejected", "withdrawn",
@@ -34,14 +34,9 @@ static const char *const state_names[] = {"",	    "pending", "released", "reject
 
 /* ---- the items ---- */
 
-static int compare_items(const void *x, const void *y)
+static int compare_keys(const void *a, const void *b)
 {
-	const struct item *a = x, *b = y;
-	const int order = memcmp(a->first_key, b->first_key, UUID_BYTES);
-
-	if (order || a->named_revision < 0 || b->named_revision < 0)
-		return order;
-	return (a->named_revision > b->named_revision) - (a->named_revision < b->named_revision);
+	return memcmp(a, b, UUID_BYTES);
 }
 
 struct item *rows_add(struct submit *s, const struct item *item)
@@ -51,17 +46,19 @@ struct item *rows_add(struct submit *s, const struct item *item)
 	*added = *item;
 	*s->end = added;
 	s->end = &added->next;
-	mem_must(tsearch(added, &s->by_key, compare_items));
+	struct item **node = mem_must(tsearch(added, &s->by_key, compare_keys));
+
+	if (*node != added) {
+		(*node)->kind = KIND_ignored;
+		(*node)->action = ACTION_none;
+		*node = added;
+	}
 	return added;
 }
 
-struct item *rows_find(const struct submit *s, const uint8_t first_key[UUID_BYTES],
-		       int64_t named_revision)
+struct item *rows_find(const struct submit *s, const uint8_t first_key[UUID_BYTES])
 {
-	struct item wanted = {.named_revision = named_revision};
-
-	memcpy(wanted.first_key, first_key, UUID_BYTES);
-	struct item *const *found = tfind(&wanted, &s->by_key, compare_items);
+	struct item *const *found = tfind(first_key, &s->by_key, compare_keys);
 
 	return found ? *found : NULL;
 }
@@ -166,6 +163,8 @@ static void read_plan(struct submit *s, const struct pg_rows *plan, int i, struc
 	const struct str state = pg_text(plan, i, JOB_STATE), owner = pg_text(plan, i, JOB_PROFILE);
 	const struct item before = *item;
 
+	if (item->kind == KIND_ignored)
+		return;
 	if (action < 0)
 		refuse(s, plan, i);
 	item->action = (enum row_action)action;

@@ -136,7 +136,13 @@ struct submit_counts {
 };
 
 /* These three are as in plan_rows(), in sql/routines/rows.sql. */
-enum row_kind { KIND_valid, KIND_filtered, KIND_invalid, KIND_absent };
+enum row_kind {
+	KIND_valid,
+	KIND_filtered,
+	KIND_invalid,
+	KIND_absent,
+	KIND_ignored, /* the row does nothing, but its id is not absent */
+};
 
 enum row_action {
 	ACTION_none,
@@ -164,7 +170,7 @@ enum delivery { DELIVERY_NONE, DELIVERY_SPOOLED, DELIVERY_PENDING, DELIVERY_ENDE
 
 /* One id of the input. It omits the payload, so that millions fit in memory. */
 struct item {
-	uint8_t first_key[UUID_BYTES]; /* these two sort the tree of items */
+	uint8_t first_key[UUID_BYTES]; /* first, as the tree sorts by it */
 	int64_t named_revision;	       /* by the line, or 0 */
 	uint8_t sha[SHA_BYTES];	       /* of the content */
 	const uint8_t *compared_sha;   /* under the name of another profile, or NULL */
@@ -280,11 +286,9 @@ struct chunk {
 /* Passes each job that will be sent to plan_add(), and empties the chunk. */
 void chunk_end(struct chunk *);
 
-/* Adds a copy of the item to the list and the tree. */
+/* Adds a copy of the item to the list, and to the tree in place of any other with its id. */
 struct item *rows_add(struct submit *, const struct item *);
-/* Returns the item with this id and revision, or with any revision if that is negative. */
-struct item *rows_find(const struct submit *, const uint8_t first_key[UUID_BYTES],
-		       int64_t named_revision);
+struct item *rows_find(const struct submit *, const uint8_t first_key[UUID_BYTES]);
 /* Returns the run's one copy of a batch name, or NULL if it is absent. */
 const char *rows_batch_name(struct submit *, struct str name);
 void rows_forget(struct submit *);

@@ -73,7 +73,7 @@ void tally_items(struct submit *s)
 			count_valid(s, item);
 		else if (item->action == ACTION_cancel)
 			n[canceled[item->kind]]++;
-		else if (item->job_state == JOB_released && item->kind != KIND_absent)
+		else if (item->job_state == JOB_released && item->kind < KIND_absent)
 			n[item->kind == KIND_filtered ? TALLY_filtered_released
 						      : TALLY_invalid_released]++;
 	}
