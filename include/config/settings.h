@@ -40,10 +40,10 @@ struct settings {
 
 	/* The rows of settings.c describe the other members. */
 	const char *kafka_brokers, *kafka_group, *kafka_topic_prefix;
-	/* The n_job_topic job topics with the prefix, followed by the topic of each mapping. */
+	/* The n_job_topic job topics with the prefix, followed by the mapped topics, each once. */
 	const char *const *job_topic;
 	const char *const *mapped_topic; /* the second part of that array */
-	int n_job_topic;
+	int n_job_topic, n_mapped_topic;
 	const struct mapping *mapping;
 	int n_mapping;
 	const struct kafka_option *kafka_option;
@@ -117,8 +117,8 @@ const struct topics *settings_topics(const struct settings *);
 /* Returns the topic's zero-based index among the job topics. An unknown topic ranks last. */
 int settings_topic_rank(const struct settings *, struct str topic);
 
-/* Returns the mapping that reads @topic, or NULL. */
-const struct mapping *settings_mapping(const struct settings *, struct str topic);
+/* Returns the mapping of which @batch is a daily batch, or NULL. */
+const struct mapping *settings_batch_mapping(const struct settings *, struct str batch);
 /* Whether the job claims the source or a daily batch of a mapping, which a job on a job topic may
  * not do. If so, *err says which. */
 bool settings_reserve(const struct settings *, const struct job *, struct err *err);

@@ -32,6 +32,9 @@ enum stored {
 	STORED_REJECTED,   /* PostgreSQL rejected the data; nothing was stored */
 };
 
+/* The actions of follow_event() in SQL. */
+enum followed { FOLLOWED_IGNORED, FOLLOWED_UNCHANGED, FOLLOWED_CANCELED, FOLLOWED_STORE };
+
 /* Details of a write's result, valid only during the callback. */
 struct stored_detail {
 	int64_t first_job_no;	      /* CONFLICT, DUPLICATE: the job that has the identity */
@@ -41,6 +44,8 @@ struct stored_detail {
 	int64_t profile_stored_ms;    /* Unix time */
 	struct str batch;	      /* MOVED, or from trail_open_batch() unless rejected */
 	bool is_batch_held;	      /* likewise */
+	enum followed followed;	      /* from trail_follow(), unless rejected */
+	int64_t revision;	      /* FOLLOWED_STORE, which also sets the batch and the hold */
 };
 
 /* Runs once for each write, from the event loop. It never runs inside the call that queued it. */
@@ -98,6 +103,25 @@ struct daily_batch {
  * itself is copied. Callbacks of one commit run in the order of @offset. */
 void trail_open_batch(struct trail *, const struct daily_batch *, int64_t offset, stored_fn *,
 		      void *owner);
+
+/* An event of a mapping that follows its rows; see sql/routines/followed_rows.sql. */
+struct row_event {
+	uint8_t row_key[UUID_BYTES]; /* mapping_row_key() */
+	struct str topic;
+	int64_t partition, offset, timestamp_ms;
+	int64_t lsn, changed_ms; /* as in struct mapping_result */
+	struct str kind;	 /* valid, filtered, invalid or deleted */
+	bool starts;		 /* it passes the mapping's filter */
+	struct str source, old_id;
+	/* Of its job, if it is valid. */
+	struct str id;
+	uint8_t sha[SHA_BYTES], profile_sha[SHA_BYTES];
+	bool has_time; /* its deadline, if any, has not passed */
+	struct daily_batch daily;
+};
+/* Replaces or cancels the job of the event's row. A commit applies events in the order of their
+ * offsets. */
+void trail_follow(struct trail *, const struct row_event *, stored_fn *, void *owner);
 
 /* Stores a step with its rows. If it ends the job, the job is dequeued and its events are
  * queued. */

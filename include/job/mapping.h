@@ -5,11 +5,20 @@
  * If its profile describes an input (job/input.h), that supplies the rest. The job has only those
  * members, and takes its profile, source, batch and hold from the mapping. Errors never quote the
  * event, because its other members must not be stored.
+ *
+ * If the mapping follows its rows, an event that fails its filter is mapped too, because only the
+ * database knows whether the row has started; see sql/routines/followed_rows.sql.
  */
 #ifndef JOB_MAPPING_H
 #define JOB_MAPPING_H
 
+#include "base/core/digest.h"
 #include "job/input.h"
+
+/* Follows the name of a profile that no mapping can use. */
+#define ONCE_PER_BATCH_ERROR                                                                       \
+	"has `once_per: batch`, which would write to a row every day; remove that key, and "       \
+	"put the occasion into the mapping's id"
 
 struct mapped_variable {
 	struct str name, pointer;
@@ -35,13 +44,14 @@ struct mapping {
 	int n_filter;
 	int64_t since_ms;	  /* Unix time; 0: every event is recent enough */
 	int64_t budget_micro_usd; /* of each day's batch; 0: none */
-	bool hold;
+	bool hold, follow;
 	const char *location; /* of `profile` in the settings, for errors; may be NULL */
 };
 
 struct mapping_input {
 	struct str value;     /* of the record; absent: a tombstone */
 	int64_t timestamp_ms; /* of the record; 0 or less: unknown, so `since` does not apply */
+	bool lacks_key;	      /* then its row cannot be followed */
 	struct str batch;     /* for the job; absent: it has no batch and no hold */
 	/* The mapping's profile, whose declarations reveal encoded dates and decimals in an event
 	 * without a schema. May be NULL. */
@@ -52,6 +62,16 @@ enum mapping_verdict {
 	MAPPING_JOB,
 	MAPPING_SKIP, /* a tombstone, a deleted row, an old event, or one that fails the filter */
 	MAPPING_INVALID, /* a dead letter */
+	/* Only if the mapping follows its rows; otherwise these are MAPPING_SKIP. */
+	MAPPING_FILTERED, /* by the profile */
+	MAPPING_DELETED,
+};
+
+/* Whether the event passes the mapping's own filter. */
+enum mapping_start {
+	START_UNKNOWN, /* it cannot be read, or has no row */
+	START_YES,
+	START_NO,
 };
 
 struct mapping_result {
@@ -59,6 +79,14 @@ struct mapping_result {
 	 * has the members that could be mapped, and is absent if the event cannot be parsed. */
 	struct str message;
 	enum dead_reason reason; /* DEAD_NONE unless the verdict is MAPPING_INVALID */
+
+	/* The rest is for a mapping that follows its rows. */
+	enum mapping_start start;
+	struct str why_no_start; /* for START_NO */
+	struct str old_id; /* in Debezium's `before`, or else in the row itself; may be absent */
+	/* The place of the change in PostgreSQL's log, and the Unix time of its commit. Both are 0
+	 * unless Debezium has streamed the event from there. */
+	int64_t lsn, changed_ms;
 };
 
 /* Maps one event. The message is allocated in @a. Unless the verdict is MAPPING_JOB, *err says why
@@ -66,6 +94,10 @@ struct mapping_result {
 enum mapping_verdict mapping_apply(struct arena *a, const struct mapping *,
 				   const struct mapping_input *, struct mapping_result *out,
 				   struct err *err) MUST_CHECK;
+
+/* Hashes a record's @key with the mapping's source. Framing, Connect's envelope and the spacing of
+ * JSON make no difference. */
+void mapping_row_key(const struct mapping *, struct str key, uint8_t out[UUID_BYTES]);
 
 /* Returns the bindings of the mapping in @a, and those that it leaves to @profile, which may be
  * NULL. mapping_apply() requires that there is an id, and no BINDING_ITEM. */

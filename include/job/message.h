@@ -51,6 +51,8 @@ struct header {
 };
 
 /* A record as received; everything is borrowed. */
+struct mapping; /* job/mapping.h */
+
 struct record {
 	struct str topic;
 	int32_t partition;
@@ -59,6 +61,8 @@ struct record {
 	const struct header *header;
 	int n_header;
 	int64_t timestamp_ms; /* Unix time; 0 or less: unknown */
+	/* A worker takes in an event of a mapped topic once for each mapping. NULL: none. */
+	const struct mapping *mapping;
 };
 
 /* Deep-copies a record into @a. */

@@ -31,6 +31,14 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 -- $1 is the batch, $2 its state, $3 its budget in micro-USD and $4 the actor. Null changes nothing.
 select draftmill.change_batch($1, $2, $3, $4);
 
+-- name: batch_followed_topic
+-- The topic that a release of batch $1 must wait for, or null, and whether a worker is running. $2
+-- is the topic that the settings name for it, if any.
+select case when draftmill.hold_of($1) = 'held' and not exists (
+		select from draftmill.batch where batch = $1 and state = 'canceled')
+	then coalesce($2, (select topic from draftmill.followed_batch where batch = $1)) end,
+	exists (select from draftmill.v_worker);
+
 -- name: batch_release
 -- $1 is the batch, $2 the actor, and $3 whether to override a spot check.
 select draftmill.release_batch($1, $2, $3);

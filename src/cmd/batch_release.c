@@ -1,15 +1,44 @@
 /*
  * cmd/batch_release.c - `draftmill batch release` ends the hold of a batch.
  *
- * It waits until all submitted jobs are stored. The release itself is one transaction, and workers
- * do the rest; see sql/routines/holds.sql. The command then only watches them, so it is safe to
- * interrupt and to repeat.
+ * It waits until workers have read the topic that the batch follows, and stored all submitted jobs.
+ * The release itself is one transaction, and workers do the rest; see sql/routines/holds.sql. The
+ * command then only watches them, so it is safe to interrupt and to repeat.
  */
 #include "cmd/shared/command.h"
 
+#include "admin/catch_up.h"
 #include "cmd/shared/wait.h"
 
 #define SPOT_CHECK_REFUSAL "55000" /* the SQLSTATE; see record_release() */
+
+enum { TOPIC_PATIENCE_MS = 5 * 60 * 1000 };
+
+static void show_events(void *progress, int64_t n_read, int64_t n_all)
+{
+	progress_show_count(progress, n_read, n_all, "events read");
+}
+
+/* Dies if the batch follows a topic that may have unread corrections. */
+static void await_topic(struct invocation *cmd, const char *batch)
+{
+	cmd->progress = progress_start();
+	const enum status status = catch_up(&(struct catch_up){.settings = &cmd->settings,
+							       .pg = command_connect(cmd),
+							       .batch = batch,
+							       .patience_ms = TOPIC_PATIENCE_MS,
+							       .progress = show_events,
+							       .owner = &cmd->progress},
+					    &cmd->err);
+
+	progress_clear(&cmd->progress);
+	if (status == ST_AGAIN || (status != ST_OK && !strcmp(cmd->err.code, "topic_unreachable")))
+		command_die(cmd, status == ST_AGAIN ? EXIT_TEMPORARY : EXIT_UNAVAILABLE,
+			    "nothing was released: %s. To release the batch without the "
+			    "unread events, add --as-is",
+			    cmd->err.text);
+	command_check(cmd, status);
+}
 
 /* Dies if submitted jobs are missing. */
 static void await_intake(struct invocation *cmd, const char *batch)
@@ -93,10 +122,12 @@ static int run(struct invocation *cmd)
 	long long n_abandoned = 0;
 
 	command_refuse_evaluation(cmd, batch);
-	if (command_value(cmd, "as-is"))
+	if (command_value(cmd, "as-is")) {
 		n_abandoned = release_as_is(cmd, batch);
-	else
+	} else {
+		await_topic(cmd, batch);
 		release(cmd, batch);
+	}
 
 	cmd->activity = ACTIVITY_READ;
 	cmd->consequence = "the batch is released, but its progress is unknown";
@@ -111,7 +142,7 @@ static int run(struct invocation *cmd)
 
 static const struct option options[] = {
 	{"override", NULL, "release although a spot check has not met its target"},
-	{"as-is", NULL, "release although submitted jobs have not arrived"},
+	{"as-is", NULL, "release although jobs or events have not arrived"},
 	{"json", NULL, "print the counts as JSON"},
 	{.name = NULL},
 };
@@ -126,7 +157,8 @@ const struct command batch_release_command = {
 	.operands = "expected the name of one batch",
 	.run = run,
 	.notes = "Releasing cannot be undone. It first waits until workers have stored all jobs\n"
-		 "that were submitted. Workers then publish a `released` event for each output,\n"
-		 "and continue if this command is interrupted. Outputs that have expired, or were\n"
-		 "corrected, replaced or withdrawn, are never released.",
+		 "that were submitted, and have read the topic that the batch follows, if any.\n"
+		 "Workers then publish a `released` event for each output, and continue if this\n"
+		 "command is interrupted. Outputs that have expired, or were corrected, replaced\n"
+		 "or withdrawn, are never released.",
 };

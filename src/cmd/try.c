@@ -110,21 +110,28 @@ static void add_event(struct trial *trial, struct arena *a, const struct jobfile
 	struct err err;
 	const enum mapping_verdict verdict =
 		mapping_apply(a, trial->mapping, &event, &mapped, &err);
+	const bool is_job = verdict == MAPPING_JOB && mapped.start != START_NO;
 
-	if (verdict == MAPPING_INVALID) {
+	if (verdict == MAPPING_INVALID && mapped.start != START_NO) {
 		reject(trial, row_no, dead_names[mapped.reason], &err);
 		return;
 	}
 	terminal_printf(&term, "row %lld  ", (long long)row_no);
+	if (mapped.start == START_NO)
+		terminal_say(&term, "skipped: {}\n  If its row has started, ", mapped.why_no_start);
 	if (verdict == MAPPING_SKIP)
 		terminal_say(&term, "skipped: {}\n\n", str_c(err.text));
-	else
+	else if (is_job)
 		terminal_say(&term, "job: {}\n\n", mapped.message);
-	terminal_print(&term);
-	if (verdict == MAPPING_SKIP)
-		trial->n_skipped++;
+	else if (verdict == MAPPING_JOB)
+		terminal_say(&term, "the job becomes: {}\n\n", mapped.message);
 	else
+		terminal_say(&term, "a pending job is canceled: {}\n\n", str_c(err.text));
+	terminal_print(&term);
+	if (is_job)
 		add_job(trial, a, row, mapped.message);
+	else
+		trial->n_skipped++;
 }
 
 static void add_row(struct trial *trial, const struct jobfile_line *row)

@@ -76,8 +76,8 @@ const struct field_row mapping_rows[] = {
 	 "Source of every job, which no other job may use. Defaults to the mapping's name.",
 	 MAPPING(source), .max = SOURCE_BYTES_MAX},
 	{"id", &as_pointer,
-	 "The member that identifies the job, or several. Later events with the same id are "
-	 "duplicates. Defaults to the profile's `input.id`.",
+	 "The member that identifies the job, or several. Each id gets at most one output. "
+	 "Defaults to the profile's `input.id`.",
 	 LIST(struct mapping, id, n_id), .min_items = 1, .max_items = IDS_MAX,
 	 .has_commas = true},
 	{"language", &as_pointer, "The member with the output's language.",
@@ -89,8 +89,12 @@ const struct field_row mapping_rows[] = {
 	 LIST(struct mapping, variable, n_variable), .is_named = true,
 	 .max_items = JOB_VARIABLES_MAX},
 	{"filter", &as_condition,
-	 "The value that each JSON Pointer must have. Other events are skipped.",
+	 "The value that each JSON Pointer must have. Other events are skipped, unless they "
+	 "change a row that is followed.",
 	 LIST(struct mapping, filter, n_filter), .is_named = true, .max_items = CONDITIONS_MAX},
+	{"follow", &as_bool,
+	 "Whether later events with the same record key replace or cancel a pending job.",
+	 MAPPING(follow), .fallback = "false"},
 	{"since", &as_time,
 	 "Events with an earlier Kafka timestamp are skipped. If unset, the topic's whole history "
 	 "becomes jobs.",
@@ -127,14 +131,6 @@ const struct field_type as_mapping = {"map", NODE_MAP, read_mapping, NULL, NULL}
 
 /* ---- lookups ---- */
 
-const struct mapping *settings_mapping(const struct settings *s, struct str topic)
-{
-	for (int i = 0; i < s->n_mapping; i++)
-		if (str_is(topic, s->mapping[i].topic))
-			return &s->mapping[i];
-	return NULL;
-}
-
 /* Whether @batch is NAME-YYYY-MM-DD or NAME-YYYY-MM-DD.N; see sql/routines/daily_batches.sql. */
 static bool is_daily_batch(const struct mapping *mapping, struct str batch)
 {
@@ -150,6 +146,14 @@ static bool is_daily_batch(const struct mapping *mapping, struct str batch)
 			return false;
 	}
 	return true;
+}
+
+const struct mapping *settings_batch_mapping(const struct settings *s, struct str batch)
+{
+	for (int i = 0; i < s->n_mapping; i++)
+		if (is_daily_batch(&s->mapping[i], batch))
+			return &s->mapping[i];
+	return NULL;
 }
 
 bool settings_reserve(const struct settings *s, const struct job *job, struct err *err)
@@ -235,6 +239,10 @@ static void check_profile(const struct mapping *mapping, const struct profile *p
 		diagnostics_add(errors, mapping->location,
 				"kafka.mappings.%s.profile: %s has no `task`, and an event cannot "
 				"set one; add it to the profile",
+				mapping->name.p, profile->name.p);
+	if (profile->once_per == ONCE_PER_BATCH)
+		diagnostics_add(errors, mapping->location,
+				"kafka.mappings.%s.profile: %s " ONCE_PER_BATCH_ERROR,
 				mapping->name.p, profile->name.p);
 	arena_free(a);
 }

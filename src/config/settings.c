@@ -211,7 +211,7 @@ const struct topics *settings_topics(const struct settings *s)
 				  .job_topic = s->job_topic,
 				  .n_job_topic = s->n_job_topic,
 				  .mapped_topic = s->mapped_topic,
-				  .n_mapped_topic = s->n_mapping,
+				  .n_mapped_topic = s->n_mapped_topic,
 				  .brokers = s->kafka_brokers,
 				  .group = s->kafka_group,
 				  .option = s->kafka_option,

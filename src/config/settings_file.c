@@ -144,12 +144,13 @@ struct node *settings_read_yaml(struct arena *a, const char *path, struct diagno
 /* Adds the prefix to the job topics, and appends the mapped topics. */
 static void complete_topics(struct settings *s)
 {
-	const char **topic = arena_array(s->arena, const char *, s->n_job_topic + s->n_mapping);
+	const char **topic = arena_array(s->arena, const char *, s->n_job_topic + s->n_mapping + 1);
 
 	for (int i = 0; i < s->n_job_topic; i++)
 		topic[i] = arena_printf(s->arena, "%s%s", s->kafka_topic_prefix, s->job_topic[i]).p;
 	for (int i = 0; i < s->n_mapping; i++)
-		topic[s->n_job_topic + i] = s->mapping[i].topic;
+		if (str_among(str_c(s->mapping[i].topic), topic + s->n_job_topic) < 0)
+			topic[s->n_job_topic + s->n_mapped_topic++] = s->mapping[i].topic;
 	s->job_topic = topic;
 	s->mapped_topic = topic + s->n_job_topic;
 }

@@ -102,10 +102,6 @@ static void check_mapping(struct field_reader *r, const struct settings *s,
 				     "events",
 				     mapping->topic);
 	for (const struct mapping *other = s->mapping; other < mapping; other++) {
-		if (strcmp(other->topic, mapping->topic) == 0)
-			field_reject(r, node, "topic",
-				     "the mapping %s reads it too; a topic can have only one",
-				     other->name.p);
 		if (str_eq(other->source, mapping->source))
 			field_reject(
 				r, node, "source",

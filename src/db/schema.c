@@ -21,7 +21,8 @@ enum { ROUTINES_VERSION = 3 };
 	X(migrations, 0009_erased_outputs) \
 	X(migrations, 0010_codes) \
 	X(migrations, 0011_rows) \
-	X(migrations, 0012_replacements)
+	X(migrations, 0012_replacements) \
+	X(migrations, 0013_followed_rows)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
@@ -42,6 +43,7 @@ enum { ROUTINES_VERSION = 3 };
 	X(routines, holds) \
 	X(routines, submissions) \
 	X(routines, rows) \
+	X(routines, followed_rows) \
 	X(routines, reruns) \
 	X(routines, evaluations) \
 	X(routines, addresses) \

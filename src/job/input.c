@@ -141,7 +141,7 @@ static struct str find_text(struct mapper *m, const struct binding *b, bool is_r
 }
 
 /* Several values are joined by ':'. Escaping keeps ("a:b", "c") apart from ("a", "b:c"). */
-static struct str find_id(struct mapper *m)
+struct str mapper_id(struct mapper *m)
 {
 	struct buf joined = BUF(2 * MESSAGE_BYTES_MAX);
 	struct str part = {0};
@@ -382,7 +382,7 @@ struct str mapper_write(struct mapper *m)
 
 	m->job = (struct json_out){.buf = &text};
 	json_open(&m->job, NULL, '{');
-	json_put_optional(&m->job, "id", find_id(m));
+	json_put_optional(&m->job, "id", mapper_id(m));
 	if (m->fixed.n)
 		json_put_raw(&m->job, NULL, m->fixed);
 	put_members(m);
@@ -418,7 +418,7 @@ struct str input_row_id(struct arena *a, const struct input *input, const struct
 			bool *continues)
 {
 	struct mapper m = {a, input, &(struct input_row){.object = row}, 1, .reason = DEAD_NONE};
-	const struct str id = find_id(&m);
+	const struct str id = mapper_id(&m);
 
 	*continues = !id.p;
 	EACH_BINDING(b, input)
@@ -434,7 +434,7 @@ struct str input_identity(struct arena *a, const struct input *input, const stru
 	static const char *const members[] = {"source", "profile", "batch", NULL};
 	struct buf text = BUF(4 * MESSAGE_BYTES_MAX);
 	struct mapper m = {a, input, row, n_row, .job.buf = &text, .reason = DEAD_NONE};
-	const struct str id = find_id(&m);
+	const struct str id = mapper_id(&m);
 
 	json_open(&m.job, NULL, '{');
 	json_put_optional(&m.job, "id", id);

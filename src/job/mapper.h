@@ -43,6 +43,9 @@ struct str mapper_content(struct mapper *, const struct binding *, const struct 
 void mapper_reject(struct mapper *, enum dead_reason, const struct binding *,
 		   const struct err *why);
 
+/* Returns the id as the row has it, or absent after an error. */
+struct str mapper_id(struct mapper *);
+
 /* Returns the message, which after an error has the members that could be read. It is absent if it
  * is too large. */
 struct str mapper_write(struct mapper *);

@@ -18,6 +18,7 @@ struct event {
 	const struct mapping *mapping;
 	const struct profile *profile;
 	struct typed_json payload;
+	bool reads_before; /* Debezium's `before` takes the place of `after` */
 };
 
 /* ---- the bindings ---- */
@@ -131,8 +132,14 @@ static struct typed_json row_of(const struct event *e, struct str path)
 static bool follow(struct event *e, const struct binding *b, struct typed_json *out)
 {
 	struct err why = {0};
+	struct typed_json row = row_of(e, b->from);
+	struct str path = b->from;
 
-	*out = path_follow(&e->mapper, row_of(e, b->from), b->from, &why);
+	if (e->reads_before && str_starts(path, "/after/"))
+		path = arena_printf(e->mapper.a, "/before%s", path.p + strlen("/after"));
+	else if (e->reads_before && !mapping_is_pointer(path))
+		row = connect_child(e->payload, "before");
+	*out = path_follow(&e->mapper, row, path, &why);
 	if (why.text[0])
 		mapper_reject(&e->mapper, DEAD_out_of_range, b, &why);
 	return !why.text[0];
@@ -184,8 +191,6 @@ static bool is_wanted(struct event *e)
 {
 	struct mapper *m = &e->mapper;
 
-	if (is_row_gone(e))
-		return ERR_SET(m->err, false, "the row was deleted, so /after is null");
 	for (int i = 0; i < e->mapping->n_filter; i++) {
 		const struct condition *c = &e->mapping->filter[i];
 		struct typed_json found;
@@ -220,6 +225,110 @@ static struct str fixed_members(struct arena *a, const struct mapping *mapping, 
 	return arena_take(a, &text);
 }
 
+static enum mapping_verdict write_job(struct event *e, struct mapping_result *out)
+{
+	struct mapper *m = &e->mapper;
+
+	if (!mapper_filter(m))
+		return e->mapping->follow ? MAPPING_FILTERED : MAPPING_SKIP;
+	out->message = mapper_write(m);
+	return m->reason == DEAD_NONE ? MAPPING_JOB : MAPPING_INVALID;
+}
+
+static enum mapping_verdict map_once(struct event *e, struct mapping_result *out)
+{
+	if (is_row_gone(e))
+		return ERR_SET(e->mapper.err, MAPPING_SKIP,
+			       "the row was deleted, so /after is null");
+	return is_wanted(e) ? write_job(e, out) : MAPPING_SKIP;
+}
+
+/* ---- following rows ---- */
+
+/* Returns the id in `before` or in the row, without recording an error. */
+static struct str find_id(const struct event *e, bool reads_before)
+{
+	struct event other = *e;
+
+	other.reads_before = reads_before;
+	other.mapper.err = NULL;
+	other.mapper.parsed = NULL;
+	const struct str id = mapper_id(&other.mapper);
+
+	mapper_release(&other.mapper);
+	return id.p ? arena_str(e->mapper.a, content_clean_id(e->mapper.a, id)) : id;
+}
+
+static enum mapping_verdict map_change(struct event *e, struct mapping_result *out)
+{
+	struct mapper *m = &e->mapper;
+	const struct json *change = e->payload.value, *source = json_get(change, "source");
+	const struct str op = json_kind(source) == JSON_OBJECT || json_get(change, "before")
+				      ? content_text(m->a, json_get(change, "op"))
+				      : str_c(NULL);
+
+	if (str_is(op, "t")) {
+		m->reason = ERR_SET(m->err, DEAD_out_of_range,
+				    "the table was truncated, which cancels no job; "
+				    "cancel its pending batches");
+		return MAPPING_INVALID;
+	}
+	out->old_id = find_id(e, true);
+	if (!out->old_id.p)
+		out->old_id = find_id(e, false);
+	/* A snapshot has the position at which it began, not that of the row's last change. */
+	if (str_is(op, "r") || !json_get_int(source, "ts_ms", 1, INT64_MAX, &out->changed_ms) ||
+	    !json_get_int(source, "lsn", 1, INT64_MAX, &out->lsn))
+		out->lsn = out->changed_ms = 0;
+	/* Debezium's ExtractNewRecordState can replace the envelope with this mark. */
+	if (str_is(op, "d") || str_is(content_text(m->a, json_get(change, "__deleted")), "true"))
+		return ERR_SET(m->err, MAPPING_DELETED, "the row was deleted");
+
+	if (!is_wanted(e)) {
+		out->start = START_NO;
+		out->why_no_start = arena_str(m->a, str_c(m->err->text));
+		m->reason = DEAD_NONE;
+	} else if (m->reason == DEAD_NONE) {
+		out->start = START_YES;
+	}
+	return write_job(e, out);
+}
+
+void mapping_row_key(const struct mapping *mapping, struct str key, uint8_t out[UUID_BYTES])
+{
+	struct digest *d = digest_begin("draftmill/row_key/1");
+	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+	struct unwrapped record;
+	uint8_t sha[SHA_BYTES];
+
+	if (connect_unwrap(key, MESSAGE_BYTES_MAX, &record, &(struct err){0}) == DEAD_NONE) {
+		json_print(record.payload.value, &text);
+		key = buf_view(&text);
+	}
+	digest_bytes(d, mapping->source);
+	digest_bytes(d, key);
+	digest_end(d, sha);
+	memcpy(out, sha, UUID_BYTES);
+	json_free(record.doc);
+	buf_release(&text);
+}
+
+/* ---- one event ---- */
+
+/* Why the mapping cannot use an event that it has read, or DEAD_NONE. */
+static enum dead_reason refusal(const struct mapping *mapping, const struct mapping_input *in,
+				struct err *err)
+{
+	if (mapping->follow && in->lacks_key)
+		return ERR_SET(err, DEAD_missing_field,
+			       "the record has no key, so its row cannot be followed; give the "
+			       "table a primary key, or remove `follow`");
+	if (in->profile && in->profile->once_per == ONCE_PER_BATCH) /* since the worker started */
+		return ERR_SET(err, DEAD_unknown_profile, "profile: %s " ONCE_PER_BATCH_ERROR,
+			       mapping->profile.p);
+	return DEAD_NONE;
+}
+
 enum mapping_verdict mapping_apply(struct arena *a, const struct mapping *mapping,
 				   const struct mapping_input *in, struct mapping_result *out,
 				   struct err *err)
@@ -235,25 +344,23 @@ enum mapping_verdict mapping_apply(struct arena *a, const struct mapping *mappin
 			  .profile = in->profile};
 	struct mapper *m = &e.mapper;
 	struct unwrapped record;
-	bool is_skipped = false;
+	enum mapping_verdict verdict = MAPPING_INVALID;
 
 	m->reason = connect_unwrap(in->value, RECORD_BYTES_MAX, &record, err);
 	e.payload = record.payload;
 	if (m->reason == DEAD_duplicate_key)
 		m->reason = ERR_SET(err, m->reason, "an object of the event has a key twice");
-	else if (m->reason != DEAD_NONE)
-		is_skipped = m->reason == DEAD_null;
-	else if (json_kind(e.payload.value) != JSON_OBJECT)
+	else if (m->reason == DEAD_null)
+		verdict = mapping->follow ? MAPPING_DELETED : MAPPING_SKIP;
+	else if (m->reason == DEAD_NONE && json_kind(e.payload.value) != JSON_OBJECT)
 		m->reason = ERR_SET(err, DEAD_wrong_type, "the event is %s, must be an object",
 				    json_kind_names[json_kind(e.payload.value)]);
-	else if (!is_wanted(&e) || !mapper_filter(m))
-		is_skipped = true;
-	else
-		out->message = mapper_write(m);
+	else if (m->reason == DEAD_NONE)
+		verdict = mapping->follow ? map_change(&e, out) : map_once(&e, out);
 	mapper_release(m);
 	json_free(record.doc);
-	if (is_skipped)
-		return MAPPING_SKIP;
-	out->reason = m->reason;
-	return m->reason == DEAD_NONE ? MAPPING_JOB : MAPPING_INVALID;
+	if (verdict == MAPPING_SKIP)
+		return verdict;
+	out->reason = verdict == MAPPING_INVALID ? m->reason : refusal(mapping, in, err);
+	return out->reason == DEAD_NONE ? verdict : MAPPING_INVALID;
 }

@@ -4,6 +4,7 @@ import re
 
 import pytest
 from jobs import try_totals
+from billing import use_example
 from manuals import INIT_ANSWERS, blocks, runs
 from shell import Shell
 from stack import free_port, replace_in
@@ -120,8 +121,7 @@ def test_monitoring(page, shell, may):
 
 @runs("config/manual/mappings.md", "Mapping your own events")
 def test_try_a_mapping(page, stack, shell):
-    mapping = blocks("config/manual/mappings.md")[0].text
-    replace_in(stack.config, "\nkafka:\n", f"\n{mapping}")
+    use_example(stack.config)
     assert "INV-4105" in page.run(shell, "invoice-overdue.json")
     event = shell.read("config/examples/invoice-overdue.json")
     stack.produce("billing.public.invoices", event)

@@ -5,20 +5,23 @@ from pathlib import Path
 
 import pytest
 import verify
+from billing import use_example
 from golden import golden
 from jobs import drain, ends, job
-from manuals import blocks
 from stack import ROOT, own_config, replace_in
 
-EXAMPLE = blocks("config/manual/mappings.md")[0].text
 EVENT = Path(f"{ROOT}/config/examples/invoice-overdue.json").read_text()
 
 
 @pytest.fixture
 def config(tmp_path):
     path = own_config(tmp_path)
-    replace_in(path, "\nkafka:\n", f"\n{EXAMPLE}")
+    use_example(path)
     return path
+
+
+def use_profile_without_input(config):
+    replace_in(config, "profile: overdue-reminder", "profile: payment-reminder")
 
 
 def try_event(stack, config, event, *words, **env):
@@ -88,6 +91,25 @@ def test_try_says_why_an_event_is_no_job(stack, config):
     golden(stack.draftmill("try", "--config", config, "--mapping", "overdu", check=False).stderr)
 
 
+def test_try_says_what_a_later_event_does(stack, config):
+    bare = json.loads(EVENT)["payload"]
+    row = {**bare["after"], "due_date": "2026-11-16", "amount_cents": 100}
+    lines = [
+        {**bare, "before": row, "after": {**row, "amount_cents": 200}},
+        {**bare, "before": row, "after": {**row, "status": "paid"}},
+        {**bare, "op": "d", "before": row, "after": None},
+    ]
+    golden(try_event(stack, config, "\n".join(map(json.dumps, lines)), "--format", "jsonl").stdout)
+
+
+def test_a_mapping_needs_a_suitable_profile(stack, config):
+    profile = Path(config).parent / "profiles/overdue-reminder.yaml"
+    replace_in(profile, "\ntask:", "\ncampaign: reminders\nonce_per: batch\ntask:")
+    golden("\n".join(check(stack, config)["problems"]))
+    use_profile_without_input(config)
+    golden("\n".join(note for note in check(stack, config)["notes"] if "follow" in note))
+
+
 def test_dates_may_come_as_debeziums_iso_strings(stack, config):
     bare = json.loads(EVENT)["payload"]
     bare["after"].update(due_date="2026-11-16Z", amount_cents="58800")
@@ -105,14 +127,11 @@ def test_dates_may_come_as_debeziums_iso_strings(stack, config):
         ("language: /after/locale", "language: after.locale"),
         ("{/op: u,", "{op: u,"),
         ("topic: billing.public.invoices", "topic: draftmill.results"),
-        (
-            "  mappings:\n",
-            "  mappings:\n    a: {topic: billing.public.invoices, profile: p, id: /id}\n",
-        ),
         ("  mappings:\n", "  mappings:\n    a: {topic: t, source: overdue, profile: p, id: /id}\n"),
     ],
 )
 def test_check_config_finds_mistakes(stack, config, old, new):
+    use_profile_without_input(config)
     replace_in(config, old, new)
     problems = check(stack, config)["problems"]
     assert problems
@@ -123,6 +142,7 @@ def test_the_example_is_valid_and_a_worker_refuses_a_mismatch(stack, config):
     assert check(stack, config)["problems"] == []
     replace_in(config, "data_subject: /after/customer_id", "data_subject: /after/id")
     golden("\n".join(check(stack, config)["notes"]))
+    use_profile_without_input(config)
     replace_in(config, "        email: /after/email\n", "")
     done = stack.draftmill("worker", "--drain", "--config", config, check=False)
     assert (

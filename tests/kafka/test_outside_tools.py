@@ -4,8 +4,9 @@ import subprocess
 import sys
 import time
 
-import confluent_kafka
+import confluent_kafka.admin
 import verify
+from billing import PARTITIONS, Invoices, use_example
 from jobs import drain, events, job, send
 from mailbox_server import Mailbox
 from patience import avoid_midnight
@@ -90,6 +91,39 @@ def test_an_overdue_invoice_becomes_one_email(own_stack):
         (message,) = mailbox.to(f"{name}@example.com")
         assert f"INV-{id}" in message.get_content() and "$588.00" in message.get_content()
     verify.everything(stack)
+
+
+def test_a_release_waits_for_a_transactional_topic_that_was_recreated(own_stack):
+    stack = own_stack
+    avoid_midnight()
+    stack.config = own_config(stack.folder)
+    use_example(stack.config)
+    replace_in(stack.config, "since: 2026-12-01", "since: 2020-12-01")
+    stack.broker.make_topics({TOPIC: PARTITIONS}, max_message_bytes=RECORD_BYTES_MAX)
+    table = Invoices(stack)
+    table.make_overdue(1, 2, 3, 4)
+    drain(stack)
+
+    admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": stack.brokers})
+    admin.delete_topics([TOPIC])[TOPIC].result()
+    wait_until(lambda: TOPIC not in admin.list_topics().topics)
+    stack.broker.make_topics({TOPIC: PARTITIONS}, max_message_bytes=RECORD_BYTES_MAX)
+    table.producer = confluent_kafka.Producer(
+        {"bootstrap.servers": stack.brokers, "transactional.id": "connector"}
+    )
+    table.producer.init_transactions()
+    for no, end in (1, table.producer.commit_transaction), (2, table.producer.abort_transaction):
+        table.producer.begin_transaction()
+        table.update(no, status="paid")
+        end()
+
+    ((batch,),) = stack.sql("SELECT batch FROM draftmill.batch")
+    assert stack.draftmill("batch", "release", batch, check=False).returncode == 75
+    stack.start_worker()
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_worker"))
+    stack.draftmill("batch", "release", batch)
+    table.settle()
+    assert [id for id, _ in table.emails()] == [f"{no}:2026-11-16" for no in (2, 3, 4)]
 
 
 def test_thirty_lines_of_python_decide_reviews(stack):

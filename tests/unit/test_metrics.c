@@ -98,7 +98,8 @@ static void every_value_of_one_label_is_listed_from_the_start(void **state)
 			    "draftmill_messages_total{result=\"duplicate\"} 0\n"
 			    "draftmill_messages_total{result=\"dead_letter\"} 3\n"
 			    "draftmill_messages_total{result=\"decision\"} 0\n"
-			    "draftmill_messages_total{result=\"skipped\"} 0\n");
+			    "draftmill_messages_total{result=\"skipped\"} 0\n"
+			    "draftmill_messages_total{result=\"canceled\"} 0\n");
 }
 
 static void a_stop_reason_implies_the_outcome_label(void **state)

@@ -1,4 +1,5 @@
 /* tests/unit/test_offsets.c - an intake offset advances only over settled records. */
+#include "job/mapping.h"
 #include "worker/message/offsets.h"
 
 #include <setjmp.h>
@@ -42,15 +43,19 @@ static int teardown(void **state)
 	return 0;
 }
 
+#define AT(topic_name, partition_no, offset_no)                                                    \
+	(&(struct record){                                                                         \
+		.topic = (topic_name), .partition = (partition_no), .offset = (offset_no)})
+
 static void begin(struct fixture *w, int64_t first, int64_t last)
 {
 	for (int64_t offset = first; offset <= last; offset++)
-		offsets_begin(w->offsets, jobs, 0, offset);
+		offsets_begin(w->offsets, AT(jobs, 0, offset));
 }
 
 static void settle(struct fixture *w, int64_t offset)
 {
-	offsets_settle(w->offsets, jobs, 0, offset);
+	offsets_settle(w->offsets, AT(jobs, 0, offset));
 }
 
 static void the_oldest_open_record_holds_the_offset_back(void **state)
@@ -100,12 +105,33 @@ static void all_offsets_can_be_reported_again(void **state)
 {
 	struct fixture *w = *state;
 
-	offsets_begin(w->offsets, urgent, 2, 4); /* a partition's first offset is reported too */
+	offsets_begin(w->offsets,
+		      AT(urgent, 2, 4)); /* a partition's first offset is reported too */
 	begin(w, 0, 1);
 	settle(w, 0);
 	w->told[0] = '\0';
 	offsets_report_again(w->offsets);
 	assert_string_equal(w->told, "jobs/0:1 urgent/2:4 ");
+}
+
+/* After a rebalance, one mapping may settle the same event twice. */
+static void an_event_waits_for_each_of_its_mappings(void **state)
+{
+	static const struct mapping mapping[2];
+	struct fixture *w = *state;
+	struct record event = *AT(jobs, 0, 0);
+
+	begin(w, 0, 0);
+	for (event.mapping = mapping; event.mapping < mapping + 2; event.mapping++)
+		offsets_begin(w->offsets, &event);
+	settle(w, 0);
+	event.mapping = &mapping[1];
+	offsets_settle(w->offsets, &event);
+	offsets_settle(w->offsets, &event);
+	assert_string_equal(w->told, "");
+	event.mapping = &mapping[0];
+	offsets_settle(w->offsets, &event);
+	assert_string_equal(w->told, "jobs/0:1 ");
 }
 
 static void a_gap_between_records_does_not_block_the_offset(void **state)
@@ -131,11 +157,11 @@ static void partitions_and_topics_are_independent(void **state)
 {
 	struct fixture *w = *state;
 
-	offsets_begin(w->offsets, jobs, 0, 1);
-	offsets_begin(w->offsets, jobs, 1, 1);
-	offsets_begin(w->offsets, urgent, 0, 1);
-	offsets_settle(w->offsets, jobs, 1, 1);
-	offsets_settle(w->offsets, urgent, 0, 1);
+	offsets_begin(w->offsets, AT(jobs, 0, 1));
+	offsets_begin(w->offsets, AT(jobs, 1, 1));
+	offsets_begin(w->offsets, AT(urgent, 0, 1));
+	offsets_settle(w->offsets, AT(jobs, 1, 1));
+	offsets_settle(w->offsets, AT(urgent, 0, 1));
 	assert_string_equal(w->told, "jobs/1:2 urgent/0:2 ");
 }
 
@@ -157,12 +183,12 @@ static void a_revoked_partition_reports_nothing(void **state)
 	struct fixture *w = *state;
 
 	begin(w, 0, 1);
-	offsets_begin(w->offsets, jobs, 1, 0);
+	offsets_begin(w->offsets, AT(jobs, 1, 0));
 	offsets_drop(w->offsets, jobs, 0);
 	offsets_drop(w->offsets, jobs, 7);
 	settle(w, 0);
 	assert_string_equal(w->told, "");
-	offsets_settle(w->offsets, jobs, 1, 0);
+	offsets_settle(w->offsets, AT(jobs, 1, 0));
 	assert_string_equal(w->told, "jobs/1:1 ");
 }
 
@@ -199,6 +225,7 @@ int main(void)
 		TEST(offsets_without_a_record_are_skipped),
 		TEST(a_gap_between_records_does_not_block_the_offset),
 		TEST(an_empty_partition_reports_its_end),
+		TEST(an_event_waits_for_each_of_its_mappings),
 		TEST(partitions_and_topics_are_independent),
 		TEST(settling_an_unknown_record_is_ignored),
 		TEST(a_revoked_partition_reports_nothing),

@@ -38,6 +38,7 @@ enum settled {
 	SETTLED_DEAD,
 	SETTLED_DECISION,
 	SETTLED_SKIPPED,
+	SETTLED_CANCELED, /* an event that only canceled the job of its row */
 	N_SETTLED
 };
 
@@ -150,7 +151,7 @@ void runs_rejected_keys(const struct runs *, struct buf *lines);
 void runs_set_batch_api_outages(struct runs *, struct str lines);
 
 /* Turns a record into a job or a bad message, and copies what it keeps. @n_crash is the record's
- * crash count. */
+ * crash count. Pass the events of a partition in order. */
 void runs_message(struct runs *, const struct record *, int n_crash);
 
 /* Takes over a job that was parked, abandoned by another worker, or dropped by this one. Takes

@@ -35,8 +35,8 @@
 	  "1 for each component that is ready: database, broker, months, worker") \
 	X(messages_total, counter, 1, (RESULT), \
 	  "job and decision messages consumed and committed to the database") \
-	X(mapped_events_total, counter, 1, (MAPPED_TOPIC, RESULT), \
-	  "events consumed from mapped topics; they count as messages too") \
+	X(mapped_events_total, counter, 1, (MAPPED_TOPIC_AND_MAPPING, RESULT), \
+	  "events consumed by each mapping; they count as messages too") \
 	X(jobs_ended_total, counter, 1, (OUTCOME_AND_STOP_REASON), \
 	  "jobs whose outcome this worker has committed") \
 	X(first_drafts_failed_checks_total, counter, 1, (NONE), \

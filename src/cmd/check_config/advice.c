@@ -178,6 +178,14 @@ static void note_mapping(const struct mapping *mapping, const struct profiles *p
 			"kafka.mappings.%s: without a data_subject, `draftmill erase` cannot "
 			"find its jobs, except by an email address",
 			mapping->name.p);
+	if (mapping->follow && mapping->n_filter && profile &&
+	    !(profile->input && profile->input->n_filter))
+		diagnostics_add(
+			notes, NULL,
+			"kafka.mappings.%s.follow: later events skip the mapping's filter, so a "
+			"row that no longer matches it keeps its job; give the profile %s an "
+			"`input.filter`",
+			mapping->name.p, profile->name.p);
 }
 
 static void note_cleartext(const struct provider *provider, struct diagnostics *notes)

@@ -237,6 +237,10 @@ static void add_write(struct commit *c, struct write *w)
 	case WRITE_OPEN_BATCH:
 		add_daily_batch(c, &w->daily);
 		break;
+	case WRITE_FOLLOW:
+		statements_add(c->sql, FOLLOW, w->row_event);
+		c->follow[c->n_follow++] = w;
+		break;
 	case WRITE_SENT:
 		statements_add(c->sql, SENT, &w->sent);
 		statements_add(c->sql, SENT_GONE, &w->sent);
@@ -251,7 +255,7 @@ void commit_build(struct commit *c)
 	arena_free(c->arena);
 	c->arena = arena_new();
 	statements_clear(c->sql);
-	c->n_intake = c->n_dead_letter = c->n_daily = c->n_grant = 0;
+	c->n_intake = c->n_dead_letter = c->n_follow = c->n_daily = c->n_grant = 0;
 	c->stored.n -= c->n_new; /* those of an attempt that did not succeed */
 	c->n_new = 0;
 	c->step_differs = false;
@@ -374,6 +378,20 @@ static void read_daily_batch(struct commit *c, const struct pg_rows *rows, int i
 	}
 }
 
+static void read_followed(struct commit *c, const struct pg_rows *rows, int i)
+{
+	enum { POSITION, ACTION, REVISION, BATCH, IS_HELD };
+	static const char *const actions[] = {"ignored", "unchanged", "canceled", "store", NULL};
+	struct write *w = c->follow[pg_int(rows, i, POSITION) - 1];
+	const int action = str_among(pg_text(rows, i, ACTION), actions);
+
+	w->is_locked_out = action < 0;
+	w->why.followed = action < 0 ? FOLLOWED_IGNORED : (enum followed)action;
+	w->why.revision = pg_int(rows, i, REVISION);
+	w->why.batch = arena_str(c->arena, pg_text(rows, i, BATCH));
+	w->why.is_batch_held = pg_bool(rows, i, IS_HELD);
+}
+
 static void read_grant(struct commit *c, const struct pg_rows *rows, int i)
 {
 	enum { POSITION, GRANTED, WAS_RESIZED, CAP, CEILING, UNSPENT, IS_CANCELED };
@@ -406,6 +424,8 @@ void commit_read_result(struct commit *c, const struct pg_rows *rows)
 			read_grant(c, rows, i);
 		else if (which == DAILY_BATCH)
 			read_daily_batch(c, rows, i);
+		else if (which == FOLLOW)
+			read_followed(c, rows, i);
 		else if (which == STEP_DIFFERS)
 			c->step_differs = true;
 	}

@@ -30,10 +30,10 @@ struct commit {
 	struct statements *sql;
 	struct arena *arena; /* for rows and results; it lasts until the next commit_build() */
 	/* Results refer to a row by its position in one of these lists. */
-	struct write *intake[COMMIT_WRITES], *dead_letter[COMMIT_WRITES];
+	struct write *intake[COMMIT_WRITES], *dead_letter[COMMIT_WRITES], *follow[COMMIT_WRITES];
 	const struct daily_batch *daily[COMMIT_WRITES]; /* one for each mapping */
 	struct grant_row **grant;
-	int n_intake, n_dead_letter, n_daily, n_grant, cap_grant;
+	int n_intake, n_dead_letter, n_follow, n_daily, n_grant, cap_grant;
 
 	/* These outlast a commit. */
 	struct versions

@@ -54,6 +54,17 @@ static const struct table daily_batch_table = TABLE("batch",
 	COLUMN(TEXT, struct daily_batch, mapping),
 	COLUMN(BIGINT, struct daily_batch, budget_micro_usd),
 	COLUMN(BOOLEAN, struct daily_batch, hold));
+static const struct table row_event_table = TABLE("followed_row",
+	COLUMN(UUID, struct row_event, row_key), COLUMN(TEXT, struct row_event, topic),
+	COLUMN(INTEGER, struct row_event, partition), COLUMN(BIGINT, struct row_event, offset),
+	COLUMN(BIGINT, struct row_event, timestamp_ms), COLUMN(BIGINT, struct row_event, lsn),
+	COLUMN(BIGINT, struct row_event, changed_ms), COLUMN(TEXT, struct row_event, kind),
+	COLUMN(BOOLEAN, struct row_event, starts), COLUMN(TEXT, struct row_event, source),
+	COLUMN(TEXT, struct row_event, old_id), COLUMN(TEXT, struct row_event, id),
+	COLUMN(SHA, struct row_event, sha), COLUMN(SHA, struct row_event, profile_sha),
+	COLUMN(BOOLEAN, struct row_event, has_time), COLUMN(TEXT, struct row_event, daily.mapping),
+	COLUMN(BIGINT, struct row_event, daily.budget_micro_usd),
+	COLUMN(BOOLEAN, struct row_event, daily.hold));
 static const struct table grant_table = TABLE("budget_grant",
 	COLUMN(BIGINT, struct grant_row, worker_id), COLUMN(BIGINT, struct grant_row, grant_no),
 	COLUMN(BIGINT, struct grant_row, commit_no), COLUMN(TEXT, struct grant_row, batch),
@@ -165,6 +176,14 @@ static const char daily_batch_sql[] = "select n, d.name, d.is_held"
 				      "      with ordinality as t (mapping, budget, hold, n),"
 				      "      draftmill.open_daily_batch(mapping, budget, hold) d";
 
+static const char follow_sql[] =
+	"select n, action, revision, batch, is_held"
+	" from draftmill.follow_events(array(select t::draftmill.row_event from unnest("
+	"          $1::uuid[], $2::text[], $3::integer[], $4::bigint[], $5::bigint[], $6::bigint[],"
+	"          $7::bigint[], $8::text[], $9::boolean[], $10::text[], $11::text[], $12::text[],"
+	"          $13::bytea[], $14::bytea[], $15::boolean[], $16::text[], $17::bigint[],"
+	"          $18::boolean[]) t))";
+
 /* A statement is either @sql, or an insert of all columns of its table. */
 struct spec {
 	const char *name;
@@ -240,6 +259,7 @@ static const struct spec specs[N_STATEMENTS] = {
 	[GRANT] = {.name = "budget_grant", .table = &grant_table, .sql = grant_sql, .n_param = 10},
 	[DAILY_BATCH] = {.name = "daily_batch", .table = &daily_batch_table,
 		.sql = daily_batch_sql, .n_param = 3},
+	[FOLLOW] = {.name = "follow", .table = &row_event_table, .sql = follow_sql, .n_param = 18},
 };
 /* clang-format on */
 

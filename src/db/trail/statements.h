@@ -63,6 +63,7 @@ enum statement {
 	/* These come last, because they may take the global budget lock. */
 	GRANT,	     /* grant_row */
 	DAILY_BATCH, /* daily_batch; returns its position, and the result of open_daily_batch() */
+	FOLLOW,	     /* row_event; returns its position, and the result of follow_event() */
 	N_STATEMENTS
 };
 

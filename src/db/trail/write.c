@@ -40,6 +40,13 @@ void trail_open_batch(struct trail *t, const struct daily_batch *daily, int64_t 
 	trail_queue(t, &w, fn, owner);
 }
 
+void trail_follow(struct trail *t, const struct row_event *event, stored_fn *fn, void *owner)
+{
+	const struct write w = {.kind = WRITE_FOLLOW, .call_no = event->offset, .row_event = event};
+
+	trail_queue(t, &w, fn, owner);
+}
+
 void trail_step(struct trail *t, const struct step_rows *rows, stored_fn *fn, void *owner)
 {
 	const struct write w = {.kind = WRITE_STEP,

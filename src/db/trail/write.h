@@ -17,6 +17,7 @@ enum write_kind {
 	WRITE_DEAD_LETTER,
 	WRITE_FIND_PROFILE,
 	WRITE_OPEN_BATCH,
+	WRITE_FOLLOW,
 	WRITE_SENT, /* the last two are deferred */
 	WRITE_OFFSET,
 };
@@ -40,6 +41,7 @@ struct write {
 		};
 		const uint8_t *profile_sha;
 		struct daily_batch daily;
+		const struct row_event *row_event;
 		struct sent_row sent;
 		struct intake_offset offset;
 	};

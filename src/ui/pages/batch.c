@@ -6,9 +6,13 @@
  */
 #include "ui/pages.h"
 
+#include "admin/catch_up.h"
 #include "base/number/decimal.h"
+#include "base/os/log.h"
 #include "ui/commands.h"
 #include "ui/passages.h"
+
+enum { CATCH_UP_MS = 30000 }; /* below the timeout of most proxies */
 
 static void put_batch(struct ui_request *req, const char *name, const struct json *batch)
 {
@@ -180,20 +184,39 @@ static void abandon_post(struct ui_request *req)
 	conclude(req, target, refusal);
 }
 
+/* Returns a refusal if the batch follows a topic that may have unread corrections. */
+static const char *await_topic(struct ui_request *req)
+{
+	struct err err;
+	const enum status status = catch_up(&(struct catch_up){.settings = req->ui->setup.settings,
+							       .pg = req->pg,
+							       .batch = request_batch(req, "name"),
+							       .patience_ms = CATCH_UP_MS,
+							       .timeout_ms = CATCH_UP_MS},
+					    &err);
+
+	if (status == ST_OK)
+		return NULL;
+	log_warn("release_refused", L_STR("reason", err.text));
+	return translate_error(req, err.code, err.text);
+}
+
 /* Unlike `draftmill batch release`, the page also needs an override if no spot check was begun. */
 static void release_post(struct ui_request *req)
 {
 	const struct json *target = find_target(req);
 	const bool has_override = request_field(req, "override");
-	const char *refusal;
 
 	if (!target)
 		return;
-	if (member_bool(target, "needs_override") && !has_override)
+	const char *refusal = await_topic(req);
+
+	/* A correction that was read meanwhile may have outdated the spot check. */
+	if (!refusal && !has_override && member_bool(find_target(req), "needs_override"))
 		refusal =
 			tr(req, "No spot check has met its target, so releasing needs an override.",
 			   NULL);
-	else
+	if (!refusal)
 		request_try(req, &refusal, SQL(ui_batch_release), request_batch(req, "name"),
 			    req->reviewer, has_override ? "true" : "false");
 	conclude(req, target, refusal);

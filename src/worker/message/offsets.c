@@ -8,11 +8,16 @@
 
 #include <sys/queue.h>
 
+struct open_record {
+	int64_t offset;
+	uintptr_t mapping;
+};
+
 struct partition {
 	LIST_ENTRY(partition) link;
 	char *topic;
 	int32_t partition;
-	int64_t *open; /* begun but not settled, ascending; usually few */
+	struct open_record *open; /* begun but not settled, ascending; usually few */
 	size_t n, cap;
 	int64_t next_offset; /* after the last record that was seen; -1: none yet */
 	int64_t reported;    /* the intake offset as last reported; -1: none */
@@ -50,7 +55,7 @@ static struct partition *find_or_add(struct offsets *offsets, struct str topic, 
 
 static void report(struct offsets *offsets, struct partition *p)
 {
-	const int64_t lowest_open = p->n ? p->open[0] : p->next_offset;
+	const int64_t lowest_open = p->n ? p->open[0].offset : p->next_offset;
 
 	if (lowest_open <= p->reported)
 		return;
@@ -58,37 +63,41 @@ static void report(struct offsets *offsets, struct partition *p)
 	offsets->advanced(offsets->owner, str_c(p->topic), p->partition, lowest_open);
 }
 
-void offsets_begin(struct offsets *offsets, struct str topic, int32_t partition, int64_t offset)
+void offsets_begin(struct offsets *offsets, const struct record *m)
 {
-	struct partition *p = find_or_add(offsets, topic, partition);
+	struct partition *p = find_or_add(offsets, m->topic, m->partition);
 
 	/* This is the first record, or the partition is read again from an earlier offset. In both
 	 * cases everything below it is settled. */
-	if (p->next_offset < 0 || offset < p->next_offset) {
+	if (!m->mapping && (p->next_offset < 0 || m->offset < p->next_offset)) {
 		p->n = 0;
-		p->reported = offset;
+		p->reported = m->offset;
 	}
 	mem_grow(p->open, p->n, p->cap);
-	p->open[p->n++] = offset;
-	p->next_offset = offset + 1;
+	p->open[p->n++] = (struct open_record){m->offset, (uintptr_t)m->mapping};
+	p->next_offset = m->offset + 1;
 }
 
-static int by_offset(const void *a, const void *b)
+static int in_order(const void *a, const void *b)
 {
-	const int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
+	const struct open_record *x = a, *y = b;
 
-	return (x > y) - (x < y);
+	if (x->offset != y->offset)
+		return x->offset < y->offset ? -1 : 1;
+	return (x->mapping > y->mapping) - (x->mapping < y->mapping);
 }
 
-void offsets_settle(struct offsets *offsets, struct str topic, int32_t partition, int64_t offset)
+void offsets_settle(struct offsets *offsets, const struct record *m)
 {
-	struct partition *p = find(offsets, topic, partition);
-	int64_t *at = p && p->n ? bsearch(&offset, p->open, p->n, sizeof(offset), by_offset) : NULL;
+	const struct open_record key = {m->offset, (uintptr_t)m->mapping};
+	struct partition *p = find(offsets, m->topic, m->partition);
+	struct open_record *at =
+		p && p->n ? bsearch(&key, p->open, p->n, sizeof(key), in_order) : NULL;
 
 	if (!at)
 		return;
 	p->n--;
-	memmove(at, at + 1, (size_t)(&p->open[p->n] - at) * sizeof(offset));
+	memmove(at, at + 1, (size_t)(&p->open[p->n] - at) * sizeof(key));
 	report(offsets, p);
 }
 
@@ -97,7 +106,7 @@ void offsets_pass(struct offsets *offsets, struct str topic, int32_t partition, 
 	struct partition *p = find_or_add(offsets, topic, partition);
 
 	if (next_offset < p->next_offset) { /* the topic was recreated and is shorter */
-		while (p->n && p->open[p->n - 1] >= next_offset)
+		while (p->n && p->open[p->n - 1].offset >= next_offset)
 			p->n--;
 		p->reported = -1;
 	}

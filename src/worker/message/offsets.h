@@ -3,12 +3,13 @@
  * settled.
  *
  * A record is settled when PostgreSQL has it as a job, a duplicate, a decision or a dead letter.
- * Records settle in any order. The intake offset never passes one that is still open.
+ * Records settle in any order, and separately for each `mapping`. The intake offset never passes
+ * one that is still open.
  */
 #ifndef WORKER_MESSAGE_OFFSETS_H
 #define WORKER_MESSAGE_OFFSETS_H
 
-#include "base/core/str.h"
+#include "job/message.h"
 
 struct offsets;
 
@@ -18,10 +19,11 @@ typedef void offsets_advanced_fn(void *owner, struct str topic, int32_t partitio
 struct offsets *offsets_new(offsets_advanced_fn *, void *owner);
 void offsets_free(struct offsets *);
 
-/* Marks a record as open. A partition's offsets must increase, unless it is being read again. */
-void offsets_begin(struct offsets *, struct str topic, int32_t partition, int64_t offset);
+/* Marks a record as open. A partition's offsets must increase, unless it is being read again.
+ * Begin it without a mapping first, and then with each of its mappings, in the settings' order. */
+void offsets_begin(struct offsets *, const struct record *);
 /* Marks a record as settled. An unknown record is ignored, because its partition was revoked. */
-void offsets_settle(struct offsets *, struct str topic, int32_t partition, int64_t offset);
+void offsets_settle(struct offsets *, const struct record *);
 /* The consumer has reached the partition's end at @next_offset. This skips offsets without a
  * record. */
 void offsets_pass(struct offsets *, struct str topic, int32_t partition, int64_t next_offset);

@@ -12,6 +12,8 @@
 
 #include "base/os/log.h"
 
+#include <sys/param.h>
+
 enum {
 	RECORDS_PER_TURN = 64, /* so that a turn stays short */
 	BYTES_PER_TURN = 8 << 20,
@@ -32,10 +34,11 @@ bool consume_is_allowed(const struct worker *w)
 static bool may_read(const struct worker *w)
 {
 	const int n_reserved = w->n_unsettled + runs_n_unnumbered(w->runs);
+	const int n_needed = NUMBERS_PER_MESSAGE * MAX(w->settings->n_mapping, 1);
 
 	return consume_is_allowed(w) && trail_is_up(w->trail) &&
 	       coordinator_may_act(w->coordinator) && trail_bytes(w->trail) <= QUEUED_BYTES_MAX &&
-	       coordinator_n_numbers(w->coordinator) >= n_reserved + NUMBERS_PER_MESSAGE &&
+	       coordinator_n_numbers(w->coordinator) >= n_reserved + n_needed &&
 	       !runs_wait_for_profile(w->runs);
 }
 
@@ -65,19 +68,38 @@ void consume_records(struct worker *w)
 		reactor_wake(w->reactor);
 }
 
-static void on_record(void *owner, const struct record *m)
+static void take_in(struct worker *w, const struct record *m)
 {
-	struct worker *w = owner;
-
-	w->turn_bytes += m->key.n + m->value.n;
-	offsets_begin(w->offsets, m->topic, m->partition, m->offset);
-	w->n_unsettled++;
 	const int n_crash =
 		coordinator_n_crashes(w->coordinator, m->topic, m->partition, m->offset);
+
+	w->turn_bytes += m->key.n + m->value.n;
+	w->n_unsettled++;
 	if (str_is(m->topic, w->decisions_topic) && n_crash < CRASHES_MAX)
 		reviews_message(w->reviews, m);
 	else
 		runs_message(w->runs, m, n_crash);
+}
+
+/* The record as it came stays open until all its mappings have begun, because one of them may
+ * settle at once. */
+static void on_record(void *owner, const struct record *m)
+{
+	struct worker *w = owner;
+	struct record event = *m;
+
+	offsets_begin(w->offsets, m);
+	for (int i = 0; i < w->settings->n_mapping; i++) {
+		if (!str_is(m->topic, w->settings->mapping[i].topic))
+			continue;
+		event.mapping = &w->settings->mapping[i];
+		offsets_begin(w->offsets, &event);
+		take_in(w, &event);
+	}
+	if (event.mapping)
+		offsets_settle(w->offsets, m);
+	else
+		take_in(w, m);
 }
 
 static int64_t on_assigned(void *owner, struct str topic, int32_t partition)
@@ -102,7 +124,7 @@ static void on_lost(void *owner, struct str topic, int32_t partition, int64_t n)
 	struct worker *w = owner;
 	const int label = partition < METRIC_PARTITIONS ? partition : METRIC_PARTITIONS - 1;
 
-	for (int i = 0; i < w->settings->n_job_topic + w->settings->n_mapping; i++)
+	for (int i = 0; i < w->settings->n_job_topic + w->settings->n_mapped_topic; i++)
 		if (str_is(topic, w->settings->job_topic[i]))
 			metrics_add(w->metrics, offsets_lost_total, n, i, label);
 }
@@ -120,15 +142,14 @@ const struct consumer_events consume_events = {
 void consume_settled(void *owner, const struct record *m, enum settled how)
 {
 	struct worker *w = owner;
-	const struct mapping *mapping = settings_mapping(w->settings, m->topic);
 
 	metrics_add(w->metrics, messages_total, 1, (int)how);
-	if (mapping)
+	if (m->mapping)
 		metrics_add(w->metrics, mapped_events_total, 1,
-			    (int)(mapping - w->settings->mapping), (int)how);
+			    (int)(m->mapping - w->settings->mapping), (int)how);
 	w->n_settled[how]++;
 	w->n_unsettled--;
-	offsets_settle(w->offsets, m->topic, m->partition, m->offset);
+	offsets_settle(w->offsets, m);
 }
 
 void consume_offset_advanced(void *owner, struct str topic, int32_t partition, int64_t next_offset)

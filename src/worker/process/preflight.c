@@ -86,15 +86,16 @@ static void log_note(void *owner, const struct err *note)
 }
 
 /* A mapped topic may have months of history, and each of those events could become an email. */
-static void warn_of_history(const struct settings *s, struct cluster *cluster, int mapping_no)
+static void warn_of_history(const struct settings *s, struct cluster *cluster,
+			    const struct mapping *mapping)
 {
-	const char *const *topic = &s->mapped_topic[mapping_no];
+	const char *const *topic = &mapping->topic;
 	struct partition_end *end;
 	int64_t n_events = 0;
 	struct err unused;
 	int n;
 
-	if (s->mapping[mapping_no].since_ms ||
+	if (mapping->since_ms ||
 	    cluster_ends(cluster, topic, 1, s->arena, &end, &n, &unused) != ST_OK ||
 	    cluster_committed(cluster, s->kafka_group, end, n, &unused) != ST_OK)
 		return;
@@ -102,7 +103,7 @@ static void warn_of_history(const struct settings *s, struct cluster *cluster, i
 		n_events += end[i].committed < 0 ? end[i].end - end[i].low : 0;
 	if (n_events)
 		log_warn("mapped_topic_backlog", L_STR("topic", *topic),
-			 L_INT("n_events", n_events),
+			 L_STRN("mapping", mapping->name), L_INT("n_events", n_events),
 			 L_STR("hint", "the topic is read from its beginning; set `since` in its "
 				       "mapping to skip old events"));
 }
@@ -121,7 +122,7 @@ void preflight_log(const struct settings *s, struct cluster *cluster)
 			log_error("topic_missing", L_STR("topic", need[i].name),
 				  L_STR("reason", err.text));
 	for (int i = 0; i < s->n_mapping; i++)
-		warn_of_history(s, cluster, i);
+		warn_of_history(s, cluster, &s->mapping[i]);
 }
 
 static enum status check_cluster(const struct settings *s, struct cluster *cluster,

@@ -109,7 +109,7 @@ static enum status find_loss(const struct recovery *r, struct unread *out, struc
 {
 	const struct settings *s = r->settings;
 
-	for (int i = 0; i < s->n_mapping; i++) {
+	for (int i = 0; i < s->n_mapped_topic; i++) {
 		struct topic topic;
 
 		if (cluster_topic(r->cluster, s->mapped_topic[i], &topic, err) != ST_OK ||

@@ -26,6 +26,7 @@ void log_progress(const struct worker *w, const char *event)
 		 L_INT("n_job", w->n_settled[SETTLED_JOB]),
 		 L_INT("n_duplicate", w->n_settled[SETTLED_DUPLICATE]),
 		 L_INT("n_skipped", w->n_settled[SETTLED_SKIPPED]),
+		 L_INT("n_canceling", w->n_settled[SETTLED_CANCELED]),
 		 L_INT("n_dead_letter", w->n_settled[SETTLED_DEAD]), L_INT("n_ended", w->n_ended),
 		 L_INT("n_parked", coordinator_n_parked(w->coordinator)),
 		 L_INT("n_unpublished", w->publisher ? publisher_count(w->publisher) : 0));

@@ -347,7 +347,7 @@ static enum status open_kafka(struct worker *w, struct err *err)
 					  .group = s->kafka_group,
 					  .topic = topic,
 					  .n_topic = n_topic,
-					  .n_foreign = s->n_mapping,
+					  .n_foreign = s->n_mapped_topic,
 					  .option = s->kafka_option,
 					  .n_option = s->n_kafka_option};
 

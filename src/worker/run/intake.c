@@ -11,6 +11,8 @@
  *    database.
  *  - The record is an event of a mapped topic. intake_begin() skips it, or replaces it with the job
  *    message that its mapping makes. Intake then waits for the database to open the day's batch.
+ *    If the mapping follows its rows, the database instead decides whether the event needs a job,
+ *    and cancels or replaces the row's pending one; see sql/routines/followed_rows.sql.
  *  - The job would leave a hold or a budget; see place_jobs() in sql/routines/submissions.sql. The
  *    message is read again with the batch and the hold that the database names.
  *  - The job was canceled, or a newer revision is known. The message is read again, and its job
@@ -22,8 +24,10 @@
  */
 #include "private.h"
 
+#include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
+#include "job/content.h"
 #include "job/variables.h"
 
 #include <stdlib.h>
@@ -45,9 +49,24 @@ static enum run_state reject(const struct run *r, enum dead_reason reason, struc
 	return RUN_GONE;
 }
 
+static enum run_state settle(const struct run *r, enum settled how)
+{
+	r->runs->config.hooks->settled(r->runs->config.owner, r->message, how);
+	return RUN_GONE;
+}
+
+/* An invalid event first cancels the job of a followed row. */
 static enum run_state intake_reject(struct run *r, enum dead_reason reason, struct str detail)
 {
-	return reject(r, reason, detail, NULL);
+	struct following *f = r->following;
+
+	if (!f)
+		return reject(r, reason, detail, NULL);
+	f->reason = reason;
+	f->detail = arena_str(r->arena, detail);
+	f->event.kind = STR_OF("invalid");
+	f->event.id = str_c(NULL);
+	return RUN_FOLLOWING;
 }
 
 static enum run_state reject_for_database(struct run *r, const struct stored_detail *why)
@@ -120,6 +139,8 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_detail *
 	const struct job *job = r->job;
 	struct str arm = job->profile_arm;
 
+	if (r->following && r->profile) /* the database expects the content that this one made */
+		return job_bind(r->arena, r->job, r->profile, err);
 	if (!job->profile_version) {
 		r->profile = profiles_of_job(profiles, job->profile_name, job->id, &arm, err);
 		if (!r->profile) {
@@ -184,6 +205,19 @@ static enum run_state accept_job(struct run *r, const struct profile_binding *bi
 	return step_make_rows(r);
 }
 
+static enum run_state follow_job(const struct run *r)
+{
+	struct row_event *event = &r->following->event;
+
+	event->kind = STR_OF("valid");
+	event->id = r->job->id;
+	content_sha(r->job->payload, event->sha);
+	memcpy(event->profile_sha, r->profile->sha, SHA_BYTES);
+	event->has_time = !r->job->not_after_ms || r->job->not_after_ms > clock_unix_ms();
+	event->daily.hold |= r->profile->hold;
+	return RUN_FOLLOWING;
+}
+
 enum run_state intake_start(struct run *r, const struct run_event *event)
 {
 	struct err err = {0};
@@ -199,7 +233,7 @@ enum run_state intake_start(struct run *r, const struct run_event *event)
 	if (reason != DEAD_NONE)
 		return intake_reject(r, reason, str_c(err.text));
 	if (lacks_batch)
-		return RUN_OPENING_BATCH;
+		return r->following ? follow_job(r) : RUN_OPENING_BATCH;
 	run_load_locale(r);
 	run_begin_processing(r);
 	const enum run_state state =
@@ -231,6 +265,64 @@ enum run_state intake_read(struct run *r, const struct run_event *event)
 	return intake_start(r, &(struct run_event){.detail = &(struct stored_detail){0}});
 }
 
+/* ---- events of mapped topics ---- */
+
+struct daily_batch intake_daily_batch(const struct run *r)
+{
+	const struct mapping *m = r->mapping;
+
+	return (struct daily_batch){m->name, m->budget_micro_usd ? m->budget_micro_usd : ROW_NULL,
+				    m->hold};
+}
+
+static int64_t *n_skipped_of(const struct run *r)
+{
+	return &r->runs->n_skipped[r->mapping - r->runs->config.settings->mapping];
+}
+
+static enum run_state skip_event(const struct run *r, struct str why)
+{
+	const struct record *event = r->message;
+	int64_t *n_skipped = n_skipped_of(r);
+
+	log_debug("event_skipped", L_STRN("topic", event->topic),
+		  L_INT("partition", event->partition), L_INT("offset", event->offset),
+		  L_STRN("mapping", r->mapping->name), L_STRN("reason", why));
+	if (*n_skipped >= 0 && ++*n_skipped == SKIPS_TO_WARN)
+		log_warn("all_events_skipped", L_STRN("topic", event->topic),
+			 L_STRN("mapping", r->mapping->name), L_INT("n_events", *n_skipped),
+			 L_STRN("reason", why),
+			 L_STR("hint",
+			       "if some should be jobs, pass one to `draftmill try --mapping`"));
+	return settle(r, SETTLED_SKIPPED);
+}
+
+static void begin_following(struct run *r, const struct record *event)
+{
+	r->following = arena_alloc(r->arena, sizeof(*r->following));
+	r->following->reason = DEAD_NONE;
+	r->following->event = (struct row_event){.topic = r->message->topic,
+						 .partition = event->partition,
+						 .offset = event->offset,
+						 .timestamp_ms = event->timestamp_ms,
+						 .source = r->mapping->source,
+						 .daily = intake_daily_batch(r)};
+	mapping_row_key(r->mapping, event->key, r->following->event.row_key);
+}
+
+/* The kind changes if the event turns out to be valid or invalid. */
+static void describe_change(struct following *f, enum mapping_verdict verdict,
+			    const struct mapping_result *result)
+{
+	f->event.kind = str_c(verdict == MAPPING_DELETED ? "deleted" : "filtered");
+	f->start = result->start;
+	f->why_no_start = result->why_no_start;
+	f->event.starts = result->start == START_YES;
+	f->event.old_id = result->old_id;
+	f->event.lsn = result->lsn;
+	f->event.changed_ms = result->changed_ms;
+}
+
 /* Gives r->message, which has only the event's position, the value that its mapping makes. */
 static enum run_state map_event(struct run *r, const struct record *event)
 {
@@ -239,9 +331,9 @@ static enum run_state map_event(struct run *r, const struct record *event)
 	const struct mapping_input input = {
 		.value = event->value,
 		.timestamp_ms = event->timestamp_ms,
+		.lacks_key = !event->key.n,
 		.profile = profiles_named(c->profiles, r->mapping->profile, &unused)};
 	struct mapping_result result = {0};
-	int64_t *n_skipped = &r->runs->n_skipped[r->mapping - c->settings->mapping];
 
 	run_begin_processing(r);
 	failpoint("parse", event->value);
@@ -255,21 +347,17 @@ static enum run_state map_event(struct run *r, const struct record *event)
 		select_variables(r);
 	}
 	run_end_processing(r);
-	*n_skipped = verdict == MAPPING_SKIP && *n_skipped >= 0 ? *n_skipped + 1 : -1;
+	if (verdict == MAPPING_SKIP)
+		return skip_event(r, str_c(err.text));
+	if (result.start != START_NO && verdict != MAPPING_DELETED)
+		*n_skipped_of(r) = -1;
+	if (r->following)
+		describe_change(r->following, verdict, &result);
 	if (verdict == MAPPING_INVALID)
 		return intake_reject(r, result.reason, str_c(err.text));
 	if (verdict == MAPPING_JOB)
 		return intake_read(r, &(struct run_event){0});
-	log_debug("event_skipped", L_STRN("topic", event->topic),
-		  L_INT("partition", event->partition), L_INT("offset", event->offset),
-		  L_STR("reason", err.text));
-	if (*n_skipped == SKIPS_TO_WARN)
-		log_warn("all_events_skipped", L_STRN("topic", event->topic),
-			 L_INT("n_events", *n_skipped), L_STR("reason", err.text),
-			 L_STR("hint",
-			       "if some should be jobs, pass one to `draftmill try --mapping`"));
-	c->hooks->settled(c->owner, r->message, SETTLED_SKIPPED);
-	return RUN_GONE;
+	return RUN_FOLLOWING;
 }
 
 /* Reads the message again with its batch and hold. Only valid jobs get this far, so a dead letter
@@ -284,14 +372,45 @@ enum run_state intake_join_batch(struct run *r, const struct run_event *event)
 	return intake_read(r, &(struct run_event){0});
 }
 
+enum run_state intake_followed(struct run *r, const struct run_event *event)
+{
+	const struct following *f = r->following;
+	const enum followed how = event->detail->followed;
+	const bool is_rejected = event->stored == STORED_REJECTED;
+
+	if (f->reason != DEAD_NONE &&
+	    (is_rejected || how != FOLLOWED_IGNORED || f->start != START_NO))
+		return reject(r, f->reason, f->detail, NULL);
+	if (is_rejected)
+		return reject_for_database(r, event->detail);
+	if (how == FOLLOWED_IGNORED)
+		return skip_event(r, f->start == START_NO
+					     ? f->why_no_start
+					     : STR_OF("the row has a newer event, or no job"));
+	*n_skipped_of(r) = -1;
+	if (how == FOLLOWED_CANCELED)
+		return settle(r, SETTLED_CANCELED);
+	if (how == FOLLOWED_UNCHANGED)
+		return settle(r, f->event.id.p ? SETTLED_DUPLICATE : SETTLED_SKIPPED);
+	set_batch(r, event->detail);
+	if (event->detail->revision)
+		set_value(r, message_with_revision(r->arena, r->message->value,
+						   event->detail->revision));
+	return intake_read(r, &(struct run_event){0});
+}
+
 enum run_state intake_begin(struct run *r, const struct record *m, int n_crash)
 {
-	const struct record position = {
-		.topic = m->topic, .partition = m->partition, .offset = m->offset};
+	const struct record position = {.topic = m->topic,
+					.partition = m->partition,
+					.offset = m->offset,
+					.mapping = m->mapping};
 
 	/* An event's key, headers and other members are not copied, so nothing can store them. */
-	r->mapping = settings_mapping(r->runs->config.settings, m->topic);
+	r->mapping = m->mapping;
 	r->message = record_copy(r->arena, r->mapping ? &position : m);
+	if (r->mapping && r->mapping->follow && m->key.n)
+		begin_following(r, m);
 	if (n_crash >= CRASHES_MAX)
 		return intake_reject(r, DEAD_poison,
 				     arena_printf(r->arena,
@@ -360,6 +479,5 @@ enum run_state intake_stored(struct run *r, const struct run_event *event)
 				     "content, as job %lld",
 				     (long long)why->first_job_no),
 			why);
-	c->hooks->settled(c->owner, r->message, SETTLED_DUPLICATE);
-	return RUN_GONE;
+	return settle(r, SETTLED_DUPLICATE);
 }

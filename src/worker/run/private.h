@@ -19,6 +19,7 @@
 	X(NEW)                                                                                     \
 	X(FINDING_PROFILE)                                                                         \
 	X(OPENING_BATCH)                                                                           \
+	X(FOLLOWING)                                                                               \
 	X(REREADING)                                                                               \
 	X(REPLAYING)                                                                               \
 	X(STEPPING)                                                                                \
@@ -101,6 +102,15 @@ struct run_call {
 	int64_t retry_mono_ms;	    /* end of the backoff before the next attempt */
 };
 
+/* An event of a mapping that follows its rows, on its way to the database. */
+struct following {
+	struct row_event event;
+	enum mapping_start start;
+	struct str why_no_start;
+	enum dead_reason reason; /* these two say why it is invalid */
+	struct str detail;
+};
+
 struct run {
 	enum run_state state; /* only run_move() changes it */
 	struct runs *runs;
@@ -116,6 +126,7 @@ struct run {
 	struct str arm;		       /* of that profile; absent: it has none */
 	const struct record *message;  /* until its row is stored; NULL for one taken over */
 	const struct mapping *mapping; /* that made the message; NULL: none, or taken over */
+	struct following *following;   /* NULL unless that mapping follows the event's row */
 	struct job_row row;	       /* until it is stored */
 	struct orphan_job *orphan;     /* owned, while its stored steps are replayed */
 	int n_replayed;
@@ -208,7 +219,9 @@ run_handler call_screen, call_stop_if_unwanted;
 run_handler act_on_step;
 
 /* ---- intake.c ---- */
-run_handler intake_read, intake_start, intake_join_batch, intake_stored;
+run_handler intake_read, intake_start, intake_join_batch, intake_followed, intake_stored;
+/* The batch that the run's mapping gives to new jobs. */
+struct daily_batch intake_daily_batch(const struct run *);
 /* Takes a borrowed record that has crashed a worker @n_crash times. */
 enum run_state intake_begin(struct run *, const struct record *, int n_crash);
 

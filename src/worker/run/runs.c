@@ -119,12 +119,14 @@ bool runs_wait_for_profile(const struct runs *runs)
 
 bool runs_wait_for_batch(const struct runs *runs)
 {
-	return runs->n_in_state[RUN_OPENING_BATCH] >= OPENING_BATCH_MAX;
+	return runs->n_in_state[RUN_OPENING_BATCH] + runs->n_in_state[RUN_FOLLOWING] >=
+	       OPENING_BATCH_MAX;
 }
 
 int runs_n_unnumbered(const struct runs *runs)
 {
-	return runs->n_in_state[RUN_FINDING_PROFILE] + runs->n_in_state[RUN_OPENING_BATCH];
+	return runs->n_in_state[RUN_FINDING_PROFILE] + runs->n_in_state[RUN_OPENING_BATCH] +
+	       runs->n_in_state[RUN_FOLLOWING];
 }
 
 void runs_alerts(const struct runs *runs, struct buf *lines)

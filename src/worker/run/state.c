@@ -58,8 +58,9 @@ struct state {
 	unsigned next;	 /* the states that may follow, besides RUN_GONE */
 };
 
-static void find_profile(struct run *), open_batch(struct run *), write_job(struct run *),
-	write_step(struct run *), write_attempt(struct run *), write_parking(struct run *);
+static void find_profile(struct run *), open_batch(struct run *), follow_row(struct run *),
+	write_job(struct run *), write_step(struct run *), write_attempt(struct run *),
+	write_parking(struct run *);
 
 #define NAME(name) #name,
 static const char *const state_names[] = {RUN_STATES(NAME) NULL};
@@ -75,7 +76,7 @@ static const char *const state_names[] = {RUN_STATES(NAME) NULL};
 static const struct state states[N_RUN_STATES] = {
 	/* A message or an orphan has just arrived. */
 	[RUN_NEW] = {FOR_NOTHING, .next = AFTER_FIRST_STEP | TO(FINDING_PROFILE) |
-					  TO(OPENING_BATCH) | TO(REPLAYING)},
+					  TO(OPENING_BATCH) | TO(FOLLOWING) | TO(REPLAYING)},
 
 	/* The message pins a profile version that this worker has not loaded. */
 	[RUN_FINDING_PROFILE] = {FOR_COMMIT, find_profile, intake_start, .next = AFTER_FIRST_STEP},
@@ -85,9 +86,14 @@ static const struct state states[N_RUN_STATES] = {
 	[RUN_OPENING_BATCH] = {FOR_COMMIT, open_batch, intake_join_batch,
 			       .next = AFTER_FIRST_STEP | TO(OPENING_BATCH)},
 
+	/* Its mapping follows the row, so the database replaces or cancels the row's job, and
+	 * chooses the revision too. If the job is rejected after that, it comes back to cancel. */
+	[RUN_FOLLOWING] = {FOR_COMMIT, follow_row, intake_followed,
+			   .next = AFTER_FIRST_STEP | TO(FOLLOWING)},
+
 	/* The message is read again, because it belongs in another batch or on hold, or is
 	 * superseded or canceled. */
-	[RUN_REREADING] = {FOR_TURN, .wake = intake_read, .next = AFTER_FIRST_STEP},
+	[RUN_REREADING] = {FOR_TURN, .wake = intake_read, .next = AFTER_FIRST_STEP | TO(FOLLOWING)},
 
 	/* The job was taken over. Each turn feeds one stored step to its loop. */
 	[RUN_REPLAYING] = {FOR_TURN, .wake = resume_replay,
@@ -103,7 +109,8 @@ static const struct state states[N_RUN_STATES] = {
 
 	/* The job is stored with its first step, unless it turns out to be a duplicate. */
 	[RUN_STORING_JOB] = {FOR_COMMIT, write_job, intake_stored, .has_permit = true,
-			     .next = AFTER_INTENT | AFTER_GATES | TO(REREADING) | TO(ENDING)},
+			     .next = AFTER_INTENT | AFTER_GATES | TO(REREADING) | TO(ENDING) |
+				     TO(FOLLOWING)},
 
 	/* A later step is stored. Its permit is open if the step includes the next intent. */
 	[RUN_STORING_STEP] = {FOR_COMMIT, write_step, act_on_step, .has_permit = true,
@@ -205,11 +212,14 @@ static void find_profile(struct run *r)
 
 static void open_batch(struct run *r)
 {
-	const struct mapping *m = r->mapping;
-	const struct daily_batch daily = {
-		m->name, m->budget_micro_usd ? m->budget_micro_usd : ROW_NULL, m->hold};
+	const struct daily_batch daily = intake_daily_batch(r);
 
 	trail_open_batch(r->runs->config.trail, &daily, r->message->offset, on_commit, r);
+}
+
+static void follow_row(struct run *r)
+{
+	trail_follow(r->runs->config.trail, &r->following->event, on_commit, r);
 }
 
 static void write_job(struct run *r)

@@ -9,7 +9,8 @@
 #include "loop/stop_reason.h"
 #include "record/decision.h"
 
-/* The kinds of labels. The outcome follows from the stop reason, so the two are one dimension. */
+/* The kinds of labels. The outcome follows from the stop reason, so the two are one dimension.
+ * So are a mapping and its topic. */
 enum dimension {
 	NONE,
 	VERSION,
@@ -25,7 +26,7 @@ enum dimension {
 	CAP,
 	STAGE,
 	TOPIC,
-	MAPPED_TOPIC,
+	MAPPED_TOPIC_AND_MAPPING,
 	PARTITION,
 	N_DIMENSIONS
 };
@@ -36,7 +37,8 @@ static const char *const parts[] = {READY_PARTS(X)}, *const stages[] = {STAGES(X
 static const char *const versions[] = {DRAFTMILL_VERSION};
 static const char *const severities[] = {"1", "2", "3", "4", "5"};
 /* These follow enum settled, enum token_kind and enum cap_kind. */
-static const char *const results[] = {"job", "duplicate", "dead_letter", "decision", "skipped"};
+static const char *const results[] = {"job",	  "duplicate", "dead_letter",
+				      "decision", "skipped",   "canceled"};
 static const char *const kinds[] = {"input", "cached", "output"};
 static const char *const caps[] = {"budget", "day"};
 
@@ -60,7 +62,7 @@ static const struct label {
 	[CAP] = {"cap", VALUES(caps)},
 	[STAGE] = {"stage", VALUES(stages)},
 	[TOPIC] = {"topic", NULL, 0}, /* filled from the settings */
-	[MAPPED_TOPIC] = {"mapped_topic", NULL, 0},
+	[MAPPED_TOPIC_AND_MAPPING] = {"mapping", NULL, 0},
 	[PARTITION] = {"partition", NULL, METRIC_PARTITIONS},
 };
 
@@ -88,6 +90,7 @@ enum { NAMES_MAX = 201 };
 
 struct metrics {
 	struct label label[N_DIMENSIONS];
+	const struct mapping *mapping;
 	char *model[NAMES_MAX]; /* the first is "" and stands for no model */
 	/* The series of each metric. The last label varies fastest. A series is one cell, or
 	 * N_CELLS for a histogram. */
@@ -117,9 +120,9 @@ struct metrics *metrics_new(const struct settings *settings)
 
 	memcpy(m->label, labels, sizeof(labels));
 	m->label[TOPIC].value = settings->job_topic;
-	m->label[TOPIC].n = settings->n_job_topic + settings->n_mapping;
-	m->label[MAPPED_TOPIC].value = settings->mapped_topic;
-	m->label[MAPPED_TOPIC].n = settings->n_mapping;
+	m->label[TOPIC].n = settings->n_job_topic + settings->n_mapped_topic;
+	m->label[MAPPED_TOPIC_AND_MAPPING].n = settings->n_mapping;
+	m->mapping = settings->mapping;
 	m->label[MODEL].value = (const char *const *)m->model;
 	/* Allocate for all models. The model is always the first label, so a new one moves no
 	 * series. */
@@ -238,10 +241,14 @@ static void put_name(struct buf *b, const struct metrics *m, const struct family
 				  outcome_names[stop_reason_outcome((enum stop_reason)i)]);
 			before = ',';
 		}
-		if (d == PARTITION)
+		if (d == PARTITION) {
 			buf_printf(b, "%c%s=\"%d\"", before, l->name, i);
-		else
+		} else if (d == MAPPED_TOPIC_AND_MAPPING) {
+			put_label(b, before, "mapped_topic", m->mapping[i].topic);
+			put_label(b, ',', l->name, m->mapping[i].name.p);
+		} else {
 			put_label(b, before, l->name, l->value[i]);
+		}
 		before = ',';
 	}
 	if (le == LE_INF)

@@ -117,7 +117,7 @@ static void set_gauges(const struct monitor *m)
 	for (int i = 0; i < N_READY_PARTS; i++)
 		metrics_set(of->metrics, ready, !not_ready_reason(m, (enum ready_part)i), i);
 	runs_measure_models(of->runs);
-	for (int i = 0; i < of->settings->n_job_topic + of->settings->n_mapping; i++) {
+	for (int i = 0; i < of->settings->n_job_topic + of->settings->n_mapped_topic; i++) {
 		const int64_t n_behind = consumer_lag(of->consumer, of->settings->job_topic[i]);
 
 		metrics_set(of->metrics, consumer_lag_records, n_behind, i);

@@ -1,0 +1,183 @@
+-- Mappings that follow their rows. A worker passes each event to follow_event(), which tells
+-- whether it is news about a row that has started, and leaves the rest to apply_rows().
+--
+-- An event that needs a job only records its revision as expected, which blocks the older ones. The
+-- worker stores the job in its next commit. If it dies before that, the event is read again.
+--
+-- Events may be applied out of order, because a locked job postpones them. That is harmless, since
+-- each has the whole row: the newest one counts, and an older one can only start the row.
+
+-- Whether @e is older than what is known of its row. Offsets decide within a partition. But an
+-- event that is read again cannot have a higher timestamp than all that were read before, so one
+-- that does comes from a new partition or a recreated topic. After a crash, Debezium repeats its
+-- last changes at new offsets. Their commit time tells them from those of a new server's log.
+create or replace function is_old_event(e row_event, r followed_row) returns boolean
+language sql immutable as $$
+	select (e.timestamp_ms <= r.timestamp_ms
+			and (e.partition <> r.partition or e."offset" < r."offset"))
+		or (e.lsn < r.lsn and e.changed_ms <= r.changed_ms) is true
+$$;
+
+create or replace function has_job(identity uuid) returns boolean language plpgsql stable as $$
+begin
+	return exists (select from job_key where key = identity)
+		or exists (select from job_key where first_key = identity and revision > 0)
+		or exists (select from followed_row where first_key = identity);
+end $$;
+
+-- Records the job that @p plans for an event. Returns false if its batch cannot be opened now.
+create or replace function expect_event(e row_event, p row_plan, today text) returns boolean
+language plpgsql as $$
+declare
+	person constant text := 'mapping ' || e.mapping;
+	number bigint;
+	j expected_job;
+begin
+	if p.batch = today
+		and (open_daily_batch(e.mapping, e.day_budget, e.holds)).name is distinct from today
+	then
+		return false;
+	end if;
+	-- A batch's events share a submission.
+	number := coalesce((select max(submission_no) from submission
+			where batch = p.batch and actor = person and abandoned_at is null),
+		nextval('submission_no'));
+	j.key := delivery_key(e.source, e.id, p.revision);
+	j.first_key := delivery_key(e.source, e.id, 0);
+	j.message_sha := uuid_send(j.key); -- matches no dead letter; the worker cancels such a job
+	select p.revision, p.batch, e.sha, e.source, e.id, e.profile_sha
+		into j.revision, j.batch, j.sha, j.source, j.id, j.profile_sha;
+	perform expect_jobs(number, array[j], person);
+	perform update_submission(number, 'sent');
+	insert into followed_batch values (p.batch, e.topic) on conflict do nothing;
+	return true;
+end $$;
+
+-- Applies the newest event of row @r, which has started, and sets the row's first_key. An id
+-- belongs to the last row that was valid with it, and only that row cancels its job. So rows can
+-- swap their ids, or a row can get another key, in whatever order the partitions are read.
+create or replace function apply_event(e row_event, inout r followed_row, out result row_plan)
+language plpgsql as $$
+declare
+	identity uuid := case e.kind when 'valid' then delivery_key(e.source, e.id, 0) end;
+	inputs input_row[] := '{}';
+	daily record;
+	p row_plan;
+begin
+	if exists (select from followed_row where first_key = identity and row_key <> r.row_key
+		and timestamp_ms > e.timestamp_ms)
+	then
+		identity := null;
+	end if;
+	if r.first_key is not null and r.first_key is distinct from identity then
+		inputs := inputs || row(r.first_key, case e.kind when 'valid' then 'deleted'
+			else e.kind end, null, null, false, false, null, true, null)::input_row;
+	end if;
+	if identity is not null then
+		daily := daily_batch(e.mapping, e.day_budget, e.holds);
+		inputs := inputs || row(identity, 'valid', e.sha, daily.name, daily.is_held,
+			daily.budget is not null, null, e.has_time, null)::input_row;
+	end if;
+
+	result.action := 'unchanged';
+	for p in select * from apply_rows(inputs, false, 'mapping ' || e.mapping, false)
+		where inputs <> '{}'
+	loop
+		-- With `escapes_budget`, the job stays in a batch that has a budget but no hold. It
+		-- was not held before, and there is nobody to ask.
+		if p.action in ('write', 'replace', 'resend', 'escapes_budget') then
+			p.action := case when expect_event(e, p, daily.name)
+				then 'repeat' else 'later' end;
+		end if;
+		if p.action in ('later', 'batch_canceled') then
+			result.action := 'later';
+			return;
+		elsif p.action = 'repeat' then
+			result := p;
+			result.action := 'store';
+		elsif p.action = 'cancel' then
+			result.action := 'canceled';
+		end if;
+	end loop;
+	update followed_row set first_key = null
+	where first_key = identity and row_key <> r.row_key;
+	r.first_key := identity;
+	r.is_applied := e.kind = 'valid';
+end $$;
+
+-- Takes an event of a mapping that follows its rows. The result has one of these actions:
+--   store      Store the event's job with this `revision`, `batch` and `is_held`.
+--   canceled   It has canceled a job, and needs none.
+--   unchanged  It was applied, now or before, and needs no job.
+--   ignored    It is old, or its row has not started.
+--   later      Try again, because a person or another worker has locked a job or a batch.
+create or replace function follow_event(e row_event) returns row_plan language plpgsql as $$
+declare
+	r followed_row;
+	old_key uuid;
+	applied record;
+	result row_plan;
+begin
+	e.lsn := nullif(e.lsn, 0);
+	select * into r from followed_row where row_key = e.row_key;
+	if not found then
+		-- Its job may date from before the mapping followed its rows.
+		old_key := delivery_key(e.source, e.old_id, 0);
+		insert into followed_row values (e.row_key, has_job(old_key),
+			case when has_job(old_key) and not exists (select from followed_row
+				where first_key = old_key) then old_key end,
+			e.partition, e."offset", false, e.timestamp_ms)
+		returning * into r;
+	end if;
+	r.has_started := r.has_started or e.starts;
+
+	result.action := 'ignored';
+	if is_old_event(e, r) then
+		update followed_row set has_started = true
+		where row_key = e.row_key and e.starts and not has_started;
+		return result;
+	elsif (e.partition, e."offset") = (r.partition, r."offset") and r.is_applied
+		and e.timestamp_ms <= r.timestamp_ms
+		and not exists (select from v_expected_job
+			where state not in ('replaced', 'canceled')
+			and (key = r.first_key or (first_key = r.first_key and revision > 0)))
+	then
+		result.action := 'unchanged'; -- or it would bring back the job of a canceled batch
+		return result;
+	end if;
+
+	r.has_started := r.has_started or has_job(delivery_key(e.source, e.id, 0));
+	r.is_applied := false;
+	if r.has_started then
+		applied := apply_event(e, r);
+		r := applied.r;
+		result := applied.result;
+	end if;
+	update followed_row set has_started = r.has_started, first_key = r.first_key,
+		partition = e.partition, "offset" = e."offset", is_applied = r.is_applied,
+		timestamp_ms = greatest(timestamp_ms, e.timestamp_ms), lsn = coalesce(e.lsn, lsn),
+		changed_ms = case when e.lsn is null then changed_ms else e.changed_ms end
+	where row_key = e.row_key;
+	return result;
+end $$;
+
+-- Follows the events of a commit in order. Each result has its position `n`.
+create or replace function follow_events(events row_event[]) returns setof row_plan
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_seqscan = off set enable_nestloop = on set jit = off as $$
+declare
+	result row_plan;
+begin
+	-- Rows in different partitions may share an id, so workers take turns. They need this lock
+	-- anyway to open a batch, and no person can hold it.
+	perform lock_budgets();
+	for n in 1..cardinality(events) loop
+		result := follow_event(events[n]);
+		result.n := n;
+		return next result;
+	end loop;
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine follow_events to draftmill_worker;
