@@ -167,8 +167,16 @@ from (select job_no, status from matching_jobs($1) join release using (job_no)
 	lateral (select salt, job_no from job where job_no = l.job_no offset 0) j
 where l.status = 'released' and j.salt is not null and output_is_intact(l.job_no);
 
+-- fragment: matching_invalid_rows
+-- The invalid rows that match filter $1. They have a batch and the status `invalid`, and no more.
+select json_build_object('state', 'invalid', 'reason', reason, 'batch', batch,
+	'detail', invalid_row_message(r))
+from invalid_row r
+where $1::jsonb <@ jsonb_build_object('batch', batch, 'status', 'invalid')
+order by batch, file, row_no
+
 -- name: export_download_missing_columns
-select json_build_object('id', null, 'state', null, 'reason', null, 'variables', names::json,
+(select json_build_object('id', null, 'state', null, 'reason', null, 'variables', names::json,
 	'source', null, 'revision', null, 'batch', null)
 from (select min(job_no) as job_no,
 		:variable_names
@@ -176,12 +184,15 @@ from (select min(job_no) as job_no,
 	from matching_jobs($1) l join job j using (job_no) where l.status <> 'released' group by 2
 	union all
 	select null, '{}') shapes
-order by job_no;
+order by job_no)
+union all (
+	:matching_invalid_rows
+	limit 1);
 
 -- name: export_download_missing
 -- The other jobs that match filter $1. As in export_missing, a job is omitted if a later revision
--- has an output.
-select json_build_object('id', j.id, 'state', status,
+-- has an output. The invalid rows follow.
+(select json_build_object('id', j.id, 'state', status,
 	'reason', case when j.salt is null then 'erased'
 		when status = 'released' then 'altered' else coalesce(canceled_for, l.reason) end,
 	'variables', case when status <> 'released' then variables_of(j.payload) end,
@@ -190,7 +201,10 @@ from matching_jobs($1) l join job j using (job_no)
 where not exists (select from job n join release using (job_no)
 		where (n.source, n.id) = (j.source, j.id) and n.revision > j.revision)
 	and not (l.status = 'released' and j.salt is not null and output_is_intact(l.job_no))
-order by job_no;
+order by job_no)
+union all (
+	:matching_invalid_rows
+	);
 
 -- name: export_find_evaluation
 select to_json(batch) from evaluation where batch = $1;

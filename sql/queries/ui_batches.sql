@@ -84,6 +84,7 @@ select to_json(x) from (
 			as saved_usd,
 		(select count(*) from open_review where batch = $1 and state = 'pending')
 			as n_pending,
+		(select count(*) from invalid_row where batch = $1) as n_invalid,
 		provider_waits -> 0 as provider_wait,
 		least(200, n_finished) as n_sample,
 		least(200, n_finished) * spent_usd / nullif(n_finished, 0) as sample_usd,

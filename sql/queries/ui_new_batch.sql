@@ -12,21 +12,21 @@ from (select profile, round(avg(cost_micro_usd) / 1e6, 6) as usd
 	group by profile) recent;
 
 -- name: ui_new_batch_name
--- The first of $1, $1-2, $1-3 and so on that no batch has. The name of an incomplete batch is
--- free too, so that uploading its file again completes it.
+-- The first of $1, $1-2, $1-3 and so on that no batch has.
 with recursive candidate (n, name) as (
 	select 1, $1::text
 	union all
 	select n + 1, $1 || '-' || n + 1 from candidate c
-	where ((select true from draftmill.batch b where b.batch = c.name)
-			or (select true from draftmill.job j where j.batch = c.name limit 1))
-		and name not in (select batch from draftmill.v_batch_wait
-			where stage = 'intake' and waiting_for in ('interrupted', 'dead_letter')))
+	where (select true from draftmill.batch b where b.batch = c.name)
+		or (select true from draftmill.job j where j.batch = c.name limit 1))
 select to_json(name) from candidate order by n desc limit 1;
 
--- name: ui_new_batch_budget
--- The budget of batch $1 or, if it has none, $2 for each of its jobs. No row if it is unknown.
-select to_json(coalesce(budget_usd, n_jobs * $2::numeric)) from draftmill.v_batch where batch = $1;
+-- name: ui_new_batch_profile
+-- The profile of batch $1, even if its jobs are still in Kafka.
+select json_build_object('name', coalesce(
+	(select profile from draftmill.job where batch = $1 order by batch, job_no limit 1),
+	(select name from draftmill.v_expected_job join draftmill.profile using (profile_sha)
+		where batch = $1 limit 1)));
 
 -- name: ui_evaluate_lock
 -- Locks the user $1. Returns the time from which an equal evaluation counts as a repetition.

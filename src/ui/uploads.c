@@ -51,7 +51,8 @@ static struct upload copy_of(struct arena *a, const struct upload *upload)
 	copy.file_name = arena_str(a, str_c(upload->file_name)).p;
 	copy.profile = arena_str(a, str_c(upload->profile)).p;
 	copy.batch = arena_str(a, str_c(upload->batch)).p;
-	copy.preview = arena_str(a, upload->preview);
+	copy.counts = arena_str(a, upload->counts);
+	copy.without_again = arena_str(a, upload->without_again);
 	return copy;
 }
 
@@ -152,7 +153,7 @@ bool uploads_borrow(struct ui_request *req, struct upload *out)
 	return slot != NULL;
 }
 
-void uploads_return(struct ui_request *req, enum upload_result result)
+void uploads_return(struct ui_request *req, const struct upload *changed)
 {
 	struct uploads *uploads = req->ui->uploads;
 
@@ -160,13 +161,24 @@ void uploads_return(struct ui_request *req, enum upload_result result)
 	struct slot *slot = find(req);
 
 	slot->is_borrowed = false;
-	slot->upload.was_tried |= result == UPLOAD_TRIED;
-	if (result == UPLOAD_STARTED) {
-		close_file(slot);
-		slot->upload.preview = str_c(NULL);
-	} else if (result == UPLOAD_DISCARDED) {
-		clear(slot);
+	if (changed) {
+		if (changed->fd < 0)
+			close_file(slot);
+		arena_free(slot->a);
+		slot->a = arena_new();
+		slot->upload = copy_of(slot->a, changed);
+		slot->user = arena_str(slot->a, str_c(req->reviewer)).p;
 	}
+	pthread_cond_broadcast(&uploads->returned);
+	pthread_mutex_unlock(&uploads->lock);
+}
+
+void uploads_discard(struct ui_request *req)
+{
+	struct uploads *uploads = req->ui->uploads;
+
+	pthread_mutex_lock(&uploads->lock);
+	clear(find(req));
 	pthread_cond_broadcast(&uploads->returned);
 	pthread_mutex_unlock(&uploads->lock);
 }

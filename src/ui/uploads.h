@@ -13,9 +13,12 @@
 struct upload {
 	const char *id;
 	const char *file_name, *profile, *batch;
-	struct str preview; /* the output of `submit --preview` */
-	int fd;		    /* -1 once the batch has started */
-	bool was_tried;	    /* an earlier start has failed, and may have created the batch */
+	bool is_correction;	  /* the user was told that the batch exists */
+	bool again, is_complete;  /* the options of `submit` that the preview has */
+	int n_previews;		  /* so that a form can say which one it has shown */
+	struct str counts;	  /* the output of `submit --preview`, or at last of `submit` */
+	struct str without_again; /* the same preview without that option, if it has it */
+	int fd;			  /* -1 once the batch has started */
 };
 
 struct uploads *uploads_new(void);
@@ -28,8 +31,9 @@ const char *uploads_add(struct ui_request *, const struct upload *);
 /* Copies the upload that the field `upload` names into the request's arena, or returns false. It
  * waits while another request has that upload. After success, call uploads_return(). */
 bool uploads_borrow(struct ui_request *, struct upload *out);
-
-enum upload_result { UPLOAD_VIEWED, UPLOAD_TRIED, UPLOAD_STARTED, UPLOAD_DISCARDED };
-void uploads_return(struct ui_request *, enum upload_result);
+/* Replaces the upload with a copy of @changed, unless that is NULL. */
+void uploads_return(struct ui_request *, const struct upload *changed);
+/* Call this instead to delete the upload. */
+void uploads_discard(struct ui_request *);
 
 #endif

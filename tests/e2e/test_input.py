@@ -9,7 +9,7 @@ import pytest
 from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends
 from stack import BUILD, TOPICS, Stack, own_config
-from ui import WebUI
+from ui import WebUI, row_counts
 
 INVOICES = """
 task: Remind the customer of the overdue invoice.
@@ -96,8 +96,10 @@ def messages(stack, prefix):
 
 
 def counts(page):
-    """The preview's rows, jobs that are ready, duplicates and invalid jobs."""
-    return [int(text) for text in page.texts_of(".big")[:4]]
+    """A row that was submitted before may have been released by now."""
+    found = row_counts(page)
+    known = found.pop("unchanged", 0) + found.pop("released", 0)
+    return {**found, "known": known}
 
 
 def test_line_items_become_one_email(stack, submit):
@@ -127,8 +129,9 @@ def test_the_upload_page_reads_what_submit_reads(stack, submit, olga):
     page = olga.follow(
         olga.upload(export("b", ROWS[1:2] + ROWS[3:] + ROWS[0:3:2]), profile="invoices")
     )
-    assert counts(page) == [5, 1, 1, 1] and page.texts_of("tr")[-1].split()[1] == "5"
-    golden(page.text_of(".stats", "tr"))
+    assert counts(page) == dict(new=1, known=1, invalid=1)
+    assert page.texts_of("tr")[-1].split()[1] == "5"
+    golden(page.text_of("h2", "tr", "footer"))
     golden(
         olga.upload(export("b").replace(b"Balance", b"Due"), profile="invoices").text_of(
             "[role=alert]"
@@ -146,7 +149,7 @@ def test_json_lines_need_no_converter(stack, submit, olga):
     assert submit("orders", lines[0])[0] == {"read": 1, "new": 1, "sent": 1}
     assert messages(stack, "c-")["c-1"]["variables"] == {"customer": "Dana"}
     page = olga.follow(olga.upload(b"".join(lines), profile="orders", file_name="orders.jsonl"))
-    assert counts(page) == [4, 2, 1, 1]
+    assert counts(page) == dict(new=2, known=1, invalid=1)
     golden(page.text_of("tr"))
 
 

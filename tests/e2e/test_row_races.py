@@ -23,7 +23,7 @@ from invoices import (
     settle,
     working,
 )
-from jobs import drain, job, send, wait_ended
+from jobs import drain, job, send
 from stack import DRAFTMILL, PATIENCE_S, ROOT, wait_until
 
 
@@ -144,12 +144,13 @@ def test_a_job_that_passes_at_once_is_withheld_if_its_batch_was_just_canceled(st
         "models: {generator: drafting}\nmode: repair\nlimits: {max_cost_usd: 0.10}\n"
     )
     message = {"id": "at-once", "profile": "unreviewed", "draft": "Your plan is now Team."}
+    ended = "SELECT FROM draftmill.job JOIN draftmill.outcome USING (job_no) WHERE id = %s"
     with working(stack):
         send(stack, {**message, "id": "at-once-first"})
-        wait_ended(stack, "at-once-first")
+        wait_until(lambda: stack.sql(ended, ["at-once-first"]))
         stack.sql("INSERT INTO draftmill.batch VALUES ('at-once', 'canceled')")  # announces nothing
         send(stack, {**message, "batch": "at-once"})
-        wait_ended(stack, "at-once")
+        wait_until(lambda: stack.sql(ended, ["at-once"]))
     assert stack.sql(
         "SELECT withheld, reason FROM draftmill.job JOIN draftmill.outcome USING (job_no) "
         "JOIN draftmill.withdrawal USING (job_no) WHERE id = 'at-once'"

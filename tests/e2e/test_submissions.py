@@ -310,27 +310,10 @@ def test_the_web_ui_completes_or_abandons_an_incomplete_batch(stack):
         file = (
             "id,task,customer,plan,reference,segment\nl-new,Confirm the plan.,Baker,Team,R-1,new\n"
         )
-        golden(olga.upload(file, profile="customer-letter", name="k").text_of("[role=alert]"))
-        assert (
-            olga.follow(olga.upload(file, profile="customer-letter", name="l"))
-            .text_of("h1")
-            .endswith(" l")
-        )
-
-        def budget_of_upload():
-            return float(
-                suggested_budget(
-                    olga.follow(olga.upload(file, profile="customer-letter", name="l"))
-                )
-            )
-
-        unlimited = budget_of_upload()
         stack.draftmill("batch", "budget", "l", "0.01")
-        assert (
-            unlimited > 2 * budget_of_upload()
-        ), "without a budget, it covers all jobs of the batch"
-        stack.draftmill("batch", "budget", "l", "77")
-        assert budget_of_upload() == 77
+        page = olga.follow(olga.upload(file, profile="customer-letter", name="l"))
+        most = float(page.texts_of(".big")[-1].lstrip("$"))
+        assert float(suggested_budget(page)) > 2 * most, "it covers the missing jobs too"
 
 
 # ---- messages of other producers ----

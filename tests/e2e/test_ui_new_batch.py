@@ -13,7 +13,7 @@ import pytest
 from golden import golden, without_numbers
 from jobs import ends
 from stack import PATIENCE_S, free_port, wait_until
-from ui import SECRET, WebUI, email, run_jobs
+from ui import SECRET, WebUI, email, row_counts, run_jobs
 
 PROFILE = "payment-reminder"
 HEADER = "id,invoice_no,customer,email,language,amount_cents,currency,due_date,pay_url,crm_owner\n"
@@ -64,11 +64,6 @@ def history(stack, ui, worker):
     wait_until(lambda: len(ends(stack, "history-")) == 3)
 
 
-def counts(page):
-    """The preview's numbers of rows: read, ready to run, duplicates and invalid."""
-    return [int(text.replace(",", "")) for text in page.texts_of(".big")[:4]]
-
-
 def alert(page):
     return page.text_of("[role=alert]")
 
@@ -77,7 +72,7 @@ def test_the_limits_apply_to_the_content_of_a_gzip_file(olga):
     page = preview(
         olga, gzip.compress(rows("packed", 2).replace(",", ";").encode()), file_name="packed.csv.gz"
     )
-    assert page.text_of("h1").endswith(" packed") and counts(page) == [2, 2, 0, 0]
+    assert page.text_of("h1").endswith(" packed") and row_counts(page) == dict(new=2)
     golden(alert(olga.upload(gzip.compress(b"\n" * 2_000_000), profile=PROFILE)))
 
 
@@ -88,8 +83,8 @@ def test_the_preview_warns_of_rows_without_an_id(olga):
 
 def test_the_preview_explains_repeated_rows_and_null_markers(olga):
     page = preview(olga, rows("twice", 1) + row("twice-0") + row("none", address="n/a"))
-    assert counts(page) == [3, 1, 1, 1]
-    golden(page.text_of(".stats") + "\n" + page.texts_of("tr")[-1])
+    assert row_counts(page) == dict(new=1, repeated=1, invalid=1)
+    golden(page.text_of("#rows") + "\n" + page.texts_of("tr")[-1])
 
 
 def test_rows_are_numbered_as_in_a_spreadsheet(olga):
@@ -107,12 +102,12 @@ def test_a_file_becomes_a_held_batch(stack, worker, olga):
     )
     page = preview(olga, content, file_name="may.csv")
     assert (
-        counts(page) == [6, 3, 0, 3]
+        row_counts(page) == dict(new=3, invalid=3)
         and "1.249,00 €" in page.text
         and "1. Dezember 2026" in page.text
         and "$0.90" in page.text
     )
-    golden(page.text_of("h1", ".stats", "h2", "tr", "button"))
+    golden(page.text_of("h1", ".tally", "h2", "tr", "button"))
     assert 'value="on" checked' in page.html and not page.texts_of("[role=alert]")
     link = f"?upload={page.form['upload']}"
     assert "may-1" in olga.get(f"/new-batch/preview{link}&example=1").texts_of("td")
@@ -130,7 +125,9 @@ def test_a_file_becomes_a_held_batch(stack, worker, olga):
                 lambda _: olga.post("/new-batch/start", page, budget="7", hold="on"), range(3)
             )
         )
-    assert {answer.headers["Location"] for answer in answers} == {"/batch?name=may"}
+    assert {answer.headers["Location"] for answer in answers} == {
+        f"/batch?name=may&upload={page.form['upload']}"
+    }
     wait_until(lambda: count_jobs(stack, "may") == 3)
     assert stack.sql(
         "SELECT budget, draftmill.hold_of(batch) FROM draftmill.batch WHERE batch = 'may'"
@@ -140,9 +137,7 @@ def test_a_file_becomes_a_held_batch(stack, worker, olga):
     ]
     assert "Okafor" not in str(stack.sql("SELECT encode(payload, 'escape') FROM draftmill.job"))
 
-    golden(alert(olga.upload(rows("may", 3), profile=PROFILE)))
     assert preview(olga, rows("may", 4), file_name="may.csv").text_of("h1").endswith(" may-2")
-    golden(alert(olga.upload(rows("may", 4), profile=PROFILE, name="may")))
 
 
 def test_the_preview_offers_the_batch_api(stack, history, olga):
@@ -174,7 +169,7 @@ def test_a_budget_that_forces_many_rounds_is_refused_with_an_amount(stack, histo
 def test_a_small_budget_needs_a_second_click(stack, history, olga):
     page = preview(olga, rows("small", 1000), name="small")
     assert (
-        counts(page) == [1000, 1000, 0, 0] and len(page.texts_of(".big")) == 6
+        row_counts(page) == dict(new=1000) and len(page.texts_of(".big")) == 2
     ), "an estimate beside the maximum"
     assert olga.post("/new-batch/start", page, budget="--wait").status == 422
     page = olga.post("/new-batch/start", page, budget="0.01")
@@ -212,7 +207,7 @@ def test_files_from_spreadsheets_and_the_sample_file_are_read(olga):
         rows("x", 1).replace(",", "\t").encode("utf-16"),
         olga.get(f"/new-batch/sample.csv?profile={PROFILE}").html,
     ):
-        assert counts(preview(olga, content)) == [1, 1, 0, 0]
+        assert row_counts(preview(olga, content)) == dict(new=1)
     assert olga.get("/new-batch/sample.csv?profile=../draftmill").status == 404
 
 

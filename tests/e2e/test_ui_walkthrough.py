@@ -82,18 +82,21 @@ class Lead:
         self.tab.value(f"document.querySelector({json.dumps(selector)}).value = {json.dumps(text)}")
 
     def preview(self, batch, file_name, rows):
-        text = io.StringIO()
-        csv.writer(text).writerows([rows[0].keys(), *(row.values() for row in rows)])
         self.open("/batches")
         self.follow("[href='/new-batch']")
+        self.press(f"[name=profile][value={PROFILE}]")
+        self.fill("[name=name]", batch)
+        self.upload(file_name, rows)
+
+    def upload(self, file_name, rows):
+        text = io.StringIO()
+        csv.writer(text).writerows([rows[0].keys(), *(row.values() for row in rows)])
         self.tab.value(
             f"""{{
             const chosen = new DataTransfer();
             chosen.items.add(new File([{json.dumps(text.getvalue())}], {json.dumps(file_name)}));
-            document.querySelector('[type=file]').files = chosen.files;
-            document.querySelector('[name=profile][value={PROFILE}]').click() }}"""
+            document.querySelector('[type=file]').files = chosen.files }}"""
         )
-        self.fill("[name=name]", batch)
         self.submit("/new-batch")
 
     def start_held(self, n_jobs):
@@ -295,6 +298,18 @@ def test_axe_finds_nothing_on_any_page(stack, ui, browser, evaluation):
     audit()
     olga.start_held(4)
     wait_finished(stack, "june", 4)
+    olga.open_batch("june")
+    olga.follow("[href='/new-batch?name=june']")
+    audit()
+    olga.upload("june.csv", [{**rows[0], "customer": "Ida Lund"}, *rows[1:], *invoices(2, "may-")])
+    olga.press("[name=again]")
+    olga.follow("[formaction='/new-batch/preview']")
+    assert tab.text("[data-count=again] b") == tab.text("[data-count=replacing] b") == "1"
+    audit()
+    olga.submit("/new-batch/start")
+    assert tab.text("#uploaded [data-count=again] b") == "1"
+    audit()
+    wait_finished(stack, "june", 6)
     olga.open_batch("june")
     olga.unfold("/batch/spot-check")
     audit()

@@ -209,6 +209,12 @@ class Person:
         return self.get(answer.headers["Location"])
 
 
+def row_counts(page):
+    """The counts that a preview or its result shows, by their names in `submit --json`."""
+    found = re.findall(r'data-count="(\w+)"><b[^>]*>([\d,]+)<', page.html)
+    return {name: int(n.replace(",", "")) for name, n in found}
+
+
 def suggested_budget(page):
     return re.search(r'name="budget" value="([\d.]+)"', page.html)[1]
 

@@ -255,6 +255,7 @@ void preview_put(const struct preview *p, struct json_out *o)
 {
 	json_put_str(o, "profile_version",
 		     str_cut(arena_hex(p->arena, p->profile->sha, SHA_BYTES), SHORT_SHA_DIGITS));
+	json_put_bool(o, "profile_holds", p->profile->hold);
 	json_put_int(o, "title_rows", p->title_rows);
 	json_put_str(o, "file_error", p->error);
 	json_put_str(o, "file_error_code", p->error_code);

@@ -9,6 +9,7 @@
 #include "admin/catch_up.h"
 #include "base/number/decimal.h"
 #include "base/os/log.h"
+#include "new_batch.h"
 #include "ui/commands.h"
 #include "ui/passages.h"
 
@@ -26,6 +27,9 @@ static void put_batch(struct ui_request *req, const char *name, const struct jso
 		req, "check",
 		request_query(req, SQL(ui_batch_spot_check), name, request_field(req, "sample")));
 	request_put_profiles(req, member_str(batch, "profile").p, NULL);
+	request_put(req, "takes_no_file", new_batch_refusal(req, name, batch));
+	json_put_bool(&req->data, "is_of_topic", new_batch_refusal(req, name, NULL));
+	new_batch_put_result(req, name);
 }
 
 /* Adds `quoted_pairs`: each pair of the list, with the drafts of its sides laid out. */

@@ -1,5 +1,6 @@
 /*
- * ui/pages/new_batch.c - step 1 of a new batch: receives an export, and has `submit` preview it.
+ * ui/pages/new_batch.c - step 1 of an upload: receives an export, and has `submit` preview it.
+ * If the user names a batch that exists, the file corrects that batch.
  */
 #include "new_batch.h"
 
@@ -15,6 +16,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 /* `submit` keeps about 200 bytes for each row, so the number of lines bounds its memory. */
@@ -29,18 +31,48 @@ static void put_profile_error(void *owner, const struct err *error)
 	json_close(&req->data, '}');
 }
 
+const char *new_batch_refusal(struct ui_request *req, const char *name, const struct json *batch)
+{
+	const struct job job = {.source = STR(""), .batch = str_c(name)};
+
+	if (member_bool(batch, "is_evaluation"))
+		return tr(req, "“{name}” is an evaluation, so it takes no files.", "name", name,
+			  NULL);
+	if (settings_reserve(req->ui->setup.settings, &job, &(struct err){0}))
+		return tr(req, "“{name}” gets its jobs from a topic, so it takes no files.", "name",
+			  name, NULL);
+	if (str_is(member_str(batch, "state"), "canceled"))
+		return tr(req, "“{name}” is canceled, so it takes no more jobs.", "name", name,
+			  NULL);
+	if (str_is(member_str(batch, "hold"), "released"))
+		return tr(req, "“{name}” was released, so it takes no more jobs.", "name", name,
+			  NULL);
+	return NULL;
+}
+
 void new_batch_form(struct ui_request *req, int status, const char *error)
 {
+	const char *name = request_batch(req, "name"), *profile = request_field(req, "profile");
+	const struct json *batch = name ? request_query(req, SQL(ui_batch), name) : NULL;
+	const char *refusal = name ? new_batch_refusal(req, name, batch) : NULL;
+	const bool is_correction = batch && !refusal;
+
+	if (batch && !profile)
+		profile = member_str(request_query(req, SQL(ui_new_batch_profile), name), "name").p;
 	request_put(req, "error", error);
-	request_put(req, "batch", request_batch(req, "name"));
-	request_put_profiles(req, request_field(req, "profile"),
-			     request_query(req, SQL(ui_new_batch_costs), "5000"));
+	request_put(req, "refusal", refusal);
+	request_put(req, "batch", refusal ? NULL : name);
+	request_put(req, "profile", profile);
+	json_put_bool(&req->data, "is_correction", is_correction);
+	request_put_profiles(req, profile, request_query(req, SQL(ui_new_batch_costs), "5000"));
 	json_open(&req->data, "profile_errors", '[');
 	profiles_free(
 		profiles_open(req->ui->setup.settings, NULL,
 			      &(struct diagnostics){.report = put_profile_error, .owner = req}));
 	json_close(&req->data, ']');
-	request_page(req, status, "new_batch", tr(req, "New batch", NULL));
+	request_page(req, status, "new_batch",
+		     is_correction ? tr(req, "Upload a corrected file", NULL)
+				   : tr(req, "New batch", NULL));
 }
 
 static void show_form(struct ui_request *req)
@@ -85,22 +117,74 @@ static enum status decompress(int fd, struct err *err)
 	return status;
 }
 
+static struct str base_name(struct str path)
+{
+	for (size_t i = path.n; i > 0; i--)
+		if (path.p[i - 1] == '/' || path.p[i - 1] == '\\')
+			return str_sub(path, i, path.n);
+	return path;
+}
+
+/* `submit` records invalid rows under the name of their file, so it reads its standard input
+ * through a link with that name, if one can be made. */
 const struct json *new_batch_submit(struct ui_request *req, const struct upload *upload,
 				    const char *const option[SUBMIT_OPTIONS_MAX], struct err *err)
 {
-	/* Unlike "-", a file name has its format detected. */
-	const char *const word[] = {"submit",
-				    "/dev/stdin",
-				    "--json",
-				    command_option(req, "profile", upload->profile),
-				    command_option(req, "batch", upload->batch),
-				    option[0],
-				    option[1],
-				    option[2],
-				    NULL};
+	enum { N_FIXED = 5, N_OWN = 2 };
+	static const char input[] = "/dev/stdin"; /* unlike "-", it has its format detected */
+	char directory[] = P_tmpdir "/draftmill-upload-XXXXXX";
+	const bool has_directory = mkdtemp(directory);
+	const char *link = file_path(req->a, directory, upload->file_name);
+	const bool has_link = has_directory && symlink(input, link) == 0;
+	const char *word[N_FIXED + N_OWN + SUBMIT_OPTIONS_MAX + 1] = {
+		"submit", has_link ? link : input, "--json",
+		command_option(req, "profile", upload->profile),
+		command_option(req, "batch", upload->batch)};
+	int n = N_FIXED;
 
+	if (upload->again)
+		word[n++] = "--again";
+	if (upload->is_complete)
+		word[n++] = "--complete";
+	for (int i = 0; i < SUBMIT_OPTIONS_MAX; i++)
+		if (option[i])
+			word[n++] = option[i];
 	lseek(upload->fd, 0, SEEK_SET);
-	return request_command(req, word, upload->fd, err);
+	const struct json *counts = request_command(req, word, upload->fd, err);
+
+	if (has_link)
+		unlink(link);
+	if (has_directory)
+		rmdir(directory);
+	return counts;
+}
+
+/* A new batch will have a budget, which decides where replacements go. Its amount does not. */
+static const char *run_preview(struct ui_request *req, const struct upload *upload, struct str *out)
+{
+	const char *const option[SUBMIT_OPTIONS_MAX] = {
+		"--dry-run", "--preview", upload->is_correction ? NULL : "--budget=1000000"};
+	struct err err;
+	const struct json *preview = new_batch_submit(req, upload, option, &err);
+
+	if (!preview)
+		return translate_error(req, err.code, err.text);
+	if (member_int(preview, "undelivered"))
+		return tr(req, "Some rows could not be checked. Try again.", NULL);
+	*out = request_json_text(req, preview);
+	return NULL;
+}
+
+const char *new_batch_preview(struct ui_request *req, struct upload *upload)
+{
+	const char *error = run_preview(req, upload, &upload->counts);
+	struct upload plain = *upload;
+
+	upload->n_previews++;
+	upload->without_again = str_c(NULL);
+	/* Only a preview without --again says what that option changes. */
+	plain.again = false;
+	return error || !upload->again ? error : run_preview(req, &plain, &upload->without_again);
 }
 
 /* ---- the name ---- */
@@ -112,13 +196,9 @@ const char *new_batch_free_name(struct ui_request *req, const char *wanted)
 	return name ? json_str(name).p : wanted;
 }
 
-/* Drops the directories and the extension. */
+/* Drops the extension. */
 static struct str stem_of(struct str path)
 {
-	for (size_t i = path.n; i > 0; i--)
-		if (path.p[i - 1] == '/' || path.p[i - 1] == '\\')
-			return stem_of(str_sub(path, i, path.n));
-
 	if (str_ends(path, STR_OF(".gz")))
 		path.n -= strlen(".gz");
 	const char *dot = memrchr(path.p, '.', path.n);
@@ -161,9 +241,7 @@ static const char *check_preview(struct ui_request *req, const struct upload *up
 				 const struct json *preview)
 {
 	const struct json *missing = json_get(preview, "missing_columns");
-	const int64_t n_rows = member_int(preview, "read"),
-		      n_changed = member_int(preview, "changed");
-	const int64_t n_known = member_int(preview, "duplicates") + n_changed;
+	const int64_t n_rows = member_int(preview, "read");
 
 	if (json_size(missing) && member_int(preview, "invalid") == n_rows)
 		return tr(req, "The file has no “{column}” column, which {profile} requires.",
@@ -173,15 +251,9 @@ static const char *check_preview(struct ui_request *req, const struct upload *up
 		return join_sentences(req, tr(req, "The file cannot be read.", NULL),
 				      translate_error(req, member_str(preview, "file_error_code").p,
 						      member_str(preview, "file_error").p));
-	if (member_int(preview, "undelivered"))
-		return tr(req, "Some rows could not be checked. Try again.", NULL);
-	if (n_rows == 0)
+	if (n_rows == 0 && !member_int(preview, "absent"))
 		return tr(req, "The file has no rows below its header.", NULL);
-	if (n_known < n_rows)
-		return NULL;
-	if (n_rows == 1)
-		return tr(req, "The only row was submitted before.", NULL);
-	return tr(req, "All {n} rows were submitted before.", "n", format_count(req, n_rows), NULL);
+	return NULL;
 }
 
 static void receive(struct ui_request *req)
@@ -189,35 +261,28 @@ static void receive(struct ui_request *req)
 	const char *file_name = request_field(req, "file"),
 		   *profile = request_field(req, "profile");
 	const char *typed_name = request_batch(req, "name");
-	struct upload upload = {
-		.file_name = arena_str(req->a,
-				       str_cut(str_c(file_name ? file_name : ""), NAME_BYTES_MAX))
-				     .p,
-		.profile = profile ? profile : "",
-		.fd = req->exchange->file.fd};
+	const struct str base = base_name(str_c(file_name ? file_name : ""));
+	struct upload upload = {.file_name = arena_str(req->a, str_cut(base, NAME_BYTES_MAX)).p,
+				.profile = profile ? profile : "",
+				.fd = req->exchange->file.fd};
 	const struct str name = content_clean_batch(
 		req->a, typed_name ? str_c(typed_name) : stem_of(str_c(upload.file_name)));
 	const char *error = check_form(req, &upload, name);
-	const struct json *preview = NULL;
-	struct err err;
+	const struct json *batch = typed_name ? request_query(req, SQL(ui_batch), name.p) : NULL;
 
-	if (!error) {
-		upload.batch = new_batch_free_name(req, name.p);
-		preview = new_batch_submit(
-			req, &upload, (const char *[SUBMIT_OPTIONS_MAX]){"--dry-run", "--preview"},
-			&err);
-		error = preview ? check_preview(req, &upload, preview)
-				: translate_error(req, err.code, err.text);
+	if (error || req->failed || (typed_name && new_batch_refusal(req, name.p, batch))) {
+		new_batch_form(req, HTTP_UNPROCESSABLE, error);
+		return;
 	}
-	/* The budget and the hold of a new batch must not change those of an earlier one. */
-	if (!error && typed_name && !str_is(name, upload.batch))
-		error = tr(req, "A batch named “{name}” already exists. Choose another name.",
-			   "name", name.p, NULL);
+	upload.is_correction = batch != NULL;
+	upload.batch = typed_name ? name.p : new_batch_free_name(req, name.p);
+	error = new_batch_preview(req, &upload);
+	if (!error)
+		error = check_preview(req, &upload, request_parse(req, upload.counts));
 	if (error) {
 		new_batch_form(req, HTTP_UNPROCESSABLE, error);
 		return;
 	}
-	upload.preview = request_json_text(req, preview);
 	request_redirect(
 		req, request_link(req, "/new-batch/preview", "upload", uploads_add(req, &upload)));
 }

@@ -1,5 +1,6 @@
 /*
- * ui/pages/new_batch.h - what the two steps of a new batch share.
+ * ui/pages/new_batch.h - what the two steps of an upload share with each other and with the page
+ * of its batch. An upload starts a new batch, or corrects one that exists.
  */
 #ifndef UI_PAGES_NEW_BATCH_H
 #define UI_PAGES_NEW_BATCH_H
@@ -12,10 +13,20 @@ void new_batch_form(struct ui_request *, int status, const char *error);
 
 enum { SUBMIT_OPTIONS_MAX = 3 };
 
-/* Runs `submit` on the upload, with the options before the first NULL. Returns like
- * request_command(). */
+/* Runs `submit` on the upload, with its own options and those of @option that are not NULL. Returns
+ * like request_command(). */
 const struct json *new_batch_submit(struct ui_request *, const struct upload *,
 				    const char *const option[SUBMIT_OPTIONS_MAX], struct err *err);
+
+/* Gives the upload a new preview. Returns NULL, or a sentence if it has failed. */
+const char *new_batch_preview(struct ui_request *, struct upload *);
+
+/* Returns a sentence that says why no file can go to this batch, or NULL. @batch is the result of
+ * the query ui_batch, which is NULL for a new name. */
+const char *new_batch_refusal(struct ui_request *, const char *name, const struct json *batch);
+
+/* Adds `uploaded`, the counts of `submit`, if the field `upload` names one that went to @batch. */
+void new_batch_put_result(struct ui_request *, const char *batch);
 
 /* Returns @wanted if no batch has that name, or else a name such as WANTED-2. */
 const char *new_batch_free_name(struct ui_request *, const char *wanted);

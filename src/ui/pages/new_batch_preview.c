@@ -1,7 +1,9 @@
 /*
- * ui/pages/new_batch_preview.c - step 2 of a new batch: shows the preview, and starts the batch.
+ * ui/pages/new_batch_preview.c - step 2 of an upload: shows the preview, and submits the file.
  *
- * Starting twice is harmless, because submitting is idempotent.
+ * A file is submitted only with the options of the preview that the user has seen, and only if a
+ * fresh preview does no more than that one. Starting twice is harmless, because submitting is
+ * idempotent.
  */
 #include "new_batch.h"
 
@@ -17,6 +19,30 @@ enum { INVALID_SHOWN_MAX = 50 };
  * Those cover several crashes of `draftmill local`, each of which interrupts about 32 calls. */
 static const double BUDGET_MARGIN = 1.4, SPARE_JOBS = 64;
 
+/* A fresh preview may exceed the one that was shown by this factor. Otherwise a file could not be
+ * started while another batch is finishing jobs with its ids. */
+static const double DRIFT_MAX = 1.02;
+
+static void redirect_to_result(struct ui_request *req, const struct upload *upload)
+{
+	const char *link = request_link(req, "/batch", "name", upload->batch);
+
+	request_redirect(req, request_link(req, link, "upload", upload->id));
+}
+
+void new_batch_put_result(struct ui_request *req, const char *batch)
+{
+	struct upload upload;
+
+	if (!uploads_borrow(req, &upload))
+		return;
+	uploads_return(req, NULL);
+	if (upload.fd >= 0 || strcmp(upload.batch, batch) != 0)
+		return;
+	request_put(req, "file_name", upload.file_name);
+	request_put_json(req, "uploaded", request_parse(req, upload.counts));
+}
+
 /* Returns false after it has responded. Otherwise the caller returns the upload. */
 static bool borrow(struct ui_request *req, struct upload *upload)
 {
@@ -27,17 +53,74 @@ static bool borrow(struct ui_request *req, struct upload *upload)
 	}
 	if (upload->fd >= 0)
 		return true;
-	uploads_return(req, UPLOAD_VIEWED);
-	request_redirect(req, request_link(req, "/batch", "name", upload->batch));
+	uploads_return(req, NULL);
+	redirect_to_result(req, upload);
 	return false;
+}
+
+static double number_of(const struct json *object, const char *key)
+{
+	const struct json *value = json_get(object, key);
+
+	return value && json_kind(value) != JSON_NULL ? json_double(value) : 0;
 }
 
 static double forecast_of(const struct json *preview, const char *key)
 {
-	const struct json *value = json_get(json_get(preview, "forecast"), key);
-
-	return value ? json_double(value) : 0;
+	return number_of(json_get(preview, "forecast"), key);
 }
+
+/* ---- what the upload would do ---- */
+
+struct outlook {
+	const struct json *preview;
+	const struct json *batch;    /* the one that it corrects, or NULL */
+	const char *refusal;	     /* why its batch cannot take it, or NULL */
+	const struct json *accident; /* which only --again gets past, or NULL */
+	int64_t n_second, n_retried; /* rows that --again writes, with an output and without */
+	bool can_start;
+};
+
+static struct outlook outlook_of(struct ui_request *req, const struct upload *upload)
+{
+	const struct json *preview = request_parse(req, upload->counts);
+	const struct json *plain =
+		upload->again ? request_parse(req, upload->without_again) : preview;
+	const struct json *batch = request_query(req, SQL(ui_batch), upload->batch);
+	const int64_t n_released = member_int(plain, "needs_again_released");
+	struct outlook o = {.preview = preview,
+			    .batch = upload->is_correction ? batch : NULL,
+			    .refusal = new_batch_refusal(req, upload->batch, batch),
+			    .accident = json_get(plain, "accident"),
+			    .n_retried = member_int(plain, "needs_again") - n_released};
+	/* A batch remembers its invalid rows, so a file can correct just that list. */
+	const bool has_effect =
+		forecast_of(preview, "jobs") > 0 || member_int(preview, "canceled") ||
+		(o.batch && (member_int(preview, "invalid") || member_int(batch, "n_invalid")));
+
+	o.n_second = n_released + (o.accident ? member_int(o.accident, "rows") : 0);
+	if (batch && !upload->is_correction)
+		o.refusal = tr(req, "A batch named “{name}” was created after this preview.",
+			       "name", upload->batch, NULL);
+	o.can_start = has_effect && !o.refusal && (upload->again || !o.accident);
+	return o;
+}
+
+static bool exceeds(double now, double shown)
+{
+	return now > shown * DRIFT_MAX;
+}
+
+static bool does_more(const struct outlook *now, const struct outlook *shown, bool again)
+{
+	return exceeds(forecast_of(now->preview, "jobs"), forecast_of(shown->preview, "jobs")) ||
+	       exceeds(number_of(now->preview, "canceled"),
+		       number_of(shown->preview, "canceled")) ||
+	       (again && (exceeds((double)now->n_second, (double)shown->n_second) ||
+			  exceeds((double)now->n_retried, (double)shown->n_retried)));
+}
+
+/* ---- the page ---- */
 
 static const char *explain_no_value(struct ui_request *req, struct str cell)
 {
@@ -106,44 +189,65 @@ static void put_example(struct ui_request *req, const struct json *examples)
 /* The budget under which the batch API needs no extra rounds, or 0. */
 static double one_round_usd(const struct json *preview)
 {
-	const struct json *value = json_get(json_get(json_get(preview, "forecast"), "batch_api"),
-					    "one_round_budget_usd");
-
-	return value ? json_double(value) : 0;
+	return number_of(json_get(json_get(preview, "forecast"), "batch_api"),
+			 "one_round_budget_usd");
 }
 
-/* The budget of the incomplete batch that this upload completes, or 0 for a new batch. If it has no
- * budget, this is the most that its jobs can cost. */
-static double earlier_budget_usd(struct ui_request *req, const char *batch, double job_limit_usd)
+static const char *budget_text(struct ui_request *req, double usd)
 {
-	const struct json *usd = request_query(req, SQL(ui_new_batch_budget), batch,
-					       arena_printf(req->a, "%f", job_limit_usd).p);
-
-	return usd ? json_double(usd) : 0;
+	return arena_printf(req->a, "%.2f", ceil(usd * 100 - 1e-6) / 100).p;
 }
 
-static void put_cost(struct ui_request *req, const char *batch, const struct json *preview)
+/* Suggests a budget for a new batch, or for one whose own is too small. It covers the jobs that
+ * such a batch has yet to finish too. @typed is a budget that the form keeps, or NULL. */
+static void put_cost(struct ui_request *req, const struct outlook *o, const char *typed)
 {
-	const double n_jobs = fmax(1, forecast_of(preview, "jobs"));
-	const double expected = forecast_of(preview, "expected_usd");
-	const double most = forecast_of(preview, "max_usd");
+	const double n_new = fmax(1, forecast_of(o->preview, "jobs"));
+	const double n_jobs = n_new + number_of(o->batch, "n_left");
+	const double mean = forecast_of(o->preview, "expected_usd") / n_new;
+	const double limit = forecast_of(o->preview, "max_usd") / n_new;
+	const double probable = n_jobs * (mean ? mean * BUDGET_MARGIN : limit);
+	const double spent = number_of(o->batch, "spent_usd");
 	const bool is_batched =
-		member_bool(json_get(json_get(preview, "forecast"), "batch_api"), "chosen");
-	const double ample = ceil(expected * BUDGET_MARGIN + SPARE_JOBS * most / n_jobs);
-	const double least = fmax(is_batched ? one_round_usd(preview) : 0,
-				  earlier_budget_usd(req, batch, most / n_jobs));
-	const double budget = fmax(expected ? fmin(ample, most) : most, least);
-	const char *typed = request_field(req, "budget");
+		member_bool(json_get(json_get(o->preview, "forecast"), "batch_api"), "chosen") ||
+		request_field(req, "batch_api");
+	const double least = is_batched ? one_round_usd(o->preview) : 0;
+	const double most = n_jobs * limit;
+	const double ample = fmax(least, spent + fmin(ceil(probable + SPARE_JOBS * limit), most));
+	const double needed = fmax(least, spent + fmin(probable + limit, most));
 
-	if (forecast_of(preview, "days"))
-		json_put_int(&req->data, "n_days", llround(forecast_of(preview, "days")));
-	json_put_usd(&req->data, "mean_usd", llround(expected / n_jobs * ONE_USD));
-	json_put_usd(&req->data, "limit_usd", llround(most / n_jobs * ONE_USD));
-	request_put(req, "budget",
-		    typed ? typed
-			  : arena_printf(req->a, "%.2f", ceil(budget * 100 - 1e-6) / 100).p);
-	json_put_bool(&req->data, "holds", !typed || request_field(req, "hold"));
+	if (forecast_of(o->preview, "days"))
+		json_put_int(&req->data, "n_days", llround(forecast_of(o->preview, "days")));
+	json_put_usd(&req->data, "mean_usd", llround(mean * ONE_USD));
+	json_put_usd(&req->data, "limit_usd", llround(limit * ONE_USD));
+	request_put(req, "budget", typed && !o->batch ? typed : budget_text(req, ample));
+	json_put_bool(&req->data, "is_short", number_of(o->batch, "budget_usd") < needed);
+	json_put_bool(&req->data, "raises", typed);
+	json_put_bool(&req->data, "holds",
+		      !request_field(req, "offered_hold") || request_field(req, "hold"));
 	json_put_bool(&req->data, "uses_batch_api", request_field(req, "batch_api"));
+}
+
+static void put_options(struct ui_request *req, const struct upload *upload,
+			const struct outlook *o)
+{
+	const int64_t n_absent =
+		member_int(o->preview, upload->is_complete ? "canceled_absent" : "absent");
+	const bool offers_again = upload->again || o->n_second || o->n_retried;
+	const bool offers_complete = upload->is_complete ||
+				     (n_absent && !member_bool(o->preview, "has_rows_without_id"));
+
+	if (!offers_again && !offers_complete)
+		return;
+	json_open(&req->data, "options", '{');
+	json_put_bool(&req->data, "offers_again", offers_again);
+	json_put_bool(&req->data, "is_again", upload->again);
+	json_put_int(&req->data, "n_second", o->n_second);
+	json_put_int(&req->data, "n_retried", o->n_retried);
+	json_put_bool(&req->data, "offers_complete", offers_complete);
+	json_put_bool(&req->data, "is_complete", upload->is_complete);
+	json_put_int(&req->data, "n_absent", n_absent);
+	json_close(&req->data, '}');
 }
 
 static void put_languages(struct ui_request *req, const struct json *codes)
@@ -158,22 +262,30 @@ static void put_languages(struct ui_request *req, const struct json *codes)
 	json_close(&req->data, ']');
 }
 
-static void respond(struct ui_request *req, int status, const struct upload *upload,
-		    const struct json *preview)
+static void respond(struct ui_request *req, const struct upload *upload, const char *error,
+		    const char *typed_budget)
 {
+	const struct outlook o = outlook_of(req, upload);
+
+	request_put(req, "error", error);
 	request_put(req, "upload", upload->id);
+	json_put_int(&req->data, "n_previews", upload->n_previews);
 	request_put(req, "file_name", upload->file_name);
 	request_put(req, "profile", upload->profile);
-	request_put(req, "batch", upload->batch);
-	request_put_json(req, "preview", preview);
-	json_put_int(&req->data, "n_known",
-		     member_int(preview, "duplicates") + member_int(preview, "changed"));
-	put_languages(req, json_get(preview, "languages"));
-	put_example(req, json_get(preview, "examples"));
-	put_invalid_rows(req, json_get(preview, "invalid_rows"));
-	put_cost(req, upload->batch, preview);
-	request_page(req, status, "new_batch_preview",
-		     tr(req, "Preview {batch}", "batch", upload->batch, NULL));
+	request_put(req, "name", upload->batch);
+	request_put(req, "refusal", o.refusal);
+	request_put_json(req, "corrected", o.batch);
+	request_put_json(req, "likely_accident", o.accident);
+	request_put_json(req, "preview", o.preview);
+	json_put_bool(&req->data, "can_start", o.can_start);
+	put_options(req, upload, &o);
+	put_languages(req, json_get(o.preview, "languages"));
+	put_example(req, json_get(o.preview, "examples"));
+	put_invalid_rows(req, json_get(o.preview, "invalid_rows"));
+	put_cost(req, &o, typed_budget);
+	request_page(req, error ? HTTP_UNPROCESSABLE : HTTP_OK, "new_batch_preview",
+		     o.batch ? tr(req, "Correct {batch}", "batch", upload->batch, NULL)
+			     : tr(req, "Preview {batch}", "batch", upload->batch, NULL));
 }
 
 static void show(struct ui_request *req)
@@ -182,8 +294,33 @@ static void show(struct ui_request *req)
 
 	if (!borrow(req, &upload))
 		return;
-	uploads_return(req, UPLOAD_VIEWED);
-	respond(req, HTTP_OK, &upload, request_parse(req, upload.preview));
+	uploads_return(req, NULL);
+	respond(req, &upload, NULL, NULL);
+}
+
+/* Previews the borrowed upload with the form's choices, returns it, and responds. */
+static void preview_again(struct ui_request *req, const struct upload *upload)
+{
+	struct upload chosen = *upload;
+
+	chosen.again = request_field(req, "again");
+	chosen.is_complete = request_field(req, "complete");
+	if (request_field(req, "as_new")) {
+		chosen.batch = new_batch_free_name(req, upload->batch);
+		chosen.is_correction = false;
+	}
+	const char *error = new_batch_preview(req, &chosen);
+
+	uploads_return(req, error ? NULL : &chosen);
+	respond(req, error ? upload : &chosen, error, NULL);
+}
+
+static void update(struct ui_request *req)
+{
+	struct upload upload;
+
+	if (borrow(req, &upload))
+		preview_again(req, &upload);
 }
 
 static void download_invalid(struct ui_request *req)
@@ -193,8 +330,8 @@ static void download_invalid(struct ui_request *req)
 
 	if (!borrow(req, &upload))
 		return;
-	uploads_return(req, UPLOAD_VIEWED);
-	const struct json *rows = json_get(request_parse(req, upload.preview), "invalid_rows");
+	uploads_return(req, NULL);
+	const struct json *rows = json_get(request_parse(req, upload.counts), "invalid_rows");
 
 	buf_puts(&csv, "row,column,value,problem\r\n");
 	for (size_t i = 0; i < json_size(rows); i++) {
@@ -247,76 +384,105 @@ static const char *explain_failure(struct ui_request *req, const struct json *pr
 				 "amount", usd_format(enough).text, NULL));
 }
 
-static enum upload_result submit(struct ui_request *req, const struct upload *upload,
-				 const struct json *preview, const char **error)
+/* A correction keeps the hold of its batch, and can only raise its budget. --hold then makes
+ * `submit` fail if the batch has just been released. Returns NULL, or a sentence. */
+static const char *submit(struct ui_request *req, struct upload *upload, const struct outlook *o,
+			  int64_t micro_usd)
 {
-	if (!upload->was_tried &&
-	    strcmp(new_batch_free_name(req, upload->batch), upload->batch) != 0) {
-		*error = tr(req, "A batch named “{name}” already exists. Choose another name.",
-			    "name", upload->batch, NULL);
-		return UPLOAD_VIEWED;
-	}
-	if (req->failed)
-		return UPLOAD_VIEWED;
-	const char *option[SUBMIT_OPTIONS_MAX] = {
-		command_option(req, "budget", request_field(req, "budget"))};
+	const bool sets_budget = micro_usd > llround(number_of(o->batch, "budget_usd") * ONE_USD);
+	const bool holds = o->batch ? str_is(member_str(o->batch, "hold"), "held")
+				    : request_field(req, "hold") != NULL;
+	const char *const option[SUBMIT_OPTIONS_MAX] = {
+		sets_budget ? command_option(req, "budget", request_field(req, "budget")) : NULL,
+		holds ? "--hold" : NULL, request_field(req, "batch_api") ? "--batch-api" : NULL};
 	struct err err;
-	int n = 1;
-
-	if (request_field(req, "hold"))
-		option[n++] = "--hold";
-	if (request_field(req, "batch_api"))
-		option[n] = "--batch-api";
 	const struct json *counts = new_batch_submit(req, upload, option, &err);
 
-	if (!counts) {
-		*error = explain_failure(req, preview, &err);
-		/* If it did not create the batch, someone else still may. */
-		return strcmp(new_batch_free_name(req, upload->batch), upload->batch)
-			       ? UPLOAD_TRIED
-			       : UPLOAD_VIEWED;
+	if (counts && !member_int(counts, "undelivered")) {
+		upload->counts = request_json_text(req, counts);
+		upload->without_again = str_c(NULL);
+		upload->fd = -1;
+		return NULL;
 	}
-	if (member_int(counts, "undelivered") == 0)
-		return UPLOAD_STARTED;
-	*error = tr(req, "{n} jobs could not be queued. Start again to retry; no job runs twice.",
-		    "n", format_count(req, member_int(counts, "undelivered")), NULL);
-	return UPLOAD_TRIED;
+	/* If it has created the batch, the next attempt completes that. */
+	if (!upload->is_correction && request_query(req, SQL(ui_batch), upload->batch)) {
+		upload->is_correction = true;
+		upload->n_previews++;
+	}
+	if (!counts)
+		return explain_failure(req, o->preview, &err);
+	return tr(req, "{n} jobs could not be queued. Start again to retry; no job runs twice.",
+		  "n", format_count(req, member_int(counts, "undelivered")), NULL);
+}
+
+/* Submits the file, unless a fresh preview does more than the user has seen. That preview then
+ * replaces the upload's. Returns NULL, or a sentence. */
+static const char *submit_as_shown(struct ui_request *req, struct upload *upload,
+				   const struct outlook *shown, int64_t micro_usd)
+{
+	struct upload fresh = *upload;
+	const char *error = new_batch_preview(req, &fresh);
+
+	if (error)
+		return error;
+	const struct outlook now = outlook_of(req, &fresh);
+
+	if (!req->failed && now.can_start && !does_more(&now, shown, upload->again))
+		return submit(req, upload, &now, micro_usd);
+	*upload = fresh;
+	return tr(req, "Nothing was started, because the numbers have changed. Check them again.",
+		  NULL);
+}
+
+static bool has_seen(struct ui_request *req, const struct upload *upload)
+{
+	int64_t n_previews;
+
+	return str_to_int(str_c(request_field(req, "shown")), 0, INT32_MAX, &n_previews) &&
+	       n_previews == upload->n_previews &&
+	       upload->again == (request_field(req, "again") != NULL) &&
+	       upload->is_complete == (request_field(req, "complete") != NULL);
 }
 
 static void start(struct ui_request *req)
 {
-	enum upload_result result = UPLOAD_VIEWED;
-	const char *error = NULL;
+	const char *budget = request_field(req, "budget"), *error = NULL;
 	struct upload upload;
-	int64_t micro_usd;
+	int64_t micro_usd = 0;
 
 	if (!borrow(req, &upload))
 		return;
-	const struct json *preview = request_parse(req, upload.preview);
-
-	if (!usd_read(str_c(request_field(req, "budget")), &micro_usd) || micro_usd == 0)
-		error = tr(req, "Enter the budget in US dollars, such as 50 or 0.50.", NULL);
-	else if (forecast_of(preview, "jobs") > 0 && !warn_of_budget(req, preview, micro_usd))
-		result = submit(req, &upload, preview, &error);
-	uploads_return(req, result);
-	if (result == UPLOAD_STARTED) {
-		request_redirect(req, request_link(req, "/batch", "name", upload.batch));
+	if (!has_seen(req, &upload)) {
+		json_put_bool(&req->data, "was_not_seen", true);
+		preview_again(req, &upload);
 		return;
 	}
-	request_put(req, "error", error);
-	respond(req, error ? HTTP_UNPROCESSABLE : HTTP_OK, &upload, preview);
+	const struct outlook shown = outlook_of(req, &upload);
+	const bool needs_budget = !shown.batch && forecast_of(shown.preview, "jobs") > 0;
+
+	if ((budget || needs_budget) && (!usd_read(str_c(budget), &micro_usd) || micro_usd == 0))
+		error = tr(req, "Enter the budget in US dollars, such as 50 or 0.50.", NULL);
+	else if (shown.can_start &&
+		 !(needs_budget && warn_of_budget(req, shown.preview, micro_usd)))
+		error = submit_as_shown(req, &upload, &shown, micro_usd);
+	uploads_return(req, &upload);
+	if (upload.fd < 0)
+		redirect_to_result(req, &upload);
+	else
+		respond(req, &upload, error, budget);
 }
 
 static void discard(struct ui_request *req)
 {
 	if (uploads_borrow(req, &(struct upload){.fd = -1}))
-		uploads_return(req, UPLOAD_DISCARDED);
+		uploads_discard(req);
 	request_redirect(req, "/batches");
 }
 
 const struct page new_batch_preview_page = {
 	.section = &batches_page,
 	.route = {{"GET", "/new-batch/preview", show, FOR_OPERATORS},
+		  {"POST", "/new-batch/preview", update, FOR_OPERATORS},
 		  {"GET", "/new-batch/invalid.csv", download_invalid, FOR_OPERATORS},
 		  {"POST", "/new-batch/start", start, FOR_OPERATORS},
 		  {"POST", "/new-batch/discard", discard, FOR_OPERATORS}},

@@ -1,0 +1,326 @@
+"""The second month in the web UI: corrected files, writing again, and complete files.
+
+test_rows.py has the rules themselves. No worker runs unless a test drains the queues."""
+import csv
+import io
+import pathlib
+import re
+
+import pytest
+import reviews
+from golden import golden, without_numbers
+from invoices import HEADER, Mailing, row
+from jobs import drain
+from stack import own_config, wait_until
+from ui import WebUI, row_counts, suggested_budget
+
+NO_CHANGE = 200  # the status of a start that shows the preview instead
+
+
+@pytest.fixture(scope="module")
+def ui(stack):
+    stack.config = own_config(stack.folder)
+    with WebUI(stack, operators=["olga"]) as started:
+        yield started
+
+
+@pytest.fixture
+def olga(ui):
+    return ui.person("olga")
+
+
+def upload(person, m, batch, rows, **fields):
+    return person.upload(HEADER + "".join(rows), profile=m.name, name=m.batch(batch), **fields)
+
+
+def preview(person, *arguments, **fields):
+    return person.follow(upload(person, *arguments, **fields))
+
+
+def start(person, page, **fields):
+    return person.post("/new-batch/start", page, **fields)
+
+
+def update(person, page, **fields):
+    return person.post("/new-batch/preview", page, **fields)
+
+
+def boxes(page):
+    """Maps the name of each checkbox to whether it is checked."""
+    found = re.findall(r'type="checkbox" name="(\w+)"([^>]*)>', page.html)
+    return {name: " checked" in rest for name, rest in found if name != "batch_api"}
+
+
+def can_start(page):
+    return "primary" in page.html
+
+
+def budget_and_hold(m, batch):
+    return m.stack.sql(
+        "SELECT budget / 1e6::float8, hold FROM draftmill.batch WHERE batch = %s", [m.batch(batch)]
+    )
+
+
+def test_the_preview_and_the_result_account_for_every_row_and_job(stack, ui, olga):
+    m = Mailing(stack, "all")
+    settled = ["sent", "sent-changed", "sent-paid", "back"]
+    m.submit("1", [*map(row, settled), row("no", review=True)])
+    drain(stack)
+    assert reviews.decide(stack, reviews.review_of(stack, "no"), "reject").state == "pending"
+    m.run("withdraw", "back")
+    m.submit("2", map(row, ["same", "changed", "paid", "broken", "gone"]), "--hold")
+    drain(stack)
+    rows = [
+        *map(row, ["sent", "back", "no", "same", "new", "new"]),
+        *(row(id, "Pro") for id in ("sent-changed", "changed")),
+        *(row(id, status="Paid") for id in ("sent-paid", "paid")),
+        row("broken", customer=""),
+    ]
+    page = preview(olga, m, "3", rows)
+    of_rows = dict(new=1, replacing=1, unchanged=1, released=2, rejected=1, withdrawn=1)
+    of_rows |= dict(repeated=1, filtered=2, invalid=1)
+    expected = dict(of_rows, canceled_filtered=1, canceled_invalid=1)
+    assert row_counts(page) == expected and sum(of_rows.values()) == len(rows)
+    assert boxes(page) == dict(again=False, complete=False, hold=True)
+    golden(page.text_of("h2", "li", "h3", ".choice", "button"))
+    japanese = ui.person("olga", "ja").get(f"/new-batch/preview?upload={page.form['upload']}")
+    golden(japanese.text_of("li", "h3", ".options"))
+
+    result = olga.follow(start(olga, page, budget="5"))
+    assert row_counts(result) == expected
+    assert f'href="/batch?name={m.batch("2")}"' in result.html, "where the replacement is"
+    m.release("2")
+    assert {("changed", "Pro"), ("gone", "Team"), ("new", "Team")} < set(m.emails())
+    assert not {"paid", "broken"} & dict(m.emails()).keys()
+
+
+def test_next_months_file_is_written_again_only_on_request(stack, olga):
+    m = Mailing(stack, "month")
+    m.submit("1", [row("a"), row("b")])
+    drain(stack)
+    page = preview(olga, m, "2", [row("a", "Pro"), row("b", "Pro")])
+    assert row_counts(page) == dict(released=2) and boxes(page) == dict(again=False)
+    golden(page.text_of("#rows", "#start"))
+    assert start(olga, page, budget="5").status == NO_CHANGE and not can_start(page)
+
+    chosen = start(olga, page, again="on", budget="5")
+    assert chosen.status == NO_CHANGE and row_counts(chosen) == dict(again=2)
+    golden(chosen.text_of("[role=alert]"))
+    chosen = start(olga, page, again="on", budget="5")  # a double click
+    assert chosen.status == NO_CHANGE and not budget_and_hold(m, "2")
+    assert boxes(chosen) == dict(again=True, hold=True)
+    assert "2" in chosen.texts_of(".choice")[0] and float(suggested_budget(chosen)) > 0
+
+    result = olga.follow(start(olga, chosen, again="on", budget=suggested_budget(chosen)))
+    assert row_counts(result) == dict(again=2)
+    drain(stack)
+    assert m.emails() == [("a", "Pro"), ("a", "Team"), ("b", "Pro"), ("b", "Team")]
+
+
+def test_an_option_that_is_unchecked_again_does_not_apply(stack, olga):
+    m = Mailing(stack, "undo", hold=True)
+    m.submit("1", [row("a"), row("b")])
+    page = update(olga, preview(olga, m, "1", [row("a"), row("c")]), complete="on")
+    assert row_counts(page) == dict(new=1, unchanged=1, canceled_absent=1)
+    page = start(olga, page)
+    assert page.status == NO_CHANGE and boxes(page) == dict(complete=False)
+    assert row_counts(olga.follow(start(olga, page))) == dict(new=1, unchanged=1)
+
+
+@pytest.mark.parametrize("accident", ["old-file", "renamed"])
+def test_an_accident_is_explained_and_needs_the_checkbox(stack, olga, accident):
+    m = Mailing(stack, accident, once_per="batch" if accident == "old-file" else None)
+    rows = [row(f"{accident}-{i}") for i in "abc"]
+    m.submit("1", rows)
+    drain(stack)
+    if accident == "renamed":
+        m.write_profile(campaign="another")
+    page = preview(olga, m, "2", rows)
+    golden(page.text_of("#accident", ".choice", "#start"))
+    assert start(olga, page, budget="5").status == NO_CHANGE and not budget_and_hold(m, "2")
+    page = update(olga, page, again="on")
+    assert "3" in page.texts_of(".choice")[0]
+    assert start(olga, page, again="on", budget="5").status == 303
+    drain(stack)
+    assert len(m.jobs()) == 6
+
+
+def test_the_preview_names_the_profile_that_has_the_ids(stack, olga):
+    first, second = (Mailing(stack, name, campaign=None) for name in ("original", "copy"))
+    first.submit("1", [row("shared")], "--hold")
+    page = preview(olga, second, "1", [row("shared", "Pro")])
+    assert row_counts(page) == dict(foreign=1) and not boxes(page)
+    golden(page.text_of("li", "#other-profile"))
+
+
+@pytest.mark.parametrize("rows", [[], [row("a")]], ids=["header", "one"])
+def test_a_complete_file_cancels_although_no_job_runs(stack, olga, rows):
+    m = Mailing(stack, f"complete-{len(rows)}", hold=True)
+    m.submit("1", [row("a"), row("b")])
+    page = preview(olga, m, "2", rows)
+    assert boxes(page) == dict(complete=False) and not can_start(page)
+    page = update(olga, page, complete="on")
+    golden(page.text_of("#rows", "#start"))
+    result = olga.follow(start(olga, page, complete="on"))
+    assert row_counts(result)["canceled_absent"] == 2 - len(rows)
+    m.release("1")
+    assert len(m.emails()) == len(rows)
+
+
+def test_a_stale_preview_does_not_write_to_more_people(stack, olga):
+    m = Mailing(stack, "stale-again")
+    m.submit("1", [row("a")])
+    m.submit("2", [row("b"), row("c")], "--hold")
+    drain(stack)
+    page = update(olga, preview(olga, m, "3", [row(id, "Pro") for id in "abc"]), again="on")
+    assert row_counts(page) == dict(again=1, replacing=2)
+    m.release("2")
+    page = start(olga, page, again="on", budget="5")
+    assert page.status == 422 and row_counts(page) == dict(again=3)
+    golden(page.text_of("[role=alert]"))
+    assert not budget_and_hold(m, "3")
+    assert start(olga, page, again="on", budget="5").status == 303
+
+
+def test_a_stale_preview_does_not_cancel_more_jobs(stack, olga):
+    m = Mailing(stack, "stale-complete", hold=True)
+    m.submit("1", [row("a"), row("b")])
+    page = update(olga, preview(olga, m, "1", [row("a")]), complete="on")
+    m.submit("1", [row("c"), row("d")])
+    page = start(olga, page, complete="on")
+    assert page.status == 422 and row_counts(page)["canceled_absent"] == 3
+    m.release("1")
+    assert len(m.emails()) == 4
+
+
+def test_the_result_shows_what_happened_rather_than_the_preview(stack, olga):
+    m = Mailing(stack, "result", hold=True)
+    m.submit("1", [row("a")])
+    page = preview(olga, m, "2", [row("a", "Pro"), row("b")])
+    assert row_counts(page) == dict(new=1, replacing=1)
+    m.release("1")
+    result = olga.follow(start(olga, page, budget="5"))
+    assert row_counts(result) == dict(new=1, released=1)
+    golden(result.text_of("#uploaded"))
+    assert not row_counts(olga.get(f"/batch?name={m.batch('1')}&upload={page.form['upload']}"))
+
+
+def test_a_corrected_file_keeps_the_budget_and_the_hold(stack, olga):
+    m = Mailing(stack, "fix")
+    m.submit("1", [row("a"), row("b")], "--hold --budget 50")
+    link = f"/new-batch?name={m.batch('1')}"
+    assert f'href="{link}"' in olga.get(f"/batch?name={m.batch('1')}").html
+    form = olga.get(link)
+    assert form.form["name"] == m.batch("1") and 'value="fix" required checked' in form.html
+    page = preview(olga, m, "1", [row("a", "Pro"), row("b")])
+    assert not boxes(page)
+    golden(page.text_of("h1", "#kept") + "\n" + page.text_of("#existing").split(",")[0])
+    assert start(olga, page, budget="1").status == 303
+    assert budget_and_hold(m, "1") == [(50, "held")]
+    m.release("1")
+    assert m.emails() == [("a", "Pro"), ("b", "Team")]
+
+    m.submit("2", [row("c")])
+    assert start(olga, preview(olga, m, "2", [row("d")]), hold="on").status == 303
+    assert budget_and_hold(m, "2") == [(None, None)]
+
+
+def test_a_budget_that_is_too_small_for_the_replacements_can_be_raised(stack, olga):
+    m = Mailing(stack, "tight", hold=True)
+    m.submit("1", [row("a"), row("b")], "--budget 0.0001")
+    worker = stack.start_worker()
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.batch WHERE reason = 'budget'"))
+    assert worker.terminate() == 0
+    page = preview(olga, m, "1", [row("a", "Pro"), row("b", "Pro")])
+    assert boxes(page) == dict(budget=False)
+    golden(without_numbers(page.text_of(".choice")))
+    assert start(olga, page, budget=suggested_budget(page)).status == 303
+    m.release("1")
+    assert m.emails() == [("a", "Pro"), ("b", "Pro")]
+
+
+def test_the_preview_of_a_new_batch_counts_on_its_budget(stack, olga):
+    m = Mailing(stack, "moving")
+    m.submit("1", [row("a")], "--budget 2")
+    m.submit("held", [row("b")], "--hold")
+    golden(upload(olga, m, "held", [row("a", "Pro")]).text_of("[role=alert]"))
+    page = preview(olga, m, "2", [row("a", "Pro")])
+    assert m.batch("1") not in page.text
+    assert start(olga, page, budget="5", hold="on").status == 303
+    m.release("2")
+    assert m.emails() == [("a", "Pro")]
+
+
+def test_nobody_adds_to_a_batch_by_accident(stack, olga):
+    m = Mailing(stack, "taken")
+    early = preview(olga, m, "may", [row("b")])
+    m.submit("may", [row("a")], "--budget 3")
+    by_default = olga.upload(HEADER + row("b"), "taken-may.csv", profile=m.name)
+    assert olga.follow(by_default).text_of("h1").endswith(" taken-may-2")
+
+    refused = start(olga, early, budget="9")
+    assert not can_start(refused) and budget_and_hold(m, "may") == [(3, None)]
+    golden(refused.text_of("[role=alert]"))
+    for page in (refused, preview(olga, m, "may", [row("b")])):
+        page = update(olga, page, as_new="on")
+        assert page.text_of("h1").endswith(" taken-may-2") and not page.texts_of("#existing")
+    assert start(olga, page, budget="9").status == 303
+    assert budget_and_hold(m, "may-2") == [(9, None)]
+
+
+@pytest.mark.parametrize("end", ["release", "cancel"])
+def test_a_batch_that_has_ended_offers_a_new_one(stack, olga, end):
+    m = Mailing(stack, f"ended-{end}")
+    m.submit("1", [row("a")], "--hold")
+    drain(stack)
+    early = preview(olga, m, "1", [row("b")])
+    m.run("batch", end, m.batch("1"))
+    assert "/new-batch?name" not in olga.get(f"/batch?name={m.batch('1')}").html
+    for form in (olga.get(f"/new-batch?name={m.batch('1')}"), upload(olga, m, "1", [row("b")])):
+        assert 'name="name" value=""' in form.html and f'"{m.name}" required checked' in form.html
+    golden(form.text_of("[role=alert]"))
+    refused = start(olga, early)
+    assert refused.status == NO_CHANGE and not can_start(refused)
+    assert start(olga, update(olga, refused, as_new="on"), budget="5").status == 303
+    drain(stack)
+    assert ("b", 0, "1-2", False) in m.jobs()
+
+
+def test_the_batches_of_topics_and_evaluations_take_no_files(stack, olga):
+    m = Mailing(stack, "mapped", campaign=None)
+    config = pathlib.Path(stack.config).with_name("mapped.yaml")
+    entry = "\nkafka:\n  mappings:\n    mapped: {topic: shop, profile: customer-letter, id: /id, "
+    entry += "variables: {customer: /c, plan: /p, reference: /r, segment: /s}}\n"
+    config.write_text(pathlib.Path(stack.config).read_text().replace("\nkafka:\n", entry))
+    stack.sql("SELECT draftmill.change_batch('mapped-2026-05-01')")
+    secret = f"{stack.folder}/ui-secret"
+    with WebUI(stack, "--secret-file", secret, "--config", str(config), operators=["olga"]) as ui:
+        person = ui.person("olga")
+        assert "/new-batch" not in person.get("/batch?name=mapped-2026-05-01").html
+        refused = upload(person, m, "2026-05-01", [row("a")])
+    assert refused.status == 422
+    golden(refused.text_of("[role=alert]"))
+    assert olga.upload(HEADER + row("a"), profile=m.name, name="eval:may").status == 422
+
+
+def test_a_batch_shows_its_invalid_rows_until_they_are_corrected(stack, olga):
+    m = Mailing(stack, "invalid")
+
+    def submit(rows, file_name, **fields):
+        page = preview(olga, m, "1", rows, file_name=file_name)
+        return olga.follow(start(olga, page, **fields))
+
+    def missing(query=""):
+        text = olga.get(f"/jobs-missing.csv?batch={m.batch('1')}{query}").html
+        return [(one["state"], one.get("detail")) for one in csv.DictReader(io.StringIO(text))]
+
+    page = submit([row("a"), row("b", customer=""), row("")], "x/May.csv", budget="5", hold="on")
+    golden(page.text_of("#invalid-rows"))
+    drain(stack)
+    held, *invalid = missing()
+    assert held == ("held", "") and invalid == missing("&status=invalid")
+    assert [detail.split(":")[0] for _, detail in invalid] == ["May.csv, row 3", "May.csv, row 4"]
+    assert missing("&status=held") == [("held", None)]
+
+    assert submit([row("b")], "other.csv").text_of("#invalid-rows").startswith("1 ")
+    assert not submit([row("a"), row("b")], "May.csv").texts_of("#invalid-rows")
