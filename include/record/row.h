@@ -32,7 +32,7 @@ enum column_type {
 };
 
 enum column_use {
-	USE_UNHASHED, /* a salt, or the row's own hash */
+	USE_UNHASHED, /* a salt, the row's own hash, or a fact about its release */
 	USE_PLAIN,
 	USE_PERSONAL, /* personal data, or an unsalted hash of it; NULL once erased */
 	USE_ADDED,    /* plain, but left out if it is NULL, so that older rows keep their hashes */

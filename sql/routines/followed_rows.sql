@@ -25,6 +25,77 @@ begin
 		or exists (select from followed_row where first_key = identity);
 end $$;
 
+-- Where the event is that gave this id its first job, and when that job was stored.
+create or replace function first_event(identity uuid, of_topic text,
+	out partition int, out "offset" bigint, out stored_ms bigint) language plpgsql stable as $$
+begin
+	select j.partition, j."offset", extract(epoch from j.at) * 1000
+		into partition, "offset", stored_ms
+	from job_key k, lateral (select * from job where job_no = k.job_no offset 0) j
+	where k.key = identity and j.topic = of_topic;
+end $$;
+
+-- What is known of a row before its first event. Its job may date from before the mapping followed
+-- its rows. The events up to the one of that job are then old, and must not cancel it.
+create or replace function new_followed_row(e row_event) returns followed_row
+language plpgsql as $$
+declare
+	old_key constant uuid := delivery_key(e.source, e.old_id, 0);
+	r followed_row := row(e.row_key, has_job(old_key), null, e.partition, e."offset", false,
+		e.timestamp_ms, null, null);
+	origin record;
+begin
+	if r.has_started and not exists (select from followed_row where first_key = old_key) then
+		r.first_key := old_key;
+		origin := first_event(old_key, e.topic);
+		if origin.partition = e.partition then
+			r."offset" := origin."offset";
+			r.timestamp_ms := origin.stored_ms;
+			r.is_applied := true;
+		end if;
+	end if;
+	insert into followed_row select r.*;
+	return r;
+end $$;
+
+-- Takes an event that is older than what is known of its row. If it got a job before the mapping
+-- followed its rows, and no row has that id now, the job is canceled. Returns the action.
+create or replace function follow_old_event(e row_event) returns text language plpgsql as $$
+declare
+	identity constant uuid := delivery_key(e.source, e.id, 0);
+	origin record := first_event(identity, e.topic);
+begin
+	update followed_row set has_started = true
+	where row_key = e.row_key and e.starts and not has_started;
+	if (origin.partition, origin."offset") is distinct from (e.partition, e."offset")
+		or exists (select from followed_row where first_key = identity)
+	then
+		return 'ignored';
+	end if;
+	return (select case action when 'cancel' then 'canceled' when 'later' then action
+			else 'ignored' end
+		from apply_rows(array[row(identity, 'deleted', null, null, false, false, null, true,
+			null)::input_row], false, 'mapping ' || e.mapping, false));
+end $$;
+
+-- A job that may have been released before commits were lost is settled, so it is not replaced. But
+-- resuming its batch would release old data, and the event does not come again. So it is withdrawn.
+create or replace function withdraw_if_in_doubt(identity uuid, p row_plan, person text)
+returns boolean language plpgsql as $$
+begin
+	if p.job_state is distinct from 'released' or not has_lost_commits(p.job_batch)
+		or exists (select from release where job_no = p.job_no)
+	then
+		return false;
+	end if;
+	perform cancel_jobs(array[row(p.job_no, (select key from expected_job
+			where p.job_no is null
+				and (key = identity or (first_key = identity and revision > 0))
+			order by revision desc limit 1),
+		p.job_batch, 'withdrawn', person, null, null, null)::cancellation]);
+	return true;
+end $$;
+
 -- Records the job that @p plans for an event. Returns false if its batch cannot be opened now.
 create or replace function expect_event(e row_event, p row_plan, today text) returns boolean
 language plpgsql as $$
@@ -88,6 +159,9 @@ begin
 		if p.action in ('write', 'replace', 'resend', 'escapes_budget') then
 			p.action := case when expect_event(e, p, daily.name)
 				then 'repeat' else 'later' end;
+		elsif p.action = 'none' or p.action = 'skip' and p.is_changed then
+			p.action := case when withdraw_if_in_doubt((inputs[p.n]).first_key, p,
+				'mapping ' || e.mapping) then 'cancel' end;
 		end if;
 		if p.action in ('later', 'batch_canceled') then
 			result.action := 'later';
@@ -109,35 +183,28 @@ end $$;
 --   store      Store the event's job with this `revision`, `batch` and `is_held`.
 --   canceled   It has canceled a job, and needs none.
 --   unchanged  It was applied, now or before, and needs no job.
---   ignored    It is old, or its row has not started.
+--   ignored    It is old, its row has not started, or it is invalid and its job was erased.
 --   later      Try again, because a person or another worker has locked a job or a batch.
 create or replace function follow_event(e row_event) returns row_plan language plpgsql as $$
 declare
 	r followed_row;
-	old_key uuid;
 	applied record;
 	result row_plan;
 begin
 	e.lsn := nullif(e.lsn, 0);
 	select * into r from followed_row where row_key = e.row_key;
 	if not found then
-		-- Its job may date from before the mapping followed its rows.
-		old_key := delivery_key(e.source, e.old_id, 0);
-		insert into followed_row values (e.row_key, has_job(old_key),
-			case when has_job(old_key) and not exists (select from followed_row
-				where first_key = old_key) then old_key end,
-			e.partition, e."offset", false, e.timestamp_ms)
-		returning * into r;
+		r := new_followed_row(e);
 	end if;
 	r.has_started := r.has_started or e.starts;
 
 	result.action := 'ignored';
 	if is_old_event(e, r) then
-		update followed_row set has_started = true
-		where row_key = e.row_key and e.starts and not has_started;
+		result.action := follow_old_event(e);
 		return result;
-	elsif (e.partition, e."offset") = (r.partition, r."offset") and r.is_applied
-		and e.timestamp_ms <= r.timestamp_ms
+	elsif r.is_applied and ((e.lsn, e.changed_ms) = (r.lsn, r.changed_ms)
+			or (e.partition, e."offset") = (r.partition, r."offset")
+				and e.timestamp_ms <= r.timestamp_ms)
 		and not exists (select from v_expected_job
 			where state not in ('replaced', 'canceled')
 			and (key = r.first_key or (first_key = r.first_key and revision > 0)))
@@ -158,6 +225,11 @@ begin
 		timestamp_ms = greatest(timestamp_ms, e.timestamp_ms), lsn = coalesce(e.lsn, lsn),
 		changed_ms = case when e.lsn is null then changed_ms else e.changed_ms end
 	where row_key = e.row_key;
+	if e.kind = 'invalid' and result.action = 'unchanged' and 'erased' in (
+		select state from revisions_of(array[delivery_key(e.source, e.old_id, 0)]))
+	then
+		result.action := 'ignored'; -- a dead letter would store the data again
+	end if;
 	return result;
 end $$;
 

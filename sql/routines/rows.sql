@@ -203,6 +203,8 @@ begin
 			when rule = 'keep' and is_same then case
 				when arrival = 'unread' then 'repeat'
 				when home is distinct from job_batch then 'write' else 'resend' end
+			when rule = 'skip' and job_state = 'released' and is_same
+				and arrival = 'unread' then 'repeat' -- after lost commits
 			when rule = 'replace' and arrival = 'dead_letter'
 				and home is not distinct from job_batch then 'resend'
 			else rule end as action

@@ -167,6 +167,9 @@ def test_a_settled_id_is_never_written_again(stack, table):
         table.update(no, status="open")
         table.update(no, status="overdue")
     table.settle()
+    table.update(3, email="nobody")
+    table.settle()
+    assert not dead_letters(stack)  # that would store the erased data again
     assert decide(stack, late, "approve").state == "refused"
     assert release(table) == [email(1), email(6, 600)]
 
@@ -176,7 +179,7 @@ def test_old_events_never_bring_old_data_back(stack, table, batch):
     repeated = [table.update(1, status="overdue")]
     table.update(1, status="paid")
     table.make_overdue(2)
-    table.update(2, amount_cents=20000)
+    repeated.append(table.update(2, amount_cents=20000))
     table.make_overdue(3)
     table.update(3, locale="de")  # the profile has no template for it yet
     drain(stack)
@@ -184,7 +187,7 @@ def test_old_events_never_bring_old_data_back(stack, table, batch):
     table.make_overdue(4)
     table.update(4, amount_cents=20000)
     for event in repeated:  # as a connector does after a crash
-        table.emit(1, event)
+        table.emit(event["after"]["id"], event)
     drain(stack)
     n_jobs = count(stack, "job")
     assert len(dead_letters(stack)) == 1
@@ -305,6 +308,42 @@ def test_following_can_be_turned_on_for_existing_jobs(stack, table, batch):
     stack.start_worker()
     table.settle()
     assert release(table) == [email(1), email(2, 200), email(5, due=DECEMBER)]
+
+
+def test_a_rewind_after_turning_on_follow_keeps_only_current_jobs(stack, table):
+    replace_in(stack.config, "follow: true", "follow: false")
+    table.make_overdue(1, 2, 3)
+    table.update(2, due_date=DECEMBER)
+    table.update(3, due_date=DECEMBER)
+    drain(stack)
+    replace_in(stack.config, "follow: false", "follow: true")
+    table.update(2, status="paid")
+    table.update(3, amount_cents=20000)
+    drain(stack)
+    rewind(stack)
+    stack.start_worker()
+    table.settle()
+    assert release(table) == [email(1), email(3, 200, DECEMBER)]
+    assert count(stack, f"job WHERE id = '1:{NOVEMBER}'") == 1
+
+
+def test_a_change_after_lost_commits_withdraws_the_job(stack, table, batch):
+    table.make_overdue(1, 2, 3, 4)
+    drain(stack)
+    table.update(4, amount_cents=40000)
+    worker = stack.start_worker(env={"DRAFTMILL_FAILPOINT": "start:4:"})
+    assert worker.child.wait() == -signal.SIGABRT
+    stack.bury(worker)
+    stack.sql("SELECT draftmill.pause_batch(%s, 'lost_commits')", [batch])
+    table.update(1, status="paid")
+    table.update(2, amount_cents=20000)
+    table.update(3, note="not mapped")
+    stack.start_worker()
+    wait_until(table.is_read, what=stack.describe)
+    stack.draftmill("batch", "resume", batch)
+    table.update(1, status="overdue")
+    table.settle()
+    assert release(table) == [email(3), email(4, 400)]
 
 
 def test_a_worker_that_dies_between_the_correction_and_its_job_loses_nothing(stack, table):

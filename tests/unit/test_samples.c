@@ -180,8 +180,15 @@ static void every_sample_job_ends_as_expected(void **state)
 	settings.user_profiles = "config/examples";
 	struct profiles *profiles = profiles_open(&settings, NULL, &no_errors);
 
-	for (; profiles_at(profiles, n_played); n_played++)
-		play_profile(a, profiles, profiles_at(profiles, n_played)->name);
+	for (int i = 0; profiles_at(profiles, i); i++) {
+		const struct profile *profile = profiles_at(profiles, i);
+
+		/* It takes rows, not job messages; see tests/e2e/test_followed_rows.py. */
+		if (profile->input && profile->input->n_filter)
+			continue;
+		play_profile(a, profiles, profile->name);
+		n_played++;
+	}
 	profiles_free(profiles);
 	assert_int_equal(file_list(a, "tests/data/samples", ".yaml", &file, &n_files, &err), ST_OK);
 	assert_int_equal(n_played, n_files);
