@@ -32,10 +32,10 @@ enum column_type {
 };
 
 enum column_use {
-	USE_UNHASHED, /* a salt, the row's own hash, or a fact about its release */
+	USE_UNHASHED, /* a salt, or the row's own hash */
 	USE_PLAIN,
 	USE_PERSONAL, /* personal data, or an unsalted hash of it; NULL once erased */
-	USE_ADDED,    /* plain, but left out if it is NULL, so that older rows keep their hashes */
+	USE_ADDED,    /* plain, but left out if NULL or false, so older rows keep their hashes */
 	USE_ID,	      /* a job's id: plain, but personal if it is a hash of the job's content */
 };
 
@@ -180,7 +180,7 @@ struct table {
 	H(BOOLEAN, self_critiqued) /* a model that wrote also answered as the critic */ \
 	H(BOOLEAN, one_shot_passes) H(BIGINT, one_shot_micro_usd) /* see loop/one_shot.h */ \
 	A(TEXT, stakes_cause) /* of stakes_rule; see stakes_cause_json() */ \
-	U(BOOLEAN, withheld) /* it passed, but was canceled or replaced, so it is not released */
+	A(BOOLEAN, withheld) /* it passed, but was canceled or replaced, so it is not released */
 
 /* The text for the recipient. Its hash follows that of the last step, or of the final decision. */
 #define OUTPUT_ROW(H, P, I, U, T, A) \

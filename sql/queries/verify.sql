@@ -37,11 +37,14 @@ stored as (
 	where table_name not in (select relname from pg_class
 			where relnamespace = 'draftmill'::regnamespace and relkind = 'p')
 		or exists (select from job j where j.job_no = l.job_no)),
+-- A seal needs the salt of its job, which goes with its month.
 unmatched as (
 	select job_no, batch, table_name, sum(sign) as surplus
 	from (select *, 1 as sign from expected_links($1, $2, $3, $4)
-		union all select *, -1 from stored) both_sides
-	group by job_no, batch, table_name, digest, seal having sum(sign) <> 0),
+		union all select *, -1 from stored) s
+	group by job_no, batch, table_name, digest, case when seal is null or job_no is null
+		or exists (select from job j where j.job_no = s.job_no) then seal end
+	having sum(sign) <> 0),
 broken as (
 	select job_no, batch, table_name, case when max(surplus) < 0 then 'a row was deleted'
 		when min(surplus) > 0 then 'a row was added, or its link was deleted'

@@ -234,6 +234,8 @@ static bool is_null(const struct column *column, const void *row)
 		return !((const struct str *)field)->p;
 	case COL_SMALLINT:
 		return *(const int64_t *)field == ROW_NULL;
+	case COL_BOOLEAN:
+		return !*(const bool *)field;
 	case COL_SHA:
 		return !memcmp(field, zeros, SHA_BYTES);
 	case COL_UUID:

@@ -48,12 +48,13 @@ def actions(stack):
     send(
         stack,
         *(job(id, batch="may", hold=True, data_subject=id) for id in ("a", "b", "gone")),
-        job("review", batch="may", hold=True, stakes="high"),
+        *(job(id, batch="may", hold=True, stakes="high") for id in ("review", "unwanted")),
         job("stranger", batch="june"),
     )
     drain(stack)
     review = review_of(stack, "review")
     assert decide(stack, review, "sing").state == "refused"
+    as_operator("SELECT withdraw(job_no, 'Ana', 'Paid.') FROM job WHERE id = 'unwanted'")
     stack.draftmill("rerun", "--batch", "may")
     drain(stack)
     stack.draftmill(

@@ -61,6 +61,7 @@ def test_a_job_that_passes_while_a_correction_is_being_recorded_waits_for_it(sta
         "SELECT outcome, withheld, reason FROM draftmill.job JOIN draftmill.outcome USING (job_no) "
         "JOIN draftmill.withdrawal USING (job_no) WHERE source = 'race'"
     ) == [("passed", True, "canceled")]
+    stack.draftmill("verify", "--results")
 
 
 @contextlib.contextmanager

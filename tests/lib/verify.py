@@ -67,10 +67,10 @@ PLAIN = {
         " one_shot_passes one_shot_micro_usd"
     ),
 }
-ADDED = {  # follow with their names, unless null
+ADDED = {  # follow with their names, unless null or false
     "job": "stakes_cause",
     "step": "next_role next_call_no model_set",
-    "outcome": "stakes_cause",
+    "outcome": "stakes_cause withheld",
 }
 PERSONAL = {
     "job": "data_subject tags attributes payload formatted_values contacts",
@@ -92,7 +92,7 @@ def row_digest(table, row, previous=None):
     added = [
         part
         for name in ADDED.get(table, "").split()
-        if row[name] is not None
+        if row[name] is not None and row[name] is not False
         for part in (name, row[name])
     ]
     return digest(f"draftmill/{table}/2", previous, *(row[name] for name in names), *added)
@@ -676,7 +676,8 @@ def check_ledger(stack, trail, lost, errors):
     unanswered = collections.Counter()  # intents without a response, by reference and role
     for job in trail.jobs:
         payload = json.loads(job["payload"])
-        reference = payload.get("data", payload).get("variables", {}).get("reference", "")
+        variables = payload.get("data", payload).get("variables", {})
+        reference = variables.get("reference", variables.get("invoice_no", ""))  # as in the model
         counts, roles = intents(trail, job["job_no"])
         for number, count in counts.items():
             unanswered[reference, roles[number]] += count

@@ -156,10 +156,9 @@ static void the_digest_moves_with_each_hashed_column_and_no_other(void **state)
 	}
 }
 
-/* The chain covers what was written and decided, but not whether an output was released. */
-static void only_salts_hashes_and_withheld_are_unhashed(void **state)
+static void only_salts_and_hashes_are_unhashed(void **state)
 {
-	static const char *const names[] = {"salt", "hash", "head", "withheld", NULL};
+	static const char *const names[] = {"salt", "hash", "head", NULL};
 
 	for (int t = 0; t < N_TABLES; t++) {
 		for (int i = 0; i < tables[t].table->n_column; i++) {
@@ -214,7 +213,7 @@ int main(void)
 		cmocka_unit_test(times_are_named_without_their_unit),
 		cmocka_unit_test(the_digest_is_over_the_canonical_fields),
 		cmocka_unit_test(the_digest_moves_with_each_hashed_column_and_no_other),
-		cmocka_unit_test(only_salts_hashes_and_withheld_are_unhashed),
+		cmocka_unit_test(only_salts_and_hashes_are_unhashed),
 		cmocka_unit_test(the_audit_reports_surplus_and_missing_rows),
 	};
 

@@ -82,6 +82,7 @@ enum run_state step_withhold(struct run *r)
 
 	*outcome = *r->rows.outcome;
 	outcome->withheld = true;
+	row_digest(&outcome_table, outcome, r->rows.output->row.hash, outcome->head);
 	r->rows.outcome = outcome;
 	return RUN_ENDING;
 }
