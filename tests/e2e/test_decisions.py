@@ -75,8 +75,8 @@ def end_of(stack, review):
 def row_of(stack, review):
     return stack.sql(
         (
-            "SELECT state, reason, text, ready_at IS NOT NULL FROM draftmill.v_job_status JOIN "
-            "draftmill.v_output USING (job_no) WHERE job_no = %s"
+            "SELECT state, reason, text, ready_at IS NOT NULL FROM draftmill.v_job_status "
+            "RIGHT JOIN draftmill.v_output USING (job_no) WHERE job_no = %s"
         ),
         [review.job_no],
         role="draftmill_reader",
@@ -410,7 +410,8 @@ def test_a_review_closes_by_itself_even_within_the_undo_time(stack, why, is_deci
     assert (reviewed, closed["reason"], closed.get("refused_decision_id")) == (None, why, pending)
     assert not pending or state_of(stack, pending) == ("refused", why)
     assert decide(stack, review, "approve").reason == why
-    assert row_of(stack, review) == ("closed", why, None, False)
+    status = (None, None) if why == "superseded" else ("closed", why)  # a replaced job has none
+    assert row_of(stack, review) == (*status, None, False)
 
 
 def test_time_closes_a_review_and_never_approves_it(stack):

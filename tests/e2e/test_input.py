@@ -118,6 +118,7 @@ def test_line_items_become_one_email(stack, submit):
     assert submit("line-items", export("a", ROWS[2::-1]))[0] == {
         "read": 2,
         "grouped_rows": 3,
+        "released": 2,
         "duplicates": 2,
     }
 

@@ -244,8 +244,10 @@ def test_a_release_as_is_leaves_out_the_texts_that_were_being_corrected(stack):
     drain(stack)
     kill_submit(stack, "g", rows("g", "Pro", n=3))
     result = json.loads(run(stack, "batch release g --as-is --json").stdout)
-    assert (result["abandoned"], result["queued"], result["never"][0]["n"]) == (3, 5, 3)
+    assert (result["abandoned"], result["queued"], result["never"]) == (3, 5, [])
     drain(stack)
+    missing = run(stack, "export --batch g --missing --json").stdout.splitlines()
+    assert [json.loads(line)["state"] for line in missing] == ["abandoned"] * 3
     assert delivered(stack, "g") == each_gets(rows("g")[3:]) and waits(stack, "g") == {}
     assert stack.sql(
         "SELECT abandoned_by FROM draftmill.submission WHERE batch = 'g' ORDER BY at"

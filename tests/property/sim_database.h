@@ -125,6 +125,11 @@ void trail_open_batch(struct trail *t, const struct daily_batch *daily, int64_t 
 	BUG("no topic is mapped");
 }
 
+void trail_follow(struct trail *t, const struct row_event *event, stored_fn *fn, void *owner)
+{
+	BUG("no topic is mapped");
+}
+
 void trail_find_profile(struct trail *t, const uint8_t sha[SHA_BYTES], stored_fn *fn, void *owner)
 {
 	queue_write((struct write){.version = sha}, fn, owner);
