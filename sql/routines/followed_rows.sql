@@ -205,9 +205,8 @@ begin
 	elsif r.is_applied and ((e.lsn, e.changed_ms) = (r.lsn, r.changed_ms)
 			or (e.partition, e."offset") = (r.partition, r."offset")
 				and e.timestamp_ms <= r.timestamp_ms)
-		and not exists (select from v_expected_job
-			where state not in ('replaced', 'canceled')
-			and (key = r.first_key or (first_key = r.first_key and revision > 0)))
+		and not exists (select from revisions_of(array[r.first_key])
+			where arrival not in ('replaced', 'canceled'))
 	then
 		result.action := 'unchanged'; -- or it would bring back the job of a canceled batch
 		return result;

@@ -39,11 +39,15 @@ begin
 		from keys window rounds as (partition by first_key, revision order by round)
 		order by first_key, revision, round desc),
 	expected as (
-		select distinct on (key) e.* from unnest(identities) as identity, lateral (
-			select * from v_expected_job
-			where key = identity or (first_key = identity and revision > 0) offset 0) e
+		select distinct on (e.key) e.* from unnest(identities) as identity, lateral (
+			-- The table is often empty but has large indexes. Asked for both keys at once,
+			-- the planner would then scan one of them whole.
+			select key from expected_job where key = identity
+			union all select key from expected_job
+			where first_key = identity and revision > 0 offset 0) x,
+			lateral (select * from v_expected_job where key = x.key offset 0) e
 		where not exists (select from job_key k where k.key = e.key offset 0)
-		order by key, submission_no desc),
+		order by e.key, submission_no desc),
 	known as (
 		select first_key, revision, key, sha::bytea, job_no, j.batch, j.profile,
 			j.not_after, null as arrival, j.profile is null as is_dropped
