@@ -40,8 +40,8 @@ begin
 		order by first_key, revision, round desc),
 	expected as (
 		select distinct on (e.key) e.* from unnest(identities) as identity, lateral (
-			-- The table is often empty but has large indexes. Asked for both keys at once,
-			-- the planner would then scan one of them whole.
+			-- The table is often empty, with large indexes. Asked for both keys
+			-- at once, the planner would then scan one of them whole.
 			select key from expected_job where key = identity
 			union all select key from expected_job
 			where first_key = identity and revision > 0 offset 0) x,
