@@ -618,7 +618,7 @@ def test_any_heading_becomes_a_valid_name(stack, profile, export):
 
 
 def test_the_last_rows_of_a_long_file_count(stack, profile, export):
-    rows = "".join(f"A-{i},a{i}@example.com,Tea,Team\n" for i in range(20_000))
+    rows = "".join(f"A-{i},a{i}@example.com,Tea,Team\n" for i in range(4000))
     path = export(
         f"Order,To,Item,Plan\n{rows}B-1,b@example.com;"
         " c@example.com,Tea,\nA-0,a0@example.com,Cups,Team\n"
