@@ -52,9 +52,9 @@ def init(stack, path, check=True, env=None, **answers):
         for value in (values if isinstance(values, list) else [values])
         if value is not None
     ]
-    return stack.draftmill(
-        "init", "starter", "--from", str(path), *options, input="", check=check, env=env
-    )
+    words = "init", "starter", "--from", str(path), *options
+    # It validates every row, which is slow under the sanitizers.
+    return stack.draftmill(*words, input="", check=check, env=env, timeout_s=600)
 
 
 def converse(stack, path, *answers):
