@@ -68,6 +68,7 @@ static bool withdraw_expected(struct invocation *cmd, const struct json *job)
 			      "the note is not kept, because no worker has stored this job yet");
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "result", found);
+	json_put_null(&o, "released_at");
 	json_put_members(&o, job, (const char *const[]){"key", "batch", "state", NULL});
 	json_close(&o, '}');
 	command_print_json(cmd, arena_take(cmd->a, &text), put_text);
