@@ -1,8 +1,9 @@
 """patience - timeouts and polling for tests."""
+import os
 import time
 
 # No test step takes this long, even on a busy machine. Use a shorter timeout only to test timing.
-PATIENCE_S = 180
+PATIENCE_S = int(os.environ.get("PATIENCE_S", 180))
 DAY_S = 24 * 3600
 # For `every_s`: the pauses grow with the wait. It suits a final state that is expensive to query,
 # because polling competes for the CPU with the work that it waits for.
