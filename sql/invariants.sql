@@ -171,7 +171,8 @@ from outcome left join draft using (job_no, draft_no)
 where outcome in ('passed', 'direct') and n_hard_failed is distinct from 0
 union all
 select 'I8', job_no, null, 'outcome', 'the output was released although its stakes are high'
-from outcome join job using (job_no) where outcome in ('passed', 'direct') and stakes = 'high'
+from outcome join job j using (job_no) where outcome in ('passed', 'direct') and stakes = 'high'
+	and not exists (select from v_approval a where a.job_no = j.job_no)
 union all
 select 'I8', job_no, null, 'outcome', 'a revised draft was released without review'
 from outcome join job using (job_no) where outcome in ('passed', 'direct') and round > 0
@@ -371,3 +372,52 @@ from job j where baseline_no is not null
 union all
 select 'I17', j.job_no, null, 'erasure', 'the baseline job was erased, but this copy was not'
 from job j join erasure z on z.job_no = j.baseline_no where salt is not null
+
+-- I18: a kept text, verdict or approval is that of an earlier revision of the same id. Only a
+-- person's edit can make its own revision the source. A text that was erased cannot be compared.
+union all
+select 'I18', k.job_no, null, 'job', 'the ' || what || ' comes from job ' || source_no || case
+	when not is_earlier then ', which is not an earlier revision of this id'
+	when what = 'approval' then ', where nobody approved this text for this recipient'
+	when what = 'verdict' then ', where this text did not pass'
+	else ', which has another text' end
+from v_kept k join job j using (job_no) join job_key own using (job_no)
+left join draft d on d.job_no = k.job_no and d.draft_no = 0
+cross join lateral (values ('text', from_no), ('verdict', verdict_no), ('approval', approval_no),
+	('edit', edit_no)) claim (what, source_no)
+left join job_key theirs on theirs.job_no = source_no
+left join job s on s.job_no = source_no
+left join v_kept sk on sk.job_no = source_no
+left join lateral final_text(source_no) t on true
+cross join lateral (select (theirs.first_key = own.first_key and theirs.revision < own.revision
+		or source_no = k.job_no and what in ('approval', 'edit')
+			and k.cause in ('edit', 'replace')) is true,
+	coalesce(t.body, (select string_agg(part, E'\n\n' order by n) from json_array_elements_text(
+		message_of(s.payload) #> '{kept,parts}') with ordinality p (part, n)), '')
+	) facts (is_earlier, source_text)
+where source_no is not null and (not is_earlier or s.salt is not null and (
+	what <> 'edit' and d.origin = 'kept' and d.body <> source_text
+		and not (what = 'text' and k.cause in ('edit', 'replace'))
+	or what = 'verdict' and has_passed((t.ended).outcome, (t.ended).stop_reason) is not true
+	or what = 'approval' and (j.salt is not null and j.contacts is distinct from s.contacts
+		or not exists (
+			select from v_approval a where a.job_no = source_no
+				and a.approval_no = source_no
+				and (a.reviewer, a.login) = (k.approved_by, k.approved_login)
+			union all
+			select where sk.approval_no = source_no
+				and (sk.actor, sk.login) = (k.approved_by, k.approved_login)))))
+union all
+select 'I18', job_no, step_no, 'draft', 'a job begins with a kept draft if it says so, else not'
+from draft d left join v_kept k using (job_no)
+where draft_no = 0 and (origin = 'kept') <> coalesce(plan <> 'write', false)
+union all
+select 'I18', job_no, null, 'outcome', 'the kept text passed without a verdict or an approval'
+from outcome left join v_kept k using (job_no)
+where stop_reason = 'kept'
+	and (draft_no = 0 and plan = 'check' and coalesce(verdict_no, approval_no) > 0) is not true
+union all
+select 'I18', job_no, null, 'outcome', 'the text passed although it needs a person''s decision'
+from outcome o join v_kept k using (job_no)
+where outcome in ('passed', 'direct') and (plan = 'review' or num_nonnulls(seen_no, sent_by) > 0)
+	and not exists (select from v_approval a where a.job_no = o.job_no)

@@ -93,7 +93,8 @@ struct checked {
 	struct check_usage *shared_usage; /* for a field, that of the whole draft; or NULL */
 	enum derived_policy derived;
 	struct calculations calculations;
-	struct str supplied; /* a draft that came with the job, whose figures need no formulas */
+	struct str supplied;	/* a draft that came with the job, whose figures need no formulas */
+	struct texts confirmed; /* figures that a person has vouched for, as they are written */
 
 	/* Computed on demand: the text after text_fold(), then text_remove_cjk_spaces(). */
 	struct str folded, closed;

@@ -26,6 +26,7 @@ enum stored {
 	STORED_RETIRED,	   /* the job is new, but its profile version is retired */
 	STORED_RESERVED,   /* `submit` has announced different content for this identity */
 	STORED_MOVED,	   /* the job is new, but must be stored with another batch or hold */
+	STORED_KEEPS,	   /* the job is new, but must start from another text, or from none */
 	STORED_SUPERSEDED, /* the job is new, but must be stored as superseded by a newer one */
 	STORED_CANCELED,   /* the job is new, but must be stored as canceled */
 	STORED_BLOCKED,	   /* the step would release the job, so its outcome must be `withheld` */
@@ -44,6 +45,7 @@ struct stored_detail {
 	int64_t profile_stored_ms;    /* Unix time */
 	struct str batch;	      /* MOVED, or from trail_open_batch() unless rejected */
 	bool is_batch_held;	      /* likewise */
+	struct str current_text;      /* KEEPS: for current_text_read(), or absent */
 	enum followed followed;	      /* from trail_follow(), unless rejected */
 	int64_t revision;	      /* FOLLOWED_STORE, which also sets the batch and the hold */
 };
@@ -84,6 +86,7 @@ struct intake {
 	const struct job_row *job;
 	uint8_t key[UUID_BYTES];       /* job_key() */
 	bool is_stopped;	       /* its first step ends it as superseded or canceled */
+	int64_t kept_from;	       /* the job whose text it was planned from; 0: none */
 	const struct step_rows *first; /* may end the job immediately */
 	const struct profile *profile; /* stored if not yet in the database */
 };

@@ -27,6 +27,7 @@ enum { JOB_LABEL_CHARACTERS_MAX = 256 }; /* of a batch, tenant or data subject *
 #define EVALUATION_PREFIX "eval:"
 
 struct job_variable; /* job/variables.h */
+struct kept;	     /* job/kept.h */
 
 struct given_issue {
 	struct str snippet, suggestion; /* an empty snippet means the whole draft */
@@ -39,10 +40,11 @@ struct job {
 	bool batch_api;	       /* its generator and refiner calls may wait for half price */
 	bool has_batch_api;    /* set by the message; otherwise binding takes the profile's */
 
-	/* No message can set these three. */
-	int round;		/* times a reviewer requested changes */
-	bool failed_spot_check; /* this round only takes its draft to review */
-	bool is_evaluation;	/* it only measures a profile */
+	/* No message can set these four. */
+	const struct kept *kept; /* NULL unless it follows an earlier revision */
+	int round;		 /* times a reviewer requested changes */
+	bool failed_spot_check;	 /* this round only takes its draft to review */
+	bool is_evaluation;	 /* it only measures a profile */
 
 	struct str profile_name;
 	const uint8_t *profile_version; /* SHA_BYTES, or NULL if unspecified */

@@ -117,7 +117,8 @@ const struct critique *history_critique_of(const struct history *, int draft_no)
 /* Returns the number of derived figures that the response to this call must account for. */
 int history_figures_asked(const struct history *, const struct call *);
 
-/* Whether each figure of the draft is copied, or supported by the critique of this very draft. */
+/* Whether each figure of the draft is copied, or supported by the critique of this very draft.
+ * For a kept text, that critique or a person's approval may be from an earlier revision. */
 bool history_is_accounted(const struct history *, const struct draft *);
 
 /*

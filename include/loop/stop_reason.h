@@ -36,12 +36,21 @@
 	X(checks_passed, direct, \
 	  "no hard check failed after any repairs, and repair mode does not use a critic", \
 	  "repair モード: 必要な修復の後、必須チェックに不合格はなく、批評は行いません") \
+	X(kept, direct, \
+	  "the text of an earlier revision was kept, and it still passes the checks", \
+	  "前の版の本文を引き継ぎ、チェックにも引き続き合格しました") \
 	X(changes_requested, escalated, \
 	  "a reviewer requested changes, and the revised draft passed", \
 	  "差し戻しを受けて修正し、合格しました") \
 	X(spot_check_failed, escalated, \
 	  "a person scored the held output 1 or 2 in a spot check", \
 	  "抜き取り検査で、保留中の出力に 1 または 2 の評価が付きました") \
+	X(sent_to_review, escalated, \
+	  "a person sent the text to review, so a person must decide", \
+	  "担当者がレビューに回したため、人の判断が必要です") \
+	X(needs_approval, escalated, \
+	  "a person approved or edited an earlier version, but no approval covers this one", \
+	  "以前の内容は人が承認または編集しましたが、現在の内容は承認されていません") \
 	X(high_stakes, escalated, \
 	  "the draft passed, but high-stakes jobs always need review", \
 	  "合格しましたが、重要度が高いため人の確認が必要です") \

@@ -53,9 +53,19 @@ struct decision_refusal {
 	struct str reason, detail;
 };
 
-/* Renders the output of an approval or an edit in @a. Returns NULL and sets *refusal if an edit has
- * a defect (job/output.h), fails a hard check that it does not or may not override, or has a figure
- * that needs CONFIRMED_FIGURES. Every way to decide a review ends here. */
+/* Returns the names in the column decision.override, in @a. */
+struct texts decision_override_names(struct arena *a, struct str override);
+
+/* Checks an @edit of @draft, and sets *figures to its figures_json() in @a. Returns false and sets
+ * *refusal if it has a defect (job/output.h), fails a hard check that @override does not or may not
+ * name, or has a figure that needs CONFIRMED_FIGURES. */
+bool decision_check_edit(struct arena *a, const struct profile *, const struct job *,
+			 const struct answer *draft, const struct answer *edit, struct str override,
+			 struct str *figures, struct decision_refusal *refusal) MUST_CHECK;
+
+/* Renders the output of an approval or an edit in @a. Returns NULL and sets *refusal if the text has
+ * a defect, or is an edit that decision_check_edit() refuses. Every way to decide a review ends
+ * here. */
 const struct output *decision_output(struct arena *a, const struct profile *, const struct job *,
 				     const struct review_ending *,
 				     struct decision_refusal *refusal);

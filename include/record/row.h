@@ -94,7 +94,8 @@ struct table {
 	H(BIGINT, baseline_no) /* NULL unless it is an evaluation job */ \
 	H(BOOLEAN, held) H(BOOLEAN, failed_spot_check) \
 	U(SHA, hash)        /* the start of the chain */ \
-	A(TEXT, stakes_cause) /* see stakes_cause_json() */
+	A(TEXT, stakes_cause) /* see stakes_cause_json() */ \
+	A(TEXT, kept)       /* see kept_column() */
 
 /* A job's idempotency key. It is derived from the job's row, and outlives that row's partition. */
 #define KEY_ROW(H, P, I, U, T, A) \

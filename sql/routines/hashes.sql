@@ -55,7 +55,9 @@ select job_no, (
 		hash_field(j.has_initial_draft), hash_field(j.language),
 		hash_field(j.baseline_no), hash_field(j.held), hash_field(j.failed_spot_check)]
 		|| case when j.stakes_cause is not null
-			then array[hash_field(text 'stakes_cause'), hash_field(j.stakes_cause)] end)
+			then array[hash_field(text 'stakes_cause'), hash_field(j.stakes_cause)] end
+		|| case when j.kept is not null
+			then array[hash_field(text 'kept'), hash_field(j.kept)] end)
 	and t.seal = hash_of('seal', j.salt, hash_field(t.body), hash_field(t.figures))
 	and t.hash = hash_of('output',
 		case when d.n is null then (select hash from step s where s.job_no = j.job_no

@@ -377,9 +377,9 @@ begin
 	is_withdrawal := action = 'withdrawn';
 	if action = 'released' then
 		select json_strip_nulls(json_build_object('released_by', actor,
-				'released_by_login', login, 'reviewer', approval.reviewer,
-				'login', approval.login, 'override', approval.override::json))
-			into people from batch_change
+				'released_by_login', c.login, 'reviewer', a.reviewer,
+				'login', a.login, 'override', a.override))
+			into people from batch_change c left join v_approval a on a.job_no = number
 			where batch = (select batch from job where job_no = number)
 				and hold = 'released'
 			order by change_no limit 1;

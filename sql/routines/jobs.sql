@@ -42,6 +42,14 @@ create or replace function rounds_of(jobs bigint[]) returns setof bigint languag
 	where own.job_no = any(jobs) and r.revision = own.revision
 $$;
 
+-- The number of the first round of job @number, which may be that job itself.
+create or replace function first_round(number bigint) returns bigint language plpgsql stable as $$
+declare
+	before_no constant bigint := (select parent_no from draftmill.job where job_no = number);
+begin
+	return case when before_no is null then number else draftmill.first_round(before_no) end;
+end $$;
+
 -- The number of the last round of job @number, which may be that job itself.
 create or replace function last_round(number bigint) returns bigint language plpgsql stable as $$
 declare
@@ -195,5 +203,5 @@ grant execute on routine store_profile, require_active_profile, retire_profile
 	to draftmill_worker, draftmill_operator;
 grant execute on routine message_of, variables_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine job_no_at, job_time, last_round, clean_batch_name, first_critic_input
-	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine job_no_at, job_time, first_round, last_round, clean_batch_name,
+	first_critic_input to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -180,11 +180,12 @@ $$;
 -- released and not withdrawn.
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
-	p.verdict, p.reviewer, t.body::text as text, split_fields(t.body, t.fields) as fields,
+	coalesce(p.verdict, k.verdict) as verdict, coalesce(p.reviewer, k.reviewer) as reviewer,
+	t.body::text as text, split_fields(t.body, t.fields) as fields,
 	variables_of(j.payload) as variables, r.ready_at,
 	case when t.body is not null then delivery_key(j.source, j.id, j.revision) end
 		as delivery_key,
-	p.login, p.override::json,
+	coalesce(p.login, k.login) as login, coalesce(p.override::json, k.override) as override,
 	case when j.profile_sha in (select v.profile_sha from profile v
 		where v.body::json ->> 'format' = 'markdown')
 		then 'markdown' else 'text' end as format
@@ -192,6 +193,8 @@ from job j
 join outcome o using (job_no)
 left join review_end e using (job_no)
 left join decision p using (job_no, n)
+left join lateral (select verdict, reviewer, login, override from v_approval a
+	where j.kept is not null and a.job_no = j.job_no offset 0) k on true
 left join (select * from release r
 	where not exists (select from withdrawal w where w.job_no = r.job_no)) r using (job_no)
 left join output t on t.job_no = r.job_no

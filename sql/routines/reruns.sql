@@ -1,8 +1,9 @@
 -- Reruns replace the unreleased jobs of a batch with their next revisions.
 --
--- A client calls lock_for_rerun(), binds each job to the current profile, and passes the results to
--- rerun_job(), all in one transaction. The new jobs never pass through Kafka. The batch's lock
--- keeps out releases, submissions and other revisions of its jobs until the commit.
+-- A client calls lock_for_rerun(). It then reads each job's text with text_to_revise(), binds the
+-- job to the current profile, and passes the result to rerun_job(), all in one transaction. The new
+-- jobs never pass through Kafka. The batch's lock keeps out releases, submissions and other
+-- revisions of its jobs until the commit. A person's change of one text takes the same path.
 
 -- Locks the batch, and returns the first of 4096 new job numbers. Call it again for more.
 create or replace function lock_for_rerun(name text) returns bigint
@@ -16,10 +17,48 @@ begin
 	return allocate_job_numbers();
 end $$;
 
+-- The current_text() that the next revision after job @number starts from, or null. If it @locks
+-- the job, that holds until commit.
+create or replace function text_to_revise(number bigint, locks boolean,
+	known_version bytea default null) returns json
+language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+begin
+	if locks then
+		perform lock_batch(batch) from job where job_no = number;
+		perform lock_job(first_round(number));
+		perform lock_job(last_round(number));
+	end if;
+	return (select current_text(text_source(first_key, revision + 1), known_version)
+		from job_key where job_no = number);
+end $$;
+
+-- The same for a person who wants to change the text of job @number. Returns no row unless that is
+-- held, or is in a review that nobody has decided. `first_no` is its first round.
+create or replace function pending_text(number bigint, locks boolean)
+returns table (first_no bigint, is_held boolean, text json)
+language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+begin
+	perform from job where job_no = number and batch is not null;
+	text := case when found then text_to_revise(number, locks) end;
+	first_no := first_round(number);
+	is_held := exists (select from v_held_output where job_no = number and blocker is null
+		and hold_of(batch) = 'held' and not has_lost_commits(batch));
+	if text ->> 'from_no' = number::text and (is_held or review_blocker(number) is null
+		and exists (select from v_review where job_no = number))
+	then
+		return next;
+	end if;
+end $$;
+
+drop function if exists end_held_output(bigint);
+
 -- Ends the held output of job @number, or the review that it is on its way to. The caller must hold
 -- the job's lock. Returns false if there is neither, or if its batch was released or may have been:
 -- after lost commits, its outputs may be out although the database has forgotten that.
-create or replace function end_held_output(number bigint) returns boolean language plpgsql as $$
+create or replace function end_held_output(number bigint, reason text) returns boolean
+language plpgsql as $$
 begin
 	perform from output_queue q left join batch b using (batch)
 	where job_no = number and hold is distinct from 'released' and not has_lost_commits(batch)
@@ -27,31 +66,35 @@ begin
 	if not found then
 		return false;
 	end if;
-	perform add_withdrawal(number, 'rerun', 'draftmill', null);
+	perform add_withdrawal(number, end_held_output.reason, 'draftmill', null);
 	return true;
 end $$;
 
 -- Replaces job @number with @j, whose message has the hash @content_sha, and parks @j in a lane of
--- the topic rank @rank. At most one of the two jobs can ever be released. A later round can be
--- replaced only if it is held. Returns what was replaced: a `review`, a `held` output or a
--- `waiting` job. Null means that a reviewer, a worker, a correction or an erasure got there first.
+-- the topic rank @rank. At most one of the two jobs can ever be released. Returns what was
+-- replaced: a `review`, a `held` output or a `waiting` job. Null means that a reviewer, a worker, a
+-- correction or an erasure got there first.
 create or replace function rerun_job(number bigint, j job, content_sha bytea, rank int) returns text
 language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
 declare
+	actor constant text := j.kept::json ->> 'actor';
+	why constant text := case when actor is null then 'rerun' else 'superseded' end;
 	old job;
 	last_no bigint;
 	replaced text;
 begin
 	perform lock_batch(j.batch), lock_job(number);
 	select * into old from job where job_no = number and round = 0;
-	last_no := case when old.held then last_round(number) else number end;
+	last_no := last_round(number);
 	perform lock_job(last_no);
 	if review_blocker(last_no) in ('erased', 'canceled', 'superseded', 'evaluation') then
 		return null;
 	elsif (j.source, j.id, j.revision - 1, j.round, j.batch, j.profile) is distinct from
 			(old.source, old.id, old.revision, 0::smallint, old.batch, old.profile)
 		or (hold_of(old.batch) = 'held' and not j.held)
+		or (actor is not null and not (is_name(actor)
+			and j.kept::json ->> 'login' = session_user))
 		or num_nonnulls(j.parent_no, j.baseline_no) > 0 or j.salt is null
 		or (j.profile_sha, j.profile) not in (select profile_sha, name from profile
 			where profile_sha = j.profile_sha)
@@ -60,9 +103,9 @@ begin
 			using hint = 'use `draftmill rerun`';
 	end if;
 
-	if close_review(last_no, 'rerun') then
+	if close_review(last_no, why) then
 		replaced := 'review';
-	elsif end_held_output(last_no) then
+	elsif end_held_output(last_no, why) then
 		replaced := 'held';
 	else
 		perform from queue where job_no = number and kind = 'run' and worker_id is null
@@ -91,4 +134,5 @@ create or replace function replace_job(new_no bigint, identity uuid, new_revisio
 -- ---- privileges ----
 
 grant execute on routine replace_job to draftmill_worker;
-grant execute on routine lock_for_rerun, rerun_job to draftmill_worker, draftmill_operator;
+grant execute on routine lock_for_rerun, text_to_revise, pending_text, rerun_job
+	to draftmill_worker, draftmill_operator;

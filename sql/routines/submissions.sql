@@ -203,13 +203,17 @@ end $$;
 --               says.
 --   canceled    The same for a job that was canceled while it was in Kafka.
 --   moved       It belongs in the batch `home`, with the hold `is_held`.
+--   keeps       It corrects a row, and must start from the current_text() in `kept`, which may be
+--               null. @kept_from has the source that the worker has used, or 0.
 --   reserved    `submit` has announced different content for this revision.
---   later       Try again. Its previous revision is in this commit, that one's batch is locked, or
---               a correction has locked its row of expected_job.
+--   later       Try again. Its previous revision is in this commit, that one or its batch is
+--               locked, or a correction has locked its row of expected_job.
+drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
+	boolean[]);
 create or replace function place_jobs(keys uuid[], shas bytea[], numbers bigint[],
 	revisions bigint[], first_keys uuid[], batches text[], holds boolean[],
-	have_ended boolean[])
-returns table (number bigint, verdict text, home text, is_held boolean)
+	have_ended boolean[], kept_from bigint[] default null)
+returns table (number bigint, verdict text, home text, is_held boolean, kept json)
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_seqscan = off set jit = off as $$
 declare
@@ -221,20 +225,24 @@ declare
 	canceled constant uuid[] := array(select key from cancellation where key = any(keys));
 	j record;
 	previous record;
+	source_no bigint;
 begin
 	for j in
 		select t.*, t.revision < max(newer.revision) as is_superseded,
 			bool_or(e.batch = coalesce(t.batch, '')) is true as is_recorded,
-			bool_and(e.sha <> t.sha and dead_letter_no is null) as is_reserved
-		from unnest(keys, shas, numbers, revisions, first_keys, batches, holds, have_ended)
-			as t (key, sha, job_no, revision, first_key, batch, held, has_ended)
+			bool_and(e.sha <> t.sha and dead_letter_no is null) as is_reserved,
+			count(e.key) > 0 as is_expected,
+			(array_agg(e.profile_sha))[1] as version
+		from unnest(keys, shas, numbers, revisions, first_keys, batches, holds, have_ended,
+				kept_from)
+			as t (key, sha, job_no, revision, first_key, batch, held, has_ended, kept_no)
 		left join (select * from expected_job where key = any(keys)) e using (key)
 		left join (select first_key, revision from job_key
 				where first_key = any(first_keys) and revision > 0
 			union all select first_key, revision from expected_job
 				where first_key = any(first_keys) and revision > 0
 			) newer on newer.first_key = t.first_key
-		group by 1, 2, 3, 4, 5, 6, 7, 8
+		group by 1, 2, 3, 4, 5, 6, 7, 8, 9
 		having t.revision > 0 or max(newer.revision) > 0 or t.key = any(locked || canceled)
 			or (not t.held and t.batch = any(on_hold))
 			or bool_or(e.sha <> t.sha or e.batch <> coalesce(t.batch, ''))
@@ -244,6 +252,7 @@ begin
 		home := j.batch;
 		is_held := j.held or (j.batch = any(on_hold)) is true;
 		verdict := null;
+		kept := null;
 		if j.key = any(locked) then
 			verdict := 'later';
 		elsif j.is_reserved then
@@ -274,6 +283,17 @@ begin
 		end if;
 		if verdict is null and (home, is_held) is distinct from (j.batch, j.held) then
 			verdict := 'moved';
+		elsif verdict is null and j.revision > 0 and not j.has_ended then
+			source_no := case when j.is_expected
+				then text_source(j.first_key, j.revision, j.sha) end;
+			-- An erasure of the source must either come first, or find this job.
+			perform from job where job_no = source_no for key share skip locked;
+			if source_no is not null and not found then
+				verdict := 'later';
+			elsif coalesce(source_no, 0) <> j.kept_no then
+				verdict := 'keeps';
+				kept := current_text(source_no, j.version);
+			end if;
 		end if;
 		continue when verdict is null;
 		return next;

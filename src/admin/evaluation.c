@@ -7,6 +7,7 @@
 #include "config/job_line.h"
 #include "db/profile_store.h"
 #include "db/query.h"
+#include "job/kept.h"
 
 /* The columns of eval_start. */
 enum { NAME, BASELINE_NO, JOB_NO };
@@ -23,13 +24,16 @@ struct starter {
 static enum status add_job(struct starter *s, struct arena *a, const struct pg_rows *sample, int i,
 			   struct err *err)
 {
-	static const char *const keys[] = {"id",       "profile",   "revision",
-					   "replaces", "not_after", NULL};
+	static const char *const keys[] = {"id",	"profile",   "revision", "replaces",
+					   "not_after", KEPT_MEMBER, NULL};
 	struct evaluation *evaluation = s->evaluation;
 	const char *baseline_no = pg_text(sample, i, BASELINE_NO).p;
 	const struct str values[] = {arena_printf(a, "\"%s/%s\"", evaluation->batch, baseline_no),
-				     json_quote(a, str_c(s->request->profile)), str_c(NULL),
-				     str_c(NULL), str_c(NULL)};
+				     json_quote(a, str_c(s->request->profile)),
+				     str_c(NULL),
+				     str_c(NULL),
+				     str_c(NULL),
+				     str_c(NULL)};
 	struct job_row baseline = {.job_no = 0};
 	struct str profile_json;
 	struct job_line line;

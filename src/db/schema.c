@@ -22,7 +22,8 @@ enum { ROUTINES_VERSION = 3 };
 	X(migrations, 0010_codes) \
 	X(migrations, 0011_rows) \
 	X(migrations, 0012_replacements) \
-	X(migrations, 0013_followed_rows)
+	X(migrations, 0013_followed_rows) \
+	X(migrations, 0014_kept_texts)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
@@ -37,6 +38,7 @@ enum { ROUTINES_VERSION = 3 };
 	X(routines, batches) \
 	X(routines, daily_batches) \
 	X(routines, provider_batches) \
+	X(routines, kept_texts) \
 	X(routines, outputs) \
 	X(routines, reviews) \
 	X(routines, decisions) \

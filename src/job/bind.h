@@ -34,6 +34,11 @@ void job_set_locale(struct job *, const struct locale *);
 /* Whether @text means "no value" for the variable or member @name of this job. */
 bool job_is_null(const struct job *, struct str name, struct str text);
 
+/* ---- kept.c ---- */
+
+/* Puts the requests of job->kept before the job's issues. Like earlier issues, they are closed. */
+void kept_add_requests(struct arena *a, struct job *);
+
 /* ---- variables.c: the first two set job->variable, after variables_select() ---- */
 
 /* Parses and formats the values of a new job. */

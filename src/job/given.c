@@ -5,6 +5,7 @@
 #include "job/given.h"
 
 #include "job/content.h"
+#include "job/kept.h"
 #include "job/output.h"
 
 static void add_part(struct arena *a, struct str name, struct str text, struct variable *part,
@@ -103,6 +104,11 @@ enum dead_reason given_bind(const struct job *job, const struct profile *profile
 						 : "is not in the draft; quote the draft exactly");
 	arena_free(a);
 	return reason;
+}
+
+bool given_has_draft(const struct job *job)
+{
+	return job->n_draft_part > 0 || kept_has_text(job);
 }
 
 struct answer given_draft(struct arena *a, const struct job *job, const struct profile *profile)

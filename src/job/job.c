@@ -8,6 +8,7 @@
 #include "base/text/text.h"
 #include "base/time/duration.h"
 #include "job/given.h"
+#include "job/kept.h"
 #include "job/output.h"
 #include "job/stakes.h"
 
@@ -186,8 +187,10 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 	struct evidence *e = evidence_new(a, &job->spec);
 
 	/* The issues of a job's first round may quote the errors of its draft. Later ones are a
-	 * reviewer's. */
-	for (int i = 0; job->round > 0 && i < job->n_issue; i++)
+	 * reviewer's, as are those that it has kept. */
+	const int n_kept = job->kept ? job->kept->requests.n : 0;
+
+	for (int i = 0; i < (job->round > 0 ? job->n_issue : n_kept); i++)
 		evidence_add(e, job->issue[i].suggestion, STR_OF("issues"), UNTRUSTED);
 	for (int i = 0; i < profile->n_constraint; i++)
 		evidence_add(e, localized_text(&profile->constraint[i], job->spec.locale),

@@ -15,6 +15,7 @@
 #include "job/content.h"
 #include "job/given.h"
 #include "job/input.h"
+#include "job/kept.h"
 
 #define EXACT_INTEGER_MAX ((INT64_C(1) << 53) - 1) /* exact in every JSON parser */
 
@@ -186,7 +187,9 @@ static const struct field_row limit_rows[] = {
 
 #define BODY(member) MEMBER(struct body, member)
 
-static const struct field_row job_rows[] = {
+static const struct field_row stored_rows[] = {
+	{KEPT_MEMBER, &as_kept, BODY(job.kept)},
+	/* A message has the members from here on. */
 	{"id", &as_id, BODY(id), .max = JOB_ID_BYTES_MAX}, /* or in the CloudEvents envelope */
 	{"source", &as_text, BODY(source), .max = JOB_ID_BYTES_MAX},
 	{"revision", &as_integer, BODY(job.revision), RANGE(0, JOB_REVISION_MAX)},
@@ -220,6 +223,7 @@ static const struct field_row job_rows[] = {
 	 CHARACTERS(NAME_CHARACTERS_MAX)},
 	{0},
 };
+static const struct field_row *const job_rows = stored_rows + 1;
 
 bool job_has_member(struct str key)
 {
@@ -383,7 +387,8 @@ static enum dead_reason read_record(struct arena *a, const struct record *record
 	}
 	body.job.originals = object_text(a, json_get(message.body, "variables"));
 	struct arena *scratch = arena_new();
-	reason = message_read_members(a, job_rows, node_of_json(scratch, message.body), &body, err);
+	reason = message_read_members(a, stored ? stored_rows : job_rows,
+				      node_of_json(scratch, message.body), &body, err);
 	if (reason == DEAD_NONE)
 		reason = read_identity(a, &message, &body, err);
 	else /* so that the dead letter can be found by its id */
@@ -422,5 +427,7 @@ enum dead_reason job_read_stored(struct arena *a, const struct stored_job *store
 	if (out->is_evaluation) /* its message names the baseline */
 		out->batch = arena_str(a, stored->evaluation_batch);
 	memcpy(out->salt, stored->salt, SALT_BYTES);
+	if (reason == DEAD_NONE && out->kept)
+		kept_add_requests(a, out);
 	return reason;
 }

@@ -4,6 +4,7 @@
 #include "action.h"
 
 #include "charge.h"
+#include "job/kept.h"
 #include "job/stakes.h"
 #include "loop/cap.h"
 
@@ -103,16 +104,33 @@ void loop_call(struct loop *loop, struct call call)
 
 /* ---- ending a job ---- */
 
-void loop_finish(struct loop *loop, enum stop_reason reason, int draft_no)
+static void end_with(struct loop *loop, struct finish finish)
 {
 	loop->is_open = false;
 	loop->out->call = NULL;
 	loop->out->finished = true;
-	loop->out->finish = (struct finish){
-		.reason = reason,
-		.draft_no = draft_no,
-		.cap = cap_name(&loop->history, reason, &loop->last, loop->input),
-	};
+	loop->out->finish = finish;
+}
+
+void loop_finish(struct loop *loop, enum stop_reason reason, int draft_no)
+{
+	end_with(loop, (struct finish){reason, draft_no,
+				       cap_name(&loop->history, reason, &loop->last, loop->input)});
+}
+
+/* The name is stored, so a version that does not know it must still not release the text. */
+static enum stop_reason review_reason(const struct kept *kept)
+{
+	const enum stop_reason reason = stop_reason_read(kept->review_reason);
+
+	return reason != STOP_NONE && stop_reason_outcome(reason) == OUTCOME_escalated
+		       ? reason
+		       : STOP_needs_approval;
+}
+
+void loop_return_to_review(struct loop *loop)
+{
+	end_with(loop, (struct finish){.reason = review_reason(loop->history.job->kept)});
 }
 
 void loop_give_up(struct loop *loop, enum stop_reason reason)
@@ -126,6 +144,7 @@ void loop_accept(struct loop *loop, enum stop_reason reason, const struct draft 
 {
 	const struct job *job = loop->history.job;
 	const struct answer answer = answer_of_draft(draft);
+	const bool is_approved = draft->origin == ORIGIN_kept && job->kept->approval_no.p;
 	struct err unused;
 
 	if (!history_is_accounted(&loop->history, draft) ||
@@ -133,7 +152,10 @@ void loop_accept(struct loop *loop, enum stop_reason reason, const struct draft 
 		reason = STOP_checks_failed;
 	else if (job->round)
 		reason = STOP_changes_requested;
-	else if (stakes_of_draft(job, loop->history.profile, &answer) == STAKES_HIGH)
+	else if (!is_approved && job->kept && job->kept->review_reason.p)
+		reason = review_reason(job->kept);
+	else if (!is_approved &&
+		 stakes_of_draft(job, loop->history.profile, &answer) == STAKES_HIGH)
 		reason = STOP_high_stakes;
 	loop_finish(loop, reason, draft->no);
 }

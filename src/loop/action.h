@@ -29,10 +29,12 @@ void loop_call(struct loop *, struct call);
 
 /* Ends the job with this draft, or with none for -1. */
 void loop_finish(struct loop *, enum stop_reason, int draft_no);
+/* Ends the job with its kept text, for the reason why that needs review. */
+void loop_return_to_review(struct loop *);
 /* Ends the job with its best draft. */
 void loop_give_up(struct loop *, enum stop_reason);
-/* Releases a good draft, unless it needs review because of a change request or high stakes. Nothing
- * else can release an output, so an error is never mistaken for a pass. */
+/* Releases a good draft, unless it needs review because of a person's work or high stakes.
+ * Nothing else can release an output, so an error is never mistaken for a pass. */
 void loop_accept(struct loop *, enum stop_reason, const struct draft *);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "edited_figures.h"
 #include "job/given.h"
+#include "job/kept.h"
 #include "job/output.h"
 #include "loop/history.h"
 
@@ -80,6 +81,24 @@ bool history_needs_formulas(const struct history *history)
 	return has_check && profile_derived_policy(profile) == DERIVED_TO_CRITIC;
 }
 
+/* What a person has accepted in a kept text stands only if nothing else has to change. */
+static void excuse_failures(const struct history *history, struct check_result *result, int n)
+{
+	const struct kept *kept = history->job->kept;
+
+	for (const struct check_result *r = result; r < result + n; r++)
+		if (r->status == CHECK_FAILED && check_is_hard(r) && !kept_excuses(kept, r))
+			return;
+	for (struct check_result *r = result; r < result + n; r++)
+		if (r->status == CHECK_FAILED && kept_excuses(kept, r))
+			*r = (struct check_result){
+				.check = r->check,
+				.status = CHECK_SKIPPED,
+				.at = -1,
+				.detail = STR(
+					"a person has accepted its finding in an earlier revision")};
+}
+
 static void run_checks(const struct history *history, struct arena *scratch, struct draft *draft)
 {
 	const struct profile *profile = history->profile;
@@ -94,6 +113,10 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 		history->evidence ? history->evidence : job_evidence(scratch, job, profile);
 	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
 	whole.calculations = draft->calculations;
+	if (job->kept) {
+		whole.confirmed = job->kept->confirmed;
+		whole.calculations.may_be_unused |= job->kept->edit_no.p && !draft->is_edit;
+	}
 	/* In a later round, the job's draft is the one that a model wrote in the round before. */
 	if (draft->calculations.are_required && job->n_draft_part > 0 && job->round == 0) {
 		const struct answer given = given_draft(scratch, job, profile);
@@ -109,6 +132,7 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 					     .derived = whole.derived,
 					     .calculations = whole.calculations,
 					     .supplied = whole.supplied,
+					     .confirmed = whole.confirmed,
 					     .shared_usage = &whole.usage,
 					     .markdown = output_markdown_parts(
 						     scratch, profile, &answer, &draft->field[i]),
@@ -120,6 +144,8 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 	}
 	draft->result = result;
 	draft->figures = figures_gather(history->arena, result, draft->n_result);
+	if (draft->origin == ORIGIN_kept && job->kept->plan != PLAN_review)
+		excuse_failures(history, result, draft->n_result);
 }
 
 void history_check_draft(const struct history *history, struct draft *draft)

@@ -6,6 +6,7 @@
 
 #include "job/anchor.h"
 #include "job/given.h"
+#include "job/kept.h"
 
 /* ---- drafts ---- */
 
@@ -127,7 +128,9 @@ struct critique *history_add_critique(struct history *history, const struct crit
 
 bool history_has_given_issues(const struct history *history, int draft_no)
 {
-	return draft_no == 0 && history->job->n_draft_part && history->job->n_issue;
+	const struct job *job = history->job;
+
+	return draft_no == 0 && job->n_draft_part && job->n_issue && !kept_has_text(job);
 }
 
 const struct critique *history_critique_of(const struct history *history, int draft_no)
@@ -145,6 +148,20 @@ int history_figures_asked(const struct history *history, const struct call *call
 	return history->draft[call->draft_no].figures.n_derived;
 }
 
+/* Whether an earlier revision has settled this figure of a text that needs no new critique. */
+static bool was_accounted(const struct history *history, const struct draft *draft,
+			  const struct draft_figure *figure)
+{
+	const struct kept *kept = history->job->kept;
+
+	if (draft->origin != ORIGIN_kept)
+		return false;
+	if (figure->has_failed)
+		return draft->n_hard_failed == 0; /* its check was overridden */
+	return kept->plan == PLAN_check &&
+	       str_row(span_text(draft->text, figure->span), kept->derived.text, kept->derived.n);
+}
+
 bool history_is_accounted(const struct history *history, const struct draft *draft)
 {
 	const struct critique *critique = find_critique(history, draft->no);
@@ -152,7 +169,7 @@ bool history_is_accounted(const struct history *history, const struct draft *dra
 	for (int i = 0; i < draft->figures.n; i++) {
 		const struct draft_figure *figure = &draft->figures.figure[i];
 
-		if (!figure->source.p &&
+		if (!figure->source.p && !was_accounted(history, draft, figure) &&
 		    !(figure->no && critique && critique->account[figure->no - 1].supported))
 			return false;
 	}

@@ -126,23 +126,26 @@ struct answer decision_stored_text(struct arena *a, struct str body, struct str 
 		.text = body, .field = field, .n_field = n, .confidence_permille = -1};
 }
 
-static bool is_named(const struct json *names, struct str name)
+struct texts decision_override_names(struct arena *a, struct str override)
 {
-	for (size_t i = 0; i < json_size(names); i++)
-		if (str_eq(json_str(json_item(names, i)), name))
-			return true;
-	return false;
+	struct json *list = column_json(override);
+	const int n = (int)json_size(list);
+	struct str *name = arena_array(a, struct str, n);
+
+	for (int i = 0; i < n; i++)
+		name[i] = arena_str(a, json_str(json_item(list, (size_t)i)));
+	json_free(list);
+	return (struct texts){name, n};
 }
 
 /* Returns the names of the hard checks that an edit fails without a valid override, as "a, b". */
-static struct str blocking_checks(struct arena *a, struct failed_checks all,
-				  const struct json *override)
+static struct str blocking_checks(struct arena *a, struct failed_checks all, struct texts override)
 {
 	struct str names = STR("");
 
 	for (const struct failed_check *failed = all.failed; failed < all.failed + all.n; failed++)
-		if (failed->hard &&
-		    !(failed->check->overridable && is_named(override, failed->check->name)))
+		if (failed->hard && !(failed->check->overridable &&
+				      str_row(failed->check->name, override.text, override.n)))
 			names = arena_printf(a, "%s%s%.*s", names.p, names.n ? ", " : "",
 					     STR_ARG(failed->check->name));
 	return names;
@@ -156,31 +159,36 @@ static bool has_unconfirmed(const struct draft_figures *all)
 	return false;
 }
 
-/* Records the figures of an edit. Returns false and sets *refusal if it must not be released. */
-static bool check_edit(struct arena *a, const struct profile *profile, const struct job *job,
-		       const struct review_ending *ending, struct output_source *source,
-		       struct decision_refusal *refusal)
+/* Even a draft can have a defect, if it was kept under a new template. */
+static bool is_releasable(struct arena *a, const struct profile *profile, const struct job *job,
+			  const struct answer *text, struct decision_refusal *refusal)
 {
-	const struct draft_defect defect = output_find_defect(a, profile, job, &source->draft);
+	const struct draft_defect defect = output_find_defect(a, profile, job, text);
+	struct err err;
 
-	if (defect.field.p) {
+	if (defect.field.p)
 		*refusal = (struct decision_refusal){STR("invalid"),
 						     catalog_text(a, LANG_EN, defect.message)};
+	else if (!output_may_release(profile, job, text, &err))
+		*refusal = (struct decision_refusal){STR("invalid"), arena_str(a, str_c(err.text))};
+	else
+		return true;
+	return false;
+}
+
+bool decision_check_edit(struct arena *a, const struct profile *profile, const struct job *job,
+			 const struct answer *draft, const struct answer *edit, struct str override,
+			 struct str *figures, struct decision_refusal *refusal)
+{
+	if (!is_releasable(a, profile, job, edit, refusal))
 		return false;
-	}
-	struct json *checks = column_json(ending->draft_checks);
-	struct json *override = column_json(ending->decision->override);
-	struct answer draft = ending->draft;
 
-	draft.calculations = calculations_of_checks(a, checks);
-	struct failed_checks all = failed_checks_of_edit(a, profile, job, &draft, &source->draft);
+	const struct texts names = decision_override_names(a, override);
+	struct failed_checks all = failed_checks_of_edit(a, profile, job, draft, edit);
 
-	all.figures.is_confirmed = is_named(override, STR_OF(CONFIRMED_FIGURES));
-	source->figures = figures_json(a, &all.figures, source->draft.text);
-	*refusal =
-		(struct decision_refusal){STR("failed_check"), blocking_checks(a, all, override)};
-	json_free(checks);
-	json_free(override);
+	all.figures.is_confirmed = str_row(STR_OF(CONFIRMED_FIGURES), names.text, names.n);
+	*figures = figures_json(a, &all.figures, edit->text);
+	*refusal = (struct decision_refusal){STR("failed_check"), blocking_checks(a, all, names)};
 	if (refusal->detail.n > 0)
 		return false;
 	/* The figures are not quoted, because a refusal is logged and outlives an erasure. */
@@ -196,13 +204,16 @@ const struct output *decision_output(struct arena *a, const struct profile *prof
 	const struct decision_row *decision = ending->decision;
 	struct output_source source = {
 		.job_no = decision->job_no, .draft = ending->text, .previous = decision->hash};
-	struct err err;
+	struct json *checks = column_json(ending->draft_checks);
+	struct answer draft = ending->draft;
 
-	if (decision->body.p && !check_edit(a, profile, job, ending, &source, refusal))
-		return NULL;
-	if (!output_may_release(profile, job, &source.draft, &err)) {
-		*refusal = (struct decision_refusal){STR("invalid"), arena_str(a, str_c(err.text))};
-		return NULL;
-	}
-	return output_new(a, profile, job, &source);
+	draft.calculations = calculations_of_checks(a, checks);
+	json_free(checks);
+
+	const bool is_valid =
+		decision->body.p ? decision_check_edit(a, profile, job, &draft, &ending->text,
+						       decision->override, &source.figures, refusal)
+				 : is_releasable(a, profile, job, &ending->text, refusal);
+
+	return is_valid ? output_new(a, profile, job, &source) : NULL;
 }

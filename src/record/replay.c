@@ -4,6 +4,7 @@
  */
 #include "record/replay.h"
 
+#include "job/given.h"
 #include "journal.h"
 #include "loop/refinement.h"
 #include "record/decision.h"
@@ -219,7 +220,7 @@ static bool restore_reading(const struct replay *r, const struct loop_input *inp
 	if ((out->draft != NULL) != (r->row->draft_sha.p != NULL))
 		return false;
 	if (input->type == INPUT_started)
-		return (out->draft != NULL) == (r->history->job->n_draft_part > 0);
+		return (out->draft != NULL) == given_has_draft(r->history->job);
 	if (input->type != INPUT_responded || input->response.class != RESPONSE_complete ||
 	    out->was_prompt_truncated)
 		return true;

@@ -5,6 +5,8 @@
 #include "record/row.h"
 
 #include "job/content.h"
+#include "job/given.h"
+#include "job/kept.h"
 #include "job/variables.h"
 
 #include <stdio.h>
@@ -162,7 +164,8 @@ struct job_row job_row_of(struct arena *a, const struct job *job, const struct p
 			      .revision = job->revision,
 			      .parent_no = ROW_NULL,
 			      .baseline_no = ROW_NULL,
-			      .has_initial_draft = job->n_draft_part > 0,
+			      .has_initial_draft = given_has_draft(job),
+			      .kept = kept_column(a, job->kept),
 			      .held = job->is_held,
 			      .batch = job->batch,
 			      .tenant = job->tenant,
@@ -176,7 +179,7 @@ struct job_row job_row_of(struct arena *a, const struct job *job, const struct p
 			      .stakes_cause = job->stakes_cause,
 			      .language = job->spec.language_code,
 			      .not_after_ms = job->not_after_ms ? job->not_after_ms : ROW_NULL,
-			      .payload = job->payload,
+			      .payload = kept_payload(a, job->payload, job->kept),
 			      .formatted_values = variables_formatted_json(a, job),
 			      .contacts = variables_contacts(a, job)};
 

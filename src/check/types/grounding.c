@@ -238,6 +238,13 @@ static bool is_invented(struct search *s, const struct scanned *f)
 	       !known_resembles(s->evidence, r);
 }
 
+static bool is_confirmed(const struct search *s, struct span span)
+{
+	const struct texts confirmed = s->checked->confirmed;
+
+	return str_row(span_text(s->checked->text, span), confirmed.text, confirmed.n) != NULL;
+}
+
 static void ground_figure(struct search *s, const struct scanned *f)
 {
 	struct str source = known_source(s->scratch, s->evidence, f);
@@ -253,6 +260,9 @@ static void ground_figure(struct search *s, const struct scanned *f)
 		reject(s, f->span);
 		return;
 	}
+	if (!source.p &&
+	    (is_confirmed(s, f->span) || (is_dated && is_confirmed(s, f->with_weekday))))
+		source = STR_OF(CONFIRMED_SOURCE);
 
 	const struct str value = scanned_value(&s->scanner, f);
 	const struct candidate candidate = {

@@ -120,6 +120,7 @@ static void add_key(struct commit *c, const struct write *w)
 				    .batch = w->intake.job->batch,
 				    .held = w->intake.job->held,
 				    .is_stopped = w->intake.is_stopped,
+				    .kept_from = w->intake.kept_from,
 				    .data_subject = w->key.data_subject,
 				    .is_content_id = w->key.is_content_id};
 	memcpy(row->key, w->key.key, UUID_BYTES);
@@ -279,7 +280,7 @@ void commit_send(struct commit *c, struct pg *pg, int64_t n_commits)
 
 static void read_placement(struct commit *c, const struct pg_rows *rows, int i)
 {
-	enum { JOB_NO, VERDICT, HOME, IS_HELD };
+	enum { JOB_NO, VERDICT, HOME, IS_HELD, KEPT };
 	const struct str verdict = pg_text(rows, i, VERDICT);
 	struct write **found = c->intake;
 
@@ -290,8 +291,11 @@ static void read_placement(struct commit *c, const struct pg_rows *rows, int i)
 	w->is_locked_out = str_is(verdict, "later");
 	w->why.batch = arena_str(c->arena, pg_text(rows, i, HOME));
 	w->why.is_batch_held = pg_bool(rows, i, IS_HELD);
+	w->why.current_text = arena_str(c->arena, pg_text(rows, i, KEPT));
 	if (str_is(verdict, "moved"))
 		w->stored = STORED_MOVED;
+	else if (str_is(verdict, "keeps"))
+		w->stored = STORED_KEEPS;
 	else if (str_is(verdict, "superseded"))
 		w->stored = STORED_SUPERSEDED;
 	else if (str_is(verdict, "canceled"))

@@ -39,6 +39,7 @@ static const struct table new_key_table = TABLE("job_key",
 	COLUMN(UUID, struct new_key_row, first_key), COLUMN(TEXT, struct new_key_row, batch),
 	COLUMN(BOOLEAN, struct new_key_row, held),
 	COLUMN(BOOLEAN, struct new_key_row, is_stopped),
+	COLUMN(BIGINT, struct new_key_row, kept_from),
 	COLUMN(TEXT, struct new_key_row, data_subject),
 	COLUMN(BOOLEAN, struct new_key_row, is_content_id));
 static const struct table ending_table = TABLE("outcome",
@@ -99,16 +100,16 @@ static const char or_raise_offset[] = "on conflict (cluster, topic, partition) d
 /* ON CONFLICT alone would wait for an open erase() that has changed the existing row. */
 static const char key_sql[] =
 	"with placed as materialized ("
-	"    select * from draftmill.place_jobs($1, $2, $3, $4, $5, $6, $7, $8)),"
+	"    select * from draftmill.place_jobs($1, $2, $3, $4, $5, $6, $7, $8, $9)),"
 	" stored as ("
 	"    insert into draftmill.job_key"
 	"        (key, sha, job_no, revision, first_key, data_subject, is_content_id)"
-	"    select * from unnest($1, $2, $3, $4, $5, $9::text[], $10::boolean[])"
+	"    select * from unnest($1, $2, $3, $4, $5, $10::text[], $11::boolean[])"
 	"        as t (key, sha, job_no)"
 	"    where job_no not in (select number from placed)"
 	"      and (select count(*) from draftmill.job_key k where k.key = t.key) = 0"
 	"    order by key, job_no on conflict do nothing)"
-	" select number, verdict, home, is_held from placed";
+	" select number, verdict, home, is_held, kept from placed";
 
 static const char key_found_sql[] =
 	"select t.n, k.job_no, k.sha from unnest($1::uuid[]) with ordinality as t (key, n)"
@@ -203,7 +204,7 @@ static const struct spec specs[N_STATEMENTS] = {
 
 	[RETIRED] = {.name = "retired", .table = &profile_table, .n_param = 1,
 		.sql = "select draftmill.refuse_retired_profiles($1)"},
-	[KEY] = {.name = "key", .table = &new_key_table, .sql = key_sql, .n_param = 10},
+	[KEY] = {.name = "key", .table = &new_key_table, .sql = key_sql, .n_param = 11},
 	[PROFILE] = {.name = "profile", .table = &profile_table, .sql = profile_sql, .n_param = 3},
 	[PROFILE_FOUND] = {.name = "profile_found", .table = &profile_table,
 		.sql = profile_found_sql, .n_param = 1},

@@ -78,6 +78,7 @@ struct new_key_row { /* a key_row, and where its job is */
 	uint8_t first_key[UUID_BYTES];
 	struct str batch;
 	bool held, is_stopped;
+	int64_t kept_from; /* 0: none */
 	struct str data_subject;
 	bool is_content_id;
 };

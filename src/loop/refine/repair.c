@@ -3,6 +3,8 @@
  */
 #include "loop/refine/repair.h"
 
+#include "job/given.h"
+
 static bool fails_hard(const struct check_result *result)
 {
 	return result->status == CHECK_FAILED && check_is_hard(result);
@@ -22,7 +24,7 @@ int64_t repair_distance(const struct draft *draft)
 static bool may_start_over(const struct history *history)
 {
 	return history->n_critique == 0 && history->n_tool_result == 0 &&
-	       history->job->n_draft_part == 0 && history->job->round == 0;
+	       !given_has_draft(history->job) && history->job->round == 0;
 }
 
 bool repair_was_about_formula(const struct history *history)

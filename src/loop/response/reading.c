@@ -5,6 +5,7 @@
 
 #include "base/text/text.h"
 #include "job/given.h"
+#include "job/kept.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
 #include "loop/prompt.h"
@@ -23,9 +24,13 @@ static const struct draft *first_draft(const struct history *history, const stru
 
 static void read_supplied_draft(const struct history *history, struct reading *out)
 {
-	const struct answer given = given_draft(history->arena, history->job, history->profile);
+	const struct job *job = history->job;
+	const bool is_kept = kept_has_text(job);
+	struct answer given = is_kept ? kept_text(history->arena, job->kept, history->profile)
+				      : given_draft(history->arena, job, history->profile);
 
-	out->draft = first_draft(history, &given, ORIGIN_supplied);
+	given.calculations.are_required = is_kept && history_needs_formulas(history);
+	out->draft = first_draft(history, &given, is_kept ? ORIGIN_kept : ORIGIN_supplied);
 }
 
 static void read_draft(const struct history *history, const struct call *call, struct str text,
@@ -118,7 +123,7 @@ struct reading reading_of(struct history *history, const struct call *open,
 	const bool ends_call = input->type == INPUT_responded || input->type == INPUT_call_failed;
 	struct reading reading = {0};
 
-	if (input->type == INPUT_started && history->job->n_draft_part > 0)
+	if (input->type == INPUT_started && given_has_draft(history->job))
 		read_supplied_draft(history, &reading);
 	else if (ends_call && open->role == ROLE_TOOL)
 		read_findings(history, open, &input->response, &reading);

@@ -15,6 +15,8 @@
  *    and cancels or replaces the row's pending one; see sql/routines/followed_rows.sql.
  *  - The job would leave a hold or a budget; see place_jobs() in sql/routines/submissions.sql. The
  *    message is read again with the batch and the hold that the database names.
+ *  - The job corrects a row that has a text. The message is read again with that text, which the
+ *    database supplies; see sql/routines/kept_texts.sql.
  *  - The job was canceled, or a newer revision is known. The message is read again, and its job
  *    ends at once.
  *  - The same job is already stored. The message is a duplicate and is dropped.
@@ -187,6 +189,8 @@ static enum run_state accept_job(struct run *r, const struct profile_binding *bi
 		c->hooks->capacity ? c->hooks->capacity(c->owner) : unlimited;
 
 	arc4random_buf(r->job->salt, SALT_BYTES);
+	if (r->before)
+		revision_plan(r->arena, r->before, KEPT_BY_row, r->profile, r->job);
 	run_set_started(r, binding);
 	if (!r->job_no)
 		run_set_number(r, c->hooks->number(c->owner));
@@ -440,6 +444,17 @@ static enum run_state reject_retired(struct run *r)
 					  STR_ARG(r->profile->name), retired_hint(r)));
 }
 
+static enum run_state keep_text(struct run *r, struct str json)
+{
+	struct current_text *before = arena_alloc(r->arena, sizeof(*before));
+
+	run_begin_processing(r);
+	*before = current_text_read(r->arena, r->runs->config.profiles, json);
+	run_end_processing(r);
+	r->before = json.p ? before : NULL;
+	return RUN_REREADING;
+}
+
 enum run_state intake_stored(struct run *r, const struct run_event *event)
 {
 	const struct runs_config *c = &r->runs->config;
@@ -462,8 +477,10 @@ enum run_state intake_stored(struct run *r, const struct run_event *event)
 	if (event->stored == STORED_SUPERSEDED || event->stored == STORED_CANCELED) {
 		r->request.is_replaced = event->stored == STORED_SUPERSEDED;
 		r->request.is_canceled = event->stored == STORED_CANCELED;
-		return RUN_REREADING;
+		return keep_text(r, str_c(NULL));
 	}
+	if (event->stored == STORED_KEEPS)
+		return keep_text(r, why->current_text);
 	if (event->stored == STORED_BLOCKED)
 		return step_withhold(r);
 	if (event->stored == STORED_MOVED) {

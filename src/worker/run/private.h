@@ -7,6 +7,7 @@
 #ifndef WORKER_RUN_PRIVATE_H
 #define WORKER_RUN_PRIVATE_H
 
+#include "config/revision.h"
 #include "llm/retry.h"
 #include "worker/admit/admit.h"
 #include "worker/admit/health.h"
@@ -123,12 +124,13 @@ struct run {
 	int64_t job_no;
 	struct job *job;
 	const struct profile *profile;
-	struct str arm;		       /* of that profile; absent: it has none */
-	const struct record *message;  /* until its row is stored; NULL for one taken over */
-	const struct mapping *mapping; /* that made the message; NULL: none, or taken over */
-	struct following *following;   /* NULL unless that mapping follows the event's row */
-	struct job_row row;	       /* until it is stored */
-	struct orphan_job *orphan;     /* owned, while its stored steps are replayed */
+	struct str arm;			   /* of that profile; absent: it has none */
+	const struct record *message;	   /* until its row is stored; NULL for one taken over */
+	const struct mapping *mapping;	   /* that made the message; NULL: none, or taken over */
+	struct following *following;	   /* NULL unless that mapping follows the event's row */
+	const struct current_text *before; /* that a corrected row starts from, or NULL */
+	struct job_row row;		   /* until it is stored */
+	struct orphan_job *orphan;	   /* owned, while its stored steps are replayed */
 	int n_replayed;
 
 	struct loop *loop;

@@ -91,8 +91,8 @@ static const struct state states[N_RUN_STATES] = {
 	[RUN_FOLLOWING] = {FOR_COMMIT, follow_row, intake_followed,
 			   .next = AFTER_FIRST_STEP | TO(FOLLOWING)},
 
-	/* The message is read again, because it belongs in another batch or on hold, or is
-	 * superseded or canceled. */
+	/* The message is read again, because it belongs in another batch or on hold, starts
+	 * from an earlier text, or is superseded or canceled. */
 	[RUN_REREADING] = {FOR_TURN, .wake = intake_read, .next = AFTER_FIRST_STEP | TO(FOLLOWING)},
 
 	/* The job was taken over. Each turn feeds one stored step to its loop. */
@@ -230,6 +230,8 @@ static void write_job(struct run *r)
 			    .profile = r->profile};
 
 	job_key(r->job, in.key);
+	if (r->before)
+		(void)str_to_int(r->before->standing.from_no, 1, INT64_MAX, &in.kept_from);
 	trail_intake(r->runs->config.trail, &in, on_commit, r);
 }
 

@@ -1,0 +1,207 @@
+-- A fix keeps what was right: a new revision starts from the current text of its id.
+--
+-- text_source() finds the job that has this text, and current_text() says what the loop and people
+-- have decided about it. From these, src/config/revision.c plans the new revision, and stores the
+-- plan with it. That job has its own copy of the text, so it does not depend on the earlier one.
+--
+-- Neither can change in between, because a job is decided only under its lock and while it has no
+-- newer revision. `rerun` takes that lock first, and place_jobs() checks the source again.
+
+-- One row for each revision that follows another. The columns that end in _no are jobs:
+--   cause        rerun, row or from_scratch; or edit, replace or review, by the person `actor`
+--   plan         write, review, critique or check: the least that happens to the text
+--   from_no      It had the text. Under the plan `write`, that was not kept.
+--   verdict_no   It passed the text, under rules that still hold.
+--   edit_no      A person last edited the text there.
+--   approval_no  It has the approval, which stands only as long as the text is unchanged.
+--   seen_no      A person last approved or edited the text there, so one must decide again.
+--   sent_by      This person sent it to review, with the same effect.
+create or replace view v_kept as
+select job_no, k.* from job, json_to_record(kept::json) as k (cause text, actor text, login text,
+	plan text, from_no bigint, verdict_no bigint, edit_no bigint, approval_no bigint,
+	approved_by text, approved_login text, override json, seen_no bigint, sent_by text)
+where kept is not null and round = 0;
+
+-- The text that job @number has ended with: a reviewer's edit, or else its final draft. A decision
+-- that a newer revision or a cancellation has cut short counts too, so that its work is not lost.
+-- Returns no row if the job has not ended, or has failed.
+create or replace function final_text(number bigint)
+returns table (body text, fields text, final_draft draft, ended outcome, decided decision)
+language sql stable as $$
+	select coalesce(p.body, d.body), case when p.body is null then d.fields else p.fields end,
+		d, o, p.decided
+	from draftmill.outcome o left join draftmill.draft d using (job_no, draft_no)
+	left join lateral (
+		select p.body, p.fields, p as decided
+		from draftmill.decision p left join draftmill.revocation r using (job_no, n)
+		where job_no = number and (r.reason is null
+			or r.reason in ('superseded', 'canceled', 'expired'))
+		order by n desc limit 1) p on true
+	where o.job_no = number and outcome <> 'failed'
+$$;
+
+-- The job whose text revision @new_revision of an id starts from, or null if it starts anew. That
+-- is the newest one with a text, unless the id was settled since, or its batch was canceled. If the
+-- new revision has the same content @new_sha as a pending one, its sender wants another text.
+create or replace function text_source(identity uuid, new_revision bigint,
+	new_sha bytea default null) returns bigint
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+declare
+	earlier record;
+	number bigint;
+begin
+	for earlier in
+		select r.*, j.salt, j.not_after, j.kept::json ->> 'cause' as cause,
+			row_number() over (order by r.revision desc) = 1 as is_newest
+		from revisions_of(array[identity]) r
+		left join lateral (select * from job where job_no = r.job_no offset 0) j on true
+		where r.revision < new_revision order by r.revision desc
+	loop
+		exit when earlier.state not in ('pending', 'expired');
+		continue when earlier.job_no is null;
+		exit when earlier.salt is null
+			or (select state from batch where batch = earlier.batch) = 'canceled';
+		exit when earlier.is_newest and earlier.sha = new_sha
+			and cancellation_reason(earlier.job_no) is null
+			and (earlier.not_after <= now()) is not true;
+		number := earlier.job_no;
+		while number is not null loop
+			if (select body is not null from final_text(number)) then
+				return number;
+			end if;
+			number := (select parent_no from job where job_no = number);
+		end loop;
+		-- What a person has asked for counts before a worker gets to it.
+		if earlier.cause not in ('rerun', 'row') then
+			return first_round(earlier.job_no);
+		end if;
+	end loop;
+	return null;
+end $$;
+
+-- Who last sent job @number to review, or has kept it there, and why. `reviewer` is null if nobody
+-- did in this round or an earlier one.
+create or replace function review_request(number bigint, out reviewer text, out note text)
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	select actor, w.note into reviewer, note from withdrawal w
+		where job_no = number and reason = 'defect';
+	if reviewer is null then
+		select (decided).reviewer, (decided).note into reviewer, note from final_text(number)
+			where (decided).verdict in ('revise', 'reject');
+	end if;
+	if reviewer is null then
+		select r.reviewer, r.note into reviewer, note
+			from job, review_request(parent_no) r
+			where job_no = number and parent_no is not null;
+	end if;
+end $$;
+
+-- Whether the output of a job is intact and contains each part of this text, or the job has none.
+-- A text that was altered in the database must not be sealed again with its approval.
+create or replace function is_text_of_output(number bigint, body text, fields text) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return (select bool_and(strpos(t.body, part) > 0) and output_is_intact(number)
+		from output t, lateral (select value from json_each_text(split_fields($2, $3))
+			union all select $2 where $3 is null) p (part)
+		where job_no = number having count(*) > 0) is not false;
+end $$;
+
+-- What a next revision can keep of job @number, for current_text_read() in include/config/revision.h.
+-- Its members are those of v_kept, as that revision would have them, and:
+--   body, fields, checks, figures  the text, as in table `draft`; null if there is none
+--   review_reason                  its stop reason, unless it has passed or was approved
+--   note, requests                 what sent_by said, and what each round was asked to change
+--   job                            the first round, with its profile unless that is @known_version
+create or replace function current_text(number bigint, known_version bytea default null)
+returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+declare
+	rounds constant bigint[] := array(select rounds_of(array[number]));
+	first job;
+	k v_kept;
+	t record;
+	p decision;
+	sent record;
+	is_as_kept boolean;
+	is_approved boolean;
+	is_sound boolean;
+	approval record;
+begin
+	select * into first from job where job_no = any(rounds) and round = 0;
+	if first.payload is null then
+		return null;
+	end if;
+	select * into k from v_kept where job_no = first.job_no;
+	select * into t from final_text(number);
+	p := t.decided;
+	is_as_kept := (t.final_draft).origin = 'kept' and p.body is null;
+	is_approved := exists (select from review_end
+		where job_no = number and reason in ('approve', 'edit'));
+	is_sound := is_text_of_output(number, t.body, t.fields)
+		and not exists (select from withdrawal where job_no = number and reason = 'defect');
+	select * into approval from (
+		select number as no, p.reviewer, p.login, p.override::json where is_approved
+		union all
+		select k.approval_no, k.approved_by, k.approved_login, k.override
+		where is_as_kept and (t.ended).outcome <> 'escalated') either
+	where is_sound;
+	select * into sent from review_request(number) where reviewer is not null;
+	if not found then
+		select k.sent_by as reviewer, message_of(first.payload) #>> '{kept,note}' as note
+		into sent;
+	end if;
+
+	return json_strip_nulls(json_build_object('from_no', number::text,
+		'has_ended', t.body is not null, 'body', t.body, 'fields', t.fields,
+		'checks', (t.final_draft).checks,
+		'figures', case when is_approved and p.body is not null
+			then (select figures from output where job_no = number)
+			else (t.final_draft).figures end,
+		'verdict_no', (case when not is_sound or p.body is not null then null
+			when is_as_kept and k.plan <> 'critique' and (t.ended).n_calls = 0
+				then k.verdict_no
+			when has_passed((t.ended).outcome, (t.ended).stop_reason) then number
+			end)::text,
+		'edit_no', coalesce((select max(r) from unnest(rounds) r, final_text(r)
+			where (decided).verdict = 'edit'), k.edit_no)::text,
+		'seen_no', coalesce((select max(r) from unnest(rounds) r, final_text(r)
+			where (decided).verdict in ('approve', 'edit')), k.seen_no)::text,
+		'approval_no', approval.no::text, 'approved_by', approval.reviewer,
+		'approved_login', approval.login, 'override', approval.override,
+		'sent_by', case when approval.no is null then sent.reviewer end,
+		'note', case when approval.no is null then sent.note end,
+		'review_reason', case
+			when exists (select from withdrawal where job_no = number and reason = 'defect')
+				then 'spot_check_failed'
+			when (t.ended).outcome = 'escalated' and not is_approved
+				then (t.ended).stop_reason end,
+		'requests', array(select r.note from job j, review_request(j.parent_no) r
+			where j.job_no = any(rounds) and round > 0 and r.note is not null
+			order by round),
+		'job', json_build_object('source', first.source, 'id', first.id,
+			'revision', first.revision, 'stakes', first.stakes,
+			'payload', convert_from(first.payload, 'UTF8'),
+			'formatted_values', first.formatted_values,
+			'profile_sha', encode(first.profile_sha, 'hex'),
+			'version', (select body from profile where profile_sha = first.profile_sha
+				and profile_sha is distinct from known_version))));
+end $$;
+
+-- One row for each output that a person has approved, in its own review or in an earlier revision.
+create or replace view v_approval as
+select job_no, job_no as approval_no, verdict, reviewer, login, override::json
+from review_end join decision using (job_no, n) where verdict in ('approve', 'edit')
+union all
+select job_no, approval_no, case when edit_no is null then 'approve' else 'edit' end, approved_by,
+	approved_login, override
+from v_kept join outcome using (job_no)
+where approval_no is not null and outcome in ('passed', 'direct') and draft_no = 0;
+
+-- ---- privileges ----
+
+grant execute on routine text_source, current_text to draftmill_worker, draftmill_operator;
+grant execute on routine final_text to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_kept, v_approval to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -1,0 +1,353 @@
+"""A fix keeps what was right: what `rerun` and a corrected row do to a pending text.
+
+tests/crash/test_fixes.py has the random sequences."""
+import json
+
+import psycopg2
+import pytest
+import reviews
+from fixes import FORBID, PHRASE, REWORDED, Month, letter
+from golden import golden, without_progress
+from invoices import decide, mailing_stack
+from jobs import job, send
+
+WRITTEN = ["critic", "generator"]
+REPAIRED = ["critic", "refiner"]
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with mailing_stack() as stack:
+        yield stack
+
+
+def calls(**roles_by_id):
+    return sorted((id, role) for id, roles in roles_by_id.items() for role in roles)
+
+
+def reviewed_month(stack, p):
+    """Returns a batch in which each kind of text occurs with PHRASE (1) and without it (0)."""
+    m = Month(stack, p)
+    m.rows = {
+        f"{p}{kind}{n}": letter(f"{p}{kind}{n}", phrase=n, review=kind != "plain")
+        for kind in ("plain", "approved", "edited", "open")
+        for n in (0, 1)
+    }
+    m.send(*m.rows.values())
+    m.work()
+    for n in (0, 1):
+        m.approve(f"{p}approved{n}")
+        m.edit(f"{p}edited{n}")
+    m.work()
+    assert sorted(m.states().values()) == ["held"] * 6 + ["high_stakes"] * 2
+    return m
+
+
+def correct(m, *ids, **variables):
+    for id in ids:
+        m.rows[id]["variables"] |= variables
+    m.send(*m.rows.values())
+
+
+# ---- a changed profile ----
+
+
+def test_a_new_footer_costs_no_call_and_no_review(stack):
+    m = reviewed_month(stack, "a")
+    states, texts, numbers = m.states(), m.texts(), m.numbers()
+    expected = dict(held=6, reviews=2, unchanged=8, edits_kept=2)
+    for footer in ("Acme GmbH", "Acme SA"):
+        m.set_footer(footer)
+        assert m.rerun("--dry-run") == expected | {"dry_run": True}
+        assert m.rerun() == expected
+        assert m.work() == []
+        assert (m.states(), m.texts()) == (states, texts)
+    assert m.rerun() == {}
+
+    released = m.release()
+    assert len(released) == 6
+    for id, event in released.items():
+        assert event["text"].startswith(texts[id]) and event["text"].endswith("Acme SA")
+        assert event.get("reviewer") == (None if "plain" in id else "Ana")
+    origins = "SELECT verdict_no, edit_no, approval_no FROM draftmill.v_kept WHERE job_no = %s"
+    for id, has in {"aplain0": "1..", "aapproved0": "1.1", "aedited0": ".11"}.items():
+        [found] = stack.sql(origins, [m.numbers()[id]])
+        assert found == tuple(numbers[id] if mark == "1" else None for mark in has)
+    exported = map(json.loads, m.run("export", "--batch", "a", "--json").stdout.splitlines())
+    assert {one["id"]: one.get("reviewer") for one in exported if one["id"].endswith("0")} == {
+        "aplain0": None,
+        "aapproved0": "Ana",
+        "aedited0": "Ana",
+    }
+
+
+def test_a_forbidden_phrase_costs_calls_only_for_the_texts_that_have_it(stack):
+    m = reviewed_month(stack, "b")
+    states, texts = m.states(), m.texts()
+    m.add_check(FORBID)
+    golden(without_progress(m.run("rerun", "--batch", "b", "--dry-run").stdout).split("$")[0])
+    counts = m.rerun()
+    assert counts.pop("estimated_cost_usd") > 0
+    assert counts == dict(held=6, reviews=2, unchanged=4, edits_kept=1, repaired=4, to_review=2)
+    assert m.work() == calls(**{id: REPAIRED for id in m.rows if id.endswith("1")})
+    assert m.texts() == {id: text.replace(PHRASE, REWORDED) for id, text in texts.items()}
+    assert m.states() == states | dict(bapproved1="needs_approval", bedited1="needs_approval")
+
+    m.change(stakes_rules=[])  # The lost approvals are not made up for by lower stakes.
+    m.rerun()
+    assert m.work() == []
+    assert sorted(m.release()) == "bapproved0 bedited0 bopen0 bopen1 bplain0 bplain1".split()
+
+
+def test_any_other_change_costs_one_critique(stack):
+    m = reviewed_month(stack, "c")
+    states, texts = m.states(), m.texts()
+    m.add_constraint("Be brief.")
+    counts = m.rerun()
+    assert (counts["critiqued"], counts["to_review_if_changed"]) == (8, 4)
+    assert m.work() == calls(**dict.fromkeys(m.rows, ["critic"]))
+    assert (m.states(), m.texts()) == (states, texts)
+
+
+def test_a_new_stakes_rule_spares_only_approved_texts(stack):
+    m = reviewed_month(stack, "d")
+    states = m.states()
+    m.change(stakes="high")
+    assert m.rerun()["to_review"] == 2
+    assert m.work() == []
+    assert m.states() == states | dict(dplain0="high_stakes", dplain1="high_stakes")
+
+
+def test_from_scratch_says_what_it_discards(stack):
+    m = reviewed_month(stack, "e")
+    m.set_footer("Acme GmbH")
+    done = m.run("rerun", "--batch", "e", "--from-scratch")
+    assert "discards 2 edits" in done.stderr
+    m.set_footer("Acme SA")  # before a worker has started: the old texts must not come back
+    m.rerun()
+    assert m.work() == calls(**dict.fromkeys(m.rows, WRITTEN))
+    assert not any("Ana" in text for text in m.texts().values())
+    assert sorted(m.states().values()) == ["held"] * 2 + ["high_stakes"] * 6
+
+
+def test_an_escalated_text_goes_through_the_loop_again(stack):
+    m = Month(stack, "f")
+    m.change(limits=m.profile["limits"] | {"max_refinements": 0})
+    row = letter("f1", "tone")
+    m.send(row)
+    m.work()
+    assert m.states() == {"f1": "max_iterations"}
+    row["variables"]["portal"] += "/new"
+    m.send(row)
+    assert (m.work(), m.states()) == ([], {"f1": "max_iterations"})
+    m.change(limits=m.profile["limits"] | {"max_refinements": 1})
+    m.rerun()
+    assert m.work() == calls(f1=["critic", "refiner", "critic"])
+    assert m.states() == {"f1": "held"}
+
+
+def test_formulas_confirmed_figures_and_overrides_stand(stack):
+    m = Month(stack, "g")
+    m.send(
+        letter("gcomputed", "computed", price=49, seats=12),
+        letter("gderived", "derived"),
+        letter("gconfirmed", review=True),
+        letter("goverridden", review=True),
+    )
+    m.work()
+    m.edit("gconfirmed", "We will credit you $35.00.", override=["confirmed:figures"])
+    m.edit("goverridden", "This is free of charge.", override=["forbidden"])
+    m.work()
+    texts = m.texts()
+    for footer in ("Acme GmbH", "Acme SA"):
+        m.set_footer(footer)
+        m.rerun()
+        assert (m.work(), set(m.states().values()), m.texts()) == ([], {"held"}, texts)
+    assert stack.sql(
+        "SELECT text, formula FROM draftmill.v_figure WHERE job_no = %s AND formula IS NOT NULL",
+        [m.numbers()["gcomputed"]],
+    ) == [("$588.00", "price × seats")]
+
+    m.profile["checks"][2]["terms"].append("cheap")
+    m.change()
+    m.rerun()
+    assert {id for id, _ in m.work()} == {"goverridden"}
+    assert m.states()["goverridden"] == "checks_failed"
+
+
+def test_a_private_value_in_an_edit_reaches_no_model(stack):
+    m = Month(stack, "h")
+    row = letter("h1", review=True)
+    m.send(row)
+    m.work()
+    m.edit("h1", "Log in at https://example.com/portal/h1", override=["grounding"])
+    m.work()
+    m.set_footer("Acme GmbH")
+    m.rerun()
+    assert (m.work(), m.states()) == ([], {"h1": "held"})
+    m.add_constraint("Be brief.")
+    m.rerun()
+    assert (m.work(), m.states()) == ([], {"h1": "needs_approval"})
+
+
+# ---- changed rows ----
+
+
+def test_a_private_value_costs_no_call(stack):
+    m = reviewed_month(stack, "i")
+    states, texts = m.states(), m.texts()
+    correct(m, *m.rows, portal="https://example.com/new")
+    assert (m.work(), m.states(), m.texts()) == ([], states, texts)
+    assert all("example.com/new" in output for output in m.outputs().values() if output)
+
+    correct(m, "iplain0", "iapproved0", "iedited0", email="another@example.com")
+    correct(m, "iopen0", tier="basic")
+    assert (m.work(), m.texts()) == ([], texts)
+    assert m.states() == states | dict(iapproved0="needs_approval", iedited0="needs_approval")
+
+
+def test_a_value_that_a_model_sees_keeps_only_edits(stack):
+    m = reviewed_month(stack, "j")
+    states, texts = m.states(), m.texts()
+    correct(m, "jplain0", "japproved0", "jedited0", "jopen0", plan="Pro")
+    assert m.work() == calls(jplain0=WRITTEN, japproved0=WRITTEN, jopen0=WRITTEN)
+    assert m.states() == states | dict(japproved0="needs_approval", jedited0="needs_approval")
+    now = m.texts()
+    assert {id for id in texts if now[id] != texts[id]} == {"jplain0", "japproved0", "jopen0"}
+    stale = reviews.decide(stack, reviews.review_of(stack, "jedited0"), "approve")
+    assert stale.reason == "failed_check"  # It still names the old plan.
+
+
+def test_a_wrong_file_destroys_no_work(stack):
+    m = reviewed_month(stack, "k")
+    states, texts = m.states(), m.texts()
+    m.send(letter("kother"), options=["--complete"])
+    m.work()
+    assert {m.states()[id] for id in m.rows} == {"canceled"}
+    m.send(*m.rows.values(), options=["--complete"])
+    assert m.work() == []
+    assert (m.states(), m.texts()["kedited0"]) == (
+        states | {"kother": "canceled"},
+        texts["kedited0"],
+    )
+
+
+def test_what_a_person_sent_back_always_needs_a_person(stack):
+    m = Month(stack, "l")
+    m.rows = {id: letter(id, review=True) for id in ("lback", "lundone")}
+    m.send(*m.rows.values())
+    m.work()
+    decide(stack, "lback", "revise", reviewer="Ana", note="Be warmer.")
+    m.work()
+    reviews.set_undo_seconds(stack, 600)
+    m.edit("lundone")  # The correction arrives within its undo period.
+    reviews.set_undo_seconds(stack, None)
+    correct(m, *m.rows, tier="basic")
+    assert m.work() == []
+    assert "Ana will call you." in m.texts()["lundone"]
+    m.add_constraint("Be brief.")
+    m.rerun()
+    m.work()
+    assert m.states() == dict(lback="changes_requested", lundone="needs_approval")
+    correct(m, "lback", plan="Pro")
+    m.work()
+    assert m.states()["lback"] == "sent_to_review"
+    m.set_footer("Acme GmbH")
+    m.rerun("--from-scratch")
+    m.work()
+    assert m.states() == dict(lback="sent_to_review", lundone="held")
+
+
+def test_a_higher_revision_of_the_same_job_is_written_again(stack):
+    m = Month(stack, "m")
+    m.send(letter("m1"), letter("m2"))
+    m.work()
+    m.send(letter("m1") | {"revision": 1})
+    own = letter("m2", tier="new") | dict(profile="m", source="m", batch="m", revision=1)
+    send(stack, own)
+    assert m.work() == calls(m1=WRITTEN, m2=WRITTEN)
+
+
+# ---- the audit trail ----
+
+
+def test_a_message_cannot_claim_what_is_kept(stack):
+    claim = {"cause": "edit", "plan": "check", "approval_no": "1", "parts": ["Dear Baker"]}
+    m = Month(stack, "n")
+    send(stack, job("n1", stakes="high", kept=claim))
+    assert m.work() == []
+    assert stack.sql("SELECT reason FROM draftmill.dead_letter WHERE id = 'n1'") == [
+        ("unknown_field",)
+    ]
+
+
+@pytest.mark.parametrize(
+    "member, claimed",
+    [
+        ("from_no", "plain0"),
+        ("verdict_no", "plain1"),
+        ("approval_no", "edited0"),
+        ("approved_by", "Eve"),
+    ],
+)
+def test_verify_rejects_a_false_origin(stack, member, claimed, request):
+    m = getattr(stack, "verified", None) or reviewed_month(stack, "o")
+    if not hasattr(stack, "verified"):
+        stack.verified, m.first = m, m.numbers()
+        m.set_footer("Acme GmbH")
+        m.rerun()
+        m.work()
+    no = m.numbers()["oapproved0"]
+    [(kept,)] = stack.sql("SELECT kept FROM draftmill.job WHERE job_no = %s", [no])
+    forged = json.loads(kept) | {member: str(m.first.get(f"o{claimed}", claimed))}
+    update = "UPDATE draftmill.job SET kept = %s WHERE job_no = %s"
+    stack.sql(update, [json.dumps(forged), no])
+    found = json.loads(stack.draftmill("verify", "--json", check=False).stdout)["errors"]
+    stack.sql(update, [kept, no])
+    assert any(error.get("invariant") == "I18" for error in found), found
+
+
+def test_an_altered_edit_does_not_keep_its_approval(stack):
+    m = reviewed_month(stack, "p")
+    update = "UPDATE draftmill.decision SET body = replace(body, %s, %s) WHERE job_no = %s"
+    no = m.numbers()["pedited0"]
+    stack.sql(update, ["Ana will", "Eve will", no])
+    m.set_footer("Acme GmbH")
+    m.rerun()
+    m.work()
+    assert m.states()["pedited0"] == "needs_approval"
+    stack.sql("SELECT draftmill.erase('pedited0@example.com')")
+
+
+def test_only_the_login_that_made_an_edit_can_be_named(stack):
+    m = Month(stack, "q")
+    m.send(letter("q1"))
+    m.work()
+    with pytest.raises(psycopg2.errors.RaiseException, match="not the next revision"):
+        stack.sql(
+            (
+                "SELECT draftmill.rerun_job(job_no, json_populate_record(j, %s), '', 0)"
+                " FROM draftmill.job j WHERE id = 'q1'"
+            ),
+            [json.dumps({"revision": 1, "kept": '{"actor": "Eve", "login": "postgres"}'})],
+            role="draftmill_operator",
+        )
+
+
+def test_erase_reaches_every_copy(stack):
+    m = reviewed_month(stack, "r")
+    for footer in ("Acme GmbH", "Acme SA"):
+        m.set_footer(footer)
+        m.rerun()
+        m.work()
+    m.set_footer("Acme AG")
+    m.rerun()
+    copies = """
+        SELECT count(*) FROM draftmill.job j LEFT JOIN draftmill.draft d USING (job_no)
+        LEFT JOIN draftmill.output o USING (job_no) WHERE id = 'redited0'
+        AND strpos(concat(convert_from(payload, 'UTF8'), kept, d.body, o.body), 'Ana will') > 0"""
+    assert stack.sql(copies) == [(4,)]
+    stack.draftmill("erase", "--data-subject", "redited0@example.com")
+    assert stack.sql(copies) == [(0,)]
+    m.work()
+    assert "redited0" not in m.release()
