@@ -123,7 +123,10 @@ static void replace(struct rerun *rerun, struct arena *a, const struct pg_rows *
 
 	if (before.standing.from_no.p)
 		revision_plan(a, &before, rerun->cause, line.profile, &line.job);
-	if (is_current && kept_has_text(&line.job) && line.job.kept->plan != PLAN_critique)
+
+	const struct loop_output first = forecast_first_step(a, &line);
+
+	if (is_current && forecast_opens_review(&first))
 		return; /* it would only return to its review */
 
 	const char *state = !pg_bool(found, i, HAS_ENDED)     ? "waiting"
@@ -139,7 +142,7 @@ static void replace(struct rerun *rerun, struct arena *a, const struct pg_rows *
 	rerun->n_waiting += str_is(replaced, "waiting");
 	rerun->n_overtaken += !replaced.p;
 	if (replaced.p)
-		forecast_add(&rerun->forecast, a, &before, &line, str_is(replaced, "held"));
+		forecast_add(&rerun->forecast, &before, &line, &first, str_is(replaced, "held"));
 }
 
 /* ---- the batch ---- */

@@ -166,7 +166,7 @@ def test_formulas_confirmed_figures_and_overrides_stand(stack):
     assert stack.sql(
         "SELECT text, formula FROM draftmill.v_figure WHERE job_no = %s AND formula IS NOT NULL",
         [m.numbers()["gcomputed"]],
-    ) == [("$588.00", "price × seats")]
+    ) == [("$588.00", "price * seats")]
 
     m.profile["checks"][2]["terms"].append("cheap")
     m.change()
@@ -281,30 +281,29 @@ def test_a_message_cannot_claim_what_is_kept(stack):
     ]
 
 
-@pytest.mark.parametrize(
-    "member, claimed",
-    [
-        ("from_no", "plain0"),
-        ("verdict_no", "plain1"),
-        ("approval_no", "edited0"),
-        ("approved_by", "Eve"),
-    ],
-)
-def test_verify_rejects_a_false_origin(stack, member, claimed, request):
-    m = getattr(stack, "verified", None) or reviewed_month(stack, "o")
-    if not hasattr(stack, "verified"):
-        stack.verified, m.first = m, m.numbers()
-        m.set_footer("Acme GmbH")
-        m.rerun()
-        m.work()
+def test_verify_rejects_a_false_origin(stack):
+    m = reviewed_month(stack, "o")
+    first = {id: str(no) for id, no in m.numbers().items()}
+    m.set_footer("Acme GmbH")
+    m.rerun()
+    m.work()
     no = m.numbers()["oapproved0"]
     [(kept,)] = stack.sql("SELECT kept FROM draftmill.job WHERE job_no = %s", [no])
-    forged = json.loads(kept) | {member: str(m.first.get(f"o{claimed}", claimed))}
     update = "UPDATE draftmill.job SET kept = %s WHERE job_no = %s"
-    stack.sql(update, [json.dumps(forged), no])
-    found = json.loads(stack.draftmill("verify", "--json", check=False).stdout)["errors"]
-    stack.sql(update, [kept, no])
-    assert any(error.get("invariant") == "I18" for error in found), found
+    for claim in (
+        {"from_no": first["oplain0"]},
+        {"verdict_no": first["oplain1"]},
+        {"approval_no": first["oedited0"]},
+        {"approval_no": str(no)},
+        {"approved_by": "Eve"},
+    ):
+        forged = json.loads(kept) | claim
+        stack.sql(update, [json.dumps(forged), no])
+        found = json.loads(stack.draftmill("verify", "--json", check=False).stdout)["errors"]
+        stack.sql(update, [kept, no])
+        # The job's hash fails too, but whoever forges a row can compute that again.
+        source = forged["approval_no" if "approved_by" in claim else min(claim)]
+        assert any(source in error["what"] for error in found), found
 
 
 def test_an_altered_edit_does_not_keep_its_approval(stack):
@@ -347,7 +346,8 @@ def test_erase_reaches_every_copy(stack):
         LEFT JOIN draftmill.output o USING (job_no) WHERE id = 'redited0'
         AND strpos(concat(convert_from(payload, 'UTF8'), kept, d.body, o.body), 'Ana will') > 0"""
     assert stack.sql(copies) == [(4,)]
-    stack.draftmill("erase", "--data-subject", "redited0@example.com")
+    privacy = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_privacy")}
+    stack.draftmill("erase", "--data-subject", "redited0@example.com", env=privacy)
     assert stack.sql(copies) == [(0,)]
     m.work()
     assert "redited0" not in m.release()

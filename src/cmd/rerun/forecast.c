@@ -38,16 +38,30 @@ static void add_call(struct forecast *f, const struct job_line *line, enum role 
 		line->job.batch_api && role != ROLE_CRITIC ? cost_at_batch_price(cost) : cost;
 }
 
-void forecast_add(struct forecast *f, struct arena *a, const struct current_text *before,
-		  const struct job_line *line, bool is_held)
+struct loop_output forecast_first_step(struct arena *a, const struct job_line *line)
 {
-	const struct job *job = &line->job;
 	const struct loop_input start = {
 		.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1};
+	struct loop_output first = {.call = NULL};
+
+	if (kept_has_text(&line->job) &&
+	    loop_step(loop_new(a, &line->job, line->profile), &start, &first) != ST_OK)
+		BUG("a new loop refuses to start");
+	return first;
+}
+
+bool forecast_opens_review(const struct loop_output *first)
+{
+	return first->finished && stop_reason_outcome(first->finish.reason) == OUTCOME_escalated;
+}
+
+void forecast_add(struct forecast *f, const struct current_text *before,
+		  const struct job_line *line, const struct loop_output *first, bool is_held)
+{
+	const struct job *job = &line->job;
 	const bool is_edited = before->standing.edit_no.p;
 	const bool needs_decision =
 		(job->kept && job->kept->review_reason.p) || job->stakes == STAKES_HIGH;
-	struct loop_output first;
 
 	if (!before->text.text.p)
 		return;
@@ -60,17 +74,14 @@ void forecast_add(struct forecast *f, struct arena *a, const struct current_text
 		add_call(f, line, ROLE_CRITIC);
 		return;
 	}
-	if (loop_step(loop_new(a, job, line->profile), &start, &first) != ST_OK)
-		BUG("a new loop refuses to start");
-	if (first.finished) {
+	if (first->finished) {
 		f->n_unchanged++;
 		f->n_edits_kept += is_edited;
-		f->n_to_review +=
-			is_held && stop_reason_outcome(first.finish.reason) == OUTCOME_escalated;
+		f->n_to_review += is_held && forecast_opens_review(first);
 		return;
 	}
 
-	const bool is_repaired = first.call->is_repair;
+	const bool is_repaired = first->call->is_repair;
 	const bool may_stay_approved = !is_repaired && job->kept->approval_no.p;
 	const bool is_high = stakes_of_draft(job, line->profile, &before->text) == STAKES_HIGH;
 

@@ -7,6 +7,7 @@
 #include "cmd/shared/command.h"
 #include "config/job_line.h"
 #include "config/revision.h"
+#include "loop/step.h"
 
 struct forecast {
 	struct usage usual[N_ROLES]; /* of a call in this batch; `in` is 0 if that is unknown */
@@ -23,9 +24,16 @@ struct forecast {
 /* Starts a forecast from the calls that the batch has had. */
 struct forecast forecast_begin(struct invocation *, const char *batch);
 
-/* Adds the job that follows @before. It takes the job's first step in @a, as a worker would. */
-void forecast_add(struct forecast *, struct arena *a, const struct current_text *before,
-		  const struct job_line *, bool is_held);
+/* Takes the first step of a job with a kept text in @a, as a worker would. For any other job, the
+ * result has neither a call nor a finish. */
+struct loop_output forecast_first_step(struct arena *a, const struct job_line *);
+
+/* Whether that step ends the job with a review. */
+bool forecast_opens_review(const struct loop_output *first);
+
+/* Adds the job that follows @before, given its first step. */
+void forecast_add(struct forecast *, const struct current_text *before, const struct job_line *,
+		  const struct loop_output *first, bool is_held);
 
 /* Writes the counts as members of an open object, and prints such an object. */
 void forecast_put(const struct forecast *, struct json_out *);
