@@ -172,7 +172,8 @@ where outcome in ('passed', 'direct') and n_hard_failed is distinct from 0
 union all
 select 'I8', job_no, null, 'outcome', 'the output was released although its stakes are high'
 from outcome join job j using (job_no) where outcome in ('passed', 'direct') and stakes = 'high'
-	and not exists (select from v_approval a where a.job_no = j.job_no)
+	and not exists (select from v_approval join v_kept k using (job_no)
+		where job_no = j.job_no and not unread)
 union all
 select 'I8', job_no, null, 'outcome', 'a revised draft was released without review'
 from outcome join job using (job_no) where outcome in ('passed', 'direct') and round > 0
@@ -399,14 +400,20 @@ where source_no is not null and (not is_earlier or s.salt is not null and (
 	what <> 'edit' and d.origin = 'kept' and d.body <> source_text
 		and not (what = 'text' and k.cause in ('edit', 'replace'))
 	or what = 'verdict' and has_passed((t.ended).outcome, (t.ended).stop_reason) is not true
-	or what = 'approval' and (j.salt is not null and j.contacts is distinct from s.contacts
-		or not exists (
-			select from v_approval a where a.job_no = source_no
-				and a.approval_no = source_no
-				and (a.reviewer, a.login) = (k.approved_by, k.approved_login)
-			union all
-			select where sk.approval_no = source_no
-				and (sk.actor, sk.login) = (k.approved_by, k.approved_login)))))
+	or what = 'approval' and (j.salt is not null
+			and (string_to_array(j.contacts, E'\n'))[:2]
+				is distinct from (string_to_array(s.contacts, E'\n'))[:2]
+		or not exists (select from (
+				select reviewer, login, override, false
+				from review_end join decision using (job_no, n)
+				where job_no = source_no and verdict in ('approve', 'edit')
+				union all
+				select sk.actor, sk.login, sk.override::text, sk.cause = 'replace'
+				where sk.approval_no = source_no
+				) a (reviewer, login, override, unread)
+			where (a.reviewer, a.login, a.unread)
+					= (k.approved_by, k.approved_login, k.unread)
+				and a.override::jsonb is not distinct from k.override::jsonb))))
 union all
 select 'I18', job_no, step_no, 'draft', 'a job begins with a kept draft if it says so, else not'
 from draft d left join v_kept k using (job_no)

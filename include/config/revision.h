@@ -35,7 +35,7 @@ struct current_text current_text_read(struct arena *a, struct profiles *profiles
 void revision_note_figures(struct arena *a, struct str figures, struct kept *kept);
 
 /* Makes a bound job the next revision after @before, for a rerun or a corrected row. It sets
- * job->kept, which is in @a and borrows from @before. */
+ * job->kept, which is in @a and borrows from @before, unless that text is of another mailing. */
 void revision_plan(struct arena *a, const struct current_text *before, enum kept_cause,
 		   const struct profile *, struct job *);
 

@@ -44,10 +44,12 @@ struct kept {
 	struct str from_no;    /* had the text */
 	struct str verdict_no; /* passed it, under rules that still hold */
 	struct str edit_no;    /* in which a person last edited it */
+	bool has_private;      /* they have typed a private value into it, perhaps an earlier one */
 
 	/* An approval that stands, as long as the loop does not change the text. */
 	struct str approval_no, approved_by, approved_login;
 	struct texts override;
+	bool is_unread; /* it is that of a replacement, so it does not cover high stakes */
 
 	/* Unless an approval stands, either of these means that a person must decide. */
 	struct str seen_no; /* in which a person last approved or edited it */
@@ -82,6 +84,10 @@ bool kept_has_text(const struct job *);
 
 /* Returns that text with its calculations, in @a. */
 struct answer kept_text(struct arena *a, const struct kept *, const struct profile *);
+
+/* Whether no model may see the job's first draft, because it has a person's edit with a private
+ * value. */
+bool kept_is_private(const struct job *, struct str draft);
 
 /* Whether the failure of this check on the kept text needs no repair, because the check has not
  * changed since a person overrode it or, if it is soft, since a person saw the text. */

@@ -63,8 +63,8 @@ bool decision_check_edit(struct arena *a, const struct profile *, const struct j
 			 const struct answer *draft, const struct answer *edit, struct str override,
 			 struct str *figures, struct decision_refusal *refusal) MUST_CHECK;
 
-/* Renders the output of an approval or an edit in @a. Returns NULL and sets *refusal if the text has
- * a defect, or is an edit that decision_check_edit() refuses. Every way to decide a review ends
+/* Renders the output of an approval or an edit in @a. Returns NULL and sets *refusal if the text
+ * has a defect, or is an edit that decision_check_edit() refuses. Every way to decide a review ends
  * here. */
 const struct output *decision_output(struct arena *a, const struct profile *, const struct job *,
 				     const struct review_ending *,

@@ -14,12 +14,14 @@
 --   verdict_no   It passed the text, under rules that still hold.
 --   edit_no      A person last edited the text there.
 --   approval_no  It has the approval, which stands only as long as the text is unchanged.
+--   unread       That approval is a replacement of words, so it does not cover high stakes.
 --   seen_no      A person last approved or edited the text there, so one must decide again.
 --   sent_by      This person sent it to review, with the same effect.
 create or replace view v_kept as
 select job_no, k.* from job, json_to_record(kept::json) as k (cause text, actor text, login text,
 	plan text, from_no bigint, verdict_no bigint, edit_no bigint, approval_no bigint,
-	approved_by text, approved_login text, override json, seen_no bigint, sent_by text)
+	approved_by text, approved_login text, override json, unread boolean, seen_no bigint,
+	sent_by text, has_private boolean)
 where kept is not null and round = 0;
 
 -- The text that job @number has ended with: a reviewer's edit, or else its final draft. A decision
@@ -88,8 +90,8 @@ begin
 	select actor, w.note into reviewer, note from withdrawal w
 		where job_no = number and reason = 'defect';
 	if reviewer is null then
-		select (decided).reviewer, (decided).note into reviewer, note from final_text(number)
-			where (decided).verdict in ('revise', 'reject');
+		select (decided).reviewer, (decided).note into reviewer, note
+			from final_text(number) where (decided).verdict in ('revise', 'reject');
 	end if;
 	if reviewer is null then
 		select r.reviewer, r.note into reviewer, note
@@ -109,7 +111,7 @@ begin
 		where job_no = number having count(*) > 0) is not false;
 end $$;
 
--- What a next revision can keep of job @number, for current_text_read() in include/config/revision.h.
+-- What a next revision can keep of job @number, for current_text_read() in C.
 -- Its members are those of v_kept, as that revision would have them, and:
 --   body, fields, checks, figures  the text, as in table `draft`; null if there is none
 --   review_reason                  its stop reason, unless it has passed or was approved
@@ -126,7 +128,10 @@ declare
 	p decision;
 	sent record;
 	is_as_kept boolean;
-	is_approved boolean;
+	is_approved constant boolean := exists (select from review_end
+		where job_no = number and reason in ('approve', 'edit'));
+	has_defect constant boolean := exists (select from withdrawal
+		where job_no = number and reason = 'defect');
 	is_sound boolean;
 	approval record;
 begin
@@ -138,16 +143,16 @@ begin
 	select * into t from final_text(number);
 	p := t.decided;
 	is_as_kept := (t.final_draft).origin = 'kept' and p.body is null;
-	is_approved := exists (select from review_end
-		where job_no = number and reason in ('approve', 'edit'));
-	is_sound := is_text_of_output(number, t.body, t.fields)
-		and not exists (select from withdrawal where job_no = number and reason = 'defect');
+	is_sound := is_text_of_output(number, t.body, t.fields) and not has_defect;
+	-- A kept approval also outlasts a critique that has ended in a review without a change.
 	select * into approval from (
-		select number as no, p.reviewer, p.login, p.override::json where is_approved
+		select number as no, p.reviewer, p.login, p.override::json, false as unread
+		where is_approved
 		union all
-		select k.approval_no, k.approved_by, k.approved_login, k.override
-		where is_as_kept and (t.ended).outcome <> 'escalated') either
-	where is_sound;
+		select k.approval_no, k.approved_by, k.approved_login, k.override, k.unread
+		where is_as_kept and p.n is null and ((t.ended).outcome <> 'escalated'
+			or k.plan = 'critique' and (t.ended).stop_reason <> 'needs_approval')
+		) either where is_sound;
 	select * into sent from review_request(number) where reviewer is not null;
 	if not found then
 		select k.sent_by as reviewer, message_of(first.payload) #>> '{kept,note}' as note
@@ -171,11 +176,11 @@ begin
 			where (decided).verdict in ('approve', 'edit')), k.seen_no)::text,
 		'approval_no', approval.no::text, 'approved_by', approval.reviewer,
 		'approved_login', approval.login, 'override', approval.override,
+		'unread', approval.unread, 'has_private', k.has_private and p.body is null,
 		'sent_by', case when approval.no is null then sent.reviewer end,
 		'note', case when approval.no is null then sent.note end,
 		'review_reason', case
-			when exists (select from withdrawal where job_no = number and reason = 'defect')
-				then 'spot_check_failed'
+			when has_defect then 'spot_check_failed'
 			when (t.ended).outcome = 'escalated' and not is_approved
 				then (t.ended).stop_reason end,
 		'requests', array(select r.note from job j, review_request(j.parent_no) r

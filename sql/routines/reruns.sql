@@ -78,8 +78,9 @@ create or replace function rerun_job(number bigint, j job, content_sha bytea, ra
 language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
 declare
-	actor constant text := j.kept::json ->> 'actor';
-	why constant text := case when actor is null then 'rerun' else 'superseded' end;
+	kept constant json := j.kept;
+	is_by_person constant boolean := kept ->> 'cause' in ('edit', 'replace', 'review');
+	why constant text := case when is_by_person then 'superseded' else 'rerun' end;
 	old job;
 	last_no bigint;
 	replaced text;
@@ -93,8 +94,11 @@ begin
 	elsif (j.source, j.id, j.revision - 1, j.round, j.batch, j.profile) is distinct from
 			(old.source, old.id, old.revision, 0::smallint, old.batch, old.profile)
 		or (hold_of(old.batch) = 'held' and not j.held)
-		or (actor is not null and not (is_name(actor)
-			and j.kept::json ->> 'login' = session_user))
+		or (is_by_person and (is_name(kept ->> 'actor')
+			and kept ->> 'login' = session_user) is not true)
+		or (kept ->> 'approval_no' = j.job_no::text and (is_by_person
+			and (kept ->> 'approved_by', kept ->> 'approved_login')
+				= (kept ->> 'actor', session_user::text)) is not true)
 		or num_nonnulls(j.parent_no, j.baseline_no) > 0 or j.salt is null
 		or (j.profile_sha, j.profile) not in (select profile_sha, name from profile
 			where profile_sha = j.profile_sha)

@@ -54,7 +54,8 @@ select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, j.round, j.base
 			when 'needs_review' then (select 'pending' from v_decision d
 				where d.job_no = j.job_no and d.state = 'pending' limit 1)
 			when 'held' then case when is_output_blocked(j.job_no) then 'blocked' end
-			when 'released' then case coalesce(e.reason, (select verdict from v_approval a
+			when 'released' then case coalesce(e.reason, (
+				select verdict from v_approval a
 				where j.kept is not null and a.job_no = j.job_no))
 				when 'approve' then 'approved' when 'edit' then 'edited' end
 			when 'closed' then case e.reason when 'revise' then 'revised' end

@@ -234,8 +234,8 @@ begin
 			count(e.key) > 0 as is_expected,
 			(array_agg(e.profile_sha))[1] as version
 		from unnest(keys, shas, numbers, revisions, first_keys, batches, holds, have_ended,
-				kept_from)
-			as t (key, sha, job_no, revision, first_key, batch, held, has_ended, kept_no)
+			kept_from) as t (key, sha, job_no, revision, first_key, batch, held,
+				has_ended, kept_no)
 		left join (select * from expected_job where key = any(keys)) e using (key)
 		left join (select first_key, revision from job_key
 				where first_key = any(first_keys) and revision > 0

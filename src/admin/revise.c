@@ -115,10 +115,12 @@ static bool apply_edit(struct arena *a, const struct pending_text *pending,
 	kept->calculations = calculations_join(a, (struct calculations){0}, kept->calculations);
 	kept->verdict_no = str_c(NULL);
 	kept->edit_no = kept->seen_no = itself;
+	kept->has_private &= !was_read;
 	if (pending->is_held &&
 	    (was_read || stakes_of_draft(&pending->job, profile, &change->text) != STAKES_HIGH)) {
 		kept->plan = PLAN_check;
 		kept->approval_no = itself;
+		kept->is_unread = !was_read;
 		kept->approved_by = kept->actor;
 		kept->approved_login = kept->login;
 		kept->override = decision_override_names(a, override);

@@ -56,12 +56,16 @@ void revision_note_figures(struct arena *a, struct str figures, struct kept *kep
 		const struct str text = member_str(figure, "text");
 		const struct str source = member_str(figure, "source");
 		const bool was_confirmed = str_is(source, CONFIRMED_SOURCE);
+		/* Of a replacement, the person has read only the new words. */
+		const bool was_read = !kept->is_unread || (kept->cause == KEPT_BY_replace &&
+							   !json_get(figure, "draft_text"));
 
 		if (member_bool(figure, "failed") || (source.p && !was_confirmed) ||
 		    str_row(text, derived, kept->derived.n))
 			continue;
 		derived[kept->derived.n++] = arena_str(a, text);
-		if (was_confirmed || (kept->approval_no.p && !json_get(figure, "formula")))
+		if (was_confirmed ||
+		    (kept->approval_no.p && was_read && !json_get(figure, "formula")))
 			confirmed[kept->confirmed.n++] = derived[kept->derived.n - 1];
 	}
 	json_free(all);
@@ -127,12 +131,13 @@ struct current_text current_text_read(struct arena *a, struct profiles *profiles
 #define COLUMN_OF(name) .name = arena_str(a, member_str(row, #name))
 	struct json *row = parse(json);
 	struct current_text out = {
-		.standing = {COLUMN_OF(from_no), COLUMN_OF(verdict_no), COLUMN_OF(edit_no),
-			     COLUMN_OF(approval_no), COLUMN_OF(approved_by),
-			     COLUMN_OF(approved_login), COLUMN_OF(seen_no), COLUMN_OF(sent_by),
-			     COLUMN_OF(note), COLUMN_OF(review_reason),
-			     .override =
-				     texts_with(a, (struct texts){0}, json_get(row, "override"))}};
+		.standing = {
+			COLUMN_OF(from_no), COLUMN_OF(verdict_no), COLUMN_OF(edit_no),
+			COLUMN_OF(approval_no), COLUMN_OF(approved_by), COLUMN_OF(approved_login),
+			COLUMN_OF(seen_no), COLUMN_OF(sent_by), COLUMN_OF(note),
+			COLUMN_OF(review_reason), .is_unread = member_bool(row, "unread"),
+			.has_private = member_bool(row, "has_private"),
+			.override = texts_with(a, (struct texts){0}, json_get(row, "override"))}};
 #undef COLUMN_OF
 
 	read_job(a, profiles, json_get(row, "job"), &out);
@@ -205,10 +210,24 @@ static bool has_same_values(struct arena *a, const struct current_text *before,
 		      variables_mask(a, job, before->text.text));
 }
 
+/* The first two lines of a job's contacts are its first name and its first email address. */
+static struct str main_contact(struct str contacts)
+{
+	const int64_t first = str_find(contacts, STR_OF("\n"), 0);
+	const int64_t second = str_find(contacts, STR_OF("\n"), (size_t)(first + 1));
+
+	return second < 0 ? contacts : str_sub(contacts, 0, (size_t)second);
+}
+
+/* Without a data subject, any name or address may be that of the recipient. */
 static bool has_same_recipient(struct arena *a, const struct job *before, const struct job *job)
 {
-	return str_eq(variables_contacts(a, before), variables_contacts(a, job)) &&
-	       str_eq(before->data_subject, job->data_subject);
+	const struct str old = variables_contacts(a, before), new = variables_contacts(a, job);
+
+	if (!before->data_subject.p || !job->data_subject.p)
+		return str_eq(old, new);
+	return str_eq(before->data_subject, job->data_subject) &&
+	       str_eq(main_contact(old), main_contact(new));
 }
 
 static struct str critique_rules(struct arena *a, const struct profile *profile)
@@ -292,6 +311,7 @@ void revision_drop_approval(struct kept *kept)
 {
 	kept->approval_no = kept->approved_by = kept->approved_login = str_c(NULL);
 	kept->override.n = 0;
+	kept->is_unread = false;
 }
 
 /* Keeps only whether a person must decide. */
@@ -318,6 +338,9 @@ static enum kept_plan choose_plan(struct arena *a, const struct current_text *be
 
 	if (kept->cause == KEPT_BY_from_scratch || !fits(before, profile))
 		return PLAN_write;
+	kept->has_private |=
+		kept->edit_no.p &&
+		!str_eq(variables_mask(a, &before->job, before->text.text), before->text.text);
 	if (!has_same_values(a, before, job, profile) ||
 	    output_find_defect(a, profile, job, &before->text).field.p) {
 		revision_drop_approval(kept);
@@ -332,6 +355,8 @@ static enum kept_plan choose_plan(struct arena *a, const struct current_text *be
 
 	if (!is_judged)
 		kept->verdict_no = str_c(NULL);
+	if (!is_judged && !profile_has_role(profile, ROLE_CRITIC) && !kept->seen_no.p)
+		return PLAN_write; /* nothing else could apply the new rules */
 	if (reason != STOP_NONE && !stop_reason_is_external(reason) && kept->cause == KEPT_BY_row)
 		return PLAN_review;
 	if (reason != STOP_NONE && !only_awaits_decision(reason))
@@ -342,6 +367,11 @@ static enum kept_plan choose_plan(struct arena *a, const struct current_text *be
 void revision_plan(struct arena *a, const struct current_text *before, enum kept_cause cause,
 		   const struct profile *profile, struct job *job)
 {
+	/* Without a campaign, unrelated profiles share their ids. */
+	if (before->profile && !profile->campaign.p &&
+	    !str_eq(before->profile->name, profile->name))
+		return;
+
 	struct arena *scratch = arena_new();
 	struct kept *kept = arena_alloc(a, sizeof(*kept));
 

@@ -19,7 +19,8 @@ static const struct field_row plain_rows[] = {
 	{"plan", &as_choice, MEMBER(struct kept, plan), .choices = plan_names},
 	KEPT_TEXT(from_no), KEPT_TEXT(verdict_no), KEPT_TEXT(edit_no),
 	KEPT_TEXT(approval_no), KEPT_TEXT(approved_by), KEPT_TEXT(approved_login),
-	KEPT_LIST(override),
+	KEPT_LIST(override), {"unread", &as_bool, MEMBER(struct kept, is_unread)},
+	{"has_private", &as_bool, MEMBER(struct kept, has_private)},
 	KEPT_TEXT(seen_no), KEPT_TEXT(sent_by), KEPT_TEXT(review_reason),
 	{0},
 };
@@ -129,6 +130,18 @@ struct answer kept_text(struct arena *a, const struct kept *kept, const struct p
 	answer_join(a, profile, part, &text);
 	text.calculations = kept->calculations;
 	return text;
+}
+
+bool kept_is_private(const struct job *job, struct str draft)
+{
+	if (!job->kept || !job->kept->edit_no.p)
+		return false;
+
+	struct arena *scratch = arena_new();
+	const bool is_clean = str_eq(variables_mask(scratch, job, draft), draft);
+
+	arena_free(scratch);
+	return !is_clean || job->kept->has_private;
 }
 
 bool kept_excuses(const struct kept *kept, const struct check_result *result)

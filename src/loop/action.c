@@ -154,7 +154,7 @@ void loop_accept(struct loop *loop, enum stop_reason reason, const struct draft 
 		reason = STOP_changes_requested;
 	else if (!is_approved && job->kept && job->kept->review_reason.p)
 		reason = review_reason(job->kept);
-	else if (!is_approved &&
+	else if ((!is_approved || job->kept->is_unread) &&
 		 stakes_of_draft(job, loop->history.profile, &answer) == STAKES_HIGH)
 		reason = STOP_high_stakes;
 	loop_finish(loop, reason, draft->no);

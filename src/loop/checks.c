@@ -95,8 +95,7 @@ static void excuse_failures(const struct history *history, struct check_result *
 				.check = r->check,
 				.status = CHECK_SKIPPED,
 				.at = -1,
-				.detail = STR(
-					"a person has accepted its finding in an earlier revision")};
+				.detail = STR("a person has accepted its finding")};
 }
 
 static void run_checks(const struct history *history, struct arena *scratch, struct draft *draft)

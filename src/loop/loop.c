@@ -21,7 +21,6 @@
 #include "charge.h"
 #include "job/kept.h"
 #include "job/stakes.h"
-#include "job/variables.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
 #include "loop/one_shot.h"
@@ -246,7 +245,6 @@ static void add_refined_draft(struct loop *loop)
 
 /* ---- variations: a supplied or kept draft, the confidence gate, and two candidates ---- */
 
-/* A person may have typed a private value into the text, and then no model may see it. */
 static void start_with_kept_text(struct loop *loop, const struct draft *draft)
 {
 	const struct history *history = &loop->history;
@@ -257,9 +255,7 @@ static void start_with_kept_text(struct loop *loop, const struct draft *draft)
 	if (job->kept->plan == PLAN_check && draft->n_hard_failed == 0 && n_issue == 0 &&
 	    history_is_accounted(history, draft))
 		loop_accept(loop, STOP_kept, draft);
-	else if (job->kept->plan == PLAN_review ||
-		 (job->kept->edit_no.p &&
-		  !str_eq(variables_mask(history->arena, job, draft->text), draft->text)))
+	else if (job->kept->plan == PLAN_review || kept_is_private(job, draft->text))
 		loop_return_to_review(loop);
 	else
 		assess_draft(loop, draft);
@@ -274,6 +270,8 @@ static void start_with_supplied_draft(struct loop *loop)
 		loop_finish(loop, STOP_spot_check_failed, draft->no);
 	else if (draft->origin == ORIGIN_kept)
 		start_with_kept_text(loop, draft);
+	else if (kept_is_private(loop->history.job, draft->text)) /* in a later round */
+		loop_finish(loop, STOP_sent_to_review, draft->no);
 	else if (history_has_given_issues(&loop->history, draft->no))
 		refine(loop, draft);
 	else

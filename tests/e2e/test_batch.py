@@ -84,8 +84,10 @@ def submit(stack, batch, jobs, *words, status=0):
 
 
 def again(stack, batch, *words):
-    counts = json.loads(operator(stack, "rerun", "--json", "--batch", batch, *words))
-    return {name: n for name, n in counts.items() if n and name not in ("batch", "paused")}
+    words = ("rerun", "--json", "--from-scratch", "--batch", batch, *words)
+    counts = json.loads(operator(stack, *words))
+    names = ("held", "reviews", "waiting", "overtaken", "invalid", "started")
+    return {name: counts[name] for name in names if counts[name]}
 
 
 def listed(stack, batch):

@@ -251,7 +251,8 @@ def test_rerun_rewrites_held_outputs_in_any_round(stack):
     operator(stack, "withdraw", "d-withdrawn")
 
     def rerun():
-        counts = json.loads(operator(stack, "rerun", "--json", "--batch", "d").stdout)
+        done = operator(stack, "rerun", "--json", "--batch", "d", "--from-scratch")
+        counts = json.loads(done.stdout)
         return counts["held"], counts["reviews"], counts["overtaken"]
 
     def sizes():
@@ -263,6 +264,7 @@ def test_rerun_rewrites_held_outputs_in_any_round(stack):
     change_profile(stack)
     assert rerun() == (3, 1, 0)
     decide(stack, "d-approved", "approve")
+    decide(stack, "d-defect", "approve")  # A person had sent it to review.
     assert states(stack, "d") == {
         "d-passed": "held",
         "d-defect": "held",
@@ -271,14 +273,14 @@ def test_rerun_rewrites_held_outputs_in_any_round(stack):
         "d-withdrawn": "withdrawn",
         "d-rejected": "rejected",
     }
-    assert rerun() == (0, 0, 0) and sizes() == [6, 6, 2]
+    assert rerun() == (0, 0, 0) and sizes() == [6, 6, 3]
     stack.sql("CALL draftmill.drain_rollup_queue()")
-    assert sizes() == [6, 6, 2]
+    assert sizes() == [6, 6, 3]
     assert (
         json.loads(operator(stack, "report", "--json", "--batch", "d").stdout)["panels"][
             "n_needs_review"
         ]
-        == 2
+        == 3
     )
     assert len(messages(stack, "d")) == 6
 

@@ -8,7 +8,7 @@ import pytest
 import reviews
 from fixes import FORBID, PHRASE, REWORDED, Month, letter
 from golden import golden, without_progress
-from invoices import decide, mailing_stack
+from invoices import OPERATOR, decide, mailing_stack
 from jobs import job, send
 
 WRITTEN = ["critic", "generator"]
@@ -188,6 +188,40 @@ def test_a_private_value_in_an_edit_reaches_no_model(stack):
     m.add_constraint("Be brief.")
     m.rerun()
     assert (m.work(), m.states()) == ([], {"h1": "needs_approval"})
+    row["variables"]["portal"] += "/new"  # The old value is as private as before.
+    m.send(row)
+    m.work()
+    m.add_constraint("Be kind.")
+    m.rerun()
+    assert m.work() == []
+    decide(stack, "h1", "revise", note="Be warmer.")
+    assert (m.work(), m.states()) == ([], {"h1": "sent_to_review"})
+
+
+def test_without_a_critic_a_new_task_is_applied_by_writing_again(stack):
+    m = Month(stack, "s", mode="repair", models={"generator": "drafting"})
+    m.send(letter("splain"), letter("sedited", review=True))
+    m.work()
+    m.edit("sedited")
+    m.work()
+    m.add_constraint("Be brief.")
+    m.rerun()
+    assert (m.work(), set(m.states().values())) == (calls(splain=["generator"]), {"held"})
+
+
+def test_an_approval_outlasts_a_failed_critique(stack):
+    m = Month(stack, "t")
+    m.send(letter("t1", review=True))
+    m.work()
+    m.approve("t1")
+    m.work()
+    limits = m.profile["limits"]
+    m.change(limits=limits | {"max_cost_usd": 0.000001})
+    m.rerun()
+    assert (m.work(), m.states()) == ([], {"t1": "budget"})
+    m.change(limits=limits)
+    m.rerun()
+    assert (m.work(), m.states()) == (calls(t1=["critic"]), {"t1": "held"})
 
 
 # ---- changed rows ----
@@ -230,6 +264,28 @@ def test_a_wrong_file_destroys_no_work(stack):
         states | {"kother": "canceled"},
         texts["kedited0"],
     )
+
+
+def test_a_text_of_another_mailing_is_not_kept(stack):
+    first, second = (Month(stack, name, campaign=None) for name in ("u", "v"))
+    first.send(letter("u1"), options=["--source", "shared"])
+    first.work()
+    first.send(letter("u2"), options=["--source", "shared", "--complete"])
+    first.work()
+    second.send(letter("u1"), options=["--source", "shared"])
+    assert second.work() == calls(u1=WRITTEN)
+
+
+def test_only_a_new_recipient_ends_an_approval(stack):
+    m = Month(stack, "w")
+    m.change(variables=m.profile["variables"] | {"owner": {"type": "email", "private": True}})
+    m.rows = {"w1": letter("w1", review=True, owner="ana@example.com")}
+    m.send(*m.rows.values())
+    m.work()
+    m.approve("w1")
+    m.work()
+    correct(m, "w1", owner="ben@example.com")
+    assert (m.work(), m.states()) == ([], {"w1": "held"})
 
 
 def test_what_a_person_sent_back_always_needs_a_person(stack):
@@ -295,14 +351,16 @@ def test_verify_rejects_a_false_origin(stack):
         {"verdict_no": first["oplain1"]},
         {"approval_no": first["oedited0"]},
         {"approval_no": str(no)},
+        {"approval_no": str(no), "cause": "edit"},
         {"approved_by": "Eve"},
+        {"override": ["forbidden"]},
     ):
         forged = json.loads(kept) | claim
         stack.sql(update, [json.dumps(forged), no])
         found = json.loads(stack.draftmill("verify", "--json", check=False).stdout)["errors"]
         stack.sql(update, [kept, no])
         # The job's hash fails too, but whoever forges a row can compute that again.
-        source = forged["approval_no" if "approved_by" in claim else min(claim)]
+        source = claim.get("from_no") or claim.get("verdict_no") or forged["approval_no"]
         assert any(source in error["what"] for error in found), found
 
 
@@ -318,19 +376,26 @@ def test_an_altered_edit_does_not_keep_its_approval(stack):
     stack.sql("SELECT draftmill.erase('pedited0@example.com')")
 
 
-def test_only_the_login_that_made_an_edit_can_be_named(stack):
+def test_an_operator_cannot_name_another_as_the_one_who_approved(stack):
     m = Month(stack, "q")
     m.send(letter("q1"))
     m.work()
-    with pytest.raises(psycopg2.errors.RaiseException, match="not the next revision"):
-        stack.sql(
-            (
-                "SELECT draftmill.rerun_job(job_no, json_populate_record(j, %s), '', 0)"
-                " FROM draftmill.job j WHERE id = 'q1'"
-            ),
-            [json.dumps({"revision": 1, "kept": '{"actor": "Eve", "login": "postgres"}'})],
-            role="draftmill_operator",
-        )
+    own = dict(cause="edit", actor="Eve", login=OPERATOR, approval_no="7")
+    for kept in (
+        own | dict(login="ana", approval_no=None),
+        own | dict(actor=None, approval_no=None),
+        own | dict(approved_by="Ana", approved_login=OPERATOR),
+        own | dict(approved_by="Eve", approved_login=OPERATOR, cause="rerun"),
+    ):
+        with pytest.raises(psycopg2.errors.RaiseException, match="not the next revision"):
+            stack.sql(
+                (
+                    "SELECT draftmill.rerun_job(job_no, json_populate_record(j, %s), '', 0)"
+                    " FROM draftmill.job j WHERE id = 'q1'"
+                ),
+                [json.dumps({"job_no": 7, "revision": 1, "kept": json.dumps(kept)})],
+                role=OPERATOR,
+            )
 
 
 def test_erase_reaches_every_copy(stack):

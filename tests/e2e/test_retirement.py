@@ -133,7 +133,7 @@ def test_a_retired_version_finishes_its_jobs_and_takes_no_new_one(stack, worker)
     for words in (
         ["submit", *PROFILE, "-"],
         ["submit", *PROFILE, "--dry-run", "-"],
-        ["rerun", "--batch", "past"],
+        ["rerun", "--batch", "past", "--from-scratch"],
         ["eval", *PROFILE, "--baseline", "past", "--budget", "1"],
     ):
         golden(as_ana(stack, *words, jobs=[job("refused")], status=INVALID).stderr)

@@ -49,9 +49,11 @@ class Month(Mailing):
         self.change(**keys)
 
     def change(self, **keys):
-        self.profile |= keys
+        self.profile = {key: one for key, one in (self.profile | keys).items() if one is not None}
         new = self.path.with_suffix(".new")
-        new.write_text(yaml.safe_dump(self.profile, allow_unicode=True, width=1000))
+        new.write_text(
+            yaml.safe_dump(self.profile, allow_unicode=True, sort_keys=False, width=1000)
+        )
         new.rename(self.path)
 
     def set_footer(self, footer):

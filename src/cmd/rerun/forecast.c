@@ -111,11 +111,12 @@ void forecast_print(const struct json *counts, struct terminal *term)
 {
 	terminal_fill(
 		term, counts,
-		"[{unchanged,:7}  unchanged, without a model call"
-		"[ ({edits_kept,} edited by reviewers)]\n]"
+		"[{unchanged,:7}  unchanged, without a model call\n]"
 		"[{repaired,:7}  repaired and critiqued, because a check fails\n]"
 		"[{critiqued,:7}  critiqued again, and changed only where the critic objects\n]"
-		"[{rewritten,:7}  written again[, which *discards {edits_discarded#edit}*]\n]"
+		"[{rewritten,:7}  written again\n]"
+		"[Edited texts that stay as they are: {edits_kept,}\n]"
+		"[*Edited texts that are discarded: {edits_discarded,}*\n]"
 		"[Held outputs that return to review: {to_review,}\n]"
 		"[Approved outputs that return to review if they change: "
 		"{to_review_if_changed,}\n]");
