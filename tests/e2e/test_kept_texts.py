@@ -216,7 +216,7 @@ def test_an_approval_outlasts_a_failed_critique(stack):
     m.approve("t1")
     m.work()
     limits = m.profile["limits"]
-    m.change(limits=limits | {"max_cost_usd": 0.000001})
+    m.change(limits=limits | {"max_total_tokens": 1})
     m.rerun()
     assert (m.work(), m.states()) == ([], {"t1": "budget"})
     m.change(limits=limits)

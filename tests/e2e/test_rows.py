@@ -95,6 +95,10 @@ def test_reviews_follow_their_rows_even_after_an_approval(stack, is_approved):
     m.submit("2", [row(ids[0], "Pro"), row(ids[1], status="Paid")], "--complete")
     assert {reviews.decide(stack, one, "approve").state for one in opened} == {"refused"}
     drain(stack)
+    if is_approved:  # The approval was of the old text, so a person must see the new one.
+        assert m.emails() == []
+        decide(stack, ids[0], "approve")
+        drain(stack)
     assert m.emails() == [(ids[0], "Pro")]
     assert [reviews.review_of(stack, id) for id in ids] == [None] * 3
 
