@@ -3,3 +3,10 @@
 -- Where a revision's text, verdict and approval came from, as JSON without personal data; see
 -- include/job/kept.h. It is null for a job that follows no other, and in rows up to 0.2.0.
 alter table job add column kept text;
+
+-- For the first draw of a check: the batch's jobs that are not in `outputs`. Null up to 0.2.0.
+alter table spot_check add column other_jobs bigint[];
+
+-- For the first defect of an output: the job that had the same draft by then. See defect_of().
+alter table score add column current_no bigint;
+create index score_current on score (current_no) where current_no is not null;

@@ -6,7 +6,8 @@
 select coalesce(json_agg(b order by started_at, batch), '[]') from (
 	select batch, status, state, reason, detail as commonest_reason, n_jobs, n_done,
 		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.since, hold,
-		(select to_json(s) from (select state, target_percent::text, n_checked, n_planned
+		(select to_json(s) from (select state, target_percent::text, n_checked, n_planned,
+				is_out_of_reach
 			from draftmill.v_spot_check s
 			where s.batch = v.batch and v.hold = 'held') s) as spot_check,
 		draftmill.count_held_outputs(batch) as n_held,

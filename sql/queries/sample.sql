@@ -1,6 +1,6 @@
 -- The queries of the web UI's pages for scoring spot checks and the daily sample. The first two
--- return the same members. `state` is scoring, done, empty or outdated, and `waiting` lists the
--- jobs to score.
+-- return the same members. `state` is scoring, done, empty, outdated or out_of_reach, and `waiting`
+-- lists the jobs to score.
 
 -- name: sample_today
 -- The progress of reviewer $1. Job $3 is offered first, and then the jobs in the languages $2.
@@ -18,10 +18,11 @@ from sample_of($1)) t;
 select to_json(t) from (select n_planned, n_checked, n_checked + 1 as position, n_defects,
 	n_planned - n_checked as n_remaining, is_exact, last.*,
 	case when n_defects = 0 then target_percent else best_bound_percent end::text as best_bound,
-	case when state in ('met', 'missed') then 'done' else state end as state,
+	case when is_out_of_reach then 'out_of_reach' when state = 'met' then 'done' else state end
+		as state, target_percent::text, hold_of($2) = 'held' as is_on_hold,
 	array(select job_no::text from v_spot_check_sample s
 		where s.batch = $2 and s.check_no = c.check_no
-			and s.state = 'unscored' and c.state = 'scoring'
+			and s.state = 'unscored' and c.state = 'scoring' and not is_out_of_reach
 		order by hashtextextended($1, job_no) limit 10) as waiting
 from v_spot_check c left join lateral (
 	select job_no::text as last_job_no, own.score <= 2 as is_last_defect
@@ -39,7 +40,10 @@ select json_agg(c order by c.at) from (
 	select distinct batch from spot_check join sample d using (draw_no)
 	where (select score from score where job_no = d.job_no order by at desc limit 1) is null) b,
 lateral (select batch, n_planned, n_checked, n_defects, at from v_spot_check
-	where batch = b.batch and state = 'scoring' offset 0) c;
+	where batch = b.batch and state = 'scoring' and not is_out_of_reach offset 0) c;
+
+-- name: sample_current_output
+select to_json(current_output_of($1)::text);
 
 -- name: sample_score
 -- Returns no row if job $1 is not in the sample, or if reviewer $3 has scored it as a defect.

@@ -10,9 +10,9 @@ select to_json(x) from (
 		n_planned - n_checked as n_remaining,
 		draftmill.stricter_spot_check(c) as stricter,
 		array(select to_json(o) from (
-			select job_no::text, id, state, score, reviewer, note, text, fields,
-				variables, exists (select from draftmill.release r
-					where r.job_no = s.job_no) as was_released
+			select job_no::text, current_job_no::text, id, state, score, reviewer, note,
+				text, fields, variables, exists (select from draftmill.release r
+					where r.job_no = s.current_job_no) as was_released
 			from draftmill.v_spot_check_sample s
 			where (s.batch, s.check_no) = (c.batch, c.check_no) order by position) o)
 			as sample

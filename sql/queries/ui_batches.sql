@@ -220,12 +220,14 @@ having count(*) > 0;
 select to_json(x) from (
 	select c.*, n_checked - n_defects as n_acceptable, n_checked >= n_planned as is_complete,
 		trim_scale(bound_percent)::text as shown_bound,
+		case when is_out_of_reach then 'missed' else state end as shown_state,
 		n_defects > 0 or $2::text is not null as has_sample,
 		(select string_agg(distinct reviewer, ', ') from v_spot_check_sample s
 			where (s.batch, s.check_no) = (c.batch, c.check_no)) as reviewers,
 		stricter_spot_check(c) as stricter, $2 is not null as shows_all,
-		array(select json_build_object('job_no', job_no::text, 'id', id, 'state', s.state,
-				'score', score, 'reviewer', reviewer, 'note', note)
+		array(select json_build_object('job_no', current_job_no::text, 'id', id,
+				'state', s.state, 'score', score, 'reviewer', reviewer,
+				'note', note)
 			from v_spot_check_sample s
 			where (s.batch, s.check_no) = (c.batch, c.check_no)
 				and (s.state = 'defect' or $2 is not null)

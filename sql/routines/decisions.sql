@@ -291,6 +291,8 @@ begin
 	perform add_review_end(number, d.verdict, d.n);
 	if d.verdict in ('approve', 'edit') then
 		perform release_or_hold(number);
+		-- This review did not show a defect that was found in an earlier revision.
+		perform add_withdrawal(number, 'defect', reviewer, note) from defect_of(number);
 	end if;
 end $$;
 

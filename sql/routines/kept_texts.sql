@@ -82,13 +82,24 @@ begin
 	return null;
 end $$;
 
+-- Who has scored the text of job @number 1 or 2, and why. That has withdrawn its output, unless it
+-- had none or had lost it before. A reviewer's later edit ends the defect.
+create or replace function defect_of(number bigint) returns table (reviewer text, note text)
+language sql stable as $$
+	select actor, note from draftmill.withdrawal where job_no = number and reason = 'defect'
+	union all
+	select reviewer, note from draftmill.score s where current_no = number and not exists (
+		select from draftmill.review_end e
+		where e.job_no = number and reason = 'edit' and e.at > s.at)
+	limit 1
+$$;
+
 -- Who last sent job @number to review, or has kept it there, and why. `reviewer` is null if nobody
 -- did in this round or an earlier one.
 create or replace function review_request(number bigint, out reviewer text, out note text)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
-	select actor, w.note into reviewer, note from withdrawal w
-		where job_no = number and reason = 'defect';
+	select * into reviewer, note from defect_of(number);
 	if reviewer is null then
 		select (decided).reviewer, (decided).note into reviewer, note
 			from final_text(number) where (decided).verdict in ('revise', 'reject');
@@ -130,8 +141,7 @@ declare
 	is_as_kept boolean;
 	is_approved constant boolean := exists (select from review_end
 		where job_no = number and reason in ('approve', 'edit'));
-	has_defect constant boolean := exists (select from withdrawal
-		where job_no = number and reason = 'defect');
+	has_defect constant boolean := exists (select from defect_of(number));
 	is_sound boolean;
 	approval record;
 begin

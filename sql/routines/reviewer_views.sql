@@ -6,7 +6,8 @@
 -- role, and `verify` could no longer treat any policy as an attempt to hide rows.
 
 -- Whether a job is in a review or a sample. An ended review stays readable for 24 hours, so that
--- its page can say who decided it. Earlier rounds are readable as long as a later one is.
+-- its page can say who decided it. Earlier rounds are readable as long as a later one is, and so is
+-- the revision that is shown in place of a sampled one.
 create or replace function is_open_to_reviewers(number bigint) returns boolean
 language plpgsql stable strict security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
@@ -17,7 +18,10 @@ begin
 		or exists (select from sample where job_no = number
 			and (draw_no is not null or day >= (now() at time zone 'UTC')::date - 1))
 		or exists (select from job
-			where parent_no = number and is_open_to_reviewers(job_no));
+			where parent_no = number and is_open_to_reviewers(job_no))
+		or exists (select from job_key own, jobs_of_id(own.first_key) k, sample s
+			where own.job_no = number and s.job_no = k.job_no and draw_no is not null
+				and current_output_of(s.job_no) = number);
 end $$;
 
 -- `offset 0` keeps a caller's conditions out of the subquery, so they never see a hidden row. A

@@ -1,7 +1,74 @@
 -- Scores, and spot checks. A spot check reads a random sample of a finished batch, and bounds the
 -- share of its outputs that are defective. The bound holds at 95% only if nobody can choose the
 -- sample or decide when to stop. So the size follows from the target, no output can be skipped, a
--- defect is final, and a check that has not met its target stands as long as its outputs do.
+-- defect is final, and a check that has missed its target stands until the texts were fixed.
+--
+-- A check is about drafts, without their templates. It names the jobs that had them at the draw,
+-- and also speaks for the later revisions that have kept them.
+
+-- ---- the current job of a draft ----
+
+-- All revisions and rounds of the id with this first key.
+create or replace function jobs_of_id(identity uuid) returns setof job_key
+language sql stable as $$
+	select * from draftmill.job_key where key = identity
+	union all
+	select * from draftmill.job_key where first_key = identity and (revision > 0 or round > 0)
+$$;
+
+-- The newest job of the same id that has a text, if that is the text of job @number, or else
+-- @number itself. An edit does not count while it can be undone.
+create or replace function current_job_of(number bigint) returns bigint language plpgsql stable
+set search_path = draftmill, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off as $$
+begin
+	return coalesce((
+		select case when (select body from final_text(number)) in (t.body, case
+			when not exists (select from review_end e where e.job_no = k.job_no)
+			then (t.final_draft).body end) then k.job_no end
+		from job_key own, jobs_of_id(own.first_key) k, final_text(k.job_no) t
+		where own.job_no = number and t.body is not null
+			and (k.revision, k.round) > (own.revision, own.round)
+		order by k.revision desc, k.round desc limit 1), number);
+end $$;
+
+-- The job whose output is shown to the people who score job @number.
+create or replace function current_output_of(number bigint) returns bigint
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	current_no constant bigint := current_job_of(number);
+begin
+	return case when exists (select from output where job_no = current_no)
+		and not exists (select from release where job_no = number)
+		then current_no else number end;
+end $$;
+
+-- Locks and returns the current_job_of() job @number. Nothing can take over its text until commit.
+-- Raises object_in_use if an unfinished job may have done so, unless the text was released.
+create or replace function lock_current_job(number bigint) returns bigint
+language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+	identity constant uuid := (select first_key from job_key where job_no = number);
+	current_no bigint;
+begin
+	loop -- until no revision has ended while it waited
+		current_no := current_job_of(number);
+		perform lock_job(current_no);
+		if not exists (select from release where job_no = number) and exists (
+			select from jobs_of_id(identity) join queue using (job_no)
+			where kind = 'run'
+			union all
+			select from v_expected_job where first_key = identity and revision > 0
+				and state in ('sending', 'unread', 'interrupted'))
+		then
+			raise object_in_use using constraint = 'revision_not_finished', message =
+				'the score was not saved, because a newer revision of this output '
+				'is not finished; try again in a moment';
+		end if;
+		exit when current_job_of(number) = current_no;
+	end loop;
+	return current_no;
+end $$;
 
 -- ---- scores ----
 
@@ -12,14 +79,17 @@ join job j using (job_no)
 where s.score is not null;
 
 -- Scores an output of the daily sample or of a spot check. A null @score retracts the reviewer's
--- score. A score of 1 or 2 is a defect, which withdraws the output and is therefore final. Returns
--- false if the output is in no current sample, was erased, has a defect that this reviewer
--- reported, or was scored under this name by another login.
+-- score. A score of 1 or 2 is a defect, which is final. It withdraws the output, and that of the
+-- revision that now has the same draft; see lock_current_job() for a refusal. Returns false if the
+-- output is in no current sample, was erased, has a defect that this reviewer reported, or was
+-- scored under this name by another login.
 -- Repeating a call with the same @score_id changes nothing.
 create or replace function add_score(job_no bigint, score_id uuid, reviewer text, score int,
 	note text)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_variable
+declare
+	current_no bigint;
 begin
 	perform require_name_and_note(reviewer, note);
 	perform lock_job(job_no);
@@ -33,11 +103,15 @@ begin
 	elsif exists (select from score s where s.job_no = job_no and s.reviewer = reviewer
 			and (s.score <= 2 or s.login <> session_user)) then
 		return false;
+	elsif score <= 2 and not exists (select from score s
+			where s.job_no = job_no and s.score <= 2) then
+		current_no := lock_current_job(job_no);
 	end if;
-	insert into score (job_no, score_id, reviewer, score, note)
-		values (job_no, score_id, reviewer, score, note);
+	insert into score (job_no, score_id, reviewer, score, note, current_no)
+		values (job_no, score_id, reviewer, score, note, current_no);
 	if score <= 2 then
-		perform add_withdrawal(job_no, 'defect', reviewer, note);
+		perform add_withdrawal(t.job_no, 'defect', reviewer, note) from output t
+			where t.job_no in (job_no, current_no);
 	end if;
 	return true;
 end $$;
@@ -57,17 +131,21 @@ $$;
 -- scores, so a defect cannot be outvoted. An output that was withdrawn or has expired since the
 -- draw must still be scored, or else withdrawing would be a way to skip it. One that was erased
 -- before it was scored cannot be read, so start_spot_check() draws a replacement.
+-- `job_no` is the job that was drawn. The text and the variables are those of `current_job_no`.
 create or replace view v_spot_check_sample as
 select c.batch, c.check_no, d.position, d.job_no, j.id, s.score, s.reviewer, s.note,
 	case when s.score <= 2 then 'defect' when s.score > 2 then 'acceptable'
-		when t.body is null then 'erased' else 'unscored' end as state,
-	t.body::text as text, split_fields(t.body, t.fields) as fields,
-	variables_of(j.payload) as variables
+		when (select body is not null from output where job_no = d.job_no) then 'unscored'
+		else 'erased' end as state,
+	(select body::text from output where job_no = current_job_no) as text,
+	(select split_fields(body, fields) from output where job_no = current_job_no) as fields,
+	(select variables_of(payload) from job where job_no = current_job_no) as variables,
+	current_job_no
 from spot_check c
 -- The offset keeps a reviewer's conditions from ever seeing a row of the daily sample.
 cross join lateral (select * from sample where draw_no = c.draw_no offset 0) d
 left join lateral (select * from job where job_no = d.job_no limit 1) j on true
-left join lateral (select * from output where job_no = d.job_no limit 1) t on true
+cross join lateral (select current_output_of(d.job_no) as current_job_no offset 0) shown
 left join lateral (select * from v_score where job_no = d.job_no order by score, at limit 1) s
 	on true;
 
@@ -79,25 +157,68 @@ begin
 		+ (select count(*) from draftmill.v_running where batch = name and round = 0);
 end $$;
 
--- Whether draw @number no longer speaks for its batch, because jobs were added or rerun since. A
--- check that has not @passed stands while any of its outputs does, so that adding a row does not
--- earn a second try.
+-- Whether draw @number no longer speaks for its batch. Each job that was added since is compared
+-- with the text that it started from, so a decision in a review never counts. Its `change` is:
+--   fixed    A rerun or a replacement has changed the draft. A corrected row does not count as
+--            that, or else each day's export would earn a missed check a second try.
+--   changed  Something else has changed it, or it is new.
+--   running  That is not known yet.
+--   passed   It is the same, and has passed without a person's approval.
+-- A check that has @passed stands unless a draft was changed or added, or still may be. One that
+-- could not be drawn counts as added if it passes later. Any other check stands until a draft is
+-- fixed, or until only new drafts are left.
 create or replace function is_outdated(number bigint, passed boolean) returns boolean
-language plpgsql stable security definer set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set jit = off as $$
+declare
+	name text;
+	drawn_from bigint[]; -- a custom plan searches these two as hash tables
+	known bigint[];
 begin
-	return (select case
-		when n_jobs = count_batch_jobs(batch) then false
-		when passed then true
-		else not exists (select from (select unnest(outputs) as drawn) o where exists (
-			select from live_outputs(c.batch) live where live = drawn offset 0)) end
-		from spot_check c where draw_no = number);
+	if (select n_jobs = count_batch_jobs(batch) from spot_check where draw_no = number) then
+		return false;
+	end if;
+	select batch, c.outputs || '{}', c.outputs || c.other_jobs into name, drawn_from, known
+		from spot_check own join spot_check c using (batch, check_no)
+		where own.draw_no = number order by c.draw_no limit 1;
+	return (with jobs as materialized (
+		select source, id, revision, job_no, job_no = any(drawn_from) as was_in, case
+			when round > 0 or job_no = any(known) then null
+			when cause = 'replace' then 'fixed'
+			when cause = 'edit' then 'changed'
+			when outcome is null then 'running'
+			when outcome = 'failed' then null
+			when cause is null or (cause = 'row' and plan = 'write') then 'changed'
+			when (plan = 'write' or draft_no > 0) and (select body from draft d
+					where (d.job_no, d.draft_no) = (j.job_no, o.draft_no))
+				is distinct from (select body
+					from final_text((kept ->> 'from_no')::bigint))
+				then case cause when 'row' then 'changed' else 'fixed' end
+			when outcome <> 'escalated' and kept -> 'approval_no' is null then 'passed'
+			end as change
+		from (select *, kept ->> 'cause' as cause, kept ->> 'plan' as plan
+			from (select job_no, source, id, revision, round, kept::jsonb from job
+				where batch = name offset 0) parsed) j
+		left join outcome o using (job_no))
+	select case when exists (select from jobs where change = 'fixed'
+			or (passed and change in ('changed', 'running'))) then true
+		when passed then exists (select source, id from jobs where change = 'passed'
+			except select source, id from jobs where was_in)
+		else exists (select from jobs where change = 'changed') and not exists (
+			select from (select max(array[revision, job_no]) as newest from jobs
+				group by source, id
+				having bool_or(was_in) and bool_or(change = 'changed') is not true
+				offset 0) unchanged
+			where (select public_state from v_job_state where job_no = newest[2])
+				in ('running', 'needs_review', 'held', 'released')) end);
 end $$;
 
 -- The latest spot check of each batch. Its state is:
 --   scoring   Some outputs of the sample have no score yet.
 --   met       The defect rate is under the target.
 --   missed    The check cannot show that.
---   outdated  See is_outdated(). A new check can be drawn.
+--   outdated  See is_outdated(). A new check can be drawn once all jobs have finished.
+-- is_out_of_reach is true for a missed check, and for one that no further scores can save.
 -- bound_percent is rounded up, and max_defective includes the defects that were found. Both are
 -- null until the sample is scored. best_bound_percent is the bound if no more defects are found.
 -- If the sample is the whole batch (is_exact), these are exact values rather than bounds.
@@ -107,7 +228,7 @@ select batch, check_no, draw_no, state, state = 'met' as is_target_met, target_p
 	case when is_complete then percent end as bound_percent, percent as best_bound_percent,
 	case when is_complete then least(floor(rate * n_outputs + 1e-9)::int,
 		n_outputs - n_checked + n_defects) end as max_defective,
-	actor, at
+	actor, at, state <> 'outdated' and 100 * rate >= target_percent as is_out_of_reach
 from (select distinct on (batch) batch, check_no, draw_no, target_percent, n_outputs, n_planned,
 		n_planned = n_outputs as is_exact, actor, at
 	from spot_check order by batch, draw_no desc) c
@@ -154,9 +275,9 @@ begin
 	d.n_outputs := cardinality(d.outputs);
 	d.n_planned := least(spot_check_size(d.target_percent), d.n_outputs);
 	insert into spot_check (batch, check_no, target_percent, n_jobs, n_outputs, n_planned,
-			outputs, actor)
+			outputs, other_jobs, actor)
 		values (d.batch, d.check_no, d.target_percent, d.n_jobs, d.n_outputs, d.n_planned,
-			d.outputs, coalesce(person, session_user))
+			d.outputs, d.other_jobs, coalesce(person, session_user))
 		returning draw_no into d.draw_no;
 	insert into sample (job_no, draw_no, position)
 		select job_no, d.draw_no, cardinality(sampled) + n
@@ -183,32 +304,21 @@ begin
 			message = 'the target must be from 0.1 to 50 percent, in steps of 0.1';
 	end if;
 	perform require_read_committed(), lock_batch(name);
+	-- First, because a check that is outdated by running jobs may stand once they end.
+	n_running := (select count(*) from v_unfinished_job
+		where batch = name and canceled_for is null);
 	select * into status from v_spot_check where batch = name;
 	target := trim_scale(coalesce(target, status.target_percent, 5));
 
 	if status.state is null or status.state = 'outdated' then
-		perform require_stored_jobs(name);
-		-- One statement, so that no job can arrive or finish between these three.
-		select count_batch_jobs(name), count(*), array(select live_outputs(name))
-			into d.n_jobs, n_running, candidates
-			from v_unfinished_job where batch = name and canceled_for is null;
-		if n_running > 0 or candidates = '{}' then
-			raise object_not_in_prerequisite_state using constraint = case
-				when d.n_jobs = 0 then 'batch_has_no_jobs'
-				when n_running = 0 then 'batch_has_no_outputs'
-				else 'batch_not_finished' end,
-			message = case
-				when d.n_jobs = 0 then 'this batch has no jobs; check its name'
-				when n_running = 0 then 'this batch has no outputs to check'
-				else format('%s of this batch''s jobs must finish before a sample '
-					'can be drawn', n_running) end;
-		end if;
 		d.batch := name;
 		d.check_no := coalesce(status.check_no, 0) + 1;
 	elsif target < status.target_percent and status.n_defects > 0 then
 		raise object_not_in_prerequisite_state using constraint = 'spot_check_has_defect',
 			message = 'a spot check cannot be extended after a defect, because '
-				'sampling until the bound passes would invalidate it';
+				'sampling until the bound passes would invalidate it; '
+				'a new one can be drawn once a rerun or a replacement has changed '
+				'a text';
 	elsif target <> status.target_percent and status.state <> 'met' then
 		raise object_not_in_prerequisite_state using constraint = case
 			when status.n_defects > 0 then 'spot_check_has_defect'
@@ -223,9 +333,36 @@ begin
 	then
 		return;
 	else
-		-- Outputs that were approved since the first draw had no chance to be in it.
 		select * into d from spot_check where draw_no = status.draw_no;
-		candidates := array(select unnest(d.outputs) intersect select live_outputs(name));
+	end if;
+
+	perform require_stored_jobs(name);
+	-- One statement, so that no job can arrive or finish between these.
+	select greatest(n_running, count(*)), array(select live_outputs(name)),
+			coalesce(d.n_jobs, count_batch_jobs(name)),
+			case when d.draw_no is null then array(
+				select job_no from job where batch = name and round = 0
+				except select live_outputs(name)) end
+		into n_running, candidates, d.n_jobs, d.other_jobs
+		from v_unfinished_job where batch = name and canceled_for is null;
+	if n_running > 0 or (candidates = '{}' and d.draw_no is null) then
+		raise object_not_in_prerequisite_state using constraint = case
+			when d.n_jobs = 0 then 'batch_has_no_jobs'
+			when n_running = 0 then 'batch_has_no_outputs'
+			else 'batch_not_finished' end,
+		message = case
+			when d.n_jobs = 0 then 'this batch has no jobs; check its name'
+			when n_running = 0 then 'this batch has no outputs to check'
+			else format('%s of this batch''s jobs must finish before a sample '
+				'can be drawn', n_running) end;
+	elsif d.draw_no is not null then
+		-- The drawn jobs whose ids still have an output. Those that were approved since the
+		-- first draw had no chance to be in it.
+		candidates := array(select unnest(array_agg(n) filter (where is_drawn))
+			from (select unnest(d.outputs), true
+				union all select unnest(candidates), false) listed (n, is_drawn),
+				lateral (select source, id from job where job_no = n offset 0) j
+			group by source, id having not bool_and(is_drawn));
 	end if;
 	d.target_percent := target;
 	perform draw_spot_check(d, candidates, actor);
@@ -243,9 +380,13 @@ begin
 		raise object_not_in_prerequisite_state using constraint = 'needs_override',
 		message = format(
 			'the spot check of this batch %s, so releasing it needs an override',
-			case c.state when 'scoring' then 'is not finished'
-				when 'outdated' then 'does not cover the jobs that were added since'
-				else format('missed its target of %s%%', c.target_percent) end);
+			case when c.is_out_of_reach
+					then format('missed its target of %s%%', c.target_percent)
+				when c.state = 'scoring' then 'is not finished'
+				when exists (select from v_unfinished_job where batch = name)
+					then 'cannot cover its jobs until they have finished'
+				else 'does not cover the texts that were changed or added since'
+			end);
 	end if;
 	insert into batch_release (batch, draw_no, check_state, n_checked, n_defects,
 			bound_percent, is_override, actor)
@@ -257,7 +398,7 @@ end $$;
 
 grant execute on routine start_spot_check to draftmill_worker, draftmill_operator;
 grant execute on routine add_score to draftmill_worker, draftmill_operator, draftmill_reviewer;
-grant execute on routine is_outdated, stricter_spot_check
+grant execute on routine is_outdated, stricter_spot_check, current_output_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_spot_check, v_spot_check_sample
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

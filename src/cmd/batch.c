@@ -90,7 +90,7 @@ static const struct advice {
 } advice[] = {
 	{"scoring", "Its spot check has scored {n_checked} of {n_planned#output}.\n",
 	 SPOT_CHECK "\n"},
-	{"outdated", "Jobs were added or rerun since its spot check.\n", SPOT_CHECK "\n"},
+	{"outdated", "Texts were changed or added since its spot check.\n", SPOT_CHECK "\n"},
 	{"met", "Its spot check met the target of {target_percent}%.\n", RELEASE "\n"},
 	{"missed", "Its spot check missed the target of {target_percent}%.\n",
 	 "  draftmill rerun --batch '{batch}'    # after fixing the profile\n" RELEASE
@@ -101,6 +101,8 @@ static const struct advice {
 static void put_hold(struct terminal *term, const struct json *batch)
 {
 	const struct json *check = json_get(batch, "spot_check");
+	const struct str state = member_bool(check, "is_out_of_reach") ? STR_OF("missed")
+								       : member_str(check, "state");
 	const struct advice *next = advice;
 
 	if (!is_on_hold(batch)) {
@@ -114,7 +116,7 @@ static void put_hold(struct terminal *term, const struct json *batch)
 	if (member_int(batch, "n_held") == 0 ||
 	    member_int(batch, "n_done") < member_int(batch, "n_jobs"))
 		return;
-	while (next->state && !str_is(member_str(check, "state"), next->state))
+	while (next->state && !str_is(state, next->state))
 		next++;
 	terminal_fill(term, check, next->finding);
 	terminal_fill(term, batch, next->commands);

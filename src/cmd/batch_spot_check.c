@@ -10,6 +10,13 @@
 
 enum { TARGET_PERMILLE_MAX = 500 };
 
+static const char how_to_fix[] =
+	"No new sample can be drawn until a replacement or a rerun has changed a text.\n"
+	"Search the batch's texts in `draftmill ui` and replace the mistake, or run:\n"
+	"  draftmill rerun --batch '{batch}'    # after fixing the profile\n"
+	"To release the batch anyway:\n"
+	"  draftmill batch release '{batch}' --override\n";
+
 static void put_bound(struct terminal *term, const struct json *status)
 {
 	const bool is_exact = member_bool(status, "is_exact");
@@ -22,7 +29,7 @@ static void put_bound(struct terminal *term, const struct json *status)
 		terminal_fill(term, status,
 			      "[As many as {max_defective,} of the {n_outputs,} outputs could be "
 			      "defective.\n]");
-	} else if (!is_exact) {
+	} else if (!is_exact && !member_bool(status, "is_out_of_reach")) {
 		terminal_fill(term, status, "If the remaining {n_remaining,} have no defects, ");
 		terminal_printf(term, "the batch is under %g%% defects,\nat 95%% confidence.\n",
 				member_double(status, "best_bound_percent"));
@@ -36,23 +43,19 @@ static void put_next_steps(struct terminal *term, const struct json *status)
 	const struct str state = member_str(status, "state");
 
 	if (str_is(state, "outdated")) {
-		terminal_fill(term, status,
-			      "\nJobs were added or rerun since the draw. To draw a new sample:\n"
-			      "  draftmill batch spot-check '{batch}'\n");
+		terminal_fill(
+			term, status,
+			"\nTexts were changed or added since the draw. To draw a new sample:\n"
+			"  draftmill batch spot-check '{batch}'\n");
+	} else if (member_bool(status, "is_out_of_reach")) {
+		terminal_printf(term, "\nThe target of under %g%% is out of reach.\n",
+				member_double(status, "target_percent"));
+		terminal_fill(term, status, is_held ? how_to_fix : "");
 	} else if (str_is(state, "scoring")) {
 		terminal_fill(
 			term, status,
 			"\nScore the sample under \"Spot checks\" in `draftmill ui`. Then run:\n"
 			"  draftmill batch spot-check '{batch}'\n");
-	} else if (str_is(state, "missed")) {
-		terminal_printf(term, "\nThe target of under %g%% is not met.\n",
-				member_double(status, "target_percent"));
-		if (is_held)
-			terminal_fill(term, status,
-				      "Fix the profile and write the outputs again, or release "
-				      "them anyway:\n"
-				      "  draftmill rerun --batch '{batch}'\n"
-				      "  draftmill batch release '{batch}' --override\n");
 	} else {
 		terminal_fill(term, status,
 			      is_held ? "\nThe target is met. To release the batch:\n"
@@ -108,7 +111,7 @@ static int run(struct invocation *cmd)
 	const struct json *status = command_query(cmd, SQL(spot_check_status), batch);
 
 	command_print(cmd, status, put_status);
-	return str_is(member_str(status, "state"), "missed") ? EXIT_NO : EXIT_DONE;
+	return member_bool(status, "is_out_of_reach") ? EXIT_NO : EXIT_DONE;
 }
 
 static const struct option options[] = {
@@ -126,7 +129,9 @@ const struct command batch_spot_check_command = {
 	.operands_max = 1,
 	.operands = "expected the name of a batch",
 	.run = run,
-	.notes = "The sample has 59 outputs for a target of 5%, 149 for 2% and 299 for 1%.\n"
-		 "Score them from 1 to 5 in `draftmill ui`, and run this command again for the\n"
-		 "result. Scores 1 and 2 are defects, and a missed target gives exit status 1.",
+	.notes =
+		"The sample has 59 outputs for a target of 5%, 149 for 2% and 299 for 1%.\n"
+		"Score them from 1 to 5 in `draftmill ui`, and run this command again for the\n"
+		"result. Scores 1 and 2 are defects, and a target that is out of reach gives exit\n"
+		"status 1.",
 };

@@ -123,15 +123,15 @@ class Race:
     def score(self, rng, file):
         try:
             self.stack.sql("SELECT draftmill.start_spot_check(%s)", [file.batch])
+            self.stack.sql(
+                (
+                    "SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Ana', 1, 'Wrong.') "
+                    "FROM draftmill.v_spot_check_sample WHERE batch = %s AND id = %s"
+                ),
+                [file.batch, rng.choice(file.ids)],
+            )
         except (psycopg2.errors.ObjectNotInPrerequisiteState, psycopg2.errors.ObjectInUse):
             return
-        self.stack.sql(
-            (
-                "SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Ana', 1, 'Wrong.') "
-                "FROM draftmill.v_spot_check_sample WHERE batch = %s AND id = %s"
-            ),
-            [file.batch, rng.choice(file.ids)],
-        )
 
     def release(self, rng, file):
         batch = file.batch

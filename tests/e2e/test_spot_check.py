@@ -4,7 +4,6 @@ import concurrent.futures
 import contextlib
 import json
 import math
-import os
 import uuid
 from fractions import Fraction
 
@@ -14,7 +13,7 @@ import pytest
 import reviews
 from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, ends, job, send
-from stack import Stack, own_config, replace_in, wait_until
+from stack import Stack, own_config, wait_until
 
 OPERATOR, REVIEWER = "draftmill_operator", "draftmill_reviewer"
 
@@ -256,6 +255,31 @@ def test_a_passed_check_does_not_vouch_for_new_jobs(stack):
     assert status(stack, "grown", "check_no, state, n_outputs") == (2, "scoring", 103)
 
 
+@pytest.mark.parametrize(
+    "cause, if_met, if_missed",
+    [
+        ("replace", "outdated", "outdated"),
+        ("edit", "outdated", "missed"),
+        ("review", "met", "missed"),
+    ],
+)
+def test_what_a_persons_change_does_to_a_check(stack, cause, if_met, if_missed):
+    for defects, expected in enumerate([if_met, if_missed]):
+        batch = f"{cause}-{defects}"
+        old = plant(stack, batch, 3)[0]
+        start(stack, batch)
+        score_rest(stack, batch, defects)
+        new = planted.plant(stack, 1, batch=batch, escalates=1)
+        stack.sql(
+            (
+                "UPDATE draftmill.job SET revision = 1, kept = %s,"
+                " id = (SELECT id FROM draftmill.job WHERE job_no = %s) WHERE job_no = %s"
+            ),
+            [json.dumps(dict(cause=cause, plan="review", from_no=old)), old, new],
+        )
+        assert status(stack, batch, "state") == (expected,)
+
+
 @pytest.mark.parametrize("n, state, percent", [(20, "missed", 5.0), (30, "met", 3.4)])
 def test_a_small_batch_is_counted_exactly(stack, n, state, percent):
     outputs = plant(stack, f"small-{n}", n)
@@ -319,6 +343,22 @@ def test_concurrent_draws_and_scores(stack):
         ),
         [numbers],
     ) == [(2, 8)]
+
+
+def test_a_target_is_out_of_reach_before_the_sample_is_scored(stack):
+    for batch, n, n_allowed in (("hopeless", 100, 0), ("hopeless-exact", 30, 1)):
+        plant(stack, batch, n)
+        start(stack, batch)
+        for number in sample(stack, batch)[: n_allowed + 1]:
+            assert status(stack, batch, "is_out_of_reach") == (False,)
+            assert command(stack, batch).returncode == 0
+            score(stack, number, 2)
+        assert status(stack, batch, "state, is_out_of_reach") == ("scoring", True)
+        assert command(stack, batch).returncode == 1
+    golden(command(stack, "hopeless").stdout.partition("\n\n")[2])
+    assert "missed the target" in stack.draftmill("batch").stdout
+    with refused():
+        release(stack, "hopeless")
 
 
 # ---- the command ----
@@ -406,31 +446,5 @@ def test_a_defect_goes_to_review_if_held_and_is_withdrawn_if_released(live):
         "out": published("delivery_key")["out"]
     }
     assert not live.draftmill("export", "--batch", "out", "--json").stdout
-    reviews.wait_settled(live)
-    live.draftmill("verify")
-
-
-def test_a_rerun_allows_a_new_check(live):
-    send(live, *(job(f"redo-{i}", batch="redo", hold=True) for i in range(3)))
-    wait_until(
-        lambda: len(live.sql("SELECT FROM draftmill.v_held_output WHERE batch = 'redo'")) == 3
-    )
-    start(live, "redo")
-    score_rest(live, "redo", defects=1)
-    first = sample(live, "redo")
-    wait_until(lambda: live.sql("SELECT FROM draftmill.v_review WHERE batch = 'redo'"))
-    replace_in(
-        f"{os.path.dirname(live.config)}/profiles/customer-letter.yaml",
-        "never blame the customer.",
-        "never blame the customer. Be kind.",
-    )
-    live.draftmill("rerun", "--batch", "redo")
-    reviews.wait_settled(live)
-    with refused():
-        release(live, "redo")
-    assert command(live, "redo").returncode == 0
-    score_rest(live, "redo")
-    assert not set(first) & set(sample(live, "redo"))
-    assert release(live, "redo") == ("met", 3, 0, 0, False)
     reviews.wait_settled(live)
     live.draftmill("verify")

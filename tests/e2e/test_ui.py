@@ -391,17 +391,22 @@ def test_a_spot_check_is_found_scored_and_finished(stack, ana):
     page = ana.follow(ana.post("/score", page, undo=first.job_no))
     assert page.job_no == first.job_no
     golden(progress(page))
-    page = ana.follow(ana.post("/score", page, score=1, note="<b>Wrong</b> plan"))
-    golden(progress(page))
-    for _ in range(57):
+    for _ in range(58):
         assert page.job_no in numbers
         page = ana.follow(ana.post("/score", page, score=4))
     with WebUI(stack, operators=["olga"]) as own:
         olga = own.person("olga")
         last = olga.post("/score", olga.get("/spot-check?batch=spot"), score=4)
         assert last.headers["Location"] == "/batch?name=spot"
-    golden(ana.get("/spot-check?batch=spot").text_of(".lead"))
-    assert "batch=spot" not in ana.get("/spot-check").html
+        golden(ana.get("/spot-check?batch=spot").text_of(".lead"))
+        assert "batch=spot" not in ana.get("/spot-check").html
+
+        stack.sql("SELECT draftmill.start_spot_check('spot', 1)")
+        page = ana.get("/spot-check?batch=spot")
+        page = ana.follow(ana.post("/score", page, score=1, note="<b>Wrong</b> plan"))
+        assert "out of reach" in page.text and 'name="score"' not in page.html
+        assert "/jobs?" not in page.html
+        assert 'href="/jobs?batch=spot"' in olga.get("/spot-check?batch=spot").html
     wait_until(lambda: stack.sql("SELECT FROM draftmill.v_review WHERE batch = 'spot'"))
     review = ana.get("/review?batch=spot")
     assert "<b>Wrong</b> plan" in review.text and review.consent

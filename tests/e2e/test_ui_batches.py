@@ -225,6 +225,21 @@ def test_a_missed_target_cannot_be_extended_and_needs_an_override(stack, ui, olg
     assert_says(olga.follow(olga.post("/batch/release", page, override=page.box)))
 
 
+def test_a_target_out_of_reach_leads_to_the_fix(stack, olga):
+    plant_held(stack, "hopeless", 100)
+    olga.post("/batch/spot-check", olga.get(link("hopeless")))
+    assert "batch=hopeless" in olga.get("/spot-check").html
+    stack.sql(
+        "SELECT draftmill.add_score(min(job_no), gen_random_uuid(), 'Ana', 2, 'Rude.') "
+        "FROM draftmill.v_spot_check_sample WHERE batch = 'hopeless'"
+    )
+    page = olga.get(link("hopeless"))
+    assert_says(page, "out of reach")
+    assert "/batch/spot-check" not in page.html
+    assert 'href="#rerun"' in page.html and 'id="rerun"' in page.html
+    assert "batch=hopeless" not in olga.get("/spot-check").html
+
+
 def test_added_jobs_call_for_a_new_spot_check(stack, olga):
     plant_held(stack, "grown", 3)
     page = olga.get(link("grown"))

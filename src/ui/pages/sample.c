@@ -53,11 +53,15 @@ static bool put_next_output(struct ui_request *req, const struct json *waiting)
 	struct job_view view;
 
 	for (size_t i = 0; i < json_size(waiting); i++) {
-		if (!job_view_load(req, json_str(json_item(waiting, i)).p, &view))
+		const char *drawn_no = json_str(json_item(waiting, i)).p;
+		const struct json *shown = request_query(req, SQL(sample_current_output), drawn_no);
+
+		if (!shown || !job_view_load(req, json_str(shown).p, &view))
 			continue;
 		const struct failed_checks none = {.figures = job_view_check(req, &view).figures};
 
 		json_put_bool(&req->data, "is_held", member_bool(view.row, "is_held"));
+		view.job_no = drawn_no; /* which gets the score */
 		job_view_put_request(req, &view);
 		job_view_put_context(req, &view);
 		job_view_put_output(req, &view, none, NULL, NULL);
@@ -125,18 +129,20 @@ static void score_post(struct ui_request *req)
 	const char *job_no = request_number(req, "job_no", INT64_MAX);
 	const char *id = request_uuid(req, "decision_id");
 	const char *score = request_number(req, "score", SCORE_MAX);
-	const char *note = request_field(req, "note");
+	const char *note = request_field(req, "note"), *refusal;
 
 	if (request_field(req, "undo"))
 		undo_score(req);
 	else if (!job_no || !id || !score || strcmp(score, "0") == 0 ||
 		 text_code_points(str_c(note)) > NOTE_CHARACTERS_MAX)
 		request_bad_form(req);
-	else if (request_query(req, SQL(sample_score), job_no, id, req->reviewer, score, note))
+	else if (request_try(req, &refusal, SQL(sample_score), job_no, id, req->reviewer, score,
+			     note))
 		redirect_to_next(req, NULL);
 	else
 		request_error_page(req, HTTP_CONFLICT,
-				   tr(req, "This output can no longer be scored.", NULL));
+				   refusal ? refusal
+					   : tr(req, "This output can no longer be scored.", NULL));
 }
 
 const struct page sample_page = {
