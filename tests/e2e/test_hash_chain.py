@@ -55,7 +55,7 @@ def actions(stack):
     review = review_of(stack, "review")
     assert decide(stack, review, "sing").state == "refused"
     as_operator("SELECT withdraw(job_no, 'Ana', 'Paid.') FROM job WHERE id = 'unwanted'")
-    stack.draftmill("rerun", "--batch", "may")
+    stack.draftmill("rerun", "--batch", "may", "--from-scratch")
     drain(stack)
     stack.draftmill(
         "submit",
