@@ -186,7 +186,7 @@ static void check_outcome(struct audit *audit, const struct step_row *last)
 		check_hash(audit, last->step_no, &outcome_table, outcome, previous, outcome->head);
 }
 
-/* Only rounds and evaluation jobs are stored before their first step. */
+/* Only rounds, evaluation jobs and later revisions can be stored before their first step. */
 static void check_steps(struct audit *audit)
 {
 	const struct audit_rows *rows = audit->rows;
@@ -214,7 +214,8 @@ static void check_steps(struct audit *audit)
 	else if (rows->n_outcome)
 		report(audit, next_no, &step_table,
 		       "the row was deleted, or the outcome was added");
-	else if (!rows->n_step && !rows->job->round && rows->job->baseline_no == ROW_NULL)
+	else if (!rows->n_step && !rows->job->round && !rows->job->revision &&
+		 rows->job->baseline_no == ROW_NULL)
 		report(audit, next_no, &step_table, DELETED);
 }
 
