@@ -9,7 +9,8 @@ declare
 begin
 	for object in
 		select 'routine ' || oid::regprocedure from pg_proc
-		where pronamespace = 'draftmill'::regnamespace
+		where pronamespace in ('draftmill'::regnamespace,
+				'draftmill_reviewer'::regnamespace)
 			and proowner = 'draftmill_owner'::regrole
 		union all
 		select 'table ' || oid::regclass from pg_class

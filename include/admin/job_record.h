@@ -3,10 +3,13 @@
  * for `draftmill show`.
  *
  * A job record is one JSON object, read from one snapshot so that it is consistent. Its members are
- * status, job, request, input, drafts, critiques, comparisons, calls, takeovers, outcome,
+ * status, job, kept, request, input, drafts, critiques, comparisons, calls, takeovers, outcome,
  * decisions, waits, events and conflicts. `request` is the message, and `input` has the effective
  * task and the formatted variables. `outcome` is null while the job runs, and `waits` afterward.
  * `output` is null unless it is released and not withdrawn; any other is `withheld_output`.
+ * `kept` is null unless the job follows another revision. It has `cause`, `actor` and `plan` as in
+ * v_kept, and the {job_no, revision} of its `text` or of the one that it has `discarded`, and of
+ * the `verdict`, `edit` and `approval` that stand. The last two also say `by` whom.
  * Money is in dollars, and durations are in milliseconds.
  */
 #ifndef ADMIN_JOB_RECORD_H

@@ -54,25 +54,27 @@ select count(*) from v_decision
 where reviewer = $1 and at >= current_date and state in ('pending', 'final');
 
 -- name: review_issues
--- The issues of job $1's draft $2, from its last critique and from each tool's last run. Issues
--- belong to a text, so any draft with the same text counts, in this round or an earlier one.
-with recursive rounds (job_no, age) as (select $1::bigint, 0
-	union all
-	select (select parent_no from job where job_no = r.job_no), age + 1
-	from rounds r where job_no is not null),
-latest as (select distinct on (tool) job_no, step_no, age from rounds r, lateral (
-		select c.step_no, case when role = 'tool' then requested_model end as tool
-		from critique c join step s using (job_no, step_no)
-			join draft d using (job_no, draft_no)
-		where job_no = r.job_no and valid
-			and body = (select body from draft where job_no = $1 and draft_no = $2)
-		offset 0) c
-	order by tool, age, step_no desc)
-select json_agg(json_build_object('at', i.at, 'length', length, 'category', category,
+-- The issues that stand against job $1's draft. One that has moved is found again by its words.
+select json_agg(json_build_object('at', place.at, 'length', place.length, 'category', category,
 		'severity', severity, 'ambiguous', case when is_ambiguous then snippet end,
-		'advice', suggestion) order by severity desc, age, l.step_no, n)
-from latest l, lateral (
-	select * from issue where job_no = l.job_no and step_no = l.step_no offset 0) i;
+		'advice', suggestion) order by severity desc, age, critique_step_no, n)
+from standing_critiques($1), lateral (
+	select * from issue where job_no = critique_no and step_no = critique_step_no offset 0) i,
+lateral (select case when is_moved and i.length > 0 then (
+	select position(convert_to(snippet, 'UTF8') in convert_to(body, 'UTF8')) - 1
+	from final_text($1)) end as found_at) moved,
+lateral (select coalesce(found_at, i.at) as at, case when found_at is null then i.length
+	when found_at < 0 then 0 else octet_length(snippet) end as length) place;
+
+-- name: review_earlier
+-- The job that the review of job $1 is compared with, who had approved that, and who last edited
+-- the text. A decision counts even if the new revision has cut it short.
+select json_build_object('job_no', earlier_no::text,
+	'approved_by', case when (decided).verdict in ('approve', 'edit') then (decided).reviewer
+		else (select reviewer from v_approval where job_no = earlier_no) end,
+	'editor', coalesce(editor, case (decided).verdict when 'edit' then (decided).reviewer end),
+	'is_replacement', is_replacement)
+from compared_job($1) earlier_no cross join final_text(earlier_no) left join last_edit($1) on true;
 
 -- name: review_requester
 -- Who asked for job $1's last refinement. Returns no row if a tool or the job's sender did.
@@ -102,7 +104,7 @@ select to_json(t) from (
 -- name: review_decide
 -- Returns no row if the reviewer has just decided another review.
 select to_json(decide($1, $2, $3, reviewer => $4, note => $5, text => $6,
-	fields => $7, override => string_to_array($8, ','), decision_id => $9))
+	fields => $7, override => array(select json_array_elements_text($8)), decision_id => $9))
 where not is_double_submit($4, $9);
 
 -- name: review_undo

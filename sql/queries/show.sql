@@ -46,12 +46,32 @@ with stored as (
 	select json_build_object('text', body, 'fields', fields::json) as output,
 		exists (select from draftmill.release where job_no = $1::bigint) and not exists (
 			select from draftmill.withdrawal where job_no = $1::bigint) as is_released
-	from draftmill.output where job_no = $1::bigint)
+	from draftmill.output where job_no = $1::bigint),
+kept as (
+	select k.*, (select body from draftmill.final_text($1::bigint)) <> (select body
+		from draftmill.final_text(draftmill.nearest_text(from_no, false))) as is_changed
+	from draftmill.v_kept k where job_no = draftmill.first_round($1::bigint)),
+-- A verdict or an approval is listed only if the job has ended, and it still stands.
+origins (name, origin_no, more) as (
+	select case plan when 'write' then 'discarded' else 'text' end, from_no,
+		jsonb_build_object('is_changed', plan <> 'write' and is_changed) from kept
+	union all
+	select 'verdict', verdict_no, '{}' from kept join draftmill.outcome using (job_no)
+	where job_no = $1::bigint and plan <> 'critique' and n_calls = 0 and not is_changed
+	union all
+	select 'edit', edit_no, jsonb_build_object('by', editor, 'is_replacement', is_replacement)
+	from draftmill.last_edit($1::bigint)
+	union all
+	select 'approval', approval_no,
+		jsonb_build_object('by', reviewer, 'login', login, 'override', override,
+			'is_replacement', approval_no = (select approval_no from kept where unread))
+	from draftmill.v_approval where job_no = $1::bigint)
 select json_build_object(
 'status', (select row_to_json(x) from (
 	select (select state from draftmill.v_job_state where job_no = $1::bigint),
-		coalesce(p.at, w.at, r.ready_at, e.at, d.due_at, o.at, z.at) as at, d.reviewer,
-		d.verdict, r.ready_at as released_at,
+		coalesce(p.at, w.at, r.ready_at, e.at, d.due_at, o.at, z.at) as at,
+		coalesce(d.reviewer, a.reviewer) as reviewer,
+		coalesce(d.verdict, a.verdict) as verdict, r.ready_at as released_at,
 		case when j.held and r.job_no is not null then (
 			select actor from draftmill.batch_change
 			where batch = j.batch and hold = 'released' order by change_no limit 1)
@@ -82,6 +102,7 @@ select json_build_object(
 			order by is_pruned limit 1) z on true
 		left join draftmill.v_decision d on d.job_no = j.job_no
 			and d.state in ('pending', 'final')
+		left join draftmill.v_approval a on a.job_no = $1::bigint
 	where j.job_no = $1::bigint) x),
 'job', (select row_to_json(x) from (
 	select job_no::text, source, id, revision, batch, tenant, data_subject, tags::json, profile,
@@ -90,6 +111,15 @@ select json_build_object(
 		encode(profile_sha, 'hex') as profile_sha, arm, stakes, stakes_source,
 		not_after, topic, partition, "offset", at
 	from draftmill.job where job_no = $1::bigint) x),
+'kept', (select jsonb_build_object('cause', cause, 'actor', actor, 'login', login, 'plan', plan,
+		'sent_by', sent_by, 'text', null, 'discarded', null, 'verdict', null, 'edit', null,
+		'approval', null)
+	|| (select coalesce(jsonb_object_agg(name, more || jsonb_build_object(
+			'job_no', origin_no::text, 'is_own', origin_no = $1::bigint,
+			'revision', (select revision from draftmill.job_key
+				where job_no = origin_no limit 1))), '{}')
+		from origins where origin_no is not null)
+	from kept),
 'request', (select draftmill.message_of(payload) from draftmill.job where job_no = $1::bigint),
 'input', $3::json,
 'drafts', (select coalesce(json_agg(x order by draft_no), '[]') from (

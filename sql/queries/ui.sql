@@ -64,6 +64,13 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 :from_finished_job
 ) t;
 
+-- name: ui_revision
+-- The members of ui_job that any job has, and its final_text().
+select to_json(t) from (select source, id, revision, round, formatted_values,
+	convert_from(payload, 'UTF8') as payload, f.body, f.fields::json as spans,
+	(select body from profile where profile_sha = j.profile_sha) as version
+from job j left join final_text($1) f on true where job_no = $1) t;
+
 -- name: ui_job_caption
 -- Identifies job $1 to a reviewer, by its recipient and the start of its draft.
 select to_json(concat_ws(' · ', left(coalesce(variables ->> 'customer',

@@ -91,8 +91,7 @@ select to_json(x) from (
 		greatest(1, ceil(400 * spent_usd / greatest(200, n_finished))) as sample_budget,
 		state = 'running' and n_done = n_jobs and n_jobs > 0 as is_complete,
 		hold = 'held' and state <> 'canceled' as is_on_hold,
-		state <> 'canceled' and (n_reviews > 0 or (hold = 'held' and n_held > 0))
-			as can_rerun,
+		can_rerun or has_revisions as has_fixes,
 		status = 'held' or exists (select from spot_check where batch = $1)
 			as has_panel_actions,
 		array(select json_build_object('target', max(target), 'n', n)
@@ -114,6 +113,10 @@ select to_json(x) from (
 			as latest_evaluation
 	from (select * from v_batch_status where batch = $1) b
 	:batch_details
+	cross join lateral (select
+		state <> 'canceled' and (n_reviews > 0 or (hold = 'held' and n_held > 0))
+			as can_rerun,
+		exists (select from rollups('replaced', $1, null)) as has_revisions) fixes
 ) x;
 
 -- name: ui_batch_first_outputs

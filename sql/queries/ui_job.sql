@@ -14,6 +14,8 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 	'may_withdraw', j.salt is not null
 		and r #>> '{status,state}' in ('running', 'parked', 'needs_review', 'pending',
 			'held', 'released', 'approved', 'edited'),
+	'may_edit', r #>> '{status,state}' = 'held' and hold_of(j.batch) = 'held',
+	'is_unchecked', is_unchecked,
 	'reason', coalesce(r #>> '{status,withdrawal_reason}',
 		(select blocker from v_held_output where job_no = $1),
 		(select reason from review_end where job_no = $1 and n is null)),
@@ -32,12 +34,30 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 	-- A pending edit has no figures until it takes effect.
 	'figures', (select json_agg(f order by at)
 		from v_figure f where job_no = $1 and case when r #>> '{status,verdict}' = 'edit'
+				and r -> 'decisions' <> '[]'
 			then draft_no is null
 			else draft_no = (r #>> '{outcome,draft_no}')::int end),
 	-- For variables.html and private_variables.html, until job_view_load() can read the job.
-	'unfinished_variables', case when r -> 'outcome' = 'null' then r #> '{input,variables}' end)
-from record, job j, v_job_label l where j.job_no = $1 and l.job_no = $1;
+	'unfinished_variables', case when r -> 'outcome' = 'null' and not is_unchecked
+		then r #> '{input,variables}' end)
+from record, job j, v_job_label l,
+	-- It keeps a text, which no worker has checked yet.
+	coalesce(r #>> '{status,state}' in ('running', 'parked') and j.round = 0
+		and r #>> '{kept,plan}' <> 'write', false) as is_unchecked
+where j.job_no = $1 and l.job_no = $1;
 
 -- name: ui_job_withdraw
 -- $2 is the operator's name, and $3 the note.
 select to_json(withdraw($1::bigint, $2, $3));
+
+-- name: ui_job_not_held
+-- Why job $1 cannot be edited; see `not_held` in the translations.
+select to_json(case when exists (select from replacement where job_no = $1) then 'replaced'
+	when hold_of(batch) = 'released' then 'released' else 'other' end)
+from job where job_no = $1;
+
+-- name: ui_job_next_edit
+-- The revision that has replaced job $1, if that is an edit by $2.
+select to_json(k.job_no::text) from v_replacement r, lateral (
+	select * from v_kept where job_no = r.by_job_no offset 0) k
+where r.job_no = $1 and cause = 'edit' and actor = $2;

@@ -13,10 +13,12 @@ with this as (
 select jsonb_agg(x || jsonb_build_object('kind', kind)) from entries;
 
 -- name: ui_timeline_ends
--- How the job was submitted, and how its loop ended.
+-- How the job was submitted, how its loop ended, and an approval that it has kept.
 :timeline_job
 entries (kind, x) as (
 	select 'submission', jsonb_build_object('at', at, 'no', round + 1,
+		'is_from_topic', coalesce(r #>> '{kept,cause}', 'row') = 'row',
+		'note', case when round = 0 then r #> '{request,kept,note}' end,
 		'replaces', (select min(job_no)::text from replacement where by_job_no = $1
 			or by_key = (select key from job_key where job_no = $1)),
 		'requested', (select jsonb_agg(case jsonb_typeof(i) when 'string'
@@ -28,7 +30,12 @@ entries (kind, x) as (
 	select 'outcome', r -> 'outcome' || jsonb_build_object('cap', cap, 'no', draft_no + 1,
 		'is_earlier_draft', draft_no < (select max(draft_no) from draft
 			where job_no = $1 and from_draft_no is not null))
-	from this join outcome using (job_no))
+	from this join outcome using (job_no)
+	union all
+	select 'approval', r #> '{kept,approval}'
+		|| jsonb_build_object('at', o.at, 'reviewer', r #> '{kept,approval,by}')
+	from this join outcome o using (job_no)
+	where r #> '{kept,approval}' <> 'null' and outcome <> 'escalated')
 :timeline_entries
 
 -- name: ui_timeline_calls
@@ -96,7 +103,9 @@ remarks as (select draft_no, step_no, is_issue, is_serious, x || jsonb_build_obj
 entries (kind, x) as (
 	select 'draft', jsonb_build_object('step_no', d.step_no, 'origin', d.origin, 'nth', d.nth,
 		'no', d.draft_no + 1, 'text', d.text,
-		'before', case when d.origin <> 'regenerated' then b.text end,
+		'before', case d.origin when 'regenerated' then null when 'kept' then (select body
+			from this, final_text((r #>> '{kept,text,job_no}')::bigint))
+			else b.text end,
 		'confidence', (d.x ->> 'confidence_permille')::int / 1e3,
 		-- A check that fails for a whole field flags no passage.
 		'marks', (select jsonb_agg(x order by (x -> 'at')::int) from remarks m
@@ -214,7 +223,7 @@ entries (kind, x) as (
 phases (phase, kinds) as (values
 	(1, '{submission}'::text[]),
 	(2, '{takeover, attempts, call, draft, checks, critique, tool, comparison, choice}'),
-	(3, '{outcome}'),
+	(3, '{outcome, approval}'),
 	(4, '{decision, undo, refusal, closed, score, release, withdrawal, replaced, round,
 		revision, conflict, erasure}')),
 calls as (select (x ->> 'step_no')::int as step_no,

@@ -113,38 +113,44 @@ end $$;
 -- One row for each figure in a draft; `at` and `length` are bytes. A copied figure has a source. A
 -- derived one has a number, which equal figures share, its formula if it is computed, and the
 -- critic's account once there is one. The figures of a reviewer's final edit have no draft_no, and
--- those that it has kept have their account from the draft.
+-- those that it has kept have their account from the draft. A kept text that needs no new critique
+-- has the accounts of the revision that passed it.
 -- config/manual/database.md explains the origins, and figure_origin() in C has the same rules.
 create or replace view v_figure as
 select d.job_no, d.draft_no, f.at, f.length, f.text, f.source, f.figure, a.derivation, a.supported,
 	case when f.failed or (d.draft_no is not null and f.source is null and f.figure is null)
 			then 'failed'
-		when f.source is not null then 'copied'
-		when f.confirmed then 'confirmed'
+		when f.source <> 'reviewer' then 'copied'
+		when f.confirmed or f.source = 'reviewer' then 'confirmed'
 		when not a.supported then 'rejected'
 		when f.formula is not null then 'computed'
 		when a.supported then 'accepted'
 		when d.draft_no is null and coalesce(f.draft_text, kept.text) is null then 'added'
 		else 'unverified' end as origin,
 	f.formula
-from (select job_no, draft_no, figures from draft
-	union all select job_no, null, figures from output) d
+from (select job_no, draft_no, figures, origin from draft
+	union all select job_no, null, figures, null from output) d
 cross join json_to_recordset(d.figures::json) as f (text text, at int, length int, source text,
 	figure int, formula text, failed boolean, draft_text text, confirmed boolean)
--- The same figure in the draft that was edited. The edits of 0.1.0 have no draft_text.
+-- The same figure in the draft that was edited or kept. The edits of 0.1.0 have no draft_text.
 left join lateral (
-	select t.draft_no, k.text, k.figure from outcome o join draft t using (job_no, draft_no),
+	select t.job_no, t.draft_no, k.text, k.figure
+	from outcome o join draft t using (job_no, draft_no),
 		json_to_recordset(t.figures::json) as k (text text, source text, figure int)
-	where d.draft_no is null and f.source is null and o.job_no = d.job_no
+	where f.source is null and o.job_no = case when d.draft_no is null then d.job_no
+			when d.origin = 'kept' then (select verdict_no from v_kept
+				where job_no = d.job_no and plan <> 'critique') end
 		and k.text = coalesce(f.draft_text, f.text) and k.source is null
 	limit 1) kept on true
 left join lateral (
 	select a.* from json_to_recordset((select c.figures::json from critique c
-		where (c.job_no, c.draft_no) = (d.job_no, coalesce(d.draft_no, kept.draft_no))
+		where c.job_no = coalesce(kept.job_no, d.job_no)
+			and c.draft_no = coalesce(kept.draft_no, d.draft_no)
 			and c.figures is not null
 		order by c.step_no desc limit 1))
 		as a (figure int, derivation text, supported boolean)
-) a on a.figure = case when d.draft_no is null then kept.figure else f.figure end;
+) a on a.figure = case when d.draft_no is null or kept.job_no is not null then kept.figure
+	else f.figure end;
 
 -- One row for each profile version. Versions with the same checks_sha run the same checks on the
 -- same fields, so their results are comparable. issue_names are its checks and its critic's

@@ -7,7 +7,8 @@
 
 -- Whether a job is in a review or a sample. An ended review stays readable for 24 hours, so that
 -- its page can say who decided it. Earlier rounds are readable as long as a later one is, and so is
--- the revision that is shown in place of a sampled one.
+-- the revision that is shown in place of a sampled one. An earlier revision is readable while an
+-- open review is compared with it, or shows its issues.
 create or replace function is_open_to_reviewers(number bigint) returns boolean
 language plpgsql stable strict security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
@@ -21,7 +22,14 @@ begin
 			where parent_no = number and is_open_to_reviewers(job_no))
 		or exists (select from job_key own, jobs_of_id(own.first_key) k, sample s
 			where own.job_no = number and s.job_no = k.job_no and draw_no is not null
-				and current_output_of(s.job_no) = number);
+				and current_output_of(s.job_no) = number)
+		or exists (select from job_key own, lateral (
+				select job_no from job_key later join open_review using (job_no)
+				where later.first_key = own.first_key and later.revision > 0
+					and later.revision > own.revision offset 0) later
+			where own.job_no = number and number in (
+				select compared_job(later.job_no) union all
+				select critique_no from standing_critiques(later.job_no)));
 end $$;
 
 -- `offset 0` keeps a caller's conditions out of the subquery, so they never see a hidden row. A
@@ -90,6 +98,18 @@ select j.job_no, visible.* from job j, lateral (
 	select batch, profile, reviewer, score, note, at
 	from v_score where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
 
+create or replace view draftmill_reviewer.v_approval as
+select j.job_no, visible.* from job j, lateral (
+	select approval_no, verdict, reviewer
+	from v_approval
+	where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
+
+create or replace function draftmill_reviewer.final_text(number bigint)
+returns table (body text, fields text, decided decision)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select body, fields, decided from final_text(number) where is_open_to_reviewers(number)
+$$;
+
 -- Who decided or scored what, and when, stays readable. Only the texts are hidden.
 create or replace view draftmill_reviewer.decision as
 select job_no, n, decision_id, verdict, reviewer, login, at, due_at, fields, override,
@@ -109,5 +129,5 @@ from spot_check;
 
 -- ---- privileges ----
 
-grant execute on routine is_open_to_reviewers to draftmill_reviewer;
+grant execute on routine is_open_to_reviewers, draftmill_reviewer.final_text to draftmill_reviewer;
 grant select on all tables in schema draftmill_reviewer to draftmill_reviewer;

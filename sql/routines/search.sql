@@ -46,9 +46,12 @@ language sql stable as $$
 			where o.job_no = l.job_no and draftmill.has_passed(outcome, stop_reason)))
 		and (not filter ? 'decision' or canceled_for is null and case filter ->> 'decision'
 			when 'approved' then (select reason in ('approve', 'edit')
-				from draftmill.review_end e where e.job_no = l.job_no)
+				from draftmill.review_end e where e.job_no = l.job_no) or exists (
+				select from draftmill.v_approval where job_no = l.job_no offset 0)
 			when 'not_needed' then (select outcome in ('passed', 'direct')
-				from draftmill.outcome o where o.job_no = l.job_no) end)
+				from draftmill.outcome o where o.job_no = l.job_no) and not exists (
+				select from draftmill.v_approval where job_no = l.job_no offset 0)
+			end)
 		and (not filter ? 'check' or draftmill.has_issue(job_no, true, filter ->> 'check'))
 		and (not filter ? 'category'
 			or draftmill.has_issue(job_no, false, filter ->> 'category'))
@@ -69,7 +72,8 @@ language sql stable
 		has_passed(outcome, stop_reason) and (draft_no > 0 or %1$L = 'first') from outcome$$
 	when 'decision' then case value
 		when 'not_needed' then $$select job_no, outcome <> 'escalated' from outcome$$
-		else $$select job_no, reason in ('approve', 'edit') from review_end$$ end
+		else $$select job_no, reason in ('approve', 'edit') from review_end
+			union all select job_no, kept is not null from job$$ end
 	when 'check' then $$select job_no, exists (select from failed_checks(checks)
 		where %1$L in (name, type)) from draft where n_failed > 0$$
 	when 'category' then $$select job_no, category = %1$L or %1$L = 'other'

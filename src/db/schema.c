@@ -56,6 +56,7 @@ enum { ROUTINES_VERSION = 3 };
 	X(routines, comparison) \
 	X(routines, spot_checks) \
 	X(routines, ui) \
+	X(routines, earlier_texts) \
 	X(routines, reviewer_views) \
 	X(routines, measures) \
 	X(routines, rollups) \

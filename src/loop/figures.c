@@ -103,7 +103,7 @@ const char *figure_origin(const struct draft_figures *all, int i, const struct a
 	if (f->has_failed || (!all->is_edit && !f->source.p && !f->no))
 		return "failed";
 	if (f->source.p)
-		return "copied";
+		return str_is(f->source, CONFIRMED_SOURCE) ? "confirmed" : "copied";
 	if (f->needs_confirmation && all->is_confirmed)
 		return "confirmed";
 	if (account && !account->supported)

@@ -5,6 +5,7 @@
 
 #include "base/os/log.h"
 #include "config/profile.h"
+#include "job/kept.h"
 #include "job/variables.h"
 #include "record/decision.h"
 #include "record/row.h"
@@ -27,9 +28,9 @@ static struct answer read_text(struct ui_request *req, const struct job_view *vi
 	return (struct answer){.text = body, .field = field, .n_field = view->profile->n_field};
 }
 
-bool job_view_load(struct ui_request *req, const char *job_no, struct job_view *out)
+static bool read_row(struct ui_request *req, const char *job_no, const struct json *row,
+		     struct job_view *out)
 {
-	const struct json *row = request_query(req, SQL(ui_job), job_no);
 	const struct job_row stored = {
 		.source = member_str(row, "source"),
 		.id = member_str(row, "id"),
@@ -55,7 +56,19 @@ bool job_view_load(struct ui_request *req, const char *job_no, struct job_view *
 			       member_str(row, job_view_is_edited(out) ? "edited_body" : "body"),
 			       json_get(row, "draft_spans"));
 	out->draft.calculations = calculations_of_checks(req->a, json_get(row, "checks"));
+	if (!out->text.text.p && kept_has_text(&out->job) && !member_bool(row, "is_review"))
+		out->text = out->draft = kept_text(req->a, out->job.kept, out->profile);
 	return true;
+}
+
+bool job_view_load(struct ui_request *req, const char *job_no, struct job_view *out)
+{
+	return read_row(req, job_no, request_query(req, SQL(ui_job), job_no), out);
+}
+
+bool job_view_load_revision(struct ui_request *req, const char *job_no, struct job_view *out)
+{
+	return read_row(req, job_no, request_query(req, SQL(ui_revision), job_no), out);
 }
 
 struct span job_view_part(const struct answer *text, int i)

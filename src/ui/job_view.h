@@ -23,6 +23,9 @@ struct job_view {
 
 /* Returns false if the job does not exist, was erased or is unreadable. @job_no may be NULL. */
 bool job_view_load(struct ui_request *, const char *job_no, struct job_view *out);
+/* The same for any job, with the text that a next revision would start from. If no worker has
+ * finished the job, that is the text that it keeps, if any. Only `text` has the right fields. */
+bool job_view_load_revision(struct ui_request *, const char *job_no, struct job_view *out);
 
 /* Returns the byte range of part @i, in the order of profile_parts(). */
 struct span job_view_part(const struct answer *, int i);

@@ -6,6 +6,7 @@
 #include "job_view.h"
 
 #include "job/anchor.h"
+#include "job/kept.h"
 #include "job/output.h"
 #include "loop/format.h"
 #include "rendering.h"
@@ -211,7 +212,8 @@ static void put_figure(struct layout *l, const char *key, int i)
 {
 	struct json_out *out = &l->req->data;
 	const struct draft_figure *figure = &l->figures.figure[i];
-	const struct str place = figure->has_failed ? str_c(NULL) : figure->source;
+	const bool is_copied = !figure->has_failed && !str_is(figure->source, CONFIRMED_SOURCE);
+	const struct str place = is_copied ? figure->source : str_c(NULL);
 	const struct str variable = without_prefix(place, "variables.");
 	const struct str source = without_prefix(place, "sources.");
 
@@ -577,7 +579,8 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 	json_put_str(&req->data, "to_email", email);
 	json_put_bool(&req->data, "has_recipient", has_header);
 	json_put_bool(&req->data, "has_text", view->text.text.p != NULL);
-	json_put_bool(&req->data, "is_edited", job_view_is_edited(view));
+	json_put_bool(&req->data, "is_edited",
+		      job_view_is_edited(view) || (view->job.kept && view->job.kept->edit_no.p));
 	json_put_bool(&req->data, "is_long", is_long(view));
 	json_open(&req->data, "parts", '[');
 	for (int i = 0; i < n_part; i++)

@@ -16,6 +16,7 @@
 	X(new_batch) \
 	X(new_batch_preview) \
 	X(rerun) \
+	X(changes) \
 	X(job) \
 	X(jobs) \
 	X(review) \

@@ -58,7 +58,7 @@ def test_a_revised_job_points_to_its_next_round(stack):
 
 def test_a_replaced_job_points_to_its_replacement(stack):
     first = escalate(stack, "d", batch="redo")
-    stack.draftmill("rerun", "--batch", "redo", "--reason", "high_stakes")
+    stack.draftmill("rerun", "--batch", "redo", "--from-scratch")
     second = wait_until(lambda: (found := review_of(stack, "d")) != first and found)
     golden(status(stack, first.job_no).replace(str(second.job_no), "SECOND"))
 

@@ -236,7 +236,7 @@ def test_a_target_out_of_reach_leads_to_the_fix(stack, olga):
     page = olga.get(link("hopeless"))
     assert_says(page, "out of reach")
     assert "/batch/spot-check" not in page.html
-    assert 'href="#rerun"' in page.html and 'id="rerun"' in page.html
+    assert page.html.count('href="/rerun?name=') == 2
     assert "batch=hopeless" not in olga.get("/spot-check").html
 
 
@@ -244,7 +244,7 @@ def test_added_jobs_call_for_a_new_spot_check(stack, olga):
     plant_held(stack, "grown", 3)
     page = olga.get(link("grown"))
     assert_says(page)
-    assert page.html.index('action="/evaluate"') < page.html.index('action="/rerun"')
+    assert page.html.index('action="/evaluate"') < page.html.index('href="/rerun?')
     olga.post("/batch/spot-check", olga.get(link("grown")))
     score_sample(stack, "grown")
     assert_says(olga.get(link("grown")))

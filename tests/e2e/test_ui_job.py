@@ -184,7 +184,7 @@ def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
     assert f'href="/job?no={newer[0][0]}"' in page_of(olga, second).html
 
     old, id = run(stack, "rerun", stakes="high")
-    stack.draftmill("rerun", "--batch", "rerun", "--reason", "high_stakes")
+    stack.draftmill("rerun", "--batch", "rerun", "--from-scratch")
     new = wait_until(
         lambda: (review := review_of(stack, id)) and review.job_no != old and review.job_no
     )

@@ -23,6 +23,7 @@ PAGES = {
     "/new-batch",
     "/new-batch/preview",
     "/compare",
+    "/rerun",
     "/jobs",
     "/job",
     "/review",
@@ -254,8 +255,9 @@ def test_a_rerun_starts_from_the_batch_page(stack, ui, browser):
     wait_finished(stack, "july", 2)
     n_reviews = len(jobs_in(stack, "july", "needs_review"))
     olga.open_batch("july")
-    olga.unfold("/rerun")
-    olga.submit("/rerun")
+    olga.follow("[href^='/rerun?']")
+    olga.follow("[href$='from_scratch=1']")
+    olga.follow("[action='/rerun'] .danger")
     wait_finished(stack, "july", 2 + n_reviews)
     assert n_reviews and stack.sql("SELECT count(*) FROM draftmill.replacement") == [(n_reviews,)]
 

@@ -6,6 +6,38 @@
 #include "llm/api/api.h"
 #include "record/event.h"
 
+/* Prints a line that says which revision a member of `kept` comes from. */
+static void put_origin(struct terminal *term, const struct json *origin, const char *template)
+{
+	if (json_kind(origin) != JSON_OBJECT)
+		return;
+	terminal_fill(term, origin, template);
+	terminal_fill(term, origin,
+		      member_bool(origin, "is_own") ? " this revision"
+						    : " revision {revision} (job {job_no})");
+	terminal_printf(term, "%s", member_bool(origin, "is_changed") ? ", changed since\n" : "\n");
+}
+
+static void put_origins(struct terminal *term, const struct json *kept)
+{
+	const struct json *edit = json_get(kept, "edit"), *approval = json_get(kept, "approval");
+
+	if (json_kind(kept) != JSON_OBJECT)
+		return;
+	terminal_fill(term, kept, "  Cause         {cause}[, by {actor}]\n");
+	put_origin(term, json_get(kept, "text"), "  Text          from");
+	put_origin(term, json_get(kept, "discarded"), "  Text          written again in place of");
+	put_origin(term, json_get(kept, "verdict"), "  Verdict       from");
+	put_origin(term, edit,
+		   member_bool(edit, "is_replacement") ? "  Edit          words replaced by {by} in"
+						       : "  Edit          by {by} in");
+	put_origin(term, approval,
+		   member_bool(approval, "is_replacement")
+			   ? "  Approval      by {by}, who replaced words in"
+			   : "  Approval      by {by} in");
+	terminal_fill(term, kept, "[  Review        requested by {sent_by}\n]");
+}
+
 void show_job(const struct page *p)
 {
 	const struct json *job = json_get(p->record, "job");
@@ -16,6 +48,7 @@ void show_job(const struct page *p)
 		      "[  Batch         {batch}\n]"
 		      "[  Baseline      job {baseline_no}\n]"
 		      "[  Revision      {revision}\n]");
+	put_origins(p->term, json_get(p->record, "kept"));
 	terminal_fill(p->term, job,
 		      member_bool(job, "failed_spot_check")
 			      ? "  Round         {round}, after a spot check of job {parent_no}\n"

@@ -45,7 +45,7 @@ static const char *template_of(const struct json *figure)
 	if (has_origin(figure, "failed"))
 		return "*failed a check*\n";
 	if (has_origin(figure, "confirmed"))
-		return "confirmed by the reviewer\n";
+		return "confirmed by a reviewer\n";
 	if (has_origin(figure, "added"))
 		return "added by the reviewer\n";
 	return "not in the job, and not verified\n";

@@ -43,6 +43,9 @@ static void put_draft(const struct page *p, const struct json *draft)
 	const struct json *checks = json_get(draft, "checks");
 
 	terminal_fill(p->term, draft, "  *Draft {draft_no}*, {origin}");
+	if (str_is(member_str(draft, "origin"), "kept"))
+		terminal_fill(p->term, json_get(json_get(p->record, "kept"), "text"),
+			      " from revision {revision}");
 	if (earlier)
 		terminal_fill(p->term, draft, " from draft {from_draft_no}");
 	terminal_fill(p->term, draft, "[, confidence {confidence_permille%}]\n");

@@ -4,14 +4,14 @@
  * It verifies the job and reads its record as `draftmill show` does, all from one snapshot, so the
  * badge vouches for exactly the rows that the page shows.
  */
-#include "ui/pages.h"
+#include "job.h"
 
 #include "admin/job_record.h"
 #include "admin/output_file.h"
 #include "base/core/array.h"
 #include "db/snapshot.h"
 #include "db/verify.h"
-#include "ui/job_view.h"
+#include "ui/pages.h"
 #include "ui/passages.h"
 #include "ui/stakes.h"
 
@@ -28,19 +28,35 @@ static void respond_not_found(struct ui_request *req)
 	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such job.", NULL));
 }
 
+/* Adds the data of editor.html and editing.html. */
+static void put_editor(struct ui_request *req, const char *job_no, const struct answer *typed)
+{
+	request_put(req, "edit_path", "/job/edit");
+	request_put(req, "check_path", "/job/check");
+	request_put(req, "here", request_link(req, "/job", "no", job_no));
+	json_put_bool(&req->data, "editing", typed != NULL);
+	json_put_bool(&req->data, "is_held", true);
+}
+
 /* The figures are those that were stored, which a newer version might not find again. Returns
  * the format of the job's drafts. */
 static enum output_format put_output(struct ui_request *req, const char *job_no,
-				     const struct json *figures)
+				     const struct json *page, const struct answer *typed)
 {
+	const struct json *figures = json_get(page, "figures");
 	struct draft_figure *figure = arena_array(req->a, struct draft_figure, json_size(figures));
 	const struct json **figure_row =
 		arena_array(req->a, const struct json *, json_size(figures));
 	struct failed_checks stored = {.figures.figure = figure};
 	struct job_view view;
 
-	if (!job_view_load(req, job_no, &view))
+	if (member_bool(page, "is_unchecked") ? !job_view_load_revision(req, job_no, &view)
+					      : !job_view_load(req, job_no, &view))
 		return OUTPUT_TEXT;
+	if (member_bool(page, "may_edit"))
+		put_editor(req, job_no, typed);
+	else if (typed) /* it has stopped being held during this request */
+		request_put_typed(req);
 	for (size_t i = 0; i < json_size(figures); i++) {
 		const struct json *row = json_item(figures, i);
 		const struct span span = {member_int(row, "at"), member_int(row, "length")};
@@ -58,7 +74,7 @@ static enum output_format put_output(struct ui_request *req, const char *job_no,
 	request_put(req, "stakes_cause", stakes_cause(req, &view));
 	json_put_bool(&req->data, "has_figure_table", true);
 	job_view_put_request(req, &view);
-	job_view_put_output(req, &view, stored, NULL, NULL);
+	job_view_put_output(req, &view, stored, NULL, typed);
 	return view.profile->format;
 }
 
@@ -128,7 +144,7 @@ static enum status read_timeline(struct ui_request *req, const char *job_no, con
 
 /* Errors are those of pg_query(), and then nothing has been added. */
 static enum status put_record(struct ui_request *req, const char *job_no, const struct json *record,
-			      struct err *err)
+			      const struct answer *typed, struct err *err)
 {
 	const char *param[] = {job_no, request_json_text(req, record).p};
 	struct json *page = NULL, *timeline = NULL;
@@ -141,8 +157,7 @@ static enum status put_record(struct ui_request *req, const char *job_no, const 
 
 		request_put_json(req, "record", record);
 		request_put_json(req, "page", page);
-		const enum output_format format =
-			put_output(req, job_no, json_get(page, "figures"));
+		const enum output_format format = put_output(req, job_no, page, typed);
 
 		put_unfinished_variables(req, json_get(page, "unfinished_variables"));
 		json_put_bool(&req->data, "is_one_day", member_bool(timeline, "is_one_day"));
@@ -168,7 +183,7 @@ static void put_verification(struct ui_request *req, const struct json *verified
 
 /* A tampered row may keep the record from loading. The page then shows only the errors. */
 static void show_verified(struct ui_request *req, const char *job_no, const struct json *verified,
-			  int http_status)
+			  int http_status, const struct answer *typed)
 {
 	const bool is_intact = member_int(verified, "n_errors") == 0;
 	struct json *record = NULL;
@@ -178,7 +193,7 @@ static void show_verified(struct ui_request *req, const char *job_no, const stru
 	const char *id = member_str(job, "id").p;
 
 	if (status == ST_OK && json_kind(job) == JSON_OBJECT)
-		status = put_record(req, job_no, record, &err);
+		status = put_record(req, job_no, record, typed, &err);
 	if (status != ST_INVALID || is_intact)
 		succeeds(req, status, &err);
 	succeeds(req, snapshot_end(req->pg, &err), &err);
@@ -191,9 +206,9 @@ static void show_verified(struct ui_request *req, const char *job_no, const stru
 	json_free(record);
 }
 
-static void show(struct ui_request *req, int http_status)
+void job_show(struct ui_request *req, int http_status, const char *job_no,
+	      const struct answer *typed)
 {
-	const char *job_no = request_field(req, "no");
 	struct verify_scope scope = {0};
 	struct json *verified;
 	struct err err;
@@ -202,14 +217,14 @@ static void show(struct ui_request *req, int http_status)
 		respond_not_found(req);
 	} else if (!req->failed &&
 		   succeeds(req, verify_run(req->pg, &scope, &verified, &err), &err)) {
-		show_verified(req, job_no, verified, http_status);
+		show_verified(req, job_no, verified, http_status, typed);
 		json_free(verified);
 	}
 }
 
 static void job_get(struct ui_request *req)
 {
-	show(req, HTTP_OK);
+	job_show(req, HTTP_OK, request_field(req, "no"), NULL);
 }
 
 static void download_get(struct ui_request *req)
@@ -275,7 +290,7 @@ static void withdraw_post(struct ui_request *req)
 	request_put(req, "notice",
 		    found.p ? translate_name(req, "not_withdrawn", found.p) : refusal);
 	request_put_typed(req);
-	show(req, found.p ? HTTP_CONFLICT : HTTP_BAD_REQUEST);
+	job_show(req, found.p ? HTTP_CONFLICT : HTTP_BAD_REQUEST, job_no, NULL);
 }
 
 const struct page job_page = {
@@ -283,5 +298,7 @@ const struct page job_page = {
 	.route = {{"GET", "/job", job_get, FOR_OPERATORS},
 		  {"GET", "/job.json", download_get, FOR_OPERATORS},
 		  {"GET", "/job/output", file_get, FOR_OPERATORS},
+		  {"POST", "/job/edit", job_edit_post, FOR_OPERATORS},
+		  {"POST", "/job/check", job_check_post, FOR_OPERATORS},
 		  {"POST", "/withdraw", withdraw_post, FOR_OPERATORS}},
 };

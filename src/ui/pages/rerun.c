@@ -1,5 +1,7 @@
 /*
  * ui/pages/rerun.c - runs a batch's jobs again, to replace them or to evaluate a profile.
+ *
+ * A rerun begins with a page that says what it will do, from a dry run of the same command.
  */
 #include "ui/pages.h"
 
@@ -38,24 +40,86 @@ static void show_result(struct ui_request *req)
 	respond(req, HTTP_OK, tr(req, "Result of the rerun", NULL), NULL);
 }
 
-static void rerun(struct ui_request *req)
+/* Returns what the command has printed. Otherwise it responds, and returns NULL. */
+static const struct json *run_command(struct ui_request *req, bool is_dry_run)
 {
-	const char *name = request_batch(req, "name");
+	const char *name = request_batch(req, "name"), *word[6] = {"rerun", "--json"};
 	struct err err;
+	int n = 2;
 
 	if (!name) {
 		request_bad_form(req);
-		return;
+		return NULL;
 	}
-	const char *const word[] = {"rerun", "--json", command_option(req, "batch", name), NULL};
+	word[n++] = command_option(req, "batch", name);
+	if (is_dry_run)
+		word[n++] = "--dry-run";
+	if (request_field(req, "from_scratch"))
+		word[n++] = "--from-scratch";
+
 	const struct json *result = request_command(req, word, -1, &err);
 
-	if (!result) {
-		respond(req, HTTP_CONFLICT, tr(req, "The rerun did not finish", NULL),
+	if (!result)
+		respond(req, HTTP_CONFLICT,
+			is_dry_run ? tr(req, "The batch cannot be rerun", NULL)
+				   : tr(req, "The rerun did not finish", NULL),
 			translate_error(req, err.code, err.text));
+	return result;
+}
+
+static void show_forecast(struct ui_request *req, const struct json *forecast, const char *error)
+{
+	const bool from_scratch = request_field(req, "from_scratch");
+	const int64_t n_jobs = member_int(forecast, "held") + member_int(forecast, "reviews") +
+			       member_int(forecast, "waiting");
+	const int64_t n_paid = n_jobs - member_int(forecast, "unchanged");
+
+	request_put(req, "batch", request_batch(req, "name"));
+	request_put(req, "error", error);
+	request_put_json(req, "forecast", forecast);
+	json_put_bool(&req->data, "from_scratch", from_scratch);
+	json_put_int(&req->data, "n_jobs", n_jobs);
+	json_put_int(&req->data, "n_unwritten",
+		     n_paid - member_int(forecast, "repaired") - member_int(forecast, "critiqued") -
+			     member_int(forecast, "rewritten"));
+	json_put_bool(&req->data, "is_free", n_paid == 0);
+	request_page(req, error ? HTTP_CONFLICT : HTTP_OK, "rerun_forecast",
+		     from_scratch ? tr(req, "Rerun from scratch", NULL) : tr(req, "Rerun", NULL));
+}
+
+static void rerun_get(struct ui_request *req)
+{
+	const struct json *forecast = run_command(req, true);
+
+	if (forecast)
+		show_forecast(req, forecast, NULL);
+}
+
+/* Whether a rerun from scratch discards no more edits than its page said. If not, this responds. */
+static bool may_discard(struct ui_request *req)
+{
+	const struct json *forecast = run_command(req, true);
+	int64_t n_accepted = 0;
+
+	(void)str_to_int(str_c(request_field(req, "edits_discarded")), 0, INT64_MAX, &n_accepted);
+	if (!forecast || member_int(forecast, "edits_discarded") <= n_accepted)
+		return forecast;
+	show_forecast(req, forecast,
+		      tr(req, "Nothing was rerun, because more texts have been edited.", NULL));
+	return false;
+}
+
+static void rerun_post(struct ui_request *req)
+{
+	if (request_field(req, "from_scratch") && !may_discard(req))
 		return;
-	}
-	const char *link = request_link(req, "/rerun", "name", name);
+
+	const struct json *result = run_command(req, false);
+
+	if (!result)
+		return;
+
+	const char *link = request_link(req, "/rerun/result", "name", request_batch(req, "name"));
 
 	for (int i = 0; counts[i]; i++)
 		link = request_link(
@@ -138,7 +202,8 @@ static void evaluate(struct ui_request *req)
 
 const struct page rerun_page = {
 	.section = &batches_page,
-	.route = {{"GET", "/rerun", show_result, FOR_OPERATORS},
-		  {"POST", "/rerun", rerun, FOR_OPERATORS},
+	.route = {{"GET", "/rerun", rerun_get, FOR_OPERATORS},
+		  {"POST", "/rerun", rerun_post, FOR_OPERATORS},
+		  {"GET", "/rerun/result", show_result, FOR_OPERATORS},
 		  {"POST", "/evaluate", evaluate, FOR_OPERATORS}},
 };

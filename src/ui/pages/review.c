@@ -5,13 +5,16 @@
 #include "review.h"
 
 #include "check/text/similarity.h"
+#include "job/kept.h"
+#include "ui/earlier.h"
 #include "ui/format.h"
 #include "ui/pages.h"
 #include "ui/passages.h"
+#include "ui/proposal.h"
 #include "ui/queue.h"
 #include "ui/stakes.h"
 
-enum { REVISIONS_MAX = 2, OVERRIDE_BYTES = 12 };
+enum { REVISIONS_MAX = 2 };
 
 const char *review_status_text(struct ui_request *req, const struct job_view *view)
 {
@@ -26,46 +29,12 @@ const char *review_status_text(struct ui_request *req, const struct job_view *vi
 		  format_value(req, "duration", json_get(view->row, "decided_s")).p, NULL);
 }
 
-const char *review_override_refusal(struct ui_request *req, struct failed_checks checks)
-{
-	for (int i = 0; i < checks.n; i++)
-		if (checks.failed[i].hard && !checks.failed[i].check->overridable)
-			return translate_name(req, "refusals", "override_forbidden");
-	return NULL;
-}
-
-/* Each failure is hashed together with the text that it flags. An override by check name alone
- * would also cover a forbidden term that the reviewer has not seen. */
-const char *review_override_token(struct ui_request *req, struct failed_checks checks,
-				  struct str text)
-{
-	struct buf words = BUF(PAGE_BYTES_MAX);
-
-	for (int i = 0; i < checks.n; i++) {
-		const struct failed_check *failed = &checks.failed[i];
-		uint8_t sha[SHA_BYTES];
-
-		if (!failed->hard)
-			continue;
-		struct digest *digest = digest_begin("draftmill/ui_consent/1");
-		digest_bytes(digest, failed->check->name);
-		digest_bytes(digest, failed->sentence[LANG_EN]);
-		for (int k = 0; k < failed->n_span; k++)
-			digest_bytes(digest, span_text(text, failed->span[k]));
-		digest_end(digest, sha);
-		buf_puts(&words, words.n ? " " : "");
-		buf_hex(&words, sha, OVERRIDE_BYTES);
-	}
-	return arena_take(req->a, &words).p;
-}
-
 /* The critique does not apply to a reviewer's edit. */
 static const struct json *load_issues(struct ui_request *req, const struct job_view *view)
 {
 	if (job_view_is_edited(view))
 		return NULL;
-	return request_query(req, SQL(review_issues), view->job_no,
-			     member_str(view->row, "draft_no").p);
+	return request_query(req, SQL(review_issues), view->job_no);
 }
 
 static bool has_serious_issue(const struct job_view *view, const struct json *issues)
@@ -112,7 +81,7 @@ static void put_output(struct ui_request *req, const struct job_view *view,
 {
 	const struct json *issues = load_issues(req, view);
 	const struct failed_checks checks = job_view_check(req, view);
-	const char *refusal = review_override_refusal(req, checks);
+	const char *refusal = proposal_override_refusal(req, checks);
 	const bool is_serious = has_serious_issue(view, issues);
 	const bool needs_override = is_serious || checks.n > 0;
 	const bool may_approve = view->text.text.p && !refusal;
@@ -125,7 +94,7 @@ static void put_output(struct ui_request *req, const struct job_view *view,
 	json_put_bool(&req->data, "may_override", may_approve && needs_override);
 	json_put_str(&req->data, "approval_override",
 		     str_trim(arena_printf(req->a, "%s %s",
-					   review_override_token(req, checks, view->text.text),
+					   proposal_override_token(req, checks, view->text.text),
 					   is_serious ? SERIOUS_ISSUES : "")));
 }
 
@@ -172,10 +141,14 @@ static const char *reason_text(struct ui_request *req, const struct job_view *vi
 	return translate_stop_reason(req, reason);
 }
 
-/* Adds why the job was escalated, and for a later round also who started it. */
+/* Adds why the job was escalated, who sent it to review, and who started a later round. */
 static void put_reason(struct ui_request *req, const struct job_view *view)
 {
 	request_put(req, "reason", reason_text(req, view));
+	if (view->job.kept) {
+		json_put_str(&req->data, "sent_by", view->job.kept->sent_by);
+		json_put_str(&req->data, "sent_note", view->job.kept->note);
+	}
 	if (view->job.round > 0)
 		request_put_json(req, "request",
 				 request_query(req, SQL(review_change_request), view->job_no));
@@ -185,6 +158,9 @@ static void put_open(struct ui_request *req, const struct job_view *view, bool i
 {
 	json_put_bool(&req->data, "is_open", true);
 	json_put_bool(&req->data, "editing", is_editing);
+	json_put_bool(&req->data, "is_held", member_bool(view->row, "is_held"));
+	request_put(req, "edit_path", "/decide");
+	request_put(req, "check_path", "/check");
 	json_put_bool(&req->data, "may_revise",
 		      member_int(view->row, "n_revisions") < REVISIONS_MAX);
 	request_put(req, "position", queue_position(req, view->job_no));
@@ -229,6 +205,7 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 	put_reason(req, view);
 	put_output(req, view, typed);
 	put_changes(req, view);
+	earlier_put(req, view);
 	job_view_put_request(req, view);
 	job_view_put_context(req, view);
 	request_page(req, status, "review", tr(req, "Review: {id}", "id", view->job.id.p, NULL));

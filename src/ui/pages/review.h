@@ -6,9 +6,6 @@
 
 #include "ui/job_view.h"
 
-/* The name in a decision's `override` that stands for the serious issues of the draft. */
-#define SERIOUS_ISSUES "serious-issues"
-
 /* Responds with the page of a review, or explains why it cannot be shown. If @typed is set, the
  * editor opens with that text. @notice is shown above the review. Both may be NULL. */
 void review_show(struct ui_request *, int status, const struct job_view *,
@@ -16,11 +13,6 @@ void review_show(struct ui_request *, int status, const struct job_view *,
 
 /* Describes who decided the review, or why it is closed. Returns NULL if it is open. */
 const char *review_status_text(struct ui_request *, const struct job_view *);
-
-/* Returns a message if one of these failed checks forbids overrides, and otherwise NULL. */
-const char *review_override_refusal(struct ui_request *, struct failed_checks);
-/* Returns the value of the `override` field that accepts exactly these failed hard checks. */
-const char *review_override_token(struct ui_request *, struct failed_checks, struct str text);
 
 /* Whether the critic, a tool or a spot check found a serious issue in the draft. */
 bool review_has_serious_issue(struct ui_request *, const struct job_view *);

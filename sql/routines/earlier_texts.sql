@@ -1,0 +1,101 @@
+-- What people are shown of the revisions that a kept text has come through; see kept_texts.sql.
+--
+-- These functions return no text, so reviewers may call them for any job. reviewer_views.sql uses
+-- them to decide which earlier revisions a reviewer may read.
+
+-- Job @number if it has ended with a text, or else the nearest one before it that has. If that text
+-- @must_be_read, a replacement of words that nobody has approved in a review does not count.
+create or replace function nearest_text(number bigint, must_be_read boolean) returns bigint
+language plpgsql stable strict security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+declare
+	k constant json := (select kept from job where job_no = number);
+begin
+	if exists (select from final_text(number) where body is not null and (not must_be_read
+		or k ->> 'cause' is distinct from 'replace'
+		or (decided).verdict in ('approve', 'edit')))
+	then
+		return number;
+	end if;
+	return nearest_text((k ->> 'from_no')::bigint, must_be_read);
+end $$;
+
+-- The job with which the review of job @number is compared: the one that a person last saw, or else
+-- the one that it started from. Null if it follows no other revision.
+create or replace function compared_job(number bigint) returns bigint
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	first_no constant bigint := first_round(number);
+begin
+	return (select nearest_text(coalesce(nullif(seen_no, job_no), from_no), true)
+		from v_kept where job_no = first_no);
+end $$;
+
+-- Who last edited the text that job @number started with, in a review or outside of one. Returns no
+-- row if nobody has.
+create or replace function last_edit(number bigint)
+returns table (edit_no bigint, editor text, is_replacement boolean)
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	first_no constant bigint := first_round(number);
+begin
+	edit_no := (select k.edit_no from v_kept k where job_no = first_no);
+	if edit_no is null then
+		return;
+	end if;
+	select (decided).reviewer, false into editor, is_replacement from final_text(edit_no)
+		where (decided).verdict = 'edit' and edit_no <> first_no;
+	if not found then
+		select actor, cause = 'replace' into editor, is_replacement from v_kept
+			where job_no = last_edit.edit_no;
+	end if;
+	return next;
+end $$;
+
+-- The critiques whose issues apply to the draft that job @number has ended with: the last one of
+-- the critic and of each tool. Issues belong to a text, so any draft with the same text counts, in
+-- this round or an earlier one, and in the revisions before as long as the critic has not read it
+-- again. A person's edit settles them. Replacing words does not, but may move them (`is_moved`).
+create or replace function standing_critiques(number bigint)
+returns table (critique_no bigint, critique_step_no int, age int, is_moved boolean)
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+declare
+	own constant text := (select (final_draft).body from final_text(number));
+	wanted text := own;
+	seen text[] := '{}';
+	reader text; -- a tool's name, or '' for the critic
+begin
+	age := 0;
+	critique_no := number;
+	while critique_no is not null loop
+		is_moved := wanted <> own;
+		for reader, critique_step_no in
+			select case when role = 'tool' then requested_model else '' end, c.step_no
+			from critique c join step using (job_no, step_no)
+				join draft d using (job_no, draft_no)
+			where job_no = critique_no and valid and d.body = wanted
+			order by c.step_no desc
+		loop
+			continue when reader = any(seen);
+			seen := seen || reader;
+			return next;
+		end loop;
+		age := age + 1;
+		number := (select parent_no from job where job_no = critique_no);
+		if number is null then
+			exit when '' = any(seen) or exists (select from draft
+				where job_no = critique_no and draft_no = 0 and body <> wanted);
+			number := (select from_no from v_kept
+				where job_no = critique_no and plan <> 'write' and cause <> 'edit');
+			exit when (select (decided).verdict = 'edit' from final_text(number));
+			wanted := (select body from final_text(number));
+		end if;
+		critique_no := number;
+	end loop;
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine nearest_text, compared_job, last_edit, standing_critiques
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

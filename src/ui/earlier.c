@@ -1,0 +1,156 @@
+/*
+ * ui/earlier.c - finds the values and passages that differ between two revisions of a job.
+ */
+#include "earlier.h"
+
+#include "job/kept.h"
+#include "job/variables.h"
+#include "passages.h"
+
+enum { SHORT_VALUE_BYTES = 120 }; /* of a longer value, only the changed passages are shown */
+
+/* A value that is absent counts as empty. */
+struct difference {
+	struct str label, old, new;
+};
+
+struct differences {
+	struct difference *item;
+	int n;
+};
+
+static void compare(struct differences *all, struct str label, struct str old, struct str new)
+{
+	if ((old.n || new.n) && !str_eq(old, new))
+		all->item[all->n++] = (struct difference){label, old, new};
+}
+
+static struct str recipient_of(struct ui_request *req, const struct job_view *view)
+{
+	const struct str name = job_view_variable(view, VARIABLE_NAME);
+	const struct str email = job_view_variable(view, VARIABLE_EMAIL);
+
+	if (!name.n || !email.n)
+		return name.n ? name : email;
+	return arena_printf(req->a, "%.*s <%.*s>", STR_ARG(name), STR_ARG(email));
+}
+
+/* Returns the absent string for a value that the page shows in another way. */
+static struct str value_of(const struct job_view *view, struct str name)
+{
+	for (int i = 0; i < view->job.n_variable; i++) {
+		const struct variable *one = &view->job.variable[i].typed;
+
+		if (str_eq(one->name, name) && !variable_is_implied(&view->job.variable[i]) &&
+		    one->value.p != job_view_variable(view, VARIABLE_NAME).p &&
+		    one->value.p != job_view_variable(view, VARIABLE_EMAIL).p)
+			return one->value;
+	}
+	return str_c(NULL);
+}
+
+static void compare_variables(struct ui_request *req, struct differences *all,
+			      const struct job_view *before, const struct job_view *view)
+{
+	for (int i = 0; i < view->job.n_variable + before->job.n_variable; i++) {
+		const bool is_old = i >= view->job.n_variable;
+		const struct str name =
+			is_old ? before->job.variable[i - view->job.n_variable].typed.name
+			       : view->job.variable[i].typed.name;
+		const struct str new = value_of(view, name);
+
+		if (is_old == !new.p)
+			compare(all, job_view_variable_label(req, view, name),
+				value_of(before, name), new);
+	}
+}
+
+static struct str constraints_of(struct ui_request *req, const struct job_spec *spec)
+{
+	struct buf text = BUF(PAGE_BYTES_MAX);
+
+	for (int i = 0; i < spec->n_constraint; i++)
+		buf_printf(&text, "%s%.*s", i ? "\n" : "", STR_ARG(spec->constraint[i]));
+	return arena_take(req->a, &text);
+}
+
+static struct str sources_of(struct ui_request *req, const struct job_spec *spec)
+{
+	struct buf text = BUF(PAGE_BYTES_MAX);
+
+	for (int i = 0; i < spec->n_source; i++)
+		buf_printf(&text, "%s[%.*s] %.*s", i ? "\n\n" : "", STR_ARG(spec->sources[i].id),
+			   STR_ARG(spec->sources[i].text));
+	return arena_take(req->a, &text);
+}
+
+static struct differences find_differences(struct ui_request *req, const struct job_view *before,
+					   const struct job_view *view)
+{
+	enum { N_OTHER_VALUES = 6 };
+	const struct job_spec *old = &before->job.spec, *new = &view->job.spec;
+	const int n_max = N_OTHER_VALUES + before->job.n_variable + view->job.n_variable;
+	struct differences all = {arena_array(req->a, struct difference, n_max), 0};
+
+	compare(&all, str_c(tr(req, "To", NULL)), recipient_of(req, before),
+		recipient_of(req, view));
+	compare_variables(req, &all, before, view);
+	if (all.n == 0) /* it is usually one of those */
+		compare(&all, str_c(tr(req, "Data subject", NULL)), before->job.data_subject,
+			view->job.data_subject);
+	compare(&all, str_c(tr(req, "Language", NULL)), old->locale, new->locale);
+	compare(&all, str_c(tr(req, "Task", NULL)), old->task, new->task);
+	compare(&all, str_c(tr(req, "Constraints", NULL)), constraints_of(req, old),
+		constraints_of(req, new));
+	compare(&all, str_c(tr(req, "Sources", NULL)), sources_of(req, old), sources_of(req, new));
+	return all;
+}
+
+static void put_difference(struct ui_request *req, const struct difference *one)
+{
+	const bool is_long = one->old.n > SHORT_VALUE_BYTES || one->new.n > SHORT_VALUE_BYTES;
+
+	json_open(&req->data, NULL, '{');
+	json_put_str(&req->data, "label", one->label);
+	json_put_str(&req->data, "old", one->old);
+	json_put_str(&req->data, "new", one->new);
+	passages_put_changes(req, "changes", OUTPUT_TEXT, is_long ? one->old : str_c(NULL),
+			     one->new);
+	json_close(&req->data, '}');
+}
+
+void earlier_put(struct ui_request *req, const struct job_view *view)
+{
+	const struct json *people =
+		view->job.kept ? request_query(req, SQL(review_earlier), view->job_no) : NULL;
+	const struct str approved_by = member_str(people, "approved_by");
+	const struct str editor = member_str(people, "editor");
+	const bool is_replacement = member_bool(people, "is_replacement");
+	struct job_view before;
+
+	if (!people || !job_view_load_revision(req, member_str(people, "job_no").p, &before))
+		return;
+
+	const struct differences values = find_differences(req, &before, view);
+	const bool is_same_text = str_eq(before.text.text, view->draft.text);
+
+	if (is_same_text && values.n == 0 && !approved_by.p && !editor.p)
+		return;
+	json_open(&req->data, "earlier", '{');
+	request_put(req, "job_no", before.job_no);
+	json_put_int(&req->data, "revision", before.job.revision);
+	json_put_str(&req->data, "approved_by", approved_by);
+	json_put_str(&req->data, "editor", editor);
+	json_put_bool(&req->data, "is_known", approved_by.p || editor.p);
+	json_put_bool(&req->data, "is_replacement", is_replacement);
+	json_put_bool(&req->data, "is_approved_edit",
+		      editor.p && !is_replacement && str_eq(editor, approved_by));
+	json_put_bool(&req->data, "is_same_text", is_same_text);
+	passages_put_changes(req, "text_changes", view->profile->format, before.text.text,
+			     view->draft.text);
+	json_open(&req->data, "values", '[');
+	for (int i = 0; i < values.n; i++)
+		put_difference(req, &values.item[i]);
+	json_close(&req->data, ']');
+	json_close(&req->data, '}');
+}

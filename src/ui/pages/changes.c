@@ -1,0 +1,42 @@
+/*
+ * ui/pages/changes.c - lists the texts of a batch that a fix has changed, with their differences.
+ */
+#include "ui/pages.h"
+
+#include "ui/passages.h"
+
+#define JOBS_EXAMINED_MAX "50000" /* for one page */
+
+static void changes_get(struct ui_request *req)
+{
+	const char *from = request_number(req, "from", INT64_MAX);
+	const struct json *list = request_query(req, SQL(ui_changes), request_batch(req, "batch"),
+						from, JOBS_EXAMINED_MAX);
+	const struct json *jobs = json_get(list, "jobs");
+
+	if (!list) {
+		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such batch.", NULL));
+		return;
+	}
+	request_put(req, "from", from);
+	request_put_json(req, "list", list);
+	json_open(&req->data, "changed", '[');
+	for (size_t i = 0; i < json_size(jobs); i++) {
+		const struct json *job = json_item(jobs, i);
+		const bool is_markdown = str_is(member_str(job, "format"), "markdown");
+
+		json_open(&req->data, NULL, '{');
+		request_put_json(req, "job", job);
+		json_put_str(&req->data, "text_lang", member_str(job, "language"));
+		passages_put_changes(req, "changes", is_markdown ? OUTPUT_MARKDOWN : OUTPUT_TEXT,
+				     member_str(job, "before"), member_str(job, "after"));
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+	request_page(req, HTTP_OK, "changes", tr(req, "Changed texts", NULL));
+}
+
+const struct page changes_page = {
+	.section = &batches_page,
+	.route = {{"GET", "/changes", changes_get, FOR_OPERATORS}},
+};

@@ -1,0 +1,160 @@
+/*
+ * ui/pages/job_edit.c - handles the editor of a held output, with the rules of ui/proposal.h.
+ *
+ * An edit becomes the job's next revision (admin/revise.h). The text of a held job never changes,
+ * so a form is up to date exactly as long as its job is held.
+ */
+#include "job.h"
+
+#include "admin/revise.h"
+#include "config/settings.h"
+#include "ui/proposal.h"
+
+/* Like job_view_load(), but the held text is the draft that an edit is checked against. Returns
+ * false if the job is not held. With @lock, it stays held until the transaction ends. */
+static bool load_held(struct ui_request *req, bool lock, struct job_view *view,
+		      struct pending_text *pending)
+{
+	struct err err;
+
+	if (req->failed)
+		return false;
+	if (pending_text_read(req->a, req->pg, NULL, view->job_no, lock, pending, &err) != ST_OK) {
+		request_fail(req, &err);
+		return false;
+	}
+	if (!pending->profile || !pending->is_held)
+		return false;
+	view->profile = pending->profile;
+	view->job = pending->job;
+	view->text = view->draft = pending->text;
+	return true;
+}
+
+/* Responds and returns false unless the form names a job that can be read. */
+static bool load_form(struct ui_request *req, struct job_view *view)
+{
+	if (job_view_load(req, request_number(req, "job_no", INT64_MAX), view))
+		return true;
+	request_bad_form(req);
+	return false;
+}
+
+static const char *why_not_held(struct ui_request *req, const struct job_view *view)
+{
+	const struct json *why = request_query(req, SQL(ui_job_not_held), view->job_no);
+
+	return translate_name(req, "not_held", why ? json_str(why).p : "other");
+}
+
+void job_check_post(struct ui_request *req)
+{
+	struct job_view view;
+	struct pending_text pending;
+
+	if (!load_form(req, &view))
+		return;
+	if (load_held(req, false, &view, &pending)) {
+		const struct proposal edit = proposal_read(req, &view);
+
+		proposal_put_verdict(req, &view, &edit);
+	} else {
+		request_put(req, "taken", why_not_held(req, &view));
+	}
+	request_fragment(req, HTTP_OK, "verdict");
+}
+
+static void run_script(struct ui_request *req, const char *sql)
+{
+	struct err err;
+
+	if (!req->failed && pg_script(req->pg, sql, &err) != ST_OK)
+		request_fail(req, &err);
+}
+
+/* Returns the new revision's number. Otherwise it returns NULL, and sets *refusal unless the job is
+ * no longer held. */
+static const char *store(struct ui_request *req, struct job_view *view, const struct proposal *edit,
+			 const char **refusal)
+{
+	const struct text_change change = {.cause = KEPT_BY_edit,
+					   .actor = str_c(req->reviewer),
+					   .text = edit->text,
+					   .override = proposal_override_json(req, edit)};
+	struct pending_text pending;
+	struct decision_refusal why;
+	int64_t job_no;
+	struct err err;
+
+	if (!load_held(req, true, view, &pending))
+		return NULL;
+
+	struct kept *kept = pending_text_change(req->a, &pending, &change, &why);
+
+	if (!kept) {
+		*refusal = translate_name(req, "refusals", why.reason.p);
+		return NULL;
+	}
+	const int rank = settings_topic_rank(req->ui->setup.settings, pending.row.topic);
+	const enum status status =
+		pending_text_store(req->a, req->pg, &pending, kept, rank, &job_no, &err);
+
+	if (status == ST_OK)
+		return arena_printf(req->a, "%lld", (long long)job_no).p;
+	if (status == ST_INVALID)
+		*refusal = translate_error(req, err.code, err.text);
+	else
+		request_fail(req, &err);
+	return NULL;
+}
+
+/* Returns the revision that the same form has already made, or NULL. */
+static const char *find_saved(struct ui_request *req, const struct job_view *view,
+			      const struct proposal *edit)
+{
+	const struct json *found =
+		request_query(req, SQL(ui_job_next_edit), view->job_no, req->reviewer);
+	struct job_view next;
+
+	return found && job_view_load_revision(req, json_str(found).p, &next) &&
+			       str_eq(next.text.text, edit->text.text)
+		       ? next.job_no
+		       : NULL;
+}
+
+void job_edit_post(struct ui_request *req)
+{
+	const bool is_check = str_is(str_c(request_field(req, "verdict")), "check");
+	const char *refusal = NULL, *saved = NULL;
+	struct job_view view;
+	struct pending_text pending;
+
+	if (!load_form(req, &view))
+		return;
+
+	const bool was_held = load_held(req, false, &view, &pending);
+	const struct proposal edit = proposal_read(req, &view);
+
+	if (was_held && !is_check && str_eq(edit.text.text, view.text.text))
+		saved = view.job_no;
+	else if (was_held && !is_check)
+		refusal = proposal_refusal(req, &edit);
+	if (was_held && !is_check && !saved && !refusal) {
+		run_script(req, SQL(begin));
+		saved = store(req, &view, &edit, &refusal);
+		run_script(req, saved ? SQL(commit) : SQL(rollback));
+	}
+	if (refusal || (was_held && is_check)) {
+		request_put(req, "notice", refusal);
+		proposal_put_verdict(req, &view, &edit);
+		job_show(req, refusal ? HTTP_UNPROCESSABLE : HTTP_OK, view.job_no, &edit.text);
+	} else if (saved || (saved = find_saved(req, &view, &edit))) {
+		request_redirect(req, request_link(req, "/job", "no", saved));
+	} else {
+		request_put(req, "notice",
+			    join_sentences(req, tr(req, "Your edit was not saved.", NULL),
+					   why_not_held(req, &view)));
+		request_put_typed(req);
+		job_show(req, HTTP_CONFLICT, view.job_no, NULL);
+	}
+}

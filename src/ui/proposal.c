@@ -1,0 +1,206 @@
+/*
+ * ui/proposal.c - checks what was typed into the editor, and the boxes that were checked with it.
+ */
+#include "proposal.h"
+
+#include "base/text/text.h"
+#include "job/output.h"
+#include "loop/format.h"
+#include "record/decision.h"
+
+enum { EDIT_BYTES_MAX = 2000000 }; /* as in decide() */
+enum { ADDED_FIGURES_MAX = 1000, CONFIRMATION_BYTES = 8, OVERRIDE_BYTES = 12 };
+
+const char *proposal_override_refusal(struct ui_request *req, struct failed_checks checks)
+{
+	for (int i = 0; i < checks.n; i++)
+		if (checks.failed[i].hard && !checks.failed[i].check->overridable)
+			return translate_name(req, "refusals", "override_forbidden");
+	return NULL;
+}
+
+/* Each failure is hashed together with the text that it flags. An override by check name alone
+ * would also cover a forbidden term that the reviewer has not seen. */
+const char *proposal_override_token(struct ui_request *req, struct failed_checks checks,
+				    struct str text)
+{
+	struct buf words = BUF(PAGE_BYTES_MAX);
+
+	for (int i = 0; i < checks.n; i++) {
+		const struct failed_check *failed = &checks.failed[i];
+		uint8_t sha[SHA_BYTES];
+
+		if (!failed->hard)
+			continue;
+		struct digest *digest = digest_begin("draftmill/ui_consent/1");
+		digest_bytes(digest, failed->check->name);
+		digest_bytes(digest, failed->sentence[LANG_EN]);
+		for (int k = 0; k < failed->n_span; k++)
+			digest_bytes(digest, span_text(text, failed->span[k]));
+		digest_end(digest, sha);
+		buf_puts(&words, words.n ? " " : "");
+		buf_hex(&words, sha, OVERRIDE_BYTES);
+	}
+	return arena_take(req->a, &words).p;
+}
+
+static void find_added(struct ui_request *req, struct proposal *edit)
+{
+	const struct draft_figures *all = &edit->checks.figures;
+	struct str *added = arena_array(req->a, struct str, all->n);
+
+	for (int i = 0; i < all->n && edit->n_added <= ADDED_FIGURES_MAX; i++) {
+		const struct str text = span_text(edit->text.text, all->figure[i].span);
+
+		if (all->figure[i].needs_confirmation && !str_row(text, added, edit->n_added))
+			added[edit->n_added++] = text;
+	}
+	edit->added = added;
+	if (edit->n_added > ADDED_FIGURES_MAX && !edit->fatal_error)
+		edit->fatal_error = tr(
+			req, "An edit can add at most 1,000 amounts, percentages and dates.", NULL);
+}
+
+/* Returns the value of the `confirm` field that confirms exactly the figures of this edit. */
+static const char *confirmation_token(struct ui_request *req, const struct proposal *edit)
+{
+	struct buf words = BUF(PAGE_BYTES_MAX);
+
+	for (int i = 0; i < edit->n_added; i++) {
+		uint8_t sha[SHA_BYTES];
+
+		sha256(edit->added[i], sha);
+		buf_puts(&words, words.n ? " " : "");
+		buf_hex(&words, sha, CONFIRMATION_BYTES);
+	}
+	return arena_take(req->a, &words).p;
+}
+
+/* Whether the form's @field has each word of @token. */
+static bool has_token(struct ui_request *req, const char *field, const char *token)
+{
+	const struct str given = str_c(request_field(req, field));
+	struct str needed = str_c(token), word;
+
+	while (needed.n && str_part(&needed, " ", &word)) {
+		if (str_find(given, word, 0) < 0)
+			return false;
+	}
+	return true;
+}
+
+static bool has_override(struct ui_request *req, const struct proposal *p)
+{
+	return has_token(req, "override", proposal_override_token(req, p->checks, p->text.text)) &&
+	       (!p->has_serious_issue || has_token(req, "override", SERIOUS_ISSUES));
+}
+
+static bool has_confirmation(struct ui_request *req, const struct proposal *p)
+{
+	return has_token(req, "confirm", confirmation_token(req, p));
+}
+
+struct proposal proposal_of_edit(struct ui_request *req, const struct job_view *view,
+				 struct str *value)
+{
+	struct proposal edit = {.fatal_error = NULL};
+	int n;
+	const struct str *name = profile_parts(view->profile, &n);
+
+	for (int i = 0; i < n; i++) {
+		value[i] = str_trim(value[i]);
+		if (!edit.fatal_error && text_trim(value[i]).n == 0)
+			edit.fatal_error = tr(req, "{part} must not be empty.", "part",
+					      job_view_label(req, view, name[i]), NULL);
+	}
+	answer_join(req->a, view->profile, value, &edit.text);
+	if (edit.text.text.n > EDIT_BYTES_MAX) {
+		edit.fatal_error = tr(req, "The output is longer than 2 MB.", NULL);
+		return edit;
+	}
+	const struct draft_defect defect =
+		output_find_defect(req->a, view->profile, &view->job, &edit.text);
+
+	if (!edit.fatal_error && defect.field.p)
+		edit.fatal_error = catalog_text(req->a, req->language, defect.message).p;
+	edit.checks =
+		failed_checks_of_edit(req->a, view->profile, &view->job, &view->draft, &edit.text);
+	if (!edit.fatal_error)
+		edit.fatal_error = proposal_override_refusal(req, edit.checks);
+	find_added(req, &edit);
+	return edit;
+}
+
+struct proposal proposal_read(struct ui_request *req, const struct job_view *view)
+{
+	struct str value[FIELDS_MAX];
+	int n;
+	const struct str *name = profile_parts(view->profile, &n);
+
+	for (int i = 0; i < n; i++) {
+		const char *typed =
+			request_field(req, arena_printf(req->a, "field.%s", name[i].p).p);
+
+		value[i] = str_c(typed ? typed : "");
+	}
+	return proposal_of_edit(req, view, value);
+}
+
+static void put_question(struct ui_request *req, const struct proposal *edit)
+{
+	json_open(&req->data, "question", '{');
+	request_put(req, "confirm", confirmation_token(req, edit));
+	json_put_bool(&req->data, "is_confirmed", has_confirmation(req, edit));
+	json_put_int(&req->data, "n_added", edit->n_added);
+	json_put_strs(&req->data, "added", edit->added, edit->n_added);
+	json_close(&req->data, '}');
+}
+
+void proposal_put_verdict(struct ui_request *req, const struct job_view *view,
+			  const struct proposal *edit)
+{
+	json_open(&req->data, "checked", '{');
+	json_put_bool(&req->data, "has_errors", edit->fatal_error || edit->checks.n > 0);
+	json_put_int(&req->data, "n_failed", edit->checks.n);
+	json_put_int(&req->data, "n_checks", view->profile->n_check + view->job.spec.n_check);
+	if (!edit->fatal_error)
+		request_put(req, "override",
+			    proposal_override_token(req, edit->checks, edit->text.text));
+	json_put_bool(&req->data, "is_overridden", has_override(req, edit));
+	if (!edit->fatal_error && edit->n_added > 0)
+		put_question(req, edit);
+	json_open(&req->data, "errors", '[');
+	for (int i = 0; i < edit->checks.n; i++)
+		request_put(req, NULL, job_view_check_message(req, view, &edit->checks.failed[i]));
+	if (edit->fatal_error)
+		request_put(req, NULL, edit->fatal_error);
+	json_close(&req->data, ']');
+	json_close(&req->data, '}');
+}
+
+const char *proposal_refusal(struct ui_request *req, const struct proposal *p)
+{
+	const char *refusal = proposal_override_refusal(req, p->checks);
+
+	if (refusal || p->fatal_error || !has_override(req, p))
+		return refusal ? refusal : translate_name(req, "refusals", "failed_check");
+	return has_confirmation(req, p) ? NULL
+					: translate_name(req, "refusals", "unconfirmed_figures");
+}
+
+struct str proposal_override_json(struct ui_request *req, const struct proposal *p)
+{
+	struct buf json = BUF(PAGE_BYTES_MAX);
+	struct json_out out = {.buf = &json};
+
+	json_open(&out, NULL, '[');
+	if (p->has_serious_issue)
+		json_put_str(&out, NULL, STR_OF(SERIOUS_ISSUES));
+	for (int i = 0; i < p->checks.n; i++)
+		if (p->checks.failed[i].hard)
+			json_put_str(&out, NULL, p->checks.failed[i].check->name);
+	if (p->n_added > 0)
+		json_put_str(&out, NULL, STR_OF(CONFIRMED_FIGURES));
+	json_close(&out, ']');
+	return arena_take(req->a, &json);
+}

@@ -1,0 +1,43 @@
+/*
+ * ui/proposal.h - a text that a person is about to approve, in a review or as the edit of a held
+ * output: its failed checks, and whether the form overrides and confirms what it must.
+ *
+ * An override or a confirmation covers only what the person saw. Everything lives until the request
+ * ends.
+ */
+#ifndef UI_PROPOSAL_H
+#define UI_PROPOSAL_H
+
+#include "job_view.h"
+
+/* The name in a decision's `override` that stands for the serious issues of the draft. */
+#define SERIOUS_ISSUES "serious-issues"
+
+struct proposal {
+	struct answer text;
+	struct failed_checks checks;
+	const struct str *added; /* the distinct figures that need confirmation, as written */
+	int n_added;
+	bool has_serious_issue;
+	const char *fatal_error; /* an error that cannot be overridden, or NULL */
+};
+
+/* Checks an edit of view->draft. @value has the text of each field, and is trimmed in place. */
+struct proposal proposal_of_edit(struct ui_request *, const struct job_view *, struct str *value);
+/* The same for the fields of editor.html. */
+struct proposal proposal_read(struct ui_request *, const struct job_view *);
+
+/* Adds the data of verdict.html. A box stays checked while it covers what the page shows. */
+void proposal_put_verdict(struct ui_request *, const struct job_view *, const struct proposal *);
+
+/* Returns why the form cannot approve the text, or NULL if it can. */
+const char *proposal_refusal(struct ui_request *, const struct proposal *);
+/* Returns the names of what an approval overrides or confirms, as a JSON array. */
+struct str proposal_override_json(struct ui_request *, const struct proposal *);
+
+/* Returns a message if one of these failed checks forbids overrides, and otherwise NULL. */
+const char *proposal_override_refusal(struct ui_request *, struct failed_checks);
+/* Returns the value of the `override` field that accepts exactly these failed hard checks. */
+const char *proposal_override_token(struct ui_request *, struct failed_checks, struct str text);
+
+#endif
