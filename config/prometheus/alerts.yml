@@ -47,7 +47,7 @@ groups:
             `draftmill batch`. Resume the batch, raise its cap, or fix the error that it shows.
 
       - alert: DraftmillConsumerLagHigh
-        expr: sum by (topic) (draftmill_consumer_lag_records) > 0 and on () sum(rate(draftmill_jobs_ended_total[15m])) == 0
+        expr: sum by (topic) (draftmill_consumer_lag_records) > 0 and on () sum(rate(draftmill_jobs_ended_total[15m])) == 0 unless on () sum(rate(draftmill_kept_jobs_ended_total[15m])) > 0
         for: 15m
         annotations:
           summary: "{{ $labels.topic }} has jobs, and none has ended for 15 minutes"
@@ -209,11 +209,15 @@ groups:
             lower the model's reasoning, or switch models.
 
       # The cost includes jobs that were replaced or canceled halfway, so they share in it.
+      # It excludes kept texts, whose jobs are not counted.
       - alert: DraftmillCostIncreased
         expr: >-
-          sum(increase(draftmill_cost_usd_total[6h]))
+          (sum(increase(draftmill_cost_usd_total[6h]))
+              - (sum(increase(draftmill_kept_cost_usd_total[6h])) or vector(0)))
             / sum(increase(draftmill_jobs_ended_total{stop_reason!="poison"}[6h]))
-          > 1.2 * sum(increase(draftmill_cost_usd_total[7d] offset 1d)) / draftmill:jobs:before
+          > 1.2 * (sum(increase(draftmill_cost_usd_total[7d] offset 1d))
+              - (sum(increase(draftmill_kept_cost_usd_total[7d] offset 1d)) or vector(0)))
+            / draftmill:jobs:before
           and draftmill:jobs:recent
         for: 30m
         annotations:

@@ -32,7 +32,9 @@ tests:
       - series: 'draftmill_stage_seconds_count{stage="critic"}'
         values: 0+100x29 3000+100x8
       - series: 'draftmill_cost_usd_total'
-        values: 0+10x29 300+11.5x8
+        values: 0+10x29 300+31.5x8
+      - series: 'draftmill_kept_cost_usd_total'
+        values: 0+0x29 0+20x8
       - series: 'draftmill_critiques_total'
         values: 0+100x29 3000+100x8
       - series: 'draftmill_critic_tokens_total'

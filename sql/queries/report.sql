@@ -22,12 +22,13 @@ running as materialized (
 	select job_no from draftmill.v_running
 	where baseline_no is null and ($1::text is null or batch = $1)),
 ends as materialized (
-	select kind, item, profile_sha, sum(n) as n from draftmill.counted_rollups('end', $1, null)
+	select kind, item, profile_sha, sum(n) as n from draftmill.quality_rollups('end', $1, null)
 	where item <> 'superseded' group by 1, 2, 3 having sum(n) > 0),
 -- n_ended includes the replaced jobs, like the latencies.
 jobs as (
-	select *, (select coalesce(sum(n), 0) from s where measure = 'end') as n_ended,
-		(select coalesce(sum(n), 0) from ends)
+	select *, (select coalesce(sum(n), 0) from s where kind = 'elapsed') as n_ended,
+		(select coalesce(sum(n), 0) from draftmill.counted_rollups('end', $1, null)
+			where item <> 'superseded')
 			+ (select coalesce(sum(n), 0) from s where measure = 'canceled') as n_done
 	from draftmill.job_counts($1))
 
@@ -75,7 +76,7 @@ select json_build_object(
 	select coalesce(sum(n), 0) as n_jobs, coalesce(sum(total), 0) as n_refined,
 		coalesce(sum(n) filter (where kind = 'failing'), 0) as n_before,
 		coalesce(sum(n) filter (where item = 'failing'), 0) as n_after
-	from draftmill.counted_rollups('checks', $1, null)) x),
+	from draftmill.quality_rollups('checks', $1, null)) x),
 'profiles', array(select to_json(x) from (
 	select name as profile, mode, encode(checks_sha, 'hex') as checks,
 		sum(n * (measure = 'end')::int) as n_jobs,
@@ -89,7 +90,7 @@ select json_build_object(
 		draftmill.percentile(0.95, array_agg(n) filter (where kind = 'elapsed'),
 			array_agg(largest) filter (where kind = 'elapsed')) as p95_ms
 	from by_version join versions using (profile_sha)
-	where measure in ('end', 'checks', 'usage', 'wall_time')
+	where measure in ('checks', 'wall_time') or measure in ('end', 'usage') and bin = 0
 	group by name, mode, checks_sha order by checks, name, mode) x),
 'critiques', (
 	select jsonb_object_agg('n_' || kind, coalesce(n, 0))

@@ -140,11 +140,14 @@ with results as (
 	select kind, n from counted_rollups('result', $1, null) where kind <> 'later_review'),
 passed as (
 	select sum(n * (kind = 'first')::int) as n_first,
-		sum(n * (kind in ('first', 'refined'))::int) as n_passed
+		sum(n * (kind in ('first', 'refined'))::int) as n_passed,
+		sum(n * (kind = 'kept')::int) as n_kept
 	from results),
 -- An output that went to review for a defect counts as that review, and not as how it had ended.
 reopened (outcome) as (
-	select case when exists (select from review_end e where e.job_no = w.job_no) then 'approved'
+	select case when exists (select from v_approval a where a.job_no = w.job_no offset 0)
+			then 'approved'
+		when (select has_kept_text(kept, round) from job where job_no = w.job_no) then 'kept'
 		when o.draft_no = (select coalesce(max(chosen_draft_no), 0) from step s
 			where s.job_no = w.job_no) then 'first_draft' else 'refined' end
 	from v_withdrawn_output w,
@@ -157,7 +160,11 @@ endings (place, outcome, series, filter, n) as (
 	select 2, 'refined', 's2', 'passed=refined&decision=not_needed', n_passed - n_first
 	from passed
 	union all
-	select v.*, sum(n) from counted_rollups('review', $1, null), lateral (
+	select 1, 'kept', 's1', 'decision=kept', n_kept from passed
+	union all
+	select v.*, sum(n) from (select kind, item, n from counted_rollups('review', $1, null)
+		union all select 'decided', 'approve', n from results where kind = 'kept_approved'
+		) reviews, lateral (
 		select 3, 'approved', 's4', 'decision=approved' where item in ('approve', 'edit')
 		union all select 5, 'rejected', 's5', 'status=rejected' where item = 'reject'
 		union all select 6, 'closed', 's5', 'status=closed'

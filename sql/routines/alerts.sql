@@ -9,7 +9,7 @@ language sql stable set search_path = draftmill as $$
 	with days as (
 		select profile, day, sum(n) as n,
 			sum(sum(n)) over (partition by profile order by day desc) as n_since
-		from counted_rollups('end', null, null)
+		from quality_rollups('end', null, null)
 		where not is_canceled_or_superseded(item) group by 1, 2 having sum(n) > 0),
 	recent as (
 		select profile, min(day) as since, sum(n)::bigint as n_jobs,
@@ -38,7 +38,7 @@ returns table (profile text, is_recent boolean, kind text, item text, profile_sh
 	n numeric, total numeric, squares float8, largest bigint) language sql stable as $$
 	select profile, day >= since, kind, item, profile_sha, sum(n), sum(total), sum(squares),
 		max(largest)
-	from counted_rollups(of_measure, null, null) join unnest(periods) using (profile)
+	from quality_rollups(of_measure, null, null) join unnest(periods) using (profile)
 	where has_enough and (day >= since or day <@ before) and day > current_date - 44
 		and not is_canceled_or_superseded(item)
 	group by 1, 2, 3, 4, 5, bin having sum(n) > 0

@@ -43,12 +43,15 @@ language sql stable as $$
 		select day,
 			case bin when 1 then 'high_first' when 2 then 'high_refined' else kind end,
 			sum(n)
-		from counted_rollups('result', null, of_profile) group by 1, 2
+		from quality_rollups('result', null, of_profile) group by 1, 2
 		union all
-		select day, 'high', sum(n) from counted_rollups('end', null, of_profile)
+		select day, 'output', sum(n) from counted_rollups('result', null, of_profile)
+		where kind in ('first', 'refined', 'kept', 'kept_approved') group by 1
+		union all
+		select day, 'high', sum(n) from quality_rollups('end', null, of_profile)
 		where item = 'high_stakes' group by 1
 		union all
-		select day, 'approved', sum(n) from counted_rollups('review', null, of_profile)
+		select day, 'output', sum(n) from counted_rollups('review', null, of_profile)
 		where item in ('approve', 'edit') group by 1
 		union all
 		-- A review was open on those days even if its job has been replaced since.
@@ -60,7 +63,7 @@ language sql stable as $$
 		select day, 'cost', sum(total) from rollups('usage', null, of_profile)
 		where kind = 'cost' group by 1
 		union all
-		select day, v.* from counted_rollups('checks', null, of_profile),
+		select day, v.* from quality_rollups('checks', null, of_profile),
 			lateral (values ('checked', n), ('before', n * (kind = 'failing')::int),
 				('after', n * (item = 'failing')::int)) v
 		union all
@@ -81,8 +84,7 @@ language sql stable as $$
 			sum(n * (name in ('refined', 'high_refined'))::int),
 			sum(n * is_review::int) - sum(n * (name = 'high')::int),
 			sum(n * (name = 'failed')::int),
-			sum(n * (name in ('first', 'refined', 'approved'))::int)
-				- sum(n * (name = 'withdrawn')::int),
+			sum(n * (name = 'output')::int) - sum(n * (name = 'withdrawn')::int),
 			sum(n * (name = 'held')::int), sum(n * (name = 'cost')::int) / 1e6,
 			sum(n * (name = 'checked')::int), sum(n * (name = 'before')::int),
 			sum(n * (name = 'after')::int), sum(n * (name = 'high')::int),
@@ -101,7 +103,7 @@ create or replace function dashboard_stop_reasons(of_profile text, first_day dat
 returns json language sql stable as $$
 	with ends as (
 		select day, kind, item, sum(n) as n, sum(sum(n)) over (partition by day) as n_day
-		from counted_rollups('end', null, of_profile)
+		from quality_rollups('end', null, of_profile)
 		where day >= first_day and not is_canceled_or_superseded(item)
 		group by 1, 2, 3 having sum(n) > 0),
 	ranked as (
@@ -235,12 +237,14 @@ returns json language sql stable as $$
 				sum(n * (kind = 'first' or bin = 1)::int) as n_first,
 				sum(n * (kind = 'refined' or bin = 2)::int) as n_refined,
 				sum(n * (kind = 'review' and bin = 0)::int) as n_review
-			from counted_rollups('result', null, of_profile)
-			where day >= first_day and kind <> 'later_review'
+			from quality_rollups('result', null, of_profile) where day >= first_day
 			group by 1 having sum(n) > 0 order by 2 desc, 1) l),
 		'first_batch', (select min(batch) from batch_rollups('end')
 			having min(batch) = max(batch) and min(day) = current_date),
-		'n_approved', coalesce(sum(n) filter (where item in ('approve', 'edit')), 0),
+		'n_approved', coalesce(sum(n) filter (where item in ('approve', 'edit')), 0)
+			+ (select coalesce(sum(n), 0)
+				from counted_rollups('result', null, of_profile)
+				where kind = 'kept_approved' and day >= first_day),
 		'n_rejected', coalesce(sum(n) filter (where item = 'reject'), 0))
 	from counted_rollups('review', null, of_profile) where day >= first_day
 $$;

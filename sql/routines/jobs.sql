@@ -58,6 +58,31 @@ begin
 	return case when next_no is null then number else draftmill.last_round(next_no) end;
 end $$;
 
+-- Whether a job with these columns began with the text of an earlier revision; see kept_texts.sql.
+create or replace function has_kept_text(kept text, round smallint) returns boolean
+language sql immutable parallel safe
+return kept is not null and round = 0 and kept::json ->> 'plan' <> 'write';
+
+-- The first round of the revision that wrote the kept text of job @number, or null if its month was
+-- dropped. A job without a kept text is its own writer.
+create or replace function writer_of(number bigint) returns bigint language plpgsql stable
+set plan_cache_mode = force_generic_plan as $$
+declare
+	before_no bigint;
+	is_first boolean := true;
+begin
+	loop
+		select job_no, case when draftmill.has_kept_text(kept, round)
+					then (kept::json ->> 'from_no')::bigint
+				when not is_first then parent_no end
+			into number, before_no from draftmill.job where job_no = number;
+		exit when before_no is null;
+		number := before_no;
+		is_first := false;
+	end loop;
+	return number;
+end $$;
+
 -- ---- names ----
 
 -- A batch's name as its jobs have it: without invisible characters, in NFC, and with each run of
@@ -178,7 +203,8 @@ language sql stable as $$
 		-- With `=` instead of `between`, the planner may scan all steps.
 		where s.profile_sha between version and version
 			and s.role = 'critic' and s.input_tokens is not null
-			and (select baseline_no from draftmill.job where job_no = s.job_no) is null
+			and (select baseline_no is null and not draftmill.has_kept_text(kept, round)
+				from draftmill.job where job_no = s.job_no)
 		order by s.profile_sha, s.job_no, s.step_no limit 20) c
 $$;
 
@@ -204,4 +230,5 @@ grant execute on routine store_profile, require_active_profile, retire_profile
 grant execute on routine message_of, variables_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine job_no_at, job_time, first_round, last_round, clean_batch_name,
-	first_critic_input to draftmill_worker, draftmill_operator, draftmill_reader;
+	has_kept_text, writer_of, first_critic_input
+	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -3,6 +3,9 @@
 -- Each measure is one function, which turns a set of finished jobs into rows of `measurement`.
 -- job_rollups() at the end of the file calls them. Money is in micro-USD, and time in milliseconds.
 --
+-- A job with a kept text has written no first draft, so it is only in the measures of totals and of
+-- spending. The quality of its text is that of the job that wrote it; see quality_rollups().
+--
 -- Every job passes through these queries, so they are written for speed:
 --   * Jobs finish roughly in numerical order, so tables are read in `runs` of consecutive numbers
 --     rather than job by job.
@@ -42,7 +45,8 @@ returns setof finished_job language sql stable as $$
 			is_canceled_or_superseded(stop_reason), draft_no, n_calls, input_tokens,
 			cached_tokens, output_tokens, cost_micro_usd, active_ms,
 			(date_part('epoch', o.at - j.at) * 1000)::bigint, one_shot_passes,
-			one_shot_micro_usd
+			one_shot_micro_usd, has_kept_text(kept, round),
+			kept::json ->> 'approval_no' is not null and draft_no = 0
 		from job j join outcome o using (job_no)
 		where j.job_no >= lower(run) and j.job_no < upper(run)
 			and o.job_no >= lower(run) and o.job_no < upper(run)
@@ -162,27 +166,30 @@ $$;
 
 -- ---- outcomes and cost ----
 
--- How jobs ended.
+-- How jobs ended. The bin is 1 for a kept text.
 create or replace function measure_end(jobs finished_job[]) returns setof measurement
 language sql stable as $$
-	select group_no, outcome, stop_reason, 0, count(*), 0, null::float8, null::bigint
-	from unnest(jobs) where round = 0 group by 1, 2, 3
+	select group_no, outcome, stop_reason, is_kept::int, count(*), 0, null::float8, null::bigint
+	from unnest(jobs) where round = 0 group by 1, 2, 3, 4
 $$;
 
--- How jobs ended, as the dashboard shows it. Later rounds only add reviews. The bin of a review for
--- high stakes is 1 if the first draft passed, or 2 if a later one did.
+-- How jobs ended, as the dashboard shows it. Later rounds only add reviews, and kept texts add
+-- reviews or outputs. The bin of a review for high stakes is 1 if the first draft passed, or 2 if a
+-- later one did.
 create or replace function measure_result(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
-	select group_no, case when round > 0 then 'later_review'
+	select group_no, case when round > 0 or is_kept and outcome = 'escalated' then 'later_review'
+			when keeps_approval then 'kept_approved' when is_kept then 'kept'
 			when outcome = 'escalated' then 'review'
 			when outcome = 'failed' then 'failed'
 			when draft_no <> coalesce(chosen_no, 0) then 'refined' else 'first' end,
 		coalesce(language, ''),
-		case when stop_reason <> 'high_stakes' then 0
+		case when stop_reason <> 'high_stakes' or is_kept then 0
 			when draft_no <> coalesce(chosen_no, 0) then 2 else 1 end,
 		count(*), 0, null::float8, null::bigint
 	from unnest(jobs) left join choices_in(runs) using (job_no)
-	where not is_excluded and (round = 0 or outcome = 'escalated') group by 1, 2, 3, 4
+	where not is_excluded and (round = 0 or outcome = 'escalated')
+		and not (is_kept and outcome = 'failed') group by 1, 2, 3, 4
 $$;
 
 -- When a batch started, for v_batch.
@@ -193,15 +200,15 @@ language sql stable as $$
 	from unnest(jobs) group by group_no, day
 $$;
 
--- The tokens and the cost of all jobs, including the excluded ones.
+-- The tokens and the cost of all jobs, including the excluded ones. The bin is 1 for a kept text.
 create or replace function measure_usage(jobs finished_job[]) returns setof measurement
 language sql stable as $$
-	select group_no, kind, item, 0, n, total, null::float8, null::bigint
-	from (select group_no, case when is_excluded then stop_reason else '' end as item,
+	select group_no, kind, item, is_kept::int, n, total, null::float8, null::bigint
+	from (select group_no, case when is_excluded then stop_reason else '' end as item, is_kept,
 			count(*) as n, sum(input_tokens) as input_tokens,
 			sum(cached_tokens) as cached_tokens, sum(output_tokens) as output_tokens,
 			sum(cost) as cost
-		from unnest(jobs) group by 1, 2) sums,
+		from unnest(jobs) group by 1, 2, 3) sums,
 		lateral (values ('input_tokens', input_tokens), ('cached_tokens', cached_tokens),
 			('output_tokens', output_tokens), ('cost', cost)) v (kind, total)
 $$;
@@ -435,12 +442,14 @@ set enable_nestloop = off set enable_mergejoin = off set enable_sort = off as $$
 declare
 	runs int8multirange;
 	jobs finished_job[];
+	writers finished_job[];
 begin
 	if numbers = '{}' then
 		return;
 	end if;
 	runs := (select range_agg(int8range(number, number + 1)) from unnest(numbers) number);
 	jobs := array(select j from finished_jobs_in(runs, of_batch, of_profile) j);
+	writers := array(select j from unnest(jobs) j where not is_kept);
 
 	-- Durations need many bins, so `time` and `wall_time` are stored by week. `day_time` is the
 	-- daily version for alerts and the dashboard.
@@ -452,19 +461,20 @@ begin
 		union all select 'result', * from measure_result(jobs, runs)
 		union all select 'age', * from measure_age(jobs)
 		union all select 'usage', * from measure_usage(jobs)
-		union all select 'cost', * from measure_cost(jobs)
-		union all select 'loop', * from measure_loop(jobs, runs)
-		union all select 'checks', * from measure_checks(jobs, runs)
-		union all select 'edits', * from measure_edits(jobs, runs)
-		union all select 'first_critique', * from measure_first_critique(jobs, runs)
-		union all select 'critique', * from measure_critique(jobs, runs)
-		union all select 'issue', * from measure_issue(jobs, runs)
-		union all select 'top_issue', * from measure_top_issue(jobs, runs)
+		union all select 'cost', * from measure_cost(writers)
+		union all select 'loop', * from measure_loop(writers, runs)
+		union all select 'checks', * from measure_checks(writers, runs)
+		union all select 'edits', * from measure_edits(writers, runs)
+		union all select 'first_critique', * from measure_first_critique(writers, runs)
+		union all select 'critique', * from measure_critique(writers, runs)
+		union all select 'issue', * from measure_issue(writers, runs)
+		union all select 'top_issue', * from measure_top_issue(writers, runs)
 		union all select 'call', * from measure_call(jobs, runs)
-		union all select 'critic_input', * from measure_critic_input(jobs, runs)
+		union all select 'critic_input', * from measure_critic_input(writers, runs)
 		union all select 'failure', * from measure_failure(jobs, runs)
-		union all select 'wall_time', * from measure_wall_time(jobs, runs)
-		union all select unnest(array['time', 'day_time']), * from measure_time(jobs, runs)
+		union all select 'wall_time', * from measure_wall_time(writers, runs)
+		union all select unnest(array['time', 'day_time']), *
+			from measure_time(writers, runs)
 			where of_measure is null or of_measure in ('time', 'day_time')) measured
 	join (select distinct group_no, batch, profile, profile_sha, arm, day
 		from unnest(jobs)) groups using (group_no)

@@ -14,7 +14,7 @@ returns table (week date, outcome text, stop_reason text, n bigint, percent floa
 	with ends as (
 		select draftmill.week_of(day) as week, kind as outcome, item as stop_reason,
 			sum(n) as n
-		from draftmill.counted_rollups('end', of_batch, of_profile)
+		from draftmill.quality_rollups('end', of_batch, of_profile)
 		where not draftmill.is_canceled_or_superseded(item)
 		group by 1, 2, 3 having sum(n) > 0),
 	weeks as (
@@ -42,7 +42,7 @@ returns table (week date, n_outputs bigint, n_before bigint, n_after bigint, bef
 	from (select draftmill.week_of(day) as week, sum(n) as n,
 			sum(n * (kind = 'failing')::int) as n_before,
 			sum(n * (item = 'failing')::int) as n_after
-		from draftmill.counted_rollups('checks', of_batch, of_profile)
+		from draftmill.quality_rollups('checks', of_batch, of_profile)
 		group by 1 having sum(n) > 0) weeks
 	window w as (order by week)
 $$;
@@ -184,18 +184,16 @@ returns table (n_ended numeric, n_passed numeric, n_first numeric, n_high_stakes
 language sql stable set search_path = draftmill as $$
 	select n_ended, n_released + n_high_stakes,
 		case when n_split = n_to_split then n_first end, n_high_stakes
-	from (select coalesce(sum(sign * n), 0) as n_ended,
-			sum(sign * n * (kind in ('first', 'refined'))::int) as n_released,
-			sum(sign * n * (kind = 'first' or bin = 1)::int) as n_first,
-			sum(n * (sign = 1 and bin > 0)::int) as n_split
-		from (values ('result', 1), ('replaced_result', -1)) m (name, sign),
-			lateral (select * from rollups(name, of_batch, null) offset 0) r
-		where kind <> 'later_review') results,
-		(select coalesce(sum(sign * n), 0) as n_high_stakes,
-			coalesce(sum(n) filter (where sign = 1), 0) as n_to_split
-		from (values ('end', 1), ('replaced', -1)) m (name, sign),
-			lateral (select * from rollups(name, of_batch, null) offset 0) r
-		where item = 'high_stakes') stakes
+	from (select coalesce(sum(n), 0) as n_ended,
+			sum(n * (kind in ('first', 'refined'))::int) as n_released,
+			sum(n * (kind = 'first' or bin = 1)::int) as n_first
+		from quality_rollups('result', of_batch, null)) results,
+		(select coalesce(sum(n), 0) as n_high_stakes
+		from quality_rollups('end', of_batch, null) where item = 'high_stakes') stakes,
+		(select coalesce(sum(n), 0) as n_split from rollups('result', of_batch, null)
+		where kind = 'review' and bin > 0) split,
+		(select coalesce(sum(n), 0) as n_to_split from rollups('end', of_batch, null)
+		where item = 'high_stakes' and bin = 0) to_split
 $$;
 
 -- ---- is the loop worth it? ----
@@ -297,7 +295,7 @@ begin
 		'cost_usd', (select trim_scale(coalesce(sum(total), 0) / 1e6)
 			from rollups('usage', of_batch, of_profile)
 			where kind = 'cost'))
-	from counted_rollups('end', of_batch, of_profile)
+	from quality_rollups('end', of_batch, of_profile)
 	where not is_canceled_or_superseded(item));
 end $$;
 
@@ -351,7 +349,8 @@ $$;
 -- ---- comparing profile versions ----
 
 -- The arms of A/B tests for a batch, or for all jobs if null, with one row per profile version.
--- Proportions are in permille of finished jobs, with intervals. See has_passed().
+-- Proportions are in permille of finished jobs, with intervals. See has_passed(). Jobs with a kept
+-- text are left out once they have ended.
 drop function if exists arms(text);
 create or replace function arms(of_batch text)
 returns table (profile text, arm text, profile_sha bytea,
@@ -364,9 +363,9 @@ language sql stable set search_path = draftmill set jit = off as $$
 	with bins as (
 		select profile, arm, profile_sha, measure, kind, item, sum(n) as n,
 			sum(total) as total, max(largest) as largest
-		from (select * from rollups('end', of_batch, null)
+		from (select * from rollups('end', of_batch, null) where bin = 0
 			union all select * from rollups('checks', of_batch, null)
-			union all select * from rollups('usage', of_batch, null)
+			union all select * from rollups('usage', of_batch, null) where bin = 0
 			union all select * from rollups('wall_time', of_batch, null)
 				where kind = 'elapsed') s
 		where arm <> '' group by 1, 2, 3, 4, 5, 6, bin

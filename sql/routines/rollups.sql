@@ -42,6 +42,43 @@ $$;
 create or replace function replaced_measure(measure text) returns text language sql immutable as
 $$ select case measure when 'end' then 'replaced' else 'replaced_' || measure end $$;
 
+-- For each of these jobs that has finished with a kept text, what the writer of the text had added
+-- to the quality metrics before it was replaced. The rows have the writer's day and profile version,
+-- so a rerun changes no trend.
+create or replace function kept_rollups(numbers bigint[], of_measure text, of_batch text,
+	of_profile text)
+returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+declare
+	home text;
+	writers bigint[];
+begin
+	if numbers = '{}' or of_measure !~ '^(kept_(end|result|checks|first|issue)|loop|top)' then
+		return;
+	end if;
+	-- job_rollups() takes a set, but several revisions can have the same writer.
+	for home, writers in select batch, array_agg(writer_no)
+		from (select batch, writer_no,
+				row_number() over (partition by batch, writer_no) as copy
+			from job j, writer_of(job_no) as writer_no
+			where job_no = any(numbers) and has_kept_text(kept, round)
+				and (of_batch is null or batch = of_batch) and writer_no is not null
+				and (select not is_canceled_or_superseded(stop_reason)
+					from outcome o where o.job_no = j.job_no)) copies
+		group by batch, copy
+	loop
+		return query select home collate "C", target collate "C", kind, item, day, profile,
+			profile_sha, arm, bin, n, total, squares, largest
+		from (select source, 'kept_' || source
+				from unnest('{end, result, checks, first_critique, issue}'::text[])
+					as source
+			union all values ('loop', 'loop'), ('top_issue', 'top_issue')
+			) additions (source, target),
+			job_rollups(writers, source, null, of_profile)
+		where target = coalesce(of_measure, target) and (source, item) <> ('loop', 'cost');
+	end loop;
+end $$;
+
 -- The rollups that take these jobs out of the totals. What they cost stays in.
 create or replace function removal_rollups(numbers bigint[], of_measure text, of_batch text,
 	of_profile text)
@@ -58,6 +95,10 @@ returns setof daily_rollup language sql stable set search_path = draftmill, pg_t
 			union all select * from review_rollups(numbers, of_batch, of_profile)
 				where source = 'review') r
 	where target = coalesce(of_measure, target) and (source, item) <> ('loop', 'cost')
+	union all
+	select batch, measure, kind, item, day, profile, profile_sha, arm, bin, -n, -total, squares,
+		largest
+	from kept_rollups(numbers, of_measure, of_batch, of_profile)
 $$;
 
 -- The rollups of these rows of the queue. Several rows of the result may have the same key.
@@ -74,13 +115,14 @@ declare
 	sign int;
 	removes boolean;
 begin
-	if of_measure is null or of_measure !~ '^(review|replaced|canceled)' then
+	if of_measure is null or of_measure !~ '^(review|replaced|canceled|kept)' then
 		return query select * from job_rollups(finished, of_measure, of_batch, of_profile);
 	end if;
 	if coalesce(of_measure, 'review') = 'review' then
 		return query select * from review_rollups(reviewed, of_batch, of_profile);
 	end if;
-	if of_measure !~ '^(replaced|canceled|loop|top_issue)' then
+	return query select * from kept_rollups(finished, of_measure, of_batch, of_profile);
+	if of_measure !~ '^(replaced|canceled|kept|loop|top_issue)' then
 		return;
 	end if;
 	-- A `cancellation` moves a job to the measure `canceled`, under its reason. A `withdrawal`
@@ -136,6 +178,18 @@ returns setof daily_rollup language sql stable as $$
 	select batch, of_measure, kind, item, day, profile, profile_sha, arm, bin, -n, -total,
 		squares, largest
 	from draftmill.rollups(draftmill.replaced_measure(of_measure), of_batch, of_profile)
+$$;
+
+-- The same for the quality metrics, in which a job with a kept text counts as the job that wrote it.
+-- The measures `loop` and `top_issue` need neither function, because they are adjusted in place.
+create or replace function quality_rollups(of_measure text, of_batch text, of_profile text)
+returns setof daily_rollup language sql stable as $$
+	select * from draftmill.counted_rollups(of_measure, of_batch, of_profile)
+	where case of_measure when 'end' then bin = 0
+		when 'result' then kind not in ('later_review', 'kept', 'kept_approved')
+		else true end
+	union all
+	select * from draftmill.rollups('kept_' || of_measure, of_batch, of_profile)
 $$;
 
 -- rollups(), separately for each batch.
@@ -329,7 +383,8 @@ left join batch b using (batch) left join v_spend s using (batch);
 grant execute on routine rollup_is_due, process_rollup_queue, drain_rollup_queue
 	to draftmill_worker, draftmill_operator;
 grant execute on routine try_process_rollup_queue to draftmill_worker;
-grant execute on routine pending_rollups, rollups, counted_rollups, replaced_measure, batch_rollups
+grant execute on routine pending_rollups, rollups, counted_rollups, quality_rollups,
+	replaced_measure, batch_rollups
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -3,7 +3,9 @@
 --   batch, status, reason, language  a value of that column of v_job_list
 --   check, category                  a name from top_issues()
 --   passed                           `first` or `refined`: the draft that passed; see has_passed()
---   decision                         `approved`, with or without an edit, or `not_needed`
+--   decision                         `approved`, with or without an edit, `not_needed`, or `kept`
+--                                    for a kept text that needed none
+-- For a kept text, `check`, `category` and `passed` look at the job that wrote it, as reports do.
 
 -- The jobs of v_job_status; see states.sql. `status` is what the list is filtered by. It is the
 -- public state, except that the kinds of `running` and of `failed` are told apart, because one of
@@ -22,6 +24,7 @@ create or replace function has_issue(number bigint, is_check boolean, wanted tex
 language plpgsql stable cost 1000 set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan as $$
 begin
+	number := writer_of(number);
 	return exists (select from job_issues(number, number) i
 		where (source = 'check') = is_check and case when name = wanted then true
 			when generic_name = wanted then name is null or (
@@ -43,15 +46,21 @@ language sql stable as $$
 					from draftmill.step s where s.job_no = o.job_no)
 				then 'first' else 'refined' end
 			from draftmill.outcome o
-			where o.job_no = l.job_no and draftmill.has_passed(outcome, stop_reason)))
-		and (not filter ? 'decision' or canceled_for is null and case filter ->> 'decision'
-			when 'approved' then (select reason in ('approve', 'edit')
-				from draftmill.review_end e where e.job_no = l.job_no) or exists (
-				select from draftmill.v_approval where job_no = l.job_no offset 0)
-			when 'not_needed' then (select outcome in ('passed', 'direct')
-				from draftmill.outcome o where o.job_no = l.job_no) and not exists (
-				select from draftmill.v_approval where job_no = l.job_no offset 0)
-			end)
+			where o.job_no = (select case when kept is null then job_no
+					else draftmill.writer_of(job_no) end
+				from draftmill.job j where j.job_no = l.job_no)
+				and l.reason is not null
+				and draftmill.has_passed(outcome, stop_reason)))
+		and (not filter ? 'decision' or canceled_for is null and filter ->> 'decision' = (
+			select case when outcome not in ('passed', 'direct') then (
+					select 'approved' from draftmill.review_end e
+					where e.job_no = l.job_no and reason in ('approve', 'edit'))
+				when not draftmill.has_kept_text(kept, round) then 'not_needed'
+				when exists (select from draftmill.v_approval a
+					where a.job_no = l.job_no offset 0) then 'approved'
+				else 'kept' end
+			from draftmill.job j join draftmill.outcome using (job_no)
+			where j.job_no = l.job_no))
 		and (not filter ? 'check' or draftmill.has_issue(job_no, true, filter ->> 'check'))
 		and (not filter ? 'category'
 			or draftmill.has_issue(job_no, false, filter ->> 'category'))
@@ -72,8 +81,8 @@ language sql stable
 		has_passed(outcome, stop_reason) and (draft_no > 0 or %1$L = 'first') from outcome$$
 	when 'decision' then case value
 		when 'not_needed' then $$select job_no, outcome <> 'escalated' from outcome$$
-		else $$select job_no, reason in ('approve', 'edit') from review_end
-			union all select job_no, kept is not null from job$$ end
+		else $$select job_no, reason in ('approve', 'edit') and %1$L = 'approved'
+			from review_end$$ end
 	when 'check' then $$select job_no, exists (select from failed_checks(checks)
 		where %1$L in (name, type)) from draft where n_failed > 0$$
 	when 'category' then $$select job_no, category = %1$L or %1$L = 'other'
@@ -97,6 +106,15 @@ language sql stable
 			where stop_reason = 'poison'$$
 		else 'select 0::bigint, false' end
 	else 'select job_no, true from job' end, value);
+
+-- The same with the jobs that may match through a kept text. Each part is sorted on its own,
+-- because the planner would otherwise read both to their ends.
+create or replace function candidates_with_kept(member text, value text, direction text)
+returns text language sql stable
+	return format(case when member in ('check', 'category', 'passed', 'decision') then
+		'(%1$s order by 1 %2$s) union all
+		(select job_no, true from job where kept is not null order by 1 %2$s)'
+	else '%1$s' end, candidates_query(member, value), direction);
 
 -- Up to @wanted matching jobs that follow job @start, toward newer or older ones. A null @start is
 -- the beginning. `stopped_at` is where to continue, or null if there are no more matches.
@@ -133,7 +151,7 @@ begin
 			case when count(*) = $3 then %3$s(job_no) end as reach
 		from (select * from (%1$s) c (job_no, may_match) where job_no between $1 and $2
 			order by job_no %2$s limit $3) c$q$,
-		candidates_query(key, value), direction,
+		candidates_with_kept(key, value, direction), direction,
 		case when is_ascending then 'max' else 'min' end), ' union all ')
 	into step_query from jsonb_each_text(coalesce(nullif(filter, '{}'), '{"all": ""}'));
 
@@ -201,6 +219,7 @@ $$;
 
 -- ---- privileges ----
 
+grant execute on routine candidates_with_kept to draftmill_operator, draftmill_reader;
 grant execute on routine has_issue, matching_jobs, candidates_query, find_jobs, filter_values
 	to draftmill_operator, draftmill_reader;
 grant select on v_job_list to draftmill_operator, draftmill_reader;

@@ -139,7 +139,7 @@ begin
 		exit when (select count(*) from sample where day = today) >= wanted;
 		drawn := array(select job_no from release r where ready_at > now() - reach
 			and (one_in = 1 or hashint8extended(job_no, seed) % one_in = 0)
-			and not exists (select from review_end e where e.job_no = r.job_no)
+			and not exists (select from v_approval a where a.job_no = r.job_no offset 0)
 			and not exists (select from erasure e where e.job_no = r.job_no)
 			and not exists (select from withdrawal w where w.job_no = r.job_no)
 			and not exists (select from sample s

@@ -6,6 +6,7 @@
 
 #include "base/os/log.h"
 #include "job/anchor.h"
+#include "job/kept.h"
 
 /* Later critiques mostly pass because the draft was refined, so only the first shows leniency. */
 static void count_first_critique(struct metrics *m, const struct history *h,
@@ -66,11 +67,16 @@ static void count_stored(const struct run *r)
 					       [TOKENS_OUTPUT] = s->output_tokens};
 	const int model = metrics_model(m, r->out.model);
 
-	count_quality(r);
 	metrics_add(m, cost_usd_total, s->cost_micro_usd, model);
 	for (int kind = 0; kind < N_TOKEN_KINDS; kind++)
 		if (tokens[kind] != ROW_NULL)
 			metrics_add(m, tokens_total, tokens[kind], model, kind);
+	if (kept_has_text(r->job)) { /* the job that wrote the text has counted for its quality */
+		metrics_add(m, kept_cost_usd_total, s->cost_micro_usd, 0);
+		metrics_add(m, kept_jobs_ended_total, r->out.finished, 0);
+		return;
+	}
+	count_quality(r);
 	if (r->out.finished)
 		metrics_add(m, jobs_ended_total, 1, (int)r->out.finish.reason);
 	if (ran_to_its_end(r))

@@ -25,6 +25,7 @@
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
+#include "job/kept.h"
 #include "llm/redact.h"
 
 #include <stdlib.h>
@@ -270,7 +271,7 @@ static void count_attempt(const struct run *r, enum response_class class, int64_
 	const struct call *call = r->request.call;
 
 	metrics_add(m, calls_total, 1, metrics_model(m, call->model), call->role, class);
-	if (!r->job->is_evaluation && !r->request.is_batched)
+	if (!r->job->is_evaluation && !kept_has_text(r->job) && !r->request.is_batched)
 		metrics_observe(m, stage_seconds, latency_ms, STAGE_generator + (int)call->role);
 }
 
