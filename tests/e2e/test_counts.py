@@ -13,7 +13,7 @@ from jobs import count, drain, job, n_left, number_of, send
 from money import submit
 from patience import avoid_midnight
 from reviews import decide, review_of, set_undo_seconds
-from stack import HELD_MS, wait_until
+from stack import HELD_MS, own_config, wait_until
 from ui import WebUI
 
 STATES = ("released", "held", "needs_review", "rejected", "withdrawn", "canceled", "running")
@@ -23,6 +23,7 @@ STATES = ("released", "held", "needs_review", "rejected", "withdrawn", "canceled
 def stack(own_stack):
     avoid_midnight()
     set_undo_seconds(own_stack, 0)
+    own_stack.config = own_config(own_stack.folder)
     return own_stack
 
 
@@ -48,20 +49,10 @@ def output_of(stack, *words):
     return json.loads(stack.draftmill(*words, "--json").stdout)
 
 
-def assert_batch(stack, olga, listed, revisions):
-    """Checks the batch that `draftmill batch` has `listed`, and returns its totals."""
-    batch = listed["batch"]
-    latest_output = {one["id"]: one["revision"] for one in revisions if one.get("was_released")}
-    revisions = [one for one in revisions if one["batch"] == batch]
-    jobs = [one for one in revisions if one["counts"]]
+def assert_report(report, jobs, cost):
     states = collections.Counter(one["state"] for one in jobs)
-    cost = sum(one.get("cost") or 0 for one in revisions) / 1e6
     n_outputs = states["released"] + states["held"]
-    stored = {(one["job_no"], one["state"]) for one in jobs if "job_no" in one}
-    ends = [one["first_end"] for one in jobs if one.get("first_end") and not one["cancellations"]]
-    n_escalated = sum(end.startswith("escalated") for end in ends)
-
-    report = output_of(stack, "report", "--batch", batch)
+    ends = [one["written_end"] for one in jobs if one.get("first_end") and not one["cancellations"]]
     assert {state: report[f"n_{state}"] for state in STATES} == {s: states[s] for s in STATES}
     assert (report["n_jobs"], report["n_failed"]) == (len(jobs), 0)
     assert report["passed"]["n_ended"] == report["violations"]["n_jobs"] == len(ends)
@@ -71,6 +62,27 @@ def assert_batch(stack, olga, listed, revisions):
     assert {c["reason"]: c["n"] for c in report["cancellations"]} == collections.Counter(
         one["cancellations"][0] for one in jobs if one["state"] == "canceled"
     )
+    assert {
+        f"{one['outcome']} {one['stop_reason']}": one["n"] for one in report["outcomes"]
+    } == collections.Counter(ends)
+
+
+def assert_batch(stack, olga, listed, revisions):
+    """Checks the batch that `draftmill batch` has `listed`, and returns its totals."""
+    batch = listed["batch"]
+    latest_output = {one["id"]: one["revision"] for one in revisions if one.get("was_released")}
+    revisions = [one for one in revisions if one["batch"] == batch]
+    jobs = [one for one in revisions if one["counts"]]
+    states = collections.Counter(one["state"] for one in jobs)
+    cost = sum(one.get("cost") or 0 for one in revisions) / 1e6
+    stored = {(one["job_no"], one["state"]) for one in jobs if "job_no" in one}
+    ends = [one["first_end"] for one in jobs if one.get("first_end") and not one["cancellations"]]
+    n_escalated = sum(end.startswith("escalated") for end in ends)
+
+    if jobs:
+        assert_report(output_of(stack, "report", "--batch", batch), jobs, cost)
+    else:  # Its rows were invalid or unchanged, or their jobs have moved to another batch.
+        assert stack.draftmill("report", "--batch", batch, check=False).returncode == 65
 
     assert [listed[key] for key in ("n_jobs", "n_escalated", "n_held")] == [
         len(jobs),
@@ -210,6 +222,16 @@ def test_a_job_in_review_can_be_withdrawn_on_its_page(stack, olga):
     assert_counts(stack, olga)
 
 
+def test_a_batch_can_be_listed_without_having_a_job(stack, olga):
+    submit_rows(stack, "first", [row("moved", stakes="high")])
+    drain(stack)
+    submit_rows(stack, "second", [row("moved", 1)])
+    submit_rows(stack, "held", [row("invalid", stakes="?")])
+    listed = {one["batch"]: one["n_jobs"] for one in output_of(stack, "batch")}
+    assert listed == {"first": 0, "second": 1, "held": 0}
+    assert_counts(stack, olga)
+
+
 class Story:
     """Random events for a few ids. No worker runs between two events."""
 
@@ -262,7 +284,12 @@ class Story:
             self.stack.draftmill("withdraw", id, check=False)
 
     def rerun(self):
-        self.stack.draftmill("rerun", "--batch", self.random.choice(["held", "first"]), check=False)
+        """Happens once, with a new footer."""
+        folder = os.path.dirname(self.stack.config)
+        with open(f"{folder}/profiles/customer-letter.yaml", "a") as profile:
+            print('template: {text: "{{text}}\\n\\nAcme Ltd"}', file=profile)
+        words = ["--batch", self.random.choice(["held", "first"]), *self.some(["--from-scratch"])]
+        self.stack.draftmill("rerun", *words, check=False)
 
     def submit_while_parked(self):
         self.stack.sql("SELECT draftmill.change_batch('second', 'paused')")
@@ -305,7 +332,7 @@ def test_a_review_keeps_its_age_until_its_id_needs_none(stack):
     stack.sql("UPDATE draftmill.open_review SET opened_at = opened_at - interval '30 hours'")
     for replace in (
         lambda: [submit_rows(stack, "held", [row("old", v, stakes="high")]) for v in (1, 2)],
-        lambda: stack.draftmill("rerun", "--batch", "held"),
+        lambda: stack.draftmill("rerun", "--batch", "held", "--from-scratch"),
     ):
         replace()
         assert backlog(stack) == (0, 30)

@@ -145,7 +145,9 @@ select to_json(x) from (
             where (n.source, n.id, n.revision) = (j.source, j.id, j.revision)) as cost,
         (select outcome || ' ' || stop_reason from job n join outcome using (job_no)
             where (n.source, n.id, n.revision, n.round) = (j.source, j.id, j.revision, 0))
-            as first_end
+            as first_end,
+        (select revision from job where job_no = (j.kept::json ->> 'from_no')::bigint
+            and j.kept::json ->> 'plan' <> 'write') as kept_from
     from job j join job_key k using (job_no) left join outcome using (job_no)
     left join review_end e using (job_no) left join withdrawal w using (job_no)
     left join release r using (job_no)
@@ -186,9 +188,15 @@ def is_replaced(one, newer):
 
 
 def revisions(stack):
-    """All revisions, stored or submitted, each with its `state` and whether it `counts`."""
+    """All revisions, stored or submitted, each with its `state`, whether it `counts`, and the
+    `written_end`, which is the `first_end` of the revision that wrote its text."""
     found = [one | {"state": state_of(one)} for one, in stack.sql(REVISIONS)]
+    by_revision = {(one["id"], one["revision"]): one for one in found}
     for one in found:
         newer = [n for n in found if n["id"] == one["id"] and n["revision"] > one["revision"]]
         one["counts"] = not is_replaced(one, newer)
+        writer = one
+        while writer.get("kept_from") is not None:
+            writer = by_revision[one["id"], writer["kept_from"]]
+        one["written_end"] = writer.get("first_end")
     return found
