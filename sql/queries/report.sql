@@ -54,6 +54,7 @@ select json_build_object(
 	order by n desc, rank) x),
 'reviews', array(select to_json(x) from (
 	select kind as state, item as reason, n from s where measure = 'review' order by 1, 2) x),
+'review_causes', array(select to_json(x) from draftmill.review_causes($1) x),
 'sample', (select to_json(x) from (
 	select coalesce(sum(n), 0) as n_scores, round(100 * sum(total) / sum(n)) as mean_hundredths,
 		round(1000 * sum(n * is_defect::int) / sum(n)) as under_3_permille

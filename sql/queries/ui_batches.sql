@@ -147,7 +147,8 @@ passed as (
 reopened (outcome) as (
 	select case when exists (select from v_approval a where a.job_no = w.job_no offset 0)
 			then 'approved'
-		when (select has_kept_text(kept, round) from job where job_no = w.job_no) then 'kept'
+		when (select has_kept_text(kept, round) from job where job_no = w.job_no)
+			then 'kept'
 		when o.draft_no = (select coalesce(max(chosen_draft_no), 0) from step s
 			where s.job_no = w.job_no) then 'first_draft' else 'refined' end
 	from v_withdrawn_output w,
@@ -224,6 +225,10 @@ from (select source, name, n_jobs, n_reviews, n_not_passed,
 		where (d.job_no, d.draft_no) = (t.job_no, t.draft_no) and passage is not null
 		limit 1) around on true) x
 having count(*) > 0;
+
+-- name: ui_batch_review_causes
+select json_agg(x) from (
+	select *, 'stakes_rules[' || rule_no || ']' as rule from review_causes($1)) x;
 
 -- name: ui_batch_spot_check
 -- The latest spot check of batch $1. `sample` has only its defects, unless $2 is given.

@@ -178,7 +178,8 @@ $$;
 -- later one did.
 create or replace function measure_result(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
-	select group_no, case when round > 0 or is_kept and outcome = 'escalated' then 'later_review'
+	select group_no, case
+			when round > 0 or is_kept and outcome = 'escalated' then 'later_review'
 			when keeps_approval then 'kept_approved' when is_kept then 'kept'
 			when outcome = 'escalated' then 'review'
 			when outcome = 'failed' then 'failed'
@@ -497,6 +498,46 @@ set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $
 	where (of_batch is null or batch = of_batch)
 		and (of_profile is null or profile = of_profile)
 	group by 1, 3, 4, 5, 6, 7, 8, 9
+$$;
+
+-- Why a job went to review, as a JSON object without personal data. Besides `stop_reason`, it has
+-- the members of a stakes_cause, or the `name` of the hard checks that fail. Erasure removes the
+-- names of a job's checks, so the cause is noted in rollup_queue when its review ends.
+create or replace function review_cause(number bigint) returns text
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return (select jsonb_build_object('stop_reason', stop_reason) || coalesce(case stop_reason
+		when 'high_stakes' then coalesce(o.stakes_cause, j.stakes_cause)::jsonb
+		when 'checks_failed' then (
+			select jsonb_build_object('name', array_to_string((array_agg(distinct
+				case when c.name = any(issue_names) then c.name else type end))[:5],
+				', '))
+			from draft d, v_profile p,
+				json_to_recordset(replace(checks, '\u0000', '\ufffd')::json)
+					as c (name text, type text, status text, hard boolean)
+			where d.job_no = number and d.draft_no = o.draft_no
+				and p.profile_sha = j.profile_sha and status = 'failed' and hard
+			having count(*) > 0) end, '{}')
+		from job j join outcome o using (job_no) where job_no = number);
+end $$;
+
+-- The measure `review_cause` of the decided reviews in these rows of the queue. Nothing is
+-- taken out of it when a job is replaced, because the reviewer's time was spent.
+create or replace function review_cause_rollups(queued rollup_queue[], of_batch text,
+	of_profile text)
+returns setof daily_rollup language sql stable
+set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+	select batch, 'review_cause', verdict, coalesce(q.reason, review_cause(number), '{}'),
+		(e.at at time zone 'UTC')::date, profile, profile_sha, coalesce(arm, ''), 0,
+		count(*), 0, null::float8, null::bigint
+	from unnest(queued) q, unnest(jobs) number,
+		lateral (select reason as verdict, at from review_end
+			where job_no = number and n is not null limit 1) e,
+		lateral (select batch, profile, profile_sha, arm from job
+			where job_no = number limit 1) j
+	where ended = 'review_end' and (of_batch is null or batch = of_batch)
+		and (of_profile is null or profile = of_profile)
+	group by 1, 3, 4, 5, 6, 7, 8
 $$;
 
 -- ---- privileges ----

@@ -346,6 +346,22 @@ language sql stable set search_path = draftmill set jit = off as $$
 	order by 3 desc, 4 desc, 1, 2
 $$;
 
+-- ---- reviews ----
+
+-- The final decisions of a batch (null means all) for each cause of review, including those on jobs
+-- that were replaced since. `code`, `rule_no` and `name` are as in review_cause(), or null. The
+-- cause with the most texts that were approved unchanged comes first.
+create or replace function review_causes(of_batch text)
+returns table (stop_reason text, code text, rule_no int, name text, n_approved bigint,
+	n_edited bigint, n_changes_requested bigint, n_rejected bigint)
+language sql stable set search_path = draftmill set jit = off as $$
+	select c.*, sum(n * (kind = 'approve')::int), sum(n * (kind = 'edit')::int),
+		sum(n * (kind = 'revise')::int), sum(n * (kind = 'reject')::int)
+	from rollups('review_cause', of_batch, null), json_to_record(item::json)
+		as c (stop_reason text, code text, rule_no int, name text)
+	group by 1, 2, 3, 4 order by 5 desc, sum(n) desc, 1, 2, 3, 4
+$$;
+
 -- ---- comparing profile versions ----
 
 -- The arms of A/B tests for a batch, or for all jobs if null, with one row per profile version.
@@ -431,7 +447,7 @@ $$;
 -- ---- privileges ----
 
 grant execute on routine report_panels, job_counts, pass_counts, loop_worth, top_issues,
-	top_issues_shown, arms, critic_input
+	top_issues_shown, review_causes, arms, critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost,
 	loop_comparison

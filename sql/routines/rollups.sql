@@ -12,6 +12,9 @@ begin
 	if tg_table_name = 'replacement' then
 		insert into rollup_queue select array_agg(job_no), tg_table_name,
 			cancellation_reason(last_round(job_no)) from added group by 3;
+	elsif tg_table_name = 'review_end' then
+		insert into rollup_queue select array_agg(job_no), tg_table_name,
+			case when n is not null then review_cause(job_no) end from added group by 3;
 	else
 		insert into rollup_queue select array_agg(job_no), tg_table_name
 			from added having count(*) > 0;
@@ -43,8 +46,8 @@ create or replace function replaced_measure(measure text) returns text language 
 $$ select case measure when 'end' then 'replaced' else 'replaced_' || measure end $$;
 
 -- For each of these jobs that has finished with a kept text, what the writer of the text had added
--- to the quality metrics before it was replaced. The rows have the writer's day and profile version,
--- so a rerun changes no trend.
+-- to the quality metrics before it was replaced. The rows have the writer's day and profile
+-- version, so a rerun changes no trend.
 create or replace function kept_rollups(numbers bigint[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp
@@ -121,6 +124,9 @@ begin
 	if coalesce(of_measure, 'review') = 'review' then
 		return query select * from review_rollups(reviewed, of_batch, of_profile);
 	end if;
+	if coalesce(of_measure, 'review_cause') = 'review_cause' then
+		return query select * from review_cause_rollups(queued, of_batch, of_profile);
+	end if;
 	return query select * from kept_rollups(finished, of_measure, of_batch, of_profile);
 	if of_measure !~ '^(replaced|canceled|kept|loop|top_issue)' then
 		return;
@@ -180,7 +186,7 @@ returns setof daily_rollup language sql stable as $$
 	from draftmill.rollups(draftmill.replaced_measure(of_measure), of_batch, of_profile)
 $$;
 
--- The same for the quality metrics, in which a job with a kept text counts as the job that wrote it.
+-- The same for the quality metrics, in which a kept text counts as the job that wrote it.
 -- The measures `loop` and `top_issue` need neither function, because they are adjusted in place.
 create or replace function quality_rollups(of_measure text, of_batch text, of_profile text)
 returns setof daily_rollup language sql stable as $$

@@ -7,7 +7,8 @@
 #include "cmd/shared/command.h"
 
 /* Prints the result of the query report_metrics: the summary, which takes at most 24 lines of 80
- * columns, then the top issues, and the comparisons with one-shot mode and between A/B arms. */
+ * columns, then the top issues, the review decisions, and the comparisons with one-shot mode and
+ * between A/B arms. */
 void report_text(const struct json *report, struct terminal *);
 
 /* ---- the parts of a report ---- */

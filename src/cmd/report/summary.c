@@ -1,8 +1,9 @@
 /*
- * cmd/report/summary.c - prints a report: the counts, the totals and the top issues.
+ * cmd/report/summary.c - prints a report: the counts, the totals, the top issues and the decisions.
  */
 #include "report.h"
 
+#include "job/stakes.h"
 #include "loop/stop_reason.h"
 
 #include <math.h>
@@ -139,6 +140,44 @@ static void put_top_issues(struct terminal *term, struct arena *a, const struct 
 	}
 }
 
+/* Such as "High stakes: stakes_rules[0] tier", "Failed check: length" or "max_iterations". */
+static const char *cause_label(struct arena *a, const struct json *row)
+{
+	struct stakes_cause stakes = stakes_cause_read(row);
+
+	if (!str_is(member_str(row, "stop_reason"), "high_stakes"))
+		return terminal_filled(a, row,
+				       member_str(row, "name").n ? "Failed check: {name}"
+								 : "{stop_reason}");
+	if (!stakes.code)
+		return "High stakes";
+	stakes.name = str_c(terminal_filled(a, row, "[{name}]"));
+	return arena_printf(a, "High stakes: %s%s",
+			    stakes.code <= STAKES_BY_profile ? "set by the " : "",
+			    stakes_cause_text(a, stakes).p)
+		.p;
+}
+
+static void put_review_causes(struct terminal *term, struct arena *a, const struct json *causes)
+{
+	static const char *const counts[] = {"[{n_approved,}]", "[{n_edited,}]",
+					     "[{n_changes_requested,}]", "[{n_rejected,}]"};
+	const size_t n = json_size(causes);
+	struct grid_row *row = arena_array(a, struct grid_row, n + 1);
+
+	if (!n)
+		return;
+	row[0] = (struct grid_row){{"Cause", "Approved as is", "Edited", "Sent back", "Rejected"}};
+	for (size_t i = 0; i < n; i++) {
+		row[i + 1].cell[0] = cause_label(a, json_item(causes, i));
+		for (int c = 1; c < GRID_COLUMNS; c++)
+			row[i + 1].cell[c] =
+				terminal_filled(a, json_item(causes, i), counts[c - 1]);
+	}
+	report_heading(term, "Review decisions by cause");
+	report_grid(term, row, n + 1);
+}
+
 void report_text(const struct json *report, struct terminal *term)
 {
 	struct arena *a = arena_new();
@@ -147,6 +186,7 @@ void report_text(const struct json *report, struct terminal *term)
 	put_review_reasons(term, a, json_get(report, "outcomes"));
 	put_totals(term, report);
 	put_top_issues(term, a, json_get(report, "top_issues"));
+	put_review_causes(term, a, json_get(report, "review_causes"));
 	report_worth(term, a, json_get(json_get(report, "panels"), "worth"));
 	report_arms(term, a, json_get(report, "arms"));
 	arena_free(a);
