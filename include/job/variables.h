@@ -94,6 +94,8 @@ struct str variables_contacts(struct arena *a, const struct job *);
  * absent string. Both jobs are bound, usually to two versions of a profile. */
 struct str variables_exposed(const struct job *before, const struct job *after);
 
+#define PRIVACY_MASK "[redacted]"
+
 /* Returns @text with the job's private values masked. The result is in @a, or is @text itself. */
 struct str variables_mask(struct arena *a, const struct job *, struct str text);
 

@@ -206,6 +206,20 @@ union all (
 	:matching_invalid_rows
 	);
 
+-- name: export_download_held_columns
+select json_build_object('id', null, 'text', null, 'fields', names::json)
+from (select min(job_no) as job_no,
+		(select json_object_agg(key, null)::text from json_object_keys(t.fields::json) key)
+			as names
+	from matching_jobs($1) l join output t using (job_no)
+	where l.status = 'held' and body is not null group by 2) shapes
+order by job_no;
+
+-- name: export_download_held
+-- The input of reading_copy() for the held jobs that match filter $1.
+select current_text(job_no) from (select job_no from matching_jobs($1) where state = 'held'
+	order by job_no offset 0) l;
+
 -- name: export_find_evaluation
 select to_json(batch) from evaluation where batch = $1;
 

@@ -119,20 +119,28 @@ select to_json(x) from (
 		exists (select from rollups('replaced', $1, null)) as has_revisions) fixes
 ) x;
 
--- name: ui_batch_first_outputs
--- The beginnings of three outputs among the first jobs of batch $1, without Markdown's marks
--- and tables. A dash follows the first line, which is usually a subject or a title.
+-- name: ui_batch_texts
+-- The beginnings of the first five texts of batch $1, without Markdown's marks and tables. After a
+-- rerun, the first jobs are all replaced, so it also looks at the pending and the newest ones.
 select json_agg(x) from (
-	select job_no::text as no, id, nullif(split_part(contacts, E'\n', 1), '') as customer,
-		language, regexp_replace(regexp_replace(plain, '\s*\n\s*', ' — '),
+	select job_no::text as no, id, state, customer, headline,
+		(select language from job where job_no = j.job_no),
+		regexp_replace(btrim(regexp_replace(case when starts_with(plain, headline)
+			then substr(plain, length(headline) + 1) else plain end, '\s+', ' ', 'g')),
 			'^(.{200}).+', '\1…') as beginning
-	from (select job_no, id, contacts, language from job where batch = $1
-			order by batch, job_no limit 2000) j,
-		lateral (select body from output where job_no = j.job_no offset 0) o,
-		lateral (select state from v_current_job where job_no = j.job_no offset 0) s,
+	from ((select job_no from job where batch = $1 order by batch, job_no limit 1000)
+		union (select job_no from job where batch = $1
+			order by batch desc, job_no desc limit 100)
+		union (select job_no from output_queue where batch = $1
+			order by batch, job_no limit 100)
+		union (select job_no from open_review where batch = $1 limit 100) order by 1) j,
+		lateral (select id, state, public_state from v_current_job
+			where job_no = j.job_no offset 0) s,
+		lateral (select customer from v_job_label where job_no = j.job_no offset 0) l,
+		shown_text(j.job_no),
 		regexp_replace(left(body, 1000), '^#+ |^\|.*|\*\*|\\(?=\W)', '', 'gn') as plain
-	where body is not null and state in ('held', 'released')
-	order by j.job_no limit 3) x;
+	where public_state in ('held', 'released', 'needs_review')
+	order by j.job_no limit 5) x;
 
 -- name: ui_batch_outcomes
 -- How the jobs of batch $1 ended. Each part has its position in the bar, as a fraction.

@@ -1,5 +1,21 @@
 -- The queries of the jobs page. $1 is a filter, which sql/routines/search.sql describes.
 
+-- fragment: listed_jobs
+-- The rows of the jobs in found.page. After a search of the text, they have its `body` and `marks`.
+listed as (
+	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at,
+		headline, case when pattern is not null then body end as body,
+		find_words(body, pattern) as marks
+	from found, words_pattern($1::jsonb ->> 'text') pattern, unnest(page) as job_no
+	left join lateral shown_text(job_no) on true, lateral (
+		select id, batch, state, reason, language, canceled_for
+		from v_job_list l where l.job_no = job_no.job_no offset 0) l, lateral (
+		select customer, email,
+			exists (select from erasure z where z.job_no = j.job_no) as is_erased,
+			cost_micro_usd / 1e6 as cost_usd, o.at as finished_at
+		from v_job_label j left join outcome o using (job_no)
+		where j.job_no = job_no.job_no offset 0) more)
+
 -- name: ui_jobs
 -- The page of 20 jobs that are older than job $2, or else newer than job $3. $4 jobs precede it.
 -- Counting stops where find_jobs() does, and the total is then a round number below the count.
@@ -11,16 +27,7 @@ start as materialized (
 found as materialized (
 	select *, jobs[:20] as page, n_before + cardinality(jobs) as n
 	from start, find_jobs($1, after, false, 2000)),
-listed as (
-	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at
-	from found, unnest(page) as job_no, lateral (
-		select id, batch, state, reason, language, canceled_for
-		from v_job_list l where l.job_no = job_no.job_no offset 0) l, lateral (
-		select customer, email,
-			exists (select from erasure z where z.job_no = j.job_no) as is_erased,
-			cost_micro_usd / 1e6 as cost_usd, o.at as finished_at
-		from v_job_label j left join outcome o using (job_no)
-		where j.job_no = job_no.job_no offset 0) more)
+:listed_jobs
 select json_build_object(
 	'jobs', (select json_agg(to_jsonb(listed) - 'job_no' order by job_no desc) from listed),
 	'has_jobs', page <> '{}',
@@ -34,6 +41,29 @@ select json_build_object(
 	'next', case when cardinality(jobs) > 20 or stopped_at is not null then json_build_object(
 		'after', coalesce(page[20], stopped_at)::text,
 		'skipped', n_before + cardinality(page)) end)
+from found;
+
+-- name: ui_jobs_by_text
+-- The same for a filter with `text`, whose matches are all counted. The page skips $2 of them.
+with found as materialized (
+	select coalesce($2::int, 0) as n_before, count(*) as n,
+		count(*) filter (where status = 'held') as n_held,
+		count(*) filter (where status = 'needs_review') as n_reviews,
+		count(*) filter (where status = 'released') as n_released,
+		(array_agg(job_no order by job_no desc))
+			[coalesce($2::int, 0) + 1 : coalesce($2::int, 0) + 20] as page
+	from matching_texts($1)),
+:listed_jobs
+select json_build_object(
+	'jobs', (select json_agg(to_jsonb(listed) - 'job_no' order by job_no desc) from listed),
+	'has_jobs', page <> '{}', 'first', n_before + 1, 'last', n_before + cardinality(page),
+	'total', n, 'n_held', n_held, 'n_reviews', n_reviews, 'n_released', n_released,
+	'n_pending', n_held + n_reviews,
+	'n_running', (select count(*) from queue join job using (job_no)
+		where kind = 'run' and batch = $1::jsonb ->> 'batch'),
+	'previous', case when n_before > 0
+		then json_build_object('skipped', greatest(n_before - 20, 0)) end,
+	'next', case when n > n_before + 20 then json_build_object('skipped', n_before + 20) end)
 from found;
 
 -- name: ui_jobs_options

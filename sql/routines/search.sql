@@ -5,6 +5,7 @@
 --   passed                           `first` or `refined`: the draft that passed; see has_passed()
 --   decision                         `approved`, with or without an edit, `not_needed`, or `kept`
 --                                    for a kept text that needed none
+--   text                             words for text_matches(); it needs `batch`
 -- For a kept text, `check`, `category` and `passed` look at the job that wrote it, as reports do.
 
 -- The jobs of v_job_status; see states.sql. `status` is what the list is filtered by. It is the
@@ -31,6 +32,112 @@ begin
 				select i.name <> all(issue_names) from v_profile where profile_sha =
 					(select profile_sha from job where job_no = number)) end);
 end $$;
+
+-- ---- texts ----
+
+-- The text that lists show for a job: its output, or else the draft that it has ended with. The
+-- `headline` is its subject, or else its first line, without Markdown's marks.
+create or replace function shown_text(number bigint)
+returns table (body text, headline text) language sql stable as $$
+	select body::text, left(regexp_replace(
+		coalesce(draftmill.split_fields(body, fields) ->> 'subject',
+			substring(body from '\S[^\r\n]*')), '^#+ |\*\*', '', 'g'), 200)
+	from (select body, fields, 1 as place from draftmill.output where job_no = number
+		union all
+		select body, fields, 2 from draftmill.draft
+		join draftmill.outcome using (job_no, draft_no) where job_no = number
+		order by place limit 1) t
+	where body is not null
+$$;
+
+-- A regular expression for these literal words. Searching, highlighting and replacing all use it.
+-- It lists the spellings of each character, because folding the texts would be many times slower,
+-- and would lose the positions. It ignores case, Unicode normalization, the full-width forms of
+-- ASCII, and the style of quotes and hyphens. A space matches any spaces with at most one line
+-- break, so no match leaves its paragraph or its field. It never splits a letter from its accent.
+create or replace function words_pattern(words text) returns text
+language plpgsql immutable strict as $$
+declare
+	spaces constant text := '\t\r \u00a0\u2000-\u200a\u202f\u205f\u3000';
+	marks constant text := '\u0300-\u036f\u1160-\u11ff\u3099\u309a\uff9e\uff9f';
+	alike constant text[] := array['ss Ss sS SS ß ẞ', 'i I ı İ', 'σ ς Σ', $q$' ‘ ’ ʼ$q$,
+		'" “ ”', U&'- \2010 \2011'];
+	letter text collate "C";
+	spellings text[] collate "C";
+	pattern text := '';
+begin
+	for letter in select part[1] from regexp_matches(words,
+		format('[\n%1$s]+|[sS][sS](?![%2$s])|.[%2$s]*', spaces, marks), 'g') part
+	loop
+		if letter ~ format('^[\n%s]', spaces) then
+			pattern := pattern || format('(?:[%1$s]+|[%1$s]*\n[%1$s]*)', spaces);
+			continue;
+		end if;
+		spellings := array(select unnest(array[s,
+				lower(s collate "und-x-icu"), upper(s collate "und-x-icu")])
+			from unnest(array[letter, normalize(letter, nfkc)]) s);
+		spellings := spellings || array(select unnest(others)
+			from unnest(alike) s, string_to_array(s, ' ') others
+			where spellings && others);
+		pattern := pattern || format('(?:%s)', (select string_agg(distinct
+				regexp_replace(form, '[!-/:-@[-`{-~]', '\\\&', 'g'), '|')
+			from unnest(spellings) s,
+				unnest(array[s, normalize(s), normalize(s, nfd), case
+					when s ~ '^[!-~]$' then chr(ascii(s) + 65248) end]) form));
+	end loop;
+	return pattern || format('(?![%s])', marks);
+end $$;
+
+-- The matches of a words_pattern() in a text, as an array of {at, length} in bytes.
+create or replace function find_words(body text, pattern text) returns json
+language sql immutable strict as $$
+	select coalesce(json_agg(json_build_object('at', end_at - length, 'length', length)
+		order by n), '[]')
+	from (select n, octet_length(found[1]) as length,
+			sum(octet_length(gap) + octet_length(found[1])) over (order by n) as end_at
+		from rows from (regexp_matches(body collate "C", pattern, 'g'),
+				regexp_split_to_table(body collate "C", pattern))
+			with ordinality m (found, gap, n)
+		where found is not null) spans
+$$;
+
+-- The jobs of v_job_list in batch @name that are held, released or in review, and whose text has
+-- these words. Looking up each job's state would take many times as long as reading the texts, so
+-- this joins whole tables instead. tests/bench/search measures it.
+create or replace function text_matches(name text, words text)
+returns table (job_no bigint, status text) language plpgsql stable strict
+set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan set jit = off
+set work_mem = '32MB' as $$
+#variable_conflict use_column
+declare
+	pattern constant text := words_pattern(words);
+	low bigint;
+	high bigint;
+begin
+	select min(job_no), max(job_no) into low, high from job
+	where batch = name and not exists (select from evaluation where batch = name);
+	return query with matches as (
+		select job_no, case when r.job_no is null then 'held' else 'released' end as status
+		from output o join job j using (job_no)
+		left join (select job_no from release where job_no between low and high) r
+			using (job_no)
+		where batch = name and o.job_no between low and high
+			and j.job_no between low and high and body collate "C" ~ pattern
+			and not exists (select from withdrawal w
+				where w.job_no = o.job_no and w.job_no between low and high)
+		union all
+		select job_no, 'needs_review'
+		from open_review r join draft d using (job_no, draft_no)
+		where batch = name and d.job_no between low and high and body collate "C" ~ pattern
+			and not exists (select from review_end e where e.job_no = r.job_no))
+	select * from matches f where not exists (select from replacement x
+			where x.job_no = f.job_no and status <> 'released'
+				and x.job_no between low and high)
+		and not exists (select from cancellation c
+			where c.job_no = f.job_no and status <> 'released');
+end $$;
+
+-- ---- filters ----
 
 -- All jobs that match. The planner inlines it and drops the conditions that are not set.
 create or replace function matching_jobs(filter jsonb) returns setof v_job_list
@@ -64,6 +171,18 @@ language sql stable as $$
 		and (not filter ? 'check' or draftmill.has_issue(job_no, true, filter ->> 'check'))
 		and (not filter ? 'category'
 			or draftmill.has_issue(job_no, false, filter ->> 'category'))
+		and (not filter ? 'text' or job_no in (select job_no
+			from draftmill.text_matches(filter ->> 'batch', filter ->> 'text')))
+$$;
+
+-- The same for a filter with `text`, but fast enough to count them all.
+create or replace function matching_texts(filter jsonb)
+returns table (job_no bigint, status text) language sql stable as $$
+	select * from draftmill.text_matches(filter ->> 'batch', filter ->> 'text') t
+	where (not filter ? 'status' or status = filter ->> 'status')
+		and (filter - '{batch, text, status}'::text[] = '{}' or exists (
+			select from draftmill.matching_jobs(filter - 'text') l
+			where l.job_no = t.job_no offset 0))
 $$;
 
 -- A query that an index answers in the order of job_no, and that includes every job that matches
@@ -117,7 +236,8 @@ returns text language sql stable
 	else '%1$s' end, candidates_query(member, value), direction);
 
 -- Up to @wanted matching jobs that follow job @start, toward newer or older ones. A null @start is
--- the beginning. `stopped_at` is where to continue, or null if there are no more matches.
+-- the beginning. `stopped_at` is where to continue, or null if there are no more matches. The
+-- filter must not have `text`.
 --
 -- No single index serves every filter, and the planner cannot know that a value is rare in one
 -- batch and common in the next. So each step reads a little from the index of each member of the
@@ -219,7 +339,7 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine candidates_with_kept to draftmill_operator, draftmill_reader;
-grant execute on routine has_issue, matching_jobs, candidates_query, find_jobs, filter_values
+grant execute on routine has_issue, matching_jobs, candidates_query, find_jobs, filter_values,
+	candidates_with_kept, shown_text, words_pattern, find_words, text_matches, matching_texts
 	to draftmill_operator, draftmill_reader;
 grant select on v_job_list to draftmill_operator, draftmill_reader;

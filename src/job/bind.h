@@ -58,8 +58,6 @@ enum dead_reason variables_missing(const struct job *, struct str name, const ch
 
 /* ---- privacy.c ---- */
 
-#define PRIVACY_MASK "[redacted]"
-
 /* Rejects a job that repeats a private value in a place where it cannot be masked. */
 enum dead_reason privacy_validate(const struct job *, struct err *err) MUST_CHECK;
 

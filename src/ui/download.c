@@ -8,9 +8,11 @@
 #include "download.h"
 
 #include "admin/export.h"
+#include "admin/reading_copy.h"
 #include "base/core/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
+#include "commands.h"
 #include "db/snapshot.h"
 #include "pool.h"
 
@@ -28,7 +30,9 @@ struct download {
 	struct pg *pg;
 	struct cursor cursor;
 	struct export *export;
-	FILE *out; /* writes to `text`, which has the current row */
+	bool is_to_read;	   /* each row passes through reading_copy() */
+	struct profiles *profiles; /* for that; may be NULL */
+	FILE *out;		   /* writes to `text`, which has the current row */
 	char *text;
 	size_t n_text, n_sent;
 	int64_t until_mono_ms;
@@ -43,6 +47,7 @@ static void download_free(void *owner)
 	if (d->pool)
 		pool_release(d->pool, d->pg, snapshot_end(d->pg, &(struct err){0}) != ST_OK);
 	export_free(d->export);
+	profiles_free(d->profiles);
 	(void)fclose(d->out);
 	free(d->text);
 	free(d);
@@ -51,18 +56,22 @@ static void download_free(void *owner)
 
 static void write_next_row(struct download *d)
 {
+	struct arena *a = arena_new();
+	struct str row = pg_text(d->cursor.rows, d->cursor.at, 0);
 	struct err err;
 
+	if (d->is_to_read)
+		row = reading_copy(a, d->profiles, row);
 	rewind(d->out);
 	d->n_sent = 0;
-	if (export_write_row(d->export, pg_text(d->cursor.rows, d->cursor.at, 0), d->out, &err) !=
-		    ST_OK ||
+	if (export_write_row(d->export, row, d->out, &err) != ST_OK ||
 	    cursor_next(&d->cursor, &err) != ST_OK) {
 		log_error("download_failed", L_STR("reason", err.text));
 		fputs("ERROR: This file is incomplete. Download it again.\r\n", d->out);
 		d->has_failed = true;
 	}
 	(void)fflush(d->out);
+	arena_free(a);
 }
 
 static ssize_t download_read(void *owner, char *out, size_t max)
@@ -120,11 +129,10 @@ static const char *file_name(struct arena *a, const char *name)
 	return safe;
 }
 
-void download_csv(struct ui_request *req, const char *name, const char *columns_sql,
-		  const char *rows_sql, const char *param)
+static void respond(struct ui_request *req, struct download *d, const char *name,
+		    const char *columns_sql, const char *rows_sql, const char *param)
 {
 	struct http_exchange *x = req->exchange;
-	struct download *d = mem_new(struct download);
 	struct err err;
 
 	d->pg = req->pg;
@@ -145,4 +153,20 @@ void download_csv(struct ui_request *req, const char *name, const char *columns_
 		return;
 	}
 	download_free(d);
+}
+
+void download_csv(struct ui_request *req, const char *name, const char *columns_sql,
+		  const char *rows_sql, const char *param)
+{
+	respond(req, mem_new(struct download), name, columns_sql, rows_sql, param);
+}
+
+void download_to_read(struct ui_request *req, const char *name, const char *filter)
+{
+	struct download *d = mem_new(struct download);
+	const char *unused;
+
+	d->is_to_read = true;
+	d->profiles = request_profiles(req, NULL, &unused);
+	respond(req, d, name, SQL(export_download_held_columns), SQL(export_download_held), filter);
 }

@@ -11,5 +11,7 @@
  * operator's database connection, so it must be the handler's last call. */
 void download_csv(struct ui_request *, const char *name, const char *columns_sql,
 		  const char *rows_sql, const char *param);
+/* The same with the held texts that match a @filter of the jobs page; see admin/reading_copy.h. */
+void download_to_read(struct ui_request *, const char *name, const char *filter);
 
 #endif

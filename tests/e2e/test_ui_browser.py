@@ -457,7 +457,7 @@ def test_a_running_batch_updates_itself(stack, sit, request):
     send(stack, job("updating-last", batch="updating"))
     wait_until(lambda: stack.model.stats()["in_flight"])
     tab, plain = sit("/batch?name=updating"), sit("/batch?name=updating", script=False)
-    assert tab.value("document.querySelectorAll('#first-outputs article').length") == 3
+    assert tab.value("document.querySelectorAll('#texts article').length") == 5
     assert is_visible(plain, "main [href='/batch?name=updating']")
     tab.tab_to("#downloads summary")
     loaded_at = tab.value("performance.timeOrigin")

@@ -19,9 +19,7 @@ static void put_batch(struct ui_request *req, const char *name, const struct jso
 {
 	request_put(req, "query", request_link(req, "", "batch", name));
 	request_put_json(req, "outcomes", request_query(req, SQL(ui_batch_outcomes), name));
-	if (!member_bool(batch, "is_complete") && member_bool(batch, "is_open"))
-		request_put_json(req, "first_outputs",
-				 request_query(req, SQL(ui_batch_first_outputs), name));
+	request_put_json(req, "texts", request_query(req, SQL(ui_batch_texts), name));
 	request_put_json(req, "review_causes",
 			 request_query(req, SQL(ui_batch_review_causes), name));
 	request_put_json(req, "issues", request_query(req, SQL(ui_batch_issues), name));

@@ -1,25 +1,29 @@
 /*
  * ui/pages/jobs.c - the jobs page, which searches and filters all jobs, and the CSV downloads.
  */
+#include "jobs.h"
+
+#include "base/text/text.h"
 #include "ui/download.h"
 #include "ui/pages.h"
+#include "ui/passages.h"
 
-enum { SKIPPED_MAX = 1000000000 };
+enum { SKIPPED_MAX = 1000000000, WORDS_BYTES_MAX = 800 };
 
 /* The query parameters that make up a filter; see sql/routines/search.sql. */
-static const char *const filter_names[] = {"q",	    "batch",	"status", "reason",   "language",
-					   "check", "category", "passed", "decision", NULL};
+static const char *const filter_names[] = {"q",	       "batch", "status",   "reason",
+					   "language", "check", "category", "passed",
+					   "decision", "text",	NULL};
 
-struct filter {
-	const char *json;
-	const char *query; /* the same as a query string with its "?", or empty */
-};
-
-static struct filter read_filter(struct ui_request *req)
+struct filter jobs_filter(struct ui_request *req)
 {
 	struct buf json = BUF(PAGE_BYTES_MAX);
 	struct json_out o = {.buf = &json};
 	const char *query = "";
+	/* The page shows the words, so a cut is no secret. Its form allows fewer. */
+	const struct str words = arena_str(
+		req->a, str_cut(text_trim(str_c(request_field(req, "text"))), WORDS_BYTES_MAX));
+	const bool has_words = words.n && request_batch(req, "batch");
 
 	json_open(&o, NULL, '{');
 	for (const char *const *name = filter_names; *name; name++) {
@@ -29,22 +33,43 @@ static struct filter read_filter(struct ui_request *req)
 			value = arena_str(req->a, str_trim(value));
 		if (strcmp(*name, "batch") == 0)
 			value = str_c(request_batch(req, *name));
+		if (strcmp(*name, "text") == 0)
+			value = has_words ? words : str_c(NULL);
 		if (!value.n)
 			continue;
 		json_put_str(&o, *name, value);
 		query = request_link(req, query, *name, value.p);
 	}
 	json_close(&o, '}');
-	return (struct filter){arena_take(req->a, &json).p, query};
+	return (struct filter){arena_take(req->a, &json).p, query, has_words ? words.p : NULL};
+}
+
+/* Adds `rows`: each job, with an excerpt if its text was searched. */
+static void put_rows(struct ui_request *req, const struct json *jobs)
+{
+	json_open(&req->data, "rows", '[');
+	for (size_t i = 0; i < json_size(jobs); i++) {
+		const struct json *job = json_item(jobs, i);
+
+		json_open(&req->data, NULL, '{');
+		request_put_json(req, "job", job);
+		if (member_str(job, "body").p)
+			passages_put_marks(req, "excerpt", OUTPUT_TEXT, member_str(job, "body"),
+					   json_get(job, "marks"), true);
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
 }
 
 static void show_jobs(struct ui_request *req)
 {
-	const struct filter filter = read_filter(req);
-	const struct json *found = request_query(req, SQL(ui_jobs), filter.json,
-						 request_number(req, "after", INT64_MAX - 1),
-						 request_number(req, "before", INT64_MAX - 1),
-						 request_number(req, "skipped", SKIPPED_MAX));
+	const struct filter filter = jobs_filter(req);
+	const char *skipped = request_number(req, "skipped", SKIPPED_MAX);
+	const struct json *found =
+		filter.words ? request_query(req, SQL(ui_jobs_by_text), filter.json, skipped)
+			     : request_query(req, SQL(ui_jobs), filter.json,
+					     request_number(req, "after", INT64_MAX - 1),
+					     request_number(req, "before", INT64_MAX - 1), skipped);
 	const struct str exact = member_str(found, "exact");
 
 	if (exact.p) {
@@ -52,6 +77,7 @@ static void show_jobs(struct ui_request *req)
 		return;
 	}
 	request_put_json(req, "found", found);
+	put_rows(req, json_get(found, "jobs"));
 	request_put_json(req, "filter", request_parse(req, str_c(filter.json)));
 	request_put_json(req, "options", request_query(req, SQL(ui_jobs_options), filter.json));
 	request_put(req, "query", filter.query);
@@ -66,7 +92,7 @@ static void download_outputs(struct ui_request *req)
 	const char *batch = request_batch(req, "batch");
 
 	download_csv(req, batch ? batch : "jobs", SQL(export_download_columns),
-		     SQL(export_download), read_filter(req).json);
+		     SQL(export_download), jobs_filter(req).json);
 }
 
 static void download_missing(struct ui_request *req)
@@ -75,7 +101,15 @@ static void download_missing(struct ui_request *req)
 
 	download_csv(req, arena_printf(req->a, "%.90s-missing", batch ? batch : "jobs").p,
 		     SQL(export_download_missing_columns), SQL(export_download_missing),
-		     read_filter(req).json);
+		     jobs_filter(req).json);
+}
+
+static void download_held(struct ui_request *req)
+{
+	const char *batch = request_batch(req, "batch");
+
+	download_to_read(req, arena_printf(req->a, "%.90s-held", batch ? batch : "jobs").p,
+			 jobs_filter(req).json);
 }
 
 static void download_comparison(struct ui_request *req)
@@ -94,5 +128,6 @@ const struct page jobs_page = {
 	.route = {{"GET", "/jobs", show_jobs, FOR_OPERATORS},
 		  {"GET", "/jobs.csv", download_outputs, FOR_OPERATORS},
 		  {"GET", "/jobs-missing.csv", download_missing, FOR_OPERATORS},
+		  {"GET", "/jobs-held.csv", download_held, FOR_OPERATORS},
 		  {"GET", "/compare.csv", download_comparison, FOR_OPERATORS}},
 };
