@@ -19,6 +19,7 @@
 	X(changes) \
 	X(job) \
 	X(jobs) \
+	X(matches) \
 	X(review) \
 	X(sample) \
 	X(dashboard)

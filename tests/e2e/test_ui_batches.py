@@ -185,7 +185,7 @@ def test_a_spot_check_leads_to_a_release(stack, olga):
     plant_held(stack, "q4", 400)
     page = olga.get(link("q4"))
     assert_says(page)
-    assert ".csv" not in page.html and "data-live" not in page.html
+    assert "/jobs.csv" not in page.html and "data-live" not in page.html
     assert olga.post("/batch/release", page).status == 409
     assert [olga.post("/batch/spot-check", page, target=bad).status for bad in ("x", 0, 51)] == [
         400,

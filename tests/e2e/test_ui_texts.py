@@ -81,6 +81,7 @@ def test_the_search_finds_the_current_texts(month, olga):
     page = search(olga, "m", PHRASE.upper())
     assert listed(page) == ["corrected", "edited", "open", "pat@example.org"]
     assert page.texts_of("mark") == [PHRASE] * 4
+    assert all(f"we have put a {PHRASE} to the" in one for one in page.texts_of(".excerpt"))
     assert re.findall(r"\d+", page.text_of("#matches"))[:3] == ["4", "3", "1"]
     assert listed(search(olga, "m", PHRASE, status="needs_review")) == ["open"]
     assert listed(search(olga, "m", PHRASE, reason="high_stakes")) == ["edited", "open"]

@@ -44,6 +44,23 @@ struct filter jobs_filter(struct ui_request *req)
 	return (struct filter){arena_take(req->a, &json).p, query, has_words ? words.p : NULL};
 }
 
+void jobs_put_filter(struct ui_request *req, const struct filter *filter)
+{
+	const struct json *members = request_parse(req, str_c(filter->json)), *value;
+	struct str name;
+
+	request_put_json(req, "filter", members);
+	request_put(req, "query", filter->query);
+	json_open(&req->data, "filter_fields", '[');
+	for (size_t i = 0; json_member(members, i, &name, &value); i++) {
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "name", name);
+		request_put_json(req, "value", value);
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+}
+
 /* Adds `rows`: each job, with an excerpt if its text was searched. */
 static void put_rows(struct ui_request *req, const struct json *jobs)
 {
@@ -78,9 +95,8 @@ static void show_jobs(struct ui_request *req)
 	}
 	request_put_json(req, "found", found);
 	put_rows(req, json_get(found, "jobs"));
-	request_put_json(req, "filter", request_parse(req, str_c(filter.json)));
+	jobs_put_filter(req, &filter);
 	request_put_json(req, "options", request_query(req, SQL(ui_jobs_options), filter.json));
-	request_put(req, "query", filter.query);
 	request_put(req, "link",
 		    *filter.query ? arena_printf(req->a, "/jobs%s&", filter.query).p : "/jobs?");
 	json_put_bool(&req->data, "has_own_search", true);

@@ -14,5 +14,7 @@ struct filter {
 
 /* Reads it from the request's fields. */
 struct filter jobs_filter(struct ui_request *);
+/* Adds `filter`, `query`, and `filter_fields` for the partial of that name. */
+void jobs_put_filter(struct ui_request *, const struct filter *);
 
 #endif

@@ -1,0 +1,28 @@
+-- The queries of src/ui/pages/matches.c.
+
+-- name: ui_matches_list
+-- The list of the pending matches of filter $1, before anything is known about them.
+select json_build_object('list', string_agg(job_no || '.0.*', '' order by job_no))
+from matching_texts($1) where status <> 'released';
+
+-- name: ui_matches_pattern
+select json_build_object('pattern', words_pattern($1));
+
+-- name: ui_matches_spans
+-- $1 is a draft, and $2 the pattern.
+select find_words($1, $2);
+
+-- name: ui_matches_withdraw
+select to_json(withdraw($1, $2, $3));
+
+-- name: ui_matches_example
+-- Job $1, with the matches of the pattern $2 in its text.
+select to_json(x) from (
+	select job_no::text as no, id, customer, language, body, find_words(body, $2) as marks
+	from job join v_job_label using (job_no), shown_text(job_no) where job_no = $1) x;
+
+-- name: ui_matches_ids
+-- $1 has JOB_NO.CHECKS* for each job.
+select json_agg(json_build_object('no', part[1], 'checks', part[2],
+	'id', (select id from job where job_no = part[1]::bigint)))
+from regexp_matches($1, '(\d+)\.([^*]*)\*', 'g') part;
