@@ -106,7 +106,8 @@ def finish_jobs(stack):
         ),
         [number_of(stack, "withdrawn")],
     )
-    stack.draftmill("rerun", "--batch", "to-be-replaced", "--reason", "high_stakes")
+    words = "--batch", "to-be-replaced", "--reason", "high_stakes", "--from-scratch"
+    stack.draftmill("rerun", *words)
     stack.draftmill("eval", "--baseline", "finished", "--profile", "customer-letter", check=False)
     send(stack, job("superseded"))
     wait_until(
