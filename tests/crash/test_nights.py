@@ -150,4 +150,5 @@ def test_nobody_gets_a_stale_email_a_second_one_or_none(hold):
         for id, plan in emails:
             assert plan in allowed.get(id, {before.get(id)}), f"{id} got a stale email"
         assert not set(before) - set(dict(emails)) - rejected, "an email is missing"
-        assert seen["canceled"] + seen["replacing"] > 0 and emails, json.dumps(seen)
+        # Without a hold, the worker may finish each night's jobs before the next export is read.
+        assert emails and (seen["canceled"] + seen["replacing"] > 0 or not hold), json.dumps(seen)
