@@ -8,6 +8,7 @@
  */
 #include "../lib/order.h"
 #include "../lib/replay.h"
+#include "job/kept.h"
 #include "trace.h"
 
 #include <glob.h>
@@ -384,6 +385,21 @@ static bool resumes_after(const struct play *stored, int n)
 			   "the result differs when the job is resumed after this step");
 }
 
+/* No message may have the member `kept`, so this reads the job as if it had been stored with it. */
+static void add_kept(struct arena *a, struct job *job, const struct profile *profile,
+		     struct str kept)
+{
+	const struct job first = *job;
+	struct job_row row = job_row_of(a, &first, profile);
+	struct err err;
+
+	row.payload = message_with_members(a, first.payload,
+					   (const char *const[]){KEPT_MEMBER, NULL}, &kept);
+	memcpy(row.salt, first.salt, sizeof(row.salt));
+	if (!job_load(a, &row, profile, job, &err))
+		case_die("what the job keeps: %s", err.text);
+}
+
 static bool plays_format(const struct trace *t, enum trace_format format,
 			 bool covered[N_STOP_REASONS])
 {
@@ -393,6 +409,8 @@ static bool plays_format(const struct trace *t, enum trace_format format,
 
 	setting.profile = case_profile(a, case_patch(a, t->profile, patch));
 	struct job *job = case_job(a, setting.profile, t->job);
+	if (t->kept.p)
+		add_kept(a, job, setting.profile, t->kept);
 	job->round = t->is_revised;
 	job->failed_spot_check = t->failed_spot_check;
 	setting.job = job;

@@ -234,6 +234,8 @@ static void read_other(struct reader *r)
 		t->is_revised = true;
 	else if (str_is(name, "failed_spot_check"))
 		t->is_revised = t->failed_spot_check = true;
+	else if (str_is(name, "kept"))
+		t->kept = word(r);
 	else if (str_is(name, "job"))
 		t->job = case_patch(r->a, t->job, word(r));
 	else if (str_is(name, "format") && accept_word(r, trace_format_names[FORMAT_JSON]))

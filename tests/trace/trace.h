@@ -7,6 +7,7 @@
  *	job {"stakes":"low"}                   patches the job
  *	revised                                the job is in round 1
  *	failed_spot_check                      that round only takes its draft to review
+ *	kept {"plan":"check","parts":["Hi."]}  the job is a revision that keeps this; see job/kept.h
  *	format json | format delimiters        runs only this format; the default is both
  *
  *	started                                 => call generator 0
@@ -96,6 +97,7 @@ struct trace_step {
 struct trace {
 	const char *path;
 	struct str profile, job; /* JSON, patched */
+	struct str kept;	 /* JSON, or absent */
 	int only_format;	 /* an enum trace_format; -1: both */
 	struct trace_step step[TRACE_STEPS_MAX];
 	int n_step;
