@@ -132,7 +132,7 @@ create or replace function current_text(number bigint, known_version bytea defau
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
 declare
-	rounds constant bigint[] := array(select rounds_of(array[number]));
+	rounds constant bigint[] := array(select * from rounds_of(array[number]));
 	first job;
 	k v_kept;
 	t record;
