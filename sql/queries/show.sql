@@ -5,7 +5,7 @@
 -- takes precedence over the data subjects, names and email addresses of other jobs, and those over
 -- a part of a name.
 with named as materialized (
-	select job_no, case when id = $2 then 1 when data_subject = $2
+	select job_no, source, revision, case when id = $2 then 1 when data_subject = $2
 		or lower($2) = any(string_to_array(lower(contacts), E'\n')) then 2
 		else 3 end as rank
 	from draftmill.job
@@ -21,6 +21,10 @@ select json_build_object(
 		and ($3::text is null or source = $3)
 		and (j.job_no = $1::bigint -- a name refers to the latest round
 			or not exists (select from draftmill.job n where n.parent_no = j.job_no))
+		and (j.job_no = $1::bigint -- an id does not refer to a revision that was replaced
+			or not exists (select from draftmill.replacement r, named n
+				where r.job_no = j.job_no and j.id = $2 and n.rank = 1
+					and n.source = j.source and n.revision > j.revision))
 	order by j.job_no limit 100) x),
 'dead_letters', (select coalesce(json_agg(x), '[]') from (
 	select dead_letter_no::text, source, id, revision, l.at, reason, detail, l.topic,

@@ -4,7 +4,8 @@
 -- Adds columns to a row `b` of v_batch_status. They are too costly to compute for every batch.
 -- Sorting by batch makes the planner use the index, even if most jobs are in one batch.
 left join lateral (select profile, left(encode(profile_sha, 'hex'), 7) as version from job j
-	where j.batch >= b.batch and j.batch <= b.batch order by j.batch limit 1) any_job on true
+	where j.batch >= b.batch and j.batch <= b.batch
+	order by j.batch desc, job_no desc limit 1) newest_job on true
 cross join lateral (select sum(n) as n_canceled from counted_rollups('end', b.batch, null)
 	where item = 'canceled' and b.state = 'canceled') canceled
 cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
