@@ -15,7 +15,7 @@ select draftmill.lock_for_rerun($1), draftmill.hold_of($1);
 -- $1 is the batch, $2 a stop reason or null. Returns the numbers of first rounds. If the texts are
 -- discarded ($3), a job with later rounds is included only while it is on hold. The other columns
 -- say whether it is in its first review, has ended, is in a worker's memory or a later round, has a
--- response, and is in any review.
+-- response, is in any review, and has a decision that can still be undone.
 with found as (
 	select job_no from draftmill.job where batch = $1 and round = 0 and job_no in (
 		select case when $3 then r.job_no else draftmill.first_round(r.job_no) end
@@ -37,7 +37,8 @@ select f.job_no, exists (select from draftmill.v_review r where r.job_no = f.job
 	t.job_no is null, t.worker_id is not null or t.job_no <> f.job_no,
 	(select count(*) > 0 from draftmill.step s
 		where s.job_no = f.job_no and input = 'responded'),
-	exists (select from draftmill.open_review r where r.job_no = last_no and state <> 'closing')
+	exists (select from draftmill.open_review where job_no = last_no and state <> 'closing'),
+	exists (select from draftmill.open_review where job_no = last_no and state = 'pending')
 from found f
 cross join lateral (select draftmill.last_round(f.job_no) as last_no offset 0) l
 left join draftmill.queue t on t.job_no = last_no and kind = 'run'

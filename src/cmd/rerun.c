@@ -19,7 +19,7 @@
 enum { NUMBERS_PER_BLOCK = 4096, COUNTS_BYTES_MAX = 4096 };
 
 /* The columns of rerun_find. */
-enum { JOB_NO, IS_FIRST_REVIEW, HAS_ENDED, IS_BUSY, HAS_RESPONSE, IS_IN_REVIEW };
+enum { JOB_NO, IS_FIRST_REVIEW, HAS_ENDED, IS_BUSY, HAS_RESPONSE, IS_IN_REVIEW, IS_DECIDED };
 
 struct rerun {
 	const char *batch;
@@ -128,6 +128,10 @@ static void replace(struct rerun *rerun, struct arena *a, const struct pg_rows *
 
 	if (is_current && forecast_opens_review(&first))
 		return; /* it would only return to its review */
+	if (pg_bool(found, i, IS_DECIDED)) {
+		rerun->n_overtaken++;
+		return;
+	}
 
 	const char *state = !pg_bool(found, i, HAS_ENDED)     ? "waiting"
 			    : pg_bool(found, i, IS_IN_REVIEW) ? "review"
@@ -239,6 +243,9 @@ static void put_text(const struct json *counts, struct terminal *term)
 		"batch and add --started.\n]");
 	if (member_int(counts, "started") && member_bool(counts, "on_hold"))
 		terminal_printf(term, "Or run this command again when they have finished.\n");
+	if (member_int(counts, "overtaken") && member_bool(counts, "on_hold"))
+		terminal_printf(term, "A job that was just decided keeps its old profile. Run this "
+				      "command again before you release the batch.\n");
 	if (member_bool(counts, "paused"))
 		terminal_fill(term, counts,
 			      "The batch is still paused. To continue: draftmill batch resume "

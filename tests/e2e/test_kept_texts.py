@@ -416,3 +416,28 @@ def test_erase_reaches_every_copy(stack):
     assert stack.sql(copies) == [(0,)]
     m.work()
     assert "redited0" not in m.release()
+
+
+def test_a_rerun_says_that_it_has_skipped_a_decision_that_can_be_undone(stack):
+    m = Month(stack, "undo")
+    m.send(letter("undo1", review=True))
+    m.work()
+    m.edit("undo1")  # No worker runs, so it does not become final.
+    m.set_footer("New Ltd")
+    assert m.rerun("--dry-run") == {"dry_run": True, "overtaken": 1}
+    assert "Run this command again" in m.run("rerun", "--batch", "undo").stdout
+    m.work()
+    assert m.rerun() == {"held": 1, "unchanged": 1, "edits_kept": 1}
+    assert m.work() == [] and m.outputs()["undo1"].endswith("New Ltd")
+
+
+def test_an_id_shows_its_current_revision(stack):
+    m = Month(stack, "shown")
+    m.send(letter("shown1"))
+    m.work()
+    m.set_footer("New Ltd")
+    m.rerun()
+    m.work()
+    m.send(letter("shown1", portal="https://example.com/other"))
+    m.work()
+    assert json.loads(m.run("show", "--json", "shown1").stdout)["job"]["revision"] == 2
