@@ -112,7 +112,7 @@ def test_a_rerun_says_what_will_happen_and_then_what_has_changed(stack, ui, olga
     assert 'data-label="Model, edited"' in review.html
     assert (readable(stack, "aedited1"), readable(stack, "aedited0")) == ([0, 1], [0])
 
-    for filter, ids in {"approved": ["aedited0"], "not_needed": ["aplain0", "aplain1"]}.items():
+    for filter, ids in {"approved": ["aedited0"], "kept": ["aplain0", "aplain1"]}.items():
         found = job_links(olga.get(f"/jobs?batch=a&decision={filter}"))
         assert set(found) == {now[id] for id in ids}
 
