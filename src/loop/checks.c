@@ -143,7 +143,7 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 	}
 	draft->result = result;
 	draft->figures = figures_gather(history->arena, result, draft->n_result);
-	if (draft->origin == ORIGIN_kept && job->kept->plan != PLAN_review)
+	if (job->kept && draft->origin == ORIGIN_kept && job->kept->plan != PLAN_review)
 		excuse_failures(history, result, draft->n_result);
 }
 

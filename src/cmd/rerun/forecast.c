@@ -65,7 +65,7 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 
 	if (!before->text.text.p)
 		return;
-	if (!kept_has_text(job)) {
+	if (!job->kept || !kept_has_text(job)) {
 		f->n_rewritten++;
 		f->n_edits_discarded += is_edited;
 		f->n_to_review += is_held && needs_decision;
