@@ -25,7 +25,7 @@ endif
 # `once` defers a command until its first use, because install-packages may have to run first.
 once = $(eval $(1) := $$(shell $(2)))$($(1))
 PACKAGES = libuv rdkafka libcurl libmicrohttpd json-c libpq libpcre2-8 \
-	icu-uc icu-i18n libpsl gmp libcmark-gfm yaml-0.1 libcrypto libseccomp zlib
+	icu-uc icu-i18n libpsl gmp libcmark-gfm yaml-0.1 libcrypto libseccomp zlib gmime-3.0
 PKG_CFLAGS = $(call once,PKG_CFLAGS,$(PKG_CONFIG) --cflags $(PACKAGES))
 PKG_LIBS   = $(call once,PKG_LIBS,$(PKG_CONFIG) --libs $(PACKAGES))
 DESCRIBE   = $(call once,DESCRIBE,git describe --always --dirty --exclude '*' 2>/dev/null)
@@ -357,7 +357,7 @@ embedder = $(call objects,$(BUILD),src/$(1)) $(call objects,$T,src/$(1))
 $(call embedder,check/catalog/catalog.c): $(wildcard src/check/catalog/*.txt)
 $(call embedder,check/text/language.c): src/check/text/language.data
 $(call embedder,loop/prompt/builtin.c): $(shell find config/prompts/builtin -type f)
-$(call embedder,db/schema.c): sql/after_routines.sql $(wildcard sql/migrations/* sql/routines/*)
+$(call embedder,db/schema.c): $(wildcard sql/*.sql sql/migrations/* sql/routines/*)
 $(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh
 $(call embedder,admin/output_file.c): src/admin/output_page.css
 $(call embedder,db/snapshot.c): sql/invariants.sql

@@ -28,6 +28,16 @@ enum servers {
 	SERVERS_LOCAL,	 /* neither is set, but `draftmill local` has run in the file's directory */
 };
 
+/* The relay of `draftmill send`. */
+struct smtp_settings {
+	const char *url;  /* smtp://HOST[:PORT] or smtps://HOST[:PORT]; NULL: no relay is set */
+	const char *user; /* NULL: no login */
+	struct key_source password;
+	const char *ca_file;	/* NULL: the system's certificates */
+	bool tls;		/* always true with a login */
+	int64_t max_per_second; /* in thousandths, for all senders together; 0: no limit */
+};
+
 struct settings {
 	struct arena *arena;
 	const char *path;      /* of the file; NULL: there is none */
@@ -54,6 +64,8 @@ struct settings {
 	const char *database_conninfo;
 	const char *const *password_command; /* NULL-terminated; NULL if unset */
 	int n_password_command;
+
+	struct smtp_settings smtp;
 
 	int64_t max_in_flight, lease_timeout_ms, drain_timeout_ms;
 	const char *state_dir;

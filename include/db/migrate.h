@@ -21,6 +21,7 @@ struct db_schema {
 	const struct sql_file *migrations; /* in order; the first one is version 1 */
 	const struct sql_file *routines;   /* in order; the last one holds the triggers */
 	const char *after_routines;	   /* SQL that runs after routine files were applied */
+	const char *sender_role;	   /* SQL that always runs, after that */
 	int routines_version;		   /* higher in each release that changes a routine file */
 };
 

@@ -121,6 +121,7 @@ struct row_event {
 	uint8_t sha[SHA_BYTES], profile_sha[SHA_BYTES];
 	bool has_time; /* its deadline, if any, has not passed */
 	struct daily_batch daily;
+	struct str recipients; /* email_recipients() */
 };
 /* Replaces or cancels the job of the event's row. A commit applies events in the order of their
  * offsets. */

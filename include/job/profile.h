@@ -46,6 +46,7 @@ extern const char *const language_names[];
 struct declaration;    /* job/variables.h */
 struct field_template; /* job/output.h */
 struct input;	       /* job/input.h */
+struct send_rules;     /* job/email.h */
 struct tool;	       /* loop/tool.h */
 struct stakes_rule;    /* job/stakes.h */
 
@@ -92,8 +93,9 @@ struct profile {
 	struct limits limits;
 	enum events events;
 	bool hold;
-	bool batch_api;	      /* the default of its jobs */
-	int64_t undo_seconds; /* not used in C: decide() in SQL reads it from the JSON */
+	const struct send_rules *send; /* NULL: its outputs are never emailed */
+	bool batch_api;		       /* the default of its jobs */
+	int64_t undo_seconds;	       /* not used in C: decide() in SQL reads it from the JSON */
 
 	/* The ids of submitted rows; see config/job_line.h. */
 	struct str campaign; /* may be absent */

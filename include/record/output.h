@@ -11,6 +11,7 @@
 struct output {
 	struct answer text;
 	enum output_format format;
+	bool is_emailed; /* its profile has `send` */
 	struct output_row row;
 };
 

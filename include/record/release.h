@@ -21,6 +21,7 @@ struct output_change {
 	bool is_withdrawal; /* else it is a release */
 	struct answer text; /* of the output */
 	enum output_format format;
+	bool is_emailed;   /* its profile has `send` */
 	struct str people; /* a JSON object with the event's members about who did it, and why */
 	int64_t at_ms;	   /* Unix time */
 };

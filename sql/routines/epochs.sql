@@ -5,7 +5,7 @@
 -- Two sources outside the database can also prove a loss: a worker that counted more commits or
 -- heartbeats than are stored, and Kafka's committed offsets. src/worker/process/recovery.c presents
 -- their evidence. If commits waited for only some standbys, a loss is ruled out once every worker
--- that was live has found all of its own.
+-- that was live has found all of its own. Senders take part like workers; see check_sender_epoch().
 
 -- The cluster and its timeline, or null if the server does not reveal them. A promotion changes the
 -- checkpoint's timeline only minutes later, and the recovery's timeline covers that gap.
@@ -137,6 +137,14 @@ language sql set search_path = draftmill, pg_temp as $$
 		where why_lost is not null;
 $$;
 
+-- Whether epoch @e records the loss that a process of the epoch @own_epoch is about to notice.
+create or replace function is_loss_recorded(e epoch, own_epoch int) returns boolean
+language sql stable as $$
+	select e.loss is not null and e.unconfirmed is null
+		and e.server_started_at = pg_postmaster_start_time()
+		and own_epoch is distinct from e.epoch_no
+$$;
+
 -- The proof that commits were lost, or null if there is none or epoch @e already records it.
 -- @own_epoch is that of worker @id, or null if it has no row. The rest is as for check_epoch().
 create or replace function proven_loss(e epoch, id bigint, own_epoch int, n_acknowledged bigint,
@@ -149,9 +157,7 @@ begin
 		when epoch_break(e) = 'dump' then 'the database was restored from a dump'
 		when is_behind_kafka and e.kafka_checked_for <> started_at
 			then 'the database lacks records that it had acknowledged to Kafka'
-		when e.loss is not null and e.unconfirmed is null
-			and e.server_started_at = started_at
-			and own_epoch is distinct from e.epoch_no then null -- already recorded
+		when is_loss_recorded(e, own_epoch) then null
 		when id is not null and own_epoch is null or n_acknowledged
 			> coalesce((select n_commits from worker_commits where worker_id = id), 0)
 			or n_beats > (select n_heartbeats from worker_lease where worker_id = id)
@@ -173,6 +179,43 @@ begin
 		for update skip locked);
 end $$;
 
+-- Returns the current epoch. That is a new one if epoch @e has ended, or if there is a proof
+-- @why_lost that commits were lost.
+create or replace function advance_epoch(e epoch, why_lost text) returns epoch
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	awaited bigint[];
+begin
+	if why_lost is null and epoch_break(e) is null then
+		return e;
+	elsif why_lost is null then
+		why_lost := case
+			when not was_standby(e)
+			then 'the timeline has changed, probably because a backup was restored'
+			when e.replication is distinct from 'synchronous'
+			then 'the timeline has changed in a failover to a standby that was not '
+				'known to be synchronous' end;
+		select array_agg(id) into awaited from (
+			select worker_id from worker where epoch_no = e.epoch_no and ended_at is null
+			union all
+			select sender_id from sender
+			where lease_until > e.seen_at - interval '1 minute') live (id)
+		where not e.needs_pause and why_lost is not null
+			and e.replication in ('synchronous', 'mixed');
+	end if;
+	perform begin_epoch(e, why_lost, awaited);
+	return (select epoch from epoch order by epoch_no desc limit 1);
+end $$;
+
+-- Records that worker or sender @id misses none of its commits. The last one rules the loss out.
+create or replace function confirm_epoch(number int, id bigint) returns void
+language sql set search_path = draftmill, pg_temp as $$
+	update epoch set unconfirmed = array_remove(unconfirmed, id)
+		where epoch_no = number and id = any(unconfirmed);
+	update epoch set loss = null, needs_pause = false, unconfirmed = null
+		where epoch_no = number and unconfirmed = '{}';
+$$;
+
 -- Records the state of the server, and begins a new epoch if the latest one has ended. Workers call
 -- it at startup (without an @id), every second, and when they are fenced. Returns null if worker
 -- @id may continue, and otherwise the reason. @n_acknowledged is as for fence(), and @n_beats is
@@ -184,31 +227,11 @@ declare
 	started_at constant timestamptz := pg_postmaster_start_time();
 	e epoch := (select epoch from epoch order by epoch_no desc limit 1);
 	own_epoch constant int := (select epoch_no from worker where worker_id = id);
-	why_lost text;
-	awaited bigint[];
 begin
-	why_lost := proven_loss(e, id, own_epoch, n_acknowledged, n_beats, is_behind_kafka);
-	if why_lost is null and epoch_break(e) is not null then
-		why_lost := case
-			when not was_standby(e)
-			then 'the timeline has changed, probably because a backup was restored'
-			when e.replication is distinct from 'synchronous'
-			then 'the timeline has changed in a failover to a standby that was not '
-				'known to be synchronous' end;
-		select array_agg(worker_id) into awaited from worker
-		where epoch_no = e.epoch_no and ended_at is null and not e.needs_pause
-			and why_lost is not null and e.replication in ('synchronous', 'mixed');
-	end if;
-	if why_lost is not null or epoch_break(e) is not null then
-		perform begin_epoch(e, why_lost, awaited);
-		select * into e from epoch order by epoch_no desc limit 1;
-	end if;
-
+	e := advance_epoch(e,
+		proven_loss(e, id, own_epoch, n_acknowledged, n_beats, is_behind_kafka));
 	if id = any(e.unconfirmed) then -- It misses nothing, or the loss would be certain by now.
-		update epoch set unconfirmed = array_remove(unconfirmed, id)
-			where epoch_no = e.epoch_no;
-		update epoch set loss = null, needs_pause = false, unconfirmed = null
-			where epoch_no = e.epoch_no and unconfirmed = '{}';
+		perform confirm_epoch(e.epoch_no, id);
 		e.loss := null;
 	elsif id is null and e.kafka_checked_for is distinct from started_at then
 		update epoch set kafka_checked_for = started_at where epoch_no = e.epoch_no;
@@ -219,18 +242,23 @@ begin
 		coalesce(e.loss, 'a standby was promoted') end;
 end $$;
 
--- After a loss, pauses the batches with unfinished jobs or held outputs, and those in the JSON
--- array @unread, which have records that are still to be read from Kafka. The database may know
--- nothing of the latter, not even their budgets. Workers can join epoch @number only after this.
--- Returns the batches, including those that stay in pending_pause because someone has locked them.
-create or replace function pause_after_loss(number int, unread json) returns setof text
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
+-- After a loss, pauses the batches with unfinished jobs, held outputs or reviews of emails, and
+-- those in the JSON array @unread, which have records that are still to be read from Kafka. The
+-- database may know nothing of the latter, not even their budgets. @ends is epoch.topic_ends.
+-- Workers can join epoch @number only after this. Returns the batches, including those that stay in
+-- pending_pause because someone has locked them.
+drop function if exists pause_after_loss(int, json);
+create or replace function pause_after_loss(number int, unread json, ends json default null)
+returns setof text language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	update epoch set needs_pause = false, unconfirmed = null
+	update epoch set needs_pause = false, unconfirmed = null, topic_ends = ends
 		where epoch_no = number and needs_pause;
 	if found then
 		insert into pending_pause select batch from v_running where batch is not null
 			union select batch from output_queue where batch is not null
+			union select r.batch from open_review r join job using (job_no)
+				join profile using (profile_sha)
+				where r.batch is not null and send is not null
 			union select json_array_elements_text(unread) on conflict do nothing;
 		return query select apply_pending_pauses();
 		return query select batch from pending_pause order by 1;

@@ -167,7 +167,7 @@ begin
 	if not found then
 		return false;
 	end if;
-	perform refresh_output(number);
+	perform refresh_output(number), refresh_email(number);
 	return true;
 end $$;
 

@@ -10,13 +10,14 @@ begin
 		(select to_timestamp(last_value / 1000.0) from draftmill.release_horizon));
 end $$;
 
--- Releases the outputs of these jobs. The insert locks the table before it reads the clock, and
--- holds the lock until commit.
+-- Releases the outputs of these jobs, and queues their emails. The insert locks the table before it
+-- reads the clock, and holds the lock until commit.
 create or replace function release_output(variadic jobs bigint[]) returns void
 language plpgsql as $$
 begin
 	insert into draftmill.release select job_no, at, draftmill.release_hash(job_no, at)
 	from unnest(jobs) as job_no, cast(draftmill.release_time() as timestamptz(3)) as at;
+	perform draftmill.queue_emails(jobs);
 end $$;
 
 -- The day (UTC) on which a job's output passed or was approved.
@@ -177,19 +178,21 @@ $$;
 
 -- One row for each finished job, with its variables, except evaluation jobs and rounds that another
 -- one follows. `text`, `fields`, `ready_at` and `delivery_key` are null unless the output is
--- released and not withdrawn.
+-- released and not withdrawn. If draftmill sends it, `sender` says so, and it has no delivery_key.
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
 	coalesce(p.verdict, k.verdict) as verdict, coalesce(p.reviewer, k.reviewer) as reviewer,
 	t.body::text as text, split_fields(t.body, t.fields) as fields,
 	variables_of(j.payload) as variables, r.ready_at,
-	case when t.body is not null then delivery_key(j.source, j.id, j.revision) end
-		as delivery_key,
+	case when t.body is not null and sender is null
+		then delivery_key(j.source, j.id, j.revision) end as delivery_key,
 	coalesce(p.login, k.login) as login, coalesce(p.override::json, k.override) as override,
 	case when j.profile_sha in (select v.profile_sha from profile v
 		where v.body::json ->> 'format' = 'markdown')
-		then 'markdown' else 'text' end as format
+		then 'markdown' else 'text' end as format, sender
 from job j
+cross join lateral (select case when j.profile_sha in (select v.profile_sha from profile v
+	where v.send is not null) then 'draftmill' end) s (sender)
 join outcome o using (job_no)
 left join review_end e using (job_no)
 left join decision p using (job_no, n)

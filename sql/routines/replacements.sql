@@ -16,13 +16,15 @@ from replacement;
 
 -- Applies the rule to the ids with these first keys, and is safe to repeat. It also closes the
 -- reviews of their older revisions, and wakes those that no worker owns, so that they end as
--- `superseded`. Intake must not wait for a person, so it skips the rows that are locked.
+-- `superseded`, and cancels their unsent emails. Intake must not wait for a person, so it skips the
+-- rows that are locked.
 create or replace function replace_older_revisions(first_keys uuid[]) returns void
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare
 	pending bigint[];
 begin
+	perform cancel_overtaken_emails(first_keys);
 	update expected_job set is_replaced = true where ctid = any(array(
 		select e.ctid from unnest(first_keys) as identity, lateral (
 			select ctid from expected_job

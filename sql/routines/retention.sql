@@ -27,11 +27,13 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 $$;
 
 -- The jobs and dead letters whose rows are still needed: they are unfinished, held or under review,
--- have an unpublished event, or are not in the rollups yet.
+-- have an unpublished event or a queued email, or are not in the rollups yet.
 create or replace view v_in_use as
 select job_no from queue
 union all select job_no from output_queue
 union all select job_no from open_review
+union all select job_no from email where state = 'queued' and expires_at > now()
+union all select job_no from email where sender_id in (select sender_id from v_sender)
 union all select unnest(jobs) from rollup_queue;
 
 -- A job with its rounds and their evaluation jobs. They copy each other's content, so they are
@@ -88,6 +90,7 @@ begin
 	update job_key set data_subject = pruned_subject(data_subject)
 		where job_no = any(numbers) and data_subject is not null;
 	perform null_personal_columns(numbers);
+	perform refresh_email(job_no) from email where job_no = any(numbers);
 	n_dead_letters := (select count(*) from dead_letter where dead_letter_no = any(numbers));
 	n_jobs := cardinality(numbers) - n_dead_letters;
 end $$;

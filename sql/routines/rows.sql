@@ -13,6 +13,7 @@
 -- All revisions of these ids, stored or expected. `job_no` is the last round. `state` is null for
 -- one that was canceled or replaced, `pending`, or how it was settled at `settled_at`:
 --   released   Or it may have been: the database has lost commits, or its month was dropped.
+--              A job whose email was overtaken, or canceled with its batch, counts as canceled.
 --   rejected, withdrawn, failed, expired, erased
 -- `arrival` is null for a stored job, and otherwise its state in v_expected_job.
 create or replace function revisions_of(identities uuid[])
@@ -61,8 +62,12 @@ begin
 	select first_key, revision, sha, job_no, batch, profile, case
 			when sha is null or job_no in (select job_no from erasure_request)
 				then 'erased'
-			when ready_at is not null then
-				case when w.reason is null then 'released' else 'withdrawn' end
+			when ready_at is not null then case
+				when w.reason is not null then 'withdrawn'
+				when (select s.state = 'canceled'
+						and s.reason in ('canceled', 'superseded')
+					from v_email_state s where s.job_no = k.job_no) then null
+				else 'released' end
 			when ended.reason = 'reject' then 'rejected'
 			when w.reason = 'withdrawn' or c.is_by_person then 'withdrawn'
 			when c.at is not null or ended.reason in ('superseded', 'rerun') then null
@@ -135,6 +140,7 @@ $$;
 --   profile     It may replace and cancel only this profile's jobs. Null: those of any.
 --   has_time    It has no deadline, or one in the future.
 --   revision    Null, unless it is a job message that names one.
+--   recipients  Of its email, if it has one. Correcting the address of a failed one asks for another.
 -- @again is `submit --again`, which would write the rows that are marked `needs_again`. The result
 -- has the position `n` of each row, its id's job, and an action of row_action() or one of these:
 --   resend          Kafka may lack the job's message, so record and send that revision again.
@@ -163,7 +169,7 @@ begin
 					then s.state
 				when bool_or(k.state = 'erased') over id then 'erased'
 				else s.state end as job_state,
-			r.sha = k.sha as is_same,
+			r.sha = k.sha as is_same, r.recipients,
 			-- A message that repeats an older revision is no correction.
 			bool_or((k.revision, k.sha) = (r.revision, r.sha)) over id as is_repeated,
 			max(k.revision) over id as newest
@@ -182,7 +188,10 @@ begin
 				-- A repeated command skips what was settled in the meantime.
 				when is_elsewhere then (settled_at < own.again_at) is not false
 				else is_changed and job_state in ('rejected', 'withdrawn')
-				end as may_again
+				end as may_again,
+			case when job_state = 'released' and recipients is not null
+				and is_repeated is not true and (profile <> job_profile) is not true
+				then corrects_address(job_no, recipients) end as is_readdressed
 		from matched m left join batches own on own.name = m.batch
 		left join batches other on other.name = job_batch,
 		lateral (select job_batch is distinct from m.batch,
@@ -195,7 +204,8 @@ begin
 				then case kind when 'valid' then 'skip' else 'none' end
 			when revision > newest then
 				case job_state when 'pending' then 'replace' else 'write' end
-			else row_action(kind, is_changed, job_state, again and may_again)
+			else row_action(kind, is_changed, job_state,
+				again and may_again or is_readdressed)
 			end as rule,
 			case when job_state = 'pending' and (job_is_held or would_leave_budget)
 				then job_batch else batch end as home
@@ -233,8 +243,9 @@ end $$;
 
 -- ---- acting on it ----
 
--- Locks the unreleased jobs of these ids, after their batches and @batches, which is the order of
--- `rerun`. Unless it @may_wait, it returns the ids that another transaction has locked.
+-- Locks the unreleased jobs of these ids and those with an unsent email, after their batches and
+-- @batches, which is the order of `rerun`. Unless it @may_wait, it returns the ids that another
+-- transaction has locked.
 create or replace function lock_ids(identities uuid[], batches text[], may_wait boolean)
 returns uuid[] language plpgsql set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
@@ -261,6 +272,8 @@ begin
 				where first_key = identity and (revision > 0 or round > 0)) k,
 				lateral (select batch from job where job_no = k.job_no offset 0) j
 			where (select true from release r where r.job_no = k.job_no) is null
+				or (select state in ('queued', 'failed') from email e
+					where e.job_no = k.job_no)
 			offset 0) held (key, job_no, name)
 		where name not in (select unnest(own_batches)) and name is not null
 			or key not in (select unnest(own_keys)) and key is not null

@@ -69,6 +69,8 @@ create or replace trigger chain after insert on cancellation
 	for each row execute function append_link();
 create or replace trigger chain after insert on dropped_month
 	for each row execute function append_link();
+create or replace trigger chain after insert on email_event
+	for each row execute function append_link();
 create or replace trigger chain after insert on erasure
 	for each row execute function append_link();
 create or replace trigger chain after insert on judge_sample

@@ -17,9 +17,9 @@
 /* The keys of a stored profile version that no verdict depends on. The variables count through
  * their values. A key that is not listed makes the critic read every text again. */
 static const char *const keys_without_critique[] = {
-	"template",	"checks",   "stakes", "stakes_rules", "variables", "data_subject", "input",
-	"campaign",	"once_per", "name",   "hold",	      "events",	   "batch_api",	   "labels",
-	"undo_seconds", NULL};
+	"template",  "checks",	 "stakes",	 "stakes_rules", "variables", "data_subject",
+	"input",     "campaign", "once_per",	 "name",	 "hold",      "events",
+	"batch_api", "labels",	 "undo_seconds", "send",	 NULL};
 
 /* ---- the current text ---- */
 

@@ -76,6 +76,28 @@ static const struct field_row worker_rows[] = {
 	{0},
 };
 
+static const struct field_row smtp_rows[] = {
+	{"url", &as_string,
+	 "The relay, as smtp://HOST:PORT for STARTTLS or smtps://HOST:PORT for implicit TLS. The "
+	 "default ports are 587 and 465.",
+	 SETTING(smtp.url)},
+	{"user", &as_string, "User name for the relay's login.",
+	 SETTING(smtp.user)},
+	{"password", &as_key_source,
+	 "Source of that user's password. It is read again for each connection.",
+	 SETTING(smtp.password)},
+	{"tls", &as_bool,
+	 "Whether the relay must offer TLS with a valid certificate. It can be false only without "
+	 "a login, and defaults to false only for such a relay on localhost.",
+	 SETTING(smtp.tls)},
+	{"ca_file", &as_path, "File of CA certificates to trust instead of the system's.",
+	 SETTING(smtp.ca_file)},
+	{"max_per_second", &as_decimal,
+	 "Maximum rate of all senders together. There is no limit by default.",
+	 SETTING(smtp.max_per_second), .scale = 1000, RANGE(1, 1000000000), .unit = "emails"},
+	{0},
+};
+
 static const struct field_row spend_rows[] = {
 	{"daily_cap_usd", &as_cap,
 	 "Maximum total spending of all workers per day.",
@@ -173,6 +195,8 @@ const struct field_row settings_rows[] = {
 	 .rows = database_rows},
 	{"worker", &as_map, "Settings for each `draftmill worker` process.",
 	 .rows = worker_rows},
+	{"smtp", &as_map, "The SMTP relay of `draftmill send`. See config/manual/sending.md.",
+	 .rows = smtp_rows},
 	{"spend", &as_map, "Spending limits.",
 	 .rows = spend_rows},
 	{"retention_days", &as_integer,

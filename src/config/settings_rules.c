@@ -124,3 +124,50 @@ void settings_check_rules(struct field_reader *r, const struct node *root, const
 	for (int i = 0; i < s->n_mapping; i++)
 		check_mapping(r, s, &s->mapping[i], node_item(mappings, i));
 }
+
+/* Splits HOST or HOST:PORT. *port is absent if there is none. */
+static bool read_relay(struct str rest, struct str *host, struct str *port)
+{
+	const bool is_ipv6 = str_starts(rest, "[");
+	const int64_t end = str_find(rest, is_ipv6 ? STR_OF("]") : STR_OF(":"), 0);
+	int64_t unused;
+
+	*host = str_sub(rest, 0, end < 0 ? rest.n : (size_t)end + is_ipv6);
+	*port = host->n < rest.n ? str_sub(rest, host->n + 1, rest.n) : str_c(NULL);
+	return host->n && !str_has_any(*host, "@/?#% \t\r\n") &&
+	       (!port->p || (rest.p[host->n] == ':' && str_to_int(*port, 1, 65535, &unused)));
+}
+
+void settings_complete_smtp(struct field_reader *r, const struct node *root,
+			    struct smtp_settings *smtp)
+{
+	const bool has_tls_key = node_get(node_get(root, STR_OF("smtp")), STR_OF("tls"));
+	const struct str url = str_c(smtp->url);
+	const bool is_implicit = str_starts(url, "smtps://");
+	const size_t n_scheme = strlen(is_implicit ? "smtps://" : "smtp://");
+	struct str host, port;
+
+	if (!smtp->url)
+		return;
+	if ((!is_implicit && !str_starts(url, "smtp://")) ||
+	    !read_relay(str_sub(url, n_scheme, url.n), &host, &port)) {
+		field_reject(r, root, "smtp.url",
+			     "expected smtp://HOST:PORT or smtps://HOST:PORT; a login belongs in "
+			     "smtp.user and smtp.password");
+		return;
+	}
+	if (!port.p)
+		smtp->url = arena_printf(r->a, "%s:%d", url.p, is_implicit ? 465 : 587).p;
+	if (!has_tls_key)
+		smtp->tls = is_implicit || smtp->user || smtp->ca_file ||
+			    !endpoint_is_loopback(arena_str(r->a, host).p);
+	if (smtp->user && smtp->password.kind == KEY_NONE)
+		field_reject(
+			r, root, "smtp.user",
+			"needs a password; set smtp.password, for example to env:SMTP_PASSWORD");
+	else if (!smtp->user && smtp->password.kind != KEY_NONE)
+		field_reject(r, root, "smtp.password", "needs a user name; set smtp.user");
+	else if (!smtp->tls && (smtp->user || is_implicit))
+		field_reject(r, root, "smtp.tls", "cannot be false with %s; leave it out",
+			     is_implicit ? "smtps://" : "a login");
+}

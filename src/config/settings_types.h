@@ -48,5 +48,7 @@ struct str settings_variable(struct arena *, struct str key);
 void settings_check_models(struct field_reader *, const struct node *root, const struct settings *);
 /* Checks the judge, the topics and the mappings of settings that are otherwise valid. */
 void settings_check_rules(struct field_reader *, const struct node *root, const struct settings *);
+/* Also fills in the relay's default port and `tls`. */
+void settings_complete_smtp(struct field_reader *, const struct node *root, struct smtp_settings *);
 
 #endif

@@ -239,6 +239,7 @@ static struct plan plan_update(const struct db_schema *schema)
 	for (const struct sql_file *file = schema->routines; file->name; file++)
 		plan_routine_file(&plan, file, schema->routines_version);
 	plan_after_routines(&plan, schema);
+	add_sql(&plan, schema->sender_role);
 	add_sql(&plan, TEXT(&plan, "update draftmill.routine_file set version = %d;\n",
 			    schema->routines_version));
 	plan_stop_reasons(&plan);

@@ -23,7 +23,8 @@ enum { ROUTINES_VERSION = 3 };
 	X(migrations, 0011_rows) \
 	X(migrations, 0012_replacements) \
 	X(migrations, 0013_followed_rows) \
-	X(migrations, 0014_kept_texts)
+	X(migrations, 0014_kept_texts) \
+	X(migrations, 0015_emails)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
@@ -43,6 +44,8 @@ enum { ROUTINES_VERSION = 3 };
 	X(routines, reviews) \
 	X(routines, decisions) \
 	X(routines, holds) \
+	X(routines, emails) \
+	X(routines, sending) \
 	X(routines, submissions) \
 	X(routines, rows) \
 	X(routines, followed_rows) \
@@ -73,6 +76,7 @@ enum { ROUTINES_VERSION = 3 };
 MIGRATIONS(EMBED_FILE)
 ROUTINES(EMBED_FILE)
 EMBED(sql_after_routines, "sql/after_routines.sql");
+EMBED(sql_sender_role, "sql/sender_role.sql");
 
 #define LIST_FILE(directory, name) {#directory "/" #name ".sql", sql_##name},
 static const struct sql_file migrations[] = {MIGRATIONS(LIST_FILE) {.name = NULL}};
@@ -83,5 +87,6 @@ const struct db_schema program_schema = {
 	.migrations = migrations,
 	.routines = routines,
 	.after_routines = sql_after_routines,
+	.sender_role = sql_sender_role,
 	.routines_version = ROUTINES_VERSION,
 };

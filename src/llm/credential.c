@@ -31,7 +31,8 @@ enum {
 
 struct secret {
 	struct key_source from;
-	bool is_login;	   /* USER:PASSWORD, which may contain spaces */
+	bool is_login; /* USER:PASSWORD, which may contain spaces */
+	bool is_password;  /* so may this */
 	struct buf value;  /* empty if there is none */
 	struct buf before; /* the previous value */
 	int no;		   /* incremented with each new value */
@@ -78,7 +79,8 @@ static enum status set_value(struct secret *s, struct str text, const char *from
 	if (text.n > 0 && text.p[text.n - 1] == '\r')
 		text.n--;
 	for (size_t i = 0; i < text.n; i++) {
-		if (iscntrl((unsigned char)text.p[i]) || (text.p[i] == ' ' && !s->is_login))
+		if (iscntrl((unsigned char)text.p[i]) ||
+		    (text.p[i] == ' ' && !s->is_login && !s->is_password))
 			return err_set(err, ST_INVALID,
 				       "the credential contains white space or a control "
 				       "character; fix %s",
@@ -283,6 +285,19 @@ enum status credential_open(struct reactor *reactor, const struct provider *p, b
 		credential = NULL;
 	}
 	*out = credential;
+	return status;
+}
+
+enum status credential_read_password(const struct key_source *from, struct buf *out,
+				     struct err *err)
+{
+	struct credential credential = {.key = {.from = *from, .is_password = true}};
+	enum status status = read_first(&credential.key, err);
+
+	if (status == ST_OK && from->kind == KEY_COMMAND)
+		status = run_first(&credential, err);
+	buf_str(out, buf_view(&credential.key.value));
+	secret_release(&credential.key);
 	return status;
 }
 

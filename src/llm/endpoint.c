@@ -21,7 +21,7 @@ enum { HTTP_PROXY_LOGIN_REQUIRED = 407 };
 
 /* ---- the URL ---- */
 
-static bool is_loopback(const char *host)
+bool endpoint_is_loopback(const char *host)
 {
 	struct in_addr ip;
 
@@ -42,7 +42,7 @@ static bool url_read(const char *url, CURLU *parsed, bool *https, bool *loopback
 
 	if (ok) {
 		*https = !strcmp(scheme, "https");
-		*loopback = is_loopback(host);
+		*loopback = endpoint_is_loopback(host);
 		ok = *https || !strcmp(scheme, "http");
 	}
 	curl_free(scheme);

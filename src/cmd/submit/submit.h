@@ -176,6 +176,7 @@ struct item {
 	const uint8_t *compared_sha;   /* under the name of another profile, or NULL */
 	const char *id;		       /* only of a changed row */
 	const struct profile *profile;
+	const char *recipients;	 /* email_recipients() */
 	const char *given_batch; /* NULL: none */
 	int64_t row_no;		 /* see struct jobfile_line */
 	int file;		 /* an index of submit_config.file */

@@ -18,10 +18,11 @@ enum { CLAIM_MAX = 100 };
 static const char load_sql[] =
 	"select @, o.*, (select p.body::json ->> 'format' from draftmill.profile p"
 	"   where p.profile_sha = job.profile_sha),"
-	"  (select e.id from draftmill.erased_output e where e.job_no = $1)"
+	"  (select e.id from draftmill.erased_output e where e.job_no = $1),"
+	"  exists (select from draftmill.email m where m.job_no = $1)"
 	" from draftmill.job, draftmill.load_output($1, $2) o where job_no = $1";
 enum { OUTCOME_HEAD, OUTPUT_HASH, BODY, FIELDS, PEOPLE, NOTE, ROUND_NO, IS_WITHDRAWAL, FORMAT,
-       ERASED_ID };
+       ERASED_ID, IS_EMAILED };
 /* clang-format on */
 
 static const uint8_t *read_sha(struct arena *a, const struct pg_rows *rows, int column)
@@ -47,6 +48,7 @@ static void read_output(struct arena *a, const struct pg_rows *rows, struct clai
 				       .output_hash = read_sha(a, rows, after + OUTPUT_HASH),
 				       .is_withdrawal = pg_bool(rows, 0, after + IS_WITHDRAWAL),
 				       .text = text,
+				       .is_emailed = pg_bool(rows, 0, after + IS_EMAILED),
 				       .people = arena_str(a, pg_text(rows, 0, after + PEOPLE)),
 				       .at_ms = clock_unix_ms()};
 	if (str_is(pg_text(rows, 0, after + FORMAT), output_format_names[OUTPUT_MARKDOWN]))

@@ -65,7 +65,7 @@ static const struct table row_event_table = TABLE("followed_row",
 	COLUMN(SHA, struct row_event, sha), COLUMN(SHA, struct row_event, profile_sha),
 	COLUMN(BOOLEAN, struct row_event, has_time), COLUMN(TEXT, struct row_event, daily.mapping),
 	COLUMN(BIGINT, struct row_event, daily.budget_micro_usd),
-	COLUMN(BOOLEAN, struct row_event, daily.hold));
+	COLUMN(BOOLEAN, struct row_event, daily.hold), COLUMN(TEXT, struct row_event, recipients));
 static const struct table grant_table = TABLE("budget_grant",
 	COLUMN(BIGINT, struct grant_row, worker_id), COLUMN(BIGINT, struct grant_row, grant_no),
 	COLUMN(BIGINT, struct grant_row, commit_no), COLUMN(TEXT, struct grant_row, batch),
@@ -183,7 +183,7 @@ static const char follow_sql[] =
 	"          $1::uuid[], $2::text[], $3::integer[], $4::bigint[], $5::bigint[], $6::bigint[],"
 	"          $7::bigint[], $8::text[], $9::boolean[], $10::text[], $11::text[], $12::text[],"
 	"          $13::bytea[], $14::bytea[], $15::boolean[], $16::text[], $17::bigint[],"
-	"          $18::boolean[]) t))";
+	"          $18::boolean[], $19::text[]) t))";
 
 /* A statement is either @sql, or an insert of all columns of its table. */
 struct spec {

@@ -68,6 +68,15 @@ void event_put_key(struct json_out *o, const char *key, struct str source, struc
 	event_put_uuid(o, key, uuid);
 }
 
+void event_put_delivery(struct json_out *o, bool is_emailed, struct str source, struct str id,
+			int64_t revision)
+{
+	if (is_emailed)
+		json_put_str(o, "sender", STR_OF("draftmill"));
+	else
+		event_put_key(o, "delivery_key", source, id, revision);
+}
+
 static void put_job(struct json_out *o, const struct job_row *job)
 {
 	json_open(o, "job", '{');

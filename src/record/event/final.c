@@ -66,7 +66,8 @@ static void put_text(struct json_out *o, const struct ending *ending)
 	const struct job *job = ending->history->job;
 
 	if (ending->output) {
-		event_put_key(o, "delivery_key", job->source, job->id, job->revision);
+		event_put_delivery(o, ending->output->is_emailed, job->source, job->id,
+				   job->revision);
 		answer_put(o, "text", "fields", &ending->output->text);
 	} else if (ending_draft(ending)) {
 		event_put_draft(o, "best_draft", "best_draft_fields", ending_draft(ending));

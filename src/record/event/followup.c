@@ -26,10 +26,10 @@ static void put_variables(struct arena *a, struct json_out *o, const struct job_
 
 /* Writes the job's variables, and the output that is to be sent unless @output is NULL. */
 static void put_content(struct arena *a, struct json_out *o, const struct job_row *job,
-			const struct answer *output)
+			const struct answer *output, bool is_emailed)
 {
 	if (output) {
-		event_put_key(o, "delivery_key", job->source, job->id, job->revision);
+		event_put_delivery(o, is_emailed, job->source, job->id, job->revision);
 		json_open(o, "profile", '{');
 		json_put_str(o, "name", job->profile);
 		json_close(o, '}');
@@ -71,7 +71,8 @@ static void put_reviewed(struct arena *a, struct json_out *o, const void *source
 		event_put_format(o, ending->output->format);
 	if (with_content)
 		put_content(a, o, ending->job,
-			    ending->output && !ending->job->held ? &ending->output->text : NULL);
+			    ending->output && !ending->job->held ? &ending->output->text : NULL,
+			    ending->output && ending->output->is_emailed);
 	event_put_time(o, "at", ending->at_ms);
 }
 
@@ -128,7 +129,8 @@ static void put_change(struct arena *a, struct json_out *o, const void *source, 
 	}
 	json_put_str(o, "chain_head", arena_hex(a, change->output_hash, SHA_BYTES));
 	if (with_content)
-		put_content(a, o, job, change->is_withdrawal ? NULL : &change->text);
+		put_content(a, o, job, change->is_withdrawal ? NULL : &change->text,
+			    change->is_emailed);
 	event_put_time(o, "at", change->at_ms);
 }
 

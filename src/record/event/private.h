@@ -43,6 +43,11 @@ void event_put_draft(struct json_out *, const char *text_key, const char *fields
 void event_put_key(struct json_out *, const char *key, struct str source, struct str id,
 		   int64_t revision);
 
+/* Writes the member that tells consumers who sends a released output: its `delivery_key`, or else
+ * `sender` if it @is_emailed by draftmill. */
+void event_put_delivery(struct json_out *, bool is_emailed, struct str source, struct str id,
+			int64_t revision);
+
 /* Returns the outcome's draft, or NULL if it has none. */
 const struct draft *ending_draft(const struct ending *);
 

@@ -1,0 +1,41 @@
+/*
+ * job/email.h - the email of an output: a profile's key `send`, filled in for one job.
+ */
+#ifndef JOB_EMAIL_H
+#define JOB_EMAIL_H
+
+#include "job/fields.h"
+#include "job/job.h"
+
+/* The profile's key `send`. */
+struct send_rules {
+	struct str from; /* as written: an address, with or without a name */
+	struct str to;	 /* a placeholder such as "{{email}}", or an address */
+	/* Each may be absent. */
+	struct str reply_to, unsubscribe;
+	bool one_click;	   /* RFC 8058 */
+	struct str layout; /* the HTML itself, also if it is the shipped one */
+};
+
+/* Every string is valid UTF-8, and only `text` and `html` have line breaks. */
+struct email {
+	struct str from_name; /* may be absent */
+	struct str from_address;
+	const struct str *to, *reply_to; /* bare addresses */
+	int n_to, n_reply_to;		 /* n_to is at least 1 */
+	struct str subject, text, html;
+	struct str unsubscribe; /* a URL; may be absent */
+	bool one_click;
+	struct str language; /* a BCP 47 tag */
+};
+
+/* Returns the addresses that a bound job's email goes to, one per line, in @a. It is absent if the
+ * profile has no `send`. */
+struct str email_recipients(struct arena *a, const struct profile *, const struct job *);
+
+/* Builds the email for the @output of a bound job, in @a. The profile must have `send`. Returns
+ * false if no safe email can be built; *err then names the cause, but no value. */
+bool email_compose(struct arena *a, const struct profile *, const struct job *,
+		   const struct answer *output, struct email *out, struct err *err) MUST_CHECK;
+
+#endif

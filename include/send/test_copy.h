@@ -1,0 +1,16 @@
+/*
+ * send/test_copy.h - sends a marked copy of an email to one address, for a person to look at.
+ */
+#ifndef SEND_TEST_COPY_H
+#define SEND_TEST_COPY_H
+
+#include "config/settings.h"
+#include "job/email.h"
+
+/* Blocks until the relay has replied. The copy has its own Message-ID and no unsubscribe header,
+ * and the database is not involved. ST_INVALID: no relay is set, @address is not one address, or
+ * the relay refused the login or the copy. ST_DOWN: the relay is unreachable. */
+enum status test_copy_send(const struct smtp_settings *, const struct email *, struct str address,
+			   struct err *err) MUST_CHECK;
+
+#endif

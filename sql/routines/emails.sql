@@ -1,0 +1,335 @@
+-- The email of a released output, and what people can do with it. routines/sending.sql has the
+-- sender's side.
+--
+--   queued --intent--> sending --reply--> sent, failed, or queued again
+--     |                   |
+--     |                   +--no reply--> unknown
+--     +--> canceled, by an email_blocker(); a failed email too
+--     +--> failed, when it expires
+--     +--> unknown, when the database may have lost commits
+--
+-- Only retry_emails() takes an email out of `unknown`, unless the missing reply turns up. Each
+-- change holds a lock on the job's row, and then on the email's. Whoever withdraws, erases or
+-- replaces a job locks it for update, so none of that can slip in between a check and a commit.
+
+-- ---- the state ----
+
+-- The latest epoch before which commits were lost, or 0. A loss that workers and senders may still
+-- rule out does not count yet; senders wait for that.
+create or replace function lost_epoch() returns int language sql stable
+security definer set search_path = draftmill, pg_temp as $$
+	select coalesce(max(epoch_no), 0) from epoch where loss is not null
+		and (unconfirmed is null or epoch_no < (select max(epoch_no) from epoch))
+$$;
+
+create or replace view v_sender as
+select sender_id, sent_at, paused_at, pause_cause, pause_detail from sender
+where lease_until > now();
+
+-- The state that people are shown. Time, a crash and a batch's cancellation change it without a
+-- write. `is_overdue` says that refresh_email() has yet to record such a change.
+create or replace view v_email_state as
+select job_no, nullif(batch, '') as batch,
+	case change when 'no_reply' then 'unknown' when 'lost_commits' then 'unknown'
+		when 'canceled' then 'canceled' when 'expired' then 'failed'
+		else replace(state, 'sending', 'queued') end as state,
+	coalesce(change, reason) as reason, change is not null as is_overdue
+from email, lateral (select case
+	when state = 'sending' and (sender_id in (select sender_id from v_sender)) is not true
+		then 'no_reply'
+	when state = 'queued' and epoch_no < (select lost_epoch()) then 'lost_commits'
+	when state in ('queued', 'failed')
+		and batch in (select batch from batch b where b.state = 'canceled') then 'canceled'
+	when state = 'queued' and expires_at <= now() then 'expired' end) c (change);
+
+-- One row for each email. `at` is when it got its state. The columns from message_id on are those
+-- of its last attempt.
+create or replace view v_email as
+select job_no, s.batch, s.state, s.reason,
+	case when not is_overdue then coalesce(
+			(select at from email_event v where v.job_no = s.job_no
+				order by n desc limit 1),
+			(select ready_at from release r where r.job_no = s.job_no))
+		when s.reason = 'expired' then expires_at end as at,
+	case when s.state = 'queued' then due_at end as next_attempt_at,
+	message_id::text, reply_code, reply::text, refused::json
+from v_email_state s join email using (job_no)
+left join lateral (select message_id, reply_code, reply, refused from email_event v
+	where v.job_no = s.job_no and num_nonnulls(message_id, reply_code, reply) > 0
+	order by n desc limit 1) attempt on true;
+
+-- The emails of a batch by state. Most have been sent, and those are counted in an index.
+create or replace function count_emails(name text, out queued bigint, out sent bigint,
+	out failed bigint, out unknown bigint, out canceled bigint) language plpgsql stable
+security definer set search_path = draftmill, pg_temp set jit = off as $$
+begin
+	name := clean_batch_name(name);
+	select count(*) into sent from email where batch = name and state = 'sent';
+	select count(*) filter (where s.state = 'queued'),
+		count(*) filter (where s.state = 'failed'),
+		count(*) filter (where s.state = 'unknown'),
+		count(*) filter (where s.state = 'canceled') into queued, failed, unknown, canceled
+	from email e join v_email_state s using (job_no) where e.batch = name
+		and e.state in ('queued', 'sending', 'failed', 'unknown', 'canceled');
+end $$;
+
+-- Completes a sentence such as "It failed because", for the reason of an email_event.
+create or replace function email_reason_message(reason text) returns text
+language sql immutable as $$
+	select case reason
+		when 'deferred' then 'the relay asked to try again later'
+		when 'interrupted' then 'the connection ended before the email was complete'
+		when 'relay_refusing' then 'the relay refused the following emails too'
+		when 'retried' then 'a person retried it'
+		when 'refused' then 'the relay refused it'
+		when 'expired' then 'it was still unsent at its deadline, or after three days'
+		when 'invalid' then 'no valid message can be built from it'
+		when 'needs_smtputf8' then 'the relay does not support addresses beyond ASCII'
+		when 'no_reply' then 'the relay''s reply is missing'
+		when 'lost_commits' then 'the database may have lost the record of sending it'
+		when 'pruned' then 'its content was pruned'
+		else draftmill.withdrawal_message(reason) end
+$$;
+
+-- Why the email of a job must never be sent, or null.
+create or replace function email_blocker(number bigint) returns text language plpgsql as $$
+begin
+	return coalesce((select reason from withdrawal where job_no = number),
+		(select 'pruned' from erasure where job_no = number and is_pruned),
+		nullif(review_blocker(number), 'expired'));
+end $$;
+
+-- ---- changing it ----
+
+-- Queues the emails of outputs that are being released. After lost commits, a job may run again
+-- although its email was sent. If it has a batch, a person has resumed that despite a warning.
+-- Without one, its email is unknown from the start.
+create or replace function queue_emails(jobs bigint[]) returns void
+language plpgsql set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+begin
+	if not exists (select from profile where send is not null) then
+		return;
+	end if;
+	insert into email (job_no, batch, epoch_no, due_at, expires_at)
+	select job_no, coalesce(batch, ''),
+		case when batch is null and exists (select from epoch e where loss is not null
+			and (j.at < began_at or exists (
+				select from json_to_recordset(topic_ends::json)
+					t (topic text, partition int, "end" bigint)
+				where (t.topic, t.partition) = (j.topic, j.partition)
+					and j."offset" < t."end")))
+			then 0 else (select max(epoch_no) from epoch) end,
+		now(), least(not_after, now() + interval '72 hours')
+	from job j where job_no = any(jobs)
+		and (select send is not null from profile p where p.profile_sha = j.profile_sha);
+end $$;
+
+-- Locks a job and its email without waiting. Returns null if that fails, or if there is no email.
+create or replace function try_lock_email(number bigint) returns email language plpgsql as $$
+declare
+	e email;
+begin
+	perform from job where job_no = number for key share skip locked;
+	if found then
+		select * into e from email where job_no = number for update skip locked;
+	end if;
+	return e;
+end $$;
+
+-- Moves a locked email to the state of @r, ends its claim, and records that. A deferral that only
+-- repeats the previous one is not recorded. Nothing personal is stored about an erased job.
+create or replace function change_email(r email_result, person text default 'draftmill')
+returns void language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	previous email_event;
+begin
+	update email set state = r.state, reason = r.reason, sender_id = null,
+		doubted_at = case when r.is_doubted then clock_timestamp() end
+	where job_no = r.job_no;
+	select * into previous from email_event where job_no = r.job_no order by n desc limit 1;
+	if r.reason in ('deferred', 'interrupted')
+		and (r.reason, r.reply_code) is not distinct from
+			(previous.reason, previous.reply_code)
+	then
+		return;
+	elsif (select salt is null from job where job_no = r.job_no) then
+		select null, null, null into r.message_id, r.reply, r.refused;
+	end if;
+	insert into email_event (job_no, n, state, reason, message_id, reply_code, reply, refused,
+		actor)
+	values (r.job_no, coalesce(previous.n + 1, 0), r.state, r.reason, r.message_id,
+		r.reply_code, r.reply, r.refused, person);
+end $$;
+
+create or replace function change_email(number bigint, new_state text, why text,
+	person text default 'draftmill') returns void language sql as $$
+	select draftmill.change_email(row(number, null, new_state, why, false, null, null, null,
+		null)::draftmill.email_result, person)
+$$;
+
+-- Records whatever has ended an email since it was last changed, and returns its stored state.
+-- Returns null if the job has none. The caller must hold a lock on the job.
+create or replace function refresh_email(number bigint) returns text
+language plpgsql set search_path = draftmill, pg_temp set jit = off as $$
+declare
+	stored text;
+	s v_email_state;
+	blocker text;
+begin
+	select state into stored from email where job_no = number for update;
+	if (stored in ('queued', 'sending', 'failed')) is not true then
+		return stored;
+	end if;
+	select * into s from v_email_state where job_no = number;
+	if stored <> 'sending' and s.state <> 'unknown' then
+		blocker := email_blocker(number);
+	end if;
+	if blocker is not null then
+		perform change_email(number, 'canceled', blocker);
+		return 'canceled';
+	elsif s.is_overdue then
+		perform change_email(number, s.state, s.reason);
+		return s.state;
+	end if;
+	return stored;
+end $$;
+
+-- Cancels the unsent emails that a newer revision of these ids has overtaken. It skips those that
+-- are locked, because a sender and retry_emails() check again.
+create or replace function cancel_overtaken_emails(first_keys uuid[]) returns void
+language plpgsql set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+begin
+	perform refresh_email(job_no) from (
+		select job_no from unnest(first_keys) as identity, lateral (
+			select job_no from job_key where key = identity
+			union all
+			select job_no from job_key
+			where first_key = identity and (revision > 0 or round > 0) offset 0) k
+		where (select state in ('queued', 'failed') from email e where e.job_no = k.job_no)
+		offset 0) unsent
+	where (try_lock_email(job_no)).job_no is not null;
+end $$;
+
+-- ---- for people ----
+
+-- Queues the failed emails of a batch again, or that of one job. With @unknown, it queues the
+-- unknown ones instead, which may reach their recipients twice. `n_blocked` counts those that must
+-- not be sent anymore, because of an email_blocker() or their job's not_after.
+create or replace function retry_emails(batch text default null, job_no bigint default null,
+	unknown boolean default false, actor text default null, out n_queued bigint,
+	out n_blocked bigint)
+language plpgsql security definer set search_path = draftmill, pg_temp set jit = off as $$
+#variable_conflict use_column
+declare
+	wanted constant text := case when unknown then 'unknown' else 'failed' end;
+	person constant text := coalesce(retry_emails.actor, session_user);
+	number bigint;
+	deadline timestamptz;
+begin
+	perform require_name_and_note(person, null), require_read_committed(), limit_idle_time();
+	if num_nonnulls(retry_emails.batch, retry_emails.job_no) <> 1 then
+		raise exception 'expected either a batch or a job';
+	end if;
+	select 0, 0 into n_queued, n_blocked;
+	for number in
+		select job_no from v_email_state where state = wanted and job_no = any(array(
+			select job_no from email
+			where batch = clean_batch_name(retry_emails.batch) and state <> 'sent'
+			union all select last_round(retry_emails.job_no)))
+		order by job_no
+	loop
+		select not_after into deadline from job where job_no = number for key share;
+		if not found then -- its month was dropped
+			n_blocked := n_blocked + 1;
+		elsif refresh_email(number) <> wanted then
+			continue;
+		elsif email_blocker(number) is not null or deadline <= now() then
+			n_blocked := n_blocked + 1;
+		else
+			perform change_email(number, 'queued', 'retried', person);
+			-- The new attempt_no keeps a late refusal from changing it.
+			update email set epoch_no = (select max(epoch_no) from epoch),
+				attempt_no = attempt_no + 1, n_deferrals = 0, due_at = now(),
+				expires_at = least(deadline, now() + interval '72 hours')
+			where job_no = number;
+			n_queued := n_queued + 1;
+		end if;
+	end loop;
+end $$;
+
+-- Whether the email of a job has failed, and one of @recipients is an address that it did not have.
+create or replace function corrects_address(number bigint, recipients text) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp set jit = off as $$
+begin
+	if recipients is null or (select state from v_email_state where job_no = number)
+		is distinct from 'failed'
+	then
+		return false;
+	end if;
+	return exists (select from job join profile using (profile_sha),
+			lateral (select send::json ->> 'to') t (template),
+			lateral (select coalesce((select value
+				from json_each_text(variables_of(payload))
+				where lower(key) = lower(btrim(template, '{ }'))), template)) o (old),
+			string_to_table(recipients, E'\n') as address
+		where job_no = number and payload is not null
+			and not has_address(hash_field(old), fold_case(address)));
+end $$;
+
+-- ---- the queue ----
+
+-- The batches that have unclaimed emails, with the time at which the first is due. It skips from
+-- one batch to the next in the index. `batch_state` is `paused` after lost commits, too.
+create or replace function email_lanes()
+returns table (name text, first_due_at timestamptz, batch_state text)
+language plpgsql stable set search_path = draftmill, pg_temp
+set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off as $$
+begin
+	return query with recursive lane as (
+		(select batch, due_at from email where state = 'queued' and sender_id is null
+			order by batch, due_at limit 1)
+		union all
+		select later.* from lane, lateral (select batch, due_at from email e
+			where state = 'queued' and sender_id is null and e.batch > lane.batch
+			order by batch, due_at limit 1) later)
+	select batch, due_at, coalesce(
+		nullif((select state from batch b where b.batch = lane.batch), 'running'),
+		(select 'paused' from pending_pause p where p.batch = lane.batch), 'running')
+	from lane;
+end $$;
+
+-- For the workers' metrics, which must also work when no sender runs. Emails of paused batches do
+-- not count. `stalled_ms` is how long emails have been due, or all senders have been paused, while
+-- none was sent. Above 10,000, `n_queued` is the estimate that autovacuum keeps.
+create or replace function email_backlog(out n_queued bigint, out stalled_ms bigint,
+	out n_senders bigint, out n_paused bigint)
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
+declare
+	lanes text[];
+	since timestamptz;
+begin
+	select array_agg(name), min(first_due_at) into lanes, since
+		from email_lanes() where batch_state = 'running';
+	select count(*), count(paused_at), case when count(*) = count(paused_at)
+			and since is not null then least(since, max(paused_at)) else since end
+		into n_senders, n_paused, since from v_sender;
+	select count(*) into n_queued from (select from email
+		where state = 'queued' and sender_id is null and batch = any(lanes) limit 10000) q;
+	if n_queued = 10000 then
+		n_queued := greatest(n_queued,
+			(select reltuples from pg_class where oid = 'email_due'::regclass));
+	end if;
+	stalled_ms := case when since < now() then 1000 * extract(epoch from
+		now() - least(now(), greatest(since, (select max(sent_at) from sender)))) else 0 end;
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine retry_emails to draftmill_worker, draftmill_operator;
+grant execute on routine lost_epoch, count_emails, email_reason_message, email_backlog
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_sender, v_email_state, v_email
+	to draftmill_worker, draftmill_operator, draftmill_reader;
