@@ -33,9 +33,9 @@ struct commit_counts {
 enum status epoch_report_commits(struct pg *, const struct commit_counts *,
 				 struct err *err) MUST_CHECK;
 
-/* Pauses and logs the batches that have unfinished jobs or are in the JSON array @unread. Does
- * nothing if another worker has done so for this epoch. */
-enum status epoch_pause(struct pg *, const struct epoch *, const char *unread,
+/* Pauses and logs the batches that have unfinished jobs or are in the JSON array @unread. @ends is
+ * the column epoch.topic_ends. Does nothing if another worker has done so for this epoch. */
+enum status epoch_pause(struct pg *, const struct epoch *, const char *unread, const char *ends,
 			struct err *err) MUST_CHECK;
 
 /* Adds a note for each way in which the server can lose an acknowledged commit. */

@@ -51,6 +51,9 @@ void smtp_close(struct smtp *);
  * refused. ST_DOWN: no connection. *err says what to check. */
 enum status smtp_check(struct smtp *, struct err *err) MUST_CHECK;
 
+/* Turns SMTP_NO_LOGIN or SMTP_NO_CONNECTION into the status and the message of smtp_check(). */
+enum status smtp_explain(const struct smtp_settings *, const struct smtp_result *, struct err *err);
+
 /* Sends one message, and never repeats it. If @may_finish is not NULL, it is called at most once,
  * when only the final dot is left to send. The strings of the result are in @a. */
 struct smtp_result smtp_send(struct smtp *, struct arena *a, const struct mail *,

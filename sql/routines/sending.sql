@@ -37,9 +37,17 @@ begin
 	perform record_server(e.epoch_no);
 	insert into sender values (id, e.epoch_no, n_acknowledged + 1, now())
 	on conflict (sender_id) do update
-	set epoch_no = excluded.epoch_no, n_commits = excluded.n_commits;
+	set epoch_no = excluded.epoch_no, n_commits = greatest(sender.n_commits, excluded.n_commits);
 	return e.unconfirmed is null;
 end $$;
+
+-- Sets the next attempt of a locked email. The wait doubles from 2 seconds to 15 minutes, and the
+-- jitter separates emails that have failed together.
+create or replace function defer_email(number bigint) returns void language sql as $$
+	update draftmill.email set n_deferrals = n_deferrals + 1, due_at = clock_timestamp()
+		+ least(2 ^ least(n_deferrals + 1, 10), 900) * (1 - random() / 4) * interval '1 s'
+	where job_no = number
+$$;
 
 -- Stores the result of an attempt by sender @id, and is safe to repeat. Returns false if the email
 -- is locked. A null state gives the email back untried. An acceptance is stored whatever has
@@ -74,11 +82,7 @@ begin
 		r.state := coalesce(r.state, 'queued');
 		r.reason := coalesce(r.reason, 'interrupted');
 		perform change_email(r, name);
-		-- From 2 seconds to 15 minutes. The jitter separates emails that fail together.
-		update email set n_deferrals = n_deferrals + 1, due_at = clock_timestamp()
-			+ least(2 ^ least(n_deferrals + 1, 10), 900) * (1 - random() / 4)
-				* interval '1 second'
-		where job_no = r.job_no and r.state = 'queued';
+		perform defer_email(r.job_no) where r.state = 'queued';
 	end if;
 	perform refresh_email(r.job_no);
 	return true;
@@ -112,9 +116,7 @@ begin
 	for number in select job_no from email where doubted_at > now() - interval '1 hour' loop
 		continue when (try_lock_email(number)).doubted_at is null;
 		perform change_email(number, 'queued', 'relay_refusing');
-		update email set due_at = clock_timestamp() + interval '2 seconds'
-			where job_no = number;
-		perform refresh_email(number);
+		perform defer_email(number), refresh_email(number);
 	end loop;
 end $$;
 
@@ -136,6 +138,7 @@ begin
 		continue when (try_lock_email(e.job_no)) is distinct from e;
 		if refresh_email(e.job_no) = 'queued' then
 			update email set sender_id = null where job_no = e.job_no;
+			perform defer_email(e.job_no); -- in case it has crashed its sender
 		end if;
 	end loop;
 	for number in
@@ -209,8 +212,8 @@ end $$;
 --   intents         [{job_no, attempt_no}]
 --   in_hand         All jobs that it has claimed, and whose result is not stored yet.
 --   n_wanted, is_last_first   As for claim_emails().
--- It returns the jobs whose results are `stored`, the intents that are `granted`, the `claimed`
--- emails, `n_senders`, and whether it `has_more` to do at once.
+-- It returns the positions, from 1, of the results that are `stored` and of the intents that are
+-- `granted`; the `claimed` emails; `n_senders`; and whether it `has_more` to do at once.
 create or replace function sender_step(id bigint, request json) returns json
 language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
@@ -219,8 +222,8 @@ declare
 	cause constant text := request #>> '{pause,cause}';
 	may_send boolean;
 	has_more boolean;
-	stored text[];
-	granted text[];
+	stored int[];
+	granted int[];
 	claimed bigint[];
 begin
 	perform require_read_committed(), limit_idle_time();
@@ -232,14 +235,16 @@ begin
 		lease_until = now() + (request ->> 'lease_ms')::bigint * interval '1 ms'
 	where sender_id = id;
 
-	stored := array(select job_no from json_populate_recordset(null::email_result,
-		request -> 'results') r where store_result(id, r));
+	stored := array(select n
+		from json_array_elements(request -> 'results') with ordinality as r (item, n)
+		where store_result(id, json_populate_record(null::email_result, item)));
 	if cause = 'refusals' then
 		perform requeue_doubted_emails();
 	end if;
-	granted := array(select job_no from json_populate_recordset(null::email_result,
-		request -> 'intents') where case when may_send
-			then store_intent(id, job_no, attempt_no) end);
+	granted := array(select n
+		from json_array_elements(request -> 'intents') with ordinality as i (item, n)
+		where case when may_send then store_intent(id, (item ->> 'job_no')::bigint,
+			(item ->> 'attempt_no')::int) end);
 	has_more := sweep_emails(id,
 		array(select json_array_elements_text(request -> 'in_hand'))::bigint[]);
 	if may_send and n_wanted > 0 then
@@ -249,7 +254,7 @@ begin
 
 	return json_build_object('stored', stored, 'granted', granted, 'has_more', has_more,
 		'n_senders', (select count(*) from v_sender),
-		'claimed', array(select json_build_object('job_no', number::text,
+		'claimed', array(select json_build_object('job_no', number,
 				'attempt_no', attempt_no, 'source', source, 'id', j.id,
 				'revision', revision, 'stakes', stakes,
 				'payload', convert_from(payload, 'UTF8'),
@@ -263,10 +268,11 @@ begin
 				lateral (select * from output where job_no = number offset 0) t));
 end $$;
 
--- The JSON of a profile version that sends emails, or null.
+-- The JSON of a profile version that sends emails. It is null if that does not match its hash.
 create or replace function sending_profile(version bytea) returns text language sql stable
 security definer set search_path = draftmill, pg_temp as $$
 	select body from profile where profile_sha = version and send is not null
+		and sha256(convert_to(body, 'UTF8')) = version
 $$;
 
 -- ---- privileges ----

@@ -44,6 +44,7 @@
 	X(migrate)                                                                                 \
 	X(topics)                                                                                  \
 	X(worker)                                                                                  \
+	X(send)                                                                                    \
 	X(ui)                                                                                      \
 	X(erase)                                                                                   \
 	X(prune)                                                                                   \

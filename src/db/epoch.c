@@ -53,14 +53,15 @@ enum status epoch_report_commits(struct pg *pg, const struct commit_counts *t, s
 }
 
 enum status epoch_pause(struct pg *pg, const struct epoch *epoch, const char *unread,
-			struct err *err)
+			const char *ends, struct err *err)
 {
 	char number[NUMBER_BYTES];
 	struct pg_rows *rows;
 
 	snprintf(number, sizeof number, "%lld", (long long)epoch->number);
-	const enum status status = pg_query(pg, "select draftmill.pause_after_loss($1, $2)",
-					    (const char *const[]){number, unread}, 2, &rows, err);
+	const enum status status =
+		pg_query(pg, "select draftmill.pause_after_loss($1, $2, $3)",
+			 (const char *const[]){number, unread, ends}, 3, &rows, err);
 	if (status != ST_OK)
 		return status;
 	for (int i = 0; i < pg_n(rows); i++)

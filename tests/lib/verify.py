@@ -456,6 +456,9 @@ def check_event_content(trail, event, job, row, errors):
     drafts = {draft["draft_no"]: draft["body"] for draft in trail.drafts[job["job_no"]]}
     errors.expect(event["event_id"] == row["event_id"], f"{what}: event_id")
     key = delivery_key(job["source"], job["id"], job["revision"]) if "text" in event else None
+    if key and trail.profiles[job["profile_sha"]].get("send"):
+        errors.expect(event.get("sender") == "draftmill", f"{what}: sender")
+        key = None
     errors.expect(event.get("delivery_key") == key, f"{what}: delivery_key")
     was_read = outcome["stop_reason"] not in ("poison", "diverged") or event.get("variables")
     if row["kind"] != "closed" and "content_omitted" not in event and was_read:

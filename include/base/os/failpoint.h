@@ -14,6 +14,8 @@
  *	edit      checking a reviewer's edit  the edited text
  *	release   releasing a held output     the job ID
  *	send      sending a submitted job     the job ID
+ *	intent    asking to finish an email   the job ID
+ *	dot       finishing an email          the job ID
  *	leave     leaving the consumer group  the word group
  */
 #ifndef BASE_OS_FAILPOINT_H

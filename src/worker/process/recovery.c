@@ -136,6 +136,23 @@ static enum status add_daily_batches(const struct recovery *r, struct batch_name
 	return ST_OK;
 }
 
+static const char *topic_ends(const struct recovery *r, const struct unread *unread)
+{
+	struct buf json = BUF(NAMES_BYTES_MAX);
+	struct json_out o = {.buf = &json};
+
+	json_open(&o, NULL, '[');
+	for (int i = 0; i < unread->n; i++) {
+		json_open(&o, NULL, '{');
+		json_put_str(&o, "topic", unread->partition[i].topic);
+		json_put_int(&o, "partition", unread->partition[i].partition);
+		json_put_int(&o, "end", unread->partition[i].end);
+		json_close(&o, '}');
+	}
+	json_close(&o, ']');
+	return arena_take(r->arena, &json).p;
+}
+
 static enum status pause_batches(const struct recovery *r, const struct epoch *epoch,
 				 struct err *err)
 {
@@ -156,7 +173,7 @@ static enum status pause_batches(const struct recovery *r, const struct epoch *e
 		status = add_daily_batches(r, &names, err);
 	json_close(&names.array, ']');
 	if (status == ST_OK)
-		status = epoch_pause(r->pg, epoch, json.p, err);
+		status = epoch_pause(r->pg, epoch, json.p, topic_ends(r, &unread), err);
 	tdestroy(names.seen, free);
 	buf_release(&json);
 	return status;

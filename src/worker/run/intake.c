@@ -30,6 +30,7 @@
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
 #include "job/content.h"
+#include "job/email.h"
 #include "job/variables.h"
 
 #include <stdlib.h>
@@ -219,6 +220,7 @@ static enum run_state follow_job(const struct run *r)
 	memcpy(event->profile_sha, r->profile->sha, SHA_BYTES);
 	event->has_time = !r->job->not_after_ms || r->job->not_after_ms > clock_unix_ms();
 	event->daily.hold |= r->profile->hold;
+	event->recipients = email_recipients(r->arena, r->profile, r->job);
 	return RUN_FOLLOWING;
 }
 
