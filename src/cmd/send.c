@@ -3,6 +3,7 @@
  */
 #include "cmd/shared/command.h"
 
+#include "llm/credential.h"
 #include "send/sender.h"
 
 #include <stdio.h>
@@ -14,6 +15,15 @@ static int run(struct invocation *cmd)
 		command_die(cmd, EXIT_CONFIG,
 			    "no relay is set; set smtp.url, for example to "
 			    "smtp://smtp.example.com:587");
+
+	if (cmd->settings.smtp.user) {
+		struct buf password = BUF(1);
+
+		if (credential_read_password(&cmd->settings.smtp.password, &password, &cmd->err) ==
+		    ST_INVALID)
+			command_die(cmd, EXIT_CONFIG, "smtp.password: %s", cmd->err.text);
+		buf_release(&password);
+	}
 
 	const enum status status = sender_run(&cmd->settings, &cmd->err);
 

@@ -83,8 +83,8 @@ static void send_claim(struct connection *c)
 	c->is_invalid = !build(c, &mail, &err);
 	c->message_id = mail.message_id;
 	if (c->is_invalid)
-		c->result =
-			(struct smtp_result){SMTP_WITHHELD, 0, arena_str(c->a, str_c(err.text))};
+		c->result = (struct smtp_result){.outcome = SMTP_WITHHELD,
+						 .reply = arena_str(c->a, str_c(err.text))};
 	else
 		c->result = smtp_send(c->smtp, c->a, &mail, may_finish, c);
 }

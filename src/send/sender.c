@@ -18,6 +18,7 @@
 #include "pause.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <sys/param.h>
 
 enum { POLL_MS = 250, RECONNECT_MS = 500 };
@@ -68,21 +69,22 @@ static struct verdict verdict_of(const struct sender *s, const struct connection
 {
 	switch (c->result.outcome) {
 	case SMTP_ACCEPTED:
-		return (struct verdict){"sent"};
+		return (struct verdict){"sent", NULL, false};
 	case SMTP_NO_REPLY:
-		return (struct verdict){"unknown", "no_reply"};
+		return (struct verdict){"unknown", "no_reply", false};
 	case SMTP_REFUSED:
 		if (c->result.blame != BLAME_EMAIL && s->pause.cause == PAUSE_REFUSALS)
-			return (struct verdict){"queued", "relay_refusing"};
+			return (struct verdict){"queued", "relay_refusing", false};
 		if (!c->result.is_permanent)
-			return (struct verdict){"queued", "deferred"};
+			return (struct verdict){"queued", "deferred", false};
 		return (struct verdict){"failed", "refused", c->result.blame == BLAME_UNCLEAR};
 	case SMTP_INTERRUPTED:
-		return (struct verdict){"queued", "interrupted"};
+		return (struct verdict){"queued", "interrupted", false};
 	case SMTP_NEEDS_UTF8:
-		return (struct verdict){"failed", "needs_smtputf8"};
+		return (struct verdict){"failed", "needs_smtputf8", false};
 	default:
-		return c->is_invalid ? (struct verdict){"failed", "invalid"} : (struct verdict){0};
+		return c->is_invalid ? (struct verdict){"failed", "invalid", false}
+				     : (struct verdict){0};
 	}
 }
 
@@ -410,9 +412,10 @@ enum status sender_run(const struct settings *settings, struct err *err)
 	enum status status = ST_OK;
 	int n_in_hand = 0;
 
-	*s = (struct sender){.settings = settings,
-			     .board = {PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER},
-			     .arena = arena_new()};
+	*s = (struct sender){
+		.settings = settings,
+		.board = {.lock = PTHREAD_MUTEX_INITIALIZER, .news = PTHREAD_COND_INITIALIZER},
+		.arena = arena_new()};
 	signal(SIGPIPE, SIG_IGN);
 	sigaction(SIGINT, &stop, NULL);
 	sigaction(SIGTERM, &stop, NULL);

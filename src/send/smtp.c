@@ -263,8 +263,11 @@ static enum status open_handle(struct smtp *s, struct err *err)
 static struct smtp_result failure(enum smtp_outcome outcome, const struct dialog *d,
 				  const char *why)
 {
-	return d->code >= 400 ? (struct smtp_result){outcome, d->code, d->reply}
-			      : (struct smtp_result){outcome, 0, arena_str(d->a, str_c(why))};
+	return d->code >= 400 ? (struct smtp_result){.outcome = outcome,
+						     .code = d->code,
+						     .reply = d->reply}
+			      : (struct smtp_result){.outcome = outcome,
+						     .reply = arena_str(d->a, str_c(why))};
 }
 
 static struct smtp_result outcome_of(const struct dialog *d, CURLcode code)
@@ -272,22 +275,25 @@ static struct smtp_result outcome_of(const struct dialog *d, CURLcode code)
 	const char *why = *d->smtp->error ? d->smtp->error : curl_easy_strerror(code);
 
 	if (d->is_withheld)
-		return (struct smtp_result){SMTP_WITHHELD};
+		return (struct smtp_result){.outcome = SMTP_WITHHELD};
 	if (d->is_finished && d->code / 100 == 2)
-		return (struct smtp_result){SMTP_ACCEPTED, d->code, d->reply};
+		return (struct smtp_result){
+			.outcome = SMTP_ACCEPTED, .code = d->code, .reply = d->reply};
 	if (d->is_finished && d->code < 400)
 		return failure(SMTP_NO_REPLY, d, why);
 	if (d->step == STEP_AUTH && d->code >= 500 && d->code < 510) /* it may quote the password */
-		return (struct smtp_result){SMTP_NO_LOGIN, d->code,
-					    arena_printf(d->a, "%d", d->code)};
+		return (struct smtp_result){.outcome = SMTP_NO_LOGIN,
+					    .code = d->code,
+					    .reply = arena_printf(d->a, "%d", d->code)};
 	if (code == CURLE_LOGIN_DENIED && d->step <= STEP_AUTH)
 		return failure(SMTP_NO_LOGIN, d, "the relay offers neither PLAIN nor LOGIN");
 	if (d->step <= STEP_AUTH)
 		return failure(SMTP_NO_CONNECTION, d, why);
 	if (lacks_login(d->smtp))
-		return (struct smtp_result){SMTP_NO_LOGIN, 0, STR_OF("the relay offers no login")};
+		return (struct smtp_result){.outcome = SMTP_NO_LOGIN,
+					    .reply = STR_OF("the relay offers no login")};
 	if (d->step == STEP_NOOP)
-		return d->code && d->code != 421 ? (struct smtp_result){SMTP_ACCEPTED}
+		return d->code && d->code != 421 ? (struct smtp_result){.outcome = SMTP_ACCEPTED}
 						 : failure(SMTP_NO_CONNECTION, d, why);
 	if (d->step == STEP_RCPT && d->refusal.code && !d->n_accepted &&
 	    d->n_answered == d->mail->n_to)
@@ -305,7 +311,8 @@ static struct smtp_result perform(struct dialog *d)
 	struct err err;
 
 	if (!s->easy && open_handle(s, &err) != ST_OK)
-		return (struct smtp_result){SMTP_NO_LOGIN, 0, arena_str(d->a, str_c(err.text))};
+		return (struct smtp_result){.outcome = SMTP_NO_LOGIN,
+					    .reply = arena_str(d->a, str_c(err.text))};
 	for (int i = 0; d->mail && i < d->mail->n_to; i++)
 		recipients = mem_must(curl_slist_append(
 			recipients, arena_printf(d->a, "<%.*s>", STR_ARG(d->mail->to[i])).p));
@@ -373,7 +380,8 @@ static bool is_ascii(struct str text)
 struct smtp_result smtp_send(struct smtp *s, struct arena *a, const struct mail *mail,
 			     bool (*may_finish)(void *owner), void *owner)
 {
-	const struct dialog fresh = {s, a, mail, may_finish, owner};
+	const struct dialog fresh = {
+		.smtp = s, .a = a, .mail = mail, .may_finish = may_finish, .owner = owner};
 
 	if (!is_ascii(mail->text)) { /* libcurl would send the addresses anyway */
 		const struct smtp_result login = perform(&(struct dialog){.smtp = s, .a = a});
@@ -381,7 +389,7 @@ struct smtp_result smtp_send(struct smtp *s, struct arena *a, const struct mail 
 		if (login.outcome != SMTP_ACCEPTED)
 			return login;
 		if (s->easy && !s->has_utf8)
-			return (struct smtp_result){SMTP_NEEDS_UTF8};
+			return (struct smtp_result){.outcome = SMTP_NEEDS_UTF8};
 	}
 
 	const bool is_reused = s->easy != NULL;

@@ -101,7 +101,9 @@ class Emails(Mailing):
     def submit(self, *jobs, batch=None, options=(), status=0):
         """Returns the counts that are not zero. No worker runs."""
         words = ["submit", "--profile", self.name, "--batch", batch or self.name, "--json"]
-        done = self.run(*words, *options, "-", input="\n".join(map(json.dumps, jobs)), status=status)
+        done = self.run(
+            *words, *options, "-", input="\n".join(map(json.dumps, jobs)), status=status
+        )
         return {key: n for key, n in json.loads(done.stdout).items() if n}
 
     def write(self, *jobs, **more):

@@ -1,0 +1,244 @@
+"""Senders under kills, cut connections and failovers, checked against the relay's own ledger."""
+import collections
+import signal
+import threading
+import time
+
+import pytest
+from crashes import crash_stack, ready, seeded
+from emails import Emails, address, bury_senders, hurry, reminder, sending, start_sender
+from invoices import decide
+from jobs import events, send
+from relay import ACCEPT_AND_CUT, CUT, Relay
+from stack import wait_until
+from standbys import Copy, make_synchronous, restore, standby
+
+QUICK_PROBES = {"TEST_SPEEDUP": "10"}
+CONNECTIONS = 10  # of one sender
+
+
+@pytest.fixture
+def stack():
+    with crash_stack() as started:
+        started.copies = []
+        try:
+            yield started
+        finally:
+            for copy in started.copies:
+                copy.stop()
+
+
+@pytest.fixture
+def relay():
+    with Relay() as started:
+        yield started
+
+
+def reminders(n, prefix="n"):
+    return [reminder(f"{prefix}{i}") for i in range(n)]
+
+
+def assert_true_states(mails, relay, bad=()):
+    """Returns the number of unknown emails."""
+    states, counts = mails.emails(), relay.counts()
+    assert set(counts.values()) <= {1}, "an email was sent twice"
+    for id, state in states.items():
+        if state != "unknown":
+            assert (state, counts[address(id)]) == (("failed", 0) if id in bad else ("sent", 1)), id
+    mails.stack.draftmill("verify")
+    return list(states.values()).count("unknown")
+
+
+def test_a_crash_leaves_an_email_queued_before_its_intent_and_unknown_after_it(stack, relay):
+    mails = Emails(stack, "may")
+    mails.write(reminder("dana"))
+    for point, state in ("intent", "queued"), ("dot", "unknown"):
+        hurry(stack)
+        sender = start_sender(stack, relay, {"DRAFTMILL_FAILPOINT": f"{point}:dana"})
+        assert sender.wait() == -signal.SIGABRT
+        assert mails.emails() == {"dana": "queued"}
+        bury_senders(stack)
+        assert mails.emails() == {"dana": state}
+    with sending(stack, relay):
+        wait_until(lambda: not stack.sql("SELECT FROM draftmill.v_email_state WHERE is_overdue"))
+        assert stack.sql("SELECT * FROM draftmill.retry_emails('may')") == [(0, 0)]
+        assert not relay.ledger
+        stack.sql("SELECT draftmill.retry_emails('may', unknown => true)")
+        assert mails.wait_settled() == {"dana": "sent"}
+    assert_true_states(mails, relay)
+
+
+def test_a_sender_that_was_taken_for_dead_stores_its_reply_and_sends_no_lost_claim(stack, relay):
+    mails, may_go_on, waiting = Emails(stack, "may"), threading.Event(), set()
+    mails.write(reminder("data"), reminder("dot"))
+
+    def script(step, session):
+        if session.recipient == address(step) and step not in waiting:
+            waiting.add(step)
+            may_go_on.wait()
+
+    relay.script = script
+    with sending(stack, relay) as zombie:
+        wait_until(lambda: len(waiting) == 2)
+        zombie.sigstop()
+        with sending(stack, relay):
+            wait_until(lambda: bury_senders(stack) or hurry(stack) or relay.ledger)
+            assert mails.wait_settled() == {"data": "sent", "dot": "unknown"}
+            may_go_on.set()
+            zombie.sigcont()
+            wait_until(lambda: mails.emails()["dot"] == "sent")
+    assert assert_true_states(mails, relay) == 0
+
+
+def test_a_step_whose_acknowledgment_is_lost_makes_no_email_unknown(stack, relay):
+    mails, dice = Emails(stack, "may"), seeded()
+    mails.write(*reminders(150))
+    proxy = stack.start_proxy("draftmill-send")
+    relay.latency_s = 0.01
+    with sending(stack, relay) as sender:
+        for _ in range(12):
+            edge = dice.choice(["before_sync", "after_sync", "before_answer", "after_answer"])
+            proxy.arm("cut", edge, n=dice.randint(1, 6))
+            proxy.wait_fired()
+        mails.wait_settled()
+    assert events(sender, "database_unavailable")
+    assert assert_true_states(mails, relay) == 0
+
+
+def test_two_senders_under_kills_cuts_greylisting_and_quotas(stack, relay):
+    mails, dice = Emails(stack, "may"), seeded()
+    jobs = reminders(600)
+    bad = {one["id"] for one in dice.sample(jobs, 20)}
+    mails.write(*jobs)
+    known, is_over_quota, interrupted = set(), threading.Event(), []
+
+    def script(step, session):
+        if step == "rcpt" and session.recipient.split("@")[0] in bad:
+            return "550 5.1.1 no such user"
+        if step == "rcpt" and session.recipient not in known:
+            known.add(session.recipient)
+            return "450 4.2.0 greylisted" if dice.random() < 0.3 else None
+        if step == "data" and is_over_quota.is_set():
+            return "550 5.4.5 daily quota exceeded"
+        if step in ("mail", "rcpt", "data", "body", "dot") and dice.random() < 0.005:
+            interrupted.append(step in ("body", "dot"))
+            return dice.choice([CUT, ACCEPT_AND_CUT]) if step == "dot" else CUT
+
+    relay.script, relay.latency_s = script, 0.01
+    senders = [start_sender(stack, relay, QUICK_PROBES) for _ in range(2)]
+    for turn in range(12):
+        n_before = len(relay.ledger)
+        wait_until(
+            lambda: hurry(stack)
+            or len(relay.ledger) >= n_before + 25
+            or "queued" not in mails.emails().values()
+        )
+        if turn % 4 == 3:
+            is_over_quota.set()
+            time.sleep(0.5)
+            is_over_quota.clear()
+        elif turn % 4 == 2:
+            interrupted.append(relay.cut())
+        else:
+            senders.pop(dice.randrange(2)).kill()
+            interrupted.append(CONNECTIONS)
+            bury_senders(stack)
+            senders.append(start_sender(stack, relay, QUICK_PROBES))
+    wait_until(lambda: all(events(one, "sender_started") for one in senders))
+    mails.wait_settled()
+    assert [one.terminate() for one in senders] == [0, 0]
+    assert assert_true_states(mails, relay, bad) <= sum(interrupted)
+    assert len(relay.ledger) > 450
+
+
+# ---- failovers and restores ----
+
+
+def start_slowly(stack, relay, n_sent):
+    """Returns two senders, once they have sent that many emails and seen the standbys."""
+    ((began,),) = stack.sql("SELECT now()")
+    env = {"DRAFTMILL_SMTP_MAX_PER_SECOND": "20"}
+    senders = [start_sender(stack, relay, env) for _ in range(2)]
+    wait_until(lambda: len(stack.sql("TABLE draftmill.v_sender")) == 2)
+    wait_until(lambda: stack.sql("SELECT seen_at > %s FROM draftmill.epoch", [began])[0][0])
+    stack.draftmill("batch", "resume", "may")
+    wait_until(lambda: len(relay.ledger) >= n_sent)
+    return senders
+
+
+def paused_mailing(stack, n):
+    mails = Emails(stack, "may")
+    mails.write(*reminders(n))
+    stack.draftmill("batch", "pause", "may")
+    return mails
+
+
+@pytest.mark.parametrize("n_standbys", [1, 2])
+def test_a_failover_to_a_synchronous_standby_loses_nothing(stack, relay, n_standbys):
+    """With a second, asynchronous standby, the senders must first rule a loss out."""
+    mails = paused_mailing(stack, 100)
+    copy = standby(stack, "first")
+    make_synchronous(stack, "first")
+    copy.sql("ALTER SYSTEM SET synchronous_standby_names = ''")
+    if n_standbys == 2:
+        standby(stack, "second")
+    start_slowly(stack, relay, 20)
+    copy.promote()
+    copy.sql("SELECT pg_reload_conf()")
+    mails.wait_settled()
+    assert assert_true_states(mails, relay) == 0
+
+
+def test_lost_commits_make_queued_emails_unknown(stack, relay):
+    mails = paused_mailing(stack, 100)
+    copy = standby(stack, "behind")
+    senders = start_slowly(stack, relay, 10)
+    copy.disconnect()
+    n_recorded = len(relay.ledger)
+    wait_until(lambda: len(relay.ledger) >= n_recorded + 10)
+    for sender in senders:  # so that no sender remembers what the standby lacks
+        sender.kill()
+    copy.promote()
+    n_sent = len(relay.ledger)
+    with sending(stack, relay):
+        wait_until(lambda: not stack.sql("SELECT FROM draftmill.email WHERE state = 'queued'"))
+        bury_senders(stack)
+        mails.wait_settled()
+    assert len(relay.ledger) == n_sent
+    assert assert_true_states(mails, relay) >= 100 - n_recorded
+
+
+def test_a_running_sender_notices_a_restored_snapshot(stack, relay):
+    mails = paused_mailing(stack, 30)
+    stack.draftmill("batch", "resume", "may")
+    snapshot = Copy(stack, "snapshot")
+    with sending(stack, relay):
+        mails.wait_settled()
+        restore(stack, snapshot)
+        assert set(mails.wait_settled().values()) == {"unknown"}
+    assert assert_true_states(mails, relay) == 30
+
+
+def test_jobs_that_run_again_after_lost_commits_send_nothing_unasked(stack, relay):
+    mails = Emails(stack, "may")
+    alone = {"profile": "may", "source": "may"}
+    mails.write(reminder("reviewed", review=True))
+    copy = standby(stack, "behind")
+    with sending(stack, relay):
+        copy.disconnect()
+        decide(stack, "reviewed", "approve")
+        send(stack, reminder("single", fields=alone))
+        mails.write(reminder("batched"), batch="june")
+        wait_until(lambda: collections.Counter(mails.emails().values()) == {"sent": 3})
+        copy.promote()
+
+        ready(stack.start_worker())
+        decide(stack, "reviewed", "approve")
+        send(stack, reminder("new", fields=alone))
+        expected = {"single": "unknown", "reviewed": "queued", "new": "sent"}
+        wait_until(lambda: mails.emails() == expected, what=mails.emails)
+    assert dict(stack.sql("SELECT batch, reason FROM draftmill.batch WHERE state = 'paused'")) == {
+        "may": "lost_commits",
+        "june": "lost_commits",
+    }
+    assert relay.counts() == {address(id): 1 for id in ("reviewed", "single", "batched", "new")}

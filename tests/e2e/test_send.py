@@ -1,0 +1,471 @@
+"""`draftmill send` against a relay that fails at each step of the protocol."""
+import collections
+import json
+import pathlib
+import threading
+
+import pytest
+from emails import PROFILE, Emails, address, reminder, sending
+from golden import golden
+from invoices import decide, mailing_stack, working
+from jobs import events, from_now
+from relay import ACCEPT_AND_CUT, CUT, Relay, certificate
+from stack import wait_until
+
+LOGIN = ("mailer", "correct horse")
+QUICK_PROBES = {"TEST_SPEEDUP": "5"}
+CONFIG = 78
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with mailing_stack() as started, working(started):
+        yield started
+
+
+@pytest.fixture
+def relay():
+    with Relay() as started:
+        yield started
+
+
+@pytest.fixture
+def mails(stack):
+    """Each test has its own profile and batch, and leaves nothing for the next one's sender."""
+    name = f"m{len(stack.sql('TABLE draftmill.batch'))}"
+    stack.draftmill("batch", "budget", name, "100")
+    yield Emails(stack, name)
+    stack.sql(
+        "SELECT draftmill.change_batch(batch, 'canceled') FROM draftmill.v_email"
+        " WHERE state = 'queued' GROUP BY batch"
+    )
+
+
+def queue(mails, *jobs, options=(), **more):
+    """Takes jobs or their ids, and returns the counts of `submit` once a worker has run them."""
+    jobs = [reminder(one) if isinstance(one, str) else one for one in jobs]
+    return mails.submit(*jobs, options=["--wait", *options], **more)
+
+
+def numbered(n):
+    return [f"n{i}" for i in range(n)]
+
+
+def once(*ids):
+    return {address(id): 1 for id in ids}
+
+
+def pause_of(stack):
+    return stack.sql("SELECT pause_cause, pause_detail FROM draftmill.v_sender")[0]
+
+
+def only_first(script):
+    """Applies the script once to each recipient."""
+    seen = set()
+
+    def limited(step, session):
+        if (reply := script(step, session)) and session.recipient not in seen:
+            seen.add(session.recipient)
+            return reply
+
+    return limited
+
+
+# ---- what is queued ----
+
+
+def test_an_email_is_sent_and_recorded(stack, mails, relay):
+    queue(mails, reminder("dana", body="First line.\n.\n.hidden"))
+    with sending(stack, relay):
+        assert mails.wait_settled() == {"dana": "sent"}
+    (entry,) = relay.ledger
+    message = entry.message
+    assert (entry.sender, entry.recipients) == ("billing@acme.example", [address("dana")])
+    assert message["Subject"] == "Your invoice"
+    assert "First line.\n.\n.hidden" in message.get_body(["plain"]).get_content().replace("\r", "")
+    assert mails.emails("message_id, reply_code, reply, e.at IS NOT NULL") == {
+        "dana": (message["Message-ID"], 250, "250 2.0.0 queued", True)
+    }
+
+
+def test_only_released_outputs_of_a_sending_version_are_queued(stack, mails, relay):
+    mails.change(send=None)
+    queue(mails, "earlier")
+    mails.change(send=PROFILE["send"])
+    queue(mails, "passed", reminder("approved", review=True), reminder("open", review=True))
+    queue(mails, "held", batch=f"{mails.name}-held", options=["--hold"])
+    decide(stack, "approved", "approve")
+    wait_until(lambda: set(mails.emails()) == {"passed", "approved"})
+    mails.run("batch", "release", f"{mails.name}-held")
+    with sending(stack, relay):
+        mails.wait_settled()
+    assert relay.counts() == once("passed", "approved", "held")
+
+    def published():
+        records = [json.loads(one.value) for one in stack.consume("draftmill.results")]
+        return {
+            one["job"]["id"]: ("delivery_key" in one, one.get("sender"))
+            for one in records
+            if "text" in one and one["job"]["source"] == mails.name
+        }
+
+    expected = {id: (False, "draftmill") for id in ("passed", "approved", "held")}
+    wait_until(lambda: published() == expected | {"earlier": (True, None)}, what=published)
+
+
+# ---- one bad email ----
+
+FAULTS = {  # id: the step, its reply, and what becomes of the email
+    "unknown-user": ("rcpt", "550 5.1.1 no such user", "failed", "refused"),
+    "greylisted": ("rcpt", "450 4.2.0 greylisted", "sent", None),
+    "cut-at-rcpt": ("rcpt", CUT, "sent", None),
+    "shutdown-at-rcpt": ("rcpt", "421 4.3.2 shutting down", "sent", None),
+    "refused-data": ("data", "554 5.7.1 not today", "failed", "refused"),
+    "deferred-data": ("data", "451 4.3.0 later", "sent", None),
+    "cut-at-data": ("data", CUT, "sent", None),
+    "accepted-too-early": ("data", "250 OK", "sent", None),
+    "spam": ("dot", "554-5.7.1 This looks\r\n554 5.7.1 like spam", "failed", "refused"),
+    "too-large": ("dot", "552 5.3.4 too large", "failed", "refused"),
+    "garbled": ("dot", b"550 5.6.0 \xff\x01\x1b[2J" + b"x" * 900, "failed", "refused"),
+    "deferred-dot": ("dot", "451 4.7.1 later", "sent", None),
+    "cut-at-dot": ("dot", CUT, "unknown", "no_reply"),
+    "reply-lost": ("dot", ACCEPT_AND_CUT, "unknown", "no_reply"),
+    "nonsense": ("dot", "354 more, please", "unknown", "no_reply"),
+    "other-success": ("dot", "251 2.0.0 forwarded", "sent", None),
+}
+
+
+def test_each_fault_ends_in_the_true_state_and_blocks_no_other_email(stack, mails, relay):
+    def script(step, session):
+        at, reply, *_ = FAULTS.get((session.recipient or "").split("@")[0], [None, None])
+        return reply if step == at else None
+
+    relay.script = only_first(script)
+    with sending(stack, relay):
+        for id in FAULTS:  # in turn, because a run of them would blame the relay
+            queue(mails, id, f"with-{id}")
+            mails.wait_settled()
+    states = mails.emails("e.state, reason")
+    assert {id: states.pop(id) for id in FAULTS} == {id: one[2:] for id, one in FAULTS.items()}
+    assert set(states.values()) == {("sent", None)}
+    sent = [id for id, one in FAULTS.items() if one[2] == "sent"]
+    assert relay.counts() == once(*states, *sent, "reply-lost")
+    replies = mails.emails("reply")
+    assert replies["spam"] == "554 5.7.1 This looks 5.7.1 like spam"
+    assert replies["garbled"].isprintable() and len(replies["garbled"]) <= 510
+
+
+def test_a_late_reply_is_not_taken_for_that_of_the_next_email(stack, mails, relay):
+    may_reply = threading.Event()
+
+    def script(step, session):
+        if step == "dot" and session.recipient == address("slow"):
+            may_reply.wait()
+        return "550 5.1.1 no" if step == "rcpt" and session.recipient == address("bad") else None
+
+    relay.script = script
+    with sending(stack, relay, {"TEST_SPEEDUP": "60"}):  # a reply times out after 5 s
+        queue(mails, "slow")
+        queue(mails, "meanwhile")
+        assert mails.wait_settled() == {"slow": "unknown", "meanwhile": "sent"}
+        may_reply.set()
+        queue(mails, "bad")
+        assert mails.wait_settled()["bad"] == "failed"
+    assert relay.counts() == once("slow", "meanwhile")
+
+
+def test_a_relay_may_end_a_connection_between_emails(stack, mails, relay):
+    relay.script = lambda step, session: (
+        ("421 4.4.2 enough" if session.n_sent % 2 else CUT)
+        if step == "mail" and session.n_sent
+        else None
+    )
+    queue(mails, *numbered(40))
+    with sending(stack, relay) as sender:
+        mails.wait_settled()
+    assert relay.counts() == once(*numbered(40)) and not events(sender, "email_not_sent")
+
+
+def test_an_email_is_sent_if_any_recipient_is_accepted(stack, mails, relay):
+    addresses = {"type": "list", "items": {"type": "email"}, "private": True}
+    mails.change(data_subject=None, variables=PROFILE["variables"] | {"email": addresses})
+    replies = {address("gone"): "550 5.1.1 gone", address("full"): "452 4.2.2 full"}
+    relay.script = lambda step, session: replies.get(session.recipient) if step == "rcpt" else None
+    lists = {"some": ["gone", "here", "full"], "none": ["gone"], "later": ["gone", "full"]}
+    queue(mails, *(reminder(id, email=list(map(address, to))) for id, to in lists.items()))
+    with sending(stack, relay):
+        wait_until(lambda: None not in mails.emails("reply").values())
+    refused = [{"address": to, "reply": reply} for to, reply in replies.items()]
+    assert mails.emails("e.state, refused") == {
+        "some": ("sent", refused),
+        "none": ("failed", refused[:1]),
+        "later": ("queued", refused),
+    }
+    assert relay.counts() == once("here")
+
+
+def test_an_address_beyond_ascii_needs_smtputf8(stack, mails, relay):
+    relay.extensions = []
+    queue(mails, reminder("local", email="jürgen@b.example"), reminder("idn", email="a@bü.example"))
+    with sending(stack, relay):
+        mails.wait_settled()
+        assert mails.emails("reason") == {"local": "needs_smtputf8", "idn": None}
+    assert all(line.isascii() for line, _ in relay.commands)
+
+    relay.extensions = ["SMTPUTF8"]
+    stack.sql("SELECT draftmill.retry_emails(%s)", [mails.name])
+    with sending(stack, relay):
+        mails.wait_settled()
+    assert relay.counts() == {"a@xn--b-eha.example": 1, "jürgen@b.example": 1}
+    assert ("MAIL FROM:<billing@acme.example> SMTPUTF8", False) in relay.commands
+
+
+# ---- pauses ----
+
+
+@pytest.mark.parametrize(
+    "at, reply",
+    [
+        ("data", "550 5.4.5 Daily user sending quota exceeded"),
+        ("mail", "554 5.7.1 account suspended"),
+        ("rcpt", "550 not permitted"),
+        ("dot", "554 5.7.0 rejected"),
+    ],
+)
+def test_a_run_of_refusals_pauses_and_fails_no_email(stack, mails, relay, at, reply):
+    quota = threading.Semaphore(10)
+    relay.script = lambda step, session: (
+        reply if step == at and not quota.acquire(blocking=False) else None
+    )
+    queue(mails, *numbered(35))
+    with sending(stack, relay, QUICK_PROBES) as sender:
+        wait_until(lambda: pause_of(stack)[0] == "refusals")
+        wait_until(lambda: collections.Counter(mails.emails().values()) == dict(sent=10, queued=25))
+        assert reply[:3] in pause_of(stack)[1]
+        quota.release(100)
+        assert set(mails.wait_settled().values()) == {"sent"}
+        assert pause_of(stack) == (None, None)
+    assert relay.counts() == once(*numbered(35))
+    assert events(sender, "sending_paused") and events(sender, "sending_resumed")
+
+
+def test_probes_with_other_emails_end_a_pause(stack, mails, relay):
+    relay.script = lambda step, session: (
+        "554 5.7.1 spam" if step == "dot" and session.recipient != address("good") else None
+    )
+    queue(mails, *numbered(8))
+    with sending(stack, relay, QUICK_PROBES) as sender:
+        wait_until(lambda: events(sender, "sending_paused"))
+        queue(mails, "good")
+        wait_until(lambda: events(sender, "sending_resumed"))
+    assert relay.counts() == once("good")
+
+
+def test_many_bad_addresses_or_greylisting_do_not_pause(stack, mails, relay):
+    greylist = only_first(lambda step, session: "451 4.7.1 later" if step == "rcpt" else None)
+    relay.script = lambda step, session: (
+        "550 5.1.1 no"
+        if step == "rcpt" and int(session.recipient[1:].split("@")[0]) < 15
+        else greylist(step, session)
+    )
+    queue(mails, *numbered(30))
+    with sending(stack, relay) as sender:
+        assert collections.Counter(mails.wait_settled().values()) == dict(failed=15, sent=15)
+    assert not events(sender, "sending_paused")
+
+
+@pytest.mark.parametrize("at, reply", [("connect", "554 go away"), ("connect", CUT), ("ehlo", CUT)])
+def test_a_failed_connection_pauses_without_touching_an_email(stack, mails, relay, at, reply):
+    relay.script = lambda step, session: reply if step == at else None
+    queue(mails, *numbered(3))
+    with sending(stack, relay, QUICK_PROBES):
+        wait_until(lambda: pause_of(stack)[0] == "connection")
+        assert set(mails.emails("e.state, reason").values()) == {("queued", None)}
+        relay.script = lambda step, session: None
+        mails.wait_settled()
+    assert relay.counts() == once(*numbered(3))
+
+
+def test_the_rate_is_shared_by_all_senders(stack, mails, relay):
+    env = {"DRAFTMILL_SMTP_MAX_PER_SECOND": "10"}
+    with sending(stack, relay, env), sending(stack, relay, env):
+        wait_until(lambda: len(stack.sql("TABLE draftmill.v_sender")) == 2)
+        queue(mails, *numbered(30))
+        mails.wait_settled()
+    claims = mails.emails("(SELECT claimed_at FROM draftmill.email WHERE job_no = e.job_no)")
+    assert (max(claims.values()) - min(claims.values())).total_seconds() > 2.3
+
+
+# ---- TLS and the login ----
+
+
+def login_settings(ca_file, password="env:SMTP_PASSWORD"):
+    return QUICK_PROBES | {
+        "DRAFTMILL_SMTP_USER": LOGIN[0],
+        "DRAFTMILL_SMTP_PASSWORD": password,
+        "DRAFTMILL_SMTP_CA_FILE": ca_file,
+        "SMTP_PASSWORD": LOGIN[1],
+    }
+
+
+@pytest.mark.parametrize("is_implicit", [False, True])
+def test_a_wrong_password_pauses_until_its_file_is_fixed(stack, mails, is_implicit):
+    trusted, file = certificate(stack.folder), pathlib.Path(stack.folder, f"{mails.name}.password")
+    file.write_text("wrong horse\n")
+    queue(mails, "dana")
+    with Relay(trusted, is_implicit, LOGIN) as relay:
+        with sending(stack, relay, login_settings(trusted, f"file:{file}")) as sender:
+            wait_until(lambda: pause_of(stack)[0] == "login")
+            assert "535 5.7.8" in pause_of(stack)[1]
+            file.write_text(LOGIN[1] + "\n")
+            assert mails.wait_settled() == {"dana": "sent"}
+    assert [one.user for one in relay.ledger] == ["mailer"] and "horse" not in sender.log()
+    assert {line[:4] for line, is_encrypted in relay.commands if not is_encrypted} <= {
+        "EHLO",
+        "STAR",
+    }
+
+
+@pytest.mark.parametrize("flaw", ["no tls", "untrusted", "other name", "no login"])
+def test_nothing_travels_without_verified_tls_and_the_login(stack, mails, flaw):
+    trusted = certificate(stack.folder, "elsewhere" if flaw == "other name" else "localhost")
+    offered = None if flaw == "no tls" else trusted
+    settings = login_settings(
+        certificate(stack.folder, "other") if flaw == "untrusted" else trusted
+    )
+    queue(mails, "dana")
+    with Relay(offered, login=None if flaw == "no login" else LOGIN) as relay:
+        with sending(stack, relay, settings):
+            wait_until(lambda: pause_of(stack)[0])
+            assert pause_of(stack)[0] == ("login" if flaw == "no login" else "connection")
+    assert mails.emails() == {"dana": "queued"} and not relay.ledger
+    assert not any(line.startswith("AUTH") for line, _ in relay.commands)
+
+
+def test_wrong_settings_are_explained(stack):
+    def refusal(*words):
+        done = stack.draftmill("send", *words, check=False)
+        assert done.returncode == CONFIG and "hunter2" not in done.stderr
+        return done.stderr
+
+    relay = "--smtp.url=smtp://relay.example"
+    golden(
+        refusal()
+        + refusal("--smtp.url=relay.example:587")
+        + refusal("--smtp.url=smtp://me:hunter2@relay.example")
+        + refusal(relay, "--smtp.user=me")
+        + refusal(relay, "--smtp.user=me", "--smtp.password=hunter2")
+        + refusal(relay, "--smtp.user=me", "--smtp.password=env:HOME", "--smtp.tls=false")
+        + refusal(relay, "--smtp.user=me", "--smtp.password=env:NO_SUCH_VARIABLE")
+        + refusal(relay, f"--database.conninfo={stack.conninfo_of('draftmill_reader')}")
+    )
+
+
+# ---- what stops an email ----
+
+
+def test_whatever_stops_an_email_works_until_its_last_moment(stack, mails, relay):
+    """The sender has all these messages on the wire, but for their final dot."""
+    name, may_go_on = mails.name, threading.Event()
+    waiting = set()
+
+    def script(step, session):
+        if step == "data":
+            waiting.add(session.recipient)
+            may_go_on.wait()
+
+    relay.script = script
+    queue(mails, "withdrawn", "overtaken", "left-alone")
+    queue(mails, "paused", batch=f"{name}-paused")
+    queue(mails, "canceled", batch=f"{name}-canceled")
+    with sending(stack, relay):
+        wait_until(lambda: len(waiting) == 5)
+        stack.sql("SELECT draftmill.withdraw(job_no) FROM draftmill.job WHERE id = 'withdrawn'")
+        queue(mails, "overtaken", batch=f"{name}-again", options=["--again", "--hold"])
+        mails.run("batch", "pause", f"{name}-paused")
+        mails.run("batch", "cancel", f"{name}-canceled")
+        may_go_on.set()
+        wait_until(lambda: not stack.sql("SELECT FROM draftmill.email WHERE sender_id > 0"))
+        assert relay.counts() == once("left-alone")
+        assert mails.emails("e.state, reason") == {
+            "withdrawn": ("canceled", "withdrawn"),
+            "overtaken": ("canceled", "superseded"),
+            "canceled": ("canceled", "canceled"),
+            "paused": ("queued", None),
+            "left-alone": ("sent", None),
+        }
+        mails.run("batch", "resume", f"{name}-paused")
+        mails.wait_settled()
+    assert relay.counts() == once("left-alone", "paused")
+
+
+def test_an_email_fails_at_its_deadline_or_after_three_days(stack, mails, relay):
+    queue(mails, "old", reminder("urgent", fields={"not_after": from_now(hours=1)}))
+    left = "(SELECT round(extract(epoch FROM expires_at - now()) / 3600) FROM draftmill.email"
+    assert mails.emails(f"{left} WHERE job_no = e.job_no)") == {"old": 72, "urgent": 1}
+    stack.sql("UPDATE draftmill.email SET expires_at = now() WHERE batch = %s", [mails.name])
+    assert set(mails.emails("e.state, reason").values()) == {("failed", "expired")}
+    with sending(stack, relay):
+        wait_until(lambda: not stack.sql("SELECT FROM draftmill.v_email_state WHERE is_overdue"))
+        assert not relay.ledger
+        assert stack.sql("SELECT * FROM draftmill.retry_emails(%s)", [mails.name]) == [(2, 0)]
+        mails.wait_settled()
+    assert relay.counts() == once("old", "urgent")
+
+
+def test_an_altered_output_is_not_sent(stack, mails, relay):
+    queue(mails, "altered")
+    change = (
+        "UPDATE draftmill.output SET body = replace(body, %s, %s)"
+        " WHERE job_no IN (SELECT job_no FROM draftmill.job WHERE id = 'altered')"
+    )
+    stack.sql(change, ["pay", "wire"])
+    with sending(stack, relay):
+        mails.wait_settled()
+    stack.sql(change, ["wire", "pay"])
+    assert mails.emails("e.state, reason") == {"altered": ("canceled", "altered")}
+    assert not relay.ledger
+
+
+def test_an_open_transaction_delays_only_its_own_email(stack, mails, relay):
+    queue(mails, "locked", "free")
+    with stack.connect("draftmill_operator") as person:
+        person.autocommit = False
+        person.cursor().execute(
+            "SELECT draftmill.withdraw(job_no) FROM draftmill.job WHERE id = 'locked'"
+        )
+        with sending(stack, relay):
+            wait_until(lambda: mails.emails() == {"locked": "queued", "free": "sent"})
+            person.rollback()
+            mails.wait_settled()
+    assert relay.counts() == once("locked", "free")
+
+
+def test_a_corrected_address_gets_the_same_text(stack, mails, relay):
+    relay.script = lambda step, session: (
+        "550 5.1.1 no" if step == "rcpt" and "typo" in session.recipient else None
+    )
+    queue(mails, *(reminder(id, email=f"{id}@typo.example") for id in ("fixed", "same")), "fine")
+    with sending(stack, relay):
+        assert mails.wait_settled() == {"fixed": "failed", "same": "failed", "fine": "sent"}
+        tonight = [
+            reminder("fixed"),
+            reminder("same", email="SAME@typo.example", customer="Dana Smith"),
+            reminder("fine", email=address("moved")),
+        ]
+        queue(mails, *tonight)
+        queue(mails, *tonight)
+        mails.wait_settled()
+    assert relay.counts() == once("fine", "fixed")
+    assert stack.sql(
+        (
+            "SELECT id, state, reason, kept::json ->> 'plan' FROM draftmill.v_email"
+            " JOIN draftmill.job j USING (job_no) WHERE source = %s ORDER BY id, revision"
+        ),
+        [mails.name],
+    ) == [
+        ("fine", "sent", None, None),
+        ("fixed", "canceled", "superseded", None),
+        ("fixed", "sent", None, "check"),
+        ("same", "failed", "refused", None),
+    ]
