@@ -52,6 +52,25 @@ worker:
   # Default: `~/.local/state/draftmill`.
   state_dir: ~/.local/state/draftmill
 
+# The SMTP relay of `draftmill send`. See config/manual/sending.md.
+smtp:
+  # The relay, as smtp://HOST:PORT for STARTTLS or smtps://HOST:PORT for implicit TLS. The default
+  # ports are 587 and 465.
+  #url:
+  # User name for the relay's login.
+  #user:
+  # Source of that user's password. It is read again for each connection. Type: secret source
+  # (env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT, ...]).
+  #password:
+  # Whether the relay must offer TLS with a valid certificate. It can be false only without a login,
+  # and defaults to false only for such a relay on localhost. Type: boolean.
+  #tls:
+  # File of CA certificates to trust instead of the system's. Type: path.
+  #ca_file:
+  # Maximum rate of all senders together. There is no limit by default. Type: decimal (0.001 to
+  # 1000000 emails).
+  #max_per_second:
+
 # Spending limits.
 spend:
   # Maximum total spending of all workers per day. Type: decimal or "off" (0.000001 to 1000000000

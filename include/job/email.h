@@ -38,4 +38,22 @@ struct str email_recipients(struct arena *a, const struct profile *, const struc
 bool email_compose(struct arena *a, const struct profile *, const struct job *,
 		   const struct answer *output, struct email *out, struct err *err) MUST_CHECK;
 
+/* Both return the form for SMTP and for headers, in @a, or the absent string if the input is not
+ * valid. It is ASCII, except for the local part of an address. */
+struct str email_wire_address(struct arena *a, struct str address);
+struct str email_wire_url(struct arena *a, struct str url);
+
+/* Whether `send` or its layout has a placeholder for the job's value called @name. */
+bool email_uses(const struct profile *, struct str name);
+
+/* These validate a profile that has `send`. On failure, *key is the path of the offending key. */
+bool email_validate_rules(const struct profile *, const char **key, struct err *err) MUST_CHECK;
+bool email_validate_layout(const struct profile *, struct err *err) MUST_CHECK;
+
+struct doubt;
+
+/* Like output_validate_job(), for the values that only the email has. */
+enum dead_reason email_validate_job(const struct profile *, const struct job *, struct doubt *doubt,
+				    struct err *err) MUST_CHECK;
+
 #endif

@@ -4,7 +4,7 @@
  *
  * SQL reads these members of the stored JSON: name, mode, events, candidates, pass_score,
  * severity_threshold, undo_seconds, categories, checks, fields, limits.max_refinements, models,
- * campaign and once_per.
+ * campaign, once_per, send.from and send.to.
  */
 #include "config/profile.h"
 
@@ -267,6 +267,8 @@ const struct field_row profile_rows[] = {
 	{"hold", &as_bool,
 	 "Whether outputs are held until someone releases their batch. Jobs then need a batch.",
 	 PROFILE(hold)},
+	{"send", &as_send, "How released outputs are emailed. Without this key, none is ever sent.",
+	 PROFILE(send), .rows = send_rows},
 	{"batch_api", &as_bool,
 	 "Whether generator and refiner calls go through the provider's batch API, at half price. "
 	 "Each call can then take up to 24 hours. A job can override this.",

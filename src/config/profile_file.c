@@ -185,6 +185,8 @@ static struct profile_keys *load(struct loader *l, const struct node *root)
 
 	for (enum language language = 0; language < N_LANGUAGES; language++)
 		resolve_prompts(l, root, keys, language);
+	if (profile->send)
+		profile_read_layout(r, root, l->settings, profile);
 	if (r->errors->n > n_before || !profile_check_rules(r, root, profile))
 		return NULL;
 	if (profile->mode == MODE_CRITIC_REFINER)

@@ -85,4 +85,15 @@ extern const struct field_type as_templates; /* the member is the whole struct p
 void profile_check_templates(struct field_reader *, const struct node *root,
 			     const struct profile *);
 
+/* ---- profile_send.c: the functions are only for a profile that has `send` ---- */
+
+extern const struct field_type as_send; /* const struct send_rules *, or NULL */
+extern const struct field_row send_rows[];
+
+/* Reads the layout that a profile file names, or takes the default one. */
+void profile_read_layout(struct field_reader *, const struct node *root, const struct settings *,
+			 struct profile *);
+
+void profile_check_send(struct field_reader *, const struct node *root, const struct profile *);
+
 #endif

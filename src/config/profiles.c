@@ -250,6 +250,20 @@ static void digest_directory(struct digest *d, struct arena *a, const char *dire
 	}
 }
 
+/* A layout is next to the profiles, or in a folder among them. */
+static void digest_profiles(struct digest *d, struct arena *a, const char *directory)
+{
+	const char *const *name;
+	int n;
+
+	digest_directory(d, a, directory, ".yaml");
+	digest_directory(d, a, directory, ".html");
+	if (file_list(a, directory, "", &name, &n, NULL) != ST_OK)
+		return;
+	for (int i = 0; i < n; i++)
+		digest_directory(d, a, file_path(a, directory, name[i]), ".html");
+}
+
 /* Hashes the contents, because a deployment may preserve a file's size and mtime. */
 static void digest_files(const struct settings *settings, uint8_t out[SHA_BYTES])
 {
@@ -258,9 +272,9 @@ static void digest_files(const struct settings *settings, uint8_t out[SHA_BYTES]
 	const char *prompts = file_path(a, settings->directory, "prompts");
 	const char *shipped = file_path(a, settings_data_directory(a), "config/prompts");
 
-	digest_directory(d, a, file_path(a, settings->directory, "profiles"), ".yaml");
+	digest_profiles(d, a, file_path(a, settings->directory, "profiles"));
 	if (settings->user_profiles)
-		digest_directory(d, a, settings->user_profiles, ".yaml");
+		digest_profiles(d, a, settings->user_profiles);
 	for (int i = 0; i < N_LANGUAGES; i++) {
 		digest_directory(d, a, file_path(a, prompts, language_names[i]), ".txt");
 		digest_directory(d, a, file_path(a, shipped, language_names[i]), ".txt");

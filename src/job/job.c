@@ -7,6 +7,7 @@
 #include "base/number/decimal.h"
 #include "base/text/text.h"
 #include "base/time/duration.h"
+#include "job/email.h"
 #include "job/given.h"
 #include "job/kept.h"
 #include "job/output.h"
@@ -142,6 +143,8 @@ enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile
 	struct doubt doubt = stakes_doubt_about_names(job);
 
 	reason = output_validate_job(profile, job, &doubt, err);
+	if (reason == DEAD_NONE)
+		reason = email_validate_job(profile, job, &doubt, err);
 	stakes_raise_for(a, job, doubt);
 	if (reason == DEAD_NONE)
 		reason = feasible_validate(job, profile, err);

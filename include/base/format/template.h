@@ -62,4 +62,7 @@ struct renderer {
 void template_render(const struct renderer *, struct str template, const struct template_data *,
 		     struct buf *out);
 
+/* Appends @text as HTML, for the content of an element or a quoted attribute. */
+void template_escape(struct buf *out, struct str text);
+
 #endif

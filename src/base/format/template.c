@@ -167,14 +167,14 @@ static const struct template_data *look_up(const struct scope *scope, struct str
 	return value ? value : &null;
 }
 
-static void put_text(const struct renderer *renderer, struct str text, struct buf *out)
+void template_escape(struct buf *out, struct str text)
 {
 	static const char *const entity[UINT8_MAX + 1] = {
 		['&'] = "&amp;", ['<'] = "&lt;", ['>'] = "&gt;", ['"'] = "&quot;", ['\''] = "&#39;",
 	};
 	size_t done = 0;
 
-	for (size_t i = 0; renderer->is_html && i < text.n; i++) {
+	for (size_t i = 0; i < text.n; i++) {
 		if (!entity[(uint8_t)text.p[i]])
 			continue;
 		buf_put(out, text.p + done, i - done);
@@ -182,6 +182,11 @@ static void put_text(const struct renderer *renderer, struct str text, struct bu
 		done = i + 1;
 	}
 	buf_str(out, str_sub(text, done, text.n));
+}
+
+static void put_text(const struct renderer *renderer, struct str text, struct buf *out)
+{
+	(renderer->is_html ? template_escape : buf_str)(out, text);
 }
 
 /* @expression is NAME or NAME|FORMAT. */

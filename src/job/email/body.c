@@ -1,0 +1,212 @@
+/*
+ * job/email/body.c - turns plain text or Markdown into the text part and the HTML part of an email.
+ */
+#include "body.h"
+
+#include "base/format/markdown.h"
+#include "base/format/template.h"
+#include "base/text/text.h"
+#include "check/link.h"
+#include "job/output/printed.h"
+
+#include <ctype.h>
+
+#define BLOCK "margin:0 0 16px"
+#define RULE "1px solid #b8bcc2" /* visible on white and on black */
+#define CELL "padding:6px 10px;vertical-align:top;border:" RULE
+#define HEADING(size) "margin:24px 0 12px;line-height:1.3;font-size:" size
+
+/* Some clients drop a <style> element. */
+static const struct style {
+	struct str tag;
+	const char *css;
+} styles[] = {
+	{STR("p"), BLOCK},
+	{STR("ul"), "margin-top:0;margin-bottom:16px"},
+	{STR("ol"), "margin-top:0;margin-bottom:16px"},
+	{STR("h1"), HEADING("22px")},
+	{STR("h2"), HEADING("19px")},
+	{STR("h3"), HEADING("17px")},
+	{STR("table"), BLOCK ";border-collapse:collapse;font:inherit;color:inherit"},
+	{STR("th"), CELL},
+	{STR("td"), CELL},
+	{STR("blockquote"), BLOCK ";padding:0 24px"},
+	{STR("pre"), BLOCK ";white-space:pre-wrap"},
+	{STR("hr"), "margin:24px 0;border:0;border-top:" RULE},
+	{STR("a"), "word-break:break-word"},
+};
+
+/* Makes every line break \n, and drops the other control characters except tabs. */
+static struct str cleaned(struct arena *a, struct str text)
+{
+	struct buf out = BUF(text.n + 1);
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;) {
+		if (c == '\r' && text_at(text, at) == '\n')
+			continue;
+		if (is_line_break(c))
+			buf_putc(&out, '\n');
+		else if (c == '\t' || !text_is_control(c))
+			text_put(&out, c);
+	}
+	return arena_take(a, &out);
+}
+
+/* ---- the text part ---- */
+
+/* Makes the text end with @n line breaks, unless it is empty. */
+static void end_lines(struct buf *out, size_t n)
+{
+	while (out->n && !str_ends(buf_view(out), (struct str){"\n\n", n}))
+		buf_putc(out, '\n');
+}
+
+static bool is_one_of(const struct markdown_piece *p, const char *const *tags)
+{
+	return str_among(str_c(p->tag), tags) >= 0;
+}
+
+#define IS(p, ...) is_one_of((p), (const char *const[]){__VA_ARGS__, NULL})
+
+static void put_start(struct buf *out, const struct markdown_piece *p, int n_list)
+{
+	if (IS(p, "li")) {
+		end_lines(out, 1);
+		buf_printf(out, "%*s", 2 * (n_list - 1), "");
+		if (p->item_number < 0)
+			buf_puts(out, "- ");
+		else
+			buf_printf(out, "%d. ", p->item_number);
+	} else if (IS(p, "th", "td") && !IS(p - 1, "tr")) {
+		buf_puts(out, " | ");
+	} else if (IS(p, "small")) {
+		buf_printf(out, " (%.*s)", STR_ARG(p->link->url));
+	} else if (IS(p, "hr")) {
+		buf_puts(out, "----------");
+	}
+}
+
+static void put_end(struct buf *out, const struct markdown_piece *p, int n_list)
+{
+	if (IS(p, "br", "tr"))
+		end_lines(out, 1);
+	else if (IS(p, "p", "ul", "ol", "table", "pre") || p->tag[0] == 'h')
+		end_lines(out, n_list ? 1 : 2);
+}
+
+struct str body_text(struct arena *a, struct str text, bool is_markdown)
+{
+	struct buf out = BUF(SIZE_MAX / 2);
+	int n_list = 0;
+
+	if (!is_markdown)
+		return cleaned(a, text);
+	const struct markdown_pieces all = markdown_walk(a, text);
+
+	if (!all.piece)
+		return cleaned(a, text);
+	for (const struct markdown_piece *p = all.piece; p < all.piece + all.n; p++) {
+		if (p->kind == MARKDOWN_TEXT) {
+			if (p == all.piece || p[-1].kind != MARKDOWN_START || !IS(p - 1, "small"))
+				buf_str(&out, p->text);
+			continue;
+		}
+		if (IS(p, "s")) /* without these signs, it would say the opposite */
+			buf_puts(&out, "~~");
+		if (IS(p, "ul", "ol"))
+			n_list += p->kind == MARKDOWN_START ? 1 : -1;
+		(p->kind == MARKDOWN_START ? put_start : put_end)(&out, p, n_list);
+	}
+	return cleaned(a, str_trim(arena_take(a, &out)));
+}
+
+/* ---- the HTML part ---- */
+
+void body_put_lines(struct buf *out, struct str text)
+{
+	for (size_t i = 0; i < text.n; i++) {
+		if (text.p[i] == '\n')
+			buf_puts(out, "<br>\n");
+		else if (text.p[i] == ' ' && i > 0 && text_is_among(text.p[i - 1], " \n"))
+			buf_puts(out, "&nbsp;");
+		else
+			template_escape(out, str_sub(text, i, 1));
+	}
+}
+
+/* The finder ends a URL where its query has another one. */
+static struct str whole_url(struct link_finder *finder, struct span span)
+{
+	struct link_finder ahead = *finder;
+
+	for (struct link next; link_next(&ahead, &next); *finder = ahead) {
+		for (int64_t at = span_end(span); at < next.span.at; at++)
+			if (!isgraph((unsigned char)ahead.text.p[at]))
+				return span_text(ahead.text, span);
+		if (ahead.text.p[next.span.at - 1] != '=')
+			break;
+		span = span_between(span.at, span_end(next.span));
+	}
+	return span_text(ahead.text, span);
+}
+
+/* Outlook does not make a link of a URL in HTML. */
+static void put_paragraph(struct arena *a, struct buf *out, struct str text)
+{
+	struct link_finder finder = {.arena = a, .text = text};
+	int64_t done = 0;
+
+	buf_puts(out, "<p>");
+	for (struct link link; link_next(&finder, &link);) {
+		struct str url = span_text(text, link.span);
+
+		if (link.kind != LINK_URL ||
+		    !(str_starts(url, "https://") || str_starts(url, "http://")))
+			continue;
+		url = whole_url(&finder, link.span);
+		body_put_lines(out, span_text(text, span_between(done, link.span.at)));
+		buf_puts(out, "<a href=\"");
+		template_escape(out, url);
+		buf_puts(out, "\">");
+		template_escape(out, url);
+		buf_puts(out, "</a>");
+		done = link.span.at + (int64_t)url.n;
+	}
+	body_put_lines(out, str_sub(text, (size_t)done, text.n));
+	buf_puts(out, "</p>\n");
+}
+
+static struct str plain_to_html(struct arena *a, struct str text)
+{
+	struct buf out = BUF(SIZE_MAX / 2);
+
+	for (struct str paragraph; str_part(&text, "\n\n", &paragraph);)
+		if (str_trim(paragraph).n)
+			put_paragraph(a, &out, paragraph);
+	return arena_take(a, &out);
+}
+
+struct str body_html(struct arena *a, struct str text, bool is_markdown, const char *align)
+{
+	struct str html = is_markdown ? markdown_to_html_with_breaks(a, cleaned(a, text))
+				      : plain_to_html(a, cleaned(a, text));
+	struct buf out = BUF(SIZE_MAX / 2);
+	struct str part;
+
+	/* All text is escaped, so each < begins one of our own tags. */
+	str_part(&html, "<", &part);
+	buf_str(&out, part);
+	while (str_part(&html, "<", &part)) {
+		const struct str tag = str_sub(part, 0, strcspn(part.p, " >"));
+		const struct style *style = str_row(tag, styles, sizeof(styles) / sizeof(*styles));
+
+		buf_printf(&out, "<%.*s", STR_ARG(tag));
+		if (style)
+			buf_printf(&out, " style=\"%s\"", style->css);
+		if (str_starts(part, "th>")) /* it would be centered */
+			buf_printf(&out, " align=\"%s\"", align);
+		buf_str(&out, str_sub(part, tag.n, part.n));
+	}
+	return arena_take(a, &out);
+}
