@@ -231,7 +231,8 @@ static void put_value(struct filler *f, struct html_part part, const struct plac
 					 f->own->align};
 	const int own = str_among(p->name, own_names);
 	const struct job_variable *v = own < 0 ? value_of(f->s->job, p->name) : NULL;
-	const struct str value = v ? printed_text(f->s->scratch, v->typed.value) : own_values[own];
+	const struct str value =
+		own < 0 ? printed_text(f->s->scratch, v->typed.value) : own_values[own];
 
 	if (own == OWN_BODY)
 		buf_str(&f->html, value);
