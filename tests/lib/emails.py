@@ -24,6 +24,7 @@ PROFILE = {
     "template": {"body": "{{body}}\n\nKind regards,\nAcme Billing"},
     "stakes_rules": [{"variable": "tier", "one_of": ["gold"], "stakes": "high"}],
     "undo_seconds": 0,
+    "limits": {"max_cost_usd": 0.3},
     "send": {"from": FROM, "to": "{{email}}"},
 }
 
