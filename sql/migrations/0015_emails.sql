@@ -13,13 +13,15 @@ create table email (
 		check (state in ('queued', 'sending', 'sent', 'failed', 'unknown', 'canceled')),
 	reason      text,                    -- as in email_event
 	epoch_no    int not null,            -- it was certainly unsent in this epoch
+	queued_at   timestamptz not null default now(), -- or retried
 	due_at      timestamptz not null,    -- of the next attempt
 	expires_at  timestamptz not null,
 	sender_id   bigint,                  -- the sender that has claimed it; null: none
 	claimed_at  timestamptz,
 	attempt_no  int not null default 0,  -- counts the claims
 	n_deferrals int not null default 0,  -- since it was queued or retried
-	doubted_at  timestamptz              -- it failed then, but the relay may be to blame
+	doubted_at  timestamptz,             -- it was refused then, but the relay may be to blame
+	is_suspect  boolean not null default false -- the relay accepted others right after that
 ) with (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 20000);
 create index email_batch on email (batch, state);
 create index email_due on email (batch, due_at) where state = 'queued' and sender_id is null;

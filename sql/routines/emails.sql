@@ -22,6 +22,13 @@ security definer set search_path = draftmill, pg_temp as $$
 		and (unconfirmed is null or epoch_no < (select max(epoch_no) from epoch))
 $$;
 
+-- Whether the server has changed, and it is not known yet whether commits were lost.
+create or replace function is_loss_undecided() returns boolean language sql stable
+security definer set search_path = draftmill, pg_temp as $$
+	select unconfirmed is not null or epoch_break(epoch) is not null
+	from epoch order by epoch_no desc limit 1
+$$;
+
 create or replace view v_sender as
 select sender_id, sent_at, paused_at, pause_cause, pause_detail from sender
 where lease_until > now();
@@ -37,7 +44,9 @@ select job_no, nullif(batch, '') as batch,
 from email, lateral (select case
 	when state = 'sending' and (sender_id in (select sender_id from v_sender)) is not true
 		then 'no_reply'
-	when state = 'queued' and epoch_no < (select lost_epoch()) then 'lost_commits'
+	when (state = 'queued' or state = 'failed' and doubted_at is not null)
+		and epoch_no < (select lost_epoch()) then 'lost_commits'
+	when state in ('sent', 'unknown', 'canceled') or (select is_loss_undecided()) then null
 	when state in ('queued', 'failed')
 		and batch in (select batch from batch b where b.state = 'canceled') then 'canceled'
 	when state = 'queued' and expires_at <= now() then 'expired' end) c (change);
@@ -162,11 +171,19 @@ begin
 		r.reply_code, r.reply, r.refused, person);
 end $$;
 
+-- The same without an attempt. A person needs the Message-ID of an unknown email to search the
+-- relay's log, so this repeats message_write() in src/send/message.c, for a domain in ASCII.
 create or replace function change_email(number bigint, new_state text, why text,
-	person text default 'draftmill') returns void language sql as $$
-	select draftmill.change_email(row(number, null, new_state, why, false, null, null, null,
-		null)::draftmill.email_result, person)
-$$;
+	person text default 'draftmill') returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	perform change_email(row(number, null, new_state, why, false,
+		(select '<' || delivery_key(source, id, revision) || lower(substring(
+				send::json ->> 'from', '(@[-.0-9A-Za-z]+)>?\s*$')) || '>'
+			from job join profile using (profile_sha)
+			where job_no = number and new_state = 'unknown'),
+		null, null, null)::email_result, person);
+end $$;
 
 -- Records whatever has ended an email since it was last changed, and returns its stored state.
 -- Returns null if the job has none. The caller must hold a lock on the job.
@@ -185,7 +202,10 @@ begin
 	if stored <> 'sending' and s.state <> 'unknown' then
 		blocker := email_blocker(number);
 	end if;
-	if blocker is not null then
+	if blocker is not null and stored = 'queued' and is_loss_undecided() then
+		perform change_email(number, 'unknown', 'lost_commits');
+		return 'unknown';
+	elsif blocker is not null then
 		perform change_email(number, 'canceled', blocker);
 		return 'canceled';
 	elsif s.is_overdue then
@@ -251,7 +271,8 @@ begin
 			perform change_email(number, 'queued', 'retried', person);
 			-- The new attempt_no keeps a late refusal from changing it.
 			update email set epoch_no = (select max(epoch_no) from epoch),
-				attempt_no = attempt_no + 1, n_deferrals = 0, due_at = now(),
+				attempt_no = attempt_no + 1, n_deferrals = 0, is_suspect = false,
+				queued_at = now(), due_at = now(),
 				expires_at = least(deadline, now() + interval '72 hours')
 			where job_no = number;
 			n_queued := n_queued + 1;
@@ -259,13 +280,25 @@ begin
 	end loop;
 end $$;
 
+-- The state of a job's email if that is `failed`, or `canceled` with its batch or by a newer
+-- revision, and no sender may still finish it. Otherwise null.
+create or replace function unsent_state(number bigint) returns text
+language plpgsql stable set search_path = draftmill, pg_temp set jit = off as $$
+begin
+	if not exists (select from email where job_no = number and state <> 'sent'
+		and sender_id is null)
+	then
+		return null;
+	end if;
+	return (select state from v_email_state where job_no = number and (state = 'failed'
+		or state = 'canceled' and reason in ('canceled', 'superseded')));
+end $$;
+
 -- Whether the email of a job has failed, and one of @recipients is an address that it did not have.
 create or replace function corrects_address(number bigint, recipients text) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp set jit = off as $$
 begin
-	if recipients is null or (select state from v_email_state where job_no = number)
-		is distinct from 'failed'
-	then
+	if recipients is null or unsent_state(number) is distinct from 'failed' then
 		return false;
 	end if;
 	return exists (select from job join profile using (profile_sha),
@@ -280,56 +313,59 @@ end $$;
 
 -- ---- the queue ----
 
--- The batches that have unclaimed emails, with the time at which the first is due. It skips from
+-- The batches that have unclaimed emails, with the times of the first that is due. It skips from
 -- one batch to the next in the index. `batch_state` is `paused` after lost commits, too.
 create or replace function email_lanes()
-returns table (name text, first_due_at timestamptz, batch_state text)
+returns table (name text, first_due_at timestamptz, first_queued_at timestamptz, batch_state text)
 language plpgsql stable set search_path = draftmill, pg_temp
 set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off as $$
 begin
 	return query with recursive lane as (
-		(select batch, due_at from email where state = 'queued' and sender_id is null
-			order by batch, due_at limit 1)
+		(select batch, due_at, queued_at from email
+			where state = 'queued' and sender_id is null order by batch, due_at limit 1)
 		union all
-		select later.* from lane, lateral (select batch, due_at from email e
+		select later.* from lane, lateral (select batch, due_at, queued_at from email e
 			where state = 'queued' and sender_id is null and e.batch > lane.batch
 			order by batch, due_at limit 1) later)
-	select batch, due_at, coalesce(
+	select batch, due_at, queued_at, coalesce(
 		nullif((select state from batch b where b.batch = lane.batch), 'running'),
 		(select 'paused' from pending_pause p where p.batch = lane.batch), 'running')
 	from lane;
 end $$;
 
 -- For the workers' metrics, which must also work when no sender runs. Emails of paused batches do
--- not count. `stalled_ms` is how long emails have been due, or all senders have been paused, while
--- none was sent. Above 10,000, `n_queued` is the estimate that autovacuum keeps.
+-- not count. `stalled_ms` is how long none was sent, while an email was due, all senders were
+-- paused, or at least five emails were deferred. Above 10,000, `n_queued` is autovacuum's estimate.
 create or replace function email_backlog(out n_queued bigint, out stalled_ms bigint,
 	out n_senders bigint, out n_paused bigint)
 language plpgsql stable security definer set search_path = draftmill, pg_temp
 set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
 declare
 	lanes text[];
+	due_since timestamptz;
+	queued_since timestamptz;
 	since timestamptz;
 begin
-	select array_agg(name), min(first_due_at) into lanes, since
-		from email_lanes() where batch_state = 'running';
-	select count(*), count(paused_at), case when count(*) = count(paused_at)
-			and since is not null then least(since, max(paused_at)) else since end
-		into n_senders, n_paused, since from v_sender;
+	select array_agg(name), min(first_due_at), min(first_queued_at)
+		into lanes, due_since, queued_since from email_lanes() where batch_state = 'running';
+	select count(*), count(paused_at) into n_senders, n_paused from v_sender;
 	select count(*) into n_queued from (select from email
 		where state = 'queued' and sender_id is null and batch = any(lanes) limit 10000) q;
 	if n_queued = 10000 then
 		n_queued := greatest(n_queued,
 			(select reltuples from pg_class where oid = 'email_due'::regclass));
 	end if;
-	stalled_ms := case when since < now() then 1000 * extract(epoch from
-		now() - least(now(), greatest(since, (select max(sent_at) from sender)))) else 0 end;
+	since := least(now(), due_since,
+		case when n_queued >= 5 or n_paused = n_senders then queued_since end,
+		(select min(claimed_at) from email where sender_id is not null and state = 'queued'));
+	stalled_ms := 1000 * extract(epoch from
+		now() - least(now(), greatest(since, (select max(sent_at) from sender))));
 end $$;
 
 -- ---- privileges ----
 
 grant execute on routine retry_emails to draftmill_worker, draftmill_operator;
-grant execute on routine lost_epoch, count_emails, email_reason_message, email_backlog
-	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine lost_epoch, is_loss_undecided, count_emails, email_reason_message,
+	email_backlog to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_sender, v_email_state, v_email
 	to draftmill_worker, draftmill_operator, draftmill_reader;

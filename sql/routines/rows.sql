@@ -64,9 +64,8 @@ begin
 				then 'erased'
 			when ready_at is not null then case
 				when w.reason is not null then 'withdrawn'
-				when (select s.state = 'canceled'
-						and s.reason in ('canceled', 'superseded')
-					from v_email_state s where s.job_no = k.job_no) then null
+				when (select true from email e where e.job_no = k.job_no)
+					and unsent_state(job_no) = 'canceled' then null
 				else 'released' end
 			when ended.reason = 'reject' then 'rejected'
 			when w.reason = 'withdrawn' or c.is_by_person then 'withdrawn'
@@ -243,7 +242,7 @@ end $$;
 
 -- ---- acting on it ----
 
--- Locks the unreleased jobs of these ids and those with an unsent email, after their batches and
+-- Locks the unreleased jobs of these ids and those with a failed email, after their batches and
 -- @batches, which is the order of `rerun`. Unless it @may_wait, it returns the ids that another
 -- transaction has locked.
 create or replace function lock_ids(identities uuid[], batches text[], may_wait boolean)
@@ -272,8 +271,8 @@ begin
 				where first_key = identity and (revision > 0 or round > 0)) k,
 				lateral (select batch from job where job_no = k.job_no offset 0) j
 			where (select true from release r where r.job_no = k.job_no) is null
-				or (select state in ('queued', 'failed') from email e
-					where e.job_no = k.job_no)
+				or (select true from email e where e.job_no = k.job_no)
+					and unsent_state(job_no) = 'failed'
 			offset 0) held (key, job_no, name)
 		where name not in (select unnest(own_batches)) and name is not null
 			or key not in (select unnest(own_keys)) and key is not null

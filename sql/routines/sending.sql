@@ -38,7 +38,9 @@ begin
 	insert into sender values (id, e.epoch_no, n_acknowledged + 1, now())
 	on conflict (sender_id) do update
 	set epoch_no = excluded.epoch_no, n_commits = greatest(sender.n_commits, excluded.n_commits);
-	return e.unconfirmed is null;
+	-- A restored snapshot looks like a restart, until a worker or another sender proves the loss.
+	return e.unconfirmed is null and (e.kafka_checked_for <> pg_postmaster_start_time()
+		and pg_postmaster_start_time() > now() - interval '15 seconds') is not true;
 end $$;
 
 -- Sets the next attempt of a locked email. The wait doubles from 2 seconds to 15 minutes, and the
@@ -59,16 +61,18 @@ declare
 	name constant text := format('sender %s, attempt %s', id, r.attempt_no);
 begin
 	if e.job_no is null then
-		return not exists (select from email join job using (job_no)
-			where job_no = r.job_no);
+		return not exists (select from email join job using (job_no) where job_no = r.job_no
+			and (r.state is not null or state <> 'queued')); -- else sweep_emails() does it
 	elsif r.state = 'sent' then
 		if e.state <> 'sent' or not exists (select from email_event
 			where job_no = r.job_no and state = 'sent' and actor = name)
 		then
 			perform change_email(r, name);
 		end if;
-		-- The relay was working after these emails had failed, so they were to blame.
-		update email set doubted_at = null where job_no = any(array(select job_no from email
+		-- The relay was working after it had refused these emails, so they are to blame.
+		update email set doubted_at = null,
+			is_suspect = is_suspect or doubted_at > e.claimed_at - interval '5 seconds'
+		where job_no = any(array(select job_no from email
 			where doubted_at < e.claimed_at for update skip locked));
 		update sender set sent_at = clock_timestamp() where sender_id = id;
 		return true;
@@ -113,9 +117,12 @@ language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	number bigint;
 begin
-	for number in select job_no from email where doubted_at > now() - interval '1 hour' loop
+	for number in select job_no from email
+		where doubted_at is not null and state = 'failed' and expires_at > now()
+	loop
 		continue when (try_lock_email(number)).doubted_at is null;
-		perform change_email(number, 'queued', 'relay_refusing');
+		perform change_email(row(number, null, 'queued', 'relay_refusing', true, null, null,
+			null, null)::email_result);
 		perform defer_email(number), refresh_email(number);
 	end loop;
 end $$;
@@ -136,7 +143,9 @@ begin
 		then job_no <> all(in_hand) else sender_id not in (select sender_id from v_sender) end
 	loop
 		continue when (try_lock_email(e.job_no)) is distinct from e;
-		if refresh_email(e.job_no) = 'queued' then
+		if e.state = 'sending' then
+			perform change_email(e.job_no, 'unknown', 'no_reply');
+		elsif refresh_email(e.job_no) = 'queued' then
 			update email set sender_id = null where job_no = e.job_no;
 			perform defer_email(e.job_no); -- in case it has crashed its sender
 		end if;
@@ -162,9 +171,11 @@ begin
 end $$;
 
 -- Claims up to @n_wanted emails that are due, and returns their jobs. It takes the batches in
--- random order, so that a large one does not hold up the others. With @is_last_first, it takes
--- those that became due last, which lets probes vary their emails.
-create or replace function claim_emails(id bigint, n_wanted int, is_last_first boolean)
+-- random order, so that a large one does not hold up the others, but the batch of the job
+-- @refused last. With @is_last_first, it takes the emails that became due last, which lets probes
+-- vary their emails.
+create or replace function claim_emails(id bigint, n_wanted int, is_last_first boolean,
+	refused bigint)
 returns setof bigint language plpgsql set search_path = draftmill, pg_temp
 set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
 declare
@@ -173,7 +184,8 @@ declare
 	e email;
 begin
 	for lane in select name from email_lanes()
-		where batch_state = 'running' and first_due_at <= now() order by random()
+		where batch_state = 'running' and first_due_at <= now()
+		order by name = (select batch from email where job_no = refused), random()
 	loop
 		for number in
 			(select job_no from email where not is_last_first and state = 'queued'
@@ -211,9 +223,10 @@ end $$;
 --   results         Rows of email_result.
 --   intents         [{job_no, attempt_no}]
 --   in_hand         All jobs that it has claimed, and whose result is not stored yet.
---   n_wanted, is_last_first   As for claim_emails().
+--   n_wanted, is_last_first, refused   As for claim_emails().
 -- It returns the positions, from 1, of the results that are `stored` and of the intents that are
--- `granted`; the `claimed` emails; `n_senders`; and whether it `has_more` to do at once.
+-- `granted`; the `claimed` emails; `n_senders`; whether it `has_more` to do at once; and
+-- `n_doubted`, the length of the run of failures that all senders have seen together.
 create or replace function sender_step(id bigint, request json) returns json
 language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
@@ -232,7 +245,8 @@ begin
 	may_send := check_sender_epoch(id, (request ->> 'n_commits')::bigint);
 	update sender set pause_cause = cause, pause_detail = request #>> '{pause,detail}',
 		paused_at = case when cause is not null then coalesce(paused_at, now()) end,
-		lease_until = now() + (request ->> 'lease_ms')::bigint * interval '1 ms'
+		lease_until = coalesce(now() + interval '1 ms'
+			* nullif((request ->> 'lease_ms')::bigint, 0), '-infinity')
 	where sender_id = id;
 
 	stored := array(select n
@@ -245,18 +259,23 @@ begin
 		from json_array_elements(request -> 'intents') with ordinality as i (item, n)
 		where case when may_send then store_intent(id, (item ->> 'job_no')::bigint,
 			(item ->> 'attempt_no')::int) end);
-	has_more := sweep_emails(id,
-		array(select json_array_elements_text(request -> 'in_hand'))::bigint[]);
+	if may_send then
+		has_more := sweep_emails(id,
+			array(select json_array_elements_text(request -> 'in_hand'))::bigint[]);
+	end if;
 	if may_send and n_wanted > 0 then
 		claimed := array(select claim_emails(id, n_wanted,
-			(request ->> 'is_last_first')::boolean));
+			(request ->> 'is_last_first')::boolean, (request ->> 'refused')::bigint));
 	end if;
 
 	return json_build_object('stored', stored, 'granted', granted, 'has_more', has_more,
 		'n_senders', (select count(*) from v_sender),
+		'n_doubted', (select count(*) from email where state = 'failed' and not is_suspect
+			and doubted_at > (select coalesce(max(sent_at), '-infinity') from sender)
+			and expires_at > now()),
 		'claimed', array(select json_build_object('job_no', number,
-				'attempt_no', attempt_no, 'source', source, 'id', j.id,
-				'revision', revision, 'stakes', stakes,
+				'attempt_no', attempt_no, 'is_suspect', is_suspect,
+				'source', source, 'id', j.id, 'revision', revision, 'stakes', stakes,
 				'payload', convert_from(payload, 'UTF8'),
 				'formatted_values', formatted_values,
 				'profile_sha', encode(profile_sha, 'hex'),

@@ -18,7 +18,7 @@ static int n_spared(const struct pause *p, int64_t now_ms)
 	return (int)MAX(p->n_spared - (now_ms - p->spared_at_ms) / SPARE_MS, 0);
 }
 
-static void begin(struct pause *p, enum pause_cause cause, int64_t now_ms)
+void pause_begin(struct pause *p, enum pause_cause cause, int64_t now_ms)
 {
 	if (!p->cause) {
 		p->since_ms = now_ms;
@@ -37,8 +37,16 @@ static void add_to_run(struct pause *p, int64_t job_no, int64_t now_ms)
 		i++;
 	if (i == p->n_run && i < PAUSE_RUN)
 		p->run[p->n_run++] = job_no;
-	if (p->n_run == PAUSE_RUN)
-		begin(p, PAUSE_REFUSALS, now_ms);
+	if (p->n_run < PAUSE_RUN)
+		return;
+	pause_begin(p, PAUSE_REFUSALS, now_ms);
+	p->refused_job = job_no;
+	p->refused_at_ms = now_ms;
+}
+
+bool pause_refused_job(const struct pause *p, int64_t now_ms)
+{
+	return p->refused_at_ms && now_ms - p->refused_at_ms < 2 * (int64_t)PROBE_MS_MAX;
 }
 
 void pause_on_result(struct pause *p, int64_t job_no, const struct smtp_result *result,
@@ -54,8 +62,10 @@ void pause_on_result(struct pause *p, int64_t job_no, const struct smtp_result *
 			p->n_spared = n_spared(p, now_ms) + 1;
 			p->spared_at_ms = now_ms;
 		} else {
-			begin(p, result->outcome == SMTP_NO_LOGIN ? PAUSE_LOGIN : PAUSE_CONNECTION,
-			      now_ms);
+			pause_begin(p,
+				    result->outcome == SMTP_NO_LOGIN ? PAUSE_LOGIN
+								     : PAUSE_CONNECTION,
+				    now_ms);
 		}
 		return;
 	case SMTP_ACCEPTED:

@@ -26,6 +26,7 @@ struct pause {
 
 	int64_t run[PAUSE_RUN]; /* the jobs of the current run, each once */
 	int n_run;
+	int64_t refused_job, refused_at_ms; /* the last one of a run that has paused the sender */
 
 	/* A relay that accepts emails, but no further connection, only limits their number. */
 	int64_t accepted_at_ms, spared_at_ms;
@@ -35,6 +36,13 @@ struct pause {
 /* Takes the result of an email that was started at @started_ms. */
 void pause_on_result(struct pause *, int64_t job_no, const struct smtp_result *, int64_t started_ms,
 		     int64_t now_ms);
+
+/* Pauses for a cause that others have seen. */
+void pause_begin(struct pause *, enum pause_cause, int64_t now_ms);
+
+/* Whether refused_job is so recent that other batches should go first. The relay may refuse only
+ * that job's batch, for example because of its From address. */
+bool pause_refused_job(const struct pause *, int64_t now_ms);
 
 /* How many emails may be started now, if @n_busy connections are in use. */
 int pause_allows(const struct pause *, int n_busy, int64_t now_ms);

@@ -11,6 +11,9 @@
 static const char *const limit_words[] = {"quota", "limit", "too many", "throttl", NULL};
 static const char *const greylist_words[] = {"greylist", "graylist", NULL};
 static const char *const address_words[] = {"user", "mailbox", "recipient", "address", NULL};
+static const char *const policy_words[] = {"auth", "relay",   "denied", "block",
+					   "spam", "suspend", NULL};
+static const char *const size_words[] = {"size", "large", "big", "mail data", "storage", NULL};
 
 /* The statuses x.SUBJECT.DETAIL that are about a recipient, and those about the message's size. */
 static const char *const address_statuses[] = {".1.1", ".1.2",	".1.3", ".1.4",
@@ -56,7 +59,7 @@ static enum smtp_blame blame_of(enum smtp_step step, int code, struct str status
 	if (step != STEP_MAIL && str_among(kind, address_statuses) >= 0)
 		return BLAME_EMAIL;
 	if (str_among(kind, size_statuses) >= 0 || has_one_of(words, greylist_words) ||
-	    (code == 552 && !status.p && !str_has(words, "quota") && !str_has(words, "too many")))
+	    (code == 552 && !status.p && has_one_of(words, size_words)))
 		return BLAME_EMAIL;
 	if (is_about_recipient && str_starts(kind, ".2.") && !str_has(words, "sending"))
 		return BLAME_EMAIL; /* a mailbox has a quota too */
@@ -68,7 +71,7 @@ static enum smtp_blame blame_of(enum smtp_step step, int code, struct str status
 			       ? BLAME_EMAIL
 			       : BLAME_UNCLEAR;
 	return is_about_recipient && (!status.p || str_is(kind, ".1.0")) &&
-			       has_one_of(words, address_words)
+			       has_one_of(words, address_words) && !has_one_of(words, policy_words)
 		       ? BLAME_EMAIL
 		       : BLAME_UNCLEAR;
 }

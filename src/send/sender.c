@@ -65,6 +65,12 @@ struct verdict {
 	bool is_doubted;
 };
 
+/* Whether it was refused for good, but perhaps through no fault of its own. */
+static bool is_doubted(const struct connection *c)
+{
+	return c->result.is_permanent && c->result.blame == BLAME_UNCLEAR;
+}
+
 static struct verdict verdict_of(const struct sender *s, const struct connection *c)
 {
 	switch (c->result.outcome) {
@@ -74,10 +80,10 @@ static struct verdict verdict_of(const struct sender *s, const struct connection
 		return (struct verdict){"unknown", "no_reply", false};
 	case SMTP_REFUSED:
 		if (c->result.blame != BLAME_EMAIL && s->pause.cause == PAUSE_REFUSALS)
-			return (struct verdict){"queued", "relay_refusing", false};
+			return (struct verdict){"queued", "relay_refusing", is_doubted(c)};
 		if (!c->result.is_permanent)
 			return (struct verdict){"queued", "deferred", false};
-		return (struct verdict){"failed", "refused", c->result.blame == BLAME_UNCLEAR};
+		return (struct verdict){"failed", "refused", is_doubted(c)};
 	case SMTP_INTERRUPTED:
 		return (struct verdict){"queued", "interrupted", false};
 	case SMTP_NEEDS_UTF8:
@@ -88,13 +94,23 @@ static struct verdict verdict_of(const struct sender *s, const struct connection
 	}
 }
 
+static void log_pause(const struct sender *s, enum pause_cause before)
+{
+	if (s->pause.cause && s->pause.cause != before)
+		log_error("sending_paused", L_STR("cause", pause_cause_names[s->pause.cause]),
+			  L_STR("reason", s->pause_detail.text));
+	else if (before && !s->pause.cause)
+		log_info("sending_resumed");
+}
+
 /* A reply to an email may quote its address, so only its codes are logged or kept with a pause. */
 static void take_result(struct sender *s, struct connection *c)
 {
 	const struct smtp_result *result = &c->result;
 	const enum pause_cause before = s->pause.cause;
 
-	if (!c->is_invalid)
+	/* Otherwise a few emails that are always refused would pause the sender again and again. */
+	if (!c->is_invalid && !(is_doubted(c) && member_bool(c->claim, "is_suspect")))
 		pause_on_result(&s->pause, c->job_no, result, c->started_ms, clock_mono_ms());
 	if (result->outcome == SMTP_NO_CONNECTION || result->outcome == SMTP_NO_LOGIN)
 		(void)smtp_explain(&s->settings->smtp, result, &s->pause_detail);
@@ -105,11 +121,7 @@ static void take_result(struct sender *s, struct connection *c)
 	else if (result->outcome == SMTP_NO_REPLY || result->outcome == SMTP_INTERRUPTED)
 		(void)ERR_SET(&s->pause_detail, false, "the relay does not reply to any email");
 
-	if (s->pause.cause && s->pause.cause != before)
-		log_error("sending_paused", L_STR("cause", pause_cause_names[s->pause.cause]),
-			  L_STR("reason", s->pause_detail.text));
-	else if (before && !s->pause.cause)
-		log_info("sending_resumed");
+	log_pause(s, before);
 
 	const struct verdict verdict = verdict_of(s, c);
 
@@ -176,11 +188,12 @@ static struct step write_request(struct sender *s, int64_t lease_ms, struct json
 	for (int i = 0; i < CONNECTIONS_MAX; i++) {
 		struct connection *c = &s->connection[i];
 
+		/* A new result frees its connection in this step, unless its email is locked. */
+		n_busy += c->state != CONNECTION_IDLE && c->state != CONNECTION_ANSWERED;
 		if (c->state == CONNECTION_ANSWERED)
 			take_result(s, c);
 		step.has_result[i] = c->state == CONNECTION_STORING;
 		step.has_intent[i] = c->state == CONNECTION_ASKING;
-		n_busy += c->state != CONNECTION_IDLE && !step.has_result[i];
 	}
 	step.n_wanted = n_allowed(s, n_busy, clock_mono_ms());
 
@@ -189,6 +202,8 @@ static struct step write_request(struct sender *s, int64_t lease_ms, struct json
 	json_put_int(o, "lease_ms", lease_ms);
 	json_put_int(o, "n_wanted", step.n_wanted);
 	json_put_bool(o, "is_last_first", s->pause.cause && s->pause.n_probes % 2);
+	if (pause_refused_job(&s->pause, clock_mono_ms()))
+		json_put_int(o, "refused", s->pause.refused_job);
 	if (s->pause.cause) {
 		json_open(o, "pause", '{');
 		json_put_str(o, "cause", str_c(pause_cause_names[s->pause.cause]));
@@ -316,7 +331,7 @@ static enum status connect_database(struct sender *s, struct err *err)
 {
 	struct pg_rows *rows;
 	enum status status =
-		pg_connect(s->settings->database_conninfo, "draftmill-send", &s->pg, err);
+		pg_connect_service(s->settings->database_conninfo, "draftmill-send", &s->pg, err);
 
 	if (status != ST_OK)
 		return status;
@@ -365,6 +380,11 @@ static enum status run_step(struct sender *s, int64_t lease_ms, struct err *err)
 	s->n_commits++;
 	s->n_senders = MAX(member_int(answer, "n_senders"), 1);
 	s->has_more = member_bool(answer, "has_more");
+	if (!s->pause.cause && member_int(answer, "n_doubted") >= PAUSE_RUN) {
+		pause_begin(&s->pause, PAUSE_REFUSALS, clock_mono_ms());
+		(void)ERR_SET(&s->pause_detail, false, "the relay refuses every email");
+		log_pause(s, PAUSE_NONE);
+	}
 	if (step.n_wanted)
 		s->is_queue_empty = (int)json_size(claimed) < step.n_wanted;
 	for (size_t i = 0; status == ST_OK && i < json_size(claimed); i++) {

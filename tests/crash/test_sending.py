@@ -63,8 +63,10 @@ def test_a_crash_leaves_an_email_queued_before_its_intent_and_unknown_after_it(s
         wait_until(lambda: not stack.sql("SELECT FROM draftmill.v_email_state WHERE is_overdue"))
         assert stack.sql("SELECT * FROM draftmill.retry_emails('may')") == [(0, 0)]
         assert not relay.ledger
+        message_id = mails.emails("message_id")["dana"]
         stack.sql("SELECT draftmill.retry_emails('may', unknown => true)")
         assert mails.wait_settled() == {"dana": "sent"}
+    assert relay.ledger[0].message["Message-ID"] == message_id
     assert_true_states(mails, relay)
 
 

@@ -5,7 +5,7 @@ import pathlib
 import threading
 
 import pytest
-from emails import PROFILE, Emails, address, reminder, sending
+from emails import PROFILE, Emails, address, hurry, reminder, sending
 from golden import golden
 from invoices import decide, mailing_stack, working
 from jobs import events, from_now
@@ -35,6 +35,7 @@ def mails(stack):
     name = f"m{len(stack.sql('TABLE draftmill.batch'))}"
     stack.draftmill("batch", "budget", name, "100")
     yield Emails(stack, name)
+    stack.sql("UPDATE draftmill.email SET doubted_at = null WHERE doubted_at IS NOT NULL")
     stack.sql(
         "SELECT draftmill.change_batch(batch, 'canceled') FROM draftmill.v_email"
         " WHERE state = 'queued' GROUP BY batch"
@@ -249,16 +250,32 @@ def test_a_run_of_refusals_pauses_and_fails_no_email(stack, mails, relay, at, re
     assert events(sender, "sending_paused") and events(sender, "sending_resumed")
 
 
-def test_probes_with_other_emails_end_a_pause(stack, mails, relay):
+def test_a_batch_that_is_always_refused_holds_up_no_other(stack, mails, relay):
     relay.script = lambda step, session: (
-        "554 5.7.1 spam" if step == "dot" and session.recipient != address("good") else None
+        "554 5.7.1 spam" if step == "dot" and "good" not in session.recipient else None
     )
+    good = [f"good{i}" for i in range(60)]
     queue(mails, *numbered(8))
+    queue(mails, *good, batch=f"{mails.name}-good", options=["--hold"])
     with sending(stack, relay, QUICK_PROBES) as sender:
         wait_until(lambda: events(sender, "sending_paused"))
-        queue(mails, "good")
-        wait_until(lambda: events(sender, "sending_resumed"))
-    assert relay.counts() == once("good")
+        mails.run("batch", "release", f"{mails.name}-good")
+        wait_until(lambda: hurry(stack) or len(relay.ledger) == len(good))
+        wait_until(lambda: hurry(stack) or "failed" in mails.emails().values())
+    assert relay.counts() == once(*good)
+
+
+def test_a_run_is_noticed_across_senders(stack, mails, relay):
+    relay.script = lambda step, session: "554 5.7.0 no" if step == "dot" else None
+    queue(mails, *numbered(3))
+    with sending(stack, relay):
+        assert set(mails.wait_settled().values()) == {"failed"}
+    queue(mails, *numbered(6))
+    with sending(stack, relay, QUICK_PROBES) as sender:
+        wait_until(lambda: events(sender, "sending_paused"))
+        wait_until(lambda: set(mails.emails().values()) == {"queued"})
+        relay.script = lambda step, session: None
+        assert set(mails.wait_settled().values()) == {"sent"}
 
 
 def test_many_bad_addresses_or_greylisting_do_not_pause(stack, mails, relay):
@@ -406,7 +423,8 @@ def test_an_email_fails_at_its_deadline_or_after_three_days(stack, mails, relay)
     stack.sql("UPDATE draftmill.email SET expires_at = now() WHERE batch = %s", [mails.name])
     assert set(mails.emails("e.state, reason").values()) == {("failed", "expired")}
     with sending(stack, relay):
-        wait_until(lambda: not stack.sql("SELECT FROM draftmill.v_email_state WHERE is_overdue"))
+        recorded = "(SELECT state FROM draftmill.email WHERE job_no = e.job_no)"
+        wait_until(lambda: set(mails.emails(recorded).values()) == {"failed"})
         assert not relay.ledger
         assert stack.sql("SELECT * FROM draftmill.retry_emails(%s)", [mails.name]) == [(2, 0)]
         mails.wait_settled()

@@ -71,6 +71,9 @@ void pg_library(struct buf *out);
 /* ST_INVALID: @conninfo is malformed. ST_DOWN: could not connect or get the password. */
 enum status pg_connect(const char *conninfo, const char *application_name, struct pg **out,
 		       struct err *err) MUST_CHECK;
+/* The same for a service. It needs a writable server, and notices a dead one as a worker does. */
+enum status pg_connect_service(const char *conninfo, const char *application_name, struct pg **out,
+			       struct err *err) MUST_CHECK;
 /* From now on, errors have only the server's primary message, because its detail and context can
  * quote personal data. */
 void pg_omit_error_details(struct pg *);

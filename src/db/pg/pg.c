@@ -130,15 +130,15 @@ static void on_dialed(void *owner, PGconn *conn, const char *why)
 	reactor_stop(pg->reactor);
 }
 
-enum status pg_connect(const char *conninfo, const char *application_name, struct pg **out,
-		       struct err *err)
+static enum status connect_with(const char *conninfo, const char *application_name,
+				const char *worker_setup, struct pg **out, struct err *err)
 {
 	*out = NULL;
 	if (pg_conninfo_check(conninfo, true, err) != ST_OK)
 		return ST_INVALID;
 	struct pg pg = {.reactor = reactor_new()};
-	dial_start(pg.reactor, &(struct dial_config){conninfo, application_name, NULL}, on_dialed,
-		   &pg);
+	dial_start(pg.reactor, &(struct dial_config){conninfo, application_name, worker_setup},
+		   on_dialed, &pg);
 	reactor_run(pg.reactor);
 	reactor_free(pg.reactor);
 	if (!pg.conn)
@@ -146,6 +146,18 @@ enum status pg_connect(const char *conninfo, const char *application_name, struc
 	*out = mem_new(struct pg);
 	(*out)->conn = pg.conn;
 	return ST_OK;
+}
+
+enum status pg_connect(const char *conninfo, const char *application_name, struct pg **out,
+		       struct err *err)
+{
+	return connect_with(conninfo, application_name, NULL, out, err);
+}
+
+enum status pg_connect_service(const char *conninfo, const char *application_name, struct pg **out,
+			       struct err *err)
+{
+	return connect_with(conninfo, application_name, "", out, err);
 }
 
 void pg_omit_error_details(struct pg *pg)
