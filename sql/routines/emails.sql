@@ -111,8 +111,8 @@ end $$;
 -- ---- changing it ----
 
 -- Queues the emails of outputs that are being released. After lost commits, a job may run again
--- although its email was sent. If it has a batch, a person has resumed that despite a warning.
--- Without one, its email is unknown from the start.
+-- although its email was sent. That email is unknown from the start, unless a person has resumed
+-- the job's batch despite the warning.
 create or replace function queue_emails(jobs bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
@@ -122,8 +122,8 @@ begin
 	end if;
 	insert into email (job_no, batch, epoch_no, due_at, expires_at)
 	select job_no, coalesce(batch, ''),
-		case when batch is null and exists (select from epoch e where loss is not null
-			and (j.at < began_at or exists (
+		case when has_lost_commits(batch) or batch is null and exists (
+			select from epoch e where loss is not null and (j.at < began_at or exists (
 				select from json_to_recordset(topic_ends::json)
 					t (topic text, partition int, "end" bigint)
 				where (t.topic, t.partition) = (j.topic, j.partition)
@@ -305,7 +305,8 @@ begin
 			lateral (select send::json ->> 'to') t (template),
 			lateral (select coalesce((select value
 				from json_each_text(variables_of(payload))
-				where lower(key) = lower(btrim(template, '{ }'))), template)) o (old),
+				where lower(key) = lower(btrim(template, '{ }'))),
+				template)) o (old),
 			string_to_table(recipients, E'\n') as address
 		where job_no = number and payload is not null
 			and not has_address(hash_field(old), fold_case(address)));
@@ -347,7 +348,8 @@ declare
 	since timestamptz;
 begin
 	select array_agg(name), min(first_due_at), min(first_queued_at)
-		into lanes, due_since, queued_since from email_lanes() where batch_state = 'running';
+		into lanes, due_since, queued_since
+		from email_lanes() where batch_state = 'running';
 	select count(*), count(paused_at) into n_senders, n_paused from v_sender;
 	select count(*) into n_queued from (select from email
 		where state = 'queued' and sender_id is null and batch = any(lanes) limit 10000) q;
@@ -357,7 +359,8 @@ begin
 	end if;
 	since := least(now(), due_since,
 		case when n_queued >= 5 or n_paused = n_senders then queued_since end,
-		(select min(claimed_at) from email where sender_id is not null and state = 'queued'));
+		(select min(claimed_at) from email
+			where sender_id is not null and state = 'queued'));
 	stalled_ms := 1000 * extract(epoch from
 		now() - least(now(), greatest(since, (select max(sent_at) from sender))));
 end $$;

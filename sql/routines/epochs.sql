@@ -196,7 +196,8 @@ begin
 			then 'the timeline has changed in a failover to a standby that was not '
 				'known to be synchronous' end;
 		select array_agg(id) into awaited from (
-			select worker_id from worker where epoch_no = e.epoch_no and ended_at is null
+			select worker_id from worker
+			where epoch_no = e.epoch_no and ended_at is null
 			union all
 			select sender_id from sender
 			where lease_until > e.seen_at - interval '1 minute') live (id)

@@ -139,7 +139,7 @@ $$;
 --   profile     It may replace and cancel only this profile's jobs. Null: those of any.
 --   has_time    It has no deadline, or one in the future.
 --   revision    Null, unless it is a job message that names one.
---   recipients  Of its email, if it has one. Correcting the address of a failed one asks for another.
+--   recipients  Of its email, if any. Correcting the address of a failed email asks for another.
 -- @again is `submit --again`, which would write the rows that are marked `needs_again`. The result
 -- has the position `n` of each row, its id's job, and an action of row_action() or one of these:
 --   resend          Kafka may lack the job's message, so record and send that revision again.

@@ -37,8 +37,9 @@ begin
 	perform record_server(e.epoch_no);
 	insert into sender values (id, e.epoch_no, n_acknowledged + 1, now())
 	on conflict (sender_id) do update
-	set epoch_no = excluded.epoch_no, n_commits = greatest(sender.n_commits, excluded.n_commits);
-	-- A restored snapshot looks like a restart, until a worker or another sender proves the loss.
+	set epoch_no = excluded.epoch_no,
+		n_commits = greatest(sender.n_commits, excluded.n_commits);
+	-- A restored snapshot looks like a restart, until a worker or a sender proves the loss.
 	return e.unconfirmed is null and (e.kafka_checked_for <> pg_postmaster_start_time()
 		and pg_postmaster_start_time() > now() - interval '15 seconds') is not true;
 end $$;
@@ -61,8 +62,9 @@ declare
 	name constant text := format('sender %s, attempt %s', id, r.attempt_no);
 begin
 	if e.job_no is null then
-		return not exists (select from email join job using (job_no) where job_no = r.job_no
-			and (r.state is not null or state <> 'queued')); -- else sweep_emails() does it
+		-- sweep_emails() can give an untried one back later.
+		return not exists (select from email join job using (job_no)
+			where job_no = r.job_no and (r.state is not null or state <> 'queued'));
 	elsif r.state = 'sent' then
 		if e.state <> 'sent' or not exists (select from email_event
 			where job_no = r.job_no and state = 'sent' and actor = name)
@@ -140,7 +142,8 @@ declare
 	e email;
 begin
 	for e in select * from email where sender_id is not null and case when sender_id = id
-		then job_no <> all(in_hand) else sender_id not in (select sender_id from v_sender) end
+		then job_no <> all(in_hand)
+		else sender_id not in (select sender_id from v_sender) end
 	loop
 		continue when (try_lock_email(e.job_no)) is distinct from e;
 		if e.state = 'sending' then
@@ -265,7 +268,8 @@ begin
 	end if;
 	if may_send and n_wanted > 0 then
 		claimed := array(select claim_emails(id, n_wanted,
-			(request ->> 'is_last_first')::boolean, (request ->> 'refused')::bigint));
+			(request ->> 'is_last_first')::boolean,
+			(request ->> 'refused')::bigint));
 	end if;
 
 	return json_build_object('stored', stored, 'granted', granted, 'has_more', has_more,

@@ -179,11 +179,11 @@ def paused_mailing(stack, n):
 def test_a_failover_to_a_synchronous_standby_loses_nothing(stack, relay, n_standbys):
     """With a second, asynchronous standby, the senders must first rule a loss out."""
     mails = paused_mailing(stack, 100)
-    copy = standby(stack, "first")
-    make_synchronous(stack, "first")
+    copy = standby(stack, "near")
+    make_synchronous(stack, "near")
     copy.sql("ALTER SYSTEM SET synchronous_standby_names = ''")
     if n_standbys == 2:
-        standby(stack, "second")
+        standby(stack, "far")
     start_slowly(stack, relay, 20)
     copy.promote()
     copy.sql("SELECT pg_reload_conf()")
@@ -237,7 +237,7 @@ def test_jobs_that_run_again_after_lost_commits_send_nothing_unasked(stack, rela
         ready(stack.start_worker())
         decide(stack, "reviewed", "approve")
         send(stack, reminder("new", fields=alone))
-        expected = {"single": "unknown", "reviewed": "queued", "new": "sent"}
+        expected = dict.fromkeys(["single", "reviewed", "batched"], "unknown") | {"new": "sent"}
         wait_until(lambda: mails.emails() == expected, what=mails.emails)
     assert dict(stack.sql("SELECT batch, reason FROM draftmill.batch WHERE state = 'paused'")) == {
         "may": "lost_commits",
