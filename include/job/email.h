@@ -43,6 +43,9 @@ bool email_compose(struct arena *a, const struct profile *, const struct job *,
 struct str email_wire_address(struct arena *a, struct str address);
 struct str email_wire_url(struct arena *a, struct str url);
 
+/* Parses the key `from` into the two members of *out, in @a. Returns whether it is valid. */
+bool email_read_from(struct arena *a, struct str from, struct email *out);
+
 /* Whether `send` or its layout has a placeholder for the job's value called @name. */
 bool email_uses(const struct profile *, struct str name);
 

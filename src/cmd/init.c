@@ -10,6 +10,7 @@
 #include "base/os/file.h"
 #include "base/text/decode.h"
 #include "base/text/text.h"
+#include "job/email.h"
 
 #include <errno.h>
 #include <strings.h>
@@ -138,6 +139,27 @@ static void ask_recipient(struct init *init)
 	while ((n = ask_columns(init, &question, RECIPIENT, ANY)) > 1 ||
 	       (n && !column_has_any(column_with(init, RECIPIENT), is_address_list)))
 		ask_reject(init, &question, "expected one column with email addresses, or none");
+}
+
+static void ask_sender(struct init *init)
+{
+	const struct question question = {
+		"send-from", "Should draftmill send the emails? If so, from which address?", "no",
+		.is_assumed = true};
+
+	if (!column_with(init, RECIPIENT)) {
+		if (command_value(init->cmd, question.option))
+			ask_reject(init, &question, "needs emails with a recipient; see --to");
+		return;
+	}
+	for (struct str answer; !answer_is(answer = ask(init, &question), "none");) {
+		if (email_read_from(init->a, answer, &(struct email){0})) {
+			init->send_from = answer;
+			return;
+		}
+		ask_reject(init, &question,
+			   "expected an address such as Acme <billing@example.com>, or no");
+	}
 }
 
 static void ask_sources(struct init *init)
@@ -393,6 +415,9 @@ static void finish(struct init *init)
 	for (int i = 0; i < census.n_reason; i++)
 		terminal_say(&term, "  {}\n", census.reason[i]);
 	print_warnings(init, &term);
+	if (init->send_from.p && !cmd->settings.smtp.url)
+		terminal_say(&term, "To send emails, name your relay under `smtp` in {}.\n",
+			     str_c(init->is_new_project ? SETTINGS_PROJECT : cmd->settings.path));
 	terminal_printf(&term, "%sNext:", note);
 	terminal_shell_word(&term, program_invocation_name);
 	terminal_printf(&term, " try");
@@ -455,6 +480,7 @@ static int run(struct invocation *cmd)
 	ask_types(&init);
 	ask_filter(&init);
 	confirm_types(&init);
+	ask_sender(&init);
 	finish(&init);
 	return EXIT_DONE;
 }
@@ -467,6 +493,7 @@ static const struct option options[] = {
 	{"once-per", "WHAT", "campaign (the default), or batch for one in each batch"},
 	{"keep", "COLUMN=VALUES", "which rows to keep, or all; may be repeated"},
 	{"to", "COLUMN", "the address of an email's recipient"},
+	{"send-from", "ADDRESS", "send the emails from this address (default: no)"},
 	{"sources", "COLUMNS", "the texts that a document may cite"},
 	{"columns", "COLUMNS", "what the model may see"},
 	{"require", "COLUMNS", "what each one must contain (default: none)"},

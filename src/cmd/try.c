@@ -307,6 +307,7 @@ static void read_options(struct invocation *cmd, struct trial *trial)
 				.format = input_options_format(cmd),
 				.is_verbose = command_value(cmd, "verbose") != NULL,
 				.is_dry_run = command_value(cmd, "dry-run") != NULL,
+				.send_to = str_c(command_value(cmd, "send-to")),
 				.first_prompt = TERMINAL(false)};
 	trial->n_first = trial->is_dry_run ? INT64_MAX : JOBS_DEFAULT;
 	if (trial->format == FORMAT_DETECTED && is_stdin(trial))
@@ -315,6 +316,8 @@ static void read_options(struct invocation *cmd, struct trial *trial)
 		      !str_to_int(str_c(first), 1, JOBS_MAX, &trial->n_first)))
 		command_die(cmd, EXIT_USAGE,
 			    "--first: expected 1 to %d, with CSV or JSON lines input", JOBS_MAX);
+	if (trial->send_to.p && trial->is_dry_run)
+		command_die(cmd, EXIT_USAGE, "--send-to: a dry run writes no email; remove one");
 	if (out && is_same_file(out, trial->path))
 		command_die(cmd, EXIT_USAGE, "--out: this is the input file; choose another");
 }
@@ -374,8 +377,12 @@ static int real_run(struct trial *trial, const char *out_path)
 		command_die(cmd, EXIT_IO, "%s: %s", out_path, strerror(errno));
 	trial->job = arena_array(cmd->a, struct trial_job, trial->n_first);
 	read_input(trial);
+	if (trial->send_to.p)
+		try_check_copies(trial);
 
 	const int exit_status = try_run_jobs(trial);
+	const int copies_status =
+		trial->send_to.p && exit_status == EXIT_DONE ? try_send_copies(trial) : EXIT_DONE;
 
 	if (exit_status == EXIT_DONE || trial->n_ended || trial->spent_micro_usd)
 		print_summary(trial);
@@ -383,6 +390,8 @@ static int real_run(struct trial *trial, const char *out_path)
 		command_die(cmd, EXIT_IO, "%s: %s", out_path, strerror(errno));
 	if (exit_status != EXIT_DONE)
 		return exit_status;
+	if (copies_status != EXIT_DONE)
+		return copies_status;
 	if (trial->n_invalid)
 		return EXIT_DATA;
 	return trial->n_passed < trial->n_job ? EXIT_NO : EXIT_DONE;
@@ -407,6 +416,7 @@ static const struct option options[] = {
 	{"dry-run", NULL, "print each job's values and the first prompt"},
 	{"verbose", NULL, "also print each call, check and critique"},
 	{"out", "FILE", "save the results: CSV for *.csv, otherwise JSON lines"},
+	{"send-to", "ADDRESS", "send test copies of up to 10 emails to this address"},
 	{"arm", "NAME", "run all jobs with this A/B arm of their profile"},
 	INPUT_OPTIONS,
 	{.name = NULL},
@@ -426,5 +436,8 @@ const struct command try_command = {
 		 "\n"
 		 "The jobs run concurrently, and the providers bill their calls. --dry-run makes\n"
 		 "no call, needs no API key and writes no file.\n"
+		 "\n"
+		 "No email goes to its real recipient. --send-to needs a profile with `send`, and\n"
+		 "a relay in the settings.\n"
 		 "\n" INPUT_NOTES,
 };

@@ -5,6 +5,7 @@
 
 #include "config/profile.h"
 #include "db/query.h"
+#include "job/email.h"
 #include "job/variables.h"
 #include "loop/figures.h"
 #include "loop/stop_reason.h"
@@ -230,6 +231,15 @@ static bool has_same_recipient(struct arena *a, const struct job *before, const 
 	       str_eq(main_contact(old), main_contact(new));
 }
 
+/* An email can go to another variable than the data subject. */
+static bool goes_elsewhere(struct arena *a, const struct current_text *before,
+			   const struct job *job, const struct profile *profile)
+{
+	return before->profile->send && profile->send &&
+	       !str_eq(email_recipients(a, before->profile, &before->job),
+		       email_recipients(a, profile, job));
+}
+
 static struct str critique_rules(struct arena *a, const struct profile *profile)
 {
 	struct json *version = parse(profile->json);
@@ -348,7 +358,7 @@ static enum kept_plan choose_plan(struct arena *a, const struct current_text *be
 		kept->derived.n = kept->confirmed.n = kept->requests.n = 0;
 		return kept->edit_no.p ? PLAN_review : PLAN_write;
 	}
-	if (!has_same_recipient(a, &before->job, job))
+	if (!has_same_recipient(a, &before->job, job) || goes_elsewhere(a, before, job, profile))
 		revision_drop_approval(kept);
 
 	const bool is_judged = has_same_rules(a, before->profile, profile);

@@ -127,6 +127,7 @@ struct init {
 	bool is_email, groups_rows, has_continuation_rows, has_unique_items;
 	enum once_per once_per;
 	struct str task, language;
+	struct str send_from; /* absent if draftmill does not send the emails */
 
 	struct flag answer[QUESTIONS_MAX]; /* the last one for each option */
 	bool reuses_answers;		   /* those questions are not asked again */
@@ -245,7 +246,7 @@ void preview_job(struct init *);
 struct str variable_name(struct arena *, const struct column *);
 struct str starter_profile(struct init *, struct str generator, struct str critic);
 /* Returns settings with these two models and their providers, as the tree @shipped has them. */
-struct str starter_settings(struct arena *, const struct node *shipped,
+struct str starter_settings(const struct init *, const struct node *shipped,
 			    const struct model *generator, const struct model *critic);
 
 /* ---- project.c ---- */

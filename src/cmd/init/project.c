@@ -200,7 +200,7 @@ static const char *write_project(struct init *init)
 	if (!shipped)
 		command_die(cmd, EXIT_CONFIG, "%s", errors.first.text);
 	write_files(init, starter_profile(init, str_c(drafting), str_c(critiquing)),
-		    starter_settings(init->a, shipped, generator, critic));
+		    starter_settings(init, shipped, generator, critic));
 	if (!settings_read(cmd->a, NULL, cmd->flag, cmd->n_flag, &cmd->settings, &errors))
 		command_die(cmd, EXIT_CONFIG, "wrote " SETTINGS_PROJECT " and %s; now fix this: %s",
 			    init->profile_path, errors.first.text);

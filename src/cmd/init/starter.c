@@ -23,6 +23,12 @@ static const char citations_check[] =
 	"  - {type: citations}  # readers see source ids in brackets, unless the task says no\n";
 static const char source_rules[] =
 	"prompts: {critic: critic-sources}  # compares each claim with the sources\n";
+static const char relay_example[] =
+	"\n# No email is sent until you name your relay. See config/manual/sending.md.\n"
+	"# smtp:\n"
+	"#   url: smtp://smtp.example.com:587\n"
+	"#   user: NAME\n"
+	"#   password: {env: SMTP_PASSWORD}\n";
 
 /* ---- YAML ---- */
 
@@ -116,7 +122,7 @@ static void name_variables(struct init *init)
 {
 	for_columns(c, init, ANY)
 		c->name = c->list_name = str_c(NULL);
-	/* A sender can then find the address without knowing the export. */
+	/* A consumer can then find the address without knowing the export. */
 	for_columns(c, init, RECIPIENT)
 		c->name = STR_OF("email");
 	for_columns(c, init, VISIBLE) {
@@ -357,6 +363,16 @@ static void put_input(const struct init *init, struct buf *out)
 		buf_printf(out, "  encoding: %s\n", scalar(init->a, init->encoding));
 }
 
+static void put_send(const struct init *init, struct buf *out)
+{
+	buf_printf(out,
+		   "\nhold: true  # no email is sent until you release its batch\n"
+		   "send:\n"
+		   "  from: %s\n"
+		   "  to: \"{{%s}}\"\n",
+		   scalar(init->a, init->send_from), column_with(init, RECIPIENT)->name.p);
+}
+
 struct str starter_profile(struct init *init, struct str generator, struct str critic)
 {
 	const bool has_sources = column_with(init, SOURCE);
@@ -383,6 +399,8 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 	put_variables(init, &out);
 	buf_printf(&out, "%s%s", init->is_email ? email_rules : document_rules,
 		   has_sources ? source_rules : "");
+	if (init->send_from.p)
+		put_send(init, &out);
 	buf_puts(&out, "\n# Every draft must pass these. `draftmill help checks` lists the types.\n"
 		       "checks:\n");
 	if (column_with(init, REQUIRED))
@@ -443,9 +461,10 @@ static void put_entry(struct arena *a, struct buf *out, const char *name, const 
 	}
 }
 
-struct str starter_settings(struct arena *a, const struct node *shipped,
+struct str starter_settings(const struct init *init, const struct node *shipped,
 			    const struct model *generator, const struct model *critic)
 {
+	struct arena *a = init->a;
 	const struct node *providers = node_get(shipped, STR_OF("providers"));
 	const struct node *models = node_get(shipped, STR_OF("models"));
 	struct buf out = BUF(FILE_BYTES_MAX);
@@ -461,5 +480,6 @@ struct str starter_settings(struct arena *a, const struct node *shipped,
 		 "models:\n");
 	put_entry(a, &out, "drafting", node_get(models, generator->name));
 	put_entry(a, &out, "critiquing", node_get(models, critic->name));
+	buf_puts(&out, init->send_from.p ? relay_example : "");
 	return arena_take(a, &out);
 }

@@ -6,6 +6,7 @@
 #include "submit.h"
 
 #include "job/content.h"
+#include "job/email.h"
 #include "job/output.h"
 #include "job/variables.h"
 
@@ -120,7 +121,7 @@ static bool is_in_template(const struct job_line *line, const struct job_variabl
 			    output_template(profile, &line->job, profile->template[i].field),
 			    &line->job, value))
 			return true;
-	return false;
+	return value && email_uses(profile, value->typed.name);
 }
 
 static void put_variable(struct json_out *o, const struct job_line *line, struct str name)

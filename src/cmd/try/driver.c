@@ -145,12 +145,17 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	if (!rows->outcome)
 		return;
 
+	const bool is_high_stakes =
+		stop_reason_read(rows->outcome->stop_reason) == STOP_high_stakes;
+
 	try_put_outcome(job, rows, h);
+	if (trial->send_to.p && (rows->output || is_high_stakes))
+		try_keep_copy(trial, job, h, &h->draft[rows->outcome->draft_no]);
 	job->result = results_format(trial->cmd->a, &trial->results, rows, h);
 	job->has_ended = true;
 	trial->n_ended++;
 	trial->n_passed += rows->output != NULL;
-	trial->n_high_stakes += stop_reason_read(rows->outcome->stop_reason) == STOP_high_stakes;
+	trial->n_high_stakes += is_high_stakes;
 	trial->ended_micro_usd += rows->outcome->cost_micro_usd;
 	trial->is_self_critiqued |= rows->outcome->self_critiqued;
 }

@@ -141,6 +141,11 @@ static void put_output(const struct page *p, const struct draft *draft)
 	int n;
 	const struct str *name = profile_parts(h->profile, &n);
 
+	if (h->profile->send) {
+		put_label(p, STR_OF("To"));
+		terminal_block_at(p->term, p->label_columns,
+				  email_recipients(h->arena, h->profile, h->job));
+	}
 	for (int i = 0; i < n; i++) {
 		put_label(p, name[i]);
 		terminal_block_at(p->term, p->label_columns, answer_part(&output, name[i]));

@@ -2,7 +2,7 @@
  * cmd/try/try.h - the state of one run of `draftmill try`, and its parts.
  *
  * try.c reads the jobs, and passes them to dry_run.c or to driver.c. The driver runs them, has
- * steps.c and outcome.c describe each one, and has results.c save it.
+ * steps.c and outcome.c describe each one, and has results.c save it. copies.c emails it.
  */
 #ifndef CMD_TRY_TRY_H
 #define CMD_TRY_TRY_H
@@ -10,9 +10,12 @@
 #include "cmd/shared/command.h"
 #include "config/job_line.h"
 #include "input/jobfile.h"
+#include "job/email.h"
 #include "worker/run/run.h"
 
 #include <stdio.h>
+
+enum { TRIAL_COPIES_MAX = 10 };
 
 /* The file of --out. */
 struct results {
@@ -30,6 +33,7 @@ struct trial_job {
 	struct str result;     /* for results_add() */
 	struct str failure;    /* why an attempt of its open call failed; absent if none did */
 	struct str error_body; /* of that attempt; may be absent */
+	struct email *email;   /* for --send-to, if it has passed; otherwise NULL */
 	bool has_ended;
 };
 
@@ -42,6 +46,7 @@ struct trial {
 	enum row_format format;
 	int64_t n_first; /* how many jobs to read, including invalid ones */
 	bool is_verbose, is_dry_run;
+	struct str send_to; /* the address for test copies; may be absent */
 	struct results results;
 
 	/* The input. */
@@ -72,6 +77,13 @@ void try_dry_run(struct trial *, struct arena *a, struct str title, struct job_l
 void try_put_step(struct terminal *, const struct step_rows *, const struct loop_output *);
 /* Writes to job->text how the job ended, what was fixed, and the output or the best draft. */
 void try_put_outcome(struct trial_job *, const struct step_rows *last, const struct history *);
+
+/* These three are for --send-to. The first dies unless each job's copy could be sent. The last
+ * returns EXIT_DONE, or the exit status of the error that it has printed. */
+void try_check_copies(const struct trial *);
+void try_keep_copy(struct trial *, struct trial_job *, const struct history *,
+		   const struct draft *);
+int try_send_copies(const struct trial *);
 
 /* Opens the file without truncating it yet. Sets errno on failure. */
 bool results_open(struct results *, const char *path);

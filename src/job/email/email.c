@@ -73,7 +73,7 @@ struct str email_wire_url(struct arena *a, struct str url)
 	return text_percent_encode(a, url, reserved);
 }
 
-static bool read_from(struct arena *a, struct str from, struct email *out)
+bool email_read_from(struct arena *a, struct str from, struct email *out)
 {
 	const int64_t open = str_find(from, STR_OF("<"), 0);
 	struct str name = text_trim(str_sub(from, 0, open < 0 ? 0 : (size_t)open));
@@ -85,7 +85,7 @@ static bool read_from(struct arena *a, struct str from, struct email *out)
 	out->from_name = name.n ? arena_str(a, name) : str_c(NULL);
 	out->from_address = arena_str(a, from);
 	return email_wire_address(a, from).p && name.n <= NAME_BYTES_MAX &&
-	       !str_has_any(name, "@>\"\\") && !is_bad_subject(name);
+	       !str_has_any(name, "@>\"\\{") && !str_has(from, "{{") && !is_bad_subject(name);
 }
 
 /* Whether @text is one placeholder and nothing else. */
@@ -104,7 +104,7 @@ static const struct str *addresses_of(struct arena *a, const struct job *job, st
 	*n = 0;
 	if (!is_placeholder(rule, &p)) {
 		if (rule.p)
-			all[(*n)++] = rule;
+			all[(*n)++] = arena_str(a, rule);
 		return all;
 	}
 	for (int i = 0; i < job->n_variable; i++) {
@@ -115,7 +115,7 @@ static const struct str *addresses_of(struct arena *a, const struct job *job, st
 			is_wanted = all[k].n != v->value.n ||
 				    strncasecmp(all[k].p, v->value.p, v->value.n) != 0;
 		if (is_wanted)
-			all[(*n)++] = v->value;
+			all[(*n)++] = arena_str(a, v->value);
 	}
 	return all;
 }
@@ -213,7 +213,7 @@ static const char *invalid_key(struct arena *a, const struct profile *profile, s
 	    !str_row(BODY, profile->field, profile->n_field))
 		return ERR_SET(err, "send",
 			       "an email needs a subject and a body; set fields: [subject, body]");
-	if (str_has(send->from, "{{") || !read_from(a, send->from, &(struct email){0}))
+	if (!email_read_from(a, send->from, &(struct email){0}))
 		return ERR_SET(err, "send.from",
 			       "expected one fixed address, such as Acme <billing@example.com>");
 	if (!is_address_rule_valid(a, profile, send->to, true, err))
@@ -265,7 +265,7 @@ static bool fill_headers(struct arena *a, const struct send_rules *send, const s
 {
 	const char *defect;
 
-	read_from(a, send->from, out);
+	email_read_from(a, send->from, out);
 	out->to = addresses_of(a, job, send->to, &out->n_to);
 	out->reply_to = addresses_of(a, job, send->reply_to, &out->n_reply_to);
 	if (send->unsubscribe.p)
@@ -314,7 +314,8 @@ static bool compose(struct arena *a, struct screening *s, struct str subject, st
 	const struct job *job = s->job;
 
 	*out = (struct email){.subject = text_trim(body_text(a, subject, false)),
-			      .language = job->spec.locale.p ? job->spec.locale : STR_OF("en")};
+			      .language = job->spec.locale.p ? arena_str(a, job->spec.locale)
+							     : STR_OF("en")};
 	const bool is_valid =
 		fill_headers(a, s->profile->send, job, out, s->err) && fill_parts(a, s, body, out);
 

@@ -1,0 +1,75 @@
+/*
+ * cmd/try/copies.c - --send-to, which sends test copies of the emails that passed.
+ */
+#include "try.h"
+
+#include "job/output.h"
+#include "send/test_copy.h"
+
+static int exit_status_of(enum status status)
+{
+	return status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG;
+}
+
+void try_check_copies(const struct trial *trial)
+{
+	struct invocation *cmd = trial->cmd;
+
+	for (const struct trial_job *job = trial->job; job < trial->job + trial->n_job; job++)
+		if (!job->profile->send)
+			command_die(cmd, EXIT_CONFIG,
+				    "--send-to: the profile %s has no key `send`; add it, as "
+				    "config/manual/profiles.md explains",
+				    job->profile->name.p);
+	const enum status status = test_copy_check(&cmd->settings.smtp, trial->send_to, &cmd->err);
+
+	if (status != ST_OK)
+		command_die(cmd,
+			    strcmp(cmd->err.code, "not_an_email") ? exit_status_of(status)
+								  : EXIT_USAGE,
+			    "--send-to: %s", cmd->err.text);
+}
+
+void try_keep_copy(struct trial *trial, struct trial_job *job, const struct history *h,
+		   const struct draft *draft)
+{
+	struct arena *a = trial->cmd->a;
+	const struct answer answer = answer_of_draft(draft);
+	const struct answer output = output_render(h->arena, h->profile, h->job, &answer);
+	struct err err;
+
+	job->email = arena_alloc(a, sizeof(*job->email));
+	if (!email_compose(a, h->profile, h->job, &output, job->email, &err)) {
+		job->email = NULL;
+		terminal_say(&job->text, "  No email can be built: {}\n\n", str_c(err.text));
+	}
+}
+
+int try_send_copies(const struct trial *trial)
+{
+	struct invocation *cmd = trial->cmd;
+	struct terminal term = TERMINAL(false);
+	enum status status = ST_OK;
+	int n_sent = 0, n_email = 0;
+
+	for (const struct trial_job *job = trial->job; job < trial->job + trial->n_job; job++) {
+		if (!job->email || ++n_email > TRIAL_COPIES_MAX || status != ST_OK)
+			continue;
+		status = test_copy_send(&cmd->settings.smtp, job->email, trial->send_to, &cmd->err);
+		n_sent += status == ST_OK;
+	}
+	if (n_sent) {
+		terminal_printf(&term, "Sent %d test cop%s", n_sent, n_sent == 1 ? "y" : "ies");
+		terminal_say(&term, " to {}{}.\n", trial->send_to,
+			     str_c(n_sent == TRIAL_COPIES_MAX && n_email > n_sent
+					   ? ", which is the maximum"
+					   : ""));
+	} else if (!n_email) {
+		terminal_printf(&term, "No test copy was sent, because no email passed.\n");
+	}
+	terminal_print(&term);
+	if (status == ST_OK)
+		return EXIT_DONE;
+	terminal_error(NULL, 0, "draftmill try: --send-to", cmd->err.text);
+	return exit_status_of(status);
+}

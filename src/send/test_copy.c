@@ -1,0 +1,121 @@
+/*
+ * send/test_copy.c - makes a copy of an email that cannot affect its real recipient, and sends it.
+ */
+#include "send/test_copy.h"
+
+#include "base/format/markdown.h"
+#include "base/format/template.h"
+#include "send/smtp.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+#define DEAD_LINK "https://unsubscribe.invalid/"
+
+static struct str without_link(struct arena *a, struct str text, struct str url)
+{
+	struct buf out = BUF(SIZE_MAX / 2);
+
+	url = arena_str(a, url);
+	for (struct str part; url.n && str_part(&text, url.p, &part);) {
+		const bool goes_on =
+			text.n && (isalnum((unsigned char)text.p[0]) || strchr("/%-_", text.p[0]));
+
+		buf_str(&out, part);
+		if (text.p)
+			buf_str(&out, goes_on ? url : STR_OF(DEAD_LINK));
+	}
+	return url.n ? arena_take(a, &out) : text;
+}
+
+/* A click in the copy, or a visit by a virus scanner, would unsubscribe the customer. */
+static void remove_unsubscribe(struct arena *a, struct email *copy)
+{
+	const struct str url = copy->unsubscribe;
+	struct str link = markdown_to_html(a, arena_printf(a, "<%.*s>", STR_ARG(url))), href;
+	struct buf escaped = BUF(SIZE_MAX / 2);
+
+	template_escape(&escaped, url);
+	copy->text = without_link(a, copy->text, url);
+	copy->html = without_link(a, copy->html, arena_take(a, &escaped));
+	if (str_part(&link, "href=\"", &href) && str_part(&link, "\"", &href))
+		copy->html = without_link(a, copy->html, href);
+	copy->unsubscribe = str_c(NULL);
+	copy->one_click = false;
+}
+
+static enum status validate(struct arena *a, const struct smtp_settings *settings,
+			    struct str address, struct err *err)
+{
+	if (!email_wire_address(a, address).p)
+		return ERR_CODE(err, ST_INVALID, "not_an_email",
+				"expected one email address, such as name@example.com");
+	if (!settings->url)
+		return err_set(err, ST_INVALID,
+			       "no relay is set; add smtp.url to the settings, as "
+			       "config/manual/sending.md explains");
+	return ST_OK;
+}
+
+enum status test_copy_check(const struct smtp_settings *settings, struct str address,
+			    struct err *err)
+{
+	struct arena *a = arena_new();
+	enum status status = validate(a, settings, address, err);
+
+	if (status == ST_OK) {
+		struct smtp *smtp = smtp_new(settings);
+
+		status = smtp_check(smtp, err);
+		smtp_free(smtp);
+	}
+	arena_free(a);
+	return status;
+}
+
+static enum status send_mail(struct arena *a, const struct smtp_settings *settings,
+			     const struct mail *mail, struct err *err)
+{
+	struct smtp *smtp = smtp_new(settings);
+	const struct smtp_result result = smtp_send(smtp, a, mail, NULL, NULL);
+
+	smtp_free(smtp);
+	switch (result.outcome) {
+	case SMTP_ACCEPTED:
+		return ST_OK;
+	case SMTP_NO_CONNECTION:
+	case SMTP_NO_LOGIN:
+		return smtp_explain(settings, &result, err);
+	case SMTP_NEEDS_UTF8:
+		return err_set(err, ST_INVALID, "the relay accepts only addresses in ASCII");
+	case SMTP_REFUSED:
+		return err_set(err, ST_INVALID, "the relay refused the test copy: %.*s",
+			       STR_ARG(result.reply));
+	default:
+		return err_set(err, ST_DOWN, "the relay did not confirm the test copy: %.*s",
+			       STR_ARG(result.reply));
+	}
+}
+
+enum status test_copy_send(const struct smtp_settings *settings, const struct email *email,
+			   struct str address, struct err *err)
+{
+	struct arena *a = arena_new();
+	struct email copy = *email;
+	uint8_t key[UUID_BYTES];
+	struct mail mail;
+	enum status status = validate(a, settings, address, err);
+
+	copy.to = &address;
+	copy.n_to = 1;
+	copy.subject = arena_printf(a, "[Test] %.*s", STR_ARG(email->subject));
+	if (copy.unsubscribe.p)
+		remove_unsubscribe(a, &copy);
+	arc4random_buf(key, sizeof(key));
+	if (status == ST_OK)
+		status = message_write(a, &copy, arena_hex(a, key, sizeof(key)), &mail, err)
+				 ? send_mail(a, settings, &mail, err)
+				 : ST_INVALID;
+	arena_free(a);
+	return status;
+}
