@@ -3,8 +3,6 @@
  */
 #include "send/message.h"
 
-#include "base/text/text.h"
-
 #include <gmime/gmime.h>
 #include <pthread.h>
 
@@ -55,6 +53,26 @@ static struct str mailbox_of(struct arena *a, struct str name, struct str addres
 	return mailbox;
 }
 
+/* GMime garbles a subject with "=?", which it takes for the start of an encoded word. */
+static void set_subject(struct arena *a, GMimeMessage *message, struct str subject)
+{
+	enum { WORD_BYTES_MAX = 39 }; /* keeps the first line within 76 characters (RFC 2047) */
+	struct buf words = BUF(SIZE_MAX / 2);
+
+	if (!str_has(subject, "=?")) {
+		g_mime_message_set_subject(message, arena_str(a, subject).p, "UTF-8");
+		return;
+	}
+	for (struct str word; subject.n; subject = str_sub(subject, word.n, subject.n)) {
+		word = str_cut(subject, WORD_BYTES_MAX);
+		char *encoded = g_base64_encode((const guchar *)word.p, word.n);
+
+		buf_printf(&words, "%s=?UTF-8?B?%s?=", words.n ? "\n " : "", encoded);
+		g_free(encoded);
+	}
+	set_raw_header(a, GMIME_OBJECT(message), "Subject", arena_take(a, &words));
+}
+
 static void add_part(struct arena *a, GMimeMultipart *parts, const char *subtype, struct str text)
 {
 	GMimeTextPart *part = g_mime_text_part_new_with_subtype(subtype);
@@ -100,7 +118,7 @@ static struct str write_text(struct arena *a, const struct email *email, const s
 	set_raw_header(a, object, "From", mailbox_of(a, email->from_name, mail->from));
 	set_addresses(a, object, "To", mail->to, mail->n_to);
 	set_addresses(a, object, "Reply-To", reply_to, email->n_reply_to);
-	g_mime_message_set_subject(message, arena_str(a, email->subject).p, "UTF-8");
+	set_subject(a, message, email->subject);
 	g_mime_message_set_date(message, now);
 	set_raw_header(a, object, "Message-ID", mail->message_id);
 	if (unsubscribe.p)

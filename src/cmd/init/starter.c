@@ -28,7 +28,7 @@ static const char relay_example[] =
 	"# smtp:\n"
 	"#   url: smtp://smtp.example.com:587\n"
 	"#   user: NAME\n"
-	"#   password: {env: SMTP_PASSWORD}\n";
+	"#   password: env:SMTP_PASSWORD\n";
 
 /* ---- YAML ---- */
 

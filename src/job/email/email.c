@@ -85,7 +85,7 @@ bool email_read_from(struct arena *a, struct str from, struct email *out)
 	out->from_name = name.n ? arena_str(a, name) : str_c(NULL);
 	out->from_address = arena_str(a, from);
 	return email_wire_address(a, from).p && name.n <= NAME_BYTES_MAX &&
-	       !str_has_any(name, "@>\"\\{") && !str_has(from, "{{") && !is_bad_subject(name);
+	       !str_has_any(name, "@>\"\\{") && !str_has(from, "{{") && !str_has(name, "=?") && !is_bad_subject(name);
 }
 
 /* Whether @text is one placeholder and nothing else. */
