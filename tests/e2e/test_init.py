@@ -6,10 +6,12 @@ import re
 import shlex
 import shutil
 import signal
+import subprocess
 import unicodedata
 
 import dialogue
 import pytest
+import yaml
 from golden import golden
 from jobs import QUICK_MODEL, try_totals
 from stack import DRAFTMILL, ROOT, Stack
@@ -95,7 +97,7 @@ def test_the_items_of_a_json_array_are_rows(stack, tmp_path, wrap):
 def test_the_dialogue_and_the_options_write_the_same_profile(stack, profile):
     path, task = EXPORTS / "invoice-lines.csv", "Remind the customer of the overdue invoice."
     status, screen = converse(
-        stack, path, "", task, "1", "", "", "1 2 4-7", "", "1 7", "en-US", "USD", "", ""
+        stack, path, "", task, "1", "", "", "1 2 4-7", "", "1 7", "en-US", "USD", "", "", ""
     )
     assert status == 0
     golden(screen)
@@ -119,6 +121,37 @@ def test_the_dialogue_and_the_options_write_the_same_profile(stack, profile):
         currency="USD",
     )
     assert profile.read_text() == text
+
+
+def test_a_sender_adds_send_and_hold(stack, profile, export):
+    path, sender = export("Name,Mail\nDana,dana@example.com\n"), "Acme, Inc. <billing@acme.example>"
+    for wrong in {"to": "2", "send_from": "Acme"}, {"to": "none", "send_from": sender}:
+        done = init(stack, path, check=False, columns="1", **wrong)
+        assert done.returncode == 64 and not profile.exists()
+        golden(done.stderr)
+
+    start = ["", "Say hello.", "none", "", "", "1", "", "en", ""]
+    status, screen = converse(stack, path, *start, "yes", sender)
+    golden(screen)
+    keys = yaml.safe_load(profile.read_text())
+    assert status == 0 and keys["hold"] and keys["send"] == {"from": sender, "to": "{{email}}"}
+    tried = stack.draftmill(*shlex.split(screen.splitlines()[-1])[2:], check=False).stdout
+    assert re.search(r"To +\| dana@example.com", tried), tried
+
+
+def test_a_new_project_has_an_example_of_a_relay(stack, export, tmp_path):
+    path, env = export("Name,Mail\nDana,dana@example.com\n"), stack.environment()
+    env.pop("DRAFTMILL_CONFIG")
+    options = "--task=Hi --id=none --to=2 --columns=1 --language=en --send-from=a@acme.example"
+
+    def run(*words):
+        subprocess.run([DRAFTMILL, *words], cwd=tmp_path, env=env, input="", check=True)
+
+    run("init", "hello", "--from", path, *options.split())
+    settings = tmp_path / "draftmill.yaml"
+    settings.write_text(re.sub(r"(?m)^# (?=smtp:|  )", "", settings.read_text()))
+    assert set(yaml.safe_load(settings.read_text())["smtp"]) == {"url", "user", "password"}
+    run("try", "--dry-run", path)
 
 
 def test_a_bad_answer_is_asked_again(stack, profile):
@@ -178,6 +211,7 @@ def test_leaving_at_the_last_question_writes_nothing(stack, profile, key, status
             "",
             "en",
             "USD",
+            "",
             "",
             key,
         )[0]
@@ -537,7 +571,7 @@ def test_a_row_is_shown_again_after_each_correction(stack, profile, export):
     )
     start = ["", "Remind them.", "1", "", "", "2 3 5 6", "", "en-US", "", "America/New_York", ""]
     status, screen = converse(
-        stack, path, *start, "Tutor name", "6 money", "USD", "5 date", "5 datetime", ""
+        stack, path, *start, "Tutor name", "6 money", "USD", "5 date", "5 datetime", "", "no"
     )
     assert status == 0
     golden(screen)

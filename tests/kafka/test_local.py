@@ -209,6 +209,7 @@ def test_the_tutorial(page, stack):
         "9",
         "Open",
         "",
+        "",
     ]
     status, screen = page.run(
         lambda command: dialogue.converse(

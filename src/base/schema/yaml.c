@@ -178,7 +178,7 @@ static enum status read_member(struct reader *r, int depth, struct node *map)
 	struct node key = {0};
 
 	if (r->event.type != YAML_SCALAR_EVENT && r->event.type != YAML_ALIAS_EVENT)
-		return fail_here(r, "a key must be a string");
+		return fail_here(r, "a key must be a string; put a {{placeholder}} in quotes");
 	if (read_node(r, 0, &key) != ST_OK)
 		return ST_INVALID;
 	const struct node *earlier = node_get(map, key.text);

@@ -30,7 +30,6 @@ static const struct style {
 	{STR("table"), BLOCK ";border-collapse:collapse;font:inherit;color:inherit"},
 	{STR("th"), CELL},
 	{STR("td"), CELL},
-	{STR("blockquote"), BLOCK ";padding:0 24px"},
 	{STR("pre"), BLOCK ";white-space:pre-wrap"},
 	{STR("hr"), "margin:24px 0;border:0;border-top:" RULE},
 	{STR("a"), "word-break:break-word"},
@@ -126,9 +125,12 @@ struct str body_text(struct arena *a, struct str text, bool is_markdown)
 void body_put_lines(struct buf *out, struct str text)
 {
 	for (size_t i = 0; i < text.n; i++) {
+		const struct str done = buf_view(out);
+
 		if (text.p[i] == '\n')
 			buf_puts(out, "<br>\n");
-		else if (text.p[i] == ' ' && i > 0 && text_is_among(text.p[i - 1], " \n"))
+		else if (text.p[i] == ' ' && (str_ends(done, STR_OF("<p>")) ||
+					      text_is_among(text_ending_at(done, done.n), " \n")))
 			buf_puts(out, "&nbsp;");
 		else
 			template_escape(out, str_sub(text, i, 1));
@@ -187,26 +189,76 @@ static struct str plain_to_html(struct arena *a, struct str text)
 	return arena_take(a, &out);
 }
 
-struct str body_html(struct arena *a, struct str text, bool is_markdown, const char *align)
+static bool has_right_to_left(struct str text)
+{
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
+		if (text_is_right_to_left(c))
+			return true;
+	return false;
+}
+
+/* Right-to-left text would show +972 3 555 as 555 3 972+. A number that continues a Latin word, as
+ * in an IBAN, takes that word's direction by itself. */
+static void put_isolating_numbers(struct buf *out, struct str html)
+{
+	enum { PHONE_DIGITS_MIN = 7 };
+
+	for (size_t at = 0, end; at < html.n; at = end) {
+		const size_t gap = at > 0 && html.p[at - 1] == ' ';
+		const int last = at > gap ? (unsigned char)html.p[at - gap - 1] : ' ';
+		int n_digit = 0;
+
+		end = at + 1;
+		for (size_t i = at;
+		     i < html.n && strchr(i > at ? "0123456789 -()" : "0123456789+", html.p[i]);
+		     i++)
+			if (isdigit((unsigned char)html.p[i])) {
+				n_digit++;
+				end = i + 1;
+			}
+		const struct str run = str_sub(html, at, end - at);
+
+		if (n_digit >= PHONE_DIGITS_MIN && !isalpha(last) && last != '-' &&
+		    str_count(run, '(') == str_count(run, ')'))
+			buf_printf(out, "<span dir=\"ltr\">%.*s</span>", STR_ARG(run));
+		else
+			buf_str(out, run);
+	}
+}
+
+/* @tag is what stands between < and >, and @text follows it. */
+static void put_tag(struct buf *out, struct str tag, struct str text, bool is_rtl)
+{
+	const struct str name = str_sub(tag, 0, strcspn(tag.p, " >"));
+	const struct style *style = str_row(name, styles, sizeof(styles) / sizeof(*styles));
+	const char *side = is_rtl ? "right" : "left";
+
+	buf_printf(out, "<%.*s", STR_ARG(name));
+	if (style)
+		buf_printf(out, " style=\"%s\"", style->css);
+	if (str_is(tag, "blockquote"))
+		buf_printf(out, " style=\"" BLOCK ";padding:0 16px;border-%s:" RULE "\"", side);
+	if (str_is(tag, "th")) /* it would be centered */
+		buf_printf(out, " align=\"%s\"", side);
+	if (is_rtl && str_is(name, "a") && text.n && !has_right_to_left(text))
+		buf_puts(out, " dir=\"ltr\"");
+	buf_printf(out, "%.*s>", STR_ARG(str_sub(tag, name.n, tag.n)));
+}
+
+struct str body_html(struct arena *a, struct str text, bool is_markdown, bool is_rtl)
 {
 	struct str html = is_markdown ? markdown_to_html_with_breaks(a, cleaned(a, text))
 				      : plain_to_html(a, cleaned(a, text));
 	struct buf out = BUF(SIZE_MAX / 2);
-	struct str part;
 
-	/* All text is escaped, so each < begins one of our own tags. */
-	str_part(&html, "<", &part);
-	buf_str(&out, part);
-	while (str_part(&html, "<", &part)) {
-		const struct str tag = str_sub(part, 0, strcspn(part.p, " >"));
-		const struct style *style = str_row(tag, styles, sizeof(styles) / sizeof(*styles));
-
-		buf_printf(&out, "<%.*s", STR_ARG(tag));
-		if (style)
-			buf_printf(&out, " style=\"%s\"", style->css);
-		if (str_starts(part, "th>")) /* it would be centered */
-			buf_printf(&out, " align=\"%s\"", align);
-		buf_str(&out, str_sub(part, tag.n, part.n));
+	/* It begins with a tag, and all text is escaped, so each < begins one of our own tags. */
+	html = str_sub(html, 1, html.n);
+	for (struct str part, tag; html.n && str_part(&html, "<", &part);) {
+		str_part(&part, ">", &tag);
+		put_tag(&out, tag, part, is_rtl);
+		(is_rtl ? put_isolating_numbers : buf_str)(&out, part);
 	}
 	return arena_take(a, &out);
 }

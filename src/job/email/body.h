@@ -11,9 +11,8 @@
 /* Returns text without Markdown's signs. A link's target follows it in parentheses. */
 struct str body_text(struct arena *a, struct str text, bool is_markdown);
 
-/* Returns an HTML fragment with inline styles. Its fonts and colors are left to the layout. @align
- * is the side on which lines begin. */
-struct str body_html(struct arena *a, struct str text, bool is_markdown, const char *align);
+/* Returns an HTML fragment with inline styles. Its fonts and colors are left to the layout. */
+struct str body_html(struct arena *a, struct str text, bool is_markdown, bool is_rtl);
 
 /* Appends plain text as the content of an HTML element, with its line breaks and indentation. */
 void body_put_lines(struct buf *out, struct str text);

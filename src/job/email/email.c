@@ -85,7 +85,8 @@ bool email_read_from(struct arena *a, struct str from, struct email *out)
 	out->from_name = name.n ? arena_str(a, name) : str_c(NULL);
 	out->from_address = arena_str(a, from);
 	return email_wire_address(a, from).p && name.n <= NAME_BYTES_MAX &&
-	       !str_has_any(name, "@>\"\\{") && !str_has(from, "{{") && !str_has(name, "=?") && !is_bad_subject(name);
+	       !str_has_any(name, "@>\"\\{") && !str_has(from, "{{") && !str_has(name, "=?") &&
+	       !is_bad_subject(name);
 }
 
 /* Whether @text is one placeholder and nothing else. */
@@ -298,10 +299,9 @@ static bool fill_parts(struct arena *a, struct screening *s, struct str body, st
 {
 	const bool is_markdown = profile_is_markdown(s->profile, BODY);
 	const bool is_rtl = is_right_to_left(s->scratch, &s->job->spec, body);
-	const char *align = is_rtl ? "right" : "left";
-	const struct layout_values values = {body_html(s->scratch, body, is_markdown, align),
-					     out->subject, out->language,
-					     str_c(is_rtl ? "rtl" : "ltr"), str_c(align)};
+	const struct layout_values values = {
+		body_html(s->scratch, body, is_markdown, is_rtl), out->subject, out->language,
+		str_c(is_rtl ? "rtl" : "ltr"), str_c(is_rtl ? "right" : "left")};
 
 	out->text = body_text(a, body, is_markdown);
 	out->html = arena_str(a, layout_fill(s, &values));
