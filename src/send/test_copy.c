@@ -32,14 +32,18 @@ static struct str without_link(struct arena *a, struct str text, struct str url)
 static void remove_unsubscribe(struct arena *a, struct email *copy)
 {
 	const struct str url = copy->unsubscribe;
-	struct str link = markdown_to_html(a, arena_printf(a, "<%.*s>", STR_ARG(url))), href;
+	/* Markdown escapes it in two more ways: <p><a href="URL">URL</a></p> */
+	struct str link = markdown_to_html(a, arena_printf(a, "<%.*s>", STR_ARG(url))), form;
 	struct buf escaped = BUF(SIZE_MAX / 2);
 
 	template_escape(&escaped, url);
 	copy->text = without_link(a, copy->text, url);
 	copy->html = without_link(a, copy->html, arena_take(a, &escaped));
-	if (str_part(&link, "href=\"", &href) && str_part(&link, "\"", &href))
-		copy->html = without_link(a, copy->html, href);
+	str_part(&link, "href=\"", &form);
+	if (str_part(&link, "\">", &form))
+		copy->html = without_link(a, copy->html, form);
+	if (str_part(&link, "</a>", &form))
+		copy->html = without_link(a, copy->html, form);
 	copy->unsubscribe = str_c(NULL);
 	copy->one_click = false;
 }

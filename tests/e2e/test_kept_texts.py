@@ -287,6 +287,11 @@ def test_only_a_new_recipient_ends_an_approval(stack):
     correct(m, "w1", owner="ben@example.com")
     assert (m.work(), m.states()) == ([], {"w1": "held"})
 
+    for to, state in ("{{owner}}", "held"), ("desk@example.com", "needs_approval"):
+        m.change(send={"from": "billing@example.com", "to": to})
+        m.rerun()
+        assert (m.work(), m.states()) == ([], {"w1": state})
+
 
 def test_what_a_person_sent_back_always_needs_a_person(stack):
     m = Month(stack, "l")

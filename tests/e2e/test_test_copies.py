@@ -80,7 +80,7 @@ def test_a_copy_cannot_reach_or_unsubscribe_the_customer(stack, relay, format):
 
 def test_at_most_ten_are_sent_and_none_that_failed(stack, relay):
     jobs = [reminder("bad", body="Pay, you fool."), *(reminder(f"n{i}") for i in range(11))]
-    checks = [{"type": "forbidden_terms", "terms": ["fool"]}]
+    checks = [{"type": "forbidden", "terms": ["fool"]}]
     done = try_jobs(stack, relay, jobs, "--first=12", status=1, checks=checks)
     assert relay.counts() == {ME: 10} and not any(b"fool" in one.raw for one in relay.ledger)
     golden(re.search("Sent .*", done.stdout)[0])

@@ -146,9 +146,17 @@ static void plain_text_is_escaped_and_keeps_its_lines(void **state)
 	assert_string_equal(email.text.p, "<b>*A*</b> & {{note}}\n\nAnn\n  Acme\nx");
 	assert_string_equal(email.html.p, P "&lt;b&gt;*A*&lt;/b&gt; &amp; {{note}}</p>\n" P
 					    "Ann<br>\n&nbsp; Acme<br>\nx</p>\n");
-	compose(ANN, "See https://a.com/?a=1&to=https://b.com/x, or javascript:alert(1).");
-	assert_non_null(strstr(email.html.p, "href=\"https://a.com/?a=1&amp;to=https://b.com/x\""));
-	assert_int_equal(str_count(email.html, '<'), 4);
+}
+
+static void a_url_in_plain_text_is_linked_whole_or_not_at_all(void **state)
+{
+	start(BARE, "text");
+	compose(ANN ", 'url': 'https://a.com/o\\u0027k?to=https://b.com/x.'",
+		"https://a.com/o'k?to=https://b.com/x. (https://c.com/x), https://d.com/o'k "
+		"javascript:alert(1)");
+	assert_true(str_has(email.html, "href=\"https://a.com/o&#39;k?to=https://b.com/x.\""));
+	assert_true(str_has(email.html, "href=\"https://c.com/x\""));
+	assert_int_equal(str_count(email.html, '<'), 6);
 }
 
 static void markdown_becomes_both_parts(void **state)
@@ -245,6 +253,7 @@ int main(void)
 		cmocka_unit_test(stored_values_and_subjects_are_checked_again),
 		cmocka_unit_test(addresses_and_urls_get_their_ascii_form),
 		cmocka_unit_test(plain_text_is_escaped_and_keeps_its_lines),
+		cmocka_unit_test(a_url_in_plain_text_is_linked_whole_or_not_at_all),
 		cmocka_unit_test(markdown_becomes_both_parts),
 		cmocka_unit_test(a_layout_escapes_each_value_for_its_place),
 		cmocka_unit_test(a_language_sets_the_direction),

@@ -222,6 +222,11 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 		if (profile->batch_api && !profile_offers_batch_api(profile, &err))
 			diagnostics_add(notes, NULL, "batch_api: %s", err.text);
 		note_variables(profiles, profile, notes);
+		if (profile->send && profile->n_field > 2)
+			diagnostics_add(notes, NULL,
+					"profile %.*s: fields: only subject and body are emailed; "
+					"merge the others into the body if readers need them",
+					STR_ARG(name));
 		for (int k = 0; k < profile->n_check; k++)
 			note_repeated_variables(profile, &profile->check[k], notes);
 		for (int k = 0; k < profile->n_template; k++)

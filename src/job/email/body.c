@@ -8,6 +8,7 @@
 #include "base/text/text.h"
 #include "check/link.h"
 #include "job/output/printed.h"
+#include "job/variables.h"
 
 #include <ctype.h>
 
@@ -137,36 +138,42 @@ void body_put_lines(struct buf *out, struct str text)
 	}
 }
 
-/* The finder ends a URL where its query has another one. */
-static struct str whole_url(struct link_finder *finder, struct span span)
+/* Returns the URL that begins with @link, or an empty string if its end is in doubt. The finder
+ * stops at an apostrophe or at another URL in the query, but a variable's end is known. */
+static struct str whole_url(const struct job *job, struct str text, const struct link *link)
 {
-	struct link_finder ahead = *finder;
+	const struct str rest = str_sub(text, (size_t)link->span.at, text.n);
+	const struct str found = span_text(text, link->span);
+	struct str url = STR("");
 
-	for (struct link next; link_next(&ahead, &next); *finder = ahead) {
-		for (int64_t at = span_end(span); at < next.span.at; at++)
-			if (!isgraph((unsigned char)ahead.text.p[at]))
-				return span_text(ahead.text, span);
-		if (ahead.text.p[next.span.at - 1] != '=')
-			break;
-		span = span_between(span.at, span_end(next.span));
+	if (link->kind != LINK_URL ||
+	    !(str_starts(rest, "https://") || str_starts(rest, "http://")))
+		return url;
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct variable *v = &job->variable[i].typed;
+
+		if (v->type == VARIABLE_URL && v->value.n > url.n && v->value.n >= found.n &&
+		    str_eq(str_sub(rest, 0, v->value.n), v->value))
+			url = v->value;
 	}
-	return span_text(ahead.text, span);
+	for (size_t at = found.n; !url.n && at < rest.n && isgraph((unsigned char)rest.p[at]); at++)
+		if (isalnum((unsigned char)rest.p[at]))
+			return url;
+	return url.n ? url : found;
 }
 
 /* Outlook does not make a link of a URL in HTML. */
-static void put_paragraph(struct arena *a, struct buf *out, struct str text)
+static void put_paragraph(struct arena *a, const struct job *job, struct buf *out, struct str text)
 {
 	struct link_finder finder = {.arena = a, .text = text};
 	int64_t done = 0;
 
 	buf_puts(out, "<p>");
 	for (struct link link; link_next(&finder, &link);) {
-		struct str url = span_text(text, link.span);
+		const struct str url = whole_url(job, text, &link);
 
-		if (link.kind != LINK_URL ||
-		    !(str_starts(url, "https://") || str_starts(url, "http://")))
+		if (!url.n || link.span.at < done)
 			continue;
-		url = whole_url(&finder, link.span);
 		body_put_lines(out, span_text(text, span_between(done, link.span.at)));
 		buf_puts(out, "<a href=\"");
 		template_escape(out, url);
@@ -179,13 +186,13 @@ static void put_paragraph(struct arena *a, struct buf *out, struct str text)
 	buf_puts(out, "</p>\n");
 }
 
-static struct str plain_to_html(struct arena *a, struct str text)
+static struct str plain_to_html(struct arena *a, const struct job *job, struct str text)
 {
 	struct buf out = BUF(SIZE_MAX / 2);
 
 	for (struct str paragraph; str_part(&text, "\n\n", &paragraph);)
 		if (str_trim(paragraph).n)
-			put_paragraph(a, &out, paragraph);
+			put_paragraph(a, job, &out, paragraph);
 	return arena_take(a, &out);
 }
 
@@ -247,10 +254,11 @@ static void put_tag(struct buf *out, struct str tag, struct str text, bool is_rt
 	buf_printf(out, "%.*s>", STR_ARG(str_sub(tag, name.n, tag.n)));
 }
 
-struct str body_html(struct arena *a, struct str text, bool is_markdown, bool is_rtl)
+struct str body_html(struct arena *a, const struct job *job, struct str text, bool is_markdown,
+		     bool is_rtl)
 {
 	struct str html = is_markdown ? markdown_to_html_with_breaks(a, cleaned(a, text))
-				      : plain_to_html(a, cleaned(a, text));
+				      : plain_to_html(a, job, cleaned(a, text));
 	struct buf out = BUF(SIZE_MAX / 2);
 
 	/* It begins with a tag, and all text is escaped, so each < begins one of our own tags. */

@@ -4,7 +4,7 @@
 #ifndef JOB_EMAIL_BODY_H
 #define JOB_EMAIL_BODY_H
 
-#include "base/core/arena.h"
+#include "job/job.h"
 
 /* Both return a string in @a. Every line break of @text stays one. */
 
@@ -12,7 +12,8 @@
 struct str body_text(struct arena *a, struct str text, bool is_markdown);
 
 /* Returns an HTML fragment with inline styles. Its fonts and colors are left to the layout. */
-struct str body_html(struct arena *a, struct str text, bool is_markdown, bool is_rtl);
+struct str body_html(struct arena *a, const struct job *, struct str text, bool is_markdown,
+		     bool is_rtl);
 
 /* Appends plain text as the content of an HTML element, with its line breaks and indentation. */
 void body_put_lines(struct buf *out, struct str text);

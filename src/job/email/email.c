@@ -300,8 +300,8 @@ static bool fill_parts(struct arena *a, struct screening *s, struct str body, st
 	const bool is_markdown = profile_is_markdown(s->profile, BODY);
 	const bool is_rtl = is_right_to_left(s->scratch, &s->job->spec, body);
 	const struct layout_values values = {
-		body_html(s->scratch, body, is_markdown, is_rtl), out->subject, out->language,
-		str_c(is_rtl ? "rtl" : "ltr"), str_c(is_rtl ? "right" : "left")};
+		body_html(s->scratch, s->job, body, is_markdown, is_rtl), out->subject,
+		out->language, str_c(is_rtl ? "rtl" : "ltr"), str_c(is_rtl ? "right" : "left")};
 
 	out->text = body_text(a, body, is_markdown);
 	out->html = arena_str(a, layout_fill(s, &values));
