@@ -186,6 +186,7 @@ def test_a_bad_answer_is_asked_again(stack, profile):
         "no",
         "3 date",
         "",
+        "",
     )
     assert status == 0
     golden(screen)

@@ -6,10 +6,11 @@ import json
 import psycopg2
 import pytest
 import reviews
+from emails import FROM, Emails, address, reminder
 from fixes import FORBID, PHRASE, REWORDED, Month, letter
 from golden import golden, without_progress
 from invoices import OPERATOR, decide, mailing_stack
-from jobs import job, send
+from jobs import drain, job, send
 
 WRITTEN = ["critic", "generator"]
 REPAIRED = ["critic", "refiner"]
@@ -287,10 +288,17 @@ def test_only_a_new_recipient_ends_an_approval(stack):
     correct(m, "w1", owner="ben@example.com")
     assert (m.work(), m.states()) == ([], {"w1": "held"})
 
-    for to, state in ("{{owner}}", "held"), ("desk@example.com", "needs_approval"):
-        m.change(send={"from": "billing@example.com", "to": to})
-        m.rerun()
-        assert (m.work(), m.states()) == ([], {"w1": state})
+
+def test_an_approval_ends_when_send_names_another_recipient(stack):
+    mails = Emails(stack, "elsewhere", hold=True)
+    mails.write(reminder("elsewhere1", review=True))
+    decide(stack, "elsewhere1", "approve", reviewer="Ana")
+    drain(stack)
+    for to, needs_review in (address("elsewhere1"), False), ("desk@example.com", True):
+        mails.change(send={"from": FROM, "to": to})
+        mails.run("rerun", "--batch", mails.name)
+        drain(stack)
+        assert bool(reviews.review_of(stack, "elsewhere1")) == needs_review
 
 
 def test_what_a_person_sent_back_always_needs_a_person(stack):
