@@ -14,7 +14,7 @@
 
 #define BLOCK "margin:0 0 16px"
 #define RULE "1px solid #b8bcc2" /* visible on white and on black */
-#define CELL "padding:6px 10px;vertical-align:top;border:" RULE
+#define CELL "padding:6px 8px;vertical-align:top;border:" RULE
 #define HEADING(size) "margin:24px 0 12px;line-height:1.3;font-size:" size
 
 /* Some clients drop a <style> element. */
@@ -28,7 +28,8 @@ static const struct style {
 	{STR("h1"), HEADING("22px")},
 	{STR("h2"), HEADING("19px")},
 	{STR("h3"), HEADING("17px")},
-	{STR("table"), BLOCK ";border-collapse:collapse;font:inherit;color:inherit"},
+	{STR("table"),
+	 BLOCK ";border-collapse:collapse;font-size:14px;line-height:1.4;color:inherit"},
 	{STR("th"), CELL},
 	{STR("td"), CELL},
 	{STR("pre"), BLOCK ";white-space:pre-wrap"},
@@ -242,6 +243,8 @@ static void put_tag(struct buf *out, struct str tag, struct str text, bool is_rt
 	const struct style *style = str_row(name, styles, sizeof(styles) / sizeof(*styles));
 	const char *side = is_rtl ? "right" : "left";
 
+	if (str_is(tag, "table")) /* a wide one scrolls on a phone */
+		buf_puts(out, "<div style=\"overflow-x:auto\">");
 	buf_printf(out, "<%.*s", STR_ARG(name));
 	if (style)
 		buf_printf(out, " style=\"%s\"", style->css);
@@ -252,6 +255,8 @@ static void put_tag(struct buf *out, struct str tag, struct str text, bool is_rt
 	if (is_rtl && str_is(name, "a") && text.n && !has_right_to_left(text))
 		buf_puts(out, " dir=\"ltr\"");
 	buf_printf(out, "%.*s>", STR_ARG(str_sub(tag, name.n, tag.n)));
+	if (str_is(tag, "/table"))
+		buf_puts(out, "</div>");
 }
 
 struct str body_html(struct arena *a, const struct job *job, struct str text, bool is_markdown,
