@@ -12,8 +12,9 @@ enum status test_copy_check(const struct smtp_settings *, struct str address,
 			    struct err *err) MUST_CHECK;
 
 /* Blocks until the relay has replied. The copy has "[Test]" in its subject, its own Message-ID, no
- * unsubscribe header and a dead link in place of that URL. The database is not involved. ST_INVALID: no relay is set, @address is not one address, or
- * the relay refused the login or the copy. ST_DOWN: the relay is unreachable. */
+ * unsubscribe header and a dead link in place of that URL. The database is not involved.
+ * ST_INVALID: no relay is set, @address is not one address, or the relay refused the login or the
+ * copy. ST_DOWN: the relay is unreachable, or did not reply. */
 enum status test_copy_send(const struct smtp_settings *, const struct email *, struct str address,
 			   struct err *err) MUST_CHECK;
 
