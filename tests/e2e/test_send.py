@@ -72,6 +72,42 @@ def only_first(script):
     return limited
 
 
+# ---- the message ----
+
+
+def test_headers_have_exactly_the_values_of_the_job(stack, relay, mails):
+    mails.change(
+        variables=PROFILE["variables"]
+        | {"email": {"type": "list", "items": {"type": "email"}, "private": True}}
+        | {"boss": {"type": "email", "optional": True}, "leave": {"type": "url", "optional": True}},
+        send=PROFILE["send"]
+        | {"reply_to": "{{boss}}", "unsubscribe": "{{leave}}", "one_click": True},
+    )
+    many = [f"o'neil+{i}{'x' * 50}@example.com" for i in range(30)]
+    path = f"/u?a=?utf-8?q?x?=,{'y' * 900}"
+    values = {"boss": "a.@bücher.example", "leave": f"https://bücher.example{path}ü"}
+    queue(mails, reminder("many", email=many, **values), "plain")
+    for hostile in (
+        "a@example.com\r\nBcc: b",
+        '"a>,<b"@example.com',
+        "=?utf-8?q?b=40c=2C?=@example.com",
+    ):
+        assert mails.submit(reminder("hostile", email=[hostile]), status=65)["invalid"] == 1
+    with sending(stack, relay):
+        assert mails.wait_settled() == {"many": "sent", "plain": "sent"}
+
+    assert relay.counts() == dict.fromkeys(many, 1) | once("plain")
+    (full,), (plain,) = relay.to(many[0]), relay.to(address("plain"))
+    assert [one.addr_spec for one in full["To"].addresses] == many
+    assert [one.username for one in full["Reply-To"].addresses] == ["a."]
+    added = {name: text for name, text in full.raw_items() if name not in plain}
+    assert added == {
+        "Reply-To": '"a."@xn--bcher-kva.example',
+        "List-Unsubscribe": f"<https://xn--bcher-kva.example{path.replace('=?', '=%3F')}%C3%BC>",
+        "List-Unsubscribe-Post": "List-Unsubscribe=One-Click",
+    }
+
+
 # ---- what is queued ----
 
 

@@ -70,7 +70,12 @@ struct str email_wire_url(struct arena *a, struct str url)
 	} else {
 		return str_c(NULL);
 	}
-	return text_percent_encode(a, url, reserved);
+	rest = text_percent_encode(a, url, reserved);
+	/* Some parsers decode an encoded word (RFC 2047) in any header. */
+	url = STR_OF("");
+	for (struct str part; str_part(&rest, "=?", &part);)
+		url = arena_printf(a, "%s%.*s%s", url.p, STR_ARG(part), rest.p ? "=%3F" : "");
+	return url;
 }
 
 bool email_read_from(struct arena *a, struct str from, struct email *out)
