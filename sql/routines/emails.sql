@@ -16,18 +16,20 @@
 
 -- The latest epoch before which commits were lost, or 0. A loss that workers and senders may still
 -- rule out does not count yet; senders wait for that.
-create or replace function lost_epoch() returns int language sql stable
+create or replace function lost_epoch() returns int language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
-	select coalesce(max(epoch_no), 0) from epoch where loss is not null
-		and (unconfirmed is null or epoch_no < (select max(epoch_no) from epoch))
-$$;
+begin
+	return (select coalesce(max(epoch_no), 0) from epoch where loss is not null
+		and (unconfirmed is null or epoch_no < (select max(epoch_no) from epoch)));
+end $$;
 
 -- Whether the server has changed, and it is not known yet whether commits were lost.
-create or replace function is_loss_undecided() returns boolean language sql stable
+create or replace function is_loss_undecided() returns boolean language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
-	select unconfirmed is not null or epoch_break(epoch) is not null
-	from epoch order by epoch_no desc limit 1
-$$;
+begin
+	return (select unconfirmed is not null or epoch_break(epoch) is not null
+		from epoch order by epoch_no desc limit 1);
+end $$;
 
 create or replace view v_sender as
 select sender_id, sent_at, paused_at, pause_cause, pause_detail from sender
