@@ -72,6 +72,9 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 	report->has_database = preflight_database(settings, errors);
 	if (report->has_database || settings->servers != SERVERS_LOCAL) /* they run together */
 		preflight_broker(settings, errors);
+	if (check_config_relay(&settings->smtp, errors) && !report->as_json)
+		printf("smtp: %s to %s\n", settings->smtp.user ? "logged in" : "connected",
+		       settings->smtp.url);
 	return profiles;
 }
 
@@ -144,7 +147,7 @@ static int run(struct invocation *cmd)
 }
 
 static const struct option options[] = {
-	{"offline", NULL, "do not connect to PostgreSQL, Kafka or any model"},
+	{"offline", NULL, "do not connect to PostgreSQL, Kafka, the relay or any model"},
 	{"json", NULL, "print the result as JSON"},
 	{.name = NULL},
 };
@@ -157,5 +160,5 @@ const struct command check_config_command = {
 	.has_own_settings = true,
 	.run = run,
 	.notes = "Without --offline, each model receives a few short test calls (probes), which\n"
-		 "the provider bills as usual.",
+		 "the provider bills as usual. The relay gets a login, but no email.",
 };

@@ -135,7 +135,7 @@ static void note_html(const struct profile *profile, const struct field_template
 			continue;
 		diagnostics_add(notes, NULL,
 				"profile %s: template.%s contains HTML, but %s; "
-				"add the HTML in your sender",
+				"put the HTML in a layout (send.layout)",
 				profile->name.p, t->field.p,
 				profile_is_markdown(profile, t->field)
 					? "HTML in Markdown is displayed as text"
@@ -206,6 +206,7 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 	struct err err;
 
 	note_unread_files(settings, notes);
+	check_config_advise_relay(&settings->smtp, profiles, notes);
 	for (int i = 0; i < settings->n_provider; i++)
 		note_cleartext(&settings->provider[i], notes);
 	for (int i = 0; i < settings->n_mapping; i++)

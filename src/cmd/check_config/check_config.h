@@ -22,4 +22,12 @@ struct probe_bill check_config_models(const struct settings *, const struct prof
 void check_config_advise(const struct settings *, const struct profiles *,
 			 struct diagnostics *notes);
 
+/* Logs in to the relay without sending, and returns whether that worked. It does nothing if no
+ * relay is set, or if the password's variable or file is missing. */
+bool check_config_relay(const struct smtp_settings *, struct diagnostics *errors);
+
+/* Warns about that password, and about profiles that have `send` while no relay is set. */
+void check_config_advise_relay(const struct smtp_settings *, const struct profiles *,
+			       struct diagnostics *notes);
+
 #endif
