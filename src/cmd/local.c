@@ -1,6 +1,6 @@
 /*
  * cmd/local.c - `draftmill local` checks a project, and then executes scripts/local/run, which runs
- * its servers, a worker and the web UI.
+ * its servers, a worker, the web UI and, if a relay is set, a sender.
  */
 #include "cmd/shared/command.h"
 
@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { N_FIXED_ARGUMENTS = 4 };
+enum { N_FIXED_ARGUMENTS = 6 };
 
 /* The settings file itself may be a link, and the project is where that link is. */
 static const char *absolute_path(struct invocation *cmd, const char *path)
@@ -32,6 +32,17 @@ static void limit_jobs_in_flight(struct invocation *cmd)
 
 	if (!node_get(node_get(file, STR_OF("worker")), STR_OF("max_in_flight")))
 		setenv("DRAFTMILL_WORKER_MAX_IN_FLIGHT", "32", false);
+}
+
+/* Returns the name of a profile that has `send`, or an empty string. */
+static const char *sending_profile(const struct profiles *profiles)
+{
+	const struct profile *profile;
+
+	for (int i = 0; (profile = profiles_at(profiles, i)); i++)
+		if (profile->send)
+			return profile->name.p;
+	return "";
 }
 
 static int run(struct invocation *cmd)
@@ -61,6 +72,8 @@ static int run(struct invocation *cmd)
 	argv[1] = program;
 	argv[2] = absolute_path(cmd, settings->path);
 	argv[3] = user ? user : "local";
+	argv[4] = settings->smtp.url ? settings->smtp.url : "";
+	argv[5] = sending_profile(cmd->profiles);
 	for (int i = 0; i < cmd->n_flag; i++)
 		argv[N_FIXED_ARGUMENTS + i] =
 			arena_printf(cmd->a, "--%s=%s", cmd->flag[i].key, cmd->flag[i].value).p;
@@ -76,5 +89,6 @@ const struct command local_command = {
 	.notes = "Run it in a directory that `draftmill init` has set up. It prints the web UI's\n"
 		 "address and runs until Ctrl-C. Meanwhile, the other commands use its servers in\n"
 		 "this directory. Everything is kept in .draftmill/, so unfinished batches\n"
-		 "continue the next time. See config/manual/local.md for details.",
+		 "continue the next time. If smtp.url is set, it also runs a sender. See\n"
+		 "config/manual/local.md for details.",
 };
