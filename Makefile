@@ -218,8 +218,8 @@ install: all ## install into PREFIX (/usr/local), under DESTDIR if set
 	cp -R config sql $(DESTDIR)$(PREFIX)/share/draftmill/
 	cp -R --parents scripts/local $(DESTDIR)$(PREFIX)/share/draftmill/
 	cd $(DESTDIR)$(PREFIX)/share/draftmill && rm -f $(SECRETS)
-	sed 's,/usr/local,$(PREFIX),' config/systemd/draftmill.service \
-		>$(DESTDIR)$(PREFIX)/lib/systemd/system/draftmill.service
+	for unit in draftmill.service draftmill-send.service; do sed 's,/usr/local,$(PREFIX),' \
+		config/systemd/$$unit >$(DESTDIR)$(PREFIX)/lib/systemd/system/$$unit || exit; done
 
 deb: ## build the package for this Debian release in build/deb
 	scripts/install-packages --deb

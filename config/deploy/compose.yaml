@@ -1,4 +1,4 @@
-# draftmill on one host: Kafka, PostgreSQL, the migration, a worker and the web UI.
+# draftmill on one host: Kafka, PostgreSQL, the migration, a worker, a sender and the web UI.
 # ../manual/containers.md has the commands. Passwords and API keys come from the file .env.
 
 x-draftmill: &draftmill
@@ -61,6 +61,7 @@ services:
       OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see config/manual/containers.md}
       REVIEWER_PASSWORD: ${REVIEWER_PASSWORD:?see config/manual/containers.md}
       PRIVACY_PASSWORD: ${PRIVACY_PASSWORD:?see config/manual/containers.md}
+      SENDER_PASSWORD: ${SENDER_PASSWORD:-} # If it is empty, that role cannot log in.
     volumes: [*settings, *profiles]
     entrypoint: [sh, -ec]
     command:
@@ -71,6 +72,7 @@ services:
         alter role draftmill_operator password '$$OPERATOR_PASSWORD';
         alter role draftmill_reviewer password '$$REVIEWER_PASSWORD';
         alter role draftmill_privacy password '$$PRIVACY_PASSWORD';
+        alter role draftmill_sender password '$$SENDER_PASSWORD';
         END
         draftmill topics --create
 
@@ -89,6 +91,30 @@ services:
     volumes: [*settings, *profiles]
     mem_limit: 1536m
     stop_grace_period: 70s # worker.drain_timeout_ms, and up to 30 s to leave
+    healthcheck:
+      test:
+        - CMD
+        - bash
+        - -c
+        - exec <>/dev/tcp/127.0.0.1/9464 && printf 'GET /readyz HTTP/1.0\r\n\r\n' >&0 && grep -q '^HTTP.* 200'
+      interval: 10s
+      retries: 12
+
+  # It runs only with COMPOSE_PROFILES=send in .env, because it needs smtp.url. It waits for the
+  # worker, which finds out whether the database has lost commits.
+  sender:
+    <<: *draftmill
+    profiles: [send]
+    command: [send]
+    restart: unless-stopped
+    depends_on:
+      worker: {condition: service_healthy}
+    environment:
+      DRAFTMILL_DATABASE_CONNINFO: postgresql://draftmill_sender:${SENDER_PASSWORD:-}@postgres/draftmill
+      SMTP_PASSWORD:
+    volumes: [*settings]
+    mem_limit: 512m
+    stop_grace_period: 40s # more than worker.drain_timeout_ms
 
   ui:
     <<: *draftmill
@@ -101,6 +127,7 @@ services:
       DRAFTMILL_DATABASE_CONNINFO: postgresql://draftmill_reviewer:${REVIEWER_PASSWORD}@postgres/draftmill
       DRAFTMILL_UI_OPERATOR_CONNINFO: postgresql://draftmill_operator:${OPERATOR_PASSWORD}@postgres/draftmill
       DRAFTMILL_UI_OPERATORS: ${UI_OPERATORS:-admin}
+      SMTP_PASSWORD: # for test copies
     volumes: [*settings, *profiles, "ui-socket:/run/draftmill-ui"]
 
   # The web UI has no user accounts, so this proxy checks the passwords in the file `users`.

@@ -1,4 +1,5 @@
-# Workers and the web UI on Kubernetes. ../manual/containers.md creates the secrets and config maps.
+# Workers, a sender and the web UI on Kubernetes. ../manual/containers.md creates the secrets and
+# config maps.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -63,6 +64,43 @@ spec:
         - {name: state, emptyDir: {}}
         - {name: settings, configMap: {name: draftmill-settings}}
         - {name: profiles, configMap: {name: draftmill-profiles}}
+---
+# The sender serves no HTTP, so it has no probes; the workers' metrics cover its queue. Remove this
+# deployment if no profile has `send`.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: draftmill-sender
+spec:
+  replicas: 1 # Any number is safe.
+  selector:
+    matchLabels: {app.kubernetes.io/name: draftmill-sender}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: draftmill-sender}
+    spec:
+      terminationGracePeriodSeconds: 40 # more than worker.drain_timeout_ms
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      containers:
+        - name: sender
+          image: registry.example.com/draftmill:0.2.0
+          command: [prlimit, --core=0, draftmill]
+          args: [send]
+          envFrom: [{secretRef: {name: draftmill-sender}}]
+          resources:
+            requests: {cpu: 100m, memory: 64Mi}
+            limits: {memory: 512Mi}
+          volumeMounts:
+            - {name: settings, mountPath: /etc/draftmill/draftmill.yaml, subPath: draftmill.yaml}
+          securityContext:
+            runAsNonRoot: true
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+      volumes:
+        - {name: settings, configMap: {name: draftmill-settings}}
 ---
 # The web UI has no user accounts, so a proxy checks passwords. It is the only way to the socket.
 apiVersion: apps/v1

@@ -22,4 +22,7 @@ struct mail {
 bool message_write(struct arena *a, const struct email *, struct str key, struct mail *out,
 		   struct err *err) MUST_CHECK;
 
+/* Writes GMime's name and version, for `draftmill --version`. */
+void message_library(struct buf *out);
+
 #endif

@@ -15,6 +15,7 @@
 #include "db/pg/pg.h"
 #include "kafka/consumer.h"
 #include "llm/client.h"
+#include "send/message.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -122,8 +123,9 @@ static void print_help(FILE *out)
 static void print_version(void)
 {
 	static void (*const libraries[])(struct buf *) = {
-		consumer_library, client_library, pg_library,	reactor_library,     check_library,
-		digest_library,	  json_library,	  text_library, http_server_library, yaml_library,
+		consumer_library,    client_library, pg_library,      reactor_library,
+		check_library,	     digest_library, json_library,    text_library,
+		http_server_library, yaml_library,   message_library,
 	};
 
 	printf("draftmill %s\n", DRAFTMILL_VERSION);

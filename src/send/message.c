@@ -159,3 +159,9 @@ bool message_write(struct arena *a, const struct email *email, struct str key, s
 	pthread_mutex_unlock(&gmime_lock);
 	return true;
 }
+
+void message_library(struct buf *out)
+{
+	buf_printf(out, "GMime %u.%u.%u", gmime_major_version, gmime_minor_version,
+		   gmime_micro_version);
+}

@@ -45,6 +45,7 @@ def test_a_batch_and_the_web_ui(page, stack):
     replace_in(config / "deploy/compose.yaml", "{core: 0}", "{core: 0, nofile: 1024, nproc: 1024}")
     settings = yaml.safe_load((config / "draftmill.yaml").read_text())
     settings["providers"]["openai"]["base_url"] = f"http://127.0.0.1:{MODEL_PORT}/v1"
+    settings["smtp"] = {"url": "smtp://127.0.0.1:1"}
     (config / "draftmill.yaml").write_text(yaml.safe_dump(settings))
 
     address = f"unix://{stack.folder}/engine"
@@ -69,9 +70,11 @@ def test_a_batch_and_the_web_ui(page, stack):
     service = start(f"exec podman system service --time 0 {address}")
     wait_until(lambda: os.path.exists(f"{stack.folder}/engine"), what=service.log)
     page.run(shell, ">users", {"passwd -6": "passwd -6 secret"})
+    shell("echo COMPOSE_PROFILES=send >>.env")
     up = page.run(start, "up -d")
     wait_until(is_up, START_S, every_s=10, what=up.log)
     assert up.wait() == 0
+    wait_until(lambda: "sender_started" in shell("docker compose logs sender"), every_s=2)
 
     worker = shell("docker compose ps -q worker").split()[-1]
     model = f"draftmill-local shell -c '{MODEL} --key test-key'"

@@ -14,6 +14,7 @@ import subprocess
 
 from jobs import QUICK_GROUP, QUICK_MODEL, job
 from manuals import runs
+from relay import Relay
 from stack import BUILD, ROOT, Stack
 
 RELEASE = platform.freedesktop_os_release()
@@ -33,10 +34,12 @@ apt-get update
 AFTER_INSTALL = """
 zgrep -q export /usr/share/man/man1/draftmill.1.gz
 grep -qx 'ExecStart=/usr/bin/draftmill worker' /usr/lib/systemd/system/draftmill.service
+grep -qx 'ExecStart=/usr/bin/draftmill send' /usr/lib/systemd/system/draftmill-send.service
 grep -q langdetect /usr/share/doc/draftmill/copyright
 zgrep -q '^## Compatibility' /usr/share/doc/draftmill/changelog.gz
 test -e /usr/share/zoneinfo/Europe/Berlin
 test "$(stat -c %a /etc/draftmill/environment)" = 600
+test "$(stat -c %a /etc/draftmill/sender)" = 600
 
 useradd --create-home mailer
 draftmill() { runuser -u mailer -- draftmill "$@"; }
@@ -66,6 +69,7 @@ AS_OPERATOR = """
 echo "$JOB" | draftmill submit --profile customer-letter -
 (set -a; . /etc/draftmill/environment; runuser -u mailer -- draftmill worker --drain)
 draftmill export | grep '^packaged,.*Baker'
+(set -a; . /etc/draftmill/sender; runuser -u mailer -- timeout --preserve-status 5 draftmill send)
 
 cd /tmp/clone
 echo '# mine' >>/etc/draftmill/draftmill.yaml
@@ -77,10 +81,15 @@ test ! -e /etc/draftmill
 """
 
 
-@runs("config/manual/operations.md", "Run as a service", "(set -a; . /etc/draftmill/environment")
+@runs(
+    "config/manual/operations.md",
+    "Run as a service",
+    "(set -a; . /etc/draftmill/environment",
+    "Run a sender",
+)
 def test_the_package_installs_and_runs(page):
     (path,) = glob.glob(f"{BUILD}/deb/draftmill_*+deb{RELEASE['VERSION_ID']}_*.deb")
-    with Stack() as stack, open(path, "rb") as package:
+    with Stack() as stack, Relay() as relay, open(path, "rb") as package:
         stack.start_pg()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
@@ -111,6 +120,7 @@ def test_the_package_installs_and_runs(page):
         }
         env |= {
             **QUICK_GROUP,
+            "DRAFTMILL_SMTP_URL": relay.url,
             "DEBIAN_FRONTEND": "noninteractive",
             "JOB": json.dumps(job("packaged")),
             "PGHOST": "127.0.0.1",
@@ -126,4 +136,5 @@ def test_the_package_installs_and_runs(page):
         )
         assert stack.sql(
             "SELECT count(rolpassword) FROM pg_authid WHERE rolname LIKE 'draftmill%'"
-        ) == [(3,)]
+        ) == [(4,)]
+        assert len(stack.sql("TABLE draftmill.sender")) == 1

@@ -120,6 +120,7 @@ def test_version_names_the_libraries(alone):
         "OpenSSL",
         "ICU",
         "yaml",
+        "GMime",
     ):
         assert library in told
 

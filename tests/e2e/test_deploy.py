@@ -3,17 +3,20 @@ import os
 import pathlib
 import re
 import resource
+import shutil
 import subprocess
 
 import pytest
 import yaml
+from emails import Emails, address, reminder
 from manuals import blocks
-from stack import DRAFTMILL, ROOT, Process, Stack, free_port, wait_until
+from relay import Relay
+from stack import DRAFTMILL, ROOT, Process, Stack, free_port, own_config, replace_in, wait_until
 
 DEPLOY = pathlib.Path(ROOT, "config/deploy")
 PASSWORDS = {
     f"{role}_PASSWORD": f"of-{role}"
-    for role in ("POSTGRES", "WORKER", "OPERATOR", "REVIEWER", "PRIVACY")
+    for role in ("POSTGRES", "WORKER", "OPERATOR", "REVIEWER", "PRIVACY", "SENDER")
 }
 DRAIN_AND_LEAVE_S = 60
 
@@ -21,6 +24,7 @@ DRAIN_AND_LEAVE_S = 60
 @pytest.fixture
 def stack():
     with Stack() as stack:  # The migration sets passwords, so the server is private.
+        stack.config = own_config(stack.folder)
         stack.start_pg()
         stack.start_broker()
         stack.start_model()
@@ -38,6 +42,8 @@ def compose_config(folder, **env):
             folder / ".env",
             "--profile",
             "cli",
+            "--profile",
+            "send",
             "config",
         ],
         env={"PATH": os.environ["PATH"]},
@@ -66,6 +72,22 @@ def start(stack, name, words, env):
     return stack._own(Process(["env", *map(local, words)], f"{stack.folder}/{name}.log", env))
 
 
+def assert_sends(stack, start_sender):
+    """A worker must be running. The sender gets neither the API key nor the profiles."""
+    Emails(stack, "deployed").submit(reminder("deployed-1"))
+    config, settings = stack.config, stack.settings
+    with Relay() as relay:
+        stack.config, stack.settings = f"{stack.folder}/draftmill.yaml", {}
+        shutil.copy(config, stack.config)
+        replace_in(stack.config, "\nsmtp:\n", f"\nsmtp:\n  url: {relay.url}\n")
+        sender = start_sender()
+        stack.config, stack.settings = config, settings
+        wait_until(lambda: relay.to(address("deployed-1")), what=sender.log)
+        query = "SELECT usename FROM pg_stat_activity WHERE application_name = 'draftmill-send'"
+        assert stack.sql(query) == [("draftmill_sender",)]
+        assert sender.terminate() == 0
+
+
 def test_compose(stack, tmp_path):
     assert "containers.md" in compose_config(tmp_path).stderr  # There is no default password.
     done = compose_config(tmp_path, **PASSWORDS)
@@ -86,7 +108,11 @@ def test_compose(stack, tmp_path):
         assert migrate.wait() == 0, migrate.log()
     assert stack.sql(
         "SELECT count(rolpassword) FROM pg_authid WHERE rolname LIKE 'draftmill%'"
-    ) == [(4,)]
+    ) == [(5,)]
+    port = str(free_port())
+    stack.settings["DRAFTMILL_METRICS_LISTEN"] = f"127.0.0.1:{port}"
+    probe = [word.replace("9464", port) for word in services["worker"]["healthcheck"]["test"][1:]]
+    assert subprocess.run(probe, capture_output=True).returncode != 0
     worker, ui = up("worker"), up("ui")
     submit = up(
         "cli",
@@ -99,6 +125,8 @@ def test_compose(stack, tmp_path):
         f"{ROOT}/config/profiles/payment-reminder/invoices.csv",
     )
     assert submit.wait() == 0, submit.log()
+    wait_until(lambda: subprocess.run(probe).returncode == 0, what=worker.log)
+    assert_sends(stack, lambda: up("sender"))
     wait_until(lambda: f"{stack.folder}/socket" in ui.log(), what=ui.log)
     page = subprocess.run(
         [
@@ -114,9 +142,9 @@ def test_compose(stack, tmp_path):
         text=True,
     ).stdout
     assert ">may<" in page
-    ((address,),) = stack.sql("SELECT min(email) FROM draftmill.v_job_label")
+    ((subject,),) = stack.sql("SELECT min(email) FROM draftmill.v_job_label")
     for words, n_erased in (
-        (["erase", "--data-subject", address], 1),
+        (["erase", "--data-subject", subject], 1),
         (["prune", "--retention_days", "0"], 2),
     ):
         command = up("privacy", *words)
@@ -168,6 +196,9 @@ def test_kubernetes(stack, tmp_path):
             lambda: subprocess.run(["curl", "-sfo", "/dev/null", url]).returncode == 0,
             what=worker.log,
         )
+    (sender,) = kubernetes("Deployment", "draftmill-sender")["template"]["spec"]["containers"]
+    login = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_sender")}
+    assert_sends(stack, lambda: start(stack, "sender", sender["command"] + sender["args"], login))
     assert resource.prlimit(worker.pid, resource.RLIMIT_CORE) == (0, 0)
     assert worker.terminate() == 0
 

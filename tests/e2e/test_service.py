@@ -1,7 +1,6 @@
-"""A worker as a service: sd_notify messages, key file rotation, and the systemd unit."""
+"""A worker as a service: sd_notify messages, key file rotation, and the systemd units."""
 import contextlib
 import os
-import re
 import shutil
 import signal
 import socket
@@ -13,7 +12,7 @@ import pytest
 from jobs import QUICK_GROUP, events, job, send, wait_ended
 from stack import BUILD, HELD_MS, ROOT, Stack, wait_until, widen_caps
 
-UNIT = f"{ROOT}/config/systemd/draftmill.service"
+UNITS = {"draftmill.service": "worker", "draftmill-send.service": "send"}  # with their commands
 WATCHDOG_MS = 2000
 KEY = "sim-key"
 
@@ -142,18 +141,17 @@ def test_stopping_is_sent():
         assert stack.manager.states()[n:] == ["STOPPING=1"]
 
 
-# ---- the unit
+# ---- the units
 
 
-@pytest.fixture
-def unit(tmp_path):
-    """The unit with the program that was built."""
+@pytest.fixture(params=UNITS)
+def unit(request, tmp_path):
+    """A unit with the program that was built."""
     if not shutil.which("systemd-analyze"):
         pytest.skip("there is no systemd-analyze here")
-    with open(UNIT) as file:
+    with open(f"{ROOT}/config/systemd/{request.param}") as file:
         text = file.read()
-    assert text.count("/usr/local/bin/draftmill") == 2
-    path = tmp_path / "draftmill.service"
+    path = tmp_path / request.param
     path.write_text(text.replace("/usr/local/bin/draftmill", f"{BUILD}/draftmill"))
     return str(path)
 
@@ -172,10 +170,8 @@ def test_the_sandbox_leaves_little_open(unit):
     assert done.returncode == 0, done.stdout
 
 
-def test_the_unit_is_installed_with_the_program(tmp_path):
+def test_the_units_are_installed_with_the_program(tmp_path):
     """As `make install` does it, without building: -n prints the commands."""
-    with open(UNIT) as file:
-        asked = re.search(r"^ExecStart=(\S+)", file.read(), re.M)[1]
     words = [
         "make",
         "-n",
@@ -192,5 +188,8 @@ def test_the_unit_is_installed_with_the_program(tmp_path):
     (line,) = [line for line in lines if "draftmill.service" in line]
     os.makedirs(f"{tmp_path}/opt/d/lib/systemd/system")
     subprocess.run(["sh", "-c", line], cwd=ROOT, check=True)
-    with open(f"{tmp_path}/opt/d/lib/systemd/system/draftmill.service") as file:
-        assert f"ExecStart={asked.replace('/usr/local', '/opt/d')} worker\n" in file.read()
+    for name, command in UNITS.items():
+        with open(f"{tmp_path}/opt/d/lib/systemd/system/{name}") as file:
+            text = file.read()
+        assert f"ExecStart=/opt/d/bin/draftmill {command}\n" in text
+        assert ("/etc/draftmill/environment" in text) == (command == "worker")  # the API keys
