@@ -404,17 +404,17 @@ class Stack:
         finally:
             self.conninfo, self.settings = original, settings
 
-    def start_pg(self):
+    def start_pg(self, fsync="off"):
         """Starts an empty private server, or restarts it on the same port after stop_pg().
         `conninfo` connects as the owner."""
         os.makedirs(f"{self.folder}/pg", exist_ok=True)
-        # No fsync, because other tests write to the same disk.
+        # Tests use no fsync, because other tests write to the same disk.
         script = subprocess.run(
             [f"{ROOT}/scripts/services/pg-up", f"{self.folder}/pg"],
             check=True,
             text=True,
             stdout=subprocess.PIPE,
-            env={**os.environ, "PG_FSYNC": "off"},
+            env={**os.environ, "PG_FSYNC": fsync},
         )
         self.conninfo = script.stdout.strip()
         self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of("draftmill_worker")
