@@ -11,7 +11,6 @@ from batch_api import Rig
 from batch_sim import BatchSim
 from golden import golden
 from jobs import PAUSE_HOLDS_S, drain, ends, events, job, n_left, number_of, send, wait_ended
-from mailbox_server import Mailbox
 from reviews import decide, review_of, set_undo_seconds
 from stack import HELD_MS, own_config, wait_until
 
@@ -292,7 +291,7 @@ def test_a_withdrawal_that_was_not_published_is_created_again(stack):
 
 
 @pytest.mark.parametrize("case", ["live worker", "no worker", "pruned"])
-def test_a_sender_that_starts_afterward_sends_nothing(rig, case):
+def test_a_consumer_that_starts_afterward_finds_the_withdrawals(rig, case):
     stack = rig.stack
     variables = {
         "customer": "Dana Miller",
@@ -323,10 +322,12 @@ def test_a_sender_that_starts_afterward_sends_nothing(rig, case):
         rig.sql("SELECT requeue()")
         rig.operator("verify", "--results")
         drain(stack)
-    with Mailbox(stack) as mailbox:
-        mailbox.start_sender()
-        wait_until(lambda: " sent" in mailbox.log(), what=mailbox.log)
-        assert mailbox.log().count(" withdrawn") == 2 and len(mailbox.messages) == 1
+    results = [json.loads(record.value) for record in stack.consume("draftmill.results")]
+    keys, withdrawn = (
+        {event[name] for event in results if event.get(name)}
+        for name in ("delivery_key", "withdrawn_key")
+    )
+    assert len(keys & withdrawn) == 2 and len(keys - withdrawn) == 1
     rig.operator("verify", "--results")
     assert not traces(stack, (KEY, content_id))
 

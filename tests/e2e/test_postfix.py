@@ -162,7 +162,7 @@ def test_the_manual(page, own_stack, postfix):
             page.run(shell, "release")
             wait_until(lambda: states() == ["sent", "failed", "failed"], what=states)
         assert "Kind regards" in only_message(postfix, address("dana")).get_body().get_content()
-        assert "2 failed" in page.run(shell, "batch may")
+        assert "2 failed" in page.run(shell, "draftmill batch")
 
         page.run(shell, "retry --batch")
         assert states() == ["sent", "queued", "queued"]

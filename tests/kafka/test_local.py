@@ -1,6 +1,8 @@
 """`draftmill local`, from an empty directory to production."""
 import contextlib
 import csv
+import email
+import email.policy
 import glob
 import io
 import json
@@ -13,7 +15,6 @@ import shlex
 import shutil
 import signal
 import subprocess
-import sys
 import time
 import types
 import urllib.error
@@ -25,8 +26,8 @@ import pytest
 from confluent_kafka import KafkaException, Producer
 from confluent_kafka.admin import AdminClient
 from jobs import QUICK_MODEL
-from mailbox_server import Mailbox
 from manuals import blocks, runs
+from relay import Relay
 from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, Process, Stack, free_port, wait_until
 from ui import Person
 
@@ -126,6 +127,13 @@ class Project:
             f'. .draftmill/environment; psql "$DRAFTMILL_DATABASE_CONNINFO" -Atc "{query}"'
         ).stdout.strip()
 
+    def add_send(self):
+        with open(self.path / "profiles/reminders.yaml", "a") as profile:
+            profile.write('send: {from: billing@example.com, to: "{{email}}"}\n')
+
+    def name_relay(self, relay):
+        self.shell(f"echo 'smtp: {{url: \"{relay.url}\"}}' >>draftmill.yaml")
+
     def outputs(self, batch):
         text = self.shell(f"draftmill export --batch {batch}").stdout
         return list(csv.DictReader(io.StringIO(text.removeprefix("\ufeff"))))
@@ -174,6 +182,12 @@ def project(stack):
     return Project(stack, "my prøject")
 
 
+@pytest.fixture
+def relay():
+    with Relay() as relay:
+        yield relay
+
+
 @runs(
     "config/manual/tutorial.md",
     "Tutorial",
@@ -181,8 +195,8 @@ def project(stack):
     "Try it",
     "Run the batch",
     "Review and release",
-    "Send the emails",
     "Write documents",
+    "Send the emails",
 )
 def test_the_tutorial(page, stack):
     project, script = Project(stack, "tutorial", is_empty=True), []
@@ -209,7 +223,7 @@ def test_the_tutorial(page, stack):
         "9",
         "Open",
         "",
-        "",
+        "Acme Billing <billing@example.com>",
     ]
     status, screen = page.run(
         lambda command: dialogue.converse(
@@ -230,19 +244,39 @@ def test_the_tutorial(page, stack):
     assert "INV-9" in review.text and person.decide(review, "approve").status == 303
     page.run(project.shell, "batch release")
 
-    script = []
-    page.run(script.append, "send_email.py", {"8025": free_port()})
-    script.append("until [ $(ls mailbox/new 2>/dev/null | wc -l) = 6 ]; do sleep 0.2; done")
-    page.run(script.append, "kill")
-    emails = project.shell("\n".join(script)).stdout
-    assert (
-        emails.count("Kind regards,\nAcme Billing") == 6
-        and "$1,318.90" in emails
-        and "Key account" not in emails
-    )
-
-    page.run(project.shell)
+    page.run(project.shell, "draftmill export")
     assert len(list(project.path.glob("reviews/review-*.html"))) == 6
+    wait_until(lambda: project.sql("SELECT count(*) FROM draftmill.email") == "6")
+    assert project.local.terminate() == 0
+
+    def mailbox():
+        return [
+            email.message_from_bytes(path.read_bytes(), policy=email.policy.default)
+            for path in project.path.glob("mailbox/new/*")
+        ]
+
+    script, port = [], free_port()
+    page.run(script.append, "draftmill.yaml", {"8025": port})
+    script.append(f"until (: </dev/tcp/127.0.0.1/{port}) 2>/dev/null; do sleep 0.2; done")
+    page.run(script.append, "cat mailbox")
+    script.append("echo Waiting; until [ -e sent ]; do sleep 0.2; done")
+    page.run(script.append)
+    command = ["bash", "-ec", "trap 'kill $!' ERR\n" + "\n".join(script)]
+    terminal = stack._own(
+        Process(command, f"{stack.folder}/terminal.log", project.env, project.path)
+    )
+    wait_until(lambda: "Waiting" in terminal.log() or not terminal.alive)
+    (copy,) = mailbox()
+    assert copy["X-RcptTo"] == "me@example.com" and "Acme Billing" in terminal.log()
+
+    project.start()
+    wait_until(lambda: project.sql("SELECT sent FROM draftmill.count_emails('december')") == "6")
+    emails = [one for one in mailbox() if one["X-RcptTo"] != "me@example.com"]
+    texts = "".join(one.get_body(["plain"]).get_content() for one in emails)
+    assert texts.count("Kind regards,\nAcme Billing") == 6
+    assert "$1,318.90" in texts and "Key account" not in texts
+    (project.path / "sent").touch()
+    assert terminal.wait() == 0 and "250 OK" in terminal.log()
 
 
 @runs(
@@ -251,7 +285,9 @@ def test_the_tutorial(page, stack):
     "Use the other commands",
     "Move to production",
 )
-def test_from_a_file_to_production(page, stack, project):
+def test_from_a_file_to_production(page, stack, project, relay):
+    project.add_send()
+    project.name_relay(relay)
     page.run(project.start, "draftmill local")
     page.run(project.shell, "draftmill verify")
     assert len(project.outputs("may")) == 20 and "may" in project.person().get("/batches").html
@@ -263,23 +299,19 @@ def test_from_a_file_to_production(page, stack, project):
         "profiles/",
     ]
 
-    with Mailbox(stack) as mailbox:
-        mailbox.start_sender(project.path)
-        wait_until(lambda: len(mailbox.messages) == 20)
-        assert project.local.terminate() == 0 and not project.processes()
-        stopped = project.shell("draftmill batch", check=False)
-        assert stopped.returncode == 69 and "draftmill local" in stopped.stderr
+    wait_until(lambda: len(relay.ledger) == 20)
+    assert project.local.terminate() == 0 and not project.processes()
+    stopped = project.shell("draftmill batch", check=False)
+    assert stopped.returncode == 69 and "draftmill local" in stopped.stderr
 
-        project.start()
-        project.shell(
-            "sed -i 's/^fields:.*/&\\ntemplate: {body: \"{{body}} Edited.\"}/'"
-            " profiles/reminders.yaml"
-        )
-        (project.path / "june.csv").write_text(export(20, 1))
-        project.shell("draftmill submit --batch june --wait june.csv")
-        wait_until(lambda: mailbox.to("dana20@example.com"))
-        assert "Edited." in mailbox.to("dana20@example.com")[0].get_content()
-        assert len(mailbox.messages) == 21
+    project.start()
+    project.shell(
+        "sed -i 's/^fields:.*/&\\ntemplate: {body: \"{{body}} Edited.\"}/' profiles/reminders.yaml"
+    )
+    (project.path / "june.csv").write_text(export(20, 1))
+    project.shell("draftmill submit --batch june --wait june.csv")
+    (message,) = wait_until(lambda: relay.to("dana20@example.com"))
+    assert "Edited." in message.get_body().get_content() and len(relay.ledger) == 21
     project.shell("draftmill erase --data-subject dana0@example.com")
 
     script = []
@@ -421,6 +453,44 @@ def test_a_batch_waits_for_a_missing_key(project):
     assert len(project.outputs("may")) == 20
 
 
+def test_a_relay_that_is_added_later_gets_the_queued_emails(project, relay):
+    def wait_printed(text):
+        wait_until(lambda: text in project.local.log(), what=project.local.log)
+
+    def senders():
+        return [p for p in project.processes() if b"\0send\0" in (p / "cmdline").read_bytes()]
+
+    project.add_send()
+    project.start()
+    assert "smtp.url" in project.local.log() and not senders()
+    project.shell("draftmill submit --batch may --wait invoices.csv")
+    project.name_relay(relay)
+    wait_until(lambda: project.local.log().count("draftmill.yaml") == 2)
+    # Version 0.2.0 had no such role.
+    project.sql("DROP OWNED BY draftmill_sender; DROP ROLE draftmill_sender")
+    assert project.local.terminate() == 0
+
+    relay.script = lambda step, session: "421 4.3.2 closed for repairs"
+    project.start()
+    assert relay.url in project.local.log()
+    wait_printed("closed for repairs")
+    relay.script = lambda step, session: (
+        "550 5.1.1 no such user" if step == "rcpt" and session.recipient < "dana1" else None
+    )
+    wait_printed("resumed")
+    wait_printed("failed")
+    counts = "SELECT sent, failed FROM draftmill.count_emails('may')"
+    wait_until(lambda: project.sql(counts) == "19|1")
+
+    (sender,) = senders()
+    os.kill(int(sender.name), signal.SIGKILL)
+    wait_until(lambda: project.shell("cat .draftmill/logs/sender.log").stdout.count("started") == 2)
+    print(project.local.log())
+    assert project.local.terminate() == 0 and not project.processes()
+    assert "sender_stopped" in project.shell("tail -n 1 .draftmill/logs/sender.log").stdout
+    assert set(relay.counts().values()) == {1}
+
+
 def test_a_rejected_key_is_named_once(stack, project):
     stack.model.control("401")
     project.start()
@@ -459,14 +529,6 @@ def test_a_copy_or_a_moved_project_is_stopped(project):
         for command in ("batch", "check config", "submit --batch may invoices.csv"):
             done = project.shell(f"cd {directory}; draftmill {command}", check=False)
             assert done.returncode != 0 and "draftmill local" in done.stdout + done.stderr, done
-        sender = project.shell(
-            (
-                f"cd {directory}; timeout 20 {sys.executable} {ROOT}/config/recipes/send_email.py "
-                "--profiles reminders smtp://127.0.0.1:1 a@example.com sent.db"
-            ),
-            check=False,
-        )
-        assert sender.returncode == 1 and "draftmill local" in sender.stderr, sender
 
     project.start()
     project.shell("cp -a . ../copy || [ -e ../copy/.draftmill/environment ]")  # a file may vanish

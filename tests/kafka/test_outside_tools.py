@@ -1,4 +1,4 @@
-"""Outside programs on a real broker: a producer of events, the email sender and a review tool."""
+"""Outside programs on a real broker: a producer of events and a review tool."""
 import json
 import subprocess
 import sys
@@ -7,9 +7,10 @@ import time
 import confluent_kafka.admin
 import verify
 from billing import PARTITIONS, Invoices, use_example
+from emails import FROM, sending
 from jobs import drain, events, job, send
-from mailbox_server import Mailbox
 from patience import avoid_midnight
+from relay import Relay
 from reviews import set_undo_seconds
 from stack import PATIENCE_S, RECORD_BYTES_MAX, ROOT, Process, own_config, replace_in, wait_until
 
@@ -60,6 +61,10 @@ def test_an_overdue_invoice_becomes_one_email(own_stack):
         "\nkafka:\n",
         MAPPING % (TOPIC, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - 3600))),
     )
+    with open(
+        stack.config.replace("draftmill.yaml", "profiles/payment-reminder.yaml"), "a"
+    ) as file:
+        file.write(f"send: {json.dumps({'from': FROM, 'to': '{{email}}'})}\n")
     assert f"topic {TOPIC}" in stack.draftmill("topics", "--create", check=False).stderr
     stack.broker.make_topics({TOPIC: 2}, max_message_bytes=RECORD_BYTES_MAX)  # fails if it exists
 
@@ -79,17 +84,16 @@ def test_an_overdue_invoice_becomes_one_email(own_stack):
         3,
         0,
     ]
-    assert not any(b"delivery_key" in record.value for record in stack.consume("draftmill.results"))
+    assert not stack.sql("TABLE draftmill.email")
 
     stack.draftmill("batch", "release", f"overdue-{time.strftime('%Y-%m-%d', time.gmtime())}")
     drain(stack)
-    with Mailbox(stack) as mailbox:
-        mailbox.start_sender()
-        wait_until(lambda: len(mailbox.messages) == 2, what=mailbox.log)
-        mailbox.kill_sender()
+    with Relay() as relay, sending(stack, relay):
+        wait_until(lambda: len(relay.ledger) == 2)
     for id, name in (2, "ana"), (4, "ben"):
-        (message,) = mailbox.to(f"{name}@example.com")
-        assert f"INV-{id}" in message.get_content() and "$588.00" in message.get_content()
+        (message,) = relay.to(f"{name}@example.com")
+        text = message.get_body(["plain"]).get_content()
+        assert f"INV-{id}" in text and "$588.00" in text
     verify.everything(stack)
 
 
