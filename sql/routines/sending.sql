@@ -105,9 +105,6 @@ begin
 		or exists (select from batch where batch = e.batch and state <> 'running')
 	then
 		return false;
-	elsif not output_is_intact(number) then
-		perform change_email(number, 'canceled', 'altered');
-		return false;
 	end if;
 	update email set state = 'sending' where job_no = number;
 	return true;
@@ -182,6 +179,7 @@ create or replace function claim_emails(id bigint, n_wanted int, is_last_first b
 returns setof bigint language plpgsql set search_path = draftmill, pg_temp
 set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
 declare
+	lost constant int := lost_epoch();
 	lane text;
 	number bigint;
 	e email;
@@ -202,10 +200,10 @@ begin
 			e := try_lock_email(number);
 			continue when (e.state = 'queued' and e.sender_id is null
 				and e.due_at <= now()) is not true;
-			exit when e.epoch_no < lost_epoch() or e.expires_at <= now(); -- see sweep
-			continue when refresh_email(number) <> 'queued';
-			if not output_is_intact(number) then
-				perform change_email(number, 'canceled', 'altered');
+			exit when e.epoch_no < lost or e.expires_at <= now(); -- see sweep_emails()
+			if not output_is_intact(number) then -- now, because the sender reads it now
+				perform change_email(number, 'canceled', 'altered')
+					where refresh_email(number) = 'queued';
 				continue;
 			end if;
 			update email set sender_id = id, claimed_at = clock_timestamp(),
@@ -300,6 +298,7 @@ security definer set search_path = draftmill, pg_temp as $$
 $$;
 
 -- ---- privileges ----
--- Those of draftmill_sender are in sql/sender_role.sql. `local` runs everything as the worker.
+-- Those of draftmill_sender are in sql/sender_role.sql. Until that role exists, a sender can use
+-- the login of a worker.
 
 grant execute on routine register_sender, sender_step, sending_profile to draftmill_worker;
