@@ -87,8 +87,32 @@ select job_no, batch, blocker from output_queue q,
 	lateral (select blocker from v_review_blocker b where b.job_no = q.job_no limit 1) b
 where not exists (select from withdrawal w where w.job_no = q.job_no);
 
--- The number of a batch's rows in v_held_output that have no blocker. A batch can hold a million,
--- so it looks up only those that are due, were erased or canceled, or have a later revision.
+-- The rows of output_queue that will never be released, for a batch that is not canceled. It can
+-- hold a million, so this looks up only those that are due, were erased or canceled, or have a
+-- later revision.
+create or replace function blocked_outputs(name text) returns setof bigint language plpgsql stable
+set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
+begin
+	return query with queued as not materialized (select * from output_queue where batch = name)
+	select job_no from (
+		select job_no from queued where due_at <= now()
+		union select job_no from queued join erasure using (job_no)
+		union select job_no from queued join cancellation using (job_no)
+		union select job_no from queued join job_key own using (job_no)
+		where exists (select from expected_job later
+			where later.first_key = own.first_key and later.revision > 0)
+		union select job_no from queued join job_key own using (job_no)
+		where exists (select from job_key later
+			where later.first_key = own.key and later.revision > 0)
+		union select job_no from queued join job_key own using (job_no)
+		where (own.revision > 0 or own.round > 0) and exists (
+			select from job_key later where later.first_key = own.first_key
+				and later.revision > 0 and later.revision > own.revision)) s
+	where not exists (select from v_held_output h
+		where h.job_no = s.job_no and blocker is null offset 0);
+end $$;
+
+-- The number of a batch's rows in v_held_output that have no blocker.
 create or replace function count_held_outputs(name text) returns bigint language plpgsql stable
 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
 begin
@@ -96,24 +120,8 @@ begin
 	if exists (select from batch where batch = name and state = 'canceled') then
 		return 0;
 	end if;
-	return (select count(*) from output_queue where batch = name) - (
-		with queued as not materialized (select * from output_queue where batch = name)
-		select count(*) from (
-			select job_no from queued where due_at <= now()
-			union select job_no from queued join erasure using (job_no)
-			union select job_no from queued join cancellation using (job_no)
-			union select job_no from queued join job_key own using (job_no)
-			where exists (select from expected_job later
-				where later.first_key = own.first_key and later.revision > 0)
-			union select job_no from queued join job_key own using (job_no)
-			where exists (select from job_key later
-				where later.first_key = own.key and later.revision > 0)
-			union select job_no from queued join job_key own using (job_no)
-			where (own.revision > 0 or own.round > 0) and exists (
-				select from job_key later where later.first_key = own.first_key
-					and later.revision > 0 and later.revision > own.revision)) s
-		where not exists (select from v_held_output h
-			where h.job_no = s.job_no and blocker is null offset 0));
+	return (select count(*) from output_queue where batch = name)
+		- (select count(*) from blocked_outputs(name));
 end $$;
 
 -- Completes the sentence "It is withdrawn because", for a blocker or the reason of a withdrawal or
@@ -407,6 +415,6 @@ grant execute on routine hold_batch, release_batch, withdraw, withdraw_expected
 	to draftmill_worker, draftmill_operator;
 grant execute on routine hold_of, withdrawal_message, cancellation_reason
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine count_held_outputs
+grant execute on routine blocked_outputs, count_held_outputs
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_held_output to draftmill_worker, draftmill_operator, draftmill_reader;
