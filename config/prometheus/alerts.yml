@@ -116,6 +116,15 @@ groups:
             Its output is not released until someone decides. Run `draftmill ui`. The dashboard
             names the batches with the oldest reviews.
 
+      # Likewise for the emails. Those of a paused batch do not count.
+      - alert: DraftmillEmailsStalled
+        expr: max(draftmill_emails_stalled_seconds) > 900
+        annotations:
+          summary: "emails are queued, but none has been sent for 15 minutes"
+          runbook: >-
+            Queued emails fail after three days. Run `draftmill batch`, which says whether no sender
+            is running or sending is paused. Start `draftmill send`, or restore the relay or its login.
+
       - alert: DraftmillEscalationRateHigh
         expr: sum(rate(draftmill_jobs_ended_total{outcome="escalated", stop_reason!="high_stakes"}[1h])) > 0.3 * sum(rate(draftmill_jobs_ended_total[1h]))
         for: 30m

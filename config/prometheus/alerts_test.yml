@@ -127,6 +127,24 @@ tests:
         exp_samples:
           - {labels: '{alertname="DraftmillDeadLetters"}', value: 1}
 
+  - name: a long queue of emails that moves, and then does not
+    interval: 1m
+    input_series:
+      - series: 'draftmill_emails_queued{instance="a"}'
+        values: "90000-1000x60 30000x30"
+      - series: 'draftmill_emails_stalled_seconds{instance="a"}'
+        values: "1x60 60+60x30"
+      - series: 'draftmill_emails_stalled_seconds{instance="b"}'
+        values: "1x60 60+60x30"
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 74m
+        exp_samples: []
+      - expr: count without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 78m
+        exp_samples:
+          - {labels: '{alertname="DraftmillEmailsStalled"}', value: 1}
+
   - name: unpublished events and open reviews, as two workers report them
     interval: 1m
     input_series:

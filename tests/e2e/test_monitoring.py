@@ -13,9 +13,11 @@ import time
 from decimal import Decimal
 
 import pytest
+from emails import Emails, reminder, sending
 from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, email_batch, events, job, send, wait_ended
-from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, Stack, wait_until
+from relay import Relay
+from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, Stack, own_config, wait_until
 
 ANY_PORT = {"DRAFTMILL_METRICS_LISTEN": "127.0.0.1:0"}
 MODEL_IDS = dict(
@@ -406,6 +408,27 @@ def test_every_worker_reports_the_open_reviews(fresh):
     for port in ports:
         wait_until(lambda: 7200 <= metrics(port)["oldest_review_age_seconds"][()] < 9000)
         assert metrics(port)["reviews_open"] == {(): 3}
+
+
+def test_a_worker_reports_emails_that_do_not_move(fresh):
+    def state():
+        found = metrics(port)
+        counts = [
+            found[name][()] for name in ("emails_queued", "senders_running", "senders_paused")
+        ]
+        return (*counts, found["emails_stalled_seconds"][()] >= 7200)
+
+    fresh.config = own_config(fresh.folder)
+    mails, port = Emails(fresh, "may"), start_ready_worker(fresh)
+    mails.submit(reminder("a"), reminder("b"), options=["--wait"])
+    fresh.sql("UPDATE draftmill.email SET due_at = now() - interval '2 hours'")
+    wait_until(lambda: state() == (2, 0, 0, True), what=lambda: str(state()))
+    with Relay() as relay:
+        relay.script = lambda step, session: "554 not now"
+        with sending(fresh, relay, {"TEST_SPEEDUP": "5"}):
+            wait_until(lambda: state()[1:3] == (1, 1))
+            relay.script = lambda step, session: None
+            wait_until(lambda: state() == (0, 1, 0, False), what=lambda: str(state()))
 
 
 def test_the_age_of_an_event_that_the_broker_does_not_take(fresh):

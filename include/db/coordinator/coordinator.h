@@ -194,6 +194,11 @@ struct review_backlog {
 	int64_t n_open, oldest_ms;
 };
 struct review_backlog coordinator_review_backlog(const struct coordinator *);
+/* The same for emails and their senders; see email_backlog() in SQL. */
+struct email_backlog {
+	int64_t n_queued, stalled_ms, n_senders, n_paused;
+};
+struct email_backlog coordinator_email_backlog(const struct coordinator *);
 
 /* The intake offset of a partition, as of the last heartbeat. -1: it has none. */
 int64_t coordinator_offset(const struct coordinator *, const char *cluster, struct str topic,

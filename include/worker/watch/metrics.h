@@ -65,6 +65,14 @@
 	  "how long the oldest review has waited, including the reviews that its job replaced") \
 	X(reviews_ended_total, counter, 1, (REASON), \
 	  "reviews that this worker has ended, by verdict or close reason") \
+	X(emails_queued, gauge, 1, (NONE), \
+	  "emails that wait for a sender, except in paused batches; estimated above 10,000") \
+	X(emails_stalled_seconds, gauge, 1000, (NONE), \
+	  "how long no email has been sent, although some are due or keep being deferred") \
+	X(senders_running, gauge, 1, (NONE), \
+	  "live processes of `draftmill send`, including paused ones") \
+	X(senders_paused, gauge, 1, (NONE), \
+	  "senders that are paused because the relay is unreachable or refuses them") \
 	X(calls_total, counter, 1, (MODEL, ROLE, CLASS), \
 	  "completed call attempts, including retries, by response class") \
 	X(calls_in_flight, gauge, 1, (MODEL), \

@@ -81,6 +81,10 @@ static void parked_finish(struct coordinator *f, struct op *op)
 	f->n_parked = pg_int(op->rows[0], 0, 0);
 	f->review_backlog.n_open = pg_int(op->rows[0], 0, 3);
 	f->review_backlog.oldest_ms = pg_int(op->rows[0], 0, 4);
+	f->email_backlog = (struct email_backlog){.n_queued = pg_int(op->rows[0], 0, 5),
+						  .stalled_ms = pg_int(op->rows[0], 0, 6),
+						  .n_senders = pg_int(op->rows[0], 0, 7),
+						  .n_paused = pg_int(op->rows[0], 0, 8)};
 	f->count_parked_mono_ms = clock_mono_ms() + COUNT_PARKED_MS;
 	if (pg_bool(op->rows[0], 0, 1))
 		coordinator_update_rollups(f);
@@ -91,8 +95,9 @@ static void parked_finish(struct coordinator *f, struct op *op)
 /* The other columns are included because they are needed at the same interval. */
 static const char parked_sql[] =
 	"select draftmill.count_parked_jobs() + draftmill.count_blocked_batch_calls(),"
-	"    draftmill.rollup_is_due(), draftmill.batch_api_outages(), n_open, oldest_ms"
-	" from draftmill.review_backlog()";
+	"    draftmill.rollup_is_due(), draftmill.batch_api_outages(), n_open, oldest_ms,"
+	"    n_queued, stalled_ms, n_senders, n_paused"
+	" from draftmill.review_backlog(), draftmill.email_backlog()";
 
 static const struct op_kind count_parked = {
 	.name = "count_parked",
@@ -116,6 +121,11 @@ int64_t coordinator_n_parked(const struct coordinator *f)
 struct review_backlog coordinator_review_backlog(const struct coordinator *f)
 {
 	return f->review_backlog;
+}
+
+struct email_backlog coordinator_email_backlog(const struct coordinator *f)
+{
+	return f->email_backlog;
 }
 
 /* ---- adopting ---- */

@@ -131,6 +131,7 @@ struct coordinator {
 	/* adopt.c */
 	int64_t n_orphans, n_parked;
 	struct review_backlog review_backlog;
+	struct email_backlog email_backlog;
 	bool orphan_events;    /* or parked jobs that must end; neither takes memory for long */
 	bool is_adopting_jobs; /* the last coordinator_adopt() asked for some */
 	int64_t count_parked_mono_ms; /* when to count them next */

@@ -106,11 +106,16 @@ static void set_gauges(const struct monitor *m)
 {
 	const struct monitored *of = &m->of;
 	const struct review_backlog reviews = coordinator_review_backlog(of->coordinator);
+	const struct email_backlog emails = coordinator_email_backlog(of->coordinator);
 
 	metrics_set(of->metrics, jobs_in_flight, runs_count(of->runs), 0);
 	metrics_set(of->metrics, jobs_parked, coordinator_n_parked(of->coordinator), 0);
 	metrics_set(of->metrics, reviews_open, reviews.n_open, 0);
 	metrics_set(of->metrics, oldest_review_age_seconds, reviews.oldest_ms, 0);
+	metrics_set(of->metrics, emails_queued, emails.n_queued, 0);
+	metrics_set(of->metrics, emails_stalled_seconds, emails.stalled_ms, 0);
+	metrics_set(of->metrics, senders_running, emails.n_senders, 0);
+	metrics_set(of->metrics, senders_paused, emails.n_paused, 0);
 	metrics_set(of->metrics, events_unpublished, publisher_count(of->publisher), 0);
 	metrics_set(of->metrics, oldest_unpublished_event_age_seconds,
 		    publisher_oldest_ms(of->publisher), 0);
