@@ -295,8 +295,9 @@ where outcome = 'escalated'
 union all
 select distinct 'I11', null::bigint, null::int, relname::text collate "default",
 	rolname::text collate "default" || ' has more privileges than it needs'
-from pg_class c, pg_roles login, unnest(array['draftmill_worker', 'draftmill_operator',
-	'draftmill_reader', 'draftmill_reviewer', 'draftmill_privacy']) as ours
+from pg_class c, pg_roles login, (select rolname from pg_roles where rolname in ('draftmill_worker',
+	'draftmill_operator', 'draftmill_reader', 'draftmill_reviewer', 'draftmill_privacy',
+	'draftmill_sender')) r (ours)
 where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p') and (rolname = ours
 		or (pg_has_role(login.oid, ours, 'usage')
 			and not pg_has_role(login.oid, relowner, 'member')))
@@ -428,3 +429,27 @@ select 'I18', job_no, null, 'outcome', 'the text passed although it needs a pers
 from outcome o join v_kept k using (job_no)
 where outcome in ('passed', 'direct') and (plan = 'review' or num_nonnulls(seen_no, sent_by) > 0)
 	and not exists (select from v_approval a where a.job_no = o.job_no)
+
+-- I19: an output has an email if it was released with `send`. Its events explain its state, and
+-- only a person has it sent again. The row of `email` outlives the job and its events.
+union all
+select 'I19', job_no, null, 'email', case when e.job_no is null then 'the email was deleted'
+	else 'the job has an email, but no output was released with `send`' end
+from job j left join email e using (job_no) left join release r using (job_no)
+where (e.job_no is not null) <> (r.job_no is not null
+	and profile_sha in (select profile_sha from profile where send is not null))
+union all
+select 'I19', job_no, null, 'email', 'the email does not match its job or its last event'
+from email e join job j using (job_no) left join lateral (select state, reason from email_event v
+	where v.job_no = e.job_no order by n desc limit 1) latest on true
+where (replace(e.state, 'sending', 'queued'), e.reason, e.batch)
+	is distinct from (coalesce(latest.state, 'queued'), latest.reason, coalesce(j.batch, ''))
+union all
+select 'I19', v.job_no, null, 'email_event', 'event ' || v.n || case when prior.n is null
+	then ' has no predecessor' else ' cannot follow the state ' || prior.state end
+from email_event v left join email_event prior on (prior.job_no, prior.n) = (v.job_no, v.n - 1)
+where case when prior.n is null then v.n <> 0
+	when v.state = 'sent' then false -- an acceptance is stored whenever it turns up
+	when prior.state = 'unknown' then (v.reason = 'retried'
+		or prior.reason = 'no_reply' and v.actor like 'sender %') is not true
+	else prior.state in ('sent', 'canceled') end

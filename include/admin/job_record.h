@@ -10,6 +10,7 @@
  * `kept` is null unless the job follows another revision. It has `cause`, `actor` and `plan` as in
  * v_kept, and the {job_no, revision} of its `text` or of the one that it has `discarded`, and of
  * the `verdict`, `edit` and `approval` that stand. The last two also say `by` whom.
+ * `email` is the row of v_email, or null, and `email_events` are those of email_event.
  * Money is in dollars, and durations are in milliseconds.
  */
 #ifndef ADMIN_JOB_RECORD_H

@@ -2,7 +2,7 @@
  * admin/output_file.h - one output as a file: plain text, Markdown, or a self-contained HTML page.
  *
  * The output is a JSON object with id, source, revision, delivery_key, format, language, text and
- * fields, as the query export_files returns it.
+ * fields, as the query export_files returns it. It has the key even if draftmill sends it.
  */
 #ifndef ADMIN_OUTPUT_FILE_H
 #define ADMIN_OUTPUT_FILE_H

@@ -1,8 +1,15 @@
 -- The queries of `draftmill batch`.
 
+-- fragment: sender_problem
+-- Why queued emails are not being sent, or null.
+(select case when count(*) = 0 then 'no sender is running; start one with `draftmill send`'
+	when count(*) = count(paused_at) then concat('sending is paused', ': ' || max(pause_detail))
+	end from draftmill.v_sender) as sender_problem
+
 -- name: batch_list
 -- $1 is a batch, or null for all. The newest batch is listed last, next to the prompt. `actor` and
--- `since` describe the last state change, which excludes budget changes.
+-- `since` describe the last state change, which excludes budget changes. `may_resend` says that
+-- jobs with `send` may run again after lost commits. If all were lost, any profile counts.
 select coalesce(json_agg(b order by started_at, batch), '[]') from (
 	select batch, status, state, reason, detail as commonest_reason, n_jobs, n_done,
 		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.since, hold,
@@ -12,7 +19,17 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 			where s.batch = v.batch and v.hold = 'held') s) as spot_check,
 		draftmill.count_held_outputs(batch) as n_held,
 		coalesce(provider_waits, '[]') as provider_waits, n_unread, n_missing,
-		missing_keys
+		missing_keys,
+		(select to_json(e) from (select *,
+				:sender_problem
+			from draftmill.count_emails(batch)) e
+			where queued + sent + failed + unknown + canceled > 0) as emails,
+		case when reason = 'lost_commits' then exists (
+			select from draftmill.profile where send is not null and (n_jobs = 0
+				or profile_sha in (
+					select profile_sha from draftmill.job where batch = v.batch
+					union all select profile_sha from draftmill.expected_job
+					where batch = v.batch))) else false end as may_resend
 	from draftmill.v_batch_status v left join (
 		select distinct on (batch) batch, actor, at::timestamptz(0) as since
 		from (select *, lag(state || coalesce(reason, ''))
@@ -28,6 +45,9 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 		from draftmill.v_batch_wait group by batch) i using (batch)
 	where $1::text is null or batch = $1) b;
 
+-- name: batch_lost_commits
+select from draftmill.batch where batch = $1 and state = 'paused' and reason = 'lost_commits';
+
 -- name: batch_change
 -- $1 is the batch, $2 its state, $3 its budget in micro-USD and $4 the actor. Null changes nothing.
 select draftmill.change_batch($1, $2, $3, $4);
@@ -40,6 +60,16 @@ select case when draftmill.hold_of($1) = 'held' and not exists (
 	then coalesce($2, (select topic from draftmill.followed_batch where batch = $1)) end,
 	exists (select from draftmill.v_worker);
 
+-- name: batch_release_outlook
+-- release_outlook() of batch $1, and whether it is still to be released and has unstored jobs.
+select draftmill.release_outlook($1)::jsonb || to_jsonb(x) from (
+	select draftmill.hold_of($1) = 'held' and state is distinct from 'canceled' as is_held,
+		exists (select from draftmill.v_batch_wait where batch = $1 and stage = 'intake')
+			as is_incomplete,
+		coalesce(state = 'paused', false) as is_paused,
+		:sender_problem
+	from (select) one left join draftmill.batch on batch = $1) x;
+
 -- name: batch_release
 -- $1 is the batch, $2 the actor, and $3 whether to override a spot check.
 select draftmill.release_batch($1, $2, $3);
@@ -50,7 +80,8 @@ select draftmill.abandon_submissions($1, $2), draftmill.hold_of($1);
 
 -- name: batch_release_result
 -- Jobs that were replaced are not counted, because their successors are. An output that was
--- withdrawn after its release counts as released. $2 is the number of abandoned jobs.
+-- withdrawn after its release counts as released. $2 is the number of abandoned jobs, and $3 the
+-- member `emails`.
 with counts as (
 	select case when state = 'held' and h.blocker is not null then 'withdrawn'
 			when state = 'withdrawn'
@@ -70,5 +101,5 @@ select to_json(x) from (
 			order by n desc, reason) filter (where state in ('withdrawn', 'canceled')),
 			'[]') as never,
 		$2::bigint as abandoned, exists (select from draftmill.v_worker) as has_worker,
-		draftmill.has_lost_commits($1) as lost_commits
+		draftmill.has_lost_commits($1) as lost_commits, $3::json as emails
 	from counts) x;

@@ -29,21 +29,35 @@ select (extract(epoch from exported_until) * 1000)::bigint, batch from lock_expo
 select advance_export_cursor($1, $2, $3);
 
 -- fragment: output_members
--- The exported columns of v_output, as arguments of json_build_object().
+-- The columns of v_output that every export has, as arguments of json_build_object().
 'id', id, 'text', text, 'fields', fields,
 'variables', coalesce(variables, '{}'),
 'source', source, 'revision', revision, 'batch', batch, 'profile', profile,
 'reviewer', reviewer, 'login', login, 'override', override,
 'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'),
-'delivery_key', delivery_key, 'format', format
+
+-- fragment: output_json
+-- The exported row of v_output o. One that draftmill sends has its email instead of a key.
+case when sender is null then json_build_object(
+	:output_members
+	'delivery_key', delivery_key, 'format', format)
+else (select json_build_object(
+	:output_members
+	'format', format, 'sender', sender, 'email_state', email_state,
+	'email_reason', email_reason, 'email_reply', email_reply,
+	'email_at', to_char(email_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'))
+	from (select) one left join (select state, reason, reply, at from v_email e
+		where e.job_no = o.job_no) e (email_state, email_reason, email_reply, email_at)
+		on true)
+end
 
 -- name: export_outputs
 -- $1 is the batch or null, and [$2, $3) is the window. An altered output has no JSON. Its columns
 -- are not even parsed, because that could fail the whole export.
-select case when is_intact then json_build_object(
-	:output_members
-	) end, job_no, to_json(id)
-from v_output join v_output_integrity using (job_no)
+select case when is_intact then
+	:output_json
+	end, job_no, to_json(id)
+from v_output o join v_output_integrity using (job_no)
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 order by ready_at, job_no;
 
@@ -51,7 +65,8 @@ order by ready_at, job_no;
 -- Like export_outputs, with the JSON that admin/output_file.h describes. Only the message has the
 -- region and the script of the language.
 select case when is_intact then json_build_object('id', id, 'source', source, 'revision', revision,
-	'delivery_key', delivery_key, 'format', format, 'text', text, 'fields', fields,
+	'delivery_key', delivery_key(source, id, revision), 'format', format, 'text', text,
+	'fields', fields,
 	'language', (select coalesce(message_of(payload) ->> 'language', language)
 		from job j where j.job_no = o.job_no)) end, job_no, to_json(id)
 from v_output o join v_output_integrity using (job_no)
@@ -143,25 +158,26 @@ set local plan_cache_mode = force_custom_plan;
 
 -- name: export_download_columns
 -- Rows that together have the columns of export_download: the first with each set of fields and
--- variables.
-select (select json_build_object(
-	:output_members
-	) from v_output o where o.job_no = shapes.job_no)
-from (select distinct on (3, 4) job_no, ready_at,
+-- variables, with and without an email.
+select (select
+	:output_json
+	from v_output o where o.job_no = shapes.job_no)
+from (select distinct on (3, 4, 5) job_no, ready_at,
 		(select json_object_agg(key, null)::text from json_object_keys(t.fields::json) key),
 		:variable_names
+		, profile_sha in (select profile_sha from profile where send is not null)
 	from matching_jobs($1) l join job j using (job_no) join release using (job_no)
 		join output t using (job_no)
 	where l.status = 'released' and j.salt is not null
-	order by 3, 4, ready_at, job_no) shapes (job_no, first_at, field_names, variable_names)
+	order by 3, 4, 5, ready_at, job_no) shapes (job_no, first_at, field_names, variable_names)
 order by first_at, job_no;
 
 -- name: export_download
 -- The rows of export_outputs for the jobs that match filter $1. They are sorted before they are
 -- verified, so that the download starts early.
-select (select json_build_object(
-	:output_members
-	) from v_output o where o.job_no = j.job_no)
+select (select
+	:output_json
+	from v_output o where o.job_no = j.job_no)
 from (select job_no, status from matching_jobs($1) join release using (job_no)
 		order by ready_at, job_no offset 0) l,
 	lateral (select salt, job_no from job where job_no = l.job_no offset 0) j

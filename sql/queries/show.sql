@@ -189,6 +189,14 @@ select json_build_object(
 		detail, note, override::json, body as text, fields::json
 	from draftmill.v_decision v join draftmill.decision using (job_no, n)
 	where job_no = $1::bigint) x),
+'email', (select row_to_json(x) from (
+	select state, reason, draftmill.email_reason_message(reason) as detail, at, next_attempt_at,
+		message_id, reply_code, reply, refused
+	from draftmill.v_email where job_no = $1::bigint) x),
+'email_events', (select coalesce(json_agg(x order by n), '[]') from (
+	select n, state, reason, draftmill.email_reason_message(reason) as detail, at, actor, login,
+		message_id, reply_code, reply, refused::json
+	from draftmill.email_event where job_no = $1::bigint) x),
 'waits', (select row_to_json(x) from (
 	select t.worker_id, host, w.worker_id is not null and ended_at is null as alive,
 		parked_for, nullif(parked_name, '') as parked_name, parked_until,

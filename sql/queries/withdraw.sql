@@ -1,4 +1,4 @@
--- The queries of `draftmill withdraw`.
+-- The queries of `draftmill withdraw`, and of command_find_job().
 
 -- fragment: select_revisions
 -- The last round of each revision. It is live if it has an output or may still get one.
@@ -53,6 +53,7 @@ select to_json(x) from (
 	select $2::text as result, job_no::text, source, id, revision,
 		coalesce(c.actor, w.actor) as actor, coalesce(c.at, w.at) as at,
 		ready_at as released_at, draftmill.next_revision(job_no) is not null as is_replaced,
+		draftmill.email_fate(job_no) as email,
 		(select coalesce(json_agg(o), '[]') from (
 			select job_no::text, revision, batch, state from (
 				:select_revisions

@@ -102,6 +102,19 @@ language sql immutable as $$
 		else draftmill.withdrawal_message(reason) end
 $$;
 
+-- The state of a job's email, for whoever has taken the job back. It is `unknown` too if the email
+-- was retried while it was unknown, and has not been sent since.
+create or replace function email_fate(number bigint) returns text language plpgsql stable
+security definer set search_path = draftmill, pg_temp set jit = off as $$
+begin
+	return (select case when state = 'canceled' and exists (select from email_event v
+			join email_event later on (later.job_no, later.n) = (v.job_no, v.n + 1)
+			where v.job_no = number and v.state = 'unknown'
+				and later.reason = 'retried')
+		then 'unknown' else state end
+	from v_email_state where job_no = number);
+end $$;
+
 -- Why the email of a job must never be sent, or null.
 create or replace function email_blocker(number bigint) returns text language plpgsql as $$
 begin
@@ -330,7 +343,8 @@ set plan_cache_mode = force_custom_plan set jit = off as $$
 declare
 	own constant text := clean_batch_name(release_outlook.name);
 begin
-	return (with counts as (
+	-- A full join cannot become a nested loop, however stale the statistics are.
+	return (with counts as materialized (
 		select profile_sha, arm, count(*) filter (where is_held) as n,
 			count(*) filter (where not is_held) as n_later
 		from (select job_no, true as is_held from (
@@ -338,20 +352,22 @@ begin
 				except select blocked_outputs(own)) held
 			union all
 			select job_no, false from (
-				select job_no from open_review where batch = own and state <> 'closing'
+				select job_no from open_review
+				where batch = own and state <> 'closing'
 				union select job_no from queue join job using (job_no)
 				where kind = 'run' and batch = own
 				except select job_no from replacement
-				except select job_no from cancellation) later) pending,
-			lateral (select profile_sha, arm from job j
-				where j.job_no = pending.job_no and salt is not null offset 0) j
+				except select job_no from cancellation) later) pending
+		full join (select job_no, profile_sha, arm from job
+			where batch = own and salt is not null) j using (job_no)
 		where not exists (select from batch where batch = own and state = 'canceled')
-		group by 1, 2),
+		group by 1, 2 having count(is_held) > 0),
 	versions as (
 		select name, profile_sha, n, n_later, send,
 			at < max(at) over (partition by name, arm) as is_older,
 			send is distinct from (select send from profile newest
-				where newest.name = p.name order by at desc limit 1) as newest_differs
+				where newest.name = p.name order by at desc limit 1)
+				as newest_differs
 		from counts join profile p using (profile_sha))
 	select json_build_object(
 		'senders', (select coalesce(json_agg(s order by n desc, "from"), '[]') from (
@@ -426,7 +442,7 @@ end $$;
 
 grant execute on routine retry_emails to draftmill_worker, draftmill_operator;
 grant execute on routine lost_epoch, is_loss_undecided, count_emails, email_reason_message,
-	email_backlog, release_outlook
+	email_backlog, email_fate, release_outlook
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_sender, v_email_state, v_email
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -371,14 +371,15 @@ language sql stable set search_path = draftmill, pg_temp as $$
 $$;
 
 -- For `draftmill erase`: erases a @data_subject, or the job or dead letter @number, and returns
--- describe_erasure(). If it returns null, workers have yet to let go of a job, or somebody has
--- locked one: commit, and call it again.
+-- describe_erasure(), with the number of `emails` for each email_fate(). If it returns null,
+-- workers have yet to let go of a job, or somebody has locked one: commit, and call it again.
 create or replace function request_erasure(data_subject text, number bigint default null)
 returns jsonb language plpgsql security definer set search_path = draftmill, pg_temp
 set lock_timeout = '1s' set jit = off as $$
 declare
 	numbers bigint[] :=
 		with_related_jobs(array_remove(numbers_of(data_subject) || number, null));
+	fresh bigint[];
 	summary jsonb;
 begin
 	perform require_read_committed(), limit_idle_time();
@@ -394,16 +395,20 @@ begin
 	exception when lock_not_available then -- by another erasure
 		return null;
 	end;
-	summary := describe_erasure(array(select unnest(numbers)
+	fresh := array(select unnest(numbers)
 		except select job_no from erasure e where job_no = any(numbers) and not exists (
 			select from job_key k
-			where k.job_no = e.job_no and k.sha is not null)));
+			where k.job_no = e.job_no and k.sha is not null));
+	summary := describe_erasure(fresh);
 	begin
 		perform erase_jobs(variadic numbers);
 	exception when raise_exception or lock_not_available then
 		return null;
 	end;
-	return summary;
+	return summary || jsonb_build_object('emails', (
+		select coalesce(jsonb_object_agg(fate, n), '{}') from (
+			select email_fate(job_no), count(*) from email
+			where job_no = any(fresh) group by 1) counted (fate, n)));
 end $$;
 
 -- The jobs that an erasure of @key cannot find, which are none for an address. It reads all keys.

@@ -9,6 +9,8 @@
 #include "loop/stop_reason.h"
 #include "record/row.h"
 
+#include <stdio.h>
+
 /* Nothing of a canceled batch can be released, so its hold no longer matters. */
 static bool is_on_hold(const struct json *batch)
 {
@@ -37,6 +39,29 @@ static void put_row(struct terminal *term, const struct json *batch)
 	else
 		terminal_printf(term, " %10s", "-");
 	terminal_fill(term, batch, " {spent_usd$:10} {budget_usd$:10}  {batch}\n");
+	if (json_size(json_get(batch, "emails")))
+		terminal_fill(term, json_get(batch, "emails"),
+			      "  emails: {sent,} sent[, {queued,} queued][, {failed,} failed]"
+			      "[, {unknown,} unknown][, {canceled,} canceled]\n");
+}
+
+#define RESEND_WARNING                                                                             \
+	"The emails of its pending jobs may have been sent, and would then be sent again.\n"
+
+static void put_loss(struct terminal *term, const struct json *batch)
+{
+	terminal_fill(term, batch,
+		      "\n*{batch}* was paused at {since@}, because the database may have lost "
+		      "commits\nin a failover or restore. Its jobs may run again, and its spending "
+		      "may be higher than shown.\n");
+	terminal_printf(term, member_bool(batch, "may_resend")
+				      ? RESEND_WARNING
+				      "Check its budget and the relay's log. Then:\n"
+				      : "Check its budget, and that your sender deduplicates on "
+					"delivery_key. Then:\n");
+	terminal_fill(term, batch,
+		      "  draftmill verify --results --batch '{batch}'\n"
+		      "  draftmill batch resume '{batch}'\n");
 }
 
 static void put_pause_reason(struct terminal *term, const struct json *batch)
@@ -51,13 +76,7 @@ static void put_pause_reason(struct terminal *term, const struct json *batch)
 			      "\n*{batch}* has reached its budget. To continue, raise it:\n"
 			      "  draftmill batch budget '{batch}' DOLLARS\n");
 	} else if (str_is(why, "lost_commits")) {
-		terminal_fill(term, batch,
-			      "\n*{batch}* was paused at {since@}, because the database may have "
-			      "lost commits\nin a failover or restore. Its jobs may run again, and "
-			      "its spending may be higher than shown.\nCheck its budget, and that "
-			      "your sender deduplicates on delivery_key. Then:\n"
-			      "  draftmill verify --results --batch '{batch}'\n"
-			      "  draftmill batch resume '{batch}'\n");
+		put_loss(term, batch);
 	} else if (str_is(why, "failing")) {
 		terminal_fill(
 			term, batch,
@@ -137,6 +156,22 @@ static void put_waits(struct terminal *term, const struct json *batch)
 	provider_wait_put_each(term, waits);
 }
 
+static void put_queued_emails(struct terminal *term, const struct json *batch)
+{
+	const struct json *emails = json_get(batch, "emails");
+	const struct str state = member_str(batch, "state");
+
+	if (member_int(emails, "queued") <= 0)
+		return;
+	if (str_is(state, "paused"))
+		terminal_fill(term, emails,
+			      "{queued#queued email} will wait until it is resumed. An email fails "
+			      "at its deadline, or after three days.\n");
+	else if (str_is(state, "running") && member_str(emails, "sender_problem").p)
+		terminal_say(term, "\nThe queued emails of {} wait, because {}.\n",
+			     member_str(batch, "batch"), member_str(emails, "sender_problem"));
+}
+
 static void put_text(const struct json *list, struct terminal *term)
 {
 	if (json_size(list) == 0) {
@@ -151,9 +186,18 @@ static void put_text(const struct json *list, struct terminal *term)
 	for (size_t i = 0; i < json_size(list); i++) {
 		if (str_is(member_str(json_item(list, i), "state"), "paused"))
 			put_pause_reason(term, json_item(list, i));
+		put_queued_emails(term, json_item(list, i));
 		put_waits(term, json_item(list, i));
 		put_hold(term, json_item(list, i));
 	}
+}
+
+static void put_canceled(const struct json *list, struct terminal *term)
+{
+	put_text(list, term);
+	terminal_fill(term, json_get(json_item(list, 0), "emails"),
+		      "[\nIts unsent emails are canceled, and will never be sent: {canceled,}.\n]"
+		      "[It is too late for {queued#email} that the relay is about to answer.\n]");
 }
 
 /* The arguments of change_batch() in SQL. A NULL member is left unchanged. */
@@ -183,6 +227,20 @@ static void read_change(struct invocation *cmd, struct change *change)
 		command_die(cmd, EXIT_USAGE, "the batch name is empty");
 }
 
+static void warn_of_resending(struct invocation *cmd, const char *name)
+{
+	const struct json *batch = json_item(command_query(cmd, SQL(batch_list), name), 0);
+
+	if (!member_bool(batch, "may_resend"))
+		return;
+	fprintf(stderr, "warning: the database may have lost commits of this batch.\n%s%s",
+		RESEND_WARNING,
+		terminal_filled(cmd->a, json_get(batch, "emails"),
+				"[{unknown#unknown email} will not be sent unless you retry with "
+				"`draftmill send retry --unknown`.\n]"));
+	command_confirm(cmd, "the batch is still paused");
+}
+
 static void apply_change(struct invocation *cmd, const struct change *change)
 {
 	const struct pg_rows *state =
@@ -202,11 +260,15 @@ static int run(struct invocation *cmd)
 
 	if (cmd->n_operand) {
 		read_change(cmd, &change);
+		if (str_is(str_c(change.state), "running") &&
+		    pg_n(command_rows(cmd, SQL(batch_lost_commits), change.batch)))
+			warn_of_resending(cmd, change.batch);
 		apply_change(cmd, &change);
 	}
 	const struct json *batches = command_query(cmd, SQL(batch_list), change.batch);
 
-	command_print(cmd, batches, put_text);
+	command_print(cmd, batches,
+		      str_is(str_c(change.state), "canceled") ? put_canceled : put_text);
 	if (change.batch && member_int(json_item(batches, 0), "n_jobs") == 0)
 		terminal_error(NULL, 0, change.batch,
 			       "this batch has no jobs yet, so check the name; the change applies "
@@ -227,7 +289,9 @@ const struct command batch_command = {
 	.operands_max = 3,
 	.operands = "expected pause NAME, resume NAME, cancel NAME or budget NAME DOLLARS",
 	.run = run,
-	.notes = "Changes reach all workers within 2 seconds. Pausing loses no work. Canceling\n"
-		 "cannot be undone, but outputs that were already released remain available.\n"
-		 "For a batch that is on hold, see `batch spot-check` and `batch release`.",
+	.notes =
+		"Changes reach all workers within 2 seconds. Pausing loses no work, and delays\n"
+		"queued emails. Canceling cannot be undone. It cancels unsent emails, but outputs\n"
+		"that were already released remain available.\n"
+		"For a batch that is on hold, see `batch spot-check` and `batch release`.",
 };

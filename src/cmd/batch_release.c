@@ -8,11 +8,15 @@
 #include "cmd/shared/command.h"
 
 #include "admin/catch_up.h"
+#include "admin/send_outlook.h"
 #include "cmd/shared/wait.h"
+
+#include <stdio.h>
+#include <unistd.h>
 
 #define SPOT_CHECK_REFUSAL "55000" /* the SQLSTATE; see record_release() */
 
-enum { TOPIC_PATIENCE_MS = 5 * 60 * 1000 };
+enum { TOPIC_PATIENCE_MS = 5 * 60 * 1000, OUTLOOK_BYTES_MAX = 16 << 20 };
 
 static void show_events(void *progress, int64_t n_read, int64_t n_all)
 {
@@ -54,6 +58,97 @@ static void await_intake(struct invocation *cmd, const char *batch)
 			"nothing was released, because submitted jobs have not arrived; to release "
 			"the batch without them, add --as-is");
 }
+
+/* ---- the emails ---- */
+
+static void put_emails(const struct json *emails, struct terminal *term)
+{
+	const struct json *senders = json_get(emails, "senders");
+
+	if (!json_size(senders) && !member_int(emails, "n_later")) {
+		if (member_int(emails, "n_unsent"))
+			terminal_printf(term, "draftmill will send no emails for it.\n");
+		return;
+	}
+	terminal_fill_each(term, senders, "{n,#email} will be sent from {from}.\n");
+	terminal_fill(term, emails,
+		      "[{n_later,#pending job} will be emailed on approval or passing.\n]"
+		      "[{n_unsent,#output} will not be emailed, because of a profile version "
+		      "without `send`.\n]");
+	if (member_bool(emails, "is_paused"))
+		terminal_printf(term, "The emails wait until the batch is resumed.\n");
+}
+
+static void warn(struct invocation *cmd, const char *batch, const struct json *emails)
+{
+	const bool sends = json_size(json_get(emails, "senders")) || member_int(emails, "n_later");
+	const bool needs_rerun = member_int(emails, "n_changed") || member_int(emails, "n_older");
+	struct terminal term = TERMINAL(false);
+
+	if (!needs_rerun && !(sends && member_str(emails, "sender_problem").p))
+		return;
+	if (isatty(STDIN_FILENO))
+		put_emails(emails, &term);
+	if (sends)
+		terminal_fill(&term, emails,
+			      "[warning: the emails will wait, because {sender_problem}\n]");
+	terminal_fill(
+		&term, emails,
+		"[warning: the profile's `send` has changed, and the change does not apply to "
+		"{n_changed,#job}\n]"
+		"[warning: the batch has {n_older,#held output} of an older profile version "
+		"than its other jobs\n]");
+	if (needs_rerun) {
+		terminal_printf(&term, "To apply the current profile, run this before the release: "
+				       "draftmill rerun --batch");
+		terminal_shell_word(&term, batch);
+		terminal_printf(&term, "\n");
+	}
+	fputs(buf_view(&term.text).p, stderr);
+	buf_release(&term.text);
+	command_confirm(cmd, "nothing was released");
+}
+
+static int64_t count_changed(struct invocation *cmd, const struct json *outlook)
+{
+	const struct json *versions = json_get(outlook, "versions");
+
+	if (json_size(versions)) /* a release must not depend on the files, so errors are ignored */
+		cmd->profiles = profiles_open(&cmd->settings,
+					      member_str(json_item(versions, 0), "profile").p,
+					      &(struct diagnostics){.n = 0});
+	return send_outlook_count_changed(outlook, cmd->profiles);
+}
+
+/* Returns the member `emails` of the result, after any warnings. */
+static const char *look_ahead(struct invocation *cmd, const char *batch)
+{
+	static const char *const internal[] = {"versions", "is_held", "is_incomplete", NULL};
+	const struct json *outlook = command_query(cmd, SQL(batch_release_outlook), batch);
+	struct buf text = BUF(OUTLOOK_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+	struct json *emails;
+
+	if (member_bool(outlook, "is_held") && member_bool(outlook, "is_incomplete") &&
+	    !command_value(cmd, "as-is")) {
+		await_intake(cmd, batch);
+		outlook = command_query(cmd, SQL(batch_release_outlook), batch);
+	}
+	json_open(&o, NULL, '{');
+	json_put_members(&o, outlook, internal);
+	json_put_int(&o, "n_changed", count_changed(cmd, outlook));
+	json_close(&o, '}');
+	const struct str json = arena_take(cmd->a, &text);
+
+	if (json_read(json, &emails, &cmd->err) != JSON_OK)
+		BUG("the outlook is invalid JSON: %s", cmd->err.text);
+	command_keep(cmd, emails);
+	if (member_bool(outlook, "is_held"))
+		warn(cmd, batch, emails);
+	return json.p;
+}
+
+/* ---- the release ---- */
 
 static void release(struct invocation *cmd, const char *batch)
 {
@@ -112,6 +207,7 @@ static void put_text(const struct json *result, struct terminal *term)
 		"[{running#unfinished job} will be released on passing.\n]"
 		"[It no longer waits for {abandoned#submitted job}. Any that arrive later are "
 		"released on passing.\n]");
+	put_emails(json_get(result, "emails"), term);
 }
 
 static int run(struct invocation *cmd)
@@ -122,18 +218,21 @@ static int run(struct invocation *cmd)
 	long long n_abandoned = 0;
 
 	command_refuse_evaluation(cmd, batch);
-	if (command_value(cmd, "as-is")) {
-		n_abandoned = release_as_is(cmd, batch);
-	} else {
+	if (!command_value(cmd, "as-is"))
 		await_topic(cmd, batch);
+	const char *emails = look_ahead(cmd, batch);
+
+	if (command_value(cmd, "as-is"))
+		n_abandoned = release_as_is(cmd, batch);
+	else
 		release(cmd, batch);
-	}
 
 	cmd->activity = ACTIVITY_READ;
 	cmd->consequence = "the batch is released, but its progress is unknown";
 	wait_for_batch(cmd, &wait);
-	const struct json *result = command_query(cmd, SQL(batch_release_result), batch,
-						  arena_printf(cmd->a, "%lld", n_abandoned).p);
+	const struct json *result =
+		command_query(cmd, SQL(batch_release_result), batch,
+			      arena_printf(cmd->a, "%lld", n_abandoned).p, emails);
 
 	command_print(cmd, result, put_text);
 	return member_bool(result, "lost_commits") && member_int(result, "queued") ? EXIT_PAUSED
@@ -160,5 +259,7 @@ const struct command batch_release_command = {
 		 "that were submitted, and have read the topic that the batch follows, if any.\n"
 		 "Workers then publish a `released` event for each output, and continue if this\n"
 		 "command is interrupted. Outputs that have expired, or were corrected, replaced\n"
-		 "or withdrawn, are never released.",
+		 "or withdrawn, are never released. Those of a profile with `send` are emailed.\n"
+		 "At a terminal, it asks first if no sender is running, or if some jobs lack a\n"
+		 "change of their profile.",
 };

@@ -82,10 +82,12 @@ static void put_status(const struct json *status, struct terminal *term)
 		if (!str_is(member_str(output, "state"), "defect"))
 			continue;
 		terminal_fill(term, output, "  {id} was scored {score} by {reviewer}[ ({note})]. ");
-		terminal_printf(term, "%s\n",
-				member_bool(output, "was_released")
-					? "It is withdrawn, but may have been sent."
-					: "It was taken to review.");
+		if (member_str(output, "email").p)
+			terminal_fill(term, output, "It is withdrawn, and its email is {email}.\n");
+		else if (member_bool(output, "was_released"))
+			terminal_printf(term, "It is withdrawn, but may have been sent.\n");
+		else
+			terminal_printf(term, "It was taken to review.\n");
 	}
 	terminal_fill(term, status,
 		      "[Erased before scoring, and left out of the sample: {n_erased,}.\n]");

@@ -23,23 +23,53 @@ static void put_list(struct terminal *term, const char *title, const struct json
 		terminal_printf(term, "\n");
 }
 
+/* Returns the number of released outputs that draftmill does not send itself. */
+static int64_t count_unemailed(const struct json *result)
+{
+	const struct json *emails = json_get(result, "emails"), *count;
+	int64_t n = member_int(result, "n_released");
+	struct str state;
+
+	for (size_t i = 0; i < json_size(emails) && json_member(emails, i, &state, &count); i++)
+		n -= json_int(count);
+	return n;
+}
+
+static void put_released(const struct json *result, struct terminal *term)
+{
+	terminal_fill(
+		term, result,
+		count_unemailed(result) > 0
+			? "[  Withdrew {n_released_withdrawn#released output}, which may have "
+			  "been sent already.\n]"
+			: "[  Withdrew {n_released_withdrawn#released output}.\n]");
+	terminal_fill(term, json_get(result, "emails"),
+		      "[  Canceled, and never sent: {canceled#email}\n]"
+		      "[  Already sent: {sent#email}\n]"
+		      "[  Unknown whether sent: {unknown#email}\n]"
+		      "[  Being sent right now, which cannot be stopped: {queued#email}\n]");
+}
+
 static void put_result(const struct json *result, struct terminal *term)
 {
+	const struct json *emails = json_get(result, "emails");
+
 	if (member_int(result, "n_jobs") || member_int(result, "n_dead_letters") ||
 	    member_int(result, "n_evaluation_jobs")) {
-		terminal_fill(
-			term, result,
-			"*Erased {n_jobs#job}[, {n_rounds#later round}]"
-			"[, {n_evaluation_jobs#evaluation job}]"
-			"[, {n_dead_letters#dead letter}].*\n"
-			"[  Canceled {n_canceled#unfinished job}.\n]"
-			"[  Closed {n_reviews_closed#review}.\n]"
-			"[  Withdrew {n_held_withdrawn#held output}.\n]"
-			"[  Withdrew {n_released_withdrawn#released output}, which may have been "
-			"sent already.\n]"
-			"\nCopies remain\n");
+		terminal_fill(term, result,
+			      "*Erased {n_jobs#job}[, {n_rounds#later round}]"
+			      "[, {n_evaluation_jobs#evaluation job}]"
+			      "[, {n_dead_letters#dead letter}].*\n"
+			      "[  Canceled {n_canceled#unfinished job}.\n]"
+			      "[  Closed {n_reviews_closed#review}.\n]"
+			      "[  Withdrew {n_held_withdrawn#held output}.\n]");
+		put_released(result, term);
+		terminal_printf(term, "\nCopies remain\n");
 		put_list(term, "  in Kafka, until they expire: ", json_get(result, "topics"));
 		put_list(term, "  at the providers of: ", json_get(result, "models"));
+		if (json_size(emails) > (json_get(emails, "canceled") != NULL))
+			terminal_printf(term,
+					"  at the relay and the recipients of any sent email\n");
 		terminal_fill(
 			term, result,
 			"[  in exports and with consumers: {n_released#released output}\n]"
@@ -56,7 +86,7 @@ static void put_result(const struct json *result, struct terminal *term)
 		      "--job.\n]"
 		      "[Not searched: {n_unread#submitted job} that workers have not read yet.\n]"
 		      "[*Not published yet: {n_unannounced#withdrawal}.* Run a worker before you "
-		      "run a sender.\n]");
+		      "run a consumer.\n]");
 	terminal_fill_each(term, json_get(result, "not_erased"),
 			   "*Not erased:* the address remains in {column_name} of {n_rows#row}"
 			   "[, such as job {job_no}].\n");
@@ -106,7 +136,7 @@ static const char *erase(struct invocation *cmd, const char *key, const char *jo
 	}
 }
 
-/* A sender learns of a withdrawal only from its event. Returns false if a running worker has not
+/* A consumer learns of a withdrawal only from its event. Returns false if a running worker has not
  * published all of them in time. */
 static bool await_withdrawals(struct invocation *cmd, int64_t timeout_ms)
 {
@@ -166,10 +196,10 @@ const struct command erase_command = {
 	.run = run,
 	.notes =
 		"Erases all revisions, rounds, evaluation jobs and dead letters. Unfinished jobs\n"
-		"are canceled, reviews are closed, and all outputs are withdrawn. If KEY is an\n"
-		"email address, it erases everything that contains it in any letter case, and\n"
-		"reads the whole database to do so. It needs the login draftmill_privacy, but no\n"
-		"worker. It exits with 0 once the data is gone, also if nothing matches, with 1\n"
-		"if the address remains somewhere, and with 75 if it timed out. Erasing cannot be\n"
-		"undone.",
+		"and unsent emails are canceled, reviews are closed, and all outputs are\n"
+		"withdrawn. If KEY is an email address, it erases everything that contains it in\n"
+		"any letter case, and reads the whole database to do so. It needs the login\n"
+		"draftmill_privacy, but no worker. It exits with 0 once the data is gone, also if\n"
+		"nothing matches, with 1 if the address remains somewhere, and with 75 if it\n"
+		"timed out. Erasing cannot be undone.",
 };

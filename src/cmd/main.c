@@ -31,6 +31,7 @@
 	X(batch_spot_check)                                                                        \
 	X(batch_release)                                                                           \
 	X(rerun)                                                                                   \
+	X(send_retry)                                                                              \
 	X(withdraw)                                                                                \
 	X(export)                                                                                  \
 	X(show)                                                                                    \

@@ -32,6 +32,10 @@ static int run(struct invocation *cmd)
 		migrate(cmd, &out);
 	printf("%.*s", STR_ARG(buf_view(&out)));
 	buf_release(&out);
+	if (cmd->pg && !pg_bool(command_rows(cmd, SQL(send_role_exists)), 0, 0))
+		puts("The role of `draftmill send` is missing, and this user may not create it.\n"
+		     "To send emails, have a DBA run this, and then run `draftmill migrate` "
+		     "again:\n  create role draftmill_sender login;");
 	return EXIT_DONE;
 }
 

@@ -14,7 +14,6 @@
 #include "rerun/forecast.h"
 
 #include <stdio.h>
-#include <unistd.h>
 
 enum { NUMBERS_PER_BLOCK = 4096, COUNTS_BYTES_MAX = 4096 };
 
@@ -206,8 +205,6 @@ static void await_intake(struct invocation *cmd, const char *batch)
 /* Says how many edits --from-scratch discards, and lets a person at a terminal decline. */
 static void warn_of_discarding(struct rerun preview)
 {
-	char answer[8];
-
 	preview.is_dry_run = true;
 	replace_all(&preview);
 
@@ -215,11 +212,8 @@ static void warn_of_discarding(struct rerun preview)
 
 	fprintf(stderr, "--from-scratch discards %lld edit%s by reviewers.\n", (long long)n,
 		plural(n));
-	if (n == 0 || !isatty(STDIN_FILENO))
-		return;
-	fputs("Continue? [y/N] ", stderr);
-	if (!fgets(answer, sizeof(answer), stdin) || (answer[0] != 'y' && answer[0] != 'Y'))
-		command_die(preview.cmd, EXIT_NO, "nothing was rerun");
+	if (n > 0)
+		command_confirm(preview.cmd, "nothing was rerun");
 }
 
 /* ---- the command ---- */
@@ -343,8 +337,8 @@ const struct command rerun_command = {
 	.run = run,
 	.notes = "Reruns the jobs that need review or have not started, and the held outputs of\n"
 		 "an older profile version. Each keeps its text, with any edits. The text is\n"
-		 "checked again, and critiqued again unless only the template, the checks or the\n"
-		 "stakes have changed. Only what fails is changed, and an approval stands unless\n"
-		 "its text changes. Released, withdrawn and rejected jobs are left alone, so no\n"
-		 "job produces a second output. A paused batch stays paused.",
+		 "checked again, and critiqued again unless only the template, the checks, the\n"
+		 "stakes or `send` have changed. Only what fails is changed, and an approval\n"
+		 "stands unless its text changes. Released, withdrawn and rejected jobs are left\n"
+		 "alone, so no job produces a second output. A paused batch stays paused.",
 };

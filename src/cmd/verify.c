@@ -36,7 +36,8 @@ static void put_affected(const struct json *results, struct terminal *term)
 	for (size_t i = 0; i < json_size(jobs); i++)
 		terminal_fill(term, json_item(jobs, i),
 			      "  job {job_no} ({id})[, batch {batch}]"
-			      "[, output released with delivery_key {delivery_key}]\n");
+			      "[, output released with delivery_key {delivery_key}]"
+			      "[, output released, and {sender} may have emailed it]\n");
 	terminal_printf(term, "They run again and may end differently. Do not rerun those with an "
 			      "output, because it may have been sent.\n\n");
 }

@@ -5,11 +5,23 @@
  */
 #include "cmd/shared/command.h"
 
-#define REVISION "[job {job_no}, ][source {source}, ]revision {revision}[, batch {batch}]: {state}"
-
-static void put_matches(const struct json *jobs, struct terminal *term)
+/* @email is a result of email_fate() in SQL, or absent if draftmill does not send this output. */
+static const char *describe_release(struct str email)
 {
-	terminal_fill_each(term, jobs, "{id}, " REVISION "\n");
+#define RELEASED "It was released at {released_at@}, "
+	if (!email.p)
+		return RELEASED
+			"so *it may have been sent already.*\n"
+			"A `withdrawn` event tells consumers, and later exports leave it out.\n";
+	if (str_is(email, "canceled"))
+		return RELEASED "but its email is canceled, and will never be sent.\n";
+	if (str_is(email, "sent"))
+		return RELEASED "and *its email was already sent.*\n";
+	if (str_is(email, "unknown"))
+		return RELEASED "and *it is unknown whether its email was sent.*\n"
+				"It cannot be retried anymore.\n";
+	return RELEASED "and *its email is being sent right now.*\n"
+			"That cannot be stopped. For the result: draftmill show {job_no}\n";
 }
 
 static void put_text(const struct json *result, struct terminal *term)
@@ -23,13 +35,11 @@ static void put_text(const struct json *result, struct terminal *term)
 			      : "withdrawn.\n");
 	terminal_fill(term, result,
 		      member_str(result, "released_at").p
-			      ? "It was released at {released_at@}, so *it may have been sent "
-				"already.*\nA `withdrawn` event tells consumers, and later exports "
-				"leave it out.\n"
+			      ? describe_release(member_str(result, "email"))
 		      : str_is(found, "held") ? "It was on hold, and will never be released.\n"
 					      : "It was not released, and never will be.\n");
 	terminal_fill_each(term, json_get(result, "other_revisions"),
-			   "This does not affect " REVISION "\n");
+			   "This does not affect " JOB_REVISION "\n");
 }
 
 static void withdraw_stored(struct invocation *cmd, const char *job_no)
@@ -75,31 +85,12 @@ static bool withdraw_expected(struct invocation *cmd, const struct json *job)
 	return true;
 }
 
-static const struct json *find_job(struct invocation *cmd)
-{
-	const char *name = cmd->operand[0];
-	const bool is_number = str_to_int(str_c(name), 0, INT64_MAX, &(int64_t){0});
-	const struct json *jobs = command_query(cmd, SQL(withdraw_find), is_number ? name : NULL,
-						name, command_value(cmd, "source"));
-
-	if (json_size(jobs) == 0)
-		command_die(cmd, EXIT_DATA, "no job has this id or number");
-	if (json_size(jobs) > 1) {
-		command_print(cmd, jobs, put_matches);
-		command_die(
-			cmd, EXIT_DATA,
-			"nothing was withdrawn, because this id has several matches; pass a job "
-			"number from the list, or add --source");
-	}
-	return json_item(jobs, 0);
-}
-
 static int run(struct invocation *cmd)
 {
 	enum { ATTEMPTS_MAX = 10 };
 
 	for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-		const struct json *job = find_job(cmd);
+		const struct json *job = command_find_job(cmd, "nothing was withdrawn");
 
 		if (member_str(job, "job_no").p)
 			withdraw_stored(cmd, member_str(job, "job_no").p);
@@ -126,9 +117,8 @@ const struct command withdraw_command = {
 	.operands_max = 1,
 	.operands = "expected one job id or number",
 	.run = run,
-	.notes =
-		"JOB is the id or number of a job in any state. Unless it is released, it never\n"
-		"will be, and submitting its row again does not bring it back. A released output\n"
-		"may have been sent already: an event tells consumers, and later exports leave it\n"
-		"out. Withdrawing cannot be undone.",
+	.notes = "JOB is the id or number of a job in any state. Unless it is released, it never\n"
+		 "will be, and submitting its row again does not bring it back. An email that\n"
+		 "draftmill has not sent yet is canceled. For a released output, an event tells\n"
+		 "consumers, and later exports leave it out. Withdrawing cannot be undone.",
 };

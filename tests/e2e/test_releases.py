@@ -8,6 +8,7 @@ import pytest
 import released
 import verify
 from batch_sim import BatchSim
+from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, n_left
 from reviews import decide, review_of, set_undo_seconds
 from stack import ROOT, Stack, own_config, wait_until
@@ -43,6 +44,29 @@ def test_nothing_was_removed_from_the_interface(release):
     assert not {line for line in missing if not line.startswith("samples ")}
 
 
+def restore(stack, release):
+    subprocess.run(
+        ["psql", stack.conninfo, "-Xq", "-v", "ON_ERROR_STOP=1"],
+        check=True,
+        stdout=subprocess.DEVNULL,
+        input=gzip.decompress((release / "database.sql.gz").read_bytes()),
+    )
+
+
+def test_a_user_who_may_not_create_the_senders_role_can_upgrade():
+    with Stack() as stack:
+        stack.start_pg()
+        restore(stack, next(path for path in released.RELEASES if path.name == "0.2.0"))
+        stack.sql("CREATE ROLE deployer LOGIN IN ROLE draftmill_owner")
+        migrate = ["migrate", "--database.conninfo", stack.conninfo_of("deployer")]
+        advice = stack.draftmill(*migrate).stdout.splitlines()[-3:]
+        golden("\n".join(advice))
+        stack.draftmill("verify")
+        stack.sql(advice[-1])
+        assert "draftmill_sender" not in stack.draftmill(*migrate).stdout
+        stack.sql("SELECT draftmill.register_sender()", role="draftmill_sender")
+
+
 @EACH_RELEASE
 def test_its_database_is_migrated_and_its_jobs_finish(release):
     jobs = released.jobs_of(release)
@@ -50,12 +74,7 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
         stack.start_pg()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        subprocess.run(
-            ["psql", stack.conninfo, "-Xq", "-v", "ON_ERROR_STOP=1"],
-            check=True,
-            stdout=subprocess.DEVNULL,
-            input=gzip.decompress((release / "database.sql.gz").read_bytes()),
-        )
+        restore(stack, release)
         hashes = set(stack.sql(HASHES))
         stack.migrate()
         stack.draftmill("verify")

@@ -8,9 +8,11 @@ from stack import Stack
 TRAIL = (
     "job_key profile profile_retirement critic_input_baseline job step model_set attempt draft"
     " critique issue outcome output outbox outbox_sent decision revocation review_end refusal"
-    " erasure dead_letter".split()
+    " erasure dead_letter email_event".split()
 )
-BOOKKEEPING = "worker worker_lease queue crash open_review undo_window intake_offset".split()
+BOOKKEEPING = (
+    "worker worker_lease queue crash open_review undo_window intake_offset email sender".split()
+)
 
 
 @pytest.fixture(scope="module")
@@ -37,7 +39,7 @@ def column_of(stack, table):
     return stack.sql(
         (
             "SELECT column_name FROM information_schema.columns WHERE table_schema = 'draftmill'"
-            " AND table_name = %s ORDER BY ordinal_position DESC"
+            " AND table_name = %s AND is_generated = 'NEVER' ORDER BY ordinal_position DESC"
         ),
         [table],
     )[0][0]
@@ -65,7 +67,7 @@ def test_the_worker_cannot_change_a_monthly_partition_either(stack):
 
 
 @pytest.mark.parametrize(
-    "role", ["draftmill_worker", "draftmill_operator", "draftmill_reader", "draftmill_reviewer"]
+    "role", [f"draftmill_{name}" for name in ("worker", "operator", "reader", "reviewer", "sender")]
 )
 def test_only_the_owner_can_create_or_drop(stack, role):
     for statement in (
@@ -134,6 +136,23 @@ def test_the_reviewer_role_can_only_call_the_decision_function(stack):
     for table in TRAIL + BOOKKEEPING:
         refused(stack, "draftmill_reviewer", f"INSERT INTO draftmill.{table} DEFAULT VALUES")
         refused(stack, "draftmill_reviewer", f"DELETE FROM draftmill.{table}")
+
+
+def test_the_sender_can_read_no_job(stack):
+    readable = stack.sql(
+        "SELECT relname FROM pg_class WHERE relnamespace::regnamespace::text LIKE 'draftmill%'"
+        " AND relkind IN ('r', 'p', 'v') AND has_any_column_privilege('draftmill_sender', oid,"
+        " 'select, insert, update') ORDER BY 1"
+    )
+    assert readable == [("migration",), ("routine_file",)]
+    callable = stack.sql(
+        "SELECT proname FROM pg_proc WHERE pronamespace::regnamespace::text LIKE 'draftmill%'"
+        " AND has_function_privilege('draftmill_sender', oid, 'execute') ORDER BY 1"
+    )
+    assert callable == [("register_sender",), ("sender_step",), ("sending_profile",)]
+    refused(stack, "draftmill_sender", "SELECT payload FROM draftmill.job")
+    for role in ("operator", "reader", "reviewer", "privacy"):
+        refused(stack, f"draftmill_{role}", "SELECT draftmill.sender_step(1, '{}')")
 
 
 def test_no_function_lends_the_owners_rights_by_mistake(stack):

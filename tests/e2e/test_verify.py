@@ -50,6 +50,9 @@ def trail(stack):
     return verify.everything(stack)
 
 
+STORED_COLUMNS = {"profile": "profile_sha, name, body, at, actor, login"}  # `send` is generated
+
+
 @contextlib.contextmanager
 def tampered(stack, statements, parameters=None):
     stack.sql(f"{NO_TRIGGERS} SET search_path = draftmill; {statements}", parameters)
@@ -59,7 +62,8 @@ def tampered(stack, statements, parameters=None):
         stack.sql(
             NO_TRIGGERS
             + ";".join(
-                f"DELETE FROM draftmill.{table}; INSERT INTO draftmill.{table} TABLE public.{table}"
+                f"DELETE FROM draftmill.{table}; INSERT INTO draftmill.{table}"
+                f" SELECT {STORED_COLUMNS.get(table, '*')} FROM public.{table}"
                 for table in RESTORED
             )
         )

@@ -332,6 +332,17 @@ void command_profiles(struct invocation *cmd, const char *only)
 		leave(cmd, EXIT_CONFIG);
 }
 
+void command_confirm(struct invocation *cmd, const char *consequence)
+{
+	char answer[8];
+
+	if (!isatty(STDIN_FILENO))
+		return;
+	fputs("Continue? [y/N] ", stderr);
+	if (!fgets(answer, sizeof(answer), stdin) || (answer[0] != 'y' && answer[0] != 'Y'))
+		command_die(cmd, EXIT_NO, "%s", consequence);
+}
+
 void command_refuse_evaluation(struct invocation *cmd, const char *batch)
 {
 	if (str_starts(str_c(batch), EVALUATION_PREFIX))
@@ -416,6 +427,30 @@ void command_execute_params(struct invocation *cmd, const char *sql, const char 
 void command_script(struct invocation *cmd, const char *sql)
 {
 	command_check(cmd, pg_script(command_connect(cmd), sql, &cmd->err));
+}
+
+static void put_matches(const struct json *jobs, struct terminal *term)
+{
+	terminal_fill_each(term, jobs, "{id}, " JOB_REVISION "\n");
+}
+
+const struct json *command_find_job(struct invocation *cmd, const char *consequence)
+{
+	const char *name = cmd->operand[0];
+	const bool is_number = str_to_int(str_c(name), 0, INT64_MAX, &(int64_t){0});
+	const struct json *jobs = command_query(cmd, SQL(withdraw_find), is_number ? name : NULL,
+						name, command_value(cmd, "source"));
+
+	if (json_size(jobs) == 0)
+		command_die(cmd, EXIT_DATA, "no job has this id or number");
+	if (json_size(jobs) > 1) {
+		command_print(cmd, jobs, put_matches);
+		command_die(cmd, EXIT_DATA,
+			    "%s, because this id has several matches; pass a job number from the "
+			    "list, or add --source",
+			    consequence);
+	}
+	return json_item(jobs, 0);
 }
 
 /* ---- output ---- */

@@ -26,8 +26,8 @@
 	  "(`check text`), the critic missed a defect (`profile test`), an alert is firing " \
 	  "(`report --alerts`), 10% or more of the outputs have real issues (`judge --passed`), " \
 	  "a spot check missed its target (`batch spot-check`), an address remains (`erase`), " \
-	  "the audit trail fails verification (`verify`, `show`, `export`), or access to a " \
-	  "topic is denied (`topics`).") \
+	  "the audit trail fails verification (`verify`, `show`, `export`), access to a " \
+	  "topic is denied (`topics`), or a person declined to continue.") \
 	X(PAUSED, 3, "The batch is paused (`submit --wait`, `eval`, `batch release`), or a " \
 	  "spending cap was reached (`judge`, `eval`).") \
 	X(USAGE, 64, "Invalid command line.") \
@@ -149,6 +149,10 @@ void command_profiles(struct invocation *, const char *only);
 /* The same, but returns false after printing the errors. */
 bool command_try_profiles(struct invocation *, const char *only) MUST_CHECK;
 
+/* Lets a person at a terminal decline, after the caller has printed a warning to stderr. It then
+ * dies with @consequence, such as "nothing was released". Elsewhere it does nothing. */
+void command_confirm(struct invocation *, const char *consequence);
+
 /* Returns the OS user name, or NULL if there is none. Several people may share one database login,
  * so the audit trail records both. */
 const char *command_user_name(void);
@@ -182,6 +186,13 @@ void command_script(struct invocation *, const char *sql);
 
 /* Takes ownership of a JSON document, and returns it. */
 const struct json *command_keep(struct invocation *, struct json *);
+
+/* Returns the row of the query withdraw_find for the first operand and the option --source. Dies
+ * unless there is exactly one; after listing several, it begins with @consequence. */
+const struct json *command_find_job(struct invocation *, const char *consequence);
+/* A template for such a row. */
+#define JOB_REVISION                                                                               \
+	"[job {job_no}, ][source {source}, ]revision {revision}[, batch {batch}]: {state}"
 
 /* ---- output ---- */
 

@@ -1,5 +1,5 @@
 /*
- * cmd/show/history.c - prints a job's drafts, critiques and reviews, in the order they happened.
+ * cmd/show/history.c - prints a job's drafts, critiques, reviews and email, in the order of time.
  */
 #include "page.h"
 
@@ -147,6 +147,15 @@ static void put_decision(const struct page *p, const struct json *decision)
 			      "    Made at {at@}, undo deadline {due_at@}\n");
 }
 
+static void put_email_event(const struct page *p, const struct json *event)
+{
+	terminal_fill(p->term, event,
+		      str_is(member_str(event, "reason"), "retried")
+			      ? "  *Email retried* by {actor} at {at@}\n"
+			      : "  *Email {state}* at {at@}[, because {detail}]\n");
+	show_reply(p, event, "    ");
+}
+
 /* Merges the lists of the record by step number. Within a step, the order below applies. */
 static void put_steps(const struct page *p)
 {
@@ -186,6 +195,7 @@ void show_history(const struct page *p)
 {
 	const struct json *requested = json_get(json_get(p->record, "request"), "issues");
 	const struct json *decisions = json_get(p->record, "decisions");
+	const struct json *email_events = json_get(p->record, "email_events");
 	const bool is_defect = member_bool(json_get(p->record, "job"), "failed_spot_check");
 	const bool shows_outcome = show_has_ended(p) && !show_status_has_outcome(p);
 
@@ -208,5 +218,7 @@ void show_history(const struct page *p)
 		show_outcome(p, "  ");
 	for (size_t i = 0; i < json_size(decisions); i++)
 		put_decision(p, json_item(decisions, i));
+	for (size_t i = 0; i < json_size(email_events); i++)
+		put_email_event(p, json_item(email_events, i));
 	p->term->indent = 0;
 }

@@ -36,6 +36,8 @@ bool show_has_ended(const struct page *);
 /* Whether show_status() prints the outcome, because it explains the job's state. */
 bool show_status_has_outcome(const struct page *);
 void show_outcome(const struct page *, const char *prefix);
+/* Prints the relay's reply and the refused recipients of `email` or of one of `email_events`. */
+void show_reply(const struct page *, const struct json *attempt, const char *indent);
 
 /* Returns the draft whose number is in the member @key of @row, or NULL. */
 const struct json *show_draft_of(const struct page *, const struct json *row, const char *key);

@@ -140,15 +140,52 @@ static const char *headline_of(const struct page *p)
 	return state_of(p)->template;
 }
 
-static void put_withdrawal(struct terminal *term, const struct json *status)
+void show_reply(const struct page *p, const struct json *attempt, const char *indent)
 {
+	const struct json *refused = json_get(attempt, "refused");
+	const size_t n = json_size(refused);
+	const bool is_listed = n && str_eq(member_str(json_item(refused, n - 1), "reply"),
+					   member_str(attempt, "reply"));
+
+	if (!is_listed &&
+	    (member_str(attempt, "reply").p || member_int(attempt, "reply_code") > 0)) {
+		terminal_printf(p->term, "%s%s", indent,
+				member_int(attempt, "reply_code") > 0 ? "Reply: " : "Error: ");
+		terminal_fill(p->term, attempt,
+			      member_str(attempt, "reply").p ? "{reply}\n" : "{reply_code}\n");
+	}
+	for (size_t i = 0; i < n; i++) {
+		terminal_printf(p->term, "%s", indent);
+		terminal_fill(p->term, json_item(refused, i), "Refused {address}: {reply}\n");
+	}
+}
+
+static void put_email(const struct page *p)
+{
+	const struct json *email = json_get(p->record, "email");
+
+	if (json_kind(email) != JSON_OBJECT)
+		return;
+	terminal_fill(p->term, email,
+		      "*Email: {state}*[ at {at@}][, because {detail}]\n"
+		      "[  Next attempt: {next_attempt_at@}\n][  Message-ID: {message_id}\n]");
+	show_reply(p, email, "  ");
+}
+
+static void put_withdrawal(const struct page *p, const struct json *status)
+{
+	struct terminal *term = p->term;
+
 	if (!str_is(member_str(status, "withdrawal_reason"), "withdrawn"))
 		terminal_fill(term, status, "Reason: {detail}\n");
 	terminal_fill(term, status, "[Note: {note}\n]");
-	terminal_fill(term, status,
-		      member_str(status, "released_at").p
-			      ? "It was released at {released_at@}, so it may have been sent.\n"
-			      : "It was never released.\n");
+	if (!member_str(status, "released_at").p)
+		terminal_printf(term, "It was never released.\n");
+	else if (json_kind(json_get(p->record, "email")) == JSON_OBJECT)
+		terminal_fill(term, status, "It was released at {released_at@}.\n");
+	else
+		terminal_fill(term, status,
+			      "It was released at {released_at@}, so it may have been sent.\n");
 }
 
 void show_status(const struct page *p)
@@ -159,7 +196,7 @@ void show_status(const struct page *p)
 	terminal_fill(p->term, job, member_str(job, "id").p ? "*{id}:* " : "*Job {job_no}:* ");
 	terminal_fill(p->term, status, headline_of(p));
 	if (strcmp(state_of(p)->name, "withdrawn") == 0)
-		put_withdrawal(p->term, status);
+		put_withdrawal(p, status);
 	if (show_status_has_outcome(p))
 		show_outcome(p, "");
 	if (strcmp(state_of(p)->name, "needs_review") == 0)
@@ -167,6 +204,7 @@ void show_status(const struct page *p)
 				"A reviewer can approve, edit or reject it in `draftmill ui`.\n");
 	if (!show_has_ended(p) && state_of(p)->kind != STOPPED && !is_withdrawn(p))
 		put_progress(p);
+	put_email(p);
 	terminal_fill(p->term, status, ERASURE);
 }
 

@@ -32,6 +32,7 @@ static void count_skipped(struct submit *s, const struct item *item)
 	n[skipped[item->job_state].tally]++;
 	n[TALLY_needs_again] += item->needs_again;
 	n[TALLY_needs_again_released] += item->needs_again && is_released;
+	n[TALLY_released_email_failed] += item->has_failed_email;
 	if (!item->is_changed)
 		return;
 	n[TALLY_released_changed] += is_released;
@@ -56,6 +57,7 @@ static void count_valid(struct submit *s, const struct item *item)
 		n[item->job_state > JOB_pending ? TALLY_again : TALLY_new]++;
 	if (!item_is_new_job(item))
 		return;
+	n[TALLY_again_email_failed] += item->has_failed_email;
 	n[TALLY_revised] += item->revision != item->named_revision;
 	if (item->batch != item->given_batch)
 		s->counts->replacement_batch = str_c(item->batch);
@@ -67,8 +69,11 @@ void tally_items(struct submit *s)
 					      [KIND_invalid] = TALLY_canceled_invalid,
 					      [KIND_absent] = TALLY_canceled_absent};
 	int64_t *n = s->counts->n;
+	long long n_emailed = 0;
 
 	for (const struct item *item = s->first; item; item = item->next) {
+		n_emailed += item_is_new_job(item) && item->profile->send &&
+			     !hold_covers(s, item->batch);
 		if (item->kind == KIND_valid)
 			count_valid(s, item);
 		else if (item->action == ACTION_cancel)
@@ -77,6 +82,13 @@ void tally_items(struct submit *s)
 			n[item->kind == KIND_filtered ? TALLY_filtered_released
 						      : TALLY_invalid_released]++;
 	}
+	if (n_emailed)
+		submit_log(s, NULL, "no hold",
+			   arena_printf(s->arena, "%lld email%s %s be sent as soon as %s",
+					n_emailed, plural(n_emailed),
+					s->config->is_dry_run ? "would" : "will",
+					n_emailed == 1 ? "its job passes" : "their jobs pass")
+				   .p);
 	if (n[TALLY_changed] > CHANGED_NAMED_MAX)
 		submit_log(s, NULL, "changed",
 			   arena_printf(s->arena, "%lld more rows are skipped",
@@ -145,6 +157,9 @@ static void put_advice(const struct json *counts, struct terminal *term)
 	terminal_fill(term, counts,
 		      "[Some rows are skipped because the profile {other_profile} wrote them. If "
 		      "this is another mailing, give this profile a `campaign` of its own.\n]");
+	terminal_fill(term, counts,
+		      "[Skipped although their email failed: {released_email_failed,#row}. Correct "
+		      "the address, or use `draftmill send retry`.\n]");
 	if (member_int(counts, "needs_again") && !member_int(counts, "new") && !n_replacing)
 		terminal_printf(term, "To write to the same people again, add --again.\n");
 }
@@ -155,7 +170,7 @@ void tally_put_text(const struct json *counts, bool is_forecast, struct terminal
 		{"new", "new"},
 		{"replacing", member_int(counts, "replacing") == 1 ? "replaces a pending output"
 								   : "replace a pending output"},
-		{"again", "written again"},
+		{"again", "written again[ ({again_email_failed,} whose email failed)]"},
 		{"unchanged", "pending and unchanged"},
 		{"released", "already released[ ({released_changed,} changed since)]"},
 		{"rejected", "rejected before"},

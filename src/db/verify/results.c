@@ -83,6 +83,7 @@ static struct str summary_of(struct arena *a, const struct json *event)
 	json_put_str(&o, "batch", member_str(job, "batch"));
 	json_put_str(&o, "kind", member_str(event, "kind"));
 	json_put_str(&o, "delivery_key", member_str(event, "delivery_key"));
+	json_put_optional(&o, "sender", member_str(event, "sender"));
 	json_close(&o, '}');
 	return arena_take(a, &text);
 }

@@ -1,0 +1,254 @@
+"""What the commands say about emails, and `draftmill send retry`."""
+import csv
+import json
+import re
+import threading
+
+import pytest
+from dialogue import converse
+from emails import FROM, PROFILE, Emails, address, reminder, sending
+from golden import golden, lines_with
+from invoices import REFUSED, USAGE, mailing_stack, said, working
+from relay import ACCEPT_AND_CUT, Relay
+from stack import DRAFTMILL, ROOT, wait_until
+from ui import WebUI
+
+DECLINED = 1
+MODELS = {"generator": "drafting", "critic": "critiquing"}
+PAGE = "<html><body><p>Acme</p>{{body}}</body></html>"
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with mailing_stack() as started, working(started):
+        yield started
+
+
+@pytest.fixture
+def relay():
+    """Refuses an address with `bad` in it, and loses its reply for one with `lost`."""
+
+    def script(step, session):
+        if step == "rcpt" and "bad" in session.recipient:
+            return f"550 5.1.1 <{session.recipient}>: no such user"
+        return ACCEPT_AND_CUT if step == "dot" and "lost" in session.recipient else None
+
+    with Relay() as started:
+        started.script = script
+        yield started
+
+
+@pytest.fixture
+def named(stack):
+    """Makes mailings, which leave nothing for the next test's sender."""
+    yield lambda name, **keys: Emails(stack, name, **keys)
+    stack.sql(
+        "SELECT draftmill.change_batch(batch, 'canceled') FROM draftmill.v_email"
+        " WHERE state = 'queued' GROUP BY batch"
+    )
+
+
+def queue(mails, *jobs, **more):
+    """Takes jobs, or the ends of their ids."""
+    jobs = [reminder(f"{mails.name}-{one}") if isinstance(one, str) else one for one in jobs]
+    return mails.submit(*jobs, options=["--wait"], **more)
+
+
+def send(mails, relay, *jobs):
+    queue(mails, *jobs)
+    with sending(mails.stack, relay):
+        return mails.wait_settled()
+
+
+def at_terminal(stack, words, *answers):
+    return converse([DRAFTMILL, *words.split()], answers, env=stack.environment(), cwd=ROOT)
+
+
+def as_json(mails, *words):
+    return json.loads(mails.run(*words, "--json").stdout)
+
+
+def without_message_id(text):
+    return re.sub(r"Message-ID: <\S+>", "Message-ID: <ID>", text)
+
+
+# ---- releasing ----
+
+
+def test_a_release_says_what_it_sends_and_asks_first_if_no_sender_runs(stack, named):
+    mails = named("ask", hold=True)
+    queue(mails, "1", "2", "gone", reminder("ask-review", review=True))
+    mails.run("withdraw", "ask-gone")
+    status, screen = at_terminal(stack, "batch release ask", "n")
+    golden(screen)
+    assert status == DECLINED and stack.sql("SELECT draftmill.hold_of('ask')") == [("held",)]
+    assert at_terminal(stack, "batch release ask", "y")[0] == 0
+    assert mails.emails() == {"ask-1": "queued", "ask-2": "queued"}
+    assert at_terminal(stack, "batch release ask")[0] == 0  # there is nothing left to decline
+
+
+def test_a_release_without_a_warning_does_not_ask(stack, named, relay):
+    mails = named("calm", hold=True)
+    queue(mails, "1")
+    with sending(stack, relay):
+        status, screen = at_terminal(stack, "batch release calm")
+        assert status == 0 and mails.wait_settled() == {"calm-1": "sent"}
+    golden(lines_with(screen, FROM))
+
+
+def test_a_changed_send_is_pointed_out_until_a_rerun_applies_it(stack, named):
+    def warnings(name):
+        screen = at_terminal(stack, f"batch release {name}", "n")[1]
+        return "`send` has changed" in screen, "older profile version" in screen
+
+    def rerun():
+        calls = stack.model.stats()["requests"]
+        counts = as_json(mails, "rerun", "--batch", "edit")
+        wait_until(lambda: stack.sql("SELECT draftmill.count_held_outputs('edit')") == [(2,)])
+        assert counts["unchanged"] == counts["held"] > 0
+        assert stack.model.stats()["requests"] == calls
+
+    mails = named("edit", hold=True, send=None, mode="critic_refiner", models=MODELS)
+    layout = mails.path.with_suffix(".html")
+    queue(mails, "1")
+    layout.write_text(PAGE)
+    mails.change(send=PROFILE["send"] | {"layout": layout.name})
+    queue(mails, "2")
+    golden(at_terminal(stack, "batch release edit", "n")[1])
+    rerun()
+    assert warnings("edit") == (False, False)
+    layout.write_text(PAGE.replace("Acme", "Acme Inc."))
+    assert warnings("edit") == (True, False)
+    mails.change(send=None)
+    assert warnings("edit") == (True, False)
+    rerun()
+    done = mails.run("batch", "release", "edit")
+    golden(done.stderr + done.stdout)
+    assert not mails.emails()
+
+
+def test_without_the_profile_file_its_newest_stored_version_counts(stack, named):
+    mails = named("stored", hold=True)
+    queue(mails, "1", "2")
+    mails.change(send=PROFILE["send"] | {"from": "other@acme.example"})
+    queue(mails, "3", batch="stored-later")
+    mails.path.unlink()
+    done = mails.run("batch", "release", "--json", "stored")
+    emails = json.loads(done.stdout)["emails"]
+    assert emails["senders"] == [{"from": FROM, "n": 2}]
+    assert (emails["n_changed"], emails["n_older"], emails["has_sender"]) == (2, 0, False)
+    assert "rerun --batch stored" in done.stderr and len(mails.emails()) == 2
+
+
+# ---- submitting ----
+
+
+def test_submit_accounts_for_failed_and_canceled_emails(stack, named, relay):
+    def submit(batch, *jobs):
+        words = ["submit", "--profile", "rows", "--batch", batch, "-"]
+        return said(mails.run(*words, input="\n".join(map(json.dumps, jobs))))
+
+    mails = named("rows")
+    send(mails, relay, "fine", "bad-1", "bad-2")
+    queue(mails, "canceled", batch="rows-canceled")
+    golden(mails.run("batch", "cancel", "rows-canceled").stdout)
+    tonight = [reminder(f"rows-{id}") for id in ("fine", "bad-1", "canceled")]
+    golden(submit("rows-next", *tonight, reminder("rows-bad-2", email=address("good"))))
+    wait_until(lambda: list(mails.emails().values()).count("queued") == 2)
+    assert mails.emails()["rows-bad-1"] == "failed"
+
+
+# ---- after the release ----
+
+
+def test_failed_emails_are_retried_and_unknown_ones_only_on_request(stack, named, relay):
+    def retry(words, status=0):
+        done = mails.run("send", "retry", *words.split(), status=status)
+        return done.stderr + done.stdout
+
+    mails = named("retry")
+    send(mails, relay, "fine", "bad-1", "bad-2", "lost-1", "lost-2", "lost-3")
+    counts = dict(queued=0, sent=1, failed=2, unknown=3, canceled=0)
+    (listed,) = [one["emails"] for one in as_json(mails, "batch") if one["batch"] == "retry"]
+    assert counts.items() <= listed.items()
+    retry("", USAGE), retry("--batch retry retry-fine", USAGE)
+    golden(retry("--batch nothing", REFUSED) + retry("retry-fine", REFUSED))
+    golden(retry("retry-lost-1", REFUSED))
+    assert as_json(mails, "send", "retry", "retry-bad-1")["retried"] == 1
+    golden(retry("--batch retry"))
+    golden(mails.run("withdraw", "retry-lost-3").stdout)
+    status, screen = at_terminal(stack, "send retry --unknown --batch retry", "n")
+    golden(screen)
+    assert status == DECLINED and list(mails.emails().values()).count("unknown") == 3
+
+    golden(lines_with(mails.run("batch", "pause", "retry").stdout, "queued"))
+    golden(retry("--unknown --batch retry"))
+    golden(mails.run("batch", "resume", "retry").stdout)
+    assert as_json(mails, "withdraw", "retry-lost-2")["email"] == "unknown"  # though canceled
+    relay.script = lambda step, session: None
+    with sending(stack, relay):
+        mails.wait_settled()
+    times = {"fine": 1, "bad-1": 1, "bad-2": 1, "lost-1": 2, "lost-2": 1, "lost-3": 1}
+    assert relay.counts() == {address(f"retry-{id}"): n for id, n in times.items()}
+    history = mails.run("show", "retry-bad-1").stdout.partition("HISTORY")[2].split("\n\n")[0]
+    golden(re.sub(r"retried by \S+", "retried by USER", history))
+
+
+def test_show_and_export_have_the_email(stack, named, relay, tmp_path):
+    variables = PROFILE["variables"] | {"copies": {"type": "list", "items": {"type": "email"}}}
+    variables["copies"]["private"] = True
+    mails = named("seen", variables=variables, send=PROFILE["send"] | {"to": "{{copies}}"})
+    some = reminder("seen-some", copies=[address("a"), address("bad")])
+    send(mails, relay, some, reminder("seen-none", copies=[address("bad")]))
+    mails.change(send=None)
+    queue(mails, reminder("seen-plain", copies=[address("a")]))
+
+    for id in ("seen-some", "seen-none"):
+        golden(without_message_id(mails.run("show", id).stdout.split("\n\n")[0]))
+    record = as_json(mails, "show", "seen-some")
+    assert record["email"]["message_id"] == relay.ledger[0].message["Message-ID"]
+    assert [one["address"] for one in record["email"]["refused"]] == [address("bad")]
+    assert [one["state"] for one in record["email_events"]] == ["sent"]
+    assert as_json(mails, "show", "seen-plain")["email"] is None
+
+    lines = mails.run("export", "--batch", "seen", "--json").stdout.splitlines()
+    table = mails.run("export", "--batch", "seen").stdout.lstrip("\ufeff").splitlines(True)
+    with WebUI(stack, operators=["Ana"]) as ui:
+        download = (
+            ui.person("Ana").get("/jobs.csv?batch=seen").html.lstrip("\ufeff").splitlines(True)
+        )
+    for rows in (map(json.loads, lines), csv.DictReader(table), csv.DictReader(download)):
+        found = {
+            row["id"]: tuple(row.get(key) or None for key in ("sender", "email_state"))
+            + (bool(row.get("delivery_key")),)
+            for row in rows
+        }
+        assert found == {
+            "seen-some": ("draftmill", "sent", False),
+            "seen-none": ("draftmill", "failed", False),
+            "seen-plain": (None, None, True),
+        }
+    mails.run("export", "--batch", "seen", "--dir", tmp_path)
+    keys = {re.fullmatch(r"seen-\w+~(\w{16})\.txt", one.name)[1] for one in tmp_path.iterdir()}
+    assert len(keys) == 3
+
+
+def test_withdraw_says_what_became_of_the_email(stack, named, relay):
+    mails, is_at_dot, may_reply = named("back"), threading.Event(), threading.Event()
+    send(mails, relay, "sent")
+    queue(mails, "queued", "late")
+    for id in ("back-sent", "back-queued"):
+        golden(mails.run("withdraw", id).stdout)
+    golden(mails.run("show", "back-queued").stdout.split("\n\n")[0].split("\n", 1)[1])
+
+    def script(step, session):
+        if step == "dot":
+            is_at_dot.set()
+            may_reply.wait()
+
+    relay.script = script
+    with sending(stack, relay):
+        wait_until(is_at_dot.is_set)
+        golden(mails.run("withdraw", "back-late").stdout)
+        may_reply.set()
+        assert mails.wait_settled()["back-late"] == "sent"
