@@ -296,7 +296,7 @@ begin
 end $$;
 
 -- The state of a job's email if that is `failed`, or `canceled` with its batch or by a newer
--- revision, and no sender may still finish it. Otherwise null.
+-- revision and certainly unsent. It is null otherwise, and while a sender may still finish it.
 create or replace function unsent_state(number bigint) returns text
 language plpgsql stable set search_path = draftmill, pg_temp set jit = off as $$
 begin
@@ -306,7 +306,7 @@ begin
 		return null;
 	end if;
 	return (select state from v_email_state where job_no = number and (state = 'failed'
-		or state = 'canceled' and reason in ('canceled', 'superseded')));
+		or reason in ('canceled', 'superseded') and email_fate(number) = 'canceled'));
 end $$;
 
 -- Whether the email of a job has failed, and one of @recipients is an address that it did not have.

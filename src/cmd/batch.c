@@ -196,7 +196,7 @@ static void put_canceled(const struct json *list, struct terminal *term)
 {
 	put_text(list, term);
 	terminal_fill(term, json_get(json_item(list, 0), "emails"),
-		      "[\nIts unsent emails are canceled, and will never be sent: {canceled,}.\n]"
+		      "[\n{canceled,#canceled email} will never be sent.\n]"
 		      "[It is too late for {queued#email} that the relay is about to answer.\n]");
 }
 

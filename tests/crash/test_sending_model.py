@@ -25,6 +25,7 @@ class Email:
     to: str
     state: str = "queued"
     is_withdrawn: bool = False
+    was_unknown: bool = False
 
     def cancel(self):
         if self.state in ("queued", "failed"):
@@ -41,7 +42,11 @@ class Model:
         return [(id, one) for id, emails in self.revisions.items() for one in emails]
 
     def submit(self, id, batch, to, again):
-        counted = [one for one in self.revisions[id] if one.state != "canceled" or one.is_withdrawn]
+        counted = [
+            one
+            for one in self.revisions[id]
+            if one.state != "canceled" or one.is_withdrawn or one.was_unknown
+        ]
         is_corrected = counted and counted[-1].state == "failed" and counted[-1].to != to
         if id not in self.erased and (not counted or again or is_corrected):
             for one in self.revisions[id]:
@@ -67,6 +72,7 @@ class Model:
         is_stopped = email.is_withdrawn or email.batch in self.canceled
         if email.state == state and email is self.revisions[id][-1] and not is_stopped:
             email.state = "queued"
+            email.was_unknown |= state == "unknown"
 
     def send(self, behaviors):
         for id, one in self.all():
