@@ -24,6 +24,7 @@ create table email (
 	is_suspect  boolean not null default false -- the relay accepted others right after that
 ) with (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 20000);
 create index email_batch on email (batch, state);
+create index email_unsent on email (job_no) where state <> 'sent';
 create index email_due on email (batch, due_at) where state = 'queued' and sender_id is null;
 create index email_expiry on email (expires_at) where state = 'queued';
 create index email_epoch on email (epoch_no) where state = 'queued';

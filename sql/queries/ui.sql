@@ -10,6 +10,11 @@ set timezone = 'UTC';
 set default_transaction_isolation = 'read committed';
 set statement_timeout = '20s'; set jit = off;
 
+-- name: ui_swap_timeout
+-- Sets the statement timeout to $1, and returns the previous one.
+select json_build_array(current_setting('statement_timeout'),
+	set_config('statement_timeout', $1, false)) -> 0;
+
 -- name: ui_privileges
 select json_build_object('login', session_user,
 	'too_strong', has_table_privilege('draftmill.step', 'insert'),

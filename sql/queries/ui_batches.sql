@@ -1,15 +1,16 @@
 -- The queries of the web UI's batches page and batch page.
 
 -- fragment: batch_details
--- Adds columns to a row `b` of v_batch_status. They are too costly to compute for every batch.
--- Sorting by batch makes the planner use the index, even if most jobs are in one batch.
+-- Adds columns to a row `b` of v_batch_status that has is_sending. They are too costly to compute
+-- for every batch. Sorting by batch makes the planner use the index, even if most jobs are in one
+-- batch.
 left join lateral (select profile, left(encode(profile_sha, 'hex'), 7) as version from job j
 	where j.batch >= b.batch and j.batch <= b.batch
 	order by j.batch desc, job_no desc limit 1) newest_job on true
 cross join lateral (select sum(n) as n_canceled from counted_rollups('end', b.batch, null)
 	where item = 'canceled' and b.state = 'canceled') canceled
 cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
-	n_jobs - n_done as n_left,
+	n_jobs - n_done as n_left, is_sending and status <> 'releasing' as is_only_sending,
 	case when hold = 'held' or status = 'releasing' then count_held_outputs(b.batch) else 0 end
 		as n_held,
 	(select count(*) from open_review r where r.batch = b.batch and r.state = 'open')
@@ -43,18 +44,26 @@ cross join lateral (select case obstacle when 'api_key' then (select max(missing
 cross join lateral (select case when rejected_keys is null then obstacle else 'rejected_key' end
 	as waits_for) wait
 
+-- fragment: is_sending
+-- Whether all jobs of batch `b` have finished, and emails are still waiting to go out.
+(status in ('releasing', 'released', 'finished') and exists (select from email e
+	where e.batch = b.batch and e.state in ('queued', 'sending') offset 0)) as is_sending
+
 -- fragment: is_live
 -- Whether a batch changes without anyone's action, so that its pages update themselves.
-status in ('running', 'incomplete', 'empty', 'releasing')
+(status in ('running', 'incomplete', 'empty', 'releasing') or is_sending)
 
 -- name: ui_batches
 -- The page of tab $1 that begins with batch $2, newest first.
 with batches as materialized (
 	select *, row_number() over (order by started_at desc, batch) as rank, array['all',
-		case when status in ('running', 'empty', 'releasing') then 'active' end,
+		case when status in ('running', 'empty', 'releasing') or is_sending
+			then 'active' end,
 		case when status in ('held', 'paused', 'incomplete') then 'needs-attention' end,
 		case when is_evaluation then 'evaluations' end] as tabs
-	from v_batch_status),
+	from (select *,
+		:is_sending
+		from v_batch_status b offset 0) b),
 listed as (select *, row_number() over (order by rank) as place from batches where $1 = any(tabs)),
 page as (
 	select * from listed where rank >= coalesce((select rank from batches where batch = $2), 0)
@@ -69,7 +78,10 @@ select json_build_object('show', $1::text, 'n_batches', (select count(*) from ba
 	'first', first, 'last', last, 'n_listed', (select count(*) from listed),
 	'previous', (select batch from listed where place = greatest(first - 10, 1) and first > 1),
 	'next', (select batch from listed where place = last + 1),
-	'batches', array(select to_json(x) from (select *, provider_waits -> 0 as provider_wait
+	'batches', array(select to_json(x) from (select *, provider_waits -> 0 as provider_wait,
+			(select to_json(e) from (
+				select *, queued + sent + failed + unknown + canceled as n
+				from count_emails(batch)) e where n > 0) as emails
 		from page b
 		:batch_details
 		order by rank) x))
@@ -100,7 +112,11 @@ select to_json(x) from (
 			group by n order by n) as targets,
 		n_held <= spot_check_size(5) as is_too_small_to_sample,
 		status in ('running', 'incomplete', 'empty', 'paused', 'held', 'releasing')
-			as is_open,
+			or is_sending as is_open,
+		status in ('running', 'incomplete', 'empty', 'held') or is_sending as may_pause,
+		reason = 'lost_commits' and (exists (select from email where batch = $1)
+			or exists (select from job join profile using (profile_sha)
+				where batch = $1 and send is not null)) as may_send_twice,
 		:is_live
 			as is_live,
 		round(greatest(1, 1.5 * budget_usd, 1.2 * spent_usd,
@@ -112,7 +128,9 @@ select to_json(x) from (
 			order by change_no limit 1) as changed_by,
 		(select e.batch from evaluation e where baseline = $1 order by at desc limit 1)
 			as latest_evaluation
-	from (select * from v_batch_status where batch = $1) b
+	from (select *,
+		:is_sending
+		from v_batch_status b where batch = $1 offset 0) b
 	:batch_details
 	cross join lateral (select
 		state <> 'canceled' and (n_reviews > 0 or (hold = 'held' and n_held > 0))
@@ -126,6 +144,7 @@ select to_json(x) from (
 select json_agg(x) from (
 	select job_no::text as no, id, state, customer, headline,
 		(select language from job where job_no = j.job_no),
+		(select state from v_email_state where job_no = j.job_no) as email_state,
 		regexp_replace(btrim(regexp_replace(case when starts_with(plain, headline)
 			then substr(plain, length(headline) + 1) else plain end, '\s+', ' ', 'g')),
 			'^(.{200}).+', '\1…') as beginning

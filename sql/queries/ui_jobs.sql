@@ -5,7 +5,8 @@
 listed as (
 	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at,
 		headline, case when pattern is not null then body end as body,
-		find_words(body, pattern) as marks
+		find_words(body, pattern) as marks,
+		(select state from v_email_state e where e.job_no = job_no.job_no) as email_state
 	from found, words_pattern($1::jsonb ->> 'text') pattern, unnest(page) as job_no
 	left join lateral shown_text(job_no) on true, lateral (
 		select id, batch, state, reason, language, canceled_for
@@ -75,6 +76,10 @@ with options as (
 		select 'status', * from unnest('{parked, running, needs_review, held, released,
 			withdrawn, rejected, closed, canceled, failed}'::text[])
 			with ordinality
+		union all
+		select 'email', * from unnest('{queued, sent, failed, unknown, canceled}'::text[])
+			with ordinality
+		where exists (select from email)
 		union all
 		select key, value, null from jsonb_each_text($1)) o
 	group by 1, 2)

@@ -194,6 +194,16 @@ entries (kind, x) as (
 	from erasure where job_no = $1)
 :timeline_entries
 
+-- name: ui_timeline_emails
+-- What became of the email after its release.
+:timeline_job
+entries (kind, x) as (
+	select 'email', to_jsonb(e) || jsonb_build_object('refused',
+		:refused_recipients
+		)
+	from email_event e where job_no = $1)
+:timeline_entries
+
 -- name: ui_timeline_relatives
 -- The job's replacement, next round and other revisions, and the messages that conflicted with it.
 :timeline_job
@@ -225,7 +235,7 @@ phases (phase, kinds) as (values
 	(2, '{takeover, attempts, call, draft, checks, critique, tool, comparison, choice}'),
 	(3, '{outcome, approval}'),
 	(4, '{decision, undo, refusal, closed, score, release, withdrawal, replaced, round,
-		revision, conflict, erasure}')),
+		revision, conflict, erasure, email}')),
 calls as (select (x ->> 'step_no')::int as step_no,
 		x || jsonb_build_object('seconds', (x ->> 'latency_ms')::bigint / 1e3) as call
 	from this, jsonb_array_elements(r -> 'calls') x),
@@ -241,5 +251,5 @@ entries as (
 	left join step s on s.job_no = $1 and s.step_no = e.step_no)
 select json_build_object('is_one_day', min(at)::date = max(at)::date, 'entries',
 	json_agg(x || jsonb_build_object('at', at)
-		order by phase, step_no, case when phase <> 2 then at end, rank, at))
+		order by phase, step_no, case when phase <> 2 then at end, rank, at, x -> 'n'))
 from entries;

@@ -5,6 +5,7 @@
 --   passed                           `first` or `refined`: the draft that passed; see has_passed()
 --   decision                         `approved`, with or without an edit, `not_needed`, or `kept`
 --                                    for a kept text that needed none
+--   email                            the state of the job's email in v_email_state
 --   text                             words for text_matches(); it needs `batch`
 -- For a kept text, `check`, `category` and `passed` look at the job that wrote it, as reports do.
 
@@ -168,6 +169,8 @@ language sql stable as $$
 				else 'kept' end
 			from draftmill.job j join draftmill.outcome using (job_no)
 			where j.job_no = l.job_no))
+		and (not filter ? 'email' or filter ->> 'email' = (
+			select state from draftmill.v_email_state e where e.job_no = l.job_no))
 		and (not filter ? 'check' or draftmill.has_issue(job_no, true, filter ->> 'check'))
 		and (not filter ? 'category'
 			or draftmill.has_issue(job_no, false, filter ->> 'category'))
@@ -206,6 +209,11 @@ language sql stable
 		where %1$L in (name, type)) from draft where n_failed > 0$$
 	when 'category' then $$select job_no, category = %1$L or %1$L = 'other'
 		or starts_with(category, 'tool:' || %1$L) from issue$$
+	when 'email' then case value
+		when 'sent' then $$select job_no, state = 'sent' from email$$
+		else $$select job_no, true from email e where state <> 'sent'
+			and (select state from v_email_state s where s.job_no = e.job_no) = %1$L$$
+		end
 	when 'status' then case
 		when value in ('parked', 'running') then $$select job_no, kind = 'run'
 			and (parked_for is null) = (%1$L = 'running') from queue$$

@@ -6,6 +6,7 @@
 #include "job_view.h"
 
 #include "job/anchor.h"
+#include "job/email.h"
 #include "job/kept.h"
 #include "job/output.h"
 #include "loop/format.h"
@@ -561,23 +562,34 @@ static bool is_long(const struct job_view *view)
 						  str_count(view->text.text, '\n') > LONG_LINES);
 }
 
+/* Returns whether there is one. With `send`, the email may go to others than the job's customer. */
+static bool put_recipient(struct ui_request *req, const struct job_view *view)
+{
+	const struct str own = job_view_variable(view, VARIABLE_EMAIL);
+	const struct str to =
+		view->profile->send ? email_recipients(req->a, view->profile, &view->job) : own;
+	const struct str name =
+		!to.p || str_eq(to, own) ? job_view_variable(view, VARIABLE_NAME) : str_c(NULL);
+
+	json_put_str(&req->data, "to_name", name);
+	json_put_str(&req->data, "to_email", to);
+	json_put_bool(&req->data, "has_recipient", to.p || name.p);
+	return to.p || name.p;
+}
+
 void job_view_put_output(struct ui_request *req, const struct job_view *view,
 			 struct failed_checks checks, const struct json *issues,
 			 const struct answer *typed)
 {
 	struct layout l = {.req = req, .view = view, .figures = checks.figures};
-	const struct str email = job_view_variable(view, VARIABLE_EMAIL);
-	const struct str name = job_view_variable(view, VARIABLE_NAME);
-	bool has_header = email.p || name.p;
 	int n_part;
 
 	profile_parts(view->profile, &n_part);
 	find_remarks(&l, checks, issues);
 	find_citations(&l);
 	json_open(&req->data, "output", '{');
-	json_put_str(&req->data, "to_name", name);
-	json_put_str(&req->data, "to_email", email);
-	json_put_bool(&req->data, "has_recipient", has_header);
+	bool has_header = put_recipient(req, view);
+
 	json_put_bool(&req->data, "has_text", view->text.text.p != NULL);
 	json_put_bool(&req->data, "is_edited",
 		      job_view_is_edited(view) || (view->job.kept && view->job.kept->edit_no.p));

@@ -18,12 +18,18 @@
 	X(rerun) \
 	X(changes) \
 	X(job) \
+	X(email) \
 	X(jobs) \
 	X(matches) \
 	X(review) \
 	X(sample) \
 	X(dashboard)
 /* clang-format on */
+
+/* The Content-Security-Policy of a page. */
+#define PAGE_POLICY                                                                                \
+	"default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; "            \
+	"img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 enum { PAGE_ROUTES_MAX = 12 };
 

@@ -31,9 +31,7 @@ static const struct {
 enum { N_ASSETS = ARRAY_LEN(assets) };
 
 static const struct http_pair headers[] = {
-	{"Content-Security-Policy",
-	 "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; "
-	 "img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"},
+	{"Content-Security-Policy", PAGE_POLICY},
 	{"Cross-Origin-Opener-Policy", "same-origin"},
 	{"Cross-Origin-Resource-Policy", "same-origin"},
 	{"Referrer-Policy", "same-origin"},

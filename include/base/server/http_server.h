@@ -49,12 +49,13 @@ struct http_exchange {
 
 	int status; /* 0: no response yet */
 	struct str body;
-	struct http_stream stream; /* if it is set, it is sent instead of `body` */
-	const char *type;	   /* NULL: plain text */
-	const char *file_name;	   /* makes it a download; needs no quoting. NULL: none */
-	const char *location;	   /* NULL: none */
-	const char *cookie;	   /* the value of Set-Cookie; NULL: none */
-	bool immutable;		   /* cacheable for a year; otherwise not cacheable */
+	struct http_stream stream;	 /* if it is set, it is sent instead of `body` */
+	const char *type;		 /* NULL: plain text */
+	const char *file_name;		 /* makes it a download; needs no quoting. NULL: none */
+	const char *location;		 /* NULL: none */
+	const char *cookie;		 /* the value of Set-Cookie; NULL: none */
+	const struct http_pair *headers; /* replace those of the setup that have their names */
+	bool immutable;			 /* cacheable for a year; otherwise not cacheable */
 };
 
 struct http_server_setup {

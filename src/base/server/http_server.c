@@ -260,8 +260,11 @@ static enum MHD_Result send_response(const struct http_server *server, struct re
 		MHD_add_response_header(response, "Content-Disposition", disposition_of(x));
 	if (x->location)
 		MHD_add_response_header(response, "Location", x->location);
-	for (const struct http_pair *header = server->setup.headers; header->name; header++)
+	for (const struct http_pair *header = x->headers; header && header->name; header++)
 		MHD_add_response_header(response, header->name, header->value);
+	for (const struct http_pair *header = server->setup.headers; header->name; header++)
+		if (!MHD_get_response_header(response, header->name))
+			MHD_add_response_header(response, header->name, header->value);
 	const enum MHD_Result result =
 		MHD_queue_response(request->connection, (unsigned int)x->status, response);
 	MHD_destroy_response(response);

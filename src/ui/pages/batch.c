@@ -7,18 +7,40 @@
 #include "ui/pages.h"
 
 #include "admin/catch_up.h"
+#include "admin/send_outlook.h"
 #include "base/number/decimal.h"
 #include "base/os/log.h"
+#include "email.h"
 #include "new_batch.h"
 #include "ui/commands.h"
 #include "ui/passages.h"
 
 enum { CATCH_UP_MS = 30000 }; /* below the timeout of most proxies */
 
+/* Adds the data of batch_release_emails.html. */
+static void put_outlook(struct ui_request *req, const char *name)
+{
+	const char *error;
+	struct profiles *profiles = request_profiles(req, NULL, &error);
+	bool has_send = false;
+
+	for (int i = 0; profiles && profiles_at(profiles, i); i++)
+		has_send |= profiles_at(profiles, i)->send != NULL;
+	const struct json *outlook = request_query(req, SQL(ui_batch_release_outlook), name,
+						   has_send ? "true" : "false");
+
+	request_put_json(req, "outlook", outlook);
+	json_put_int(&req->data, "n_send_changed", send_outlook_count_changed(outlook, profiles));
+	profiles_free(profiles);
+}
+
 static void put_batch(struct ui_request *req, const char *name, const struct json *batch)
 {
 	request_put(req, "query", request_link(req, "", "batch", name));
 	request_put_json(req, "outcomes", request_query(req, SQL(ui_batch_outcomes), name));
+	request_put_json(req, "emails", request_query(req, SQL(ui_batch_emails), name));
+	if (str_is(member_str(batch, "status"), "held"))
+		put_outlook(req, name);
 	request_put_json(req, "texts", request_query(req, SQL(ui_batch_texts), name));
 	request_put_json(req, "review_causes",
 			 request_query(req, SQL(ui_batch_review_causes), name));
@@ -188,6 +210,14 @@ static void abandon_post(struct ui_request *req)
 	conclude(req, target, refusal);
 }
 
+static void retry_post(struct ui_request *req)
+{
+	const struct json *target = find_target(req);
+
+	if (target)
+		conclude(req, target, email_retry(req, request_batch(req, "name"), NULL));
+}
+
 /* Returns a refusal if the batch follows a topic that may have unread corrections. */
 static const char *await_topic(struct ui_request *req)
 {
@@ -254,5 +284,6 @@ const struct page batch_page = {
 		  {"POST", "/batch/budget", budget_post, FOR_OPERATORS},
 		  {"POST", "/batch/abandon", abandon_post, FOR_OPERATORS},
 		  {"POST", "/batch/release", release_post, FOR_OPERATORS},
+		  {"POST", "/batch/retry", retry_post, FOR_OPERATORS},
 		  {"POST", "/batch/spot-check", spot_check_post, FOR_OPERATORS}},
 };

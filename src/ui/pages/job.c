@@ -11,6 +11,7 @@
 #include "base/core/array.h"
 #include "db/snapshot.h"
 #include "db/verify.h"
+#include "email.h"
 #include "ui/pages.h"
 #include "ui/passages.h"
 #include "ui/stakes.h"
@@ -73,6 +74,7 @@ static enum output_format put_output(struct ui_request *req, const char *job_no,
 	view.figure_row = figure_row;
 	request_put(req, "stakes_cause", stakes_cause(req, &view));
 	json_put_bool(&req->data, "has_figure_table", true);
+	email_put_preview_link(req, &view, request_link(req, "/job", "no", job_no));
 	job_view_put_request(req, &view);
 	job_view_put_output(req, &view, stored, NULL, typed);
 	return view.profile->format;
@@ -118,9 +120,10 @@ static void put_entry(struct ui_request *req, enum output_format format, const s
 static enum status read_timeline(struct ui_request *req, const char *job_no, const char *record,
 				 struct json **out, struct err *err)
 {
-	const char *const parts[] = {SQL(ui_timeline_ends),    SQL(ui_timeline_calls),
-				     SQL(ui_timeline_drafts),  SQL(ui_timeline_findings),
-				     SQL(ui_timeline_actions), SQL(ui_timeline_relatives)};
+	const char *const parts[] = {SQL(ui_timeline_ends),	SQL(ui_timeline_calls),
+				     SQL(ui_timeline_drafts),	SQL(ui_timeline_findings),
+				     SQL(ui_timeline_actions),	SQL(ui_timeline_emails),
+				     SQL(ui_timeline_relatives)};
 	struct buf text = BUF(PAGE_BYTES_MAX);
 	struct json_out all = {.buf = &text};
 	enum status status = ST_OK;
@@ -147,9 +150,11 @@ static enum status put_record(struct ui_request *req, const char *job_no, const 
 			      const struct answer *typed, struct err *err)
 {
 	const char *param[] = {job_no, request_json_text(req, record).p};
-	struct json *page = NULL, *timeline = NULL;
+	struct json *page = NULL, *email = NULL, *timeline = NULL;
 	enum status status = query_json(req->pg, SQL(ui_job_page), param, 2, &page, err);
 
+	if (status == ST_OK)
+		status = query_json(req->pg, SQL(ui_job_email), param, 1, &email, err);
 	if (status == ST_OK)
 		status = read_timeline(req, job_no, param[1], &timeline, err);
 	if (status == ST_OK) {
@@ -157,6 +162,7 @@ static enum status put_record(struct ui_request *req, const char *job_no, const 
 
 		request_put_json(req, "record", record);
 		request_put_json(req, "page", page);
+		request_put_json(req, "sending", email);
 		const enum output_format format = put_output(req, job_no, page, typed);
 
 		put_unfinished_variables(req, json_get(page, "unfinished_variables"));
@@ -167,6 +173,7 @@ static enum status put_record(struct ui_request *req, const char *job_no, const 
 		json_close(&req->data, ']');
 	}
 	json_free(page);
+	json_free(email);
 	json_free(timeline);
 	return status;
 }
@@ -293,6 +300,23 @@ static void withdraw_post(struct ui_request *req)
 	job_show(req, found.p ? HTTP_CONFLICT : HTTP_BAD_REQUEST, job_no, NULL);
 }
 
+static void retry_post(struct ui_request *req)
+{
+	const char *job_no = request_number(req, "no", INT64_MAX);
+
+	if (!job_no) {
+		request_bad_form(req);
+		return;
+	}
+	const char *refusal = email_retry(req, NULL, job_no);
+
+	request_put(req, "notice", refusal);
+	if (refusal)
+		job_show(req, HTTP_CONFLICT, job_no, NULL);
+	else
+		request_redirect(req, request_link(req, "/job", "no", job_no));
+}
+
 const struct page job_page = {
 	.section = &jobs_page,
 	.route = {{"GET", "/job", job_get, FOR_OPERATORS},
@@ -300,5 +324,6 @@ const struct page job_page = {
 		  {"GET", "/job/output", file_get, FOR_OPERATORS},
 		  {"POST", "/job/edit", job_edit_post, FOR_OPERATORS},
 		  {"POST", "/job/check", job_check_post, FOR_OPERATORS},
+		  {"POST", "/job/retry", retry_post, FOR_OPERATORS},
 		  {"POST", "/withdraw", withdraw_post, FOR_OPERATORS}},
 };

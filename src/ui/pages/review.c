@@ -5,6 +5,7 @@
 #include "review.h"
 
 #include "check/text/similarity.h"
+#include "email.h"
 #include "job/kept.h"
 #include "ui/earlier.h"
 #include "ui/format.h"
@@ -206,6 +207,7 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 	put_output(req, view, typed);
 	put_changes(req, view);
 	earlier_put(req, view);
+	email_put_preview_link(req, view, queue_link_to(req, view->job_no));
 	job_view_put_request(req, view);
 	job_view_put_context(req, view);
 	request_page(req, status, "review", tr(req, "Review: {id}", "id", view->job.id.p, NULL));

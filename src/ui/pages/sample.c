@@ -6,6 +6,7 @@
 #include "ui/job_view.h"
 
 #include "base/text/text.h"
+#include "email.h"
 #include "ui/pages.h"
 
 enum { SCORE_MAX = 5, NOTE_CHARACTERS_MAX = 10000 };
@@ -48,6 +49,15 @@ static bool put_last(struct ui_request *req, const struct json *sample)
 	return true;
 }
 
+/* The page that shows the next output, which is @job_no if that is not NULL. */
+static const char *scoring_link(struct ui_request *req, const char *job_no)
+{
+	const char *batch = request_batch(req, "batch");
+
+	return batch ? request_link(req, "/spot-check", "batch", batch)
+		     : request_link(req, "/sample", "job_no", job_no);
+}
+
 static bool put_next_output(struct ui_request *req, const struct json *waiting)
 {
 	struct job_view view;
@@ -61,6 +71,7 @@ static bool put_next_output(struct ui_request *req, const struct json *waiting)
 		const struct failed_checks none = {.figures = job_view_check(req, &view).figures};
 
 		json_put_bool(&req->data, "is_held", member_bool(view.row, "is_held"));
+		email_put_preview_link(req, &view, scoring_link(req, drawn_no));
 		view.job_no = drawn_no; /* which gets the score */
 		job_view_put_request(req, &view);
 		job_view_put_context(req, &view);
@@ -101,14 +112,9 @@ static void spot_check_get(struct ui_request *req)
 /* The next output, which is @job_no if that is not NULL, or the result. */
 static void redirect_to_next(struct ui_request *req, const char *job_no)
 {
-	const char *batch = request_batch(req, "batch");
+	const bool is_done = batch_link(req) && !json_size(json_get(load_sample(req), "waiting"));
 
-	if (!batch)
-		request_redirect(req, request_link(req, "/sample", "job_no", job_no));
-	else if (batch_link(req) && !json_size(json_get(load_sample(req), "waiting")))
-		request_redirect(req, batch_link(req));
-	else
-		request_redirect(req, request_link(req, "/spot-check", "batch", batch));
+	request_redirect(req, is_done ? batch_link(req) : scoring_link(req, job_no));
 }
 
 static void undo_score(struct ui_request *req)

@@ -1,0 +1,59 @@
+-- The web UI's queries about emails; see routines/emails.sql.
+
+-- fragment: sender_status
+-- One row for partials/email_senders.html. `pause` is set only if every sender is paused.
+(select json_build_object('n_running', count(*), 'pause', case when count(*) = count(paused_at)
+	then json_agg(s order by paused_at desc) -> 0 end) as sender from v_sender s) senders
+
+-- fragment: refused_recipients
+-- The column `refused`, without the replies that repeat the column `reply`.
+(select json_agg(json_build_object('address', one ->> 'address',
+	'reply', nullif(one ->> 'reply', reply))) from json_array_elements(refused::json) one)
+
+-- name: ui_batch_emails
+-- Returns no row if batch $1 has no emails. Each part has its position in the bar, as a fraction.
+select json_build_object('n_queued', queued, 'n_failed', failed, 'n_unsent', queued + failed,
+	'n_unknown', unknown, 'sender', sender, 'may_retry', failed + unknown > 0
+		and not exists (select from batch where batch = $1 and state = 'canceled'),
+	'parts', array(select to_json(p) from (
+		select state, n, n / sum(n) over () as width,
+			(sum(n) over (order by place) - n) / sum(n) over () as x
+		from unnest('{sent, queued, failed, unknown, canceled}'::text[],
+			array[sent, queued, failed, unknown, canceled]) with ordinality
+			c (state, n, place)
+		where n > 0 order by place) p))
+from count_emails($1),
+:sender_status
+where sent + queued + failed + unknown + canceled > 0;
+
+-- name: ui_batch_release_outlook
+-- Reading all held jobs is needless if they have one version, and no profile has `send`. $2 says
+-- whether a profile file does.
+select o || jsonb_build_object('sender', sender,
+	'will_send', o -> 'senders' <> '[]' or o -> 'n_later' <> '0')
+from to_jsonb(case when $2 or exists (select from profile where send is not null)
+		or (select count(distinct profile_sha) from rollups('end', $1, null)) > 1
+	then release_outlook($1) else '{}' end) o,
+:sender_status
+;
+
+-- name: ui_job_email
+-- Returns no row if job $1 has no email.
+select to_json(x) from (
+	select e.state, e.reason, e.at, message_id, reply_code, reply, sender,
+		:refused_recipients
+			as refused,
+		case when next_attempt_at > now() then next_attempt_at end as next_attempt_at,
+		(e.state = 'failed')::int as n_failed, (e.state = 'unknown')::int as n_unknown,
+		e.state in ('failed', 'unknown') and b.state is distinct from 'canceled'
+			and not exists (select from withdrawal where job_no = $1) as may_retry,
+		b.state = 'paused' as is_batch_paused
+	from v_email e left join batch b using (batch),
+	:sender_status
+	where job_no = $1) x;
+
+-- name: ui_email_retry
+-- Retries the failed emails of batch $1 or job $2 on behalf of $4. With $3, it retries the unknown
+-- ones, but returns no row if the batch has more of them than these $3 that were confirmed.
+select to_json(retry_emails($1, $2, $3::bigint is not null, $4))
+where $3 is null or $1::text is null or (select unknown from count_emails($1)) <= $3;

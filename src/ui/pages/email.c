@@ -1,0 +1,210 @@
+/*
+ * ui/pages/email.c - the preview of a job's email, its test copy, and retrying emails.
+ *
+ * The preview is a page of its own, so that no other page may have a frame or can lose the keyboard
+ * to one. It shows only what the review page does, and the database decides who may read the job.
+ */
+#include "email.h"
+
+#include "base/os/log.h"
+#include "base/text/text.h"
+#include "job/email.h"
+#include "job/output.h"
+#include "send/test_copy.h"
+#include "ui/pages.h"
+
+/* ---- the preview ---- */
+
+/* `frame-src` also keeps the frame from navigating to another site. */
+static const struct http_pair page_headers[] = {
+	{"Content-Security-Policy", PAGE_POLICY "; frame-src 'self'"},
+	{.name = NULL},
+};
+
+static const struct http_pair frame_headers[] = {
+	{"Content-Security-Policy",
+	 "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src https: data:; "
+	 "form-action 'none'; base-uri 'none'; frame-ancestors 'self'"},
+	{"Referrer-Policy", "no-referrer"},
+	{.name = NULL},
+};
+
+/* A link may unsubscribe the recipient. The sandbox opens no window, which stops the keyboard. This
+ * follows the layout, because anything before its doctype would change how it is rendered. */
+static const char dead_links[] =
+	"<base target=\"_blank\"><style>a, a *, area { pointer-events: none !important }</style>";
+
+static bool has_email(const struct job_view *view)
+{
+	return view->profile->send && view->text.text.p;
+}
+
+void email_put_preview_link(struct ui_request *req, const struct job_view *view, const char *back)
+{
+	const char *link = request_link(req, "/email", "no", view->job_no);
+
+	if (has_email(view))
+		request_put(req, "preview_link", request_link(req, link, "back", back));
+}
+
+/* Builds the email of the job in the field `no`. Without one, it responds and returns false. */
+static bool compose(struct ui_request *req, struct job_view *view, struct email *out)
+{
+	const char *job_no = request_number(req, "no", INT64_MAX);
+	const bool is_loaded = job_view_load(req, job_no, view) ||
+			       (req->is_operator && job_view_load_revision(req, job_no, view));
+	struct err err;
+
+	if (!is_loaded || !has_email(view)) {
+		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such email.", NULL));
+		return false;
+	}
+	const struct answer output = output_render(req->a, view->profile, &view->job, &view->text);
+
+	if (email_compose(req->a, view->profile, &view->job, &output, out, &err))
+		return true;
+	request_error_page(req, HTTP_CONFLICT,
+			   tr(req, "No email can be built from this text: {reason}", "reason",
+			      err.text, NULL));
+	return false;
+}
+
+static void put_addresses(struct ui_request *req, const char *name, const struct str *address,
+			  int n)
+{
+	json_open(&req->data, name, '[');
+	for (int i = 0; i < n; i++)
+		json_put_str(&req->data, NULL, address[i]);
+	json_close(&req->data, ']');
+}
+
+/* Returns the field `back` if it is a page that links to a preview, so never another site. */
+static const char *back_link(struct ui_request *req)
+{
+	static const char *const pages[] = {"/review/", "/sample", "/spot-check", "/job?", NULL};
+	const char *back = request_field(req, "back");
+
+	for (const char *const *page = pages; back && *page; page++)
+		if (str_starts(str_c(back), *page))
+			return back;
+	return "/";
+}
+
+static void show(struct ui_request *req, int status, const struct job_view *view,
+		 const struct email *email)
+{
+	request_put(req, "job_no", view->job_no);
+	json_put_str(&req->data, "job_id", view->job.id);
+	request_put(req, "back", back_link(req));
+	json_put_str(&req->data, "from_name", email->from_name);
+	json_put_str(&req->data, "from_address", email->from_address);
+	put_addresses(req, "to", email->to, email->n_to);
+	put_addresses(req, "reply_to", email->reply_to, email->n_reply_to);
+	json_put_str(&req->data, "subject", email->subject);
+	json_put_str(&req->data, "unsubscribe", email->unsubscribe);
+	json_put_str(&req->data, "text", email->text);
+	json_put_str(&req->data, "text_lang", email->language);
+	req->exchange->headers = page_headers;
+	request_page(req, status, "email", tr(req, "Email preview", NULL));
+}
+
+static void preview_get(struct ui_request *req)
+{
+	struct job_view view;
+	struct email email;
+
+	if (compose(req, &view, &email))
+		show(req, HTTP_OK, &view, &email);
+}
+
+static void frame_get(struct ui_request *req)
+{
+	struct job_view view;
+	struct email email;
+
+	if (!compose(req, &view, &email))
+		return;
+	req->exchange->status = HTTP_OK;
+	req->exchange->type = "text/html; charset=utf-8";
+	req->exchange->headers = frame_headers;
+	req->exchange->body = arena_printf(req->a, "%.*s%s", STR_ARG(email.html), dead_links);
+}
+
+/* ---- the test copy ---- */
+
+/* Returns NULL if the relay accepts it. The error may quote the address, so it is not logged. */
+static const char *send_test_copy(struct ui_request *req, const struct job_view *view,
+				  const struct email *email, struct str address)
+{
+	const struct smtp_settings *relay = &req->ui->setup.settings->smtp;
+	struct err err;
+
+	if (!relay->url)
+		return tr(req,
+			  "The web UI has no relay. Ask your engineer to set smtp.url, and to "
+			  "restart it.",
+			  NULL);
+	if (!email_wire_address(req->a, address).p)
+		return tr(req, "Enter one email address, such as name@example.com.", NULL);
+	const bool is_accepted = test_copy_send(relay, email, address, &err) == ST_OK;
+
+	log_info("test_copy", L_STR("operator", req->reviewer), L_STR("job_no", view->job_no),
+		 L_STR("result", is_accepted ? "sent" : "failed"));
+	return is_accepted ? NULL
+			   : tr(req, "The test copy failed: {reason}", "reason", err.text, NULL);
+}
+
+static void test_copy_post(struct ui_request *req)
+{
+	const struct str address = text_trim(str_c(request_field(req, "address")));
+	struct job_view view;
+	struct email email;
+
+	if (!compose(req, &view, &email))
+		return;
+	const char *refusal = send_test_copy(req, &view, &email, address);
+
+	json_put_str(&req->data, "address", address);
+	request_put(req, "refusal", refusal);
+	json_put_bool(&req->data, "is_copy_sent", !refusal);
+	show(req, refusal ? HTTP_CONFLICT : HTTP_OK, &view, &email);
+}
+
+/* ---- retrying ---- */
+
+#define RETRY_TIMEOUT "10min" /* a whole batch may be unknown after lost commits */
+
+const char *email_retry(struct ui_request *req, const char *batch, const char *job_no)
+{
+	const bool is_unknown = str_is(str_c(request_field(req, "state")), "unknown");
+	const char *n_confirmed = request_number(req, "confirmed", INT64_MAX), *refusal;
+
+	if (is_unknown && !n_confirmed)
+		return tr(req, "Confirm that an email may be sent twice. Nothing was changed.",
+			  NULL);
+	const struct json *usual = request_query(req, SQL(ui_swap_timeout), RETRY_TIMEOUT);
+	const struct json *result = request_try(req, &refusal, SQL(ui_email_retry), batch, job_no,
+						is_unknown ? n_confirmed : NULL, req->reviewer);
+	const int64_t n_queued = member_int(result, "n_queued");
+	const int64_t n_blocked = member_int(result, "n_blocked");
+
+	if (usual)
+		request_query(req, SQL(ui_swap_timeout), json_str(usual).p);
+	if (!result)
+		return refusal ? refusal
+			       : tr(req, "More emails have become unknown. Nothing was changed.",
+				    NULL);
+	if (n_blocked)
+		return tr(req,
+			  "Queued again: {queued}. Not retried, because they were withdrawn, "
+			  "replaced, erased or canceled, or are past their deadline: {blocked}.",
+			  "queued", format_count(req, n_queued), "blocked",
+			  format_count(req, n_blocked), NULL);
+	return n_queued ? NULL : tr(req, "No email is left to retry.", NULL);
+}
+
+const struct page email_page = {
+	.route = {{"GET", "/email", preview_get, FOR_EVERYONE},
+		  {"GET", "/email/frame", frame_get, FOR_EVERYONE},
+		  {"POST", "/email/test-copy", test_copy_post, FOR_OPERATORS}},
+};

@@ -1,0 +1,318 @@
+"""Emails in the web UI: their states, retrying, the release dialog, the preview and test copies."""
+import glob
+import html
+import json
+import re
+
+import pytest
+from browser import Browser
+from emails import FROM, PROFILE, Emails, address, reminder, sending, start_sender
+from invoices import mailing_stack, working
+from relay import ACCEPT_AND_CUT, Relay
+from stack import ROOT, wait_until
+from ui import WebUI
+
+MARKUP = "<img src=x onerror=hit=1>"
+LAYOUT = """<!DOCTYPE html>
+<title>{{subject}}</title>
+<body style="margin: 0">
+<a href="https://acme.example/stop?to={{email}}" style="display: block; height: 400px">Stop</a>
+<img src="https://acme.example/logo.png?to={{email}}" alt="Acme">
+<p id="state" style="color: rgb(1, 2, 3)">For {{customer}}</p>
+{{body}}
+<script>document.querySelector("#state").textContent = "hit"</script>
+"""
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with mailing_stack() as stack:
+        yield stack
+
+
+@pytest.fixture(scope="module")
+def relay():
+    with Relay() as relay:
+        yield relay
+
+
+@pytest.fixture(scope="module")
+def ui(stack, relay):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setitem(stack.settings, "DRAFTMILL_SMTP_URL", relay.url)
+        started = WebUI(stack, operators=["olga"])
+    with started:
+        yield started
+
+
+@pytest.fixture
+def olga(ui):
+    return ui.person("olga")
+
+
+@pytest.fixture
+def rita(ui):
+    """A reviewer who is not an operator."""
+    return ui.person("rita")
+
+
+@pytest.fixture(scope="module")
+def held(stack):
+    """A batch with its own layout: `held-review` is in review, and two outputs are held."""
+    m = Emails(stack, "held", hold=True)
+    (m.path.parent / "held").mkdir()
+    (m.path.parent / "held" / "layout.html").write_text(LAYOUT)
+    own = {"reply_to": "help@acme.example", "layout": "held/layout.html"}
+    m.change(send=PROFILE["send"] | own)
+    m.write(
+        reminder("held-a"),
+        reminder("held-b"),
+        reminder("held-review", review=True, body="Pay 'A & B'.", customer="O'Neil & Sons"),
+    )
+    return m
+
+
+def number(stack, id):
+    return stack.sql("SELECT max(job_no) FROM draftmill.job WHERE id = %s", [id])[0][0]
+
+
+def job_page(person, id):
+    return person.get(f"/job?no={number(person.ui.stack, id)}")
+
+
+def link_of(page, pattern):
+    return html.unescape(re.search(f'href="([^"]*{pattern}[^"]*)"', page.html)[1])
+
+
+def is_live(page):
+    return "data-live" in page.html
+
+
+def test_states_are_shown_and_people_can_retry(stack, relay, held, olga, rita):
+    m = Emails(stack, "may")
+    m.write(*(reminder(f"may-{id}") for id in ("ok", "bad", "worse", "cut", "gone")))
+    batch = olga.get("/batch?name=may")
+    assert batch.text_of(".counts") == "Queued 5" and is_live(batch)
+    assert batch.texts_of("#no-sender") and is_live(olga.get("/batches"))
+    assert "5 queued or failed emails will be canceled" in batch.text
+
+    gone = job_page(olga, "may-gone")
+    assert "Its email is canceled" in gone.text_of("#withdraw")
+    gone = olga.follow(olga.post("/withdraw", gone, note="paid"))
+    assert "Canceled" in gone.text_of("#email") and "A person withdrew it" in gone.text_of("#email")
+    assert "may have been sent" not in gone.text
+
+    def script(step, session):
+        if step == "rcpt" and session.recipient in (address("may-bad"), address("may-worse")):
+            return f"550 5.1.1 {MARKUP} is unknown"
+        return ACCEPT_AND_CUT if (step, session.recipient) == ("dot", address("may-cut")) else None
+
+    relay.script = script
+    with sending(stack, relay):
+        m.wait_settled()
+    relay.script = lambda step, session: None
+
+    batch = olga.get("/batch?name=may")
+    assert batch.text_of(".counts") == "Sent 1 Failed 2 Unknown 1 Canceled 1"
+    assert not is_live(batch) and not batch.texts_of("#no-sender")
+    assert "1 of 5 emails sent · 2 failed · 1 unknown" in olga.get("/batches").text
+    for state, ids in dict(sent="ok", failed="worse bad", unknown="cut", canceled="gone").items():
+        listed = olga.get(link_of(batch, f"email={state}"))
+        assert set(re.findall(r">may-(\w+)</a>", listed.html)) == set(ids.split())
+    assert "Email failed" in olga.get(f"/jobs?q={address('may-bad')}").text_of("tbody")
+
+    ok, bad, cut = (job_page(olga, f"may-{id}") for id in ("ok", "bad", "cut"))
+    for place in ("#email", "#trail"):
+        assert relay.to(address("may-ok"))[0]["Message-ID"].strip("<>") in ok.text_of(place)
+        assert "250 2.0.0 queued" in ok.text_of(place)
+        assert f"550 5.1.1 {MARKUP} is unknown Refused address may-bad@" in bad.text_of(place)
+        assert "The relay’s reply is missing" in cut.text_of(place)
+    assert MARKUP not in bad.html
+    assert "cannot be recalled" in ok.text_of("#withdraw") and "Retry" not in ok.text
+    assert "may get it twice" in cut.text_of("#retry-unknown")
+
+    before = m.emails()
+    for path, page in (("/batch/retry", batch), ("/job/retry", cut)):
+        asked = {"state": "unknown", "confirmed": "1"}
+        token = rita.get("/review").form["token"]
+        assert rita.post(path, page, **asked, token=token).status == 403
+        assert olga.post(path, page, **asked, token=token).status == 403
+        assert "Confirm that" in olga.post(path, page, state="unknown").text
+    assert "No email is left" in olga.post("/job/retry", cut, state="failed").text
+    assert "More emails" in olga.post("/batch/retry", batch, state="unknown", confirmed="0").text
+    assert m.emails() == before
+
+    bad = olga.follow(olga.post("/job/retry", bad, state="failed"))
+    assert "Email retried by olga" in bad.text_of("#trail")
+    assert m.emails() == before | {"may-bad": "queued"}
+    batch = olga.follow(olga.post("/batch/retry", batch, state="failed"))
+    assert batch.text_of(".counts") == "Sent 1 Queued 2 Unknown 1 Canceled 1"
+    olga.follow(olga.post("/batch/retry", batch, state="unknown", confirmed=batch.box))
+    assert m.emails()["may-cut"] == "queued"
+
+    paused = olga.follow(olga.post("/batch/pause", batch))
+    assert "wait until you resume" in paused.text_of("#emails") and not is_live(paused)
+    assert "until its batch is resumed" in job_page(olga, "may-bad").text_of("#email")
+    canceled = olga.follow(olga.post("/batch/cancel", paused))
+    assert canceled.text_of(".counts") == "Sent 1 Canceled 4"
+
+
+def test_a_job_shows_who_its_email_was_sent_to(stack, relay, olga):
+    team = {"team": {"type": "list", "items": {"type": "email"}, "private": True}}
+    send = PROFILE["send"] | {"to": "{{team}}"}
+    m = Emails(stack, "team", variables=PROFILE["variables"] | team, send=send)
+    m.write(reminder("team-a", team=[address("ann"), address("bob")]))
+    relay.script = lambda step, s: (
+        f"550 5.1.1 {MARKUP}" if (step, s.recipient) == ("rcpt", address("bob")) else None
+    )
+    with sending(stack, relay):
+        m.wait_settled()
+    page = job_page(olga, "team-a")
+    assert page.text_of(".email").startswith("To ann@example.com bob@example.com Subject")
+    assert "accepted it, but not for every recipient" in page.text_of("#email")
+    assert f"Refused address bob@example.com 550 5.1.1 {MARKUP}" in page.text_of("#email")
+    assert MARKUP not in page.html
+
+
+def test_a_batch_says_why_its_emails_wait(stack, olga):
+    m = Emails(stack, "stuck")
+    m.write(reminder("stuck-a"))
+    with Relay() as closed:
+        closed.script = lambda step, session: f"554 {MARKUP}" if step == "connect" else None
+        sender = start_sender(stack, closed)
+        wait_until(lambda: olga.get("/batch?name=stuck").texts_of("#sender-paused"))
+        for page in (olga.get("/batch?name=stuck"), job_page(olga, "stuck-a")):
+            assert f"cannot connect to {closed.url}" in page.text_of("#sender-paused")
+            assert not page.texts_of("#no-sender") and MARKUP not in page.html
+        assert sender.terminate() == 0
+    stack.sql("SELECT draftmill.pause_batch('stuck', 'lost_commits')")
+    page = olga.get("/batch?name=stuck")
+    assert "Pending jobs may have been sent" in page.text_of("#resume")
+    olga.follow(olga.post("/batch/cancel", page))
+
+
+def test_the_release_dialog_says_what_will_be_sent(stack, relay, olga):
+    def outlook():
+        return olga.get("/batch?name=june").text_of("#outlook")
+
+    m = Emails(stack, "june", hold=True, send=None)
+    m.write(reminder("june-a"))
+    assert outlook().startswith("draftmill will send no email.") and "sender" not in outlook()
+    m.change(send=PROFILE["send"])
+    assert "has changed since 1 job was submitted" in outlook()
+    assert link_of(olga.get("/batch?name=june"), "/rerun") == "/rerun?name=june"
+
+    m.write(reminder("june-b"), reminder("june-c"), reminder("june-d", review=True))
+    for words in (
+        f"2 emails will be sent from {FROM}.",
+        "1 output will not be emailed",
+        "1 more will be sent",
+        "No sender is running",
+        "1 held output is of an older profile version",
+    ):
+        assert words in outlook()
+    m.run("rerun", "--batch", "june")
+    with working(stack), sending(stack, relay):
+        wait_until(lambda: olga.get("/batch?name=june").texts_of("#outlook"))
+        assert outlook() == (
+            f"3 emails will be sent from {FROM}. 1 more will be sent if it passes or is approved."
+        )
+
+
+def test_a_reviewer_sees_the_email_in_a_sandbox(stack, held, olga, rita):
+    review = rita.get(f"/review/{number(stack, 'held-review')}")
+    preview = rita.get(review.links["v"])
+    assert preview.text_of("#headers") == (
+        f"From {FROM} To held-review@example.com Reply-To help@acme.example Subject Your invoice"
+    )
+    assert rita.get(preview.links["v"]).job_no == review.job_no
+    assert not preview.texts_of("#test-copy")
+    frame = rita.get(re.search('<iframe sandbox src="(.*?)"', preview.html)[1])
+    for words in ("For O'Neil & Sons", "Pay 'A & B'.", "Kind regards"):
+        assert words in frame.text
+    assert frame.headers.get_all("Referrer-Policy") == ["no-referrer"]
+    (policy,) = frame.headers.get_all("Content-Security-Policy")
+    assert policy.startswith("sandbox; default-src 'none';") and "script" not in policy
+    usual = review.headers["Content-Security-Policy"]
+    assert "frame-src" not in usual and "unsafe" not in usual
+    assert preview.headers.get_all("Content-Security-Policy") == [f"{usual}; frame-src 'self'"]
+    for back in ("//evil.example", "https://evil.example", "javascript:hit=1"):
+        assert rita.get(f"/email?no={review.job_no}&back={back}").links["v"] == "/"
+
+    # A held output is not open to reviewers until it is drawn for a spot check.
+    for path in ("/email", "/email/frame"):
+        assert rita.get(f"{path}?no={number(stack, 'held-a')}").status == 404
+        assert olga.get(f"{path}?no=x").status == 404
+    assert "held-a@example.com" in olga.get(job_page(olga, "held-a").links["v"]).text
+    olga.follow(olga.post("/batch/spot-check", olga.get("/batch?name=held"), target="5"))
+    check = rita.get("/spot-check?batch=held")
+    assert rita.get(rita.get(check.links["v"]).links["v"]).job_no == check.job_no
+
+
+def test_an_operator_sends_a_test_copy(stack, relay, held, ui, olga, rita):
+    def send(person, to, **fields):
+        return person.post("/email/test-copy", preview, address=to, **fields)
+
+    preview = olga.get(job_page(olga, "held-b").links["v"])
+    token = rita.get("/review").form["token"]
+    assert send(rita, "me@acme.example", token=token).status == 403
+    assert send(olga, "me@acme.example", token=token).status == 403
+    for to in ("", "me@acme.example, you@acme.example", "me@acme.example\r\nRCPT TO:<a@b.example>"):
+        assert "Enter one email address" in send(olga, to).text
+    with WebUI(stack, operators=["olga"]) as bare:
+        assert "has no relay" in send(bare.person("olga"), "me@acme.example").text
+    relay.script = lambda step, s: f"550 {s.recipient} {MARKUP}" if step == "rcpt" else None
+    refused = send(olga, "me@acme.example")
+    relay.script = lambda step, session: None
+    assert MARKUP in refused.text_of("[role=alert]") and MARKUP not in refused.html
+    assert not relay.to("me@acme.example")
+
+    assert "accepted a test copy for me@acme.example" in send(olga, " me@acme.example ").text
+    assert relay.ledger[-1].recipients == ["me@acme.example"]
+    assert "Kind regards" in relay.ledger[-1].message.get_body(["html"]).get_content()
+    assert not held.emails()
+    logged = [json.loads(line) for line in ui.process.log().splitlines() if "test_copy" in line]
+    assert [(one["operator"], one["result"]) for one in logged] == [
+        ("olga", "failed"),
+        ("olga", "sent"),
+    ]
+    assert "me@acme" not in ui.process.log()
+
+
+def test_a_layout_is_inert_in_the_browser(stack, held, tmp_path):
+    """This web UI needs a login cookie, which the browser must also send for the frame."""
+    (file := tmp_path / "token").touch(0o600)
+    file.write_text("a-token-of-some-length")
+    review = f"/review/{number(stack, 'held-review')}"
+    with WebUI(stack, "--as", "ana", "--token-file", str(file)) as ui, Browser(tmp_path) as browser:
+        tab = browser.tab()
+        tab.open(f"{ui.url}{review}?token={file.read_text()}")
+        tab.submit("v")
+        (frame,) = tab.call("Page.getFrameTree")["frameTree"]["childFrames"]
+        world = tab.call("Page.createIsolatedWorld", frameId=frame["frame"]["id"])
+
+        def inside(expression):
+            where = {"contextId": world["executionContextId"]}
+            return tab.call("Runtime.evaluate", expression=expression, **where)["result"]["value"]
+
+        assert inside("state.textContent") == "For O'Neil & Sons"
+        assert inside("getComputedStyle(state).color") == "rgb(1, 2, 3)"
+        assert inside("origin") == "null"
+        assert inside("document.elementFromPoint(9, 9).tagName") != "A"
+        tab.submit("v")
+        assert tab.value("location.pathname") == review
+
+        tab.submit("v")
+        tab.tab_to("iframe")
+        tab.press("Enter")
+        wait_until(lambda: "Blocked opening" in str(tab.events("Log.entryAdded")))
+        sent = [one["request"] for one in tab.events("Network.requestWillBeSent")]
+        outside = [one for one in sent if "acme.example" in one["url"]]
+        assert outside and all("logo.png" in one["url"] for one in outside)
+        assert not any(one["headers"].get("Referer") for one in outside)
+
+
+def test_no_page_claims_that_an_email_has_arrived():
+    for path in glob.glob(f"{ROOT}/src/ui/translations/*.json"):
+        text = open(path, encoding="utf-8").read()
+        assert not re.search(r"(?i)delivered|(customer|recipient)s? (got|received)|配達", text)
