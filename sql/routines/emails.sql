@@ -42,7 +42,8 @@ select job_no, nullif(batch, '') as batch,
 	case change when 'no_reply' then 'unknown' when 'lost_commits' then 'unknown'
 		when 'canceled' then 'canceled' when 'expired' then 'failed'
 		else replace(state, 'sending', 'queued') end as state,
-	coalesce(change, reason) as reason, change is not null as is_overdue
+	coalesce(change, reason) as reason, change is not null as is_overdue,
+	batch as stored_batch, state as stored_state
 from email, lateral (select case
 	when state = 'sending' and (sender_id in (select sender_id from v_sender)) is not true
 		then 'no_reply'
@@ -69,19 +70,24 @@ left join lateral (select message_id, reply_code, reply, refused from email_even
 	where v.job_no = s.job_no and num_nonnulls(message_id, reply_code, reply) > 0
 	order by n desc limit 1) attempt on true;
 
--- The emails of a batch by state. Most have been sent, and those are counted in an index.
+-- The emails of a batch by state. Those that cannot change by themselves are counted in an index.
 create or replace function count_emails(name text, out queued bigint, out sent bigint,
 	out failed bigint, out unknown bigint, out canceled bigint) language plpgsql stable
 security definer set search_path = draftmill, pg_temp set jit = off as $$
 begin
 	name := clean_batch_name(name);
-	select count(*) into sent from email where batch = name and state = 'sent';
-	select count(*) filter (where s.state = 'queued'),
-		count(*) filter (where s.state = 'failed'),
-		count(*) filter (where s.state = 'unknown'),
-		count(*) filter (where s.state = 'canceled') into queued, failed, unknown, canceled
-	from email e join v_email_state s using (job_no) where e.batch = name
-		and e.state in ('queued', 'sending', 'failed', 'unknown', 'canceled');
+	select coalesce(sum(n) filter (where state = 'queued'), 0),
+		coalesce(sum(n) filter (where state = 'sent'), 0),
+		coalesce(sum(n) filter (where state = 'failed'), 0),
+		coalesce(sum(n) filter (where state = 'unknown'), 0),
+		coalesce(sum(n) filter (where state = 'canceled'), 0)
+		into queued, sent, failed, unknown, canceled
+	from (select state, count(*) from email
+		where batch = name and state in ('sent', 'unknown', 'canceled') group by 1
+		union all
+		select state, count(*) from v_email_state
+		where stored_batch = name and stored_state in ('queued', 'sending', 'failed')
+		group by 1) counts (state, n);
 end $$;
 
 -- Completes a sentence such as "It failed because", for the reason of an email_event.
@@ -116,7 +122,8 @@ begin
 end $$;
 
 -- Why the email of a job must never be sent, or null.
-create or replace function email_blocker(number bigint) returns text language plpgsql as $$
+create or replace function email_blocker(number bigint) returns text language plpgsql
+set enable_seqscan = off set jit = off as $$
 begin
 	return coalesce((select reason from withdrawal where job_no = number),
 		(select 'pruned' from erasure where job_no = number and is_pruned),
@@ -124,6 +131,7 @@ begin
 end $$;
 
 -- ---- changing it ----
+-- One statement can change a million emails, so no plan may rely on a table being small.
 
 -- Queues the emails of outputs that are being released. After lost commits, a job may run again
 -- although its email was sent. That email is unknown from the start, unless a person has resumed
@@ -150,7 +158,8 @@ begin
 end $$;
 
 -- Locks a job and its email without waiting. Returns null if that fails, or if there is no email.
-create or replace function try_lock_email(number bigint) returns email language plpgsql as $$
+create or replace function try_lock_email(number bigint) returns email language plpgsql
+set enable_seqscan = off set jit = off as $$
 declare
 	e email;
 begin
@@ -164,7 +173,8 @@ end $$;
 -- Moves a locked email to the state of @r, ends its claim, and records that. A deferral that only
 -- repeats the previous one is not recorded. Nothing personal is stored about an erased job.
 create or replace function change_email(r email_result, person text default 'draftmill')
-returns void language plpgsql set search_path = draftmill, pg_temp as $$
+returns void language plpgsql set search_path = draftmill, pg_temp
+set enable_seqscan = off set jit = off as $$
 declare
 	previous email_event;
 begin
@@ -190,7 +200,7 @@ end $$;
 -- relay's log, so this repeats message_write() in src/send/message.c, for a domain in ASCII.
 create or replace function change_email(number bigint, new_state text, why text,
 	person text default 'draftmill') returns void
-language plpgsql set search_path = draftmill, pg_temp as $$
+language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
 begin
 	perform change_email(row(number, null, new_state, why, false,
 		(select '<' || delivery_key(source, id, revision) || lower(substring(
@@ -203,7 +213,7 @@ end $$;
 -- Records whatever has ended an email since it was last changed, and returns its stored state.
 -- Returns null if the job has none. The caller must hold a lock on the job.
 create or replace function refresh_email(number bigint) returns text
-language plpgsql set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
 declare
 	stored text;
 	s v_email_state;
@@ -255,7 +265,8 @@ end $$;
 create or replace function retry_emails(batch text default null, job_no bigint default null,
 	unknown boolean default false, actor text default null, out n_queued bigint,
 	out n_blocked bigint)
-language plpgsql security definer set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
 #variable_conflict use_column
 declare
 	wanted constant text := case when unknown then 'unknown' else 'failed' end;
@@ -269,10 +280,11 @@ begin
 	end if;
 	select 0, 0 into n_queued, n_blocked;
 	for number in
-		select job_no from v_email_state where state = wanted and job_no = any(array(
-			select job_no from email
-			where batch = clean_batch_name(retry_emails.batch) and state <> 'sent'
-			union all select last_round(retry_emails.job_no)))
+		select job_no from v_email_state
+		where stored_batch = clean_batch_name(retry_emails.batch) and state = wanted
+		union all
+		select job_no from v_email_state
+		where job_no = last_round(retry_emails.job_no) and state = wanted
 		order by job_no
 	loop
 		select not_after into deadline from job where job_no = number for key share;
