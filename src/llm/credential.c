@@ -31,7 +31,7 @@ enum {
 
 struct secret {
 	struct key_source from;
-	bool is_login; /* USER:PASSWORD, which may contain spaces */
+	bool is_login;	   /* USER:PASSWORD, which may contain spaces */
 	bool is_password;  /* so may this */
 	struct buf value;  /* empty if there is none */
 	struct buf before; /* the previous value */
