@@ -49,7 +49,7 @@ static int set_up(void **state)
 	routines[TRIGGERS] = (struct sql_file){
 		"triggers.sql", "create or replace trigger quiet before update on second for each"
 				" row execute function suppress_redundant_updates_trigger()"};
-	schema = (struct db_schema){migrations, routines, "", 1};
+	schema = (struct db_schema){migrations, routines, "", "", 1};
 	return 0;
 }
 
