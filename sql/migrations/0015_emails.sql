@@ -70,7 +70,8 @@ alter table epoch add column topic_ends text;
 -- The addresses that a row's email would go to, one per line; null if its profile sends none.
 alter type input_row add attribute recipients text;
 alter type row_event add attribute recipients text;
-alter type row_plan add attribute has_failed_email boolean; -- of its released job
+-- The email of the row's job has failed or, if the row is filtered out, is still queued.
+alter type row_plan add attribute has_unsent_email boolean;
 
 -- What a sender reports about one attempt; see store_result().
 create type email_result as (

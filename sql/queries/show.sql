@@ -21,10 +21,13 @@ select json_build_object(
 		and ($3::text is null or source = $3)
 		and (j.job_no = $1::bigint -- a name refers to the latest round
 			or not exists (select from draftmill.job n where n.parent_no = j.job_no))
-		and (j.job_no = $1::bigint -- an id does not refer to a revision that was replaced
-			or not exists (select from draftmill.replacement r, named n
-				where r.job_no = j.job_no and j.id = $2 and n.rank = 1
-					and n.source = j.source and n.revision > j.revision))
+		and (j.job_no = $1::bigint -- an id skips what was replaced or never emailed
+			or not exists (select from named n
+				where j.id = $2 and n.rank = 1 and n.source = j.source
+					and n.revision > j.revision and (exists (
+						select from draftmill.replacement r
+						where r.job_no = j.job_no)
+						or draftmill.email_fate(j.job_no) = 'canceled')))
 	order by j.job_no limit 100) x),
 'dead_letters', (select coalesce(json_agg(x), '[]') from (
 	select dead_letter_no::text, source, id, revision, l.at, reason, detail, l.topic,

@@ -1,9 +1,11 @@
 -- The queries of `draftmill withdraw`, and of command_find_job().
 
 -- fragment: select_revisions
--- The last round of each revision. It is live if it has an output or may still get one.
+-- The last round of each revision. It is live if it has an output or may still get one, unless its
+-- email is canceled.
 select j.job_no, j.source, j.id, j.revision, j.batch, coalesce(s.state, 'replaced') as state,
-	coalesce(s.state = 'released' or s.state in ('running', 'needs_review', 'held') and exists (
+	coalesce(s.state = 'released' and draftmill.email_fate(j.job_no) is distinct from 'canceled'
+		or s.state in ('running', 'needs_review', 'held') and exists (
 		select from draftmill.revisions_of(array[
 			draftmill.delivery_key(j.source, j.id, 0)]) r
 		where r.job_no = j.job_no and r.state = 'pending'), false) as is_live

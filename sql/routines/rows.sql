@@ -234,8 +234,9 @@ begin
 		case when action = 'repeat' or home is distinct from batch
 			then job_is_held else goes_on_hold end,
 		job_state, is_changed, j.*, (action = 'skip' and may_again) is true,
-		case when job_state = 'released' and recipients is not null
-			then (select state = 'failed' from v_email_state where job_no = number) end
+		case when job_state = 'released' and (recipients is not null or kind = 'filtered')
+			then (select state = 'failed' or state = 'queued' and kind = 'filtered'
+				from v_email_state where job_no = number) end
 	from planned left join lateral (
 		select job_no, job_batch, job_profile where job_state is not null
 		) j (number, batch_name, profile_name) on true

@@ -156,6 +156,17 @@ def test_submit_accounts_for_failed_and_canceled_emails(stack, named, relay):
     golden(submit("rows-next", *tonight, reminder("rows-bad-2", email=address("good"))))
     wait_until(lambda: list(mails.emails().values()).count("queued") == 2)
     assert mails.emails()["rows-bad-1"] == "failed"
+    assert "Email: queued" in mails.run("show", "rows-bad-2").stdout  # the id is not ambiguous
+    assert "is canceled" in mails.run("withdraw", "rows-bad-2").stdout
+
+
+def test_submit_points_out_an_unsent_email_whose_row_is_filtered_out(stack, named, relay):
+    mails = named("paid")
+    send(mails, relay, "fine", "bad-1")
+    queue(mails, "waiting")
+    mails.change(input={"id": "id", "filter": [{"column": "status", "one_of": ["Open"]}]})
+    rows = [f"paid-{id},Dana Miller,a@example.com,Paid\n" for id in ("fine", "bad-1", "waiting")]
+    golden(said(mails.say("next", rows, header="id,customer,email,status\n")))
 
 
 # ---- after the release ----

@@ -23,7 +23,7 @@ enum {
 	JOB_BATCH,
 	JOB_PROFILE,
 	NEEDS_AGAIN,
-	HAS_FAILED_EMAIL
+	HAS_UNSENT_EMAIL
 };
 
 /* In the order of their enums. */
@@ -173,7 +173,7 @@ static void read_plan(struct submit *s, const struct pg_rows *plan, int i, struc
 	item->job_state = state.p ? (enum job_state)str_among(state, state_names) : JOB_none;
 	item->is_changed = pg_bool(plan, i, IS_CHANGED);
 	item->needs_again = pg_bool(plan, i, NEEDS_AGAIN);
-	item->has_failed_email = pg_bool(plan, i, HAS_FAILED_EMAIL);
+	item->has_unsent_email = pg_bool(plan, i, HAS_UNSENT_EMAIL);
 	item->is_foreign = owner.p && !str_eq(owner, item->profile->name);
 	if (item->is_foreign && item->action == ACTION_repeat) /* this message is not that job's */
 		item->action = ACTION_keep;

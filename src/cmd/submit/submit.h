@@ -94,6 +94,7 @@ struct forecast {
 	X(changed)	      /* and skipped */                                                    \
 	X(filtered_in_groups) /* rows whose group still became a job */                            \
 	X(released_email_failed)                                                                   \
+	X(filtered_email_unsent)                                                                   \
 	X(again_email_failed)                                                                      \
 	X(released_changed)                                                                        \
 	X(filtered_released)                                                                       \
@@ -186,7 +187,7 @@ struct item {
 	bool has_revision, has_time, asks_for_hold;
 
 	/* What the database has answered last. */
-	bool is_changed, needs_again, has_failed_email;
+	bool is_changed, needs_again, has_unsent_email;
 	bool is_foreign, is_in_given_batch; /* of the id's job: by its profile, and by its batch */
 	enum row_action action;
 	enum job_state job_state;

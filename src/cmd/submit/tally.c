@@ -32,7 +32,7 @@ static void count_skipped(struct submit *s, const struct item *item)
 	n[skipped[item->job_state].tally]++;
 	n[TALLY_needs_again] += item->needs_again;
 	n[TALLY_needs_again_released] += item->needs_again && is_released;
-	n[TALLY_released_email_failed] += item->has_failed_email;
+	n[TALLY_released_email_failed] += item->has_unsent_email;
 	if (!item->is_changed)
 		return;
 	n[TALLY_released_changed] += is_released;
@@ -57,7 +57,7 @@ static void count_valid(struct submit *s, const struct item *item)
 		n[item->job_state > JOB_pending ? TALLY_again : TALLY_new]++;
 	if (!item_is_new_job(item))
 		return;
-	n[TALLY_again_email_failed] += item->has_failed_email;
+	n[TALLY_again_email_failed] += item->has_unsent_email;
 	n[TALLY_revised] += item->revision != item->named_revision;
 	if (item->batch != item->given_batch)
 		s->counts->replacement_batch = str_c(item->batch);
@@ -81,6 +81,14 @@ void tally_items(struct submit *s)
 		else if (item->job_state == JOB_released && item->kind < KIND_absent)
 			n[item->kind == KIND_filtered ? TALLY_filtered_released
 						      : TALLY_invalid_released]++;
+		if (item->kind == KIND_filtered && item->has_unsent_email &&
+		    n[TALLY_filtered_email_unsent]++ < CHANGED_NAMED_MAX)
+			submit_log(s, item, "filtered",
+				   arena_printf(s->arena,
+						"its email can still be sent; to stop that, run "
+						"`draftmill withdraw %lld`",
+						(long long)item->job_no)
+					   .p);
 	}
 	if (n_emailed)
 		submit_log(s, NULL, "no hold",
@@ -160,6 +168,9 @@ static void put_advice(const struct json *counts, struct terminal *term)
 	terminal_fill(term, counts,
 		      "[Skipped although their email failed: {released_email_failed,#row}. Correct "
 		      "the address, or use `draftmill send retry`.\n]");
+	terminal_fill(term, counts,
+		      "[Filtered out, but the email is queued or can be retried: "
+		      "{filtered_email_unsent,#row}.\n]");
 	if (member_int(counts, "needs_again") && !member_int(counts, "new") && !n_replacing)
 		terminal_printf(term, "To write to the same people again, add --again.\n");
 }
