@@ -147,7 +147,7 @@ static int run(struct invocation *cmd)
 }
 
 static const struct option options[] = {
-	{"offline", NULL, "do not connect to PostgreSQL, Kafka, the relay or any model"},
+	{"offline", NULL, "do not connect to any server or model"},
 	{"json", NULL, "print the result as JSON"},
 	{.name = NULL},
 };
