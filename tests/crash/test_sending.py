@@ -194,20 +194,27 @@ def test_a_failover_to_a_synchronous_standby_loses_nothing(stack, relay, n_stand
 def test_lost_commits_make_queued_emails_unknown(stack, relay):
     mails = paused_mailing(stack, 100)
     copy = standby(stack, "behind")
+    turns = threading.Semaphore(10)
+
+    def script(step, session):
+        if step == "mail":
+            turns.acquire()
+
+    relay.script = script
     senders = start_slowly(stack, relay, 10)
     copy.disconnect()
-    n_recorded = len(relay.ledger)
-    wait_until(lambda: len(relay.ledger) >= n_recorded + 10)
+    turns.release(10)
+    wait_until(lambda: len(relay.ledger) == 20)
     for sender in senders:  # so that no sender remembers what the standby lacks
         sender.kill()
+    turns.release(1000)
     copy.promote()
-    n_sent = len(relay.ledger)
     with sending(stack, relay):
         wait_until(lambda: not stack.sql("SELECT FROM draftmill.email WHERE state = 'queued'"))
         bury_senders(stack)
         mails.wait_settled()
-    assert len(relay.ledger) == n_sent
-    assert assert_true_states(mails, relay) >= 100 - n_recorded
+    assert len(relay.ledger) == 20
+    assert assert_true_states(mails, relay) >= 90
 
 
 def test_a_running_sender_notices_a_restored_snapshot(stack, relay):

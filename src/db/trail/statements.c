@@ -260,7 +260,7 @@ static const struct spec specs[N_STATEMENTS] = {
 	[GRANT] = {.name = "budget_grant", .table = &grant_table, .sql = grant_sql, .n_param = 10},
 	[DAILY_BATCH] = {.name = "daily_batch", .table = &daily_batch_table,
 		.sql = daily_batch_sql, .n_param = 3},
-	[FOLLOW] = {.name = "follow", .table = &row_event_table, .sql = follow_sql, .n_param = 18},
+	[FOLLOW] = {.name = "follow", .table = &row_event_table, .sql = follow_sql, .n_param = 19},
 };
 /* clang-format on */
 
