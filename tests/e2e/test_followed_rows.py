@@ -10,9 +10,11 @@ from contextlib import closing
 import pytest
 import verify
 from billing import PARTITIONS, TOPIC, Invoices, use_example
+from emails import sending
 from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, events
 from patience import avoid_midnight
+from relay import Relay
 from reviews import decide, review_of, set_undo_seconds, wait_settled
 from stack import (
     DRAFTMILL,
@@ -172,6 +174,30 @@ def test_a_settled_id_is_never_written_again(stack, table):
     assert not dead_letters(stack)  # that would store the erased data again
     assert decide(stack, late, "approve").state == "refused"
     assert release(table) == [email(1), email(6, 600)]
+
+
+def test_a_corrected_address_is_written_again_if_its_email_failed(stack, table):
+    def release_and_send():
+        table.settle()
+        release(table)
+        wait_until(lambda: not stack.sql("SELECT FROM draftmill.v_email WHERE state = 'queued'"))
+
+    send = "send: {from: billing@acme.example, to: '{{email}}'}"
+    replace_in(stack.profile, "\ntask:", f"\n{send}\ntask:")
+    table.make_overdue(1, 2, 3)
+    stack.start_worker()
+    refused = {"dana1@example.net", "dana2@example.net"}
+    with Relay() as relay, sending(stack, relay):
+        relay.script = lambda step, session: (
+            "550 5.1.1 no such user" if step == "rcpt" and session.recipient in refused else None
+        )
+        release_and_send()
+        table.update(1, email="right@example.net")
+        table.update(2, amount_cents=20000)
+        table.update(3, email="moved@example.net")
+        release_and_send()
+    assert relay.counts() == {"dana3@example.net": 1, "right@example.net": 1}
+    assert count(stack, "job") == 4
 
 
 def test_old_events_never_bring_old_data_back(stack, table, batch):
