@@ -20,7 +20,7 @@ begin
 	loop
 		execute format('revoke all on %s from public, draftmill_worker, '
 			'draftmill_operator, draftmill_reader, draftmill_reviewer, '
-			'draftmill_privacy', object);
+			'draftmill_privacy%s', object, ', ' || to_regrole('draftmill_sender'));
 	end loop;
 end $$;
 

@@ -9,10 +9,12 @@ import re
 import uuid
 
 import pytest
+from emails import Emails, reminder, sending
 from golden import golden, lines_with, without_numbers
 from jobs import drain, job, send
+from relay import Relay
 from reviews import REVIEWER, decide, review_of
-from stack import ROOT
+from stack import ROOT, own_config
 
 OPERATOR = "draftmill_operator"
 AS_SUPERUSER = "SET LOCAL session_replication_role = replica; SET LOCAL search_path = draftmill;"
@@ -27,6 +29,7 @@ OTHER_VALUE = {
     "xid8": "'1'",
 }
 WITHIN_CONSTRAINTS = {
+    ("profile", "body"): "body || ' '",
     ("score", "score"): "score % 5 + 1",
     ("judgment", "verdict"): "NULL",
     ("judge_sample", "kind"): "'last_round'",
@@ -89,6 +92,12 @@ def actions(stack):
         "SELECT FROM start_evaluation('may', 'customer-letter', 1, 1000, 'Ana'); "
         "SELECT note_rejected_jobs('eval:1', 1)"
     )
+    stack.config = own_config(stack.folder)
+    mails = Emails(stack, "may")
+    send(stack, reminder("emailed", fields=dict.fromkeys(["profile", "source", "batch"], "may")))
+    drain(stack)
+    with Relay() as relay, sending(stack, relay):
+        assert mails.wait_settled() == {"emailed": "sent"}
     as_operator("SELECT retire_profile(profile_sha, 'Ana') FROM profile")
     stack.sql("SELECT draftmill.erase('gone')")
     stack.sql("INSERT INTO draftmill.dropped_month VALUES ('2025-01-01', 0)")
