@@ -8,6 +8,9 @@
 --
 -- A claim lasts as long as its sender's lease. No step waits for a lock, because a person may hold
 -- one; what it cannot lock is left for a later step.
+--
+-- Each query of `email` fits one index, by its order or by a subquery with `offset 0`. Once the
+-- table is analyzed, the planner would otherwise read the whole queue through a smaller index.
 
 create or replace function register_sender() returns bigint
 language sql security definer set search_path = draftmill, pg_temp as $$
@@ -116,8 +119,9 @@ language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	number bigint;
 begin
-	for number in select job_no from email
-		where doubted_at is not null and state = 'failed' and expires_at > now()
+	for number in select job_no from (
+			select * from email where doubted_at is not null offset 0) e
+		where state = 'failed' and expires_at > now()
 	loop
 		continue when (try_lock_email(number)).doubted_at is null;
 		perform change_email(row(number, null, 'queued', 'relay_refusing', true, null, null,
@@ -130,7 +134,7 @@ end $$;
 -- already shows. Sender @id is working on the jobs @in_hand. Returns whether there may be more.
 create or replace function sweep_emails(id bigint, in_hand bigint[]) returns boolean
 language plpgsql set search_path = draftmill, pg_temp
-set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
+set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off as $$
 declare
 	size constant int := 50;
 	lost constant int := lost_epoch();
@@ -177,7 +181,7 @@ end $$;
 create or replace function claim_emails(id bigint, n_wanted int, is_last_first boolean,
 	refused bigint)
 returns setof bigint language plpgsql set search_path = draftmill, pg_temp
-set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
+set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off as $$
 declare
 	lost constant int := lost_epoch();
 	lane text;
@@ -272,9 +276,10 @@ begin
 
 	return json_build_object('stored', stored, 'granted', granted, 'has_more', has_more,
 		'n_senders', (select count(*) from v_sender),
-		'n_doubted', (select count(*) from email where state = 'failed' and not is_suspect
-			and doubted_at > (select coalesce(max(sent_at), '-infinity') from sender)
-			and expires_at > now()),
+		'n_doubted', (select count(*) from (select * from email where doubted_at
+				> (select coalesce(max(sent_at), '-infinity') from sender)
+			offset 0) e
+			where state = 'failed' and not is_suspect and expires_at > now()),
 		'claimed', array(select json_build_object('job_no', number,
 				'attempt_no', attempt_no, 'is_suspect', is_suspect,
 				'source', source, 'id', j.id, 'revision', revision,
