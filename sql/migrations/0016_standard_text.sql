@@ -1,0 +1,8 @@
+-- A model writes only where it is needed.
+
+-- Whether the job has its profile's standard text, or why not; see include/job/standard.h. It is
+-- null if the profile has none.
+alter table job add column standard text;
+
+-- The day of submission, such as 2026-12-29, which a kept text keeps. Null up to 0.2.0.
+alter table job add column today text;
