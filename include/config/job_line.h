@@ -18,6 +18,7 @@
 /* Values from the command line, applied to each line. Absent members are ignored. */
 struct job_defaults {
 	struct str profile, batch, source;
+	struct str today;  /* as in struct job; absent: the current day */
 	bool is_submitted; /* so the profile's `campaign` and `once_per` apply */
 };
 
@@ -48,10 +49,11 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *,
 
 /* Like job_line_read(), for the @message that was derived from the job @stored, whose profile
  * version has the JSON @profile_json. It also returns false if the models would now see a value
- * that was submitted as private. Of @stored, it reads what job_load() does, and the version. */
+ * that was submitted as private. Of @stored, it reads what job_load() does, and the version.
+ * @today is as in struct job_defaults. */
 bool job_line_reread(struct arena *a, struct profiles *, const struct job_row *stored,
-		     struct str profile_json, struct str message, struct job_line *out,
-		     struct err *err) MUST_CHECK;
+		     struct str profile_json, struct str message, struct str today,
+		     struct job_line *out, struct err *err) MUST_CHECK;
 
 /* Returns the row of a job that never passes through Kafka, with a new salt. It keeps the position
  * of the job that it was made from, and so its priority. The caller then calls job_row_seal(). */

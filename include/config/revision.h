@@ -7,6 +7,9 @@
  *	only private values                       it is checked again
  *	values that a model sees                  it is written again, or reviewed if it was edited
  *
+ * Unless a person has worked on a text, a standard text that differs from it takes its place, and
+ * it is written again if it was a standard text that no longer applies. A kept text keeps its day.
+ *
  * An approval stands while the draft, the recipient and the values that a model sees are unchanged.
  * The loop enforces the first of these (loop/action.c), and this file the other two.
  */
@@ -21,6 +24,7 @@ struct current_text {
 	const struct profile *profile; /* NULL if this version of draftmill cannot read the job */
 	struct job job;		       /* its first round */
 	struct answer text;	       /* absent if it has none */
+	bool is_standard;	       /* no model has had a part in the text */
 	/* All that a next revision could keep. Its `review_reason` is the reason why the text is in
 	 * review, if it is. Its cause and its plan are not set. */
 	struct kept standing;

@@ -25,7 +25,7 @@ enum dead_reason given_read(struct arena *a, const struct node *draft, struct jo
  * issue quotes it correctly. Errors are as for job_bind(). */
 enum dead_reason given_bind(const struct job *, const struct profile *, struct err *err) MUST_CHECK;
 
-/* Whether the job starts with a draft, which is supplied or kept (job/kept.h). */
+/* Whether the job starts with a draft: a supplied one, a kept text or the standard text. */
 bool given_has_draft(const struct job *);
 
 /* Returns the supplied draft of a bound job, in @a. */

@@ -26,6 +26,7 @@ enum { JOB_LABEL_CHARACTERS_MAX = 256 }; /* of a batch, tenant or data subject *
 /* Begins the source and the batch of every evaluation job. No message may use it in either. */
 #define EVALUATION_PREFIX "eval:"
 
+struct answer;	     /* job/fields.h */
 struct job_variable; /* job/variables.h */
 struct kept;	     /* job/kept.h */
 
@@ -75,6 +76,16 @@ struct job {
 	const struct given_issue *issue;
 	int n_issue;
 
+	/* The day of submission, such as "2026-12-29". Set it before job_bind(). A job that 0.2.0
+	 * stored has none. It is no part of the job's content. */
+	struct str today;
+	const struct job_variable *today_variable; /* NULL if the job has its own of that name */
+
+	/* See job/standard.h. */
+	struct str standard;		    /* whether the job has that text, or why not */
+	const struct answer *standard_text; /* filled in; may be NULL */
+	bool is_standard_safe;		    /* its values only fill their places */
+
 	/* job_bind() replaces these with the effective values. */
 	struct limits limits;
 	enum stakes stakes;
@@ -116,6 +127,14 @@ enum dead_reason job_read(struct arena *a, const struct record *, struct job *ou
 enum dead_reason job_bind(struct arena *a, struct job *, const struct profile *,
 			  struct err *err) MUST_CHECK;
 
+#define TODAY_VARIABLE "today"
+
+/* Returns the day at the Unix time @at_ms in a zone that zone_find() knows, in @a. */
+struct str job_day(struct arena *a, int64_t at_ms, const char *zone);
+
+/* Changes the day of a bound job. Prompts, formulas and templates see it as a date variable. */
+void job_set_today(struct arena *a, struct job *, const struct profile *, struct str today);
+
 /* Holds a bound job if its profile says so. Returns DEAD_missing_field if a held job has no batch.
  * This is not part of job_bind(), because commands that publish nothing ignore a hold. */
 enum dead_reason job_settle_hold(struct job *, const struct profile *, struct err *err) MUST_CHECK;
@@ -134,7 +153,7 @@ struct stored_job {
 	int round;
 	bool is_held, failed_spot_check;
 	struct str evaluation_batch; /* absent unless it is an evaluation job */
-	struct str stakes, stakes_source;
+	struct str stakes, stakes_source, standard, today;
 	const uint8_t *salt; /* JOB_SALT_BYTES */
 };
 

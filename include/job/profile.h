@@ -47,6 +47,7 @@ struct declaration;    /* job/variables.h */
 struct field_template; /* job/output.h */
 struct input;	       /* job/input.h */
 struct send_rules;     /* job/email.h */
+struct standard_text;  /* job/standard.h */
 struct tool;	       /* loop/tool.h */
 struct stakes_rule;    /* job/stakes.h */
 
@@ -122,7 +123,8 @@ struct profile {
 	enum output_format format;	       /* see profile_is_markdown() */
 	const struct field_template *template; /* only of the fields that have one */
 	int n_template;
-	int64_t candidates; /* first drafts, 1 or 2; see loop/compare.h */
+	const struct standard_text *standard; /* may be NULL */
+	int64_t candidates;		      /* first drafts, 1 or 2; see loop/compare.h */
 	struct candidate_texts candidate[N_LANGUAGES];
 
 	/* Checks and critique. */

@@ -19,7 +19,7 @@
 #include "job/job.h"
 #include "job/predicate.h"
 
-enum { STAKES_RULES_MAX = 20, STAKES_VALUE_BYTES_MAX = 1000 };
+enum { STAKES_RULES_MAX = 20 };
 
 /* What can set the stakes. These codes are stored, so they never change. */
 /* clang-format off */

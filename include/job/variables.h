@@ -67,7 +67,7 @@ const struct job_variable *variables_find(const struct job *, struct str name, i
 const struct declaration *declarations_find(const struct profile *, struct str name,
 					    const struct declaration **list);
 
-enum variable_use { USE_IN_CHECK, USE_IN_STAKES_RULE, USE_IN_TEMPLATE, USE_AS_DATA_SUBJECT };
+enum variable_use { USE_IN_CHECK, USE_IN_CONDITION, USE_IN_TEMPLATE, USE_AS_DATA_SUBJECT };
 
 /* Whether the profile's declarations allow this use of the variable @name. If not, sets *err. */
 bool declarations_allow(const struct profile *, struct str name, enum variable_use,

@@ -67,6 +67,7 @@ struct change {
 enum origin {
 	ORIGIN_generated,
 	ORIGIN_supplied,    /* with the job */
+	ORIGIN_standard,    /* the profile's standard text */
 	ORIGIN_kept,	    /* from an earlier revision */
 	ORIGIN_repaired,    /* for failed hard checks */
 	ORIGIN_regenerated, /* a fresh draft, because a repair did not help */

@@ -36,6 +36,9 @@
 	X(checks_passed, direct, \
 	  "no hard check failed after any repairs, and repair mode does not use a critic", \
 	  "repair モード: 必要な修復の後、必須チェックに不合格はなく、批評は行いません") \
+	X(standard_text, direct, \
+	  "the job got the profile's standard text, which passed the checks", \
+	  "プロファイルの定型文を使い、チェックに合格しました") \
 	X(kept, direct, \
 	  "the text of an earlier revision was kept, and it still passes the checks", \
 	  "前の版の本文を引き継ぎ、チェックにも引き続き合格しました") \

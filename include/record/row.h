@@ -95,7 +95,8 @@ struct table {
 	H(BOOLEAN, held) H(BOOLEAN, failed_spot_check) \
 	U(SHA, hash)        /* the start of the chain */ \
 	A(TEXT, stakes_cause) /* see stakes_cause_json() */ \
-	A(TEXT, kept)       /* see kept_column() */
+	A(TEXT, kept)       /* see kept_column() */ \
+	A(TEXT, standard) A(TEXT, today) /* as in struct job */
 
 /* A job's idempotency key. It is derived from the job's row, and outlives that row's partition. */
 #define KEY_ROW(H, P, I, U, T, A) \

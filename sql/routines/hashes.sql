@@ -57,7 +57,11 @@ select job_no, (
 		|| case when j.stakes_cause is not null
 			then array[hash_field(text 'stakes_cause'), hash_field(j.stakes_cause)] end
 		|| case when j.kept is not null
-			then array[hash_field(text 'kept'), hash_field(j.kept)] end)
+			then array[hash_field(text 'kept'), hash_field(j.kept)] end
+		|| case when j.standard is not null
+			then array[hash_field(text 'standard'), hash_field(j.standard)] end
+		|| case when j.today is not null
+			then array[hash_field(text 'today'), hash_field(j.today)] end)
 	and t.seal = hash_of('seal', j.salt, hash_field(t.body), hash_field(t.figures))
 	and t.hash = hash_of('output',
 		case when d.n is null then (select hash from step s where s.job_no = j.job_no

@@ -126,6 +126,7 @@ end $$;
 -- Its members are those of v_kept, as that revision would have them, and:
 --   body, fields, checks, figures  the text, as in table `draft`; null if there is none
 --   review_reason                  its stop reason, unless it has passed or was approved
+--   is_standard                    it is the standard text, which no model has changed
 --   note, requests                 what sent_by said, and what each round was asked to change
 --   job                            the first round, with its profile unless that is @known_version
 create or replace function current_text(number bigint, known_version bytea default null)
@@ -171,6 +172,8 @@ begin
 
 	return json_strip_nulls(json_build_object('from_no', number::text,
 		'has_ended', t.body is not null, 'body', t.body, 'fields', t.fields,
+		'is_standard', (select standard = 'used' from job where job_no = number)
+			and (t.final_draft).from_draft_no is null,
 		'checks', (t.final_draft).checks,
 		'figures', case when is_approved and p.body is not null
 			then (select figures from output where job_no = number)
@@ -198,6 +201,8 @@ begin
 			order by round),
 		'job', json_build_object('source', first.source, 'id', first.id,
 			'revision', first.revision, 'stakes', first.stakes,
+			'standard', first.standard,
+			'today', coalesce(first.today, to_char(first.at, 'YYYY-MM-DD')),
 			'payload', convert_from(first.payload, 'UTF8'),
 			'formatted_values', first.formatted_values,
 			'profile_sha', encode(first.profile_sha, 'hex'),

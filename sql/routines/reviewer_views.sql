@@ -40,7 +40,7 @@ select j.job_no, visible.* from job j, lateral (
 	select source, id, revision, batch, tenant, data_subject, profile, profile_sha, arm,
 		stakes, stakes_source, not_after, at, payload, formatted_values, round, parent_no,
 		has_initial_draft, language, baseline_no, held, failed_spot_check, stakes_cause,
-		kept
+		kept, standard, today
 	from job where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
 
 create or replace view draftmill_reviewer.step as

@@ -43,8 +43,8 @@ static enum status add_job(struct starter *s, struct arena *a, const struct pg_r
 	if (status != ST_OK)
 		return status;
 	if (!job_line_reread(a, s->profiles, &baseline, profile_json,
-			     message_with_members(a, baseline.payload, keys, values), &line,
-			     &why)) {
+			     message_with_members(a, baseline.payload, keys, values),
+			     baseline.today, &line, &why)) {
 		if (evaluation->n_rejected++ == 0)
 			(void)err_set(&evaluation->rejection, ST_INVALID, "%.*s: %s",
 				      STR_ARG(baseline.id), why.text);

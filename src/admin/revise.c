@@ -8,6 +8,7 @@
 #include "db/query.h"
 #include "job/content.h"
 #include "job/stakes.h"
+#include "job/standard.h"
 #include "loop/failed_checks.h"
 #include "loop/stop_reason.h"
 
@@ -50,6 +51,8 @@ enum status pending_text_read(struct arena *a, struct pg *pg, struct profiles *p
 		out->profile = current.profile;
 		out->text = current.text;
 		out->is_held = pg_bool(rows, 0, IS_HELD);
+		if (str_is(out->row.standard, STANDARD_USED) && !current.is_standard)
+			out->row.standard = STR_OF(STANDARD_REVISED);
 		out->standing = current.standing;
 		out->standing.plan = PLAN_check;
 		out->login = arena_str(a, pg_text(rows, 0, LOGIN));

@@ -101,8 +101,8 @@ static void replace(struct rerun *rerun, struct arena *a, const struct pg_rows *
 				     &cmd->err));
 	if (!profile_json.p) /* it was erased */
 		return;
-	if (!job_line_reread(a, cmd->profiles, &old, profile_json, next_message(a, &old), &line,
-			     &why)) {
+	if (!job_line_reread(a, cmd->profiles, &old, profile_json, next_message(a, &old),
+			     str_c(NULL), &line, &why)) {
 		if (rerun->is_dry_run == !!command_value(cmd, "dry-run")) /* in one pass only */
 			terminal_error(NULL, 0, old.id.p, why.text);
 		rerun->n_invalid++;

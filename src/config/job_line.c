@@ -8,6 +8,7 @@
 #include "base/os/clock.h"
 #include "job/content.h"
 #include "job/variables.h"
+#include "loop/standard.h"
 
 #include <stdlib.h>
 
@@ -168,7 +169,12 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	if (out->is_id_made)
 		derive_id_from_declared(a, out->profile, line, job);
 	out->profile = profiles_of_job(profiles, job->profile_name, job->id, &out->arm, err);
+	job->today = d.today.p
+			     ? d.today
+			     : job_day(a, clock_unix_ms(), profiles_settings(profiles)->time_zone);
 	reason = job_bind(a, job, out->profile, err);
+	if (reason == DEAD_NONE)
+		standard_choose(a, job, out->profile);
 	out->value = job->payload;
 	job_key(job, out->key);
 	content_sha(out->value, out->sha);
@@ -181,14 +187,14 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 }
 
 bool job_line_reread(struct arena *a, struct profiles *profiles, const struct job_row *stored,
-		     struct str profile_json, struct str message, struct job_line *out,
-		     struct err *err)
+		     struct str profile_json, struct str message, struct str today,
+		     struct job_line *out, struct err *err)
 {
-	static const struct job_defaults none;
+	const struct job_defaults defaults = {.today = today};
 	const struct profile *profile;
 	struct job before;
 
-	if (job_line_read(a, profiles, &none, message, out, err) != DEAD_NONE ||
+	if (job_line_read(a, profiles, &defaults, message, out, err) != DEAD_NONE ||
 	    profiles_pinned(profiles, stored->profile_sha, profile_json, &profile, err) != ST_OK ||
 	    !job_load(a, stored, profile, &before, err))
 		return false;

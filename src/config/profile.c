@@ -225,6 +225,10 @@ const struct field_row profile_rows[] = {
 	 "Fixed text around each field of the draft, such as a greeting and a legal footer. Each "
 	 "is a string, or a map by language.",
 	 KEYS(profile)},
+	{"standard_text", &as_standard,
+	 "Your own text for ordinary jobs, which then cost no model call. For all other jobs, it "
+	 "shows the models which voice to keep.",
+	 PROFILE(standard), .rows = standard_rows},
 	{"checks", &as_check, "Deterministic checks run on every draft.",
 	 PROFILE_LIST(check), .rows = check_rows, .max_items = CHECKS_MAX, .is_unique = true},
 	{"tools", &as_tool, "External commands run on every draft, in the order listed.",

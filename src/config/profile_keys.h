@@ -77,13 +77,34 @@ void profile_complete_variables(struct arena *a, struct profile *);
 void profile_check_variables(struct field_reader *, const struct node *root,
 			     const struct profile *);
 
+/* Validates the condition @node about the variable @name. */
+void profile_check_condition(struct field_reader *, const struct node *node, const struct profile *,
+			     struct str name, const struct predicate *);
+
 /* ---- profile_template.c ---- */
+
+/* Read and write a map of texts by field. */
+bool profile_read_field_texts(struct field_reader *, const struct node *,
+			      const struct field_template **out, int *n);
+struct node *profile_write_field_texts(struct arena *a, const struct field_template *, int n);
+
+/* Validates the placeholders in the @text for @field, and adds those of the field to *n_field. */
+bool profile_check_template_lines(const struct profile *, struct str field, struct str text,
+				  int *n_field, struct err *err) MUST_CHECK;
 
 extern const struct field_type as_templates; /* the member is the whole struct profile */
 
 /* Validates each template against the profile's fields and variables. */
 void profile_check_templates(struct field_reader *, const struct node *root,
 			     const struct profile *);
+
+/* ---- profile_standard.c ---- */
+
+extern const struct field_type as_standard; /* const struct standard_text *, or NULL */
+extern const struct field_row standard_rows[];
+
+/* Only for a profile that has `standard_text`. */
+void profile_check_standard(struct field_reader *, const struct node *root, const struct profile *);
 
 /* ---- profile_send.c: the functions are only for a profile that has `send` ---- */
 

@@ -163,6 +163,8 @@ bool profile_check_rules(struct field_reader *r, const struct node *root, const 
 	check_fields(r, root, p);
 	profile_check_variables(r, root, p);
 	profile_check_templates(r, root, p);
+	if (p->standard)
+		profile_check_standard(r, root, p);
 	if (p->send)
 		profile_check_send(r, root, p);
 	for (int language = 0; language < N_LANGUAGES; language++)

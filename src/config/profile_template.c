@@ -16,11 +16,10 @@ enum { QUOTED_BYTES_MAX = 40 };
 static const struct field_row text_row = {
 	"text", &as_localized, MEMBER(struct field_template, text), .max = TEMPLATE_BYTES_MAX};
 
-static bool read_templates(struct field_reader *r, const struct field_row *row,
-			   const struct node *node, void *member)
+bool profile_read_field_texts(struct field_reader *r, const struct node *node,
+			      const struct field_template **out, int *n)
 {
 	struct field_template *all = arena_array(r->a, struct field_template, node->n_child);
-	struct profile *profile = member;
 
 	if (node->kind != NODE_MAP)
 		return field_reject(r, node, NULL,
@@ -31,21 +30,34 @@ static bool read_templates(struct field_reader *r, const struct field_row *row,
 		field_read_value(r, &text_row, field, &all[field->index]);
 	}
 	qsort(all, (size_t)node->n_child, sizeof(*all), str_order); /* as in the stored form */
-	profile->template = all;
-	profile->n_template = node->n_child;
+	*out = all;
+	*n = node->n_child;
 	return true;
+}
+
+struct node *profile_write_field_texts(struct arena *a, const struct field_template *texts, int n)
+{
+	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
+
+	for (int i = 0; i < n; i++)
+		node_append(map, texts[i].field, as_localized.write(a, &text_row, &texts[i].text));
+	return map->child ? map : NULL;
+}
+
+static bool read_templates(struct field_reader *r, const struct field_row *row,
+			   const struct node *node, void *member)
+{
+	struct profile *profile = member;
+
+	return profile_read_field_texts(r, node, &profile->template, &profile->n_template);
 }
 
 static struct node *write_templates(struct arena *a, const struct field_row *row,
 				    const void *member)
 {
 	const struct profile *profile = member;
-	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
 
-	for (int i = 0; i < profile->n_template; i++)
-		node_append(map, profile->template[i].field,
-			    as_localized.write(a, &text_row, &profile->template[i].text));
-	return map->child ? map : NULL;
+	return profile_write_field_texts(a, profile->template, profile->n_template);
 }
 
 const struct field_type as_templates = {"map", NODE_MAP | NODE_WORD, read_templates,
@@ -110,23 +122,32 @@ static bool validate_line(const struct profile *profile, struct str field, struc
 	return true;
 }
 
-static bool validate_text(const struct profile *profile, struct str field, struct str text,
-			  struct err *err)
+bool profile_check_template_lines(const struct profile *profile, struct str field, struct str text,
+				  int *n_field, struct err *err)
 {
 	const struct str one_line = str_sub(text, 0, text.n - str_ends(text, STR_OF("\n")));
 	struct str line;
-	int n_field = 0;
 
 	if (str_is(field, "subject") && is_bad_subject(one_line))
 		return ERR_SET(err, false,
 			       "a subject must be one line of plain text; remove the line break or "
 			       "the encoded word");
 	for (int line_no = 1; str_part(&text, "\n", &line); line_no++)
-		if (!validate_line(profile, field, line, &n_field, err)) {
+		if (!validate_line(profile, field, line, n_field, err)) {
 			if (line_no > 1 || text.n > 0)
 				err_at(err, "line %d: ", line_no);
 			return false;
 		}
+	return true;
+}
+
+static bool validate_text(const struct profile *profile, struct str field, struct str text,
+			  struct err *err)
+{
+	int n_field = 0;
+
+	if (!profile_check_template_lines(profile, field, text, &n_field, err))
+		return false;
 	return n_field == 1 ||
 	       ERR_SET(err, false, "{{%s}} is missing; add it where the model's text belongs",
 		       field.p);

@@ -309,22 +309,31 @@ static void check_reserved_names(struct field_reader *r, const struct node *root
 }
 
 /* A rule sees a boolean as true or false, so one that lists "yes" would never match. */
-static bool can_match(const struct profile *p, const struct stakes_rule *rule, struct err *err)
+static bool can_match(const struct profile *p, struct str name, const struct predicate *test,
+		      struct err *err)
 {
-	const struct declaration *list, *found = declarations_find(p, rule->variable, &list);
+	const struct declaration *list, *found = declarations_find(p, name, &list);
 
 	const enum variable_type type = found ? found->value.type : VARIABLE_STRING;
 
-	if (type == VARIABLE_BOOLEAN && rule->test.n_value &&
-	    !predicate_lists_booleans(&rule->test))
+	if (type == VARIABLE_BOOLEAN && test->n_value && !predicate_lists_booleans(test))
 		return ERR_SET(err, false, "\"%s\" is a boolean; compare it with true or false",
-			       rule->variable.p);
-	if (predicate_has_bounds(&rule->test) && type != VARIABLE_STRING &&
+			       name.p);
+	if (predicate_has_bounds(test) && type != VARIABLE_STRING &&
 	    (type < VARIABLE_NUMBER || type > VARIABLE_MONEY))
 		return ERR_SET(err, false,
 			       "\"%s\" has the type %s, but at_least and at_most compare numbers",
-			       rule->variable.p, variable_type_names[type]);
+			       name.p, variable_type_names[type]);
 	return true;
+}
+
+void profile_check_condition(struct field_reader *r, const struct node *node,
+			     const struct profile *p, struct str name, const struct predicate *test)
+{
+	struct err err;
+
+	if (!declarations_allow(p, name, USE_IN_CONDITION, &err) || !can_match(p, name, test, &err))
+		field_reject(r, node, "variable", "%s", err.text);
 }
 
 static void check_references(struct field_reader *r, const struct node *root,
@@ -339,11 +348,10 @@ static void check_references(struct field_reader *r, const struct node *root,
 				field_reject(r, node_item(node_get(root, STR_OF("checks")), i),
 					     "variables", "%s", err.text);
 	for (int i = 0; i < p->n_stakes_rule; i++)
-		if (p->stakes_rule[i].variable.p &&
-		    !(declarations_allow(p, p->stakes_rule[i].variable, USE_IN_STAKES_RULE, &err) &&
-		      can_match(p, &p->stakes_rule[i], &err)))
-			field_reject(r, node_item(node_get(root, STR_OF("stakes_rules")), i),
-				     "variable", "%s", err.text);
+		if (p->stakes_rule[i].variable.p)
+			profile_check_condition(
+				r, node_item(node_get(root, STR_OF("stakes_rules")), i), p,
+				p->stakes_rule[i].variable, &p->stakes_rule[i].test);
 	if (p->data_subject.p && !declarations_allow(p, p->data_subject, USE_AS_DATA_SUBJECT, &err))
 		field_reject(r, root, "data_subject", "%s", err.text);
 }

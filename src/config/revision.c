@@ -8,6 +8,7 @@
 #include "job/email.h"
 #include "job/variables.h"
 #include "loop/figures.h"
+#include "loop/standard.h"
 #include "loop/stop_reason.h"
 #include "record/decision.h"
 
@@ -15,12 +16,13 @@
 
 #define REASON(name) str_c(stop_reason_names[STOP_##name])
 
-/* The keys of a stored profile version that no verdict depends on. The variables count through
- * their values. A key that is not listed makes the critic read every text again. */
+/* The keys of a stored profile version that no verdict depends on. The variables and the
+ * standard text count through their values. A key that is not listed makes the critic read every
+ * text again. */
 static const char *const keys_without_critique[] = {
-	"template",  "checks",	 "stakes",	 "stakes_rules", "variables", "data_subject",
-	"input",     "campaign", "once_per",	 "name",	 "hold",      "events",
-	"batch_api", "labels",	 "undo_seconds", "send",	 NULL};
+	"template",  "checks",	 "stakes",	 "stakes_rules", "variables",	  "data_subject",
+	"input",     "campaign", "once_per",	 "name",	 "hold",	  "events",
+	"batch_api", "labels",	 "undo_seconds", "send",	 "standard_text", NULL};
 
 /* ---- the current text ---- */
 
@@ -96,6 +98,8 @@ static void read_job(struct arena *a, struct profiles *profiles, const struct js
 				    .revision = member_int(job, "revision"),
 				    .payload = member_str(job, "payload"),
 				    .formatted_values = member_str(job, "formatted_values"),
+				    .standard = member_str(job, "standard"),
+				    .today = member_str(job, "today"),
 				    .stakes = member_str(job, "stakes")};
 	struct err unused;
 
@@ -132,6 +136,7 @@ struct current_text current_text_read(struct arena *a, struct profiles *profiles
 #define COLUMN_OF(name) .name = arena_str(a, member_str(row, #name))
 	struct json *row = parse(json);
 	struct current_text out = {
+		.is_standard = member_bool(row, "is_standard"),
 		.standing = {
 			COLUMN_OF(from_no), COLUMN_OF(verdict_no), COLUMN_OF(edit_no),
 			COLUMN_OF(approval_no), COLUMN_OF(approved_by), COLUMN_OF(approved_login),
@@ -250,11 +255,28 @@ static struct str critique_rules(struct arena *a, const struct profile *profile)
 	return arena_take(a, &text);
 }
 
-static bool has_same_rules(struct arena *a, const struct profile *before,
-			   const struct profile *profile)
+static struct str standard_text_of(const struct job *job)
 {
-	return !memcmp(before->sha, profile->sha, SHA_BYTES) ||
-	       str_eq(critique_rules(a, before), critique_rules(a, profile));
+	return job->standard_text ? job->standard_text->text : STR_OF("");
+}
+
+static bool has_same_rules(struct arena *a, const struct current_text *before,
+			   const struct job *job, const struct profile *profile)
+{
+	return !memcmp(before->profile->sha, profile->sha, SHA_BYTES) ||
+	       (str_eq(critique_rules(a, before->profile), critique_rules(a, profile)) &&
+		(before->is_standard ||
+		 str_eq(standard_text_of(&before->job), standard_text_of(job))));
+}
+
+/* Whether the text must give way to the standard text, or a standard text to a model's. */
+static bool gives_way(const struct current_text *before, const struct job *job)
+{
+	if (before->standing.edit_no.p || before->standing.requests.n)
+		return false;
+	if (!standard_is_used(job))
+		return before->is_standard;
+	return !before->is_standard || !str_eq(before->text.text, standard_text_of(job));
 }
 
 static struct str check_json(struct arena *a, const struct check *check)
@@ -346,7 +368,7 @@ static enum kept_plan choose_plan(struct arena *a, const struct current_text *be
 	const enum stop_reason reason = stop_reason_read(kept->review_reason);
 	const bool needs_person = kept->seen_no.p || kept->sent_by.p;
 
-	if (kept->cause == KEPT_BY_from_scratch || !fits(before, profile))
+	if (kept->cause == KEPT_BY_from_scratch || !fits(before, profile) || gives_way(before, job))
 		return PLAN_write;
 	kept->has_private |=
 		kept->edit_no.p &&
@@ -361,7 +383,7 @@ static enum kept_plan choose_plan(struct arena *a, const struct current_text *be
 	if (!has_same_recipient(a, &before->job, job) || goes_elsewhere(a, before, job, profile))
 		revision_drop_approval(kept);
 
-	const bool is_judged = has_same_rules(a, before->profile, profile);
+	const bool is_judged = has_same_rules(a, before, job, profile);
 
 	if (!is_judged)
 		kept->verdict_no = str_c(NULL);
@@ -372,6 +394,13 @@ static enum kept_plan choose_plan(struct arena *a, const struct current_text *be
 	if (reason != STOP_NONE && !only_awaits_decision(reason))
 		return PLAN_critique;
 	return is_judged && (kept->verdict_no.p || needs_person) ? PLAN_check : PLAN_critique;
+}
+
+static void set_today(struct arena *a, struct job *job, const struct profile *profile,
+		      struct str today)
+{
+	job_set_today(a, job, profile, today);
+	standard_choose(a, job, profile);
 }
 
 void revision_plan(struct arena *a, const struct current_text *before, enum kept_cause cause,
@@ -385,6 +414,10 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 	struct arena *scratch = arena_new();
 	struct kept *kept = arena_alloc(a, sizeof(*kept));
 
+	const struct str today = job->today;
+
+	if (before->profile)
+		set_today(a, job, profile, before->job.today);
 	*kept = before->standing;
 	kept->cause = cause;
 	kept->actor = kept->login = str_c(NULL);
@@ -402,8 +435,12 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 			kept->review_reason = for_person;
 	}
 	arena_free(scratch);
-	if (kept->plan != PLAN_write && kept_attach(a, job, kept))
+	if (kept->plan != PLAN_write && kept_attach(a, job, kept)) {
+		if (standard_is_used(job) && !before->is_standard)
+			job->standard = STR_OF(STANDARD_REVISED);
 		return;
+	}
+	set_today(a, job, profile, today);
 	*kept = written_again(kept);
 	if (!kept_attach(a, job, kept)) /* the job leaves no room at all */
 		job->stakes = kept->review_reason.p ? STAKES_HIGH : job->stakes;

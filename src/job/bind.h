@@ -64,6 +64,11 @@ enum dead_reason privacy_validate(const struct job *, struct err *err) MUST_CHEC
 /* Fills job->spec.variable, and masks the private values in the job's text for the models. */
 void privacy_apply(struct arena *a, struct job *);
 
+/* ---- standard.c ---- */
+
+/* Adds the job's standard text, if it has one, without any value that is not safe in it. */
+void standard_add_evidence(struct evidence *, const struct job *, const struct profile *);
+
 /* ---- feasible.c ---- */
 
 /* Rejects a job if a value that its output must include is missing or fails a hard check, or if its

@@ -35,7 +35,7 @@ const struct job_variable *variables_find(const struct job *job, struct str name
 		    variable_is_named(v->typed.name, name))
 			found = v;
 	}
-	return found;
+	return !found && str_is(name, TODAY_VARIABLE) ? job->today_variable : found;
 }
 
 const struct declaration *declarations_find(const struct profile *profile, struct str name,
@@ -77,6 +77,9 @@ bool declarations_allow(const struct profile *profile, struct str name, enum var
 	const struct declaration *list, *found = declarations_find(profile, name, &list);
 
 	if (!profile->n_variable && use != USE_AS_DATA_SUBJECT)
+		return true;
+	if (!found && str_is(name, TODAY_VARIABLE) &&
+	    (use == USE_IN_TEMPLATE || use == USE_IN_CHECK))
 		return true;
 	if (!found || found->is_implied)
 		return reject_undeclared(profile, name, err);

@@ -6,7 +6,7 @@
 
 #include "job/content.h"
 #include "job/kept.h"
-#include "job/output.h"
+#include "job/standard.h"
 
 static void add_part(struct arena *a, struct str name, struct str text, struct variable *part,
 		     struct job *job)
@@ -108,7 +108,8 @@ enum dead_reason given_bind(const struct job *job, const struct profile *profile
 
 bool given_has_draft(const struct job *job)
 {
-	return job->n_draft_part > 0 || kept_has_text(job);
+	return job->n_draft_part > 0 || kept_has_text(job) ||
+	       (standard_is_used(job) && job->standard_text);
 }
 
 struct answer given_draft(struct arena *a, const struct job *job, const struct profile *profile)

@@ -7,11 +7,13 @@
 #include "base/number/decimal.h"
 #include "base/text/text.h"
 #include "base/time/duration.h"
+#include "base/time/zone.h"
 #include "job/email.h"
 #include "job/given.h"
 #include "job/kept.h"
 #include "job/output.h"
 #include "job/stakes.h"
+#include "job/standard.h"
 
 #include <inttypes.h>
 
@@ -117,10 +119,47 @@ static bool begin_binding(struct arena *a, struct job *job, const struct profile
 	return bind_limits(&job->limits, &profile->limits, err);
 }
 
+struct str job_day(struct arena *a, int64_t at_ms, const char *zone)
+{
+	const int64_t unix_s = at_ms / 1000;
+	const struct civil_time t =
+		civil_of_wall(unix_s + zone_offset(zone_find(str_c(zone)), unix_s));
+
+	return arena_printf(a, "%04d-%02d-%02d", t.year, t.month, t.day);
+}
+
+/* It follows the job's own variables in the spec, so that those come first as a figure's source. */
+void job_set_today(struct arena *a, struct job *job, const struct profile *profile,
+		   struct str today)
+{
+	const struct str name = STR(TODAY_VARIABLE);
+	struct job_variable *own = arena_alloc(a, sizeof(*own));
+	struct err unused;
+
+	job->spec.n_variable -= job->today_variable != NULL;
+	job->today_variable = NULL;
+	job->today = today;
+	if (!today.p || variables_find(job, name, -1) ||
+	    str_row(name, profile->variable, profile->n_variable) ||
+	    !value_read(a, &(struct value_spec){.type = VARIABLE_DATE}, today,
+			&(struct value_context){.locale = job->spec.locale}, &own->typed, &unused))
+		return;
+
+	struct variable *visible = arena_array(a, struct variable, job->spec.n_variable + 1);
+
+	*own = (struct job_variable){.typed = own->typed, .original = today, .item = -1};
+	own->typed.name = name;
+	memcpy(visible, job->spec.variable, (size_t)job->spec.n_variable * sizeof(*visible));
+	visible[job->spec.n_variable++] = own->typed;
+	job->spec.variable = visible;
+	job->today_variable = own;
+}
+
 /* The profile's task is the same for all jobs, so nothing in it is masked. */
 static void end_binding(struct arena *a, struct job *job, const struct profile *profile)
 {
 	privacy_apply(a, job);
+	job_set_today(a, job, profile, job->today);
 	if (!job->spec.task.p)
 		job->spec.task = profile->task;
 }
@@ -180,6 +219,8 @@ bool job_restore(struct arena *a, const struct stored_job *stored, const struct 
 	    variables_restore(a, out, profile, stored->formatted_values, err) != DEAD_NONE)
 		return false;
 	end_binding(a, out, profile);
+	if (out->standard.p && profile->standard)
+		(void)standard_fill(a, out, profile);
 	stakes_stored(a, out, stored->stakes, stored->stakes_source);
 	out->payload = str_c(NULL); /* the job may outlive the row */
 	return true;
@@ -203,6 +244,7 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 			     STR_OF("profile"), TRUSTED);
 		e->last->needs_words = true;
 	}
+	standard_add_evidence(e, job, profile);
 	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);
 	return e;
 }

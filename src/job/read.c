@@ -421,6 +421,8 @@ enum dead_reason job_read_stored(struct arena *a, const struct stored_job *store
 	out->source = arena_str(a, stored->source);
 	out->id = arena_str(a, stored->id);
 	out->revision = stored->revision;
+	out->standard = arena_str(a, stored->standard);
+	out->today = arena_str(a, stored->today);
 	out->is_held = stored->is_held;
 	out->failed_spot_check = stored->failed_spot_check;
 	out->is_evaluation = stored->evaluation_batch.p != NULL;

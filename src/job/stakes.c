@@ -3,9 +3,9 @@
  */
 #include "job/stakes.h"
 
-#include "base/text/text.h"
 #include "bind.h"
 #include "check/long_number.h"
+#include "condition.h"
 #include "job/output.h"
 #include "job/variables.h"
 
@@ -87,102 +87,6 @@ static void set_stakes(struct arena *a, struct job *job, enum stakes stakes,
 
 /* ---- the stakes of a job ---- */
 
-static struct operand operand_of(struct str text)
-{
-	return (struct operand){text, .is_empty = !text_trim(text).n};
-}
-
-static struct operand operand_of_variable(const struct job_variable *v)
-{
-	const enum variable_type type = v->typed.type;
-	struct operand operand =
-		operand_of(type == VARIABLE_BOOLEAN ? v->typed.value : v->original);
-
-	if (type >= VARIABLE_NUMBER && type <= VARIABLE_MONEY)
-		operand.number = v->typed.exact;
-	return operand;
-}
-
-/* Returns STAKES_BY_NOTHING unless the rule matches. */
-static enum stakes_code match(struct arena *scratch, const struct stakes_rule *rule,
-			      struct operand v)
-{
-	static const enum stakes_code codes[] = {[TRUTH_FALSE] = STAKES_BY_NOTHING,
-						 [TRUTH_UNKNOWN] = STAKES_BY_not_a_number,
-						 [TRUTH_TRUE] = STAKES_BY_rule};
-
-	if (!v.is_empty && !rule->test.empty && text_trim(v.text).n > STAKES_VALUE_BYTES_MAX)
-		return STAKES_BY_overlong_value;
-	if (!v.is_empty && !v.number.p && predicate_has_bounds(&rule->test))
-		v.number =
-			value_read_number(scratch, NULL, v.text, &(struct value_context){0}, NULL);
-	return codes[predicate_test(scratch, &rule->test, v)];
-}
-
-/* Applies the rule to one variable, and sets *code at the first match. Returns false if the rule is
- * about another. */
-static bool apply_to(struct arena *scratch, const struct stakes_rule *rule, struct str name,
-		     struct operand value, enum stakes_code *code)
-{
-	if (!variable_is_named(name, rule->variable))
-		return false;
-	*code = *code ? *code : match(scratch, rule, value);
-	return true;
-}
-
-static bool is_in_item(struct str name, struct str item, struct str wanted)
-{
-	return str_common_head(name, item) == item.n && variable_is_named(name, wanted);
-}
-
-/* Whether @item, such as "items[1]", has a value or a null marker for @wanted. */
-static bool item_has(const struct job *job, struct str item, struct str wanted)
-{
-	for (int i = 0; i < job->n_variable; i++)
-		if (is_in_item(job->variable[i].typed.name, item, wanted))
-			return true;
-	for (int i = 0; i < job->n_null; i++)
-		if (is_in_item(job->null[i].name, item, wanted))
-			return true;
-	return false;
-}
-
-/* Whether an item of a list lacks the member @wanted, such as "items.kind". */
-static bool is_missing_from_an_item(const struct job *job, struct str wanted)
-{
-	for (int i = 0; i < job->n_variable; i++) {
-		const struct str name = job->variable[i].typed.name; /* "items[1].price" */
-		const struct str list = str_sub(name, 0, strcspn(name.p, "["));
-		const struct str item = str_sub(name, 0, strcspn(name.p, "]") + 1);
-		const bool is_about_list = list.n < name.n &&
-					   variable_is_named(list, str_sub(wanted, 0, list.n)) &&
-					   str_starts(str_sub(wanted, list.n, wanted.n), ".");
-
-		if (is_about_list && !item_has(job, item, wanted))
-			return true;
-	}
-	return false;
-}
-
-/* Returns STAKES_BY_NOTHING unless the rule matches. */
-static enum stakes_code apply(struct arena *scratch, const struct stakes_rule *rule,
-			      const struct job *job)
-{
-	enum stakes_code code = STAKES_BY_NOTHING;
-	bool is_present = false;
-
-	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable; v++)
-		is_present |= apply_to(scratch, rule, v->typed.name, operand_of_variable(v), &code);
-	/* A word such as "NA" counts as a missing value, but a rule may list it. */
-	for (int i = 0; i < job->n_null; i++)
-		is_present |=
-			apply_to(scratch, rule, job->null[i].name,
-				 (struct operand){job->null[i].value, .is_empty = true}, &code);
-	if (!code && (!is_present || is_missing_from_an_item(job, rule->variable)))
-		return match(scratch, rule, (struct operand){.is_empty = true});
-	return code;
-}
-
 void stakes_raise_for(struct arena *a, struct job *job, struct doubt doubt)
 {
 	if (doubt.why && job->stakes < STAKES_HIGH)
@@ -206,7 +110,9 @@ struct doubt stakes_doubt_about_names(const struct job *job)
 
 void stakes_settle(struct arena *a, struct job *job, const struct profile *profile)
 {
-	struct arena *scratch = arena_new();
+	static const enum stakes_code codes[] = {[MATCH_YES] = STAKES_BY_rule,
+						 [MATCH_OVERLONG] = STAKES_BY_overlong_value,
+						 [MATCH_NOT_A_NUMBER] = STAKES_BY_not_a_number};
 	const bool by_job = job->has_stakes && job->stakes >= profile->stakes;
 	struct stakes_cause cause = {.code = by_job ? STAKES_BY_job : STAKES_BY_profile};
 	enum stakes stakes = by_job ? job->stakes : profile->stakes;
@@ -217,16 +123,15 @@ void stakes_settle(struct arena *a, struct job *job, const struct profile *profi
 		if (!rule->variable.p || rule->stakes <= stakes)
 			continue;
 
-		const enum stakes_code code = apply(scratch, rule, job);
+		const enum match match = condition_test(job, rule->variable, &rule->test).first;
 
-		if (code) {
+		if (match) {
 			stakes = rule->stakes;
 			cause = rule->cause;
-			cause.code = code;
+			cause.code = codes[match];
 		}
 	}
 	set_stakes(a, job, stakes, cause);
-	arena_free(scratch);
 }
 
 void stakes_stored(struct arena *a, struct job *job, struct str name, struct str source)
@@ -310,8 +215,8 @@ const struct stakes_rule *stakes_raised_by(const struct job *job, const struct p
 
 		const struct field *field = str_row(rule->field, draft->field, draft->n_field);
 
-		if (!field || match(scratch, rule, operand_of(field_text(field, draft->text))) ||
-		    match(scratch, rule, operand_of(displayed(scratch, profile, draft, field))))
+		if (!field || condition_test_text(&rule->test, field_text(field, draft->text)) ||
+		    condition_test_text(&rule->test, displayed(scratch, profile, draft, field)))
 			highest = rule;
 	}
 	if ((highest ? highest->stakes : job->stakes) < STAKES_HIGH &&

@@ -21,6 +21,7 @@
 #include "charge.h"
 #include "job/kept.h"
 #include "job/stakes.h"
+#include "job/standard.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
 #include "loop/one_shot.h"
@@ -35,6 +36,7 @@ static void refine_if_allowed(struct loop *, const struct draft *);
 static void refine(struct loop *, const struct draft *);
 static void add_refined_draft(struct loop *);
 static void start_with_supplied_draft(struct loop *);
+static bool is_sound_standard_text(const struct history *, const struct draft *);
 static bool passes_gate(const struct loop *, const struct draft *);
 static void next_candidate(struct loop *, const struct call *, enum stop_reason);
 static void repeat_call(struct loop *, const struct call *, struct defects, enum stop_reason);
@@ -83,6 +85,8 @@ static void assess_draft(struct loop *loop, const struct draft *draft)
 		loop_call(loop, (struct call){.role = ROLE_TOOL,
 					      .model = &profile->tool[n_done].model,
 					      .draft_no = draft->no});
+	} else if (is_sound_standard_text(history, draft)) {
+		loop_accept(loop, STOP_standard_text, draft);
 	} else if (profile->mode == MODE_ONESHOT) {
 		if (draft->n_hard_failed > 0 || has_findings)
 			loop_give_up(loop, STOP_checks_failed);
@@ -243,7 +247,18 @@ static void add_refined_draft(struct loop *loop)
 		assess_draft(loop, draft);
 }
 
-/* ---- variations: a supplied or kept draft, the confidence gate, and two candidates ---- */
+/* ---- variations: a supplied, kept or standard text, the gate, and two candidates ---- */
+
+/* The user's own words need no critic, unless a tool or a person's edit has raised a question. */
+static bool is_sound_standard_text(const struct history *history, const struct draft *draft)
+{
+	int n_issue;
+
+	if (!standard_is_used(history->job) || draft->from >= 0)
+		return false;
+	history_actionable(history, draft->no, &n_issue);
+	return draft->n_hard_failed == 0 && n_issue == 0 && history_is_accounted(history, draft);
+}
 
 static void start_with_kept_text(struct loop *loop, const struct draft *draft)
 {

@@ -16,8 +16,8 @@ enum input_type input_read(struct str name)
 
 const char *const better_names[] = {"invalid", "first", "second", "tie", NULL};
 
-const char *const origin_names[] = {"generated",   "supplied", "kept", "repaired",
-				    "regenerated", "refined",  NULL};
+const char *const origin_names[] = {"generated", "supplied",	"standard", "kept",
+				    "repaired",	 "regenerated", "refined",  NULL};
 
 struct str step_action(struct arena *a, const struct loop_output *out)
 {

@@ -151,6 +151,8 @@ bool job_load(struct arena *a, const struct job_row *row, const struct profile *
 		.evaluation_batch = row->baseline_no > 0 ? row->batch : str_c(NULL),
 		.stakes = row->stakes,
 		.stakes_source = row->stakes_source,
+		.standard = row->standard,
+		.today = row->today,
 		.salt = row->salt,
 	};
 
@@ -166,6 +168,8 @@ struct job_row job_row_of(struct arena *a, const struct job *job, const struct p
 			      .baseline_no = ROW_NULL,
 			      .has_initial_draft = given_has_draft(job),
 			      .kept = kept_column(a, job->kept),
+			      .standard = job->standard,
+			      .today = job->today,
 			      .held = job->is_held,
 			      .batch = job->batch,
 			      .tenant = job->tenant,

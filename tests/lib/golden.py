@@ -36,6 +36,7 @@ VARYING = [  # a pattern and its replacement, applied in order
         ),
         "<time>",
     ),
+    (r"(?m)^( *today: ).+", r"\1<time>"),  # in a prompt
     (r"\b\d\d:\d\d(:\d\d)? UTC", "<time>"),
     (r"\b[0-9a-f]{12,}\b", "<id>"),  # a hash or a job number
     (r"\b\d[\d,.]* (ms|s|min|h)( \d+ (s|min))?\b", "<duration>"),

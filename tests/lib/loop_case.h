@@ -8,6 +8,7 @@
 #include "config/profile.h"
 #include "job/job.h"
 #include "llm/api/api.h"
+#include "loop/standard.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -126,6 +127,7 @@ static inline struct job *case_job(struct arena *a, const struct profile *profil
 	if (job_read(a, &record, job, &err) != DEAD_NONE ||
 	    job_bind(a, job, profile, &err) != DEAD_NONE)
 		case_die("the job: %s", err.text);
+	standard_choose(a, job, profile);
 	memset(job->salt, 7, sizeof(job->salt));
 	return job;
 }

@@ -68,7 +68,7 @@ PLAIN = {
     ),
 }
 ADDED = {  # follow with their names, unless null or false
-    "job": "stakes_cause kept",
+    "job": "stakes_cause kept standard today",
     "step": "next_role next_call_no model_set",
     "outcome": "stakes_cause withheld",
 }

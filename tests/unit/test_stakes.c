@@ -4,6 +4,7 @@
  */
 #include "../lib/profile_key.h"
 #include "golden.h"
+#include "job/condition.h"
 #include "job/stakes.h"
 #include "job/variables.h"
 #include "record/row.h"
@@ -135,7 +136,7 @@ static void texts_are_compared_as_people_read_them(void **state)
 
 static void a_long_value_is_not_judged(void **state)
 {
-	char value[STAKES_VALUE_BYTES_MAX + 2];
+	char value[CONDITION_VALUE_BYTES_MAX + 2];
 
 	memset(value, '1', sizeof(value) - 1);
 	value[sizeof(value) - 1] = '\0';

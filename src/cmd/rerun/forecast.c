@@ -9,6 +9,7 @@
 #include "base/os/clock.h"
 #include "job/cost.h"
 #include "job/stakes.h"
+#include "job/standard.h"
 #include "loop/loop.h"
 
 struct forecast forecast_begin(struct invocation *cmd, const char *batch)
@@ -66,15 +67,18 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 	if (!before->text.text.p)
 		return;
 	if (!job->kept || !kept_has_text(job)) {
-		f->n_rewritten++;
+		f->n_filled += standard_is_used(job);
+		f->n_rewritten += !standard_is_used(job);
 		f->n_edits_discarded += is_edited;
 		f->n_to_review += is_held && needs_decision;
+		if (standard_is_used(job))
+			return;
 		for (int i = 0; i < line->profile->candidates; i++)
 			add_call(f, line, ROLE_GENERATOR);
 		add_call(f, line, ROLE_CRITIC);
 		return;
 	}
-	if (first->finished) {
+	if (first->finished || (standard_is_used(job) && first->call->role == ROLE_TOOL)) {
 		f->n_unchanged++;
 		f->n_edits_kept += is_edited;
 		f->n_to_review += is_held && forecast_opens_review(first);
@@ -97,6 +101,8 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 void forecast_put(const struct forecast *f, struct json_out *o)
 {
 	json_put_int(o, "unchanged", f->n_unchanged);
+	if (f->n_filled)
+		json_put_int(o, "standard_text", f->n_filled);
 	json_put_int(o, "repaired", f->n_repaired);
 	json_put_int(o, "critiqued", f->n_critiqued);
 	json_put_int(o, "rewritten", f->n_rewritten);
@@ -112,6 +118,7 @@ void forecast_print(const struct json *counts, struct terminal *term)
 	terminal_fill(
 		term, counts,
 		"[{unchanged,:7}  unchanged, without a model call\n]"
+		"[{standard_text,:7}  filled in with the standard text, without a model call\n]"
 		"[{repaired,:7}  repaired and critiqued, because a check fails\n]"
 		"[{critiqued,:7}  critiqued again, and changed only where the critic objects\n]"
 		"[{rewritten,:7}  written again\n]"

@@ -13,9 +13,9 @@ struct forecast {
 	struct usage usual[N_ROLES]; /* of a call in this batch; `in` is 0 if that is unknown */
 
 	/* Each text is in one of these. */
-	int64_t n_unchanged, n_repaired, n_critiqued, n_rewritten;
+	int64_t n_unchanged, n_filled, n_repaired, n_critiqued, n_rewritten;
 	int64_t n_edits_kept;	   /* among the unchanged ones */
-	int64_t n_edits_discarded; /* among the rewritten ones */
+	int64_t n_edits_discarded; /* among those that are filled in or rewritten */
 	int64_t n_to_review;	   /* held outputs that need a person's decision afterward */
 	int64_t n_at_risk;	   /* approved outputs that need one if the critic objects */
 	int64_t cost_micro_usd;

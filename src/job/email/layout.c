@@ -27,6 +27,7 @@ const struct declaration *placeholder_declaration(const struct profile *profile,
 						  const struct placeholder *p, bool *is_list,
 						  struct err *err)
 {
+	static const struct declaration today = {STR(TODAY_VARIABLE), .value.type = VARIABLE_DATE};
 	const struct declaration *list, *found = declarations_find(profile, p->name, &list);
 
 	if (!p->name.n || str_has_any(p->name, "{}\n"))
@@ -44,7 +45,7 @@ const struct declaration *placeholder_declaration(const struct profile *profile,
 	else if (list)
 		return ERR_SET(err, NULL, "{{%.*s}} is a list; name a single value",
 			       STR_ARG(p->name));
-	return found;
+	return found ? found : &today;
 }
 
 static const struct job_variable *value_of(const struct job *job, struct str name)
@@ -273,7 +274,7 @@ struct str layout_fill(struct screening *s, const struct layout_values *own)
 		put_fixed(&f, part.place, rest);
 	}
 	const int n = (int)(f.printed.n / sizeof(struct printed));
-	const struct rendered seen = {STR("send.layout"), arena_take(a, &f.seen),
+	const struct rendered seen = {STR("send.layout"), .text = arena_take(a, &f.seen),
 				      (const void *)arena_take(a, &f.printed).p, n};
 	const struct str html = arena_take(a, &f.html);
 

@@ -323,7 +323,7 @@ static struct str wording_of(struct arena *a, struct str line)
 static void list_wordings(struct inspection *in)
 {
 	struct arena *a = in->s->scratch;
-	struct str template = output_template(in->s->profile, in->s->job, in->field->field);
+	struct str template = in->field->template;
 
 	in->wording = arena_array(a, struct str, str_count(template, '\n') + 1);
 	for (struct str line; str_part(&template, "\n", &line);) {
@@ -449,6 +449,9 @@ bool printed_validate(struct screening *s, const struct rendered *field)
 	if (!is_header_safe(&in))
 		return false;
 	for (const struct printed *p = field->printed; p < field->printed + field->n_printed; p++) {
+		if (p->variable == s->job->today_variable)
+			continue;
+
 		bool *seen = &is_seen[p->variable - s->job->variable];
 
 		if (!*seen && !is_value_safe(&in, p))

@@ -44,7 +44,7 @@ struct str output_template(const struct profile *profile, const struct job *job,
 
 struct renderer {
 	const struct job *job;
-	struct str field;
+	struct str field, template;
 	bool escapes, in_code_block;
 	struct buf out;
 	size_t field_at;    /* where in `out` the draft belongs */
@@ -150,11 +150,11 @@ static void put_template(struct renderer *r, struct str template)
 }
 
 /* The caller releases r->printed. */
-static struct frame fill_frame(struct arena *a, const struct profile *profile, struct renderer *r)
+static struct frame fill_frame(struct arena *a, struct renderer *r)
 {
 	buf_init(&r->out, r->escapes ? ESCAPED_BYTES_MAX : FRAME_BYTES_MAX);
 	buf_init(&r->printed, SIZE_MAX / 2);
-	put_template(r, output_template(profile, r->job, r->field));
+	put_template(r, r->template);
 	const bool is_too_large = r->out.full;
 	struct str text = arena_take(a, &r->out);
 
@@ -166,15 +166,21 @@ static struct frame fill_frame(struct arena *a, const struct profile *profile, s
 	return (struct frame){str_sub(text, 0, r->field_at), str_sub(text, r->field_at, text.n)};
 }
 
-struct frame output_frame(struct arena *a, const struct profile *profile, const struct job *job,
-			  struct str field)
+struct frame render_frame(struct arena *a, const struct profile *profile, const struct job *job,
+			  struct str field, struct str template)
 {
 	const bool escapes = profile_is_markdown(profile, field) && !is_address_header(a, field);
-	struct renderer r = {.job = job, .field = field, .escapes = escapes};
-	const struct frame frame = fill_frame(a, profile, &r);
+	struct renderer r = {.job = job, .field = field, .template = template, .escapes = escapes};
+	const struct frame frame = fill_frame(a, &r);
 
 	buf_release(&r.printed);
 	return frame;
+}
+
+struct frame output_frame(struct arena *a, const struct profile *profile, const struct job *job,
+			  struct str field)
+{
+	return render_frame(a, profile, job, field, output_template(profile, job, field));
 }
 
 static struct str framed(struct arena *a, struct frame frame, struct str draft)
@@ -187,11 +193,11 @@ static struct str framed(struct arena *a, struct frame frame, struct str draft)
 	return arena_take(a, &whole);
 }
 
-struct rendered render_field(struct arena *a, const struct profile *profile, const struct job *job,
-			     struct str field, struct str draft)
+struct rendered render_field(struct arena *a, const struct job *job, struct str field,
+			     struct str template, struct str draft)
 {
-	struct renderer r = {.job = job, .field = field};
-	const struct frame frame = fill_frame(a, profile, &r);
+	struct renderer r = {.job = job, .field = field, .template = template};
+	const struct frame frame = fill_frame(a, &r);
 	const int n = (int)(r.printed.n / sizeof(struct printed));
 	struct printed *printed = (void *)arena_take(a, &r.printed).p;
 
@@ -200,7 +206,7 @@ struct rendered render_field(struct arena *a, const struct profile *profile, con
 	for (int i = 0; i < n; i++)
 		if (printed[i].span.at >= (int64_t)r.field_at)
 			printed[i].span.at += (int64_t)draft.n;
-	return (struct rendered){field, framed(a, frame, draft), printed, n};
+	return (struct rendered){field, template, framed(a, frame, draft), printed, n};
 }
 
 /* ---- the output ---- */

@@ -5,6 +5,7 @@
 #define JOB_OUTPUT_RENDER_H
 
 #include "job/output.h"
+#include "job/screening.h"
 
 struct printed {
 	const struct job_variable *variable;
@@ -12,14 +13,22 @@ struct printed {
 };
 
 struct rendered {
-	struct str field;
+	struct str field, template;
 	struct str text;	       /* absent if the frame would exceed FRAME_BYTES_MAX */
 	const struct printed *printed; /* in reading order */
 	int n_printed;
 };
 
-/* Puts the template of @field around @draft, in @a. The values are not escaped. */
-struct rendered render_field(struct arena *a, const struct profile *, const struct job *,
-			     struct str field, struct str draft);
+/* Like output_frame(), for any @template. If that lacks {{FIELD}}, all of it is in `after`. */
+struct frame render_frame(struct arena *a, const struct profile *, const struct job *,
+			  struct str field, struct str template);
+
+/* Puts @template around the @draft of @field, in @a. The values are not escaped. */
+struct rendered render_field(struct arena *a, const struct job *, struct str field,
+			     struct str template, struct str draft);
+
+/* Checks that this is safe with the job's values. Errors are as for job_bind(), in s->err. */
+enum dead_reason validate_template(struct screening *s, struct str field, struct str template,
+				   struct str draft) MUST_CHECK;
 
 #endif

@@ -79,10 +79,33 @@ static bool keeps_required_values(struct screening *s, struct str template,
 	return true;
 }
 
+enum dead_reason validate_template(struct screening *s, struct str field, struct str template,
+				   struct str draft)
+{
+	const struct job *job = s->job;
+	struct str rest = template;
+
+	/* If variables are declared, only optional ones can be missing at this point. */
+	for (struct placeholder p; !s->profile->n_variable && placeholder_next(&rest, &p);)
+		if (!str_eq(p.name, field) && !variables_find(job, p.name, -1))
+			return variables_missing(job, p.name, "the profile's template", s->err);
+
+	const struct rendered rendered = render_field(s->scratch, job, field, template, draft);
+
+	if (!rendered.text.p)
+		return ERR_IN(s->err, DEAD_too_large, "variables",
+			      "with these values, the template for %s exceeds %d KiB; "
+			      "shorten them",
+			      field.p, FRAME_BYTES_MAX >> 10);
+	if (!keeps_required_values(s, template, &rendered))
+		return DEAD_missing_field;
+	return printed_validate(s, &rendered) ? DEAD_NONE : DEAD_out_of_range;
+}
+
 static enum dead_reason validate_field(struct screening *s, struct str field, struct str draft)
 {
 	const struct job *job = s->job;
-	struct str template = output_template(s->profile, job, field);
+	const struct str template = output_template(s->profile, job, field);
 
 	if (!template.p) {
 		err_set(s->err, ST_INVALID,
@@ -94,21 +117,7 @@ static enum dead_reason validate_field(struct screening *s, struct str field, st
 		err_set_code(s->err, "no_template");
 		return DEAD_out_of_range;
 	}
-	/* If variables are declared, only optional ones can be missing at this point. */
-	for (struct placeholder p; !s->profile->n_variable && placeholder_next(&template, &p);)
-		if (!str_eq(p.name, field) && !variables_find(job, p.name, -1))
-			return variables_missing(job, p.name, "the profile's template", s->err);
-
-	const struct rendered rendered = render_field(s->scratch, s->profile, job, field, draft);
-
-	if (!rendered.text.p)
-		return ERR_IN(s->err, DEAD_too_large, "variables",
-			      "with these values, the template for %s exceeds %d KiB; "
-			      "shorten them",
-			      field.p, FRAME_BYTES_MAX >> 10);
-	if (!keeps_required_values(s, template, &rendered))
-		return DEAD_missing_field;
-	return printed_validate(s, &rendered) ? DEAD_NONE : DEAD_out_of_range;
+	return validate_template(s, field, template, draft);
 }
 
 /* @draft is NULL at intake. */

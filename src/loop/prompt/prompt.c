@@ -5,7 +5,7 @@
  * built-in template (builtin.c), whose data this file gathers:
  *
  *	system.txt   the profile's rules, its output templates, and the response format
- *	user.txt     the language, lists of figures, the defects of the last response, and the nonce
+ *	user.txt     the standard text, the language, figures, the last defects, and the nonce
  *
  * Rendering cannot fail. A message that is too large leaves its buffer `full`, and is not sent.
  */
@@ -134,6 +134,21 @@ static void add_defects(const struct rendering *r, struct template_data *data)
 	}
 }
 
+static void add_standard_text(const struct rendering *r, struct template_data *data)
+{
+	struct template_data *list = template_add_list(data, "standard_text");
+	int n;
+	const struct str *field = profile_parts(r->profile, &n);
+
+	for (int i = 0; i < n; i++) {
+		struct template_data *item = template_add_object(list, NULL);
+
+		if (n > 1)
+			template_add_str(item, "field", field[i]);
+		template_add_str(item, "text", answer_part(r->job->standard_text, field[i]));
+	}
+}
+
 static void write_user_message(struct rendering *r, struct str template, struct template_data *data)
 {
 	const struct call *call = r->call;
@@ -145,6 +160,8 @@ static void write_user_message(struct rendering *r, struct str template, struct 
 	/* The name is from our own list (base/locale/locale.h), so it needs no fence. */
 	template_add_str(data, "language", r->job->spec.language_name);
 	template_add_bool(data, "has_author", r->job->n_draft_part > 0);
+	if (r->job->standard_text && !r->is_brief)
+		add_standard_text(r, data);
 	if (call->want == WANT_EDITS)
 		add_spans(r->history->refinement, data);
 	if (call->want == WANT_CRITIQUE && r->draft)

@@ -25,12 +25,18 @@ static const struct draft *first_draft(const struct history *history, const stru
 static void read_supplied_draft(const struct history *history, struct reading *out)
 {
 	const struct job *job = history->job;
-	const bool is_kept = kept_has_text(job);
-	struct answer given = is_kept ? kept_text(history->arena, job->kept, history->profile)
-				      : given_draft(history->arena, job, history->profile);
+	struct answer given;
 
-	given.calculations.are_required = is_kept && history_needs_formulas(history);
-	out->draft = first_draft(history, &given, is_kept ? ORIGIN_kept : ORIGIN_supplied);
+	if (kept_has_text(job)) {
+		given = kept_text(history->arena, job->kept, history->profile);
+		given.calculations.are_required = history_needs_formulas(history);
+		out->draft = first_draft(history, &given, ORIGIN_kept);
+	} else if (job->n_draft_part) {
+		given = given_draft(history->arena, job, history->profile);
+		out->draft = first_draft(history, &given, ORIGIN_supplied);
+	} else {
+		out->draft = first_draft(history, job->standard_text, ORIGIN_standard);
+	}
 }
 
 static void read_draft(const struct history *history, const struct call *call, struct str text,

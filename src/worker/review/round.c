@@ -6,6 +6,7 @@
 #include "round.h"
 
 #include "job/message.h"
+#include "job/standard.h"
 
 #include <stdlib.h>
 
@@ -65,6 +66,8 @@ const struct round *round_after(struct arena *a, const struct sent_back *back, i
 	job.round = parent->round + 1;
 	job.has_initial_draft = back->text.text.p != NULL;
 	job.failed_spot_check = back->failed_spot_check;
+	if (str_is(job.standard, STANDARD_USED) && !job.failed_spot_check)
+		job.standard = STR_OF(STANDARD_REVISED);
 	job.payload = message_with_members(a, parent->payload, members, values);
 	job.worker_id = worker_id;
 	job.at_ms = back->at_ms;

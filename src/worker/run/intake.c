@@ -32,6 +32,7 @@
 #include "job/content.h"
 #include "job/email.h"
 #include "job/variables.h"
+#include "loop/standard.h"
 
 #include <stdlib.h>
 
@@ -133,6 +134,17 @@ static void fill_job_row(struct run *r)
 	job_row_seal(&r->row);
 }
 
+/* `submit` pins a version, and its record has the time of submission. Other producers may pass on
+ * the time of a much older event. */
+static struct str day_of_submission(const struct run *r)
+{
+	const int64_t now_ms = clock_unix_ms(), sent_ms = r->message->timestamp_ms;
+	const bool is_submitted = r->job->profile_version && sent_ms > 0 && sent_ms < now_ms;
+
+	return job_day(r->arena, is_submitted ? sent_ms : now_ms,
+		       r->runs->config.settings->time_zone);
+}
+
 /* Finds the profile version that the job pins, or else the one in the profile files. @stored is the
  * result of looking up the pinned version in the database. */
 static enum dead_reason bind_profile(struct run *r, const struct stored_detail *stored,
@@ -142,6 +154,7 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_detail *
 	const struct job *job = r->job;
 	struct str arm = job->profile_arm;
 
+	r->job->today = day_of_submission(r);
 	if (r->following && r->profile) /* the database expects the content that this one made */
 		return job_bind(r->arena, r->job, r->profile, err);
 	if (!job->profile_version) {
@@ -190,6 +203,7 @@ static enum run_state accept_job(struct run *r, const struct profile_binding *bi
 		c->hooks->capacity ? c->hooks->capacity(c->owner) : unlimited;
 
 	arc4random_buf(r->job->salt, SALT_BYTES);
+	standard_choose(r->arena, r->job, r->profile);
 	if (r->before)
 		revision_plan(r->arena, r->before, KEPT_BY_row, r->profile, r->job);
 	run_set_started(r, binding);

@@ -1,0 +1,278 @@
+"""The standard text: ordinary rows cost no call, and fixes treat it like any other text. Also
+`today`, the day of submission."""
+import datetime
+import json
+import random
+import zoneinfo
+
+import confluent_kafka
+import pytest
+from fixes import FORBID, Month, letter
+from patience import avoid_midnight
+from stack import own_config
+
+TEXT = (
+    "Dear {{customer}},\n\nThank you for choosing the {{plan}} plan. Your reference is"
+    " {{reference}}. You can cancel within 14 days at https://example.com/cancel/{{reference}}\n\n"
+    "The price is {{price}}."
+)
+WHEN = [{"variable": "note", "empty": True}]
+
+
+@pytest.fixture
+def stack(own_stack):
+    avoid_midnight()
+    own_stack.config = own_config(own_stack.folder)
+    return own_stack
+
+
+def standard(text=TEXT, when=WHEN):
+    return {"when": when, "draft": {"text": text}}
+
+
+def of_jobs(m, column):
+    return m.current(f"(SELECT {column} FROM draftmill.job j WHERE j.job_no = s.job_no)")
+
+
+def written(calls):
+    return sorted({id for id, role in calls if role == "generator"})
+
+
+def prompt_of(m, one):
+    return m.run("try", "--profile", m.name, "--dry-run", "-", input=json.dumps(one)).stdout
+
+
+def test_only_unusual_rows_cost_a_call(stack):
+    when = [*WHEN, {"variable": "tier", "none_of": ["vip"]}, {"variable": "seats", "at_most": 10}]
+    m = Month(stack, "a", standard_text=standard(when=when))
+    m.add_check({"name": "short", "type": "characters", "max": 230, "hard": False, "severity": 1})
+    rows = [
+        letter("plain", seats=1),
+        letter("priced", seats=10, price=49, note="NULL"),
+        letter("gold", seats=1, review=True),
+        letter("note", seats=1, note="Wants a call"),
+        letter("vip", seats=1, tier="VIP"),
+        letter("large", seats=11),
+        letter("unknown"),
+        letter("japanese", seats=1) | {"language": "ja"},
+        letter("british", seats=1) | {"language": "en-GB"},
+        letter("long", seats=1, plan="Team " * 20 + "Plus"),
+        letter("masked", seats=1, plan="Team of masked@example.com"),
+        letter("domain", seats=1, plan="Team at shoply.com"),
+    ]
+    m.send(*rows)
+    calls = m.work()
+    reasons = of_jobs(m, "standard")
+    assert reasons == dict(
+        plain="used",
+        priced="used",
+        gold="used",
+        british="used",
+        note="condition:note",
+        vip="condition:tier",
+        large="condition:seats",
+        unknown="condition:seats",
+        japanese="language",
+        long="check:short",
+        masked="value:plan",
+        domain="value:plan",
+    )
+    assert written(calls) == sorted(id for id, why in reasons.items() if why != "used")
+    assert {id for id, _ in calls} == set(written(calls))
+
+    ends = m.current("(t.ended).stop_reason")
+    assert (ends["plain"], ends["gold"], ends["note"]) == (
+        "standard_text",
+        "high_stakes",
+        "no_issues",
+    )
+    assert (m.states()["plain"], m.states()["gold"]) == ("held", "high_stakes")
+    assert m.outputs()["priced"] == (
+        "Dear Baker,\n\nThank you for choosing the Team plan. Your reference is R-priced. You can"
+        " cancel within 14 days at https://example.com/cancel/R-priced\n\nThe price is $49.00.\n\n"
+        "Your account: https://example.com/portal/priced\nAcme Ltd"
+    )
+    assert "price" not in m.outputs()["plain"]
+    m.approve("gold")
+    assert m.work() == []
+    assert {"plain", "gold", "note"} <= set(m.release())
+    m.run("verify")
+
+
+def test_the_generator_sees_the_voice_but_no_private_value(stack):
+    m = Month(stack, "a", standard_text=standard())
+    prompt = prompt_of(m, letter("x", note="Call me", plan="Team of x@example.com"))
+    prompt = prompt[prompt.index("You are the generator") :]
+    assert "Keep its voice" in prompt
+    assert "choosing the Team of [redacted] plan" in prompt
+    assert "x@example.com" not in prompt
+
+
+@pytest.mark.parametrize(
+    "keys, error",
+    [
+        (standard("Sign in at {{portal}}."), "{{portal}} is private"),
+        (standard("Hello. {{text}}"), "{{text}} is a field"),
+        (standard("Hello {{custmer}}."), "did you mean customer"),
+        (standard(when=[{"variable": "notes", "empty": True}]), "did you mean note"),
+        (standard(when=[{"variable": "note"}]), "expected exactly one of"),
+        (standard(when=[{"variable": "date", "at_least": 1}]), "has the type date"),
+        ({"draft": {"body": "Hello."}}, "the only one is `text`"),
+        ({"draft": "Hello."}, "expected a map by field"),
+        ({"when": WHEN}, "standard_text.draft"),
+    ],
+)
+def test_a_wrong_standard_text_is_refused(stack, keys, error):
+    Month(stack, "a", standard_text=keys)
+    done = stack.draftmill("profile", "list", check=False)
+    assert done.returncode != 0 and error in done.stderr, done.stderr
+
+
+def test_a_rerun_fills_in_a_changed_text_unless_it_was_edited(stack):
+    m = Month(stack, "a", standard_text=standard())
+    rows = [letter("plain"), letter("approved", review=True), letter("edited", review=True)]
+    m.send(*rows, letter("note", note="Wants a call"))
+    m.work()
+    m.approve("approved")
+    m.edit("edited")
+    m.work()
+    before = m.texts()
+
+    m.set_footer("Acme GmbH")
+    assert m.rerun() == dict(held=4, unchanged=4, edits_kept=1)
+    assert m.work() == []
+    m.add_constraint("Be brief.")  # Only a model's text needs a new critique.
+    m.rerun()
+    assert m.work() == [("note", "critic")]
+    assert (m.texts(), set(m.states().values())) == (before, {"held"})
+
+    m.change(standard_text=standard(TEXT.replace("Thank you", "Many thanks")))
+    counts = m.rerun()
+    assert (counts["standard_text"], counts["critiqued"], counts["to_review"]) == (2, 1, 1)
+    assert m.work() == [("note", "critic")]
+    assert [id for id, text in sorted(m.texts().items()) if text != before[id]] == [
+        "approved",
+        "plain",
+    ]
+    assert m.states() == dict(plain="held", approved="needs_approval", edited="held", note="held")
+    assert of_jobs(m, "standard") == dict(
+        plain="used", approved="used", edited="used", note="condition:note"
+    )
+    m.run("verify")
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_random_changes_agree_with_a_model(stack, seed):
+    """Each text is the standard one exactly if the rule says so, unless a person has edited it."""
+    dice = random.Random(seed)
+    m = Month(stack, "a", standard_text=standard())
+    rule = dict(greeting="Thank you", tiers=["vip"], fails=False, exists=True)
+    rows = {f"r{i}": dict(note="", tier=dice.choice(["basic", "gold"])) for i in range(8)}
+    text, edited = {}, set()  # The text is a greeting, or "model".
+
+    def wanted(id):
+        row = rows[id]
+        is_ordinary = not row["note"] and row["tier"] not in rule["tiers"]
+        return rule["greeting"] if rule["exists"] and is_ordinary and not rule["fails"] else "model"
+
+    def settle(rewritten=()):
+        new = {id: text[id] if id in edited else wanted(id) for id in rows}
+        calls = m.work()
+        assert written(calls) == [
+            id
+            for id in rows
+            if new[id] == "model" and id not in edited and (text.get(id) != "model" or id in rewritten)
+        ]
+        assert not [id for id, _ in calls if new[id] != "model" and id not in edited]
+        text.update(new)
+        for id, body in m.texts().items():
+            assert (f"{text[id]} for choosing" in body) == (text[id] != "model"), id
+            assert ("cancel within 14" in body) == (text[id] != "model"), id
+            assert ("Ana will call" in body) == (id in edited), id
+
+    def send():
+        m.send(*(letter(id, **row) for id, row in rows.items()))
+
+    m.add_check(FORBID | {"terms": ["Cheers"]})
+    send()
+    settle()
+    for _ in range(6):
+        in_review = [id for id, state in sorted(m.states().items()) if state == "high_stakes"]
+        if in_review and dice.random() < 0.4 and in_review[0] not in edited:
+            m.edit(in_review[0])
+            edited.add(in_review[0])
+            m.work()
+        if dice.random() < 0.4:
+            noted = [id for id in dice.sample(list(rows), 3) if id not in edited]
+            for id in noted:
+                rows[id]["note"] = "" if rows[id]["note"] else "Wants a call"
+            rows[dice.choice(list(rows))]["tier"] = dice.choice(["basic", "gold", "vip"])
+            send()
+            settle(noted)
+            continue
+        rule["greeting"] = dice.choice(["Thank you", "Many thanks", "Cheers"])
+        rule |= dict(fails=rule["greeting"] == "Cheers", tiers=[dice.choice(["vip", "basic"])])
+        when = [*WHEN, {"variable": "tier", "none_of": rule["tiers"]}]
+        m.change(standard_text=standard(TEXT.replace("Thank you", rule["greeting"]), when))
+        m.rerun()
+        settle()
+    m.run("verify")
+
+
+# ---- today ----
+
+
+def in_words(day):
+    return f"{day:%B} {day.day}, {day.year}"
+
+
+@pytest.mark.parametrize("zone", ["Pacific/Kiritimati", "Pacific/Pago_Pago"])
+def test_prompts_have_the_day_in_the_configured_zone(stack, zone):
+    stack.settings["DRAFTMILL_TIME_ZONE"] = zone
+    m = Month(stack, "a")
+    days = [datetime.datetime.now(zoneinfo.ZoneInfo(zone))]
+    prompt = prompt_of(m, letter("x"))
+    days.append(datetime.datetime.now(zoneinfo.ZoneInfo(zone)))
+    assert any(f"\ntoday: {in_words(day)}\n" in prompt for day in days), prompt
+
+    m.change(variables=m.profile["variables"] | {"today": {"type": "string"}})
+    prompt = prompt_of(m, letter("x", today="a holiday"))
+    assert "\ntoday: a holiday\n" in prompt and prompt.count("\ntoday: ") == 1
+
+
+def test_a_text_keeps_its_day_and_its_row_stays_unchanged(stack):
+    today = datetime.datetime.now(datetime.timezone.utc)
+    then = today - datetime.timedelta(days=9)
+    m = Month(stack, "a", standard_text=standard(TEXT + "\nAs of {{today}}, all is well."))
+    m.set_footer("Written on {{today}}")
+    rows = [letter("plain"), letter("note", note="Wants a call"), letter("changed")]
+
+    # These are the messages of `submit`, in Kafka since nine days ago.
+    m.send(letter("pin"))
+    pinned = json.loads(stack.consume("draftmill.jobs")[-1].value)
+    producer = confluent_kafka.Producer({"bootstrap.servers": stack.brokers})
+    for one in rows:
+        at_ms = int(then.timestamp() * 1000)
+        producer.produce("draftmill.jobs", json.dumps(pinned | one), timestamp=at_ms)
+    assert producer.flush(30) == 0
+    m.work()
+
+    def days():
+        found = {id: text.split("Written on ")[1] for id, text in m.outputs().items()}
+        return {id: day for id, day in found.items() if id != "pin"}
+
+    assert days() == dict.fromkeys(["plain", "note", "changed"], in_words(then))
+    rows[2]["variables"]["plan"] = "Business"
+    rows[1]["variables"]["portal"] = "https://example.com/new"
+    counts = m.send(*rows)
+    assert m.work() == [], counts
+    m.set_footer("Acme. Written on {{today}}")
+    m.rerun()
+    assert m.work() == []
+    assert days() == dict(plain=in_words(then), note=in_words(then), changed=in_words(today))
+    assert f"As of {in_words(then)}," in m.outputs()["plain"]
+
+    m.rerun("--from-scratch")
+    m.work()
+    assert set(days().values()) == {in_words(today)}
+    m.run("verify")
