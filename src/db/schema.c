@@ -24,7 +24,8 @@ enum { ROUTINES_VERSION = 3 };
 	X(migrations, 0012_replacements) \
 	X(migrations, 0013_followed_rows) \
 	X(migrations, 0014_kept_texts) \
-	X(migrations, 0015_emails)
+	X(migrations, 0015_emails) \
+	X(migrations, 0016_standard_text)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
