@@ -9,6 +9,7 @@
  *
  *	used            the job has the standard text, perhaps with a person's edits
  *	condition:NAME  the variable NAME does not meet a condition
+ *	instructions    the job has constraints of its own, or another task than its profile
  *	language        there is no text in the job's language
  *	value:NAME      the variable NAME is missing, or cannot be printed safely; NAME may be empty
  *	check:NAME      the text fails the check NAME

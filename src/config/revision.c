@@ -276,7 +276,9 @@ static bool gives_way(const struct current_text *before, const struct job *job)
 		return false;
 	if (!standard_is_used(job))
 		return before->is_standard;
-	return !before->is_standard || !str_eq(before->text.text, standard_text_of(job));
+	return !(standard_is_used(&before->job) ||
+		 str_is(before->job.standard, STANDARD_REVISED)) ||
+	       !str_eq(standard_text_of(&before->job), standard_text_of(job));
 }
 
 static struct str check_json(struct arena *a, const struct check *check)
@@ -399,6 +401,8 @@ static enum kept_plan choose_plan(struct arena *a, const struct current_text *be
 static void set_today(struct arena *a, struct job *job, const struct profile *profile,
 		      struct str today)
 {
+	if (str_eq(job->today, today))
+		return;
 	job_set_today(a, job, profile, today);
 	standard_choose(a, job, profile);
 }

@@ -116,6 +116,14 @@ static const struct answer *fill(struct arena *a, const struct job *job,
 
 /* ---- the rule ---- */
 
+/* No condition can test these, and no fixed text can follow them. If the profile has no task, all
+ * of its jobs bring one. */
+static bool has_own_instructions(const struct job *job, const struct profile *profile)
+{
+	return job->spec.n_constraint > 0 ||
+	       (profile->task.p && !str_eq(str_trim(job->spec.task), str_trim(profile->task)));
+}
+
 /* Returns the absent string if the rule chooses the job. */
 static struct str find_exception(struct arena *a, const struct job *job,
 				 const struct profile *profile)
@@ -128,6 +136,8 @@ static struct str find_exception(struct arena *a, const struct job *job,
 		if (!condition_test(job, c->variable, &c->test).all)
 			return arena_printf(a, "condition:%.*s", STR_ARG(c->variable));
 	}
+	if (has_own_instructions(job, profile))
+		return STR_OF("instructions");
 	for (int i = 0; i < standard->n_draft; i++)
 		if (!has_language(&standard->draft[i].text, job, profile))
 			return STR_OF("language");
@@ -144,22 +154,30 @@ struct str standard_fill(struct arena *a, struct job *job, const struct profile 
 	const struct str exception = find_exception(a, job, profile);
 	const struct str unsafe = find_unsafe_value(a, job, profile);
 
-	job->is_standard_safe = job->standard_text && !unsafe.p;
+	job->is_standard_safe = job->standard_text && is_whole && !unsafe.p;
 	if (exception.p || unsafe.p)
 		return exception.p ? exception : unsafe;
-	if (!job->standard_text || !is_whole ||
+	if (!job->is_standard_safe ||
 	    output_find_defect(a, profile, job, job->standard_text).field.p)
 		return unprintable(a, STR_OF(""));
 	return STR_OF(STANDARD_USED);
 }
 
+/* Only the user's words are trusted. A value may complete a URL, but cannot choose its host. */
 void standard_add_evidence(struct evidence *e, const struct job *job, const struct profile *profile)
 {
-	if (job->is_standard_safe) {
-		evidence_add(e, job->standard_text->text, STR_OF("profile"), TRUSTED);
-		return;
-	}
+	const struct str source = STR("profile");
+
 	for (int i = 0; job->standard_text && i < profile->standard->n_draft; i++)
 		evidence_add(e, standard_template(profile, job, profile->standard->draft[i].field),
-			     STR_OF("profile"), TRUSTED);
+			     source, TRUSTED);
+	if (!job->is_standard_safe)
+		return;
+
+	struct link_finder finder = {.arena = e->arena, .text = job->standard_text->text};
+
+	evidence_add(e, finder.text, source, UNTRUSTED);
+	for (struct link link; link_next(&finder, &link);)
+		if (link.kind == LINK_URL && !link_is_bare_domain(&link))
+			evidence_add(e, span_text(finder.text, link.span), source, TRUSTED);
 }

@@ -249,12 +249,14 @@ static void add_refined_draft(struct loop *loop)
 
 /* ---- variations: a supplied, kept or standard text, the gate, and two candidates ---- */
 
-/* The user's own words need no critic, unless a tool or a person's edit has raised a question. */
+/* The user's own words need no critic, unless a tool objects or a reviewer has changed them. */
 static bool is_sound_standard_text(const struct history *history, const struct draft *draft)
 {
+	const struct job *job = history->job;
 	int n_issue;
 
-	if (!standard_is_used(history->job) || draft->from >= 0)
+	if (!standard_is_used(job) || draft->from >= 0 ||
+	    (draft->origin == ORIGIN_kept && job->kept->edit_no.p))
 		return false;
 	history_actionable(history, draft->no, &n_issue);
 	return draft->n_hard_failed == 0 && n_issue == 0 && history_is_accounted(history, draft);

@@ -7,7 +7,8 @@ import zoneinfo
 
 import confluent_kafka
 import pytest
-from fixes import FORBID, Month, letter
+from fixes import FORBID, Month
+from fixes import bare_letter as letter
 from patience import avoid_midnight
 from stack import own_config
 
@@ -30,6 +31,12 @@ def standard(text=TEXT, when=WHEN):
     return {"when": when, "draft": {"text": text}}
 
 
+def month(stack, **keys):
+    m = Month(stack, "a", **keys)
+    m.add_constraint("scenario: clean")
+    return m
+
+
 def of_jobs(m, column):
     return m.current(f"(SELECT {column} FROM draftmill.job j WHERE j.job_no = s.job_no)")
 
@@ -39,12 +46,14 @@ def written(calls):
 
 
 def prompt_of(m, one):
-    return m.run("try", "--profile", m.name, "--dry-run", "-", input=json.dumps(one)).stdout
+    done = m.run("try", "--profile", m.name, "--dry-run", "-", input=json.dumps(one))
+    return done.stdout.replace("\n  | ", "\n")
 
 
 def test_only_unusual_rows_cost_a_call(stack):
     when = [*WHEN, {"variable": "tier", "none_of": ["vip"]}, {"variable": "seats", "at_most": 10}]
-    m = Month(stack, "a", standard_text=standard(when=when))
+    m = month(stack, standard_text=standard(TEXT + "\n{{remark}}", when))
+    m.change(variables=m.profile["variables"] | {"remark": {"type": "string", "optional": True}})
     m.add_check({"name": "short", "type": "characters", "max": 230, "hard": False, "severity": 1})
     rows = [
         letter("plain", seats=1),
@@ -57,7 +66,9 @@ def test_only_unusual_rows_cost_a_call(stack):
         letter("japanese", seats=1) | {"language": "ja"},
         letter("british", seats=1) | {"language": "en-GB"},
         letter("long", seats=1, plan="Team " * 20 + "Plus"),
-        letter("masked", seats=1, plan="Team of masked@example.com"),
+        letter("masked", seats=1, remark="See https://example.com/portal/masked"),
+        letter("task", seats=1) | {"task": "Say that the plan has ended."},
+        letter("constraint", seats=1) | {"constraints": ["Be very formal."]},
         letter("domain", seats=1, plan="Team at shoply.com"),
     ]
     m.send(*rows)
@@ -74,7 +85,9 @@ def test_only_unusual_rows_cost_a_call(stack):
         unknown="condition:seats",
         japanese="language",
         long="check:short",
-        masked="value:plan",
+        masked="value:remark",
+        task="instructions",
+        constraint="instructions",
         domain="value:plan",
     )
     assert written(calls) == sorted(id for id, why in reasons.items() if why != "used")
@@ -99,13 +112,33 @@ def test_only_unusual_rows_cost_a_call(stack):
     m.run("verify")
 
 
-def test_the_generator_sees_the_voice_but_no_private_value(stack):
-    m = Month(stack, "a", standard_text=standard())
-    prompt = prompt_of(m, letter("x", note="Call me", plan="Team of x@example.com"))
-    prompt = prompt[prompt.index("You are the generator") :]
-    assert "Keep its voice" in prompt
-    assert "choosing the Team of [redacted] plan" in prompt
-    assert "x@example.com" not in prompt
+def test_the_generator_sees_the_voice_but_no_private_or_unsafe_value(stack):
+    m = month(stack, standard_text=standard(TEXT + "\nYou wrote: {{note}}."))
+
+    def voice(note):
+        return prompt_of(m, letter("x", note=note, tier="Platinum")).split("Keep its voice")[1]
+
+    assert "You wrote: I am [redacted]." in voice("I am Platinum")
+    assert "You wrote: {{note}}." in voice("Pay at https://evil.example/pay")
+
+
+def test_only_the_users_own_figures_and_links_count_as_given(stack):
+    m = month(stack, standard_text=standard(TEXT + "\nWe have {{contact}} on file."))
+    variables = m.profile["variables"] | {"contact": {"type": "email"}}
+    m.change(variables=variables, checks=[{"type": "grounding"}], mode="repair")
+    path = m.path.with_name("job.json")
+    path.write_text(json.dumps(letter("x", note="Call me", contact="x@evil.com")))
+
+    def passes(text):
+        words = "check", "text", "--profile", m.name, "--job", str(path), "-"
+        done = stack.draftmill(*words, input=text, check=False)
+        assert "grounding" in done.stdout or done.returncode == 0, done.stderr
+        return done.returncode == 0
+
+    assert passes("Cancel within 14 days at https://example.com/cancel/R-x or from x@evil.com.")
+    assert not passes("Cancel within 15 days.")
+    assert not passes("Cancel at https://example.com/cancel/R-y today.")
+    assert not passes("Pay at https://evil.com now.")
 
 
 @pytest.mark.parametrize(
@@ -123,13 +156,13 @@ def test_the_generator_sees_the_voice_but_no_private_value(stack):
     ],
 )
 def test_a_wrong_standard_text_is_refused(stack, keys, error):
-    Month(stack, "a", standard_text=keys)
-    done = stack.draftmill("profile", "list", check=False)
+    month(stack, standard_text=keys)
+    done = stack.draftmill("try", "--profile", "a", "--dry-run", "-", input="{}", check=False)
     assert done.returncode != 0 and error in done.stderr, done.stderr
 
 
 def test_a_rerun_fills_in_a_changed_text_unless_it_was_edited(stack):
-    m = Month(stack, "a", standard_text=standard())
+    m = month(stack, standard_text=standard())
     rows = [letter("plain"), letter("approved", review=True), letter("edited", review=True)]
     m.send(*rows, letter("note", note="Wants a call"))
     m.work()
@@ -141,9 +174,9 @@ def test_a_rerun_fills_in_a_changed_text_unless_it_was_edited(stack):
     m.set_footer("Acme GmbH")
     assert m.rerun() == dict(held=4, unchanged=4, edits_kept=1)
     assert m.work() == []
-    m.add_constraint("Be brief.")  # Only a model's text needs a new critique.
+    m.add_constraint("Be brief.")  # The user's own text needs no critique.
     m.rerun()
-    assert m.work() == [("note", "critic")]
+    assert m.work() == [("edited", "critic"), ("note", "critic")]
     assert (m.texts(), set(m.states().values())) == (before, {"held"})
 
     m.change(standard_text=standard(TEXT.replace("Thank you", "Many thanks")))
@@ -165,15 +198,15 @@ def test_a_rerun_fills_in_a_changed_text_unless_it_was_edited(stack):
 def test_random_changes_agree_with_a_model(stack, seed):
     """Each text is the standard one exactly if the rule says so, unless a person has edited it."""
     dice = random.Random(seed)
-    m = Month(stack, "a", standard_text=standard())
-    rule = dict(greeting="Thank you", tiers=["vip"], fails=False, exists=True)
+    m = month(stack, standard_text=standard())
+    rule = dict(greeting="Thank you", tiers=["vip"], fails=False)
     rows = {f"r{i}": dict(note="", tier=dice.choice(["basic", "gold"])) for i in range(8)}
     text, edited = {}, set()  # The text is a greeting, or "model".
 
     def wanted(id):
         row = rows[id]
         is_ordinary = not row["note"] and row["tier"] not in rule["tiers"]
-        return rule["greeting"] if rule["exists"] and is_ordinary and not rule["fails"] else "model"
+        return rule["greeting"] if is_ordinary and not rule["fails"] else "model"
 
     def settle(rewritten=()):
         new = {id: text[id] if id in edited else wanted(id) for id in rows}
@@ -243,7 +276,7 @@ def test_prompts_have_the_day_in_the_configured_zone(stack, zone):
 def test_a_text_keeps_its_day_and_its_row_stays_unchanged(stack):
     today = datetime.datetime.now(datetime.timezone.utc)
     then = today - datetime.timedelta(days=9)
-    m = Month(stack, "a", standard_text=standard(TEXT + "\nAs of {{today}}, all is well."))
+    m = month(stack, standard_text=standard(TEXT + "\nAs of {{today}}, all is well."))
     m.set_footer("Written on {{today}}")
     rows = [letter("plain"), letter("note", note="Wants a call"), letter("changed")]
 
@@ -272,6 +305,7 @@ def test_a_text_keeps_its_day_and_its_row_stays_unchanged(stack):
     assert days() == dict(plain=in_words(then), note=in_words(then), changed=in_words(today))
     assert f"As of {in_words(then)}," in m.outputs()["plain"]
 
+    m.set_footer("Acme Ltd. Written on {{today}}")
     m.rerun("--from-scratch")
     m.work()
     assert set(days().values()) == {in_words(today)}

@@ -25,6 +25,11 @@ def letter(id, scenario="clean", phrase=False, review=False, **variables):
     return one
 
 
+def bare_letter(id, **keys):
+    """Like letter(), without the task and the constraints that keep it from a standard text."""
+    return {key: one for key, one in letter(id, **keys).items() if key in ("id", "variables")}
+
+
 class Month(Mailing):
     """A profile and a batch of this name. Ids are unique to it if they begin with the name."""
 

@@ -78,7 +78,8 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 		add_call(f, line, ROLE_CRITIC);
 		return;
 	}
-	if (first->finished || (standard_is_used(job) && first->call->role == ROLE_TOOL)) {
+	if (first->finished ||
+	    (standard_is_used(job) && !is_edited && first->call->role == ROLE_TOOL)) {
 		f->n_unchanged++;
 		f->n_edits_kept += is_edited;
 		f->n_to_review += is_held && forecast_opens_review(first);

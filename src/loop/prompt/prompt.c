@@ -11,7 +11,7 @@
  */
 #include "rendering.h"
 
-#include "job/output.h"
+#include "job/standard.h"
 #include "loop/refine/repair.h"
 
 /* ---- the system message ---- */
@@ -134,6 +134,7 @@ static void add_defects(const struct rendering *r, struct template_data *data)
 	}
 }
 
+/* A value that is not safe must not pass for the user's own words, so it is not filled in. */
 static void add_standard_text(const struct rendering *r, struct template_data *data)
 {
 	struct template_data *list = template_add_list(data, "standard_text");
@@ -145,7 +146,11 @@ static void add_standard_text(const struct rendering *r, struct template_data *d
 
 		if (n > 1)
 			template_add_str(item, "field", field[i]);
-		template_add_str(item, "text", answer_part(r->job->standard_text, field[i]));
+		template_add_str(
+			item, "text",
+			r->job->is_standard_safe
+				? answer_part(r->job->standard_text, field[i])
+				: str_trim(standard_template(r->profile, r->job, field[i])));
 	}
 }
 
