@@ -18,6 +18,8 @@ TEXT = (
     "The price is {{price}}."
 )
 WHEN = [{"variable": "note", "empty": True}]
+# The simulated critic accepts only letters that end like its own.
+EDIT = "Ana will call you.\n\nKind regards,\nThe Customer Team"
 
 
 @pytest.fixture
@@ -167,7 +169,7 @@ def test_a_rerun_fills_in_a_changed_text_unless_it_was_edited(stack):
     m.send(*rows, letter("note", note="Wants a call"))
     m.work()
     m.approve("approved")
-    m.edit("edited")
+    m.edit("edited", EDIT)
     m.work()
     before = m.texts()
 
@@ -214,7 +216,9 @@ def test_random_changes_agree_with_a_model(stack, seed):
         assert written(calls) == [
             id
             for id in rows
-            if new[id] == "model" and id not in edited and (text.get(id) != "model" or id in rewritten)
+            if new[id] == "model"
+            and id not in edited
+            and (text.get(id) != "model" or id in rewritten)
         ]
         assert not [id for id, _ in calls if new[id] != "model" and id not in edited]
         text.update(new)
@@ -232,7 +236,7 @@ def test_random_changes_agree_with_a_model(stack, seed):
     for _ in range(6):
         in_review = [id for id, state in sorted(m.states().items()) if state == "high_stakes"]
         if in_review and dice.random() < 0.4 and in_review[0] not in edited:
-            m.edit(in_review[0])
+            m.edit(in_review[0], EDIT)
             edited.add(in_review[0])
             m.work()
         if dice.random() < 0.4:
