@@ -1,15 +1,13 @@
 /*
  * tests/unit/test_dates.c - measures how many wrong dates `grounding` passes, and how many correct
- * drafts it fails. tests/data/grounding/README.md describes the drafts. SHOW_ERRORS=1 lists both.
+ * drafts it fails. tests/data/grounding/README.md describes the drafts.
  */
 #include "check_fixture.h"
 
 #include "base/os/file.h"
 #include "check/value.h"
 
-#include <stdlib.h>
-
-enum { ITEMS_MAX = 16, DRAFT_BYTES_MAX = 4096 };
+enum { N_SETS = 3, ITEMS_MAX = 16, DRAFT_BYTES_MAX = 4096 };
 
 struct tally {
 	int n, n_error;
@@ -66,7 +64,7 @@ static struct check_result run(const struct job_spec *spec, struct str rest)
 	return result;
 }
 
-static void measure(const char *path, int failed_max, int passed_max)
+static int count_errors(const char *path)
 {
 	struct tally correct = {0}, wrong = {0};
 	struct job_spec spec = {0};
@@ -75,7 +73,8 @@ static void measure(const char *path, int failed_max, int passed_max)
 
 	if (file_read(arena, path, &rest, &err) != ST_OK)
 		fail_msg("%s", err.text);
-	for (struct str line; str_part(&rest, "\n", &line) && str_part(&line, " ", &mark) && line.n;) {
+	for (struct str line;
+	     str_part(&rest, "\n", &line) && str_part(&line, " ", &mark) && line.n;) {
 		if (str_is(mark, "==")) {
 			spec = spec_of(line);
 			continue;
@@ -86,30 +85,29 @@ static void measure(const char *path, int failed_max, int passed_max)
 
 		t->n++;
 		t->n_error += is_error;
-		if (is_error && getenv("SHOW_ERRORS"))
+		if (is_error)
 			print_message("%.*s %.*s\n    %.*s\n", STR_ARG(mark), STR_ARG(line),
 				      STR_ARG(result.detail));
 	}
 	print_message("%s: %d of %d correct drafts fail, and %d of %d wrong ones pass\n", path,
 		      correct.n_error, correct.n, wrong.n_error, wrong.n);
 	assert_true(correct.n > 0 && wrong.n > 0);
-	assert_in_range(correct.n_error, 0, failed_max);
-	assert_in_range(wrong.n_error, 0, passed_max);
+	return correct.n_error + wrong.n_error;
 }
 
-static void errors_in_the_first_set(void **state)
+static void errors_in_dated_drafts(void **state)
 {
-	measure("tests/data/grounding/set-1.dates", 0, 0);
-}
+	int n_error = 0;
 
-static void errors_in_the_second_set(void **state)
-{
-	measure("tests/data/grounding/set-2.dates", 0, 0);
+	for (int set = 1; set <= N_SETS; set++)
+		n_error += count_errors(
+			arena_printf(arena, "tests/data/grounding/set-%d.dates", set).p);
+	assert_int_equal(n_error, 0);
 }
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {T(errors_in_the_first_set), T(errors_in_the_second_set)};
+	const struct CMUnitTest tests[] = {T(errors_in_dated_drafts)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,13 +27,24 @@ enum word_kind {
 	WORD_DURATION,	 /* "days": a bit for each unit that it can mean */
 	WORD_MULTIPLIER, /* the power of ten */
 	WORD_PERCENT,
-	WORD_CURRENCY, /* the ISO 4217 codes that it can mean */
-	WORD_NUMERAL,  /* a small number in words, in any case or gender */
+	WORD_CURRENCY,	/* the ISO 4217 codes that it can mean */
+	WORD_NUMERAL,	/* a small number in words, in any case or gender */
+	WORD_PERIOD,	/* as WORD_DURATION, plus PERIOD_FACTOR for each: 2 for "fortnight" */
+	WORD_QUALIFIER, /* of a period: the bits below */
 	N_WORD_KINDS
 };
 
 /* The bits of WORD_DURATION are for minutes, hours, days, weeks, months and years. */
-enum { DURATION_DAY = 1 << 2 };
+enum { DURATION_DAY = 1 << 2, PERIOD_FACTOR = 1 << 8 };
+
+enum {
+	QUALIFIER_BUSINESS = 1 << 0,
+	QUALIFIER_END = 1 << 1,
+	QUALIFIER_NEXT = 1 << 2,
+	QUALIFIER_EVERY = 1 << 3,
+	QUALIFIER_TERM = 1 << 4,    /* a number beside it is a period, as in "net 30" */
+	QUALIFIER_FOLLOWS = 1 << 5, /* it can also stand after its unit */
+};
 
 enum word_form {
 	FORM_FULL,

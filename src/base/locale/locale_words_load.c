@@ -17,7 +17,7 @@
 #include <unicode/unumberformatter.h>
 #include <unicode/ures.h>
 
-enum { CURRENCIES_MAX = 400, STEM_LETTERS_MIN = 4, NUMERAL_MAX = 20 };
+enum { CURRENCIES_MAX = 400, STEM_LETTERS_MIN = 4, NUMERAL_MAX = 100 };
 
 struct str loader_result(struct loader *l, int32_t n)
 {
@@ -126,7 +126,7 @@ static void add_numerals(struct loader *l)
 	for (UChar *set = u_strtok_r(rule_sets, u";", &rest); set;
 	     set = u_strtok_r(NULL, u";", &rest)) {
 		unum_setTextAttribute(f, UNUM_DEFAULT_RULESET, set, -1, IGNORE_ERROR);
-		for (int number = 0; number <= 100; number += number < NUMERAL_MAX ? 1 : 10)
+		for (int number = 0; number <= NUMERAL_MAX; number++)
 			loader_add(l, WORD_NUMERAL, spell(l, f, number),
 				   (struct word){.value = number});
 	}
@@ -313,6 +313,7 @@ static void load_shared_words(struct loader *l)
 	for (size_t i = 0; i < ARRAY_LEN(missing); i++)
 		loader_add(l, missing[i].kind, str_c(missing[i].spelling),
 			   (struct word){.value = missing[i].value});
+	loader_add_shared_periods(l);
 	l->id = "en_GB"; /* "Sept", "per cent", "US$" */
 	load_words(l);
 	l->id = "ja"; /* 年月日 and 万, for the jobs that name no language */
@@ -329,6 +330,7 @@ void vocabulary_load(struct arena *a, struct vocabulary *v, const char *id)
 	loader_add_patterns(&l);
 	loader_add_eras(&l);
 	add_numerals(&l);
+	loader_add_relative_dates(&l);
 	load_words(&l);
 	if (!v->english)
 		load_shared_words(&l);

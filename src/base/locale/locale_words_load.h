@@ -51,4 +51,12 @@ void loader_add_regional_months(struct loader *);
 /* Adds the current era of each calendar that the region uses and that has Gregorian months. */
 void loader_add_eras(struct loader *);
 
+/* ---- locale_words_periods.c ---- */
+
+/* Adds "tomorrow", "next month" and the like. */
+void loader_add_relative_dates(struct loader *);
+
+/* Adds the words for periods that ICU lacks, in all languages at once. */
+void loader_add_shared_periods(struct loader *);
+
 #endif

@@ -13,12 +13,13 @@
 #include <sys/param.h>
 
 enum { PASSES_MAX = 5 }; /* a formula may use a result that is listed after it */
-enum { RESULT_PLACES = 4, STEPS_MIN = 4 };
+enum { RESULT_PLACES = 4, STEPS_MIN = 4, DAYS_MAX = 31 };
 
 /* A calculation that is being checked. */
 struct work {
 	const struct calculation *calculation;
 	struct claim stated;	    /* its figure, as the calculation gives it */
+	struct claim range_end;	    /* if that is a range of dates */
 	const struct claim *target; /* that figure in the text, or else `stated` */
 	struct evaluation evaluation;
 	const struct proven *proven;
@@ -31,7 +32,9 @@ struct claim claim_of(const struct scanner *s, const struct scanned *f, bool is_
 {
 	const struct reading *r = &f->reading[0];
 	const int32_t before = text_ending_at(s->text, (size_t)f->span.at);
-	struct claim claim = {.is_copied = is_copied, .sign = before == '+'};
+	struct claim claim = {.is_copied = is_copied,
+			      .sign = before == '+',
+			      .is_in_range = r->kind == READING_DATE && f->n_reading > 1};
 
 	if (r->kind <= READING_MONEY) {
 		claim.amount = *r;
@@ -162,15 +165,11 @@ static int likeness(const struct claim *stated, const struct claim *claim)
 	       (stated->sign == claim->sign) + 2 * !claim->is_copied + 8 * has_same_unit;
 }
 
-static void find_target(struct calculator *c, struct work *w, const struct claim *claim, int n)
+static void find_target(struct work *w, const struct claim *claim, int n)
 {
-	struct scanner scanner =
-		scanner_of(c->a, known_vocabulary(c->checked->evidence), w->calculation->figure);
-	struct scanned figure;
+	int64_t day;
 	int best = 0;
 
-	if (scan_next(&scanner, &figure))
-		w->stated = claim_of(&scanner, &figure, false);
 	w->target = &w->stated;
 	for (int i = 0; i < n; i++) {
 		if (likeness(&w->stated, &claim[i]) > best) {
@@ -178,6 +177,27 @@ static void find_target(struct calculator *c, struct work *w, const struct claim
 			w->target = &claim[i];
 		}
 	}
+	if (best || w->stated.amount.kind != READING_NUMBER ||
+	    !str_to_int(w->stated.amount.value, 1, DAYS_MAX, &day))
+		return;
+	for (int i = 0; i < n; i++) {
+		if (claim[i].date.day == day && claim[i].is_in_range) { /* the 13 of "May 3-13" */
+			w->stated = claim[i];
+			w->target = &claim[i];
+		}
+	}
+}
+
+static void read_stated(struct calculator *c, struct work *w)
+{
+	struct scanner scanner =
+		scanner_of(c->a, known_vocabulary(c->checked->evidence), w->calculation->figure);
+	struct scanned figure;
+
+	if (scan_next(&scanner, &figure))
+		w->stated = claim_of(&scanner, &figure, false);
+	if (w->stated.date.month && scan_next(&scanner, &figure))
+		w->range_end = claim_of(&scanner, &figure, false);
 }
 
 static bool proves_target(const struct work *w)
@@ -205,14 +225,19 @@ static void read_formula(struct calculator *c, struct work *w)
 static bool evaluate(struct calculator *c, struct work *w, const struct claim *claim, int n)
 {
 	read_formula(c, w);
+	if (w->range_end.date.day && agrees(w, &w->range_end)) {
+		w->stated = w->range_end;
+		find_target(w, claim, n);
+	}
 	if (!w->evaluation.fault && !is_comparable(w, w->target))
 		w->evaluation.fault = FAULT_MALFORMED;
 	/* With an unknown operand, a formula cannot prove its figure, but can still contradict
-	 * it. */
-	w->is_contradicted = w->evaluation.result.value.text && is_comparable(w, w->target) &&
-			     !agrees(w, w->target) &&
-			     (!w->evaluation.fault ||
-			      (w->evaluation.fault == FAULT_OPERAND && !w->target->is_copied));
+	 * it. Not so for a date, whose repair would be led to a wrong one. */
+	w->is_contradicted =
+		w->evaluation.result.value.text && is_comparable(w, w->target) &&
+		!agrees(w, w->target) &&
+		(!w->evaluation.fault || (w->evaluation.fault == FAULT_OPERAND &&
+					  !w->target->is_copied && !w->evaluation.result.is_date));
 	if (w->evaluation.fault)
 		return false;
 	for (int i = 0; w->is_contradicted && !w->correction && i < n; i++)
@@ -271,6 +296,12 @@ static bool is_about(const struct work *w, const struct claim *claim)
 	       !has_other_unit;
 }
 
+/* "June 2027" needs no formula of its own beside a computed "June 7". */
+static bool is_in_month(const struct work *w, const struct claim *claim)
+{
+	return claim->date.month && !claim->date.day && !claim->amount.value.p && proves_target(w);
+}
+
 /* Whether the writer has calculated a date, but has not used it. If the text has a date that
  * nothing accounts for, it was meant to be that one. */
 static bool is_stray_date(const struct work *w)
@@ -295,7 +326,7 @@ static void prove(struct claim *claim, const struct work *work, int n_work, bool
 
 		if (is_stray_date(w) && claim->date.day && !claim->amount.value.p)
 			stray = w;
-		if (w->is_replaced || (!is_named && !w->correction))
+		if (w->is_replaced || (!is_named && !w->correction && !is_in_month(w, claim)))
 			continue;
 		if (w->evaluation.fault && (!w->is_contradicted || claim->is_copied))
 			invalid = invalid ? invalid : w;
@@ -304,8 +335,10 @@ static void prove(struct claim *claim, const struct work *work, int n_work, bool
 		else if (is_named && is_comparable(w, claim) && (!wrong || !is_settled(w)))
 			wrong = w;
 	}
-	if (!wrong && !right && !invalid && !claim->is_copied && !may_be_unused)
+	if (!wrong && !right && !invalid && !claim->is_copied && !may_be_unused) {
 		wrong = stray;
+		claim->is_stray = stray != NULL;
+	}
 	if (wrong && !(is_settled(wrong) && (right || claim->is_copied))) {
 		claim->proof = PROOF_CONTRADICTED;
 		claim->evaluation = &wrong->evaluation;
@@ -325,7 +358,8 @@ void claims_prove(struct arena *a, struct checked *checked, struct claim *claim,
 
 	for (int i = 0; i < n_work; i++) {
 		work[i].calculation = &checked->calculations.item[i];
-		find_target(&calculator, &work[i], claim, n);
+		read_stated(&calculator, &work[i]);
+		find_target(&work[i], claim, n);
 	}
 	evaluate_all(&calculator, work, n_work, claim, n);
 	for (int i = 0; i < n; i++)

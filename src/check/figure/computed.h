@@ -26,12 +26,14 @@ struct claim {
 	int sign;	       /* -1 or 1 if one is written, and otherwise 0 */
 	struct str mantissa;   /* the value without its multiplier: 1.2 for 1.2 million */
 	struct day date;       /* its month is 0 if the figure cannot be one */
+	bool is_in_range;      /* it is a day whose month stands at the other end */
 	bool is_copied;
 
 	/* Set by claims_prove(). */
 	enum proof proof;
 	const struct evaluation *evaluation;
 	const struct evaluation *refused; /* an invalid formula that was to replace that one */
+	bool is_stray; /* the contradicting formula is for another date, which the text lacks */
 };
 
 /* Borrows the strings of the figure's readings. */

@@ -139,7 +139,11 @@ bool scan_short_date(const struct scanner *s, size_t at, struct scanned *f)
 	const bool is_decimal = separator == '.' && s->vocabulary->decimal_mark == '.' &&
 				!(has_period && s->vocabulary->order == ORDER_YMD);
 
+	const bool is_ratio = (a.value <= b.value && b.value <= MONTHS && peek(s, at) != '0') ||
+			      (a.value == 24 && b.value == 7);
+
 	f->reading[0].is_guess = f->reading[0].date.day && (separator == '-' || is_decimal);
+	f->may_be_no_date = separator == '/' ? is_ratio : !has_period;
 	return true;
 }
 

@@ -4,22 +4,20 @@
 #include "formula.h"
 
 #include "base/text/text.h"
-#include "base/time/duration.h"
-#include "base/time/zone.h"
 #include "known.h"
 
 #include <sys/param.h>
 
-enum { DEPTH_MAX = 20, SHOWN_BYTES_MAX = 4000, STEPS_MAX = 100000 /* days or months */ };
-enum { SCALE_MIN = 3 }; /* of the multiplier "thousand" */
-enum { YEAR_MIN = 1000, YEAR_MAX = 9999 };
+enum { DEPTH_MAX = 20, SHOWN_BYTES_MAX = 4000 };
+enum { SCALE_MIN = 3 };		  /* of the multiplier "thousand" */
 enum { INNER_OPERATORS_MAX = 4 }; /* in one operand, as in 2026-12-28 or "Total (USD)" */
 
 static const char operators[] = "+-*/()";
 
 struct token {
-	int op;			/* 0 for an operand */
-	struct operand operand; /* after ')', only its unit is set */
+	int op;			  /* 0 for an operand */
+	struct operand operand;	  /* after ')', only its unit is set */
+	struct function function; /* of '(', if it has a name */
 };
 
 struct formula {
@@ -30,7 +28,8 @@ struct formula {
 
 	const struct token *next;
 	int depth;
-	bool is_for_money, is_for_percent;
+	struct str unknown_step; /* of a date, if the job does not call for one */
+	bool is_for_money, is_for_percent, is_for_date;
 	bool has_fractions; /* 19% is 0.19, and not 19 */
 };
 
@@ -119,15 +118,23 @@ static size_t take_operator(struct str text, struct token *token, struct buf *sh
 /* Returns false if it stops at an operand without a value. */
 static bool tokenize(struct formula *f, struct str text)
 {
-	struct operand_context context = {.currencies = f->out->currencies};
+	struct operand_context context = {.currencies = f->out->currencies,
+					  .is_for_date = f->is_for_date};
 	struct buf shown = BUF(SHOWN_BYTES_MAX), tokens = BUF(INT32_MAX);
 	bool follows_value = false;
 	size_t n = 1;
 
 	for (text = str_trim(text); text.n > 0 && n > 0; f->n_token++) {
+		const size_t end = next_operator(text, 0);
 		struct token token = {0};
 
-		if (strchr(operators, text.p[0])) {
+		if (end < text.n && text.p[end] == '(' &&
+		    calendar_function_named(f->c, str_trim(str_sub(text, 0, end)),
+					    &token.function)) {
+			token.op = '(';
+			n = end + 1;
+			buf_printf(&shown, "%.*s(", STR_ARG(token.function.name));
+		} else if (strchr(operators, text.p[0])) {
 			n = take_operator(text, &token, &shown, follows_value);
 			context.is_divisor = token.op == '/';
 			context.is_factor = context.is_divisor || token.op == '*';
@@ -153,49 +160,6 @@ static bool tokenize(struct formula *f, struct str text)
 	f->out->shown = arena_take(f->c->a, &shown);
 	f->out->currencies = context.currencies;
 	return n > 0;
-}
-
-/* ---- dates ---- */
-
-struct day quantity_day(struct quantity date)
-{
-	int64_t days;
-
-	if (!rational_to_int(date.value, INT32_MIN, INT32_MAX, &days))
-		return (struct day){0};
-
-	const struct civil_time t = civil_of_wall(days * DAY_S);
-
-	return (struct day){t.year, t.month, t.day};
-}
-
-/* A month after January 31 is the last day of February. A number without a unit is in days. */
-static struct quantity add_time(struct arena *a, struct quantity date, int sign,
-				struct quantity time)
-{
-	const bool is_in_months = time.unit == UNIT_MONTH || time.unit == UNIT_YEAR;
-	const int per_unit = time.unit == UNIT_WEEK ? 7 : time.unit == UNIT_YEAR ? 12 : 1;
-	const struct day from = quantity_day(date);
-	int64_t n, wall_s;
-
-	if (time.unit == UNIT_OTHER || from.year < YEAR_MIN || from.year > YEAR_MAX ||
-	    !rational_to_int(
-		    rational_apply(a, time.value, '*', rational_of_int(a, sign * per_unit)),
-		    -STEPS_MAX, STEPS_MAX, &n))
-		return (struct quantity){0};
-	if (!is_in_months) {
-		date.value = rational_apply(a, date.value, '+', rational_of_int(a, n));
-		return date;
-	}
-
-	const int months = MAX(12 * from.year + from.month - 1 + (int)n, 0);
-
-	for (int day = from.day; day > 0; day--)
-		if (civil_to_wall((struct civil_time){months / 12, months % 12 + 1, .day = day},
-				  &wall_s))
-			return (struct quantity){rational_of_int(a, wall_s / DAY_S),
-						 .is_date = true};
-	return (struct quantity){0};
 }
 
 /* ---- evaluation: an error leaves the value undefined ---- */
@@ -226,10 +190,6 @@ static struct quantity apply(struct arena *a, struct quantity x, int op, struct 
 	const bool cancels = op == '/' && x.is_money && y.is_money &&
 			     str_eq(str_c(x.value.text), str_c(y.value.text));
 
-	if (x.is_date && !y.is_date && (op == '+' || op == '-'))
-		return add_time(a, x, op == '+' ? 1 : -1, y);
-	if (y.is_date && !x.is_date && op == '+')
-		return add_time(a, y, 1, x);
 	if ((x.is_date || y.is_date) && !(x.is_date && y.is_date && op == '-'))
 		return (struct quantity){0};
 	if ((op == '+' || op == '-') && (is_no_addend(x, y) || is_no_addend(y, x)))
@@ -239,12 +199,22 @@ static struct quantity apply(struct arena *a, struct quantity x, int op, struct 
 						       : x.is_money || y.is_money,
 				 .is_constant = (x.is_constant && y.is_constant) || cancels,
 				 .scale = scale_of(x, op, y),
+				 .is_given = x.is_date || (x.is_given && y.is_given),
 				 .unit = have_two_units ? UNIT_OTHER : MAX(x.unit, y.unit)};
 }
 
 static struct quantity number(struct arena *a, int64_t n)
 {
 	return (struct quantity){rational_of_int(a, n), .is_constant = true};
+}
+
+static struct quantity add(struct formula *f, struct quantity x, int op, struct quantity y)
+{
+	if (x.is_date && !y.is_date)
+		return calendar_add(f->c, x, op == '+' ? 1 : -1, y, &f->unknown_step);
+	if (y.is_date && !x.is_date && op == '+')
+		return calendar_add(f->c, y, 1, x, &f->unknown_step);
+	return apply(f->c->a, x, op, y);
 }
 
 static struct quantity sum(struct formula *);
@@ -267,6 +237,8 @@ static struct quantity factor(struct formula *f)
 			q = (struct quantity){0};
 		else if (f->next++->operand.quantity.unit)
 			q.unit = f->next[-1].operand.quantity.unit;
+		if (token->function.direction)
+			q = calendar_call(f->c, &token->function, q, &f->unknown_step);
 	} else if (f->has_fractions && token->operand.has_percent_sign) {
 		q.value = apply(a, q, '/', number(a, 100)).value;
 	}
@@ -297,7 +269,7 @@ static struct quantity sum(struct formula *f)
 		/* Even if they are bare numbers, the terms of an amount are amounts. */
 		if (f->is_for_money && f->depth == 0)
 			q.is_money = term.is_money = true;
-		q = apply(f->c->a, q, op, term);
+		q = add(f, q, op, term);
 	}
 	return q;
 }
@@ -368,6 +340,7 @@ static struct evaluation evaluate(struct calculator *c, struct str formula,
 	struct evaluation out = {0};
 	struct formula f = {.c = c,
 			    .out = &out,
+			    .is_for_date = !figure,
 			    .is_for_money = figure && figure->kind == READING_MONEY,
 			    .is_for_percent = figure && figure->kind == READING_PERCENT};
 
@@ -392,6 +365,10 @@ static struct evaluation evaluate(struct calculator *c, struct str formula,
 	out.has_money = survey.n_money > 0;
 	if (f.next->op != '=')
 		out.result = (struct quantity){0};
+	if (!out.fault && f.unknown_step.p) {
+		out.fault = FAULT_OPERAND;
+		out.unknown = f.unknown_step;
+	}
 	if (out.fault)
 		return out;
 	if (!out.result.value.text || survey.n_figure == 0 ||

@@ -4,10 +4,15 @@
  *	formula  = sum [ "~" step ]
  *	sum      = product { ("+" | "-") product }
  *	product  = factor { ("*" | "/") factor }
- *	factor   = "-" factor | (operand | "(" sum ")") [ "days" | "weeks" | "months" | "years" ]
+ *	factor   = "-" factor | (operand | [ function ] "(" sum ")") [ unit ]
+ *	unit     = "hours" | "days" | "business days" | "weeks" | "months" | "years"
+ *	function = "end of" ("month" | "quarter" | "year") | "start of month"
+ *	         | ("next" | "previous") weekday
  *
- * The arithmetic is exact. Time can be added to a date or subtracted from it, and the difference of
- * two dates is in days. operand.c lists what an operand can be. At least one must be more than a
+ * The arithmetic is exact. A date can be moved by a period or a function that the job calls for,
+ * and the difference of two dates is in days.
+ *
+ * operand.c lists what an operand can be. At least one must be more than a
  * constant, and neither a constant nor a percentage can be added to money. All amounts of money,
  * including the figure, must have the same currency. A step says that the result is rounded up or
  * down to a multiple of that number, such as 0.05 or 100.
@@ -19,13 +24,13 @@
 
 #include "base/number/rational.h"
 #include "check/check.h"
-#include "scan.h"
+#include "periods.h"
 
 /* Why a formula proves nothing. */
 enum fault {
 	FAULT_NONE,
 	FAULT_MALFORMED, /* also a division by zero, or a formula of constants alone */
-	FAULT_OPERAND,	 /* the job does not have one of its operands */
+	FAULT_OPERAND,	 /* the job does not have one of its operands, periods or functions */
 	FAULT_CURRENCY,
 };
 
@@ -35,7 +40,10 @@ struct quantity {
 	bool is_money, is_constant; /* it is made of an amount; of nothing but constants */
 	bool is_percent;	    /* it is one operand with a percent sign */
 	int scale;		    /* 6 if the value is in millions */
-	enum unit { UNIT_NONE, UNIT_DAY, UNIT_WEEK, UNIT_MONTH, UNIT_YEAR, UNIT_OTHER } unit;
+	enum unit unit;
+	bool is_given; /* it is made of named numbers and of dates, so it can be a period */
+	int minute;    /* of the day, if it is a datetime */
+	enum last_step { STEP_OTHER, STEP_MONTHS, STEP_TO_END } last_step; /* that led to a date */
 };
 
 struct evaluation {
@@ -66,6 +74,7 @@ struct calculator {
 	bool reads_mantissas; /* 2.5 stands for a known "2.5 million" */
 
 	struct mentions *numerals; /* of the job's texts; made on demand */
+	struct periods *used;	   /* those that formulas have added so far; likewise */
 };
 
 /* ---- formula.c ---- */
@@ -74,8 +83,25 @@ struct calculator {
 struct evaluation formula_evaluate(struct calculator *, struct str formula,
 				   const struct reading *figure);
 
+/* ---- calendar.c ---- */
+
+struct function {
+	int direction;	      /* 1 for the end or the next, and -1 for the start or the previous */
+	int months, weekdays; /* 3 for a quarter, or else a bit for the weekday */
+	struct str name;
+};
+
 /* The date of a quantity that is one. */
 struct day quantity_day(struct quantity);
+
+bool calendar_function_named(struct calculator *, struct str name, struct function *out);
+
+/* These move a date. If the job does not call for that step, they set *unknown to its name. A
+ * number without a unit is in days, and a month after January 31 is the last day of February. */
+struct quantity calendar_add(struct calculator *, struct quantity date, int sign,
+			     struct quantity time, struct str *unknown);
+struct quantity calendar_call(struct calculator *, const struct function *, struct quantity date,
+			      struct str *unknown);
 
 /* ---- operand.c ---- */
 
@@ -83,8 +109,9 @@ struct day quantity_day(struct quantity);
 struct operand_context {
 	bool is_factor; /* it is multiplied, or is a divisor */
 	bool is_divisor;
-	bool is_in_product;    /* on either side of "*" or "/" */
-	int n_operand;	       /* before it */
+	bool is_for_date;   /* any number will do, because calendar_add() checks the whole period */
+	bool is_in_product; /* on either side of "*" or "/" */
+	int n_operand;	    /* before it */
 	struct str currencies; /* those that are still possible; absent for any */
 };
 
@@ -108,5 +135,6 @@ int power_of_ten(struct str digits);
 
 /* Returns the unit that an English word names, or UNIT_OTHER. */
 enum unit unit_named(struct str word);
+extern const char *const unit_names[UNIT_OTHER]; /* in the singular */
 
 #endif

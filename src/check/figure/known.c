@@ -14,10 +14,12 @@
 #include "base/text/text.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { ENTRIES_MAX = 400000 /* enough for a message full of numbers */, SAME_KEY_MAX = 32 };
 enum { SERIES_DIGITS_MIN = 3, LEAP_YEAR = 2000 };
+enum { DURATION_YEAR = DURATION_DAY << 3 };
 enum { NO_DURATION = 1 << 30 }; /* in reading.durations; it matches no unit of time */
 
 enum key_kind {
@@ -50,6 +52,7 @@ struct entry {
 struct known_figures {
 	const struct entry *entry;
 	size_t n;
+	const struct periods *periods; /* made on demand */
 };
 
 static bool is_typed(const struct entry *e)
@@ -152,7 +155,8 @@ static void put_year(struct arena *a, struct buf *all, const struct reading *r,
 	if (r->kind != READING_DATE || !r->date.year || r->is_guess)
 		return;
 
-	const struct reading year = {READING_NUMBER, .value = arena_printf(a, "%d", r->date.year)};
+	const struct reading year = {READING_NUMBER, .value = arena_printf(a, "%d", r->date.year),
+				     .durations = DURATION_YEAR /* so it is no amount */};
 
 	put_reading(all, (struct entry){.reading = year, .text = text});
 }
@@ -230,6 +234,7 @@ static bool repeats(const struct entry *e, const struct entry *earlier)
 	       a->has_offset == b->has_offset && a->offset_minutes == b->offset_minutes &&
 	       a->order_is_assumed == b->order_is_assumed && e->weekdays == earlier->weekdays &&
 	       e->is_cell == earlier->is_cell &&
+	       (a->durations == DURATION_YEAR) == (b->durations == DURATION_YEAR) &&
 	       (!reading_is_small(a) ||
 		(a->durations == b->durations && is_typed(e) == is_typed(earlier) &&
 		 e->text->needs_words == earlier->text->needs_words));
@@ -293,7 +298,7 @@ static const struct known_figures *index_of(struct evidence *e)
 	for (size_t i = 0; i < n; i++)
 		kept[i] = copy_of(e->arena, sorted[i]);
 	e->figures = arena_array(e->arena, struct known_figures, 1);
-	*e->figures = (struct known_figures){kept, n};
+	*e->figures = (struct known_figures){kept, .n = n};
 	buf_release(&all);
 	arena_free(scratch);
 	return e->figures;
@@ -458,6 +463,61 @@ bool known_has_bare(struct evidence *e, const struct reading *amount)
 		    !(known.reading->durations & ~NO_DURATION))
 			return true;
 	return false;
+}
+
+const struct periods *known_periods(struct evidence *e)
+{
+	if (!index_of(e)->periods)
+		e->figures->periods = periods_of_job(e->arena, e);
+	return e->figures->periods;
+}
+
+/* Texts look ahead more often than back, so a month before a job's date counts as two. */
+int known_year(struct evidence *e, struct day date)
+{
+	int best = 0, best_months = 12 + 1;
+	size_t n;
+
+	for (int month = 1; month <= 12; month++) {
+		for (const struct entry *entry = find(e, date_key(month, 0), &n); n-- > 0;
+		     entry++) {
+			const int known = entry->reading.date.year;
+
+			for (int year = known - 1; known && year <= known + 1; year++) {
+				const int ahead = 12 * (year - known) + date.month - month;
+				const int months = ahead < 0 ? -2 * ahead : ahead;
+
+				if (months < best_months && (!date.year || date.year == year)) {
+					best = year;
+					best_months = months;
+				}
+			}
+		}
+	}
+	return best;
+}
+
+bool known_may_have(struct evidence *e, struct day d)
+{
+	const bool has_likely_year =
+		!d.year || known_year(e, d) || !known_year(e, (struct day){0, d.month, d.day});
+	const bool is_last = !day_weekday((struct day){d.year ? d.year : 1, d.month, d.day + 1});
+	char compact[sizeof("20270304")];
+	size_t n;
+
+	for (const struct entry *entry = find(e, date_key(d.month, d.day), &n); n-- > 0; entry++)
+		if (entry->reading.date.year ? !d.year || entry->reading.date.year == d.year
+					     : has_likely_year)
+			return true;
+	for (const struct entry *entry = find(e, date_key(d.day, d.month), &n); n-- > 0; entry++)
+		if (entry->reading.order_is_assumed &&
+		    (!d.year || entry->reading.date.year == d.year))
+			return true;
+	snprintf(compact, sizeof(compact), "%04u%02u%02u", (unsigned)d.year % 10000,
+		 (unsigned)d.month % 100, (unsigned)d.day % 100);
+	find(e, (struct key){KEY_AMOUNT, .text = str_c(compact)}, &n);
+	return n > 0 || ((d.day <= 1 || is_last) && has_likely_year &&
+			 known_periods(e)->months & 1 << d.month);
 }
 
 int known_weekdays(struct evidence *e, struct day date)

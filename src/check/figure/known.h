@@ -6,7 +6,7 @@
 #define CHECK_FIGURE_KNOWN_H
 
 #include "check/evidence.h"
-#include "scan.h"
+#include "periods.h"
 
 const struct vocabulary *known_vocabulary(struct evidence *);
 
@@ -37,6 +37,16 @@ bool known_figure(struct evidence *, const struct reading *wanted, size_t i,
 /* Whether the job has the value of an amount without a currency or a percent sign, and not as a
  * duration. */
 bool known_has_bare(struct evidence *, const struct reading *amount);
+
+const struct periods *known_periods(struct evidence *);
+
+/* Returns the year that puts a date closest to the job's dates, or 0 if it has none. A date's own
+ * year is returned only if it is close to them. */
+int known_year(struct evidence *, struct day);
+
+/* Whether the job may mean this date, although it is no certain copy: the job has it without a
+ * year, as 3/4/2027 or 20270304, or as "the end of May". */
+bool known_may_have(struct evidence *, struct day);
 
 /* Returns a bit for each weekday on which a date can fall, or 0 if there is no such day. A year
  * that it lacks comes from the job's dates; without one, every day is possible. */

@@ -7,6 +7,7 @@
  *   - The result of another formula, either exact or as the text rounds it.
  *   - A count: a number that the job spells out, or the length of one of its lists.
  *   - A constant, a small whole factor, or the divisor of an average.
+ *   - In the formula of a date, any period, which calendar.c then compares with the job's.
  */
 #include "formula.h"
 
@@ -40,16 +41,17 @@ static bool is_usual_constant(struct str value)
 	return str_among(value, constants) >= 0 || power_of_ten(value) > 1;
 }
 
+const char *const unit_names[UNIT_OTHER] = {NULL,    "hour", "day",	    "week",
+					    "month", "year", "business day"};
+
 enum unit unit_named(struct str word)
 {
-	static const char *const names[] = {"day", "week", "month", "year"};
-
-	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-		const size_t n = strlen(names[i]);
+	for (enum unit unit = UNIT_HOUR; unit < UNIT_OTHER; unit++) {
+		const size_t n = strlen(unit_names[unit]);
 
 		if ((word.n == n || (word.n == n + 1 && word.p[n] == 's')) &&
-		    strncasecmp(word.p, names[i], n) == 0)
-			return (enum unit)(UNIT_DAY + i);
+		    strncasecmp(word.p, unit_names[unit], n) == 0)
+			return unit;
 	}
 	return UNIT_OTHER;
 }
@@ -83,7 +85,21 @@ static enum unit unit_of(const struct scanner *s, size_t at)
 	for (enum unit unit = UNIT_DAY; m.word && m.end == s->plain.n && unit <= UNIT_YEAR; unit++)
 		if (m.word->value == DURATION_DAY << (unit - UNIT_DAY))
 			return unit;
-	return UNIT_OTHER;
+	return unit_named(str_trim(plain_between(s, at, s->plain.n)));
+}
+
+/* Whether nothing but a time of day follows a date. */
+static bool ends_with_time(struct scanner s, struct scanned *date)
+{
+	struct scanned time;
+
+	s.at = s.floor = date->end;
+	if (date->with_weekday.at > 0 || !scan_next(&s, &time) ||
+	    time.reading[0].kind != READING_TIME || s.has_ahead ||
+	    str_has_any(plain_between(&s, date->end, s.plain.n), "+-*/()"))
+		return false;
+	date->reading[0].minute = time.reading[0].minute;
+	return true;
 }
 
 /* Reads the first date or amount of @text, or returns false. */
@@ -102,7 +118,8 @@ static bool read_literal(struct calculator *c, struct str text, struct literal *
 	if (scan_date(&s, at, f) && f->reading[0].date.day) {
 		f->span = f->with_weekday = original_span(&s, f->at, f->end);
 		scan_weekday(&s, f);
-		out->is_whole = out->is_only = f->with_weekday.n == (int64_t)text.n;
+		out->is_whole = out->is_only =
+			f->with_weekday.n == (int64_t)text.n || ends_with_time(s, f);
 		if (out->is_whole)
 			return true;
 	}
@@ -119,7 +136,7 @@ static bool read_literal(struct calculator *c, struct str text, struct literal *
 	return true;
 }
 
-/* Returns false if a date does not exist or has no year. */
+/* Returns false if a date does not exist, or if the job does not suggest the year that it lacks. */
 static bool set_value(struct calculator *c, const struct reading *r, struct operand *out)
 {
 	int64_t wall_s;
@@ -132,10 +149,12 @@ static bool set_value(struct calculator *c, const struct reading *r, struct oper
 		out->quantity.value = rational_of_decimal(c->a, r->value);
 		return true;
 	}
-	if (!r->date.year ||
-	    !civil_to_wall((struct civil_time){r->date.year, r->date.month, .day = r->date.day},
-			   &wall_s))
+	const int year = r->date.year ? r->date.year : known_year(c->checked->evidence, r->date);
+
+	if (!year ||
+	    !civil_to_wall((struct civil_time){year, r->date.month, .day = r->date.day}, &wall_s))
 		return false;
+	out->quantity.minute = r->minute;
 	out->quantity.value = rational_of_int(c->a, wall_s / DAY_S);
 	return true;
 }
@@ -149,11 +168,13 @@ static bool are_compatible(struct str a, struct str b)
 
 static bool read_variable(struct calculator *c, const struct variable *v, struct operand *out)
 {
-	struct reading typed[2];
+	struct reading typed[2] = {0};
 	struct literal literal;
 
-	if (variable_readings(v, typed) > 0)
+	if (variable_readings(v, typed) > 0) {
+		typed[0].minute = typed[1].minute;
 		return set_value(c, &typed[0], out);
+	}
 	if (v->value.n > OPERAND_BYTES_MAX || !read_literal(c, str_trim(v->value), &literal) ||
 	    !literal.is_only)
 		return false;
@@ -169,14 +190,36 @@ static int count_variables(struct calculator *c)
 	return limit_allows_search(c->checked, (size_t)n * NAME_COST_BYTES) ? n : 0;
 }
 
-static bool read_name(struct calculator *c, struct str name, struct operand *out)
+static bool set_period(struct calculator *c, struct period p, struct operand *out)
+{
+	out->quantity = (struct quantity){rational_of_int(c->a, p.n), .unit = p.unit};
+	return p.n > 0;
+}
+
+/* Where neither a variable's name nor its value has a unit, the formula may choose one. */
+static bool read_period(struct calculator *c, const struct variable *v, struct operand *out)
+{
+	if (v->value.n > OPERAND_BYTES_MAX || (read_variable(c, v, out) && out->quantity.is_date))
+		return out->quantity.is_date;
+
+	const struct period p = period_of_variable(c->checked->evidence, v);
+
+	if (p.n > 0)
+		set_period(c, p, out);
+	out->quantity.is_given = !p.unit;
+	return out->quantity.value.text != NULL;
+}
+
+static bool read_name(struct calculator *c, struct str name, const struct operand_context *context,
+		      struct operand *out)
 {
 	const struct variable *v = c->checked->evidence->spec->variable;
 
 	for (int n = count_variables(c); n-- > 0; v++) {
 		if (str_eq(name, variable_label(v)) || str_eq(name, v->name)) {
 			out->shown = variable_label(v);
-			return read_variable(c, v, out);
+			return context->is_for_date ? read_period(c, v, out)
+						    : read_variable(c, v, out);
 		}
 	}
 	return false;
@@ -230,10 +273,11 @@ static bool accept_amount(struct lookup *l, enum reading_kind kind, struct str c
 static bool accept_date(struct lookup *l, struct day date)
 {
 	const struct day wanted = l->wanted->date;
+	struct reading r = *l->wanted;
 
+	r.date.year = date.year ? date.year : known_year(l->c->checked->evidence, wanted);
 	return date.month == wanted.month && date.day == wanted.day &&
-	       (!wanted.year || date.year == wanted.year) &&
-	       set_value(l->c, &(struct reading){READING_DATE, .date = date}, l->out);
+	       (!wanted.year || r.date.year == wanted.year) && set_value(l->c, &r, l->out);
 }
 
 /* Whether a literal says enough to be replaced by a name. A bare small number or constant is often
@@ -278,8 +322,12 @@ static bool accept_result(struct lookup *l, const struct proven *p)
 
 	if (e->result.is_date != (l->wanted->kind == READING_DATE))
 		return false;
-	if (e->result.is_date)
-		return accept_date(l, quantity_day(e->result));
+	if (e->result.is_date) {
+		if (!accept_date(l, quantity_day(e->result)))
+			return false;
+		l->out->quantity.last_step = e->result.last_step;
+		return true;
+	}
 
 	/* Nobody sees an intermediate result, so it may be rounded only slightly. */
 	const bool may_round = p->is_in_text || p->figure.exponent <= -2 || p->figure.value.n >= 4;
@@ -431,6 +479,8 @@ static enum fault find_value(struct calculator *c, const struct reading *r,
 		}
 		return FAULT_NONE;
 	}
+	if (r->kind == READING_DATE)
+		return known_may_have(c->checked->evidence, r->date) ? FAULT_NONE : FAULT_OPERAND;
 	if (l.has_other_currency && !is_constant)
 		return FAULT_CURRENCY;
 	if (is_bare && !str_to_int(r->value, 1, COUNT_LIMIT, &count))
@@ -451,21 +501,38 @@ static enum fault find_value(struct calculator *c, const struct reading *r,
 /* ---- an operand ---- */
 
 /* Reads a name that a unit may follow, as in "net_terms days". */
-static bool read_name_and_unit(struct calculator *c, struct str text, struct operand *out)
+static bool read_name_and_unit(struct calculator *c, struct str text,
+			       const struct operand_context *context, struct operand *out)
 {
-	size_t end = text.n;
+	size_t end = 1;
 
-	if (read_name(c, text, out))
+	if (read_name(c, text, context, out))
 		return true;
-	while (end > 0 && text.p[end - 1] != ' ')
-		end--;
+	while (end < text.n &&
+	       (text.p[end - 1] != ' ' || unit_named(str_sub(text, end, text.n)) == UNIT_OTHER))
+		end++;
 
 	const struct str word = str_sub(text, end, text.n);
 
-	if (unit_named(word) == UNIT_OTHER || !read_name(c, str_trim(str_sub(text, 0, end)), out))
+	if (unit_named(word) == UNIT_OTHER ||
+	    !read_name(c, str_trim(str_sub(text, 0, end)), context, out))
 		return false;
 	out->quantity.unit = unit_named(word);
 	out->shown = arena_printf(c->a, "%.*s %.*s", STR_ARG(out->shown), STR_ARG(word));
+	return true;
+}
+
+/* Reads "10", "two weeks" or "5 Werktage". */
+static bool read_any_period(struct calculator *c, struct str text, struct operand *out)
+{
+	const struct period p = str_has_any(text, "+-*/().,_[")
+					? (struct period){0}
+					: period_of_text(c->checked->evidence, text);
+
+	if ((!p.unit && !str_only(text, "0123456789")) || !set_period(c, p, out))
+		return false;
+	out->quantity.is_constant = true;
+	out->shown = text;
 	return true;
 }
 
@@ -478,10 +545,16 @@ enum fault operand_read(struct calculator *c, struct str text,
 	*out = (struct operand){0};
 	if (text.n > OPERAND_BYTES_MAX)
 		return FAULT_OPERAND;
-	if (read_name_and_unit(c, text, out))
+	if (read_name_and_unit(c, text, context, out))
 		return are_compatible(out->currencies, context->currencies) ? FAULT_NONE
 									    : FAULT_CURRENCY;
-	if (!read_literal(c, text, &literal) || !literal.is_whole)
+
+	const bool is_literal = read_literal(c, text, &literal) && literal.is_whole;
+
+	if (context->is_for_date && literal.figure.reading[0].kind != READING_DATE &&
+	    read_any_period(c, text, out))
+		return FAULT_NONE;
+	if (!is_literal)
 		return FAULT_OPERAND;
 	for (int i = 0; i < literal.figure.n_reading; i++) {
 		const struct reading *r = &literal.figure.reading[i];

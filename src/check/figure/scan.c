@@ -219,8 +219,15 @@ static void read_short(const struct scanner *s, size_t at, struct scanned *f)
 		add_readings(f, &amount, true);
 		return;
 	}
+	const bool prefers_date = is_date && !date.reading[0].is_guess && !date.may_be_no_date;
+
+	if (prefers_date) { /* "18.05." */
+		*f = date;
+		add_readings(f, &amount, false);
+	}
 	add_readings(f, &time, !is_time);
-	add_readings(f, &date, false);
+	if (!prefers_date)
+		add_readings(f, &date, false);
 }
 
 /* Whether a code or a row of digits is more likely than the amount or time @f. It is not in
@@ -348,6 +355,34 @@ static void share_multiplier(struct arena *a, struct scanned *from, const struct
 	scanned_add(from, r);
 }
 
+/* Whether a number is certainly a day, as in "May 3-14" and "du 3 au 14 mai". It is not in "May 3
+ * for 14 seats" and "May 3 - 14 days left". */
+static bool is_range_of_days(const struct scanner *s, const struct scanned *from,
+			     const struct scanned *to)
+{
+	static const char *const joints[] = {"-",    "~",	  " ~ ",     ".-",     ".~",
+					     " to ", " through ", " until ", ". bis ", " au ",
+					     " al ", " a ",	  " tot ",   NULL};
+	const struct reading *a = &from->reading[from->n_reading - 1];
+	const struct reading *b = &to->reading[to->n_reading - 1];
+	const size_t after = skip_over(s, to->end, " ");
+
+	return a->kind == READING_DATE && b->kind == READING_DATE && a->date.day < b->date.day &&
+	       str_among(plain_between(s, from->end, to->at), joints) >= 0 &&
+	       (!to->reading[0].durations || text_at(s->plain, after) == U'日');
+}
+
+static void make_day(struct scanned *f)
+{
+	const struct reading number = f->reading[0];
+
+	if (number.kind != READING_NUMBER)
+		return;
+	f->reading[0] = f->reading[f->n_reading - 1];
+	f->reading[f->n_reading - 1] = number;
+	f->reading[f->n_reading - 1].is_guess = true;
+}
+
 /* Gives one end of a range what only the other states: a unit, a month or a day period. */
 static void complete(struct scanned *f, const struct scanned *other)
 {
@@ -389,6 +424,10 @@ bool scan_next(struct scanner *s, struct scanned *out)
 		/* In "Friday, March 1-3", the weekday may belong to either day. */
 		out->weekday_is_certain &= out->with_weekday.at < out->span.at;
 		s->ahead.weekday_is_certain &= out->reading[0].kind == READING_DATE;
+		if (is_range_of_days(s, out, &s->ahead)) {
+			make_day(out);
+			make_day(&s->ahead);
+		}
 	}
 	return true;
 }

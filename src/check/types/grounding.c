@@ -6,7 +6,7 @@
  * is certain too. Every other figure is derived.
  *
  * If the writer was asked for formulas, a figure also fails when it contradicts its formula, and a
- * derived amount or percentage fails unless it is computed.
+ * derived amount, percentage or date fails unless it is computed.
  */
 #include "check/figure/computed.h"
 #include "check/figure/known.h"
@@ -41,6 +41,7 @@ struct candidate {
 	size_t index; /* in `figures` */
 	int weekdays; /* written beside a date, as in struct scanned */
 	bool weekday_is_certain;
+	bool is_date;	     /* and certainly not something else */
 	struct str opposite; /* from known_opposite() */
 };
 
@@ -66,6 +67,7 @@ struct search {
 	const struct str *supplied;    /* the sorted values of the supplied draft; made on demand */
 	size_t n_supplied;
 	struct quotes wrong, unproven, mixed;
+	bool has_unproven_date, has_unproven_number;
 	int64_t distance;
 };
 
@@ -245,6 +247,15 @@ static bool is_confirmed(const struct search *s, struct span span)
 	return str_row(span_text(s->checked->text, span), confirmed.text, confirmed.n) != NULL;
 }
 
+/* A month alone, such as "5月", is a word in other languages. */
+static bool is_date(const struct scanned *f)
+{
+	const struct reading *r = &f->reading[0];
+
+	return r->kind == READING_DATE && (r->date.day || r->date.year) &&
+	       (!f->may_be_no_date || f->weekday_is_certain);
+}
+
 static void ground_figure(struct search *s, const struct scanned *f)
 {
 	struct str source = known_source(s->scratch, s->evidence, f);
@@ -267,7 +278,7 @@ static void ground_figure(struct search *s, const struct scanned *f)
 	const struct str value = scanned_value(&s->scanner, f);
 	const struct candidate candidate = {
 		s->figures.n / sizeof(struct figure), f->weekdays, f->weekday_is_certain,
-		source.p ? str_c(NULL) : known_opposite(s->scratch, s->evidence, f)};
+		is_date(f), source.p ? str_c(NULL) : known_opposite(s->scratch, s->evidence, f)};
 
 	/* The critic must see a weekday that the calendar does not confirm. */
 	if (source.p || !is_dated ||
@@ -320,14 +331,21 @@ static bool has_bare(struct search *s, struct str magnitude)
 
 /* "$0" and "100%" are rarely calculated, and a table may have an amount without its currency and
  * its "million". */
-static bool needs_formula(struct search *s, const struct claim *claim, const struct figure *figure)
+static bool amount_needs_formula(struct search *s, const struct claim *claim)
 {
 	const struct reading *r = &claim->amount;
 
-	return s->checked->derived == DERIVED_TO_CRITIC && !claim->is_copied &&
-	       (r->kind == READING_MONEY ||
+	return (r->kind == READING_MONEY ||
 		(r->kind == READING_PERCENT && !str_is(r->value, "100"))) &&
-	       !str_is(r->value, "0") && !has_bare(s, r->value) && !has_bare(s, claim->mantissa) &&
+	       !str_is(r->value, "0") && !has_bare(s, r->value) && !has_bare(s, claim->mantissa);
+}
+
+static bool needs_formula(struct search *s, const struct claim *claim, const struct candidate *c,
+			  const struct figure *figure)
+{
+	return s->checked->derived == DERIVED_TO_CRITIC && !claim->is_copied &&
+	       (c->is_date ? !known_may_have(s->evidence, claim->date)
+			   : amount_needs_formula(s, claim)) &&
 	       !(s->checked->supplied.n && is_supplied(s, figure->value));
 }
 
@@ -339,11 +357,13 @@ static void quote_figure(struct search *s, struct quotes *quotes, const struct f
 }
 
 /* @e is the figure's invalid formula, or NULL if it has none. */
-static void quote_unproven(struct search *s, const struct figure *figure,
+static void quote_unproven(struct search *s, const struct claim *claim, const struct figure *figure,
 			   const struct evaluation *e)
 {
 	const enum fault fault = e ? e->fault : FAULT_NONE;
 
+	if (fault != FAULT_CURRENCY)
+		*(claim->amount.value.p ? &s->has_unproven_number : &s->has_unproven_date) = true;
 	quote_figure(s, fault == FAULT_CURRENCY ? &s->mixed : &s->unproven, figure,
 		     fault == FAULT_OPERAND ? e->unknown : str_c(NULL));
 }
@@ -359,7 +379,7 @@ static void fail_figure(struct search *s, const struct claim *claim, const struc
 					  STR_ARG(claim->evaluation->shown),
 					  STR_ARG(claim_result(s->scratch, claim))));
 	if (!is_wrong || claim->refused)
-		quote_unproven(s, figure, is_wrong ? claim->refused : claim->evaluation);
+		quote_unproven(s, claim, figure, is_wrong ? claim->refused : claim->evaluation);
 	/* A repair that gives a valid formula has made progress, even if it contradicts the
 	 * figure. */
 	s->distance += is_wrong ? WORD_CHARACTERS : PASSAGE_CHARACTERS;
@@ -387,9 +407,12 @@ static void judge(struct search *s, const struct claim *claim, const struct cand
 
 	if (claim->proof == PROOF_COMPUTED && !claim->is_copied)
 		accept_computed(s, claim, c, figure);
+	else if (claim->is_stray && needs_formula(s, claim, c, figure))
+		fail_figure(s, &(struct claim){0},
+			    figure); /* the other date may be the wrong one */
 	else if (!is_wrong && c->opposite.p)
 		figure->exact = c->opposite;
-	else if (is_wrong || needs_formula(s, claim, figure))
+	else if (is_wrong || needs_formula(s, claim, c, figure))
 		fail_figure(s, claim, figure);
 }
 
@@ -406,7 +429,12 @@ static void verify_formulas(struct search *s, struct figure *figure)
 	if (s->distance > 0)
 		s->out->distance = s->distance + (int64_t)PASSAGE_CHARACTERS * n_other;
 	result_fail_quoting(s->scratch, s->out, MSG_wrong_result, &s->wrong);
-	result_fail_quoting(s->scratch, s->out, MSG_no_formula, &s->unproven);
+	if (s->unproven.list.n > 0)
+		result_fail(s->out, CHECK_MESSAGE(s->scratch, MSG_no_formula,
+						  {"found", .list = &s->unproven.list,
+						   .kinds = s->unproven.kind},
+						  {"dates", .number = s->has_unproven_date},
+						  {"numbers", .number = s->has_unproven_number}));
 	result_fail_quoting(s->scratch, s->out, MSG_mixed_currencies, &s->mixed);
 }
 
@@ -514,7 +542,8 @@ const struct check_type check_type_grounding = {
 	.about = "Requires every link, email address, code and phone number to be in the job, and "
 		 "every date to exist and to match its weekday. A number, amount, date or time "
 		 "must be copied from the job's data, or be derived from it. The writer gives a "
-		 "formula for what it calculates, and the check evaluates it.",
+		 "formula for what it calculates, and the check evaluates it. A derived amount, "
+		 "percentage or date fails without one.",
 	.arg = grounding_rows,
 	DEFAULTS(struct grounding, .derived = RULE_CRITIC),
 	.run = run_grounding,

@@ -1,5 +1,5 @@
 /*
- * loop/prompt/figure_lists.c - gathers a draft's derived and lost figures for the critic.
+ * loop/prompt/figure_lists.c - gathers a draft's derived, copied and lost figures for the critic.
  *
  * A figure's context is an exact quote, without markers or ellipses, because critics copy their
  * snippets from it. The size of each list is bounded, whatever the draft.
@@ -8,6 +8,7 @@
 
 #include "base/text/text.h"
 
+#include <ctype.h>
 #include <sys/param.h>
 
 enum {
@@ -15,6 +16,8 @@ enum {
 	CONTEXT_BYTES = 60, /* on each side of it */
 	QUOTE_BYTES_MAX = 300,
 	LOST_MAX = 100,
+	COPIED_MAX = 40,
+	NAMES_MAX = 3, /* per copied figure */
 };
 
 static bool is_line_break(int32_t c)
@@ -94,6 +97,68 @@ void add_derived_figures(const struct rendering *r, struct template_data *data)
 			continue;
 		add_figure(r, list, &r->draft->figures.figure[i]);
 		next_no++;
+	}
+}
+
+/* Returns the variable that a number, an amount or a date was copied from, or NULL. In a string, a
+ * word with letters is a code or a link, which nobody mistakes for another. */
+static const struct variable *variable_of(const struct job_spec *spec, struct str source,
+					  struct str text)
+{
+	if (!str_starts(source, "variables."))
+		return NULL;
+
+	const struct str name = str_sub(source, strlen("variables."), source.n);
+	const struct variable *v = str_row(name, spec->variable, spec->n_variable);
+	bool has_letter = false;
+
+	for (size_t i = 0; i < text.n; i++)
+		has_letter |= isalpha((unsigned char)text.p[i]) != 0;
+	return v && (v->exact.p || !has_letter || str_has(text, " ")) ? v : NULL;
+}
+
+/* The check names only the first variable with a value, and the writer may have meant another. */
+static struct str names_of(struct arena *a, const struct job_spec *spec, const struct variable *v)
+{
+	struct str names = quote_of(a, variable_label(v));
+	int n = 1;
+
+	for (const struct variable *other = v + 1; other < spec->variable + spec->n_variable;
+	     other++) {
+		if (!str_eq(other->value, v->value))
+			continue;
+		if (n++ == NAMES_MAX)
+			return arena_printf(a, "%.*s, …", STR_ARG(names));
+		names = arena_printf(a, "%.*s, %.*s", STR_ARG(names),
+				     STR_ARG(quote_of(a, variable_label(other))));
+	}
+	return names;
+}
+
+void add_copied_figures(const struct rendering *r, struct template_data *data)
+{
+	struct template_data *list = template_add_list(data, "copied_figures");
+	const struct draft_figures *all = &r->draft->figures;
+	struct str shown[COPIED_MAX];
+	int n = 0;
+
+	for (const struct draft_figure *f = all->figure; f < all->figure + all->n; f++) {
+		const struct str text = span_text(r->draft->text, f->span);
+		const struct variable *v = str_row(text, shown, n)
+						   ? NULL
+						   : variable_of(&r->job->spec, f->source, text);
+
+		if (!v)
+			continue;
+		if (n == COPIED_MAX) {
+			template_add_bool(data, "more_copied", true);
+			return;
+		}
+		struct template_data *item = template_add_object(list, NULL);
+
+		shown[n++] = text;
+		template_add_str(item, "text", quote_of(r->a, text));
+		template_add_str(item, "names", names_of(r->a, &r->job->spec, v));
 	}
 }
 

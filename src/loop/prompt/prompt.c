@@ -169,8 +169,10 @@ static void write_user_message(struct rendering *r, struct str template, struct 
 		add_standard_text(r, data);
 	if (call->want == WANT_EDITS)
 		add_spans(r->history->refinement, data);
-	if (call->want == WANT_CRITIQUE && r->draft)
+	if (call->want == WANT_CRITIQUE && r->draft) {
 		add_lost_figures(r, data);
+		add_copied_figures(r, data);
+	}
 	if (history_figures_asked(r->history, call) > 0)
 		add_derived_figures(r, data);
 	if (call->defects.kinds)

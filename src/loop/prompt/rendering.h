@@ -97,6 +97,9 @@ void add_issues(const struct rendering *, struct template_data *);
 /* Lists each derived figure once, with its number and the words around its first occurrences. */
 void add_derived_figures(const struct rendering *, struct template_data *);
 
+/* Lists the figures that are copied from variables, in reading order and with their names. */
+void add_copied_figures(const struct rendering *, struct template_data *);
+
 /* Lists the figures and values that the rewrite which produced the draft has dropped. */
 void add_lost_figures(const struct rendering *, struct template_data *);
 
