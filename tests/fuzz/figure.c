@@ -77,7 +77,7 @@ static void no_formula_proves_an_unreachable_amount(struct fuzz *f)
 {
 	static const struct str formulas[] = {
 		STR("(v[0] - $4.2 million) * 12 / 100 + -1.234,- €"),
-		STR("Tue, Jan. 5th, 2027 + (2 * 7) days - 1 month - 2027-07-05"),
+		STR("Tue, Jan. 5th, 2027 + (2 * 7) days - end of month(v[0] + 1 business day)"),
 		STR("1万2千円×（1＋5 %）÷ 3 = 4200"),
 	};
 	const struct job_spec spec = some_spec(f);

@@ -84,6 +84,38 @@ static void many_occurrences_make_a_bounded_prompt_and_critique(void **state)
 	assert_int_equal(account_for_all(false)->n_issue, FLAGS_MAX);
 }
 
+static void the_critic_sees_the_variable_of_each_copied_figure(void **state)
+{
+	static const char *const languages[] = {"en", "ja"};
+
+	for (size_t i = 0; i < COUNT(languages); i++) {
+		start_job(
+			GROUNDED,
+			arena_printf(
+				arena,
+				"{'task': 'Allow 14 days.', 'language': '%s', 'variables': {'old': '$80', 'new': '$60', "
+				"'total': '$60', 'due': '2027-05-03', 'no': 'INV-2041'}}",
+				languages[i])
+				.p);
+		add_draft("INV-2041 falls from $60.00 to $80.00 on May 3. Pay $60.00 in 14 days.");
+		assert_true(str_has(messages_of(critic_call()).user,
+				    FENCED("$60.00 = new, total\n$80.00 = old\nMay 3 = due")));
+	}
+}
+
+static void the_list_of_copied_figures_is_bounded(void **state)
+{
+	struct str values = STR("1001");
+
+	for (int i = 1002; i <= 1100; i++)
+		values = arena_printf(arena, "%s; %d", values.p, i);
+	start_job(
+		GROUNDED,
+		arena_printf(arena, "{'task': 'Write.', 'variables': {'all': '%s'}}", values.p).p);
+	add_draft(lines(100, 1));
+	assert_true(str_has(messages_of(critic_call()).user, "\n1040 = all\n(and more)\n"));
+}
+
 static void a_copied_figure_does_not_hide_a_derived_one(void **state)
 {
 	const struct figure copied = {{4, 2}, STR("30"), STR("profile")},
@@ -130,6 +162,8 @@ int main(void)
 		cmocka_unit_test(an_account_counts_only_for_its_own_draft),
 		cmocka_unit_test(figures_beyond_the_limit_are_never_accounted_for),
 		cmocka_unit_test(many_occurrences_make_a_bounded_prompt_and_critique),
+		cmocka_unit_test(the_critic_sees_the_variable_of_each_copied_figure),
+		cmocka_unit_test(the_list_of_copied_figures_is_bounded),
 		cmocka_unit_test(a_copied_figure_does_not_hide_a_derived_one),
 		cmocka_unit_test(derived_figures_raise_the_critics_output_limit),
 		cmocka_unit_test(a_comparison_reserves_for_the_candidate_with_more_figures),

@@ -206,26 +206,41 @@ static void time_is_added_to_dates(void **state)
 		{"January 7, 2026", "January 7, 2026=sent + 10 days", "wrong_result"},
 		{"Thursday, January 7", "2027-01-07=December 28, 2026 + 10 days", "sent + 10 days"},
 		{"Friday, January 7", "January 7=sent + 10 days", "wrong_weekday"},
-		{"January 8", "January 7=sent + 10 days", "wrong_result"},
+		{"January 8", "January 7=sent + 10 days", "no_formula"},
 		{"07.01.2027", "07.01.2027=28.12.2026 + 10 days", "sent + 10 days", "de"},
 		{"2027年1月7日", "2027年1月7日=2026年12月28日 + 10 days", "sent + 10 days", "ja"},
 		{"30.04.2027", "30.04.2027=renewal + 3 Monate", "renewal + 3 Monate", "de"},
 		{"February 11, 2027", "February 11, 2027=sent + terms", "sent + terms"},
-		{"February 28, 2027", "February 28, 2027=renewal + 1 month", "renewal + 1 month"},
+		{"February 28, 2027", "February 28, 2027=renewal + 1 month", "no_formula"},
 		{"April 2027", "April 2027=renewal + 3 months", "renewal + 3 months"},
-		{"January 17, 2027", "January 17=renewal - (2 * 7) days", "renewal - (2 * 7) days"},
+		{"January 21, 2027", "January 21=renewal - (2 * 5) days", "renewal - (2 * 5) days"},
+		{"March 31", "March 31=end of month(2026-12-28 + 3 months)", "no_formula"},
 		{"34 days", "34=renewal - sent", "renewal - sent"},
 		{"33 days", "33 days=renewal - sent", "wrong_result"},
-		{"January 12", "January 12=sent + 10 business days", TO_CRITIC},
+		{"January 12", "January 12=sent + 10 business days", "no_formula"},
 		{"January 8", "January 8=sent + 10 calendar days", "wrong_result"},
 		{"8. Januar", "8. Januar=sent + 10 Tage", "wrong_result", "de"},
 		{"1月8日", "1月8日=sent + 10日", "wrong_result", "ja"},
-		{"January 9", "|January 8=sent + 10 days", "wrong_result"},
-		{"January 13", "January 13=sent + 15 days", "wrong_result"},
-		{"January 12", "January 12=sent + 15 days", TO_CRITIC},
+		{"January 9", "|January 8=sent + 10 days", "no_formula"},
+		{"January 13", "January 13=sent + 15 days", "no_formula"},
+		{"January 12", "January 12=sent + 15 days", "no_formula"},
 	};
 
 	assert_all(examples, COUNT(examples));
+}
+
+static void a_repair_is_not_led_to_the_result_of_an_invented_period(void **state)
+{
+	const struct draft draft = check(NULL, "January 7", STR_OF("January 7=sent + 11 days"));
+
+	assert_int_equal(draft.n_failed, 1);
+	assert_true(str_has(draft.result[0].detail, "\"11 days\""));
+	assert_false(str_has(draft.result[0].detail, "2027-01-08"));
+}
+
+static void the_year_of_a_date_is_not_an_amount(void **state)
+{
+	assert_int_equal(check(NULL, "A fee of $2,026 applies.", STR_OF("")).n_failed, 1);
 }
 
 static void results_are_operands_of_other_formulas(void **state)
@@ -430,7 +445,8 @@ static struct str repeated(const char *head, const char *part, size_t n_bytes)
 
 static void hostile_formulas_fail_quickly(void **state)
 {
-	static const char *const parts[] = {"(", "-", "*list", "/list", "9", "+sent", "-1-1/1"};
+	static const char *const parts[] = {"(", "-",	  "*list",  "/list",
+					    "9", "+sent", "-1-1/1", "+next Friday("};
 	const clock_t start = clock();
 
 	for (size_t i = 0; i < COUNT(parts); i++) {
@@ -451,6 +467,8 @@ int main(void)
 		cmocka_unit_test(one_formula_covers_the_forms_of_its_figure),
 		cmocka_unit_test(percentages_are_points_or_fractions),
 		cmocka_unit_test(time_is_added_to_dates),
+		cmocka_unit_test(a_repair_is_not_led_to_the_result_of_an_invented_period),
+		cmocka_unit_test(the_year_of_a_date_is_not_an_amount),
 		cmocka_unit_test(results_are_operands_of_other_formulas),
 		cmocka_unit_test(an_amount_without_a_valid_formula_fails),
 		cmocka_unit_test(a_contradiction_lasts_until_it_is_corrected),

@@ -128,8 +128,13 @@ struct quantity calendar_add(struct calculator *c, struct quantity date, int sig
 	if (!time.is_given && !job_gives(c, date, sign, p))
 		*unknown =
 			arena_printf(c->a, "%d %s%s", p.n, unit_names[p.unit], p.n == 1 ? "" : "s");
-	return period_normal(p).n > STEPS_MAX ? (struct quantity){0}
-					      : add_period(c, date, days, sign, period_normal(p));
+	if (period_normal(p).n > STEPS_MAX)
+		return (struct quantity){0};
+
+	struct quantity moved = add_period(c, date, days, sign, period_normal(p));
+
+	moved.lacks_day = date.lacks_day;
+	return moved;
 }
 
 /* ---- functions ---- */
@@ -204,6 +209,8 @@ struct quantity calendar_call(struct calculator *c, const struct function *f, st
 		return date_after(c,
 				  day_in_month(from.year, roundup(from.month, f->months), DAYS_MAX),
 				  STEP_TO_END);
+	if (date.lacks_day) /* the first Friday of a month may be its first day */
+		days -= f->direction > 0;
 	do
 		days += f->direction;
 	while (!(f->weekdays & 1 << civil_weekday(days)));

@@ -81,7 +81,7 @@ static bool is_comparable(const struct work *w, const struct claim *claim)
 	const struct evaluation *e = &w->evaluation;
 
 	if (e->result.is_date)
-		return claim->date.month != 0;
+		return claim->date.month && !(claim->date.day && e->result.lacks_day);
 	return r->value.p && (!e->currencies.p || reading_has_currency(r, e->currencies)) &&
 	       (r->kind == target->kind || target->kind == READING_NUMBER ||
 		(r->kind == READING_NUMBER && !reading_is_small(r)));

@@ -76,8 +76,8 @@ static void add_day_and_month(const struct scanner *s, struct scanned *f, struct
 
 	if (!is_month(second) || (is_month(first) && prefers_month))
 		r.date = (struct day){year, first.value, second.value};
-	r.order_is_assumed =
-		is_month(first) && is_month(second) && first.value != second.value && !is_dotted;
+	r.order_is_assumed = is_month(first) && is_month(second) && first.value != second.value &&
+			     (!is_dotted || order == ORDER_MDY);
 	scanned_add(f, r);
 }
 
@@ -201,13 +201,14 @@ static struct part day_after(const struct scanner *s, size_t at)
 	return (struct part){d.value, from, mark_end(s, ordinal_end(s, d.end), 'd')};
 }
 
-static struct part year_after(const struct scanner *s, size_t at)
+/* @is_joined says that no space parts the day from the month, unlike in the range "May 3-14". */
+static struct part year_after(const struct scanner *s, size_t at, bool is_joined)
 {
 	const struct word_match era = word_after(s, WORD_ERA, skip_joint(s, at, BLANKS ".,-/"));
 	const size_t from = skip_over(s, era.end, BLANKS ".");
 	const struct digits d = digits_at(s, from);
 	/* Two digits are a year in 09-Aug-27, and where they are too large for anything else. */
-	const bool may_be_short = (from == at + 1 && among_at(s, at, "-/")) ||
+	const bool may_be_short = (is_joined && from == at + 1 && among_at(s, at, "-/")) ||
 				  (s->vocabulary->era_offset && d.value >= 60);
 
 	if ((d.n == 2 && !may_be_short) || !year_of(s, d) || is_other_number(s, d.end))
@@ -297,7 +298,7 @@ static bool scan_day_first(const struct scanner *s, size_t at, struct scanned *f
 	if (!month.value)
 		return false;
 
-	const struct part year = year_after(s, month.end);
+	const struct part year = year_after(s, month.end, peek(s, ordinal) != ' ');
 	const bool is_bare = !year.value && ordinal == d.end && month_at(s, next).value;
 
 	if (s->vocabulary->order != ORDER_DMY && is_bare && has_own_day(s, month))
@@ -322,7 +323,8 @@ static bool scan_month_first(const struct scanner *s, size_t at, struct scanned 
 	if (!month.value)
 		return false;
 
-	const struct part day = day_after(s, month.end), year = year_after(s, day.end);
+	const struct part day = day_after(s, month.end),
+			  year = year_after(s, day.end, peek(s, month.end) != ' ');
 
 	if (year.end <= at)
 		return false;
@@ -330,6 +332,8 @@ static bool scan_month_first(const struct scanner *s, size_t at, struct scanned 
 	/* "In June 31 people came" */
 	f->is_certain = year.value || !digit_at(s, day.end - 1) || peek(s, day.end) != ' ' ||
 			!locale_is_letter(text_at(s->plain, day.end + 1));
+	f->may_be_no_date = !f->is_certain && (s->vocabulary->order == ORDER_DMY ||
+					       word_after(s, WORD_DURATION, day.end).word);
 	return true;
 }
 

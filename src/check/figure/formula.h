@@ -35,8 +35,8 @@ enum fault {
 };
 
 struct quantity {
-	struct rational value; /* of a date, its days since 1970-01-01 */
-	bool is_date;
+	struct rational value;	    /* of a date, its days since 1970-01-01 */
+	bool is_date, lacks_day;    /* "May 2027" stands for May 1, but proves no day */
 	bool is_money, is_constant; /* it is made of an amount; of nothing but constants */
 	bool is_percent;	    /* it is one operand with a percent sign */
 	int scale;		    /* 6 if the value is in millions */

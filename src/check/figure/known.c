@@ -11,6 +11,7 @@
  */
 #include "known.h"
 
+#include "base/core/array.h"
 #include "base/text/text.h"
 
 #include <ctype.h>
@@ -497,12 +498,49 @@ int known_year(struct evidence *e, struct day date)
 	return best;
 }
 
+/* Whether the job has a token such as 20270304 or 04MAR27, which the scanner takes for no date. */
+static bool has_compact_date(struct evidence *e, struct day d)
+{
+	static const char months[] = "janfebmaraprmayjunjulaugsepoctnovdec";
+	struct arena *a = arena_new();
+	const int year = d.year ? d.year : known_year(e, d);
+	const struct str day =
+		arena_printf(a, "%02d%.3s", d.day, &months[3 * (size_t)(d.month - 1)]);
+	const struct key key[] = {
+		{KEY_AMOUNT, .text = arena_printf(a, "%04d%02d%02d", year, d.month, d.day)},
+		{KEY_CODE, .text = arena_printf(a, "%s%02d", day.p, year % 100)},
+		{KEY_CODE, .text = arena_printf(a, "%s%04d", day.p, year)},
+	};
+	size_t n = 0;
+
+	for (size_t i = 0; i < ARRAY_LEN(key) && n == 0; i++)
+		find(e, key[i], &n);
+	arena_free(a);
+	return n > 0;
+}
+
+/* Whether it is the first or last day of a month, a quarter or a year that the job names. */
+static bool is_edge(struct evidence *e, struct day d)
+{
+	const bool is_last = !day_weekday((struct day){d.year ? d.year : 1, d.month, d.day + 1});
+	const char quarter[] = {'q', (char)('1' + (d.month - 1) / 3)};
+	char year[sizeof("-2147483648")];
+	size_t n = 0;
+
+	if (d.day > 1 && !is_last)
+		return false;
+	if (d.month % 3 == (is_last ? 0 : 1))
+		find(e, (struct key){KEY_CODE, .text = {quarter, sizeof(quarter)}}, &n);
+	snprintf(year, sizeof(year), "%d", d.year);
+	return n > 0 || known_periods(e)->months & 1 << d.month ||
+	       (d.year && d.month == (is_last ? 12 : 1) &&
+		known_has_bare(e, &(struct reading){.value = str_c(year)}));
+}
+
 bool known_may_have(struct evidence *e, struct day d)
 {
 	const bool has_likely_year =
 		!d.year || known_year(e, d) || !known_year(e, (struct day){0, d.month, d.day});
-	const bool is_last = !day_weekday((struct day){d.year ? d.year : 1, d.month, d.day + 1});
-	char compact[sizeof("20270304")];
 	size_t n;
 
 	for (const struct entry *entry = find(e, date_key(d.month, d.day), &n); n-- > 0; entry++)
@@ -513,11 +551,7 @@ bool known_may_have(struct evidence *e, struct day d)
 		if (entry->reading.order_is_assumed &&
 		    (!d.year || entry->reading.date.year == d.year))
 			return true;
-	snprintf(compact, sizeof(compact), "%04u%02u%02u", (unsigned)d.year % 10000,
-		 (unsigned)d.month % 100, (unsigned)d.day % 100);
-	find(e, (struct key){KEY_AMOUNT, .text = str_c(compact)}, &n);
-	return n > 0 || ((d.day <= 1 || is_last) && has_likely_year &&
-			 known_periods(e)->months & 1 << d.month);
+	return has_compact_date(e, d) || (has_likely_year && is_edge(e, d));
 }
 
 int known_weekdays(struct evidence *e, struct day date)

@@ -20,6 +20,7 @@
 #include "mention.h"
 
 #include <strings.h>
+#include <sys/param.h>
 
 enum { OPERAND_BYTES_MAX = 200, WORD_BYTES_MAX = 30, COUNT_LIMIT = 1000 };
 enum { NAME_COST_BYTES = 16 }; /* of looking at one variable, for limit_allows_search() */
@@ -115,7 +116,7 @@ static bool read_literal(struct calculator *c, struct str text, struct literal *
 		at++;
 	if (at == s.plain.n)
 		return false;
-	if (scan_date(&s, at, f) && f->reading[0].date.day) {
+	if (scan_date(&s, at, f) && (f->reading[0].date.day || f->reading[0].date.year)) {
 		f->span = f->with_weekday = original_span(&s, f->at, f->end);
 		scan_weekday(&s, f);
 		out->is_whole = out->is_only =
@@ -152,9 +153,11 @@ static bool set_value(struct calculator *c, const struct reading *r, struct oper
 	const int year = r->date.year ? r->date.year : known_year(c->checked->evidence, r->date);
 
 	if (!year ||
-	    !civil_to_wall((struct civil_time){year, r->date.month, .day = r->date.day}, &wall_s))
+	    !civil_to_wall((struct civil_time){year, r->date.month, .day = MAX(r->date.day, 1)},
+			   &wall_s))
 		return false;
 	out->quantity.minute = r->minute;
+	out->quantity.lacks_day = !r->date.day;
 	out->quantity.value = rational_of_int(c->a, wall_s / DAY_S);
 	return true;
 }
@@ -325,7 +328,7 @@ static bool accept_result(struct lookup *l, const struct proven *p)
 	if (e->result.is_date) {
 		if (!accept_date(l, quantity_day(e->result)))
 			return false;
-		l->out->quantity.last_step = e->result.last_step;
+		l->out->quantity = e->result;
 		return true;
 	}
 

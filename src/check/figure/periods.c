@@ -12,7 +12,7 @@
 
 #include <sys/param.h>
 
-enum { VOCABULARIES_MAX = 3, SERIES_MAX = 120 };
+enum { VOCABULARIES_MAX = 3, SERIES_MAX = 120, LIST_MAX = 6 };
 enum { GAP_MAX = 1, QUALIFIER_WORDS_MAX = 3, NAME_WORDS_MAX = 8 };
 enum { SHORT_LETTERS_MAX = 3, ENDING_LETTERS_MAX = 3 };
 
@@ -21,8 +21,9 @@ struct reader {
 	const struct vocabulary *vocabulary[VOCABULARIES_MAX]; /* some may be NULL */
 	struct periods *out;
 
-	int count, low;		/* that wait for a unit: 5 and 3 in "3 to 5 days"; or 0 */
-	int gap;		/* the words since the count */
+	int count;			  /* that waits for a unit, or 0 */
+	int earlier[LIST_MAX], n_earlier; /* 30 and 60 in "30, 60 or 90 days" */
+	int gap;			  /* the words since the count */
 	int qualifiers, n_word; /* as in WORD_QUALIFIER, and the words since the last one */
 };
 
@@ -97,15 +98,20 @@ static struct word_match unit_at(const struct reader *r, size_t at)
 	return period.end > unit.end ? period : unit;
 }
 
-/* A qualifier may be inflected, or begin a compound such as "Werktag". */
+static bool is_long(const struct word *word)
+{
+	return word && word->n_letter >= SHORT_LETTERS_MAX;
+}
+
+/* A qualifier may be inflected, or begin a compound such as "Werktag" or "Arbeitstag". */
 static struct word_match qualifier_at(const struct reader *r, size_t at)
 {
 	const struct word_match m = longest(r, WORD_QUALIFIER, at);
-	const int ending_max =
-		m.word && m.word->n_letter > SHORT_LETTERS_MAX ? ENDING_LETTERS_MAX : 0;
+	const bool may_inflect = m.word && m.word->n_letter > SHORT_LETTERS_MAX;
 
-	if (!m.word || ending_of(r, m) <= ending_max || unit_at(r, m.end).word ||
-	    unit_at(r, m.end + 1).word)
+	if (!m.word || ending_of(r, m) <= (may_inflect ? ENDING_LETTERS_MAX : 0) ||
+	    (is_long(m.word) &&
+	     (is_long(unit_at(r, m.end).word) || is_long(unit_at(r, m.end + 1).word))))
 		return m;
 	return (struct word_match){NULL, at, at};
 }
@@ -136,7 +142,7 @@ static struct word_match unit_in(const struct reader *r, size_t at, size_t end, 
 		const bool is_day = m.word->value & DURATION_DAY;
 
 		if ((from == at && ending_of(r, m) == 0) || (!is_short && !is_day) ||
-		    (is_counted && m.word->n_letter >= SHORT_LETTERS_MAX))
+		    (is_counted && is_long(m.word)))
 			return m;
 	}
 	return (struct word_match){NULL, at, at};
@@ -156,7 +162,7 @@ static size_t read_name(struct reader *r, size_t at)
 	const bool is_full = day.word->form != FORM_ABBREVIATED;
 	const bool is_cut = text_at(r->s.plain, day.end) == U'曜';
 
-	if (is_full || is_cut || (day.word->n_letter >= SHORT_LETTERS_MAX && ending_of(r, day) < 3))
+	if (is_full || is_cut || (is_long(day.word) && ending_of(r, day) < 3))
 		r->out->weekdays |= day.word->value;
 	return is_full || is_cut ? day.end : at;
 }
@@ -167,20 +173,21 @@ static size_t read_name(struct reader *r, size_t at)
 static void drop_count(struct reader *r)
 {
 	add(r, (struct period){r->count, UNIT_NONE}, false);
-	add(r, (struct period){r->low, UNIT_NONE}, false);
 	if (r->qualifiers & QUALIFIER_TERM && r->count < PERIOD_LIMIT)
 		r->out->has[UNIT_DAY][r->count] = r->out->has[UNIT_MONTH][r->count] = PERIOD_GIVEN;
-	r->count = r->low = 0;
+	r->count = r->n_earlier = 0;
 }
 
 static void read_count(struct reader *r, int count)
 {
-	const int low = r->count;
+	const int last = r->count, n_earlier = r->n_earlier % LIST_MAX;
 
 	drop_count(r);
-	r->low = low;
+	r->earlier[n_earlier] = last;
+	r->n_earlier = n_earlier + (last > 0);
 	r->count = MIN(count, PERIOD_LIMIT);
 	r->gap = 0;
+	r->qualifiers &= ~QUALIFIER_BUSINESS;
 }
 
 static void read_unit(struct reader *r, struct word_match m)
@@ -192,16 +199,17 @@ static void read_unit(struct reader *r, struct word_match m)
 		plain == UNIT_DAY && q & QUALIFIER_BUSINESS ? UNIT_BUSINESS_DAY : plain;
 	const bool is_adjective = ending_of(r, m) >= 2 && !(q & QUALIFIER_END);
 	const bool recurs = is_adjective || q & QUALIFIER_EVERY;
-	/* One letter alone, as in 期日, is no unit, and "days" is not one day. */
-	const bool is_word = m.word->n_letter > 1 || q;
-	const bool is_one =
-		m.word->value >= PERIOD_FACTOR || q & (QUALIFIER_NEXT | QUALIFIER_EVERY) ||
-		!(q & QUALIFIER_END || (unit == UNIT_DAY && peek(&r->s, m.end - 1) == 's'));
+	const bool is_word = m.word->n_letter > 1 || q; /* unlike the 日 of 期日 */
+	/* "Days" and "per day" are not one day. */
+	const bool are_days = unit == UNIT_DAY && (recurs || peek(&r->s, m.end - 1) == 's');
+	const bool is_one = m.word->value >= PERIOD_FACTOR ||
+			    (!are_days && (recurs || q & QUALIFIER_NEXT || !(q & QUALIFIER_END)));
 
 	if (unit == UNIT_NONE) /* minutes */
-		r->count = r->low = 0;
+		r->count = r->n_earlier = 0;
 	add(r, (struct period){r->count * factor, unit}, recurs);
-	add(r, (struct period){r->low * factor, unit}, recurs);
+	for (int i = 0; i < r->n_earlier; i++)
+		add(r, (struct period){r->earlier[i] * factor, unit}, recurs);
 	/* The count may be of something else: "12 monthly payments", "15 del mes siguiente". */
 	if (unit != UNIT_NONE && is_word &&
 	    (!r->count || recurs || (r->gap > 0 && q & ~QUALIFIER_BUSINESS))) {
@@ -209,7 +217,7 @@ static void read_unit(struct reader *r, struct word_match m)
 		add(r, (struct period){is_one ? factor : 0, unit}, recurs);
 		add(r, (struct period){r->count, UNIT_NONE}, false);
 	}
-	r->count = r->low = r->qualifiers = 0;
+	r->count = r->n_earlier = r->qualifiers = 0;
 }
 
 /* Returns the end of what it has read, which in a script without spaces may be one letter. */
@@ -237,6 +245,8 @@ static size_t read_word(struct reader *r, size_t at)
 			return numeral.end;
 	}
 	if (qualifier.word && !(unit.word && unit.at == at && unit.end >= qualifier.end)) {
+		r->qualifiers &= qualifier.word->value & QUALIFIER_END ? QUALIFIER_TERM
+								       : ~QUALIFIER_BUSINESS;
 		r->qualifiers |= qualifier.word->value & ~QUALIFIER_FOLLOWS;
 		r->n_word = 0;
 		if (unit.end <= qualifier.end)
@@ -246,6 +256,7 @@ static size_t read_word(struct reader *r, size_t at)
 		read_unit(r, unit);
 		return MAX(unit.end, end);
 	}
+	r->qualifiers &= ~QUALIFIER_BUSINESS; /* "the work takes ten days" */
 	if (++r->gap > GAP_MAX)
 		drop_count(r);
 	if (++r->n_word > QUALIFIER_WORDS_MAX)
@@ -280,7 +291,9 @@ static void read_text(struct reader *r, struct str text)
 
 		if (d.n > 0) {
 			read_count(r, d.value);
-			at = d.end;
+			at = d.end + (peek(&r->s, d.end) == ',' &&
+				      digit_at(&r->s, skip_over(&r->s, d.end + 1, " ")));
+			at += peek(&r->s, at) == ',' && r->n_earlier > 0; /* "60, or 90" */
 		} else if (locale_is_letter(text_at(r->s.plain, at))) {
 			at = read_word(r, at);
 		} else if (!text_is_among(text_next(r->s.plain, &at), " *-~_:/'()+")) {
