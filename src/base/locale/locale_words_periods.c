@@ -44,11 +44,11 @@ static const struct {
 	{WORD_PERIOD, DAY | PERIOD_FACTOR,
 	 "overnight,vortag,folgetag,lendemain,veille,víspera,véspera,하루"},
 	{WORD_PERIOD, DAY | 2 * PERIOD_FACTOR,
-	 "day after tomorrow,day before yesterday,يومين,יומיים"},
+	 "couple of days,day after tomorrow,day before yesterday,يومين,יומיים"},
 	{WORD_PERIOD, DAY | 8 * PERIOD_FACTOR, "huitaine"},
 	{WORD_PERIOD, WEEK, "wk,wks,hebdo,wekelijk,týdn,tygod,週,星期"},
 	{WORD_PERIOD, WEEK | 2 * PERIOD_FACTOR,
-	 "fortnight,biweek,bi-week,week after next,other week,quinzaine,quincena,quinzena,再来週,"
+	 "fortnight,couple of weeks,biweek,bi-week,week after next,other week,quinzaine,quincena,quinzena,再来週,"
 	 "隔週,أسبوعين,שבועיים"},
 	{WORD_PERIOD, MONTH, "mo,mos,eom,mensu,mensa,mensi,月,ヶ月,ヵ月,カ月,ケ月,箇月,kuun,달,월"},
 	{WORD_PERIOD, MONTH | 2 * PERIOD_FACTOR,

@@ -13,6 +13,7 @@
 
 enum { STEPS_MAX = 10000, YEAR_MIN = 1000, YEAR_MAX = 9999, DAYS_MAX = 31, DAY_MINUTES = 24 * 60 };
 enum { MONDAY = 0, FRIDAY = 4, SUNDAY = 6, NAME_BYTES_MAX = 40 };
+enum { BUSINESS_DAYS = (2 << FRIDAY) - 1 };
 
 struct day quantity_day(struct quantity date)
 {
@@ -145,9 +146,13 @@ bool calendar_function_named(struct calculator *c, struct str written, struct fu
 		const char *name;
 		struct function function;
 	} names[] = {
-		{"endofmonth", {1, .months = 1}}, {"endofquarter", {1, .months = 3}},
-		{"endofyear", {1, .months = 12}}, {"startofmonth", {-1, .months = 1}},
-		{"next", {.direction = 1}},	  {"previous", {.direction = -1}},
+		{"endofmonth", {1, .months = 1}},
+		{"endofquarter", {1, .months = 3}},
+		{"endofyear", {1, .months = 12}},
+		{"startofmonth", {-1, .months = 1}},
+		{"nextbusinessday", {1, .weekdays = BUSINESS_DAYS}},
+		{"next", {.direction = 1}},
+		{"previous", {.direction = -1}},
 	};
 	const struct vocabulary *own = known_vocabulary(c->checked->evidence);
 	struct word_match day[WORD_MATCHES_MAX];
@@ -167,7 +172,7 @@ bool calendar_function_named(struct calculator *c, struct str written, struct fu
 			continue;
 		*out = names[i].function;
 		out->name = written;
-		if (out->months)
+		if (out->months || out->weekdays)
 			return str_is(name, names[i].name);
 		for (const struct vocabulary *v = own; v; v = v->english)
 			for (int k = locale_words_at(v, WORD_WEEKDAY, name, strlen(names[i].name),
@@ -186,7 +191,7 @@ static int weekdays_of_job(struct evidence *e)
 
 	if (!job->weekdays && known_vocabulary(e)->inflects)
 		return ANY_WEEKDAY;
-	return job->weekdays |
+	return job->weekdays | (job->has[UNIT_BUSINESS_DAY][1] ? 1 << MONDAY : 0) |
 	       (job->units & 1 << UNIT_WEEK ? 1 << MONDAY | 1 << FRIDAY | 1 << SUNDAY : 0);
 }
 

@@ -7,9 +7,9 @@
  *	factor   = "-" factor | (operand | [ function ] "(" sum ")") [ unit ]
  *	unit     = "hours" | "days" | "business days" | "weeks" | "months" | "years"
  *	function = "end of" ("month" | "quarter" | "year") | "start of month"
- *	         | ("next" | "previous") weekday
+ *	         | ("next" | "previous") weekday | "next business day"
  *
- * The arithmetic is exact. A date can be moved by a period or a function that the job calls for,
+ * A name may have "_" for a space. The arithmetic is exact. A date can be moved by a period or a function that the job calls for,
  * and the difference of two dates is in days.
  *
  * operand.c lists what an operand can be. At least one must be more than a

@@ -47,6 +47,8 @@ const char *const unit_names[UNIT_OTHER] = {NULL,    "hour", "day",	    "week",
 
 enum unit unit_named(struct str word)
 {
+	if (str_is(word, "business_days") || str_is(word, "business_day"))
+		return UNIT_BUSINESS_DAY;
 	for (enum unit unit = UNIT_HOUR; unit < UNIT_OTHER; unit++) {
 		const size_t n = strlen(unit_names[unit]);
 
@@ -528,7 +530,7 @@ static bool read_name_and_unit(struct calculator *c, struct str text,
 /* Reads "10", "two weeks" or "5 Werktage". */
 static bool read_any_period(struct calculator *c, struct str text, struct operand *out)
 {
-	const struct period p = str_has_any(text, "+-*/().,_[")
+	const struct period p = str_has_any(text, "+-*/().,[")
 					? (struct period){0}
 					: period_of_text(c->checked->evidence, text);
 
