@@ -9,13 +9,13 @@
  *	function = "end of" ("month" | "quarter" | "year") | "start of month"
  *	         | ("next" | "previous") weekday | "next business day"
  *
- * A name may have "_" for a space. The arithmetic is exact. A date can be moved by a period or a function that the job calls for,
- * and the difference of two dates is in days.
+ * The arithmetic is exact. A date can be moved by a period or a function that the job calls for,
+ * whose name may have "_" for a space. The difference of two dates is in days.
  *
- * operand.c lists what an operand can be. At least one must be more than a
- * constant, and neither a constant nor a percentage can be added to money. All amounts of money,
- * including the figure, must have the same currency. A step says that the result is rounded up or
- * down to a multiple of that number, such as 0.05 or 100.
+ * operand.c lists what an operand can be. At least one must be more than a constant, and neither a
+ * constant nor a percentage can be added to money. All amounts of money, including the figure, must
+ * have the same currency. A step says that the result is rounded up or down to a multiple of that
+ * number, such as 0.05 or 100.
  *
  * A formula is untrusted, and everything is allocated in the calculator's arena.
  */

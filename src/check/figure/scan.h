@@ -22,8 +22,8 @@ struct scanned {
 	/* It is certainly what its first reading says, so it can fail by itself: a code, a phone
 	 * number, or a date (which may not exist). */
 	bool is_certain;
-	bool may_be_no_date; /* it is read as a date, but may be a fraction or a version: 1/2, 2.1 */
-	int weekdays;	     /* written beside a date, as in struct word; or 0 */
+	bool may_be_no_date;	 /* its date may be a fraction or a version: 1/2, 2.1 */
+	int weekdays;		 /* written beside a date, as in struct word; or 0 */
 	bool weekday_is_certain; /* it is not another word, and belongs to this date */
 	struct span with_weekday;
 };
