@@ -1,5 +1,5 @@
 /*
- * job/condition.h - tests a job's variable with a predicate, for stakes rules and the standard text.
+ * job/condition.h - tests a variable with a predicate, for stakes rules and the standard text.
  *
  * It tests the original values, including private ones. A variable without a value is empty.
  */
