@@ -12,6 +12,8 @@
 
 #include <unistd.h>
 
+#define STAND_IN "payment-reminder"
+
 enum verdict { NO_VERDICT, PASSED, FAILED };
 
 struct critic_test {
@@ -177,6 +179,35 @@ static int run_critic(struct critic_test *test)
 
 /* ---- the command ---- */
 
+/* For a profile without texts of its own, such as one from `init`, gives its critic's model the
+ * jobs, rules and texts of a shipped profile. Returns false after reporting errors. */
+static bool read_shipped_test(struct critic_test *test, struct profiles **shipped,
+			      struct diagnostics *errors)
+{
+	struct settings *settings = arena_alloc(test->a, sizeof(*settings));
+	struct profile *copy = arena_alloc(test->a, sizeof(*copy));
+
+	if (!settings_read(test->a, settings_shipped, NULL, 0, settings, errors))
+		return false;
+	settings->user_profiles = NULL;
+	*shipped = profiles_open(settings, STAND_IN, errors);
+	if (!*shipped)
+		return false;
+
+	struct err err;
+	const struct profile *stand_in = profiles_named(*shipped, STR_OF(STAND_IN), &err);
+
+	if (!stand_in) {
+		put_error(test->term, &err);
+		return false;
+	}
+	*copy = *stand_in;
+	copy->model[ROLE_CRITIC] = test->profile->model[ROLE_CRITIC];
+	copy->critique = test->profile->critique;
+	test->profile = copy;
+	return critic_test_read(test->a, *shipped, stand_in, &test->text, &test->n, errors);
+}
+
 /* Tests one profile or one arm of it, and returns an exit status. */
 static int test_profile(const struct invocation *cmd, const struct profile *profile,
 			struct terminal *term)
@@ -186,24 +217,36 @@ static int test_profile(const struct invocation *cmd, const struct profile *prof
 	struct critic_test test = {
 		.a = cmd->a, .profiles = cmd->profiles, .profile = profile, .term = term};
 	struct diagnostics errors = {.report = put_error, .owner = term};
+	struct profiles *shipped = NULL;
+	bool is_read;
 
 	if (!profile_has_role(profile, ROLE_CRITIC)) {
 		terminal_printf(term, "  This profile has no critic to test.\n");
 		return EXIT_DONE;
 	}
-	if (access(path, F_OK) != 0) {
-		terminal_say(term, "  {} does not exist; start with a copy of another profile's\n",
+	if (access(path, F_OK) == 0) {
+		is_read = critic_test_read(test.a, test.profiles, profile, &test.text, &test.n,
+					   &errors);
+	} else if (cmd->n_operand) {
+		terminal_say(term,
+			     "  {} does not exist, so these are the texts of the shipped " STAND_IN
+			     ".\n",
 			     str_c(path));
-		/* This is an error only if the user named this profile. */
-		return cmd->n_operand ? EXIT_DATA : EXIT_DONE;
+		is_read = read_shipped_test(&test, &shipped, &errors);
+	} else {
+		terminal_say(term, "  {} does not exist; name the profile to use shipped texts\n",
+			     str_c(path));
+		return EXIT_DONE;
 	}
-	if (!critic_test_read(test.a, test.profiles, profile, &test.text, &test.n, &errors))
-		return EXIT_DATA;
-	for (int i = 0; i < test.n; i++)
+	for (int i = 0; is_read && i < test.n; i++)
 		if (!test.text[i].category.p)
 			warn_of_failed_checks(&test, &test.text[i]);
 	test.verdict = arena_array(test.a, enum verdict, test.n);
-	return run_critic(&test);
+
+	const int exit_status = is_read ? run_critic(&test) : EXIT_DATA;
+
+	profiles_free(shipped);
+	return exit_status;
 }
 
 static int run(struct invocation *cmd)
@@ -245,5 +288,6 @@ const struct command profile_test_command = {
 	.operands = "expected at most one profile",
 	.run = run,
 	.notes = "The texts in profiles/PROFILE/critic-test.yaml are sent to the real critic, and\n"
-		 "its provider bills the calls. Without PROFILE, all profiles are tested.",
+		 "its provider bills the calls. Without PROFILE, all profiles are tested.\n"
+		 "If PROFILE has no such file, its critic gets those of " STAND_IN ".",
 };

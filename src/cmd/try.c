@@ -258,6 +258,8 @@ static void print_summary(const struct trial *trial)
 
 	if (trial->n_ended)
 		put_prices(&term, trial);
+	if (trial->n_ended)
+		try_put_weak_critics(&term, trial);
 	if (trial->is_self_critiqued)
 		terminal_printf(&term, "Note: " SELF_CRITIQUED ".\n");
 	if (trial->is_dry_run || trial->n_job == 0) {

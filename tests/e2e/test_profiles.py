@@ -50,7 +50,7 @@ def test_a_copy_of_a_file_is_a_profile_of_its_name(run, tmp_path, model):
     profiles = tmp_path / "config/profiles"
     shutil.copy(profiles / f"{model}.yaml", profiles / "mine.yaml")
     run("check", "config", "--offline")
-    run("profile", "test", "mine", status=65)  # It has no critic-test.yaml.
+    assert "mine" in run("profile", "test", "mien", status=65)
 
 
 def test_a_name_in_the_file_must_agree_with_the_files_name(run, edit):
@@ -74,11 +74,10 @@ def test_naming_a_profile_ignores_other_invalid_profiles(run, edit):
     assert "pass_scor: " in run("worker", "--drain", status=78)
 
 
-def test_only_a_profile_that_was_named_has_to_have_a_critic_test(run, tmp_path):
+def test_a_profile_without_a_critic_test_is_skipped_unless_it_is_named(run, tmp_path):
     for path in tmp_path.glob("config/profiles/*/critic-test.yaml"):
         path.unlink()
     run("profile", "test")
-    run("profile", "test", "customer-letter", status=65)
     run("profile", "test", "dokument", status=65)
 
 

@@ -149,6 +149,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 		stop_reason_read(rows->outcome->stop_reason) == STOP_high_stakes;
 
 	try_put_outcome(job, rows, h);
+	try_count_verdicts(job, h);
 	if (trial->send_to.p && (rows->output || is_high_stakes))
 		try_keep_copy(trial, job, h, &h->draft[rows->outcome->draft_no]);
 	job->result = results_format(trial->cmd->a, &trial->results, rows, h);

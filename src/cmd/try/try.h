@@ -3,6 +3,7 @@
  *
  * try.c reads the jobs, and passes them to dry_run.c or to driver.c. The driver runs them, has
  * steps.c and outcome.c describe each one, and has results.c save it. copies.c emails it.
+ * critic.c notices a critic that fails nearly every draft.
  */
 #ifndef CMD_TRY_TRY_H
 #define CMD_TRY_TRY_H
@@ -30,10 +31,11 @@ struct trial_job {
 	const struct profile *profile;
 
 	struct terminal text;
-	struct str result;     /* for results_add() */
-	struct str failure;    /* why an attempt of its open call failed; absent if none did */
-	struct str error_body; /* of that attempt; may be absent */
-	struct email *email;   /* for --send-to, if it has passed; otherwise NULL */
+	struct str result;	  /* for results_add() */
+	struct str failure;	  /* why an attempt of its open call failed; absent if none did */
+	struct str error_body;	  /* of that attempt; may be absent */
+	struct email *email;	  /* for --send-to, if it has passed; otherwise NULL */
+	int n_judged, n_rejected; /* drafts that the critic has answered for, and has not passed */
 	bool has_ended;
 };
 
@@ -77,6 +79,11 @@ void try_dry_run(struct trial *, struct arena *a, struct str title, struct job_l
 void try_put_step(struct terminal *, const struct step_rows *, const struct loop_output *);
 /* Writes to job->text how the job ended, what was fixed, and the output or the best draft. */
 void try_put_outcome(struct trial_job *, const struct step_rows *last, const struct history *);
+
+/* Sets job->n_judged and job->n_rejected for a job that has ended. */
+void try_count_verdicts(struct trial_job *, const struct history *);
+/* Warns of each profile whose critic has failed nearly every draft. */
+void try_put_weak_critics(struct terminal *, const struct trial *);
 
 /* These three are for --send-to. The first dies unless each job's copy could be sent. The last
  * returns EXIT_DONE, or the exit status of the error that it has printed. */
