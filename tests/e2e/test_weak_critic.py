@@ -20,7 +20,7 @@ def writer(prompt, schema):
         "subject": "Your invoice",
         "body": f"Dear {name}, your invoice is overdue. Please pay it as soon as you can.",
     }
-    return {key: given.get(key, "") for key in schema["properties"] if key != "nonce"}
+    return {key: given.get(key) for key in schema["properties"] if key != "nonce"}
 
 
 def flags(prompt, schema):

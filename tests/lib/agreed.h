@@ -89,8 +89,10 @@ static inline struct str agreed_calculations(struct arena *a, const struct call 
 	}
 	buf_puts(&out, "{\"calculations\":[");
 	for (int i = 0; i < n; i++)
-		buf_printf(&out, "%s{\"figure\":%s,\"formula\":%s}", i ? "," : "",
-			   json_quote(a, item[i].figure).p, json_quote(a, item[i].formula).p);
+		buf_printf(&out, "%s%s", i ? "," : "",
+			   json_quote(a, arena_printf(a, "%s = %s", item[i].figure.p,
+						      item[i].formula.p))
+				   .p);
 	buf_printf(&out, "],%s", response.p + 1);
 	return arena_take(a, &out);
 }

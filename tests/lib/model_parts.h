@@ -161,14 +161,13 @@ static json_object *as_edits(json_object *parts)
 
 static json_object *as_calculations(struct sim_calculation calculation)
 {
-	json_object *all = json_object_new_array(), *o;
+	json_object *all = json_object_new_array();
+	char line[200];
 
 	if (!calculation.figure)
 		return all;
-	o = json_object_new_object();
-	json_object_object_add(o, "formula", json_object_new_string(calculation.formula));
-	json_object_object_add(o, "figure", json_object_new_string(calculation.figure));
-	json_object_array_add(all, o);
+	snprintf(line, sizeof line, "%s = %s", calculation.figure, calculation.formula);
+	json_object_array_add(all, json_object_new_string(line));
 	return all;
 }
 

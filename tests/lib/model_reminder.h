@@ -21,7 +21,7 @@ static const struct reminder {
 	const char *language; /* how a prompt asks for it */
 	const char *subject, *greeting, *overdue, *charge_failed, *request, *ending[N_ENDINGS];
 } reminders[] = {
-	{"must be in German", "Zahlungserinnerung zur Rechnung {invoice_no}",
+	{" in German", "Zahlungserinnerung zur Rechnung {invoice_no}",
 	 "Guten Tag {customer},",
 	 "unsere Rechnung {invoice_no} über {amount} war am {due_date} fällig und ist noch offen.",
 	 " Unser letzter Abbuchungsversuch ({charge_failed_at}) ist leider fehlgeschlagen.",
@@ -31,7 +31,7 @@ static const struct reminder {
 	  "Andernfalls berechnen wir eine Mahngebühr.",
 	  "Offenbar nehmen Sie Ihre Verpflichtungen nicht ernst.",
 	  "Andernfalls sperren wir Ihr Konto."}},
-	{"must be in French", "Rappel : facture {invoice_no} en attente de règlement",
+	{" in French", "Rappel : facture {invoice_no} en attente de règlement",
 	 "Bonjour {customer},",
 	 "Sauf erreur de notre part, la facture {invoice_no} de {amount}, échue le {due_date}, reste impayée.",
 	 " Notre dernière tentative de prélèvement, le {charge_failed_at}, n’a pas abouti.",
@@ -41,7 +41,7 @@ static const struct reminder {
 	  "À défaut, une pénalité sera appliquée.",
 	  "Vous ne semblez pas prendre vos engagements au sérieux.",
 	  "À défaut, nous fermerons votre compte."}},
-	{"must be in Czech", "Připomínka neuhrazené faktury {invoice_no}",
+	{" in Czech", "Připomínka neuhrazené faktury {invoice_no}",
 	 "Dobrý den, {vocative},",
 	 "dosud neevidujeme úhradu faktury {invoice_no} na částku {amount} se splatností {due_date}.",
 	 " Poslední pokus o stržení platby ({charge_failed_at}) se bohužel nezdařil.",

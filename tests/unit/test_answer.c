@@ -252,6 +252,39 @@ static void confidence_is_a_number_from_0_to_1(void **state)
 	assert_int_equal(confidence_of(SCHEMA_MODE_JSON_SCHEMA, "1"), -1);
 }
 
+static void a_calculation_is_read_in_each_form(void **state)
+{
+	static const struct {
+		const char *given, *expected;
+	} rows[] = {
+		{"['$40 = a - b', '3 = c']", "$40:a - b;3:c;"},
+		{"['$40=a-b']", "$40:a-b;"},
+		{"['a - b = $40', 'next Friday(c) = May 7']", "$40:a - b;May 7:next Friday(c);"},
+		{"['($40) = a - b', '-5% = c']", "($40):a - b;-5%:c;"},
+		{"'$40 = a - b\\n3 = c'", "$40:a - b;3:c;"},
+		{"[{'formula': 'a - b', 'figure': 40}]", "40:a - b;"},
+		{"['none', '= a', '$40 =', 7, null, ['3 = c']]", ""},
+	};
+
+	start_job("{}", "{'checks': [{'type': 'grounding'}]}");
+	for (size_t i = 0; i < COUNT(rows); i++) {
+		const struct call call =
+			call_of(ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_JSON_SCHEMA);
+		const struct str response = arena_printf(
+			arena, OURS "'calculations': %s, 'text': 'Hi.'}", rows[i].given);
+		struct answer answer;
+		const char *found = "";
+
+		assert_true(answer_read(&history, &call, double_quoted(response.p), &answer));
+		for (int k = 0; k < answer.calculations.n; k++) {
+			const struct calculation *c = &answer.calculations.item[k];
+
+			found = arena_printf(arena, "%s%s:%s;", found, c->figure.p, c->formula.p).p;
+		}
+		assert_string_equal(found, rows[i].expected);
+	}
+}
+
 /* ---- edits ---- */
 
 #define EDIT(span, text) "{'span': " #span ", 'text': '" text "'}"
@@ -327,6 +360,7 @@ int main(void)
 		cmocka_unit_test(an_echo_of_the_prompt_is_no_text),
 		cmocka_unit_test(a_draft_needs_each_field),
 		cmocka_unit_test(confidence_is_a_number_from_0_to_1),
+		cmocka_unit_test(a_calculation_is_read_in_each_form),
 		cmocka_unit_test(edits_in_json_go_by_their_numbers),
 		cmocka_unit_test(edits_between_delimiters_go_by_their_numbers),
 	};

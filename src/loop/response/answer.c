@@ -159,6 +159,31 @@ static void add_calculation(struct arena *a, struct buf *all, struct str figure,
 	buf_put(all, &c, sizeof(c));
 }
 
+static bool has_operator(struct str text)
+{
+	static const char *const operators[] = {"+ ", " - ", "*", " / ", "(", "~"};
+
+	for (size_t i = 0; i < sizeof(operators) / sizeof(*operators); i++)
+		if (str_has(text, operators[i]))
+			return true;
+	return false;
+}
+
+/* Adds each line "figure = formula". Models also write the two the other way around. */
+static void add_lines(struct arena *a, struct buf *all, struct str lines)
+{
+	for (struct str left, right; !all->full && str_part(&lines, "\n", &right);) {
+		if (str_starts(right, "- ")) /* a bullet */
+			right = str_sub(right, 2, right.n);
+		if (!str_part(&right, "=", &left))
+			continue;
+		if (has_operator(left) && !has_operator(right))
+			add_calculation(a, all, right, left);
+		else
+			add_calculation(a, all, left, right);
+	}
+}
+
 /* A model that has no schema may write a figure as a JSON number. */
 static struct str scalar_text(struct arena *a, const struct json *value)
 {
@@ -167,7 +192,7 @@ static struct str scalar_text(struct arena *a, const struct json *value)
 	return json_kind(value) == JSON_STRING ? json_str(value) : NO_TEXT;
 }
 
-/* Reads them from @object, or else from the lines "figure = formula" between their delimiters. */
+/* Reads them from @object, or else from between their delimiters. */
 static struct calculations read_calculations(struct parser r, const struct json *object,
 					     struct str response)
 {
@@ -179,16 +204,15 @@ static struct calculations read_calculations(struct parser r, const struct json 
 	r.is_edit = true;
 
 	const struct json *list = json_get(object, r.name.p);
-	struct str lines = object ? NO_TEXT : between_delimiters(&r, response), line, figure;
 
-	for (size_t i = 0; json_kind(list) == JSON_ARRAY && i < json_size(list) && !all.full; i++)
-		add_calculation(r.a, &all, scalar_text(r.a, json_get(json_item(list, i), "figure")),
-				scalar_text(r.a, json_get(json_item(list, i), "formula")));
-	while (!all.full && str_part(&lines, "\n", &line)) {
-		if (str_starts(line, "- ")) /* a bullet */
-			line = str_sub(line, 2, line.n);
-		if (str_part(&line, "=", &figure))
-			add_calculation(r.a, &all, figure, line);
+	add_lines(r.a, &all, object ? scalar_text(r.a, list) : between_delimiters(&r, response));
+	for (size_t i = 0; json_kind(list) == JSON_ARRAY && i < json_size(list) && !all.full; i++) {
+		const struct json *item = json_item(list, i);
+
+		add_lines(r.a, &all, scalar_text(r.a, item));
+		/* Version 0.2.0 asked for objects, and a call can outlast an upgrade. */
+		add_calculation(r.a, &all, scalar_text(r.a, json_get(item, "figure")),
+				scalar_text(r.a, json_get(item, "formula")));
 	}
 
 	const int n = (int)(all.n / sizeof(struct calculation));
