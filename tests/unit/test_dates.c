@@ -7,7 +7,7 @@
 #include "base/os/file.h"
 #include "check/value.h"
 
-enum { N_SETS = 5, ITEMS_MAX = 16, DRAFT_BYTES_MAX = 4096 };
+enum { N_SETS = 6, ITEMS_MAX = 16, DRAFT_BYTES_MAX = 4096 };
 
 struct tally {
 	int n, n_error;
@@ -17,7 +17,7 @@ static enum variable_type type_of(struct str value)
 {
 	if (str_only(value, "0123456789") && value.n < strlen("20270503"))
 		return VARIABLE_NUMBER;
-	if (str_count(value, '-') != 2)
+	if (str_count(value, '-') != 2 || str_has(value, " "))
 		return VARIABLE_STRING;
 	return str_has(value, "T") ? VARIABLE_DATETIME : VARIABLE_DATE;
 }
@@ -64,12 +64,14 @@ static struct check_result run(const struct job_spec *spec, struct str rest)
 	return result;
 }
 
+/* Returns the number of drafts whose result is not as marked. */
 static int count_errors(const char *path)
 {
 	struct tally correct = {0}, wrong = {0};
 	struct job_spec spec = {0};
 	struct str rest, mark;
 	struct err err;
+	int n_unexpected = 0;
 
 	if (file_read(arena, path, &rest, &err) != ST_OK)
 		fail_msg("%s", err.text);
@@ -80,19 +82,21 @@ static int count_errors(const char *path)
 			continue;
 		}
 		const struct check_result result = run(&spec, line);
-		struct tally *t = str_is(mark, "+") ? &correct : &wrong;
+		struct tally *t = str_starts(mark, "+") ? &correct : &wrong;
 		const bool is_error = (result.status == CHECK_FAILED) == (t == &correct);
 
 		t->n++;
 		t->n_error += is_error;
-		if (is_error)
-			print_message("%.*s %.*s\n    %.*s\n", STR_ARG(mark), STR_ARG(line),
-				      STR_ARG(result.detail));
+		if (is_error == str_has(mark, "!"))
+			continue;
+		n_unexpected++;
+		print_message("%.*s %.*s\n    %.*s\n", STR_ARG(mark), STR_ARG(line),
+			      STR_ARG(result.detail));
 	}
 	print_message("%s: %d of %d correct drafts fail, and %d of %d wrong ones pass\n", path,
 		      correct.n_error, correct.n, wrong.n_error, wrong.n);
 	assert_true(correct.n > 0 && wrong.n > 0);
-	return correct.n_error + wrong.n_error;
+	return n_unexpected;
 }
 
 static void errors_in_dated_drafts(void **state)

@@ -222,6 +222,11 @@ static void time_is_added_to_dates(void **state)
 		{"8. Januar", "8. Januar=sent + 10 Tage", "wrong_result", "de"},
 		{"1月8日", "1月8日=sent + 10日", "wrong_result", "ja"},
 		{"January 9", "|January 8=sent + 10 days", "no_formula"},
+		{"January 7", "January 7=sent + 11 days", "sent + 10 days"},
+		{"January 7", "January 7=DATEADD(sent, 10)", "sent + 10 days"},
+		{"January 7", "", "sent + 10 days"},
+		{"Friday, January 7", "", "wrong_weekday"},
+		{"January 7", "January 7=renewal - 24 days", "no_formula"},
 		{"January 13", "January 13=sent + 15 days", "no_formula"},
 		{"January 12", "January 12=sent + 15 days", "no_formula"},
 	};
@@ -231,7 +236,7 @@ static void time_is_added_to_dates(void **state)
 
 static void a_repair_is_not_led_to_the_result_of_an_invented_period(void **state)
 {
-	const struct draft draft = check(NULL, "January 7", STR_OF("January 7=sent + 11 days"));
+	const struct draft draft = check(NULL, "January 9", STR_OF("January 9=sent + 11 days"));
 
 	assert_int_equal(draft.n_failed, 1);
 	assert_true(str_has(draft.result[0].detail, "\"11 days\""));

@@ -56,6 +56,11 @@ static struct quantity date_after(struct calculator *c, int64_t days, enum last_
 
 /* ---- periods ---- */
 
+struct str period_text(struct arena *a, struct period p)
+{
+	return arena_printf(a, "%d %s%s", p.n, unit_names[p.unit], p.n == 1 ? "" : "s");
+}
+
 /* In a schedule, each date is one period further from the start than the one before. */
 static bool continues_series(struct calculator *c, struct period p)
 {
@@ -80,7 +85,7 @@ static bool job_gives(struct calculator *c, struct quantity date, int sign, stru
 		return true;
 	}
 	/* The last day of a term, and "the 15th of next month". */
-	if (p.unit == UNIT_DAY && date.last_step == STEP_MONTHS && sign * p.n == -1)
+	if (p.unit == UNIT_DAY && date.last_step == STEP_TERM && sign * p.n == -1)
 		return true;
 	if (p.unit == UNIT_DAY && date.last_step == STEP_TO_END && sign > 0 && p.n <= DAYS_MAX &&
 	    (job->has[UNIT_NONE][p.n] || (p.n == 1 && job->has[UNIT_MONTH][1])))
@@ -100,14 +105,14 @@ static struct quantity add_period(struct calculator *c, struct quantity date, in
 		return date_after(c,
 				  day_in_month(from.year, from.month + sign * p.n,
 					       is_at_end ? DAYS_MAX : from.day),
-				  is_at_end ? STEP_TO_END : STEP_MONTHS);
+				  is_at_end ? STEP_TO_END : STEP_TERM);
 	if (p.unit == UNIT_HOUR) {
 		const int64_t minutes = days * DAY_MINUTES + date.minute + sign * 60 * p.n;
 
 		return date_after(c, minutes / DAY_MINUTES, STEP_OTHER);
 	}
 	if (p.unit == UNIT_DAY)
-		return date_after(c, days + (int64_t)sign * p.n, STEP_OTHER);
+		return date_after(c, days + (int64_t)sign * p.n, sign > 0 ? STEP_TERM : STEP_OTHER);
 	while (p.n > 0) {
 		days += sign;
 		p.n -= civil_weekday(days) <= FRIDAY;
@@ -127,8 +132,7 @@ struct quantity calendar_add(struct calculator *c, struct quantity date, int sig
 
 	sign = n < 0 ? -sign : sign;
 	if (!time.is_given && !job_gives(c, date, sign, p))
-		*unknown =
-			arena_printf(c->a, "%d %s%s", p.n, unit_names[p.unit], p.n == 1 ? "" : "s");
+		*unknown = period_text(c->a, p);
 	if (period_normal(p).n > STEPS_MAX)
 		return (struct quantity){0};
 

@@ -271,7 +271,7 @@ static void evaluate_all(struct calculator *c, struct work *work, int n_work,
 {
 	bool has_progress = true;
 
-	c->proven = arena_array(c->a, struct proven, n_work);
+	c->proven = arena_array(c->a, struct proven, n_work + n);
 	for (int pass = 0; has_progress && pass < PASSES_MAX; pass++) {
 		has_progress = false;
 		for (struct work *w = work; w < work + n_work; w++)
@@ -350,6 +350,21 @@ static void prove(struct claim *claim, const struct work *work, int n_work, bool
 	}
 }
 
+/* A date that its own valid formula contradicts gets no other. */
+static void infer(struct calculator *c, struct claim *claim)
+{
+	if (!claim->may_infer || (claim->proof > PROOF_INVALID && !claim->is_stray))
+		return;
+	const struct evaluation *e =
+		formula_infer(c, claim->date, claim->is_stray ? NULL : claim->evaluation);
+
+	if (!e)
+		return;
+	claim->proof = PROOF_COMPUTED;
+	claim->evaluation = e;
+	c->proven[c->n_proven++] = (struct proven){.evaluation = e, .is_in_text = true};
+}
+
 void claims_prove(struct arena *a, struct checked *checked, struct claim *claim, int n)
 {
 	const int n_work = checked->calculations.n;
@@ -362,8 +377,10 @@ void claims_prove(struct arena *a, struct checked *checked, struct claim *claim,
 		find_target(&work[i], claim, n);
 	}
 	evaluate_all(&calculator, work, n_work, claim, n);
-	for (int i = 0; i < n; i++)
+	for (int i = 0; i < n; i++) {
 		prove(&claim[i], work, n_work, checked->calculations.may_be_unused);
+		infer(&calculator, &claim[i]);
+	}
 }
 
 struct str claim_result(struct arena *a, const struct claim *claim)

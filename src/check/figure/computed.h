@@ -28,6 +28,7 @@ struct claim {
 	struct day date;       /* its month is 0 if the figure cannot be one */
 	bool is_in_range;      /* it is a day whose month stands at the other end */
 	bool is_copied;
+	bool may_infer; /* it is a date that fails without a formula, so one is searched for */
 
 	/* Set by claims_prove(). */
 	enum proof proof;

@@ -43,7 +43,7 @@ struct quantity {
 	enum unit unit;
 	bool is_given; /* it is made of named numbers and of dates, so it can be a period */
 	int minute;    /* of the day, if it is a datetime */
-	enum last_step { STEP_OTHER, STEP_MONTHS, STEP_TO_END } last_step; /* that led to a date */
+	enum last_step { STEP_OTHER, STEP_TERM, STEP_TO_END } last_step; /* that led to a date */
 };
 
 struct evaluation {
@@ -53,6 +53,7 @@ struct evaluation {
 	struct str currencies;	/* as in struct reading; absent if no amount names any */
 	struct rational step;	/* undefined if the formula has none */
 	bool is_one_operand, has_money;
+	struct str written;
 	struct str shown; /* the formula, with variables' names where these are certain */
 };
 
@@ -75,6 +76,7 @@ struct calculator {
 
 	struct mentions *numerals; /* of the job's texts; made on demand */
 	struct periods *used;	   /* those that formulas have added so far; likewise */
+	int n_inference;
 };
 
 /* ---- formula.c ---- */
@@ -82,6 +84,12 @@ struct calculator {
 /* @figure is the amount that the formula is for, or NULL for a date. */
 struct evaluation formula_evaluate(struct calculator *, struct str formula,
 				   const struct reading *figure);
+
+/* ---- infer.c ---- */
+
+/* Returns a valid formula whose result is @date, or NULL. @invalid is the writer's, or NULL. */
+const struct evaluation *formula_infer(struct calculator *, struct day date,
+				       const struct evaluation *invalid);
 
 /* ---- calendar.c ---- */
 
@@ -93,6 +101,9 @@ struct function {
 
 /* The date of a quantity that is one. */
 struct day quantity_day(struct quantity);
+
+/* Returns "10 days". */
+struct str period_text(struct arena *, struct period);
 
 bool calendar_function_named(struct calculator *, struct str name, struct function *out);
 
@@ -129,6 +140,8 @@ struct operand {
  * literal. */
 enum fault operand_read(struct calculator *, struct str text, const struct operand_context *,
 			struct operand *out);
+
+bool variable_is_date(struct calculator *, const struct variable *);
 
 /* Returns 3 for "1000", and 0 if @digits is not a power of ten. */
 int power_of_ten(struct str digits);

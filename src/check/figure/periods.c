@@ -62,15 +62,18 @@ static int64_t ending_of(const struct reader *r, struct word_match m)
 
 static struct word_match unit_at(const struct reader *, size_t at);
 
-/* A numeral is a whole word, or begins a compound such as "zweiwöchig". Any other word may have an
- * ending. The vocabulary ignores spaces, so a short match across one is an accident. */
+/* A numeral is a whole word, has a case ending of one letter ("třiceti"), or begins a compound such
+ * as "zweiwöchig". Any other word may have an ending. The vocabulary ignores spaces, so a short
+ * match across one is an accident. */
 static bool is_acceptable(const struct reader *r, enum word_kind kind, struct word_match m)
 {
 	const bool has_space = str_has_any(plain_between(&r->s, m.at, m.end), " .");
 
 	if (kind == WORD_NUMERAL)
 		return m.word->form != FORM_STEM &&
-		       (ending_of(r, m) == 0 || (!has_space && unit_at(r, m.end).word));
+		       (ending_of(r, m) <= (r->vocabulary[0]->inflects &&
+					    m.word->n_letter >= SHORT_LETTERS_MAX) ||
+			(!has_space && unit_at(r, m.end).word));
 	return !has_space ||
 	       (!is_inside_word(&r->s, m.at) && ending_of(r, m) <= ENDING_LETTERS_MAX &&
 		(ending_of(r, m) == 0 || m.word->n_letter > 2 * SHORT_LETTERS_MAX));
@@ -210,6 +213,8 @@ static void read_unit(struct reader *r, struct word_match m)
 	add(r, (struct period){r->count * factor, unit}, recurs);
 	for (int i = 0; i < r->n_earlier; i++)
 		add(r, (struct period){r->earlier[i] * factor, unit}, recurs);
+	if (unit == UNIT_MONTH && r->gap > 0) /* "the first of next month" */
+		r->out->units |= 1 << unit;
 	/* The count may be of something else: "12 monthly payments", "15 del mes siguiente". */
 	if (unit != UNIT_NONE && is_word &&
 	    (!r->count || recurs || (r->gap > 0 && q & ~QUALIFIER_BUSINESS))) {

@@ -423,6 +423,10 @@ static void verify_formulas(struct search *s, struct figure *figure)
 	const struct candidate *candidate = (const void *)arena_take(s->scratch, &s->candidates).p;
 	const int n_other = s->out->n_span;
 
+	for (int i = 0; i < n; i++)
+		claim[i].may_infer =
+			candidate[i].is_date && claim[i].date.day &&
+			needs_formula(s, &claim[i], &candidate[i], &figure[candidate[i].index]);
 	claims_prove(s->scratch, s->checked, claim, n);
 	for (int i = 0; i < n; i++)
 		judge(s, &claim[i], &candidate[i], &figure[candidate[i].index]);
