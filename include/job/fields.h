@@ -25,7 +25,8 @@ struct answer {
 };
 
 struct str field_text(const struct field *, struct str whole);
-/* Returns the field @name, or the whole text if there are no fields. */
+/* Returns the field @name, or the whole text if there are no fields or @name is absent. A draft's
+ * part of a fixed field is empty. */
 struct str answer_part(const struct answer *, struct str name);
 /* Returns the span of the field "subject"; n is 0 if there is no such field. */
 struct span subject_of(const struct field *, int n_field);
@@ -33,6 +34,10 @@ struct span subject_of(const struct field *, int n_field);
 /* Joins one string per entry of profile_parts() into a draft, allocated in @a. */
 void answer_join(struct arena *a, const struct profile *, const struct str *text,
 		 struct answer *out);
+
+/* The same for the @n fields @name, or for one text if @n is 0. */
+struct answer answer_of_fields(struct arena *a, const struct str *name, int n,
+			       const struct str *text);
 
 /* Returns the column `fields` of a draft or an output, in @a; absent if there are no fields. */
 struct str answer_spans_json(struct arena *a, const struct field *, int n_field);

@@ -4,7 +4,8 @@
  * A field's template has the placeholder of that field exactly once, and may name variables,
  * including private ones. A line is repeated for each item of the list that it names, and left out
  * if a variable in it has no value. A job that would lose a required value in that way is rejected.
- * Neither the draft nor a value is searched for placeholders.
+ * Neither the draft nor a value is searched for placeholders. A template without that placeholder
+ * fixes its field: outputs have the field, drafts do not, and its whole text is in frame.after.
  *
  * Checks, spans, edits and the judge work on the draft. It is rendered once, when it is released.
  * That cannot fail, because the profile, the job and the draft have each been validated before.

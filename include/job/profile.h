@@ -120,6 +120,8 @@ struct profile {
 	int n_constraint;
 	const struct str *field; /* names of the draft's fields; may be empty */
 	int n_field;
+	const struct str *output_field; /* the same and the fixed fields; empty if none is fixed */
+	int n_output_field;
 	enum output_format format;	       /* see profile_is_markdown() */
 	const struct field_template *template; /* only of the fields that have one */
 	int n_template;
@@ -163,6 +165,12 @@ enum derived_policy profile_derived_policy(const struct profile *);
 
 /* The names of the parts of a draft: the profile's fields, or "text". Borrowed. */
 const struct str *profile_parts(const struct profile *, int *n);
+
+/* The names of the parts of an output: those of a draft, and the fields that a template fixes. */
+const struct str *profile_output_parts(const struct profile *, int *n);
+
+/* Whether a template is the whole text of this field, so that no draft has the field. */
+bool profile_fixes(const struct profile *, struct str field);
 
 /* Whether any role that the profile uses has a model with this name. */
 bool profile_uses(const struct profile *, struct str model_name);

@@ -216,14 +216,14 @@ const struct field_row profile_rows[] = {
 	 "Requirements included in the prompts of all roles. Each is a string, or a map by "
 	 "language.",
 	 PROFILE_LIST(constraint)},
-	{"fields", &as_name, "Named parts of a draft, such as subject and body.",
+	{"fields", &as_name, "Named parts of an output, such as subject and body.",
 	 PROFILE_LIST(field), .max = NAME_BYTES_MAX, .min_items = 1, .max_items = FIELDS_MAX,
 	 .is_unique = true},
 	{"format", &as_added_choice, "Format of the output. A field named subject is always text.",
 	 PROFILE(format), .choices = output_format_names, .fallback = "text"},
 	{"template", &as_templates,
-	 "Fixed text around each field of the draft, such as a greeting and a legal footer. Each "
-	 "is a string, or a map by language.",
+	 "Fixed text around each field of the draft, such as a greeting and a legal footer, or "
+	 "a whole field, such as the subject. Each is a string, or a map by language.",
 	 KEYS(profile)},
 	{"standard_text", &as_standard,
 	 "Your own text for ordinary jobs, which then cost no model call. For all other jobs, it "
@@ -292,6 +292,8 @@ const struct field_row profile_rows[] = {
 	 .required = true, .form = FIELD_STORED},
 	{"name", &as_name, PROFILE(name), .max = PROFILE_NAME_BYTES_MAX,
 	 .required = true, .form = FIELD_STORED},
+	{"output_fields", &as_name, PROFILE_LIST(output_field), .max = NAME_BYTES_MAX,
+	 .max_items = FIELDS_MAX, .form = FIELD_STORED},
 	{"models", &as_map, PROFILE(model), .rows = role_model_rows,
 	 .required = true, .form = FIELD_STORED},
 	{"variables", &as_declaration, PROFILE_LIST(variable), .max_items = DECLARATIONS_MAX,
@@ -374,8 +376,10 @@ struct profile_keys *profile_read_keys(struct field_reader *r, const struct node
 	/* -1 means unset, because 0 is valid for both. */
 	keys->profile.gate_permille = keys->profile.undo_seconds = -1;
 	keys->version = VERSION;
-	if (field_read(r, profile_rows, root, keys) && !r->is_stored)
+	if (field_read(r, profile_rows, root, keys) && !r->is_stored) {
 		profile_complete_variables(r->a, &keys->profile);
+		profile_find_fixed_fields(r->a, &keys->profile);
+	}
 	if (keys->profile.language.p)
 		locale_read(r->a, keys->profile.language, &keys->profile.locale);
 	keys->profile.gate = keys->profile.gate_permille >= 0;

@@ -94,6 +94,9 @@ bool profile_check_template_lines(const struct profile *, struct str field, stru
 
 extern const struct field_type as_templates; /* the member is the whole struct profile */
 
+/* Takes the fields that a template fixes out of `field`. The stored form already has both lists. */
+void profile_find_fixed_fields(struct arena *a, struct profile *);
+
 /* Validates each template against the profile's fields and variables. */
 void profile_check_templates(struct field_reader *, const struct node *root,
 			     const struct profile *);

@@ -45,7 +45,12 @@ static void check_models(struct field_reader *r, const struct node *root, const 
 static void check_field_exists(struct field_reader *r, const struct node *root,
 			       const struct profile *p, const char *list, int i, struct str field)
 {
-	if (field.p && !str_row(field, p->field, p->n_field))
+	if (field.p && profile_fixes(p, field))
+		field_reject(r, node_item(node_get(root, str_c(list)), i), "field",
+			     "template.%s is the whole field, so no draft has it; remove this "
+			     "item, or add {{%s}} to that template",
+			     field.p, field.p);
+	else if (field.p && !str_row(field, p->field, p->n_field))
 		field_reject(r, node_item(node_get(root, str_c(list)), i), "field",
 			     "there is no field \"%s\"; name one of `fields`, or add it there",
 			     field.p);
@@ -54,11 +59,13 @@ static void check_field_exists(struct field_reader *r, const struct node *root,
 /* A field's name is a member of the generator's JSON response, like `nonce` and `confidence`. */
 static void check_fields(struct field_reader *r, const struct node *root, const struct profile *p)
 {
-	for (int i = 0; i < p->n_field; i++)
-		if (str_has(p->field[i], "-") || str_is(p->field[i], "nonce") ||
-		    str_is(p->field[i], "confidence"))
+	const struct node *fields = node_get(root, STR_OF("fields"));
+
+	for (const struct node *f = fields ? fields->child : NULL; f; f = f->next)
+		if (str_has(f->text, "-") || str_is(f->text, "nonce") ||
+		    str_is(f->text, "confidence"))
 			field_reject(
-				r, node_item(node_get(root, STR_OF("fields")), i), NULL,
+				r, f, NULL,
 				"a field name cannot contain - or be \"nonce\" or \"confidence\"");
 	for (int i = 0; i < p->n_check; i++)
 		check_field_exists(r, root, p, "checks", i, p->check[i].field);

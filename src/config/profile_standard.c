@@ -85,7 +85,7 @@ static bool validate_text(const struct profile *profile, struct str field, struc
 			  struct err *err)
 {
 	int n_field;
-	const struct str *fields = profile_parts(profile, &n_field);
+	const struct str *fields = profile_output_parts(profile, &n_field);
 	struct str rest = text;
 
 	for (struct placeholder p; placeholder_next(&rest, &p);) {

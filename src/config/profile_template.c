@@ -2,7 +2,7 @@
  * config/profile_template.c - reads, stores and validates the key `template` of a profile.
  *
  * The rules guarantee that rendering (job/output.h) puts each field of the draft into the output
- * exactly once, whatever values a job has.
+ * exactly once, whatever values a job has. A field that a template fixes is no part of a draft.
  */
 #include "config/profile_keys.h"
 
@@ -63,6 +63,55 @@ static struct node *write_templates(struct arena *a, const struct field_row *row
 const struct field_type as_templates = {"map", NODE_MAP | NODE_WORD, read_templates,
 					write_templates, NULL};
 
+/* ---- fixed fields ---- */
+
+/* A template that has its field's placeholder in one language, or "{subject}" by mistake, is meant
+ * to go around the model's text. So is any template of the main text. */
+static bool is_whole_field(struct arena *a, const struct profile *p, struct str field)
+{
+	const struct field_template *t = str_row(field, p->template, p->n_template);
+	const struct str mistake = arena_printf(a, "{%s}", field.p);
+
+	if (!t || str_is(field, "body") || str_is(field, "text"))
+		return false;
+	for (int i = 0; i < t->text.n; i++) {
+		struct str text = t->text.translation[i].text;
+
+		if (str_has(text, mistake.p))
+			return false;
+		for (struct placeholder one; placeholder_next(&text, &one);)
+			if (str_eq(one.name, field))
+				return false;
+	}
+	return true;
+}
+
+void profile_find_fixed_fields(struct arena *a, struct profile *p)
+{
+	struct str *all = arena_array(a, struct str, FIELDS_MAX + 1);
+	struct str *written = arena_array(a, struct str, FIELDS_MAX);
+	const struct str subject = STR("subject");
+	int n = 0, n_written = 0;
+
+	/* Any other name that `fields` lacks is more likely a typo. */
+	if (is_whole_field(a, p, subject) && !str_row(subject, p->field, p->n_field))
+		all[n++] = subject;
+	if (n && !p->n_field)
+		all[n++] = str_c(str_row(STR_OF("text"), p->template, p->n_template) ? "text"
+										     : "body");
+	for (int i = 0; i < p->n_field; i++)
+		all[n++] = p->field[i];
+	for (int i = 0; i < n; i++)
+		if (!is_whole_field(a, p, all[i]))
+			written[n_written++] = all[i];
+	if (n_written == n || !n_written || n > FIELDS_MAX)
+		return; /* in the last two cases, validation asks for a placeholder or a field */
+	p->field = written;
+	p->n_field = n_written;
+	p->output_field = all;
+	p->n_output_field = n;
+}
+
 /* ---- validation ---- */
 
 /* What one line of a template names. */
@@ -76,7 +125,7 @@ static bool add_placeholder(const struct profile *profile, struct str field,
 			    const struct placeholder *p, struct line *line, struct err *err)
 {
 	int n_field;
-	const struct str *fields = profile_parts(profile, &n_field);
+	const struct str *fields = profile_output_parts(profile, &n_field);
 	const struct declaration *list, *found = declarations_find(profile, p->name, &list);
 
 	if (!p->name.n || str_has(p->name, "{") || str_has(p->name, "}"))
@@ -113,6 +162,12 @@ static bool validate_line(const struct profile *profile, struct str field, struc
 	*n_field += line.n_field;
 	if (*n_field > 1)
 		return ERR_SET(err, false, "{{%s}} is used twice; remove one", field.p);
+	if (line.varying.p && str_is(field, "subject") && profile_fixes(profile, field))
+		return ERR_SET(err, false,
+			       "a subject cannot be left out or repeated, so it cannot name "
+			       "{{%.*s}}, which is %s",
+			       STR_ARG(line.varying),
+			       line.list ? "in a list" : "optional; give it a default");
 	if (line.n_field && line.varying.p)
 		return ERR_SET(err, false,
 			       "the line with {{%s}} cannot be left out or repeated, so it cannot "
@@ -148,7 +203,7 @@ static bool validate_text(const struct profile *profile, struct str field, struc
 
 	if (!profile_check_template_lines(profile, field, text, &n_field, err))
 		return false;
-	return n_field == 1 ||
+	return n_field == 1 || profile_fixes(profile, field) ||
 	       ERR_SET(err, false, "{{%s}} is missing; add it where the model's text belongs",
 		       field.p);
 }
@@ -157,7 +212,7 @@ void profile_check_templates(struct field_reader *r, const struct node *root,
 			     const struct profile *p)
 {
 	int n_field;
-	const struct str *fields = profile_parts(p, &n_field);
+	const struct str *fields = profile_output_parts(p, &n_field);
 	struct err err;
 
 	for (const struct field_template *t = p->template; t && t < p->template + p->n_template;

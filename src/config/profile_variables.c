@@ -294,7 +294,7 @@ static void check_reserved_names(struct field_reader *r, const struct node *root
 				 const struct profile *p)
 {
 	int n_part;
-	const struct str *part = profile_parts(p, &n_part);
+	const struct str *part = profile_output_parts(p, &n_part);
 
 	for (const struct declaration *d = p->variable; d && d < p->variable + p->n_variable; d++) {
 		const bool is_member = str_among(d->name, job_members) >= 0;

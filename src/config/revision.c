@@ -17,12 +17,13 @@
 #define REASON(name) str_c(stop_reason_names[STOP_##name])
 
 /* The keys of a stored profile version that no verdict depends on. The variables and the
- * standard text count through their values. A key that is not listed makes the critic read every
- * text again. */
+ * standard text count through their values, and the fields through fitted(). A key that is not
+ * listed makes the critic read every text again. */
 static const char *const keys_without_critique[] = {
-	"template",  "checks",	 "stakes",	 "stakes_rules", "variables",	  "data_subject",
-	"input",     "campaign", "once_per",	 "name",	 "hold",	  "events",
-	"batch_api", "labels",	 "undo_seconds", "send",	 "standard_text", NULL};
+	"template",	"checks",	 "stakes",    "stakes_rules",  "variables",
+	"data_subject", "input",	 "campaign",  "once_per",      "name",
+	"hold",		"events",	 "batch_api", "labels",	       "undo_seconds",
+	"send",		"standard_text", "fields",    "output_fields", NULL};
 
 /* ---- the current text ---- */
 
@@ -311,15 +312,55 @@ static struct texts changed_checks(struct arena *a, struct arena *scratch,
 	return (struct texts){name, n};
 }
 
-/* Whether the text can be a draft of this job at all. */
-static bool fits(const struct current_text *before, const struct profile *profile)
+static bool prints_private(const struct current_text *before, struct str field)
 {
-	if (!before->text.text.p || before->profile->n_field != profile->n_field)
-		return false;
-	for (int i = 0; i < profile->n_field; i++)
-		if (!str_eq(before->profile->field[i], profile->field[i]))
-			return false;
-	return true;
+	const struct job *job = &before->job;
+
+	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable; v++)
+		if (variable_is_private(v) &&
+		    template_prints(output_template(before->profile, job, field), job, v))
+			return true;
+	return false;
+}
+
+/* Returns @before with its text as a draft of @profile, or without a text if it cannot be one. A
+ * field that is now fixed is dropped, and one that is no longer fixed starts with its old text. */
+static struct current_text fitted(struct arena *a, const struct current_text *before,
+				  const struct profile *profile)
+{
+	struct current_text out = *before, none = *before;
+	int n, n_old, n_shared = 0;
+
+	none.text = (struct answer){0};
+	if (!before->text.text.p)
+		return none;
+	const struct str *name = profile_parts(profile, &n);
+	const struct str *old = profile_parts(before->profile, &n_old);
+	struct str *part = arena_array(a, struct str, n);
+	/* With a fixed subject, the only text of a profile without fields is called the body. */
+	const bool is_only_text =
+		n == 1 && n_old == 1 && !(profile->n_field && before->profile->n_field);
+
+	for (int i = 0; i < n; i++) {
+		if (is_only_text || str_row(name[i], old, n_old)) {
+			part[i] = answer_part(&before->text, is_only_text ? old[0] : name[i]);
+			n_shared++;
+			continue;
+		}
+		if (!profile_fixes(before->profile, name[i]))
+			return none;
+		part[i] = output_frame(a, before->profile, &before->job, name[i]).after;
+		out.standing.has_private |= prints_private(before, name[i]);
+		/* Only an edited text can be kept from the models. */
+		if (!part[i].n || (out.standing.has_private && !out.standing.edit_no.p))
+			return none;
+	}
+	for (int i = 0; i < n_old; i++)
+		n_shared += !is_only_text && profile_fixes(profile, old[i]);
+	out.standing.parts = (struct texts){part, n};
+	answer_join(a, profile, part, &out.text);
+	out.text.calculations = before->text.calculations;
+	return n_shared == n_old ? out : none;
 }
 
 /* ---- the plan ---- */
@@ -370,7 +411,7 @@ static enum kept_plan choose_plan(struct arena *a, const struct current_text *be
 	const enum stop_reason reason = stop_reason_read(kept->review_reason);
 	const bool needs_person = kept->seen_no.p || kept->sent_by.p;
 
-	if (kept->cause == KEPT_BY_from_scratch || !fits(before, profile) || gives_way(before, job))
+	if (kept->cause == KEPT_BY_from_scratch || !before->text.text.p || gives_way(before, job))
 		return PLAN_write;
 	kept->has_private |=
 		kept->edit_no.p &&
@@ -417,9 +458,10 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 
 	struct arena *scratch = arena_new();
 	struct kept *kept = arena_alloc(a, sizeof(*kept));
-
+	const struct current_text current = fitted(a, before, profile);
 	const struct str today = job->today;
 
+	before = &current;
 	if (before->profile)
 		set_today(a, job, profile, before->job.today);
 	*kept = before->standing;

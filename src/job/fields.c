@@ -12,7 +12,9 @@ struct str answer_part(const struct answer *answer, struct str name)
 {
 	const struct field *f = str_row(name, answer->field, answer->n_field);
 
-	return f ? field_text(f, answer->text) : answer->text;
+	if (f)
+		return field_text(f, answer->text);
+	return name.p && answer->n_field ? str_sub(answer->text, 0, 0) : answer->text;
 }
 
 struct span subject_of(const struct field *field, int n_field)
@@ -22,23 +24,29 @@ struct span subject_of(const struct field *field, int n_field)
 	return f ? (struct span){f->at, f->n} : (struct span){0, 0};
 }
 
+struct answer answer_of_fields(struct arena *a, const struct str *name, int n,
+			       const struct str *text)
+{
+	struct field *field = arena_array(a, struct field, n);
+	struct buf all = BUF(SIZE_MAX / 2);
+
+	if (!n)
+		buf_str(&all, text[0]);
+	for (int i = 0; i < n; i++) {
+		buf_puts(&all, i ? "\n\n" : "");
+		field[i] = (struct field){name[i], (int64_t)all.n, (int64_t)text[i].n};
+		buf_str(&all, text[i]);
+	}
+	return (struct answer){.text = arena_take(a, &all),
+			       .field = field,
+			       .n_field = n,
+			       .confidence_permille = -1};
+}
+
 void answer_join(struct arena *a, const struct profile *profile, const struct str *text,
 		 struct answer *out)
 {
-	struct field *field = arena_array(a, struct field, profile->n_field);
-	struct buf all = BUF(SIZE_MAX / 2);
-
-	if (!profile->n_field)
-		buf_str(&all, text[0]);
-	for (int i = 0; i < profile->n_field; i++) {
-		buf_puts(&all, i ? "\n\n" : "");
-		field[i] = (struct field){profile->field[i], (int64_t)all.n, (int64_t)text[i].n};
-		buf_str(&all, text[i]);
-	}
-	*out = (struct answer){.text = arena_take(a, &all),
-			       .field = field,
-			       .n_field = profile->n_field,
-			       .confidence_permille = -1};
+	*out = answer_of_fields(a, profile->field, profile->n_field, text);
 }
 
 struct str answer_spans_json(struct arena *a, const struct field *field, int n_field)

@@ -66,6 +66,8 @@ static enum dead_reason check_parts(const struct job *job, const struct profile 
 			err_set_code(err, "no_value");
 			return DEAD_missing_field;
 		}
+	/* A fixed field is ignored, so that the job stays valid when a template takes it over. */
+	name = profile_output_parts(profile, &n);
 	for (int i = 0; i < job->n_draft_part; i++)
 		if (!str_row(job->draft[i].name, name, n))
 			return ERR_SET(err, DEAD_unknown_field,

@@ -55,6 +55,10 @@ static bool is_own_check_valid(const struct check *check, const struct profile *
 	if (str_row(check->name, profile->check, profile->n_check))
 		return ERR_SET(err, false,
 			       "name: the profile has a check with this name; choose another");
+	if (check->field.p && profile_fixes(profile, check->field))
+		return ERR_SET(err, false,
+			       "field: the profile's template fixes this field, so no draft has "
+			       "it; remove the check");
 	if (check->field.p && !str_row(check->field, profile->field, profile->n_field))
 		return ERR_SET(err, false,
 			       "field: the profile has no such field; name one of its fields");

@@ -63,6 +63,18 @@ const struct str *profile_parts(const struct profile *profile, int *n)
 	return profile->n_field ? profile->field : &text;
 }
 
+const struct str *profile_output_parts(const struct profile *profile, int *n)
+{
+	*n = profile->n_output_field;
+	return *n ? profile->output_field : profile_parts(profile, n);
+}
+
+bool profile_fixes(const struct profile *profile, struct str field)
+{
+	return str_row(field, profile->output_field, profile->n_output_field) &&
+	       !str_row(field, profile->field, profile->n_field);
+}
+
 const char *const output_format_names[] = {"text", "markdown", NULL};
 
 bool profile_is_markdown(const struct profile *profile, struct str part)

@@ -38,7 +38,8 @@ const struct check *screening_check(const struct screening *s, int i)
 static bool prohibits_in(const struct screening *s, const struct check *check, struct str field)
 {
 	return check->hard && check->type->prohibits && check_applies(check, &s->job->spec) &&
-	       (!check->field.p || str_eq(check->field, field) || s->profile->n_field == 1);
+	       (!check->field.p || str_eq(check->field, field) ||
+		(!field.p && s->profile->n_field == 1));
 }
 
 /* Nobody chooses the words and signs in an address, so only its host is judged. */

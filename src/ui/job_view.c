@@ -6,6 +6,7 @@
 #include "base/os/log.h"
 #include "config/profile.h"
 #include "job/kept.h"
+#include "job/output.h"
 #include "job/variables.h"
 #include "record/decision.h"
 #include "record/row.h"
@@ -153,11 +154,16 @@ struct failed_checks job_view_check(struct ui_request *req, const struct job_vie
 	return checks;
 }
 
-static struct str find_subject(const struct answer *text)
+static struct str find_subject(struct arena *a, const struct job_view *view)
 {
-	for (int i = 0; text->text.p && i < text->n_field; i++)
-		if (job_view_is_subject(text->field[i].name))
-			return field_text(&text->field[i], text->text);
+	int n;
+	const struct str *name = profile_output_parts(view->profile, &n);
+
+	for (int i = 0; view->text.text.p && i < n; i++)
+		if (job_view_is_subject(name[i]))
+			return profile_fixes(view->profile, name[i])
+				       ? output_frame(a, view->profile, &view->job, name[i]).after
+				       : answer_part(&view->text, name[i]);
 	return str_c(NULL);
 }
 
@@ -326,7 +332,7 @@ void job_view_put_request(struct ui_request *req, const struct job_view *view)
 
 	json_put_str(&req->data, "job_id", job->id);
 	json_put_str(&req->data, "customer", job_view_variable(view, VARIABLE_NAME));
-	json_put_str(&req->data, "subject", find_subject(&view->text));
+	json_put_str(&req->data, "subject", find_subject(req->a, view));
 	request_put(req, "job_no", view->job_no);
 	request_put_form_id(req);
 	json_put_str(&req->data, "task", job->spec.task);

@@ -542,6 +542,7 @@ static bool put_part(struct layout *l, int i, const struct answer *typed)
 	json_put_str(out, "field", name);
 	request_put(l->req, "label", job_view_label(l->req, view, name));
 	json_put_bool(out, "is_line", is_line);
+	json_put_bool(out, "is_fixed", false);
 	json_put_bool(out, "is_body", is_body);
 	put_template(out, "before", frame.before);
 	put_template(out, "after", frame.after);
@@ -551,6 +552,29 @@ static bool put_part(struct layout *l, int i, const struct answer *typed)
 		put_runs(l, span);
 	else if (!is_markdown || !put_markdown(l, frame))
 		put_paragraphs(l, span);
+	json_close(out, '}');
+	return is_line;
+}
+
+/* Like put_part(), for a field that the template fixes. */
+static bool put_fixed_part(struct layout *l, struct str name)
+{
+	struct json_out *out = &l->req->data;
+	const struct frame frame = output_frame(l->req->a, l->view->profile, &l->view->job, name);
+	const bool is_line = job_view_is_subject(name) && !str_has(frame.after, "\n");
+
+	json_open(out, NULL, '{');
+	request_put(l->req, "label", job_view_label(l->req, l->view, name));
+	json_put_bool(out, "is_fixed", true);
+	json_put_bool(out, "is_line", is_line);
+	put_template(out, "before", frame.before);
+	put_template(out, "after", frame.after);
+	if (!is_line && profile_is_markdown(l->view->profile, name)) /* it is all in the tail */
+		rendering_put(&(struct rendering){.req = l->req,
+						  .text = STR(""),
+						  .frame = frame,
+						  .put_runs = put_runs_of,
+						  .context = l});
 	json_close(out, '}');
 	return is_line;
 }
@@ -583,8 +607,8 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 {
 	struct layout l = {.req = req, .view = view, .figures = checks.figures};
 	int n_part;
+	const struct str *name = profile_output_parts(view->profile, &n_part);
 
-	profile_parts(view->profile, &n_part);
 	find_remarks(&l, checks, issues);
 	find_citations(&l);
 	json_open(&req->data, "output", '{');
@@ -595,8 +619,10 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 		      job_view_is_edited(view) || (view->job.kept && view->job.kept->edit_no.p));
 	json_put_bool(&req->data, "is_long", is_long(view));
 	json_open(&req->data, "parts", '[');
-	for (int i = 0; i < n_part; i++)
-		has_header |= put_part(&l, i, typed ? typed : &view->text);
+	for (int i = 0, written = 0; i < n_part; i++)
+		has_header |= profile_fixes(view->profile, name[i])
+				      ? put_fixed_part(&l, name[i])
+				      : put_part(&l, written++, typed ? typed : &view->text);
 	json_close(&req->data, ']');
 	json_put_bool(&req->data, "has_header", has_header);
 	json_put_bool(&req->data, "has_remarks", l.n_remark > 0);

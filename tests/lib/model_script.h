@@ -473,6 +473,8 @@ static json_object *parts_of(const struct sim_job *c, const struct format *f, ch
 	} else {
 		add_parts(o, f, text);
 	}
+	if ((c->reminder || c->writes_email) && !has_part(f, "subject")) /* the template fixes it */
+		json_object_object_del(o, "subject");
 	if (has_part(f, "confidence"))
 		json_object_object_add(o, "confidence", json_object_new_double(confidence));
 	free(text);
@@ -540,7 +542,7 @@ static void script_answer(const struct sim_request *q, struct sim_response *a)
 
 	*a = (struct sim_response){.finish_reason = "stop", .refusal = read_job(q, &c)};
 	read_format(q->system, q->user, q->schema, &format);
-	c.writes_email = has_part(&format, "subject");
+	c.writes_email = has_part(&format, "subject") || has_part(&format, "body");
 	a->role = c.role;
 	a->scenario = c.scenario;
 	a->delay_ms = c.scenario == SLOW ? 3000 : 0;

@@ -139,6 +139,12 @@ static void template_errors_name_their_line(void **state)
 		"text: '{{text}}'",
 		"body: {xx: '{{body}}'}",
 		"body: {de: '{{body}}', German: '{{body}}'}",
+		"subjet: Overdue",
+		"subject: 'Re: {subject}'",
+		"subject: 'Re: {{subjet}}'",
+		"subject: {en: Overdue, de: '{{subject}}'}",
+		"subject: 'About {{note}}'",
+		"subject: 'Due {{a}}'",
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
@@ -146,6 +152,9 @@ static void template_errors_name_their_line(void **state)
 	assert_error(EMAIL "  body:\n    en: '{{body}}'\n    pt_br: Oi\n", 14,
 		     "template.body.pt_br");
 	assert_error("template: '{{text}}'\n", 8, "template");
+	assert_error("fields: [subject]\ntemplate: {subject: Hi}\n", 9, "template.subject");
+	assert_error(EMAIL "  subject: Hi\nchecks: [{type: words, max: 9, field: subject}]\n", 13,
+		     "checks");
 }
 
 #define SEND                                                                                       \

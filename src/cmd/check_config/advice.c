@@ -223,7 +223,7 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 		if (profile->batch_api && !profile_offers_batch_api(profile, &err))
 			diagnostics_add(notes, NULL, "batch_api: %s", err.text);
 		note_variables(profiles, profile, notes);
-		if (profile->send && profile->n_field > 2)
+		if (profile->send && (profile->n_field > 2 || profile->n_output_field > 2))
 			diagnostics_add(notes, NULL,
 					"profile %.*s: fields: only subject and body are emailed; "
 					"merge the others into the body if readers need them",

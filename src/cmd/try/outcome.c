@@ -139,7 +139,7 @@ static void put_output(const struct page *p, const struct draft *draft)
 	const struct answer answer = answer_of_draft(draft);
 	const struct answer output = output_render(h->arena, h->profile, h->job, &answer);
 	int n;
-	const struct str *name = profile_parts(h->profile, &n);
+	const struct str *name = profile_output_parts(h->profile, &n);
 
 	if (h->profile->send) {
 		put_label(p, STR_OF("To"));
@@ -172,9 +172,11 @@ void try_put_outcome(struct trial_job *job, const struct step_rows *last, const 
 	const struct outcome_row *o = last->outcome;
 	const struct draft *draft = o->draft_no == ROW_NULL ? NULL : &h->draft[o->draft_no];
 	struct page page = {.term = &job->text, .history = h, .label_columns = LABEL_COLUMNS};
+	int n;
+	const struct str *name = profile_output_parts(h->profile, &n);
 
-	for (int i = 0; i < h->profile->n_field; i++)
-		page.label_columns = MAX(page.label_columns, (int)h->profile->field[i].n + 2);
+	for (int i = 0; i < n; i++)
+		page.label_columns = MAX(page.label_columns, (int)name[i].n + 2);
 
 	put_headline(job, last, count_edits(h, draft));
 	if (!last->output)

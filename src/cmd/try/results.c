@@ -40,13 +40,15 @@ static struct str format_row(struct arena *a, const struct step_rows *rows, cons
 	const struct answer *output = rows->output ? &rows->output->text : &(struct answer){0};
 	struct buf row = BUF(ROW_BYTES_MAX);
 	struct json_out o = {.buf = &row};
+	int n;
+	const struct str *name = profile_output_parts(h->profile, &n);
 
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "id", h->job->id);
 	json_put_str(&o, "text", output->text);
 	json_open(&o, "fields", '{');
-	for (int i = 0; i < h->profile->n_field; i++)
-		json_put_pair(&o, h->profile->field[i], answer_part(output, h->profile->field[i]));
+	for (int i = 0; h->profile->n_field && i < n; i++)
+		json_put_pair(&o, name[i], answer_part(output, name[i]));
 	json_close(&o, '}');
 	event_put_variables(&o, h->job->originals);
 	json_put_str(&o, "outcome", rows->outcome->outcome);

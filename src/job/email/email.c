@@ -214,9 +214,10 @@ static bool is_unsubscribe_valid(struct arena *a, const struct profile *profile,
 static const char *invalid_key(struct arena *a, const struct profile *profile, struct err *err)
 {
 	const struct send_rules *send = profile->send;
+	int n;
+	const struct str *field = profile_output_parts(profile, &n);
 
-	if (!str_row(SUBJECT, profile->field, profile->n_field) ||
-	    !str_row(BODY, profile->field, profile->n_field))
+	if (!str_row(SUBJECT, field, n) || !str_row(BODY, field, n))
 		return ERR_SET(err, "send",
 			       "an email needs a subject and a body; set fields: [subject, body]");
 	if (!email_read_from(a, send->from, &(struct email){0}))

@@ -140,13 +140,19 @@ struct draft_defect output_find_markdown_defect(const struct profile *profile,
 	struct arena *a = arena_new();
 	struct str earlier = STR("");
 	int n;
-	const struct str *field = profile_parts(profile, &n);
+	const struct str *field = profile_output_parts(profile, &n);
 
 	for (int i = 0; i < n && !defect.field.p; i++) {
 		if (!is_markdown(a, profile, field[i]))
 			continue;
-		defect.message.id = defect_of(a, output_frame(a, profile, job, field[i]),
-					      answer_part(draft, field[i]), &earlier);
+		const struct frame frame = output_frame(a, profile, job, field[i]);
+
+		if (profile_fixes(profile, field[i]))
+			earlier = arena_printf(a, "%s\n\n***\n\n%.*s", earlier.p,
+					       STR_ARG(frame.after));
+		else
+			defect.message.id =
+				defect_of(a, frame, answer_part(draft, field[i]), &earlier);
 		if (defect.message.id != MSG_NONE)
 			defect.field = field[i];
 	}

@@ -215,15 +215,13 @@ struct answer output_render(struct arena *a, const struct profile *profile, cons
 			    const struct answer *draft)
 {
 	struct str text[FIELDS_MAX];
-	struct answer output;
 	int n;
-	const struct str *field = profile_parts(profile, &n);
+	const struct str *field = profile_output_parts(profile, &n);
 
 	if (!profile->n_template)
 		return *draft;
 	for (int i = 0; i < n; i++)
 		text[i] = framed(a, output_frame(a, profile, job, field[i]),
 				 answer_part(draft, field[i]));
-	answer_join(a, profile, text, &output);
-	return output;
+	return answer_of_fields(a, field, profile->n_field ? n : 0, text);
 }

@@ -99,6 +99,10 @@ enum dead_reason validate_template(struct screening *s, struct str field, struct
 			      field.p, FRAME_BYTES_MAX >> 10);
 	if (!keeps_required_values(s, template, &rendered))
 		return DEAD_missing_field;
+	if (str_eq(field, SUBJECT) && profile_fixes(s->profile, field) &&
+	    !text_trim(rendered.text).n)
+		return ERR_IN(s->err, DEAD_missing_field, "variables",
+			      "with these values, the subject is empty; add words to its template");
 	return printed_validate(s, &rendered) ? DEAD_NONE : DEAD_out_of_range;
 }
 
@@ -134,9 +138,9 @@ static enum dead_reason validate_fields(const struct profile *profile, const str
 	s.doubt = doubt;
 	for (int i = 0; i < profile->n_template && reason == DEAD_NONE; i++) {
 		const struct str field = profile->template[i].field;
+		const struct str any = str_c(profile_fixes(profile, field) ? "" : ANY_DRAFT);
 
-		reason = validate_field(&s, field,
-					draft ? answer_part(draft, field) : STR_OF(ANY_DRAFT));
+		reason = validate_field(&s, field, draft ? answer_part(draft, field) : any);
 	}
 	arena_free(s.scratch);
 	return reason;
