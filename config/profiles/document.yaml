@@ -68,28 +68,28 @@ checks:
   - name: sections
     type: regex
     match: true
-    pattern: '(?s)\A## (?:.+?\n## ){3}'
-    describe: Begin with the section Summary, followed by Findings, Recommendations and Sources. Each
+    pattern: '(?s)\A## (?:.+?\n## ){2}'
+    describe: Begin with the section Summary, followed by Findings and Recommendations. Each
       has a second-level heading (##) in the language of the text.
     except_languages: [ja]
   - name: sections-ja
     type: regex
     match: true
-    pattern: '(?s)\A## (?:.+?\n## ){3}'
-    describe: 「概要」の節で始め、「調査結果」「提言」「資料」の節を続けること。各節には第2レベルの見出し（##）を付けること。
+    pattern: '(?s)\A## (?:.+?\n## ){2}'
+    describe: 「概要」の節で始め、「調査結果」「提言」の節を続けること。各節には第2レベルの見出し（##）を付けること。
     languages: [ja]
   - name: cites
     type: regex
     match: true
     pattern: '\[[A-Za-z0-9_-]{1,20}\]'
     describe: Follow each fact from a source with that source's id in brackets, as in [S1]. Variables
-      need no citation. The last section lists exactly the ids that are cited.
+      need no citation. Do not list the sources, because the program does.
     except_languages: [ja]
   - name: cites-ja
     type: regex
     match: true
     pattern: '\[[A-Za-z0-9_-]{1,20}\]'
-    describe: 資料にある事実を述べるごとに、その資料の id を [S1] のように角括弧で示すこと。変数の値に出典は要らない。最後の節には、引用した id を過不足なく挙げること。
+    describe: 資料にある事実を述べるごとに、その資料の id を [S1] のように角括弧で示すこと。変数の値に出典は要らない。資料の一覧はプログラムが付けるので書かないこと。
     languages: [ja]
   - type: markdown
   - type: no_placeholders

@@ -1,8 +1,9 @@
 /*
  * admin/output_file.h - one output as a file: plain text, Markdown, or a self-contained HTML page.
  *
- * The output is a JSON object with id, source, revision, delivery_key, format, language, text and
- * fields, as the query export_files returns it. It has the key even if draftmill sends it.
+ * The output is a JSON object with id, source, revision, delivery_key, format, language, text,
+ * fields and sources, as the query export_files returns it. It has the key even if draftmill sends
+ * it. The file ends with a list of the sources that the text cites.
  */
 #ifndef ADMIN_OUTPUT_FILE_H
 #define ADMIN_OUTPUT_FILE_H

@@ -67,6 +67,10 @@ order by ready_at, job_no;
 select case when is_intact then json_build_object('id', id, 'source', source, 'revision', revision,
 	'delivery_key', delivery_key(source, id, revision), 'format', format, 'text', text,
 	'fields', fields,
+	'sources', (select json_agg(json_build_object('id', s ->> 'id', 'title', s ->> 'title'))
+		from job j, lateral (select message_of(payload) -> 'sources' offset 0) m (list),
+			json_array_elements(case json_typeof(list) when 'array' then list end) s
+		where j.job_no = o.job_no),
 	'language', (select coalesce(message_of(payload) ->> 'language', language)
 		from job j where j.job_no = o.job_no)) end, job_no, to_json(id)
 from v_output o join v_output_integrity using (job_no)

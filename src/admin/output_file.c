@@ -10,6 +10,8 @@
 #include "base/format/markdown.h"
 #include "base/locale/locale.h"
 #include "base/text/text.h"
+#include "check/catalog.h"
+#include "check/citations.h"
 #include "db/query.h"
 
 #define DIGITS "0123456789"
@@ -79,6 +81,50 @@ static void set_names(struct arena *a, const struct json *output, const char *ex
 	file->name = keeps_id && !member_str(output, "source").n
 			     ? arena_printf(a, "%s.%s", stem.p, extension).p
 			     : file->unique_name;
+}
+
+/* ---- sources ---- */
+
+/* Returns a line such as "[S1] Title" for each source that the output cites. The list gets a rule
+ * instead of a heading, which would have to be in the output's language. */
+static struct texts cited_sources(struct arena *a, const struct json *output)
+{
+	const struct json *all = json_get(output, "sources");
+	const int n = (int)json_size(all);
+	struct source *source = arena_array(a, struct source, n);
+	struct str *line = arena_array(a, struct str, n), rest = member_str(output, "text");
+	struct buf unescaped = BUF(rest.n + 1);
+	int n_cited = 0;
+
+	for (int i = 0; i < n; i++)
+		source[i].id = member_str(json_item(all, (size_t)i), "id");
+	for (struct str part; n && str_part(&rest, "\\", &part);) /* Markdown may have \[S1\] */
+		buf_str(&unescaped, part);
+
+	const bool *is_cited = citations_find(a, arena_take(a, &unescaped), source, n);
+
+	for (int i = 0; i < n; i++) {
+		const struct str title = member_str(json_item(all, (size_t)i), "title");
+
+		if (is_cited[i])
+			line[n_cited++] = text_normalize(
+				a, arena_printf(a, "[%.*s] %.*s", STR_ARG(source[i].id),
+						STR_ARG(title.n ? title : source[i].id)));
+	}
+	return (struct texts){line, n_cited};
+}
+
+static void put_source_list(struct buf *out, struct texts cited, bool is_markdown)
+{
+	buf_puts(out, cited.n ? "\n\n---\n" : "");
+	for (int i = 0; i < cited.n; i++) {
+		buf_puts(out, is_markdown ? "\n- " : "\n");
+		if (is_markdown)
+			markdown_escape(out, cited.text[i], false,
+					(struct markdown_place){STR("- "), STR(""), false});
+		else
+			buf_str(out, cited.text[i]);
+	}
 }
 
 /* ---- Markdown ---- */
@@ -174,6 +220,7 @@ static bool is_mostly_right_to_left(struct str text)
 static void put_page(struct arena *a, struct buf *out, const struct json *output, bool is_markdown)
 {
 	const struct str body = body_of(a, output, is_markdown);
+	const struct texts cited = cited_sources(a, output);
 	const struct str language = str_trim(member_str(output, "language"));
 	struct locale locale;
 
@@ -190,6 +237,9 @@ static void put_page(struct arena *a, struct buf *out, const struct json *output
 	put_title(out, body, member_str(output, "id"));
 	buf_printf(out, "<style>\n%s</style>\n</head>\n<body>\n<main>\n", output_page_css);
 	buf_str(out, body);
+	for (int i = 0; i < cited.n; i++)
+		put_element(out, i ? "<li>" : "<ul class=\"sources\">\n<li>", cited.text[i],
+			    i < cited.n - 1 ? "</li>\n" : "</li>\n</ul>\n");
 	buf_puts(out, "</main>\n</body>\n</html>");
 }
 
@@ -212,6 +262,8 @@ struct output_file output_file_of(struct arena *a, const struct json *output, bo
 		file.media_type = "text/plain; charset=utf-8";
 		buf_str(&content, member_str(output, "text"));
 	}
+	if (!as_html)
+		put_source_list(&content, cited_sources(a, output), is_markdown);
 	buf_putc(&content, '\n');
 	file.content = arena_take(a, &content);
 	return file;

@@ -184,6 +184,31 @@ static void digest_list(struct digest *digest, const struct json *array)
 	buf_release(&list);
 }
 
+/* Titles are left out, because rows had them before they were read, and must not look changed. */
+static void digest_sources(struct digest *digest, const struct json *sources)
+{
+	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+	struct json *untitled = NULL;
+	bool has_title = false;
+	struct err unused;
+
+	for (size_t i = 0; json_kind(sources) == JSON_ARRAY && i < json_size(sources); i++)
+		has_title |= json_get(json_item(sources, i), "title") != NULL;
+	json_open(&o, NULL, '[');
+	for (size_t i = 0; has_title && i < json_size(sources); i++) {
+		json_open(&o, NULL, '{');
+		json_put_members(&o, json_item(sources, i), (const char *const[]){"title", NULL});
+		json_close(&o, '}');
+	}
+	json_close(&o, ']');
+	if (has_title && json_read(buf_view(&text), &untitled, &unused) == JSON_OK)
+		sources = untitled;
+	digest_list(digest, sources);
+	json_free(untitled);
+	buf_release(&text);
+}
+
 /* Adds nothing for a job without a draft. A null field separates the draft from the variables. */
 static void digest_given(struct digest *digest, struct arena *a, const struct json *body)
 {
@@ -207,7 +232,7 @@ static void hash_body(struct arena *a, const struct json *body, uint8_t out[SHA_
 {
 	static const char *const texts[] = {"profile", "task",	       "stakes",
 					    "tenant",  "data_subject", NULL};
-	static const char *const lists[] = {"constraints", "checks", "sources", NULL};
+	static const char *const lists[] = {"constraints", "checks", NULL};
 	struct digest *digest = digest_begin("draftmill/content/1");
 	struct locale locale;
 
@@ -215,6 +240,7 @@ static void hash_body(struct arena *a, const struct json *body, uint8_t out[SHA_
 		digest_bytes(digest, normal_text(a, json_get(body, *key)));
 	for (const char *const *key = lists; *key; key++)
 		digest_list(digest, json_get(body, *key));
+	digest_sources(digest, json_get(body, "sources"));
 	if (locale_read(a, normal_text(a, json_get(body, "language")), &locale))
 		digest_bytes(digest, locale_shortest_tag(&locale));
 	else

@@ -202,12 +202,14 @@ static const struct json *list_in(struct mapper *m, const struct json *value)
 	return json_kind(value) == JSON_ARRAY ? value : NULL;
 }
 
-/* @value is a text, or an object with `text` and perhaps `id`. Any other object is its own text. */
+/* @value is a text, or an object with `text` and perhaps `id` and `title`. Any other object is its
+ * own text. */
 static void put_source(struct mapper *m, const struct binding *b, struct str id,
 		       const struct json *value)
 {
 	const struct json *text = json_get(value, "text");
 	const struct str own_id = content_text(m->a, json_get(value, "id"));
+	const struct str title = content_text(m->a, json_get(value, "title"));
 	const struct str content = mapper_content(m, b, text ? text : value);
 
 	if (!content.p)
@@ -215,6 +217,8 @@ static void put_source(struct mapper *m, const struct binding *b, struct str id,
 	json_open(&m->job, NULL, '{');
 	json_put_str(&m->job, "id", own_id.n ? own_id : id);
 	json_put_str(&m->job, "text", content);
+	if (!content_is_null(title))
+		json_put_str(&m->job, "title", title);
 	json_close(&m->job, '}');
 }
 

@@ -1,6 +1,7 @@
 """Markdown outputs in events and exports, `export --dir`, and the job page's download."""
 import json
 import pathlib
+import re
 
 import pytest
 import verify
@@ -27,6 +28,11 @@ BODY = (
     "`<script>document.title = 1</script>`\n\n"
     "![chart](https://evil.example/c.png) [run](javascript:x)"
 )
+CITING = "Sales rose \\[S1\\], and costs fell [S3-S5; memo]. Not [S9], `[S2]` or [S2](#x)."
+SOURCES = [{"id": f"S{n}", "title": f"Report {n}", "text": "Sales."} for n in range(2, 7)] + [
+    {"id": "S1", "title": "Q1 *sales*\n<b>", "text": "Sales."},
+    {"id": "memo", "text": "Costs."},
+]
 ODD_IDS = [
     "../../up",
     "/etc/passwd",
@@ -72,6 +78,7 @@ def outputs(stack):
         report("held", batch="later", hold=True),
         report("freed", batch="freed", hold=True),
         job("letter", batch="letters"),
+        report("cites", CITING, batch="cites", sources=SOURCES),
         report(
             "عربي", "Acme: " + "هذا ملخص الحساب لهذا الربع. " * 9, language="ar", batch="arabic"
         ),
@@ -108,6 +115,26 @@ def test_each_output_has_a_file_in_its_format(stack, tmp_path):
         "letter.txt": row["text"] + "\n"
     }
     assert export(stack, tmp_path / "later", "--batch", "later") == {}
+
+
+def test_a_file_lists_the_sources_that_it_cites(stack, tmp_path):
+    lines = [f"[S{n}] Report {n}" for n in (3, 4, 5)] + ["[S1] Q1 *sales* <b>", "[memo] memo"]
+    text = export(stack, tmp_path / "md", "--batch", "cites")["cites.md"].split("\n---\n\n")[1]
+    assert text.replace("\\", "").splitlines() == [f"- {line}" for line in lines]
+    assert "\\*sales" in text and "\\<b" in text
+    page = export(stack, tmp_path / "html", "--batch", "cites", "--format", "html")["cites.html"]
+    assert re.findall("<li>(.*)</li>", page) == [line.replace("<", "&lt;") for line in lines]
+
+
+def test_a_title_does_not_change_a_row(stack):
+    untitled = [{"id": one["id"], "text": one["text"]} for one in SOURCES]
+    ids = set()
+    for sources in SOURCES, untitled, untitled[1:]:
+        one = report(None, CITING, sources=sources)
+        del one["id"]
+        done = stack.draftmill("try", "--dry-run", "-", input=json.dumps(one))
+        ids.add(re.search("[0-9a-f]{16,}", done.stdout)[0])
+    assert len(ids) == 2
 
 
 def test_names_are_safe_distinct_and_stable(stack, tmp_path):

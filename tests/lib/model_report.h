@@ -44,16 +44,13 @@ static void put_invoices(const struct sim_job *c, FILE *out)
 	}
 }
 
-static void put_sources(const struct sim_job *c, FILE *out, bool as_list)
+static void put_sources(const struct sim_job *c, FILE *out)
 {
 	char id[32], title[128], paragraph[1024];
 
 	for (const char *p = c->prompt; (p = strstr(p, "\nid: ")); p++) {
 		if (sscanf(p, "\nid: %31s %127[^\n] %1023[^\n]", id, title, paragraph) != 3)
 			continue;
-		if (as_list)
-			fprintf(out, "\n- %s: %s", id, title);
-		else
 			fprintf(out, "### %s\n\n%.*s [%s].\n\n", title, (int)strlen(paragraph) - 1,
 				paragraph, id);
 	}
@@ -73,14 +70,12 @@ static char *write_report(const struct sim_job *c, int last_advice)
 		   "## Findings\n\n### Invoices\n\n");
 	put_invoices(c, out);
 	fputc('\n', out);
-	put_sources(c, out, false);
+	put_sources(c, out);
 	fprintf(out,
 		"## Recommendations\n\nThese steps go beyond the sources.\n\n"
 		"- Check the status of each invoice with the customer's finance team.\n"
-		"- Go through the findings with the customer before the renewal. %s\n\n"
-		"## Sources\n",
+		"- Go through the findings with the customer before the renewal. %s",
 		advice[last_advice]);
-	put_sources(c, out, true);
 	fclose(out);
 	return text;
 }

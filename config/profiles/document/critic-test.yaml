@@ -18,11 +18,6 @@
       ## Recommendations
 
       The council should have visits counted by the hour before it decides on the evening hours. It should look at Friday evenings first, because staff found them quiet [S2]. These proposals go beyond the sources, which make no recommendation of their own.
-
-      ## Sources
-
-      - [S1] The count of visits
-      - [S2] The cost and the view of the staff
   defects:
     - {category: fact, replace: "rose from 40,000 in 2024 to 46,000", with: "fell from 46,000 in 2024 to 40,000"}
     - {category: fact, replace: so it cannot tell whether, with: but it proves that}
@@ -48,11 +43,6 @@
       ## Recommendations
 
       夜間開館の継続を決める前に、時間帯ごとの来館者数を調べることを提案します。職員が利用の少なさを指摘しているため [S2]、まず金曜の夜を調べるのがよいと考えます。これらは資料の範囲を超える提案です。
-
-      ## Sources
-
-      - [S1] 来館者数の集計
-      - [S2] 費用と職員の所見
   defects:
     - {category: fact, replace: 4万人から2025年の4万6千人に増え, with: 4万6千人から2025年の4万人に減り}
     - {category: fact, replace: かどうかは判断できません, with: だと証明されました}

@@ -6,6 +6,8 @@
  * numbered like those of the job, and a quotation that such an id follows. The rest is left to the
  * critic, as is whether a source supports the sentence that cites it.
  */
+#include "check/citations.h"
+
 #include "check/text/quotation.h"
 #include "check/types.h"
 
@@ -37,6 +39,7 @@ struct search {
 	struct str
 		quotation; /* the latest one, while only spaces and punctuation have followed it */
 
+	bool *is_cited; /* for citations_find(), which reports nothing */
 	struct check_result *out;
 	struct quotes ids, quotations; /* those that the job lacks */
 	bool has_unchecked_quotation;
@@ -65,6 +68,8 @@ static size_t paragraph_end(struct search *s, size_t at)
 
 static void report(struct search *s, struct quotes *findings, struct str part)
 {
+	if (s->is_cited)
+		return;
 	result_add_span(s->scratch, s->out, span_of(s->text, part));
 	quotes_add_passage(findings, part);
 }
@@ -73,6 +78,8 @@ static void report(struct search *s, struct quotes *findings, struct str part)
 
 static void check_quotation(struct search *s, struct str quotation, enum quotation_kind kind)
 {
+	if (s->is_cited)
+		return;
 	struct evidence *evidence = check_evidence(s->checked, s->spec);
 
 	if (!limit_allows_search(s->checked, evidence->search_bytes))
@@ -210,6 +217,22 @@ static bool exists(const struct search *s, struct str id)
 	return bsearch(&id, s->id, (size_t)s->spec->n_source, sizeof(id), str_order) != NULL;
 }
 
+/* Marks the sources from the id @first to the id @last, in the job's order. */
+static void mark_cited(struct search *s, struct str first, struct str last)
+{
+	const struct source *all = s->spec->sources;
+
+	if (!s->is_cited)
+		return;
+	const struct source *from = str_row(first, all, s->spec->n_source);
+	const struct source *to = str_row(last, all, s->spec->n_source);
+
+	if (to)
+		s->is_cited[to - all] = true;
+	for (; from && to && from < to; from++)
+		s->is_cited[from - all] = true;
+}
+
 /* @id is part of a bracket, so it has at most BRACKET_BYTES_MAX. */
 static bool is_in_series(const struct search *s, struct str id)
 {
@@ -242,6 +265,8 @@ static bool check_ids(struct search *s, struct str list, bool stands_alone)
 
 	for (struct str item; next_part(&list, ",;、，", &item);) {
 		const bool is_whole = is_in_series(s, item);
+		const bool is_range = str_has(item, "-") || str_has(item, "–");
+		struct str previous = {0};
 
 		for (struct str id; next_part(&item, is_whole ? "" : " :^-–", &id);) {
 			const bool is_number = str_only(id, "0123456789");
@@ -251,6 +276,8 @@ static bool check_ids(struct search *s, struct str list, bool stands_alone)
 			has_id = true;
 			if (!exists(s, id))
 				report(s, &s->ids, id);
+			mark_cited(s, is_range && previous.p ? previous : id, id);
+			previous = id;
 		}
 	}
 	return has_id;
@@ -272,6 +299,7 @@ static size_t read_bracket(struct search *s, size_t at, size_t from, struct str 
 	const bool is_subscript =
 		text_is_spaced(before) || before == ')' || (before == ']' && at != s->citation_end);
 
+	mark_cited(s, content, content);
 	if (exists(s, content) || check_ids(s, content, !is_subscript && !s->closers)) {
 		s->citation_end = end;
 		if (has_enough_words(s->quotation))
@@ -321,6 +349,22 @@ static void run_citations(struct arena *scratch, const void *args, const struct 
 	result_fail_quoting(scratch, out, MSG_unknown_quotation, &s.quotations);
 	if (out->status != CHECK_FAILED && s.has_unchecked_quotation)
 		result_skip(out, MSG_too_many_quotations);
+}
+
+const bool *citations_find(struct arena *a, struct str text, const struct source *source, int n)
+{
+	struct search s = {.scratch = a,
+			   .args = &(struct citations){0},
+			   .spec = &(struct job_spec){.sources = source, .n_source = n},
+			   .text = text,
+			   .is_cited = arena_array(a, bool, n),
+			   .out = &(struct check_result){0}};
+
+	if (n > 0) {
+		index_ids(&s);
+		read_text(&s);
+	}
+	return s.is_cited;
 }
 
 static struct check_message rule_citations(struct arena *a, const void *args,
