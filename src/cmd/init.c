@@ -162,6 +162,43 @@ static void ask_sender(struct init *init)
 	}
 }
 
+/* Returns the absent string if a template could not print @text as it is. */
+static struct str signature_of(struct arena *a, struct str text)
+{
+	struct buf out = BUF(text.n + 1);
+	int32_t c;
+
+	if (!text_is_utf8(text) || str_has(text, "{{"))
+		return str_c(NULL);
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
+		if (c != '\n' && (text_is_control(c) || text_is_among(c, "\u2028\u2029\uFEFF")))
+			return str_c(NULL);
+	for (struct str line; str_part(&text, "\\n", &line);)
+		buf_printf(&out, "%s%.*s", out.n ? "\n" : "", STR_ARG(line));
+	return arena_take(a, &out);
+}
+
+static void ask_signature(struct init *init)
+{
+	const struct question question = {
+		"signature",
+		column_with(init, LANGUAGE)
+			? "Who signs the emails? Leave out closing words, because languages differ."
+			: "How is each email signed? Type the first line, as in \"Kind regards,\".",
+		"none", .is_assumed = true};
+
+	if (!init->is_email) {
+		if (command_value(init->cmd, question.option))
+			ask_reject(init, &question, "only emails are signed");
+		return;
+	}
+	for (struct str answer; !means_none(answer = ask_lines(init, &question));) {
+		if ((init->signature = signature_of(init->a, answer)).p)
+			return;
+		ask_reject(init, &question, "expected text without {{ or control characters");
+	}
+}
+
 static void ask_sources(struct init *init)
 {
 	const struct question question = {
@@ -305,10 +342,15 @@ static void ask_repeats(struct init *init)
 
 static void ask_required(struct init *init)
 {
+	const char *given = command_value(init->cmd, "require");
+
+	letter_find_name(init);
 	const struct str text =
-		arena_printf(init->a, "Which of them must appear in every %s?", kind_of(init));
+		arena_printf(init->a, "Which of them must appear in every %s%s?", kind_of(init),
+			     column_with(init, ADDRESSEE) ? ", besides the name" : "");
 	const struct question question = {"require", text.p, "none", .is_assumed = true};
 
+	init->requires_name = !given || strcmp(given, "none") != 0;
 	if (column_with(init, VISIBLE))
 		ask_columns(init, &question, REQUIRED, VISIBLE);
 }
@@ -480,6 +522,7 @@ static int run(struct invocation *cmd)
 	ask_types(&init);
 	ask_filter(&init);
 	confirm_types(&init);
+	ask_signature(&init);
 	ask_sender(&init);
 	finish(&init);
 	return EXIT_DONE;
@@ -493,10 +536,11 @@ static const struct option options[] = {
 	{"once-per", "WHAT", "campaign (the default), or batch for one in each batch"},
 	{"keep", "COLUMN=VALUES", "which rows to keep, or all; may be repeated"},
 	{"to", "COLUMN", "the address of an email's recipient"},
+	{"signature", "TEXT", "how an email ends, with \\n between lines (default: none)"},
 	{"send-from", "ADDRESS", "send the emails from this address (default: no)"},
 	{"sources", "COLUMNS", "the texts that a document may cite"},
 	{"columns", "COLUMNS", "what the model may see"},
-	{"require", "COLUMNS", "what each one must contain (default: none)"},
+	{"require", "COLUMNS", "what each one must contain, besides the recipient's name"},
 	{"language", "TAG", "a language such as en-US, or a column"},
 	{"default-language", "TAG", "if that column has gaps"},
 	{"group", "ANSWER", "if ids repeat: yes, no, or the columns to list"},
@@ -528,6 +572,9 @@ const struct command init_command = {
 	.notes = "Each option answers a question. Without a terminal, a missing answer is an\n"
 		 "error that names its option. COLUMNS are numbers as in \"1 2 4-7\", names as in\n"
 		 "\"Customer,Due Date\", or none.\n"
+		 "\n"
+		 "By default, an email must contain its recipient's name. --require none drops\n"
+		 "that check too. Without a signature, models are told not to invent one.\n"
 		 "\n"
 		 "--keep takes values, as in \"Status=Open,Overdue\", or the words positive, zero\n"
 		 "and negative for numbers, and filled or empty for any column. A row must meet\n"

@@ -198,7 +198,9 @@ static void digest_sources(struct digest *digest, const struct json *sources)
 	json_open(&o, NULL, '[');
 	for (size_t i = 0; has_title && i < json_size(sources); i++) {
 		json_open(&o, NULL, '{');
-		json_put_members(&o, json_item(sources, i), (const char *const[]){"title", NULL});
+		if (json_kind(json_item(sources, i)) == JSON_OBJECT)
+			json_put_members(&o, json_item(sources, i),
+					 (const char *const[]){"title", NULL});
 		json_close(&o, '}');
 	}
 	json_close(&o, ']');

@@ -126,17 +126,6 @@ def test_a_file_lists_the_sources_that_it_cites(stack, tmp_path):
     assert re.findall("<li>(.*)</li>", page) == [line.replace("<", "&lt;") for line in lines]
 
 
-def test_a_title_does_not_change_a_row(stack):
-    untitled = [{"id": one["id"], "text": one["text"]} for one in SOURCES]
-    ids = set()
-    for sources in SOURCES, untitled, untitled[1:]:
-        one = report(None, CITING, sources=sources)
-        del one["id"]
-        done = stack.draftmill("try", "--dry-run", "-", input=json.dumps(one))
-        ids.add(re.search("[0-9a-f]{16,}", done.stdout)[0])
-    assert len(ids) == 2
-
-
 def test_names_are_safe_distinct_and_stable(stack, tmp_path):
     folder = tmp_path / "a/b"
     files = export(stack, folder, "--batch", "odd")

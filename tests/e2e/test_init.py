@@ -97,7 +97,10 @@ def test_the_items_of_a_json_array_are_rows(stack, tmp_path, wrap):
 def test_the_dialogue_and_the_options_write_the_same_profile(stack, profile):
     path, task = EXPORTS / "invoice-lines.csv", "Remind the customer of the overdue invoice."
     status, screen = converse(
-        stack, path, "", task, "1", "", "", "1 2 4-7", "", "1 7", "en-US", "USD", "", "", ""
+        stack,
+        path,
+        *["", task, "1", "", "", "1 2 4-7", "", "1 7", "en-US", "USD", "", ""],
+        *["Kind regards,", "Acme: #1", "", ""],
     )
     assert status == 0
     golden(screen)
@@ -119,8 +122,54 @@ def test_the_dialogue_and_the_options_write_the_same_profile(stack, profile):
         group="yes",
         require="Invoice Number,Balance",
         currency="USD",
+        signature="Kind regards,\\nAcme: #1",
     )
     assert profile.read_text() == text
+    assert yaml.safe_load(text)["template"] == {"body": "{{body}}\n\nKind regards,\nAcme: #1\n"}
+
+
+@pytest.mark.parametrize(
+    "header, cells, right",
+    [
+        ("Account Manager,Customer", "Alex Morgan,Ada Brook", "Ms. Brook"),
+        ("First Name,Last Name", "Ada,Brook", "Ms. Brook"),
+        ("First Name,Last Name", "Ada,Brook", "Ada"),
+    ],
+)
+def test_the_recipients_name_is_required(stack, profile, export, header, cells, right):
+    path = export(f"No,{header},Mail\nA-1,{cells},ada.brook@example.com\n")
+    answers = dict(id="1", to="4", columns="1-3", type="2 3=name")
+    init(stack, path, **answers)
+    names = [name.lower().replace(" ", "_") for name in header.split(",")]
+    variables = dict(zip(names, cells.split(","))) | {"no": "A-1", "email": "a@example.com"}
+
+    def passes(name):
+        draft = {"subject": "Thank you", "body": f"Dear {name},\n\nThank you for your order."}
+        one = {"id": "a", "profile": "starter", "variables": variables, "draft": draft}
+        return "recipient" not in stack.draftmill("try", "-", input=json.dumps(one), check=False).stdout
+
+    assert passes(right) and not passes("Alex Morgan")
+    profile.unlink()
+    init(stack, path, require="none", **answers)
+    assert "must_include" not in profile.read_text()
+
+
+@pytest.mark.parametrize(
+    "answers",
+    [{"signature": "Acme"}, {"language": "de-DE"}, {"language": "ja"}, {"kind": "documents"}],
+    ids=["en", "de", "ja", "documents"],
+)
+def test_the_example_of_a_standard_text_works_once_it_is_uncommented(stack, profile, answers):
+    path = f"{ROOT}/config/examples/open-invoices.csv"
+    usual = dict(id="1", columns="1 2 4-7 10", group="yes", require="1 5 7", currency="USD")
+    init(stack, path, **usual, **answers)
+    head, start, example = profile.read_text().partition("# standard_text:")
+    profile.write_text(head + re.sub("(?m)^# ?", "", start + example))
+    out = pathlib.Path(stack.folder, "tried.jsonl")
+    stack.draftmill("try", "--profile", "starter", "--out", str(out), path, check=False)
+    rows = [json.loads(line) for line in out.read_text().splitlines()]
+    assert {row["id"] for row in rows if row["stop_reason"] != "standard_text"} == {"INV-8", "INV-11"}
+    assert len(rows) == 7
 
 
 def test_a_sender_adds_send_and_hold(stack, profile, export):
@@ -131,7 +180,7 @@ def test_a_sender_adds_send_and_hold(stack, profile, export):
         golden(done.stderr)
 
     start = ["", "Say hello.", "none", "", "", "1", "", "en", ""]
-    status, screen = converse(stack, path, *start, "yes", sender)
+    status, screen = converse(stack, path, *start, "", "yes", sender)
     golden(screen)
     keys = yaml.safe_load(profile.read_text())
     assert status == 0 and keys["hold"] and keys["send"] == {"from": sender, "to": "{{email}}"}
@@ -186,6 +235,9 @@ def test_a_bad_answer_is_asked_again(stack, profile):
         "no",
         "3 date",
         "",
+        "Bye {{",
+        "",
+        "no",
         "",
     )
     assert status == 0
@@ -212,6 +264,7 @@ def test_leaving_at_the_last_question_writes_nothing(stack, profile, key, status
             "",
             "en",
             "USD",
+            "",
             "",
             "",
             key,
@@ -261,6 +314,7 @@ def test_the_encoding_is_proposed_with_a_sample(stack, profile, export, text, en
         "",
         "en",
         "none",
+        "",
         "",
     )
     assert status == 0 and f"encoding: {proposal}" in profile.read_text()
@@ -480,7 +534,7 @@ def test_paid_invoices_get_no_email(stack, profile, export):
     golden(done.stderr)
 
     start = ["", "Remind them.", "1", "", "none", "3", "", "en-US", "USD"]
-    status, screen = converse(stack, path, *start, "", "3", "", "")
+    status, screen = converse(stack, path, *start, "", "3", "", "", "")
     assert status == 0 and "keeps 1 of 3 rows" in screen and "rows for 1 email." in screen
     assert_sent(sent_by_next_command(stack, screen, 1), ["$42.50"], ["$0.00", "$5.00", "Open"])
 
@@ -504,7 +558,7 @@ def test_several_conditions_and_a_new_value_next_month(stack, profile, export):
     start = ["", "Remind them.", "1", "batch", "none", "2 4", "", "en-US", "USD"]
     nothing = ["3 4", "Paid", "positive negative", "positive"]
     kept = ["3-6", "open overdue, final", "", "no, empty", "empty"]
-    status, screen = converse(stack, path, *start, *nothing, *kept, "")
+    status, screen = converse(stack, path, *start, *nothing, *kept, "", "")
     assert status == 0
     golden(screen)
     golden(text := profile.read_text())
@@ -572,7 +626,7 @@ def test_a_row_is_shown_again_after_each_correction(stack, profile, export):
     )
     start = ["", "Remind them.", "1", "", "", "2 3 5 6", "", "en-US", "", "America/New_York", ""]
     status, screen = converse(
-        stack, path, *start, "Tutor name", "6 money", "USD", "5 date", "5 datetime", "", "no"
+        stack, path, *start, "Tutor name", "6 money", "USD", "5 date", "5 datetime", "", "", "no"
     )
     assert status == 0
     golden(screen)

@@ -215,13 +215,16 @@ def test_the_tutorial(page, stack):
         "1",
         "",
         "",
-        "1 2 4-7",
+        "1 2 4-7 10",
         "",
         "1 7",
         "en-US",
         "USD",
         "9",
         "Open",
+        "",
+        "Kind regards,",
+        "Acme Billing",
         "",
         "Acme Billing <billing@example.com>",
     ]
@@ -274,6 +277,7 @@ def test_the_tutorial(page, stack):
     emails = [one for one in mailbox() if one["X-RcptTo"] != "me@example.com"]
     texts = "".join(one.get_body(["plain"]).get_content() for one in emails)
     assert texts.count("Kind regards,\nAcme Billing") == 6
+    assert texts.count("Please pay it this week.") == 4
     assert "$1,318.90" in texts and "Key account" not in texts
     (project.path / "sent").touch()
     assert terminal.wait() == 0 and "250 OK" in terminal.log()

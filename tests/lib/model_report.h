@@ -51,8 +51,8 @@ static void put_sources(const struct sim_job *c, FILE *out)
 	for (const char *p = c->prompt; (p = strstr(p, "\nid: ")); p++) {
 		if (sscanf(p, "\nid: %31s %127[^\n] %1023[^\n]", id, title, paragraph) != 3)
 			continue;
-			fprintf(out, "### %s\n\n%.*s [%s].\n\n", title, (int)strlen(paragraph) - 1,
-				paragraph, id);
+		fprintf(out, "### %s\n\n%.*s [%s].\n\n", title, (int)strlen(paragraph) - 1,
+			paragraph, id);
 	}
 }
 

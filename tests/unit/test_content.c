@@ -31,6 +31,8 @@ static void spelling_does_not_change_the_hash(void **state)
 		{"{'variables':{'a':12.50,'B':'x'}}", "{'variables':{'b':'x ','a':'12.50'}}"},
 		{"{'language':'ja_JP','task':'a\\r\\nb'}", "{'task':'a\\nb','language':'日本語'}"},
 		{"{'language':'en-US'}", "{'language':'English'}"},
+		{"{'sources':[{'id':'a','text':'x'},{'id':'b','text':'y'}]}",
+		 "{'sources':[{'id':'a','text':'x'},{'title':'T','id':'b','text':'y'}]}"},
 		{"{'task':'t'}", "{'specversion':'1.0','time':'now','data':{'task':'t'}}"},
 	};
 

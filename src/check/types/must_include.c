@@ -68,6 +68,16 @@ static enum mention find_value(struct search *s, const struct variable *v)
 		       : MENTIONED_CHANGED;
 }
 
+/* With `any`, the first value is the one that a model is asked for, and another may replace it. */
+static void keep_one(struct search *s, const struct variable **values)
+{
+	for (int i = 0; values[0] && values[i]; i++)
+		if (find_value(s, values[i]) == MENTIONED)
+			values[0] = NULL;
+	if (values[0])
+		values[1] = NULL;
+}
+
 static void run_must_include(struct arena *scratch, const void *args, const struct job_spec *spec,
 			     struct checked *checked, struct check_result *out)
 {
@@ -83,6 +93,8 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 		quotes_add(&missing, terms->term.text[i]);
 		n_certain++;
 	}
+	if (terms->any)
+		keep_one(&s, values);
 	for (; *values; values++) {
 		const enum mention found = find_value(&s, *values);
 
@@ -134,6 +146,8 @@ static struct check_message rule_must_include(struct arena *a, const void *args,
 
 	for (; n < terms->term.n; n++)
 		text[n] = terms->term.text[n];
+	if (terms->any && values[0])
+		values[1] = NULL;
 	for (; *values; values++, n++) {
 		text[n] = (*values)->value;
 		kind[n] = kind_of(*values);
@@ -153,10 +167,29 @@ static struct str wanted_value(const void *args, int i)
 	return i < terms->term.n ? terms->term.text[i] : str_c(NULL);
 }
 
+static bool read_any(struct field_reader *r, const struct field_row *row, const struct node *node,
+		     void *member)
+{
+	return as_bool.read(r, row, node, member);
+}
+
+/* Nothing is stored for false, so that older profile versions keep their hashes. */
+static struct node *write_any(struct arena *a, const struct field_row *row, const void *member)
+{
+	return *(const bool *)member ? as_bool.write(a, row, member) : NULL;
+}
+
+static const struct field_type as_any = {"boolean", NODE_WORD | NODE_LITERAL, read_any, write_any,
+					 NULL};
+
 static const struct field_row must_include_rows[] = {
 	{"values", &as_text, "Strings that must all appear.", TEXTS(struct terms, term)},
 	{"variables", &as_text, "Variables whose values must all appear.",
 	 TEXTS(struct terms, variable)},
+	{"any", &as_any,
+	 "Whether one of the variables is enough, as for a first and a last name. Models are asked "
+	 "for the first one.",
+	 MEMBER(struct terms, any)},
 	{0},
 };
 

@@ -13,6 +13,7 @@ struct terms {
 	struct texts term;
 	struct texts folded;   /* the same terms after text_fold() */
 	struct texts variable; /* names; their values are terms too */
+	bool any;	       /* for must_include: one of the variables is enough */
 };
 
 /* Validates the arguments and folds the terms, which are listed under @key. */

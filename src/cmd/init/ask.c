@@ -135,6 +135,23 @@ struct str ask(struct init *init, const struct question *question)
 	return str_c(last->value);
 }
 
+bool means_none(struct str answer)
+{
+	return strcasecmp(answer.p, "none") == 0 || strcasecmp(answer.p, "no") == 0;
+}
+
+struct str ask_lines(struct init *init, const struct question *question)
+{
+	struct str text = ask(init, question);
+	const struct question more = {.text = "  Another line? If not, press Enter."};
+
+	if (!init->is_interactive || command_value(init->cmd, question->option) || means_none(text))
+		return text;
+	for (struct str line; (line = str_trim(read_answer(init, &more))).n;)
+		text = arena_printf(init->a, "%s\n%.*s", text.p, STR_ARG(line));
+	return text;
+}
+
 void ask_reject(struct init *init, const struct question *question, const char *format, ...)
 {
 	struct err problem;

@@ -8,6 +8,7 @@
  *	preview.c   shows one job as the model will see it
  *	census.c    counts the jobs with the reader of `submit`
  *	starter.c   formats the profile and the settings
+ *	letter.c    formats the profile's signature and its example of a standard text
  *	project.c   chooses their place and their models, and writes them
  *
  * They share one struct init, in which every answer about a column is a trait of that column. All
@@ -48,6 +49,7 @@ enum trait {
 	EITHER_ORDER = 1 << 18, /* format[0] has the day first, and format[1] the month */
 	NEEDS_CURRENCY = 1 << 19,
 	CANDIDATE = 1 << 20, /* for the current question */
+	ADDRESSEE = 1 << 21, /* the recipient's name, or a part of it */
 };
 
 /* An array in the rows of a JSON file. */
@@ -127,6 +129,8 @@ struct init {
 	bool is_email, groups_rows, has_continuation_rows, has_unique_items;
 	enum once_per once_per;
 	struct str task, language;
+	bool requires_name;   /* of the recipient, if a column has it */
+	struct str signature; /* may be absent; its lines are separated by \n */
 	struct str send_from; /* absent if draftmill does not send the emails */
 
 	struct flag answer[QUESTIONS_MAX]; /* the last one for each option */
@@ -168,6 +172,10 @@ struct question {
 
 /* Returns an answer that is not empty. */
 struct str ask(struct init *, const struct question *);
+/* Whether @answer is "no" or "none", and not just the start of one. */
+bool means_none(struct str answer);
+/* Like ask(), but at a terminal any other answer goes on until an empty line. */
+struct str ask_lines(struct init *, const struct question *);
 /* Says what is wrong with the answer, so that the caller can ask again. Dies if it is an option. */
 void ask_reject(struct init *, const struct question *, const char *format, ...) PRINTF_LIKE(3, 4);
 /* Whether @answer is @word, or an abbreviation of it. */
@@ -242,12 +250,26 @@ void preview_job(struct init *);
 
 /* ---- starter.c ---- */
 
+/* Returns @text as a YAML scalar, quoted if necessary. */
+const char *scalar(struct arena *, struct str text);
+/* Whether the column is a member of a list variable, and whether two are in the same one. */
+bool is_member(const struct column *);
+bool are_in_one_list(const struct column *, const struct column *);
+bool is_optional(const struct column *);
 /* Returns "balance" or "items.price". The names are set by starter_profile(). */
 struct str variable_name(struct arena *, const struct column *);
 struct str starter_profile(struct init *, struct str generator, struct str critic);
 /* Returns settings with these two models and their providers, as the tree @shipped has them. */
 struct str starter_settings(const struct init *, const struct node *shipped,
 			    const struct model *generator, const struct model *critic);
+
+/* ---- letter.c ---- */
+
+/* Marks the columns with the recipient's name as ADDRESSEE. Types need not be proposed yet. */
+void letter_find_name(struct init *);
+/* These append to a profile whose variables have been named. */
+void letter_put_signature(const struct init *, struct buf *out);
+void letter_put_standard_text(const struct init *, struct buf *out);
 
 /* ---- project.c ---- */
 

@@ -1,8 +1,8 @@
 /*
  * cmd/init/starter.c - writes the text of the starter profile, and of a new project's settings.
  *
- * The profile has only the user's answers and checks that hold for any task. A greeting, a
- * signature or a length limit could contradict the task, so those are left to the user.
+ * The profile has only the user's answers and checks that hold for any task. A greeting or a
+ * length limit could contradict the task, so those are left to the user.
  */
 #include "cmd/init/init.h"
 
@@ -38,8 +38,7 @@ static bool needs_escape(int32_t c)
 	return text_is_control(c) || text_is_among(c, "\u2028\u2029\uFEFF\uFFFE\uFFFF");
 }
 
-/* Returns @text as a scalar, quoted if necessary. */
-static const char *scalar(struct arena *a, struct str text)
+const char *scalar(struct arena *a, struct str text)
 {
 	static const char *const keywords[] = {"null", "true", "false", NULL};
 	struct buf quoted = BUF(6 * text.n + 2);
@@ -82,12 +81,12 @@ static const char *joined(const struct init *init, enum trait trait,
 
 /* ---- names ---- */
 
-static bool is_member(const struct column *column)
+bool is_member(const struct column *column)
 {
 	return column->traits & VISIBLE && (column->list || column->traits & LISTED);
 }
 
-static bool are_in_one_list(const struct column *a, const struct column *b)
+bool are_in_one_list(const struct column *a, const struct column *b)
 {
 	return is_member(a) && is_member(b) && a->list == b->list;
 }
@@ -171,7 +170,7 @@ static struct str reference_of(struct arena *a, const struct column *column)
 }
 
 /* What must appear in every output is never optional, so a row without it is rejected. */
-static bool is_optional(const struct column *column)
+bool is_optional(const struct column *column)
 {
 	if (column->traits & REQUIRED)
 		return false;
@@ -373,6 +372,19 @@ static void put_send(const struct init *init, struct buf *out)
 		   scalar(init->a, init->send_from), column_with(init, RECIPIENT)->name.p);
 }
 
+static void put_name_check(const struct init *init, struct buf *out)
+{
+	struct column *first = column_with(init, ADDRESSEE);
+
+	for_columns(c, init, ADDRESSEE)
+		if (c->traits & REQUIRED)
+			return;
+	if (first && init->requires_name)
+		buf_printf(out, "  - {name: recipient, type: must_include, variables: [%s]%s}\n",
+			   joined(init, ADDRESSEE, variable_name),
+			   column_from(init, first + 1, ADDRESSEE) ? ", any: true" : "");
+}
+
 struct str starter_profile(struct init *init, struct str generator, struct str critic)
 {
 	const bool has_sources = column_with(init, SOURCE);
@@ -380,6 +392,7 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 	struct arena *a = init->a;
 
 	name_variables(init);
+	letter_find_name(init);
 	buf_printf(&out,
 		   "# Started by `draftmill init`. `draftmill help profile` lists all keys.\n\n"
 		   "task: %s\n",
@@ -399,6 +412,8 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 	put_variables(init, &out);
 	buf_printf(&out, "%s%s", init->is_email ? email_rules : document_rules,
 		   has_sources ? source_rules : "");
+	if (init->is_email)
+		letter_put_signature(init, &out);
 	if (init->send_from.p)
 		put_send(init, &out);
 	buf_puts(&out, "\n# Every draft must pass these. `draftmill help checks` lists the types.\n"
@@ -406,12 +421,14 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 	if (column_with(init, REQUIRED))
 		buf_printf(&out, "  - {type: must_include, variables: [%s]}\n",
 			   joined(init, REQUIRED, variable_name));
+	put_name_check(init, &out);
 	buf_printf(&out,
 		   "  - {type: grounding}  # every figure must follow from the data\n"
 		   "  - {type: language}\n"
 		   "  - {type: no_placeholders}\n%s%s",
 		   init->is_email ? "  - {type: plain_text}\n" : "  - {type: markdown}\n",
 		   has_sources ? citations_check : "");
+	letter_put_standard_text(init, &out);
 	return arena_take(a, &out);
 }
 
