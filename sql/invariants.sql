@@ -400,16 +400,17 @@ cross join lateral (select (theirs.first_key = own.first_key and theirs.revision
 where source_no is not null and (not is_earlier or s.salt is not null and (
 	what <> 'edit' and d.origin = 'kept' and d.body <> source_text
 		and not (what = 'text' and k.cause in ('edit', 'replace'))
-		and not exists (select from profile p, profile q, -- a field is fixed in only one
-				lateral (select p.body::jsonb, q.body::jsonb) v (new, old)
-			where (p.profile_sha, q.profile_sha) = (j.profile_sha, s.profile_sha)
-				and new -> 'fields' is distinct from old -> 'fields'
-				and not exists (select from json_each_text(coalesce(
-						split_fields(d.body, d.fields),
-						json_build_object('text', d.body)))
-					where strpos(source_text, value) = 0 and (old -> 'fields' ? key
-						or old -> 'output_fields' ? key is not true
-						or old -> 'fields' ->> 0 is null)))
+		-- A field that a revision in between has fixed may be gone, or have that text.
+		and (select bool_and(strpos(source_text, value) > 0 or is_fixed) from (
+			select value, bool_or(
+				v -> 'output_fields' ? field and not v -> 'fields' ? field)
+			from job_key x join job using (job_no) join profile p using (profile_sha),
+				lateral (select p.body::jsonb) version (v),
+				json_each_text(coalesce(split_fields(d.body, d.fields),
+					json_build_object('text', d.body))) part (field, value)
+			where x.first_key = own.first_key and v ? 'output_fields'
+				and x.revision between theirs.revision and own.revision
+			group by field, value) parts (value, is_fixed)) is not true
 	or what = 'verdict' and has_passed((t.ended).outcome, (t.ended).stop_reason) is not true
 	or what = 'approval' and (j.salt is not null
 			and (string_to_array(j.contacts, E'\n'))[:2]

@@ -9,6 +9,7 @@ from reviews import review_of
 from ui import WebUI
 
 FIXED = {"subject": "Your plan, {{reference}}", "body": "{{body}}\n\nAcme Ltd"}
+FIRST_DRAFT = "SELECT body FROM draftmill.draft WHERE job_no = %s AND draft_no = 0"
 OPEN = {"body": FIXED["body"]}
 
 
@@ -29,7 +30,8 @@ def test_every_path_releases_the_fixed_fields(stack):
     m = month(stack, "a", fields=["body", "footer"], template=FIXED | {"footer": "Dublin\n{{tier}}"})
     supplied = letter("a3") | {"draft": {"subject": "Old", "body": "Dear Ms. Baker, thank you."}}
     m.send(letter("a1"), letter("a2", review=True), supplied)
-    m.work()
+    assert ("a3", "generator") not in m.work()
+    assert stack.sql(FIRST_DRAFT, [m.numbers()["a3"]]) == [(supplied["draft"]["body"],)]
     review = review_of(stack, "a2")
     assert list(review.fields) == ["body"]
     with WebUI(stack) as ui:
@@ -40,7 +42,7 @@ def test_every_path_releases_the_fixed_fields(stack):
         assert "field.subject" not in page.html and "field.footer" not in page.html
         assert ann.decide(page, "edit", body="We will call you.").status == 303
         m.work()
-        assert "Your plan, R-a1" in ann.get(f"/job/{m.numbers()['a1']}").text_of(".reading")
+        assert "Your plan, R-a1" in ann.get(f"/job?no={m.numbers()['a1']}").text_of(".reading")
     released = m.release()
     assert list(released["a2"]["fields"].items()) == [
         ("subject", "Your plan, R-a2"),

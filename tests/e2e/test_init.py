@@ -17,6 +17,7 @@ from jobs import QUICK_MODEL, try_totals
 from stack import DRAFTMILL, ROOT, Stack
 
 EXPORTS = pathlib.Path(ROOT, "tests/data/exports")
+DOCUMENTS = {"kind": "documents", "sources": "none"}
 USUAL = {"task": "Tell the customer.", "id": "none", "to": "none", "language": "en-US"}
 
 
@@ -142,11 +143,13 @@ def test_the_recipients_name_is_required(stack, profile, export, header, cells, 
     init(stack, path, **answers)
     names = [name.lower().replace(" ", "_") for name in header.split(",")]
     variables = dict(zip(names, cells.split(","))) | {"no": "A-1", "email": "a@example.com"}
+    job = path.with_name("job.json")
 
     def passes(name):
         draft = {"subject": "Thank you", "body": f"Dear {name},\n\nThank you for your order."}
-        one = {"id": "a", "profile": "starter", "variables": variables, "draft": draft}
-        return "recipient" not in stack.draftmill("try", "-", input=json.dumps(one), check=False).stdout
+        job.write_text(json.dumps({"id": "a", "profile": "starter", "variables": variables}))
+        words = "check", "text", "--job", str(job)
+        return stack.draftmill(*words, input=json.dumps(draft), check=False).returncode == 0
 
     assert passes(right) and not passes("Alex Morgan")
     profile.unlink()
@@ -156,7 +159,7 @@ def test_the_recipients_name_is_required(stack, profile, export, header, cells, 
 
 @pytest.mark.parametrize(
     "answers",
-    [{"signature": "Acme"}, {"language": "de-DE"}, {"language": "ja"}, {"kind": "documents"}],
+    [{"signature": "Acme"}, {"language": "de-DE"}, {"language": "ja"}, DOCUMENTS],
     ids=["en", "de", "ja", "documents"],
 )
 def test_the_example_of_a_standard_text_works_once_it_is_uncommented(stack, profile, answers):
@@ -168,7 +171,8 @@ def test_the_example_of_a_standard_text_works_once_it_is_uncommented(stack, prof
     out = pathlib.Path(stack.folder, "tried.jsonl")
     stack.draftmill("try", "--profile", "starter", "--out", str(out), path, check=False)
     rows = [json.loads(line) for line in out.read_text().splitlines()]
-    assert {row["id"] for row in rows if row["stop_reason"] != "standard_text"} == {"INV-8", "INV-11"}
+    written = {row["job"]["id"] for row in rows if row["stop_reason"] != "standard_text"}
+    assert written == {"INV-8", "INV-11"}
     assert len(rows) == 7
 
 
@@ -180,7 +184,7 @@ def test_a_sender_adds_send_and_hold(stack, profile, export):
         golden(done.stderr)
 
     start = ["", "Say hello.", "none", "", "", "1", "", "en", ""]
-    status, screen = converse(stack, path, *start, "", "yes", sender)
+    status, screen = converse(stack, path, *start, "", "", "yes", sender)
     golden(screen)
     keys = yaml.safe_load(profile.read_text())
     assert status == 0 and keys["hold"] and keys["send"] == {"from": sender, "to": "{{email}}"}
@@ -395,7 +399,8 @@ def test_one_reminder_for_each_customer_and_several_addresses(stack, profile):
         == "list, items: {type: email}, from: EmailAddress, private: true"
     )
     assert declarations(profile)["payment_terms"].startswith("number")
-    assert "must_include" not in profile.read_text() and "template" not in profile.read_text()
+    keys = yaml.safe_load(profile.read_text())
+    assert keys["checks"][0]["variables"] == ["contact_name"] and "template" not in keys
     assert_sent(
         sent_by_next_command(stack, done.stdout, 2),
         ["£1,400.00", "€220.00", "5 November 2026"],
