@@ -1,5 +1,6 @@
 """A template may fix a whole field (R524): outputs have it, and drafts do not."""
 import json
+import re
 
 import pytest
 import verify
@@ -27,14 +28,16 @@ def month(stack, name, **keys):
 
 
 def test_every_path_releases_the_fixed_fields(stack):
-    m = month(stack, "a", fields=["body", "footer"], template=FIXED | {"footer": "Dublin\n{{tier}}"})
+    m = month(
+        stack, "a", fields=["body", "footer"], template=FIXED | {"footer": "Dublin\n{{tier}}"}
+    )
     supplied = letter("a3") | {"draft": {"subject": "Old", "body": "Dear Ms. Baker, thank you."}}
     m.send(letter("a1"), letter("a2", review=True), supplied)
     assert ("a3", "generator") not in m.work()
     assert stack.sql(FIRST_DRAFT, [m.numbers()["a3"]]) == [(supplied["draft"]["body"],)]
     review = review_of(stack, "a2")
     assert list(review.fields) == ["body"]
-    with WebUI(stack) as ui:
+    with WebUI(stack, operators=["Ann"]) as ui:
         ann = ui.person("Ann")
         page = ann.get(f"/review/{review.job_no}")
         for part in ".reading", "#edit":
@@ -52,6 +55,13 @@ def test_every_path_releases_the_fixed_fields(stack):
     exported = map(json.loads, m.run("export", "--batch", "a", "--json").stdout.splitlines())
     assert {one["fields"]["subject"] for one in exported} == {f"Your plan, R-a{n}" for n in "123"}
     assert "Your plan, R-a1" in m.run("show", "a1").stdout
+
+
+def test_no_model_is_asked_for_the_subject_of_an_email(stack):
+    m = month(stack, "t", template=FIXED, send={"from": "a@acme.example", "to": "{{email}}"})
+    words, row = ("try", "--profile", "t", "-"), json.dumps(letter("t1"))
+    assert "subject" not in m.run(*words, "--dry-run", input=row).stdout
+    assert re.search(r"(?i)subject +\| Your plan, R-t1", m.run(*words, input=row).stdout)
 
 
 def test_a_rerun_keeps_the_body_when_the_subject_is_fixed_or_freed(stack):

@@ -146,7 +146,7 @@
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # A section is missing: the check fails.
-- id: no-list-of-sources
+- id: missing-section
   outcome: passed
   stop_reason: no_issues
   responses:
@@ -168,10 +168,6 @@
         ### Works
 
         From March to June 2026 the line north of the pass is closed on weekday nights. Trains go by the valley line, which takes 55 minutes more [S3].
-
-        ## Recommendations
-
-        Announce the longer journey before tickets for March are sold. Ask those who slept badly what woke them, since the survey does not say it [S1].
 
     - refiner: |-
         ## Summary
