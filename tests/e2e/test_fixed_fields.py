@@ -58,14 +58,15 @@ def test_every_path_releases_the_fixed_fields(stack):
 
 
 def test_no_model_is_asked_for_the_subject_of_an_email(stack):
-    m = month(stack, "t", template=FIXED)
+    m = month(stack, "t", template=FIXED, mode="repair")
     m.profile["variables"]["email"] = {"type": "email", "private": True}
     m.change(send={"from": "a@acme.example", "to": "{{email}}"})
     words, row = ("try", "--profile", "t", "-"), json.dumps(letter("t1"))
     prompt = m.run(*words, "--dry-run", input=row).stdout
     assert "Your plan" not in prompt and not re.search('["<]subject', prompt)
     assert re.search('["<]body', prompt)
-    assert re.search(r"(?i)subject +\| Your plan, R-t1", m.run(*words, input=row).stdout)
+    row = json.dumps(letter("t2") | {"draft": {"body": "Thank you."}})  # so that no call is made
+    assert re.search(r"(?i)subject +\| Your plan, R-t2", m.run(*words, input=row).stdout)
 
 
 def test_a_rerun_keeps_the_body_when_the_subject_is_fixed_or_freed(stack):

@@ -111,7 +111,7 @@ static void put_values(const struct init *init, struct buf *out, bool has_labels
 	}
 }
 
-/* Words are only written in English. In any other language, they would fail the check `language`. */
+/* It has words only in English, because they would fail the check of any other language. */
 static struct str example_text(const struct init *init, bool is_english)
 {
 	struct buf out = BUF(FILE_BYTES_MAX);
