@@ -67,6 +67,9 @@ def test_no_model_is_asked_for_the_subject_of_an_email(stack):
     assert re.search('["<]body', prompt)
     row = json.dumps(letter("t2") | {"draft": {"body": "Thank you."}})  # so that no call is made
     assert re.search(r"(?i)subject +\| Your plan, R-t2", m.run(*words, input=row).stdout)
+    m.send(letter("t3"))
+    assert m.work() == [("t3", "generator")]
+    assert m.outputs()["t3"].startswith("Your plan, R-t3\n\nDear")
 
 
 def test_a_rerun_keeps_the_body_when_the_subject_is_fixed_or_freed(stack):
