@@ -438,7 +438,8 @@ where stop_reason = 'kept'
 union all
 select 'I18', job_no, null, 'outcome', 'the text passed although it needs a person''s decision'
 from outcome o join v_kept k using (job_no)
-where outcome in ('passed', 'direct') and (plan = 'review' or num_nonnulls(seen_no, sent_by) > 0)
+where outcome in ('passed', 'direct') and (plan = 'review' or num_nonnulls(seen_no, sent_by) > 0
+		or exists (select from v_referral r where r.job_no = o.job_no))
 	and not exists (select from v_approval a where a.job_no = o.job_no)
 
 -- I19: an output has an email if it was released with `send`. Its events explain its state, and

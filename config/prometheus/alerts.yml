@@ -126,10 +126,10 @@ groups:
             is running or sending is paused. Start `draftmill send`, or restore the relay or its login.
 
       - alert: DraftmillEscalationRateHigh
-        expr: sum(rate(draftmill_jobs_ended_total{outcome="escalated", stop_reason!="high_stakes"}[1h])) > 0.3 * sum(rate(draftmill_jobs_ended_total[1h]))
+        expr: sum(rate(draftmill_jobs_ended_total{outcome="escalated", stop_reason!~"high_stakes|referred"}[1h])) > 0.3 * sum(rate(draftmill_jobs_ended_total[1h]))
         for: 30m
         annotations:
-          summary: "over 30% of jobs are escalated for reasons other than high stakes"
+          summary: "over 30% of jobs are escalated for reasons other than high stakes or a referral"
           runbook: >-
             A profile does not fit its jobs. Run `draftmill report`. Fix the most common stop
             reason, then use `draftmill rerun`.

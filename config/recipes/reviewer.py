@@ -17,7 +17,8 @@ while True:
         raise KafkaException(record.error())
     review = json.loads(record.value())
     if review["kind"] == "opened" and "content_omitted" not in review:
-        print(review["job"]["id"], review["reason"], review.get("preview"), sep="\n")
+        why = ": ".join(filter(None, [review["reason"], review.get("referral")]))
+        print(review["job"]["id"], why, review.get("preview"), sep="\n")
         verdict, _, note = input("approve, reject or revise, then a note: ").partition(" ")
         decision = {"job_no": review["job_no"], "draft_sha256": review["draft_sha256"]}
         decision.update(decision_id=str(uuid.uuid4()), reviewer=name, verdict=verdict, note=note)

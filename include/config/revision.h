@@ -12,6 +12,8 @@
  *
  * An approval stands while the draft, the recipient and the values that a model sees are unchanged.
  * The loop enforces the first of these (loop/action.c), and this file the other two.
+ *
+ * The generator's request for a person stands until one approves, or a model writes the text again.
  */
 #ifndef CONFIG_REVISION_H
 #define CONFIG_REVISION_H

@@ -65,6 +65,7 @@ struct kept {
 	struct texts changed_checks; /* the names of those that are new or differ */
 	struct texts requests;	     /* the changes that reviewers requested in earlier revisions */
 	struct str note;	     /* of sent_by */
+	struct str referral;	     /* why the generator asked for a person, until one approves */
 };
 
 /* The type of a `const struct kept *`, for the stored payload. */

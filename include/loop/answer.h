@@ -25,6 +25,12 @@ struct history; /* loop/history.h */
 bool answer_read(const struct history *, const struct call *, struct str response,
 		 struct answer *out);
 
+enum { REFERRAL_BYTES_MAX = 500 };
+
+/* Returns the reason for which a generator asks for a person, as one line in the history's arena.
+ * It is absent if there is none, or only a word such as "none". The draft need not be usable. */
+struct str answer_read_referral(const struct history *, const struct call *, struct str response);
+
 /* Parses the edits for spans 1 to @n into edit[0] to edit[n - 1], in the history's arena. A missing
  * or conflicting edit is left absent. Returns false if the response has the wrong format. */
 bool answer_read_edits(const struct history *, const struct call *, struct str response,

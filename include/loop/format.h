@@ -64,6 +64,9 @@ bool format_has_confidence(const struct profile *, enum role);
 /* Returns the name of the part with the calculations, which differs from those of the fields. */
 struct str format_calculations_name(const struct profile *);
 
+/* The same for the part in which the generator can ask for a person. */
+struct str format_referral_name(const struct profile *);
+
 /* Writes the response's JSON Schema, or nothing if no JSON is wanted or the model has no schema
  * mode. It has no job data, and no bounds on lengths or numbers, which some servers reject. */
 void format_schema(const struct profile *, enum role, enum want, bool with_figures,

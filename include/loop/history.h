@@ -44,6 +44,7 @@ struct history {
 	struct refinement *refinement; /* the latest repair or refinement, or NULL */
 	struct str rejected[LOOP_CRITIQUES + REPAIRS_MAX]; /* each refinement.rejected so far */
 	int n_rejected;
+	struct str referral; /* of this job's own generator; see history_referral() */
 
 	int n_repairs, n_refinements; /* begun, and counted toward their limits */
 	int n_iterations;	      /* critiques that counted: valid, and final for their draft */
@@ -95,6 +96,10 @@ const struct draft *history_add_draft(struct history *, const struct draft *);
  * unsupported figure makes the score count as 0.
  */
 int history_best_draft(const struct history *);
+
+/* Returns why the generator asked for a person, in this job or in the revision that it follows. It
+ * is absent if it did not. Otherwise, the job cannot pass. */
+struct str history_referral(const struct history *);
 
 /* Adds a copy of a tool's findings. */
 const struct critique *history_add_tool_result(struct history *, const struct critique *);

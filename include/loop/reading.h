@@ -29,6 +29,7 @@ struct reading {
 	const struct edit *edit; /* those of `draft`, unless it was rewritten */
 	int n_edit;
 	struct calculations calculations; /* in a replay, those of `draft` or of these edits */
+	struct str referral; /* it ends the job, so it is never replayed; see loop/answer.h */
 
 	const struct critique *critique; /* also a tool's findings; it may be invalid */
 	const struct comparison *comparison;

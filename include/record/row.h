@@ -74,7 +74,7 @@ struct table {
  *	I(type, name)  a job's id
  *	U(type, name)  unhashed
  *	T(name)        a plain time; its member is named NAME_ms
- *	A(type, name)  plain, and added after 0.1.0
+ *	A(type, name)  plain, and added after 0.1.0, as is any personal column that follows it
  */
 #define JOB_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(TEXT, source) I(TEXT, id) H(BIGINT, revision) \
@@ -133,7 +133,8 @@ struct table {
 	P(TEXT, journal)     /* what a replay loads; NULL in a job's last step */ \
 	H(TEXT, provider_batch) H(BIGINT, saved_micro_usd) \
 	A(TEXT, next_role) A(SMALLINT, next_call_no) /* of the call that the action opens */ \
-	A(BYTES, model_set)  /* the hash of the models from here on */
+	A(BYTES, model_set)  /* the hash of the models from here on */ \
+	P(TEXT, referral)    /* in a job's last step; see history_referral() */
 
 /* What happened to a call between two steps. A row is an intent, or it closes the intent before it:
  * `reason` is one of these words, or the class of a failure. */
@@ -288,7 +289,8 @@ struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTE
  * is not NULL. Times are Unix milliseconds, and booleans are 0 or 1. */
 void row_digest(const struct table *, const void *row, const uint8_t *previous,
 		uint8_t out[SHA_BYTES]);
-/* Like row_digest(), over "draftmill/seal/2", @salt and the personal columns. */
+/* Like row_digest(), over "draftmill/seal/2", @salt and the personal columns, of which the added
+ * ones are also left out if NULL. */
 void row_seal(const struct table *, const void *row, const uint8_t salt[SALT_BYTES],
 	      uint8_t out[SHA_BYTES]);
 /* Whether all personal columns are NULL. */

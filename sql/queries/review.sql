@@ -86,8 +86,9 @@ select to_json(requester) from (select case
 where requester is not null;
 
 -- name: review_first_draft
--- The draft that the loop of job $1 began with, unless it is draft $2.
-select to_json(body) from draft where job_no = $1 and draft_no < $2
+-- The draft that the loop of job $1 began with, if draft $2 was made from another.
+select to_json(body) from draft where job_no = $1
+	and (select from_draft_no from draft where job_no = $1 and draft_no = $2) is not null
 	and draft_no = (select coalesce(max(chosen_draft_no), 0) from step where job_no = $1);
 
 -- name: review_change_request

@@ -181,6 +181,7 @@ select json_build_object(
 'outcome', (select row_to_json(x) from (
 	select outcome, stop_reason,
 		concat($2::json ->> stop_reason, $4::text || cap) as reason, stakes_rule,
+		(select referral from draftmill.v_referral where job_no = $1::bigint),
 		self_critiqued, draft_no, score, n_iterations, n_calls, input_tokens,
 		cached_tokens, output_tokens, trim_scale(cost_micro_usd / 1e6) as cost_usd,
 		active_ms, at, encode(head, 'hex') as chain_head

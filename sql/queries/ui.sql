@@ -42,6 +42,7 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 		select count(parent_no) from rounds where not failed_spot_check)
 		end as n_revisions,
 	o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,
+	(select referral from v_referral where job_no = $1),
 	case o.stop_reason when 'high_stakes' then coalesce(o.stakes_rule, j.stakes_source) end
 		as stakes_source,
 	(case when o.stakes_rule is null then j.stakes_cause else o.stakes_cause end)::json

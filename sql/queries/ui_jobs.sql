@@ -6,7 +6,9 @@ listed as (
 	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at,
 		headline, case when pattern is not null then body end as body,
 		find_words(body, pattern) as marks,
-		(select state from v_email_state e where e.job_no = job_no.job_no) as email_state
+		(select state from v_email_state e where e.job_no = job_no.job_no) as email_state,
+		(select referral from v_referral r
+			where r.job_no = job_no.job_no and l.state = 'needs_review')
 	from found, words_pattern($1::jsonb ->> 'text') pattern, unnest(page) as job_no
 	left join lateral shown_text(job_no) on true, lateral (
 		select id, batch, state, reason, language, canceled_for

@@ -103,9 +103,9 @@ end $$;
 drop function if exists is_canceled_on_hold, missing_output_reason;
 
 -- Adds finished jobs to their batches' samples. When a sample fills up and over 30% of it needs
--- review, the batch is paused. Returns the paused batches. Jobs that have a kept text or that a
--- field of their draft escalated are not sampled, and those that were replaced or canceled leave
--- the sample. The lock timeout is short because heartbeats queue behind this function.
+-- review, the batch is paused. Returns the paused batches. Jobs that have a kept text, or that a
+-- field of their draft or the generator escalated, are not sampled, and those that were replaced or
+-- canceled leave the sample. The lock timeout is short because heartbeats queue behind this.
 create or replace function sample_batches(ended bigint[])
 returns table (name text, percent int, reason text)
 language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = 200 as $$
@@ -125,8 +125,8 @@ begin
 		insert into batch_sample values (name, version, '{}') on conflict do nothing;
 		update batch_sample set jobs = array(select job_no from outcome o
 				where job_no = any(jobs || sample) and stakes_rule is null
-					and stop_reason
-						not in ('canceled', 'superseded', 'expired')
+					and stop_reason not in
+						('canceled', 'superseded', 'expired', 'referred')
 					and cancellation_reason(last_round(job_no)) is null
 					and (select true from replacement x
 						where x.job_no = o.job_no) is null

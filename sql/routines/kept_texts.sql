@@ -43,8 +43,9 @@ language sql stable as $$
 $$;
 
 -- The job whose text revision @new_revision of an id starts from, or null if it starts anew. That
--- is the newest one with a text, unless the id was settled since, or its batch was canceled. If the
--- new revision has the same content @new_sha as a pending one, its sender wants another text.
+-- is the newest one with a text or a request for a person, unless the id was settled since, or its
+-- batch was canceled. If the new revision has the same content @new_sha as a pending one, its
+-- sender wants another text.
 create or replace function text_source(identity uuid, new_revision bigint,
 	new_sha bytea default null) returns bigint
 language plpgsql stable security definer set search_path = draftmill, pg_temp
@@ -69,7 +70,9 @@ begin
 			and (earlier.not_after <= now()) is not true;
 		number := earlier.job_no;
 		while number is not null loop
-			if (select body is not null from final_text(number)) then
+			if (select body is not null or (ended).stop_reason = 'referred'
+				from final_text(number))
+			then
 				return number;
 			end if;
 			number := (select parent_no from job where job_no = number);
@@ -128,6 +131,7 @@ end $$;
 --   review_reason                  its stop reason, unless it has passed or was approved
 --   is_standard                    it is the standard text, which no model has changed
 --   note, requests                 what sent_by said, and what each round was asked to change
+--   referral                       why the generator asked for a person, unless one has approved
 --   job                            the first round, with its profile unless that is @known_version
 create or replace function current_text(number bigint, known_version bytea default null)
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
@@ -192,6 +196,8 @@ begin
 		'unread', approval.unread, 'has_private', k.has_private and p.body is null,
 		'sent_by', case when approval.no is null then sent.reviewer end,
 		'note', case when approval.no is null then sent.note end,
+		'referral', (select referral from v_referral
+			where job_no = number and not is_approved),
 		'review_reason', case
 			when has_defect then 'spot_check_failed'
 			when (t.ended).outcome = 'escalated' and not is_approved

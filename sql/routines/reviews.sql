@@ -185,6 +185,19 @@ begin
 	perform add_review_end(number, blocker, null);
 end $$;
 
+-- One row for each job whose generator asked for a person, with its reason. The request stands in
+-- the rounds that a reviewer asks for. Select from this view by job_no.
+create or replace view v_referral as
+select j.job_no, r.referral from job j, lateral (
+	with recursive rounds as (select j.job_no, j.parent_no, j.failed_spot_check
+		union all
+		select p.* from rounds, lateral (select job_no, parent_no, failed_spot_check
+			from job where job_no = rounds.parent_no offset 0) p
+		where not rounds.failed_spot_check)
+	select referral::text from rounds, lateral (select referral from step
+		where job_no = rounds.job_no and referral is not null offset 0) s
+	order by rounds.job_no desc limit 1) r;
+
 -- One row for each open review. The subqueries run only for the columns that a query selects.
 create or replace view v_review as
 select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
@@ -197,7 +210,7 @@ select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
 	encode(sha256(convert_to(coalesce((select d.body::text from draft d
 		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)), ''), 'UTF8')), 'hex')
 		as draft_sha256,
-	c.profile
+	c.profile, (select referral from v_referral r where r.job_no = c.job_no) as referral
 from open_review c
 where c.state = 'open' and (c.not_after is null or c.not_after > now())
 	and (c.batch is null or c.batch not in (select batch from batch where state = 'canceled'));
@@ -265,3 +278,4 @@ grant execute on routine closed_message
 grant select on v_review_blocker to draftmill_reader;
 grant select on v_review
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_referral to draftmill_worker, draftmill_operator, draftmill_reader;

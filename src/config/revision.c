@@ -138,13 +138,14 @@ struct current_text current_text_read(struct arena *a, struct profiles *profiles
 	struct json *row = parse(json);
 	struct current_text out = {
 		.is_standard = member_bool(row, "is_standard"),
-		.standing = {
-			COLUMN_OF(from_no), COLUMN_OF(verdict_no), COLUMN_OF(edit_no),
-			COLUMN_OF(approval_no), COLUMN_OF(approved_by), COLUMN_OF(approved_login),
-			COLUMN_OF(seen_no), COLUMN_OF(sent_by), COLUMN_OF(note),
-			COLUMN_OF(review_reason), .is_unread = member_bool(row, "unread"),
-			.has_private = member_bool(row, "has_private"),
-			.override = texts_with(a, (struct texts){0}, json_get(row, "override"))}};
+		.standing = {COLUMN_OF(from_no), COLUMN_OF(verdict_no), COLUMN_OF(edit_no),
+			     COLUMN_OF(approval_no), COLUMN_OF(approved_by),
+			     COLUMN_OF(approved_login), COLUMN_OF(seen_no), COLUMN_OF(sent_by),
+			     COLUMN_OF(note), COLUMN_OF(review_reason), COLUMN_OF(referral),
+			     .is_unread = member_bool(row, "unread"),
+			     .has_private = member_bool(row, "has_private"),
+			     .override =
+				     texts_with(a, (struct texts){0}, json_get(row, "override"))}};
 #undef COLUMN_OF
 
 	read_job(a, profiles, json_get(row, "job"), &out);
@@ -155,10 +156,12 @@ struct current_text current_text_read(struct arena *a, struct profiles *profiles
 		out.standing.requests = texts_with(a, own ? own->requests : (struct texts){0},
 						   json_get(row, "requests"));
 	} else if (own && !member_bool(row, "has_ended")) { /* no worker has started it */
-		const struct str from_no = out.standing.from_no;
+		const struct str from_no = out.standing.from_no, referral = out.standing.referral;
 
 		out.standing = *own;
 		out.standing.from_no = from_no;
+		if (referral.p) /* or its generator gave only this */
+			out.standing.referral = referral;
 		if (own->plan != PLAN_review)
 			out.standing.review_reason = str_c(NULL);
 		if (own->plan != PLAN_write)
@@ -207,12 +210,18 @@ static struct str visible_values(struct arena *a, const struct job *job,
 	return (struct str){(const char *)sha, SHA_BYTES};
 }
 
+static bool has_same_visible_values(struct arena *a, const struct current_text *before,
+				    const struct job *job, const struct profile *profile)
+{
+	return str_eq(visible_values(a, &before->job, before->profile),
+		      visible_values(a, job, profile));
+}
+
 /* A person may have typed a private value into the text, which is then wrong once that changes. */
 static bool has_same_values(struct arena *a, const struct current_text *before,
 			    const struct job *job, const struct profile *profile)
 {
-	return str_eq(visible_values(a, &before->job, before->profile),
-		      visible_values(a, job, profile)) &&
+	return has_same_visible_values(a, before, job, profile) &&
 	       str_eq(variables_mask(a, &before->job, before->text.text),
 		      variables_mask(a, job, before->text.text));
 }
@@ -376,6 +385,8 @@ struct str revision_review_reason(const struct kept *kept)
 	const enum stop_reason so_far = stop_reason_read(kept->review_reason);
 	const bool says_why = so_far == STOP_changes_requested || so_far == STOP_spot_check_failed;
 
+	if (kept->referral.p)
+		return REASON(referred);
 	if (kept->sent_by.p)
 		return says_why && kept->plan != PLAN_write ? kept->review_reason
 							    : REASON(sent_to_review);
@@ -390,7 +401,7 @@ void revision_drop_approval(struct kept *kept)
 }
 
 /* Keeps only whether a person must decide. */
-static struct kept written_again(const struct kept *kept)
+static struct kept written_again(const struct kept *kept, bool stays_referred)
 {
 	struct kept anew = {.cause = kept->cause,
 			    .plan = PLAN_write,
@@ -400,6 +411,8 @@ static struct kept written_again(const struct kept *kept)
 
 	if (kept->cause != KEPT_BY_from_scratch)
 		anew.seen_no = kept->seen_no;
+	if (stays_referred)
+		anew.referral = kept->referral;
 	anew.review_reason = revision_review_reason(&anew);
 	return anew;
 }
@@ -409,7 +422,7 @@ static enum kept_plan choose_plan(struct arena *a, const struct current_text *be
 				  struct kept *kept)
 {
 	const enum stop_reason reason = stop_reason_read(kept->review_reason);
-	const bool needs_person = kept->seen_no.p || kept->sent_by.p;
+	const bool needs_person = kept->seen_no.p || kept->sent_by.p || kept->referral.p;
 
 	if (kept->cause == KEPT_BY_from_scratch || !before->text.text.p || gives_way(before, job))
 		return PLAN_write;
@@ -480,6 +493,10 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 		if (for_person.p || kept->plan != PLAN_review)
 			kept->review_reason = for_person;
 	}
+
+	const bool is_same_case = kept->referral.p && before->profile &&
+				  has_same_visible_values(scratch, before, job, profile);
+
 	arena_free(scratch);
 	if (kept->plan != PLAN_write && kept_attach(a, job, kept)) {
 		if (standard_is_used(job) && !before->is_standard)
@@ -487,7 +504,8 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 		return;
 	}
 	set_today(a, job, profile, today);
-	*kept = written_again(kept);
+	/* With the standard text, no model could ask for a person again. */
+	*kept = written_again(kept, is_same_case && standard_is_used(job));
 	if (!kept_attach(a, job, kept)) /* the job leaves no room at all */
 		job->stakes = kept->review_reason.p ? STAKES_HIGH : job->stakes;
 }

@@ -37,7 +37,7 @@ static const struct field_row personal_rows[] = {
 	{"calculations", &as_map, LIST(struct kept, calculations.item, calculations.n),
 	 .rows = calculation_rows},
 	KEPT_LIST(derived), KEPT_LIST(confirmed), KEPT_LIST(changed_checks), KEPT_LIST(requests),
-	KEPT_TEXT(note),
+	KEPT_TEXT(note), KEPT_TEXT(referral),
 	{0},
 };
 /* clang-format on */

@@ -104,8 +104,11 @@ void loop_call(struct loop *loop, struct call call)
 
 /* ---- ending a job ---- */
 
+/* A request for a person stands, however well or badly its kept text does in the loop. */
 static void end_with(struct loop *loop, struct finish finish)
 {
+	if (history_referral(&loop->history).p && !stop_reason_is_external(finish.reason))
+		finish = (struct finish){.reason = STOP_referred, .draft_no = finish.draft_no};
 	loop->is_open = false;
 	loop->out->call = NULL;
 	loop->out->finished = true;

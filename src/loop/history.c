@@ -70,6 +70,14 @@ int history_best_draft(const struct history *history)
 	return best ? best->no : -1;
 }
 
+struct str history_referral(const struct history *history)
+{
+	const struct job *job = history->job;
+
+	return history->referral.p || !job->kept || job->round ? history->referral
+							       : job->kept->referral;
+}
+
 /* ---- tool findings ---- */
 
 const struct critique *history_add_tool_result(struct history *history,

@@ -2,6 +2,7 @@
  * loop/loop.c - the critic-refiner loop:
  *
  *	draft = generate(job)                               on_started(), on_draft()
+ *	if the generator asks for a person: escalate        on_referral()
  *	loop:                                               assess_draft()
  *	    while a hard check fails:
  *	        if no repair is left: escalate the draft
@@ -63,6 +64,18 @@ static void on_draft(struct loop *loop, const struct call *call)
 		next_candidate(loop, call, STOP_NONE);
 	else
 		assess_draft(loop, loop->out->draft);
+}
+
+/* Nothing more is paid for, not even a usable draft, because the text is unlikely to go out. */
+static void on_referral(struct loop *loop)
+{
+	loop->history.referral = loop->reading.referral;
+	if (loop->reading.defects.kinds) {
+		loop_give_up(loop, STOP_referred);
+		return;
+	}
+	loop->out->draft = history_add_draft(&loop->history, loop->reading.draft);
+	loop_finish(loop, STOP_referred, loop->out->draft->no);
 }
 
 /* Takes the draft to its next stage: repairs, then each tool, then the critic. Oneshot and repair
@@ -505,6 +518,8 @@ static void on_call_ended(struct loop *loop)
 		on_truncated(loop, &call);
 	else if (input->response.class != RESPONSE_complete)
 		skip_or_give_up(loop, &call, STOP_model_refusal);
+	else if (loop->reading.referral.p)
+		on_referral(loop);
 	else if (call.is_repair)
 		on_repair(loop);
 	else if (call.role == ROLE_GENERATOR)

@@ -222,14 +222,6 @@ static enum column_use use_of(const struct column *column, const void *row)
 	return !id->p || id_is_of_content(*id) ? USE_PERSONAL : USE_PLAIN;
 }
 
-static void add_columns(struct digest *digest, const struct table *table, const void *row,
-			enum column_use use)
-{
-	for (int i = 0; i < table->n_column; i++)
-		if (use_of(&table->column[i], row) == use)
-			add_column(digest, &table->column[i], row);
-}
-
 static bool is_null(const struct column *column, const void *row)
 {
 	static const uint8_t zeros[SHA_BYTES];
@@ -252,6 +244,22 @@ static bool is_null(const struct column *column, const void *row)
 	}
 }
 
+/* Adds the columns of one use. One that was added after 0.1.0 has its name, or is left out. */
+static void add_columns(struct digest *digest, const struct table *table, const void *row,
+			enum column_use use)
+{
+	bool is_added = false;
+
+	for (const struct column *c = table->column; c < table->column + table->n_column; c++) {
+		is_added |= c->use == USE_ADDED;
+		if (use_of(c, row) != use || (is_added && is_null(c, row)))
+			continue;
+		if (is_added)
+			digest_bytes(digest, str_c(c->name));
+		add_column(digest, c, row);
+	}
+}
+
 void row_digest(const struct table *table, const void *row, const uint8_t *previous,
 		uint8_t out[SHA_BYTES])
 {
@@ -261,12 +269,7 @@ void row_digest(const struct table *table, const void *row, const uint8_t *previ
 	struct digest *digest = digest_begin(label);
 	digest_bytes(digest, (struct str){(const char *)previous, previous ? SHA_BYTES : 0});
 	add_columns(digest, table, row, USE_PLAIN);
-	for (const struct column *c = table->column; c < table->column + table->n_column; c++) {
-		if (c->use == USE_ADDED && !is_null(c, row)) {
-			digest_bytes(digest, str_c(c->name));
-			add_column(digest, c, row);
-		}
-	}
+	add_columns(digest, table, row, USE_ADDED);
 	digest_end(digest, out);
 }
 

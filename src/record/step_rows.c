@@ -357,6 +357,8 @@ void step_rows(const struct history *history, const struct loop_input *input,
 		row->requested_model = out->call->model->id;
 	if (out->call)
 		row->journal = journal_write(history->arena, out);
+	if (out->finished)
+		row->referral = history_referral(history);
 	row->attempt_sha = arena_str(history->arena, fold_view(&chain->attempts));
 	row_seal(&step_table, row, history->job->salt, row->seal);
 	row_digest(&step_table, row, chain->hash, row->hash);

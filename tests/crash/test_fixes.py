@@ -11,7 +11,7 @@ import time
 import reviews
 import verify
 from crashes import n_left, seeded
-from fixes import FORBID, PHRASE, Month, letter
+from fixes import DIED, FORBID, PHRASE, Month, letter
 from invoices import UNFINISHED, decide, mailing_stack
 from stack import DRAFTMILL, PATIENCE_S, ROOT, wait_until
 
@@ -37,6 +37,8 @@ class Fixer:
             f"{name}{i}": letter(f"{name}{i}", phrase=i % 2, review=i < N_IDS - 2)
             for i in range(N_IDS)
         }
+        for i in (0, 1, N_IDS - 1):
+            self.rows[f"{name}{i}"]["variables"]["note"] = DIED
 
     def forbids(self):
         return FORBID in self.m.profile["checks"]
@@ -58,7 +60,7 @@ class Fixer:
         changes = {
             "portal": f"https://example.com/{word}",
             "email": f"{word}@example.org",
-            "note": f"Met at {word}.",
+            "note": self.rng.choice([f"Met at {word}.", f"{DIED} Ask {word}."]),
             "tier": "basic" if variables["tier"] == "gold" else "gold",
         }
         name = self.rng.choice(list(changes))
@@ -78,6 +80,7 @@ class Text:
     is_approved: bool = False
     was_seen: bool = False
     was_sent: bool = False
+    referral: str = None
 
     def revise(self, fixer, row, how):
         """Returns the roles that are called, and whether the text must stay as it is."""
@@ -89,11 +92,18 @@ class Text:
         self.is_judged &= not is_new_data and not is_new_rule
         if how == "from_scratch":
             self.is_edited = self.is_approved = self.was_seen = False
+        is_written = how == "from_scratch" or (is_new_data and not self.is_edited)
+        if is_written:
+            self.referral = row["note"] if DIED in row.get("note", "") else None
         needs_person = "sent" if self.was_sent else "needs_approval" if self.was_seen else None
+        needs_person = "referred" if self.referral else needs_person
 
         roles = []
-        if how == "from_scratch" or (is_new_data and not self.is_edited):
+        if is_written:
             roles, self.has_phrase = ["generator", "critic"], row["segment"] == "new"
+            if self.referral:
+                self.state, self.is_judged = "referred", False
+                return ["generator"], False
         elif is_new_data or (how == "row" and self.state != "held"):
             self.state = needs_person or self.state
             return [], True
@@ -155,7 +165,7 @@ class Story(Fixer):
                 continue
             getattr(self.m, verdict)(id)
             text.is_approved, text.was_seen, text.was_sent, text.state = True, True, False, "held"
-            text.is_edited |= verdict == "edit"
+            text.is_edited, text.referral = text.is_edited or verdict == "edit", None
             self.effects[id] = [], verdict == "approve"
 
 
@@ -176,6 +186,11 @@ def test_random_fixes_do_what_the_rules_say():
             assert {id: "sent" if s in SENT else s for id, s in story.m.states().items()} == {
                 id: "canceled" if id in story.absent else text.state
                 for id, text in story.texts.items()
+            }
+            assert story.m.referrals() == {
+                id: text.referral
+                for id, text in story.texts.items()
+                if text.referral and id not in story.absent
             }
             for id, text in story.m.texts().items():
                 if id not in story.absent:

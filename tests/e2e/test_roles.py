@@ -212,4 +212,4 @@ def test_stop_reasons_are_in_the_database(stack):
         and found["max_iterations"] == "escalated"
         and found["poison"] == "failed"
     )
-    assert len(found) == 31
+    assert len(found) == 32

@@ -9,6 +9,7 @@ from reviews import review_of
 
 PHRASE = "short guide"  # in the letters to new customers; the simulated refiner can reword it
 REWORDED = "brief guide"
+DIED = "She has passed away."  # as a note, it makes the simulated generator ask for a person
 FORBID = {"name": "wording", "type": "forbidden", "terms": [PHRASE]}
 
 
@@ -109,6 +110,11 @@ class Month(Mailing):
     def states(self):
         """Returns `held`, `released` and so on for each id, but the reason of a review."""
         return self.current("CASE state WHEN 'needs_review' THEN reason ELSE state END")
+
+    def referrals(self):
+        """Returns the generator's reason for each open review that has one."""
+        query = "SELECT id, referral FROM draftmill.v_review WHERE batch = %s AND referral <> ''"
+        return dict(self.stack.sql(query, [self.name]))
 
     def texts(self):
         return self.current("t.body")

@@ -12,6 +12,7 @@
 #include <string.h>
 
 enum { NONCE_DIGITS = 12, PARTS_MAX = 128 };
+#define REFERRAL "do_not_send"
 
 struct format {
 	char nonce[NONCE_DIGITS + 1];
@@ -19,7 +20,7 @@ struct format {
 	char part[PARTS_MAX]
 		 [48]; /* its members but the nonce, or else the user message's delimiters */
 	int n_part;
-	bool wants_calculations; /* which are not among the parts */
+	bool wants_calculations, may_refer; /* which are not among the parts */
 };
 
 struct sim_calculation {
@@ -30,6 +31,8 @@ static void add_part(struct format *f, const char *name)
 {
 	if (!strcmp(name, "calculations"))
 		f->wants_calculations = true;
+	else if (!strcmp(name, REFERRAL))
+		f->may_refer = true;
 	else if (strcmp(name, "nonce"))
 		snprintf(f->part[f->n_part++], sizeof *f->part, "%s", name);
 }
@@ -98,6 +101,7 @@ static void read_format(const char *system, const char *user, json_object *schem
 		memcpy(f->nonce, end - NONCE_DIGITS, NONCE_DIGITS);
 	for (const char *p = end; (p = strstr(p, "\nnonce: ")); p++)
 		sscanf(p, "\nnonce: %12[0-9a-f]", f->nonce);
+	f->may_refer = strstr(system, "<" REFERRAL "-NONCE>");
 	read_example(system, schema, f);
 	for (const char *p = end; !f->example && f->n_part < PARTS_MAX && (p = strstr(p, "\n<"));
 	     p++)

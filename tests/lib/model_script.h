@@ -481,6 +481,20 @@ static json_object *parts_of(const struct sim_job *c, const struct format *f, ch
 	return o;
 }
 
+/* The generator asks for a person if the variable `note` says "passed away", and gives that note as
+ * its reason. If the note also says "no text", that is all it returns. */
+static void add_referral(const struct sim_job *c, const struct format *f, json_object *parts)
+{
+	char *note = line_value_or(c->prompt, "note", "");
+	const bool asks = strstr(note, "passed away");
+
+	if (asks && strstr(note, "no text"))
+		json_object_object_del(parts, f->part[0]);
+	if (asks || f->example)
+		json_object_object_add(parts, REFERRAL, asks ? json_object_new_string(note) : NULL);
+	free(note);
+}
+
 static char *respond(const struct sim_job *c, const struct sim_request *q, const struct format *f)
 {
 	const bool again =
@@ -522,6 +536,8 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 	default:
 		return strdup("Ready.");
 	}
+	if (f->may_refer)
+		add_referral(c, f, parts);
 	text = in_format(f, calculation_of(c), parts);
 	if (c->scenario != WRAPPED)
 		return text;

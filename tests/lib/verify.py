@@ -100,7 +100,8 @@ def row_digest(table, row, previous=None):
 
 def row_seal(table, row, salt):
     names = (["id"] if has_content_id(row) else []) + PERSONAL[table].split()
-    return digest("draftmill/seal/2", salt, *(row[name] for name in names))
+    added = [] if row.get("referral") is None else ["referral", row["referral"]]
+    return digest("draftmill/seal/2", salt, *(row[name] for name in names), *added)
 
 
 EVENT_SPACE = bytes.fromhex("5b0c1e7a93d44c8fa621f03b6d58e947")

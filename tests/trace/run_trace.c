@@ -245,7 +245,10 @@ static bool draft_matches(const struct play *p, const struct trace_step *s)
 	const struct refinement_result *refinement = p->out.refinement;
 	const struct str rejected =
 		refinement && refinement->rejected.p ? refinement->rejected : STR_OF("");
+	const struct str referral = history_referral(loop_history(p->loop));
 
+	if (p->out.finished && !str_eq(s->referral, referral))
+		return wrong(p, s->line, "the referral is \"%.*s\"", STR_ARG(referral));
 	if (s->text.p && !str_eq(s->text, text))
 		return wrong(p, s->line, "the text is \"%.*s\"", STR_ARG(text));
 	if (!str_eq(s->rejected.p ? s->rejected : STR_OF(""), rejected))

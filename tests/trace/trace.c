@@ -190,6 +190,8 @@ static bool read_call(struct reader *r, struct str name, struct trace_step *s)
 		s->has_not[s->n_has_not++] = text(r);
 	else if (str_is(name, "text"))
 		s->text = text(r);
+	else if (str_is(name, "referral"))
+		s->referral = text(r);
 	else if (str_is(name, "rejected"))
 		s->rejected = word(r);
 	else if (str_is(name, "output_cap"))

@@ -52,6 +52,7 @@
  *
  *	text TEXT            the new draft, byte for byte
  *	rejected WHY         required if a part of a refinement was rejected, see loop/step.h
+ *	referral TEXT        required if the job ends with a request for a person
  *	chosen DRAFT WHY     the chosen candidate, see loop/compare.h
  *
  * The last step must be a finish. `best DRAFT` or `best none` follows it. The totals
@@ -80,7 +81,7 @@ struct trace_step {
 	struct str edit[TRACE_TEXTS_MAX]; /* from span 1 on; absent: not given */
 	struct calculation calculation[TRACE_TEXTS_MAX];
 	int n_calculation;
-	struct str text, rejected; /* absent: not checked */
+	struct str text, rejected, referral; /* absent: not checked */
 	enum response_class class; /* call_failed */
 	int64_t active_ms;	   /* -1: as before */
 	int n_maybe_billed;

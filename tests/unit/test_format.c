@@ -65,7 +65,10 @@ static void assert_strict(const struct json *schema, enum schema_mode mode)
 	struct str key;
 
 	for (size_t i = 0; json_member(schema, i, &key, &value); i++)
-		assert_true(str_among(key, keywords) >= 0);
+		assert_true(str_among(key, keywords) >= 0 ||
+			    (mode == SCHEMA_MODE_OPENAPI && str_is(key, "nullable")));
+	if (mode == SCHEMA_MODE_OPENAPI) /* it has no lists of types */
+		assert_int_equal(json_kind(json_get(schema, "type")), JSON_STRING);
 	if (json_get(schema, "items"))
 		assert_strict(json_get(schema, "items"), mode);
 	if (!properties)
@@ -172,10 +175,12 @@ static void a_draft_has_a_member_for_each_field(void **state)
 	static const struct str field[] = {STR("subject"), STR("body")};
 	static const struct profile plain, email = {.gate = true, .field = field, .n_field = 2};
 
-	assert_members(&plain, ROLE_GENERATOR, (const char *[]){"nonce", "text", NULL});
+	assert_members(&plain, ROLE_GENERATOR,
+		       (const char *[]){"nonce", "text", "do_not_send", NULL});
 	assert_members(&email, ROLE_REFINER, (const char *[]){"nonce", "subject", "body", NULL});
-	assert_members(&email, ROLE_GENERATOR,
-		       (const char *[]){"nonce", "subject", "body", "confidence", NULL});
+	assert_members(
+		&email, ROLE_GENERATOR,
+		(const char *[]){"nonce", "subject", "body", "confidence", "do_not_send", NULL});
 }
 
 static void the_nonce_depends_on_salt_and_call(void **state)

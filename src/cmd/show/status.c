@@ -199,6 +199,8 @@ void show_status(const struct page *p)
 		put_withdrawal(p, status);
 	if (show_status_has_outcome(p))
 		show_outcome(p, "");
+	terminal_fill(p->term, json_get(p->record, "outcome"),
+		      "[*The generator advised against sending it:* {referral}\n]");
 	if (strcmp(state_of(p)->name, "needs_review") == 0)
 		terminal_printf(p->term,
 				"A reviewer can approve, edit or reject it in `draftmill ui`.\n");

@@ -107,6 +107,8 @@ static void put_reason(const struct page *p, const struct outcome_row *o,
 
 	put_note(p, "Reason",
 		 stop_reason_explain(h->arena, stop_reason_read(o->stop_reason), o->cap, false));
+	if (history_referral(h).p)
+		put_note(p, "Advice", history_referral(h));
 	if (job->failure.p) {
 		put_note(p, "Error", job->failure);
 		if (job->error_body.n)

@@ -14,7 +14,7 @@
 	X(system, "system") X(user, "user") X(defects, "defects") \
 	X(constraints, "constraints") X(checks, "checks") X(issues, "issues") X(issue, "issue") \
 	X(format_draft, "format-draft") X(format_edits, "format-edits") \
-	X(format_calculations, "format-calculations") \
+	X(format_calculations, "format-calculations") X(format_referral, "format-referral") \
 	X(format_critique, "format-critique") X(format_comparison, "format-comparison")
 
 #define SHARED_FILES(X) \

@@ -126,6 +126,13 @@ struct str format_calculations_name(const struct profile *profile)
 								: usual;
 }
 
+struct str format_referral_name(const struct profile *profile)
+{
+	const struct str usual = STR("do_not_send");
+
+	return str_row(usual, profile->field, profile->n_field) ? STR_OF("do-not-send") : usual;
+}
+
 /* ---- describing a response ---- */
 
 struct str format_pass_score(struct arena *a, const struct profile *profile)
@@ -166,6 +173,8 @@ struct template_data *format_data(struct arena *a, const struct profile *profile
 	template_add_str(data, "want", str_c(want_names[call->want]));
 	template_add_bool(data, "delimiters", format_uses_delimiters(call->want, call->model));
 	template_add_bool(data, "confidence", format_has_confidence(profile, call->role));
+	if (call->role == ROLE_GENERATOR)
+		template_add_str(data, "referral", format_referral_name(profile));
 	/* OpenAPI 3.0 has no additionalProperties, and its enums must be strings. */
 	template_add_bool(data, "openapi", call->model->schema_mode == SCHEMA_MODE_OPENAPI);
 	template_add_bool(data, "has_schema",

@@ -307,6 +307,90 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 	return is_whole;
 }
 
+/* ---- a request for a person ---- */
+
+/* Whether @text has no letters or digits, or only one of the words that models write for null. */
+static bool says_nothing(struct arena *a, struct str text)
+{
+	static const char *const words[] = {"",		  "0",	       "false",
+					    "na",	  "nil",       "no",
+					    "none",	  "null",      "notapplicable",
+					    "noreason",	  "notneeded", "nothing",
+					    "empty",	  "undefined", "なし",
+					    "無し",	  "特になし",  "該当なし",
+					    "ありません", "不要",      NULL};
+	const struct str folded = text_fold(a, text);
+	struct buf letters = BUF(SIZE_MAX / 2);
+
+	for (size_t at = 0; at < folded.n;) {
+		const int32_t c = text_next(folded, &at);
+
+		if (text_is_word(c))
+			text_put(&letters, c);
+	}
+	return str_among(arena_take(a, &letters), words) >= 0;
+}
+
+static struct str reason_of(struct arena *a, struct str text)
+{
+	struct buf line = BUF(SIZE_MAX / 2);
+
+	if (!text.n || says_nothing(a, text))
+		return NO_TEXT;
+	text = str_cut(text_trim(text), REFERRAL_BYTES_MAX);
+	for (size_t at = 0; at < text.n;) {
+		const int32_t c = text_next(text, &at);
+
+		text_put(&line, text_is_control(c) || text_is_unprintable(c) ? ' ' : c);
+	}
+	return arena_take(a, &line);
+}
+
+/* Unlike a draft, a request counts even if it is repeated or lacks its closing delimiter. */
+static struct str delimited_reason(struct arena *a, struct str name, const char *nonce,
+				   struct str rest)
+{
+	const char *open = arena_printf(a, "<%s-%s>", name.p, nonce).p;
+	const char *close = arena_printf(a, "</%s-", name.p).p;
+	struct str reason = NO_TEXT, piece;
+
+	while (!reason.p && str_part(&rest, open, &piece) && rest.p) {
+		struct str inside = str_trim(rest);
+
+		if (str_part(&inside, str_has(inside, close) ? close : "\n", &piece))
+			reason = reason_of(a, piece);
+	}
+	return reason;
+}
+
+struct str answer_read_referral(const struct history *history, const struct call *call,
+				struct str response)
+{
+	const struct str name = format_referral_name(history->profile);
+	struct arena *a = history->arena;
+
+	if (format_uses_delimiters(call->want, call->model)) {
+		const struct str body = reasoning_cut(response);
+		const struct str reason = delimited_reason(a, name, call->nonce.text, body);
+
+		/* Only the system message shows this delimiter, with its placeholder. */
+		return reason.p || !str_has(body, call->nonce.text)
+			       ? reason
+			       : delimited_reason(a, name, "NONCE", body);
+	}
+
+	struct json *object = object_of(response, &call->nonce);
+	const struct json *member = json_get(object, name.p);
+	struct buf text = BUF(SIZE_MAX / 2);
+
+	if (json_kind(member) == JSON_STRING)
+		buf_str(&text, json_str(member));
+	else if (member && json_kind(member) != JSON_NULL) /* such as true, without a schema */
+		json_print(member, &text);
+	json_free(object);
+	return reason_of(a, arena_take(a, &text));
+}
+
 /* ---- edits ---- */
 
 static bool read_json_edits(struct arena *a, const struct json *list, struct str *edit, int n)

@@ -113,6 +113,8 @@ static void read_response(const struct history *history, const struct call *call
 	out->was_prompt_truncated = prompt_was_truncated(history, call, response);
 	if (out->was_prompt_truncated || response->class != RESPONSE_complete)
 		return;
+	if (call->role == ROLE_GENERATOR)
+		out->referral = answer_read_referral(history, call, response->text);
 	if (call->role == ROLE_REFINER || call->is_repair)
 		read_edits(history, call, response->text, out);
 	else if (call->role == ROLE_GENERATOR)

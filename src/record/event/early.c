@@ -58,11 +58,12 @@ static void put_early(struct arena *a, struct json_out *o, const void *source, b
 }
 
 /* Returns the draft to publish early after this step, or NULL. With two candidates, only the chosen
- * one is published. Later rounds are visible only to the reviewer, and held jobs to nobody. */
+ * one is published. Later rounds are visible only to the reviewer, as is a referred draft,
+ * and held jobs to nobody. */
 static const struct draft *early_draft(const struct history *history, const struct loop_output *out)
 {
 	if (history->profile->events != EVENTS_DRAFTS || history->job->round ||
-	    history->job->is_held)
+	    history->job->is_held || history_referral(history).p)
 		return NULL;
 	if (out->choice)
 		return &history->draft[out->choice->draft_no];

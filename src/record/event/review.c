@@ -220,8 +220,10 @@ void event_put_review(struct json_out *o, const struct ending *ending, bool with
 		event_put_time(o, "not_after", job->not_after_ms);
 	json_put_str(o, "stakes", str_c(stakes_names[rule.p ? STAKES_HIGH : job->stakes]));
 	json_put_optional(o, "stakes_source", rule.p ? rule : job->stakes_source);
-	if (with_content)
+	if (with_content) {
+		json_put_optional(o, "referral", history_referral(history));
 		put_request(o, job, history->profile);
+	}
 
 	put_drafts(o, history, with_content);
 	if (history->profile->candidates > 1)

@@ -43,7 +43,8 @@ static bool has_serious_issue(const struct job_view *view, const struct json *is
 	for (size_t i = 0; i < json_size(issues); i++)
 		if (job_view_is_serious(view, json_item(issues, i)))
 			return true;
-	return str_is(member_str(view->row, "stop_reason"), "spot_check_failed");
+	return member_str(view->row, "referral").p ||
+	       str_is(member_str(view->row, "stop_reason"), "spot_check_failed");
 }
 
 bool review_has_serious_issue(struct ui_request *req, const struct job_view *view)
