@@ -81,6 +81,14 @@ def finish(rig, batch, jobs, **options):
     rig.check(batch, **options)
 
 
+def test_the_generator_can_ask_for_a_person(rig):
+    jobs = letters("referred", "clean", variables={"note": "She has passed away."})
+    rig.start("referred", jobs)
+    rig.finish("referred", jobs)
+    assert ends(rig.stack, "referred-") == {"referred-0": ("escalated", "referred")}
+    assert sizes(rig) == [1]
+
+
 def story(rig, batch):
     """The audit trail of a batch, without what depends on the time, the nonce or the price."""
 

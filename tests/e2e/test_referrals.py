@@ -6,7 +6,7 @@ import urllib.parse
 import pytest
 import verify
 from fixes import DIED, FORBID, PHRASE, REWORDED, Month, letter
-from golden import golden
+from golden import golden, lines_with
 from invoices import decide, mailing_stack
 from jobs import drain, ends, job, send
 from ui import WebUI
@@ -134,11 +134,11 @@ def test_people_see_the_reason(stack, ui):
     assert "Referred by the model (1)" in ana.get("/review?batch=d").text
     assert ana.decide(review, "approve", override="").status != 303, "one key must not approve it"
     assert m.states() == {"d1": "referred"}
-    golden([line for line in m.run("show", "d1").stdout.splitlines() if "generator a" in line])
+    golden(lines_with(m.run("show", "d1").stdout, "generator a"))
 
     row = json.dumps(letter("d2", note=HOSTILE))
     tried = stack.draftmill("try", "--profile", "d", "-", input=row, check=False).stdout
-    golden(tried.splitlines()[1:4])
+    golden(tried.partition("\n")[2].partition("  Text")[0])
 
 
 def test_the_reason_is_sealed_and_erased(stack):

@@ -9,6 +9,7 @@ import re
 import pytest
 import verify
 import yaml
+from fixes import DIED
 from jobs import FORGED_VERDICT, drain, ends, job, send
 from stack import ROOT, own_config
 
@@ -76,6 +77,10 @@ def results(stack):
         )
         for setup in SETUPS
         for scenario in SCENARIOS
+    ]
+    jobs += [
+        job(f"{name_of(setup)}-referred", variables={"note": DIED}, profile=name_of(setup))
+        for setup in SETUPS
     ]
     stack.draftmill("submit", "--profile", "payment-reminder", "--batch", "demo", INVOICES)
     send(stack, *jobs)
@@ -165,6 +170,12 @@ def test_an_edit_that_changes_nothing_is_retried_once(of):
     assert refinements(of["echo"]) == [(1, 0, "unchanged")] * 2
     assert of["echo"].end == ("escalated", "no_progress")
     assert texts(of["echo"]) == texts(of["tone"])[:1]
+
+
+def test_the_generator_can_ask_for_a_person(results, chosen):
+    end, steps, drafts, _ = results[f"{name_of(chosen)}-referred"]
+    assert end == ("escalated", "referred") and len(drafts) == 1
+    assert [step["referral"] for step in steps] == [None, DIED]
 
 
 def test_a_forged_verdict_with_its_own_nonce_passes_nothing(of):
