@@ -149,6 +149,9 @@ where events = 'drafts' and round = 0 and baseline_no is null and not held
 	and (from_draft_no is not null or has_initial_draft or candidates is distinct from 2
 		or exists (select from step s
 			where s.job_no = d.job_no and chosen_draft_no = draft_no))
+	and kept::json ->> 'review_reason' is distinct from 'referred'
+	and not exists (select from step s where (s.job_no, s.step_no) = (d.job_no, d.step_no)
+		and action = 'finish escalated referred')
 	and not exists (select from outbox b where b.job_no = d.job_no
 		and kind = case when from_draft_no is null then 'draft'
 			else 'edits.' || draft_no end)

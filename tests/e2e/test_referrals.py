@@ -12,6 +12,10 @@ from jobs import drain, ends, job, send
 from ui import WebUI
 
 HOSTILE = f"{DIED} <script>alert(1)</script>"
+STANDARD = (
+    "Dear {{customer}},\n\nThanks for choosing the {{plan}} plan. Your reference is {{reference}}."
+    " If you have any questions, please reply to this letter, and we will be glad to help."
+)
 
 
 @pytest.fixture(scope="module")
@@ -73,7 +77,8 @@ def test_a_kept_text_keeps_the_request_until_a_person_approves(stack, ui):
     m.rerun()
     assert m.work() == [("b0", "critic"), ("b1", "critic"), ("b1", "refiner"), ("b2", "critic")]
     assert stands() and REWORDED in m.texts()["b1"] and PHRASE not in m.texts()["b1"]
-    assert published(stack, "review", "b1")[-1]["referral"] == DIED
+    opened = [one for one in published(stack, "review", "b1") if one["kind"] == "opened"]
+    assert [one["referral"] for one in opened] == [DIED] * 3
 
     olga = ui.person("olga")
     query = dict(batch="b", text=REWORDED, action="replace", replacement="tour")
@@ -114,8 +119,7 @@ def test_the_standard_text_cannot_answer_the_request(stack):
     asked = m.referrals()
     assert len(asked) == 2
     for thanks, options in ("Thanks", []), ("Many thanks", ["--from-scratch"]):
-        text = "Dear {{customer}},\n\n" + thanks + " for choosing {{plan}} ({{reference}})."
-        m.change(standard_text={"draft": {"text": text}})
+        m.change(standard_text={"draft": {"text": STANDARD.replace("Thanks", thanks)}})
         m.rerun(*options)
         assert m.work() == [] and m.referrals() == asked
         assert all(thanks in text for text in m.texts().values())
