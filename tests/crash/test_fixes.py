@@ -77,6 +77,7 @@ class Text:
     has_phrase: bool = False
     is_judged: bool = False
     is_edited: bool = False
+    has_postscript: bool = False  # the edit's words, which the simulator's rewrite drops
     is_approved: bool = False
     was_seen: bool = False
     was_sent: bool = False
@@ -91,7 +92,7 @@ class Text:
         self.is_approved &= not is_new_data and before["email"] == row["email"]
         self.is_judged &= not is_new_data and not is_new_rule
         if how == "from_scratch":
-            self.is_edited = self.is_approved = self.was_seen = False
+            self.is_edited = self.has_postscript = self.is_approved = self.was_seen = False
         is_written = how == "from_scratch" or (is_new_data and not self.is_edited)
         if is_written:
             self.referral = row["note"] if DIED in row.get("note", "") else None
@@ -160,12 +161,14 @@ class Story(Fixer):
             verdict = self.rng.choice(["approve", "edit"] + ["revise"] * (not text.was_sent))
             if verdict == "revise":
                 decide(self.m.stack, id, "revise", reviewer="Ana", note="Be warmer.")
-                text.was_sent, text.state = True, "sent"
+                text.was_sent, text.state, text.has_postscript = True, "sent", False
                 self.effects[id] = ["refiner", "critic"], False
                 continue
             getattr(self.m, verdict)(id)
             text.is_approved, text.was_seen, text.was_sent, text.state = True, True, False, "held"
-            text.is_edited, text.referral = text.is_edited or verdict == "edit", None
+            text.referral = None
+            if verdict == "edit":
+                text.is_edited = text.has_postscript = True
             self.effects[id] = [], verdict == "approve"
 
 
@@ -196,7 +199,7 @@ def test_random_fixes_do_what_the_rules_say():
                 if id not in story.absent:
                     assert text == last_texts.get(id) or not story.effects.get(id, (0, True))[1]
                     assert (PHRASE in text) == story.texts[id].has_phrase
-                    assert ("Ana will" in text) == story.texts[id].is_edited
+                    assert ("Ana will" in text) == story.texts[id].has_postscript
                     last_texts[id] = text
         assert worker.terminate() == 0
 

@@ -133,11 +133,12 @@ def test_the_model_settings_select_json_or_delimiters(stack, chosen, of):
         for line in stack.model.ledger()
         if line["reference"] == reference_of(chosen) and line["role"] != "critic"
     }
+    fields = FIELDS[chosen.kind] or ["text"]
     assert members == (
         {"generator": None, "refiner": None}
         if uses_delimiters
         else {
-            "generator": ["nonce", "calculations", *(FIELDS[chosen.kind] or ["text"])],
+            "generator": ["nonce", "calculations", *fields, "do_not_send"],
             "refiner": ["nonce", "calculations", "edits"],
         }
     )
