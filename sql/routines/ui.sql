@@ -170,7 +170,8 @@ begin
 		perform draw_sample(today, wanted);
 	end if;
 	return query select d.job_no, coalesce(j.language, 'en'), s.score, s.at from sample d
-	cross join lateral (select * from job j where j.job_no = d.job_no limit 1) j
+	cross join lateral (select j.language, j.salt from job j
+		where j.job_no = d.job_no limit 1) j
 	left join lateral (select * from score s where s.job_no = d.job_no and reviewer = person
 		order by s.at desc limit 1) s on true
 	where day = today and j.salt is not null and (s.score is not null
