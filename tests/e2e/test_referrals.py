@@ -115,6 +115,7 @@ def test_a_request_without_a_draft_is_not_lost(stack):
 
 def test_the_standard_text_cannot_answer_the_request(stack):
     rows = [letter("s1", note=DIED), letter("s2", note=f"{DIED} Write no text.")]
+    rows = [row | {"constraints": []} for row in rows]  # or a model must write
     m = month(stack, "s", *rows)
     asked = m.referrals()
     assert len(asked) == 2
