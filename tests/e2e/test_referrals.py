@@ -115,8 +115,9 @@ def test_a_request_without_a_draft_is_not_lost(stack):
 
 def test_the_standard_text_cannot_answer_the_request(stack):
     rows = [letter("s1", note=DIED), letter("s2", note=f"{DIED} Write no text.")]
-    rows = [row | {"constraints": []} for row in rows]  # or a model must write
-    m = month(stack, "s", *rows)
+    for row in rows:  # or a model must write
+        del row["constraints"], row["task"]
+    m = month(stack, "s", *rows, task="Confirm the change of plan.")
     asked = m.referrals()
     assert len(asked) == 2
     for thanks, options in ("Thanks", []), ("Many thanks", ["--from-scratch"]):
