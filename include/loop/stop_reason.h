@@ -46,7 +46,7 @@
 	  "a reviewer requested changes, and the revised draft passed", \
 	  "差し戻しを受けて修正し、合格しました") \
 	X(referred, escalated, \
-	  "the generator asked for a person, since the data suggests that no text should go out", \
+	  "the generator asked for a person to decide whether this text should go out at all", \
 	  "この文面は送るべきでない可能性があるため、生成側が人の判断を求めました") \
 	X(spot_check_failed, escalated, \
 	  "a person scored the held output 1 or 2 in a spot check", \
