@@ -38,7 +38,7 @@
 	  "repair モード: 必要な修復の後、必須チェックに不合格はなく、批評は行いません") \
 	X(standard_text, direct, \
 	  "the job got the profile's standard text, which passed the checks", \
-	  "プロファイルの定型文を使い、チェックに合格しました") \
+	  "プロファイルの標準文を使い、チェックに合格しました") \
 	X(kept, direct, \
 	  "the text of an earlier revision was kept, and it still passes the checks", \
 	  "前の版の本文を引き継ぎ、チェックにも引き続き合格しました") \
