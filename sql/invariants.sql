@@ -468,3 +468,14 @@ where case when prior.n is null then v.n <> 0
 	when prior.state = 'unknown' then (v.reason = 'retried'
 		or prior.reason = 'no_reply' and v.actor like 'sender %') is not true
 	else prior.state in ('sent', 'canceled') end
+
+-- I20: only a job that was given the standard text has it, and no model works on one that passes.
+union all
+select 'I20', job_no, step_no, 'draft', 'the draft is a standard text, but its job has none'
+from draft join job using (job_no)
+where origin = 'standard' and (draft_no, standard) is distinct from (0, 'used')
+union all
+select 'I20', job_no, null, 'outcome', 'it passed as a standard text, but that is not its text'
+from outcome o join job using (job_no)
+where stop_reason = 'standard_text' and (standard is distinct from 'used' or draft_no <> 0
+	or exists (select from step s where s.job_no = o.job_no and role in ('generator', 'refiner')))

@@ -47,7 +47,7 @@ groups:
             `draftmill batch`. Resume the batch, raise its cap, or fix the error that it shows.
 
       - alert: DraftmillConsumerLagHigh
-        expr: sum by (topic) (draftmill_consumer_lag_records) > 0 and on () sum(rate(draftmill_jobs_ended_total[15m])) == 0 unless on () sum(rate(draftmill_kept_jobs_ended_total[15m])) > 0
+        expr: sum by (topic) (draftmill_consumer_lag_records) > 0 and on () sum(rate(draftmill_jobs_ended_total[15m])) == 0 unless on () sum(rate(draftmill_kept_jobs_ended_total[15m])) > 0 unless on () sum(rate(draftmill_standard_jobs_ended_total[15m])) > 0
         for: 15m
         annotations:
           summary: "{{ $labels.topic }} has jobs, and none has ended for 15 minutes"

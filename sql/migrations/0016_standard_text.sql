@@ -10,3 +10,6 @@ alter table job add column today text;
 -- Why the generator asked for a person, in the last step of its job and of each revision that keeps
 -- the request. It is sealed only where it is not null, so older rows keep their hashes.
 alter table step add column referral personal_text;
+
+-- For the rollups: whether the job has the standard text.
+alter type finished_job add attribute is_standard boolean;

@@ -21,6 +21,7 @@ select (select json_build_object('evaluation', e.batch, 'baseline_batch', e.base
 	'left_out', (select json_build_object('n_rejected', e.n_rejected,
 		'n_running', count(*) filter (where left_out = 'running'),
 		'n_stopped', count(*) filter (where left_out = 'stopped'),
+		'n_standard', count(*) filter (where left_out = 'standard'),
 		'n_dropped', count(*) filter (where left_out = 'dropped')) from pairs),
 	'n_judged', (select count(judged) from counted),
 	'n_ties', (select count(*) from counted where judged = 'tie'),

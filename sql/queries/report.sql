@@ -47,6 +47,7 @@ select json_build_object(
 'n_dead_letters', (select count(*) from draftmill.dead_letter),
 'n_reflect', (select coalesce(sum(n), 0) from ends join versions using (profile_sha)
 	where (kind, mode) = ('passed', 'reflect')),
+'texts', (select to_json(x) from draftmill.text_counts($1) x),
 'passed', (select to_json(x) from draftmill.pass_counts($1) x),
 'outcomes', array(select to_json(x) from (
 	select kind as outcome, item as stop_reason, sum(n) as n, rank
@@ -58,7 +59,8 @@ select json_build_object(
 'sample', (select to_json(x) from (
 	select coalesce(sum(n), 0) as n_scores, round(100 * sum(total) / sum(n)) as mean_hundredths,
 		round(1000 * sum(n * is_defect::int) / sum(n)) as under_3_permille
-	from (select 1, score, score < 3 from draftmill.v_score where $1::text is null or batch = $1
+	from (select 1, score, score < 3 from draftmill.v_score
+		where not is_standard and ($1::text is null or batch = $1)
 		union all -- of dropped months
 		select n, total, kind = 'defect' from s where measure = 'score'
 		) scores (n, total, is_defect)) x),

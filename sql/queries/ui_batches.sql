@@ -9,6 +9,7 @@ left join lateral (select profile, left(encode(profile_sha, 'hex'), 7) as versio
 	order by j.batch desc, job_no desc limit 1) newest_job on true
 cross join lateral (select sum(n) as n_canceled from counted_rollups('end', b.batch, null)
 	where item = 'canceled' and b.state = 'canceled') canceled
+cross join text_counts(b.batch) kinds
 cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 	n_jobs - n_done as n_left, is_sending and status <> 'releasing' as is_only_sending,
 	case when hold = 'held' or status = 'releasing' then count_held_outputs(b.batch) else 0 end
@@ -19,11 +20,11 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 		order by change_no limit 1) as creator,
 	(select to_json(r) from batch_release r where r.batch = b.batch) as release,
 	-- The calls of finished jobs predict the rest. spent_usd also has interrupted calls, but an
-	-- evaluation has no rollups.
+	-- evaluation has no rollups. Standard texts finish at once and for free, and predict nothing.
 	case when budget_usd is not null then nullif(greatest(0, ceil(spent_usd - budget_usd
 		+ coalesce((select sum(total) / 1e6 from rollups('call', b.batch, null)
 			where item = 'cost'), spent_usd)
-		/ nullif(n_done, 0) * (n_jobs - n_done))), 0) end as shortfall_usd,
+		/ nullif(n_done - n_standard, 0) * (n_jobs - n_done))), 0) end as shortfall_usd,
 	(select waiting_for from v_batch_wait w, array_position('{no_worker, api_key, model, day,
 			daily_cap, settings, sending}'::text[], waiting_for) as urgency
 		where status in ('running', 'incomplete') and w.batch = b.batch and urgency > 0
@@ -33,9 +34,9 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 		from v_provider_wait w where w.batch = b.batch and n_done < b.n_jobs)
 		as provider_waits,
 	-- The pace so far predicts nothing if it includes a pause.
-	case when n_done >= 10 and not exists (select from batch_change c
+	case when n_done - n_standard >= 10 and not exists (select from batch_change c
 			where c.batch = b.batch and c.state = 'paused')
-		then greatest(60, extract(epoch from now() - started_at) / n_done
+		then greatest(60, extract(epoch from now() - started_at) / (n_done - n_standard)
 			* (n_jobs - n_done)) end as seconds_left offset 0) details
 cross join lateral (select case obstacle when 'api_key' then (select max(missing_keys)
 		from v_batch_wait w where w.batch = b.batch) end as missing_keys,
@@ -92,16 +93,16 @@ from (select min(place) as first, max(place) as last from page) bounds;
 select to_json(x) from (
 	select *, n_held::float8 / nullif(n_jobs, 0) as held_share,
 		n_finished::float8 / nullif(n_jobs, 0) as finished_share,
-		spent_usd / nullif(n_finished, 0) as job_usd,
+		spent_usd / nullif(n_written, 0) as job_usd,
 		(select sum(total) / 1e6 from rollups('call', $1, null) where item = 'saved')
 			as saved_usd,
 		(select count(*) from open_review where batch = $1 and state = 'pending')
 			as n_pending,
 		(select count(*) from invalid_row where batch = $1) as n_invalid,
 		provider_waits -> 0 as provider_wait,
-		least(200, n_finished) as n_sample,
-		least(200, n_finished) * spent_usd / nullif(n_finished, 0) as sample_usd,
-		greatest(1, ceil(400 * spent_usd / greatest(200, n_finished))) as sample_budget,
+		least(200, n_written) as n_sample,
+		least(200, n_written) * spent_usd / nullif(n_written, 0) as sample_usd,
+		greatest(1, ceil(400 * spent_usd / greatest(200, n_written))) as sample_budget,
 		state = 'running' and n_done = n_jobs and n_jobs > 0 as is_complete,
 		hold = 'held' and state <> 'canceled' as is_on_hold,
 		can_rerun or has_revisions as has_fixes,
@@ -132,7 +133,7 @@ select to_json(x) from (
 		:is_sending
 		from v_batch_status b where batch = $1 offset 0) b
 	:batch_details
-	cross join lateral (select
+	cross join lateral (select n_finished - n_standard as n_written,
 		state <> 'canceled' and (n_reviews > 0 or (hold = 'held' and n_held > 0))
 			as can_rerun,
 		exists (select from rollups('replaced', $1, null)) as has_revisions) fixes
@@ -169,7 +170,8 @@ with results as (
 passed as (
 	select sum(n * (kind = 'first')::int) as n_first,
 		sum(n * (kind in ('first', 'refined'))::int) as n_passed,
-		sum(n * (kind = 'kept')::int) as n_kept
+		sum(n * (kind = 'kept')::int) as n_kept,
+		sum(n * (kind = 'standard')::int) as n_standard
 	from results),
 -- An output that went to review for a defect counts as that review, and not as how it had ended.
 reopened (outcome) as (
@@ -177,6 +179,7 @@ reopened (outcome) as (
 			then 'approved'
 		when (select has_kept_text(kept, round) from job where job_no = w.job_no)
 			then 'kept'
+		when (select standard = 'used' from job where job_no = w.job_no) then 'standard'
 		when o.draft_no = (select coalesce(max(chosen_draft_no), 0) from step s
 			where s.job_no = w.job_no) then 'first_draft' else 'refined' end
 	from v_withdrawn_output w,
@@ -190,6 +193,8 @@ endings (place, outcome, series, filter, n) as (
 	from passed
 	union all
 	select 1, 'kept', 's1', 'decision=kept', n_kept from passed
+	union all
+	select 0, 'standard', 's2', 'kind=standard&decision=not_needed', n_standard from passed
 	union all
 	select v.*, sum(n) from (select kind, item, n from counted_rollups('review', $1, null)
 		union all select 'decided', 'approve', n from results where kind = 'kept_approved'

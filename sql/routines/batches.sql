@@ -103,9 +103,10 @@ end $$;
 drop function if exists is_canceled_on_hold, missing_output_reason;
 
 -- Adds finished jobs to their batches' samples. When a sample fills up and over 30% of it needs
--- review, the batch is paused. Returns the paused batches. Jobs that have a kept text, or that a
--- field of their draft or the generator escalated, are not sampled, and those that were replaced or
--- canceled leave the sample. The lock timeout is short because heartbeats queue behind this.
+-- review, the batch is paused. Returns the paused batches. Jobs that have a kept or standard text,
+-- or that a field of their draft or the generator escalated, are not sampled, and those that were
+-- replaced or canceled leave the sample. The lock timeout is short because heartbeats queue behind
+-- this.
 create or replace function sample_batches(ended bigint[])
 returns table (name text, percent int, reason text)
 language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = 200 as $$
@@ -118,6 +119,7 @@ begin
 		select batch, profile_sha, array_agg(job_no) from job
 		where job_no = any(ended) and batch is not null and round = 0
 			and baseline_no is null and not has_kept_text(kept, round)
+			and standard is distinct from 'used'
 		group by 1, 2 order by 1, 2
 	loop
 		continue when exists (select from batch_sample

@@ -20,6 +20,7 @@ with side as not materialized (
 select e.batch, e.job_no, e.baseline_no, b.id,
 	case when b.job_no is null or (e.salt is null and c.outcome is null) then 'dropped'
 		when b.was_stopped or c.was_stopped then 'stopped'
+		when e.standard = 'used' then 'standard'
 		when b.outcome is null or c.outcome is null then 'running' end as left_out,
 	b.profile_sha as baseline_profile_sha, c.profile_sha as candidate_profile_sha,
 	b.stop_reason as baseline_stop_reason, c.stop_reason as candidate_stop_reason,

@@ -31,13 +31,13 @@ $$;
 
 -- The counts of @first_day and of each later day up to today. n_first and n_refined include the
 -- jobs that passed with high stakes, and n_review does not. n_old are those of them in the rollups
--- of 0.1.0, which do not say which draft passed.
+-- of 0.1.0, which do not say which draft passed. n_jobs does not include n_standard.
 drop function if exists dashboard_days(text, date);
 create or replace function dashboard_days(of_profile text, first_day date)
 returns table (day date, n_jobs numeric, n_first numeric, n_refined numeric, n_review numeric,
 	n_failed numeric, n_outputs numeric, n_held numeric, cost_usd numeric, n_checked numeric,
 	n_failed_before numeric, n_failed_after numeric, n_high_stakes numeric, n_old numeric,
-	n_open numeric)
+	n_open numeric, n_standard numeric)
 language sql stable as $$
 	with counts (day, name, n) as (
 		select day,
@@ -46,7 +46,10 @@ language sql stable as $$
 		from quality_rollups('result', null, of_profile) group by 1, 2
 		union all
 		select day, 'output', sum(n) from counted_rollups('result', null, of_profile)
-		where kind in ('first', 'refined', 'kept', 'kept_approved') group by 1
+		where kind in ('first', 'refined', 'kept', 'kept_approved', 'standard') group by 1
+		union all
+		select day, 'standard', sum(n) from counted_rollups('end', null, of_profile)
+		where bin = 2 and not is_canceled_or_superseded(item) group by 1
 		union all
 		select day, 'high', sum(n) from quality_rollups('end', null, of_profile)
 		where item = 'high_stakes' group by 1
@@ -90,7 +93,8 @@ language sql stable as $$
 			sum(n * (name = 'after')::int), sum(n * (name = 'high')::int),
 			sum(n * (name = 'high')::int)
 				- sum(n * (name in ('high_first', 'high_refined'))::int),
-			sum(sum(n * (name = 'open')::int)) over (order by day)
+			sum(sum(n * (name = 'open')::int)) over (order by day),
+			sum(n * (name = 'standard')::int)
 		from counts,
 			lateral (select name in ('review', 'high_first', 'high_refined')
 				as is_review) r
@@ -204,6 +208,7 @@ returns json language sql stable as $$
 	with outputs as (
 		select min(score) as score from v_score
 		where at >= first_day and (of_profile is null or profile = of_profile)
+			and not is_standard
 		group by job_no)
 	select json_build_object('n', n, 'mean', mean::text, 'n_defects', n_defects,
 		'bound', ceil(1000 * defect_bound(n_defects, n)) / 1000,
@@ -296,14 +301,15 @@ begin
 			round(cost_usd / nullif(greatest(n_outputs, 0), 0), 6) as output_usd
 		from history where x >= 0),
 	periods as (
-		select *, case when n_old = 0 then n_first / n_jobs end as first_rate,
-			n_review / n_jobs as review_rate, n_review + n_high_stakes as n_all_reviews,
-			(n_first + n_refined + n_old) / n_jobs as pass_rate,
-			1 - n_failed / n_jobs as not_failed_rate,
+		select *, case when n_old = 0 then n_first / n_rated end as first_rate,
+			n_review / n_rated as review_rate, n_review + n_high_stakes as n_all_reviews,
+			(n_first + n_refined + n_old) / n_rated as pass_rate,
+			1 - n_failed / n_rated as not_failed_rate, n_jobs + n_standard as n_all,
 			n_failed_before / nullif(n_checked, 0) as before_rate,
 			n_failed_after / nullif(n_checked, 0) as after_rate,
 			cost_usd / nullif(n_released + n_held, 0) as output_usd
 		from (select x >= 0 as is_current, count(*) filter (where n_jobs > 0) as n_days,
+				nullif(sum(n_jobs), 0) as n_rated, sum(n_standard) as n_standard,
 				sum(n_jobs) as n_jobs, sum(n_first) as n_first,
 				sum(n_refined) as n_refined, sum(n_review) as n_review,
 				sum(n_high_stakes) as n_high_stakes, sum(n_old) as n_old,
@@ -312,7 +318,7 @@ begin
 				sum(n_checked) as n_checked, sum(n_failed_after) as n_failed_after,
 				sum(n_failed_before) as n_failed_before
 			from history group by 1) sums
-		where n_jobs > 0)
+		where n_jobs + n_standard > 0)
 	select json_build_object(
 		'first_day', first_day, 'middle_day', first_day + 14, 'last_day', current_date,
 		'profiles', dashboard_profiles(of_profile),

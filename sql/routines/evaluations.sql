@@ -11,7 +11,7 @@
 -- Creates an evaluation and its batch, with a @budget in micro-USD. Returns a simple random sample
 -- of up to @max_rows jobs of @baseline, each with the number for its evaluation job. Numbers are
 -- assigned in random order, so a run that is cut short has still started a random sample.
--- A kept text is represented by the job that wrote it.
+-- A kept text is represented by the job that wrote it, and a standard text is left out.
 -- The sampled jobs stay locked against erase() until the transaction ends.
 create or replace function start_evaluation(baseline text, profile_name text, max_rows int,
 	budget bigint, actor text default null)
@@ -30,7 +30,7 @@ begin
 	drawn := array(select job_no from job j join outcome using (job_no)
 		where batch = baseline and round = 0 and baseline_no is null and salt is not null
 			and stop_reason not in ('canceled', 'superseded', 'expired', 'poison')
-			and not has_kept_text(kept, round)
+			and not has_kept_text(kept, round) and standard is distinct from 'used'
 			and not exists (select from job n where n.batch = baseline
 				and (n.source, n.id) = (j.source, j.id) and n.revision > j.revision
 				and n.round = 0 and not has_kept_text(n.kept, n.round))

@@ -3,7 +3,7 @@
 -- Samples up to @max_rows jobs of a batch or, if the batch is null, of today and the previous 7
 -- days. Jobs are ordered by a hash of their number, so the sample is repeatable and a larger one
 -- contains a smaller one. Rounds after `revise` are excluded, because a reviewer guided them,
--- and so are kept texts, which count with the job that wrote them.
+-- and so are standard texts, and kept ones, which count with the job that wrote them.
 create or replace function draw_judge_sample(of_kind text, of_batch text, max_rows int)
 returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp as $$
 	with rounds as materialized (
@@ -14,6 +14,7 @@ returns setof judge_sample language sql security definer set search_path = draft
 		from job j join outcome o using (job_no) join rounds r using (profile_sha)
 		where j.salt is not null and j.round = 0 and j.baseline_no is null
 			and o.outcome <> 'failed' and not has_kept_text(j.kept, j.round)
+			and j.standard is distinct from 'used'
 			and (of_kind = 'passed' or not j.has_initial_draft)
 			and (j.batch = clean_batch_name(of_batch) or (of_batch is null and job_no
 				>= job_no_at(date_trunc('day', now(), 'UTC') - interval '168 h')))

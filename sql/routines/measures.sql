@@ -5,6 +5,7 @@
 --
 -- A job with a kept text has written no first draft, so it is only in the measures of totals and of
 -- spending. The quality of its text is that of the job that wrote it; see quality_rollups().
+-- The same goes for the standard text, which has no quality metrics because no model wrote it.
 --
 -- Every job passes through these queries, so they are written for speed:
 --   * Jobs finish roughly in numerical order, so tables are read in `runs` of consecutive numbers
@@ -26,6 +27,11 @@ create or replace function has_passed(outcome text, stop_reason text) returns bo
 language sql immutable parallel safe as
 $$ select outcome in ('passed', 'direct') or stop_reason = 'high_stakes' $$;
 
+-- Where a job's text came from: 0 if a model wrote it, 1 if that was kept, and 2 if it is standard.
+create or replace function text_bin(is_kept boolean, is_standard boolean) returns int
+language sql immutable parallel safe as
+$$ select case when is_standard then 2 else is_kept::int end $$;
+
 -- Durations are grouped into bins that are 2% wide.
 create or replace function time_bin(ms bigint) returns int language sql immutable parallel safe as
 $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
@@ -46,7 +52,8 @@ returns setof finished_job language sql stable as $$
 			cached_tokens, output_tokens, cost_micro_usd, active_ms,
 			(date_part('epoch', o.at - j.at) * 1000)::bigint, one_shot_passes,
 			one_shot_micro_usd, has_kept_text(kept, round),
-			kept::json ->> 'approval_no' is not null and draft_no = 0
+			kept::json ->> 'approval_no' is not null and draft_no = 0,
+			standard is not distinct from 'used'
 		from job j join outcome o using (job_no)
 		where j.job_no >= lower(run) and j.job_no < upper(run)
 			and o.job_no >= lower(run) and o.job_no < upper(run)
@@ -166,31 +173,34 @@ $$;
 
 -- ---- outcomes and cost ----
 
--- How jobs ended. The bin is 1 for a kept text.
+-- How jobs ended, by text_bin().
 create or replace function measure_end(jobs finished_job[]) returns setof measurement
 language sql stable as $$
-	select group_no, outcome, stop_reason, is_kept::int, count(*), 0, null::float8, null::bigint
+	select group_no, outcome, stop_reason, text_bin(is_kept, is_standard), count(*), 0,
+		null::float8, null::bigint
 	from unnest(jobs) where round = 0 group by 1, 2, 3, 4
 $$;
 
--- How jobs ended, as the dashboard shows it. Later rounds only add reviews, and kept texts add
--- reviews or outputs. The bin of a review for high stakes is 1 if the first draft passed, or 2 if a
--- later one did.
+-- How jobs ended, as the dashboard shows it. Later rounds only add reviews, and kept and standard
+-- texts add reviews or outputs. The bin of a review for high stakes is 1 if the first draft passed,
+-- or 2 if a later one did.
 create or replace function measure_result(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, case
-			when round > 0 or is_kept and outcome = 'escalated' then 'later_review'
+			when round > 0 or (is_kept or is_standard) and outcome = 'escalated'
+				then 'later_review'
 			when keeps_approval then 'kept_approved' when is_kept then 'kept'
+			when is_standard then 'standard'
 			when outcome = 'escalated' then 'review'
 			when outcome = 'failed' then 'failed'
 			when draft_no <> coalesce(chosen_no, 0) then 'refined' else 'first' end,
 		coalesce(language, ''),
-		case when stop_reason <> 'high_stakes' or is_kept then 0
+		case when stop_reason <> 'high_stakes' or is_kept or is_standard then 0
 			when draft_no <> coalesce(chosen_no, 0) then 2 else 1 end,
 		count(*), 0, null::float8, null::bigint
 	from unnest(jobs) left join choices_in(runs) using (job_no)
 	where not is_excluded and (round = 0 or outcome = 'escalated')
-		and not (is_kept and outcome = 'failed') group by 1, 2, 3, 4
+		and not ((is_kept or is_standard) and outcome = 'failed') group by 1, 2, 3, 4
 $$;
 
 -- When a batch started, for v_batch.
@@ -201,11 +211,12 @@ language sql stable as $$
 	from unnest(jobs) group by group_no, day
 $$;
 
--- The tokens and the cost of all jobs, including the excluded ones. The bin is 1 for a kept text.
+-- The tokens and the cost of all jobs, including the excluded ones, by text_bin().
 create or replace function measure_usage(jobs finished_job[]) returns setof measurement
 language sql stable as $$
-	select group_no, kind, item, is_kept::int, n, total, null::float8, null::bigint
-	from (select group_no, case when is_excluded then stop_reason else '' end as item, is_kept,
+	select group_no, kind, item, bin, n, total, null::float8, null::bigint
+	from (select group_no, case when is_excluded then stop_reason else '' end as item,
+			text_bin(is_kept, is_standard) as bin,
 			count(*) as n, sum(input_tokens) as input_tokens,
 			sum(cached_tokens) as cached_tokens, sum(output_tokens) as output_tokens,
 			sum(cost) as cost
@@ -450,7 +461,7 @@ begin
 	end if;
 	runs := (select range_agg(int8range(number, number + 1)) from unnest(numbers) number);
 	jobs := array(select j from finished_jobs_in(runs, of_batch, of_profile) j);
-	writers := array(select j from unnest(jobs) j where not is_kept);
+	writers := array(select j from unnest(jobs) j where not is_kept and not is_standard);
 
 	-- Durations need many bins, so `time` and `wall_time` are stored by week. `day_time` is the
 	-- daily version for alerts and the dashboard.

@@ -186,16 +186,26 @@ returns setof daily_rollup language sql stable as $$
 	from draftmill.rollups(draftmill.replaced_measure(of_measure), of_batch, of_profile)
 $$;
 
--- The same for the quality metrics, in which a kept text counts as the job that wrote it.
+-- The same for the quality metrics, in which a kept text counts as the job that wrote it, and
+-- the standard text does not count.
 -- The measures `loop` and `top_issue` need neither function, because they are adjusted in place.
 create or replace function quality_rollups(of_measure text, of_batch text, of_profile text)
 returns setof daily_rollup language sql stable as $$
-	select * from draftmill.counted_rollups(of_measure, of_batch, of_profile)
+	select * from (select * from draftmill.counted_rollups(of_measure, of_batch, of_profile)
+		union all
+		select * from draftmill.rollups('kept_' || of_measure, of_batch, of_profile)) r
 	where case of_measure when 'end' then bin = 0
-		when 'result' then kind not in ('later_review', 'kept', 'kept_approved')
+		when 'result' then kind not in ('later_review', 'kept', 'kept_approved', 'standard')
 		else true end
-	union all
-	select * from draftmill.rollups('kept_' || of_measure, of_batch, of_profile)
+$$;
+
+-- How many of the finished jobs of a batch (null means all) have the standard text, and how many
+-- another, without those that were replaced or canceled.
+create or replace function text_counts(of_batch text)
+returns table (n_standard numeric, n_model numeric) language sql stable as $$
+	select coalesce(sum(n) filter (where bin = 2), 0), coalesce(sum(n) filter (where bin < 2), 0)
+	from draftmill.counted_rollups('end', of_batch, null)
+	where not draftmill.is_canceled_or_superseded(item)
 $$;
 
 -- rollups(), separately for each batch.
@@ -390,7 +400,7 @@ grant execute on routine rollup_is_due, process_rollup_queue, drain_rollup_queue
 	to draftmill_worker, draftmill_operator;
 grant execute on routine try_process_rollup_queue to draftmill_worker;
 grant execute on routine pending_rollups, rollups, counted_rollups, quality_rollups,
-	replaced_measure, batch_rollups
+	replaced_measure, batch_rollups, text_counts
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -158,7 +158,9 @@ language sql stable as $$
 					else draftmill.writer_of(job_no) end
 				from draftmill.job j where j.job_no = l.job_no)
 				and l.reason is not null
-				and draftmill.has_passed(outcome, stop_reason)))
+				and draftmill.has_passed(outcome, stop_reason)
+				and (select standard from draftmill.job j where j.job_no = o.job_no)
+					is distinct from 'used'))
 		and (not filter ? 'decision' or canceled_for is null and filter ->> 'decision' = (
 			select case when outcome not in ('passed', 'direct') then (
 					select 'approved' from draftmill.review_end e

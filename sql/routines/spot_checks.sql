@@ -73,7 +73,8 @@ end $$;
 -- ---- scores ----
 
 create or replace view v_score as
-select job_no, j.batch, j.profile, s.reviewer, s.score, s.note::text, s.at
+select job_no, j.batch, j.profile, s.reviewer, s.score, s.note::text, s.at,
+	j.standard is not distinct from 'used' as is_standard
 from (select distinct on (job_no, reviewer) * from score order by job_no, reviewer, at desc) s
 join job j using (job_no)
 where s.score is not null;

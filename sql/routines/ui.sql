@@ -124,6 +124,7 @@ end $$;
 -- Tops up today's sample from the outputs of the last 24 hours, or else of the last week, so that
 -- Monday can use Friday's outputs. The sample is stored, so new outputs do not change it. A random
 -- 0.1% of the outputs is tried first, which is enough on a day with millions of them.
+-- It measures what models write, so it has no standard texts.
 -- The draw depends only on the day and a secret, or else a reviewer could read every output by
 -- drawing, reading and rolling back.
 create or replace function draw_sample(today date, wanted int) returns void
@@ -140,6 +141,8 @@ begin
 		drawn := array(select job_no from release r where ready_at > now() - reach
 			and (one_in = 1 or hashint8extended(job_no, seed) % one_in = 0)
 			and not exists (select from v_approval a where a.job_no = r.job_no offset 0)
+			and (select standard from job j where j.job_no = r.job_no)
+				is distinct from 'used'
 			and not exists (select from erasure e where e.job_no = r.job_no)
 			and not exists (select from withdrawal w where w.job_no = r.job_no)
 			and not exists (select from sample s

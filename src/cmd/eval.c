@@ -36,8 +36,8 @@ static struct evaluation start(struct invocation *cmd, const struct evaluation_r
 		command_die(cmd, EXIT_DATA, "%s",
 			    evaluation.n_rejected
 				    ? "--profile: no job is left to run"
-				    : "--baseline: no finished jobs found in this batch; "
-				      "`draftmill batch` lists the batches");
+				    : "--baseline: no finished jobs found in this batch "
+				      "that a model wrote; `draftmill batch` lists the batches");
 	fprintf(stderr,
 		"Started %s with %d job%s and a budget of %s. It continues if you stop waiting.\n"
 		"To see the result later: draftmill report --batch %s\n",

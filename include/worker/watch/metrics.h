@@ -38,7 +38,9 @@
 	X(mapped_events_total, counter, 1, (MAPPED_TOPIC_AND_MAPPING, RESULT), \
 	  "events consumed by each mapping; they count as messages too") \
 	X(jobs_ended_total, counter, 1, (OUTCOME_AND_STOP_REASON), \
-	  "jobs whose outcome this worker has committed, except those with a kept text") \
+	  "jobs whose outcome this worker has committed, except kept and standard texts") \
+	X(standard_jobs_ended_total, counter, 1, (NONE), \
+	  "finished jobs that have their profile's standard text") \
 	X(kept_jobs_ended_total, counter, 1, (NONE), \
 	  "finished jobs that began with the text of an earlier revision") \
 	X(first_drafts_failed_checks_total, counter, 1, (NONE), \
@@ -90,7 +92,7 @@
 	X(cost_usd_total, counter, 1000000, (MODEL), \
 	  "dollars charged to jobs; the model is empty for attempts lost to a crash or stop") \
 	X(kept_cost_usd_total, counter, 1000000, (NONE), \
-	  "the part of cost_usd_total that was charged to jobs with a kept text") \
+	  "the part of cost_usd_total that was charged to jobs with a kept or standard text") \
 	X(caps_reached, gauge, 1, (CAP), \
 	  "batch budgets or daily caps that are causing this worker to park jobs") \
 	X(stage_seconds, histogram, 1000, (STAGE), \

@@ -94,6 +94,7 @@ static void put_sample(struct terminal *term, const struct json *comparison)
 	terminal_fill(term, json_get(comparison, "left_out"),
 		      "[  Left out: {n_running,#job} not finished yet\n]"
 		      "[  Left out: {n_stopped,#job} canceled, expired, replaced or failed\n]"
+		      "[  Left out: {n_standard,#job} that the candidate gives its standard text\n]"
 		      "[  Left out: {n_rejected,#job} not valid under the candidate profile\n]"
 		      "[  Left out: {n_dropped,#job} whose baseline is no longer stored\n]");
 }

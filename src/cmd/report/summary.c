@@ -101,6 +101,10 @@ static void put_totals(struct terminal *term, const struct json *report)
 			term, json_get(report, "elapsed"),
 			"*Latency*        p50 {p50_ms~}, p95 {p95_ms~}, from intake to outcome\n");
 	}
+	if (member_int(json_get(report, "texts"), "n_standard"))
+		terminal_fill(term, json_get(report, "texts"),
+			      "*Standard text*  {n_standard,#job}"
+			      "[; the rates below cover the {n_model,} that a model wrote]\n");
 	put_pass_rates(term, json_get(report, "passed"));
 	terminal_fill(term, checks, "[*Refined*        {n_refined,} of {n_jobs,#first draft}\n]");
 	if (member_int(checks, "n_before") > 0 || member_int(checks, "n_after") > 0)

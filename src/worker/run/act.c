@@ -7,6 +7,7 @@
 #include "base/os/log.h"
 #include "job/anchor.h"
 #include "job/kept.h"
+#include "job/standard.h"
 
 /* Later critiques mostly pass because the draft was refined, so only the first shows leniency. */
 static void count_first_critique(struct metrics *m, const struct history *h,
@@ -71,9 +72,13 @@ static void count_stored(const struct run *r)
 	for (int kind = 0; kind < N_TOKEN_KINDS; kind++)
 		if (tokens[kind] != ROW_NULL)
 			metrics_add(m, tokens_total, tokens[kind], model, kind);
-	if (kept_has_text(r->job)) { /* the job that wrote the text has counted for its quality */
+	/* The quality of a text counts only for the job in which a model wrote it. */
+	if (kept_has_text(r->job) || standard_is_used(r->job)) {
 		metrics_add(m, kept_cost_usd_total, s->cost_micro_usd, 0);
-		metrics_add(m, kept_jobs_ended_total, r->out.finished, 0);
+		if (standard_is_used(r->job))
+			metrics_add(m, standard_jobs_ended_total, r->out.finished, 0);
+		else
+			metrics_add(m, kept_jobs_ended_total, r->out.finished, 0);
 		return;
 	}
 	count_quality(r);
