@@ -132,7 +132,7 @@ void submit_run(struct invocation *cmd, const struct submit_config *config,
 			   .end = &s.first,
 			   .began_mono_ms = clock_mono_ms()};
 
-	*counts = (struct submit_counts){0};
+	*counts = (struct submit_counts){.kinds.arena = cmd->a};
 	if (!s.topic.p)
 		s.topic = str_c(settings->job_topic[settings->n_job_topic - 1]);
 	cmd->activity = ACTIVITY_REPEATABLE;
@@ -192,6 +192,8 @@ static void put_forecast(struct json_out *o, const struct forecast *forecast)
 {
 	json_open(o, "forecast", '{');
 	json_put_int(o, "jobs", forecast->n_jobs);
+	if (forecast->n_standard)
+		json_put_int(o, "standard_jobs", forecast->n_standard);
 	json_put_usd(o, "max_usd", forecast->most_micro_usd);
 	if (forecast->n_seen)
 		json_put_usd(o, "expected_usd", forecast->probable_micro_usd);
@@ -216,6 +218,8 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 	json_put_int(&o, "sent", counts->n_sent);
 	tally_put(counts, &o);
 	json_put_int(&o, "undelivered", counts->n_undelivered);
+	if (counts->kinds.has_standard)
+		json_put_raw(&o, "kinds", kinds_json(&counts->kinds));
 	if (counts->forecast.is_held) {
 		json_put_bool(&o, "hold", true);
 		json_put_str(&o, "held_batch", counts->held_batch);

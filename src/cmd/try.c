@@ -3,7 +3,8 @@
  *
  * It reads the first jobs of a file, or events that a mapping turns into jobs, runs them
  * concurrently, and prints them in their order. An invalid row is reported and skipped. A dry run
- * only prints each job as it is read.
+ * only prints each job as it is read. With a standard text, later rows may take the place of some
+ * of the first, so that both kinds are tried.
  */
 #include "cmd/try/try.h"
 
@@ -14,6 +15,7 @@
 #include "base/time/timestamp.h"
 #include "cmd/shared/input_options.h"
 #include "job/cost.h"
+#include "job/standard.h"
 
 #include <errno.h>
 #include <sys/stat.h>
@@ -62,6 +64,15 @@ static struct str title_of(struct arena *a, const struct job_line *line, int64_t
 	return arena_printf(a, "%.*s (arm %.*s)", STR_ARG(name), STR_ARG(line->arm));
 }
 
+static struct trial_job job_of_line(struct arena *a, const struct job_line *line, int64_t row_no)
+{
+	return (struct trial_job){.title = arena_str(a, title_of(a, line, row_no)),
+				  .message = arena_str(a, line->value),
+				  .profile = line->profile,
+				  .is_standard = standard_is_used(&line->job),
+				  .text = TERMINAL(false)};
+}
+
 /* Adds a missing profile or id as `submit` would. */
 static void add_job(struct trial *trial, struct arena *a, const struct jobfile_line *row,
 		    struct str message)
@@ -86,17 +97,11 @@ static void add_job(struct trial *trial, struct arena *a, const struct jobfile_l
 		reject(trial, row_no, dead_names[why], &err);
 		return;
 	}
-
-	const struct str title = title_of(a, &line, row_no);
-
+	kinds_add(&trial->kinds, &line, row_no);
 	if (trial->is_dry_run)
-		try_dry_run(trial, a, title, &line);
+		try_dry_run(trial, a, title_of(a, &line, row_no), &line);
 	else
-		trial->job[trial->n_job] =
-			(struct trial_job){.title = arena_str(cmd->a, title),
-					   .message = arena_str(cmd->a, line.value),
-					   .profile = line.profile,
-					   .text = TERMINAL(false)};
+		trial->job[trial->n_job] = job_of_line(cmd->a, &line, row_no);
 	trial->n_job++;
 }
 
@@ -161,6 +166,40 @@ static void count_filtered(struct trial *trial, enum jobfile_result got,
 		terminal_error(input_name(trial), line->row_no, line->error, line->why.text);
 }
 
+/* A later row replaces the last job of the other kind, until its own kind has half of the jobs. */
+static void offer_job(struct trial *trial, const struct job_line *line, int64_t row_no)
+{
+	int64_t n_alike = 0, last_other = 0;
+
+	for (int64_t i = 0; i < trial->n_job; i++) {
+		if (trial->job[i].is_standard == standard_is_used(&line->job))
+			n_alike++;
+		else
+			last_other = i;
+	}
+	if (n_alike >= trial->n_job / 2)
+		return;
+	memmove(&trial->job[last_other], &trial->job[last_other + 1],
+		(size_t)(trial->n_job - last_other - 1) * sizeof(*trial->job));
+	trial->job[trial->n_job - 1] = job_of_line(trial->cmd->a, line, row_no);
+}
+
+static void count_kind(struct trial *trial, const struct jobfile_line *row)
+{
+	const struct job_defaults defaults = {.profile = trial->profile_name};
+	struct arena *a = arena_new();
+	struct job_line line = {0};
+	struct err unused;
+
+	if (job_line_read(a, trial->cmd->profiles, &defaults, row->text, &line, &unused) ==
+	    DEAD_NONE) {
+		kinds_add(&trial->kinds, &line, row->row_no);
+		if (!trial->is_dry_run)
+			offer_job(trial, &line, row->row_no);
+	}
+	arena_free(a);
+}
+
 /* Adds the first jobs, and counts the others. */
 static void read_input(struct trial *trial)
 {
@@ -186,6 +225,8 @@ static void read_input(struct trial *trial)
 		while ((got = jobfile_next(file, &line)) != JOBFILE_END) {
 			count_filtered(trial, got, &line);
 			trial->n_untried += got == JOBFILE_JOB;
+			if (got == JOBFILE_JOB && trial->kinds.has_standard)
+				count_kind(trial, &line);
 		}
 	jobfile_close(file);
 }
@@ -204,7 +245,12 @@ static void put_count(struct terminal *term, int64_t n, const char *what)
 static void put_estimate(struct terminal *term, const struct trial *trial)
 {
 	const int64_t n_all = trial->n_job + trial->n_untried;
-	const int64_t micro_usd = trial->ended_micro_usd * n_all / trial->n_ended;
+	const int64_t n_paid = trial->kinds.has_standard ? trial->kinds.n_model : n_all;
+	const int64_t n_seen = trial->n_ended - trial->n_standard_ended;
+
+	if (n_paid && !n_seen)
+		return;
+	const int64_t micro_usd = n_paid ? trial->ended_micro_usd * n_paid / n_seen : 0;
 
 	terminal_printf(term, " All ");
 	buf_number(&term->text, n_all);
@@ -256,12 +302,15 @@ static void print_summary(const struct trial *trial)
 	const struct settings *settings = &trial->cmd->settings;
 	struct terminal term = TERMINAL(false);
 
-	if (trial->n_ended)
+	kinds_warn(&trial->kinds);
+	if (trial->n_ended > trial->n_standard_ended)
 		put_prices(&term, trial);
 	if (trial->n_ended)
 		try_put_weak_critics(&term, trial);
 	if (trial->is_self_critiqued)
 		terminal_printf(&term, "Note: " SELF_CRITIQUED ".\n");
+	if (trial->kinds.has_standard)
+		kinds_put_counts(trial->kinds.n_standard, trial->kinds.n_model, &term);
 	if (trial->is_dry_run || trial->n_job == 0) {
 		buf_number(&term.text, trial->n_job);
 		terminal_printf(&term, " valid job%s", plural(trial->n_job));
@@ -310,6 +359,7 @@ static void read_options(struct invocation *cmd, struct trial *trial)
 				.is_verbose = command_value(cmd, "verbose") != NULL,
 				.is_dry_run = command_value(cmd, "dry-run") != NULL,
 				.send_to = str_c(command_value(cmd, "send-to")),
+				.kinds.arena = cmd->a,
 				.first_prompt = TERMINAL(false)};
 	trial->n_first = trial->is_dry_run ? INT64_MAX : JOBS_DEFAULT;
 	if (trial->format == FORMAT_DETECTED && is_stdin(trial))
@@ -437,7 +487,8 @@ const struct command try_command = {
 		 "events as they are on the mapped topic.\n"
 		 "\n"
 		 "The jobs run concurrently, and the providers bill their calls. --dry-run makes\n"
-		 "no call, needs no API key and writes no file.\n"
+		 "no call, needs no API key and writes no file. If the profile has a standard\n"
+		 "text, later rows of a file replace some of the first, to show both kinds.\n"
 		 "\n"
 		 "No email goes to its real recipient. --send-to needs a profile with `send`, and\n"
 		 "a relay in the settings.\n"

@@ -172,8 +172,8 @@ static struct workload workload_of(const struct forecast *forecast, int64_t n_jo
 	const struct batch_api_forecast *f = &forecast->batch_api;
 	const double part = (double)n_jobs / (double)f->n_reserving;
 	const double call_reserve = (double)f->reserve_micro_usd / (double)f->n_reserving;
-	const double assumed =
-		(double)forecast->n_jobs * call_reserve * ASSUMED_COST_PERCENT / PERCENT;
+	const double assumed = (double)(forecast->n_jobs - forecast->n_standard) * call_reserve *
+			       ASSUMED_COST_PERCENT / PERCENT;
 
 	return (struct workload){.n_drafts = (double)n_jobs,
 				 .n_refinements = part * (double)f->n_refinements,

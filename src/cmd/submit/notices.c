@@ -217,6 +217,8 @@ void notices_print(struct submit *s)
 	const int64_t n = s->notices.n_without_subject;
 
 	find_changed_column(s);
+	progress_clear(&s->cmd->progress);
+	kinds_warn(&s->counts->kinds);
 	if (s->notices.n_ignored)
 		log_ignored(s);
 	log_count(s, "rows with null markers", s->notices.n_with_null,
@@ -225,7 +227,6 @@ void notices_print(struct submit *s)
 		  "such a row becomes a new job if its cells or columns change");
 	if (!n)
 		return;
-	progress_clear(&s->cmd->progress);
 	fprintf(stderr,
 		"warning: %lld %s no data subject, which `draftmill erase` needs to find a "
 		"person's jobs; add a data_subject column, or fill the profile's data_subject "

@@ -8,6 +8,7 @@
 #include "base/os/file.h"
 #include "db/query.h"
 #include "job/cost.h"
+#include "job/standard.h"
 
 #include <errno.h>
 #include <sys/param.h>
@@ -32,7 +33,15 @@ static void add_to_forecast(struct submit *s, const struct job_line *line)
 {
 	struct forecast *forecast = &s->counts->forecast;
 	struct share *share = s->shares;
+	const bool is_standard = standard_is_used(&line->job);
 
+	forecast->n_jobs++;
+	forecast->n_standard += is_standard;
+	/* Only a tool's finding can make a model work on the standard text. */
+	if (forecast->most_micro_usd < COST_MAX && (!is_standard || line->profile->n_tool))
+		forecast->most_micro_usd += line->job.limits.max_cost_micro_usd;
+	if (is_standard)
+		return;
 	while (share && share->profile != line->profile)
 		share = share->next;
 	if (!share) {
@@ -42,9 +51,6 @@ static void add_to_forecast(struct submit *s, const struct job_line *line)
 	}
 	batch_api_add(s, share, line);
 	share->n_jobs++;
-	forecast->n_jobs++;
-	if (forecast->most_micro_usd < COST_MAX)
-		forecast->most_micro_usd += line->job.limits.max_cost_micro_usd;
 }
 
 void plan_add(struct submit *s, struct item *item, const struct job_line *line)
@@ -167,6 +173,8 @@ void plan_print_forecast(const struct forecast *forecast, FILE *out)
 	fprintf(out, "cost: at most %s for %lld new job%s",
 		usd_format(usd_ceil_to_cent(forecast->most_micro_usd)).text,
 		(long long)forecast->n_jobs, plural(forecast->n_jobs));
+	if (forecast->n_standard)
+		fprintf(out, " (%lld with the standard text)", (long long)forecast->n_standard);
 	if (forecast->n_seen) {
 		fprintf(out, "; probably %s", usd_format(forecast->probable_micro_usd).text);
 		if (both->micro_usd < both->live_micro_usd)

@@ -169,6 +169,7 @@ static void add_valid(struct reader *r, const struct job_line *line)
 		if (known->named_revision > item.named_revision)
 			return;
 	}
+	kinds_add(&s->counts->kinds, line, item.row_no);
 	if (s->config->preview)
 		preview_valid(s->config->preview, line);
 	r->chunk.item[r->chunk.n] = rows_add(s, &item);

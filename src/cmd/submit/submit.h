@@ -21,6 +21,7 @@
 #define CMD_SUBMIT_SUBMIT_H
 
 #include "cmd/shared/command.h"
+#include "cmd/shared/kinds.h"
 #include "config/job_line.h"
 #include "input/jobfile.h"
 #include "loop/stop_reason.h"
@@ -64,6 +65,7 @@ struct batch_api_forecast {
 /* What the new jobs will cost. */
 struct forecast {
 	int64_t n_jobs;
+	int64_t n_standard;	/* these get the standard text, and are in no share */
 	int64_t most_micro_usd; /* the sum of their limits */
 	int64_t probable_micro_usd;
 	int64_t n_seen;		  /* earlier jobs in that estimate; 0: no estimate */
@@ -128,6 +130,7 @@ struct submit_counts {
 	struct str replacement_batch;  /* one in which some stay, if not the submitted one */
 	struct accident accident;      /* only a preview goes on after one */
 	struct forecast forecast;
+	struct kinds kinds;    /* of all valid rows, new or not */
 	struct str held_batch; /* absent unless exactly one is on hold */
 
 	/* Only --wait fills these. They cover the whole batch. */

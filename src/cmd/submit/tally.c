@@ -205,6 +205,9 @@ void tally_put_text(const struct json *counts, bool is_forecast, struct terminal
 	terminal_printf(term, "%s%s", json_get(counts, "grouped_rows") ? "group" : "row",
 			plural(n_read));
 	put_parts(counts, rows, term);
+	if (json_get(counts, "kinds"))
+		kinds_put_counts(member_int(json_get(counts, "kinds"), "standard"),
+				 member_int(json_get(counts, "kinds"), "model"), term);
 	terminal_fill(term, counts,
 		      "[Filtered out of the other groups: {filtered_in_groups#row}\n]");
 	if (n_canceled) {

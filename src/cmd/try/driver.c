@@ -155,6 +155,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	job->result = results_format(trial->cmd->a, &trial->results, rows, h);
 	job->has_ended = true;
 	trial->n_ended++;
+	trial->n_standard_ended += job->is_standard;
 	trial->n_passed += rows->output != NULL;
 	trial->n_high_stakes += is_high_stakes;
 	trial->ended_micro_usd += rows->outcome->cost_micro_usd;

@@ -4,6 +4,7 @@
 #include "try.h"
 
 #include "base/os/clock.h"
+#include "job/standard.h"
 #include "job/variables.h"
 #include "loop/loop.h"
 
@@ -63,7 +64,12 @@ void try_dry_run(struct trial *trial, struct arena *a, struct str title, struct 
 
 	terminal_say(&term, "{}\n", title);
 	put_values(&term, &line->job);
-	take_first_step(trial, a, title, line, &term);
+	if (line->job.standard.p)
+		terminal_say(&term, "  Written {}\n", kinds_explain(a, line->job.standard));
+	if (standard_is_used(&line->job))
+		terminal_block(&term, line->job.standard_text->text);
+	else
+		take_first_step(trial, a, title, line, &term);
 	terminal_printf(&term, "\n");
 	terminal_print(&term);
 }

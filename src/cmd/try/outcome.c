@@ -162,7 +162,7 @@ static void put_headline(struct trial_job *job, const struct step_rows *last, in
 		terminal_say(&job->text, "{}  passed", job->title);
 	else
 		terminal_say(&job->text, "{}  {} ({})", job->title, o->outcome, o->stop_reason);
-	if (str_is(o->outcome, outcome_names[OUTCOME_direct]))
+	if (str_is(o->outcome, outcome_names[OUTCOME_direct]) && !job->is_standard)
 		terminal_printf(&job->text, " without a critic");
 	if (n_edits)
 		terminal_printf(&job->text, " after %d edit%s", n_edits, plural(n_edits));
@@ -181,6 +181,8 @@ void try_put_outcome(struct trial_job *job, const struct step_rows *last, const 
 		page.label_columns = MAX(page.label_columns, (int)name[i].n + 2);
 
 	put_headline(job, last, count_edits(h, draft));
+	if (h->job->standard.p)
+		put_note(&page, "Written", kinds_explain(h->arena, h->job->standard));
 	if (!last->output)
 		put_reason(&page, o, job);
 	if (draft) {

@@ -9,6 +9,7 @@
 #define CMD_TRY_TRY_H
 
 #include "cmd/shared/command.h"
+#include "cmd/shared/kinds.h"
 #include "config/job_line.h"
 #include "input/jobfile.h"
 #include "job/email.h"
@@ -29,6 +30,7 @@ struct trial_job {
 	struct str title; /* its id or its row, and its arm */
 	struct str message;
 	const struct profile *profile;
+	bool is_standard;
 
 	struct terminal text;
 	struct str result;	  /* for results_add() */
@@ -56,11 +58,13 @@ struct trial {
 	int64_t n_job, n_invalid, n_skipped;
 	int64_t n_filtered; /* rows */
 	int64_t n_untried;  /* the rest of the file; 0 if that is unknown */
+	struct kinds kinds; /* with a standard text, it includes the rest of the file */
 	bool has_named_ignored;
 	struct terminal first_prompt; /* of a dry run */
 
 	/* What the jobs came to. */
 	int64_t n_ended, n_passed;
+	int64_t n_standard_ended;
 	int64_t n_high_stakes; /* these passed too, but need review and so have no output */
 	int64_t ended_micro_usd, spent_micro_usd; /* the latter includes unfinished jobs */
 	bool is_self_critiqued;

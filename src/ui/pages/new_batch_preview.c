@@ -195,14 +195,20 @@ static double one_round_usd(const struct json *preview)
 
 static const char *budget_text(struct ui_request *req, double usd)
 {
-	return arena_printf(req->a, "%.2f", ceil(usd * 100 - 1e-6) / 100).p;
+	return arena_printf(req->a, "%.2f", fmax(1, ceil(usd * 100 - 1e-6)) / 100).p;
+}
+
+/* The new jobs that cost money, or 1 if none does. */
+static double paid_jobs(const struct json *preview)
+{
+	return fmax(1, forecast_of(preview, "jobs") - forecast_of(preview, "standard_jobs"));
 }
 
 /* Suggests a budget for a new batch, or for one whose own is too small. It covers the jobs that
  * such a batch has yet to finish too. @typed is a budget that the form keeps, or NULL. */
 static void put_cost(struct ui_request *req, const struct outlook *o, const char *typed)
 {
-	const double n_new = fmax(1, forecast_of(o->preview, "jobs"));
+	const double n_new = paid_jobs(o->preview);
 	const double n_jobs = n_new + number_of(o->batch, "n_left");
 	const double mean = forecast_of(o->preview, "expected_usd") / n_new;
 	const double limit = forecast_of(o->preview, "max_usd") / n_new;
@@ -363,7 +369,8 @@ static bool warn_of_budget(struct ui_request *req, const struct json *preview, i
 		return false;
 	json_open(&req->data, "warning", '{');
 	json_put_int(&req->data, "n_covered",
-		     (int64_t)(forecast_of(preview, "jobs") * usd / expected));
+		     (int64_t)(forecast_of(preview, "standard_jobs") +
+			       paid_jobs(preview) * usd / expected));
 	json_close(&req->data, '}');
 	return true;
 }
