@@ -70,6 +70,9 @@ select draftmill.release_outlook($1)::jsonb || to_jsonb(x) from (
 		:sender_problem
 	from (select) one left join draftmill.batch on batch = $1) x;
 
+-- name: batch_text_ages
+select draftmill.held_text_ages($1);
+
 -- name: batch_release
 -- $1 is the batch, $2 the actor, and $3 whether to override a spot check.
 select draftmill.release_batch($1, $2, $3);
@@ -80,8 +83,8 @@ select draftmill.abandon_submissions($1, $2), draftmill.hold_of($1);
 
 -- name: batch_release_result
 -- Jobs that were replaced are not counted, because their successors are. An output that was
--- withdrawn after its release counts as released. $2 is the number of abandoned jobs, and $3 the
--- member `emails`.
+-- withdrawn after its release counts as released. $2 is the number of abandoned jobs, and $3 and $4
+-- are the members `emails` and `ages`.
 with counts as (
 	select case when state = 'held' and h.blocker is not null then 'withdrawn'
 			when state = 'withdrawn'
@@ -101,5 +104,6 @@ select to_json(x) from (
 			order by n desc, reason) filter (where state in ('withdrawn', 'canceled')),
 			'[]') as never,
 		$2::bigint as abandoned, exists (select from draftmill.v_worker) as has_worker,
-		draftmill.has_lost_commits($1) as lost_commits, $3::json as emails
+		draftmill.has_lost_commits($1) as lost_commits, $3::json as emails,
+		$4::json as ages
 	from counts) x;

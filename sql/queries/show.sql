@@ -116,7 +116,7 @@ select json_build_object(
 		nullif(round, 0) as round, parent_no::text, baseline_no::text, held,
 		failed_spot_check,
 		encode(profile_sha, 'hex') as profile_sha, arm, stakes, stakes_source,
-		not_after, topic, partition, "offset", at
+		standard, today, not_after, topic, partition, "offset", at
 	from draftmill.job where job_no = $1::bigint) x),
 'kept', (select jsonb_build_object('cause', cause, 'actor', actor, 'login', login, 'plan', plan,
 		'sent_by', sent_by, 'text', null, 'discarded', null, 'verdict', null, 'edit', null,

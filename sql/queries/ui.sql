@@ -31,6 +31,11 @@ left join decision p on p.job_no = $1
 	and p.n > (select coalesce(max(n), -1) from revocation where job_no = $1)
 where j.job_no = $1
 
+-- fragment: written
+-- For written.html: why job `j` has the standard text or not.
+case when j.standard is not null then json_build_object('code', split_part(j.standard, ':', 1),
+	'name', coalesce(substring(j.standard from ':(.*)'), '')) end
+
 -- name: ui_job
 select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.profile,
 	convert_from(j.payload, 'UTF8') as payload, j.formatted_values,
@@ -41,6 +46,8 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 			from rounds, job r where r.job_no = rounds.parent_no)
 		select count(parent_no) from rounds where not failed_spot_check)
 		end as n_revisions,
+	:written
+		as written, j.today,
 	o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,
 	(select referral from v_referral where job_no = $1),
 	case o.stop_reason when 'high_stakes' then coalesce(o.stakes_rule, j.stakes_source) end

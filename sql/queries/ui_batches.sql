@@ -106,6 +106,9 @@ select to_json(x) from (
 		state = 'running' and n_done = n_jobs and n_jobs > 0 as is_complete,
 		hold = 'held' and state <> 'canceled' as is_on_hold,
 		can_rerun or has_revisions as has_fixes,
+		case when status = 'held' then (select a::jsonb || jsonb_build_object('are_alike',
+				a ->> 'oldest_days' = a ->> 'newest_days')
+			from held_text_ages($1) a) end as ages,
 		status = 'held' or exists (select from spot_check where batch = $1)
 			as has_panel_actions,
 		array(select json_build_object('target', max(target), 'n', n)

@@ -9,6 +9,9 @@ calls as (select x.* from record, jsonb_to_recordset(r -> 'calls')
 select json_build_object('customer', l.customer, 'email', l.email, 'language', j.language,
 	'person', coalesce(j.data_subject, l.email, l.customer),
 	'version', left(encode(j.profile_sha, 'hex'), 7),
+	'written',
+		:written
+		,
 	'is_released', r -> 'output' <> 'null',
 	'file_format', (select format from v_output where job_no = $1::bigint and text is not null),
 	'may_withdraw', j.salt is not null

@@ -83,6 +83,10 @@ with options as (
 			with ordinality
 		where exists (select from email)
 		union all
+		select 'kind', * from unnest('{standard, model}'::text[]) with ordinality
+		where $1::jsonb ? 'kind'
+			or exists (select from profile where strpos(body, '"standard_text":{') > 0)
+		union all
 		select key, value, null from jsonb_each_text($1)) o
 	group by 1, 2)
 select json_object_agg(member, menu) from (

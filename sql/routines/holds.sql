@@ -124,6 +124,25 @@ begin
 		- (select count(*) from blocked_outputs(name));
 end $$;
 
+-- How many days ago the oldest and the newest held text of a batch were written, in the workers'
+-- time zone, or null if it holds none. A job of 0.2.0 has only the time of its intake.
+create or replace function held_text_ages(name text) returns json language plpgsql stable
+security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set jit = off set enable_nestloop = off as $$
+declare
+	own constant text := clean_batch_name(name);
+	zone constant text := coalesce((select z.name from day_zone z), 'UTC');
+	current_day constant date := now() at time zone zone;
+begin
+	return (select json_build_object('oldest_days', greatest(current_day - min(day), 0),
+			'newest_days', greatest(current_day - max(day), 0))
+		from (select coalesce(today::date, (at at time zone zone)::date) as day from job
+			where batch = own and job_no in (
+				select job_no from output_queue where batch = own
+				except select blocked_outputs(own))) held
+		having count(*) > 0);
+end $$;
+
 -- Completes the sentence "It is withdrawn because", for a blocker or the reason of a withdrawal or
 -- a cancellation.
 create or replace function withdrawal_message(reason text) returns text language sql immutable as $$
@@ -418,3 +437,4 @@ grant execute on routine hold_of, withdrawal_message, cancellation_reason
 grant execute on routine blocked_outputs, count_held_outputs
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_held_output to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine held_text_ages to draftmill_worker, draftmill_operator;

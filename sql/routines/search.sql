@@ -5,6 +5,7 @@
 --   passed                           `first` or `refined`: the draft that passed; see has_passed()
 --   decision                         `approved`, with or without an edit, `not_needed`, or `kept`
 --                                    for a kept text that needed none
+--   kind                             `standard` if it got the standard text, or else `model`
 --   email                            the state of the job's email in v_email_state
 --   text                             words for text_matches(); it needs `batch`
 -- For a kept text, `check`, `category` and `passed` look at the job that wrote it, as reports do.
@@ -171,6 +172,9 @@ language sql stable as $$
 				else 'kept' end
 			from draftmill.job j join draftmill.outcome using (job_no)
 			where j.job_no = l.job_no))
+		and (not filter ? 'kind' or canceled_for is null and filter ->> 'kind' = (
+			select case standard when 'used' then 'standard' else 'model' end
+			from draftmill.job where job_no = draftmill.first_round(l.job_no)))
 		and (not filter ? 'email' or filter ->> 'email' = (
 			select state from draftmill.v_email_state e where e.job_no = l.job_no))
 		and (not filter ? 'check' or draftmill.has_issue(job_no, true, filter ->> 'check'))
@@ -198,6 +202,8 @@ language sql stable
 	when 'q' then 'select unnest($6), true' -- find_jobs() passes the jobs with that name
 	when 'batch' then 'select job_no, true from job where batch = %1$L'
 	when 'language' then $$select job_no, true from job where coalesce(language, 'en') = %1$L$$
+	when 'kind' then $$select job_no, round > 0
+		or (standard is not distinct from 'used') = (%1$L = 'standard') from job$$
 	when 'reason' then case value
 		when 'no_issues' then 'select job_no, stop_reason = %1$L from outcome'
 		else 'select job_no, true from outcome where stop_reason = %1$L' end

@@ -183,12 +183,29 @@ static int64_t release_as_is(struct invocation *cmd, const char *batch)
 	return pg_int(rows, 0, N_ABANDONED);
 }
 
+static void put_ages(const struct json *ages, struct terminal *term)
+{
+	const int64_t oldest = member_int(ages, "oldest_days"),
+		      newest = member_int(ages, "newest_days");
+
+	if (json_kind(ages) != JSON_OBJECT)
+		return;
+	terminal_fill(
+		term, ages,
+		!oldest		   ? "The texts were written today.\n"
+		: oldest == newest ? "The texts are {oldest_days#day} old.\n"
+		: newest
+			? "The texts are {newest_days} to {oldest_days} days old.\n"
+			: "The oldest text is {oldest_days#day} old, and the newest is from today.\n");
+}
+
 static void put_text(const struct json *result, struct terminal *term)
 {
 	terminal_fill(term, result,
 		      member_int(result, "released") || !member_int(result, "queued")
 			      ? "*{batch}:* released {released#output}.\n"
 			      : "*{batch}* is no longer on hold.\n");
+	put_ages(json_get(result, "ages"), term);
 	if (member_bool(result, "lost_commits"))
 		terminal_fill(term, result,
 			      "[{queued#output} will be released when the batch is resumed. "
@@ -221,6 +238,7 @@ static int run(struct invocation *cmd)
 	if (!command_value(cmd, "as-is"))
 		await_topic(cmd, batch);
 	const char *emails = look_ahead(cmd, batch);
+	const char *ages = pg_text(command_rows(cmd, SQL(batch_text_ages), batch), 0, 0).p;
 
 	if (command_value(cmd, "as-is"))
 		n_abandoned = release_as_is(cmd, batch);
@@ -232,7 +250,7 @@ static int run(struct invocation *cmd)
 	wait_for_batch(cmd, &wait);
 	const struct json *result =
 		command_query(cmd, SQL(batch_release_result), batch,
-			      arena_printf(cmd->a, "%lld", n_abandoned).p, emails);
+			      arena_printf(cmd->a, "%lld", n_abandoned).p, emails, ages);
 
 	command_print(cmd, result, put_text);
 	return member_bool(result, "lost_commits") && member_int(result, "queued") ? EXIT_PAUSED

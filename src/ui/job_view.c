@@ -39,6 +39,7 @@ static bool read_row(struct ui_request *req, const char *job_no, const struct js
 		.round = member_int(row, "round"),
 		.payload = member_str(row, "payload"),
 		.formatted_values = member_str(row, "formatted_values"),
+		.today = member_str(row, "today"),
 	};
 	struct err err;
 

@@ -209,12 +209,22 @@ static const char *origin_of(const struct layout *l, int i)
 	return figure_origin(&l->figures, i, found ? &account : NULL);
 }
 
+/* The built-in `today` is not among the variables that a page lists, so it is a place of its own. */
+static struct str source_of(const struct layout *l, int i)
+{
+	const struct str source = l->figures.figure[i].source;
+
+	return l->view->job.today_variable && str_is(source, "variables." TODAY_VARIABLE)
+		       ? STR_OF(TODAY_VARIABLE)
+		       : source;
+}
+
 static void put_figure(struct layout *l, const char *key, int i)
 {
 	struct json_out *out = &l->req->data;
 	const struct draft_figure *figure = &l->figures.figure[i];
 	const bool is_copied = !figure->has_failed && !str_is(figure->source, CONFIRMED_SOURCE);
-	const struct str place = is_copied ? figure->source : str_c(NULL);
+	const struct str place = is_copied ? source_of(l, i) : str_c(NULL);
 	const struct str variable = without_prefix(place, "variables.");
 	const struct str source = without_prefix(place, "sources.");
 
@@ -239,7 +249,7 @@ static void put_figures(struct layout *l)
 	json_open(&l->req->data, "figures", '[');
 	for (int i = 0; i < l->figures.n; i++) {
 		has_other |= l->figures.figure[i].has_failed ||
-			     !str_starts(l->figures.figure[i].source, "variables.");
+			     !str_starts(source_of(l, i), "variables.");
 		if (first_figure(l, i) == i)
 			put_figure(l, NULL, i);
 	}

@@ -3,6 +3,8 @@
  */
 #include "page.h"
 
+#include "cmd/shared/kinds.h"
+
 #include "llm/api/api.h"
 #include "record/event.h"
 
@@ -54,7 +56,15 @@ void show_job(const struct page *p)
 			      ? "  Round         {round}, after a spot check of job {parent_no}\n"
 			      : "[  Round         {round}, after changes were requested on job "
 				"{parent_no}\n]");
-	terminal_fill(p->term, job, "  Profile       {profile}[, arm {arm}]\n");
+	terminal_fill(p->term, job,
+		      "  Profile       {profile}[, arm {arm}]\n[  Written on    {today}\n]");
+	if (member_str(job, "standard").p) {
+		struct arena *a = arena_new();
+
+		terminal_say(p->term, "  Written       {}\n",
+			     kinds_explain(a, member_str(job, "standard")));
+		arena_free(a);
+	}
 	if (json_get(outcome, "self_critiqued") && json_bool(json_get(outcome, "self_critiqued")))
 		terminal_printf(p->term, "  Critic        " SELF_CRITIQUED "\n");
 	terminal_fill(p->term, outcome, "[  Cost          {cost_usd$}\n]");
