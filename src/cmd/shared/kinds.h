@@ -5,7 +5,7 @@
 #ifndef CMD_SHARED_KINDS_H
 #define CMD_SHARED_KINDS_H
 
-#include "cmd/shared/terminal.h"
+#include "cmd/shared/command.h"
 #include "config/job_line.h"
 
 /* Set `arena`, and zero the rest. */

@@ -1,0 +1,180 @@
+"""Rows that get the standard text and rows that a model writes are counted and shown apart."""
+import datetime
+import json
+import re
+import urllib.request
+
+import confluent_kafka
+import pytest
+from fixes import Month, letter
+from invoices import working
+from jobs import n_left
+from patience import avoid_midnight
+from stack import free_port, own_config, wait_until
+from ui import WebUI
+
+STANDARD = {
+    "when": [{"variable": "note", "empty": True}],
+    "draft": {
+        "text": "Dear {{customer}},\n\nThank you for choosing the {{plan}} plan. Your reference is"
+        " {{reference}}. As of {{today}}, everything is ready for you."
+    },
+}
+
+
+@pytest.fixture
+def stack(own_stack):
+    avoid_midnight()
+    own_stack.config = own_config(own_stack.folder)
+    return own_stack
+
+
+def noted(id, *words, **keys):
+    return letter(id, *words, note="Wants a call", **keys)
+
+
+def write_rows(stack, rows):
+    path = stack.folder / "rows.jsonl"
+    path.write_text("".join(json.dumps(row) + "\n" for row in rows))
+    return path
+
+
+def test_try_and_the_preview_count_both_kinds_and_warn(stack):
+    m = Month(stack, "a", standard_text=STANDARD)
+    m.add_check({"name": "short", "type": "characters", "max": 230, "hard": False, "severity": 1})
+    rows = [letter(f"plain{i}") for i in range(20)]
+    rows += [letter("seats", seats=500), letter("new", phrase=True)]
+    rows += [letter("long", plan="Team " * 20 + "Plus"), letter("ja") | {"language": "ja"}]
+    rows += [noted(f"note{i}") for i in range(6)]
+    path = write_rows(stack, rows)
+
+    tried = stack.draftmill("try", "--profile", "a", str(path), check=False)
+    assert tried.stdout.count("Written  from the standard text") == 5, tried.stdout
+    for why in ("fails the check short", "no standard text in its", "note does not meet"):
+        assert why in tried.stdout
+    spent, total = map(float, re.search(r"\(\$(.+?)\).*about \$(\S+)\.", tried.stdout).groups())
+    assert total == pytest.approx(spent * 8 / 5, rel=0.2)
+
+    words = ["submit", "--profile", "a", "--batch", "a", "--dry-run", str(path)]
+    previewed = m.run(*words)
+    for done in (tried, previewed):
+        assert "22 rows get the standard text, and a model writes 8." in done.stdout
+        warnings = re.findall(r"(?m)^warning: (.*standard text.*)", done.stderr)
+        assert warnings[0] == (
+            'the standard text ignores segment, which is not "continuing" in 1 row, such as row 22:'
+            ' "new"'
+        )
+        assert warnings[1] == 'the standard text ignores seats in 1 row, such as row 21: "500"'
+        assert re.match(r".* fails the check short in 1 row, such as row 23: .*230", warnings[2])
+        assert len(warnings) == 4 and "Add the key `ja`" in done.stderr
+
+    def forecast():
+        return json.loads(m.run(*words, "--json").stdout)["forecast"]
+
+    with WebUI(stack, operators=["olga"]) as ui:
+        olga = ui.person("olga")
+        page = olga.follow(olga.upload(path.read_text(), "rows.jsonl", profile="a"))
+        assert "22 Standard text 8 Written by a model" in page.text_of("#kinds")
+        assert "ignores “seats” in 1 row. Example: row 21" in page.text_of("#kinds")
+    some = forecast()
+    m.change(standard_text=None)
+    assert (some["jobs"], some["standard_jobs"]) == (30, 22)
+    assert some["max_usd"] == pytest.approx(forecast()["max_usd"] * 8 / 30)
+
+
+def test_quality_counts_only_what_a_model_wrote(stack):
+    m = Month(stack, "a", standard_text=STANDARD)
+    m.send(letter("plain"), letter("other"), letter("gold", review=True))
+    address = stack.settings["DRAFTMILL_METRICS_LISTEN"] = f"127.0.0.1:{free_port()}"
+
+    def counters():
+        with urllib.request.urlopen(f"http://{address}/metrics") as answer:
+            found = re.findall(r"(?m)^draftmill_(\w*jobs_ended_total)\S* (\S+)$", answer.read().decode())
+        return {name: float(value) for name, value in found if float(value)}
+
+    with working(stack):
+        wait_until(lambda: counters() == {"standard_jobs_ended_total": 3})
+    del stack.settings["DRAFTMILL_METRICS_LISTEN"]
+
+    with WebUI(stack, operators=["olga"]) as ui:
+        olga = ui.person("olga")
+        stats = olga.get("/dashboard").text_of(".stats")
+        assert "2 more on hold" in stats and "pass rate" not in stats, stats
+
+        m.send(noted("note"), noted("tone", "tone"))
+        m.work()
+        for _ in range(2):  # A rerun changes nothing.
+            report = json.loads(m.run("report", "--batch", "a", "--json").stdout)
+            assert (report["n_jobs"], report["n_held"], report["n_needs_review"]) == (5, 4, 1)
+            assert report["texts"] == dict(n_standard=3, n_model=2)
+            assert report["passed"] == dict(n_ended=2, n_passed=2, n_first=1, n_high_stakes=0)
+            assert report["violations"]["n_jobs"] == report["panels"]["worth"]["n_jobs"] == 2
+            assert stack.sql("SELECT n_jobs FROM draftmill.v_quality_alert_period") == [(2,)]
+            [(totals,)] = stack.sql("SELECT draftmill.ui_dashboard(null, 1) -> 'totals'")
+            assert (totals["n_all"], totals["n_held"], totals["n_released"]) == (5, 4, 0)
+            assert totals["first_rate"] == 0.5
+
+            page = olga.get("/batch?name=a")
+            assert page.text_of("#kinds") == "3 with the standard text · 2 written by a model"
+            parts = re.findall(r'class="num push" href="[^"]*?&amp;([^"]*)">(\d+)<', page.html)
+            assert sum(int(n) for _, n in parts) == 5
+            for query, n in [*parts, ("kind=standard", 3), ("kind=model", 2), ("passed=first", 1)]:
+                listed = olga.get("/jobs?batch=a&" + query.replace("&amp;", "&")).html
+                assert len(set(re.findall(r'href="/job\?no=(\d+)"', listed))) == int(n), query
+            assert '<select name="kind">' in olga.get("/jobs").html
+            m.set_footer("Acme GmbH")
+            m.rerun()
+            assert m.work() == []
+            stack.sql("CALL draftmill.drain_rollup_queue()")
+
+        no = m.numbers()
+        assert "standard text, filled in" in olga.get(f"/job?no={no['plain']}").text_of("#written")
+        assert "“note” does not meet" in olga.get(f"/job?no={no['note']}").text_of("#written")
+        review = ui.person("ana").get(f"/review/{no['gold']}")
+        assert "standard text, filled in" in review.text_of("#written")
+        assert "the day of submission" in review.html
+    assert "Written       from the standard text" in m.run("show", "plain").stdout
+    assert "note does not meet standard_text.when" in m.run("show", "note").stdout
+
+    def ids(query):
+        with stack.connect() as connection, connection.cursor() as cursor:  # is rolled back
+            cursor.execute(f"SELECT id FROM ({query}) s (job_no) JOIN draftmill.job USING (job_no)")
+            found = sorted(id for id, in cursor.fetchall())
+            connection.rollback()
+        return found
+
+    assert ids("SELECT sampled_no FROM draftmill.start_evaluation('a', 'a', 9, 1)") == ["note", "tone"]
+    m.release()
+    assert ids("SELECT job_no FROM draftmill.sample_of('Ana')") == ["note", "tone"]
+    m.run("verify")
+
+
+def test_standard_texts_do_not_hide_a_failing_model(stack):
+    m = Month(stack, "a", standard_text=STANDARD)
+    m.add_check({"name": "ready", "type": "regex", "pattern": "everything is ready for you\\."})
+    m.change(limits=m.profile["limits"] | {"max_repairs": 0, "max_refinements": 0})
+    m.send(*(letter(f"plain{i}") for i in range(200)))
+    assert m.work() == []
+    m.send(*(noted(f"note{i}") for i in range(200)))
+    with working(stack):
+        wait_until(lambda: not n_left(stack))
+        wait_until(lambda: stack.sql("SELECT reason FROM draftmill.batch") == [("escalations",)])
+
+
+def test_a_release_says_how_old_the_texts_are(stack):
+    stack.settings["DRAFTMILL_TIME_ZONE"] = "Pacific/Kiritimati"
+    m = Month(stack, "a", standard_text=STANDARD)
+    m.send(letter("new"))
+    pinned = json.loads(stack.consume("draftmill.jobs")[-1].value)
+    then = datetime.datetime.now() - datetime.timedelta(days=9)
+    producer = confluent_kafka.Producer({"bootstrap.servers": stack.brokers})
+    message = json.dumps(pinned | letter("old"))
+    producer.produce("draftmill.jobs", message, timestamp=int(then.timestamp() * 1000))
+    assert producer.flush(30) == 0
+    m.work()
+
+    ages = "The oldest text is 9 days old, and the newest is from today."
+    with WebUI(stack, operators=["olga"]) as ui:
+        assert ages in ui.person("olga").get("/batch?name=a").html
+    with working(stack):
+        assert ages in m.run("batch", "release", "a").stdout
