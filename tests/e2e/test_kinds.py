@@ -1,6 +1,7 @@
 """Rows that get the standard text and rows that a model writes are counted and shown apart."""
 import datetime
 import json
+import pathlib
 import re
 import urllib.request
 
@@ -34,7 +35,7 @@ def noted(id, *words, **keys):
 
 
 def write_rows(stack, rows):
-    path = stack.folder / "rows.jsonl"
+    path = pathlib.Path(stack.folder) / "rows.jsonl"
     path.write_text("".join(json.dumps(row) + "\n" for row in rows))
     return path
 
