@@ -6,8 +6,10 @@ import re
 import urllib.request
 
 import confluent_kafka
+import fixes
 import pytest
-from fixes import Month, letter
+from fixes import Month
+from fixes import bare_letter as letter
 from invoices import working
 from jobs import n_left
 from patience import avoid_midnight
@@ -31,7 +33,7 @@ def stack(own_stack):
 
 
 def noted(id, *words, **keys):
-    return letter(id, *words, note="Wants a call", **keys)
+    return fixes.letter(id, *words, note="Wants a call", **keys)
 
 
 def write_rows(stack, rows):
@@ -42,16 +44,16 @@ def write_rows(stack, rows):
 
 def test_try_and_the_preview_count_both_kinds_and_warn(stack):
     m = Month(stack, "a", standard_text=STANDARD)
-    m.add_check({"name": "short", "type": "characters", "max": 230, "hard": False, "severity": 1})
+    m.add_check({"name": "short", "type": "characters", "max": 180, "hard": False, "severity": 1})
     rows = [letter(f"plain{i}") for i in range(20)]
     rows += [letter("seats", seats=500), letter("new", phrase=True)]
     rows += [letter("long", plan="Team " * 20 + "Plus"), letter("ja") | {"language": "ja"}]
-    rows += [noted(f"note{i}") for i in range(6)]
+    rows += [fixes.letter("own"), *(noted(f"note{i}") for i in range(5))]
     path = write_rows(stack, rows)
 
     tried = stack.draftmill("try", "--profile", "a", str(path), check=False)
     assert tried.stdout.count("Written  from the standard text") == 5, tried.stdout
-    for why in ("fails the check short", "no standard text in its", "note does not meet"):
+    for why in ("fails the check short", "in its language", "its own task", "note does not meet"):
         assert why in tried.stdout
     spent, total = map(float, re.search(r"\(\$(.+?)\).*about \$(\S+)\.", tried.stdout).groups())
     assert total == pytest.approx(spent * 8 / 5, rel=0.2)
@@ -66,8 +68,9 @@ def test_try_and_the_preview_count_both_kinds_and_warn(stack):
             ' "new"'
         )
         assert warnings[1] == 'the standard text ignores seats in 1 row, such as row 21: "500"'
-        assert re.match(r".* fails the check short in 1 row, such as row 23: .*230", warnings[2])
-        assert len(warnings) == 4 and "Add the key `ja`" in done.stderr
+        assert re.match(r".* fails the check short in 1 row, such as row 23: .*180", warnings[2])
+        assert "task or constraints of 1 row, such as row 25" in warnings[4]
+        assert len(warnings) == 5 and "Add the key `ja`" in done.stderr
 
     def forecast():
         return json.loads(m.run(*words, "--json").stdout)["forecast"]

@@ -113,10 +113,8 @@ static void add_standard(struct kinds *k, struct arena *a, const struct job_line
 	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable; v++)
 		if (!variable_is_private(v) && v->typed.value.n && !is_used(line, v))
 			add_ignored(k, without_index(a, v->typed.name), v->typed.value, row_no);
-	if (job->spec.task.p && !str_eq(job->spec.task, line->profile->task))
+	if (job->spec.task.p && !line->profile->task.p)
 		add_ignored(k, STR_OF("task"), job->spec.task, row_no);
-	if (job->spec.n_constraint)
-		add_ignored(k, STR_OF("constraints"), job->spec.constraint[0], row_no);
 	if (job->spec.n_source)
 		add_ignored(k, STR_OF("sources"), job->spec.sources[0].text, row_no);
 }
@@ -260,7 +258,7 @@ void kinds_put_counts(int64_t n_standard, int64_t n_model, struct terminal *term
 
 static const char *template_of(const struct json *warning)
 {
-	static const char *const members[] = {"task", "constraints", "sources", NULL};
+	static const char *const members[] = {"task", "sources", NULL};
 	const struct str code = member_str(warning, "code");
 
 	if (str_is(code, "check"))
@@ -270,6 +268,8 @@ static const char *template_of(const struct json *warning)
 		return "there is no standard text in the language of {rows,#row}, such as row {row}."
 		       "\n  A model writes those. Add the key `{name}` to each field of "
 		       "standard_text.draft.\n";
+	if (str_is(code, "instructions"))
+		return "the standard text cannot follow the task or constraints of {rows,#row}, such as row {row}.\n  A model writes those.\n";
 	if (str_is(code, "value"))
 		return "the standard text cannot be filled in for {rows,#row}, such as row {row}[: "
 		       "{name} is missing or not safe to print].\n  A model writes those.\n";
@@ -316,6 +316,8 @@ struct str kinds_explain(struct arena *a, struct str standard)
 		return STR_OF("from the standard text");
 	if (str_is(standard, STANDARD_REVISED))
 		return STR_OF("by a model, and a person's work on it is kept");
+	if (str_is(standard, "instructions"))
+		return STR_OF("by a model, because the row has its own task or constraints");
 	if (str_is(standard, "language"))
 		return STR_OF("by a model, because there is no standard text in its language");
 	if (!str_part(&name, ":", &code) || !name.n)

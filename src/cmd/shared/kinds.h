@@ -26,7 +26,7 @@ void kinds_add(struct kinds *, const struct job_line *, int64_t row_no);
  *	warnings         [{code, name, rows, row, detail}]; `row` and `detail` are of an example
  *	unused           the values that the text ignores, but that do not set any row apart
  *
- * The codes are `check`, `language` and `value` as in job/standard.h, and two for ignored values:
+ * The codes are those of job/standard.h, and two for ignored values:
  * `ignored`, and `unusual` if most rows have the same one, which is in the member `usual`.
  */
 struct str kinds_json(const struct kinds *);
