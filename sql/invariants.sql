@@ -478,4 +478,5 @@ union all
 select 'I20', job_no, null, 'outcome', 'it passed as a standard text, but that is not its text'
 from outcome o join job using (job_no)
 where stop_reason = 'standard_text' and (standard is distinct from 'used' or draft_no <> 0
-	or exists (select from step s where s.job_no = o.job_no and role in ('generator', 'refiner')))
+	or exists (select from step s
+		where s.job_no = o.job_no and role in ('generator', 'refiner')))

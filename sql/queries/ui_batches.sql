@@ -20,7 +20,7 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 		order by change_no limit 1) as creator,
 	(select to_json(r) from batch_release r where r.batch = b.batch) as release,
 	-- The calls of finished jobs predict the rest. spent_usd also has interrupted calls, but an
-	-- evaluation has no rollups. Standard texts finish at once and for free, and predict nothing.
+	-- evaluation has no rollups. Standard texts are instant and free, so they do not count.
 	case when budget_usd is not null then nullif(greatest(0, ceil(spent_usd - budget_usd
 		+ coalesce((select sum(total) / 1e6 from rollups('call', b.batch, null)
 			where item = 'cost'), spent_usd)

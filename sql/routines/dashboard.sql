@@ -302,7 +302,8 @@ begin
 		from history where x >= 0),
 	periods as (
 		select *, case when n_old = 0 then n_first / n_rated end as first_rate,
-			n_review / n_rated as review_rate, n_review + n_high_stakes as n_all_reviews,
+			n_review / n_rated as review_rate,
+			n_review + n_high_stakes as n_all_reviews,
 			(n_first + n_refined + n_old) / n_rated as pass_rate,
 			1 - n_failed / n_rated as not_failed_rate, n_jobs + n_standard as n_all,
 			n_failed_before / nullif(n_checked, 0) as before_rate,

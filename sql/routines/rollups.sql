@@ -203,7 +203,8 @@ $$;
 -- another, without those that were replaced or canceled.
 create or replace function text_counts(of_batch text)
 returns table (n_standard numeric, n_model numeric) language sql stable as $$
-	select coalesce(sum(n) filter (where bin = 2), 0), coalesce(sum(n) filter (where bin < 2), 0)
+	select coalesce(sum(n) filter (where bin = 2), 0),
+		coalesce(sum(n) filter (where bin < 2), 0)
 	from draftmill.counted_rollups('end', of_batch, null)
 	where not draftmill.is_canceled_or_superseded(item)
 $$;

@@ -190,13 +190,12 @@ static void put_ages(const struct json *ages, struct terminal *term)
 
 	if (json_kind(ages) != JSON_OBJECT)
 		return;
-	terminal_fill(
-		term, ages,
-		!oldest		   ? "The texts were written today.\n"
-		: oldest == newest ? "The texts are {oldest_days#day} old.\n"
-		: newest
-			? "The texts are {newest_days} to {oldest_days} days old.\n"
-			: "The oldest text is {oldest_days#day} old, and the newest is from today.\n");
+	terminal_fill(term, ages,
+		      !oldest		 ? "The texts were written today.\n"
+		      : oldest == newest ? "The texts are {oldest_days#day} old.\n"
+		      : newest ? "The texts are {newest_days} to {oldest_days} days old.\n"
+			       : "The oldest text is {oldest_days#day} old, and the newest is "
+				 "from today.\n");
 }
 
 static void put_text(const struct json *result, struct terminal *term)

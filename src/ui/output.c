@@ -209,7 +209,7 @@ static const char *origin_of(const struct layout *l, int i)
 	return figure_origin(&l->figures, i, found ? &account : NULL);
 }
 
-/* The built-in `today` is not among the variables that a page lists, so it is a place of its own. */
+/* A page does not list the built-in `today` among the variables, so it is a place of its own. */
 static struct str source_of(const struct layout *l, int i)
 {
 	const struct str source = l->figures.figure[i].source;
@@ -622,6 +622,8 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 	find_remarks(&l, checks, issues);
 	find_citations(&l);
 	json_open(&req->data, "output", '{');
+	json_put_bool(&req->data, "is_standard",
+		      str_is(member_str(json_get(view->row, "written"), "code"), "used"));
 	bool has_header = put_recipient(req, view);
 
 	json_put_bool(&req->data, "has_text", view->text.text.p != NULL);

@@ -93,7 +93,9 @@ def test_quality_counts_only_what_a_model_wrote(stack):
 
     def counters():
         with urllib.request.urlopen(f"http://{address}/metrics") as answer:
-            found = re.findall(r"(?m)^draftmill_(\w*jobs_ended_total)\S* (\S+)$", answer.read().decode())
+            found = re.findall(
+                r"(?m)^draftmill_(\w*jobs_ended_total)\S* (\S+)$", answer.read().decode()
+            )
         return {name: float(value) for name, value in found if float(value)}
 
     with working(stack):
@@ -136,7 +138,7 @@ def test_quality_counts_only_what_a_model_wrote(stack):
         assert "“note” does not meet" in olga.get(f"/job?no={no['note']}").text_of("#written")
         review = ui.person("ana").get(f"/review/{no['gold']}")
         assert "standard text, filled in" in review.text_of("#written")
-        assert "the day of submission" in review.html
+        assert "the day of submission" in review.html and 'label="Model"' not in review.html
     assert "Written       from the standard text" in m.run("show", "plain").stdout
     assert "note does not meet standard_text.when" in m.run("show", "note").stdout
 
@@ -147,7 +149,10 @@ def test_quality_counts_only_what_a_model_wrote(stack):
             connection.rollback()
         return found
 
-    assert ids("SELECT sampled_no FROM draftmill.start_evaluation('a', 'a', 9, 1)") == ["note", "tone"]
+    assert ids("SELECT sampled_no FROM draftmill.start_evaluation('a', 'a', 9, 1)") == [
+        "note",
+        "tone",
+    ]
     m.release()
     assert ids("SELECT job_no FROM draftmill.sample_of('Ana')") == ["note", "tone"]
     m.run("verify")

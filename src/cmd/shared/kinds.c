@@ -82,8 +82,7 @@ static bool is_used(const struct job_line *line, const struct job_variable *v)
 	const struct job *job = &line->job;
 	int n;
 	const struct str *field = profile_parts(profile, &n);
-	bool is_found = email_uses(profile, v->typed.name) || str_eq(v->original, job->id) ||
-			str_eq(v->original, job->data_subject);
+	bool is_found = email_uses(profile, v->typed.name);
 
 	for (int i = 0; i < profile->standard->n_when; i++)
 		is_found |= variable_is_under(v->typed.name, profile->standard->when[i].variable);
@@ -262,21 +261,22 @@ static const char *template_of(const struct json *warning)
 	const struct str code = member_str(warning, "code");
 
 	if (str_is(code, "check"))
-		return "the standard text fails the check {name} in {rows,#row}, such as row {row}: "
-		       "{detail}\n  A model writes those. Change the text or the check.\n";
+		return "the standard text fails the check {name} in {rows,#row}, such as row "
+		       "{row}: {detail}\n  A model writes those. Change the text or the check.\n";
 	if (str_is(code, "language"))
-		return "there is no standard text in the language of {rows,#row}, such as row {row}."
-		       "\n  A model writes those. Add the key `{name}` to each field of "
+		return "there is no standard text in the language of {rows,#row}, such as row "
+		       "{row}.\n  A model writes those. Add the key `{name}` to each field of "
 		       "standard_text.draft.\n";
 	if (str_is(code, "instructions"))
-		return "the standard text cannot follow the task or constraints of {rows,#row}, such as row {row}.\n  A model writes those.\n";
+		return "the standard text cannot follow the task or constraints of {rows,#row}, "
+		       "such as row {row}.\n  A model writes those.\n";
 	if (str_is(code, "value"))
 		return "the standard text cannot be filled in for {rows,#row}, such as row {row}[: "
 		       "{name} is missing or not safe to print].\n  A model writes those.\n";
 	if (str_among(member_str(warning, "name"), members) >= 0)
 		return "the standard text ignores the {name} of {rows,#row}, such as row {row}: "
-		       "\"{detail}\"\n  If that matters, mark such rows with a variable, and test it "
-		       "in standard_text.when.\n";
+		       "\"{detail}\"\n  If that matters, mark such rows with a variable, and test "
+		       "it in standard_text.when.\n";
 	if (str_is(code, "unusual"))
 		return "the standard text ignores {name}, which is not \"{usual}\" in {rows,#row}, "
 		       "such as row {row}: \"{detail}\"" IF_IT_MATTERS;
