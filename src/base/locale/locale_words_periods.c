@@ -42,7 +42,7 @@ static const struct {
 	{WORD_PERIOD, HOUR, "h,hr,hrs,std,小时"},
 	{WORD_PERIOD, DAY, "d,j,gg,night,nacht,nuit,noche,noite,nott,泊,dnů,dni,dnech,天"},
 	{WORD_PERIOD, DAY | PERIOD_FACTOR,
-	 "overnight,vortag,folgetag,lendemain,veille,víspera,véspera,하루"},
+	 "overnight,evening before,vorabend,vortag,folgetag,lendemain,veille,víspera,véspera,하루"},
 	{WORD_PERIOD, DAY | 2 * PERIOD_FACTOR,
 	 "couple of days,day after tomorrow,day before yesterday,يومين,יומיים"},
 	{WORD_PERIOD, DAY | 8 * PERIOD_FACTOR, "huitaine"},

@@ -90,6 +90,9 @@ static bool job_gives(struct calculator *c, struct quantity date, int sign, stru
 	if (p.unit == UNIT_DAY && date.last_step == STEP_TO_END && sign > 0 && p.n <= DAYS_MAX &&
 	    (job->has[UNIT_NONE][p.n] || (p.n == 1 && job->has[UNIT_MONTH][1])))
 		return true;
+	if (p.unit == UNIT_DAY && date.last_step == STEP_TO_START && sign > 0 &&
+	    periods_name_day(job, p.n + 1))
+		return true;
 	/* A table has its units in the header. */
 	return p.n == 0 || (job->units & 1 << written.unit &&
 			    known_cell_source(e, arena_printf(c->a, "%d", written.n)).p);
@@ -213,7 +216,7 @@ struct quantity calendar_call(struct calculator *c, const struct function *f, st
 		      : !(f->weekdays & weekdays_of_job(e)))
 		*unknown = f->name;
 	if (f->months && f->direction < 0)
-		return date_after(c, day_in_month(from.year, from.month, 1), STEP_OTHER);
+		return date_after(c, day_in_month(from.year, from.month, 1), STEP_TO_START);
 	if (f->months)
 		return date_after(c,
 				  day_in_month(from.year, roundup(from.month, f->months), DAYS_MAX),

@@ -324,7 +324,9 @@ static void prove(struct claim *claim, const struct work *work, int n_work, bool
 	for (const struct work *w = work; w < work + n_work; w++) {
 		const bool is_named = is_about(w, claim);
 
-		if (is_stray_date(w) && claim->date.day && !claim->amount.value.p)
+		/* An earlier draft's date has been corrected, and says nothing about the job's own. */
+		if (is_stray_date(w) && claim->date.day && !claim->amount.value.p &&
+		    (claim->may_infer || w->calculation->age == 0))
 			stray = w;
 		if (w->is_replaced || (!is_named && !w->correction && !is_in_month(w, claim)))
 			continue;

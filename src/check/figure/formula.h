@@ -43,7 +43,12 @@ struct quantity {
 	enum unit unit;
 	bool is_given; /* it is made of named numbers and of dates, so it can be a period */
 	int minute;    /* of the day, if it is a datetime */
-	enum last_step { STEP_OTHER, STEP_TERM, STEP_TO_END } last_step; /* that led to a date */
+	enum last_step {
+		STEP_OTHER,
+		STEP_TERM,
+		STEP_TO_START,
+		STEP_TO_END
+	} last_step; /* to a date */
 };
 
 struct evaluation {

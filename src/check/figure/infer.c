@@ -64,7 +64,7 @@ static void find_starts(struct inference *in, const struct evaluation *invalid)
 }
 
 /* Any mention of a day, a month or a year reads as a period of one, and that is also how far a
- * miscopied date is off. */
+ * miscopied date is off. A period that another formula has used is most likely meant for that. */
 static void find_periods(struct inference *in)
 {
 	const struct periods *job = known_periods(in->c->checked->evidence);
@@ -72,8 +72,9 @@ static void find_periods(struct inference *in)
 	for (enum unit unit = UNIT_DAY; unit < UNIT_OTHER; unit++) {
 		for (int n = 1; n < PERIOD_LIMIT; n++) {
 			const bool is_one = n == 1 || (unit == UNIT_MONTH && n == 12);
+			const bool is_taken = in->c->used && in->c->used->has[unit][n];
 
-			if (job->has[unit][n] && (in->is_named || !is_one) &&
+			if (job->has[unit][n] && (in->is_named || !(is_one || is_taken)) &&
 			    in->n_period++ < PAIRS_MAX)
 				in->period[in->n_period - 1] = (struct period){n, unit};
 		}
@@ -97,6 +98,11 @@ static bool is_last_of_month(struct day d)
 	return !day_weekday((struct day){d.year ? d.year : 1, d.month, d.day + 1});
 }
 
+static bool names_day(const struct inference *in)
+{
+	return periods_name_day(known_periods(in->c->checked->evidence), in->date.day);
+}
+
 static bool try_period(struct inference *in, const char *start, struct period p)
 {
 	struct arena *a = in->c->a;
@@ -105,7 +111,13 @@ static bool try_period(struct inference *in, const char *start, struct period p)
 	if (proves(in, arena_printf(a, "%s + %s", start, time)) ||
 	    proves(in, arena_printf(a, "%s - %s", start, time)))
 		return true;
-	return in->is_named && p.unit == UNIT_MONTH && is_last_of_month(in->date) &&
+	if (!in->is_named || p.unit != UNIT_MONTH)
+		return false;
+	for (const char *op = "+-"; *op && names_day(in); op++) /* "the 20th of the month before" */
+		if (proves(in, arena_printf(a, "start of month(%s %c %s) + %d days", start, *op,
+					    time, in->date.day - 1)))
+			return true;
+	return is_last_of_month(in->date) &&
 	       (proves(in, arena_printf(a, "end of month(%s + %s)", start, time)) ||
 		proves(in, arena_printf(a, "%s + %s - 1 day", start, time)));
 }
@@ -115,7 +127,7 @@ static bool are_days(struct period p)
 	return p.n > 1 && p.unit != UNIT_MONTH;
 }
 
-/* The writer may have added up two numbers of days, or taken one from the other. */
+/* The writer may have added up two numbers of days, or taken one from another of its unit. */
 static bool try_two_periods(struct inference *in, const char *start)
 {
 	const struct period *end = in->period + in->n_period;
@@ -125,8 +137,8 @@ static bool try_two_periods(struct inference *in, const char *start)
 		return false;
 	for (const struct period *p = in->period; p < end; p++)
 		for (const struct period *q = in->period; q < end; q++)
-			for (const char *op = "+-"; *op && p != q && are_days(*p) && are_days(*q);
-			     op++)
+			for (const char *op = p->unit == q->unit ? "+-" : "+";
+			     *op && p != q && are_days(*p) && are_days(*q); op++)
 				if (proves(in, arena_printf(a, "%s + %s %c %s", start,
 							    period_text(a, *p).p, *op,
 							    period_text(a, *q).p)))
