@@ -464,6 +464,21 @@ static void hostile_formulas_fail_quickly(void **state)
 	assert_true(clock() - start < 5 * CLOCKS_PER_SEC);
 }
 
+/* The job gives January 15 without a year, so that date is no certain copy. */
+static void the_formula_of_a_corrected_date_does_not_fail_another(void **state)
+{
+	start_job("{'checks': [{'name': 'g', 'type': 'grounding'}]}",
+		  "{'task': '3 payments, the first on 15 Jan and then monthly.',"
+		  " 'variables': {'sent': '2026-12-28'}}");
+
+	const struct draft draft =
+		check_started("Pay on January 15, 2027, and last on March 15, 2027.",
+			      STR_OF("March 15, 2027=January 15, 2027 + 2 months|"
+				     "April 15, 2027=January 15, 2027 + 3 months"));
+
+	assert_int_equal(draft.n_failed, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -473,6 +488,7 @@ int main(void)
 		cmocka_unit_test(percentages_are_points_or_fractions),
 		cmocka_unit_test(time_is_added_to_dates),
 		cmocka_unit_test(a_repair_is_not_led_to_the_result_of_an_invented_period),
+		cmocka_unit_test(the_formula_of_a_corrected_date_does_not_fail_another),
 		cmocka_unit_test(the_year_of_a_date_is_not_an_amount),
 		cmocka_unit_test(results_are_operands_of_other_formulas),
 		cmocka_unit_test(an_amount_without_a_valid_formula_fails),

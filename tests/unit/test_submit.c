@@ -32,7 +32,7 @@ static struct profiles *profiles;
 static enum dead_reason read_line(const char *text, struct job_line *out)
 {
 	static const struct job_defaults defaults = {STR("customer-letter"), STR("b1"), STR("crm"),
-						     true};
+						     .is_submitted = true};
 	struct err err = {0};
 
 	return job_line_read(a, profiles, &defaults, str_c(text), out, &err);

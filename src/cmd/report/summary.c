@@ -101,7 +101,7 @@ static void put_totals(struct terminal *term, const struct json *report)
 			term, json_get(report, "elapsed"),
 			"*Latency*        p50 {p50_ms~}, p95 {p95_ms~}, from intake to outcome\n");
 	}
-	if (member_int(json_get(report, "texts"), "n_standard"))
+	if (member_int(json_get(report, "texts"), "n_standard") > 0)
 		terminal_fill(term, json_get(report, "texts"),
 			      "*Standard text*  {n_standard,#job}"
 			      "[; the rates below cover the {n_model,} that a model wrote]\n");

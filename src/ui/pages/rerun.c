@@ -72,8 +72,9 @@ static void show_forecast(struct ui_request *req, const struct json *forecast, c
 	const bool from_scratch = request_field(req, "from_scratch");
 	const int64_t n_jobs = member_int(forecast, "held") + member_int(forecast, "reviews") +
 			       member_int(forecast, "waiting");
-	const int64_t n_paid = n_jobs - member_int(forecast, "unchanged") -
-			       member_int(forecast, "standard_text");
+	const int64_t n_filled = member_int(forecast, "standard_text"); /* absent if it is 0 */
+	const int64_t n_paid =
+		n_jobs - member_int(forecast, "unchanged") - (n_filled > 0 ? n_filled : 0);
 
 	request_put(req, "batch", request_batch(req, "name"));
 	request_put(req, "error", error);
