@@ -168,7 +168,9 @@ void standard_add_evidence(struct evidence *e, const struct job *job, const stru
 {
 	const struct str source = STR("profile");
 
-	for (int i = 0; job->standard_text && i < profile->standard->n_draft; i++)
+	if (!job->standard_text)
+		return;
+	for (int i = 0; i < profile->standard->n_draft; i++)
 		evidence_add(e, standard_template(profile, job, profile->standard->draft[i].field),
 			     source, TRUSTED);
 	if (!job->is_standard_safe)

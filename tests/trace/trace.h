@@ -82,8 +82,8 @@ struct trace_step {
 	struct calculation calculation[TRACE_TEXTS_MAX];
 	int n_calculation;
 	struct str text, rejected, referral; /* absent: not checked */
-	enum response_class class; /* call_failed */
-	int64_t active_ms;	   /* -1: as before */
+	enum response_class class;	     /* call_failed */
+	int64_t active_ms;		     /* -1: as before */
 	int n_maybe_billed;
 	int n_lost;
 	enum stop_reason stop;
