@@ -46,8 +46,9 @@ static struct check_result run(const struct job_spec *spec, struct str rest)
 {
 	const struct check check = check_of("\"type\": \"grounding\"");
 	struct calculation *item = arena_array(arena, struct calculation, ITEMS_MAX);
-	struct checked checked = {
-		.scratch = arena, .derived = DERIVED_TO_CRITIC, .calculations = {true, item}};
+	struct checked checked = {.scratch = arena,
+				  .derived = DERIVED_TO_CRITIC,
+				  .calculations = {true, .item = item}};
 	struct buf text = BUF(DRAFT_BYTES_MAX);
 	struct check_result result;
 
