@@ -7,7 +7,7 @@
 #include "base/os/file.h"
 #include "check/value.h"
 
-enum { N_SETS = 7, ITEMS_MAX = 16, DRAFT_BYTES_MAX = 4096 };
+enum { N_SETS = 8, ITEMS_MAX = 16, DRAFT_BYTES_MAX = 4096 };
 
 struct tally {
 	int n, n_error;

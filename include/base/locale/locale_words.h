@@ -44,6 +44,7 @@ enum {
 	QUALIFIER_EVERY = 1 << 3,
 	QUALIFIER_TERM = 1 << 4,    /* a number beside it is a period, as in "net 30" */
 	QUALIFIER_FOLLOWS = 1 << 5, /* it can also stand after its unit */
+	QUALIFIER_HOLIDAY = 1 << 6, /* a day that may not count as a business day */
 };
 
 enum word_form {

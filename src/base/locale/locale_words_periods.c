@@ -77,6 +77,9 @@ static const struct {
 	{WORD_QUALIFIER, QUALIFIER_EVERY,
 	 "every,each,per,jede,alle,chaque,tous les,toutes les,cada,ogni,elke,毎,每,매"},
 	{WORD_QUALIFIER, QUALIFIER_EVERY | QUALIFIER_FOLLOWS, "apart,ごと,마다"},
+	{WORD_QUALIFIER, QUALIFIER_HOLIDAY,
+	 "holidays,bank holiday,public holiday,closed on,new year,christmas,easter,thanksgiving,"
+	 "feiertag,férié,festivo,feriado,feestdag,祝日,祝祭日,休業,年末年始,节假日,공휴일"},
 	{WORD_QUALIFIER, QUALIFIER_TERM,
 	 "net,netto,term,grace,notice,period,duration,frist,zahlungsfrist,zahlungsziel,laufzeit,"
 	 "délai,plazo,prazo"},

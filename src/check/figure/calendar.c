@@ -13,6 +13,7 @@
 
 enum { STEPS_MAX = 10000, YEAR_MIN = 1000, YEAR_MAX = 9999, DAYS_MAX = 31, DAY_MINUTES = 24 * 60 };
 enum { MONDAY = 0, FRIDAY = 4, SUNDAY = 6, NAME_BYTES_MAX = 40 };
+enum { HOLIDAYS_MAX = 3 }; /* in one period of business days */
 enum { BUSINESS_DAYS = (2 << FRIDAY) - 1 };
 
 struct day quantity_day(struct quantity date)
@@ -84,6 +85,10 @@ static bool job_gives(struct calculator *c, struct quantity date, int sign, stru
 		c->used->has[p.unit][p.n] = PERIOD_GIVEN;
 		return true;
 	}
+	/* There is no calendar of holidays, so the critic judges how many were skipped. */
+	for (int i = 1; p.unit == UNIT_BUSINESS_DAY && job->has_holidays && i <= HOLIDAYS_MAX; i++)
+		if (periods_have(job, (struct period){p.n - i, p.unit}))
+			return true;
 	/* The last day of a term, and "the 15th of next month". */
 	if (p.unit == UNIT_DAY && date.last_step == STEP_TERM && sign * p.n == -1)
 		return true;
@@ -134,7 +139,11 @@ struct quantity calendar_add(struct calculator *c, struct quantity date, int sig
 	const struct period p = {(int)MAX(n, -n), time.unit ? time.unit : UNIT_DAY};
 
 	sign = n < 0 ? -sign : sign;
-	if (!time.is_given && !job_gives(c, date, sign, p))
+
+	const bool is_unknown = !time.is_given && !job_gives(c, date, sign, p);
+	const bool seeks_month = is_unknown && !unknown->p && p.unit == UNIT_MONTH && p.n < 12;
+
+	if (is_unknown)
 		*unknown = period_text(c->a, p);
 	if (period_normal(p).n > STEPS_MAX)
 		return (struct quantity){0};
@@ -142,6 +151,7 @@ struct quantity calendar_add(struct calculator *c, struct quantity date, int sig
 	struct quantity moved = add_period(c, date, days, sign, period_normal(p));
 
 	moved.lacks_day = date.lacks_day;
+	moved.seeks_month = seeks_month;
 	return moved;
 }
 
@@ -212,6 +222,10 @@ struct quantity calendar_call(struct calculator *c, const struct function *f, st
 
 	if (!days_of(date, &days))
 		return (struct quantity){0};
+	/* The job names the month, or the one that its end leads into: "until the end of May". */
+	if (f->months == 1 && date.seeks_month &&
+	    job->months & (1 << from.month | (f->direction > 0) << (from.month % 12 + 1)))
+		*unknown = str_c(NULL);
 	if (f->months ? !(job->units & (1 << UNIT_MONTH | 1 << UNIT_YEAR)) && !job->months
 		      : !(f->weekdays & weekdays_of_job(e)))
 		*unknown = f->name;

@@ -324,7 +324,7 @@ static void prove(struct claim *claim, const struct work *work, int n_work, bool
 	for (const struct work *w = work; w < work + n_work; w++) {
 		const bool is_named = is_about(w, claim);
 
-		/* An earlier draft's date has been corrected, and says nothing about the job's own. */
+		/* An earlier draft's date was corrected, and says nothing about the job's. */
 		if (is_stray_date(w) && claim->date.day && !claim->amount.value.p &&
 		    (claim->may_infer || w->calculation->age == 0))
 			stray = w;

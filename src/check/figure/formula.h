@@ -41,8 +41,9 @@ struct quantity {
 	bool is_percent;	    /* it is one operand with a percent sign */
 	int scale;		    /* 6 if the value is in millions */
 	enum unit unit;
-	bool is_given; /* it is made of named numbers and of dates, so it can be a period */
-	int minute;    /* of the day, if it is a datetime */
+	bool is_given;	  /* it is made of named numbers and of dates, so it can be a period */
+	bool seeks_month; /* its only unknown step is its last one, of some months */
+	int minute;	  /* of the day, if it is a datetime */
 	enum last_step {
 		STEP_OTHER,
 		STEP_TERM,

@@ -150,7 +150,8 @@ static bool try_functions(struct inference *in, const char *start)
 {
 	static const char *const weekdays[] = {"Monday", "Tuesday",  "Wednesday", "Thursday",
 					       "Friday", "Saturday", "Sunday"};
-	const int named = known_periods(in->c->checked->evidence)->weekdays;
+	const struct periods *job = known_periods(in->c->checked->evidence);
+	const int named = job->weekdays;
 	struct arena *a = in->c->a;
 
 	for (int i = 0; named >> i; i++)
@@ -158,6 +159,9 @@ static bool try_functions(struct inference *in, const char *start)
 		    (proves(in, arena_printf(a, "next %s(%s)", weekdays[i], start)) ||
 		     proves(in, arena_printf(a, "previous %s(%s)", weekdays[i], start))))
 			return true;
+	if (job->units & 1 << UNIT_BUSINESS_DAY && /* the last one of a month */
+	    proves(in, arena_printf(a, "previous Friday(end of month(%s))", start)))
+		return true;
 	return proves(in, arena_printf(a, "end of month(%s)", start));
 }
 

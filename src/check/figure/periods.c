@@ -237,6 +237,7 @@ static size_t read_word(struct reader *r, size_t at)
 		text_next(r->s.plain, &end);
 	if (named > at)
 		return MAX(named, end);
+	r->out->has_holidays |= qualifier.word && qualifier.word->value & QUALIFIER_HOLIDAY;
 
 	const bool is_compound = numeral.word && ending_of(r, numeral) > 0;
 	const struct word_match unit =

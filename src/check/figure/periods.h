@@ -41,6 +41,7 @@ struct periods {
 
 	/* A bit for each that is named by itself: "of the month", "on Friday", "in May". */
 	int units, weekdays, months;
+	bool has_holidays; /* it speaks of days that may not count as business days */
 };
 
 /* Returns weeks and multiples of 24 hours as days, and years as months. */
