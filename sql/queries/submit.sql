@@ -65,6 +65,7 @@ with recent as (
 	from draftmill.job j join draftmill.outcome o using (job_no)
 	where j.profile = $1 and j.round = 0 and j.baseline_no is null and o.outcome <> 'failed'
 		and o.stop_reason <> 'expired' and o.cost_micro_usd > 0
+		and (j.kept is null or not j.has_initial_draft) -- a kept text costs less
 	order by job_no desc limit 1000)
 select count(*), coalesce(ceil(avg(generator) * $3::bigint), 0),
 	coalesce(ceil(avg(refiner) * $3), 0), coalesce(ceil(avg(cost_micro_usd - paid) * $3), 0)

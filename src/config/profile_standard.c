@@ -118,9 +118,16 @@ static void check_draft(struct field_reader *r, const struct node *node, const s
 	for (const struct field_template *t = draft; t < draft + p->standard->n_draft; t++) {
 		const struct node *texts = node_get(node, t->field);
 
+		if (profile_fixes(p, t->field)) {
+			field_reject(
+				r, texts, NULL,
+				"template.%s is the whole field for every job; remove this key",
+				t->field.p);
+			continue;
+		}
 		if (!str_row(t->field, fields, n_field)) {
 			field_reject(r, texts, NULL, "a draft has no such field; %s",
-				     p->n_field ? "name one of `fields` that a model writes"
+				     p->n_field ? "name one of `fields`"
 						: "without `fields`, the only one is `text`");
 			continue;
 		}

@@ -163,6 +163,13 @@ def test_a_wrong_standard_text_is_refused(stack, keys, error):
     assert done.returncode != 0 and error in done.stderr, done.stderr
 
 
+def test_a_fixed_field_has_no_standard_text(stack):
+    draft = {"subject": "Hello", "body": TEXT}
+    month(stack, template={"subject": "Your plan"}, standard_text={"draft": draft})
+    done = stack.draftmill("try", "--profile", "a", "--dry-run", "-", input="{}", check=False)
+    assert "standard_text.draft.subject: template.subject is the whole field" in done.stderr
+
+
 def test_a_rerun_fills_in_a_changed_text_unless_it_was_edited(stack):
     m = month(stack, standard_text=standard())
     rows = [letter("plain"), letter("approved", review=True), letter("edited", review=True)]

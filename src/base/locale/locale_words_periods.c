@@ -51,6 +51,7 @@ static const struct {
 	 "fortnight,couple of weeks,biweek,bi-week,week after next,other week,"
 	 "quinzaine,quincena,quinzena,再来週,隔週,أسبوعين,שבועיים"},
 	{WORD_PERIOD, MONTH, "mo,mos,eom,mensu,mensa,mensi,月,ヶ月,ヵ月,カ月,ケ月,箇月,kuun,달,월"},
+	{WORD_PERIOD, MONTH | PERIOD_FACTOR, "vormonat,folgemonat"},
 	{WORD_PERIOD, MONTH | 2 * PERIOD_FACTOR,
 	 "month after next,other month,bimonth,bimestr,翌々月,再来月,隔月,شهرين,חודשיים"},
 	{WORD_PERIOD, MONTH | 3 * PERIOD_FACTOR,
@@ -70,10 +71,11 @@ static const struct {
 	 "end,ende,fin,fim,final,finais,fine,eind,last day,letzten tag,dernier jour,último día"},
 	{WORD_QUALIFIER, QUALIFIER_END | QUALIFIER_FOLLOWS, "末,底,말"},
 	{WORD_QUALIFIER, QUALIFIER_NEXT,
-	 "a,another,next,following,coming,subsequent,previous,nächst,folge,kommend,"
+	 "a,another,next,coming,subsequent,previous,nächst,folge,kommend,"
 	 "darauffolgend,volgend,翌,前,次,下,다음"},
 	{WORD_QUALIFIER, QUALIFIER_NEXT | QUALIFIER_FOLLOWS,
-	 "after,suivant,prochain,próxim,siguiente,que viene,seguinte,que vem,prossim,successiv"},
+	 "after,before,following,suivant,précédent,anterior,"
+	 "prochain,próxim,siguiente,que viene,seguinte,que vem,prossim,successiv"},
 	{WORD_QUALIFIER, QUALIFIER_EVERY,
 	 "every,each,per,jede,alle,chaque,tous les,toutes les,cada,ogni,elke,毎,每,매"},
 	{WORD_QUALIFIER, QUALIFIER_EVERY | QUALIFIER_FOLLOWS, "apart,ごと,마다"},

@@ -87,8 +87,11 @@ static bool job_gives(struct calculator *c, struct quantity date, int sign, stru
 	}
 	/* There is no calendar of holidays, so the critic judges how many were skipped. */
 	for (int i = 1; p.unit == UNIT_BUSINESS_DAY && job->has_holidays && i <= HOLIDAYS_MAX; i++)
-		if (periods_have(job, (struct period){p.n - i, p.unit}))
+		if (p.n == i || periods_have(job, (struct period){p.n - i, p.unit}))
 			return true;
+	/* "The second Tuesday in May" */
+	if (date.last_step == STEP_INTO_MONTH && p.unit == UNIT_DAY && p.n % 7 == 0 && p.n < 28)
+		return true;
 	/* The last day of a term, and "the 15th of next month". */
 	if (p.unit == UNIT_DAY && date.last_step == STEP_TERM && sign * p.n == -1)
 		return true;
@@ -208,7 +211,7 @@ static int weekdays_of_job(struct evidence *e)
 
 	if (!job->weekdays && known_vocabulary(e)->inflects)
 		return ANY_WEEKDAY;
-	return job->weekdays | (job->has[UNIT_BUSINESS_DAY][1] ? 1 << MONDAY : 0) |
+	return job->weekdays | (job->has[UNIT_BUSINESS_DAY][1] ? 1 << MONDAY | 1 << FRIDAY : 0) |
 	       (job->units & 1 << UNIT_WEEK ? 1 << MONDAY | 1 << FRIDAY | 1 << SUNDAY : 0);
 }
 
@@ -240,5 +243,5 @@ struct quantity calendar_call(struct calculator *c, const struct function *f, st
 	do
 		days += f->direction;
 	while (!(f->weekdays & 1 << civil_weekday(days)));
-	return date_after(c, days, STEP_OTHER);
+	return date_after(c, days, date.last_step >= STEP_TO_START ? STEP_INTO_MONTH : STEP_OTHER);
 }

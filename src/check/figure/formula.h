@@ -47,9 +47,10 @@ struct quantity {
 	enum last_step {
 		STEP_OTHER,
 		STEP_TERM,
+		STEP_INTO_MONTH, /* to a weekday, from one of the next two */
 		STEP_TO_START,
 		STEP_TO_END
-	} last_step; /* to a date */
+	} last_step; /* that led to a date */
 };
 
 struct evaluation {
