@@ -567,7 +567,9 @@ def test_several_conditions_and_a_new_value_next_month(stack, profile, export):
     assert status == 0
     golden(screen)
     golden(text := profile.read_text())
-    assert_sent(sent_by_next_command(stack, screen, 2), ["$42.50", "$7.00"], ["final", "$10.00"])
+    assert_sent(
+        sent_by_next_command(stack, screen, 2), ["$42.50", "$7.00"], ["Overdue, final", "$10.00"]
+    )
     export(MEMBERS + "8,Hal,Disputed,9.00,no,,North\n9,Ida,Open,6.00,by phone,,North\n")
     assert_sent(sent_by_next_command(stack, screen, 2), [], ["$9.00", "$6.00"])
 

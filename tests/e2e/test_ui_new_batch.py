@@ -158,7 +158,7 @@ def test_a_budget_that_forces_many_rounds_is_refused_with_an_amount(stack, histo
     page = preview(olga, rows("rounds", 40), name="rounds")
     page = olga.post("/new-batch/start", page, budget="0.2", batch_api="on")
     assert page.status == 422
-    golden(without_numbers(alert(page)))
+    golden(without_numbers(alert(page)).replace("<cost>", "$N"))  # It is close to a dollar.
     assert not stack.sql("SELECT FROM draftmill.batch WHERE batch = 'rounds'")
     enough = re.findall(r"\$(\d+(?:\.\d+)?)", alert(page))[-1]
     assert olga.post("/new-batch/start", page, budget=enough, batch_api="on").status == 303

@@ -36,6 +36,10 @@ VARYING = [  # a pattern and its replacement, applied in order
         ),
         "<time>",
     ),
+    (  # a test may run through midnight
+        r"The texts are 1 day old\.|The oldest text is 1 day old, and the newest is from today\.",
+        "The texts were written today.",
+    ),
     (r"(?m)^( *today: ).+", r"\1<time>"),  # in a prompt
     (r"\b\d\d:\d\d(:\d\d)? UTC", "<time>"),
     (r"\b[0-9a-f]{12,}\b", "<id>"),  # a hash or a job number

@@ -17,7 +17,7 @@
 
       ## Recommendations
 
-      The council should have visits counted by the hour before it decides on the evening hours. It should look at Friday evenings first, because staff found them quiet [S2]. These proposals go beyond the sources, which make no recommendation of their own.
+      The council should have visits counted by the hour before it decides whether to keep the evening hours or to let the trial end. It should look at Friday evenings first, because staff found them quiet [S2]. These proposals go beyond the sources, which make no recommendation of their own.
   defects:
     - {category: fact, replace: "rose from 40,000 in 2024 to 46,000", with: "fell from 46,000 in 2024 to 40,000"}
     - {category: fact, replace: so it cannot tell whether, with: but it proves that}
