@@ -272,13 +272,10 @@ static char *replace(char *text, const char *from, const char *to)
 	return whole;
 }
 
-/* The sentences know only the variables of the shipped profiles. For a job with others, this adds
- * the values that the prompt requires. Consumes @text. */
-static char *with_required(const struct sim_job *c, char *text)
+/* Adds the quoted values of the rule that begins at @line. Consumes @text. */
+static char *with_values_of(const char *line, char *text)
 {
-	if (strstr(c->prompt, "\nplan: ") || strstr(c->prompt, "\nscenario: "))
-		return text;
-	char *rule = line_value_or(c->prompt, "Must contain", ""), *rest = rule, *value, *longer;
+	char *rule = strndup(line, strcspn(line, "\n")), *rest = rule, *value, *longer;
 
 	while (strsep(&rest, "\"") && (value = strsep(&rest, "\""))) {
 		const char *body = strstr(text, "\n\n"),
@@ -292,6 +289,17 @@ static char *with_required(const struct sim_job *c, char *text)
 		text = longer;
 	}
 	free(rule);
+	return text;
+}
+
+/* The sentences know only the variables of the shipped profiles. For a job with others, this adds
+ * the values that the prompt requires. Consumes @text. */
+static char *with_required(const struct sim_job *c, char *text)
+{
+	if (strstr(c->prompt, "\nplan: ") || strstr(c->prompt, "\nscenario: "))
+		return text;
+	for (const char *p = c->prompt; (p = strstr(p, "\n- Must contain: ")); p++)
+		text = with_values_of(p + 1, text);
 	return text;
 }
 
