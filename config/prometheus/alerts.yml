@@ -113,7 +113,7 @@ groups:
         annotations:
           summary: "a review has been waiting for over 24 hours"
           runbook: >-
-            Its output is not released until someone decides. Run `draftmill ui`. The dashboard
+            Its output is not released until someone decides. Run `draftmill ui`. The page Quality
             names the batches with the oldest reviews.
 
       # Likewise for the emails. Those of a paused batch do not count.

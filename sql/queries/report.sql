@@ -161,6 +161,11 @@ select json_build_object(
 'own', (select json_build_object('n', n_ended, 'p50_ms', max(p50_ms), 'p95_ms', max(p95_ms))
 	from s where (measure, kind) = ('wall_time', 'own')),
 'top_issues', array(select to_json(x) from draftmill.top_issues_shown($1) x),
+'spending', (select json_build_object('usd', coalesce(sum(usd), 0), 'purposes', json_agg(p))
+	from draftmill.spending_purposes(array(select c from draftmill.v_daily_cost c
+		where $1::text is null or batch = $1)) p),
+-- Without a batch, this has the dashboard's period.
+'worth', draftmill.loop_worth($1, case when $1::text is null then current_date - 29 end),
 'panels', draftmill.report_panels($1, null, $2::bigint / 1e6))
 from jobs;
 

@@ -54,6 +54,11 @@ cross join lateral (select case when rejected_keys is null then obstacle else 'r
 -- Whether a batch changes without anyone's action, so that its pages update themselves.
 (status in ('running', 'incomplete', 'empty', 'releasing') or is_sending)
 
+-- fragment: sender_status
+-- One row for partials/email_senders.html. `pause` is set only if every sender is paused.
+(select json_build_object('n_running', count(*), 'pause', case when count(*) = count(paused_at)
+	then json_agg(s order by paused_at desc) -> 0 end) as sender from v_sender s) senders
+
 -- name: ui_batches
 -- The page of tab $1 that begins with batch $2, newest first.
 with batches as materialized (
@@ -232,7 +237,7 @@ counts as (
 	select place, outcome, series, filter,
 		n - (select count(*) from reopened r where r.outcome = e.outcome) as n
 	from endings e)
-select json_build_object('has_rates', n_ended > 0, 'first_rate', n_first / nullif(n_ended, 0),
+select json_build_object('has_rates', n_ended > 0, 'first_rate', first_rate,
 	'final_rate', n_passed / nullif(n_ended, 0), 'n_high_stakes', n_high_stakes,
 	'n_first', n_first, 'n_ended', n_ended, 'has_old_rollups', n_first is null,
 	'has_parts', exists (select from counts where n > 0),

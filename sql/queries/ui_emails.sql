@@ -1,10 +1,5 @@
 -- The web UI's queries about emails; see routines/emails.sql.
 
--- fragment: sender_status
--- One row for partials/email_senders.html. `pause` is set only if every sender is paused.
-(select json_build_object('n_running', count(*), 'pause', case when count(*) = count(paused_at)
-	then json_agg(s order by paused_at desc) -> 0 end) as sender from v_sender s) senders
-
 -- fragment: refused_recipients
 -- The column `refused`, without the replies that repeat the column `reply`.
 (select json_agg(json_build_object('address', one ->> 'address',

@@ -1,357 +1,93 @@
--- The web UI's dashboard. "Metrics" in config/manual/database.md defines the main ones. Reviewers
--- may call ui_dashboard(), so it must return only totals, and never the text or identity of a job.
+-- The web UI's dashboard and its page about spending. "Metrics" in config/manual/database.md
+-- defines their figures.
 
--- ---- presentation ----
+-- Until 0.2.0, this file had the page about quality, which is now in routines/quality.sql.
+drop function if exists ui_dashboard(text, numeric), dashboard_days(text, date),
+	dashboard_stop_reasons(text, date), dashboard_wins(text, date, boolean),
+	dashboard_latency(text, date), dashboard_open_reviews(text), dashboard_scores(text, date),
+	dashboard_worth(text, date, numeric), dashboard_alerts(json, boolean),
+	dashboard_first_days(text, date), dashboard_paused(text), dashboard_profiles(text);
 
--- A y-axis from 0 to `top`, which is at least @largest. It has @n_steps round steps of at least
--- @min_step each. `y` is a tick's distance from the top, in percent.
-create or replace function chart_axis(largest numeric, n_steps int, min_step numeric, unit text)
-returns json language sql immutable as $$
-	select json_build_object('top', trim_scale(step * n_steps)::text, 'unit', unit,
-		'ticks', array(select json_build_object('y', 100 - 100.0 * i / n_steps,
-				'value', step * i, 'label', trim_scale(step * i)::text)
-			from generate_series(0, n_steps) i))
-	from greatest(largest / n_steps, min_step) as exact,
-		power(10, floor(log(exact))) as magnitude,
-		lateral (select ceil(exact / magnitude) * magnitude as step) rounded
-$$;
-
--- How a metric has changed, or null if a value is missing. The change of a rate is in percentage
--- points, and any other is in percent. @better is 1 if more is better, -1 if less is, or else 0.
-create or replace function metric_change(before numeric, after numeric, is_rate boolean, better int)
-returns json language sql immutable as $$
-	select json_build_object('size', abs(change)::text, 'is_rate', is_rate,
-		'direction', sign(change)::int, 'tone', (sign(change) * better)::int)
-	from (select case when is_rate then round(100 * (after - before), 1)
-		else round(100 * (after / nullif(before, 0) - 1)) end as change) c
-	where change is not null
-$$;
-
--- ---- the cards. A null profile means all, and a card without data is null. ----
-
--- The counts of @first_day and of each later day up to today. n_first and n_refined include the
--- jobs that passed with high stakes, and n_review does not. n_old are those of them in the rollups
--- of 0.1.0, which do not say which draft passed. n_jobs does not include n_standard.
-drop function if exists dashboard_days(text, date);
-create or replace function dashboard_days(of_profile text, first_day date)
-returns table (day date, n_jobs numeric, n_first numeric, n_refined numeric, n_review numeric,
-	n_failed numeric, n_outputs numeric, n_held numeric, cost_usd numeric, n_checked numeric,
-	n_failed_before numeric, n_failed_after numeric, n_high_stakes numeric, n_old numeric,
-	n_open numeric, n_standard numeric)
-language sql stable as $$
-	with counts (day, name, n) as (
-		select day,
-			case bin when 1 then 'high_first' when 2 then 'high_refined' else kind end,
-			sum(n)
-		from quality_rollups('result', null, of_profile) group by 1, 2
+-- How far the jobs of a batch have come. Each job is in one stage, and `filter` lists those jobs;
+-- see routines/search.sql. A job with an email counts as that email, even if it was withdrawn
+-- later. Jobs that are `submitted` are still in Kafka, so they cannot be listed.
+create or replace function batch_stages(name text)
+returns table (place int, stage text, n numeric, filter text)
+language sql stable set search_path = draftmill set jit = off as $$
+	with taken_back as materialized (
+		select (select state from v_email_state s where s.job_no = e.job_no),
+			exists (select from v_current_job j where j.job_no = e.job_no) as counts
+		from withdrawal join email e using (job_no) where e.batch = name),
+	emails as (
+		select state, n - (select count(*) from taken_back t
+				where t.state = c.state and not counts) as n, n as n_all
+		from count_emails(name), unnest('{sent, queued, unknown, failed, canceled}'::text[],
+			array[sent, queued, unknown, failed, canceled]) c (state, n)),
+	stages (stage, n, filter) as (
+		select v.* from job_counts(name),
+			(select sum(n_all) as n_emails from emails) e,
+			(select count(*) as n_submitted from v_unstored_job where batch = name
+				and state <> 'abandoned' and canceled_for is null) s,
+			lateral (values ('all', n_jobs, null),
+				('released', n_released - n_emails + (select count(*) from taken_back),
+					'status=released'
+						|| case when n_emails > 0 then '&email=none' else '' end),
+				('held', n_held, 'status=held'),
+				('needs_review', n_needs_review, 'status=needs_review'),
+				('running', n_running - n_submitted, 'status=unfinished'),
+				('submitted', n_submitted, null),
+				('failed', n_failed, 'status=failed'),
+				('rejected', n_rejected, 'status=rejected')) v
 		union all
-		select day, 'output', sum(n) from counted_rollups('result', null, of_profile)
-		where kind in ('first', 'refined', 'kept', 'kept_approved', 'standard') group by 1
-		union all
-		select day, 'standard', sum(n) from counted_rollups('end', null, of_profile)
-		where bin = 2 and not is_canceled_or_superseded(item) group by 1
-		union all
-		select day, 'high', sum(n) from quality_rollups('end', null, of_profile)
-		where item = 'high_stakes' group by 1
-		union all
-		select day, 'output', sum(n) from counted_rollups('review', null, of_profile)
-		where item in ('approve', 'edit') group by 1
-		union all
-		-- A review was open on those days even if its job has been replaced since.
-		select day, 'open', sum(n) from rollups('result', null, of_profile)
-		where kind in ('review', 'later_review') group by 1
-		union all
-		select day, 'open', -sum(n) from rollups('review', null, of_profile) group by 1
-		union all
-		select day, 'cost', sum(total) from rollups('usage', null, of_profile)
-		where kind = 'cost' group by 1
-		union all
-		select day, v.* from quality_rollups('checks', null, of_profile),
-			lateral (values ('checked', n), ('before', n * (kind = 'failing')::int),
-				('after', n * (item = 'failing')::int)) v
-		union all
-		-- The outputs that are not out, by the day on which they were counted.
-		select day, 'withdrawn', count(*) from v_withdrawn_output
-		where day >= first_day and (of_profile is null or profile = of_profile) group by 1
-		union all
-		select day, 'withdrawn', n from rollups('withdrawal', null, of_profile) -- dropped
-		union all
-		select day, 'held', count(*) from v_counted_hold
-		where day >= first_day and (of_profile is null or profile = of_profile) group by 1
-		union all
-		select first_day + i, '', 0 from generate_series(0, current_date - first_day) i)
+		select 'email_' || state, n, 'email=' || state from emails where state <> 'canceled')
 	select * from (
-		select day,
-			sum(n * (name in ('first', 'refined', 'failed') or is_review)::int),
-			sum(n * (name in ('first', 'high_first'))::int),
-			sum(n * (name in ('refined', 'high_refined'))::int),
-			sum(n * is_review::int) - sum(n * (name = 'high')::int),
-			sum(n * (name = 'failed')::int),
-			sum(n * (name = 'output')::int) - sum(n * (name = 'withdrawn')::int),
-			sum(n * (name = 'held')::int), sum(n * (name = 'cost')::int) / 1e6,
-			sum(n * (name = 'checked')::int), sum(n * (name = 'before')::int),
-			sum(n * (name = 'after')::int), sum(n * (name = 'high')::int),
-			sum(n * (name = 'high')::int)
-				- sum(n * (name in ('high_first', 'high_refined'))::int),
-			sum(sum(n * (name = 'open')::int)) over (order by day),
-			sum(n * (name = 'standard')::int)
-		from counts,
-			lateral (select name in ('review', 'high_first', 'high_refined')
-				as is_review) r
-		group by day) history
-	where day between first_day and current_date
-$$;
-
--- The six most frequent stop reasons. If there are more, the sixth row is the rest, without a name.
-create or replace function dashboard_stop_reasons(of_profile text, first_day date)
-returns json language sql stable as $$
-	with ends as (
-		select day, kind, item, sum(n) as n, sum(sum(n)) over (partition by day) as n_day
-		from quality_rollups('end', null, of_profile)
-		where day >= first_day and not is_canceled_or_superseded(item)
-		group by 1, 2, 3 having sum(n) > 0),
-	ranked as (
-		select item, case when row_number() over (order by sum(n) desc, item) <= 5
-			or count(*) over () = 6 then item else '' end as reason
-		from ends group by item),
-	daily as (
-		select reason, d.day, coalesce(sum(n), 0) as n, d.n_day,
-			bool_and(has_passed(kind, item)) as is_pass
-		from ranked cross join (select distinct day, n_day from ends) d
-		left join ends using (day, item) group by reason, d.day, d.n_day)
-	select json_agg(r order by reason = '', n desc, reason)
-	from (select reason, sum(n) as n, sum(n) / sum(n_day) as share,
-			bool_and(is_pass) as is_pass, round(max(n / n_day), 6)::text as top,
-			string_agg(format('%s,-%s', day - first_day, round(n / n_day, 6)), ' '
-				order by day) as points
-		from daily group by reason) r
-$$;
-
--- The judge's win rate in percent, overall and for the 7 days up to each day.
-create or replace function dashboard_wins(of_profile text, first_day date, has_trend boolean)
-returns json language sql stable as $$
-	with judged as (
-		select at::date as day, count(*) filter (where result = 'win') as n_win,
-			count(*) as n
-		from v_judged
-		where kind = 'loop' and result <> 'tie' and at >= first_day - 6
-			and (of_profile is null or profile = of_profile)
-		group by 1),
-	weeks as (
-		select x, round(100 * sum(n_win) / sum(n), 1) as rate,
-			(wilson_interval(sum(n_win)::bigint, sum(n)::bigint)).*
-		from generate_series(0, current_date - first_day) x
-		join judged on first_day + x - day between 0 and 6 group by x)
-	select json_build_object('n', n, 'n_win', n_win, 'rate', round(100.0 * n_win / n),
-		'low', round(low / 10.0), 'high', round(high / 10.0),
-		'axis', chart_axis(100, 2, 1, 'percent'),
-		'line', case when has_trend and n_points > 1 then line end, 'band', band)
-	from (select sum(n_win)::bigint as n_win, sum(n)::bigint as n
-			from judged where day >= first_day) total,
-		wilson_interval(n_win, n),
-		(select string_agg(format('%s,-%s', x, rate), ' ' order by x) as line,
-			string_agg(format('%s,-%s', x, round(low / 10.0)), ' ' order by x) || ' ' ||
-			string_agg(format('%s,-%s', x, round(high / 10.0)), ' ' order by x desc)
-				as band, count(*) as n_points
-			from weeks) chart
+		select array_position('{email_sent, released, email_queued, held, needs_review,
+			running, submitted, email_unknown, email_failed, failed, rejected}'::text[],
+			stage), *
+		from stages where stage <> 'all'
+		union all
+		select 12, 'dropped', sum(case stage when 'all' then n else -n end), 'status=dropped'
+		from stages) s
 	where n > 0
 $$;
 
--- The p95 latency of a call in seconds, for each role, overall and by day.
-create or replace function dashboard_latency(of_profile text, first_day date)
-returns json language sql stable as $$
-	with p95 as (
-		select kind, day,
-			round(percentile(0.95, array_agg(n), array_agg(largest)) / 1e3, 3) as p95
-		from (select kind, day, sum(n) as n, max(largest) as largest
-			from rollups('day_time', null, of_profile)
-			where day >= first_day
-				and kind in ('generator', 'refiner', 'critic')
-			group by grouping sets ((kind, bin, day), (kind, bin))) bins
-		group by 1, 2),
-	stages as (
-		select kind as stage, max(p95) filter (where day is null) as p95, max(p95) as peak,
-			string_agg(format('%s,-%s', day - first_day, p95), ' ' order by day)
-				filter (where day is not null) as points
-		from p95 group by 1)
-	select json_build_object('axis', chart_axis(max(peak), 2, 0.01, 'seconds'),
-		'stages', json_agg(s order by position),
-		'first', json_agg(s order by position) -> 0)
-	from (select *, p95 / greatest(max(p95) over (), 0.001) as share
-		from stages join (values (1, 'generator', 's1'), (2, 'refiner', 's3'),
-			(3, 'critic', 's4')) shown (position, stage, series) using (stage)) s
-	having count(*) > 0
+-- The totals of these rows, and a chart from @first_day to @last_day whose bars are days or, for a
+-- long period, months. The four most expensive models have their own `series`.
+create or replace function spending_chart(costs v_daily_cost[], first_day date, last_day date)
+returns json language sql stable set search_path = draftmill as $$
+	with models as materialized (
+		select model, sum(cost_usd) as usd,
+			least(row_number() over (order by sum(cost_usd) desc, model), 5) as series
+		from unnest(costs) group by model),
+	slots as materialized (
+		select start::date, row_number() over (order by start) - 1 as x, unit
+		from (select case when last_day - first_day < 92 then 'day' else 'month' end)
+				u (unit),
+			generate_series(date_trunc(unit, first_day::timestamp), last_day::timestamp,
+				('1 ' || unit)::interval) start),
+	bars as (
+		select x, greatest(start, first_day) as first_day, unit, sum(usd) as usd,
+			least(last_day, (start + ('1 ' || unit)::interval)::date - 1) as last_day,
+			json_agg(json_build_object('series', series, 'y', y, 'height', usd)) as parts
+		from (select *, sum(usd) over (partition by start order by series) - usd as y
+			from (select date_trunc((select min(unit) from slots), day::timestamp)::date
+					as start, series, sum(cost_usd) as usd
+				from unnest(costs) join models using (model) group by 1, 2) sums
+			) stacked join slots using (start)
+		group by x, start, unit)
+	select json_build_object('usd', sum(usd), 'first_day', first_day, 'last_day', last_day,
+		'n_slots', (select count(*) from slots),
+		'bars', (select json_agg(bars order by x) from bars),
+		'axis', chart_axis((select max(usd) from bars), 2, 0.0001, 'usd'),
+		'models', json_agg(models order by usd desc, model),
+		'legend', array(select json_build_object('series', series,
+				'model', case when count(*) = 1 then min(model) end, 'usd', sum(usd))
+			from models group by series order by series),
+		'purposes', (select json_agg(p) from spending_purposes(costs) p))
+	from models having count(*) > 0
 $$;
-
--- The reviews that are open now, and the batches in which some have waited for over 24 hours.
-create or replace function dashboard_open_reviews(of_profile text)
-returns json language sql stable as $$
-	with waiting as materialized (
-		select batch, date_part('epoch', now() - opened_at) as age_s from v_review
-		where of_profile is null or profile = of_profile)
-	select json_build_object('n', count(*), 'oldest_s', max(age_s),
-		'median_s', percentile_cont(0.5) within group (order by age_s),
-		'ages', array(select json_build_object('band', band, 'n', count(age_s),
-				'share', count(age_s) / sum(count(age_s)) over ())
-			from generate_series(0, 3) band
-			left join waiting on band = width_bucket(age_s / 3600, '{1,8,24}'::float8[])
-			group by band order by band),
-		'overdue', array(select json_build_object('batch', batch, 'n', count(*))
-			from waiting where age_s >= 24 * 3600
-			group by batch order by max(age_s) desc, batch limit 3))
-	from waiting having count(*) > 0
-$$;
-
--- Each sampled output counts once, with its lowest score.
-create or replace function dashboard_scores(of_profile text, first_day date)
-returns json language sql stable as $$
-	with outputs as (
-		select min(score) as score from v_score
-		where at >= first_day and (of_profile is null or profile = of_profile)
-			and not is_standard
-		group by job_no)
-	select json_build_object('n', n, 'mean', mean::text, 'n_defects', n_defects,
-		'bound', ceil(1000 * defect_bound(n_defects, n)) / 1000,
-		'counts', array(select json_build_object('score', score, 'n', count(o.score),
-				'share', count(o.score)::float8 / n, 'is_defect', score <= 2)
-			from generate_series(1, 5) score left join outputs o using (score)
-			group by score order by score desc))
-	from (select count(*) as n, round(avg(score), 1) as mean,
-		count(*) filter (where score <= 2) as n_defects from outputs) total
-	where n > 0
-$$;
-
-drop function if exists dashboard_worth(text, date, numeric);
-
--- The firing alerts that only an engineer can act on, or else those that a team lead can.
-create or replace function dashboard_alerts(alerts json, for_engineers boolean)
-returns json language sql stable as $$
-	select json_agg(a order by profile, alert)
-	from (select f.*, replace(nullif(command, 'draftmill ui'), 'PROFILE', profile) as command
-		from json_to_recordset(alerts) f (alert text, profile text, finding text)
-		join quality_alert_rule using (alert)
-		where for_engineers = (alert not in ('undecided', 'cost_up', 'slow'))) a
-$$;
-
--- What replaces the charts while there are fewer than three days of data.
-create or replace function dashboard_first_days(of_profile text, first_day date)
-returns json language sql stable as $$
-	select json_build_object(
-		'languages', array(select l from (
-			select item as language, sum(n) as n_jobs,
-				sum(n * (kind = 'first' or bin = 1)::int) as n_first,
-				sum(n * (kind = 'refined' or bin = 2)::int) as n_refined,
-				sum(n * (kind = 'review' and bin = 0)::int) as n_review
-			from quality_rollups('result', null, of_profile) where day >= first_day
-			group by 1 having sum(n) > 0 order by 2 desc, 1) l),
-		'first_batch', (select min(batch) from batch_rollups('end')
-			having min(batch) = max(batch) and min(day) = current_date),
-		'n_approved', coalesce(sum(n) filter (where item in ('approve', 'edit')), 0)
-			+ (select coalesce(sum(n), 0)
-				from counted_rollups('result', null, of_profile)
-				where kind = 'kept_approved' and day >= first_day),
-		'n_rejected', coalesce(sum(n) filter (where item = 'reject'), 0))
-	from counted_rollups('review', null, of_profile) where day >= first_day
-$$;
-
--- The batches that are paused for their budget, with the number of jobs that wait.
-create or replace function dashboard_paused(of_profile text) returns json language sql stable as $$
-	select json_agg(p order by age_s desc) from (
-		select batch, count(*) as n, date_part('epoch', now() - changed_at) as age_s
-		from batch b, lateral (select profile, baseline_no from v_running
-			where batch = b.batch offset 0) r
-		where state = 'paused' and reason = 'budget' and baseline_no is null
-			and (of_profile is null or profile = of_profile)
-		group by batch) p
-$$;
-
--- The options of the profile menu. The chosen one is always among them.
-create or replace function dashboard_profiles(of_profile text) returns json[]
-language sql stable as $$
-	select array(select json_build_object('name', name, 'is_chosen', name = of_profile)
-		from (select profile from rollups('end', null, null)
-			union select of_profile where of_profile is not null) p (name)
-		order by name)
-$$;
-
--- ---- the page ----
-
--- Everything that the page shows, from one snapshot. In a chart, x is a day from 0 to 29.
-create or replace function ui_dashboard(of_profile text, review_price_usd numeric)
-returns json language plpgsql stable security definer
-set search_path = draftmill, pg_temp set timezone = 'UTC' set jit = off set work_mem = '32MB'
-set plan_cache_mode = force_custom_plan as $$
-declare
-	first_day constant date := current_date - 29;
-	open_reviews constant json := dashboard_open_reviews(of_profile);
-	paused constant json := dashboard_paused(of_profile);
-	firing constant json := (select json_agg(a) from v_quality_alert a
-		where of_profile is null or profile = of_profile);
-	alerts constant json := dashboard_alerts(firing, false);
-	for_engineers constant json := dashboard_alerts(firing, true);
-begin
-	return (
-	with history as materialized (
-		select day - first_day as x, * from dashboard_days(of_profile, first_day - 30)),
-	days as (
-		select *, n_first + n_refined + n_old as n_passed,
-			n_first + n_refined as n_split, n_jobs - n_failed as n_not_failed,
-			round(100 * n_failed_before / nullif(n_checked, 0), 2) as before_percent,
-			round(100 * n_failed_after / nullif(n_checked, 0), 2) as after_percent,
-			round(cost_usd / nullif(greatest(n_outputs, 0), 0), 6) as output_usd
-		from history where x >= 0),
-	periods as (
-		select *, case when n_old = 0 then n_first / n_rated end as first_rate,
-			n_review / n_rated as review_rate,
-			n_review + n_high_stakes as n_all_reviews,
-			(n_first + n_refined + n_old) / n_rated as pass_rate,
-			1 - n_failed / n_rated as not_failed_rate, n_jobs + n_standard as n_all,
-			n_failed_before / nullif(n_checked, 0) as before_rate,
-			n_failed_after / nullif(n_checked, 0) as after_rate,
-			cost_usd / nullif(n_released + n_held, 0) as output_usd
-		from (select x >= 0 as is_current, count(*) filter (where n_jobs > 0) as n_days,
-				nullif(sum(n_jobs), 0) as n_rated, sum(n_standard) as n_standard,
-				sum(n_jobs) as n_jobs, sum(n_first) as n_first,
-				sum(n_refined) as n_refined, sum(n_review) as n_review,
-				sum(n_high_stakes) as n_high_stakes, sum(n_old) as n_old,
-				sum(n_failed) as n_failed, sum(n_held) as n_held,
-				sum(n_outputs - n_held) as n_released, sum(cost_usd) as cost_usd,
-				sum(n_checked) as n_checked, sum(n_failed_after) as n_failed_after,
-				sum(n_failed_before) as n_failed_before
-			from history group by 1) sums
-		where n_jobs + n_standard > 0)
-	select json_build_object(
-		'first_day', first_day, 'middle_day', first_day + 14, 'last_day', current_date,
-		'profiles', dashboard_profiles(of_profile),
-		'paused', paused, 'alerts', alerts, 'open', open_reviews,
-		'engineer_alerts', for_engineers, 'has_engineer_alerts', for_engineers is not null,
-		'has_notices', coalesce(paused, alerts, open_reviews -> 'overdue' -> 0) is not null,
-		'totals', to_json(a),
-		'early', case when a.n_days < 3
-			then dashboard_first_days(of_profile, first_day) end,
-		'trends', case when a.n_days >= 3 then (select json_build_object(
-			'days', json_agg(days order by x),
-			'jobs_axis', chart_axis(max(n_jobs), 3, 1, 'count'),
-			'checks_axis', chart_axis(max(greatest(before_percent, after_percent)), 2,
-				1, 'percent'),
-			'cost_axis', chart_axis(max(output_usd), 2, 0.0001, 'usd'),
-			'queue_axis', chart_axis(max(n_open), 2, 1, 'count'),
-			'has_reviews', max(n_open + n_review + n_high_stakes) > 0) from days) end,
-		'changes', case when a.n_days >= 3 and b.n_jobs > 0 then json_build_object(
-			'released', metric_change(b.n_released, a.n_released, false, 0),
-			'first_rate', metric_change(b.first_rate, a.first_rate, true, 1),
-			'review_rate', metric_change(b.review_rate, a.review_rate, true, -1),
-			'cost', metric_change(b.cost_usd, a.cost_usd, false, 0),
-			'output_cost', metric_change(b.output_usd, a.output_usd, false, -1)) end,
-		'stop_reasons', dashboard_stop_reasons(of_profile, first_day),
-		'wins', dashboard_wins(of_profile, first_day, a.n_days >= 3),
-		'latency', dashboard_latency(of_profile, first_day),
-		'worth', loop_worth(review_price_usd, null, of_profile, first_day),
-		'scores', dashboard_scores(of_profile, first_day))
-	from (select) always
-	left join periods a on a.is_current left join periods b on not b.is_current);
-end $$;
 
 -- ---- privileges ----
 
-grant execute on routine ui_dashboard to draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine batch_stages, spending_chart, chart_axis
+	to draftmill_operator, draftmill_reader;

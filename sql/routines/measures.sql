@@ -27,6 +27,13 @@ create or replace function has_passed(outcome text, stop_reason text) returns bo
 language sql immutable parallel safe as
 $$ select outcome in ('passed', 'direct') or stop_reason = 'high_stakes' $$;
 
+-- Whether the checks or the critic sent a job to review, because they did not accept any draft.
+create or replace function is_stopped_by_checking(stop_reason text) returns boolean
+language sql immutable parallel safe as $$
+	select stop_reason in ('checks_failed', 'unactionable', 'repeated_critique', 'no_progress',
+		'loop_detected', 'max_iterations', 'contradiction', 'not_converging')
+$$;
+
 -- Where a job's text came from: 0 if a model wrote it, 1 if that was kept, and 2 if it is standard.
 create or replace function text_bin(is_kept boolean, is_standard boolean) returns int
 language sql immutable parallel safe as
@@ -96,22 +103,6 @@ returns table (job_no bigint, first_no smallint, last_no smallint, first_refined
 		group by job_no) d offset 0
 $$;
 
--- The jobs whose draft 0 failed a hard check.
-create or replace function hard_failures_in(runs int8multirange) returns table (job_no bigint)
-language sql stable as $$
-	select d.* from unnest(runs) run, lateral (
-		select job_no from draft where job_no >= lower(run) and job_no < upper(run)
-			and draft_no = 0 and n_hard_failed > 0 offset 0) d offset 0
-$$;
-
--- The jobs that had high stakes before they had a draft.
-create or replace function high_stakes_in(runs int8multirange) returns table (job_no bigint)
-language sql stable as $$
-	select j.* from unnest(runs) run, lateral (
-		select job_no from job where job_no >= lower(run) and job_no < upper(run)
-			and stakes = 'high' offset 0) j offset 0
-$$;
-
 -- One row for each job that has attempts, with the time that the failed ones took.
 create or replace function attempts_in(runs int8multirange)
 returns table (job_no bigint, attempt_ms bigint) language sql stable as $$
@@ -160,16 +151,7 @@ language sql stable as $$
 	where round = 0 and not is_excluded group by 1, 2, 3
 $$;
 
--- The jobs in whose draft 0 a tool found a serious issue. A tool gives no verdict.
-create or replace function flagged_by_tools(jobs finished_job[], runs int8multirange)
-returns table (job_no bigint) language sql stable as $$
-	select distinct job_no
-	from (select job_no, step_no from critiques_in(runs)
-		where verdict is null and draft_no = 0) c
-	join issues_in(runs) using (job_no, step_no)
-	join unnest(jobs) using (job_no) join profiles_of(jobs) using (group_no)
-	where severity >= severity_threshold
-$$;
+drop function if exists hard_failures_in, high_stakes_in, flagged_by_tools; -- until 0.2.0
 
 -- ---- outcomes and cost ----
 
@@ -181,7 +163,7 @@ language sql stable as $$
 	from unnest(jobs) where round = 0 group by 1, 2, 3, 4
 $$;
 
--- How jobs ended, as the dashboard shows it. Later rounds only add reviews, and kept and standard
+-- How jobs ended, as the pages show it. Later rounds only add reviews, and kept and standard
 -- texts add reviews or outputs. The bin of a review for high stakes is 1 if the first draft passed,
 -- or 2 if a later one did.
 create or replace function measure_result(jobs finished_job[], runs int8multirange)
@@ -241,43 +223,22 @@ language sql stable as $$
 	where applies
 $$;
 
--- What the loop and its control cost, released and sent to review, for loop_comparison(). The bins
--- and the kind `fixed` are for loop_worth(). The bin of a cost is 1, and that of a job says:
---   1  it was released       3  it needs review for a failed check
---   2  it has high stakes    4  it needs review for another reason
---   5  only a critic could clear its first draft, which passed the hard checks
+-- What the loop and its control cost, released and sent to review, for loop_comparison(). The
+-- total of a job is the number of serious issues in its first critique that no check had found.
 create or replace function measure_loop(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
-	select group_no, kind, item, bin, n, coalesce(total, 0), null::float8, null::bigint
-	from (select j.group_no,
-			case when outcome <> 'escalated' then 1
-				when stop_reason = 'high_stakes' then 2
-				when stop_reason = 'checks_failed' then 3 else 4 end as loop_bin,
-			case when one_shot_passes then 1
-				when stop_reason = 'high_stakes' then 2
-				when hard.job_no is not null then 3
-				when c.job_no is null or high.job_no is not null
-					or flagged.job_no is not null then 4
-				else 5 end as one_shot_bin,
+	select group_no, kind, item, 0, n, coalesce(total, 0), null::float8, null::bigint
+	from (select j.group_no, outcome <> 'escalated' as is_released, one_shot_passes,
 			count(*) as n, sum(cost) as cost, sum(one_shot_cost) as one_shot_cost,
 			sum(n_serious) filter (where c.draft_no = any(failed_nos) is not true)
-				as n_defects,
-			sum(n_serious) as n_serious,
-			count(hard.job_no) filter (where one_shot_passes is not true) as n_hard
+				as n_defects
 		from unnest(jobs) j left join first_critiques(jobs, runs) c using (job_no)
 			left join drafts_in(runs) using (job_no)
-			left join hard_failures_in(runs) hard using (job_no)
-			left join high_stakes_in(runs) high using (job_no)
-			left join flagged_by_tools(jobs, runs) flagged using (job_no)
 		where round = 0 and outcome <> 'failed' group by 1, 2, 3) sums,
-		lateral (values ('loop', 'cost', 1, cost), ('oneshot', 'cost', 1, one_shot_cost),
-			('loop', case loop_bin when 1 then 'released' else 'review' end, loop_bin,
-				n_defects),
-			('oneshot', case one_shot_bin when 1 then 'released' else 'review' end,
-				one_shot_bin, 0),
-			('fixed', 'checks', 1, n_hard), ('fixed', 'issues', 1, n_serious)
-			) v (kind, item, bin, total)
-	where kind <> 'fixed' or loop_bin <= 2
+		lateral (values ('loop', 'cost', cost), ('oneshot', 'cost', one_shot_cost),
+			('loop', case when is_released then 'released' else 'review' end, n_defects),
+			('oneshot', case when one_shot_passes then 'released' else 'review' end, 0)
+			) v (kind, item, total)
 $$;
 
 -- ---- drafts, critiques and issues ----
@@ -464,7 +425,7 @@ begin
 	writers := array(select j from unnest(jobs) j where not is_kept and not is_standard);
 
 	-- Durations need many bins, so `time` and `wall_time` are stored by week. `day_time` is the
-	-- daily version for alerts and the dashboard.
+	-- daily version for alerts and the page about quality.
 	return query
 	select batch, measure, coalesce(kind, ''), item,
 		case when measure in ('time', 'wall_time') then week_of(day) else day end,
@@ -553,5 +514,5 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine week_of, is_canceled_or_superseded, has_passed
+grant execute on routine week_of, is_canceled_or_superseded, has_passed, is_stopped_by_checking
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -402,7 +402,11 @@ begin
 			order by job_no, nullif(status, 0), n) t
 		where c.job_no = any(jobs) and c.job_no = t.job_no and t.status > 0
 			and c.provider_batch_no + 0 = number and c.result is null
-		returning t.status, c.reserved, coalesce(t.cost, c.reserved) as cost)
+		returning c.job_no, t.status, c.reserved, coalesce(t.cost, c.reserved) as cost),
+	probed as (
+		insert into probe (worker_id, probe_no, batch, model, cost_micro_usd)
+		select 0, number, nullif(p.batch, ''), p.model::json ->> 'id', cost from stored
+		where job_no < 0 and cost > 0 on conflict do nothing)
 	update provider_batch set (is_guess, reserved, spent, n_stored, n_succeeded) = (
 		select p.is_guess and cardinality(jobs) = 0,
 			p.reserved - coalesce(sum(s.reserved), 0),

@@ -174,34 +174,53 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from counts) sums
 $$;
 
--- ---- pass rates ----
+-- ---- is the loop worth it? ----
 
--- How many jobs of a batch (null means all) have ended and passed, without the replaced ones.
--- n_passed and n_first include the jobs that then needed review for their high stakes. The rollups
--- of 0.1.0 do not say which draft of such a job passed, and then n_first is null.
-create or replace function pass_counts(of_batch text)
-returns table (n_ended numeric, n_passed numeric, n_first numeric, n_high_stakes numeric)
+drop function if exists pass_counts(text), loop_worth(numeric, text, text, date); -- until 0.2.0
+
+-- What became of the first drafts of a batch's jobs that ended on or after @since. Null means all.
+-- n_ended is the sum of n_first (it passed), n_changed (a later draft did), n_stopped (see
+-- is_stopped_by_checking) and n_other. A job has passed even if high stakes then sent it to review.
+-- The rollups of 0.1.0 do not say which draft of such a job passed, and then n_first is null.
+create or replace function pass_counts(of_batch text, since date default null)
+returns table (n_ended numeric, n_passed numeric, n_first numeric, n_changed numeric,
+	n_stopped numeric, n_other numeric, n_high_stakes numeric, first_rate numeric)
 language sql stable set search_path = draftmill as $$
-	select n_ended, n_released + n_high_stakes,
-		case when n_split = n_to_split then n_first end, n_high_stakes
+	select n_ended, n_passed, n_first, n_passed - n_first, n_stopped,
+		n_ended - n_passed - n_stopped, n_high_stakes, n_first / nullif(n_ended, 0)
 	from (select coalesce(sum(n), 0) as n_ended,
-			sum(n * (kind in ('first', 'refined'))::int) as n_released,
-			sum(n * (kind = 'first' or bin = 1)::int) as n_first
-		from quality_rollups('result', of_batch, null)) results,
-		(select coalesce(sum(n), 0) as n_high_stakes
-		from quality_rollups('end', of_batch, null) where item = 'high_stakes') stakes,
-		(select coalesce(sum(n), 0) as n_split from rollups('result', of_batch, null)
-		where kind = 'review' and bin > 0) split,
-		(select coalesce(sum(n), 0) as n_to_split from rollups('end', of_batch, null)
-		where item = 'high_stakes' and bin = 0) to_split
+			coalesce(sum(n) filter (where has_passed(kind, item)), 0) as n_passed,
+			coalesce(sum(n) filter (where is_stopped_by_checking(item)), 0) as n_stopped,
+			coalesce(sum(n) filter (where item = 'high_stakes'), 0) as n_high_stakes
+		from quality_rollups('end', of_batch, null)
+		where day >= coalesce(since, '-infinity') and not is_canceled_or_superseded(item)
+		) ends, lateral (
+		select case when coalesce(sum(n) filter (where bin > 0), 0) = n_high_stakes
+			then coalesce(sum(n) filter (where kind = 'first' or bin = 1), 0) end
+			as n_first
+		from quality_rollups('result', of_batch, null)
+		where day >= coalesce(since, '-infinity')) results
 $$;
 
--- ---- is the loop worth it? ----
+-- The same with what checking them cost, for `report` and the dashboard. Null if there are none.
+create or replace function loop_worth(of_batch text, since date)
+returns json language sql stable set search_path = draftmill set jit = off as $$
+	select to_json(x) from (
+		select *, since, n_changed + n_stopped as n_caught,
+			checking_usd / nullif(n_changed + n_stopped, 0) as each_usd,
+			n_first is null as is_old,
+			n_passed / n_ended as passed_rate, (n_passed + n_stopped) / n_ended as checked_rate
+		from pass_counts(of_batch, since), (
+			select trim_scale(coalesce(sum(total), 0) / 1e6) as checking_usd
+			from rollups('spend', of_batch, null)
+			where kind = 'checking' and day >= coalesce(since, '-infinity')) costs
+		where n_ended > 0) x
+$$;
 
 -- Two rows for the same jobs: what one-shot mode would have made of their first drafts, and what
 -- the loop did. A review costs @review_price_usd. It covers the jobs that ended on or after
--- @since, or all if that is null, and has no rows if there are none. config/manual/database.md
--- explains the comparison.
+-- @since, or all if that is null, and has no rows if there are none. It is public, but no page
+-- shows it, because the first row is an estimate.
 create or replace function loop_comparison(review_price_usd numeric, of_batch text default null,
 	of_profile text default null, since date default null)
 returns table (mode text, n_released bigint, n_reviews bigint, n_defects bigint,
@@ -218,55 +237,6 @@ language sql stable set search_path = draftmill set jit = off as $$
 			(select profile_sha from v_profile where mode = 'oneshot')
 		group by kind) modes
 	order by kind desc
-$$;
-
--- The answer and the table that `report` and the dashboard show, or null if there are no jobs. The
--- parameters are those of loop_comparison(), and measure_loop() explains the bins. Version 0.1.0
--- wrote only bin 0, so the days on which it rolled up jobs of a profile version are left out.
-create or replace function loop_worth(price_usd numeric, of_batch text, of_profile text, since date)
-returns json language sql stable set search_path = draftmill set jit = off as $$
-	with period as materialized (
-		select kind, item, bin, n, total,
-			min(bin) over (partition by day, profile_sha) = 0 as is_old
-		from rollups('loop', of_batch, of_profile)
-		where day >= coalesce(since, '-infinity') and profile_sha not in
-			(select profile_sha from v_profile where mode = 'oneshot')),
-	amounts as (
-		select kind = 'oneshot' as is_control, v.* from period, lateral (
-			select (array['released', 'high_stakes', 'failed_check', 'other',
-				'released'])[bin], n::numeric where item in ('released', 'review')
-			union all select 'review_cost', n * price_usd
-				where item = 'review' and bin < 5
-			union all select 'model_cost', total / 1e6 where item = 'cost'
-			union all select 'fixed_' || item, total where kind = 'fixed'
-			) v (measure, amount)
-		where not is_old),
-	lines as (
-		select *, loop - oneshot as difference, loop > oneshot as is_more,
-			measure ~ 'cost' as is_usd
-		from unnest(array['fixed_checks', 'fixed_issues', 'released', 'high_stakes',
-			'failed_check', 'other', 'model_cost', 'review_cost'])
-			with ordinality shown (measure, place), lateral (
-			select trim_scale(coalesce(sum(amount * is_control::int), 0)) as oneshot,
-				trim_scale(coalesce(sum(amount * (not is_control)::int), 0)) as loop
-			from amounts a where a.measure = shown.measure) sums)
-	select json_build_object('price_usd', trim_scale(price_usd), 'since', since,
-		'n_jobs', n_jobs, 'n_old', n_old, 'n_trusted', n_trusted, 'rows', rows,
-		'n_defects', n_defects, 'added_usd', added_usd,
-		'per_defect_usd', added_usd / nullif(n_defects, 0),
-		'oneshot_usd', oneshot_usd, 'loop_usd', oneshot_usd + extra_usd,
-		'extra_usd', extra_usd, 'extra', sign(extra_usd)::int, 'amount_usd', abs(extra_usd),
-		'break_even_usd', extra_usd / nullif(n_defects, 0))
-	from (select sum(n * (not is_old)::int) as n_jobs, sum(n * is_old::int) as n_old,
-			sum(n * (bin = 5 and not is_old)::int) as n_trusted
-		from period where kind = 'oneshot' and item <> 'cost') counts,
-		(select json_agg(lines order by place) as rows,
-			sum(loop) filter (where measure ~ 'fixed') as n_defects,
-			sum(difference) filter (where measure = 'model_cost') as added_usd,
-			sum(oneshot) filter (where is_usd) as oneshot_usd,
-			sum(difference) filter (where is_usd) as extra_usd
-		from lines) totals
-	where n_jobs + n_old > 0
 $$;
 
 -- All of the above from one snapshot, newest week first, for `draftmill report`.
@@ -287,9 +257,6 @@ begin
 		'review_price_usd', trim_scale(review_price_usd),
 		'comparison', (select json_object_agg(mode, c)
 			from loop_comparison(review_price_usd, of_batch, of_profile) c),
-		-- Without a batch, this is the dashboard's period.
-		'worth', loop_worth(review_price_usd, of_batch, of_profile,
-			case when of_batch is null then (now() at time zone 'UTC')::date - 29 end),
 		'n_ended', coalesce(sum(n), 0),
 		'n_needs_review', coalesce(sum(n) filter (where kind = 'escalated'), 0),
 		'cost_usd', (select trim_scale(coalesce(sum(total), 0) / 1e6)

@@ -47,7 +47,7 @@ $$ select case measure when 'end' then 'replaced' else 'replaced_' || measure en
 
 -- For each of these jobs that has finished with a kept text, what the writer of the text had added
 -- to the quality metrics before it was replaced. The rows have the writer's day and profile
--- version, so a rerun changes no trend.
+-- version, so a rerun changes no trend. What the text cost no longer counts as `replaced`.
 create or replace function kept_rollups(numbers bigint[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp
@@ -56,7 +56,8 @@ declare
 	home text;
 	writers bigint[];
 begin
-	if numbers = '{}' or of_measure !~ '^(kept_(end|result|checks|first|issue)|loop|top)' then
+	if numbers = '{}' or of_measure !~ '^(kept_(end|result|checks|first|issue)|loop|top|spend)'
+	then
 		return;
 	end if;
 	-- job_rollups() takes a set, but several revisions can have the same writer.
@@ -79,6 +80,8 @@ begin
 			) additions (source, target),
 			job_rollups(writers, source, null, of_profile)
 		where target = coalesce(of_measure, target) and (source, item) <> ('loop', 'cost');
+		return query select * from replaced_spending(writers, of_batch, -1)
+		where coalesce(of_measure, 'spend') = 'spend';
 	end loop;
 end $$;
 
@@ -99,6 +102,9 @@ returns setof daily_rollup language sql stable set search_path = draftmill, pg_t
 				where source = 'review') r
 	where target = coalesce(of_measure, target) and (source, item) <> ('loop', 'cost')
 	union all
+	select * from replaced_spending(numbers, of_batch, 1)
+	where coalesce(of_measure, 'spend') = 'spend'
+	union all
 	select batch, measure, kind, item, day, profile, profile_sha, arm, bin, -n, -total, squares,
 		largest
 	from kept_rollups(numbers, of_measure, of_batch, of_profile)
@@ -118,8 +124,15 @@ declare
 	sign int;
 	removes boolean;
 begin
-	if of_measure is null or of_measure !~ '^(review|replaced|canceled|kept)' then
+	if of_measure is null or of_measure !~ '^(review|replaced|canceled|kept|spend)' then
 		return query select * from job_rollups(finished, of_measure, of_batch, of_profile);
+	end if;
+	if coalesce(of_measure, 'spend') = 'spend' then -- migration 0017 queued the `spend` rows
+		return query select * from job_spending(finished || array(select unnest(jobs)
+			from unnest(queued) where ended = 'spend' and reason is null), of_batch)
+		union all
+		select * from replaced_spending(array(select unnest(jobs) from unnest(queued)
+			where ended = 'spend' and reason = 'replaced'), of_batch, 1);
 	end if;
 	if coalesce(of_measure, 'review') = 'review' then
 		return query select * from review_rollups(reviewed, of_batch, of_profile);
@@ -128,7 +141,7 @@ begin
 		return query select * from review_cause_rollups(queued, of_batch, of_profile);
 	end if;
 	return query select * from kept_rollups(finished, of_measure, of_batch, of_profile);
-	if of_measure !~ '^(replaced|canceled|kept|loop|top_issue)' then
+	if of_measure !~ '^(replaced|canceled|kept|loop|top_issue|spend)' then
 		return;
 	end if;
 	-- A `cancellation` moves a job to the measure `canceled`, under its reason. A `withdrawal`
@@ -160,8 +173,8 @@ create or replace function pending_rollups(of_measure text, of_batch text, of_pr
 returns setof daily_rollup language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 begin
-	return query select * from queued_rollups(array(select q from rollup_queue q),
-		of_measure, of_batch, of_profile);
+	return query select * from queued_rollups(array(select q from rollup_queue q
+		where ended <> 'spend' or of_measure = 'spend'), of_measure, of_batch, of_profile);
 end $$;
 
 -- The current rollups of one measure, for a batch and a profile (null means all). Several rows may
@@ -250,7 +263,7 @@ begin
 	for entry in entries loop
 		delete from rollup_queue where current of entries;
 		-- What a job adds to the rollups can be taken out only once it is complete.
-		if entry.ended not in ('outcome', 'review_end') then
+		if entry.ended not in ('outcome', 'review_end', 'spend') then
 			unfinished := array(select number from unnest(entry.jobs) number
 				where (select true from queue
 						where job_no = number and kind = 'run')
@@ -395,6 +408,37 @@ from (select batch collate "default" as batch, sum(n_running + n_done)::bigint a
 	from parts group by 1) summed
 left join batch b using (batch) left join v_spend s using (batch);
 
+-- What the calls of each day cost; routines/spending.sql lists the purposes. The stored rollups
+-- have no rows for the jobs without a batch, so those are the total less all batches.
+create or replace view v_daily_cost as
+select day, batch, model, purpose, trim_scale(sum(cost) / 1e6) as cost_usd
+from (select day, scope collate "default", item collate "default", kind collate "default", cost
+	from daily_rollup, lateral (select nullif(batch, ''), total
+		union all select null, -total where batch <> '') v (scope, cost)
+	where measure = 'spend'
+	union all
+	select day, batch, item, kind, total from pending_rollups('spend', null, null)
+	union all
+	select day, batch, item, kind, total from unfinished_spending()
+	union all
+	select (at at time zone 'UTC')::date, null, model,
+		case when verdict is null or verdict = 'failed' then 'interrupted' else 'judge' end,
+		cost_micro_usd
+	from judgment
+	union all
+	select (at at time zone 'UTC')::date, batch, model, 'probes', cost_micro_usd from probe
+	) costs (day, batch, model, purpose, cost)
+group by 1, 2, 3, 4 having sum(cost) <> 0;
+
+-- The totals of these rows, in the order in which they are shown.
+create or replace function spending_purposes(costs v_daily_cost[])
+returns table (purpose text, usd numeric, share float8) language sql immutable as $$
+	select purpose, sum(cost_usd), sum(cost_usd) / sum(sum(cost_usd)) over ()
+	from unnest(costs) group by 1 having sum(cost_usd) > 0
+	order by array_position('{first_drafts, checking, fixes, replaced, unfinished, evaluations,
+		judge, probes, interrupted}'::text[], purpose)
+$$;
+
 -- ---- privileges ----
 
 grant execute on routine rollup_is_due, process_rollup_queue, drain_rollup_queue
@@ -405,5 +449,7 @@ grant execute on routine pending_rollups, rollups, counted_rollups, quality_roll
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine spending_purposes to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_daily_cost to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_running, v_cancellation, v_unstored_job, v_unfinished_job, v_withdrawn_output,
 	v_counted_hold to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -1,14 +1,17 @@
 -- The web UI's list of jobs. A filter is a JSON object with any of these members:
 --   q                                a name for jobs_named()
 --   batch, status, reason, language  a value of that column of v_job_list
+--   status                           or `unfinished`; or `dropped`, if nothing will go out although
+--                                    the job was not rejected and nothing failed
 --   check, category                  a name from top_issues()
---   passed                           `first` or `refined`: the draft that passed; see has_passed()
+--   passed                           the `result` of first_draft_of(); `caught`, which is `refined`
+--                                    or `stopped`; or `any`
+--   since                            the earliest `day` of first_draft_of()
 --   decision                         `approved`, with or without an edit, `not_needed`, or `kept`
 --                                    for a kept text that needed none
 --   kind                             `standard` if it got the standard text, or else `model`
---   email                            the state of the job's email in v_email_state
+--   email                            the state of the job's email in v_email_state, or `none`
 --   text                             words for text_matches(); it needs `batch`
--- For a kept text, `check`, `category` and `passed` look at the job that wrote it, as reports do.
 
 -- The jobs of v_job_status; see states.sql. `status` is what the list is filtered by. It is the
 -- public state, except that the kinds of `running` and of `failed` are told apart, because one of
@@ -22,12 +25,36 @@ select job_no, s.id, s.batch,
 	case public_state when 'canceled' then s.reason end as canceled_for
 from v_current_job s;
 
+-- The job that wrote the first draft of a job's text, if the quality metrics count it for this job.
+-- `result` is as in pass_counts(): `first`, `refined`, `stopped` or `other`. `day` is when it ended.
+create or replace function first_draft_of(number bigint)
+returns table (writer_no bigint, result text, day date) language sql stable as $$
+	select o.job_no, case when draftmill.is_stopped_by_checking(o.stop_reason) then 'stopped'
+			when not draftmill.has_passed(o.outcome, o.stop_reason) then 'other'
+			when o.draft_no = (select coalesce(max(chosen_draft_no), 0)
+				from draftmill.step s where s.job_no = o.job_no) then 'first'
+			else 'refined' end,
+		(o.at at time zone 'UTC')::date
+	from (select case when round = 0 then job_no else draftmill.first_round(job_no) end as no,
+			kept is null and round = 0 as is_writer, standard
+		from draftmill.job where job_no = number offset 0) own, lateral (
+		select * from draftmill.outcome where job_no = case when is_writer then no
+			when (select not draftmill.is_canceled_or_superseded(stop_reason)
+				from draftmill.outcome where job_no = no) then draftmill.writer_of(no) end
+		offset 0) o
+	where not draftmill.is_canceled_or_superseded(o.stop_reason)
+		and case when is_writer then standard else (select standard from draftmill.job
+			where job_no = o.job_no) end is distinct from 'used'
+		and (not exists (select from draftmill.cancellation where job_no = number)
+			or exists (select from draftmill.release where job_no = number))
+$$;
+
 -- Whether top_issues() counts the job under this name, for a check or else for a critic or a tool.
 create or replace function has_issue(number bigint, is_check boolean, wanted text) returns boolean
 language plpgsql stable cost 1000 set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan as $$
 begin
-	number := writer_of(number);
+	number := (select writer_no from first_draft_of(number));
 	return exists (select from job_issues(number, number) i
 		where (source = 'check') = is_check and case when name = wanted then true
 			when generic_name = wanted then name is null or (
@@ -147,21 +174,20 @@ language sql stable as $$
 	select * from draftmill.v_job_list l
 	where (not filter ? 'q' or job_no = any(array(select draftmill.jobs_named(filter ->> 'q'))))
 		and (not filter ? 'batch' or batch = filter ->> 'batch')
-		and (not filter ? 'status' or status = filter ->> 'status')
+		and (not filter ? 'status' or case filter ->> 'status'
+			when 'unfinished' then status in ('parked', 'running')
+			when 'dropped' then coalesce((select state = 'canceled'
+					from draftmill.v_email_state e where e.job_no = l.job_no),
+				status in ('withdrawn', 'canceled', 'closed'))
+			else status = filter ->> 'status' end)
 		and (not filter ? 'reason' or reason = filter ->> 'reason')
 		and (not filter ? 'language' or language = filter ->> 'language')
-		and (not filter ? 'passed' or canceled_for is null and filter ->> 'passed' = (
-			select case draft_no when (select coalesce(max(chosen_draft_no), 0)
-					from draftmill.step s where s.job_no = o.job_no)
-				then 'first' else 'refined' end
-			from draftmill.outcome o
-			where o.job_no = (select case when kept is null then job_no
-					else draftmill.writer_of(job_no) end
-				from draftmill.job j where j.job_no = l.job_no)
-				and l.reason is not null
-				and draftmill.has_passed(outcome, stop_reason)
-				and (select standard from draftmill.job j where j.job_no = o.job_no)
-					is distinct from 'used'))
+		and (not filter ?| '{passed, since}' or (
+			select coalesce(filter ->> 'passed', 'any') in ('any', result,
+					case when result in ('refined', 'stopped') then 'caught' end)
+					is true
+				and day >= coalesce(filter ->> 'since', '-infinity')::date
+			from draftmill.first_draft_of(l.job_no)))
 		and (not filter ? 'decision' or canceled_for is null and filter ->> 'decision' = (
 			select case when outcome not in ('passed', 'direct') then (
 					select 'approved' from draftmill.review_end e
@@ -175,8 +201,8 @@ language sql stable as $$
 		and (not filter ? 'kind' or canceled_for is null and filter ->> 'kind' = (
 			select case standard when 'used' then 'standard' else 'model' end
 			from draftmill.job where job_no = draftmill.first_round(l.job_no)))
-		and (not filter ? 'email' or filter ->> 'email' = (
-			select state from draftmill.v_email_state e where e.job_no = l.job_no))
+		and (not filter ? 'email' or filter ->> 'email' = coalesce((
+			select state from draftmill.v_email_state e where e.job_no = l.job_no), 'none'))
 		and (not filter ? 'check' or draftmill.has_issue(job_no, true, filter ->> 'check'))
 		and (not filter ? 'category'
 			or draftmill.has_issue(job_no, false, filter ->> 'category'))
@@ -207,8 +233,13 @@ language sql stable
 	when 'reason' then case value
 		when 'no_issues' then 'select job_no, stop_reason = %1$L from outcome'
 		else 'select job_no, true from outcome where stop_reason = %1$L' end
-	when 'passed' then $$select job_no,
-		has_passed(outcome, stop_reason) and (draft_no > 0 or %1$L = 'first') from outcome$$
+	when 'passed' then case when value in ('stopped', 'other')
+		then $$select job_no, is_stopped_by_checking(stop_reason) = (%1$L = 'stopped')
+			and not has_passed(outcome, stop_reason)
+			from outcome where stop_reason <> 'no_issues'$$
+		else $$select job_no, stop_reason <> 'standard_text' and (draft_no > 0
+			or %1$L in ('first', 'any') or is_stopped_by_checking(stop_reason))
+			from outcome$$ end
 	when 'decision' then case value
 		when 'not_needed' then $$select job_no, outcome <> 'escalated' from outcome$$
 		else $$select job_no, reason in ('approve', 'edit') and %1$L = 'approved'
@@ -218,6 +249,8 @@ language sql stable
 	when 'category' then $$select job_no, category = %1$L or %1$L = 'other'
 		or starts_with(category, 'tool:' || %1$L) from issue$$
 	when 'email' then case value
+		when 'none' then $$select job_no, not exists (select from email e
+			where e.job_no = r.job_no) from job r$$
 		when 'sent' then $$select job_no, state = 'sent' from email$$
 		else $$select job_no, true from email e where state <> 'sent'
 			and (select state from v_email_state s where s.job_no = e.job_no) = %1$L$$
@@ -225,6 +258,12 @@ language sql stable
 	when 'status' then case
 		when value in ('parked', 'running') then $$select job_no, kind = 'run'
 			and (parked_for is null) = (%1$L = 'running') from queue$$
+		when value = 'unfinished' then $$select job_no, kind = 'run' from queue$$
+		when value = 'dropped' then $$select job_no, true from withdrawal
+			union all select job_no, true from v_cancellation
+			union all select job_no, true from outcome where stop_reason = 'canceled'
+			union all select job_no, n is null from review_end
+			union all select job_no, true from email where state <> 'sent'$$
 		when value = 'needs_review' then $$select job_no, true from open_review
 			union all select job_no, reason = 'defect' from withdrawal$$
 		when value = 'held' then 'select job_no, true from output_queue'
@@ -242,13 +281,15 @@ language sql stable
 		else 'select 0::bigint, false' end
 	else 'select job_no, true from job' end, value);
 
--- The same with the jobs that may match through a kept text. Each part is sorted on its own,
--- because the planner would otherwise read both to their ends.
+-- The same with the jobs that may match through a kept text or an earlier round. Each part is sorted
+-- on its own, because the planner would otherwise read all to their ends.
 create or replace function candidates_with_kept(member text, value text, direction text)
 returns text language sql stable
 	return format(case when member in ('check', 'category', 'passed', 'decision') then
 		'(%1$s order by 1 %2$s) union all
-		(select job_no, true from job where kept is not null order by 1 %2$s)'
+		(select job_no, true from job where kept is not null order by 1 %2$s) union all
+		(select * from (select job_no, true from job where parent_no is not null offset 0) r
+			order by 1 %2$s)'
 	else '%1$s' end, candidates_query(member, value), direction);
 
 -- Up to @wanted matching jobs that follow job @start, toward newer or older ones. A null @start is
@@ -355,7 +396,7 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine has_issue, matching_jobs, candidates_query, find_jobs, filter_values,
-	candidates_with_kept, shown_text, words_pattern, find_words, text_matches, matching_texts
-	to draftmill_operator, draftmill_reader;
+grant execute on routine first_draft_of, has_issue, matching_jobs, candidates_query, find_jobs,
+	filter_values, candidates_with_kept, shown_text, words_pattern, find_words, text_matches,
+	matching_texts to draftmill_operator, draftmill_reader;
 grant select on v_job_list to draftmill_operator, draftmill_reader;

@@ -72,6 +72,8 @@ static void add_columns(struct export *export, const struct json *row)
 	const struct json *value;
 	struct str key;
 
+	if (json_get(row, "id"))
+		add_column(export, LEADING, STR_OF("id"));
 	for (size_t i = 0; json_member(row, i, &key, &value); i++) {
 		const enum group group = str_among(key, leading_names) >= 0 ? LEADING : TRAILING;
 
@@ -101,7 +103,6 @@ struct export *export_new(enum export_format format)
 	*export = (struct export){.a = a, .format = format, .spool = tmpfile()};
 	if (!export->spool)
 		spool_failed(export);
-	add_column(export, LEADING, STR_OF("id"));
 	return export;
 }
 
@@ -178,6 +179,7 @@ static struct str cell_text(struct arena *a, const struct json *value)
 static void put_record(const struct export *export, const struct json *row, FILE *out)
 {
 	struct arena *a = arena_new();
+	int n_cells = 0;
 
 	for (enum group group = 0; group < N_GROUPS; group++) {
 		for (int i = 0; i < export->columns[group].n; i++) {
@@ -185,7 +187,7 @@ static void put_record(const struct export *export, const struct json *row, FILE
 			const struct str cell = row ? cell_text(a, cell_of(row, group, key))
 						    : title_of(export, a, group, key);
 
-			put_cell(out, cell, group == LEADING && i == 0);
+			put_cell(out, cell, n_cells++ == 0);
 		}
 	}
 	fputs("\r\n", out);
@@ -197,6 +199,8 @@ enum status export_write_header(struct export *export, FILE *out, struct err *er
 	if (export->error.text[0])
 		return err_set(err, ST_DOWN, "%s", export->error.text);
 	if (export->format == EXPORT_CSV) {
+		if (!export->n_columns)
+			add_column(export, LEADING, STR_OF("id"));
 		fputs(UTF8_BOM, out);
 		put_record(export, NULL, out);
 	}

@@ -112,5 +112,5 @@ const struct command report_command = {
 	.summary = "Show outcomes, cost and quality metrics",
 	.option = options,
 	.run = run,
-	.notes = "The dashboard of `draftmill ui` shows the weekly trends.",
+	.notes = "In `draftmill ui`, the pages Spending and Quality show the trends.",
 };

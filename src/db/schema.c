@@ -25,7 +25,8 @@ enum { ROUTINES_VERSION = 3 };
 	X(migrations, 0013_followed_rows) \
 	X(migrations, 0014_kept_texts) \
 	X(migrations, 0015_emails) \
-	X(migrations, 0016_standard_text)
+	X(migrations, 0016_standard_text) \
+	X(migrations, 0017_spending)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
@@ -63,6 +64,7 @@ enum { ROUTINES_VERSION = 3 };
 	X(routines, earlier_texts) \
 	X(routines, reviewer_views) \
 	X(routines, measures) \
+	X(routines, spending) \
 	X(routines, rollups) \
 	X(routines, states) \
 	X(routines, replacements) \
@@ -70,6 +72,7 @@ enum { ROUTINES_VERSION = 3 };
 	X(routines, retention) \
 	X(routines, reports) \
 	X(routines, alerts) \
+	X(routines, quality) \
 	X(routines, dashboard) \
 	X(routines, triggers)
 

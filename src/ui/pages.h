@@ -11,6 +11,7 @@
 /* One entry per page, in navigation order. */
 /* clang-format off */
 #define PAGES(X) \
+	X(dashboard) \
 	X(batches) \
 	X(batch) \
 	X(new_batch) \
@@ -23,7 +24,8 @@
 	X(matches) \
 	X(review) \
 	X(sample) \
-	X(dashboard)
+	X(spending) \
+	X(quality)
 /* clang-format on */
 
 /* The Content-Security-Policy of a page. */

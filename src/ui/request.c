@@ -6,6 +6,7 @@
 #include "access.h"
 #include "base/format/template.h"
 #include "base/os/log.h"
+#include "base/time/timestamp.h"
 #include "files.h"
 #include "format.h"
 #include "job/content.h"
@@ -41,6 +42,15 @@ const char *request_number(const struct ui_request *req, const char *name, int64
 	const char *value = request_field(req, name);
 
 	return str_to_int(str_c(value), 0, max, &(int64_t){0}) ? value : NULL;
+}
+
+const char *request_date(const struct ui_request *req, const char *name)
+{
+	const char *value = request_field(req, name);
+
+	if (!value || !timestamp_read(arena_printf(req->a, "%sT00:00:00Z", value), &(int64_t){0}))
+		return NULL;
+	return value;
 }
 
 const char *request_uuid(const struct ui_request *req, const char *name)

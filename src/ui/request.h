@@ -54,9 +54,11 @@ struct ui_request {
 const char *request_field(const struct ui_request *, const char *name);
 /* Like request_field(), for the name of a batch; see content_clean_batch(). */
 const char *request_batch(const struct ui_request *, const char *name);
-/* Like request_field(), but the value must be an integer from 0 to @max, or a UUID. */
+/* Like request_field(), but the value must be an integer from 0 to @max, a UUID, or a date such as
+ * 2026-12-31. */
 const char *request_number(const struct ui_request *, const char *name, int64_t max);
 const char *request_uuid(const struct ui_request *, const char *name);
+const char *request_date(const struct ui_request *, const char *name);
 
 /* Runs a query that returns one JSON value. Returns NULL for no rows, SQL NULL, or an error. */
 #define request_query(request, sql, ...)                                                           \

@@ -5,6 +5,7 @@ import os
 import random
 import re
 
+import dashboard
 import pytest
 import recount
 import verify
@@ -119,16 +120,19 @@ def assert_batch(stack, olga, listed, revisions):
 def assert_counts(stack, olga):
     revisions = recount.revisions(stack)
     totals = [assert_batch(stack, olga, one, revisions) for one in output_of(stack, "batch")]
-    [(dashboard,)] = stack.sql("SELECT draftmill.ui_dashboard(null, 1)", role="draftmill_reviewer")
+    [(quality,)] = stack.sql("SELECT draftmill.ui_quality(null)", role="draftmill_reviewer")
     if n_ended := sum(n for n, _, _ in totals):
         states = sum((states for _, states, _ in totals), collections.Counter())
-        assert [dashboard["totals"][k] for k in ("n_jobs", "n_released", "n_held", "cost_usd")] == [
+        assert [quality["totals"][k] for k in ("n_jobs", "n_released", "n_held", "cost_usd")] == [
             n_ended,
             states["released"],
             states["held"],
             pytest.approx(sum(cost for _, _, cost in totals)),
         ]
     assert not count(stack, "v_quality_alert")
+    shown = dashboard.assert_links(olga)
+    assert sum(n for query, n in shown.items() if query.endswith("passed=any")) == n_ended
+    dashboard.assert_costs(stack)
 
 
 def start_calls(stack):
@@ -352,6 +356,9 @@ def test_a_review_keeps_its_age_until_its_id_needs_none(stack):
     drain(stack)
     assert backlog(stack) == (1, 0)
     assert not count(stack, "v_quality_alert")
+    shown = dashboard.assert_links(olga)
+    assert sum(n for query, n in shown.items() if query.endswith("passed=any")) == n_ended
+    dashboard.assert_costs(stack)
 
 
 def test_an_abandoned_correction_has_no_age_and_is_listed_as_missing(stack):

@@ -32,7 +32,7 @@ def quality(m):
     report = report_of(m)
     return {key: report[key] for key in QUALITY} | {
         "panels": {key: report["panels"][key] for key in PANELS},
-        "worth": report["panels"]["worth"],
+        "worth": report["worth"],
         "alerts": m.stack.sql(
             "SELECT * FROM draftmill.quality_alert_period(1), unnest('{end, checks, first_critique,"
             " issue, cost, critic_input, day_time}'::text[]) m, LATERAL (SELECT kind, item, sum(n)"
@@ -43,10 +43,8 @@ def quality(m):
 
 
 def everything(m):
-    """All that `report` and the dashboard show, except the age of reviews."""
-    [(dashboard,)] = m.stack.sql(
-        "SELECT draftmill.ui_dashboard(null, 1)", role="draftmill_reviewer"
-    )
+    """All that `report` and the page about quality show, except the age of reviews."""
+    [(dashboard,)] = m.stack.sql("SELECT draftmill.ui_quality(null)", role="draftmill_reviewer")
     report = report_of(m)
     return (
         m.run("report", "--batch", m.name).stdout,
@@ -77,7 +75,10 @@ def test_a_rerun_changes_no_quality_metric(stack):
     m.edit("edited")
     m.work()
     before = everything(m)
-    assert before[2]["passed"] == dict(n_ended=7, n_passed=7, n_first=4, n_high_stakes=3)
+    assert (
+        before[2]["passed"].items()
+        >= dict(n_ended=7, n_passed=7, n_first=4, n_high_stakes=3).items()
+    )
 
     for footer in ("Acme GmbH", "Acme SA"):  # All three revisions are in the queue of the rollups.
         m.set_footer(footer)
@@ -120,11 +121,17 @@ def test_a_rerun_changes_no_quality_metric(stack):
     rows[2]["constraints"] = rows[0]["constraints"]
     m.send(*rows[1:], options=["--complete"])
     m.work()
-    assert report_of(m)["passed"] == dict(n_ended=6, n_passed=6, n_first=4, n_high_stakes=3)
+    assert (
+        report_of(m)["passed"].items()
+        >= dict(n_ended=6, n_passed=6, n_first=4, n_high_stakes=3).items()
+    )
     m.send(*rows)
     assert m.work() == []
     roll_up(stack)
-    assert report_of(m)["passed"] == dict(n_ended=7, n_passed=7, n_first=5, n_high_stakes=3)
+    assert (
+        report_of(m)["passed"].items()
+        >= dict(n_ended=7, n_passed=7, n_first=5, n_high_stakes=3).items()
+    )
 
     m.release()
     sample = stack.sql(

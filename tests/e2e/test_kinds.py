@@ -104,7 +104,7 @@ def test_quality_counts_only_what_a_model_wrote(stack):
 
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
-        stats = olga.get("/dashboard").text_of(".stats")
+        stats = olga.get("/quality").text_of(".stats")
         assert "2 more on hold" in stats and "pass rate" not in stats, stats
 
         m.send(noted("note"), noted("tone", "tone"))
@@ -113,10 +113,10 @@ def test_quality_counts_only_what_a_model_wrote(stack):
             report = json.loads(m.run("report", "--batch", "a", "--json").stdout)
             assert (report["n_jobs"], report["n_held"], report["n_needs_review"]) == (5, 4, 1)
             assert report["texts"] == dict(n_standard=3, n_model=2)
-            assert report["passed"] == dict(n_ended=2, n_passed=2, n_first=1, n_high_stakes=0)
-            assert report["violations"]["n_jobs"] == report["panels"]["worth"]["n_jobs"] == 2
+            assert report["passed"].items() >= dict(n_ended=2, n_passed=2, n_first=1).items()
+            assert report["violations"]["n_jobs"] == report["worth"]["n_ended"] == 2
             assert stack.sql("SELECT n_jobs FROM draftmill.v_quality_alert_period") == [(2,)]
-            [(totals,)] = stack.sql("SELECT draftmill.ui_dashboard(null, 1) -> 'totals'")
+            [(totals,)] = stack.sql("SELECT draftmill.ui_quality(null) -> 'totals'")
             assert (totals["n_all"], totals["n_held"], totals["n_released"]) == (5, 4, 0)
             assert totals["first_rate"] == 0.5
 

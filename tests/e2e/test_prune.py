@@ -54,14 +54,14 @@ def unpruned(stack):
 
 
 def totals(stack):
-    """Returns the numbers of `report` and of the dashboard that describe the old batch."""
+    """Returns the numbers of `report` and of the web UI that describe the old batch."""
     report = json.loads(stack.draftmill("report", "--batch", "old", "--json").stdout)
     del report["critic_input"]  # its baseline is stored only after 20 calls
     for issue in report["top_issues"]:
         for example in set(issue) - {"source", "name", "n_jobs", "n_reviews"}:
             del issue[example]
     days = stack.sql(
-        "SET search_path = draftmill; SELECT * FROM dashboard_days(NULL, current_date - 1) WHERE"
+        "SET search_path = draftmill; SELECT * FROM quality_days(NULL, current_date - 1) WHERE"
         " n_jobs > 0"
     )
     return {**report, "days": days}

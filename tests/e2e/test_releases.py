@@ -67,6 +67,17 @@ def test_a_user_who_may_not_create_the_senders_role_can_upgrade():
         stack.sql("SELECT draftmill.register_sender()", role="draftmill_sender")
 
 
+def assert_all_spending_is_shown(stack):
+    shown = "SELECT purpose, sum(cost_usd) * 1e6 FROM draftmill.v_daily_cost GROUP BY 1"
+    purposes = dict(stack.sql(shown))
+    assert [(sum(purposes.values()),)] == stack.sql(
+        "SELECT (SELECT sum(cost_micro_usd) FROM draftmill.step)"
+        " + (SELECT coalesce(sum(cost_micro_usd), 0) FROM draftmill.probe)"
+    )
+    assert purposes["replaced"] > 0 and purposes["evaluations"] > 0
+    assert not stack.sql("SELECT FROM draftmill.v_daily_cost WHERE cost_usd < 0 OR model = ''")
+
+
 @EACH_RELEASE
 def test_its_database_is_migrated_and_its_jobs_finish(release):
     jobs = released.jobs_of(release)
@@ -76,10 +87,12 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
         stack.start_model(**QUICK_MODEL)
         restore(stack, release)
         hashes = set(stack.sql(HASHES))
+        stack.sql("SELECT draftmill.process_rollup_queue(10)")  # by the old release, and not all
         stack.migrate()
         stack.draftmill("verify")
         assert released.states(stack) == {id: row[:2] for id, row in jobs.items()}
         assert_found_by_name_and_reason(stack)
+        assert_all_spending_is_shown(stack)
 
         with BatchSim(stack.model.url) as sim:
             stack.config = own_config(stack.folder)
@@ -88,6 +101,7 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
             released.use_simulators(stack, sim)
             finish(stack, jobs)
             assert_nothing_is_written_twice(stack)
+        assert_all_spending_is_shown(stack)
 
         assert set(stack.sql(HASHES)) > hashes
         trail, errors = verify.Trail(stack), verify.Errors()

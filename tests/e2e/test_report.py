@@ -11,7 +11,6 @@ import pytest
 import verify
 from golden import golden, without_numbers
 from jobs import ENDS, drain, job, send
-from planted import verdict_of
 from recount import assert_worth, finished_jobs, has_passed, n_high_stakes, results
 from stack import own_config
 from test_check_tools import FAILS, NO_SANDBOX, TONE
@@ -231,24 +230,13 @@ def test_the_control_follows_the_rules_that_apply_only_without_a_critic(stack):
 @pytest.mark.parametrize("batch", VARIANTS)
 def test_the_answer_and_the_pass_rates_agree_with_the_tables(stack, batch):
     told, jobs = report(stack, batch), finished_jobs(stack, batch=batch)
-    worth, counts = told["panels"]["worth"], results(jobs)
-    assert_worth(worth, jobs, 1.5)
-    assert told["passed"] == dict(
-        n_ended=len(jobs),
-        n_passed=counts["n_first"] + counts["n_refined"],
-        n_first=counts["n_first"],
-        n_high_stakes=n_high_stakes(jobs),
-    )
-    # One-shot mode is credited with what a real run releases, and with what only a critic
-    # could clear. The stakes of a field that the loop then changed are not recorded, so that
-    # draft is among them.
-    assert worth["n_trusted"] == {"figures": 2, "unsure": 1, "fields": 1}.get(batch, 0)
-    (released,) = (row["oneshot"] for row in worth["rows"] if row["measure"] == "released")
-    assert released == totals(jobs_of(stack, f"{batch}-once"))["n_released"] + worth["n_trusted"]
+    assert_worth(told["worth"], jobs)
+    assert told["passed"].items() <= told["worth"].items()
+    assert told["passed"]["n_high_stakes"] == n_high_stakes(jobs)
 
 
-def test_the_dashboard_of_the_first_day_agrees_with_the_tables(stack):
-    ((shown,),) = stack.sql("select draftmill.ui_dashboard(null, 1.5)")
+def test_the_quality_of_the_first_day_agrees_with_the_tables(stack):
+    ((shown,),) = stack.sql("select draftmill.ui_quality(null)")
     jobs = finished_jobs(stack)
     assert shown["totals"].items() >= dict(results(jobs), n_high_stakes=n_high_stakes(jobs)).items()
     assert shown["totals"]["n_all_reviews"] == sum(one["outcome"] == "escalated" for one in jobs)
@@ -256,30 +244,18 @@ def test_the_dashboard_of_the_first_day_agrees_with_the_tables(stack):
         language: results([one for one in jobs if one["language"] == language])
         for language in {one["language"] for one in jobs}
     }
-    assert_worth(shown["worth"], jobs, 1.5)
-    assert (
-        shown["worth"] == json.loads(stack.draftmill("report", "--json").stdout)["panels"]["worth"]
-    )
+    assert_worth(json.loads(stack.draftmill("report", "--json").stdout)["worth"], jobs)
 
 
-def verdict(stack, batch, *words):
-    return verdict_of(stack.draftmill("report", "--batch", batch, *words).stdout)
-
-
-def test_the_verdict_can_be_no_and_depends_on_the_price_of_a_review(stack):
+def test_the_public_comparison_uses_the_price_of_a_review(stack):
     _, loop = compared(stack, "plain", "--reviews.cost_usd", "40")
     assert loop == pytest.approx(totals(jobs_of(stack, "plain"), price=40))
-    worth = report(stack, "plain", "--reviews.cost_usd", "40")["panels"]["worth"]
-    assert_worth(worth, finished_jobs(stack, batch="plain"), 40)
-    told = verdict(stack, "plain", "--reviews.cost_usd", "40")
-    assert all(
-        part.format(**worth) in told
-        for part in (" {n_defects} ", "${extra_usd:.0f} ", "${break_even_usd:.2f}")
-    )
-    golden(without_numbers(told))
-    golden(verdict(stack, "repair"))
-    golden(verdict(stack, "repair", "--reviews.cost_usd", "0"))
-    golden(verdict(stack, "figures"))
+
+
+def test_the_answer_says_what_checking_cost_and_caught(stack):
+    for batch in ("plain", "repair", "plain-once"):
+        text = stack.draftmill("report", "--batch", batch).stdout
+        golden(without_numbers(text[text.index("\nSpending\n") :]))
 
 
 def test_a_repair_is_not_a_refinement(stack):
@@ -380,7 +356,7 @@ def test_a_replaced_job_counts_only_with_its_cost(stack, copied_database):
         ]
         assert_top_issues(stack, "plain")
         told, kept = report(stack, "plain"), jobs_of(stack, "plain")
-        assert told["panels"]["worth"]["n_jobs"] == told["passed"]["n_ended"] == len(kept)
+        assert told["worth"]["n_ended"] == told["passed"]["n_ended"] == len(kept)
         assert told["passed"]["n_passed"] == sum(map(has_passed, kept))
 
 

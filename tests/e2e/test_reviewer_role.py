@@ -26,7 +26,7 @@ FOR_EVERYONE = {
     "/spot-check",
     "/sample",
     "/score",
-    "/dashboard",
+    "/quality",
 }
 OURS = "('draftmill'::regnamespace, 'draftmill_reviewer'::regnamespace)"
 
@@ -222,7 +222,7 @@ def test_only_a_listed_name_gets_the_operators_login(stack):
         before = operator_activity()
         for name in ("ana", "Olga", "olg", "olga2", "olga,ana", "ana, olga", "\u043elga"):
             assert ui.person(name).get("/batches").status == 403, name
-            assert ui.person(name).get("/dashboard").status == 200, name
+            assert ui.person(name).get("/quality").status == 200, name
         assert olga.get("/batches", {"X-Draftmill-Secret": "guessed"}).status == 403
         assert set(operator_activity()) <= set(before)
 

@@ -45,7 +45,7 @@ def connect(address):
 def status_of(address, *headers):
     with connect(address) as client:
         client.sendall(
-            "\r\n".join(["GET /dashboard HTTP/1.1", "Host: localhost", *headers, "", ""]).encode()
+            "\r\n".join(["GET /quality HTTP/1.1", "Host: localhost", *headers, "", ""]).encode()
         )
         return int(client.recv(100).split()[1])
 

@@ -371,7 +371,7 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     pages = {
         "sample": "/sample",
         "spot-checks": "/spot-check",
-        "dashboard": "/dashboard",
+        "quality": "/quality",
         "batches": "/batches",
     }
     for state, path in {

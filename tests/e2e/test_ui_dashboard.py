@@ -1,328 +1,267 @@
-"""The web UI's dashboard. Each number is recomputed from the tables."""
+"""The web UI's first page, and spending. Each number is recomputed from the audit trail."""
 import collections
+import csv
 import datetime
+import io
 import json
-import math
-import pathlib
 import re
-import statistics
 
+import money
 import pytest
+import recount
+from dashboard import assert_costs, assert_links, by_purpose, dollars
+from fixes import FORBID, Month, letter
 from golden import golden, without_numbers
+from invoices import working
+from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, job, send
 from patience import avoid_midnight
-from planted import end_reviews, judge, plant, sum_all, today, verdict_of
-from recount import assert_worth, finished_jobs, n_high_stakes, results
-from stack import ROOT, Stack
-from test_comparison import wilson
+from planted import end_reviews, plant, sum_all, today
+from stack import Stack, own_config, wait_until
 from ui import WebUI
 
 HOSTILE = '"><b>x'
 
 
-def sql(stack, query, *parameters):
-    return stack.sql(f"set search_path = draftmill; set timezone = 'UTC'; {query}", parameters)
+def day(days_ago):
+    return today() - datetime.timedelta(days_ago)
+
+
+def amounts(text):
+    return [dollars(one) for one in re.findall(r"\$[\d,.]*\d", text)]
+
+
+def downloaded(person, query=""):
+    answer = person.get(f"/spending.csv?{query}")
+    assert answer.status == 200
+    return list(csv.DictReader(io.StringIO(answer.html.lstrip("\ufeff"))))
 
 
 @pytest.fixture(scope="module")
-def ui(stack):
-    """Two periods, whose first and last days have jobs. The newest are not in the rollups yet.
-    Tests only read them."""
+def planted():
+    """Olga, and the jobs of 120 days. The newest are not in the rollups yet. Tests only read."""
     avoid_midnight()
-    for days_ago in (60, 59, 30, 29, 8, 3, 0):
-        first = plant(
-            stack,
-            90,
-            days_ago,
-            batch=HOSTILE,
-            escalates=0.5 if days_ago > 29 else 0.2,
-            high_stakes=1 if days_ago > 29 else 3,
-            hard=days_ago != 8,
-        )
-        judge(stack, first, wins=9, ties=2, losses=3)
-        end_reviews(stack, first, 5, "approve")
-        end_reviews(stack, first, 2, "reject")
+    with Stack() as stack:
+        stack.create_database()
+        for days_ago, batch in ((120, "first"), (30, HOSTILE), (29, HOSTILE), (8, None), (3, "b")):
+            first = plant(stack, 60, days_ago, batch=batch, high_stakes=2, price=30, capped=0.4)
+            end_reviews(stack, first, 2, "reject")
         sum_all(stack)
-        plant(stack, 30, days_ago, profile="letters", batch=None, price=2, slowness=2)
-    first = plant(stack, 12, escalates=0)
-    plant(stack, 5, escalates=1, capped=1, cap="canceled", price=0)
-    sql(stack, "delete from release where job_no between %s and %s", first, first + 3)
-    sql(stack, "select refresh_output(generate_series(%s::bigint, %s))", first, first + 3)
-    sql(stack, "select add_withdrawal(%s, 'withdrawn', 'ana', null)", first)
-    for i, (reviewer, score) in enumerate(
-        (("ana", 5), ("ben", 2), ("ana", 4), ("ben", 4), ("ana", 3))
-    ):
-        sql(
-            stack,
-            (
-                "insert into score (job_no, score_id, reviewer, score) "
-                "values (%s, gen_random_uuid(), %s, %s)"
-            ),
-            first + 5 + i // 2,
-            reviewer,
-            score,
-        )
-    with WebUI(stack, operators=["olga"]) as started:
-        yield started
+        plant(stack, 40, batch="b", cap="budget", price=30)
+        with WebUI(stack, operators=["olga"]) as ui:
+            yield ui.person("olga")
+
+
+def test_the_dashboard_agrees_with_the_tables_and_with_report(planted):
+    stack, page = planted.ui.stack, planted.get("/dashboard")
+    counts = assert_links(planted)
+    jobs = recount.finished_jobs(stack)
+    recent = [one for one in jobs if one["age"] < 30]
+    worth = json.loads(stack.draftmill("report", "--json").stdout)["worth"]
+    recount.assert_worth(worth, recent)
+    for result in ("first", "stopped", "other", "caught"):
+        assert counts[f"since={day(29)}&passed={result}"] == worth[f"n_{result}"] > 0
+    assert amounts(page.text_of("#caught")) == [worth["checking_usd"], worth["each_usd"]]
+    rate = f"{100 * recount.results(recent)['n_first'] / len(recent):.1f}%"
+    assert rate in page.text_of("#caught") and rate in planted.get("/quality").text_of(".stats")
+    assert f"({rate})" in stack.draftmill("report").stdout
+
+    waiting = [one for one in jobs if one["outcome"] == "escalated" and not one["verdict"]]
+    assert counts["status=needs_review"] == len(waiting) and "120 days" in page.text_of("#needs")
+    assert counts["batch=b&status=rejected"] == 2 and counts["batch=b"] == 100
+    assert HOSTILE in page.text_of("#batches") and HOSTILE not in page.html
+
+    def usd(some):
+        return sum(one["cost_micro_usd"] for one in some) / 1e6
+
+    assert amounts(page.text_of("#batches")) == [
+        usd(one for one in jobs if one["batch"] == batch) for batch in ("b", HOSTILE, "first")
+    ]
+    assert amounts(page.text_of(".big"))[0] == usd(recent)
+    this_month = [one for one in jobs if day(one["age"]) >= today().replace(day=1)]
+    assert amounts(page.text_of("#spending").split("This month")[1])[0] == usd(this_month)
+
+
+@pytest.mark.parametrize(
+    "query, ages, batch",
+    [
+        ("", range(30), None),
+        ("from={30}&to={8}", range(8, 31), None),
+        ("from={29}&to={29}", [29], None),
+        ("from={400}", range(401), None),
+        ("batch=%22%3E%3Cb%3Ex", range(401), HOSTILE),
+        ("from={3}&to={1}&batch=b&model=writer", [3], "b"),
+    ],
+)
+def test_spending_covers_the_chosen_days(planted, query, ages, batch):
+    query = re.sub(r"\{(\d+)\}", lambda found: str(day(int(found[1]))), query)
+    expected = {
+        key: cost
+        for key, cost in assert_costs(planted.ui.stack).items()
+        if key[0] in map(day, ages)
+        and batch in (None, key[1])
+        and ("model" not in query or key[2] == "writer")
+    }
+    rows = downloaded(planted, query)
+    assert [*rows[0]] == ["day", "batch", "model", "purpose", "cost_usd"]
+    assert {
+        (
+            datetime.date.fromisoformat(r["day"]),
+            r["batch"] or None,
+            r["model"],
+            r["purpose"],
+        ): round(float(r["cost_usd"]) * 1e6)
+        for r in rows
+    } == expected
+
+    page = planted.get(f"/spending?{query}")
+    assert HOSTILE not in page.html
+    assert amounts(page.text_of(".big")) == [sum(expected.values()) / 1e6]
+    for place, column in (("#batches", 1), ("#models", 2)):
+        totals = collections.Counter()
+        for key, cost in expected.items():
+            totals[key[column]] += cost / 1e6
+        assert amounts(page.text_of(place)) == sorted(totals.values(), reverse=True)
+    heights = re.findall(r'<rect class="m\d" y="[\d.]+" width="1" height="([\d.]+)"', page.html)
+    assert sum(map(float, heights)) == pytest.approx(sum(expected.values()) / 1e6)
+
+
+def test_an_empty_or_invalid_period_says_so(planted):
+    empty = planted.get("/spending?from=2020-01-01&to=2020-02-01")
+    golden(empty.text_of(".lead"))
+    assert downloaded(planted, "from=2020-01-01&to=2020-02-01") == []
+    for query in ("from=yesterday", "to=2026-02-30", f"from={day(1)}&to={day(2)}"):
+        for path in ("/spending", "/spending.csv"):
+            assert planted.get(f"{path}?{query}").status == 400, query
+    assert planted.get("/spending?from=1970-01-01&to=9999-12-31").status == 200
+    assert planted.get("/jobs?since=yesterday").status == 200
+
+
+def test_only_operators_begin_with_the_dashboard(planted):
+    ana = planted.ui.person("ana")
+    assert planted.get("/").headers["Location"] == "/dashboard"
+    assert ana.get("/").headers["Location"] == "/review"
+    for path in ("/dashboard", "/spending", "/spending.csv"):
+        assert ana.get(path).status == 403
+
+
+def test_what_needs_a_person_is_listed_until_it_is_done(own_stack):
+    stack = own_stack
+    avoid_midnight()
+    with WebUI(stack, operators=["olga"]) as ui:
+        olga = ui.person("olga")
+
+        def needs():
+            return without_numbers("\n".join(olga.get("/dashboard").texts_of(".needs")))
+
+        golden(olga.get("/dashboard").text_of(".lead"))
+        for batch in "abcde":
+            money.submit(stack, batch, [job(f"{batch}-{i}") for i in range(2)], "--hold")
+        money.submit(stack, "poor", [job("poor")], "--budget", "0.000001")
+        assert "No worker is running" in needs() and "data-live" in olga.get("/dashboard").html
+        assert "2 not started" in olga.get("/dashboard").text_of("#batches")
+        send(stack, job("urgent", stakes="high"))
+        worker = stack.start_worker()
+        wait_until(lambda: count(stack, "outcome") == 11 and "is paused" in needs())
+        golden(needs())
+        assert "2 more batches" in olga.get("/dashboard").text_of("#needs")
+        assert assert_links(olga)["batch=poor&status=unfinished"] == 1
+
+        stack.sql("SELECT draftmill.release_batch(b) FROM unnest('{a, b, c, d, e}'::text[]) b")
+        stack.draftmill("batch", "cancel", "poor")
+        stack.draftmill("withdraw", "urgent")
+        wait_until(lambda: "data-live" not in olga.get("/dashboard").html and not needs())
+        wait_until(lambda: count(stack, "outcome") == 12)
+        worker.terminate()
+        golden(olga.get("/dashboard").text_of("#needs"))
+        assert assert_links(olga)["batch=poor&status=dropped"] == 1
 
 
 @pytest.fixture
-def own_ui(own_stack):
+def billed():
     avoid_midnight()
-    with WebUI(own_stack, operators=["olga"]) as started:
-        yield started
+    with Stack() as stack:
+        stack.settings.update(QUICK_GROUP)
+        stack.create_database()
+        stack.start_broker()
+        money.start_billing_model(stack, **QUICK_MODEL)
+        stack.config = own_config(stack.folder)
+        yield stack
 
 
-def summarize(jobs, ages):
-    own = [job for job in jobs if job["age"] in ages]
-    outputs = [
-        job
-        for job in jobs
-        if not job["is_withdrawn"]
-        and (
-            job["age"] in ages
-            if job["outcome"] == "passed"
-            else job["verdict"] == "approve" and job["ended"] in ages
-        )
-    ]
-    return dict(
-        results(own),
-        n_high_stakes=n_high_stakes(own),
-        n_checked=len(own),
-        n_held=sum(job["is_held"] for job in outputs),
-        n_released=sum(not job["is_held"] for job in outputs),
-        n_failed_before=sum(job["drafts"][0]["n_failed"] for job in own),
-        n_failed_after=sum(job["drafts"][job["draft_no"]]["n_failed"] for job in own),
-        cost_usd=sum(job["cost_micro_usd"] for job in own) / 1e6,
-    )
+def test_spending_adds_up_to_the_providers_bill(billed):
+    stack, m = billed, Month(billed, "a")
+
+    def purposes():
+        """Also in the rollups, and after a recount. Each call is rounded up to a micro-USD."""
+        costs = assert_costs(stack)
+        for statement in (
+            "CALL draftmill.drain_rollup_queue()",
+            "SELECT draftmill.reset_rollups()",
+        ):
+            stack.sql(statement)
+            assert assert_costs(stack) == costs
+        assert 0 <= sum(costs.values()) - money.billed(stack) + 1e-3 <= len(stack.model.ledger())
+        return by_purpose(costs)
+
+    m.send(letter("clean"), letter("phrase", phrase=True), letter("tone", "tone"))
+    m.work()
+    written = purposes()
+    assert written.keys() == {"first_drafts", "checking"}
+
+    m.set_footer("Acme GmbH")  # Kept texts are not wasted.
+    m.rerun()
+    m.work()
+    assert purposes() == written
+    m.add_check(FORBID)
+    m.rerun()
+    m.work()
+    fixed = purposes()
+    assert (fixed - written).keys() == {"fixes"}
+
+    m.add_constraint("Be brief.")
+    m.rerun("--from-scratch")
+    m.work()
+    again = purposes()
+    assert (again["replaced"], again["fixes"]) == (sum(written.values()), fixed["fixes"])
+
+    with working(stack):
+        stack.draftmill("eval", "--baseline", "a", "--profile", "a", check=False)
+    send(stack, job("alone", "tone"))
+    stack.model.control("503", count=4)
+    drain(stack)
+    judge = {"DRAFTMILL_JUDGE_MODEL": "critiquing", "DRAFTMILL_MODELS_CRITIQUING_FAMILY": "other"}
+    stack.draftmill("judge", env=judge)
+    final = purposes()
+    assert final.keys() == again.keys() | {"evaluations", "judge", "probes"}
+
+    total = sum(final.values()) / 1e6
+    told = json.loads(stack.draftmill("report", "--json").stdout)
+    assert told["spending"]["usd"] == pytest.approx(total)
+    assert told["worth"]["checking_usd"] == pytest.approx(final["checking"] / 1e6)
+    with WebUI(stack, operators=["olga"]) as ui:
+        olga = ui.person("olga")
+        assert_links(olga)
+        assert sum(float(row["cost_usd"]) for row in downloaded(olga)) == pytest.approx(total)
+        assert amounts(olga.get("/dashboard").text_of(".big"))[0] == total
+        page = olga.get("/spending")
+        golden(without_numbers(page.text_of("#purposes")))
+        assert {"a", "The judge", "No batch"} < set(page.texts_of("th"))
+        [(spent,)] = stack.sql("SELECT spent_usd::float8 FROM draftmill.v_batch WHERE batch = 'a'")
+        assert amounts(olga.get("/dashboard").text_of("#batches")) == [spent]
 
 
-@pytest.mark.parametrize("profile", [None, "emails", "letters"])
-def test_the_numbers_agree_with_the_tables(stack, ui, profile):
-    ((shown,),) = stack.sql(
-        "select draftmill.ui_dashboard(%s, 1.5)", [profile], role="draftmill_reviewer"
-    )
-    jobs = finished_jobs(stack, profile=profile)
-    recent = [job for job in jobs if job["age"] < 30]
-    now, before = summarize(jobs, range(30)), summarize(jobs, range(30, 60))
-    assert {key: shown["totals"][key] for key in now} == pytest.approx(now)
-    output_usd, earlier_usd = (
-        p["cost_usd"] / (p["n_released"] + p["n_held"]) for p in (now, before)
-    )
-    assert shown["totals"]["output_usd"] == pytest.approx(output_usd)
-    rates = dict(
-        first_rate=now["n_first"],
-        pass_rate=now["n_first"] + now["n_refined"],
-        review_rate=now["n_review"],
-        before_rate=now["n_failed_before"],
-        after_rate=now["n_failed_after"],
-    )
-    assert {key: shown["totals"][key] * now["n_jobs"] for key in rates} == pytest.approx(rates)
-
-    changes = {
-        name: change["direction"] * float(change["size"])
-        for name, change in shown["changes"].items()
-    }
-    for name, key in (("released", "n_released"), ("cost", "cost_usd")):
-        assert changes[name] == pytest.approx(100 * (now[key] / before[key] - 1), abs=0.501)
-    assert changes["output_cost"] == pytest.approx(100 * (output_usd / earlier_usd - 1), abs=0.501)
-    for name, key in (("first_rate", "n_first"), ("review_rate", "n_review")):
-        assert changes[name] == pytest.approx(
-            100 * (now[key] / now["n_jobs"] - before[key] / before["n_jobs"]), abs=0.051
-        )
-
-    assert len(shown["trends"]["days"]) == 30
-    for day in shown["trends"]["days"]:
-        age = 29 - day["x"]
-        assert day["day"] == str(today() - datetime.timedelta(age))
-        expected = summarize(jobs, [age])
-        assert day["n_outputs"] == expected.pop("n_released") + expected["n_held"]
-        assert {key: day[key] for key in expected} == pytest.approx(expected)
-        assert day["n_jobs"] <= float(shown["trends"]["jobs_axis"]["top"])
-        assert day["n_open"] == sum(
-            job["outcome"] == "escalated"
-            and job["age"] >= age
-            and not (job["verdict"] and job["ended"] >= age)
-            for job in jobs
-        )
-
-    reasons = collections.Counter(job["stop_reason"] for job in recent)
-    assert {row["reason"]: row["n"] for row in shown["stop_reasons"]} == reasons
-    for row in shown["stop_reasons"]:
-        assert row["share"] == pytest.approx(row["n"] / len(recent))
-        assert row["is_pass"] == (row["reason"] in ("no_issues", "high_stakes"))
-    waiting = [job for job in jobs if job["outcome"] == "escalated" and not job["verdict"]]
-    assert shown["open"]["n"] == len(waiting) == sum(band["n"] for band in shown["open"]["ages"])
-    assert shown["open"]["ages"][3]["n"] == sum(job["age"] > 0 for job in waiting)
-    assert shown["open"]["oldest_s"] // 86400 == 60
-    assert shown["open"]["median_s"] / 86400 == pytest.approx(
-        statistics.median(job["age"] for job in waiting), abs=1
-    )
-    assert_worth(shown["worth"], recent, 1.5)
-
-    if profile == "letters":
-        assert shown["wins"] is shown["scores"] is None
-        return
-    judged = collections.Counter(job["judged"] for job in recent)
-    assert (shown["wins"]["n_win"], shown["wins"]["n"]) == (
-        judged["second first"],
-        judged["second first"] + judged["first second"],
-    )
-    assert [shown["wins"][key] for key in ("rate", "low", "high")] == pytest.approx(
-        [100 * share for share in wilson(shown["wins"]["n_win"], shown["wins"]["n"])], abs=0.6
-    )
-    scores = [job["score"] for job in recent if job["score"]]
-    assert [row["n"] for row in shown["scores"]["counts"]] == [
-        scores.count(s) for s in (5, 4, 3, 2, 1)
-    ]
-    assert (shown["scores"]["mean"], shown["scores"]["bound"]) == ("3.0", 0.865)  # 1 defect in 3
-    for stage in shown["latency"]["stages"] if profile else []:
-        values = sorted(
-            int(ms) / 1000 for job in recent for role, ms in job["calls"] if role == stage["stage"]
-        )
-        exact = values[math.ceil(95 * len(values) / 100) - 1]
-        assert exact / 1.05 <= stage["p95"] <= exact * 1.05  # canceled jobs add a few calls
-
-
-def test_the_pages_and_report_show_the_same_rates(stack, ui):
-    jobs = finished_jobs(stack)
-    olga = ui.person("olga")
-
-    def rates(own):
-        counts = results(own)
-        return [
-            f"{100 * n / len(own):.1f}%"
-            for n in (counts["n_first"], counts["n_first"] + counts["n_refined"])
-        ]
-
-    batch = [job for job in jobs if job["batch"] == HOSTILE]
-    for own, text in (
-        ([job for job in jobs if job["age"] < 30], olga.get("/dashboard").text_of(".stats")),
-        (batch, olga.get("/batch?name=%22%3E%3Cb%3Ex").text_of(".stats")),
-        (batch, stack.draftmill("report", "--batch", HOSTILE).stdout),
-    ):
-        assert n_high_stakes(own) > 0
-        assert {*rates(own), str(n_high_stakes(own))} <= set(re.findall(r"[\d.]+%|\d+", text))
-
-
-def headings(page):
-    return re.findall("<h2>(.*?)</h2>", page.html)
-
-
-def test_cards_without_data_are_omitted(ui):
-    page = ui.person("ana").get("/dashboard")
-    golden("\n".join(headings(page)))
-    golden(without_numbers(page.text_of(".stats")))
-    golden("\n".join(headings(ui.person("ana").get("/dashboard?profile=letters"))))
-    assert "draftmill judge" in ui.person("ana").get("/dashboard?profile=letters").text_of("code")
-    assert "draftmill judge" not in page.text
-    unknown = ui.person("ana").get("/dashboard?profile=%22%3E%3Cb%3Ex")
-    assert HOSTILE in unknown.text_of(".lead") and HOSTILE not in unknown.html
-    assert not headings(unknown)
-
-
-def test_notices_link_only_to_what_the_role_may_use(own_ui):
-    stack, ui = own_ui.stack, own_ui
-    plant(stack, 30, days_ago=8, batch=HOSTILE)
-    plant(stack, 30, days_ago=3, profile="letters", batch=None)
-    first = plant(stack, 2, batch="stuck", escalates=0, profile="stuck")
-    sql(
-        stack,
-        (
-            "insert into queue (job_no, kind) values (%s, 'run'); select pause_batch('stuck',"
-            " 'budget')"
-        ),
-        first,
-    )
-    reviewer, operator = (ui.person(name).get("/dashboard") for name in ("ana", "olga"))
-    for page in (reviewer, operator):
-        assert HOSTILE in page.text_of(".alerts") and HOSTILE not in page.html
-        golden(without_numbers(page.text_of(".alerts")))
-    assert (
-        'href="/batch?name=stuck"' in operator.html
-        and 'href="/jobs?reason=no_issues"' in operator.html
-    )
-    assert not re.search('href="/(batch\\?|jobs)', reviewer.html)
-    assert not any(
-        "stuck" in alerts
-        for alerts in ui.person("ana").get("/dashboard?profile=letters").texts_of(".alerts")
-    )
-
-
-def test_each_alert_says_what_to_do_and_those_for_engineers_come_last(own_ui):
-    stack, ui = own_ui.stack, own_ui
-    plant(stack, 300, days_ago=7, profile="drifting")
-    plant(stack, 300, profile="drifting", price=2, severity=4)
-    page = ui.person("ana").get("/dashboard?profile=drifting")
-    places = [
-        page.html.index(part)
-        for part in (
-            "cost per job is",
-            'class="card stats"',
-            'id="worth"',
-            "draftmill profile test drifting",
-        )
-    ]
-    assert places == sorted(places)
-    golden(without_numbers(page.text_of(".alerts")))
-    words = json.loads(pathlib.Path(ROOT, "src/ui/translations/dashboard.json").read_text())
-    alerts = {alert for alert, in sql(stack, "select alert from quality_alert_rule")}
-    assert words["alert_actions"].keys() == alerts - {"model_retiring"}
-
-
-def test_what_the_first_release_did_not_count_is_not_guessed():
-    with Stack() as own:
-        own.create_database()
-        plant(own, 40, days_ago=1, batch="old", high_stakes=3)
-        sum_all(own)
-        sql(
-            own,
-            """with old as (delete from daily_rollup where measure in ('result', 'loop')
-                returning *)
-            insert into daily_rollup (batch, measure, kind, item, day, profile, profile_sha, arm,
-                bin, n, total)
-            select batch, measure, kind, item, day, profile, profile_sha, arm, 0, sum(n), sum(total)
-            from old where kind <> 'fixed' group by 1, 2, 3, 4, 5, 6, 7, 8""",
-        )
-        plant(own, 30, batch="new", high_stakes=3)
-        jobs = finished_jobs(own)
-        counts = results(jobs)
-        ((shown,),) = own.sql("select draftmill.ui_dashboard(null, 1.5)")
-        assert shown["totals"]["first_rate"] is None and shown["worth"]["n_old"] == 40
-        assert shown["totals"]["pass_rate"] == pytest.approx(1 - counts["n_review"] / 70)
-        assert_worth(shown["worth"], finished_jobs(own, batch="new"), 1.5)
-        golden(
-            without_numbers(own.draftmill("report", "--batch", "old").stdout.split("Top issues")[0])
-        )
-        with WebUI(own, operators=["olga"]) as ui:
-            golden(without_numbers(ui.person("olga").get("/dashboard").text_of(".stats", "footer")))
-            golden(without_numbers(ui.person("olga").get("/batch?name=old").text_of(".stats")))
-
-        sql(own, "select reset_rollups()")
-        ((shown,),) = own.sql("select draftmill.ui_dashboard(null, 1.5)")
-        assert shown["totals"]["first_rate"] == pytest.approx(counts["n_first"] / 70)
-        assert_worth(shown["worth"], jobs, 1.5)
-
-
-def test_the_first_days_and_the_verdicts_of_report():
-    with Stack() as own:
-        own.create_database()
-        with WebUI(own) as ui:
-            golden(ui.person("ana").get("/dashboard").text_of(".lead"))
-
-        def page_with_the_verdict(price):
-            words = ("--reviews.cost_usd", price)
-            verdict = verdict_of(own.draftmill("report", *words).stdout)
-            with WebUI(own, "--as", "ana", *words) as ui:
-                page = ui.person("ana").get("/dashboard")
-            assert verdict in page.text
-            golden(without_numbers(verdict))
-            golden(without_numbers(page.text_of(".head", ".stats")))
-            return page
-
-        plant(own, 50, escalates=0, failed=0, flagged=0, price=0)
-        assert "nightly" in page_with_the_verdict("1.5").text
-        plant(own, 50, days_ago=1, escalates=0, failed=0, flagged=0)
-        assert 'class="chart"' not in page_with_the_verdict("0").html
-        plant(own, 50, days_ago=2, escalates=0, severity=4, hard=True)
-        assert 'class="chart"' in page_with_the_verdict("0").html
-        page_with_the_verdict("40")
+def test_unfinished_jobs_count_and_lost_responses_are_told_apart(billed):
+    stack = billed
+    stack.model.control("hang", of='"severity"')
+    send(stack, job("cut", batch="cut"))
+    worker = stack.start_worker()
+    wait_until(lambda: stack.model.stats()["requests"] == 2)
+    assert by_purpose(assert_costs(stack)).keys() == {"unfinished"}
+    worker.kill()
+    stack.bury(worker)
+    stack.model.control("none")
+    drain(stack)
+    costs = assert_costs(stack)
+    assert [key[2] for key in costs if key[3] == "interrupted"] == ["gpt-6-luna"]
+    total = sum(costs.values())
+    assert total - by_purpose(costs)["interrupted"] - 2 <= money.billed(stack) <= total

@@ -4,6 +4,7 @@ import html
 import json
 import re
 
+import dashboard
 import pytest
 from browser import Browser
 from emails import FROM, PROFILE, Emails, address, reminder, sending, start_sender
@@ -94,6 +95,7 @@ def test_states_are_shown_and_people_can_retry(stack, relay, held, olga, rita):
     batch = olga.get("/batch?name=may")
     assert batch.text_of(".counts") == "Queued 5" and is_live(batch)
     assert batch.texts_of("#no-sender") and is_live(olga.get("/batches"))
+    assert "No sender is running" in olga.get("/dashboard").text_of("#needs")
     assert "5 queued or failed emails will be canceled" in batch.text
 
     gone = job_page(olga, "may-gone")
@@ -120,6 +122,20 @@ def test_states_are_shown_and_people_can_retry(stack, relay, held, olga, rita):
         listed = olga.get(link_of(batch, f"email={state}"))
         assert set(re.findall(r">may-(\w+)</a>", listed.html)) == set(ids.split())
     assert "Email failed" in olga.get(f"/jobs?q={address('may-bad')}").text_of("tbody")
+
+    def stages():
+        counts = dashboard.assert_links(olga)
+        return {query[10:]: n for query, n in counts.items() if query.startswith("batch=may&")}
+
+    shown = {"email=sent": 1, "email=failed": 2, "email=unknown": 1, "status=dropped": 1}
+    assert stages() == shown
+    needs = olga.get("/dashboard").text_of("#needs")
+    assert "2 emails failed may" in needs and "1 email may or may not have been sent may" in needs
+    with stack.connect() as connection, connection.cursor() as cursor:  # is rolled back
+        cursor.execute("SELECT draftmill.withdraw(%s)", [number(stack, "may-ok")])
+        cursor.execute("SELECT filter, n FROM draftmill.batch_stages('may')")
+        assert dict(cursor.fetchall()) == shown  # It was still sent.
+        connection.rollback()
 
     ok, bad, cut = (job_page(olga, f"may-{id}") for id in ("ok", "bad", "cut"))
     for place in ("#email", "#trail"):

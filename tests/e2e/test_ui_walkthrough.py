@@ -30,6 +30,8 @@ PAGES = {
     "/spot-check",
     "/sample",
     "/dashboard",
+    "/spending",
+    "/quality",
 }
 MARKUP = (
     "<script>hit=1</script> \"><img src=x onerror=hit=1> ' onfocus='hit=1 "
@@ -385,7 +387,8 @@ def test_the_injection_corpus_runs_no_script_on_any_page(own_ui, browser):
         f"/batch?name={quoted}",
         comparison,
         f"/jobs?q={quoted}",
-        f"/dashboard?profile={quoted}",
+        f"/quality?profile={quoted}",
+        f"/spending?batch={quoted}&model={quoted}",
         f"/spot-check?batch={quoted}",
         *(f"/{page}{n}" for page in ("job?no=", "review/") for n in numbers),
     ):

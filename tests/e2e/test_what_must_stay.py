@@ -41,6 +41,7 @@ MUST_STAY = [
     "a judge of another family",
     "a daily human sample",
     "the five dashboard panels and the drift alerts",
+    "whether the loop is worth its cost",
     "prompt versions and A/B arms",
     "reasoning effort",
     "early drafts",
@@ -536,15 +537,21 @@ def test_panels_and_alerts(own_stack):
         "WHERE o.at > now() - interval '1 day'"
     )
     with WebUI(stack) as ui:
-        dashboard = ui.person("ana").get("/dashboard")
-    golden(dashboard.text_of("h2"))
-    golden(without_numbers(lines_with(dashboard.text_of("li", ".notice"), "emails:")))
+        quality = ui.person("ana").get("/quality")
+    golden(quality.text_of("h2"))
+    golden(without_numbers(lines_with(quality.text_of("li", ".notice"), "emails:")))
     panels = json.loads(stack.draftmill("report", "--json").stdout)["panels"]
     assert all(panels[name] for name in ("ends", "checks", "wins", "times", "cost"))
     alerts = json.loads(stack.draftmill("report", "--alerts", "--json", check=False).stdout)[
         "alerts"
     ]
     assert [alert["alert"] for alert in alerts if alert["profile"] == "emails"] == ["cost_up"]
+
+
+@keeps("whether the loop is worth its cost")
+def test_worth(stack):
+    told = stack.draftmill("report", "--batch", "arms").stdout
+    golden(without_numbers(told[told.index("Is the loop") :].split("\n\n")[0]))
 
 
 @keeps("prompt versions and A/B arms")

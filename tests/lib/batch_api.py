@@ -296,6 +296,13 @@ class Rig:
         wait_until(lambda: not n_left(self.stack), what="an empty queue")
         verify.everything(self.stack, lost=True)
         assert not self.count("batch_call")
+        [(shown, uncertain)] = self.sql(
+            "SELECT coalesce(sum(cost_usd), 0) * 1e6,"
+            " coalesce(sum(cost_usd) FILTER (WHERE purpose = 'interrupted'), 0) * 1e6"
+            " FROM v_daily_cost"
+        )
+        billed = sum(charge.micro_usd for charge in self.sim.ledger)
+        assert shown - uncertain - len(self.sim.ledger) <= billed <= shown + 1
 
     def check_budget(self, batch, budget_usd):
         if budget_usd is None:

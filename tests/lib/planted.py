@@ -5,7 +5,6 @@
 """
 import datetime
 import json
-import re
 
 # The parameters of a healthy day. Probabilities are from 0 to 1.
 HEALTHY = dict(
@@ -70,9 +69,9 @@ select job_no, '', 'p' || serial, 0, %(batch)s, %(profile)s, sha, %(arm)s,
     case when is_high then 'high' else 'normal' end, '', 'c', 't', 0, serial, 1, at, ''
         from planned;
 insert into step (job_no, step_no, input, profile_sha, call_no, worker_id, at, active_ms, role,
-    input_tokens, output_tokens, cost_micro_usd, latency_ms, seal, action, hash)
-select job_no, step_no, 'responded', sha, step_no - 1, 1, at, 0, role, tokens, 200, cost, ms, '',
-    'wait', '' from calls;
+    requested_model, input_tokens, output_tokens, cost_micro_usd, latency_ms, seal, action, hash)
+select job_no, step_no, 'responded', sha, step_no - 1, 1, at, 0, role,
+    case role when 'critic' then 'reader' else 'writer' end, tokens, 200, cost, ms, '', 'wait', '' from calls;
 insert into draft (job_no, draft_no, step_no, from_draft_no, origin, body, checks, seal,
     n_hard_failed,
     n_failed, n_bytes, n_changed)
@@ -152,10 +151,3 @@ def end_reviews(stack, first, n, reason):
 
 def sum_all(stack):
     stack.sql("call draftmill.drain_rollup_queue()", role="draftmill_operator")
-
-
-def verdict_of(report):
-    """Returns the answer to the question whether the loop is worth it, or None if `report` does not
-    ask it. The answer is the prose between that heading and its table."""
-    found = re.search(r"\?\n((?:  \S+(?: \S+)*\n)+)", report)
-    return found and " ".join(found[1].split())

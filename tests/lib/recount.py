@@ -1,4 +1,4 @@
-"""recount - recomputes what the dashboard and `report` show, from the audit trail and by the
+"""recount - recomputes what the web UI and `report` show, from the audit trail and by the
 definitions in config/manual/database.md. It uses none of the rollups, views or functions that
 they use."""
 import collections
@@ -15,10 +15,6 @@ select to_json(x) from (
         current_date - o.at::date as age, r.reason as verdict, current_date - r.at::date as ended,
         (select coalesce(max(chosen_draft_no), 0) from step where job_no = o.job_no) as first_no,
         array(select d from draft d where job_no = o.job_no order by draft_no) as drafts,
-        array(select to_jsonb(c) || jsonb_build_object('role', role, 'issues', array(
-                select i from issue i where (job_no, step_no) = (c.job_no, c.step_no)))
-            from critique c join step using (job_no, step_no)
-            where job_no = o.job_no and valid order by step_no) as critiques,
         array(select array[role, latency_ms::text] from step where job_no = o.job_no) as calls,
         (select string_agg(verdict, ' ' order by first_no) from judgment
             where job_no = o.job_no) as judged,
@@ -60,78 +56,81 @@ def n_high_stakes(jobs):
     return sum(job["stop_reason"] == "high_stakes" for job in jobs)
 
 
-def n_serious(job, critique):
-    text = job["drafts"][critique["draft_no"]]["body"]
-    return sum(
-        issue["severity"] >= 3 and (issue["snippet"] or "") in text for issue in critique["issues"]
-    )
+STOPPED = "checks_failed unactionable repeated_critique no_progress loop_detected max_iterations"
 
 
-def first_critique(job):
-    return next((c for c in job["critiques"] if c["role"] == "critic"), None)
-
-
-def fails_in_one_shot(job):
-    return not job["one_shot_passes"] and any(d["n_hard_failed"] for d in job["drafts"][:1])
-
-
-def one_shot_end(job):
-    if job["one_shot_passes"]:
-        return "released"
-    if job["stop_reason"] == "high_stakes":
-        return "high_stakes"
-    if fails_in_one_shot(job):
-        return "failed_check"
-    is_flagged = any(
-        c["role"] == "tool" and c["draft_no"] == 0 and n_serious(job, c) for c in job["critiques"]
-    )
-    return (
-        "other" if is_flagged or job["stakes"] == "high" or not first_critique(job) else "trusted"
-    )
-
-
-def loop_end(job):
-    reviews = {"high_stakes": "high_stakes", "checks_failed": "failed_check"}
-    return "released" if needs_no_review(job) else reviews.get(job["stop_reason"], "other")
-
-
-def assert_worth(shown, jobs, price):
+def assert_worth(shown, jobs):
     """Checks every number of "Is the loop worth it?"."""
-    jobs = [job for job in jobs if job["mode"] != "oneshot" and job["outcome"] != "failed"]
-    one_shot, loop = (collections.Counter(map(end, jobs)) for end in (one_shot_end, loop_end))
-    n_trusted = one_shot.pop("trusted", 0)
-    one_shot["released"] += n_trusted
-    for side, cost in ((one_shot, "one_shot_micro_usd"), (loop, "cost_micro_usd")):
-        side["model_cost"] = sum(job[cost] for job in jobs) / 1e6
-        side["review_cost"] = price * (len(jobs) - side["released"])
-    for job in filter(has_passed, jobs):
-        critique = first_critique(job)
-        n_issues = n_serious(job, critique) if critique else 0
-        assert not n_issues or job["draft_no"] != critique["draft_no"], "nothing was fixed"
-        loop.update(fixed_checks=int(fails_in_one_shot(job)), fixed_issues=n_issues)
-
-    assert {row["measure"] for row in shown["rows"]} >= one_shot.keys() | loop.keys()
-    for row in shown["rows"]:
-        before, after = one_shot[row["measure"]], loop[row["measure"]]
-        assert [row["oneshot"], row["loop"], row["difference"]] == pytest.approx(
-            [before, after, after - before]
-        ), row["measure"]
-    n_defects = loop["fixed_checks"] + loop["fixed_issues"]
-    added = loop["model_cost"] - one_shot["model_cost"]
-    before, after = (side["model_cost"] + side["review_cost"] for side in (one_shot, loop))
+    counts = results(jobs)
+    n_stopped = sum(job["stop_reason"] in STOPPED.split() for job in jobs)
+    n_caught = counts["n_refined"] + n_stopped
+    usd = sum(job["cost_micro_usd"] - job["one_shot_micro_usd"] for job in jobs) / 1e6
     expected = dict(
-        n_jobs=len(jobs),
-        n_trusted=n_trusted,
-        n_defects=n_defects,
-        added_usd=added,
-        oneshot_usd=before,
-        loop_usd=after,
-        extra_usd=after - before,
-        amount_usd=abs(after - before),
-        per_defect_usd=added / n_defects if n_defects else None,
-        break_even_usd=(after - before) / n_defects if n_defects else None,
+        n_ended=len(jobs),
+        n_first=counts["n_first"],
+        n_changed=counts["n_refined"],
+        n_stopped=n_stopped,
+        n_caught=n_caught,
+        n_other=len(jobs) - counts["n_first"] - n_caught,
+        first_rate=counts["n_first"] / len(jobs),
+        checking_usd=usd,
+        each_usd=usd / n_caught if n_caught else None,
     )
     assert {key: shown[key] for key in expected} == pytest.approx(expected)
+
+
+COSTLY = """
+set search_path = draftmill; set jit = off;
+select to_json(x) from (
+    select job_no, batch, round, parent_no, baseline_no, kept::json, stop_reason,
+        (select min(step_no) from draft where job_no = j.job_no) as drafted_in,
+        job_no in (select job_no from replacement) or exists (select from cancellation c
+            join job_key k on k.job_no = c.job_no or k.key = c.key
+            join job r on r.job_no = k.job_no
+            where (r.source, r.id, r.revision) = (j.source, j.id, j.revision)) as is_gone
+    from job j left join outcome using (job_no)) x"""
+STEPS = """
+select job_no, step_no, (at at time zone 'UTC')::date, cost_micro_usd, input_tokens is null
+        or coalesce(n_maybe_billed, 0) > 0,
+    coalesce(requested_model, (select requested_model from draftmill.step n where n.job_no
+        = s.job_no and n.step_no > s.step_no and call_no is not null order by step_no limit 1))
+from draftmill.step s where cost_micro_usd > 0"""
+WITHOUT_JOB = """
+select (at at time zone 'UTC')::date, null, model, 'judge', cost_micro_usd from draftmill.judgment
+union all
+select (at at time zone 'UTC')::date, batch, model, 'probes', cost_micro_usd from draftmill.probe"""
+
+
+def costs(stack):
+    """Returns the micro-USD of each (day, batch, model, purpose)."""
+    jobs = {one["job_no"]: one for one, in stack.sql(COSTLY)}
+
+    def is_kept(one):
+        return one["round"] == 0 and one["kept"] and one["kept"]["plan"] != "write"
+
+    in_use = set()  # the jobs whose text a finished job that counts has, or once had
+    for one in jobs.values():
+        is_alive = one["stop_reason"] not in (None, "canceled", "superseded") and not one["is_gone"]
+        while is_alive and one:
+            in_use.add(one["job_no"])
+            one = jobs.get(int(one["kept"]["from_no"]) if is_kept(one) else one["parent_no"])
+
+    totals = collections.Counter()
+    for job_no, step_no, day, cost, is_unknown, model in stack.sql(STEPS):
+        one = jobs[job_no]
+        purposes = dict(
+            interrupted=is_unknown,
+            evaluations=one["baseline_no"],
+            unfinished=not one["stop_reason"],
+            fixes=one["round"] > 0 or is_kept(one),
+            replaced=job_no not in in_use,
+            first_drafts=one["drafted_in"] is None or step_no <= one["drafted_in"],
+            checking=True,
+        )
+        totals[day, one["batch"], model, next(filter(purposes.get, purposes))] += cost
+    for *key, cost in stack.sql(WITHOUT_JOB):
+        totals[tuple(key)] += cost
+    return dict(+totals)
 
 
 REVISIONS = """

@@ -180,6 +180,9 @@ void coordinator_note_end(struct coordinator *, int64_t job_no);
 /* Pauses a batch whose requests keep failing with the response class @why. It does nothing if
  * someone else is changing the batch. Copies the strings. */
 void coordinator_pause_failing_batch(struct coordinator *, struct str batch, struct str why);
+/* Stores what a probe cost, for the reports. @batch may be absent. Copies the strings. */
+void coordinator_record_probe(struct coordinator *, struct str batch, struct str model_id,
+			      int64_t micro_usd);
 
 /* Call it on each tick with trail_stalled_ms(). It logs the cause of a stall, and the recovery. */
 void coordinator_report_stall(struct coordinator *, int64_t stalled_ms);

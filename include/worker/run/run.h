@@ -79,6 +79,8 @@ struct run_hooks {
 				  struct str setting);
 	/* A model fails the batch's requests and serves others, so pause the batch. May be NULL. */
 	void (*batch_fails)(void *owner, struct str batch, enum response_class);
+	/* A probe has cost money, from the budget of @batch unless that is absent. May be NULL. */
+	void (*probe_billed)(void *owner, struct str batch, struct str model_id, int64_t micro_usd);
 	/* A job was parked. If @needs_only_room, a worker with room can resume it. May be NULL. */
 	void (*parked)(void *owner, bool needs_only_room);
 };

@@ -7,14 +7,16 @@
 #include "cmd/shared/command.h"
 
 /* Prints the result of the query report_metrics: the summary, which takes at most 24 lines of 80
- * columns, then the top issues, the review decisions, and the comparisons with one-shot mode and
- * between A/B arms. */
+ * columns, then the top issues, the review decisions, spending, what checking caught, and the
+ * comparison of A/B arms. */
 void report_text(const struct json *report, struct terminal *);
 
 /* ---- the parts of a report ---- */
 
 #define RECOUNT_ADVICE "To recount them, see \"Daily rollups\" in config/manual/database.md."
 
+/* Prints nothing if nothing was spent. */
+void report_spending(struct terminal *, const struct json *spending);
 /* Prints nothing unless a job has gone through the loop. @worth is the result of the SQL
  * function loop_worth(). */
 void report_worth(struct terminal *, struct arena *, const struct json *worth);

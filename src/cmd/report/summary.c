@@ -70,19 +70,19 @@ static void put_review_reasons(struct terminal *term, struct arena *a, const str
 static void put_pass_rates(struct terminal *term, const struct json *counts)
 {
 	const double n_ended = member_double(counts, "n_ended");
-	const double n_first = member_double(counts, "n_first");
+	const double first_rate = member_double(counts, "first_rate");
 
 	if (member_int(counts, "n_ended") <= 0)
 		return;
 	terminal_fill(term, counts, "*Passed*         ");
 	terminal_printf(term, "%.1f%%", 100 * member_double(counts, "n_passed") / n_ended);
 	terminal_fill(term, counts, " of {n_ended,#job}");
-	if (!isnan(n_first))
-		terminal_printf(term, ", and %.1f%% on the first draft", 100 * n_first / n_ended);
+	if (!isnan(first_rate))
+		terminal_printf(term, ", and %.1f%% on the first draft", 100 * first_rate);
 	terminal_fill(term, counts,
 		      "\n[*High stakes*    {n_high_stakes,} passed, but went to review for "
 		      "stakes alone\n]");
-	if (isnan(n_first))
+	if (isnan(first_rate))
 		report_note(term, "Version 0.1.0 did not record which of their drafts passed, and "
 				  "counts them under \"Not passed\". " RECOUNT_ADVICE);
 }
@@ -92,10 +92,10 @@ static void put_totals(struct terminal *term, const struct json *report)
 	const struct json *checks = json_get(report, "violations");
 
 	if (member_int(json_get(report, "elapsed"), "n") > 0) {
+		terminal_fill(term, json_get(report, "spending"), "\n*Spent*          {usd$}");
 		terminal_fill(
 			term, json_get(report, "spent"),
-			"\n*Cost*           {cost_usd$}"
-			"[, or {cost_usd_per_output$} per output]\n"
+			"[; an output cost {cost_usd_per_output$}]\n"
 			"[*Saved*          {saved_usd$} by provider batches or the flex tier\n]");
 		terminal_fill(
 			term, json_get(report, "elapsed"),
@@ -106,7 +106,6 @@ static void put_totals(struct terminal *term, const struct json *report)
 			      "*Standard text*  {n_standard,#job}"
 			      "[; the rates below cover the {n_model,} that a model wrote]\n");
 	put_pass_rates(term, json_get(report, "passed"));
-	terminal_fill(term, checks, "[*Refined*        {n_refined,} of {n_jobs,#first draft}\n]");
 	if (member_int(checks, "n_before") > 0 || member_int(checks, "n_after") > 0)
 		terminal_fill(term, checks,
 			      "*Failed checks*  {n_before,#draft} before the loop, "
@@ -191,7 +190,8 @@ void report_text(const struct json *report, struct terminal *term)
 	put_totals(term, report);
 	put_top_issues(term, a, json_get(report, "top_issues"));
 	put_review_causes(term, a, json_get(report, "review_causes"));
-	report_worth(term, a, json_get(json_get(report, "panels"), "worth"));
+	report_spending(term, json_get(report, "spending"));
+	report_worth(term, a, json_get(report, "worth"));
 	report_arms(term, a, json_get(report, "arms"));
 	arena_free(a);
 }

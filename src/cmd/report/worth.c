@@ -1,139 +1,58 @@
 /*
- * cmd/report/worth.c - answers "Is the loop worth it?" by comparing it with one-shot mode.
- * The SQL function loop_worth() computes the numbers.
+ * cmd/report/worth.c - prints where the money went, and answers "Is the loop worth it?" with what
+ * checking cost and caught. The SQL function loop_worth() computes those numbers.
  */
 #include "report.h"
 
 #include "base/core/array.h"
-#include "base/number/decimal.h"
 
 #include <math.h>
 
-enum { NUMBER_BYTES_MAX = 64 };
-enum { WHOLE_USD_MIN = 10 }; /* in a sentence, larger amounts have no cents */
-
-enum unit { UNIT_COUNT, UNIT_USD };
-
-/* Formats a rounded value with its unit, or a dash for NAN. */
-static const char *format_value(struct arena *a, enum unit unit, double value)
+void report_spending(struct terminal *term, const struct json *spending)
 {
-	struct buf digits = BUF(NUMBER_BYTES_MAX);
-
-	if (isnan(value))
-		return "-";
-	if (unit == UNIT_USD)
-		return arena_printf(a, "%s", usd_format(llround(value * 1e6)).text).p;
-	buf_number(&digits, llround(fmax(value, 0)));
-	return arena_take(a, &digits).p;
-}
-
-static const char *rounded_usd(struct arena *a, double usd)
-{
-	return usd < WHOLE_USD_MIN ? format_value(a, UNIT_USD, usd)
-				   : arena_printf(a, "$%s", format_value(a, UNIT_COUNT, usd)).p;
-}
-
-static const char *member_usd(struct arena *a, const struct json *worth, const char *name)
-{
-	return format_value(a, UNIT_USD, member_double(worth, name));
-}
-
-/* What is known: the defects that were fixed, and the calls that this took. */
-static const char *fixes(struct arena *a, const struct json *worth)
-{
-	const char *added = member_usd(a, worth, "added_usd");
-
-	if (member_int(worth, "n_defects") == 0)
-		return arena_printf(a, "The loop fixed no defects, and added %s in model cost.",
-				    added)
-			.p;
-	return arena_printf(a, "The loop fixed %s for %s in added model cost, or %s each.",
-			    terminal_filled(a, worth, "{n_defects,#defect}"), added,
-			    member_usd(a, worth, "per_defect_usd"))
-		.p;
-}
-
-/* What depends on the price of a review. */
-static const char *balance(struct arena *a, const struct json *worth)
-{
-	const char *amount = rounded_usd(a, member_double(worth, "amount_usd"));
-
-	if (member_int(worth, "extra") < 0)
-		return arena_printf(a, "Counting reviews, it saved about %s.", amount).p;
-	if (member_int(worth, "extra") == 0)
-		return "Counting reviews, it cost the same as one-shot mode.";
-	if (member_int(worth, "n_defects") == 0)
-		return arena_printf(a, "Counting reviews, it cost %s more, so it did not pay off.",
-				    amount)
-			.p;
-	return arena_printf(a,
-			    "Counting reviews, it cost %s more, "
-			    "so it pays off if a defect costs you over %s.",
-			    amount, member_usd(a, worth, "break_even_usd"))
-		.p;
-}
-
-static struct grid_row row_of(struct arena *a, const char *name, enum unit unit, double before,
-			      double after)
-{
-	const char *sign = after > before ? "+" : after < before ? "-" : "";
-	const char *difference = format_value(a, unit, fabs(after - before));
-
-	return (struct grid_row){{name, format_value(a, unit, before), format_value(a, unit, after),
-				  arena_printf(a, "%s%s", sign, difference).p}};
-}
-
-static void put_table(struct terminal *term, struct arena *a, const struct json *worth)
-{
-	/* In the order of loop_worth(). */
-	static const char *const names[] = {
-		"Failed checks fixed",
-		"Critic's issues fixed",
-		"Released without review",
-		"Reviews for high stakes",
-		"Reviews for a failed check",
-		"Other reviews",
-		"Model cost",
-		"Review cost at {price_usd$} each",
+	/* The purposes of sql/routines/spending.sql. */
+	static const char *const labels[][2] = {
+		{"first_drafts", "First drafts"},
+		{"checking", "Checking"},
+		{"fixes", "Fixes to existing texts"},
+		{"replaced", "Replaced or canceled texts"},
+		{"unfinished", "Unfinished jobs"},
+		{"evaluations", "Evaluations"},
+		{"judge", "The judge"},
+		{"probes", "Probes after errors"},
+		{"interrupted", "Interrupted calls, at most"},
 	};
-	const char *scope = terminal_filled(a, worth, "{n_jobs,#job}[ since {since}]");
-	struct grid_row grid[ARRAY_LEN(names) + 2] = {
-		{{scope, "One-shot", "With the loop", "Difference"}}};
-	size_t n = 1;
+	const struct json *purposes = json_get(spending, "purposes");
 
-	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-		const struct json *row = json_item(json_get(worth, "rows"), i);
-		const double before = member_double(row, "oneshot"),
-			     after = member_double(row, "loop");
-		const enum unit unit = member_bool(row, "is_usd") ? UNIT_USD : UNIT_COUNT;
+	if (json_size(purposes) > 0)
+		report_heading(term, "Spending");
+	for (size_t i = 0; i < json_size(purposes); i++) {
+		const struct json *row = json_item(purposes, i);
 
-		if (before > 0 || after > 0)
-			grid[n++] =
-				row_of(a, terminal_filled(a, worth, names[i]), unit, before, after);
+		for (size_t k = 0; k < ARRAY_LEN(labels); k++)
+			if (str_is(member_str(row, "purpose"), labels[k][0]))
+				terminal_printf(term, "  %-28s", labels[k][1]);
+		terminal_fill(term, row, "{usd$:12}\n");
 	}
-	grid[n++] = row_of(a, "Total cost", UNIT_USD, member_double(worth, "oneshot_usd"),
-			   member_double(worth, "loop_usd"));
-	report_grid(term, grid, n);
 }
 
 void report_worth(struct terminal *term, struct arena *a, const struct json *worth)
 {
-	if (json_kind(worth) != JSON_OBJECT)
+	const char *answer = "Checking added {checking_usd$} to the cost. It changed or stopped "
+			     "{n_caught,} of {n_ended,#first draft}, for {each_usd$} each.";
+
+	/* Without n_first, the summary has already said how to recount. */
+	if (json_kind(worth) != JSON_OBJECT || isnan(member_double(worth, "n_first")))
 		return;
-	report_heading(term, "Is the loop worth it?");
-	if (member_int(worth, "n_jobs") > 0) {
-		report_note(term, arena_printf(a, "%s %s", fixes(a, worth), balance(a, worth)).p);
-		put_table(term, a, worth);
-	}
-	if (member_int(worth, "n_trusted") > 0)
-		report_note(term,
-			    terminal_filled(
-				    a, worth,
-				    "One-shot is credited with releasing {n_trusted,#first draft} "
-				    "that only a critic could clear, such as those with "
-				    "calculated figures."));
-	if (member_int(worth, "n_old") > 0)
-		report_note(term, terminal_filled(a, worth,
-						  "This leaves out {n_old,#job} from days that "
-						  "version 0.1.0 counted. " RECOUNT_ADVICE));
+	if (member_int(worth, "n_caught") == 0)
+		answer = "Checking added {checking_usd$} to the cost. It changed or stopped none "
+			 "of {n_ended,#first draft}.";
+	report_heading(term, terminal_filled(a, worth, "Is the loop worth it?[ (since {since})]"));
+	report_note(term, terminal_filled(a, worth, answer));
+	terminal_fill(term, worth, "  Passed on the first draft   {n_first,:12}");
+	terminal_printf(term, "  (%.1f%%)\n", 100 * member_double(worth, "first_rate"));
+	terminal_fill(term, worth,
+		      "[  Changed, and then passed    {n_changed,:12}\n]"
+		      "[  Stopped, and sent to review {n_stopped,:12}\n]"
+		      "[  Did not pass, other reasons {n_other,:12}\n]");
 }

@@ -151,6 +151,7 @@ struct coordinator {
 	struct output_work output_work;
 	struct collect_work collect;
 	int64_t rollups_mono_ms; /* rollups.c: do not update them before this time */
+	int64_t n_probes;	 /* rollups.c: that were recorded */
 
 	/* end.c */
 	bool reaping; /* one of its three transactions is in flight */

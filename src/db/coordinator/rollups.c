@@ -1,6 +1,6 @@
 /*
  * db/coordinator/rollups.c - maintains the daily rollups that keep reports fast. A failure loses
- * nothing, because the jobs stay queued.
+ * nothing, because the jobs stay queued. It also records the cost of probes, which no job has.
  */
 #include "private.h"
 
@@ -33,4 +33,24 @@ void coordinator_update_rollups(struct coordinator *f)
 		return;
 	f->rollups_mono_ms = INT64_MAX; /* until it completes */
 	runner_add(&f->reviews, op_new(&update));
+}
+
+static const char probe_sql[] =
+	"insert into draftmill.probe (worker_id, probe_no, cost_micro_usd, batch, model)"
+	" values ($1, $2, $3, nullif($4, ''), $5) on conflict do nothing";
+
+static const struct op_kind record_probe = {
+	.name = "record_probe",
+	.statement = {{.name = "coordinator_probe", .sql = probe_sql}},
+	.once = true,
+};
+
+void coordinator_record_probe(struct coordinator *f, struct str batch, struct str model_id,
+			      int64_t micro_usd)
+{
+	struct op *op = op_new(&record_probe, f->worker_id, ++f->n_probes, micro_usd);
+
+	op_text(op, batch.n ? batch : STR_OF(""));
+	op_text(op, model_id);
+	coordinator_queue(f, op);
 }

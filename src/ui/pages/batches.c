@@ -1,5 +1,5 @@
 /*
- * ui/pages/batches.c - the list of batches, which is an operator's home page.
+ * ui/pages/batches.c - the list of batches.
  */
 #include "ui/pages.h"
 
@@ -13,13 +13,7 @@ static void batches_get(struct ui_request *req)
 	request_page(req, HTTP_OK, "batches", tr(req, "Batches", NULL));
 }
 
-static void home_get(struct ui_request *req)
-{
-	request_redirect(req, req->is_operator ? "/batches" : "/review");
-}
-
 const struct page batches_page = {
 	.title = "Batches",
-	.route = {{"GET", "/batches", batches_get, FOR_OPERATORS},
-		  {"GET", "/", home_get, FOR_EVERYONE}},
+	.route = {{"GET", "/batches", batches_get, FOR_OPERATORS}},
 };

@@ -1,25 +1,22 @@
 /*
- * ui/pages/dashboard.c - quality, cost and the review queue over the last 30 days.
- *
- * The SQL function ui_dashboard() computes every number. A chart is an SVG element whose viewBox is
- * in the units of its data, so the template can draw the values as they are.
+ * ui/pages/dashboard.c - an operator's first page: what needs a person, how far the batches have
+ * come, what they cost, and what checking caught.
  */
 #include "ui/pages.h"
 
-#include "config/settings.h"
-
 static void dashboard_get(struct ui_request *req)
 {
-	const char *profile = request_field(req, "profile");
-	const long long micro_usd = req->ui->setup.settings->review_cost_micro_usd;
-	const char *price = arena_printf(req->a, "%lld", micro_usd).p;
-
-	request_put(req, "profile", profile);
-	request_put_json(req, "dashboard", request_query(req, SQL(ui_dashboard), profile, price));
+	request_put_json(req, "dashboard", request_query(req, SQL(ui_dashboard)));
 	request_page(req, HTTP_OK, "dashboard", tr(req, "Dashboard", NULL));
+}
+
+static void home_get(struct ui_request *req)
+{
+	request_redirect(req, req->is_operator ? "/dashboard" : "/review");
 }
 
 const struct page dashboard_page = {
 	.title = "Dashboard",
-	.route = {{"GET", "/dashboard", dashboard_get, FOR_EVERYONE}},
+	.route = {{"GET", "/dashboard", dashboard_get, FOR_OPERATORS},
+		  {"GET", "/", home_get, FOR_EVERYONE}},
 };

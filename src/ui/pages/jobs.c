@@ -13,7 +13,7 @@ enum { SKIPPED_MAX = 1000000000, WORDS_BYTES_MAX = 800 };
 /* The query parameters that make up a filter; see sql/routines/search.sql. */
 static const char *const filter_names[] = {"q",	    "batch",	"status", "reason",   "language",
 					   "check", "category", "passed", "decision", "email",
-					   "text",  "kind",	NULL};
+					   "text",  "kind",	"since",  NULL};
 
 struct filter jobs_filter(struct ui_request *req)
 {
@@ -33,6 +33,8 @@ struct filter jobs_filter(struct ui_request *req)
 			value = arena_str(req->a, str_trim(value));
 		if (strcmp(*name, "batch") == 0)
 			value = str_c(request_batch(req, *name));
+		if (strcmp(*name, "since") == 0)
+			value = str_c(request_date(req, *name));
 		if (strcmp(*name, "text") == 0)
 			value = has_words ? words : str_c(NULL);
 		if (!value.n)

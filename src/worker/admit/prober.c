@@ -9,7 +9,7 @@
 
 struct prober {
 	struct gates *gates;
-	reactor_fn *ended;
+	probe_ended_fn *ended;
 	void *owner;
 	LIST_HEAD(, probing) all;
 };
@@ -54,8 +54,8 @@ static void replied(void *owner, const struct reply *reply)
 		 L_STRN("provider_message", response.detail), L_USD("cost_usd", cost));
 	health_probe_ended(p->route, &response, reply->http.status,
 			   permit_renew_key(&p->permit, reply));
+	prober->ended(prober->owner, p->request.batch, call->model->id, cost);
 	probing_free(p);
-	prober->ended(prober->owner);
 }
 
 static void send_probe(void *owner)
@@ -111,7 +111,7 @@ void prober_start(struct prober *prober, struct route *route)
 		replied(p, &(struct reply){.sent = SENT_DENIED, .why = err.text});
 }
 
-struct prober *prober_new(struct gates *gates, reactor_fn *ended, void *owner)
+struct prober *prober_new(struct gates *gates, probe_ended_fn *ended, void *owner)
 {
 	struct prober *prober = mem_new(struct prober);
 

@@ -10,8 +10,11 @@
 
 struct prober;
 
-/* Borrows the gates. @ended runs after each probe, once its route has the result. */
-struct prober *prober_new(struct gates *, reactor_fn *ended, void *owner);
+/* Runs after each probe, once its route has the result. @batch is whose budget paid, or absent. */
+typedef void probe_ended_fn(void *owner, struct str batch, struct str model_id, int64_t micro_usd);
+
+/* Borrows the gates. */
+struct prober *prober_new(struct gates *, probe_ended_fn *, void *owner);
 /* Abandons the probes that are waiting or in flight. */
 void prober_free(struct prober *);
 

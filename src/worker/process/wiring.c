@@ -138,6 +138,11 @@ static void batch_fails(void *owner, struct str batch, enum response_class class
 					str_c(response_class_names[class]));
 }
 
+static void probe_billed(void *owner, struct str batch, struct str model_id, int64_t micro_usd)
+{
+	coordinator_record_probe(((struct worker *)owner)->coordinator, batch, model_id, micro_usd);
+}
+
 static struct capacity capacity(void *owner)
 {
 	return capacity_for_new_jobs(&((struct worker *)owner)->memory_users);
@@ -147,6 +152,7 @@ static const struct run_hooks hooks = {
 	.capacity = capacity,
 	.parked = parked,
 	.batch_fails = batch_fails,
+	.probe_billed = probe_billed,
 	.number = new_number,
 	.may_act = may_call,
 	.processing = processing,

@@ -191,6 +191,15 @@ static void on_batch_fails(void *owner, struct str batch, enum response_class cl
 		c->hooks->batch_fails(c->owner, batch, class);
 }
 
+static void on_probe_ended(void *owner, struct str batch, struct str model_id, int64_t micro_usd)
+{
+	const struct runs_config *c = &((struct runs *)owner)->config;
+
+	if (micro_usd > 0 && c->hooks->probe_billed)
+		c->hooks->probe_billed(c->owner, batch, model_id, micro_usd);
+	recheck_all(owner);
+}
+
 /* Logs each variable once, although several models may need it. */
 static void warn_of_missing_key(const struct runs *runs, const struct service *service)
 {
@@ -248,7 +257,7 @@ enum status runs_new(const struct runs_config *c, struct runs **out, struct err 
 			      .n_skipped = arena_array(a, int64_t, c->settings->n_mapping),
 			      .memo = prompt_memo_new(a),
 			      .lanes = lanes_new(c->settings),
-			      .prober = prober_new(&runs->gates, recheck_all, runs)};
+			      .prober = prober_new(&runs->gates, on_probe_ended, runs)};
 	if (c->is_trial) /* it cannot park its jobs, and one brief outage may fail them all */
 		health_ignore_streaks(runs->gates.health);
 	TAILQ_INIT(&runs->due);

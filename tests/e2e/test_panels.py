@@ -14,7 +14,7 @@ from manuals import runs
 from ui import WebUI
 from jobs import drain, job, send, started_stack
 from patience import avoid_midnight
-from planted import end_reviews, judge, plant, sum_all, today, verdict_of
+from planted import end_reviews, judge, plant, sum_all, today
 from stack import Stack, own_config, wait_until
 
 PANELS = ["outcomes", "checks", "wins", "latency", "cost"]
@@ -231,7 +231,6 @@ def comparison(stack, batch, since=None):
 def test_one_shot_jobs_are_not_compared_with_themselves(stack):
     plant(stack, 50, batch="oneshot", mode="oneshot")
     assert not comparison(stack, "oneshot")
-    assert not verdict_of(stack.draftmill("report", "--batch", "oneshot").stdout)
 
 
 @pytest.mark.parametrize("wins, losses", [(4, 0), (0, 5)])
@@ -362,4 +361,4 @@ def test_one_setting_disables_the_loop_but_keeps_results_ui_and_audit_trail(own_
     (cost,) = told["panels"]["cost"]
     assert cost["job_usd"] == cost["one_shot_usd"] > 0
     ana = WebUI(own_stack).person("ana")
-    assert re.search(r"50\.0% 1 \D+ 2 ", ana.get("/dashboard").text)
+    assert re.search(r"50\.0% 1 \D+ 2 ", ana.get("/quality").text)

@@ -1,0 +1,21 @@
+/*
+ * ui/pages/quality.c - the loop's quality and the review queue over the last 30 days.
+ *
+ * The SQL function ui_quality() computes every number. A chart is an SVG element whose viewBox is
+ * in the units of its data, so the template can draw the values as they are.
+ */
+#include "ui/pages.h"
+
+static void quality_get(struct ui_request *req)
+{
+	const char *profile = request_field(req, "profile");
+
+	request_put(req, "profile", profile);
+	request_put_json(req, "quality", request_query(req, SQL(ui_quality), profile));
+	request_page(req, HTTP_OK, "quality", tr(req, "Quality", NULL));
+}
+
+const struct page quality_page = {
+	.title = "Quality",
+	.route = {{"GET", "/quality", quality_get, FOR_EVERYONE}},
+};
