@@ -59,7 +59,7 @@ def test_a_typical_batch(page, shell):
 
 @runs(MANUAL, "Costs and budgets", "Half price with the batch API")
 def test_an_estimate_and_the_batch_api(page, stack, shell):
-    """The rows are duplicates, so none waits for a provider. README.md's test runs such a batch."""
+    """The rows are duplicates, so none waits for a provider. test_batch_api.py runs such jobs."""
     submit(shell, "june", "june-1", "june-2", "review-2", options="--budget 120")
     n_records = len(stack.consume("draftmill.jobs"))
     golden(page.run(shell, "--dry-run", {"may": "june"}))
@@ -98,15 +98,6 @@ def test_spot_checks(page, stack, shell):
     assert stack.sql(
         "SELECT DISTINCT state, n_checked FROM draftmill.v_spot_check WHERE batch = 'aug'"
     ) == [("met", 2)]
-
-
-@runs(MANUAL, "Fix a bad batch")
-def test_fix_a_bad_batch(page, stack, shell):
-    submit(shell, "feb", "feb-1", options="--hold")
-    change_the_profile(shell)
-    page.run(shell, replace={"jan": "feb"})
-    wait_until(lambda: n_revisions(stack, "feb-1") == 2)
-    wait_settled(stack)
 
 
 @runs(MANUAL, "Withdraw an output")

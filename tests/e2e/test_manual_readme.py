@@ -1,22 +1,17 @@
-"""The commands of README.md, from the first batch to an evaluation, and of the settings."""
-import csv
-import io
+"""The commands of README.md, of the guide to recurring mailings, and of the settings."""
+import re
 
 import pytest
-from batch_sim import KEY, BatchSim
+from emails import sending
 from jobs import ends, job, send, try_totals, wait_ended
 from manuals import INIT_ANSWERS, blocks, runs
-from reviews import pass_spot_check
+from relay import Relay
+from reviews import wait_settled
 from shell import Shell
+from stack import wait_until
 
-N_ROWS = 8
+GUIDE = "config/manual/recurring.md"
 (PROFILE,) = (block.text for block in blocks("README.md") if block.language == "yaml")
-# Calls are old enough for a provider batch as soon as they are stored.
-GATHER_AT_ONCE = """
-    CREATE FUNCTION public.age() RETURNS trigger LANGUAGE plpgsql AS
-    $$ BEGIN new.queued_at = now() - interval '1 hour'; RETURN new; END $$;
-    CREATE TRIGGER age BEFORE INSERT ON draftmill.batch_call
-        FOR EACH ROW EXECUTE FUNCTION public.age()"""
 
 
 @pytest.fixture
@@ -31,8 +26,8 @@ def shell(stack):
         yield shell
 
 
-@runs("README.md", "Your first batch")
-def test_your_first_batch(page, shell):
+@runs("README.md", "Your first mailing")
+def test_your_first_mailing(page, shell):
     replace = {
         "...": "test-key",
         "draftmill try": "draftmill try --first 5",
@@ -44,57 +39,75 @@ def test_your_first_batch(page, shell):
     )  # tests/kafka/test_local.py goes on from here
 
     shell.write("reminders/profiles/reminders.yaml", PROFILE)
-    assert "Pay online: https://" in shell("draftmill try --first 1 invoices.csv")
+    assert "Please pay this week." in shell("draftmill try --first 1 invoices.csv")
 
 
 @runs("README.md", "Running in production")
 def test_running_in_production(page, stack, shell):
-    shell(f"head -{N_ROWS + 1} config/profiles/payment-reminder/invoices.csv >invoices.csv")
+    shell("head -11 config/profiles/payment-reminder/invoices.csv >invoices.csv")
     for name in ("reminders", "reminders-v2"):
         shell.write(f"config/profiles/{name}.yaml", PROFILE)
-    shell.write(
-        "overdue.sql",
-        (
-            "SELECT 'night-1' AS id, 'Dana Miller' AS customer, 58800 AS amount_cents, 'usd' AS"
-            " currency, '2026-11-16' AS due_date, 'dana@example.net' AS email,"
-            " 'https://pay.example.com/i/1' AS pay_url"
-        ),
-    )
-    stack.sql(GATHER_AT_ONCE)
 
-    with BatchSim(stack.model.url) as provider:
+    with Relay() as relay:
         shell.log_in("postgres")
         page.run(shell, "migrate")
         shell.log_in("draftmill_worker")
         page.run(shell, "topics")
-        worker = page.run(
-            shell.start,
-            "worker",
-            DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"{provider.url}/v1",
-            OPENAI_API_KEY=KEY,
-            TEST_SPEEDUP="100",
-        )
+        worker = page.run(shell.start, "worker")
+        shell.log_in("draftmill_sender")
+        sender = page.run(shell.start, "send", DRAFTMILL_SMTP_URL=relay.url)
 
         shell.log_in("draftmill_operator")
-        page.run(shell, "spot-check")
-        pass_spot_check(stack, "may")
+        page.run(shell, "submit")
+        reasons = [reason for _, reason in ends(stack).values()]
+        assert (len(reasons), reasons.count("standard_text"), relay.ledger) == (10, 9, [])
         page.run(shell, "batch release")
-        page.run(shell, "export")
-        passed = {id for id, (outcome, _) in ends(stack).items() if outcome == "passed"}
-        assert (
-            {row["id"] for row in csv.DictReader(io.StringIO(shell.read("may.csv")))}
-            == passed
-            != set()
-        )
-
-        page.run(shell, "--batch-api")
-        assert list(ends(stack, "night-")) == ["night-1"] and provider.batches
+        wait_until(lambda: len(relay.ledger) == 10, what=sender.log)
 
         assert "reminders-v2" in page.run(shell)
-        assert stack.sql(
-            "SELECT count(*) FROM draftmill.job WHERE starts_with(batch, 'eval:')"
-        ) == [(N_ROWS,)]
-        assert worker.terminate() == 0
+        assert stack.sql("SELECT FROM draftmill.job WHERE starts_with(batch, 'eval:')")
+        assert (worker.terminate(), sender.terminate(), len(relay.ledger)) == (0, 0, 10)
+
+
+@runs(GUIDE, "From a terminal or cron")
+def test_a_month_of_the_guide(page, stack, shell):
+    export, profile = (block.text for block in blocks(GUIDE, "Set it up once"))
+    (forbidden,) = (block.text for block in blocks(GUIDE, "A bad phrase"))
+    shell.write("config/profiles/reminders.yaml", profile)
+    gone = "INV-11,Tom Ito,tom@example.net,19.00,2026-12-01,Open,no,\n"
+    shell.write("invoices.csv", export + gone)
+    shell.write("corrected.csv", export.replace("42.50", "24.50"))
+    stack.start_worker()
+
+    def n_calls():
+        return len(stack.sql("SELECT FROM draftmill.v_call"))
+
+    assert "3 new, 2 filtered out" in page.run(shell, "invoices.csv")
+    assert ends(stack)["INV-7"][1] == "standard_text" != ends(stack)["INV-8"][1]
+    first_calls = n_calls()
+    assert re.search("1 replaces .* 1 no longer in", page.run(shell, "corrected.csv"), re.S)
+
+    profile = profile.replace("checks:\n", f"checks:\n  {forbidden}")
+    shell.write("config/profiles/reminders.yaml", profile.replace('Billing"\n', 'Accounts"\n'))
+    page.run(shell, "--dry-run")
+    page.run(shell, "rerun")
+    wait_settled(stack)
+    assert n_calls() == first_calls > 0
+
+    with Relay() as relay, sending(stack, relay):
+        page.run(shell, "release")
+        wait_until(lambda: stack.sql("SELECT sent FROM draftmill.count_emails('may')") == [(2,)])
+    texts = {
+        one.recipients[0]: one.message.get_body(["plain"]).get_content() for one in relay.ledger
+    }
+    assert texts.keys() == {"dana@example.com", "lee@example.com"}
+    assert all("Acme Accounts" in text for text in texts.values())
+    assert "$24.50" in texts["dana@example.com"]
+    assert "2 sent" in page.run(shell, "draftmill batch")
+    assert "$24.50" in page.run(shell)
+
+    june = shell("draftmill submit --profile reminders --batch june corrected.csv")
+    assert "4 rows: 2 already released, 2 filtered out" in june
 
 
 @runs("config/manual/settings.md", "Settings")

@@ -72,12 +72,16 @@ def test_a_night_without_rows_is_done(stack):
     assert run(stack, f"{NIGHTLY} --batch quiet", SOURCE_CONNINFO=source) == 0
 
 
-@runs(MANUAL, "Run a nightly batch")
+@runs("config/manual/recurring.md", "Submit on a schedule")
 def test_by_hand(page, stack, tmp_path):
     commands = []
     page.run(
         commands.append,
-        replace={**INSTALLED, "/etc/draftmill/operator": "/dev/null", "/etc/draftmill": RECIPES},
+        replace={
+            **INSTALLED,
+            "/etc/draftmill/operator": "/dev/null",
+            "nightly reminders /etc/draftmill/overdue.sql": NIGHTLY,
+        },
     )
     config = own_config(tmp_path)
     replace_in(pathlib.Path(config).parent / "profiles/customer-email.yaml", "\nmode:", CAMPAIGN)

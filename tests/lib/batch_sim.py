@@ -39,8 +39,8 @@ CUT = "cut"  # the request takes effect, and half of the response arrives
 KEY = "test-key"
 DAY_S = 24 * 3600
 # Azure serves each deployment either live or in batches, and responds with the name of its model.
-LIVE_DEPLOYMENTS = {"mail-writer": "gpt-5.4-2026-03-05", "mail-critic": "gpt-5.4-mini-2026-03-17"}
-BATCH_DEPLOYMENTS = {"mail-writer-batch": "gpt-5.4-2026-03-05"}
+LIVE_DEPLOYMENTS = {"our-writer": "gpt-5.4-2026-03-05", "our-critic": "gpt-5.4-mini-2026-03-17"}
+BATCH_DEPLOYMENTS = {"our-writer-batch": "gpt-5.4-2026-03-05"}
 ROWS_MAX = {OPENAI: 50_000, AZURE: 100_000, ANTHROPIC: 100_000}
 BYTES_MAX = {OPENAI: 200e6, AZURE: 200e6, ANTHROPIC: 256e6}
 # List prices in USD per million tokens: input, cached input, output. A row costs half.
