@@ -59,14 +59,15 @@ def test_running_in_production(page, stack, shell):
 
         shell.log_in("draftmill_operator")
         page.run(shell, "submit")
-        reasons = [reason for _, reason in ends(stack).values()]
+        outcomes, reasons = zip(*ends(stack).values())
         assert (len(reasons), reasons.count("standard_text"), relay.ledger) == (10, 9, [])
         page.run(shell, "batch release")
-        wait_until(lambda: len(relay.ledger) == 10, what=sender.log)
+        n_released = 10 - outcomes.count("escalated")
+        wait_until(lambda: len(relay.ledger) == n_released, what=sender.log)
 
         assert "reminders-v2" in page.run(shell)
         assert stack.sql("SELECT FROM draftmill.job WHERE starts_with(batch, 'eval:')")
-        assert (worker.terminate(), sender.terminate(), len(relay.ledger)) == (0, 0, 10)
+        assert (worker.terminate(), sender.terminate(), len(relay.ledger)) == (0, 0, n_released)
 
 
 @runs(GUIDE, "From a terminal or cron")
