@@ -113,8 +113,8 @@ groups:
         annotations:
           summary: "a review has been waiting for over 24 hours"
           runbook: >-
-            Its output is not released until someone decides. Run `draftmill ui`. The page Quality
-            names the batches with the oldest reviews.
+            Its output is not released until someone decides. Run `draftmill ui`, whose dashboard
+            has the open reviews of each batch.
 
       # Likewise for the emails. Those of a paused batch do not count.
       - alert: DraftmillEmailsStalled

@@ -1,8 +1,8 @@
 /*
  * admin/export.h - writes rows as JSON lines, or as CSV that Excel opens.
  *
- * A row is a JSON object, usually with an "id". In CSV each of its members is a column, and so is each
- * member of its objects "fields" and "variables". A row with fields has no "text" cell.
+ * A row is a JSON object, usually with an "id". In CSV each of its members is a column, and so is
+ * each member of its objects "fields" and "variables". A row with fields has no "text" cell.
  *
  * Rows are spooled to an unnamed temporary file, because the header depends on all of them.
  */

@@ -55,7 +55,8 @@ select json_build_object('since', current_date - 29,
 	'is_live', exists (select from batches where
 		:is_live
 		),
-	'reviews', reviews, 'needs', (select json_agg(l order by need_no, place) from listed_needs l),
+	'reviews', reviews,
+	'needs', (select json_agg(l order by need_no, place) from listed_needs l),
 	'n_queued', n_queued, 'sender', case when is_sender_down then sender end,
 	'has_needs', reviews is not null or exists (select from needs) or is_sender_down,
 	'n_batches', n_batches,
@@ -94,8 +95,8 @@ from (select count(*) as n_batches from batches) counted,
 all_costs as materialized (select * from v_daily_cost),
 period as materialized (
 	select least(last_day, coalesce((f ->> 'from')::date,
-			(select min(day) from all_costs where batch = f ->> 'batch'), last_day - 29))
-			as first_day,
+			(select min(day) from all_costs where batch = f ->> 'batch'),
+			last_day - 29)) as first_day,
 		last_day, f ->> 'batch' as of_batch, f ->> 'model' as of_model
 	from cast($1 as jsonb) f, coalesce((f ->> 'to')::date, current_date) as last_day),
 costs as materialized (
@@ -120,7 +121,8 @@ select json_build_object('first_day', first_day, 'last_day', last_day,
 			) p (place, name, a, z)
 		order by place),
 	'batches', (select json_agg(b order by place) from (
-		select least(place, 16) as place, sum(usd) as usd, sum(replaced_usd) as replaced_usd,
+		select least(place, 16) as place, sum(usd) as usd,
+			sum(replaced_usd) as replaced_usd,
 			sum(usd) / max(max(usd)) over () as share,
 			case when count(*) > 1 then count(*) end as n_others,
 			case when count(*) = 1 then min(batch) end as batch,
@@ -139,7 +141,8 @@ select json_build_object('first_day', first_day, 'last_day', last_day,
 			from (select day, batch, model from all_costs
 					where day between first_day and last_day
 				union all select null, of_batch, of_model) c,
-				lateral (values ('batch', batch), ('model', model)) v (member, value)
+				lateral (values ('batch', batch), ('model', model))
+					v (member, value)
 			where value <> '' group by 1, 2) o
 		group by 1) menus))
 from period;

@@ -25,13 +25,14 @@ language sql stable set search_path = draftmill set jit = off as $$
 			array[sent, queued, unknown, failed, canceled]) c (state, n)),
 	stages (stage, n, filter) as (
 		select v.* from job_counts(name),
-			(select sum(n_all) as n_emails from emails) e,
+			(select sum(n_all) - (select count(*) from taken_back) as n_emailed,
+				case when sum(n_all) > 0 then '&email=none' end as without_email
+			from emails) e,
 			(select count(*) as n_submitted from v_unstored_job where batch = name
 				and state <> 'abandoned' and canceled_for is null) s,
 			lateral (values ('all', n_jobs, null),
-				('released', n_released - n_emails + (select count(*) from taken_back),
-					'status=released'
-						|| case when n_emails > 0 then '&email=none' else '' end),
+				('released', n_released - n_emailed,
+					concat('status=released', without_email)),
 				('held', n_held, 'status=held'),
 				('needs_review', n_needs_review, 'status=needs_review'),
 				('running', n_running - n_submitted, 'status=unfinished'),
@@ -39,14 +40,16 @@ language sql stable set search_path = draftmill set jit = off as $$
 				('failed', n_failed, 'status=failed'),
 				('rejected', n_rejected, 'status=rejected')) v
 		union all
-		select 'email_' || state, n, 'email=' || state from emails where state <> 'canceled')
+		select 'email_' || state, n, 'email=' || state from emails
+		where state <> 'canceled')
 	select * from (
 		select array_position('{email_sent, released, email_queued, held, needs_review,
 			running, submitted, email_unknown, email_failed, failed, rejected}'::text[],
 			stage), *
 		from stages where stage <> 'all'
 		union all
-		select 12, 'dropped', sum(case stage when 'all' then n else -n end), 'status=dropped'
+		select 12, 'dropped', sum(case stage when 'all' then n else -n end),
+			'status=dropped'
 		from stages) s
 	where n > 0
 $$;
@@ -68,7 +71,8 @@ returns json language sql stable set search_path = draftmill as $$
 	bars as (
 		select x, greatest(start, first_day) as first_day, unit, sum(usd) as usd,
 			least(last_day, (start + ('1 ' || unit)::interval)::date - 1) as last_day,
-			json_agg(json_build_object('series', series, 'y', y, 'height', usd)) as parts
+			json_agg(json_build_object('series', series, 'y', y, 'height', usd))
+				as parts
 		from (select *, sum(usd) over (partition by start order by series) - usd as y
 			from (select date_trunc((select min(unit) from slots), day::timestamp)::date
 					as start, series, sum(cost_usd) as usd
@@ -80,8 +84,8 @@ returns json language sql stable set search_path = draftmill as $$
 		'bars', (select json_agg(bars order by x) from bars),
 		'axis', chart_axis((select max(usd) from bars), 2, 0.0001, 'usd'),
 		'models', json_agg(models order by usd desc, model),
-		'legend', array(select json_build_object('series', series,
-				'model', case when count(*) = 1 then min(model) end, 'usd', sum(usd))
+		'legend', array(select json_build_object('series', series, 'usd', sum(usd),
+				'model', case when count(*) = 1 then min(model) end)
 			from models group by series order by series),
 		'purposes', (select json_agg(p) from spending_purposes(costs) p))
 	from models having count(*) > 0

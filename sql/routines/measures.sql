@@ -236,7 +236,8 @@ returns setof measurement language sql stable as $$
 			left join drafts_in(runs) using (job_no)
 		where round = 0 and outcome <> 'failed' group by 1, 2, 3) sums,
 		lateral (values ('loop', 'cost', cost), ('oneshot', 'cost', one_shot_cost),
-			('loop', case when is_released then 'released' else 'review' end, n_defects),
+			('loop', case when is_released then 'released' else 'review' end,
+				n_defects),
 			('oneshot', case when one_shot_passes then 'released' else 'review' end, 0)
 			) v (kind, item, total)
 $$;

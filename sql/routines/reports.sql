@@ -190,7 +190,8 @@ language sql stable set search_path = draftmill as $$
 		n_ended - n_passed - n_stopped, n_high_stakes, n_first / nullif(n_ended, 0)
 	from (select coalesce(sum(n), 0) as n_ended,
 			coalesce(sum(n) filter (where has_passed(kind, item)), 0) as n_passed,
-			coalesce(sum(n) filter (where is_stopped_by_checking(item)), 0) as n_stopped,
+			coalesce(sum(n) filter (where is_stopped_by_checking(item)), 0)
+				as n_stopped,
 			coalesce(sum(n) filter (where item = 'high_stakes'), 0) as n_high_stakes
 		from quality_rollups('end', of_batch, null)
 		where day >= coalesce(since, '-infinity') and not is_canceled_or_superseded(item)
@@ -209,7 +210,8 @@ returns json language sql stable set search_path = draftmill set jit = off as $$
 		select *, since, n_changed + n_stopped as n_caught,
 			checking_usd / nullif(n_changed + n_stopped, 0) as each_usd,
 			n_first is null as is_old,
-			n_passed / n_ended as passed_rate, (n_passed + n_stopped) / n_ended as checked_rate
+			n_passed / n_ended as passed_rate,
+			(n_passed + n_stopped) / n_ended as checked_rate
 		from pass_counts(of_batch, since), (
 			select trim_scale(coalesce(sum(total), 0) / 1e6) as checking_usd
 			from rollups('spend', of_batch, null)

@@ -449,7 +449,8 @@ grant execute on routine pending_rollups, rollups, counted_rollups, quality_roll
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine spending_purposes to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine spending_purposes
+	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_daily_cost to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_running, v_cancellation, v_unstored_job, v_unfinished_job, v_withdrawn_output,
 	v_counted_hold to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -26,7 +26,7 @@ select job_no, s.id, s.batch,
 from v_current_job s;
 
 -- The job that wrote the first draft of a job's text, if the quality metrics count it for this job.
--- `result` is as in pass_counts(): `first`, `refined`, `stopped` or `other`. `day` is when it ended.
+-- `result` is as in pass_counts(): `first`, `refined`, `stopped` or `other`. It ended on `day`.
 create or replace function first_draft_of(number bigint)
 returns table (writer_no bigint, result text, day date) language sql stable as $$
 	select o.job_no, case when draftmill.is_stopped_by_checking(o.stop_reason) then 'stopped'
@@ -40,7 +40,8 @@ returns table (writer_no bigint, result text, day date) language sql stable as $
 		from draftmill.job where job_no = number offset 0) own, lateral (
 		select * from draftmill.outcome where job_no = case when is_writer then no
 			when (select not draftmill.is_canceled_or_superseded(stop_reason)
-				from draftmill.outcome where job_no = no) then draftmill.writer_of(no) end
+				from draftmill.outcome where job_no = no)
+			then draftmill.writer_of(no) end
 		offset 0) o
 	where not draftmill.is_canceled_or_superseded(o.stop_reason)
 		and case when is_writer then standard else (select standard from draftmill.job
@@ -183,9 +184,9 @@ language sql stable as $$
 		and (not filter ? 'reason' or reason = filter ->> 'reason')
 		and (not filter ? 'language' or language = filter ->> 'language')
 		and (not filter ?| '{passed, since}' or (
-			select coalesce(filter ->> 'passed', 'any') in ('any', result,
-					case when result in ('refined', 'stopped') then 'caught' end)
-					is true
+			select coalesce(filter ->> 'passed', 'any') in ('any', result, case
+					when result in ('refined', 'stopped') then 'caught'
+					else '' end)
 				and day >= coalesce(filter ->> 'since', '-infinity')::date
 			from draftmill.first_draft_of(l.job_no)))
 		and (not filter ? 'decision' or canceled_for is null and filter ->> 'decision' = (
@@ -202,7 +203,8 @@ language sql stable as $$
 			select case standard when 'used' then 'standard' else 'model' end
 			from draftmill.job where job_no = draftmill.first_round(l.job_no)))
 		and (not filter ? 'email' or filter ->> 'email' = coalesce((
-			select state from draftmill.v_email_state e where e.job_no = l.job_no), 'none'))
+			select state from draftmill.v_email_state e where e.job_no = l.job_no),
+			'none'))
 		and (not filter ? 'check' or draftmill.has_issue(job_no, true, filter ->> 'check'))
 		and (not filter ? 'category'
 			or draftmill.has_issue(job_no, false, filter ->> 'category'))
@@ -281,8 +283,8 @@ language sql stable
 		else 'select 0::bigint, false' end
 	else 'select job_no, true from job' end, value);
 
--- The same with the jobs that may match through a kept text or an earlier round. Each part is sorted
--- on its own, because the planner would otherwise read all to their ends.
+-- The same with the jobs that may match through a kept text or an earlier round. Each part is
+-- sorted on its own, because the planner would otherwise read all to their ends.
 create or replace function candidates_with_kept(member text, value text, direction text)
 returns text language sql stable
 	return format(case when member in ('check', 'category', 'passed', 'decision') then

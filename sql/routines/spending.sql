@@ -35,8 +35,8 @@ returns table (job_no bigint, day date, model text, cost bigint, so_far numeric,
 	select s.* from unnest(runs) run, lateral (
 		select job_no, (at at time zone 'UTC')::date,
 			case when not starts_with(model, requested_model) and model <> '' then model
-				else coalesce(requested_model, interrupted_model(job_no, step_no), '')
-				end,
+				else coalesce(requested_model, interrupted_model(job_no, step_no),
+					'') end,
 			cost_micro_usd,
 			sum(cost_micro_usd) over (partition by job_no order by step_no),
 			coalesce(n_maybe_billed > 0, false) or input_tokens is null
