@@ -255,7 +255,7 @@ def test_the_public_comparison_uses_the_price_of_a_review(stack):
 def test_the_answer_says_what_checking_cost_and_caught(stack):
     for batch in ("plain", "repair", "plain-once"):
         text = stack.draftmill("report", "--batch", batch).stdout
-        golden(without_numbers(text[text.index("\nSpending\n") :]))
+        golden(without_numbers(text[text.index("Is the loop") :]))
 
 
 def test_a_repair_is_not_a_refinement(stack):

@@ -117,6 +117,7 @@ def sources_of(stack, role, *words):
     """Returns the relations and functions whose results or errors contain one of the words."""
     found = set()
     with contextlib.closing(stack.connect(role)) as connection, connection.cursor() as cursor:
+        cursor.execute("SET jit = off")  # as the program does; compiling takes minutes
         connection.autocommit = False
         for name, statement in statements(stack, role):
             try:

@@ -38,17 +38,16 @@ void report_spending(struct terminal *term, const struct json *spending)
 
 void report_worth(struct terminal *term, struct arena *a, const struct json *worth)
 {
-	const char *answer = "Checking added {checking_usd$} to the cost. It changed or stopped "
-			     "{n_caught,} of {n_ended,#first draft}, for {each_usd$} each.";
-
 	/* Without n_first, the summary has already said how to recount. */
 	if (json_kind(worth) != JSON_OBJECT || isnan(member_double(worth, "n_first")))
 		return;
-	if (member_int(worth, "n_caught") == 0)
-		answer = "Checking added {checking_usd$} to the cost. It changed or stopped none "
-			 "of {n_ended,#first draft}.";
 	report_heading(term, terminal_filled(a, worth, "Is the loop worth it?[ (since {since})]"));
-	report_note(term, terminal_filled(a, worth, answer));
+	terminal_fill(term, worth,
+		      "  Checking changed or stopped {n_caught,} of {n_ended,#first draft}.\n");
+	if (member_double(worth, "checking_usd") > 0)
+		terminal_fill(term, worth,
+			      "  It added {checking_usd$} to the cost"
+			      "[, or {each_usd$} for each of them].\n");
 	terminal_fill(term, worth, "  Passed on the first draft   {n_first,:12}");
 	terminal_printf(term, "  (%.1f%%)\n", 100 * member_double(worth, "first_rate"));
 	terminal_fill(term, worth,
