@@ -457,6 +457,7 @@ static void finish(struct init *init)
 	for (int i = 0; i < census.n_reason; i++)
 		terminal_say(&term, "  {}\n", census.reason[i]);
 	print_warnings(init, &term);
+	filter_warn(init, &term);
 	if (init->send_from.p && !cmd->settings.smtp.url)
 		terminal_say(&term, "To send emails, name your relay under `smtp` in {}.\n",
 			     str_c(init->is_new_project ? SETTINGS_PROJECT : cmd->settings.path));

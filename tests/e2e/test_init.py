@@ -545,6 +545,10 @@ def test_paid_invoices_get_no_email(stack, profile, export):
 
     profile.unlink()
     assert "rows for 3 emails" in init(stack, path, keep="all", **answers).stdout
+    assert "at_least" not in screen
+
+    profile.unlink()
+    golden(init(stack, path, keep="Status=Open,Paid", **answers).stdout.split("Wrote")[1])
 
 
 MEMBERS = """No,Member,Status,Balance,Opted Out,Left On,Region

@@ -284,6 +284,36 @@ static int64_t report_kept(struct init *init)
 	return n_kept;
 }
 
+void filter_warn(const struct init *init, struct terminal *term)
+{
+	bool needs_no_hint = false;
+
+	for_columns(c, init, FILTERS)
+		needs_no_hint |= c->division == BY_SIGN;
+	for_columns(c, init, MONEY) {
+		if (!init->is_email || c->list || c->traits & (FILTERS | LISTED) ||
+		    (needs_no_hint && !has_nothing_due(c)))
+			continue;
+		if (has_nothing_due(c))
+			terminal_printf(term,
+					"Warning: %s is zero or negative in %s, "
+					"and the filter does not test it.\n",
+					c->label,
+					counted(init->a,
+						c->sign[ZERO].n_row + c->sign[NEGATIVE].n_row,
+						"row"));
+		else
+			terminal_printf(term,
+					"If a later file has a row whose %s is zero, "
+					"it gets an email too.\n",
+					c->label);
+		terminal_say(term, "To skip such rows, add to input.filter: {}\n",
+			     arena_printf(init->a, "{column: %s, at_least: 0.01}",
+					  scalar(init->a, c->path)));
+		needs_no_hint = true;
+	}
+}
+
 void ask_filter(struct init *init)
 {
 	find_likely(init);

@@ -240,6 +240,8 @@ struct str column_misfit(const struct column *);
 
 /* Marks the columns that decide whether a row is kept as FILTERS, and sets their choices. */
 void ask_filter(struct init *);
+/* Names the amounts for which an email would be written even if they are zero. */
+void filter_warn(const struct init *, struct terminal *);
 
 /* ---- preview.c ---- */
 
