@@ -70,7 +70,7 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 	pg_password_command(settings->password_command);
 	kafka_token_command(settings->token_command);
 	report->has_database = preflight_database(settings, errors);
-	if (report->has_database || settings->servers != SERVERS_LOCAL) /* they run together */
+	if (report->has_database || settings->servers == SERVERS_NAMED) /* they run together */
 		preflight_broker(settings, errors);
 	if (check_config_relay(&settings->smtp, errors) && !report->as_json)
 		printf("smtp: %s to %s\n", settings->smtp.user ? "logged in" : "connected",

@@ -237,6 +237,11 @@ def test_shipped_settings_of_another_user_are_refused_unless_the_program_is_thei
     here.config()
 
 
+def test_check_config_suggests_local_before_any_server_is_set(project, tmp_path):
+    said = project("check config", status=78, env={"PGHOST": str(tmp_path)}).stdout
+    assert "run `draftmill local`" in said and ": 1 problem\n" in said
+
+
 def test_a_dangling_link_is_neither_skipped_nor_followed(empty):
     (empty.path / "draftmill.yaml").symlink_to("missing.yaml")
     empty("try --dry-run --profile payment-reminder invoices.csv", status=78)

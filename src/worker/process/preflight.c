@@ -31,6 +31,10 @@ bool preflight_database(const struct settings *settings, struct diagnostics *err
 		diagnostics_add(errors, NULL,
 				"this project's servers are not running; start them with "
 				"`draftmill local` in another terminal");
+	else if (status == ST_DOWN && settings->servers == SERVERS_DEFAULT)
+		diagnostics_add(errors, NULL,
+				"no servers are set, and none is running; run `draftmill local` in "
+				"another terminal, or set database.conninfo and kafka.brokers");
 	else if (status != ST_OK)
 		diagnostics_add(errors, "database", "%s; fix database.conninfo", err.text);
 	else if (pg_refuse_shared_sessions(pg, conninfo, &err) != ST_OK)
