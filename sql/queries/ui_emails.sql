@@ -47,6 +47,11 @@ select to_json(x) from (
 	:sender_status
 	where job_no = $1) x;
 
+-- name: ui_email_ended
+-- The state of job $1, if that keeps the email in its preview from being sent.
+select to_json(state) from v_job_state
+where job_no = $1 and state in ('replaced', 'superseded', 'canceled', 'rejected');
+
 -- name: ui_email_retry
 -- Retries the failed emails of batch $1 or job $2 on behalf of $4. With $3, it retries the unknown
 -- ones, but returns no row if the batch has more of them than these $3 that were confirmed.

@@ -89,6 +89,16 @@ def is_live(page):
     return "data-live" in page.html
 
 
+def test_the_preview_of_a_replaced_job_says_so(stack, olga):
+    m = Emails(stack, "older", hold=True)
+    m.write(reminder("older-a"))
+    link = f"/email?no={number(stack, 'older-a')}"
+    assert not olga.get(link).texts_of("#ended")
+    assert "Submitted by" not in job_page(olga, "older-a").text
+    m.write(reminder("older-a", customer="Other"))
+    assert "has replaced this job" in olga.get(link).text_of("#ended")
+
+
 def test_states_are_shown_and_people_can_retry(stack, relay, held, olga, rita):
     m = Emails(stack, "may")
     m.write(*(reminder(f"may-{id}") for id in ("ok", "bad", "worse", "cut", "gone")))

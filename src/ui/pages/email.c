@@ -94,6 +94,9 @@ static void show(struct ui_request *req, int status, const struct job_view *view
 		 const struct email *email)
 {
 	request_put(req, "job_no", view->job_no);
+	if (req->is_operator) /* reviewers cannot read states */
+		request_put_json(req, "ended",
+				 request_query(req, SQL(ui_email_ended), view->job_no));
 	json_put_str(&req->data, "job_id", view->job.id);
 	request_put(req, "back", back_link(req));
 	json_put_str(&req->data, "from_name", email->from_name);
