@@ -59,6 +59,9 @@ enum dead_reason jobfile_check_filter(const struct jobfile_line *, const struct 
  * JSON in which no row has an id, such as the error response of an API. */
 bool jobfile_is_whole(const struct jobfile *);
 
+/* After JOBFILE_END: why rows were filtered out. See filter_drops_json(). */
+struct str jobfile_filtered_by(struct jobfile *, struct arena *a);
+
 /* Returns how many bytes of the files have been read. */
 int64_t jobfile_bytes(const struct jobfile *);
 

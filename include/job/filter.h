@@ -3,7 +3,8 @@
  *
  * A row is kept if it meets every condition. It is dropped if it fails one, whatever else is wrong
  * with it. Otherwise a cell cannot be compared, and the row is invalid. No message quotes a cell,
- * because a column that only the filter reads must not be stored.
+ * because a column that only the filter reads must not be stored. Only filter_drops has values,
+ * for the person who submits the file.
  *
  * In a group, an empty cell may mean "as in the row above", as an order's status does beside its
  * second item. Or it may be the row's own, as the payment date of an open invoice is. The profile
@@ -31,11 +32,30 @@ struct filter_survey {
 void filter_survey_add(struct filter_survey *, const struct input *, const struct json *row,
 		       bool is_first, uint64_t *first);
 
+enum { DROPPED_VALUES_MAX = 30, DROPPED_VALUE_BYTES = 60 };
+
+/* The rows that each column has dropped, by the first condition that they fail. Zero it first. */
+struct filter_drops {
+	struct column_drops {
+		int64_t n_rows;
+		struct dropped_value {
+			char text[DROPPED_VALUE_BYTES + 1];
+			int64_t n_rows;
+		} value[DROPPED_VALUES_MAX];
+		int n_value; /* one more than the maximum if the column is no category */
+	} column[FILTER_CONDITIONS_MAX];
+};
+
+/* Returns [{column, rows, values: [{value, rows}], others}] in @a, or absent if no row was dropped.
+ * `values` are the most common that failed `one_of` or `none_of`, and `others` counts the remaining
+ * rows. A private column has no values, and neither has one with too many different ones. */
+struct str filter_drops_json(struct arena *a, const struct input *, struct filter_drops *);
+
 /* Tests one row, or the rows of a group, and sets is_dropped in each. Only a group needs a survey.
  * FILTER_DROP: all rows are dropped. Unless it keeps some, *why has a column as its place. */
 enum filter_verdict filter_rows(struct arena *scratch, const struct input *,
 				const struct filter_survey *, struct input_row *, int n_row,
-				struct err *why) MUST_CHECK;
+				struct filter_drops *, struct err *why) MUST_CHECK;
 
 /* Whether @row has the column of a condition, even if its value is null. */
 bool filter_finds_column(const struct filter_condition *, const struct json *row);

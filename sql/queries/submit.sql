@@ -31,12 +31,15 @@ where name = $1 and (body::json ->> 'campaign' is distinct from $2
 
 -- name: submit_earlier_jobs
 -- $1 is a JSON array of new rows. $2 and $3 are the last arguments of earlier_jobs().
-select cause, job_batch, count(*)
+select n - 1, cause, job_batch
 from (select array_agg(id) as ids, array_agg(sha) as shas, array_agg(source) as sources,
 		array_agg(batch) as batches
 	from json_to_recordset($1) as r (id text, sha bytea, source text, batch text)) r,
-	draftmill.earlier_jobs(ids, shas, sources, batches, $2, $3)
-group by 1, 2;
+	draftmill.earlier_jobs(ids, shas, sources, batches, $2, $3);
+
+-- name: submit_with_output
+-- The position in $1, from 0, of each of these ids that has had an output.
+select array_position($1::uuid[], first_key) - 1 from draftmill.outputs_of($1) where has_output;
 
 -- name: submit_unsettled_ids
 select distinct draftmill.unsettled_ids($1, $2, $3) order by 1;
@@ -127,6 +130,8 @@ select json_build_object(
 	'ended', (select json_object_agg(kind, n) from (select kind, sum(n) as n
 		from draftmill.counted_rollups('end', $1, null)
 		where item <> 'superseded' group by 1) counted),
+	'standard', (select coalesce(sum(n), 0) from draftmill.counted_rollups('end', $1, null)
+		where kind in ('passed', 'direct') and bin = 2), -- see text_bin()
 	'released', (select n_released from draftmill.job_counts($1)),
 	'held', draftmill.count_held_outputs($1),
 	'abandoned', (select count(*) from draftmill.v_expected_job

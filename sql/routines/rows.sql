@@ -340,11 +340,25 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	where batch = name and again_at is null;
 $$;
 
--- The jobs that other sources have for these @ids, which are about to get their first job. They
--- reveal two accidents. Returns the position of each id, with one of these causes:
+-- For each of these ids, the state of its job, and whether any revision gave its recipient an
+-- output or is about to. An email that has failed or was canceled reached nobody.
+create or replace function outputs_of(identities uuid[])
+returns table (first_key uuid, state text, has_output boolean)
+language sql stable security definer set search_path = draftmill, pg_temp
+set enable_seqscan = off set jit = off as $$
+	select first_key, (array_agg(state order by revision desc))[1], bool_or(coalesce(
+		(select e.state not in ('failed', 'canceled') from v_email_state e
+			where e.job_no = k.job_no), state in ('pending', 'released')))
+	from revisions_of(identities) k where state is not null group by 1
+$$;
+
+-- The jobs that other sources have for these @ids, which are about to get a job. Returns the
+-- position of each id, once for each of these causes. The first two reveal accidents.
 --   campaign  One of the profile's @other_versions, which had another campaign, has written it.
 --             Under `once_per: batch`, that counts only in the same batch.
 --   batch     Only under `once_per: batch`: another batch has a job with the same content.
+--   output    It has an output from that campaign, or from any other batch of this one.
+--   declined  A person rejected or withdrew the newest of those jobs.
 create or replace function earlier_jobs(ids text[], shas bytea[], sources text[], batches text[],
 	other_versions bytea[], is_once_per_batch boolean)
 returns table (n bigint, cause text, job_batch text)
@@ -352,27 +366,46 @@ language plpgsql stable security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
 begin
 	return query with found as materialized (
-		select r.n, e.*, e.sha = r.sha as is_same, e.profile_sha = any(other_versions)
-			and (not is_once_per_batch or e.batch = r.batch) as is_of_other_campaign
+		select r.n, e.*, is_once_per_batch and e.sha = r.sha as is_same,
+			e.profile_sha = any(other_versions)
+				and (not is_once_per_batch or e.batch = r.batch)
+				as is_of_other_campaign,
+			is_once_per_batch and e.source = left(r.source, -length(r.batch)) || e.batch
+				as is_of_other_batch
 		from unnest(ids, shas, sources, batches)
 			with ordinality as r (id, sha, source, batch, n),
 		lateral (
-			select k.first_key, k.sha::bytea, j.source, j.batch, j.profile_sha
+			select k.first_key, k.sha::bytea, j.source, j.batch, j.profile_sha, j.job_no
 			from job j, lateral (
 				select * from job_key where job_no = j.job_no offset 0) k
 			where j.id = r.id and j.round = 0 and j.baseline_no is null
 			union all
-			select x.first_key, x.sha, x.source, nullif(x.batch, ''), x.profile_sha
+			select x.first_key, x.sha, x.source, nullif(x.batch, ''), x.profile_sha,
+				null
 			from expected_job x where x.id = r.id offset 0) e
-		where e.source <> r.source)
-	select f.n, 'campaign', max(f.batch) from found f
-	where is_of_other_campaign and f.first_key in (select k.first_key from revisions_of(array(
-			select distinct first_key from found where is_of_other_campaign)) k
-		where k.state is not null)
-	group by f.n
+		where e.source <> r.source),
+	related as materialized (
+		select f.*,
+			row_number() over (partition by f.n order by job_no desc) = 1 as is_newest
+		from found f where is_of_other_campaign or is_of_other_batch or is_same),
+	-- The newest job usually has an output, so that older batches need not be read.
+	newest as materialized (select * from outputs_of(array(
+		select distinct first_key from related where is_newest or is_of_other_campaign))),
+	served as materialized (select f.n from related f
+		where (first_key in (select first_key from newest where has_output)) is true),
+	older as materialized (select * from outputs_of(array(select distinct first_key
+		from related f where not is_newest and f.n not in (table served))))
+	select f.n, 'campaign', null from related f
+	where is_of_other_campaign and (first_key in (select first_key from newest)) is true
 	union
-	select f.n, 'batch', f.batch from found f where is_once_per_batch and is_same
-		and f.batch not in (select b.batch from batch b where state = 'canceled');
+	select f.n, 'batch', f.batch from related f
+	where is_same and f.batch not in (select b.batch from batch b where state = 'canceled')
+	union
+	select f.n, 'output', null from related f where f.n in (table served)
+		or first_key in (select first_key from older where has_output)
+	union
+	select f.n, 'declined', null from related f where is_newest and (first_key in (
+		select first_key from newest where state in ('rejected', 'withdrawn'))) is true;
 end $$;
 
 -- Replaces what a batch remembers of its invalid rows. It forgets those whose id is among
@@ -403,6 +436,6 @@ $$;
 -- ---- privileges ----
 
 grant execute on routine unsettled_ids, plan_rows, apply_rows, begin_again, earlier_jobs,
-	store_invalid_rows, revisions_of to draftmill_worker, draftmill_operator;
+	store_invalid_rows, revisions_of, outputs_of to draftmill_worker, draftmill_operator;
 grant execute on routine invalid_row_message
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -82,6 +82,7 @@ static void count_ends(struct submit *s, const char *batch)
 	for (int i = 0; i < N_OUTCOMES; i++)
 		counts->n_outcome[i] =
 			MAX(0, member_int(json_get(result, "ended"), outcome_names[i]));
+	counts->n_standard = member_int(result, "standard");
 	counts->n_released = member_int(result, "released");
 	counts->n_held = member_int(result, "held");
 	counts->is_canceled = member_bool(result, "is_canceled");
@@ -103,7 +104,7 @@ static void await_batch(struct submit *s)
 	int64_t n_paused = 0;
 
 	progress_clear(&s->cmd->progress);
-	s->cmd->consequence = "the jobs were sent, but their progress is unknown";
+	s->cmd->consequence = "the jobs were submitted, but their progress is unknown";
 	/* Replacements may have stayed in the batches of their jobs. */
 	for (const char *const *other = hold_other_batches(s); wait.batch; wait.batch = *other++) {
 		wait_for_batch(s->cmd, &wait);
@@ -136,7 +137,7 @@ void submit_run(struct invocation *cmd, const struct submit_config *config,
 	if (!s.topic.p)
 		s.topic = str_c(settings->job_topic[settings->n_job_topic - 1]);
 	cmd->activity = ACTIVITY_REPEATABLE;
-	cmd->consequence = "nothing was sent";
+	cmd->consequence = "nothing was submitted";
 	if ((config->batch_api || profile->batch_api) &&
 	    !profile_offers_batch_api(profile, &cmd->err))
 		command_die_with(cmd, EXIT_CONFIG, &cmd->err);
@@ -169,17 +170,21 @@ static void put_next_steps(const struct json *counts, struct terminal *term)
 static void put_text(const struct json *counts, struct terminal *term)
 {
 	tally_put_text(counts, false, term);
-	terminal_fill(term, counts, "[NOT DELIVERED: {undelivered#job}\n]");
+	terminal_fill(term, counts, "[NOT SUBMITTED: {undelivered#job}\n]");
 	if (!json_get(counts, "ended")) {
 		if (member_bool(counts, "hold"))
 			put_next_steps(counts, term);
 		return;
 	}
-	terminal_fill(term, json_get(counts, "ended"),
-		      "finished: passed {passed}, direct {direct}, escalated {escalated}, failed "
-		      "{failed}, "
-		      "dead letters {dead_letters}");
-	terminal_fill(term, counts, "; still open {open}\n");
+	const struct json *ended = json_get(counts, "ended");
+	const long long n_passed = member_int(ended, "passed") + member_int(ended, "direct");
+
+	terminal_printf(term, "finished: %lld passed", n_passed);
+	terminal_fill(term, counts, "[ ({passed_standard} with the standard text)]");
+	terminal_fill(term, ended,
+		      "[, {escalated} escalated for review][, {failed} failed]"
+		      "[, {dead_letters#dead letter}]");
+	terminal_fill(term, counts, "[; {open} still open]\n");
 	if (member_int(counts, "ready") || !json_get(counts, "held"))
 		terminal_fill(term, counts, "released outputs: {ready}\n");
 	if (json_get(counts, "held")) {
@@ -234,6 +239,8 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 			json_put_int(&o, outcome_names[i], counts->n_outcome[i]);
 		json_put_int(&o, "dead_letters", counts->n_dead);
 		json_close(&o, '}');
+		if (counts->n_standard)
+			json_put_int(&o, "passed_standard", counts->n_standard);
 		json_put_int(&o, "open", counts->n_open);
 		json_put_int(&o, "ready", counts->n_released);
 		if (counts->n_held)

@@ -11,7 +11,6 @@
 #include "base/core/memory.h"
 #include "base/os/file.h"
 #include "input/totals.h"
-#include "job/filter.h"
 
 #include <errno.h>
 #include <search.h>
@@ -54,17 +53,20 @@ struct groups {
 	int above_file;
 
 	struct filter_survey survey;
+	struct filter_drops *drops;
 	struct totals totals; /* of the current file */
 	off_t last_id_at;     /* of the last row that has an id */
 	int64_t n_continued,
 		n_summed; /* the groups that are continued, and the rows with their sum */
 };
 
-struct groups *groups_new(const struct input *input, const char *const *path)
+struct groups *groups_new(const struct input *input, const char *const *path,
+			  struct filter_drops *drops)
 {
 	struct groups *g = mem_new(struct groups);
 
 	*g = (struct groups){input, path, arena_new(), file_temporary(), .end = &g->first};
+	g->drops = drops;
 	g->totals.arena = g->arena;
 	g->error = g->spool ? 0 : errno;
 	return g;
@@ -310,7 +312,7 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 			reason = load(g, row, &part, err);
 	*next = row;
 	if (reason == DEAD_NONE)
-		verdict = filter_rows(a, g->input, &g->survey, part.row, part.n, err);
+		verdict = filter_rows(a, g->input, &g->survey, part.row, part.n, g->drops, err);
 	if (verdict == FILTER_INVALID)
 		reason = DEAD_out_of_range;
 	if (verdict == FILTER_KEEP)

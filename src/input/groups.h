@@ -8,11 +8,12 @@
 #define INPUT_GROUPS_H
 
 #include "input/jobfile.h"
+#include "job/filter.h"
 
 struct groups;
 
-/* The input and the paths are borrowed. */
-struct groups *groups_new(const struct input *, const char *const *path);
+/* All arguments are borrowed. */
+struct groups *groups_new(const struct input *, const char *const *path, struct filter_drops *);
 void groups_free(struct groups *); /* accepts NULL */
 
 /* Adds the next row of the file at index @file. @object is its parsed text. */

@@ -18,6 +18,7 @@ struct jobfile {
 	struct rowfile_options options;
 	struct input grouped;  /* what the groups read */
 	struct groups *groups; /* NULL unless the profile groups its rows */
+	struct filter_drops drops;
 
 	int file;	       /* an index of `path`; n_path after the last */
 	struct rowfile *rows;  /* of that file, or NULL if it is not open yet */
@@ -38,7 +39,7 @@ struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_forma
 	j->options = columns_options(j->arena, profile, format);
 	if (profile && profile->input && profile->input->group_rows) {
 		j->grouped = input_with_variables(j->arena, profile->input, profile);
-		j->groups = groups_new(&j->grouped, path);
+		j->groups = groups_new(&j->grouped, path, &j->drops);
 	}
 	return j;
 }
@@ -150,7 +151,7 @@ static enum jobfile_result job_of_object(struct jobfile *j, const struct json *o
 {
 	struct input_row row = {object, .no = line->row_no};
 	const enum filter_verdict verdict =
-		filter_rows(j->line_arena, line->input, NULL, &row, 1, &line->why);
+		filter_rows(j->line_arena, line->input, NULL, &row, 1, &j->drops, &line->why);
 	enum dead_reason reason = DEAD_out_of_range;
 
 	if (verdict == FILTER_KEEP &&
@@ -280,6 +281,12 @@ enum dead_reason jobfile_check_filter(const struct jobfile_line *line,
 bool jobfile_is_whole(const struct jobfile *j)
 {
 	return j->file == j->n_path && !j->is_partial;
+}
+
+struct str jobfile_filtered_by(struct jobfile *j, struct arena *a)
+{
+	return j->profile && j->profile->input ? filter_drops_json(a, j->profile->input, &j->drops)
+					       : str_c(NULL);
 }
 
 int64_t jobfile_bytes(const struct jobfile *j)

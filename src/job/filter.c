@@ -8,6 +8,9 @@
 #include "job/variables.h"
 #include "mapper.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+
 /* ---- one cell ---- */
 
 struct cell {
@@ -205,12 +208,93 @@ static enum truth test_empty(struct mapper *m, const struct filter_condition *c,
 			(long long)other->no);
 }
 
+/* ---- what was dropped ---- */
+
+static bool may_name_values(const struct filter_condition *c)
+{
+	const struct binding *b = c->reader;
+
+	if (b && ((b->declaration && b->declaration->value.is_private) ||
+		  (b->list && b->list->value.is_private) || str_is(b->name, "data_subject")))
+		return false;
+	return c->test.n_value > 0;
+}
+
+static void count_drop(struct filter_drops *drops, const struct input *input,
+		       const struct filter_condition *c, struct operand cell)
+{
+	const struct str text =
+		cell.is_empty ? STR_OF("") : str_cut(text_trim(cell.text), DROPPED_VALUE_BYTES);
+	int first = 0, i = 0;
+
+	while (!str_eq(input->filter[first].column, c->column))
+		first++;
+	struct column_drops *column = &drops->column[first];
+
+	column->n_rows++;
+	if (!may_name_values(c) || column->n_value > DROPPED_VALUES_MAX)
+		return;
+	while (i < column->n_value && !str_is(text, column->value[i].text))
+		i++;
+	if (i == column->n_value && column->n_value++ == DROPPED_VALUES_MAX)
+		return;
+	if (!column->value[i].n_rows++)
+		snprintf(column->value[i].text, sizeof(column->value[i].text), "%.*s",
+			 STR_ARG(text));
+}
+
+static int most_rows_first(const void *a, const void *b)
+{
+	const struct dropped_value *x = a, *y = b;
+
+	return x->n_rows != y->n_rows ? (x->n_rows < y->n_rows ? 1 : -1) : strcmp(x->text, y->text);
+}
+
+struct str filter_drops_json(struct arena *a, const struct input *input, struct filter_drops *drops)
+{
+	enum { NAMED_MAX = 10 };
+	struct buf text = BUF(MESSAGE_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+
+	for (int i = 0; i < input->n_filter; i++) {
+		struct column_drops *column = &drops->column[i];
+		const int n = column->n_value > DROPPED_VALUES_MAX ? 0 : column->n_value;
+		int64_t n_others = column->n_rows;
+
+		if (!column->n_rows)
+			continue;
+		if (!text.n)
+			json_open(&o, NULL, '[');
+		json_open(&o, NULL, '{');
+		json_put_str(&o, "column", input->filter[i].column);
+		json_put_int(&o, "rows", column->n_rows);
+		qsort(column->value, (size_t)n, sizeof(*column->value), most_rows_first);
+		json_open(&o, "values", '[');
+		for (int k = 0; k < n && k < NAMED_MAX; k++) {
+			const struct dropped_value *value = &column->value[k];
+
+			json_open(&o, NULL, '{');
+			json_put_str(&o, "value", str_c(*value->text ? value->text : NULL));
+			json_put_int(&o, "rows", value->n_rows);
+			json_close(&o, '}');
+			n_others -= value->n_rows;
+		}
+		json_close(&o, ']');
+		json_put_int(&o, "others", n_others);
+		json_close(&o, '}');
+	}
+	if (!text.n)
+		return str_c(NULL);
+	json_close(&o, ']');
+	return arena_take(a, &text);
+}
+
 /* ---- rows ---- */
 
-/* @row is NULL for an event. */
+/* @row and @drops are NULL for an event. */
 static enum filter_verdict filter_row(struct mapper *m, const struct filter_survey *survey,
 				      const struct input_row *row, struct context *context,
-				      struct err *why)
+				      struct filter_drops *drops, struct err *why)
 {
 	enum truth worst = TRUTH_TRUE;
 
@@ -236,6 +320,13 @@ static enum filter_verdict filter_row(struct mapper *m, const struct filter_surv
 		if (truth == TRUTH_FALSE)
 			err_set(&problem, ST_INVALID, "does not meet the filter's %s",
 				predicate_text(m->a, &c->test).p);
+		if (truth == TRUTH_FALSE && drops) {
+			const bool inherits = cell.operand.is_empty && context[i].has_other &&
+					      !(c->reader && c->reader->kind == BINDING_ITEM);
+
+			count_drop(drops, m->input, c,
+				   (inherits ? cell_at(m, c, context[i].other) : cell).operand);
+		}
 		err_copy(why, ST_INVALID, &problem);
 		err_in(why, "%s", c->column.p);
 	}
@@ -246,7 +337,7 @@ static enum filter_verdict filter_row(struct mapper *m, const struct filter_surv
 
 enum filter_verdict filter_rows(struct arena *scratch, const struct input *input,
 				const struct filter_survey *survey, struct input_row *row,
-				int n_row, struct err *why)
+				int n_row, struct filter_drops *drops, struct err *why)
 {
 	struct mapper m = {scratch, input, row, n_row, .reason = DEAD_NONE};
 	struct context context[FILTER_CONDITIONS_MAX];
@@ -261,7 +352,8 @@ enum filter_verdict filter_rows(struct arena *scratch, const struct input *input
 	}
 	for (int i = 0; i < n_row && verdict != FILTER_INVALID; i++) {
 		struct err problem;
-		const enum filter_verdict own = filter_row(&m, survey, &row[i], context, &problem);
+		const enum filter_verdict own =
+			filter_row(&m, survey, &row[i], context, drops, &problem);
 
 		row[i].is_dropped = own == FILTER_DROP;
 		verdict = own == FILTER_DROP ? verdict : own;
@@ -290,7 +382,7 @@ bool mapper_filter(struct mapper *m)
 {
 	struct context none[FILTER_CONDITIONS_MAX] = {0};
 	struct err why;
-	const enum filter_verdict verdict = filter_row(m, NULL, NULL, none, &why);
+	const enum filter_verdict verdict = filter_row(m, NULL, NULL, none, NULL, &why);
 
 	if (verdict == FILTER_DROP || (verdict == FILTER_INVALID && m->reason == DEAD_NONE))
 		err_copy(m->err, ST_INVALID, &why);

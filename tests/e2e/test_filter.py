@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from golden import golden
+from golden import golden, lines_with
 from jobs import drain
 from stack import BUILD, own_config
 from ui import WebUI
@@ -103,6 +103,27 @@ def test_try_passes_over_filtered_rows_and_counts_them(run):
     done = run(export, "try", "--dry-run", "--first", "1", "--verbose")
     assert "Kim" in done.stdout
     golden(done.stderr + done.stdout.splitlines()[-1])
+
+
+@pytest.mark.parametrize("groups", [False, True])
+def test_submit_names_the_values_that_were_filtered_out_unless_private(stack, run, groups):
+    Path(stack.config).with_name("profiles").joinpath("values.yaml").write_text(
+        (REMINDERS % f"No\n  group_rows: {json.dumps(groups)}").replace(
+            "none_of: [Paid]}", "one_of: [Open]}\n    - {column: Email, none_of: [no@example.com]}"
+        )
+    )
+
+    def said(statuses):
+        rows = [f"{i},Kim,kim@example.com,{one},5\n" for i, one in enumerate(statuses)]
+        rows += ["x,Bo,no@example.com,Open,5\n", "y,Al,al@example.com,Open,-7.25\n"]
+        export = (HEADER + "".join(rows)).encode()
+        return lines_with(run(export, "submit", "--dry-run", profile="values").stdout, "out by")
+
+    text = said(["Open", "Partly paid", "Paid", "Paid", ""])
+    assert "no@example.com" not in text and "7.25" not in text
+    golden(text)
+    golden(said(["Paid", "Paid", *"abcdefghijk"]))
+    assert "note" not in said(f"note {i}" for i in range(31))
 
 
 def test_nothing_bypasses_the_filter(stack, run):

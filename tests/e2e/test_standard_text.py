@@ -114,6 +114,15 @@ def test_only_unusual_rows_cost_a_call(stack):
     m.run("verify")
 
 
+def test_a_wait_names_the_standard_texts(stack):
+    m = month(stack, standard_text=standard())
+    rows = [letter("a", price=1), letter("b", price=2), letter("c", note="Wants a call")]
+    stack.start_worker()
+    words = "submit", "--profile", m.name, "--batch", m.name, "--wait", "-"
+    done = m.run(*words, input="\n".join(map(json.dumps, rows)))
+    assert "finished: 3 passed (2 with the standard text)\n" in done.stdout
+
+
 def test_the_generator_sees_the_voice_but_no_private_or_unsafe_value(stack):
     m = month(stack, standard_text=standard(TEXT + "\nYou wrote: {{note}}."))
 

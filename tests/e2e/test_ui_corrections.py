@@ -9,7 +9,7 @@ import re
 import pytest
 import reviews
 from golden import golden, without_numbers
-from invoices import HEADER, Mailing, row
+from invoices import HEADER, Mailing, decide, row, said
 from jobs import drain
 from stack import own_config, wait_until
 from ui import WebUI, row_counts, suggested_budget
@@ -143,6 +143,57 @@ def test_an_accident_is_explained_and_needs_the_checkbox(stack, olga, accident):
     assert start(olga, page, again="on", budget="5").status == 303
     drain(stack)
     assert len(m.jobs()) == 6
+
+
+def test_an_old_file_counts_everyone_who_would_get_a_second_output(stack, olga):
+    m = Mailing(stack, "twice", once_per="batch")
+    same = [row(f"twice-{i}") for i in range(6)]
+    refused = [row(f"twice-{id}", review=True) for id in ("never", "once")]
+    m.submit("nov", [row("twice-once", "Basic")])
+    m.submit("dec", [*same, row("twice-changed"), *refused])
+    drain(stack)
+    for id in ("never", "once"):
+        decide(stack, f"twice-{id}", "reject")
+    drain(stack)
+
+    rows = [*same, *refused, row("twice-changed", "Pro"), row("twice-new")]
+    page = preview(olga, m, "jan", rows)
+    assert "8 people would get a second output" in page.text_of(".choice")
+    assert "8 people would" in update(olga, page, again="on").text_of(".choice")
+    golden(page.text_of("#declined"))
+    golden(said(m.say("jan", rows, "--again --dry-run")))
+
+    usual = [row(f"twice-{id}", "Plus") for id in ("0", "1", "never", "new")]
+    assert "again" not in boxes(preview(olga, m, "jan", usual))
+    counts = m.submit("jan", usual)
+    assert counts["declined_ids"] == ["twice-never"] and "second" not in counts
+    assert "declined_ids" not in m.submit("feb", [row("twice-never", "Max")], "--dry-run")
+
+
+def test_a_rejected_second_output_does_not_hide_the_first(stack, olga):
+    m = Mailing(stack, "third")
+    m.submit("1", [row("third-a"), row("third-b", review=True)])
+    drain(stack)
+    m.submit("2", [row("third-a", review=True)], "--again")
+    drain(stack)
+    for id in "ab":
+        decide(stack, f"third-{id}", "reject")
+    drain(stack)
+    rows = [row("third-a"), row("third-b")]
+    choice = preview(olga, m, "3", rows).text_of(".choice")
+    assert "1 person would get a second" in choice and "1 row whose output" in choice
+    assert m.submit("3", rows, "--again --dry-run")["second"] == 1
+
+
+def test_the_preview_names_filtered_values_and_each_column_once(stack, olga):
+    m = Mailing(stack, "values")
+    path = pathlib.Path(stack.config).with_name("profiles") / "values.yaml"
+    path.write_text(path.read_text().replace("  id: id", "  id: reference"))
+    statuses = ["Open", "Partly <paid>", "Paid", "Paid", ""]
+    page = preview(olga, m, "1", [row(i, status=one) for i, one in enumerate(statuses)])
+    golden(page.text_of("#filtered-by"))
+    (listed,) = [text for text in page.texts_of("tr") if "reference" in text]
+    assert "Job ID" in listed
 
 
 def test_the_preview_names_the_profile_that_has_the_ids(stack, olga):

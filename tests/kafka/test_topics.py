@@ -281,7 +281,7 @@ def test_submit_gives_a_hint_for_a_record_over_the_limit(stack, limit):
         ]
         return stack.draftmill(*words, input=lines, check=False, env=options).stderr
 
-    told = "not delivered: Broker: Message size too large; raise the topic's max.message.bytes"
+    told = "not submitted: Broker: Message size too large; raise the topic's max.message.bytes"
     assert f"stdin:2: {told}" in submit()
     few = submit(DRAFTMILL_KAFKA_OPTIONS_BATCH_SIZE="4000")
     assert f"stdin:2: {told}" in few and "stdin:1:" not in few

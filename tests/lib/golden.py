@@ -79,7 +79,7 @@ def without_numbers(text):
 def without_progress(stderr):
     """Leaves out the progress that `submit` and `try` report once they have run for two seconds,
     which any run does on a busy machine. The progress of `--wait` stays."""
-    return re.sub(r"(?m)^\d+ (read|delivered, \d+ in flight|of \d+ jobs)\n", "", stderr)
+    return re.sub(r"(?m)^\d+ (read|submitted, \d+ in flight|of \d+ jobs)\n", "", stderr)
 
 
 def golden(text):

@@ -4,6 +4,8 @@
  *
  *  - The profile has changed its campaign, and gets ids that it has written before.
  *  - Under `once_per: batch`, most rows equal those of an earlier batch: it is last month's file.
+ *
+ * It also marks the rows whose recipients have an output already, so that tally.c can count them.
  */
 #include "submit.h"
 
@@ -42,11 +44,9 @@ static struct accidents *of_profile(struct submit *s, const struct profile *prof
 	return s->accidents = found;
 }
 
-static void count_earlier(struct submit *s, struct accidents *of, const struct pg_rows *rows, int i)
+static void count_earlier(struct submit *s, struct accidents *of, struct str cause,
+			  struct str batch)
 {
-	enum { CAUSE, BATCH, N_ROWS };
-	const struct str cause = pg_text(rows, i, CAUSE);
-	const struct str batch = str_is(cause, "batch") ? pg_text(rows, i, BATCH) : str_c(NULL);
 	struct earlier *e = of->earlier;
 
 	while (e && !(str_eq(e->cause, cause) && str_eq(e->batch, batch)))
@@ -57,31 +57,32 @@ static void count_earlier(struct submit *s, struct accidents *of, const struct p
 				      of->earlier};
 		of->earlier = e;
 	}
-	e->n_rows += pg_int(rows, i, N_ROWS);
+	e->n_rows++;
 }
 
 /* Looks at the rows of the chunk that have this profile, from @first on. */
 static void add_rows(struct submit *s, const struct chunk *chunk, int first)
 {
+	enum { POSITION, CAUSE, BATCH };
 	const struct profile *profile = chunk->line[first].profile;
 	struct accidents *of = of_profile(s, profile);
 	const bool is_possible = of->other_versions || profile->once_per == ONCE_PER_BATCH;
 	struct buf list = BUF(CHUNK_BYTES);
 	struct json_out o = {.buf = &list};
+	struct item *asked[CHUNK_JOBS];
 	int n_new = 0;
 
 	json_open(&o, NULL, '[');
 	for (int i = first; i < chunk->n; i++) {
 		const struct job *job = &chunk->line[i].job;
-		const struct item *item = chunk->item[i];
+		struct item *item = chunk->item[i];
 
 		if (item->profile != profile)
 			continue;
 		of->n_valid++;
-		if (!is_possible || item->action != ACTION_write ||
-		    item->revision != item->named_revision)
+		if (!is_possible || (item->action != ACTION_write && !item->needs_again))
 			continue;
-		n_new++;
+		asked[n_new++] = item;
 		json_open(&o, NULL, '{');
 		json_put_str(&o, "id", job->id);
 		rows_put_sha(&o, "sha", item->sha);
@@ -96,13 +97,49 @@ static void add_rows(struct submit *s, const struct chunk *chunk, int first)
 					  of->other_versions, once_per_batch(profile))
 		      : NULL;
 
+	for (int i = 0; i < pg_n(rows); i++) {
+		struct item *item = asked[pg_int(rows, i, POSITION)];
+		const struct str cause = pg_text(rows, i, CAUSE);
+
+		if (str_is(cause, "output"))
+			item->has_other_output = true;
+		else if (str_is(cause, "declined"))
+			item->was_declined = item->job_state == JOB_none;
+		else if (item->action == ACTION_write && item->revision == item->named_revision)
+			count_earlier(s, of, cause, pg_text(rows, i, BATCH));
+	}
+}
+
+/* A job that was rejected, say, may itself have been a second one. */
+static void find_earlier_revisions(struct submit *s, const struct chunk *chunk)
+{
+	struct buf keys = BUF(CHUNK_BYTES);
+	struct item *asked[CHUNK_JOBS];
+	int n = 0;
+
+	for (int i = 0; i < chunk->n; i++) {
+		struct item *item = chunk->item[i];
+
+		if (item->job_state <= JOB_pending || item_has_output(item) ||
+		    (item->action != ACTION_write && !item->needs_again))
+			continue;
+		buf_printf(&keys, "%c%s", n ? ',' : '{',
+			   arena_hex(chunk->arena, item->first_key, UUID_BYTES).p);
+		asked[n++] = item;
+	}
+	buf_putc(&keys, '}');
+	const char *list = arena_take(chunk->arena, &keys).p;
+	const struct pg_rows *rows =
+		n ? command_loop_rows(s->cmd, SQL(submit_with_output), list) : NULL;
+
 	for (int i = 0; i < pg_n(rows); i++)
-		count_earlier(s, of, rows, i);
+		asked[pg_int(rows, i, 0)]->had_output = true;
 }
 
 void accidents_add(struct submit *s, const struct chunk *chunk)
 {
-	for (int i = 0; i < chunk->n && !s->config->again; i++) {
+	find_earlier_revisions(s, chunk);
+	for (int i = 0; i < chunk->n; i++) {
 		int first = 0;
 
 		while (chunk->line[first].profile != chunk->line[i].profile)
@@ -119,7 +156,7 @@ static void describe(struct accident *out, const struct accidents *of, const str
 		(void)ERR_CODE(
 			&out->why, false, "same_as_earlier_batch",
 			"%lld of the %lld rows are the same as in batch %s, so this may be an "
-			"old file; to write to these people again, add --again",
+			"old file; to write again to everyone in it, add --again",
 			(long long)e->n_rows, (long long)of->n_valid, e->batch.p);
 	else
 		(void)ERR_CODE(&out->why, false, "campaign_changed",
@@ -138,6 +175,9 @@ void accidents_check(struct submit *s)
 			if ((!e->batch.p || 2 * e->n_rows > of->n_valid) &&
 			    e->n_rows > worst->n_rows)
 				describe(worst, of, e);
+	s->repeats_mailing = worst->n_rows > 0;
+	if (s->config->again)
+		*worst = (struct accident){0};
 	if (worst->n_rows && !s->config->preview)
 		command_die_with(s->cmd, EXIT_DATA, &worst->why);
 }

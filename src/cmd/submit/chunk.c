@@ -66,7 +66,7 @@ void chunk_end(struct chunk *chunk)
 	for (int i = 0; i < chunk->n; i++) {
 		struct item *item = chunk->item[i];
 
-		if (item->is_changed)
+		if (item->is_changed || item->was_declined)
 			item->id = arena_str(s->arena, chunk->line[i].job.id).p;
 		if (item->action >= ACTION_repeat)
 			plan_add(s, item, &chunk->line[i]);

@@ -142,10 +142,21 @@ static void put_variable(struct json_out *o, const struct job_line *line, struct
 		     value ? str_cut(value->typed.value, CELL_BYTES_MAX) : str_c(NULL));
 }
 
+/* Whether a variable reads the column of a member, such as the id. It is then listed only once. */
+static bool is_read_by_variable(const struct input *input, const struct binding *member)
+{
+	for (int i = 0; i < input->n_binding; i++)
+		if (input->binding[i].kind != BINDING_MEMBER &&
+		    str_eq(input->binding[i].from, member->from))
+			return true;
+	return false;
+}
+
 static void put_column(struct preview *p, struct json_out *o, const struct job_line *line,
 		       const struct binding *b)
 {
 	const bool is_typed = str_is(b->name, "id") || str_is(b->name, "language");
+	const struct binding *id = input_member(p->line->input, "id");
 	struct arena *a = arena_new();
 
 	json_open(o, NULL, '{');
@@ -155,6 +166,8 @@ static void put_column(struct preview *p, struct json_out *o, const struct job_l
 		json_put_str(o, "type", is_typed ? b->name : STR_OF("field"));
 	else
 		put_variable(o, line, b->name);
+	json_put_bool(o, "is_also_id",
+		      id && b->kind != BINDING_MEMBER && str_eq(id->from, b->from));
 	json_put_bool(o, "is_item", b->kind == BINDING_ITEM);
 	json_close(o, '}');
 	arena_free(a);
@@ -180,6 +193,8 @@ void preview_valid(struct preview *p, const struct job_line *line)
 	for (int i = 0; i < input->n_binding && i < EXAMPLE_COLUMNS_MAX; i++) {
 		const struct binding *b = &input->binding[i];
 
+		if (b->kind == BINDING_MEMBER && is_read_by_variable(input, b))
+			continue;
 		if (b->kind != BINDING_ITEM || !b->declaration->is_implied) /* it is listed once */
 			put_column(p, o, line, b);
 	}

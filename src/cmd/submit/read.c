@@ -271,6 +271,7 @@ void submit_read(struct submit *s)
 			      (long long)s->counts->n_read);
 	}
 	s->is_whole = jobfile_is_whole(jobs);
+	s->counts->filtered_by = jobfile_filtered_by(jobs, s->arena);
 	jobfile_close(jobs);
 	chunk_end(&r->chunk);
 	arena_free(r->chunk.arena);

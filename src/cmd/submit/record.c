@@ -168,5 +168,5 @@ void record_end(struct submit *s)
 	struct err err;
 
 	if (!report(s, s->counts->n_undelivered ? "interrupted" : "sent", &err))
-		submit_log(s, NULL, "cannot record that sending has ended", err.text);
+		submit_log(s, NULL, "cannot record that the submission has ended", err.text);
 }

@@ -1,6 +1,6 @@
 /*
  * cmd/submit/send.c - sends the planned jobs to Kafka, and waits for the delivery reports.
- * If the broker stops responding, all remaining jobs count as not delivered.
+ * If the broker stops responding, all remaining jobs count as not submitted.
  */
 #include "submit.h"
 
@@ -28,7 +28,7 @@ static void mark_undelivered(struct submit *s, struct item *item, const char *wh
 	item->delivery = DELIVERY_ENDED;
 	s->counts->n_undelivered++;
 	(void)err_set(&err, ST_DOWN, "%s%s%s", why, *fix ? "; " : "", fix);
-	submit_log(s, item, "not delivered", err.text);
+	submit_log(s, item, "not submitted", err.text);
 }
 
 static void on_delivery(void *owner, void *cookie, enum status status, const char *why,
@@ -59,7 +59,7 @@ static void wait_for_broker(struct sender *sender)
 	else if (producer_flush(sender->producer, TICK_MS) == ST_OK)
 		return;
 	progress_show(&sender->submit->cmd->progress, counts->n_sent, counts->forecast.n_jobs,
-		      "%lld delivered, %lld in flight", (long long)counts->n_sent,
+		      "%lld submitted, %lld in flight", (long long)counts->n_sent,
 		      (long long)producer_queued(sender->producer));
 	sender->has_given_up = clock_mono_ms() - sender->last_report_mono_ms > SILENCE_MAX_MS;
 }

@@ -3,7 +3,7 @@
  *
  *	read.c       reads and checks each row
  *	chunk.c      has the database say what each row would do, through rows.c
- *	accidents.c  refuses the inputs that probably write to people again by mistake
+ *	accidents.c  finds who would get a second output, and refuses likely mistakes
  *	notices.c    points out what may surprise the sender
  *	preview.c    with --preview, describes the columns and the invalid rows
  *	plan.c       spools the new jobs to a file, and forecasts their cost
@@ -14,7 +14,7 @@
  *	send.c       sends the jobs to Kafka
  *
  * Nothing changes before all input is read. A step that fails ends the command, except while it
- * sends: then each job that is affected is counted as not delivered. sql/routines/rows.sql decides
+ * sends: then each job that is affected is counted as not submitted. sql/routines/rows.sql decides
  * what a row does, and config/manual/recurring.md explains it.
  */
 #ifndef CMD_SUBMIT_SUBMIT_H
@@ -104,10 +104,12 @@ struct forecast {
 	X(canceled_filtered)                                                                       \
 	X(canceled_invalid)                                                                        \
 	X(canceled_absent)                                                                         \
-	X(absent)      /* a pending job that --complete would cancel */                            \
-	X(revised)     /* the row got a higher revision than it came with */                       \
-	X(needs_again) /* it is skipped, but --again would write it */                             \
-	X(needs_again_released)
+	X(absent)		/* a pending job that --complete would cancel */                   \
+	X(revised)		/* the row got a higher revision than it came with */              \
+	X(needs_again)		/* it is skipped, but --again would write it */                    \
+	X(needs_again_released) /* and its recipient has an output */                              \
+	X(second)	      /* it gives its recipient a second output, or would with --again */  \
+	X(declined_last_time) /* it is new, but see item.was_declined */
 #define X(name) TALLY_##name,
 enum tally { TALLIES(X) N_TALLIES };
 #undef X
@@ -119,6 +121,8 @@ struct accident {
 	struct str batch; /* that has their earlier jobs; may be absent */
 };
 
+enum { DECLINED_NAMED_MAX = 50 };
+
 struct submit_counts {
 	int64_t n_rows; /* more than n_read if they are grouped */
 	int64_t n_read; /* rows, or groups of rows; a rejected file counts as one */
@@ -128,7 +132,9 @@ struct submit_counts {
 	struct str other_profile;      /* it has the jobs of some skipped rows; may be absent */
 	struct str changed_column;     /* in most of the replaced rows; may be absent */
 	struct str replacement_batch;  /* one in which some stay, if not the submitted one */
-	struct accident accident;      /* only a preview goes on after one */
+	struct str filtered_by;	       /* see jobfile_filtered_by() */
+	struct str declined_id[DECLINED_NAMED_MAX]; /* the first of declined_last_time */
+	struct accident accident;		    /* only a preview goes on after one */
 	struct forecast forecast;
 	struct kinds kinds;    /* of all valid rows, new or not */
 	struct str held_batch; /* absent unless exactly one is on hold */
@@ -136,6 +142,7 @@ struct submit_counts {
 	/* Only --wait fills these. They cover the whole batch. */
 	int64_t n_open; /* jobs with neither an outcome nor a dead letter */
 	int64_t n_dead, n_outcome[N_OUTCOMES];
+	int64_t n_standard;	    /* standard texts that passed */
 	int64_t n_released, n_held; /* outputs, including those that a reviewer approved */
 	bool is_paused;		    /* all open jobs wait for it to be resumed */
 	bool is_canceled;
@@ -180,7 +187,7 @@ struct item {
 	int64_t named_revision;	       /* by the line, or 0 */
 	uint8_t sha[SHA_BYTES];	       /* of the content */
 	const uint8_t *compared_sha;   /* under the name of another profile, or NULL */
-	const char *id;		       /* only of a changed row */
+	const char *id;		       /* only if is_changed or was_declined */
 	const struct profile *profile;
 	const char *recipients;	 /* email_recipients() */
 	const char *given_batch; /* NULL: none */
@@ -188,6 +195,11 @@ struct item {
 	int file;		 /* an index of submit_config.file */
 	enum row_kind kind;
 	bool has_revision, has_time, asks_for_hold;
+
+	/* See accidents.c. */
+	bool had_output;       /* from an earlier revision, although its job has none */
+	bool has_other_output; /* from another batch or a former campaign */
+	bool was_declined;     /* a person rejected or withdrew the newest of those */
 
 	/* What the database has answered last. */
 	bool is_changed, needs_again, has_unsent_email;
@@ -205,6 +217,12 @@ struct item {
 static inline bool item_is_new_job(const struct item *item)
 {
 	return item->action >= ACTION_write;
+}
+
+/* Whether its id has given the recipient an output. */
+static inline bool item_has_output(const struct item *item)
+{
+	return item->had_output || (item->job_state == JOB_released && !item->has_unsent_email);
 }
 
 /* The planned jobs of one profile version. */
@@ -254,6 +272,7 @@ struct submit {
 	struct share *shares; /* message counts by profile version */
 	struct notices notices;
 	struct accidents *accidents;
+	bool repeats_mailing; /* the input has an accident, which --again may have allowed */
 	struct invalid_row *invalid_rows; /* the last one first */
 	bool is_whole;			  /* see jobfile_is_whole() */
 	struct target *targets;		  /* the batches of the items; see hold.c */

@@ -3,6 +3,8 @@
  */
 #include "submit.h"
 
+#include <sys/param.h>
+
 enum { CHANGED_NAMED_MAX = 100 };
 
 #define X(name) #name,
@@ -23,6 +25,12 @@ static const struct {
 	[JOB_erased] = {TALLY_erased, "was erased"},
 };
 
+/* An output in each batch is what `once_per: batch` asks for, unless the file is an old one. */
+static bool is_second(const struct submit *s, const struct item *item)
+{
+	return item_has_output(item) || (item->has_other_output && s->repeats_mailing);
+}
+
 static void count_skipped(struct submit *s, const struct item *item)
 {
 	int64_t *n = s->counts->n;
@@ -31,7 +39,7 @@ static void count_skipped(struct submit *s, const struct item *item)
 
 	n[skipped[item->job_state].tally]++;
 	n[TALLY_needs_again] += item->needs_again;
-	n[TALLY_needs_again_released] += item->needs_again && is_released;
+	n[TALLY_needs_again_released] += item->needs_again && is_second(s, item);
 	n[TALLY_released_email_failed] += item->has_unsent_email;
 	if (!item->is_changed)
 		return;
@@ -55,8 +63,12 @@ static void count_valid(struct submit *s, const struct item *item)
 		n[TALLY_replacing]++;
 	else
 		n[item->job_state > JOB_pending ? TALLY_again : TALLY_new]++;
+	n[TALLY_second] +=
+		(item->action == ACTION_write || item->needs_again) && is_second(s, item);
 	if (!item_is_new_job(item))
 		return;
+	if (item->was_declined && n[TALLY_declined_last_time]++ < DECLINED_NAMED_MAX)
+		s->counts->declined_id[n[TALLY_declined_last_time] - 1] = str_c(item->id);
 	n[TALLY_again_email_failed] += item->has_unsent_email;
 	n[TALLY_revised] += item->revision != item->named_revision;
 	if (item->batch != item->given_batch)
@@ -120,6 +132,14 @@ void tally_put(const struct submit_counts *counts, struct json_out *o)
 	json_put_optional(o, "other_profile", counts->other_profile);
 	json_put_optional(o, "changed_column", counts->changed_column);
 	json_put_optional(o, "replacement_batch", counts->replacement_batch);
+	if (counts->filtered_by.p)
+		json_put_raw(o, "filtered_by", counts->filtered_by);
+	if (n[TALLY_declined_last_time])
+		json_put_strs(o, "declined_ids", counts->declined_id,
+			      (int)MIN(n[TALLY_declined_last_time], DECLINED_NAMED_MAX));
+	if (n[TALLY_declined_last_time] > DECLINED_NAMED_MAX)
+		json_put_int(o, "declined_unnamed",
+			     n[TALLY_declined_last_time] - DECLINED_NAMED_MAX);
 	if (!counts->accident.n_rows)
 		return;
 	json_open(o, "accident", '{');
@@ -148,6 +168,42 @@ static void put_parts(const struct json *counts, const struct part *part, struct
 		separator = ", ";
 	}
 	terminal_printf(term, "\n");
+}
+
+static void put_filtered_by(const struct json *columns, struct terminal *term)
+{
+	for (size_t i = 0; i < json_size(columns); i++) {
+		const struct json *column = json_item(columns, i),
+				  *values = json_get(column, "values");
+
+		terminal_fill(term, column, "Filtered out by {column}: ");
+		for (size_t k = 0; k < json_size(values); k++) {
+			terminal_printf(term, "%s", k ? ", " : "");
+			terminal_fill(term, json_item(values, k), "{value|empty} ({rows,})");
+		}
+		terminal_fill(term, column,
+			      json_size(values) ? "[, others ({others,})]\n" : "{rows,#row}\n");
+	}
+}
+
+/* Says who is written to although they have an output, or although a person stopped their last. */
+static void put_recipients(const struct json *counts, bool is_forecast, struct terminal *term)
+{
+	const int64_t n_skipped = member_int(counts, "needs_again_released"),
+		      n_second = member_int(counts, "second") - n_skipped;
+	const struct json *ids = json_get(counts, "declined_ids");
+
+	if (n_second)
+		terminal_printf(term, "%lld %s %s get a second output.\n", (long long)n_second,
+				n_second == 1 ? "person" : "people",
+				is_forecast ? "would" : "will");
+	if (!ids)
+		return;
+	terminal_fill(term, counts,
+		      "New, but rejected or withdrawn last time: {declined_last_time,#row} (");
+	for (size_t i = 0; i < json_size(ids); i++)
+		terminal_fill(term, json_item(ids, i), i ? ", {}" : "{}");
+	terminal_fill(term, counts, "[ and {declined_unnamed,} more])\n");
 }
 
 static void put_advice(const struct json *counts, struct terminal *term)
@@ -210,6 +266,7 @@ void tally_put_text(const struct json *counts, bool is_forecast, struct terminal
 				 member_int(json_get(counts, "kinds"), "model"), term);
 	terminal_fill(term, counts,
 		      "[Filtered out of the other groups: {filtered_in_groups#row}\n]");
+	put_filtered_by(json_get(counts, "filtered_by"), term);
 	if (n_canceled) {
 		terminal_fill(term, counts, "{canceled,} pending output");
 		terminal_printf(term, "%s %s canceled", plural(n_canceled),
@@ -218,5 +275,6 @@ void tally_put_text(const struct json *counts, bool is_forecast, struct terminal
 						  : "are");
 		put_parts(counts, canceled, term);
 	}
+	put_recipients(counts, is_forecast, term);
 	put_advice(counts, term);
 }

@@ -87,18 +87,18 @@ static struct outlook outlook_of(struct ui_request *req, const struct upload *up
 	const struct json *plain =
 		upload->again ? request_parse(req, upload->without_again) : preview;
 	const struct json *batch = request_query(req, SQL(ui_batch), upload->batch);
-	const int64_t n_released = member_int(plain, "needs_again_released");
 	struct outlook o = {.preview = preview,
 			    .batch = upload->is_correction ? batch : NULL,
 			    .refusal = new_batch_refusal(req, upload->batch, batch),
 			    .accident = json_get(plain, "accident"),
-			    .n_retried = member_int(plain, "needs_again") - n_released};
+			    .n_second = member_int(plain, "second"),
+			    .n_retried = member_int(plain, "needs_again") -
+					 member_int(plain, "needs_again_released")};
 	/* A batch remembers its invalid rows, so a file can correct just that list. */
 	const bool has_effect =
 		forecast_of(preview, "jobs") > 0 || member_int(preview, "canceled") ||
 		(o.batch && (member_int(preview, "invalid") || member_int(batch, "n_invalid")));
 
-	o.n_second = n_released + (o.accident ? member_int(o.accident, "rows") : 0);
 	if (batch && !upload->is_correction)
 		o.refusal = tr(req, "A batch named “{name}” was created after this preview.",
 			       "name", upload->batch, NULL);
@@ -239,7 +239,8 @@ static void put_options(struct ui_request *req, const struct upload *upload,
 {
 	const int64_t n_absent =
 		member_int(o->preview, upload->is_complete ? "canceled_absent" : "absent");
-	const bool offers_again = upload->again || o->n_second || o->n_retried;
+	const bool offers_again =
+		upload->again || o->accident || member_int(o->preview, "needs_again");
 	const bool offers_complete = upload->is_complete ||
 				     (n_absent && !member_bool(o->preview, "has_rows_without_id"));
 
