@@ -21,11 +21,14 @@ struct evaluation {
 	int n_jobs;
 	int n_rejected;	      /* sampled jobs that are not valid under the profile */
 	struct err rejection; /* the id of the first of those, and the reason */
-	bool is_refused;      /* it failed by a rule of the database, such as a retired version */
+	/* If all were rejected: a JSON array of the required variables that they lack, as in
+	 * missing_variables(). Otherwise it is absent, and the comparison has them. */
+	struct str missing_variables;
+	bool is_refused; /* it failed by a rule of the database, such as a retired version */
 };
 
 /* Draws the sample and stores its evaluation jobs in one transaction, so that either all or none
- * exist. The name is allocated in @a. Blocks, and fails like pg_query(). */
+ * exist. The strings are allocated in @a. Blocks, and fails like pg_query(). */
 enum status evaluation_start(struct arena *a, struct pg *, struct profiles *,
 			     const struct evaluation_request *, struct evaluation *out,
 			     struct err *err) MUST_CHECK;

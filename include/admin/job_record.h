@@ -5,7 +5,8 @@
  * A job record is one JSON object, read from one snapshot so that it is consistent. Its members are
  * status, job, kept, request, input, drafts, critiques, comparisons, calls, takeovers, outcome,
  * decisions, waits, events and conflicts. `request` is the message, and `input` has the effective
- * task and the formatted variables. `outcome` is null while the job runs, and `waits` afterward.
+ * task, the formatted variables and the `fixed_fields` of the output, which no draft has.
+ * `outcome` is null while the job runs, and `waits` afterward.
  * `output` is null unless it is released and not withdrawn; any other is `withheld_output`.
  * `kept` is null unless the job follows another revision. It has `cause`, `actor` and `plan` as in
  * v_kept, and the {job_no, revision} of its `text` or of the one that it has `discarded`, and of

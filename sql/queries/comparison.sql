@@ -3,6 +3,10 @@
 -- name: comparison_result
 -- The comparison of evaluation $1, or null if there is no such evaluation. If a side has several
 -- profile versions, the changes are those of the version with the most jobs.
+-- `findings` is what people are shown: quality first, and cost last. A finding has no verdict,
+-- because an interval tells whether a difference is real, but not whether it matters.
+-- `missing_variables` looks at up to 1,000 jobs, which for a required one are of the whole
+-- baseline, because the rejected jobs of the sample are not recorded.
 with pairs as materialized (select * from draftmill.v_evaluation_pair where batch = $1),
 counted as (select * from pairs where left_out is null),
 versions as (select side, sha, p.name as profile, count(*) over (partition by side) as n_versions,
@@ -13,6 +17,14 @@ versions as (select side, sha, p.name as profile, count(*) over (partition by si
 main as (select side, sha, json_build_object('profile', profile, 'version', encode(sha, 'hex'),
 		'n_other_versions', n_versions - 1) as description
 	from versions where is_main),
+metrics as materialized (select * from draftmill.compare_evaluation($1, true)),
+findings (finding) as (
+	select to_jsonb(m) - 'result' || jsonb_build_object('size', round(abs(difference) * 1000))
+	from metrics m where metric <> 'cost_per_released_output' and n > 0
+	union all
+	select to_jsonb(c) || jsonb_build_object('metric', 'cost_per_1000_jobs',
+		'size', round(abs(difference)::numeric, 2))
+	from draftmill.compare_job_costs($1) c where n > 0),
 regressed as (select * from counted where (baseline_passed or baseline_high_stakes)
 	and not (candidate_passed or candidate_high_stakes))
 select (select json_build_object('evaluation', e.batch, 'baseline_batch', e.baseline,
@@ -27,7 +39,23 @@ select (select json_build_object('evaluation', e.batch, 'baseline_batch', e.base
 	'n_ties', (select count(*) from counted where judged = 'tie'),
 	'changes', array(select to_json(x) from draftmill.profile_changes(b.sha, c.sha) x
 		where b.sha is not null),
-	'metrics', array(select to_json(x) from draftmill.compare_evaluation($1, true) x),
+	'metrics', array(select to_json(x) from metrics x),
+	'findings', array(select finding || jsonb_build_object('direction', direction,
+			'could_be_chance', direction <> 'same'
+				and coalesce(difference_low * difference_high <= 0, true))
+		from findings, jsonb_to_record(finding) as f (size numeric, difference float8,
+			difference_low float8, difference_high float8),
+			lateral (select case when size = 0 then 'same'
+				when difference > 0 then 'more' else 'less' end as direction) d),
+	'missing_variables', array(
+		select to_json(m) from draftmill.missing_variables(p.body, array(
+			select job_no from draftmill.job
+			where batch = e.baseline and round = 0 and e.n_rejected > 0 limit 1000)) m
+		where is_required
+		union all
+		select to_json(m) from draftmill.missing_variables(p.body, array(
+			select job_no from pairs limit 1000)) m
+		where not is_required and n_missing = n_jobs),
 	'high_stakes', (select json_build_object('n_baseline', sum(baseline_high_stakes::int),
 			'n_candidate', sum(candidate_high_stakes::int))
 		from counted having bool_or(baseline_high_stakes or candidate_high_stakes)),
@@ -37,4 +65,5 @@ select (select json_build_object('evaluation', e.batch, 'baseline_batch', e.base
 		from regressed order by baseline_no limit 5))
 	from draftmill.evaluation e
 	left join main b on b.side = 'baseline' left join main c on c.side = 'candidate'
+	left join draftmill.profile p on p.profile_sha = c.sha
 	where e.batch = $1);

@@ -12,3 +12,7 @@ select draftmill.add_evaluation_job(json_populate_record(null::draftmill.job, $1
 
 -- name: eval_note_rejected
 select draftmill.note_rejected_jobs($1, $2);
+
+-- name: eval_missing_variables
+-- The variables that the profile with the JSON $1 requires, and that some of the jobs $2 lack.
+select coalesce(json_agg(m), '[]') from draftmill.missing_variables($1, $2) m where is_required;

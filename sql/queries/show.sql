@@ -3,7 +3,7 @@
 -- name: show_candidates
 -- $1 is the name if it is a number, $2 is the name, and $3 is the source or null. A job's id
 -- takes precedence over the data subjects, names and email addresses of other jobs, and those over
--- a part of a name.
+-- a part of a name. `state_at` is when the job or its email last changed its state.
 with named as materialized (
 	select job_no, source, revision, case when id = $2 then 1 when data_subject = $2
 		or lower($2) = any(string_to_array(lower(contacts), E'\n')) then 2
@@ -13,9 +13,16 @@ with named as materialized (
 		and ($3::text is null or source = $3)
 		and (id = $2 or baseline_no is null)) -- an evaluation job is not about a person
 select json_build_object(
-'jobs', (select coalesce(json_agg(x), '[]') from (
-	select j.job_no::text, source, id, revision, j.at, batch, outcome
+'jobs', (select coalesce(json_agg(x order by job_no::bigint), '[]') from (
+	select j.job_no::text, source, id, revision, j.at, batch, outcome,
+		(select state from draftmill.v_job_state where job_no = j.job_no),
+		e.state as email_state, greatest(j.at, o.at, e.at,
+			(select at from draftmill.review_end where job_no = j.job_no),
+			(select ready_at from draftmill.release where job_no = j.job_no),
+			(select at from draftmill.withdrawal where job_no = j.job_no)) as state_at
 	from draftmill.job j left join draftmill.outcome o on o.job_no = j.job_no
+	left join lateral (select state, at from draftmill.v_email
+		where job_no = j.job_no offset 0) e on true
 	where j.job_no = any($1::bigint || array(select job_no from named
 			where rank = (select min(rank) from named)))
 		and ($3::text is null or source = $3)
@@ -28,7 +35,7 @@ select json_build_object(
 						select from draftmill.replacement r
 						where r.job_no = j.job_no)
 						or draftmill.email_fate(j.job_no) = 'canceled')))
-	order by j.job_no limit 100) x),
+	order by j.job_no desc limit 100) x),
 'dead_letters', (select coalesce(json_agg(x), '[]') from (
 	select dead_letter_no::text, source, id, revision, l.at, reason, detail, l.topic,
 		l.partition, l."offset",

@@ -151,10 +151,11 @@ select to_json(x) from (
 -- The beginnings of the first five texts of batch $1, without Markdown's marks and tables. After a
 -- rerun, the first jobs are all replaced, so it also looks at the pending and the newest ones.
 select json_agg(x) from (
-	select job_no::text as no, id, state, customer, headline,
+	select job_no::text as no, id, state, customer, headline, lacks_fixed_subject,
 		(select language from job where job_no = j.job_no),
 		(select state from v_email_state where job_no = j.job_no) as email_state,
 		regexp_replace(btrim(regexp_replace(case when starts_with(plain, headline)
+				and not lacks_fixed_subject
 			then substr(plain, length(headline) + 1) else plain end, '\s+', ' ', 'g')),
 			'^(.{200}).+', '\1…') as beginning
 	from ((select job_no from job where batch = $1 order by batch, job_no limit 1000)
@@ -166,7 +167,7 @@ select json_agg(x) from (
 		lateral (select id, state, public_state from v_current_job
 			where job_no = j.job_no offset 0) s,
 		lateral (select customer from v_job_label where job_no = j.job_no offset 0) l,
-		shown_text(j.job_no),
+		shown_text(j.job_no), lacks_fixed_subject(j.job_no),
 		regexp_replace(left(body, 1000), '^#+ |^\|.*|\*\*|\\(?=\W)', '', 'gn') as plain
 	where public_state in ('held', 'released', 'needs_review')
 	order by j.job_no limit 5) x;

@@ -1,36 +1,30 @@
 -- The queries of the web UI's compare page.
 
 -- name: ui_compare_metrics
--- Lays out the metrics of $1, which is the result of comparison_result. All intervals share a
--- scale, and their positions are fractions of its width.
+-- Lays out the findings of $1, which is the result of comparison_result. The intervals of the rates
+-- share a scale, and their positions are fractions of its width. Dollars are not on that scale.
 with metrics as (
-	select *, 2.1 * max(greatest(abs(difference_low), abs(difference_high), abs(difference),
-		0.01)) over () as width
-	from json_array_elements($1::json -> 'metrics') with ordinality as e (item, place),
-		json_to_record(item) as m (metric text, result text, difference float8,
-			difference_low float8, difference_high float8)
-	where metric <> 'judge_win_rate' or ($1::json ->> 'n_judged')::int > 0),
-findings as (
-	select metric || '.' || result as finding, result, place,
-		case when row_number() over (order by result, place) = 1 then 'first'
-			when row_number() over side = 1 then 'but'
-			when lead(place) over side is null then 'and' else 'comma' end as joiner
-	from metrics where result <> 'not_significant'
-	window side as (partition by result order by place))
+	select *, case when not is_cost then 2.1 * max(greatest(abs(difference_low),
+		abs(difference_high), abs(difference), 0.01)) over (partition by is_cost)
+		end as width
+	from json_array_elements($1::json -> 'findings') with ordinality as e (item, place),
+		json_to_record(item) as m (metric text, difference float8,
+			difference_low float8, difference_high float8),
+		lateral (select metric = 'cost_per_1000_jobs' as is_cost) c)
 select json_build_object(
-	'findings', array(select to_json(f) from findings f order by result, place),
-	'has_findings', exists (select from findings), 'finding_end', 'end',
+	'lacks_required', $1::jsonb @? '$.missing_variables[*] ? (@.is_required == true)',
+	'untested', (select string_agg(v ->> 'name', ', ')
+		from json_array_elements($1::json -> 'missing_variables') v
+		where v ->> 'is_required' = 'false'),
 	'has_changes', json_array_length($1::json -> 'changes') > 0,
 	'baseline_version', left($1::json #>> '{baseline,version}', 7),
 	'candidate_version', left($1::json #>> '{candidate,version}', 7),
 	'n_left_out', (select sum(value::int) from json_each_text($1::json -> 'left_out')),
-	'n_undecided', count(*) filter (where result = 'not_significant' and difference <> 0),
 	'rows', json_agg(item::jsonb || jsonb_build_object('x', 0.5 + difference / width,
 		'x_low', 0.5 + difference_low / width, 'x_high', 0.5 + difference_high / width,
-		'is_cost', metric = 'cost_per_released_output',
+		'is_cost', is_cost, 'has_range', difference_low is not null,
 		'sides', array(select json_build_object('side', side, 'value', item -> side,
-				'low', item -> (side || '_low'), 'high', item -> (side || '_high'),
-				'has_interval', item ->> (side || '_low') is not null)
+				'low', item -> (side || '_low'), 'high', item -> (side || '_high'))
 			from unnest(array['baseline', 'candidate']) side)) order by place))
 from metrics;
 

@@ -5,7 +5,7 @@
 listed as (
 	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at,
 		headline, case when pattern is not null then body end as body,
-		find_words(body, pattern) as marks,
+		find_words(body, pattern) as marks, lacks_fixed_subject(job_no),
 		(select state from v_email_state e where e.job_no = job_no.job_no) as email_state,
 		(select referral from v_referral r
 			where r.job_no = job_no.job_no and l.state = 'needs_review')

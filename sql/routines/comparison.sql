@@ -177,6 +177,49 @@ returns table (metric text, n bigint, n_baseline bigint, n_candidate bigint,
 	difference float8, difference_low float8, difference_high float8, result text)
 language sql stable as $$ select * from draftmill.compare_evaluation(of_batch, false) $$;
 
+-- What 1,000 jobs cost on each side, in dollars. Unlike the cost per released output, it does not
+-- change with the pass rate. The interval is Student's for the paired differences, with a quantile
+-- that is approximated well from 10 pairs on.
+create or replace function compare_job_costs(of_batch text)
+returns table (n bigint, baseline float8, candidate float8, difference float8,
+	difference_low float8, difference_high float8) language sql stable as $$
+	select n, b, c, c - b, c - b - margin, c - b + margin
+	from (select count(*) as n, avg(baseline_micro_usd / 1e3) as b,
+			avg(candidate_micro_usd / 1e3) as c,
+			stddev_samp((candidate_micro_usd - baseline_micro_usd) / 1e3) as deviation
+		from draftmill.counted_pairs(of_batch, true)) pairs,
+		lateral (select case when n >= 10
+			then (1.96 + 2.7 / (n - 1)) * deviation / sqrt(n) end as margin) m
+$$;
+
+-- The variables of the profile with the JSON @body that some of these @jobs have no value for. A
+-- member of a list is named as in "items.price", and counts only in jobs that have the list.
+create or replace function missing_variables(body text, jobs bigint[])
+returns table (name text, is_required boolean, n_missing bigint, n_jobs bigint)
+language sql stable set search_path = draftmill, pg_temp set jit = off as $$
+	with declared as (
+		select v ->> 'name' as variable, member, d
+		from jsonb_array_elements(body::jsonb -> 'variables') v, lateral (
+			select null, v
+			union all
+			select m ->> 'name', m from jsonb_array_elements(v -> 'items') m
+			where m ->> 'name' <> '') x (member, d)
+		where d -> 'implied' is distinct from 'true'),
+	given as materialized (
+		select (select jsonb_object_agg(lower(key), value)
+			from json_each(variables_of(payload))) as variables
+		from job where job_no = any(jobs) and payload is not null)
+	select * from (select concat_ws('.', variable, member),
+		d -> 'optional' is distinct from 'true' and d ->> 'default' is null,
+		count(*) filter (where not exists (
+			select from jsonb_path_query(value, '$[*]') item
+			where (case when member is null then item else item -> member end)
+				#>> '{}' <> '')) as n_missing, count(*)
+	from declared, given, lateral (select variables -> lower(variable)) v (value)
+	where member is null or value is not null
+	group by variable, member, d) counted where n_missing > 0 order by 1
+$$;
+
 -- A profile version as one row for each value, or for each line of a text. The items of a list
 -- share its key, unless they have names.
 create or replace function profile_lines(sha bytea) returns table (key text, line text)
@@ -220,5 +263,6 @@ $$;
 grant execute on routine draw_evaluation_pairs to draftmill_worker, draftmill_operator;
 grant select on v_evaluation_pair to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine counted_pairs, resample_costs, compare_evaluation(text),
-	compare_evaluation(text, boolean), profile_lines, profile_changes
+	compare_evaluation(text, boolean), compare_job_costs, missing_variables, profile_lines,
+	profile_changes
 	to draftmill_worker, draftmill_operator, draftmill_reader;

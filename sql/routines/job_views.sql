@@ -80,6 +80,18 @@ select job_no, nullif(split_part(contacts, E'\n', 1), '') as customer,
 	nullif(split_part(contacts, E'\n', 2), '') as email
 from job;
 
+-- Whether a job has no output yet, and a draft without the subject that its template fixes. Only
+-- the program can fill that in.
+create or replace function lacks_fixed_subject(number bigint) returns boolean language sql stable
+as $$
+	select not exists (select from draftmill.output where job_no = number) and exists (
+		select from draftmill.outcome join draftmill.draft d using (job_no, draft_no)
+		where job_no = number and d.fields::jsonb -> 'subject' is null and (
+			select p.body::jsonb #> '{template,subject}' is not null
+			from draftmill.job j join draftmill.profile p using (profile_sha)
+			where j.job_no = number))
+$$;
+
 -- The words of names, folded as by fold_case(). Spaces and punctuation separate words, but an email
 -- address is one word. So is each Han character, because such names often have no spaces. The
 -- planner inlines this function, and the result must match the index job_contact_words.
@@ -214,4 +226,6 @@ grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_call, v_failure, v_figure, v_intent, v_job, v_job_label, v_model_change,
 	v_opened_call
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine lacks_fixed_subject
 	to draftmill_worker, draftmill_operator, draftmill_reader;

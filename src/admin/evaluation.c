@@ -12,6 +12,8 @@
 /* The columns of eval_start. */
 enum { NAME, BASELINE_NO, JOB_NO };
 
+enum { NUMBERS_BYTES_MAX = 4 << 20 }; /* of the largest sample */
+
 struct starter {
 	struct pg *pg;
 	struct profiles *profiles;
@@ -68,6 +70,30 @@ static enum status add_job(struct starter *s, struct arena *a, const struct pg_r
 			NULL, err);
 }
 
+static enum status find_missing(struct starter *s, struct arena *a, const struct pg_rows *sample,
+				struct err *err)
+{
+	const struct profile *profile =
+		profiles_named(s->profiles, str_c(s->request->profile), err);
+	struct buf jobs = BUF(NUMBERS_BYTES_MAX);
+	struct pg_rows *rows = NULL;
+
+	if (!profile)
+		return ST_OK; /* The rejection says so. */
+	for (int i = 0; i < pg_n(sample); i++)
+		buf_printf(&jobs, "%c%s", i ? ',' : '{', pg_text(sample, i, BASELINE_NO).p);
+	buf_putc(&jobs, '}');
+
+	const enum status status = pg_query(s->pg, SQL(eval_missing_variables),
+					    QUERY_PARAMS(profile->json.p, jobs.p), &rows, err);
+
+	if (status == ST_OK)
+		s->evaluation->missing_variables = arena_str(a, pg_text(rows, 0, 0));
+	pg_rows_free(rows);
+	buf_release(&jobs);
+	return status;
+}
+
 static enum status add_sample(struct starter *s, struct arena *a, struct err *err)
 {
 	const struct evaluation_request *request = s->request;
@@ -86,6 +112,8 @@ static enum status add_sample(struct starter *s, struct arena *a, struct err *er
 		status = add_job(s, scratch, sample, i, err);
 		arena_free(scratch);
 	}
+	if (status == ST_OK && s->evaluation->n_rejected && !s->evaluation->n_jobs)
+		status = find_missing(s, a, sample, err);
 	pg_rows_free(sample);
 	if (status != ST_OK)
 		return status;

@@ -5,6 +5,7 @@
 
 #include "config/profile.h"
 #include "db/query.h"
+#include "job/output.h"
 #include "job/variables.h"
 #include "loop/stop_reason.h"
 #include "record/row.h"
@@ -23,7 +24,8 @@ static void put_sentences(struct buf *out)
 }
 
 /* Implied currencies and zones are left out, because the formatted values show them. */
-static void put_input(const struct job *job, struct buf *out)
+static void put_input(struct arena *a, const struct profile *profile, const struct job *job,
+		      struct buf *out)
 {
 	struct json_out o = {.buf = out};
 
@@ -41,10 +43,18 @@ static void put_input(const struct job *job, struct buf *out)
 		json_close(&o, '}');
 	}
 	json_close(&o, ']');
+	json_open(&o, "fixed_fields", '{');
+	for (int i = 0; i < profile->n_output_field; i++) {
+		const struct str name = profile->output_field[i];
+
+		if (profile_fixes(profile, name))
+			json_put_pair(&o, name, output_frame(a, profile, job, name).after);
+	}
+	json_close(&o, '}');
 	json_close(&o, '}');
 }
 
-/* Writes the task and the formatted variables. Writes nothing if the job is erased or damaged. */
+/* Writes the member `input`, or nothing if the job is erased or damaged. */
 static enum status load_input(struct pg *pg, const char *job_no, struct buf *out, struct err *err)
 {
 	struct arena *a = arena_new();
@@ -59,7 +69,7 @@ static enum status load_input(struct pg *pg, const char *job_no, struct buf *out
 			profile_read(a, profile_json, &(struct diagnostics){.n = 0});
 
 		if (profile && job_load(a, &row, profile, &job, &unused))
-			put_input(&job, out);
+			put_input(a, profile, &job, out);
 	}
 	arena_free(a);
 	return status;

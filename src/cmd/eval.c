@@ -15,6 +15,20 @@
 
 enum { SAMPLE_DEFAULT = 200, SAMPLE_MAX = 100000, BUDGET_DEFAULT_MICRO_USD = 5 * ONE_USD };
 
+/* Returns false unless that is why no job is left. */
+static bool explain_missing(struct invocation *cmd, struct str missing_variables)
+{
+	struct terminal term = TERMINAL(false);
+	struct json *missing;
+
+	if (!missing_variables.p || json_read(missing_variables, &missing, &cmd->err) != JSON_OK)
+		return false;
+	comparison_put_missing(command_keep(cmd, missing), &term);
+	fputs(buf_view(&term.text).p, stderr);
+	buf_release(&term.text);
+	return json_size(missing) > 0;
+}
+
 static struct evaluation start(struct invocation *cmd, const struct evaluation_request *request)
 {
 	struct evaluation evaluation;
@@ -24,7 +38,7 @@ static struct evaluation start(struct invocation *cmd, const struct evaluation_r
 			     &err) != ST_OK)
 		command_die(cmd, evaluation.is_refused ? EXIT_DATA : EXIT_UNAVAILABLE, "%s",
 			    err.text);
-	if (evaluation.n_rejected)
+	if (evaluation.n_rejected && !explain_missing(cmd, evaluation.missing_variables))
 		terminal_error(
 			NULL, 0,
 			arena_printf(

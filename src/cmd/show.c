@@ -22,9 +22,8 @@ static int print_record(struct invocation *cmd, struct err *err)
 		return ERR_SET(err, EXIT_DATA, "no job or dead letter has this id or number");
 	command_print(cmd, record, put);
 	if (kind == JOB_RECORD_SEVERAL)
-		return ERR_SET(
-			err, EXIT_DATA,
-			"there are several matches; pass a number from the list, or --source");
+		return ERR_SET(err, EXIT_DATA,
+			       "there are several matches; to see one, run the command in its row");
 	return EXIT_DONE;
 }
 
@@ -80,6 +79,7 @@ const struct command show_command = {
 	.operands = "expected one job id or number",
 	.run = run,
 	.notes = "JOB is the id or number of a job or a dead letter, or a job's data subject, or\n"
-		 "its email address, or any word of a name in it. Several matches are listed.\n"
+		 "its email address, or any word of a name in it. Several matches are listed\n"
+		 "with their batch, date and state, up to the newest 100.\n"
 		 "A warning is printed if the job's audit trail fails verification.",
 };

@@ -200,8 +200,14 @@ static void put_forecast(struct json_out *o, const struct forecast *forecast)
 	if (forecast->n_standard)
 		json_put_int(o, "standard_jobs", forecast->n_standard);
 	json_put_usd(o, "max_usd", forecast->most_micro_usd);
-	if (forecast->n_seen)
-		json_put_usd(o, "expected_usd", forecast->probable_micro_usd);
+	json_put_usd(o, "expected_usd", forecast->probable_micro_usd);
+	json_put_usd(o, "max_first_drafts_usd", forecast->worst_drafts_micro_usd);
+	if (forecast->draft_tokens) {
+		json_open(o, "assumed", '{');
+		json_put_int(o, "draft_tokens", forecast->draft_tokens);
+		json_put_int(o, "fixed_one_in", ESTIMATE_FIXED_ONE_IN);
+		json_close(o, '}');
+	}
 	if (forecast->budget_micro_usd != ROW_NULL)
 		json_put_usd(o, "budget_usd", forecast->budget_micro_usd);
 	if (plan_days(forecast) > 1)

@@ -3,8 +3,8 @@
  *
  * It reads the first jobs of a file, or events that a mapping turns into jobs, runs them
  * concurrently, and prints them in their order. An invalid row is reported and skipped. A dry run
- * only prints each job as it is read. With a standard text, later rows may take the place of some
- * of the first, so that both kinds are tried.
+ * validates every row, and prints the first jobs as they are read. With a standard text, later rows
+ * may take the place of some of the first, so that both kinds are tried.
  */
 #include "cmd/try/try.h"
 
@@ -21,7 +21,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { JOBS_DEFAULT = 10, JOBS_MAX = 1000 };
+enum { JOBS_DEFAULT = 10, DRY_RUN_JOBS_DEFAULT = 3, JOBS_MAX = 1000 };
+enum { NON_JOBS_PRINTED_MAX = 20 }; /* invalid rows, and skipped events, without --verbose */
 
 /* ---- the input ---- */
 
@@ -37,7 +38,11 @@ static const char *input_name(const struct trial *trial)
 
 static void reject(struct trial *trial, int64_t row_no, const char *error, const struct err *why)
 {
-	terminal_error(input_name(trial), row_no, error, why->text);
+	if (trial->n_invalid < NON_JOBS_PRINTED_MAX || trial->is_verbose)
+		terminal_error(input_name(trial), row_no, error, why->text);
+	else if (trial->n_invalid == NON_JOBS_PRINTED_MAX)
+		terminal_error(NULL, 0, input_name(trial),
+			       "more rows are invalid; --verbose lists them all");
 	trial->n_invalid++;
 }
 
@@ -132,7 +137,10 @@ static void add_event(struct trial *trial, struct arena *a, const struct jobfile
 		terminal_say(&term, "the job becomes: {}\n\n", mapped.message);
 	else
 		terminal_say(&term, "a pending job is canceled: {}\n\n", str_c(err.text));
-	terminal_print(&term);
+	if (is_job ? trial->n_job < trial->n_first
+		   : trial->n_skipped < NON_JOBS_PRINTED_MAX || trial->is_verbose)
+		terminal_print(&term);
+	buf_release(&term.text);
 	if (is_job)
 		add_job(trial, a, row, mapped.message);
 	else
@@ -150,12 +158,12 @@ static void add_row(struct trial *trial, const struct jobfile_line *row)
 	arena_free(a);
 }
 
-/* A pipe may never end, and only a mapping can tell which events are jobs. */
-static bool can_count_jobs(const struct trial *trial)
+/* Anything else, such as a pipe, may never end. */
+static bool is_file(const struct trial *trial)
 {
 	struct stat file;
 
-	return !trial->mapping && stat(trial->path, &file) == 0 && S_ISREG(file.st_mode);
+	return stat(trial->path, &file) == 0 && S_ISREG(file.st_mode);
 }
 
 static void count_filtered(struct trial *trial, enum jobfile_result got,
@@ -194,22 +202,22 @@ static void count_kind(struct trial *trial, const struct jobfile_line *row)
 	if (job_line_read(a, trial->cmd->profiles, &defaults, row->text, &line, &unused) ==
 	    DEAD_NONE) {
 		kinds_add(&trial->kinds, &line, row->row_no);
-		if (!trial->is_dry_run)
-			offer_job(trial, &line, row->row_no);
+		offer_job(trial, &line, row->row_no);
 	}
 	arena_free(a);
 }
 
-/* Adds the first jobs, and counts the others. */
+/* Adds the first jobs, and counts the others. A dry run adds them all. */
 static void read_input(struct trial *trial)
 {
 	const char *name = input_name(trial);
 	struct jobfile *file = jobfile_open(&trial->path, 1, trial->format,
 					    trial->mapping ? NULL : trial->profile);
+	const bool adds_all = trial->is_dry_run && (is_file(trial) || !trial->has_first);
 	struct jobfile_line line;
 	enum jobfile_result got;
 
-	while (trial->n_job + trial->n_invalid + trial->n_skipped < trial->n_first &&
+	while ((adds_all || trial->n_job < trial->n_first) &&
 	       (got = jobfile_next(file, &line)) != JOBFILE_END) {
 		count_filtered(trial, got, &line);
 		if (got == JOBFILE_JOB)
@@ -221,7 +229,7 @@ static void read_input(struct trial *trial)
 		else if (got != JOBFILE_FILTERED)
 			reject(trial, line.row_no, line.error, &line.why);
 	}
-	if (can_count_jobs(trial))
+	if (!adds_all && is_file(trial) && !trial->mapping) /* an event may not be a job */
 		while ((got = jobfile_next(file, &line)) != JOBFILE_END) {
 			count_filtered(trial, got, &line);
 			trial->n_untried += got == JOBFILE_JOB;
@@ -255,6 +263,22 @@ static void put_estimate(struct terminal *term, const struct trial *trial)
 	terminal_printf(term, " All ");
 	buf_number(&term->text, n_all);
 	terminal_printf(term, " jobs would cost about %s.", usd_format(micro_usd).text);
+}
+
+static void put_dry_run_notes(struct terminal *term, const struct trial *trial)
+{
+	const struct estimate *e = &trial->estimate;
+	int64_t micro_usd = 0;
+
+	for (int role = 0; role < N_ROLES; role++)
+		micro_usd += e->sum.probable[role];
+	if (trial->n_printed < trial->n_job)
+		terminal_printf(term, "Jobs shown: %lld. To see more, use --first N.\n",
+				(long long)trial->n_printed);
+	if (micro_usd)
+		terminal_printf(term, "Cost: probably %s\n  Estimated " ESTIMATE_BASIS ".\n",
+				usd_format(micro_usd).text, (long long)e->draft_tokens,
+				ESTIMATE_FIXED_ONE_IN);
 }
 
 bool try_uses_model(const struct trial *trial, const struct model *model)
@@ -309,12 +333,14 @@ static void print_summary(const struct trial *trial)
 		try_put_weak_critics(&term, trial);
 	if (trial->is_self_critiqued)
 		terminal_printf(&term, "Note: " SELF_CRITIQUED ".\n");
+	if (trial->is_dry_run)
+		put_dry_run_notes(&term, trial);
 	if (trial->kinds.has_standard)
 		kinds_put_counts(trial->kinds.n_standard, trial->kinds.n_model, &term);
 	if (trial->is_dry_run || trial->n_job == 0) {
 		buf_number(&term.text, trial->n_job);
 		terminal_printf(&term, " valid job%s", plural(trial->n_job));
-		put_count(&term, trial->n_untried, "not checked");
+		put_count(&term, trial->n_stopped, "of which would end before any call");
 	} else {
 		terminal_printf(&term, "%lld of %lld passed (%s)",
 				(long long)trial->n_passed + trial->n_high_stakes,
@@ -357,11 +383,14 @@ static void read_options(struct invocation *cmd, struct trial *trial)
 				.path = cmd->n_operand ? cmd->operand[0] : "-",
 				.format = input_options_format(cmd),
 				.is_verbose = command_value(cmd, "verbose") != NULL,
+				.has_first = first != NULL,
 				.is_dry_run = command_value(cmd, "dry-run") != NULL,
 				.send_to = str_c(command_value(cmd, "send-to")),
 				.kinds.arena = cmd->a,
 				.first_prompt = TERMINAL(false)};
-	trial->n_first = trial->is_dry_run ? INT64_MAX : JOBS_DEFAULT;
+	trial->n_first = JOBS_DEFAULT;
+	if (trial->is_dry_run)
+		trial->n_first = trial->is_verbose ? INT64_MAX : DRY_RUN_JOBS_DEFAULT;
 	if (trial->format == FORMAT_DETECTED && is_stdin(trial))
 		trial->format = FORMAT_ONE_OBJECT;
 	if (first && (trial->format == FORMAT_ONE_OBJECT ||
@@ -464,8 +493,8 @@ static int run(struct invocation *cmd)
 static const struct option options[] = {
 	{"profile", "NAME", "profile for jobs that do not specify one"},
 	{"mapping", "NAME", "read events, and show the jobs that this mapping makes"},
-	{"first", "N", "only the first N jobs (default: 10; all in a dry run)"},
-	{"dry-run", NULL, "print each job's values and the first prompt"},
+	{"first", "N", "the first N valid jobs (default: 10; 3 in a dry run)"},
+	{"dry-run", NULL, "validate all rows; print a few, a prompt and the cost"},
 	{"verbose", NULL, "also print each call, check and critique"},
 	{"out", "FILE", "save the results: CSV for *.csv, otherwise JSON lines"},
 	{"send-to", "ADDRESS", "send test copies of up to 10 emails to this address"},
@@ -487,7 +516,8 @@ const struct command try_command = {
 		 "events as they are on the mapped topic.\n"
 		 "\n"
 		 "The jobs run concurrently, and the providers bill their calls. --dry-run makes\n"
-		 "no call, needs no API key and writes no file. If the profile has a standard\n"
+		 "no call, needs no API key and writes no file; with --verbose, it prints every\n"
+		 "job, and with --first, it stops reading a pipe. If the profile has a standard\n"
 		 "text, later rows of a file replace some of the first, to show both kinds.\n"
 		 "\n"
 		 "No email goes to its real recipient. --send-to needs a profile with `send`, and\n"

@@ -45,6 +45,17 @@ static const char *rough_usd_of(struct ui_request *req, double usd)
 			: arena_printf(req->a, "$%s", count_of(req, usd)).p;
 }
 
+/* For amounts that are compared in a column. */
+static const char *cents_of(struct ui_request *req, double usd)
+{
+	return arena_printf(req->a, "$%.2f", fabs(usd)).p;
+}
+
+static const char *signed_cents_of(struct ui_request *req, double usd)
+{
+	return arena_printf(req->a, "%s%s", usd <= -0.005 ? MINUS : "+", cents_of(req, usd)).p;
+}
+
 static const char *percent_of(struct ui_request *req, double fraction)
 {
 	return arena_printf(req->a, "%s%.1f%%", fraction < 0 ? MINUS : "", fabs(fraction) * 100).p;
@@ -132,6 +143,8 @@ static const struct {
 	{"url", .of_text = format_url},
 	{"short_usd", .of_number = short_usd_of},
 	{"rough_usd", .of_number = rough_usd_of},
+	{"cents", .of_number = cents_of},
+	{"signed_cents", .of_number = signed_cents_of},
 	{"points", .of_number = points_of},
 };
 

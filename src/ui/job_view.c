@@ -168,6 +168,16 @@ static struct str find_subject(struct arena *a, const struct job_view *view)
 	return str_c(NULL);
 }
 
+void job_view_put_heading(struct ui_request *req, const struct json *row)
+{
+	struct job_view view;
+	const bool is_fixed = member_bool(row, "lacks_fixed_subject") &&
+			      job_view_load(req, member_str(row, "no").p, &view);
+
+	json_put_str(&req->data, "heading",
+		     is_fixed ? find_subject(req->a, &view) : member_str(row, "headline"));
+}
+
 enum { WORD_BYTES_MAX = 20 }; /* a longer value may wrap in its cell */
 
 static struct str label_of(struct ui_request *req, const struct job_view *view, struct str name)

@@ -35,6 +35,8 @@ const char *job_view_check_message(struct ui_request *, const struct job_view *,
 				   const struct failed_check *);
 /* Returns a short caption for a job: the customer, and the subject or first words of the draft. */
 const char *job_view_caption(struct ui_request *, const char *job_no);
+/* Adds `heading` for a row of a list that has `no`, `headline` and `lacks_fixed_subject`. */
+void job_view_put_heading(struct ui_request *, const struct json *row);
 
 /* Returns the job's first value of this type, or the absent string. */
 struct str job_view_variable(const struct job_view *, enum variable_type);

@@ -1,7 +1,6 @@
 """Which jobs `batch_api` applies to, what `submit` says about it, and Gemini's flex tier."""
 import json
 import pathlib
-import re
 
 import pytest
 import verify
@@ -125,13 +124,13 @@ def test_submit_warns_of_rounds_and_of_deadlines(unused):
     wait_until(lambda: events(worker, "worker_ready"))
     said, tight = forecast("--budget=0.50"), figures("--budget=0.50")
     golden(without_numbers(said))
-    half, full = map(float, re.findall(r"\$(\d+\.\d+)", lines_with(said, "--batch-api"))[:2])
     rounds, enough = tight["rounds"], tight["one_round_budget_usd"]
-    assert half == pytest.approx(full / 2, abs=0.01) and half / 0.9 < float(enough) < half / 0.8
-    assert int(rounds) > 2 * half / 0.45  # what the first drafts need if they cost nothing, twice
+    assert tight["with_usd"] == pytest.approx(tight["without_usd"] / 2, rel=0.1)
+    reserve = (enough - tight["with_usd"]) * 0.9  # of all first drafts
+    assert int(rounds) > reserve / 0.45  # what they need if they cost nothing
     assert tight["live_jobs"] == 1
     golden(without_numbers(forecast(f"--budget={enough}")))
-    unused.sql("UPDATE draftmill.worker_lease SET daily_cap = %s", [round(half / 4 * 1e6)])
+    unused.sql("UPDATE draftmill.worker_lease SET daily_cap = %s", [round(reserve / 4 * 1e6)])
     capped, warning = figures(), forecast()  # the running worker's cap applies, not the sender's
     unused.sql("UPDATE draftmill.worker_lease SET daily_cap = NULL")
     assert 6 <= capped["rounds"] <= 9

@@ -94,6 +94,7 @@ def test_wait_says_that_there_is_no_worker_and_the_next_forecast_uses_the_finish
         "jobs": 100,
         "max_usd": 40,
         "expected_usd": 20 * spent(stack, "first") / 1e6,
+        "max_first_drafts_usd": ANY,
         "batch_api": ANY,
     }
 

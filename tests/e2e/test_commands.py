@@ -683,12 +683,13 @@ def test_try_estimates_the_cost_of_the_whole_file(only_model, tmp_path):
     assert "3,000" in summary
 
 
-def test_a_dry_run_shows_every_row_and_sends_nothing(only_model, model, tmp_path):
+def test_a_dry_run_validates_every_row_and_sends_nothing(only_model, model, tmp_path):
     header, *rows = (
         pathlib.Path(ROOT, "config/profiles/payment-reminder/invoices.csv").read_text().splitlines()
     )
     path, out = tmp_path / "invoices.csv", tmp_path / "out"
-    path.write_text(lines(header, rows[0].replace("58800", "much"), *rows[1:12]))
+    invalid = rows[0].replace("58800", "much")
+    path.write_text(lines(header, invalid, *rows[1:12], invalid))
     done = only_model.draftmill(
         "try",
         "--dry-run",
@@ -700,13 +701,24 @@ def test_a_dry_run_shows_every_row_and_sends_nothing(only_model, model, tmp_path
         env={"OPENAI_API_KEY": ""},
         check=False,
     )
-    assert done.returncode == 65 and f"{path}:2: " in done.stderr
+    assert done.returncode == 65 and f"{path}:2: " in done.stderr and f"{path}:14: " in done.stderr
     assert model.stats()["requests"] == 0 and not out.exists()
     assert re.findall(r"^reminder-\d+$", done.stdout, re.M) == [
-        row.split(",")[0] for row in rows[1:12]
+        row.split(",")[0] for row in rows[1:4]
     ]
     golden(done.stdout.split("\n\n")[0])
     golden(done.stdout.splitlines()[-1])
+
+
+@pytest.mark.parametrize("options", [[], ["--dry-run"]])
+def test_first_counts_valid_jobs(only_model, tmp_path, options):
+    invalid = [job(f"bad-{n}") | {"variables": {}} for n in range(25)]
+    path = job_file(tmp_path, *invalid, *(job(f"good-{n}") for n in range(3)))
+    done = only_model.draftmill("try", "--first=2", *options, path, check=False)
+    assert done.returncode == 65
+    assert re.findall(r"^good-\d", done.stdout, re.M) == ["good-0", "good-1"]
+    assert done.stderr.count("missing_field") == 20 and "25 invalid" in done.stdout
+    golden(lines_with(done.stderr, "--verbose"))
 
 
 @pytest.mark.parametrize(

@@ -4,6 +4,7 @@ import json
 import math
 import random
 import re
+import statistics
 
 import pytest
 from golden import golden
@@ -208,6 +209,25 @@ def recompute(stack, name):
     ]
 
 
+def check_costs(stack, name, finding):
+    pairs = stack.sql(
+        "select baseline_micro_usd / 1e3::float, candidate_micro_usd / 1e3::float "
+        "from draftmill.v_evaluation_pair where batch = %s and left_out is null",
+        [name],
+    )
+    differences = [c - b for b, c in pairs]
+    assert [finding[key] for key in ("baseline", "candidate", "difference")] == pytest.approx(
+        [*map(statistics.mean, zip(*pairs)), statistics.mean(differences)]
+    )
+    if len(pairs) < 10:
+        assert finding["difference_high"] is None
+        return
+    t = {12: 2.201, 40: 2.023, 200: 1.972}.get(len(pairs), Z)  # from a table
+    assert finding["difference_high"] - finding["difference"] == pytest.approx(
+        t * statistics.stdev(differences) / math.sqrt(len(pairs)), rel=0.005
+    )
+
+
 def compare(stack, name):
     """Returns the comparison as JSON and as text, after checking every number in it."""
     comparison = json.loads(stack.draftmill("report", "--batch", name, "--json").stdout)
@@ -220,12 +240,13 @@ def compare(stack, name):
                 for side in ("baseline", "candidate", "difference")
                 for bound in ("", "_low", "_high")
             ] == pytest.approx(expected, abs=1e-9), row["metric"]
+        check_costs(stack, name, comparison["findings"][-1])
     return comparison, text
 
 
 def without_samples(text):
-    """Leaves out the intervals of the costs and the example jobs, which depend on job numbers."""
-    return re.sub(r"^.*(\$|INV-).*\n", "", text, flags=re.M)
+    """Leaves out the example jobs, which depend on job numbers."""
+    return re.sub(r"^.*INV-.*\n", "", text, flags=re.M)
 
 
 def results(comparison):
@@ -301,6 +322,16 @@ def test_a_cheaper_but_worse_candidate(stack):
     )
     comparison, text = compare(stack, "worse")
     assert results(comparison) == ["worse", "better", "worse", "worse"]
+    golden(text.split("\n\n")[0])
+
+
+def test_a_small_difference_in_cost_is_an_amount_and_comes_after_quality(stack):
+    plant(stack, "cents", [("refined", "first")] * 3 + [("first", "first")] * 197, (), (300, 450))
+    comparison, text = compare(stack, "cents")
+    assert results(comparison)[1] == "worse", "compare_evaluation() keeps its meaning"
+    assert not re.search("(?i)worse|better|significant", text)
+    cost = comparison["findings"][-1]
+    assert f"${cost['difference']:.2f} more per 1,000 jobs\n" in text
     golden(text.split("\n\n")[0])
 
 

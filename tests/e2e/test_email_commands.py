@@ -216,6 +216,9 @@ def test_show_and_export_have_the_email(stack, named, relay, tmp_path):
 
     for id in ("seen-some", "seen-none"):
         golden(without_message_id(mails.run("show", id).stdout.split("\n\n")[0]))
+    listed = mails.run("show", address("bad"), status=REFUSED).stdout
+    assert re.search(r"\d  seen +seen-some +released, email sent +draftmill show \d+", listed)
+    assert re.search("seen-none +released, email failed ", listed)
     record = as_json(mails, "show", "seen-some")
     assert record["email"]["message_id"] == relay.ledger[0].message["Message-ID"]
     assert [one["address"] for one in record["email"]["refused"]] == [address("bad")]

@@ -10,6 +10,7 @@ from golden import golden, without_numbers
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, job, send
 from patience import avoid_midnight
 from stack import DRAFTMILL, Process, Stack, own_config, wait_until
+from ui import WebUI
 
 TOPICS = ("draftmill.results", "draftmill.review", "draftmill.jobs.dlq")
 SCENARIOS = ("clean", "clean", "forbidden", "tone", "stubborn", "nagging")
@@ -237,6 +238,38 @@ def test_the_sample_and_what_the_profile_rejects(stack):
     assert count(stack, "evaluation") == count(stack, "batch WHERE batch LIKE 'eval:%'") == 2
     assert worker.terminate() == 0
     assert command(stack, "verify").returncode == 0
+
+
+def test_a_variable_that_past_jobs_lack_is_named(stack):
+    note = "note:      {type: string, optional: true}"
+    add_profile(stack, "new", (note, "note: {type: string}\n  fee: {type: number}"))
+    add_profile(stack, "some", (note, "note: {type: string}\n  fee: {type: number, default: 0}"))
+    stack.start_worker()
+
+    done = evaluate(stack, profile="new")
+    assert done.returncode == 65 and count(stack, "evaluation") == 0
+    golden(done.stderr)
+    done = evaluate(stack, profile="some")
+    assert done.returncode == 65
+    golden(done.stdout.split("\n\n")[1])
+    with WebUI(stack, operators=["Ann"]) as ui:
+        ann = ui.person("Ann")
+        golden(ann.get("/compare?name=eval:2").text_of("#missing"))
+        form = dict(name="jan", profile="new", sample="200", budget="5")
+        golden(ann.post("/evaluate", ann.get("/batch?name=jan"), **form).text_of("[role=alert]"))
+
+    # The members of a list count too.
+    items = [{"name": "price"}, {"name": "tax", "optional": True}]
+    profile = {"variables": [{"name": "items", "items": items}, {"name": "tags", "items": []}]}
+    values = {"items": [{"price": 0}, {"tax": ""}], "tags": []}
+    ((number,),) = stack.sql(
+        "SET session_replication_role = replica; "
+        "UPDATE draftmill.job SET payload = %s WHERE id = 'j0' RETURNING job_no",
+        [json.dumps({"variables": values}).encode()],
+    )
+    assert stack.sql(
+        "SELECT * FROM draftmill.missing_variables(%s, %s)", [json.dumps(profile), [number]]
+    ) == [("items.tax", False, 1, 1), ("tags", True, 1, 1)]
 
 
 def test_only_eval_creates_evaluation_jobs_and_commands_refuse_them(stack):

@@ -100,7 +100,7 @@ def test_a_column_of_the_filter_changes_neither_the_content_nor_a_derived_id(sta
 
 def test_try_passes_over_filtered_rows_and_counts_them(run):
     export = EXPORT.format("b").encode()
-    done = run(export, "try", "--dry-run", "--first", "1", "--verbose")
+    done = run(export, "try", "--dry-run", "--first", "1", "--verbose", status=65)
     assert "Kim" in done.stdout
     golden(done.stderr + done.stdout.splitlines()[-1])
 

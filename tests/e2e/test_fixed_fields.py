@@ -37,8 +37,16 @@ def test_every_path_releases_the_fixed_fields(stack):
     assert stack.sql(FIRST_DRAFT, [m.numbers()["a3"]]) == [(supplied["draft"]["body"],)]
     review = review_of(stack, "a2")
     assert list(review.fields) == ["body"]
+    shown = m.run("show", "a2").stdout
+    assert re.search(
+        r"subject:\n  \| Your plan, R-a2\n  body:\n.*footer:\n  \| Dublin", shown, re.S
+    )
     with WebUI(stack, operators=["Ann"]) as ui:
         ann = ui.person("Ann")
+        assert (
+            ann.get("/jobs?batch=a&status=needs_review").text_of(".headline") == "Your plan, R-a2"
+        )
+        assert re.search("Your plan, R-a2 .* Needs review Dear", ann.get("/batch?name=a").text)
         page = ann.get(f"/review/{review.job_no}")
         for part in ".reading", "#edit":
             assert "Your plan, R-a2" in page.text_of(part) and "Dublin" in page.text_of(part)

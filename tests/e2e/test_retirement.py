@@ -64,6 +64,8 @@ def wait_both_parked(stack):
 
 
 def test_the_forecast_applies_the_shipped_cap_without_a_worker(stack):
+    replace_in(stack.config, "output_usd_per_mtok: 10.00", "output_usd_per_mtok: 1000.00")
+
     def forecast(*words):
         return as_ana(
             stack,
@@ -75,7 +77,7 @@ def test_the_forecast_applies_the_shipped_cap_without_a_worker(stack):
             jobs=[job(f"f-{i}") for i in range(600)],
         ).stdout
 
-    days = -(-json.loads(forecast("--json"))["forecast"]["max_usd"] // 100)
+    days = -(-json.loads(forecast("--json"))["forecast"]["expected_usd"] // 100)
     assert f" {days:.0f} " in lines_with(forecast(), "$100")
     golden(lines_with(forecast(), "$100"))
     assert "$100" not in forecast("--spend.daily_cap_usd", "off")

@@ -48,6 +48,20 @@ def test_the_output_of_an_edited_job_is_the_reviewers_text(stack):
     golden(shown)
 
 
+def test_an_address_lists_its_jobs_with_commands_that_show_them(stack):
+    variables = {"email": "dana@example.com"}
+    send(stack, job("m", "clean", variables, batch="一月", source="jan"))
+    wait_until(lambda: "released" in stack.draftmill("show", "m", check=False).stdout)
+    review = escalate(stack, "m", variables=variables, batch="february", source="feb")
+    decide(stack, review, "reject", reviewer="Bo")
+    wait_settled(stack)
+    done = stack.draftmill("show", "dana@example.com", check=False)
+    assert done.returncode == 65 and done.stdout == stack.draftmill("show", "m", check=False).stdout
+    golden(done.stdout + done.stderr)
+    _, first, second = (line.split("draftmill show ")[-1] for line in done.stdout.splitlines())
+    assert "一月" in show(stack, first) and "rejected by Bo" in show(stack, second)
+
+
 def test_a_revised_job_points_to_its_next_round(stack):
     first = escalate(stack, "c")
     decide(stack, first, "revise", reviewer="Ana", note="Be warmer.")

@@ -384,7 +384,11 @@ def test_an_evaluation_is_compared_with_its_baseline(live):
         assert value in page.text
     golden(
         "\n".join(
-            [page.text_of(".lead", "footer"), page.texts_of("tr")[1], page.texts_of(".tabs")[-1]]
+            [
+                page.text_of("#findings", "footer"),
+                page.texts_of("tr")[1],
+                page.texts_of(".tabs")[-1],
+            ]
         )
     )
     assert "<mark" in page.html and "show=tie" not in page.html
@@ -408,7 +412,7 @@ def test_an_evaluation_is_compared_with_its_baseline(live):
             (VALUES (0, -1, 'first'), (-1, 0, 'second')) v (one, other, verdict)"""
     )
     won = olga.get(link("eval:1", "compare") + "&show=win")
-    golden("\n".join([won.text_of(".lead"), won.texts_of(".tabs")[-1]]))
+    golden("\n".join([won.text_of("#findings"), won.texts_of(".tabs")[-1]]))
     golden(olga.get(link("eval:1", "compare") + "&show=tie&from=x").texts_of("footer")[-1])
 
     # Pairs that differ come first.

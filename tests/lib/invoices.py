@@ -68,7 +68,8 @@ def only(counts, *keys):
 def said(done):
     """The output without the costs, which depend on other tests."""
     lines = (without_progress(done.stderr) + done.stdout).splitlines()
-    return "\n".join(line for line in lines if not line.startswith(("cost:", "warning:")))
+    costs = ("cost:", "estimate:", "warning:")
+    return "\n".join(line for line in lines if not line.startswith(costs))
 
 
 def decide(stack, id, verdict, **more):

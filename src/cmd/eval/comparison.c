@@ -1,95 +1,103 @@
 /*
  * cmd/eval/comparison.c - prints the paired comparison of an evaluation with its baseline.
  *
- * The statistics come from sql/routines/comparison.sql. This file only formats them.
+ * The statistics come from sql/routines/comparison.sql. This file only formats them. It says what
+ * differs and by how much, and leaves it to the reader whether that matters.
  */
 #include "comparison.h"
 
+#include "base/core/array.h"
 #include "db/query.h"
 
 #include <math.h>
 
 enum { SCREEN_COLUMNS = 100, CHANGES_SHOWN = 8, CHANGE_BYTES = 4 * SCREEN_COLUMNS };
-enum { SENTENCE_BYTES_MAX = 512, COST_DIGITS = 3, BASELINE_END = 42 };
+enum { BASELINE_END = 42, NAMES_BYTES_MAX = 64 << 10 };
 
-/* In the order of compare_evaluation(). */
-enum { FIRST_DRAFT, COST, NEEDS_REVIEW, JUDGE, N_METRICS };
+#define UNTESTED "These optional variables are not tested, because no past job has them: "
+#define COST "cost_per_1000_jobs"
 
 static const struct metric {
-	const char *name, *counts;  /* the two lines of its heading; the second is a template */
-	const char *better, *worse; /* what the candidate does */
-} metrics[N_METRICS] = {
-	[FIRST_DRAFT] = {"First-draft pass rate", "  {n_baseline,} and {n_candidate,} jobs",
-			 "passes more first drafts", "passes fewer first drafts"},
-	[COST] = {"Cost per released output", "  {n_baseline,} and {n_candidate,} outputs",
-		  "costs less", "costs more"},
-	[NEEDS_REVIEW] = {"Needs-review rate", "  {n_baseline,} and {n_candidate,} jobs",
-			  "needs fewer reviews", "needs more reviews"},
-	[JUDGE] = {"Judge win rate", "  {n_baseline,} and {n_candidate,} wins",
-		   "is preferred by the judge", "loses with the judge"},
+	struct str name;
+	const char *heading, *counts;	/* the two lines of its row; the second is a template */
+	const char *more, *less, *same; /* templates for what the candidate does */
+} metrics[] = {
+	{STR("first_draft_pass_rate"), "First-draft pass rate",
+	 "  {n_baseline,} and {n_candidate,} jobs",
+	 "passes {size,} more first drafts per 1,000 jobs",
+	 "passes {size,} fewer first drafts per 1,000 jobs", "passes as many first drafts"},
+	{STR("needs_review_rate"), "Needs-review rate", "  {n_baseline,} and {n_candidate,} jobs",
+	 "sends {size,} more of 1,000 jobs to review",
+	 "sends {size,} fewer of 1,000 jobs to review", "sends as many jobs to review"},
+	{STR("judge_win_rate"), "Judge win rate", "  {n_baseline,} and {n_candidate,} wins",
+	 "wins {n_candidate,} and loses {n_baseline,} of the judge's comparisons",
+	 "wins {n_candidate,} and loses {n_baseline,} of the judge's comparisons",
+	 "wins as many of the judge's comparisons as it loses"},
+	{STR(COST), "Cost per 1,000 jobs", "", "costs {size$} more per 1,000 jobs",
+	 "costs {size$} less per 1,000 jobs", "costs the same"},
 };
 
-static const struct json *metric_row(const struct json *comparison, int metric)
+static const struct metric *metric_of(const struct json *finding)
 {
-	return json_item(json_get(comparison, "metrics"), (size_t)metric);
+	return str_row(member_str(finding, "metric"), metrics, ARRAY_LEN(metrics));
 }
 
-static bool has_result(const struct json *row, const char *result)
+/* ---- what differs ---- */
+
+static void put_findings(struct terminal *term, const struct json *findings)
 {
-	return str_eq(member_str(row, "result"), str_c(result));
-}
+	terminal_fill(term, NULL,
+		      json_size(findings) ? "*Compared with the baseline, the candidate*\n"
+					  : "*There are no finished pairs to compare.*\n");
+	for (size_t i = 0; i < json_size(findings); i++) {
+		const struct json *finding = json_item(findings, i);
+		const struct metric *metric = metric_of(finding);
+		const struct str direction = member_str(finding, "direction");
 
-/* ---- the conclusion ---- */
-
-/* Writes "A, B and C" for the metrics with this result, after @lead. Returns their number. */
-static int list_findings(struct buf *out, const struct json *comparison, bool is_better,
-			 const char *lead)
-{
-	const char *finding[N_METRICS];
-	int n = 0;
-
-	for (int m = 0; m < N_METRICS; m++)
-		if (has_result(metric_row(comparison, m), is_better ? "better" : "worse"))
-			finding[n++] = is_better ? metrics[m].better : metrics[m].worse;
-	for (int i = 0; i < n; i++)
-		buf_printf(out, "%s%s", i == 0 ? lead : i == n - 1 ? " and " : ", ", finding[i]);
-	return n;
-}
-
-static void put_conclusion(struct terminal *term, const struct json *comparison)
-{
-	struct buf text = BUF(SENTENCE_BYTES_MAX);
-	int n_undecided = 0;
-
-	for (int m = 0; m < N_METRICS; m++) {
-		const struct json *row = metric_row(comparison, m);
-
-		n_undecided += has_result(row, "not_significant") &&
-			       fabs(member_double(row, "difference")) > 0;
+		terminal_printf(term, "  ");
+		terminal_fill(term, finding,
+			      str_is(direction, "more")	  ? metric->more
+			      : str_is(direction, "less") ? metric->less
+							  : metric->same);
+		terminal_printf(term, member_bool(finding, "could_be_chance")
+					      ? ", which could be chance\n"
+					      : "\n");
 	}
-	const int n_better = list_findings(&text, comparison, true, "The candidate ");
-	const int n_worse =
-		list_findings(&text, comparison, false, n_better ? ", but it " : "The candidate ");
+}
 
-	if (member_int(comparison, "n_pairs") == 0)
-		buf_puts(&text, "There are no finished pairs to compare.");
-	else if (n_better + n_worse == 0)
-		buf_puts(&text, "The candidate does not differ significantly from the baseline.");
-	else if (n_undecided == 0)
-		buf_puts(&text, ".");
-	else
-		buf_printf(&text, ". The other difference%s could be chance.",
-			   n_undecided > 1 ? "s" : "");
-	terminal_style(term, TERMINAL_BOLD);
-	terminal_wrap(term, 0, SCREEN_COLUMNS, text.p);
-	terminal_style(term, TERMINAL_PLAIN);
-	buf_release(&text);
+void comparison_put_missing(const struct json *missing, struct terminal *term)
+{
+	struct buf optional = BUF(NAMES_BYTES_MAX);
+	bool has_required = false;
+
+	for (size_t i = 0; i < json_size(missing); i++) {
+		const struct json *one = json_item(missing, i);
+
+		if (!member_bool(one, "is_required")) {
+			buf_printf(&optional, "%s%s", optional.n ? ", " : UNTESTED,
+				   member_str(one, "name").p);
+			continue;
+		}
+		has_required = true;
+		terminal_fill(term, one,
+			      "*The candidate requires \"{name}\", which is missing "
+			      "from {n_missing,} of {n_jobs,#past job}.*\n");
+	}
+	if (has_required)
+		terminal_printf(term, "To evaluate those jobs anyway, give the variable "
+				      "`optional: true` or a `default`.\n");
+	if (optional.n)
+		terminal_wrap(term, 0, SCREEN_COLUMNS, optional.p);
+	buf_release(&optional);
+	if (json_size(missing))
+		terminal_printf(term, "To test a variable, run `draftmill try` on an export "
+				      "that has it.\n");
 }
 
 static void put_sample(struct terminal *term, const struct json *comparison)
 {
 	terminal_fill(term, comparison,
-		      "Evaluation {evaluation}: {n_pairs,#pair} with batch {baseline_batch}. "
+		      "\nEvaluation {evaluation}: {n_pairs,#pair} with batch {baseline_batch}. "
 		      "Its outputs are never released.\n");
 	terminal_fill(term, json_get(comparison, "left_out"),
 		      "[  Left out: {n_running,#job} not finished yet\n]"
@@ -151,79 +159,67 @@ struct cell {
 	const char *value, *interval;
 };
 
-/* usd_format() has two significant digits, which can hide a significant difference. */
-static struct cell cost_cell(struct arena *a, double usd, double low, double high)
+static const char *signed_usd(struct arena *a, double usd)
 {
-	const int n = usd > 0 && usd < 1 ? COST_DIGITS - 1 - (int)floor(log10(usd)) : 2;
-
-	return (struct cell){arena_printf(a, "$%.*f", n, usd).p,
-			     arena_printf(a, "$%.*f to %.*f", n, low, n, high).p};
+	return arena_printf(a, "%c$%.2f", usd <= -0.005 ? '-' : '+', fabs(usd)).p;
 }
 
-/* Formats the members @key, @key_low and @key_high of a metric's row. */
-static struct cell cell_of(struct arena *a, const struct json *row, int metric, const char *key)
+/* Formats the members @key, @key_low and @key_high of a finding. */
+static struct cell cell_of(struct arena *a, const struct json *row, const char *key)
 {
 	const double value = member_double(row, key);
 	const double low = member_double(row, arena_printf(a, "%s_low", key).p);
 	const double high = member_double(row, arena_printf(a, "%s_high", key).p);
-	struct cell cell;
+	const bool is_cost = str_is(member_str(row, "metric"), COST);
+	const bool is_difference = strcmp(key, "difference") == 0;
 
-	if (isnan(value))
-		return (struct cell){"-", ""};
-	if (strcmp(key, "difference") == 0)
-		cell = (struct cell){
-			arena_printf(a, "%+.1f%s", 100 * value, metric == COST ? "%" : " pts").p,
-			arena_printf(a, "%+.1f to %+.1f", 100 * low, 100 * high).p};
-	else if (metric == COST)
-		cell = cost_cell(a, value, low, high);
-	else
-		cell = (struct cell){arena_printf(a, "%.1f%%", 100 * value).p,
-				     arena_printf(a, "%.1f to %.1f%%", 100 * low, 100 * high).p};
-	if (isnan(low))
-		cell.interval = "too few outputs";
-	return cell;
+	if (is_cost && !is_difference)
+		return (struct cell){arena_printf(a, "$%.2f", value).p, ""};
+	if (is_cost)
+		return (struct cell){signed_usd(a, value),
+				     isnan(low) ? "too few pairs"
+						: arena_printf(a, "%s to %s", signed_usd(a, low),
+							       signed_usd(a, high))
+							  .p};
+	if (is_difference)
+		return (struct cell){arena_printf(a, "%+.1f pts", 100 * value).p,
+				     arena_printf(a, "%+.1f to %+.1f", 100 * low, 100 * high).p};
+	return (struct cell){arena_printf(a, "%.1f%%", 100 * value).p,
+			     arena_printf(a, "%.1f to %.1f%%", 100 * low, 100 * high).p};
 }
 
 /* The heading and the baseline share their columns, because they are never both long. */
 static void put_row(struct terminal *term, const char *heading, const char *baseline,
 		    const char *candidate, const char *difference)
 {
-	terminal_printf(term, "\n%s%*s %19s %15s", heading, BASELINE_END - (int)strlen(heading),
+	terminal_printf(term, "\n%s%*s %19s %19s", heading, BASELINE_END - (int)strlen(heading),
 			baseline, candidate, difference);
 }
 
-static void put_metric(struct terminal *term, struct arena *a, const struct json *row, int metric)
+static void put_metric(struct terminal *term, struct arena *a, const struct json *row)
 {
-	const struct cell baseline = cell_of(a, row, metric, "baseline");
-	const struct cell candidate = cell_of(a, row, metric, "candidate");
-	const struct cell difference = cell_of(a, row, metric, "difference");
-	const bool is_better = has_result(row, "better"), is_worse = has_result(row, "worse");
+	const struct cell baseline = cell_of(a, row, "baseline");
+	const struct cell candidate = cell_of(a, row, "candidate");
+	const struct cell difference = cell_of(a, row, "difference");
 
-	put_row(term, metrics[metric].name, baseline.value, candidate.value, difference.value);
-	terminal_style(term, is_better ? TERMINAL_GREEN : is_worse ? TERMINAL_RED : TERMINAL_PLAIN);
-	if (is_better || is_worse)
-		terminal_printf(term, "  Significantly %s", is_better ? "better" : "worse");
-	else if (*difference.interval)
-		terminal_printf(term, "  Not significant");
-	terminal_style(term, TERMINAL_PLAIN);
-	put_row(term, terminal_filled(a, row, metrics[metric].counts), baseline.interval,
+	put_row(term, metric_of(row)->heading, baseline.value, candidate.value, difference.value);
+	put_row(term, terminal_filled(a, row, metric_of(row)->counts), baseline.interval,
 		candidate.interval, difference.interval);
 }
 
 static void put_table(struct terminal *term, struct arena *a, const struct json *comparison)
 {
 	const int64_t n_judged = member_int(comparison, "n_judged");
+	const struct json *findings = json_get(comparison, "findings");
 	const struct json *high_stakes = json_get(comparison, "high_stakes");
 
 	terminal_style(term, TERMINAL_BOLD);
 	put_row(term, "Metric", "Baseline", "Candidate", "Difference");
-	terminal_printf(term, "  Result");
 	terminal_style(term, TERMINAL_PLAIN);
-	for (int m = 0; m < N_METRICS; m++)
-		if (member_int(metric_row(comparison, m), "n") > 0)
-			put_metric(term, a, metric_row(comparison, m), m);
+	for (size_t i = 0; i < json_size(findings); i++)
+		put_metric(term, a, json_item(findings, i));
 	terminal_printf(term, "\n\nRanges are 95%% confidence intervals. "
-			      "A difference is significant when its interval excludes zero.\n");
+			      "A difference could be chance if its range includes zero.\n");
 	if (json_kind(high_stakes) == JSON_OBJECT)
 		terminal_fill(term, high_stakes,
 			      "Reviews for high stakes alone count as passed: "
@@ -252,7 +248,12 @@ static void put_new_reviews(struct terminal *term, const struct json *comparison
 
 void comparison_text(const struct json *comparison, struct terminal *term)
 {
-	put_conclusion(term, comparison);
+	const struct json *missing = json_get(comparison, "missing_variables");
+
+	put_findings(term, json_get(comparison, "findings"));
+	if (json_size(missing))
+		terminal_printf(term, "\n");
+	comparison_put_missing(missing, term);
 	put_sample(term, comparison);
 	if (member_int(comparison, "n_pairs") == 0)
 		return;

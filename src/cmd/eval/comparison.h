@@ -9,4 +9,7 @@
 /* Formats the result of the query comparison_result in 100 columns, for command_print(). */
 void comparison_text(const struct json *comparison, struct terminal *);
 
+/* Says which variables past jobs lack, and what to do, for the rows of missing_variables(). */
+void comparison_put_missing(const struct json *missing, struct terminal *);
+
 #endif

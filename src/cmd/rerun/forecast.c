@@ -2,11 +2,12 @@
  * cmd/rerun/forecast.c - runs the checks on each kept text, to tell which calls it will need.
  *
  * The estimate assumes that one repair is enough and that the critic then passes the text. It
- * prices the batch's usual calls with the current models.
+ * prices the batch's usual calls with the current models, or the job's prompts if it had none.
  */
 #include "forecast.h"
 
 #include "base/os/clock.h"
+#include "cmd/shared/estimate.h"
 #include "job/cost.h"
 #include "job/stakes.h"
 #include "job/standard.h"
@@ -27,11 +28,12 @@ struct forecast forecast_begin(struct invocation *cmd, const char *batch)
 
 static void add_call(struct forecast *f, const struct job_line *line, enum role role)
 {
-	const struct usage usage = f->usual[f->usual[role].in ? role : ROLE_GENERATOR];
-
 	if (!profile_has_role(line->profile, role))
 		return;
+	if (!f->usual[role].in && !f->usual[ROLE_GENERATOR].in)
+		estimate_usage(line, f->usual);
 
+	const struct usage usage = f->usual[f->usual[role].in ? role : ROLE_GENERATOR];
 	const int64_t cost =
 		cost_micro_usd(profile_model(line->profile, role), usage, clock_unix_ms());
 

@@ -17,7 +17,7 @@
 
 enum { PRINTF_BYTES_MAX = 512, KEY_BYTES_MAX = 64, REPLACEMENT_CHARACTER = 0xFFFD };
 
-#define SLOT_SIGNS "|:./#@$,%~}" /* each ends the key or an option of a slot */
+#define SLOT_SIGNS "|:./#@$,%~+}" /* each ends the key or an option of a slot */
 
 void terminal_printf(struct terminal *term, const char *format, ...)
 {
@@ -173,7 +173,7 @@ void terminal_block_at(struct terminal *term, int indent, struct str s)
 struct slot {
 	const char *end; /* just past the closing } */
 	const struct json *value;
-	char format; /* one of "@$,%~", or 0 */
+	char format; /* one of "@$,%~+", or 0 */
 	int width, max_bytes, n_decimals;
 	struct str word;    /* what the integer counts */
 	struct str instead; /* printed for a missing value */
@@ -198,7 +198,7 @@ static struct slot read_slot(const struct json *object, const char *at)
 		const struct str text = {at, strcspn(at, SLOT_SIGNS)};
 		const int number = (int)strtol(at, NULL, 10);
 
-		if (strchr("@$,%~", sign))
+		if (strchr("@$,%~+", sign))
 			slot.format = sign;
 		else if (sign == '#')
 			slot.word = text;
@@ -264,7 +264,7 @@ static void put_slot(struct terminal *term, const struct slot *slot)
 	else if (is_number && slot->format == '~')
 		buf_printf(&cell.text, "%.*f s", number < 10000 ? 2 : 1, number / 1000);
 	else if (kind == JSON_INT)
-		put_integer(&cell.text, json_int(slot->value), slot);
+		put_integer(&cell.text, json_int(slot->value) + (slot->format == '+'), slot);
 	else if (kind != JSON_STRING)
 		buf_str(&cell.text, slot->instead);
 	else if (slot->format == '@' && timestamp_read(json_str(slot->value), &unix_ms))

@@ -83,6 +83,7 @@ void terminal_block_at(struct terminal *, int indent, struct str);
  *	{key:12}    right-aligned in 12 columns; {key:-12} is left-aligned
  *	{key.12}    a string's first 12 bytes
  *	{key,}      an integer with thousands separators
+ *	{key+}      an index from 0, counted from 1 as people do
  *	{key/2}     an integer in hundredths, written with 2 decimals
  *	{key$}      a number of dollars, as usd_format() writes it
  *	{key%}      permille as a percentage: "12.5%"

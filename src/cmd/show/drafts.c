@@ -98,6 +98,26 @@ void show_version(const struct page *p, const struct json *earlier, const struct
 	}
 }
 
+static void put_fixed_fields(const struct page *p, bool is_subject)
+{
+	const struct json *fixed = json_get(json_get(p->record, "input"), "fixed_fields"), *text;
+	struct str name;
+
+	for (size_t i = 0; i < json_size(fixed) && json_member(fixed, i, &name, &text); i++) {
+		if (str_is(name, "subject") != is_subject)
+			continue;
+		terminal_say(p->term, "  {}:\n", name);
+		terminal_block(p->term, json_str(text));
+	}
+}
+
+void show_draft_with_fixed_fields(const struct page *p, const struct json *draft)
+{
+	put_fixed_fields(p, true);
+	show_version(p, NULL, draft);
+	put_fixed_fields(p, false);
+}
+
 const struct json *show_draft_of(const struct page *p, const struct json *row, const char *key)
 {
 	const struct json *drafts = json_get(p->record, "drafts");

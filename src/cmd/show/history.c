@@ -42,12 +42,12 @@ static void put_draft(const struct page *p, const struct json *draft)
 	const struct json *earlier = show_draft_of(p, draft, "from_draft_no");
 	const struct json *checks = json_get(draft, "checks");
 
-	terminal_fill(p->term, draft, "  *Draft {draft_no}*, {origin}");
+	terminal_fill(p->term, draft, "  *Draft {draft_no+}*, {origin}");
 	if (str_is(member_str(draft, "origin"), "kept"))
 		terminal_fill(p->term, json_get(json_get(p->record, "kept"), "text"),
 			      " from revision {revision}");
 	if (earlier)
-		terminal_fill(p->term, draft, " from draft {from_draft_no}");
+		terminal_fill(p->term, draft, " from draft {from_draft_no+}");
 	terminal_fill(p->term, draft, "[, confidence {confidence_permille%}]\n");
 	if (earlier || p->is_full)
 		show_version(p, earlier, draft);
@@ -86,7 +86,7 @@ static void put_critique(const struct page *p, const struct json *critique)
 
 	if (is_tool && is_valid && !json_size(issues))
 		return;
-	terminal_fill(p->term, critique, "  *{tool|Critic}* on draft {draft_no}: ");
+	terminal_fill(p->term, critique, "  *{tool|Critic}* on draft {draft_no+}: ");
 	terminal_fill(p->term, critique,
 		      !is_valid ? "invalid response[ ({invalid_reason})]\n"
 		      : is_tool ? "{n_issue#finding}\n"
@@ -112,7 +112,7 @@ static void put_comparison(const struct page *p, const struct json *comparison)
 	terminal_fill(p->term, comparison, "[  *Critic* compared the candidates: {better}\n]");
 	terminal_block(p->term, member_str(comparison, "better_reasons"));
 	if (chosen_by.p) {
-		terminal_fill(p->term, comparison, "  *Chose draft {chosen_draft_no}*");
+		terminal_fill(p->term, comparison, "  *Chose draft {chosen_draft_no+}*");
 		terminal_say(p->term, ": {}\n", str_c(compare_explain(chosen_by)));
 	}
 }

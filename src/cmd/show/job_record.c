@@ -57,8 +57,6 @@ static void put_dead_letter(const struct page *p, const struct json *dead_letter
 			      "[  Published     {sent_at@}\n]");
 }
 
-#define MATCH "  {at@}[  source {source}][  revision {revision}]  "
-
 static void put_record(const struct page *p)
 {
 	const struct json *dead_letters = json_get(p->record, "dead_letters");
@@ -77,10 +75,7 @@ static void put_record(const struct page *p)
 			show_details(p);
 		break;
 	default:
-		terminal_fill_each(p->term, json_get(p->record, "jobs"),
-				   "*Job {job_no}*" MATCH "{outcome|running}\n");
-		terminal_fill_each(p->term, dead_letters,
-				   "*Dead letter {dead_letter_no}*" MATCH "{reason}\n");
+		show_matches(p);
 	}
 }
 

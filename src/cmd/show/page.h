@@ -30,6 +30,9 @@ void show_history(const struct page *);
 void show_job(const struct page *);
 void show_details(const struct page *);
 
+/* Lists the jobs and dead letters of show_candidates, instead of those parts. */
+void show_matches(const struct page *);
+
 /* ---- what they share ---- */
 
 bool show_has_ended(const struct page *);
@@ -43,5 +46,7 @@ void show_reply(const struct page *, const struct json *attempt, const char *ind
 const struct json *show_draft_of(const struct page *, const struct json *row, const char *key);
 /* Prints a draft or a reviewer's edit, compared with @earlier unless that is NULL. */
 void show_version(const struct page *, const struct json *earlier, const struct json *version);
+/* Prints a draft among the fields that templates fix, which only an output stores. */
+void show_draft_with_fixed_fields(const struct page *, const struct json *draft);
 
 #endif

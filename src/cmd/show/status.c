@@ -214,7 +214,7 @@ void show_output(const struct page *p)
 {
 	const struct json *drafts = json_get(p->record, "drafts");
 	const struct json *version = show_draft_of(p, json_get(p->record, "outcome"), "draft_no");
-	const char *heading = "\n*DRAFT {draft_no} (not released)*\n";
+	const char *heading = "\n*DRAFT {draft_no+} (not released)*\n";
 
 	if (!show_has_ended(p) && json_size(drafts))
 		version = json_item(drafts, json_size(drafts) - 1);
@@ -229,5 +229,8 @@ void show_output(const struct page *p)
 	if (!member_str(version, "text").p)
 		return;
 	terminal_fill(p->term, version, heading);
-	show_version(p, NULL, version);
+	if (json_get(version, "draft_no"))
+		show_draft_with_fixed_fields(p, version);
+	else
+		show_version(p, NULL, version);
 }

@@ -11,19 +11,14 @@
 #include "base/os/clock.h"
 #include "db/query.h"
 #include "job/cost.h"
-#include "loop/loop.h"
 
 #include <math.h>
 #include <sys/param.h>
 
 enum { PERCENT = 100 };
 enum { RESERVABLE_PERCENT = 90 }; /* of an unspent budget; see provider_batches.sql */
-enum { SAMPLE_EVERY = 100 };	  /* after the first that many jobs, one in that many is sampled */
 
 enum { ROUNDS_MAX = 3, ROUNDS_COUNTED_MAX = 1000 };
-/* Without earlier jobs, a job is assumed to cost this share of its first draft's worst case, and so
- * many of 100 to need a refinement. */
-enum { ASSUMED_COST_PERCENT = 10, ASSUMED_REFINEMENT_PERCENT = 50 };
 
 /* A refinement reserves this much more than a first draft, because its prompt also has the draft
  * and the issues. It errs on the high side, so that a budget near the limit is refused. */
@@ -55,25 +50,6 @@ static int64_t price_of(const struct model *model, int64_t micro_usd, bool batch
 		return cost_at_batch_price(micro_usd);
 	if (discount == DISCOUNT_FLEX || model->tier == TIER_FLEX)
 		return micro_usd * model->flex_price_percent / PERCENT;
-	return micro_usd;
-}
-
-/* The worst case of the call for the job's first draft, at the list price. A job that brings its
- * draft is measured without it, because its refinement will reserve about as much. */
-static int64_t first_draft_micro_usd(const struct job_line *line)
-{
-	const struct loop_input input = {
-		.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1};
-	struct arena *a = arena_new();
-	struct job job = line->job;
-	struct loop_output out;
-	int64_t micro_usd = 0;
-
-	job.n_draft_part = 0;
-	if (loop_step(loop_new(a, &job, line->profile), &input, &out) == ST_OK && out.call)
-		micro_usd = cost_bound_micro_usd(out.call->model, out.call->prompt_bytes,
-						 out.call->max_output_tokens, input.at_ms);
-	arena_free(a);
 	return micro_usd;
 }
 
@@ -114,32 +90,27 @@ void batch_api_add(struct submit *s, struct share *share, const struct job_line 
 	if (job->batch_api && job->batch.n &&
 	    model_discount(&line->profile->model[ROLE_GENERATOR]) == DISCOUNT_BATCH)
 		add_demand(s, job->batch);
-	if ((job->batch_api || s->config->is_dry_run) &&
-	    (share->n_sampled < SAMPLE_EVERY || share->n_offered % SAMPLE_EVERY == 0)) {
-		share->sampled_micro_usd += first_draft_micro_usd(line);
-		share->n_sampled++;
-	}
 }
 
 /* A refinement costs about as much as a draft, so their costs tell how many there are. */
-static double refinements_per_job(const struct profile *profile, const struct history_cost *seen)
+static double refinements_per_job(const struct profile *profile, const struct share_cost *seen)
 {
 	if (profile->mode == MODE_ONESHOT ||
 	    model_discount(profile_model(profile, ROLE_REFINER)) != DISCOUNT_BATCH)
 		return 0;
 	if (!seen->generator)
-		return (double)ASSUMED_REFINEMENT_PERCENT / PERCENT;
+		return 1.0 / ESTIMATE_FIXED_ONE_IN;
 	return (double)seen->refiner / (double)seen->generator;
 }
 
 void batch_api_add_share(struct forecast *forecast, const struct share *share,
-			 const struct history_cost *seen)
+			 const struct share_cost *seen)
 {
 	struct batch_api_forecast *f = &forecast->batch_api;
 	const struct model *generator = &share->profile->model[ROLE_GENERATOR];
 	const struct model *refiner = profile_model(share->profile, ROLE_REFINER);
 	const int64_t n = f->is_chosen ? share->n_chosen : share->n_offered;
-	const int64_t first = n * (share->sampled_micro_usd / MAX(share->n_sampled, 1));
+	const int64_t first = n * (share->estimate.sum.worst_draft / share->n_jobs);
 	const int64_t live = seen->other + price_of(generator, seen->generator, false) +
 			     price_of(refiner, seen->refiner, false);
 	const int64_t slow = seen->other + price_of(generator, seen->generator, true) +
@@ -148,8 +119,6 @@ void batch_api_add_share(struct forecast *forecast, const struct share *share,
 	f->n_jobs += n;
 	f->live_micro_usd += live;
 	f->micro_usd += live - (int64_t)((double)(live - slow) * (double)n / (double)share->n_jobs);
-	f->first_live_micro_usd += price_of(generator, first, false);
-	f->first_micro_usd += price_of(generator, first, true);
 	if (model_discount(generator) == DISCOUNT_BATCH) {
 		f->n_reserving += n;
 		f->reserve_micro_usd += cost_at_batch_price(first);
@@ -172,14 +141,11 @@ static struct workload workload_of(const struct forecast *forecast, int64_t n_jo
 	const struct batch_api_forecast *f = &forecast->batch_api;
 	const double part = (double)n_jobs / (double)f->n_reserving;
 	const double call_reserve = (double)f->reserve_micro_usd / (double)f->n_reserving;
-	const double assumed = (double)(forecast->n_jobs - forecast->n_standard) * call_reserve *
-			       ASSUMED_COST_PERCENT / PERCENT;
 
 	return (struct workload){.n_drafts = (double)n_jobs,
 				 .n_refinements = part * (double)f->n_refinements,
 				 .call_reserve = call_reserve,
-				 .cost = part *
-					 (forecast->n_seen ? (double)f->micro_usd : assumed)};
+				 .cost = part * (double)f->micro_usd};
 }
 
 /* A budget under which no call waits for another round, even after everything is paid for. */
@@ -303,10 +269,6 @@ void batch_api_print(const struct forecast *forecast, FILE *out)
 {
 	const struct batch_api_forecast *f = &forecast->batch_api;
 
-	if (!forecast->n_seen && f->first_micro_usd < f->first_live_micro_usd)
-		fprintf(out, "first drafts: at most %s with --batch-api, %s without\n",
-			usd_format(f->first_micro_usd).text,
-			usd_format(f->first_live_micro_usd).text);
 	if (f->is_chosen && f->n_reserving)
 		fputs("batch API: each draft and each refinement can take up to 24 hours\n", out);
 	else if (f->is_chosen)
@@ -341,10 +303,8 @@ void batch_api_put(const struct forecast *forecast, struct json_out *o)
 		return;
 	json_open(o, "batch_api", '{');
 	json_put_bool(o, "chosen", f->is_chosen || f->n_urgent);
-	if (forecast->n_seen) {
-		json_put_usd(o, "with_usd", f->micro_usd);
-		json_put_usd(o, "without_usd", f->live_micro_usd);
-	}
+	json_put_usd(o, "with_usd", f->micro_usd);
+	json_put_usd(o, "without_usd", f->live_micro_usd);
 	if (f->n_urgent)
 		json_put_int(o, "live_jobs", f->n_urgent);
 	if (f->reserve_micro_usd)

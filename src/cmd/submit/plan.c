@@ -50,6 +50,7 @@ static void add_to_forecast(struct submit *s, const struct job_line *line)
 		s->shares = share;
 	}
 	batch_api_add(s, share, line);
+	estimate_add(&share->estimate, line);
 	share->n_jobs++;
 }
 
@@ -117,23 +118,36 @@ void plan_each(struct submit *s, plan_job_fn *fn, void *owner)
 
 /* ---- the forecast ---- */
 
+/* Goes by the profile's earlier jobs, or else by the prompts. */
+static struct share_cost cost_of(struct submit *s, const struct share *share)
+{
+	struct forecast *forecast = &s->counts->forecast;
+	const int64_t *assumed = share->estimate.sum.probable;
+	const struct pg_rows *rows =
+		command_rows(s->cmd, SQL(submit_probable_cost), share->profile->name.p,
+			     arena_hex(s->arena, share->profile->sha, SHA_BYTES).p,
+			     arena_printf(s->arena, "%lld", (long long)share->n_jobs).p);
+
+	forecast->n_seen += pg_int(rows, 0, 0);
+	if (pg_int(rows, 0, 0))
+		return (struct share_cost){.generator = pg_int(rows, 0, 1),
+					   .refiner = pg_int(rows, 0, 2),
+					   .other = pg_int(rows, 0, 3)};
+	forecast->draft_tokens = MAX(forecast->draft_tokens, share->estimate.draft_tokens);
+	return (struct share_cost){.generator = assumed[ROLE_GENERATOR],
+				   .refiner = assumed[ROLE_REFINER],
+				   .other = assumed[ROLE_CRITIC]};
+}
+
 static void find_probable(struct submit *s, struct forecast *forecast)
 {
 	struct batch_api_forecast *both = &forecast->batch_api;
-	bool has_gap = false; /* a profile has no earlier jobs */
 
 	for (const struct share *share = s->shares; share; share = share->next) {
-		const struct pg_rows *rows =
-			command_rows(s->cmd, SQL(submit_probable_cost), share->profile->name.p,
-				     arena_hex(s->arena, share->profile->sha, SHA_BYTES).p,
-				     arena_printf(s->arena, "%lld", (long long)share->n_jobs).p);
+		const struct share_cost cost = cost_of(s, share);
 
-		batch_api_add_share(forecast, share,
-				    &(struct history_cost){.generator = pg_int(rows, 0, 1),
-							   .refiner = pg_int(rows, 0, 2),
-							   .other = pg_int(rows, 0, 3)});
-		has_gap |= pg_int(rows, 0, 0) == 0;
-		forecast->n_seen = has_gap ? 0 : forecast->n_seen + pg_int(rows, 0, 0);
+		batch_api_add_share(forecast, share, &cost);
+		forecast->worst_drafts_micro_usd += share->estimate.sum.worst_draft;
 	}
 	both->micro_usd = MIN(both->micro_usd, forecast->most_micro_usd);
 	both->live_micro_usd = MIN(both->live_micro_usd, forecast->most_micro_usd);
@@ -157,7 +171,7 @@ static void find_budget(struct submit *s, struct forecast *forecast)
 int64_t plan_days(const struct forecast *forecast)
 {
 	const int64_t cap = forecast->daily_cap_micro_usd;
-	int64_t cost = forecast->n_seen ? forecast->probable_micro_usd : forecast->most_micro_usd;
+	int64_t cost = forecast->probable_micro_usd;
 
 	if (forecast->budget_micro_usd != ROW_NULL)
 		cost = MIN(cost, forecast->budget_micro_usd - forecast->spent_micro_usd);
@@ -166,42 +180,50 @@ int64_t plan_days(const struct forecast *forecast)
 	return howmany(MIN(forecast->spent_today_micro_usd, cap) + cost, cap);
 }
 
-void plan_print_forecast(const struct forecast *forecast, FILE *out)
+static void print_cost(const struct forecast *forecast, FILE *out)
 {
 	const struct batch_api_forecast *both = &forecast->batch_api;
+	const int64_t other_way = both->is_chosen ? both->live_micro_usd : both->micro_usd;
 
-	fprintf(out, "cost: at most %s for %lld new job%s",
-		usd_format(usd_ceil_to_cent(forecast->most_micro_usd)).text,
-		(long long)forecast->n_jobs, plural(forecast->n_jobs));
+	fprintf(out, "cost: %s%s for %lld new job%s", forecast->most_micro_usd ? "probably " : "",
+		usd_format(forecast->probable_micro_usd).text, (long long)forecast->n_jobs,
+		plural(forecast->n_jobs));
 	if (forecast->n_standard)
 		fprintf(out, " (%lld with the standard text)", (long long)forecast->n_standard);
-	if (forecast->n_seen) {
-		fprintf(out, "; probably %s", usd_format(forecast->probable_micro_usd).text);
-		if (both->micro_usd < both->live_micro_usd)
-			fprintf(out, " (%s %s --batch-api)",
-				usd_format(both->is_chosen ? both->live_micro_usd : both->micro_usd)
-					.text,
-				both->is_chosen ? "without" : "with");
-		fprintf(out, ", based on %lld earlier job%s", (long long)forecast->n_seen,
-			forecast->n_seen == 1 ? "" : "s");
-	}
+	if (both->micro_usd < both->live_micro_usd)
+		fprintf(out, ", or %s %s --batch-api", usd_format(other_way).text,
+			both->is_chosen ? "without" : "with");
+	if (forecast->most_micro_usd)
+		fprintf(out, "; at most %s",
+			usd_format(usd_ceil_to_cent(forecast->most_micro_usd)).text);
 	fputc('\n', out);
+	if (forecast->n_seen)
+		fprintf(out, "estimate: from %lld earlier job%s\n", (long long)forecast->n_seen,
+			plural(forecast->n_seen));
+	if (forecast->draft_tokens)
+		fprintf(out, "estimate: " ESTIMATE_BASIS "\n", (long long)forecast->draft_tokens,
+			ESTIMATE_FIXED_ONE_IN);
+}
+
+void plan_print_forecast(const struct forecast *forecast, FILE *out)
+{
+	print_cost(forecast, out);
 	if (forecast->budget_micro_usd != ROW_NULL) {
 		fprintf(out, "budget: the batch pauses at %s",
 			usd_format(forecast->budget_micro_usd).text);
 		if (forecast->spent_micro_usd)
 			fprintf(out, "; it has spent %s",
 				usd_format(forecast->spent_micro_usd).text);
-		if (forecast->n_seen && forecast->spent_micro_usd + forecast->probable_micro_usd >
-						forecast->budget_micro_usd)
+		if (forecast->spent_micro_usd + forecast->probable_micro_usd >
+		    forecast->budget_micro_usd)
 			fputs("; that is probably not enough", out);
 		fputc('\n', out);
 	}
 	if (plan_days(forecast) > 1)
 		fprintf(out,
-			"daily cap: %s %lld days including today, at %s a day "
+			"daily cap: probably %lld days including today, at %s a day "
 			"(spend.daily_cap_usd)\n",
-			forecast->n_seen ? "probably" : "up to", (long long)plan_days(forecast),
+			(long long)plan_days(forecast),
 			usd_format(forecast->daily_cap_micro_usd).text);
 	batch_api_print(forecast, out);
 }

@@ -21,6 +21,7 @@
 #define CMD_SUBMIT_SUBMIT_H
 
 #include "cmd/shared/command.h"
+#include "cmd/shared/estimate.h"
 #include "cmd/shared/kinds.h"
 #include "config/job_line.h"
 #include "input/jobfile.h"
@@ -54,12 +55,11 @@ struct batch_api_forecast {
 	bool is_chosen;
 	int64_t n_jobs;
 	int64_t n_urgent; /* they ask for it, but must run live because of not_after */
-	int64_t micro_usd, live_micro_usd;	       /* probable, of all new jobs */
-	int64_t first_micro_usd, first_live_micro_usd; /* the worst case of their first drafts */
-	int64_t n_reserving, reserve_micro_usd;	       /* the part in provider batches */
-	int64_t n_refinements;			       /* that those will probably need */
-	struct batch_demand *demands;		       /* those of each batch */
-	const struct batch_demand *slowest;	       /* NULL: no batch has a budget */
+	int64_t micro_usd, live_micro_usd;	/* probable, of all new jobs */
+	int64_t n_reserving, reserve_micro_usd; /* the first drafts in provider batches */
+	int64_t n_refinements;			/* that those will probably need */
+	struct batch_demand *demands;		/* those of each batch */
+	const struct batch_demand *slowest;	/* NULL: no batch has a budget */
 };
 
 /* What the new jobs will cost. */
@@ -68,8 +68,10 @@ struct forecast {
 	int64_t n_standard;	/* these get the standard text, and are in no share */
 	int64_t most_micro_usd; /* the sum of their limits */
 	int64_t probable_micro_usd;
-	int64_t n_seen;		  /* earlier jobs in that estimate; 0: no estimate */
-	int64_t budget_micro_usd; /* of the batch; ROW_NULL: it has none */
+	int64_t worst_drafts_micro_usd; /* the sum of the worst cases of their first calls */
+	int64_t n_seen;			/* earlier jobs in that estimate */
+	int64_t draft_tokens;		/* it assumes for a profile without any; otherwise 0 */
+	int64_t budget_micro_usd;	/* of the batch; ROW_NULL: it has none */
 	int64_t spent_micro_usd;
 	int64_t daily_cap_micro_usd; /* ROW_NULL: there is none */
 	int64_t spent_today_micro_usd;
@@ -229,13 +231,13 @@ static inline bool item_has_output(const struct item *item)
 struct share {
 	const struct profile *profile;
 	int64_t n_jobs;
-	int64_t n_offered, n_chosen;	      /* those that can use `batch_api`, and that do */
-	int64_t n_sampled, sampled_micro_usd; /* the worst cases of some of their first drafts */
+	int64_t n_offered, n_chosen; /* those that can use `batch_api`, and that do */
+	struct estimate estimate;
 	struct share *next;
 };
 
-/* What a share costs if it is like its profile's earlier jobs, in micro-USD. */
-struct history_cost {
+/* What a share will probably cost, in micro-USD. */
+struct share_cost {
 	int64_t generator, refiner; /* at the list price */
 	int64_t other;
 };
@@ -374,8 +376,8 @@ void plan_add(struct submit *, struct item *, const struct job_line *);
 /* Completes the forecast. */
 void plan_finish(struct submit *);
 void plan_print_forecast(const struct forecast *, FILE *);
-/* Returns the number of days, including today, over which the daily cap spreads the probable cost,
- * or the maximum cost if there is no estimate. */
+/* Returns the number of days, including today, over which the daily cap spreads the probable
+ * cost. */
 int64_t plan_days(const struct forecast *);
 /* Passes each message that is to be sent to @fn, in order, with the revision, the batch and the
  * hold of its item. It stops at a read error. */
@@ -390,7 +392,7 @@ void plan_each(struct submit *, plan_job_fn *fn, void *owner);
 void batch_api_apply(struct arena *, struct job_line *);
 void batch_api_add(struct submit *, struct share *, const struct job_line *);
 /* Call this for each share, after all jobs were added. */
-void batch_api_add_share(struct forecast *, const struct share *, const struct history_cost *);
+void batch_api_add_share(struct forecast *, const struct share *, const struct share_cost *);
 /* Forecasts the rounds of each batch that has a budget. Dies if one needs too many, unless this is
  * a dry run. */
 void batch_api_check_rounds(struct submit *);

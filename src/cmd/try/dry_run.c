@@ -50,6 +50,7 @@ static void take_first_step(struct trial *trial, struct arena *a, struct str tit
 	arc4random_buf(line->job.salt, sizeof(line->job.salt));
 	if (loop_step(loop_new(a, &line->job, line->profile), &started, &out) != ST_OK)
 		BUG("a new loop does not start");
+	trial->n_stopped += out.finished;
 	if (out.finished)
 		terminal_say(term, "  It would end before its first call: {}\n",
 			     stop_reason_explain(a, out.finish.reason, out.finish.cap, false));
@@ -60,16 +61,28 @@ static void take_first_step(struct trial *trial, struct arena *a, struct str tit
 
 void try_dry_run(struct trial *trial, struct arena *a, struct str title, struct job_line *line)
 {
+	const bool is_standard = standard_is_used(&line->job);
+	const int64_t n_alike = is_standard ? trial->kinds.n_standard : trial->kinds.n_model;
+	const bool had_stopped = trial->n_stopped;
 	struct terminal term = TERMINAL(false);
 
 	terminal_say(&term, "{}\n", title);
 	put_values(&term, &line->job);
 	if (line->job.standard.p)
 		terminal_say(&term, "  Written {}\n", kinds_explain(a, line->job.standard));
-	if (standard_is_used(&line->job))
+	if (is_standard) {
 		terminal_block(&term, line->job.standard_text->text);
-	else
+	} else {
 		take_first_step(trial, a, title, line, &term);
+		estimate_add(&trial->estimate, line);
+	}
 	terminal_printf(&term, "\n");
-	terminal_print(&term);
+
+	const bool is_first_of_its_kind = n_alike == 1 || (trial->n_stopped && !had_stopped);
+
+	if (trial->n_job < trial->n_first || (is_first_of_its_kind && !trial->has_first)) {
+		trial->n_printed++;
+		terminal_print(&term);
+	}
+	buf_release(&term.text);
 }

@@ -9,7 +9,7 @@
 
 static void put_checks(struct terminal *term, const struct draft *d)
 {
-	terminal_printf(term, "  draft %d, %s: %d of %d checks failed\n", d->no,
+	terminal_printf(term, "  draft %d, %s: %d of %d checks failed\n", d->no + 1,
 			origin_names[d->origin], d->n_failed, d->n_result);
 	for (int i = 0; i < d->n_result; i++) {
 		const struct check_result *r = &d->result[i];
@@ -69,12 +69,12 @@ static void put_comparison(struct terminal *term, const struct loop_output *out)
 	const struct comparison *c = out->comparison;
 
 	if (c && c->better != BETTER_invalid)
-		terminal_printf(term, "  comparison, draft %d first: %s\n", c->first_no,
+		terminal_printf(term, "  comparison, draft %d first: %s\n", c->first_no + 1,
 				better_names[c->better]);
 	if (c && c->better == BETTER_invalid)
 		terminal_say(term, "  invalid comparison: {}\n", c->invalid_reason);
 	if (out->choice)
-		terminal_printf(term, "  chosen: draft %d (%s)\n", out->choice->draft_no,
+		terminal_printf(term, "  chosen: draft %d (%s)\n", out->choice->draft_no + 1,
 				compare_explain(out->choice->reason));
 }
 

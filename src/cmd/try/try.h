@@ -9,6 +9,7 @@
 #define CMD_TRY_TRY_H
 
 #include "cmd/shared/command.h"
+#include "cmd/shared/estimate.h"
 #include "cmd/shared/kinds.h"
 #include "config/job_line.h"
 #include "input/jobfile.h"
@@ -48,7 +49,8 @@ struct trial {
 	const struct mapping *mapping; /* NULL: the input has jobs, not events */
 	const char *path;	       /* "-": standard input */
 	enum row_format format;
-	int64_t n_first; /* how many jobs to read, including invalid ones */
+	int64_t n_first; /* how many valid jobs to run, or to print in a dry run */
+	bool has_first;	 /* the user chose that number */
 	bool is_verbose, is_dry_run;
 	struct str send_to; /* the address for test copies; may be absent */
 	struct results results;
@@ -60,7 +62,12 @@ struct trial {
 	int64_t n_untried;  /* the rest of the file; 0 if that is unknown */
 	struct kinds kinds; /* with a standard text, it includes the rest of the file */
 	bool has_named_ignored;
-	struct terminal first_prompt; /* of a dry run */
+
+	/* What a dry run finds. */
+	struct terminal first_prompt;
+	struct estimate estimate;
+	int64_t n_printed;
+	int64_t n_stopped; /* they would end before their first call */
 
 	/* What the jobs came to. */
 	int64_t n_ended, n_passed;
@@ -77,7 +84,8 @@ bool try_uses_model(const struct trial *, const struct model *);
  * have ended, and otherwise the exit status of the error that it has printed. */
 int try_run_jobs(struct trial *);
 
-/* Prints the job's values, and sets trial->first_prompt if it is still empty. Allocates in @a. */
+/* Checks the job's first step, and prints its values if it is one of the first. Sets
+ * trial->first_prompt if that is still empty. Allocates in @a. */
 void try_dry_run(struct trial *, struct arena *a, struct str title, struct job_line *);
 
 void try_put_step(struct terminal *, const struct step_rows *, const struct loop_output *);

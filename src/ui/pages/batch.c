@@ -13,6 +13,7 @@
 #include "email.h"
 #include "new_batch.h"
 #include "ui/commands.h"
+#include "ui/job_view.h"
 #include "ui/passages.h"
 
 enum { CATCH_UP_MS = 30000 }; /* below the timeout of most proxies */
@@ -34,6 +35,18 @@ static void put_outlook(struct ui_request *req, const char *name)
 	profiles_free(profiles);
 }
 
+static void put_texts(struct ui_request *req, const struct json *texts)
+{
+	json_open(&req->data, "texts", '[');
+	for (size_t i = 0; i < json_size(texts); i++) {
+		json_open(&req->data, NULL, '{');
+		json_put_members(&req->data, json_item(texts, i), (const char *const[]){NULL});
+		job_view_put_heading(req, json_item(texts, i));
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+}
+
 static void put_batch(struct ui_request *req, const char *name, const struct json *batch)
 {
 	request_put(req, "query", request_link(req, "", "batch", name));
@@ -41,7 +54,7 @@ static void put_batch(struct ui_request *req, const char *name, const struct jso
 	request_put_json(req, "emails", request_query(req, SQL(ui_batch_emails), name));
 	if (str_is(member_str(batch, "status"), "held"))
 		put_outlook(req, name);
-	request_put_json(req, "texts", request_query(req, SQL(ui_batch_texts), name));
+	put_texts(req, request_query(req, SQL(ui_batch_texts), name));
 	request_put_json(req, "review_causes",
 			 request_query(req, SQL(ui_batch_review_causes), name));
 	request_put_json(req, "issues", request_query(req, SQL(ui_batch_issues), name));

@@ -5,6 +5,7 @@
 
 #include "base/text/text.h"
 #include "ui/download.h"
+#include "ui/job_view.h"
 #include "ui/pages.h"
 #include "ui/passages.h"
 
@@ -72,6 +73,7 @@ static void put_rows(struct ui_request *req, const struct json *jobs)
 
 		json_open(&req->data, NULL, '{');
 		request_put_json(req, "job", job);
+		job_view_put_heading(req, job);
 		if (member_str(job, "body").p)
 			passages_put_marks(req, "excerpt", OUTPUT_TEXT, member_str(job, "body"),
 					   json_get(job, "marks"), true);

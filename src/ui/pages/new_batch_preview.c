@@ -15,9 +15,11 @@
 
 enum { INVALID_SHOWN_MAX = 50 };
 
-/* The suggested budget leaves this much room above the estimate, plus the limits of this many jobs.
- * Those cover several crashes of `draftmill local`, each of which interrupts about 32 calls. */
-static const double BUDGET_MARGIN = 1.4, SPARE_JOBS = 64;
+/* The suggested budget leaves this much room above the estimate, plus the worst case of this many
+ * calls. Those cover several crashes of `draftmill local`, each of which interrupts about 32. */
+static const double BUDGET_MARGIN = 1.4, SPARE_CALLS = 128;
+/* An estimate without earlier jobs needs more room, because it leaves out reasoning. */
+static const double FIRST_BUDGET_MARGIN = 3;
 
 /* A fresh preview may exceed the one that was shown by this factor. Otherwise a file could not be
  * started while another batch is finishing jobs with its ids. */
@@ -212,14 +214,17 @@ static void put_cost(struct ui_request *req, const struct outlook *o, const char
 	const double n_jobs = n_new + number_of(o->batch, "n_left");
 	const double mean = forecast_of(o->preview, "expected_usd") / n_new;
 	const double limit = forecast_of(o->preview, "max_usd") / n_new;
-	const double probable = n_jobs * (mean ? mean * BUDGET_MARGIN : limit);
+	const bool is_assumed = json_get(json_get(o->preview, "forecast"), "assumed");
+	const double probable = n_jobs * mean * (is_assumed ? FIRST_BUDGET_MARGIN : BUDGET_MARGIN);
 	const double spent = number_of(o->batch, "spent_usd");
 	const bool is_batched =
 		member_bool(json_get(json_get(o->preview, "forecast"), "batch_api"), "chosen") ||
 		request_field(req, "batch_api");
 	const double least = is_batched ? one_round_usd(o->preview) : 0;
 	const double most = n_jobs * limit;
-	const double ample = fmax(least, spent + fmin(ceil(probable + SPARE_JOBS * limit), most));
+	const double worst_call = forecast_of(o->preview, "max_first_drafts_usd") / n_new;
+	const double spare = fmax(limit, SPARE_CALLS * worst_call);
+	const double ample = fmax(least, spent + fmin(ceil(probable + spare), most));
 	const double needed = fmax(least, spent + fmin(probable + limit, most));
 
 	if (forecast_of(o->preview, "days"))

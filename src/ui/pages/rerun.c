@@ -131,6 +131,40 @@ static void rerun_post(struct ui_request *req)
 		req, request_link(req, link, "paused", member_bool(result, "paused") ? "1" : NULL));
 }
 
+static const char *explain_rejection(struct ui_request *req, const struct evaluation *evaluation)
+{
+	const struct json *missing = evaluation->missing_variables.p
+					     ? request_parse(req, evaluation->missing_variables)
+					     : NULL;
+
+	if (!json_size(missing))
+		return tr(req, "The profile rejects the jobs of this batch: {reason}", "reason",
+			  evaluation->rejection.text, NULL);
+
+	const char *text = join_sentences(
+		req,
+		tr(req,
+		   "To evaluate those jobs anyway, make the variable optional or "
+		   "give it a default.",
+		   NULL),
+		tr(req, "To test a variable, upload a few rows that have it as a batch on hold.",
+		   NULL));
+
+	for (size_t i = json_size(missing); i-- > 0;) {
+		const struct json *one = json_item(missing, i);
+
+		text = join_sentences(req,
+				      tr(req,
+					 "The candidate requires “{name}”, which is missing from "
+					 "{n_missing} of {n_jobs} past jobs.",
+					 "name", member_str(one, "name").p, "n_missing",
+					 format_count(req, member_int(one, "n_missing")), "n_jobs",
+					 format_count(req, member_int(one, "n_jobs")), NULL),
+				      text);
+	}
+	return text;
+}
+
 /* Returns the name of the evaluation, or NULL with a sentence in *error. */
 static const char *start_evaluation(struct ui_request *req,
 				    const struct evaluation_request *request, const char **error)
@@ -150,8 +184,7 @@ static const char *start_evaluation(struct ui_request *req,
 	else if (status != ST_OK)
 		request_fail(req, &err);
 	else if (evaluation.n_rejected)
-		*error = tr(req, "The profile rejects the jobs of this batch: {reason}", "reason",
-			    evaluation.rejection.text, NULL);
+		*error = explain_rejection(req, &evaluation);
 	else
 		*error = tr(req, "This batch has no finished jobs to evaluate.", NULL);
 	profiles_free(profiles);
