@@ -181,7 +181,8 @@ def lists(olga):
 
 
 def test_every_state_that_has_a_name_is_tested():
-    assert words_for("common.json", "job_states").keys() == JOBS.keys()
+    filters = {"unfinished", "dropped"}  # of the jobs page; each has several states
+    assert words_for("common.json", "job_states").keys() - filters == JOBS.keys()
     assert words_for("batch.json", "batch_states").keys() == BATCHES.keys()
 
 

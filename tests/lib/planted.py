@@ -71,7 +71,8 @@ select job_no, '', 'p' || serial, 0, %(batch)s, %(profile)s, sha, %(arm)s,
 insert into step (job_no, step_no, input, profile_sha, call_no, worker_id, at, active_ms, role,
     requested_model, input_tokens, output_tokens, cost_micro_usd, latency_ms, seal, action, hash)
 select job_no, step_no, 'responded', sha, step_no - 1, 1, at, 0, role,
-    case role when 'critic' then 'reader' else 'writer' end, tokens, 200, cost, ms, '', 'wait', '' from calls;
+    case role when 'critic' then 'reader' else 'writer' end, tokens, 200, cost, ms, '', 'wait', ''
+from calls;
 insert into draft (job_no, draft_no, step_no, from_draft_no, origin, body, checks, seal,
     n_hard_failed,
     n_failed, n_bytes, n_changed)
