@@ -68,7 +68,7 @@ select json_build_object('since', current_date - 29,
 			(select json_agg(s order by place) from (
 				select *, n / sum(n) over () as width,
 					(sum(n) over (order by place) - n) / sum(n) over () as x
-				from batch_stages(batch)) s) as stages
+				from batch_stages(batch, n_jobs, n_done)) s) as stages
 		from batches b where rank <= 6 order by rank) x),
 	'spending', spending_chart(array(select row(c.*)::v_daily_cost from costs c
 		where day >= current_date - 29), current_date - 29, current_date),
@@ -82,7 +82,8 @@ select json_build_object('since', current_date - 29,
 	'issues', (select json_agg(t) from top_issues t))
 from (select count(*) as n_batches from batches) counted,
 	(select case when count(*) > 0 then json_build_object('n', count(*),
-		'oldest_s', date_part('epoch', now() - min(opened_at))) end as reviews
+		'oldest_s', case when min(opened_at) < now() - interval '1 minute'
+			then date_part('epoch', now() - min(opened_at)) end) end as reviews
 		from v_review) open_reviews,
 	(select coalesce(sum(n), 0) as n_queued from unsent where state = 'queued') queued,
 	:sender_status

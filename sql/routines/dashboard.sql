@@ -10,8 +10,9 @@ drop function if exists ui_dashboard(text, numeric), dashboard_days(text, date),
 
 -- How far the jobs of a batch have come. Each job is in one stage, and `filter` lists those jobs;
 -- see routines/search.sql. A job with an email counts as that email, even if it was withdrawn
--- later. Jobs that are `submitted` are still in Kafka, so they cannot be listed.
-create or replace function batch_stages(name text)
+-- later. Jobs that are `submitted` are still in Kafka, so they cannot be listed. Counting a
+-- backlog is slow, so the caller passes the batch's n_jobs and n_done from v_batch.
+create or replace function batch_stages(name text, n_all bigint, n_done bigint)
 returns table (place int, stage text, n numeric, filter text)
 language sql stable set search_path = draftmill set jit = off as $$
 	with taken_back as materialized (
@@ -20,22 +21,24 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from withdrawal join email e using (job_no) where e.batch = name),
 	emails as (
 		select state, n - (select count(*) from taken_back t
-				where t.state = c.state and not counts) as n, n as n_all
+				where t.state = c.state and not counts) as n, n as n_ever
 		from count_emails(name), unnest('{sent, queued, unknown, failed, canceled}'::text[],
 			array[sent, queued, unknown, failed, canceled]) c (state, n)),
 	stages (stage, n, filter) as (
-		select v.* from job_counts(name),
-			(select sum(n_all) - (select count(*) from taken_back) as n_emailed,
-				case when sum(n_all) > 0 then '&email=none' end as without_email
+		select v.* from job_counts(name, reads_backlog => false),
+			(select sum(n_ever) - (select count(*) from taken_back) as n_emailed,
+				case when sum(n_ever) > 0 then '&email=none' end as without_email
 			from emails) e,
 			(select count(*) as n_submitted from v_unstored_job where batch = name
-				and state <> 'abandoned' and canceled_for is null) s,
-			lateral (values ('all', n_jobs, null),
+				and n_done < n_all and state <> 'abandoned'
+				and canceled_for is null) s,
+			lateral (values ('all', n_all::numeric, null),
 				('released', n_released - n_emailed,
 					concat('status=released', without_email)),
 				('held', n_held, 'status=held'),
 				('needs_review', n_needs_review, 'status=needs_review'),
-				('running', n_running - n_submitted, 'status=unfinished'),
+				('running', n_all - n_done - n_submitted + n_running,
+					'status=unfinished'),
 				('submitted', n_submitted, null),
 				('failed', n_failed, 'status=failed'),
 				('rejected', n_rejected, 'status=rejected')) v

@@ -122,13 +122,16 @@ create or replace view v_panel_cost as select * from panel_cost();
 -- How many jobs of a batch (null means all) are in each state. n_jobs is that of v_batch, and the
 -- sum of the others. n_canceled are those that were canceled because of their rows, which
 -- `cancellations` has by reason. n_withdrawn is the rest: taken back, expired, erased or canceled
--- with their batch.
-create or replace function job_counts(of_batch text)
+-- with their batch. Unless @reads_backlog, it leaves out the jobs whose first round has not ended.
+drop function if exists job_counts(text);
+create or replace function job_counts(of_batch text, reads_backlog boolean default true)
 returns table (n_jobs numeric, n_released numeric, n_held numeric, n_needs_review numeric,
 	n_rejected numeric, n_failed numeric, n_running numeric, n_canceled numeric,
 	n_withdrawn numeric, cancellations json)
-language sql stable set search_path = draftmill set jit = off as $$
-	with counts (name, n) as materialized (
+language plpgsql stable set search_path = draftmill set jit = off
+set plan_cache_mode = force_custom_plan as $$ -- so that a batch is read through its indexes
+begin
+	return query with counts (name, n) as materialized (
 		select v.* from counted_rollups('end', of_batch, null), lateral (values ('job', n),
 			(case when kind in ('passed', 'direct') then 'output'
 				when item <> 'canceled' then kind end, n)) v
@@ -144,6 +147,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 				when round = 0 then canceled_for end]), count(*)
 		from v_unfinished_job
 		where baseline_no is null and (of_batch is null or batch = of_batch)
+			and (reads_backlog or round > 0 and job_no = any(array(
+				select job_no from job where parent_no is not null)))
 		group by round, canceled_for
 		union all
 		select 'output', -count(*) from v_withdrawn_output w where of_batch is null
@@ -171,8 +176,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 			coalesce(sum(n) filter (where name = 'failed'), 0) as failed,
 			coalesce(sum(n) filter (where name = 'running'), 0) as running,
 			(select coalesce(sum(n), 0) from reasons) as canceled
-		from counts) sums
-$$;
+		from counts) sums;
+end $$;
 
 -- ---- is the loop worth it? ----
 

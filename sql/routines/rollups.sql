@@ -351,10 +351,10 @@ where not is_replaced or exists (select from cancellation c where c.key = e.key)
 -- The jobs that count, but are not in the rollups yet.
 create or replace view v_unfinished_job as
 select batch, round, at, baseline_no, case when exists (select from cancellation c
-	where c.job_no = r.job_no) then cancellation_reason(job_no) end as canceled_for
+	where c.job_no = r.job_no) then cancellation_reason(job_no) end as canceled_for, job_no
 from v_running r where not exists (select from replacement where job_no = r.job_no)
 union all
-select nullif(batch, ''), 0::smallint, null, null, canceled_for from v_unstored_job
+select nullif(batch, ''), 0::smallint, null, null, canceled_for, null from v_unstored_job
 where state <> 'abandoned';
 
 -- The outputs that counted_rollups() has as passed or approved, and that were withdrawn since.

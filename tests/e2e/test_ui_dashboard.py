@@ -162,7 +162,7 @@ def test_what_needs_a_person_is_listed_until_it_is_done(own_stack):
         send(stack, job("urgent", stakes="high"))
         worker = stack.start_worker()
         wait_until(lambda: count(stack, "outcome") == 11 and "is paused" in needs())
-        golden(re.sub(r" [a-e]\b", " BATCH", needs()))
+        golden(re.sub(r" [a-e]\b", " BATCH", re.sub(r" The oldest .*?\.", "", needs())))
         assert "2 more batches" in olga.get("/dashboard").text_of("#needs")
         assert assert_links(olga)["batch=poor&status=unfinished"] == 1
 

@@ -143,7 +143,7 @@ def test_states_are_shown_and_people_can_retry(stack, relay, held, olga, rita):
     assert "2 emails failed may" in needs and "1 email may or may not have been sent may" in needs
     with stack.connect() as connection, connection.cursor() as cursor:  # is rolled back
         cursor.execute("SELECT draftmill.withdraw(%s)", [number(stack, "may-ok")])
-        cursor.execute("SELECT filter, n FROM draftmill.batch_stages('may')")
+        cursor.execute("SELECT filter, n FROM draftmill.batch_stages('may', 5, 5)")
         assert dict(cursor.fetchall()) == shown  # It was still sent.
         connection.rollback()
 
