@@ -22,8 +22,15 @@ struct job_defaults {
 	bool is_submitted; /* so the profile's `campaign` and `once_per` apply */
 };
 
+#define CORRECTIONS_SUFFIX "-corrections"
+
+/* Returns "may" for the batches "may-corrections" and "may-corrections-2", and any other name as it
+ * is. A released batch takes no held jobs, so such a batch takes them and shares its ids. */
+struct str job_line_corrected_batch(struct str batch);
+
 /* Returns, in @a, the source that the ids of the profile's rows belong to: its campaign, or else
- * @source, followed by "/" and the @batch under `once_per: batch`. Both may be absent. */
+ * @source, followed under `once_per: batch` by "/" and job_line_corrected_batch() of @batch. Both
+ * may be absent. */
 struct str job_line_source(struct arena *a, const struct profile *, struct str source,
 			   struct str batch);
 

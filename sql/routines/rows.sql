@@ -352,6 +352,10 @@ set enable_seqscan = off set jit = off as $$
 	from revisions_of(identities) k where state is not null group by 1
 $$;
 
+-- The same as job_line_corrected_batch() in C.
+create or replace function corrected_batch(name text) returns text language sql immutable
+return regexp_replace(name, '(?<=.)-corrections(-[0-9]+)?$', '');
+
 -- The jobs that other sources have for these @ids, which are about to get a job. Returns the
 -- position of each id, once for each of these causes. The first two reveal accidents.
 --   campaign  One of the profile's @other_versions, which had another campaign, has written it.
@@ -370,7 +374,8 @@ begin
 			e.profile_sha = any(other_versions)
 				and (not is_once_per_batch or e.batch = r.batch)
 				as is_of_other_campaign,
-			is_once_per_batch and e.source = left(r.source, -length(r.batch)) || e.batch
+			is_once_per_batch and e.source = left(r.source,
+				-length(corrected_batch(r.batch))) || corrected_batch(e.batch)
 				as is_of_other_batch
 		from unnest(ids, shas, sources, batches)
 			with ordinality as r (id, sha, source, batch, n),
@@ -410,13 +415,15 @@ end $$;
 
 -- Replaces what a batch remembers of its invalid rows. It forgets those whose id is among
 -- @corrected, and those without an id that came from one of these @files, or from any if null.
+-- A corrected file often has another name, so it also forgets those that are @added once more.
 create or replace function store_invalid_rows(name text, added invalid_row[], corrected uuid[],
 	files text[]) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
 	select lock_batch(name);
 	delete from invalid_row where batch = name and (files is null
 		or first_key in (select unnest(corrected))
-		or first_key is null and file = any(files));
+		or first_key is null and (file = any(files) or (row_no, reason) in (
+			select a.row_no, a.reason from unnest(added) a where a.first_key is null)));
 	insert into invalid_row (batch, file, row_no, reason, code, column_name, first_key)
 	select name, file, row_no, reason, code, column_name, first_key from unnest(added);
 $$;

@@ -117,7 +117,7 @@ static void ask_once_per(struct init *init)
 	for (;;) {
 		const struct str answer = ask(init, &question);
 
-		if (answer_is(answer, "batch") ||
+		if (answer_is(answer, "batch") || answer_is(answer, "monthly") ||
 		    (answer.n > 1 && answer_is(answer, "each batch"))) {
 			init->once_per = ONCE_PER_BATCH;
 			return;

@@ -252,8 +252,9 @@ static void put_count(struct terminal *term, int64_t n, const char *what)
 
 static void put_estimate(struct terminal *term, const struct trial *trial)
 {
-	const int64_t n_all = trial->n_job + trial->n_untried;
-	const int64_t n_paid = trial->kinds.has_standard ? trial->kinds.n_model : n_all;
+	const int64_t n_paid =
+		trial->kinds.has_standard ? trial->kinds.n_model : trial->n_job + trial->n_untried;
+	const int64_t n_all = n_paid + trial->kinds.n_standard;
 	const int64_t n_seen = trial->n_ended - trial->n_standard_ended;
 
 	if (n_paid && !n_seen)

@@ -32,6 +32,18 @@ static struct str with_version(struct arena *a, const struct job_line *line)
 	return message_with_members(a, line->value, KEYS("profile_version", "profile_arm"), values);
 }
 
+struct str job_line_corrected_batch(struct str batch)
+{
+	struct str rest = batch;
+
+	while (rest.n && rest.p[rest.n - 1] >= '0' && rest.p[rest.n - 1] <= '9')
+		rest.n--;
+	rest.n = rest.n < batch.n && str_ends(rest, STR_OF("-")) ? rest.n - 1 : batch.n;
+	if (rest.n <= strlen(CORRECTIONS_SUFFIX) || !str_ends(rest, STR_OF(CORRECTIONS_SUFFIX)))
+		return batch;
+	return str_sub(rest, 0, rest.n - strlen(CORRECTIONS_SUFFIX));
+}
+
 struct str job_line_source(struct arena *a, const struct profile *profile, struct str source,
 			   struct str batch)
 {
@@ -39,6 +51,7 @@ struct str job_line_source(struct arena *a, const struct profile *profile, struc
 
 	if (profile->once_per == ONCE_PER_CAMPAIGN)
 		return name;
+	batch = job_line_corrected_batch(batch);
 	return arena_printf(a, "%.*s/%.*s", STR_ARG(name.p ? name : STR_OF("")),
 			    STR_ARG(batch.p ? batch : STR_OF("")));
 }

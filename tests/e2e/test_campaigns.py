@@ -216,6 +216,23 @@ def test_last_months_file_is_refused_under_once_per_batch(stack):
     assert m.submit("feb", january)["new"] == 3
 
 
+def test_only_corrections_share_the_ids_of_a_batch(stack):
+    m = Mailing(stack, "shares", once_per="batch", hold=True)
+    january = [row(id) for id in "abc"]
+    m.submit("jan", january)
+    m.submit("feb", [row(id, "Pro") for id in "abc"])
+    m.release("feb")
+    for batch in ("feb-corrections", "feb-corrections-12"):
+        assert m.submit(batch, [row("a", "Max")], "--dry-run")["released_changed"] == 1
+    for batch in ("feb-2", "feb-corrections2", "feb-corrections-", "feb-corrections-x"):
+        assert m.submit(batch, [row("a", "Max")], "--dry-run")["new"] == 1
+    assert "may be an old file" in said(m.say("feb-corrections", january, status=REFUSED))
+    m.submit("feb-corrections", [row("shares-d")])
+    drain(stack)
+    m.run("withdraw", "shares-d")
+    assert m.submit("mar", [row("shares-d", "Max")], "--dry-run")["declined_last_time"] == 1
+
+
 def test_jobs_that_may_have_been_released_are_settled(stack):
     m = Mailing(stack, "lost", hold=True)
     m.submit("1", [row("a"), row("lost-b", review=True)])

@@ -266,3 +266,28 @@ def test_withdraw_says_what_became_of_the_email(stack, named, relay):
         golden(mails.run("withdraw", "back-late").stdout)
         may_reply.set()
         assert mails.wait_settled()["back-late"] == "sent"
+
+
+def test_the_whole_export_corrects_an_address_under_once_per_batch(stack, named, relay):
+    mails = named("month", once_per="batch", hold=True)
+    others = [reminder("month-a"), reminder("month-b")]
+    corrected = [*others, reminder("month-bad", email="right@example.com"), reminder("month-new")]
+
+    def states():
+        query = "SELECT id, e.state FROM draftmill.v_email e JOIN draftmill.job USING (job_no)"
+        return stack.sql(query + " WHERE id LIKE 'month-%%' ORDER BY id, revision")
+
+    def release(batch, n_sent):
+        mails.run("batch", "release", batch)
+        with sending(stack, relay):
+            wait_until(lambda: [state for _, state in states()].count("sent") == n_sent)
+            wait_until(lambda: "queued" not in dict(states()).values())
+
+    queue(mails, *others, "bad")
+    release("month", 2)
+    counts = queue(mails, *corrected, batch="month-corrections")
+    assert (counts["released"], counts["again_email_failed"], counts["new"]) == (2, 1, 1)
+    assert len(states()) == 3  # the corrections are on hold
+    release("month-corrections", 4)
+    assert [state for _, state in states()] == ["sent", "sent", "canceled", "sent", "sent"]
+    assert queue(mails, *corrected, batch="month-corrections-2")["released"] == 4

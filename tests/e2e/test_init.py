@@ -580,7 +580,7 @@ def test_several_conditions_and_a_new_value_next_month(stack, profile, export):
     profile.unlink()
     keep = ["Status=Open,Overdue, final", "4=positive", "Opted Out=no,empty", "Left On=empty"]
     answers = {"task": "Remind them.", "id": "1", "columns": "2 4", "currency": "USD"}
-    init(stack, export(MEMBERS), once_per="batch", keep=keep, **answers)
+    init(stack, export(MEMBERS), once_per="monthly", keep=keep, **answers)
     assert profile.read_text() == text
 
 

@@ -86,6 +86,18 @@ def test_try_and_the_preview_count_both_kinds_and_warn(stack):
     assert some["max_usd"] == pytest.approx(forecast()["max_usd"] * 8 / 30)
 
 
+def test_a_credit_in_the_standard_text_is_a_warning(stack):
+    standard = STANDARD | {"draft": {"text": STANDARD["draft"]["text"] + " Please pay {{price}}."}}
+    m = Month(stack, "a", standard_text=standard)
+    rows = [letter("due", price=5), letter("credit", price=-60), letter("invalid", price="x")]
+    words = ["try", "--profile", "a", "--first", "1", str(write_rows(stack, rows))]
+    tried = stack.draftmill(*words, check=False)
+    assert "prints a negative price in 1 row, such as row 2: -$60.00" in tried.stderr
+    assert "All 2 jobs" in tried.stdout
+    m.change(standard_text=standard | {"when": [{"variable": "price", "at_least": -100}]})
+    assert "negative" not in stack.draftmill(*words, check=False).stderr
+
+
 def test_quality_counts_only_what_a_model_wrote(stack):
     m = Month(stack, "a", standard_text=STANDARD)
     m.send(letter("plain"), letter("other"), letter("gold", review=True))

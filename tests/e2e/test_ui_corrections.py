@@ -326,7 +326,8 @@ def test_a_batch_that_has_ended_offers_a_new_one(stack, olga, end):
     drain(stack)
     early = preview(olga, m, "1", [row("b")])
     m.run("batch", end, m.batch("1"))
-    assert "/new-batch?name" not in olga.get(f"/batch?name={m.batch('1')}").html
+    links = re.findall(r"/new-batch\?name=([\w-]+)", olga.get(f"/batch?name={m.batch('1')}").html)
+    assert links == ([m.batch("1-corrections")] if end == "release" else [])
     for form in (olga.get(f"/new-batch?name={m.batch('1')}"), upload(olga, m, "1", [row("b")])):
         assert 'name="name" value=""' in form.html and f'"{m.name}" required checked' in form.html
     golden(form.text_of("[role=alert]"))
@@ -335,6 +336,22 @@ def test_a_batch_that_has_ended_offers_a_new_one(stack, olga, end):
     assert start(olga, update(olga, refused, as_new="on"), budget="5").status == 303
     drain(stack)
     assert ("b", 0, "1-2", False) in m.jobs()
+
+
+def test_a_released_month_is_corrected_from_its_page(stack, olga):
+    m = Mailing(stack, "late", once_per="batch", hold=True)
+    rows = [row("a"), row("b"), row("c")]
+    m.submit("may", rows)
+    m.release("may")
+    for before, batch in [("may", "may-corrections"), ("may-corrections", "may-corrections-2")]:
+        rows.append(row(batch))
+        link = f"/new-batch?name={m.batch(batch)}&amp;profile=late"
+        assert link in olga.get(f"/batch?name={m.batch(before)}").html
+        assert link in upload(olga, m, before, rows).html
+        assert f'name="name" value="{m.batch(batch)}"' in olga.get(link.replace("amp;", "")).html
+        assert start(olga, preview(olga, m, batch, rows), budget="5").status == 303
+        m.release(batch)
+    assert [id for id, _ in m.emails()] == ["a", "b", "c", "may-corrections", "may-corrections-2"]
 
 
 def test_the_batches_of_topics_and_evaluations_take_no_files(stack, olga):
@@ -373,5 +390,7 @@ def test_a_batch_shows_its_invalid_rows_until_they_are_corrected(stack, olga):
     assert [detail.split(":")[0] for _, detail in invalid] == ["May.csv, row 3", "May.csv, row 4"]
     assert missing("&status=held") == [("held", None)]
 
+    again = submit([row("a"), row("b", customer=""), row("")], "May (1).csv")
+    assert again.text_of("#invalid-rows").startswith("2 ")
     assert submit([row("b")], "other.csv").text_of("#invalid-rows").startswith("1 ")
-    assert not submit([row("a"), row("b")], "May.csv").texts_of("#invalid-rows")
+    assert not submit([row("a"), row("b")], "May (1).csv").texts_of("#invalid-rows")

@@ -3,7 +3,8 @@
  *
  * Most exports have columns that no letter needs, such as a customer number. So an ignored value is
  * worth a warning only if it sets rows apart: some rows lack it, it is prose that differs between
- * rows, or it differs from what nearly all rows have.
+ * rows, or it differs from what nearly all rows have. A negative amount is worth one too, because
+ * a text that asks for payment is wrong for a credit.
  */
 #include "kinds.h"
 
@@ -68,15 +69,30 @@ static void count_value(struct kinds *k, struct finding *f, struct str text, int
 
 /* ---- rows that get the standard text ---- */
 
-static void add_ignored(struct kinds *k, struct str name, struct str text, int64_t row_no)
+static void add_value(struct kinds *k, const char *code, struct str name, struct str text,
+		      int64_t row_no)
 {
-	struct finding *f = count_row(k, STR_OF("ignored"), name);
+	struct finding *f = count_row(k, str_c(code), name);
 
 	if (f)
 		count_value(k, f, text, row_no);
 }
 
-static bool is_used(const struct job_line *line, const struct job_variable *v)
+static bool is_tested(const struct standard_text *standard, const struct job_variable *v)
+{
+	for (int i = 0; i < standard->n_when; i++)
+		if (variable_is_under(v->typed.name, standard->when[i].variable))
+			return true;
+	return false;
+}
+
+/* In a list, a negative amount is usually a discount. */
+static bool is_credit(const struct job_variable *v)
+{
+	return v->typed.type == VARIABLE_MONEY && v->item < 0 && str_starts(v->typed.exact, "-");
+}
+
+static bool is_printed(const struct job_line *line, const struct job_variable *v)
 {
 	const struct profile *profile = line->profile;
 	const struct job *job = &line->job;
@@ -84,8 +100,6 @@ static bool is_used(const struct job_line *line, const struct job_variable *v)
 	const struct str *field = profile_parts(profile, &n);
 	bool is_found = email_uses(profile, v->typed.name);
 
-	for (int i = 0; i < profile->standard->n_when; i++)
-		is_found |= variable_is_under(v->typed.name, profile->standard->when[i].variable);
 	for (int i = 0; i < n; i++)
 		is_found |= template_prints(standard_template(profile, job, field[i]), job, v);
 	for (int i = 0; i < profile->n_template; i++)
@@ -109,13 +123,21 @@ static void add_standard(struct kinds *k, struct arena *a, const struct job_line
 {
 	const struct job *job = &line->job;
 
-	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable; v++)
-		if (!variable_is_private(v) && v->typed.value.n && !is_used(line, v))
-			add_ignored(k, without_index(a, v->typed.name), v->typed.value, row_no);
+	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable;
+	     v++) {
+		if (variable_is_private(v) || !v->typed.value.n ||
+		    is_tested(line->profile->standard, v))
+			continue;
+		if (!is_printed(line, v))
+			add_value(k, "ignored", without_index(a, v->typed.name), v->typed.value,
+				  row_no);
+		else if (is_credit(v))
+			add_value(k, "negative", v->typed.name, v->typed.value, row_no);
+	}
 	if (job->spec.task.p && !line->profile->task.p)
-		add_ignored(k, STR_OF("task"), job->spec.task, row_no);
+		add_value(k, "ignored", STR_OF("task"), job->spec.task, row_no);
 	if (job->spec.n_source)
-		add_ignored(k, STR_OF("sources"), job->spec.sources[0].text, row_no);
+		add_value(k, "ignored", STR_OF("sources"), job->spec.sources[0].text, row_no);
 }
 
 /* ---- rows that a model writes ---- */
@@ -273,6 +295,10 @@ static const char *template_of(const struct json *warning)
 	if (str_is(code, "value"))
 		return "the standard text cannot be filled in for {rows,#row}, such as row {row}[: "
 		       "{name} is missing or not safe to print].\n  A model writes those.\n";
+	if (str_is(code, "negative"))
+		return "the standard text prints a negative {name} in {rows,#row}, such as row "
+		       "{row}: {detail}\n  If its words do not fit a credit, test it in "
+		       "standard_text.when.\n";
 	if (str_among(member_str(warning, "name"), members) >= 0)
 		return "the standard text ignores the {name} of {rows,#row}, such as row {row}: "
 		       "\"{detail}\"\n  If that matters, mark such rows with a variable, and test "

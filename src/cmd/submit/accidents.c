@@ -60,6 +60,14 @@ static void count_earlier(struct submit *s, struct accidents *of, struct str cau
 	e->n_rows++;
 }
 
+/* A changed row of a released job is skipped, but it too shows that the file is last month's. */
+static bool may_reveal_accident(const struct item *item)
+{
+	return (item->action == ACTION_write && item->revision == item->named_revision) ||
+	       (item->profile->once_per == ONCE_PER_BATCH && item->job_state == JOB_released &&
+		item->is_changed);
+}
+
 /* Looks at the rows of the chunk that have this profile, from @first on. */
 static void add_rows(struct submit *s, const struct chunk *chunk, int first)
 {
@@ -80,7 +88,8 @@ static void add_rows(struct submit *s, const struct chunk *chunk, int first)
 		if (item->profile != profile)
 			continue;
 		of->n_valid++;
-		if (!is_possible || (item->action != ACTION_write && !item->needs_again))
+		if (!is_possible || (item->action != ACTION_write && !item->needs_again &&
+				     !may_reveal_accident(item)))
 			continue;
 		asked[n_new++] = item;
 		json_open(&o, NULL, '{');
@@ -105,7 +114,7 @@ static void add_rows(struct submit *s, const struct chunk *chunk, int first)
 			item->has_other_output = true;
 		else if (str_is(cause, "declined"))
 			item->was_declined = item->job_state == JOB_none;
-		else if (item->action == ACTION_write && item->revision == item->named_revision)
+		else if (may_reveal_accident(item))
 			count_earlier(s, of, cause, pg_text(rows, i, BATCH));
 	}
 }
@@ -156,8 +165,10 @@ static void describe(struct accident *out, const struct accidents *of, const str
 		(void)ERR_CODE(
 			&out->why, false, "same_as_earlier_batch",
 			"%lld of the %lld rows are the same as in batch %s, so this may be an "
-			"old file; to write again to everyone in it, add --again",
-			(long long)e->n_rows, (long long)of->n_valid, e->batch.p);
+			"old file; to correct that batch, use --batch %.*s" CORRECTIONS_SUFFIX "; "
+			"to write again to everyone in it, add --again",
+			(long long)e->n_rows, (long long)of->n_valid, e->batch.p,
+			STR_ARG(job_line_corrected_batch(e->batch)));
 	else
 		(void)ERR_CODE(&out->why, false, "campaign_changed",
 			       "the profile %s has already written %lld of these ids, before its "

@@ -64,6 +64,7 @@ static void put_batch(struct ui_request *req, const char *name, const struct jso
 	request_put_profiles(req, member_str(batch, "profile").p, NULL);
 	request_put(req, "takes_no_file", new_batch_refusal(req, name, batch));
 	json_put_bool(&req->data, "is_of_topic", new_batch_refusal(req, name, NULL));
+	new_batch_put_corrections(req, name);
 	new_batch_put_result(req, name);
 }
 

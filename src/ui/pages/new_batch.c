@@ -50,6 +50,15 @@ const char *new_batch_refusal(struct ui_request *req, const char *name, const st
 	return NULL;
 }
 
+void new_batch_put_corrections(struct ui_request *req, const char *name)
+{
+	const struct str corrected = job_line_corrected_batch(str_c(name));
+	const struct str wanted =
+		arena_printf(req->a, "%.*s" CORRECTIONS_SUFFIX, STR_ARG(corrected));
+
+	request_put(req, "corrections", new_batch_free_name(req, wanted.p));
+}
+
 void new_batch_form(struct ui_request *req, int status, const char *error)
 {
 	const char *name = request_batch(req, "name"), *profile = request_field(req, "profile");
@@ -61,6 +70,8 @@ void new_batch_form(struct ui_request *req, int status, const char *error)
 		profile = member_str(request_query(req, SQL(ui_new_batch_profile), name), "name").p;
 	request_put(req, "error", error);
 	request_put(req, "refusal", refusal);
+	if (str_is(member_str(batch, "hold"), "released") && !new_batch_refusal(req, name, NULL))
+		new_batch_put_corrections(req, name);
 	request_put(req, "batch", refusal ? NULL : name);
 	request_put(req, "profile", profile);
 	json_put_bool(&req->data, "is_correction", is_correction);

@@ -30,6 +30,8 @@ void new_batch_put_result(struct ui_request *, const char *batch);
 
 /* Returns @wanted if no batch has that name, or else a name such as WANTED-2. */
 const char *new_batch_free_name(struct ui_request *, const char *wanted);
+/* Adds `corrections`: a free name for the batch that corrects a released one. */
+void new_batch_put_corrections(struct ui_request *, const char *name);
 
 /* Responds with a CSV file, and releases @csv. */
 void new_batch_download(struct ui_request *, struct buf *csv);
