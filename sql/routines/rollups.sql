@@ -45,6 +45,25 @@ $$;
 create or replace function replaced_measure(measure text) returns text language sql immutable as
 $$ select case measure when 'end' then 'replaced' else 'replaced_' || measure end $$;
 
+-- writer_of(), or null if the text comes from a released job, such as one whose email failed. That
+-- job is never replaced, so the quality metrics already count the text with it.
+create or replace function counted_writer_of(number bigint) returns bigint language plpgsql stable
+set plan_cache_mode = force_generic_plan as $$
+declare
+	earlier_no bigint := number;
+begin
+	loop
+		earlier_no := (select case when draftmill.has_kept_text(kept, round)
+			then (kept::json ->> 'from_no')::bigint else parent_no end
+			from draftmill.job where job_no = earlier_no);
+		exit when earlier_no is null;
+		if exists (select from draftmill.release where job_no = earlier_no) then
+			return null;
+		end if;
+	end loop;
+	return draftmill.writer_of(number);
+end $$;
+
 -- For each of these jobs that has finished with a kept text, what the writer of the text had added
 -- to the quality metrics before it was replaced. The rows have the writer's day and profile
 -- version, so a rerun changes no trend. What the text cost no longer counts as `replaced`.
@@ -64,7 +83,7 @@ begin
 	for home, writers in select batch, array_agg(writer_no)
 		from (select batch, writer_no,
 				row_number() over (partition by batch, writer_no) as copy
-			from job j, writer_of(job_no) as writer_no
+			from job j, counted_writer_of(job_no) as writer_no
 			where job_no = any(numbers) and has_kept_text(kept, round)
 				and (of_batch is null or batch = of_batch) and writer_no is not null
 				and (select not is_canceled_or_superseded(stop_reason)
@@ -449,7 +468,7 @@ grant execute on routine pending_rollups, rollups, counted_rollups, quality_roll
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine spending_purposes
+grant execute on routine spending_purposes, counted_writer_of
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_daily_cost to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_running, v_cancellation, v_unstored_job, v_unfinished_job, v_withdrawn_output,

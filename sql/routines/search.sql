@@ -41,7 +41,7 @@ returns table (writer_no bigint, result text, day date) language sql stable as $
 		select * from draftmill.outcome where job_no = case when is_writer then no
 			when (select not draftmill.is_canceled_or_superseded(stop_reason)
 				from draftmill.outcome where job_no = no)
-			then draftmill.writer_of(no) end
+			then draftmill.counted_writer_of(no) end
 		offset 0) o
 	where not draftmill.is_canceled_or_superseded(o.stop_reason)
 		and case when is_writer then standard else (select standard from draftmill.job

@@ -10,12 +10,14 @@ import money
 import pytest
 import recount
 from dashboard import assert_costs, assert_links, by_purpose, dollars
+from emails import Emails, reminder, sending
 from fixes import FORBID, Month, letter
 from golden import golden, without_numbers
 from invoices import working
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, job, send
 from patience import avoid_midnight
 from planted import end_reviews, plant, sum_all, today
+from relay import Relay
 from stack import Stack, own_config, wait_until
 from ui import WebUI
 
@@ -248,6 +250,24 @@ def test_spending_adds_up_to_the_providers_bill(billed):
         assert {"a", "The judge", "No batch"} < set(page.texts_of("th"))
         [(spent,)] = stack.sql("SELECT spent_usd::float8 FROM draftmill.v_batch WHERE batch = 'a'")
         assert amounts(olga.get("/dashboard").text_of("#batches")) == [spent]
+
+
+def test_a_text_that_is_kept_for_a_corrected_address_counts_once(billed):
+    stack, m = billed, Emails(billed, "a")
+    row = reminder("a-1")
+    del row["draft"]
+    m.write(row)
+    with Relay() as relay, sending(stack, relay):
+        relay.script = lambda step, session: "550 5.1.1 No such user" if step == "rcpt" else None
+        assert m.wait_settled() == {"a-1": "failed"}
+    costs = assert_costs(stack)
+    row["variables"]["email"] = "right@example.com"
+    m.write(row)
+    assert count(stack, "v_kept") == 1 and assert_costs(stack) == costs
+    with WebUI(stack, operators=["olga"]) as ui:
+        counts = assert_links(ui.person("olga"))
+    assert counts[f"since={day(29)}&passed=any"] == 1
+    assert counts["batch=a&status=dropped"] == counts["batch=a&email=queued"] == 1
 
 
 def test_unfinished_jobs_count_and_lost_responses_are_told_apart(billed):
