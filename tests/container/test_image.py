@@ -236,6 +236,7 @@ def test_a_command_that_joins_local_behaves_like_a_native_one(project):
 def test_a_terminal_is_passed_on(project):
     words = shlex.split(INIT.replace("--task 'Remind the customer.'", "--kind emails --require 1"))
     words += ["--once-per", "campaign", "--keep", "all", "--type", "2=name"]
+    words += ["--signature", "none", "--send-from", "no"]
     status, screen = dialogue.converse(words, ["Say hello."], env=project.env, cwd=project.path)
     assert status == 0, screen
     assert "Say hello." in (project.path / "profiles/reminders.yaml").read_text()
