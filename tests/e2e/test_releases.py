@@ -2,6 +2,7 @@
 import gzip
 import json
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -9,7 +10,7 @@ import released
 import verify
 from batch_sim import BatchSim
 from golden import golden
-from jobs import QUICK_GROUP, QUICK_MODEL, n_left
+from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, n_left
 from reviews import decide, review_of, set_undo_seconds
 from stack import ROOT, Stack, own_config, wait_until
 
@@ -122,6 +123,26 @@ def test_its_database_is_migrated_and_its_jobs_finish(release):
             for id, (state, waiting_for, (end, _)) in jobs.items()
             if end == "released" and (state != "released" or waiting_for)
         }
+
+
+def test_a_project_of_0_2_0_recognizes_its_rows(own_stack, tmp_path):
+    """The project has what `init` wrote, and the messages that `submit` made of its export. Those
+    lack `profile_version`, because this database has not stored that version."""
+    stack, project = own_stack, tmp_path / "project"
+    shutil.copytree(f"{ROOT}/tests/upgrade/0.2.0/project", project)
+    stack.config = str(project / "draftmill.yaml")
+    stack.produce("draftmill.jobs", *(project / "messages.jsonl").read_text().splitlines())
+
+    def submit(batch):
+        done = stack.draftmill("submit", "--batch", batch, "--json", project / "invoices.csv")
+        return json.loads(done.stdout)
+
+    drain(stack)
+    assert submit("may")["unchanged"] == 3
+    stack.draftmill("batch", "release", "may", "--database.conninfo", stack.conninfo)
+    drain(stack)
+    assert submit("june")["released"] == count(stack, "job") == 3
+    stack.draftmill("verify")
 
 
 def assert_nothing_is_written_twice(stack):
