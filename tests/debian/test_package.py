@@ -62,8 +62,6 @@ draftmill verify
 kill $! && wait $!
 cd /tmp/clone
 unset -f draftmill
-
-exec < <(yes secret) # for the prompts of psql
 """
 AS_OPERATOR = """
 echo "$JOB" | draftmill submit --profile customer-letter -
@@ -106,6 +104,7 @@ def test_the_package_installs_and_runs(page):
                 ":PASSWORD": ":secret",
                 "OPENAI_API_KEY=...": "OPENAI_API_KEY=test-key",
                 "systemctl": ": systemctl",
+                "psql -c": "psql < <(yes secret) -c",  # It reads ahead, so each has its own input.
             },
         )
         script.append(AS_OPERATOR)
