@@ -140,7 +140,8 @@ static void append(struct groups *g, struct group *group, struct spooled_row row
 
 static void survey(struct groups *g, struct group *group, int file, const struct json *object)
 {
-	const bool is_first = !group->last || group->last->file != file;
+	/* The first row of a group may have had no id, and so was not surveyed. */
+	const bool is_first = !group->first_cells || group->last->file != file;
 
 	if (is_first)
 		group->first_cells = arena_array(g->arena, uint64_t, g->input->n_filter + 1);

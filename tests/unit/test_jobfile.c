@@ -756,6 +756,9 @@ static void the_filter_drops_single_rows_of_a_group(void **state)
 	assert_string_equal(accounts, "JOB+3-1 {id:9}filtered+2");
 	/* The dropped row has the only due date. */
 	ASSERT_READ("No,Due,Item,X\n7,May,Rice,Paid\n,,Tea,Open\n,,Cups,Open\n", "2|" TEA_AND_CUPS);
+	/* The first rows have no id. */
+	ASSERT_READ("No,Due,Item,X\n,,Rice,Open\n,,Pans,Open\n7,May,Tea,Open\n7,May,Cups,Open\n",
+		    "2!missing_field\n4|" TEA_AND_CUPS);
 	use_groups("at_least: 1", "", "");
 	ASSERT_READ("No,Due,Item,X\n7,May,Tea,5\n7,May,Cups,many\n", "2!out_of_range\n");
 	assert_string_equal(accounts, "{id:7}out_of_range+2");
