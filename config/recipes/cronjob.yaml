@@ -22,7 +22,7 @@ spec:
           automountServiceAccountToken: false
           containers:
             - name: nightly
-              image: registry.example.com/draftmill:0.2.0
+              image: registry.example.com/draftmill:0.3.0
               command: [/usr/share/draftmill/config/recipes/nightly]
               args: [customer-email, /query/renewals.sql, --budget, "50", --timeout, "3600"]
               envFrom: [{secretRef: {name: draftmill-operator}}]
