@@ -67,7 +67,9 @@ AS_OPERATOR = """
 echo "$JOB" | draftmill submit --profile customer-letter -
 (set -a; . /etc/draftmill/environment; runuser -u mailer -- draftmill worker --drain)
 draftmill export | grep '^packaged,.*Baker'
-(set -a; . /etc/draftmill/sender; runuser -u mailer -- timeout --preserve-status 5 draftmill send)
+(set -a; . /etc/draftmill/sender; runuser -u mailer -- timeout --preserve-status 5 draftmill send) \
+    >/tmp/send.log 2>&1
+grep sender_started /tmp/send.log
 
 cd /tmp/clone
 echo '# mine' >>/etc/draftmill/draftmill.yaml
@@ -136,4 +138,3 @@ def test_the_package_installs_and_runs(page):
         assert stack.sql(
             "SELECT count(rolpassword) FROM pg_authid WHERE rolname LIKE 'draftmill%'"
         ) == [(4,)]
-        assert len(stack.sql("TABLE draftmill.sender")) == 1

@@ -75,7 +75,8 @@ def assert_all_spending_is_shown(stack):
         "SELECT (SELECT sum(cost_micro_usd) FROM draftmill.step)"
         " + (SELECT coalesce(sum(cost_micro_usd), 0) FROM draftmill.probe)"
     )
-    assert purposes["replaced"] > 0 and purposes["evaluations"] > 0
+    has_kept_text = bool(stack.sql("TABLE draftmill.v_kept"))  # Before 0.3.0, a rerun kept none.
+    assert purposes["fixes" if has_kept_text else "replaced"] > 0 and purposes["evaluations"] > 0
     assert not stack.sql("SELECT FROM draftmill.v_daily_cost WHERE cost_usd < 0 OR model = ''")
 
 

@@ -23,7 +23,7 @@ JOBS = {
     "direct": ("released", None, ("released", "oneshot")),
     "approved": ("released", None, ("released", "approve")),
     "edited": ("released", None, ("released", "edit")),
-    "erased": ("released", None, ("released", "no_issues")),
+    "erased": ("withdrawn", None, ("withdrawn", "erased")),
     "rejected": ("rejected", None, ("rejected", "reject")),
     "withdrawn": ("withdrawn", None, ("withdrawn", "withdrawn")),
     "review-closed": ("closed", None, ("closed", "canceled")),
@@ -55,14 +55,16 @@ JOBS = {
     "at-provider": ("running", "batch_api", ("released", "no_issues")),
 }
 ADDED_IN = {"no-key": "0.2.0"}  # earlier releases lack these jobs
+BEFORE_0_3_0 = {"erased": ("released", None, ("released", "no_issues"))}
 
 
 def jobs_of(release):
     def number(version):
         return [int(part) for part in version.split(".")]
 
+    jobs = JOBS | BEFORE_0_3_0 if number(release.name) < number("0.3.0") else JOBS
     return {
-        id: row for id, row in JOBS.items() if number(ADDED_IN.get(id, "0")) <= number(release.name)
+        id: row for id, row in jobs.items() if number(ADDED_IN.get(id, "0")) <= number(release.name)
     }
 
 
