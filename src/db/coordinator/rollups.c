@@ -48,7 +48,8 @@ static const struct op_kind record_probe = {
 void coordinator_record_probe(struct coordinator *f, struct str batch, struct str model_id,
 			      int64_t micro_usd)
 {
-	struct op *op = op_new(&record_probe, f->worker_id, ++f->n_probes, micro_usd);
+	const int64_t probe_no = ++f->n_probes;
+	struct op *op = op_new(&record_probe, f->worker_id, probe_no, micro_usd);
 
 	op_text(op, batch.n ? batch : STR_OF(""));
 	op_text(op, model_id);
