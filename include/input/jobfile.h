@@ -40,10 +40,11 @@ struct jobfile_line {
 
 struct jobfile;
 
-/* "-" is standard input. Without a @profile, lines of JSON are returned as they are. All arguments
- * are borrowed. It never fails, because jobfile_next() reports the errors. */
+/* "-" is standard input. Without a @profile, lines of JSON are returned as they are. Its filter
+ * counts days from @today; see job_day(). All arguments are borrowed. It never fails, because
+ * jobfile_next() reports the errors. */
 struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_format,
-			     const struct profile *profile);
+			     const struct profile *profile, struct str today);
 void jobfile_close(struct jobfile *);
 /* *out is valid until the next call. */
 enum jobfile_result jobfile_next(struct jobfile *, struct jobfile_line *out);

@@ -15,6 +15,14 @@
 
 #include "job/input.h"
 
+/* Whether @bound is "today", "today - 14" or "today + 30". If so, sets *days unless it is NULL. */
+bool filter_bound_is_day(struct str bound, int *days);
+/* Whether the predicate has such a bound, so that it compares dates. */
+bool filter_counts_days(const struct predicate *);
+
+/* Returns a copy of @input in @a whose filter counts from @today, which is as from job_day(). */
+const struct input *filter_on_day(struct arena *a, const struct input *input, struct str today);
+
 enum filter_verdict { FILTER_KEEP, FILTER_DROP, FILTER_INVALID };
 
 /* What the groups of an export show about the column of each condition. Zero it first. */

@@ -211,8 +211,10 @@ static void count_kind(struct trial *trial, const struct jobfile_line *row)
 static void read_input(struct trial *trial)
 {
 	const char *name = input_name(trial);
+	const struct str today =
+		job_day(trial->cmd->a, clock_unix_ms(), trial->cmd->settings.time_zone);
 	struct jobfile *file = jobfile_open(&trial->path, 1, trial->format,
-					    trial->mapping ? NULL : trial->profile);
+					    trial->mapping ? NULL : trial->profile, today);
 	const bool adds_all = trial->is_dry_run && (is_file(trial) || !trial->has_first);
 	struct jobfile_line line;
 	enum jobfile_result got;

@@ -10,6 +10,7 @@
 #include "config/profiles.h"
 #include "config/settings_types.h"
 #include "job/content.h"
+#include "job/filter.h"
 #include "job/job.h"
 #include "job/variables.h"
 
@@ -240,6 +241,15 @@ static void check_profile(const struct mapping *mapping, const struct profile *p
 				"kafka.mappings.%s.profile: %s has no `task`, and an event cannot "
 				"set one; add it to the profile",
 				mapping->name.p, profile->name.p);
+	for (int i = 0; profile->input && i < profile->input->n_filter; i++)
+		if (filter_counts_days(&profile->input->filter[i].test))
+			diagnostics_add(
+				errors, mapping->location,
+				"kafka.mappings.%s.profile: %s compares %s with `today`, but "
+				"no event tells that a day has passed; remove that condition "
+				"from input.filter, or submit a file each day",
+				mapping->name.p, profile->name.p,
+				profile->input->filter[i].column.p);
 	if (profile->once_per == ONCE_PER_BATCH)
 		diagnostics_add(errors, mapping->location,
 				"kafka.mappings.%s.profile: %s " ONCE_PER_BATCH_ERROR,

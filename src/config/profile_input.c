@@ -45,7 +45,8 @@ const struct field_row input_rows[] = {
 	 "Whether grouped rows with equal items add only one, as the lines of an invoice do in a "
 	 "list of invoices.",
 	 INPUT(unique_items), .fallback = "false"},
-	{"filter", &as_condition, "Conditions that a row must all meet. Other rows are skipped.",
+	{"filter", &as_condition, "Conditions that a row must all meet. Other rows are skipped. "
+	 "For a column of dates, a bound is a day, such as `today - 1`.",
 	 LIST(struct input, filter, n_filter), .rows = condition_rows,
 	 .max_items = FILTER_CONDITIONS_MAX},
 	{"language", &as_column, "Column with the output's language.", COLUMN},

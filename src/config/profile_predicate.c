@@ -5,11 +5,13 @@
 #include "config/profile_keys.h"
 
 #include "base/text/text.h"
+#include "job/filter.h"
 
 static bool read_bound(struct field_reader *r, const struct field_row *row, const struct node *node,
 		       void *member)
 {
-	return value_is_exact(node->text) && as_text.read(r, row, node, member);
+	return (value_is_exact(node->text) || filter_bound_is_day(node->text, NULL)) &&
+	       as_text.read(r, row, node, member);
 }
 
 static bool read_emptiness(struct field_reader *r, const struct field_row *row,
@@ -30,8 +32,9 @@ static struct node *write_emptiness(struct arena *a, const struct field_row *row
 	return empty ? as_bool.write(a, row, &(bool){empty == EMPTY_REQUIRED}) : NULL;
 }
 
-const struct field_type as_bound = {"number", FIELD_TEXT_KINDS, read_bound, field_write_text,
-				    "without a unit or grouping, such as 0.01"};
+const struct field_type as_bound = {
+	"number", FIELD_TEXT_KINDS, read_bound, field_write_text,
+	"without a unit or grouping, such as 0.01, or in a filter a day, such as today - 1"};
 const struct field_type as_emptiness = {"boolean", NODE_WORD | NODE_LITERAL, read_emptiness,
 					write_emptiness, NULL};
 
@@ -45,7 +48,14 @@ bool profile_complete_predicate(struct field_reader *r, const struct node *node,
 		return field_reject(r, node, NULL,
 				    "expected exactly one of `one_of`, `none_of`, `empty`, or the "
 				    "bounds `at_least` and `at_most`");
-	if (p->at_least.p && p->at_most.p && value_is_less(p->at_most, p->at_least))
+	int first = 0, last = 0;
+	const bool has_both = p->at_least.p && p->at_most.p;
+
+	if (has_both &&
+	    filter_bound_is_day(p->at_least, &first) != filter_bound_is_day(p->at_most, &last))
+		return field_reject(r, node, "at_most",
+				    "one bound is a day and the other a number; use one kind");
+	if (has_both && (last < first || value_is_less(p->at_most, p->at_least)))
 		return field_reject(r, node, "at_most",
 				    "is below at_least, so no value can match; swap them");
 	p->n_value = p->n_one_of + p->n_none_of;

@@ -7,6 +7,7 @@
 #include "config/profile_keys.h"
 
 #include "base/core/array.h"
+#include "job/filter.h"
 #include "job/stakes.h"
 #include "loop/format.h"
 
@@ -319,7 +320,7 @@ static bool can_match(const struct profile *p, struct str name, const struct pre
 	if (type == VARIABLE_BOOLEAN && test->n_value && !predicate_lists_booleans(test))
 		return ERR_SET(err, false, "\"%s\" is a boolean; compare it with true or false",
 			       name.p);
-	if (predicate_has_bounds(test) && type != VARIABLE_STRING &&
+	if (predicate_has_bounds(test) && !filter_counts_days(test) && type != VARIABLE_STRING &&
 	    (type < VARIABLE_NUMBER || type > VARIABLE_MONEY))
 		return ERR_SET(err, false,
 			       "\"%s\" has the type %s, but at_least and at_most compare numbers",
@@ -327,11 +328,22 @@ static bool can_match(const struct profile *p, struct str name, const struct pre
 	return true;
 }
 
+static void reject_days(struct field_reader *r, const struct node *node,
+			const struct predicate *test)
+{
+	if (filter_counts_days(test))
+		field_reject(
+			r, node, NULL,
+			"only input.filter can compare with `today`; export the number of days "
+			"as a column, and test that");
+}
+
 void profile_check_condition(struct field_reader *r, const struct node *node,
 			     const struct profile *p, struct str name, const struct predicate *test)
 {
 	struct err err;
 
+	reject_days(r, node, test);
 	if (!declarations_allow(p, name, USE_IN_CONDITION, &err) || !can_match(p, name, test, &err))
 		field_reject(r, node, "variable", "%s", err.text);
 }
@@ -352,8 +364,31 @@ static void check_references(struct field_reader *r, const struct node *root,
 			profile_check_condition(
 				r, node_item(node_get(root, STR_OF("stakes_rules")), i), p,
 				p->stakes_rule[i].variable, &p->stakes_rule[i].test);
+		else
+			reject_days(r, node_item(node_get(root, STR_OF("stakes_rules")), i),
+				    &p->stakes_rule[i].test);
 	if (p->data_subject.p && !declarations_allow(p, p->data_subject, USE_AS_DATA_SUBJECT, &err))
 		field_reject(r, root, "data_subject", "%s", err.text);
+}
+
+/* Only a variable says how the dates in a column are written. */
+static void check_filter(struct field_reader *r, const struct node *root, const struct profile *p)
+{
+	const struct input input = input_with_variables(r->a, p->input, p);
+	const struct node *filter = node_get(node_get(root, STR_OF("input")), STR_OF("filter"));
+
+	for (int i = 0; i < input.n_filter; i++) {
+		const struct filter_condition *c = &input.filter[i];
+		const struct declaration *d = c->reader ? c->reader->declaration : NULL;
+
+		if (filter_counts_days(&c->test) &&
+		    !(d && (d->value.type == VARIABLE_DATE || d->value.type == VARIABLE_DATETIME)))
+			field_reject(
+				r, node_item(filter, i), "column",
+				"only a date can be compared with `today`; read this column with "
+				"a variable such as {type: date, from: %s}",
+				c->column.p);
+	}
 }
 
 void profile_check_variables(struct field_reader *r, const struct node *root,
@@ -366,4 +401,6 @@ void profile_check_variables(struct field_reader *r, const struct node *root,
 	check_level(r, root, p, "variables", p->variable, p->n_variable);
 	check_reserved_names(r, root, p);
 	check_references(r, root, p);
+	if (p->input)
+		check_filter(r, root, p);
 }

@@ -19,6 +19,7 @@ struct jobfile {
 	struct input grouped;  /* what the groups read */
 	struct groups *groups; /* NULL unless the profile groups its rows */
 	struct filter_drops drops;
+	struct profile dated; /* what `profile` points to if it has an input; see filter_on_day() */
 
 	int file;	       /* an index of `path`; n_path after the last */
 	struct rowfile *rows;  /* of that file, or NULL if it is not open yet */
@@ -30,12 +31,17 @@ struct jobfile {
 };
 
 struct jobfile *jobfile_open(const char *const *path, int n_path, enum row_format format,
-			     const struct profile *profile)
+			     const struct profile *profile, struct str today)
 {
 	struct jobfile *j = mem_new(struct jobfile);
 
 	*j = (struct jobfile){path, n_path, profile, .arena = arena_new(),
 			      .line_arena = arena_new()};
+	if (profile && profile->input) {
+		j->dated = *profile;
+		j->dated.input = filter_on_day(j->arena, profile->input, today);
+		j->profile = profile = &j->dated;
+	}
 	j->options = columns_options(j->arena, profile, format);
 	if (profile && profile->input && profile->input->group_rows) {
 		j->grouped = input_with_variables(j->arena, profile->input, profile);

@@ -4,12 +4,75 @@
 #include "job/filter.h"
 
 #include "base/text/text.h"
+#include "base/time/zone.h"
 #include "job/content.h"
 #include "job/variables.h"
 #include "mapper.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+
+/* ---- bounds that are days ---- */
+
+bool filter_bound_is_day(struct str bound, int *days)
+{
+	enum { DIGITS_MAX = 4 };
+	int n = 0;
+
+	if (!str_starts(bound, TODAY_VARIABLE))
+		return false;
+	const struct str rest = str_trim(str_sub(bound, strlen(TODAY_VARIABLE), bound.n));
+	const struct str digits = rest.n ? str_trim(str_sub(rest, 1, rest.n)) : rest;
+
+	if (rest.n &&
+	    ((rest.p[0] != '+' && rest.p[0] != '-') || !digits.n || digits.n > DIGITS_MAX))
+		return false;
+	for (size_t i = 0; i < digits.n; i++) {
+		if (!text_is_digit(digits.p[i]))
+			return false;
+		n = 10 * n + digits.p[i] - '0';
+	}
+	if (days)
+		*days = str_starts(rest, "-") ? -n : n;
+	return true;
+}
+
+bool filter_counts_days(const struct predicate *p)
+{
+	return filter_bound_is_day(p->at_least, NULL) || filter_bound_is_day(p->at_most, NULL);
+}
+
+static struct str bound_on_day(struct arena *a, struct str bound, struct str today)
+{
+	enum { DAY_S = 86400, MONTH_AT = 5, DAY_AT = 8 };
+	int64_t wall_s;
+	int days;
+
+	if (!filter_bound_is_day(bound, &days) ||
+	    !civil_to_wall((struct civil_time){.year = (int)strtol(today.p, NULL, 10),
+					       .month = (int)strtol(today.p + MONTH_AT, NULL, 10),
+					       .day = (int)strtol(today.p + DAY_AT, NULL, 10)},
+			   &wall_s))
+		return bound;
+	const struct civil_time t = civil_of_wall(wall_s + (int64_t)days * DAY_S);
+
+	return arena_printf(a, "%04d-%02d-%02d", t.year, t.month, t.day);
+}
+
+const struct input *filter_on_day(struct arena *a, const struct input *input, struct str today)
+{
+	struct filter_condition *filter = arena_array(a, struct filter_condition, input->n_filter);
+	struct input *copy = arena_alloc(a, sizeof(*copy));
+
+	for (int i = 0; i < input->n_filter; i++) {
+		filter[i] = input->filter[i];
+		filter[i].test.at_least = bound_on_day(a, filter[i].test.at_least, today);
+		filter[i].test.at_most = bound_on_day(a, filter[i].test.at_most, today);
+	}
+	*copy = *input;
+	copy->filter = filter;
+	return copy;
+}
 
 /* ---- one cell ---- */
 
@@ -36,14 +99,12 @@ static struct cell cell_at(struct mapper *m, const struct filter_condition *c,
 		value, {content_text(m->a, value), .is_empty = !mapper_content(m, b, value).p}};
 }
 
-/* Returns the currency of an amount in @row, or absent. It may stand only in a row above. */
-static struct str currency_at(struct mapper *m, const struct value_spec *spec,
-			      const struct input_row *row)
+/* Returns the currency or time zone that the variable @name has in @row, or absent. It may stand
+ * only in a row above. */
+static struct str reference_at(struct mapper *m, struct str name, const struct input_row *row)
 {
 	const struct binding *b =
-		spec && spec->currency_from.p
-			? str_row(spec->currency_from, m->input->binding, m->input->n_binding)
-			: NULL;
+		name.p ? str_row(name, m->input->binding, m->input->n_binding) : NULL;
 	struct str code = {0};
 
 	while (b && !(code = mapper_content(m, b, value_at(m, row, b->from))).p && row != m->row)
@@ -51,15 +112,46 @@ static struct str currency_at(struct mapper *m, const struct value_spec *spec,
 	return code;
 }
 
+static struct value_context context_of(struct mapper *m, const struct value_spec *spec,
+				       const struct input_row *row, struct cell cell)
+{
+	return (struct value_context){
+		.currency = reference_at(m, spec ? spec->currency_from : str_c(NULL), row),
+		.zone = reference_at(m, spec ? spec->zone_from : str_c(NULL), row),
+		.is_json_number =
+			json_kind(cell.value) == JSON_INT || json_kind(cell.value) == JSON_DOUBLE};
+}
+
+/* A time counts as its day in the reader's zone, which is the day that a text shows. */
+static enum truth test_day(struct mapper *m, const struct filter_condition *c,
+			   const struct input_row *row, struct cell cell, struct err *why)
+{
+	const struct predicate *p = &c->test;
+	struct variable date = {0};
+
+	/* Only an event gets here without filter_on_day(), if its mapping's profile has changed. */
+	if (filter_counts_days(p) || !c->reader || !c->reader->declaration)
+		return ERR_SET(why, TRUTH_UNKNOWN,
+			       "can be compared with `today` only in a file; change input.filter");
+	const struct value_spec *spec = &c->reader->declaration->value;
+	const struct value_context context = context_of(m, spec, row, cell);
+
+	if (!value_read(m->a, spec, cell.operand.text, &context, &date, why))
+		return TRUTH_UNKNOWN;
+	const struct str day = str_cut(date.exact, strlen("2027-03-04"));
+
+	return (p->at_least.p && str_cmp(day, p->at_least) < 0) ||
+			       (p->at_most.p && str_cmp(day, p->at_most) > 0)
+		       ? TRUTH_FALSE
+		       : TRUTH_TRUE;
+}
+
 static struct str number_in(struct mapper *m, const struct filter_condition *c,
 			    const struct input_row *row, struct cell cell, struct err *why)
 {
 	const struct value_spec *spec =
 		c->reader && c->reader->declaration ? &c->reader->declaration->value : NULL;
-	const struct value_context context = {.currency = currency_at(m, spec, row),
-					      .is_json_number =
-						      json_kind(cell.value) == JSON_INT ||
-						      json_kind(cell.value) == JSON_DOUBLE};
+	const struct value_context context = context_of(m, spec, row, cell);
 	const struct str number = value_read_number(m->a, spec, cell.operand.text, &context, why);
 
 	if (!number.p && !spec && why && strcmp(why->code, "ambiguous_number") == 0)
@@ -114,6 +206,8 @@ static enum truth test(struct mapper *m, const struct filter_condition *c,
 			       "is a list or an object, which the filter cannot compare; name a "
 			       "single value in input.filter");
 	} else if (predicate_has_bounds(&c->test)) {
+		if (!value_is_exact(c->test.at_least.p ? c->test.at_least : c->test.at_most))
+			return test_day(m, c, row, cell, why);
 		cell.operand.number = number_in(m, c, row, cell, why);
 	} else if (!predicate_lists(m->a, &c->test, cell.operand.text) &&
 		   !respell(m, c, row, &cell, why)) {

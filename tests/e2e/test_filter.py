@@ -1,10 +1,12 @@
 """A profile's filter and JSON arrays, as `try`, `submit` and the upload page see them.
 
 tests/unit/test_jobfile.c has the rules for cells, groups and damaged arrays."""
+import datetime
 import gzip
 import json
 import subprocess
 from pathlib import Path
+from zoneinfo import ZoneInfo
 
 import pytest
 from golden import golden, lines_with
@@ -88,6 +90,22 @@ def test_a_column_of_the_filter_is_neither_stored_nor_sent(stack, run):
     kept += [stack.consume(f"draftmill.{topic}") for topic in ("jobs", "results")]
     assert "kim@example.com" in str(kept)
     assert not [cell for cell in ("Dunning", "654.32", "disputed") if cell in str(kept)]
+
+
+def test_a_row_is_written_once_it_is_due(stack, run, monkeypatch):
+    """Kiritimati is 25 hours ahead of Pago Pago, so its today is always a later day."""
+    due = REMINDERS.replace("Balance, at_least: 0.01", "Due, at_most: today") % "No"
+    profile = Path(stack.config).with_name("profiles") / "due.yaml"
+    profile.write_text(due + "  due: {type: date, from: Due}\n")
+    day = datetime.datetime.now(ZoneInfo("Pacific/Kiritimati")).date()
+    export = "No,Name,Email,Status,Due\n" + "".join(
+        f"due-{no},Kim,kim@example.com,Open,{date}\n" for no, date in ((1, "2020-01-01"), (2, day))
+    )
+    for zone, ids in (("Pago_Pago", {"due-1"}), ("Kiritimati", {"due-1", "due-2"})):
+        monkeypatch.setitem(stack.settings, "DRAFTMILL_TIME_ZONE", f"Pacific/{zone}")
+        run(export.encode(), "submit", profile="due")
+        assert set(sent(stack, "due-")) == ids
+    profile.unlink()
 
 
 def test_a_column_of_the_filter_changes_neither_the_content_nor_a_derived_id(stack, run):

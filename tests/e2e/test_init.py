@@ -551,6 +551,15 @@ def test_paid_invoices_get_no_email(stack, profile, export):
     golden(init(stack, path, keep="Status=Open,Paid", **answers).stdout.split("Wrote")[1])
 
 
+def test_dates_on_both_sides_of_today_get_a_hint(stack, profile, export):
+    path = export("No,Due Date,Issued\n1,2020-01-31,2020-01-01\n2,2099-01-31,2020-01-02\n")
+    done = init(stack, path, id="1", columns="2 3")
+    (line,) = re.findall(r"future dates.*input.filter: (.*)", done.stdout)
+    assert line == "{column: Due Date, at_most: today - 1}"
+    profile.write_text(profile.read_text().replace("\ninput:\n", f"\ninput:\n  filter: [{line}]\n"))
+    sent_by_next_command(stack, done.stdout, 1)
+
+
 MEMBERS = """No,Member,Status,Balance,Opted Out,Left On,Region
 1,Ann,Open,42.50,,,North
 2,Bo,Paid,0.00,,,North

@@ -86,6 +86,16 @@ def test_try_and_the_preview_count_both_kinds_and_warn(stack):
     assert some["max_usd"] == pytest.approx(forecast()["max_usd"] * 8 / 30)
 
 
+def test_only_the_rows_that_become_jobs_are_counted(stack):
+    m = Month(stack, "a", standard_text=STANDARD)
+    rows = [letter("old"), noted("known")]
+    m.send(*rows)
+    words = ["submit", "--profile", "a", "--batch", "a", "--dry-run"]
+    assert "standard text" not in m.run(*words, str(write_rows(stack, rows))).stdout
+    done = m.run(*words, str(write_rows(stack, [*rows, letter("new")])))
+    assert "1 row gets the standard text, and a model writes 0." in done.stdout
+
+
 def test_a_credit_in_the_standard_text_is_a_warning(stack):
     standard = STANDARD | {"draft": {"text": STANDARD["draft"]["text"] + " Please pay {{price}}."}}
     m = Month(stack, "a", standard_text=standard)

@@ -158,8 +158,8 @@ def test_an_old_file_counts_everyone_who_would_get_a_second_output(stack, olga):
 
     rows = [*same, *refused, row("twice-changed", "Pro"), row("twice-new")]
     page = preview(olga, m, "jan", rows)
-    assert "8 people would get a second output" in page.text_of(".choice")
-    assert "8 people would" in update(olga, page, again="on").text_of(".choice")
+    assert "8 rows would get a second output" in page.text_of(".choice")
+    assert "8 rows would" in update(olga, page, again="on").text_of(".choice")
     golden(page.text_of("#declined"))
     golden(said(m.say("jan", rows, "--again --dry-run")))
 
@@ -181,7 +181,7 @@ def test_a_rejected_second_output_does_not_hide_the_first(stack, olga):
     drain(stack)
     rows = [row("third-a"), row("third-b")]
     choice = preview(olga, m, "3", rows).text_of(".choice")
-    assert "1 person would get a second" in choice and "1 row whose output" in choice
+    assert "1 row would get a second" in choice and "1 row whose output" in choice
     assert m.submit("3", rows, "--again --dry-run")["second"] == 1
 
 

@@ -148,6 +148,10 @@ def test_states_are_shown_and_people_can_retry(stack, relay, held, olga, rita):
         connection.rollback()
 
     ok, bad, cut = (job_page(olga, f"may-{id}") for id in ("ok", "bad", "cut"))
+    assert ["corrected file" in p.text_of("#email") for p in (ok, bad, cut)] == [False, True, False]
+    corrected = json.dumps(reminder("may-bad", email="right@example.com"))
+    preview = olga.follow(olga.upload(corrected, "rows.jsonl", profile="may"))
+    assert "1 row is written again because the earlier email failed." in preview.text_of("#rows")
     for place in ("#email", "#trail"):
         assert relay.to(address("may-ok"))[0]["Message-ID"].strip("<>") in ok.text_of(place)
         assert "250 2.0.0 queued" in ok.text_of(place)

@@ -60,7 +60,7 @@ static void put_account(struct buf *out, enum jobfile_result result,
  * the notes go into the golden file, under @key. */
 static const char *read_paths(const char *const *path, int n, struct str key)
 {
-	struct jobfile *jobs = jobfile_open(path, n, format, profile);
+	struct jobfile *jobs = jobfile_open(path, n, format, profile, STR_OF("2026-12-30"));
 	struct buf got = BUF(4 << 20), account = BUF(4 << 20);
 	struct jobfile_line line;
 	enum jobfile_result result;
@@ -682,6 +682,29 @@ static void a_filter_compares_numbers_exactly(void **state)
 		"kf");
 }
 
+static void a_filter_compares_dates_with_today(void **state)
+{
+	assert_string_equal(verdicts("at_most: today - 1", "d: {type: date, from: X}",
+				     "2026-12-29|30 Dec 2026|2027-01-25|2025-12-31|soon|"),
+			    "kffkii");
+	assert_string_equal(verdicts("at_least: today, at_most: today+30",
+				     "d: {type: date, from: X, format: M/d/yyyy}",
+				     "12/29/2026|12/30/2026|1/29/2027|1/30/2027"),
+			    "fkkf");
+	assert_string_equal(
+		verdicts("at_least: today, at_most: today",
+			 "d: {type: datetime, from: X, zone: Asia/Tokyo}",
+			 "2026-12-29T14:59:00Z|2026-12-29T15:00:00Z|2026-12-30T15:00:00Z"),
+		"fkf");
+	use("input: {id: No, filter: [{column: At, at_least: today}]}, "
+	    "variables: {At: {type: datetime, zone_from: Zone}}");
+	const struct str zoned = STR("No,At,Zone\n1,2026-12-29T20:00:00Z,UTC\n"
+				     "2,2026-12-29T20:00:00Z,Asia/Tokyo\n");
+
+	read_files(&zoned, 1);
+	assert_string_equal(accounts, "{id:1}filtered+1 JOB+1");
+}
+
 static void a_row_that_is_dropped_is_not_invalid(void **state)
 {
 	use("input: {id: No, filter: [{column: Sum, at_least: 1}, {column: Status, one_of: [Open]}]}, "
@@ -713,6 +736,10 @@ static void a_wrong_condition_is_an_error_of_the_profile(void **state)
 					    "column: a, at_least: '1,000'",
 					    "column: a, at_most: 2026-01-01",
 					    "column: a, at_least: 2, at_most: 1",
+					    "column: a, at_most: today",
+					    "column: a, at_most: today - 1 week",
+					    "column: a, at_least: 1, at_most: today",
+					    "column: a, at_least: today, at_most: today - 1",
 					    "column: a, empty: maybe"};
 
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
@@ -734,6 +761,14 @@ static void a_stakes_rule_compares_only_numbers_with_bounds(void **state)
 
 	assert_string_not_equal(error, "");
 	golden_add("date", error);
+	error = profile_from_yaml(
+		a, "stakes_rules: [{variable: due, at_most: today, stakes: high}]", &profile);
+	assert_non_null(strstr(error, "only input.filter can compare"));
+	error = profile_from_yaml(
+		a,
+		"variables: {due: {type: date}}, standard_text: {draft: {text: Hi}, when: [{variable: due, at_most: today}]}",
+		&profile);
+	assert_non_null(strstr(error, "only input.filter can compare"));
 }
 
 static void use_groups(const char *condition, const char *variable, const char *member)
@@ -912,6 +947,7 @@ int main(void)
 		T(an_array_is_filtered_like_any_export),
 		T(a_filter_compares_texts),
 		T(a_filter_compares_numbers_exactly),
+		T(a_filter_compares_dates_with_today),
 		T(a_row_that_is_dropped_is_not_invalid),
 		T(a_column_that_the_filter_misses_rejects_the_file),
 		T(a_wrong_condition_is_an_error_of_the_profile),

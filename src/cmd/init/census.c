@@ -4,6 +4,7 @@
 #include "cmd/init/census.h"
 
 #include "base/core/memory.h"
+#include "base/os/clock.h"
 #include "config/job_line.h"
 #include "input/jobfile.h"
 
@@ -30,7 +31,9 @@ struct census census_take(struct arena *a, const struct profiles *profiles, cons
 {
 	const struct profile *profile = profiles_at(profiles, 0);
 	const struct job_defaults defaults = {.profile = profile->name};
-	struct jobfile *file = jobfile_open(&path, 1, FORMAT_DETECTED, profile);
+	const struct str today =
+		job_day(a, clock_unix_ms(), profiles_settings(profiles)->time_zone);
+	struct jobfile *file = jobfile_open(&path, 1, FORMAT_DETECTED, profile, today);
 	uint8_t(*key)[UUID_BYTES] = mem_must(calloc((size_t)n_max, UUID_BYTES));
 	struct census census = {0};
 	struct jobfile_line line;

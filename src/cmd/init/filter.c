@@ -6,8 +6,10 @@
  */
 #include "cmd/init/init.h"
 
+#include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/text/text.h"
+#include "job/job.h"
 
 #include <stdlib.h>
 #include <strings.h>
@@ -284,10 +286,47 @@ static int64_t report_kept(struct init *init)
 	return n_kept;
 }
 
+static bool has_past_and_future(struct arena *a, const struct column *c, struct str today)
+{
+	const struct value_context context = {.zone = STR("UTC"),
+					      .is_json_number = c->has_json_numbers};
+	bool has_past = false, has_future = false;
+
+	for (int i = 0; i < c->n_cell; i++) {
+		struct variable date = {0};
+		struct err unused;
+
+		if (!value_read(a, &c->spec, c->cell[i], &context, &date, &unused))
+			continue;
+		const int order = str_cmp(str_cut(date.exact, today.n), today);
+
+		has_past |= order < 0;
+		has_future |= order > 0;
+	}
+	return has_past && has_future;
+}
+
+static void warn_of_dates(const struct init *init, struct terminal *term)
+{
+	const struct str today = job_day(init->a, clock_unix_ms(), init->cmd->settings.time_zone);
+
+	for_columns(c, init, VISIBLE)
+		if (!c->list &&
+		    (c->spec.type == VARIABLE_DATE || c->spec.type == VARIABLE_DATETIME) &&
+		    has_past_and_future(init->a, c, today))
+			terminal_say(term,
+				     "{} has future dates too. To keep only past ones, "
+				     "add to input.filter: {}\n",
+				     str_c(c->label),
+				     arena_printf(init->a, "{column: %s, at_most: today - 1}",
+						  scalar(init->a, c->path)));
+}
+
 void filter_warn(const struct init *init, struct terminal *term)
 {
 	bool needs_no_hint = false;
 
+	warn_of_dates(init, term);
 	for_columns(c, init, FILTERS)
 		needs_no_hint |= c->division == BY_SIGN;
 	for_columns(c, init, MONEY) {

@@ -240,7 +240,8 @@ struct str column_misfit(const struct column *);
 
 /* Marks the columns that decide whether a row is kept as FILTERS, and sets their choices. */
 void ask_filter(struct init *);
-/* Names the amounts for which an email would be written even if they are zero. */
+/* Names the amounts for which an email would be written even if they are zero, and the dates
+ * that lie on both sides of today. */
 void filter_warn(const struct init *, struct terminal *);
 
 /* ---- preview.c ---- */

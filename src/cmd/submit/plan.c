@@ -61,6 +61,7 @@ void plan_add(struct submit *s, struct item *item, const struct job_line *line)
 	if (item_is_new_job(item)) {
 		notices_add_new(s, line);
 		add_to_forecast(s, line);
+		kinds_add(&s->counts->kinds, line, item->row_no);
 	}
 	item->delivery = DELIVERY_SPOOLED;
 	if (s->config->is_dry_run)

@@ -169,7 +169,6 @@ static void add_valid(struct reader *r, const struct job_line *line)
 		if (known->named_revision > item.named_revision)
 			return;
 	}
-	kinds_add(&s->counts->kinds, line, item.row_no);
 	if (s->config->preview)
 		preview_valid(s->config->preview, line);
 	r->chunk.item[r->chunk.n] = rows_add(s, &item);
@@ -250,8 +249,9 @@ void submit_read(struct submit *s)
 {
 	const struct submit_config *config = s->config;
 	const int64_t all_bytes = size_of_all(config);
+	const struct str today = job_day(s->arena, clock_unix_ms(), config->settings->time_zone);
 	struct jobfile *jobs =
-		jobfile_open(config->file, config->n_file, config->format, config->profile);
+		jobfile_open(config->file, config->n_file, config->format, config->profile, today);
 	const struct input columns = input_with_variables(
 		s->arena, config->profile->input ? config->profile->input : &(struct input){0},
 		config->profile);

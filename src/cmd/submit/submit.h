@@ -138,7 +138,7 @@ struct submit_counts {
 	struct str declined_id[DECLINED_NAMED_MAX]; /* the first of declined_last_time */
 	struct accident accident;		    /* only a preview goes on after one */
 	struct forecast forecast;
-	struct kinds kinds;    /* of all valid rows, new or not */
+	struct kinds kinds;    /* of the rows that become jobs */
 	struct str held_batch; /* absent unless exactly one is on hold */
 
 	/* Only --wait fills these. They cover the whole batch. */

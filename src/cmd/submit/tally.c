@@ -194,9 +194,8 @@ static void put_recipients(const struct json *counts, bool is_forecast, struct t
 	const struct json *ids = json_get(counts, "declined_ids");
 
 	if (n_second)
-		terminal_printf(term, "%lld %s %s get a second output.\n", (long long)n_second,
-				n_second == 1 ? "person" : "people",
-				is_forecast ? "would" : "will");
+		terminal_printf(term, "%lld row%s %s get a second output.\n", (long long)n_second,
+				plural(n_second), is_forecast ? "would" : "will");
 	if (!ids)
 		return;
 	terminal_fill(term, counts,
