@@ -45,6 +45,7 @@ struct kept {
 	struct str verdict_no; /* passed it, under rules that still hold */
 	struct str edit_no;    /* in which a person last edited it */
 	bool has_private;      /* they have typed a private value into it, perhaps an earlier one */
+	bool is_outdated;      /* its values have changed since, and nobody has decided again */
 
 	/* An approval that stands, as long as the loop does not change the text. */
 	struct str approval_no, approved_by, approved_login;

@@ -33,7 +33,10 @@ where j.job_no = $1
 
 -- fragment: written
 -- For written.html: why job `j` has the standard text or not.
-case when j.standard is not null then json_build_object('code', split_part(j.standard, ':', 1),
+case when j.standard = 'used' and exists (select from outcome join draft using (job_no, draft_no)
+		where job_no = j.job_no and from_draft_no is not null)
+	then json_build_object('code', 'revised', 'name', '')
+when j.standard is not null then json_build_object('code', split_part(j.standard, ':', 1),
 	'name', coalesce(substring(j.standard from ':(.*)'), '')) end
 
 -- name: ui_job

@@ -12,6 +12,10 @@ select json_build_object('pattern', words_pattern($1));
 -- $1 is a draft, and $2 the pattern.
 select find_words($1, $2);
 
+-- name: ui_matches_undoable
+select json_build_object('undoable',
+	exists (select from open_review where job_no = $1 and state = 'pending'));
+
 -- name: ui_matches_withdraw
 select to_json(withdraw($1, $2, $3));
 

@@ -155,6 +155,9 @@ struct current_text current_text_read(struct arena *a, struct profiles *profiles
 		read_text(a, row, &out);
 		out.standing.requests = texts_with(a, own ? own->requests : (struct texts){0},
 						   json_get(row, "requests"));
+		out.standing.is_outdated = own && own->is_outdated &&
+					   str_eq(own->seen_no, out.standing.seen_no) &&
+					   !json_size(json_get(row, "requests"));
 	} else if (own && !member_bool(row, "has_ended")) { /* no worker has started it */
 		const struct str from_no = out.standing.from_no, referral = out.standing.referral;
 
@@ -434,8 +437,11 @@ static enum kept_plan choose_plan(struct arena *a, const struct current_text *be
 		revision_drop_approval(kept);
 		kept->verdict_no = str_c(NULL);
 		kept->derived.n = kept->confirmed.n = kept->requests.n = 0;
+		kept->is_outdated = kept->edit_no.p;
 		return kept->edit_no.p ? PLAN_review : PLAN_write;
 	}
+	if (kept->is_outdated)
+		return PLAN_review;
 	if (!has_same_recipient(a, &before->job, job) || goes_elsewhere(a, before, job, profile))
 		revision_drop_approval(kept);
 

@@ -21,6 +21,7 @@ static const struct field_row plain_rows[] = {
 	KEPT_TEXT(approval_no), KEPT_TEXT(approved_by), KEPT_TEXT(approved_login),
 	KEPT_LIST(override), {"unread", &as_bool, MEMBER(struct kept, is_unread)},
 	{"has_private", &as_bool, MEMBER(struct kept, has_private)},
+	{"outdated", &as_bool, MEMBER(struct kept, is_outdated)},
 	KEPT_TEXT(seen_no), KEPT_TEXT(sent_by), KEPT_TEXT(review_reason),
 	{0},
 };

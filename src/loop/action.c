@@ -131,9 +131,10 @@ static enum stop_reason review_reason(const struct kept *kept)
 		       : STOP_needs_approval;
 }
 
-void loop_return_to_review(struct loop *loop)
+void loop_return_to_review(struct loop *loop, int draft_no)
 {
-	end_with(loop, (struct finish){.reason = review_reason(loop->history.job->kept)});
+	end_with(loop, (struct finish){.reason = review_reason(loop->history.job->kept),
+				       .draft_no = draft_no});
 }
 
 void loop_give_up(struct loop *loop, enum stop_reason reason)

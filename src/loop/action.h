@@ -29,8 +29,8 @@ void loop_call(struct loop *, struct call);
 
 /* Ends the job with this draft, or with none for -1. */
 void loop_finish(struct loop *, enum stop_reason, int draft_no);
-/* Ends the job with its kept text, for the reason why that needs review. */
-void loop_return_to_review(struct loop *);
+/* Ends the job with this draft of its kept text, for the reason why that needs review. */
+void loop_return_to_review(struct loop *, int draft_no);
 /* Ends the job with its best draft. */
 void loop_give_up(struct loop *, enum stop_reason);
 /* Releases a good draft, unless it needs review because of a person's work or high stakes.

@@ -125,18 +125,28 @@ static bool may_repair(const struct history *history)
 	       history->n_repairs < history->job->limits.max_repairs;
 }
 
+/* A model may change passages of a text that a person has edited, but rewrites it only at a
+ * reviewer's request, in a later round. A step that is replayed did not end the job. */
+static bool would_lose_edit(const struct loop *loop, const struct refinement *plan)
+{
+	const struct job *job = loop->history.job;
+
+	return plan->whole && kept_has_text(job) && job->kept->edit_no.p && !loop->input->stored;
+}
+
 /* Each repair that is kept is closer to passing, so @draft is the closest one. It is escalated even
  * if an earlier draft passed its checks, because only @draft has the critic's issues fixed. */
 static void repair(struct loop *loop, const struct draft *draft)
 {
 	struct history *history = &loop->history;
+	struct refinement *plan = may_repair(history) ? repair_plan(history, draft) : NULL;
 
-	if (!may_repair(history)) {
+	if (!plan || would_lose_edit(loop, plan)) {
 		loop_finish(loop, STOP_checks_failed, draft->no);
 		return;
 	}
 	history->n_repairs++;
-	history->refinement = repair_plan(history, draft);
+	history->refinement = plan;
 	loop_call(loop, repair_call(history->refinement));
 }
 
@@ -223,6 +233,10 @@ static void refine(struct loop *loop, const struct draft *draft)
 	const struct issue *issue = history_actionable(&loop->history, draft->no, &n);
 	struct refinement *refinement = refinement_plan(&loop->history, draft->no, issue, n);
 
+	if (would_lose_edit(loop, refinement)) {
+		loop_return_to_review(loop, draft->no);
+		return;
+	}
 	loop->history.refinement = refinement;
 	loop_call(loop, (struct call){.role = ROLE_REFINER,
 				      .want = refinement->whole ? WANT_DRAFT : WANT_EDITS,
@@ -286,7 +300,7 @@ static void start_with_kept_text(struct loop *loop, const struct draft *draft)
 	    history_is_accounted(history, draft))
 		loop_accept(loop, STOP_kept, draft);
 	else if (job->kept->plan == PLAN_review || kept_is_private(job, draft->text))
-		loop_return_to_review(loop);
+		loop_return_to_review(loop, draft->no);
 	else
 		assess_draft(loop, draft);
 }

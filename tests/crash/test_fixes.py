@@ -78,6 +78,7 @@ class Text:
     is_judged: bool = False
     is_edited: bool = False
     has_postscript: bool = False  # the edit's words, which the simulator's rewrite drops
+    is_outdated: bool = False  # the edit waits in review, because its row has changed
     is_approved: bool = False
     was_seen: bool = False
     was_sent: bool = False
@@ -94,6 +95,7 @@ class Text:
         if how == "from_scratch":
             self.is_edited = self.has_postscript = self.is_approved = self.was_seen = False
         is_written = how == "from_scratch" or (is_new_data and not self.is_edited)
+        self.is_outdated = self.is_edited and (self.is_outdated or is_new_data)
         if is_written:
             self.referral = row["note"] if DIED in row.get("note", "") else None
         needs_person = "sent" if self.was_sent else "needs_approval" if self.was_seen else None
@@ -105,7 +107,7 @@ class Text:
             if self.referral:
                 self.state, self.is_judged = "referred", False
                 return ["generator"], False
-        elif is_new_data or (how == "row" and self.state != "held"):
+        elif self.is_outdated or (how == "row" and self.state != "held"):
             self.state = needs_person or self.state
             return [], True
         elif is_new_rule or not (self.is_judged or needs_person):
@@ -159,6 +161,7 @@ class Story(Fixer):
             if text.state == "held" or (text.has_phrase and self.forbids()):
                 continue
             verdict = self.rng.choice(["approve", "edit"] + ["revise"] * (not text.was_sent))
+            text.is_outdated = False
             if verdict == "revise":
                 decide(self.m.stack, id, "revise", reviewer="Ana", note="Be warmer.")
                 text.was_sent, text.state, text.has_postscript = True, "sent", False

@@ -252,6 +252,13 @@ def test_a_value_that_a_model_sees_keeps_only_edits(stack):
     stale = reviews.decide(stack, reviews.review_of(stack, "jedited0"), "approve")
     assert stale.reason == "failed_check"  # It still names the old plan.
 
+    for footer in ("Acme GmbH", "Acme SA"):
+        m.set_footer(footer)
+        assert m.rerun().items() >= dict(unchanged=8, edits_kept=2).items()
+    assert (m.work(), m.texts(), m.states()["jedited0"]) == ([], now, "needs_approval")
+    m.add_constraint("Be brief.")
+    assert m.rerun("--dry-run")["unchanged"] == 1
+
 
 def test_a_wrong_file_destroys_no_work(stack):
     m = reviewed_month(stack, "k")
@@ -454,3 +461,15 @@ def test_an_id_shows_its_current_revision(stack):
     m.send(letter("shown1", portal="https://example.com/other"))
     m.work()
     assert json.loads(m.run("show", "--json", "shown1").stdout)["job"]["revision"] == 2
+
+
+def test_an_edited_text_that_fails_as_a_whole_goes_to_review(stack):
+    m = Month(stack, "whole")
+    m.send(letter("whole1", review=True))
+    m.work()
+    m.edit("whole1")
+    m.work()
+    texts = m.texts()
+    m.add_check({"name": "thanks", "type": "regex", "pattern": "much obliged"})
+    assert m.rerun() == dict(held=1, unchanged=1, edits_kept=1, to_review=1)
+    assert (m.work(), m.texts(), m.states()) == ([], texts, {"whole1": "checks_failed"})

@@ -8,7 +8,7 @@ import urllib.request
 import confluent_kafka
 import fixes
 import pytest
-from fixes import Month
+from fixes import FORBID, PHRASE, Month
 from fixes import bare_letter as letter
 from invoices import working
 from jobs import n_left
@@ -178,6 +178,27 @@ def test_quality_counts_only_what_a_model_wrote(stack):
     m.release()
     assert ids("SELECT job_no FROM draftmill.sample_of('Ana')") == ["note", "tone"]
     m.run("verify")
+
+
+def test_a_review_does_not_call_a_changed_text_the_standard_text(stack):
+    m = Month(stack, "a", standard_text=STANDARD)
+    rows = [letter(id, review=True) for id in ("edited", "repaired")]
+    m.send(*rows)
+    m.work()
+    m.edit("edited")
+    m.edit("repaired", f"We have put a {PHRASE} into your account.")
+    m.work()
+    rows[0]["variables"]["plan"] = "Pro"
+    m.send(*rows)
+    m.work()
+    m.add_check(FORBID)
+    m.rerun()
+    assert {id for id, _ in m.work()} == {"repaired"}
+    with WebUI(stack, operators=["olga"]) as ui:
+        for id, words in dict(edited="a person has edited it", repaired="A model has").items():
+            no = m.numbers()[id]
+            assert words in ui.person("ana").get(f"/review/{no}").text_of("#written")
+            assert words in ui.person("olga").get(f"/job?no={no}").text_of("#written")
 
 
 def test_standard_texts_do_not_hide_a_failing_model(stack):

@@ -181,7 +181,8 @@ def test_only_the_texts_of_the_preview_are_touched(stack, olga, action):
     m.work()
     decide(stack, f"{p}r", "approve")  # no worker has applied it
     numbers, done = m.numbers(), results(apply(olga, page, note="wrong offer"))
-    assert done.pop("overtaken") == [p + one for one in "acer"] and sum(done.values()) == 2
+    assert done.pop("undoable") == results(preview(olga, m, action))["undoable"] == [f"{p}r"]
+    assert done.pop("overtaken") == [p + one for one in "ace"] and sum(done.values()) == 2
     assert m.work() == []
     changed = {id for id, number in m.numbers().items() if number != numbers[id]}
     changed |= {id for id, state in m.states().items() if state == "withdrawn"}

@@ -120,12 +120,12 @@ void forecast_print(const struct json *counts, struct terminal *term)
 {
 	terminal_fill(
 		term, counts,
-		"[{unchanged,:7}  unchanged, without a model call\n]"
+		"[{unchanged,:7}  kept, with the current template and without a model call\n]"
 		"[{standard_text,:7}  filled in with the standard text, without a model call\n]"
 		"[{repaired,:7}  repaired and critiqued, because a check fails\n]"
 		"[{critiqued,:7}  critiqued again, and changed only where the critic objects\n]"
 		"[{rewritten,:7}  written again\n]"
-		"[Edited texts that stay as they are: {edits_kept,}\n]"
+		"[Kept texts with a person's edit: {edits_kept,}\n]"
 		"[*Edited texts that are discarded: {edits_discarded,}*\n]"
 		"[Held outputs that return to review: {to_review,}\n]"
 		"[Approved outputs that return to review if they change: "

@@ -33,6 +33,7 @@ enum result {
 	WAS_HELD, /* these two are withdrawn */
 	WAS_IN_REVIEW,
 	OVERTAKEN,
+	UNDOABLE,
 	ALREADY_IN_REVIEW,
 	ALREADY_REPLACED,
 	ONLY_IN_TEMPLATE,
@@ -44,10 +45,10 @@ enum result {
 };
 /* Their names in the table match_results of translations/. */
 static const char *const result_names[N_RESULTS] = {
-	"stays_held",	    "goes_to_review", "stays_in_review",   "was_held",
-	"was_in_review",    "overtaken",      "already_in_review", "already_replaced",
-	"only_in_template", "blank",	      "failed_check",	   "unconfirmed_figures",
-	"invalid"};
+	"stays_held",	       "goes_to_review",   "stays_in_review", "was_held",
+	"was_in_review",       "overtaken",	   "undoable",	      "already_in_review",
+	"already_replaced",    "only_in_template", "blank",	      "failed_check",
+	"unconfirmed_figures", "invalid"};
 
 struct match {
 	const char *job_no;
@@ -160,8 +161,12 @@ static enum result plan_text(const struct pass *p, struct arena *a, const char *
 	if (pending_text_read(a, req->pg, p->profiles, job_no, p->applies, &plan->before, &err) !=
 	    ST_OK)
 		request_fail(req, &err);
-	if (req->failed || !before->profile)
+	if (req->failed)
 		return OVERTAKEN;
+	if (!before->profile)
+		return member_bool(request_query(req, SQL(ui_matches_undoable), job_no), "undoable")
+			       ? UNDOABLE
+			       : OVERTAKEN;
 	if (p->action == WITHDRAW)
 		return before->is_held ? WAS_HELD : WAS_IN_REVIEW;
 	if (p->action == REVIEW && !before->is_held)
@@ -200,8 +205,10 @@ static void apply_to_text(const struct pass *p, struct arena *a, struct match *m
 	struct err err;
 
 	request_query_params(req, SQL(begin), NULL, 0);
-	if (plan_text(p, a, match->job_no, &plan) != match->result) {
-		match->result = OVERTAKEN;
+	const enum result now = plan_text(p, a, match->job_no, &plan);
+
+	if (now != match->result) {
+		match->result = now == UNDOABLE ? UNDOABLE : OVERTAKEN;
 	} else if (p->action == WITHDRAW) {
 		request_query(req, SQL(ui_matches_withdraw), match->job_no, req->reviewer,
 			      p->note.p);
