@@ -69,7 +69,8 @@ static void a_job_never_has_a_column_of_the_filter(struct fuzz *f)
 	int fd;
 	const char *path =
 		file_with(f, fuzz_mutate(f, corpus, sizeof(corpus) / sizeof(*corpus)), &fd);
-	struct jobfile *jobs = jobfile_open(&path, 1, FORMAT_DETECTED, profile);
+	struct jobfile *jobs =
+		jobfile_open(&path, 1, FORMAT_DETECTED, profile, STR_OF("2026-12-30"));
 	struct jobfile_line line;
 	enum jobfile_result got;
 
