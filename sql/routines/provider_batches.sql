@@ -405,8 +405,8 @@ begin
 		returning c.job_no, t.status, c.reserved, coalesce(t.cost, c.reserved) as cost),
 	probed as (
 		insert into probe (worker_id, probe_no, batch, model, cost_micro_usd)
-		select 0, number, nullif(p.batch, ''), p.model::json ->> 'id', cost from stored
-		where job_no < 0 and cost > 0 on conflict do nothing)
+		select 0, number, nullif(p.batch, ''), p.model::json #>> '{generator,id}', cost
+		from stored where job_no < 0 and cost > 0 on conflict do nothing)
 	update provider_batch set (is_guess, reserved, spent, n_stored, n_succeeded) = (
 		select p.is_guess and cardinality(jobs) = 0,
 			p.reserved - coalesce(sum(s.reserved), 0),

@@ -1,4 +1,5 @@
 """A worker keeps fewer jobs in memory when they are large, both at intake and after a takeover."""
+import concurrent.futures
 import http.server
 import json
 import re
@@ -189,9 +190,14 @@ def test_tls_connections_do_not_each_load_the_ca_certificates(tmp_path):
 
     with crash_stack() as stack, socket.create_server(("127.0.0.1", 0)) as listener:
 
+        def accept(_):
+            return context.wrap_socket(listener.accept()[0], server_side=True)
+
         def peak_with(ids):
             send(stack, *(job(f"tls-{id}") for id in ids))
-            held.extend(context.wrap_socket(listener.accept()[0], server_side=True) for _ in ids)
+            # One handshake after another can exceed the worker's timeout on a busy machine.
+            with concurrent.futures.ThreadPoolExecutor(len(ids)) as pool:
+                held.extend(pool.map(accept, ids))
             return worker.peak_bytes()
 
         listener.settimeout(PATIENCE_S)

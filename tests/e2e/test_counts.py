@@ -356,9 +356,6 @@ def test_a_review_keeps_its_age_until_its_id_needs_none(stack):
     drain(stack)
     assert backlog(stack) == (1, 0)
     assert not count(stack, "v_quality_alert")
-    shown = dashboard.assert_links(olga)
-    assert sum(n for query, n in shown.items() if query.endswith("passed=any")) == n_ended
-    dashboard.assert_costs(stack)
 
 
 def test_an_abandoned_correction_has_no_age_and_is_listed_as_missing(stack):

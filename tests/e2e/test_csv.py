@@ -247,7 +247,7 @@ def test_the_columns_are_reported(stack, lenient):
         "-",
         input="id,langauge\nC-1,ja\n",
     )
-    columns, _no_data_subject, cost = without_progress(done.stderr).splitlines()
+    columns, _no_data_subject, cost, _estimate = without_progress(done.stderr).splitlines()
     golden(columns)
     assert "$0.40" in cost
 
@@ -337,7 +337,7 @@ def test_progress_is_reported(stack, tmp_path):
         text=True,
         capture_output=True,
     )
-    cost, *progress = without_progress(plain.stderr).splitlines()
+    cost, _estimate, *progress = without_progress(plain.stderr).splitlines()
     assert plain.returncode == 75 and "$" in cost
     golden("\n".join(progress))
     terminal, its_end = pty.openpty()

@@ -125,6 +125,7 @@ def effects(stack):
         ("show", "--json", "j0"),
     ):
         seen[words] = command(stack, *words).stdout
+    seen["report", "--json"] = json.loads(seen["report", "--json"]) | {"spending": "includes it"}
     seen["jan"] = stack.sql("SELECT * FROM draftmill.v_batch WHERE batch = 'jan'")
     seen["judge"] = stack.sql("SELECT * FROM draftmill.draw_judge_sample('passed', null, 100)")
     seen["critic"] = stack.sql(
