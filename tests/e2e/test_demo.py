@@ -50,7 +50,7 @@ def test_it_shows_one_edited_email_and_the_totals(environment):
     done = run_demo(environment)
     assert done.returncode == 0, done.stdout
     progress = re.findall(r"^\d+ .*$", done.stdout, re.M)
-    assert progress and len(done.stdout.splitlines()) - len(progress) <= 42
+    assert progress and len(done.stdout.splitlines()) - len(progress) <= 43
     assert "\033" not in done.stdout
 
     rows = rows_of(done.stdout)

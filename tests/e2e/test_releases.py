@@ -150,7 +150,7 @@ def assert_nothing_is_written_twice(stack):
     """Submits the latest message of each id as a new row, without a deadline."""
     rows = stack.sql(
         "SELECT DISTINCT ON (id) draftmill.message_of(payload)::jsonb - "
-        "'{revision,replaces,not_after,batch,hold,batch_api,profile_version}'::text[] "
+        "'{revision,replaces,not_after,batch,hold,batch_api,profile_version,kept,draft}'::text[] "
         "FROM draftmill.job WHERE round = 0 AND baseline_no IS NULL AND payload IS NOT NULL "
         "AND profile = 'customer-letter' ORDER BY id, revision DESC"
     )

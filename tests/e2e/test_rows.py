@@ -45,6 +45,7 @@ LAST_NIGHT = [row(id) for id in ("same", "changed", "paid", "broken", "gone")]
 def test_rows_without_a_job_are_written_or_reported(stack):
     m = Mailing(stack, "fresh")
     counts = m.submit("1", TONIGHT, "--complete", REFUSED)
+    assert counts.pop("filtered_by")[0]["values"] == [dict(value="Paid", rows=1)]
     assert counts == dict(read=4, new=2, sent=2, filtered=1, invalid=1)
     drain(stack)
     assert m.emails() == [("changed", "Pro"), ("same", "Team")]
