@@ -1032,7 +1032,7 @@ def test_show_of_an_ambiguous_id(run, stack, shown):
     )
     drain(stack)
     done = run("show", "r-clean", status=65)
-    assert "--source" in done.stderr and "crm" in done.stdout and "shop" in done.stdout
+    assert "  shown  " in done.stdout and "source shop" in done.stdout
     assert "passed" in run("show", "r-clean", "--source", "shop").stdout
 
 
