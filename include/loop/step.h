@@ -93,8 +93,7 @@ struct draft {
 	bool rewritten;		/* produced by a rewrite, not by edits */
 	const struct str *lost; /* the figures and values that the rewrite dropped */
 	int n_lost;
-	int64_t confidence_permille;	   /* reported by the generator, or -1 */
-	uint8_t normalized_sha[SHA_BYTES]; /* to detect a repeated draft */
+	int64_t confidence_permille; /* reported by the generator, or -1 */
 };
 
 /* A first draft, not checked yet. It borrows from the answer. */
@@ -102,8 +101,10 @@ struct draft draft_of_answer(const struct answer *);
 /* The reverse. It borrows from the draft. */
 struct answer answer_of_draft(const struct draft *);
 
-/* Counts the failures among a draft's results, and computes its normalized hash. */
+/* Counts the failures among a draft's results. */
 void draft_summarize(struct draft *);
+/* Whether the two have the same text, apart from whitespace and Unicode's composed forms. */
+bool draft_repeats(const struct draft *, const struct draft *other);
 
 /* The parts of a draft are its fields. A draft without fields is one part. */
 int draft_parts(const struct draft *);

@@ -96,7 +96,7 @@ bool compare_choose(const struct history *history, bool may_compare, struct choi
 
 	if (history->n_draft == 1)
 		*out = (struct choice){0, STR("only_candidate")};
-	else if (memcmp(draft[0].normalized_sha, draft[1].normalized_sha, SHA_BYTES) == 0)
+	else if (draft_repeats(&draft[1], &draft[0]))
 		*out = (struct choice){0, STR("equal")};
 	else if (draft[0].n_hard_failed > 0 || draft[1].n_hard_failed > 0)
 		*out = (struct choice){repair_distance(&draft[1]) < repair_distance(&draft[0]),

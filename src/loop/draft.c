@@ -26,16 +26,22 @@ struct answer answer_of_draft(const struct draft *draft)
 
 void draft_summarize(struct draft *draft)
 {
-	struct arena *scratch = arena_new();
-
 	for (int i = 0; i < draft->n_result; i++) {
 		if (draft->result[i].status == CHECK_FAILED) {
 			draft->n_failed++;
 			draft->n_hard_failed += check_is_hard(&draft->result[i]);
 		}
 	}
-	sha256(text_normalize(scratch, draft->text), draft->normalized_sha);
+}
+
+bool draft_repeats(const struct draft *draft, const struct draft *other)
+{
+	struct arena *scratch = arena_new();
+	const bool is_equal =
+		str_eq(text_normalize(scratch, draft->text), text_normalize(scratch, other->text));
+
 	arena_free(scratch);
+	return is_equal;
 }
 
 int draft_parts(const struct draft *draft)

@@ -19,8 +19,7 @@ bool stuck_draft(const struct history *history, const struct draft *refined)
 	if (str_eq(history->draft[refined->from].text, refined->text))
 		return false; /* a repair has corrected a formula */
 	for (int i = 0; i < refined->from; i++)
-		if (memcmp(history->draft[i].normalized_sha, refined->normalized_sha, SHA_BYTES) ==
-		    0)
+		if (draft_repeats(refined, &history->draft[i]))
 			return true;
 	return false;
 }

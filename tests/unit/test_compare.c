@@ -12,8 +12,8 @@
 
 static const struct nonce call_nonce = {NONCE};
 static const struct draft drafts[] = {
-	{.no = 0, .from = -1, .text = STR("Thank you."), .normalized_sha = {1}},
-	{.no = 1, .from = -1, .text = STR("Many thanks."), .normalized_sha = {2}},
+	{.no = 0, .from = -1, .text = STR("Thank you.")},
+	{.no = 1, .from = -1, .text = STR("Many thanks.")},
 };
 
 static enum better read(const char *response)
@@ -107,7 +107,7 @@ static void an_obvious_choice_needs_no_comparison(void **state)
 	assert_true(compare_choose(&h, false, &choice));
 	assert_string_equal(choice.reason.p, "tie_rule");
 	assert_int_equal(choice.draft_no, 0);
-	h.draft[1].normalized_sha[0] = 1;
+	h.draft[1].text = STR_OF("Thank\n you. ");
 	assert_true(compare_choose(&h, true, &choice));
 	assert_string_equal(choice.reason.p, "equal");
 	h.n_draft = 1;
