@@ -47,7 +47,7 @@ GUARDS    := -fstack-clash-protection -fcf-protection -mbranch-protection=standa
 probe      = $(CC) $(filter -m% --target=%,$(CFLAGS)) -Werror $(1) -c -o /dev/null -x c /dev/null \
 	2>/dev/null && echo $(1);
 SUPPORTED  = $(call once,SUPPORTED,$(foreach flag,$(GUARDS),$(call probe,$(flag))))
-HARDEN     = $(if $(OPTIMIZED),$(FORTIFY)) -fstack-protector-strong -fPIE $(SUPPORTED)
+HARDEN     = $(if $(OPTIMIZED),$(FORTIFY)) -fstack-protector-strong -fPIE -fno-plt $(SUPPORTED)
 HARDEN_LD := -pie -Wl,-z,relro,-z,now
 
 # scripts/coverage sets COVERAGE_DIR. With %c, the counters are mapped to a file there, so they

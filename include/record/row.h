@@ -53,13 +53,15 @@ struct table {
 	const char *name;
 	const struct column *column;
 	int n_column;
+	const char *digest_label; /* the first field of a row's hash */
 };
 
 /* clang-format off */
 /* A struct table of these columns. */
 #define TABLE(name, ...) \
 	{name, (const struct column[]){__VA_ARGS__}, \
-	 sizeof((struct column[]){__VA_ARGS__}) / sizeof(struct column)}
+	 sizeof((struct column[]){__VA_ARGS__}) / sizeof(struct column), \
+	 "draftmill/" name "/2"}
 /* The member @name of @row as a column. It does not compile unless the member has the C type of the
  * column: ROW_BIGINT((*)), for example, is the type `int64_t (*)`. */
 #define COLUMN(type, row, name) \

@@ -97,10 +97,9 @@ static enum status find_missing(struct starter *s, struct arena *a, const struct
 static enum status add_sample(struct starter *s, struct arena *a, struct err *err)
 {
 	const struct evaluation_request *request = s->request;
-	const char *const param[] = {
-		request->baseline, request->profile,
-		arena_printf(a, "%lld", (long long)request->n_sample).p,
-		arena_printf(a, "%lld", (long long)request->budget_micro_usd).p, request->actor};
+	const char *const param[] = {request->baseline, request->profile,
+				     arena_int(a, request->n_sample).p,
+				     arena_int(a, request->budget_micro_usd).p, request->actor};
 	struct pg_rows *sample = NULL;
 	enum status status = pg_query(s->pg, SQL(eval_start), param, 5, &sample, err);
 

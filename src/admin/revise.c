@@ -185,8 +185,8 @@ enum status pending_text_store(struct arena *a, struct pg *pg, const struct pend
 	job_row_seal(&row);
 	content_sha(row.payload, sha);
 	status = pg_query(pg, SQL(rerun_job),
-			  QUERY_PARAMS(arena_printf(a, "%lld", (long long)pending->row.job_no).p,
-				       job_row_json(a, &row), arena_hex(a, sha, SHA_BYTES).p,
+			  QUERY_PARAMS(arena_int(a, pending->row.job_no).p, job_row_json(a, &row),
+				       arena_hex(a, sha, SHA_BYTES).p,
 				       arena_printf(a, "%d", rank).p),
 			  &rows, err);
 	if (status != ST_OK)

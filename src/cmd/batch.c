@@ -218,7 +218,7 @@ static void read_change(struct invocation *cmd, struct change *change)
 		if (!usd_read(str_c(cmd->operand[2]), &micro_usd))
 			command_die(cmd, EXIT_USAGE,
 				    "budget: expected US dollars, such as 120 or 0.50");
-		change->budget_micro_usd = arena_printf(cmd->a, "%lld", (long long)micro_usd).p;
+		change->budget_micro_usd = arena_int(cmd->a, micro_usd).p;
 	} else {
 		command_die(cmd, EXIT_USAGE, "%s", cmd->command->operands);
 	}

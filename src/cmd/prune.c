@@ -112,7 +112,7 @@ static int run(struct invocation *cmd)
 	struct err err;
 
 	if (cmd->settings.retention_days >= 0)
-		p.days = arena_printf(cmd->a, "%lld", (long long)cmd->settings.retention_days).p;
+		p.days = arena_int(cmd->a, cmd->settings.retention_days).p;
 	if (month && !timestamp_read(arena_printf(cmd->a, "%s-01T00:00:00Z", month), &month_ms))
 		command_die(cmd, EXIT_USAGE, "--drop-before: expected YYYY-MM, such as 2026-01");
 	if (month && month_ms > clock_unix_ms())

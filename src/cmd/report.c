@@ -66,8 +66,7 @@ static int report_alerts(struct invocation *cmd)
 
 static void report_metrics(struct invocation *cmd, const char *batch)
 {
-	const char *price =
-		arena_printf(cmd->a, "%lld", (long long)cmd->settings.review_cost_micro_usd).p;
+	const char *price = arena_int(cmd->a, cmd->settings.review_cost_micro_usd).p;
 
 	warn_if_slow(cmd);
 	const struct json *report = command_query(cmd, SQL(report_metrics), batch, price);

@@ -70,8 +70,8 @@ static struct str store(struct rerun *rerun, struct arena *a, const struct job_r
 	job_row_seal(&row);
 
 	const struct pg_rows *result = command_loop_rows(
-		cmd, SQL(rerun_job), arena_printf(a, "%lld", (long long)old->job_no).p,
-		job_row_json(a, &row), arena_hex(a, line->sha, SHA_BYTES).p,
+		cmd, SQL(rerun_job), arena_int(a, old->job_no).p, job_row_json(a, &row),
+		arena_hex(a, line->sha, SHA_BYTES).p,
 		arena_printf(a, "%d", settings_topic_rank(&cmd->settings, old->topic)).p);
 
 	return pg_text(result, 0, 0);
@@ -82,7 +82,7 @@ static struct current_text read_text(struct rerun *rerun, struct arena *a,
 				     const struct job_row *old)
 {
 	const struct pg_rows *result = command_loop_rows(
-		rerun->cmd, SQL(rerun_text), arena_printf(a, "%lld", (long long)old->job_no).p,
+		rerun->cmd, SQL(rerun_text), arena_int(a, old->job_no).p,
 		rerun->is_dry_run ? "false" : "true", arena_hex(a, old->profile_sha, SHA_BYTES).p);
 
 	return current_text_read(a, rerun->cmd->profiles, pg_text(result, 0, 0));

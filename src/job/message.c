@@ -350,7 +350,7 @@ struct str message_with_members(struct arena *a, struct str message, const char 
 
 struct str message_with_revision(struct arena *a, struct str message, int64_t revision)
 {
-	const struct str value = arena_printf(a, "%lld", (long long)revision);
+	const struct str value = arena_int(a, revision);
 
 	return message_with_members(a, message, (const char *const[]){"revision", NULL}, &value);
 }

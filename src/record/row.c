@@ -9,10 +9,6 @@
 #include "job/kept.h"
 #include "job/variables.h"
 
-#include <stdio.h>
-
-enum { LABEL_BYTES_MAX = 64 };
-
 /* Each macro defines a column with one enum column_use. The column lists are in record/row.h. */
 /* clang-format off */
 #define H(type, name) {#name, COL_##type, USE_PLAIN, offsetof(ROW, name)},
@@ -263,10 +259,8 @@ static void add_columns(struct digest *digest, const struct table *table, const 
 void row_digest(const struct table *table, const void *row, const uint8_t *previous,
 		uint8_t out[SHA_BYTES])
 {
-	char label[LABEL_BYTES_MAX];
+	struct digest *digest = digest_begin(table->digest_label);
 
-	snprintf(label, sizeof(label), "draftmill/%s/2", table->name);
-	struct digest *digest = digest_begin(label);
 	digest_bytes(digest, (struct str){(const char *)previous, previous ? SHA_BYTES : 0});
 	add_columns(digest, table, row, USE_PLAIN);
 	add_columns(digest, table, row, USE_ADDED);

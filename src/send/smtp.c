@@ -368,22 +368,13 @@ enum status smtp_explain(const struct smtp_settings *settings, const struct smtp
 		       str_has(result->reply, "certificate") ? " and smtp.ca_file" : "");
 }
 
-static bool is_ascii(struct str text)
-{
-	size_t i = 0;
-
-	while (i < text.n && isascii((unsigned char)text.p[i]))
-		i++;
-	return i == text.n;
-}
-
 struct smtp_result smtp_send(struct smtp *s, struct arena *a, const struct mail *mail,
 			     bool (*may_finish)(void *owner), void *owner)
 {
 	const struct dialog fresh = {
 		.smtp = s, .a = a, .mail = mail, .may_finish = may_finish, .owner = owner};
 
-	if (!is_ascii(mail->text)) { /* libcurl would send the addresses anyway */
+	if (!text_is_ascii(mail->text)) { /* libcurl would send the addresses anyway */
 		const struct smtp_result login = perform(&(struct dialog){.smtp = s, .a = a});
 
 		if (login.outcome != SMTP_ACCEPTED)

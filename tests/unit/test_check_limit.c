@@ -85,7 +85,7 @@ static void a_table_that_would_take_quadratic_time_fails(void **state)
 static void a_search_for_disguises_that_gives_up_fails(void **state)
 {
 	const struct str check =
-		arena_printf(arena, "\"type\": \"forbidden\", \"terms\": [\"%sb\"]",
+		arena_printf(arena, "\"type\": \"forbidden\", \"terms\": [\"%so\"]",
 			     repeated("a ", HOSTILE_BYTES / 4).p);
 
 	assert_check_fails(check.p, repeated("a ", HOSTILE_BYTES).p, MSG_too_many_checks, NULL);

@@ -94,12 +94,22 @@ static void a_language_without_data_gets_english_formats(void **state)
 	assert_string_equal(locale_number(arena, STR_OF("ae-DE"), STR_OF("0.5")).p, "0.5");
 }
 
+static void a_remembered_date_is_not_given_for_another_day(void **state)
+{
+	for (int round = 0; round < 2; round++)
+		for (int day = 1; day <= 31; day++)
+			assert_string_equal(
+				locale_date(arena, STR_OF("en"), MONDAY + (day - 5) * 86400).p,
+				arena_printf(arena, "July %d, 2027", day).p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(a_copied_value_passes_the_checks),
 		T(threads_get_the_same_text),
 		T(a_language_without_data_gets_english_formats),
+		T(a_remembered_date_is_not_given_for_another_day),
 	};
 
 	setenv("LC_ALL", "de_DE", 1);

@@ -36,6 +36,30 @@ static void find_gives_the_first_hit_from_a_place_on(void **state)
 	assert_int_equal(str_find(absent, str_c("a"), 0), -1);
 }
 
+/* Two letters make many false matches. Each text has an allocation of its own, so that the
+ * sanitizer sees a read beyond it. */
+static void find_agrees_with_memmem_at_every_length(void **state)
+{
+	unsigned seed = 1;
+
+	for (size_t n = 1; n < 400; n++) {
+		char *text = malloc(n);
+
+		for (size_t i = 0; i < n; i++)
+			text[i] = rand_r(&seed) % 8 ? 'a' : '\xE9';
+		for (int i = 0; i < 100; i++) {
+			const size_t at = (size_t)rand_r(&seed) % n,
+				     from = (size_t)rand_r(&seed) % n;
+			const struct str s = {text, n},
+					 needle = str_sub(s, at, 1 + (size_t)rand_r(&seed) % 40);
+			const char *hit = memmem(text + from, n - from, needle.p, needle.n);
+
+			assert_int_equal(str_find(s, needle, from), hit ? hit - text : -1);
+		}
+		free(text);
+	}
+}
+
 static void trim_takes_ascii_white_space_only(void **state)
 {
 	assert_str(str_trim(str_c(" \t\r\n a b \n")), "a b");
@@ -316,6 +340,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_absent_string_equals_an_empty_one_in_bytes),
 		cmocka_unit_test(find_gives_the_first_hit_from_a_place_on),
+		cmocka_unit_test(find_agrees_with_memmem_at_every_length),
 		cmocka_unit_test(trim_takes_ascii_white_space_only),
 		cmocka_unit_test(sub_is_clipped),
 		cmocka_unit_test(a_cut_leaves_no_half_of_a_character),

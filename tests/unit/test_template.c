@@ -56,6 +56,9 @@ static void tags_are_replaced_in_plain_text(void **state)
 		{"{{{b}}} {{{{b}}}}", "{1.50} {{1.50}}"},
 		{"a\n  {{#b}}\n{{! no }}\n{{b}}\n  {{/b}}\nz", "a\n1.50\nz"},
 		{"a {{#b}}\nb{{/b}}\n{{empty}}\nz", "a \nb\n\nz"},
+		{"{{#zero}}{{^zero}}1{{/zero}}{{zero}} zero}} {{#not_zero}}{{/not_zero}}{{/zero}}2",
+		 "2"},
+		{"{{#b}}{{#b}}{{b}}{{/b}}{{^b}}no{{/b}}!{{/b}}{{#b}}{{/b}}", "1.50!"},
 		{"{{>items}}\nz", "- x\n- y\nz"},
 	};
 

@@ -26,6 +26,8 @@ struct str arena_str(struct arena *, struct str);
 /* Copies the content of a buffer, and releases the buffer. */
 struct str arena_take(struct arena *, struct buf *);
 struct str arena_printf(struct arena *, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Writes @n in decimal. */
+struct str arena_int(struct arena *, int64_t n);
 /* Writes @n bytes as lower-case hexadecimal digits. */
 struct str arena_hex(struct arena *, const void *p, size_t n);
 

@@ -39,7 +39,7 @@ static inline struct str str_c(const char *c)
 
 static inline bool str_eq(struct str a, struct str b)
 {
-	return a.n == b.n && (a.n == 0 || memcmp(a.p, b.p, a.n) == 0);
+	return a.n == b.n && (a.n == 0 || (*a.p == *b.p && memcmp(a.p, b.p, a.n) == 0));
 }
 
 static inline bool str_is(struct str a, const char *c)
@@ -142,6 +142,9 @@ void *str_row_of(struct str s, const void *array, size_t n, size_t row_bytes);
 int str_cmp(struct str a, struct str b);
 /* The same for qsort() and bsearch(), on rows as defined for str_row(). */
 int str_order(const void *a, const void *b);
+
+/* FNV-1a with 32 bits, for hash tables. It is easy to find strings with the same hash. */
+uint32_t str_hash(struct str);
 
 /* Parses all of @s as a decimal integer in [min, max]. Rejects '+', spaces and leading zeros. */
 bool str_to_int(struct str s, int64_t min, int64_t max, int64_t *out);

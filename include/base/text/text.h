@@ -16,6 +16,7 @@
 
 /* Rejects overlong forms, surrogates and values above U+10FFFF (Unicode 15, table 3-7). */
 bool text_is_utf8(struct str);
+bool text_is_ascii(struct str);
 /* Replaces each ill-formed byte with U+FFFD. Returns @s itself if it is well-formed. */
 struct str text_to_utf8(struct arena *, struct str s);
 /* Percent-encodes all bytes but ASCII letters, digits, "-._~" (RFC 3986, section 2.3) and those in

@@ -94,6 +94,15 @@ struct str arena_str(struct arena *a, struct str s)
 	return (struct str){p, s.n};
 }
 
+struct str arena_int(struct arena *a, int64_t n)
+{
+	const size_t size = sizeof("-9223372036854775808");
+	struct buf text = {.p = arena_alloc(a, size), .cap = size, .max = size - 1};
+
+	buf_int(&text, n);
+	return buf_view(&text);
+}
+
 struct str arena_hex(struct arena *a, const void *p, size_t n)
 {
 	char *hex = arena_alloc(a, 2 * n + 1);

@@ -5,11 +5,13 @@
 #include "base/core/array.h"
 #include "base/core/memory.h"
 
+#include <endian.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <pthread.h>
+#include <stdatomic.h>
 
-enum { SHA1_BYTES = 20, LENGTH_BYTES = 4, INT_BYTES = 8, PENDING_BYTES = 512 };
+enum { SHA1_BYTES = 20, PENDING_BYTES = 512 };
 
 struct digest {
 	EVP_MD_CTX *ctx;
@@ -30,55 +32,65 @@ static void fetch_kinds(void)
 		BUG("OpenSSL does not provide SHA-1 or SHA-256");
 }
 
-static EVP_MD_CTX *hash_begin(EVP_MD *const *kind)
+/* The digest that ended last is used again, because each job needs dozens of short ones. */
+static struct digest *_Atomic spare;
+
+static struct digest *hash_begin(EVP_MD *const *kind)
 {
+	struct digest *d = atomic_exchange(&spare, NULL);
+
 	pthread_once(&once, fetch_kinds);
-	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
-	if (!ctx || !EVP_DigestInit_ex2(ctx, *kind, NULL))
-		BUG("EVP_DigestInit_ex2() failed");
-	return ctx;
-}
-
-static void hash_add(EVP_MD_CTX *ctx, const void *p, size_t n)
-{
-	if (!EVP_DigestUpdate(ctx, p, n))
-		BUG("EVP_DigestUpdate() failed");
-}
-
-static void hash_end(EVP_MD_CTX *ctx, uint8_t *out)
-{
-	if (!EVP_DigestFinal_ex(ctx, out, NULL))
-		BUG("EVP_DigestFinal_ex() failed");
-	EVP_MD_CTX_free(ctx);
-}
-
-static void add_bytes(struct digest *d, const void *p, size_t n)
-{
-	if (n <= PENDING_BYTES - d->n_pending) {
-		memcpy(d->pending + d->n_pending, p, n);
-		d->n_pending += n;
-		return;
+	if (!d) {
+		d = mem_must(malloc(sizeof(*d)));
+		d->ctx = mem_must(EVP_MD_CTX_new());
 	}
-	hash_add(d->ctx, d->pending, d->n_pending);
-	hash_add(d->ctx, p, n);
+	d->n_pending = 0;
+	if (!EVP_DigestInit_ex2(d->ctx, *kind, NULL))
+		BUG("EVP_DigestInit_ex2() failed");
+	return d;
+}
+
+/* Hashes the pending bytes, and then @p. */
+static void flush(struct digest *d, const void *p, size_t n)
+{
+	if ((d->n_pending && !EVP_DigestUpdate(d->ctx, d->pending, d->n_pending)) ||
+	    (n && !EVP_DigestUpdate(d->ctx, p, n)))
+		BUG("EVP_DigestUpdate() failed");
 	d->n_pending = 0;
 }
 
-static void add_big_endian(struct digest *d, uint64_t value, size_t n_bytes)
+static void hash_end(struct digest *d, struct str last, uint8_t *out)
 {
-	uint8_t bytes[INT_BYTES];
+	flush(d, last.p, last.n);
+	if (!EVP_DigestFinal_ex(d->ctx, out, NULL))
+		BUG("EVP_DigestFinal_ex() failed");
+	d = atomic_exchange(&spare, d);
+	if (d)
+		EVP_MD_CTX_free(d->ctx);
+	free(d);
+}
 
-	for (size_t i = n_bytes; i-- > 0; value >>= 8)
-		bytes[i] = (uint8_t)value;
-	add_bytes(d, bytes, n_bytes);
+static inline void add_bytes(struct digest *d, const void *p, size_t n)
+{
+	if (n > PENDING_BYTES - d->n_pending) {
+		flush(d, p, n);
+		return;
+	}
+	memcpy(d->pending + d->n_pending, p, n);
+	d->n_pending += n;
+}
+
+static void add_length(struct digest *d, uint32_t n)
+{
+	const uint32_t big_endian = htobe32(n);
+
+	add_bytes(d, &big_endian, sizeof(big_endian));
 }
 
 struct digest *digest_begin(const char *label)
 {
-	struct digest *d = mem_must(malloc(sizeof(*d)));
+	struct digest *d = hash_begin(&sha256_kind);
 
-	d->n_pending = 0;
-	d->ctx = hash_begin(&sha256_kind);
 	digest_bytes(d, str_c(label));
 	return d;
 }
@@ -91,44 +103,40 @@ void digest_bytes(struct digest *d, struct str s)
 	}
 	if (s.n > INT32_MAX)
 		BUG("digest of a field of %zu bytes", s.n);
-	add_big_endian(d, s.n, LENGTH_BYTES);
+	add_length(d, (uint32_t)s.n);
 	add_bytes(d, s.p, s.n);
 }
 
 void digest_int(struct digest *d, int64_t value)
 {
-	add_big_endian(d, INT_BYTES, LENGTH_BYTES);
-	add_big_endian(d, (uint64_t)value, INT_BYTES);
+	const uint64_t big_endian = htobe64((uint64_t)value);
+
+	add_length(d, sizeof(big_endian));
+	add_bytes(d, &big_endian, sizeof(big_endian));
 }
 
 void digest_null(struct digest *d)
 {
-	add_big_endian(d, UINT32_MAX, LENGTH_BYTES); /* the length -1 */
+	add_length(d, UINT32_MAX); /* the length -1 */
 }
 
 void digest_end(struct digest *d, uint8_t out[SHA_BYTES])
 {
-	hash_add(d->ctx, d->pending, d->n_pending);
-	hash_end(d->ctx, out);
-	free(d);
+	hash_end(d, str_c(NULL), out);
 }
 
 void sha256(struct str s, uint8_t out[SHA_BYTES])
 {
-	EVP_MD_CTX *ctx = hash_begin(&sha256_kind);
-
-	hash_add(ctx, s.p, s.n);
-	hash_end(ctx, out);
+	hash_end(hash_begin(&sha256_kind), s, out);
 }
 
 void uuid5(const uint8_t space[UUID_BYTES], struct str name, uint8_t out[UUID_BYTES])
 {
 	uint8_t sha1[SHA1_BYTES];
-	EVP_MD_CTX *ctx = hash_begin(&sha1_kind);
+	struct digest *d = hash_begin(&sha1_kind);
 
-	hash_add(ctx, space, UUID_BYTES);
-	hash_add(ctx, name.p, name.n);
-	hash_end(ctx, sha1);
+	add_bytes(d, space, UUID_BYTES);
+	hash_end(d, name, sha1);
 	memcpy(out, sha1, UUID_BYTES);
 	out[6] = (out[6] & 0x0F) | 0x50; /* version 5 */
 	out[8] = (out[8] & 0x3F) | 0x80; /* variant of RFC 9562 */

@@ -3,17 +3,47 @@
  */
 #include "base/core/str.h"
 
+#include "base/core/vector.h"
+
 #include <sys/param.h>
+
+enum { FALSE_MATCHES_MAX = 32 };
+
+/* Returns the first position in [at, end) that has the first and the last byte of @needle, or @end.
+ * The method is from W. Mula, "SIMD-friendly algorithms for substring searching" (2016). */
+static const char *find_both_ends(const char *at, const char *end, struct str needle)
+{
+	const size_t last = needle.n - 1;
+	const signed char head = (signed char)needle.p[0], tail = (signed char)needle.p[last];
+
+	for (; end - at >= VECTOR_BYTES; at += VECTOR_BYTES) {
+		const size_t first =
+			vector_first((vector_at(at) == head) & (vector_at(at + last) == tail));
+
+		if (first < VECTOR_BYTES)
+			return at + first;
+	}
+	while (at < end && (*at != needle.p[0] || at[last] != needle.p[last]))
+		at++;
+	return at;
+}
 
 int64_t str_find(struct str s, struct str needle, size_t from)
 {
-	if (needle.n == 0 || from >= s.n)
+	if (needle.n == 0 || from >= s.n || needle.n > s.n - from)
 		return -1;
-	/* memchr() skips far faster than memmem(), and most needles begin with a rare byte. */
-	const char *hit = memchr(s.p + from, needle.p[0], s.n - from);
-	if (hit)
-		hit = memmem(hit, (size_t)(s.p + s.n - hit), needle.p, needle.n);
-	return hit ? hit - s.p : -1;
+	const char *at = s.p + from, *const end = s.p + s.n - needle.n + 1;
+
+	for (int i = 0; i < FALSE_MATCHES_MAX; i++, at++) {
+		at = find_both_ends(at, end, needle);
+		if (at == end)
+			return -1;
+		if (memcmp(at, needle.p, needle.n) == 0)
+			return at - s.p;
+	}
+	/* memmem() takes longer to start, but never takes quadratic time. */
+	at = memmem(at, (size_t)(s.p + s.n - at), needle.p, needle.n);
+	return at ? at - s.p : -1;
 }
 
 bool str_part(struct str *rest, const char *separator, struct str *part)
@@ -123,14 +153,25 @@ void *str_row_of(struct str s, const void *array, size_t n, size_t row_bytes)
 int str_cmp(struct str a, struct str b)
 {
 	size_t n = MIN(a.n, b.n);
-	int order = n ? memcmp(a.p, b.p, n) : 0;
+	int order = n ? (unsigned char)*a.p - (unsigned char)*b.p : 0;
 
+	if (n && !order)
+		order = memcmp(a.p, b.p, n);
 	return order ? order : (a.n > b.n) - (a.n < b.n);
 }
 
 int str_order(const void *a, const void *b)
 {
 	return str_cmp(*(const struct str *)a, *(const struct str *)b);
+}
+
+uint32_t str_hash(struct str s)
+{
+	uint32_t hash = 2166136261U;
+
+	for (size_t i = 0; i < s.n; i++)
+		hash = (hash ^ (unsigned char)s.p[i]) * 16777619U;
+	return hash;
 }
 
 bool str_to_int(struct str s, int64_t min, int64_t max, int64_t *out)

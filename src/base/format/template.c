@@ -7,7 +7,7 @@
 #include "base/core/err.h"
 #include "template_data.h"
 
-#include <stdio.h>
+#include <sys/param.h>
 
 enum { NAME_BYTES_MAX = 500, BRACES = 2 };
 
@@ -100,19 +100,35 @@ static bool take_tag(const struct renderer *renderer, struct input *in, struct t
 	return true;
 }
 
-/* Consumes a section's body and closing tag from *in, and returns the body. */
+static bool opens_section(char kind)
+{
+	return kind == '#' || kind == '?' || kind == '^';
+}
+
+/* Consumes a section's body and closing tag from *in, and returns the body. Most sections of a
+ * prompt are skipped, so this looks only at the tags with the same @name. */
 static struct input take_section(const struct renderer *renderer, struct input *in, struct str name)
 {
+	const struct str text = in->text, ending = {name.p, name.n + BRACES};
+	const size_t n_opening = strlen("{{/");
 	struct input body = *in;
-	struct tag tag;
+	int depth = 1;
 
-	for (int depth = 1; depth > 0 && take_tag(renderer, in, &tag);) {
-		if (tag.kind == '#' || tag.kind == '?' || tag.kind == '^') {
-			depth++;
-		} else if (tag.kind == '/' && --depth == 0 && str_eq(tag.name, name)) {
-			body.text.n = (size_t)(tag.before.p + tag.before.n - body.text.p);
-			return body;
-		}
+	for (int64_t at = 0; (at = str_find(text, ending, (size_t)at + 1)) >= 0;) {
+		const char *const found = text.p + at;
+
+		if ((size_t)at < n_opening || memcmp(found - n_opening, "{{", BRACES) != 0)
+			continue;
+		depth += opens_section(found[-1]) - (found[-1] == '/');
+		if (depth > 0)
+			continue;
+
+		struct tag tag = {str_sub(text, 0, (size_t)at - n_opening), '/', name};
+
+		in->text = str_sub(text, (size_t)at + ending.n, text.n);
+		in->starts_line = !renderer->is_html && drop_line_of(&tag, in);
+		body.text = tag.before;
+		return body;
 	}
 	BUG("a template does not close the section %.*s", STR_ARG(name));
 }
@@ -132,8 +148,10 @@ static struct str take_part(struct str *rest, char separator)
 /* Returns @name as a C string for one of the renderer's functions. */
 static const char *terminated(struct str name, char copy[NAME_BYTES_MAX])
 {
-	snprintf(copy, NAME_BYTES_MAX, "%.*s", STR_ARG(name));
-	return copy;
+	const size_t n = MIN(name.n, NAME_BYTES_MAX - 1);
+
+	copy[n] = '\0';
+	return memcpy(copy, name.p, n);
 }
 
 /* ---- values ---- */

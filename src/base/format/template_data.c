@@ -52,7 +52,7 @@ void template_add_int(struct template_data *parent, const char *name, int64_t n)
 {
 	struct template_data *value = append(parent, str_c(name));
 
-	value->text = arena_printf(value->arena, "%lld", (long long)n);
+	value->text = arena_int(value->arena, n);
 	value->is_true = n != 0;
 }
 

@@ -9,23 +9,22 @@
  */
 #include "json_scan.h"
 #include "base/core/memory.h"
+#include "base/core/vector.h"
 #include "base/number/decimal.h"
 #include "base/text/text.h"
 #include "base/text/utf8.h"
 
-#include <endian.h>
-#include <limits.h>
 #include <locale.h>
 #include <math.h>
+#include <stdatomic.h>
 
-enum { MAX_NUMBER_BYTES = 255 };
+enum { MAX_NUMBER_BYTES = 255, REUSE_BYTES_MAX = 64 << 10 };
 /* UTF-16 encodes code points from U+10000 up as a high and a low surrogate of 10 bits each. */
 enum { HIGH_FIRST = 0xD800, LOW_FIRST = 0xDC00, LOW_LAST = 0xDFFF, PAIR_FIRST = 0x10000 };
 
 /* json-c clamps an integer to 64 bits, but keeps the text of a double. So a larger integer gets
  * this exponent, which is too long to pass the guard, and count_down() removes it again. */
 static const char BIG_MARK[] = "e1000000000";
-static const uint64_t EACH_BYTE = 0x0101010101010101;
 
 _Static_assert(JSON_VALUES_MAX == 10000 && JSON_MAX_DEPTH == 64, "messages name these limits");
 
@@ -41,31 +40,17 @@ struct scan {
 	struct err *err;
 };
 
-/* Sets the top bit of the lowest byte of @word that is less than @limit, because that byte borrows
- * in the subtraction. No lower bit is set. @limit is at most 128. */
-static uint64_t mark_under(uint64_t word, uint8_t limit)
-{
-	return (word - EACH_BYTE * limit) & ~word & EACH_BYTE * 0x80;
-}
-
-static uint64_t mark_equal(uint64_t word, uint8_t byte)
-{
-	return mark_under(word ^ EACH_BYTE * byte, 1);
-}
-
 size_t json_literal_bytes(struct str s)
 {
-	uint64_t word;
 	size_t n = 0;
 
-	for (; s.n - n >= sizeof(word); n += sizeof(word)) {
-		memcpy(&word, s.p + n, sizeof(word));
-		word = le64toh(word);
-		const uint64_t marks =
-			mark_under(word, ' ') | mark_equal(word, '"') | mark_equal(word, '\\');
+	for (; s.n - n >= VECTOR_BYTES; n += VECTOR_BYTES) {
+		const byte_vector b = vector_at(s.p + n);
+		const size_t first =
+			vector_first(((b >= 0) & (b < ' ')) | (b == '"') | (b == '\\'));
 
-		if (marks)
-			return n + (size_t)__builtin_ctzll(marks) / CHAR_BIT;
+		if (first < VECTOR_BYTES)
+			return n + first;
 	}
 	while (n < s.n && (unsigned char)s.p[n] >= ' ' && s.p[n] != '"' && s.p[n] != '\\')
 		n++;
@@ -155,7 +140,7 @@ static size_t skip_digits(struct scan *s)
 	return s->at - from;
 }
 
-static bool take_word(struct scan *s, const char *word)
+static inline bool take_word(struct scan *s, const char *word)
 {
 	if (!str_starts(str_sub(s->text, s->at, s->text.n), word))
 		return false;
@@ -199,10 +184,11 @@ static bool scan_number(struct scan *s)
 static int take_unit(struct scan *s)
 {
 	uint8_t byte[2];
+	const struct str unit = str_sub(s->text, s->at, strlen("\\u0000"));
 
-	if (!hex_read(str_sub(s->text, s->at + 2, 4), byte, sizeof(byte)) || !take_word(s, "\\u"))
+	if (!str_starts(unit, "\\u") || !hex_read(str_sub(unit, 2, 4), byte, sizeof(byte)))
 		return -1;
-	s->at += 4;
+	s->at += unit.n;
 	return byte[0] << 8 | byte[1];
 }
 
@@ -380,20 +366,41 @@ static enum json_error scan_text(struct scan *s, struct json_object **out, size_
 	return JSON_NOT_JSON;
 }
 
+/* The last tokener is used again, which saves growing its buffer for each text. */
+static struct json_tokener *_Atomic spare;
+
+static struct json_tokener *take_tokener(void)
+{
+	struct json_tokener *tokener = atomic_exchange(&spare, NULL);
+
+	/* For json-c, the items of the innermost array or object are one more level. */
+	return tokener ? tokener : mem_must(json_tokener_new_ex(JSON_MAX_DEPTH + 1));
+}
+
+static void return_tokener(struct json_tokener *tokener, bool is_reusable)
+{
+	if (is_reusable) {
+		json_tokener_reset(tokener);
+		tokener = atomic_exchange(&spare, tokener);
+	}
+	if (tokener)
+		json_tokener_free(tokener);
+}
+
 enum json_error json_scan(struct str text, int max_values, bool any_number,
 			  struct json_object **out, size_t *n, struct err *err)
 {
 	/* json-c copies the thread's locale on each call, which is free only for the C locale. */
 	locale_t before = uselocale(mem_must(newlocale(LC_ALL_MASK, "C", NULL)));
-	/* For json-c, the items of the innermost array or object are one more level. */
 	struct scan s = {.text = text,
 			 .max_values = max_values,
 			 .any_number = any_number,
-			 .tokener = mem_must(json_tokener_new_ex(JSON_MAX_DEPTH + 1)),
+			 .tokener = take_tokener(),
 			 .err = err};
 	const enum json_error error = scan_text(&s, out, n);
 
-	json_tokener_free(s.tokener);
+	/* A reset does not clear all that an error leaves, nor does it shrink the buffer. */
+	return_tokener(s.tokener, error == JSON_OK && text.n <= REUSE_BYTES_MAX);
 	freelocale(uselocale(before));
 	return error;
 }

@@ -5,6 +5,8 @@
 #include "base/text/utf8.h"
 #include "json_scan.h"
 
+enum { PLAIN_BYTES_MAX = 32 };
+
 static void put_escaped(struct buf *b, unsigned char c)
 {
 	static const char name[256] = {['"'] = '"',  ['\\'] = '\\', ['\b'] = 'b', ['\t'] = 't',
@@ -30,8 +32,30 @@ static void put_with_escapes(struct buf *b, struct str s)
 	}
 }
 
+/* Writes a short string that needs no escaping, as most keys and values are, in a single pass. */
+static bool put_plain(struct buf *b, struct str s)
+{
+	const size_t n = s.n + strlen("\"\"");
+
+	if (s.n > PLAIN_BYTES_MAX || n >= b->cap - b->n || n > b->max - b->n)
+		return false;
+	char *const out = b->p + b->n;
+
+	for (size_t i = 0; i < s.n; i++) {
+		if ((signed char)s.p[i] < ' ' || s.p[i] == '"' || s.p[i] == '\\')
+			return false;
+		out[i + 1] = s.p[i];
+	}
+	out[0] = out[n - 1] = '"';
+	out[n] = '\0';
+	b->n += n;
+	return true;
+}
+
 static void put_quoted(struct buf *b, struct str s)
 {
+	if (put_plain(b, s))
+		return;
 	buf_reserve(b, s.n); /* or a long string would be moved several times */
 	buf_putc(b, '"');
 	while (s.n && !b->full) {

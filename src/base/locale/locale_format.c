@@ -22,6 +22,7 @@
 #include <unicode/unumberformatter.h>
 
 enum { CACHE_SETS = 64, CACHE_WAYS = 4, KEY_BYTES_MAX = 3 * UTF16_MAX + 32 };
+enum { RECENT_DATES = 16 };
 enum { NO_BREAK_SPACE = 0xA0 };
 
 #define START_OF_1969_MS (-365.0 * DAY_S * SECOND_MS)
@@ -34,6 +35,11 @@ struct formatter {
 	UFormattedNumber *result;
 	UDateFormat *date;
 	UCalendar *calendar; /* of the locale, such as the Buddhist one for Thai */
+	/* The jobs of a batch have few dates, and each job has today's. */
+	struct recent_date {
+		int64_t wall_s;
+		char *text; /* NULL if the slot is free */
+	} recent[RECENT_DATES];
 };
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -55,6 +61,8 @@ static void close_formatter(struct formatter *f)
 	unumf_closeResult(f->result);
 	udat_close(f->date);
 	ucal_close(f->calendar);
+	for (int i = 0; i < RECENT_DATES; i++)
+		free(f->recent[i].text);
 }
 
 static void open_formatter(struct formatter *f, enum kind kind, const char *id, struct str spec)
@@ -97,12 +105,9 @@ static struct formatter *lock_formatter(struct arena *a, enum kind kind, struct 
 					struct str spec)
 {
 	char key[KEY_BYTES_MAX];
-	unsigned hash = 0;
 
 	snprintf(key, sizeof(key), "%d %.*s %.*s", kind, STR_ARG(tag), STR_ARG(spec));
-	for (const char *c = key; *c; c++)
-		hash = hash * 31 + (unsigned char)*c;
-	struct formatter *set = cache[hash % CACHE_SETS];
+	struct formatter *set = cache[str_hash(str_c(key)) % CACHE_SETS];
 
 	pthread_mutex_lock(&mutex);
 	for (int i = 0; i < CACHE_WAYS && set[i].key; i++)
@@ -251,10 +256,9 @@ static int set_zone(UCalendar *calendar, struct str zone, UErrorCode *status)
 }
 
 /* @zone is absent for a date. */
-static struct str format_time(struct arena *a, struct str tag, const char *skeleton, int64_t wall_s,
+static struct str format_time(struct arena *a, const struct formatter *f, int64_t wall_s,
 			      int offset_s, struct str zone)
 {
-	const struct formatter *f = lock_formatter(a, DATE_SKELETON, tag, str_c(skeleton));
 	const int east_s = abs(offset_s);
 	UErrorCode status = U_ZERO_ERROR;
 	struct utf16 text;
@@ -267,20 +271,35 @@ static struct str format_time(struct arena *a, struct str tag, const char *skele
 				      east_s % MINUTE_S),
 			 &status);
 	text.n = udat_formatCalendar(f->date, f->calendar, text.unit, UTF16_MAX, NULL, &status);
-	pthread_mutex_unlock(&mutex);
 	icu_must(status);
 	return plain_text(a, &text, ' ');
 }
 
 struct str locale_date(struct arena *a, struct str tag, int64_t wall_s)
 {
-	return format_time(a, tag, "yMMMMd", wall_s, 0, str_c(NULL));
+	struct formatter *f = lock_formatter(a, DATE_SKELETON, tag, STR_OF("yMMMMd"));
+	struct recent_date *recent = &f->recent[(uint64_t)(wall_s / DAY_S) % RECENT_DATES];
+
+	if (!recent->text || recent->wall_s != wall_s) {
+		const struct str text = format_time(a, f, wall_s, 0, str_c(NULL));
+
+		free(recent->text);
+		*recent = (struct recent_date){wall_s, mem_must(strndup(text.p, text.n))};
+	}
+	const struct str text = arena_str(a, str_c(recent->text));
+
+	pthread_mutex_unlock(&mutex);
+	return text;
 }
 
 struct str locale_datetime(struct arena *a, struct str tag, int64_t wall_s, int offset_s,
 			   struct str zone)
 {
-	return format_time(a, tag, "yMMMMEEEEdjmz", wall_s, offset_s, zone);
+	const struct formatter *f = lock_formatter(a, DATE_SKELETON, tag, STR_OF("yMMMMEEEEdjmz"));
+	const struct str text = format_time(a, f, wall_s, offset_s, zone);
+
+	pthread_mutex_unlock(&mutex);
+	return text;
 }
 
 bool locale_parse_time(struct arena *a, struct str pattern, struct str text, int64_t *wall_s,

@@ -55,7 +55,7 @@ struct rational rational_of_decimal(struct arena *a, struct str decimal)
 
 struct rational rational_of_int(struct arena *a, int64_t n)
 {
-	return (struct rational){arena_printf(a, "%lld", (long long)n).p};
+	return (struct rational){arena_int(a, n).p};
 }
 
 struct rational rational_power_of_ten(struct arena *a, int exponent)

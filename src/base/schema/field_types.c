@@ -17,7 +17,7 @@ enum { LITERAL_KINDS = NODE_WORD | NODE_LITERAL, ALL_KINDS = 2 * NODE_MAP - 1 };
 
 static struct node *integer_node(struct arena *a, int64_t value)
 {
-	return node_new(a, NODE_LITERAL, arena_printf(a, "%lld", (long long)value));
+	return node_new(a, NODE_LITERAL, arena_int(a, value));
 }
 
 bool field_is_json_integer(const struct node *node)

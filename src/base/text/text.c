@@ -20,6 +20,11 @@ bool text_is_utf8(struct str s)
 	return utf8_valid_prefix(s) == s.n;
 }
 
+bool text_is_ascii(struct str s)
+{
+	return utf8_ascii_prefix(s) == s.n;
+}
+
 struct str text_to_utf8(struct arena *a, struct str s)
 {
 	if (text_is_utf8(s))

@@ -5,6 +5,8 @@
  */
 #include "base/text/text.h"
 
+#include "utf8.h"
+
 #include "base/core/memory.h"
 
 #include <pthread.h>
@@ -93,11 +95,13 @@ size_t text_grapheme_end(struct str s, size_t at)
 
 int64_t text_graphemes(struct str s)
 {
-	size_t last = 0, at = 0;
-	int64_t n = 0;
+	const size_t n_ascii = utf8_ascii_prefix(s);
+	const char *cr = n_ascii ? memchr(s.p, '\r', n_ascii) : NULL;
+	size_t at = cr ? (size_t)(cr - s.p) : n_ascii, last = at - (at > 0);
+	int64_t n = (int64_t)at;
 
 	/* Most texts never need the iterator. It takes over at the last complete character. */
-	for (size_t end = 0; at < s.n && is_complete(text_next(s, &end)); at = end, n++)
+	for (size_t end = at; at < s.n && is_complete(text_next(s, &end)); at = end, n++)
 		last = at;
 	if (at == s.n)
 		return n;

@@ -104,28 +104,36 @@ static struct str normalize(struct arena *a, struct str s, enum form form)
 	return arena_take(a, &out);
 }
 
-/* Trims @s and replaces each run of whitespace with @space, which has at most one byte. It works in
+/* Trims @s and replaces each run of whitespace with @space, which is " " or "". It works in
  * place, so @s must be a writable copy. */
 static struct str replace_space(struct str s, const char *space)
 {
 	char *const begin = (char *)s.p, *end = begin;
-	bool after_space = false;
+	const char separator = *space;
+	bool after_space = true;
 
 	for (size_t at = 0; at < s.n;) {
 		size_t from = at;
+		const int32_t c = text_next(s, &at);
 
-		if (s.p[at] > ' ' && (unsigned char)s.p[at] < 0x80) {
-			at++;
-		} else if (text_is_space(text_next(s, &at))) {
+		if (c >= ' ' && c < 0x80) { /* without a branch, which would mispredict each word */
+			const bool is_space = c == ' ';
+
+			*end = (char)c;
+			end += 1 - (is_space & (after_space | (separator == 0)));
+			after_space = is_space;
+		} else if (text_is_space(c)) {
+			if (separator && !after_space)
+				*end++ = separator;
 			after_space = true;
-			continue;
+		} else {
+			while (from < at)
+				*end++ = s.p[from++];
+			after_space = false;
 		}
-		if (after_space && *space && end > begin)
-			*end++ = *space;
-		after_space = false;
-		while (from < at)
-			*end++ = s.p[from++];
 	}
+	if (separator && after_space && end > begin)
+		end--;
 	return (struct str){begin, (size_t)(end - begin)};
 }
 
@@ -165,7 +173,7 @@ struct str text_remove_cjk_spaces(struct arena *a, struct str s)
 	struct buf closed = BUF(s.n + 1);
 	int32_t before = -1;
 
-	if (s.p && utf8_ascii_prefix(s) == s.n)
+	if (s.p && text_is_ascii(s))
 		return arena_str(a, s);
 	for (size_t at = 0, from = 0; from < s.n; from = at) {
 		int32_t c;

@@ -3,16 +3,17 @@
  */
 #include "utf8.h"
 
+#include "base/core/vector.h"
+
 size_t utf8_ascii_prefix(struct str s)
 {
-	static const uint64_t top_bits = 0x8080808080808080;
-	uint64_t word;
 	size_t n = 0;
 
-	for (; s.n - n >= sizeof(word); n += sizeof(word)) {
-		memcpy(&word, s.p + n, sizeof(word));
-		if (word & top_bits)
-			break;
+	for (; s.n - n >= VECTOR_BYTES; n += VECTOR_BYTES) {
+		const size_t first = vector_first(vector_at(s.p + n) < 0);
+
+		if (first < VECTOR_BYTES)
+			return n + first;
 	}
 	while (n < s.n && (unsigned char)s.p[n] < 0x80)
 		n++;

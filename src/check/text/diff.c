@@ -11,7 +11,6 @@
 #include "base/text/text.h"
 #include "check/text/similarity.h"
 
-#include <stdlib.h>
 #include <sys/param.h>
 
 enum {
@@ -150,30 +149,30 @@ static struct words words_of(struct arena *scratch, const struct middle *m)
 	return w;
 }
 
-struct named {
-	struct str text;
-	size_t *id;
-};
-
-/* Numbers the words of both texts from 0, with equal ids for equal words. Returns the id count. */
+/* Numbers the words of both texts from 0, with equal ids for equal words. Returns the id count.
+ * TOKENS_MAX also bounds the time that words with equal hashes could take. */
 static size_t assign_ids(struct arena *scratch, const struct tokens *before,
 			 const struct tokens *after, struct words *x, struct words *y)
 {
-	const size_t n = x->n + y->n;
-	struct named *named = arena_array(scratch, struct named, n);
-	size_t id = 0;
+	const size_t n = x->n + y->n, n_slot = 2 * n + 1;
+	struct slot {
+		struct str word;
+		size_t id;
+	} *slot = arena_array(scratch, struct slot, n_slot);
+	size_t n_id = 0;
 
-	for (size_t i = 0; i < n; i++)
-		named[i] =
-			i < x->n ? (struct named){token(before, x->at[i]), &x->id[i]}
-				 : (struct named){token(after, y->at[i - x->n]), &y->id[i - x->n]};
-	qsort(named, n, sizeof(*named), str_order);
 	for (size_t i = 0; i < n; i++) {
-		if (i > 0 && !str_eq(named[i].text, named[i - 1].text))
-			id++;
-		*named[i].id = id;
+		const struct str word =
+			i < x->n ? token(before, x->at[i]) : token(after, y->at[i - x->n]);
+		size_t k = str_hash(word) % n_slot;
+
+		while (slot[k].word.p && !str_eq(slot[k].word, word))
+			k = (k + 1) % n_slot;
+		if (!slot[k].word.p)
+			slot[k] = (struct slot){word, n_id++};
+		*(i < x->n ? &x->id[i] : &y->id[i - x->n]) = slot[k].id;
 	}
-	return id + 1;
+	return n_id;
 }
 
 static bool bit(const uint64_t *row, size_t i)

@@ -6,6 +6,8 @@
  *
  * Folding hides that an "i" was a capital, which looks like "l". So where the ASCII look-alikes
  * would complete a term, we go back to the original text for the case of its letters.
+ *
+ * Most texts are ASCII, where nearly every term is ruled out before the words are listed.
  */
 #include "look_alike.h"
 
@@ -23,9 +25,11 @@ struct start {
 };
 
 struct look_alikes {
-	struct start *start; /* only ASCII ones if all alphabetic letters are ASCII */
+	/* NULL until it is needed; only ASCII ones if all alphabetic letters are ASCII */
+	struct start *start;
 	int64_t n_start, n_compared;
 	bool *is_capital;   /* for each byte of the folded text; NULL until it is needed */
+	bool is_ascii;	    /* all of the folded text */
 	bool has_dotless_i; /* the language tells ı from i */
 };
 
@@ -55,7 +59,7 @@ static void list_starts(struct arena *a, struct str text, struct look_alikes *al
 	}
 }
 
-void look_alikes_index(struct checked *checked, const struct job_spec *spec)
+void look_alikes_prepare(struct checked *checked, const struct job_spec *spec)
 {
 	static const char *const turkic[] = {"az", "tr", NULL};
 
@@ -63,7 +67,7 @@ void look_alikes_index(struct checked *checked, const struct job_spec *spec)
 		return;
 	struct look_alikes *all = arena_array(checked->scratch, struct look_alikes, 1);
 
-	list_starts(checked->scratch, check_folded(checked), all);
+	all->is_ascii = text_is_ascii(check_folded(checked));
 	all->has_dotless_i = str_among(spec->language_code, turkic) >= 0;
 	checked->look_alikes = all;
 }
@@ -225,11 +229,38 @@ bool look_alikes_gave_up(const struct checked *checked)
 	return checked->look_alikes->n_compared > COMPARISONS_MAX;
 }
 
+/* Returns the longest part of an ASCII @term that has no stand-in within ASCII. */
+static struct str longest_fixed_part(struct str term)
+{
+	struct str longest = {0};
+
+	for (size_t from = 0, at = 0; at < term.n; at++) {
+		if (text_is_among(term.p[at], "ilo"))
+			from = at + 1;
+		else if (at + 1 - from > longest.n)
+			longest = str_sub(term, from, at + 1 - from);
+	}
+	return longest;
+}
+
+static bool is_ruled_out(const struct disguise_search *s)
+{
+	if (!s->checked->look_alikes->is_ascii || !text_is_ascii(s->term))
+		return false;
+	const struct str fixed = longest_fixed_part(s->term);
+
+	return fixed.n > 0 && str_find(s->checked->folded, fixed, 0) < 0;
+}
+
 bool look_alikes_next(struct disguise_search *s, struct span *out)
 {
-	const struct look_alikes *all = s->checked->look_alikes;
+	struct look_alikes *all = s->checked->look_alikes;
 	const struct appearance first = text_appearance(text_at(s->term, 0));
 
+	if (s->next_start == 0 && is_ruled_out(s))
+		return false;
+	if (!all->start)
+		list_starts(s->checked->scratch, s->checked->folded, all);
 	for (int64_t i = s->next_start; i < all->n_start; i++) {
 		const struct start *start = &all->start[i];
 

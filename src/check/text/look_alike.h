@@ -14,11 +14,11 @@
 #include "check/types.h"
 
 /* Sets checked->folded and checked->look_alikes, unless an earlier check has done so. */
-void look_alikes_index(struct checked *, const struct job_spec *);
+void look_alikes_prepare(struct checked *, const struct job_spec *);
 
 /* The caller sets the first two members and zeroes the rest. */
 struct disguise_search {
-	struct checked *checked; /* after look_alikes_index() */
+	struct checked *checked; /* after look_alikes_prepare() */
 	struct str term;
 	int64_t next_start;
 };

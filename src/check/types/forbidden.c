@@ -105,7 +105,7 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 	struct search s = {scratch, .checked = checked};
 	struct quotes found = {0}, without_value = {0};
 
-	look_alikes_index(checked, spec);
+	look_alikes_prepare(checked, spec);
 	for (int i = 0; i < terms->term.n; i++)
 		if (find_term(&s, terms->folded.text[i]))
 			quotes_add(&found, terms->term.text[i]);

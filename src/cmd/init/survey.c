@@ -266,10 +266,8 @@ struct groups {
 
 static uint32_t hash_of(struct str text)
 {
-	uint32_t hash = 2166136261U; /* FNV-1a */
+	const uint32_t hash = str_hash(text);
 
-	for (size_t i = 0; i < text.n; i++)
-		hash = (hash ^ (unsigned char)text.p[i]) * 16777619U;
 	return hash ? hash : 1;
 }
 

@@ -84,7 +84,7 @@ static struct str placed(const struct submit *s, struct arena *a, const struct i
 
 	if (item->revision != item->named_revision) {
 		key[n] = "revision";
-		value[n++] = arena_printf(a, "%lld", (long long)item->revision);
+		value[n++] = arena_int(a, item->revision);
 	}
 	if (item->batch != item->given_batch) {
 		key[n] = "batch";
@@ -127,7 +127,7 @@ static struct share_cost cost_of(struct submit *s, const struct share *share)
 	const struct pg_rows *rows =
 		command_rows(s->cmd, SQL(submit_probable_cost), share->profile->name.p,
 			     arena_hex(s->arena, share->profile->sha, SHA_BYTES).p,
-			     arena_printf(s->arena, "%lld", (long long)share->n_jobs).p);
+			     arena_int(s->arena, share->n_jobs).p);
 
 	forecast->n_seen += pg_int(rows, 0, 0);
 	if (pg_int(rows, 0, 0))
@@ -157,8 +157,7 @@ static void find_probable(struct submit *s, struct forecast *forecast)
 
 static void find_budget(struct submit *s, struct forecast *forecast)
 {
-	const struct str daily_cap =
-		arena_printf(s->arena, "%lld", (long long)s->config->settings->daily_cap_micro_usd);
+	const struct str daily_cap = arena_int(s->arena, s->config->settings->daily_cap_micro_usd);
 	const struct pg_rows *rows =
 		command_rows(s->cmd, SQL(submit_budget), s->config->defaults.batch.p, daily_cap.p);
 

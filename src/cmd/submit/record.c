@@ -79,7 +79,7 @@ static void store_batch(struct submit *s)
 {
 	const struct submit_config *config = s->config;
 	const char *batch = config->defaults.batch.p;
-	const char *budget = arena_printf(s->arena, "%lld", (long long)config->budget_micro_usd).p;
+	const char *budget = arena_int(s->arena, config->budget_micro_usd).p;
 
 	if (!batch || !(s->is_whole || s->first || config->has_budget))
 		return;

@@ -88,7 +88,7 @@ int64_t coordinator_offset(const struct coordinator *f, const char *cluster, str
 static struct str crash_target(struct arena *a, struct str topic, int32_t partition, int64_t number)
 {
 	if (!topic.p)
-		return arena_printf(a, "%lld", (long long)number);
+		return arena_int(a, number);
 	return arena_printf(a, "%.*s/%d/%lld", STR_ARG(topic), (int)partition, (long long)number);
 }
 

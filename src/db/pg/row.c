@@ -38,24 +38,23 @@ static void put_int32(struct buf *out, int64_t value)
 	buf_put(out, &be, sizeof be);
 }
 
-static void put_value(struct buf *out, const void *p, size_t n)
+static inline void put_value(struct buf *out, const void *p, size_t n)
 {
 	put_int32(out, (int64_t)n);
 	buf_put(out, p, n);
 }
 
-/* A value that does not fit in @n_bytes is sent as 8 bytes, so the server rejects it. */
-static void put_integer(struct buf *out, int64_t value, size_t n_bytes)
+/* A value that does not fit in @n_bytes is sent as 8 bytes, so the server rejects it. This is
+ * inline, because a copy of a constant size needs no call. */
+static inline void put_integer(struct buf *out, int64_t value, size_t n_bytes)
 {
 	const uint64_t big_endian = htobe64((uint64_t)value);
+	const int64_t max = INT64_MAX >> CHAR_BIT * (sizeof(value) - n_bytes);
 
-	if (n_bytes < sizeof(value)) {
-		const int64_t limit = INT64_C(1) << (CHAR_BIT * n_bytes - 1);
-
-		if (value < -limit || value >= limit)
-			n_bytes = sizeof(value);
-	}
-	put_value(out, (const char *)&big_endian + sizeof(value) - n_bytes, n_bytes);
+	if (value <= max && value >= -max - 1)
+		put_value(out, (const char *)&big_endian + sizeof(value) - n_bytes, n_bytes);
+	else
+		put_value(out, &big_endian, sizeof(value));
 }
 
 static bool is_null(const struct column *column, const void *row)
@@ -87,15 +86,19 @@ static void put_field(struct buf *out, const struct column *column, const void *
 	}
 	switch (column->type) {
 	case COL_BIGINT:
+		put_integer(out, *(const int64_t *)field, sizeof(int64_t));
+		break;
 	case COL_INTEGER:
+		put_integer(out, *(const int64_t *)field, sizeof(int32_t));
+		break;
 	case COL_SMALLINT:
-		put_integer(out, *(const int64_t *)field, n_bytes);
+		put_integer(out, *(const int64_t *)field, sizeof(int16_t));
 		break;
 	case COL_TIME:
-		put_integer(out, (*(const int64_t *)field - PG_EPOCH_MS) * 1000, n_bytes);
+		put_integer(out, (*(const int64_t *)field - PG_EPOCH_MS) * 1000, sizeof(int64_t));
 		break;
 	case COL_BOOLEAN:
-		put_integer(out, *(const bool *)field, n_bytes);
+		put_integer(out, *(const bool *)field, sizeof(int8_t));
 		break;
 	case COL_TEXT:
 	case COL_BYTES: {

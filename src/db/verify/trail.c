@@ -18,8 +18,7 @@ void verify_error(void *owner, int64_t step_no, const char *table, const char *w
 		return;
 	json_open(&v->out, NULL, '{');
 	json_put_str(&v->out, "job_no",
-		     v->job_no == ROW_NULL ? str_c(NULL)
-					   : arena_printf(v->arena, "%lld", (long long)v->job_no));
+		     v->job_no == ROW_NULL ? str_c(NULL) : arena_int(v->arena, v->job_no));
 	json_put_str(&v->out, "id", v->id.p ? str_cut(v->id, TEXT_BYTES_MAX) : v->id);
 	if (step_no == ROW_NULL)
 		json_put_null(&v->out, "step_no");
@@ -75,8 +74,8 @@ enum { MONTH_LOW, MONTH_HIGH, MONTH_NAME, MONTH_DROPPED_BY, MONTH_DROPPED_AT };
 /* A month that vanished without a record is one error, instead of one for each of its jobs. */
 static enum status check_months(struct verify *v, struct err *err)
 {
-	const char *param[] = {arena_printf(v->arena, "%lld", (long long)v->range.low).p,
-			       arena_printf(v->arena, "%lld", (long long)v->range.high).p};
+	const char *param[] = {arena_int(v->arena, v->range.low).p,
+			       arena_int(v->arena, v->range.high).p};
 	const enum status status =
 		pg_query(v->pg, SQL(verify_missing_months), param, 2, &v->missing_months, err);
 
@@ -230,9 +229,9 @@ static enum status report_violations(struct verify *v, struct cursor *c, enum st
  * are checked with each month. */
 static enum status check_links(struct verify *v, struct err *err)
 {
-	const char *param[] = {arena_printf(v->arena, "%lld", (long long)v->range.low).p,
-			       arena_printf(v->arena, "%lld", (long long)v->range.high).p,
-			       v->range.numbers, v->scope->batch};
+	const char *param[] = {arena_int(v->arena, v->range.low).p,
+			       arena_int(v->arena, v->range.high).p, v->range.numbers,
+			       v->scope->batch};
 	struct cursor c = {0};
 	const enum status status =
 		cursor_open(&c, v->pg, "links", SQL(verify_links), param, 4, err);

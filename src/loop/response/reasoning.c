@@ -4,6 +4,7 @@
 #include "loop/response/reasoning.h"
 
 #include "base/core/array.h"
+#include "base/core/vector.h"
 
 #include <string.h>
 #include <strings.h>
@@ -41,18 +42,24 @@ static bool has_tag_at(struct str s, size_t at, struct str tag)
 	return s.n - at >= tag.n && strncasecmp(s.p + at, tag.p, tag.n) == 0;
 }
 
-/* Fast check of the first bytes. Extend it when adding a tag that starts differently. */
-static bool may_begin(struct str s, size_t at)
-{
-	const char c = s.p[at];
+/* Tests a byte, or a vector of them. Extend it when adding a tag that starts differently. */
+#define MAY_BEGIN(c) (((c) == '<') | ((c) == '[') | ((c) == (signed char)"◁"[0]))
 
-	return c == '<' || c == '[' || c == "◁"[0];
+/* Returns the first position from @at on where a tag may begin, or s.n. */
+static size_t next_candidate(struct str s, size_t at)
+{
+	while (s.n - at >= VECTOR_BYTES &&
+	       vector_first(MAY_BEGIN(vector_at(s.p + at))) == VECTOR_BYTES)
+		at += VECTOR_BYTES;
+	while (at < s.n && !MAY_BEGIN((signed char)s.p[at]))
+		at++;
+	return at;
 }
 
 /* Returns the block whose opening tag is at @at, or NULL. */
 static const struct block *block_at(struct str s, size_t at)
 {
-	if (!may_begin(s, at))
+	if (!MAY_BEGIN((signed char)s.p[at]))
 		return NULL;
 	for (int i = 0; i < N_BLOCKS; i++)
 		if (has_tag_at(s, at, blocks[i].begin))
@@ -84,9 +91,7 @@ size_t reasoning_open(struct str response)
 		if (end >= 0)
 			return (size_t)end + bare_channel.end.n;
 	}
-	for (size_t at = 0; at < response.n; at++) {
-		if (!may_begin(response, at))
-			continue;
+	for (size_t at = 0; (at = next_candidate(response, at)) < response.n; at++) {
 		if (block_at(response, at))
 			break;
 		for (int i = 0; i < N_BLOCKS; i++)

@@ -168,7 +168,7 @@ static void write_payload(struct arena *a, const struct event *event, const stru
 	/* The number in "edits.2" only keeps the outbox rows of a job distinct. */
 	json_put_str(&o, "kind", str_sub(row->kind, 0, strcspn(event->kind, ".")));
 	put_job(&o, event->job);
-	json_put_str(&o, "job_no", arena_printf(a, "%lld", (long long)row->job_no));
+	json_put_str(&o, "job_no", arena_int(a, row->job_no));
 	event->put_members(a, &o, event->source, with_content);
 	if (!with_content)
 		json_put_bool(&o, "content_omitted", true);

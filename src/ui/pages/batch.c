@@ -206,7 +206,7 @@ static void budget_post(struct ui_request *req)
 	int64_t micro_usd;
 
 	if (budget && usd_read(str_c(budget), &micro_usd))
-		change(req, NULL, arena_printf(req->a, "%lld", (long long)micro_usd).p);
+		change(req, NULL, arena_int(req->a, micro_usd).p);
 	else
 		show(req, HTTP_BAD_REQUEST,
 		     tr(req, "Enter the budget in US dollars, such as 40 or 12.50.", NULL));

@@ -100,7 +100,7 @@ static const char *store(struct ui_request *req, struct job_view *view, const st
 		pending_text_store(req->a, req->pg, &pending, kept, rank, &job_no, &err);
 
 	if (status == ST_OK)
-		return arena_printf(req->a, "%lld", (long long)job_no).p;
+		return arena_int(req->a, job_no).p;
 	if (status == ST_INVALID)
 		*refusal = translate_error(req, err.code, err.text);
 	else

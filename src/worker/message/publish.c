@@ -68,7 +68,7 @@ static void add_header(struct event *e, const char *key, struct str value)
 
 static void add_number(struct event *e, const char *key, int64_t n)
 {
-	add_header(e, key, arena_printf(e->arena, "%lld", (long long)n));
+	add_header(e, key, arena_int(e->arena, n));
 }
 
 /* CloudEvents 1.0 in binary mode. */
