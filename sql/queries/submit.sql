@@ -44,6 +44,9 @@ select array_position($1::uuid[], first_key) - 1 from draftmill.outputs_of($1) w
 -- name: submit_unsettled_ids
 select distinct draftmill.unsettled_ids($1, $2, $3) order by 1;
 
+-- name: submit_recipients
+select address from draftmill.recipients_of($1);
+
 -- name: submit_invalid_keys
 select distinct replace(first_key::text, '-', '') from draftmill.invalid_row
 where batch = $1 and first_key is not null;

@@ -22,13 +22,9 @@ from count_emails($1),
 where sent + queued + failed + unknown + canceled > 0;
 
 -- name: ui_batch_release_outlook
--- Reading all held jobs is needless if they have one version, and no profile has `send`. $2 says
--- whether a profile file does.
 select o || jsonb_build_object('sender', sender,
 	'will_send', o -> 'senders' <> '[]' or o -> 'n_later' <> '0')
-from to_jsonb(case when $2 or exists (select from profile where send is not null)
-		or (select count(distinct profile_sha) from rollups('end', $1, null)) > 1
-	then release_outlook($1) else '{}' end) o,
+from to_jsonb(release_outlook($1)) o,
 :sender_status
 ;
 

@@ -339,64 +339,6 @@ begin
 			and not has_address(hash_field(old), fold_case(address)));
 end $$;
 
--- What the release of a batch will send. Call it before workers have released the outputs.
---   senders       [{from, n}]: the held outputs that will be emailed
---   n_unsent      the held outputs that will not, because their version has no `send`
---   n_later       the jobs that are running or in review, and will be emailed if they pass
---   n_older       the held outputs of an older version of their profile and arm than others have
---   has_sender    whether a sender is running and not paused
---   pause_detail  why not, if all are paused
---   versions      [{profile, profile_sha, n, n_later, send, newest_differs}]: the held outputs and
---                 the other pending jobs of each; see include/admin/send_outlook.h
-create or replace function release_outlook(name text) returns json language plpgsql stable
-security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_custom_plan set jit = off as $$
-#variable_conflict use_column
-declare
-	own constant text := clean_batch_name(release_outlook.name);
-begin
-	-- A full join cannot become a nested loop, however stale the statistics are.
-	return (with counts as materialized (
-		select profile_sha, arm, count(*) filter (where is_held) as n,
-			count(*) filter (where not is_held) as n_later
-		from (select job_no, true as is_held from (
-				select job_no from output_queue where batch = own
-				except select blocked_outputs(own)) held
-			union all
-			select job_no, false from (
-				select job_no from open_review
-				where batch = own and state <> 'closing'
-				union select job_no from queue join job using (job_no)
-				where kind = 'run' and batch = own
-				except select job_no from replacement
-				except select job_no from cancellation) later) pending
-		full join (select job_no, profile_sha, arm from job
-			where batch = own and salt is not null) j using (job_no)
-		where not exists (select from batch where batch = own and state = 'canceled')
-		group by 1, 2 having count(is_held) > 0),
-	versions as (
-		select name, profile_sha, n, n_later, send,
-			at < max(at) over (partition by name, arm) as is_older,
-			send is distinct from (select send from profile newest
-				where newest.name = p.name order by at desc limit 1)
-				as newest_differs
-		from counts join profile p using (profile_sha))
-	select json_build_object(
-		'senders', (select coalesce(json_agg(s order by n desc, "from"), '[]') from (
-			select send::json ->> 'from' as "from", sum(n) as n from versions
-			where send is not null and n > 0 group by 1) s),
-		'n_unsent', coalesce(sum(n) filter (where send is null), 0),
-		'n_later', coalesce(sum(n_later) filter (where send is not null), 0),
-		'n_older', coalesce(sum(n) filter (where is_older), 0),
-		'has_sender', exists (select from v_sender where paused_at is null),
-		'pause_detail', (select max(pause_detail) from v_sender
-			having count(*) = count(paused_at)),
-		'versions', coalesce(json_agg(json_build_object('profile', name,
-			'profile_sha', encode(profile_sha, 'hex'), 'n', n, 'n_later', n_later,
-			'send', send, 'newest_differs', newest_differs)), '[]'))
-	from versions);
-end $$;
-
 -- ---- the queue ----
 
 -- The batches that have unclaimed emails, with the times of the first that is due. It skips from
@@ -454,7 +396,7 @@ end $$;
 
 grant execute on routine retry_emails to draftmill_worker, draftmill_operator;
 grant execute on routine lost_epoch, is_loss_undecided, count_emails, email_reason_message,
-	email_backlog, email_fate, release_outlook
+	email_backlog, email_fate
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_sender, v_email_state, v_email
 	to draftmill_worker, draftmill_operator, draftmill_reader;

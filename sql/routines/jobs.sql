@@ -18,11 +18,15 @@ $$ select to_timestamp(((n >> 20) + 1735689600000) / 1000.0) $$;
 create or replace function allocate_job_numbers() returns bigint language sql volatile as
 $$ select draftmill.job_no_at(clock_timestamp()) | (nextval('draftmill.job_no_block') & 1044480) $$;
 
--- The job in a stored message, without a byte order mark or a CloudEvents envelope.
-create or replace function message_of(payload bytea) returns json language sql stable strict as $$
-	select coalesce(message -> 'data', message)
-	from cast(ltrim(convert_from(payload, 'UTF8'), chr(65279)) as json) message
-$$;
+-- The job in a stored message, without a byte order mark or a CloudEvents envelope. As an SQL
+-- function, it would be planned again for each call of variables_of().
+create or replace function message_of(payload bytea) returns json
+language plpgsql stable strict as $$
+declare
+	message constant json := ltrim(convert_from(payload, 'UTF8'), chr(65279));
+begin
+	return coalesce(message -> 'data', message);
+end $$;
 
 -- The variables in a job's message, or null if it has none.
 create or replace function variables_of(payload bytea) returns json

@@ -8,7 +8,8 @@
 #include "cmd/shared/command.h"
 
 #include "admin/catch_up.h"
-#include "admin/send_outlook.h"
+#include "admin/release_outlook.h"
+#include "cmd/shared/addresses.h"
 #include "cmd/shared/wait.h"
 
 #include <stdio.h>
@@ -63,14 +64,20 @@ static void await_intake(struct invocation *cmd, const char *batch)
 
 static void put_emails(const struct json *emails, struct terminal *term)
 {
-	const struct json *senders = json_get(emails, "senders");
+	const struct json *senders = json_get(emails, "senders"),
+			  *addresses = json_get(emails, "addresses");
 
+	if (member_int(addresses, "n_emails")) {
+		terminal_fill(term, addresses, ADDRESSES_COUNTS);
+		terminal_fill(term, emails, "[ will be sent from {sole_sender}].\n");
+	}
 	if (!json_size(senders) && !member_int(emails, "n_later")) {
 		if (member_int(emails, "n_unsent"))
 			terminal_printf(term, "draftmill will send no emails for it.\n");
 		return;
 	}
-	terminal_fill_each(term, senders, "{n,#email} will be sent from {from}.\n");
+	if (!member_str(emails, "sole_sender").p)
+		terminal_fill_each(term, senders, "{n,#email} will be sent from {from}.\n");
 	terminal_fill(term, emails,
 		      "[{n_later,#pending job} will be emailed on approval or passing.\n]"
 		      "[{n_unsent,#output} will not be emailed, because of a profile version "
@@ -79,45 +86,39 @@ static void put_emails(const struct json *emails, struct terminal *term)
 		terminal_printf(term, "The emails wait until the batch is resumed.\n");
 }
 
+/* Prints the warnings, if any, and lets a person at a terminal decline. */
 static void warn(struct invocation *cmd, const char *batch, const struct json *emails)
 {
 	const bool sends = json_size(json_get(emails, "senders")) || member_int(emails, "n_later");
-	const bool needs_rerun = member_int(emails, "n_changed") || member_int(emails, "n_older");
 	struct terminal term = TERMINAL(false);
 
-	if (!needs_rerun && !(sends && member_str(emails, "sender_problem").p))
-		return;
 	if (isatty(STDIN_FILENO))
 		put_emails(emails, &term);
+	const size_t n_before = term.text.n;
+
 	if (sends)
 		terminal_fill(&term, emails,
 			      "[warning: the emails will wait, because {sender_problem}\n]");
-	terminal_fill(
-		&term, emails,
-		"[warning: the profile's `send` has changed, and the change does not apply to "
-		"{n_changed,#job}\n]"
-		"[warning: the batch has {n_older,#held output} of an older profile version "
-		"than its other jobs\n]");
-	if (needs_rerun) {
-		terminal_printf(&term, "To apply the current profile, run this before the release: "
-				       "draftmill rerun --batch");
+	addresses_put_several(json_get(emails, "addresses"), "not ready yet", &term);
+	terminal_fill(&term, emails,
+		      sends ? "[warning: {n_since_check,#email} changed since the spot check\n]"
+			    : "[warning: {n_since_check,#output} changed since the spot check\n]");
+	if (member_int(emails, "n_changed")) {
+		terminal_fill(&term, emails,
+			      "warning: the profile has changed, and the change does not apply to "
+			      "{n_changed,#job}\n"
+			      "To apply the current profile, run this before the release: "
+			      "draftmill rerun --batch");
 		terminal_shell_word(&term, batch);
 		terminal_printf(&term, "\n");
 	}
-	fputs(buf_view(&term.text).p, stderr);
+	const bool has_warning = term.text.n > n_before;
+
+	if (has_warning)
+		fputs(buf_view(&term.text).p, stderr);
 	buf_release(&term.text);
-	command_confirm(cmd, "nothing was released");
-}
-
-static int64_t count_changed(struct invocation *cmd, const struct json *outlook)
-{
-	const struct json *versions = json_get(outlook, "versions");
-
-	if (json_size(versions)) /* a release must not depend on the files, so errors are ignored */
-		cmd->profiles = profiles_open(&cmd->settings,
-					      member_str(json_item(versions, 0), "profile").p,
-					      &(struct diagnostics){.n = 0});
-	return send_outlook_count_changed(outlook, cmd->profiles);
+	if (has_warning)
+		command_confirm(cmd, "nothing was released");
 }
 
 /* Returns the member `emails` of the result, after any warnings. */
@@ -136,7 +137,7 @@ static const char *look_ahead(struct invocation *cmd, const char *batch)
 	}
 	json_open(&o, NULL, '{');
 	json_put_members(&o, outlook, internal);
-	json_put_int(&o, "n_changed", count_changed(cmd, outlook));
+	json_put_int(&o, "n_changed", release_outlook_count_changed(outlook, &cmd->settings));
 	json_close(&o, '}');
 	const struct str json = arena_take(cmd->a, &text);
 
@@ -277,6 +278,6 @@ const struct command batch_release_command = {
 		 "Workers then publish a `released` event for each output, and continue if this\n"
 		 "command is interrupted. Outputs that have expired, or were corrected, replaced\n"
 		 "or withdrawn, are never released. Those of a profile with `send` are emailed.\n"
-		 "At a terminal, it asks first if no sender is running, or if some jobs lack a\n"
-		 "change of their profile.",
+		 "At a terminal, it asks first if no sender is running, an address gets several\n"
+		 "emails, the profile has changed, or outputs have changed since the spot check.",
 };

@@ -440,6 +440,21 @@ static void print_warnings(const struct init *init, struct terminal *term)
 					c->label);
 }
 
+/* The only column with addresses may well be that of the account owners. */
+static void warn_of_few_addresses(const struct init *init, const struct census *census,
+				  struct terminal *term)
+{
+	const struct column *recipient = column_with(init, RECIPIENT);
+
+	if (!recipient || !census->n_address || 2 * census->n_address > census->n_job)
+		return;
+	terminal_say(term, "Warning: {} has few distinct values: {} would go to ",
+		     str_c(recipient->label), str_c(counted(init->a, census->n_job, "email")));
+	terminal_count(term, census->n_address, "address");
+	terminal_printf(
+		term, ".\nCheck that it has the recipient's address, and that the id is right.\n");
+}
+
 static void finish(struct init *init)
 {
 	const struct census census = preview_count(init);
@@ -457,6 +472,7 @@ static void finish(struct init *init)
 	for (int i = 0; i < census.n_reason; i++)
 		terminal_say(&term, "  {}\n", census.reason[i]);
 	print_warnings(init, &term);
+	warn_of_few_addresses(init, &census, &term);
 	filter_warn(init, &term);
 	if (init->send_from.p && !cmd->settings.smtp.url)
 		terminal_say(&term, "To send emails, name your relay under `smtp` in {}.\n",

@@ -133,7 +133,7 @@ void submit_run(struct invocation *cmd, const struct submit_config *config,
 			   .end = &s.first,
 			   .began_mono_ms = clock_mono_ms()};
 
-	*counts = (struct submit_counts){.kinds.arena = cmd->a};
+	*counts = (struct submit_counts){.kinds.arena = cmd->a, .addresses = ADDRESSES(cmd->a)};
 	if (!s.topic.p)
 		s.topic = str_c(settings->job_topic[settings->n_job_topic - 1]);
 	cmd->activity = ACTIVITY_REPEATABLE;
@@ -217,7 +217,7 @@ static void put_forecast(struct json_out *o, const struct forecast *forecast)
 }
 
 static struct str counts_json(struct arena *a, const struct submit_config *config,
-			      const struct submit_counts *counts)
+			      struct submit_counts *counts)
 {
 	struct buf text = BUF(COUNTS_BYTES_MAX);
 	struct json_out o = {.buf = &text};
@@ -237,8 +237,14 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 	}
 	if (config->is_dry_run) {
 		put_forecast(&o, &counts->forecast);
-		if (config->preview)
+		json_open(&o, "addresses", '{');
+		addresses_finish(&counts->addresses, &o);
+		json_close(&o, '}');
+		if (config->preview) {
+			json_put_strs(&o, "absent_ids", counts->absent_id, counts->n_absent_id);
+			json_put_bool(&o, "can_complete", counts->can_complete);
 			preview_put(config->preview, &o);
+		}
 	} else if (config->wait) {
 		json_open(&o, "ended", '{');
 		for (int i = 0; i < N_OUTCOMES; i++)
@@ -343,7 +349,11 @@ static void check_arguments(struct invocation *cmd, const struct submit_config *
 
 static void put_forecast_text(const struct json *counts, struct terminal *term)
 {
+	const struct json *addresses = json_get(counts, "addresses");
+
 	tally_put_text(counts, true, term);
+	terminal_fill(term, addresses, "[" ADDRESSES_COUNTS "\n]");
+	addresses_put_several(addresses, "pending with no row in the input", term);
 }
 
 static void print_estimate(struct invocation *cmd, const struct submit_counts *counts,

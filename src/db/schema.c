@@ -60,6 +60,7 @@ enum { ROUTINES_VERSION = 4 };
 	X(routines, judge) \
 	X(routines, comparison) \
 	X(routines, spot_checks) \
+	X(routines, release_outlook) \
 	X(routines, ui) \
 	X(routines, earlier_texts) \
 	X(routines, reviewer_views) \

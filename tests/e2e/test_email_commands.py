@@ -10,6 +10,7 @@ from emails import FROM, PROFILE, Emails, address, reminder, sending
 from golden import golden, lines_with
 from invoices import REFUSED, USAGE, mailing_stack, said, working
 from relay import ACCEPT_AND_CUT, Relay
+from reviews import pass_spot_check
 from stack import DRAFTMILL, ROOT, wait_until
 from ui import WebUI
 
@@ -96,10 +97,9 @@ def test_a_release_without_a_warning_does_not_ask(stack, named, relay):
     golden(lines_with(screen, FROM))
 
 
-def test_a_changed_send_is_pointed_out_until_a_rerun_applies_it(stack, named):
-    def warnings(name):
-        screen = at_terminal(stack, f"batch release {name}", "n")[1]
-        return "`send` has changed" in screen, "older profile version" in screen
+def test_a_changed_profile_is_pointed_out_until_a_rerun_applies_it(stack, named):
+    def warns():
+        return "rerun --batch edit" in at_terminal(stack, "batch release edit", "n")[1]
 
     def rerun():
         calls = stack.model.stats()["requests"]
@@ -116,11 +116,16 @@ def test_a_changed_send_is_pointed_out_until_a_rerun_applies_it(stack, named):
     queue(mails, "2")
     golden(at_terminal(stack, "batch release edit", "n")[1])
     rerun()
-    assert warnings("edit") == (False, False)
+    assert not warns()
     layout.write_text(PAGE.replace("Acme", "Acme Inc."))
-    assert warnings("edit") == (True, False)
+    assert warns()
+    layout.write_text(PAGE)
+    assert not warns()
+    mails.path.write_text("template: [a typo")
+    assert warns()
+    mails.change(template={"body": "{{body}}\n\nLicense 4711"})
+    assert warns()
     mails.change(send=None)
-    assert warnings("edit") == (True, False)
     rerun()
     done = mails.run("batch", "release", "edit")
     golden(done.stderr + done.stdout)
@@ -136,8 +141,100 @@ def test_without_the_profile_file_its_newest_stored_version_counts(stack, named)
     done = mails.run("batch", "release", "--json", "stored")
     emails = json.loads(done.stdout)["emails"]
     assert emails["senders"] == [{"from": FROM, "n": 2}]
-    assert (emails["n_changed"], emails["n_older"], emails["has_sender"]) == (2, 0, False)
+    assert (emails["n_changed"], emails["has_sender"]) == (2, False)
     assert "rerun --batch stored" in done.stderr and len(mails.emails()) == 2
+
+
+def outlook(stack, batch):
+    return stack.sql("SELECT draftmill.release_outlook(%s)", [batch], role="draftmill_reader")[0][0]
+
+
+def test_addresses_that_get_several_emails_are_named(stack, named):
+    def job(id, email, **more):
+        return reminder(f"many-{id}", email=email, **more)
+
+    def forecast(*jobs):
+        words = ["submit", "--profile", "many", "--batch", "many", "--dry-run", "-"]
+        done = mails.run(*words, input="\n".join(map(json.dumps, jobs)))
+        return lines_with(done.stdout, "address", "@")
+
+    mails = named("many", hold=True)
+    jobs = [job("Ann", "Ann@Example.com"), job("ann", "ann@example.com")]
+    jobs += [job("e1", "émile@example.com"), job("e2", "ÉMILE@example.com", review=True)]
+    jobs += [job("one", "one@example.com"), job("x1", "x@example.com"), job("x2", "x@example.com")]
+    golden(forecast(*jobs))
+    queue(mails, *jobs)
+    golden(forecast(*jobs[:4], *jobs[5:], job("one-corrected", "ONE@example.com")))
+    stack.sql("SELECT draftmill.erase('x@example.com')")
+    status, screen = at_terminal(stack, "batch release many", "n")
+    golden(screen)
+    assert status == DECLINED and "x@" not in json.dumps(outlook(stack, "many"))
+
+
+EMAIL = {"type": "email", "private": True}
+EMAILS = {"type": "list", "private": True, "items": {"type": "email"}}
+PEOPLE = EMAILS | {"items": {"boss": {"type": "email"}, "mail": {"type": "email"}}}
+A, B, BOSS = map(address, ["a", "b", "boss"])
+# The declaration of `to`, the key send.to, the values of two jobs, and the number of addresses.
+RECIPIENTS = {
+    "second": (EMAIL, "{{to}}", [A, f" {A.upper()} "], 1),
+    "default": (EMAIL | {"default": A}, "{{ to }}", [A, None], 1),
+    "list": (EMAILS, "{{to}}", [f"{A}; {B}", [A, A.upper()]], 2),
+    "member": (PEOPLE, "{{to.mail}}", [[{"boss": BOSS, "mail": A}]] * 2, 1),
+    "fixed": (EMAIL, A, [B, BOSS], 1),
+}
+
+
+@pytest.mark.parametrize("kind", RECIPIENTS)
+def test_the_preview_and_the_release_find_the_same_recipients(stack, named, kind):
+    declaration, to, values, n_addresses = RECIPIENTS[kind]
+    variables = PROFILE["variables"] | {"to": declaration}
+    mails = named(kind, hold=True, variables=variables, send={"from": FROM, "to": to})
+    jobs = [reminder(f"{kind}-{i}", to=value) for i, value in enumerate(values)]
+    expected = dict(n_emails=2, n_addresses=n_addresses, n_several=1, n_unnamed=0)
+    expected["several"] = [dict(address=A, n=2, n_other=0)]
+    assert mails.submit(*jobs, options=["--dry-run"])["addresses"] == expected
+    queue(mails, *jobs)
+    assert outlook(stack, kind)["addresses"] == expected
+
+
+def test_only_the_addresses_with_the_most_emails_are_named(stack, named):
+    mails = named("top", hold=True, send=None)
+    owners = [*range(12), *range(12), 11]
+    jobs = [reminder(f"top-{i}", email=address(f"owner{n:02}")) for i, n in enumerate(owners)]
+    found = mails.submit(*jobs, options=["--dry-run"])["addresses"]
+    queue(mails, *jobs)
+    assert outlook(stack, "top")["addresses"] == found
+    assert (found["n_emails"], found["n_addresses"], found["n_unnamed"]) == (25, 12, 2)
+    assert len(found["several"]) == 10 and found["several"][0]["address"] == address("owner11")
+
+
+def test_a_release_says_how_many_emails_have_changed_since_the_spot_check(stack, named):
+    def correct(id, **variables):
+        queue(mails, reminder(f"since-{id}", **values | variables))
+        return outlook(stack, "since")["n_since_check"]
+
+    values = dict(account="DE01", phone="555-0100", unused="x")
+    variables = PROFILE["variables"] | {
+        name: {"type": "string", "private": True} for name in values
+    }
+    mails = named("since", hold=True, variables=variables)
+    mails.path.with_suffix(".html").write_text(PAGE.replace("Acme", "Call {{phone}}"))
+    mails.change(
+        template={"body": "{{body}}\n\nPay to {{account}}"},
+        send=PROFILE["send"] | {"layout": "since.html"},
+    )
+    queue(mails, *(reminder(f"since-{id}", **values) for id in "abcd"))
+    assert correct("a", account="DE02") == 0
+    stack.sql("SELECT draftmill.start_spot_check('since')")
+    pass_spot_check(stack, "since")
+    assert correct("a", account="DE02", unused="y", email=address("SINCE-A")) == 0
+    assert correct("b", account="DE03") == 1
+    assert correct("b", account="DE04") == 1
+    assert correct("c", email=address("other")) == 2
+    assert correct("d", phone="555-0199") == 3
+    assert correct("b") == 2
+    golden(lines_with(at_terminal(stack, "batch release since", "n")[1], "spot check"))
 
 
 # ---- submitting ----

@@ -696,6 +696,15 @@ def test_a_bad_name_and_a_personal_id_are_reported(stack, profile, export):
     sent_by_next_command(stack, done.stdout, 2, n_invalid=1)
 
 
+def test_an_address_column_with_few_values_is_pointed_out(stack, profile, export):
+    rows = [
+        f"{i},Firm {i},{'Owner' if i % 2 else 'owner'}{i % 40}@example.com\n" for i in range(99)
+    ]
+    path = export("No,Company,Account Owner Email\n" + "".join(rows))
+    done = init(stack, path, id="No", to="Account Owner Email", columns="Company")
+    golden("\n".join(done.stdout.splitlines()[-3:-1]))
+
+
 def test_a_column_that_must_appear_is_not_optional(stack, profile, export):
     path = export("Customer,Plan\nDana,Team\nLee,#N/A\nSam,Pro\n")
     done = init(stack, path, columns="1 2", require="Plan")

@@ -15,6 +15,7 @@ from stack import own_config, wait_until
 from ui import WebUI, row_counts, suggested_budget
 
 NO_CHANGE = 200  # the status of a start that shows the preview instead
+UNANSWERED = dict(keep=False, cancel=False)
 
 
 @pytest.fixture(scope="module")
@@ -51,6 +52,12 @@ def boxes(page):
     return {name: " checked" in rest for name, rest in found if name != "batch_api"}
 
 
+def answers(page):
+    """Maps each answer about the outputs without a row to whether it is chosen."""
+    found = re.findall(r'name="absent" value="(\w+)"([^>]*)>', page.html)
+    return {value: " checked" in rest for value, rest in found}
+
+
 def can_start(page):
     return "primary" in page.html
 
@@ -81,12 +88,12 @@ def test_the_preview_and_the_result_account_for_every_row_and_job(stack, ui, olg
     of_rows |= dict(repeated=1, filtered=2, invalid=1)
     expected = dict(of_rows, canceled_filtered=1, canceled_invalid=1)
     assert row_counts(page) == expected and sum(of_rows.values()) == len(rows)
-    assert boxes(page) == dict(again=False, complete=False, hold=True)
+    assert boxes(page) == dict(again=False, hold=True) and answers(page) == UNANSWERED
     golden(page.text_of("h2", "li", "h3", ".choice", "button"))
     japanese = ui.person("olga", "ja").get(f"/new-batch/preview?upload={page.form['upload']}")
     golden(japanese.text_of("li", "h3", ".options"))
 
-    result = olga.follow(start(olga, page, budget="5"))
+    result = olga.follow(start(olga, page, budget="5", absent="keep"))
     assert row_counts(result) == expected
     assert f'href="/batch?name={m.batch("2")}"' in result.html, "where the replacement is"
     m.release("2")
@@ -117,14 +124,34 @@ def test_next_months_file_is_written_again_only_on_request(stack, olga):
     assert m.emails() == [("a", "Pro"), ("a", "Team"), ("b", "Pro"), ("b", "Team")]
 
 
-def test_an_option_that_is_unchecked_again_does_not_apply(stack, olga):
+def test_outputs_without_a_row_need_an_answer_and_the_last_one_applies(stack, olga):
     m = Mailing(stack, "undo", hold=True)
     m.submit("1", [row("a"), row("b")])
-    page = update(olga, preview(olga, m, "1", [row("a"), row("c")]), complete="on")
+    page = start(olga, preview(olga, m, "1", [row("a"), row("c")]))
+    assert page.status == 422 and answers(page) == UNANSWERED
+    golden(page.text_of("[role=alert]"))
+    page = start(olga, page, absent="cancel")
     assert row_counts(page) == dict(new=1, unchanged=1, canceled_absent=1)
+    page = start(olga, page, absent="keep")
+    assert page.status == NO_CHANGE and answers(page) == dict(keep=True, cancel=False)
+    assert row_counts(olga.follow(start(olga, page, absent="keep"))) == dict(new=1, unchanged=1)
+
+
+def test_an_output_that_appears_after_the_preview_needs_an_answer_too(stack, olga):
+    m = Mailing(stack, "appears", hold=True)
+    m.submit("1", [row("a")])
+    page = preview(olga, m, "1", [row("a"), row("b")])
+    m.submit("1", [row("c")])
     page = start(olga, page)
-    assert page.status == NO_CHANGE and boxes(page) == dict(complete=False)
-    assert row_counts(olga.follow(start(olga, page))) == dict(new=1, unchanged=1)
+    assert page.status == 422 and answers(page) == UNANSWERED
+
+
+def test_a_file_that_cannot_cancel_says_so_instead_of_asking(stack, olga):
+    m = Mailing(stack, "plain", campaign=None, hold=True)
+    m.submit("1", [row("plain-a"), row("plain-b")])
+    page = preview(olga, m, "1", [row("plain-a", "Pro")])
+    golden(page.text_of("#absent"))
+    assert not answers(page) and start(olga, page).status == 303
 
 
 @pytest.mark.parametrize("accident", ["old-file", "renamed"])
@@ -209,10 +236,10 @@ def test_a_complete_file_cancels_although_no_job_runs(stack, olga, rows):
     m = Mailing(stack, f"complete-{len(rows)}", hold=True)
     m.submit("1", [row("a"), row("b")])
     page = preview(olga, m, "2", rows)
-    assert boxes(page) == dict(complete=False) and not can_start(page)
-    page = update(olga, page, complete="on")
+    assert answers(page) == UNANSWERED and not can_start(page)
+    page = update(olga, page, absent="cancel")
     golden(page.text_of("#rows", "#start"))
-    result = olga.follow(start(olga, page, complete="on"))
+    result = olga.follow(start(olga, page, absent="cancel"))
     assert row_counts(result)["canceled_absent"] == 2 - len(rows)
     m.release("1")
     assert len(m.emails()) == len(rows)
@@ -236,9 +263,9 @@ def test_a_stale_preview_does_not_write_to_more_people(stack, olga):
 def test_a_stale_preview_does_not_cancel_more_jobs(stack, olga):
     m = Mailing(stack, "stale-complete", hold=True)
     m.submit("1", [row("a"), row("b")])
-    page = update(olga, preview(olga, m, "1", [row("a")]), complete="on")
+    page = update(olga, preview(olga, m, "1", [row("a")]), absent="cancel")
     m.submit("1", [row("c"), row("d")])
-    page = start(olga, page, complete="on")
+    page = start(olga, page, absent="cancel")
     assert page.status == 422 and row_counts(page)["canceled_absent"] == 3
     m.release("1")
     assert len(m.emails()) == 4
@@ -272,7 +299,7 @@ def test_a_corrected_file_keeps_the_budget_and_the_hold(stack, olga):
     assert m.emails() == [("a", "Pro"), ("b", "Team")]
 
     m.submit("2", [row("c")])
-    assert start(olga, preview(olga, m, "2", [row("d")]), hold="on").status == 303
+    assert start(olga, preview(olga, m, "2", [row("d")]), hold="on", absent="keep").status == 303
     assert budget_and_hold(m, "2") == [(None, None)]
 
 
@@ -297,7 +324,7 @@ def test_the_preview_of_a_new_batch_counts_on_its_budget(stack, olga):
     golden(upload(olga, m, "held", [row("a", "Pro")]).text_of("[role=alert]"))
     page = preview(olga, m, "2", [row("a", "Pro")])
     assert m.batch("1") not in page.text
-    assert start(olga, page, budget="5", hold="on").status == 303
+    assert start(olga, page, budget="5", hold="on", absent="keep").status == 303
     m.release("2")
     assert m.emails() == [("a", "Pro")]
 
@@ -315,7 +342,7 @@ def test_nobody_adds_to_a_batch_by_accident(stack, olga):
     for page in (refused, preview(olga, m, "may", [row("b")])):
         page = update(olga, page, as_new="on")
         assert page.text_of("h1").endswith(" taken-may-2") and not page.texts_of("#existing")
-    assert start(olga, page, budget="9").status == 303
+    assert start(olga, page, budget="9", absent="keep").status == 303
     assert budget_and_hold(m, "may-2") == [(9, None)]
 
 
@@ -333,7 +360,8 @@ def test_a_batch_that_has_ended_offers_a_new_one(stack, olga, end):
     golden(form.text_of("[role=alert]"))
     refused = start(olga, early)
     assert refused.status == NO_CHANGE and not can_start(refused)
-    assert start(olga, update(olga, refused, as_new="on"), budget="5").status == 303
+    page = update(olga, refused, as_new="on")
+    assert start(olga, page, budget="5", absent="keep").status == 303
     drain(stack)
     assert ("b", 0, "1-2", False) in m.jobs()
 
@@ -376,7 +404,7 @@ def test_a_batch_shows_its_invalid_rows_until_they_are_corrected(stack, olga):
 
     def submit(rows, file_name, **fields):
         page = preview(olga, m, "1", rows, file_name=file_name)
-        return olga.follow(start(olga, page, **fields))
+        return olga.follow(start(olga, page, absent="keep", **fields))
 
     def missing(query=""):
         text = olga.get(f"/jobs-missing.csv?batch={m.batch('1')}{query}").html

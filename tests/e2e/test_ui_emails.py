@@ -9,6 +9,7 @@ import pytest
 from browser import Browser
 from emails import FROM, PROFILE, Emails, address, reminder, sending, start_sender
 from invoices import mailing_stack, working
+from jobs import drain
 from relay import ACCEPT_AND_CUT, Relay
 from stack import ROOT, wait_until
 from ui import WebUI
@@ -227,9 +228,12 @@ def test_the_release_dialog_says_what_will_be_sent(stack, relay, olga):
 
     m = Emails(stack, "june", hold=True, send=None)
     m.write(reminder("june-a"))
-    assert outlook().startswith("draftmill will send no email.") and "sender" not in outlook()
+    assert "draftmill will send no email." in outlook() and "sender" not in outlook()
+    stale = olga.get("/batch?name=june")
+    m.change(template={"body": "{{body}}\n\nLicense 4711"})
+    refused = olga.post("/batch/release", stale, override="yes")
+    assert refused.status == 409 and "1 job still has" in refused.text_of("#outlook")
     m.change(send=PROFILE["send"])
-    assert "has changed since 1 job was submitted" in outlook()
     assert link_of(olga.get("/batch?name=june"), "/rerun") == "/rerun?name=june"
 
     m.write(reminder("june-b"), reminder("june-c"), reminder("june-d", review=True))
@@ -238,15 +242,37 @@ def test_the_release_dialog_says_what_will_be_sent(stack, relay, olga):
         "1 output will not be emailed",
         "1 more will be sent",
         "No sender is running",
-        "1 held output is of an older profile version",
+        "1 job still has the old version",
     ):
         assert words in outlook()
     m.run("rerun", "--batch", "june")
     with working(stack), sending(stack, relay):
         wait_until(lambda: olga.get("/batch?name=june").texts_of("#outlook"))
         assert outlook() == (
-            f"3 emails will be sent from {FROM}. 1 more will be sent if it passes or is approved."
+            f"3 emails to 3 addresses From {FROM} 1 more will be sent if it passes or is approved."
         )
+
+
+def test_the_preview_and_the_dialog_name_who_gets_two_emails(stack, olga):
+    def job(id, email):
+        return reminder(f"two-{id}", email=address(email))
+
+    m = Emails(stack, "two", hold=True)
+    m.write(job("p1-may-1", "ann"), job("p2", "bo"))
+    stack.sql("SELECT draftmill.start_spot_check('two')")
+    rows = "\n".join(map(json.dumps, [job("p1-may-2", "ANN"), job("p2", "bob")]))
+    page = olga.follow(olga.upload(rows, "two.jsonl", profile="two", name="two"))
+    assert page.text_of("#addresses") == (
+        "2 emails to 2 addresses 1 address gets several emails."
+        " ann@example.com 2 emails, 1 with no row in this file"
+    )
+    assert "two-p1-may-1" in page.text_of("#absent")
+    assert olga.post("/new-batch/start", page, absent="keep").status == 303
+    drain(stack)
+    page = olga.get("/batch?name=two")
+    assert "3 emails to 2 addresses" in page.text_of("#outlook")
+    assert "ann@example.com 2 emails" in page.text_of("#several")
+    assert page.text_of("#since-check").startswith("1 email has changed")
 
 
 def test_a_reviewer_sees_the_email_in_a_sandbox(stack, held, olga, rita):

@@ -5,6 +5,7 @@
 
 #include "base/core/memory.h"
 #include "base/os/clock.h"
+#include "cmd/shared/addresses.h"
 #include "config/job_line.h"
 #include "input/jobfile.h"
 
@@ -21,9 +22,29 @@ static void reject(struct arena *a, struct census *census, const struct jobfile_
 			arena_printf(a, "row %lld: %s", (long long)line->row_no, line->why.text);
 }
 
+struct found_job {
+	uint8_t key[UUID_BYTES]; /* first, for key_order() */
+	const char *addresses;
+};
+
 static int key_order(const void *a, const void *b)
 {
 	return memcmp(a, b, UUID_BYTES);
+}
+
+/* Without an id column, equal rows are one job. */
+static void count_jobs(struct arena *a, struct census *census, struct found_job *job, int64_t n)
+{
+	struct addresses addresses = ADDRESSES(a);
+
+	qsort(job, (size_t)n, sizeof(*job), key_order);
+	for (int64_t i = 0; i < n; i++) {
+		if (i && key_order(&job[i - 1], &job[i]) == 0)
+			continue;
+		census->n_job++;
+		addresses_add(&addresses, job[i].addresses, false);
+	}
+	census->n_address = addresses_finish(&addresses, NULL);
 }
 
 struct census census_take(struct arena *a, const struct profiles *profiles, const char *path,
@@ -34,7 +55,7 @@ struct census census_take(struct arena *a, const struct profiles *profiles, cons
 	const struct str today =
 		job_day(a, clock_unix_ms(), profiles_settings(profiles)->time_zone);
 	struct jobfile *file = jobfile_open(&path, 1, FORMAT_DETECTED, profile, today);
-	uint8_t(*key)[UUID_BYTES] = mem_must(calloc((size_t)n_max, UUID_BYTES));
+	struct found_job *found = mem_must(calloc((size_t)n_max, sizeof(*found)));
 	struct census census = {0};
 	struct jobfile_line line;
 	enum jobfile_result got;
@@ -50,7 +71,8 @@ struct census census_take(struct arena *a, const struct profiles *profiles, cons
 		} else if (got == JOBFILE_JOB &&
 			   job_line_read(scratch, profiles, &defaults, line.text, &job,
 					 &line.why) == DEAD_NONE) {
-			memcpy(key[n++], job.key, UUID_BYTES);
+			found[n].addresses = addresses_of_job(a, job.profile, &job.job);
+			memcpy(found[n++].key, job.key, UUID_BYTES);
 			/* The first job is read again, so that it outlives its row. */
 			if (n == 1 && job_line_read(a, profiles, &defaults, line.text, &job,
 						    &line.why) == DEAD_NONE) {
@@ -63,10 +85,7 @@ struct census census_take(struct arena *a, const struct profiles *profiles, cons
 		arena_free(scratch);
 	}
 	jobfile_close(file);
-	/* Without an id column, equal rows are one job. */
-	qsort(key, (size_t)n, UUID_BYTES, key_order);
-	for (int64_t i = 0; i < n; i++)
-		census.n_job += !i || key_order(key[i - 1], key[i]) != 0;
-	free(key);
+	count_jobs(a, &census, found, n);
+	free(found);
 	return census;
 }

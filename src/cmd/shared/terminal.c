@@ -34,7 +34,8 @@ void terminal_printf(struct terminal *term, const char *format, ...)
 
 static void put_word(struct buf *out, int64_t n, struct str word)
 {
-	buf_printf(out, " %.*s%s", STR_ARG(word), plural(n));
+	buf_printf(out, " %.*s%s", STR_ARG(word),
+		   n != 1 && str_ends(word, STR_OF("s")) ? "es" : plural(n));
 }
 
 void terminal_count(struct terminal *term, int64_t n, const char *word)

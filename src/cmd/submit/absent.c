@@ -8,8 +8,6 @@
 
 #include "job/content.h"
 
-enum { NAMED_MAX = 10 };
-
 static bool is_possible(const struct submit_config *config, struct err *why)
 {
 	const struct profile *profile = config->profile;
@@ -32,6 +30,11 @@ void absent_check_options(struct invocation *cmd, const struct submit_config *co
 		command_die_with(cmd, EXIT_USAGE, &cmd->err);
 }
 
+static bool lacks_ids(const struct submit *s)
+{
+	return s->notices.n_without_id || (s->counts->n_read && !s->first);
+}
+
 void absent_check_input(struct submit *s)
 {
 	struct err *why = &s->cmd->err;
@@ -41,7 +44,7 @@ void absent_check_input(struct submit *s)
 			why, false, "input_not_whole",
 			"--complete cancels nothing, because the input is empty or cannot be "
 			"read to its end; an export without rows needs its header");
-	else if (s->notices.n_without_id || (s->counts->n_read && !s->first))
+	else if (lacks_ids(s))
 		(void)ERR_CODE(why, false, "input_without_ids",
 			       "--complete cancels nothing, because %s; check the id column",
 			       s->first ? "some valid rows have no id" : "no row has an id");
@@ -69,11 +72,14 @@ static void name_ids(struct submit *s, const struct item *first, const struct st
 	struct buf names = BUF(MESSAGE_BYTES_MAX);
 	long long n = 0;
 
-	for (const struct item *item = first; item; item = item->next, id++)
-		if (item->action == ACTION_cancel && n++ < NAMED_MAX)
-			buf_printf(&names, "%s%.*s", n > 1 ? ", " : "", STR_ARG(*id));
-	if (n > NAMED_MAX)
-		buf_printf(&names, " and %lld more", n - NAMED_MAX);
+	for (const struct item *item = first; item; item = item->next, id++) {
+		if (item->action != ACTION_cancel || n++ >= ABSENT_NAMED_MAX)
+			continue;
+		buf_printf(&names, "%s%.*s", n > 1 ? ", " : "", STR_ARG(*id));
+		s->counts->absent_id[s->counts->n_absent_id++] = arena_str(s->arena, *id);
+	}
+	if (n > ABSENT_NAMED_MAX)
+		buf_printf(&names, " and %lld more", n - ABSENT_NAMED_MAX);
 	if (!s->config->is_complete)
 		buf_printf(&names, "; to cancel %s, %s", n == 1 ? "it" : "them",
 			   is_possible(s->config, NULL) ? "add --complete"
@@ -85,13 +91,30 @@ static void name_ids(struct submit *s, const struct item *first, const struct st
 		s->counts->n[TALLY_absent] = n;
 }
 
+/* If a correction has changed a row's id, its recipient gets both the old email and the new one. */
+static void add_recipients(struct submit *s, const struct item *first)
+{
+	struct buf numbers = BUF(SIZE_MAX / 2);
+
+	for (const struct item *item = first; item; item = item->next)
+		if (item->action == ACTION_cancel && item->job_no != ROW_NULL)
+			buf_printf(&numbers, "%s%lld", numbers.n ? "," : "",
+				   (long long)item->job_no);
+	const char *array = arena_printf(s->arena, "{%s}", arena_take(s->arena, &numbers).p).p;
+	const struct pg_rows *found = command_rows(s->cmd, SQL(submit_recipients), array);
+
+	for (int i = 0; i < pg_n(found); i++)
+		addresses_add(&s->counts->addresses, pg_text(found, i, 0).p, true);
+}
+
 void absent_add(struct submit *s)
 {
 	const struct submit_config *config = s->config;
 	const struct profile *profile = config->profile;
+
+	s->counts->can_complete = s->is_whole && !lacks_ids(s) && is_possible(config, NULL);
 	/* A preview says what --complete would do, so that the page can offer it. */
-	const bool is_wide = config->is_complete ||
-			     (config->preview && s->is_whole && is_possible(config, NULL));
+	const bool is_wide = config->is_complete || (config->preview && s->counts->can_complete);
 
 	if (!is_wide && !corrects_batch(s))
 		return;
@@ -116,6 +139,8 @@ void absent_add(struct submit *s)
 	}
 	rows_plan_all(s, is_absent, false);
 	name_ids(s, *first, id);
+	if (config->is_dry_run && !config->is_complete)
+		add_recipients(s, *first);
 	if (!config->is_complete) { /* they leave the list again */
 		*first = NULL;
 		s->end = first;

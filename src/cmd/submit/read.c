@@ -9,7 +9,6 @@
 #include "base/core/array.h"
 #include "base/core/memory.h"
 #include "base/os/clock.h"
-#include "job/email.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -154,7 +153,7 @@ static void add_valid(struct reader *r, const struct job_line *line)
 	item.has_revision = line->has_revision;
 	item.has_time = !line->job.not_after_ms || line->job.not_after_ms > clock_unix_ms();
 	item.asks_for_hold = line->job.is_held;
-	item.recipients = email_recipients(s->arena, item.profile, &line->job).p;
+	item.recipients = addresses_of_job(s->arena, item.profile, &line->job);
 	memcpy(item.sha, line->sha, SHA_BYTES);
 	notices_add_valid(s, &item, line);
 

@@ -125,7 +125,8 @@ static void put_row(const struct submit *s, struct json_out *o, const struct ite
 		json_put_bool(o, "is_held", item->asks_for_hold || item->profile->hold);
 		json_put_bool(o, "has_budget", s->config->has_budget);
 		json_put_bool(o, "has_time", item->has_time);
-		json_put_optional(o, "recipients", str_c(item->recipients));
+		if (item->profile->send)
+			json_put_optional(o, "recipients", str_c(item->recipients));
 	}
 	if (item->has_revision)
 		json_put_int(o, "revision", item->named_revision);

@@ -20,6 +20,7 @@
 #ifndef CMD_SUBMIT_SUBMIT_H
 #define CMD_SUBMIT_SUBMIT_H
 
+#include "cmd/shared/addresses.h"
 #include "cmd/shared/command.h"
 #include "cmd/shared/estimate.h"
 #include "cmd/shared/kinds.h"
@@ -123,7 +124,7 @@ struct accident {
 	struct str batch; /* that has their earlier jobs; may be absent */
 };
 
-enum { DECLINED_NAMED_MAX = 50 };
+enum { DECLINED_NAMED_MAX = 50, ABSENT_NAMED_MAX = 10 };
 
 struct submit_counts {
 	int64_t n_rows; /* more than n_read if they are grouped */
@@ -140,6 +141,12 @@ struct submit_counts {
 	struct forecast forecast;
 	struct kinds kinds;    /* of the rows that become jobs */
 	struct str held_batch; /* absent unless exactly one is on hold */
+
+	/* Only a dry run uses these. */
+	struct addresses addresses; /* of the rows with a pending job; absent ones are the others */
+	struct str absent_id[ABSENT_NAMED_MAX]; /* the first ones */
+	int n_absent_id;
+	bool can_complete; /* --complete would be accepted */
 
 	/* Only --wait fills these. They cover the whole batch. */
 	int64_t n_open; /* jobs with neither an outcome nor a dead letter */
@@ -191,7 +198,7 @@ struct item {
 	const uint8_t *compared_sha;   /* under the name of another profile, or NULL */
 	const char *id;		       /* only if is_changed or was_declined */
 	const struct profile *profile;
-	const char *recipients;	 /* email_recipients() */
+	const char *recipients;	 /* addresses_of_job() */
 	const char *given_batch; /* NULL: none */
 	int64_t row_no;		 /* see struct jobfile_line */
 	int file;		 /* an index of submit_config.file */

@@ -63,6 +63,8 @@ static void count_valid(struct submit *s, const struct item *item)
 		n[TALLY_replacing]++;
 	else
 		n[item->job_state > JOB_pending ? TALLY_again : TALLY_new]++;
+	if (s->config->is_dry_run && item->action != ACTION_skip)
+		addresses_add(&s->counts->addresses, item->recipients, false);
 	n[TALLY_second] +=
 		(item->action == ACTION_write || item->needs_again) && is_second(s, item);
 	if (!item_is_new_job(item))

@@ -7,7 +7,7 @@
 #include "ui/pages.h"
 
 #include "admin/catch_up.h"
-#include "admin/send_outlook.h"
+#include "admin/release_outlook.h"
 #include "base/number/decimal.h"
 #include "base/os/log.h"
 #include "email.h"
@@ -18,21 +18,26 @@
 
 enum { CATCH_UP_MS = 30000 }; /* below the timeout of most proxies */
 
+#define OUTLOOK_TIMEOUT "5min" /* it reads every held output */
+
+static const struct json *query_outlook(struct ui_request *req, const char *name)
+{
+	const struct json *usual = request_query(req, SQL(ui_swap_timeout), OUTLOOK_TIMEOUT);
+	const struct json *outlook = request_query(req, SQL(ui_batch_release_outlook), name);
+
+	if (usual)
+		request_query(req, SQL(ui_swap_timeout), json_str(usual).p);
+	return outlook;
+}
+
 /* Adds the data of batch_release_emails.html. */
 static void put_outlook(struct ui_request *req, const char *name)
 {
-	const char *error;
-	struct profiles *profiles = request_profiles(req, NULL, &error);
-	bool has_send = false;
-
-	for (int i = 0; profiles && profiles_at(profiles, i); i++)
-		has_send |= profiles_at(profiles, i)->send != NULL;
-	const struct json *outlook = request_query(req, SQL(ui_batch_release_outlook), name,
-						   has_send ? "true" : "false");
+	const struct json *outlook = query_outlook(req, name);
 
 	request_put_json(req, "outlook", outlook);
-	json_put_int(&req->data, "n_send_changed", send_outlook_count_changed(outlook, profiles));
-	profiles_free(profiles);
+	json_put_int(&req->data, "n_changed",
+		     release_outlook_count_changed(outlook, req->ui->setup.settings));
 }
 
 static void put_texts(struct ui_request *req, const struct json *texts)
@@ -249,6 +254,14 @@ static const char *await_topic(struct ui_request *req)
 	return translate_error(req, err.code, err.text);
 }
 
+/* Whether the profile has changed after the dialog was shown without a warning about that. */
+static bool has_missed_change(struct ui_request *req)
+{
+	return request_field(req, "profile_is_current") &&
+	       release_outlook_count_changed(query_outlook(req, request_batch(req, "name")),
+					     req->ui->setup.settings) > 0;
+}
+
 /* Unlike `draftmill batch release`, the page also needs an override if no spot check was begun. */
 static void release_post(struct ui_request *req)
 {
@@ -264,6 +277,9 @@ static void release_post(struct ui_request *req)
 		refusal =
 			tr(req, "No spot check has met its target, so releasing needs an override.",
 			   NULL);
+	if (!refusal && has_missed_change(req))
+		refusal = tr(req, "Nothing was released, because the profile has just changed.",
+			     NULL);
 	if (!refusal)
 		request_try(req, &refusal, SQL(ui_batch_release), request_batch(req, "name"),
 			    req->reviewer, has_override ? "true" : "false");

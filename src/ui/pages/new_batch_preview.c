@@ -80,6 +80,8 @@ struct outlook {
 	const char *refusal;	     /* why its batch cannot take it, or NULL */
 	const struct json *accident; /* which only --again gets past, or NULL */
 	int64_t n_second, n_retried; /* rows that --again writes, with an output and without */
+	int64_t n_absent;	     /* pending outputs that have no row in the file */
+	bool asks_absent;	     /* whether to keep or cancel those */
 	bool can_start;
 };
 
@@ -104,6 +106,8 @@ static struct outlook outlook_of(struct ui_request *req, const struct upload *up
 	if (batch && !upload->is_correction)
 		o.refusal = tr(req, "A batch named “{name}” was created after this preview.",
 			       "name", upload->batch, NULL);
+	o.n_absent = member_int(preview, upload->is_complete ? "canceled_absent" : "absent");
+	o.asks_absent = o.n_absent && member_bool(preview, "can_complete");
 	o.can_start = has_effect && !o.refusal && (upload->again || !o.accident);
 	return o;
 }
@@ -118,8 +122,15 @@ static bool does_more(const struct outlook *now, const struct outlook *shown, bo
 	return exceeds(forecast_of(now->preview, "jobs"), forecast_of(shown->preview, "jobs")) ||
 	       exceeds(number_of(now->preview, "canceled"),
 		       number_of(shown->preview, "canceled")) ||
+	       exceeds((double)now->n_absent, (double)shown->n_absent) ||
 	       (again && (exceeds((double)now->n_second, (double)shown->n_second) ||
 			  exceeds((double)now->n_retried, (double)shown->n_retried)));
+}
+
+/* The answer about the pending outputs that have no row. There is no default. */
+static bool has_chosen(struct ui_request *req, const char *answer)
+{
+	return str_is(str_c(request_field(req, "absent")), answer);
 }
 
 /* ---- the page ---- */
@@ -242,23 +253,22 @@ static void put_cost(struct ui_request *req, const struct outlook *o, const char
 static void put_options(struct ui_request *req, const struct upload *upload,
 			const struct outlook *o)
 {
-	const int64_t n_absent =
-		member_int(o->preview, upload->is_complete ? "canceled_absent" : "absent");
 	const bool offers_again =
 		upload->again || o->accident || member_int(o->preview, "needs_again");
-	const bool offers_complete = upload->is_complete ||
-				     (n_absent && !member_bool(o->preview, "has_rows_without_id"));
 
-	if (!offers_again && !offers_complete)
+	if (!offers_again && !o->n_absent)
 		return;
 	json_open(&req->data, "options", '{');
 	json_put_bool(&req->data, "offers_again", offers_again);
 	json_put_bool(&req->data, "is_again", upload->again);
 	json_put_int(&req->data, "n_second", o->n_second);
 	json_put_int(&req->data, "n_retried", o->n_retried);
-	json_put_bool(&req->data, "offers_complete", offers_complete);
+	json_put_bool(&req->data, "has_choice", offers_again || o->asks_absent);
+	json_put_bool(&req->data, "is_kept", !upload->is_complete && has_chosen(req, "keep"));
 	json_put_bool(&req->data, "is_complete", upload->is_complete);
-	json_put_int(&req->data, "n_absent", n_absent);
+	json_put_int(&req->data, "n_absent", o->n_absent);
+	json_put_int(&req->data, "n_unnamed",
+		     o->n_absent - (int64_t)json_size(json_get(o->preview, "absent_ids")));
 	json_close(&req->data, '}');
 }
 
@@ -316,7 +326,7 @@ static void preview_again(struct ui_request *req, const struct upload *upload)
 	struct upload chosen = *upload;
 
 	chosen.again = request_field(req, "again");
-	chosen.is_complete = request_field(req, "complete");
+	chosen.is_complete = has_chosen(req, "cancel");
 	if (request_field(req, "as_new")) {
 		chosen.batch = new_batch_free_name(req, upload->batch);
 		chosen.is_correction = false;
@@ -454,7 +464,7 @@ static bool has_seen(struct ui_request *req, const struct upload *upload)
 	return str_to_int(str_c(request_field(req, "shown")), 0, INT32_MAX, &n_previews) &&
 	       n_previews == upload->n_previews &&
 	       upload->again == (request_field(req, "again") != NULL) &&
-	       upload->is_complete == (request_field(req, "complete") != NULL);
+	       upload->is_complete == has_chosen(req, "cancel");
 }
 
 static void start(struct ui_request *req)
@@ -475,6 +485,11 @@ static void start(struct ui_request *req)
 
 	if ((budget || needs_budget) && (!usd_read(str_c(budget), &micro_usd) || micro_usd == 0))
 		error = tr(req, "Enter the budget in US dollars, such as 50 or 0.50.", NULL);
+	else if (shown.can_start && shown.asks_absent && !upload.is_complete &&
+		 !has_chosen(req, "keep"))
+		error = tr(req,
+			   "Choose whether to keep or cancel the pending outputs that have no row.",
+			   NULL);
 	else if (shown.can_start &&
 		 !(needs_budget && warn_of_budget(req, shown.preview, micro_usd)))
 		error = submit_as_shown(req, &upload, &shown, micro_usd);

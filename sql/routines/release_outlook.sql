@@ -1,0 +1,201 @@
+-- The last look before a release: who will be written to, and what has changed meanwhile.
+--
+-- A batch can hold a million outputs, so these functions take arrays of jobs. Conditions on the
+-- first and the last of them keep the partitions of other months from being searched.
+
+-- The addresses that these jobs write to, as addresses_of_job() in src/cmd/shared/addresses.c finds
+-- them. Erased jobs have none. `contacts` usually has the answer, so few messages are parsed.
+create or replace function recipients_of(jobs bigint[])
+returns table (job_no bigint, address text)
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+#variable_conflict use_column
+declare
+	first_no constant bigint := (select min(n) from unnest(jobs) n);
+	last_no constant bigint := (select max(n) from unnest(jobs) n);
+	word constant text := '[^\s\u00a0\u3000,;\uff0c\uff1b\u3001]+';
+begin
+	return query with own as materialized (
+		select job_no, profile_sha, data_subject, contacts from job j
+		where job_no = any(jobs) and job_no between first_no and last_no
+			and salt is not null and not exists (
+				select from erasure_request r where r.job_no = j.job_no offset 0)),
+	-- `to` is an address, a variable, or a member of the items of a list.
+	rules as materialized (
+		select profile_sha, target, d.*
+		from (select distinct profile_sha from own) used join profile using (profile_sha)
+		cross join btrim(send::json ->> 'to', '{ }') as target
+		left join lateral (
+			select lower(v ->> 'name') as variable, v ->> 'default' as fallback,
+				lower(substr(target, length(v ->> 'name') + 2)) as member,
+				v ->> 'type' = 'email' and n = first_n as is_first_contact
+			from (select *, min(n) over () as first_n
+				from json_array_elements(body::json -> 'variables')
+					with ordinality as declared (v, n)
+				where strpos(v::text, '"type":"email"') > 0) with_address
+			where starts_with(target || '.', (v ->> 'name') || '.')
+			order by length(v ->> 'name') desc limit 1) d on send like '%"to":"{{%'),
+	found as not materialized (
+		select job_no, variable, member, fallback, case
+			when target is null then data_subject
+			when variable is null then target
+			when is_first_contact or contacts not like '%@%@%'
+				then split_part(contacts, E'\n', 2) end as address
+		from own join rules using (profile_sha))
+	select job_no, address from found where address like '%@%'
+	union all
+	select job_no, address from (select job_no, variable, member, fallback from found
+			where address is null and variable is not null) f,
+		lateral (select value from job j, json_each(variables_of(payload))
+			where j.job_no = f.job_no and lower(key) = variable
+			union all select to_json(fallback) limit 1) given,
+		lateral (select max(match[1]) as address
+			from json_array_elements(case json_typeof(value) when 'array' then value
+					else json_build_array(value) end) as item,
+				regexp_matches(case json_typeof(item) when 'object' then (
+						select e.value from json_each_text(item) e
+						where lower(key) = member)
+					when 'string' then item #>> '{}' else fallback end,
+					word || '@' || word, 'g') as match
+			group by fold_case(match[1])) listed;
+end $$;
+
+-- Counts the emails of @jobs and their addresses, ignoring case, and names the first addresses that
+-- get several, also together with @other_jobs. src/cmd/shared/addresses.h describes the result.
+create or replace function count_addresses(jobs bigint[], other_jobs bigint[]) returns json
+language sql stable as $$
+	with emails as materialized (
+		select job_no, address, false as is_other from draftmill.recipients_of(jobs)
+		union all
+		select job_no, address, true from draftmill.recipients_of(other_jobs)),
+	addresses as materialized (
+		select max(address collate "C") as address, count(*) as n,
+			count(*) filter (where is_other) as n_other
+		from emails group by draftmill.fold_case(address) collate "C")
+	select json_build_object(
+		'n_emails', (select count(distinct job_no) from emails where not is_other),
+		'n_addresses', count(*) filter (where n > n_other),
+		'n_several', count(*) filter (where n > 1),
+		'several', array(select to_json(a) from addresses a where n > 1
+			order by n desc, address limit 10),
+		'n_unnamed', greatest(count(*) filter (where n > 1) - 10, 0))
+	from addresses
+$$;
+
+-- How many of the @held outputs of a batch differ from the revision that its latest spot check was
+-- drawn from: in their text, their recipients, their `send`, or a value that `send` prints.
+create or replace function count_changed_since_check(name text, held bigint[]) returns bigint
+language plpgsql stable set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = off
+set jit = off as $$
+#variable_conflict use_column
+declare
+	drawn constant bigint[] := (select outputs from spot_check
+		where batch = count_changed_since_check.name
+		order by check_no desc, draw_no limit 1);
+	revised constant bigint[] := array(select unnest(held) where drawn is not null
+		except select unnest(drawn));
+	paired bigint[]; -- the drawn and the held revision of each id that has both
+	first_no bigint;
+	last_no bigint;
+begin
+	if revised = '{}' then
+		return 0;
+	end if;
+	select array_agg(n), min(n), max(n) into paired, first_no, last_no
+	from (select unnest(array[min(job_no), max(job_no)]) from job_key
+		where job_no = any(drawn || revised) group by first_key having count(*) = 2) p (n);
+	return (with own as not materialized (select * from job
+			where job_no = any(paired) and job_no between first_no and last_no),
+		versions as materialized (
+			select profile_sha, sha256(hash_field(send)) as send_sha, array(
+				select lower(v ->> 'name')
+				from json_array_elements(body::json -> 'variables') v
+				where strpos(replace((send::jsonb - 'to')::text, '{{ ', '{{'),
+					'{{' || (v ->> 'name')) > 0) as printed
+			from profile where profile_sha in (select distinct profile_sha from own)),
+		parts (job_no, part) as (
+			select job_no, sha256(hash_field(body)) from output
+			where job_no = any(paired) and job_no between first_no and last_no
+			union all
+			select job_no, hash_field(fold_case(address)) from recipients_of(paired)
+			union all
+			select job_no, case when printed = '{}' then send_sha
+				else sha256(send_sha || hash_field(array(
+					select value from json_each_text(variables_of(payload))
+					where lower(key) = any(printed) order by lower(key))::text))
+				end
+			from own join versions using (profile_sha))
+		select count(distinct first_key) from (
+			select first_key from parts join job_key k using (job_no)
+			where k.job_no = any(paired)
+			group by first_key, part having count(*) = 1) unmatched);
+end $$;
+
+-- What the release of a batch will send. Call it before workers have released the outputs.
+--   addresses      count_addresses() of the held outputs, and of the jobs that may pass later
+--   senders        [{from, n}]: the held outputs that will be emailed
+--   sole_sender    their `from`, if all held outputs have the same
+--   n_unsent       the held outputs that will not be emailed, because their version has no `send`
+--   n_later        the jobs that are running or in review, and will be emailed if they pass
+--   n_since_check  count_changed_since_check()
+--   has_sender     whether a sender is running and not paused
+--   pause_detail   why not, if all are paused
+--   versions       [{profile, profile_sha, n, n_later, has_newer}]: the held outputs and the other
+--                  pending jobs of each; see include/admin/release_outlook.h
+create or replace function release_outlook(name text) returns json language plpgsql stable
+security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set work_mem = '32MB' set jit = off as $$
+#variable_conflict use_column
+declare
+	own constant text := clean_batch_name(release_outlook.name);
+	held_jobs bigint[] := '{}';
+	later_jobs bigint[] := '{}';
+begin
+	if not exists (select from batch where batch = own and state = 'canceled') then
+		held_jobs := array(select job_no from output_queue where batch = own
+			except select blocked_outputs(own));
+		later_jobs := array(
+			select job_no from open_review where batch = own and state <> 'closing'
+			union select job_no from queue join job using (job_no)
+			where kind = 'run' and batch = own
+			except select job_no from replacement
+			except select job_no from cancellation);
+	end if;
+	-- A full join cannot become a nested loop, however stale the statistics are.
+	return (with counts as materialized (
+		select profile_sha, arm, count(*) filter (where is_held) as n,
+			count(*) filter (where not is_held) as n_later
+		from (select unnest(held_jobs), true
+			union all select unnest(later_jobs), false) pending (job_no, is_held)
+		full join (select job_no, profile_sha, arm from job
+			where batch = own and salt is not null) j using (job_no)
+		group by 1, 2 having count(is_held) > 0),
+	versions as (
+		select name, profile_sha, n, n_later, send, send::json ->> 'from' as sender,
+			at < case when arm is not null then max(at) over (partition by name, arm)
+				else (select max(at) from profile other where other.name = p.name)
+				end as has_newer
+		from counts join profile p using (profile_sha))
+	select json_build_object('addresses', count_addresses(held_jobs, later_jobs),
+		'senders', (select coalesce(json_agg(s order by n desc, "from"), '[]') from (
+			select sender as "from", sum(n) as n from versions
+			where send is not null and n > 0 group by 1) s),
+		'sole_sender', (select max(sender) from versions where n > 0
+			having count(distinct coalesce(sender, '')) = 1),
+		'n_unsent', coalesce(sum(n) filter (where send is null), 0),
+		'n_later', coalesce(sum(n_later) filter (where send is not null), 0),
+		'n_since_check', count_changed_since_check(own, held_jobs),
+		'has_sender', exists (select from v_sender where paused_at is null),
+		'pause_detail', (select max(pause_detail) from v_sender
+			having count(*) = count(paused_at)),
+		'versions', coalesce(json_agg(json_build_object('profile', name,
+			'profile_sha', encode(profile_sha, 'hex'), 'n', n, 'n_later', n_later,
+			'has_newer', has_newer)), '[]'))
+	from versions);
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine recipients_of to draftmill_worker, draftmill_operator;
+grant execute on routine release_outlook to draftmill_worker, draftmill_operator, draftmill_reader;
