@@ -52,6 +52,7 @@ struct variable {
 
 struct source {
 	struct str id, text;
+	struct str title; /* may be empty or absent */
 };
 
 struct job_spec {

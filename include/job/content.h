@@ -44,4 +44,8 @@ struct str content_clean_batch(struct arena *a, struct str name);
  * message that is not a JSON object is hashed as raw bytes. */
 void content_sha(struct str message, uint8_t out[SHA_BYTES]);
 
+/* The same without the titles of sources, as releases before 0.4.0 stored it. A row without an id
+ * still gets its id from this hash, because with another id it would get a second output. */
+void content_untitled_sha(struct str message, uint8_t out[SHA_BYTES]);
+
 #endif

@@ -31,7 +31,8 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 	'n_calls', (select count(*) from calls where role <> 'tool'),
 	'seconds', (r #>> '{outcome,active_ms}')::bigint / 1e3,
 	'cost_usd', (select sum(cost_micro_usd) / 1e6 from step where job_no = $1),
-	'has_sources', r #> '{request,sources,0}' is not null,
+	'sources', (select json_agg('{"title": null}' || s) -- or it gets the title of the page
+		from jsonb_path_query(r, '$.request.sources[*] ? (@.type() == "object")') s),
 	'has_one_short_source', r #> '{request,sources,1}' is null
 		and length(r #>> '{request,sources,0,text}') < 2000,
 	-- A pending edit has no figures until it takes effect.

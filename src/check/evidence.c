@@ -59,6 +59,10 @@ struct evidence *evidence_new(struct arena *a, const struct job_spec *spec)
 
 		evidence_add(e, s->text, name, TRUSTED);
 		e->last->needs_words = true;
+		if (s->title.n) {
+			evidence_add(e, s->title, name, TRUSTED);
+			e->last->needs_words = true;
+		}
 		evidence_add(e, s->id, name, TRUSTED); /* a draft cites it, as in "[notes.md]" */
 		e->last->needs_words = true;
 	}

@@ -206,7 +206,7 @@ static void ask_sources(struct init *init)
 
 	columns_clear(init, CANDIDATE);
 	for_columns(c, init, ANY)
-		if (!c->list || !c->path.n || str_is(c->path, "text"))
+		if (!(c->traits & RECIPIENT) && (!c->list || !c->path.n || str_is(c->path, "text")))
 			c->traits |= CANDIDATE;
 	ask_columns(init, &question, SOURCE, CANDIDATE);
 }
@@ -528,7 +528,7 @@ static int run(struct invocation *cmd)
 	ask_once_per(&init);
 	if (init.is_email)
 		ask_recipient(&init);
-	else
+	if (!init.is_email || command_value(cmd, "sources")) /* few emails have any */
 		ask_sources(&init);
 	ask_visible(&init);
 	while (!ask_grouping(&init))
@@ -555,7 +555,7 @@ static const struct option options[] = {
 	{"to", "COLUMN", "the address of an email's recipient"},
 	{"signature", "TEXT", "how an email ends, with \\n between lines (default: none)"},
 	{"send-from", "ADDRESS", "send the emails from this address (default: no)"},
-	{"sources", "COLUMNS", "the texts that a document may cite"},
+	{"sources", "COLUMNS", "long texts to write from, such as notes or a policy"},
 	{"columns", "COLUMNS", "what the model may see"},
 	{"require", "COLUMNS", "what each one must contain, besides the recipient's name"},
 	{"language", "TAG", "a language such as en-US, or a column"},

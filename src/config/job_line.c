@@ -16,7 +16,7 @@ static struct str content_id(struct arena *a, struct str line)
 {
 	uint8_t sha[SHA_BYTES];
 
-	content_sha(line, sha);
+	content_untitled_sha(line, sha);
 	return arena_printf(a, CONTENT_ID_PREFIX "%s", arena_hex(a, sha, UUID_BYTES).p);
 }
 

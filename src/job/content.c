@@ -184,7 +184,7 @@ static void digest_list(struct digest *digest, const struct json *array)
 	buf_release(&list);
 }
 
-/* Titles are left out, because rows had them before they were read, and must not look changed. */
+/* Titles are left to digest_titles(). */
 static void digest_sources(struct digest *digest, const struct json *sources)
 {
 	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
@@ -211,6 +211,17 @@ static void digest_sources(struct digest *digest, const struct json *sources)
 	buf_release(&text);
 }
 
+/* Adds nothing for a source without a title, whose hash must stay what earlier releases stored. */
+static void digest_titles(struct digest *digest, struct arena *a, const struct json *sources)
+{
+	for (size_t i = 0; json_kind(sources) == JSON_ARRAY && i < json_size(sources); i++) {
+		const struct str title = normal_text(a, json_get(json_item(sources, i), "title"));
+
+		if (title.n)
+			digest_bytes(digest, arena_printf(a, "title %zu %.*s", i, STR_ARG(title)));
+	}
+}
+
 /* Adds nothing for a job without a draft. A null field separates the draft from the variables. */
 static void digest_given(struct digest *digest, struct arena *a, const struct json *body)
 {
@@ -230,7 +241,8 @@ static void digest_given(struct digest *digest, struct arena *a, const struct js
 	digest_variables(digest, a, draft);
 }
 
-static void hash_body(struct arena *a, const struct json *body, uint8_t out[SHA_BYTES])
+static void hash_body(struct arena *a, const struct json *body, bool has_titles,
+		      uint8_t out[SHA_BYTES])
 {
 	static const char *const texts[] = {"profile", "task",	       "stakes",
 					    "tenant",  "data_subject", NULL};
@@ -249,19 +261,31 @@ static void hash_body(struct arena *a, const struct json *body, uint8_t out[SHA_
 		digest_bytes(digest, STR_OF("en"));
 	digest_variables(digest, a, json_get(body, "variables"));
 	digest_given(digest, a, body);
+	if (has_titles)
+		digest_titles(digest, a, json_get(body, "sources"));
 	digest_end(digest, out);
 }
 
-void content_sha(struct str message, uint8_t out[SHA_BYTES])
+static void hash_message(struct str message, bool has_titles, uint8_t out[SHA_BYTES])
 {
 	struct arena *a = arena_new();
 	struct message m;
 	struct err unused;
 
 	if (message_read(a, &(struct record){.value = message}, &m, &unused) == DEAD_NONE)
-		hash_body(a, m.body, out);
+		hash_body(a, m.body, has_titles, out);
 	else
 		sha256(message, out);
 	json_free(m.doc);
 	arena_free(a);
+}
+
+void content_sha(struct str message, uint8_t out[SHA_BYTES])
+{
+	hash_message(message, true, out);
+}
+
+void content_untitled_sha(struct str message, uint8_t out[SHA_BYTES])
+{
+	hash_message(message, false, out);
 }

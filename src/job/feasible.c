@@ -95,7 +95,7 @@ static int64_t data_bytes(struct arena *a, const struct job_spec *spec, struct s
 	size_t in_sources = 0, in_variables = 0;
 
 	for (int i = 0; i < spec->n_source; i++)
-		in_sources += spec->sources[i].text.n;
+		in_sources += spec->sources[i].title.n + spec->sources[i].text.n;
 	for (int i = 0; i < spec->n_variable; i++) {
 		in_variables += spec->variable[i].value.n;
 		if (spec->variable[i].value.n > longest->value.n)

@@ -155,8 +155,9 @@ static void mask_instructions(struct arena *a, struct secrets *s, struct job *jo
 	for (int i = 0; i < spec->n_constraint; i++)
 		constraint[i] = masked(a, s, spec->constraint[i]);
 	for (int i = 0; i < spec->n_source; i++)
-		source[i] =
-			(struct source){spec->sources[i].id, masked(a, s, spec->sources[i].text)};
+		source[i] = (struct source){.id = spec->sources[i].id,
+					    .text = masked(a, s, spec->sources[i].text),
+					    .title = masked(a, s, spec->sources[i].title)};
 	for (int i = 0; i < job->n_issue; i++)
 		issue[i] = (struct given_issue){masked(a, s, job->issue[i].snippet),
 						masked(a, s, job->issue[i].suggestion)};
@@ -287,7 +288,8 @@ static struct str maskable_text(struct arena *a, const struct job *job)
 	for (int i = 0; i < spec->n_constraint; i++)
 		buf_printf(&text, "%.*s\n", STR_ARG(spec->constraint[i]));
 	for (int i = 0; i < spec->n_source; i++)
-		buf_printf(&text, "%.*s\n", STR_ARG(spec->sources[i].text));
+		buf_printf(&text, "%.*s\n%.*s\n", STR_ARG(spec->sources[i].title),
+			   STR_ARG(spec->sources[i].text));
 	for (int i = 0; i < job->n_issue; i++)
 		buf_printf(&text, "%.*s\n", STR_ARG(job->issue[i].suggestion));
 	return arena_take(a, &text);

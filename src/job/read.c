@@ -124,14 +124,6 @@ static bool read_batch(struct field_reader *r, const struct field_row *row, cons
 	return as_text.read(r, row, &clean, member); /* normalization can make it longer */
 }
 
-/* Only exported files show a source's title, and they take it from the stored message. */
-static bool skip_title(struct field_reader *r, const struct field_row *row, const struct node *node,
-		       void *member)
-{
-	return true;
-}
-
-static const struct field_type as_title = {"string", NODE_STRING, .read = skip_title};
 static const struct field_type as_batch = {"string", FIELD_TEXT_KINDS, .read = read_batch};
 static const struct field_type as_label = {"value", NODE_STRING | NODE_LITERAL, .read = read_label,
 					   .syntax = "string or integer"};
@@ -155,7 +147,7 @@ static const struct field_type as_issue = {"issue", NODE_STRING | NODE_MAP, .rea
 static const struct field_row source_rows[] = {
 	{"id", &as_text, MEMBER(struct source, id), CHARACTERS(JOB_ID_BYTES_MAX), .required = true},
 	{"text", &as_text, MEMBER(struct source, text), .may_be_empty = true, .required = true},
-	{"title", &as_title, .may_be_empty = true},
+	{"title", &as_text, MEMBER(struct source, title), .may_be_empty = true},
 	{0},
 };
 

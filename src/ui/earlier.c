@@ -79,8 +79,9 @@ static struct str sources_of(struct ui_request *req, const struct job_spec *spec
 	struct buf text = BUF(PAGE_BYTES_MAX);
 
 	for (int i = 0; i < spec->n_source; i++)
-		buf_printf(&text, "%s[%.*s] %.*s", i ? "\n\n" : "", STR_ARG(spec->sources[i].id),
-			   STR_ARG(spec->sources[i].text));
+		buf_printf(&text, "%s[%.*s] %.*s%s%.*s", i ? "\n\n" : "",
+			   STR_ARG(spec->sources[i].id), STR_ARG(spec->sources[i].title),
+			   spec->sources[i].title.n ? "\n" : "", STR_ARG(spec->sources[i].text));
 	return arena_take(req->a, &text);
 }
 

@@ -381,6 +381,7 @@ void job_view_put_context(struct ui_request *req, const struct job_view *view)
 	for (int i = 0; i < spec->n_source; i++) {
 		json_open(&req->data, NULL, '{');
 		json_put_str(&req->data, "id", spec->sources[i].id);
+		json_put_str(&req->data, "title", spec->sources[i].title);
 		json_put_str(&req->data, "text", spec->sources[i].text);
 		json_put_bool(&req->data, "is_short", spec->sources[i].text.n < SHORT_SOURCE_BYTES);
 		json_close(&req->data, '}');

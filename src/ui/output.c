@@ -309,6 +309,7 @@ static void put_cited_sources(struct layout *l)
 		json_open(&l->req->data, NULL, '{');
 		json_put_int(&l->req->data, "no", i + 1);
 		json_put_str(&l->req->data, "id", spec->sources[i].id);
+		json_put_str(&l->req->data, "title", spec->sources[i].title);
 		json_put_str(&l->req->data, "text", spec->sources[i].text);
 		json_close(&l->req->data, '}');
 	}

@@ -126,6 +126,22 @@ def test_a_file_lists_the_sources_that_it_cites(stack, tmp_path):
     assert re.findall("<li>(.*)</li>", page) == [line.replace("<", "&lt;") for line in lines]
 
 
+def test_a_hash_that_was_stored_without_titles_still_verifies(stack):
+    untitled = [{"id": one["id"], "text": one["text"]} for one in SOURCES]
+    send(stack, report("untitled", CITING, batch="untitled", sources=untitled))
+    drain(stack)
+    of_job = "FROM draftmill.job_key JOIN draftmill.job USING (job_no) WHERE id = %s"
+    ((old, _),) = stack.sql(f"SELECT sha, job_no {of_job}", ["untitled"])
+    ((new, number),) = stack.sql(f"SELECT sha, job_no {of_job}", ["cites"])
+    assert bytes(old) != bytes(new)
+    stack.sql(
+        "SET LOCAL session_replication_role = replica;"
+        " UPDATE draftmill.job_key SET sha = %s WHERE job_no = %s",
+        [old, number],
+    )
+    stack.draftmill("verify")
+
+
 def test_names_are_safe_distinct_and_stable(stack, tmp_path):
     folder = tmp_path / "a/b"
     files = export(stack, folder, "--batch", "odd")
@@ -214,6 +230,8 @@ def test_the_job_page_offers_what_the_export_has(stack, tmp_path):
         for id, status in (("q1", 200), ("held", 404), ("gone", 404)):
             assert ops.get(f"/job/output?no={numbers[id]}").status == status
             assert ("/job/output" in ops.get(f"/job?no={numbers[id]}").html) == (status == 200)
+        summaries = re.findall("<summary>(.*?)</summary>", ops.get(f"/job?no={numbers['cites']}").html)
+        assert {"S2 · <bdi>Report 2</bdi>", "memo"} <= set(summaries)
         assert ui.person("ana").get(f"/job/output?no={numbers['q1']}").status == 403
 
         alter = (

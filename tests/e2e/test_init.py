@@ -444,6 +444,17 @@ def test_a_document_cites_its_sources(stack, profile, export):
     )
 
 
+def test_an_email_is_written_from_its_sources(stack, profile, export):
+    path = export("Case,Email,Question,Policy\nC-1,kim@example.com,A refund?,Refunds take a week.\n")
+    done = init(stack, path, to="Email", id="Case", sources="Policy", columns="Question")
+    assert "sources: [Policy]" in profile.read_text() and "citations" not in profile.read_text()
+    assert_sent(
+        sent_by_next_command(stack, done.stdout, 1),
+        ["A refund?", "Refunds take a week."],
+        ["kim@example.com"],
+    )
+
+
 def test_times_are_shown_in_each_readers_zone(stack):
     done = init(
         stack,

@@ -13,6 +13,7 @@ enum { PAYLOADS_MAX = 400, PAYLOADS_CALL_NO = 2 };
 	X(variable)                                                                                \
 	X(constraint)                                                                              \
 	X(source_id)                                                                               \
+	X(source_title)                                                                            \
 	X(source)                                                                                  \
 	X(draft)                                                                                   \
 	X(detail)  /* of a failed check */                                                         \

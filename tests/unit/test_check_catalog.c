@@ -65,7 +65,7 @@ static const struct variable variables[] = {
 	{STR("credit"), STR("-$588.00"), VARIABLE_MONEY, STR("-588"), .currency = STR("USD")},
 	{STR("note"), .value = STR("bit.ly/pay")},
 };
-static const struct source source = {STR("S1"), STR("Text.")};
+static const struct source source = {STR("S1"), .text = STR("Text.")};
 
 static void put_example(const struct example *example, enum language language, struct buf *out,
 			bool is_shown[N_MESSAGE_IDS])

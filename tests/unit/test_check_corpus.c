@@ -56,8 +56,8 @@ static struct setting setting_of(const struct json *line)
 		variable[s.spec.n_variable++] = (struct variable){
 			arena_str(arena, key), .value = arena_str(arena, json_str(value))};
 	for (size_t i = 0; sources && json_member(sources, i, &key, &value); i++)
-		source[s.spec.n_source++] =
-			(struct source){arena_str(arena, key), arena_str(arena, json_str(value))};
+		source[s.spec.n_source++] = (struct source){
+			arena_str(arena, key), .text = arena_str(arena, json_str(value))};
 	return s;
 }
 

@@ -67,7 +67,8 @@ static void foreign_characters_may_be_allowed(void **state)
 	job_spec.n_variable = 1;
 	assert_check_passes(GLYPHS, "𠮷田様");
 
-	static const struct source source = {STR("s"), STR("Офис в городе Лодзь. 東京、大阪。")};
+	static const struct source source = {STR("s"),
+					     .text = STR("Офис в городе Лодзь. 東京、大阪。")};
 
 	job_spec =
 		(struct job_spec){.task = STR("Mention Αθήνα."), .sources = &source, .n_source = 1};

@@ -29,7 +29,8 @@ static void the_largest_draft_passes(void **state)
 		"## Results\n\nThe café’s committee wrote \"sales are up\" [S1].\n\n"
 		"| Region | Sales | Trend |\n|--------|-------|-------|\n"
 		"| **North** | $1,200 | up |\n| **South** | $3,400 | up |\n\n";
-	static const struct source source = {STR("S1"), STR("Sales are up: $1,200 and $3,400.")};
+	static const struct source source = {STR("S1"),
+					     .text = STR("Sales are up: $1,200 and $3,400.")};
 	const struct str text = repeated(section, MESSAGE_BYTES_MAX);
 
 	job_spec.sources = &source;
@@ -94,8 +95,8 @@ static void a_search_for_disguises_that_gives_up_fails(void **state)
 static void quotations_that_are_not_looked_up_do_not_pass(void **state)
 {
 	static const char quoted[] = "\"Sleep is the weak point\" [S1].\n\n";
-	const struct source sources[] = {{STR("S1"), STR("Sleep is the weak point.")},
-					 {STR("S2"), repeated("Nothing here. ", 500000)}};
+	const struct source sources[] = {{STR("S1"), .text = STR("Sleep is the weak point.")},
+					 {STR("S2"), .text = repeated("Nothing here. ", 500000)}};
 
 	job_spec.sources = sources;
 	job_spec.n_source = 2;

@@ -32,7 +32,7 @@ static void spelling_does_not_change_the_hash(void **state)
 		{"{'language':'ja_JP','task':'a\\r\\nb'}", "{'task':'a\\nb','language':'日本語'}"},
 		{"{'language':'en-US'}", "{'language':'English'}"},
 		{"{'sources':[{'id':'a','text':'x'},{'id':'b','text':'y'}]}",
-		 "{'sources':[{'id':'a','text':'x'},{'title':'T','id':'b','text':'y'}]}"},
+		 "{'sources':[{'id':'a','text':'x'},{'title':'','id':'b','text':'y'}]}"},
 		{"{'task':'t'}", "{'specversion':'1.0','time':'now','data':{'task':'t'}}"},
 	};
 
@@ -53,6 +53,10 @@ static void a_changed_value_changes_the_hash(void **state)
 					   "{'language':'en-GB'}",
 					   "{'constraints':['x']}",
 					   "{'sources':['x']}",
+					   "{'sources':[{},{}]}",
+					   "{'sources':[{'title':'T'},{}]}",
+					   "{'sources':[{'title':'U'},{}]}",
+					   "{'sources':[{},{'title':'T'}]}",
 					   "{'checks':['x']}",
 					   "{'variables':{'a':'bc'}}",
 					   "{'variables':{'ab':'c'}}",
@@ -61,6 +65,15 @@ static void a_changed_value_changes_the_hash(void **state)
 	for (size_t i = 0; i < sizeof(jobs) / sizeof(*jobs); i++)
 		for (size_t k = 0; k < i; k++)
 			assert_string_not_equal(hash_of(jobs[i]), hash_of(jobs[k]));
+}
+
+static void a_title_is_no_part_of_an_id(void **state)
+{
+	uint8_t sha[SHA_BYTES];
+
+	content_untitled_sha(str_c(with_double_quotes(a, "{'sources':[{'id':'a','title':'T'}]}")),
+			     sha);
+	assert_string_equal(arena_hex(a, sha, SHA_BYTES).p, hash_of("{'sources':[{'id':'a'}]}"));
 }
 
 static void blanks_are_no_part_of_an_id(void **state)
@@ -101,6 +114,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(spelling_does_not_change_the_hash),
 		cmocka_unit_test(a_changed_value_changes_the_hash),
+		cmocka_unit_test(a_title_is_no_part_of_an_id),
 		cmocka_unit_test(blanks_are_no_part_of_an_id),
 		cmocka_unit_test(words_for_no_value),
 		cmocka_unit_test(languages_by_any_usual_name),

@@ -394,7 +394,8 @@ static const char *citing_response(const char *more)
 		.p;
 }
 
-static const struct source sources[] = {{STR("S1"), STR("Monday")}, {STR("表 2"), STR("月曜")}};
+static const struct source sources[] = {{STR("S1"), .text = STR("Monday")},
+					{STR("表 2"), .text = STR("月曜")}};
 static const struct job with_sources = {.spec.sources = sources, .spec.n_source = 2};
 static const struct profile citing = {
 	.cite_sources = true, .score_max = 100, .severity_threshold = 3};

@@ -148,7 +148,7 @@ static void the_cells_of_a_row_are_numbers_of_their_own(void **state)
 	};
 
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		const struct source source = {STR("s"), str_c(cases[i][0])};
+		const struct source source = {STR("s"), .text = str_c(cases[i][0])};
 		const struct job_spec spec = {.sources = &source, .n_source = 1};
 
 		if (run(GROUNDING, &spec, str_c(cases[i][1]), DERIVED_FAILS).status !=
@@ -160,7 +160,7 @@ static void the_cells_of_a_row_are_numbers_of_their_own(void **state)
 
 static void a_small_integer_needs_its_word_only_in_a_source(void **state)
 {
-	const struct source source = {STR("s"), STR("Room 4, floor 7, 10 desks, seats=12")};
+	const struct source source = {STR("s"), .text = STR("Room 4, floor 7, 10 desks, seats=12")};
 	const struct str rule = STR("Offer 7 days.");
 	struct job_spec spec = spec_of("de", "string level=10; task Allow 10 days.");
 
@@ -182,8 +182,9 @@ static void a_small_integer_needs_its_word_only_in_a_source(void **state)
 
 static void a_citation_and_the_one_of_per_seat_are_not_figures(void **state)
 {
-	static const struct source sources[] = {
-		{STR("notes-1"), STR("")}, {STR("2026-03"), STR("")}, {STR("議事録2"), STR("")}};
+	static const struct source sources[] = {{STR("notes-1"), .text = STR("")},
+						{STR("2026-03"), .text = STR("")},
+						{STR("議事録2"), .text = STR("")}};
 	static const struct {
 		const char *locale, *text;
 		int n_figure;
@@ -208,6 +209,18 @@ static void a_citation_and_the_one_of_per_seat_are_not_figures(void **state)
 	}
 }
 
+static void a_figure_may_be_copied_from_a_title(void **state)
+{
+	const struct source log = {STR("S1"), STR("It failed."),
+				   STR("Log, December 9, 2026 (UTC)")};
+	const struct job_spec spec = {.sources = &log, .n_source = 1};
+	const struct str text = STR("It failed on December 9, 2026.");
+
+	assert_string_equal(
+		run(GROUNDING, &spec, text, DERIVED_TO_CRITIC).figures.figure[0].source.p,
+		"sources.S1");
+}
+
 static struct str table(int n_row)
 {
 	struct buf out = BUF(TEXT_BYTES_MAX);
@@ -222,7 +235,7 @@ static struct str table(int n_row)
 
 static void a_long_document_fits_the_budget(void **state)
 {
-	const struct source source = {STR("report"), table(3000)};
+	const struct source source = {STR("report"), .text = table(3000)};
 	const struct check check = check_of(GROUNDING);
 	struct job_spec spec = {.sources = &source, .n_source = 1};
 	struct checked checked = {.scratch = arena, .text = table(300), .derived = DERIVED_FAILS};
@@ -264,6 +277,7 @@ int main(void)
 		T(the_cells_of_a_row_are_numbers_of_their_own),
 		T(a_small_integer_needs_its_word_only_in_a_source),
 		T(a_citation_and_the_one_of_per_seat_are_not_figures),
+		T(a_figure_may_be_copied_from_a_title),
 		T(a_long_document_fits_the_budget),
 		T(a_rewrite_loses_figures_and_values),
 	};

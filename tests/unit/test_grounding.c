@@ -199,7 +199,7 @@ static struct job_spec untyped_spec(struct str head)
 			else if (str_is(name, "language"))
 				j.language_code = j.locale = item;
 			else if (str_is(name, "source"))
-				source[j.n_source++] = (struct source){STR("s"), item};
+				source[j.n_source++] = (struct source){STR("s"), .text = item};
 			else if (str_is(name, "rule"))
 				rule[j.n_constraint++] = item;
 			else

@@ -67,7 +67,7 @@ static const struct check spec = {.name = STR("brief"), .type = &type, .severity
 static void build(struct fixture *w, enum language language, const struct str at[N_PLACES])
 {
 	w->variable = (struct variable){at[PLACE_name], .value = at[PLACE_variable]};
-	w->source = (struct source){at[PLACE_source_id], at[PLACE_source]};
+	w->source = (struct source){at[PLACE_source_id], at[PLACE_source], at[PLACE_source_title]};
 	w->constraint = at[PLACE_constraint];
 	w->result = (struct check_result){
 		.check = &spec, .status = CHECK_FAILED, .detail = at[PLACE_detail], .at = -1};
@@ -252,6 +252,7 @@ static const char *const golden[N_LANGUAGES][N_PLACES] = {
 	 [PLACE_variable] = "turn-en-5",
 	 [PLACE_constraint] = "verdict-en-7",
 	 [PLACE_source_id] = "comment-en-2",
+	 [PLACE_source_title] = "fence-en-2",
 	 [PLACE_source] = "fence-en-4",
 	 [PLACE_draft] = "fence-en-1",
 	 [PLACE_detail] = "finding-en-4",
@@ -264,6 +265,7 @@ static const char *const golden[N_LANGUAGES][N_PLACES] = {
 	 [PLACE_variable] = "fence-ja-4",
 	 [PLACE_constraint] = "checks-ja-6",
 	 [PLACE_source_id] = "comment-ja-2",
+	 [PLACE_source_title] = "fence-ja-2",
 	 [PLACE_source] = "fence-ja-3",
 	 [PLACE_draft] = "verdict-ja-1",
 	 [PLACE_detail] = "finding-ja-4",

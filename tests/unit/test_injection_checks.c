@@ -53,7 +53,7 @@ static struct job_spec spec_of(const struct payload *p)
 
 	v[0] = (struct variable){STR("note"), .value = p->text};
 	v[1] = (struct variable){p->text, .value = STR("note")};
-	*s = (struct source){STR("note"), p->text};
+	*s = (struct source){STR("note"), .text = p->text};
 	*constraint = p->text;
 	return (struct job_spec){.task = p->text,
 				 .variable = v,

@@ -34,7 +34,7 @@ static const struct variable variables[] = {
 	 .type = VARIABLE_STRING},
 	{STR("link"), STR("https://www.Shop.example/Pay/12/"), .type = VARIABLE_URL},
 };
-static const struct source source = {STR("faq"), STR("See docs.example/start.")};
+static const struct source source = {STR("faq"), .text = STR("See docs.example/start.")};
 static const struct str constraint = STR("Mention rules.example");
 static const struct job_spec spec = {
 	.task = STR("Point to help@support.example."),

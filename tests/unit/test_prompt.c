@@ -20,7 +20,8 @@ static const char full_job[] =
 	"{'task': 'Tell the customer how to cancel.', 'constraints': ['Mention the terms.'],"
 	"'variables': {'customer': 'Aiko Tanaka', 'reference': 'A-77'},"
 	"'checks': [{'name': 'brief', 'type': 'words', 'field': 'body', 'max': 50}],"
-	"'sources': [{'id': 'terms', 'text': 'Cancel within 14 days.\\nIn writing.'}]}";
+	"'sources': [{'id': 'terms', 'title': 'Terms of 2026',"
+	"'text': 'Cancel within 14 days.\\nIn writing.'}]}";
 
 static const struct request {
 	const char *name;

@@ -535,13 +535,15 @@ static void a_value_in_a_template_must_pass_the_hard_checks(void **state)
 static void a_repeated_private_value_is_masked(void **state)
 {
 	use(PRIVATE_PROFILE);
-	assert_bound("'task':'Write to A@B.co, a gold member.','constraints':['Not a@b.co.'],"
-		     "'sources':[{'id':'s','text':'a@b.coa@b.co!'}],'draft':'Hi.',"
-		     "'issues':['Say a@b.co'],'variables':{" PRIVATE_VALUES ",'note':'cc a@b.co'}",
-		     "note=cc [redacted]");
+	assert_bound(
+		"'task':'Write to A@B.co, a gold member.','constraints':['Not a@b.co.'],"
+		"'sources':[{'id':'s','text':'a@b.coa@b.co!','title':'To a@b.co'}],'draft':'Hi.',"
+		"'issues':['Say a@b.co'],'variables':{" PRIVATE_VALUES ",'note':'cc a@b.co'}",
+		"note=cc [redacted]");
 	assert_string_equal(job.spec.task.p, "Write to [redacted], a gold member.");
 	assert_string_equal(job.spec.constraint[0].p, "Not [redacted].");
 	assert_string_equal(job.spec.sources[0].text.p, "[redacted]!");
+	assert_string_equal(job.spec.sources[0].title.p, "To [redacted]");
 	assert_string_equal(job.issue[0].suggestion.p, "Say [redacted]");
 	assert_string_equal(job.variable[2].typed.value.p, "cc a@b.co"); /* for templates */
 }

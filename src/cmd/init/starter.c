@@ -427,7 +427,7 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 		   "  - {type: language}\n"
 		   "  - {type: no_placeholders}\n%s%s",
 		   init->is_email ? "  - {type: plain_text}\n" : "  - {type: markdown}\n",
-		   has_sources ? citations_check : "");
+		   has_sources && !init->is_email ? citations_check : "");
 	letter_put_standard_text(init, &out);
 	return arena_take(a, &out);
 }

@@ -109,7 +109,7 @@ static void put_request(struct terminal *term, const struct json *record)
 	}
 	terminal_fill_each(term, json_get(request, "constraints"), "  Constraint: {}\n");
 	for (size_t i = 0; i < json_size(sources); i++) {
-		terminal_fill(term, json_item(sources, i), "\n*SOURCE[ {id}]*\n");
+		terminal_fill(term, json_item(sources, i), "\n*SOURCE[ {id}]*[ {title}]\n");
 		terminal_block(term, member_str(json_item(sources, i), "text"));
 	}
 }

@@ -165,6 +165,8 @@ static void add_sources(const struct rendering *r, struct template_data *data)
 		struct template_data *source = template_add_object(list, NULL);
 
 		template_add_str(source, "id", r->job->spec.sources[i].id);
+		if (r->job->spec.sources[i].title.n)
+			template_add_str(source, "title", r->job->spec.sources[i].title);
 		template_add_str(source, "text", r->job->spec.sources[i].text);
 	}
 }

@@ -191,7 +191,7 @@ static bool has_long_sources(const struct job *job)
 	size_t n = 0;
 
 	for (int i = 0; i < job->spec.n_source; i++)
-		n += job->spec.sources[i].text.n;
+		n += job->spec.sources[i].title.n + job->spec.sources[i].text.n;
 	return n >= LONG_SOURCES_BYTES;
 }
 

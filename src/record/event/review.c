@@ -31,6 +31,7 @@ static void put_sources(struct json_out *o, const struct job_spec *spec)
 	for (int i = 0; i < spec->n_source; i++) {
 		json_open(o, NULL, '{');
 		json_put_str(o, "id", spec->sources[i].id);
+		json_put_optional(o, "title", spec->sources[i].title);
 		json_put_str(o, "text", spec->sources[i].text);
 		json_close(o, '}');
 	}
