@@ -12,7 +12,7 @@
 
 /* The names are safe on every common file system. */
 struct output_file {
-	const char *name;	 /* that of another output may differ only in letter case */
+	const char *name;	 /* another output may have it too, in any letter case */
 	const char *unique_name; /* ends with part of the delivery key; may equal `name` */
 	const char *media_type;
 	struct str content;

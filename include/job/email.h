@@ -38,6 +38,10 @@ struct str email_recipients(struct arena *a, const struct profile *, const struc
 bool email_compose(struct arena *a, const struct profile *, const struct job *,
 		   const struct answer *output, struct email *out, struct err *err) MUST_CHECK;
 
+/* Returns plain @text as the paragraphs, line breaks and links of an email's HTML, in @a, but
+ * without styles. @job, which may be NULL, tells where its `url` variables end. */
+struct str email_plain_to_html(struct arena *a, const struct job *job, struct str text);
+
 /* Both return the form for SMTP and for headers, in @a, or the absent string if the input is not
  * valid. It is ASCII, except for the local part of an address. */
 struct str email_wire_address(struct arena *a, struct str address);

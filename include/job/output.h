@@ -50,6 +50,11 @@ struct frame {
 struct frame output_frame(struct arena *a, const struct profile *, const struct job *,
 			  struct str field);
 
+/* The same without the paragraphs that @draft repeats at its start or its end, such as a greeting
+ * or a signature. This is what the output has around that part of a draft. */
+struct frame output_frame_around(struct arena *a, const struct profile *, const struct job *,
+				 struct str field, struct str draft);
+
 /* Returns the output for a draft of a bound job. It is allocated in @a, or borrows from @draft. */
 struct answer output_render(struct arena *a, const struct profile *, const struct job *,
 			    const struct answer *draft);

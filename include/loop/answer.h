@@ -25,6 +25,16 @@ struct history; /* loop/history.h */
 bool answer_read(const struct history *, const struct call *, struct str response,
 		 struct answer *out);
 
+/* Begins the reason for rejecting a response whose JSON object lacks the member that follows. */
+#define ANSWER_MISSING "missing:"
+
+/* Returns such a reason for a response with a draft or edits, in the history's arena. It is absent
+ * if the response has every member, or no JSON object. */
+struct str answer_find_missing(const struct history *, const struct call *, struct str response);
+
+/* Returns "NAME is missing" for such a reason, in @a, and the absent string for any other. */
+struct str answer_explain_missing(struct arena *a, struct str rejected);
+
 enum { REFERRAL_BYTES_MAX = 500 };
 
 /* Returns the reason for which a generator asks for a person, as one line in the history's arena.

@@ -1,8 +1,8 @@
 /*
  * admin/output_file.c - names an output's file, and writes its content.
  *
- * A name is ID[~rREVISION][~KEY].EXTENSION. The key is needed if the job has a source, or if its id
- * had to be changed. An unchanged id has no "~", so different outputs never get the same name.
+ * A name is ID[~rREVISION][~KEY].EXTENSION. The key is needed if the id had to be changed, or if
+ * the name is taken, as by that id in another campaign. An unchanged id has no "~".
  */
 #include "admin/output_file.h"
 
@@ -13,6 +13,7 @@
 #include "check/catalog.h"
 #include "check/citations.h"
 #include "db/query.h"
+#include "job/email.h"
 
 #define DIGITS "0123456789"
 #define PORTABLE DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_.-"
@@ -78,9 +79,7 @@ static void set_names(struct arena *a, const struct json *output, const char *ex
 	if (revision)
 		stem = arena_printf(a, "%s~r%lld", stem.p, revision);
 	file->unique_name = arena_printf(a, "%s~%s.%s", stem.p, digits, extension).p;
-	file->name = keeps_id && !member_str(output, "source").n
-			     ? arena_printf(a, "%s.%s", stem.p, extension).p
-			     : file->unique_name;
+	file->name = keeps_id ? arena_printf(a, "%s.%s", stem.p, extension).p : file->unique_name;
 }
 
 /* ---- sources ---- */
@@ -166,10 +165,7 @@ static void put_element(struct buf *out, const char *open, struct str text, cons
 
 static void put_part(struct arena *a, struct buf *out, struct str text, bool is_markdown)
 {
-	if (is_markdown)
-		buf_str(out, markdown_to_html(a, text));
-	else
-		put_element(out, "<div class=\"text\">", text, "</div>\n");
+	buf_str(out, is_markdown ? markdown_to_html(a, text) : email_plain_to_html(a, NULL, text));
 }
 
 static struct str body_of(struct arena *a, const struct json *output, bool is_markdown)

@@ -122,6 +122,7 @@ static struct defects restore_defects(const struct replay *r)
 	if (r->journal->is_incomplete)
 		defects.kinds |= DEFECT(DEFECT_UNCHANGED).kinds;
 	defects.detail[DEFECT_CHECK] = defects.detail[DEFECT_FORMULA] = r->journal->defect;
+	defects.detail[DEFECT_FORMAT] = answer_explain_missing(r->a, rejected);
 	return defects;
 }
 

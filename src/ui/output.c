@@ -539,7 +539,8 @@ static bool put_part(struct layout *l, int i, const struct answer *typed)
 	const struct str name = profile_parts(view->profile, &n_part)[i];
 	const struct span span = job_view_part(&view->text, i);
 	const struct str value = span_text(typed->text, job_view_part(typed, i));
-	const struct frame frame = output_frame(l->req->a, view->profile, &view->job, name);
+	const struct frame frame =
+		output_frame_around(l->req->a, view->profile, &view->job, name, value);
 	const bool is_body = str_among(name, bodies) >= 0;
 	const bool is_short = !is_body && i < n_part - 1 && span.n > 0 && span.n <= LINE_BYTES_MAX;
 	const bool is_markdown = view->text.text.p && profile_is_markdown(view->profile, name);

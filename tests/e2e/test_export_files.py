@@ -1,4 +1,5 @@
 """Markdown outputs in events and exports, `export --dir`, and the job page's download."""
+import html
 import json
 import pathlib
 import re
@@ -78,6 +79,8 @@ def outputs(stack):
         report("held", batch="later", hold=True),
         report("freed", batch="freed", hold=True),
         job("letter", batch="letters"),
+        job("A7", batch="campaign", source="renewals"),
+        report("lines", "Ann Baker\n12 Elm St", batch="campaign"),
         report("cites", CITING, batch="cites", sources=SOURCES),
         report(
             "عربي", "Acme: " + "هذا ملخص الحساب لهذا الربع. " * 9, language="ar", batch="arabic"
@@ -115,6 +118,17 @@ def test_each_output_has_a_file_in_its_format(stack, tmp_path):
         "letter.txt": row["text"] + "\n"
     }
     assert export(stack, tmp_path / "later", "--batch", "later") == {}
+
+
+def test_a_letter_keeps_its_name_and_its_lines_without_a_style_sheet(stack, tmp_path):
+    text = export(stack, tmp_path / "text", "--batch", "campaign")["A7.txt"].strip()
+    pages = export(stack, tmp_path / "html", "--batch", "campaign", "--format", "html")
+    paragraphs = re.findall("<p>(.*?)</p>", pages["A7.html"], re.DOTALL)
+    assert len(paragraphs) > 1
+    assert [html.unescape(one) for one in paragraphs] == [
+        one.replace("\n", "<br>\n") for one in text.split("\n\n")
+    ]
+    assert "<p>Ann Baker<br />\n12 Elm St</p>" in pages["lines.html"]
 
 
 def test_a_file_lists_the_sources_that_it_cites(stack, tmp_path):
@@ -230,7 +244,9 @@ def test_the_job_page_offers_what_the_export_has(stack, tmp_path):
         for id, status in (("q1", 200), ("held", 404), ("gone", 404)):
             assert ops.get(f"/job/output?no={numbers[id]}").status == status
             assert ("/job/output" in ops.get(f"/job?no={numbers[id]}").html) == (status == 200)
-        summaries = re.findall("<summary>(.*?)</summary>", ops.get(f"/job?no={numbers['cites']}").html)
+        summaries = re.findall(
+            "<summary>(.*?)</summary>", ops.get(f"/job?no={numbers['cites']}").html
+        )
         assert {"S2 · <bdi>Report 2</bdi>", "memo"} <= set(summaries)
         assert ui.person("ana").get(f"/job/output?no={numbers['q1']}").status == 403
 

@@ -445,7 +445,9 @@ def test_a_document_cites_its_sources(stack, profile, export):
 
 
 def test_an_email_is_written_from_its_sources(stack, profile, export):
-    path = export("Case,Email,Question,Policy\nC-1,kim@example.com,A refund?,Refunds take a week.\n")
+    path = export(
+        "Case,Email,Question,Policy\nC-1,kim@example.com,A refund?,Refunds take a week.\n"
+    )
     done = init(stack, path, to="Email", id="Case", sources="Policy", columns="Question")
     assert "sources: [Policy]" in profile.read_text() and "citations" not in profile.read_text()
     assert_sent(

@@ -54,6 +54,12 @@ def project(tmp_path):
         yield project
 
 
+def test_try_names_the_member_that_a_wrapped_draft_lacks(project):
+    project.writer = lambda prompt, schema: {"response": writer(prompt, schema)}
+    done = project.run("try", "--first=1", "rows.csv")
+    assert "subject is missing" in done.stdout and "subject is missing" in project.calls[1].prompt
+
+
 @pytest.mark.parametrize(
     "critic, first, counts",
     [

@@ -192,6 +192,18 @@ static void a_layout_escapes_each_value_for_its_place(void **state)
 	assert_true(bind_job(ANN ", 'note': 'evil.com'", "") && job.stakes == STAKES_HIGH);
 }
 
+static void a_layout_encodes_a_value_in_a_link(void **state)
+{
+	start(TO ", 'layout': '{{body}}\\n<a href=\\'https://a.com/?e={{boss}}&u={{url}}\\'>"
+		 "a.com/{{note}}&nbsp;{{note}}</a><a href=\\'mailto:{{boss}}?cc={{boss}}\\'></a>'",
+	      "text");
+	compose(ANN ", 'boss': 'a+b@a.com', 'note': 'x y', 'url': 'https://b.com/%20'", "B");
+	assert_string_equal(
+		email.html.p,
+		P "B</p>\n\n<a href=\"https://a.com/?e=a%2Bb%40a.com&u=https://b.com/%20\">"
+		  "a.com/x%20y&nbsp;x y</a><a href=\"mailto:a%2Bb@a.com?cc=a%2Bb%40a.com\"></a>");
+}
+
 static void a_language_sets_the_direction(void **state)
 {
 	static const char *const cases[][3] = {{"ar-EG", "Acme", "ar-EG rtl right"},
@@ -256,6 +268,7 @@ int main(void)
 		cmocka_unit_test(a_url_in_plain_text_is_linked_whole_or_not_at_all),
 		cmocka_unit_test(markdown_becomes_both_parts),
 		cmocka_unit_test(a_layout_escapes_each_value_for_its_place),
+		cmocka_unit_test(a_layout_encodes_a_value_in_a_link),
 		cmocka_unit_test(a_language_sets_the_direction),
 		cmocka_unit_test(numbers_and_links_keep_their_order_in_hebrew),
 		cmocka_unit_test(threads_write_messages_at_once),

@@ -84,6 +84,117 @@ static void neither_values_nor_drafts_are_expanded(void **state)
 			    "{{url}} {{text}}\n{{url}} {{note}} https://a.com/secret");
 }
 
+/* Renders @draft inside @template, which is the content of a JSON string. */
+static const char *output_of(const char *format, const char *template, const char *draft)
+{
+	start_job(
+		arena_printf(
+			arena,
+			"{'checks': [], 'format': '%s', 'template': {'text': '%s'}, 'variables': ["
+			"{'name': 'no', 'type': 'string'}, {'name': 'n', 'type': 'number'},"
+			"{'name': 'name', 'type': 'name'}, {'name': 'due', 'type': 'date'},"
+			"{'name': 'email', 'type': 'email'}, {'name': 'url', 'type': 'url'},"
+			"{'name': 'tags', 'type': 'list', 'items': [{'name': 't', 'type': 'string'}]}]}",
+			format, template)
+			.p,
+		"{'variables': {'no': 'INV 7/26', 'n': 10234, 'name': 'Ann', 'due': '2027-03-04',"
+		" 'email': 'ann+ap@example.com', 'url': 'https://b.com/i?k=1%202',"
+		" 'tags': [{'t': 'é&'}, {'t': '~a_'}]}}");
+	const struct answer text = {.text = str_c(draft)};
+	struct err err = {0};
+
+	if (!output_may_release(&profile, &job, &text, &err))
+		fail_msg("%s: %s", template, err.text);
+	return output_render(arena, &profile, &job, &text).text.p;
+}
+
+static void a_value_in_a_link_is_encoded_and_not_localized(void **state)
+{
+	static const char *const cases[][3] = {
+		{"text", "https://example.com/pay?no={{no}}&n={{n}}&e={{email}}",
+		 "https://example.com/pay?no=INV%207%2F26&n=10234&e=ann%2Bap%40example.com"},
+		{"text", "a.com/{{due}}/{{no}}#{{n}} {{n}}",
+		 "a.com/2027-03-04/INV%207%2F26#10234 10,234"},
+		{"text", "https://{{name}}.a.com:81/?f[{{n}}]=1",
+		 "https://Ann.a.com:81/?f[10234]=1"},
+		{"text", "https://a.com/請求?n={{n}}。{{n}}", "https://a.com/請求?n=10234。10,234"},
+		{"text", "{{url}}&n={{n}}", "https://b.com/i?k=1%202&n=10234"},
+		{"text", "https://a.com/?to={{url}}", "https://a.com/?to=https://b.com/i?k=1%202"},
+		{"text", "https://a.com/{{tags.t}}", "https://a.com/%C3%A9%26\nhttps://a.com/~a_"},
+		{"text", "mailto:{{email}}?subject={{no}}",
+		 "mailto:ann%2Bap@example.com?subject=INV%207%2F26"},
+		{"text", "(https://a.com/x){{n}} tel:{{n}} {{n}}/{{n}}",
+		 "(https://a.com/x)10,234 tel:10,234 10,234/10,234"},
+		{"markdown", "[{{no}}](https://a.com/{{no}}){{n}} [Call](tel:{{n}})",
+		 "[INV 7/26](https://a.com/INV%207%2F26)10,234 [Call](tel:10234)"},
+		{"markdown", "|https://a.com/{{n}}|{{n}}|", "|https://a.com/10234|10,234|"},
+		{"markdown", "- <mailto:a@a.com?subject={{tags.t}}>",
+		 "- <mailto:a@a.com?subject=%C3%A9%26>\n- <mailto:a@a.com?subject=~a_>"},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+		assert_string_equal(
+			output_of(cases[i][0],
+				  arena_printf(arena, "{{text}}\\n\\n%s", cases[i][1]).p, "B"),
+			arena_printf(arena, "B\n\n%s", cases[i][2]).p);
+}
+
+static void a_markdown_template_keeps_its_lines(void **state)
+{
+	static const char *const drafts[] = {"B", "# B", "- B", "```\nB\n```", "|a|\n|-|\n|B|"};
+
+	assert_string_equal(output_of("markdown",
+				      "{{name}}\\n{{tags.t}}\\nSalem\\\\\\nUSA\\n\\n{{text}}\\n\\n"
+				      "Items:\\n- a\\n  b\\n\\n```\\nc\\nd\\n```",
+				      "B\nC"),
+			    "Ann  \né&  \n\\~a\\_  \nSalem\\\nUSA\n\nB\nC\n\n"
+			    "Items:\n- a  \n  b\n\n```\nc\nd\n```");
+	for (size_t i = 0; i < ARRAY_LEN(drafts); i++) /* the break rules out no draft */
+		assert_string_equal(output_of("markdown", "Hi,\\n{{text}}", drafts[i]),
+				    arena_printf(arena, "Hi,  \n%s", drafts[i]).p);
+	assert_string_equal(output_of("markdown", "{{text}}\\nAcme", "B"), "B  \nAcme");
+}
+
+static void nobody_is_greeted_or_signed_twice(void **state)
+{
+#define LETTER "Dear {{name}},\\n\\n{{text}}\\n\\nKind regards,\\nAcme"
+	static const char *const cases[][3] = {
+		{LETTER, "Dear Ann,\n\nB\n\nKind regards,\nAcme",
+		 "Dear Ann,\n\nB\n\nKind regards,\nAcme"},
+		{LETTER, "DEAR Ann:\r\nB", "DEAR Ann:\r\nB\n\nKind regards,\nAcme"},
+		{LETTER, "Dear Ann, b. Kind regards, Acme", "Dear Ann, b. Kind regards, Acme"},
+		{LETTER, "B\n\nKind regards,", "Dear Ann,\n\nB\n\nKind regards,\nAcme"},
+		{"Acme\\nSalem\\n\\n{{no}}\\nHi,\\n{{text}}", "Hi,\nB",
+		 "Acme\nSalem\n\nINV 7/26\nHi,\nB"},
+		{"{{text}}\\n\\nPay now.\\n\\nBye,\\nAcme\\n\\nLegal", "B\nBye,\nAcme",
+		 "B\nBye,\nAcme\n\nPay now.\n\nLegal"},
+		{"{{text}}\\n\\nBye\\n\\nPay now.\\n\\nLegal", "B\n\nBye\n\nLegal",
+		 "B\n\nBye\n\nLegal\n\nPay now."},
+		{"{{name}}様\\n\\n{{text}}\\n\\n敬具", "Ann 様\n\n本文。敬具",
+		 "Ann 様\n\n本文。敬具"},
+		{"{{text}}\\n\\nPay now.\\n\\nBye,\\nAcme\\nLegal", "B\nBye,\nAcme",
+		 "B\nBye,\nAcme\n\nPay now.\n\nLegal"},
+		{"Reminder: {{text}}", "Reminder: B", "Reminder: B"},
+		/* These repeat nothing that the template may lose. */
+		{LETTER, "Dear Ann and Bo, call Acme",
+		 "Dear Ann,\n\nDear Ann and Bo, call Acme\n\nKind regards,\nAcme"},
+		{"Total: 5\\n\\n{{text}}", "Total: 5.50", "Total: 5\n\nTotal: 5.50"},
+		{"{{text}}\\n\\nPay.\\n\\nAcme\\nSalem", "B\nAcme",
+		 "B\nAcme\n\nPay.\n\nAcme\nSalem"},
+		{"{{text}}\\n\\nLegal", "Legal\n\nB", "Legal\n\nB\n\nLegal"},
+		{"---\\n\\n{{text}}", "---\n\nB", "---\n\n---\n\nB"},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+		assert_string_equal(output_of("text", cases[i][0], cases[i][1]), cases[i][2]);
+	assert_string_equal(output_of("markdown", LETTER, "B\n\nKind regards,\\\nAcme"),
+			    "Dear Ann,\n\nB\n\nKind regards,\\\nAcme");
+
+	const char *whole = arena_printf(arena, "Dear Ann,\n%05000d\nKind regards,\nAcme", 0).p;
+
+	assert_string_equal(output_of("text", LETTER, whole), whole);
+}
+
 static void values_are_escaped_only_in_markdown(void **state)
 {
 #define TEMPLATES                                                                                  \
@@ -94,8 +205,9 @@ static void values_are_escaped_only_in_markdown(void **state)
 		"{'variables': {'name': 'a*b', 'url': 'https://a.com/secret'}}";
 
 	start_job("{'format': 'markdown', " TEMPLATES, values);
-	assert_string_equal(render("S|C|*B*"),
-			    "a*b S|a*b C|*B*\na\\*b <https://a.com/secret>\n```\na*b\n```\na\\*b");
+	assert_string_equal(
+		render("S|C|*B*"),
+		"a*b S|a*b C|*B*  \na\\*b <https://a.com/secret>\n```\na*b\n```\na\\*b");
 	start_job("{" TEMPLATES, values);
 	assert_string_equal(render("S|C|*B*"),
 			    "a*b S|a*b C|*B*\na*b https://a.com/secret\n```\na*b\n```\na*b");
@@ -560,6 +672,9 @@ int main(void)
 		cmocka_unit_test(lines_without_a_value_are_left_out_with_their_paragraph),
 		cmocka_unit_test(lines_are_repeated_for_each_item),
 		cmocka_unit_test(neither_values_nor_drafts_are_expanded),
+		cmocka_unit_test(a_value_in_a_link_is_encoded_and_not_localized),
+		cmocka_unit_test(a_markdown_template_keeps_its_lines),
+		cmocka_unit_test(nobody_is_greeted_or_signed_twice),
 		cmocka_unit_test(values_are_escaped_only_in_markdown),
 		cmocka_unit_test(an_escaped_value_adds_no_markup),
 		cmocka_unit_test(an_escaped_link_keeps_its_target),

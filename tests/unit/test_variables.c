@@ -6,6 +6,7 @@
 #include "job/content.h"
 #include "job/output.h"
 #include "job/stakes.h"
+#include "job/standard.h"
 #include "profile_fixture.h"
 #include "record/row.h"
 
@@ -595,6 +596,17 @@ static bool has_defect(struct str text)
 	return output_find_defect(a, profile, &job, &draft).field.p;
 }
 
+static void a_standard_text_cannot_hide_the_mask_in_a_link(void **state)
+{
+	use("variables: {who: {type: name, private: true}, note: {type: string}},"
+	    "standard_text: {draft: {text: \"See https://a.com/?q={{note}}\"}}");
+	assert_bound("'variables':{'who':'Müllerová','note':'a b'}", "note=a b");
+	assert_str(standard_fill(a, &job, profile), STANDARD_USED);
+	assert_str(job.standard_text->text, "See https://a.com/?q=a%20b");
+	assert_bound("'variables':{'who':'Müllerová','note':'Müllerová'}", "note=[redacted]");
+	assert_str(standard_fill(a, &job, profile), "value:");
+}
+
 static void a_draft_must_not_copy_the_mask(void **state)
 {
 	use(PRIVATE_PROFILE);
@@ -783,6 +795,7 @@ int main(void)
 		TEST(a_repeated_private_value_is_masked),
 		TEST(a_private_value_is_masked_in_any_case_and_form),
 		TEST(a_private_link_is_masked_in_other_spellings),
+		TEST(a_standard_text_cannot_hide_the_mask_in_a_link),
 		TEST(a_draft_must_not_copy_the_mask),
 		TEST(a_private_value_that_cannot_be_masked_is_rejected),
 		TEST(the_search_for_private_values_is_bounded),

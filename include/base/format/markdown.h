@@ -13,10 +13,8 @@
 
 /* Returns an HTML fragment in @a. Raw HTML appears as text, an image as its description, and a link
  * with a scheme such as javascript: has no target. A text that could take long to parse becomes
- * one code block. */
+ * one code block. A line break within a paragraph is displayed. */
 struct str markdown_to_html(struct arena *a, struct str text);
-/* The same, but a line break within a paragraph is displayed too. */
-struct str markdown_to_html_with_breaks(struct arena *a, struct str text);
 
 /* Returns a parser with our extensions, which the caller frees. Hostile text can be slow. */
 struct cmark_parser *markdown_parser_new(void);

@@ -134,27 +134,18 @@ static cmark_node *code_block_new(struct arena *a, struct str text)
 	return block;
 }
 
-static struct str to_html(struct arena *a, struct str text, int options)
+struct str markdown_to_html(struct arena *a, struct str text)
 {
 	cmark_parser *parser = parser_new();
 	cmark_node *root = is_quick_to_parse(text) ? parse(parser, text) : code_block_new(a, text);
-	char *html = cmark_render_html(root, options, cmark_parser_get_syntax_extensions(parser));
+	char *html = cmark_render_html(root, OPTIONS | CMARK_OPT_HARDBREAKS,
+				       cmark_parser_get_syntax_extensions(parser));
 	const struct str copy = arena_str(a, str_c(html));
 
 	free(html);
 	cmark_node_free(root);
 	cmark_parser_free(parser);
 	return copy;
-}
-
-struct str markdown_to_html(struct arena *a, struct str text)
-{
-	return to_html(a, text, OPTIONS);
-}
-
-struct str markdown_to_html_with_breaks(struct arena *a, struct str text)
-{
-	return to_html(a, text, OPTIONS | CMARK_OPT_HARDBREAKS);
 }
 
 struct cmark_parser *markdown_parser_new(void)

@@ -26,6 +26,7 @@ struct directory {
 	int fd;
 	bool as_html;
 	void *names; /* a tsearch() tree of its files, which ignores case */
+	void *given; /* another, of the names that this export has given to outputs */
 	long long n_output;
 };
 
@@ -43,10 +44,10 @@ static int by_name(const void *a, const void *b)
 }
 
 /* Adds @name unless it is there in some letter case. Returns it as it is there. */
-static const char *claim(struct directory *d, const char *name)
+static const char *claim(void **names, const char *name)
 {
 	char *copy = mem_must(strdup(name));
-	char *const *found = mem_must(tsearch(copy, &d->names, by_name));
+	char *const *found = mem_must(tsearch(copy, names, by_name));
 
 	if (*found != copy)
 		free(copy);
@@ -67,7 +68,7 @@ struct directory *directory_open(struct invocation *cmd, const char *path, bool 
 	d->fd = dirfd(d->stream);
 	(void)flock(d->fd, LOCK_EX); /* some network file systems cannot lock a directory */
 	for (const struct dirent *entry; (entry = readdir(d->stream));)
-		claim(d, entry->d_name);
+		claim(&d->names, entry->d_name);
 	return d;
 }
 
@@ -97,11 +98,11 @@ static bool has_content(const struct directory *d, struct arena *a, const char *
 
 static const char *choose_name(struct directory *d, struct arena *a, const struct output_file *file)
 {
-	if (exists(d, file->unique_name) || strcmp(claim(d, file->name), file->name) != 0)
+	if (exists(d, file->unique_name) || tfind(file->name, &d->given, by_name) ||
+	    strcmp(claim(&d->names, file->name), file->name) != 0 ||
+	    (exists(d, file->name) && !has_content(d, a, file->name, file->content)))
 		return file->unique_name;
-	return !exists(d, file->name) || has_content(d, a, file->name, file->content)
-		       ? file->name
-		       : file->unique_name;
+	return claim(&d->given, file->name);
 }
 
 static void write_whole(const struct directory *d, struct arena *a, const char *name,
@@ -147,5 +148,6 @@ long long directory_close(struct directory *d)
 	require(d, fsync(d->fd) == 0 || errno == EINVAL, "");
 	(void)closedir(d->stream);
 	tdestroy(d->names, free);
+	tdestroy(d->given, free);
 	return d->n_output;
 }

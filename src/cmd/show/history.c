@@ -117,7 +117,7 @@ static void put_comparison(const struct page *p, const struct json *comparison)
 	}
 }
 
-static void put_rejected_refinement(const struct page *p, const struct json *call)
+static void put_rejected_response(const struct page *p, const struct json *call)
 {
 	const struct str reason = member_str(call, "rejected");
 
@@ -167,7 +167,7 @@ static void put_steps(const struct page *p)
 		{json_get(p->record, "drafts"), put_draft, 0},
 		{json_get(p->record, "comparisons"), put_comparison, 0},
 		{json_get(p->record, "critiques"), put_critique, 0},
-		{json_get(p->record, "calls"), put_rejected_refinement, 0},
+		{json_get(p->record, "calls"), put_rejected_response, 0},
 	};
 
 	for (;;) {
@@ -191,6 +191,16 @@ static void put_steps(const struct page *p)
 	}
 }
 
+static bool has_rejected_response(const struct page *p)
+{
+	const struct json *calls = json_get(p->record, "calls");
+
+	for (size_t i = 0; i < json_size(calls); i++)
+		if (member_str(json_item(calls, i), "rejected").p)
+			return true;
+	return false;
+}
+
 void show_history(const struct page *p)
 {
 	const struct json *requested = json_get(json_get(p->record, "request"), "issues");
@@ -199,7 +209,8 @@ void show_history(const struct page *p)
 	const bool is_defect = member_bool(json_get(p->record, "job"), "failed_spot_check");
 	const bool shows_outcome = show_has_ended(p) && !show_status_has_outcome(p);
 
-	if (!json_size(json_get(p->record, "drafts")) && !json_size(decisions) && !shows_outcome)
+	if (!json_size(json_get(p->record, "drafts")) && !json_size(decisions) && !shows_outcome &&
+	    !has_rejected_response(p))
 		return;
 	terminal_fill(p->term, NULL, "\n*HISTORY*\n");
 	for (size_t i = 0; i < json_size(requested); i++) {

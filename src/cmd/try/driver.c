@@ -135,7 +135,8 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 
 	trial->spent_micro_usd += out->cost_micro_usd;
 	if (input_read(rows->step.input) == INPUT_responded) {
-		job->failure = job->error_body = str_c(NULL);
+		job->failure = answer_explain_missing(trial->cmd->a, rows->step.rejected);
+		job->error_body = str_c(NULL);
 		d->limited_mono_ms = 0;
 	}
 	if (trial->is_verbose && out->step_no == 0)

@@ -23,15 +23,6 @@ static void put_checks(struct terminal *term, const struct draft *d)
 	}
 }
 
-static void put_refinement(struct terminal *term, const struct refinement_result *r)
-{
-	if (r->n_spans)
-		terminal_printf(term, "  %d of %d spans edited\n", r->n_edits, r->n_spans);
-	if (r->rejected.p)
-		terminal_printf(term, "  rejected (%.*s): %s\n", STR_ARG(r->rejected),
-				refinement_explain(r->rejected));
-}
-
 static void put_issue(struct terminal *term, const struct issue *i)
 {
 	terminal_printf(term, "    %lld ", (long long)i->severity);
@@ -103,8 +94,12 @@ void try_put_step(struct terminal *term, const struct step_rows *rows,
 {
 	if (rows->step.call_no != ROW_NULL)
 		put_response(term, &rows->step);
-	if (out->refinement)
-		put_refinement(term, out->refinement);
+	if (out->refinement && out->refinement->n_spans)
+		terminal_printf(term, "  %d of %d spans edited\n", out->refinement->n_edits,
+				out->refinement->n_spans);
+	if (rows->step.rejected.p)
+		terminal_printf(term, "  rejected (%.*s): %s\n", STR_ARG(rows->step.rejected),
+				refinement_explain(rows->step.rejected));
 	if (out->draft)
 		put_checks(term, out->draft);
 	put_comparison(term, out);

@@ -35,7 +35,7 @@ struct trial_job {
 
 	struct terminal text;
 	struct str result;	  /* for results_add() */
-	struct str failure;	  /* why an attempt of its open call failed; absent if none did */
+	struct str failure;	  /* why its latest attempt or response failed; may be absent */
 	struct str error_body;	  /* of that attempt; may be absent */
 	struct email *email;	  /* for --send-to, if it has passed; otherwise NULL */
 	int n_judged, n_rejected; /* drafts that the critic has answered for, and has not passed */

@@ -7,6 +7,7 @@
 #include "base/format/template.h"
 #include "base/text/text.h"
 #include "check/link.h"
+#include "job/email.h"
 #include "job/output/printed.h"
 #include "job/variables.h"
 
@@ -150,7 +151,7 @@ static struct str whole_url(const struct job *job, struct str text, const struct
 	if (link->kind != LINK_URL ||
 	    !(str_starts(rest, "https://") || str_starts(rest, "http://")))
 		return url;
-	for (int i = 0; i < job->n_variable; i++) {
+	for (int i = 0; job && i < job->n_variable; i++) {
 		const struct variable *v = &job->variable[i].typed;
 
 		if (v->type == VARIABLE_URL && v->value.n > url.n && v->value.n >= found.n &&
@@ -187,10 +188,11 @@ static void put_paragraph(struct arena *a, const struct job *job, struct buf *ou
 	buf_puts(out, "</p>\n");
 }
 
-static struct str plain_to_html(struct arena *a, const struct job *job, struct str text)
+struct str email_plain_to_html(struct arena *a, const struct job *job, struct str text)
 {
 	struct buf out = BUF(SIZE_MAX / 2);
 
+	text = cleaned(a, text);
 	for (struct str paragraph; str_part(&text, "\n\n", &paragraph);)
 		if (str_trim(paragraph).n)
 			put_paragraph(a, job, &out, paragraph);
@@ -262,8 +264,8 @@ static void put_tag(struct buf *out, struct str tag, struct str text, bool is_rt
 struct str body_html(struct arena *a, const struct job *job, struct str text, bool is_markdown,
 		     bool is_rtl)
 {
-	struct str html = is_markdown ? markdown_to_html_with_breaks(a, cleaned(a, text))
-				      : plain_to_html(a, job, cleaned(a, text));
+	struct str html = is_markdown ? markdown_to_html(a, cleaned(a, text))
+				      : email_plain_to_html(a, job, text);
 	struct buf out = BUF(SIZE_MAX / 2);
 
 	/* It begins with a tag, and all text is escaped, so each < begins one of our own tags. */

@@ -84,14 +84,6 @@ static bool fits_url(struct str url, const struct placeholder *p, enum variable_
 		       STR_ARG(p->name));
 }
 
-static struct str url_value(struct arena *a, struct str url, const struct placeholder *p,
-			    struct str value)
-{
-	if (p->whole.p == url.p)
-		return value;
-	return text_percent_encode(a, value, str_starts(url, "tel:") ? "+" : "@");
-}
-
 bool url_validate(const struct profile *profile, struct str url, struct err *err)
 {
 	struct str rest = url;
@@ -114,7 +106,7 @@ struct str url_fill(struct arena *a, const struct job *job, struct str url)
 
 		if (!v)
 			return str_c(NULL);
-		const struct str value = url_value(a, url, &p, v->typed.value);
+		const struct str value = printed_in_link(a, &v->typed, before(url, &p));
 
 		filled = arena_printf(a, "%s%.*s%.*s", filled.p, STR_ARG(before(from, &p)),
 				      STR_ARG(value));
@@ -232,18 +224,22 @@ static void put_value(struct filler *f, struct html_part part, const struct plac
 					 f->own->align};
 	const int own = str_among(p->name, own_names);
 	const struct job_variable *v = own < 0 ? value_of(f->s->job, p->name) : NULL;
-	const struct str value =
-		own < 0 ? printed_text(f->s->scratch, v->typed.value) : own_values[own];
+	const struct variable typed = v ? v->typed : (struct variable){.value = own_values[own]};
+	struct arena *a = f->s->scratch;
+	const struct str head = before(part.text, p);
+	const struct str link =
+		part.place == HTML_URL ? head : printed_link_before(a, f->s->job, head, -1);
+	struct str value = v ? printed_text(a, typed.value) : typed.value;
 
+	if (link.p && own != OWN_BODY)
+		value = printed_in_link(a, &typed, link);
 	if (own == OWN_BODY)
 		buf_str(&f->html, value);
 	else if (part.place == HTML_TEXT)
 		body_put_lines(&f->html, value);
-	else if (part.place == HTML_URL)
-		template_escape(&f->html, url_value(f->s->scratch, part.text, p, value));
 	else
 		template_escape(&f->html, value);
-	if (!v || (part.place == HTML_URL && p->whole.p != part.text.p))
+	if (!v || (part.place == HTML_URL && typed.type != VARIABLE_URL))
 		return;
 	buf_put(&f->printed, &(struct printed){v, {(int64_t)f->seen.n, (int64_t)value.n}},
 		sizeof(struct printed));

@@ -46,6 +46,7 @@ struct renderer {
 	const struct job *job;
 	struct str field, template;
 	bool escapes, in_code_block;
+	bool in_paragraph; /* `out` ends with a line of it */
 	struct buf out;
 	size_t field_at;    /* where in `out` the draft belongs */
 	struct buf printed; /* of struct printed, with spans in `out` */
@@ -73,15 +74,21 @@ static bool has_all_values(const struct renderer *r, struct str line, int item)
 }
 
 static void put_value(struct renderer *r, const struct job_variable *variable,
-		      struct markdown_place place)
+		      struct markdown_place place, int item)
 {
 	struct arena *scratch = arena_new();
-	const struct str value = printed_text(scratch, variable->typed.value);
+	const struct str link = printed_link_before(scratch, r->job, place.before, item);
+	/* A standard text with a mask must be refused, so the mask has to stay readable. */
+	const bool is_in_link =
+		link.p && !(r->job->is_masked && str_has(variable->typed.value, PRIVACY_MASK));
+	const struct str value = is_in_link ? printed_in_link(scratch, &variable->typed, link)
+					    : printed_text(scratch, variable->typed.value);
 	const struct printed printed = {variable, {(int64_t)r->out.n, (int64_t)value.n}};
 	const enum variable_type type = variable->typed.type;
 
 	if (r->escapes) {
-		markdown_escape(&r->out, value, type == VARIABLE_URL || type == VARIABLE_EMAIL,
+		markdown_escape(&r->out, value,
+				is_in_link || type == VARIABLE_URL || type == VARIABLE_EMAIL,
 				place);
 	} else {
 		buf_str(&r->out, value);
@@ -91,11 +98,33 @@ static void put_value(struct renderer *r, const struct job_variable *variable,
 	arena_free(scratch);
 }
 
+/* Markdown joins the lines of a paragraph, unless they end with two spaces. List items, the rows of
+ * a table and code stay apart by themselves. */
+static void break_line_before(struct renderer *r, struct str line)
+{
+	static const char *const starts[] = {"|", "- ", "* ", "```", "~~~", NULL};
+	static const char *const ends[] = {"  \n", "\\\n", "```\n", "~~~\n", NULL};
+
+	if (r->in_code_block || r->out.full)
+		return;
+	for (const char *const *start = starts; *start; start++)
+		if (str_starts(str_trim(line), *start))
+			return;
+	for (const char *const *end = ends; *end; end++)
+		if (str_ends(buf_view(&r->out), str_c(*end)))
+			return;
+	r->out.n--;
+	buf_puts(&r->out, "  \n");
+}
+
 static void put_line(struct renderer *r, struct str line, int item)
 {
 	const char *const begin = line.p;
 	struct str rest = line;
 
+	if (r->escapes && r->in_paragraph)
+		break_line_before(r, line);
+	r->in_paragraph = true;
 	for (struct placeholder p; placeholder_next(&rest, &p); line = rest) {
 		const struct str before = {begin, (size_t)(p.whole.p - begin)};
 
@@ -104,7 +133,7 @@ static void put_line(struct renderer *r, struct str line, int item)
 			r->field_at = r->out.n;
 		else
 			put_value(r, variables_find(r->job, p.name, item),
-				  (struct markdown_place){before, rest, r->in_code_block});
+				  (struct markdown_place){before, rest, r->in_code_block}, item);
 	}
 	buf_str(&r->out, line);
 	buf_putc(&r->out, '\n');
@@ -134,18 +163,17 @@ static bool is_code_fence(struct str line)
 /* A paragraph that is left out entirely takes the blank line after it along. */
 static void put_template(struct renderer *r, struct str template)
 {
-	bool is_paragraph_written = false, is_line_left_out = false;
+	bool is_line_left_out = false;
 
 	for (struct str line; str_part(&template, "\n", &line);) {
 		if (str_trim(line).n > 0) {
 			is_line_left_out = !put_lines(r, line);
-			is_paragraph_written |= !is_line_left_out;
 			r->in_code_block ^= is_code_fence(line);
 			continue;
 		}
-		if (is_paragraph_written || !is_line_left_out)
+		if (r->in_paragraph || !is_line_left_out)
 			buf_putc(&r->out, '\n');
-		is_paragraph_written = is_line_left_out = false;
+		r->in_paragraph = is_line_left_out = false;
 	}
 }
 
@@ -220,8 +248,10 @@ struct answer output_render(struct arena *a, const struct profile *profile, cons
 
 	if (!profile->n_template)
 		return *draft;
-	for (int i = 0; i < n; i++)
-		text[i] = framed(a, output_frame(a, profile, job, field[i]),
-				 answer_part(draft, field[i]));
+	for (int i = 0; i < n; i++) {
+		const struct str part = answer_part(draft, field[i]);
+
+		text[i] = framed(a, output_frame_around(a, profile, job, field[i], part), part);
+	}
 	return answer_of_fields(a, field, profile->n_field ? n : 0, text);
 }

@@ -322,5 +322,7 @@ const char *refinement_explain(struct str rejected)
 		return "the result is no closer to passing its checks";
 	if (str_is(rejected, "formula"))
 		return "the new formula does not prove the figure";
+	if (str_starts(rejected, ANSWER_MISSING))
+		return "that member of the JSON object is missing";
 	return str_starts(rejected, "check:") ? "the edit breaks a hard check" : NULL;
 }

@@ -307,6 +307,40 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 	return is_whole;
 }
 
+/* ---- a missing member ---- */
+
+struct str answer_find_missing(const struct history *history, const struct call *call,
+			       struct str response)
+{
+	struct json *object;
+	struct str text, name = NO_TEXT;
+	enum shape shape;
+	struct err err;
+	int n = 1;
+	const struct str *member =
+		call->want == WANT_EDITS ? &STR_OF("edits") : profile_parts(history->profile, &n);
+
+	if (format_uses_delimiters(call->want, call->model) ||
+	    !unwrap_object(response, &object, &text, &shape, &err))
+		return NO_TEXT;
+	if (!json_get(object, "nonce"))
+		name = STR_OF("nonce");
+	for (int i = 0; i < n && !name.p; i++)
+		if (!json_get(object, member[i].p))
+			name = member[i];
+	json_free(object);
+	return name.p ? arena_printf(history->arena, ANSWER_MISSING "%s", name.p) : NO_TEXT;
+}
+
+struct str answer_explain_missing(struct arena *a, struct str rejected)
+{
+	const struct str name = str_sub(rejected, strlen(ANSWER_MISSING), rejected.n);
+
+	return str_starts(rejected, ANSWER_MISSING)
+		       ? arena_printf(a, "%.*s is missing", STR_ARG(name))
+		       : NO_TEXT;
+}
+
 /* ---- a request for a person ---- */
 
 /* Whether @text has no letters or digits, or only one of the words that models write for null. */

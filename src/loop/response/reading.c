@@ -39,6 +39,16 @@ static void read_supplied_draft(const struct history *history, struct reading *o
 	}
 }
 
+/* Tells the repeated call, and the user, which member a response in the wrong format lacks. */
+static void name_missing_member(const struct history *history, const struct call *call,
+				struct str text, struct reading *out)
+{
+	if (out->defects.kinds != DEFECT(DEFECT_FORMAT).kinds)
+		return;
+	out->missing = answer_find_missing(history, call, text);
+	out->defects.detail[DEFECT_FORMAT] = answer_explain_missing(history->arena, out->missing);
+}
+
 static void read_draft(const struct history *history, const struct call *call, struct str text,
 		       struct reading *out)
 {
@@ -49,6 +59,7 @@ static void read_draft(const struct history *history, const struct call *call, s
 			       : DEFECT(DEFECT_FORMAT);
 	if (!out->defects.kinds)
 		out->draft = first_draft(history, &answer, ORIGIN_generated);
+	name_missing_member(history, call, text, out);
 }
 
 static void read_edits(const struct history *history, const struct call *call, struct str text,
@@ -59,6 +70,9 @@ static void read_edits(const struct history *history, const struct call *call, s
 
 	out->defects = call->is_repair ? repair_apply(history, refinement, call, text, result)
 				       : refinement_apply(history, refinement, call, text, result);
+	name_missing_member(history, call, text, out);
+	if (out->missing.p)
+		result->rejected = out->missing;
 	out->refinement = result;
 	out->draft = refinement->result;
 	if (!call->is_repair || !out->defects.kinds) /* a discarded repair keeps none */
