@@ -17,6 +17,7 @@
  *
  *  - Two workers read one record during a rebalance. PostgreSQL deduplicates it.
  *  - Retention has deleted unread records. report_loss() logs how many.
+ *  - A topic is recreated. The member notices, and step 2 is repeated.
  */
 #include "base/core/array.h"
 #include "base/core/memory.h"
@@ -36,7 +37,7 @@ struct consumer {
 
 	rd_kafka_topic_partition_list_t *topics;  /* in priority order */
 	int n_foreign;				  /* as in consumer_config */
-	rd_kafka_topic_partition_list_t *reading; /* the partitions, with their start offsets */
+	rd_kafka_topic_partition_list_t *reading; /* the partitions, with their next offsets */
 	rd_kafka_topic_partition_list_t *unread;  /* first unread offset of each partition */
 
 	/* A queue for each topic but the last, so that a backlog elsewhere does not block it. */
@@ -55,13 +56,13 @@ struct consumer {
  * Without an intake offset the database has no record of the partition; it may have been restored
  * from a backup. Without a committed offset the topic may have been recreated, and the intake
  * offset could be past its end. Reading from the beginning is safe in both cases, because intake
- * skips duplicates.
+ * skips duplicates. But librdkafka may remember where the old topic began, so ask for offset 0.
  */
 static int64_t start_offset(int64_t intake_offset, const rd_kafka_topic_partition_t *committed)
 {
-	if (intake_offset < 0 || committed->err || committed->offset < 0)
+	if (intake_offset < 0 || committed->err)
 		return RD_KAFKA_OFFSET_BEGINNING;
-	return MIN(intake_offset, committed->offset);
+	return MIN(intake_offset, MAX(committed->offset, 0));
 }
 
 static bool is_foreign(const struct consumer *c, const char *topic)
@@ -162,6 +163,11 @@ static int borrow_headers(struct consumer *c, const rd_kafka_message_t *m)
 	return (int)n;
 }
 
+static int64_t offset_after(const rd_kafka_message_t *m)
+{
+	return m->err ? m->offset : m->offset + 1;
+}
+
 /* Reports unread offsets before @m (a record or a partition EOF) that the broker has deleted.
  * Transactions and compaction also leave gaps, but those are above the log start offset. */
 static void report_loss(struct consumer *c, struct str topic, const rd_kafka_message_t *m)
@@ -173,7 +179,7 @@ static void report_loss(struct consumer *c, struct str topic, const rd_kafka_mes
 	if (!unread)
 		return;
 	const int64_t from = unread->offset;
-	unread->offset = m->err ? m->offset : m->offset + 1;
+	unread->offset = offset_after(m);
 	if (m->offset <= from ||
 	    rd_kafka_get_watermark_offsets(c->reader, topic.p, m->partition, &log_start, &log_end))
 		return;
@@ -191,9 +197,13 @@ static void report_loss(struct consumer *c, struct str topic, const rd_kafka_mes
 static bool deliver(struct consumer *c, const rd_kafka_message_t *m)
 {
 	struct str topic = str_c(m->rkt ? rd_kafka_topic_name(m->rkt) : "");
+	rd_kafka_topic_partition_t *reading =
+		rd_kafka_topic_partition_list_find(c->reading, topic.p, m->partition);
 
-	if (!m->err || m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF)
+	if (reading && (!m->err || m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF)) {
+		reading->offset = offset_after(m);
 		report_loss(c, topic, m);
+	}
 	if (m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
 		c->events.at_end(c->owner, topic, m->partition, m->offset);
 		return false;
@@ -262,8 +272,13 @@ void consumer_store(struct consumer *c, struct str topic, int32_t partition, int
 {
 	char name[TOPIC_NAME_BYTES];
 
-	if (member_is_assigned(c->member) && kafka_topic(topic, name) &&
-	    rd_kafka_topic_partition_list_find(c->reading, name, partition))
+	if (!member_is_assigned(c->member) || !kafka_topic(topic, name))
+		return;
+	const rd_kafka_topic_partition_t *reading =
+		rd_kafka_topic_partition_list_find(c->reading, name, partition);
+
+	/* A higher offset is from before the assignment, and so perhaps from a deleted topic. */
+	if (reading && next_offset <= reading->offset)
 		member_store(c->member, name, partition, next_offset);
 }
 

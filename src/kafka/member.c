@@ -5,20 +5,26 @@
  *
  *  1. on_rebalance() receives the member's partitions and requests their committed offsets.
  *  2. serve_answer() passes the partitions and their offsets on to the owner.
- *  3. member_commit() sends the offsets that the owner has stored.
+ *  3. Once a second, the member requests the committed offsets again. If they are still there,
+ *     serve_answer() commits the offsets that the owner has stored.
  *
  * Failure modes:
  *
  *  - Another rebalance begins. This can happen at any time, and leads back to REBALANCING.
  *  - The broker does not return the committed offsets. The member retries after a second.
  *  - A commit fails. That causes only duplicates, and the next commit supersedes it.
+ *  - A topic is deleted and recreated. librdkafka goes on at its old offset if the new topic is
+ *    long enough, and reports nothing. But the broker deletes a topic's committed offsets with it,
+ *    so the member notices that one is gone, and passes the assignment on again. A commit would
+ *    erase that sign, which is why step 3 asks first, and why a rebalance commits nothing.
  */
 #include "member.h"
 
 #include "base/core/memory.h"
+#include "base/os/log.h"
 #include "login.h"
 
-enum { RETRY_MS = 1000, COMMIT_MS = 1000 };
+enum { REQUEST_MS = 1000 };
 
 enum membership {
 	NOT_JOINED,	  /* before member_join() */
@@ -33,7 +39,9 @@ struct member {
 	enum membership membership;
 	rd_kafka_topic_partition_list_t *granted; /* the group's assignment */
 	rd_kafka_topic_partition_list_t *stored;  /* offsets for the next commit */
-	struct timer *retry_timer, *commit_timer;
+	rd_kafka_topic_partition_list_t *known;	  /* those that have a committed offset */
+	struct timer *request_timer;
+	int n_requests; /* that fetch or commit offsets, and have no answer yet */
 
 	rd_kafka_queue_t *group_events;
 	rd_kafka_queue_t *answers; /* results of committed-offset requests */
@@ -61,47 +69,73 @@ static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 	kafka_warn(m->config.log_throttle, rk, (rd_kafka_resp_err_t)code, text);
 }
 
-/* ---- committing ---- */
-
-void member_store(struct member *m, const char *topic, int32_t partition, int64_t next_offset)
-{
-	rd_kafka_topic_partition_list_del(m->stored, topic, partition);
-	rd_kafka_topic_partition_list_add(m->stored, topic, partition)->offset = next_offset;
-}
+/* ---- committed offsets ---- */
 
 void member_commit(struct member *m)
 {
 	const int async = 1;
 
-	if (m->stored->cnt)
-		warn_code(m, rd_kafka_commit(m->rk, m->stored, async));
+	if (!m->stored->cnt)
+		return;
+	const rd_kafka_resp_err_t code = rd_kafka_commit(m->rk, m->stored, async);
+
+	warn_code(m, code);
+	m->n_requests += !code;
 	kafka_clear(m->stored);
 }
 
-static void on_commit_timer(void *owner)
+/* If the topic is gone already, the next answer shows that, like any deleted offset. */
+static void on_commit(rd_kafka_t *rk, rd_kafka_resp_err_t code,
+		      rd_kafka_topic_partition_list_t *list, void *owner)
 {
-	member_commit(owner);
-}
+	struct member *m = owner;
 
-/* ---- fetching the committed offsets ---- */
+	m->n_requests--;
+	warn_code(m, code);
+	for (int i = 0; list && i < list->cnt; i++) {
+		const rd_kafka_topic_partition_t *p = &list->elems[i];
+
+		if ((p->err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART || (!code && !p->err)) &&
+		    !rd_kafka_topic_partition_list_find(m->known, p->topic, p->partition))
+			rd_kafka_topic_partition_list_add(m->known, p->topic, p->partition);
+	}
+}
 
 static void pass_on(struct member *m, const rd_kafka_topic_partition_list_t *committed)
 {
+	kafka_clear(m->stored);
 	m->config.assigned(m->config.owner, committed);
 	m->membership = ASSIGNED;
 }
 
 /* Uses the admin API, because rd_kafka_committed() would block the event loop. */
-static void request_committed(void *owner)
+static void request_committed(struct member *m)
 {
-	struct member *m = owner;
-
-	if (m->membership != FETCHING_OFFSETS)
+	if ((m->membership != FETCHING_OFFSETS && m->membership != ASSIGNED) || !m->granted->cnt)
 		return;
+	m->n_requests++;
 	rd_kafka_ListConsumerGroupOffsets_t *of =
 		rd_kafka_ListConsumerGroupOffsets_new(m->config.group, m->granted);
 	rd_kafka_ListConsumerGroupOffsets(m->rk, &of, 1, NULL, m->answers);
 	rd_kafka_ListConsumerGroupOffsets_destroy(of);
+}
+
+/* A request that overtook a commit would find its offset missing. */
+static void request_unless_waiting(void *owner)
+{
+	struct member *m = owner;
+
+	if (!m->n_requests)
+		request_committed(m);
+}
+
+/* A partition's first commit is hurried, because until then a recreated topic goes unnoticed. */
+void member_store(struct member *m, const char *topic, int32_t partition, int64_t next_offset)
+{
+	rd_kafka_topic_partition_list_del(m->stored, topic, partition);
+	rd_kafka_topic_partition_list_add(m->stored, topic, partition)->offset = next_offset;
+	if (!rd_kafka_topic_partition_list_find(m->known, topic, partition))
+		request_unless_waiting(m);
 }
 
 /* Returns the partitions in @answer, or NULL if the request failed. */
@@ -128,17 +162,48 @@ static bool has_same_partitions(const rd_kafka_topic_partition_list_t *a,
 	return a->cnt == b->cnt;
 }
 
+/* Updates m->known, and returns whether the broker has deleted a committed offset. */
+static bool find_deleted(struct member *m, const rd_kafka_topic_partition_list_t *committed)
+{
+	bool has_any = false;
+
+	for (int i = 0; i < committed->cnt; i++) {
+		const rd_kafka_topic_partition_t *p = &committed->elems[i];
+
+		if (p->err)
+			continue;
+		const bool is_known =
+			rd_kafka_topic_partition_list_del(m->known, p->topic, p->partition);
+
+		if (p->offset >= 0) {
+			rd_kafka_topic_partition_list_add(m->known, p->topic, p->partition);
+		} else if (is_known) {
+			log_warn("topic_deleted", L_STR("topic", p->topic),
+				 L_INT("partition", p->partition),
+				 L_STR("hint",
+				       "a new topic of this name is read from its beginning; "
+				       "resubmit any jobs that were unread in the old one "
+				       "(duplicates are skipped)"));
+			has_any = true;
+		}
+	}
+	return has_any;
+}
+
 /* The result may be for an earlier assignment. */
 static void serve_answer(struct member *m, rd_kafka_event_t *answer)
 {
 	const rd_kafka_topic_partition_list_t *committed = committed_of(m, answer);
 
-	if (m->membership != FETCHING_OFFSETS)
+	m->n_requests--;
+	if (!committed || m->membership == REBALANCING ||
+	    !has_same_partitions(m->granted, committed))
 		return;
-	if (committed && has_same_partitions(m->granted, committed))
+	if (find_deleted(m, committed) || m->membership == FETCHING_OFFSETS) {
 		pass_on(m, committed);
-	else
-		timer_start(m->retry_timer, RETRY_MS, 0);
+		return;
+	}
+	member_commit(m);
 }
 
 /* ---- rebalancing ---- */
@@ -169,9 +234,7 @@ static void on_rebalance(rd_kafka_t *rk, rd_kafka_resp_err_t code,
 	struct member *m = owner;
 	const bool grants = code == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
 
-	if (rd_kafka_assignment_lost(rk))
-		kafka_clear(m->stored);
-	member_commit(m);
+	kafka_clear(m->stored);
 	if (!is_cooperative(rk))
 		kafka_clear(m->granted);
 	for (int i = 0; i < list->cnt; i++) {
@@ -278,6 +341,7 @@ struct member *member_new(struct reactor *r, const struct member_config *config,
 	m->config = *config;
 	rd_kafka_conf_set_opaque(conf, m);
 	rd_kafka_conf_set_rebalance_cb(conf, on_rebalance);
+	rd_kafka_conf_set_offset_commit_cb(conf, on_commit);
 	rd_kafka_conf_set_error_cb(conf, on_error);
 	m->rk = login_client_new(RD_KAFKA_CONSUMER, conf, err);
 	if (!m->rk) {
@@ -287,14 +351,14 @@ struct member *member_new(struct reactor *r, const struct member_config *config,
 	m->config.group = mem_must(strdup(config->group));
 	m->granted = rd_kafka_topic_partition_list_new(0);
 	m->stored = rd_kafka_topic_partition_list_new(0);
+	m->known = rd_kafka_topic_partition_list_new(0);
 	rd_kafka_poll_set_consumer(m->rk);
 	m->group_events = rd_kafka_queue_get_consumer(m->rk);
 	m->answers = rd_kafka_queue_new(m->rk);
 	wakeup_attach(config->wakeup, m->group_events);
 	wakeup_attach(config->wakeup, m->answers);
-	m->retry_timer = timer_new(r, request_committed, m);
-	m->commit_timer = timer_new(r, on_commit_timer, m);
-	timer_start(m->commit_timer, COMMIT_MS, COMMIT_MS);
+	m->request_timer = timer_new(r, request_unless_waiting, m);
+	timer_start(m->request_timer, REQUEST_MS, REQUEST_MS);
 	return m;
 }
 
@@ -305,11 +369,11 @@ void member_free(struct member *m)
 	wakeup_destroy_queue(m->group_events);
 	wakeup_destroy_queue(m->answers);
 	wakeup_destroy_queue(m->closing);
-	timer_close(m->retry_timer);
-	timer_close(m->commit_timer);
+	timer_close(m->request_timer);
 	rd_kafka_topic_partition_list_destroy(m->granted);
 	rd_kafka_topic_partition_list_destroy(m->stored);
 	login_client_free(m->rk);
+	rd_kafka_topic_partition_list_destroy(m->known);
 	free((char *)m->config.group);
 	free(m);
 }

@@ -13,7 +13,8 @@ struct member_config {
 	const char *group;
 	struct wakeup *wakeup; /* its callback must call member_serve() */
 	struct kafka_log_throttle *log_throttle;
-	/* Receives the whole new assignment, with the committed offsets. The list is borrowed. */
+	/* Receives the whole new assignment, with the committed offsets, and receives it again if
+	 * one of its topics was deleted. The list is borrowed. */
 	void (*assigned)(void *owner, const rd_kafka_topic_partition_list_t *committed);
 	void *owner;
 };
@@ -30,7 +31,7 @@ void member_serve(struct member *);
 /* False from the start of a rebalance until `assigned` has returned. */
 bool member_is_assigned(const struct member *);
 
-/* Sets an offset for the next commit, which happens once a second and at a rebalance. */
+/* Sets an offset for the next commit, which happens once a second. A rebalance drops it. */
 void member_store(struct member *, const char *topic, int32_t partition, int64_t next_offset);
 void member_commit(struct member *);
 

@@ -33,6 +33,16 @@ def passed(stack, *ids):
     return ends(stack, ids[0].split("-")[0] + "-") == {id: PASSED for id in ids}
 
 
+def committed(stack, name):
+    """Returns the offset that the group of topic() has committed for its first partition."""
+    consumer = confluent_kafka.Consumer({"bootstrap.servers": stack.brokers, "group.id": name})
+    (found,) = consumer.committed(
+        [confluent_kafka.TopicPartition(f"draftmill.{name}", 0)], timeout=PATIENCE_S
+    )
+    consumer.close()
+    return found.offset
+
+
 def test_topics_exist_once_reported_as_created(stack):
     """A broker acknowledges new topics a moment before its metadata lists them."""
     for number in range(5):
@@ -139,6 +149,27 @@ def test_a_topic_recreated_under_a_running_worker_is_read_from_its_beginning(sta
     wait_ended(stack, *names("after", 3))
     # The drain must end, although the old topic's offset lies beyond the end of the new one.
     drain(stack, *words)
+    assert worker.terminate() == 0
+    verify.everything(stack)
+
+
+@pytest.mark.parametrize("n_new", [5, 12])
+def test_a_topic_that_is_refilled_before_the_worker_notices_loses_no_job(stack, n_new):
+    """The worker's offset is valid in the new topic too, so librdkafka reports nothing."""
+    name = f"refilled{n_new}"
+    words = topic(stack, name)
+    send_to(stack, name, *names(f"first{n_new}", 5))
+    worker = stack.start_worker(*words, env={"DRAFTMILL_KAFKA_OPTIONS_SESSION_TIMEOUT_MS": "15000"})
+    wait_ended(stack, *names(f"first{n_new}", 5))
+    wait_until(lambda: committed(stack, name) == 5)
+    worker.sigstop()
+    stack.broker.delete_topic(f"draftmill.{name}")
+    topic(stack, name)
+    send_to(stack, name, *names(name, n_new))
+    worker.sigcont()
+    wait_ended(stack, *names(name, n_new))
+    wait_until(lambda: committed(stack, name) == n_new)
+    assert [line["topic"] for line in events(worker, "topic_deleted")] == [f"draftmill.{name}"]
     assert worker.terminate() == 0
     verify.everything(stack)
 

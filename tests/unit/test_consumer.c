@@ -308,6 +308,7 @@ static void stored_offsets_are_committed_on_closing(void **state)
 	for (int i = 0; i < 3; i++) /* partition 3 is never stored */
 		consumer_store(w->consumer, STR_OF("jobs"), i, 25);
 	consumer_store(w->consumer, STR_OF("jobs"), N_PARTITIONS + 5, 7); /* not assigned */
+	consumer_store(w->consumer, STR_OF("jobs"), 3, 26); /* beyond what was delivered */
 	consumer_store(w->consumer, STR_OF("other"), 0, 7);
 	close_it(w);
 	for (int i = 0; i < N_PARTITIONS; i++) {
