@@ -9,7 +9,7 @@ from contextlib import closing
 
 import pytest
 import verify
-from billing import PARTITIONS, TOPIC, Invoices, use_example
+from billing import PARTITIONS, TOPIC, Invoices, start_on_change, use_example
 from emails import sending
 from golden import golden
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, events
@@ -99,6 +99,7 @@ def dead_letters(stack):
 
 @pytest.mark.parametrize("pace", ["held", "running", "unread"])
 def test_later_events_correct_and_cancel_pending_jobs(stack, table, batch, pace):
+    start_on_change(stack.config)
     table.make_overdue(*range(1, 11))
     table.insert(11, status="overdue")  # it never matches the mapping's filter
     table.insert(12)
@@ -146,6 +147,23 @@ def test_later_events_correct_and_cancel_pending_jobs(stack, table, batch, pace)
     assert count(stack, f"job WHERE id = '1:{NOVEMBER}'") == 1
     assert not count(stack, "expected_job")
     verify.everything(stack)
+
+
+def test_the_example_reminds_however_an_invoice_became_overdue(stack, table):
+    table.insert(1, status="overdue")
+    table.insert(2, status="partial")
+    table.update(2, status="overdue")
+    table.make_overdue(3, 5, 7)
+    table.insert(8)
+    stack.start_worker()
+    table.settle()
+    table.delete(3)  # its primary key becomes 4
+    table.insert(4, number="INV-3", status="overdue")
+    # A new snapshot. Meanwhile 5 was deleted, 7 was paid, and 8 has become overdue.
+    for no, status in (1, "overdue"), (7, "paid"), (8, "overdue"):
+        table.change(no, "r", {**table.rows[no], "status": status})
+    table.settle()
+    assert release(table) == [email(no) for no in (1, 2, 4, 5, 8)]
 
 
 def test_a_settled_id_is_never_written_again(stack, table):
@@ -231,6 +249,7 @@ def test_old_events_never_bring_old_data_back(stack, table, batch):
 
 
 def test_a_rewind_starts_a_row_with_its_newest_data(stack, table):
+    start_on_change(stack.config)
     replace_in(stack.config, "/before/status: open", "/before/status: opne")
     table.make_overdue(1, 2)
     table.update(1, amount_cents=20000)
@@ -262,6 +281,7 @@ def test_a_job_that_a_retired_profile_rejects_can_be_recovered(stack, table):
 
 
 def test_keys_snapshots_and_partitions(stack, table):
+    start_on_change(stack.config)
     table.make_overdue(1, 2, 3, 4, 5)
     stack.start_worker()
     table.settle()
@@ -293,6 +313,7 @@ def test_keys_snapshots_and_partitions(stack, table):
 
 
 def test_rows_may_swap_ids_or_change_their_key(stack, table):
+    start_on_change(stack.config)
     replace_in(stack.config, *BY_NUMBER)
     for no in 1, 2, 3, 5:
         table.make_overdue(no, amount_cents=no * 10000)
@@ -509,6 +530,7 @@ def test_random_nights_agree_with_a_model(stack, table):
     print(f"SEED={seed}")
     chance = random.Random(seed)
     started, sent = set(), {}
+    start_on_change(stack.config)
     review_large_amounts(stack)
 
     def change(no):

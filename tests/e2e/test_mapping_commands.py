@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 import verify
-from billing import use_example
+from billing import start_on_change, use_example
 from golden import golden
 from jobs import drain, ends, job
 from stack import ROOT, own_config, replace_in
@@ -81,6 +81,7 @@ def test_try_shows_the_job_and_runs_it(stack, config):
 
 
 def test_try_says_why_an_event_is_no_job(stack, config):
+    start_on_change(config)
     bare = json.loads(EVENT)["payload"]
     lines = [{**bare, "op": "r"}, {**bare, "before": None}, bare]
     done = try_event(stack, config, "\n".join(map(json.dumps, lines)), "--format", "jsonl")
@@ -92,6 +93,7 @@ def test_try_says_why_an_event_is_no_job(stack, config):
 
 
 def test_try_says_what_a_later_event_does(stack, config):
+    start_on_change(config)
     bare = json.loads(EVENT)["payload"]
     row = {**bare["after"], "due_date": "2026-11-16", "amount_cents": 100}
     lines = [
@@ -137,6 +139,7 @@ def test_dates_may_come_as_debeziums_iso_strings(stack, config):
     ],
 )
 def test_check_config_finds_mistakes(stack, config, old, new):
+    start_on_change(config)
     use_profile_without_input(config)
     replace_in(config, old, new)
     problems = check(stack, config)["problems"]

@@ -22,6 +22,15 @@ def use_example(config):
     )
 
 
+def start_on_change(config):
+    """Narrows the example's filter, so that it differs from that of the profile."""
+    replace_in(
+        config,
+        "filter: {/after/status: overdue}",
+        "filter: {/op: u, /before/status: open, /after/status: overdue}",
+    )
+
+
 class Invoices:
     """Reports its changes as Debezium does with REPLICA IDENTITY FULL and without schemas."""
 
