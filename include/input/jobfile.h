@@ -34,6 +34,7 @@ struct jobfile_line {
 	const struct input *input; /* what it was read with; NULL if it came as a message */
 	struct str filter_of; /* the name of the profile whose filter it has passed, or absent */
 	int64_t title_rows;   /* JOBFILE_NOTE: how many rows above the header were skipped */
+	int64_t footer_no;    /* JOBFILE_NOTE: see struct layout */
 	const char *error;    /* otherwise: the error in one word */
 	struct err why;	      /* and in a sentence */
 };

@@ -27,6 +27,8 @@ struct rowfile_options {
 	const char *encoding;	    /* of a CSV file that is not Unicode; may be NULL */
 	const struct str *expected; /* names that the header probably has, which help to find it */
 	int n_expected;
+	struct str
+		id; /* the column that identifies a row, which shows where a JSON file has them */
 	/* The rows are not job messages or events, so csv_unwrap_text() applies, and an envelope
 	 * around a JSON array is removed. */
 	bool is_export;
@@ -45,6 +47,7 @@ struct layout {
 	char delimiter;
 	int64_t header_no; /* the header's row */
 	bool has_title;	   /* rows above the header were skipped */
+	int64_t footer_no; /* the first of the totals at the end, which are skipped; 0: none */
 	struct csv_column *column;
 	int n_column;
 };

@@ -40,5 +40,8 @@ struct total_signs totals_add(struct totals *, const struct json *row, bool has_
 
 /* Whether the cell begins with a word such as "Total". */
 bool is_total_label(struct str cell);
+/* Whether the @cells of a CSV row begin with a label such as "Total rows", and have nothing else
+ * but figures. This is stricter than the signs above, because such a row is skipped. */
+bool is_footer(struct str cells);
 
 #endif

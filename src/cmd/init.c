@@ -102,8 +102,20 @@ static void ask_id(struct init *init)
 
 	if (!init->is_email)
 		question.text = "Which column identifies a document, so that it is written once?";
-	while (ask_columns(init, &question, ID, ANY) && !column_with(init, ID)->n_value)
-		ask_reject(init, &question, "%s is empty", column_with(init, ID)->label);
+	while (ask_columns(init, &question, ID, ANY)) {
+		if (survey_list_of_id(init))
+			show_file(init);
+		const struct column *id = column_with(init, ID);
+
+		if (!id->n_value)
+			ask_reject(init, &question, "%s is empty", id->label);
+		else if (id->list && id->path.n && id->list->n_item > init->n_row)
+			ask_reject(init, &question,
+				   "%s is in a list; if that has the rows, extract them with jq",
+				   id->label);
+		else
+			return;
+	}
 }
 
 /* The default is the answer that cannot write to anyone twice. */
@@ -358,17 +370,20 @@ static void ask_required(struct init *init)
 static bool is_language(struct str text)
 {
 	struct arena *scratch = arena_new();
-	const bool result = locale_read(scratch, text, &(struct locale){0});
+	const bool result =
+		locale_read(scratch, text, &(struct locale){0}) && locale_is_whole(text);
 
 	arena_free(scratch);
 	return result;
 }
 
-/* "DE" and "CA" are more likely countries, and "no" is more likely an answer. */
+/* "DE" and "CA" are more likely countries, "Ms" and "Dan" people, and "no" an answer. */
 static bool is_surely_language(struct str text)
 {
+	static const char *const words[] = {"no", "mr", "ms", NULL};
+
 	return is_language(text) && !str_only(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") &&
-	       strcasecmp(text.p, "no") != 0;
+	       (text.n > strlen("Dan") || !text_is_upper(text.p[0])) && str_among(text, words) < 0;
 }
 
 /* There is no default, because the task may be in any language, or ask for one. */

@@ -69,6 +69,12 @@ enum row_result array_next(FILE *file, bool is_first, struct buf *out)
 
 /* ---- the whole file ---- */
 
+/* How well an object matches the columns that a row is expected to have. */
+struct fit {
+	bool has_id;
+	int n_expected;
+};
+
 struct search {
 	FILE *file;
 	const struct rowfile_options *options;
@@ -76,7 +82,41 @@ struct search {
 	bool is_row;	       /* the outermost object is a row or a job message */
 	int n_filled, n_empty; /* arrays that may hold the rows */
 	off_t start;
+
+	struct fit outer;
+	bool is_event;	  /* the outermost object is a CloudEvent */
+	bool is_in_value; /* the search is within a value that a row or a job message would have */
+	int n_with_id;	  /* the other arrays whose items have the id */
+	struct fit item;  /* of the last of them */
+	off_t item_start;
 };
+
+/* Returns whether @key is expected. */
+static bool fit_add(struct fit *fit, const struct rowfile_options *options, struct str key)
+{
+	fit->has_id |= options->id.p && column_is_in(options->id, key);
+	for (int i = 0; i < options->n_expected; i++)
+		if (column_is_in(options->expected[i], key)) {
+			fit->n_expected++;
+			return true;
+		}
+	return false;
+}
+
+static struct fit fit_of_piece(const struct search *s)
+{
+	struct fit fit = {0};
+	struct json *item = NULL;
+	const struct json *value;
+	struct str key;
+
+	if (json_read_exact(buf_view(&s->piece), &item, NULL) == JSON_OK &&
+	    json_kind(item) == JSON_OBJECT)
+		for (size_t i = 0; json_member(item, i, &key, &value); i++)
+			fit_add(&fit, s->options, key);
+	json_free(item);
+	return fit;
+}
 
 /* A value that is too large, or has a key twice, makes only its own row invalid. */
 static bool is_intact(const struct buf *piece)
@@ -92,28 +132,37 @@ static bool is_intact(const struct buf *piece)
 
 /* These functions return false where the search ends early. The bracket has been consumed. */
 
-static bool search_array(struct search *s)
+static bool search_array(struct search *s, bool may_have_id)
 {
 	const int first = peek(s->file);
+	const off_t start = ftello(s->file);
 	enum row_result got;
 
 	s->n_filled += first == '{' || first == EOF;
 	s->n_empty += first == ']';
 	if (first == '{' || (first == ']' && !s->n_filled))
-		s->start = ftello(s->file);
+		s->start = start;
 	for (bool is_first = true; (got = array_next(s->file, is_first, &s->piece)) == ROW_READ;
-	     is_first = false)
+	     is_first = false) {
 		if (!is_intact(&s->piece))
 			return false;
+		const struct fit fit = may_have_id ? fit_of_piece(s) : (struct fit){0};
+
+		if (fit.has_id) {
+			s->n_with_id++;
+			s->item = fit;
+			s->item_start = start;
+			may_have_id = false;
+		}
+	}
 	return got == ROW_END && take(s->file, ']');
 }
 
-static bool is_key_of_row(const struct search *s, struct str key)
+static void add_outer_key(struct search *s, struct str key)
 {
-	for (int i = 0; i < s->options->n_expected; i++)
-		if (column_is_in(s->options->expected[i], key))
-			return true;
-	return job_has_member(key) || strcasecmp(key.p, "id") == 0 || str_is(key, "specversion");
+	s->is_in_value = fit_add(&s->outer, s->options, key) || job_has_member(key);
+	s->is_event |= str_is(key, "specversion");
+	s->is_row |= s->is_in_value || s->is_event || strcasecmp(key.p, "id") == 0;
 }
 
 static bool search_key(struct search *s, int depth)
@@ -123,9 +172,10 @@ static bool search_key(struct search *s, int depth)
 			    json_read(buf_view(&s->piece), &key, NULL) == JSON_OK &&
 			    json_kind(key) == JSON_STRING;
 
-	s->is_row = is_key && depth == 0 && is_key_of_row(s, json_str(key));
+	if (is_key && depth == 0)
+		add_outer_key(s, json_str(key));
 	json_free(key);
-	return is_key && !s->is_row && take(s->file, ':');
+	return is_key && take(s->file, ':');
 }
 
 static bool search_object(struct search *s, int depth)
@@ -134,7 +184,7 @@ static bool search_object(struct search *s, int depth)
 		bool is_valid = (is_first || take(s->file, ',')) && search_key(s, depth);
 
 		if (is_valid && take(s->file, '['))
-			is_valid = search_array(s);
+			is_valid = search_array(s, s->options->id.p && !s->is_in_value);
 		else if (is_valid && depth < ENVELOPE_DEPTH_MAX && take(s->file, '{'))
 			is_valid = search_object(s, depth + 1);
 		else if (is_valid)
@@ -143,6 +193,13 @@ static bool search_object(struct search *s, int depth)
 			return false;
 	}
 	return true;
+}
+
+/* An envelope may have an Id and a Status of its own, and other lists beside the rows. */
+static bool has_list_of_rows(const struct search *s)
+{
+	return s->n_with_id && !s->is_event &&
+	       (!s->outer.has_id || s->item.n_expected > s->outer.n_expected);
 }
 
 enum finding { NO_ARRAY, NO_ARRAY_YET, ONE_ARRAY, SEVERAL_ARRAYS, BROKEN_ARRAY };
@@ -156,14 +213,18 @@ static enum finding search(struct search *s)
 
 	/* The header of a CSV file may begin with "[Name]". */
 	if (take(s->file, '[') && (is_among(peek(s->file), "{]") || feof(s->file)))
-		is_valid = search_array(s);
+		is_valid = search_array(s, false);
 	else if (first == '{' && s->options->is_export && take(s->file, '{'))
 		is_valid = search_object(s, 0);
 	else
 		return NO_ARRAY;
-	const int n_array = s->n_filled ? s->n_filled : s->n_empty;
+	int n_array = s->is_row ? 0 : s->n_filled ? s->n_filled : s->n_empty;
 
-	if (s->is_row || !n_array)
+	if (has_list_of_rows(s)) {
+		n_array = s->n_with_id;
+		s->start = s->item_start;
+	}
+	if (!n_array)
 		return !is_valid && feof(s->file) ? NO_ARRAY_YET : NO_ARRAY;
 	if (!is_valid)
 		return BROKEN_ARRAY;

@@ -3,7 +3,8 @@
  *
  * The array is the whole file, or else the only list of objects in an envelope, as in
  * {"tickets": [...], "count": 2}. An object is no envelope if it has a key that a row or a job
- * message would have. Only one item is in memory at a time.
+ * message would have, unless the items of one list have the id and fit better. Only one item is in
+ * memory at a time.
  */
 #ifndef INPUT_ARRAY_H
 #define INPUT_ARRAY_H

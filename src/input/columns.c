@@ -210,7 +210,8 @@ static struct input input_of(struct arena *a, const struct profile *profile,
 struct rowfile_options columns_options(struct arena *a, const struct profile *profile,
 				       enum row_format format)
 {
-	static const struct binding usual[] = {{.from = STR("id")}, {.from = STR("task")}};
+	static const struct binding usual[] = {{STR("id"), .from = STR("id")},
+					       {.from = STR("task")}};
 	struct input input = {.binding = usual, .n_binding = ARRAY_LEN(usual)};
 
 	if (profile)
@@ -221,10 +222,13 @@ struct rowfile_options columns_options(struct arena *a, const struct profile *pr
 		expected[i] = input.binding[i].from;
 	for (int i = 0; i < input.n_filter; i++)
 		expected[input.n_binding + i] = input.filter[i].column;
+	const struct binding *id = input_member(&input, "id");
+
 	return (struct rowfile_options){format,
 					input.encoding.p,
 					expected,
 					input.n_binding + input.n_filter,
+					.id = id ? id->from : str_c(NULL),
 					.is_reread = input.n_filter > 0,
 					.is_export = profile && profile_describes_input(profile)};
 }
@@ -251,6 +255,54 @@ enum status columns_of_header(struct arena *a, const struct profile *profile,
 		header->column[i].is_skipped = !input_reads(out, header->column[i].name);
 	return profile && profile->input ? check_input(header, out, err)
 					 : check_names(profile, header, out, err);
+}
+
+/* Excel shows numbers of 12 digits or more as 4.50012E+11, and saves what it shows. */
+static bool has_lost_digits(struct str cell)
+{
+	enum { EXPONENT_MIN = 11 };
+	struct str rest = str_sub(cell, str_starts(cell, "-"), cell.n), mantissa;
+	int64_t exponent;
+
+	if (!str_part(&rest, "E+", &mantissa) || !rest.n || !mantissa.n ||
+	    !str_to_int(rest, EXPONENT_MIN, INT32_MAX, &exponent))
+		return false;
+	const struct str decimals = str_sub(mantissa, strlen("4."), mantissa.n);
+
+	return text_is_digit(mantissa.p[0]) && (mantissa.n == 1 || strchr(".,", mantissa.p[1])) &&
+	       str_only(decimals, "0123456789") && (int64_t)decimals.n < exponent;
+}
+
+static bool is_used(const struct profile *profile, const struct binding *b)
+{
+	return b->kind == BINDING_MEMBER || b->declaration || !has_declarations(profile) ||
+	       is_declared(profile, b->name);
+}
+
+enum status columns_check_digits(const struct profile *profile, const struct input *input,
+				 const struct json *row, struct err *err)
+{
+	const struct json *cell;
+	struct str key;
+
+	for (size_t i = 0; json_member(row, i, &key, &cell); i++) {
+		if (json_kind(cell) != JSON_STRING || !has_lost_digits(str_trim(json_str(cell))))
+			continue;
+		for (int k = 0; k < input->n_binding; k++) {
+			const struct binding *b = &input->binding[k];
+
+			if (!column_is_in(b->from, key) || !is_used(profile, b))
+				continue;
+			err_set(err, ST_INVALID,
+				"is a long number that Excel has rounded, like 1.23457E+11; export "
+				"it again, and do not save it in Excel unless the column's format "
+				"is Text");
+			err_in(err, "%s", b->from.p);
+			err_set_code(err, "rounded_by_excel");
+			return ST_INVALID;
+		}
+	}
+	return ST_OK;
 }
 
 enum status columns_check_row(const struct profile *profile, const struct input *input,

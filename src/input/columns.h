@@ -28,5 +28,8 @@ struct str columns_describe(struct arena *a, const struct profile *, const struc
 /* ST_INVALID: the row shows that a column is not what its name suggests. */
 enum status columns_check_row(const struct profile *, const struct input *, const struct json *row,
 			      struct err *err) MUST_CHECK;
+/* ST_INVALID: a column that becomes part of the job has a number that Excel has rounded. */
+enum status columns_check_digits(const struct profile *, const struct input *,
+				 const struct json *row, struct err *err) MUST_CHECK;
 
 #endif

@@ -10,6 +10,7 @@
 #include "base/core/array.h"
 #include "base/core/memory.h"
 #include "base/os/file.h"
+#include "columns.h"
 #include "input/totals.h"
 
 #include <errno.h>
@@ -314,6 +315,10 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 	*next = row;
 	if (reason == DEAD_NONE)
 		verdict = filter_rows(a, g->input, &g->survey, part.row, part.n, g->drops, err);
+	for (int i = 0; i < part.n && verdict == FILTER_KEEP; i++)
+		if (!part.row[i].is_dropped &&
+		    columns_check_digits(NULL, g->input, part.row[i].object, err) != ST_OK)
+			verdict = FILTER_INVALID;
 	if (verdict == FILTER_INVALID)
 		reason = DEAD_out_of_range;
 	if (verdict == FILTER_KEEP)

@@ -161,7 +161,8 @@ static enum jobfile_result job_of_object(struct jobfile *j, const struct json *o
 	enum dead_reason reason = DEAD_out_of_range;
 
 	if (verdict == FILTER_KEEP &&
-	    columns_check_row(j->profile, line->input, object, &line->why) == ST_OK)
+	    columns_check_row(j->profile, line->input, object, &line->why) == ST_OK &&
+	    columns_check_digits(j->profile, line->input, object, &line->why) == ST_OK)
 		reason = input_job(j->line_arena, line->input, &row, 1, &line->text, &line->why);
 	if (reason == DEAD_NONE)
 		return JOBFILE_JOB;
@@ -228,8 +229,12 @@ static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line
 	const enum row_result got = j->is_refused ? ROW_END : rowfile_next(j->rows, &row);
 
 	if (got == ROW_END) {
+		line->footer_no = j->is_refused ? 0 : rowfile_layout(j->rows)->footer_no;
 		close_file(j);
-		return JOBFILE_END;
+		return line->footer_no ? ERR_SET(&line->why, JOBFILE_NOTE,
+						 "skipped the total at the end, from row %lld on",
+						 (long long)line->footer_no)
+				       : JOBFILE_END;
 	}
 	line->row_no = row.no;
 	line->n_rows = got == ROW_READ || got == ROW_INVALID;

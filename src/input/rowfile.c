@@ -10,6 +10,7 @@
 #include "base/os/file.h"
 #include "base/os/gzip.h"
 #include "base/text/text.h"
+#include "input/totals.h"
 #include "job/message.h"
 #include "layout.h"
 
@@ -303,6 +304,12 @@ static enum status read_header(struct rowfile *f, struct csv_row *header)
 	return status;
 }
 
+/* Spreadsheets write rows of bare delimiters, which hold only NULs. */
+static bool is_blank(const struct csv_row *cells)
+{
+	return cells->text.n == (size_t)cells->n_field;
+}
+
 static enum status open_csv(struct rowfile *f, const struct rowfile_options *options)
 {
 	struct csv_row cells = {0};
@@ -314,8 +321,14 @@ static enum status open_csv(struct rowfile *f, const struct rowfile_options *opt
 
 	if (status == ST_OK)
 		status = layout_name_columns(f->arena, &cells, &f->layout, &f->why);
-	while (status == ST_OK && cells.n_field)
-		status = next_cells(f, &cells);
+	while (status == ST_OK && cells.n_field && (status = next_cells(f, &cells)) == ST_OK) {
+		if (!cells.n_field || is_blank(&cells))
+			continue;
+		if (cells.is_too_long || !is_footer(cells.text))
+			f->layout.footer_no = 0;
+		else if (!f->layout.footer_no)
+			f->layout.footer_no = cells.row_no;
+	}
 	return status == ST_OK ? read_header(f, &cells) : status;
 }
 
@@ -344,11 +357,10 @@ static enum row_result next_row(struct rowfile *f, struct file_row *row)
 {
 	struct csv_row cells;
 
-	/* Skip the rows of bare delimiters that spreadsheets write. They hold only NULs. */
-	while ((f->status = next_cells(f, &cells)) == ST_OK && cells.n_field &&
-	       cells.text.n == (size_t)cells.n_field)
+	while ((f->status = next_cells(f, &cells)) == ST_OK && cells.n_field && is_blank(&cells))
 		continue;
-	if (f->status != ST_OK || cells.n_field == 0)
+	if (f->status != ST_OK || cells.n_field == 0 ||
+	    (f->layout.footer_no && cells.row_no >= f->layout.footer_no))
 		return ROW_END;
 
 	const int n_surplus = cells.n_field - f->layout.n_column;
@@ -412,7 +424,7 @@ struct rowfile *rowfile_open(const char *path, const struct rowfile_options *opt
 	buf_init(&f->line_above, 2 * MESSAGE_BYTES_MAX);
 	f->status = open_file(f, path, options);
 	if (f->status != ST_OK)
-		f->layout.n_column = 0;
+		f->layout.footer_no = f->layout.n_column = 0;
 	return f;
 }
 

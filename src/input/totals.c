@@ -3,6 +3,7 @@
  */
 #include "input/totals.h"
 
+#include "base/format/csv.h"
 #include "base/text/text.h"
 #include "job/content.h"
 
@@ -12,18 +13,58 @@
 
 enum { GROUP_DIGITS = 3, CURRENCY_LETTERS = 3 };
 
+static bool is_among(struct str word, const char *const *list)
+{
+	for (; *list; list++)
+		if (word.n == strlen(*list) && strncasecmp(word.p, *list, word.n) == 0)
+			return true;
+	return false;
+}
+
+static const char *const total_words[] = {"total",  "totals", "subtotal", "summe",
+					  "gesamt", "合計",   NULL};
+
 bool is_total_label(struct str cell)
 {
-	static const char *const labels[] = {"total", "totals", "subtotal", "grand",
-					     "summe", "gesamt", "合計",	    NULL};
 	size_t n = 0;
 
 	while (n < cell.n && cell.p[n] != ' ' && cell.p[n] != ':')
 		n++;
-	for (const char *const *label = labels; *label; label++)
-		if (n == strlen(*label) && strncasecmp(cell.p, *label, n) == 0)
-			return true;
-	return false;
+	cell.n = n;
+	return is_among(cell, total_words) || is_among(cell, (const char *const[]){"grand", NULL});
+}
+
+/* A number or a currency, but not a date such as 2027-03-04. */
+static bool is_figure(struct str word)
+{
+	return str_only(str_sub(word, str_starts(word, "-"), word.n), "0123456789.,'%$€£¥") ||
+	       (word.n == CURRENCY_LETTERS && str_only(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"));
+}
+
+bool is_footer(struct str cells)
+{
+	static const char *const count_words[] = {"rows", "records", "count", "sum", NULL};
+	static const char *const other_words[] = {
+		"grand",   "number", "of",	"row",	    "record",	 "lines",  "items", "due",
+		"balance", "amount", "entries", "invoices", "customers", "orders", NULL};
+	bool has_label = false;
+
+	while (cells.n) {
+		const struct str cell = csv_field(&cells);
+
+		for (size_t at = 0, n; at < cell.n; at += n + 1) {
+			n = strcspn(cell.p + at, " :=()");
+			const struct str word = {cell.p + at, n};
+
+			if (is_among(word, total_words) || is_among(word, count_words))
+				has_label = true;
+			else if (n && !is_among(word, other_words) && !is_figure(word))
+				return false;
+		}
+		if (cell.n && !has_label)
+			return false;
+	}
+	return has_label;
 }
 
 /* Returns the figure in a cell, or 0. A column of any type can reveal a total, so the format is

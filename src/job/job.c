@@ -4,6 +4,7 @@
  */
 #include "bind.h"
 
+#include "base/locale/locale.h"
 #include "base/number/decimal.h"
 #include "base/text/text.h"
 #include "base/time/duration.h"
@@ -173,6 +174,8 @@ enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile
 {
 	if (!begin_binding(a, job, profile, err))
 		return DEAD_limits_loosened;
+	if (job->spec.locale.p && str_eq(job->spec.locale, job->spec.language_code))
+		job->spec.locale = locale_in_region_of(a, job->spec.locale, profile->locale.tag);
 	enum dead_reason reason = validate_members(job, profile, err);
 
 	if (reason == DEAD_NONE)

@@ -268,7 +268,9 @@ void job_set_locale(struct job *job, const struct locale *locale)
 	job->spec.language = str_is(locale->code, "ja") ? LANG_JA : LANG_EN;
 }
 
-static enum dead_reason read_task_and_language(struct arena *a, struct body *body, struct err *err)
+/* Up to 0.3.0, "Mr. Baker" was accepted as Marathi, and such jobs must still load. */
+static enum dead_reason read_task_and_language(struct arena *a, struct body *body, bool is_stored,
+					       struct err *err)
 {
 	struct job *job = &body->job;
 	struct variable *null = arena_array(a, struct variable, 2);
@@ -278,7 +280,8 @@ static enum dead_reason read_task_and_language(struct arena *a, struct body *bod
 	job->spec.task = value_of(job, STR_OF("task"), body->task, null);
 	const struct str language = value_of(job, STR_OF("language"), body->language, null);
 
-	if (language.p && !locale_read(a, language, &locale)) {
+	if (language.p &&
+	    (!locale_read(a, language, &locale) || !(is_stored || locale_is_whole(language)))) {
 		err_set(err, ST_INVALID,
 			"\"%.*s\" is not a known language; use a value like de, "
 			"pt-BR or Korean. If this column is a variable, give the "
@@ -340,7 +343,7 @@ static enum dead_reason read_identity(struct arena *a, const struct message *mes
 }
 
 static enum dead_reason finish_job(struct arena *a, const struct message *message,
-				   struct body *body, struct err *err)
+				   struct body *body, bool is_stored, struct err *err)
 {
 	struct job *job = &body->job;
 
@@ -359,7 +362,7 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 	job->attributes = arena_str(a, message->attributes);
 	job->traceparent = arena_str(a, message->traceparent);
 
-	enum dead_reason reason = read_task_and_language(a, body, err);
+	enum dead_reason reason = read_task_and_language(a, body, is_stored, err);
 	if (reason == DEAD_NONE)
 		reason = check_source_ids(job->spec.sources, job->spec.n_source, err);
 	return reason == DEAD_NONE ? given_read(a, body->draft, job, err) : reason;
@@ -395,7 +398,7 @@ static enum dead_reason read_record(struct arena *a, const struct record *record
 	else /* so that the dead letter can be found by its id */
 		(void)read_identity(a, &message, &body, NULL);
 	if (reason == DEAD_NONE)
-		reason = finish_job(a, &message, &body, err);
+		reason = finish_job(a, &message, &body, stored != NULL, err);
 	/* The jobs that `rerun` made in 0.1.0 have this member, and must still load. */
 	if (reason == DEAD_NONE && body.replaces.p && !stored)
 		reason = ERR_IN(err, DEAD_out_of_range, "replaces",

@@ -354,11 +354,26 @@ enum dead_reason variables_parse(struct arena *a, struct job *job, const struct 
  * was, because the payload has that. */
 enum { STORED_VALUE, STORED_EXACT, STORED_UNIT };
 
+/* The payload lacks a region that came from the profile, so the locale is stored under this key,
+ * which no variable has. Jobs from before 0.4.0 thus keep the locale of their values. */
+#define LOCALE_KEY ""
+
+/* A language's name shows the tag only as it was given. */
+static bool has_region_of_profile(const struct job_spec *spec)
+{
+	return spec->locale.n > spec->language_code.n &&
+	       str_find(spec->language_name, spec->locale, 0) < 0;
+}
+
 struct str variables_formatted_json(struct arena *a, const struct job *job)
 {
 	struct buf text = BUF(4 * MESSAGE_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
+	if (has_region_of_profile(&job->spec)) {
+		json_open(&o, NULL, '{');
+		json_put_strs(&o, LOCALE_KEY, &job->spec.locale, 1);
+	}
 	for (int i = 0; i < job->n_variable; i++) {
 		const struct variable *v = &job->variable[i].typed;
 		const struct str parts[] = {v->value, v->exact, v->zone.p ? v->zone : v->currency};
@@ -433,6 +448,8 @@ enum dead_reason variables_restore(struct arena *a, struct job *job, const struc
 
 	if (reason == DEAD_NONE && formatted.p && json_read(formatted, &stored, err) != JSON_OK)
 		return DEAD_not_json;
+	if (json_get(stored, LOCALE_KEY))
+		job->spec.locale = stored_part(a, json_get(stored, LOCALE_KEY), STORED_VALUE);
 	for (int i = 0; profile->n_variable && i < job->n_variable && reason == DEAD_NONE; i++) {
 		const char *name = job->variable[i].typed.name.p;
 

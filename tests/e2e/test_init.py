@@ -359,9 +359,7 @@ def test_rows_without_an_id_continue_an_order_but_a_footer_does_not(stack, profi
     done = init(stack, export(rows), continuation="yes", **answers)
     assert re.findall(r"^      (\w+):", profile.read_text(), re.M) == ["item", "item_total"]
     assert "optional" not in profile.read_text()
-    assert_sent(
-        sent_by_next_command(stack, done.stdout, 2, n_invalid=1), ["Cups"], ["A-1", "51.50"]
-    )
+    assert_sent(sent_by_next_command(stack, done.stdout, 2), ["Cups"], ["A-1", "51.50"])
 
 
 @pytest.mark.parametrize("repeats, times", [("once", 1), ("each", 2)])
@@ -537,6 +535,39 @@ def test_only_what_the_file_leaves_open_is_asked(stack, profile, export, rows, a
         declared
     ]
     sent_by_next_command(stack, done.stdout, rows.count("\n"))
+
+
+@pytest.mark.parametrize("id", ["Invoices[].No", "No"])
+def test_the_list_that_has_the_id_has_the_rows(stack, export, id):
+    rows = [{"No": f"A-{n}", "Status": "Open", "Plan": f"Plan {n}"} for n in (1, 2)]
+    text = json.dumps({"Id": "9c1", "Status": "OK", "Invoices": rows})
+    two_pages = init(stack, export(f"{text}\n{text}\n"), id=id, columns="Plan", check=False)
+    assert two_pages.returncode == 64 and "--id:" in two_pages.stderr
+    done = init(stack, export(text), id=id, columns="Status,Invoices[].Plan")
+    sent_by_next_command(stack, done.stdout, 2)
+
+
+@pytest.mark.parametrize("cells", ["Mr. Baker,Ms. Chan", "Mr,Ms", "Dan,Ben", "li@example.com"])
+def test_people_are_not_proposed_as_the_language(stack, profile, export, cells):
+    path = export("Client,Plan\n" + "".join(f"{cell},Team\n" for cell in cells.split(",")))
+    options = (
+        "--kind=emails --task=Hi --id=none --once-per=ever --to=none --columns=2 --require=none"
+        " --keep=all --type=2=string --signature=none"
+    )
+    status, screen = dialogue.converse(
+        [DRAFTMILL, "init", "starter", "--from", path, *options.split()],
+        ["", "en-US"],  # Enter accepts nothing.
+        env=stack.environment(),
+    )
+    assert status == 0 and "language: en-US" in profile.read_text(), screen
+
+
+def test_a_serial_number_is_a_date_only_if_the_user_says_so(stack, profile, export):
+    path = export("Due Date,Plan\n46450,Team\n")
+    init(stack, path, columns="1", money="none")
+    assert declarations(profile)["due_date"].startswith("string")
+    profile.unlink()
+    assert "March 4, 2027" in init(stack, path, columns="1", type="Due Date=date").stdout
 
 
 def filter_of(profile):

@@ -87,6 +87,12 @@ def test_the_preview_explains_repeated_rows_and_null_markers(olga):
     golden(page.text_of("#rows") + "\n" + page.texts_of("tr")[-1])
 
 
+def test_the_preview_explains_what_a_spreadsheet_has_done(olga):
+    page = preview(olga, rows("summed", 1) + row("long", amount="4.5E+11") + "Total rows: 2\n")
+    assert row_counts(page) == dict(new=1, invalid=1)
+    golden(page.texts_of("footer")[0] + "\n" + page.texts_of("tr")[-1])
+
+
 def test_rows_are_numbered_as_in_a_spreadsheet(olga):
     first = row("long").replace("Okafor", '"Okafor\nand Lee"')
     page = preview(olga, f"{HEADER}{first}\n{row('bad', amount='many')}")

@@ -448,7 +448,8 @@ static void a_job_neither_gains_a_total_nor_loses_an_item(void **state)
 #define ANN "2|{'id':'Ann','variables':{'open':['10.00','20.00'],'nos':['R-1','R-2']}}\n"
 #define BO "4|{'id':'Bo','variables':{'open':['5.00'],'nos':['R-3']}}\n"
 	use("input: {id: Who, group_rows: true}, " OPEN);
-	ASSERT_READ(ROWS ",Total,35.00\n", ANN BO "5!missing_field\n");
+	ASSERT_READ(ROWS ",Total,35.00\n", ANN BO);
+	ASSERT_READ(ROWS ",Total open,35.00\n", ANN BO "5!missing_field\n");
 	ASSERT_READ(ROWS ",Yhteensä,\"35,00 €\"\n", ANN BO "5!missing_field\n");
 	ASSERT_READ(ROWS "Bo,Total,5.00\n", ANN "4!conflict\n");
 	ASSERT_READ(ROWS "Bo,Total due,5.00\n", ANN "4!conflict\n");
@@ -462,14 +463,48 @@ static void a_job_neither_gains_a_total_nor_loses_an_item(void **state)
 		    ANN "4!missing_field\n");
 
 	use("input: {id: Who, group_rows: true, continuation_rows: true}, " OPEN);
-	ASSERT_READ(ROWS ",R-4,7.00\n,Total,42.00\n",
+	ASSERT_READ(ROWS ",R-4,7.00\n,Total open,42.00\n",
 		    ANN "4|{'id':'Bo','variables':{'open':['5.00','7.00'],'nos':['R-3','R-4']}}\n"
 			"6!missing_field\n");
-	ASSERT_READ(ROWS ",Subtotal,5.00\n", ANN BO "5!missing_field\n");
+	ASSERT_READ(ROWS ",Subtotal Bo,5.00\n", ANN BO "5!missing_field\n");
 	ASSERT_READ(ROWS ",Yhteensä,35.00\n", ANN "4!missing_field\n5!missing_field\n");
 	ASSERT_READ(ROWS ",2026,35.00\n", ANN "4!missing_field\n5!missing_field\n");
 	ASSERT_READ(ROWS ",Välisumma,5.00\n", ANN "4!missing_field\n");
 	ASSERT_READ(ROWS ",Total Care,7.00\n", ANN "4!missing_field\n5!missing_field\n");
+}
+
+static void totals_at_the_end_of_a_file_are_skipped(void **state)
+{
+#define HEAD "No,Name,Due\n1,Ann,5.00\n"
+#define FIRST "2|{'id':'1','variables':{'name':'Ann'}}\n"
+	use("input: {id: No}, variables: {name: {type: name, from: Name}}");
+	ASSERT_READ(HEAD "Total rows,1,\n", FIRST);
+	ASSERT_READ(HEAD "\nTotal rows: 1", FIRST);
+	assert_true(is_whole);
+	assert_string_equal(accounts, "JOB+1");
+	ASSERT_READ(HEAD ",GRAND TOTAL,\"$1,005.00 USD\"\n,,\n(1 rows)\nRecord count,1\n", FIRST);
+	/* These may be somebody's rows. */
+	ASSERT_READ(HEAD ",Total Wine,5.00\n", FIRST "3!missing_field\n");
+	ASSERT_READ(HEAD ",Total,2027-03-04\n", FIRST "3!missing_field\n");
+	ASSERT_READ(HEAD "2,Total,5.00\n", FIRST "3|{'id':'2','variables':{'name':'Total'}}\n");
+	ASSERT_READ(HEAD "Total rows: 1\n,Bo,\n", FIRST "3!ragged\n4!missing_field\n");
+}
+
+static void a_number_that_excel_has_rounded_rejects_its_row(void **state)
+{
+	use("input: {id: No, filter: [{column: X, empty: false}]}, "
+	    "variables: {n: {type: string, from: N}}");
+	ASSERT_READ("No,N,X\n4.50012E+11,a,x\n2,\"4,5E+15\",x\n3,-1E+11,x\n4,1E+11,\n",
+		    "2!out_of_range\n3!out_of_range\n4!out_of_range\n5!filtered\n");
+	ASSERT_READ("No,N,X\n12E+11,1.5E+3,4.50012E+11\n4E11,4.50012345678E+11,x\n",
+		    "2|{'id':'12E+11','variables':{'n':'1.5E+3'}}\n"
+		    "3|{'id':'4E11','variables':{'n':'4.50012345678E+11'}}\n");
+	use(INVOICES);
+	ASSERT_READ("No,Due,Item\n7,May,Tea\n8,June,Pans\n7,May,9.78031E+12\n",
+		    "2!out_of_range\n3|" PANS);
+	use("variables: {n: {type: string}}");
+	ASSERT_READ("N,X\n1E+11,a\na,1E+11\n",
+		    "2!out_of_range\n3|{'variables':{'N':'a','X':'1E+11'}}\n");
 }
 
 static void no_group_is_submitted_in_part(void **state)
@@ -582,6 +617,25 @@ static void an_envelope_around_the_array_is_removed(void **state)
 		     "1!missing_field\n2|{'id':'2','variables':{}}\n");
 	profile = NULL;
 	assert_array("{'notes':[{'No':7}]}", "1|{'notes':[{'No':7}]}\n");
+}
+
+static void the_list_that_has_the_id_has_the_rows(void **state)
+{
+	use("input: {id: No, filter: [{column: Status, none_of: [Paid]}]}");
+	assert_array("{'Id':'9c1','Status':'OK','Invoices':[{'No':1,'Status':'Open'},{'No':2}]}",
+		     TWO_ROWS);
+	use("input: {id: No}");
+	assert_array("{'id':7,\n'Warnings':[{'a':1}],'data':{'all':[{'No':1},{'No':2}]}}",
+		     TWO_ROWS);
+	assert_array("{'Id':7,'Invoices':[{'No':1},{'No':2}", "0!refused\n");
+	assert_array("{'Id':7,'Invoices':[{'No':1}],'Notes':[{'No':2}]}", "0!refused\n");
+	assert_array("{'id':'m','variables':{'all':[{'No':1}]}}",
+		     "1|{'id':'m','variables':{'all':[{'No':1}]}}\n");
+	/* If both have the id, the other columns decide. */
+	use("input: {id: No}, variables: {x: {type: string}}");
+	assert_array("{'No':7,'all':[{'No':1,'x':'a'}]}", "1|{'id':'1','variables':{'x':'a'}}\n");
+	assert_array("{'No':7,'x':'b','all':[{'No':1,'x':'a'}]}",
+		     "1|{'id':'7','variables':{'x':'b'}}\n");
 }
 
 static void a_damaged_array_has_no_rows(void **state)
@@ -937,12 +991,15 @@ int main(void)
 		T(equal_items_can_be_listed_once),
 		T(a_row_without_an_id_continues_the_row_above),
 		T(a_job_neither_gains_a_total_nor_loses_an_item),
+		T(totals_at_the_end_of_a_file_are_skipped),
+		T(a_number_that_excel_has_rounded_rejects_its_row),
 		T(no_group_is_submitted_in_part),
 		T(overlapping_files_do_not_add_up),
 		T(a_currency_belongs_to_the_job_unless_it_differs_by_item),
 		T(a_huge_group_is_rejected),
 		T(the_items_of_an_array_are_rows),
 		T(an_envelope_around_the_array_is_removed),
+		T(the_list_that_has_the_id_has_the_rows),
 		T(a_damaged_array_has_no_rows),
 		T(an_array_is_filtered_like_any_export),
 		T(a_filter_compares_texts),

@@ -729,6 +729,66 @@ static void a_stored_job_keeps_its_formatting(void **state)
 	assert_false(job_load(a, &row, profile, &loaded, &err));
 }
 
+static void a_language_without_a_region_has_that_of_the_profile(void **state)
+{
+#define OWES ",'variables':{'due':'1249.5'}"
+	uint8_t before[SHA_BYTES], after[SHA_BYTES];
+	struct job loaded;
+
+	use("variables: {due: {type: money, currency: USD}}");
+	assert_bound("'language':'ES'" OWES, "due=1249,50\u00A0US$");
+	content_sha(job.payload, before);
+	struct job_row row = {.id = job.id,
+			      .payload = job.payload,
+			      .formatted_values = variables_formatted_json(a, &job)};
+
+	use("language: en-US, variables: {due: {type: money, currency: USD}}");
+	assert_true(job_load(a, &row, profile, &loaded, &err)); /* as 0.3.0 has stored it */
+	assert_string_equal(loaded.spec.locale.p, "es");
+	assert_bound("'language':'ES'" OWES, "due=$1,249.50");
+	content_sha(job.payload, after);
+	assert_memory_equal(before, after, SHA_BYTES);
+	row.formatted_values = variables_formatted_json(a, &job);
+	assert_true(job_load(a, &row, profile, &loaded, &err));
+	assert_string_equal(loaded.spec.locale.p, "es-US");
+	assert_string_equal(variables_formatted_json(a, &loaded).p, row.formatted_values.p);
+
+	static const char *const cases[][3] = {
+		{"en-US", "es-ES", "es-ES"}, {"en-US", "de", "de"},	   {"en-US", "en", "en"},
+		{"en-GB", "en", "en-GB"},    {"en-CA", "French", "fr-CA"}, {"en-HK", "zh", "zh"},
+		{"en", "es", "es"}};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		use(arena_printf(a, "language: %s", cases[i][0]).p);
+		assert_bound(arena_printf(a, "'language':'%s'", cases[i][1]).p, "");
+		assert_string_equal(job.spec.locale.p, cases[i][2]);
+	}
+}
+
+static enum dead_reason read_language(const char *language, struct job_row *row)
+{
+	row->id = STR_OF("1");
+	row->payload = double_quoted(
+		arena_printf(a, "{'id':'1','profile':'p','language':'%s'}", language).p);
+	return job_read(a, &(struct record){.value = row->payload}, &job, &err);
+}
+
+static void only_a_value_that_is_wholly_a_language_is_one(void **state)
+{
+	static const char *const valid[] = {"de_DE.UTF-8@euro", "en_US.1252", "ja.utf8", "sr@latin",
+					    "English (St. Helena)"};
+	static const char *const invalid[] = {"Mr. Baker", "Ms.Chan", "Mr.", "No. 17",
+					      "li@example.com"};
+	struct job_row row = {0};
+
+	use("language: en-US");
+	for (size_t i = 0; i < sizeof(valid) / sizeof(*valid); i++) {
+		assert_int_equal(read_language(valid[i], &row), DEAD_NONE);
+		assert_int_equal(read_language(invalid[i], &row), DEAD_out_of_range);
+		assert_true(job_load(a, &row, profile, &job, &err)); /* 0.3.0 has accepted it */
+	}
+}
+
 static int set_up(void **state)
 {
 	a = arena_new();
@@ -802,6 +862,8 @@ int main(void)
 		TEST(another_profile_may_expose_a_private_value),
 		TEST(a_value_is_exposed_wherever_it_was_masked),
 		TEST(a_stored_job_keeps_its_formatting),
+		TEST(a_language_without_a_region_has_that_of_the_profile),
+		TEST(only_a_value_that_is_wholly_a_language_is_one),
 		TEST(models_see_no_minor_unit_in_the_name_of_an_amount),
 	};
 

@@ -21,6 +21,12 @@ struct locale {
 /* Parses "ja", "jpn", "ja_JP.UTF-8", "Japanese", "Japanese (Japan)" or "日本語", ignoring case.
  * Returns false if @text is unknown or ambiguous. The strings are static or allocated in @a. */
 bool locale_read(struct arena *a, struct str text, struct locale *out);
+/* Whether locale_read() ignores at most an encoding or a modifier of @text. It would read
+ * "Mr. Baker" like "mr.UTF-8". */
+bool locale_is_whole(struct str text);
+/* Returns the shortest tag for the language @code in the region of the tag @other, if ICU has such
+ * a locale, and otherwise @code: "es" and "en-US" give "es-US". Both must be NUL-terminated. */
+struct str locale_in_region_of(struct arena *a, struct str code, struct str other);
 /* Returns the name of the language @code in the language @in, such as "German", or else @code. */
 struct str locale_language_name(struct arena *a, struct str code, const char *in);
 /* Whether ICU has formats and calendar names for @tag, which must be NUL-terminated. */

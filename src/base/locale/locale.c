@@ -290,6 +290,40 @@ bool locale_read(struct arena *a, struct str text, struct locale *out)
 	       read_name(a, before(name, "("), out);
 }
 
+bool locale_is_whole(struct str text)
+{
+	struct str rest = text_trim(text);
+	size_t n = 0;
+
+	while (n < rest.n && (isalnum((unsigned char)rest.p[n]) || strchr("_- ", rest.p[n])))
+		n++;
+	const bool has_region = str_has_any(str_sub(rest, 0, n), "_-");
+
+	rest = str_sub(rest, n, rest.n);
+	if (str_starts(rest, "@"))
+		return !str_has_any(rest, ". ");
+	if (!str_starts(rest, "."))
+		return true;
+	return !str_has(rest, " ") &&
+	       (has_region || str_starts(rest, ".UTF") || str_starts(rest, ".utf"));
+}
+
+struct str locale_in_region_of(struct arena *a, struct str code, struct str other)
+{
+	char region[ULOC_COUNTRY_CAPACITY];
+	UErrorCode status = U_ZERO_ERROR;
+
+	if (!other.p || !uloc_getCountry(other.p, region, sizeof(region), &status))
+		return code;
+	const struct str id = arena_printf(a, "%s_%s", code.p, region);
+
+	for (int i = 0; i < uloc_countAvailable(); i++)
+		if (str_is(id, uloc_getAvailable(i)))
+			return locale_shortest_tag(&(struct locale){
+				code, .tag = arena_printf(a, "%s-%s", code.p, region)});
+	return code;
+}
+
 /* Whether @tag has or implies the ISO 15924 code @script: zh-TW implies "Hant". */
 static bool has_script(struct str tag, struct str script)
 {

@@ -24,7 +24,7 @@ struct moment {
 	int offset_s;
 };
 
-/* ---- ISO 8601 and Unix time ---- */
+/* ---- ISO 8601, Unix time and serial numbers ---- */
 
 static bool take(struct str *s, const char *prefix)
 {
@@ -145,6 +145,31 @@ static bool read_unix(struct str s, struct moment *out)
 	return str_to_int(str_sub(s, 0, MIN(n, SECONDS_DIGITS)), 0, INT64_MAX, &out->wall_s);
 }
 
+/* A spreadsheet counts days from 1899-12-30, with the time as a fraction. Only the years 1970 to
+ * 2099 are read, because a lower number may as well count days from 1970, as databases do. */
+static bool read_serial(struct str s, struct moment *out)
+{
+	enum { DAY_1970 = 25569, DAY_2100 = 73051, DAY_DIGITS = 5, FRACTION_DIGITS = 9 };
+	int day, fraction = 0;
+	int64_t scale = 1;
+
+	if (!take_number(&s, DAY_DIGITS, DAY_DIGITS, &day) || day < DAY_1970 || day >= DAY_2100)
+		return false;
+	const bool has_time = take(&s, ".") || take(&s, ",");
+
+	if (s.n && (!has_time || count_digits(s) < s.n))
+		return false;
+	for (size_t i = 0; i < MIN(s.n, FRACTION_DIGITS); i++, scale *= 10)
+		fraction = fraction * 10 + (s.p[i] - '0');
+	/* The fraction is rounded, so 9:30 would otherwise be 9:29:59. */
+	const int64_t minute = ((int64_t)fraction * (DAY_S / MINUTE_S) + scale / 2) / scale;
+
+	*out = (struct moment){(int64_t)(day - DAY_1970) * DAY_S +
+				       MIN(minute * MINUTE_S, DAY_S - 1),
+			       .has_time = has_time};
+	return true;
+}
+
 /* ---- ICU patterns ---- */
 
 /* Returns where @pattern first has one of @letters outside quotes, or -1. */
@@ -245,7 +270,7 @@ static bool read_moment(const struct parse *p, struct moment *out)
 		return REJECT_AS(p, "wrong_format", "is not a valid %s in the format \"%.*s\"",
 				 variable_type_names[p->spec->type], STR_ARG(pattern));
 	if (!pattern.p && !read_unix(p->text, out) && !read_iso(p->text, out) &&
-	    !read_in_words(p, out))
+	    !read_serial(p->text, out) && !read_in_words(p, out))
 		return REJECT_AS(
 			p, p->spec->type == VARIABLE_DATE ? "not_a_date" : "",
 			"is not a valid %s in ISO 8601 or Unix time; export it as %s, or set "

@@ -211,6 +211,14 @@ static bool choose_term(struct init *init, struct str term, enum trait trait)
 	for_columns(c, init, ANY)
 		if (str_is(term, c->label) || (!found && is_named(c, term)))
 			found = c;
+	/* Options are written before it is known whether "lines" has the rows, so "price" and
+	 * "lines[].price" name the same column. */
+	to = term;
+	if (init->n_row_key && str_has(term, "[]."))
+		str_part(&to, "[].", &from);
+	for_columns(c, init, ANY)
+		if (!found && str_eq(c->path, to))
+			found = c;
 	if (found)
 		found->traits |= trait;
 	return found;

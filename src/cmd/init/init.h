@@ -118,6 +118,8 @@ struct init {
 	int n_column;
 	struct list *list;
 	int n_list;
+	struct str *row_key; /* the columns of a list that has the rows, id first; or NULL */
+	int n_row_key;
 	char delimiter; /* 0 in JSON */
 	bool has_title;
 	int64_t n_row;
@@ -158,6 +160,9 @@ bool column_is_called(const struct column *, const char *words);
 
 /* Finds the columns and samples them. Returns false if the file is not in init->encoding. */
 bool survey_columns(struct init *);
+/* If the file is one object and the ID columns are in a list, surveys that list's items as the
+ * rows. Returns whether it has. */
+bool survey_list_of_id(struct init *);
 /* Groups the rows by the ID columns, and finds the gaps and the columns that vary. */
 void survey_jobs(struct init *);
 

@@ -446,8 +446,16 @@ static bool is_zone(struct str text)
 	return zone_find(text);
 }
 
+/* 46450 is a date only if the user says so. */
+static bool may_be_serial(struct str text)
+{
+	return strspn(text.p, "0123456789") == strlen("46450");
+}
+
 static bool is_plain_number(const struct column *column)
 {
+	if (column_holds(column, may_be_serial))
+		return true;
 	return all_consist_of(column, "0123456789.", SIZE_MAX) &&
 	       str_count(column->cell[0], '.') < 2 &&
 	       (!column_is_called(column, time_words) || column_is_called(column, amount_words));

@@ -190,6 +190,9 @@ static void begin_pass(struct pass *pass)
 {
 	pass->options.encoding = pass->init->encoding.p;
 	pass->options.is_export = true;
+	pass->options.expected = pass->init->row_key;
+	pass->options.n_expected = pass->init->n_row_key;
+	pass->options.id = pass->init->n_row_key ? pass->init->row_key[0] : str_c(NULL);
 	pass->file = rowfile_open(pass->init->path, &pass->options);
 }
 
@@ -253,6 +256,35 @@ bool survey_columns(struct init *init)
 			    *pass.row_error.text ? printable(init->a, str_c(pass.row_error.text))
 						 : "expected CSV with a header, or JSON Lines");
 	return !pass.has_wrong_encoding;
+}
+
+bool survey_list_of_id(struct init *init)
+{
+	const struct init whole = *init;
+	const struct column *id = column_with(init, ID);
+
+	if (!id || !id->list || !id->path.n || init->n_row > 1 || init->n_row_key)
+		return false;
+	init->row_key = arena_array(init->a, struct str, init->n_column + 1);
+	init->row_key[init->n_row_key++] = id->path;
+	for_columns(c, init, ANY)
+		if (c->list == id->list)
+			init->row_key[init->n_row_key++] = c->path;
+	survey_columns(init);
+	int n_missing = 0;
+
+	for_columns(chosen, &whole, ID) {
+		n_missing++;
+		for_columns(c, init, ANY)
+			if (chosen->list == id->list && !c->list && str_eq(c->path, chosen->path)) {
+				c->traits |= ID;
+				n_missing--;
+			}
+	}
+	if (!n_missing && !str_row(id->list->path, init->list, init->n_list))
+		return true;
+	*init = whole;
+	return false;
 }
 
 /* ---- jobs ---- */

@@ -27,7 +27,7 @@ struct preview {
 	bool is_refusal;		 /* it rejects the whole file */
 	bool has_seen_columns;
 	struct str error, error_code; /* why the file is rejected */
-	int64_t title_rows;
+	int64_t title_rows, footer_no;
 	struct list missing, examples, invalid;
 	struct str language[LANGUAGES_MAX];
 	int n_language;
@@ -70,6 +70,7 @@ void preview_line(struct preview *p, enum jobfile_result got, const struct jobfi
 	p->line = line;
 	p->is_refusal = got == JOBFILE_REFUSED;
 	p->title_rows += line->title_rows;
+	p->footer_no = line->footer_no ? line->footer_no : p->footer_no;
 	if (line->input && !p->has_seen_columns)
 		find_missing(p, line->input);
 	p->has_seen_columns |= line->input != NULL;
@@ -273,6 +274,7 @@ void preview_put(const struct preview *p, struct json_out *o)
 		     str_cut(arena_hex(p->arena, p->profile->sha, SHA_BYTES), SHORT_SHA_DIGITS));
 	json_put_bool(o, "profile_holds", p->profile->hold);
 	json_put_int(o, "title_rows", p->title_rows);
+	json_put_int(o, "footer_row", p->footer_no);
 	json_put_str(o, "file_error", p->error);
 	json_put_str(o, "file_error_code", p->error_code);
 	json_put_strs(o, "languages", p->language, p->n_language);
