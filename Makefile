@@ -205,8 +205,10 @@ format: ## format the C files with clang-format, and the Python files with Black
 	find src include tests -name '*.[ch]' -exec clang-format -i {} +
 	scripts/checks/python --write
 
-# .gitignore lists the files in which config/manual/containers.md has users put their passwords.
-SECRETS = $(or $(shell grep '^config/' .gitignore),$(error .gitignore is missing))
+# Users keep passwords and exports in config/, so only the files on a list are installed. The list is
+# in .dockerignore, because a container's build can read no other.
+SHIPPED = $(wildcard $(filter config/% sql/% scripts/local/%, \
+	$(or $(shell sed -n 's/^!//p' .dockerignore),$(error .dockerignore is missing))))
 PROGRAM := $(BUILD)/draftmill
 install: all ## install into PREFIX (/usr/local), under DESTDIR if set
 	install -D -m 755 $(PROGRAM) $(DESTDIR)$(PREFIX)/bin/draftmill
@@ -215,9 +217,7 @@ install: all ## install into PREFIX (/usr/local), under DESTDIR if set
 		$(DESTDIR)$(PREFIX)/lib/systemd/system
 	$(PROGRAM) help --man >$(DESTDIR)$(PREFIX)/share/man/man1/draftmill.1
 	$(PROGRAM) help --bash >$(DESTDIR)$(PREFIX)/share/bash-completion/completions/draftmill
-	cp -R config sql $(DESTDIR)$(PREFIX)/share/draftmill/
-	cp -R --parents scripts/local $(DESTDIR)$(PREFIX)/share/draftmill/
-	cd $(DESTDIR)$(PREFIX)/share/draftmill && rm -f $(SECRETS)
+	cp --parents $(SHIPPED) $(DESTDIR)$(PREFIX)/share/draftmill/
 	for unit in draftmill.service draftmill-send.service; do sed 's,/usr/local,$(PREFIX),' \
 		config/systemd/$$unit >$(DESTDIR)$(PREFIX)/lib/systemd/system/$$unit || exit; done
 

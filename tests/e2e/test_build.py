@@ -100,14 +100,39 @@ def test_jemalloc_is_optional(make, tmp_path):
     assert "-ljemalloc" not in make("JEMALLOC=0")[1]
 
 
-def test_install_leaves_out_the_passwords_of_a_deployment(make, tmp_path):
-    (tmp_path / ".gitignore").symlink_to(f"{ROOT}/.gitignore")
-    shutil.copytree(f"{ROOT}/config", tmp_path / "config")
-    for name in (".env", "ui.env", "users", "worker.env"):
-        (tmp_path / "config/deploy" / name).write_text("secret")
+def git(*words):
+    return subprocess.check_output(["git", *words], cwd=ROOT, text=True).split()
+
+
+def test_install_copies_the_shipped_files_and_no_others(make, tmp_path):
+    """The tree has no .git, like a tarball."""
+    shipped = git("ls-files", "config", "sql", "scripts/local")
+    secrets = [
+        *(f"config/deploy/{name}" for name in (".env", "sender.env", "users", "tls.key")),
+        "config/deploy/compose.override.yaml",
+        "config/draftmill.yaml.bak",
+        "config/.draftmill/token",
+        "config/profiles/ours.yaml",
+        "config/profiles/payment-reminder/customers.csv",
+        "config/prompts/en/ours.txt",
+        "config/smtp-password.txt",
+        "scripts/local/.env",
+        "sql/dump.sql",
+    ]
+    for name in ("scripts", "sql"):
+        (tmp_path / name).unlink()
+    for name in ("scripts", "sql", "config"):
+        shutil.copytree(f"{ROOT}/{name}", tmp_path / name)
+    shutil.copy(f"{ROOT}/.dockerignore", tmp_path)
+    for name in secrets:
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text("secret")
     make("-o", "all", "install", "PROGRAM=/bin/true", "DESTDIR=root")
-    installed = list((tmp_path / "root/usr/local/share/draftmill/config/deploy").iterdir())
-    assert installed and not [path for path in installed if path.read_text() == "secret"]
+    data = tmp_path / "root/usr/local/share/draftmill"
+    installed = {str(path.relative_to(data)) for path in data.rglob("*") if path.is_file()}
+    assert installed == set(shipped), "list each shipped file in .dockerignore"
+    assert os.access(data / "scripts/local/run", os.X_OK)
+    assert git("check-ignore", *secrets[:5], "smtp.env") == [*secrets[:5], "smtp.env"]
 
 
 def test_the_compilation_database_lists_every_source(tmp_path):
