@@ -336,19 +336,22 @@ def test_huge_endless_and_truncated_bodies_are_refused(ui, olga):
     [
         "Content-Length: 5\r\nTransfer-Encoding: chunked",
         "Content-Length: 5\r\nContent-Length: 50",
-        "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked",
-        "Transfer-Encoding: gzip",
+        "Content-Length:\r\n 200",
+        "Content-Length : 200",
+        "Content_Length: 200",
+        "Connection: keep-alive",
     ],
 )
-def test_a_request_with_two_lengths_closes_the_connection(ui, worker, lengths):
+def test_a_body_never_becomes_a_second_request(ui, worker, lengths):
     wait_until(lambda: "metrics_listening" in worker.log())
     for port in (ui.port, METRICS_PORT):
         get = (
             f"GET /style.css HTTP/1.1\r\nHost: x\r\nX-Draftmill-Secret: {SECRET}\r\nX-Reviewer:"
             " a\r\n"
         )
-        answer = exchange(port, f"{get}{lengths}\r\n\r\n0\r\n\r\n{get}\r\n".encode())
-        assert answer.startswith(b"HTTP/1.1 400") and answer.count(b"HTTP/1.1 ") == 1
+        body = "0\r\n\r\n" if "Content-Length: 5" in lengths else ""
+        answer = exchange(port, f"{get}{lengths}\r\n\r\n{body}{get}\r\n".encode())
+        assert answer.count(b"HTTP/1.1 ") == 1 and b"\r\nConnection: close\r\n" in answer
 
 
 def test_an_operator_starts_an_evaluation_and_a_rerun(stack, worker, olga):

@@ -1,9 +1,9 @@
 /*
  * base/server/http_server.h - the HTTP server, for the web UI and for a worker's monitoring.
  *
- * Each connection has its own thread, so callbacks may block and may run concurrently. Beyond 256
- * connections, a new one evicts the one that has waited longest for a complete request. The
- * threads block all signals.
+ * Each connection has one request and its own thread, so callbacks may block and may run
+ * concurrently. Beyond 256 connections, a new one evicts the one that has waited longest for a
+ * complete request. The threads block all signals.
  */
 #ifndef BASE_SERVER_HTTP_SERVER_H
 #define BASE_SERVER_HTTP_SERVER_H
@@ -63,8 +63,8 @@ struct http_server_setup {
 	bool allows_remote;		 /* `listen` need not be a loopback address */
 	const char *socket_path;	 /* if set, used instead; the socket gets mode 0660 */
 	const struct http_pair *headers; /* added to each response; ends with a NULL name */
-	/* Runs before the body is read, without fields. If it sets a response, answer() is skipped
-	 * and the connection is closed afterward. */
+	/* Runs before the body is read, without fields. If it sets a response, answer() is not
+	 * called. */
 	void (*admit)(void *owner, struct http_exchange *);
 	void (*answer)(void *owner, struct http_exchange *);
 	void *owner;

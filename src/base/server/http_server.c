@@ -1,13 +1,15 @@
 /*
  * base/server/http_server.c - turns HTTP requests into exchanges, with libmicrohttpd. It bounds
  * connections and memory, and rejects malformed fields.
+ *
+ * A connection serves one request. If a proxy sees the end of a body elsewhere than we do, the rest
+ * therefore cannot pass for a second request, under any name (RFC 9112, section 11.2).
  */
 #include "base/server/http_server.h"
 
 #include "base/core/memory.h"
 #include "base/format/http_status.h"
 #include "base/text/text.h"
-#include "framing.h"
 #include "listener.h"
 #include "multipart.h"
 
@@ -31,7 +33,6 @@ struct client {
 	TAILQ_ENTRY(client) link;
 	int fd;
 	bool is_listed;
-	int64_t user; /* -1: not known */
 };
 
 struct http_server {
@@ -89,17 +90,12 @@ static void on_connection(void *server, struct MHD_Connection *c, void **context
 	}
 	struct client *client = *context = mem_new(struct client);
 	client->fd = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-	client->user = -1;
 	set_waiting(server, client, true);
 }
 
 int64_t http_exchange_peer_user(struct http_exchange *x)
 {
-	struct client *client = ((struct request *)x)->client;
-
-	if (client->user < 0)
-		client->user = listener_peer_user(client->fd);
-	return client->user;
+	return listener_peer_user(((struct request *)x)->client->fd);
 }
 
 int http_exchange_port(struct http_exchange *x)
@@ -250,6 +246,7 @@ static enum MHD_Result send_response(const struct http_server *server, struct re
 			       : MHD_create_response_from_buffer(x->body.n, (void *)x->body.p,
 								 MHD_RESPMEM_MUST_COPY));
 
+	MHD_add_response_header(response, "Connection", "close");
 	MHD_add_response_header(response, "Content-Type",
 				x->type ? x->type : "text/plain; charset=utf-8");
 	MHD_add_response_header(response, "Cache-Control",
@@ -283,10 +280,7 @@ static struct request *begin_request(struct http_server *server, struct MHD_Conn
 	request->client =
 		MHD_get_connection_info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
 	buf_init(&request->form, HTTP_FORM_BYTES_MAX);
-	if (framing_is_ambiguous(c))
-		http_exchange_reject(x, HTTP_BAD_REQUEST, FRAMING_ERROR);
-	else
-		server->setup.admit(server->setup.owner, x);
+	server->setup.admit(server->setup.owner, x);
 	if (x->status)
 		return request;
 
@@ -353,7 +347,6 @@ static void on_completed(void *owner, struct MHD_Connection *c, void **state,
 	server->form_bytes -= request->form.n;
 	buf_release(&request->form);
 	multipart_free(request->multipart);
-	set_waiting(server, request->client, true);
 	if (request->exchange.stream.close)
 		request->exchange.stream.close(request->exchange.stream.owner);
 	arena_free(request->exchange.a);
