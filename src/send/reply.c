@@ -87,3 +87,18 @@ struct smtp_result reply_refusal(struct arena *a, enum smtp_step step, struct st
 	result.is_permanent = result.code >= 500 && result.blame != BLAME_RELAY;
 	return result;
 }
+
+/* Microsoft 365 uses 5.7.139 for a wrong password and a locked account too. */
+bool reply_asks_for_oauth(struct str reply)
+{
+	static const char *const oauth_words[] = {"oauth", "basic auth", "modern auth", NULL};
+	static const char *const account_words[] = {"incorrect", "expired", "account locked", NULL};
+	struct arena *a = arena_new();
+	const struct str words = own_words(a, reply);
+	const bool asks =
+		has_one_of(words, oauth_words) ||
+		(str_is(enhanced_status(reply), "5.7.139") && !has_one_of(words, account_words));
+
+	arena_free(a);
+	return asks;
+}

@@ -22,4 +22,7 @@ enum smtp_step {
  * result borrows the reply. */
 struct smtp_result reply_refusal(struct arena *a, enum smtp_step, struct str reply);
 
+/* Whether the reason for a failed login is that the relay accepts no password at all. */
+bool reply_asks_for_oauth(struct str reply);
+
 #endif

@@ -29,7 +29,7 @@ struct smtp {
 	const struct smtp_settings *settings;
 	CURL *easy; /* NULL: closed */
 	char error[CURL_ERROR_SIZE];
-	bool is_logged_in, has_utf8;
+	bool is_logged_in, has_utf8, has_oauth;
 };
 
 /* One call of curl_easy_perform(). */
@@ -70,7 +70,7 @@ static void on_command(struct dialog *d, struct str line)
 		d->reply = str_c(NULL);
 		d->code = 0;
 		if (step == STEP_EHLO)
-			d->smtp->is_logged_in = d->smtp->has_utf8 = false;
+			d->smtp->is_logged_in = d->smtp->has_utf8 = d->smtp->has_oauth = false;
 	}
 }
 
@@ -108,6 +108,9 @@ static void on_reply_line(struct dialog *d, struct str line)
 {
 	int64_t code;
 
+	/* An indented line is no reply, so it must not turn an unknown outcome into a retry. */
+	if (!line.n || !isdigit((unsigned char)line.p[0]))
+		return;
 	line = str_trim(line);
 	if (d->has_quit || line.n < 3 || !str_to_int(str_sub(line, 0, 3), 200, 599, &code) ||
 	    (line.n > 3 && line.p[3] != ' ' && line.p[3] != '-'))
@@ -117,6 +120,8 @@ static void on_reply_line(struct dialog *d, struct str line)
 
 	if (d->step == STEP_EHLO && text.n == 8 && !strncasecmp(text.p, "SMTPUTF8", 8))
 		d->smtp->has_utf8 = true;
+	if (d->step == STEP_EHLO && str_starts(text, "AUTH") && str_has(text, "OAUTH"))
+		d->smtp->has_oauth = true;
 	if (!d->lines.n)
 		buf_int(&d->lines, code);
 	if (text.n && d->lines.n < REPLY_BYTES_MAX) {
@@ -286,7 +291,9 @@ static struct smtp_result outcome_of(const struct dialog *d, CURLcode code)
 					    .code = d->code,
 					    .reply = arena_printf(d->a, "%d", d->code)};
 	if (code == CURLE_LOGIN_DENIED && d->step <= STEP_AUTH)
-		return failure(SMTP_NO_LOGIN, d, "the relay offers neither PLAIN nor LOGIN");
+		return failure(SMTP_NO_LOGIN, d,
+			       d->smtp->has_oauth ? "the relay offers only OAuth"
+						  : "the relay offers neither PLAIN nor LOGIN");
 	if (d->step <= STEP_AUTH)
 		return failure(SMTP_NO_CONNECTION, d, why);
 	if (lacks_login(d->smtp))
@@ -359,6 +366,12 @@ enum status smtp_check(struct smtp *s, struct err *err)
 enum status smtp_explain(const struct smtp_settings *settings, const struct smtp_result *result,
 			 struct err *err)
 {
+	if (result->outcome == SMTP_NO_LOGIN && reply_asks_for_oauth(result->reply))
+		return err_set(
+			err, ST_INVALID,
+			"cannot log in to %s: this relay needs OAuth, which draftmill does "
+			"not support; set smtp.url to a relay that accepts a password (%.*s)",
+			settings->url, STR_ARG(result->reply));
 	if (result->outcome == SMTP_NO_LOGIN)
 		return err_set(err, ST_INVALID,
 			       "cannot log in to %s: %.*s; check smtp.user and smtp.password",

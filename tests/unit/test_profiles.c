@@ -221,6 +221,7 @@ static void a_layout_has_values_only_where_they_are_safe(void **state)
 		"<style></styles>{{s}}</style>",
 		"<svg><a>{{s}}</a></svg>",
 		"<!-- > {{s}} -->",
+		"<p title=\"{{s\n}}\">",
 		"<{{s}}>",
 		"</{{s}}>",
 		"<p {{s}}>",

@@ -125,10 +125,39 @@ static void a_limit_on_connections_is_no_outage(void **state)
 	assert_int_equal(p.cause, PAUSE_CONNECTION);
 }
 
+static void a_relay_that_takes_no_password_is_told_from_a_wrong_one(void **state)
+{
+	static const struct {
+		const char *reply;
+		bool needs_oauth;
+	} cases[] = {
+		{"535 5.7.139 Authentication unsuccessful, basic authentication is disabled", true},
+		{"535 5.7.139 Authentication unsuccessful", true},
+		{"550 5.7.30 Basic authentication is not supported for Client Submission", true},
+		{"534 5.7.9 Please use XOAUTH2", true},
+		{"the relay offers only OAuth", true},
+		{"535 5.7.139 Authentication unsuccessful, the user credentials were incorrect",
+		 false},
+		{"535 5.7.8 Wrong password for oauth@acme.example", false},
+		{"535", false},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		const struct smtp_result result = {SMTP_NO_LOGIN, .reply = str_c(cases[i].reply)};
+		struct err err;
+
+		smtp_explain(&(struct smtp_settings){.url = "smtp://relay"}, &result, &err);
+		if (str_has(str_c(err.text), "needs OAuth") != cases[i].needs_oauth ||
+		    str_has(str_c(err.text), "smtp.password") == cases[i].needs_oauth)
+			fail_msg("%s", err.text);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_refusal_blames_the_email_the_relay_or_neither),
+		cmocka_unit_test(a_relay_that_takes_no_password_is_told_from_a_wrong_one),
 		cmocka_unit_test(only_a_run_of_different_emails_without_blame_pauses),
 		cmocka_unit_test(a_day_without_a_relay_costs_one_probe_a_minute),
 		cmocka_unit_test(a_limit_on_connections_is_no_outage),

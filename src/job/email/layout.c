@@ -160,6 +160,8 @@ static bool may_lose_line(struct str html, const struct placeholder *p, struct e
 static bool is_placeholder_valid(const struct profile *profile, struct html_part part,
 				 const struct placeholder *p, struct err *err)
 {
+	if (p->name.n && str_has(p->whole, "\n")) /* lines_with_values() would not find it */
+		return ERR_SET(err, false, "a placeholder has a line break; put it on one line");
 	if (str_among(p->name, own_names) >= 0)
 		return fits_place(part, p, VARIABLE_STRING, err);
 	const struct declaration *d = placeholder_declaration(profile, p, NULL, err);
