@@ -70,6 +70,9 @@ smtp:
   # Maximum rate of all senders together. There is no limit by default. Type: decimal (0.001 to
   # 1000000 emails).
   #max_per_second:
+  # Domains that may get test copies. Defaults to that of the profile's `send.from`. Type: list of
+  # strings (not empty).
+  #test_domains:
 
 # Spending limits.
 spend:

@@ -12,6 +12,7 @@
  * v_kept, and the {job_no, revision} of its `text` or of the one that it has `discarded`, and of
  * the `verdict`, `edit` and `approval` that stand. The last two also say `by` whom.
  * `email` is the row of v_email, or null, and `email_events` are those of email_event.
+ * `test_copies` are the rows of test_copy. Each name of a person comes with its database login.
  * Money is in dollars, and durations are in milliseconds.
  */
 #ifndef ADMIN_JOB_RECORD_H

@@ -33,9 +33,11 @@ struct smtp_settings {
 	const char *url;  /* smtp://HOST[:PORT] or smtps://HOST[:PORT]; NULL: no relay is set */
 	const char *user; /* NULL: no login */
 	struct key_source password;
-	const char *ca_file;	/* NULL: the system's certificates */
-	bool tls;		/* always true with a login */
-	int64_t max_per_second; /* in thousandths, for all senders together; 0: no limit */
+	const char *ca_file;	  /* NULL: the system's certificates */
+	bool tls;		  /* always true with a login */
+	int64_t max_per_second;	  /* in thousandths, for all senders together; 0: no limit */
+	const char **test_domain; /* in ASCII; none: that of each email's sender */
+	int n_test_domain;
 };
 
 struct settings {

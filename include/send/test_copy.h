@@ -7,13 +7,20 @@
 #include "config/settings.h"
 #include "job/email.h"
 
-/* Fails as test_copy_send() would, as far as a login can tell. It sends nothing. */
-enum status test_copy_check(const struct smtp_settings *, struct str address,
-			    struct err *err) MUST_CHECK;
+/* Whether @address is one address at a domain of smtp.test_domains or, without that setting, at
+ * that of @from, the email's sender. */
+bool test_copy_is_allowed(struct arena *a, const struct smtp_settings *, struct str from,
+			  struct str address);
+/* Lists those domains for a message, in @a. */
+struct str test_copy_domains(struct arena *a, const struct smtp_settings *, struct str from);
+
+/* Fails as test_copy_send() would for an email from @from, without contacting the relay. */
+enum status test_copy_validate(struct arena *a, const struct smtp_settings *, struct str from,
+			       struct str address, struct err *err) MUST_CHECK;
 
 /* Blocks until the relay has replied. The copy has "[Test]" in its subject, its own Message-ID, no
  * unsubscribe header and a dead link in place of that URL. The database is not involved.
- * ST_INVALID: no relay is set, @address is not one address, or the relay refused the login or the
+ * ST_INVALID: no relay is set, @address is not allowed, or the relay refused the login or the
  * copy. ST_DOWN: the relay is unreachable, or did not reply. */
 enum status test_copy_send(const struct smtp_settings *, const struct email *, struct str address,
 			   struct err *err) MUST_CHECK;

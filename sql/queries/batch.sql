@@ -13,7 +13,7 @@
 -- jobs with `send` may run again after lost commits. If all were lost, any profile counts.
 select coalesce(json_agg(b order by started_at, batch), '[]') from (
 	select batch, status, state, reason, detail as commonest_reason, n_jobs, n_done,
-		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.since, hold,
+		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.login, c.since, hold,
 		(select to_json(s) from (select state, target_percent::text, n_checked, n_planned,
 				is_out_of_reach
 			from draftmill.v_spot_check s
@@ -32,7 +32,7 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 					union all select profile_sha from draftmill.expected_job
 					where batch = v.batch))) else false end as may_resend
 	from draftmill.v_batch_status v left join (
-		select distinct on (batch) batch, actor, at::timestamptz(0) as since
+		select distinct on (batch) batch, actor, login, at::timestamptz(0) as since
 		from (select *, lag(state || coalesce(reason, ''))
 				over (partition by batch order by change_no) as before
 			from draftmill.batch_change) l

@@ -66,7 +66,7 @@ order by ready_at, job_no;
 -- region and the script of the language.
 select case when is_intact then json_build_object('id', id, 'source', source, 'revision', revision,
 	'delivery_key', delivery_key(source, id, revision), 'format', format, 'text', text,
-	'fields', fields,
+	'fields', fields, 'batch', batch,
 	'sources', (select json_agg(json_build_object('id', s ->> 'id', 'title', s ->> 'title'))
 		from job j, lateral (select message_of(payload) -> 'sources' offset 0) m (list),
 			json_array_elements(case json_typeof(list) when 'array' then list end) s

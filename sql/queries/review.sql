@@ -70,11 +70,14 @@ lateral (select coalesce(found_at, i.at) as at, case when found_at is null then 
 -- The job that the review of job $1 is compared with, who had approved that, and who last edited
 -- the text. A decision counts even if the new revision has cut it short.
 select json_build_object('job_no', earlier_no::text,
-	'approved_by', case when (decided).verdict in ('approve', 'edit') then (decided).reviewer
-		else (select reviewer from v_approval where job_no = earlier_no) end,
-	'editor', coalesce(editor, case (decided).verdict when 'edit' then (decided).reviewer end),
+	'approved_by', case when (decided).verdict in ('approve', 'edit') then decider else (
+		select with_login(reviewer, login) from v_approval where job_no = earlier_no) end,
+	'editor', coalesce(with_login(editor, editor_login),
+		case (decided).verdict when 'edit' then decider end),
 	'is_replacement', is_replacement)
-from compared_job($1) earlier_no cross join final_text(earlier_no) left join last_edit($1) on true;
+from compared_job($1) earlier_no cross join final_text(earlier_no)
+	cross join with_login((decided).reviewer, (decided).login) decider
+	left join last_edit($1) on true;
 
 -- name: review_requester
 -- Who asked for job $1's last refinement. Returns no row if a tool or the job's sender did.
@@ -91,14 +94,19 @@ select to_json(body) from draft where job_no = $1
 	and (select from_draft_no from draft where job_no = $1 and draft_no = $2) is not null
 	and draft_no = (select coalesce(max(chosen_draft_no), 0) from step where job_no = $1);
 
+-- name: review_sent_by
+-- The person $2, who has sent job $1 to review.
+select to_json(with_login($2, sent_by_login($1)));
+
 -- name: review_change_request
 -- The decision or the score that started round $1.
 with own as (select parent_no, failed_spot_check from job where job_no = $1)
 select to_json(t) from (
-	select reviewer, note, null as score from own, decision join review_end using (job_no, n)
+	select with_login(reviewer, login) as reviewer, note, null as score
+	from own, decision join review_end using (job_no, n)
 	where job_no = parent_no and not failed_spot_check
 	union all
-	select actor, note, (select min(score) from v_score s
+	select with_login(actor, login), note, (select min(score) from v_score s
 		where s.job_no = w.job_no and s.reviewer = w.actor)
 	from own, withdrawal w where job_no = parent_no and failed_spot_check) t;
 

@@ -73,7 +73,8 @@ origins (name, origin_no, more) as (
 	select 'verdict', verdict_no, '{}' from kept join draftmill.outcome using (job_no)
 	where job_no = $1::bigint and plan <> 'critique' and n_calls = 0 and not is_changed
 	union all
-	select 'edit', edit_no, jsonb_build_object('by', editor, 'is_replacement', is_replacement)
+	select 'edit', edit_no, jsonb_build_object('by', editor, 'login', editor_login,
+		'is_replacement', is_replacement)
 	from draftmill.last_edit($1::bigint)
 	union all
 	select 'approval', approval_no,
@@ -84,13 +85,12 @@ select json_build_object(
 'status', (select row_to_json(x) from (
 	select (select state from draftmill.v_job_state where job_no = $1::bigint),
 		coalesce(p.at, w.at, r.ready_at, e.at, d.due_at, o.at, z.at) as at,
-		coalesce(d.reviewer, a.reviewer) as reviewer,
+		coalesce(d.reviewer, a.reviewer) as reviewer, coalesce(d.login, a.login) as login,
 		coalesce(d.verdict, a.verdict) as verdict, r.ready_at as released_at,
-		case when j.held and r.job_no is not null then (
-			select actor from draftmill.batch_change
-			where batch = j.batch and hold = 'released' order by change_no limit 1)
-			end as released_by,
+		b.actor as released_by, b.login as released_by_login,
 		case when w.reason in ('withdrawn', 'defect') then w.actor end as withdrawn_by,
+		case when w.reason in ('withdrawn', 'defect') then w.login end
+			as withdrawn_by_login,
 		w.reason as withdrawal_reason, w.note,
 		case when coalesce(w.reason, h.blocker) is not null
 				then draftmill.withdrawal_message(coalesce(w.reason, h.blocker))
@@ -102,11 +102,16 @@ select json_build_object(
 		case when z.is_pruned then 'retention period' end as erased_for
 	from draftmill.job j left join draftmill.outcome o using (job_no)
 		left join draftmill.release r using (job_no)
+		left join lateral (select actor, login from draftmill.batch_change
+			where j.held and r.job_no is not null
+				and batch = j.batch and hold = 'released'
+			order by change_no limit 1) b on true
 		left join lateral (select * from (
-				select 1, reason, actor, note, at from draftmill.v_cancellation
+				select 1, reason, actor, login, note, at
+				from draftmill.v_cancellation
 				where job_no = j.job_no
 				union all
-				select 2, reason, actor, note, at from draftmill.withdrawal
+				select 2, reason, actor, login, note, at from draftmill.withdrawal
 				where job_no = j.job_no) either (rank)
 			order by rank, reason <> 'withdrawn' limit 1) w on true
 		left join draftmill.v_held_output h using (job_no)
@@ -126,8 +131,8 @@ select json_build_object(
 		standard, today, not_after, topic, partition, "offset", at
 	from draftmill.job where job_no = $1::bigint) x),
 'kept', (select jsonb_build_object('cause', cause, 'actor', actor, 'login', login, 'plan', plan,
-		'sent_by', sent_by, 'text', null, 'discarded', null, 'verdict', null, 'edit', null,
-		'approval', null)
+		'sent_by', sent_by, 'sent_by_login', draftmill.sent_by_login(job_no),
+		'text', null, 'discarded', null, 'verdict', null, 'edit', null, 'approval', null)
 	|| (select coalesce(jsonb_object_agg(name, more || jsonb_build_object(
 			'job_no', origin_no::text, 'is_own', origin_no = $1::bigint,
 			'revision', (select revision from draftmill.job_key
@@ -208,6 +213,8 @@ select json_build_object(
 	select n, state, reason, draftmill.email_reason_message(reason) as detail, at, actor, login,
 		message_id, reply_code, reply, refused::json
 	from draftmill.email_event where job_no = $1::bigint) x),
+'test_copies', (select coalesce(json_agg(x order by at), '[]') from (
+	select address, actor, login, at from draftmill.test_copy where job_no = $1::bigint) x),
 'waits', (select row_to_json(x) from (
 	select t.worker_id, host, w.worker_id is not null and ended_at is null as alive,
 		parked_for, nullif(parked_name, '') as parked_name, parked_until,

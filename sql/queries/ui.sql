@@ -66,7 +66,8 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 		from (select distinct on (text) * from v_figure
 			where job_no = $1 and draft_no = o.draft_no and derivation is not null) f)
 		as accounts,
-	p.reviewer, p.verdict, p.note, p.due_at < now() as is_final,
+	with_login(p.reviewer, p.login) as reviewer, p.verdict, p.note,
+	p.due_at < now() as is_final,
 	exists (select from v_review where job_no = $1) as is_open,
 	coalesce((select reason from review_end where job_no = $1), case
 		when j.payload is null then 'erased' when j.not_after <= now() then 'expired'

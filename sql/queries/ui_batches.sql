@@ -16,9 +16,10 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 		as n_held,
 	(select count(*) from open_review r where r.batch = b.batch and r.state = 'open')
 		as n_reviews,
-	(select actor from batch_change c where c.batch = b.batch and at <= started_at
-		order by change_no limit 1) as creator,
-	(select to_json(r) from batch_release r where r.batch = b.batch) as release,
+	(select with_login(actor, login) from batch_change c
+		where c.batch = b.batch and at <= started_at order by change_no limit 1) as creator,
+	(select to_jsonb(r) || jsonb_build_object('actor', with_login(actor, login))
+		from batch_release r where r.batch = b.batch) as release,
 	-- The calls of finished jobs predict the rest. spent_usd also has interrupted calls, but an
 	-- evaluation has no rollups. Standard texts are instant and free, so they do not count.
 	case when budget_usd is not null then nullif(greatest(0, ceil(spent_usd - budget_usd
@@ -130,7 +131,8 @@ select to_json(x) from (
 			as is_live,
 		round(greatest(1, 1.5 * budget_usd, 1.2 * spent_usd,
 			1.1 * (budget_usd + shortfall_usd)), 2)::text as suggested_budget,
-		(select json_build_object('actor', actor, 'at', at) from batch_change c
+		(select json_build_object('actor', with_login(actor, login), 'at', at)
+			from batch_change c
 			where c.batch = $1 and change_no > coalesce((select max(change_no)
 				from batch_change o where o.batch = $1 and (o.state, o.reason)
 					is distinct from (b.state, b.reason)), 0)
@@ -279,12 +281,13 @@ select to_json(x) from (
 		trim_scale(bound_percent)::text as shown_bound,
 		case when is_out_of_reach then 'missed' else state end as shown_state,
 		n_defects > 0 or $2::text is not null as has_sample,
-		(select string_agg(distinct reviewer, ', ') from v_spot_check_sample s
+		(select string_agg(distinct with_login(reviewer, login), ', ')
+			from v_spot_check_sample s
 			where (s.batch, s.check_no) = (c.batch, c.check_no)) as reviewers,
 		stricter_spot_check(c) as stricter, $2 is not null as shows_all,
 		array(select json_build_object('job_no', current_job_no::text, 'id', id,
-				'state', s.state, 'score', score, 'reviewer', reviewer,
-				'note', note)
+				'state', s.state, 'score', score, 'note', note,
+				'reviewer', with_login(reviewer, login))
 			from v_spot_check_sample s
 			where (s.batch, s.check_no) = (c.batch, c.check_no)
 				and (s.state = 'defect' or $2 is not null)

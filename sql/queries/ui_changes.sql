@@ -34,6 +34,7 @@ select json_build_object('batch', batch, 'n_running', n_jobs - n_done,
 	'jobs', array(select to_json(x) from page p, lateral (
 		select p.job_no::text, j.id, l.customer, j.language, s.state, before, after,
 			p.kept ->> 'cause' as cause, p.kept ->> 'actor' as actor,
+			p.kept ->> 'login' as login,
 			(select body::json ->> 'format' from profile
 				where profile_sha = j.profile_sha) as format
 		from job j, v_job_label l, v_job_state s

@@ -48,6 +48,10 @@ select to_json(x) from (
 select to_json(state) from v_job_state
 where job_no = $1 and state in ('replaced', 'superseded', 'canceled', 'rejected');
 
+-- name: ui_email_record_test_copy
+-- $1 is the job's number, $2 the address and $3 the operator. Returns no row if the job is erased.
+select to_json(true) where record_test_copy($1, $2, $3);
+
 -- name: ui_email_retry
 -- Retries the failed emails of batch $1 or job $2 on behalf of $4. With $3, it retries the unknown
 -- ones, but returns no row if the batch has more of them than these $3 that were confirmed.

@@ -23,7 +23,8 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 		(select blocker from v_held_output where job_no = $1),
 		(select reason from review_end where job_no = $1 and n is null)),
 	'approved_by', case when r #>> '{status,verdict}' in ('approve', 'edit')
-		and r #>> '{status,state}' <> 'pending' then r #>> '{status,reviewer}' end,
+		and r #>> '{status,state}' <> 'pending'
+		then with_login(r #>> '{status,reviewer}', r #>> '{status,login}') end,
 	'models', (select json_agg(m order by call_no) from (
 		select role, string_agg(distinct coalesce(model, requested_model), ', ') as names,
 			min(call_no) as call_no

@@ -195,13 +195,15 @@ entries (kind, x) as (
 :timeline_entries
 
 -- name: ui_timeline_emails
--- What became of the email after its release.
+-- The email's test copies, and what became of it after its release.
 :timeline_job
 entries (kind, x) as (
 	select 'email', to_jsonb(e) || jsonb_build_object('refused',
 		:refused_recipients
 		)
-	from email_event e where job_no = $1)
+	from email_event e where job_no = $1
+	union all
+	select 'test_copy', x from this, jsonb_array_elements(r -> 'test_copies') x)
 :timeline_entries
 
 -- name: ui_timeline_relatives
@@ -235,7 +237,7 @@ phases (phase, kinds) as (values
 	(2, '{takeover, attempts, call, draft, checks, critique, tool, comparison, choice}'),
 	(3, '{outcome, approval}'),
 	(4, '{decision, undo, refusal, closed, score, release, withdrawal, replaced, round,
-		revision, conflict, erasure, email}')),
+		revision, conflict, erasure, email, test_copy}')),
 calls as (select (x ->> 'step_no')::int as step_no,
 		x || jsonb_build_object('seconds', (x ->> 'latency_ms')::bigint / 1e3) as call
 	from this, jsonb_array_elements(r -> 'calls') x),

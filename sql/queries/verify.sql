@@ -32,7 +32,9 @@ with link as materialized (
 -- Erasure removes what a seal covers, and the rows of a dropped month leave their links behind.
 stored as (
 	select job_no, batch, table_name, digest, case when seal is not null
-		and not exists (select from erasure e where e.job_no = l.job_no) then seal end
+		and not exists (select from erasure e where e.job_no = l.job_no)
+		and not exists (select from test_copy_erasure e
+			where (e.job_no, e.digest) = (l.job_no, l.digest)) then seal end
 	from link l
 	where table_name not in (select relname from pg_class
 			where relnamespace = 'draftmill'::regnamespace and relkind = 'p')

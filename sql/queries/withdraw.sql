@@ -53,7 +53,8 @@ select draftmill.withdraw($1, $2, $3);
 -- $1 is the job's number, and $2 is what withdraw() returned.
 select to_json(x) from (
 	select $2::text as result, job_no::text, source, id, revision,
-		coalesce(c.actor, w.actor) as actor, coalesce(c.at, w.at) as at,
+		coalesce(c.actor, w.actor) as actor, coalesce(c.login, w.login) as login,
+		coalesce(c.at, w.at) as at,
 		ready_at as released_at, draftmill.next_revision(job_no) is not null as is_replaced,
 		draftmill.email_fate(job_no) as email,
 		(select coalesce(json_agg(o), '[]') from (
@@ -64,7 +65,7 @@ select to_json(x) from (
 			as other_revisions
 	from draftmill.job own left join draftmill.withdrawal w using (job_no)
 	left join draftmill.release using (job_no)
-	left join lateral (select actor, at from draftmill.cancellation c
+	left join lateral (select actor, login, at from draftmill.cancellation c
 		where reason = 'withdrawn' and (c.job_no = own.job_no
 			or key = draftmill.delivery_key(source, id, revision))) c on true
 	where job_no = (select draftmill.last_round($1))) x;

@@ -33,8 +33,9 @@ end $$;
 
 -- Who last edited the text that job @number started with, in a review or outside of one. Returns no
 -- row if nobody has.
-create or replace function last_edit(number bigint)
-returns table (edit_no bigint, editor text, is_replacement boolean)
+drop function if exists last_edit;
+create function last_edit(number bigint)
+returns table (edit_no bigint, editor text, is_replacement boolean, editor_login text)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	first_no constant bigint := first_round(number);
@@ -43,13 +44,31 @@ begin
 	if edit_no is null then
 		return;
 	end if;
-	select (decided).reviewer, false into editor, is_replacement from final_text(edit_no)
-		where (decided).verdict = 'edit' and edit_no <> first_no;
+	select (decided).reviewer, false, (decided).login into editor, is_replacement, editor_login
+		from final_text(edit_no) where (decided).verdict = 'edit' and edit_no <> first_no;
 	if not found then
-		select actor, cause = 'replace' into editor, is_replacement from v_kept
-			where job_no = last_edit.edit_no;
+		select actor, cause = 'replace', login into editor, is_replacement, editor_login
+			from v_kept where job_no = last_edit.edit_no;
 	end if;
 	return next;
+end $$;
+
+-- The logins that have sent a revision of job @number to review under the name of its `sent_by`.
+create or replace function sent_by_login(number bigint) returns text
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set enable_seqscan = off set jit = off as $$
+declare
+	first_no constant bigint := first_round(number);
+begin
+	return (select string_agg(distinct login, ', ')
+		from jobs_of_id((select first_key from job_key where job_no = first_no)) k,
+			lateral (select actor, login from v_kept
+				where job_no = k.job_no and cause = 'review'
+				union all select reviewer, login from decision
+				where job_no = k.job_no and verdict in ('revise', 'reject')
+				union all select reviewer, login from score
+				where job_no = k.job_no and score <= 2) request
+		where actor = (select sent_by from v_kept where job_no = first_no));
 end $$;
 
 -- The critiques whose issues apply to the draft that job @number has ended with: the last one of
@@ -97,5 +116,5 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine nearest_text, compared_job, last_edit, standing_critiques
+grant execute on routine nearest_text, compared_job, last_edit, sent_by_login, standing_critiques
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -263,6 +263,7 @@ begin
 	if is_address(person) then
 		return array(
 			select number from find_address(person, is_personal => true)
+			where column_name <> 'test_copy.address' -- see erase_test_copies()
 			union
 			select job_no from job
 			where has_address(hash_field(id), (select fold_case(unescape(person))))
@@ -313,6 +314,7 @@ declare
 	kept constant text := (select string_agg(column_name, ', ')
 		from draftmill.columns_with_address(trim(data_subject)));
 begin
+	perform draftmill.erase_test_copies(trim(data_subject));
 	if kept is not null then
 		raise warning 'the address remains in columns that cannot be erased: %', kept;
 	end if;
@@ -402,6 +404,8 @@ begin
 	summary := describe_erasure(fresh);
 	begin
 		perform erase_jobs(variadic numbers);
+		summary := summary || jsonb_build_object('n_test_copies',
+			erase_test_copies(trim(data_subject)));
 	exception when raise_exception or lock_not_available then
 		return null;
 	end;

@@ -118,6 +118,10 @@ begin
 	end if;
 end $$;
 
+-- A person's name is whatever the caller has claimed, so pages show it with the database login.
+create or replace function with_login(name text, login text) returns text language sql immutable
+	return name || coalesce(' (' || login || ')', '');
+
 -- ---- profile versions ----
 
 -- Raises an error for a person if the profile version is retired.
@@ -126,13 +130,13 @@ language plpgsql stable as $$
 declare
 	r record;
 begin
-	select p.name, t.actor into r
+	select p.name, t.actor, t.login into r
 	from draftmill.profile_retirement t join draftmill.profile p using (profile_sha)
 	where profile_sha = version;
 	if found then
-		raise exception 'version % of the profile % was retired by %; '
+		raise exception 'version % of the profile % was retired by % (%); '
 			'update or change the profile''s files',
-			left(encode(version, 'hex'), 12), r.name, r.actor;
+			left(encode(version, 'hex'), 12), r.name, r.actor, r.login;
 	end if;
 end $$;
 
@@ -236,3 +240,4 @@ grant execute on routine message_of, variables_of
 grant execute on routine job_no_at, job_time, first_round, last_round, clean_batch_name,
 	has_kept_text, writer_of, first_critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine with_login to draftmill_operator, draftmill_reviewer;

@@ -84,7 +84,7 @@ select j.job_no, visible.* from job j, lateral (
 
 create or replace view draftmill_reviewer.withdrawal as
 select j.job_no, visible.* from job j, lateral (
-	select reason, actor, note, at
+	select reason, actor, note, at, login
 	from withdrawal
 	where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
 
@@ -95,12 +95,12 @@ select j.job_no, visible.* from job j, lateral (
 
 create or replace view draftmill_reviewer.v_score as
 select j.job_no, visible.* from job j, lateral (
-	select batch, profile, reviewer, score, note, at
+	select batch, profile, reviewer, score, note, at, login
 	from v_score where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
 
 create or replace view draftmill_reviewer.v_approval as
 select j.job_no, visible.* from job j, lateral (
-	select approval_no, verdict, reviewer
+	select approval_no, verdict, reviewer, login
 	from v_approval
 	where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
 

@@ -74,7 +74,7 @@ end $$;
 
 create or replace view v_score as
 select job_no, j.batch, j.profile, s.reviewer, s.score, s.note::text, s.at,
-	j.standard is not distinct from 'used' as is_standard
+	j.standard is not distinct from 'used' as is_standard, s.login
 from (select distinct on (job_no, reviewer) * from score order by job_no, reviewer, at desc) s
 join job j using (job_no)
 where s.score is not null;
@@ -141,7 +141,7 @@ select c.batch, c.check_no, d.position, d.job_no, j.id, s.score, s.reviewer, s.n
 	(select body::text from output where job_no = current_job_no) as text,
 	(select split_fields(body, fields) from output where job_no = current_job_no) as fields,
 	(select variables_of(payload) from job where job_no = current_job_no) as variables,
-	current_job_no
+	current_job_no, s.login
 from spot_check c
 -- The offset keeps a reviewer's conditions from ever seeing a row of the daily sample.
 cross join lateral (select * from sample where draw_no = c.draw_no offset 0) d

@@ -89,6 +89,10 @@ create or replace trigger chain after insert on score
 	for each row execute function append_link();
 create or replace trigger chain after insert on spot_check
 	for each row execute function append_link();
+create or replace trigger chain after insert on test_copy
+	for each row execute function append_link();
+create or replace trigger chain after insert on test_copy_erasure
+	for each row execute function append_link();
 create or replace trigger chain after insert on withdrawal
 	for each row execute function append_link();
 

@@ -70,7 +70,8 @@ static void put_pause_reason(struct terminal *term, const struct json *batch)
 	const enum stop_reason reason = stop_reason_read(member_str(batch, "commonest_reason"));
 
 	if (str_is(why, "manual")) {
-		terminal_fill(term, batch, "\n*{batch}* was paused by {actor} at {since@}.\n");
+		terminal_fill(term, batch,
+			      "\n*{batch}* was paused by {actor} ({login}) at {since@}.\n");
 	} else if (str_is(why, "budget")) {
 		terminal_fill(term, batch,
 			      "\n*{batch}* has reached its budget. To continue, raise it:\n"

@@ -81,7 +81,8 @@ static void put_status(const struct json *status, struct terminal *term)
 
 		if (!str_is(member_str(output, "state"), "defect"))
 			continue;
-		terminal_fill(term, output, "  {id} was scored {score} by {reviewer}[ ({note})]. ");
+		terminal_fill(term, output,
+			      "  {id} was scored {score} by {reviewer} ({login})[: {note}]. ");
 		if (member_str(output, "email").p)
 			terminal_fill(term, output, "It is withdrawn, and its email is {email}.\n");
 		else if (member_bool(output, "was_released"))

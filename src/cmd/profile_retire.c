@@ -12,7 +12,8 @@ static void put_text(const struct json *version, struct terminal *term)
 	terminal_fill(term, version, "Version *{version.12}* of {profile} ");
 	terminal_fill(term, version,
 		      member_bool(version, "was_retired")
-			      ? "was already retired by {retired_by} at {retired_at@}.\n"
+			      ? "was already retired by {retired_by} ({retired_login}) at "
+				"{retired_at@}.\n"
 			      : "is retired. New jobs that use it are refused.\n");
 	terminal_fill(term, version, "[{n_unfinished#accepted job} will still finish under it.\n]");
 	if (member_bool(version, "is_in_files"))

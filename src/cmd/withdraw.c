@@ -31,7 +31,7 @@ static void put_text(const struct json *result, struct terminal *term)
 	terminal_fill(term, result, "*{id}*[, revision {revision}]: ");
 	terminal_fill(term, result,
 		      str_is(found, "already_withdrawn")
-			      ? "already withdrawn[ by {actor} at {at@}].\n"
+			      ? "already withdrawn[ by {actor} ({login}) at {at@}].\n"
 			      : "withdrawn.\n");
 	terminal_fill(term, result,
 		      member_str(result, "released_at").p

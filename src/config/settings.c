@@ -95,6 +95,10 @@ static const struct field_row smtp_rows[] = {
 	{"max_per_second", &as_decimal,
 	 "Maximum rate of all senders together. There is no limit by default.",
 	 SETTING(smtp.max_per_second), .scale = 1000, RANGE(1, 1000000000), .unit = "emails"},
+	{"test_domains", &as_string,
+	 "Domains that may get test copies. Defaults to that of the profile's `send.from`.",
+	 LIST(struct settings, smtp.test_domain, smtp.n_test_domain), .has_commas = true,
+	 .min_items = 1},
 	{0},
 };
 

@@ -4,6 +4,7 @@
  */
 #include "config/settings_types.h"
 
+#include "base/text/domain.h"
 #include "base/text/suggest.h"
 
 static void check_model(struct field_reader *r, const struct settings *s, const struct model *model,
@@ -147,6 +148,10 @@ void settings_complete_smtp(struct field_reader *r, const struct node *root,
 	const size_t n_scheme = strlen(is_implicit ? "smtps://" : "smtp://");
 	struct str host, port;
 
+	for (int i = 0; i < smtp->n_test_domain; i++)
+		if (!(smtp->test_domain[i] = domain_to_ascii(r->a, str_c(smtp->test_domain[i])).p))
+			field_reject(r, root, "smtp.test_domains",
+				     "expected domains such as example.com, without @ or *");
 	if (!smtp->url)
 		return;
 	if ((!is_implicit && !str_starts(url, "smtp://")) ||

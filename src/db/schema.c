@@ -26,7 +26,8 @@ enum { ROUTINES_VERSION = 4 };
 	X(migrations, 0014_kept_texts) \
 	X(migrations, 0015_emails) \
 	X(migrations, 0016_standard_text) \
-	X(migrations, 0017_spending)
+	X(migrations, 0017_spending) \
+	X(migrations, 0018_test_copies)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
@@ -54,6 +55,7 @@ enum { ROUTINES_VERSION = 4 };
 	X(routines, reruns) \
 	X(routines, evaluations) \
 	X(routines, addresses) \
+	X(routines, test_copies) \
 	X(routines, erasure) \
 	X(routines, statistics) \
 	X(routines, job_views) \

@@ -48,8 +48,39 @@ static void remove_unsubscribe(struct arena *a, struct email *copy)
 	copy->one_click = false;
 }
 
-static enum status validate(struct arena *a, const struct smtp_settings *settings,
-			    struct str address, struct err *err)
+static struct str domain_of(struct arena *a, struct str address)
+{
+	struct str domain = email_wire_address(a, address), user;
+
+	str_part(&domain, "@", &user);
+	return domain;
+}
+
+bool test_copy_is_allowed(struct arena *a, const struct smtp_settings *settings, struct str from,
+			  struct str address)
+{
+	const struct str domain = domain_of(a, address);
+
+	/* Some relays forward ann%other.example@ours.example to the other domain. */
+	if (!domain.p || str_has_any(address, "%!"))
+		return false;
+	for (int i = 0; i < settings->n_test_domain; i++)
+		if (str_is(domain, settings->test_domain[i]))
+			return true;
+	return !settings->n_test_domain && str_eq(domain, domain_of(a, from));
+}
+
+struct str test_copy_domains(struct arena *a, const struct smtp_settings *settings, struct str from)
+{
+	struct buf list = BUF(SIZE_MAX / 2);
+
+	for (int i = 0; i < settings->n_test_domain; i++)
+		buf_printf(&list, "%s%s", i ? ", " : "", settings->test_domain[i]);
+	return list.n ? arena_take(a, &list) : domain_of(a, from);
+}
+
+enum status test_copy_validate(struct arena *a, const struct smtp_settings *settings,
+			       struct str from, struct str address, struct err *err)
 {
 	if (!email_wire_address(a, address).p)
 		return ERR_CODE(err, ST_INVALID, "not_an_email",
@@ -58,23 +89,12 @@ static enum status validate(struct arena *a, const struct smtp_settings *setting
 		return err_set(err, ST_INVALID,
 			       "no relay is set; add smtp.url to the settings, as "
 			       "config/manual/sending.md explains");
+	if (!test_copy_is_allowed(a, settings, from, address))
+		return err_set(err, ST_INVALID,
+			       "test copies can go only to %s; list other domains in "
+			       "smtp.test_domains",
+			       test_copy_domains(a, settings, from).p);
 	return ST_OK;
-}
-
-enum status test_copy_check(const struct smtp_settings *settings, struct str address,
-			    struct err *err)
-{
-	struct arena *a = arena_new();
-	enum status status = validate(a, settings, address, err);
-
-	if (status == ST_OK) {
-		struct smtp *smtp = smtp_new(settings);
-
-		status = smtp_check(smtp, err);
-		smtp_free(smtp);
-	}
-	arena_free(a);
-	return status;
 }
 
 static enum status send_mail(struct arena *a, const struct smtp_settings *settings,
@@ -108,7 +128,7 @@ enum status test_copy_send(const struct smtp_settings *settings, const struct em
 	struct email copy = *email;
 	uint8_t key[UUID_BYTES];
 	struct mail mail;
-	enum status status = validate(a, settings, address, err);
+	enum status status = test_copy_validate(a, settings, email->from_address, address, err);
 
 	copy.to = &address;
 	copy.n_to = 1;

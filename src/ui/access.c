@@ -3,9 +3,14 @@
  *
  * In single-user mode, the web UI serves only the local user who started it, and only under a
  * loopback host name. With a login token, the browser also needs the cookie that it gets for that
- * token. A container's published port hides the client's user, so there the token is required.
- * Behind a proxy, the web UI trusts the proxy's header. Every POST needs the web UI's own Origin
- * and a CSRF token.
+ * token. Behind a proxy, the web UI trusts the proxy's header. Every POST needs the web UI's own
+ * Origin and a CSRF token.
+ *
+ * A container's published port hides the client's user, so there the cookie alone is the login.
+ * Browsers would send it to every port of the host, so it is limited to a secret path, the root.
+ * Both are new at each start. Pages know nothing of the root, because it is removed from requests
+ * and added to responses. A secret NAME.localhost would be simpler, but a browser tries ::1 first,
+ * where another user can listen on the same port.
  */
 #include "access.h"
 
@@ -156,26 +161,62 @@ const char *access_denial(const struct ui_setup *setup, struct http_exchange *x)
 	return NULL;
 }
 
+struct str access_new_root(const struct ui_setup *setup, struct arena *a)
+{
+	uint8_t secret[SECRET_BYTES_MIN];
+
+	if (!setup->is_published)
+		return STR_OF("");
+	arc4random_buf(secret, sizeof(secret));
+	return arena_printf(a, "/%s", arena_hex(a, secret, sizeof(secret)).p);
+}
+
+bool access_remove_root(const struct ui *ui, struct http_exchange *x)
+{
+	if (ui->root.n && (!is_same_secret(str_sub(str_c(x->path), 0, ui->root.n), ui->root) ||
+			   x->path[ui->root.n] != '/'))
+		return false;
+	x->path += ui->root.n;
+	return true;
+}
+
+/* Templates escape the quotes in every value, so only our own attributes can match. */
+struct str access_add_root(const struct ui_request *req, struct str html)
+{
+	struct buf out = BUF(SIZE_MAX / 2);
+
+	for (struct str part; str_part(&html, "=\"/", &part);) {
+		const bool is_link =
+			str_ends(part, STR_OF("href")) || str_ends(part, STR_OF("action")) ||
+			str_ends(part, STR_OF("src")) || str_ends(part, STR_OF("data-check"));
+
+		buf_str(&out, part);
+		if (html.p)
+			buf_printf(&out, "=\"%s/", is_link ? req->ui->root.p : "");
+	}
+	return arena_take(req->a, &out);
+}
+
 /* Browsers share cookies among the ports of a host, so each web UI needs its own name. */
 static const char *login_cookie_name(struct http_exchange *x)
 {
 	return arena_printf(x->a, "draftmill_login_%d", http_exchange_port(x)).p;
 }
 
-/* A hash, because those other ports receive the cookie too. */
-static struct str login_cookie_value(const struct ui_setup *setup, struct arena *a)
+/* A hash, because those other ports may receive the cookie too. */
+static struct str login_cookie_value(const struct ui *ui, struct arena *a)
 {
 	uint8_t sha[SHA_BYTES];
 
-	sha256(setup->login_token, sha);
+	sha256(arena_printf(a, "%s%.*s", ui->root.p, STR_ARG(ui->setup.login_token)), sha);
 	return arena_hex(a, sha, sizeof(sha));
 }
 
-bool access_is_logged_in(const struct ui_setup *setup, struct http_exchange *x)
+bool access_is_logged_in(const struct ui *ui, struct http_exchange *x)
 {
-	return !setup->login_token.p ||
+	return !ui->setup.login_token.p ||
 	       is_same_secret(str_c(http_exchange_cookie(x, login_cookie_name(x))),
-			      login_cookie_value(setup, x->a));
+			      login_cookie_value(ui, x->a));
 }
 
 /* The link begins with exactly one slash, because //example.com would lead to another site. */
@@ -196,15 +237,15 @@ static const char *link_without_token(struct http_exchange *x)
 	return link;
 }
 
-bool access_log_in(const struct ui_setup *setup, struct http_exchange *x)
+bool access_log_in(const struct ui *ui, struct http_exchange *x)
 {
-	if (!setup->login_token.p || strcmp(x->method, "GET") != 0 ||
-	    !is_same_secret(str_c(http_exchange_field(x, "token")), setup->login_token))
+	if (!ui->setup.login_token.p || strcmp(x->method, "GET") != 0 ||
+	    !is_same_secret(str_c(http_exchange_field(x, "token")), ui->setup.login_token))
 		return false;
 	x->status = HTTP_SEE_OTHER;
-	x->location = link_without_token(x);
-	x->cookie = arena_printf(x->a, "%s=%s; Path=/; HttpOnly; SameSite=Lax",
-				 login_cookie_name(x), login_cookie_value(setup, x->a).p)
+	x->location = arena_printf(x->a, "%s%s", ui->root.p, link_without_token(x)).p;
+	x->cookie = arena_printf(x->a, "%s=%s; Path=%s/; HttpOnly; SameSite=Lax",
+				 login_cookie_name(x), login_cookie_value(ui, x->a).p, ui->root.p)
 			    .p;
 	return true;
 }

@@ -129,7 +129,13 @@ static const char *file_name(struct arena *a, const char *name)
 	return safe;
 }
 
-static void respond(struct ui_request *req, struct download *d, const char *name,
+void download_log(const struct ui_request *req, const char *batch, const char *job_no)
+{
+	log_info("download", L_STR("user", req->reviewer), L_STR("path", req->exchange->path),
+		 L_STR("batch", batch), L_STR("job_no", job_no));
+}
+
+static void respond(struct ui_request *req, struct download *d, const char *name, const char *batch,
 		    const char *columns_sql, const char *rows_sql, const char *param)
 {
 	struct http_exchange *x = req->exchange;
@@ -144,6 +150,7 @@ static void respond(struct ui_request *req, struct download *d, const char *name
 	} else if (start(d, columns_sql, rows_sql, param, &err) != ST_OK) {
 		request_fail(req, &err);
 	} else {
+		download_log(req, batch, NULL);
 		d->pool = req->ui->operator_pool;
 		req->pg = NULL;
 		x->status = HTTP_OK;
@@ -155,18 +162,20 @@ static void respond(struct ui_request *req, struct download *d, const char *name
 	download_free(d);
 }
 
-void download_csv(struct ui_request *req, const char *name, const char *columns_sql,
-		  const char *rows_sql, const char *param)
+void download_csv(struct ui_request *req, const char *name, const char *batch,
+		  const char *columns_sql, const char *rows_sql, const char *param)
 {
-	respond(req, mem_new(struct download), name, columns_sql, rows_sql, param);
+	respond(req, mem_new(struct download), name, batch, columns_sql, rows_sql, param);
 }
 
-void download_to_read(struct ui_request *req, const char *name, const char *filter)
+void download_to_read(struct ui_request *req, const char *name, const char *batch,
+		      const char *filter)
 {
 	struct download *d = mem_new(struct download);
 	const char *unused;
 
 	d->is_to_read = true;
 	d->profiles = request_profiles(req, NULL, &unused);
-	respond(req, d, name, SQL(export_download_held_columns), SQL(export_download_held), filter);
+	respond(req, d, name, batch, SQL(export_download_held_columns), SQL(export_download_held),
+		filter);
 }

@@ -9,9 +9,13 @@
 /* Both queries take @param, run in one snapshot, and return rows as admin/export.h describes them.
  * Those of @columns_sql only name the columns. The file is called NAME.csv. This takes over an
  * operator's database connection, so it must be the handler's last call. */
-void download_csv(struct ui_request *, const char *name, const char *columns_sql,
+void download_csv(struct ui_request *, const char *name, const char *batch, const char *columns_sql,
 		  const char *rows_sql, const char *param);
 /* The same with the held texts that match a @filter of the jobs page; see admin/reading_copy.h. */
-void download_to_read(struct ui_request *, const char *name, const char *filter);
+void download_to_read(struct ui_request *, const char *name, const char *batch, const char *filter);
+
+/* Logs that the user gets a file. @batch is NULL if it may have any, and @job_no unless it has a
+ * single job. The two functions above call this. */
+void download_log(const struct ui_request *, const char *batch, const char *job_no);
 
 #endif

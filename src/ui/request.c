@@ -241,7 +241,7 @@ void request_fragment(struct ui_request *req, int status, const char *template)
 		request_fail(req, &(struct err){.text = "the page is too large"});
 	req->exchange->status = status;
 	req->exchange->type = "text/html; charset=utf-8";
-	req->exchange->body = arena_take(req->a, &html);
+	req->exchange->body = access_add_root(req, arena_take(req->a, &html));
 }
 
 static void put_navigation(struct ui_request *req)
@@ -296,7 +296,7 @@ void request_bad_form(struct ui_request *req)
 void request_redirect(struct ui_request *req, const char *location)
 {
 	req->exchange->status = HTTP_SEE_OTHER;
-	req->exchange->location = location;
+	req->exchange->location = arena_printf(req->a, "%s%s", req->ui->root.p, location).p;
 }
 
 void request_run(const struct ui *ui, struct http_exchange *x, const struct page *page,

@@ -31,6 +31,7 @@ struct ui {
 	struct uploads *uploads;
 	struct json *translations; /* an array of the files in translations/ */
 	struct str version;	   /* a hash of the style sheet and the script */
+	struct str root;   /* precedes every path in a browser, and may be empty; see access.c */
 	struct str key[2]; /* the secrets that CSRF tokens are derived from, by is_operator */
 };
 

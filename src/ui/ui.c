@@ -75,13 +75,14 @@ static const struct route *find_route(struct str method, struct str path, const 
 static void admit(void *owner, struct http_exchange *x)
 {
 	const struct ui *ui = owner;
-	const char *denial = access_denial(&ui->setup, x);
+	const char *denial =
+		access_remove_root(ui, x) ? access_denial(&ui->setup, x) : not_logged_in;
 	const struct page *page;
 	const struct route *route = find_route(str_c(x->method), str_c(x->path), &page);
 
 	x->expects_file = route->access == FOR_OPERATOR_UPLOADS;
 	/* A GET may have the login token in its query, which only dispatch() can read. */
-	if (!denial && strcmp(x->method, "GET") != 0 && !access_is_logged_in(&ui->setup, x))
+	if (!denial && strcmp(x->method, "GET") != 0 && !access_is_logged_in(ui, x))
 		denial = not_logged_in;
 	if (!denial && x->expects_file &&
 	    !access_is_operator(&ui->setup, access_reviewer(&ui->setup, x)))
@@ -96,9 +97,9 @@ static void dispatch(void *owner, struct http_exchange *x)
 	const struct str path = str_c(x->path);
 	const struct str method = str_c(strcmp(x->method, "HEAD") == 0 ? "GET" : x->method);
 
-	if (access_log_in(&ui->setup, x))
+	if (access_log_in(ui, x))
 		return;
-	if (!access_is_logged_in(&ui->setup, x)) {
+	if (!access_is_logged_in(ui, x)) {
 		http_exchange_reject(x, HTTP_FORBIDDEN, not_logged_in);
 		return;
 	}
@@ -207,6 +208,7 @@ enum status ui_open(const struct ui_setup *setup, struct ui **out, struct err *e
 
 	*ui = (struct ui){.setup = *setup,
 			  .a = a,
+			  .root = access_new_root(setup, a),
 			  .reviewer_pool = pool_new(setup->settings->database_conninfo)};
 	if (setup->settings->ui_operator_conninfo)
 		ui->operator_pool = pool_new(setup->settings->ui_operator_conninfo);
@@ -247,8 +249,9 @@ const char *ui_address(const struct ui *ui)
 	if (!token.p)
 		return address;
 	if (ui->setup.is_published)
-		address =
-			arena_printf(ui->a, "http://127.0.0.1:%d/", http_server_port(ui->server)).p;
+		address = arena_printf(ui->a, "http://127.0.0.1:%d%s/",
+				       http_server_port(ui->server), ui->root.p)
+				  .p;
 	return arena_printf(ui->a, "%s?token=%s", address, text_percent_encode(ui->a, token, "").p)
 		.p;
 }

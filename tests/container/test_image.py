@@ -87,8 +87,13 @@ class Project:
 
 def log_in(server):
     """Opens the printed address, after checking that the token and the Host header matter."""
-    url, port, token = re.search(r"(http://127.0.0.1:(\d+))/\S*token=(\w+)", server.log()).groups()
+    address = r"(http://127.0.0.1:(\d+))(/\w{32})?/\S*token=(\w+)"
+    url, port, root, token = re.search(address, server.log()).groups("")
     person = Person(types.SimpleNamespace(url=url, port=int(port), process=server), "", "en")
+    request = person.request
+    person.request = lambda method, path, *more, **named: request(
+        method, root + path.removeprefix(root), *more, **named
+    )
     assert person.get("/batches").status == person.get(f"/?token={token}0").status == 403
     person.headers["Cookie"] = person.get(f"/?token={token}").headers["Set-Cookie"].split(";")[0]
     assert person.get("/batches").status == 200
@@ -163,6 +168,7 @@ def test_a_batch_survives_its_container(stack, project, engine, owner):
         pathlib.Path(docker).write_text(DOCKER)
         os.chmod(docker, 0o755)
         project(f"chown -R {owner}:{owner} .")
+        project.env["SUDO_UID"] = str(owner)
     project(INIT)
     assert try_totals(project("draftmill try invoices.csv"))[:2] == [N_ROWS, N_ROWS]
     project("draftmill batch", status=69)

@@ -98,6 +98,9 @@ def actions(stack):
     drain(stack)
     with Relay() as relay, sending(stack, relay):
         assert mails.wait_settled() == {"emailed": "sent"}
+    for to in "al@acme.example", "bo@acme.example":
+        as_operator(f"SELECT record_test_copy(job_no, '{to}', 'Ana') FROM job WHERE id = 'emailed'")
+    stack.sql("SET LOCAL timezone = 'Asia/Tokyo'; SELECT draftmill.erase('al@acme.example')")
     as_operator("SELECT retire_profile(profile_sha, 'Ana') FROM profile")
     stack.sql("SELECT draftmill.erase('gone')")
     stack.sql("INSERT INTO draftmill.dropped_month VALUES ('2025-01-01', 0)")

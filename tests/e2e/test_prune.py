@@ -105,6 +105,10 @@ def records(stack):
         ),
         [NAME],
     )
+    stack.sql(
+        "SELECT draftmill.record_test_copy(job_no, %s, 'Ana') FROM draftmill.job WHERE id = 'own'",
+        [f"{NAME}@acme.example"],
+    )
     decide(stack, review_of(stack, "review"), "revise", role=REVIEWER, note="Shorter.")
     drain(stack)
     return [

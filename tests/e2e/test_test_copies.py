@@ -94,6 +94,9 @@ def test_mistakes_are_reported_before_any_job_runs(stack, relay):
         try_jobs(stack, relay, jobs, status=64, to=f"{ME}, you@acme.example"),
         try_jobs(stack, relay, jobs, status=64, to=f"{ME}>\r\nRCPT TO:<you@acme.example"),
         try_jobs(stack, relay, jobs, "--dry-run", status=64),
+        try_jobs(stack, relay, jobs, status=78, to="me@other.example"),
+        try_jobs(stack, relay, jobs, "--smtp.test_domains=a.example,b.example", status=78),
+        try_jobs(stack, relay, jobs, "--smtp.test_domains=*.acme.example", status=78),
     ):
         assert not done.stdout
         golden(done.stderr)
@@ -132,7 +135,8 @@ def test_generated_drafts_are_read_back_as_they_were_written(stack, relay, name,
     ]
     jobs = [reminder(f"n{i}", fields={"draft": draft}) for i, draft in enumerate(drafts)]
     send = {"from": f"{name} <billing@bücher.example>", "to": "{{email}}"}
-    try_jobs(stack, relay, jobs, to=to, send=send, template=None)
+    domains = "--smtp.test_domains=ACME.example,Bücher.example"
+    try_jobs(stack, relay, jobs, domains, to=to, send=send, template=None)
 
     for draft, one in zip(drafts, relay.ledger, strict=True):
         message, raw = one.message, one.raw.replace(envelope.encode(), b"")

@@ -1,6 +1,7 @@
 """The web UI against other sites, other users, broken requests and a lost database."""
 import contextlib
 import os
+import re
 import socket
 import subprocess
 import urllib.parse
@@ -224,6 +225,45 @@ def test_the_token_in_the_printed_address_is_exchanged_for_a_cookie(stack, tmp_p
         assert page.status == ana.post("/check", page).status == 200
         assert ana.post("/check", page, token="").status == 403
         assert own.process.log().count("c2VjcmV0%2B") == 1 and "c2VjcmV0+" not in own.process.log()
+
+
+def test_a_published_cookie_reaches_no_other_port_and_ends_with_its_start(stack, tmp_path):
+    (file := tmp_path / "token").touch(0o600)
+    file.write_text(token := "a-token-of-some-length")
+
+    def log_in():
+        (root,) = re.findall(rf"{own.url}(/\w{{32}})/\?token={token}\n", own.process.log())
+        answer = ana.get(f"{root}/review?token={token}")
+        assert answer.headers["Location"] == f"{root}/review"
+        cookie, *attributes = answer.headers["Set-Cookie"].split("; ")
+        assert f"Path={root}/" in attributes
+        return root, cookie
+
+    words = ["--as", "ana", "--token-file", str(file), "--published"]
+    with WebUI(stack, *words, operators=["ana"]) as own:
+        ana = own.person("ana")
+        root, ana.headers["Cookie"] = log_in()
+        for path in (f"/?token={token}", "/review", f"{root}x/review", f"{root[:-1]}/review", root):
+            answer = ana.get(path)
+            assert answer.status == 403 and root not in f"{answer.headers}{answer.html}"
+        assert ana.get(f"{root}/review", {"Cookie": None}).status == 403
+
+        # Every path in a page is under the root, but a keyboard shortcut is no path.
+        for path in ("/", "/review", "/batch?name=access", "/jobs", "/new-batch", "/quality"):
+            page = ana.get(root + path)
+            page = ana.follow(page) if page.status == 303 else page
+            assert page.status == 200 and f'src="{root}/ui.js' in page.html
+            outside = re.findall(rf'([\w-]+)="(?!{root}/)/', page.html)
+            assert set(outside) <= {"data-key", "value"}
+        assert ana.post(f"{root}/check", ana.get(f"{root}/review")).status == 200
+        paused = ana.post(f"{root}/batch/pause", ana.get(f"{root}/batch?name=access"))
+        assert ana.follow(paused).status == 200
+        ana.follow(ana.post(f"{root}/batch/resume", ana.get(f"{root}/batch?name=access")))
+
+        own.process.kill()
+        own.start()
+        new_root, _ = log_in()
+        assert ana.get(f"{root}/review").status == ana.get(f"{new_root}/review").status == 403
 
 
 def test_a_proxy_connects_through_a_private_socket(stack):

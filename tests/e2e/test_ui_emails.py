@@ -315,6 +315,15 @@ def test_an_operator_sends_a_test_copy(stack, relay, held, ui, olga, rita):
     assert send(olga, "me@acme.example", token=token).status == 403
     for to in ("", "me@acme.example, you@acme.example", "me@acme.example\r\nRCPT TO:<a@b.example>"):
         assert "Enter one email address" in send(olga, to).text
+    for to in (
+        "held-b@example.com",
+        "me@mail.acme.example",
+        "me@acme.example.evil.example",
+        "me@notacme.example",
+        "me%evil.example@acme.example",
+    ):
+        assert "only to these domains: acme.example." in send(olga, to).text
+    assert not stack.sql("TABLE draftmill.test_copy") and not relay.to("held-b@example.com")
     with WebUI(stack, operators=["olga"]) as bare:
         assert "has no relay" in send(bare.person("olga"), "me@acme.example").text
     relay.script = lambda step, s: f"550 {s.recipient} {MARKUP}" if step == "rcpt" else None
@@ -333,6 +342,72 @@ def test_an_operator_sends_a_test_copy(stack, relay, held, ui, olga, rita):
         ("olga", "sent"),
     ]
     assert "me@acme" not in ui.process.log()
+    copies = json.loads(stack.draftmill("show", "held-b", "--json").stdout)["test_copies"]
+    assert [(one["address"], one["actor"], one["login"]) for one in copies] == [
+        ("me@acme.example", "olga", "draftmill_operator")
+    ] * 2
+    assert "me@acme.example" in job_page(olga, "held-b").text
+    assert "me@acme.example" in stack.draftmill("show", "held-b").stdout
+
+
+def test_a_test_copy_is_recorded_first_and_can_be_erased(stack, relay, olga, monkeypatch):
+    def send(id, to):
+        return olga.post("/email/test-copy", olga.get(f"/email?no={number(stack, id)}"), address=to)
+
+    def addresses():
+        query = "SELECT address FROM draftmill.test_copy JOIN draftmill.job USING (job_no)"
+        return [
+            one for (one,) in stack.sql(f"{query} WHERE batch = 'copies' ORDER BY test_copy.at")
+        ]
+
+    def erase(*words):
+        login = ["--database.conninfo", stack.conninfo_of("draftmill_privacy")]
+        return json.loads(stack.draftmill("erase", "--json", *words, *login).stdout)
+
+    def verify(change):
+        """Returns the exit status of `verify` while the address of Bo's copy is `change`."""
+        update = "UPDATE draftmill.test_copy SET address = %s WHERE at = %s"
+        ((at,),) = stack.sql("SELECT at FROM draftmill.test_copy WHERE address LIKE 'bo@%%'")
+        stack.sql(update, [change, at])
+        status = stack.draftmill("verify", "--batch", "copies", check=False).returncode
+        stack.sql(update, ["bo@acme.example", at])
+        return status
+
+    Emails(stack, "copies", hold=True).write(reminder("copies-a"), reminder("copies-b"))
+    seen = []
+    monkeypatch.setattr(
+        relay, "script", lambda step, _: seen.append(addresses()) if step == "rcpt" else None
+    )
+    for id, to in ("a", "Al@ACME.example"), ("a", "bo@acme.example"), ("b", "cy@acme.example"):
+        assert send(f"copies-{id}", to).status == 200
+    assert seen[0] == ["Al@ACME.example"]
+
+    # A colleague's erasure leaves the customer's email alone.
+    erased = erase("--data-subject", "al@acme.example")
+    assert (erased["n_test_copies"], erased["n_jobs"], erased["not_erased"]) == (1, 0, [])
+    erase("--job", str(number(stack, "copies-b")))
+    assert addresses() == [None, "bo@acme.example", None]
+    assert [verify(one) for one in ("bo@acme.example", "eve@acme.example", None)] == [0, 1, 1]
+    record = "SELECT draftmill.record_test_copy(%s, 'cy@acme.example', 'olga')"
+    assert stack.sql(record, [number(stack, "copies-b")], role="draftmill_operator") == [(False,)]
+
+    grant = "EXECUTE ON FUNCTION draftmill.record_test_copy"
+    stack.sql(f"REVOKE {grant} FROM draftmill_operator")
+    try:
+        assert send("copies-a", "di@acme.example").status == 503
+    finally:
+        stack.sql(f"GRANT {grant} TO draftmill_operator")
+    assert not relay.to("di@acme.example")
+
+
+def test_each_download_is_logged(stack, held, ui, olga):
+    paths = ["/jobs.csv", "/jobs-held.csv", "/jobs-missing.csv", "/job.json"]
+    for path in paths:
+        assert olga.get(f"{path}?batch=held&no={number(stack, 'held-a')}").status == 200
+    lines = [json.loads(line) for line in ui.process.log().splitlines() if '"download"' in line]
+    assert [(one["user"], one["batch"], one["path"]) for one in lines[-4:]] == [
+        ("olga", "held", path) for path in paths
+    ]
 
 
 def test_a_layout_is_inert_in_the_browser(stack, held, tmp_path):

@@ -49,7 +49,9 @@ class WebUI:
                 stack.conninfo_of("draftmill_operator"),
             ]
         self.address = words[words.index("--socket") + 1] if "--socket" in words else self.url
-        if "--socket" not in words:
+        if "--published" in words:  # it takes no value here
+            self.command.insert(self.command.index("--published") + 1, str(self.port))
+        elif "--socket" not in words:
             self.command += ["--listen", f"127.0.0.1:{self.port}"]
         self.start()
 

@@ -26,18 +26,19 @@ static void put_origins(struct terminal *term, const struct json *kept)
 
 	if (json_kind(kept) != JSON_OBJECT)
 		return;
-	terminal_fill(term, kept, "  Cause         {cause}[, by {actor}]\n");
+	terminal_fill(term, kept, "  Cause         {cause}[, by {actor} ({login})]\n");
 	put_origin(term, json_get(kept, "text"), "  Text          from");
 	put_origin(term, json_get(kept, "discarded"), "  Text          written again in place of");
 	put_origin(term, json_get(kept, "verdict"), "  Verdict       from");
 	put_origin(term, edit,
-		   member_bool(edit, "is_replacement") ? "  Edit          words replaced by {by} in"
-						       : "  Edit          by {by} in");
+		   member_bool(edit, "is_replacement")
+			   ? "  Edit          words replaced by {by} ({login}) in"
+			   : "  Edit          by {by} ({login}) in");
 	put_origin(term, approval,
 		   member_bool(approval, "is_replacement")
-			   ? "  Approval      by {by}, who replaced words in"
-			   : "  Approval      by {by} in");
-	terminal_fill(term, kept, "[  Review        requested by {sent_by}\n]");
+			   ? "  Approval      by {by} ({login}), who replaced words in"
+			   : "  Approval      by {by} ({login}) in");
+	terminal_fill(term, kept, "[  Review        requested by {sent_by} ({sent_by_login})\n]");
 }
 
 void show_job(const struct page *p)

@@ -131,7 +131,7 @@ static void put_decision(const struct page *p, const struct json *decision)
 {
 	const struct json *override = json_get(decision, "override");
 
-	terminal_fill(p->term, decision, "  *Review* by {reviewer}: {verdict}");
+	terminal_fill(p->term, decision, "  *Review* by {reviewer} ({login}): {verdict}");
 	if (!str_is(member_str(decision, "state"), "final"))
 		terminal_fill(p->term, decision, " ({state})");
 	terminal_fill(p->term, decision, "\n[    {detail}\n][    Note: {note}\n]");
@@ -143,7 +143,7 @@ static void put_decision(const struct page *p, const struct json *decision)
 	show_version(p, show_draft_of(p, json_get(p->record, "outcome"), "draft_no"), decision);
 	if (p->is_full)
 		terminal_fill(p->term, decision,
-			      "    Decision {decision_id}, login {login}\n"
+			      "    Decision {decision_id}\n"
 			      "    Made at {at@}, undo deadline {due_at@}\n");
 }
 
@@ -151,7 +151,7 @@ static void put_email_event(const struct page *p, const struct json *event)
 {
 	terminal_fill(p->term, event,
 		      str_is(member_str(event, "reason"), "retried")
-			      ? "  *Email retried* by {actor} at {at@}\n"
+			      ? "  *Email retried* by {actor} ({login}) at {at@}\n"
 			      : "  *Email {state}* at {at@}[, because {detail}]\n");
 	show_reply(p, event, "    ");
 }
@@ -231,5 +231,8 @@ void show_history(const struct page *p)
 		put_decision(p, json_item(decisions, i));
 	for (size_t i = 0; i < json_size(email_events); i++)
 		put_email_event(p, json_item(email_events, i));
+	terminal_fill_each(
+		p->term, json_get(p->record, "test_copies"),
+		"  *Test copy*[ to {address}] requested by {actor} ({login}) at {at@}\n");
 	p->term->indent = 0;
 }

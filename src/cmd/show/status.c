@@ -14,25 +14,26 @@ static const struct state {
 	const char *template;
 } states[] = {
 	{"released", RELEASED, "*released automatically at {at@}*\n"},
-	{"approved", RELEASED, "*approved and released by {reviewer} at {at@}*\n"},
-	{"edited", RELEASED, "*edited and released by {reviewer} at {at@}*\n"},
+	{"approved", RELEASED, "*approved and released by {reviewer} ({login}) at {at@}*\n"},
+	{"edited", RELEASED, "*edited and released by {reviewer} ({login}) at {at@}*\n"},
 	{"held", OTHER,
-	 "*on hold*\n[{reviewer} chose \"{verdict}\". ]"
+	 "*on hold*\n[{reviewer} ({login}) chose \"{verdict}\". ]"
 	 "It is not released until its batch is.\n"},
 	{"blocked", OTHER, "*not released*\nIt never will be, because {detail}.\n"},
 	{"defect", OTHER,
-	 "*failed spot check at {at@}*\n{withdrawn_by} scored it 1 or 2.\n"
+	 "*failed spot check at {at@}*\n"
+	 "{withdrawn_by} ({withdrawn_by_login}) scored it 1 or 2.\n"
 	 "[Note: {note}\n][For the review, run `draftmill show {next_job_no}`.\n]"},
-	{"withdrawn", OTHER, "*withdrawn[ by {withdrawn_by}] at {at@}*\n"},
+	{"withdrawn", OTHER, "*withdrawn[ by {withdrawn_by} ({withdrawn_by_login})] at {at@}*\n"},
 	{"running", OTHER, "*running*\n"},
 	{"parked", OTHER, "*parked*\n"},
 	{"needs_review", STOPPED, "*needs review*\n"},
 	{"pending", OTHER,
-	 "*decision pending*\n{reviewer} chose \"{verdict}\". "
+	 "*decision pending*\n{reviewer} ({login}) chose \"{verdict}\". "
 	 "Unless it is undone, it takes effect at {at@}.\n"},
-	{"rejected", OTHER, "*rejected by {reviewer} at {at@}*\n"},
+	{"rejected", OTHER, "*rejected by {reviewer} ({login}) at {at@}*\n"},
 	{"revised", OTHER,
-	 "*changes requested by {reviewer} at {at@}*\n"
+	 "*changes requested by {reviewer} ({login}) at {at@}*\n"
 	 "[For the next round, run `draftmill show {next_job_no}`.\n]"},
 	{"replaced", OTHER,
 	 "*replaced at {at@}*\n[For the new job, run `draftmill show {next_job_no}`.\n]"},
@@ -136,7 +137,8 @@ static const char *headline_of(const struct page *p)
 {
 	if (member_str(json_get(p->record, "status"), "released_by").p &&
 	    state_of(p)->kind == RELEASED)
-		return "*released by {released_by} at {at@}*\n[{reviewer} chose \"{verdict}\".\n]";
+		return "*released by {released_by} ({released_by_login}) at {at@}*\n"
+		       "[{reviewer} ({login}) chose \"{verdict}\".\n]";
 	return state_of(p)->template;
 }
 

@@ -4,6 +4,7 @@
 #include "try.h"
 
 #include "job/output.h"
+#include "send/smtp.h"
 #include "send/test_copy.h"
 
 static int exit_status_of(enum status status)
@@ -11,23 +12,39 @@ static int exit_status_of(enum status status)
 	return status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG;
 }
 
+static enum status validate_copy(const struct trial *trial, const struct profile *profile)
+{
+	struct invocation *cmd = trial->cmd;
+	struct email email;
+
+	if (!profile->send)
+		return err_set(&cmd->err, ST_INVALID,
+			       "the profile %s has no key `send`; add it, as "
+			       "config/manual/profiles.md explains",
+			       profile->name.p);
+	email_read_from(cmd->a, profile->send->from, &email);
+	return test_copy_validate(cmd->a, &cmd->settings.smtp, email.from_address, trial->send_to,
+				  &cmd->err);
+}
+
 void try_check_copies(const struct trial *trial)
 {
 	struct invocation *cmd = trial->cmd;
 
 	for (const struct trial_job *job = trial->job; job < trial->job + trial->n_job; job++)
-		if (!job->profile->send)
-			command_die(cmd, EXIT_CONFIG,
-				    "--send-to: the profile %s has no key `send`; add it, as "
-				    "config/manual/profiles.md explains",
-				    job->profile->name.p);
-	const enum status status = test_copy_check(&cmd->settings.smtp, trial->send_to, &cmd->err);
+		if (validate_copy(trial, job->profile) != ST_OK)
+			command_die(cmd,
+				    strcmp(cmd->err.code, "not_an_email") ? EXIT_CONFIG
+									  : EXIT_USAGE,
+				    "--send-to: %s", cmd->err.text);
+	if (!trial->n_job)
+		return;
+	struct smtp *smtp = smtp_new(&cmd->settings.smtp);
+	const enum status status = smtp_check(smtp, &cmd->err);
 
+	smtp_free(smtp);
 	if (status != ST_OK)
-		command_die(cmd,
-			    strcmp(cmd->err.code, "not_an_email") ? exit_status_of(status)
-								  : EXIT_USAGE,
-			    "--send-to: %s", cmd->err.text);
+		command_die(cmd, exit_status_of(status), "--send-to: %s", cmd->err.text);
 }
 
 void try_keep_copy(struct trial *trial, struct trial_job *job, const struct history *h,

@@ -135,7 +135,8 @@ static void frame_get(struct ui_request *req)
 
 /* ---- the test copy ---- */
 
-/* Returns NULL if the relay accepts it. The error may quote the address, so it is not logged. */
+/* Returns NULL if the relay accepts it. No copy is sent unless the audit trail has it. The address
+ * and the error, which may quote it, are not logged, because `erase` does not reach logs. */
 static const char *send_test_copy(struct ui_request *req, const struct job_view *view,
 				  const struct email *email, struct str address)
 {
@@ -149,6 +150,14 @@ static const char *send_test_copy(struct ui_request *req, const struct job_view 
 			  NULL);
 	if (!email_wire_address(req->a, address).p)
 		return tr(req, "Enter one email address, such as name@example.com.", NULL);
+	if (!test_copy_is_allowed(req->a, relay, email->from_address, address))
+		return tr(req,
+			  "Test copies can go only to these domains: {domains}. Your engineer can "
+			  "add yours to smtp.test_domains.",
+			  "domains", test_copy_domains(req->a, relay, email->from_address).p, NULL);
+	if (!request_query(req, SQL(ui_email_record_test_copy), view->job_no,
+			   arena_str(req->a, address).p, req->reviewer))
+		return tr(req, "There is no such email.", NULL);
 	const bool is_accepted = test_copy_send(relay, email, address, &err) == ST_OK;
 
 	log_info("test_copy", L_STR("operator", req->reviewer), L_STR("job_no", view->job_no),

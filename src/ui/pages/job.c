@@ -12,6 +12,7 @@
 #include "db/snapshot.h"
 #include "db/verify.h"
 #include "email.h"
+#include "ui/download.h"
 #include "ui/pages.h"
 #include "ui/passages.h"
 #include "ui/stakes.h"
@@ -243,6 +244,7 @@ static void download_get(struct ui_request *req)
 	if (job_no && !succeeds(req, job_record_read(req->pg, job_no, &record, &err), &err))
 		return;
 	if (json_kind(json_get(record, "job")) == JSON_OBJECT) {
+		download_log(req, member_str(json_get(record, "job"), "batch").p, job_no);
 		req->exchange->status = HTTP_OK;
 		req->exchange->type = "application/json";
 		req->exchange->body = request_json_text(req, record);
@@ -266,6 +268,7 @@ static void file_get(struct ui_request *req)
 	const struct output_file file =
 		output_file_of(req->a, output, str_is(str_c(request_field(req, "format")), "html"));
 
+	download_log(req, member_str(output, "batch").p, job_no);
 	req->exchange->status = HTTP_OK;
 	req->exchange->type = file.media_type;
 	req->exchange->file_name = file.name;

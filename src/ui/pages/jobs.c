@@ -111,7 +111,7 @@ static void download_outputs(struct ui_request *req)
 {
 	const char *batch = request_batch(req, "batch");
 
-	download_csv(req, batch ? batch : "jobs", SQL(export_download_columns),
+	download_csv(req, batch ? batch : "jobs", batch, SQL(export_download_columns),
 		     SQL(export_download), jobs_filter(req).json);
 }
 
@@ -119,7 +119,7 @@ static void download_missing(struct ui_request *req)
 {
 	const char *batch = request_batch(req, "batch");
 
-	download_csv(req, arena_printf(req->a, "%.90s-missing", batch ? batch : "jobs").p,
+	download_csv(req, arena_printf(req->a, "%.90s-missing", batch ? batch : "jobs").p, batch,
 		     SQL(export_download_missing_columns), SQL(export_download_missing),
 		     jobs_filter(req).json);
 }
@@ -128,7 +128,7 @@ static void download_held(struct ui_request *req)
 {
 	const char *batch = request_batch(req, "batch");
 
-	download_to_read(req, arena_printf(req->a, "%.90s-held", batch ? batch : "jobs").p,
+	download_to_read(req, arena_printf(req->a, "%.90s-held", batch ? batch : "jobs").p, batch,
 			 jobs_filter(req).json);
 }
 
@@ -137,7 +137,7 @@ static void download_comparison(struct ui_request *req)
 	const char *name = request_batch(req, "name");
 
 	if (request_query(req, SQL(export_find_evaluation), name))
-		download_csv(req, name, SQL(export_pairs_columns), SQL(export_pairs), name);
+		download_csv(req, name, name, SQL(export_pairs_columns), SQL(export_pairs), name);
 	else
 		request_error_page(req, HTTP_NOT_FOUND,
 				   tr(req, "No evaluation has this name.", NULL));

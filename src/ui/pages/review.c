@@ -147,8 +147,10 @@ static const char *reason_text(struct ui_request *req, const struct job_view *vi
 static void put_reason(struct ui_request *req, const struct job_view *view)
 {
 	request_put(req, "reason", reason_text(req, view));
-	if (view->job.kept) {
-		json_put_str(&req->data, "sent_by", view->job.kept->sent_by);
+	if (view->job.kept && view->job.kept->sent_by.p) {
+		request_put_json(req, "sent_by",
+				 request_query(req, SQL(review_sent_by), view->job_no,
+					       arena_str(req->a, view->job.kept->sent_by).p));
 		json_put_str(&req->data, "sent_note", view->job.kept->note);
 	}
 	if (view->job.round > 0)

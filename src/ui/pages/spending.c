@@ -54,7 +54,7 @@ static void download(struct ui_request *req)
 	const char *query, *filter = read_filter(req, &query);
 
 	if (filter)
-		download_csv(req, "spending", SQL(ui_spending_columns), SQL(ui_spending_rows),
+		download_csv(req, "spending", NULL, SQL(ui_spending_columns), SQL(ui_spending_rows),
 			     filter);
 }
 
