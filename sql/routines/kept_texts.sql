@@ -135,7 +135,8 @@ end $$;
 --   job                            the first round, with its profile unless that is @known_version
 create or replace function current_text(number bigint, known_version bytea default null)
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
+set jit = off as $$
 declare
 	rounds constant bigint[] := array(select * from rounds_of(array[number]));
 	first job;
