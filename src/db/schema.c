@@ -27,7 +27,8 @@ enum { ROUTINES_VERSION = 4 };
 	X(migrations, 0015_emails) \
 	X(migrations, 0016_standard_text) \
 	X(migrations, 0017_spending) \
-	X(migrations, 0018_test_copies)
+	X(migrations, 0018_test_copies) \
+	X(migrations, 0019_rules)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
