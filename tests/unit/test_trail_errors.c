@@ -59,6 +59,74 @@ static void test_a_missing_month_stops_the_work_until_it_is_made(void **state)
 	close_fixture(&w);
 }
 
+/* ---- timeouts ---- */
+
+/* Runs @action in the insert of each job that meets @condition, under a timeout of 2 s. */
+static void open_with_slow_jobs(struct fixture *w, const char *condition, const char *action)
+{
+	char text[1000];
+	snprintf(text, sizeof text, "%s options='-c statement_timeout=2s -c lock_timeout=100ms'",
+		 database_conninfo_worker());
+	open_fixture(w, text);
+	snprintf(text, sizeof text,
+		 "create function draftmill.slow() returns trigger language plpgsql as $$"
+		 " begin if new.job_no - %lld %s then %s; end if; return new; end $$;"
+		 "create trigger slow before insert on draftmill.job for each row"
+		 " execute function draftmill.slow()",
+		 (long long)w->base, condition, action);
+	database_run(text);
+}
+
+static void test_a_commit_that_is_too_long_is_stored_in_parts(void **state)
+{
+	struct fixture w;
+	struct job_rows job[7];
+	open_with_slow_jobs(&w, ">= 0", "perform pg_sleep(0.3)");
+	take_in(&w, job, 7);
+	for (int i = 0; i < 7; i++)
+		assert_int_equal(w.stored[i], STORED);
+	assert_int_equal(count("job", &w), 7);
+	database_run("drop function draftmill.slow cascade");
+	close_fixture(&w);
+}
+
+static void expect_only_one_job_to_wait(const char *action)
+{
+	enum { JOBS = 6, SLOW = 3 };
+	struct fixture w;
+	struct job_rows job[JOBS];
+	struct ending_rows end;
+	open_with_slow_jobs(&w, "= 3", action);
+	for (int i = 0; i < JOBS; i++) {
+		make_job(&job[i], &w, w.base + i, i, "payload");
+		trail_intake(w.trail, &job[i].intake, stored, &slot[i]);
+	}
+	run(&w, JOBS - 1);
+	make_ending(&end, &w, w.base, 1);
+	trail_step(w.trail, &end.step, stored, &slot[JOBS]);
+	run(&w, JOBS);
+	assert_int_equal(count("job", &w), JOBS - 1);
+	assert_int_equal(count("outcome", &w), 1);
+	assert_false(trail_is_idle(w.trail));
+
+	database_run("select pg_advisory_unlock_all(); drop function draftmill.slow cascade");
+	run(&w, JOBS + 1);
+	assert_int_equal(w.stored[SLOW], STORED);
+	assert_int_equal(count("job", &w), JOBS);
+	close_fixture(&w);
+}
+
+static void test_a_job_that_times_out_alone_stops_no_other_and_is_stored_later(void **state)
+{
+	expect_only_one_job_to_wait("perform pg_sleep(60)");
+}
+
+static void test_a_job_that_waits_for_a_lock_stops_no_other_and_is_stored_later(void **state)
+{
+	database_run("select pg_advisory_lock(7)");
+	expect_only_one_job_to_wait("perform pg_advisory_xact_lock(7)");
+}
+
 /* ---- fencing ---- */
 
 static void expect_fenced(const char *sql_end)
@@ -189,6 +257,11 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_bad_row_is_refused_alone),
 		cmocka_unit_test(test_a_missing_month_stops_the_work_until_it_is_made),
+		cmocka_unit_test(test_a_commit_that_is_too_long_is_stored_in_parts),
+		cmocka_unit_test(
+			test_a_job_that_times_out_alone_stops_no_other_and_is_stored_later),
+		cmocka_unit_test(
+			test_a_job_that_waits_for_a_lock_stops_no_other_and_is_stored_later),
 		cmocka_unit_test(test_a_dead_worker_stores_nothing),
 		cmocka_unit_test(test_a_worker_of_another_epoch_stores_nothing),
 		cmocka_unit_test(test_a_cut_connection_stores_each_write_once),

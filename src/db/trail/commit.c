@@ -260,6 +260,8 @@ void commit_build(struct commit *c)
 	c->stored.n -= c->n_new; /* those of an attempt that did not succeed */
 	c->n_new = 0;
 	c->step_differs = false;
+	if (c->n_write && c->write[0]->is_suspect)
+		statements_add(c->sql, HURRY, c);
 	for (int i = 0; i < c->n_write; i++)
 		add_write(c, c->write[i]);
 }

@@ -97,10 +97,13 @@ static const char or_raise_offset[] = "on conflict (cluster, topic, partition) d
 				      " set next_offset = excluded.next_offset"
 				      " where intake_offset.next_offset < excluded.next_offset";
 
+static const char hurry_sql[] = "select set_config(name, (setting::int / 10)::text, true)"
+				" from pg_settings where name = 'statement_timeout'";
+
 /* ON CONFLICT alone would wait for an open erase() that has changed the existing row. */
 static const char key_sql[] =
 	"with placed as materialized ("
-	"    select * from draftmill.place_jobs($1, $2, $3, $4, $5, $6, $7, $8, $9)),"
+	"    select * from draftmill.place_jobs($1, $2, $3, $4, $5, $6, $7, $8, $9, $12, $13)),"
 	" stored as ("
 	"    insert into draftmill.job_key"
 	"        (key, sha, job_no, revision, first_key, data_subject, is_content_id)"
@@ -201,10 +204,11 @@ struct spec {
 /* clang-format off */
 static const struct spec specs[N_STATEMENTS] = {
 	[FENCE] = {.name = "fence", .sql = "select draftmill.fence($1::bigint, $2::bigint)"},
+	[HURRY] = {.name = "hurry", .sql = hurry_sql},
 
 	[RETIRED] = {.name = "retired", .table = &profile_table, .n_param = 1,
 		.sql = "select draftmill.refuse_retired_profiles($1)"},
-	[KEY] = {.name = "key", .table = &new_key_table, .sql = key_sql, .n_param = 11},
+	[KEY] = {.name = "key", .table = &new_key_table, .sql = key_sql, .n_param = 13},
 	[PROFILE] = {.name = "profile", .table = &profile_table, .sql = profile_sql, .n_param = 3},
 	[PROFILE_FOUND] = {.name = "profile_found", .table = &profile_table,
 		.sql = profile_found_sql, .n_param = 1},

@@ -16,6 +16,7 @@
 /* The comments name the struct of each statement's rows, unless it is the row of its table. */
 enum statement {
 	FENCE, /* it has no rows */
+	HURRY, /* any one row; it gives the later statements a tenth of their timeout */
 
 	RETIRED, /* profile_row; fails the transaction if one of the versions is retired */
 	KEY,	 /* new_key_row; skips duplicates, and returns the rows of place_jobs() */

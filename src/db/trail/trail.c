@@ -6,11 +6,14 @@
  * 15 ms. Sent events and offsets are deferred: nothing waits for them, so they trigger a commit
  * only after 100 ms.
  *
- * A commit can fail in four ways:
+ * A commit can fail in five ways:
  *
  *   The connection breaks, or the server reports a transient error. The commit may have succeeded,
  *   so it is retried with statements that skip existing rows.
  *   The server rejects the data. Each write is resent on its own, and only the bad one fails.
+ *   It times out. Its halves are sent separately and with a shorter timeout, until the slow write
+ *   is alone. That one is retried with the full timeout until it is stored. It rests in between,
+ *   and for longer each time if the others get through.
  *   A job that it ends is locked, or must no longer be released. A retry finds out which jobs, and
  *   the commit is sent again without them.
  *   The fence finds that the worker was declared dead, or that there was a failover or a restore.
@@ -33,6 +36,7 @@
 enum { COMMIT_BYTES = 16 << 20 };
 enum { GATHER_WRITES = 256, GATHER_MS_MAX = 15 }; /* wait until either limit */
 enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, FLUSH_MS = 100, POSTPONE_MS = 250 };
+enum { REST_DOUBLINGS = 4 }; /* a slow write rests for up to 16 times as long as it has taken */
 enum { STALL_MS = 3000 };    /* less than lock_timeout, so that the first wait can be observed */
 enum { WRITE_BYTES = 1000 }; /* approximate size of a write without its strings */
 
@@ -49,14 +53,19 @@ struct trail {
 
 	/* A write is in one of these queues, or in the commit. */
 	struct queue waiting, deferred;
-	struct queue alone;	/* writes of a rejected commit, to be resent one by one */
+	struct queue parts;	/* of failed commits; each part becomes a commit of its own */
+	struct queue slow;	/* each has timed out alone; they rest until is_slow_due */
 	struct queue postponed; /* they return to `waiting` after POSTPONE_MS */
 	size_t waiting_bytes;
 	int n_waiting;
-	struct timer *flush_timer, *pause_timer, *postpone_timer;
+	struct timer *flush_timer, *pause_timer, *postpone_timer, *slow_timer;
 	bool flush_due; /* commit even if no write is waiting */
 	bool paused;	/* before a retry, or to let writes gather */
 	int64_t retry_ms;
+	bool was_part; /* the last commit; parts take turns with the waiting writes */
+	bool is_slow_due;
+	int64_t slow_ms; /* how long a slow write has just taken; 0 once its rest is set */
+	int n_rests;	 /* since `slow` was empty */
 
 	reactor_fn *add_grants, *grants_stored; /* may be NULL */
 	void *grants_owner;
@@ -79,6 +88,7 @@ static struct write *queue_take(struct queue *q)
 
 static void add_waiting(struct trail *t, struct write *w)
 {
+	w->is_suspect = false;
 	t->waiting_bytes += w->bytes;
 	t->n_waiting++;
 	STAILQ_INSERT_TAIL(&t->waiting, w, link);
@@ -182,6 +192,43 @@ static void on_postponed_due(void *owner)
 		add_waiting(t, queue_take(&t->postponed));
 }
 
+/* ---- splitting ---- */
+
+/* Takes the writes out of a commit that was rolled back, in parts of up to @n_max. */
+static void split_commit(struct trail *t, struct queue *q, int n_max, bool is_suspect)
+{
+	struct commit *c = &t->commit;
+
+	for (int i = 0; i < c->n_write; i++) {
+		struct write *w = c->write[i];
+
+		w->n_part = MIN(n_max, c->n_write - i / n_max * n_max);
+		w->is_suspect = is_suspect;
+		w->was_postponed |= c->is_retry; /* so that it is still sent as a retry */
+		STAILQ_INSERT_TAIL(q, w, link);
+	}
+	c->n_write = 0;
+	c->is_retry = false;
+}
+
+static void on_slow_due(void *owner)
+{
+	struct trail *t = owner;
+
+	t->is_slow_due = true;
+}
+
+static void rest_slow_writes(struct trail *t, int64_t ms)
+{
+	t->is_slow_due = false;
+	timer_start(t->slow_timer, ms, 0);
+}
+
+static bool has_due_part(const struct trail *t)
+{
+	return !STAILQ_EMPTY(&t->parts) || (t->is_slow_due && !STAILQ_EMPTY(&t->slow));
+}
+
 /* ---- grants ---- */
 
 void trail_carry_grants(struct trail *t, reactor_fn *add, reactor_fn *stored, void *owner)
@@ -232,8 +279,13 @@ static void fill(struct trail *t)
 {
 	struct commit *c = &t->commit;
 
-	if (!STAILQ_EMPTY(&t->alone)) {
-		c->write[c->n_write++] = queue_take(&t->alone);
+	t->was_part = has_due_part(t) && (!t->was_part || STAILQ_EMPTY(&t->waiting));
+	if (t->was_part) {
+		struct queue *q = STAILQ_EMPTY(&t->parts) ? &t->slow : &t->parts;
+
+		for (int n = STAILQ_FIRST(q)->n_part; n > 0; n--)
+			c->write[c->n_write++] = queue_take(q);
+		t->slow_ms = 0;
 		return;
 	}
 	fill_from(t, &t->deferred);
@@ -246,8 +298,7 @@ static void fill(struct trail *t)
 
 static bool has_work(const struct trail *t)
 {
-	return t->commit.n_write || t->flush_due || !STAILQ_EMPTY(&t->alone) ||
-	       !STAILQ_EMPTY(&t->waiting);
+	return t->commit.n_write || t->flush_due || has_due_part(t) || !STAILQ_EMPTY(&t->waiting);
 }
 
 static void pause_for(struct trail *t, int64_t ms)
@@ -312,6 +363,14 @@ static void on_committed(struct trail *t)
 	 * one by a millisecond for each write in this one. A single job never waits. */
 	if (t->pg && n_awaited > 1)
 		pause_for(t, MIN(n_awaited, GATHER_MS_MAX));
+	/* The server works, so the write that has timed out alone is itself to blame. */
+	if (t->slow_ms && n_awaited) {
+		t->n_rests++;
+		rest_slow_writes(t, t->slow_ms << MIN(t->n_rests, REST_DOUBLINGS));
+		t->slow_ms = 0;
+	} else if (STAILQ_EMPTY(&t->slow)) {
+		t->n_rests = 0;
+	}
 	t->retry_ms = RETRY_MIN_MS;
 	commit_succeeded(&t->commit);
 	if (t->events.committed)
@@ -342,10 +401,22 @@ static void on_data_error(struct trail *t, const struct pg_error *error)
 		end_commit(t);
 		return;
 	}
-	for (int i = 0; i < c->n_write; i++)
-		STAILQ_INSERT_TAIL(&t->alone, c->write[i], link);
-	c->n_write = 0;
-	c->is_retry = false;
+	split_commit(t, &t->parts, 1, false);
+}
+
+static void on_timeout(struct trail *t, const struct pg_error *error)
+{
+	const struct commit *c = &t->commit;
+
+	log_warn("trail_timeout", L_STR("sqlstate", error->sqlstate), L_STR("message", error->text),
+		 L_INT("n_writes", c->n_write), L_INT("first_job_no", c->write[0]->job_no));
+	if (c->n_write > 1) {
+		split_commit(t, &t->parts, howmany(c->n_write, 2), true);
+		return;
+	}
+	split_commit(t, &t->slow, 1, false);
+	t->slow_ms = clock_mono_ms() - t->sent_mono_ms;
+	rest_slow_writes(t, POSTPONE_MS);
 }
 
 /* The commit was rolled back. Its other writes are sent again immediately. */
@@ -395,6 +466,12 @@ static bool is_data_error(const char *sqlstate)
 		strncmp(sqlstate, "54", 2) == 0);
 }
 
+/* These are statement_timeout and lock_timeout. */
+static bool is_timeout(const char *sqlstate)
+{
+	return strcmp(sqlstate, "57014") == 0 || strcmp(sqlstate, "55P03") == 0;
+}
+
 static void on_synced(void *owner, const struct pg_error *error)
 {
 	struct trail *t = owner;
@@ -415,6 +492,8 @@ static void on_synced(void *owner, const struct pg_error *error)
 		on_endings_refused(t);
 	else if (is_data_error(error->sqlstate))
 		on_data_error(t, error);
+	else if (is_timeout(error->sqlstate) && t->commit.n_write)
+		on_timeout(t, error);
 	else
 		on_transient_error(t, error);
 }
@@ -482,7 +561,9 @@ struct trail *trail_open(struct reactor *reactor, const char *conninfo,
 	commit_init(&t->commit);
 	STAILQ_INIT(&t->waiting);
 	STAILQ_INIT(&t->deferred);
-	STAILQ_INIT(&t->alone);
+	STAILQ_INIT(&t->parts);
+	STAILQ_INIT(&t->slow);
+	t->slow_timer = timer_new(reactor, on_slow_due, t);
 	STAILQ_INIT(&t->postponed);
 	t->postpone_timer = timer_new(reactor, on_postponed_due, t);
 	t->retry_ms = RETRY_MIN_MS;
@@ -534,7 +615,7 @@ int64_t trail_stalled_ms(const struct trail *t)
 bool trail_is_idle(const struct trail *t)
 {
 	return !has_work(t) && !t->is_in_flight && STAILQ_EMPTY(&t->deferred) &&
-	       STAILQ_EMPTY(&t->postponed);
+	       STAILQ_EMPTY(&t->postponed) && STAILQ_EMPTY(&t->slow);
 }
 
 size_t trail_bytes(const struct trail *t)
@@ -557,10 +638,12 @@ void trail_free(struct trail *t)
 	timer_close(t->flush_timer);
 	timer_close(t->pause_timer);
 	timer_close(t->postpone_timer);
+	timer_close(t->slow_timer);
 	commit_release(&t->commit);
 	free_writes(&t->waiting);
 	free_writes(&t->deferred);
-	free_writes(&t->alone);
+	free_writes(&t->parts);
+	free_writes(&t->slow);
 	free_writes(&t->postponed);
 	free(t->conninfo);
 	free(t);

@@ -58,6 +58,8 @@ struct write {
 		OBSTACLE_BLOCKER
 	} obstacle; /* to the end of its job */
 
+	int n_part;	 /* in a part of a failed commit: how many writes that part has */
+	bool is_suspect; /* that commit timed out, so the part gets less time */
 	bool was_postponed;
 	bool is_blocked; /* its job must not be released, so its rows are left out */
 	char text[];	 /* the strings of `sent` or `offset` */
