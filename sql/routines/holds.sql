@@ -361,7 +361,9 @@ begin
 			(select job_no from output_queue where not is_releasing and due_at <= now()
 				order by due_at)
 			union all
-			(select job_no from output_queue where is_releasing and batch = name
+			-- With `=` instead of `between`, the planner may scan all held outputs.
+			(select job_no from output_queue
+				where is_releasing and batch between name and name
 				order by batch, job_no)
 		loop
 			perform from job where job_no = number for update skip locked;

@@ -76,7 +76,8 @@ cross join lateral (select case
 	when canceled_for is not null then 'canceled'
 	when o.outcome is null and j.salt is null then 'failed' -- a worker will cancel it
 	when o.outcome is null then 'running'
-	when w.reason = 'defect' and r.job_no is null
+	-- Unlike null, false keeps the subquery from running, which may hash the whole queue.
+	when (w.reason = 'defect') is true and r.job_no is null
 		and exists (select from output_queue q where q.job_no = j.job_no)
 		then 'needs_review'
 	when w.reason is not null then 'withdrawn'

@@ -9,9 +9,10 @@ import re
 
 import pytest
 import reviews
+from invoices import Mailing, decide, row
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, job, send
 from patience import wait_until
-from stack import Stack
+from stack import Stack, own_config
 from ui import WebUI
 
 N_PARKED, N_OLD = 30000, 3000
@@ -226,6 +227,22 @@ def test_a_worker_reads_neither_the_backlog_nor_the_history(stack):
         ):  # the drain check, the scan for lost rows, a takeover
             wait_until(lambda: part in plans.read(), every_s=0.2, what=part)
         worker.terminate()
+    plans.assert_bounded()
+
+
+def test_a_corrected_file_reads_only_its_rows(stack, copied_database, tmp_path, monkeypatch):
+    monkeypatch.setattr(stack, "config", own_config(tmp_path))
+    stack.sql("DELETE FROM draftmill.queue")
+    m = Mailing(stack, "fixed", hold=True)
+    m.submit("1", [row(id, review=id == "edited") for id in ("held", "edited", "paid", "sent")])
+    drain(stack)
+    decide(stack, "edited", "edit", text=reviews.review_of(stack, "edited").text + " Thanks.")
+    drain(stack)
+    m.submit("1", [row("held", "Pro"), row("edited", "Pro"), row("paid", status="Paid")])
+    send(stack, job("sent", profile="fixed", source="fixed", batch="fixed-1", revision=1))
+    with Plans(stack) as plans:
+        drain(stack)
+    assert count(stack, "job WHERE profile = 'fixed' AND revision = 1") == 3
     plans.assert_bounded()
 
 
