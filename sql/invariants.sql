@@ -446,7 +446,8 @@ where outcome in ('passed', 'direct') and (plan = 'review' or num_nonnulls(seen_
 	and not exists (select from v_approval a where a.job_no = o.job_no)
 
 -- I19: an output has an email if it was released with `send`. Its events explain its state, and
--- only a person has it sent again. The row of `email` outlives the job and its events.
+-- only a person has it sent again. Since 0.4.0, a sender's result has a claim that the events
+-- allowed. The row of `email` outlives the job and its events.
 union all
 select 'I19', job_no, null, 'email', case when e.job_no is null then 'the email was deleted'
 	else 'the job has an email, but no output was released with `send`' end
@@ -468,6 +469,22 @@ where case when prior.n is null then v.n <> 0
 	when prior.state = 'unknown' then (v.reason = 'retried'
 		or prior.reason = 'no_reply' and v.actor like 'sender %') is not true
 	else prior.state in ('sent', 'canceled') end
+union all
+select 'I19', v.job_no, null, 'email_event', 'event ' || v.n || fault
+from email_event v left join email e using (job_no),
+	lateral (select (e.claims[attempt]).*, attempt
+		from cast(substring(actor from ', attempt (\d{1,9})$') as int) attempt) claim,
+	lateral (select case
+		when (actor = format('sender %s, attempt %s', claim.sender_id, attempt)
+			and n_events <= v.n) is not true then ' is a result without a claim'
+		when exists (select from email_event p where p.job_no = v.job_no and p.n < v.n
+			and p.actor = v.actor and p.state <> 'unknown')
+			then ' is the second result of its attempt'
+		when exists (select from email_event p where p.job_no = v.job_no and p.n < n_events
+			and (p.state = 'sent' or p.n = n_events - 1 and p.state <> 'queued'))
+			then ' has a claim of an email that was not queued' end) f (fault)
+where v.at > (select at from rules_start) and fault is not null
+	and (v.state = 'sent' or actor like 'sender %' and v.reason is distinct from 'retried')
 
 -- I20: only a job that was given the standard text has it, and no model works on one that passes.
 union all

@@ -6,8 +6,9 @@
 --           sender send the dot, so whatever fails before it leaves the email queued.
 --   result  The relay's reply.
 --
--- A claim lasts as long as its sender's lease. No step waits for a lock, because a person may hold
--- one; what it cannot lock is left for a later step.
+-- A claim lasts as long as its sender's lease. The email remembers it, because an intent and a
+-- result need the claim of their attempt. No step waits for a lock, because a person may hold one;
+-- what it cannot lock is left for a later step.
 --
 -- Each query of `email` fits one index, by its order or by a subquery with `offset 0`. Once the
 -- table is analyzed, the planner would otherwise read the whole queue through a smaller index.
@@ -56,8 +57,9 @@ create or replace function defer_email(number bigint) returns void language sql 
 $$;
 
 -- Stores the result of an attempt by sender @id, and is safe to repeat. Returns false if the email
--- is locked. A null state gives the email back untried. An acceptance is stored whatever has
--- happened since. Any other result counts only if nobody has claimed or retried the email again.
+-- is locked. A null state gives the email back untried. A result is ignored unless that sender
+-- has claimed that attempt, and has not reported its end before. An acceptance is then stored
+-- whatever has happened since, and any other result only if there was no later claim or retry.
 create or replace function store_result(id bigint, r email_result) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -68,12 +70,14 @@ begin
 		-- sweep_emails() can give an untried one back later.
 		return not exists (select from email join job using (job_no)
 			where job_no = r.job_no and (r.state is not null or state <> 'queued'));
+	elsif (e.claims[r.attempt_no]).sender_id is distinct from id
+		or r.state not in ('sent', 'failed', 'queued', 'unknown')
+		or exists (select from email_event
+			where job_no = r.job_no and actor = name and state <> 'unknown')
+	then
+		return true;
 	elsif r.state = 'sent' then
-		if e.state <> 'sent' or not exists (select from email_event
-			where job_no = r.job_no and state = 'sent' and actor = name)
-		then
-			perform change_email(r, name);
-		end if;
+		perform change_email(r, name);
 		-- The relay was working after it had refused these emails, so they are to blame.
 		update email set doubted_at = null,
 			is_suspect = is_suspect or doubted_at > e.claimed_at - interval '5 seconds'
@@ -103,7 +107,8 @@ language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	e constant email := try_lock_email(number);
 begin
-	if (e.sender_id = id and e.attempt_no = attempt and e.state = 'queued') is not true
+	if (e.sender_id = id and e.attempt_no = attempt and e.state = 'queued'
+			and (e.claims[attempt]).sender_id = id) is not true
 		or refresh_email(number) <> 'queued' or has_lost_commits(e.batch)
 		or exists (select from batch where batch = e.batch and state <> 'running')
 	then
@@ -187,6 +192,7 @@ declare
 	lane text;
 	number bigint;
 	e email;
+	past record;
 begin
 	for lane in select name from email_lanes()
 		where batch_state = 'running' and first_due_at <= now()
@@ -205,13 +211,23 @@ begin
 			continue when (e.state = 'queued' and e.sender_id is null
 				and e.due_at <= now()) is not true;
 			exit when e.epoch_no < lost or e.expires_at <= now(); -- see sweep_emails()
-			if not output_is_intact(number) then -- now, because the sender reads it now
+			select count(*) as n_events,
+				(array_agg(state order by state <> 'sent', n desc))[1] as state
+			into past from email_event where job_no = number;
+			if past.state <> 'queued' then
+				-- Someone has changed the row. With this reason, verify shows that.
+				update email set state = past.state, reason = 'altered'
+				where job_no = number;
+				continue;
+			elsif not output_is_intact(number) then -- the sender reads it now
 				perform change_email(number, 'canceled', 'altered')
 					where refresh_email(number) = 'queued';
 				continue;
 			end if;
 			update email set sender_id = id, claimed_at = clock_timestamp(),
-				attempt_no = attempt_no + 1 where job_no = number;
+				attempt_no = attempt_no + 1,
+				claims[attempt_no + 1] = row(id, past.n_events)::email_claim
+			where job_no = number;
 			return next number;
 			n_wanted := n_wanted - 1;
 			if n_wanted = 0 then

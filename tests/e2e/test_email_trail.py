@@ -4,9 +4,9 @@ import threading
 
 import pytest
 from dialogue import converse
-from emails import Emails, address, reminder, sending
+from emails import SENDER, Emails, address, reminder, sending
 from golden import golden, lines_with
-from jobs import drain, started_stack
+from jobs import drain, number_of, started_stack
 from relay import ACCEPT_AND_CUT, Relay
 from stack import DRAFTMILL, ROOT, own_config, wait_until
 
@@ -17,6 +17,14 @@ NUMBERS = (
 )
 EVENT = (
     "INSERT INTO email_event (job_no, n, state, reason, actor) VALUES ({no}, 1, %s, 'draftmill')"
+)
+RESULT = (  # stores an acceptance, as if sender_step() had not checked it
+    "SELECT change_email({no}, 'sent', null, format('sender %s, attempt %s',"
+    " (claims[1]).sender_id, attempt_no)) FROM email WHERE job_no = {no}"
+)
+CLAIM = (
+    "UPDATE email SET attempt_no = 2, claims[2] = row((claims[1]).sender_id, 1)"
+    " WHERE job_no = {no}; "
 )
 REQUEUE = "; UPDATE email SET state = 'queued', reason = 'deferred' WHERE job_no = {no}"
 
@@ -96,6 +104,13 @@ TAMPERING = {  # the job, the statements, and a part of the error
         f"after {state}": (state, EVENT % "'queued', 'deferred'" + REQUEUE, f"the state {state}")
         for state in ("sent", "canceled", "unknown")
     },
+    "no claim": ("queued", RESULT, "without a claim"),
+    "no sender": ("unknown", "SELECT change_email({no}, 'sent', null)", "without a claim"),
+    "two results": ("failed", RESULT, "second result"),
+    **{
+        f"claimed when {state}": (state, CLAIM + RESULT, "was not queued")
+        for state in ("sent", "failed", "unknown")
+    },
 }
 
 
@@ -106,6 +121,48 @@ def test_tampering_is_found(mails, case):
     stack.sql(f"BEGIN; SET LOCAL search_path = draftmill; {statements.format(no=number)}; COMMIT")
     errors = json.loads(mails.run("verify", "--json", id, status=1).stdout)["errors"]
     assert any(error in one["what"] and one["table"].startswith("email") for one in errors), errors
+
+
+def test_a_result_from_before_the_upgrade_needs_no_claim(mails):
+    mails.stack.sql("UPDATE draftmill.email SET claims = null")
+    mails.run("verify", status=1)
+    mails.stack.sql("UPDATE draftmill.rules_start SET at = now()")
+    mails.run("verify")
+
+
+def test_a_result_needs_the_claim_of_its_attempt(mails):
+    stack = mails.stack
+    ((claimer,),) = stack.sql("SELECT max((claims[1]).sender_id) FROM draftmill.email")
+
+    def report(sender, id, attempt, state):
+        result = {"job_no": number_of(stack, id), "attempt_no": attempt, "state": state}
+        request = {"n_commits": 0, "lease_ms": 0, "results": [result]}
+        stack.sql("SELECT draftmill.sender_step(%s, %s)", [sender, json.dumps(request)], SENDER)
+
+    for id in mails.emails():
+        for state in ("sent", "queued", "failed", None):
+            for sender, attempt in (claimer + 1, 1), (claimer, 0), (claimer, 2), (claimer, None):
+                report(sender, id, attempt, state)
+    report(claimer, "failed", 1, "sent")
+    report(claimer, "unknown", 1, "canceled")
+    assert all(id == state for id, state in mails.emails().items())
+    report(claimer, "unknown", 1, "sent")
+    assert mails.emails()["unknown"] == "sent"
+    mails.run("verify")
+
+
+def test_an_email_is_not_claimed_against_its_events(mails):
+    stack = mails.stack
+    stack.sql("UPDATE draftmill.email SET state = 'failed' WHERE state = 'sent'")
+    mails.run("send", "retry", "sent")
+    stack.sql("UPDATE draftmill.email SET state = 'queued'")
+    mails.run("batch", "resume", "paused")
+    with Relay() as relay, sending(stack, relay):
+        states = mails.wait_settled()
+        assert relay.counts() == {address("queued"): 1}
+    assert states.pop("queued") == "sent" and all(id == state for id, state in states.items())
+    errors = json.loads(mails.run("verify", "--json", status=1).stdout)["errors"]
+    assert {int(one["job_no"]) for one in errors} == {number_of(stack, id) for id in states}
 
 
 def test_erasing_removes_addresses_from_replies_and_cancels_a_queued_email(mails):
