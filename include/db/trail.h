@@ -24,13 +24,23 @@ enum stored {
 	STORED_DUPLICATE,  /* the same job, or the same dead letter, is already stored */
 	STORED_CONFLICT,   /* a job with this identity but different content exists */
 	STORED_RETIRED,	   /* the job is new, but its profile version is retired */
-	STORED_RESERVED,   /* `submit` has announced different content for this identity */
+	STORED_REFUSED,	   /* the job is new, but `submit` would not have accepted it */
 	STORED_MOVED,	   /* the job is new, but must be stored with another batch or hold */
 	STORED_KEEPS,	   /* the job is new, but must start from another text, or from none */
 	STORED_SUPERSEDED, /* the job is new, but must be stored as superseded by a newer one */
 	STORED_CANCELED,   /* the job is new, but must be stored as canceled */
 	STORED_BLOCKED,	   /* the step would release the job, so its outcome must be `withheld` */
 	STORED_REJECTED,   /* PostgreSQL rejected the data; nothing was stored */
+};
+
+/* The verdicts of place_jobs() in SQL that refuse a job. */
+enum refusal {
+	REFUSED_reserved,
+	REFUSED_erased,
+	REFUSED_other_profile,
+	REFUSED_batch_canceled,
+	REFUSED_escapes_hold,
+	REFUSED_escapes_budget,
 };
 
 /* The actions of follow_event() in SQL. */
@@ -43,6 +53,7 @@ struct stored_detail {
 	const char *sqlstate, *text;  /* REJECTED: the server's error */
 	struct str profile_json;      /* from trail_find_profile(); absent if not found */
 	int64_t profile_stored_ms;    /* Unix time */
+	enum refusal refusal;	      /* REFUSED */
 	struct str batch;	      /* MOVED, or from trail_open_batch() unless rejected */
 	bool is_batch_held;	      /* likewise */
 	struct str current_text;      /* KEEPS: for current_text_read(), or absent */
@@ -86,6 +97,8 @@ struct intake {
 	const struct job_row *job;
 	uint8_t key[UUID_BYTES];       /* job_key() */
 	bool is_stopped;	       /* its first step ends it as superseded or canceled */
+	bool needs_hold;	       /* its message or its profile asks for one */
+	bool is_of_campaign;	       /* its id belongs to its profile's campaign */
 	int64_t kept_from;	       /* the job whose text it was planned from; 0: none */
 	const struct step_rows *first; /* may end the job immediately */
 	const struct profile *profile; /* stored if not yet in the database */

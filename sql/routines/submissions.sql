@@ -195,6 +195,48 @@ begin
 	return found or not exists (select from batch where batch = name);
 end $$;
 
+-- What plan_rows() has against a job that `submit` has not recorded, and that would go to the batch
+-- @home: a verdict of place_jobs(), or null. @of_profile is as in input_row.
+create or replace function refuse_revision(identity uuid, home text, of_profile text) returns text
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_nestloop = on set jit = off as $$
+declare
+	newest_no constant bigint := (select max(job_no) from (select job_no from job_key
+		where key = identity or (first_key = identity and (revision > 0 or round > 0))
+		offset 0) k);
+	own record;
+begin
+	-- An erasure or a decision must either come first, or find the new job.
+	perform from job where job_no = newest_no for key share skip locked;
+	if not found and exists (select from job where job_no = newest_no) then
+		return 'later';
+	end if;
+	select * into own from revisions_of(array[identity]) where state is not null
+		order by state <> 'erased', revision desc limit 1;
+	return case when not found then null
+		when own.state = 'erased' then 'erased'
+		when own.state in ('pending', 'expired') and own.profile <> of_profile
+			then 'other_profile'
+		when (select state from batch where batch = home) = 'canceled'
+			then 'batch_canceled' end;
+end $$;
+
+-- The job whose text a new revision starts from, or null. A message, which has no @new_sha, and a
+-- repeated row ask for a new text, but cannot discard one that a person has decided on or must see.
+create or replace function source_to_keep(identity uuid, new_revision bigint, new_sha bytea)
+returns bigint language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	number bigint;
+begin
+	if new_sha is not null then
+		number := text_source(identity, new_revision, new_sha);
+	end if;
+	return coalesce(number, (
+		select source_no from text_source(identity, new_revision) as source_no,
+			current_text(source_no) as text
+		where num_nonnulls(text -> 'seen_no', text -> 'sent_by', text -> 'referral') > 0));
+end $$;
+
 -- Checks the new jobs of a commit, which are passed as one array for each column, before their keys
 -- are stored. A message cannot take a job out of a hold or a budget. Unless `submit` has recorded
 -- it, a new revision therefore stays in the batch of the previous one while that batch is on hold,
@@ -205,20 +247,32 @@ end $$;
 --   moved       It belongs in the batch `home`, with the hold `is_held`.
 --   keeps       It corrects a row, and must start from the current_text() in `kept`, which may be
 --               null. @kept_from has the source that the worker has used, or 0.
---   reserved    `submit` has announced different content for this revision.
 --   later       Try again. Its previous revision is in this commit, that one or its batch is
 --               locked, or a correction has locked its row of expected_job.
+-- A message has no more rights than a submitted row, so these verdicts refuse it:
+--   reserved        `submit` has announced different content for this revision. The workers of
+--                   0.3.0 pass no @need_holds, and know only this one of the dead letters.
+--   erased          A revision of its id was erased.
+--   other_profile   The pending job of its id is not of its profile in @profiles.
+--   batch_canceled  It would take an earlier job along into a canceled batch.
+--   escapes_hold    It must be held, but its batch is released or missing.
+--   escapes_budget  It would have to leave either that hold or the previous revision's budget.
 drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
 	boolean[]);
+drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
+	boolean[], bigint[]);
 create or replace function place_jobs(keys uuid[], shas bytea[], numbers bigint[],
 	revisions bigint[], first_keys uuid[], batches text[], holds boolean[],
-	have_ended boolean[], kept_from bigint[] default null)
+	have_ended boolean[], kept_from bigint[] default null, need_holds boolean[] default null,
+	profiles text[] default null)
 returns table (number bigint, verdict text, home text, is_held boolean, kept json)
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_seqscan = off set jit = off as $$
 declare
 	on_hold constant text[] := array(select batch from unnest(batches, holds) t (batch, held)
 		group by batch having coalesce(hold_of(batch) = 'held', bool_or(held)));
+	released constant text[] := array(select batch from batch
+		where batch = any(batches) and hold = 'released');
 	locked constant uuid[] := array(select key from expected_job where key = any(keys)
 		except select key from (select key from expected_job where key = any(keys)
 			for update skip locked) own);
@@ -229,28 +283,32 @@ declare
 begin
 	for j in
 		select t.*, t.revision < max(newer.revision) as is_superseded,
-			bool_or(e.batch = coalesce(t.batch, '')) is true as is_recorded,
+			bool_or((e.batch, e.sha) = (coalesce(t.batch, ''), t.sha)) is true
+				as is_recorded,
 			bool_and(e.sha <> t.sha and dead_letter_no is null) as is_reserved,
-			count(e.key) > 0 as is_expected,
+			bool_or(e.sha = t.sha) as is_expected,
 			(array_agg(e.profile_sha))[1] as version
 		from unnest(keys, shas, numbers, revisions, first_keys, batches, holds, have_ended,
-			kept_from) as t (key, sha, job_no, revision, first_key, batch, held,
-				has_ended, kept_no)
+			kept_from, coalesce(need_holds, holds), profiles)
+			as t (key, sha, job_no, revision, first_key, batch, held, has_ended,
+				kept_no, needs_hold, profile)
 		left join (select * from expected_job where key = any(keys)) e using (key)
 		left join (select first_key, revision from job_key
 				where first_key = any(first_keys) and revision > 0
 			union all select first_key, revision from expected_job
 				where first_key = any(first_keys) and revision > 0
 			) newer on newer.first_key = t.first_key
-		group by 1, 2, 3, 4, 5, 6, 7, 8, 9
+		group by 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11
 		having t.revision > 0 or max(newer.revision) > 0 or t.key = any(locked || canceled)
-			or (not t.held and t.batch = any(on_hold))
+			or (not t.held and (t.needs_hold or t.batch = any(on_hold)))
+			or (t.needs_hold and t.batch = any(released))
 			or bool_or(e.sha <> t.sha or e.batch <> coalesce(t.batch, ''))
 	loop
 		continue when exists (select from job_key where key = j.key);
 		number := j.job_no;
 		home := j.batch;
-		is_held := j.held or (j.batch = any(on_hold)) is true;
+		is_held := j.held or (j.batch = any(on_hold)) is true
+			or (j.needs_hold and not j.is_recorded);
 		verdict := null;
 		kept := null;
 		if j.key = any(locked) then
@@ -281,11 +339,27 @@ begin
 				home := previous.name;
 			end if;
 		end if;
+		if not j.is_recorded and (verdict in ('later', 'reserved')) is not true then
+			if j.needs_hold and (home is null or hold_of(home) = 'released') then
+				home := j.batch;
+				if home is null or hold_of(home) = 'released' then
+					verdict := 'escapes_hold';
+				elsif (select budget from batch where batch = home) is null then
+					verdict := 'escapes_budget';
+				end if;
+			end if;
+			verdict := coalesce(refuse_revision(j.first_key, home, j.profile), verdict);
+			if need_holds is null and verdict in
+				('batch_canceled', 'escapes_hold', 'escapes_budget')
+			then
+				verdict := 'reserved';
+			end if;
+		end if;
 		if verdict is null and (home, is_held) is distinct from (j.batch, j.held) then
 			verdict := 'moved';
 		elsif verdict is null and j.revision > 0 and not j.has_ended then
-			source_no := case when j.is_expected
-				then text_source(j.first_key, j.revision, j.sha) end;
+			source_no := source_to_keep(j.first_key, j.revision,
+				case when j.is_expected then j.sha end);
 			-- An erasure of the source must either come first, or find this job.
 			perform from job where job_no = source_no for key share skip locked;
 			if source_no is not null and not found then

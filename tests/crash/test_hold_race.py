@@ -16,7 +16,7 @@ import psycopg2
 import reviews
 import verify
 from crashes import crash_stack, n_left, seeded
-from jobs import job
+from jobs import job, send
 from stack import DRAFTMILL, PATIENCE_S, ROOT, replace_in, wait_until
 
 N_PHASES, N_FILES, N_ROWS, N_ACTIONS = 4, 3, 10, 45  # files and actions in each phase
@@ -29,6 +29,7 @@ ACTIONS = {
     "score": 3,
     "release": 2,
     "export": 4,
+    "produce": 3,
 }
 
 
@@ -152,6 +153,11 @@ class Race:
         assert all(row["text"] and row["delivery_key"] not in gone for row in rows)
         self.exported += rows
 
+    def produce(self, rng, file):
+        """A producer asks for a hold in each batch that is released by now."""
+        for (batch,) in self.stack.sql("SELECT batch FROM draftmill.batch WHERE hold = 'released'"):
+            send(self.stack, job(f"late-{rng.random()}", batch=batch, hold=True))
+
     def act(self, seed, files):
         rng = random.Random(seed)
         time.sleep(rng.uniform(0, 0.6))
@@ -267,6 +273,6 @@ def test_nothing_held_or_withdrawn_is_sent_and_no_row_gets_two_outputs():
                 "SELECT id FROM draftmill.job JOIN draftmill.release USING (job_no)"
             )
         }
-        assert set(race.sent()) == released
+        assert set(race.sent()) == released <= {id for file in files for id in file.ids}
         verify.everything(stack, lost=True)
         stack.draftmill("verify", "--results")

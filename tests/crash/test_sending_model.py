@@ -2,10 +2,12 @@
 config/manual/sending.md. The model shares no code with draftmill."""
 import collections
 import dataclasses
+import json
 
 from crashes import crash_stack, seeded
-from emails import Emails, hurry, reminder, sending
+from emails import SENDER, Emails, hurry, reminder, sending
 from invoices import working
+from jobs import send
 from relay import ACCEPT_AND_CUT, CUT, Relay
 from stack import wait_until
 
@@ -94,12 +96,13 @@ def stored(stack):
 
 
 def act(stack, model, dice, batches):
-    """One action of an operator, in the database and in the model."""
+    """One action of an operator or an intruder, in the database and in the model."""
     id = dice.choice([id for id, _ in model.all()])
     position = dice.randrange(len(model.revisions[id])) if dice.random() < 0.3 else -1
     email, job_no = model.revisions[id][position], stored(stack)[1][id][position]
     batch, state = dice.choice(batches), dice.choice(["failed", "unknown"])
     actions = {"retry": 10, "retry batch": 4, "withdraw": 3, "erase": 1, "toggle": 3, "cancel": 1}
+    actions["forge"] = 4
     (action,) = dice.choices(list(actions), actions.values())
     print(action, id, position, batch, state)
     retry = "SELECT draftmill.retry_emails(%s, %s, %s)"
@@ -118,6 +121,16 @@ def act(stack, model, dice, batches):
         erase = "SELECT draftmill.request_erasure(null, %s)"
         wait_until(lambda: stack.sql(erase, [job_no], role="draftmill_privacy")[0][0])
         model.erase(id)
+        own = {"profile": "reminders", "source": "reminders", "revision": dice.randrange(20)}
+        send(stack, reminder(id, fields=own))
+    elif action == "forge":
+        stranger = stack.sql("SELECT draftmill.register_sender()", role=SENDER)[0][0]
+        results = [
+            {"job_no": job_no, "attempt_no": n, "state": dice.choice(["sent", "queued", "failed"])}
+            for n in range(N_ROUNDS)
+        ]
+        request = json.dumps({"n_commits": 0, "lease_ms": 0, "results": results})
+        stack.sql("SELECT draftmill.sender_step(%s, %s)", [stranger, request], role=SENDER)
     elif action == "toggle":
         model.paused ^= {batch}
         wanted = "paused" if batch in model.paused else "running"

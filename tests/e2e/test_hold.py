@@ -153,12 +153,14 @@ def test_no_text_is_published_until_the_batch_is_released(stack, tmp_path):
         }.items()
     )
 
-    # Afterward, a review needs no second release, and a new job is not held.
+    # Afterward, a review needs no second release, and only a job that needs no hold can join.
     decide(stack, review_of(stack, "a-open"), "approve")
-    send(stack, job("a-late", batch="a"))
+    send(stack, job("a-refused", batch="a"))
     drain(stack, env=env)
+    send(stack, job("a-late", batch="a"))
+    drain(stack)
     assert sent(stack, "a") == ["approved", "late", "open", "passed"]
-    assert kinds(stack, "a")["late"] == ["draft", "outcome"]
+    assert kinds(stack, "a")["late"] == ["outcome"]
     assert exported(stack, "a") == sent(stack, "a")
 
 

@@ -344,6 +344,44 @@ def test_a_higher_revision_of_the_same_job_is_written_again(stack):
     assert m.work() == calls(m1=WRITTEN, m2=WRITTEN)
 
 
+def test_a_higher_revision_cannot_skip_the_decision_of_a_person(stack):
+    m = Month(stack, "skip")
+    changes = {
+        "stakes": {"variables": {"tier": "basic"}},
+        "value": {"variables": {"tier": "basic", "plan": "Pro"}},
+        "draft": {"variables": {"tier": "basic"}, "draft": "Dear Baker, your plan is Team. {}"},
+        "expired": {"variables": {"tier": "basic"}, "not_after": "2020-01-01T00:00:00Z"},
+    }
+    ids = [f"skip{verdict}{name}" for verdict in ("revise", "edit", "reject") for name in changes]
+
+    def message(id, revision, variables, draft=None, **members):
+        members |= {"draft": draft.format(f"Your reference is R-{id}.")} if draft else {}
+        own = dict(profile="skip", source="skip", batch="skip", revision=revision)
+        return letter(id, **variables) | own | members
+
+    m.send(*(letter(id, review=True) for id in ids))
+    m.work()
+    for name in changes:
+        decide(stack, f"skiprevise{name}", "revise", reviewer="Ana", note="Be warmer.")
+    m.work()
+    reviews.set_undo_seconds(stack, 600)
+    for name in changes:
+        m.edit(f"skipedit{name}")
+        decide(stack, f"skipreject{name}", "reject", reviewer="Ana")
+    reviews.set_undo_seconds(stack, None)
+    send(stack, *(message(id, 1, **changes[name]) for id, name in zip(ids, [*changes] * 3)))
+    m.work()
+    assert "Ana will call you." in m.texts()["skipeditvalue"]
+
+    # Nor does it help to go on from there, with other content or with the same.
+    send(stack, *(message(id, 2, {"tier": "basic"}) for id in ids))
+    m.work()
+    m.send(*(letter(id) | {"revision": 3} for id in ids))
+    m.work()
+    assert m.current("revision") == dict.fromkeys(ids, 3)
+    assert set(m.states().values()) == {"sent_to_review", "changes_requested", "needs_approval"}
+
+
 # ---- the audit trail ----
 
 

@@ -227,6 +227,20 @@ def test_an_open_erasure_does_not_block_duplicates(stack):
         wait_until(lambda: ends(stack, "after-erased"))
 
 
+def test_no_revision_is_stored_during_or_after_an_erasure(stack):
+    run(stack, job("gone", revision=5, data_subject="p-2"))
+    reviews.wait_settled(stack)
+    n_postponed = len(events(stack.worker, "intake_postponed"))
+    with left_open(stack, None, "SELECT draftmill.erase('p-2')") as eraser:
+        send(stack, job("gone", revision=6))
+        wait_until(lambda: events(stack.worker, "intake_postponed")[n_postponed:])
+        eraser.execute("COMMIT")
+    send(stack, job("gone"), job("gone", revision=4), job("gone", revision=7, hold=True, batch="x"))
+    wait_until(lambda: len(events(stack.worker, "erased_id_skipped")) == 4)
+    assert stack.sql("SELECT revision FROM draftmill.job WHERE id = 'gone'") == [(5,)]
+    assert not stack.sql("SELECT FROM draftmill.dead_letter WHERE id = 'gone'")
+
+
 def test_a_reader_blocks_nothing_with_any_lock_that_it_can_take(stack):
     tables = [
         name

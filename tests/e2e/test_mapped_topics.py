@@ -19,6 +19,7 @@ MAPPINGS = {
     "tight": ", budget_usd: 0.05",
     "killed": ", hold: true",
     "locked": ", hold: true",
+    "raced": ", hold: true",
     "manual": "",
     "retired": "",
     "future": ", since: 2200-01-01T00:00:00Z",
@@ -290,6 +291,20 @@ def test_a_hold_that_is_not_the_mapping_s_also_goes_on_after_its_release(stack, 
     emit(stack, "manual", event(1))
     drain(stack)
     assert jobs(stack, "manual") == {"1": (f"{name}.2", "held")}
+
+
+def test_an_event_whose_batch_is_released_before_its_job_is_stored_is_held(stack, today):
+    name = f"raced-{today}"
+    stack.sql(
+        "CREATE FUNCTION draftmill.race() RETURNS trigger LANGUAGE plpgsql"
+        " AS $$ BEGIN new.hold := 'released'; RETURN new; END $$;"
+        " CREATE TRIGGER race BEFORE UPDATE ON draftmill.batch FOR EACH ROW"
+        f" WHEN (new.batch = '{name}') EXECUTE FUNCTION draftmill.race()"
+    )
+    emit(stack, "raced", event(1))
+    drain(stack)
+    stack.sql("DROP FUNCTION draftmill.race CASCADE")
+    assert jobs(stack, "raced") == {"1": (f"{name}.2", "held")}
 
 
 def test_a_locked_batch_delays_only_its_own_events(stack, today):

@@ -189,5 +189,5 @@ def test_a_round_obeys_its_batch(stack):
 def test_a_new_revision_closes_the_review_of_a_round(stack):
     second = send_back(stack, "old", first_review(stack, "old"), "Thank her.")
     send(stack, job("old", revision=1))
-    wait_until(lambda: "no_issues" in rounds(stack, "old"))
+    wait_until(lambda: rounds(stack, "old")[2:] == ["changes_requested"])
     assert decide(stack, second, "approve").reason == "superseded"

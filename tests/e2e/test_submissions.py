@@ -13,6 +13,7 @@ import psycopg2
 import pytest
 import reviews
 import verify
+from emails import Emails, reminder
 from golden import golden
 from jobs import drain, job, send
 from stack import DRAFTMILL, HELD_MS, PATIENCE_S, ROOT, own_config, replace_in, wait_until
@@ -409,6 +410,90 @@ def test_a_message_cannot_name_a_job_or_take_a_submitted_revision(stack):
         "SELECT id, reason FROM draftmill.dead_letter WHERE id LIKE 'o-%%' ORDER BY 1"
     ) == [("o-reserved", "out_of_range"), ("o-review", "out_of_range")]
     assert reviews.review_of(stack, "o-review") == review
+
+
+def refusals(stack, prefix):
+    query = "SELECT id, detail FROM draftmill.dead_letter WHERE starts_with(id, %s) ORDER BY 1"
+    return dict(stack.sql(query, [f"{prefix}-"]))
+
+
+def test_a_message_cannot_skip_a_hold(stack):
+    def message(id, **members):
+        return reminder(id, fields={"profile": "hh", "source": "hh", **members})
+
+    mails = Emails(stack, "hh", send=None)
+    mails.write(reminder("hh-before"), batch="hh-unheld")
+    ((before_hold,),) = stack.sql(
+        "SELECT encode(profile_sha, 'hex') FROM draftmill.profile WHERE name = 'hh'"
+    )
+    mails.change(hold=True)
+    mails.write(*(reminder(f"hh-{id}", True) for id in ("open", "budget")), options=["--budget=5"])
+    submit(stack, "hh-other", [job("other-u")], "--hold")
+    drain(stack)
+    mails.submit(reminder("hh-accepted"))
+    stack.sql("SELECT draftmill.abandon_submissions('hh')")
+    run(stack, "batch release hh")
+    run(stack, "batch release hh-other")
+    run(stack, "batch budget hh-budgeted 5")
+    refused = [
+        message("hh-own", batch="hh"),
+        message("hh-spelled", batch=" hh\u200b"),
+        message("hh-foreign", batch="hh-other", hold=True),
+        message("hh-false", batch="hh", hold=False),
+        message("hh-pinned", batch="hh", profile_version=before_hold),
+        message("hh-pinned-alone", profile_version=before_hold),
+        message("hh-open", batch="hh", revision=1),
+        message("hh-budget", batch="hh-next", revision=1),
+        job("hh-asks", batch="hh", hold=True),
+    ]
+    send(
+        stack,
+        *refused,
+        message("hh-held", batch="hh-next", profile_version=before_hold),
+        message("hh-budget", batch="hh-budgeted", revision=2),
+        partition=0,
+    )
+    drain(stack)
+    found = refusals(stack, "hh")
+    assert set(found) == {one["id"] for one in refused}
+    golden("\n".join(sorted(set(found.values()))))
+    assert places(stack, "hh-held") == [(0, "hh-next", True)]
+    assert places(stack, "hh-budget")[1:] == [(2, "hh-budgeted", True)]
+    assert [id for id, _ in delivered(stack, "hh")] == ["hh-accepted", "hh-before"]
+
+    # A worker that has not heard of a release believes that it holds the job.
+    worker = stack.start_worker()
+    send(stack, message("hh-heard", batch="hh-next"))
+    wait_until(lambda: places(stack, "hh-heard"))
+    stack.sql("INSERT INTO draftmill.batch (batch, hold) VALUES ('hh-silent', 'released')")
+    send(stack, message("hh-unheard", batch="hh-silent"))
+    wait_until(lambda: "hh-unheard" in refusals(stack, "hh"))
+    assert worker.terminate() == 0
+
+
+def test_a_message_cannot_end_a_review_through_another_profile_or_a_canceled_batch(stack):
+    def message(id, profile, **members):
+        return reminder(id, fields={"profile": profile, "source": "rr", "revision": 2, **members})
+
+    ids = ("rr-campaign", "rr-canceled", "rr-gap", "rr-plain", "rr-renamed")
+    Emails(stack, "rr", send=None).write(
+        *(reminder(id, True, fields={"revision": 1}) for id in ids)
+    )
+    Emails(stack, "rr-plain", send=None, campaign=None)
+    Emails(stack, "rr-campaign", send=None)
+    Emails(stack, "rr-renamed", send=None, campaign="rr")
+    stack.sql("SELECT draftmill.change_batch('rr-canceled', 'canceled')")
+    send(
+        stack,
+        *(message(id, id) for id in ("rr-plain", "rr-campaign", "rr-renamed")),
+        message("rr-canceled", "rr", batch="rr-canceled"),
+        message("rr-gap", "rr", batch="rr-canceled", revision=0),
+    )
+    drain(stack)
+    found = refusals(stack, "rr")
+    assert tuple(found) == ids[:-1] and all(reviews.review_of(stack, id) for id in found)
+    golden("\n".join(sorted(set(found.values()))))
+    assert len(places(stack, "rr-renamed")) == 2
 
 
 def test_a_hold_applies_before_the_workers_hear_of_it(stack):

@@ -179,7 +179,7 @@ def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
     page = page_of(olga, second)
     assert "Be warmer." in page.text and f'href="/job?no={first}"' in page.html
 
-    send(stack, job(id, revision=7))
+    send(stack, job(id, profile="customer-email", revision=7))
     newer = wait_until(lambda: stack.sql("SELECT job_no FROM draftmill.job WHERE revision = 7"))
     assert f'href="/job?no={newer[0][0]}"' in page_of(olga, second).html
 

@@ -122,7 +122,10 @@ static void add_key(struct commit *c, const struct write *w)
 				    .is_stopped = w->intake.is_stopped,
 				    .kept_from = w->intake.kept_from,
 				    .data_subject = w->key.data_subject,
-				    .is_content_id = w->key.is_content_id};
+				    .is_content_id = w->key.is_content_id,
+				    .needs_hold = w->intake.needs_hold};
+	if (!w->intake.is_of_campaign)
+		row->profile = w->intake.job->profile;
 	memcpy(row->key, w->key.key, UUID_BYTES);
 	memcpy(row->sha, w->key.sha, SHA_BYTES);
 	memcpy(row->first_key, w->key.first_key, UUID_BYTES);
@@ -283,7 +286,11 @@ void commit_send(struct commit *c, struct pg *pg, int64_t n_commits)
 static void read_placement(struct commit *c, const struct pg_rows *rows, int i)
 {
 	enum { JOB_NO, VERDICT, HOME, IS_HELD, KEPT };
+	static const char *const refusals[] = {
+		"reserved",	  "erased", "other_profile", "batch_canceled", "escapes_hold",
+		"escapes_budget", NULL};
 	const struct str verdict = pg_text(rows, i, VERDICT);
+	const int refusal = str_among(verdict, refusals);
 	struct write **found = c->intake;
 
 	while ((*found)->job_no != pg_int(rows, i, JOB_NO))
@@ -302,8 +309,10 @@ static void read_placement(struct commit *c, const struct pg_rows *rows, int i)
 		w->stored = STORED_SUPERSEDED;
 	else if (str_is(verdict, "canceled"))
 		w->stored = STORED_CANCELED;
-	else if (str_is(verdict, "reserved"))
-		w->stored = STORED_RESERVED;
+	if (refusal >= 0) {
+		w->stored = STORED_REFUSED;
+		w->why.refusal = (enum refusal)refusal;
+	}
 }
 
 static void read_obstacle(struct commit *c, const struct pg_rows *rows, int i)

@@ -41,7 +41,8 @@ static const struct table new_key_table = TABLE("job_key",
 	COLUMN(BOOLEAN, struct new_key_row, is_stopped),
 	COLUMN(BIGINT, struct new_key_row, kept_from),
 	COLUMN(TEXT, struct new_key_row, data_subject),
-	COLUMN(BOOLEAN, struct new_key_row, is_content_id));
+	COLUMN(BOOLEAN, struct new_key_row, is_content_id),
+	COLUMN(BOOLEAN, struct new_key_row, needs_hold), COLUMN(TEXT, struct new_key_row, profile));
 static const struct table ending_table = TABLE("outcome",
 	COLUMN(BIGINT, struct ending_row, job_no), COLUMN(BIGINT, struct ending_row, passed_no));
 static const struct table offset_table = TABLE("intake_offset",

@@ -81,7 +81,8 @@ struct new_key_row { /* a key_row, and where its job is */
 	bool held, is_stopped;
 	int64_t kept_from; /* 0: none */
 	struct str data_subject;
-	bool is_content_id;
+	bool is_content_id, needs_hold;
+	struct str profile; /* absent: it may replace a job of any profile */
 };
 
 struct ending_row {

@@ -19,16 +19,17 @@
  *    database supplies; see sql/routines/kept_texts.sql.
  *  - The job was canceled, or a newer revision is known. The message is read again, and its job
  *    ends at once.
- *  - The same job is already stored. The message is a duplicate and is dropped.
+ *  - The same job is already stored, or its id was erased. The message is dropped.
  *  - The message is invalid, uses a retired profile version, reuses an identity with different
- *    content, is rejected by PostgreSQL, or has crashed workers. The owner stores it as a dead
- *    letter.
+ *    content, asks for more than `submit` allows, is rejected by PostgreSQL, or has crashed
+ *    workers. The owner stores it as a dead letter.
  */
 #include "private.h"
 
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
+#include "config/job_line.h"
 #include "job/content.h"
 #include "job/email.h"
 #include "job/variables.h"
@@ -110,7 +111,8 @@ static void set_value(struct run *r, struct str value)
 
 static void set_batch(struct run *r, const struct stored_detail *place)
 {
-	const struct str values[] = {json_quote(r->arena, place->batch),
+	const struct str values[] = {place->batch.p ? json_quote(r->arena, place->batch)
+						    : place->batch,
 				     str_c(place->is_batch_held ? "true" : NULL)};
 
 	set_value(r, message_with_members(r->arena, r->message->value,
@@ -176,8 +178,25 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_detail *
 	return job_bind(r->arena, r->job, r->profile, err);
 }
 
-/* A batch's hold overrides the job and its profile. If this worker has not heard of a release yet,
- * the job is held, and its output is released as soon as it is stored. */
+/* Notes what place_jobs() must know to treat the message as `submit` would. That uses the current
+ * profile, so pinning a version from before the hold is no way around it. */
+static void note_rights(struct run *r)
+{
+	const struct job *job = r->job;
+	struct str arm;
+	struct err unused;
+	const struct profile *current = profiles_of_job(r->runs->config.profiles, job->profile_name,
+							job->id, &arm, &unused);
+
+	r->needs_hold = job->is_held || (current && current->hold);
+	r->is_of_campaign =
+		r->profile->campaign.p &&
+		str_eq(job->source, job_line_source(r->arena, r->profile, job->source, job->batch));
+}
+
+/* A batch's hold overrides the job and its profile. After a release, place_jobs() refuses a job
+ * that needs a hold, unless `submit` has accepted it. If this worker has not heard of the release
+ * yet, an accepted job is held, and its output is released as soon as it is stored. */
 static enum dead_reason settle_hold(struct run *r, struct err *err)
 {
 	const enum dead_reason reason = job_settle_hold(r->job, r->profile, err);
@@ -187,6 +206,7 @@ static enum dead_reason settle_hold(struct run *r, struct err *err)
 		r->job->is_held = r->job->batch_api = false;
 		return DEAD_NONE;
 	}
+	note_rights(r);
 	if (hold != HOLD_NONE)
 		r->job->is_held = hold == HOLD_HELD;
 	return reason;
@@ -460,6 +480,37 @@ static enum run_state reject_retired(struct run *r)
 					  STR_ARG(r->profile->name), retired_hint(r)));
 }
 
+static enum run_state refuse(struct run *r, const struct stored_detail *why)
+{
+	static const char *const details[] = {
+		[REFUSED_reserved] = "revision: is reserved for a job with different content that "
+				     "was submitted before; use a higher one",
+		[REFUSED_other_profile] =
+			"id: has a pending job of another profile; use another id or source",
+		[REFUSED_batch_canceled] =
+			"batch: is canceled, so it cannot take a job's next revision; "
+			"name another batch",
+		[REFUSED_escapes_hold] =
+			"batch: is missing or already released, but the output must be held; "
+			"name a new batch",
+		[REFUSED_escapes_budget] =
+			"batch: has no budget, but the job that this replaces has one; "
+			"set one with `draftmill batch budget`",
+	};
+
+	if (why->refusal == REFUSED_erased) { /* a dead letter would store the data again */
+		log_warn("erased_id_skipped", L_STRN("topic", r->message->topic),
+			 L_INT("partition", r->message->partition),
+			 L_INT("offset", r->message->offset));
+		return settle(r, SETTLED_DUPLICATE);
+	}
+	if (why->refusal == REFUSED_escapes_hold && r->mapping && !r->following) {
+		set_batch(r, &(struct stored_detail){0}); /* the day goes on in its next batch */
+		return RUN_REREADING;
+	}
+	return intake_reject(r, DEAD_out_of_range, str_c(details[why->refusal]));
+}
+
 static enum run_state keep_text(struct run *r, struct str json)
 {
 	struct current_text *before = arena_alloc(r->arena, sizeof(*before));
@@ -485,11 +536,8 @@ enum run_state intake_stored(struct run *r, const struct run_event *event)
 		return reject_for_database(r, why);
 	if (event->stored == STORED_RETIRED)
 		return reject_retired(r);
-	if (event->stored == STORED_RESERVED)
-		return intake_reject(
-			r, DEAD_out_of_range,
-			STR_OF("revision: is reserved for a job with different content "
-			       "that was submitted before; use a higher one"));
+	if (event->stored == STORED_REFUSED)
+		return refuse(r, why);
 	if (event->stored == STORED_SUPERSEDED || event->stored == STORED_CANCELED) {
 		r->request.is_replaced = event->stored == STORED_SUPERSEDED;
 		r->request.is_canceled = event->stored == STORED_CANCELED;

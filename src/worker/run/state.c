@@ -93,7 +93,8 @@ static const struct state states[N_RUN_STATES] = {
 
 	/* The message is read again, because it belongs in another batch or on hold, starts
 	 * from an earlier text, or is superseded or canceled. */
-	[RUN_REREADING] = {FOR_TURN, .wake = intake_read, .next = AFTER_FIRST_STEP | TO(FOLLOWING)},
+	[RUN_REREADING] = {FOR_TURN, .wake = intake_read,
+			   .next = AFTER_FIRST_STEP | TO(FOLLOWING) | TO(OPENING_BATCH)},
 
 	/* The job was taken over. Each turn feeds one stored step to its loop. */
 	[RUN_REPLAYING] = {FOR_TURN, .wake = resume_replay,
@@ -226,6 +227,8 @@ static void write_job(struct run *r)
 {
 	struct intake in = {.job = &r->row,
 			    .is_stopped = r->request.is_replaced || r->request.is_canceled,
+			    .needs_hold = r->needs_hold,
+			    .is_of_campaign = r->is_of_campaign,
 			    .first = &r->rows,
 			    .profile = r->profile};
 
