@@ -8,7 +8,7 @@
 #ifndef ADMIN_READING_COPY_H
 #define ADMIN_READING_COPY_H
 
-#include "config/revision.h"
+#include "revision/revision.h"
 
 /* Turns a result of current_text() into a row for admin/export.h, in @a. The row has no text if the
  * job cannot be read. @profiles, which may be NULL, caches the profile versions. */

@@ -1,9 +1,10 @@
 /*
  * db/verify.h - verifies the audit trail, for `verify`, `show` and the job page.
  *
- * It checks the hash chains (record/audit.h, sql/routines/chain.sql), sql/invariants.sql and, if
- * asked, the events on the results topic. It is read-only, and workers may keep running. It needs
- * memory for one job at a time, plus about 150 bytes per compared event.
+ * It checks the hash chains (record/audit.h, sql/routines/chain.sql), sql/invariants.sql, the
+ * approvals that revisions have kept and, if asked, the events on the results topic. It is
+ * read-only, and workers may keep running. It needs memory for one job at a time, plus about 150
+ * bytes per compared event.
  */
 #ifndef DB_VERIFY_H
 #define DB_VERIFY_H
@@ -21,6 +22,8 @@ struct verify_scope {
 	const char *month;	 /* YYYY-MM in UTC, like the table partitions */
 	struct cluster *cluster; /* NULL: the topic is not read */
 	const char *results_topic;
+	/* approval_verify() of revision/approval.h, which is a higher module */
+	const char *(*check_approval)(struct arena *, struct str json);
 };
 
 enum { VERIFY_ERRORS_LISTED = 10000 }; /* further errors are only counted */

@@ -53,6 +53,10 @@ bool email_read_from(struct arena *a, struct str from, struct email *out);
 /* Whether `send` or its layout has a placeholder for the job's value called @name. */
 bool email_uses(const struct profile *, struct str name);
 
+/* Whether a bound job's email has this value outside of its recipients and its output: in another
+ * header, or on a line of the layout that is not left out. */
+bool email_prints(const struct profile *, const struct job *, const struct job_variable *);
+
 /* These validate a profile that has `send`. On failure, *key is the path of the offending key. */
 bool email_validate_rules(const struct profile *, const char **key, struct err *err) MUST_CHECK;
 bool email_validate_layout(const struct profile *, struct err *err) MUST_CHECK;

@@ -90,6 +90,7 @@ struct job {
 	struct limits limits;
 	enum stakes stakes;
 	bool has_stakes;	  /* set by the message */
+	bool asks_high_stakes;	  /* the message has made them high */
 	struct str stakes_source; /* what set them, as stakes_cause_text() */
 	struct str stakes_cause;  /* of high stakes, as stakes_cause_json(); not restored */
 

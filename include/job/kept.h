@@ -2,8 +2,8 @@
  * job/kept.h - what a revision keeps of the one before it.
  *
  * A revision starts from the current text of its id, including any edits, and does the least work
- * that the change needs. config/revision.h decides how much that is. The text then takes the path
- * of a supplied draft (job/given.h).
+ * that the change needs. The module `revision` decides how much that is, and this is its result.
+ * The loop carries it out, on the path of a supplied draft (job/given.h).
  *
  * It is stored as the member `kept` of the job's payload, which no message may have, and which is
  * no part of the job's content. The column job.kept repeats the members that have no personal data,
@@ -35,38 +35,47 @@ enum kept_plan {
 	PLAN_check,    /* it goes through the loop only if a check fails */
 };
 
-/* A member that ends in _no is the decimal number of a job, or absent. */
+/* A member that ends in _no is the number of a job, 0 for none, or this one for the revision
+ * itself, which gets its number only when it is stored. */
+enum { KEPT_THIS_JOB = -1 };
+
+/* A person's approval of the text. It stands as long as the loop does not change the text. */
+struct approval {
+	int64_t job_no; /* in which it was given; 0 if there is no approval */
+	struct str reviewer, login;
+	struct texts override; /* the names of the failed checks that they have accepted */
+	bool is_replacement;   /* they have only replaced words, without reading the text */
+	/* This revision was compared with that job (revision/approval.h). 0.3.0 did not do that. */
+	bool is_compared;
+};
+
 struct kept {
 	enum kept_cause cause;
 	struct str actor, login; /* of the person, for their three causes */
 	enum kept_plan plan;
 
-	struct str from_no;    /* had the text */
-	struct str verdict_no; /* passed it, under rules that still hold */
-	struct str edit_no;    /* in which a person last edited it */
-	bool has_private;      /* they have typed a private value into it, perhaps an earlier one */
-	bool is_outdated;      /* its values have changed since, and nobody has decided again */
-
-	/* An approval that stands, as long as the loop does not change the text. */
-	struct str approval_no, approved_by, approved_login;
-	struct texts override;
-	bool is_unread; /* it is that of a replacement, so it does not cover high stakes */
+	int64_t from_no;	/* had the text */
+	int64_t verdict_no;	/* passed it, under rules that still hold */
+	int64_t edit_no;	/* in which a person last edited it */
+	bool has_private_value; /* the edit has one, of this revision or an earlier one */
+	bool is_edit_outdated;	/* the row has changed since, and nobody has decided again */
+	struct approval approval;
 
 	/* Unless an approval stands, either of these means that a person must decide. */
-	struct str seen_no; /* in which a person last approved or edited it */
-	struct str sent_by; /* who sent it to review */
+	int64_t last_decision_no; /* in which a person last approved or edited it */
+	struct str sent_to_review_by;
 	/* The stop reason with which it then goes to review, as it also does under PLAN_review. */
 	struct str review_reason;
 
 	/* The rest may be personal data. */
 	struct texts parts; /* the text, as in profile_parts(); none under PLAN_write */
 	struct calculations calculations;
-	struct texts derived;	     /* its figures that were not copied, as they are written */
-	struct texts confirmed;	     /* those that a person has vouched for */
-	struct texts changed_checks; /* the names of those that are new or differ */
-	struct texts requests;	     /* the changes that reviewers requested in earlier revisions */
-	struct str note;	     /* of sent_by */
-	struct str referral;	     /* why the generator asked for a person, until one approves */
+	struct texts derived_figures;	/* those that were not copied, as they are written */
+	struct texts confirmed_figures; /* those that a person has vouched for */
+	struct texts changed_checks;	/* the names of those that are new or differ */
+	struct texts change_requests;	/* of reviewers, in earlier revisions */
+	struct str review_note;		/* of the person who sent it to review */
+	struct str referral;		/* why the generator asked for a person */
 };
 
 /* The type of a `const struct kept *`, for the stored payload. */
@@ -87,12 +96,8 @@ bool kept_has_text(const struct job *);
 /* Returns that text with its calculations, in @a. */
 struct answer kept_text(struct arena *a, const struct kept *, const struct profile *);
 
-/* Whether no model may see the job's first draft, because it has a person's edit with a private
- * value. */
+/* Whether no model may see the job's first draft, because a person has put a private value into it.
+ * The draft of a later round may be such an edit too. */
 bool kept_is_private(const struct job *, struct str draft);
-
-/* Whether the failure of this check on the kept text needs no repair, because the check has not
- * changed since a person overrode it or, if it is soft, since a person saw the text. */
-bool kept_excuses(const struct kept *, const struct check_result *);
 
 #endif

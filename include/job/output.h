@@ -40,6 +40,9 @@ struct str output_template(const struct profile *, const struct job *, struct st
 /* Whether @template has a placeholder for this value of the job. */
 bool template_prints(struct str template, const struct job *, const struct job_variable *);
 
+/* Whether any template prints this value of a bound job, on a line that is not left out. */
+bool output_prints(const struct profile *, const struct job *, const struct job_variable *);
+
 /* The text that a template puts around one field of a draft. */
 struct frame {
 	struct str before, after;

@@ -47,11 +47,14 @@ struct stakes_rule {
 	struct stakes_cause cause; /* of a match */
 };
 
-/* A variable that a person must judge. */
+/* The first variable that a person must judge. */
 struct doubt {
 	enum stakes_code why; /* STAKES_BY_NOTHING if there is no doubt */
 	struct str variable;
+	struct buf *all; /* gets a struct stakes_cause for every doubt; may be NULL */
 };
+
+void doubt_add(struct doubt *, enum stakes_code why, struct str variable);
 
 /* A cause as text for people, such as "stakes_rules[0] audience". No code may read it. */
 struct str stakes_cause_text(struct arena *, struct stakes_cause);
@@ -64,8 +67,8 @@ struct stakes_cause stakes_cause_read(const struct json *stored);
 /* Sets stakes, stakes_source and stakes_cause of a newly parsed job, in @a. */
 void stakes_settle(struct arena *a, struct job *, const struct profile *);
 
-/* Finds a `name` variable that contains a domain or a long number. */
-struct doubt stakes_doubt_about_names(const struct job *);
+/* Adds a doubt for each `name` variable that contains a domain or a long number. */
+void stakes_doubt_names(const struct job *, struct doubt *);
 
 /* Makes the stakes high if there is a doubt. The cause is allocated in @a. */
 void stakes_raise_for(struct arena *a, struct job *, struct doubt);
@@ -80,5 +83,11 @@ const struct stakes_rule *stakes_raised_by(const struct job *, const struct prof
 
 /* Returns the job's stakes, as raised by the fields of @draft. */
 enum stakes stakes_of_draft(const struct job *, const struct profile *, const struct answer *draft);
+
+/* Returns every cause that would make the stakes of a bound job with this @draft high by itself, in
+ * @a, and sets *n. A cause may be listed more than once. */
+const struct stakes_cause *stakes_high_causes(struct arena *a, const struct job *,
+					      const struct profile *, const struct answer *draft,
+					      int *n);
 
 #endif

@@ -99,4 +99,7 @@ struct str variables_exposed(const struct job *before, const struct job *after);
 /* Returns @text with the job's private values masked. The result is in @a, or is @text itself. */
 struct str variables_mask(struct arena *a, const struct job *, struct str text);
 
+/* Whether that would mask anything. */
+bool variables_occur_in(const struct job *, struct str text);
+
 #endif

@@ -99,15 +99,16 @@ select to_json(body) from draft where job_no = $1
 select to_json(with_login($2, sent_by_login($1)));
 
 -- name: review_change_request
--- The decision or the score that started round $1.
+-- The decision or the score that started round $1, or else return_stale_approval() did.
 with own as (select parent_no, failed_spot_check from job where job_no = $1)
 select to_json(t) from (
-	select with_login(reviewer, login) as reviewer, note, null as score
+	select with_login(reviewer, login) as reviewer, note, null as score,
+		false as is_stale_approval
 	from own, decision join review_end using (job_no, n)
 	where job_no = parent_no and not failed_spot_check
 	union all
 	select with_login(actor, login), note, (select min(score) from v_score s
-		where s.job_no = w.job_no and s.reviewer = w.actor)
+		where s.job_no = w.job_no and s.reviewer = w.actor), actor = 'draftmill'
 	from own, withdrawal w where job_no = parent_no and failed_spot_check) t;
 
 -- name: review_decide

@@ -61,6 +61,21 @@ select job_no, (select min(id) from job j where j.job_no = b.job_no), null, tabl
 	concat(what, ' (batch ' || to_json(nullif(batch, '')) || ')')
 from broken b order by job_no, batch, table_name;
 
+-- name: verify_approvals
+-- The jobs that have passed with an earlier revision's approval since rules_start, for
+-- approval_verify() in C. The parameters are the first three of verify_links. Nothing can be
+-- compared once one of the two jobs is erased or its month is dropped.
+select job_no, j.id, json_build_object('approval_no', approval_no::text, 'body', d.body,
+	'fields', d.fields, 'is_edited', edit_no is not null,
+	'job', job_to_load(job_no), 'approved_job', job_to_load(approval_no))
+from v_kept k join job j using (job_no) join outcome o using (job_no)
+join draft d using (job_no, draft_no)
+where job_no between $1::bigint and $2::bigint and ($3::bigint[] is null or job_no = any($3))
+	and approval_no <> job_no and o.outcome in ('passed', 'direct')
+	and j.at > (select at from rules_start) and j.salt is not null
+	and (select salt is not null from job where job_no = k.approval_no)
+order by job_no;
+
 -- name: verify_job
 -- $1 is the id, $2 the source or null, and $3 the id if it is a number.
 select coalesce(min(n), 0), coalesce(max(n), 0), coalesce(array_agg(n), '{}')

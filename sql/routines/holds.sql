@@ -326,7 +326,7 @@ begin
 	elsif blocker is null and not is_releasing then
 		blocker := 'expired';
 	elsif blocker is null and output_is_intact(number) then
-		return 'released';
+		return case when return_stale_approval(number) then null else 'released' end;
 	end if;
 	perform add_withdrawal(number, coalesce(blocker, 'altered'), 'draftmill', null);
 	return null;

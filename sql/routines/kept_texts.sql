@@ -1,7 +1,7 @@
 -- A fix keeps what was right: a new revision starts from the current text of its id.
 --
 -- text_source() finds the job that has this text, and current_text() says what the loop and people
--- have decided about it. From these, src/config/revision.c plans the new revision, and stores the
+-- have decided about it. From these, src/revision/plan.c plans the new revision, and stores the
 -- plan with it. That job has its own copy of the text, so it does not depend on the earlier one.
 --
 -- Neither can change in between, because a job is decided only under its lock and while it has no
@@ -125,6 +125,41 @@ begin
 		where job_no = number having count(*) > 0) is not false;
 end $$;
 
+-- The first round of job @number, for revision_read() in C. It has its profile version unless that
+-- is @known_version, and no payload if the job is erased or its month was dropped.
+create or replace function job_to_load(number bigint, known_version bytea default null)
+returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+declare
+	first_no constant bigint := first_round(number);
+	j job;
+begin
+	select * into j from job where job_no = first_no;
+	return json_build_object('source', j.source, 'id', j.id, 'revision', j.revision,
+		'stakes', j.stakes, 'standard', j.standard,
+		'today', coalesce(j.today, to_char(local_day(j.at), 'YYYY-MM-DD')),
+		'payload', convert_from(j.payload, 'UTF8'), 'formatted_values', j.formatted_values,
+		'profile_sha', encode(j.profile_sha, 'hex'),
+		'version', (select body from profile where profile_sha = j.profile_sha
+			and profile_sha is distinct from known_version));
+end $$;
+
+-- The same for the revisions before job @number, once for each other set of variables.
+create or replace function revisions_to_load(number bigint, known_version bytea default null)
+returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
+set jit = off as $$
+begin
+	return (select json_agg(job_to_load(earlier_no, known_version)) from (
+		select min(r.job_no) as earlier_no
+		from job_key own cross join revisions_of(array[own.first_key]) r
+		left join lateral (
+			select payload from job where job_no = r.job_no offset 0) j on true
+		where own.job_no = number and r.revision <= own.revision and r.job_no is not null
+		group by variables_of(j.payload)::text
+		having min(r.revision) < min(own.revision)) different);
+end $$;
+
 -- What a next revision can keep of job @number, for current_text_read() in C.
 -- Its members are those of v_kept, as that revision would have them, and:
 --   body, fields, checks, figures  the text, as in table `draft`; null if there is none
@@ -132,7 +167,9 @@ end $$;
 --   is_standard                    it is the standard text, which no model has changed
 --   note, requests                 what sent_by said, and what each round was asked to change
 --   referral                       why the generator asked for a person, unless one has approved
---   job                            the first round, with its profile unless that is @known_version
+--   job                            its job_to_load()
+--   approved_job                   that of its approval, if an earlier revision has that
+--   earlier_jobs                   its revisions_to_load(), if a person has edited the text
 create or replace function current_text(number bigint, known_version bytea default null)
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
@@ -150,6 +187,8 @@ declare
 	has_defect constant boolean := exists (select from defect_of(number));
 	is_sound boolean;
 	approval record;
+	last_edit_no bigint;
+	approved_no bigint;
 begin
 	select * into first from job where job_no = any(rounds) and round = 0;
 	if first.payload is null then
@@ -174,6 +213,9 @@ begin
 		select k.sent_by as reviewer, message_of(first.payload) #>> '{kept,note}' as note
 		into sent;
 	end if;
+	last_edit_no := coalesce((select max(r) from unnest(rounds) r, final_text(r)
+		where (decided).verdict = 'edit'), k.edit_no);
+	approved_no := coalesce(approval.no, k.approval_no); -- it may not have started yet
 
 	return json_strip_nulls(json_build_object('from_no', number::text,
 		'has_ended', t.body is not null, 'body', t.body, 'fields', t.fields,
@@ -188,8 +230,7 @@ begin
 				then k.verdict_no
 			when has_passed((t.ended).outcome, (t.ended).stop_reason) then number
 			end)::text,
-		'edit_no', coalesce((select max(r) from unnest(rounds) r, final_text(r)
-			where (decided).verdict = 'edit'), k.edit_no)::text,
+		'edit_no', last_edit_no::text,
 		'seen_no', coalesce((select max(r) from unnest(rounds) r, final_text(r)
 			where (decided).verdict in ('approve', 'edit')), k.seen_no)::text,
 		'approval_no', approval.no::text, 'approved_by', approval.reviewer,
@@ -206,16 +247,11 @@ begin
 		'requests', array(select r.note from job j, review_request(j.parent_no) r
 			where j.job_no = any(rounds) and round > 0 and r.note is not null
 			order by round),
-		'job', json_build_object('source', first.source, 'id', first.id,
-			'revision', first.revision, 'stakes', first.stakes,
-			'standard', first.standard,
-			'today', coalesce(first.today,
-				to_char(local_day(first.at), 'YYYY-MM-DD')),
-			'payload', convert_from(first.payload, 'UTF8'),
-			'formatted_values', first.formatted_values,
-			'profile_sha', encode(first.profile_sha, 'hex'),
-			'version', (select body from profile where profile_sha = first.profile_sha
-				and profile_sha is distinct from known_version))));
+		'job', job_to_load(number, known_version),
+		'approved_job', case when approved_no <> all(rounds)
+			then job_to_load(approved_no, known_version) end,
+		'earlier_jobs', case when last_edit_no is not null
+			then revisions_to_load(number, known_version) end));
 end $$;
 
 -- One row for each output that a person has approved, in its own review or in an earlier revision.
@@ -228,8 +264,86 @@ select job_no, approval_no, case when edit_no is null then 'approve' else 'edit'
 from v_kept join outcome using (job_no)
 where approval_no is not null and outcome in ('passed', 'direct') and draft_no = 0;
 
+-- ---- approvals that 0.3.0 has carried over ----
+-- It did not compare private values or stakes, as src/revision/approval.c now does. These functions
+-- stand in for that when such an output is about to be released. They are stricter, because they
+-- compare values as they were submitted, and a list as a whole.
+
+-- The values of job @j that its templates in its language, `send` or its stakes rules name.
+create or replace function named_values(j job) returns table (place text, name text, value jsonb)
+language sql stable as $$
+	with version as (
+		select body::jsonb from draftmill.profile where profile_sha = j.profile_sha),
+	texts (place, text) as (
+		select 'output', case jsonb_typeof(t) when 'string' then t #>> '{}'
+			else coalesce((select string_agg(value, ' ') from jsonb_each_text(t)
+				where split_part(key, '-', 1) = coalesce(j.language, 'en')),
+				t ->> 'default') end
+		from version, jsonb_each(body -> 'template') field (name, t)
+		union all select 'email', body ->> 'send' from version),
+	names (place, name) as (
+		select place, btrim(found[1])
+		from texts, regexp_matches(text, '{{([^{}]*)}}', 'g') found
+		union select 'rule', rule ->> 'variable'
+		from version, jsonb_array_elements(body -> 'stakes_rules') rule
+		where j.stakes = 'high')
+	select place, lower(name), jsonb_build_array(value, j.formatted_values::jsonb -> key)
+	from names join jsonb_each(draftmill.variables_of(j.payload)::jsonb)
+		on starts_with(lower(name) || '.', lower(key) || '.')
+$$;
+
+-- Whether job @number relies on such an approval, and that may not cover its values or its stakes.
+create or replace function has_stale_approval(number bigint) returns boolean
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
+set jit = off as $$
+declare
+	own job;
+	approved job;
+	own_rules jsonb;
+	approved_rules jsonb;
+begin
+	select * into own from job where job_no = number and round = 0
+		and (kept::json ->> 'approval_no')::bigint <> job_no
+		and kept::json -> 'compared' is null;
+	if not found or exists (select from review_end where job_no = number) then
+		return false;
+	end if;
+	select * into approved from job where job_no = (own.kept::json ->> 'approval_no')::bigint;
+	select coalesce(body::jsonb -> 'stakes_rules', '[]') into own_rules
+		from profile where profile_sha = own.profile_sha;
+	select coalesce(body::jsonb -> 'stakes_rules', '[]') into approved_rules
+		from profile where profile_sha = approved.profile_sha;
+	return approved.payload is null
+		or own.stakes = 'high' and own.stakes_source is distinct from approved.stakes_source
+		or (own.stakes = 'high' or own_rules @? '$[*].field')
+			and not approved_rules @> own_rules
+		or exists (select from named_values(own) n where not exists (
+			select from named_values(approved) a
+			where (a.name, a.value) = (n.name, n.value)
+				and a.place in (n.place, 'output')))
+		-- A value that is gone: the approved row under the later profile has it.
+		or exists (select name from named_values(jsonb_populate_record(own,
+				jsonb_build_object('payload', approved.payload)))
+			except select name from named_values(own));
+end $$;
+
+-- Keeps the output of such a job from being released, and has a worker take its text to review.
+-- Returns false for any other job. The caller must hold the job's lock.
+create or replace function return_stale_approval(number bigint) returns boolean
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	if not has_stale_approval(number) then
+		return false;
+	end if;
+	return add_withdrawal(number, 'defect', 'draftmill',
+		'Its values or its stakes have changed since it was approved.');
+end $$;
+
 -- ---- privileges ----
 
-grant execute on routine text_source, current_text to draftmill_worker, draftmill_operator;
-grant execute on routine final_text to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine text_source, current_text, revisions_to_load
+	to draftmill_worker, draftmill_operator;
+grant execute on routine final_text, job_to_load
+	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_kept, v_approval to draftmill_worker, draftmill_operator, draftmill_reader;

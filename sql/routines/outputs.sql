@@ -53,7 +53,8 @@ end $$;
 -- Returns those that cannot end as the worker has planned:
 --   is_locked  Another transaction has locked the job. Try again later.
 --   otherwise  The job is among those that have @passed, and would be released although it has a
---              blocker. Its outcome must be `withheld`, and its event must have no delivery key.
+--              blocker or a stale approval. Its outcome must be `withheld`, and its event must have
+--              no delivery key.
 -- It repeats v_review_blocker, because `migrate` could not replace a view that each commit reads.
 create or replace function ending_obstacles(numbers bigint[], passed bigint[])
 returns table (number bigint, is_locked boolean)
@@ -71,7 +72,8 @@ begin
 			or exists (select from job_key n where n.first_key = k.first_key
 				and n.revision > 0 and n.revision > j.revision offset 0)
 			or exists (select from expected_job e where e.first_key = k.first_key
-				and e.revision > 0 and e.revision > j.revision offset 0));
+				and e.revision > 0 and e.revision > j.revision offset 0)
+			or j.kept is not null and has_stale_approval(j.job_no));
 end $$;
 
 -- Fails the commit if one of its outcomes has an obstacle. A worker of 0.2.0 takes DM004 for a
@@ -90,6 +92,8 @@ begin
 		raise sqlstate '23DM5' using message = 'a job that passed was canceled or replaced';
 	end if;
 	perform release_or_hold(variadic passed);
+	perform return_stale_approval(job_no) from ended
+		where withheld and review_blocker(job_no) is null;
 	perform add_withdrawal(job_no, coalesce(review_blocker(job_no), 'superseded'), 'draftmill',
 		null) from ended where withheld;
 	return null;

@@ -73,7 +73,7 @@ struct str reading_copy(struct arena *a, struct profiles *profiles, struct str j
 	struct json_out o = {.buf = &row};
 
 	json_open(&o, NULL, '{');
-	json_put_str(&o, "id", arena_printf(a, "job %.*s", STR_ARG(current.standing.from_no)));
+	json_put_str(&o, "id", arena_printf(a, "job %lld", (long long)current.standing.from_no));
 	if (text->text.p && !text->n_field)
 		json_put_str(&o, "text", masked(a, &current.job, text->text));
 	json_open(&o, "fields", '{');

@@ -4,7 +4,7 @@
  * It waits until the submitted jobs are stored, and then replaces each job with its next revision,
  * all in one transaction; see sql/routines/reruns.sql. A crash or a concurrent review decision
  * therefore leaves exactly one job per recipient, and running it twice is safe. Each revision keeps
- * what config/revision.h allows.
+ * what revision/revision.h allows.
  */
 #include "cmd/shared/command.h"
 
@@ -120,7 +120,7 @@ static void replace(struct rerun *rerun, struct arena *a, const struct pg_rows *
 	}
 	const struct current_text before = read_text(rerun, a, &old);
 
-	if (before.standing.from_no.p)
+	if (before.standing.from_no)
 		revision_plan(a, &before, rerun->cause, line.profile, &line.job);
 
 	const struct loop_output first = forecast_first_step(a, &line);

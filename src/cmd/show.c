@@ -6,6 +6,7 @@
 #include "cmd/show/job_record.h"
 #include "cmd/verify/errors.h"
 #include "db/verify.h"
+#include "revision/approval.h"
 
 /* Returns an exit status instead of dying, because a failed verification takes precedence. */
 static int print_record(struct invocation *cmd, struct err *err)
@@ -41,6 +42,7 @@ static void put_warning(const struct json *result, struct terminal *term)
 static int run(struct invocation *cmd)
 {
 	const struct verify_scope scope = {.job = cmd->operand[0],
+					   .check_approval = approval_verify,
 					   .source = command_value(cmd, "source")};
 	struct json *result;
 	struct err err;

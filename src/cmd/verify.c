@@ -8,6 +8,7 @@
 #include "cmd/verify/errors.h"
 #include "db/verify.h"
 #include "record/event.h"
+#include "revision/approval.h"
 
 enum { BROKER_TIMEOUT_MS = 10000 };
 
@@ -79,6 +80,7 @@ static int run(struct invocation *cmd)
 		.month = command_value(cmd, "month"),
 		.results_topic =
 			arena_printf(cmd->a, "%s" RESULTS_TOPIC, settings->kafka_topic_prefix).p,
+		.check_approval = approval_verify,
 	};
 	struct json *result;
 	int64_t month_ms;

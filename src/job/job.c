@@ -186,8 +186,9 @@ enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile
 		return reason;
 	end_binding(a, job, profile);
 	stakes_settle(a, job, profile);
-	struct doubt doubt = stakes_doubt_about_names(job);
+	struct doubt doubt = {0};
 
+	stakes_doubt_names(job, &doubt);
 	reason = output_validate_job(profile, job, &doubt, err);
 	if (reason == DEAD_NONE)
 		reason = email_validate_job(profile, job, &doubt, err);
@@ -239,7 +240,7 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 
 	/* The issues of a job's first round may quote the errors of its draft. Later ones are a
 	 * reviewer's, as are those that it has kept. */
-	const int n_kept = job->kept ? job->kept->requests.n : 0;
+	const int n_kept = job->kept ? job->kept->change_requests.n : 0;
 
 	for (int i = 0; i < (job->round > 0 ? job->n_issue : n_kept); i++)
 		evidence_add(e, job->issue[i].suggestion, STR_OF("issues"), UNTRUSTED);

@@ -9,20 +9,49 @@ static const char *const cause_names[] = {"rerun",  "row", "from_scratch", "edit
 					  "review", NULL};
 static const char *const plan_names[] = {"write", "review", "critique", "check", NULL};
 
+/* A job number is a JSON string, because many parsers would round it. */
+static bool read_job_no(struct field_reader *r, const struct field_row *row,
+			const struct node *node, void *member)
+{
+	return str_to_int(node->text, 1, INT64_MAX, member);
+}
+
+static struct node *write_job_no(struct arena *a, const struct field_row *row, const void *member)
+{
+	const int64_t job_no = *(const int64_t *)member;
+
+	return job_no ? node_new(a, NODE_STRING, arena_int(a, job_no)) : NULL;
+}
+
+static const struct field_type as_number_of_job = {"string", NODE_STRING, .read = read_job_no,
+						   .write = write_job_no};
+
+/* The keys are stored, and v_kept makes them public, so they never change. */
 /* clang-format off */
-#define KEPT_TEXT(name) {#name, &as_text, MEMBER(struct kept, name)}
-#define KEPT_LIST(name) {#name, &as_text, LIST(struct kept, name.text, name.n)}
+#define KEPT_JOB(key, name)  {key, &as_number_of_job, MEMBER(struct kept, name)}
+#define KEPT_FLAG(key, name) {key, &as_bool, MEMBER(struct kept, name)}
+#define KEPT_TEXT(key, name) {key, &as_text, MEMBER(struct kept, name)}
+#define KEPT_LIST(key, name) {key, &as_text, LIST(struct kept, name.text, name.n)}
 
 static const struct field_row plain_rows[] = {
 	{"cause", &as_choice, MEMBER(struct kept, cause), .choices = cause_names},
-	KEPT_TEXT(actor), KEPT_TEXT(login),
+	KEPT_TEXT("actor", actor),
+	KEPT_TEXT("login", login),
 	{"plan", &as_choice, MEMBER(struct kept, plan), .choices = plan_names},
-	KEPT_TEXT(from_no), KEPT_TEXT(verdict_no), KEPT_TEXT(edit_no),
-	KEPT_TEXT(approval_no), KEPT_TEXT(approved_by), KEPT_TEXT(approved_login),
-	KEPT_LIST(override), {"unread", &as_bool, MEMBER(struct kept, is_unread)},
-	{"has_private", &as_bool, MEMBER(struct kept, has_private)},
-	{"outdated", &as_bool, MEMBER(struct kept, is_outdated)},
-	KEPT_TEXT(seen_no), KEPT_TEXT(sent_by), KEPT_TEXT(review_reason),
+	KEPT_JOB("from_no", from_no),
+	KEPT_JOB("verdict_no", verdict_no),
+	KEPT_JOB("edit_no", edit_no),
+	KEPT_JOB("approval_no", approval.job_no),
+	KEPT_TEXT("approved_by", approval.reviewer),
+	KEPT_TEXT("approved_login", approval.login),
+	KEPT_LIST("override", approval.override),
+	KEPT_FLAG("unread", approval.is_replacement),
+	KEPT_FLAG("compared", approval.is_compared),
+	KEPT_FLAG("has_private", has_private_value),
+	KEPT_FLAG("outdated", is_edit_outdated),
+	KEPT_JOB("seen_no", last_decision_no),
+	KEPT_TEXT("sent_by", sent_to_review_by),
+	KEPT_TEXT("review_reason", review_reason),
 	{0},
 };
 
@@ -34,11 +63,15 @@ static const struct field_row calculation_rows[] = {
 };
 
 static const struct field_row personal_rows[] = {
-	KEPT_LIST(parts),
+	KEPT_LIST("parts", parts),
 	{"calculations", &as_map, LIST(struct kept, calculations.item, calculations.n),
 	 .rows = calculation_rows},
-	KEPT_LIST(derived), KEPT_LIST(confirmed), KEPT_LIST(changed_checks), KEPT_LIST(requests),
-	KEPT_TEXT(note), KEPT_TEXT(referral),
+	KEPT_LIST("derived", derived_figures),
+	KEPT_LIST("confirmed", confirmed_figures),
+	KEPT_LIST("changed_checks", changed_checks),
+	KEPT_LIST("requests", change_requests),
+	KEPT_TEXT("note", review_note),
+	KEPT_TEXT("referral", referral),
 	{0},
 };
 /* clang-format on */
@@ -88,7 +121,7 @@ struct str kept_payload(struct arena *a, struct str message, const struct kept *
 
 void kept_add_requests(struct arena *a, struct job *job)
 {
-	const struct texts requests = job->kept->requests;
+	const struct texts requests = job->kept->change_requests;
 	struct given_issue *issue = arena_array(a, struct given_issue, requests.n + job->n_issue);
 
 	for (int i = 0; i < requests.n; i++)
@@ -135,24 +168,8 @@ struct answer kept_text(struct arena *a, const struct kept *kept, const struct p
 
 bool kept_is_private(const struct job *job, struct str draft)
 {
-	if (!job->kept || !job->kept->edit_no.p)
-		return false;
+	const bool is_edited = job->kept && job->kept->edit_no;
 
-	struct arena *scratch = arena_new();
-	const bool is_clean = str_eq(variables_mask(scratch, job, draft), draft);
-
-	arena_free(scratch);
-	return !is_clean || job->kept->has_private;
-}
-
-bool kept_excuses(const struct kept *kept, const struct check_result *result)
-{
-	const struct check *check = result->check;
-
-	if (str_row(check->name, kept->changed_checks.text, kept->changed_checks.n))
-		return false;
-	if (check_is_hard(result))
-		return kept->approval_no.p && check->overridable &&
-		       str_row(check->name, kept->override.text, kept->override.n);
-	return kept->seen_no.p || kept->sent_by.p;
+	return (is_edited && job->kept->has_private_value) ||
+	       ((is_edited || job->round) && variables_occur_in(job, draft));
 }

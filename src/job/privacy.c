@@ -197,6 +197,15 @@ struct str variables_mask(struct arena *a, const struct job *job, struct str tex
 	return text;
 }
 
+bool variables_occur_in(const struct job *job, struct str text)
+{
+	const struct secrets s = secrets_of(job);
+	const bool is_found = find_secret(&s, text).p;
+
+	arena_free(s.scratch);
+	return is_found;
+}
+
 /* ---- what cannot be masked ---- */
 
 /* Returns false if @text has a secret. The error then lacks its location. */

@@ -358,6 +358,7 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 	if (!job->profile_version)
 		job->profile_arm = str_c(NULL);
 	job->has_stakes = message_has(message->body, "stakes");
+	job->asks_high_stakes = job->has_stakes && job->stakes == STAKES_HIGH;
 	job->has_batch_api = message_has(message->body, "batch_api");
 	job->attributes = arena_str(a, message->attributes);
 	job->traceparent = arena_str(a, message->traceparent);

@@ -65,8 +65,8 @@ static enum screened run_check(struct screening *s, const struct check *check,
 
 void screening_doubt(struct screening *s, enum stakes_code why, struct str variable)
 {
-	if (s->doubt && !s->doubt->why)
-		*s->doubt = (struct doubt){why, variable};
+	if (s->doubt)
+		doubt_add(s->doubt, why, variable);
 }
 
 /* These checks go by appearance, and "XXX-Large" only looks like a placeholder. The others enforce

@@ -6,6 +6,7 @@
 #include "bind.h"
 #include "check/long_number.h"
 #include "condition.h"
+#include "job/email.h"
 #include "job/output.h"
 #include "job/variables.h"
 
@@ -87,6 +88,19 @@ static void set_stakes(struct arena *a, struct job *job, enum stakes stakes,
 
 /* ---- the stakes of a job ---- */
 
+static void add_cause(struct buf *all, struct stakes_cause cause)
+{
+	buf_put(all, &cause, sizeof(cause));
+}
+
+void doubt_add(struct doubt *doubt, enum stakes_code why, struct str variable)
+{
+	if (doubt->all)
+		add_cause(doubt->all, (struct stakes_cause){.code = why, .name = variable});
+	if (!doubt->why)
+		*doubt = (struct doubt){why, variable, doubt->all};
+}
+
 void stakes_raise_for(struct arena *a, struct job *job, struct doubt doubt)
 {
 	if (doubt.why && job->stakes < STAKES_HIGH)
@@ -95,24 +109,33 @@ void stakes_raise_for(struct arena *a, struct job *job, struct doubt doubt)
 }
 
 /* Email clients turn "Shoply.com" into a link. Only a person can tell a company from a trick. */
-struct doubt stakes_doubt_about_names(const struct job *job)
+void stakes_doubt_names(const struct job *job, struct doubt *doubt)
 {
 	for (int i = 0; i < job->n_variable; i++) {
 		const struct variable *v = &job->variable[i].typed;
 
 		if (v->type == VARIABLE_NAME && link_occurs_in(v->value))
-			return (struct doubt){STAKES_BY_domain, v->name};
+			doubt_add(doubt, STAKES_BY_domain, v->name);
 		if (v->type == VARIABLE_NAME && long_number_in_name(v->value))
-			return (struct doubt){STAKES_BY_long_number, v->name};
+			doubt_add(doubt, STAKES_BY_long_number, v->name);
 	}
-	return (struct doubt){0};
+}
+
+/* Tests a rule about a variable. The code is STAKES_BY_NOTHING unless it applies. */
+static struct stakes_cause test_variable(const struct job *job, const struct stakes_rule *rule)
+{
+	static const enum stakes_code codes[] = {[MATCH_NO] = STAKES_BY_NOTHING,
+						 [MATCH_YES] = STAKES_BY_rule,
+						 [MATCH_OVERLONG] = STAKES_BY_overlong_value,
+						 [MATCH_NOT_A_NUMBER] = STAKES_BY_not_a_number};
+	struct stakes_cause cause = rule->cause;
+
+	cause.code = codes[condition_test(job, rule->variable, &rule->test).first];
+	return cause;
 }
 
 void stakes_settle(struct arena *a, struct job *job, const struct profile *profile)
 {
-	static const enum stakes_code codes[] = {[MATCH_YES] = STAKES_BY_rule,
-						 [MATCH_OVERLONG] = STAKES_BY_overlong_value,
-						 [MATCH_NOT_A_NUMBER] = STAKES_BY_not_a_number};
 	const bool by_job = job->has_stakes && job->stakes >= profile->stakes;
 	struct stakes_cause cause = {.code = by_job ? STAKES_BY_job : STAKES_BY_profile};
 	enum stakes stakes = by_job ? job->stakes : profile->stakes;
@@ -123,12 +146,11 @@ void stakes_settle(struct arena *a, struct job *job, const struct profile *profi
 		if (!rule->variable.p || rule->stakes <= stakes)
 			continue;
 
-		const enum match match = condition_test(job, rule->variable, &rule->test).first;
+		const struct stakes_cause match = test_variable(job, rule);
 
-		if (match) {
+		if (match.code) {
 			stakes = rule->stakes;
-			cause = rule->cause;
-			cause.code = codes[match];
+			cause = match;
 		}
 	}
 	set_stakes(a, job, stakes, cause);
@@ -150,6 +172,16 @@ static struct str displayed(struct arena *a, const struct profile *profile,
 	const struct markdown_parts parts = output_markdown_parts(a, profile, draft, field);
 
 	return view_of(a, field_text(field, draft->text), parts, VIEW_VISIBLE).text;
+}
+
+/* Tests a rule about a field, as it is written and as it is displayed. */
+static bool matches_field(struct arena *a, const struct profile *profile,
+			  const struct answer *draft, const struct stakes_rule *rule)
+{
+	const struct field *field = str_row(rule->field, draft->field, draft->n_field);
+
+	return !field || condition_test_text(&rule->test, field_text(field, draft->text)) ||
+	       condition_test_text(&rule->test, displayed(a, profile, draft, field));
 }
 
 static bool judges_links(const struct check *check, int n)
@@ -210,13 +242,8 @@ const struct stakes_rule *stakes_raised_by(const struct job *job, const struct p
 	for (int i = 0; i < profile->n_stakes_rule; i++) {
 		const struct stakes_rule *rule = &profile->stakes_rule[i];
 
-		if (!rule->field.p || rule->stakes <= (highest ? highest->stakes : job->stakes))
-			continue;
-
-		const struct field *field = str_row(rule->field, draft->field, draft->n_field);
-
-		if (!field || condition_test_text(&rule->test, field_text(field, draft->text)) ||
-		    condition_test_text(&rule->test, displayed(scratch, profile, draft, field)))
+		if (rule->field.p && rule->stakes > (highest ? highest->stakes : job->stakes) &&
+		    matches_field(scratch, profile, draft, rule))
 			highest = rule;
 	}
 	if ((highest ? highest->stakes : job->stakes) < STAKES_HIGH &&
@@ -232,4 +259,39 @@ enum stakes stakes_of_draft(const struct job *job, const struct profile *profile
 	const struct stakes_rule *rule = stakes_raised_by(job, profile, draft);
 
 	return rule ? rule->stakes : job->stakes;
+}
+
+/* ---- all causes ---- */
+
+const struct stakes_cause *stakes_high_causes(struct arena *a, const struct job *job,
+					      const struct profile *profile,
+					      const struct answer *draft, int *n)
+{
+	struct buf all = BUF(SIZE_MAX / 2);
+	struct doubt doubt = {.all = &all};
+	struct err unused;
+
+	if (job->asks_high_stakes)
+		add_cause(&all, (struct stakes_cause){.code = STAKES_BY_job});
+	if (profile->stakes == STAKES_HIGH)
+		add_cause(&all, (struct stakes_cause){.code = STAKES_BY_profile});
+	for (int i = 0; i < profile->n_stakes_rule; i++) {
+		const struct stakes_rule *rule = &profile->stakes_rule[i];
+		struct stakes_cause match = {0};
+
+		if (rule->variable.p)
+			match = test_variable(job, rule);
+		else if (matches_field(a, profile, draft, rule))
+			match = rule->cause;
+		if (match.code && rule->stakes == STAKES_HIGH)
+			add_cause(&all, match);
+	}
+	if (copies_domain(a, job, profile, draft))
+		add_cause(&all, copied_domain.cause);
+	stakes_doubt_names(job, &doubt);
+	/* A job that fails these is never released, so its other doubts do not matter. */
+	if (output_validate_job(profile, job, &doubt, &unused) == DEAD_NONE)
+		(void)!email_validate_job(profile, job, &doubt, &unused);
+	*n = (int)(all.n / sizeof(struct stakes_cause));
+	return (const void *)arena_take(a, &all).p;
 }

@@ -148,7 +148,7 @@ void loop_accept(struct loop *loop, enum stop_reason reason, const struct draft 
 {
 	const struct job *job = loop->history.job;
 	const struct answer answer = answer_of_draft(draft);
-	const bool is_approved = draft->origin == ORIGIN_kept && job->kept->approval_no.p;
+	const bool is_approved = draft->origin == ORIGIN_kept && job->kept->approval.job_no;
 	struct err unused;
 
 	if (!history_is_accounted(&loop->history, draft) ||
@@ -158,7 +158,7 @@ void loop_accept(struct loop *loop, enum stop_reason reason, const struct draft 
 		reason = STOP_changes_requested;
 	else if (!is_approved && job->kept && job->kept->review_reason.p)
 		reason = review_reason(job->kept);
-	else if ((!is_approved || job->kept->is_unread) &&
+	else if ((!is_approved || job->kept->approval.is_replacement) &&
 		 stakes_of_draft(job, loop->history.profile, &answer) == STAKES_HIGH)
 		reason = STOP_high_stakes;
 	loop_finish(loop, reason, draft->no);

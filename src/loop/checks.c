@@ -81,16 +81,30 @@ bool history_needs_formulas(const struct history *history)
 	return has_check && profile_derived_policy(profile) == DERIVED_TO_CRITIC;
 }
 
+/* A person has accepted this failure if the check has not changed since they overrode it or, if it
+ * is soft, since they saw the text. */
+static bool is_accepted(const struct kept *kept, const struct check_result *result)
+{
+	const struct check *check = result->check;
+	const struct texts override = kept->approval.override;
+
+	if (str_row(check->name, kept->changed_checks.text, kept->changed_checks.n))
+		return false;
+	if (check_is_hard(result))
+		return check->overridable && str_row(check->name, override.text, override.n);
+	return kept->last_decision_no || kept->sent_to_review_by.p;
+}
+
 /* What a person has accepted in a kept text stands only if nothing else has to change. */
 static void excuse_failures(const struct history *history, struct check_result *result, int n)
 {
 	const struct kept *kept = history->job->kept;
 
 	for (const struct check_result *r = result; r < result + n; r++)
-		if (r->status == CHECK_FAILED && check_is_hard(r) && !kept_excuses(kept, r))
+		if (r->status == CHECK_FAILED && check_is_hard(r) && !is_accepted(kept, r))
 			return;
 	for (struct check_result *r = result; r < result + n; r++)
-		if (r->status == CHECK_FAILED && kept_excuses(kept, r))
+		if (r->status == CHECK_FAILED && is_accepted(kept, r))
 			*r = (struct check_result){
 				.check = r->check,
 				.status = CHECK_SKIPPED,
@@ -113,8 +127,8 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
 	whole.calculations = draft->calculations;
 	if (job->kept) {
-		whole.confirmed = job->kept->confirmed;
-		whole.calculations.may_be_unused |= job->kept->edit_no.p && !draft->is_edit;
+		whole.confirmed = job->kept->confirmed_figures;
+		whole.calculations.may_be_unused |= job->kept->edit_no && !draft->is_edit;
 	}
 	/* In a later round, the job's draft is the one that a model wrote in the round before. */
 	if (draft->calculations.are_required && job->n_draft_part > 0 && job->round == 0) {

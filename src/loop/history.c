@@ -167,7 +167,8 @@ static bool was_accounted(const struct history *history, const struct draft *dra
 	if (figure->has_failed)
 		return draft->n_hard_failed == 0; /* its check was overridden */
 	return kept->plan == PLAN_check &&
-	       str_row(span_text(draft->text, figure->span), kept->derived.text, kept->derived.n);
+	       str_row(span_text(draft->text, figure->span), kept->derived_figures.text,
+		       kept->derived_figures.n);
 }
 
 bool history_is_accounted(const struct history *history, const struct draft *draft)

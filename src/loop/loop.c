@@ -131,7 +131,7 @@ static bool would_lose_edit(const struct loop *loop, const struct refinement *pl
 {
 	const struct job *job = loop->history.job;
 
-	return plan->whole && kept_has_text(job) && job->kept->edit_no.p && !loop->input->stored;
+	return plan->whole && kept_has_text(job) && job->kept->edit_no && !loop->input->stored;
 }
 
 /* Each repair that is kept is closer to passing, so @draft is the closest one. It is escalated even
@@ -283,7 +283,7 @@ static bool is_sound_standard_text(const struct history *history, const struct d
 	int n_issue;
 
 	if (!standard_is_used(job) || draft->from >= 0 ||
-	    (draft->origin == ORIGIN_kept && job->kept->edit_no.p))
+	    (draft->origin == ORIGIN_kept && job->kept->edit_no))
 		return false;
 	history_actionable(history, draft->no, &n_issue);
 	return draft->n_hard_failed == 0 && n_issue == 0 && history_is_accounted(history, draft);
@@ -314,8 +314,8 @@ static void start_with_supplied_draft(struct loop *loop)
 		loop_finish(loop, STOP_spot_check_failed, draft->no);
 	else if (draft->origin == ORIGIN_kept)
 		start_with_kept_text(loop, draft);
-	else if (kept_is_private(loop->history.job, draft->text)) /* in a later round */
-		loop_finish(loop, STOP_sent_to_review, draft->no);
+	else if (!loop->input->stored && kept_is_private(loop->history.job, draft->text))
+		loop_finish(loop, STOP_sent_to_review, draft->no); /* in a later round */
 	else if (history_has_given_issues(&loop->history, draft->no))
 		refine(loop, draft);
 	else

@@ -3,9 +3,11 @@
  */
 #include "earlier.h"
 
-#include "job/kept.h"
+#include "job/email.h"
 #include "job/variables.h"
 #include "passages.h"
+#include "revision/approval.h"
+#include "stakes.h"
 
 enum { SHORT_VALUE_BYTES = 120 }; /* of a longer value, only the changed passages are shown */
 
@@ -88,7 +90,7 @@ static struct str sources_of(struct ui_request *req, const struct job_spec *spec
 static struct differences find_differences(struct ui_request *req, const struct job_view *before,
 					   const struct job_view *view)
 {
-	enum { N_OTHER_VALUES = 6 };
+	enum { N_OTHER_VALUES = 7 };
 	const struct job_spec *old = &before->job.spec, *new = &view->job.spec;
 	const int n_max = N_OTHER_VALUES + before->job.n_variable + view->job.n_variable;
 	struct differences all = {arena_array(req->a, struct difference, n_max), 0};
@@ -96,6 +98,12 @@ static struct differences find_differences(struct ui_request *req, const struct 
 	compare(&all, str_c(tr(req, "To", NULL)), recipient_of(req, before),
 		recipient_of(req, view));
 	compare_variables(req, &all, before, view);
+	if (all.n == 0 && view->profile->send) /* the profile sends it elsewhere */
+		compare(&all, str_c(tr(req, "To", NULL)),
+			before->profile->send
+				? email_recipients(req->a, before->profile, &before->job)
+				: job_view_variable(before, VARIABLE_EMAIL),
+			email_recipients(req->a, view->profile, &view->job));
 	if (all.n == 0) /* it is usually one of those */
 		compare(&all, str_c(tr(req, "Data subject", NULL)), before->job.data_subject,
 			view->job.data_subject);
@@ -118,6 +126,34 @@ static void put_difference(struct ui_request *req, const struct difference *one)
 	passages_put_changes(req, "changes", OUTPUT_TEXT, is_long ? one->old : str_c(NULL),
 			     one->new);
 	json_close(&req->data, '}');
+}
+
+/* Adds what else a person's decision on @before did not cover, which no changed value shows. */
+static void put_gaps(struct ui_request *req, const struct job_view *before,
+		     const struct job_view *view)
+{
+	const struct approval_gaps gaps = approval_find_gaps(
+		req->a, (struct revision){before->profile, &before->job},
+		(struct revision){view->profile, &view->job}, &view->draft, false);
+
+	json_open(&req->data, "newly_printed", '[');
+	for (const struct approval_gap *gap = gaps.gap; gap < gaps.gap + gaps.n; gap++) {
+		if (gap->kind != GAP_NEWLY_PRINTED)
+			continue;
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "label",
+			     job_view_variable_label(req, view, gap->variable));
+		json_put_str(&req->data, "value",
+			     variables_find(&view->job, gap->variable, -1)->typed.value);
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+	json_open(&req->data, "new_stakes", '[');
+	for (const struct approval_gap *gap = gaps.gap; gap < gaps.gap + gaps.n; gap++)
+		if (gap->kind == GAP_STAKES)
+			json_put_str(&req->data, NULL,
+				     str_c(stakes_state_cause(req, view, gap->cause)));
+	json_close(&req->data, ']');
 }
 
 void earlier_put(struct ui_request *req, const struct job_view *view)
@@ -149,6 +185,8 @@ void earlier_put(struct ui_request *req, const struct job_view *view)
 	json_put_bool(&req->data, "is_same_text", is_same_text);
 	passages_put_changes(req, "text_changes", view->profile->format, before.text.text,
 			     view->draft.text);
+	if ((approved_by.p || editor.p) && view->draft.text.p)
+		put_gaps(req, &before, view);
 	json_open(&req->data, "values", '[');
 	for (int i = 0; i < values.n; i++)
 		put_difference(req, &values.item[i]);

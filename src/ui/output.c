@@ -630,7 +630,7 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 
 	json_put_bool(&req->data, "has_text", view->text.text.p != NULL);
 	json_put_bool(&req->data, "is_edited",
-		      job_view_is_edited(view) || (view->job.kept && view->job.kept->edit_no.p));
+		      job_view_is_edited(view) || (view->job.kept && view->job.kept->edit_no));
 	json_put_bool(&req->data, "is_long", is_long(view));
 	json_open(&req->data, "parts", '[');
 	for (int i = 0, written = 0; i < n_part; i++)

@@ -3,7 +3,6 @@
  */
 #include "stakes.h"
 
-#include "job/stakes.h"
 #include "job/variables.h"
 
 enum { VALUE_BYTES_MAX = 100 };
@@ -125,8 +124,7 @@ static const char *state_rule(struct ui_request *req, const struct job_view *vie
 	return join_sentences(req, text, state_values(req, name, found));
 }
 
-/* Returns NULL if the cause is unknown. */
-static const char *state_cause(struct ui_request *req, const struct job_view *view,
+const char *stakes_state_cause(struct ui_request *req, const struct job_view *view,
 			       struct stakes_cause cause)
 {
 	const char *doubt = NULL;
@@ -169,8 +167,8 @@ const char *stakes_cause(struct ui_request *req, const struct job_view *view)
 	if (!source.p)
 		return NULL;
 
-	const char *text =
-		state_cause(req, view, stakes_cause_read(json_get(view->row, "stakes_cause")));
+	const char *text = stakes_state_cause(
+		req, view, stakes_cause_read(json_get(view->row, "stakes_cause")));
 
 	/* Versions up to 0.2.0 stored only the text. */
 	return text ? text : tr(req, "Stakes set by: {source}.", "source", source.p, NULL);

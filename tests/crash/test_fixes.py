@@ -32,6 +32,7 @@ class Fixer:
 
     def __init__(self, stack, name, rng):
         self.m, self.rng, self.n_changes = Month(stack, name), rng, 0
+        self.prints_tier = False
         self.checks, self.rules = self.m.profile["checks"], self.m.profile["stakes_rules"]
         self.rows = {
             f"{name}{i}": letter(f"{name}{i}", phrase=i % 2, review=i < N_IDS - 2)
@@ -43,10 +44,17 @@ class Fixer:
     def forbids(self):
         return FORBID in self.m.profile["checks"]
 
+    def what_shows(self, row):
+        """What an approval must cover: recipient, printed values and causes of high stakes."""
+        names = ["email", "portal"] + ["tier"] * self.prints_tier
+        is_high = row["tier"] == "gold" and self.m.profile["stakes_rules"]
+        return {name: row[name] for name in names} | ({"stakes": "gold"} if is_high else {})
+
     def change_profile(self):
         self.n_changes += 1
-        self.m.set_footer(f"Acme {'X' * self.n_changes}")
-        what = self.rng.choice(["footer", "phrase", "constraint", "stakes"])
+        what = self.rng.choice(["footer", "phrase", "constraint", "stakes", "printed"])
+        self.prints_tier ^= what == "printed"
+        self.m.set_footer(f"Acme {'X' * self.n_changes}" + "\nTier: {{tier}}" * self.prints_tier)
         if what == "phrase":
             self.m.change(checks=self.checks + [FORBID] * (not self.forbids()))
         elif what == "constraint":
@@ -80,17 +88,19 @@ class Text:
     has_postscript: bool = False  # the edit's words, which the simulator's rewrite drops
     is_outdated: bool = False  # the edit waits in review, because its row has changed
     is_approved: bool = False
+    seen: dict = None  # by whoever approved it; see what_shows()
     was_seen: bool = False
     was_sent: bool = False
     referral: str = None
 
     def revise(self, fixer, row, how):
         """Returns the roles that are called, and whether the text must stay as it is."""
-        profile, before = fixer.m.profile, self.row or {"note": 0, "email": 0}
+        profile, before = fixer.m.profile, self.row or {"note": 0}
         is_new_data = before.get("note") != row.get("note")
         is_new_rule = self.n_constraints != len(profile["constraints"])
         self.row, self.n_constraints = dict(row), len(profile["constraints"])
-        self.is_approved &= not is_new_data and before["email"] == row["email"]
+        seen, now = self.seen or {}, fixer.what_shows(row)
+        self.is_approved &= not is_new_data and now.items() <= seen.items()
         self.is_judged &= not is_new_data and not is_new_rule
         if how == "from_scratch":
             self.is_edited = self.has_postscript = self.is_approved = self.was_seen = False
@@ -169,7 +179,7 @@ class Story(Fixer):
                 continue
             getattr(self.m, verdict)(id)
             text.is_approved, text.was_seen, text.was_sent, text.state = True, True, False, "held"
-            text.referral = None
+            text.referral, text.seen = None, self.what_shows(text.row)
             if verdict == "edit":
                 text.is_edited = text.has_postscript = True
             self.effects[id] = [], verdict == "approve"
@@ -288,7 +298,8 @@ def test_no_race_releases_a_text_under_the_approval_of_another():
             given = event["variables"]
             covers = [
                 text == event["text"].split("\n\nYour account:")[0]
-                and (then["email"], then.get("note")) == (given["email"], given.get("note"))
+                and all(then.get(name) == given.get(name) for name in ("email", "note", "portal"))
+                and (then["tier"] == given["tier"] or "Tier:" not in event["text"])
                 for its_id, text, then in approved
                 if its_id == id
             ]

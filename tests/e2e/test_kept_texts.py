@@ -11,6 +11,7 @@ from fixes import FORBID, PHRASE, REWORDED, Month, letter
 from golden import golden, without_progress
 from invoices import OPERATOR, decide, mailing_stack
 from jobs import drain, job, send
+from reviews import review_of
 
 WRITTEN = ["critic", "generator"]
 REPAIRED = ["critic", "refiner"]
@@ -110,13 +111,16 @@ def test_any_other_change_costs_one_critique(stack):
     assert (m.states(), m.texts()) == (states, texts)
 
 
-def test_a_new_stakes_rule_spares_only_approved_texts(stack):
+def test_a_new_cause_of_high_stakes_spares_no_text(stack):
     m = reviewed_month(stack, "d")
     states = m.states()
     m.change(stakes="high")
-    assert m.rerun()["to_review"] == 2
+    assert m.rerun()["to_review"] == 6
     assert m.work() == []
-    assert m.states() == states | dict(dplain0="high_stakes", dplain1="high_stakes")
+    assert m.states() == {
+        id: "needs_approval" if "approved" in id or "edited" in id else "high_stakes"
+        for id in states
+    }
 
 
 def test_from_scratch_says_what_it_discards(stack):
@@ -199,6 +203,28 @@ def test_a_private_value_in_an_edit_reaches_no_model(stack):
     assert (m.work(), m.states()) == ([], {"h1": "sent_to_review"})
 
 
+def test_an_edit_stays_private_while_it_has_a_value_of_any_revision(stack):
+    m, old = Month(stack, "y"), "Customer Circle Platinum"
+    m.change(variables=m.profile["variables"] | {"club": {"type": "string", "private": True}})
+    ids = ("ystays", "yremoved", "ylater")
+    m.rows = {id: letter(id, review=True, club=old) for id in ids}
+    m.send(*m.rows.values())
+    m.work()
+    m.edit("ystays", f"You are in {old}.")
+    m.edit("yremoved", f"You are in {old}.")
+    m.work()
+    correct(m, *ids, club="Customer Circle Silver")
+    m.work()
+    m.edit("ystays", "Thank you.")
+    m.edit("ylater", f"You were in {old}.")
+    without = review_of(stack, "yremoved").text.replace(old, "our club")
+    decide(stack, "yremoved", "edit", reviewer="Ana", text=without)
+    m.work()
+    m.add_constraint("Be brief.")
+    m.rerun()
+    assert m.work() == calls(yremoved=["critic"])
+
+
 def test_without_a_critic_a_new_task_is_applied_by_writing_again(stack):
     m = Month(stack, "s", mode="repair", models={"generator": "drafting"})
     m.send(letter("splain"), letter("sedited", review=True))
@@ -231,14 +257,26 @@ def test_an_approval_outlasts_a_failed_critique(stack):
 def test_a_private_value_costs_no_call(stack):
     m = reviewed_month(stack, "i")
     states, texts = m.states(), m.texts()
+    correct(m, "iplain0", "iapproved0", "iedited0", email="another@example.com")
+    correct(m, "iopen0", tier="basic")
+    states |= dict(iapproved0="needs_approval", iedited0="needs_approval")
+    assert (m.work(), m.states(), m.texts()) == ([], states, texts)
+
     correct(m, *m.rows, portal="https://example.com/new")
+    states |= dict(iapproved1="needs_approval", iedited1="needs_approval")
     assert (m.work(), m.states(), m.texts()) == ([], states, texts)
     assert all("example.com/new" in output for output in m.outputs().values() if output)
 
-    correct(m, "iplain0", "iapproved0", "iedited0", email="another@example.com")
-    correct(m, "iopen0", tier="basic")
-    assert (m.work(), m.texts()) == ([], texts)
-    assert m.states() == states | dict(iapproved0="needs_approval", iedited0="needs_approval")
+
+def test_a_lost_override_costs_no_call(stack):
+    m = Month(stack, "x")
+    m.rows = {"x1": letter("x1", review=True)}
+    m.send(*m.rows.values())
+    m.work()
+    m.edit("x1", "This is free of charge.", override=["forbidden"])
+    m.work()
+    correct(m, "x1", portal="https://example.com/new")
+    assert (m.work(), m.states()) == ([], {"x1": "needs_approval"})
 
 
 def test_a_value_that_a_model_sees_keeps_only_edits(stack):
@@ -258,6 +296,13 @@ def test_a_value_that_a_model_sees_keeps_only_edits(stack):
     assert (m.work(), m.texts(), m.states()["jedited0"]) == ([], now, "needs_approval")
     m.add_constraint("Be brief.")
     assert m.rerun("--dry-run")["unchanged"] == 1
+
+
+def test_a_model_sees_the_title_of_a_source(stack):
+    m = Month(stack, "z")
+    for title in ("Terms of May", "Terms of June"):
+        m.send(letter("z1") | {"sources": [{"id": "terms", "title": title, "text": "Be kind."}]})
+        assert m.work() == calls(z1=WRITTEN)
 
 
 def test_a_wrong_file_destroys_no_work(stack):
@@ -284,7 +329,7 @@ def test_a_text_of_another_mailing_is_not_kept(stack):
     assert second.work() == calls(u1=WRITTEN)
 
 
-def test_only_a_new_recipient_ends_an_approval(stack):
+def test_an_address_that_is_not_used_ends_no_approval(stack):
     m = Month(stack, "w")
     m.change(variables=m.profile["variables"] | {"owner": {"type": "email", "private": True}})
     m.rows = {"w1": letter("w1", review=True, owner="ana@example.com")}

@@ -62,7 +62,7 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 		  const struct job_line *line, const struct loop_output *first, bool is_held)
 {
 	const struct job *job = &line->job;
-	const bool is_edited = before->standing.edit_no.p;
+	const bool is_edited = before->standing.edit_no;
 	const bool needs_decision =
 		(job->kept && job->kept->review_reason.p) || job->stakes == STAKES_HIGH;
 
@@ -89,7 +89,7 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 	}
 
 	const bool is_repaired = first->call->is_repair;
-	const bool may_stay_approved = !is_repaired && job->kept->approval_no.p;
+	const bool may_stay_approved = !is_repaired && job->kept->approval.job_no;
 	const bool is_high = stakes_of_draft(job, line->profile, &before->text) == STAKES_HIGH;
 
 	f->n_repaired += is_repaired;

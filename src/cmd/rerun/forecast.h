@@ -6,8 +6,8 @@
 
 #include "cmd/shared/command.h"
 #include "config/job_line.h"
-#include "config/revision.h"
 #include "loop/step.h"
+#include "revision/revision.h"
 
 struct forecast {
 	struct usage usual[N_ROLES]; /* of a call in this batch; `in` is 0 if that is unknown */

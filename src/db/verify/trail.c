@@ -239,6 +239,29 @@ static enum status check_links(struct verify *v, struct err *err)
 	return report_violations(v, &c, status, err);
 }
 
+static enum status check_approvals(struct verify *v, struct err *err)
+{
+	enum { JOB_NO, ID, BOTH_JOBS };
+	const char *param[] = {arena_int(v->arena, v->range.low).p,
+			       arena_int(v->arena, v->range.high).p, v->range.numbers};
+	struct cursor c = {0};
+	enum status status =
+		cursor_open(&c, v->pg, "approvals", SQL(verify_approvals), param, 3, err);
+
+	for (; status == ST_OK && cursor_has_row(&c); status = cursor_next(&c, err)) {
+		struct arena *a = arena_new();
+		const char *error = v->scope->check_approval(a, pg_text(c.rows, c.at, BOTH_JOBS));
+
+		v->job_no = pg_int(c.rows, c.at, JOB_NO);
+		v->id = pg_text(c.rows, c.at, ID);
+		if (error)
+			verify_error(v, ROW_NULL, job_table.name, error);
+		arena_free(a);
+	}
+	cursor_release(&c);
+	return status;
+}
+
 static enum status check_invariants(struct verify *v, struct err *err)
 {
 	struct cursor c = {0};
@@ -247,6 +270,8 @@ static enum status check_invariants(struct verify *v, struct err *err)
 	if (status == ST_OK)
 		status = cursor_open_violations(&c, v->pg, &v->range, err);
 	status = report_violations(v, &c, status, err);
+	if (status == ST_OK)
+		status = check_approvals(v, err);
 	if (status != ST_INVALID || !v->n_errors)
 		return status;
 	/* A tampered row can make the query fail. Still report the errors found so far. */

@@ -155,6 +155,24 @@ bool email_uses(const struct profile *profile, struct str name)
 	return false;
 }
 
+bool email_prints(const struct profile *profile, const struct job *job,
+		  const struct job_variable *v)
+{
+	const struct send_rules *send = profile->send;
+
+	if (!send)
+		return false;
+
+	struct arena *scratch = arena_new();
+	const bool is_found = template_prints(send->reply_to, job, v) ||
+			      (template_prints(send->unsubscribe, job, v) &&
+			       url_fill(scratch, job, send->unsubscribe).p) ||
+			      template_prints(layout_lines(scratch, job, send->layout), job, v);
+
+	arena_free(scratch);
+	return is_found;
+}
+
 /* ---- the profile ---- */
 
 static bool is_address_rule_valid(struct arena *a, const struct profile *profile, struct str rule,

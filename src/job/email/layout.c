@@ -160,7 +160,7 @@ static bool may_lose_line(struct str html, const struct placeholder *p, struct e
 static bool is_placeholder_valid(const struct profile *profile, struct html_part part,
 				 const struct placeholder *p, struct err *err)
 {
-	if (p->name.n && str_has(p->whole, "\n")) /* lines_with_values() would not find it */
+	if (p->name.n && str_has(p->whole, "\n")) /* layout_lines() would not find it */
 		return ERR_SET(err, false, "a placeholder has a line break; put it on one line");
 	if (str_among(p->name, own_names) >= 0)
 		return fits_place(part, p, VARIABLE_STRING, err);
@@ -204,7 +204,7 @@ struct filler {
 	struct buf printed; /* of struct printed, with spans in `seen` */
 };
 
-static struct str lines_with_values(struct arena *a, const struct job *job, struct str html)
+struct str layout_lines(struct arena *a, const struct job *job, struct str html)
 {
 	struct buf out = BUF(SIZE_MAX / 2);
 
@@ -259,8 +259,7 @@ struct str layout_fill(struct screening *s, const struct layout_values *own)
 {
 	struct filler f = {s, own, BUF(SIZE_MAX / 2), BUF(SIZE_MAX / 2), BUF(SIZE_MAX / 2)};
 	struct arena *a = s->scratch;
-	struct html_scanner scanner = {
-		.rest = lines_with_values(a, s->job, s->profile->send->layout)};
+	struct html_scanner scanner = {.rest = layout_lines(a, s->job, s->profile->send->layout)};
 
 	for (struct html_part part; html_next(&scanner, &part); buf_putc(&f.seen, '\n')) {
 		struct str rest = part.text, from = rest;

@@ -16,6 +16,9 @@ struct layout_values {
 	struct str subject, lang, dir, align;
 };
 
+/* Returns the lines of the layout @html that are not left out for the job, in @a. */
+struct str layout_lines(struct arena *a, const struct job *, struct str html);
+
 /* Returns the filled-in layout, in s->scratch. It is absent if a value breaks the rule for printed
  * values, and s->err then names the variable. */
 struct str layout_fill(struct screening *s, const struct layout_values *);

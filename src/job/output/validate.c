@@ -43,6 +43,23 @@ static bool is_printed(const struct rendered *rendered, const struct job_variabl
 	return false;
 }
 
+bool output_prints(const struct profile *profile, const struct job *job,
+		   const struct job_variable *v)
+{
+	struct arena *scratch = arena_new();
+	bool is_found = false;
+
+	for (int i = 0; i < profile->n_template && !is_found; i++) {
+		const struct str field = profile->template[i].field;
+		const struct rendered rendered = render_field(
+			scratch, job, field, output_template(profile, job, field), STR_OF(""));
+
+		is_found = is_printed(&rendered, v);
+	}
+	arena_free(scratch);
+	return is_found;
+}
+
 /* Returns a variable that shares a line of @template with @v and has no value. May be absent. */
 static struct str missing_neighbor(struct str template, const struct job *job,
 				   const struct job_variable *v)
@@ -161,8 +178,9 @@ bool output_may_release(const struct profile *profile, const struct job *job,
 		return ERR_SET(
 			err, false, "%.*s",
 			STR_ARG(catalog_entry(LANG_EN, message_id_names[defect.message.id], "")));
-	struct doubt doubt = stakes_doubt_about_names(job);
+	struct doubt doubt = {0};
 
+	stakes_doubt_names(job, &doubt);
 	if (!variables_recheck(job, err) ||
 	    validate_fields(profile, job, draft, &doubt, err) != DEAD_NONE)
 		return false;

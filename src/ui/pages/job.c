@@ -12,6 +12,7 @@
 #include "db/snapshot.h"
 #include "db/verify.h"
 #include "email.h"
+#include "revision/approval.h"
 #include "ui/download.h"
 #include "ui/pages.h"
 #include "ui/passages.h"
@@ -217,7 +218,7 @@ static void show_verified(struct ui_request *req, const char *job_no, const stru
 void job_show(struct ui_request *req, int http_status, const char *job_no,
 	      const struct answer *typed)
 {
-	struct verify_scope scope = {0};
+	struct verify_scope scope = {.check_approval = approval_verify};
 	struct json *verified;
 	struct err err;
 

@@ -23,11 +23,11 @@ static bool load_held(struct ui_request *req, bool lock, struct job_view *view,
 		request_fail(req, &err);
 		return false;
 	}
-	if (!pending->profile || !pending->is_held)
+	if (!pending->current.profile || !pending->is_held)
 		return false;
-	view->profile = pending->profile;
-	view->job = pending->job;
-	view->text = view->draft = pending->text;
+	view->profile = pending->current.profile;
+	view->job = pending->current.job;
+	view->text = view->draft = pending->current.text;
 	return true;
 }
 
@@ -89,7 +89,8 @@ static const char *store(struct ui_request *req, struct job_view *view, const st
 	if (!load_held(req, true, view, &pending))
 		return NULL;
 
-	struct kept *kept = pending_text_change(req->a, &pending, &change, &why);
+	struct kept *kept = revision_plan_change(req->a, &pending.current, pending.is_held, &change,
+						 pending.login, &why);
 
 	if (!kept) {
 		*refusal = translate_name(req, "refusals", why.reason.p);

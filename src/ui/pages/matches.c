@@ -120,7 +120,7 @@ static struct str replaced_part(struct arena *a, struct str whole, struct str pa
 
 /* Sets *after to the text with the replacement. Returns STAYS_HELD, or why it is left alone. */
 static enum result replace_words(const struct pass *p, struct arena *a,
-				 const struct pending_text *before, struct answer *after)
+				 const struct current_text *before, struct answer *after)
 {
 	const struct str whole = before->text.text;
 	const struct json *spans =
@@ -163,7 +163,7 @@ static enum result plan_text(const struct pass *p, struct arena *a, const char *
 		request_fail(req, &err);
 	if (req->failed)
 		return OVERTAKEN;
-	if (!before->profile)
+	if (!before->current.profile)
 		return member_bool(request_query(req, SQL(ui_matches_undoable), job_no), "undoable")
 			       ? UNDOABLE
 			       : OVERTAKEN;
@@ -172,12 +172,14 @@ static enum result plan_text(const struct pass *p, struct arena *a, const char *
 	if (p->action == REVIEW && !before->is_held)
 		return ALREADY_IN_REVIEW;
 	if (p->action == REPLACE) {
-		const enum result result = replace_words(p, a, before, &plan->change.text);
+		const enum result result =
+			replace_words(p, a, &before->current, &plan->change.text);
 
 		if (result != STAYS_HELD)
 			return result;
 	}
-	plan->kept = pending_text_change(a, before, &plan->change, &plan->refusal);
+	plan->kept = revision_plan_change(a, &before->current, before->is_held, &plan->change,
+					  before->login, &plan->refusal);
 	if (!plan->kept)
 		return str_is(plan->refusal.reason, "failed_check") ? FAILED_CHECK
 		       : str_is(plan->refusal.reason, "invalid")    ? INVALID
@@ -276,8 +278,8 @@ static void put_examples(const struct pass *p)
 			passages_put_marks(req, "excerpt", OUTPUT_TEXT, member_str(job, "body"),
 					   json_get(job, "marks"), true);
 		else if (plan_text(p, req->a, m->job_no, &plan) < OVERTAKEN)
-			passages_put_changes(req, "excerpt", OUTPUT_TEXT, plan.before.text.text,
-					     plan.change.text.text);
+			passages_put_changes(req, "excerpt", OUTPUT_TEXT,
+					     plan.before.current.text.text, plan.change.text.text);
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');

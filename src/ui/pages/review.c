@@ -146,16 +146,23 @@ static const char *reason_text(struct ui_request *req, const struct job_view *vi
 /* Adds why the job was escalated, who sent it to review, and who started a later round. */
 static void put_reason(struct ui_request *req, const struct job_view *view)
 {
-	request_put(req, "reason", reason_text(req, view));
-	if (view->job.kept && view->job.kept->sent_by.p) {
+	const struct kept *kept = view->job.kept;
+	const struct json *request =
+		view->job.round > 0 ? request_query(req, SQL(review_change_request), view->job_no)
+				    : NULL;
+	const bool is_stale = member_bool(request, "is_stale_approval");
+
+	request_put(req, "reason",
+		    is_stale ? translate_stop_reason(req, STR_OF("needs_approval"))
+			     : reason_text(req, view));
+	if (kept && kept->sent_to_review_by.p) {
 		request_put_json(req, "sent_by",
 				 request_query(req, SQL(review_sent_by), view->job_no,
-					       arena_str(req->a, view->job.kept->sent_by).p));
-		json_put_str(&req->data, "sent_note", view->job.kept->note);
+					       arena_str(req->a, kept->sent_to_review_by).p));
+		json_put_str(&req->data, "sent_note", kept->review_note);
 	}
-	if (view->job.round > 0)
-		request_put_json(req, "request",
-				 request_query(req, SQL(review_change_request), view->job_no));
+	if (request && !is_stale)
+		request_put_json(req, "request", request);
 }
 
 static void put_open(struct ui_request *req, const struct job_view *view, bool is_editing)

@@ -7,8 +7,8 @@
 #ifndef WORKER_RUN_PRIVATE_H
 #define WORKER_RUN_PRIVATE_H
 
-#include "config/revision.h"
 #include "llm/retry.h"
+#include "revision/revision.h"
 #include "worker/admit/admit.h"
 #include "worker/admit/health.h"
 #include "worker/run/run.h"

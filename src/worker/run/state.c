@@ -234,7 +234,7 @@ static void write_job(struct run *r)
 
 	job_key(r->job, in.key);
 	if (r->before)
-		(void)str_to_int(r->before->standing.from_no, 1, INT64_MAX, &in.kept_from);
+		in.kept_from = r->before->standing.from_no;
 	trail_intake(r->runs->config.trail, &in, on_commit, r);
 }
 

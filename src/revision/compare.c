@@ -1,0 +1,167 @@
+/*
+ * revision/compare.c - finds what differs between two revisions: their values, rules and fields.
+ */
+#include "private.h"
+
+#include "config/profile.h"
+#include "job/output.h"
+#include "job/variables.h"
+
+#include <stdlib.h>
+
+/* ---- values ---- */
+
+static void add_texts(struct digest *digest, const struct str *text, int n)
+{
+	digest_int(digest, n);
+	for (int i = 0; i < n; i++)
+		digest_bytes(digest, text[i]);
+}
+
+/* Hashes all that the job itself gives to a model. Its variables may come in any order. */
+static struct str visible_values(struct arena *a, struct revision revision)
+{
+	const struct job *job = revision.job;
+	const struct job_spec *spec = &job->spec;
+	const int n_variable = spec->n_variable - (job->today_variable != NULL); /* it is last */
+	struct digest *digest = digest_begin("draftmill/visible/1");
+	struct variable *sorted = arena_array(a, struct variable, n_variable);
+	uint8_t *sha = arena_alloc(a, SHA_BYTES);
+
+	digest_bytes(digest, spec->task.p == revision.profile->task.p ? str_c(NULL) : spec->task);
+	digest_bytes(digest, spec->locale.p ? spec->locale : STR_OF("en"));
+	add_texts(digest, spec->constraint, spec->n_constraint);
+	for (int i = 0; i < spec->n_source; i++) {
+		const struct source *s = &spec->sources[i];
+
+		add_texts(digest, (struct str[]){s->id, s->text, s->title}, s->title.n ? 3 : 2);
+	}
+	for (int i = 0; i < job->n_draft_part; i++)
+		add_texts(digest, &job->draft[i].value, 1);
+	for (int i = job->kept ? job->kept->change_requests.n : 0; i < job->n_issue; i++)
+		add_texts(digest, (struct str[]){job->issue[i].snippet, job->issue[i].suggestion},
+			  2);
+	digest_null(digest);
+	for (int i = 0; i < n_variable; i++)
+		sorted[i] = spec->variable[i];
+	qsort(sorted, (size_t)n_variable, sizeof(*sorted), str_order);
+	for (int i = 0; i < n_variable; i++)
+		add_texts(digest, (struct str[]){sorted[i].name, sorted[i].value}, 2);
+	digest_end(digest, sha);
+	return (struct str){(const char *)sha, SHA_BYTES};
+}
+
+bool has_same_visible_values(struct arena *a, struct revision before, struct revision later)
+{
+	return str_eq(visible_values(a, before), visible_values(a, later));
+}
+
+/* ---- rules ---- */
+
+/* The keys of a stored profile version that no verdict depends on. The variables and the
+ * standard text count through their values, and the fields through with_fields_of(). A key that
+ * is not listed makes the critic read every text again. */
+static const char *const keys_without_critique[] = {
+	"template",	"checks",	 "stakes",    "stakes_rules",  "variables",
+	"data_subject", "input",	 "campaign",  "once_per",      "name",
+	"hold",		"events",	 "batch_api", "labels",	       "undo_seconds",
+	"send",		"standard_text", "fields",    "output_fields", NULL};
+
+static struct str critique_rules(struct arena *a, const struct profile *profile)
+{
+	struct json *version = parse_json(profile->json);
+	struct buf text = BUF(profile->json.n);
+
+	json_put_members(&(struct json_out){.buf = &text}, version, keys_without_critique);
+	json_free(version);
+	return arena_take(a, &text);
+}
+
+bool has_same_critique_rules(struct arena *a, const struct profile *before,
+			     const struct profile *later)
+{
+	return memcmp(before->sha, later->sha, SHA_BYTES) == 0 ||
+	       str_eq(critique_rules(a, before), critique_rules(a, later));
+}
+
+static struct str check_json(struct arena *a, const struct check *check)
+{
+	return node_to_json(a, as_check.write(a, &(struct field_row){.rows = check_rows}, check),
+			    SIZE_MAX / 2);
+}
+
+struct texts changed_checks(struct arena *a, struct revision before, struct revision later)
+{
+	struct arena *scratch = arena_new();
+	const struct profile *profile = later.profile;
+	const struct job_spec *old = &before.job->spec, *own = &later.job->spec;
+	const int n_check = profile->n_check + own->n_check;
+	struct str *name = arena_array(a, struct str, n_check);
+	int n = 0;
+
+	for (int i = 0; i < n_check; i++) {
+		const bool is_own = i >= profile->n_check;
+		const struct check *check =
+			is_own ? &own->check[i - profile->n_check] : &profile->check[i];
+		const struct check *earlier =
+			is_own ? str_row(check->name, old->check, old->n_check)
+			       : str_row(check->name, before.profile->check,
+					 before.profile->n_check);
+
+		if (!earlier || !str_eq(check_json(scratch, earlier), check_json(scratch, check)))
+			name[n++] = check->name;
+	}
+	arena_free(scratch);
+	return (struct texts){name, n};
+}
+
+/* ---- fields ---- */
+
+static bool prints_private(const struct current_text *before, struct str field)
+{
+	const struct job *job = &before->job;
+
+	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable; v++)
+		if (variable_is_private(v) &&
+		    template_prints(output_template(before->profile, job, field), job, v))
+			return true;
+	return false;
+}
+
+struct current_text with_fields_of(struct arena *a, const struct current_text *before,
+				   const struct profile *profile)
+{
+	struct current_text out = *before, none = *before;
+	int n, n_old, n_shared = 0;
+
+	none.text = (struct answer){0};
+	if (!before->text.text.p)
+		return none;
+	const struct str *name = profile_parts(profile, &n);
+	const struct str *old = profile_parts(before->profile, &n_old);
+	struct str *part = arena_array(a, struct str, n);
+	/* With a fixed subject, the only text of a profile without fields is called the body. */
+	const bool is_only_text =
+		n == 1 && n_old == 1 && !(profile->n_field && before->profile->n_field);
+
+	for (int i = 0; i < n; i++) {
+		if (is_only_text || str_row(name[i], old, n_old)) {
+			part[i] = answer_part(&before->text, is_only_text ? old[0] : name[i]);
+			n_shared++;
+			continue;
+		}
+		if (!profile_fixes(before->profile, name[i]))
+			return none;
+		part[i] = output_frame(a, before->profile, &before->job, name[i]).after;
+		out.standing.has_private_value |= prints_private(before, name[i]);
+		/* Only an edited text can be kept from the models. */
+		if (!part[i].n || (out.standing.has_private_value && !out.standing.edit_no))
+			return none;
+	}
+	for (int i = 0; i < n_old; i++)
+		n_shared += !is_only_text && profile_fixes(profile, old[i]);
+	out.standing.parts = (struct texts){part, n};
+	answer_join(a, profile, part, &out.text);
+	out.text.calculations = before->text.calculations;
+	return n_shared == n_old ? out : none;
+}

@@ -1,0 +1,214 @@
+/*
+ * revision/current.c - reads what the database knows about the current text of an id.
+ */
+#include "private.h"
+
+#include "config/profile.h"
+#include "db/query.h"
+#include "job/variables.h"
+#include "loop/figures.h"
+
+struct json *parse_json(struct str text)
+{
+	struct json *doc;
+	struct err unused;
+
+	return text.p && json_read(text, &doc, &unused) == JSON_OK ? doc : NULL;
+}
+
+static struct texts texts_with(struct arena *a, struct texts first, const struct json *more)
+{
+	struct str *text = arena_array(a, struct str, (size_t)first.n + json_size(more));
+	int n = 0;
+
+	for (; n < first.n; n++)
+		text[n] = first.text[n];
+	for (size_t i = 0; i < json_size(more); i++)
+		text[n++] = arena_str(a, json_str(json_item(more, i)));
+	return (struct texts){text, n};
+}
+
+void sort_figures(struct arena *a, struct str figures, struct kept *kept)
+{
+	struct json *all = parse_json(figures);
+	struct str *derived = arena_array(a, struct str, json_size(all));
+	struct str *confirmed = arena_array(a, struct str, json_size(all));
+
+	kept->derived_figures = (struct texts){derived, 0};
+	kept->confirmed_figures = (struct texts){confirmed, 0};
+	for (size_t i = 0; i < json_size(all); i++) {
+		const struct json *figure = json_item(all, i);
+		const struct str text = member_str(figure, "text");
+		const struct str source = member_str(figure, "source");
+		const bool was_confirmed = str_is(source, CONFIRMED_SOURCE);
+		/* Of a replacement, the person has read only the new words. */
+		const bool was_read =
+			!kept->approval.is_replacement ||
+			(kept->cause == KEPT_BY_replace && !json_get(figure, "draft_text"));
+
+		if (member_bool(figure, "failed") || (source.p && !was_confirmed) ||
+		    str_row(text, derived, kept->derived_figures.n))
+			continue;
+		derived[kept->derived_figures.n++] = arena_str(a, text);
+		if (was_confirmed ||
+		    (kept->approval.job_no && was_read && !json_get(figure, "formula")))
+			confirmed[kept->confirmed_figures.n++] =
+				derived[kept->derived_figures.n - 1];
+	}
+	json_free(all);
+}
+
+static const struct profile *profile_of(struct arena *a, struct profiles *profiles,
+					const struct json *job)
+{
+	const struct str version = member_str(job, "version");
+	const struct profile *profile;
+	uint8_t sha[SHA_BYTES];
+	struct err unused;
+
+	if (!profiles)
+		return profile_read(a, version, &(struct diagnostics){.n = 0});
+	return hex_read(member_str(job, "profile_sha"), sha, SHA_BYTES) &&
+			       profiles_pinned(profiles, sha, version, &profile, &unused) == ST_OK
+		       ? profile
+		       : NULL;
+}
+
+struct revision revision_read(struct arena *a, struct profiles *profiles, const struct json *stored)
+{
+	const struct job_row row = {.source = member_str(stored, "source"),
+				    .id = member_str(stored, "id"),
+				    .revision = member_int(stored, "revision"),
+				    .payload = member_str(stored, "payload"),
+				    .formatted_values = member_str(stored, "formatted_values"),
+				    .standard = member_str(stored, "standard"),
+				    .today = member_str(stored, "today"),
+				    .stakes = member_str(stored, "stakes")};
+	const struct profile *profile = row.payload.p ? profile_of(a, profiles, stored) : NULL;
+	struct job *job = arena_alloc(a, sizeof(*job));
+	struct err unused;
+
+	if (!profile || !job_load(a, &row, profile, job, &unused))
+		return (struct revision){NULL, NULL};
+	return (struct revision){profile, job};
+}
+
+static void read_revisions(struct arena *a, struct profiles *profiles, const struct json *row,
+			   struct current_text *out)
+{
+	const struct json *approved = json_get(row, "approved_job");
+	const struct json *others = json_get(row, "earlier_jobs");
+	const struct revision own = revision_read(a, profiles, json_get(row, "job"));
+	struct revision *earlier = arena_array(a, struct revision, json_size(others));
+
+	out->profile = own.profile;
+	if (own.job)
+		out->job = *own.job;
+	out->approved = approved ? revision_read(a, profiles, approved) : own;
+	for (size_t i = 0; i < json_size(others); i++)
+		earlier[out->n_earlier++] = revision_read(a, profiles, json_item(others, i));
+	out->earlier = earlier;
+}
+
+static void read_text(struct arena *a, const struct json *row, struct current_text *out)
+{
+	struct json *checks = parse_json(member_str(row, "checks"));
+	struct kept *kept = &out->standing;
+	int n;
+	const struct str *name = profile_parts(out->profile, &n);
+	struct str *part = arena_array(a, struct str, n);
+
+	out->text = decision_stored_text(a, arena_str(a, member_str(row, "body")),
+					 member_str(row, "fields"));
+	for (int i = 0; i < n; i++)
+		part[i] = answer_part(&out->text, name[i]);
+	kept->parts = (struct texts){part, n};
+	kept->calculations = calculations_of_checks(a, checks);
+	if (kept->edit_no == kept->from_no) /* an edit is one more change, as in its check */
+		kept->calculations = calculations_join(
+			a, (struct calculations){.are_required = kept->calculations.are_required},
+			kept->calculations);
+	out->text.calculations = kept->calculations;
+	sort_figures(a, member_str(row, "figures"), kept);
+	json_free(checks);
+}
+
+static int64_t member_job_no(const struct json *row, const char *key)
+{
+	int64_t job_no;
+
+	return str_to_int(member_str(row, key), 1, INT64_MAX, &job_no) ? job_no : 0;
+}
+
+static struct kept read_standing(struct arena *a, const struct json *row)
+{
+	const struct approval approval = {
+		.job_no = member_job_no(row, "approval_no"),
+		.reviewer = arena_str(a, member_str(row, "approved_by")),
+		.login = arena_str(a, member_str(row, "approved_login")),
+		.override = texts_with(a, (struct texts){0}, json_get(row, "override")),
+		.is_replacement = member_bool(row, "unread")};
+
+	return (struct kept){.from_no = member_job_no(row, "from_no"),
+			     .verdict_no = member_job_no(row, "verdict_no"),
+			     .edit_no = member_job_no(row, "edit_no"),
+			     .has_private_value = member_bool(row, "has_private"),
+			     .approval = approval,
+			     .last_decision_no = member_job_no(row, "seen_no"),
+			     .sent_to_review_by = arena_str(a, member_str(row, "sent_by")),
+			     .review_reason = arena_str(a, member_str(row, "review_reason")),
+			     .review_note = arena_str(a, member_str(row, "note")),
+			     .referral = arena_str(a, member_str(row, "referral"))};
+}
+
+/* No worker has started the job, so all that it was to keep still stands. */
+static void take_over(struct arena *a, const struct kept *planned, struct current_text *out)
+{
+	const struct kept read = out->standing;
+
+	out->standing = *planned;
+	out->standing.from_no = read.from_no;
+	if (read.referral.p) /* or its generator gave only this */
+		out->standing.referral = read.referral;
+	if (planned->plan != PLAN_review)
+		out->standing.review_reason = str_c(NULL);
+	if (planned->plan != PLAN_write)
+		out->text = kept_text(a, planned, out->profile);
+	out->text.calculations.are_required = planned->calculations.n > 0;
+}
+
+struct current_text current_text_read(struct arena *a, struct profiles *profiles, struct str json)
+{
+	struct json *row = parse_json(json);
+	const struct json *requests = json_get(row, "requests");
+	struct current_text out = {.is_standard = member_bool(row, "is_standard"),
+				   .standing = read_standing(a, row)};
+	struct kept *standing = &out.standing;
+
+	read_revisions(a, profiles, row, &out);
+	const struct kept *planned = out.job.kept;
+
+	if (out.profile && member_str(row, "body").p) {
+		read_text(a, row, &out);
+		standing->change_requests = texts_with(
+			a, planned ? planned->change_requests : (struct texts){0}, requests);
+		standing->is_edit_outdated =
+			planned && planned->is_edit_outdated && !json_size(requests) &&
+			planned->last_decision_no == standing->last_decision_no;
+	} else if (planned && !member_bool(row, "has_ended")) {
+		take_over(a, planned, &out);
+	}
+	if (standing->edit_no && out.text.text.p)
+		standing->has_private_value |= has_private_value(&out, out.text.text);
+	json_free(row);
+	return out;
+}
+
+/* A revision that cannot be read may have had any value. */
+bool has_private_value(const struct current_text *current, struct str text)
+{
+	for (int i = 0; i < current->n_earlier; i++)
+		if (!current->earlier[i].job || variables_occur_in(current->earlier[i].job, text))
+			return true;
+	return variables_occur_in(&current->job, text);
+}

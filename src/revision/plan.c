@@ -1,0 +1,292 @@
+/*
+ * revision/plan.c - the rules for what a rerun or a corrected row keeps.
+ *
+ * A new revision begins with everything that stands for the current text, and with the least work,
+ * which is to check that text again. Each rule in the table below that applies takes something
+ * away, or asks for more. Of two plans, `write` wins over `review`, and that over `critique`.
+ *
+ * Two things are never taken away by a change of the data or the profile: a person's edit, and the
+ * need for a person's decision. So a text that loses its approval returns to review.
+ */
+#include "private.h"
+
+#include "base/core/array.h"
+#include "job/variables.h"
+#include "loop/standard.h"
+#include "loop/stop_reason.h"
+
+#include <sys/param.h>
+
+/* What a rule is tested on. */
+struct change {
+	struct arena *scratch;
+	const struct current_text *current; /* with the fields of the later profile */
+	struct revision before, later;
+	const struct kept *kept; /* what the rules so far have left */
+};
+
+/* ---- the conditions ---- */
+
+static bool is_from_scratch(const struct change *c)
+{
+	return c->kept->cause == KEPT_BY_from_scratch;
+}
+
+static bool has_no_text(const struct change *c)
+{
+	return !c->current->text.text.p;
+}
+
+static bool has_same_standard_text(const struct change *c)
+{
+	const struct answer *old = c->before.job->standard_text, *new = c->later.job->standard_text;
+
+	return str_eq(old ? old->text : STR_OF(""), new ? new->text : STR_OF(""));
+}
+
+/* The standard text newly applies, no longer applies, or has other words. That does not count for a
+ * text on which a person has worked. */
+static bool standard_text_changed(const struct change *c)
+{
+	const struct job *before = c->before.job;
+
+	if (c->kept->edit_no || c->kept->change_requests.n)
+		return false;
+	if (!standard_is_used(c->later.job))
+		return c->current->is_standard;
+	if (!standard_is_used(before) && !str_is(before->standard, STANDARD_REVISED))
+		return true;
+	return !has_same_standard_text(c);
+}
+
+/* The text was written from other values. That includes a private one which a person has typed. */
+static bool is_outdated(const struct change *c)
+{
+	const struct answer *text = &c->current->text;
+
+	return !has_same_visible_values(c->scratch, c->before, c->later) ||
+	       !str_eq(variables_mask(c->scratch, c->before.job, text->text),
+		       variables_mask(c->scratch, c->later.job, text->text)) ||
+	       output_find_defect(c->scratch, c->later.profile, c->later.job, text).field.p;
+}
+
+static bool model_text_outdated(const struct change *c)
+{
+	return !c->kept->edit_no && is_outdated(c);
+}
+
+static bool edit_outdated(const struct change *c)
+{
+	return c->kept->edit_no && is_outdated(c);
+}
+
+static bool edit_still_outdated(const struct change *c)
+{
+	return c->kept->is_edit_outdated;
+}
+
+static bool approval_has_gap(const struct change *c)
+{
+	return c->kept->approval.job_no &&
+	       approval_find_gaps(c->scratch, c->current->approved, c->later, &c->current->text,
+				  c->kept->edit_no)
+		       .n;
+}
+
+/* Without its override, the text would fail a check, and a model would repair it. */
+static bool override_is_lost(const struct change *c)
+{
+	return c->current->standing.approval.override.n && !c->kept->approval.job_no;
+}
+
+/* The standard text shows the models which voice to keep. */
+static bool loop_rules_changed(const struct change *c)
+{
+	return !has_same_critique_rules(c->scratch, c->before.profile, c->later.profile) ||
+	       (!c->current->is_standard && !has_same_standard_text(c));
+}
+
+/* Only the generator can apply the new rules then. */
+static bool new_rules_lack_critic(const struct change *c)
+{
+	return !profile_has_role(c->later.profile, ROLE_CRITIC) && !c->kept->last_decision_no &&
+	       loop_rules_changed(c);
+}
+
+static bool row_is_in_review(const struct change *c)
+{
+	const enum stop_reason reason = stop_reason_read(c->kept->review_reason);
+
+	return c->kept->cause == KEPT_BY_row && reason != STOP_NONE &&
+	       !stop_reason_is_external(reason);
+}
+
+/* The reasons that are left out say that the text only awaits a decision. */
+static bool loop_gave_up(const struct change *c)
+{
+	const enum stop_reason reason = stop_reason_read(c->kept->review_reason);
+
+	return reason != STOP_NONE &&
+	       (reason < STOP_changes_requested || reason > STOP_high_stakes);
+}
+
+/* Neither has the critic passed the text, nor will a person decide. */
+static bool nobody_vouches(const struct change *c)
+{
+	return !c->kept->verdict_no && !reason_for_person(c->kept).p;
+}
+
+/* ---- the rules ---- */
+
+enum loss {
+	NOTHING = 0,
+	VERDICT = 1 << 0,
+	APPROVAL = 1 << 1, /* with its overrides */
+	/* What was established against the old values: the text's figures and reviewers' requests.
+	 * The edit is then outdated until a person decides again. */
+	FINDINGS = 1 << 2,
+};
+
+/* They are tested in this order, until one says to write the text again. */
+/* clang-format off */
+static const struct rule {
+	bool (*applies)(const struct change *);
+	enum kept_plan plan;
+	enum loss loses;
+} rules[] = {
+	/* If                   the plan is at least, and the text loses */
+	{is_from_scratch,       PLAN_write,           NOTHING},
+	{has_no_text,           PLAN_write,           NOTHING},
+	{standard_text_changed, PLAN_write,           NOTHING},
+	{model_text_outdated,   PLAN_write,           NOTHING},
+	{new_rules_lack_critic, PLAN_write,           NOTHING},
+	{edit_outdated,         PLAN_review,          VERDICT | APPROVAL | FINDINGS},
+	{edit_still_outdated,   PLAN_review,          NOTHING},
+	{approval_has_gap,      PLAN_check,           APPROVAL},
+	{override_is_lost,      PLAN_review,          NOTHING},
+	{row_is_in_review,      PLAN_review,          NOTHING},
+	{loop_rules_changed,    PLAN_critique,        VERDICT},
+	{loop_gave_up,          PLAN_critique,        NOTHING},
+	{nobody_vouches,        PLAN_critique,        NOTHING},
+};
+/* clang-format on */
+
+static void apply_rules(const struct change *change, struct kept *kept)
+{
+	kept->plan = PLAN_check;
+	for (size_t i = 0; i < ARRAY_LEN(rules) && kept->plan != PLAN_write; i++) {
+		if (!rules[i].applies(change))
+			continue;
+		kept->plan = MIN(kept->plan, rules[i].plan);
+		if (rules[i].loses & VERDICT)
+			kept->verdict_no = 0;
+		if (rules[i].loses & APPROVAL)
+			kept->approval = (struct approval){0};
+		if (rules[i].loses & FINDINGS) {
+			kept->derived_figures.n = kept->confirmed_figures.n = 0;
+			kept->change_requests.n = 0;
+			kept->is_edit_outdated = true;
+		}
+	}
+	kept->approval.is_compared = kept->approval.job_no != 0;
+}
+
+/* ---- the new revision ---- */
+
+struct str reason_for_person(const struct kept *kept)
+{
+	const enum stop_reason so_far = stop_reason_read(kept->review_reason);
+	const bool says_why = so_far == STOP_changes_requested || so_far == STOP_spot_check_failed;
+
+	if (kept->referral.p)
+		return REASON(referred);
+	if (kept->sent_to_review_by.p)
+		return says_why && kept->plan != PLAN_write ? kept->review_reason
+							    : REASON(sent_to_review);
+	return kept->last_decision_no ? REASON(needs_approval) : str_c(NULL);
+}
+
+/* Adds what the loop needs to know about a text that is kept. */
+static void keep_text(struct arena *a, const struct change *c, struct kept *kept)
+{
+	struct str *request = arena_array(a, struct str, kept->change_requests.n);
+	const struct str for_person = reason_for_person(kept);
+
+	for (int i = 0; i < kept->change_requests.n; i++) {
+		request[i] = variables_mask(a, c->before.job, kept->change_requests.text[i]);
+		request[i] = variables_mask(a, c->later.job, request[i]);
+	}
+	kept->change_requests.text = request;
+	kept->changed_checks = changed_checks(a, c->before, c->later);
+	if (for_person.p || kept->plan != PLAN_review)
+		kept->review_reason = for_person;
+}
+
+/* Keeps only whether a person must decide. */
+static struct kept written_again(const struct kept *kept, bool stays_referred)
+{
+	struct kept anew = {.cause = kept->cause,
+			    .plan = PLAN_write,
+			    .from_no = kept->from_no,
+			    .sent_to_review_by = kept->sent_to_review_by,
+			    .review_note = kept->review_note};
+
+	if (kept->cause != KEPT_BY_from_scratch)
+		anew.last_decision_no = kept->last_decision_no;
+	if (stays_referred)
+		anew.referral = kept->referral;
+	anew.review_reason = reason_for_person(&anew);
+	return anew;
+}
+
+static void set_today(struct arena *a, struct job *job, const struct profile *profile,
+		      struct str today)
+{
+	if (str_eq(job->today, today))
+		return;
+	job_set_today(a, job, profile, today);
+	standard_choose(a, job, profile);
+}
+
+void revision_plan(struct arena *a, const struct current_text *before, enum kept_cause cause,
+		   const struct profile *profile, struct job *job)
+{
+	/* Without a campaign, unrelated profiles share their ids. */
+	if (before->profile && !profile->campaign.p &&
+	    !str_eq(before->profile->name, profile->name))
+		return;
+
+	struct kept *kept = arena_alloc(a, sizeof(*kept));
+	const struct current_text current = with_fields_of(a, before, profile);
+	const struct change change = {.scratch = arena_new(),
+				      .current = &current,
+				      .before = {current.profile, &current.job},
+				      .later = {profile, job},
+				      .kept = kept};
+	const struct str today = job->today;
+
+	if (current.profile) /* a kept text keeps its day */
+		set_today(a, job, profile, current.job.today);
+	*kept = current.standing;
+	kept->cause = cause;
+	kept->actor = kept->login = str_c(NULL);
+	apply_rules(&change, kept);
+	if (kept->plan != PLAN_write)
+		keep_text(a, &change, kept);
+
+	const bool is_same_case =
+		kept->referral.p && current.profile &&
+		has_same_visible_values(change.scratch, change.before, change.later);
+
+	arena_free(change.scratch);
+	if (kept->plan != PLAN_write && kept_attach(a, job, kept)) {
+		if (standard_is_used(job) && !current.is_standard)
+			job->standard = STR_OF(STANDARD_REVISED);
+		return;
+	}
+	set_today(a, job, profile, today);
+	/* With the standard text, no model could ask for a person again. */
+	*kept = written_again(kept, is_same_case && standard_is_used(job));
+	if (!kept_attach(a, job, kept)) /* the job leaves no room at all */
+		job->stakes = kept->review_reason.p ? STAKES_HIGH : job->stakes;
+}

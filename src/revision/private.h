@@ -1,0 +1,50 @@
+/*
+ * revision/private.h - what the files of this module share.
+ */
+#ifndef REVISION_PRIVATE_H
+#define REVISION_PRIVATE_H
+
+#include "revision/revision.h"
+
+#define REASON(name) str_c(stop_reason_names[STOP_##name])
+
+/* ---- current.c ---- */
+
+/* Returns NULL if @text is absent or not JSON. The caller frees the result. */
+struct json *parse_json(struct str text);
+
+/* Reads a result of job_to_load() in SQL into @a. @stored and @profiles may be NULL. */
+struct revision revision_read(struct arena *a, struct profiles *profiles,
+			      const struct json *stored);
+
+/* Sorts the @figures of a text, as figures_json() writes them, into the two lists of @kept. Set its
+ * approval first. The lists are in @a. */
+void sort_figures(struct arena *a, struct str figures, struct kept *kept);
+
+/* Whether @text has a private value of @current or of one of its earlier revisions. */
+bool has_private_value(const struct current_text *current, struct str text);
+
+/* ---- compare.c ---- */
+
+/* Whether both jobs give the same data to the models, apart from their days. */
+bool has_same_visible_values(struct arena *a, struct revision before, struct revision later);
+
+/* Whether both profile versions would have the critic judge a text in the same way. */
+bool has_same_critique_rules(struct arena *a, const struct profile *before,
+			     const struct profile *later);
+
+/* Returns the names of the checks of @later that are new or differ, in @a. */
+struct texts changed_checks(struct arena *a, struct revision before, struct revision later);
+
+/* Returns @before with its text as a draft of @profile, or without a text if it cannot be one. A
+ * field that is now fixed is dropped, and one that is no longer fixed starts with its old text. */
+struct current_text with_fields_of(struct arena *a, const struct current_text *before,
+				   const struct profile *profile);
+
+/* ---- plan.c ---- */
+
+/* Returns the stop reason with which a text that needs a person's decision goes to review, or the
+ * absent string if it needs none. kept->review_reason is the reason so far. */
+struct str reason_for_person(const struct kept *kept);
+
+#endif
