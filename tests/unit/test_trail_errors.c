@@ -127,6 +127,36 @@ static void test_a_job_that_waits_for_a_lock_stops_no_other_and_is_stored_later(
 	expect_only_one_job_to_wait("perform pg_advisory_xact_lock(7)");
 }
 
+static void test_an_event_that_overtakes_the_start_of_its_row_starts_it(void **state)
+{
+	struct fixture w;
+	const struct row_event update = {.topic = STR("rows"),
+					 .offset = 11,
+					 .kind = STR("deleted"),
+					 .source = STR(""),
+					 .old_id = STR("1")};
+	struct row_event insert = update;
+
+	insert.offset = 10;
+	insert.starts = true;
+	open_with_slow_jobs(&w, "< 0", "null");
+	database_run("create function draftmill.wait() returns trigger language plpgsql as $$"
+		     " begin perform pg_advisory_xact_lock(7); return new; end $$;"
+		     "create trigger wait before insert on draftmill.followed_row for each row"
+		     " when (new.offset = 10) execute function draftmill.wait();"
+		     "select pg_advisory_lock(7)");
+	trail_follow(w.trail, &insert, stored, &slot[0]);
+	trail_follow(w.trail, &update, stored, &slot[1]);
+	run(&w, 1);
+	assert_int_equal(database_int("select count(*) from draftmill.followed_row"
+				      " where has_started and \"offset\" = 11"),
+			 1);
+	database_run("select pg_advisory_unlock_all();"
+		     "drop function draftmill.slow, draftmill.wait cascade");
+	run(&w, 2);
+	close_fixture(&w);
+}
+
 /* ---- fencing ---- */
 
 static void expect_fenced(const char *sql_end)
@@ -262,6 +292,7 @@ int main(void)
 			test_a_job_that_times_out_alone_stops_no_other_and_is_stored_later),
 		cmocka_unit_test(
 			test_a_job_that_waits_for_a_lock_stops_no_other_and_is_stored_later),
+		cmocka_unit_test(test_an_event_that_overtakes_the_start_of_its_row_starts_it),
 		cmocka_unit_test(test_a_dead_worker_stores_nothing),
 		cmocka_unit_test(test_a_worker_of_another_epoch_stores_nothing),
 		cmocka_unit_test(test_a_cut_connection_stores_each_write_once),

@@ -207,6 +207,16 @@ static void add_dead_letter(struct commit *c, struct write *w)
 	add_events(c, w->event, 1, DEAD_LETTER_OUTBOX, DEAD_LETTER_QUEUE);
 }
 
+static void add_row_event(struct commit *c, struct write *w)
+{
+	struct row_event *event = arena_alloc(c->arena, sizeof(*event));
+
+	*event = *w->row_event;
+	event->starts |= w->is_after_start;
+	statements_add(c->sql, FOLLOW, event);
+	c->follow[c->n_follow++] = w;
+}
+
 static void add_write(struct commit *c, struct write *w)
 {
 	/* The lock may have belonged to our own earlier attempt, on a connection that broke. */
@@ -242,8 +252,7 @@ static void add_write(struct commit *c, struct write *w)
 		add_daily_batch(c, &w->daily);
 		break;
 	case WRITE_FOLLOW:
-		statements_add(c->sql, FOLLOW, w->row_event);
-		c->follow[c->n_follow++] = w;
+		add_row_event(c, w);
 		break;
 	case WRITE_SENT:
 		statements_add(c->sql, SENT, &w->sent);

@@ -211,6 +211,30 @@ static void split_commit(struct trail *t, struct queue *q, int n_max, bool is_su
 	c->is_retry = false;
 }
 
+/* Whether @q has an earlier event that starts the row of @w. */
+static bool has_start_of(const struct queue *q, const struct write *w)
+{
+	for (const struct write *other = STAILQ_FIRST(q); other; other = STAILQ_NEXT(other, link))
+		if (other->kind == WRITE_FOLLOW && other->row_event->starts &&
+		    other->row_event->offset < w->row_event->offset &&
+		    memcmp(other->row_event->row_key, w->row_event->row_key, UUID_BYTES) == 0)
+			return true;
+	return false;
+}
+
+/* The event of a followed row may overtake one that was split off. Only the newest one counts, so
+ * it must start the row in place of the other. */
+static void note_overtaken_starts(struct trail *t)
+{
+	for (int i = 0; i < t->commit.n_write; i++) {
+		struct write *w = t->commit.write[i];
+
+		if (w->kind == WRITE_FOLLOW)
+			w->is_after_start |=
+				has_start_of(&t->parts, w) || has_start_of(&t->slow, w);
+	}
+}
+
 static void on_slow_due(void *owner)
 {
 	struct trail *t = owner;
@@ -311,6 +335,7 @@ static void send_commit(struct trail *t)
 {
 	if (!t->commit.n_write)
 		fill(t);
+	note_overtaken_starts(t);
 	commit_build(&t->commit);
 	if (t->add_grants)
 		t->add_grants(t->grants_owner);

@@ -58,8 +58,9 @@ struct write {
 		OBSTACLE_BLOCKER
 	} obstacle; /* to the end of its job */
 
-	int n_part;	 /* in a part of a failed commit: how many writes that part has */
-	bool is_suspect; /* that commit timed out, so the part gets less time */
+	int n_part;	     /* in a part of a failed commit: how many writes that part has */
+	bool is_suspect;     /* that commit timed out, so the part gets less time */
+	bool is_after_start; /* it overtakes the event that starts its row */
 	bool was_postponed;
 	bool is_blocked; /* its job must not be released, so its rows are left out */
 	char text[];	 /* the strings of `sent` or `offset` */
