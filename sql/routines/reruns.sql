@@ -47,7 +47,9 @@ begin
 		and hold_of(batch) = 'held' and not has_lost_commits(batch));
 	if text ->> 'from_no' = number::text and (is_held or review_blocker(number) is null
 		and exists (select from v_review where job_no = number))
-	then
+	then -- the person may type a value of an earlier revision
+		text := text::jsonb
+			|| jsonb_build_object('earlier_jobs', revisions_to_load(number));
 		return next;
 	end if;
 end $$;

@@ -221,20 +221,23 @@ begin
 			then 'batch_canceled' end;
 end $$;
 
--- The job whose text a new revision starts from, or null. A message, which has no @new_sha, and a
--- repeated row ask for a new text, but cannot discard one that a person has decided on or must see.
-create or replace function source_to_keep(identity uuid, new_revision bigint, new_sha bytea)
-returns bigint language plpgsql stable set search_path = draftmill, pg_temp as $$
+-- The job whose text a new revision with the content @new_sha starts from, or null. A corrected row
+-- of `submit` (@is_row) keeps the text, and so does a corrected message if that text is in review.
+-- Any other revision asks for a new text, but cannot discard one that a person has decided on or
+-- must see.
+create or replace function source_to_keep(identity uuid, new_revision bigint, new_sha bytea,
+	is_row boolean) returns bigint
+language plpgsql stable set search_path = draftmill, pg_temp as $$
 declare
-	number bigint;
+	corrected_no constant bigint := text_source(identity, new_revision, new_sha);
 begin
-	if new_sha is not null then
-		number := text_source(identity, new_revision, new_sha);
+	if is_row and corrected_no is not null then
+		return corrected_no;
 	end if;
-	return coalesce(number, (
-		select source_no from text_source(identity, new_revision) as source_no,
+	return (select source_no from text_source(identity, new_revision) as source_no,
 			current_text(source_no) as text
-		where num_nonnulls(text -> 'seen_no', text -> 'sent_by', text -> 'referral') > 0));
+		where num_nonnulls(text -> 'seen_no', text -> 'sent_by', text -> 'referral') > 0
+			or source_no = corrected_no and text -> 'review_reason' is not null);
 end $$;
 
 -- Checks the new jobs of a commit, which are passed as one array for each column, before their keys
@@ -358,8 +361,7 @@ begin
 		if verdict is null and (home, is_held) is distinct from (j.batch, j.held) then
 			verdict := 'moved';
 		elsif verdict is null and j.revision > 0 and not j.has_ended then
-			source_no := source_to_keep(j.first_key, j.revision,
-				case when j.is_expected then j.sha end);
+			source_no := source_to_keep(j.first_key, j.revision, j.sha, j.is_expected);
 			-- An erasure of the source must either come first, or find this job.
 			perform from job where job_no = source_no for key share skip locked;
 			if source_no is not null and not found then

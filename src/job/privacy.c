@@ -5,8 +5,8 @@
  * note may repeat a value. There it is masked. Where masking would damage the output, as in a
  * supplied draft or a link, the job is rejected instead.
  *
- * A value is recognized in its original and its formatted spelling, after text_fold(). An
- * address is also recognized percent-encoded, and a link without its scheme. Short values such as
+ * A value is recognized in its original and its formatted spelling, after text_fold(). A
+ * text is also recognized percent-encoded, and a link without its scheme. Short values such as
  * "gold" or "42" occur in ordinary text by chance, so they are not searched for.
  */
 #include "bind.h"
@@ -60,7 +60,7 @@ static struct secrets secrets_of(const struct job *job)
 			continue;
 		add_secret(&s, &v->typed, text_trim(v->original));
 		add_secret(&s, &v->typed, text_trim(v->typed.value));
-		if (is_address(&v->typed)) /* as in the query string of an unsubscribe link */
+		if (!v->typed.exact.p) /* as a link has it */
 			add_secret(&s, &v->typed,
 				   text_percent_encode(s.scratch, v->typed.value, ""));
 		if (v->typed.type == VARIABLE_URL)

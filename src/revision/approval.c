@@ -67,6 +67,11 @@ static bool has_place_for(struct revision later, const struct job *owner,
 		if (template_prints(output_template(profile, later.job, profile->template[i].field),
 				    owner, v))
 			return true;
+	/* An exported file lists the titles of sources, without the masks that models see. */
+	for (int i = 0; i < later.job->spec.n_source; i++)
+		if (variable_is_private(v) &&
+		    str_has(later.job->spec.sources[i].title, PRIVACY_MASK))
+			return true;
 	return email_uses(profile, v->typed.name);
 }
 

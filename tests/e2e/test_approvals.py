@@ -183,6 +183,18 @@ def test_a_private_value_that_was_typed_counts_however_short(stack):
     assert states(stack, ids) == dict(zip(ids, (STANDS, ENDS)))
 
 
+def test_a_private_value_in_the_title_of_a_source_counts(stack):
+    def statement(account):
+        source = {"id": "S1", "title": f"Statement {account}", "text": "It is overdue."}
+        return row("titled", internal=account) | {"sources": [source]}
+
+    mails = Reminders(stack, "titled", template={"body": "{{body}}\n\nAcme"})
+    mails.submit(statement("AC-1111111111"))
+    approve(stack, ["titled"])
+    mails.write(statement("AC-2222222222"))
+    assert states(stack, ["titled"]) == {"titled": ENDS}
+
+
 def plan_as_0_3_0(stack, id):
     """Rewrites the waiting revision of this id as 0.3.0 would have stored it for the row of its
     twin: with those values, and yet with the approval."""

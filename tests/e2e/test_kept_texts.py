@@ -206,7 +206,7 @@ def test_a_private_value_in_an_edit_reaches_no_model(stack):
 def test_an_edit_stays_private_while_it_has_a_value_of_any_revision(stack):
     m, old = Month(stack, "y"), "Customer Circle Platinum"
     m.change(variables=m.profile["variables"] | {"club": {"type": "string", "private": True}})
-    ids = ("ystays", "yremoved", "ylater")
+    ids = ("ystays", "yremoved", "ylater", "yencoded")
     m.rows = {id: letter(id, review=True, club=old) for id in ids}
     m.send(*m.rows.values())
     m.work()
@@ -217,9 +217,12 @@ def test_an_edit_stays_private_while_it_has_a_value_of_any_revision(stack):
     m.work()
     m.edit("ystays", "Thank you.")
     m.edit("ylater", f"You were in {old}.")
+    encoded = old.replace(" ", "%20")
+    m.edit("yencoded", f"Your code is {encoded}.", override=["grounding", "confirmed:figures"])
     without = review_of(stack, "yremoved").text.replace(old, "our club")
     decide(stack, "yremoved", "edit", reviewer="Ana", text=without)
     m.work()
+    assert set(m.states().values()) == {"held"}
     m.add_constraint("Be brief.")
     m.rerun()
     assert m.work() == calls(yremoved=["critic"])
@@ -425,6 +428,15 @@ def test_a_higher_revision_cannot_skip_the_decision_of_a_person(stack):
     m.work()
     assert m.current("revision") == dict.fromkeys(ids, 3)
     assert set(m.states().values()) == {"sent_to_review", "changes_requested", "needs_approval"}
+
+
+def test_a_corrected_message_cannot_take_a_text_out_of_review(stack):
+    m = Month(stack, "lower")
+    m.send(letter("lower1", review=True), letter("lower2") | {"stakes": "high"})
+    m.work()
+    own = dict(profile="lower", source="lower", batch="lower", revision=1)
+    send(stack, letter("lower1") | own, letter("lower2") | own)
+    assert (m.work(), set(m.states().values())) == ([], {"high_stakes"})
 
 
 # ---- the audit trail ----

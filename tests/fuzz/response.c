@@ -40,7 +40,8 @@ static const struct str critiques[] = {
 		"issue") "\"issues\":[{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3},"
 			 "{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3}],\"score\":0,\"verdict\":\"fail\"}"),
 };
-static const struct job job = {.spec.sources = &(const struct source){STR("terms"), STR("14 days")},
+static const struct job job = {.spec.sources =
+				       &(const struct source){STR("terms"), .text = STR("14 days")},
 			       .spec.n_source = 1};
 static const struct str draft = STR("Dear Ms Tanaka, you may cancel within 30 days. 語調 b");
 
