@@ -34,7 +34,7 @@ end $$;
 -- Who last edited the text that job @number started with, in a review or outside of one. Returns no
 -- row if nobody has.
 drop function if exists last_edit;
-create function last_edit(number bigint)
+create or replace function last_edit(number bigint)
 returns table (edit_no bigint, editor text, is_replacement boolean, editor_login text)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare

@@ -487,7 +487,9 @@ def test_a_rebuilt_queue_is_identical(stack, worker):
     set_undo_seconds(stack, NEVER)
     undo(stack, decide(stack, undone, "approve").decision_id)
     assert stack.sql("SELECT draftmill.close_review(%s, 'rerun')", [again.job_no]) == [(True,)]
-    queue = "SELECT to_jsonb(c) - 'wake_at' FROM draftmill.open_review c ORDER BY job_no"
+    # A revision has the age of the review that it replaces, which a rebuild does not restore.
+    queue = """SELECT to_jsonb(c) - 'wake_at' - CASE revision WHEN 0 THEN '' ELSE 'opened_at' END
+        FROM draftmill.open_review c JOIN draftmill.job USING (job_no) ORDER BY job_no"""
     before = stack.sql(queue)
     stack.sql("TRUNCATE draftmill.open_review, draftmill.queue")
     assert "requeue" in stack.draftmill("verify", check=False).stdout

@@ -90,7 +90,10 @@ def test_a_rerun_keeps_the_body_when_the_subject_is_fixed_or_freed(stack):
 
     m.change(template=FIXED)
     m.rerun()
-    assert (m.work(), m.states(), m.texts()) == ([], states, bodies)
+    assert (m.work(), m.texts()) == ([], bodies)
+    assert m.states() == states | {"b2": "needs_approval"}  # Ana has not seen the reference.
+    m.approve("b2")
+    m.work()
 
     m.change(template=OPEN)
     m.rerun()

@@ -185,7 +185,7 @@ def test_the_units_are_installed_with_the_program(tmp_path):
     ]
     printed = subprocess.run(words, cwd=ROOT, text=True, capture_output=True, check=True).stdout
     lines = printed.replace("\\\n", " ").splitlines()
-    (line,) = [line for line in lines if "draftmill.service" in line]
+    (line,) = [line for line in lines if line.startswith("for unit in")]
     os.makedirs(f"{tmp_path}/opt/d/lib/systemd/system")
     subprocess.run(["sh", "-c", line], cwd=ROOT, check=True)
     for name, command in UNITS.items():

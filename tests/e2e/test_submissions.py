@@ -331,7 +331,7 @@ def test_a_new_revision_stays_in_the_hold_and_the_budget(stack):
         stack,
         job("m-same-commit", batch="m-own", hold=True),
         *(
-            job(id, revision=1, batch="other")
+            job(id, revision=1, batch="other", variables={"plan": "Pro"})
             for id in ("m-0", "m-unread", "m-same-commit", "n-open", "n-done")
         ),
         job("m-1", revision=1, not_after="2020-01-01T00:00:00Z"),
