@@ -147,11 +147,14 @@ begin
 	if (select min(opened_at) from replaced_review) is null then
 		return null;
 	end if;
-	with resumed as (
-		delete from replaced_review r
-		using ended e, lateral (select first_key from job_key
-			where job_no = e.job_no and revision > 0 offset 0) k
-		where r.first_key = k.first_key and next_revision(e.job_no) is null
+	-- Inside the subquery, the test of the revision could choose the index of all revisions.
+	with revised as materialized (
+		select e.job_no, k.first_key from ended e, lateral (select first_key, revision
+			from job_key where job_no = e.job_no offset 0) k
+		where k.revision > 0),
+	resumed as (
+		delete from replaced_review r using revised e
+		where r.first_key = e.first_key and next_revision(e.job_no) is null
 		returning e.job_no, r.opened_at)
 	update open_review o set opened_at = r.opened_at from resumed r where o.job_no = r.job_no;
 	return null;
