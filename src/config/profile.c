@@ -238,7 +238,8 @@ const struct field_row profile_rows[] = {
 	 .fallback = "[fact, instruction, grammar, spelling, tone, clarity]"},
 	{"critique", &as_choice,
 	 "Critique format. With `plain_issues`, each issue is a string about the whole draft. "
-	 "With `text`, the critic answers `NO_DEFECTS` or lists defects, without JSON or a score.",
+	 "With `text`, the critic lists defects or answers `NO_DEFECTS`, a space and the nonce, "
+	 "without JSON or a score. A bare `NO_DEFECTS` is an invalid critique.",
 	 PROFILE(critique), .fallback = "json", .choices = critique_names},
 	{"pass_score", &as_integer, "Minimum passing score, always out of 100.",
 	 PROFILE(pass_score), .fallback = "80", RANGE(0, 100)},

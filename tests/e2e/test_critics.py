@@ -4,6 +4,7 @@ import shutil
 
 import pytest
 import verify
+from gateway import Gateway
 from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
 from jsonschema import Draft202012Validator
@@ -156,3 +157,26 @@ def test_the_limits_of_self_critique_are_reported(stack):
     golden(stack.draftmill("show", "of-ten-tone").stdout.split("\n\n")[-1])
     report = stack.draftmill("report").stdout
     golden(lines_with(report, "reflect"))
+
+
+def test_a_bare_no_defects_is_explained_to_the_reviewer(stack, own_stack):
+    """It rewrites responses, so that they differ from the model's ledger."""
+    own_stack.config = stack.config
+
+    def drop_the_nonce(request, response):
+        message = response["choices"][0]["message"]
+        if message["content"].startswith("NO_DEFECTS"):
+            message["content"] = "NO_DEFECTS"
+
+    with Gateway(own_stack.model.url, rewrite=drop_the_nonce) as gateway:
+        send(own_stack, {**job("bare"), "profile": "in-text"})
+        drain(
+            own_stack,
+            env={**QUICK_GROUP, "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{gateway.url}/v1"},
+        )
+    assert ends(own_stack, "bare") == {"bare": ("escalated", "critique_invalid")}
+    events = [json.loads(record.value) for record in own_stack.consume("draftmill.review")]
+    (event,) = [event for event in events if event["job"]["id"] == "bare"]
+    (cause,) = {critique["invalid_reason"] for critique in event["critiques"]}
+    assert "NO_DEFECTS" in cause and "nonce" in cause
+    assert cause in " ".join(own_stack.draftmill("show", "bare").stdout.split())
