@@ -143,7 +143,8 @@ select 'I7', job_no, null, 'outbox', 'an escalated job has an event `opened`, an
 from real_outcome o where (outcome = 'escalated')
 	<> exists (select from outbox b where b.job_no = o.job_no and b.kind = 'opened')
 union all
-select 'I7', job_no, step_no, 'outbox', 'the early event of draft ' || draft_no || ' is missing'
+select 'I7', job_no, step_no, 'outbox',
+	'the early event of draft ' || draft_no + 1 || ' is missing'
 from draft d join job using (job_no) join version using (profile_sha)
 where events = 'drafts' and round = 0 and baseline_no is null and not held
 	and (from_draft_no is not null or has_initial_draft or candidates is distinct from 2
@@ -315,7 +316,8 @@ where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p') and (ro
 
 -- I14: an outcome names a stored draft.
 union all
-select 'I14', job_no, null, 'draft', 'the outcome names draft ' || draft_no || ', which is missing'
+select 'I14', job_no, null, 'draft',
+	'the outcome names draft ' || draft_no + 1 || ', which is missing'
 from outcome o where draft_no is not null
 	and not exists (select from draft d where d.job_no = o.job_no and d.draft_no = o.draft_no)
 

@@ -75,7 +75,7 @@ entries (kind, x) as (
 rules as (select (body::json ->> 'pass_score')::int as pass_score,
 		(body::json ->> 'severity_threshold')::int as severity_threshold
 	from this left join profile using (profile_sha)),
-drafts as (select d.*, x, row_number() over (partition by origin order by draft_no) as nth
+drafts as (select d.*, x
 	from this, jsonb_array_elements(r -> 'drafts') x, jsonb_to_record(x) as d (draft_no int,
 		step_no int, from_draft_no int, origin text, text text, checks jsonb, n_failed int,
 		n_hard_failed int)),
@@ -101,7 +101,7 @@ remarks as (select draft_no, step_no, is_issue, is_serious, x || jsonb_build_obj
 :timeline_job
 :timeline_remarks
 entries (kind, x) as (
-	select 'draft', jsonb_build_object('step_no', d.step_no, 'origin', d.origin, 'nth', d.nth,
+	select 'draft', jsonb_build_object('step_no', d.step_no, 'origin', d.origin,
 		'no', d.draft_no + 1, 'text', d.text,
 		'before', case d.origin when 'regenerated' then null when 'kept' then (select body
 			from this, final_text((r #>> '{kept,text,job_no}')::bigint))
