@@ -33,5 +33,23 @@ begin
 	perform ensure_partitions();
 end $$;
 
+-- Every column with a draft's number says how it differs from the number that people see.
+do $$
+declare
+	name text;
+begin
+	for name in select format('%s.%I', attrelid::regclass, attname)
+		from pg_attribute join pg_class c on c.oid = attrelid
+		where relowner = 'draftmill_owner'::regrole and relkind in ('r', 'p', 'v')
+			and relnamespace in ('draftmill'::regnamespace,
+				'draftmill_reviewer'::regnamespace)
+			and not relispartition and col_description(attrelid, attnum) is null
+			and attname ~ '(draft|^earlier|^later|^first|^second)_no$'
+	loop
+		execute format('comment on column %s is %L', name,
+			'Counts drafts from 0. `draftmill show` and the web UI count from 1.');
+	end loop;
+end $$;
+
 -- Records the server of a new database, in case a failover loses everything that follows.
 select check_epoch(null, null) from epoch where seen_at is null;

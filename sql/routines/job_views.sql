@@ -218,6 +218,64 @@ returns table (job_no bigint, draft_no smallint, source text, name text, generic
 		and category is not null
 $$;
 
+-- A job's part of v_trail. Ids have no statistics, so the planner expects thousands of jobs for one
+-- id. If it saw this query, it would scan whole tables, or spend seconds on compiling the plan.
+-- A critique has a later step than its draft, and a verdict unless it is invalid or a tool's.
+create or replace function drafts_of(number bigint)
+returns table (draft_no smallint, origin text, body text, failed_checks text[], score smallint,
+	verdict text, issues jsonb, is_final boolean, stop_reason text)
+language sql stable security definer rows 2
+set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+	select d.draft_no, d.origin, d.body,
+		case when d.n_failed = 0 then '{}'
+			else (select array_agg(name) from failed_checks(d.checks)) end,
+		c.score, c.verdict, c.issues, (d.draft_no = o.draft_no) is true, o.stop_reason
+	from draft d
+	left join outcome o on o.job_no = number
+	left join lateral (
+		select score, verdict, to_jsonb(array(
+			select jsonb_build_object('category', category, 'severity', severity,
+				'snippet', snippet, 'suggestion', suggestion)
+			from issue where job_no = number and step_no = critique.step_no
+			order by n)) as issues
+		from critique
+		where job_no = number and draft_no = d.draft_no and verdict is not null
+		order by step_no desc limit 1) c on true
+	where d.job_no = number
+	order by d.draft_no
+$$;
+
+create or replace view v_trail as
+select j.job_no, j.source, j.id, j.revision, j.batch, d.draft_no + 1 as draft, d.draft_no, d.origin,
+	d.body as text, d.failed_checks, d.score, d.verdict, d.issues, d.is_final, d.stop_reason
+from job j, drafts_of(j.job_no) d;
+
+comment on view v_trail is 'One row for each draft of a job. Select by id, job_no or batch. '
+	'A job without a draft is only in v_job, and a reviewer''s edit is only in v_output.';
+comment on column v_trail.job_no is
+	'The job. Each revision is a new job, and so is each round after a request for changes.';
+comment on column v_trail.source is 'The namespace of the id.';
+comment on column v_trail.id is 'The job''s id. Null if it was a content hash and has been erased.';
+comment on column v_trail.revision is 'The revision of the id, from 0.';
+comment on column v_trail.batch is 'The job''s batch, or null.';
+comment on column v_trail.draft is 'The number in `draftmill show` and the web UI, from 1.';
+comment on column v_trail.origin is
+	'generated, supplied, standard, kept, repaired, regenerated or refined.';
+comment on column v_trail.text is 'The draft, without the profile''s template. '
+	'A blank line separates its fields. Null once it is erased or pruned.';
+comment on column v_trail.failed_checks is
+	'The names of the failed checks, hard or soft. Null if they were erased or pruned.';
+comment on column v_trail.score is
+	'From 0 to 100, whatever score_max is. Null without a verdict, or with `critique: text`.';
+comment on column v_trail.verdict is 'pass or fail, from this job''s last valid critique of the '
+	'draft, or null. To pass, a draft also needs pass_score and no serious issue.';
+comment on column v_trail.issues is 'The critic''s issues, most severe first, each with '
+	'category, severity, snippet and suggestion. Erasure leaves only the severity. '
+	'Null without a verdict. The findings of tools are only in the table issue.';
+comment on column v_trail.is_final is
+	'Whether the job ended with this draft, which passed or else was the best one.';
+comment on column v_trail.stop_reason is 'Why the job ended. Null while it is running.';
+
 -- ---- privileges ----
 
 grant execute on routine event_may_have_batch, failed_checks, job_issues, contact_words, jobs_named
@@ -225,7 +283,7 @@ grant execute on routine event_may_have_batch, failed_checks, job_issues, contac
 grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_call, v_failure, v_figure, v_intent, v_job, v_job_label, v_model_change,
-	v_opened_call
+	v_opened_call, v_trail
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine lacks_fixed_subject
+grant execute on routine drafts_of, lacks_fixed_subject
 	to draftmill_worker, draftmill_operator, draftmill_reader;

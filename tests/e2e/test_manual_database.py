@@ -74,7 +74,10 @@ def test_querying_a_batch(page, shell, may):
         ["m-1", "released"],
         ["m-2", "released"],
     ]
-    assert {"m-1", "m-2"} <= {row[0] for row in page.run(shell.sql, role="draftmill_reader")}
+    outputs = page.run(shell.sql, "v_output", role="draftmill_reader")
+    assert {"m-1", "m-2"} <= {row[0] for row in outputs}
+    ((draft, text, *rest),) = page.run(shell.sql, role="draftmill_reader")
+    assert (draft, rest) == ("1", ["{}", "92", "pass", "[]", "no_issues"]) and "R-m-1" in text
 
 
 @runs(MANUAL, "Daily rollups")

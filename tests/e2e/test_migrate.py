@@ -213,7 +213,7 @@ def test_routine_files_can_be_applied_again_safely():
         kinds = "trigger" if path.name == "triggers.sql" else "(function|procedure|view)"
         for statement in definitions.split(";")[:-1]:
             assert re.match(
-                rf"\s*(create or replace {kinds}|drop {kinds} if exists) ", statement
+                rf"\s*(create or replace {kinds}|drop {kinds} if exists|comment on) ", statement
             ), name(path)
             assert not re.search(r"\bcascade\b", statement, re.I), name(path)
         assert all(statement.split()[0] == "grant" for statement in grants.split(";")[:-1]), name(

@@ -143,6 +143,9 @@ def erase_texts_unless_their_job_is_in_use(stack, records):
         assert not any(
             form in rows for word in (NAME, PERSON) for form in (word, word.encode().hex())
         ), table
+    assert stack.sql(
+        "SELECT text, score, issues -> 0 ->> 'snippet' FROM draftmill.v_trail WHERE id = 'own'"
+    ) == [(None, 60, None), (None, 92, None)]
     assert totals(stack) == before
     stack.draftmill("verify", "--results")
     golden(stack.draftmill("show", "own").stdout.split("\n\n")[0])

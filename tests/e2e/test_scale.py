@@ -12,6 +12,7 @@ import reviews
 from invoices import Mailing, decide, row
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, job, send
 from patience import wait_until
+from planted import plant
 from stack import Stack, own_config
 from ui import WebUI
 
@@ -251,6 +252,20 @@ def test_the_job_page_reads_only_its_job(stack):
     with Plans(stack) as plans, WebUI(stack, operators=["olga"]) as ui:
         assert 'class="badge good">✓' in ui.person("olga").get(f"/job?no={no}").html
     plans.assert_bounded(but="review_counts")  # the navigation's count, which is cached
+
+
+def test_v_trail_reads_only_the_selected_job(stack, copied_database):
+    stack.sql("SELECT draftmill.ensure_partitions(24)")
+    no = plant(stack, N_OLD, failed=1)
+    ((id,),) = stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", [no])
+    with Plans(stack) as plans:
+        for condition in (f"id = '{id}'", f"job_no = {no}", f"source = '' and id = '{id}'"):
+            query = f"select * from draftmill.v_trail where {condition} order by job_no, draft"
+            assert len(stack.sql(query, role="draftmill_reader")) == 2
+            # PostgreSQL compiles a plan that costs more than 100,000, which can take seconds.
+            (((explained,),),) = stack.sql(f"EXPLAIN (FORMAT JSON) {query}")
+            assert explained["Plan"]["Total Cost"] < 10000
+    plans.assert_bounded()
 
 
 def test_erase_does_not_read_the_history(stack, copied_database):
