@@ -177,6 +177,9 @@ judge:
 # models.NAME.thinking
 #     Reasoning effort, such as `low`, or a reasoning budget in tokens, depending on the API. If
 #     unset, the model's default applies.
+# models.NAME.extra_body
+#     Members added to each request. Budgets assume that they do not change the price. Type: map
+#     (JSON in a flag or variable, up to 65536 bytes).
 # models.NAME.family
 #     Model family, such as gpt, gemini or claude. The judge must belong to a different family than
 #     the model that wrote the output.

@@ -44,6 +44,7 @@ struct model {
 	enum schema_mode schema_mode;
 	struct str max_tokens_field; /* "max_completion_tokens" or "max_tokens" */
 	struct str thinking;	     /* a level, or a number of tokens; absent: not sent */
+	struct str extra_body;	     /* a canonical JSON object that is not empty, or absent */
 	const struct price *price;   /* at least one, in the order of price_follows() */
 	int n_price;
 	enum tier tier;		    /* the requested service tier */

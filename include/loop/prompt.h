@@ -39,8 +39,8 @@ void prompt_write(const struct history *, const struct call *, struct prompt *ou
  * because some servers accept json_object mode only then. */
 void prompt_of_probe(struct str *system, struct str *user);
 
-/* Returns the size of both messages and the schema, or INT64_MAX if any of them is too large. That
- * takes rendering the prompt, which replaces *keep unless @keep is NULL. */
+/* Returns the size of both messages, the schema and extra_body, which a server may add to them, or
+ * INT64_MAX if one is too large. The rendered prompt replaces *keep unless @keep is NULL. */
 int64_t prompt_bytes(const struct history *, const struct call *, struct prompt *keep);
 
 /* Whether the server counted too few input tokens to have read the whole prompt, whatever its

@@ -7,15 +7,18 @@
 #include "config/model.h"
 
 #include "base/number/decimal.h"
+#include "base/text/text.h"
 #include "base/time/duration.h"
 #include "job/cost.h"
 #include "llm/api/api.h"
+
+#include <stdlib.h>
 
 enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
 /* The default cache write price is 1.25 times the input price, and must also be in range. */
 enum { PRICE_USD_MAX = 10000, CACHE_WRITE_USD_MAX = PRICE_USD_MAX + PRICE_USD_MAX / 4 };
 
-static const struct field_type as_api, as_price;
+static const struct field_type as_api, as_extra_body, as_price;
 
 /* clang-format off */
 #define MODEL(member) MEMBER(struct model, member)
@@ -84,6 +87,9 @@ const struct field_row model_rows[] = {
 	 "Reasoning effort, such as `low`, or a reasoning budget in tokens, depending on the API. "
 	 "If unset, the model's default applies.",
 	 MODEL(thinking)},
+	{"extra_body", &as_extra_body,
+	 "Members added to each request. Budgets assume that they do not change the price.",
+	 MODEL(extra_body), .max = 65536},
 	{"family", &as_line,
 	 "Model family, such as gpt, gemini or claude. The judge must belong to a different family "
 	 "than the model that wrote the output.",
@@ -152,6 +158,51 @@ static struct node *write_api(struct arena *a, const struct field_row *row, cons
 	return node_new(a, NODE_STRING, str_c((*api)->name));
 }
 
+/* Returns a copy in which plain scalars have their YAML types, because no row gives them one. */
+static struct node *with_types(struct field_reader *r, const struct node *node)
+{
+	static const char *const ambiguous[] = {"yes", "no", "on", "off", ".inf", ".nan", NULL};
+	struct node *copy = node_new(r->a, node->kind, node->text);
+	struct json *literal;
+	char *end;
+
+	for (const struct node *child = node->child; child; child = child->next)
+		node_append(copy, child->key, with_types(r, child));
+	if (!node->is_plain)
+		return copy;
+	const struct str word = text_lower(r->a, node->text);
+	if (node->kind == NODE_NULL || str_is(word, "~"))
+		return node_of_json(r->a, NULL);
+	if (json_read(word, &literal, NULL) == JSON_OK) {
+		json_free(literal);
+		return node_new(r->a, NODE_LITERAL, word);
+	}
+	(void)strtod(word.p, &end);
+	if (!*end || str_among(word, ambiguous) >= 0)
+		field_reject(r, node, NULL,
+			     "ambiguous; write true, false or a number such as 0.5, or quote it");
+	return copy;
+}
+
+/* A flag, a variable and the stored form have the map as JSON text. */
+static bool read_extra_body(struct field_reader *r, const struct field_row *row,
+			    const struct node *node, void *member)
+{
+	struct str *text = member;
+	struct json *json;
+	struct err err;
+
+	if (node->kind != NODE_MAP) {
+		if (json_read(node->text, &json, &err) != JSON_OK)
+			return field_reject(r, node, NULL, "%s; expected a JSON object", err.text);
+		node = node_of_json(r->a, json);
+		json_free(json);
+	}
+	if (node->child)
+		*text = node_to_json(r->a, with_types(r, node), (size_t)row->max);
+	return node->kind == NODE_MAP && (text->p || !node->child);
+}
+
 /* A tiny price is probably the price of one token, which would defeat every budget. */
 static bool is_tiny(int64_t price)
 {
@@ -197,6 +248,8 @@ static bool read_model(struct field_reader *r, const struct field_row *row, cons
 
 static const struct field_type as_api = {"string", FIELD_TEXT_KINDS, read_api, write_api,
 					 .syntax = "one of: openai, gemini, anthropic"};
+static const struct field_type as_extra_body = {"map", NODE_MAP | FIELD_TEXT_KINDS, read_extra_body,
+						field_write_text, "JSON in a flag or variable"};
 static const struct field_type as_price = {"map", NODE_MAP, read_price, field_write_map, NULL};
 const struct field_type as_model = {"map", NODE_MAP, read_model, field_write_map, NULL};
 

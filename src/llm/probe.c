@@ -106,11 +106,12 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 				    STR_ARG(model->provider));
 	return arena_printf(
 		a,
-		"models.%.*s (id %.*s, schema_mode %s, thinking %.*s, %s%s%s"
+		"models.%.*s (id %.*s, schema_mode %s, thinking %.*s, %s%s%s%s"
 		"asked for %lld tokens) and providers.%.*s.key",
 		STR_ARG(model->name), STR_ARG(model->id), schema_mode_names[model->schema_mode],
 		STR_ARG(model->thinking.p ? model->thinking : STR_OF("unset")),
 		model->temperature_milli == TEMPERATURE_UNSET ? "" : "temperature set, ",
+		model->extra_body.p ? "extra_body set, " : "",
 		model->tier == TIER_FLEX ? "tier flex, " : "",
 		model->api == llm_api_named(STR_OF("openai"))
 			? arena_printf(a, "max_tokens_field %.*s, ",

@@ -385,6 +385,21 @@ def test_a_probe_shows_that_the_only_row_is_at_fault(rig, form, first, second):
     assert rig.transports(batch) == {"generator live": 1, "critic live": 1}
 
 
+def test_extra_body_is_in_each_row_and_in_the_probe(own_stack):
+    own_stack.settings["DRAFTMILL_MODELS_DRAFTING_EXTRA_BODY"] = '{"store": false}'
+    with started_rig(own_stack) as rig:
+        jobs = letters("extra", "clean")
+        rig.sim.plan(invalid_rows=[0])
+        rig.sim.plan(is_held=True)
+        rig.start("extra", jobs)
+        rig.until(lambda: len(rig.sim.own_batches()) == 2, "the probe", ["extra"])
+        rows = [json.loads(body) for _, body in rig.sim.own_batches()[1].requests]
+        assert [row["store"] for row in rows] == [False, False]
+        rig.sim.release()
+        finish(rig, "extra", jobs)
+        rig.verify()
+
+
 def test_rows_that_fail_because_the_model_went_away_midway_stay_in_batches(rig):
     jobs = letters("midway", *CLEAN)
     rig.sim.plan(errors={2: 404, 3: 403})

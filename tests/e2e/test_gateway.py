@@ -3,6 +3,7 @@ import bisect
 import contextlib
 import json
 import re
+import textwrap
 
 import jsonschema
 import pytest
@@ -10,7 +11,8 @@ import verify
 from gateway import Gateway
 from golden import golden, lines_with, without_numbers
 from jobs import drain, ends, job, send
-from stack import ROOT
+from manuals import blocks
+from stack import ROOT, replace_in
 from test_vendors import PROVIDERS, reach, served, write
 
 CRITIC = "gpt-6-luna"
@@ -39,6 +41,24 @@ def test_a_streamed_call_survives_an_idle_timeout(provider):
         plain, _ = write(stack)
     for member in ("text", "usage", "cost_usd"):
         assert streamed[member] == plain[member]
+
+
+@pytest.mark.parametrize("provider", PROVIDERS)
+def test_the_extra_body_of_the_manual_arrives_in_calls_and_probes_of_its_model(provider):
+    (example,) = blocks("config/manual/models.md", "Extra request members")
+    seen, errors = [], [400]
+
+    def refuse_once(body, is_probe):
+        seen.append((is_probe, json.dumps(json.loads(body).get("chat_template_kwargs"))))
+        return errors and errors.pop()
+
+    with behind_gateway(provider, refuse=refuse_once) as stack:
+        name = "\n  drafting:\n" if provider == "openai" else f"\n  drafting-{provider}:\n"
+        replace_in(stack.config, name, name + textwrap.indent(example.text.strip(), "    ") + "\n")
+        stack.settings["TEST_SPEEDUP"] = "100"
+        assert write(stack, *streaming(provider))[0]["outcome"] == "passed"
+    extra = '{"enable_thinking": false}'
+    assert seen == [(False, extra), (True, extra), (False, extra), (False, "null")]
 
 
 def test_a_stream_without_its_last_event_is_no_draft():

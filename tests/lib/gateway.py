@@ -79,6 +79,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         is_probe = b"This is a connection test." in body
         if status := gateway.refuse(body, is_probe):
             return self.send_error(status) if isinstance(status, int) else self.fail(*status)
+        if request.pop("chat_template_kwargs", None):  # vLLM's own, which the model would reject
+            body = json.dumps(request, ensure_ascii=False).encode()
         with urllib.request.urlopen(
             urllib.request.Request(gateway.upstream + path, body, headers)
         ) as reply:

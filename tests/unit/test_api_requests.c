@@ -303,6 +303,59 @@ static void only_openais_models_from_5_6_on_get_cache_options(void **state)
 	}
 }
 
+/* --- extra_body --- */
+
+/* The model's request must end with its extra_body, which must be refused any other member. */
+static void check_extra_body(struct arena *arena, struct model m)
+{
+	struct prompt prompt = {BUF(100), BUF(100), WANT_DRAFT, BUF(100), 3};
+	struct buf body = BUF(4000);
+	const struct json *value;
+	struct json *root;
+	struct str key;
+	struct err err;
+
+	buf_puts(&prompt.system, "Judge.");
+	buf_puts(&prompt.user, "Say hi");
+	buf_puts(&prompt.schema, SCHEMA);
+	m.extra_body = STR_OF("{\"a\":{\"b\":false},\"c\":1}");
+	assert_int_equal(llm_api_check(&m, &err), ST_OK);
+	m.api->request(&m, &prompt, 64, &body);
+	assert_true(str_ends(buf_view(&body), STR_OF(",\"a\":{\"b\":false},\"c\":1}")));
+	assert_int_equal(json_read(buf_view(&body), &root, NULL), JSON_OK);
+	for (size_t i = 0; i < json_size(root) - 2 && json_member(root, i, &key, &value); i++) {
+		m.extra_body = arena_printf(arena, "{\"%s\":1}", key.p);
+		if (llm_api_check(&m, &err) == ST_OK)
+			fail_msg("add \"%s\" to `reserved` in llm/api/api.c", key.p);
+	}
+	json_free(root);
+	buf_release(&prompt.system);
+	buf_release(&prompt.user);
+	buf_release(&prompt.schema);
+	buf_release(&body);
+}
+
+static void extra_body_is_sent_and_cannot_repeat_a_member(void **state)
+{
+	static const char *const apis[] = {"openai", "gemini", "anthropic"};
+
+	for (size_t i = 0; i < sizeof(apis) / sizeof(apis[0]); i++) {
+		struct model m = row(apis[i]);
+
+		m.max_tokens_field = STR_OF("max_tokens");
+		m.temperature_milli = 700;
+		check_extra_body(*state, m);
+
+		m.id = STR_OF("gpt-5.6");
+		m.max_tokens_field = STR_OF("max_completion_tokens");
+		m.temperature_milli = TEMPERATURE_UNSET;
+		m.thinking = STR_OF("low");
+		m.tier = m.api->has_flex ? TIER_FLEX : TIER_STANDARD;
+		m.stream = true;
+		check_extra_body(*state, m);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -317,6 +370,7 @@ int main(void)
 		cmocka_unit_test(anthropic_takes_a_schema_beside_the_effort),
 		cmocka_unit_test(an_unsupported_setting_is_refused_by_name),
 		cmocka_unit_test(only_openais_models_from_5_6_on_get_cache_options),
+		ARENA_TEST(extra_body_is_sent_and_cannot_repeat_a_member),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -360,6 +360,69 @@ static void a_row_asks_for_no_more_than_its_model_takes(void **state)
 	assert_int_equal(read_model_keys("    api: vertex\n"), 1);
 }
 
+/* ---- extra_body ---- */
+
+static void assert_extra_body(const char *yaml, const char *json)
+{
+	assert_int_equal(read_model_keys(arena_printf(a, "    extra_body: %s\n", yaml).p), 0);
+	assert_string_equal(settings.model[0].extra_body.p, json);
+}
+
+static void extra_body_keeps_the_types_of_yaml(void **state)
+{
+	assert_extra_body("{a: false, b: \"false\", c: '20', d: 20, e: 0.90, f: -1E3, g: 1.2.3}",
+			  "{\"a\":false,\"b\":\"false\",\"c\":\"20\",\"d\":20,\"e\":0.90,"
+			  "\"f\":-1e3,\"g\":\"1.2.3\"}");
+	assert_extra_body("{a: null, b: , c: ~, d: 'null', e: '', f: False, g: Low, h: 'no'}",
+			  "{\"a\":null,\"b\":null,\"c\":null,\"d\":\"null\",\"e\":\"\","
+			  "\"f\":false,\"g\":\"Low\",\"h\":\"no\"}");
+	assert_extra_body("{z: {n: [1, 'a\"', {}, []]}, 50256: -100}",
+			  "{\"50256\":-100,\"z\":{\"n\":[1,\"a\\\"\",{},[]]}}");
+	assert_extra_body("\n      a: |-\n        20", "{\"a\":\"20\"}");
+	assert_int_equal(read_model_keys("    extra_body: {}\n"), 0);
+	assert_null(settings.model[0].extra_body.p);
+}
+
+static void an_invalid_extra_body_is_refused(void **state)
+{
+	static const char *const cases[] = {"{a: {b: off}}",
+					    "{a: [.5]}",
+					    "{a: 010}",
+					    "{a: 1e999}",
+					    "{a: 1, a: 2}",
+					    "[a]",
+					    "20",
+					    "top_k=20",
+					    "{n: 1}",
+					    "{tools: null}",
+					    "{functions: []}",
+					    "{service_tier: priority}",
+					    "{max_tokens: 9}",
+					    "{n_predict: -1}",
+					    "{generation_config: {}}\n    api: gemini",
+					    "{thinking: {}}\n    api: anthropic"};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		assert_int_equal(
+			read_model_keys(arena_printf(a, "    extra_body: %s\n", cases[i]).p), 1);
+	assert_int_equal(
+		read_text(arena_printf(a, "%s    extra_body: {a: x%070000d}\n", a_model, 0).p), 1);
+	assert_extra_body("{thinking: {type: disabled}}", "{\"thinking\":{\"type\":\"disabled\"}}");
+}
+
+static void a_variable_replaces_extra_body_with_json(void **state)
+{
+	static const char name[] = "DRAFTMILL_MODELS_DRAFTING_EXTRA_BODY";
+
+	setenv(name, "{\"c\": \"20\", \"b\": [false, null, 0.9]}", 1);
+	assert_extra_body("{a: 1}", "{\"b\":[false,null,0.9],\"c\":\"20\"}");
+	setenv(name, "{\"stream\": true}", 1);
+	assert_int_equal(read_model_keys("    extra_body: {a: 1}\n"), 1);
+	setenv(name, "{\"b\": 1, \"b\": 2}", 1);
+	assert_int_equal(read_model_keys("    extra_body: {a: 2}\n"), 1);
+	unsetenv(name);
+}
+
 /* ---- prices ---- */
 
 static int read_prices(const char *rows)
@@ -528,6 +591,9 @@ int main(void)
 		TEST(a_url_without_a_host_is_not_taken_for_another),
 		TEST(a_model_has_a_known_provider_an_id_and_a_price),
 		TEST(a_row_asks_for_no_more_than_its_model_takes),
+		TEST(extra_body_keeps_the_types_of_yaml),
+		TEST(an_invalid_extra_body_is_refused),
+		TEST(a_variable_replaces_extra_body_with_json),
 		TEST(prices_are_exact_and_hold_from_their_day),
 		TEST(implausible_prices_are_refused_with_their_unit),
 		TEST(price_rows_are_whole_and_in_order),

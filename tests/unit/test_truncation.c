@@ -54,6 +54,22 @@ static void the_most_efficient_count_is_no_alarm(void **state)
 	assert_false(is_truncated("ーーーーーーーー", 600));
 }
 
+static void extra_body_is_reserved_for_but_need_not_be_read(void **state)
+{
+	start_job("{}", "{'task':'Write.'}");
+	struct call call = call_of(ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_JSON_SCHEMA);
+	struct model model = *call.model;
+	const int64_t without = prompt_bytes(&history, &call, NULL);
+
+	model.extra_body = arena_printf(arena, "{\"a\":\"%059992d\"}", 0);
+	call.model = &model;
+	call.prompt_bytes = prompt_bytes(&history, &call, NULL);
+	assert_int_equal(call.prompt_bytes, without + 60000);
+	assert_false(prompt_was_truncated(&history, &call, &(struct response){.usage.in = 2050}));
+	call.role = ROLE_TOOL;
+	assert_int_equal(prompt_bytes(&history, &call, NULL), 0);
+}
+
 static void a_missing_or_tiny_count_proves_nothing(void **state)
 {
 	assert_false(is_truncated("Trains ran late. ", -1));
@@ -65,6 +81,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_prompt_that_was_cut_is_detected),
 		cmocka_unit_test(the_most_efficient_count_is_no_alarm),
+		cmocka_unit_test(extra_body_is_reserved_for_but_need_not_be_read),
 		cmocka_unit_test(a_missing_or_tiny_count_proves_nothing),
 	};
 

@@ -33,6 +33,7 @@ struct node {
 	int line;			  /* 1-based; 0 if the source has no lines */
 	int index;			  /* 0-based position among its siblings */
 	int n_child;
+	bool is_plain; /* a YAML scalar without quotes */
 	struct node *parent, *child, *last_child, *next;
 };
 

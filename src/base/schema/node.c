@@ -55,6 +55,7 @@ void node_merge(struct arena *a, struct node *map, struct str key, const struct 
 	if (own->kind != NODE_MAP || value->kind != NODE_MAP) {
 		own->kind = value->kind;
 		own->text = value->text;
+		own->is_plain = value->is_plain;
 		own->source = value->source;
 		own->line = value->line;
 		own->child = own->last_child = NULL;

@@ -144,15 +144,16 @@ static enum status read_scalar(struct reader *r, struct node *node)
 {
 	const struct str text = {(const char *)r->event.data.scalar.value,
 				 r->event.data.scalar.length};
-	const bool is_plain = r->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
 
+	node->is_plain = r->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
 	if (memchr(text.p, '\0', text.n))
 		return fail_here(r, "a NUL character (\\0) is not supported; remove it");
-	if (is_plain && is_cut_by_comment(r, text))
+	if (node->is_plain && is_cut_by_comment(r, text))
 		return fail_here(
 			r, "a # begins a comment and truncates this string; quote the string, "
 			   "or put a space after the #");
-	node->kind = is_plain && (text.n == 0 || str_is(text, "null")) ? NODE_NULL : NODE_WORD;
+	node->kind =
+		node->is_plain && (text.n == 0 || str_is(text, "null")) ? NODE_NULL : NODE_WORD;
 	node->text = arena_str(r->arena, text);
 	return reject_anchor_or_tag(r, r->event.data.scalar.anchor, r->event.data.scalar.tag);
 }

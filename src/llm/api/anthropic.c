@@ -78,7 +78,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	put_output_config(&o, model, is_effort, buf_view(&prompt->schema));
 	if (model->stream)
 		json_put_bool(&o, "stream", true);
-	json_close(&o, '}');
+	llm_api_end_request(&o, model);
 }
 
 /* The three input counts are disjoint, and the output count includes reasoning. */

@@ -1,6 +1,7 @@
 /*
  * llm/api/api.c - lists the API formats and validates a model's settings against its format.
  */
+#include "base/core/array.h"
 #include "parts.h"
 
 #include <inttypes.h>
@@ -61,12 +62,51 @@ static enum status check_tier(const struct model *model, struct err *err)
 		      STR_ARG(model->id));
 }
 
+/* Each row has what to use instead, and then members that extra_body must not have: those that a
+ * format writes (a test compares them), those that budgets do not allow for, and their aliases. */
+static const char *const reserved[][7] = {
+	{"the setting `id`", "model"},
+	{"a profile's `prompts`", "messages", "system", "contents", "systemInstruction",
+	 "system_instruction"},
+	{"the setting `max_output_tokens`", "max_tokens", "max_completion_tokens", "max_new_tokens",
+	 "n_predict"},
+	{"the setting `temperature`", "temperature"},
+	{"the setting `thinking`", "reasoning_effort", "thinking"},
+	{"the setting `schema_mode`", "response_format"},
+	{"settings such as `thinking`", "generationConfig", "generation_config", "output_config"},
+	{"the setting `stream`", "stream", "stream_options"},
+	{"the setting `tier`", "service_tier", "serviceTier"},
+	{"the automatic prompt caching", "prompt_cache_options"},
+	{"a profile's `candidates`", "n", "n_cmpl", "best_of", "candidateCount", "candidate_count"},
+	{"a profile's `tools`", "tools", "functions", "mcp_servers", "web_search_options"},
+};
+
+/* The openai format never writes `thinking`, and some compatible servers need it. */
+static enum status check_extra_body(const struct model *model, struct err *err)
+{
+	enum status status = ST_OK;
+	struct json *body;
+
+	if (json_read(model->extra_body, &body, err) != JSON_OK)
+		return ST_INVALID;
+	for (size_t i = 0; i < ARRAY_LEN(reserved); i++)
+		for (const char *const *name = &reserved[i][1]; *name; name++)
+			if (json_get(body, *name) &&
+			    (model->api != &llm_api_openai || strcmp(*name, "thinking") != 0))
+				status = ERR_IN(err, ST_INVALID, "extra_body",
+						"\"%s\" is reserved by draftmill; use %s instead",
+						*name, reserved[i][0]);
+	json_free(body);
+	return status;
+}
+
 enum status llm_api_check(const struct model *model, struct err *err)
 {
 	const struct llm_api *api = model->api;
 	const bool thinks = model->thinking.p && !str_is(model->thinking, "none");
 
-	if (check_thinking(model, err) != ST_OK || check_tier(model, err) != ST_OK)
+	if (check_thinking(model, err) != ST_OK || check_tier(model, err) != ST_OK ||
+	    (model->extra_body.p && check_extra_body(model, err) != ST_OK))
 		return ST_INVALID;
 	if (!(api->schema_modes >> model->schema_mode & 1))
 		return ERR_IN(err, ST_INVALID, "schema_mode",
@@ -91,6 +131,13 @@ bool llm_api_flex_is_full(const struct model *model, enum response_class class)
 {
 	return model->tier == TIER_FLEX &&
 	       (class == RESPONSE_rate_limited || class == RESPONSE_overloaded);
+}
+
+void llm_api_end_request(struct json_out *o, const struct model *model)
+{
+	if (model->extra_body.p)
+		json_put_raw(o, NULL, str_sub(model->extra_body, 1, model->extra_body.n - 2));
+	json_close(o, '}');
 }
 
 static void put_text_part(struct json_out *o, struct str text,

@@ -61,7 +61,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	put_schema(&o, model->schema_mode, buf_view(&prompt->schema));
 	put_thinking(&o, model);
 	json_close(&o, '}');
-	json_close(&o, '}');
+	llm_api_end_request(&o, model);
 }
 
 /* An unknown count, -1, makes the sum unknown. */

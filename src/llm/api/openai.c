@@ -91,7 +91,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 		json_put_bool(&o, "stream", true);
 		json_put_raw(&o, "stream_options", STR_OF("{\"include_usage\":true}"));
 	}
-	json_close(&o, '}');
+	llm_api_end_request(&o, model);
 }
 
 /* prompt_tokens includes the cached tokens, and completion_tokens includes the reasoning. xAI and

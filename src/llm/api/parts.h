@@ -9,6 +9,9 @@
 /* Writes the "temperature" member if the model is configured to send it. */
 void llm_api_put_temperature(struct json_out *, const struct model *);
 
+/* Writes the members of the model's extra_body, and closes the request. */
+void llm_api_end_request(struct json_out *, const struct model *);
+
 /* The member of a text part that ends a prefix to cache. Its value is JSON. */
 struct cache_breakpoint {
 	const char *key, *value;

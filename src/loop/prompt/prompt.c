@@ -302,7 +302,8 @@ int64_t prompt_bytes(const struct history *history, const struct call *call, str
 
 	prompt_write(history, call, &p);
 	const bool full = p.system.full || p.user.full || p.schema.full;
-	const int64_t n = (int64_t)(p.system.n + p.user.n + p.schema.n);
+	const size_t n_extra = call->role == ROLE_TOOL ? 0 : call->model->extra_body.n;
+	const int64_t n = (int64_t)(p.system.n + p.user.n + p.schema.n + n_extra);
 
 	prompt_release(keep ? keep : &p);
 	if (keep)
