@@ -1,4 +1,4 @@
-# The nightly batch on Kubernetes 1.27 or later. See ../manual/recipes.md for the setup.
+# The nightly batch on Kubernetes 1.27 or later. See ../manual/backfills.md for the setup.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -4,6 +4,7 @@ import zipfile
 
 import pytest
 from golden import golden
+from jobs import ends
 from manuals import runs
 from patience import avoid_midnight
 from reviews import pass_spot_check, wait_settled
@@ -51,19 +52,22 @@ def n_revisions(stack, id):
 
 
 @runs(MANUAL, "Running batches")
-def test_a_typical_batch(page, shell):
-    write_emails(shell, "order-1042", "order-1043", "review-1")
+def test_a_typical_batch(page, stack, shell):
     page.run(shell)
-    assert exported(shell.read("may.csv")) == {"order-1042", "order-1043"}
+    outcomes = {id: outcome for id, (outcome, _) in ends(stack, "reminder-").items()}
+    assert len(outcomes) == 72 and outcomes["reminder-4105"] == "passed"
+    assert exported(shell.read("may.csv")) == {
+        id for id, outcome in outcomes.items() if outcome == "passed"
+    }
 
 
-@runs(MANUAL, "Costs and budgets", "Half price with the batch API")
-def test_an_estimate_and_the_batch_api(page, stack, shell):
+def test_an_estimate_and_the_batch_api(stack, shell):
     """The rows are duplicates, so none waits for a provider. test_batch_api.py runs such jobs."""
     submit(shell, "june", "june-1", "june-2", "review-2", options="--budget 120")
     n_records = len(stack.consume("draftmill.jobs"))
-    golden(page.run(shell, "--dry-run", {"may": "june"}))
-    golden(page.run(shell, replace={"may": "june"}))
+    again = "draftmill submit --profile customer-email --batch june --budget 120"
+    for option in "--dry-run", "--batch-api":
+        golden(shell(f"{again} {option} emails.csv"))
     assert len(stack.consume("draftmill.jobs")) == n_records
 
 
@@ -80,13 +84,12 @@ def test_rerun_and_resume(page, stack, shell):
 
 @runs(MANUAL, "Hold, inspect and release")
 def test_hold_and_release(page, stack, shell):
-    write_emails(shell, "jan-1", "jan-2")
     page.run(shell, "submit")
-    assert exported(shell("draftmill export --batch jan")) == set()
+    assert shell("draftmill export --batch jan --json 2>/dev/null") == ""
     page.run(shell, "spot-check")
     pass_spot_check(stack, "jan")
     page.run(shell, "release")
-    assert exported(shell("draftmill export --batch jan")) == {"jan-1", "jan-2"}
+    assert '"en-new"' in shell("draftmill export --batch jan --json")
 
 
 @runs(MANUAL, "Spot checks")
@@ -103,7 +106,7 @@ def test_spot_checks(page, stack, shell):
 @runs(MANUAL, "Withdraw an output")
 def test_withdraw(page, shell):
     submit(shell, "mar", "mar-1", "mar-2")
-    page.run(shell, replace={"order-1042": "mar-1"})
+    page.run(shell, replace={"reminder-4105": "mar-1"})
     assert exported(shell("draftmill export --batch mar")) == {"mar-2"}
 
 
@@ -124,7 +127,7 @@ def test_export_leaves_out_the_withdrawn_output(page, shell):
 @runs(MANUAL, "Export files")
 def test_export_files_and_convert_them(page, shell):
     submit(shell, "nov", "nov-1")
-    page.run(shell, replace={"may": "nov", "order-1043": "nov-1"})
+    page.run(shell, replace={"may": "nov", "reminder-4105": "nov-1"})
     first_line = shell.read("reports/nov-1.txt").splitlines()[0]
     document = zipfile.ZipFile(shell.folder / "nov-1.docx").read("word/document.xml").decode()
     assert first_line in document

@@ -10,11 +10,12 @@ import pytest
 import yaml
 from jobs import ends, job, send, wait_ended
 from manuals import runs
+from shell import Shell
 from stack import DRAFTMILL, PATIENCE_S, ROOT, own_config, replace_in, wait_until
 
 RECIPES = pathlib.Path(ROOT, "config/recipes")
 PATH = f"{os.path.dirname(DRAFTMILL)}:{RECIPES}:{os.environ['PATH']}"
-MANUAL = "config/manual/recipes.md"
+MANUAL = "config/manual/backfills.md"
 INSTALLED = {"/usr/share/draftmill/config/recipes": RECIPES}
 CAMPAIGN = "\ncampaign: renewals\nmode:"
 NIGHTLY = f"nightly customer-email {RECIPES}/renewals.sql"
@@ -72,7 +73,20 @@ def test_a_night_without_rows_is_done(stack):
     assert run(stack, f"{NIGHTLY} --batch quiet", SOURCE_CONNINFO=source) == 0
 
 
-@runs("config/manual/recurring.md", "Submit on a schedule")
+@runs(MANUAL, "Scheduled backfills")
+def test_the_second_run_of_a_backfill_is_free(page, own_stack):
+    with Shell(own_stack) as shell:
+        own_stack.start_worker()
+        page.run(shell, "monday")
+        n_calls = len(own_stack.model.ledger())
+        page.run(shell)
+        assert len(own_stack.model.ledger()) == n_calls
+        outcomes = [outcome for outcome, _ in ends(own_stack).values()]
+        assert len(outcomes) == 6
+        assert len(list(shell.folder.glob("reports/*.md"))) == outcomes.count("passed") > 0
+
+
+@runs(MANUAL, "Submit on a schedule")
 def test_by_hand(page, stack, tmp_path):
     commands = []
     page.run(
@@ -80,7 +94,7 @@ def test_by_hand(page, stack, tmp_path):
         replace={
             **INSTALLED,
             "/etc/draftmill/operator": "/dev/null",
-            "nightly reminders /etc/draftmill/overdue.sql": NIGHTLY,
+            "/etc/draftmill/renewals.sql": RECIPES / "renewals.sql",
         },
     )
     config = own_config(tmp_path)
@@ -90,7 +104,7 @@ def test_by_hand(page, stack, tmp_path):
     )
     stack.sql("INSERT INTO mine.subscription (name) VALUES ('Baker'), ('Sato')")
     own = {"DRAFTMILL_CONFIG": config, "PGOPTIONS": "-csearch_path=mine"}
-    command = " && ".join(commands) + " --hold --batch by-hand"
+    command = " && ".join(commands) + " --complete --hold --batch by-hand"
     assert run(stack, command, **own) == 0
 
     def n_held():

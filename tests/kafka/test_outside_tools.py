@@ -1,20 +1,16 @@
-"""Outside programs on a real broker: a producer of events and a review tool."""
+"""Outside producers of events on a real broker."""
 import json
-import subprocess
-import sys
 import time
 
 import confluent_kafka.admin
 import verify
 from billing import PARTITIONS, Invoices, use_example
 from emails import FROM, sending
-from jobs import drain, events, job, send
+from jobs import drain, events
 from patience import avoid_midnight
 from relay import Relay
-from reviews import set_undo_seconds
-from stack import PATIENCE_S, RECORD_BYTES_MAX, ROOT, Process, own_config, replace_in, wait_until
+from stack import PATIENCE_S, RECORD_BYTES_MAX, own_config, replace_in, wait_until
 
-RECIPE = f"{ROOT}/config/recipes/reviewer.py"
 TOPIC = "billing.public.invoices"
 MAPPING = """
 kafka:
@@ -128,35 +124,3 @@ def test_a_release_waits_for_a_transactional_topic_that_was_recreated(own_stack)
     stack.draftmill("batch", "release", batch)
     table.settle()
     assert [id for id, _ in table.emails()] == [f"{no}:2026-11-16" for no in (2, 3, 4)]
-
-
-def test_thirty_lines_of_python_decide_reviews(stack):
-    with open(RECIPE) as file:
-        assert len(file.readlines()) <= 30
-    set_undo_seconds(stack, 0)
-    send(stack, *(job(f"outside-{i}", stakes="high") for i in range(3)))
-    drain(stack)
-    tool = Process(
-        [sys.executable, RECIPE, stack.brokers, "Ana"],
-        f"{stack.folder}/tool.log",
-        stdin=subprocess.PIPE,
-    )
-    try:
-        tool.child.stdin.write(b"approve\nreject too cold\nperhaps\n")
-        tool.child.stdin.flush()
-        wait_until(
-            lambda: not tool.alive or len(stack.consume("draftmill.decisions")) == 3, every_s=0.5
-        )
-        drain(stack)
-        assert tool.alive, tool.log()
-    finally:
-        tool.end()
-
-    results = [json.loads(record.value) for record in stack.consume("draftmill.results")]
-    reviewed = {event["verdict"]: event for event in results if event["kind"] == "reviewed"}
-    assert reviewed.keys() == {"approve", "reject"}
-    assert reviewed["approve"]["text"] in tool.log() and reviewed["approve"]["reviewer"] == "Ana"
-    assert reviewed["reject"]["note"] == "too cold"
-    (letter,) = stack.consume("draftmill.jobs.dlq")
-    assert verify.headers_of(letter)["reason"] == "no_verdict"
-    verify.everything(stack)

@@ -2,7 +2,7 @@
 
     @runs("config/manual/batches.md", "Withdraw an output")
     def test_withdraw(page, shell):
-        page.run(shell, replace={"order-1042": "email-1"})
+        page.run(shell, replace={"reminder-4105": "email-1"})
 
 scripts/checks/manual reads these decorators from the sources. It reports each block of commands
 that no decorator claims, unless UNTESTED lists it.
