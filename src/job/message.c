@@ -244,6 +244,14 @@ static enum dead_reason read_value(struct arena *a, struct str bytes, struct mes
 	return reason;
 }
 
+/* Whether @value could be the first line of an object that has several. */
+static bool is_first_line(struct str value)
+{
+	value = str_trim(value);
+	return str_starts(value, "{") && !str_has(value, "\n") &&
+	       strchr(",{[", value.p[value.n - 1]);
+}
+
 enum dead_reason message_read(struct arena *a, const struct record *record, struct message *out,
 			      struct err *err)
 {
@@ -251,6 +259,11 @@ enum dead_reason message_read(struct arena *a, const struct record *record, stru
 
 	*out = (struct message){0};
 	reason = read_value(a, record->value, out, err);
+	if (reason == DEAD_not_json && record->topic.p && is_first_line(record->value))
+		reason = ERR_SET(
+			err, reason,
+			"the JSON is incomplete; put it on one line, because producers such as "
+			"kcat send each line as a message");
 	if (reason == DEAD_NONE)
 		reason = read_envelope(a, record, out, err);
 	if (reason == DEAD_NONE)
