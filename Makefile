@@ -68,7 +68,7 @@ for_test     = $(filter-out -O% -g -D_FORTIFY_SOURCE%,$(1))
 COMPILE      = $(CC) $(C11) $(HARDEN) $(INCLUDES) $(CPPFLAGS) $(CFLAGS)
 COMPILE_TEST = $(CC) $(C11) $(SANITIZE) -DDRAFTMILL_FAILPOINTS $(INCLUDES) \
 	$(call for_test,$(CPPFLAGS) $(CFLAGS))
-COMPILE_TOOL = $(CC) $(C11) -pthread $(CPPFLAGS) $(CFLAGS)
+COMPILE_TOOL = $(CC) $(C11) $(HARDEN) -pthread $(CPPFLAGS) $(CFLAGS)
 LINK         = $(CC) $(HARDEN_LD) $(COVER_LD) $(CFLAGS) $(LDFLAGS)
 LINK_TEST    = $(CC) $(SANITIZE) $(COVER_LD) $(call for_test,$(CFLAGS)) $(LDFLAGS)
 LIBS         = -Wl,--as-needed $(PKG_LIBS) -pthread -lm $(LDLIBS)
@@ -108,7 +108,7 @@ fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call helpers,
 
 .PHONY: all test test-all test-external test-e2e test-alone test-fuzz test-kafka test-model \
 	test-vendors test-debian \
-	golden check bench bench-quality coverage demo format install deb test-package clean help lint \
+	golden check bench bench-quality coverage demo local format install deb test-package clean help lint \
 	tools unit trace property corpus smoke fuzz e2e crash kafka vendors debian FORCE \
 	test-container container requirements
 .DELETE_ON_ERROR:
@@ -116,7 +116,8 @@ ifneq ($(filter clean,$(MAKECMDGOALS)),)
 .NOTPARALLEL: # for `make clean all`
 endif
 
-all: $(BUILD)/draftmill ## build the program, build/draftmill
+SIMULATOR := $(filter %/model_sim,$(TOOLS))
+all: $(BUILD)/draftmill $(SIMULATOR) ## build the program, build/draftmill
 
 test: ## run the quick suite: unit, trace, property, fuzz corpus and main end-to-end tests
 	scripts/install-packages --test
@@ -200,6 +201,11 @@ demo: ## run a batch of emails end to end; scripts/demo lists the options
 	+@BUILD=$(BUILD) scripts/support/demo-build
 	@BUILD=$(BUILD) MODEL='$(MODEL)' UI='$(UI)' PROFILE='$(PROFILE)' scripts/demo
 
+local: ## run PostgreSQL, Apache Kafka, a worker and a simulated model until Ctrl-C
+	@scripts/install-packages --local
+	+@BUILD=$(BUILD) scripts/support/demo-build
+	@exec $(BUILD)/draftmill local --simulate
+
 format: ## format the C files with clang-format, and the Python files with Black
 	scripts/install-packages --check
 	find src include tests -name '*.[ch]' -exec clang-format -i {} +
@@ -212,6 +218,7 @@ SHIPPED = $(wildcard $(filter config/% sql/% scripts/local/%, \
 PROGRAM := $(BUILD)/draftmill
 install: all ## install into PREFIX (/usr/local), under DESTDIR if set
 	install -D -m 755 $(PROGRAM) $(DESTDIR)$(PREFIX)/bin/draftmill
+	install -D -m 755 $(SIMULATOR) $(DESTDIR)$(PREFIX)/lib/draftmill/model_sim
 	install -d $(DESTDIR)$(PREFIX)/share/draftmill $(DESTDIR)$(PREFIX)/share/man/man1 \
 		$(DESTDIR)$(PREFIX)/share/bash-completion/completions \
 		$(DESTDIR)$(PREFIX)/lib/systemd/system
@@ -224,7 +231,7 @@ install: all ## install into PREFIX (/usr/local), under DESTDIR if set
 deb: ## build the package for this Debian release in build/deb
 	scripts/install-packages --deb
 	rm -rf $(BUILD)/deb $(BUILD)/package
-	+$(MAKE) $(BUILD)/package/draftmill
+	+$(MAKE) $(BUILD)/package/draftmill $(SIMULATOR)
 	+$(MAKE) -s -o all install PREFIX=/usr PROGRAM=$(BUILD)/package/draftmill \
 		DESTDIR=$(BUILD)/package/root
 	config/package/pack $(BUILD)/package/root $(VERSION) $(BUILD)/deb
@@ -315,7 +322,7 @@ $T/property/test_run: private LIBS += -Wl,--allow-multiple-definition
 # Simulators of external services. Each is a single C file that uses no code from src/.
 $(TOOLS): $T/lib/%: tests/lib/%.c $(BUILD)/flags $(BUILD)/link-flags
 	$(call say,LD)
-	$(Q)$(COMPILE_TOOL) $(LDFLAGS) -MMD -MP -MF $@.d -o $@ $< $(LIBS)
+	$(Q)$(COMPILE_TOOL) $(HARDEN_LD) $(LDFLAGS) -MMD -MP -MF $@.d -o $@ $< $(LIBS)
 
 # Tests are instrumented too, only to give each program its own %m. Otherwise programs that link the
 # same objects in another order share a file, and all but the first lose their counts. Fakes are

@@ -10,7 +10,7 @@ time_zone: UTC
 # Kafka connection and topics.
 kafka:
   # Comma-separated list of bootstrap brokers, each as HOST:PORT. Default: `localhost:9092`.
-  brokers: localhost:9092
+  #brokers: localhost:9092
   # Program and arguments to run, without a shell, that print a SASL/OAUTHBEARER token. It runs
   # again before the token expires. Type: list of strings (not empty).
   #token_command:
@@ -32,7 +32,7 @@ kafka:
 database:
   # PostgreSQL connection string, without a password. Omitted parameters are taken from PGHOST,
   # PGPASSFILE and the other libpq variables. Default: `dbname=draftmill user=draftmill_worker`.
-  conninfo: dbname=draftmill user=draftmill_worker
+  #conninfo: dbname=draftmill user=draftmill_worker
   # Program and arguments to run, without a shell, before each connection. The first line of its
   # output is used as the password. Type: list of strings (not empty).
   #password_command:

@@ -25,7 +25,7 @@ struct job;
 enum servers {
 	SERVERS_DEFAULT, /* neither is set */
 	SERVERS_NAMED,	 /* the file, the environment or a flag sets at least one of them */
-	SERVERS_LOCAL,	 /* neither is set, but `draftmill local` has run in the file's directory */
+	SERVERS_LOCAL,	 /* neither is set, but `draftmill local` has run in local_directory */
 };
 
 /* The relay of `draftmill send`. */
@@ -38,6 +38,7 @@ struct smtp_settings {
 	int64_t max_per_second;	  /* in thousandths, for all senders together; 0: no limit */
 	const char **test_domain; /* in ASCII; none: that of each email's sender */
 	int n_test_domain;
+	bool is_forbidden; /* because the models are simulated */
 };
 
 struct settings {
@@ -49,6 +50,12 @@ struct settings {
 	int64_t modified_ms; /* when the file was last changed, in Unix time */
 	bool is_project;     /* the file was found in the working directory */
 	enum servers servers;
+	/* Where `draftmill local` keeps .draftmill/: next to a project's or a named file, and
+	 * otherwise in the working directory. */
+	const char *local_directory;
+	/* The simulator that stands in for all providers; NULL: the models are real. It is not a
+	 * setting. Only scripts/local/services.sh sets it, for a database that sends no emails. */
+	const char *simulator_url;
 
 	/* The rows of settings.c describe the other members. */
 	const char *kafka_brokers, *kafka_group, *kafka_topic_prefix;

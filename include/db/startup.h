@@ -10,6 +10,10 @@
 /* ST_INVALID: the user cannot read and append to the audit trail, or can modify it. */
 enum status startup_check_privileges(struct pg *, struct err *err) MUST_CHECK;
 
+/* ST_INVALID: the database is a simulation and the models are real, or the other way around. Only
+ * a simulation is kept from sending emails, so the two must never mix. */
+enum status startup_check_simulation(struct pg *, bool is_simulated, struct err *err) MUST_CHECK;
+
 /* All records of the partition below @next_offset are settled. */
 struct intake_offset {
 	struct str cluster, topic;

@@ -130,9 +130,58 @@ start_database() { # DIRECTORY
 		-c listen_addresses= -c unix_socket_directories="$socket_directory"
 	wait_until postgres "$bin/pg_isready" -q -d "$(conninfo_of postgres)" || fail postgres
 
+	psql=$bin/psql
 	DRAFTMILL_DATABASE_CONNINFO=$(conninfo_of postgres)
 	export DRAFTMILL_DATABASE_CONNINFO
 	in_directory='' as_user='' run migrate "$draftmill" migrate
+}
+
+# Records whether the models are `real` or `simulated`, and fails if the database has work of the
+# other kind. A simulation sends no emails, and has no undo period, so decisions take effect at once.
+claim_database() { # KIND
+	"$psql" -Xq -1 -v ON_ERROR_STOP=1 -v kind="$1" -d "$DRAFTMILL_DATABASE_CONNINFO" -f - \
+		>>"$logs/claim.log" 2>&1 <<-'END'
+			set search_path = draftmill;
+			select exists (select from simulation) <> (:'kind' = 'simulated') as differs \gset
+			\if :differs
+			do $$ begin
+				assert not exists (select from job_key) and not exists (select from batch);
+			end $$;
+			truncate simulation, undo_window;
+			insert into simulation select where :'kind' = 'simulated';
+			insert into undo_window select 0 where :'kind' = 'simulated';
+			\endif
+		END
+}
+
+# ---- Kafka ----
+
+# Prints the broker's address and login as librdkafka's properties, for `kcat -F`.
+kcat_config() {
+	local variable property
+
+	echo "bootstrap.servers=$DRAFTMILL_KAFKA_BROKERS"
+	for variable in "${!DRAFTMILL_KAFKA_OPTIONS_@}"; do
+		property=${variable#DRAFTMILL_KAFKA_OPTIONS_}
+		property=${property//_/.}
+		echo "${property,,}=${!variable}"
+	done
+}
+
+# ---- the simulated model ----
+
+# Exports the variable that makes draftmill use it for all models. Workers then refuse a database
+# that is not claimed for it.
+start_simulator() { # SLOWDOWN
+	local simulator
+
+	# Next to the regular build, the test build, or the installed program.
+	for simulator in "${draftmill%/*}"/{test/lib,lib,../lib/draftmill}/model_sim; do
+		[ ! -x "$simulator" ] || break
+	done
+	start model "$simulator" --port 0 --key '' --testing 0 --scale "$1"
+	wait_for_line model '"port":[0-9]+' || fail model
+	export DRAFTMILL_SIMULATOR=http://127.0.0.1:${line#*:}/v1
 }
 
 # ---- draftmill ----

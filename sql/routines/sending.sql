@@ -13,8 +13,18 @@
 -- Each query of `email` fits one index, by its order or by a subquery with `offset 0`. Once the
 -- table is analyzed, the planner would otherwise read the whole queue through a smaller index.
 
+-- The two ways to a relay, a sender and a test copy, begin with this.
+create or replace function require_real_models() returns void
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	if exists (select from simulation) then
+		raise exception 'this database is a simulation, and its outputs are never emailed';
+	end if;
+end $$;
+
 create or replace function register_sender() returns bigint
 language sql security definer set search_path = draftmill, pg_temp as $$
+	select require_real_models();
 	delete from sender where lease_until < now() - interval '7 days';
 	select nextval('worker_worker_id_seq');
 $$;

@@ -121,8 +121,13 @@ static void put_yaml_row(void *arena, const char *key, const struct field_row *r
 			putchar('\n');
 		put_wrapped(arena_printf(arena, "%s# ", indent).p, explain(arena, row),
 			    YAML_COLUMNS);
+		/* `draftmill local` refuses a file that names a server. */
+		const bool names_server =
+			!strcmp(key, "kafka.brokers") || !strcmp(key, "database.conninfo");
+
 		if (row->fallback)
-			printf("%s%s: %s\n", indent, row->key, row->fallback);
+			printf("%s%s%s: %s\n", indent, names_server ? "#" : "", row->key,
+			       row->fallback);
 		else
 			printf("%s#%s:\n", indent, row->key);
 	}

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { N_FIXED_ARGUMENTS = 6 };
+enum { N_FIXED_ARGUMENTS = 8 };
 
 /* The settings file itself may be a link, and the project is where that link is. */
 static const char *absolute_path(struct invocation *cmd, const char *path)
@@ -49,11 +49,19 @@ static int run(struct invocation *cmd)
 {
 	const struct settings *settings = &cmd->settings;
 	const char *user = command_user_name();
-	const bool is_chosen = settings->is_project || cmd->config || getenv("DRAFTMILL_CONFIG");
+	const bool is_named = cmd->config || getenv("DRAFTMILL_CONFIG");
+	const bool is_chosen = settings->is_project || is_named;
+	const bool is_simulated = command_value(cmd, "simulate");
+	/* Outside a project, the settings may be those of production, with its relay. */
+	const bool may_send = is_chosen && !is_simulated;
 
-	if (!settings->path || (!is_chosen && settings->servers == SERVERS_NAMED))
+	if (!settings->path)
+		command_die(cmd, EXIT_CONFIG, "there are no settings; run `draftmill init` first");
+	if (!is_chosen && settings->servers == SERVERS_NAMED)
 		command_die(cmd, EXIT_CONFIG,
-			    "run `draftmill init` first, because this directory has no %s",
+			    "this directory has no %s, and the default settings or the environment "
+			    "name other servers; unset kafka.brokers and database.conninfo, or run "
+			    "`draftmill init` first",
 			    SETTINGS_PROJECT);
 	if (settings->servers == SERVERS_NAMED)
 		command_die(cmd, EXIT_CONFIG,
@@ -71,9 +79,13 @@ static int run(struct invocation *cmd)
 	argv[0] = file_path(cmd->a, settings_data_directory(cmd->a), "scripts/local/run");
 	argv[1] = program;
 	argv[2] = absolute_path(cmd, settings->path);
-	argv[3] = user ? user : "local";
-	argv[4] = settings->smtp.url ? settings->smtp.url : "";
-	argv[5] = sending_profile(cmd->profiles);
+	argv[3] = absolute_path(cmd, file_path(cmd->a, settings->local_directory, ".draftmill"));
+	argv[4] = user ? user : "local";
+	argv[5] = is_simulated ? "simulated" : "real";
+	argv[6] = may_send && settings->smtp.url ? settings->smtp.url : "";
+	argv[7] = may_send ? sending_profile(cmd->profiles) : "";
+	if (is_named)
+		setenv("DRAFTMILL_CONFIG", argv[2], true);
 	for (int i = 0; i < cmd->n_flag; i++)
 		argv[N_FIXED_ARGUMENTS + i] =
 			arena_printf(cmd->a, "--%s=%s", cmd->flag[i].key, cmd->flag[i].value).p;
@@ -81,14 +93,21 @@ static int run(struct invocation *cmd)
 	command_die(cmd, EXIT_CONFIG, "%s: %s; install draftmill again", argv[0], strerror(errno));
 }
 
+static const struct option options[] = {
+	{"simulate", NULL, "use a simulated model, which needs no API key"},
+	{.name = NULL},
+};
+
 const struct command local_command = {
 	.name = "local",
-	.usage = "",
+	.usage = "[--simulate]",
+	.option = options,
 	.summary = "Run PostgreSQL, Kafka, a worker and the web UI here",
 	.run = run,
-	.notes = "Run it in a directory that `draftmill init` has set up. It prints the web UI's\n"
-		 "address and runs until Ctrl-C. Meanwhile, the other commands use its servers in\n"
-		 "this directory. Everything is kept in .draftmill/, so unfinished batches\n"
-		 "continue the next time. If smtp.url is set, it also runs a sender. See\n"
-		 "config/manual/local.md for details.",
+	.notes =
+		"It runs the project in this directory, or else the shipped profiles, until\n"
+		"Ctrl-C. Meanwhile, the other commands use its servers in this directory.\n"
+		"Everything is kept in .draftmill/, so unfinished batches continue the next time.\n"
+		"If the project sets smtp.url, a sender runs too, except with --simulate. See\n"
+		"config/manual/local.md for details.",
 };

@@ -163,7 +163,7 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 
 	if (!path)
 		path = getenv("DRAFTMILL_CONFIG");
-	const bool is_named = path && path != settings_shipped;
+	const bool is_found = !path, is_named = path && path != settings_shipped;
 
 	if (!is_named)
 		path = path ? file_path(a, settings_data_directory(a), path) : find_file(a);
@@ -174,6 +174,8 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 				 .modified_ms = path ? file_modified_ms(path) : 0};
 	out->user_profiles = user_profiles_of(a, out->directory);
 	out->is_project = path == project_path;
+	out->local_directory = is_found ? "." : out->directory;
+	out->simulator_url = getenv(SIMULATOR_VARIABLE);
 
 	struct node *root =
 		path ? read_yaml(a, path, is_named, errors) : node_new(a, NODE_MAP, str_c(NULL));
@@ -183,8 +185,11 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	if (root->kind != NODE_MAP)
 		return field_reject(&r, root, NULL, "expected a map with keys such as `kafka:`");
 	settings_override(&r, root, flag, n_flag);
-	out->servers = settings_use_local_servers(&r, root, out->directory);
+	out->servers = settings_use_local_servers(&r, root, out);
+	if (out->simulator_url)
+		settings_simulate(a, root, out->simulator_url);
 	field_read(&r, settings_rows, root, out);
+	out->smtp.is_forbidden = out->simulator_url != NULL;
 	settings_check_models(&r, root, out);
 	if (errors->n > n_before)
 		return false;

@@ -12,8 +12,10 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -187,7 +189,7 @@ static void read_environment(struct field_reader *r, struct node *root)
 
 		if (!str_part(&value, "=", &variable) || !value.p ||
 		    !str_starts(variable, VARIABLE_PREFIX) ||
-		    str_is(variable, "DRAFTMILL_CONFIG") ||
+		    str_is(variable, "DRAFTMILL_CONFIG") || str_is(variable, SIMULATOR_VARIABLE) ||
 		    str_starts(variable, "DRAFTMILL_FAILPOINT"))
 			continue;
 		set_variable(r, root, variable, value.p,
@@ -219,16 +221,40 @@ static bool is_displaced(struct arena *a, const char *directory)
 	       !str_eq(origin, arena_printf(a, "%llu %s\n", (unsigned long long)now.st_ino, state));
 }
 
-enum servers settings_use_local_servers(struct field_reader *r, struct node *root,
-					const char *directory)
+static bool is_own(const char *path)
 {
-	const char *path = file_path(r->a, directory, ".draftmill/environment");
+	struct stat status;
+
+	return lstat(path, &status) == 0 && status.st_uid == geteuid();
+}
+
+/* Whether scripts/local/run holds its lock. */
+static bool is_running(struct arena *a, const char *state)
+{
+	const int fd = open(file_path(a, state, "lock"), O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return false;
+	const bool is_locked = flock(fd, LOCK_SH | LOCK_NB) != 0;
+
+	close(fd);
+	return is_locked;
+}
+
+enum servers settings_use_local_servers(struct field_reader *r, struct node *root,
+					struct settings *s)
+{
+	const char *state = file_path(r->a, s->local_directory, ".draftmill");
+	const char *path = file_path(r->a, state, "environment");
 	struct str text, line, variable, value;
 	struct err err;
 
 	if (node_get(node_get(root, STR_OF("kafka")), STR_OF("brokers")) ||
 	    node_get(node_get(root, STR_OF("database")), STR_OF("conninfo")))
 		return SERVERS_NAMED;
+	/* Outside a project, the working directory may be shared by all users, like /tmp. */
+	if (!s->is_project && !strcmp(s->local_directory, ".") && !is_own(state))
+		return SERVERS_DEFAULT;
 	if (access(path, F_OK) != 0 && errno != EACCES)
 		return SERVERS_DEFAULT;
 	if (file_read_trusted(r->a, path, "run the command as that user", &text, &err) != ST_OK) {
@@ -236,11 +262,45 @@ enum servers settings_use_local_servers(struct field_reader *r, struct node *roo
 		return SERVERS_LOCAL;
 	}
 	/* The file names the servers of the original. As in a stopped project, none may answer. */
-	if (is_displaced(r->a, directory))
+	if (is_displaced(r->a, s->local_directory))
 		text = STR_OF("DRAFTMILL_DATABASE_CONNINFO='host=/dev/null'\n"
 			      "DRAFTMILL_KAFKA_BROKERS='127.0.0.1:1'");
-	while (str_part(&text, "\n", &line)) /* NAME='value' */
-		if (str_part(&line, "='", &variable) && str_part(&line, "'", &value))
+	while (str_part(&text, "\n", &line)) { /* NAME='value' */
+		if (!str_part(&line, "='", &variable) || !str_part(&line, "'", &value))
+			continue;
+		if (!str_is(variable, SIMULATOR_VARIABLE))
 			set_variable(r, root, variable, arena_str(r->a, value).p, path);
+		else if (is_running(r->a, state)) /* otherwise anyone may have taken its port */
+			s->simulator_url = arena_str(r->a, value).p;
+	}
 	return SERVERS_LOCAL;
+}
+
+static const struct node_source simulator = {.name = "the simulated model"};
+
+static void simulate_member(struct arena *a, struct node *map, const char *key, const char *value)
+{
+	node_merge(a, map, str_c(key),
+		   &(struct node){.kind = NODE_WORD, .text = str_c(value), .source = &simulator});
+}
+
+void settings_simulate(struct arena *a, struct node *root, const char *url)
+{
+	struct node *providers = node_get(root, STR_OF("providers"));
+	const struct node *models = node_get(root, STR_OF("models"));
+
+	for (struct node *p = providers ? providers->child : NULL; p; p = p->next) {
+		/* A map would be merged, so a null first removes the provider's keys. */
+		node_merge(a, providers, p->key, &(struct node){.kind = NODE_NULL});
+		node_merge(a, providers, p->key,
+			   &(struct node){.kind = NODE_MAP, .source = &simulator});
+		simulate_member(a, p, "base_url", url);
+	}
+	for (struct node *m = models ? models->child : NULL; m; m = m->next) {
+		if (m->kind != NODE_MAP)
+			continue;
+		simulate_member(a, m, "id", arena_printf(a, "simulated-%.*s", STR_ARG(m->key)).p);
+		simulate_member(a, m, "batch_api", "false");
+		simulate_member(a, m, "extra_body", "{}");
+	}
 }

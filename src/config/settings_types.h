@@ -31,13 +31,19 @@ const char *settings_location(struct arena *a, const struct node *map, const cha
 
 /* ---- settings_override.c ---- */
 
+#define SIMULATOR_VARIABLE "DRAFTMILL_SIMULATOR" /* has settings.simulator_url */
+
 /* Applies the environment variables and then the flags to the file's tree. May report errors. */
 void settings_override(struct field_reader *, struct node *root, const struct flag *, int n_flag);
 
 /* Unless the tree names a server, applies the variables that `draftmill local` has written below
- * @directory. It is all or nothing, so that no command mixes a local server with another one. */
+ * local_directory. It is all or nothing, so that no command mixes a local server with another one.
+ * May set simulator_url. */
 enum servers settings_use_local_servers(struct field_reader *, struct node *root,
-					const char *directory);
+					struct settings *);
+
+/* Points all providers at the simulator, without their keys, and says so in each model's ID. */
+void settings_simulate(struct arena *, struct node *root, const char *url);
 
 /* Returns the variable that sets @key: DRAFTMILL_KAFKA_TOPIC_PREFIX for kafka.topic_prefix. */
 struct str settings_variable(struct arena *, struct str key);

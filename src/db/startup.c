@@ -19,6 +19,26 @@ static const char privileges_sql[] =
 	" string_agg(t, ', ') filter (where has_table_privilege(q, 'UPDATE, DELETE, TRUNCATE'))"
 	" from unnest(string_to_array($1, ' ')) t, lateral (values ('draftmill.' || t)) v (q)";
 
+enum status startup_check_simulation(struct pg *pg, bool is_simulated, struct err *err)
+{
+	struct pg_rows *rows;
+	const enum status status =
+		pg_query(pg, "select count(*) from draftmill.simulation", NULL, 0, &rows, err);
+
+	if (status != ST_OK)
+		return status;
+	const bool is_simulation = pg_int(rows, 0, 0) > 0;
+
+	pg_rows_free(rows);
+	if (is_simulation && !is_simulated)
+		return err_set(err, ST_INVALID,
+			       "this database is a simulation; use another one for real models");
+	if (is_simulated && !is_simulation)
+		return err_set(err, ST_INVALID,
+			       "this database is for real models; unset DRAFTMILL_SIMULATOR");
+	return ST_OK;
+}
+
 enum status startup_check_privileges(struct pg *pg, struct err *err)
 {
 	static const struct table *const trail[] = {

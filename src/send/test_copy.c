@@ -82,6 +82,8 @@ struct str test_copy_domains(struct arena *a, const struct smtp_settings *settin
 enum status test_copy_validate(struct arena *a, const struct smtp_settings *settings,
 			       struct str from, struct str address, struct err *err)
 {
+	if (settings->is_forbidden)
+		return err_set(err, ST_INVALID, "a simulated model's outputs are never emailed");
 	if (!email_wire_address(a, address).p)
 		return ERR_CODE(err, ST_INVALID, "not_an_email",
 				"expected one email address, such as name@example.com");

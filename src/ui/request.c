@@ -7,6 +7,7 @@
 #include "base/format/template.h"
 #include "base/os/log.h"
 #include "base/time/timestamp.h"
+#include "config/settings.h"
 #include "files.h"
 #include "format.h"
 #include "job/content.h"
@@ -272,6 +273,7 @@ void request_page(struct ui_request *req, int status, const char *template, cons
 	request_put(req, "version", req->ui->version.p);
 	request_put(req, "user", req->reviewer);
 	json_put_bool(&req->data, "is_operator", req->is_operator);
+	json_put_bool(&req->data, "is_simulated", req->ui->setup.settings->simulator_url != NULL);
 	request_put(req, "token", access_token(req));
 	put_navigation(req);
 	request_fragment(req, status, template);

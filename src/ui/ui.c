@@ -12,6 +12,7 @@
 #include "base/text/text.h"
 #include "config/profiles.h"
 #include "db/migrate.h"
+#include "db/startup.h"
 #include "files.h"
 #include "pages.h"
 #include "pool.h"
@@ -170,6 +171,8 @@ static enum status open_pool(struct ui *ui, struct pool *pool, struct err *err)
 		status = query_json(pg, SQL(ui_privileges), NULL, 0, &rights, err);
 	if (status == ST_OK)
 		status = check_login(rights, is_for_operators, err);
+	if (status == ST_OK)
+		status = startup_check_simulation(pg, ui->setup.settings->simulator_url, err);
 	if (status == ST_OK)
 		status = query_json(pg, SQL(ui_csrf_key), NULL, 0, &key, err);
 	if (status == ST_OK)

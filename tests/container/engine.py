@@ -11,7 +11,7 @@ BASE = re.search("ARG BASE=(.*)", pathlib.Path(ROOT, "config/package/Containerfi
 HOST_NETWORK = "--runtime runc --network host --ulimit nofile=1024:1024 --ulimit nproc=1024:1024"
 MODEL_PORT = 18000
 # For a container's own network, from which the host's loopback cannot be reached.
-MODEL = f"/usr/lib/draftmill/test/lib/model_sim --port {MODEL_PORT} --shares clean=1 --scale 100"
+MODEL = f"/usr/lib/draftmill/model_sim --port {MODEL_PORT} --shares clean=1 --scale 100"
 
 
 def podman(arguments, check=True, timeout_s=START_S):

@@ -127,7 +127,7 @@ def test_install_copies_the_shipped_files_and_no_others(make, tmp_path):
     for name in secrets:
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text("secret")
-    make("-o", "all", "install", "PROGRAM=/bin/true", "DESTDIR=root")
+    make("-o", "all", "install", "PROGRAM=/bin/true", "SIMULATOR=/bin/true", "DESTDIR=root")
     data = tmp_path / "root/usr/local/share/draftmill"
     installed = {str(path.relative_to(data)) for path in data.rglob("*") if path.is_file()}
     assert installed == set(shipped), "list each shipped file in .dockerignore"

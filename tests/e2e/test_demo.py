@@ -1,5 +1,6 @@
 """The demo: its output is short, shows a real result, and says when the model is simulated."""
 import csv
+import json
 import os
 import pathlib
 import pty
@@ -8,9 +9,7 @@ import subprocess
 import urllib.request
 
 import pytest
-from golden import golden, without_numbers
 from jobs import QUICK_MODEL
-from manuals import blocks
 from stack import BUILD, ROOT, Stack
 
 DEMO = f"{ROOT}/scripts/demo"
@@ -25,7 +24,7 @@ def environment(tmp_path):
 
 
 def run_demo(environment, **variables):
-    return subprocess.run(
+    done = subprocess.run(
         [DEMO],
         env={**environment, **variables},
         text=True,
@@ -33,11 +32,14 @@ def run_demo(environment, **variables):
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
     )
+    # On a terminal, the progress takes one line.
+    assert len(re.sub(r"(?m)(^\d+ .*\n)+", "\n", done.stdout).splitlines()) <= 44, done.stdout
+    return done
 
 
 def rows_of(output):
     """Returns {label: text}, with wrapped lines joined."""
-    rows = re.findall(r"^(\w+(?: UI)?) {2,}(.*(?:\n+ {10}.*)*)", output, re.M)
+    rows = re.findall(r"^(\w+(?: UI| \d)?) {2,}(.*(?:\n+ {10}.*)*)", output, re.M)
     return {label: " ".join(text.split()) for label, text in rows}
 
 
@@ -46,29 +48,30 @@ def outputs_of(rows):
         return {row["id"]: row for row in csv.DictReader(file)}
 
 
-def test_it_shows_one_edited_email_and_the_totals(environment):
-    done = run_demo(environment)
+def test_it_shows_a_trail_an_escalation_and_the_totals(environment):
+    done = run_demo(environment, DRAFTMILL_SMTP_URL="smtp://localhost")
     assert done.returncode == 0, done.stdout
-    progress = re.findall(r"^\d+ .*$", done.stdout, re.M)
-    assert progress and len(done.stdout.splitlines()) - len(progress) <= 43
-    assert "\033" not in done.stdout
+    assert "\033" not in done.stdout and len(done.stdout.splitlines()) <= 43
 
     rows = rows_of(done.stdout)
     assert rows["Model"].startswith("SIMULATED") and "make demo UI=1" in rows["Web UI"]
-    assert re.findall(r"draftmill (\w+)", rows["Next"]) == ["init", "try", "local"]
+    assert "make local" in rows["Next"] and rows["Subject"].endswith("(simulated)")
     assert re.match(r"\$0\.[1-9]\d .*simulated", rows["Cost"])
-    assert rows["Flagged"].strip('"') not in rows["Body"] and rows["Critic"]
-    assert rows["Edit"].strip('"') in rows["Body"]
-
-    quoted = rows_of(blocks("README.md", "Quick start")[-1].text)
-    assert "Figures" in quoted and quoted.items() <= rows.items()
+    first = re.fullmatch(
+        r'generated, score 60, verdict fail Flagged "(.*)" Critic .+', rows["Draft 1"]
+    )
+    second = re.fullmatch(r'refined, score 92, verdict pass Edit "(.*)"', rows["Draft 2"])
+    assert first[1] not in rows["Body"] and second[1] in rows["Body"]
+    assert rows["Stop"] == "no_issues"
+    event = json.loads(rows["Review"].partition(": ")[2])
+    assert (event["kind"], event["stop_reason"]) == ("opened", "max_iterations")
 
     outputs = outputs_of(rows)
     passed, refined, need_review = map(int, re.findall(r"\d+", rows["Results"]))
     assert 0 < refined < passed == len(outputs) == 72 - need_review
-    example = outputs[rows["Example"].split()[0]]
+    assert event["job"]["id"] not in outputs
+    example = outputs[rows["Job"].split(",")[0]]
     assert example["pay_url"] in rows["Body"]
-    assert f'amount_cents = {example["amount_cents"]}' in rows["Figures"]
     assert (example["subject"], example["body"].split()) == (rows["Subject"], rows["Body"].split())
 
 
@@ -93,23 +96,21 @@ def test_a_terminal_gets_a_progress_bar_and_the_web_ui(environment):
 
 
 @pytest.mark.parametrize(
-    "shares, has_example, results",
+    "shares, stop_reason, results",
     [
-        ("clean=1", True, [11, 1]),  # one job has high stakes
-        ("stubborn=1", True, [0, 12]),
-        ("refused=1", False, [0, 12]),
+        ("clean=1", "no_issues", [11, 1]),  # one job has high stakes
+        ("stubborn=1", "max_iterations", [0, 12]),
+        ("refused=1", None, [0, 12]),
     ],
 )
-def test_it_runs_on_your_own_server_whatever_the_results(environment, shares, has_example, results):
+def test_it_runs_on_your_own_server_whatever_the_results(environment, shares, stop_reason, results):
     with Stack() as stack:
         model = stack.start_model(key="", shares=shares, **QUICK_MODEL)
         done = run_demo(environment, MODEL="qwen3:8b", OPENAI_BASE_URL=f"{model.url}/v1")
     assert done.returncode == 0, done.stdout
     rows = rows_of(done.stdout)
     assert rows["Model"].startswith("qwen3:8b") and "simulated" not in done.stdout.lower()
-    assert ("Example" in rows) == has_example
-    if has_example:
-        golden(without_numbers(rows["Example"]).partition(" (")[0])
+    assert rows.get("Stop") == stop_reason and "draftmill.review" in rows["Review"]
     assert list(map(int, re.findall(r"\d+", rows["Results"]))) == results
     assert len(outputs_of(rows)) == int(rows["Results"].split()[0])
 

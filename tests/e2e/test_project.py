@@ -118,7 +118,8 @@ def test_the_models_are_the_shipped_ones_of_the_vendor_whose_key_is_set(empty, k
 
 
 def test_commands_outside_a_project_lead_to_init(empty):
-    golden(empty("try invoices.csv", status=65).stderr + empty("local", status=78).stderr)
+    refusal = empty("local --kafka.brokers kafka:9092", status=78).stderr
+    golden(empty("try invoices.csv", status=65).stderr + refusal)
 
 
 def test_the_simulator_states_the_required_values_of_any_variables(empty):

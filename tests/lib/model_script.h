@@ -454,11 +454,23 @@ static const char *read_job(const struct sim_request *q, struct sim_job *c)
 	return scenario < N_SCENARIOS ? NULL : "unknown scenario";
 }
 
+static const char *subject_suffix = ""; /* outside tests, a label that travels with the email */
+
+static void add_subject(json_object *o, const char *text, int n)
+{
+	char *subject;
+
+	if (asprintf(&subject, "%.*s%s", n, text, subject_suffix) < 0)
+		abort();
+	json_object_object_add(o, "subject", json_object_new_string(subject));
+	free(subject);
+}
+
 static void add_subject_and_body(json_object *o, const char *text)
 {
 	const int n = (int)strcspn(text, "\n");
 
-	json_object_object_add(o, "subject", json_object_new_string_len(text, n));
+	add_subject(o, text, n);
 	json_object_object_add(o, "body", json_object_new_string(text + n + 2));
 }
 
@@ -470,12 +482,12 @@ static json_object *parts_of(const struct sim_job *c, const struct format *f, ch
 			    : c->scenario == CLEAN ? 0.95
 						   : 0.55;
 
-	if (c->reminder) {
+	if (c->reminder && c->writes_email) {
 		add_subject_and_body(o, text);
 	} else if (c->writes_email) {
 		char *subject = fill(c, c->letter->subject);
 
-		json_object_object_add(o, "subject", json_object_new_string(subject));
+		add_subject(o, subject, (int)strlen(subject));
 		json_object_object_add(o, "body", json_object_new_string(text));
 		free(subject);
 	} else {

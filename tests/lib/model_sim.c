@@ -6,7 +6,7 @@
  *             [--ledger FILE] [--prompts FILE] [--bill FILE] [--models ID,ID,..]
  *             [--generator-ms N] [--critic-ms N] [--refiner-ms N] [--scale F]
  *             [--fail-429 P] [--fail-500 P] [--cut P] [--drop P]
- *             [--reasoning TOKENS] [--inline 1] [--flex 0] [--cold-cache 1]
+ *             [--reasoning TOKENS] [--inline 1] [--flex 0] [--cold-cache 1] [--testing 0]
  *
  *   --ledger     logs each complete response as a JSON line, before it is sent
  *   --prompts    logs the role and both prompts of each request on arrival
@@ -17,6 +17,7 @@
  *   --flex 0     serves flex requests on the standard tier
  *   --cold-cache 1  starts with an empty prompt cache, which then fills; see model_cache.h
  *   --key ""     requires no API key
+ *   --testing 0  labels subjects as simulated, and has no ledger or /control; for users
  *
  * It prints {"port":N} once it is listening. It exits on SIGTERM and SIGINT, and when its
  * parent dies.
@@ -106,9 +107,9 @@ static const struct {
 
 static struct {
 	double port, scale, role_ms[N_ROLES], share[N_FAULTS];
-	double reasoning, is_inline, flex;
+	double reasoning, is_inline, flex, is_testing;
 	const char *key, *bill, *ledger, *prompts, *shares, *models;
-} options = {.flex = 1, .scale = 1, .role_ms = {60, 25, 40, 1}};
+} options = {.flex = 1, .is_testing = 1, .scale = 1, .role_ms = {60, 25, 40, 1}};
 
 static struct {
 	enum fault fault;
@@ -451,7 +452,7 @@ static void prepare_completion(struct client *c, json_object *root, uint64_t req
 
 	add_text(response, "service_tier", is_flex(root) && options.flex ? "flex" : "default");
 	bill_note(response);
-	if (!is_probe(q))
+	if (!is_probe(q) && options.is_testing)
 		c->note = note_for(request, response, a, q->schema);
 	response = dialect_response(dialect, response);
 	client_prepare(c, 200, extra, json_text(response));
@@ -625,7 +626,7 @@ static void handle(struct client *c, const char *method, const char *path, const
 	dialect = is_post ? dialect_of(path) : CHAT;
 	if (is_post && (dialect != CHAT || ends_in(path, "/chat/completions"))) {
 		complete(c, path, body);
-	} else if (is_post && !strcmp(path, "/control")) {
+	} else if (is_post && !strcmp(path, "/control") && options.is_testing) {
 		handle_control(c, body);
 	} else if (is_post && !strcmp(path, "/reset")) {
 		reset();
@@ -688,6 +689,7 @@ static void read_options(int argc, char **argv)
 		{"--drop", &options.share[DROP], NULL},
 		{"--key", NULL, &options.key},
 		{"--bill", NULL, &options.bill},
+		{"--testing", &options.is_testing, NULL},
 		{"--flex", &options.flex, NULL},
 		{"--cold-cache", &cache_is_cold, NULL},
 		{"--ledger", NULL, &options.ledger},
@@ -736,6 +738,8 @@ int main(int argc, char **argv)
 	int port;
 
 	read_options(argc, argv);
+	if (!options.is_testing)
+		subject_suffix = " (simulated)";
 	if (options.shares)
 		read_shares(options.shares);
 	end_with_parent();

@@ -292,12 +292,14 @@ static void print_error(void *owner, const struct err *err)
 void command_read_settings(struct invocation *cmd, const char *path)
 {
 	struct diagnostics errors = {.report = print_error};
-	enum log_level level;
+	enum log_level level = LOG_INFO;
 
 	if (!settings_read(cmd->a, path, cmd->flag, cmd->n_flag, &cmd->settings, &errors))
 		leave(cmd, EXIT_CONFIG);
 	if (log_level_read(str_c(cmd->settings.log_level), &level))
 		log_set_level(level);
+	if (cmd->settings.simulator_url && level <= LOG_INFO)
+		fprintf(stderr, "note: the model is simulated, so nothing is billed or emailed\n");
 	pg_password_command(cmd->settings.password_command);
 	kafka_token_command(cmd->settings.token_command);
 }

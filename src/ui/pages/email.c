@@ -143,6 +143,8 @@ static const char *send_test_copy(struct ui_request *req, const struct job_view 
 	const struct smtp_settings *relay = &req->ui->setup.settings->smtp;
 	struct err err;
 
+	if (relay->is_forbidden)
+		return tr(req, "A simulated model's outputs are never emailed.", NULL);
 	if (!relay->url)
 		return tr(req,
 			  "The web UI has no relay. Ask your engineer to set smtp.url, and to "

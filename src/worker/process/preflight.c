@@ -40,7 +40,8 @@ bool preflight_database(const struct settings *settings, struct diagnostics *err
 	else if (pg_refuse_shared_sessions(pg, conninfo, &err) != ST_OK)
 		diagnostics_add(errors, "database.conninfo", "%s", err.text);
 	else if (migrate_check(pg, &program_schema, &err) != ST_OK ||
-		 startup_check_privileges(pg, &err) != ST_OK)
+		 startup_check_privileges(pg, &err) != ST_OK ||
+		 startup_check_simulation(pg, settings->simulator_url, &err) != ST_OK)
 		diagnostics_add(errors, "database", "%s", err.text);
 	const bool is_reachable = pg != NULL;
 	pg_free(pg);
@@ -69,6 +70,8 @@ static enum status check_database(const struct settings *s, struct err *err)
 		err_at(err, "database.conninfo: ");
 	else
 		status = migrate_check(pg, &program_schema, err);
+	if (status == ST_OK)
+		status = startup_check_simulation(pg, s->simulator_url, err);
 	pg_free(pg);
 	return status;
 }
