@@ -18,6 +18,7 @@ import pytest
 from engine import BASE, BUILD_S, HOST_NETWORK, MODEL, MODEL_PORT, START_S, podman
 from jobs import QUICK_MODEL, try_totals
 from manuals import runs
+from quick_start import take_a_job_all_the_way
 from stack import ROOT, Process, Stack, wait_until
 from ui import Person
 
@@ -141,17 +142,24 @@ def test_the_production_image_is_small_and_runs_as_a_normal_user(page, images):
     assert run("draftmill-local", "find /usr -type f -perm /6000") == ""
 
 
-@runs("README.md", "export PATH=$PWD/scripts/container")
-def test_the_first_use_builds_the_image_and_runs_the_demo(page, project):
+def test_the_first_use_builds_the_image_and_runs_the_demo(project):
     podman("untag draftmill-local")
     del project.env["OPENAI_API_KEY"], project.env["OPENAI_BASE_URL"]
-    project.env["PATH"] = os.environ["PATH"]
-    script = []
-    page.run(script.append, replace={"$PWD": ROOT})
-    output = project("\n".join(script), timeout_s=BUILD_S)
+    output = project("draftmill demo", timeout_s=BUILD_S)
     assert output.startswith("Model     SIMULATED") and "`draftmill demo UI=1`" in output
     with open(re.search(r"^Outputs +(.*)", output, re.M)[1], encoding="utf-8-sig") as file:
         assert len(list(csv.DictReader(file))) == int(re.search(r"Results +(\d+)", output)[1]) > 50
+
+
+@runs("README.md", "# 2.")
+def test_the_quick_start_works_in_the_container(page, project):
+    del project.env["OPENAI_API_KEY"], project.env["OPENAI_BASE_URL"]
+    (project.path / "scripts").symlink_to(f"{ROOT}/scripts")
+    readme = pathlib.Path(ROOT, "README.md").read_text()
+    start, shell = re.findall(r"`(scripts/container/draftmill .*?)`", readme)
+    local = project.start(start)
+    take_a_job_all_the_way(page, lambda command: project(f"{shell} <<'END'\n{command}\nEND"))
+    assert interrupt(local) == 0
 
 
 @pytest.mark.parametrize(

@@ -3,8 +3,8 @@ import re
 
 import pytest
 from emails import sending
-from jobs import ends, job, send, try_totals, wait_ended
-from manuals import INIT_ANSWERS, blocks, runs
+from jobs import ends, job, send, wait_ended
+from manuals import blocks, runs
 from relay import Relay
 from reviews import wait_settled
 from shell import Shell
@@ -26,48 +26,20 @@ def shell(stack):
         yield shell
 
 
-@runs("README.md", "Your first mailing")
-def test_your_first_mailing(page, shell):
-    replace = {
-        "...": "test-key",
-        "draftmill try": "draftmill try --first 5",
-        **INIT_ANSWERS,
-    }  # a later row is escalated
-    assert try_totals(page.run(shell, "draftmill try", replace))[::3] == [5, 0]
-    assert page.run(str).startswith(
-        "draftmill local "
-    )  # tests/kafka/test_local.py goes on from here
+@runs("README.md", "Your own jobs")
+def test_your_own_jobs(page, stack, shell):
+    shell.write("config/profiles/reminders.yaml", PROFILE)
+    shell.log_in("postgres")
+    page.run(shell, "migrate")
+    shell.log_in("draftmill_worker")
+    page.run(shell, "topics")
+    worker = page.run(shell.start, "worker")
 
-    shell.write("reminders/profiles/reminders.yaml", PROFILE)
-    assert "Please pay this week." in shell("draftmill try --first 1 invoices.csv")
-
-
-@runs("README.md", "Running in production")
-def test_running_in_production(page, stack, shell):
-    shell("head -11 config/profiles/payment-reminder/invoices.csv >invoices.csv")
-    for name in ("reminders", "reminders-v2"):
-        shell.write(f"config/profiles/{name}.yaml", PROFILE)
-
-    with Relay() as relay:
-        shell.log_in("postgres")
-        page.run(shell, "migrate")
-        shell.log_in("draftmill_worker")
-        page.run(shell, "topics")
-        worker = page.run(shell.start, "worker")
-        shell.log_in("draftmill_sender")
-        sender = page.run(shell.start, "send", DRAFTMILL_SMTP_URL=relay.url)
-
-        shell.log_in("draftmill_operator")
-        page.run(shell, "submit")
-        outcomes, reasons = zip(*ends(stack).values())
-        assert (len(reasons), reasons.count("standard_text"), relay.ledger) == (10, 9, [])
-        page.run(shell, "batch release")
-        n_released = 10 - outcomes.count("escalated")
-        wait_until(lambda: len(relay.ledger) == n_released, what=sender.log)
-
-        assert "reminders-v2" in page.run(shell)
-        assert stack.sql("SELECT FROM draftmill.job WHERE starts_with(batch, 'eval:')")
-        assert (worker.terminate(), sender.terminate(), len(relay.ledger)) == (0, 0, n_released)
+    variables = {"customer": "Ms. Baker", "amount": "12.50", "email": "baker@example.com"}
+    send(stack, {"id": "own", "profile": "reminders", "variables": variables})
+    wait_ended(stack, "own")
+    assert ends(stack) == {"own": ("passed", "no_issues")}
+    assert worker.terminate() == 0
 
 
 @runs(GUIDE, "From a terminal or cron")

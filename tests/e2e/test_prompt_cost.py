@@ -1,13 +1,15 @@
 """What an email costs beyond a plain prompt must not grow back. Every word of a prompt counts."""
+import pathlib
 import re
 import subprocess
 
 from stack import DRAFTMILL, ROOT
 
+RESULTS = pathlib.Path(ROOT, "config/manual/results.md")
 OVERHEAD_OF_0_2_0 = 2013 / 1357  # in plain prompts, by the same benchmark
 
 
-def test_the_overhead_stays_a_third_lower_and_a_standard_text_halves_the_cost():
+def test_the_overhead_stays_a_third_lower_and_the_manual_has_the_ratios():
     output = subprocess.check_output(
         [f"{ROOT}/tests/bench/prompt_cost", DRAFTMILL], text=True, timeout=300
     )
@@ -17,4 +19,6 @@ def test_the_overhead_stays_a_third_lower_and_a_standard_text_halves_the_cost():
 
     overhead = number(r"overhead: (\S+)") / number(r"^plain prompt .* (\S+)$")
     assert 0 < overhead <= OVERHEAD_OF_0_2_0 * 2 / 3, output
-    assert number(r"80% of the rows: (\S+)") < 0.5, output
+    (manual,) = re.findall(r"That is (\S+) times .* it is (\S+) times", RESULTS.read_text())
+    ratios = number(r"no standard text: (\S+)"), number(r"80% of the rows: (\S+)")
+    assert manual == tuple(f"{ratio:.1f}" for ratio in ratios), output

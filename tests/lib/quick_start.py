@@ -1,0 +1,33 @@
+"""quick_start - the README's commands 2 to 5, which run natively and in the container."""
+import json
+import re
+
+from manuals import ROOT, blocks
+from stack import wait_until
+
+(TRAIL,) = (block.text for block in blocks("README.md", "Quick start") if "-+-" in block.text)
+(READ_RESULTS,) = re.findall(r"`(kcat .*results.*)`", (ROOT / "README.md").read_text())
+
+
+def json_values(text):
+    """Parses what jq prints for a stream of objects."""
+    return json.loads("[" + text.replace("\n}\n{", "\n},{") + "]")
+
+
+def take_a_job_all_the_way(page, shell):
+    """`shell` runs a command and returns its standard output. Returns the reviewer's result."""
+    page.run(shell, "draftmill.jobs")
+    read_trail = page.run(str, "psql")
+    wait_until(lambda: "max_iterations" in shell(read_trail))
+    assert shell(read_trail).split() == [*TRAIL.split(), "(3", "rows)"]
+
+    escalation = json.loads(page.run(shell, "stop_reason"))
+    assert (escalation["job"]["id"], escalation["stop_reason"]) == ("email-1", "max_iterations")
+    assert "(simulated)" in escalation["preview"]
+
+    page.run(shell)
+    wait_until(lambda: "delivery_key" in shell(READ_RESULTS))
+    outcome, result = json_values(shell(READ_RESULTS))
+    assert (outcome["outcome"], result["verdict"]) == ("escalated", "approve")
+    assert result["text"] == escalation["preview"]
+    return result
