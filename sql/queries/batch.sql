@@ -2,7 +2,8 @@
 
 -- fragment: sender_problem
 -- Why queued emails are not being sent, or null.
-(select case when count(*) = 0 then 'no sender is running; name your relay under `smtp` in the '
+(select case when exists (select from draftmill.simulation) then 'the model is simulated'
+	when count(*) = 0 then 'no sender is running; name your relay under `smtp` in the '
 		'settings, and then restart `draftmill local` or start `draftmill send`'
 	when count(*) = count(paused_at) then concat('sending is paused', ': ' || max(pause_detail))
 	end from draftmill.v_sender) as sender_problem

@@ -35,7 +35,7 @@ def test_your_own_jobs(page, stack, shell):
     page.run(shell, "topics")
     worker = page.run(shell.start, "worker")
 
-    variables = {"customer": "Ms. Baker", "amount": "12.50", "email": "baker@example.com"}
+    variables = dict(customer="Ms. Baker", invoice_no="A-7", amount="12.50", due_date="2026-11-02")
     send(stack, {"id": "own", "profile": "reminders", "variables": variables})
     wait_ended(stack, "own")
     assert ends(stack) == {"own": ("passed", "no_issues")}

@@ -21,8 +21,9 @@ def take_a_job_all_the_way(page, shell):
     wait_until(lambda: "max_iterations" in shell(read_trail))
     assert shell(read_trail).split() == [*TRAIL.split(), "(3", "rows)"]
 
-    escalation = json.loads(page.run(shell, "stop_reason"))
-    assert (escalation["job"]["id"], escalation["stop_reason"]) == ("email-1", "max_iterations")
+    consume = page.run(str, "draftmill.review")
+    escalation = json.loads(wait_until(lambda: shell(consume)))
+    assert (escalation["kind"], escalation["stop_reason"]) == ("opened", "max_iterations")
     assert "(simulated)" in escalation["preview"]
 
     page.run(shell)

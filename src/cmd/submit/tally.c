@@ -104,7 +104,7 @@ void tally_items(struct submit *s)
 						(long long)item->job_no)
 					   .p);
 	}
-	if (n_emailed)
+	if (n_emailed && !s->cmd->settings.simulator_url)
 		submit_log(s, NULL, "no hold",
 			   arena_printf(s->arena, "%lld email%s %s be sent as soon as %s",
 					n_emailed, plural(n_emailed),
