@@ -87,9 +87,9 @@ def test_the_database_is_down_for_longer_than_a_lease(stack, batch):
     wait_until_busy(stack)
     stack.stop_pg("immediate")
     wait_until(lambda: all(events(worker, "coordinator_down") for worker in workers))
-    time.sleep(2)
+    wait_until(lambda: not stack.model.stats()["in_flight"], what="the end of the calls in flight")
     requests = n_requests(stack)
-    time.sleep(8)
+    time.sleep(10)  # longer than the lease
     assert n_requests(stack) == requests  # no request is sent while its response cannot be stored
     stack.start_pg()
     stack.model.control(latency_ms=20)
@@ -104,11 +104,10 @@ def test_the_model_is_killed_and_restarted(stack, batch):
     wait_until_busy(stack)
     port, lost = stack.model.port, stack.model.stats()["in_flight"]
     stack.model.kill()
-    time.sleep(3)
+    wait_until(lambda: events(worker, "probe"), what="a probe of the model")
     stack.start_model(generator_ms=5, critic_ms=3, refiner_ms=4, port=port)
     wait_all_ended(stack, batch)
     end(worker)
-    assert events(worker, "probe")
     assert_consistent(stack, batch, lost=lost + len(batch))
 
 

@@ -8,7 +8,7 @@ from gateway import Gateway
 from golden import golden
 from jobs import QUICK_MODEL, drain, ends, job, send, try_totals
 from manuals import blocks
-from stack import replace_in
+from stack import PATIENCE_S, replace_in
 from test_project import ANSWERS, empty, project  # noqa: F401 - fixtures
 
 TRY = "try --profile reminders --first 2 invoices.csv"
@@ -86,7 +86,7 @@ def test_try_waits_longer_than_a_worker_would_keep_the_job(stack, project):
             "try",
             "--first=2",
             project.path / "invoices.csv",
-            timeout_s=200,
+            timeout_s=61 + PATIENCE_S,
             env={
                 "DRAFTMILL_CONFIG": str(project.path / "draftmill.yaml"),
                 "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{gateway.url}/v1",
@@ -104,14 +104,13 @@ def test_try_gives_up_on_a_rate_limit_that_never_ends(stack, project, headers):
 
 
 def test_a_missing_quota_ends_try_at_once(stack, project):
+    delay = f"{2 * PATIENCE_S}s"  # so a command that waits for it times out
     error = {
         "message": "Quota exceeded. " * 30 + "limit: 0",
-        "details": [{"violations": [{"quotaId": "RequestsPerDay"}]}, {"retryDelay": "59s"}],
+        "details": [{"violations": [{"quotaId": "RequestsPerDay"}]}, {"retryDelay": delay}],
     }
     with refusing(stack, 429, json.dumps({"error": error})) as gateway:
-        began = time.monotonic()
         assert "limit: 0" in project(TRY, 78, through(gateway)).stderr
-    assert time.monotonic() - began < 59
 
 
 @pytest.mark.parametrize(

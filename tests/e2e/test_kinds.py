@@ -12,7 +12,7 @@ from fixes import FORBID, PHRASE, Month
 from fixes import bare_letter as letter
 from invoices import working
 from jobs import n_left
-from patience import avoid_midnight
+from patience import PATIENCE_S, avoid_midnight
 from stack import free_port, own_config, wait_until
 from ui import WebUI
 
@@ -222,7 +222,7 @@ def test_a_release_says_how_old_the_texts_are(stack):
     producer = confluent_kafka.Producer({"bootstrap.servers": stack.brokers})
     message = json.dumps(pinned | letter("old"))
     producer.produce("draftmill.jobs", message, timestamp=int(then.timestamp() * 1000))
-    assert producer.flush(30) == 0
+    assert producer.flush(PATIENCE_S) == 0
     m.work()
 
     ages = "The oldest text is 9 days old, and the newest is from today."

@@ -1,5 +1,7 @@
 """Monitoring: /metrics matches the audit trail, /readyz is accurate, and no client blocks them."""
 import collections
+import concurrent.futures
+import contextlib
 import http.client
 import os
 import re
@@ -7,9 +9,7 @@ import resource
 import select
 import signal
 import socket
-import statistics
 import subprocess
-import time
 from decimal import Decimal
 
 import pytest
@@ -319,13 +319,12 @@ def hang_on():
     ]
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    clients = {}
+    clients = []
 
     def connect(port, n):
         for i in range(n):
-            start = time.monotonic()
-            client = socket.create_connection(("127.0.0.1", port), timeout=9)
-            clients[client] = start
+            client = socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_S)
+            clients.append(client)
             client.sendall(openings[i % len(openings)])
         return clients
 
@@ -337,20 +336,20 @@ def hang_on():
 def test_slow_clients_block_nothing(fresh, hang_on):
     port = start_ready_worker(fresh)
 
-    def probe_s():
-        start = time.monotonic()
-        assert ask(port, "/healthz")[0] == 200
-        return time.monotonic() - start
+    def probe(clients):
+        """Keeps the clients from timing out, so a probe that waits for one of them never ends."""
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            response = pool.submit(ask, port, "/healthz")
+            while not concurrent.futures.wait([response], timeout=5).done:
+                for client in clients:
+                    with contextlib.suppress(OSError):  # the server has dropped it
+                        client.send(b"x")
+        return response.result()[0]
 
     # A probe is accepted after the clients before it, and a busy machine needs many seconds to
     # start thousands of threads, so the clients come in waves.
-    during = []
     for _ in range(30):
-        hang_on(port, 100)  # three of five stay connected
-        during.append(probe_s())
-    after = [probe_s() for _ in range(21)]
-    # A busy machine may delay some probes, but none may wait for a client's deadline.
-    assert statistics.median(after) < 0.1 and max(during + after) < 7
+        assert probe(hang_on(port, 100)) == 200  # three of five stay connected
     assert len(os.listdir(f"/proc/{fresh.workers[0].pid}/fd")) < 1500
     send(fresh, job("web-beside"))
     wait_ended(fresh, "web-beside")

@@ -8,7 +8,7 @@ import verify
 from golden import golden, lines_with
 from jobs import PAUSE_HOLDS_S, drain, ends, job, send
 from money import n_parked, submit
-from patience import avoid_midnight
+from patience import PATIENCE_S, avoid_midnight
 from stack import HELD_MS, wait_until
 
 DO_NOT_REPEAT = 65
@@ -32,7 +32,7 @@ def texts(stack, prefix):
 
 
 def wait_for(pool, stack, batch, rows):
-    return pool.submit(submit, stack, batch, rows, "--wait", "--timeout", "150", "--json")
+    return pool.submit(submit, stack, batch, rows, "--wait", "--timeout", str(PATIENCE_S), "--json")
 
 
 def wait_waiting(stack, n):

@@ -4,7 +4,6 @@ import os
 import shutil
 import signal
 import socket
-import statistics
 import subprocess
 import time
 
@@ -100,16 +99,15 @@ def test_ready_is_sent_when_the_worker_accepts_jobs(stack):
 
 
 def test_the_event_loop_pings_twice_per_watchdog_interval(stack):
-    stack.manager.read()
-    begin = len(stack.manager.told)
-    n_before = sum(text == "WATCHDOG=1" for _, text in stack.manager.told)
-    wait_until(lambda: stack.manager.n_alive() >= n_before + 8, what="eight beats")
-    at = [when for when, text in stack.manager.told[begin:] if text == "WATCHDOG=1"]
-    # Timestamps come from polling every 50 ms, and a busy machine may delay some.
-    assert (
-        statistics.median(later - sooner for sooner, later in zip(at, at[1:]))
-        < 0.75 * WATCHDOG_MS / 1000
-    )
+    begin = len(stack.manager.read())
+
+    def has_a_short_gap():
+        """A busy machine may delay any ping, but not all of them."""
+        at = [when for when, text in stack.manager.read()[begin:] if text == "WATCHDOG=1"]
+        gaps_ms = [1000 * (later - sooner) for sooner, later in zip(at, at[1:])]
+        return any(0.4 * WATCHDOG_MS < gap_ms < 0.6 * WATCHDOG_MS for gap_ms in gaps_ms)
+
+    wait_until(has_a_short_gap, what="two pings that are half an interval apart")
 
 
 def test_a_job_in_flight_continues_with_a_new_key(stack):

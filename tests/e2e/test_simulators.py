@@ -9,7 +9,7 @@ import time
 
 import psycopg2
 import pytest
-from stack import PATIENCE_S, Process, Stack, tool, wait_until
+from stack import HELD_MS, PATIENCE_S, Process, Stack, tool, wait_until
 
 FIRST_LINES = {
     "en": {
@@ -370,21 +370,29 @@ def test_the_proxy_strikes_at_each_edge(database, strike, edge, is_stored, is_he
     assert stored(database, name) == is_stored
 
 
+@pytest.mark.parametrize("edge, is_stored", [("before_sync", False), ("before_answer", True)])
+def test_the_proxy_pauses_at_the_edge(database, edge, is_stored):
+    writer, name = Writer(database), f"held {edge}"
+    writer.insert("before")
+    assert writer.hear() == "1"
+    database.proxy.arm("hold", edge, n=1, ms=HELD_MS)
+    writer.insert(name)
+    assert database.proxy.wait_fired()["fired"] == "hold"
+    time.sleep(0.2)  # for a Sync that was forwarded by mistake
+    assert stored(database, name) == is_stored
+    writer.kill()
+
+
 @pytest.mark.parametrize("edge", ["before_sync", "before_answer"])
 def test_the_proxy_pauses_and_resumes(database, edge):
     writer, name = Writer(database), f"hold {edge}"
     writer.insert("before")
     assert writer.hear() == "1"
-    hold_s = 8
+    hold_s = 1
     database.proxy.arm("hold", edge, n=1, ms=1000 * hold_s)
     start = time.monotonic()
     writer.insert(name)
     assert database.proxy.wait_fired()["fired"] == "hold"
-    if edge == "before_sync":
-        time.sleep(0.2)
-        assert not stored(database, name)
-    else:
-        wait_until(lambda: stored(database, name), hold_s - 1)
     assert writer.hear() == "1"
     writer.insert("after")
     assert writer.hear() == "1"

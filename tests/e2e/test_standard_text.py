@@ -9,7 +9,7 @@ import confluent_kafka
 import pytest
 from fixes import FORBID, Month
 from fixes import bare_letter as letter
-from patience import avoid_midnight
+from patience import PATIENCE_S, avoid_midnight
 from stack import own_config
 
 TEXT = (
@@ -307,7 +307,7 @@ def test_a_text_keeps_its_day_and_its_row_stays_unchanged(stack):
     for one in rows:
         at_ms = int(then.timestamp() * 1000)
         producer.produce("draftmill.jobs", json.dumps(pinned | one), timestamp=at_ms)
-    assert producer.flush(30) == 0
+    assert producer.flush(PATIENCE_S) == 0
     m.work()
 
     def days():

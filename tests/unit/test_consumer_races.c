@@ -7,6 +7,7 @@
 #include "base/os/log.h"
 #include "fake_kafka.h"
 #include "kafka/consumer.h"
+#include "patience.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +17,7 @@
 #include <cmocka.h>
 
 enum { REBALANCE_IN_PROGRESS = 27 };
-enum { DELAY_US = 200000, POLL_US = 1000, LIMIT_S = 120 };
+enum { DELAY_US = 200000, POLL_US = 1000 };
 
 /* What librdkafka has done. */
 static atomic_int n_stops, n_queued_assignments, n_queued_revocations, n_terminations;
@@ -97,7 +98,7 @@ static int setup(void **state)
 	};
 	struct err err;
 
-	alarm(LIMIT_S); /* both bugs are hangs */
+	alarm(PATIENCE_MS / 1000); /* both bugs are hangs */
 	n_stops = n_queued_assignments = n_queued_revocations = n_terminations = 0;
 	test = (struct fixture){.kafka = fake_kafka_new(), .reactor = reactor_new()};
 	fake_kafka_topic(test.kafka, "urgent", 1);

@@ -3,6 +3,7 @@
  * shutdown or a kill between two steps does not.
  */
 #include "golden.h"
+#include "patience.h"
 #include "worker/process/crash_note.h"
 
 #include <dirent.h>
@@ -322,7 +323,7 @@ static void files_planted_later_are_ignored(void **state)
 	setenv("NOTE", w->incident, 1);
 	shell(w, "mv $NOTE x; ln -s x crash.1.1; cp x y; ln y crash.1.2; mkfifo crash.1.3; "
 		 "install -m 666 x crash.1.4; cat x x >crash.1.5; mkdir crash.1.6");
-	alarm(30); /* a fifo must not block */
+	alarm(PATIENCE_MS / 1000); /* a fifo must not block */
 	collect(w);
 	alarm(0);
 	shell(w, "rm -r x y crash.1.?");
