@@ -170,11 +170,8 @@ test-vendors: ## test requests against the vendors' SDKs, and batches against th
 	scripts/install-packages --test
 	+tests/run vendors
 
-STALE_GOLDEN = $(filter-out $(UNIT:$T/%=tests/golden/%.txt),$(wildcard tests/golden/unit/test_*.txt))
-golden: ## rewrite the golden files after a change of wording; KINDS="unit smoke"
-	scripts/install-packages
-	@rm -f $(STALE_GOLDEN)
-	+GOLDEN=1 tests/run $(or $(KINDS),unit trace smoke e2e crash)
+golden: ## accept the new text that failed tests left behind for their golden files
+	@BUILD=$(BUILD) scripts/support/accept-golden
 
 check: ## check formatting, clang-tidy, module layering, purity and the manuals
 	scripts/install-packages --check

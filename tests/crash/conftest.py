@@ -1,7 +1,7 @@
 """One stack per module."""
 import pytest
 from crashes import crash_stack
-from golden import pytest_runtest_call  # noqa: F401 - a hook
+from golden import pytest_make_collect_report, pytest_runtest_makereport  # noqa: F401 - hooks
 
 
 @pytest.fixture(scope="module")

@@ -1,6 +1,6 @@
 """Each test module gets one stack: a migrated database, a broker and a simulated model."""
 import pytest
-from golden import pytest_runtest_call  # noqa: F401 - a hook
+from golden import pytest_make_collect_report, pytest_runtest_makereport  # noqa: F401 - hooks
 from jobs import started_stack
 from shell import Shell
 from stack import Stack

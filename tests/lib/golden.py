@@ -3,16 +3,19 @@
     golden(stack.draftmill("show", "nobody", check=False).stderr)
     golden(lines_with(report, "customer-email"))
 
-Only these files hold wording. Each call is one entry, in the order of the test's calls. GOLDEN=1
-rewrites the entries of the tests that pass, and removes those of tests that no longer exist.
+Only these files hold wording. Each call is one entry, in the order of the test's calls. The entries
+are compared when the test has run to its end. If they differ, the test fails and leaves the new
+file behind for `make golden`, as scripts/support/accept-golden describes.
 
 The text must be the same in every run and on every system. normalize() replaces paths, ports,
 times, ids, small costs and libc's messages. Leave out whatever else varies, such as the order in
 which jobs finish and the messages of PostgreSQL and of libraries.
 """
 import collections
+import contextlib
 import difflib
 import errno
+import fcntl
 import os
 import pathlib
 import re
@@ -20,7 +23,8 @@ import re
 import pytest
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
-IS_REWRITING = os.environ.get("GOLDEN") == "1"
+LEFT_BEHIND = TESTS.parent / os.environ.get("BUILD", "build") / "golden"
+ADVICE = "If that is intended, run `make golden` to accept the new text."
 HEADING, INDENT = "== ", "    "
 
 VARYING = [  # a pattern and its replacement, applied in order
@@ -53,8 +57,9 @@ VARYING = [  # a pattern and its replacement, applied in order
     (r"(?<=\S) {2,}", " "),  # the width of a column depends on its values
 ]
 
-_test = None  # the running test
-_texts = []  # what it has passed to golden()
+_texts = None  # what the running test has passed to golden()
+_tests_of = {}  # for each module's path, the names of all its tests, selected or not
+_pruned = set()  # the golden files whose entries of removed tests have been reported
 
 
 def normalize(text):
@@ -83,66 +88,98 @@ def without_progress(stderr):
 
 
 def golden(text):
-    """Fails unless the text equals the test's next entry."""
-    __tracebackhide__ = True
-    assert _test, "call golden() from a test, not from a fixture"
+    """Adds the test's next entry."""
+    assert _texts is not None, "call golden() from a test, not from a fixture"
     _texts.append(normalize(text))
-    if IS_REWRITING:
-        return
-    path = _path_of(_test)
-    entries = _read(path)[_test.name]
-    advice = "If that is intended, run the test with GOLDEN=1 and review the diff."
-    if len(_texts) > len(entries):
-        pytest.fail(f"{path} has no entry {len(_texts)} for {_test.name}:\n{_texts[-1]}\n{advice}")
-    expected, actual = entries[len(_texts) - 1], _texts[-1]
-    if actual != expected:
-        diff = difflib.unified_diff(
-            expected.split("\n"), actual.split("\n"), str(path), "actual", lineterm=""
-        )
-        pytest.fail("\n".join([f"entry {len(_texts)} of {_test.name} differs:", *diff, advice]))
-
-
-def _path_of(test):
-    return TESTS / "golden" / test.path.parent.name / f"{test.path.stem}.txt"
 
 
 def _read(path):
+    return path.read_bytes().decode() if path.exists() else ""
+
+
+def _parse(content):
     """Returns the list of entries for each test's name."""
     entries = collections.defaultdict(list)
-    content = path.read_bytes().decode() if path.exists() else ""
     for entry in re.split(f"^{HEADING}", content, flags=re.M)[1:]:
         name, *lines = entry.rstrip("\n").split("\n")
         entries[name].append("\n".join(line.removeprefix(INDENT) for line in lines))
     return entries
 
 
-def _rewrite(test, texts):
-    """Needs no lock, because all tests of a module run in one process (--dist loadfile)."""
-    path = _path_of(test)
-    entries = _read(path)
-    entries[test.name] = texts
-    existing = [item.name for item in test.parent.collect()]  # including those that -k deselects
-    content = "\n".join(
+def _format(entries, names):
+    return "\n".join(
         f"{HEADING}{name}\n" + re.sub(r"^(?=.)", INDENT, text, flags=re.M) + "\n"
-        for name in existing
+        for name in names
         for text in entries[name]
     )
-    if content:
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_bytes(content.encode())
-    else:
-        path.unlink(missing_ok=True)
-    for other in path.parent.glob("*.txt"):
-        if not test.path.with_stem(other.stem).exists():
-            other.unlink(missing_ok=True)
+
+
+@contextlib.contextmanager
+def _locked():
+    folder = os.open(TESTS / "golden", os.O_RDONLY)
+    try:
+        fcntl.flock(folder, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(folder)
+
+
+def _path_of(test):
+    """The path is relative to the root of the repository."""
+    return f"tests/golden/{test.path.parent.name}/{test.path.stem}.txt"
+
+
+@_locked()
+def _leave_behind(test, texts):
+    """Makes `texts` the test's entries in the new file. None restores those of the golden file.
+    Returns the golden file's entries."""
+    path = _path_of(test)
+    new_file, orig_file = LEFT_BEHIND / path, LEFT_BEHIND / f"{path}.orig"
+    content = _read(TESTS.parent / path)
+    is_current = orig_file.exists() and _read(orig_file) == content
+    accepted, new = _parse(content), _parse(_read(new_file) if is_current else content)
+    new[test.name] = accepted.get(test.name, []) if texts is None else texts
+    new = {name: new[name] for name in _tests_of[test.path] if new[name]}
+
+    orig_file.unlink(missing_ok=True)
+    new_file.unlink(missing_ok=True)
+    if new != accepted:
+        new_file.parent.mkdir(parents=True, exist_ok=True)
+        new_file.write_bytes(_format(new, new).encode())
+        orig_file.write_bytes(content.encode())
+    return accepted
+
+
+def _compare(test, texts):
+    """Returns the lines of a diff. Entries of removed tests fail only the first test of a file."""
+    path, accepted = _path_of(test), _leave_behind(test, texts)
+    removed = [
+        name for name in accepted if name not in _tests_of[test.path] and path not in _pruned
+    ]
+    _pruned.add(path)
+    expected = _format(accepted, [test.name, *removed]).split("\n")
+    actual = _format({test.name: texts}, [test.name]).split("\n")
+    return list(difflib.unified_diff(expected, actual, path, "this run", lineterm=""))
+
+
+# A conftest.py imports these two hooks to enable golden() for its tests.
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_call(item):
-    """A conftest.py imports this hook to enable golden() for its tests."""
-    global _test, _texts
-    _test, _texts = item, []
-    outcome = yield
-    _test = None
-    if IS_REWRITING and not outcome.excinfo:
-        _rewrite(item, _texts)
+def pytest_make_collect_report(collector):
+    report = (yield).get_result()
+    if isinstance(collector, pytest.Module):
+        _tests_of[collector.path] = [test.name for test in report.result]
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item):
+    global _texts
+    report = (yield).get_result()
+    texts, _texts = _texts, None
+    if report.when == "setup":
+        _leave_behind(item, None)  # in case this run does not reach its end
+        _texts = [] if report.passed else None
+    elif report.when == "call" and report.passed and (diff := _compare(item, texts)):
+        report.outcome = "failed"
+        report.longrepr = "\n".join(["The text differs from the golden file:", *diff, ADVICE])

@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <sys/file.h>
 #include <unicode/uchar.h>
@@ -13,7 +14,6 @@
 
 #define FOLDER "tests/golden/unit"
 #define HEADING "\n== "
-#define ADVICE "if that is intended, run `make golden`"
 
 enum { INPUT_BYTES_MAX = 400, MASKS_MAX = 8 };
 
@@ -21,8 +21,9 @@ static struct mask {
 	char text[256], name[32];
 } masks[MASKS_MAX];
 
-static char root[PATH_MAX]; /* a test may leave the working directory */
-static bool is_in_test;
+static char root[PATH_MAX];	   /* a test may leave the working directory */
+static char left_behind[PATH_MAX]; /* BUILD/golden */
+static const char *test_name;	   /* NULL between tests */
 static struct buf entries = BUF(FILE_BYTES_MAX);
 static struct buf last_message = BUF(FILE_BYTES_MAX); /* not in entries while inputs may follow */
 
@@ -111,7 +112,7 @@ void golden_add_str(struct str input, struct str message)
 {
 	struct buf shown = BUF(FILE_BYTES_MAX);
 
-	if (!is_in_test)
+	if (!test_name)
 		fail_msg("only a test or its own setup can add to the golden file");
 	if (!message.n)
 		fail_msg("no message for: %.*s", STR_ARG(str_cut(input, INPUT_BYTES_MAX)));
@@ -141,35 +142,87 @@ struct str golden_line(struct str text, const char *part)
 	return text;
 }
 
-/* ---- the file ---- */
+/* ---- a golden file, and the new text that is left behind for it ---- */
 
-/* In @text, every section begins with a blank line. On disk, the first one does not. */
+/* A missing file has an empty text. scripts/support/accept-golden describes the two paths. */
 struct golden_file {
 	struct arena *a;
-	const char *name, *path;
-	struct str text;
-	int lock;
+	const char *name, *new_path, *orig_path;
+	struct str accepted;
+	struct str new_text; /* with what other tests have left behind */
 };
 
-static struct golden_file open_file(void)
+static int lock = -1;
+
+static void release_lock(void)
 {
-	struct golden_file file = {.a = arena_new(), .text = STR("")};
-	struct str text;
+	if (lock >= 0)
+		close(lock);
+	lock = -1;
+}
+
+static void take_lock(struct arena *a)
+{
+	release_lock(); /* a test may have failed while it held the lock */
+	lock = open(file_path(a, root, "tests/golden"), O_RDONLY | O_CLOEXEC);
+	assert_int_equal(flock(lock, LOCK_EX), 0);
+}
+
+static struct str read_or_empty(struct arena *a, const char *path)
+{
+	struct str text = STR("");
 	struct err err;
 
-	file.name = arena_printf(file.a, FOLDER "/%s.txt", program_invocation_short_name).p;
-	file.path = file_path(file.a, root, file.name);
-	/* Two tests of one program may be rewriting their sections in separate processes. */
-	file.lock = open(file_path(file.a, root, FOLDER), O_RDONLY | O_CLOEXEC);
-	if (getenv("GOLDEN"))
-		assert_int_equal(flock(file.lock, LOCK_EX), 0);
-	if (file_read(file.a, file.path, &text, &err) == ST_OK)
-		file.text = arena_printf(file.a, "\n%s", text.p);
+	if (access(path, F_OK) == 0 && file_read(a, path, &text, &err) != ST_OK)
+		fail_msg("%s", err.text);
+	return text;
+}
+
+static void write_with_folders(const char *path, const char *mode, struct str text)
+{
+	char folder[PATH_MAX];
+	struct err err;
+
+	snprintf(folder, sizeof(folder), "%s", path);
+	if (file_make_directory(dirname(folder), &err) != ST_OK ||
+	    file_write(path, mode, text, &err) != ST_OK)
+		fail_msg("%s", err.text);
+}
+
+static struct golden_file open_file(const char *name)
+{
+	struct golden_file file = {.a = arena_new()};
+
+	file.name = arena_printf(file.a, "%s", name).p;
+	file.new_path = file_path(file.a, left_behind, file.name);
+	file.orig_path = arena_printf(file.a, "%s.orig", file.new_path).p;
+	take_lock(file.a);
+	file.accepted = read_or_empty(file.a, file_path(file.a, root, name));
+	file.new_text = file.accepted;
+	if (access(file.orig_path, F_OK) == 0 &&
+	    str_eq(read_or_empty(file.a, file.orig_path), file.accepted))
+		file.new_text = read_or_empty(file.a, file.new_path);
 	return file;
 }
 
-static void show_difference(const struct golden_file *file, struct str text)
+/* Leaves @new_text behind, or nothing if the golden file already has that text. */
+static void close_file(struct golden_file *file, struct str new_text)
 {
+	unlink(file->orig_path);
+	unlink(file->new_path);
+	if (!str_eq(new_text, file->accepted)) {
+		write_with_folders(file->new_path, "w", new_text);
+		write_with_folders(file->orig_path, "w", file->accepted);
+	}
+	release_lock();
+	arena_free(file->a);
+}
+
+/* Returns whether the golden file has this text. Prints the difference if not. */
+static bool compare(const struct golden_file *file, struct str text)
+{
+	if (str_eq(text, file->accepted))
+		return true;
 	const struct str command =
 		arena_printf(file->a, "cd '%s' && diff -u -N --label %s --label 'this run' %s -",
 			     root, file->name, file->name);
@@ -180,78 +233,194 @@ static void show_difference(const struct golden_file *file, struct str text)
 	assert_non_null(diff);
 	fwrite(text.p, 1, text.n, diff);
 	pclose(diff);
+	return false;
 }
 
-/* Returns whether the file has the text @wanted, which GOLDEN=1 first gives it. */
-static bool close_file(struct golden_file *file, struct str wanted)
-{
-	const struct str text = str_sub(wanted, 1, wanted.n);
-	bool matches = str_eq(file->text, wanted);
-	struct err err;
+/* ---- documents, which have a file each ---- */
 
-	if (!matches && getenv("GOLDEN"))
-		matches = text.n ? file_write(file->path, "w", text, &err) == ST_OK
-				 : unlink(file->path) == 0;
-	if (!matches)
-		show_difference(file, text);
-	close(file->lock);
-	arena_free(file->a);
-	return matches;
+/* Those that differ in the running test. They are left behind only if it reaches its end. */
+static struct document {
+	struct arena *a;
+	const char *name;
+	struct str text;
+	struct document *next;
+} * documents;
+
+void assert_golden_file(const char *golden_path, struct str got)
+{
+	assert_non_null(test_name);
+	assert_true(got.n > 0);
+	struct golden_file file = open_file(golden_path);
+
+	if (!compare(&file, got)) {
+		struct arena *a = arena_new();
+		struct document *document = arena_alloc(a, sizeof(*document));
+
+		*document = (struct document){
+			.a = a,
+			.name = arena_printf(a, "%s", golden_path).p,
+			.text = arena_printf(a, "%.*s", STR_ARG(got)),
+			.next = documents,
+		};
+		documents = document;
+	}
+	close_file(&file, file.accepted);
+}
+
+static void drop_first_document(void)
+{
+	struct arena *a = documents->a;
+
+	documents = documents->next;
+	arena_free(a);
+}
+
+/* This file lists the documents that the running test has left behind, one on each line. */
+static const char *list_path(struct arena *a)
+{
+	return arena_printf(a, "%s/documents/%s/%s", left_behind, program_invocation_short_name,
+			    test_name)
+		.p;
+}
+
+static void leave_documents(void)
+{
+	for (; documents; drop_first_document()) {
+		struct golden_file file = open_file(documents->name);
+
+		write_with_folders(list_path(file.a), "a", arena_printf(file.a, "%s\n", file.name));
+		close_file(&file, documents->text);
+	}
+}
+
+static void withdraw_documents(void)
+{
+	struct arena *a = arena_new();
+	struct str list = read_or_empty(a, list_path(a)), name;
+
+	while (str_part(&list, "\n", &name) && name.n) {
+		struct golden_file file = open_file(arena_printf(a, "%.*s", STR_ARG(name)).p);
+
+		close_file(&file, file.accepted);
+	}
+	unlink(list_path(a));
+	arena_free(a);
+	while (documents) /* of an earlier test that failed */
+		drop_first_document();
+}
+
+/* ---- the program's file, which has a section for each test ---- */
+
+static struct golden_file open_program_file(void)
+{
+	char name[PATH_MAX];
+
+	snprintf(name, sizeof(name), FOLDER "/%s.txt", program_invocation_short_name);
+	return open_file(name);
+}
+
+/* Every section begins with a blank line, except for the first one of a file. */
+static struct str to_sections(struct arena *a, struct str text)
+{
+	return text.n ? arena_printf(a, "\n%.*s", STR_ARG(text)) : text;
+}
+
+static struct str to_text(struct str sections)
+{
+	return sections.n ? str_sub(sections, 1, sections.n) : STR_OF("");
 }
 
 /* Returns where the section of the test @name is, or else the empty span at the end. */
-static struct span find_section(const struct golden_file *file, const char *name)
+static struct span find_section(struct arena *a, struct str sections, const char *name)
 {
-	const int64_t size = (int64_t)file->text.n;
-	const int64_t at = str_find(file->text, arena_printf(file->a, HEADING "%s\n", name), 0);
+	const int64_t size = (int64_t)sections.n;
+	const int64_t at = str_find(sections, arena_printf(a, HEADING "%s\n", name), 0);
 
 	if (at < 0)
 		return (struct span){size, 0};
-	const int64_t next = str_find(file->text, STR_OF(HEADING), (size_t)at + 1);
+	const int64_t next = str_find(sections, STR_OF(HEADING), (size_t)at + 1);
 
 	return span_between(at, next < 0 ? size : next);
 }
 
-void golden_begin_program(void)
+static struct str section_of(struct arena *a, struct str text, const char *name)
 {
-	assert_non_null(getcwd(root, sizeof(root)));
+	const struct str sections = to_sections(a, text);
+
+	return span_text(sections, find_section(a, sections, name));
 }
 
-void golden_begin_test(void)
+/* Returns @text with @section in place of the running test's. */
+static struct str with_section(struct arena *a, struct str text, struct str section)
+{
+	const struct str sections = to_sections(a, text);
+	const struct span old = find_section(a, sections, test_name);
+
+	return to_text(arena_printf(a, "%.*s%.*s%s", (int)old.at, sections.p, STR_ARG(section),
+				    sections.p + span_end(old)));
+}
+
+/* Returns the sections of @text that belong to @tests, in their order. */
+static struct str in_order(struct arena *a, struct str text, const char *const *tests)
+{
+	const struct str sections = to_sections(a, text);
+	struct buf ordered = BUF(FILE_BYTES_MAX);
+
+	for (const char *const *name = tests; *name; name++)
+		buf_str(&ordered, span_text(sections, find_section(a, sections, *name)));
+	return to_text(arena_take(a, &ordered));
+}
+
+void golden_begin_program(void)
+{
+	const char *build = getenv("BUILD");
+	struct arena *a = arena_new();
+
+	assert_non_null(getcwd(root, sizeof(root)));
+	snprintf(left_behind, sizeof(left_behind), "%s/golden",
+		 file_path(a, root, build ? build : "build"));
+	arena_free(a);
+}
+
+void golden_begin_test(const char *name)
 {
 	buf_release(&entries);
 	buf_release(&last_message);
-	is_in_test = true;
+	test_name = name;
+
+	/* Withdraws what its last run left behind, in case this one does not reach its end. */
+	struct golden_file file = open_program_file();
+	const struct str accepted = section_of(file.a, file.accepted, name);
+
+	close_file(&file, with_section(file.a, file.new_text, accepted));
+	withdraw_documents();
 }
 
-void golden_end_test(const char *name)
+bool golden_end_test(void)
 {
-	is_in_test = false;
 	end_entry();
 	assert_false(entries.full);
 	if (str_has(buf_view(&entries), HEADING))
 		fail_msg("a line of a message looks like a heading of the golden file");
 
-	struct golden_file file = open_file();
-	const struct span old = find_section(&file, name);
-	const char *section =
-		entries.n ? arena_printf(file.a, HEADING "%s\n%s", name, entries.p).p : "";
-	const struct str wanted = arena_printf(file.a, "%.*s%s%s", (int)old.at, file.text.p,
-					       section, file.text.p + span_end(old));
+	struct golden_file file = open_program_file();
+	const struct str section =
+		entries.n ? arena_printf(file.a, HEADING "%s\n%s", test_name, entries.p)
+			  : STR_OF("");
+	const bool matches =
+		compare(&file, with_section(file.a, file.accepted, section)) && !documents;
 
-	if (!close_file(&file, wanted))
-		fail_msg("the messages differ from the golden file; " ADVICE);
+	close_file(&file, with_section(file.a, file.new_text, section));
+	leave_documents();
+	test_name = NULL;
+	return matches;
 }
 
 bool golden_end_program(const char *const *tests)
 {
-	struct golden_file file = open_file();
-	struct buf wanted = BUF(FILE_BYTES_MAX);
+	struct golden_file file = open_program_file();
+	const bool matches = compare(&file, in_order(file.a, file.accepted, tests));
 
-	for (const char *const *name = tests; *name; name++)
-		buf_str(&wanted, span_text(file.text, find_section(&file, *name)));
-	if (close_file(&file, arena_take(file.a, &wanted)))
-		return true;
-	printf("not ok - the sections of the golden file differ from the tests; " ADVICE "\n");
-	return false;
+	close_file(&file, in_order(file.a, file.new_text, tests));
+	return matches;
 }

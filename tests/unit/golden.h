@@ -1,6 +1,7 @@
 /*
- * tests/unit/golden.h - golden files, the only place where the tests check wording. After an
- * intended change, `make golden` runs the tests with GOLDEN=1, which rewrites the files.
+ * tests/unit/golden.h - golden files, the only place where the tests check wording. A test
+ * whose text differs runs to its end, fails, and leaves the new file behind for `make golden`, as
+ * scripts/support/accept-golden describes.
  *
  * A test asserts the outcome, and passes the message to golden_add(). When the test returns, its
  * messages are compared with its section of tests/golden/unit/PROGRAM.txt:
@@ -23,6 +24,8 @@
 
 #include <cmocka.h>
 
+#define GOLDEN_ADVICE "if that is intended, run `make golden` to accept the new text"
+
 /*
  * Both copy their arguments, and fail the test if the message is empty. Where the input is not a
  * text, describe it or pass __func__. libc's texts for common errors become <ENOENT> and so on.
@@ -39,33 +42,17 @@ struct str golden_line(struct str text, const char *part);
  */
 void golden_mask(const char *text, const char *name);
 
+/* Compares a whole document, such as a report, with its own file. The test fails at its end. */
+void assert_golden_file(const char *golden_path, struct str got);
+
 /*
- * For runner.c. A test that fails or is skipped does not reach golden_end_test(), so it keeps its
- * section. golden_end_program() returns whether the sections follow @tests, which ends with NULL.
+ * For runner.c. A test that fails or is skipped does not reach golden_end_test(), so it leaves
+ * nothing behind. golden_end_test() returns whether the test's texts match, and
+ * golden_end_program() whether the sections follow @tests, which ends with NULL.
  */
 void golden_begin_program(void);
-void golden_begin_test(void);
-void golden_end_test(const char *name);
+void golden_begin_test(const char *name);
+bool golden_end_test(void);
 bool golden_end_program(const char *const *tests);
-
-/* Compares a whole document, such as a report, with its own file. */
-static inline void assert_golden_file(struct arena *scratch, const char *golden_path,
-				      struct str got)
-{
-	struct str want;
-	struct err err;
-
-	if (getenv("GOLDEN")) {
-		FILE *file = fopen(golden_path, "w");
-
-		assert_non_null(file);
-		fwrite(got.p, 1, got.n, file);
-		fclose(file);
-	}
-	if (file_read(scratch, golden_path, &want, &err) != ST_OK)
-		fail_msg("%s", err.text);
-	else if (!str_eq(got, want))
-		fail_msg("%s differs from:\n%.*s", golden_path, STR_ARG(got));
-}
 
 #endif

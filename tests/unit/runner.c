@@ -11,6 +11,7 @@ enum { TESTS_MAX = 256 };
 
 static const char *listed[TESTS_MAX + 1]; /* the names in all groups so far, selected or not */
 static size_t n_listed, n_selected;
+static bool has_failed;
 static struct CMUnitTest selected[TESTS_MAX]; /* of the running group */
 static const struct CMUnitTest *current;
 
@@ -22,14 +23,15 @@ __typeof__(_cmocka_run_group_tests) __real__cmocka_run_group_tests, __wrap__cmoc
 static int set_up_next(void **state)
 {
 	current = current ? current + 1 : selected;
-	golden_begin_test();
+	golden_begin_test(current->name);
 	return current->setup_func ? current->setup_func(state) : 0;
 }
 
 static void run_current(void **state)
 {
 	current->test_func(state);
-	golden_end_test(current->name);
+	if (!golden_end_test())
+		fail_msg("the text differs from the golden file; " GOLDEN_ADVICE);
 }
 
 int __wrap__cmocka_run_group_tests(const char *group, const struct CMUnitTest *tests, size_t n_test,
@@ -54,7 +56,9 @@ int __wrap__cmocka_run_group_tests(const char *group, const struct CMUnitTest *t
 	}
 	n_selected += n;
 	current = NULL;
-	return n ? __real__cmocka_run_group_tests(group, wrapped, n, set_up, tear_down) : 0;
+	if (n && __real__cmocka_run_group_tests(group, wrapped, n, set_up, tear_down) != 0)
+		has_failed = true;
+	return 0; /* If main() stopped here, the tests of its other groups would seem removed. */
 }
 
 int __wrap_main(int argc, char **argv)
@@ -64,5 +68,12 @@ int __wrap_main(int argc, char **argv)
 
 	if (n_listed == 0) /* it does not use cmocka */
 		return status;
-	return !order_has_matched(n_selected) || !golden_end_program(listed) || status != 0;
+	if (status != 0 || !order_has_matched(n_selected))
+		return 1;
+	if (!golden_end_program(listed)) {
+		printf("not ok - the golden file's sections differ from the tests; " GOLDEN_ADVICE
+		       "\n");
+		return 1;
+	}
+	return has_failed;
 }

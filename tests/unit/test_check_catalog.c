@@ -116,8 +116,7 @@ static void the_wording_is_as_in_the_golden_files(void **state)
 					   catalog_text(arena, language,
 							(struct check_message){.id = id})
 						   .p);
-		assert_golden_file(arena,
-				   arena_printf(arena, "tests/data/checks/wording-%s.txt",
+		assert_golden_file(arena_printf(arena, "tests/data/checks/wording-%s.txt",
 						language_names[language])
 					   .p,
 				   arena_take(arena, &out));

@@ -298,7 +298,7 @@ static void payloads_are_sent_as_the_golden_texts_show(void **state)
 				prompt_with((enum language)lang, (enum request)request, at);
 			snprintf(path, sizeof(path), "tests/data/prompts/injected-%s-%s.txt",
 				 language_names[lang], requests[request].name);
-			assert_golden_file(kept, path, buf_view(&p.user));
+			assert_golden_file(path, buf_view(&p.user));
 			prompt_release(&p);
 		}
 	}

@@ -1,7 +1,7 @@
 /*
  * tests/unit/test_job_record.c - the record of a job that `draftmill show` loads and prints.
  * tests/data/job_record/NAME.json must print as NAME.txt, and with --full as NAME.full.txt.
- * GOLDEN=1 rewrites those files.
+ * Those are golden files.
  */
 #include "cmd/show/job_record.h"
 
@@ -55,7 +55,7 @@ static void assert_golden(const char *name, const char *suffix,
 	struct json *record = record_of(name);
 
 	put(record, &term);
-	assert_golden_file(a, path, buf_view(&term.text));
+	assert_golden_file(path, buf_view(&term.text));
 	buf_release(&term.text);
 	json_free(record);
 }

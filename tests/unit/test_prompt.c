@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_prompt.c - the prompts as they are sent. tests/data/prompts holds their golden
- * texts. After you change a template, run this with GOLDEN=1 and review the diff.
+ * texts. After you change a template, run this, review the diff, and run `make golden`.
  */
 #include "loop/answer.h"
 #include "loop/prompt.h"
@@ -82,7 +82,7 @@ static void check_golden(const char *path, struct messages sent)
 	const struct str got =
 		arena_printf(arena, "%s--- user ---\n%s", sent.system.p, sent.user.p);
 
-	assert_golden_file(arena, path, got);
+	assert_golden_file(path, got);
 }
 
 /* Appends one of several cases that share a golden file. */
@@ -340,7 +340,7 @@ static void a_rule_is_worded_for_its_job(void **state)
 		put_case(&all,
 			 arena_printf(arena, "'%s' %s", cases[i].language, cases[i].profile).p,
 			 rules_of(cases[i].profile, cases[i].language));
-	assert_golden_file(arena, "tests/data/prompts/rules.txt", arena_take(arena, &all));
+	assert_golden_file("tests/data/prompts/rules.txt", arena_take(arena, &all));
 }
 
 static void the_profile_decides_the_format_and_the_schema(void **state)
@@ -376,7 +376,7 @@ static void the_profile_decides_the_format_and_the_schema(void **state)
 			assert_int_equal(str_has(sent.system, FORMAT_NO_DEFECTS),
 					 profile.critique == CRITIQUE_TEXT);
 		}
-		assert_golden_file(arena, golden_path(lang, "formats"), arena_take(arena, &all));
+		assert_golden_file(golden_path(lang, "formats"), arena_take(arena, &all));
 	}
 }
 
@@ -395,7 +395,7 @@ static void a_repeated_call_names_each_defect(void **state)
 		const struct str user =
 			bare_messages(ROLE_REFINER, SCHEMA_MODE_JSON_SCHEMA, every).user;
 
-		assert_golden_file(arena, golden_path(lang, "defects"), user);
+		assert_golden_file(golden_path(lang, "defects"), user);
 		assert_true(str_has(user, FENCED("49 EUR")));
 		assert_true(str_has(user, ANSWER_SHORTENED NONCE));
 		/* That reason is in English. */
@@ -439,7 +439,7 @@ static void a_template_that_cannot_be_filled_in_is_refused(void **state)
 		assert_int_equal(prompt_check(str_c(templates[i]), &err), ST_INVALID);
 		put_case(&all, json_quote(arena, str_c(templates[i])).p, str_c(err.text));
 	}
-	assert_golden_file(arena, "tests/data/prompts/errors.txt", arena_take(arena, &all));
+	assert_golden_file("tests/data/prompts/errors.txt", arena_take(arena, &all));
 	assert_int_equal(
 		prompt_check(STR_OF("{{rubric}}{{rubric}}\n--- user ---\n{{task}} } {x}"), NULL),
 		ST_OK);

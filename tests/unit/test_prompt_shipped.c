@@ -190,7 +190,7 @@ static void a_reminder_is_sent_as_its_golden_text(void **state)
 			buf_printf(&all, "=== %s\n%s\n", request_names[request],
 				   render(shipped, name, request).p);
 		assert_golden_file(
-			arena, arena_printf(arena, "tests/data/prompts/%s-reminder.txt", name).p,
+			arena_printf(arena, "tests/data/prompts/%s-reminder.txt", name).p,
 			arena_take(arena, &all));
 	}
 }

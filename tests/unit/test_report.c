@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_report.c - the metrics that `draftmill report` loads and prints.
- * tests/data/report/NAME.json must print as NAME.txt, which GOLDEN=1 rewrites.
+ * tests/data/report/NAME.json must print as the golden file NAME.txt.
  */
 #include "cmd/report/report.h"
 
@@ -41,7 +41,7 @@ static void assert_golden(const char *name)
 	assert_int_equal(json_read(file_of(a, arena_printf(a, "%s.json", name).p), &figures, &err),
 			 JSON_OK);
 	report_text(figures, &term);
-	assert_golden_file(a, path, buf_view(&term.text));
+	assert_golden_file(path, buf_view(&term.text));
 	buf_release(&term.text);
 	json_free(figures);
 	arena_free(a);
