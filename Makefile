@@ -222,8 +222,9 @@ install: all ## install into PREFIX (/usr/local), under DESTDIR if set
 	$(PROGRAM) help --man >$(DESTDIR)$(PREFIX)/share/man/man1/draftmill.1
 	$(PROGRAM) help --bash >$(DESTDIR)$(PREFIX)/share/bash-completion/completions/draftmill
 	cp --parents $(SHIPPED) $(DESTDIR)$(PREFIX)/share/draftmill/
-	for unit in draftmill.service draftmill-send.service; do sed 's,/usr/local,$(PREFIX),' \
-		config/systemd/$$unit >$(DESTDIR)$(PREFIX)/lib/systemd/system/$$unit || exit; done
+	for unit in draftmill.service draftmill-send.service; do \
+		sed 's,/usr/local,$(PREFIX),' config/deploy/systemd/$$unit \
+			>$(DESTDIR)$(PREFIX)/lib/systemd/system/$$unit || exit; done
 
 deb: ## build the package for this Debian release in build/deb
 	scripts/install-packages --deb
@@ -231,7 +232,7 @@ deb: ## build the package for this Debian release in build/deb
 	+$(MAKE) $(BUILD)/package/draftmill $(SIMULATOR)
 	+$(MAKE) -s -o all install PREFIX=/usr PROGRAM=$(BUILD)/package/draftmill \
 		DESTDIR=$(BUILD)/package/root
-	config/package/pack $(BUILD)/package/root $(VERSION) $(BUILD)/deb
+	config/deploy/debian/pack $(BUILD)/package/root $(VERSION) $(BUILD)/deb
 
 clean: ## remove the build directory
 	rm -rf $(BUILD) compile_commands.json

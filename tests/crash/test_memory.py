@@ -18,7 +18,7 @@ N_JOBS = 440
 MIB = 1 << 20
 UNLIMITED = "--models.drafting.concurrency=0"  # so that each job also has a request in memory
 
-with open(f"{ROOT}/config/systemd/draftmill.service") as unit:
+with open(f"{ROOT}/config/deploy/systemd/draftmill.service") as unit:
     # The unit's limit also covers the kernel's socket buffers.
     PEAK_BYTES_MAX = (int(re.search(r"^MemoryMax=(\d+)M", unit.read(), re.M)[1]) - 256) * MIB
 

@@ -278,7 +278,10 @@ def test_promtool_accepts(port):
         ["test", "rules", "alerts_test.yml", "quality_test.yml"],
     ):
         check = subprocess.run(
-            [promtool, *words], cwd=f"{ROOT}/config/prometheus", text=True, capture_output=True
+            [promtool, *words],
+            cwd=f"{ROOT}/config/deploy/prometheus",
+            text=True,
+            capture_output=True,
         )
         assert check.returncode == 0, check.stdout + check.stderr
 

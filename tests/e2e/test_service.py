@@ -147,7 +147,7 @@ def unit(request, tmp_path):
     """A unit with the program that was built."""
     if not shutil.which("systemd-analyze"):
         pytest.skip("there is no systemd-analyze here")
-    with open(f"{ROOT}/config/systemd/{request.param}") as file:
+    with open(f"{ROOT}/config/deploy/systemd/{request.param}") as file:
         text = file.read()
     path = tmp_path / request.param
     path.write_text(text.replace("/usr/local/bin/draftmill", f"{BUILD}/draftmill"))

@@ -17,7 +17,7 @@
 #include "worker/admit/spend.h"
 
 /* These limits apply to an estimate of the resident memory of jobs and their requests. Keep
- * MemoryMax in config/systemd/draftmill.service in sync. */
+ * MemoryMax in config/deploy/systemd/draftmill.service in sync. */
 enum {
 	BYTES_IN_MEMORY = 768 << 20,  /* above this, a worker takes no more jobs */
 	BYTES_TO_PARK_AT = 960 << 20, /* the jobs have grown, so the memory gate parks some */
