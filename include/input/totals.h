@@ -36,7 +36,7 @@ struct total_signs {
 void totals_begin_group(struct totals *);
 /* Adds the next row and returns its signs. Without a label, a row with an id can only be the
  * sum of the file. */
-struct total_signs totals_add(struct totals *, const struct json *row, bool has_id);
+struct total_signs totals_add(struct totals *, const struct json *cells, bool has_id);
 
 /* Whether the cell begins with a word such as "Total". */
 bool is_total_label(struct str cell);

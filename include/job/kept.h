@@ -35,16 +35,16 @@ enum kept_plan {
 	PLAN_check,    /* it goes through the loop only if a check fails */
 };
 
-/* A member that ends in _no is the number of a job, 0 for none, or this one for the revision
- * itself, which gets its number only when it is stored. */
+/* A member that ends in _no is the number of a job, or 0 for none. A person's edit must name the
+ * new revision before that has a number, so it uses this until revision_set_number() is called. */
 enum { KEPT_THIS_JOB = -1 };
 
 /* A person's approval of the text. It stands as long as the loop does not change the text. */
 struct approval {
-	int64_t job_no; /* in which it was given; 0 if there is no approval */
+	int64_t job_no; /* the job in which it was given; 0 if there is no approval */
 	struct str reviewer, login;
 	struct texts override; /* the names of the failed checks that they have accepted */
-	bool is_replacement;   /* they have only replaced words, without reading the text */
+	bool is_replacement;   /* they only replaced words, so it does not cover high stakes */
 	/* This revision was compared with that job (revision/approval.h). 0.3.0 did not do that. */
 	bool is_compared;
 };
@@ -54,15 +54,15 @@ struct kept {
 	struct str actor, login; /* of the person, for their three causes */
 	enum kept_plan plan;
 
-	int64_t from_no;	/* had the text */
-	int64_t verdict_no;	/* passed it, under rules that still hold */
-	int64_t edit_no;	/* in which a person last edited it */
+	int64_t from_no;	/* the job that the text comes from */
+	int64_t verdict_no;	/* the job that passed it, under rules that still hold */
+	int64_t edit_no;	/* the job in which a person last edited it */
 	bool has_private_value; /* the edit has one, of this revision or an earlier one */
 	bool is_edit_outdated;	/* the row has changed since, and nobody has decided again */
 	struct approval approval;
 
 	/* Unless an approval stands, either of these means that a person must decide. */
-	int64_t last_decision_no; /* in which a person last approved or edited it */
+	int64_t last_decision_no; /* the job in which a person last approved or edited it */
 	struct str sent_to_review_by;
 	/* The stop reason with which it then goes to review, as it also does under PLAN_review. */
 	struct str review_reason;

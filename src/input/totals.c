@@ -1,5 +1,10 @@
 /*
  * input/totals.c - adds up the columns of an export, to recognize its rows of totals.
+ *
+ * Reports put subtotals between their items and a grand total at the end, and such a row must not
+ * become an item of a job. totals_add() reads each row and looks for two signs: a label such as
+ * "Total", and an amount that equals the sum of its column so far. It then adds the row's figures
+ * to those sums. Either sign can be a coincidence, so groups.c decides what happens to the row.
  */
 #include "input/totals.h"
 
@@ -12,6 +17,21 @@
 #include <strings.h>
 
 enum { GROUP_DIGITS = 3, CURRENCY_LETTERS = 3 };
+
+/* The one figure of a row that is compared with the sums. */
+struct amount {
+	double value;
+	const struct column_sum *column; /* NULL: the row has no figure */
+	bool has_separator;		 /* a point or a comma */
+};
+
+struct row_summary {
+	double figure[TOTALS_COLUMNS_MAX]; /* in the order of totals.column */
+	struct amount amount;
+	bool has_value;
+	bool has_total_word; /* a cell is like "Total" or "Summe:" */
+	int n_phrase;	     /* the cells that are like "Grand Total" or "Grand Hotel" */
+};
 
 static bool is_among(struct str word, const char *const *list)
 {
@@ -122,53 +142,91 @@ void totals_begin_group(struct totals *t)
 		t->column[i].group = 0;
 }
 
-struct total_signs totals_add(struct totals *t, const struct json *row, bool has_id)
+/* Of two figures in a row, returns the one that is more likely its amount. That is the larger one,
+ * except that 35.00 is more likely an amount than 2026. */
+static struct amount likelier_amount(struct amount first, struct amount second)
+{
+	if (first.has_separator != second.has_separator)
+		return first.has_separator ? first : second;
+	return fabs(second.value) <= fabs(first.value) ? first : second;
+}
+
+static void read_cell(struct totals *t, struct str name, struct str cell, struct row_summary *row)
+{
+	const struct str trimmed = text_trim(cell);
+	const double figure = figure_in(cell);
+	const struct column_sum *column = figure != 0 ? column_named(t, name) : NULL;
+
+	row->has_value |= cell.n > 0;
+	if (is_total_label(trimmed) && str_has(trimmed, " "))
+		row->n_phrase++;
+	else if (is_total_label(trimmed))
+		row->has_total_word = true;
+	if (column) {
+		const struct amount candidate = {figure, column, str_has_any(cell, ".,")};
+
+		row->figure[column - t->column] = figure;
+		row->amount = likelier_amount(row->amount, candidate);
+	}
+}
+
+/* A word such as "Total" is a label, but in a row with an id, a phrase may be a name. The Grand
+ * Hotel has its name on every row of its group, whereas a label is new. */
+static bool has_label(const struct totals *t, const struct row_summary *row, bool has_id)
+{
+	const bool has_new_phrase = !t->is_group_empty && row->n_phrase > t->n_phrase;
+
+	return row->has_total_word || (has_id ? has_new_phrase : row->n_phrase > 0);
+}
+
+static bool is_sum_of_group(struct amount amount)
+{
+	return amount.column && is_sum(amount.value, amount.column->group);
+}
+
+/* A grand total may or may not count the subtotals. With one group, it is only that group's sum. */
+static bool is_sum_of_file(const struct totals *t, struct amount amount)
+{
+	const struct column_sum *column = amount.column;
+
+	return column && t->n_group > 1 &&
+	       (is_sum(amount.value, column->file) ||
+		is_sum(amount.value, column->file - column->subtotals));
+}
+
+static void add_to_sums(struct totals *t, const struct row_summary *row, bool is_subtotal)
+{
+	for (int i = 0; i < t->n_column; i++) {
+		t->column[i].file += row->figure[i];
+		t->column[i].group += row->figure[i];
+		t->column[i].subtotals += is_subtotal ? row->figure[i] : 0;
+	}
+	t->is_group_empty = false;
+	t->n_phrase = row->n_phrase;
+}
+
+struct total_signs totals_add(struct totals *t, const struct json *cells, bool has_id)
 {
 	struct arena *scratch = arena_new();
-	struct total_signs signs = {0};
-	double figure[TOTALS_COLUMNS_MAX] = {0}, largest = 0;
-	bool has_amount = false;
-	int n_phrase = 0;
+	struct row_summary row = {0};
 	const struct json *value;
 	struct str name;
 
-	for (size_t i = 0; json_member(row, i, &name, &value); i++) {
-		const struct str cell = content_text(scratch, value);
-		const double own = figure_in(cell);
-		const struct column_sum *sum = own != 0 ? column_named(t, name) : NULL;
-
-		signs.has_value |= cell.n > 0;
-		if (cell.n && is_total_label(text_trim(cell))) {
-			n_phrase += str_has(text_trim(cell), " ");
-			signs.has_label |= !has_id || !str_has(text_trim(cell), " ");
-		}
-		if (!sum)
-			continue;
-		figure[sum - t->column] = own;
-		const bool has_mark = str_has_any(cell, ".,");
-
-		/* 35.00 is more likely the row's amount than 2026. */
-		if (has_mark == has_amount ? fabs(own) <= largest : !has_mark)
-			continue;
-		has_amount = has_mark;
-		largest = fabs(own);
-		signs.sums_group = is_sum(own, sum->group);
-		signs.sums_file = t->n_group > 1 && (is_sum(own, sum->file) ||
-						     is_sum(own, sum->file - sum->subtotals));
-	}
-	/* The Grand Hotel has its name on every row, whereas a label is new. */
-	signs.has_label |= !t->is_group_empty && n_phrase > t->n_phrase;
-	if (has_id && !signs.has_label) {
-		signs.sums_group = false;
-		signs.sums_file &= has_amount && !t->is_group_empty;
-	}
-	t->is_group_empty = false;
-	t->n_phrase = n_phrase;
-	for (int i = 0; i < t->n_column; i++) {
-		t->column[i].file += figure[i];
-		t->column[i].group += figure[i];
-		t->column[i].subtotals += signs.sums_group || signs.sums_file ? figure[i] : 0;
-	}
+	for (size_t i = 0; json_member(cells, i, &name, &value); i++)
+		read_cell(t, name, content_text(scratch, value), &row);
 	arena_free(scratch);
+
+	/* A row with an id and no label is normally an item, which may equal a sum by chance. The
+	 * exception is a grand total whose id was filled in from the row above. */
+	const bool is_labeled = has_label(t, &row, has_id);
+	const bool may_be_total = is_labeled || !has_id;
+	const bool may_be_filled_in = !t->is_group_empty && row.amount.has_separator;
+	const struct total_signs signs = {.has_value = row.has_value,
+					  .has_label = is_labeled,
+					  .sums_group = may_be_total && is_sum_of_group(row.amount),
+					  .sums_file = (may_be_total || may_be_filled_in) &&
+						       is_sum_of_file(t, row.amount)};
+
+	add_to_sums(t, &row, signs.sums_group || signs.sums_file);
 	return signs;
 }

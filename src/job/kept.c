@@ -1,5 +1,9 @@
 /*
  * job/kept.c - the stored form of what a revision keeps, and what follows from it.
+ *
+ * The two tables map struct kept to JSON. The job's payload gets both, and the column job.kept only
+ * the first, which outlasts an erasure. A worker reads the payload back, and the loop then asks the
+ * functions at the end for its first draft, and whether a model may see that draft.
  */
 #include "job/kept.h"
 
@@ -26,7 +30,7 @@ static struct node *write_job_no(struct arena *a, const struct field_row *row, c
 static const struct field_type as_number_of_job = {"string", NODE_STRING, .read = read_job_no,
 						   .write = write_job_no};
 
-/* The keys are stored, and v_kept makes them public, so they never change. */
+/* The keys are stored, and v_kept makes them public, so they stay when a member is renamed. */
 /* clang-format off */
 #define KEPT_JOB(key, name)  {key, &as_number_of_job, MEMBER(struct kept, name)}
 #define KEPT_FLAG(key, name) {key, &as_bool, MEMBER(struct kept, name)}

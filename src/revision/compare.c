@@ -1,5 +1,8 @@
 /*
  * revision/compare.c - finds what differs between two revisions: their values, rules and fields.
+ *
+ * Other values make a text outdated, other rules void its verdict, and other fields may leave it
+ * without a place. Each comparison leaves out what cannot matter, so such a change costs no call.
  */
 #include "private.h"
 
@@ -132,7 +135,7 @@ struct current_text with_fields_of(struct arena *a, const struct current_text *b
 				   const struct profile *profile)
 {
 	struct current_text out = *before, none = *before;
-	int n, n_old, n_shared = 0;
+	int n, n_old, n_placed = 0; /* the old parts that have a place in @profile */
 
 	none.text = (struct answer){0};
 	if (!before->text.text.p)
@@ -147,10 +150,10 @@ struct current_text with_fields_of(struct arena *a, const struct current_text *b
 	for (int i = 0; i < n; i++) {
 		if (is_only_text || str_row(name[i], old, n_old)) {
 			part[i] = answer_part(&before->text, is_only_text ? old[0] : name[i]);
-			n_shared++;
+			n_placed++;
 			continue;
 		}
-		if (!profile_fixes(before->profile, name[i]))
+		if (!profile_fixes(before->profile, name[i])) /* a new field, which has no text */
 			return none;
 		part[i] = output_frame(a, before->profile, &before->job, name[i]).after;
 		out.standing.has_private_value |= prints_private(before, name[i]);
@@ -158,10 +161,10 @@ struct current_text with_fields_of(struct arena *a, const struct current_text *b
 		if (!part[i].n || (out.standing.has_private_value && !out.standing.edit_no))
 			return none;
 	}
-	for (int i = 0; i < n_old; i++)
-		n_shared += !is_only_text && profile_fixes(profile, old[i]);
+	for (int i = 0; i < n_old; i++) /* the template takes the place of a fixed field */
+		n_placed += !is_only_text && profile_fixes(profile, old[i]);
 	out.standing.parts = (struct texts){part, n};
 	answer_join(a, profile, part, &out.text);
 	out.text.calculations = before->text.calculations;
-	return n_shared == n_old ? out : none;
+	return n_placed == n_old ? out : none;
 }

@@ -1,5 +1,9 @@
 /*
  * revision/edit.c - what the next revision keeps when a person changes one text, without a model.
+ *
+ * The person edits the text, replaces words in many texts at once, or sends the text to review.
+ * A changed text is checked first. If it was held, the change approves it and it stays held,
+ * unless words were replaced in a text that someone must read. Every other text goes to review.
  */
 #include "private.h"
 

@@ -44,19 +44,19 @@ static bool has_same_standard_text(const struct change *c)
 	return str_eq(old ? old->text : STR_OF(""), new ? new->text : STR_OF(""));
 }
 
-/* The standard text newly applies, no longer applies, or has other words. That does not count for a
- * text on which a person has worked. */
+/* The standard text newly applies, no longer applies, or has other words. A text on which a person
+ * has worked is kept anyway, because their work would be lost. */
 static bool standard_text_changed(const struct change *c)
 {
 	const struct job *before = c->before.job;
+	const bool did_apply =
+		standard_is_used(before) || str_is(before->standard, STANDARD_REVISED);
 
 	if (c->kept->edit_no || c->kept->change_requests.n)
 		return false;
 	if (!standard_is_used(c->later.job))
 		return c->current->is_standard;
-	if (!standard_is_used(before) && !str_is(before->standard, STANDARD_REVISED))
-		return true;
-	return !has_same_standard_text(c);
+	return !did_apply || !has_same_standard_text(c);
 }
 
 /* The text was written from other values. That includes a private one which a person has typed. */
