@@ -9,6 +9,7 @@ from golden import golden, lines_with
 from jobs import drain, number_of, started_stack
 from relay import ACCEPT_AND_CUT, Relay
 from stack import DRAFTMILL, ROOT, own_config, wait_until
+from tampering import rounds
 
 MONTH, NEXT_MONTH = "2026-01", "2026-02"
 NUMBERS = (
@@ -114,13 +115,21 @@ TAMPERING = {  # the job, the statements, and a part of the error
 }
 
 
-@pytest.mark.parametrize("case", TAMPERING)
-def test_tampering_is_found(mails, case):
-    stack, (id, statements, error) = mails.stack, TAMPERING[case]
-    ((number,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE id = %s", [id])
-    stack.sql(f"BEGIN; SET LOCAL search_path = draftmill; {statements.format(no=number)}; COMMIT")
-    errors = json.loads(mails.run("verify", "--json", id, status=1).stdout)["errors"]
-    assert any(error in one["what"] and one["table"].startswith("email") for one in errors), errors
+@pytest.mark.parametrize(
+    "cases",
+    list(rounds({case: [id] for case, (id, _, _) in TAMPERING.items()})),
+    ids=lambda cases: ", ".join(cases.values()),
+)
+def test_tampering_is_found(mails, cases):
+    """Cases share a copy of the database if they damage different jobs."""
+    stack = mails.stack
+    for id, case in cases.items():
+        _, statements, error = TAMPERING[case]
+        statements = statements.format(no=number_of(stack, id))
+        stack.sql(f"BEGIN; SET LOCAL search_path = draftmill; {statements}; COMMIT")
+        errors = json.loads(mails.run("verify", "--json", id, status=1).stdout)["errors"]
+        of_emails = [one["what"] for one in errors if one["table"].startswith("email")]
+        assert any(error in what for what in of_emails), (case, errors)
 
 
 def test_a_result_from_before_the_upgrade_needs_no_claim(mails):

@@ -3,7 +3,10 @@
 The tables come from the catalog. A new table fails these tests until it is chained and the fixture
 adds a row to it, or until config/manual/database.md lists it as bookkeeping.
 """
+import collections
 import contextlib
+import functools
+import itertools
 import json
 import re
 import uuid
@@ -15,19 +18,13 @@ from jobs import drain, job, send
 from relay import Relay
 from reviews import REVIEWER, decide, review_of
 from stack import ROOT, own_config
+from tampering import other_value
 
 OPERATOR = "draftmill_operator"
 AS_SUPERUSER = "SET LOCAL session_replication_role = replica; SET LOCAL search_path = draftmill;"
-OTHER_VALUE = {
-    "text": "coalesce({}, '') || 'x'",
-    "bytea": "coalesce({}, '') || 'x'::bytea",
-    "boolean": "NOT {}",
-    "uuid": "gen_random_uuid()",
-    "timestamp with time zone": "coalesce({}, now()) + interval '1 ms'",
-    "date": "coalesce({} - 1, current_date)",
-    "ARRAY": "{0}[2:]",
-    "xid8": "'1'",
-}
+# Each chained table is compared with its own links, so one run of `verify` judges a change in each.
+# These are changed alone, because they affect that comparison, or are checked against other tables.
+INTERDEPENDENT = {"erasure", "test_copy_erasure", "chain_link", "release"}
 WITHIN_CONSTRAINTS = {
     ("profile", "body"): "body || ' '",
     ("score", "score"): "score % 5 + 1",
@@ -130,6 +127,7 @@ def chained_tables(stack):
     )
 
 
+@functools.cache
 def columns_of(stack, table):
     return dict(
         stack.sql(
@@ -162,11 +160,30 @@ def tampered(stack, tables, statement):
             )
 
 
-def blamed(stack, *words):
+def errors_of(stack, *words):
     done = stack.draftmill("verify", "--json", *words, check=False)
-    tables = {error["table"] for error in json.loads(done.stdout)["errors"]}
-    assert done.returncode == bool(tables), done.stderr
-    return tables
+    errors = json.loads(done.stdout)["errors"]
+    assert done.returncode == bool(errors), done.stderr
+    return errors
+
+
+def blamed(stack, *words):
+    return {error["table"] for error in errors_of(stack, *words)}
+
+
+def detected(stack, *words):
+    """Returns the tables that are blamed for their own rows. An invariant does not count where a
+    link should, because a change in another table may have broken it."""
+    return {
+        error["table"]
+        for error in errors_of(stack, *words)
+        if error["table"] in INTERDEPENDENT or error["what"].startswith("a row was ")
+    }
+
+
+def groups_of(tables):
+    """Returns the lists of tables that may be tampered with at once."""
+    return [sorted(tables - INTERDEPENDENT), *([one] for one in sorted(tables & INTERDEPENDENT))]
 
 
 def rows_of(stack, table):
@@ -218,37 +235,45 @@ def test_each_table_is_chained_or_hashed_or_bookkeeping(stack):
     assert tables_where(stack, "true") - bookkeeping - hashed - derived == chained_tables(stack)
 
 
+def updates_of(stack, table):
+    """Yields a statement for each column, which changes it in one row."""
+    row, _ = rows_of(stack, table)
+    identities = stack.sql(
+        "SELECT attname FROM pg_attribute WHERE attrelid = %s::regclass AND attidentity <> ''",
+        [f"draftmill.{table}"],
+    )
+    for column, data_type in columns_of(stack, table).items():
+        value = WITHIN_CONSTRAINTS.get((table, column)) or other_value(column, data_type)
+        if (column,) in identities:
+            value = "DEFAULT"
+        yield f"UPDATE {table} SET {column} = {value} WHERE {row}"
+
+
 def test_a_change_of_any_column_is_detected(stack, copied_database):
     stack.sql("ALTER TABLE draftmill.sample DROP CONSTRAINT sample_check")  # as an intruder could
-    for table in sorted(chained_tables(stack) | {"release", "chain_link"}):
-        row, scopes = rows_of(stack, table)
-        for i, (column, kind) in enumerate(columns_of(stack, table).items()):
-            value = WITHIN_CONSTRAINTS.get((table, column)) or OTHER_VALUE.get(
-                kind, "coalesce({} + 100, 99)"
-            ).format(column)
-            if stack.sql(
-                (
-                    "SELECT FROM pg_attribute WHERE attrelid = %s::regclass AND attname = %s "
-                    "AND attidentity <> ''"
-                ),
-                [f"draftmill.{table}", column],
-            ):
-                value = "DEFAULT"
-            with tampered(stack, [table], f"UPDATE {table} SET {column} = {value} WHERE {row}"):
-                scope = [] if table == "chain_link" else scopes[i % len(scopes)]
-                assert table in blamed(stack, *scope), (table, column, scope)
+    for tables in groups_of(chained_tables(stack) | {"release", "chain_link"}):
+        for updates in itertools.zip_longest(*(updates_of(stack, table) for table in tables)):
+            changes = {table: update for table, update in zip(tables, updates) if update}
+            with tampered(stack, changes, ";".join(changes.values())):
+                missed = changes.keys() - detected(stack)
+            assert not [changes[table] for table in missed]
 
 
 def test_deleting_the_newest_row_or_all_rows_is_detected(stack):
-    for table in sorted(chained_tables(stack) | {"release"}):
-        row, scopes = rows_of(stack, table)
-        with tampered(stack, [table], f"DELETE FROM {table} WHERE {row}"):
-            assert all(table in blamed(stack, *scope) for scope in scopes), table
-            assert table == "profile" or not blamed(
-                stack, "--batch", "june"
-            )  # both use that version
-        with tampered(stack, [table], f"DELETE FROM {table}"):
-            assert table in blamed(stack), table
+    for tables in groups_of(chained_tables(stack) | {"release"}):
+        deletions, in_scope = [], collections.defaultdict(set)
+        for table in tables:
+            row, scopes = rows_of(stack, table)
+            deletions.append(f"DELETE FROM {table} WHERE {row}")
+            for scope in scopes:
+                in_scope[tuple(scope)].add(table)
+        with tampered(stack, tables, ";".join(deletions)):
+            for scope, expected in in_scope.items():
+                assert not expected - detected(stack, *scope), scope
+            # Both batches use that version of the profile.
+            assert blamed(stack, "--batch", "june") <= {"profile"} & set(tables)
+        with tampered(stack, tables, ";".join(f"DELETE FROM {table}" for table in tables)):
+            assert not set(tables) - detected(stack)
     with tampered(stack, ["chain_link"], "DELETE FROM chain_link"):
         assert blamed(stack) == chained_tables(stack)
 

@@ -1,4 +1,5 @@
 """`draftmill verify` detects a superuser's tampering. All commands run as the operator."""
+import collections
 import contextlib
 import json
 
@@ -7,11 +8,16 @@ import verify
 from golden import golden, lines_with, without_numbers
 from reviews import review_of, decide, set_undo_seconds, undo
 from jobs import drain, job, send
+from tampering import SHIFT, other_value, rounds
 
 TABLES = (
     "job job_key step attempt draft critique issue outcome output outbox outbox_sent decision"
     " revocation review_end".split()
 )
+# The more jobs and dead letters there are, the more changes one run of `verify` can judge.
+REVIEWED = ["victim", *(f"reviewed-{i}" for i in range(4))]
+PASSED = ["fellow", *(f"passed-{i}" for i in range(14))]
+N_DEAD_LETTERS = 2
 NO_TRIGGERS = "SET session_replication_role = replica;"
 VICTIM = "(SELECT job_no FROM public.job WHERE id = 'victim')"
 RESTORED = (
@@ -29,20 +35,24 @@ RESTORED = (
 
 @pytest.fixture(scope="module", autouse=True)
 def trail(stack):
-    """Three jobs and a dead letter. The schema public keeps a copy of each table."""
+    """The batch `may`, a stranger and dead letters. The schema public keeps a copy of each table."""
     stack.model.control("503", count=1, of="R-victim")
     send(
         stack,
         job("victim", "stubborn", batch="may", data_subject="c-1"),
-        job("fellow", "tone", batch="may"),
+        *(job(id, "stubborn", batch="may") for id in REVIEWED[1:]),
+        *(job(id, "tone", batch="may") for id in PASSED),
         job("stranger", batch="june"),
-        {"id": "letter"},
+        *({"id": f"letter-{i}"} for i in range(N_DEAD_LETTERS)),
     )
     drain(stack)
-    review = review_of(stack, "victim")
-    undo(stack, decide(stack, review, "edit", text="A slip", override=["characters"]).decision_id)
+    reviews = [review_of(stack, id) for id in REVIEWED]
+    for review in reviews:
+        slip = decide(stack, review, "edit", text="A slip", override=["characters"])
+        undo(stack, slip.decision_id)
     set_undo_seconds(stack, 0)
-    decide(stack, review, "approve", note="This one")
+    for review in reviews:
+        decide(stack, review, "approve", note="This one")
     drain(stack)
     stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_operator")
     for table in RESTORED:
@@ -99,14 +109,15 @@ def test_a_job_a_batch_or_a_month(stack):
         f"SELECT {VICTIM}::text, to_char(draftmill.job_time({VICTIM}) AT TIME ZONE 'UTC',"
         " 'YYYY-MM')"
     )
-    for words, n in (
-        (["victim"], 1),
-        ([job_no], 1),
-        (["--batch", "may"], 2),
-        (["--month", month], 3),
+    n_in_may = len(REVIEWED + PASSED)
+    for words, n, n_reviewed in (
+        (["victim"], 1, 1),
+        ([job_no], 1, 1),
+        (["--batch", "may"], n_in_may, len(REVIEWED)),
+        (["--month", month], n_in_may + 1, len(REVIEWED)),
     ):
         result = run(stack, "--results", *words)
-        assert (result["n_jobs"], result["results"]["n_events"]) == (n, n + 1)  # with `reviewed`
+        assert (result["n_jobs"], result["results"]["n_events"]) == (n, n + n_reviewed)
 
 
 @pytest.mark.parametrize(
@@ -123,33 +134,55 @@ def test_wrong_usage(stack, words):
     assert stack.draftmill("verify", *words.split(), check=False).returncode == 64
 
 
-OTHER_VALUE = {
-    "text": "coalesce({}, '') || 'x'",
-    "bytea": "coalesce({}, '') || 'x'::bytea",
-    "boolean": "NOT {}",
-    "uuid": "gen_random_uuid()",
-    "timestamp with time zone": "coalesce({}, now()) + interval '1 ms'",
-}
+def number_column(table):
+    return "dead_letter_no" if table == "dead_letter" else "job_no"
 
 
-@pytest.mark.parametrize("table", [*TABLES, "dead_letter"])
-def test_a_change_of_any_column_names_its_table(stack, table):
-    columns = stack.sql(
+def numbers_in(stack, table):
+    """Returns the dead letters, or the jobs of `may` that have a row in the table."""
+    query = f"SELECT DISTINCT {number_column(table)} FROM public.{table}"
+    if table != "dead_letter":
+        query += " WHERE job_no IN (SELECT job_no FROM public.job WHERE batch = 'may')"
+    return [number for (number,) in stack.sql(f"{query} ORDER BY 1")]
+
+
+def assert_each_is_named(stack, changes, *words):
+    """`changes` has the statements for each table. Each runs on the rows of a job of its own, and
+    `verify` must name that job with that table, and no job that was left alone."""
+    numbers = {table: numbers_in(stack, table) for table in changes}
+    victims_of = {(table, one): numbers[table] for table in changes for one in changes[table]}
+    for chosen in rounds(victims_of):
+        statements = [
+            f"{statement} WHERE {number_column(table)} = {number}"
+            for number, (table, statement) in chosen.items()
+        ]
+        with tampered(stack, ";".join(statements)):
+            errors = run(stack, *words, status=1)["errors"]
+        blamed = collections.defaultdict(set)
+        for error in errors:
+            if error["job_no"]:
+                number = int(error["job_no"])
+                has_moved = number - SHIFT in chosen  # the number itself was changed
+                blamed[number - SHIFT if has_moved else number].add(error["table"])
+        missed = [change for number, change in chosen.items() if change[0] not in blamed[number]]
+        assert not missed
+        assert blamed.keys() == chosen.keys(), errors
+
+
+def test_a_change_of_any_column_names_its_job_and_table(stack):
+    changes = collections.defaultdict(list)
+    for table, column, data_type in stack.sql(
         (
-            "SELECT column_name, data_type FROM information_schema.columns "
-            "WHERE table_schema = 'draftmill' AND table_name = %s"
+            "SELECT table_name, quote_ident(column_name), data_type FROM information_schema.columns"
+            " WHERE table_schema = 'draftmill' AND table_name = ANY(%s) ORDER BY 1, 2"
         ),
-        [table],
-    )
-    rows = "true" if table == "dead_letter" else f"job_no = {VICTIM}"
-    assert columns
-    for column, kind in columns:
-        value = OTHER_VALUE.get(kind, "coalesce({} + 100, 99)").format(f'"{column}"')
-        with tampered(stack, f'UPDATE {table} SET "{column}" = {value} WHERE {rows}'):
-            assert table in {table for _, _, table in named(stack)}, column
+        [[*TABLES, "dead_letter"]],
+    ):
+        changes[table].append(f"UPDATE {table} SET {column} = {other_value(column, data_type)}")
+    assert changes.keys() == {*TABLES, "dead_letter"}
+    assert_each_is_named(stack, changes)
 
 
-@pytest.mark.parametrize("id", ["victim", "fellow"])  # approved, and passed
 @pytest.mark.parametrize(
     "statement",
     [
@@ -158,17 +191,20 @@ def test_a_change_of_any_column_names_its_table(stack, table):
         "UPDATE output SET fields = '{\"text\":[0,5]}'",
     ],
 )
-def test_a_bad_output_is_the_only_row_named(stack, id, statement):
-    with tampered(stack, f"{statement} WHERE job_no = (SELECT job_no FROM job WHERE id = '{id}')"):
-        assert named(stack) == {(id, None, "output")}
+def test_a_bad_output_is_the_only_row_named(stack, statement):
+    approved_and_passed = "SELECT job_no FROM job WHERE id IN ('victim', 'fellow')"
+    with tampered(stack, f"{statement} WHERE job_no IN ({approved_and_passed})"):
+        assert named(stack) == {("victim", None, "output"), ("fellow", None, "output")}
 
 
-@pytest.mark.parametrize("table", [*TABLES, "profile"])
-def test_deleted_rows_name_their_table(stack, table):
-    with tampered(
-        stack, f"DELETE FROM {table}" + (f" WHERE job_no = {VICTIM}" if table != "profile" else "")
-    ):
-        assert table in {table for _, _, table in named(stack, "--batch", "may")}
+def test_deleted_rows_name_their_job_and_table(stack):
+    changes = {table: [f"DELETE FROM {table}"] for table in TABLES}
+    assert_each_is_named(stack, changes, "--batch", "may")
+
+
+def test_a_deleted_profile_is_named(stack):
+    with tampered(stack, "DELETE FROM profile"):
+        assert "profile" in {table for _, _, table in named(stack, "--batch", "may")}
 
 
 @pytest.mark.parametrize(
@@ -202,6 +238,10 @@ def test_deleted_rows_name_their_table(stack, table):
 def test_only_the_bad_row_is_named(stack, statement, step_no, table):
     with tampered(stack, f"{statement} AND job_no = {VICTIM}"):
         assert named(stack, "--batch", "may") == {("victim", step_no, table)}
+
+
+def test_a_job_verifies_although_another_of_its_batch_does_not(stack):
+    with tampered(stack, f"UPDATE draft SET body = 'Free for ever.' WHERE job_no = {VICTIM}"):
         run(stack, "fellow")
 
 
@@ -257,7 +297,13 @@ def test_a_recomputed_chain_head_is_detected_against_the_topic(stack, trail):
 
 
 def test_a_reopened_review_is_detected_against_the_topic(stack):
-    with tampered(stack, "DELETE FROM review_end; DELETE FROM decision WHERE n = 1"):
+    with tampered(
+        stack,
+        (
+            f"DELETE FROM review_end WHERE job_no = {VICTIM};"
+            f"DELETE FROM decision WHERE job_no = {VICTIM} AND n = 1"
+        ),
+    ):
         assert named(stack, "--results") - named(stack) == {("victim", None, "decision")}
 
 
