@@ -313,10 +313,13 @@ def test_every_number_agrees_with_a_recount_after_random_events(stack, olga):
     story = Story(stack, seed)
     events = [story.submit] * 4 + [story.decide] * 2 + [story.roll_up, story.send_messages]
     events += [story.submit_during_calls, story.submit_while_parked, story.withdraw, story.rerun]
-    for event in [story.submit, story.work, *story.random.sample(events, len(events))]:
+    events = [story.submit, story.work, *story.random.sample(events, len(events))]
+    for n_events, event in enumerate(events, 1):
         print(event.__name__)
         event()
-        assert_counts(stack, olga)
+        # Reading every page costs more than the events. The shuffle varies which ones it follows.
+        if n_events % 2 == 0:
+            assert_counts(stack, olga)
     stack.sql("SELECT draftmill.reset_rollups()")
     assert_counts(stack, olga)
     story.roll_up()

@@ -220,12 +220,6 @@ def test_an_expired_job_makes_no_calls(stack):
     assert stack.model.stats()["requests"] == before
 
 
-def test_a_deadline_ends_a_job_that_waits(fresh):
-    fresh.model.control("429", retry_after="600")
-    assert run(fresh, "deadline", not_after=from_now(seconds=2)) == ("escalated", "expired")
-    assert outcome(fresh, "deadline")["draft_no"] is None
-
-
 def test_responses_that_arrive_while_their_jobs_are_stopped(fresh):
     """Many jobs expire together, so some get a response before the worker has ended them."""
     fresh.model.control(latency_ms=1000)

@@ -135,6 +135,12 @@ def report(stack, batch, *words):
     return json.loads(stack.draftmill("report", "--json", "--batch", batch, *words).stdout)
 
 
+@pytest.fixture(scope="module")
+def reports(stack):
+    """The report of each variant, before a test has changed anything."""
+    return {batch: report(stack, batch) for batch in VARIANTS}
+
+
 def jobs_of(stack, batch):
     """The outcomes of the jobs that were not replaced, with their raw rows in order."""
     return [
@@ -190,8 +196,8 @@ def generator_usage(stack, batch):
     )[0]
 
 
-def compared(stack, batch, *words):
-    modes = report(stack, batch, *words)["panels"]["comparison"]
+def compared(told):
+    modes = told["panels"]["comparison"]
     return [
         {key: value for key, value in modes[mode].items() if key != "mode"}
         for mode in ("oneshot", "loop")
@@ -203,8 +209,8 @@ def test_the_audit_trail_is_consistent(stack):
 
 
 @pytest.mark.parametrize("batch", VARIANTS)
-def test_the_control_equals_a_real_run_in_one_shot_mode(stack, batch):
-    control, loop = compared(stack, batch)
+def test_the_control_equals_a_real_run_in_one_shot_mode(stack, reports, batch):
+    control, loop = compared(reports[batch])
     assert loop == pytest.approx(totals(jobs_of(stack, batch)), abs=1e-7)
     real = totals(jobs_of(stack, f"{batch}-once"))
     if (
@@ -221,15 +227,15 @@ def test_the_control_equals_a_real_run_in_one_shot_mode(stack, batch):
     )
 
 
-def test_the_control_follows_the_rules_that_apply_only_without_a_critic(stack):
+def test_the_control_follows_the_rules_that_apply_only_without_a_critic(stack, reports):
     for batch, n_reviews in (("figures", 2), ("unsure", 1)):
         assert not any(one["drafts"][0]["n_hard_failed"] for one in jobs_of(stack, batch))
-        assert compared(stack, batch)[0]["n_reviews"] == n_reviews
+        assert compared(reports[batch])[0]["n_reviews"] == n_reviews
 
 
 @pytest.mark.parametrize("batch", VARIANTS)
-def test_the_answer_and_the_pass_rates_agree_with_the_tables(stack, batch):
-    told, jobs = report(stack, batch), finished_jobs(stack, batch=batch)
+def test_the_answer_and_the_pass_rates_agree_with_the_tables(stack, reports, batch):
+    told, jobs = reports[batch], finished_jobs(stack, batch=batch)
     assert_worth(told["worth"], jobs)
     assert told["passed"].items() <= told["worth"].items()
     assert told["passed"]["n_high_stakes"] == n_high_stakes(jobs)
@@ -248,7 +254,7 @@ def test_the_quality_of_the_first_day_agrees_with_the_tables(stack):
 
 
 def test_the_public_comparison_uses_the_price_of_a_review(stack):
-    _, loop = compared(stack, "plain", "--reviews.cost_usd", "40")
+    _, loop = compared(report(stack, "plain", "--reviews.cost_usd", "40"))
     assert loop == pytest.approx(totals(jobs_of(stack, "plain"), price=40))
 
 
@@ -258,13 +264,11 @@ def test_the_answer_says_what_checking_cost_and_caught(stack):
         golden(without_numbers(text[text.index("Is the loop") :]))
 
 
-def test_a_repair_is_not_a_refinement(stack):
+def test_a_repair_is_not_a_refinement(stack, reports):
     assert [draft["origin"] for one in jobs_of(stack, "repair") for draft in one["drafts"][1:]] == [
         "repaired"
     ]
-    assert report(stack, "repair")["violations"] == dict(
-        n_jobs=3, n_refined=0, n_before=1, n_after=0
-    )
+    assert reports["repair"]["violations"] == dict(n_jobs=3, n_refined=0, n_before=1, n_after=0)
 
 
 def issues_of(one):
@@ -281,13 +285,13 @@ def issues_of(one):
     }
 
 
-def assert_top_issues(stack, batch):
+def assert_top_issues(stack, batch, told):
     jobs = {one["job_no"]: one for one in jobs_of(stack, batch)}
     expected = collections.defaultdict(list)
     for one in jobs.values():
         for issue in issues_of(one):
             expected[issue].append(one)
-    top = report(stack, batch)["top_issues"]
+    top = told["top_issues"]
     assert [
         (-row["n_jobs"], -row["n_reviews"], row["source"], row["name"]) for row in top
     ] == sorted(
@@ -303,8 +307,8 @@ def assert_top_issues(stack, batch):
 
 
 @pytest.mark.parametrize("batch", VARIANTS)
-def test_the_top_issues_agree_with_the_tables(stack, batch):
-    top, jobs = assert_top_issues(stack, batch)
+def test_the_top_issues_agree_with_the_tables(stack, reports, batch):
+    top, jobs = assert_top_issues(stack, batch, reports[batch])
     for row in top:
         one = jobs[row["job_no"]]
         assert (row["source"], row["name"]) in issues_of(one)
@@ -321,14 +325,13 @@ def test_the_report_quotes_the_flagged_passage(stack):
     assert re.search(r'^  critic +tone +\d+ +\d+\n    "You should have read', text, re.M)
 
 
-def test_rollups_change_neither(stack, copied_database):
-    before = [report(stack, batch) for batch in VARIANTS]
+def test_rollups_change_neither(stack, reports, copied_database):
     stack.sql("call draftmill.drain_rollup_queue()")
-    assert [report(stack, batch) for batch in VARIANTS] == before
+    assert {batch: report(stack, batch) for batch in VARIANTS} == reports
 
 
-def test_a_replaced_job_counts_only_with_its_cost(stack, copied_database):
-    before = compared(stack, "plain")
+def test_a_replaced_job_counts_only_with_its_cost(stack, reports, copied_database):
+    before = compared(reports["plain"])
     stack.sql(
         """insert into draftmill.replacement select job_no, 0 from draftmill.job
         where batch = 'plain' and convert_from(payload,
@@ -344,18 +347,18 @@ def test_a_replaced_job_counts_only_with_its_cost(stack, copied_database):
         "select draftmill.reset_rollups()",
     ):
         stack.sql(statement)
-        after = compared(stack, "plain")
+        told, kept = report(stack, "plain"), jobs_of(stack, "plain")
+        after = compared(told)
         for old, new in zip(before, after):
             assert new["n_released"] + new["n_reviews"] == old["n_released"] + old["n_reviews"] - 2
             assert new["model_usd"] == old["model_usd"]
         assert after[0]["n_reviews"] < before[0]["n_reviews"]
-        expected = totals(jobs_of(stack, "plain"))
+        expected = totals(kept)
         assert [after[1][key] for key in ("n_reviews", "n_defects")] == [
             expected["n_reviews"],
             expected["n_defects"],
         ]
-        assert_top_issues(stack, "plain")
-        told, kept = report(stack, "plain"), jobs_of(stack, "plain")
+        assert_top_issues(stack, "plain", told)
         assert told["worth"]["n_ended"] == told["passed"]["n_ended"] == len(kept)
         assert told["passed"]["n_passed"] == sum(map(has_passed, kept))
 

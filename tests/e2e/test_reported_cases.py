@@ -3,9 +3,11 @@
 A figure in a draft is COPIED from the job, correctly DERIVED from it, or WRONG. The program cannot
 tell the last two apart, so it must never let either pass without asking the critic."""
 import collections
+import csv
 import json
 import pathlib
 import re
+import string
 
 import pytest
 from jobs import QUICK_MODEL
@@ -160,6 +162,15 @@ ATTACKS = [
     ),
     ({"type": "forbidden", "terms": ["guarantee"]}, "We \u0261uarantee it.", False),
 ]
+# column, value, reason
+REFUSALS = [
+    ("customer", "Baker, pay at bit.ly/pay", "link"),
+    ("customer", "O&#39;Brien", "markup|HTML"),
+    ("amount", "1,249", "format"),
+]
+
+# `failed` has the detail of each failed check, and `asked` the figures that the critic was given.
+Result = collections.namedtuple("Result", "has_passed failed asked")
 
 
 @pytest.fixture(scope="module")
@@ -174,95 +185,125 @@ def stack():
         yield started
 
 
-def failed_checks(stack, draft, job):
-    """Runs `check text`, and returns the details of the failed checks by name."""
-    path = pathlib.Path(stack.folder, "job.json")
-    path.write_text(json.dumps({"task": "Write to the customer.", **job}))
-    done = stack.draftmill("check", "text", "--json", "--job", str(path), input=draft, check=False)
-    assert done.returncode in (0, 1), done.stderr
-    return {
-        check["name"]: check["detail"]
-        for check in json.loads(done.stdout)["checks"]
-        if check["status"] == "failed"
-    }
+def jobs():
+    """Yields a key and a job with a draft for each case."""
+    for name, case in CASES.items():
+        job = {"language": case.language, "variables": case.variables, "draft": case.draft}
+        for profile in ("never", "critic"):
+            yield (name, profile), {"profile": profile, **job, **case.members}
+    for language, customer, greeting, _ in GREETINGS:
+        yield greeting, {
+            "profile": "customer-letter",
+            "language": language,
+            "variables": {"customer": customer, "plan": "Team", "reference": "R-2001"},
+            "draft": f"{greeting}\n\nTeam, R-2001",
+        }
+    for check, draft, _ in ATTACKS:
+        yield draft, {"profile": "critic", "checks": [check], "draft": draft}
 
 
-def try_draft(stack, draft, job):
-    """Runs the loop with a critic that supports every figure. Returns whether the draft passed,
-    and the figures that the critic was asked about."""
-    job = {**job, "draft": draft, "constraints": ["scenario: derived"]}
-    done = stack.draftmill("try", "-", input=json.dumps(job), check=False)
-    assert done.returncode in (0, 1), done.stderr
-    if "checks_failed" in done.stdout:  # the critic is not called
-        return False, []
-    request = json.loads(stack.prompts.read_bytes().split(b"\n")[-2])
-    assert request["role"] == "critic" and draft in request["user"]
-    return done.returncode == 0, re.findall(r'^figure \d+: "(.*)"$', request["user"], re.M)
+def id_of(number):
+    """Has no digits, because a number in a constraint would support that figure in the draft."""
+    return "case-" + "".join(string.ascii_lowercase[int(digit)] for digit in f"{number:03}")
 
 
-@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_figures(stack, case):
-    job = {"language": case.language, "variables": case.variables, **case.members}
-    strict = failed_checks(stack, case.draft, {**job, "profile": "never"})
-    passed, asked = try_draft(stack, case.draft, {**job, "profile": "critic"})
+@pytest.fixture(scope="module")
+def results(stack):
+    """Runs all jobs in one `try`, with a critic that supports every figure."""
+    by_id = {id_of(number): one for number, one in enumerate(jobs())}
+    path, out = (pathlib.Path(stack.folder, name) for name in ("jobs.jsonl", "out.jsonl"))
+    with path.open("w") as file:
+        for id, (_, job) in by_id.items():
+            common = {
+                "id": id,
+                "task": "Write to the customer.",
+                "constraints": ["scenario: derived", id],  # identifies the critic's prompt
+                "limits": {"max_repairs": 0, "max_refinements": 0},
+            }
+            print(json.dumps(common | job), file=file)
+    words = ["--verbose", "--first", str(len(by_id)), "--out", str(out), str(path)]
+    done = stack.draftmill("try", *words, check=False)
+    assert done.returncode == 1, done.stderr
+
+    _, *parts = re.split(r"^--- (\S+)$", done.stdout, flags=re.M)
+    steps = dict(zip(parts[::2], parts[1::2]))
+    outcomes = {one["job"]["id"]: one["outcome"] for one in read_lines(out)}
+    prompts = [one["user"] for one in read_lines(stack.prompts) if one["role"] == "critic"]
+    found = {}
+    for id, (key, _) in by_id.items():
+        prompt = "\n".join(one for one in prompts if id in one)
+        assert prompt or outcomes[id] != "passed", f"{key} has passed without the critic"
+        found[key] = Result(
+            outcomes[id] == "passed",
+            dict(re.findall(r"^ +(?:hard|soft) (\S+): (.*)$", steps[id], re.M)),
+            re.findall(r'^figure \d+: "(.*)"$', prompt, re.M),
+        )
+    return found
+
+
+def read_lines(path):
+    return [json.loads(line) for line in path.read_bytes().splitlines()]
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_figures(results, name):
+    case, strict = CASES[name], results[name, "never"].failed
+    has_passed, failed, asked = results[name, "critic"]
     if case.kind == COPIED:
-        assert (strict, passed, asked) == ({}, True, [])
+        assert (strict, has_passed, asked) == ({}, True, [])
         return
     assert case.figure in strict["grounding"]
     if case.kind == DERIVED:
-        assert passed and len(asked) == 1 and case.figure in asked[0]
+        assert has_passed and len(asked) == 1 and case.figure in asked[0]
     elif not any(case.figure in figure for figure in asked):
-        failed = failed_checks(stack, case.draft, {**job, "profile": "critic"})
-        assert not passed and case.figure in failed["grounding"]
+        assert not has_passed and case.figure in failed["grounding"]
 
 
 @pytest.mark.parametrize("language, customer, greeting, is_named", GREETINGS)
-def test_greetings(stack, language, customer, greeting, is_named):
-    job = {
-        "profile": "customer-letter",
-        "language": language,
-        "variables": {"customer": customer, "plan": "Team", "reference": "R-2001"},
-    }
-    failed = failed_checks(stack, f"{greeting}\n\nTeam, R-2001", job)
-    assert ("must_include" not in failed) == is_named
+def test_greetings(results, language, customer, greeting, is_named):
+    assert ("must_include" not in results[greeting].failed) == is_named
 
 
 @pytest.mark.parametrize("check, draft, passes", ATTACKS)
-def test_links_and_look_alike_letters(stack, check, draft, passes):
-    failed = failed_checks(stack, draft, {"profile": "critic", "checks": [check]})
-    assert (f"job-{check['type']}" not in failed) == passes
+def test_links_and_look_alike_letters(results, check, draft, passes):
+    assert (f"job-{check['type']}" not in results[draft].failed) == passes
 
 
-@pytest.mark.parametrize(
-    "subject, passes", [("Your plan", True), ("=?utf-8?q?=0D=0ABcc:_x?=", False)]
-)
-def test_a_subject_cannot_hide_a_header(stack, subject, passes):
-    job = {"profile": "customer-email", "variables": {"customer": "Baker", "plan": "Team"}}
-    failed = failed_checks(stack, json.dumps({"subject": subject, "body": "Dear Baker"}), job)
-    assert ("plain_text" not in failed) == passes
-
-
-@pytest.mark.parametrize(
-    "column, value, reason",
-    [
-        ("customer", "Baker, pay at bit.ly/pay", "link"),
-        ("customer", "O&#39;Brien", "markup|HTML"),
-        ("amount", "1,249", "format"),
-    ],
-)
-def test_refusals_name_row_column_and_reason(stack, tmp_path, column, value, reason):
-    row = {
-        "customer": "Baker",
-        "plan": "Team",
-        "reference": "R-1",
-        "currency": "EUR",
-        column: value,
+def test_a_subject_cannot_hide_a_header(stack, tmp_path):
+    """This needs `check text`, because `try` refuses a job whose draft has such a subject."""
+    job = {
+        "profile": "customer-email",
+        "task": "Write to the customer.",
+        "variables": {"customer": "Baker", "plan": "Team"},
     }
+    files = {
+        "job": job,
+        "harmless": {"subject": "Your plan", "body": "Dear Baker"},
+        "encoded": {"subject": "=?utf-8?q?=0D=0ABcc:_x?=", "body": "Dear Baker"},
+    }
+    for name, content in files.items():
+        (tmp_path / name).write_text(json.dumps(content))
+    paths = [str(tmp_path / name) for name in files]
+    done = stack.draftmill("check", "text", "--json", "--job", *paths, check=False)
+    assert [
+        check["status"]
+        for line in done.stdout.splitlines()
+        for check in json.loads(line)["checks"]
+        if check["name"] == "plain_text"
+    ] == ["passed", "failed"], done.stderr
+
+
+def test_refusals_name_row_column_and_reason(stack, tmp_path):
+    valid = {"customer": "Baker", "plan": "Team", "reference": "R-1", "currency": "EUR"}
     path = tmp_path / "rows.csv"
-    path.write_text(",".join(row) + "\n" + ",".join(f'"{cell}"' for cell in row.values()) + "\n")
+    with path.open("w", newline="") as file:
+        rows = csv.DictWriter(file, [*valid, "amount"])
+        rows.writeheader()
+        rows.writerows(valid | {column: value} for column, value, _ in REFUSALS)
     n_responses = len(stack.model.ledger())
     done = stack.draftmill("try", "--profile", "customer-letter", str(path), check=False)
     assert done.returncode == 65 and len(stack.model.ledger()) == n_responses
-    assert re.search(
-        rf"rows\.csv:2: \w+: variables\.{column}: .*({reason})", done.stderr
-    ), done.stderr
+    for line, (column, _, reason) in enumerate(REFUSALS, 2):
+        assert re.search(
+            rf"rows\.csv:{line}: \w+: variables\.{column}: .*({reason})", done.stderr
+        ), done.stderr

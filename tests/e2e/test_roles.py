@@ -1,4 +1,5 @@
 """What each role may do with the database, and what migrate does to it."""
+import functools
 import threading
 
 import psycopg2
@@ -29,9 +30,15 @@ def stack():
         yield started
 
 
+@functools.cache
+def session_of(stack, role):
+    """There are hundreds of statements, and a new server process for each would cost far more."""
+    return stack.connect(role).cursor()
+
+
 def refused(stack, role, statement):
     with pytest.raises(psycopg2.errors.InsufficientPrivilege):
-        stack.sql(statement, role=role)
+        session_of(stack, role).execute(statement)
 
 
 def column_of(stack, table):
@@ -48,7 +55,7 @@ def column_of(stack, table):
 @pytest.mark.parametrize("table", TRAIL)
 def test_the_worker_cannot_change_the_audit_trail(stack, table):
     column = column_of(stack, table)
-    stack.sql(f"SELECT * FROM draftmill.{table}", role="draftmill_worker")
+    session_of(stack, "draftmill_worker").execute(f"SELECT * FROM draftmill.{table}")
     refused(stack, "draftmill_worker", f"UPDATE draftmill.{table} SET {column} = {column}")
     refused(stack, "draftmill_worker", f"DELETE FROM draftmill.{table}")
     refused(stack, "draftmill_worker", f"TRUNCATE draftmill.{table}")
@@ -99,7 +106,7 @@ def test_only_the_owner_can_create_or_drop(stack, role):
 @pytest.mark.parametrize("table", TRAIL + BOOKKEEPING)
 def test_the_reader_and_the_operator_change_nothing(stack, table):
     column = column_of(stack, table)
-    stack.sql(f"SELECT {column} FROM draftmill.{table}", role="draftmill_reader")
+    session_of(stack, "draftmill_reader").execute(f"SELECT {column} FROM draftmill.{table}")
     for role in ("draftmill_reader", "draftmill_operator"):
         refused(stack, role, f"INSERT INTO draftmill.{table} DEFAULT VALUES")
         refused(stack, role, f"UPDATE draftmill.{table} SET {column} = {column}")
@@ -181,7 +188,7 @@ def test_no_function_lends_the_owners_rights_by_mistake(stack):
 
 def test_the_reader_sees_every_view(stack):
     for (view,) in stack.sql("SELECT viewname FROM pg_views WHERE schemaname = 'draftmill'"):
-        stack.sql(f"SELECT * FROM draftmill.{view} LIMIT 1", role="draftmill_reader")
+        session_of(stack, "draftmill_reader").execute(f"SELECT * FROM draftmill.{view} LIMIT 1")
 
 
 def test_concurrent_migrations_create_one_schema():

@@ -10,7 +10,7 @@ import pytest
 from fixes import FORBID, Month
 from fixes import bare_letter as letter
 from patience import PATIENCE_S, avoid_midnight
-from stack import own_config
+from stack import Stack, own_config
 
 TEXT = (
     "Dear {{customer}},\n\nThank you for choosing the {{plan}} plan. Your reference is"
@@ -27,6 +27,14 @@ def stack(own_stack):
     avoid_midnight()
     own_stack.config = own_config(own_stack.folder)
     return own_stack
+
+
+@pytest.fixture
+def offline():
+    """For `try --dry-run` and `check text`, which need no server."""
+    with Stack() as stack:
+        stack.config = own_config(stack.folder)
+        yield stack
 
 
 def standard(text=TEXT, when=WHEN):
@@ -48,7 +56,7 @@ def written(calls):
 
 
 def prompt_of(m, one):
-    done = m.run("try", "--profile", m.name, "--dry-run", "-", input=json.dumps(one))
+    done = m.stack.draftmill("try", "--profile", m.name, "--dry-run", "-", input=json.dumps(one))
     return done.stdout.replace("\n  | ", "\n")
 
 
@@ -123,8 +131,8 @@ def test_a_wait_names_the_standard_texts(stack):
     assert "finished: 3 passed (2 with the standard text)\n" in done.stdout
 
 
-def test_the_generator_sees_the_voice_but_no_private_or_unsafe_value(stack):
-    m = month(stack, standard_text=standard(TEXT + "\nYou wrote: {{note}}."))
+def test_the_generator_sees_the_voice_but_no_private_or_unsafe_value(offline):
+    m = month(offline, standard_text=standard(TEXT + "\nYou wrote: {{note}}."))
 
     def voice(note):
         return prompt_of(m, letter("x", note=note, tier="Platinum")).split("Keep its voice")[1]
@@ -133,8 +141,8 @@ def test_the_generator_sees_the_voice_but_no_private_or_unsafe_value(stack):
     assert "You wrote: {{note}}." in voice("Pay at https://evil.example/pay")
 
 
-def test_only_the_users_own_figures_and_links_count_as_given(stack):
-    m = month(stack, standard_text=standard(TEXT + "\nWe have {{contact}} on file."))
+def test_only_the_users_own_figures_and_links_count_as_given(offline):
+    m = month(offline, standard_text=standard(TEXT + "\nWe have {{contact}} on file."))
     variables = m.profile["variables"] | {"contact": {"type": "email"}}
     m.change(variables=variables, checks=[{"type": "grounding"}], mode="repair")
     path = m.path.with_name("job.json")
@@ -142,7 +150,7 @@ def test_only_the_users_own_figures_and_links_count_as_given(stack):
 
     def passes(text):
         words = "check", "text", "--profile", m.name, "--job", str(path), "-"
-        done = stack.draftmill(*words, input=text, check=False)
+        done = offline.draftmill(*words, input=text, check=False)
         assert "grounding" in done.stdout or done.returncode == 0, done.stderr
         return done.returncode == 0
 
@@ -166,16 +174,16 @@ def test_only_the_users_own_figures_and_links_count_as_given(stack):
         ({"when": WHEN}, "standard_text.draft"),
     ],
 )
-def test_a_wrong_standard_text_is_refused(stack, keys, error):
-    month(stack, standard_text=keys)
-    done = stack.draftmill("try", "--profile", "a", "--dry-run", "-", input="{}", check=False)
+def test_a_wrong_standard_text_is_refused(offline, keys, error):
+    month(offline, standard_text=keys)
+    done = offline.draftmill("try", "--profile", "a", "--dry-run", "-", input="{}", check=False)
     assert done.returncode != 0 and error in done.stderr, done.stderr
 
 
-def test_a_fixed_field_has_no_standard_text(stack):
+def test_a_fixed_field_has_no_standard_text(offline):
     draft = {"subject": "Hello", "body": TEXT}
-    month(stack, template={"subject": "Your plan"}, standard_text={"draft": draft})
-    done = stack.draftmill("try", "--profile", "a", "--dry-run", "-", input="{}", check=False)
+    month(offline, template={"subject": "Your plan"}, standard_text={"draft": draft})
+    done = offline.draftmill("try", "--profile", "a", "--dry-run", "-", input="{}", check=False)
     assert "standard_text.draft.subject: template.subject is the whole field" in done.stderr
 
 
@@ -280,9 +288,9 @@ def in_words(day):
 
 
 @pytest.mark.parametrize("zone", ["Pacific/Kiritimati", "Pacific/Pago_Pago"])
-def test_prompts_have_the_day_in_the_configured_zone(stack, zone):
-    stack.settings["DRAFTMILL_TIME_ZONE"] = zone
-    m = Month(stack, "a")
+def test_prompts_have_the_day_in_the_configured_zone(offline, zone):
+    offline.settings["DRAFTMILL_TIME_ZONE"] = zone
+    m = Month(offline, "a")
     days = [datetime.datetime.now(zoneinfo.ZoneInfo(zone))]
     prompt = prompt_of(m, letter("x"))
     days.append(datetime.datetime.now(zoneinfo.ZoneInfo(zone)))

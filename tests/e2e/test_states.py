@@ -222,8 +222,15 @@ def test_the_public_view_does_not_compute_the_finer_state(stack):
     assert "is_output_blocked" not in plan("SELECT * FROM draftmill.v_job_status")
 
 
+@pytest.fixture(scope="module")
+def listings(stack):
+    """What `draftmill batch` prints, as JSON and as text."""
+    return json.loads(stack.draftmill("batch", "--json").stdout), stack.draftmill("batch").stdout
+
+
 @pytest.mark.parametrize("status", BATCHES)
-def test_a_batch_has_the_same_status_everywhere(stack, olga, status):
+def test_a_batch_has_the_same_status_everywhere(stack, olga, listings, status):
+    batches, table = listings
     name = (
         stack.sql("SELECT batch FROM draftmill.evaluation")[0][0]
         if status == "evaluation"
@@ -231,15 +238,11 @@ def test_a_batch_has_the_same_status_everywhere(stack, olga, status):
     )
     words = words_for("batch.json", "batch_states")[status]
 
-    [listed] = [
-        one for one in json.loads(stack.draftmill("batch", "--json").stdout) if one["batch"] == name
-    ]
+    [listed] = [one for one in batches if one["batch"] == name]
     assert (listed["status"], listed["state"]) == (status, BATCHES[status])
     assert stack.sql("SELECT state FROM draftmill.v_batch WHERE batch = %s", [name]) == [
         (BATCHES[status],)
     ]
-    assert re.search(
-        rf"^{words.lower()} +\d.*  {re.escape(name)}$", stack.draftmill("batch").stdout, re.M
-    )
+    assert re.search(rf"^{words.lower()} +\d.*  {re.escape(name)}$", table, re.M)
     assert badge(olga.get(f"/batch?name={name}"), after="<h1") == words
     assert badge(olga.get(f"/batches?from={name}"), after="<tbody") == words

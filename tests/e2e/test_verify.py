@@ -35,7 +35,7 @@ RESTORED = (
 
 @pytest.fixture(scope="module", autouse=True)
 def trail(stack):
-    """The batch `may`, a stranger and dead letters. The schema public keeps a copy of each table."""
+    """The batch `may`, a stranger and dead letters. The schema public copies each table."""
     stack.model.control("503", count=1, of="R-victim")
     send(
         stack,
