@@ -38,7 +38,8 @@ def shared_rig(stack):
         stack.start_worker()
         batches = {
             "-".join(edge): edge[0]
-            for edge in EDGES + [(OPENAI, "slow"), (ANTHROPIC, "slow"), (OPENAI, "pages")]
+            for edge in EDGES
+            + [(OPENAI, "slow"), (ANTHROPIC, "slow"), (OPENAI, "pages"), (OPENAI, "crash")]
         }
         send(
             stack,
@@ -69,10 +70,10 @@ def three(batch, **fields):
     return [{**one, "batch": batch} for one in letters(batch, "clean", "clean", "clean", **fields)]
 
 
-def replace(stack, worker):
+def replace(stack, worker, **env):
     worker.kill()
     stack.bury(worker)
-    return stack.start_worker()
+    return stack.start_worker(env=env)
 
 
 @pytest.mark.parametrize("form, operation, when", EDGES)
@@ -120,6 +121,19 @@ def test_a_creation_that_takes_effect_after_its_worker_has_died(rig, form):
     assert_ends(rig.stack, jobs)
     assert not rig.failures(batch)
     rig.check(batch, is_exact=True)
+
+
+def test_a_job_that_crashes_its_worker_keeps_its_stored_result(rig):
+    batch = "openai-crash"
+    jobs = three(batch)
+    failpoint = f"response:{jobs[0]['id']}"
+    victim = replace(rig.stack, rig.stack.workers[-1], DRAFTMILL_FAILPOINT=failpoint)
+    rig.until(lambda: not victim.alive, "the crash", [batch])
+    replace(rig.stack, victim)
+    rig.finish(batch, jobs)
+    assert_ends(rig.stack, jobs)
+    assert rig.n_rows_billed(batch) == 3
+    rig.check(batch, budget_usd=1)
 
 
 def test_a_kill_between_two_pages_of_results(rig):

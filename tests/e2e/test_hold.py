@@ -164,6 +164,16 @@ def test_no_text_is_published_until_the_batch_is_released(stack, tmp_path):
     assert exported(stack, "a") == sent(stack, "a")
 
 
+def test_pausing_and_resuming_do_not_end_a_hold(stack):
+    send(stack, *held("paused", "1"))
+    drain(stack)
+    for state in ("paused", "running"):
+        stack.sql("SELECT draftmill.change_batch('paused', %s)", [state], role=OPERATOR)
+        drain(stack)
+        assert kinds(stack, "paused") == {"1": ["outcome"]}
+        assert states(stack, "paused")["1"][0] == "held"
+
+
 def test_the_hold_of_a_batch_covers_jobs_that_do_not_ask_for_it(stack):
     stack.sql("SELECT draftmill.hold_batch('b')", role=OPERATOR)
     send(stack, job("b-1", batch="b"), job("free-1", batch="free"))
