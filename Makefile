@@ -106,10 +106,10 @@ included  = $(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))
 helpers   = $(sort runner golden $(call included,$(1)))
 fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call helpers,$(1))))
 
-.PHONY: all test test-all test-external test-e2e test-alone test-fuzz test-kafka test-model \
+.PHONY: all test test-all test-external test-e2e test-weekly test-alone test-fuzz test-kafka test-model \
 	test-vendors test-debian \
 	golden check bench bench-quality coverage demo local format install deb test-package clean help lint \
-	tools unit trace property corpus smoke fuzz e2e crash kafka vendors debian FORCE \
+	tools unit trace property corpus smoke fuzz e2e weekly crash kafka vendors debian FORCE \
 	test-container container requirements
 .DELETE_ON_ERROR:
 ifneq ($(filter clean,$(MAKECMDGOALS)),)
@@ -125,7 +125,8 @@ test: ## run the quick suite: unit, trace, property, fuzz corpus and main end-to
 
 test-all: ## run make test and the test targets below, except test-debian
 	scripts/install-packages --all
-	+scripts/support/run-stages test test-e2e test-alone test-fuzz test-external
+	+SANITIZE_COMMANDS=1 scripts/support/run-stages test test-e2e test-weekly test-alone test-fuzz \
+		test-external
 
 # The tests against other software mostly wait. `smoke` builds the files that they share.
 test-external: smoke
@@ -135,6 +136,10 @@ test-external: smoke
 test-e2e: ## run the remaining end-to-end tests, and the crash tests
 	scripts/install-packages
 	+tests/run e2e crash
+
+test-weekly: ## run the end-to-end tests that CI leaves out
+	scripts/install-packages
+	+tests/run weekly
 
 test-alone: ## run 50 end-to-end tests, picked at random, each on its own
 	scripts/install-packages
@@ -246,9 +251,9 @@ trace:    $(TRACE)
 property: $(PROPERTY)
 corpus fuzz: $(FUZZ)
 tools debian container: $(TOOLS)
-vendors: $T/draftmill $(TOOLS)
-smoke e2e crash: $(BUILD)/draftmill $T/draftmill $(TOOLS)
+smoke e2e crash vendors: $(BUILD)/draftmill $T/draftmill $(TOOLS)
 e2e: $T/draftmill-next
+weekly: e2e
 kafka: e2e # plus a second binary with a newer librdkafka; they compile faster without optimization
 	OPTIMIZE=0 scripts/build-librdkafka $(BUILD)/librdkafka
 	+PKG_CONFIG_PATH=$(abspath $(BUILD)/librdkafka/lib/pkgconfig) $(MAKE) BUILD=$(BUILD)/newer \

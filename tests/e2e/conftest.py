@@ -7,6 +7,14 @@ from stack import Stack
 
 
 @pytest.fixture(scope="module")
+def sanitized_commands():
+    """For a file that gives hostile input to commands or to the web UI."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("stack.SANITIZES_COMMANDS", True)
+        yield
+
+
+@pytest.fixture(scope="module")
 def stack():
     with started_stack() as started:
         yield started

@@ -13,6 +13,8 @@ from golden import golden, without_progress
 from jobs import drain, ends, job
 from stack import DRAFTMILL, PATIENCE_S, ROOT, undeclare_variables
 
+pytestmark = pytest.mark.usefixtures("sanitized_commands")
+
 PROFILE = ["--profile", "customer-letter"]
 HENKIN = "返金を希望します"
 

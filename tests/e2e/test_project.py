@@ -11,7 +11,7 @@ import tempfile
 import pytest
 from golden import golden
 from jobs import ends, events, send, try_totals, wait_ended
-from stack import DRAFTMILL, PATIENCE_S, ROOT, replace_in, wait_until
+from stack import PATIENCE_S, ROOT, program_for, replace_in, wait_until
 from ui import WebUI
 
 EXPORT = f"{ROOT}/tests/data/exports/psql.csv"
@@ -23,7 +23,7 @@ as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a fil
 class Directory:
     """Runs commands in a directory that has an export, with an API key but no other settings."""
 
-    def __init__(self, stack, path, program=DRAFTMILL):
+    def __init__(self, stack, path, program=None):
         self.path, self.program = path, program
         self.env = {
             name: value
@@ -35,10 +35,11 @@ class Directory:
         shutil.copy(EXPORT, path / "invoices.csv")
 
     def __call__(self, command, status=0, env=None, input="", **options):
+        env = {**self.env, **(env or {})}
         done = subprocess.run(
-            [self.program, *shlex.split(command)],
+            [self.program or program_for(env), *shlex.split(command)],
             cwd=self.path,
-            env={**self.env, **(env or {})},
+            env=env,
             input=input,
             text=True,
             capture_output=True,
@@ -74,7 +75,7 @@ def tree():
         top = pathlib.Path(folder, "tree")
         shutil.copytree(f"{ROOT}/config", top / "config")
         (top / "build").mkdir()
-        shutil.copy(DRAFTMILL, top / "build/draftmill")
+        shutil.copy(program_for({}), top / "build/draftmill")
         yield top
 
 

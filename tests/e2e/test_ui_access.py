@@ -12,6 +12,8 @@ from ui import BODY, SECRET, WebUI, decisions, email, run_jobs
 from jobs import QUICK_GROUP
 from stack import PATIENCE_S, Stack
 
+pytestmark = pytest.mark.usefixtures("sanitized_commands")
+
 
 @pytest.fixture(scope="module")
 def stack():

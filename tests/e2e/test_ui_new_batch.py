@@ -15,6 +15,8 @@ from jobs import ends
 from stack import PATIENCE_S, free_port, wait_until
 from ui import SECRET, WebUI, email, row_counts, run_jobs
 
+pytestmark = pytest.mark.usefixtures("sanitized_commands")
+
 PROFILE = "payment-reminder"
 HEADER = "id,invoice_no,customer,email,language,amount_cents,currency,due_date,pay_url,crm_owner\n"
 METRICS_PORT = free_port()

@@ -4,9 +4,31 @@ It writes one JSON array per line to the descriptor that --events-fd names:
 
     ["started", TEST]   ["passed", TEST]
     ["failed", TEST, DETAILS]   ["skipped", TEST, REASON]   ["ended", TEST]
+    ["spent", TEST, SECONDS, CPU_SECONDS]
+
+The CPU time is that of pytest and of the processes that it has waited for, so it omits PostgreSQL.
 """
 import json
 import os
+
+import pytest
+
+_cpu_s = None  # when the last phase of a test ended
+
+
+def _take_cpu_s():
+    global _cpu_s
+    before, _cpu_s = _cpu_s, sum(os.times()[:4])
+    return _cpu_s - (before or _cpu_s)
+
+
+def pytest_collection_finish():
+    _take_cpu_s()
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport():
+    (yield).get_result().cpu_s = _take_cpu_s()
 
 
 def pytest_addoption(parser):
@@ -44,6 +66,7 @@ class Reporter:
         self.send("started", nodeid)
 
     def pytest_runtest_logreport(self, report):
+        self.send("spent", report.nodeid, report.duration, getattr(report, "cpu_s", 0))
         if not report.passed:
             self.send_problem(report)
         if report.when not in ("setup", "call"):  # the teardown, or the crash of a worker

@@ -8,7 +8,16 @@ import shutil
 import signal
 import subprocess
 
-from stack import DRAFTMILL, LEASE_MS, PATIENCE_S, ROOT, Process, free_port, own_config, wait_until
+from stack import (
+    LEASE_MS,
+    PATIENCE_S,
+    ROOT,
+    Process,
+    free_port,
+    own_config,
+    program_for,
+    wait_until,
+)
 
 
 class Shell:
@@ -19,7 +28,8 @@ class Shell:
         self.stack, self.folder = stack, pathlib.Path(stack.folder, "clone")
         stack.config = own_config(self.folder)
         (self.folder / "build").mkdir()
-        shutil.copy(DRAFTMILL, self.folder / "build")  # It finds config/ from its real path.
+        # A copy, because the program finds config/ from its real path.
+        shutil.copy(program_for(stack.settings), self.folder / "build/draftmill")
         (self.folder / "scripts").symlink_to(f"{ROOT}/scripts")
         env = stack.environment(
             HOME=str(self.folder),

@@ -15,8 +15,9 @@ Everything else is private to the stack: a directory in /tmp and free ports. Env
 
     KEEP=1       keeps that directory
     BUILD        the build directory (default: build)
-    DRAFTMILL    the program to test (default: BUILD/test/draftmill)
+    DRAFTMILL    the program to test, instead of the two builds that program_for() chooses from
     KAFKA=4.4.0  uses a real Kafka of that version instead of the mock broker
+    SANITIZE_COMMANDS=1  uses the test build for every process
 """
 import collections
 import contextlib
@@ -43,7 +44,9 @@ from real_broker import RealBroker
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.join(ROOT, os.environ.get("BUILD", "build"))
-DRAFTMILL = os.environ.get("DRAFTMILL", f"{BUILD}/test/draftmill")
+TEST_BUILD, REGULAR_BUILD = f"{BUILD}/test/draftmill", f"{BUILD}/draftmill"
+DRAFTMILL = os.environ.get("DRAFTMILL", TEST_BUILD)
+SANITIZES_COMMANDS = os.environ.get("SANITIZE_COMMANDS") == "1"  # or the fixture sanitized_commands
 KAFKA = os.environ.get("KAFKA")
 SHARED_SERVER = os.environ.get("TEST_CONNINFO")  # tests/run starts it
 
@@ -88,6 +91,15 @@ def free_port():
         with socket.socket() as probe, contextlib.suppress(OSError):
             probe.bind(("127.0.0.1", random.SystemRandom().randrange(20000, 32000)))
             return probe.getsockname()[1]
+
+
+def program_for(env, command=None):
+    """Sanitizers triple the cost of starting a process, so short commands and the web UI use the
+    regular build, unless their environment asks for a hook that only the test build has."""
+    has_hook = "TEST_SPEEDUP" in env or "DRAFTMILL_FAILPOINT" in env
+    if has_hook or command in ("worker", "send") or SANITIZES_COMMANDS or DRAFTMILL != TEST_BUILD:
+        return DRAFTMILL
+    return REGULAR_BUILD
 
 
 def tool(name):
@@ -345,7 +357,7 @@ class Stack:
         self.broker = self.model = self.proxy = self.brokers = self.conninfo = None
         self.workers = []
         self._processes = []
-        self._idle = collections.defaultdict(list)  # the owner's connections, by conninfo
+        self._idle = collections.defaultdict(list)  # connections, by conninfo and role
 
     def __enter__(self):
         return self
@@ -449,14 +461,14 @@ class Stack:
             connection.close()
         self._idle.clear()
 
-    def _reconnect(self):
-        """Returns an idle connection of the owner with a clean session, or else a new one. Tests
-        poll, and a new server process costs many times as much as the query."""
+    def _reconnect(self, role):
+        """Returns an idle connection with a clean session, or else a new one. Tests poll, and a
+        new server process costs many times as much as the query."""
         while True:
             try:
-                connection = self._idle[self.conninfo].pop()
+                connection = self._idle[self.conninfo, role].pop()
             except IndexError:
-                return self.connect()
+                return self.connect(role)
             try:
                 connection.cursor().execute("DISCARD ALL")
                 return connection
@@ -466,8 +478,8 @@ class Stack:
     def sql(self, query, parameters=None, role=None):
         """Runs SQL as the owner or as `role`. Returns the rows, or None if there is no result
         set."""
-        idle = self._idle[self.conninfo]
-        connection = self.connect(role) if role else self._reconnect()
+        idle = self._idle[self.conninfo, role]
+        connection = self._reconnect(role)
         try:
             with connection.cursor() as cursor:
                 cursor.execute(query, parameters)
@@ -475,7 +487,7 @@ class Stack:
                 return cursor.fetchall() if cursor.description is not None else None
         finally:
             if (
-                role
+                role == "draftmill_worker"  # tests count and end that role's sessions
                 or connection.info.transaction_status != psycopg2.extensions.TRANSACTION_STATUS_IDLE
             ):
                 connection.close()
@@ -591,10 +603,11 @@ class Stack:
 
     def draftmill(self, *words, input=None, env=None, check=True, timeout_s=PATIENCE_S):
         """Runs a command and returns the completed process. `check` requires exit status 0."""
+        env = self.environment(**(env or {}))
         done = subprocess.run(
-            [DRAFTMILL, *words],
+            [program_for(env, *words[:1]), *words],
             cwd=ROOT,
-            env=self.environment(**(env or {})),
+            env=env,
             input=input,
             text=True,
             capture_output=True,

@@ -12,7 +12,7 @@ import time
 import urllib.parse
 
 from jobs import job, send
-from stack import DRAFTMILL, PATIENCE_S, Process, free_port, wait_until
+from stack import PATIENCE_S, Process, free_port, program_for, wait_until
 
 SECRET = "known-to-the-proxy-and-the-ui"
 DOUBLE_SUBMIT_S = 0.52  # the web UI rejects a reviewer's next decision for half a second
@@ -35,7 +35,7 @@ class WebUI:
         with open(os.open(secret_file, os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
             print(SECRET, file=file)
         self.command = [
-            DRAFTMILL,
+            program_for(stack.environment()),
             "ui",
             "--database.conninfo",
             stack.conninfo_of(role),
