@@ -1,5 +1,13 @@
--- The state of a job, and the state of a batch. Nothing else derives them: `show`, `batch`, the
--- web UI and the public views all select from here.
+-- The state of a job and of a batch, as `show`, `batch`, the web UI and v_job_status name them.
+--
+-- Three kinds of routines read the fact tables (outcome, review_end, release, withdrawal,
+-- cancellation) themselves, so check them when you change what a state means:
+--   * Those that change a job, such as withdraw() and settle_output(), test the few facts that
+--     allow the change while they hold the job's lock.
+--   * Those that count many jobs, such as job_rollups() and job_counts(), use the facts, the queues
+--     and the rollups, because deriving the state of each job would take too long.
+--   * Those that ask a different question: v_review_blocker (can it still be released?),
+--     revisions_of() (is it pending or settled?) and v_output (which text was released?).
 
 -- ---- jobs ----
 
