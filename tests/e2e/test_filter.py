@@ -37,8 +37,6 @@ EXPORT = HEADER + (
 # A child's peak includes that of its parent, so the parent must be small.
 MEASURE = """
 import resource, subprocess, sys
-
-pytestmark = pytest.mark.usefixtures("sanitized_commands")
 subprocess.run(sys.argv[1:], check=True)
 print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)
 """

@@ -280,6 +280,7 @@ def test_people_have_an_idle_timeout(stack):
     for role in (OPERATOR, READER, REVIEWER, "ana"):
         assert stack.sql(f"SHOW {TIMEOUT}", role=role) == [("1min",)]
     stack.sql(f"ALTER DATABASE postgres RESET {TIMEOUT}")  # as in a shared database
+    stack.close_idle()
     assert stack.sql(f"SHOW {TIMEOUT}", role=READER) == [("1min",)]
     assert stack.sql(f"SHOW {TIMEOUT}", role="ana") == [("0",)]
     for call in (
