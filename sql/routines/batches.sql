@@ -214,19 +214,6 @@ begin
 	return n_woken;
 end $$;
 
--- The next higher revision of a job's id, stored or expected, or null if the job is the latest.
-create or replace function next_revision(number bigint) returns bigint language plpgsql stable as $$
-declare
-	own draftmill.job_key;
-begin
-	select * into own from draftmill.job_key where job_no = number;
-	return least(
-		(select min(revision) from draftmill.job_key
-		where first_key = own.first_key and revision > 0 and revision > own.revision),
-		(select min(revision) from draftmill.expected_job
-		where first_key = own.first_key and revision > 0 and revision > own.revision));
-end $$;
-
 -- For the workers of 0.2.0, which run the next revision of a duplicate whose job this names.
 create or replace function canceled_in(number bigint) returns text language sql return null::text;
 
@@ -234,5 +221,4 @@ create or replace function canceled_in(number bigint) returns text language sql 
 
 grant execute on routine pause_batch, pause_failing_batch, sample_batches, wake_canceled,
 	canceled_in, changed_batches to draftmill_worker;
-grant execute on routine has_lost_commits, next_revision to draftmill_worker, draftmill_operator;
-grant execute on routine change_batch to draftmill_worker, draftmill_operator;
+grant execute on routine has_lost_commits, change_batch to draftmill_worker, draftmill_operator;

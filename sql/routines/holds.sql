@@ -98,16 +98,9 @@ begin
 		select job_no from queued where due_at <= now()
 		union select job_no from queued join erasure using (job_no)
 		union select job_no from queued join cancellation using (job_no)
-		union select job_no from queued join job_key own using (job_no)
-		where exists (select from expected_job later
-			where later.first_key = own.first_key and later.revision > 0)
-		union select job_no from queued join job_key own using (job_no)
-		where exists (select from job_key later
-			where later.first_key = own.key and later.revision > 0)
-		union select job_no from queued join job_key own using (job_no)
-		where (own.revision > 0 or own.round > 0) and exists (
-			select from job_key later where later.first_key = own.first_key
-				and later.revision > 0 and later.revision > own.revision)) s
+		union select job_no from queued q where exists (
+			select from job_key own, newer_revisions(own.first_key, own.revision)
+			where own.job_no = q.job_no offset 0)) s
 	where not exists (select from v_held_output h
 		where h.job_no = s.job_no and blocker is null offset 0);
 end $$;

@@ -36,6 +36,28 @@ language sql stable strict as $$
 	where json_typeof(variables) = 'object'
 $$;
 
+-- The revisions after revision @than of the id with this first key, whether they are stored or only
+-- expected. A job is superseded if there is one. A stored revision has a row for each round, and an
+-- expected one has no job_no yet, but the batch for which it was submitted.
+create or replace function newer_revisions(identity uuid, than bigint)
+returns table (key uuid, revision bigint, round int, job_no bigint, expected_in text)
+language sql stable as $$
+	-- `revision > 0` matches the partial indexes, and the fence keeps this a lookup.
+	select key, revision, round, job_no, null from draftmill.job_key
+	where first_key = identity and revision > 0 and revision > than
+	union all
+	select key, revision, 0, null, batch from draftmill.expected_job
+	where first_key = identity and revision > 0 and revision > than offset 0
+$$;
+
+-- The lowest of a job's newer_revisions(), or null if the job is the latest.
+create or replace function next_revision(number bigint) returns bigint language plpgsql stable as $$
+begin
+	return (select min(newer.revision) from draftmill.job_key own,
+		draftmill.newer_revisions(own.first_key, own.revision) newer
+		where own.job_no = number);
+end $$;
+
 -- All rounds of these jobs. Each round contains a copy of the previous round's draft.
 create or replace function rounds_of(jobs bigint[]) returns setof bigint language sql stable as $$
 	select r.job_no from draftmill.job_key own, lateral (
@@ -233,11 +255,11 @@ $$;
 
 grant execute on routine allocate_job_numbers, store_profile_nowait, refuse_retired_profiles,
 	record_baselines to draftmill_worker;
-grant execute on routine store_profile, require_active_profile, retire_profile
+grant execute on routine store_profile, require_active_profile, retire_profile, next_revision
 	to draftmill_worker, draftmill_operator;
 grant execute on routine message_of, variables_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine job_no_at, job_time, first_round, last_round, clean_batch_name,
-	has_kept_text, writer_of, first_critic_input
+	has_kept_text, writer_of, first_critic_input, newer_revisions
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine with_login to draftmill_operator, draftmill_reviewer;

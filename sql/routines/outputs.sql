@@ -69,10 +69,7 @@ begin
 		and (exists (select from cancellation c where c.job_no = j.job_no offset 0)
 			or exists (select from erasure_request r where r.job_no = j.job_no offset 0)
 			or (select state from batch b where b.batch = j.batch) = 'canceled'
-			or exists (select from job_key n where n.first_key = k.first_key
-				and n.revision > 0 and n.revision > j.revision offset 0)
-			or exists (select from expected_job e where e.first_key = k.first_key
-				and e.revision > 0 and e.revision > j.revision offset 0)
+			or exists (select from newer_revisions(k.first_key, k.revision))
 			or j.kept is not null and has_stale_approval(j.job_no));
 end $$;
 

@@ -24,9 +24,8 @@ begin
 			where own.job_no = number and s.job_no = k.job_no and draw_no is not null
 				and current_output_of(s.job_no) = number)
 		or exists (select from job_key own, lateral (
-				select job_no from job_key later join open_review using (job_no)
-				where later.first_key = own.first_key and later.revision > 0
-					and later.revision > own.revision offset 0) later
+				select job_no from newer_revisions(own.first_key, own.revision)
+				join open_review using (job_no) offset 0) later
 			where own.job_no = number and number in (
 				select compared_job(later.job_no) union all
 				select critique_no from standing_critiques(later.job_no)));

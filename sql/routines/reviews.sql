@@ -37,11 +37,8 @@ select job_no, batch, language, not_after, round, parent_no, case
 	when (select state from batch b where b.batch = j.batch) = 'canceled'
 		or (select true from cancellation c where c.job_no = j.job_no limit 1)
 		then 'canceled'
-	when revision < (select max(k.revision) from job_key k where k.revision > 0
-		and k.first_key = (select first_key from job_key where job_no = j.job_no))
-		or revision < (select max(e.revision) from expected_job e where e.revision > 0
-		and e.first_key = (select first_key from job_key where job_no = j.job_no))
-		then 'superseded'
+	when exists (select from job_key own, newer_revisions(own.first_key, own.revision)
+		where own.job_no = j.job_no offset 0) then 'superseded'
 	when not_after <= clock_timestamp() then 'expired' end as blocker, profile
 from job j;
 

@@ -364,8 +364,8 @@ select source, id, revision, batch, submission_no, dead_letter_no, state,
 		where c.key = e.key order by reason <> 'withdrawn' limit 1) end as canceled_for
 from v_expected_job e
 where not is_replaced or exists (select from cancellation c where c.key = e.key)
-	and not exists (select from expected_job n where n.revision > 0
-		and (n.first_key, n.batch) = (e.first_key, e.batch) and n.revision > e.revision);
+	and not exists (select from newer_revisions(e.first_key, e.revision)
+		where expected_in = e.batch);
 
 -- The jobs that count, but are not in the rollups yet.
 create or replace view v_unfinished_job as

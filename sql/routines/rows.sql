@@ -81,8 +81,8 @@ begin
 			when not_after <= now() then 'expired'
 			else 'pending' end,
 		coalesce(ready_at, greatest(ended.at, c.at)), arrival
-	from (select *, revision = max(revision) over (partition by first_key) as is_newest
-		from known) k
+	from (select *, not exists (select from newer_revisions(first_key, revision)) as is_newest
+		from known offset 0) k
 	left join lateral (select ready_at from release where job_no = k.job_no offset 0) r on true
 	left join lateral (select reason, at from withdrawal where job_no = k.job_no offset 0) w
 		on true

@@ -285,24 +285,20 @@ declare
 	source_no bigint;
 begin
 	for j in
-		select t.*, t.revision < max(newer.revision) as is_superseded,
-			bool_or((e.batch, e.sha) = (coalesce(t.batch, ''), t.sha)) is true
+		select t.*, bool_or((e.batch, e.sha) = (coalesce(t.batch, ''), t.sha)) is true
 				as is_recorded,
 			bool_and(e.sha <> t.sha and dead_letter_no is null) as is_reserved,
 			bool_or(e.sha = t.sha) as is_expected,
 			(array_agg(e.profile_sha))[1] as version
-		from unnest(keys, shas, numbers, revisions, first_keys, batches, holds, have_ended,
-			kept_from, coalesce(need_holds, holds), profiles)
-			as t (key, sha, job_no, revision, first_key, batch, held, has_ended,
-				kept_no, needs_hold, profile)
+		from (select *, exists (select from newer_revisions(first_key, revision))
+				as is_superseded
+			from unnest(keys, shas, numbers, revisions, first_keys, batches, holds,
+				have_ended, kept_from, coalesce(need_holds, holds), profiles)
+				as t (key, sha, job_no, revision, first_key, batch, held, has_ended,
+					kept_no, needs_hold, profile) offset 0) t
 		left join (select * from expected_job where key = any(keys)) e using (key)
-		left join (select first_key, revision from job_key
-				where first_key = any(first_keys) and revision > 0
-			union all select first_key, revision from expected_job
-				where first_key = any(first_keys) and revision > 0
-			) newer on newer.first_key = t.first_key
-		group by 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11
-		having t.revision > 0 or max(newer.revision) > 0 or t.key = any(locked || canceled)
+		group by 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12
+		having t.revision > 0 or t.is_superseded or t.key = any(locked || canceled)
 			or (not t.held and (t.needs_hold or t.batch = any(on_hold)))
 			or (t.needs_hold and t.batch = any(released))
 			or bool_or(e.sha <> t.sha or e.batch <> coalesce(t.batch, ''))
