@@ -24,6 +24,9 @@ begin
 	end loop;
 end $$;
 
+-- `create or replace` has left each function with only the settings that its file names.
+select complete_plan_settings();
+
 -- Every new table needs these two steps. They are here because migrations cannot call routines.
 do $$
 begin

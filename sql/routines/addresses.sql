@@ -102,7 +102,7 @@ end $$;
 create or replace function find_address(address text, is_personal boolean)
 returns table (column_name text, number bigint)
 language plpgsql stable strict set search_path = draftmill, pg_temp
-set enable_seqscan = on set jit = off as $$
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
 	query text;
 begin

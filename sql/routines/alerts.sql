@@ -169,7 +169,8 @@ $$;
 -- settings.
 create or replace function quality_alerts(n_wanted int)
 returns table (alert text, profile text, finding text)
-language plpgsql stable set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql stable set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set enable_seqscan = on as $$
 declare
 	periods constant v_quality_alert_period[] :=
 		array(select row(p.*)::v_quality_alert_period

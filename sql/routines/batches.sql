@@ -109,7 +109,8 @@ drop function if exists is_canceled_on_hold, missing_output_reason;
 -- this.
 create or replace function sample_batches(ended bigint[])
 returns table (name text, percent int, reason text)
-language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = 200 as $$
+language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = 200
+set enable_nestloop = off as $$
 declare
 	size constant int := 200;
 	version bytea;

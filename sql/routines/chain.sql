@@ -31,8 +31,8 @@ create or replace function link_hash(l chain_link) returns bytea language sql st
 		hash_field(l.batch), hash_field(l.table_name), l.digest, l.seal);
 
 create or replace function append_link() returns trigger
-language plpgsql security definer set search_path = draftmill, pg_temp
-set timezone = 'UTC' set bytea_output = 'hex' set enable_seqscan = off set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp set timezone = 'UTC'
+set bytea_output = 'hex' as $$
 declare
 	action constant jsonb := to_jsonb(new);
 	parent constant regclass := coalesce(pg_partition_root(tg_relid), tg_relid);
@@ -60,8 +60,8 @@ end $$;
 -- @jobs and @of_batch or, if @jobs is null, the jobs from @low to @high and all batches.
 create or replace function expected_links(low bigint, high bigint, jobs bigint[], of_batch text)
 returns table (job_no bigint, batch text, table_name text, digest bytea, seal bytea)
-language plpgsql stable set search_path = draftmill, pg_temp
-set timezone = 'UTC' set bytea_output = 'hex' as $$
+language plpgsql stable set search_path = draftmill, pg_temp set timezone = 'UTC'
+set bytea_output = 'hex' set enable_seqscan = on as $$
 declare
 	chained regclass;
 	condition text;

@@ -40,7 +40,8 @@ where e.baseline_no is not null;
 -- Samples up to @max_rows pairs for the judge, or all if it is null, in the manner of
 -- draw_judge_sample(). A pair needs a draft on both sides.
 create or replace function draw_evaluation_pairs(of_batch text, max_rows int)
-returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp as $$
+returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp
+set enable_seqscan = on as $$
 	with drawn as (
 		select job_no, 'baseline', candidate_draft_no, (-1)::smallint
 		from v_evaluation_pair p
@@ -74,7 +75,7 @@ $$;
 drop function if exists resample_costs(text);
 create or replace function resample_costs(of_batch text, high_stakes_pass boolean)
 returns table (baseline float8, candidate float8) language sql stable
-set search_path = draftmill, pg_temp set jit = off as $$
+set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 	with recursive groups as (
 		select place % 1000 as place,
 			sum(baseline_micro_usd)::float8 as b_cost,
@@ -113,7 +114,7 @@ returns table (metric text, n bigint, n_baseline bigint, n_candidate bigint,
 	baseline float8, baseline_low float8, baseline_high float8,
 	candidate float8, candidate_low float8, candidate_high float8,
 	difference float8, difference_low float8, difference_high float8, result text)
-language sql stable set search_path = draftmill, pg_temp set jit = off as $$
+language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 	with pairs as materialized (select * from counted_pairs(of_batch, high_stakes_pass)),
 	-- `better` is the sign of a difference that favors the candidate.
 	counts as (
@@ -196,7 +197,7 @@ $$;
 -- member of a list is named as in "items.price", and counts only in jobs that have the list.
 create or replace function missing_variables(body text, jobs bigint[])
 returns table (name text, is_required boolean, n_missing bigint, n_jobs bigint)
-language sql stable set search_path = draftmill, pg_temp set jit = off as $$
+language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 	with declared as (
 		select v ->> 'name' as variable, member, d
 		from jsonb_array_elements(body::jsonb -> 'variables') v, lateral (

@@ -14,7 +14,7 @@ drop function if exists ui_dashboard(text, numeric), dashboard_days(text, date),
 -- backlog is slow, so the caller passes the batch's n_jobs and n_done from v_batch.
 create or replace function batch_stages(name text, n_all bigint, n_done bigint)
 returns table (place int, stage text, n numeric, filter text)
-language sql stable set search_path = draftmill set jit = off as $$
+language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	with taken_back as materialized (
 		select (select state from v_email_state s where s.job_no = e.job_no),
 			exists (select from v_current_job j where j.job_no = e.job_no) as counts

@@ -17,7 +17,7 @@ select decision_id, job_no, 'refused', reason, detail, null, null, null, login, 
 from refusal;
 
 create or replace function decision_by_id(id uuid) returns v_decision
-language plpgsql set enable_nestloop = on as $$
+language plpgsql as $$
 begin
 	return (select v from v_decision v where decision_id = id order by at limit 1);
 end $$;

@@ -6,8 +6,7 @@
 -- Job @number if it has ended with a text, or else the nearest one before it that has. If that text
 -- @must_be_read, a replacement of words that nobody has approved in a review does not count.
 create or replace function nearest_text(number bigint, must_be_read boolean) returns bigint
-language plpgsql stable strict security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 declare
 	k constant json := (select kept from job where job_no = number);
 begin
@@ -55,8 +54,7 @@ end $$;
 
 -- The logins that have sent a revision of job @number to review under the name of its `sent_by`.
 create or replace function sent_by_login(number bigint) returns text
-language plpgsql stable security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	first_no constant bigint := first_round(number);
 begin
@@ -77,8 +75,7 @@ end $$;
 -- again. A person's edit settles them. Replacing words does not, but may move them (`is_moved`).
 create or replace function standing_critiques(number bigint)
 returns table (critique_no bigint, critique_step_no int, age int, is_moved boolean)
-language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	own constant text := (select (final_draft).body from final_text(number));
 	wanted text := own;

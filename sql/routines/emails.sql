@@ -73,7 +73,8 @@ left join lateral (select message_id, reply_code, reply, refused from email_even
 -- The emails of a batch by state. Those that cannot change by themselves are counted in an index.
 create or replace function count_emails(name text, out queued bigint, out sent bigint,
 	out failed bigint, out unknown bigint, out canceled bigint) language plpgsql stable
-security definer set search_path = draftmill, pg_temp set jit = off as $$
+security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set enable_seqscan = on as $$
 begin
 	name := clean_batch_name(name);
 	select coalesce(sum(n) filter (where state = 'queued'), 0),
@@ -111,7 +112,7 @@ $$;
 -- The state of a job's email, for whoever has taken the job back. It is `unknown` too if the email
 -- was retried while it was unknown, and has not been sent since.
 create or replace function email_fate(number bigint) returns text language plpgsql stable
-security definer set search_path = draftmill, pg_temp set jit = off as $$
+security definer set search_path = draftmill, pg_temp as $$
 begin
 	return (select case when state = 'canceled' and exists (select from email_event v
 			join email_event later on (later.job_no, later.n) = (v.job_no, v.n + 1)
@@ -122,8 +123,7 @@ begin
 end $$;
 
 -- Why the email of a job must never be sent, or null.
-create or replace function email_blocker(number bigint) returns text language plpgsql
-set enable_seqscan = off set jit = off as $$
+create or replace function email_blocker(number bigint) returns text language plpgsql as $$
 begin
 	return coalesce((select reason from withdrawal where job_no = number),
 		(select 'pruned' from erasure where job_no = number and is_pruned),
@@ -137,8 +137,7 @@ end $$;
 -- although its email was sent. That email is unknown from the start, unless a person has resumed
 -- the job's batch despite the warning.
 create or replace function queue_emails(jobs bigint[]) returns void
-language plpgsql set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp as $$
 begin
 	if not exists (select from profile where send is not null) then
 		return;
@@ -158,8 +157,7 @@ begin
 end $$;
 
 -- Locks a job and its email without waiting. Returns null if that fails, or if there is no email.
-create or replace function try_lock_email(number bigint) returns email language plpgsql
-set enable_seqscan = off set jit = off as $$
+create or replace function try_lock_email(number bigint) returns email language plpgsql as $$
 declare
 	e email;
 begin
@@ -173,8 +171,7 @@ end $$;
 -- Moves a locked email to the state of @r, ends its claim, and records that. A deferral that only
 -- repeats the previous one is not recorded. Nothing personal is stored about an erased job.
 create or replace function change_email(r email_result, person text default 'draftmill')
-returns void language plpgsql set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+returns void language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	previous email_event;
 begin
@@ -200,7 +197,7 @@ end $$;
 -- relay's log, so this repeats message_write() in src/send/message.c, for a domain in ASCII.
 create or replace function change_email(number bigint, new_state text, why text,
 	person text default 'draftmill') returns void
-language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp as $$
 begin
 	perform change_email(row(number, null, new_state, why, false,
 		(select '<' || delivery_key(source, id, revision) || lower(substring(
@@ -213,7 +210,7 @@ end $$;
 -- Records whatever has ended an email since it was last changed, and returns its stored state.
 -- Returns null if the job has none. The caller must hold a lock on the job.
 create or replace function refresh_email(number bigint) returns text
-language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	stored text;
 	s v_email_state;
@@ -243,8 +240,7 @@ end $$;
 -- Cancels the unsent emails that a newer revision of these ids has overtaken. It skips those that
 -- are locked, because a sender and retry_emails() check again.
 create or replace function cancel_overtaken_emails(first_keys uuid[]) returns void
-language plpgsql set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp as $$
 begin
 	perform refresh_email(job_no) from (
 		select job_no from unnest(first_keys) as identity, lateral (
@@ -265,8 +261,7 @@ end $$;
 create or replace function retry_emails(batch text default null, job_no bigint default null,
 	unknown boolean default false, actor text default null, out n_queued bigint,
 	out n_blocked bigint)
-language plpgsql security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 declare
 	wanted constant text := case when unknown then 'unknown' else 'failed' end;
@@ -310,7 +305,7 @@ end $$;
 -- The state of a job's email if that is `failed`, or `canceled` with its batch or by a newer
 -- revision and certainly unsent. It is null otherwise, and while a sender may still finish it.
 create or replace function unsent_state(number bigint) returns text
-language plpgsql stable set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
 	if not exists (select from email where job_no = number and state <> 'sent'
 		and sender_id is null)
@@ -323,7 +318,7 @@ end $$;
 
 -- Whether the email of a job has failed, and one of @recipients is an address that it did not have.
 create or replace function corrects_address(number bigint, recipients text) returns boolean
-language plpgsql stable set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
 	if recipients is null or unsent_state(number) is distinct from 'failed' then
 		return false;
@@ -345,8 +340,8 @@ end $$;
 -- one batch to the next in the index. `batch_state` is `paused` after lost commits, too.
 create or replace function email_lanes()
 returns table (name text, first_due_at timestamptz, first_queued_at timestamptz, batch_state text)
-language plpgsql stable set search_path = draftmill, pg_temp
-set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off as $$
+language plpgsql stable set search_path = draftmill, pg_temp set enable_bitmapscan = off
+set enable_sort = off as $$
 begin
 	return query with recursive lane as (
 		(select batch, due_at, queued_at from email
@@ -367,7 +362,7 @@ end $$;
 create or replace function email_backlog(out n_queued bigint, out stalled_ms bigint,
 	out n_senders bigint, out n_paused bigint)
 language plpgsql stable security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
+set enable_bitmapscan = off as $$
 declare
 	lanes text[];
 	due_since timestamptz;

@@ -76,7 +76,7 @@ end $$;
 -- Sets the personal columns of these jobs and dead letters to null, in every table but job_key. The
 -- caller must hold the jobs' locks, and record in the table `erasure` why the data is gone.
 create or replace function null_personal_columns(numbers bigint[]) returns void
-language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	statement text;
 begin
@@ -95,7 +95,7 @@ end $$;
 
 -- These numbers, with all revisions, rounds and evaluation jobs of the jobs among them.
 create or replace function with_related_jobs(numbers bigint[]) returns bigint[]
-language sql stable as $$
+language sql stable set search_path = draftmill, pg_temp as $$
 	with related as (
 		select unnest(numbers) as job_no
 		union
@@ -110,7 +110,8 @@ language sql stable as $$
 $$;
 
 -- Whether this worker can still commit. Null stands for no worker.
-create or replace function may_write(id bigint) returns boolean language sql stable as $$
+create or replace function may_write(id bigint) returns boolean language sql stable
+set search_path = draftmill, pg_temp as $$
 	select exists (select from draftmill.worker where worker_id = id and ended_at is null)
 $$;
 
@@ -191,7 +192,7 @@ end $$;
 -- rounds, evaluation jobs and dead letters. Returns how many were newly erased. It changes nothing
 -- if a worker owns one of them. Only the owner may call it.
 create or replace function erase_jobs(variadic numbers bigint[]) returns bigint
-language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 declare
 	content_id constant text := '^content-[0-9a-f]{32}$';
 	fresh bigint[];
@@ -248,11 +249,10 @@ end $$;
 -- Any other key must be their data subject. A dead letter without a readable one counts if it
 -- contains the key, delimited by quotes, white space, punctuation or control bytes. Binary
 -- formats have no delimiters, so there any occurrence counts, unless the key is so short that it
--- would occur by chance. Personal columns have no statistics, so the planner has to be told to use
--- their indexes.
+-- would occur by chance.
 create or replace function numbers_of(data_subject text) returns bigint[]
 language plpgsql stable strict set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+set plan_cache_mode = force_custom_plan as $$
 declare
 	person constant text := nullif(trim(data_subject), '');
 	boundary constant text := '(?:^|$|[][\s[:cntrl:]"'',:;=(){}<>|&/?#]|\\\\[nrt"/]|\\000)';
@@ -291,7 +291,8 @@ end $$;
 -- are not of a personal type, so hashes and keys depend on them. `job_no` is an example.
 create or replace function columns_with_address(person text)
 returns table (column_name text, n_rows bigint, job_no text)
-language sql stable security definer set search_path = draftmill, pg_temp set jit = off as $$
+language sql stable security definer set search_path = draftmill, pg_temp
+set enable_seqscan = on as $$
 	select column_name, count(*), min(number)::text
 	from (select * from find_address(person, is_personal => false)
 		union all
@@ -377,7 +378,7 @@ $$;
 -- workers have yet to let go of a job, or somebody has locked one: commit, and call it again.
 create or replace function request_erasure(data_subject text, number bigint default null)
 returns jsonb language plpgsql security definer set search_path = draftmill, pg_temp
-set lock_timeout = '1s' set jit = off as $$
+set lock_timeout = '1s' set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
 	numbers bigint[] :=
 		with_related_jobs(array_remove(numbers_of(data_subject) || number, null));
@@ -418,7 +419,8 @@ end $$;
 -- The jobs that an erasure of @key cannot find, which are none for an address. It reads all keys.
 drop function if exists count_jobs_without_subject();
 create or replace function count_jobs_without_subject(key text) returns bigint
-language sql stable security definer set search_path = draftmill, pg_temp as $$
+language sql stable security definer set search_path = draftmill, pg_temp
+set enable_seqscan = on as $$
 	select count(*) from job_key k join job j using (job_no)
 	where is_address($1) is not true
 		and j.salt is not null and j.baseline_no is null and k.round = 0
@@ -428,8 +430,7 @@ $$;
 
 -- Whether there are jobs with this source and id, and all of their revisions were erased.
 create or replace function is_erased_id(source text, id text) returns boolean
-language plpgsql stable strict security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 declare
 	first constant uuid := delivery_key(source, id, 0);
 begin

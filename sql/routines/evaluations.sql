@@ -16,7 +16,8 @@
 create or replace function start_evaluation(baseline text, profile_name text, max_rows int,
 	budget bigint, actor text default null)
 returns table (name text, sampled_no bigint, new_no bigint)
-language plpgsql security definer set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
 	block_size constant int := 4096; -- of allocate_job_numbers()
 	drawn bigint[];

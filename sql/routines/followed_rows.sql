@@ -235,8 +235,7 @@ end $$;
 
 -- Follows the events of a commit in order. Each result has its position `n`.
 create or replace function follow_events(events row_event[]) returns setof row_plan
-language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set enable_nestloop = on set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	result row_plan;
 begin

@@ -84,8 +84,7 @@ where t.body is not null or not exists (select from erasure z where z.job_no = j
 
 -- The same for one job. False if it has no output or was erased.
 create or replace function output_is_intact(number bigint) returns boolean
-language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
 	return coalesce((select is_intact from v_output_integrity where job_no = number), false);
 end $$;

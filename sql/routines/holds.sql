@@ -16,7 +16,7 @@
 -- Returns `held`, `released`, or null for a batch that was never on hold. A job can be held by its
 -- own message or profile, so a batch can be on hold without having a row.
 create or replace function hold_of(name text) returns text language plpgsql stable
-security definer set search_path = draftmill, pg_temp set enable_seqscan = off as $$
+security definer set search_path = draftmill, pg_temp as $$
 begin
 	return coalesce((select hold from draftmill.batch where batch = name),
 		(select 'held' from draftmill.job where batch = name and held limit 1));
@@ -91,7 +91,8 @@ where not exists (select from withdrawal w where w.job_no = q.job_no);
 -- hold a million, so this looks up only those that are due, were erased or canceled, or have a
 -- later revision.
 create or replace function blocked_outputs(name text) returns setof bigint language plpgsql stable
-set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
+set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set enable_seqscan = on as $$
 begin
 	return query with queued as not materialized (select * from output_queue where batch = name)
 	select job_no from (
@@ -107,7 +108,8 @@ end $$;
 
 -- The number of a batch's rows in v_held_output that have no blocker.
 create or replace function count_held_outputs(name text) returns bigint language plpgsql stable
-set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
+set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set enable_seqscan = on as $$
 begin
 	name := clean_batch_name(name);
 	if exists (select from batch where batch = name and state = 'canceled') then
@@ -120,8 +122,8 @@ end $$;
 -- How many days ago the oldest and the newest held text of a batch were written, in the workers'
 -- time zone, or null if it holds none. A job of 0.2.0 has only the time of its intake.
 create or replace function held_text_ages(name text) returns json language plpgsql stable
-security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_custom_plan set jit = off set enable_nestloop = off as $$
+security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set enable_nestloop = off set enable_seqscan = on as $$
 declare
 	own constant text := clean_batch_name(name);
 	zone constant text := coalesce((select z.name from day_zone z), 'UTC');
@@ -193,7 +195,7 @@ end $$;
 
 -- Why a job was canceled, or null if it was not, or only together with its batch.
 create or replace function cancellation_reason(number bigint) returns text language plpgsql stable
-security definer set search_path = draftmill, pg_temp set enable_seqscan = off as $$
+security definer set search_path = draftmill, pg_temp as $$
 begin
 	return (select reason from cancellation
 		where job_no = number or key = (select key from job_key where job_no = number)
@@ -204,7 +206,7 @@ end $$;
 -- memory or in a provider batch runs to its end, but is not released. The caller must hold the lock
 -- of each job, or of its row of expected_job.
 create or replace function cancel_jobs(jobs cancellation[]) returns void
-language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	numbers constant bigint[] := array(select job_no from unnest(jobs));
 begin
@@ -287,7 +289,7 @@ end $$;
 -- The batches whose held outputs can be released or dropped now. It skips from one batch to the
 -- next in the index, so it reads one row for each batch that has held outputs.
 create or replace function releasing_batches() returns setof text
-language plpgsql stable set enable_seqscan = off set enable_nestloop = on as $$
+language plpgsql stable as $$
 begin
 	return query with recursive queued (name) as (
 		select min(batch) from draftmill.output_queue
@@ -299,7 +301,7 @@ begin
 end $$;
 
 create or replace function outputs_are_due() returns boolean language plpgsql stable
-security definer set search_path = draftmill, pg_temp set enable_seqscan = off as $$
+security definer set search_path = draftmill, pg_temp as $$
 begin
 	return coalesce((select min(due_at) from output_queue) <= now(), false)
 		or exists (select from releasing_batches());
@@ -334,9 +336,8 @@ end $$;
 --   review     Create the round that takes the output to review.
 --   null       Nothing; the output will never be released.
 create or replace function claim_outputs(max_rows int) returns table (number bigint, action text)
-language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set enable_nestloop = on
-set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp set enable_bitmapscan = off
+set enable_sort = off as $$
 declare
 	name constant text := (select batch from batch
 		where batch = any(array(select releasing_batches()))

@@ -83,7 +83,7 @@ from job;
 -- Whether a job has no output yet, and a draft without the subject that its template fixes. Only
 -- the program can fill that in.
 create or replace function lacks_fixed_subject(number bigint) returns boolean language sql stable
-as $$
+set search_path = draftmill, pg_temp as $$
 	select not exists (select from draftmill.output where job_no = number) and exists (
 		select from draftmill.outcome join draftmill.draft d using (job_no, draft_no)
 		where job_no = number and d.fields::jsonb -> 'subject' is null and (
@@ -104,12 +104,11 @@ create or replace function contact_words(names text) returns text[] language sql
 $$;
 
 -- The jobs that have this id or data subject, or all these words in their `name` and `email`
--- variables, because a first and a last name may be two. Only the words ignore case. These columns
--- have no statistics, so the planner has to be told to use the indexes. With less memory, it would
--- split every name again for a common word.
+-- variables, because a first and a last name may be two. Only the words ignore case. With less
+-- memory, it would split every name again for a common word.
 create or replace function jobs_named(name text) returns setof bigint language plpgsql stable strict
-set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off set work_mem = '32MB'
-set plan_cache_mode = force_custom_plan rows 10 as $$
+rows 10 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set work_mem = '32MB' as $$
 declare
 	words constant text[] collate "C" := contact_words(name);
 	han_runs constant text[] := array(
@@ -224,8 +223,7 @@ $$;
 create or replace function drafts_of(number bigint)
 returns table (draft_no smallint, origin text, body text, failed_checks text[], score smallint,
 	verdict text, issues jsonb, is_final boolean, stop_reason text)
-language sql stable security definer rows 2
-set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+language sql stable security definer rows 2 set search_path = draftmill, pg_temp as $$
 	select d.draft_no, d.origin, d.body,
 		case when d.n_failed = 0 then '{}'
 			else (select array_agg(name) from failed_checks(d.checks)) end,

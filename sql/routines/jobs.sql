@@ -91,8 +91,7 @@ return kept is not null and round = 0 and kept::json ->> 'plan' <> 'write';
 
 -- The first round of the revision that wrote the kept text of job @number, or null if its month was
 -- dropped. A job without a kept text is its own writer.
-create or replace function writer_of(number bigint) returns bigint language plpgsql stable
-set plan_cache_mode = force_generic_plan as $$
+create or replace function writer_of(number bigint) returns bigint language plpgsql stable as $$
 declare
 	before_no bigint;
 	is_first boolean := true;
@@ -227,7 +226,7 @@ end $$;
 -- The mean input tokens of a version's first critic calls. n_calls is their number, at most 20.
 create or replace function first_critic_input(version bytea, out n_calls int,
 	out input_tokens bigint)
-language sql stable as $$
+language sql stable set search_path = draftmill, pg_temp as $$
 	select count(*)::int, round(avg(c.input_tokens))::bigint from (
 		select s.input_tokens from draftmill.step s
 		-- With `=` instead of `between`, the planner may scan all steps.
@@ -240,7 +239,8 @@ $$;
 
 -- Stores the baseline of each version that has had 20 critic calls, and returns their number.
 -- Workers call it daily, so it runs before the partitions with those calls can be dropped.
-create or replace function record_baselines() returns bigint language sql volatile as $$
+create or replace function record_baselines() returns bigint language sql volatile
+set search_path = draftmill, pg_temp as $$
 	with noted as (
 		insert into draftmill.critic_input_baseline (profile_sha, input_tokens)
 		select p.profile_sha, f.input_tokens

@@ -5,7 +5,8 @@
 -- contains a smaller one. Rounds after `revise` are excluded, because a reviewer guided them,
 -- and so are standard texts, and kept ones, which count with the job that wrote them.
 create or replace function draw_judge_sample(of_kind text, of_batch text, max_rows int)
-returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp as $$
+returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp
+set enable_seqscan = on as $$
 	with rounds as materialized (
 		select profile_sha, (body::json #>> '{limits,max_refinements}')::int + 1 as allowed
 		from profile),

@@ -48,8 +48,7 @@ $$;
 -- sender wants another text.
 create or replace function text_source(identity uuid, new_revision bigint,
 	new_sha bytea default null) returns bigint
-language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	earlier record;
 	number bigint;
@@ -128,8 +127,7 @@ end $$;
 -- The first round of job @number, for revision_read() in C. It has its profile version unless that
 -- is @known_version, and no payload if the job is erased or its month was dropped.
 create or replace function job_to_load(number bigint, known_version bytea default null)
-returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	first_no constant bigint := first_round(number);
 	j job;
@@ -146,9 +144,7 @@ end $$;
 
 -- The same for the revisions before job @number, once for each other set of variables.
 create or replace function revisions_to_load(number bigint, known_version bytea default null)
-returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
-set jit = off as $$
+returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
 	return (select json_agg(job_to_load(earlier_no, known_version)) from (
 		select min(r.job_no) as earlier_no
@@ -171,9 +167,7 @@ end $$;
 --   approved_job                   that of its approval, if an earlier revision has that
 --   earlier_jobs                   its revisions_to_load(), if a person has edited the text
 create or replace function current_text(number bigint, known_version bytea default null)
-returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
-set jit = off as $$
+returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	rounds constant bigint[] := array(select * from rounds_of(array[number]));
 	first job;
@@ -294,9 +288,7 @@ $$;
 
 -- Whether job @number relies on such an approval, and that may not cover its values or its stakes.
 create or replace function has_stale_approval(number bigint) returns boolean
-language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
-set jit = off as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	own job;
 	approved job;

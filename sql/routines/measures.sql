@@ -410,9 +410,8 @@ $$;
 create or replace function job_rollups(numbers bigint[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language plpgsql stable security definer
-set search_path = draftmill, pg_temp set timezone = 'UTC' set work_mem = '32MB' set jit = off
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_bitmapscan = off
-set enable_nestloop = off set enable_mergejoin = off set enable_sort = off as $$
+set search_path = draftmill, pg_temp set timezone = 'UTC' set work_mem = '32MB'
+set enable_bitmapscan = off set enable_nestloop = off set enable_sort = off as $$
 declare
 	runs int8multirange;
 	jobs finished_job[];
@@ -458,7 +457,7 @@ end $$;
 -- The measure `review` of these ended reviews. A null batch or profile means all.
 create or replace function review_rollups(numbers bigint[], of_batch text, of_profile text)
 returns setof daily_rollup language sql stable security definer
-set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+set search_path = draftmill, pg_temp as $$
 	select batch, 'review',
 		case when c.n is not null then 'decided' when reason = 'rerun' then 'replaced'
 			else 'closed undecided' end,
@@ -498,8 +497,7 @@ end $$;
 -- taken out of it when a job is replaced, because the reviewer's time was spent.
 create or replace function review_cause_rollups(queued rollup_queue[], of_batch text,
 	of_profile text)
-returns setof daily_rollup language sql stable
-set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+returns setof daily_rollup language sql stable set search_path = draftmill, pg_temp as $$
 	select batch, 'review_cause', verdict, coalesce(q.reason, review_cause(number), '{}'),
 		(e.at at time zone 'UTC')::date, profile, profile_sha, coalesce(arm, ''), 0,
 		count(*), 0, null::float8, null::bigint

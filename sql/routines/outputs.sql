@@ -59,7 +59,7 @@ end $$;
 create or replace function ending_obstacles(numbers bigint[], passed bigint[])
 returns table (number bigint, is_locked boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+set enable_nestloop = off as $$
 begin
 	return query select job_no, true from job where job_no = any(numbers)
 		except select job_no, true from (select job_no from job where job_no = any(numbers)

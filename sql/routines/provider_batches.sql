@@ -39,7 +39,7 @@ create or replace function add_batch_calls(jobs bigint[], untils timestamptz[], 
 	attempt_nos int[], batches text[], providers text[], models text[], requests text[],
 	bounds bigint[], live_ats timestamptz[]) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_custom_plan as $$
+set plan_cache_mode = force_custom_plan set enable_nestloop = off as $$
 begin
 	insert into batch_call as c (job_no, step_no, attempt_no, batch, provider, model, model_key,
 		request, bytes, reserved, live_at)
@@ -80,7 +80,7 @@ end $$;
 -- Deletes the calls that these steps have ended. If a job stops while the provider has its call,
 -- the reservation stays with the provider batch until that ends.
 create or replace function end_batch_calls(jobs bigint[], step_nos int[]) returns void
-language sql security definer set search_path = draftmill, pg_temp as $$
+language sql security definer set search_path = draftmill, pg_temp set enable_nestloop = off as $$
 	delete from batch_call c using unnest(jobs, step_nos) as t (job_no, step_no)
 	where c.job_no = any(jobs) and c.job_no = t.job_no and c.step_no <= t.step_no
 $$;
@@ -379,7 +379,7 @@ $$;
 create or replace function store_batch_rows(number bigint, claim bigint, jobs bigint[],
 	statuses int[], header_lines text[], bodies bytea[], wholes boolean[], costs bigint[])
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_custom_plan as $$
+set plan_cache_mode = force_custom_plan set enable_nestloop = off as $$
 declare
 	p provider_batch;
 begin

@@ -105,7 +105,7 @@ $$;
 
 -- The six most frequent stop reasons. If there are more, the sixth row is the rest, without a name.
 create or replace function quality_stop_reasons(of_profile text, first_day date)
-returns json language sql stable as $$
+returns json language sql stable set search_path = draftmill, pg_temp as $$
 	with ends as (
 		select day, kind, item, sum(n) as n, sum(sum(n)) over (partition by day) as n_day
 		from quality_rollups('end', null, of_profile)
@@ -130,7 +130,7 @@ $$;
 
 -- The judge's win rate in percent, overall and for the 7 days up to each day.
 create or replace function quality_wins(of_profile text, first_day date, has_trend boolean)
-returns json language sql stable as $$
+returns json language sql stable set search_path = draftmill, pg_temp as $$
 	with judged as (
 		select at::date as day, count(*) filter (where result = 'win') as n_win,
 			count(*) as n
@@ -160,7 +160,7 @@ $$;
 
 -- The p95 latency of a call in seconds, for each role, overall and by day.
 create or replace function quality_latency(of_profile text, first_day date)
-returns json language sql stable as $$
+returns json language sql stable set search_path = draftmill, pg_temp as $$
 	with p95 as (
 		select kind, day,
 			round(percentile(0.95, array_agg(n), array_agg(largest)) / 1e3, 3) as p95
@@ -186,7 +186,7 @@ $$;
 
 -- The reviews that are open now, by age.
 create or replace function quality_open_reviews(of_profile text)
-returns json language sql stable as $$
+returns json language sql stable set search_path = draftmill, pg_temp as $$
 	with waiting as materialized (
 		select date_part('epoch', now() - opened_at) as age_s from v_review
 		where of_profile is null or profile = of_profile)
@@ -202,7 +202,7 @@ $$;
 
 -- Each sampled output counts once, with its lowest score.
 create or replace function quality_scores(of_profile text, first_day date)
-returns json language sql stable as $$
+returns json language sql stable set search_path = draftmill, pg_temp as $$
 	with outputs as (
 		select min(score) as score from v_score
 		where at >= first_day and (of_profile is null or profile = of_profile)
@@ -221,7 +221,7 @@ $$;
 
 -- The firing alerts that only an engineer can act on, or else those that a team lead can.
 create or replace function alerts_for(alerts json, for_engineers boolean)
-returns json language sql stable as $$
+returns json language sql stable set search_path = draftmill, pg_temp as $$
 	select json_agg(a order by profile, alert)
 	from (select f.*, replace(nullif(command, 'draftmill ui'), 'PROFILE', profile) as command
 		from json_to_recordset(alerts) f (alert text, profile text, finding text)
@@ -231,7 +231,7 @@ $$;
 
 -- What replaces the charts while there are fewer than three days of data.
 create or replace function quality_first_days(of_profile text, first_day date)
-returns json language sql stable as $$
+returns json language sql stable set search_path = draftmill, pg_temp as $$
 	select json_build_object(
 		'languages', array(select l from (
 			select item as language, sum(n) as n_jobs,
@@ -252,7 +252,7 @@ $$;
 
 -- The options of the profile menu. The chosen one is always among them.
 create or replace function quality_profiles(of_profile text) returns json[]
-language sql stable as $$
+language sql stable set search_path = draftmill, pg_temp as $$
 	select array(select json_build_object('name', name, 'is_chosen', name = of_profile)
 		from (select profile from rollups('end', null, null)
 			union select of_profile where of_profile is not null) p (name)
@@ -263,9 +263,9 @@ $$;
 
 -- Everything that the page shows, from one snapshot. In a chart, x is a day from 0 to 29.
 create or replace function ui_quality(of_profile text)
-returns json language plpgsql stable security definer
-set search_path = draftmill, pg_temp set timezone = 'UTC' set jit = off set work_mem = '32MB'
-set plan_cache_mode = force_custom_plan as $$
+returns json language plpgsql stable security definer set search_path = draftmill, pg_temp
+set timezone = 'UTC' set plan_cache_mode = force_custom_plan set work_mem = '32MB'
+set enable_seqscan = on as $$
 declare
 	first_day constant date := current_date - 29;
 	open_reviews constant json := quality_open_reviews(of_profile);

@@ -126,7 +126,7 @@ end $$;
 -- Returns the number of rows added to `queue`; existing rows are kept. The new rows are orphans, so
 -- the next workers to start take them over.
 create or replace function requeue() returns bigint
-language plpgsql set search_path = draftmill, pg_temp as $$
+language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 declare
 	n_created bigint;
 begin

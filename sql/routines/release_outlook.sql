@@ -7,8 +7,7 @@
 -- them. Erased jobs have none. `contacts` usually has the answer, so few messages are parsed.
 create or replace function recipients_of(jobs bigint[])
 returns table (job_no bigint, address text)
-language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 declare
 	first_no constant bigint := (select min(n) from unnest(jobs) n);
@@ -85,9 +84,7 @@ $$;
 -- How many of the @held outputs of a batch differ from the revision that its latest spot check was
 -- drawn from: in their text, their recipients, their `send`, or a value that `send` prints.
 create or replace function count_changed_since_check(name text, held bigint[]) returns bigint
-language plpgsql stable set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = off
-set jit = off as $$
+language plpgsql stable set search_path = draftmill, pg_temp set enable_nestloop = off as $$
 #variable_conflict use_column
 declare
 	drawn constant bigint[] := (select outputs from spot_check
@@ -144,8 +141,8 @@ end $$;
 --   versions       [{profile, profile_sha, n, n_later, has_newer}]: the held outputs and the other
 --                  pending jobs of each; see include/admin/release_outlook.h
 create or replace function release_outlook(name text) returns json language plpgsql stable
-security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_custom_plan set work_mem = '32MB' set jit = off as $$
+security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set work_mem = '32MB' set enable_seqscan = on as $$
 #variable_conflict use_column
 declare
 	own constant text := clean_batch_name(release_outlook.name);

@@ -19,8 +19,7 @@ from replacement;
 -- `superseded`, and cancels their unsent emails. Intake must not wait for a person, so it skips the
 -- rows that are locked.
 create or replace function replace_older_revisions(first_keys uuid[]) returns void
-language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp set enable_hashjoin = off as $$
 declare
 	pending bigint[];
 begin
@@ -93,8 +92,7 @@ end $$;
 
 -- An output that is taken back after its release may already have a newer revision in its batch.
 create or replace function on_withdrawal() returns trigger
-language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	perform replace_older_revisions(
 		array_agg((select first_key from job_key k where k.job_no = w.job_no)))
@@ -106,8 +104,7 @@ end $$;
 -- ---- canceled jobs ----
 
 create or replace function on_cancellation() returns trigger
-language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	insert into rollup_queue select * from cancellation_entries(array(
 		select c.c from added a, lateral (select c from v_cancellation c
@@ -117,8 +114,7 @@ end $$;
 
 -- A job that was canceled while it was in Kafka has no number until it arrives, and ends at once.
 create or replace function on_canceled_arrival() returns trigger
-language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	insert into rollup_queue select * from cancellation_entries(array(
 		select c from v_cancellation c where job_no = new.job_no and key is not null));
@@ -134,7 +130,7 @@ end $$;
 -- When the latest revision of an id ends, its review continues the one that was replaced.
 create or replace function resume_reviews() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
+set enable_hashjoin = off as $$
 begin
 	if (select min(opened_at) from replaced_review) is null then
 		return null;
@@ -156,7 +152,7 @@ end $$;
 -- includes the replaced reviews whose next revision is on its way.
 create or replace function review_backlog(out n_open bigint, out oldest_ms bigint)
 language plpgsql stable security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off as $$
+set enable_bitmapscan = off set enable_sort = off as $$
 declare
 	oldest timestamptz;
 begin

@@ -52,7 +52,8 @@ $$;
 create or replace function panel_wins(of_batch text default null, of_profile text default null)
 returns table (week date, n_win bigint, n_tie bigint, n_loss bigint, win_percent float8,
 	low_percent float8, high_percent float8, n_more bigint, changed boolean)
-language sql stable security definer set search_path = draftmill, pg_temp as $$
+language sql stable security definer set search_path = draftmill, pg_temp
+set enable_seqscan = on as $$
 	select weeks.*, r.rate / 10.0, r.low / 10.0, r.high / 10.0, r.n_more,
 		draftmill.proportions_differ(n_win, n_win + n_loss, lag(n_win) over w,
 			lag(n_win + n_loss) over w)
@@ -128,8 +129,8 @@ create or replace function job_counts(of_batch text, reads_backlog boolean defau
 returns table (n_jobs numeric, n_released numeric, n_held numeric, n_needs_review numeric,
 	n_rejected numeric, n_failed numeric, n_running numeric, n_canceled numeric,
 	n_withdrawn numeric, cancellations json)
-language plpgsql stable set search_path = draftmill set jit = off
-set plan_cache_mode = force_custom_plan as $$ -- so that a batch is read through its indexes
+language plpgsql stable set search_path = draftmill set plan_cache_mode = force_custom_plan
+set enable_seqscan = on as $$ -- so that a batch is read through its indexes
 begin
 	return query with counts (name, n) as materialized (
 		select v.* from counted_rollups('end', of_batch, null), lateral (values ('job', n),
@@ -210,7 +211,7 @@ $$;
 
 -- The same with what checking them cost, for `report` and the dashboard. Null if there are none.
 create or replace function loop_worth(of_batch text, since date)
-returns json language sql stable set search_path = draftmill set jit = off as $$
+returns json language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	select to_json(x) from (
 		select *, since, n_changed + n_stopped as n_caught,
 			checking_usd / nullif(n_changed + n_stopped, 0) as each_usd,
@@ -232,7 +233,7 @@ create or replace function loop_comparison(review_price_usd numeric, of_batch te
 	of_profile text default null, since date default null)
 returns table (mode text, n_released bigint, n_reviews bigint, n_defects bigint,
 	model_usd numeric, review_usd numeric, total_usd numeric)
-language sql stable set search_path = draftmill set jit = off as $$
+language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	select *, trim_scale(n_reviews * review_price_usd),
 		trim_scale(model_usd + n_reviews * review_price_usd)
 	from (select kind, sum(n * (item = 'released')::int),
@@ -249,8 +250,8 @@ $$;
 -- All of the above from one snapshot, newest week first, for `draftmill report`.
 create or replace function report_panels(of_batch text, of_profile text, review_price_usd numeric)
 returns json
-language plpgsql stable set search_path = draftmill set jit = off set work_mem = '32MB'
-set plan_cache_mode = force_custom_plan as $$
+language plpgsql stable set search_path = draftmill set plan_cache_mode = force_custom_plan
+set work_mem = '32MB' set enable_seqscan = on as $$
 begin
 	return (select json_build_object('this_week', week_of((now() at time zone 'UTC')::date),
 		'ends', array(select p from panel_outcomes(of_batch, of_profile) p
@@ -283,7 +284,7 @@ create or replace function top_issues(of_batch text default null, of_profile tex
 	n_wanted int default 10)
 returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
 	draft_no smallint, at int, length int, passage text, note text)
-language sql stable set search_path = draftmill set jit = off as $$
+language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	select kind, item, n_jobs, n_reviews, example.*
 	from (select kind, item, sum(n) as n_jobs, sum(total) as n_reviews,
 			(array_agg(distinct largest order by largest desc))[:16] as recent
@@ -312,7 +313,7 @@ $$;
 create or replace function top_issues_shown(of_batch text)
 returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
 	draft_no smallint, at int, length int, passage text, note text, n_not_passed bigint)
-language sql stable set search_path = draftmill set jit = off as $$
+language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	select t.*, n_reviews - coalesce(n, 0)
 	from top_issues(of_batch) t
 	left join (select kind, item, sum(n) as n from rollups('top_issue', of_batch, null)
@@ -328,7 +329,7 @@ $$;
 create or replace function review_causes(of_batch text)
 returns table (stop_reason text, code text, rule_no int, name text, n_approved bigint,
 	n_edited bigint, n_changes_requested bigint, n_rejected bigint)
-language sql stable set search_path = draftmill set jit = off as $$
+language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	select c.*, sum(n * (kind = 'approve')::int), sum(n * (kind = 'edit')::int),
 		sum(n * (kind = 'revise')::int), sum(n * (kind = 'reject')::int)
 	from rollups('review_cause', of_batch, null), json_to_record(item::json)
@@ -349,7 +350,7 @@ returns table (profile text, arm text, profile_sha bytea,
 	n_drafted bigint, n_failed_before bigint, n_failed_after bigint, failed_after_permille int,
 	failed_after_low int, failed_after_high int, input_tokens bigint, output_tokens bigint,
 	cost_usd numeric, cost_usd_per_job numeric, p95_ms bigint)
-language sql stable set search_path = draftmill set jit = off as $$
+language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	with bins as (
 		select profile, arm, profile_sha, measure, kind, item, sum(n) as n,
 			sum(total) as total, max(largest) as largest
@@ -399,7 +400,7 @@ $$;
 create or replace function critic_input(of_batch text) returns table (profile text, arm text,
 	profile_sha bytea, n_calls bigint, baseline bigint, mean bigint, first_mean bigint,
 	later_mean bigint, last_day date, last_day_mean bigint, growth_permille bigint)
-language sql stable set search_path = draftmill set jit = off as $$
+language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	select profile, nullif(arm, ''), profile_sha, n_calls, baseline, mean, first_mean,
 		later_mean, last_day, last_day_mean, 1000 * last_day_mean / nullif(baseline, 0)
 	from (select profile, arm, profile_sha, last_day, sum(n) as n_calls,

@@ -21,8 +21,7 @@ end $$;
 -- the job, that holds until commit.
 create or replace function text_to_revise(number bigint, locks boolean,
 	known_version bytea default null) returns json
-language plpgsql security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	if locks then
 		perform lock_batch(batch) from job where job_no = number;
@@ -37,8 +36,7 @@ end $$;
 -- held, or is in a review that nobody has decided. `first_no` is its first round.
 create or replace function pending_text(number bigint, locks boolean)
 returns table (first_no bigint, is_held boolean, text json)
-language plpgsql security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	perform from job where job_no = number and batch is not null;
 	text := case when found then text_to_revise(number, locks) end;
@@ -77,8 +75,7 @@ end $$;
 -- replaced: a `review`, a `held` output or a `waiting` job. Null means that a reviewer, a worker, a
 -- correction or an erasure got there first.
 create or replace function rerun_job(number bigint, j job, content_sha bytea, rank int) returns text
-language plpgsql security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	kept constant json := j.kept;
 	is_by_person constant boolean := kept ->> 'cause' in ('edit', 'replace', 'review');

@@ -22,7 +22,8 @@ language sql stable as $$
 $$;
 
 create or replace function count_expired(days int, before date) returns bigint
-language sql stable security definer set search_path = draftmill, pg_temp as $$
+language sql stable security definer set search_path = draftmill, pg_temp
+set enable_seqscan = on as $$
 	select count(*) from expired_numbers(days, before)
 $$;
 
@@ -52,7 +53,7 @@ end $$;
 create or replace function prune_jobs(days int, before date, after bigint, out last_no bigint,
 	out n_examined int, out n_jobs int, out n_dead_letters int)
 language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+set plan_cache_mode = force_custom_plan as $$
 declare
 	cutoff constant timestamptz := now() - coalesce(days, 0) * interval '24 hours';
 	examined bigint[];
@@ -105,7 +106,8 @@ from pg_inherits, to_date(right(inhrelid::regclass::text, 7), 'YYYY_MM') as mont
 where inhparent = 'draftmill.job'::regclass;
 
 -- Raises an exception unless nothing needs the month's rows anymore, and nothing will add to them.
-create or replace function require_droppable(m v_month) returns void language plpgsql as $$
+create or replace function require_droppable(m v_month) returns void language plpgsql
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
 	name constant text := to_char(m.month, 'YYYY-MM');
 	month_end constant timestamptz := draftmill.job_time(m.high);
@@ -136,7 +138,7 @@ end $$;
 
 -- Reports count withdrawals and scores in their tables. This moves a month's counts to the rollups.
 create or replace function roll_up_actions(m v_month) returns void
-language sql set search_path = draftmill, pg_temp as $$
+language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 	insert into daily_rollup as old
 	select scope, measure, kind, '', day, profile, profile_sha, coalesce(arm, ''), 0,
 		count(*), sum(total)

@@ -10,8 +10,7 @@
 -- the revision that is shown in place of a sampled one. An earlier revision is readable while an
 -- open review is compared with it, or shows its issues.
 create or replace function is_open_to_reviewers(number bigint) returns boolean
-language plpgsql stable strict security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 begin
 	return exists (select from open_review where job_no = number)
 		or exists (select from review_end

@@ -105,7 +105,8 @@ end $$;
 -- Opens all reviews of one statement in bulk. The rows are the same as those of refresh_review(),
 -- but a new review cannot have a decision or an end, so those lookups are skipped.
 create or replace function open_reviews() returns trigger
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_nestloop = off as $$
 declare
 	numbers constant bigint[] := array(select job_no from ended where outcome = 'escalated');
 begin

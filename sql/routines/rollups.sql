@@ -47,8 +47,8 @@ $$ select case measure when 'end' then 'replaced' else 'replaced_' || measure en
 
 -- writer_of(), or null if the text comes from a released job, such as one whose email failed. That
 -- job is never replaced, so the quality metrics already count the text with it.
-create or replace function counted_writer_of(number bigint) returns bigint language plpgsql stable
-set plan_cache_mode = force_generic_plan as $$
+create or replace function counted_writer_of(number bigint) returns bigint
+language plpgsql stable as $$
 declare
 	earlier_no bigint := number;
 begin
@@ -69,8 +69,7 @@ end $$;
 -- version, so a rerun changes no trend. What the text cost no longer counts as `replaced`.
 create or replace function kept_rollups(numbers bigint[], of_measure text, of_batch text,
 	of_profile text)
-returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+returns setof daily_rollup language plpgsql stable set search_path = draftmill, pg_temp as $$
 declare
 	home text;
 	writers bigint[];
@@ -253,7 +252,8 @@ $$;
 
 -- Whether the queue is long enough to slow down readers, or has a job that is over a day old. A job
 -- that is still queued when its partition is dropped would be missing from the rollups.
-create or replace function rollup_is_due() returns boolean language sql stable as $$
+create or replace function rollup_is_due() returns boolean language sql stable
+set search_path = draftmill, pg_temp as $$
 	select count(*) > 500
 		or coalesce(min(job_no) < draftmill.job_no_at(now() - interval '24 hours'), false)
 	from (select unnest(jobs) as job_no from draftmill.rollup_queue limit 501) queued
@@ -269,8 +269,7 @@ end $$;
 -- Moves about @max_rows queued jobs into the rollups, and returns their number. Concurrent calls
 -- are safe, because each takes different jobs and all lock the rollups in the same order.
 create or replace function process_rollup_queue(max_rows int default 10000) returns int
-language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_nestloop = on set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	entries cursor for select * from rollup_queue for update skip locked;
 	taken rollup_queue[] := '{}';
@@ -333,7 +332,7 @@ end $$;
 -- Deletes the rollups and requeues the whole audit trail. Only the owner may call it. Workers can
 -- keep running, because a single statement, with a single snapshot, empties and refills the queue.
 create or replace function reset_rollups()
-returns void language sql set search_path = draftmill, pg_temp as $$
+returns void language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
 	lock table daily_rollup in exclusive mode;
 	delete from daily_rollup;
 	with emptied as (delete from rollup_queue)
@@ -358,14 +357,15 @@ from queue join job using (job_no) where kind = 'run';
 
 -- The rows of v_expected_job that no later revision has replaced. As for a stored job, only one in
 -- the same batch replaces a canceled job. `canceled_for` is the reason of a cancellation, or null.
+-- Reviewers read this view through v_batch, and may not call newer_revisions().
 create or replace view v_unstored_job as
 select source, id, revision, batch, submission_no, dead_letter_no, state,
 	case when state in ('canceled', 'replaced') then (select reason from cancellation c
 		where c.key = e.key order by reason <> 'withdrawn' limit 1) end as canceled_for
 from v_expected_job e
 where not is_replaced or exists (select from cancellation c where c.key = e.key)
-	and not exists (select from newer_revisions(e.first_key, e.revision)
-		where expected_in = e.batch);
+	and not exists (select from expected_job n where n.revision > 0
+		and (n.first_key, n.batch) = (e.first_key, e.batch) and n.revision > e.revision);
 
 -- The jobs that count, but are not in the rollups yet.
 create or replace view v_unfinished_job as

@@ -19,9 +19,7 @@
 create or replace function revisions_of(identities uuid[])
 returns table (first_key uuid, revision bigint, sha bytea, job_no bigint, batch text, profile text,
 	state text, settled_at timestamptz, arrival text)
-language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
-set jit = off as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 declare
 	lost constant text[] := array(select batch from batch
@@ -101,7 +99,7 @@ end $$;
 -- @of_profile may be null.
 create or replace function unsettled_ids(of_source text, of_batch text, of_profile text)
 returns setof text language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_custom_plan set jit = off as $$
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 begin
 	return query select id from job join (select job_no from queue where kind = 'run'
 			union all select job_no from open_review
@@ -148,8 +146,7 @@ $$;
 --   escapes_budget  Its replacement would have to leave either a budget or a hold.
 -- `revision`, `batch` and `is_held` are those of the message to send.
 create or replace function plan_rows(rows input_row[], again boolean) returns setof row_plan
-language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
 	return query with r as (select *, ordinality::int as n from unnest(rows) with ordinality),
 	known as materialized (select * from revisions_of(array(select distinct first_key from r))),
@@ -249,9 +246,7 @@ end $$;
 -- @batches, which is the order of `rerun`. Unless it @may_wait, it returns the ids that another
 -- transaction has locked.
 create or replace function lock_ids(identities uuid[], batches text[], may_wait boolean)
-returns uuid[] language plpgsql set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
-set jit = off as $$
+returns uuid[] language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	wanted record;
 	own_batches text[] := '{}';
@@ -307,7 +302,8 @@ end $$;
 -- it @may_wait, a row whose job or batch is locked gets the action `later`.
 create or replace function apply_rows(rows input_row[], again boolean, person text,
 	may_wait boolean) returns setof row_plan
-language plpgsql security definer set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan as $$
 declare
 	busy uuid[];
 	plans row_plan[];
@@ -344,8 +340,7 @@ $$;
 -- output or is about to. An email that has failed or was canceled reached nobody.
 create or replace function outputs_of(identities uuid[])
 returns table (first_key uuid, state text, has_output boolean)
-language sql stable security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select first_key, (array_agg(state order by revision desc))[1], bool_or(coalesce(
 		(select e.state not in ('failed', 'canceled') from v_email_state e
 			where e.job_no = k.job_no), state in ('pending', 'released')))
@@ -366,8 +361,7 @@ return regexp_replace(name, '(?<=.)-corrections(-[0-9]+)?$', '');
 create or replace function earlier_jobs(ids text[], shas bytea[], sources text[], batches text[],
 	other_versions bytea[], is_once_per_batch boolean)
 returns table (n bigint, cause text, job_batch text)
-language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
 	return query with found as materialized (
 		select r.n, e.*, is_once_per_batch and e.sha = r.sha as is_same,

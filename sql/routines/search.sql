@@ -52,8 +52,7 @@ $$;
 
 -- Whether top_issues() counts the job under this name, for a check or else for a critic or a tool.
 create or replace function has_issue(number bigint, is_check boolean, wanted text) returns boolean
-language plpgsql stable cost 1000 set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan as $$
+language plpgsql stable cost 1000 set search_path = draftmill, pg_temp as $$
 begin
 	number := (select writer_no from first_draft_of(number));
 	return exists (select from job_issues(number, number) i
@@ -136,8 +135,8 @@ $$;
 -- this joins whole tables instead. tests/bench/search measures it.
 create or replace function text_matches(name text, words text)
 returns table (job_no bigint, status text) language plpgsql stable strict
-set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan set jit = off
-set work_mem = '32MB' as $$
+set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan set work_mem = '32MB'
+set enable_seqscan = on as $$
 #variable_conflict use_column
 declare
 	pattern constant text := words_pattern(words);
@@ -305,7 +304,7 @@ returns text language sql stable
 create or replace function find_jobs(filter jsonb, start bigint, is_ascending boolean, wanted int,
 	out jobs bigint[], out stopped_at bigint)
 language plpgsql stable set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
-set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
+set enable_hashjoin = off as $$
 declare
 	-- The unit of work is about a microsecond.
 	read_cost constant int := case when filter ? 'check' then 50 -- it parses JSON
@@ -372,8 +371,7 @@ end $$;
 -- The batches, languages and stop reasons to offer as filters, to be sorted by `place`.
 -- It takes one step through an index for each value.
 create or replace function filter_values() returns table (member text, value text, place bigint)
-language sql stable set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off
-as $$
+language sql stable set search_path = draftmill, pg_temp as $$
 	with recursive batches as (
 		(select batch, job_no from job where batch is not null
 			order by batch desc, job_no desc limit 1)

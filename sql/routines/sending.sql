@@ -60,7 +60,8 @@ end $$;
 
 -- Sets the next attempt of a locked email. The wait doubles from 2 seconds to 15 minutes, and the
 -- jitter separates emails that have failed together.
-create or replace function defer_email(number bigint) returns void language sql as $$
+create or replace function defer_email(number bigint) returns void language sql
+set search_path = draftmill, pg_temp as $$
 	update draftmill.email set n_deferrals = n_deferrals + 1, due_at = clock_timestamp()
 		+ least(2 ^ least(n_deferrals + 1, 10), 900) * (1 - random() / 4) * interval '1 s'
 	where job_no = number
@@ -148,8 +149,8 @@ end $$;
 -- Ends the claims that no live sender is working on, and records the changes that v_email_state
 -- already shows. Sender @id is working on the jobs @in_hand. Returns whether there may be more.
 create or replace function sweep_emails(id bigint, in_hand bigint[]) returns boolean
-language plpgsql set search_path = draftmill, pg_temp
-set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp set enable_bitmapscan = off
+set enable_sort = off as $$
 declare
 	size constant int := 50;
 	lost constant int := lost_epoch();
@@ -196,7 +197,7 @@ end $$;
 create or replace function claim_emails(id bigint, n_wanted int, is_last_first boolean,
 	refused bigint)
 returns setof bigint language plpgsql set search_path = draftmill, pg_temp
-set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off as $$
+set enable_bitmapscan = off set enable_sort = off as $$
 declare
 	lost constant int := lost_epoch();
 	lane text;
@@ -259,8 +260,7 @@ end $$;
 -- `granted`; the `claimed` emails; `n_senders`; whether it `has_more` to do at once; and
 -- `n_doubted`, the length of the run of failures that all senders have seen together.
 create or replace function sender_step(id bigint, request json) returns json
-language plpgsql security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	n_wanted constant int := request ->> 'n_wanted';
 	cause constant text := request #>> '{pause,cause}';

@@ -48,9 +48,8 @@ $$;
 -- The measure `spend` of these jobs, as if none was replaced. A null batch means all.
 create or replace function job_spending(numbers bigint[], of_batch text)
 returns setof daily_rollup language plpgsql stable security definer
-set search_path = draftmill, pg_temp set work_mem = '32MB' set jit = off
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_bitmapscan = off
-set enable_nestloop = off set enable_mergejoin = off as $$
+set search_path = draftmill, pg_temp set work_mem = '32MB' set enable_bitmapscan = off
+set enable_nestloop = off as $$
 declare
 	runs constant int8multirange :=
 		(select range_agg(int8range(number, number + 1)) from unnest(numbers) number);
@@ -91,7 +90,8 @@ $$;
 
 -- The measure `spend` of the jobs that have not ended. Most of a backlog has made no call yet.
 create or replace function unfinished_spending() returns setof daily_rollup
-language plpgsql stable security definer set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 begin
 	return query select * from job_spending(array(select distinct job_no from costs_in(
 		(select range_agg(int8range(job_no, job_no + 1)) from queue where kind = 'run'))),

@@ -19,8 +19,7 @@ $$;
 -- The newest job of the same id that has a text, if that is the text of job @number, or else
 -- @number itself. An edit does not count while it can be undone.
 create or replace function current_job_of(number bigint) returns bigint language plpgsql stable
-set search_path = draftmill, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set jit = off as $$
+set search_path = draftmill, pg_temp as $$
 begin
 	return coalesce((
 		select case when (select body from final_text(number)) in (t.body, case
@@ -46,7 +45,7 @@ end $$;
 -- Locks and returns the current_job_of() job @number. Nothing can take over its text until commit.
 -- Raises object_in_use if an unfinished job may have done so, unless the text was released.
 create or replace function lock_current_job(number bigint) returns bigint
-language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	identity constant uuid := (select first_key from job_key where job_no = number);
 	current_no bigint;
@@ -152,7 +151,8 @@ left join lateral (select * from v_score where job_no = d.job_no order by score,
 
 -- The number of jobs that a batch has ever had, without later rounds. Unlike v_batch's, it changes
 -- when one is replaced.
-create or replace function count_batch_jobs(name text) returns bigint language plpgsql stable as $$
+create or replace function count_batch_jobs(name text) returns bigint language plpgsql stable
+set plan_cache_mode = force_custom_plan as $$
 begin
 	return (select coalesce(sum(n), 0) from draftmill.rollups('end', name, null))
 		+ (select count(*) from draftmill.v_running where batch = name and round = 0);
@@ -170,7 +170,7 @@ end $$;
 -- fixed, or until only new drafts are left.
 create or replace function is_outdated(number bigint, passed boolean) returns boolean
 language plpgsql stable security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_custom_plan set jit = off as $$
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
 	name text;
 	drawn_from bigint[]; -- a custom plan searches these two as hash tables
@@ -262,7 +262,8 @@ $$;
 -- that has the size for the target. The order comes from gen_random_uuid(), because a caller could
 -- seed random().
 create or replace function draw_spot_check(d spot_check, candidates bigint[], person text)
-returns void language plpgsql set search_path = draftmill, pg_temp as $$
+returns void language plpgsql set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan as $$
 declare
 	sampled bigint[];
 	kept bigint[];
@@ -292,7 +293,8 @@ end $$;
 -- that of the latest check, or else to 5. A refusal has the SQLSTATE 55000.
 create or replace function start_spot_check(name text, target numeric default null,
 	actor text default null) returns void
-language plpgsql security definer set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
 	status v_spot_check;
 	d spot_check;
@@ -372,7 +374,8 @@ end $$;
 -- For release_batch(), which has locked the batch: records the spot check on which the release
 -- rests, and refuses it if a check was begun and its target is not met.
 create or replace function record_release(name text, person text, override boolean) returns void
-language plpgsql set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set enable_seqscan = on as $$
 declare
 	c v_spot_check;
 begin

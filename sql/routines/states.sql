@@ -14,7 +14,7 @@
 -- v_held_output reads the clock, so it is volatile. If v_job_state used it directly, the planner
 -- could neither inline that view nor skip a column that is not selected.
 create or replace function is_output_blocked(number bigint) returns boolean language plpgsql stable
-security definer set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+security definer set search_path = draftmill, pg_temp as $$
 begin
 	return exists (select from v_held_output where job_no = number and blocker is not null);
 end $$;

@@ -74,7 +74,8 @@ group by 1, 2, 3;
 -- Raises object_in_use unless all submitted jobs of the batch are stored. The caller must hold the
 -- batch's lock, which keeps further submissions out.
 create or replace function require_stored_jobs(name text) returns void
-language plpgsql set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set enable_seqscan = on as $$
 declare
 	n_missing constant bigint := (select sum(n_jobs) from v_batch_wait
 		where batch = name and stage = 'intake');
@@ -90,9 +91,7 @@ end $$;
 -- may still get a released output. Both are null if there is none, or if its batch is canceled.
 create or replace function latest_revision(identity uuid, max_revision bigint, out name text,
 	out is_open boolean)
-language plpgsql stable set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_nestloop = on
-set jit = off as $$
+language plpgsql stable set search_path = draftmill, pg_temp as $$
 declare
 	number bigint;
 begin
@@ -135,7 +134,7 @@ drop function if exists expect_jobs(bigint, expected_job[], bigint, text);
 -- same transaction.
 create or replace function expect_jobs(number bigint, jobs expected_job[], person text default null)
 returns void language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+set plan_cache_mode = force_custom_plan as $$
 begin
 	insert into expected_job (key, first_key, revision, sha, batch, submission_no, message_sha,
 		source, id, profile_sha)
@@ -167,7 +166,8 @@ $$;
 -- @only_failed, the batch still waits for the submissions that are on their way.
 create or replace function abandon_submissions(name text, actor text default null,
 	only_failed boolean default false) returns bigint
-language plpgsql security definer set search_path = draftmill, pg_temp set jit = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
 	person constant text := coalesce(actor, session_user);
 	numbers bigint[];
@@ -198,8 +198,7 @@ end $$;
 -- What plan_rows() has against a job that `submit` has not recorded, and that would go to the batch
 -- @home: a verdict of place_jobs(), or null. @of_profile is as in input_row.
 create or replace function refuse_revision(identity uuid, home text, of_profile text) returns text
-language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set enable_nestloop = on set jit = off as $$
+language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	newest_no constant bigint := (select max(job_no) from (select job_no from job_key
 		where key = identity or (first_key = identity and (revision > 0 or round > 0))
@@ -270,7 +269,7 @@ create or replace function place_jobs(keys uuid[], shas bytea[], numbers bigint[
 	profiles text[] default null)
 returns table (number bigint, verdict text, home text, is_held boolean, kept json)
 language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+set enable_nestloop = off as $$
 declare
 	on_hold constant text[] := array(select batch from unnest(batches, holds) t (batch, held)
 		group by batch having coalesce(hold_of(batch) = 'held', bool_or(held)));
@@ -374,7 +373,7 @@ end $$;
 
 create or replace function on_jobs_stored() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set jit = off as $$
+set enable_nestloop = off as $$
 begin
 	delete from expected_job where ctid = any(array(
 		select ctid from expected_job e where key = any(array(select key from stored))
@@ -384,8 +383,7 @@ begin
 end $$;
 
 create or replace function on_dead_letter() returns trigger
-language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off as $$
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	update expected_job set dead_letter_no = new.dead_letter_no where ctid = any(array(
 		select ctid from expected_job where message_sha = new.value_sha

@@ -21,7 +21,7 @@ end $$;
 -- Erases the address of each test copy that went to @person, and returns their number. The time
 -- zone is that of append_link().
 create or replace function erase_test_copies(person text) returns bigint
-language sql set search_path = draftmill, pg_temp set timezone = 'UTC' as $$
+language sql set search_path = draftmill, pg_temp set timezone = 'UTC' set enable_seqscan = on as $$
 	with erased as (
 		update test_copy c set address = null
 		where is_address(person)

@@ -59,8 +59,7 @@ $$;
 create or replace function reviews_between(person text, languages text[], of_batch text, low bigint,
 	high bigint, max_rows int, of_reason text default null)
 returns setof bigint language plpgsql stable
-security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off as $$
+security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 declare
 	tomorrow constant timestamptz := now() + '24 hours';
 begin
@@ -94,7 +93,7 @@ end $$;
 create or replace function has_higher_priority_review(person text, languages text[], of_batch text,
 	number bigint, since timestamptz, of_reason text default null)
 returns boolean language plpgsql stable
-security definer set search_path = draftmill, pg_temp as $$
+security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 declare
 	tier constant bigint := job_position(person, number) >> 56;
 begin
@@ -128,7 +127,8 @@ end $$;
 -- The draw depends only on the day and a secret, or else a reviewer could read every output by
 -- drawing, reading and rolling back.
 create or replace function draw_sample(today date, wanted int) returns void
-language plpgsql set plan_cache_mode = force_custom_plan set lock_timeout = '1s' as $$
+language plpgsql set lock_timeout = '1s' set plan_cache_mode = force_custom_plan
+set enable_seqscan = on as $$
 declare
 	seed constant bigint := (select hashtextextended(secret::text || (today - '2000-01-01'), 0)
 		from ui_secret);
@@ -163,8 +163,7 @@ end $$;
 -- Today's sample, with the reviewer's scores. Withdrawn outputs are not offered for scoring.
 create or replace function sample_of(person text)
 returns table (job_no bigint, language text, score smallint, at timestamptz)
-language plpgsql security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan as $$
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	wanted constant int := 30;
 	today constant date := now() at time zone 'UTC';

@@ -33,6 +33,7 @@ enum { ROUTINES_VERSION = 4 };
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
+	X(routines, plans) \
 	X(routines, locks) \
 	X(routines, jobs) \
 	X(routines, partitions) \

@@ -47,6 +47,7 @@ insert into outcome (job_no, outcome, stop_reason, n_iterations, n_calls, input_
     cached_tokens, output_tokens, cost_micro_usd, active_ms, worker_id, at, head)
 select job_no, 'escalated', 'high_stakes', 0, 0, 0, 0, 0, 0, 0, 1, now(), '' from old;
 update open_review set wake_at = now() + '1 day';
+update open_review set state = 'closing' where job_no %% 2 = 0; -- a gauge counts the open ones
 delete from rollup_queue;
 insert into batch (batch) select 'old-' || i from old;
 insert into batch_change (batch, state, actor, at) select 'old-' || i, 'running', '', now()
@@ -245,6 +246,22 @@ def test_a_corrected_file_reads_only_its_rows(stack, copied_database, tmp_path, 
         drain(stack)
     assert count(stack, "job WHERE profile = 'fixed' AND revision = 1") == 3
     plans.assert_bounded()
+
+
+def test_no_function_takes_its_plan_from_its_caller(stack):
+    ((no,),) = stack.sql("SELECT min(job_no) FROM draftmill.job WHERE id = 'first'")
+    switches = ("seqscan", "nestloop", "hashjoin", "mergejoin", "bitmapscan", "sort")
+    calls = f"SELECT review_blocker({no}), review_cause({no}), current_job_of({no})"
+    nodes = {}
+    for value, mode in (("on", "custom"), ("off", "generic")):
+        with Plans(stack) as plans:
+            settings = "".join(f"SET enable_{one} = {value}; " for one in switches)
+            stack.sql(
+                f"{settings} SET plan_cache_mode = force_{mode}_plan;"
+                f" SET search_path = draftmill; {calls}"
+            )
+        nodes[value] = re.findall(r'"(?:Node Type|Index Name)": "(.*?)"', plans.text)
+    assert nodes["on"] == nodes["off"] and "Nested Loop" in nodes["on"]
 
 
 def test_the_job_page_reads_only_its_job(stack):

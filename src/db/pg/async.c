@@ -32,6 +32,8 @@ static const char session_setup[] =
 	/* Have the server close a session we abandoned in a network outage, freeing its locks. */
 	"    ('tcp_keepalives_idle', '10'), ('tcp_keepalives_interval', '5'),"
 	"    ('tcp_keepalives_count', '4'),"
+	/* For the workers' own statements, which join arrays to tables that may have been empty
+	 * when they were planned. No function inherits these; see sql/routines/plans.sql. */
 	"    ('plan_cache_mode', 'force_generic_plan'), ('jit', 'off'), ('enable_seqscan', 'off'),"
 	"    ('enable_nestloop', 'off'), ('enable_mergejoin', 'off')) ours (name, value)"
 	" where name not in (select name from pg_settings where source = 'client')";
