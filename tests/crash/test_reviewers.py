@@ -19,6 +19,8 @@ from stack import PATIENCE_S, TOPICS, Stack, own_config, wait_until
 
 N_REVIEWS = int(os.environ.get("N_REVIEWS", 1000))
 N_REVIEWERS, N_ON_TOPIC, N_FAILURES = 50, 5, 10
+# In a random id, "12fcfa" would be an amount of CFA francs, which an edit must confirm.
+NO_DIGITS = str.maketrans("0123456789", "ghijklmnop")
 PROFILE = """
 name: quick
 mode: oneshot
@@ -68,9 +70,8 @@ class Reviewer:
         verdict = self.random.choice(["approve", "edit", "reject"])
         one = message(review, verdict, reviewer=self.name)
         if verdict == "edit":
-            one[
-                "text"
-            ] = f"{one['decision_id']} is {self.random.choice(['fine', 'fine', 'guaranteed'])}."
+            word = self.random.choice(["fine", "fine", "guaranteed"])
+            one["text"] = f"{one['decision_id'].translate(NO_DIGITS)} is {word}."
         if self.producer is not None:
             for _ in range(self.random.choice([1, 2])):
                 self.producer.produce("draftmill.decisions", json.dumps(one), key=one["job_no"])
@@ -107,7 +108,8 @@ class Reviewer:
 @contextlib.contextmanager
 def stack_with_reviews():
     # The mock broker keeps 5 MB of a partition.
-    with Stack(topics={**TOPICS, "draftmill.results": 8, "draftmill.review": 8}) as stack:
+    large = {"draftmill.results": 8, "draftmill.review": 8, "draftmill.jobs.dlq": 8}
+    with Stack(topics={**TOPICS, **large}) as stack:
         stack.config = own_config(stack.folder)
         with open(f"{stack.folder}/config/profiles/quick.yaml", "w") as file:
             file.write(PROFILE)
