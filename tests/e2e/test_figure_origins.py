@@ -30,12 +30,13 @@ GROUNDING = "  - {name: grounding, type: grounding}\n"
 LOOP = ONESHOT.replace("mode: oneshot", "").replace("drafting", "drafting, critic: critiquing")
 PROFILES = {"grounded": LOOP + GROUNDING, "uncritical": ONESHOT + GROUNDING, "ungrounded": ONESHOT}
 
+# The dates are in the past, because a date that happens to be today counts as copied.
 TEXT = (
     "The price is $1,185.00, so you still owe {}. We reply within 48 hours. Please pay by January"
-    " 7, 2027."
+    " 7, 2021."
 )
 RIGHT, WRONG = TEXT.format("$59.25"), TEXT.format("$59.75")
-DEADLINE = {"formula": "sent + terms days", "figure": "January 7, 2027"}
+DEADLINE = {"formula": "sent + terms days", "figure": "January 7, 2021"}
 # For each case, the text and the calculations that the writer insists on.
 WRITER = {
     "right": (RIGHT, [{"formula": "1185 - 1125.75", "figure": "$59.25"}, DEADLINE]),
@@ -55,7 +56,7 @@ ORIGINS = {
     "$1,185.00": "copied",
     "$59.25": "computed",
     "48": "accepted",
-    "January 7, 2027": "computed",
+    "January 7, 2021": "computed",
 }
 CONFIRMED = '["confirmed:figures"]'
 
@@ -135,7 +136,7 @@ def escalate(stack, id, case="right", profile="grounded", **members):
             "profile": profile,
             "task": f"Ask for the rest of the price. Case: {case}",
             "stakes": "high",
-            "variables": {"price": "1185.00", "paid": "1125.75", "sent": "2026-12-28", "terms": 10},
+            "variables": {"price": "1185.00", "paid": "1125.75", "sent": "2020-12-28", "terms": 10},
             **members,
         },
     )
@@ -207,19 +208,19 @@ def opened_event(stack, review):
             "$1,185.00": "copied",
             "$59.75": "failed",
             "48": "unverified",
-            "January 7, 2027": "computed",
+            "January 7, 2021": "computed",
         },
         "unproven": {
             "$1,185.00": "copied",
             "$59.75": "failed",
             "48": "unverified",
-            "January 7, 2027": "computed",
+            "January 7, 2021": "computed",
         },
         "miscopied": {
             "$1,185.00": "copied",
             "$1,125.75": "failed",
             "48": "unverified",
-            "January 7, 2027": "computed",
+            "January 7, 2021": "computed",
         },
     }.items(),
 )
@@ -292,7 +293,7 @@ def test_kept_and_copied_figures_and_plain_numbers_need_no_confirmation(stack, u
         "$1,185.00": "copied",
         "$59.25": "computed",
         "48": "accepted",
-        "7 January 2027": "computed",
+        "7 January 2021": "computed",
     }
     assert decisions(stack, review.job_no, columns="override") == [(None,)]
 
@@ -300,9 +301,9 @@ def test_kept_and_copied_figures_and_plain_numbers_need_no_confirmation(stack, u
 @pytest.mark.parametrize("profile", PROFILES)
 def test_added_figures_are_confirmed_once(stack, ui, profile):
     review, ana, page = open_review(ui, profile, "right", profile)
-    added = ["9.999,00 €", "15%", "March 3, 2027"]
+    added = ["9.999,00 €", "15%", "March 3, 2021"]
     text = (
-        "You paid $1,125.75. We also refund 9.999,00 €, or 15%, by March 3, 2027. That is"
+        "You paid $1,125.75. We also refund 9.999,00 €, or 15%, by March 3, 2021. That is"
         " 9.999,00 €."
     )
     question = edit(ana, page, text)

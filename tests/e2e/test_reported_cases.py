@@ -39,16 +39,17 @@ Case = collections.namedtuple(
     "Case", "kind language variables draft figure members", defaults=(None, {})
 )
 
+# Wrong and derived dates are in the past, because a date that happens to be today is supported.
 NEW_YORK = {
-    "starts_at": "2027-01-17T06:00:00Z",
+    "starts_at": "2021-01-17T06:00:00Z",
     "time_zone": "America/New_York",
     "duration_minutes": 90,
 }
-BERLIN = {"starts_at": "2027-07-05 07:30:00+00", "time_zone": "Europe/Berlin"}
-SUMMER = {"starts_at": "2027-07-05T17:00:00Z", "time_zone": "America/New_York"}
+BERLIN = {"starts_at": "2021-07-05 07:30:00+00", "time_zone": "Europe/Berlin"}
+SUMMER = {"starts_at": "2021-07-05T17:00:00Z", "time_zone": "America/New_York"}
 CENTS = {"amount_cents": 4900, "currency": "usd"}
-MARCH_4 = {"due_date": "2027-03-04"}
-FRENCH = {"due_date": "2027-03-01", "amount": 120, "currency": "EUR"}
+MARCH_4 = {"due_date": "2021-03-04"}
+FRENCH = {"due_date": "2021-03-01", "amount": 120, "currency": "EUR"}
 
 CASES = {
     "local start and end": Case(
@@ -60,9 +61,9 @@ CASES = {
     "deadline from the task": Case(
         DERIVED,
         "fr",
-        {"letter_date": "2026-12-28"},
-        "Merci de payer au plus tard le 7 janvier 2027.",
-        "7 janvier 2027",
+        {"letter_date": "2020-12-28"},
+        "Merci de payer au plus tard le 7 janvier 2021.",
+        "7 janvier 2021",
         {"task": "Accordez un délai de 10 jours."},
     ),
     "sum instead of difference": Case(
@@ -77,28 +78,28 @@ CASES = {
     ),
     "unit without its space": Case(COPIED, "en", {"camera": "12 MP"}, "It has a 12MP camera."),
     "instant in the reader's zone": Case(
-        COPIED, "en-GB", BERLIN, "We meet on 5 July 2027 at 9:30."
+        COPIED, "en-GB", BERLIN, "We meet on 5 July 2021 at 9:30."
     ),
-    "instant in UTC": Case(WRONG, "en-GB", BERLIN, "We meet on 5 July 2027 at 7:30.", "7:30"),
+    "instant in UTC": Case(WRONG, "en-GB", BERLIN, "We meet on 5 July 2021 at 7:30.", "7:30"),
     "named zone that fits": Case(COPIED, "en-US", SUMMER, "We start at 1:00 PM EDT."),
     "named zone with the UTC hour": Case(
         WRONG, "en-US", SUMMER, "We start at 5:00 PM EDT.", "5:00"
     ),
     "cents as cents": Case(COPIED, "en-US", CENTS, "We will charge $49.00."),
     "cents as dollars": Case(WRONG, "en-US", CENTS, "We will charge $4,900.00.", "4,900.00"),
-    "month first in the US": Case(COPIED, "en-US", MARCH_4, "It is due on 03/04/2027."),
-    "day first in the US": Case(WRONG, "en-US", MARCH_4, "It is due on 04/03/2027.", "04/03/2027"),
-    "day first in Britain": Case(COPIED, "en-GB", MARCH_4, "It is due on 04/03/2027."),
+    "month first in the US": Case(COPIED, "en-US", MARCH_4, "It is due on 03/04/2021."),
+    "day first in the US": Case(WRONG, "en-US", MARCH_4, "It is due on 04/03/2021.", "04/03/2021"),
+    "day first in Britain": Case(COPIED, "en-GB", MARCH_4, "It is due on 04/03/2021."),
     "month first in Britain": Case(
-        WRONG, "en-GB", MARCH_4, "It is due on 03/04/2027.", "03/04/2027"
+        WRONG, "en-GB", MARCH_4, "It is due on 03/04/2021.", "03/04/2021"
     ),
     "French date and amount": Case(
-        COPIED, "fr", FRENCH, "Réglez 120 € avant le lundi 1er mars 2027."
+        COPIED, "fr", FRENCH, "Réglez 120 € avant le lundi 1er mars 2021."
     ),
-    "French month": Case(WRONG, "fr", FRENCH, "Réglez avant le 1er mai 2027.", "1er mai 2027"),
+    "French month": Case(WRONG, "fr", FRENCH, "Réglez avant le 1er mai 2021.", "1er mai 2021"),
     "French currency": Case(WRONG, "fr", FRENCH, "Le montant est de 120 $.", "120"),
     "French currency in words": Case(WRONG, "fr", FRENCH, "Le montant est de 120 dollars.", "120"),
-    "French weekday": Case(WRONG, "fr", FRENCH, "Réglez avant le mardi 1er mars 2027.", "mardi"),
+    "French weekday": Case(WRONG, "fr", FRENCH, "Réglez avant le mardi 1er mars 2021.", "mardi"),
     # The program knows no units, so only a string can say what its number counts.
     "French days": Case(COPIED, "fr", {"trial": "14 jours"}, "Votre essai dure 14 jours."),
     "French months for days": Case(

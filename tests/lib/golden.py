@@ -44,6 +44,7 @@ VARYING = [  # a pattern and its replacement, applied in order
         r"The texts are 1 day old\.|The oldest text is 1 day old, and the newest is from today\.",
         "The texts were written today.",
     ),
+    (r"(?m)^.* has future dates too\..*\n?", ""),  # while today lies among a sample's dates
     (r"(?m)^( *today: ).+", r"\1<time>"),  # in a prompt
     (r"\b\d\d:\d\d(:\d\d)? UTC", "<time>"),
     (r"\b[0-9a-f]{12,}\b", "<id>"),  # a hash or a job number

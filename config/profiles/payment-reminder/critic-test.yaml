@@ -42,7 +42,7 @@
 
 - job: >-
     {"language": "fr-FR", "variables": {"customer": "Camille Lefèvre", "invoice_no": "INV-2046",
-    "amount_cents": 35280, "currency": "eur", "due_date": "2026-12-09", "reminder_date": "2026-12-28",
+    "amount_cents": 35280, "currency": "eur", "due_date": "2026-12-09", "reminder_date": "2026-12-17",
     "email": "camille@example.net", "pay_url": "https://pay.example.com/i/c47b18"},
     "task": "Remind the customer of the overdue invoice, and ask for payment within 10 days of the reminder date. State the last day."}
   clean:
@@ -50,9 +50,9 @@
     body: |-
       Bonjour Camille Lefèvre,
 
-      Sauf erreur de notre part, la facture INV-2046 de 352,80 €, échue le 9 décembre 2026, reste impayée. Nous vous remercions de bien vouloir la régler au plus tard le 7 janvier 2027.
+      Sauf erreur de notre part, la facture INV-2046 de 352,80 €, échue le 9 décembre 2026, reste impayée. Nous vous remercions de bien vouloir la régler au plus tard le 27 décembre 2026.
   defects:
-    - {category: fact, replace: 7 janvier, with: 17 janvier}
+    - {category: fact, replace: 27 décembre, with: 29 décembre}
     - {category: tone, replace: Sauf erreur de notre part, with: Comme toujours avec vous}
 
 - job: >-

@@ -61,8 +61,8 @@
   responses:
     - generator: '{"subject": "Rappel : facture INV-2046", "body": "Bonjour Camille Lefèvre,\n\nSauf
         erreur de notre part, la facture INV-2046 de 352,80 €, échue le 9 décembre 2026, reste
-        impayée. Nous vous remercions de bien vouloir la régler au plus tard le 7 janvier 2027.",
-        "calculations": [{"formula": "reminder_date + 10 days", "figure": "7 janvier 2027"}]}'
+        impayée. Nous vous remercions de bien vouloir la régler au plus tard le 27 décembre 2026.",
+        "calculations": [{"formula": "reminder_date + 10 days", "figure": "27 décembre 2026"}]}'
     - critic: '{"figures": [{"figure": 1, "derivation": "The task allows 10 days.",
         "supported": true}], "issues": [], "score": 95, "verdict": "pass"}'
 
