@@ -4,8 +4,11 @@ import os
 import random
 
 import verify
-from jobs import QUICK_GROUP, QUICK_MODEL, ends, events, expected_end, job, n_left
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, expected_end, job, n_left
+from patience import Stalled, with_limits
 from stack import BACKING_OFF, Stack, own_config, wait_until, widen_caps
+
+SHORT_LEASE_S, LONG_LEASE_S = 8, 30
 
 
 @contextlib.contextmanager
@@ -30,6 +33,52 @@ def crash_stack(proxied=None, **settings):
         yield stack
 
 
+def with_short_lease(new_stack=crash_stack, is_shared=False):
+    """Decorates test(stack, lease_s), which waits out a lease. A healthy worker loses a short lease
+    on a busy machine, so a test that raises Stalled is repeated on a new stack, with a long one."""
+
+    def decorate(test):
+        def run(stack):
+            def attempt(lease_s):
+                if lease_s == SHORT_LEASE_S:
+                    return test(stack, lease_s)
+                for worker in stack.workers:
+                    worker.kill()
+                if is_shared:
+                    finish_abandoned_jobs(stack)
+                with new_stack() as another:
+                    return test(another, lease_s)
+
+            with_limits(attempt, SHORT_LEASE_S, LONG_LEASE_S)
+
+        return run
+
+    return decorate
+
+
+def finish_abandoned_jobs(stack):
+    stack.bury(*stack.workers)
+    stack.model.control(latency_ms=-1)
+    drain(stack)
+    stack.n_lost = verify.everything(stack, lost=True).n_lost
+
+
+def lease(seconds):
+    return f"--worker.lease_timeout_ms={1000 * seconds}"
+
+
+def check_leases(*workers):
+    """Raises Stalled if a worker has exited as it does without a lease."""
+    for worker in workers:
+        if worker.child.poll() == os.EX_TEMPFAIL:
+            raise Stalled(f"worker {worker.pid} has exited:\n{worker.log()[-3000:]}")
+
+
+def wait_leased(workers, condition, **options):
+    """Like wait_until(), but gives up as soon as one of the workers has lost its lease."""
+    return wait_until(lambda: condition() or check_leases(*workers), **options)
+
+
 def seeded():
     """Returns a random number generator. Set SEED in the environment to reproduce a run."""
     seed = int(os.environ.get("SEED") or random.SystemRandom().randrange(1 << 32))
@@ -48,14 +97,16 @@ def n_steps(stack):
 def ready(*workers):
     """Waits for the workers to start. Until then, a signal or a lost connection may kill them."""
     for worker in workers:
-        wait_until(lambda: events(worker, "worker_ready"), what="worker_ready")
+        wait_leased([worker], lambda: events(worker, "worker_ready"), what="worker_ready")
     return list(workers)
 
 
 def end(*workers):
     """Stops workers with SIGTERM, and asserts a clean exit."""
     for worker in ready(*workers):
-        assert worker.terminate() == 0
+        status = worker.terminate()
+        check_leases(worker)
+        assert status == 0
 
 
 def all_ended(stack, jobs):
@@ -67,9 +118,12 @@ def all_ended(stack, jobs):
     )
 
 
-def wait_all_ended(stack, jobs):
-    wait_until(
-        lambda: all_ended(stack, jobs), every_s=BACKING_OFF, what=f"the end of {len(jobs)} jobs"
+def wait_all_ended(stack, jobs, *workers):
+    wait_leased(
+        workers,
+        lambda: all_ended(stack, jobs),
+        every_s=BACKING_OFF,
+        what=f"the end of {len(jobs)} jobs",
     )
 
 

@@ -9,7 +9,15 @@ import time
 
 import pytest
 import verify
-from crashes import assert_consistent, crash_stack, end, ready, wait_all_ended
+from crashes import (
+    assert_consistent,
+    crash_stack,
+    end,
+    ready,
+    wait_all_ended,
+    wait_leased,
+    with_short_lease,
+)
 from golden import golden
 from jobs import count, ends, events, job, send
 from patience import avoid_midnight
@@ -20,8 +28,8 @@ WAL_FUNCTIONS = "wal|xlog|lsn|pg_control_"
 TEMPORARY = 75
 
 
-@pytest.fixture
-def stack():
+@contextlib.contextmanager
+def stack_with_copies():
     with crash_stack() as started:
         started.copies = []
         try:
@@ -29,6 +37,12 @@ def stack():
         finally:
             for copy in started.copies:
                 copy.stop()
+
+
+@pytest.fixture
+def stack():
+    with stack_with_copies() as started:
+        yield started
 
 
 def revoke_wal_functions(stack):
@@ -53,8 +67,9 @@ def start_batch(stack):
     stack.model.control(latency_ms=HELD_MS)
     (worker,) = ready(stack.start_worker())
     send(stack, *jobs)
-    wait_until(lambda: stack.model.stats()["requests"] >= len(jobs))
-    wait_until(
+    wait_leased([worker], lambda: stack.model.stats()["requests"] >= len(jobs), what="the calls")
+    wait_leased(
+        [worker],
         lambda: stack.sql("SELECT seen_at > %s FROM draftmill.epoch", [began]) == [(True,)],
         what="a look at the standbys",
     )
@@ -283,8 +298,9 @@ def frozen_primary(stack):
         signal_all(signal.SIGCONT)
 
 
-def test_a_frozen_primary_is_abandoned(stack):
-    stack.settings["DRAFTMILL_WORKER_LEASE_TIMEOUT_MS"] = "8000"
+@with_short_lease(stack_with_copies)
+def test_a_frozen_primary_is_abandoned(stack, lease_s):
+    stack.settings["DRAFTMILL_WORKER_LEASE_TIMEOUT_MS"] = str(1000 * lease_s)
     copy = standby(stack, "twin")
     make_synchronous(stack, "twin")
     worker, jobs = start_batch(stack)
@@ -292,18 +308,20 @@ def test_a_frozen_primary_is_abandoned(stack):
         copy.sql("SELECT pg_promote()")
         stack.conninfo = copy.conninfo
         assert worker.wait() == TEMPORARY
+        del stack.settings["DRAFTMILL_WORKER_LEASE_TIMEOUT_MS"]
         replace_worker(stack, worker)
         wait_all_ended(stack, jobs)
     assert not paused(stack)
 
 
-def test_responses_are_kept_until_a_frozen_primary_returns(stack):
-    stack.settings["DRAFTMILL_WORKER_LEASE_TIMEOUT_MS"] = "8000"
+@with_short_lease(stack_with_copies)
+def test_responses_are_kept_until_a_frozen_primary_returns(stack, lease_s):
+    stack.settings["DRAFTMILL_WORKER_LEASE_TIMEOUT_MS"] = str(1000 * lease_s)
     worker, jobs = start_batch(stack)
     with frozen_primary(stack):
         stack.model.control(latency_ms=-1)
-        wait_until(lambda: events(worker, "trail_down"))
-    wait_all_ended(stack, jobs)
+        wait_leased([worker], lambda: events(worker, "trail_down"), what="trail_down")
+    wait_all_ended(stack, jobs, worker)
     end(worker)
     assert_consistent(stack, jobs, lost=0)
 

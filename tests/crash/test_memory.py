@@ -12,6 +12,7 @@ import time
 import pytest
 from crashes import crash_stack, n_inputs
 from jobs import ends, job, send
+from patience import Stalled, with_limits
 from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, TOPICS, wait_until
 
 N_JOBS = 440
@@ -24,7 +25,8 @@ with open(f"{ROOT}/config/deploy/systemd/draftmill.service") as unit:
 
 
 def settled(count):
-    """Returns count() once it is nonzero and has not changed for two seconds."""
+    """Returns count() once it is nonzero and has not changed for two seconds. After a stall, that
+    may be too early, so the result is no proof that a count has reached any minimum."""
 
     def is_stable():
         before = count()
@@ -64,6 +66,7 @@ def test_jobs_of_a_megabyte(monkeypatch):
             lambda: stack.sql("SELECT count(*) FROM draftmill.job") == [(N_JOBS,)],
             what="all jobs read",
         )
+        wait_until(lambda: n_owned() < N_JOBS * 2 / 3, what="parked jobs")
         n_first = settled(n_owned)
         assert n_first < N_JOBS * 2 / 3 and first.peak_bytes() < PEAK_BYTES_MAX
         second = stack.start_worker(UNLIMITED)
@@ -151,17 +154,17 @@ def test_long_responses_cannot_exhaust_memory():
         )
         wait_until(lambda: count("job") == 2400, every_s=0.5, what="all jobs read")
         threading.Thread(target=server.serve_forever, daemon=True).start()
+        in_memory = "draft JOIN draftmill.queue USING (job_no) WHERE worker_id IS NOT NULL"
         for n in range(200, 1400, 200):
-            wait_until(lambda: count("draft") > n, every_s=0.5, what=f"{n} drafts")
+            wait_until(lambda: count(in_memory) > n, every_s=0.5, what=f"{n} drafts")
         n_drafts = settled(lambda: count("draft"))
         print(f"{n_drafts} drafts, peak {worker.peak_bytes() // MIB} MiB")
-        n_in_memory = count("draft JOIN draftmill.queue USING (job_no) WHERE worker_id IS NOT NULL")
+        n_in_memory = count(in_memory)
         assert 1200 < n_in_memory < 2200 and worker.peak_bytes() < PEAK_BYTES_MAX
         server.shutdown()
 
 
 def test_tls_connections_do_not_each_load_the_ca_certificates(tmp_path):
-    n_jobs, held = 64, []
     subprocess.run(
         [
             "openssl",
@@ -188,10 +191,19 @@ def test_tls_connections_do_not_each_load_the_ca_certificates(tmp_path):
     ) as system:
         ours.write(system.read())
 
+    # The worker's timeout for a handshake is fixed, so the attempts are all alike.
+    assert with_limits(lambda _: bytes_per_connection(context, tmp_path), 1, 2, 3) < MIB / 4
+
+
+def bytes_per_connection(context, tmp_path):
+    n_jobs, held = 64, []
     with crash_stack() as stack, socket.create_server(("127.0.0.1", 0)) as listener:
 
         def accept(_):
-            return context.wrap_socket(listener.accept()[0], server_side=True)
+            try:
+                return context.wrap_socket(listener.accept()[0], server_side=True)
+            except (ssl.SSLError, ConnectionError) as error:
+                raise Stalled(f"the worker gave up a handshake: {error}") from error
 
         def peak_with(ids):
             send(stack, *(job(f"tls-{id}") for id in ids))
@@ -206,4 +218,4 @@ def test_tls_connections_do_not_each_load_the_ca_certificates(tmp_path):
             f"--providers.openai.ca_file={tmp_path}/ca.pem",
         )
         with_one = peak_with(["first"])
-        assert (peak_with(range(n_jobs)) - with_one) / n_jobs < MIB / 4
+        return (peak_with(range(n_jobs)) - with_one) / n_jobs

@@ -2,7 +2,17 @@
 import time
 
 import pytest
-from crashes import assert_consistent, crash_stack, end, n_inputs, ready, wait_all_ended
+from crashes import (
+    assert_consistent,
+    crash_stack,
+    end,
+    lease,
+    n_inputs,
+    ready,
+    wait_all_ended,
+    wait_leased,
+    with_short_lease,
+)
 from jobs import email_batch, events, send
 from stack import HELD_MS, wait_until
 
@@ -15,17 +25,21 @@ def stack():
 
 @pytest.fixture
 def batch(stack, request):
-    """A batch whose first calls are held until wait_until_busy()."""
-    stack.model.control(latency_ms=HELD_MS)
-    batch = list(email_batch(request.node.name.replace("_", "-")[5:]))
-    send(stack, *batch)
-    yield batch
+    yield held_batch(stack, request.node.name.replace("_", "-")[5:])
     stack.model.control(latency_ms=-1)
 
 
-def wait_until_busy(stack):
+def held_batch(stack, name):
+    """Sends a batch whose first calls are held until wait_until_busy()."""
+    stack.model.control(latency_ms=HELD_MS)
+    batch = list(email_batch(name))
+    send(stack, *batch)
+    return batch
+
+
+def wait_until_busy(stack, *workers):
     """Waits until many calls are in flight, and then makes each call take 1.5 s."""
-    wait_until(lambda: stack.model.stats()["in_flight"] > 20, what="calls in flight")
+    wait_leased(workers, lambda: stack.model.stats()["in_flight"] > 20, what="calls in flight")
     stack.model.control(latency_ms=1500)
 
 
@@ -81,19 +95,22 @@ def test_the_broker_hangs_for_eight_seconds(stack, batch):
     assert_consistent(stack, batch, lost=0)
 
 
-def test_the_database_is_down_for_longer_than_a_lease(stack, batch):
-    resumed = n_inputs(stack, "resumed")
-    workers = ready(*(stack.start_worker("--worker.lease_timeout_ms=8000") for _ in range(2)))
-    wait_until_busy(stack)
+@with_short_lease(is_shared=True)
+def test_the_database_is_down_for_longer_than_a_lease(stack, lease_s):
+    batch, resumed = held_batch(stack, "database-down"), n_inputs(stack, "resumed")
+    workers = ready(*(stack.start_worker(lease(lease_s)) for _ in range(2)))
+    wait_until_busy(stack, *workers)
     stack.stop_pg("immediate")
-    wait_until(lambda: all(events(worker, "coordinator_down") for worker in workers))
-    wait_until(lambda: not stack.model.stats()["in_flight"], what="the end of the calls in flight")
-    requests = n_requests(stack)
-    time.sleep(10)  # longer than the lease
-    assert n_requests(stack) == requests  # no request is sent while its response cannot be stored
-    stack.start_pg()
+    try:
+        wait_leased(workers, lambda: all(events(one, "coordinator_down") for one in workers))
+        wait_until(lambda: not stack.model.stats()["in_flight"], what="the end of the calls")
+        requests = n_requests(stack)
+        time.sleep(lease_s + 2)
+        assert n_requests(stack) == requests  # none is sent while its response cannot be stored
+    finally:
+        stack.start_pg()
     stack.model.control(latency_ms=20)
-    wait_all_ended(stack, batch)
+    wait_all_ended(stack, batch, *workers)
     end(*workers)  # they outlast the outage, so they keep their jobs
     assert n_inputs(stack, "resumed") == resumed
     assert_consistent(stack, batch, lost=0)

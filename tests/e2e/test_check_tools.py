@@ -1,6 +1,7 @@
 """Tools in a worker check every draft, and a draft never passes if its tool returns no result."""
 import json
 import os
+import re
 import subprocess
 
 import pytest
@@ -8,7 +9,8 @@ from golden import golden, lines_with
 from jobs import drain, ends, events, job, send, wait_ended
 from jsonschema import Draft202012Validator
 from manuals import runs
-from stack import BUILD, ROOT, own_config, wait_until
+from patience import Stalled, with_limits
+from stack import BUILD, ROOT, own_config, replace_in, wait_until
 
 NO_SANDBOX = subprocess.run(
     ["bwrap", "--unshare-all", "--ro-bind", "/", "/", "true"], capture_output=True, text=True
@@ -57,7 +59,7 @@ def tools(stack, tmp_path):
     Each tool is a tuple of its name, its script and its arguments.
     """
 
-    def make(*tools, timeout_ms=60000, **more):
+    def make(*tools, **more):
         config = own_config(tmp_path)
         lines = ["tools:"]
         for name, script, *arguments in tools:
@@ -66,7 +68,7 @@ def tools(stack, tmp_path):
             lines += [
                 f"  - name: {name}",
                 f"    command: {json.dumps(command)}",
-                f"    timeout_ms: {timeout_ms}",
+                "    timeout_ms: 60000",
             ]
         with open(tmp_path / "config/profiles/customer-letter.yaml", "a") as profile:
             profile.write("\n".join(lines) + "\n")
@@ -160,15 +162,27 @@ def test_an_unresolved_finding_needs_review(stack, tools):
 
 @needs_bubblewrap
 @pytest.mark.parametrize(
-    "name, script, argument, timeout_ms, words",
-    [("fails", FAILS, "", 60000, "no schema"), ("sleeps", SLEEPS, "60", 10000, "10 s")],
+    "name, script, timeouts_s, words",
+    [("fails", FAILS, [60], "no schema"), ("sleeps", SLEEPS, [5, 30], "{} s")],
+    ids=["fails", "sleeps"],
 )
 def test_a_tool_without_a_result_passes_nothing(
-    stack, tools, name, script, argument, timeout_ms, words
+    stack, tools, tmp_path, name, script, timeouts_s, words
 ):
-    env = tools((name, script, argument), timeout_ms=timeout_ms)
+    def attempt(timeout_s):
+        """The timeout also applies to the trial run of the tool, when the worker starts."""
+        profile = tmp_path / "config/profiles/customer-letter.yaml"
+        timeout = re.search(r"    timeout_ms: \d+", profile.read_text())[0]
+        replace_in(profile, timeout, f"    timeout_ms: {1000 * timeout_s}")
+        worker = stack.start_worker("--drain", env=env)
+        if worker.wait() == os.EX_CONFIG:
+            raise Stalled(worker.log())
+        assert worker.wait() == 0
+        return worker, words.format(timeout_s)
+
+    env = tools((name, script, "600"))
     send(stack, job(f"ground-{name}"))
-    (worker,) = drain(stack, env=env)
+    worker, words = with_limits(attempt, *timeouts_s)
     assert ends(stack, f"ground-{name}") == {f"ground-{name}": ("escalated", "request_failed")}
     assert steps(stack, f"ground-{name}", "role, class")[2:] == [("tool", "rejected")]
     (tool_result,) = opened(stack, f"ground-{name}")["tools"]

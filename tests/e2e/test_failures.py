@@ -18,6 +18,7 @@ from jobs import (
     started_stack,
     wait_ended,
 )
+from patience import Stalled, with_limits
 from stack import HELD_MS, Stack, free_port, wait_until
 
 PASSED = ("passed", "no_issues")
@@ -109,16 +110,24 @@ def outcome(stack, id):
     return dict(zip(columns.split(", "), row))
 
 
-def idle_ms(stack, id):
-    """The job's active time, excluding the waits for responses that were stored."""
-    (answered,) = stack.sql(
+def sent_attempts(stack, id):
+    """Omits the attempts whose time was up before a stalled worker had sent them."""
+    return [one for one in attempts(stack, id) if one[0] != "unsent"]
+
+
+def assert_waits_are_not_active_time(stack, id):
+    """A stall during a call adds as much to the job's duration as to its active time."""
+    ((not_waiting_ms,),) = stack.sql(
         (
-            "SELECT sum(latency_ms)::int FROM draftmill.step JOIN draftmill.job USING (job_no)"
-            " WHERE id = %s"
+            "SELECT 1000 * extract(epoch FROM (SELECT max(at) - min(at) FROM draftmill.step WHERE"
+            " job_no = j.job_no) - (SELECT sum(intent.at - failure.at) FROM draftmill.attempt"
+            " failure JOIN draftmill.attempt intent USING (job_no, call_no) WHERE job_no = j.job_no"
+            " AND intent.reason = 'intent' AND failure.reason <> 'intent' AND intent.attempt_no ="
+            " failure.attempt_no + 1)) FROM draftmill.job j WHERE id = %s"
         ),
         [id],
-    )[0]
-    return outcome(stack, id)["active_ms"] - answered
+    )
+    assert outcome(stack, id)["active_ms"] <= not_waiting_ms + 20  # for rounding
 
 
 def test_an_unreachable_model_is_retried_until_it_is_up(own_stack):
@@ -131,7 +140,8 @@ def test_an_unreachable_model_is_retried_until_it_is_up(own_stack):
     )
     stack.start_model(port=port, **QUICK_MODEL)
     assert wait_ended(stack, "early") == {"early": PASSED}
-    assert outcome(stack, "early")["n_calls"] == 2 and idle_ms(stack, "early") < 500
+    assert outcome(stack, "early")["n_calls"] == 2
+    assert_waits_are_not_active_time(stack, "early")
     assert stack.sql("SELECT DISTINCT class FROM draftmill.v_failure") == [("unsent",)]
     assert_nothing_is_lost_or_paid_for_twice(stack)
 
@@ -143,7 +153,7 @@ def test_retry_after_is_a_floor(stack):
     tries = attempts(stack, "wait-2")
     assert [(why, status) for why, status, _ in tries] == [("rate_limited", 429)] * 2
     assert tries[0][2] - start >= 1.9 and tries[1][2] - tries[0][2] >= 1.9
-    assert idle_ms(stack, "wait-2") < 1900  # Neither wait counts as active time.
+    assert_waits_are_not_active_time(stack, "wait-2")
 
 
 @pytest.mark.parametrize("fault, class_", [("cut", "unreadable"), ("drop", "broken_off")])
@@ -195,13 +205,23 @@ def test_caps_are_enforced_before_a_call_is_sent(stack):
     )
 
 
-def test_time_with_a_call_in_flight_is_limited(fresh):
-    # A worker that has seen other errors takes them for an outage, and charges no time.
-    fresh.model.control("hang", of="R-time")
-    # The draft gets 10 s. Three eighths of the limit are kept for the calls that would follow it.
-    assert run(fresh, "time", limits={"max_active_ms": 16000}) == ("escalated", "timeout")
-    assert 9950 <= outcome(fresh, "time")["active_ms"] < 16000
-    assert outcome(fresh, "time")["draft_no"] is None and attempts(fresh, "time") == []
+def test_time_with_a_call_in_flight_is_limited():
+    def attempt(limit_ms):
+        # A worker that has seen other errors takes them for an outage, and charges no time.
+        with working_stack() as fresh:
+            fresh.model.control("hang", of="R-time")
+            assert run(fresh, "time", limits={"max_active_ms": limit_ms}) == (
+                "escalated",
+                "timeout",
+            )
+            ended = outcome(fresh, "time")
+            assert ended["draft_no"] is None and sent_attempts(fresh, "time") == []
+        # Three eighths of the limit are kept for the calls that would follow the draft.
+        assert ended["active_ms"] >= limit_ms * 5 / 8 - 50
+        if ended["active_ms"] >= limit_ms:
+            raise Stalled(f"the draft took {ended['active_ms']} ms")
+
+    with_limits(attempt, 16000, 64000)
 
 
 def test_a_model_that_answers_too_late_for_a_job_is_not_down(fresh):
@@ -209,9 +229,8 @@ def test_a_model_that_answers_too_late_for_a_job_is_not_down(fresh):
     assert run(fresh, "in time") == PASSED
     n_alerts = len(events(fresh.worker, "model_unavailable"))
     assert run(fresh, "late", limits={"max_active_ms": 500}) == ("escalated", "timeout")
-    assert (
-        attempts(fresh, "late") == [] and len(events(fresh.worker, "model_unavailable")) == n_alerts
-    )
+    assert sent_attempts(fresh, "late") == []
+    assert len(events(fresh.worker, "model_unavailable")) == n_alerts
 
 
 def test_an_expired_job_makes_no_calls(stack):

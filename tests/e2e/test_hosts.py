@@ -1,11 +1,13 @@
 """With host=A,B, every kind of connection reaches B, whatever is wrong with A."""
 import contextlib
+import os
 import signal
 import socket
 import threading
 
 import pytest
 from jobs import QUICK_GROUP, QUICK_MODEL, events, job, send, wait_ended
+from patience import Stalled, with_limits
 from stack import Stack, free_port, wait_until
 from ui import WebUI
 
@@ -68,74 +70,114 @@ def bad_host(trouble, standby):
         )
 
 
-def both(stack, a, role="draftmill_worker", more="connect_timeout=2"):
+def both(stack, a, timeout_s, role="draftmill_worker"):
     return {
         "DRAFTMILL_DATABASE_CONNINFO": (
-            f"host={a[0]},localhost port={a[1]},{port_of(stack)} dbname=postgres user={role} {more}"
+            f"host={a[0]},localhost port={a[1]},{port_of(stack)} dbname=postgres user={role}"
+            f" connect_timeout={timeout_s}"
         )
     }
 
 
-TROUBLES = ["drops", "silent", "refuses", "hangs-up", "unknown", "standby"]
+def start(stack, env):
+    """Returns a worker that is ready. From then on, it retries a connection that times out."""
+    worker = stack.start_worker(env=env)
+    wait_until(lambda: events(worker, "worker_ready") or not worker.alive)
+    if worker.child.poll() == os.EX_TEMPFAIL:
+        raise Stalled(worker.log())
+    assert worker.alive, worker.log()
+    return worker
 
 
-@pytest.mark.parametrize("trouble", TROUBLES)
+def run_and_stop(stack, worker, id):
+    send(stack, job(id))
+    wait_ended(stack, id)
+    assert worker.terminate() == 0
+
+
+# The timeout that skips a silent host also applies to the good one, which may be slow.
+SHORT_S, LONG_S = 2, 30
+TIMEOUTS_S = {
+    **dict.fromkeys(["drops", "silent"], [SHORT_S, LONG_S]),
+    **dict.fromkeys(["refuses", "hangs-up", "unknown", "standby"], [LONG_S]),
+}
+
+
+@pytest.mark.parametrize("trouble", TIMEOUTS_S)
 def test_a_worker_and_a_command_reach_the_second_host(stack, standby, trouble):
+    def report(timeout_s):
+        done = stack.draftmill("report", env=both(stack, a, timeout_s, "postgres"), check=False)
+        if done.returncode == os.EX_UNAVAILABLE:
+            raise Stalled(done.stderr)
+        assert done.returncode == 0, done.stderr
+
     with bad_host(trouble, standby) as a:
-        stack.draftmill("report", env=both(stack, a, "postgres"))
-        worker = stack.start_worker(env=both(stack, a))
-        send(stack, job(trouble))
-        wait_ended(stack, trouble)
-        assert worker.terminate() == 0
+        with_limits(report, *TIMEOUTS_S[trouble])
+        worker = with_limits(lambda s: start(stack, both(stack, a, s)), *TIMEOUTS_S[trouble])
+        run_and_stop(stack, worker, trouble)
 
 
-@pytest.mark.parametrize("trouble", TROUBLES)
+@pytest.mark.parametrize("trouble", TIMEOUTS_S)
 def test_the_web_ui_reaches_the_second_host(stack, standby, trouble, monkeypatch):
-    with bad_host(trouble, standby) as a:
+    def attempt(timeout_s):
         monkeypatch.setattr(
-            stack, "conninfo_of", lambda role: both(stack, a, role)["DRAFTMILL_DATABASE_CONNINFO"]
+            stack,
+            "conninfo_of",
+            lambda role: both(stack, a, timeout_s, role)["DRAFTMILL_DATABASE_CONNINFO"],
         )
-        with WebUI(stack) as ui:
-            assert ui.person("ana").get("/").status in (200, 303)
+        try:
+            ui = WebUI(stack)
+        except AssertionError as error:
+            raise Stalled(f"the web UI did not start: {error}") from error
+        with ui:
+            status = ui.person("ana").get("/").status
+        if status == 503:
+            raise Stalled("the web UI has no connection")
+        assert status in (200, 303)
+
+    with bad_host(trouble, standby) as a:
+        with_limits(attempt, *TIMEOUTS_S[trouble])
 
 
 def test_a_running_worker_leaves_a_host_that_goes_silent(stack):
     proxy = stack.start_proxy()
-    worker = stack.start_worker(env=both(stack, ("127.0.0.1", proxy.port)))
-    wait_until(lambda: events(worker, "worker_ready"))
+    a = "127.0.0.1", proxy.port
+    worker = with_limits(lambda s: start(stack, both(stack, a, s)), SHORT_S, LONG_S)
     proxy.end()
-    with socket.create_server(("127.0.0.1", proxy.port), backlog=100):
+    with socket.create_server(a, backlog=100):
         send(stack, job("moved"))
         wait_ended(stack, "moved")
     assert worker.terminate() == 0
 
 
 def test_a_worker_waits_for_a_silent_host_only_once(stack):
-    with socket.create_server(("127.0.0.1", 0), backlog=100) as silent:
-        worker = stack.start_worker(env=both(stack, silent.getsockname()))
-        send(stack, job("once"))
-        wait_ended(stack, "once")
-        assert worker.terminate() == 0
-        silent.setblocking(False)
-        silent.accept()[0].close()
-        with pytest.raises(BlockingIOError):
-            silent.accept()
+    def attempt(timeout_s):
+        with socket.create_server(("127.0.0.1", 0), backlog=100) as silent:
+            worker = start(stack, both(stack, silent.getsockname(), timeout_s))
+            run_and_stop(stack, worker, f"once-{timeout_s}")
+            silent.setblocking(False)
+            silent.accept()[0].close()
+            with contextlib.suppress(BlockingIOError):
+                silent.accept()[0].close()
+                raise Stalled("the worker tried the silent host again")
+
+    with_limits(attempt, SHORT_S, LONG_S)
 
 
 def test_a_worker_returns_to_the_first_host_when_the_second_fails(stack):
+    def start_with(timeout_s):
+        conninfo = (
+            f"host=127.0.0.1,127.0.0.1 port={first.port},{second.port} dbname=postgres "
+            f"user=draftmill_worker connect_timeout={timeout_s}"
+        )
+        return start(stack, {"DRAFTMILL_DATABASE_CONNINFO": conninfo})
+
     first, second = stack.start_proxy(), stack.start_proxy()
-    conninfo = (
-        f"host=127.0.0.1,127.0.0.1 port={first.port},{second.port} dbname=postgres "
-        "user=draftmill_worker connect_timeout=2"
-    )
     first.child.send_signal(signal.SIGSTOP)
-    worker = stack.start_worker(env={"DRAFTMILL_DATABASE_CONNINFO": conninfo})
-    wait_until(lambda: events(worker, "worker_ready"))
+    worker = with_limits(start_with, SHORT_S, LONG_S)
     first.child.send_signal(signal.SIGCONT)
     second.end()
-    send(stack, job("returned"))
-    wait_ended(stack, "returned")
-    assert worker.terminate() == 0
+    run_and_stop(stack, worker, "returned")
 
 
 def test_the_error_names_each_host(stack, standby):

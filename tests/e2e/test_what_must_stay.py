@@ -353,10 +353,14 @@ def test_caps(stack):
     for name, limit in ("max_total_tokens", 50_000), ("max_cost_usd", 0.1):
         spent = capped(expensive_draft, **{"max_total_tokens": 1_000_000, name: limit})
         assert spent[:2] == (("escalated", "budget"), WRONG) and name in spent.event["reason"]
-    assert capped(draft(WRONG), slow_critique, max_active_ms=3000)[:2] == (
-        ("escalated", "timeout"),
-        WRONG,
+    # The job brings its draft, because on a busy machine the generator could use up the time.
+    late = run(
+        stack,
+        slow_critique,
+        job={"draft": WRONG},
+        limits={**PROFILE["limits"], "max_active_ms": 3000},
     )
+    assert late[:2] == (("escalated", "timeout"), WRONG)
 
 
 @keeps("no-progress, loop and repeated-critique detection")
@@ -387,7 +391,11 @@ def test_ratings(stack):
 
 @keeps("critics grounded by tools, by sources, and by comparing two candidates")
 def test_grounded_critics(stack):
-    tool = {"name": "sums", "command": ["/usr/bin/python3", "{tools}/arithmetic.py"]}
+    tool = {
+        "name": "sums",
+        "command": ["/usr/bin/python3", "{tools}/arithmetic.py"],
+        "timeout_ms": 60000,
+    }
     computed = run(
         stack,
         draft("You ordered 12 x 3 = 38 items."),

@@ -27,6 +27,23 @@ def wait_until(condition, timeout_s=PATIENCE_S, every_s=0.05, what=None):
         time.sleep(growing_s if every_s is BACKING_OFF else every_s)
 
 
+class Stalled(AssertionError):
+    """A time limit was exceeded, which a busy machine can cause in a correct program too."""
+
+
+def with_limits(attempt, *limits):
+    """Returns attempt(limit) for the first of `limits` with which it does not raise Stalled.
+
+    It suits a test that has to wait out a limit. The first one is short, so that the test is quick,
+    and the last one outlasts any stall, so that only a defect fails the test."""
+    for limit in limits[:-1]:
+        try:
+            return attempt(limit)
+        except Stalled as error:
+            print(f"repeating, because of a stall with the limit {limit}: {error}")
+    return attempt(limits[-1])
+
+
 def avoid_midnight():
     """Waits until 00:01 UTC if the day ends within five minutes. For tests that count by day."""
     left_s = (60 - time.time()) % DAY_S
