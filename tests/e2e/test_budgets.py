@@ -1,4 +1,5 @@
 """The forecast, budgets, the daily cap, and how `submit --wait` explains a stall."""
+import itertools
 import json
 import urllib.request
 from unittest.mock import ANY
@@ -9,7 +10,7 @@ from golden import golden, lines_with, without_progress
 from jobs import QUICK_MODEL, ends, events, job, started_stack, wait_ended
 from money import billed, n_parked, spent, start_billing_model, submit
 from patience import avoid_midnight
-from stack import HELD_MS, free_port, wait_until
+from stack import HELD_MS, Stack, free_port, wait_until
 
 PAUSED, AGAIN = 3, 75
 
@@ -171,6 +172,35 @@ def test_a_killed_worker_is_charged_its_open_calls_and_no_more(stack):
         what="settling",
     )
     assert 0 < billed(stack) - before < reserved
+
+
+@pytest.mark.parametrize("batch", ["shared", None], ids=["budget", "daily cap"])
+def test_the_grants_of_all_workers_fit_into_the_cap(batch):
+    avoid_midnight()
+    commits = itertools.count(1)
+
+    def grant(worker, spent=0, reserved=0, prefetches=False):
+        return stack.sql(
+            "SELECT granted FROM draftmill.acquire_budget_grant(%s, 1, %s, %s, %s, %s, 0, 0, true,"
+            " %s)",
+            [worker, next(commits), batch, spent, reserved, prefetches],
+        )[0][0]
+
+    with Stack() as stack:
+        stack.create_database()
+        stack.sql(
+            "SELECT draftmill.change_batch('shared', new_budget => 1000);"
+            " INSERT INTO draftmill.worker_lease (worker_id, lease_until, daily_cap)"
+            " SELECT generate_series(1, 3), 'infinity', 1000"
+        )
+        assert grant(1, reserved=200, prefetches=True) == 400  # with a quarter of what is left
+        assert grant(2, reserved=500) == 500
+        assert grant(3, reserved=500) == 100
+        assert grant(1, spent=50) == 50
+        assert grant(3, reserved=500) == 450
+        # The open calls of a dead worker may have been billed.
+        stack.sql("DELETE FROM draftmill.worker_lease WHERE worker_id = 2")
+        assert grant(3, reserved=900) == 450
 
 
 def test_the_daily_cap_parks_until_the_next_day_or_a_higher_cap(stack):

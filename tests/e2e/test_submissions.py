@@ -214,6 +214,8 @@ def test_a_correction_that_becomes_a_dead_letter_blocks_the_release(stack):
     stack.sql("SELECT draftmill.retire_profile(profile_sha) FROM draftmill.job WHERE id = 'e-0'")
     drain(stack)
     golden(run(stack, "batch release e", AGAIN).stderr)
+    with pytest.raises(psycopg2.errors.ObjectInUse):  # The command checks this itself, too.
+        stack.sql("SELECT draftmill.release_batch('e')")
     change_profile(stack)
     assert submit(stack, "e", rows("e", "Pro"))["sent"] == 8
     drain(stack)
