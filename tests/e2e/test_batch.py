@@ -385,6 +385,7 @@ def test_a_row_whose_canceled_copy_was_still_unread_gets_an_output(stack):
     assert submit(stack, "second", [job("unread")], "--wait")["ended"]["passed"] == 1
 
 
+@pytest.mark.weekly
 def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack, one_slot):
     with responses_held(stack):
         submit(stack, "slot", many("slot", 15, tenant="A"))

@@ -330,6 +330,7 @@ def alerts(rig):
     return [len(events(rig.worker, name)) for name in ("model_unavailable", "model_recovered")]
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "name, form, n_jobs, plan",
     [
@@ -655,6 +656,7 @@ def test_a_provider_batch_whose_jobs_were_all_replaced_is_canceled(rig):
     assert money.spent(rig.stack, "replaced") == pytest.approx(billed, abs=2)
 
 
+@pytest.mark.weekly
 def test_the_demo_costs_at_most_55_percent(rig):
     def cost(batch, *words):
         first = len(rig.sim.ledger)
@@ -705,6 +707,7 @@ def test_corrected_settings_reach_the_calls_of_an_outage(rig, name, setting, tra
     assert corrected.terminate() == 0
 
 
+@pytest.mark.weekly
 def test_the_next_version_collects_with_other_models_and_drains(own_rig, monkeypatch):
     rig = own_rig  # Rig.verify() does not know the next version's prices.
     jobs = letters("upgrade", "clean", "tone")

@@ -117,6 +117,7 @@ def test_undeclared_utf_16_is_rejected(submit):
     golden(told[1])
 
 
+@pytest.mark.weekly
 def test_a_byte_order_mark_changes_no_job(stack, submit):
     rows = (
         'id,reference,message,customer,plan\nB-1,R-1,x,Baker,Team\nB-2,R-2,"y\ufeffz",Baker,Team\n'

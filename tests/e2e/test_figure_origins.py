@@ -199,6 +199,7 @@ def opened_event(stack, review):
     return json.loads(payload)
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "case, expected",
     {

@@ -78,6 +78,7 @@ def test_try_prints_the_prices_in_effect(project):
     assert re.search(r"dearer: \$2.00 .*\$10.00 .*2023-01-02$", output, re.M)
 
 
+@pytest.mark.weekly
 def test_try_waits_longer_than_a_worker_would_keep_the_job(stack, project):
     errors = [(429, {"Retry-After": "61"}, '{"error": "slow down"}'), None, None]
     with Gateway(stack.model.url, refuse=lambda *_: errors and errors.pop()) as gateway:

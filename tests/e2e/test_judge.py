@@ -328,6 +328,7 @@ def evaluated(own_stack):
         yield stack, server, json.loads(done.stdout)["evaluation"]
 
 
+@pytest.mark.weekly
 def test_an_evaluation_is_judged_against_its_baseline(evaluated):
     stack, server, evaluation = evaluated
     server.opinion = lambda user: {
@@ -416,6 +417,7 @@ def test_live_reports_the_line_of_an_error(stack, server, tmp_path, old, new, li
     golden(lines_with(done.stdout, "critic-test.yaml"))
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "samples", sorted(glob.glob("*/*/critic-test.yaml", root_dir=f"{ROOT}/config"))
 )

@@ -7,6 +7,7 @@ import subprocess
 import threading
 from pathlib import Path
 
+import pytest
 import verify
 from golden import golden
 from jobs import drain, ends, job, send
@@ -112,6 +113,7 @@ def busy_worker(stack, prefix):
     verify.everything(stack)
 
 
+@pytest.mark.weekly
 def test_routines_change_while_a_worker_is_busy(stack):
     with busy_worker(stack, "busy-"):
         for _ in range(2):
@@ -123,6 +125,7 @@ def test_routines_change_while_a_worker_is_busy(stack):
             assert not edits_are_applied(stack)
 
 
+@pytest.mark.weekly
 def test_an_open_transaction_delays_migrate_but_not_the_worker(stack):
     with busy_worker(stack, "locked-"), contextlib.closing(
         stack.connect("draftmill_reader")

@@ -258,6 +258,7 @@ def test_histograms_are_cumulative(port):
         assert buckets[-1] == (Decimal("Infinity"), told["stage_seconds_count"][stage,])
 
 
+@pytest.mark.weekly
 def test_promtool_accepts(port):
     promtool = subprocess.run(
         [f"{ROOT}/scripts/support/fetch-promtool", f"{BUILD}/prometheus"],
@@ -370,6 +371,7 @@ def private():
         yield stack
 
 
+@pytest.mark.weekly
 def test_readyz_follows_the_database(private):
     port = start_ready_worker(private)
     private.stop_pg()

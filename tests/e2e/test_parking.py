@@ -131,6 +131,7 @@ def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(request, fa
     assert set(resumed) == {(0, int(fault in ("hang", "html")))}
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "fault, n_attempts, n_probes",
     [("400", 3, 3), ("404", 3, 3), ("500", 6, 5), ("hang", 3, 2), ("garbage", 3, 2)],
@@ -329,6 +330,7 @@ def test_a_worker_with_a_good_key_finishes_what_one_with_a_bad_key_has_parked(ow
     assert stack.worker.terminate() == 0
 
 
+@pytest.mark.weekly
 def test_tokens_per_minute_are_enforced(own_stack):
     """Ten drafts at 20,000 tokens a minute. No call waits for the tokens of the last draft."""
     stack = own_stack

@@ -8,6 +8,8 @@ from patience import avoid_midnight
 from planted import end_reviews, plant, sum_all, today
 from stack import Stack
 
+pytestmark = pytest.mark.weekly
+
 # Each regression has a profile of its own: what changes today, and the alerts that must follow.
 REGRESSIONS = {
     "blind": (dict(escalates=0.005, failed=0, flagged=0.005), {"all_pass"}),

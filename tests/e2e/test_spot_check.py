@@ -137,6 +137,7 @@ def test_each_size_is_the_smallest_that_meets_its_target(stack):
         assert at_most(0, n, p) < Fraction(1, 20) < at_most(0, n - 1, p)
 
 
+@pytest.mark.weekly
 def test_the_draw_is_uniform_and_cannot_be_seeded(stack):
     outputs, n_draws, size = plant(stack, "uniform", 20), 300, 5
     planted.plant(stack, 5, batch="uniform", escalates=1)

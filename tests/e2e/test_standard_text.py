@@ -220,7 +220,7 @@ def test_a_rerun_fills_in_a_changed_text_unless_it_was_edited(stack):
     m.run("verify")
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", [0, *(pytest.param(n, marks=pytest.mark.weekly) for n in (1, 2))])
 def test_random_changes_agree_with_a_model(stack, seed):
     """Each text is the standard one exactly if the rule says so, unless a person has edited it."""
     dice = random.Random(seed)

@@ -343,6 +343,7 @@ def test_a_category_has_the_name_that_it_has_in_a_review(live):
     golden(live.person("佐藤", "ja").get(link("rude")).text_of("[scope=row]"))
 
 
+@pytest.mark.weekly
 def test_an_evaluation_is_compared_with_its_baseline(live):
     stack, olga = live.stack, live.person("olga")
     scenarios = ["clean", "forbidden", "stubborn"] * 4

@@ -202,6 +202,7 @@ def test_an_input_method_keeps_its_keys(stack, sit):
     assert decisions(stack, number, columns="verdict, note") == [("revise", "丁寧に")]
 
 
+@pytest.mark.weekly
 def test_every_action_works_without_script(stack, ui, sit):
     *numbers, _ = run_jobs(stack, "plain", *[email()] * 4, {})
     tab = sit("/review?batch=plain", "nils", script=False)
@@ -318,6 +319,7 @@ def test_a_text_of_a_megabyte_opens_and_scrolls(stack, sit):
     assert decisions(stack, number) == [("approve",)]
 
 
+@pytest.mark.weekly
 def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     path = subprocess.check_output([f"{ROOT}/scripts/support/fetch-axe", f"{BUILD}/axe"], text=True)
     with open(path.strip(), encoding="utf-8") as file:
@@ -450,6 +452,7 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
         assert f">{shown}</" in ui.person(name).get("/none").html
 
 
+@pytest.mark.weekly
 def test_a_running_batch_updates_itself(stack, sit, request):
     run_jobs(stack, "updating", *[{}] * 10)
     stack.model.control(latency_ms=HELD_MS)

@@ -68,6 +68,7 @@ def budget_and_hold(m, batch):
     )
 
 
+@pytest.mark.weekly
 def test_the_preview_and_the_result_account_for_every_row_and_job(stack, ui, olga):
     m = Mailing(stack, "all")
     settled = ["sent", "sent-changed", "sent-paid", "back"]
@@ -346,6 +347,7 @@ def test_nobody_adds_to_a_batch_by_accident(stack, olga):
     assert budget_and_hold(m, "may-2") == [(9, None)]
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("end", ["release", "cancel"])
 def test_a_batch_that_has_ended_offers_a_new_one(stack, olga, end):
     m = Mailing(stack, f"ended-{end}")
@@ -399,6 +401,7 @@ def test_the_batches_of_topics_and_evaluations_take_no_files(stack, olga):
     assert olga.upload(HEADER + row("a"), profile=m.name, name="eval:may").status == 422
 
 
+@pytest.mark.weekly
 def test_a_batch_shows_its_invalid_rows_until_they_are_corrected(stack, olga):
     m = Mailing(stack, "invalid")
 

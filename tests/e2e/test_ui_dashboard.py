@@ -146,6 +146,7 @@ def test_only_operators_begin_with_the_dashboard(planted):
         assert ana.get(path).status == 403
 
 
+@pytest.mark.weekly
 def test_what_needs_a_person_is_listed_until_it_is_done(own_stack):
     stack = own_stack
     avoid_midnight()
@@ -190,6 +191,7 @@ def billed():
         yield stack
 
 
+@pytest.mark.weekly
 def test_spending_adds_up_to_the_providers_bill(billed):
     stack, m = billed, Month(billed, "a")
 

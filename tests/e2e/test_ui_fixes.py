@@ -235,6 +235,7 @@ def test_an_edit_that_loses_the_race_with_a_release_saves_nothing(stack, olga):
     assert "In time." in released["f1"]["text"] and "Too late." not in released["f2"]["text"]
 
 
+@pytest.mark.weekly
 def test_the_editor_checks_while_one_types_and_the_page_follows_the_worker(stack, ui):
     m = month(stack, "g", letter("g1"))
     with Browser(stack.folder) as browser:
@@ -308,6 +309,7 @@ def test_a_kept_text_still_has_its_issues_and_needs_the_override(stack, ui):
 # ---- the audit trail ----
 
 
+@pytest.mark.weekly
 def test_a_job_says_where_its_text_verdict_and_approval_came_from(stack, olga):
     m = month(
         stack,

@@ -306,6 +306,7 @@ def planted():
             yield started
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "filter, condition",
     [

@@ -16,6 +16,8 @@ from stack import ROOT, Stack
 from test_comparison import wilson
 from ui import WebUI
 
+pytestmark = pytest.mark.weekly
+
 HOSTILE = '"><b>x'
 
 

@@ -264,6 +264,7 @@ def test_a_rerun_starts_from_the_batch_page(stack, ui, browser):
     assert n_reviews and stack.sql("SELECT count(*) FROM draftmill.replacement") == [(n_reviews,)]
 
 
+@pytest.mark.weekly
 def test_axe_finds_nothing_on_any_page(stack, ui, browser, evaluation):
     path = subprocess.check_output([f"{ROOT}/scripts/support/fetch-axe", f"{BUILD}/axe"], text=True)
     axe = pathlib.Path(path.strip()).read_text(encoding="utf-8")

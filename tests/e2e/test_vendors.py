@@ -208,6 +208,7 @@ def demo(stack, **env):
     )
 
 
+@pytest.mark.weekly
 def test_the_demo_uses_the_only_key_that_is_set(tmp_path):
     with served("anthropic", shares="clean=1", bill=tmp_path / "bill.jsonl") as stack:
         done = demo(stack)
