@@ -99,14 +99,15 @@ begin
 		select job_no from queued where due_at <= now()
 		union select job_no from queued join erasure using (job_no)
 		union select job_no from queued join cancellation using (job_no)
-		-- Most jobs are the only one of their id, and these joins rule them out as a set.
+		-- These joins only narrow down the jobs for which newer_revisions() is asked below.
 		union select job_no from queued join job_key own using (job_no)
-		where own.key in (select first_key from expected_job where revision > 0)
+		where own.first_key in (select first_key from expected_job where revision > 0)
 		union select job_no from queued join job_key own using (job_no)
 		where own.key in (select first_key from job_key where revision > 0)
 		union select job_no from queued join job_key own using (job_no)
-		where (own.revision > 0 or own.round > 0)
-			and exists (select from newer_revisions(own.first_key, own.revision))) s
+		where (own.revision > 0 or own.round > 0) and exists (
+			select from job_key later where later.first_key = own.first_key
+				and later.revision > 0 and later.revision > own.revision)) s
 	where not exists (select from v_held_output h
 		where h.job_no = s.job_no and blocker is null offset 0);
 end $$;

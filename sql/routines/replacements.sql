@@ -32,19 +32,24 @@ begin
 				and exists (select from newer_revisions(identity, x.revision))
 			for update skip locked) e));
 	with older as materialized (
-		select identity, k.job_no, last_round(k.job_no) as last_no, newer.*
+		select identity, o.*
 		from (select distinct unnest(first_keys)) i (identity), lateral (
-			select revision, job_no, (select batch from job j where j.job_no = k.job_no)
-			from job_key k where round = 0
-				and (key = identity or (first_key = identity and revision > 0))
-			offset 0) k, lateral (
-			select key as by_key, job_no as by_job_no, is_same
-			from newer_revisions(identity, k.revision) n, lateral (
-				select k.batch = coalesce(nullif(expected_in, ''),
-					(select batch from job j where j.job_no = n.job_no))
-				) b (is_same)
-			where round = 0
-			order by is_same is not true, revision, job_no limit 1) newer),
+			with known as materialized (
+				select key, revision, job_no, coalesce(
+					(select batch from job j where j.job_no = k.job_no),
+					nullif(expected_in, '')) as batch
+				from (select key, revision, round, job_no, null as expected_in
+					from job_key where key = identity
+					union all select * from newer_revisions(identity, 0)) k
+				where round = 0)
+			select k.job_no, last_round(k.job_no) as last_no, newer.*
+			from known k, lateral (
+				select key as by_key, job_no as by_job_no,
+					batch = k.batch as is_same
+				from known where revision > k.revision
+				order by batch = k.batch is not true, revision, job_no
+				limit 1) newer
+			where k.job_no is not null) o),
 	judged as materialized (
 		select *, (public_state in ('running', 'needs_review', 'held')
 				or reason in ('superseded', 'rerun'))
