@@ -134,6 +134,7 @@ def test_outcomes_and_audit_trail_are_those_of_live_calls(rig, form):
     assert story(rig, form) == story(rig, f"live-{form}")
 
 
+@pytest.mark.weekly
 @BOTH
 def test_a_refusal_counts_once_a_live_call_confirms_it(rig, form):
     batch = f"declined-{form}"
@@ -168,6 +169,7 @@ def test_the_key_of_a_job_selects_it_and_a_near_deadline_does_not(rig):
     )
 
 
+@pytest.mark.weekly
 def test_waiting_jobs_are_parked_and_explained_and_their_clock_stands_still(rig):
     jobs = letters("waits", *CLEAN)
     rig.sim.plan(is_held=True)
@@ -193,6 +195,7 @@ def test_waiting_jobs_are_parked_and_explained_and_their_clock_stands_still(rig)
     assert "saved" in rig.operator("report", "--batch", "waits").stdout.lower()
 
 
+@pytest.mark.weekly
 @BOTH
 def test_a_full_queue_splits_the_calls_and_fails_none(rig, form):
     batch = f"full-{form}"
@@ -386,6 +389,7 @@ def test_a_probe_shows_that_the_only_row_is_at_fault(rig, form, first, second):
     assert rig.transports(batch) == {"generator live": 1, "critic live": 1}
 
 
+@pytest.mark.weekly
 def test_extra_body_is_in_each_row_and_in_the_probe(own_stack):
     own_stack.settings["DRAFTMILL_MODELS_DRAFTING_EXTRA_BODY"] = '{"store": false}'
     with started_rig(own_stack) as rig:
@@ -679,6 +683,7 @@ def test_the_demo_costs_at_most_55_percent(rig):
     assert 0.45 * live < half <= 0.55 * live
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "name, setting, transport",
     [

@@ -310,6 +310,7 @@ class Story:
         self.stack.sql("CALL draftmill.drain_rollup_queue()")
 
 
+@pytest.mark.weekly
 def test_every_number_agrees_with_a_recount_after_random_events(stack, olga):
     seed = int(os.environ.get("SEED", random.randrange(10**6)))
     print(f"SEED={seed}")
@@ -336,6 +337,7 @@ def backlog(stack):
     return n_open, oldest_ms // 3_600_000
 
 
+@pytest.mark.weekly
 def test_a_review_keeps_its_age_until_its_id_needs_none(stack):
     submit_rows(stack, "held", [row("old", stakes="high")])
     drain(stack)
@@ -364,6 +366,7 @@ def test_a_review_keeps_its_age_until_its_id_needs_none(stack):
     assert not count(stack, "v_quality_alert")
 
 
+@pytest.mark.weekly
 def test_an_abandoned_correction_has_no_age_and_is_listed_as_missing(stack):
     submit_rows(stack, "held", [row("old", stakes="high")])
     drain(stack)

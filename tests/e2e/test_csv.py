@@ -204,6 +204,7 @@ def test_gzip_is_read_from_a_file_and_from_a_pipe(stack, submit):
 # --- columns
 
 
+@pytest.mark.weekly
 def test_numeric_identifiers_stay_as_written(stack, submit):
     """The profile requires the reference in the output: 00042 matches, but 42 would not."""
     columns = "id,reference,note,date,customer,plan,task"

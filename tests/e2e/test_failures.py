@@ -205,6 +205,7 @@ def test_caps_are_enforced_before_a_call_is_sent(stack):
     )
 
 
+@pytest.mark.weekly
 def test_time_with_a_call_in_flight_is_limited():
     def attempt(limit_ms):
         # A worker that has seen other errors takes them for an outage, and charges no time.
@@ -224,6 +225,7 @@ def test_time_with_a_call_in_flight_is_limited():
     with_limits(attempt, 16000, 64000)
 
 
+@pytest.mark.weekly
 def test_a_model_that_answers_too_late_for_a_job_is_not_down(fresh):
     fresh.model.control(latency_ms=700)
     assert run(fresh, "in time") == PASSED
@@ -282,6 +284,7 @@ def test_a_stalled_broker_costs_nothing(stack):
     wait_ended(stack, "broker-after")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "role, words, status",
     [
@@ -331,6 +334,7 @@ def test_sigterm_at_any_moment_of_the_start(idle):
         assert "Sanitizer" not in worker.log()
 
 
+@pytest.mark.weekly
 def test_sigterm_while_the_database_is_down(private):
     worker = private.start_worker("--worker.drain_timeout_ms=500")
     wait_until(lambda: events(worker, "worker_ready"))
@@ -350,6 +354,7 @@ def test_sigterm_while_the_database_is_down(private):
     verify.everything(private, lost=True)
 
 
+@pytest.mark.weekly
 def test_sigterm_while_the_broker_is_stalled(own_stack):
     worker = own_stack.start_worker("--worker.drain_timeout_ms=1500")
     wait_until(lambda: events(worker, "worker_ready"))
@@ -369,6 +374,7 @@ def test_sigterm_while_the_broker_is_stalled(own_stack):
     verify.everything(own_stack, lost=True)
 
 
+@pytest.mark.weekly
 def test_sigterm_exits_even_if_the_broker_never_returns(own_stack):
     worker = own_stack.start_worker("--worker.drain_timeout_ms=500")
     wait_until(lambda: events(worker, "worker_ready"))

@@ -61,6 +61,7 @@ def test_a_project_from_init(tmp_path):
     assert_close(float(re.search(r"\$(\S+)", summary)[1]), sum(r["cost_usd"] for r in results))
 
 
+@pytest.mark.weekly
 def test_a_batch_on_the_simulator(stack):
     jobs = [job(f"a{i}", "tone" if i % 4 == 0 else "clean") for i in range(20)]
 

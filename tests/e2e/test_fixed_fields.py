@@ -80,6 +80,7 @@ def test_no_model_is_asked_for_the_subject_of_an_email(stack):
     assert m.outputs()["t3"].startswith("Your plan, R-t3\n\nDear")
 
 
+@pytest.mark.weekly
 def test_a_rerun_keeps_the_body_when_the_subject_is_fixed_or_freed(stack):
     m = month(stack, "b", fields=["subject", "body"], template=OPEN)
     m.send(letter("b1"), letter("b2", review=True), letter("b3", review=True))

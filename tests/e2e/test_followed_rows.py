@@ -149,6 +149,7 @@ def test_later_events_correct_and_cancel_pending_jobs(stack, table, batch, pace)
     verify.everything(stack)
 
 
+@pytest.mark.weekly
 def test_the_example_reminds_however_an_invoice_became_overdue(stack, table):
     table.insert(1, status="overdue")
     table.insert(2, status="partial")
@@ -262,6 +263,7 @@ def test_a_rewind_starts_a_row_with_its_newest_data(stack, table):
     assert release(table) == [email(1, 200)] and count(stack, "job") == 1
 
 
+@pytest.mark.weekly
 def test_a_job_that_a_retired_profile_rejects_can_be_recovered(stack, table):
     table.make_overdue(1, 2)
     drain(stack)
@@ -312,6 +314,7 @@ def test_keys_snapshots_and_partitions(stack, table):
     assert "dana" not in str(stack.sql("SELECT r::text FROM draftmill.followed_row r"))
 
 
+@pytest.mark.weekly
 def test_rows_may_swap_ids_or_change_their_key(stack, table):
     start_on_change(stack.config)
     replace_in(stack.config, *BY_NUMBER)
@@ -331,6 +334,7 @@ def test_rows_may_swap_ids_or_change_their_key(stack, table):
     assert release(table) == [("INV-1", 200), ("INV-2", 100), ("INV-3", 400), ("INV-5", 600)]
 
 
+@pytest.mark.weekly
 def test_following_can_be_turned_on_for_existing_jobs(stack, table, batch):
     replace_in(stack.config, "follow: true", "follow: false")
     table.make_overdue(1)
@@ -357,6 +361,7 @@ def test_following_can_be_turned_on_for_existing_jobs(stack, table, batch):
     assert release(table) == [email(1), email(2, 200), email(5, due=DECEMBER)]
 
 
+@pytest.mark.weekly
 def test_a_rewind_after_turning_on_follow_keeps_only_current_jobs(stack, table):
     replace_in(stack.config, "follow: true", "follow: false")
     table.make_overdue(1, 2, 3)
@@ -487,6 +492,7 @@ def test_the_button_waits_too(stack, table, batch):
     assert table.emails() == [email(2)]
 
 
+@pytest.mark.weekly
 def test_a_topic_can_have_several_mappings(stack, table, batch):
     replace_in(
         stack.config,

@@ -261,12 +261,14 @@ def test_the_stricter_critic_warns_from_a_tenth_on(stack, unjudged, server):
     ) in text_of(server.asked[0]["messages"][0])
 
 
+@pytest.mark.weekly
 def test_without_a_batch_it_takes_the_last_days(stack, unjudged, server):
     stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'garbage-0'")
     assert json.loads(stack.draftmill("judge", "--json").stdout)["loop"]["n"] == N * len(BATCHES)
     stack.draftmill("verify")
 
 
+@pytest.mark.weekly
 def test_a_round_after_revise_is_not_sampled(own_stack):
     """The review has no text, so its round writes and refines a first draft of its own."""
     stack, as_worker = own_stack, {**own_stack.settings, "TEST_SPEEDUP": "1"}

@@ -337,6 +337,7 @@ def hang_on():
         client.close()
 
 
+@pytest.mark.weekly
 def test_slow_clients_block_nothing(fresh, hang_on):
     port = start_ready_worker(fresh)
 
@@ -404,6 +405,7 @@ def test_an_unavailable_model_and_parked_jobs(fresh):
     assert sum(metrics(port)["probe_cost_usd_total"].values()) > 0
 
 
+@pytest.mark.weekly
 def test_every_worker_reports_the_open_reviews(fresh):
     ports = [start_ready_worker(fresh) for _ in range(2)]
     send(fresh, *(job(f"review-{i}", stakes="high") for i in range(3)))
@@ -453,6 +455,7 @@ def test_the_age_of_an_event_that_the_broker_does_not_take(fresh):
     wait_until(lambda: age() == 0)
 
 
+@pytest.mark.weekly
 def test_a_port_in_use_does_not_stop_the_worker(fresh):
     port = start_ready_worker(fresh)
     with socket.create_connection(("127.0.0.1", port)):

@@ -160,6 +160,7 @@ def test_jobs_whose_budgets_give_them_different_caps_share_probes(stack):
     all_pass(stack, [f"caps-{n}" for n in range(30)])
 
 
+@pytest.mark.weekly
 def test_a_rate_limited_probe_decides_nothing(own_stack):
     stack = start(own_stack)
     stack.model.control("429", count=4, of="connection test")
@@ -169,6 +170,7 @@ def test_a_rate_limited_probe_decides_nothing(own_stack):
     all_pass(stack, send_many(stack, "after-limited", 1))
 
 
+@pytest.mark.weekly
 def test_a_batch_that_fails_though_probes_are_answered_is_parked(own_stack):
     # Ten jobs must begin before the first has used up its attempts, so these waits are real.
     real_time = {"TEST_SPEEDUP": "1"}
@@ -185,6 +187,7 @@ def test_a_batch_that_fails_though_probes_are_answered_is_parked(own_stack):
     all_pass(stack, ids)
 
 
+@pytest.mark.weekly
 def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(own_stack):
     stack = start(own_stack)
     first = send_many(stack, "row-first", 9, scenario="rejected")
@@ -198,6 +201,7 @@ def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(own_stack):
     assert set(wait_ended(stack, *later).values()) == {FAILED}
 
 
+@pytest.mark.weekly
 def test_bad_jobs_that_fail_before_a_good_one_succeeds_raise_no_alert(own_stack):
     stack = start(own_stack)
     stack.model.control("400", of="R-fast-", latency_ms=HELD_MS)
@@ -217,6 +221,7 @@ def test_bad_jobs_that_fail_before_a_good_one_succeeds_raise_no_alert(own_stack)
     assert not logged(stack, "model_unavailable")
 
 
+@pytest.mark.weekly
 def test_retries_honor_retry_after_and_are_spread_out(stack):
     ids = [f"told-{number}" for number in range(60)]
     stack.model.control("503", count=60, retry_after="10")
@@ -263,6 +268,7 @@ def test_a_parked_job_ends_at_its_deadline(stack):
     all_pass(stack, ids)
 
 
+@pytest.mark.weekly
 def test_parked_jobs_free_capacity_for_other_profiles(own_stack):
     stack = start(own_stack, "--worker.max_in_flight=4")
     stack.model.control("400", of='"subject"')  # only the schema of emails has it
@@ -319,6 +325,7 @@ def test_paid_drafts_are_reused_after_the_models_change(own_stack):
     assert select(stack, "DISTINCT requested_model", "v_failure", "paid") == [("retired",)]
 
 
+@pytest.mark.weekly
 def test_a_worker_with_a_good_key_finishes_what_one_with_a_bad_key_has_parked(own_stack):
     stack = own_stack
     stack.start_model(key="good-key", **QUICK_MODEL)

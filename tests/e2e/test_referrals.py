@@ -131,6 +131,7 @@ def test_the_standard_text_cannot_answer_the_request(stack):
     stack.draftmill("verify")
 
 
+@pytest.mark.weekly
 def test_people_see_the_reason(stack, ui):
     m = month(stack, "d", letter("d1", note=HOSTILE))
     no, olga, ana = m.numbers()["d1"], ui.person("olga"), ui.person("ana")
@@ -166,6 +167,7 @@ def test_the_reason_is_sealed_and_erased(stack):
     stack.draftmill("verify")
 
 
+@pytest.mark.weekly
 def test_referrals_do_not_pause_a_batch(own_stack):
     send(own_stack, *(job(f"f{n}", variables={"note": DIED}, batch="f") for n in range(201)))
     drain(own_stack)

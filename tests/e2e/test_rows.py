@@ -194,6 +194,7 @@ def test_a_value_that_changes_every_night_gives_one_email(stack):
 # ---- invalid rows ----
 
 
+@pytest.mark.weekly
 def test_a_batch_remembers_its_invalid_rows_without_their_values(stack):
     m = Mailing(stack, "invalid", hold=True)
     path = pathlib.Path(stack.folder) / "march.csv"

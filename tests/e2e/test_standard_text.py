@@ -301,6 +301,7 @@ def test_prompts_have_the_day_in_the_configured_zone(offline, zone):
     assert "\ntoday: a holiday\n" in prompt and prompt.count("\ntoday: ") == 1
 
 
+@pytest.mark.weekly
 def test_a_text_keeps_its_day_and_its_row_stays_unchanged(stack):
     today = datetime.datetime.now(datetime.timezone.utc)
     then = today - datetime.timedelta(days=9)

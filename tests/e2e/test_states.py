@@ -186,6 +186,7 @@ def test_every_state_that_has_a_name_is_tested():
     assert words_for("batch.json", "batch_states").keys() == BATCHES.keys()
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("state", JOBS)
 def test_a_job_has_the_same_state_everywhere(stack, olga, lists, state):
     condition = {

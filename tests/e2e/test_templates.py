@@ -420,6 +420,7 @@ def test_the_audit_trail_is_intact_before_and_after_erasure(own_stack):
     stack.draftmill("verify", "--results")
 
 
+@pytest.mark.weekly
 def test_try_and_export_write_the_same_csv(own_stack):
     stack = own_stack  # The calls of `try` would be in the shared ledger, without a job.
     send(stack, message("tried"))

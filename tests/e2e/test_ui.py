@@ -323,6 +323,7 @@ def test_an_erased_review_shows_nothing(stack, ana):
         golden(answer.text_of("h1", ".notice"))
 
 
+@pytest.mark.weekly
 def test_everybody_scores_the_same_thirty_texts(own_ui):
     stack, ana = own_ui.stack, own_ui.person("ana")
     passed = run_jobs(stack, "sample", *[{}] * 40)

@@ -305,6 +305,7 @@ def test_the_undo_time_and_an_unfinished_edit_expire(stack, sit):
     assert tab.value("localStorage.length") == 0 and tab.value(TYPED) == BODY
 
 
+@pytest.mark.weekly
 def test_a_text_of_a_megabyte_opens_and_scrolls(stack, sit):
     text = ("The reading room opens early and closes late. " * 10 + "\n\n") * 2170 + "The end."
     (number,) = run_jobs(stack, "long", email(profile="document", draft=text))

@@ -232,6 +232,7 @@ def test_the_preview_names_the_profile_that_has_the_ids(stack, olga):
     golden(page.text_of("li", "#other-profile"))
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("rows", [[], [row("a")]], ids=["header", "one"])
 def test_a_complete_file_cancels_although_no_job_runs(stack, olga, rows):
     m = Mailing(stack, f"complete-{len(rows)}", hold=True)
@@ -272,6 +273,7 @@ def test_a_stale_preview_does_not_cancel_more_jobs(stack, olga):
     assert len(m.emails()) == 4
 
 
+@pytest.mark.weekly
 def test_the_result_shows_what_happened_rather_than_the_preview(stack, olga):
     m = Mailing(stack, "result", hold=True)
     m.submit("1", [row("a")])
@@ -330,6 +332,7 @@ def test_the_preview_of_a_new_batch_counts_on_its_budget(stack, olga):
     assert m.emails() == [("a", "Pro")]
 
 
+@pytest.mark.weekly
 def test_nobody_adds_to_a_batch_by_accident(stack, olga):
     m = Mailing(stack, "taken")
     early = preview(olga, m, "may", [row("b")])

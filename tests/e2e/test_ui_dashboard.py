@@ -254,6 +254,7 @@ def test_spending_adds_up_to_the_providers_bill(billed):
         assert amounts(olga.get("/dashboard").text_of("#batches")) == [spent]
 
 
+@pytest.mark.weekly
 def test_a_text_that_is_kept_for_a_corrected_address_counts_once(billed):
     stack, m = billed, Emails(billed, "a")
     row = reminder("a-1")
@@ -272,6 +273,7 @@ def test_a_text_that_is_kept_for_a_corrected_address_counts_once(billed):
     assert counts["batch=a&status=dropped"] == counts["batch=a&email=queued"] == 1
 
 
+@pytest.mark.weekly
 def test_unfinished_jobs_count_and_lost_responses_are_told_apart(billed):
     stack = billed
     stack.model.control("hang", of='"severity"')

@@ -117,6 +117,7 @@ def test_a_rerun_says_what_will_happen_and_then_what_has_changed(stack, ui, olga
         assert set(found) == {now[id] for id in ids}
 
 
+@pytest.mark.weekly
 def test_starting_from_scratch_says_first_how_many_edits_it_discards(stack, olga):
     m = month(stack, "b", letter("b1", review=True), letter("b2", review=True))
     m.edit("b1")
@@ -137,6 +138,7 @@ def test_starting_from_scratch_says_first_how_many_edits_it_discards(stack, olga
     assert olga.get("/changes?batch=b").texts_of("del") == ["Ana will call you."] * 2
 
 
+@pytest.mark.weekly
 def test_the_changed_texts_have_pages(stack, olga):
     m = month(stack, "c", *(letter(f"c{n}", phrase=n % 10 > 0) for n in range(25)))
     m.add_check(FORBID)

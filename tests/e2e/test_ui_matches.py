@@ -96,6 +96,7 @@ def test_a_replacement_needs_no_model_and_approves_nothing(stack, olga):
     }
 
 
+@pytest.mark.weekly
 def test_texts_that_a_replacement_would_break_are_left_alone(stack, olga):
     m = month(stack, "b", held="h", review="o")
     m.add_check(FORBID | {"terms": ["free"]})
@@ -114,6 +115,7 @@ def test_texts_that_a_replacement_would_break_are_left_alone(stack, olga):
     assert results(forged) == dict(overtaken=both) and m.numbers() == numbers
 
 
+@pytest.mark.weekly
 def test_words_are_replaced_literally_in_each_field(stack, olga):
     m = Month(stack, "c", fields=["subject", "body"], template={"body": "{{body}}"}, checks=[])
     drafts = {

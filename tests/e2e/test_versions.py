@@ -189,6 +189,7 @@ def test_a_job_that_no_worker_can_run_can_be_canceled(stack, sender):
     assert end_of(stack, "stuck") == ("failed", "canceled")
 
 
+@pytest.mark.weekly
 def test_a_new_model_waits_for_a_restart_and_a_retired_one_has_a_successor(own_stack, sender):
     stack = own_stack
 
