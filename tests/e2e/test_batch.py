@@ -137,7 +137,7 @@ def wait_ends(stack, batch, **n_by_reason):
         "SELECT stop_reason FROM draftmill.v_job " "WHERE batch = %s AND outcome IS NOT NULL",
         [batch],
     )
-    assert collections.Counter(reason for (reason,) in reasons) == n_by_reason
+    assert collections.Counter(reason for (reason,) in reasons) == collections.Counter(n_by_reason)
 
 
 def change(stack, verb, batch):
@@ -222,7 +222,15 @@ def test_a_cancel_is_final_and_its_rows_are_written_as_the_next_revision(stack):
         counts = submit(stack, "right", rows)  # Its jobs fill the worker's memory at once.
         assert (counts["revised"], counts["duplicates"]) == (41, 2)
         send(stack, job("c-late", batch="wrong"))
-        wait_ends(stack, "wrong", no_issues=1, high_stakes=2, canceled=41)
+        # A parked job that the worker loads only after its row was submitted again is superseded.
+        wait_until(lambda: count(stack, "outcome", "wrong") == 44, every_s=0.1, what="44 ends")
+        ((n_late,),) = stack.sql(
+            "SELECT count(*) FROM draftmill.v_job WHERE batch = 'wrong' AND stop_reason = %s",
+            ["superseded"],
+        )
+        wait_ends(
+            stack, "wrong", no_issues=1, high_stakes=2, canceled=41 - n_late, superseded=n_late
+        )
     assert n_calls(stack, "wrong") == 2 * len(first) + IN_FLIGHT
     wait_ends(stack, "right", no_issues=40, high_stakes=1)
     assert submit(stack, "tomorrow", rows)["duplicates"] == len(rows)
