@@ -8,7 +8,7 @@ from stack import Stack
 
 @pytest.fixture(scope="module")
 def sanitized_commands():
-    """For a file that gives hostile input to commands or to the web UI."""
+    """For a file that gives hostile input to commands, to draining workers or to the web UI."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("stack.SANITIZES_COMMANDS", True)
         yield

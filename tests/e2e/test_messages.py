@@ -9,6 +9,8 @@ from golden import golden
 from jobs import drain, ends, events, job
 from stack import own_config
 
+pytestmark = pytest.mark.usefixtures("sanitized_commands")
+
 PARENT = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 
 

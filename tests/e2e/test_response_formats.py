@@ -13,6 +13,8 @@ from fixes import DIED
 from jobs import FORGED_VERDICT, drain, ends, job, send
 from stack import ROOT, own_config
 
+pytestmark = pytest.mark.usefixtures("sanitized_commands")
+
 FINISH_REASONS = {"openai": "stop", "gemini": "STOP", "anthropic": "end_turn"}  # by API
 FIELDS = {"letter": [], "email": ["subject", "body"]}  # of the profiles customer-*
 SCENARIOS = ("tone", "wrapped", "echo_once", "meddling", "echo", "parrot")

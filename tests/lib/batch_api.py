@@ -13,7 +13,7 @@ import verify
 from batch_sim import ANTHROPIC, AZURE, KEY, OPENAI
 from jobs import job, n_left, unfinished
 from manuals import blocks
-from stack import replace_in, wait_until
+from stack import BACKING_OFF, replace_in, wait_until
 
 PROFILES = {OPENAI: "customer-letter", AZURE: "azure-letter", ANTHROPIC: "anthropic-letter"}
 POSTPONE_GATHERING = """
@@ -293,7 +293,7 @@ class Rig:
         assert not self.count("batch_call WHERE batch = %s", batch)
 
     def verify(self):
-        wait_until(lambda: not n_left(self.stack), what="an empty queue")
+        wait_until(lambda: not n_left(self.stack), every_s=BACKING_OFF, what="an empty queue")
         verify.everything(self.stack, lost=True)
         assert not self.count("batch_call")
         [(shown, uncertain)] = self.sql(

@@ -8,7 +8,7 @@ from pathlib import Path
 import confluent_kafka
 from jobs import n_left
 from manuals import blocks
-from stack import PATIENCE_S, ROOT, replace_in, wait_until
+from stack import BACKING_OFF, PATIENCE_S, ROOT, replace_in, wait_until
 
 TOPIC = "billing.public.invoices"
 PARTITIONS = 2
@@ -97,7 +97,11 @@ class Invoices:
 
     def settle(self):
         """Waits until the workers have read every event, and have nothing left to do."""
-        wait_until(lambda: self.is_read() and not n_left(self.stack), what=self.stack.describe)
+        wait_until(
+            lambda: self.is_read() and not n_left(self.stack),
+            every_s=BACKING_OFF,
+            what=self.stack.describe,
+        )
 
     def emails(self, source="overdue"):
         """Returns the id and the dollars of each output that a sender would get from Kafka."""

@@ -8,7 +8,7 @@ import reviews
 import verify
 from golden import without_progress
 from jobs import drain, n_left, started_stack
-from stack import HELD_MS, own_config, wait_until
+from stack import BACKING_OFF, HELD_MS, own_config, wait_until
 
 OPERATOR = "draftmill_operator"
 USAGE, REFUSED, AGAIN = 64, 65, 75
@@ -51,7 +51,7 @@ def working(stack):
     worker = stack.start_worker()
     wait_until(lambda: stack.sql("SELECT FROM draftmill.v_worker"))
     yield
-    wait_until(lambda: not stack.sql(UNFINISHED, ["%"]) and not n_left(stack))
+    wait_until(lambda: not stack.sql(UNFINISHED, ["%"]) and not n_left(stack), every_s=BACKING_OFF)
     assert worker.terminate() == 0
 
 
@@ -134,7 +134,9 @@ class Mailing:
 
     def release(self, batch):
         with working(self.stack):
-            wait_until(lambda: not self.stack.sql(UNFINISHED, [self.batch(batch)]))
+            wait_until(
+                lambda: not self.stack.sql(UNFINISHED, [self.batch(batch)]), every_s=BACKING_OFF
+            )
             self.run("batch", "release", self.batch(batch))
 
     def jobs(self):

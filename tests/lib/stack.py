@@ -63,6 +63,12 @@ LEASE_MS = 60000  # A worker exits if it stalls for longer than its lease. See S
 HELD_MS = 10 * 60 * 1000  # see Model.control()
 RECORD_BYTES_MAX = 20 << 20  # of a real broker's topics; the mock has no limit
 
+# This is DISCARD ALL without DISCARD PLANS, because planning is most of the cost of a poll.
+RESET_SESSION = (
+    "CLOSE ALL; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; DEALLOCATE ALL; UNLISTEN *;"
+    " SELECT pg_advisory_unlock_all(); DISCARD TEMP; DISCARD SEQUENCES"
+)
+
 STATE_QUERIES = {  # see Stack.describe()
     "intake offsets": (
         "SELECT topic, array_agg(next_offset ORDER BY partition) FROM draftmill.intake_offset GROUP"
@@ -93,11 +99,12 @@ def free_port():
             return probe.getsockname()[1]
 
 
-def program_for(env, command=None):
-    """Sanitizers triple the cost of starting a process, so short commands and the web UI use the
-    regular build, unless their environment asks for a hook that only the test build has."""
+def program_for(env, command=None, *options):
+    """Sanitizers triple the cost of starting a process, so short commands, `worker --drain` and the
+    web UI use the regular build, unless their environment asks for a hook of the test build."""
     has_hook = "TEST_SPEEDUP" in env or "DRAFTMILL_FAILPOINT" in env
-    if has_hook or command in ("worker", "send") or SANITIZES_COMMANDS or DRAFTMILL != TEST_BUILD:
+    is_service = command in ("worker", "send") and "--drain" not in options
+    if has_hook or is_service or SANITIZES_COMMANDS or DRAFTMILL != TEST_BUILD:
         return DRAFTMILL
     return REGULAR_BUILD
 
@@ -470,7 +477,7 @@ class Stack:
             except IndexError:
                 return self.connect(role)
             try:
-                connection.cursor().execute("DISCARD ALL")
+                connection.cursor().execute(RESET_SESSION)
                 return connection
             except psycopg2.Error:  # the test has stopped the server or ended the session
                 connection.close()
@@ -605,7 +612,7 @@ class Stack:
         """Runs a command and returns the completed process. `check` requires exit status 0."""
         env = self.environment(**(env or {}))
         done = subprocess.run(
-            [program_for(env, *words[:1]), *words],
+            [program_for(env, *words), *words],
             cwd=ROOT,
             env=env,
             input=input,
@@ -623,12 +630,12 @@ class Stack:
 
     def start_worker(self, *words, env=None):
         """Starts `draftmill worker` with extra arguments. It logs to the stack's directory."""
-        command = [DRAFTMILL, "worker", *words]
         log_path = f"{self.folder}/worker-{len(self.workers)}.log"
         env = {
             "DRAFTMILL_WORKER_LEASE_TIMEOUT_MS": str(LEASE_MS),
             **self.environment(**(env or {})),
         }
+        command = [program_for(env, "worker", *words), "worker", *words]
         worker = self._own(Process(command, log_path, env=env))
         self.workers.append(worker)
         return worker

@@ -12,7 +12,7 @@ import time
 import urllib.parse
 
 from jobs import job, send
-from stack import PATIENCE_S, Process, free_port, program_for, wait_until
+from stack import BACKING_OFF, PATIENCE_S, Process, free_port, program_for, wait_until
 
 SECRET = "known-to-the-proxy-and-the-ui"
 DOUBLE_SUBMIT_S = 0.52  # the web UI rejects a reviewer's next decision for half a second
@@ -253,7 +253,7 @@ def run_jobs(stack, batch, *members):
         )
         return len(found) == len(ids) and [found[id] for id in ids]
 
-    return wait_until(numbers, what=f"the outcomes of batch {batch}")
+    return wait_until(numbers, every_s=BACKING_OFF, what=f"the outcomes of batch {batch}")
 
 
 def decisions(stack, *numbers, columns="verdict"):
