@@ -10,6 +10,8 @@ from money import submit
 from reviews import decide, review_of, set_undo_seconds
 from stack import own_config, wait_until
 
+pytestmark = pytest.mark.weekly
+
 GEMINI = {
     "DRAFTMILL_MODELS_DRAFTING_ID": "gemini-4-argon",
     "DRAFTMILL_MODELS_DRAFTING_API": "gemini",
@@ -110,7 +112,6 @@ def test_an_invalid_setting_is_rejected(stack, words):
     golden(lines_with(done.stdout + done.stderr, "batch_"))
 
 
-@pytest.mark.weekly
 def test_submit_warns_of_rounds_and_of_deadlines(unused):
     def forecast(*words):
         jobs = [job(f"many-{i:03}") for i in range(120)] + [
@@ -164,7 +165,6 @@ def test_too_many_rounds_are_refused_wherever_the_budget_and_the_option_come_fro
     assert not unused.consume("draftmill.jobs")
 
 
-@pytest.mark.weekly
 def test_only_the_writers_use_the_flex_tier_and_the_next_forecast_shows_both_costs(unused):
     unused.start_worker()
     jobs = [

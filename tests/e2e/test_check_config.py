@@ -8,6 +8,8 @@ from golden import golden
 from jobs import job
 from stack import Stack, own_config, replace_in
 
+pytestmark = pytest.mark.weekly
+
 CONFIG = ["--config", "config/draftmill.yaml"]
 
 
@@ -242,7 +244,6 @@ def test_an_unreachable_database_has_its_own_exit_status(stack):
     assert (done.returncode, done.stdout) == (69, "") and "/nowhere" in done.stderr
 
 
-@pytest.mark.weekly
 def test_the_printed_script_creates_the_same_schema(stack):
     stack.sql("CREATE DATABASE printed")
     printed = f"{stack.conninfo} dbname=printed"

@@ -11,6 +11,8 @@ from manuals import blocks
 from stack import PATIENCE_S, replace_in
 from test_project import ANSWERS, empty, project  # noqa: F401 - fixtures
 
+pytestmark = pytest.mark.weekly
+
 TRY = "try --profile reminders --first 2 invoices.csv"
 SECRET = "sk-4f9a1c77e0b2d8356a/c1e94b07d2f6a8315c9e+0b7d42"
 
@@ -78,7 +80,6 @@ def test_try_prints_the_prices_in_effect(project):
     assert re.search(r"dearer: \$2.00 .*\$10.00 .*2023-01-02$", output, re.M)
 
 
-@pytest.mark.weekly
 def test_try_waits_longer_than_a_worker_would_keep_the_job(stack, project):
     errors = [(429, {"Retry-After": "61"}, '{"error": "slow down"}'), None, None]
     with Gateway(stack.model.url, refuse=lambda *_: errors and errors.pop()) as gateway:

@@ -16,6 +16,8 @@ from stack import DRAFTMILL, ROOT
 from stand_in import Project
 from ui import WebUI, suggested_budget
 
+pytestmark = pytest.mark.weekly
+
 FACTOR = 2
 MAILING = yaml.safe_load(pathlib.Path(ROOT, "tests/bench/prompt-cost.yaml").read_text())
 STANDARD = {"draft": {"text": "Dear {{customer}}, your {{plan}} plan renews soon."}}
@@ -61,7 +63,6 @@ def test_a_project_from_init(tmp_path):
     assert_close(float(re.search(r"\$(\S+)", summary)[1]), sum(r["cost_usd"] for r in results))
 
 
-@pytest.mark.weekly
 def test_a_batch_on_the_simulator(stack):
     jobs = [job(f"a{i}", "tone" if i % 4 == 0 else "clean") for i in range(20)]
 

@@ -19,6 +19,8 @@ from jobs import drain, job, send, wait_ended
 from patience import avoid_midnight
 from stack import DRAFTMILL, ROOT, Process, own_config, replace_in, wait_until
 
+pytestmark = pytest.mark.weekly
+
 N = 10  # refined jobs in each batch
 BATCHES = ("wins", "place", "losses", "kill", "budget", "garbage", "day")
 MICRO_USD_A_CALL = 150  # 1,000 input and 100 output tokens, at the prices of the model `critiquing`
@@ -261,14 +263,12 @@ def test_the_stricter_critic_warns_from_a_tenth_on(stack, unjudged, server):
     ) in text_of(server.asked[0]["messages"][0])
 
 
-@pytest.mark.weekly
 def test_without_a_batch_it_takes_the_last_days(stack, unjudged, server):
     stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'garbage-0'")
     assert json.loads(stack.draftmill("judge", "--json").stdout)["loop"]["n"] == N * len(BATCHES)
     stack.draftmill("verify")
 
 
-@pytest.mark.weekly
 def test_a_round_after_revise_is_not_sampled(own_stack):
     """The review has no text, so its round writes and refines a first draft of its own."""
     stack, as_worker = own_stack, {**own_stack.settings, "TEST_SPEEDUP": "1"}
@@ -330,7 +330,6 @@ def evaluated(own_stack):
         yield stack, server, json.loads(done.stdout)["evaluation"]
 
 
-@pytest.mark.weekly
 def test_an_evaluation_is_judged_against_its_baseline(evaluated):
     stack, server, evaluation = evaluated
     server.opinion = lambda user: {
@@ -419,7 +418,6 @@ def test_live_reports_the_line_of_an_error(stack, server, tmp_path, old, new, li
     golden(lines_with(done.stdout, "critic-test.yaml"))
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "samples", sorted(glob.glob("*/*/critic-test.yaml", root_dir=f"{ROOT}/config"))
 )

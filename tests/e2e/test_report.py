@@ -15,6 +15,8 @@ from recount import assert_worth, finished_jobs, has_passed, n_high_stakes, resu
 from stack import own_config
 from test_check_tools import FAILS, NO_SANDBOX, TONE
 
+pytestmark = pytest.mark.weekly
+
 PROFILE = """
 limits: {max_cost_usd: 1.00, max_total_tokens: 200000}
 checks:
@@ -208,7 +210,6 @@ def test_the_audit_trail_is_consistent(stack):
     verify.everything(stack)
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("batch", VARIANTS)
 def test_the_control_equals_a_real_run_in_one_shot_mode(stack, reports, batch):
     control, loop = compared(reports[batch])
@@ -326,7 +327,6 @@ def test_the_report_quotes_the_flagged_passage(stack):
     assert re.search(r'^  critic +tone +\d+ +\d+\n    "You should have read', text, re.M)
 
 
-@pytest.mark.weekly
 def test_rollups_change_neither(stack, reports, copied_database):
     stack.sql("call draftmill.drain_rollup_queue()")
     assert {batch: report(stack, batch) for batch in VARIANTS} == reports

@@ -21,6 +21,8 @@ from relay import Relay
 from stack import Stack, own_config, wait_until
 from ui import WebUI
 
+pytestmark = pytest.mark.weekly
+
 HOSTILE = '"><b>x'
 
 
@@ -146,7 +148,6 @@ def test_only_operators_begin_with_the_dashboard(planted):
         assert ana.get(path).status == 403
 
 
-@pytest.mark.weekly
 def test_what_needs_a_person_is_listed_until_it_is_done(own_stack):
     stack = own_stack
     avoid_midnight()
@@ -191,7 +192,6 @@ def billed():
         yield stack
 
 
-@pytest.mark.weekly
 def test_spending_adds_up_to_the_providers_bill(billed):
     stack, m = billed, Month(billed, "a")
 
@@ -254,7 +254,6 @@ def test_spending_adds_up_to_the_providers_bill(billed):
         assert amounts(olga.get("/dashboard").text_of("#batches")) == [spent]
 
 
-@pytest.mark.weekly
 def test_a_text_that_is_kept_for_a_corrected_address_counts_once(billed):
     stack, m = billed, Emails(billed, "a")
     row = reminder("a-1")
@@ -273,7 +272,6 @@ def test_a_text_that_is_kept_for_a_corrected_address_counts_once(billed):
     assert counts["batch=a&status=dropped"] == counts["batch=a&email=queued"] == 1
 
 
-@pytest.mark.weekly
 def test_unfinished_jobs_count_and_lost_responses_are_told_apart(billed):
     stack = billed
     stack.model.control("hang", of='"severity"')

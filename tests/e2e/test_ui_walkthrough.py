@@ -246,6 +246,7 @@ def test_a_csv_file_becomes_a_checked_released_and_downloaded_batch(stack, downl
     ) == [("met", len(released), False, "olga", "draftmill_operator")]
 
 
+@pytest.mark.weekly
 def test_an_evaluation_starts_from_the_batch_page(stack, evaluation):
     assert stack.sql("SELECT baseline, profile FROM draftmill.evaluation") == [("may", PROFILE)]
 
