@@ -1,10 +1,11 @@
 -- The hash chains of what people do: batch changes, scores, withdrawals, erasures and so on.
 --
--- A table joins by getting the trigger `chain` in triggers.sql. For each new row, the trigger
--- appends a link with the row's digest to the chain of its job or, if it has no job_no, of its
--- batch. Rows that have neither share one chain, under the empty batch name. The links are in a
--- table of their own, so a row that is deleted leaves its link behind, even if it was the newest or
--- its whole table was emptied.
+-- A table joins by getting the trigger `chain` in triggers.sql. For each new row of a statement,
+-- the trigger appends a link with the row's digest to the chain of its job or, if it has no job_no,
+-- of its batch. Rows that have neither share one chain, under the empty batch name. The links are
+-- in a table of their own, so a row that is deleted leaves its link behind, even if it was the
+-- newest or its whole table was emptied. Only the owner can insert directly into a partition, which
+-- bypasses the trigger, so that `verify` reports the row.
 --
 -- Appending takes no lock. A link follows the newest one that its transaction can see, so two
 -- concurrent actions may follow the same link.
@@ -12,47 +13,57 @@
 -- The digest of a row's plain columns, and the seal of its @personal ones, which is null if they
 -- are. Null columns are left out, so adding a column without a default keeps old links valid.
 -- The caller pins the settings that affect to_jsonb().
-create or replace function hash_action(table_name text, action jsonb, personal text[],
-	out digest bytea, out seal bytea)
-language plpgsql stable as $$
-declare
-	whole constant jsonb := jsonb_strip_nulls(action);
-begin
-	digest := hash_of(table_name, hash_field((whole - personal)::text));
-	if whole ?| personal then
-		seal := hash_of('seal',
+drop function if exists hash_action;
+create or replace function hash_action(table_name text, action jsonb, personal text[])
+returns table (digest bytea, seal bytea) language sql stable as $$
+	select hash_of(table_name, hash_field((whole - personal)::text)),
+		case when whole ?| personal then hash_of('seal',
 			(select salt from job where job_no = (whole ->> 'job_no')::bigint),
-			hash_field(whole::text));
-	end if;
-end $$;
+			hash_field(whole::text)) end
+	from (select jsonb_strip_nulls(action) offset 0) once (whole)
+$$;
 
 create or replace function link_hash(l chain_link) returns bytea language sql stable
 	return hash_of('chain_link', l.previous, hash_field(l.link_no), hash_field(l.job_no),
 		hash_field(l.batch), hash_field(l.table_name), l.digest, l.seal);
 
-create or replace function append_link() returns trigger
+-- Completes link @l. It follows @earlier, or the stored link that it names if @earlier is null.
+create or replace function follow_link(earlier chain_link, l chain_link) returns chain_link
+language plpgsql immutable as $$
+begin
+	l.previous := coalesce(earlier.hash, l.previous);
+	l.hash := draftmill.link_hash(l);
+	return l;
+end $$;
+
+-- Over a window of the new links of one chain, this makes each of them follow the one before.
+create or replace aggregate chained(chain_link) (sfunc = follow_link, stype = chain_link);
+
+-- If the trigger has an argument, a row is chained only once the column of that name is set.
+create or replace function append_links() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp set timezone = 'UTC'
 set bytea_output = 'hex' as $$
 declare
-	action constant jsonb := to_jsonb(new);
-	parent constant regclass := coalesce(pg_partition_root(tg_relid), tg_relid);
-	l chain_link;
+	personal constant text[] := array(select * from personal_columns(tg_relid));
 begin
-	l.link_no := nextval('chain_link_no');
-	l.table_name := parent;
-	l.job_no := action ->> 'job_no';
-	if l.job_no is not null then
-		l.previous := (select hash from chain_link where job_no = l.job_no
-			order by link_no desc limit 1);
-	else
-		l.batch := coalesce(action ->> 'batch', '');
-		l.previous := (select hash from chain_link where batch = l.batch
-			order by link_no desc limit 1);
+	if not exists (select from added) then
+		return null;
 	end if;
-	select * into l.digest, l.seal
-	from hash_action(l.table_name, action, array(select personal_columns(parent))::text[]);
-	l.hash := link_hash(l);
-	insert into chain_link values (l.*);
+	with actions as materialized (
+		select nextval('chain_link_no') as link_no, action,
+			(action ->> 'job_no')::bigint as job_no,
+			case when action ->> 'job_no' is null
+				then coalesce(action ->> 'batch', '') end as batch
+		from (select to_jsonb(added) from added offset 0) once (action)
+		where tg_nargs = 0 or action ->> tg_argv[0] is not null)
+	insert into chain_link select (link).* from (
+		select chained(row(link_no, job_no, batch, tg_table_name, digest, seal, coalesce(
+				(select hash from chain_link l where l.job_no = a.job_no
+					order by link_no desc limit 1),
+				(select hash from chain_link l where l.batch = a.batch
+					order by link_no desc limit 1)), null)::chain_link)
+			over (partition by job_no, batch order by link_no) as link
+		from actions a, hash_action(tg_table_name, action, personal)) links;
 	return null;
 end $$;
 
@@ -67,15 +78,15 @@ declare
 	condition text;
 begin
 	for chained, condition in
-		select tgrelid, substring(pg_get_triggerdef(oid) from ' WHEN (.*) EXECUTE ')
-		from pg_trigger where tgfoid = 'append_link'::regproc and tgparentid = 0
+		select tgrelid, substring(encode(tgargs, 'escape') from '^\w+') || ' is not null'
+		from pg_trigger where tgfoid = 'append_links'::regproc and tgname = 'chain'
 	loop
 		-- If the table lacks job_no or batch, the name refers to the column of `absent`.
 		return query execute format($query$
 			select t.job_no, case when t.job_no is null then t.batch end, $5, h.*
 			from (select null::bigint, ''::text) absent (job_no, batch),
-				lateral (select job_no, batch, to_jsonb(new) as action
-					from %s new where %s) t,
+				lateral (select job_no, coalesce(batch, '') as batch,
+					to_jsonb(new) as action from %s new where %s) t,
 				hash_action($5, action, $6) h
 			where t.job_no between $1 and $2 and ($3 is null or t.job_no = any($3))
 				or t.job_no is null and ($3 is null or t.batch = $4)

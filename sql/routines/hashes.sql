@@ -89,6 +89,14 @@ begin
 	return coalesce((select is_intact from v_output_integrity where job_no = number), false);
 end $$;
 
+-- Those of these jobs for which output_is_intact() is true.
+create or replace function intact_outputs(numbers bigint[]) returns setof bigint
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return query select number from unnest(numbers) as number
+	where (select is_intact from v_output_integrity where job_no = number);
+end $$;
+
 -- ---- privileges ----
 
 grant execute on routine hash_field(text), hash_field(bigint), hash_field(boolean),

@@ -19,14 +19,15 @@ begin
 end $$;
 
 -- Erases the address of each test copy that went to @person, and returns their number. The time
--- zone is that of append_link().
+-- zone is that of append_links().
 create or replace function erase_test_copies(person text) returns bigint
 language sql set search_path = draftmill, pg_temp set timezone = 'UTC' set enable_seqscan = on as $$
 	with erased as (
 		update test_copy c set address = null
 		where is_address(person)
 			and has_address(hash_field(address), (select fold_case(unescape(person))))
-		returning job_no, (hash_action('test_copy', to_jsonb(c), '{address}')).digest),
+		returning job_no,
+			(select digest from hash_action('test_copy', to_jsonb(c), '{address}'))),
 	recorded as (insert into test_copy_erasure (job_no, digest) table erased)
 	select count(*) from erased
 $$;

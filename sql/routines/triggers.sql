@@ -61,47 +61,34 @@ create or replace trigger enqueue_rollup after insert on replacement referencing
 	for each statement execute function enqueue_rollup();
 
 -- The tables of what people do. Decisions and undos are in the hash chain of their review instead.
-create or replace trigger chain after insert on batch_change
-	for each row execute function append_link();
-create or replace trigger chain after insert on batch_release
-	for each row execute function append_link();
-create or replace trigger chain after insert on cancellation
-	for each row execute function append_link();
-create or replace trigger chain after insert on dropped_month
-	for each row execute function append_link();
-create or replace trigger chain after insert on email_event
-	for each row execute function append_link();
-create or replace trigger chain after insert on erasure
-	for each row execute function append_link();
-create or replace trigger chain after insert on judge_sample
-	for each row execute function append_link();
-create or replace trigger chain after insert on profile
-	for each row execute function append_link();
-create or replace trigger chain after insert on profile_retirement
-	for each row execute function append_link();
-create or replace trigger chain after insert on refusal
-	for each row execute function append_link();
-create or replace trigger chain after insert on replacement
-	for each row execute function append_link();
-create or replace trigger chain after insert on sample
-	for each row execute function append_link();
-create or replace trigger chain after insert on score
-	for each row execute function append_link();
-create or replace trigger chain after insert on spot_check
-	for each row execute function append_link();
-create or replace trigger chain after insert on test_copy
-	for each row execute function append_link();
-create or replace trigger chain after insert on test_copy_erasure
-	for each row execute function append_link();
-create or replace trigger chain after insert on withdrawal
-	for each row execute function append_link();
+-- A table that is listed with a column is chained when its single update sets that column.
+do $$
+declare
+	template constant text := 'create or replace trigger %I after %s on %I '
+		'referencing new table as added for each statement '
+		'execute function append_links(%s)';
+	name text;
+	last_column text;
+begin
+	for name, last_column in
+		select unnest(array['batch_change', 'batch_release', 'cancellation',
+			'dropped_month', 'email_event', 'erasure', 'judge_sample', 'profile',
+			'profile_retirement', 'refusal', 'replacement', 'sample', 'score',
+			'spot_check', 'test_copy', 'test_copy_erasure', 'withdrawal']), null
+		union all values ('evaluation', 'n_rejected'), ('judgment', 'verdict'),
+			('submission', 'abandoned_at')
+	loop
+		-- Replacing a row trigger of 0.3.0 would leave its copies on the partitions.
+		if exists (select from pg_trigger own join pg_trigger c on c.tgparentid = own.oid
+			where own.tgrelid = name::regclass and own.tgname = 'chain')
+		then
+			execute format('drop trigger chain on %I', name);
+		end if;
+		execute format(template, 'chain', 'insert', name, last_column);
+		if last_column is not null then
+			execute format(template, 'chain_update', 'update', name, last_column);
+		end if;
+	end loop;
+end $$;
 
--- The rows of these three are chained when their single update completes them.
-create or replace trigger chain after insert or update on evaluation
-	for each row when (new.n_rejected is not null) execute function append_link();
-
-create or replace trigger chain after insert or update on judgment
-	for each row when (new.verdict is not null) execute function append_link();
-
-create or replace trigger chain after insert or update on submission
-	for each row when (new.abandoned_at is not null) execute function append_link();
+drop function if exists append_link;

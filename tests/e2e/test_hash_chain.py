@@ -290,6 +290,23 @@ def test_deleting_a_row_with_its_link_breaks_the_chain(stack):
         golden(lines_with(stack.draftmill("verify", check=False).stdout, "chain_link"))
 
 
+def test_the_rows_of_one_statement_follow_each_other_in_their_chains(stack, copied_database):
+    ((last,),) = stack.sql("SELECT max(link_no) FROM draftmill.chain_link")
+    stack.sql(
+        "INSERT INTO draftmill.cancellation (job_no, batch, reason, actor) SELECT job_no, batch,"
+        " 'absent', 'Ana' FROM generate_series(1, 3), (VALUES (NULL, 'may'), (NULL, 'july'), (NULL,"
+        " NULL), ((SELECT max(job_no) FROM draftmill.withdrawal), 'may')) v (job_no, batch)"
+    )
+    follows = stack.sql(
+        "SELECT follows FROM (SELECT link_no, previous IS NOT DISTINCT FROM lag(hash) OVER"
+        " (PARTITION BY job_no, batch ORDER BY link_no) AS follows FROM draftmill.chain_link) l"
+        " WHERE link_no > %s",
+        [last],
+    )
+    assert follows == [(True,)] * 12
+    assert not detected(stack)
+
+
 def test_a_published_withdrawal_cannot_be_deleted_with_its_link(stack):
     stack.sql("SELECT draftmill.withdraw(job_no) FROM draftmill.job WHERE id = 'stranger'")
     drain(stack, env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker")})

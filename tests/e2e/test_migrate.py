@@ -213,11 +213,12 @@ def test_routine_files_can_be_applied_again_safely():
         definitions, grants = (
             re.sub(r"\$\$.*?\$\$|--[^\n]*", "", part, flags=re.S) for part in (definitions, grants)
         )
-        kinds = "trigger" if path.name == "triggers.sql" else "(function|procedure|view)"
+        kinds = "(function|procedure|aggregate|view)"
+        allowed = f"create or replace {kinds}|drop {kinds} if exists|comment on"
+        if path.name == "triggers.sql":
+            allowed = "create or replace trigger|drop (trigger|function) if exists|do"
         for statement in definitions.split(";")[:-1]:
-            assert re.match(
-                rf"\s*(create or replace {kinds}|drop {kinds} if exists|comment on) ", statement
-            ), name(path)
+            assert re.match(rf"\s*({allowed}) ", statement), name(path)
             assert not re.search(r"\bcascade\b", statement, re.I), name(path)
         assert all(statement.split()[0] == "grant" for statement in grants.split(";")[:-1]), name(
             path
