@@ -142,9 +142,17 @@ begin
 	if not exists (select from profile where send is not null) then
 		return;
 	end if;
+	with emailed as materialized (
+		select j.* from unnest(jobs) as number, lateral (
+			select job_no, batch, at, topic, partition, "offset", not_after from job j
+			where job_no = number and (select send is not null from profile p
+				where p.profile_sha = j.profile_sha) offset 0) j)
 	insert into email (job_no, batch, epoch_no, due_at, expires_at)
 	select job_no, coalesce(batch, ''),
-		case when has_lost_commits(batch) or batch is null and exists (
+		case when batch = any(array(select batch
+				from (select distinct batch from emailed offset 0) b
+				where has_lost_commits(batch)))
+			or batch is null and exists (
 			select from epoch e where loss is not null and (j.at < began_at or exists (
 				select from json_to_recordset(topic_ends::json)
 					t (topic text, partition int, "end" bigint)
@@ -152,8 +160,7 @@ begin
 					and j."offset" < t."end")))
 			then 0 else (select max(epoch_no) from epoch) end,
 		now(), least(not_after, now() + interval '72 hours')
-	from job j where job_no = any(jobs)
-		and (select send is not null from profile p where p.profile_sha = j.profile_sha);
+	from emailed j;
 end $$;
 
 -- Locks a job and its email without waiting. Returns null if that fails, or if there is no email.

@@ -313,24 +313,44 @@ begin
 		or exists (select from releasing_batches());
 end $$;
 
--- Decides what becomes of a claimed output, and returns the action of claim_outputs() or null.
--- Unless its batch @is_releasing, an output that is still on hold was claimed for its deadline.
-create or replace function settle_output(number bigint, is_releasing boolean) returns text
-language plpgsql as $$
+drop function if exists settle_output;
+
+-- Releases or withdraws the claimed outputs of these jobs, and returns the rows of claim_outputs().
+-- Unless their batch @is_releasing, those that are still on hold were claimed for their deadline.
+create or replace function settle_outputs(numbers bigint[], is_releasing boolean)
+returns table (number bigint, action text) language plpgsql as $$
 declare
-	why constant text := (select reason from withdrawal where job_no = number);
-	blocker text := review_blocker(number);
+	intact constant bigint[] := array(select intact_outputs(numbers) where is_releasing);
+	released bigint[] := '{}';
+	obstacle text;
+	has_kept_approval boolean;
 begin
-	if why is not null then
-		return case when exists (select from release where job_no = number) then 'withdrawn'
-			when why = 'defect' and blocker is null then 'review' end;
-	elsif blocker is null and not is_releasing then
-		blocker := 'expired';
-	elsif blocker is null and output_is_intact(number) then
-		return case when return_stale_approval(number) then null else 'released' end;
-	end if;
-	perform add_withdrawal(number, coalesce(blocker, 'altered'), 'draftmill', null);
-	return null;
+	for number, action, obstacle, has_kept_approval in
+		select n, case when b.job_no is null then null -- its month was dropped
+				when w.reason is null then 'released'
+				when (select true from release where job_no = n) then 'withdrawn'
+				when w.reason = 'defect' and blocker is null then 'review' end,
+			coalesce(blocker, case when not is_releasing then 'expired'
+				when n <> all(intact) then 'altered' end),
+			(select kept::json ->> 'approval_no' is not null from job where job_no = n)
+		from unnest(numbers) n
+		left join lateral (select job_no, blocker from v_review_blocker
+			where job_no = n offset 0) b on true
+		left join lateral (select reason from withdrawal where job_no = n offset 0) w on true
+	loop
+		if action = 'released' then
+			if obstacle is not null then
+				perform add_withdrawal(number, obstacle, 'draftmill', null);
+				action := null;
+			elsif has_kept_approval and return_stale_approval(number) then
+				action := null;
+			else
+				released := released || number;
+			end if;
+		end if;
+		return next;
+	end loop;
+	perform release_output(variadic released);
 end $$;
 
 -- Takes up to @max_rows outputs of one releasing batch from the queue, and as many that are due.
@@ -349,89 +369,100 @@ declare
 		where batch = any(array(select releasing_batches()))
 		order by random() limit 1 for update skip locked);
 	is_releasing boolean;
-	released bigint[] := '{}';
-	n_taken int;
-	n_bytes bigint;
+	locked bigint[];
+	taken bigint[];
 begin
 	foreach is_releasing in array array[false, true] loop
-		n_taken := 0;
-		n_bytes := 0;
-		-- There is no limit, because a person may have locked any number of the first ones.
-		for number in
+		-- The limit comes last, because a person may have locked any number of the first.
+		locked := array(select n from (
 			(select job_no from output_queue where not is_releasing and due_at <= now()
 				order by due_at)
 			union all
 			-- With `=` instead of `between`, the planner may scan all held outputs.
 			(select job_no from output_queue
 				where is_releasing and batch between name and name
-				order by batch, job_no)
-		loop
-			perform from job where job_no = number for update skip locked;
-			continue when not found and exists (select from job where job_no = number);
+				order by batch, job_no) offset 0) queued (n)
 			-- An event must not overtake the job's earlier ones.
-			continue when exists (select from queue where job_no = number);
-			delete from output_queue
-				where job_no = number and (is_releasing or due_at <= now());
-			continue when not found;
-			action := case when exists (select from job where job_no = number)
-				then settle_output(number, is_releasing) end; -- else it was dropped
-			if action = 'released' then
-				released := released || number;
-			end if;
-			return next;
-			n_taken := n_taken + 1;
-			n_bytes := n_bytes + coalesce((
-				select octet_length(payload) + octet_length(body)
-				from job join output using (job_no) where job_no = number), 0);
-			exit when n_taken = max_rows or n_bytes > 4 << 20; -- all are loaded
-		end loop;
+			where case when (select true from queue where job_no = n limit 1) then false
+				else coalesce((select true from job where job_no = n
+						for update skip locked),
+					(select false from job where job_no = n), true) end
+			limit max_rows);
+		continue when locked = '{}';
+		-- This sees what was committed before the locks were taken. All it takes is loaded.
+		with sized as (
+			select n, sum((select octet_length(payload) + octet_length(body)
+					from job join output using (job_no) where job_no = n))
+				over (rows between unbounded preceding and 1 preceding) as n_before
+			from unnest(locked) n
+			where (select true from queue where job_no = n limit 1) is null),
+		gone as (
+			delete from output_queue where job_no = any(array(
+					select n from sized where coalesce(n_before, 0) <= 4 << 20))
+				and (is_releasing or due_at <= now())
+			returning job_no)
+		select array_agg(job_no) into taken from gone;
+		return query select * from settle_outputs(taken, is_releasing);
 	end loop;
-	perform release_output(variadic released);
 end $$;
 
--- What a worker needs for the @action of a claimed output. `people` has the event's members about
+-- What a worker needs for the @actions of claimed outputs. `people` has the event's members about
 -- who did it. For a review, `body` and `fields` are the text without its templates.
+create or replace function load_outputs(numbers bigint[], actions text[])
+returns table (stored job, outcome_head bytea, output_hash bytea, body text, fields text,
+	people text, remark text, round_no bigint, is_withdrawal boolean, format text,
+	erased_id text, is_emailed boolean)
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	return query with claimed as materialized (
+		select n, action, (select j from job j where job_no = n) as j
+		from unnest(numbers, actions) c (n, action)),
+	formats as materialized (
+		select jsonb_object_agg(sha::text, (select p.body::json ->> 'format' from profile p
+			where profile_sha = sha)) as by_version
+		from (select distinct (j).profile_sha from claimed) versions (sha))
+	select j, o.head, t.hash, case when action = 'review' then bare.body else t.body end::text,
+		case when action = 'review' then bare.fields else t.fields end,
+		json_strip_nulls(case when action = 'released' then (
+				select json_build_object('released_by', actor,
+					'released_by_login', c.login, 'reviewer', a.reviewer,
+					'login', a.login, 'override', a.override)
+				from batch_change c where batch = (j).batch and hold = 'released'
+				order by change_no limit 1)
+			else (select json_build_object('reason', reason, 'withdrawn_by', actor,
+					'login', login, 'note', note)
+				from withdrawal where job_no = n) end)::text,
+		case when action = 'review'
+			then (select note::text from withdrawal where job_no = n) end,
+		case when action = 'review' then allocate_job_numbers() end, action = 'withdrawn',
+		(select by_version from formats) ->> (j).profile_sha::text,
+		(select id::text from erased_output where job_no = n),
+		(select true from email where job_no = n) is not null
+	from claimed
+	left join lateral (select head, draft_no from outcome where job_no = n offset 0) o on true
+	left join lateral (select * from output where job_no = n offset 0) t on true
+	left join lateral (select * from v_approval where job_no = claimed.n limit 1) a on true
+	left join lateral (
+		select e.body, e.fields from current_decision(claimed.n) e
+		where action = 'review' and verdict = 'edit'
+		union all
+		select d.body, d.fields from draft d
+		where action = 'review' and (job_no, draft_no) = (n, o.draft_no) limit 1) bare on true;
+end $$;
+
+-- The same for one output, for workers of 0.3.0.
 create or replace function load_output(number bigint, action text, out outcome_head bytea,
 	out output_hash bytea, out body text, out fields text, out people text, out remark text,
 	out round_no bigint, out is_withdrawal boolean)
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
-declare
-	approval constant decision := current_decision(number);
-	w withdrawal;
-	best_no smallint;
-begin
-	select head, draft_no into outcome_head, best_no from outcome where job_no = number;
-	select t.hash, t.body, t.fields into output_hash, body, fields
-		from output t where job_no = number;
-	is_withdrawal := action = 'withdrawn';
-	if action = 'released' then
-		select json_strip_nulls(json_build_object('released_by', actor,
-				'released_by_login', c.login, 'reviewer', a.reviewer,
-				'login', a.login, 'override', a.override))
-			into people from batch_change c left join v_approval a on a.job_no = number
-			where batch = (select batch from job where job_no = number)
-				and hold = 'released'
-			order by change_no limit 1;
-		return;
-	end if;
-	select * into w from withdrawal where job_no = number;
-	people := json_strip_nulls(json_build_object('reason', w.reason, 'withdrawn_by', w.actor,
-		'login', w.login, 'note', w.note));
-	if action = 'review' then
-		remark := w.note;
-		round_no := allocate_job_numbers();
-		select d.body, d.fields into body, fields
-			from draft d where job_no = number and draft_no = best_no;
-		if approval.verdict = 'edit' then
-			body := approval.body;
-			fields := approval.fields;
-		end if;
-	end if;
-end $$;
+language sql as $$
+	select outcome_head, output_hash, body, fields, people, remark, round_no, is_withdrawal
+	from draftmill.load_outputs(array[number], array[action])
+$$;
 
 -- ---- privileges ----
 
-grant execute on routine outputs_are_due, claim_outputs, load_output to draftmill_worker;
+grant execute on routine outputs_are_due, claim_outputs, load_outputs, load_output
+	to draftmill_worker;
 grant execute on routine hold_batch, release_batch, withdraw, withdraw_expected
 	to draftmill_worker, draftmill_operator;
 grant execute on routine hold_of, withdrawal_message, cancellation_reason

@@ -2,7 +2,7 @@
 --
 -- Three kinds of routines read the fact tables (outcome, review_end, release, withdrawal,
 -- cancellation) themselves, so check them when you change what a state means:
---   * Those that change a job, such as withdraw() and settle_output(), test the few facts that
+--   * Those that change a job, such as withdraw() and settle_outputs(), test the few facts that
 --     allow the change while they hold the job's lock.
 --   * Those that count many jobs, such as job_rollups() and job_counts(), use the facts, the queues
 --     and the rollups, because deriving the state of each job would take too long.

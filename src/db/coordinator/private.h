@@ -82,7 +82,7 @@ struct output_work {
 	void *owner;
 	struct claimed_output *claimed; /* by the open transaction; in its arena */
 	int n_claimed;
-	int n_taken; /* from the queue, including those that need nothing more */
+	bool took_any; /* from the queue, including outputs that need nothing more */
 };
 
 /* collect.c */
@@ -199,9 +199,9 @@ void load_next(struct coordinator *);
 void coordinator_update_batches(struct coordinator *);
 
 /* ---- reviews.c ---- */
-/* These two add statements to an interactive operation. The event is queued for this worker. The
+/* These two add statements to an interactive operation. Events are queued for this worker. The
  * round is an orphan, so any worker with free capacity begins it. */
-void op_add_event(struct coordinator *, struct op *, const struct outbox_row *);
+void op_add_events(struct coordinator *, struct op *, const struct outbox_row *, int n);
 void op_add_round(struct op *, const struct round *);
 
 /* ---- rollups.c ---- */

@@ -106,18 +106,25 @@ static void log_failure(const struct coordinator *f, const struct op *op)
 
 /* ---- reviews that are due ---- */
 
-void op_add_event(struct coordinator *f, struct op *op, const struct outbox_row *event)
+void op_add_events(struct coordinator *f, struct op *op, const struct outbox_row *event, int n)
 {
-	op_insert(op, &outbox_table, event);
+	static const struct column job_no = COLUMN(BIGINT, struct outbox_row, job_no),
+				   kind = COLUMN(TEXT, struct outbox_row, kind);
+
+	if (n == 0)
+		return;
+	op_insert(op, &outbox_table, event, n);
 	SEND(op, "queue",
-	     "insert into draftmill.queue (job_no, kind, worker_id) values ($1, $2, $3)",
-	     OP_INT(event->job_no), pg_param_text(event->kind), OP_INT(f->worker_id));
+	     "insert into draftmill.queue (job_no, kind, worker_id)"
+	     " select unnest($1), unnest($2), $3",
+	     op_array(op, &job_no, event, sizeof(*event), n),
+	     op_array(op, &kind, event, sizeof(*event), n), OP_INT(f->worker_id));
 }
 
 void op_add_round(struct op *op, const struct round *round)
 {
-	op_insert(op, &key_table, &round->key);
-	op_insert(op, &job_table, &round->job);
+	op_insert(op, &key_table, &round->key, 1);
+	op_insert(op, &job_table, &round->job, 1);
 	SEND(op, "queue_round", "insert into draftmill.queue (job_no, kind) values ($1, 'run')",
 	     OP_INT(round->job.job_no));
 }
@@ -125,14 +132,13 @@ void op_add_round(struct op *op, const struct round *round)
 static void store_ending(struct coordinator *f, struct op *op, const struct review *r)
 {
 	if (r->ending.output)
-		op_insert(op, &output_table, &r->ending.output->row);
+		op_insert(op, &output_table, &r->ending.output->row, 1);
 	if (!r->ending.closed_reason.p)
 		SEND(op, "settle", "select draftmill.settle_decision($1, $2::int)",
 		     OP_INT(r->job.job_no), OP_INT(r->decision.n));
 	if (r->round)
 		op_add_round(op, r->round);
-	for (int i = 0; i < r->n_event; i++)
-		op_add_event(f, op, &r->event[i]);
+	op_add_events(f, op, r->event, r->n_event);
 }
 
 /* If the commit's result is lost, lost_rows.c finds the events in this worker's queue rows. */

@@ -37,23 +37,23 @@ void op_text(struct op *op, struct str text)
 	add_param(op, pg_param_text(arena_str(op->arena, text)));
 }
 
-static struct pg_param array_param(struct op *op, const struct column *column,
-				   const void *const *row, int n)
+struct pg_param op_array(struct op *op, const struct column *column, const void *array,
+			 size_t row_bytes, int n)
 {
-	struct buf array = BUF(SIZE_MAX / 2);
-	row_array(&array, column, row, n);
-	return (struct pg_param){row_array_oid(column), arena_take(op->arena, &array)};
+	const void **row = arena_array(op->arena, const void *, n);
+	struct buf bytes = BUF(SIZE_MAX / 2);
+
+	for (int i = 0; i < n; i++)
+		row[i] = (const char *)array + (size_t)i * row_bytes;
+	row_array(&bytes, column, row, n);
+	return (struct pg_param){row_array_oid(column), arena_take(op->arena, &bytes)};
 }
 
 void op_rows_of(struct op *op, const struct table *table, const void *array, size_t row_bytes,
 		int n)
 {
-	const void **row = arena_array(op->arena, const void *, n);
-
-	for (int i = 0; i < n; i++)
-		row[i] = (const char *)array + (size_t)i * row_bytes;
 	for (int i = 0; i < table->n_column; i++)
-		add_param(op, array_param(op, &table->column[i], row, n));
+		add_param(op, op_array(op, &table->column[i], array, row_bytes, n));
 }
 
 void op_send_with(struct op *op, const struct op_statement *s, const struct pg_param *param, int n)
@@ -69,13 +69,14 @@ void op_send_with(struct op *op, const struct op_statement *s, const struct pg_p
 	buf_release(&sql);
 }
 
-void op_insert(struct op *op, const struct table *table, const void *row)
+void op_insert_rows(struct op *op, const struct table *table, const void *array, size_t row_bytes,
+		    int n)
 {
 	struct pg_param *param = arena_array(op->arena, struct pg_param, table->n_column);
 	struct buf sql = BUF(SQL_BYTES_MAX);
 
 	for (int i = 0; i < table->n_column; i++)
-		param[i] = array_param(op, &table->column[i], &row, 1);
+		param[i] = op_array(op, &table->column[i], array, row_bytes, n);
 	row_insert(&sql, table);
 	pg_send(op->runner->pg, table->name, sql.p, param, table->n_column);
 	buf_release(&sql);

@@ -90,7 +90,12 @@ void op_rows_of(struct op *, const struct table *, const void *array, size_t row
 		     sizeof((struct pg_param[]){__VA_ARGS__}) / sizeof(struct pg_param))
 #define OP_INT(value) pg_param_int8((uint8_t[8]){0}, value)
 void op_send_with(struct op *, const struct op_statement *, const struct pg_param *, int n);
-void op_insert(struct op *, const struct table *, const void *row);
+/* Adds a statement that inserts an array of @n of the table's structs. */
+#define op_insert(op, table, array, n) op_insert_rows((op), (table), (array), sizeof(*(array)), (n))
+void op_insert_rows(struct op *, const struct table *, const void *array, size_t row_bytes, int n);
+/* Returns one column of such an array as a parameter, which lives as long as the operation. */
+struct pg_param op_array(struct op *, const struct column *, const void *array, size_t row_bytes,
+			 int n);
 /* Both free the last results and send what was added. @next receives the new results. */
 void op_then(struct op *, op_fn *next);
 void op_commit(struct op *, op_fn *next);
