@@ -75,6 +75,67 @@ language sql stable set enable_bitmapscan = off as $$
 		order by parked_for limit 10000) parked
 $$;
 
+-- The percentage of a table that is about 100 pages, or all of it.
+create or replace function sample_percent(of_table regclass) returns float8 language sql
+return 100 / greatest(1, pg_relation_size(of_table) / 8192 / 100.0);
+
+-- The submitted jobs that are on their way through Kafka, except those of paused batches, and when
+-- the first was submitted. It reads a sample, and takes the state of each submission from a few of
+-- its jobs. The fence prevents a lookup by batch, which would read all of that batch's rows.
+create or replace function kafka_backlog(out n_jobs bigint, out since timestamptz)
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	percent constant float8 := sample_percent('expected_job');
+begin
+	select coalesce(sum(n), 0) * 100 / percent, min((select at from submission s
+			where (s.submission_no, s.batch) = (g.submission_no, g.batch)))
+		into n_jobs, since
+	from (select submission_no, batch, count(*) as n, array_agg(key) as keys
+		from expected_job tablesample system (percent) repeatable (0)
+		where dead_letter_no is null and not is_replaced group by 1, 2 offset 0) g
+	where batch_is_running(batch) and exists (select from unnest(keys[:20]) as one,
+		lateral (select * from v_expected_job where key = one offset 0) e
+		where e.submission_no = g.submission_no and state in ('sending', 'unread'));
+end $$;
+
+-- For the workers' metrics: the unfinished jobs that are running or need only a worker, and the age
+-- of the oldest. The arguments are those of due_keys(). Above 10,000 waiting jobs, it counts a
+-- sample, because autovacuum's estimate would include paused batches and provider batches.
+create or replace function job_backlog(reasons text[], batches text[], names text[],
+	variants bigint[], out n_jobs bigint, out oldest_ms bigint)
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_bitmapscan = off set enable_sort = off as $$
+declare
+	due constant queue[] := array(select k from due_keys(reasons, batches, names, variants) k);
+	percent constant float8 := sample_percent('queue');
+	in_kafka constant record := kafka_backlog();
+	n_waiting bigint := count_due_jobs(reasons, batches, names, variants, 10000);
+	n_running bigint;
+	first_jobs bigint[]; -- of each worker, each key and the orphans
+begin
+	if n_waiting = 10000 then
+		select greatest(n_waiting, count(*) * 100 / percent) into n_waiting
+		from queue tablesample system (percent) repeatable (0)
+		where worker_id is null and kind = 'run' and (parked_for is null
+			or parked_until <= now()
+			and (parked_for, parked_batch, parked_name, parked_variant) in (
+				select parked_for, parked_batch, parked_name, parked_variant
+				from unnest(due)));
+	end if;
+	select coalesce(sum(n), 0), array_agg(first_no) into n_running, first_jobs
+	from (select count(*) as n, min(job_no) as first_no from queue
+		where worker_id is not null and parked_for is null and kind = 'run'
+		group by worker_id order by worker_id) workers;
+	first_jobs := first_jobs || array(select job_no from unnest(due)) || array(
+		select job_no from queue
+		where worker_id is null and parked_for is null and kind = 'run'
+		order by worker_id, kind = 'run', job_no limit 1);
+	n_jobs := in_kafka.n_jobs + n_waiting + n_running;
+	oldest_ms := 1000 * extract(epoch from now() - least(now(), in_kafka.since, (
+		select min((select at from job where job_no = number))
+		from unnest(first_jobs) as number)));
+end $$;
+
 -- Locks the oldest jobs, or the oldest events, that have no worker and are not parked. Events that
 -- an erasure is about to drop are left alone.
 create or replace function lock_orphans(are_jobs boolean, max_rows bigint) returns tid[]
@@ -169,6 +230,6 @@ from worker join worker_lease using (worker_id) where lease_until >= clock_times
 
 -- ---- privileges ----
 
-grant execute on routine due_keys, count_due_jobs, count_parked_jobs, lock_orphans, lock_due_jobs
-	to draftmill_worker;
+grant execute on routine due_keys, count_due_jobs, count_parked_jobs, job_backlog, lock_orphans,
+	lock_due_jobs to draftmill_worker;
 grant select on v_worker to draftmill_worker, draftmill_operator, draftmill_reader;

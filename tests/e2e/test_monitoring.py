@@ -3,6 +3,7 @@ import collections
 import concurrent.futures
 import contextlib
 import http.client
+import json
 import os
 import re
 import resource
@@ -403,6 +404,36 @@ def test_an_unavailable_model_and_parked_jobs(fresh):
     wait_ended(fresh, *(f"web-parked-{i}" for i in range(6)))
     wait_until(lambda: not any(metrics(port)["model_unavailable"].values()))
     assert sum(metrics(port)["probe_cost_usd_total"].values()) > 0
+
+
+def test_every_worker_reports_the_backlog_and_takes_only_what_waits(fresh):
+    def submit(batch, n):
+        lines = "\n".join(json.dumps(job(f"{batch}-{i}")) for i in range(n))
+        fresh.draftmill("submit", "--profile=customer-letter", "--batch", batch, "-", input=lines)
+
+    def backlog():
+        return fresh.sql("SELECT * FROM draftmill.job_backlog('{}', '{}', '{}', '{}')")[0]
+
+    assert backlog() == (0, 0)
+    submit("slow", 12)
+    submit("paused", 3)
+    fresh.draftmill("batch", "pause", "paused")
+    fresh.sql("UPDATE draftmill.submission SET at = at - interval '1 hour'")
+    n_in_kafka, oldest_ms = backlog()
+    assert n_in_kafka == 12 and oldest_ms >= 3_600_000
+
+    fresh.model.control(latency_ms=HELD_MS)
+    fresh.settings["DRAFTMILL_WORKER_MAX_IN_FLIGHT"] = "7"
+    first = start_ready_worker(fresh)
+    wait_until(lambda: not fresh.sql("TABLE draftmill.expected_job"))
+    wait_until(lambda: metrics(first)["jobs_in_flight"][()] == 7)
+    second = port_of(fresh.start_worker())
+    wait_until(lambda: metrics(second)["jobs_in_flight"][()] == 5)
+    for port in (first, second):
+        wait_until(lambda: metrics(port)["jobs_unfinished"][()] == 12)
+        wait_until(lambda: 0 < metrics(port)["oldest_job_age_seconds"][()] < 3600)
+    fresh.model.control(latency_ms=-1)
+    wait_until(lambda: backlog() == (0, 0))
 
 
 @pytest.mark.weekly

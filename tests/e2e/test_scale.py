@@ -61,6 +61,15 @@ insert into dead_letter (dead_letter_no, cluster, topic, partition, "offset", re
     value, source, id, data_subject)
 select job_no - 1000000, '', '', 0, i, 'conflict', 1, now(), '{}', '', i, 'person-' || i from old;
 """
+# Each has 5,000 jobs in Kafka, but the second was interrupted.
+PLANT_SUBMISSIONS = """
+insert into draftmill.submission (submission_no, batch, n_jobs, actor, sent_at)
+values (1, 'unread', 5000, '', now()), (2, 'unread', 5000, '', null);
+insert into draftmill.expected_job (key, first_key, revision, sha, batch, submission_no,
+    message_sha)
+select key, key, 0, sha, 'unread', 1 + i % 2, sha
+from generate_series(1, 10000) i, sha256(i::text::bytea) sha, cast(md5(sha) as uuid) key;
+"""
 
 
 @contextlib.contextmanager
@@ -302,6 +311,20 @@ def test_taking_over_a_backlog_reads_only_its_start(stack, copied_database, chan
         worker.kill()
     stack.bury(worker)
     plans.assert_bounded()
+
+
+def test_a_long_backlog_is_estimated_without_paused_or_interrupted_jobs(stack, copied_database):
+    stack.sql("UPDATE draftmill.queue SET parked_until = now() WHERE parked_batch = 'late'")
+    stack.sql("VACUUM FULL draftmill.queue")
+    stack.sql(PLANT_SUBMISSIONS)
+    query = "SELECT * FROM draftmill.job_backlog('{}', '{}', '{}', '{}')"
+    with stack.connect("draftmill_worker") as connection:
+        cursor = connection.cursor()
+        cursor.execute(query)
+        assert cursor.fetchone()[0] == pytest.approx(N_PARKED / 2 + 5000, rel=0.15)
+        cursor.execute(f"EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) {query}")
+        plan = cursor.fetchone()[0][0]["Plan"]
+    assert plan["Shared Hit Blocks"] + plan["Shared Read Blocks"] < 5000
 
 
 def test_old_grants_of_a_batch_are_merged_and_still_count(stack):

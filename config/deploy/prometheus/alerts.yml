@@ -46,13 +46,29 @@ groups:
             Jobs are waiting for a model, a paused batch, budget or a failing batch API. Run
             `draftmill batch`. Resume the batch, raise its cap, or fix the error that it shows.
 
-      - alert: DraftmillConsumerLagHigh
-        expr: sum by (topic) (draftmill_consumer_lag_records) > 0 and on () sum(rate(draftmill_jobs_ended_total[15m])) == 0 unless on () sum(rate(draftmill_kept_jobs_ended_total[15m])) > 0 unless on () sum(rate(draftmill_standard_jobs_ended_total[15m])) > 0
+      # Only the lag shows the messages of other producers, until a worker has stored them.
+      - alert: DraftmillJobsStalled
+        expr: >-
+          (max(draftmill_jobs_unfinished) > 0 or sum(draftmill_consumer_lag_records) > 0)
+          unless sum(rate(draftmill_jobs_ended_total[15m])) > 0
+          unless sum(rate(draftmill_kept_jobs_ended_total[15m])) > 0
+          unless sum(rate(draftmill_standard_jobs_ended_total[15m])) > 0
         for: 15m
         annotations:
-          summary: "{{ $labels.topic }} has jobs, and none has ended for 15 minutes"
+          summary: "jobs are unfinished, and none has ended for 15 minutes"
           runbook: >-
             The workers are stuck. Run `draftmill check config`. Restore the model or the database.
+
+      # The jobs of a resumed batch or a provider batch are old at once, so they get an hour.
+      - alert: DraftmillJobsOverdue
+        expr: max(draftmill_oldest_job_age_seconds) > 3 * 3600
+        for: 1h
+        annotations:
+          summary: "the oldest unfinished job is over 4 hours old"
+          runbook: >-
+            Jobs arrive faster than they finish. Run `draftmill batch`. Raise the model's
+            concurrency or rate limits, or add workers if draftmill_jobs_unfinished exceeds what
+            they hold.
 
       - alert: DraftmillJobsLost
         expr: draftmill_offsets_lost_total unless draftmill_offsets_lost_total == draftmill_offsets_lost_total offset 1h

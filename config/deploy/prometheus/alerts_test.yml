@@ -76,15 +76,43 @@ tests:
               runbook: >-
                 Jobs are waiting for a model, a paused batch, budget or a failing batch API. Run
                 `draftmill batch`. Resume the batch, raise its cap, or fix the error that it shows.
-      - alertname: DraftmillConsumerLagHigh
+      - alertname: DraftmillJobsStalled
         eval_time: 40m
         exp_alerts:
-          - exp_labels: {topic: draftmill.jobs}
-            exp_annotations:
-              summary: "draftmill.jobs has jobs, and none has ended for 15 minutes"
+          - exp_annotations:
+              summary: "jobs are unfinished, and none has ended for 15 minutes"
               runbook: >-
                 The workers are stuck. Run `draftmill check config`. Restore the model or the
                 database.
+
+  - name: a backlog without lag that moves too slowly, and then does not move
+    interval: 1m
+    input_series:
+      - series: 'draftmill_consumer_lag_records{instance="a", topic="draftmill.jobs"}'
+        values: "0x300"
+      - series: 'draftmill_jobs_unfinished{instance="a"}'
+        values: "5800-10x250 3300x50"
+      - series: 'draftmill_jobs_unfinished{instance="b"}'
+        values: "5800-10x250 3300x50"
+      - series: 'draftmill_oldest_job_age_seconds{instance="a"}'
+        values: "0+60x300"
+      - series: 'draftmill_oldest_job_age_seconds{instance="b"}'
+        values: "0+60x300"
+      - series: 'draftmill_standard_jobs_ended_total{instance="a"}'
+        values: "0+10x250 2500x50"
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 235m
+        exp_samples: []
+      - expr: count without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 250m
+        exp_samples:
+          - {labels: '{alertname="DraftmillJobsOverdue"}', value: 1}
+      - expr: count without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 290m
+        exp_samples:
+          - {labels: '{alertname="DraftmillJobsOverdue"}', value: 1}
+          - {labels: '{alertname="DraftmillJobsStalled"}', value: 1}
 
   - name: dead letters, and a feed that has nothing else
     interval: 1m

@@ -192,7 +192,12 @@ int64_t coordinator_n_heartbeats(const struct coordinator *); /* that were ackno
 
 /* The number of parked jobs in the database; a few seconds stale, and estimated above 10,000. */
 int64_t coordinator_n_parked(const struct coordinator *);
-/* The open reviews of all workers, equally stale; see review_backlog() in SQL. */
+/* The unfinished jobs of all workers, equally stale; see job_backlog() in SQL. */
+struct job_backlog {
+	int64_t n_unfinished, oldest_ms;
+};
+struct job_backlog coordinator_job_backlog(const struct coordinator *);
+/* The same for open reviews; see review_backlog() in SQL. */
 struct review_backlog {
 	int64_t n_open, oldest_ms;
 };

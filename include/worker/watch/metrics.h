@@ -59,6 +59,10 @@
 	  "issues raised by the critic") \
 	X(jobs_in_flight, gauge, 1, (NONE), \
 	  "jobs and messages in memory") \
+	X(jobs_unfinished, gauge, 1, (NONE), \
+	  "jobs that are running or need only a worker; estimated if many") \
+	X(oldest_job_age_seconds, gauge, 1000, (NONE), \
+	  "age of the oldest of those jobs") \
 	X(jobs_parked, gauge, 1, (NONE), \
 	  "parked jobs, except routine waits for capacity or a batch API; estimated above 10,000") \
 	X(reviews_open, gauge, 1, (NONE), \

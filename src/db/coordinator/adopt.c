@@ -85,6 +85,8 @@ static void parked_finish(struct coordinator *f, struct op *op)
 						  .stalled_ms = pg_int(op->rows[0], 0, 6),
 						  .n_senders = pg_int(op->rows[0], 0, 7),
 						  .n_paused = pg_int(op->rows[0], 0, 8)};
+	f->job_backlog.n_unfinished = pg_int(op->rows[0], 0, 9);
+	f->job_backlog.oldest_ms = pg_int(op->rows[0], 0, 10);
 	f->count_parked_mono_ms = clock_mono_ms() + COUNT_PARKED_MS;
 	if (pg_bool(op->rows[0], 0, 1))
 		coordinator_update_rollups(f);
@@ -92,12 +94,14 @@ static void parked_finish(struct coordinator *f, struct op *op)
 		f->events.batch_api_outages(f->owner, pg_text(op->rows[0], 0, 2));
 }
 
-/* The other columns are included because they are needed at the same interval. */
+/* $1 to $4: blocked keys. The other columns are included because they are needed at the same
+ * interval. */
 static const char parked_sql[] =
 	"select draftmill.count_parked_jobs() + draftmill.count_blocked_batch_calls(),"
-	"    draftmill.rollup_is_due(), draftmill.batch_api_outages(), n_open, oldest_ms,"
-	"    n_queued, stalled_ms, n_senders, n_paused"
-	" from draftmill.review_backlog(), draftmill.email_backlog()";
+	"    draftmill.rollup_is_due(), draftmill.batch_api_outages(), n_open, r.oldest_ms,"
+	"    n_queued, stalled_ms, n_senders, n_paused, j.n_jobs, j.oldest_ms"
+	" from draftmill.review_backlog() r, draftmill.email_backlog(),"
+	"    draftmill.job_backlog($1, $2, $3, $4) j";
 
 static const struct op_kind count_parked = {
 	.name = "count_parked",
@@ -110,12 +114,17 @@ void coordinator_count_parked(struct coordinator *f)
 	if (clock_mono_ms() < f->count_parked_mono_ms)
 		return;
 	f->count_parked_mono_ms = INT64_MAX; /* until it completes */
-	coordinator_queue(f, op_new(&count_parked));
+	coordinator_queue(f, op_with_blocked_keys(f, op_new(&count_parked)));
 }
 
 int64_t coordinator_n_parked(const struct coordinator *f)
 {
 	return f->n_parked;
+}
+
+struct job_backlog coordinator_job_backlog(const struct coordinator *f)
+{
+	return f->job_backlog;
 }
 
 struct review_backlog coordinator_review_backlog(const struct coordinator *f)

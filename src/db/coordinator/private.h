@@ -130,6 +130,7 @@ struct coordinator {
 
 	/* adopt.c */
 	int64_t n_orphans, n_parked;
+	struct job_backlog job_backlog;
 	struct review_backlog review_backlog;
 	struct email_backlog email_backlog;
 	bool orphan_events;    /* or parked jobs that must end; neither takes memory for long */

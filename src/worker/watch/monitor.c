@@ -105,10 +105,13 @@ static int serve_readyz(const struct monitor *m, struct buf *body)
 static void set_gauges(const struct monitor *m)
 {
 	const struct monitored *of = &m->of;
+	const struct job_backlog jobs = coordinator_job_backlog(of->coordinator);
 	const struct review_backlog reviews = coordinator_review_backlog(of->coordinator);
 	const struct email_backlog emails = coordinator_email_backlog(of->coordinator);
 
 	metrics_set(of->metrics, jobs_in_flight, runs_count(of->runs), 0);
+	metrics_set(of->metrics, jobs_unfinished, jobs.n_unfinished, 0);
+	metrics_set(of->metrics, oldest_job_age_seconds, jobs.oldest_ms, 0);
 	metrics_set(of->metrics, jobs_parked, coordinator_n_parked(of->coordinator), 0);
 	metrics_set(of->metrics, reviews_open, reviews.n_open, 0);
 	metrics_set(of->metrics, oldest_review_age_seconds, reviews.oldest_ms, 0);
