@@ -1,6 +1,8 @@
 """The nightly run as a DAG for Airflow 3.3.
 
 The Airflow worker needs the draftmill package, psql, and the variables in /etc/draftmill/operator.
+Retries and backfills run as of their logical date. That is the scheduled time, unless you have set
+create_cron_data_intervals, which makes it the day before.
 """
 import os
 import subprocess
@@ -23,8 +25,9 @@ COMMAND = [
 @dag(schedule="30 2 * * *", start_date=datetime(2026, 1, 1), catchup=False, max_active_runs=1)
 def draftmill_renewals():
     @task(retries=5, retry_delay=timedelta(minutes=10))
-    def submit():
-        status = subprocess.run(COMMAND).returncode
+    def submit(dag_run=None):
+        scheduled = dag_run.logical_date or dag_run.run_after  # a manual run may have no date
+        status = subprocess.run([*COMMAND, "--today", scheduled.isoformat()]).returncode
         if status == os.EX_TEMPFAIL:
             raise RuntimeError("temporary failure; Airflow will retry this task")
         if status != os.EX_OK:

@@ -23,8 +23,23 @@ spec:
           containers:
             - name: nightly
               image: registry.example.com/draftmill:0.3.0
-              command: [/usr/share/draftmill/config/recipes/nightly]
+              # A pod cannot read its Job's annotation with the scheduled time, but the Job's name
+              # ends with that time, in minutes since 1970. A Job that you create runs as of today.
+              command:
+                - bash
+                - -c
+                - |
+                  minutes=${JOB_NAME##*-}
+                  if [[ $minutes =~ ^[1-9][0-9]{7}$ && $minutes -gt 29000000 ]]; then
+                    set -- "$@" --today "$(date -u -d "@$((minutes * 60))" +%FT%TZ)"
+                  fi
+                  exec /usr/share/draftmill/config/recipes/nightly "$@"
+                - nightly
               args: [customer-email, /query/renewals.sql, --budget, "50", --timeout, "3600"]
+              env:
+                - name: JOB_NAME
+                  valueFrom:
+                    fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}
               envFrom: [{secretRef: {name: draftmill-operator}}]
               volumeMounts:
                 - {name: query, mountPath: /query}

@@ -18,7 +18,7 @@
 /* Values from the command line, applied to each line. Absent members are ignored. */
 struct job_defaults {
 	struct str profile, batch, source;
-	struct str today;  /* as in struct job; absent: the current day */
+	struct str today;  /* as in struct job; absent: the line's, or else the current day */
 	bool is_submitted; /* so the profile's `campaign` and `once_per` apply */
 };
 
@@ -40,6 +40,7 @@ struct job_line {
 	struct job job;
 	const struct profile *profile;
 	struct str arm;		 /* absent if the profile has no arms */
+	struct str named_day;	 /* the line's own submission_day; may be absent */
 	bool has_revision;	 /* the line names a revision */
 	bool is_id_made;	 /* the id is the hash of the content */
 	uint8_t key[UUID_BYTES]; /* job_key() */

@@ -76,8 +76,8 @@ struct job {
 	const struct given_issue *issue;
 	int n_issue;
 
-	/* The day of submission, such as "2026-12-29". Set it before job_bind(). A job that 0.2.0
-	 * stored has none. It is no part of the job's content. */
+	/* The day of submission, such as "2026-12-29". Unless the message has it, set it before
+	 * job_bind(). A job that 0.2.0 stored has none. It is no part of the job's content. */
 	struct str today;
 	const struct job_variable *today_variable; /* NULL if the job has its own of that name */
 

@@ -5,16 +5,16 @@
 array(select r from json_populate_recordset(null::draftmill.input_row, $1) r)
 
 -- name: submit_plan
--- $1 is a JSON array of rows, and $2 is --again.
+-- $1 is a JSON array of rows, $2 is --again, and $3 is their day if that has passed.
 select * from draftmill.plan_rows(
 	:input_rows
-	, $2);
+	, $2, $3);
 
 -- name: submit_apply
--- The same, with the actor in $3.
+-- The same, with the actor in $4.
 select * from draftmill.apply_rows(
 	:input_rows
-	, $2, $3, may_wait => true);
+	, $2, $4, may_wait => true, past_day => $3);
 
 -- name: submit_messages
 -- The position in $1, from 0, and the message of each of these jobs that still has one.

@@ -125,8 +125,8 @@ begin
 		- (select count(*) from blocked_outputs(name));
 end $$;
 
--- How many days ago the oldest and the newest held text of a batch were written, in the workers'
--- time zone, or null if it holds none. A job of 0.2.0 has only the time of its intake.
+-- The first and the last day as of which a batch's held texts were written, and how long ago those
+-- are in the workers' time zone. Null if it holds none. A job of 0.2.0 has only its time of intake.
 create or replace function held_text_ages(name text) returns json language plpgsql stable
 security definer set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set enable_nestloop = off set enable_seqscan = on as $$
@@ -136,7 +136,8 @@ declare
 	current_day constant date := now() at time zone zone;
 begin
 	return (select json_build_object('oldest_days', greatest(current_day - min(day), 0),
-			'newest_days', greatest(current_day - max(day), 0))
+			'newest_days', greatest(current_day - max(day), 0),
+			'first_day', min(day), 'last_day', max(day))
 		from (select coalesce(today::date, (at at time zone zone)::date) as day from job
 			where batch = own and job_no in (
 				select job_no from output_queue where batch = own

@@ -1,6 +1,7 @@
 -- Outputs follow their data: what a row of an export or of a mapped topic does to the jobs of its
 -- id. Until an output is released, the newest data wins. After that, nobody is written to again
--- unless a person asks. row_action() is the whole rule.
+-- unless a person asks. row_action() is the whole rule, except that a row of a past day leaves the
+-- jobs of later days alone.
 --
 -- A job is replaced by recording its next revision in expected_job, and canceled by a row of
 -- `cancellation`. Either gives it a review_blocker(). Both happen under the job's lock, and every
@@ -114,6 +115,30 @@ begin
 			select profile_sha from profile where name = of_profile));
 end $$;
 
+-- Whether an id has a revision that was submitted for a day after @day. One that a row has canceled
+-- counts, so that older data cannot bring it back, but one of a canceled batch does not. A
+-- corrected row may have kept the `today` of its text, so its own day is that of its message.
+create or replace function has_later_job(identity uuid, day date) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return exists (select from (
+			select batch, coalesce(case when kept::json ->> 'cause' = 'row'
+				then message_of(payload) ->> 'submission_day' else today end::date,
+				local_day(at)) as submission_day
+			from (select job_no from job_key where key = identity
+				union all
+				select job_no from newer_revisions(identity, 0) where round = 0) k,
+				lateral (select * from job where job_no = k.job_no offset 0) j
+			union all
+			select batch, submission_day from expected_job where key = identity
+			union all
+			select batch, submission_day from expected_job
+			where first_key = identity and revision > 0 offset 0) r
+		where submission_day > day
+			and (select state from batch b where b.batch = r.batch)
+				is distinct from 'canceled');
+end $$;
+
 -- ---- the rule ----
 
 -- @job_state is that of the id's newest revision that was neither canceled nor replaced.
@@ -138,14 +163,18 @@ $$;
 --   has_time    It has no deadline, or one in the future.
 --   revision    Null, unless it is a job message that names one.
 --   recipients  Of its email, if any. Correcting the address of a failed email asks for another.
--- @again is `submit --again`, which would write the rows that are marked `needs_again`. The result
--- has the position `n` of each row, its id's job, and an action of row_action() or one of these:
+-- @again is `submit --again`, which would write the rows that are marked `needs_again`. @past_day
+-- is the day of the rows, or null for today, because no job is later. The result has the
+-- position `n` of each row, its id's job, and an action of row_action() or one of these:
+--   later_day       It would change something, but its id has a job of a later day.
 --   resend          Kafka may lack the job's message, so record and send that revision again.
 --   repeat          Like `keep`, but no worker has read the job yet.
 --   batch_canceled  The row needs a job, but its batch is canceled.
 --   escapes_budget  Its replacement would have to leave either a budget or a hold.
 -- `revision`, `batch` and `is_held` are those of the message to send.
-create or replace function plan_rows(rows input_row[], again boolean) returns setof row_plan
+drop function if exists plan_rows(input_row[], boolean);
+create or replace function plan_rows(rows input_row[], again boolean, past_day date)
+returns setof row_plan
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
 	return query with r as (select *, ordinality::int as n from unnest(rows) with ordinality),
@@ -168,7 +197,9 @@ begin
 			r.sha = k.sha as is_same, r.recipients,
 			-- A message that repeats an older revision is no correction.
 			bool_or((k.revision, k.sha) = (r.revision, r.sha)) over id as is_repeated,
-			max(k.revision) over id as newest
+			max(k.revision) over id as newest,
+			past_day is not null and k.revision is not null
+				and has_later_job(first_key, past_day) as has_later_job
 		from r left join known k using (first_key), lateral (
 			select case when k.state <> 'expired' or not has_time then k.state end
 			) s (state)
@@ -209,6 +240,9 @@ begin
 	-- The message of a job that is not stored may have to be sent again.
 	planned as (
 		select p.*, case
+			when has_later_job and rule not in ('none', 'skip') then
+				case when rule = 'keep' and coalesce(arrival, 'unread') = 'unread'
+					then rule else 'later_day' end
 			when arrival is null or revision > newest then rule
 			when rule = 'keep' and is_same then case
 				when arrival = 'unread' then 'repeat'
@@ -230,7 +264,8 @@ begin
 		case when action = 'repeat' then job_batch else home end,
 		case when action = 'repeat' or home is distinct from batch
 			then job_is_held else goes_on_hold end,
-		job_state, is_changed, j.*, (action = 'skip' and may_again) is true,
+		job_state, is_changed, j.*,
+		(action = 'skip' and may_again and not has_later_job) is true,
 		case when job_state = 'released' and (recipients is not null or kind = 'filtered')
 			then (select state = 'failed' or state = 'queued' and kind = 'filtered'
 				from v_email_state where job_no = number) end
@@ -300,8 +335,9 @@ end $$;
 -- Like plan_rows(), but the plan holds until commit, and its cancellations are made. The caller
 -- must pass each `write`, `replace` and `resend` to expect_jobs() in the same transaction. Unless
 -- it @may_wait, a row whose job or batch is locked gets the action `later`.
+drop function if exists apply_rows(input_row[], boolean, text, boolean);
 create or replace function apply_rows(rows input_row[], again boolean, person text,
-	may_wait boolean) returns setof row_plan
+	may_wait boolean, past_day date default null) returns setof row_plan
 language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan as $$
 declare
@@ -311,7 +347,7 @@ begin
 	perform require_read_committed(), limit_idle_time();
 	select lock_ids(array_agg(first_key), array_agg(batch), may_wait) into busy
 		from unnest(rows);
-	plans := array(select p from plan_rows(rows, again) p);
+	plans := array(select p from plan_rows(rows, again, past_day) p);
 	for i in 1..cardinality(busy) loop
 		plans[array_position(array(select first_key from unnest(rows)), busy[i])].action :=
 			'later';

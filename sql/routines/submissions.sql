@@ -137,13 +137,14 @@ returns void language plpgsql security definer set search_path = draftmill, pg_t
 set plan_cache_mode = force_custom_plan as $$
 begin
 	insert into expected_job (key, first_key, revision, sha, batch, submission_no, message_sha,
-		source, id, profile_sha)
+		source, id, profile_sha, submission_day)
 	select distinct on (key, batch) key, first_key, revision, sha, batch, number, message_sha,
-		source, id, profile_sha
+		source, id, profile_sha, coalesce(submission_day, local_day())
 	from unnest(jobs) j
 	on conflict (key, batch) do update set sha = excluded.sha, submission_no = number,
 		message_sha = excluded.message_sha, dead_letter_no = null,
-		source = excluded.source, id = excluded.id, profile_sha = excluded.profile_sha;
+		source = excluded.source, id = excluded.id, profile_sha = excluded.profile_sha,
+		submission_day = excluded.submission_day;
 	perform replace_older_revisions(array(
 		select first_key from unnest(jobs) where revision > 0));
 	insert into submission as s (submission_no, batch, n_jobs, actor)

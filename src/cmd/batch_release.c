@@ -86,6 +86,21 @@ static void put_emails(const struct json *emails, struct terminal *term)
 		terminal_printf(term, "The emails wait until the batch is resumed.\n");
 }
 
+static void put_ages(const struct json *ages, struct terminal *term)
+{
+	const int64_t oldest = member_int(ages, "oldest_days"),
+		      newest = member_int(ages, "newest_days");
+
+	if (json_kind(ages) != JSON_OBJECT)
+		return;
+	terminal_fill(term, ages,
+		      !oldest ? "The texts were written today.\n"
+		      : oldest == newest
+			      ? "The texts were written as of {first_day}, {oldest_days#day} ago.\n"
+			      : "The texts were written as of different days, from {first_day} to "
+				"{last_day}.\n");
+}
+
 /* Prints the warnings, if any, and lets a person at a terminal decline. */
 static void warn(struct invocation *cmd, const char *batch, const struct json *emails)
 {
@@ -95,7 +110,11 @@ static void warn(struct invocation *cmd, const char *batch, const struct json *e
 	if (isatty(STDIN_FILENO))
 		put_emails(emails, &term);
 	const size_t n_before = term.text.n;
+	const struct json *ages =
+		isatty(STDIN_FILENO) ? command_query(cmd, SQL(batch_text_ages), batch) : NULL;
 
+	if (member_int(ages, "oldest_days") > 1) /* yesterday's texts are the usual case */
+		put_ages(ages, &term);
 	if (sends)
 		terminal_fill(&term, emails,
 			      "[warning: the emails will wait, because {sender_problem}\n]");
@@ -182,21 +201,6 @@ static int64_t release_as_is(struct invocation *cmd, const char *batch)
 		release(cmd, batch);
 	command_script(cmd, SQL(commit));
 	return pg_int(rows, 0, N_ABANDONED);
-}
-
-static void put_ages(const struct json *ages, struct terminal *term)
-{
-	const int64_t oldest = member_int(ages, "oldest_days"),
-		      newest = member_int(ages, "newest_days");
-
-	if (json_kind(ages) != JSON_OBJECT)
-		return;
-	terminal_fill(term, ages,
-		      !oldest		 ? "The texts were written today.\n"
-		      : oldest == newest ? "The texts are {oldest_days#day} old.\n"
-		      : newest ? "The texts are {newest_days} to {oldest_days} days old.\n"
-			       : "The oldest text is {oldest_days#day} old, and the newest is "
-				 "from today.\n");
 }
 
 static void put_text(const struct json *result, struct terminal *term)

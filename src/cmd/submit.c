@@ -7,6 +7,7 @@
 #include "base/number/decimal.h"
 #include "base/os/clock.h"
 #include "base/time/duration.h"
+#include "base/time/timestamp.h"
 #include "cmd/shared/input_options.h"
 #include "cmd/shared/wait.h"
 #include "job/variables.h"
@@ -31,6 +32,15 @@ void submit_log(struct submit *s, const struct item *item, const char *what, con
 	progress_clear(&s->cmd->progress);
 	terminal_error(item ? submit_file_name(s, item->file) : NULL, item ? item->row_no : 0, what,
 		       why);
+}
+
+struct str submit_day_ago(const struct submit *s, int n_days)
+{
+	const struct str today = job_day(s->arena, clock_unix_ms(), s->config->settings->time_zone);
+	int64_t midnight_ms = 0;
+
+	timestamp_read(arena_printf(s->arena, "%sT00:00:00Z", today.p), &midnight_ms);
+	return job_day(s->arena, midnight_ms - n_days * DAY_MS, "UTC");
 }
 
 struct str submit_place(const struct err *why, bool *is_variable)
@@ -136,6 +146,8 @@ void submit_run(struct invocation *cmd, const struct submit_config *config,
 	*counts = (struct submit_counts){.kinds.arena = cmd->a, .addresses = ADDRESSES(cmd->a)};
 	if (!s.topic.p)
 		s.topic = str_c(settings->job_topic[settings->n_job_topic - 1]);
+	s.day = config->defaults.today.p ? config->defaults.today : submit_day_ago(&s, 0);
+	s.is_late = str_cmp(s.day, submit_day_ago(&s, 1)) < 0;
 	cmd->activity = ACTIVITY_REPEATABLE;
 	cmd->consequence = "nothing was submitted";
 	if ((config->batch_api || profile->batch_api) &&
@@ -286,6 +298,7 @@ static void read_options(struct invocation *cmd, struct submit_config *config)
 		.defaults = {.profile = str_c(command_profile_name(cmd)),
 			     .batch = str_c(command_value(cmd, "batch")),
 			     .source = str_c(command_value(cmd, "source")),
+			     .today = input_options_today(cmd),
 			     .is_submitted = true},
 		.topic = str_c(command_value(cmd, "topic")),
 		.format = input_options_format(cmd),

@@ -84,7 +84,8 @@ static void add_job(struct trial *trial, struct arena *a, const struct jobfile_l
 {
 	const int64_t row_no = row->row_no;
 	struct invocation *cmd = trial->cmd;
-	const struct job_defaults defaults = {.profile = trial->profile_name};
+	const struct job_defaults defaults = {.profile = trial->profile_name,
+					      .today = trial->today};
 	struct job_line line = {0};
 	struct err err;
 	enum dead_reason why = job_line_read(a, cmd->profiles, &defaults, message, &line, &err);
@@ -194,7 +195,8 @@ static void offer_job(struct trial *trial, const struct job_line *line, int64_t 
 
 static void count_kind(struct trial *trial, const struct jobfile_line *row)
 {
-	const struct job_defaults defaults = {.profile = trial->profile_name};
+	const struct job_defaults defaults = {.profile = trial->profile_name,
+					      .today = trial->today};
 	struct arena *a = arena_new();
 	struct job_line line = {0};
 	struct err unused;
@@ -213,8 +215,9 @@ static void read_input(struct trial *trial)
 	const char *name = input_name(trial);
 	const struct str today =
 		job_day(trial->cmd->a, clock_unix_ms(), trial->cmd->settings.time_zone);
-	struct jobfile *file = jobfile_open(&trial->path, 1, trial->format,
-					    trial->mapping ? NULL : trial->profile, today);
+	struct jobfile *file =
+		jobfile_open(&trial->path, 1, trial->format, trial->mapping ? NULL : trial->profile,
+			     trial->today.p ? trial->today : today);
 	const bool adds_all = trial->is_dry_run && (is_file(trial) || !trial->has_first);
 	struct jobfile_line line;
 	enum jobfile_result got;
@@ -385,6 +388,7 @@ static void read_options(struct invocation *cmd, struct trial *trial)
 				.profile_name = str_c(command_profile_name(cmd)),
 				.path = cmd->n_operand ? cmd->operand[0] : "-",
 				.format = input_options_format(cmd),
+				.today = input_options_today(cmd),
 				.is_verbose = command_value(cmd, "verbose") != NULL,
 				.has_first = first != NULL,
 				.is_dry_run = command_value(cmd, "dry-run") != NULL,

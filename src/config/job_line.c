@@ -22,14 +22,17 @@ static struct str content_id(struct arena *a, struct str line)
 
 #define KEYS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-/* Returns the line's message, pinned to the version that job_line_read() has found for it. */
-static struct str with_version(struct arena *a, const struct job_line *line)
+/* Returns the line's message, pinned to the version that job_line_read() has found for it, and to
+ * @day unless that is absent. */
+static struct str pinned(struct arena *a, const struct job_line *line, struct str day)
 {
 	const struct str values[] = {
 		arena_printf(a, "\"%s\"", arena_hex(a, line->profile->sha, SHA_BYTES).p),
-		line->arm.p ? arena_printf(a, "\"%.*s\"", STR_ARG(line->arm)) : str_c(NULL)};
+		line->arm.p ? arena_printf(a, "\"%.*s\"", STR_ARG(line->arm)) : str_c(NULL),
+		day.p ? json_quote(a, day) : day};
 
-	return message_with_members(a, line->value, KEYS("profile_version", "profile_arm"), values);
+	return message_with_members(
+		a, line->value, KEYS("profile_version", "profile_arm", "submission_day"), values);
 }
 
 struct str job_line_corrected_batch(struct str batch)
@@ -182,16 +185,18 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	if (out->is_id_made)
 		derive_id_from_declared(a, out->profile, line, job);
 	out->profile = profiles_of_job(profiles, job->profile_name, job->id, &out->arm, err);
-	job->today = d.today.p
-			     ? d.today
-			     : job_day(a, clock_unix_ms(), profiles_settings(profiles)->time_zone);
+	out->named_day = job->today;
+	const struct str day = d.today.p ? d.today : out->named_day;
+
+	job->today =
+		day.p ? day : job_day(a, clock_unix_ms(), profiles_settings(profiles)->time_zone);
 	reason = job_bind(a, job, out->profile, err);
 	if (reason == DEAD_NONE)
 		standard_choose(a, job, out->profile);
 	out->value = job->payload;
 	job_key(job, out->key);
 	content_sha(out->value, out->sha);
-	out->value = with_version(a, out);
+	out->value = pinned(a, out, day);
 	if (out->value.n > MESSAGE_BYTES_MAX)
 		return ERR_SET(err, DEAD_too_large,
 			       "with its profile version, the job is over %d bytes; shorten it",

@@ -79,6 +79,15 @@ static bool read_time(struct field_reader *r, const struct field_row *row, const
 	return node->text.n <= TIME_BYTES_MAX && timestamp_read(node->text, member);
 }
 
+static bool read_day(struct field_reader *r, const struct field_row *row, const struct node *node,
+		     void *member)
+{
+	int64_t unused;
+
+	return timestamp_read(arena_printf(r->a, "%.*sT00:00:00Z", STR_ARG(node->text)), &unused) &&
+	       as_text.read(r, row, node, member);
+}
+
 /* Only the profile knows what the variables mean, so they are kept as JSON until binding. */
 static bool read_variables(struct field_reader *r, const struct field_row *row,
 			   const struct node *node, void *member)
@@ -135,6 +144,8 @@ static const struct field_type as_version = {"string", NODE_STRING, .read = read
 					     .syntax = "64 hexadecimal digits"};
 static const struct field_type as_time = {"timestamp", NODE_STRING, .read = read_time,
 					  .syntax = "RFC 3339, such as 2026-11-30T12:00:00Z"};
+static const struct field_type as_day = {"date", NODE_STRING, .read = read_day,
+					 .syntax = "a date, such as 2026-11-30"};
 static const struct field_type as_variables = {"map", NODE_MAP, .read = read_variables};
 static const struct field_type as_draft = {
 	"draft", NODE_STRING | NODE_MAP, .read = read_draft,
@@ -215,6 +226,7 @@ static const struct field_row stored_rows[] = {
 	{"limits", &as_map, BODY(job.limits), .rows = limit_rows},
 	{"stakes", &as_choice, BODY(job.stakes), .choices = stakes_names},
 	{"not_after", &as_time, BODY(job.not_after_ms)},
+	{"submission_day", &as_day, BODY(job.today)},
 	{"batch", &as_batch, BODY(job.batch), CHARACTERS(JOB_LABEL_CHARACTERS_MAX)},
 	{"hold", &as_bool, BODY(job.is_held)},
 	{"batch_api", &as_bool, BODY(job.batch_api)},

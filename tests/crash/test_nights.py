@@ -2,8 +2,10 @@
 
 Invoices are created, changed, paid, broken, deleted and reopened. Each night's complete export is
 submitted while workers run, are killed or lag, reviewers decide, and batches are released. The
-model knows nothing of the database: it reads only what `submit` reports, and the results topic."""
+first nights name a past day, and their exports are submitted again later. The model knows nothing
+of the database: it reads only what `submit` reports, and the results topic."""
 import collections
+import datetime
 import json
 import os
 import random
@@ -17,7 +19,7 @@ from invoices import HEADER, OPERATOR, UNFINISHED, Mailing, mailing_stack, row
 from jobs import n_left
 from stack import DRAFTMILL, PATIENCE_S, ROOT, wait_until
 
-N_NIGHTS, N_INVOICES = 16, 36
+N_NIGHTS, N_PAST_NIGHTS, N_INVOICES = 16, 10, 36
 SEED = int(os.environ.get("SEED") or random.randrange(1 << 32))
 
 
@@ -64,11 +66,24 @@ def keep_reviewing(stack, stop, dice, rejected):
             reviews.decide(stack, reviews.Review(*review), verdict)
 
 
-def kill_submit(m, batch, books, dice):
+def options_of(night):
+    day = datetime.date(2026, 11, 1) + datetime.timedelta(night)
+    return f"--complete --today {day}" if night < N_PAST_NIGHTS else "--complete"
+
+
+def repeat_night(m, night, export, books):
+    """An old export changes nothing. It lacks the invoices that are no longer open, because a row
+    that returns gets a job, unless its canceled one is of a later day."""
+    rows = [one for one in export if one.split(",")[0] in books.wanted()]
+    counts = m.submit(str(night), rows, options_of(night), status=None)
+    assert "error" not in counts and not {"sent", "canceled"} & set(counts), counts
+
+
+def kill_submit(m, night, books, dice):
     """Kills `submit` after it has recorded its jobs, while it sends one of them."""
     victim = dice.choice(sorted(books.wanted()))
     done = subprocess.run(
-        [DRAFTMILL, *m.words(batch, "--complete")],
+        [DRAFTMILL, *m.words(str(night), options_of(night))],
         cwd=ROOT,
         text=True,
         input=HEADER + "".join(books.export()),
@@ -108,7 +123,7 @@ def test_nobody_gets_a_stale_email_a_second_one_or_none(hold):
         stack.model.control(latency_ms=400)
         worker = stack.start_worker()
         reviewer.start()
-        before, held = {}, []
+        before, held, exports = {}, [], []
         try:
             for night in range(N_NIGHTS):
                 books.change(night)
@@ -116,14 +131,18 @@ def test_nobody_gets_a_stale_email_a_second_one_or_none(hold):
                 if mishap == "lag":
                     worker.sigstop()
                 if mishap == "kill submit" and books.wanted():
-                    kill_submit(m, str(night), books, dice)
-                counts = m.submit(str(night), books.export(), "--complete", status=None)
+                    kill_submit(m, night, books, dice)
+                exports.append(books.export())
+                counts = m.submit(str(night), exports[night], options_of(night), status=None)
                 assert "error" not in counts and "read" in counts, counts
                 seen.update({key: n for key, n in counts.items() if isinstance(n, int)})
                 # What is out now has last night's data or tonight's. Anything later has tonight's.
                 for id in released_before(stack, m.name) - set(allowed):
                     allowed[id] = {before.get(id), books.wanted().get(id)}
                 before = books.wanted()
+                if night and dice.random() < 0.4:
+                    past = dice.randrange(min(night, N_PAST_NIGHTS))
+                    repeat_night(m, past, exports[past], books)
                 if mishap == "lag":
                     worker.sigcont()
                 if mishap == "kill worker":

@@ -227,8 +227,10 @@ def test_a_release_says_how_old_the_texts_are(stack):
     assert producer.flush(PATIENCE_S) == 0
     m.work()
 
-    ages = "The oldest text is 9 days old, and the newest is from today."
+    ages = "The texts were written as of different days, from "
+    ((first, last),) = stack.sql("SELECT min(today), max(today) FROM draftmill.job")
+    assert first < last
     with WebUI(stack, operators=["olga"]) as ui:
         assert ages in ui.person("olga").get("/batch?name=a").html
     with working(stack):
-        assert ages in m.run("batch", "release", "a").stdout
+        assert f"{ages}{first} to {last}." in m.run("batch", "release", "a").stdout

@@ -1,10 +1,12 @@
 """The files of config/recipes, run as they are shipped. Only their paths are replaced."""
-import ast
+import contextlib
 import csv
 import os
 import pathlib
 import re
+import shlex
 import subprocess
+import sys
 
 import pytest
 import yaml
@@ -19,6 +21,15 @@ MANUAL = "config/manual/backfills.md"
 INSTALLED = {"/usr/share/draftmill/config/recipes": RECIPES}
 CAMPAIGN = "\ncampaign: renewals\nmode:"
 NIGHTLY = f"nightly customer-email {RECIPES}/renewals.sql"
+# Runs a DAG's task at once, with the logical date on the command line, if there is one.
+AIRFLOW = """
+import datetime, sys, types
+run = types.SimpleNamespace(
+    logical_date=datetime.datetime.fromisoformat(sys.argv[1]) if sys.argv[1:] else None,
+    run_after=datetime.datetime.now(datetime.timezone.utc))
+dag = lambda **_: lambda function: function
+task = lambda **_: lambda function: lambda: function(dag_run=run)
+"""
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -65,6 +76,15 @@ def assert_emails_a_new_customer_once(stack, command, **more):
         "SELECT FROM draftmill.v_output WHERE starts_with(id, 'renewal-') AND source = ''"
     )
     assert len(written) == len(stack.sql("SELECT FROM subscription"))
+
+
+@contextlib.contextmanager
+def past_renewal(stack, day):
+    """The block must write to a customer whose plan renews on the next day, as of this one."""
+    stack.sql("INSERT INTO subscription (name, renews_on) VALUES ('Past', %s::date + 1)", [day])
+    yield
+    written = "SELECT today FROM draftmill.job WHERE batch = %s"
+    assert stack.sql(written, [f"renewals-{day}"]) == [(day,)]
 
 
 def test_a_night_without_rows_is_done(stack):
@@ -139,12 +159,21 @@ def test_systemd(stack, tmp_path):
 def test_the_command_of_kubernetes(stack):
     pod = yaml.safe_load(recipe("cronjob.yaml"))["spec"]["jobTemplate"]["spec"]["template"]["spec"]
     (container,) = pod["containers"]
-    assert_emails_a_new_customer_once(stack, " ".join(container["command"] + container["args"]))
+    command = shlex.join(container["command"] + container["args"])
+    assert_emails_a_new_customer_once(stack, command, JOB_NAME="by-hand-20261201")
+    with past_renewal(stack, "2026-11-10"):
+        assert run(stack, command, JOB_NAME="draftmill-renewals-29904630") == 0
 
 
-def test_the_command_of_airflow(stack):
-    words = ast.literal_eval(re.search(r"COMMAND = (\[.*?\])", recipe("airflow_dag.py"), re.S)[1])
-    assert_emails_a_new_customer_once(stack, " ".join(words))
+def test_the_task_of_airflow(stack, tmp_path):
+    (tmp_path / "airflow/sdk").mkdir(parents=True)
+    (tmp_path / "airflow/sdk/__init__.py").write_text(AIRFLOW)
+    (tmp_path / "airflow/sdk/exceptions.py").write_text("AirflowFailException = SystemExit")
+    (tmp_path / "dag.py").write_text(recipe("airflow_dag.py"))
+    command = f"{sys.executable} {tmp_path}/dag.py"
+    assert_emails_a_new_customer_once(stack, command)
+    with past_renewal(stack, "2026-11-11"):
+        assert run(stack, f"{command} 2026-11-11T02:30:00+00:00") == 0
 
 
 def test_the_exit_status_says_whether_to_run_again(stack):

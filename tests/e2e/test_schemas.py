@@ -27,6 +27,7 @@ STRICTER_FOR_JOBS = {
         r"language: .* is not a known language|checks\[0\]\.(except_)?languages\[0\]: is not valid"
     ),
     "the deadline must be a valid time": r"not_after: is not valid",
+    "the day of submission must have begun": r"submission_day: has not begun",
     "the names of checks are unique": r"checks\[1\]: \"length\" ",
     "a check has the arguments of its type": rf"checks\[0\](: set |\.{UNKNOWN}: unknown)",
     "the ids of sources are unique": r"sources\[1\]\.id: .* has the same id",
@@ -40,6 +41,7 @@ STRICTER_FOR_JOBS = {
 MORE_JOBS = [
     {"issues": ["x"] * 21},
     {"id": "NULL"},
+    {"submission_day": "9999-01-01"},
     {"profile": "customer-letter", "variables": {f"v{i}": "x" for i in range(201)}},
     {"checks": [{"name": "length", "type": "json"}] * 2},
     {"issues": ["x"], "draft": None},

@@ -41,7 +41,7 @@ VARYING = [  # a pattern and its replacement, applied in order
         "<time>",
     ),
     (  # a test may run through midnight
-        r"The texts are 1 day old\.|The oldest text is 1 day old, and the newest is from today\.",
+        r"The texts were written as of (different days, from [^.]+|[^.]+, 1 day ago)\.",
         "The texts were written today.",
     ),
     (r"(?m)^.* has future dates too\..*\n?", ""),  # while today lies among a sample's dates

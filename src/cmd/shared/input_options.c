@@ -1,7 +1,11 @@
 /*
- * cmd/shared/input_options.c - reads the option that says how an export is formatted.
+ * cmd/shared/input_options.c - reads the options that say how to read an export.
  */
 #include "input_options.h"
+
+#include "base/os/clock.h"
+#include "base/time/timestamp.h"
+#include "job/job.h"
 
 enum row_format input_options_format(struct invocation *cmd)
 {
@@ -10,4 +14,25 @@ enum row_format input_options_format(struct invocation *cmd)
 	if (format.p && !str_is(format, "csv") && !str_is(format, "jsonl"))
 		command_die(cmd, EXIT_USAGE, "--format: expected csv or jsonl");
 	return !format.p ? FORMAT_DETECTED : str_is(format, "csv") ? FORMAT_CSV : FORMAT_JSON_LINES;
+}
+
+/* A scheduler passes a timestamp, because its date may be another than that of time_zone. */
+struct str input_options_today(struct invocation *cmd)
+{
+	const char *zone = cmd->settings.time_zone;
+	struct str day = str_c(command_value(cmd, "today"));
+	int64_t at_ms;
+
+	if (!day.p)
+		return day;
+	if (timestamp_read(day, &at_ms))
+		day = job_day(cmd->a, at_ms, zone);
+	if (!timestamp_read(arena_printf(cmd->a, "%sT00:00:00Z", day.p), &at_ms))
+		command_die(cmd, EXIT_USAGE,
+			    "--today: expected 2026-12-01 or 2026-12-01T02:30:00Z");
+	if (str_cmp(day, job_day(cmd->a, clock_unix_ms(), zone)) > 0)
+		command_die(cmd, EXIT_USAGE,
+			    "--today: %s has not begun in the time zone %s; use an earlier day",
+			    day.p, zone);
+	return day;
 }

@@ -1,6 +1,6 @@
 /*
- * cmd/shared/input_options.h - the option and the help that `submit` and `try` share, because both
- * read exports.
+ * cmd/shared/input_options.h - the options and the help that `submit` and `try` share, because
+ * both read exports.
  */
 #ifndef CMD_SHARED_INPUT_OPTIONS_H
 #define CMD_SHARED_INPUT_OPTIONS_H
@@ -10,7 +10,8 @@
 
 /* clang-format off */
 #define INPUT_OPTIONS \
-	{"format", "csv|jsonl", "input format (default: detected, but jsonl for stdin)"}
+	{"format", "csv|jsonl", "input format (default: detected, but jsonl for stdin)"}, \
+	{"today", "DATE", "filter and write as of this day, or a timestamp's day"}
 
 #define INPUT_NOTES \
 	"The profile's `input` and `variables` say which columns are read. Without\n" \
@@ -20,5 +21,9 @@
 
 /* Reads --format, and dies if it is wrong. */
 enum row_format input_options_format(struct invocation *);
+
+/* Returns the day of --today as job_day() would, or else the absent string. Dies if it is wrong, or
+ * in the future. */
+struct str input_options_today(struct invocation *);
 
 #endif

@@ -46,13 +46,17 @@ static void add_target(struct submit *s, const char *batch, enum request request
 static void find_targets(struct submit *s)
 {
 	const struct submit_config *config = s->config;
+	const bool has_late_emails = s->is_late && config->profile->send && !config->profile->hold;
 
+	if (has_late_emails) /* before any error that the hold causes */
+		submit_log(s, NULL, "hold",
+			   "the day is before yesterday, so the emails wait for a release");
 	/* On a night without new rows, a script can then still release the batch. */
 	if (config->defaults.batch.n && (s->is_whole || s->first))
 		add_target(s, config->defaults.batch.p,
-			   config->holds	   ? REQUEST_REQUIRED
-			   : config->profile->hold ? REQUEST_IF_POSSIBLE
-						   : REQUEST_NONE,
+			   config->holds			      ? REQUEST_REQUIRED
+			   : config->profile->hold || has_late_emails ? REQUEST_IF_POSSIBLE
+								      : REQUEST_NONE,
 			   false);
 	for (const struct item *item = s->first; item; item = item->next) {
 		const bool is_new = item_is_new_job(item);

@@ -105,12 +105,15 @@ static void count_repeat(struct reader *r, const struct item *first, const struc
 		submit_log(s, item, "duplicate", why.text);
 }
 
-/* Applies --hold, and requires a batch for any hold. Afterward, job.is_held means that the line or
- * the option asked for it, which is stricter than a profile's hold; see submit_hold. */
-static enum dead_reason check_hold(const struct submit_config *config, struct job_line *line,
-				   struct err *err)
+/* Applies --hold and the hold of late emails, and requires a batch for any hold. Afterward,
+ * job.is_held means that one of those or the line asked for it, which is stricter than a profile's
+ * hold; see submit_hold. */
+static enum dead_reason check_hold(const struct submit *s, struct job_line *line, struct err *err)
 {
-	line->job.is_held |= config->holds;
+	const struct submit_config *config = s->config;
+	const bool is_late_email = s->is_late && line->profile->send;
+
+	line->job.is_held |= config->holds || is_late_email;
 
 	struct job settled = line->job;
 
@@ -118,9 +121,24 @@ static enum dead_reason check_hold(const struct submit_config *config, struct jo
 		return DEAD_NONE;
 	return ERR_IN(err, DEAD_missing_field, "batch", "missing; %s needs one, so %s",
 		      config->holds	  ? "--hold"
+		      : is_late_email	  ? "the hold for a day before yesterday"
 		      : line->job.is_held ? "`hold`"
 					  : "the profile's `hold`",
 		      config->defaults.batch.p ? "add it to the event's data" : "add --batch NAME");
+}
+
+/* Rejects a job whose text would have another day than the filter. */
+static enum dead_reason check_day(const struct submit *s, const struct job_line *line,
+				  struct err *err)
+{
+	if (line->named_day.p && !str_eq(line->named_day, s->day))
+		return ERR_IN(err, DEAD_conflict, "submission_day",
+			      "is another day; submit this line with --today %s",
+			      line->named_day.p);
+	if (s->config->defaults.today.p && !line->job.today_variable)
+		return ERR_IN(err, DEAD_conflict, "variables." TODAY_VARIABLE,
+			      "would override --today; remove or rename this variable");
+	return DEAD_NONE;
 }
 
 /* Rejects a valid job that does not fit the command's options. */
@@ -132,7 +150,9 @@ static enum dead_reason check_options(struct reader *r, struct job_line *line, s
 	if (reason == DEAD_NONE && settings_reserve(config->settings, &line->job, err))
 		reason = DEAD_out_of_range;
 	if (reason == DEAD_NONE)
-		reason = check_hold(config, line, err);
+		reason = check_day(r->submit, line, err);
+	if (reason == DEAD_NONE)
+		reason = check_hold(r->submit, line, err);
 	/* --batch overrides the batch of every job except a CloudEvent. */
 	if (reason == DEAD_NONE && (config->has_budget || config->wait || config->again) &&
 	    !str_eq(line->job.batch, config->defaults.batch))
@@ -248,9 +268,8 @@ void submit_read(struct submit *s)
 {
 	const struct submit_config *config = s->config;
 	const int64_t all_bytes = size_of_all(config);
-	const struct str today = job_day(s->arena, clock_unix_ms(), config->settings->time_zone);
 	struct jobfile *jobs =
-		jobfile_open(config->file, config->n_file, config->format, config->profile, today);
+		jobfile_open(config->file, config->n_file, config->format, config->profile, s->day);
 	const struct input columns = input_with_variables(
 		s->arena, config->profile->input ? config->profile->input : &(struct input){0},
 		config->profile);

@@ -55,6 +55,7 @@ static void list_job(void *owner, const struct planned_job *job)
 	json_put_str(&r->out, "source", job->source);
 	json_put_str(&r->out, "id", job->id);
 	rows_put_sha(&r->out, "profile_sha", item->profile->sha);
+	json_put_str(&r->out, "submission_day", r->submit->day);
 	json_close(&r->out, '}');
 	if (r->n_listed == JOBS_AT_ONCE)
 		store_listed(r);

@@ -28,8 +28,8 @@ enum {
 
 /* In the order of their enums. */
 static const char *const kind_names[] = {"valid", "filtered", "invalid", "absent", "ignored"};
-static const char *const action_names[] = {"none",  "keep",    "skip",	 "cancel", "repeat",
-					   "write", "replace", "resend", NULL};
+static const char *const action_names[] = {"none",   "keep",  "skip",	 "later_day", "cancel",
+					   "repeat", "write", "replace", "resend",    NULL};
 static const char *const state_names[] = {"",	    "pending", "released", "rejected", "withdrawn",
 					  "failed", "expired", "erased",   NULL};
 
@@ -199,6 +199,7 @@ static void read_plan(struct submit *s, const struct pg_rows *plan, int i, struc
 static const struct pg_rows *ask(struct submit *s, struct item *const *item, int n, bool applies)
 {
 	const char *again = s->config->again ? "true" : "false";
+	const char *past_day = str_cmp(s->day, submit_day_ago(s, 0)) < 0 ? s->day.p : NULL;
 	struct buf list = BUF(LIST_BYTES_MAX);
 	struct json_out o = {.buf = &list};
 	struct arena *a = arena_new();
@@ -209,9 +210,9 @@ static const struct pg_rows *ask(struct submit *s, struct item *const *item, int
 	json_close(&o, ']');
 	const char *rows = arena_take(a, &list).p;
 	const struct pg_rows *plan =
-		applies ? command_loop_rows(s->cmd, SQL(submit_apply), rows, again,
+		applies ? command_loop_rows(s->cmd, SQL(submit_apply), rows, again, past_day,
 					    command_user_name())
-			: command_loop_rows(s->cmd, SQL(submit_plan), rows, again);
+			: command_loop_rows(s->cmd, SQL(submit_plan), rows, again, past_day);
 
 	arena_free(a);
 	for (int i = 0; i < n; i++)

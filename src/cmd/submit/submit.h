@@ -92,8 +92,9 @@ struct forecast {
 	X(failed)                                                                                  \
 	X(expired)                                                                                 \
 	X(erased)                                                                                  \
-	X(foreign)  /* another profile has a pending job with the id */                            \
-	X(repeated) /* it equals an earlier row of the input */                                    \
+	X(foreign)   /* another profile has a pending job with the id */                           \
+	X(repeated)  /* it equals an earlier row of the input */                                   \
+	X(later_day) /* it would get a job, but its id has one of a later day */                   \
 	X(filtered)                                                                                \
 	X(invalid)                                                                                 \
 	X(changed)	      /* and skipped */                                                    \
@@ -107,9 +108,10 @@ struct forecast {
 	X(canceled_filtered)                                                                       \
 	X(canceled_invalid)                                                                        \
 	X(canceled_absent)                                                                         \
-	X(absent)		/* a pending job that --complete would cancel */                   \
-	X(revised)		/* the row got a higher revision than it came with */              \
-	X(needs_again)		/* it is skipped, but --again would write it */                    \
+	X(spared)      /* a pending job that is not canceled, because it is of a later day */      \
+	X(absent)      /* a pending job that --complete would cancel */                            \
+	X(revised)     /* the row got a higher revision than it came with */                       \
+	X(needs_again) /* it is skipped, but --again would write it */                             \
 	X(needs_again_released) /* and its recipient has an output */                              \
 	X(second)	      /* it gives its recipient a second output, or would with --again */  \
 	X(declined_last_time) /* it is new, but see item.was_declined */
@@ -170,6 +172,7 @@ enum row_action {
 	ACTION_none,
 	ACTION_keep,
 	ACTION_skip,
+	ACTION_later_day,
 	ACTION_cancel,
 	ACTION_repeat, /* its message is sent in case Kafka has lost it, but is not recorded */
 	ACTION_write,  /* from here on, the row is a job of this submission */
@@ -268,6 +271,8 @@ struct submit {
 	struct submit_counts *counts;
 	struct arena *arena;
 	struct str topic;
+	struct str day; /* that of --today, or else the one on which the run began */
+	bool is_late;	/* that is before yesterday, so emails are held */
 	struct item *first, **end;
 	void *by_key;		  /* the items as a tree; see tsearch(3) */
 	void *names;		  /* of batches, as a tree; see rows_batch_name() */
@@ -296,6 +301,8 @@ void submit_run(struct invocation *, const struct submit_config *, struct submit
 /* Prints "FILE:ROW: what: why" to stderr, or "what: why" if @item is NULL. */
 void submit_log(struct submit *, const struct item *, const char *what, const char *why);
 const char *submit_file_name(const struct submit *, int file);
+/* Returns the current day in the setting time_zone, or an earlier one, as job_day() would. */
+struct str submit_day_ago(const struct submit *, int n_days);
 /* Returns the member of the job, the variable or the column that an error is about, or "". */
 struct str submit_place(const struct err *, bool *is_variable);
 /* Returns the binding of the member or variable at @place, such as "items[1].price", or NULL. */

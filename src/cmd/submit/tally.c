@@ -88,7 +88,9 @@ void tally_items(struct submit *s)
 	for (const struct item *item = s->first; item; item = item->next) {
 		n_emailed += item_is_new_job(item) && item->profile->send &&
 			     !hold_covers(s, item->batch);
-		if (item->kind == KIND_valid)
+		if (item->action == ACTION_later_day)
+			n[item->kind == KIND_valid ? TALLY_later_day : TALLY_spared]++;
+		else if (item->kind == KIND_valid)
 			count_valid(s, item);
 		else if (item->action == ACTION_cancel)
 			n[canceled[item->kind]]++;
@@ -248,6 +250,7 @@ void tally_put_text(const struct json *counts, bool is_forecast, struct terminal
 		{"erased", "erased"},
 		{"foreign", "pending under another profile"},
 		{"repeated", "repeated in the input"},
+		{"later_day", "left alone for a job of a later day"},
 		{"filtered", "filtered out[ ({filtered_released,} already released)]"},
 		{"invalid", "invalid[ ({invalid_released,} already released)]"},
 		{NULL, NULL}};
@@ -276,6 +279,7 @@ void tally_put_text(const struct json *counts, bool is_forecast, struct terminal
 						  : "are");
 		put_parts(counts, canceled, term);
 	}
+	terminal_fill(term, counts, "[Not canceled: {spared,#pending output} of a later day\n]");
 	put_recipients(counts, is_forecast, term);
 	put_advice(counts, term);
 }

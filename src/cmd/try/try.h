@@ -49,8 +49,9 @@ struct trial {
 	const struct mapping *mapping; /* NULL: the input has jobs, not events */
 	const char *path;	       /* "-": standard input */
 	enum row_format format;
-	int64_t n_first; /* how many valid jobs to run, or to print in a dry run */
-	bool has_first;	 /* the user chose that number */
+	struct str today; /* absent without --today */
+	int64_t n_first;  /* how many valid jobs to run, or to print in a dry run */
+	bool has_first;	  /* the user chose that number */
 	bool is_verbose, is_dry_run;
 	struct str send_to; /* the address for test copies; may be absent */
 	struct results results;

@@ -156,7 +156,8 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_detail *
 	const struct job *job = r->job;
 	struct str arm = job->profile_arm;
 
-	r->job->today = day_of_submission(r);
+	if (!job->today.p)
+		r->job->today = day_of_submission(r);
 	if (r->following && r->profile) /* the database expects the content that this one made */
 		return job_bind(r->arena, r->job, r->profile, err);
 	if (!job->profile_version) {
@@ -293,6 +294,11 @@ enum run_state intake_read(struct run *r, const struct run_event *event)
 	if (reason == DEAD_NONE && !r->mapping && !r->runs->config.is_trial &&
 	    settings_reserve(r->runs->config.settings, r->job, &err))
 		reason = DEAD_out_of_range;
+	/* plan_rows() assumes that no job is of a later day than today. */
+	if (reason == DEAD_NONE && r->job->today.p &&
+	    str_cmp(r->job->today, day_of_submission(r)) > 0)
+		reason = ERR_IN(&err, DEAD_out_of_range, "submission_day",
+				"has not begun in the workers' time_zone; use an earlier day");
 	if (reason != DEAD_NONE)
 		select_variables(r);
 	run_end_processing(r);
