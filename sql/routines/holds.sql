@@ -323,31 +323,34 @@ returns table (number bigint, action text) language plpgsql as $$
 declare
 	intact constant bigint[] := array(select intact_outputs(numbers) where is_releasing);
 	released bigint[] := '{}';
-	obstacle text;
-	has_kept_approval boolean;
 begin
-	for number, action, obstacle, has_kept_approval in
-		select n, case when b.job_no is null then null -- its month was dropped
-				when w.reason is null then 'released'
+	for number, action in
+		with claimed as materialized (
+			select n, profile, reason, blocker,
+				coalesce(blocker, case when not is_releasing then 'expired'
+					when n <> all(intact) then 'altered' end) as obstacle
+			from unnest(numbers) n
+			left join lateral (select blocker, profile from v_review_blocker
+				where job_no = n offset 0) b on true
+			left join lateral (
+				select reason from withdrawal where job_no = n offset 0) w on true),
+		-- These were never released, so they need no event and have no email.
+		withdrawn as (
+			insert into withdrawal (job_no, reason, actor, profile, day)
+			select n, obstacle, 'draftmill', profile, output_day(n) from claimed
+			where profile is not null and reason is null and obstacle is not null)
+		select n, case when profile is null then null -- its month was dropped
+			when reason is not null then case
 				when (select true from release where job_no = n) then 'withdrawn'
-				when w.reason = 'defect' and blocker is null then 'review' end,
-			coalesce(blocker, case when not is_releasing then 'expired'
-				when n <> all(intact) then 'altered' end),
-			(select kept::json ->> 'approval_no' is not null from job where job_no = n)
-		from unnest(numbers) n
-		left join lateral (select job_no, blocker from v_review_blocker
-			where job_no = n offset 0) b on true
-		left join lateral (select reason from withdrawal where job_no = n offset 0) w on true
+				when reason = 'defect' and blocker is null then 'review' end
+			when obstacle is not null then null
+			when (select kept::json ->> 'approval_no' from job where job_no = n) is null
+				then 'released'
+			when not return_stale_approval(n) then 'released' end
+		from claimed
 	loop
 		if action = 'released' then
-			if obstacle is not null then
-				perform add_withdrawal(number, obstacle, 'draftmill', null);
-				action := null;
-			elsif has_kept_approval and return_stale_approval(number) then
-				action := null;
-			else
-				released := released || number;
-			end if;
+			released := released || number;
 		end if;
 		return next;
 	end loop;
@@ -390,7 +393,7 @@ begin
 					(select false from job where job_no = n), true) end
 			limit max_rows);
 		continue when locked = '{}';
-		-- This sees what was committed before the locks were taken. All it takes is loaded.
+		-- Check again under the locks, and take no more bytes than a worker should load.
 		with sized as (
 			select n, sum((select octet_length(payload) + octet_length(body)
 					from job join output using (job_no) where job_no = n))
@@ -418,7 +421,7 @@ begin
 	return query with claimed as materialized (
 		select n, action, (select j from job j where job_no = n) as j
 		from unnest(numbers, actions) c (n, action)),
-	formats as materialized (
+	formats as materialized ( -- so that each profile version is parsed once
 		select jsonb_object_agg(sha::text, (select p.body::json ->> 'format' from profile p
 			where profile_sha = sha)) as by_version
 		from (select distinct (j).profile_sha from claimed) versions (sha))
@@ -448,7 +451,8 @@ begin
 		where action = 'review' and verdict = 'edit'
 		union all
 		select d.body, d.fields from draft d
-		where action = 'review' and (job_no, draft_no) = (n, o.draft_no) limit 1) bare on true;
+		where action = 'review' and (job_no, draft_no) = (n, o.draft_no)
+		limit 1) bare on true;
 end $$;
 
 -- The same for one output, for workers of 0.3.0.
