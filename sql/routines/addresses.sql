@@ -81,13 +81,29 @@ begin
 		where strpos(words, draftmill.fold_case(chr(prefix)) || address) > 0);
 end $$;
 
+-- A quick test that is true wherever has_address() is, and false for most other addresses. No
+-- decoding or folding reaches across a space, a quote or a line break, so an address without those
+-- comes from one word. A word in plain ASCII only changes its case. Any other word can yield an @
+-- only if it contains one, or the 4 that is in every escape of an @ and of a 4.
+create or replace function may_have_address(bytes bytea, address text) returns boolean
+language sql stable as $$
+	select case when position('\x00' in bytes) > 0 or address !~ '^[^ "\n]*@[^ "\n]*$'
+		then true
+		else strpos(upper(convert_from(bytes, 'LATIN1') collate "C"), address) > 0
+			or convert_from(bytes, 'LATIN1')
+				~ '[\\%\x01\x80-\xff][^ "\n]*[@4]|[@4][^ "\n]*[\\%\x01\x80-\xff]'
+		end
+$$;
+
 -- Whether @bytes contain @address, which is folded, in any of the encodings above or in UTF-16.
 create or replace function has_address(bytes bytea, address text) returns boolean
 language plpgsql immutable strict as $$
 declare
 	words text;
 begin
-	if not (bytes like '%@%' or bytes like '%u0040%' or position('%40' in bytes) > 0) then
+	if not (bytes like '%@%' or bytes like '%u0040%' or position('%40' in bytes) > 0)
+		or not draftmill.may_have_address(bytes, address)
+	then
 		return false;
 	end if;
 	words := draftmill.decode_bytes(bytes);
@@ -98,35 +114,53 @@ end $$;
 
 -- The rows that contain @address in a personal column or, unless @is_personal, in another text
 -- column. `number` is that of the row's job or dead letter, if it has one. The function reads every
--- table except the outbox, whose events only repeat other rows.
+-- table except the outbox, whose events only repeat other rows, and skips salts and hashes. Before
+-- each table of a megabyte or more, it reports its progress in a notice; see pg_on_progress().
 create or replace function find_address(address text, is_personal boolean)
 returns table (column_name text, number bigint)
 language plpgsql stable strict set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
 	query text;
+	megabytes bigint;
+	n_read bigint := 0;
+	n_total bigint;
 begin
-	for query in
+	for query, megabytes, n_total in
+		-- The patterns spare most values a call. See the first test of has_address().
+		with tests as (
+			select t.oid, relname || '.' || attname as name, format(
+				$t$(%1$I like '%%@%%' or %1$I like '%%40%%')
+					and has_address(%2$s, $1)$t$, attname,
+				format(case atttypid when 'personal_bytea'::regtype then '%I'
+					else 'hash_field(%I::text)' end, attname)) as test
+			from pg_class t join pg_attribute on attrelid = t.oid
+			where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p')
+				and relowner = 'draftmill_owner'::regrole and not relispartition
+				and relname <> 'outbox' and attname !~ '^salt$|(^|_)sha$'
+				and atttypid = any(case when is_personal
+					then '{personal_text, personal_bytea}'::regtype[]
+					else '{text}' end))
 		-- If the table lacks one of the two numbers, the name refers to that of `absent`.
 		select format($query$
 			select t.* from (select null::bigint, null::bigint)
 					absent (job_no, dead_letter_no),
-				lateral (select c.column_name, coalesce(job_no, dead_letter_no)
-					from %I, lateral (values %s) c (column_name, bytes)
-					where has_address(c.bytes, $1)) t
-			$query$, relname, string_agg(format(case atttypid
-				when 'personal_bytea'::regtype then '(%L, %I::bytea)'
-				else '(%L, hash_field(%I::text))' end,
-			relname || '.' || attname, attname), ', '))
-		from pg_class t join pg_attribute on attrelid = t.oid
-		where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p')
-			and relowner = 'draftmill_owner'::regrole and not relispartition
-			and relname <> 'outbox' and case when is_personal
-				then atttypid = any('{personal_text, personal_bytea}'::regtype[])
-				else atttypid = 'text'::regtype end
-		group by relname
+				lateral (select unnest(array_remove(array[%s], null)),
+					coalesce(job_no, dead_letter_no) from %s where %s) t
+			$query$, string_agg(format('case when %s then %L end', test, name), ', '),
+				part, string_agg(test, ' or ')),
+			pg_table_size(part) >> 20, sum(pg_table_size(part) >> 20) over ()
+		from tests left join pg_partition_tree(oid) on true,
+			coalesce(relid, oid::regclass) as part
+		where isleaf is not false group by part
 	loop
+		if megabytes > 0 then
+			raise notice '% of % MB %', n_read, n_total,
+				case when is_personal then 'searched' else 'checked for copies' end
+				using errcode = 'DM100', detail = 100 * n_read / n_total;
+		end if;
 		return query execute query using fold_case(unescape(address));
+		n_read := n_read + megabytes;
 	end loop;
 	return query select 'dead_letter.headers', dead_letter_no
 		from dead_letter, json_array_elements(headers::json) as header

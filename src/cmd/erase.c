@@ -95,6 +95,7 @@ static void put_result(const struct json *result, struct terminal *term)
 
 static void print_result(struct invocation *cmd, const struct json *result)
 {
+	progress_clear(&cmd->progress);
 	command_print(cmd, result, put_result);
 	if (member_int(result, "n_unread_revisions"))
 		command_die(cmd, EXIT_TEMPORARY,
@@ -105,6 +106,11 @@ static void print_result(struct invocation *cmd, const struct json *result)
 			    "the address remains in columns that cannot be changed, because hashes "
 			    "and keys depend on them; `draftmill prune --drop-before` removes a "
 			    "job's id with its month");
+}
+
+static void show_progress(void *progress, int percent, const char *text)
+{
+	progress_show(progress, percent, 100, "%s", text);
 }
 
 /* Returns the result of request_erasure(). Either @key or @job is NULL. */
@@ -131,6 +137,7 @@ static const char *erase(struct invocation *cmd, const char *key, const char *jo
 				"events; run this command again, and check the workers' logs "
 				"and the brokers if it keeps failing");
 		if (is_quiet && waited_ms >= QUIET_MS) {
+			progress_clear(&cmd->progress);
 			fputs("Waiting for workers to let go of the jobs...\n", stderr);
 			is_quiet = false;
 		}
@@ -153,6 +160,7 @@ static int run(struct invocation *cmd)
 {
 	const char *key = command_value(cmd, "data-subject"), *job = command_value(cmd, "job");
 	const char *timeout = command_value(cmd, "timeout");
+	struct pg_progress listener = {show_progress, &cmd->progress};
 	int64_t number, timeout_s = TIMEOUT_S;
 
 	if (cmd->n_option - !!timeout - !!command_value(cmd, "json") != 1)
@@ -169,6 +177,7 @@ static int run(struct invocation *cmd)
 		command_die(cmd, EXIT_USAGE, "--timeout: expected 0 to 86400 seconds");
 
 	cmd->activity = ACTIVITY_ERASE;
+	pg_on_progress(command_connect(cmd), &listener);
 	const char *erased = erase(cmd, key, job, timeout_s * 1000);
 	const bool is_in_time = await_withdrawals(cmd, timeout_s * 1000);
 

@@ -7,13 +7,14 @@ import contextlib
 import hashlib
 import json
 import pathlib
+import random
 import unicodedata
 
 import pytest
 from golden import golden, lines_with
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, number_of, send, wait_ended
 from reviews import decide, review_of, set_undo_seconds, wait_settled
-from stack import Stack, own_config, undeclare_variables
+from stack import DRAFTMILL, Process, Stack, own_config, undeclare_variables, wait_until
 
 ANA = "ana@example.net"
 
@@ -288,6 +289,55 @@ def test_a_spelling_of_the_address_is_found(is_found, address, stored):
 )
 def test_another_persons_address_is_not_found(is_found, address, stored):
     assert not is_found(address, stored)
+
+
+def test_the_quick_test_passes_everything_that_decodes_to_the_address(stack):
+    rng = random.Random(1)
+    noise = ["", " ", '"', "\n", "\\", "\\n", '\\"', "%", "%20", "\1", "é", "\u0301", "x", "@"]
+
+    def spell(symbol, depth=0):
+        escapes = f"\\u{ord(symbol):04x}", "".join(f"%{byte:02x}" for byte in symbol.encode())
+        if depth < 2 and rng.random() < 0.03:
+            return "".join(spell(one, depth + 1) for one in rng.choice(escapes))
+        if rng.random() < 0.03:
+            return rng.choice(
+                [symbol + "\1", "\\" + symbol, dict(s="ſ", i="ı").get(symbol, symbol)]
+            )
+        return rng.choice([symbol, symbol.upper()])
+
+    addresses = rng.choices(["si@x.is", "é@x.is", '"s i"@x.is', "s4@x.is"], k=3000)
+    stored = [
+        "".join([*rng.choices(noise, k=2), *map(spell, one), *rng.choices(noise, k=2)]).encode(
+            rng.choice(["utf-8"] * 8 + ["latin-1", "utf-16"]), "ignore"
+        )
+        for one in addresses
+    ]
+    ((n_found, missed, passes_others),) = stack.sql(
+        """SET LOCAL search_path = draftmill;
+        SELECT count(*), array_agg(bytes::text) FILTER (WHERE NOT may_have_address(bytes, folded)),
+            may_have_address(hash_field('{"to":"bo@x.is","name":"Zoë\\n%%20"}'), 'SI@X.IS')
+        FROM unnest(%s, %s) t (bytes, address), fold_case(address) folded, decode_bytes(bytes) words
+        WHERE strpos(fold_case(unescape(words || ' ' || replace(words, chr(1), ''))), folded) > 0""",
+        [stored, addresses],
+    )
+    assert (n_found > 2000, missed, passes_others) == (True, None, False)
+
+
+def test_a_long_search_shows_its_progress(stack):
+    stack.sql(
+        "INSERT INTO draftmill.job_key (key, first_key, job_no, data_subject) SELECT k, k, i,"
+        " repeat('x', 1000) FROM generate_series(1, 1500) i, CAST(md5(i::text) AS uuid) k"
+    )
+    env = stack.environment(DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of("draftmill_privacy"))
+    words = [DRAFTMILL, "erase", "--json", "--data-subject", "nobody@example.net"]
+    path = pathlib.Path(stack.folder, "erased.json")
+    with contextlib.closing(stack.connect()) as blocker, path.open("w") as out:
+        blocker.cursor().execute("BEGIN; LOCK draftmill.erasure_request")  # so it searches again
+        command = Process(words, f"{stack.folder}/erase.log", env=env, stdout=out)
+        wait_until(lambda: " MB searched\n" in command.log() or not command.alive)
+    assert command.wait() == 0
+    stack.sql("DELETE FROM draftmill.job_key WHERE job_no <= 1500")
+    assert " MB searched\n" in command.log() and json.loads(path.read_text())["n_jobs"] == 0
 
 
 def test_any_address_of_a_list_finds_its_job(stack):

@@ -27,6 +27,7 @@ struct pg_param {
 #define PG_FENCED "DM001"	   /* the SQLSTATE of fence() in sql/routines/queue.sql */
 #define PG_PROFILE_LOCKED "DM002"  /* of store_profile_nowait() in sql/routines/jobs.sql */
 #define PG_PROFILE_RETIRED "DM003" /* of refuse_retired_profiles(), in the same file */
+#define PG_PROGRESS "DM100" /* of the notices of find_address() in sql/routines/addresses.sql */
 #define PG_ENDING_LOCKED "DM004" /* these two are of release_passed() in sql/routines/outputs.sql */
 #define PG_ENDING_BLOCKED "23DM5"
 #define PG_OBJECT_IN_USE "55006" /* a refusal that may not last; see sql/routines/submissions.sql */
@@ -92,6 +93,13 @@ bool pg_was_refused(const struct pg *);
  * same @conninfo. ST_INVALID: a pooler shares its sessions. Also fails like pg_connect(). */
 enum status pg_refuse_shared_sessions(struct pg *, const char *conninfo,
 				      struct err *err) MUST_CHECK;
+
+struct pg_progress {
+	void (*show)(void *owner, int percent, const char *text);
+	void *owner;
+};
+/* Passes the progress notices of later queries to the borrowed @listener, and drops all others. */
+void pg_on_progress(struct pg *, struct pg_progress *listener);
 
 /* ---- on the event loop ---- */
 

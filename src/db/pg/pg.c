@@ -160,6 +160,22 @@ enum status pg_connect_service(const char *conninfo, const char *application_nam
 	return connect_with(conninfo, application_name, "", out, err);
 }
 
+static void pass_progress(void *owner, const PGresult *notice)
+{
+	const struct pg_progress *listener = owner;
+	int64_t percent;
+
+	if (str_is(str_c(PQresultErrorField(notice, PG_DIAG_SQLSTATE)), PG_PROGRESS) &&
+	    str_to_int(str_c(PQresultErrorField(notice, PG_DIAG_MESSAGE_DETAIL)), 0, 100, &percent))
+		listener->show(listener->owner, (int)percent,
+			       PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY));
+}
+
+void pg_on_progress(struct pg *pg, struct pg_progress *listener)
+{
+	PQsetNoticeReceiver(pg->conn, pass_progress, listener);
+}
+
 void pg_omit_error_details(struct pg *pg)
 {
 	PQsetErrorVerbosity(pg->conn, PQERRORS_TERSE);
