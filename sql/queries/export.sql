@@ -17,9 +17,10 @@ where batch = $1 and blocker is null;
 
 -- name: export_begin
 -- The transaction may be idle for long, as when the output is piped to a pager. It locks no rows.
+-- With a fraction below 1, rows are built after they are sorted, so that progress can be shown.
 begin isolation level read committed; set local search_path = draftmill;
 set local timezone = 'UTC'; set local bytea_output = hex; set local jit = off;
-set local idle_in_transaction_session_timeout = 0; set local cursor_tuple_fraction = 1;
+set local idle_in_transaction_session_timeout = 0; set local cursor_tuple_fraction = 0.99;
 
 -- name: export_lock_cursor
 -- Where cursor $1 stands, in Unix milliseconds, and its batch. Both are null for a new name.
@@ -56,7 +57,7 @@ end
 -- are not even parsed, because that could fail the whole export.
 select case when is_intact then
 	:output_json
-	end, job_no, to_json(id)
+	end, job_no, to_json(id), count(*) over ()
 from v_output o join v_output_integrity using (job_no)
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 order by ready_at, job_no;
@@ -72,7 +73,7 @@ select case when is_intact then json_build_object('id', id, 'source', source, 'r
 			json_array_elements(case json_typeof(list) when 'array' then list end) s
 		where j.job_no = o.job_no),
 	'language', (select coalesce(message_of(payload) ->> 'language', language)
-		from job j where j.job_no = o.job_no)) end, job_no, to_json(id)
+		from job j where j.job_no = o.job_no)) end, job_no, to_json(id), count(*) over ()
 from v_output o join v_output_integrity using (job_no)
 
 -- name: export_files

@@ -19,9 +19,10 @@ create or replace function allocate_job_numbers() returns bigint language sql vo
 $$ select draftmill.job_no_at(clock_timestamp()) | (nextval('draftmill.job_no_block') & 1044480) $$;
 
 -- The job in a stored message, without a byte order mark or a CloudEvents envelope. As an SQL
--- function, it would be planned again for each call of variables_of().
+-- function, it would be planned again for each call of variables_of(). Unless it were immutable,
+-- each call would apply the planner's defaults.
 create or replace function message_of(payload bytea) returns json
-language plpgsql stable strict as $$
+language plpgsql immutable strict as $$
 declare
 	message constant json := ltrim(convert_from(payload, 'UTF8'), chr(65279));
 begin

@@ -21,7 +21,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-enum { TIME_BYTES_MAX = 32, ROW_BYTES_MAX = 16 << 20 };
+enum { TIME_BYTES_MAX = 32, ROW_BYTES_MAX = 16 << 20, PROGRESS_ROWS = 1000 };
 
 struct outputs_query {
 	const char *batch;	    /* NULL: all */
@@ -89,21 +89,23 @@ static void add_invalid_rows(struct invocation *cmd, struct export *export,
 }
 
 /* The columns of export_outputs and export_files. */
-enum { OUTPUT_JSON, OUTPUT_JOB_NO, OUTPUT_ID };
+enum { OUTPUT_JSON, OUTPUT_JOB_NO, OUTPUT_ID, N_OUTPUTS };
 
 /* Returns false, and names the job, if the output fails its integrity check. */
-static bool add_output(struct export *export, struct directory *directory,
+static bool add_output(struct invocation *cmd, struct export *export, struct directory *directory,
 		       const struct pg_rows *rows, int i)
 {
 	const struct str json = pg_text(rows, i, OUTPUT_JSON), id = pg_text(rows, i, OUTPUT_ID);
 
-	if (json.p && directory)
-		directory_add(directory, json);
-	else if (json.p)
-		export_add(export, json);
-	else
+	if (!json.p) {
+		progress_clear(&cmd->progress);
 		fprintf(stderr, "draftmill export: job %s (%s) was altered, so it is left out\n",
 			pg_text(rows, i, OUTPUT_JOB_NO).p, id.p ? id.p : "no id");
+	} else if (directory) {
+		directory_add(directory, json);
+	} else {
+		export_add(export, json);
+	}
 	return json.p != NULL;
 }
 
@@ -156,13 +158,19 @@ static long long read_rows(struct invocation *cmd, const struct outputs_query *q
 	long long n_altered = 0;
 
 	command_check(cmd, cursor_open(&c, cmd->pg, "export", sql, param, 3, &cmd->err));
-	while (cursor_has_row(&c)) {
+	for (long long n = 1; cursor_has_row(&c); n++) {
 		if (query->wants_missing)
 			add_missing(export, c.rows, c.at);
-		else if (!add_output(export, directory, c.rows, c.at))
+		else if (!add_output(cmd, export, directory, c.rows, c.at))
 			n_altered++;
+		if (n % PROGRESS_ROWS == 0 && query->wants_missing)
+			progress_show(&cmd->progress, 0, 0, "%lld rows read", n);
+		else if (n % PROGRESS_ROWS == 0)
+			progress_show_count(&cmd->progress, n, pg_int(c.rows, c.at, N_OUTPUTS),
+					    "outputs read");
 		command_check(cmd, cursor_next(&c, &cmd->err));
 	}
+	progress_clear(&cmd->progress);
 	cursor_release(&c);
 	if (query->wants_missing)
 		add_invalid_rows(cmd, export, param);

@@ -1,4 +1,5 @@
 """`draftmill export`: each released output is in exactly one window, and the rest are listed."""
+import contextlib
 import csv
 import io
 import json
@@ -9,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 import reviews
 import pytest
 import verify
+from emails import Emails, reminder
 from golden import golden
 from jobs import job, send, wait_ended
 from stack import DRAFTMILL, ROOT, own_config, undeclare_variables, wait_until
@@ -258,6 +260,20 @@ def test_concurrent_exports_while_a_worker_runs_have_each_output_once(stack):
 def test_an_invalid_export_writes_nothing(stack, words, status):
     done = texts(stack, *words, check=False)
     assert (done.returncode, done.stdout) == (status, "") and words[0] in done.stderr
+
+
+@pytest.mark.weekly
+def test_a_long_export_shows_its_progress_apart_from_its_rows(own_stack):
+    own_stack.config = own_config(own_stack.folder)
+    Emails(own_stack, "long").write(*(reminder(f"long-{i}") for i in range(1000)))
+    waited = "SELECT FROM pg_locks WHERE database = %s AND waitstart < now() - interval '2 seconds'"
+    database = own_stack.sql("SELECT oid FROM pg_database WHERE datname = current_database()")[0]
+    with ThreadPoolExecutor() as pool, contextlib.closing(own_stack.connect()) as blocker:
+        blocker.cursor().execute("BEGIN; LOCK draftmill.output")
+        done = pool.submit(own_stack.draftmill, "export", "--json")
+        wait_until(lambda: own_stack.sql(waited, database))  # A shorter run would log nothing.
+    assert done.result().stderr.splitlines()[-2:] == ["1000 of 1000 outputs read", "1000 outputs."]
+    assert len([json.loads(line) for line in done.result().stdout.splitlines()]) == 1000
 
 
 def test_a_full_disk_does_not_advance_the_cursor(stack):
