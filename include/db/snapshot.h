@@ -38,6 +38,7 @@ struct job_range {
 	bool is_limited;     /* if false, it has all numbers */
 	int64_t low, high;   /* inclusive */
 	const char *numbers; /* a bigint[] literal; NULL: all from low to high */
+	bool has_null;	     /* a limited range without @numbers also has the rows of no job */
 };
 
 /* Reads the rows of @table whose column @number is in the range, sorted by @number and @order. A

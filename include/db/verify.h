@@ -24,6 +24,9 @@ struct verify_scope {
 	const char *results_topic;
 	/* approval_verify() of revision/approval.h, which is a higher module */
 	const char *(*check_approval)(struct arena *, struct str json);
+	/* Runs after each chunk of jobs, if there are several. May be NULL. */
+	void (*progress)(void *owner, int64_t n_done, int64_t n_jobs);
+	void *owner;
 };
 
 enum { VERIFY_ERRORS_LISTED = 10000 }; /* further errors are only counted */
@@ -39,8 +42,8 @@ enum { VERIFY_ERRORS_LISTED = 10000 }; /* further errors are only counted */
  *	            [{job_no, source, id, revision, batch, kind, delivery_key}] from lost events
  *
  * Verification errors still return ST_OK. Any other status means that the database or the broker
- * could not be read. The connection stays in a read-only transaction, so later queries see the rows
- * that were checked.
+ * could not be read. The connection stays in a read-only transaction, so after a single job, later
+ * queries see the rows that were checked.
  */
 enum status verify_run(struct pg *, const struct verify_scope *, struct json **out,
 		       struct err *err) MUST_CHECK;

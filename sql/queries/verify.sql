@@ -2,9 +2,23 @@
 -- draftmill. The last three select the job numbers to verify: each returns the lowest, the highest,
 -- and an array of them, or null for the whole range.
 
--- name: verify_see_all_rows
--- A row that a policy hides then causes an error.
-set local row_security = off;
+-- name: verify_prepare
+-- A row that a policy hides then causes an error. The lock precedes the snapshot, because a month
+-- that was dropped after that would look as if it had vanished.
+set local row_security = off; lock table job in access share mode;
+
+-- name: verify_chunks
+-- Splits the job numbers from $1 to $2, or those in $3, into chunks that take a few seconds each.
+-- Returns the highest number of each, its part of $3, and its size.
+select max(n), case when $3 is not null then array_agg(n) end, count(*)
+from (select n, (row_number() over (order by n) - 1) / 10000 as chunk
+	from (select unnest($3::bigint[]) union all select job_no from job_key
+		where $3 is null and job_no between $1::bigint and $2::bigint) scope (n)) numbered
+group by chunk order by chunk;
+
+-- name: verify_by_lookups
+-- A range of job numbers does not carry over a join, so these would read all jobs for each chunk.
+set local enable_hashjoin = off; set local enable_mergejoin = off;
 
 -- name: verify_missing_months
 -- The months without partitions that were dropped or that had jobs, with their job numbers. `login`
@@ -28,7 +42,7 @@ with link as materialized (
 	select l.*, hash = link_hash(l) as is_intact from chain_link l
 	where job_no between $1::bigint and $2::bigint
 			and ($3::bigint[] is null or job_no = any($3))
-		or job_no is null and ($3 is null or batch = $4::text)),
+		or $5::boolean and job_no is null and ($3 is null or batch = $4::text)),
 -- Erasure removes what a seal covers, and the rows of a dropped month leave their links behind.
 stored as (
 	select job_no, batch, table_name, digest, case when seal is not null
@@ -42,7 +56,7 @@ stored as (
 -- A seal needs the salt of its job, which goes with its month.
 unmatched as (
 	select job_no, batch, table_name, sum(sign) as surplus
-	from (select *, 1 as sign from expected_links($1, $2, $3, $4)
+	from (select *, 1 as sign from expected_links($1, $2, $3, $4, $5)
 		union all select *, -1 from stored) s
 	group by job_no, batch, table_name, digest, case when seal is null or job_no is null
 		or exists (select from job j where j.job_no = s.job_no) then seal end

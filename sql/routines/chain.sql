@@ -68,8 +68,11 @@ begin
 end $$;
 
 -- What the links should contain, recomputed from all tables that have the trigger. The scope is
--- @jobs and @of_batch or, if @jobs is null, the jobs from @low to @high and all batches.
-create or replace function expected_links(low bigint, high bigint, jobs bigint[], of_batch text)
+-- @jobs and @of_batch or, if @jobs is null, the jobs from @low to @high and all batches. It has
+-- no batch unless it is @with_batches.
+drop function if exists expected_links;
+create or replace function expected_links(low bigint, high bigint, jobs bigint[], of_batch text,
+	with_batches boolean)
 returns table (job_no bigint, batch text, table_name text, digest bytea, seal bytea)
 language plpgsql stable set search_path = draftmill, pg_temp set timezone = 'UTC'
 set bytea_output = 'hex' set enable_seqscan = on as $$
@@ -89,10 +92,10 @@ begin
 					to_jsonb(new) as action from %s new where %s) t,
 				hash_action($5, action, $6) h
 			where t.job_no between $1 and $2 and ($3 is null or t.job_no = any($3))
-				or t.job_no is null and ($3 is null or t.batch = $4)
+				or $7 and t.job_no is null and ($3 is null or t.batch = $4)
 			$query$, chained, coalesce(condition, 'true'))
 		using low, high, jobs, of_batch, chained::text,
-			array(select personal_columns(chained))::text[];
+			array(select personal_columns(chained))::text[], with_batches;
 	end loop;
 end $$;
 

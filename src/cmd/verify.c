@@ -70,6 +70,11 @@ static void put_result(const struct json *result, struct terminal *term)
 	terminal_style(term, TERMINAL_PLAIN);
 }
 
+static void show_progress(void *progress, int64_t n_done, int64_t n_jobs)
+{
+	progress_show_count(progress, n_done, n_jobs, "jobs checked");
+}
+
 static int run(struct invocation *cmd)
 {
 	const struct settings *settings = &cmd->settings;
@@ -81,6 +86,8 @@ static int run(struct invocation *cmd)
 		.results_topic =
 			arena_printf(cmd->a, "%s" RESULTS_TOPIC, settings->kafka_topic_prefix).p,
 		.check_approval = approval_verify,
+		.progress = show_progress,
+		.owner = &cmd->progress,
 	};
 	struct json *result;
 	int64_t month_ms;

@@ -97,6 +97,8 @@ static enum status open_range(struct cursor *c, struct pg *pg, const char *name,
 		buf_printf(sql, " where %s %s %lld and %s <= %lld", number,
 			   range->low == range->high ? "=" : ">=", (long long)range->low, number,
 			   (long long)range->high);
+	if (range->has_null)
+		buf_printf(sql, " or %s is null", number);
 	if (range->numbers)
 		buf_printf(sql, " and %s in (select unnest($1::bigint[]))", number);
 	buf_printf(sql, " order by %s, %s", number, order);

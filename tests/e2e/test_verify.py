@@ -2,12 +2,15 @@
 import collections
 import contextlib
 import json
+import pathlib
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import verify
 from golden import golden, lines_with, without_numbers
 from reviews import review_of, decide, set_undo_seconds, undo
 from jobs import drain, job, send
+from stack import DRAFTMILL, Process, wait_until
 from tampering import SHIFT, other_value, rounds
 
 TABLES = (
@@ -363,6 +366,57 @@ def test_show_says_when_its_job_does_not_verify(stack, change):
         assert text.returncode == as_json.returncode == 1
         golden(as_json.stderr.splitlines()[-1])
         assert stack.draftmill("show", "fellow").stdout.startswith("fellow: ")
+
+
+def test_chunks_find_each_error_once_and_none_in_what_happens_between_them(own_stack):
+    stack = own_stack
+    stack.sql("SELECT draftmill.change_batch('may', 'running', 9000000)")
+    send(stack, job("first", batch="may"), job("second", batch="may"))
+    drain(stack)
+    stack.sql(
+        "SET search_path = draftmill; GRANT DELETE ON score TO draftmill_reader; UPDATE"
+        " batch_change SET actor = 'Eve'; UPDATE outcome SET cost_micro_usd = 1"
+    )
+    expected = run(stack, status=1)["errors"]
+    assert {"score", "batch_change", "outcome"} <= {error["table"] for error in expected}
+    stack.sql(  # With the keys of a dropped month, the first chunk ends between the two jobs.
+        "INSERT INTO draftmill.dropped_month VALUES ('2025-01-01', 9999); INSERT INTO"
+        " draftmill.job_key (key, first_key, job_no) SELECT k, k, i FROM generate_series(1, 9999)"
+        " i, CAST(md5(i::text) AS uuid) k"
+    )
+
+    def wait_for_waiters(n, seconds=0):
+        waiters = (
+            "SELECT FROM pg_locks JOIN pg_database d ON d.oid = database WHERE datname ="
+            " current_database() AND relation = 'draftmill.job'::regclass AND waitstart < now() -"
+            " %s * interval '1 second'"
+        )
+        wait_until(lambda: len(stack.sql(waiters, [seconds])) == n)
+
+    path = pathlib.Path(stack.folder, "verified.json")
+    words = [DRAFTMILL, "verify", "--results", "--json"]
+    with ThreadPoolExecutor() as pool, contextlib.closing(
+        stack.connect()
+    ) as early, contextlib.closing(stack.connect()) as late:
+        early.cursor().execute("BEGIN; LOCK draftmill.job")
+        with path.open("w") as out:
+            command = Process(words, f"{path}.log", env=stack.environment(), stdout=out)
+        wait_for_waiters(1, seconds=2)  # A shorter run would log no progress.
+        # This gets its lock when the command has read the topic, and commits for the first time.
+        locked = pool.submit(late.cursor().execute, "BEGIN; LOCK draftmill.job")
+        wait_for_waiters(2)
+        early.cursor().execute("COMMIT")
+        locked.result()
+        command.sigstop()
+        late.cursor().execute("COMMIT")
+    send(stack, job("meanwhile"))
+    drain(stack)
+    command.sigcont()
+    assert command.wait() == 1
+    result = json.loads(path.read_text())
+    assert sorted(result["errors"], key=str) == sorted(expected, key=str)
+    assert (result["n_jobs"], result["results"]["n_events"]) == (3, 2)
+    assert command.log().splitlines() == [f"{n} of 10001 jobs checked" for n in (10000, 10001)]
 
 
 def test_the_operator_submits_and_reports(stack):

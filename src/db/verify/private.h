@@ -11,8 +11,9 @@
 
 /* The events on the results topic that are in the scope. */
 struct results {
-	struct partition_end *before, *after; /* the topic before and after the snapshot began */
-	int n_before, n_after;
+	/* The topic before the first snapshot, as it was read, and after the latest one began. */
+	struct partition_end *before, *read, *after;
+	int n_before, n_read, n_after;
 	struct result *event; /* sorted by job number; from malloc */
 	size_t n, cap, next;
 	int64_t n_compared, n_expired;
@@ -23,7 +24,9 @@ struct verify {
 	struct arena *arena;
 	struct pg *pg;
 	const struct verify_scope *scope;
-	struct job_range range;		/* the job numbers in scope */
+	struct job_range range; /* the job numbers in scope */
+	struct job_range chunk; /* those that the current snapshot checks */
+	bool is_last_chunk;
 	struct pg_rows *missing_months; /* from verify_missing_months */
 	struct results results;
 
@@ -36,9 +39,10 @@ struct verify {
 /* Adds an error to the result. The owner is a struct verify. */
 audit_error_fn verify_error;
 
-/* Call the first before the database's snapshot begins, and the second after. */
+/* Call these before the first snapshot begins, in that snapshot, and in each snapshot. */
 enum status results_begin(struct verify *, struct err *) MUST_CHECK;
 enum status results_read(struct verify *, struct err *) MUST_CHECK;
+enum status results_update_ends(struct verify *, struct err *) MUST_CHECK;
 /* Sets *job_no to the job of the next event to compare. Returns false if none is left. */
 bool results_next_job(const struct results *, int64_t *job_no);
 /* Compares the rows with the job's events. Call it in job number order. */

@@ -4,7 +4,8 @@
  *
  * A row is committed before its event is published, and the event is published before outbox_sent
  * records it. An event from before the snapshot must therefore have its rows, and every outbox_sent
- * row must have its event on the topic as read after the snapshot began.
+ * row must have its event on the topic after the snapshot began. The topic is read only once, so a
+ * later snapshot may have rows for events that were published since. Those are not compared.
  *
  * If the database has lost commits, the events without rows also show which jobs were affected.
  */
@@ -138,18 +139,22 @@ enum status results_read(struct verify *v, struct err *err)
 
 	if (status != ST_OK)
 		return status;
-	status = cluster_ends(s->cluster, &s->results_topic, 1, v->arena, &r->after, &r->n_after,
-			      err);
+	status =
+		cluster_ends(s->cluster, &s->results_topic, 1, v->arena, &r->read, &r->n_read, err);
 	if (status == ST_OK)
-		status = cluster_read(s->cluster, r->after, r->n_after, take_record, v, err);
-	if (status == ST_OK) /* retention may have deleted records meanwhile */
-		status = cluster_ends(s->cluster, &s->results_topic, 1, v->arena, &r->after,
-				      &r->n_after, err);
+		status = cluster_read(s->cluster, r->read, r->n_read, take_record, v, err);
 	if (status != ST_OK)
 		err_at(err, "%s: ", s->results_topic);
 	if (r->n)
 		qsort(r->event, r->n, sizeof(*r->event), by_job);
 	return status;
+}
+
+/* Retention may have deleted records meanwhile, and workers may have added some. */
+enum status results_update_ends(struct verify *v, struct err *err)
+{
+	return cluster_ends(v->scope->cluster, &v->scope->results_topic, 1, v->arena,
+			    &v->results.after, &v->results.n_after, err);
 }
 
 bool results_next_job(const struct results *r, int64_t *job_no)
@@ -244,11 +249,14 @@ void results_compare(struct verify *v, const struct audit_rows *rows)
 	for (int i = 0; i < rows->n_sent; i++) {
 		const struct sent_row *sent = &rows->sent[i];
 		const int kind = str_among(sent->kind, kind_names);
+		const struct partition_end now = end_of(r->after, r->n_after, sent->partition);
+		const bool is_newer =
+			sent->offset >= end_of(r->read, r->n_read, sent->partition).end &&
+			sent->offset < now.end;
 
-		if (kind < 0 || is_on_topic[kind])
+		if (kind < 0 || is_on_topic[kind] || is_newer)
 			continue;
-		if (sent->offset >= 0 &&
-		    sent->offset < end_of(r->after, r->n_after, sent->partition).low)
+		if (sent->offset >= 0 && sent->offset < now.low)
 			r->n_expired++;
 		else
 			verify_error(v, ROW_NULL, sent_table.name,

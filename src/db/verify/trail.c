@@ -1,6 +1,10 @@
 /*
- * db/verify/trail.c - verifies the audit trail job by job, in one snapshot. Each table is read
- * through a cursor in job number order, so only one job is in memory at a time.
+ * db/verify/trail.c - verifies the audit trail job by job. Each table is read through a cursor in
+ * job number order, so only one job is in memory at a time.
+ *
+ * A long snapshot would keep vacuum from cleaning the queues, so each chunk of jobs has its own.
+ * Every check concerns one job or one batch, and sees all of the database in a single snapshot, so
+ * whatever commits between two chunks cannot look like an error.
  */
 #include "private.h"
 
@@ -76,10 +80,14 @@ static enum status check_months(struct verify *v, struct err *err)
 {
 	const char *param[] = {arena_int(v->arena, v->range.low).p,
 			       arena_int(v->arena, v->range.high).p};
+
+	pg_rows_free(v->missing_months);
 	const enum status status =
 		pg_query(v->pg, SQL(verify_missing_months), param, 2, &v->missing_months, err);
 
-	for (int i = 0; status == ST_OK && i < pg_n(v->missing_months); i++)
+	v->job_no = ROW_NULL;
+	v->id = str_c(NULL);
+	for (int i = 0; v->is_last_chunk && status == ST_OK && i < pg_n(v->missing_months); i++)
 		if (!pg_text(v->missing_months, i, MONTH_DROPPED_BY).p)
 			verify_error(v, ROW_NULL, job_table.name,
 				     arena_printf(v->arena,
@@ -139,7 +147,8 @@ static int64_t number_at(const struct audited *t, const struct cursor *c)
  * there is none. */
 static bool find_next_job(struct verify *v, const struct cursor cursor[N_TABLES])
 {
-	bool found = results_next_job(&v->results, &v->job_no);
+	bool found = results_next_job(&v->results, &v->job_no) &&
+		     (v->job_no <= v->chunk.high || v->is_last_chunk);
 
 	for (int i = 0; i < N_TABLES; i++) {
 		if (cursor_has_row(&cursor[i]) &&
@@ -197,7 +206,7 @@ static enum status check_chains(struct verify *v, struct err *err)
 
 	for (int i = 0; i < N_TABLES && status == ST_OK; i++)
 		status = cursor_open_table(&cursor[i], v->pg, audited[i].table, audited[i].number,
-					   audited[i].order, &v->range, err);
+					   audited[i].order, &v->chunk, err);
 	while (status == ST_OK && find_next_job(v, cursor)) {
 		struct arena *a = arena_new();
 		status = check_job(v, cursor, a, err);
@@ -226,15 +235,15 @@ static enum status report_violations(struct verify *v, struct cursor *c, enum st
 }
 
 /* Checks what people did; see sql/routines/chain.sql. A batch belongs to no month, so all batches
- * are checked with each month. */
+ * are checked with each month, in its last chunk. */
 static enum status check_links(struct verify *v, struct err *err)
 {
-	const char *param[] = {arena_int(v->arena, v->range.low).p,
-			       arena_int(v->arena, v->range.high).p, v->range.numbers,
-			       v->scope->batch};
+	const char *param[] = {arena_int(v->arena, v->chunk.low).p,
+			       arena_int(v->arena, v->chunk.high).p, v->chunk.numbers,
+			       v->scope->batch, v->is_last_chunk ? "true" : "false"};
 	struct cursor c = {0};
 	const enum status status =
-		cursor_open(&c, v->pg, "links", SQL(verify_links), param, 4, err);
+		cursor_open(&c, v->pg, "links", SQL(verify_links), param, 5, err);
 
 	return report_violations(v, &c, status, err);
 }
@@ -242,8 +251,8 @@ static enum status check_links(struct verify *v, struct err *err)
 static enum status check_approvals(struct verify *v, struct err *err)
 {
 	enum { JOB_NO, ID, BOTH_JOBS };
-	const char *param[] = {arena_int(v->arena, v->range.low).p,
-			       arena_int(v->arena, v->range.high).p, v->range.numbers};
+	const char *param[] = {arena_int(v->arena, v->chunk.low).p,
+			       arena_int(v->arena, v->chunk.high).p, v->chunk.numbers};
 	struct cursor c = {0};
 	enum status status =
 		cursor_open(&c, v->pg, "approvals", SQL(verify_approvals), param, 3, err);
@@ -268,7 +277,7 @@ static enum status check_invariants(struct verify *v, struct err *err)
 	enum status status = snapshot_save(v->pg, err);
 
 	if (status == ST_OK)
-		status = cursor_open_violations(&c, v->pg, &v->range, err);
+		status = cursor_open_violations(&c, v->pg, &v->chunk, err);
 	status = report_violations(v, &c, status, err);
 	if (status == ST_OK)
 		status = check_approvals(v, err);
@@ -280,6 +289,63 @@ static enum status check_invariants(struct verify *v, struct err *err)
 	err_at(err, "the invariants could not be checked: ");
 	verify_error(v, ROW_NULL, NULL, err->text);
 	return snapshot_restore(v->pg, err);
+}
+
+/* ---- chunks ---- */
+
+static enum status begin_snapshot(struct verify *v, struct err *err)
+{
+	const enum status status = snapshot_begin(v->pg, err);
+
+	return status == ST_OK ? pg_script(v->pg, SQL(verify_prepare), err) : status;
+}
+
+static enum status check_chunk(struct verify *v, bool is_only, struct err *err)
+{
+	enum status status = check_months(v, err);
+
+	if (status == ST_OK && v->scope->cluster)
+		status = results_update_ends(v, err);
+	if (status == ST_OK)
+		status = check_chains(v, err);
+	if (status == ST_OK)
+		status = check_links(v, err);
+	if (status == ST_OK && !is_only)
+		status = pg_script(v->pg, SQL(verify_by_lookups), err);
+	v->chunk.has_null = v->is_last_chunk && !is_only && !v->range.is_limited;
+	return status == ST_OK ? check_invariants(v, err) : status;
+}
+
+/* The chunks leave no gaps, so the last one also has the jobs that were stored meanwhile. */
+static enum status check_chunks(struct verify *v, const struct pg_rows *chunks, struct err *err)
+{
+	enum { HIGH, NUMBERS, N_JOBS };
+	int64_t n_done = 0, n_jobs = 0;
+	enum status status = ST_OK;
+
+	v->chunk = v->range;
+	v->is_last_chunk = true;
+	if (pg_n(chunks) <= 1)
+		return check_chunk(v, true, err);
+	for (int i = 0; i < pg_n(chunks); i++)
+		n_jobs += pg_int(chunks, i, N_JOBS);
+	for (int i = 0; i < pg_n(chunks) && status == ST_OK; i++) {
+		v->is_last_chunk = i == pg_n(chunks) - 1;
+		v->chunk = (struct job_range){.is_limited = true,
+					      .low = i ? v->chunk.high + 1 : v->range.low,
+					      .high = v->is_last_chunk ? v->range.high
+								       : pg_int(chunks, i, HIGH),
+					      .numbers = pg_text(chunks, i, NUMBERS).p};
+		status = snapshot_end(v->pg, err);
+		if (status == ST_OK)
+			status = begin_snapshot(v, err);
+		if (status == ST_OK)
+			status = check_chunk(v, false, err);
+		n_done += pg_int(chunks, i, N_JOBS);
+		if (status == ST_OK && v->scope->progress)
+			v->scope->progress(v->scope->owner, n_done, n_jobs);
+	}
+	return status;
 }
 
 /* ---- the result ---- */
@@ -305,6 +371,7 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 		       struct err *err)
 {
 	struct buf text = BUF(RESULT_BYTES_MAX);
+	struct pg_rows *chunks = NULL;
 	struct verify v = {.arena = arena_new(),
 			   .pg = pg,
 			   .scope = scope,
@@ -316,21 +383,18 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 	json_open(&v.out, "errors", '[');
 	enum status status = scope->cluster ? results_begin(&v, err) : ST_OK;
 	if (status == ST_OK)
-		status = snapshot_begin(pg, err);
-	if (status == ST_OK)
-		status = pg_script(pg, SQL(verify_see_all_rows), err);
+		status = begin_snapshot(&v, err);
 	if (status == ST_OK)
 		status = find_scope(&v, err);
-	if (status == ST_OK)
-		status = check_months(&v, err);
+	if (status == ST_OK && !scope->job_no && !scope->job)
+		status = pg_query(pg, SQL(verify_chunks),
+				  QUERY_PARAMS(arena_int(v.arena, v.range.low).p,
+					       arena_int(v.arena, v.range.high).p, v.range.numbers),
+				  &chunks, err);
 	if (status == ST_OK && scope->cluster)
 		status = results_read(&v, err);
 	if (status == ST_OK)
-		status = check_chains(&v, err);
-	if (status == ST_OK)
-		status = check_links(&v, err);
-	if (status == ST_OK)
-		status = check_invariants(&v, err);
+		status = check_chunks(&v, chunks, err);
 	json_close(&v.out, ']');
 	if (status == ST_OK)
 		put_dropped_months(&v);
@@ -339,6 +403,7 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 	if (status == ST_OK && json_read(buf_view(&text), out, err) != JSON_OK)
 		BUG("verify produced invalid JSON: %s", err->text);
 	buf_release(&text);
+	pg_rows_free(chunks);
 	pg_rows_free(v.missing_months);
 	free(v.results.event);
 	arena_free(v.arena);
