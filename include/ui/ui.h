@@ -9,6 +9,9 @@
 
 #include "base/core/err.h"
 
+/* This is in the environment of the commands that the web UI runs. */
+#define UI_CHILD_VARIABLE "STARTED_BY_DRAFTMILL_UI"
+
 struct settings;
 struct ui;
 

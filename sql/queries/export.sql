@@ -154,8 +154,8 @@ from invalid_row r where ($1::text is null or batch = $1) and at >= $2 and at < 
 order by batch, file, row_no;
 
 -- name: export_download_session
--- Finding the columns of a million jobs takes longer than a page may. Rows are then wanted early.
-set local statement_timeout = '10min'; set local cursor_tuple_fraction = 0.1;
+-- A download wants its first rows early.
+set local cursor_tuple_fraction = 0.1;
 set local plan_cache_mode = force_custom_plan;
 
 -- fragment: variable_names

@@ -116,7 +116,10 @@ from (select key as batch from json_each_text($1::json)
 	order by 1 offset 0) wanted;
 
 -- name: submit_begin
-select draftmill.begin_submission();
+-- $1 is a JSON array of the ids and batches to lock.
+select draftmill.begin_submission(
+	:input_rows
+	);
 
 -- name: submit_expect
 -- $1 is the submission, $2 a JSON array of its jobs, and $3 the actor.

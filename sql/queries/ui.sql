@@ -8,12 +8,12 @@ select set_config('search_path', case when exists (select from pg_roles
 	then 'draftmill, pg_temp' else 'draftmill_reviewer, draftmill, pg_temp' end, false);
 set timezone = 'UTC';
 set default_transaction_isolation = 'read committed';
-set statement_timeout = '20s'; set jit = off;
+set jit = off;
 
--- name: ui_swap_timeout
--- Sets the statement timeout to $1, and returns the previous one.
-select json_build_array(current_setting('statement_timeout'),
-	set_config('statement_timeout', $1, false)) -> 0;
+-- name: ui_lock_timeout
+-- For the web UI and its commands. Work takes as long as it needs, but a request that only waits
+-- for a lock must give its connection and its place among the commands back to other people.
+set lock_timeout = '20s';
 
 -- name: ui_privileges
 select json_build_object('login', session_user,

@@ -23,3 +23,7 @@ select coalesce(json_agg(x order by cause), '[]') from (
 		from draftmill.v_batch_wait
 		where batch = $1 and stage = any($2::text[]) group by 1, 2) w
 	left join draftmill.batch b using (batch)) x;
+
+-- name: wait_for_lock
+-- The lock that the database process $1 is waiting for, or null.
+select draftmill.describe_wait($1);

@@ -1,10 +1,12 @@
 -- Pausing, resuming and canceling batches, and the revisions of their jobs.
 
--- Locks the row of a batch until commit, creating the row if necessary.
+-- Locks the row of a batch until commit, creating the row if necessary. It waits in the query, and
+-- not in the insert, so that describe_wait() can name the batch.
 create or replace function lock_batch(name text) returns batch
 language sql set search_path = draftmill, pg_temp as $$
 	select limit_idle_time();
-	insert into batch (batch) values (name) on conflict do nothing;
+	insert into batch (batch) select name
+	where not exists (select from batch where batch = name) on conflict do nothing;
 	select * from batch where batch = name for update;
 $$;
 

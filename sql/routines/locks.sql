@@ -39,6 +39,27 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	order by pg_blocking_pids(pid) <> '{}', xact_start limit 1
 $$;
 
+-- Completes the sentence "It is waiting for", or is null unless process @waiter waits for a lock.
+-- A session that waits for a row has a lock of the type `tuple` on it, unless the row is new.
+-- The waiter cannot commit until this has returned, so this must not queue behind it.
+create or replace function describe_wait(waiter int) returns text language sql stable
+security definer set search_path = draftmill, pg_temp set lock_timeout = '100ms' as $$
+	select format('%s, which is locked by database process %s (%s)', coalesce((
+			select case when locktype = 'tuple' and relation = 'batch'::regclass then (
+					select 'batch ' || to_json(batch) from batch
+					where ctid = format('(%s,%s)', page, tuple)::tid)
+				else concat(case locktype when 'tuple' then 'a row of ' end,
+					'table ', coalesce(pg_partition_root(relation),
+						relation::regclass)) end
+			from pg_locks
+			where pid = waiter and (locktype = 'tuple' or not granted and relation > 0)
+			limit 1), 'a row'),
+		pid, concat_ws(', ', login, nullif(application, '')))
+	from blocker_of(waiter)
+$$;
+
 -- ---- privileges ----
 
 grant execute on routine blocker_of to draftmill_worker;
+grant execute on routine describe_wait
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_privacy;

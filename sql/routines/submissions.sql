@@ -118,13 +118,47 @@ end $$;
 
 drop function if exists corrected_job;
 
--- Returns the number of a new submission. Submissions are recorded one at a time, so this waits
--- for any other. The lock does not block the updates of earlier submissions.
-create or replace function begin_submission() returns bigint
+-- Like lock_ids(), but it keeps no lock.
+create or replace function probe_ids(identities uuid[], batches text[], may_wait boolean,
+	out busy uuid[]) language plpgsql as $$
+begin
+	busy := lock_ids(identities, batches, may_wait);
+	raise sqlstate 'DM000'; -- rolls back, which releases the locks
+exception when sqlstate 'DM000' then
+	return;
+end $$;
+
+-- Waits until no other submission is being recorded, and then locks these ids and batches. If that
+-- takes more than a second, it returns false and holds nothing. The table's lock does not block the
+-- updates of earlier submissions.
+create or replace function try_lock_submission(identities uuid[], batches text[]) returns boolean
+language plpgsql set lock_timeout = 0 as $$
+begin
+	lock table submission in share update exclusive mode;
+	set local lock_timeout = '1s';
+	perform lock_ids(identities, batches, may_wait => true);
+	return true;
+exception when lock_not_available or deadlock_detected then
+	return false;
+end $$;
+
+drop function if exists begin_submission();
+
+-- Returns the number of a new submission, once it has locked the `first_key` and the `batch` of
+-- each of @rows. Submissions are recorded one at a time, so one that waited for a batch during its
+-- turn would stop all others. It waits between its attempts instead, for one thing at a time.
+create or replace function begin_submission(rows input_row[] default '{}') returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	identities constant uuid[] := array(select first_key from unnest(rows));
+	batches constant text[] := array(select distinct batch from unnest(rows) order by 1);
 begin
 	perform require_read_committed(), limit_idle_time();
-	lock table submission in share update exclusive mode;
+	while not try_lock_submission(identities, batches) loop
+		perform probe_ids(null, array[name], may_wait => true) from unnest(batches) as name;
+		perform probe_ids(busy[:1], null, may_wait => true)
+			from probe_ids(identities, null, may_wait => false) as busy;
+	end loop;
 	return nextval('submission_no');
 end $$;
 

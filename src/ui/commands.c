@@ -9,7 +9,7 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-enum { RUNNING_MAX = 3, LIMIT_MS = 5 * 60 * 1000, WORDS_MAX = 18, SHORT_SHA_DIGITS = 7 };
+enum { RUNNING_MAX = 3, WORDS_MAX = 18, SHORT_SHA_DIGITS = 7 };
 enum { OUTPUT_BYTES_MAX = 32 << 20 };
 
 /* ---- profiles ---- */
@@ -92,13 +92,14 @@ static const char **environment_of(struct ui_request *req)
 
 	while (environ[n])
 		n++;
-	const char **environment = arena_array(req->a, const char *, n + 3);
+	const char **environment = arena_array(req->a, const char *, n + 4);
 
 	n = 0;
 	environment[n++] =
 		arena_printf(req->a, "%s%s", login, req->ui->setup.settings->ui_operator_conninfo)
 			.p;
 	environment[n++] = arena_printf(req->a, "%s%s", actor, req->reviewer).p;
+	environment[n++] = UI_CHILD_VARIABLE "=1";
 	for (char **entry = environ; *entry; entry++)
 		if (!str_starts(str_c(*entry), login) && !str_starts(str_c(*entry), actor))
 			environment[n++] = *entry;
@@ -126,8 +127,7 @@ const struct json *request_command(struct ui_request *req, const char *const *wo
 	static atomic_int n_running;
 	const struct child_options options = {.argv = arguments_of(req, word),
 					      .environment = environment_of(req),
-					      .name = word[0],
-					      .limit_ms = LIMIT_MS};
+					      .name = word[0]};
 	struct buf output = BUF(OUTPUT_BYTES_MAX);
 	const struct json *result = NULL;
 

@@ -50,7 +50,8 @@ struct pg *pool_acquire(struct pool *pool, struct err *err)
 	pg_free(pg);
 	if (pg_connect(pool->conninfo, "draftmill-ui", &pg, err) == ST_OK) {
 		pg_omit_error_details(pg); /* errors are logged */
-		if (pg_script(pg, SQL(ui_session), err) == ST_OK)
+		if (pg_script(pg, SQL(ui_session), err) == ST_OK &&
+		    pg_script(pg, SQL(ui_lock_timeout), err) == ST_OK)
 			return pg;
 	}
 	pool_release(pool, pg, true);

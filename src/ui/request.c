@@ -112,7 +112,7 @@ const struct json *request_try_params(struct ui_request *req, const char **refus
 	if (req->failed)
 		return NULL;
 	if (pg_query(req->pg, sql, param, n, &rows, &err) != ST_OK) {
-		if (refusal && pg_was_refused(req->pg))
+		if (refusal && (pg_was_refused(req->pg) || str_is(str_c(err.code), "locked")))
 			*refusal = translate_error(req, err.code, err.text);
 		else
 			request_fail(req, &err);

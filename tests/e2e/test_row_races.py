@@ -24,7 +24,7 @@ from invoices import (
     working,
 )
 from jobs import drain, job, send
-from stack import DRAFTMILL, PATIENCE_S, ROOT, wait_until
+from stack import DRAFTMILL, PATIENCE_S, ROOT, Process, program_for, wait_until
 
 
 @pytest.fixture(scope="module")
@@ -124,6 +124,39 @@ def test_a_paid_row_cancels_a_job_that_was_submitted_while_it_was_read(stack):
     assert result[0]["canceled_filtered"] == 1
     m.release("1")
     assert m.emails() == []
+
+
+@pytest.mark.parametrize("locked", ["batch", "job"])
+def test_a_submission_that_waits_says_for_what_and_holds_nothing(stack, locked, tmp_path):
+    m = Mailing(stack, f"waits-{locked}", hold=True)
+    m.submit("may", [row("kept"), row("gone")])
+    m.submit("june", [row("new")])
+    drain(stack)
+    lock, awaited = {
+        "batch": ("change_batch(batch, 'paused')", f'batch "{m.batch("may")}"'),
+        "job": ("lock_job(job_no)", "a row of table job"),
+    }[locked]
+    path = tmp_path / "june.csv"
+    path.write_text(HEADER + row("kept") + row("new") + row("other"))
+    env = stack.environment(DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of(OPERATOR))
+    with contextlib.closing(stack.connect()) as holder:
+        holder.cursor().execute(
+            (
+                "SET search_path = draftmill; SET idle_in_transaction_session_timeout = '1h';"
+                f" BEGIN; SELECT {lock} FROM job WHERE source = %s AND id = 'gone'"
+            ),
+            [m.name],
+        )
+        words = [program_for(env), *m.words("june", "--complete")[:-1], path]
+        waiting = Process(words, tmp_path / "log", env)
+        cause = f"{awaited}, which is locked by database process {holder.get_backend_pid()} ("
+        wait_until(lambda: f"waiting for {cause}" in waiting.log(), what=waiting.log)
+        assert m.submit("june", [row("meanwhile")])["sent"] == 1
+        assert waiting.alive
+    assert waiting.wait() == 0
+    m.release("may")
+    m.release("june")
+    assert [id for id, _ in m.emails()] == ["kept", "new", "other"]
 
 
 def test_a_message_supersedes_a_running_revision_but_adds_to_a_released_one(stack):

@@ -288,6 +288,25 @@ def test_a_command_ends_when_the_ui_is_killed(stack, worker):
     )
 
 
+@pytest.mark.weekly
+def test_neither_a_command_nor_a_page_waits_for_a_batch_for_long(stack, worker, olga):
+    page = preview(olga, rows("locked", 3), file_name="locked.csv")
+    stack.sql("SELECT draftmill.change_batch('other-locked')")
+    with contextlib.closing(
+        stack.connect()
+    ) as holder, concurrent.futures.ThreadPoolExecutor() as clicks:
+        holder.cursor().execute(
+            "SET idle_in_transaction_session_timeout = '1h'; BEGIN;"
+            " SELECT draftmill.change_batch('locked'), draftmill.change_batch('other-locked')"
+        )
+        answers = [
+            clicks.submit(olga.post, "/new-batch/start", page, budget="7"),
+            clicks.submit(olga.post, "/batch/pause", page, name="other-locked"),
+        ]
+        for answer in answers:
+            golden(answer.result().text_of("[role=alert]"))
+
+
 def head(ui, *lines):
     return "\r\n".join(
         [

@@ -85,6 +85,7 @@ def without_numbers(text):
 def without_progress(stderr):
     """Leaves out the progress that `submit` and `try` report once they have run for two seconds,
     which any run does on a busy machine. The progress of `--wait` stays."""
+    stderr = re.sub(r"(?m)^waiting for .*, which is locked by .*\n", "", stderr)
     return re.sub(r"(?m)^\d+ (read|submitted, \d+ in flight|of \d+ jobs)\n", "", stderr)
 
 

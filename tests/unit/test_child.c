@@ -229,10 +229,9 @@ static void test_blocking_run(void **state)
 	buf_release(&out);
 }
 
-static void assert_filter_fails(const char *script, int64_t limit_ms)
+static void assert_filter_fails(const char *script)
 {
-	const struct child_options how = {.argv = (const char *const[]){"sh", "-c", script, NULL},
-					  .limit_ms = limit_ms};
+	const struct child_options how = {.argv = (const char *const[]){"sh", "-c", script, NULL}};
 	struct buf out = BUF(100);
 	struct err err;
 
@@ -243,9 +242,8 @@ static void assert_filter_fails(const char *script, int64_t limit_ms)
 
 static void test_a_filter_names_the_limit_that_it_exceeded(void **state)
 {
-	assert_filter_fails("yes", PATIENCE_MS);
-	assert_filter_fails("sleep 1000", 0);
-	assert_filter_fails("echo first >&2; echo last >&2", PATIENCE_MS);
+	assert_filter_fails("yes");
+	assert_filter_fails("echo first >&2; echo last >&2");
 }
 
 int main(void)

@@ -43,9 +43,8 @@ void child_cancel(struct child *);
 enum status child_run(const struct child_options *, struct buf *out, struct err *err) MUST_CHECK;
 
 /* Runs the command on the file @input, or on no input if that is -1, and waits for it. It needs no
- * event loop, and ignores the exit status, since a command may report a partial success. ST_DOWN:
- * the command exceeded its time or the limit of @out, or printed nothing; @err has its last error.
- */
+ * event loop, has no time limit, and ignores the exit status, since a command may report a partial
+ * success. ST_DOWN: it exceeded the limit of @out, or printed nothing; @err has its last error. */
 enum status child_filter(const struct child_options *, int input, struct buf *out,
 			 struct err *err) MUST_CHECK;
 

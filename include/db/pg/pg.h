@@ -78,8 +78,12 @@ enum status pg_connect_service(const char *conninfo, const char *application_nam
 /* From now on, errors have only the server's primary message, because its detail and context can
  * quote personal data. */
 void pg_omit_error_details(struct pg *);
+/* From now on, pg_query() and pg_script() call @on_slow every two seconds while they wait for the
+ * server. @pid is the session's server process. The callback must not use this connection. */
+void pg_watch(struct pg *, void (*on_slow)(void *owner, int pid), void *owner);
 /* The parameters are text, and NULL is SQL's NULL. The caller frees *out; @out may be NULL.
- * ST_INVALID: the server reported an error. ST_DOWN: the connection is gone. */
+ * ST_INVALID: the server reported an error, whose code is "locked" after a lock timeout.
+ * ST_DOWN: the connection is gone. */
 enum status pg_query(struct pg *, const char *sql, const char *const *param, int n_param,
 		     struct pg_rows **out, struct err *err) MUST_CHECK;
 /* Runs several statements and discards their results. Fails like pg_query(). */

@@ -21,7 +21,6 @@
 #include <unistd.h>
 
 #include "base/core/memory.h"
-#include "base/os/clock.h"
 
 enum { ERROR_MAX = 200 }; /* bytes of standard error that are kept */
 
@@ -336,23 +335,16 @@ static void keep_last_line(struct buf *text)
 	}
 }
 
-static enum status collect(struct child *c, int64_t limit_ms, struct buf *out, struct err *err)
+static enum status collect(struct child *c, struct buf *out, struct err *err)
 {
-	const int64_t until_mono_ms = clock_mono_ms() + limit_ms;
 	struct buf error = BUF(CHILD_OUTPUT_MAX);
 	enum status status = ST_OK;
 
 	while (status == ST_OK && (c->out.fd >= 0 || c->error.fd >= 0)) {
 		struct pollfd ready[] = {{.fd = c->out.fd, .events = POLLIN},
 					 {.fd = c->error.fd, .events = POLLIN}};
-		const int64_t left_ms = until_mono_ms - clock_mono_ms();
 
-		if (left_ms <= 0)
-			status = ERR_CODE(err, ST_DOWN, "command_timed_out",
-					  "the command %s did not end within %" PRId64 " s",
-					  c->name, limit_ms / 1000);
-		else
-			poll(ready, 2, (int)left_ms);
+		poll(ready, 2, -1);
 		stream_take(&c->out, out);
 		stream_take(&c->error, &error);
 		keep_last_line(&error);
@@ -387,7 +379,7 @@ enum status child_filter(const struct child_options *options, int input, struct 
 
 	const enum status status =
 		error_no ? err_set(err, ST_DOWN, "cannot run %s: %s", c->name, strerror(error_no))
-			 : collect(c, options->limit_ms, out, err);
+			 : collect(c, out, err);
 
 	child_cancel(c);
 	return status;

@@ -7,6 +7,7 @@
 #include "base/text/suggest.h"
 #include "job/content.h"
 #include "job/job.h"
+#include "ui/ui.h"
 
 #include <pwd.h>
 #include <stdio.h>
@@ -357,6 +358,30 @@ void command_refuse_evaluation(struct invocation *cmd, const char *batch)
 
 /* ---- the database ---- */
 
+/* Says what a slow statement is waiting for, if that is a lock, and again when it changes. The
+ * command's own connection is busy, so this has another. Its failures are of no consequence. */
+static void explain_wait(void *owner, int pid)
+{
+	struct invocation *cmd = owner;
+	struct pg_rows *rows;
+	struct err unused;
+
+	if (!cmd->watcher && pg_connect(cmd->settings.database_conninfo, "draftmill-watcher",
+					&cmd->watcher, &unused) != ST_OK)
+		return;
+	if (pg_query(cmd->watcher, SQL(wait_for_lock), QUERY_PARAMS(arena_int(cmd->a, pid).p),
+		     &rows, &unused) != ST_OK)
+		return;
+	const struct str cause = pg_text(rows, 0, 0);
+
+	if (cause.p && !str_eq(cause, cmd->awaited)) {
+		cmd->awaited = arena_str(cmd->a, cause);
+		progress_clear(&cmd->progress);
+		fprintf(stderr, "waiting for %s\n", cmd->awaited.p);
+	}
+	pg_rows_free(rows);
+}
+
 struct pg *command_connect(struct invocation *cmd)
 {
 	if (!cmd->pg) {
@@ -371,6 +396,9 @@ struct pg *command_connect(struct invocation *cmd)
 		else if (status == ST_DOWN && cmd->settings.servers == SERVERS_DEFAULT)
 			cmd->consequence = "run `draftmill local`, or set database.conninfo";
 		command_check(cmd, status);
+		pg_watch(cmd->pg, explain_wait, cmd);
+		if (getenv(UI_CHILD_VARIABLE))
+			command_check(cmd, pg_script(cmd->pg, SQL(ui_lock_timeout), &cmd->err));
 	}
 	return cmd->pg;
 }
@@ -491,6 +519,7 @@ void command_release(struct invocation *cmd)
 	}
 	pg_rows_free(cmd->loop_rows);
 	pg_free(cmd->pg);
+	pg_free(cmd->watcher);
 	profiles_free(cmd->profiles);
 	arena_free(cmd->a);
 }

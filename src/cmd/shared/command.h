@@ -73,6 +73,8 @@ struct invocation {
 	int n_operand;
 
 	struct pg *pg;		   /* NULL before command_connect() */
+	struct pg *watcher;	   /* asks what `pg` is waiting for; NULL until that is slow */
+	struct str awaited;	   /* its last answer */
 	struct profiles *profiles; /* NULL before command_profiles() */
 	struct result *results;	   /* of queries */
 	struct pg_rows *loop_rows; /* the last result of command_loop_rows() */

@@ -76,7 +76,8 @@ static void name_ids(struct submit *s, const struct item *first, const struct st
 		if (item->action != ACTION_cancel || n++ >= ABSENT_NAMED_MAX)
 			continue;
 		buf_printf(&names, "%s%.*s", n > 1 ? ", " : "", STR_ARG(*id));
-		s->counts->absent_id[s->counts->n_absent_id++] = arena_str(s->arena, *id);
+		s->counts->absent_id[n - 1] = arena_str(s->arena, *id);
+		s->counts->n_absent_id = (int)n;
 	}
 	if (n > ABSENT_NAMED_MAX)
 		buf_printf(&names, " and %lld more", n - ABSENT_NAMED_MAX);

@@ -4,6 +4,7 @@
  * The cancellations, the holds, the budget and the expected jobs are committed together, so a run
  * that is refused or killed before that leaves nothing behind. Jobs may have been released while
  * the input was read, so the rows that change anything are planned again, under their jobs' locks.
+ * It takes those at the start, because it must not wait while it keeps other submissions waiting.
  */
 #include "submit.h"
 
@@ -74,6 +75,11 @@ static void expect_jobs(struct submit *s)
 	command_execute(s->cmd, SQL(submit_update), s->number, "sending");
 }
 
+static bool stores_batch(const struct submit *s)
+{
+	return s->config->defaults.batch.p && (s->is_whole || s->first || s->config->has_budget);
+}
+
 /* Sets the budget. A batch without new jobs is registered too, or the `export --batch` that follows
  * in a nightly script would reject its name. */
 static void store_batch(struct submit *s)
@@ -82,7 +88,7 @@ static void store_batch(struct submit *s)
 	const char *batch = config->defaults.batch.p;
 	const char *budget = arena_int(s->arena, config->budget_micro_usd).p;
 
-	if (!batch || !(s->is_whole || s->first || config->has_budget))
+	if (!stores_batch(s))
 		return;
 	command_execute(s->cmd, SQL(submit_store_batch), batch, config->has_budget ? budget : NULL,
 			command_user_name());
@@ -102,7 +108,39 @@ static bool is_idle(const struct item *item)
 void record_begin(struct submit *s)
 {
 	if (!s->config->is_dry_run)
-		s->early_number = pg_int(command_rows(s->cmd, SQL(submit_begin)), 0, 0);
+		s->early_number = pg_int(command_rows(s->cmd, SQL(submit_begin), "[]"), 0, 0);
+}
+
+static void put_lock(struct json_out *o, const uint8_t *first_key, const char *batch)
+{
+	json_open(o, NULL, '{');
+	if (first_key)
+		rows_put_key(o, "first_key", first_key);
+	json_put_optional(o, "batch", str_c(batch));
+	json_close(o, '}');
+}
+
+/* The argument of begin_submission(). An id that has never had a job has nothing to lock. */
+static const char *list_locks(struct submit *s)
+{
+	struct buf list = BUF(SIZE_MAX / 2);
+	struct json_out o = {.buf = &list};
+	const char *listed = stores_batch(s) ? s->config->defaults.batch.p : NULL;
+
+	json_open(&o, NULL, '[');
+	put_lock(&o, NULL, listed);
+	for (const struct item *item = s->first; item; item = item->next) {
+		const char *batch = item_is_new_job(item) ? item->given_batch : item->batch;
+
+		if (acts(item) && (item->revision > 0 || item->job_state != JOB_none))
+			put_lock(&o, item->first_key, NULL);
+		if (item->action >= ACTION_repeat && batch != listed) {
+			put_lock(&o, NULL, batch);
+			listed = batch;
+		}
+	}
+	json_close(&o, ']');
+	return arena_take(s->arena, &list).p;
 }
 
 /* --again does not apply to a job that was released after the command began. */
@@ -116,14 +154,14 @@ static void begin_again(struct submit *s)
 
 void record_submission(struct submit *s)
 {
+	absent_add(s);
 	command_script(s->cmd, SQL(begin));
 	if (s->config->is_dry_run) {
-		absent_add(s);
 		hold_batches(s);
 		command_script(s->cmd, SQL(rollback));
 		return;
 	}
-	const struct pg_rows *number = command_rows(s->cmd, SQL(submit_begin));
+	const struct pg_rows *number = command_rows(s->cmd, SQL(submit_begin), list_locks(s));
 
 	s->number = pg_text(number, 0, 0).p;
 	s->has_rival = pg_int(number, 0, 0) != s->early_number + 1;
@@ -131,7 +169,8 @@ void record_submission(struct submit *s)
 		begin_again(s);
 	if (s->has_rival) /* it may have given a job to a row that had nothing to cancel */
 		rows_plan_all(s, is_idle, false);
-	absent_add(s);
+	if (s->has_rival && s->config->is_complete) /* or to an id that the input lacks */
+		absent_add(s);
 	rows_plan_all(s, acts, true);
 	hold_batches(s);
 	store_batch(s);

@@ -28,13 +28,14 @@ struct prepared {
 };
 
 struct pg {
-	PGconn *conn;			  /* NULL: there is none */
-	char sqlstate[PG_SQLSTATE_BYTES]; /* of the last blocking call; "": no error */
+	PGconn *conn;			       /* NULL: there is none */
+	char sqlstate[PG_SQLSTATE_BYTES];      /* of the last blocking call; "": no error */
+	void (*on_slow)(void *owner, int pid); /* NULL: none */
+	void *owner;			       /* for that, or for the events */
 
 	/* The rest is used only on the event loop. */
 	struct reactor *reactor;
 	struct pg_events events;
-	void *owner;
 	char *conninfo, *application_name;
 
 	enum pg_state state;

@@ -4,6 +4,7 @@
 #include "db/pg/pg.h"
 
 #include <endian.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,6 +15,7 @@
 
 enum { OID_INT8 = 20, OID_TEXT = 25 }; /* as in PostgreSQL's pg_type.dat */
 enum { POOLER_QUERIES = 24 };	       /* enough that a busy pool does not pass by chance */
+enum { SLOW_MS = 2000 };
 
 /* ---- options ---- */
 
@@ -181,6 +183,27 @@ void pg_omit_error_details(struct pg *pg)
 	PQsetErrorVerbosity(pg->conn, PQERRORS_TERSE);
 }
 
+void pg_watch(struct pg *pg, void (*on_slow)(void *owner, int pid), void *owner)
+{
+	pg->on_slow = on_slow;
+	pg->owner = owner;
+}
+
+/* Returns the last result of the statements that were sent, as PQexec() does. */
+static PGresult *await_result(struct pg *pg, bool was_sent)
+{
+	struct pollfd socket = {.fd = PQsocket(pg->conn), .events = POLLIN};
+	PGresult *last = NULL, *next;
+
+	while (was_sent && pg->on_slow && poll(&socket, 1, SLOW_MS) == 0)
+		pg->on_slow(pg->owner, PQbackendPID(pg->conn));
+	while (was_sent && (next = PQgetResult(pg->conn))) {
+		PQclear(last);
+		last = next;
+	}
+	return last;
+}
+
 /* Omits the server's hint, which recommends CASCADE. That would drop the user's objects. */
 static void describe_dependents(char why[PG_MESSAGE_BYTES], const PGresult *r)
 {
@@ -228,6 +251,9 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 		return err_set(err, ST_DOWN, "lost the connection to PostgreSQL: %s", why);
 	if (is_plain)
 		return ERR_CODE(err, ST_INVALID, code, "%s", why);
+	if (pg_failed_with(pg, PG_LOCK_NOT_AVAILABLE))
+		return ERR_CODE(err, ST_INVALID, "locked", "PostgreSQL (%s): %s", pg->sqlstate,
+				why);
 	/* These are invalid_schema_name and undefined_table. */
 	bool no_schema = pg_failed_with(pg, "3F000") || pg_failed_with(pg, "42P01");
 	return err_set(err, ST_INVALID, "PostgreSQL (%s): %s%s", pg->sqlstate, why,
@@ -237,15 +263,16 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 enum status pg_query(struct pg *pg, const char *sql, const char *const *param, int n_param,
 		     struct pg_rows **out, struct err *err)
 {
+	const bool was_sent = PQsendQueryParams(pg->conn, sql, n_param, NULL, param, NULL, NULL, 0);
+
 	if (out)
 		*out = NULL;
-	return check(pg, PQexecParams(pg->conn, sql, n_param, NULL, param, NULL, NULL, 0), out,
-		     err);
+	return check(pg, await_result(pg, was_sent), out, err);
 }
 
 enum status pg_script(struct pg *pg, const char *sql, struct err *err)
 {
-	return check(pg, PQexec(pg->conn, sql), NULL, err);
+	return check(pg, await_result(pg, PQsendQuery(pg->conn, sql)), NULL, err);
 }
 
 bool pg_failed_with(const struct pg *pg, const char *sqlstate)

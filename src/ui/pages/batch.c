@@ -18,22 +18,10 @@
 
 enum { CATCH_UP_MS = 30000 }; /* below the timeout of most proxies */
 
-#define OUTLOOK_TIMEOUT "5min" /* it reads every held output */
-
-static const struct json *query_outlook(struct ui_request *req, const char *name)
-{
-	const struct json *usual = request_query(req, SQL(ui_swap_timeout), OUTLOOK_TIMEOUT);
-	const struct json *outlook = request_query(req, SQL(ui_batch_release_outlook), name);
-
-	if (usual)
-		request_query(req, SQL(ui_swap_timeout), json_str(usual).p);
-	return outlook;
-}
-
 /* Adds the data of batch_release_emails.html. */
 static void put_outlook(struct ui_request *req, const char *name)
 {
-	const struct json *outlook = query_outlook(req, name);
+	const struct json *outlook = request_query(req, SQL(ui_batch_release_outlook), name);
 
 	request_put_json(req, "outlook", outlook);
 	json_put_int(&req->data, "n_changed",
@@ -258,7 +246,8 @@ static const char *await_topic(struct ui_request *req)
 static bool has_missed_change(struct ui_request *req)
 {
 	return request_field(req, "profile_is_current") &&
-	       release_outlook_count_changed(query_outlook(req, request_batch(req, "name")),
+	       release_outlook_count_changed(request_query(req, SQL(ui_batch_release_outlook),
+							   request_batch(req, "name")),
 					     req->ui->setup.settings) > 0;
 }
 

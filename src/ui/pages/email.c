@@ -186,8 +186,6 @@ static void test_copy_post(struct ui_request *req)
 
 /* ---- retrying ---- */
 
-#define RETRY_TIMEOUT "10min" /* a whole batch may be unknown after lost commits */
-
 const char *email_retry(struct ui_request *req, const char *batch, const char *job_no)
 {
 	const bool is_unknown = str_is(str_c(request_field(req, "state")), "unknown");
@@ -196,14 +194,11 @@ const char *email_retry(struct ui_request *req, const char *batch, const char *j
 	if (is_unknown && !n_confirmed)
 		return tr(req, "Confirm that an email may be sent twice. Nothing was changed.",
 			  NULL);
-	const struct json *usual = request_query(req, SQL(ui_swap_timeout), RETRY_TIMEOUT);
 	const struct json *result = request_try(req, &refusal, SQL(ui_email_retry), batch, job_no,
 						is_unknown ? n_confirmed : NULL, req->reviewer);
 	const int64_t n_queued = member_int(result, "n_queued");
 	const int64_t n_blocked = member_int(result, "n_blocked");
 
-	if (usual)
-		request_query(req, SQL(ui_swap_timeout), json_str(usual).p);
 	if (!result)
 		return refusal ? refusal
 			       : tr(req, "More emails have become unknown. Nothing was changed.",
