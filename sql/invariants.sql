@@ -333,7 +333,9 @@ where not exists (select from step s where s.job_no = i.job_no and s.call_no = i
 union all
 select 'I15', job_no, step_no, 'step', 'the response to call ' || call_no || ' has no intent'
 from step s where input = 'responded' and provider_batch is null
-	and not exists (select from v_intent i where i.job_no = s.job_no and i.call_no = s.call_no)
+	-- `not exists` would read the intents of all jobs.
+	and (select count(*) from v_intent i
+		where i.job_no = s.job_no and i.call_no = s.call_no) = 0
 union all
 select 'I15', job_no, null, 'outcome', 'no step ends the job with this outcome'
 from outcome o where not exists (select from step s

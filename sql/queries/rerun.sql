@@ -21,8 +21,8 @@ with found as (
 		select case when $3 then r.job_no else draftmill.first_round(r.job_no) end
 			from draftmill.v_review r
 			where batch = $1 and ($2::text is null or stop_reason = $2)
-		union select job_no from draftmill.queue where kind = 'run'
-		except select job_no from draftmill.replacement)
+		union select job_no from draftmill.queue where kind = 'run')
+		and (select true from draftmill.replacement x where x.job_no = job.job_no) is null
 	union
 	select j.job_no from draftmill.job j,
 		lateral (select draftmill.last_round(j.job_no) as last_no offset 0) l,

@@ -66,13 +66,24 @@ select draftmill.begin_again($1, $2);
 -- profile's last 1,000 finished jobs. If 20 or more of them have this version, only those count.
 -- Returns their number, and the expected micro-USD of the generator and the refiner at the list
 -- price, and of everything else.
-with recent as (
-	select job_no, o.cost_micro_usd, j.profile_sha = decode($2, 'hex') as is_same
-	from draftmill.job j join draftmill.outcome o using (job_no)
+-- No index has the profile, so it looks only at the profile's last batches and the newest jobs.
+with batches as (
+	select batch collate "default" from draftmill.batch_rollups('end') where profile = $1
+	group by 1 order by max(day) desc limit 10),
+candidates as (
+	select job_no from batches b, lateral (select job_no from draftmill.job
+		where batch between b.batch and b.batch and kept is null
+			and standard is distinct from 'used'
+		order by batch desc, job_no desc limit 1000) of_batch
+	union (select job_no from draftmill.job order by job_no desc limit 1000)),
+recent as (
+	select c.job_no, o.cost_micro_usd, j.profile_sha = decode($2, 'hex') as is_same
+	from candidates c, lateral (select * from draftmill.job where job_no = c.job_no offset 0) j,
+		lateral (select * from draftmill.outcome where job_no = c.job_no offset 0) o
 	where j.profile = $1 and j.round = 0 and j.baseline_no is null and o.outcome <> 'failed'
 		and o.stop_reason <> 'expired' and o.cost_micro_usd > 0
 		and (j.kept is null or not j.has_initial_draft) -- a kept text costs less
-	order by job_no desc limit 1000)
+	order by c.job_no desc limit 1000)
 select count(*), coalesce(ceil(avg(generator) * $3::bigint), 0),
 	coalesce(ceil(avg(refiner) * $3), 0), coalesce(ceil(avg(cost_micro_usd - paid) * $3), 0)
 from recent r, lateral (

@@ -193,7 +193,7 @@ reopened (outcome) as (
 		when (select standard = 'used' from job where job_no = w.job_no) then 'standard'
 		when o.draft_no = (select coalesce(max(chosen_draft_no), 0) from step s
 			where s.job_no = w.job_no) then 'first_draft' else 'refined' end
-	from v_withdrawn_output w,
+	from withdrawn_outputs($1) w,
 		lateral (select batch from job where parent_no = w.job_no limit 1) later,
 		lateral (select draft_no from outcome where job_no = w.job_no limit 1) o
 	where w.reason = 'defect' and later.batch = $1),

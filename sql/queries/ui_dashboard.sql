@@ -12,7 +12,8 @@ costs as materialized (select * from v_daily_cost),
 unsent as materialized (
 	select s.batch, s.state, count(*) as n, max(queued_at) as at
 	from v_email_state s join email e using (job_no)
-	where s.stored_state <> 'sent' and e.state <> 'sent' and s.state <> 'canceled' and case
+	where s.stored_state in ('queued', 'sending', 'failed', 'unknown') and e.state <> 'sent'
+		and s.state <> 'canceled' and case
 		when s.stored_state = 'unknown' then exists (select from v_current_job j
 			where j.job_no = s.job_no offset 0) else true end
 	group by 1, 2),

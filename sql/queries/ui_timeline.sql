@@ -19,8 +19,9 @@ entries (kind, x) as (
 	select 'submission', jsonb_build_object('at', at, 'no', round + 1,
 		'is_from_topic', coalesce(r #>> '{kept,cause}', 'row') = 'row',
 		'note', case when round = 0 then r #> '{request,kept,note}' end,
-		'replaces', (select min(job_no)::text from replacement where by_job_no = $1
-			or by_key = (select key from job_key where job_no = $1)),
+		'replaces', (select min(job_no)::text from (select job_no from replacement
+			where by_job_no = $1 or by_key = (select key from job_key where job_no = $1)
+			offset 0) replaced),
 		'requested', (select jsonb_agg(case jsonb_typeof(i) when 'string'
 				then jsonb_build_object('snippet', null, 'suggestion', i)
 				else i end)

@@ -18,7 +18,8 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 	with taken_back as materialized (
 		select (select state from v_email_state s where s.job_no = e.job_no),
 			exists (select from v_current_job j where j.job_no = e.job_no) as counts
-		from withdrawal join email e using (job_no) where e.batch = name),
+		from withdrawals_around(name) e
+		where (select batch from email where job_no = e.job_no) = name),
 	emails as (
 		select state, n - (select count(*) from taken_back t
 				where t.state = c.state and not counts) as n, n as n_ever

@@ -420,7 +420,7 @@ end $$;
 drop function if exists count_jobs_without_subject();
 create or replace function count_jobs_without_subject(key text) returns bigint
 language sql stable security definer set search_path = draftmill, pg_temp
-set enable_seqscan = on as $$
+set enable_seqscan = on set enable_nestloop = off as $$
 	select count(*) from job_key k join job j using (job_no)
 	where is_address($1) is not true
 		and j.salt is not null and j.baseline_no is null and k.round = 0

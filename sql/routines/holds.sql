@@ -88,28 +88,14 @@ select job_no, batch, blocker from output_queue q,
 where not exists (select from withdrawal w where w.job_no = q.job_no);
 
 -- The rows of output_queue that will never be released, for a batch that is not canceled. It can
--- hold a million, so this looks up only those that are due, were erased or canceled, or have a
--- later revision.
+-- hold a million, so this does not look up their blockers. A newer revision replaces a held job,
+-- and a deadline, a withdrawal or an erasure makes its row due.
 create or replace function blocked_outputs(name text) returns setof bigint language plpgsql stable
-set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
-set enable_seqscan = on as $$
+set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 begin
-	return query with queued as not materialized (select * from output_queue where batch = name)
-	select job_no from (
-		select job_no from queued where due_at <= now()
-		union select job_no from queued join erasure using (job_no)
-		union select job_no from queued join cancellation using (job_no)
-		-- These joins only narrow down the jobs for which newer_revisions() is asked below.
-		union select job_no from queued join job_key own using (job_no)
-		where own.first_key in (select first_key from expected_job where revision > 0)
-		union select job_no from queued join job_key own using (job_no)
-		where own.key in (select first_key from job_key where revision > 0)
-		union select job_no from queued join job_key own using (job_no)
-		where (own.revision > 0 or own.round > 0) and exists (
-			select from job_key later where later.first_key = own.first_key
-				and later.revision > 0 and later.revision > own.revision)) s
-	where not exists (select from v_held_output h
-		where h.job_no = s.job_no and blocker is null offset 0);
+	return query select job_no from output_queue where batch = name and due_at <= now()
+	union
+	select dropped_jobs(array(select job_no from output_queue where batch = name));
 end $$;
 
 -- The number of a batch's rows in v_held_output that have no blocker.

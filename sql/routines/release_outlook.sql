@@ -155,9 +155,9 @@ begin
 		later_jobs := array(
 			select job_no from open_review where batch = own and state <> 'closing'
 			union select job_no from queue join job using (job_no)
-			where kind = 'run' and batch = own
-			except select job_no from replacement
-			except select job_no from cancellation);
+			where kind = 'run' and batch = own);
+		later_jobs := array(select unnest(later_jobs)
+			except select dropped_jobs(later_jobs));
 	end if;
 	-- A full join cannot become a nested loop, however stale the statistics are.
 	return (with counts as materialized (

@@ -131,6 +131,11 @@ returns table (n_jobs numeric, n_released numeric, n_held numeric, n_needs_revie
 	n_withdrawn numeric, cancellations json)
 language plpgsql stable set search_path = draftmill set plan_cache_mode = force_custom_plan
 set enable_seqscan = on as $$ -- so that a batch is read through its indexes
+declare
+	on_hold constant bigint[] := array(select job_no from output_queue
+		where day is not null and (of_batch is null or batch = of_batch));
+	n_on_hold constant bigint :=
+		cardinality(on_hold) - (select count(*) from dropped_jobs(on_hold));
 begin
 	return query with counts (name, n) as materialized (
 		select v.* from counted_rollups('end', of_batch, null), lateral (values ('job', n),
@@ -152,13 +157,13 @@ begin
 				select job_no from job where parent_no is not null)))
 		group by round, canceled_for
 		union all
-		select 'output', -count(*) from v_withdrawn_output w where of_batch is null
-			or (select batch from job where job_no = w.job_no) = of_batch
+		select 'output', -count(*) from v_withdrawn_output where of_batch is null
+		union all
+		select 'output', -count(*) from withdrawn_outputs(of_batch)
 		union all
 		select 'output', -n from rollups('withdrawal', of_batch, null) -- of dropped months
 		union all
-		select 'held', count(*) from v_counted_hold
-		where of_batch is null or batch = of_batch
+		select 'held', n_on_hold -- the rows of v_counted_hold
 		union all
 		select 'review', count(*) from open_review
 		where state <> 'closing' and (of_batch is null or batch = of_batch)),

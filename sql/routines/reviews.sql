@@ -37,8 +37,9 @@ select job_no, batch, language, not_after, round, parent_no, case
 	when (select state from batch b where b.batch = j.batch) = 'canceled'
 		or (select true from cancellation c where c.job_no = j.job_no limit 1)
 		then 'canceled'
-	when exists (select from job_key own, newer_revisions(own.first_key, own.revision)
-		where own.job_no = j.job_no offset 0) then 'superseded'
+	-- Without the inner fence, the planner may scan job_key in the hope of an early match.
+	when exists (select from (select * from job_key where job_no = j.job_no offset 0) own,
+		newer_revisions(own.first_key, own.revision) offset 0) then 'superseded'
 	when not_after <= clock_timestamp() then 'expired' end as blocker, profile
 from job j;
 

@@ -389,6 +389,41 @@ select batch, profile, day from output_queue q
 where day is not null and not exists (select from replacement where job_no = q.job_no)
 	and not exists (select from cancellation where job_no = q.job_no);
 
+-- Those of these jobs that were replaced or have a cancellation. A join would either look up each
+-- job, or read all that were ever replaced. This reads one range for each millisecond in which the
+-- jobs got their numbers, and has the same plan whatever the statistics say.
+create or replace function dropped_jobs(jobs bigint[]) returns setof bigint
+language sql stable set search_path = draftmill, pg_temp as $$
+	select job_no
+	from (select min(n) as low, max(n) as high from unnest(jobs) n group by n >> 20) ranges,
+		lateral (select job_no from replacement where job_no between low and high
+			union all
+			select job_no from cancellation where job_no between low and high
+			offset 0) d
+	intersect select unnest(jobs)
+$$;
+
+-- The withdrawals of the jobs that were stored between the first and the last job of a batch.
+-- With `=` instead of `between`, the planner may look for those two among all jobs.
+create or replace function withdrawals_around(name text) returns setof withdrawal
+language sql stable set search_path = draftmill, pg_temp as $$
+	select * from withdrawal where job_no between
+		(select job_no from job where batch between name and name
+			order by batch, job_no limit 1)
+		and (select job_no from job where batch between name and name
+			order by batch desc, job_no desc limit 1)
+$$;
+
+-- The rows of v_withdrawn_output for a batch. A rerun leaves a withdrawal for each output, so the
+-- replaced jobs are first ruled out as a set.
+create or replace function withdrawn_outputs(name text) returns setof v_withdrawn_output
+language sql stable set search_path = draftmill, pg_temp as $$
+	with around as materialized (select job_no from withdrawals_around(name))
+	select w.* from (table around except select dropped_jobs(array(table around))) rest,
+		lateral (select * from v_withdrawn_output where job_no = rest.job_no offset 0) w
+	where (select batch from job where job_no = rest.job_no) = name
+$$;
+
 -- One row for each batch that has a job or was changed. A submitted job counts before it is
 -- stored, and a replaced job does not count. spent_usd is what counts against the budget.
 create or replace view v_batch as
@@ -473,3 +508,5 @@ grant execute on routine spending_purposes, counted_writer_of
 grant select on v_daily_cost to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_running, v_cancellation, v_unstored_job, v_unfinished_job, v_withdrawn_output,
 	v_counted_hold to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine dropped_jobs, withdrawals_around, withdrawn_outputs
+	to draftmill_worker, draftmill_operator, draftmill_reader;

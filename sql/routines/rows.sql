@@ -74,7 +74,8 @@ begin
 					then null else 'released' end
 			when batch = any(lost) and is_newest then 'released'
 			when ended.reason in ('poison', 'altered') and not exists (
-				select from replacement x where x.job_no = k.job_no) then 'failed'
+				select from replacement x where x.job_no = k.job_no offset 0)
+				then 'failed'
 			when ended.reason = 'canceled' or batch = any(canceled) or not is_newest
 				then null
 			when not_after <= now() then 'expired'
@@ -102,9 +103,12 @@ create or replace function unsettled_ids(of_source text, of_batch text, of_profi
 returns setof text language plpgsql stable security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 begin
-	return query select id from job join (select job_no from queue where kind = 'run'
+	return query select id from (select job_no from queue where kind = 'run'
 			union all select job_no from open_review
-			union all select job_no from output_queue) unsettled using (job_no)
+				where of_batch is null or batch = of_batch
+			union all select job_no from output_queue
+				where of_batch is null or batch = of_batch) unsettled,
+			lateral (select * from job where job_no = unsettled.job_no offset 0) j
 		where source = of_source and id is not null
 			and (of_batch is null or batch = of_batch)
 			and (of_profile is null or profile = of_profile)

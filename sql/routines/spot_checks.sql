@@ -119,12 +119,15 @@ end $$;
 -- ---- spot checks ----
 
 -- The outputs of a batch that are released, or ready to be released.
-create or replace function live_outputs(name text) returns setof bigint language sql stable as $$
-	select job_no from draftmill.v_held_output where batch = name and blocker is null
+create or replace function live_outputs(name text) returns setof bigint
+language sql stable set search_path = draftmill, pg_temp as $$
+	select job_no from output_queue where batch = name
+		and not exists (select from batch where batch = name and state = 'canceled')
+	except select blocked_outputs(name)
 	union all
-	select job_no from draftmill.job j join draftmill.release using (job_no)
+	select job_no from job j, lateral (select from release r where r.job_no = j.job_no
+		and not exists (select from withdrawal w where w.job_no = j.job_no) offset 0) r
 	where batch = name
-		and not exists (select from draftmill.withdrawal w where w.job_no = j.job_no)
 $$;
 
 -- One row for each sampled output of each spot check. `score` is the lowest of its reviewers'
@@ -341,11 +344,12 @@ begin
 
 	perform require_stored_jobs(name);
 	-- One statement, so that no job can arrive or finish between these.
-	select greatest(n_running, count(*)), array(select live_outputs(name)),
+	with live as materialized (select live_outputs(name))
+	select greatest(n_running, count(*)), array(table live),
 			coalesce(d.n_jobs, count_batch_jobs(name)),
 			case when d.draw_no is null then array(
 				select job_no from job where batch = name and round = 0
-				except select live_outputs(name)) end
+				except table live) end
 		into n_running, candidates, d.n_jobs, d.other_jobs
 		from v_unfinished_job where batch = name and canceled_for is null;
 	if n_running > 0 or (candidates = '{}' and d.draw_no is null) then

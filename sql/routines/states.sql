@@ -102,7 +102,7 @@ create or replace view v_current_job as
 select * from v_job_state j
 where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null
 	and not exists (select from replacement x
-		where x.job_no = j.job_no and public_state <> 'released')
+		where x.job_no = j.job_no and public_state <> 'released' offset 0)
 	and (reason is distinct from 'superseded' or public_state <> 'failed');
 
 -- The same for users. The reason of each state is:
