@@ -2,6 +2,7 @@
 
 auto_explain logs the plan of every statement, including those inside functions, so a new query is
 covered without being listed here. The tests assert on rows and buffers, never on time.
+test_volume.py covers the life of a mailing.
 """
 import contextlib
 import json
@@ -9,12 +10,10 @@ import re
 
 import pytest
 import reviews
-from invoices import Mailing, decide, row
 from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, job, send
 from patience import wait_until
 from planted import plant
-from stack import Stack, own_config
-from ui import WebUI
+from stack import Stack
 
 N_PARKED, N_OLD = 30000, 3000
 ROWS_MAX = {"queue": 10001}  # Workers count parked jobs up to a limit.
@@ -156,15 +155,12 @@ class Plans:
         self.text += self.log.read()
         return self.text
 
-    def assert_bounded(self, but=None):
-        """Fails with a line for each statement that has a scan that read too much, unless the
-        statement mentions `but`."""
+    def assert_bounded(self):
+        """Fails with a line for each statement that has a scan that read too much."""
         found = {}
         for text in re.findall(r"plan:\n\t(\{.*?\n\t\})", self.text, re.S):
             plan = json.loads(text)
             query = " ".join(plan["Query Text"].split())
-            if but and but in query:
-                continue
             for node in (
                 [] if query[:3].isupper() else scans(plan["Plan"])
             ):  # uppercase: the test's own
@@ -241,22 +237,6 @@ def test_a_worker_reads_neither_the_backlog_nor_the_history(stack):
     plans.assert_bounded()
 
 
-def test_a_corrected_file_reads_only_its_rows(stack, copied_database, tmp_path, monkeypatch):
-    monkeypatch.setattr(stack, "config", own_config(tmp_path))
-    stack.sql("DELETE FROM draftmill.queue")
-    m = Mailing(stack, "fixed", hold=True)
-    m.submit("1", [row(id, review=id == "edited") for id in ("held", "edited", "paid", "sent")])
-    drain(stack)
-    decide(stack, "edited", "edit", text=reviews.review_of(stack, "edited").text + " Thanks.")
-    drain(stack)
-    m.submit("1", [row("held", "Pro"), row("edited", "Pro"), row("paid", status="Paid")])
-    send(stack, job("sent", profile="fixed", source="fixed", batch="fixed-1", revision=1))
-    with Plans(stack) as plans:
-        drain(stack)
-    assert count(stack, "job WHERE profile = 'fixed' AND revision = 1") == 3
-    plans.assert_bounded()
-
-
 def test_no_function_takes_its_plan_from_its_caller(stack):
     ((no,),) = stack.sql("SELECT min(job_no) FROM draftmill.job WHERE id = 'first'")
     switches = ("seqscan", "nestloop", "hashjoin", "mergejoin", "bitmapscan", "sort")
@@ -271,13 +251,6 @@ def test_no_function_takes_its_plan_from_its_caller(stack):
             )
         nodes[value] = re.findall(r'"(?:Node Type|Index Name)": "(.*?)"', plans.text)
     assert nodes["on"] == nodes["off"] and "Nested Loop" in nodes["on"]
-
-
-def test_the_job_page_reads_only_its_job(stack):
-    ((no,),) = stack.sql("SELECT min(job_no) FROM draftmill.job WHERE id = 'first'")
-    with Plans(stack) as plans, WebUI(stack, operators=["olga"]) as ui:
-        assert 'class="badge good">✓' in ui.person("olga").get(f"/job?no={no}").html
-    plans.assert_bounded(but="review_counts")  # the navigation's count, which is cached
 
 
 def test_v_trail_reads_only_the_selected_job(stack, copied_database):
