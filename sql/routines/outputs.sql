@@ -168,13 +168,13 @@ returns json language sql stable strict as $$
 $$;
 
 -- The key on which senders deduplicate. It equals the `delivery_key` of the output's event, also if
--- the job ran again after lost commits. The encoding is that of job_key() in include/job/job.h.
+-- the job ran again after lost commits. The encoding is that of job_key() in include/job/job.h, and
+-- is made as in hash_of(), so that the planner inlines it.
 create or replace function delivery_key(source text, id text, revision bigint) returns uuid
-language sql stable strict as $$
-	select left(encode(sha256(string_agg(int4send(length(field)) || field, '' order by n)),
-		'hex'), 32)::uuid
-	from unnest(array['draftmill/job_key/1', convert_to(source, 'UTF8'), convert_to(id, 'UTF8'),
-		int8send(revision)]) with ordinality as fields (field, n)
+language sql stable as $$
+	select case when num_nulls(source, id, revision) = 0 then left(encode(sha256(substr(
+		array_send(array['draftmill/job_key/1', convert_to(source, 'UTF8'),
+			convert_to(id, 'UTF8'), int8send(revision)]), 21)), 'hex'), 32)::uuid end
 $$;
 
 -- One row for each finished job, with its variables, except evaluation jobs and rounds that another
