@@ -12,15 +12,24 @@
 -- change holds a lock on the job's row, and then on the email's. Whoever withdraws, erases or
 -- replaces a job locks it for update, so none of that can slip in between a check and a commit.
 
+drop function if exists email_blocker, try_lock_email, refresh_email,
+	change_email(email_result, text), change_email(bigint, text, text, text);
+
 -- ---- the state ----
 
 -- The latest epoch before which commits were lost, or 0. A loss that workers and senders may still
 -- rule out does not count yet; senders wait for that.
 create or replace function lost_epoch() returns int language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
+declare
+	-- Read by itself, the latest costs the same however many old versions its row has.
+	latest constant epoch := (select epoch from epoch order by epoch_no desc limit 1);
 begin
-	return (select coalesce(max(epoch_no), 0) from epoch where loss is not null
-		and (unconfirmed is null or epoch_no < (select max(epoch_no) from epoch)));
+	if latest.loss is not null and latest.unconfirmed is null then
+		return latest.epoch_no;
+	end if;
+	return (select coalesce(max(epoch_no), 0) from epoch
+		where epoch_no < latest.epoch_no and loss is not null);
 end $$;
 
 -- Whether the server has changed, and it is not known yet whether commits were lost.
@@ -36,7 +45,7 @@ select sender_id, sent_at, paused_at, pause_cause, pause_detail from sender
 where lease_until > now();
 
 -- The state that people are shown. Time, a crash and a batch's cancellation change it without a
--- write. `is_overdue` says that refresh_email() has yet to record such a change.
+-- write. `is_overdue` says that refresh_emails() has yet to record such a change.
 create or replace view v_email_state as
 select job_no, nullif(batch, '') as batch,
 	case change when 'no_reply' then 'unknown' when 'lost_commits' then 'unknown'
@@ -122,13 +131,20 @@ begin
 	from v_email_state where job_no = number);
 end $$;
 
--- Why the email of a job must never be sent, or null.
-create or replace function email_blocker(number bigint) returns text language plpgsql as $$
-begin
-	return coalesce((select reason from withdrawal where job_no = number),
-		(select 'pruned' from erasure where job_no = number and is_pruned),
-		nullif(review_blocker(number), 'expired'));
-end $$;
+-- One row, which says why the email of a job must never be sent, or is null.
+create or replace function email_blocker(number bigint) returns table (blocker text)
+language sql stable as $$
+	select coalesce((select reason from draftmill.withdrawal where job_no = number),
+		(select 'pruned' from draftmill.erasure where job_no = number and is_pruned),
+		(select nullif(blocker, 'expired') from draftmill.v_review_blocker
+			where job_no = number))
+$$;
+
+-- The emails of these jobs. The fence keeps a condition on their state from choosing an index that
+-- has the whole queue.
+create or replace function emails_of(numbers bigint[]) returns setof email language sql stable as $$
+	select * from draftmill.email where job_no = any(numbers) offset 0
+$$;
 
 -- ---- changing it ----
 -- One statement can change a million emails, so no plan may rely on a table being small.
@@ -163,85 +179,75 @@ begin
 	from emailed j;
 end $$;
 
--- Locks a job and its email without waiting. Returns null if that fails, or if there is no email.
-create or replace function try_lock_email(number bigint) returns email language plpgsql as $$
-declare
-	e email;
+-- Locks these jobs and their emails without waiting, and returns the emails for which that worked.
+create or replace function try_lock_emails(numbers bigint[]) returns setof email
+language plpgsql set search_path = draftmill, pg_temp as $$
 begin
-	perform from job where job_no = number for key share skip locked;
-	if found then
-		select * into e from email where job_no = number for update skip locked;
-	end if;
-	return e;
+	return query select e.* from (select distinct unnest(numbers)) wanted (number),
+		lateral (select job_no from job where job_no = number for key share skip locked) j,
+		lateral (select * from email where job_no = j.job_no for update skip locked) e;
 end $$;
 
--- Moves a locked email to the state of @r, ends its claim, and records that. A deferral that only
--- repeats the previous one is not recorded. Nothing personal is stored about an erased job.
-create or replace function change_email(r email_result, person text default 'draftmill')
+-- A change for change_emails() that is not the result of an attempt.
+create or replace function email_change(number bigint, state text, reason text,
+	is_doubted boolean default false) returns email_result language sql immutable as $$
+	select number, null::int, state, reason, is_doubted, null, null::smallint, null, null
+$$;
+
+-- Moves locked emails to new states, ends their claims, and records that. Two @changes of one email
+-- are an error. A deferral that only repeats the previous one is not recorded, and nothing personal
+-- is stored about an erased job.
+create or replace function change_emails(changes email_result[], person text default 'draftmill')
 returns void language plpgsql set search_path = draftmill, pg_temp as $$
-declare
-	previous email_event;
 begin
-	update email set state = r.state, reason = r.reason, sender_id = null,
-		doubted_at = case when r.is_doubted then clock_timestamp() end
-	where job_no = r.job_no;
-	select * into previous from email_event where job_no = r.job_no order by n desc limit 1;
-	if r.reason in ('deferred', 'interrupted')
-		and (r.reason, r.reply_code) is not distinct from
-			(previous.reason, previous.reply_code)
-	then
+	if cardinality(changes) = 0 then
 		return;
-	elsif (select salt is null from job where job_no = r.job_no) then
-		select null, null, null into r.message_id, r.reply, r.refused;
 	end if;
-	insert into email_event (job_no, n, state, reason, message_id, reply_code, reply, refused,
-		actor)
-	values (r.job_no, coalesce(previous.n + 1, 0), r.state, r.reason, r.message_id,
-		r.reply_code, r.reply, r.refused, person);
+	update email e set state = c.state, reason = c.reason, sender_id = null,
+		doubted_at = case when is_doubted then clock_timestamp() end
+	from unnest(changes) c
+	where e.job_no = c.job_no and e.job_no = any(array(select job_no from unnest(changes)));
+
+	insert into email_event (job_no, n, state, reason, reply_code, actor, message_id, reply,
+		refused)
+	select c.job_no, coalesce(previous.n + 1, 0), c.state, c.reason, c.reply_code,
+		person || coalesce(', attempt ' || attempt_no, ''), personal.*
+	from unnest(changes) c
+	left join lateral (select n, reason, reply_code from email_event v where v.job_no = c.job_no
+		order by n desc limit 1) previous on true
+	-- A person needs the Message-ID of an unknown email to search the relay's log, so this
+	-- repeats message_write() in src/send/message.c, for a domain in ASCII.
+	left join lateral (select case when c.state = 'unknown' and attempt_no is null
+			then (select '<' || delivery_key(source, id, revision) || lower(substring(
+					send::json ->> 'from', '(@[-.0-9A-Za-z]+)>?\s*$')) || '>'
+				from profile p where p.profile_sha = j.profile_sha)
+			else message_id end, reply, refused
+		from job j where j.job_no = c.job_no and salt is not null offset 0) personal on true
+	where (c.reason in ('deferred', 'interrupted') and c.reason = previous.reason
+		and c.reply_code is not distinct from previous.reply_code) is not true;
 end $$;
 
--- The same without an attempt. A person needs the Message-ID of an unknown email to search the
--- relay's log, so this repeats message_write() in src/send/message.c, for a domain in ASCII.
-create or replace function change_email(number bigint, new_state text, why text,
-	person text default 'draftmill') returns void
-language plpgsql set search_path = draftmill, pg_temp as $$
-begin
-	perform change_email(row(number, null, new_state, why, false,
-		(select '<' || delivery_key(source, id, revision) || lower(substring(
-				send::json ->> 'from', '(@[-.0-9A-Za-z]+)>?\s*$')) || '>'
-			from job join profile using (profile_sha)
-			where job_no = number and new_state = 'unknown'),
-		null, null, null)::email_result, person);
-end $$;
-
--- Records whatever has ended an email since it was last changed, and returns its stored state.
--- Returns null if the job has none. The caller must hold a lock on the job.
-create or replace function refresh_email(number bigint) returns text
+-- Locks the emails of these jobs, if they have any, and records whatever has ended them since they
+-- were last changed. The caller must hold a lock on each job.
+create or replace function refresh_emails(numbers bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
-	stored text;
-	s v_email_state;
-	blocker text;
+	unsent bigint[];
 begin
-	select state into stored from email where job_no = number for update;
-	if (stored in ('queued', 'sending', 'failed')) is not true then
-		return stored;
+	select array_agg(job_no) filter (where state in ('queued', 'sending', 'failed')) into unsent
+	from (select job_no, state from email where job_no = any(numbers) order by 1 for update) e;
+	if unsent is null then
+		return;
 	end if;
-	select * into s from v_email_state where job_no = number;
-	if stored <> 'sending' and s.state <> 'unknown' then
-		blocker := email_blocker(number);
-	end if;
-	if blocker is not null and stored = 'queued' and is_loss_undecided() then
-		perform change_email(number, 'unknown', 'lost_commits');
-		return 'unknown';
-	elsif blocker is not null then
-		perform change_email(number, 'canceled', blocker);
-		return 'canceled';
-	elsif s.is_overdue then
-		perform change_email(number, s.state, s.reason);
-		return s.state;
-	end if;
-	return stored;
+	perform change_emails(array(select case
+			when blocker is null then email_change(job_no, state, reason)
+			when stored_state = 'queued' and is_loss_undecided()
+				then email_change(job_no, 'unknown', 'lost_commits')
+			else email_change(job_no, 'canceled', blocker) end
+		from (select * from v_email_state where job_no = any(unsent) offset 0) s
+		left join lateral (select blocker from email_blocker(job_no)
+			where stored_state <> 'sending' and state <> 'unknown' offset 0) b on true
+		where blocker is not null or is_overdue));
 end $$;
 
 -- Cancels the unsent emails that a newer revision of these ids has overtaken. It skips those that
@@ -249,15 +255,13 @@ end $$;
 create or replace function cancel_overtaken_emails(first_keys uuid[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
-	perform refresh_email(job_no) from (
+	perform refresh_emails(array(select job_no from try_lock_emails(array(
 		select job_no from unnest(first_keys) as identity, lateral (
 			select job_no from job_key where key = identity
 			union all
 			select job_no from job_key
 			where first_key = identity and (revision > 0 or round > 0) offset 0) k
-		where (select state in ('queued', 'failed') from email e where e.job_no = k.job_no)
-		offset 0) unsent
-	where (try_lock_email(job_no)).job_no is not null;
+		where (select state in ('queued', 'failed') from email where job_no = k.job_no)))));
 end $$;
 
 -- ---- for people ----
@@ -292,16 +296,22 @@ begin
 		select not_after into deadline from job where job_no = number for key share;
 		if not found then -- its month was dropped
 			n_blocked := n_blocked + 1;
-		elsif refresh_email(number) <> wanted then
 			continue;
-		elsif email_blocker(number) is not null or deadline <= now() then
+		end if;
+		perform refresh_emails(array[number]);
+		if (select state from email where job_no = number) <> wanted then
+			continue;
+		elsif (select blocker from email_blocker(number)) is not null or deadline <= now()
+		then
 			n_blocked := n_blocked + 1;
 		else
-			perform change_email(number, 'queued', 'retried', person);
-			-- The new attempt_no keeps a late refusal from changing it.
+			perform change_emails(array[email_change(number, 'queued', 'retried')],
+				person);
+			-- The new attempt_no keeps a late refusal from changing it. A due_at of its
+			-- own lets a sender's bookmark tell it from the others.
 			update email set epoch_no = (select max(epoch_no) from epoch),
 				attempt_no = attempt_no + 1, n_deferrals = 0, is_suspect = false,
-				queued_at = now(), due_at = now(),
+				queued_at = now(), due_at = clock_timestamp(),
 				expires_at = least(deadline, now() + interval '72 hours')
 			where job_no = number;
 			n_queued := n_queued + 1;
@@ -343,8 +353,15 @@ end $$;
 
 -- ---- the queue ----
 
+-- One row, with the state of a batch as senders see it. It is `paused` after lost commits, too.
+create or replace function lane_state(name text) returns table (batch_state text)
+language sql stable as $$
+	select coalesce(nullif((select state from draftmill.batch where batch = name), 'running'),
+		(select 'paused' from draftmill.pending_pause where batch = name), 'running')
+$$;
+
 -- The batches that have unclaimed emails, with the times of the first that is due. It skips from
--- one batch to the next in the index. `batch_state` is `paused` after lost commits, too.
+-- one batch to the next in the index.
 create or replace function email_lanes()
 returns table (name text, first_due_at timestamptz, first_queued_at timestamptz, batch_state text)
 language plpgsql stable set search_path = draftmill, pg_temp set enable_bitmapscan = off
@@ -357,10 +374,7 @@ begin
 		select later.* from lane, lateral (select batch, due_at, queued_at from email e
 			where state = 'queued' and sender_id is null and e.batch > lane.batch
 			order by batch, due_at limit 1) later)
-	select batch, due_at, queued_at, coalesce(
-		nullif((select state from batch b where b.batch = lane.batch), 'running'),
-		(select 'paused' from pending_pause p where p.batch = lane.batch), 'running')
-	from lane;
+	select * from lane, lane_state(batch);
 end $$;
 
 -- For the workers' metrics, which must also work when no sender runs. Emails of paused batches do

@@ -5,7 +5,7 @@
 -- Two sources outside the database can also prove a loss: a worker that counted more commits or
 -- heartbeats than are stored, and Kafka's committed offsets. src/worker/process/recovery.c presents
 -- their evidence. If commits waited for only some standbys, a loss is ruled out once every worker
--- that was live has found all of its own. Senders take part like workers; see check_sender_epoch().
+-- that was live has found all of its own. Senders take part like workers; see renew_sender().
 
 -- The cluster and its timeline, or null if the server does not reveal them. A promotion changes the
 -- checkpoint's timeline only minutes later, and the recovery's timeline covers that gap.

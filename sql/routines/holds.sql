@@ -182,7 +182,7 @@ begin
 	if not found then
 		return false;
 	end if;
-	perform refresh_output(number), refresh_email(number);
+	perform refresh_output(number), refresh_emails(array[number]);
 	return true;
 end $$;
 

@@ -91,7 +91,7 @@ begin
 	update job_key set data_subject = pruned_subject(data_subject)
 		where job_no = any(numbers) and data_subject is not null;
 	perform null_personal_columns(numbers);
-	perform refresh_email(job_no) from email where job_no = any(numbers);
+	perform refresh_emails(numbers);
 	n_dead_letters := (select count(*) from dead_letter where dead_letter_no = any(numbers));
 	n_jobs := cardinality(numbers) - n_dead_letters;
 end $$;

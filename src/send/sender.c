@@ -5,6 +5,10 @@
  * only their final dot, and claims emails for the free connections. Only after the commit does it
  * let the connections act. A step that fails may have committed, so its messages are given up
  * without their dot, and its results are stored again. See sql/routines/sending.sql.
+ *
+ * A step costs the database more than an email does, so the connections keep in step: news waits a
+ * moment for that of the others, and intents let results go first. Nothing waits between an intent
+ * and its dot.
  */
 #include "send/sender.h"
 
@@ -22,7 +26,10 @@
 #include <sys/param.h>
 
 enum { POLL_MS = 250, RECONNECT_MS = 500 };
-enum { BURST_MS = 50 }; /* how much of its rate an idle sender saves up */
+enum { BURST_MS = 50 };	   /* how much of its rate an idle sender saves up */
+enum { GATHER_MS = 20 };   /* how long news may wait for more */
+enum { SLOW_MS = 250 };	   /* an email that has taken this long no longer keeps in step */
+enum { SWEEP_RATE = 200 }; /* the index entries that sweeps may read per millisecond */
 enum { REQUEST_BYTES_MAX = 64 << 20 };
 
 struct version {
@@ -44,6 +51,8 @@ struct sender {
 	struct err pause_detail;
 	double next_start_ms; /* for the rate */
 	bool is_queue_empty, has_more;
+	struct json *answer; /* of the last step, for its bookmark; NULL if that failed */
+	int64_t sweep_at_ms;
 
 	struct arena *arena; /* for the profile versions, until no email is in hand */
 	struct version *versions;
@@ -53,6 +62,7 @@ struct sender {
 struct step {
 	bool has_result[CONNECTIONS_MAX], has_intent[CONNECTIONS_MAX];
 	int n_wanted;
+	bool is_sweep;
 };
 
 static volatile sig_atomic_t is_stopping;
@@ -179,10 +189,22 @@ static int n_allowed(const struct sender *s, int n_busy, int64_t now_ms)
 	return saved_ms < 0 ? 0 : (int)MIN(n, 1 + saved_ms / interval_ms(s));
 }
 
+/* Whether a connection is in this state, and keeps in step. The caller holds the lock. */
+static bool is_any(const struct sender *s, enum connection_state state)
+{
+	for (const struct connection *c = s->connection; c < s->connection + CONNECTIONS_MAX; c++)
+		if (c->state == state && clock_mono_ms() - c->started_ms < SLOW_MS)
+			return true;
+	return false;
+}
+
 /* The caller holds the lock. */
 static struct step write_request(struct sender *s, int64_t lease_ms, struct json_out *o)
 {
-	struct step step = {0};
+	const struct str bookmark = member_str(s->answer, "bookmark");
+	const int64_t now_ms = clock_mono_ms();
+	const bool has_answer = is_any(s, CONNECTION_ANSWERED);
+	struct step step = {.is_sweep = !bookmark.n || !lease_ms || now_ms >= s->sweep_at_ms};
 	int n_busy = 0;
 
 	for (int i = 0; i < CONNECTIONS_MAX; i++) {
@@ -193,16 +215,21 @@ static struct step write_request(struct sender *s, int64_t lease_ms, struct json
 		if (c->state == CONNECTION_ANSWERED)
 			take_result(s, c);
 		step.has_result[i] = c->state == CONNECTION_STORING;
-		step.has_intent[i] = c->state == CONNECTION_ASKING;
+		if (c->state == CONNECTION_ASKING && has_answer && now_ms - c->started_ms < SLOW_MS)
+			s->board.has_news = true; /* for the next step */
+		else
+			step.has_intent[i] = c->state == CONNECTION_ASKING;
 	}
-	step.n_wanted = n_allowed(s, n_busy, clock_mono_ms());
+	step.n_wanted = n_allowed(s, n_busy, now_ms);
 
 	json_open(o, NULL, '{');
 	json_put_int(o, "n_commits", s->n_commits);
 	json_put_int(o, "lease_ms", lease_ms);
 	json_put_int(o, "n_wanted", step.n_wanted);
+	if (!step.is_sweep)
+		json_put_str(o, "bookmark", bookmark);
 	json_put_bool(o, "is_last_first", s->pause.cause && s->pause.n_probes % 2);
-	if (pause_refused_job(&s->pause, clock_mono_ms()))
+	if (pause_refused_job(&s->pause, now_ms))
 		json_put_int(o, "refused", s->pause.refused_job);
 	if (s->pause.cause) {
 		json_open(o, "pause", '{');
@@ -265,6 +292,22 @@ static void settle(struct sender *s, const struct step *step, const struct json 
 		}
 	}
 	pthread_mutex_unlock(&s->board.lock);
+}
+
+/* Acts on what a sweep has found. One that had to read much puts off the next. */
+static void take_sweep(struct sender *s)
+{
+	const int64_t cost_ms = member_int(s->answer, "n_read") / SWEEP_RATE;
+
+	s->sweep_at_ms = clock_mono_ms();
+	if (!s->has_more || cost_ms > POLL_MS)
+		s->sweep_at_ms += MAX(cost_ms, POLL_MS);
+	s->n_senders = MAX(member_int(s->answer, "n_senders"), 1);
+	if (!s->pause.cause && member_int(s->answer, "n_doubted") >= PAUSE_RUN) {
+		pause_begin(&s->pause, PAUSE_REFUSALS, clock_mono_ms());
+		(void)ERR_SET(&s->pause_detail, false, "the relay refuses every email");
+		log_pause(s, PAUSE_NONE);
+	}
 }
 
 /* *out is NULL if the version cannot be read, or does not match its hash. */
@@ -357,7 +400,7 @@ static enum status connect_database(struct sender *s, struct err *err)
 static enum status run_step(struct sender *s, int64_t lease_ms, struct err *err)
 {
 	struct buf request = BUF(REQUEST_BYTES_MAX);
-	struct json *answer = NULL;
+	struct pg_rows *rows = NULL;
 	char id[24];
 	enum status status = s->pg ? ST_OK : connect_database(s, err);
 
@@ -366,25 +409,25 @@ static enum status run_step(struct sender *s, int64_t lease_ms, struct err *err)
 	const struct step step = write_request(s, lease_ms, &(struct json_out){.buf = &request});
 	pthread_mutex_unlock(&s->board.lock);
 
+	json_free(s->answer);
+	s->answer = NULL;
 	snprintf(id, sizeof(id), "%lld", (long long)s->id);
 	if (status == ST_OK)
-		status = query_json(s->pg, SQL(send_step), QUERY_PARAMS(id, request.p), &answer,
-				    err);
+		status = pg_query(s->pg, SQL(send_step), QUERY_PARAMS(id, request.p), &rows, err);
+	if (status == ST_OK && json_read(pg_text(rows, 0, 0), &s->answer, err) != JSON_OK)
+		status = ST_INVALID;
+	pg_rows_free(rows);
 	buf_release(&request);
-	settle(s, &step, status == ST_OK ? answer : NULL);
+	settle(s, &step, status == ST_OK ? s->answer : NULL);
 	if (status != ST_OK)
 		return status;
 
-	const struct json *claimed = json_get(answer, "claimed");
+	const struct json *claimed = json_get(s->answer, "claimed");
 
 	s->n_commits++;
-	s->n_senders = MAX(member_int(answer, "n_senders"), 1);
-	s->has_more = member_bool(answer, "has_more");
-	if (!s->pause.cause && member_int(answer, "n_doubted") >= PAUSE_RUN) {
-		pause_begin(&s->pause, PAUSE_REFUSALS, clock_mono_ms());
-		(void)ERR_SET(&s->pause_detail, false, "the relay refuses every email");
-		log_pause(s, PAUSE_NONE);
-	}
+	s->has_more = member_bool(s->answer, "has_more");
+	if (step.is_sweep)
+		take_sweep(s);
 	if (step.n_wanted)
 		s->is_queue_empty = (int)json_size(claimed) < step.n_wanted;
 	for (size_t i = 0; status == ST_OK && i < json_size(claimed); i++) {
@@ -395,7 +438,6 @@ static enum status run_step(struct sender *s, int64_t lease_ms, struct err *err)
 		if (status == ST_OK)
 			start_email(s, claim, profile);
 	}
-	json_free(answer);
 	return status;
 }
 
@@ -410,6 +452,12 @@ static int await_work(struct sender *s)
 		until_ms = MIN(until_ms, (int64_t)s->next_start_ms + 1);
 	pthread_mutex_lock(&s->board.lock);
 	while (!s->board.has_news && switchboard_wait(&s->board, &s->board.news, until_ms))
+		;
+	until_ms = clock_mono_ms() + (s->board.has_news ? GATHER_MS : 0);
+	/* A result waits only for other results, because a crash would lose it. */
+	while ((is_any(s, CONNECTION_GRANTED) ||
+		(is_any(s, CONNECTION_SENDING) && !is_any(s, CONNECTION_ANSWERED))) &&
+	       switchboard_wait(&s->board, &s->board.news, until_ms))
 		;
 	for (int i = 0; i < CONNECTIONS_MAX; i++)
 		n_in_hand += s->connection[i].state != CONNECTION_IDLE;
@@ -475,6 +523,7 @@ enum status sender_run(const struct settings *settings, struct err *err)
 	for (int i = 0; i < CONNECTIONS_MAX; i++)
 		connection_stop(&s->connection[i]);
 	pg_free(s->pg);
+	json_free(s->answer);
 	arena_free(s->arena);
 	return status == ST_INVALID && !s->id ? ST_INVALID : ST_OK;
 }

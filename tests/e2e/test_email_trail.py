@@ -19,8 +19,9 @@ NUMBERS = (
 EVENT = (
     "INSERT INTO email_event (job_no, n, state, reason, actor) VALUES ({no}, 1, %s, 'draftmill')"
 )
+SENT = "array[email_change({no}, 'sent', null)]"
 RESULT = (  # stores an acceptance, as if sender_step() had not checked it
-    "SELECT change_email({no}, 'sent', null, format('sender %s, attempt %s',"
+    f"SELECT change_emails({SENT}, format('sender %s, attempt %s',"
     " (claims[1]).sender_id, attempt_no)) FROM email WHERE job_no = {no}"
 )
 CLAIM = (
@@ -106,7 +107,7 @@ TAMPERING = {  # the job, the statements, and a part of the error
         for state in ("sent", "canceled", "unknown")
     },
     "no claim": ("queued", RESULT, "without a claim"),
-    "no sender": ("unknown", "SELECT change_email({no}, 'sent', null)", "without a claim"),
+    "no sender": ("unknown", f"SELECT change_emails({SENT})", "without a claim"),
     "two results": ("failed", RESULT, "second result"),
     **{
         f"claimed when {state}": (state, CLAIM + RESULT, "was not queued")

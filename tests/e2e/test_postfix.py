@@ -167,9 +167,9 @@ def test_the_manual(page, own_stack, postfix):
         page.run(shell, "retry --batch")
         assert states() == ["sent", "queued", "queued"]
         stack.sql(
-            "SELECT draftmill.change_email(job_no, 'failed', 'refused') FROM draftmill.job"
-            " WHERE id = 'INV-7'; SELECT draftmill.change_email(job_no, 'unknown', 'no_reply')"
-            " FROM draftmill.job WHERE id = 'INV-8'"
+            "SELECT draftmill.change_emails(array_agg(draftmill.email_change(job_no, state, why)))"
+            " FROM draftmill.job JOIN (VALUES ('INV-7', 'failed', 'refused'),"
+            " ('INV-8', 'unknown', 'no_reply')) wanted (id, state, why) USING (id)"
         )
         page.run(shell)
         assert states() == ["sent", "queued", "queued"]

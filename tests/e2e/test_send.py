@@ -1,16 +1,18 @@
 """`draftmill send` against a relay that fails at each step of the protocol."""
 import collections
+import contextlib
 import json
 import pathlib
 import threading
+import time
 
 import pytest
-from emails import PROFILE, Emails, address, hurry, reminder, sending
+from emails import PROFILE, SENDER, Emails, address, hurry, reminder, sending
 from golden import golden
 from invoices import decide, mailing_stack, working
-from jobs import events, from_now
+from jobs import events, from_now, number_of
 from relay import ACCEPT_AND_CUT, CUT, Relay, certificate
-from stack import wait_until
+from stack import LEASE_MS, wait_until
 
 LOGIN = ("mailer", "correct horse")
 QUICK_PROBES = {"TEST_SPEEDUP": "5"}
@@ -523,3 +525,124 @@ def test_a_corrected_address_gets_the_same_text(stack, mails, relay):
         ("fixed", "sent", None, "check"),
         ("same", "failed", "refused", None),
     ]
+
+
+# ---- steps ----
+
+N_SENT = 25000
+# Leaves the old row versions of a long time of sending, at the head of the batch's queue.
+LONG_SENDING = """
+    INSERT INTO draftmill.email (job_no, batch, epoch_no, due_at, expires_at)
+        SELECT generate_series(1, %(n)s), %(batch)s, 1, now() - interval '1 hour', now();
+    UPDATE draftmill.email SET sender_id = %(id)s, doubted_at = due_at WHERE job_no <= %(n)s;
+    DELETE FROM draftmill.email WHERE job_no <= %(n)s;
+    DO $$ BEGIN FOR i IN 1..1500 LOOP
+        UPDATE draftmill.sender SET n_commits = n_commits WHERE sender_id = %(id)s;
+        UPDATE draftmill.epoch SET seen_at = seen_at;
+    END LOOP; END $$"""
+BUFFERS = """
+    SELECT relname, pg_stat_get_xact_blocks_fetched(oid) FROM pg_class
+    WHERE relnamespace = 'draftmill'::regnamespace AND relname IN ('email', 'sender', 'epoch')"""
+
+
+class Steps:
+    """A sender without a relay. `buffers` counts what its steps read in the tables that change."""
+
+    def __init__(self, connection):
+        self.cursor, self.bookmark, self.buffers = connection.cursor(), None, collections.Counter()
+        ((self.id,),) = self.sql("SELECT draftmill.register_sender()")
+
+    def sql(self, query, *parameters):
+        self.cursor.execute(query, parameters)
+        return self.cursor.fetchall()
+
+    def step(self, **request):
+        usual = dict(n_commits=0, lease_ms=LEASE_MS, is_last_first=False, bookmark=self.bookmark)
+        self.buffers.subtract(dict(self.sql(f"BEGIN; {BUFFERS}")))
+        ((answer,),) = self.sql(
+            "SELECT draftmill.sender_step(%s, %s)", self.id, json.dumps(usual | request)
+        )
+        self.buffers.update(dict(self.sql(BUFFERS)))
+        self.cursor.execute("COMMIT")
+        self.bookmark = answer["bookmark"]
+        return answer
+
+    def claim(self, n, **request):
+        claimed = self.step(n_wanted=n, **request)["claimed"]
+        return [{key: one[key] for key in ("job_no", "attempt_no")} for one in claimed]
+
+    def send(self, n):
+        """Returns the buffers that it took to send this many emails."""
+        self.buffers = collections.Counter()
+        attempts = self.claim(n)
+        assert len(self.step(intents=attempts)["granted"]) == n
+        assert len(self.step(results=[one | {"state": "sent"} for one in attempts])["stored"]) == n
+        return self.buffers.copy()
+
+
+@pytest.fixture
+def steps(stack):
+    """It does not record the server meanwhile, which would depend on the time."""
+    stack.sql("UPDATE draftmill.epoch SET seen_at = now() + interval '1 day'")
+    with contextlib.closing(stack.connect(SENDER)) as connection:
+        started = Steps(connection)
+        yield started
+        started.step(lease_ms=0)
+    stack.sql("UPDATE draftmill.epoch SET seen_at = now()")
+
+
+@pytest.fixture
+def long_reader(stack):
+    with contextlib.closing(stack.connect()) as connection:
+        connection.cursor().execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
+        yield
+
+
+def test_a_long_reader_does_not_make_steps_read_more(stack, mails, steps, long_reader):
+    queue(mails, *numbered(20))
+    steps.send(5)
+    early = steps.send(5)
+    stack.sql(LONG_SENDING, dict(n=N_SENT, batch=mails.name, id=steps.id))
+    assert steps.step(bookmark=None)["n_read"] >= 2 * N_SENT
+    steps.send(5)
+    late = steps.send(5)
+    # Each margin is less than what a scan of the old versions in each step would add.
+    for table, margin in dict(email=200, sender=15, epoch=15).items():
+        assert 0 < late[table] <= early[table] + margin, (early, late)
+
+
+def test_a_sender_sweeps_rarely_but_finds_an_email_behind_its_bookmark(
+    stack, mails, relay, long_reader
+):
+    def n_entries_read():
+        wait_until(lambda: not stack.sql(sessions))  # which report their counts when they end
+        return stack.sql("SELECT pg_stat_get_tuples_returned('draftmill.email_claimed'::regclass)")
+
+    sessions = "SELECT FROM pg_stat_activity WHERE usename = 'draftmill_sender'"
+    sessions += " AND datname = current_database()"
+    due = "UPDATE draftmill.email SET due_at = now() + %s WHERE job_no = %s"
+    queue(mails, "behind", *numbered(60))
+    stack.sql(due, ["1 hour", number_of(stack, "behind")])
+    ((before,),), began = n_entries_read(), time.monotonic()
+    stack.sql(LONG_SENDING, dict(n=N_SENT, batch=mails.name, id=0))
+    with sending(stack, relay, {"DRAFTMILL_SMTP_MAX_PER_SECOND": "50"}):  # for many small steps
+        wait_until(lambda: len(relay.ledger) == 60)
+        stack.sql(due, ["-2 hours", number_of(stack, "behind")])
+        wait_until(lambda: len(relay.ledger) == 61)
+    ((after,),), seconds = n_entries_read(), time.monotonic() - began
+    # Four sweeps a second read these entries, and so do the worker's metrics.
+    assert (after - before) / N_SENT <= 5 + 5 * seconds
+
+
+def test_a_step_may_have_two_attempts_of_one_email(stack, mails, steps):
+    queue(mails, "twice")
+    (first,) = steps.claim(1)
+    steps.step(bookmark=None)  # ends the claim, which is not in hand
+    hurry(stack)
+    (second,) = steps.claim(1, bookmark=None)
+    assert steps.step(intents=[first, second, second])["granted"] == [2]
+    results = [one | {"state": "sent"} for one in (first, second, second)]
+    assert steps.step(results=results)["stored"] == [1]
+    assert steps.step(results=results)["stored"] == [1, 2]
+    assert steps.step(results=results)["stored"] == [1, 2, 3]
+    stack.draftmill("verify")
