@@ -22,6 +22,12 @@ struct profiles *profiles_open(const struct settings *, const char *only,
  * borrowed. Returns NULL if it has errors. */
 struct profiles *profiles_of_text(const struct settings *, struct str name,
 				  struct str yaml) MUST_CHECK;
+/* Returns a set without profiles, which borrows the settings. profiles_add() gives it the stored
+ * version @json, as if a file had that: the whole profile or, if @arm is present, its next arm.
+ * That returns ST_INVALID if the version cannot be read. */
+struct profiles *profiles_new(const struct settings *);
+enum status profiles_add(struct profiles *, struct str json, struct str arm, int64_t share,
+			 struct err *err) MUST_CHECK;
 void profiles_free(struct profiles *); /* accepts NULL */
 
 /* Returns the name of the only profile file, valid or not, or NULL if there are several or none. */
@@ -45,6 +51,8 @@ const struct profile *profiles_of_job(const struct profiles *, struct str name, 
 const struct profile *profiles_at(const struct profiles *, int i);
 /* Returns the name of that entry: "customer-letter", or "customer-letter/strict" for an arm. */
 struct str profiles_name_at(const struct profiles *, int i);
+/* Returns the share of that entry and sets *arm to its arm's name, or to the absent string. */
+int64_t profiles_share_at(const struct profiles *, int i, struct str *arm);
 
 /* Assigns all jobs to @arm in every profile that has it. Returns ST_INVALID if none does. */
 enum status profiles_select_arm(struct profiles *, struct str arm, struct err *err) MUST_CHECK;

@@ -27,6 +27,12 @@ extern const char *const all_queries[]; /* ends with NULL */
 enum status query_json(struct pg *, const char *sql, const char *const *param, int n_param,
 		       struct json **out, struct err *err) MUST_CHECK;
 
+/* Like pg_query(), for a query that begins with "select @", which stands for the columns of a job.
+ * query_job_row() reads those from row @i into @a. */
+enum status query_jobs(struct pg *, const char *sql, const char *const *param, int n_param,
+		       struct pg_rows **out, struct err *err) MUST_CHECK;
+struct job_row query_job_row(struct arena *a, const struct pg_rows *, int i);
+
 /* Reads a job and the JSON of its profile version into @a. *profile_json is absent if either is
  * missing, or if the job is erased. Blocks, and fails like pg_query(). */
 enum status query_job(struct pg *, const char *job_no, struct arena *a, struct job_row *out,

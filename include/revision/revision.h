@@ -28,7 +28,7 @@ struct current_text {
 	int n_earlier;
 };
 
-/* Reads a result of current_text() in sql/routines/kept_texts.sql into @a. If that leaves out the
+/* Reads a result of current_texts() in sql/routines/kept_texts.sql into @a. If that leaves out the
  * profile version, @profiles must have it. Otherwise @profiles may be NULL. */
 struct current_text current_text_read(struct arena *a, struct profiles *profiles, struct str json);
 

@@ -22,6 +22,7 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 		draftmill.count_held_outputs(batch) as n_held,
 		coalesce(provider_waits, '[]') as provider_waits, n_unread, n_missing,
 		missing_keys,
+		(select to_json(r) from draftmill.unfinished_rerun(batch) r) as rerun,
 		(select to_json(e) from (select *,
 				:sender_problem
 			from draftmill.count_emails(batch)) e

@@ -238,8 +238,11 @@ order by job_no;
 
 -- name: export_download_held
 -- The input of reading_copy() for the held jobs that match filter $1.
-select current_text(job_no) from (select job_no from matching_jobs($1) where state = 'held'
-	order by job_no offset 0) l;
+select t.text from (select array_agg(job_no) as numbers
+	from (select job_no, row_number() over (order by job_no) / 200 as part
+		from matching_jobs($1) where state = 'held') l
+	group by part order by part) parts,
+	lateral (select text from current_texts(numbers) order by number) t;
 
 -- name: export_find_evaluation
 select to_json(batch) from evaluation where batch = $1;

@@ -1,67 +1,79 @@
--- The queries of `draftmill rerun`, and of admin/revise.h.
+-- The queries of `draftmill rerun`, rerun/rerun.h and admin/revise.h.
 
 -- name: rerun_batch_state
--- Whether batch $1 has jobs and is paused, and its hold. It first gives workers the 2 seconds that
--- they need to park the jobs of a batch that was paused.
-select exists (select from draftmill.job where batch = $1), state = 'paused',
-	draftmill.hold_of($1),
-	pg_sleep_until(case state when 'paused' then changed_at + '2 seconds' end)
+-- Whether batch $1 has jobs and is paused, and its hold.
+select exists (select from draftmill.job where batch = $1), state = 'paused', draftmill.hold_of($1)
 from (select) one left join draftmill.batch on batch = $1;
 
+-- name: rerun_unfinished
+select from draftmill.unfinished_rerun($1);
+
+-- name: rerun_profiles
+-- The profiles of the pending jobs of batch $1, and the number of jobs of each.
+select profile_name, count(*) from draftmill.queued_jobs($1) group by 1 order by 1;
+
+-- name: rerun_request
+-- $1 is a row of table `rerun` as JSON, and $2 the number of pending jobs.
+select draftmill.request_rerun(json_populate_record(null::draftmill.rerun, $1), $2);
+
+-- name: rerun_sample
+-- Up to $2 pending jobs of batch $1, in groups of 200. The same jobs give the same sample. Each row
+-- also has the size of the sample, the number of pending jobs and the batch's usual calls.
+with queued as materialized (select number from draftmill.queued_jobs($1)),
+sample as (
+	select draftmill.first_round(number) as number, (row_number() over () - 1) / 200 as part
+	from (select number from queued order by hashint8(number) limit $2) drawn)
+select array_agg(number), (select count(*) from sample), (select count(*) from queued),
+	(select draftmill.usual_calls($1))
+from sample group by part;
+
+-- name: rerun_worker_session
+-- A chunk that waits keeps its batch locked, and the worker from its other reruns.
+set lock_timeout = '5s'; set statement_timeout = '30s';
+
+-- name: rerun_claim
+select draftmill.claim_rerun();
+
+-- name: rerun_begin_chunk
+select * from draftmill.begin_rerun_chunk($1);
+
+-- name: rerun_read
+-- The request and the progress of rerun $1. `state` is as in rerun/rerun.h.
+select json_build_object('request', to_json(r)::text, 'from_scratch', cause = 'from_scratch',
+	'n_examined', n_examined, 'n_jobs', n_jobs, 'counts', counts,
+	'usual_calls', usual_calls::text, 'state', case
+		when ended is not null then ended
+		when draftmill.has_lost_commits(r.batch) then 'blocked'
+		when not is_waiting then 'advancing'
+		when exists (select from draftmill.v_worker) then 'waiting'
+		else 'blocked' end)
+from draftmill.rerun r join draftmill.rerun_progress using (rerun_no) where rerun_no = $1;
+
+-- name: rerun_versions
+-- The profile versions of rerun $1, with the arms of each profile in their order.
+select (select body from draftmill.profile where profile_sha = decode(sha, 'hex')), arm, share
+from draftmill.rerun, json_to_recordset(versions::json) as v (sha text, arm text, share bigint)
+where rerun_no = $1;
+
+-- name: rerun_targets
+-- $1 is a row of table `rerun` as JSON, and $2 the jobs. query_jobs() fills in their columns.
+select @, state, is_first_review, version, text
+from draftmill.rerun_targets(json_populate_record(null::draftmill.rerun, $1), $2) t,
+	lateral (select (t.old).*) job;
+
+-- name: rerun_jobs
+-- $1 is a JSON array, with an object for each job to replace; see rerun_put_revision().
+select draftmill.rerun_jobs(array_agg(old_no), array_agg(job), array_agg(decode(sha, 'hex')),
+	array_agg(rank))
+from json_to_recordset($1) as (old_no bigint, job draftmill.job, sha text, rank int)
+having count(*) > 0;
+
+-- name: rerun_end_chunk
+select draftmill.end_rerun_chunk($1, $2,
+	array(select json_array_elements_text($3)::bigint), $4, $5);
+
 -- name: rerun_lock
-select draftmill.lock_for_rerun($1), draftmill.hold_of($1);
-
--- name: rerun_find
--- $1 is the batch, $2 a stop reason or null. Returns the numbers of first rounds. If the texts are
--- discarded ($3), a job with later rounds is included only while it is on hold. The other columns
--- say whether it is in its first review, has ended, is in a worker's memory or a later round, has a
--- response, is in any review, and has a decision that can still be undone.
-with found as (
-	select job_no from draftmill.job where batch = $1 and round = 0 and job_no in (
-		select case when $3 then r.job_no else draftmill.first_round(r.job_no) end
-			from draftmill.v_review r
-			where batch = $1 and ($2::text is null or stop_reason = $2)
-		union select job_no from draftmill.queue where kind = 'run')
-		and (select true from draftmill.replacement x where x.job_no = job.job_no) is null
-	union
-	select j.job_no from draftmill.job j,
-		lateral (select draftmill.last_round(j.job_no) as last_no offset 0) l,
-		lateral (select state, reason from draftmill.v_job_status
-			where job_no = last_no offset 0) s
-	where (select draftmill.hold_of($1)) = 'held' and batch = $1 and held and round = 0
-		and case when $2 is null then state in ('running', 'needs_review', 'held')
-			else state = 'needs_review' and reason = $2 end
-		and not exists (select from draftmill.v_held_output
-			where job_no = last_no and blocker is not null))
-select f.job_no, exists (select from draftmill.v_review r where r.job_no = f.job_no),
-	t.job_no is null, t.worker_id is not null or t.job_no <> f.job_no,
-	(select count(*) > 0 from draftmill.step s
-		where s.job_no = f.job_no and input = 'responded'),
-	exists (select from draftmill.open_review where job_no = last_no and state <> 'closing'),
-	exists (select from draftmill.open_review where job_no = last_no and state = 'pending')
-from found f
-cross join lateral (select draftmill.last_round(f.job_no) as last_no offset 0) l
-left join draftmill.queue t on t.job_no = last_no and kind = 'run'
-order by f.job_no;
-
--- name: rerun_job
--- $1 is the old job, $2 the new one's row, $3 the hash of its content in hex, $4 its topic's rank.
-select draftmill.rerun_job($1, json_populate_record(null::draftmill.job, $2),
-	decode($3, 'hex'), $4);
-
--- name: rerun_text
--- $1 is the old job, $2 whether to lock it, and $3 the hash of its profile version in hex.
-select draftmill.text_to_revise($1, $2, decode($3, 'hex'));
-
--- name: rerun_usual_calls
--- The mean input, cached and output tokens of each role, in up to 1,000 jobs of batch $1.
-select role, avg(s.input_tokens)::bigint, avg(coalesce(s.cached_tokens, 0))::bigint,
-	avg(s.output_tokens)::bigint
-from (select job_no from draftmill.job j where batch = $1
-		and (select n_calls > 0 from draftmill.outcome o where o.job_no = j.job_no)
-	order by job_no desc limit 1000) j,
-	lateral (select * from draftmill.step where job_no = j.job_no offset 0) s
-where role <> 'tool' and s.input_tokens is not null and s.output_tokens is not null group by role;
+select draftmill.lock_for_rerun($1);
 
 -- name: rerun_pending_text
 select *, session_user from draftmill.pending_text($1, $2);

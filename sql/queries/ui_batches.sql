@@ -109,7 +109,8 @@ select to_json(x) from (
 		least(200, n_written) as n_sample,
 		least(200, n_written) * spent_usd / nullif(n_written, 0) as sample_usd,
 		greatest(1, ceil(400 * spent_usd / greatest(200, n_written))) as sample_budget,
-		state = 'running' and n_done = n_jobs and n_jobs > 0 as is_complete,
+		state = 'running' and n_done = n_jobs and n_jobs > 0 and rerun is null
+			as is_complete,
 		hold = 'held' and state <> 'canceled' as is_on_hold,
 		can_rerun or has_revisions as has_fixes,
 		case when status = 'held' then (select a::jsonb || jsonb_build_object('are_alike',
@@ -128,7 +129,7 @@ select to_json(x) from (
 			or exists (select from job join profile using (profile_sha)
 				where batch = $1 and send is not null)) as may_send_twice,
 		:is_live
-			as is_live,
+			or rerun is not null as is_live,
 		round(greatest(1, 1.5 * budget_usd, 1.2 * spent_usd,
 			1.1 * (budget_usd + shortfall_usd)), 2)::text as suggested_budget,
 		(select json_build_object('actor', with_login(actor, login), 'at', at)
@@ -146,7 +147,9 @@ select to_json(x) from (
 	cross join lateral (select n_finished - n_standard as n_written,
 		state <> 'canceled' and (n_reviews > 0 or (hold = 'held' and n_held > 0))
 			as can_rerun,
-		exists (select from rollups('replaced', $1, null)) as has_revisions) fixes
+		exists (select from rollups('replaced', $1, null)) as has_revisions,
+		(select to_json(r) from unfinished_rerun($1) r where state <> 'canceled') as rerun
+		) fixes
 ) x;
 
 -- name: ui_batch_texts

@@ -47,9 +47,9 @@ begin
 end $$;
 
 -- Ends the hold of a batch for good. Workers then release its outputs, including those that are
--- stored later. Repeating the call changes nothing. It fails while a submitted job is not stored;
--- see require_stored_jobs(). It needs @override if a spot check was begun and its target is not
--- met; see record_release().
+-- stored later. Repeating the call changes nothing. It fails while a rerun has not ended, or a
+-- submitted job is not stored; see require_stored_jobs(). It needs @override if a spot check was
+-- begun and its target is not met; see record_release().
 create or replace function release_batch(name text, actor text default null,
 	override boolean default false) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -72,7 +72,7 @@ begin
 	elsif b.hold = 'released' then
 		return;
 	end if;
-	perform require_stored_jobs(name);
+	perform require_no_rerun(name), require_stored_jobs(name);
 	perform record_release(name, actor, override);
 	b.hold := 'released';
 	perform store_batch(b, actor);

@@ -1,8 +1,8 @@
 -- A fix keeps what was right: a new revision starts from the current text of its id.
 --
--- text_source() finds the job that has this text, and current_text() says what the loop and people
--- have decided about it. From these, src/revision/plan.c plans the new revision, and stores the
--- plan with it. That job has its own copy of the text, so it does not depend on the earlier one.
+-- text_sources() finds the job that has this text, and current_texts() says what the loop and
+-- people have decided about it. From these, src/revision/plan.c plans the new revision, and stores
+-- the plan with it. That job has its own copy of the text, so it needs no earlier one.
 --
 -- Neither can change in between, because a job is decided only under its lock and while it has no
 -- newer revision. `rerun` takes that lock first, and place_jobs() checks the source again.
@@ -42,47 +42,52 @@ language sql stable as $$
 	where o.job_no = number and outcome <> 'failed'
 $$;
 
--- The job whose text revision @new_revision of an id starts from, or null if it starts anew. That
--- is the newest one with a text or a request for a person, unless the id was settled since, or its
--- batch was canceled. If the new revision has the same content @new_sha as a pending one, its
--- sender wants another text.
-create or replace function text_source(identity uuid, new_revision bigint,
-	new_sha bytea default null) returns bigint
+-- For each of these ids, with its position `n`, the job whose text its revision in @new_revisions
+-- starts from. There is no row if it starts anew. That job is the newest one with a text or a
+-- request for a person, unless the id was settled since, or its batch was canceled. If the new
+-- revision has the same content in @new_shas as a pending one, its sender wants another text.
+create or replace function text_sources(identities uuid[], new_revisions bigint[],
+	new_shas bytea[] default null) returns table (n bigint, source_no bigint)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
-declare
-	earlier record;
-	number bigint;
+#variable_conflict use_column
 begin
-	for earlier in
-		select r.*, j.salt, j.not_after, j.kept::json ->> 'cause' as cause,
-			row_number() over (order by r.revision desc) = 1 as is_newest
-		from revisions_of(array[identity]) r
-		left join lateral (select * from job where job_no = r.job_no offset 0) j on true
-		where r.revision < new_revision order by r.revision desc
-	loop
-		exit when earlier.state not in ('pending', 'expired');
-		continue when earlier.job_no is null;
-		exit when earlier.salt is null
-			or (select state from batch where batch = earlier.batch) = 'canceled';
-		exit when earlier.is_newest and earlier.sha = new_sha
-			and cancellation_reason(earlier.job_no) is null
-			and (earlier.not_after <= now()) is not true;
-		number := earlier.job_no;
-		while number is not null loop
-			if (select body is not null or (ended).stop_reason = 'referred'
-				from final_text(number))
-			then
-				return number;
-			end if;
-			number := (select parent_no from job where job_no = number);
-		end loop;
-		-- What a person has asked for counts before a worker gets to it.
-		if earlier.cause not in ('rerun', 'row') then
-			return first_round(earlier.job_no);
-		end if;
-	end loop;
-	return null;
+	return query with earlier as materialized (
+		select n, new_sha, r.*,
+			r.revision = max(r.revision) over (partition by n) as is_newest
+		from unnest(identities, new_revisions, new_shas)
+			with ordinality as i (first_key, new_revision, new_sha, n)
+		join revisions_of(array(select distinct unnest(identities))) r using (first_key)
+		where r.revision < new_revision),
+	-- 0 ends the search without a source, and null goes on with the revision before.
+	judged as materialized (
+		select n, revision, case
+			when state not in ('pending', 'expired') then 0
+			when job_no is null then null
+			when salt is null then 0
+			when (select b.state from batch b where b.batch = e.batch) = 'canceled'
+				then 0
+			when is_newest and sha = new_sha and cancellation_reason(job_no) is null
+				and (not_after <= now()) is not true then 0
+			else coalesce(
+				(select max(r) from rounds_of(array[job_no]) r, lateral (
+					select from final_text(r)
+					where body is not null or (ended).stop_reason = 'referred'
+					offset 0) t),
+				-- What a person has asked for counts before a worker gets to it.
+				case when kept::json ->> 'cause' not in ('rerun', 'row')
+					then first_round(job_no) end) end as source_no
+		from earlier e left join lateral (
+			select salt, not_after, kept from job where job_no = e.job_no offset 0) j
+			on true)
+	select * from (select distinct on (n) n, source_no from judged
+		where source_no is not null order by n, revision desc) newest
+	where source_no <> 0;
 end $$;
+
+-- The same for one id, or null.
+create or replace function text_source(identity uuid, new_revision bigint,
+	new_sha bytea default null) returns bigint language sql stable
+return (select source_no from text_sources(array[identity], array[new_revision], array[new_sha]));
 
 -- Who has scored the text of job @number 1 or 2, and why. That has withdrawn its output, unless it
 -- had none or had lost it before. A reviewer's later edit ends the defect.
@@ -113,40 +118,38 @@ begin
 	end if;
 end $$;
 
--- Whether the output of a job is intact and contains each part of this text, or the job has none.
--- A text that was altered in the database must not be sealed again with its approval.
-create or replace function is_text_of_output(number bigint, body text, fields text) returns boolean
-language plpgsql stable set search_path = draftmill, pg_temp as $$
-begin
-	return (select bool_and(strpos(t.body, part) > 0) and output_is_intact(number)
-		from output t, lateral (select value from json_each_text(split_fields($2, $3))
-			union all select $2 where $3 is null) p (part)
-		where job_no = number having count(*) > 0) is not false;
-end $$;
+drop function if exists is_text_of_output, job_to_load(bigint, bytea),
+	revisions_to_load(bigint, bytea), current_text(bigint, bytea);
 
--- The first round of job @number, for revision_read() in C. It has its profile version unless that
--- is @known_version, and no payload if the job is erased or its month was dropped.
-create or replace function job_to_load(number bigint, known_version bytea default null)
+-- The first round @first_no, for revision_read() in C. It has its profile version unless that is
+-- among @known_versions, and no payload if the job is erased.
+create or replace function stored_job(first_no bigint, known_versions bytea[])
+returns table (job json) language sql stable as $$
+	select json_build_object('source', j.source, 'id', j.id, 'revision', j.revision,
+		'stakes', j.stakes, 'standard', j.standard,
+		'today', coalesce(j.today, to_char(draftmill.local_day(j.at), 'YYYY-MM-DD')),
+		'payload', convert_from(j.payload, 'UTF8'), 'formatted_values', j.formatted_values,
+		'profile_sha', encode(j.profile_sha, 'hex'),
+		'version', case when (j.profile_sha = any(known_versions)) is not true
+			then (select body from draftmill.profile
+				where profile_sha = j.profile_sha) end)
+	from draftmill.job j where job_no = first_no
+$$;
+
+-- The same for the first round of job @number. It is empty if its month was dropped.
+create or replace function job_to_load(number bigint, known_versions bytea[] default '{}')
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	first_no constant bigint := first_round(number);
-	j job;
 begin
-	select * into j from job where job_no = first_no;
-	return json_build_object('source', j.source, 'id', j.id, 'revision', j.revision,
-		'stakes', j.stakes, 'standard', j.standard,
-		'today', coalesce(j.today, to_char(local_day(j.at), 'YYYY-MM-DD')),
-		'payload', convert_from(j.payload, 'UTF8'), 'formatted_values', j.formatted_values,
-		'profile_sha', encode(j.profile_sha, 'hex'),
-		'version', (select body from profile where profile_sha = j.profile_sha
-			and profile_sha is distinct from known_version));
+	return coalesce((select job from stored_job(first_no, known_versions)), '{}');
 end $$;
 
 -- The same for the revisions before job @number, once for each other set of variables.
-create or replace function revisions_to_load(number bigint, known_version bytea default null)
+create or replace function revisions_to_load(number bigint, known_versions bytea[] default '{}')
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
-	return (select json_agg(job_to_load(earlier_no, known_version)) from (
+	return (select json_agg(job_to_load(earlier_no, known_versions)) from (
 		select min(r.job_no) as earlier_no
 		from job_key own cross join revisions_of(array[own.first_key]) r
 		left join lateral (
@@ -156,8 +159,8 @@ begin
 		having min(r.revision) < min(own.revision)) different);
 end $$;
 
--- What a next revision can keep of job @number, for current_text_read() in C.
--- Its members are those of v_kept, as that revision would have them, and:
+-- What a next revision can keep of each of these jobs, for current_text_read() in C. A job that is
+-- erased has no row. The members are those of v_kept, as that revision would have them, and:
 --   body, fields, checks, figures  the text, as in table `draft`; null if there is none
 --   review_reason                  its stop reason, unless it has passed or was approved
 --   is_standard                    it is the standard text, which no model has changed
@@ -166,87 +169,99 @@ end $$;
 --   job                            its job_to_load()
 --   approved_job                   that of its approval, if an earlier revision has that
 --   earlier_jobs                   its revisions_to_load(), if a person has edited the text
-create or replace function current_text(number bigint, known_version bytea default null)
-returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
-declare
-	rounds constant bigint[] := array(select * from rounds_of(array[number]));
-	first job;
-	k v_kept;
-	t record;
-	p decision;
-	sent record;
-	is_as_kept boolean;
-	is_approved constant boolean := exists (select from review_end
-		where job_no = number and reason in ('approve', 'edit'));
-	has_defect constant boolean := exists (select from defect_of(number));
-	is_sound boolean;
-	approval record;
-	last_edit_no bigint;
-	approved_no bigint;
+-- Each fence keeps its subquery one lookup for each job.
+create or replace function current_texts(numbers bigint[], known_versions bytea[] default '{}')
+returns table (number bigint, text json)
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set enable_hashjoin = off as $$
+#variable_conflict use_column
 begin
-	select * into first from job where job_no = any(rounds) and round = 0;
-	if first.payload is null then
-		return null;
-	end if;
-	select * into k from v_kept where job_no = first.job_no;
-	select * into t from final_text(number);
-	p := t.decided;
-	is_as_kept := (t.final_draft).origin = 'kept' and p.body is null;
-	is_sound := is_text_of_output(number, t.body, t.fields) and not has_defect;
-	-- A kept approval also outlasts a critique that has ended in a review without a change.
-	select * into approval from (
-		select number as no, p.reviewer, p.login, p.override::json, false as unread
-		where is_approved
-		union all
-		select k.approval_no, k.approved_by, k.approved_login, k.override, k.unread
-		where is_as_kept and p.n is null and ((t.ended).outcome <> 'escalated'
-			or k.plan = 'critique' and (t.ended).stop_reason <> 'needs_approval')
-		) either where is_sound;
-	select * into sent from review_request(number) where reviewer is not null;
-	if not found then
-		select k.sent_by as reviewer, message_of(first.payload) #>> '{kept,note}' as note
-		into sent;
-	end if;
-	last_edit_no := coalesce((select max(r) from unnest(rounds) r, final_text(r)
-		where (decided).verdict = 'edit'), k.edit_no);
-	approved_no := coalesce(approval.no, k.approval_no); -- it may not have started yet
-
-	return json_strip_nulls(json_build_object('from_no', number::text,
+	return query select number, json_strip_nulls(json_build_object('from_no', number::text,
 		'has_ended', t.body is not null, 'body', t.body, 'fields', t.fields,
-		'is_standard', (select standard = 'used' from job where job_no = number)
-			and (t.final_draft).from_draft_no is null,
+		'is_standard', own.standard = 'used' and (t.final_draft).from_draft_no is null,
 		'checks', (t.final_draft).checks,
-		'figures', case when is_approved and p.body is not null
-			then (select figures from output where job_no = number)
+		'figures', case when is_approved and is_edit then output.figures
 			else (t.final_draft).figures end,
-		'verdict_no', (case when not is_sound or p.body is not null then null
+		'verdict_no', (case when not is_sound or is_edit then null
 			when is_as_kept and k.plan <> 'critique' and (t.ended).n_calls = 0
 				then k.verdict_no
 			when has_passed((t.ended).outcome, (t.ended).stop_reason) then number
 			end)::text,
-		'edit_no', last_edit_no::text,
-		'seen_no', coalesce((select max(r) from unnest(rounds) r, final_text(r)
-			where (decided).verdict in ('approve', 'edit')), k.seen_no)::text,
+		'edit_no', last.edit_no::text, 'seen_no', last.seen_no::text,
 		'approval_no', approval.no::text, 'approved_by', approval.reviewer,
 		'approved_login', approval.login, 'override', approval.override,
-		'unread', approval.unread, 'has_private', k.has_private and p.body is null,
-		'sent_by', case when approval.no is null then sent.reviewer end,
-		'note', case when approval.no is null then sent.note end,
-		'referral', (select referral from v_referral
-			where job_no = number and not is_approved),
+		'unread', approval.unread, 'has_private', k.has_private and not is_edit,
+		'sent_by', case when approval.no is null
+			then coalesce(sent.reviewer, k.sent_by) end,
+		'note', case when approval.no is not null then null
+			when sent.reviewer is not null then sent.note
+			when first.kept is not null
+				then message_of(first.payload) #>> '{kept,note}' end,
+		'referral', case when not is_approved
+			then (select referral from v_referral where job_no = number) end,
 		'review_reason', case
 			when has_defect then 'spot_check_failed'
 			when (t.ended).outcome = 'escalated' and not is_approved
 				then (t.ended).stop_reason end,
 		'requests', array(select r.note from job j, review_request(j.parent_no) r
-			where j.job_no = any(rounds) and round > 0 and r.note is not null
-			order by round),
-		'job', job_to_load(number, known_version),
-		'approved_job', case when approved_no <> all(rounds)
-			then job_to_load(approved_no, known_version) end,
-		'earlier_jobs', case when last_edit_no is not null
-			then revisions_to_load(number, known_version) end));
+			where cardinality(rounds) > 1 and j.job_no = any(rounds) and round > 0
+				and r.note is not null order by round),
+		'job', (select job from stored_job(own.first_no, known_versions)),
+		-- The job with the approval may not have started yet.
+		'approved_job', case when coalesce(approval.no, k.approval_no) <> all(rounds)
+			then job_to_load(coalesce(approval.no, k.approval_no), known_versions) end,
+		'earlier_jobs', case when last.edit_no is not null
+			then revisions_to_load(number, known_versions) end))
+	from (select distinct unnest(numbers)) wanted (number)
+	cross join lateral (select standard,
+			case round when 0 then number else first_round(number) end as first_no,
+			array(select * from rounds_of(array[number])) as rounds
+		from job where job_no = number offset 0) own
+	cross join lateral (select payload, kept from job
+		where job_no = first_no and payload is not null offset 0) first
+	left join lateral (select * from v_kept
+		where first.kept is not null and job_no = first_no offset 0) k on true
+	left join lateral (select * from final_text(number) offset 0) t on true
+	left join lateral (select job_no, body, figures from output
+		where job_no = number offset 0) output on true
+	cross join lateral (select (t.decided).body is not null as is_edit,
+		(t.final_draft).origin = 'kept' and (t.decided).body is null as is_as_kept,
+		(t.ended).outcome = 'escalated' or cardinality(rounds) > 1 as had_review,
+		(select reason in ('approve', 'edit') from review_end where job_no = number) is true
+			as is_approved,
+		(select true from defect_of(number)) is true as has_defect offset 0) facts
+	-- A text that was altered in the database must not be sealed again with its approval.
+	cross join lateral (select not has_defect and (output.job_no is null or (
+		select bool_and(strpos(output.body, part) > 0) and coalesce(
+			(select is_intact from v_output_integrity where job_no = number), false)
+		from (select value from json_each_text(split_fields(t.body, t.fields))
+			union all select t.body where t.fields is null) p (part)
+		having count(*) > 0) is not false) offset 0) sound (is_sound)
+	-- A kept approval also outlasts a critique that has ended in a review without a change.
+	left join lateral (
+		select number as no, (t.decided).reviewer, (t.decided).login,
+			(t.decided).override::json, false as unread
+		where is_sound and is_approved
+		union all
+		select k.approval_no, k.approved_by, k.approved_login, k.override, k.unread
+		where is_sound and is_as_kept and (t.decided).n is null
+			and ((t.ended).outcome <> 'escalated' or (k.plan = 'critique'
+				and (t.ended).stop_reason <> 'needs_approval'))
+		limit 1) approval on true
+	left join lateral (select * from review_request(number)
+		where had_review or has_defect offset 0) sent on true
+	cross join lateral (
+		select coalesce(max(r) filter (where verdict = 'edit'), k.edit_no) as edit_no,
+			coalesce(max(r) filter (where verdict in ('approve', 'edit')), k.seen_no)
+				as seen_no
+		from unnest(rounds) r,
+			lateral (select (decided).verdict from final_text(r) offset 0) d
+		where had_review) last;
 end $$;
+
+-- The same for one job, or null.
+create or replace function current_text(number bigint) returns json language sql stable
+return (select t.text from current_texts(array[number]) t);
 
 -- One row for each output that a person has approved, in its own review or in an earlier revision.
 create or replace view v_approval as
@@ -334,7 +349,7 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine text_source, current_text, revisions_to_load
+grant execute on routine text_sources, text_source, current_texts, current_text, revisions_to_load
 	to draftmill_worker, draftmill_operator;
 grant execute on routine final_text, job_to_load
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -51,7 +51,7 @@ end $$;
 
 -- Locks the jobs that a worker's commit ends, so that none is canceled or replaced meanwhile.
 -- Returns those that cannot end as the worker has planned:
---   is_locked  Another transaction has locked the job. Try again later.
+--   is_locked  Another transaction has locked the job, or a rerun holds it back. Try again later.
 --   otherwise  The job is among those that have @passed, and would be released although it has a
 --              blocker or a stale approval. Its outcome must be `withheld`, and its event must have
 --              no delivery key.
@@ -64,6 +64,8 @@ begin
 	return query select job_no, true from job where job_no = any(numbers)
 		except select job_no, true from (select job_no from job where job_no = any(numbers)
 			for key share skip locked) own;
+	return query select job_no, true from unnest(passed) job_no
+	where exists (select from rerun_progress where ended is null) and rerun_holds_back(job_no);
 	return query select job_no, false from job j join job_key k using (job_no)
 	where j.job_no = any(passed) and k.job_no = any(passed) and not held and baseline_no is null
 		and (exists (select from cancellation c where c.job_no = j.job_no offset 0)

@@ -5,8 +5,9 @@
 -- planner would otherwise expect few rows, and fetch and sort the whole backlog.
 
 -- Returns the first row of up to 1,000 keys whose parked jobs may resume. It skips the keys of
--- paused batches, and the blocked keys, which are passed as one array for each column. This is a
--- loose index scan, so its cost does not depend on the number of parked jobs.
+-- paused batches, those whose first job a rerun has yet to replace, and the blocked keys, which are
+-- passed as one array for each column. This is a loose index scan, so its cost does not depend on
+-- the number of parked jobs.
 create or replace function due_keys(reasons text[], batches text[], names text[], variants bigint[])
 returns setof queue language plpgsql stable set enable_bitmapscan = off as $$
 declare
@@ -28,6 +29,7 @@ begin
 		elsif k.parked_until <= now()
 			and (k.parked_for, k.parked_batch, k.parked_name, k.parked_variant)
 				not in (select * from unnest(reasons, batches, names, variants))
+			and (k.parked_batch = '' or not draftmill.awaits_rerun(k.job_no))
 		then
 			return next k;
 			n_due := n_due + 1;

@@ -1,11 +1,27 @@
 -- Reruns replace the unreleased jobs of a batch with their next revisions.
 --
--- A client calls lock_for_rerun(). It then reads each job's text with text_to_revise(), binds the
--- job to the current profile, and passes the result to rerun_job(), all in one transaction. The new
--- jobs never pass through Kafka. The batch's lock keeps out releases, submissions and other
--- revisions of its jobs until the commit. A person's change of one text takes the same path.
+-- request_rerun() only records the request. Whoever then calls rerun_advance() in C, the command or
+-- a worker, does its next chunk in one short transaction:
+--
+--   begin_rerun_chunk()  locks the batch and its next jobs
+--   rerun_targets()      reads those jobs and their texts, from which C plans the new revisions
+--   rerun_jobs()         stores them; they never pass through Kafka
+--   end_rerun_chunk()    stores the progress
+--
+-- The batch's lock keeps out releases, submissions, other chunks and other revisions of its jobs
+-- until the commit. A person's change of one text takes the same path, as an array of one.
+--
+-- Between two chunks, the batch lives on. These rules keep that from leaving a text behind:
+--   * release_batch() refuses the batch, and workers leave its parked jobs to the rerun.
+--   * An output that no hold would stop waits for the rerun; see rerun_holds_back().
+--   * A job that has started, or was decided, since the request is replaced all the same.
+--   * A person's change keeps the old profile version, so the rerun covers that revision too.
 
--- Locks the batch, and returns the first of 4096 new job numbers. Call it again for more.
+drop function if exists end_held_output, text_to_revise, rerun_job;
+
+-- ---- replacing jobs ----
+
+-- Locks the batch, and returns the first of 4096 new job numbers.
 create or replace function lock_for_rerun(name text) returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -17,29 +33,70 @@ begin
 	return allocate_job_numbers();
 end $$;
 
--- The current_text() that the next revision after job @number starts from, or null. If it @locks
--- the job, that holds until commit.
-create or replace function text_to_revise(number bigint, locks boolean,
-	known_version bytea default null) returns json
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
+-- Locks all rounds of these jobs, so that none is decided, ended or erased until commit. The caller
+-- must hold the lock of their batch.
+create or replace function lock_rounds(numbers bigint[]) returns void
+language plpgsql set search_path = draftmill, pg_temp set enable_hashjoin = off as $$
+declare
+	locked bigint[] := '{}';
+	wanted bigint[];
 begin
-	if locks then
-		perform lock_batch(batch) from job where job_no = number;
-		perform lock_job(first_round(number));
-		perform lock_job(last_round(number));
-	end if;
-	return (select current_text(text_source(first_key, revision + 1), known_version)
-		from job_key where job_no = number);
+	perform require_read_committed();
+	loop -- until no round was added while it waited
+		wanted := array(select * from rounds_of(numbers) except select unnest(locked));
+		exit when wanted = '{}';
+		perform from job where job_no = any(wanted) order by job_no for update;
+		locked := locked || wanted;
+	end loop;
+end $$;
+
+-- The last round of job @number, and whether that is in `review`, `held` or `waiting` for its
+-- outcome. Returns no row if it is none of these. `blocker` is as in v_review_blocker.
+create or replace function pending_round(number bigint)
+returns table (last_no bigint, place text, blocker text) language sql stable as $$
+	select last_no, place,
+		(select blocker from draftmill.v_review_blocker where job_no = last_no)
+	from (select case count(*) when 1 then number else draftmill.last_round(number) end
+		from draftmill.rounds_of(array[number])) l (last_no), lateral (
+		select 'held' from draftmill.output_queue where job_no = last_no
+			and (select true from draftmill.release where job_no = last_no) is null
+		union all select 'review' from draftmill.open_review where job_no = last_no
+		union all select 'waiting' from draftmill.queue
+			where job_no = last_no and kind = 'run'
+		limit 1) p (place)
+$$;
+
+-- For each of these jobs that has one, the current_texts() that its next revision starts from.
+create or replace function texts_to_revise(numbers bigint[], known_versions bytea[] default '{}')
+returns table (number bigint, text json)
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return query with sources as materialized (
+		select jobs[n] as job_no, source_no
+		from (select array_agg(job_no) as jobs, array_agg(first_key) as identities,
+				array_agg(revision + 1) as revisions
+			from job_key where job_no = any(numbers)) k,
+			text_sources(identities, revisions))
+	select job_no, t.text from sources
+	join current_texts(array(select source_no from sources), known_versions) t
+		on t.number = source_no;
 end $$;
 
 -- The same for a person who wants to change the text of job @number. Returns no row unless that is
--- held, or is in a review that nobody has decided. `first_no` is its first round.
+-- held, or is in a review that nobody has decided. `first_no` is its first round. If it @locks the
+-- job and its batch, that holds until commit.
 create or replace function pending_text(number bigint, locks boolean)
 returns table (first_no bigint, is_held boolean, text json)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	name constant text := (select batch from job where job_no = number);
 begin
-	perform from job where job_no = number and batch is not null;
-	text := case when found then text_to_revise(number, locks) end;
+	if name is null then
+		return;
+	elsif locks then
+		perform lock_batch(name), lock_rounds(array[number]);
+	end if;
+	text := (select t.text from texts_to_revise(array[number]) t);
 	first_no := first_round(number);
 	is_held := exists (select from v_held_output where job_no = number and blocker is null
 		and hold_of(batch) = 'held' and not has_lost_commits(batch));
@@ -52,81 +109,84 @@ begin
 	end if;
 end $$;
 
-drop function if exists end_held_output(bigint);
-
--- Ends the held output of job @number, or the review that it is on its way to. The caller must hold
--- the job's lock. Returns false if there is neither, or if its batch was released or may have been:
--- after lost commits, its outputs may be out although the database has forgotten that.
-create or replace function end_held_output(number bigint, reason text) returns boolean
-language plpgsql as $$
-begin
-	perform from output_queue q left join batch b using (batch)
-	where job_no = number and hold is distinct from 'released' and not has_lost_commits(batch)
-		and not exists (select from release where job_no = number);
-	if not found then
-		return false;
-	end if;
-	perform add_withdrawal(number, end_held_output.reason, 'draftmill', null);
-	return true;
-end $$;
-
--- Replaces job @number with @j, whose message has the hash @content_sha, and parks @j in a lane of
--- the topic rank @rank. At most one of the two jobs can ever be released. Returns what was
--- replaced: a `review`, a `held` output or a `waiting` job. Null means that a reviewer, a worker, a
--- correction or an erasure got there first.
-create or replace function rerun_job(number bigint, j job, content_sha bytea, rank int) returns text
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
+-- Raises an error unless each of @jobs, all in the batch @name, may follow its job in @numbers. An
+-- operator can call rerun_jobs(), and must not be able to forge an approval or to escape a hold.
+create or replace function require_next_revisions(name text, numbers bigint[], jobs job[])
+returns void language plpgsql set search_path = draftmill, pg_temp as $$
 declare
-	kept constant json := j.kept;
-	is_by_person constant boolean := kept ->> 'cause' in ('edit', 'replace', 'review');
-	why constant text := case when is_by_person then 'superseded' else 'rerun' end;
-	old job;
-	last_no bigint;
-	replaced text;
+	is_on_hold constant boolean := hold_of(name) = 'held';
+	wrong record;
 begin
-	perform lock_batch(j.batch), lock_job(number);
-	select * into old from job where job_no = number and round = 0;
-	last_no := last_round(number);
-	perform lock_job(last_no);
-	if review_blocker(last_no) in ('erased', 'canceled', 'superseded', 'evaluation') then
-		return null;
-	elsif (j.source, j.id, j.revision - 1, j.round, j.batch, j.profile) is distinct from
-			(old.source, old.id, old.revision, 0::smallint, old.batch, old.profile)
-		or (hold_of(old.batch) = 'held' and not j.held)
-		or (is_by_person and (is_name(kept ->> 'actor')
-			and kept ->> 'login' = session_user) is not true)
-		or (kept ->> 'approval_no' = j.job_no::text and (is_by_person
-			and (kept ->> 'approved_by', kept ->> 'approved_login')
-				= (kept ->> 'actor', session_user::text)) is not true)
+	select numbers[ordinality] as number into wrong
+	from unnest(jobs) with ordinality j
+	left join lateral (select * from job
+		where job_no = numbers[ordinality] and round = 0 offset 0) old on true,
+	json_to_record(coalesce(j.kept, '{}')::json) k (cause text, actor text, login text,
+		approval_no bigint, approved_by text, approved_login text),
+	lateral (select k.cause in ('edit', 'replace', 'review')) c (is_by_person)
+	where (j.source, j.id, j.revision - 1, j.round, j.batch, j.batch, j.profile)
+			is distinct from (old.source, old.id, old.revision, 0::smallint, old.batch,
+				name, old.profile)
+		or (is_on_hold and not j.held)
+		or (is_by_person and (is_name(k.actor) and k.login = session_user) is not true)
+		or (k.approval_no = j.job_no and (is_by_person
+			and (k.approved_by, k.approved_login) = (k.actor, session_user::text))
+				is not true)
 		or num_nonnulls(j.parent_no, j.baseline_no) > 0 or j.salt is null
-		or (j.profile_sha, j.profile) not in (select profile_sha, name from profile
-			where profile_sha = j.profile_sha)
-	then
-		raise exception 'this is not the next revision of job %', number
+		or (select p.name from profile p where p.profile_sha = j.profile_sha)
+			is distinct from j.profile
+	limit 1;
+	if found or cardinality(numbers) <> cardinality(jobs) then
+		raise exception 'this is not the next revision of job %', wrong.number
 			using hint = 'use `draftmill rerun`';
 	end if;
+end $$;
 
-	if close_review(last_no, why) then
-		replaced := 'review';
-	elsif end_held_output(last_no, why) then
-		replaced := 'held';
-	else
-		perform from queue where job_no = number and kind = 'run' and worker_id is null
-			for update;
-		if not found then
-			return null;
-		end if;
-		replaced := 'waiting';
+-- Replaces the jobs @numbers of one batch with @jobs, whose messages have the hashes @content_shas,
+-- and parks those in lanes of the topic @ranks. Of two such jobs, at most one can ever be released.
+-- It fails unless all are still pending, so lock them before reading their texts. A held output is
+-- not pending if its batch was released or may have been: after lost commits, its outputs may be
+-- out although the database has forgotten that.
+create or replace function rerun_jobs(numbers bigint[], jobs job[], content_shas bytea[],
+	ranks int[]) returns void
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_hashjoin = off as $$
+declare
+	name constant text := (jobs[1]).batch;
+	why constant text := case when (jobs[1]).kept::json ->> 'cause'
+		in ('edit', 'replace', 'review') then 'superseded' else 'rerun' end;
+	pending record;
+begin
+	perform lock_batch(name), lock_rounds(numbers), require_next_revisions(name, numbers, jobs);
+	select count(*) as n, array_agg(last_no) filter (where place = 'review') as reviews,
+		array_agg(last_no) filter (where place = 'held') as held into pending
+	from unnest(numbers) number, pending_round(number)
+	where coalesce(blocker, 'expired') = 'expired';
+	if pending.n <> cardinality(numbers) or pending.held is not null
+		and (hold_of(name) = 'released' or has_lost_commits(name))
+	then
+		raise object_in_use using message = 'a job is no longer pending';
 	end if;
+
+	-- The new revision itself stops a waiting job, and cuts a pending decision short.
+	perform close_review(number, why) from unnest(pending.reviews) number;
+	with ended as (
+		delete from output_queue q where job_no = any(pending.held)
+			and (select true from withdrawal w where w.job_no = q.job_no) is null
+		returning job_no, profile, day)
+	insert into withdrawal (job_no, reason, actor, profile, day)
+	select job_no, why, 'draftmill', profile, day from ended;
+
 	insert into job_key (key, sha, job_no, data_subject, is_content_id, revision, first_key)
-	select delivery_key(j.source, j.id, j.revision), content_sha, j.job_no, j.data_subject,
-		is_content_id, j.revision, first_key
-	from job_key where job_no = number;
-	insert into job select (j).*;
+	select delivery_key(j.source, j.id, j.revision), content_shas[ordinality], j.job_no,
+		j.data_subject, is_content_id, j.revision, first_key
+	from unnest(jobs) with ordinality j, lateral (select is_content_id, first_key from job_key
+		where job_no = numbers[ordinality] offset 0) old;
+	insert into job select * from unnest(jobs);
 	insert into queue (job_no, kind, parked_for, parked_batch, parked_name, parked_variant,
-			parked_rank, parked_until, not_after, job_batch)
-		values (j.job_no, 'run', 'turn', j.batch, '', 0, rank, now(), j.not_after, j.batch);
-	return replaced;
+		parked_rank, parked_until, not_after, job_batch)
+	select job_no, 'run', 'turn', batch, '', 0, ranks[ordinality], now(), not_after, batch
+	from unnest(jobs) with ordinality;
 end $$;
 
 -- For the workers of 0.1.0, which store a job that @replaces another only if this has ended that
@@ -134,8 +194,271 @@ end $$;
 create or replace function replace_job(new_no bigint, identity uuid, new_revision bigint,
 	replaces bigint) returns boolean language sql return true;
 
+-- ---- what a rerun replaces ----
+
+-- The last rounds of a batch that are in a queue, with their profiles. It costs nothing for the
+-- jobs that are settled or replaced.
+create or replace function queued_jobs(name text) returns table (number bigint, profile_name text)
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return query select job_no, profile from output_queue where batch = name
+	union all
+	select job_no, profile from open_review where batch = name and state <> 'closing'
+	union all
+	select job_no, profile from (select job_no from queue where job_batch = name
+			union all select job_no from queue
+			where parked_for is null and kind = 'run') q,
+		lateral (select batch, profile from job where job_no = q.job_no offset 0) j
+	where batch = name;
+end $$;
+
+-- Those of the first rounds @numbers that the request @r is about, with their texts_to_revise().
+-- The first row of each profile version has its `version`. `state` is a place of pending_round() if
+-- the job can be replaced, and otherwise:
+--   started   It had a response, or was in a later round, before the request.
+--   decided   It has a decision from before the request that can still be undone.
+--   deferred  It has such a decision from after the request. A new revision would lose that
+--             approval, so the rerun comes back when it is final, unless that releases the output.
+create or replace function rerun_targets(r rerun, numbers bigint[])
+returns table (old job, state text, is_first_review boolean, version text, text json)
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+declare
+	since constant timestamptz := coalesce(r.since, now());
+	is_batch_held constant boolean := hold_of(r.batch) is not distinct from 'held';
+begin
+	return query with examined as materialized (
+		select j.old, number, version_sha, last_no = number and place = 'review'
+			and pending.at is null as is_first_review, case
+			when place = 'held' then
+				case when is_on_hold and r.reason is null then place end
+			when last_no <> number and not is_on_hold and r.cause = 'from_scratch'
+				then null
+			when place = 'waiting' and last_no <> number then case
+				when r.reason is not null then null
+				when (select at from job where job_no = last_no) <= since
+					then 'started' else place end
+			when place = 'waiting' then case when not r.includes_started
+				and (select min(at) from step
+					where job_no = number and input = 'responded') <= since
+				then 'started' else place end
+			when r.reason <> (select stop_reason from open_review
+				where job_no = last_no) then null
+			when pending.at is null then place
+			when pending.at <= since then case when is_on_hold then 'decided' end
+			when is_on_hold or pending.verdict in ('reject', 'revise') then 'deferred'
+			else place end as state
+		from unnest(numbers) number cross join pending_round(number)
+		cross join lateral (select job as old, profile_sha as version_sha,
+				is_batch_held and held as is_on_hold
+			from job where job_no = number and batch = r.batch offset 0) j
+		left join lateral (select at, verdict from current_decision(last_no)
+			where place = 'review' offset 0) pending on true
+		where blocker is null),
+	texts as materialized (select * from texts_to_revise(
+		array(select number from examined where state in ('held', 'review', 'waiting')),
+		array(select distinct version_sha from examined where state is not null)))
+	select old, state, is_first_review,
+		case when number = min(number) over (partition by version_sha)
+			then (select body from profile where profile_sha = version_sha) end,
+		texts.text
+	from examined left join texts using (number) where state is not null order by number;
+end $$;
+
+-- The mean input, cached and output tokens of each role, in the first 2,000 jobs of a batch.
+create or replace function usual_calls(name text) returns json
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select json_object_agg(role, usage) from (
+		select role, json_build_object('in', avg(s.input_tokens)::bigint,
+			'cached', avg(coalesce(s.cached_tokens, 0))::bigint,
+			'out', avg(s.output_tokens)::bigint) as usage
+		-- With `=` instead of `between`, the planner may scan all jobs.
+		from (select job_no from job where batch between name and name
+				order by batch, job_no limit 2000) j,
+			lateral (select * from step where job_no = j.job_no offset 0) s
+		where role <> 'tool' and s.input_tokens is not null and s.output_tokens is not null
+		group by role) roles
+$$;
+
+-- ---- the request and its chunks ----
+
+-- Records the request @r for a batch with @n_jobs queued_jobs(), and returns its number. Its
+-- profile versions must be stored. It takes over from an unfinished rerun, and begins again at the
+-- batch's first job. Workers leave it to the caller for three seconds.
+create or replace function request_rerun(r rerun, n_jobs bigint) returns bigint
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	calls constant json := usual_calls(r.batch);
+	earlier rerun;
+begin
+	r.actor := coalesce(r.actor, session_user);
+	perform require_name_and_note(r.actor, null), lock_for_rerun(r.batch);
+	select * into earlier from rerun where rerun_no = (
+		select rerun_no from rerun_progress where batch = r.batch and ended is null);
+	if found and r.reason is not null and r.reason is distinct from earlier.reason then
+		raise object_in_use using message =
+			'another rerun of this batch has not ended; wait for it, or omit --reason';
+	end if;
+	update rerun_progress set ended = 'superseded' where rerun_no = earlier.rerun_no;
+	insert into rerun (batch, cause, reason, includes_started, versions, since, actor)
+	values (r.batch, r.cause, r.reason, r.includes_started or earlier.includes_started is true,
+		r.versions, coalesce(earlier.since, clock_timestamp()), r.actor)
+	returning rerun_no into r.rerun_no;
+	insert into rerun_progress (rerun_no, batch, shas, last_no, n_jobs, usual_calls, due_at)
+	values (r.rerun_no, r.batch,
+		array(select decode(v ->> 'sha', 'hex')
+			from json_array_elements(r.versions::json) v),
+		coalesce((select job_no from job where batch between r.batch and r.batch
+			order by batch desc, job_no desc limit 1), 0),
+		n_jobs, calls, clock_timestamp() + '3 seconds');
+	return r.rerun_no;
+end $$;
+
+-- Whether a first round with these columns is one that the rerun @p examines.
+create or replace function rerun_covers(p rerun_progress, number bigint, version bytea, kept text)
+returns boolean language sql immutable
+return case when number <= p.last_no then true when version = any(p.shas) then false
+	else coalesce(kept::json ->> 'cause' in ('edit', 'replace', 'review'), false) end;
+
+-- Locks the batch of rerun @number and its next jobs, and returns those. `is_last` says that no
+-- others follow. Returns no row if the rerun has ended, or must wait because commits were lost.
+-- A chunk that workers keep failing at is halved each time.
+create or replace function begin_rerun_chunk(number bigint)
+returns table (numbers bigint[], is_last boolean, first_new_no bigint, hold text)
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_bitmapscan = off set enable_sort = off as $$
+declare
+	b constant batch := lock_batch((select batch from rerun where rerun_no = number));
+	p rerun_progress;
+	j record;
+	n_max int;
+	n_read int := 0;
+	n_bytes bigint := 0;
+begin
+	select * into p from rerun_progress where rerun_no = number and ended is null;
+	if not found then
+		return;
+	elsif b.state = 'canceled' then
+		update rerun_progress set ended = 'canceled' where rerun_no = number;
+		return;
+	elsif has_lost_commits(b.batch) then
+		return;
+	end if;
+	perform require_active_profile(sha) from unnest(p.shas) sha;
+	n_max := 200 >> least(greatest(p.n_tries - 1, 0), 7);
+	numbers := '{}';
+	is_last := true;
+	for j in
+		select job_no, octet_length(payload) as n_bytes, round = 0 and salt is not null
+			and rerun_covers(p, job_no, profile_sha, kept)
+			and (select true from replacement x where x.job_no = job.job_no) is null
+			and (select true from release x where x.job_no = job.job_no) is null
+			as is_wanted
+		from job where (batch, job_no) > (b.batch, p.done_no) and batch <= b.batch
+		order by batch, job_no
+	loop
+		is_last := cardinality(numbers) < n_max and n_bytes < 4 << 20 and n_read < 10000;
+		exit when not is_last;
+		p.done_no := j.job_no;
+		n_read := n_read + 1;
+		continue when not j.is_wanted;
+		numbers := numbers || j.job_no;
+		n_bytes := n_bytes + j.n_bytes;
+	end loop;
+	p.n_examined := least(p.n_examined + cardinality(numbers), p.n_jobs);
+	if is_last then -- the deferred jobs take turns
+		numbers := numbers || p.deferred[:n_max];
+		p.deferred := p.deferred[n_max + 1:];
+	end if;
+	perform lock_rounds(numbers);
+	update rerun_progress set done_no = p.done_no, n_examined = p.n_examined,
+		deferred = p.deferred where rerun_no = number;
+	first_new_no := allocate_job_numbers();
+	hold := hold_of(b.batch);
+	return next;
+end $$;
+
+-- Stores the jobs that the chunk has @postponed, and the rerun's @totals. If the caller @goes_on
+-- with the next chunk, or nothing can be done yet, workers keep away for three seconds.
+create or replace function end_rerun_chunk(number bigint, is_last boolean, postponed bigint[],
+	totals json, goes_on boolean) returns void
+language sql security definer set search_path = draftmill, pg_temp as $$
+	update rerun_progress set deferred = deferred || postponed, counts = totals, n_tries = 0,
+		is_waiting = is_last, due_at = clock_timestamp()
+			+ case when goes_on or is_last then interval '3 seconds' else '0' end,
+		ended = case when is_last and deferred || postponed = '{}' then 'finished' end
+	where rerun_no = number and ended is null
+$$;
+
+-- ---- meanwhile ----
+
+-- Whether an unfinished rerun has yet to examine job @number.
+create or replace function awaits_rerun(number bigint) returns boolean
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	first_no bigint;
+begin
+	if not exists (select from rerun_progress where ended is null) then
+		return false;
+	end if;
+	first_no := first_round(number);
+	return exists (select from job j join rerun_progress p using (batch)
+		where job_no = first_no and ended is null and (job_no = any(deferred)
+			or job_no > done_no and rerun_covers(p, job_no, profile_sha, kept)));
+end $$;
+
+-- Whether job @number must not get an output yet, because no hold would keep that for the rerun.
+-- Its outcome or its approval then waits until the rerun has replaced the job, or has passed it by.
+create or replace function rerun_holds_back(number bigint) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return case when awaits_rerun(number) then (select not held or hold_of(batch) <> 'held'
+		from job where job_no = number) else false end;
+end $$;
+
+-- Raises object_in_use if a rerun of the batch has not ended. The caller must hold its lock.
+create or replace function require_no_rerun(name text) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	if exists (select from rerun_progress where batch = name and ended is null) then
+		raise object_in_use using constraint = 'rerun_unfinished', message = format(
+			'batch %s is being rerun; `draftmill batch` shows the progress', name);
+	end if;
+end $$;
+
+-- What people are shown of a batch's rerun that has not ended. Returns no row if there is none.
+create or replace function unfinished_rerun(name text)
+returns table (batch text, n_examined bigint, n_jobs bigint, is_waiting boolean, is_failing boolean)
+language sql stable as $$
+	select batch, n_examined, n_jobs, is_waiting, n_tries >= 4
+	from draftmill.rerun_progress where batch = name and ended is null
+$$;
+
+-- ---- for workers ----
+
+-- The unfinished reruns that can go on, with the time from which a worker may do that.
+create or replace function open_reruns() returns setof rerun_progress
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select * from rerun_progress p where ended is null and (not has_lost_commits(batch)
+		or (select state from batch b where b.batch = p.batch) = 'canceled')
+$$;
+
+-- Returns the rerun that has been due for the longest, or null. Commit this before its chunk, so
+-- that one which keeps failing, or crashes its worker, is tried less and less often.
+create or replace function claim_rerun() returns bigint
+language sql security definer set search_path = draftmill, pg_temp as $$
+	update rerun_progress set n_tries = n_tries + 1,
+		due_at = now() + interval '3 seconds' * (1 << least(n_tries, 8))
+	where rerun_no = (select rerun_no from rerun_progress
+		where rerun_no = any(array(select rerun_no from open_reruns())) and due_at <= now()
+		order by due_at limit 1 for update skip locked)
+	returning rerun_no
+$$;
+
 -- ---- privileges ----
 
-grant execute on routine replace_job to draftmill_worker;
-grant execute on routine lock_for_rerun, text_to_revise, pending_text, rerun_job
+grant execute on routine replace_job, awaits_rerun, open_reruns, claim_rerun to draftmill_worker;
+grant execute on routine unfinished_rerun to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine lock_for_rerun, pending_text, rerun_jobs, queued_jobs, rerun_targets,
+	usual_calls, request_rerun, begin_rerun_chunk, end_rerun_chunk
 	to draftmill_worker, draftmill_operator;

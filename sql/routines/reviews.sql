@@ -252,6 +252,8 @@ begin
 		perform from job where job_no = number for update skip locked;
 		continue when not found and exists (select from job where job_no = number);
 		perform end_blocked_review(number);
+		continue when rerun_holds_back(number)
+			and (current_decision(number)).verdict in ('approve', 'edit');
 		perform refresh_review(number);
 		is_due := exists (select from open_review where job_no = number
 			and wake_at <= now());

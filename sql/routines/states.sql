@@ -126,7 +126,7 @@ from v_current_job;
 --
 --   paused, canceled  its state
 --   incomplete        some submitted jobs, n_missing, will not arrive without help
---   running           some jobs have not ended
+--   running           some jobs have not ended, or a rerun has not
 --   empty             it has no jobs
 --   evaluation        it is an evaluation, whose outputs are never released
 --   held              it is on hold
@@ -136,7 +136,8 @@ from v_current_job;
 create or replace view v_batch_status as
 select case when state <> 'running' then state
 		when n_missing > 0 then 'incomplete'
-		when n_done < n_jobs then 'running'
+		when n_done < n_jobs or b.batch in (
+			select p.batch from rerun_progress p where ended is null) then 'running'
 		when n_jobs = 0 then 'empty'
 		when e.batch is not null then 'evaluation'
 		when hold = 'held' then 'held'

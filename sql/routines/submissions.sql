@@ -35,6 +35,7 @@ where not exists (select from job_key k where k.key = e.key and (k.sha = e.sha) 
 --            `day` becomes daily_cap while open calls may still return a part of the cap.
 --            For api_key, missing_keys names the variables. It becomes `turn` once a worker has
 --            the key, because that worker resumes only as many jobs as it has room for.
+--            `rerun` counts the jobs that an unfinished rerun has yet to examine.
 --   release  Held outputs are being released: releasing, paused or no_worker.
 create or replace view v_batch_wait as
 select w.batch, stage, case
@@ -65,6 +66,9 @@ from (select batch, 'intake' as stage, state as cause, count(*) as n_jobs, null 
 			select (select batch from job j where j.job_no = q.job_no) from queue q
 			where parked_for is null and kind = 'run') unparked
 		where batch is not null group by 1
+	union all
+	select batch, 'run', 'rerun', greatest(n_jobs - n_examined, 1), null from rerun_progress
+		where ended is null
 	union all
 	select batch, 'release', 'releasing', count(*), null from output_queue
 		where batch in (select batch from batch where hold = 'released') group by 1) w
@@ -317,6 +321,9 @@ declare
 	j record;
 	previous record;
 	source_no bigint;
+	keeping bigint[] := '{}';
+	sources bigint[] := '{}';
+	versions bytea[] := '{}';
 begin
 	for j in
 		select t.*, bool_or((e.batch, e.sha) = (coalesce(t.batch, ''), t.sha)) is true
@@ -343,7 +350,6 @@ begin
 		is_held := j.held or (j.batch = any(on_hold)) is true
 			or (j.needs_hold and not j.is_recorded);
 		verdict := null;
-		kept := null;
 		if j.key = any(locked) then
 			verdict := 'later';
 		elsif j.is_reserved then
@@ -397,13 +403,19 @@ begin
 			if source_no is not null and not found then
 				verdict := 'later';
 			elsif coalesce(source_no, 0) <> j.kept_no then
-				verdict := 'keeps';
-				kept := current_text(source_no, j.version);
+				keeping := keeping || number;
+				sources := sources || source_no;
+				versions := versions || j.version;
 			end if;
 		end if;
 		continue when verdict is null;
 		return next;
 	end loop;
+	if keeping <> '{}' then
+		return query select k.job_no, 'keeps', null, null::boolean, t.text
+		from unnest(keeping, sources) as k (job_no, from_no)
+		left join current_texts(sources, versions) t on t.number = from_no;
+	end if;
 end $$;
 
 create or replace function on_jobs_stored() returns trigger

@@ -73,7 +73,7 @@ begin
 	for name, last_column in
 		select unnest(array['batch_change', 'batch_release', 'cancellation',
 			'dropped_month', 'email_event', 'erasure', 'judge_sample', 'profile',
-			'profile_retirement', 'refusal', 'replacement', 'sample', 'score',
+			'profile_retirement', 'refusal', 'replacement', 'rerun', 'sample', 'score',
 			'spot_check', 'test_copy', 'test_copy_erasure', 'withdrawal']), null
 		union all values ('evaluation', 'n_rejected'), ('judgment', 'verdict'),
 			('submission', 'abandoned_at')

@@ -7,11 +7,13 @@
 #include "db/query.h"
 #include "job/content.h"
 #include "job/standard.h"
+#include "rerun/rerun.h"
 
 #include <stdlib.h>
 
 /* The columns of rerun_pending_text. */
 enum { FIRST_NO, IS_HELD, CURRENT_TEXT, LOGIN };
+enum { REVISION_BYTES_MAX = 32 * MESSAGE_BYTES_MAX };
 
 static bool load_job(struct arena *a, const struct pending_text *pending, const struct kept *kept,
 		     struct job_row *row, struct job *job)
@@ -79,15 +81,12 @@ enum status pending_text_store(struct arena *a, struct pg *pg, const struct pend
 	arc4random_buf(row.salt, SALT_BYTES);
 	job_row_seal(&row);
 	content_sha(row.payload, sha);
-	status = pg_query(pg, SQL(rerun_job),
-			  QUERY_PARAMS(arena_int(a, pending->row.job_no).p, job_row_json(a, &row),
-				       arena_hex(a, sha, SHA_BYTES).p,
-				       arena_printf(a, "%d", rank).p),
-			  &rows, err);
-	if (status != ST_OK)
-		return status;
-	if (!pg_text(rows, 0, 0).p)
-		status = err_set(err, ST_INVALID, "the job is no longer pending");
-	pg_rows_free(rows);
-	return status;
+
+	struct buf revisions = BUF(REVISION_BYTES_MAX);
+	struct json_out o = {.buf = &revisions};
+
+	json_open(&o, NULL, '[');
+	rerun_put_revision(a, &o, pending->row.job_no, &row, sha, rank);
+	json_close(&o, ']');
+	return pg_query(pg, SQL(rerun_jobs), QUERY_PARAMS(arena_take(a, &revisions).p), NULL, err);
 }

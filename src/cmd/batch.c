@@ -133,7 +133,7 @@ static void put_hold(struct terminal *term, const struct json *batch)
 	}
 	terminal_fill(term, batch,
 		      "\n*{batch}* is on hold[, with {n_held#output} ready to release].\n");
-	if (member_int(batch, "n_held") == 0 ||
+	if (member_int(batch, "n_held") == 0 || json_size(json_get(batch, "rerun")) ||
 	    member_int(batch, "n_done") < member_int(batch, "n_jobs"))
 		return;
 	while (next->state && !str_is(state, next->state))
@@ -145,6 +145,7 @@ static void put_hold(struct terminal *term, const struct json *batch)
 static void put_waits(struct terminal *term, const struct json *batch)
 {
 	const struct json *waits = json_get(batch, "provider_waits");
+	const struct json *rerun = json_get(batch, "rerun");
 
 	terminal_fill(term, batch,
 		      "[\n*{batch}* is incomplete: {n_missing#submitted job} did not arrive.\n"
@@ -152,6 +153,13 @@ static void put_waits(struct terminal *term, const struct json *batch)
 		      "[\n*{batch}* is waiting for workers to read {n_unread#submitted job}.\n]"
 		      "[\n*{batch}* is waiting for an API key.\n"
 		      "Set {missing_keys}, and restart `draftmill local` or the worker.\n]");
+	if (json_size(rerun))
+		terminal_fill(
+			term, rerun,
+			"\n*{batch}* is being rerun: {n_examined,} of {n_jobs,#job} examined.\n");
+	if (member_bool(rerun, "is_failing"))
+		terminal_printf(term, "That keeps failing; see rerun_failed in the workers' log. "
+				      "Fix the cause, or rerun again.\n");
 	if (json_size(waits))
 		terminal_fill(term, batch, "\n*{batch}* is waiting\n");
 	provider_wait_put_each(term, waits);

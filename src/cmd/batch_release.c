@@ -163,7 +163,9 @@ static const char *look_ahead(struct invocation *cmd, const char *batch)
 	if (json_read(json, &emails, &cmd->err) != JSON_OK)
 		BUG("the outlook is invalid JSON: %s", cmd->err.text);
 	command_keep(cmd, emails);
-	if (member_bool(outlook, "is_held"))
+	/* During a rerun, the warnings are out of date, and the release is about to be refused. */
+	if (member_bool(outlook, "is_held") &&
+	    !pg_n(command_rows(cmd, SQL(rerun_unfinished), batch)))
 		warn(cmd, batch, emails);
 	return json.p;
 }
@@ -178,8 +180,10 @@ static void release(struct invocation *cmd, const char *batch)
 
 	while ((status = pg_query(command_connect(cmd), SQL(batch_release), param, 3, NULL,
 				  &cmd->err)) != ST_OK &&
-	       pg_failed_with(cmd->pg, PG_OBJECT_IN_USE) && !command_value(cmd, "as-is"))
+	       !strcmp(cmd->err.code, "jobs_not_stored") && !command_value(cmd, "as-is"))
 		await_intake(cmd, batch);
+	if (status != ST_OK && !strcmp(cmd->err.code, "rerun_unfinished"))
+		command_die(cmd, EXIT_TEMPORARY, "nothing was released: %s", cmd->err.text);
 	if (pg_failed_with(cmd->pg, SPOT_CHECK_REFUSAL))
 		command_die(cmd, EXIT_DATA,
 			    "%s; see `draftmill batch spot-check`, or add --override",

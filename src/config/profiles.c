@@ -283,14 +283,48 @@ static void digest_files(const struct settings *settings, uint8_t out[SHA_BYTES]
 	arena_free(a);
 }
 
-struct profiles *profiles_open(const struct settings *settings, const char *only,
-			       struct diagnostics *errors)
+struct profiles *profiles_new(const struct settings *settings)
 {
 	struct arena *a = arena_new();
 	struct profiles *p = arena_array(a, struct profiles, 1);
-	const int n_before = errors->n;
 
 	*p = (struct profiles){.a = a, .settings = settings};
+	return p;
+}
+
+enum status profiles_add(struct profiles *p, struct str json, struct str arm, int64_t share,
+			 struct err *err)
+{
+	struct diagnostics errors = {.report = NULL};
+	const struct profile *profile = json.p ? profile_read(p->a, json, &errors) : NULL;
+
+	if (!profile)
+		return err_set(err, ST_INVALID, "a profile version cannot be read: %s",
+			       errors.first.text);
+	keep_version(p, profile);
+	if (!p->n_file || !str_eq(p->file[p->n_file - 1].name, profile->name)) {
+		struct profile_file *file = arena_array(p->a, struct profile_file, p->n_file + 1);
+
+		for (int i = 0; i < p->n_file; i++)
+			file[i] = p->file[i];
+		p->file = file;
+		p->file[p->n_file++] = (struct profile_file){
+			profile->name, profile,
+			.arm = arena_array(p->a, struct profile_arm, ARMS_MAX)};
+	}
+	struct profile_file *f = &p->file[p->n_file - 1];
+
+	if (arm.p && f->n_arm < ARMS_MAX)
+		f->arm[f->n_arm++] = (struct profile_arm){arena_str(p->a, arm), share, profile};
+	return ST_OK;
+}
+
+struct profiles *profiles_open(const struct settings *settings, const char *only,
+			       struct diagnostics *errors)
+{
+	struct profiles *p = profiles_new(settings);
+	const int n_before = errors->n;
+
 	digest_files(settings, p->read_sha);
 	read_profiles(p, only, errors);
 	if (errors->n > n_before) {
@@ -426,6 +460,15 @@ struct str profiles_name_at(const struct profiles *p, int i)
 
 	return arm ? arena_printf(p->a, "%.*s/%.*s", STR_ARG(f->profile->name), STR_ARG(arm->name))
 		   : f->profile->name;
+}
+
+int64_t profiles_share_at(const struct profiles *p, int i, struct str *name)
+{
+	const struct profile_arm *arm;
+
+	file_at(p, i, &arm);
+	*name = arm ? arm->name : str_c(NULL);
+	return arm ? arm->share : 1;
 }
 
 enum status profiles_select_arm(struct profiles *p, struct str arm, struct err *err)

@@ -28,27 +28,45 @@ enum status query_json(struct pg *pg, const char *sql, const char *const *param,
 	return status;
 }
 
+enum status query_jobs(struct pg *pg, const char *sql, const char *const *param, int n_param,
+		       struct pg_rows **out, struct err *err)
+{
+	struct buf whole = BUF(SQL_BYTES_MAX);
+	const char *at = strchr(sql, '@');
+
+	buf_put(&whole, sql, (size_t)(at - sql));
+	row_columns(&whole, &job_table);
+	buf_puts(&whole, at + 1);
+	const enum status status = pg_query(pg, whole.p, param, n_param, out, err);
+
+	buf_release(&whole);
+	return status;
+}
+
+struct job_row query_job_row(struct arena *a, const struct pg_rows *rows, int i)
+{
+	struct job_row row = {.job_no = 0};
+
+	row_read(&job_table, rows, i, a, &row);
+	return row;
+}
+
 enum status query_job(struct pg *pg, const char *job_no, struct arena *a, struct job_row *out,
 		      struct str *profile_json, struct err *err)
 {
-	struct buf sql = BUF(SQL_BYTES_MAX);
+	static const char sql[] =
+		"select @, body from draftmill.job"
+		" join (select profile_sha, body from draftmill.profile) p using (profile_sha)"
+		" where job_no = $1::bigint and payload is not null";
 	struct pg_rows *rows;
-
-	buf_puts(&sql, "select ");
-	row_columns(&sql, &job_table);
-	buf_puts(&sql,
-		 ", body from draftmill.job"
-		 " join (select profile_sha, body from draftmill.profile) p using (profile_sha)"
-		 " where job_no = $1::bigint and payload is not null");
-	const enum status status = pg_query(pg, sql.p, &job_no, 1, &rows, err);
+	const enum status status = query_jobs(pg, sql, &job_no, 1, &rows, err);
 
 	*profile_json = str_c(NULL);
 	if (pg_n(rows)) {
-		row_read(&job_table, rows, 0, a, out);
+		*out = query_job_row(a, rows, 0);
 		*profile_json = arena_str(a, pg_text(rows, 0, job_table.n_column));
 	}
 	pg_rows_free(rows);
-	buf_release(&sql);
 	return status;
 }
 

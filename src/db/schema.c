@@ -30,6 +30,7 @@ enum { ROUTINES_VERSION = 4 };
 	X(migrations, 0018_test_copies) \
 	X(migrations, 0019_rules) \
 	X(migrations, 0020_simulation) \
+	X(migrations, 0021_reruns) \
 	X(migrations, 0022_submission_day)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */

@@ -513,8 +513,8 @@ def test_an_operator_cannot_name_another_as_the_one_who_approved(stack):
         with pytest.raises(psycopg2.errors.RaiseException, match="not the next revision"):
             stack.sql(
                 (
-                    "SELECT draftmill.rerun_job(job_no, json_populate_record(j, %s), '', 0)"
-                    " FROM draftmill.job j WHERE id = 'q1'"
+                    "SELECT draftmill.rerun_jobs(ARRAY[job_no], ARRAY[json_populate_record(j, %s)],"
+                    " '{x}', '{0}') FROM draftmill.job j WHERE id = 'q1'"
                 ),
                 [json.dumps({"job_no": 7, "revision": 1, "kept": json.dumps(kept)})],
                 role=OPERATOR,

@@ -115,7 +115,7 @@ def test_an_open_decision_delays_only_the_rerun_of_its_batch(stack):
         wait_until(
             lambda: stack.sql(
                 "SELECT FROM pg_stat_activity WHERE datname = current_database() "
-                "AND wait_event_type = 'Lock' AND query ~ 'text_to_revise'"
+                "AND wait_event_type = 'Lock' AND query ~ 'begin_rerun_chunk'"
             )
         )
         send(stack, job("free", revision=1))  # The open rerun has taken that revision.

@@ -204,12 +204,13 @@ def count(stack, rows):
 
 
 def n_left(stack):
-    """Counts the jobs, events, releases and reviews that a worker still has to finish.
+    """Counts the jobs, events, releases, reruns and reviews that a worker still has to finish.
 
     An open review also becomes due for a routine recheck, first after a minute. That does not
     count, because it changes nothing and may happen just after the last worker has exited."""
     return stack.sql(
         "SELECT (SELECT count(*) FROM draftmill.queue) + draftmill.outputs_are_due()::int +"
+        " (SELECT count(*) FROM draftmill.rerun_progress WHERE ended IS NULL) +"
         " count(*) FROM draftmill.due_reviews(NULL) due (job_no) JOIN draftmill.open_review USING"
         " (job_no) LEFT JOIN draftmill.v_review_blocker USING (job_no) WHERE state <> 'open' OR"
         " blocker IS NOT NULL"

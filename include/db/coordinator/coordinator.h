@@ -153,6 +153,9 @@ void coordinator_set_known_fn(struct coordinator *, coordinator_known_fn *, void
 /* Approximate number of jobs awaiting takeover or loading. Intake leaves memory for them. */
 int64_t coordinator_n_orphans(const struct coordinator *);
 
+/* Whether a rerun was waiting for a worker at the last heartbeat. It says so only once. */
+bool coordinator_take_due_rerun(struct coordinator *);
+
 /* Notes that a job we parked is due immediately. */
 void coordinator_add_orphan(struct coordinator *);
 

@@ -63,6 +63,7 @@ static const struct explanation {
 	{"api_key", "waiting",
 	 "the worker has no API key; set {detail}, and restart `draftmill local` or the worker"},
 	{"running", "waiting", "jobs are waiting for a model's response or rate limit"},
+	{"rerun", "waiting", "a rerun has yet to examine {n_jobs#job}"},
 	{"releasing", "waiting", "workers have yet to publish {n_jobs#output}"},
 	{NULL, "waiting", "jobs are queued behind other work"},
 };

@@ -22,8 +22,8 @@
 
 #include "cmd/shared/addresses.h"
 #include "cmd/shared/command.h"
-#include "cmd/shared/estimate.h"
 #include "cmd/shared/kinds.h"
+#include "config/estimate.h"
 #include "config/job_line.h"
 #include "input/jobfile.h"
 #include "loop/stop_reason.h"

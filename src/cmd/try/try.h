@@ -9,8 +9,8 @@
 #define CMD_TRY_TRY_H
 
 #include "cmd/shared/command.h"
-#include "cmd/shared/estimate.h"
 #include "cmd/shared/kinds.h"
+#include "config/estimate.h"
 #include "config/job_line.h"
 #include "input/jobfile.h"
 #include "job/email.h"

@@ -40,6 +40,7 @@ static void orphans_finish(struct coordinator *f, struct op *op)
 {
 	f->n_orphans = pg_int(op->rows[0], 0, 0);
 	f->orphan_events = pg_bool(op->rows[0], 0, 1);
+	f->is_rerun_due = pg_bool(op->rows[0], 0, 2);
 }
 
 /* $1: this worker; $2: count limit; $3-$6: blocked keys. It also names the session, which was
@@ -51,6 +52,7 @@ static const char orphans_sql[] =
 	"    or exists (select from draftmill.queue"
 	"               where worker_id is null and parked_for is null"
 	"                 and (kind = 'run') is false),"
+	"    exists (select from draftmill.open_reruns() where due_at <= now()),"
 	"    set_config('application_name', 'draftmill-control/' || $1, false)";
 
 static const struct op_kind count_orphans = {
@@ -69,6 +71,14 @@ void coordinator_count_orphans(struct coordinator *f)
 int64_t coordinator_n_orphans(const struct coordinator *f)
 {
 	return f->n_orphans + f->loader.list.n - f->loader.next + f->loader.n_asked;
+}
+
+bool coordinator_take_due_rerun(struct coordinator *f)
+{
+	const bool was_due = f->is_rerun_due;
+
+	f->is_rerun_due = false;
+	return was_due;
 }
 
 void coordinator_add_orphan(struct coordinator *f)

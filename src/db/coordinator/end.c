@@ -108,6 +108,7 @@ static const char terminate_sql[] =
 	" join pg_stat_activity a on a.application_name in ('draftmill-trail/' || l.worker_id,"
 	"                                                   'draftmill-heartbeat/' || l.worker_id,"
 	"                                                   'draftmill-control/' || l.worker_id,"
+	"                                                   'draftmill-rerun/' || l.worker_id,"
 	"                                                   'draftmill-reviews/' || l.worker_id)"
 	" where l.worker_id <> $1 and l.lease_until <= $2::timestamptz"
 	"   and a.datname = current_database() and a.usename = current_user"

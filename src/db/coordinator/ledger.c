@@ -144,7 +144,8 @@ static void drained_finish(struct coordinator *f, struct op *op)
 }
 
 /* $1: the cluster; $2 to $5: end offsets. The scan of the queue stops at the first row from before
- * the ends. It begins with the oldest, so only a check that succeeds reads all rows. */
+ * the ends. It begins with the oldest, so only a check that succeeds reads all rows. It does not
+ * wait for a rerun that keeps failing. */
 static const char drained_sql[] =
 	"with ends as materialized ("
 	"    select $1 as cluster, e.*"
@@ -157,6 +158,7 @@ static const char drained_sql[] =
 	"        where e.high > e.low and coalesce(i.next_offset, 0) < e.high) then false"
 	"    when exists (select from draftmill.due_reviews(1)) then false"
 	"    when draftmill.outputs_are_due() then false"
+	"    when exists (select from draftmill.open_reruns() where n_tries < 4) then false"
 	"    when draftmill.provider_batch_is_closing() then false"
 	"    else (select job_no from draftmill.queue q"
 	"          where (select true from ends e join ("

@@ -133,8 +133,9 @@ struct coordinator {
 	struct job_backlog job_backlog;
 	struct review_backlog review_backlog;
 	struct email_backlog email_backlog;
-	bool orphan_events;    /* or parked jobs that must end; neither takes memory for long */
-	bool is_adopting_jobs; /* the last coordinator_adopt() asked for some */
+	bool orphan_events; /* or parked jobs that must end; neither takes memory for long */
+	bool is_rerun_due;
+	bool is_adopting_jobs;	      /* the last coordinator_adopt() asked for some */
 	int64_t count_parked_mono_ms; /* when to count them next */
 
 	/* numbers.c */

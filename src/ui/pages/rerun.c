@@ -1,7 +1,8 @@
 /*
  * ui/pages/rerun.c - runs a batch's jobs again, to replace them or to evaluate a profile.
  *
- * A rerun begins with a page that says what it will do, from a dry run of the same command.
+ * A rerun begins with a page that says what it will do, from a dry run of the same command. The
+ * command then only starts it, and the batch's page shows how far the workers have come.
  */
 #include "ui/pages.h"
 
@@ -52,8 +53,7 @@ static const struct json *run_command(struct ui_request *req, bool is_dry_run)
 		return NULL;
 	}
 	word[n++] = command_option(req, "batch", name);
-	if (is_dry_run)
-		word[n++] = "--dry-run";
+	word[n++] = is_dry_run ? "--dry-run" : "--no-wait";
 	if (request_field(req, "from_scratch"))
 		word[n++] = "--from-scratch";
 
@@ -72,15 +72,15 @@ static void show_forecast(struct ui_request *req, const struct json *forecast, c
 	const bool from_scratch = request_field(req, "from_scratch");
 	const int64_t n_jobs = member_int(forecast, "held") + member_int(forecast, "reviews") +
 			       member_int(forecast, "waiting");
-	const int64_t n_filled = member_int(forecast, "standard_text"); /* absent if it is 0 */
 	const int64_t n_paid =
-		n_jobs - member_int(forecast, "unchanged") - (n_filled > 0 ? n_filled : 0);
+		n_jobs - member_int(forecast, "unchanged") - member_int(forecast, "standard_text");
 
 	request_put(req, "batch", request_batch(req, "name"));
 	request_put(req, "error", error);
 	request_put_json(req, "forecast", forecast);
 	json_put_bool(&req->data, "from_scratch", from_scratch);
 	json_put_int(&req->data, "n_jobs", n_jobs);
+	json_put_bool(&req->data, "may_start", n_jobs > 0 || json_get(forecast, "sampled"));
 	json_put_int(&req->data, "n_unwritten",
 		     n_paid - member_int(forecast, "repaired") - member_int(forecast, "critiqued") -
 			     member_int(forecast, "rewritten"));
@@ -120,6 +120,11 @@ static void rerun_post(struct ui_request *req)
 
 	if (!result)
 		return;
+	if (member_bool(result, "unfinished")) {
+		request_redirect(req,
+				 request_link(req, "/batch", "name", request_batch(req, "name")));
+		return;
+	}
 
 	const char *link = request_link(req, "/rerun/result", "name", request_batch(req, "name"));
 

@@ -10,8 +10,18 @@
 #include "worker/message/offsets.h"
 #include "worker/watch/monitor.h"
 
+#include <pthread.h>
+
 /* worker/worker.h describes them. */
 enum worker_state { STARTING, WORKING, STOPPING, LEAVING };
+
+struct rerun_thread {
+	pthread_t thread;
+	bool is_started; /* and not joined yet */
+	_Atomic bool must_stop;
+	const struct settings *settings;
+	char name[64]; /* of its session */
+};
 
 struct worker {
 	const struct settings *settings;
@@ -32,6 +42,7 @@ struct worker {
 	struct metrics *metrics;
 	struct monitor *monitor;
 	struct memory_users memory_users;
+	struct rerun_thread reruns;
 	struct timer *watchdog, *tick;
 	struct timer *deadline; /* ends STOPPING, and then LEAVING */
 	bool has_left_coordinator;
@@ -66,6 +77,10 @@ offsets_advanced_fn consume_offset_advanced;
 void consume_offset_stored(void *owner, struct str topic, int32_t partition, int64_t next_offset);
 /* Counts the crashes that dead workers have left in the state directory. */
 void consume_count_crashes(struct worker *);
+
+/* ---- reruns.c ---- */
+void reruns_tick(struct worker *); /* starts the thread if a rerun is due */
+bool reruns_are_busy(struct worker *);
 
 /* ---- shutdown.c ---- */
 void shutdown_begin(struct worker *, const char *reason); /* does nothing the second time */

@@ -71,6 +71,7 @@ static void tick(void *owner)
 	if (!w->n_uncounted_crashes)
 		reviews_tick(w->reviews);
 	collector_tick(w->collector);
+	reruns_tick(w);
 	if (++w->n_tick % TICKS_PER_SECOND == 0 && !w->n_uncounted_crashes)
 		consume_count_crashes(w);
 	coordinator_report_stall(w->coordinator, trail_stalled_ms(w->trail));
@@ -146,7 +147,8 @@ static void run_until_shutdown(struct worker *w)
 	reactor_run(w->reactor);
 	lease_guard_stop();
 	log_progress(w, "worker_ended");
-	if (w->broker_timed_out) { /* librdkafka's cleanup would wait a minute */
+	/* librdkafka's cleanup would wait a minute, and a chunk may wait for the database. */
+	if (w->broker_timed_out || reruns_are_busy(w)) {
 		crash_note_close(w->crash_note);
 		_exit(EX_OK);
 	}

@@ -1,7 +1,7 @@
 /*
- * cmd/shared/estimate.c - prices a job's real prompts with responses of an assumed length.
+ * config/estimate.c - prices a job's real prompts with responses of an assumed length.
  */
-#include "estimate.h"
+#include "config/estimate.h"
 
 #include "base/os/clock.h"
 #include "job/cost.h"

@@ -1,12 +1,12 @@
 /*
- * cmd/shared/estimate.h - what jobs will probably cost when no earlier jobs can tell.
+ * config/estimate.h - what jobs will probably cost when no earlier jobs can tell.
  *
  * The prompts and the prices are real. The length of a response and the share of drafts that are
  * fixed are assumed, and reasoning and caching are left out. `try --dry-run`, `submit` and `rerun`
  * all use these assumptions.
  */
-#ifndef CMD_SHARED_ESTIMATE_H
-#define CMD_SHARED_ESTIMATE_H
+#ifndef CONFIG_ESTIMATE_H
+#define CONFIG_ESTIMATE_H
 
 #include "config/job_line.h"
 #include "job/response.h"

@@ -1,0 +1,125 @@
+/*
+ * rerun/chunk.c - turns the jobs of one chunk into their next revisions.
+ *
+ * Each job's message is read again under the rerun's profile version, and keeps what
+ * revision/revision.h allows. A job that already has that version is left alone, unless another
+ * pass through the loop could end its review.
+ */
+#include "private.h"
+
+#include "db/query.h"
+
+/* The columns of rerun_targets that follow those of the job. */
+enum { STATE, IS_FIRST_REVIEW, VERSION, CURRENT_TEXT };
+
+struct target {
+	struct job_row old;
+	struct str state; /* as in rerun_targets() */
+	bool is_first_review;
+	struct str current_text;
+};
+
+void rerun_put_revision(struct arena *a, struct json_out *o, int64_t old_no,
+			const struct job_row *row, const uint8_t sha[SHA_BYTES], int rank)
+{
+	json_open(o, NULL, '{');
+	json_put_int(o, "old_no", old_no);
+	json_put_raw(o, "job", str_c(job_row_json(a, row)));
+	json_put_str(o, "sha", arena_hex(a, sha, SHA_BYTES));
+	json_put_int(o, "rank", rank);
+	json_close(o, '}');
+}
+
+/* The record's headers may have carried the old job's source and id. */
+static struct str next_message(struct arena *a, const struct job_row *old)
+{
+	static const char *const keys[] = {"revision", "id",	    "source",
+					   "replaces", KEPT_MEMBER, NULL};
+	const struct str values[] = {arena_printf(a, "%lld", (long long)old->revision + 1),
+				     json_quote(a, old->id), json_quote(a, old->source),
+				     str_c(NULL), str_c(NULL)};
+
+	return message_with_members(a, old->payload, keys, values);
+}
+
+static void add_revision(struct chunk *c, struct arena *a, const struct job_row *old,
+			 const struct job_line *line)
+{
+	struct job_row row = job_line_row(a, line, c->next_no++, old);
+
+	row.attributes = old->attributes;
+	row.traceparent = old->traceparent;
+	row.held = !c->is_released && (c->is_on_hold || line->profile->hold);
+	job_row_seal(&row);
+	rerun_put_revision(a, &c->revisions, old->job_no, &row, line->sha,
+			   settings_topic_rank(c->client->settings, old->topic));
+}
+
+/* Replaces a job, unless it should be left alone. */
+static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
+{
+	int64_t *count = c->forecast.count;
+	struct job_line line;
+	struct err why;
+
+	if (!job_line_reread(a, c->profiles, &t->old, str_c(NULL), next_message(a, &t->old),
+			     str_c(NULL), &line, &why)) {
+		if (c->client->rejected)
+			c->client->rejected(t->old.id, why.text);
+		count[COUNT_invalid]++;
+		return;
+	}
+	const bool is_current = memcmp(t->old.profile_sha, line.profile->sha, SHA_BYTES) == 0;
+
+	if (is_current && !t->is_first_review)
+		return;
+	if (str_is(t->state, "deferred")) {
+		if (c->next_no)
+			json_put_int(&c->deferred, NULL, t->old.job_no);
+		return;
+	}
+	if (str_is(t->state, "started") || str_is(t->state, "decided")) {
+		count[str_is(t->state, "started") ? COUNT_started : COUNT_overtaken]++;
+		return;
+	}
+	const struct current_text before = current_text_read(a, c->profiles, t->current_text);
+
+	if (before.standing.from_no)
+		revision_plan(a, &before, c->cause, line.profile, &line.job);
+
+	const struct loop_output first = forecast_first_step(a, &line);
+	const bool is_held = str_is(t->state, "held");
+
+	if (is_current && forecast_opens_review(&first))
+		return; /* it would only return to its review */
+	if (c->next_no)
+		add_revision(c, a, &t->old, &line);
+	count[is_held ? COUNT_held : str_is(t->state, "review") ? COUNT_reviews : COUNT_waiting]++;
+	forecast_add(&c->forecast, &before, &line, &first, is_held);
+}
+
+enum status chunk_plan(struct chunk *c, const char *numbers, struct err *err)
+{
+	const int after = job_table.n_column;
+	struct pg_rows *rows;
+	const enum status status = query_jobs(c->client->pg, SQL(rerun_targets),
+					      QUERY_PARAMS(c->request, numbers), &rows, err);
+
+	for (int i = 0; i < pg_n(rows); i++) {
+		struct arena *a = arena_new();
+		const struct target target = {
+			.old = query_job_row(a, rows, i),
+			.state = pg_text(rows, i, after + STATE),
+			.is_first_review = pg_bool(rows, i, after + IS_FIRST_REVIEW),
+			.current_text = pg_text(rows, i, after + CURRENT_TEXT)};
+		const struct profile *unused;
+
+		/* This keeps the version in memory. If it cannot be read, its jobs are rejected. */
+		(void)!profiles_pinned(c->profiles, target.old.profile_sha,
+				       pg_text(rows, i, after + VERSION), &unused, NULL);
+		plan_job(c, a, &target);
+		arena_free(a);
+	}
+	pg_rows_free(rows);
+	return status;
+}

@@ -1,0 +1,109 @@
+/*
+ * rerun/forecast.c - runs the checks on each kept text, to tell which calls it will need.
+ *
+ * The estimate assumes that one repair is enough and that the critic then passes the text. It
+ * prices the batch's usual calls with the current models, or the job's prompts if it had none.
+ */
+#include "private.h"
+
+#include "base/os/clock.h"
+#include "config/estimate.h"
+#include "db/query.h"
+#include "job/cost.h"
+#include "job/stakes.h"
+#include "job/standard.h"
+#include "loop/loop.h"
+
+struct forecast forecast_begin(struct str usual_calls, int64_t count[N_RERUN_COUNTS])
+{
+	struct forecast forecast = {.count = count};
+	struct json *calls;
+
+	if (!usual_calls.p || json_read(usual_calls, &calls, &(struct err){0}) != JSON_OK)
+		return forecast;
+	for (int role = 0; role < N_ROLES; role++) {
+		const struct json *call = json_get(calls, role_names[role]);
+
+		if (call)
+			forecast.usual[role] = (struct usage){.in = member_int(call, "in"),
+							      .cached = member_int(call, "cached"),
+							      .out = member_int(call, "out")};
+	}
+	json_free(calls);
+	return forecast;
+}
+
+static void add_call(struct forecast *f, const struct job_line *line, enum role role)
+{
+	if (!profile_has_role(line->profile, role))
+		return;
+	if (!f->usual[role].in && !f->usual[ROLE_GENERATOR].in)
+		estimate_usage(line, f->usual);
+
+	const struct usage usage = f->usual[f->usual[role].in ? role : ROLE_GENERATOR];
+	const int64_t cost =
+		cost_micro_usd(profile_model(line->profile, role), usage, clock_unix_ms());
+
+	f->count[COUNT_cost_micro_usd] +=
+		line->job.batch_api && role != ROLE_CRITIC ? cost_at_batch_price(cost) : cost;
+}
+
+struct loop_output forecast_first_step(struct arena *a, const struct job_line *line)
+{
+	const struct loop_input start = {
+		.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1};
+	struct loop_output first = {.call = NULL};
+
+	if (kept_has_text(&line->job) &&
+	    loop_step(loop_new(a, &line->job, line->profile), &start, &first) != ST_OK)
+		BUG("a new loop refuses to start");
+	return first;
+}
+
+bool forecast_opens_review(const struct loop_output *first)
+{
+	return first->finished && stop_reason_outcome(first->finish.reason) == OUTCOME_escalated;
+}
+
+void forecast_add(struct forecast *f, const struct current_text *before,
+		  const struct job_line *line, const struct loop_output *first, bool is_held)
+{
+	const struct job *job = &line->job;
+	const bool is_edited = before->standing.edit_no;
+	const bool needs_decision =
+		(job->kept && job->kept->review_reason.p) || job->stakes == STAKES_HIGH;
+
+	if (!before->text.text.p)
+		return;
+	if (!job->kept || !kept_has_text(job)) {
+		f->count[COUNT_standard_text] += standard_is_used(job);
+		f->count[COUNT_rewritten] += !standard_is_used(job);
+		f->count[COUNT_edits_discarded] += is_edited;
+		f->count[COUNT_to_review] += is_held && needs_decision;
+		if (standard_is_used(job))
+			return;
+		for (int i = 0; i < line->profile->candidates; i++)
+			add_call(f, line, ROLE_GENERATOR);
+		add_call(f, line, ROLE_CRITIC);
+		return;
+	}
+	if (first->finished ||
+	    (standard_is_used(job) && !is_edited && first->call->role == ROLE_TOOL)) {
+		f->count[COUNT_unchanged]++;
+		f->count[COUNT_edits_kept] += is_edited;
+		f->count[COUNT_to_review] += is_held && forecast_opens_review(first);
+		return;
+	}
+
+	const bool is_repaired = first->call->is_repair;
+	const bool may_stay_approved = !is_repaired && job->kept->approval.job_no;
+	const bool is_high = stakes_of_draft(job, line->profile, &before->text) == STAKES_HIGH;
+
+	f->count[COUNT_repaired] += is_repaired;
+	f->count[COUNT_critiqued] += !is_repaired;
+	f->count[COUNT_to_review_if_changed] += may_stay_approved;
+	f->count[COUNT_to_review] += is_held && !may_stay_approved && (needs_decision || is_high);
+	if (is_repaired)
+		add_call(f, line, ROLE_REFINER);
+	add_call(f, line, ROLE_CRITIC);
+}

@@ -1,0 +1,52 @@
+/*
+ * rerun/private.h - what the files of this module share.
+ */
+#ifndef RERUN_PRIVATE_H
+#define RERUN_PRIVATE_H
+
+#include "config/job_line.h"
+#include "loop/step.h"
+#include "rerun/rerun.h"
+#include "revision/revision.h"
+
+struct forecast {
+	struct usage usual[N_ROLES]; /* of a call in this batch; `in` is 0 if that is unknown */
+	int64_t *count;		     /* by enum rerun_count */
+};
+
+struct chunk {
+	const struct rerun_client *client;
+	struct profiles *profiles; /* what its profiles' names mean to this rerun */
+	const char *request;	   /* its row of the table `rerun`, as JSON */
+	enum kept_cause cause;
+	struct forecast forecast;
+
+	/* These are not set for a forecast. */
+	int64_t next_no; /* for a new job */
+	bool is_on_hold, is_released;
+	struct json_out revisions; /* an open array for rerun_put_revision() */
+	struct json_out deferred;  /* an open array of job numbers */
+};
+
+/* ---- chunk.c ---- */
+
+/* Counts and plans the jobs @numbers, an SQL array. Unless this is a forecast, they are locked. */
+enum status chunk_plan(struct chunk *, const char *numbers, struct err *err) MUST_CHECK;
+
+/* ---- forecast.c ---- */
+
+/* Starts from a result of usual_calls() in SQL, which may be absent. It adds to @count. */
+struct forecast forecast_begin(struct str usual_calls, int64_t count[N_RERUN_COUNTS]);
+
+/* Takes the first step of a job with a kept text in @a, as a worker would. For any other job, the
+ * result has neither a call nor a finish. */
+struct loop_output forecast_first_step(struct arena *a, const struct job_line *);
+
+/* Whether that step ends the job with a review. */
+bool forecast_opens_review(const struct loop_output *first);
+
+/* Adds the job that follows @before, given its first step. */
+void forecast_add(struct forecast *, const struct current_text *before, const struct job_line *,
+		  const struct loop_output *first, bool is_held);
+
+#endif
