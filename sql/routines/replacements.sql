@@ -42,13 +42,16 @@ begin
 					from job_key where key = identity
 					union all select * from newer_revisions(identity, 0)) k
 				where round = 0)
-			select k.job_no, last_round(k.job_no) as last_no, newer.*
+			select k.job_no, own.*, newer.*
 			from known k, lateral (
 				select key as by_key, job_no as by_job_no,
 					batch = k.batch as is_same
 				from known where revision > k.revision
 				order by batch = k.batch is not true, revision, job_no
-				limit 1) newer
+				limit 1) newer,
+			lateral (select array_agg(r) as rounds, case count(*) when 1 then k.job_no
+					else last_round(k.job_no) end as last_no
+				from rounds_of(array[k.job_no]) r) own
 			where k.job_no is not null) o),
 	judged as materialized (
 		select *, (public_state in ('running', 'needs_review', 'held')
@@ -62,7 +65,7 @@ begin
 		where public_state <> 'released'),
 	added as (
 		insert into replacement (job_no, by_job_no, by_key)
-		select rounds_of(array[job_no]), by_job_no, by_key from judged
+		select unnest(rounds), by_job_no, by_key from judged
 		where is_new and (is_same or is_pending) on conflict do nothing),
 	reviews as (
 		insert into replaced_review
@@ -144,7 +147,8 @@ begin
 	with revised as materialized (
 		select e.job_no, k.first_key from ended e, lateral (select first_key, revision
 			from job_key where job_no = e.job_no offset 0) k
-		where k.revision > 0),
+		where k.revision > 0
+			and (select true from replaced_review r where r.first_key = k.first_key)),
 	resumed as (
 		delete from replaced_review r using revised e
 		where r.first_key = e.first_key and next_revision(e.job_no) is null

@@ -10,8 +10,14 @@ create or replace function enqueue_rollup() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	if tg_table_name = 'replacement' then
-		insert into rollup_queue select array_agg(job_no), tg_table_name,
-			cancellation_reason(last_round(job_no)) from added group by 3;
+		-- Few jobs have a cancellation, and these lookups cost far less than the calls.
+		insert into rollup_queue select array_agg(job_no), tg_table_name, case
+			when (select true from rounds_of(array[a.job_no]) r,
+				lateral (select key from job_key where job_no = r offset 0) k,
+				lateral (select from cancellation c where c.job_no = r
+					union all select from cancellation c where c.key = k.key
+					offset 0) c limit 1)
+			then cancellation_reason(last_round(job_no)) end from added a group by 3;
 	elsif tg_table_name = 'review_end' then
 		insert into rollup_queue select array_agg(job_no), tg_table_name,
 			case when n is not null then review_cause(job_no) end from added group by 3;

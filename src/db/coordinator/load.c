@@ -5,6 +5,9 @@
  * Each row is loaded by a separate operation, and the next one waits until the worker has freed the
  * last, which bounds memory use. Small jobs from lanes are loaded several at a time. A row that is
  * no longer ours is skipped.
+ *
+ * A rerun fills a lane with jobs that have no step yet, and so nothing else to load. After one of
+ * those, the lane's next job is taken for another, and is loaded again in full if it is not.
  */
 #include "private.h"
 
@@ -45,22 +48,38 @@ static void end_load(struct coordinator *f)
 /* The statements of load_job, and the columns of its JOB_STATE. */
 enum {
 	JOB,
+	JOB_STATE,
 	JOB_STEPS,
 	JOB_ATTEMPTS,
 	JOB_DRAFTS,
 	JOB_CRITIQUES,
 	JOB_ISSUES,
-	JOB_STATE,
 	JOB_EARLY_EVENTS,
 	JOB_BATCH_CALL
 };
-enum { N_CRASHES, PARKED_RANK, N_REPLACEMENTS, BATCH_CHANGED, N_ERASURES, N_CANCELLATIONS };
+enum {
+	N_CRASHES,
+	PARKED_RANK,
+	N_REPLACEMENTS,
+	BATCH_CHANGED,
+	N_ERASURES,
+	N_CANCELLATIONS,
+	N_STEPS
+};
+
+static const struct op_kind load_job, load_new_job;
+
+/* The result of statement @i, or NULL if the operation has left that out. */
+static const struct pg_rows *answer(const struct op *op, int i)
+{
+	return i < op->n_answer ? op->rows[i] : NULL;
+}
 
 /* Reads all rows of statement @i into an array in @a. */
 static void *read_rows(struct arena *a, const struct op *op, int i, const struct table *table,
 		       size_t size)
 {
-	int n = pg_n(op->rows[i]);
+	int n = pg_n(answer(op, i));
 	char *all = arena_alloc(a, (size_t)n * size);
 	for (int k = 0; k < n; k++)
 		row_read(table, op->rows[i], k, a, all + (size_t)k * size);
@@ -71,7 +90,7 @@ static const struct step_row *read_steps(struct arena *a, const struct op *op)
 {
 	struct step_row *step = read_rows(a, op, JOB_STEPS, &step_table, sizeof(*step));
 
-	for (int i = 0; i < pg_n(op->rows[JOB_STEPS]); i++)
+	for (int i = 0; i < pg_n(answer(op, JOB_STEPS)); i++)
 		step[i].models = arena_str(a, pg_text(op->rows[JOB_STEPS], i, step_table.n_column));
 	return step;
 }
@@ -80,12 +99,12 @@ static struct step_children read_children(struct arena *a, const struct op *op)
 {
 	return (struct step_children){
 		.draft = read_rows(a, op, JOB_DRAFTS, &draft_table, sizeof(struct draft_row)),
-		.n_draft = pg_n(op->rows[JOB_DRAFTS]),
+		.n_draft = pg_n(answer(op, JOB_DRAFTS)),
 		.critique = read_rows(a, op, JOB_CRITIQUES, &critique_table,
 				      sizeof(struct critique_row)),
-		.n_critique = pg_n(op->rows[JOB_CRITIQUES]),
+		.n_critique = pg_n(answer(op, JOB_CRITIQUES)),
 		.issue = read_rows(a, op, JOB_ISSUES, &issue_table, sizeof(struct issue_row)),
-		.n_issue = pg_n(op->rows[JOB_ISSUES])};
+		.n_issue = pg_n(answer(op, JOB_ISSUES))};
 }
 
 static const struct batch_call *read_batch_call(struct arena *a, const struct pg_rows *rows)
@@ -133,12 +152,12 @@ static struct orphan_job *read_job(struct coordinator *f, const struct op *op)
 		.profile_json = arena_str(a, pg_text(op->rows[JOB], 0, job_table.n_column)),
 		.profile_stored_ms = pg_int(op->rows[JOB], 0, job_table.n_column + 1),
 		.step = read_steps(a, op),
-		.n_step = pg_n(op->rows[JOB_STEPS]),
+		.n_step = pg_n(answer(op, JOB_STEPS)),
 		.attempt =
 			read_rows(a, op, JOB_ATTEMPTS, &attempt_table, sizeof(struct attempt_row)),
-		.n_attempt = pg_n(op->rows[JOB_ATTEMPTS]),
+		.n_attempt = pg_n(answer(op, JOB_ATTEMPTS)),
 		.children = read_children(a, op),
-		.batch_call = read_batch_call(a, op->rows[JOB_BATCH_CALL]),
+		.batch_call = read_batch_call(a, answer(op, JOB_BATCH_CALL)),
 		.n_crash = (int)pg_int(op->rows[JOB_STATE], 0, N_CRASHES),
 		.batch_changed_ms = pg_int(op->rows[JOB_STATE], 0, BATCH_CHANGED),
 		.was_parked = parked_rank != ROW_NULL,
@@ -168,16 +187,25 @@ static const char early_sql[] =
 	"                        where job_no = $2 and (kind = 'draft' or kind like 'edits.%')))"
 	" order by kind";
 
-static void send_early(struct coordinator *f, struct op *op, int answer)
+static void send_early(struct coordinator *f, struct op *op, int statement)
 {
-	struct outbox_row *event = read_rows(op->arena, op, answer, &outbox_table, sizeof *event);
+	struct outbox_row *event =
+		read_rows(op->arena, op, statement, &outbox_table, sizeof *event);
 
-	for (int i = 0; i < pg_n(op->rows[answer]) && !f->leaving; i++)
+	for (int i = 0; i < pg_n(answer(op, statement)) && !f->leaving; i++)
 		f->events.event(f->owner, &(struct orphan_event){.event = &event[i]});
 }
 
 static void job_finish(struct coordinator *f, struct op *op)
 {
+	f->loader.last_was_new = pg_int(op->rows[JOB_STATE], 0, N_STEPS) == 0;
+	if (op->kind == &load_new_job && !f->loader.last_was_new && pg_n(op->rows[JOB])) {
+		struct op *full = op_new(&load_job, f->worker_id, pg_int(op->rows[JOB], 0, 0));
+
+		op_text(full, STR_OF("run"));
+		coordinator_queue(f, full);
+		return;
+	}
 	f->loader.n_asked--;
 	send_early(f, op, JOB_EARLY_EVENTS);
 	if (pg_n(op->rows[JOB]) && !f->leaving)
@@ -219,7 +247,8 @@ static const char state_sql[] =
 	"                     (select batch from draftmill.job where job_no = $2)), 0),"
 	"       (select count(*) from draftmill.erasure_request where job_no = $2)"
 	"       + (select count(*) from draftmill.erasure where job_no = $2),"
-	"       (select count(*) from draftmill.cancellation where job_no = $2)";
+	"       (select count(*) from draftmill.cancellation where job_no = $2),"
+	"       (select count(*) from draftmill.step where job_no = $2)";
 static const char batch_call_sql[] =
 	"select step_no, attempt_no, result, provider_batch, detail, coalesce(http_status, 0),"
 	"       headers, response, whole,"
@@ -231,15 +260,22 @@ static const struct op_kind load_job = {
 	.statement =
 		{
 			[JOB] = {"coordinator_job", job_sql, &job_table},
+			[JOB_STATE] = {"coordinator_job_state", state_sql, NULL},
 			[JOB_STEPS] = {"coordinator_steps", steps_sql, &step_table},
 			[JOB_ATTEMPTS] = {"coordinator_attempts", attempts_sql, &attempt_table},
 			[JOB_DRAFTS] = {"coordinator_drafts", drafts_sql, &draft_table},
 			[JOB_CRITIQUES] = {"coordinator_critiques", critiques_sql, &critique_table},
 			[JOB_ISSUES] = {"coordinator_issues", issues_sql, &issue_table},
-			[JOB_STATE] = {"coordinator_job_state", state_sql, NULL},
 			[JOB_EARLY_EVENTS] = {"coordinator_early", early_sql, &outbox_table},
 			[JOB_BATCH_CALL] = {"coordinator_batch_call", batch_call_sql, NULL},
 		},
+	.finish = job_finish,
+};
+
+static const struct op_kind load_new_job = {
+	.name = "load_new_job",
+	.statement = {[JOB] = {"coordinator_job", job_sql, &job_table},
+		      [JOB_STATE] = {"coordinator_job_state", state_sql, NULL}},
 	.finish = job_finish,
 };
 
@@ -297,7 +333,9 @@ void load_next(struct coordinator *f)
 		l->waits_for_memory = f->events.is_full && f->events.is_full(f->owner);
 		if (l->waits_for_memory)
 			return;
-		struct op *op = op_new(is_job ? &load_job : &load_event, f->worker_id, row->job_no);
+		const struct op_kind *of_job =
+			row->is_in_lane && l->last_was_new ? &load_new_job : &load_job;
+		struct op *op = op_new(is_job ? of_job : &load_event, f->worker_id, row->job_no);
 		op_text(op, row->kind);
 		l->next++;
 		l->n_loading++;
