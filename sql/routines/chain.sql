@@ -72,7 +72,7 @@ end $$;
 -- no batch unless it is @with_batches.
 drop function if exists expected_links;
 create or replace function expected_links(low bigint, high bigint, jobs bigint[], of_batch text,
-	with_batches boolean)
+	with_batches boolean default true)
 returns table (job_no bigint, batch text, table_name text, digest bytea, seal bytea)
 language plpgsql stable set search_path = draftmill, pg_temp set timezone = 'UTC'
 set bytea_output = 'hex' set enable_seqscan = on as $$

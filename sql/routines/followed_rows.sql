@@ -92,7 +92,7 @@ begin
 			where p.job_no is null
 				and (key = identity or (first_key = identity and revision > 0))
 			order by revision desc limit 1),
-		p.job_batch, 'withdrawn', person, null, null, null)::cancellation]);
+		p.job_batch, 'withdrawn', person, null, null, null, null)::cancellation]);
 	return true;
 end $$;
 

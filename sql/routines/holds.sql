@@ -203,8 +203,9 @@ language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	numbers constant bigint[] := array(select job_no from unnest(jobs));
 begin
-	insert into cancellation (job_no, key, batch, reason, actor, note)
-	select job_no, key, batch, reason, coalesce(actor, session_user), nullif(note, '')
+	insert into cancellation (job_no, key, batch, reason, actor, note, submission_day)
+	select job_no, key, batch, reason, coalesce(actor, session_user), nullif(note, ''),
+		submission_day
 	from unnest(jobs);
 	perform refresh_review(job_no) from open_review where job_no = any(numbers);
 	update output_queue set due_at = now() where job_no = any(numbers);
@@ -250,7 +251,7 @@ begin
 		return 'held';
 	end if;
 	perform cancel_jobs(array[row(number, null, j.batch, 'withdrawn', actor, null, note,
-		null)::cancellation]);
+		null, null)::cancellation]);
 	return 'canceled';
 end $$;
 
@@ -273,7 +274,7 @@ begin
 		return 'already_withdrawn';
 	end if;
 	perform cancel_jobs(array[row(null, identity, nullif(e.batch, ''), 'withdrawn', actor, null,
-		null, null)::cancellation]);
+		null, null, null)::cancellation]);
 	return 'canceled';
 end $$;
 

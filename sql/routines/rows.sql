@@ -119,25 +119,27 @@ begin
 			select profile_sha from profile where name = of_profile));
 end $$;
 
--- Whether an id has a revision that was submitted for a day after @day. One that a row has canceled
--- counts, so that older data cannot bring it back, but one of a canceled batch does not. A
+-- Whether an id has a revision that was submitted or canceled for a day after @day, so that older
+-- data must neither replace it nor bring it back. One of a canceled batch does not count. A
 -- corrected row may have kept the `today` of its text, so its own day is that of its message.
 create or replace function has_later_job(identity uuid, day date) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
 	return exists (select from (
+			select key, job_no, round from job_key where key = identity
+			union all select key, null, null from expected_job where key = identity
+			union all select key, job_no, round from job_key
+			where first_key = identity and (revision > 0 or round > 0)
+			union all select key, null, null from expected_job
+			where first_key = identity and revision > 0 offset 0) k, lateral (
 			select batch, coalesce(case when kept::json ->> 'cause' = 'row'
 				then message_of(payload) ->> 'submission_day' else today end::date,
 				local_day(at)) as submission_day
-			from (select job_no from job_key where key = identity
-				union all
-				select job_no from newer_revisions(identity, 0) where round = 0) k,
-				lateral (select * from job where job_no = k.job_no offset 0) j
-			union all
-			select batch, submission_day from expected_job where key = identity
-			union all
-			select batch, submission_day from expected_job
-			where first_key = identity and revision > 0 offset 0) r
+			from job where job_no = k.job_no and k.round = 0
+			union all select batch, submission_day from expected_job where key = k.key
+			union all select batch, submission_day from cancellation where key = k.key
+			union all select batch, submission_day from cancellation
+			where job_no = k.job_no offset 0) r
 		where submission_day > day
 			and (select state from batch b where b.batch = r.batch)
 				is distinct from 'canceled');
@@ -177,7 +179,7 @@ $$;
 --   escapes_budget  Its replacement would have to leave either a budget or a hold.
 -- `revision`, `batch` and `is_held` are those of the message to send.
 drop function if exists plan_rows(input_row[], boolean);
-create or replace function plan_rows(rows input_row[], again boolean, past_day date)
+create or replace function plan_rows(rows input_row[], again boolean, past_day date default null)
 returns setof row_plan
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -357,7 +359,7 @@ begin
 			'later';
 	end loop;
 	perform cancel_jobs(array_agg(row(p.job_no, e.key, p.job_batch, r.kind, person, null, null,
-			null)::cancellation))
+			null, coalesce(past_day, local_day()))::cancellation))
 		from unnest(plans) p join unnest(rows) with ordinality r on r.ordinality = p.n
 		left join lateral (select key from expected_job where p.job_no is null
 			and (key = r.first_key or (first_key = r.first_key and revision > 0))

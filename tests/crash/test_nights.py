@@ -71,11 +71,9 @@ def options_of(night):
     return f"--complete --today {day}" if night < N_PAST_NIGHTS else "--complete"
 
 
-def repeat_night(m, night, export, books):
-    """An old export changes nothing. It lacks the invoices that are no longer open, because a row
-    that returns gets a job, unless its canceled one is of a later day."""
-    rows = [one for one in export if one.split(",")[0] in books.wanted()]
-    counts = m.submit(str(night), rows, options_of(night), status=None)
+def repeat_night(m, night, export):
+    """An old export changes nothing, even if it has invoices that were paid since."""
+    counts = m.submit(str(night), export, options_of(night), status=None)
     assert "error" not in counts and not {"sent", "canceled"} & set(counts), counts
 
 
@@ -142,7 +140,7 @@ def test_nobody_gets_a_stale_email_a_second_one_or_none(hold):
                 before = books.wanted()
                 if night and dice.random() < 0.4:
                     past = dice.randrange(min(night, N_PAST_NIGHTS))
-                    repeat_night(m, past, exports[past], books)
+                    repeat_night(m, past, exports[past])
                 if mishap == "lag":
                     worker.sigcont()
                 if mishap == "kill worker":

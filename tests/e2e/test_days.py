@@ -137,6 +137,14 @@ def test_a_past_day_leaves_the_jobs_of_later_days_alone(stack, state):
     assert m.changes("2026-11-20", "old", [row("changed")]) == dict(new=1)
 
 
+def test_yesterdays_file_does_not_bring_back_what_today_has_canceled(stack):
+    avoid_midnight()
+    m, rows = Reminders(stack, "paid-since", hold=True), [row("paid"), row("gone")]
+    assert m.changes(days_ago(1), "a", rows) == dict(new=2)
+    assert m.changes(None, "b", [row("paid", status="Paid")], "--complete") == dict(canceled=2)
+    assert m.changes(days_ago(1), "a", rows) == dict(later_day=2)
+
+
 def test_a_rerun_keeps_the_day_and_a_correction_has_its_own(stack):
     m = Reminders(stack, "kept")
     m.on("2026-11-17", "1", [row("moved"), row("stays")])

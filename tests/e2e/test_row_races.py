@@ -127,7 +127,7 @@ def test_a_paid_row_cancels_a_job_that_was_submitted_while_it_was_read(stack):
 
 
 @pytest.mark.parametrize("locked", ["batch", "job"])
-def test_a_submission_that_waits_says_for_what_and_holds_nothing(stack, locked, tmp_path):
+def test_a_submission_that_waits_says_for_what_and_stops_no_other(stack, locked, tmp_path):
     m = Mailing(stack, f"waits-{locked}", hold=True)
     m.submit("may", [row("kept"), row("gone")])
     m.submit("june", [row("new")])

@@ -276,6 +276,8 @@ def test_outputs_that_will_never_be_released_are_not_counted(stack, olga):
         UPDATE draftmill.output_queue SET due_at = now() WHERE job_no = %(n)s + 1;
         UPDATE draftmill.job SET salt = null WHERE job_no = %(n)s + 2;
         INSERT INTO draftmill.erasure VALUES (%(n)s + 2);
+        DELETE FROM draftmill.output_queue WHERE job_no = %(n)s + 2;
+        INSERT INTO draftmill.replacement VALUES (%(n)s + 3, %(n)s + 4), (%(n)s + 4, %(n)s + 5);
         UPDATE draftmill.job SET revision = job_no - %(n)s - 3 WHERE job_no - %(n)s IN (4, 5);
         INSERT INTO draftmill.job_key (key, first_key, job_no, revision)
         SELECT md5(id || revision)::uuid, md5(id || 0)::uuid, job_no, revision

@@ -235,12 +235,12 @@ static enum status report_violations(struct verify *v, struct cursor *c, enum st
 }
 
 /* Checks what people did; see sql/routines/chain.sql. A batch belongs to no month, so all batches
- * are checked with each month, in its last chunk. */
+ * are checked with each month, in its first chunk. */
 static enum status check_links(struct verify *v, struct err *err)
 {
 	const char *param[] = {arena_int(v->arena, v->chunk.low).p,
 			       arena_int(v->arena, v->chunk.high).p, v->chunk.numbers,
-			       v->scope->batch, v->is_last_chunk ? "true" : "false"};
+			       v->scope->batch, v->chunk.low == v->range.low ? "true" : "false"};
 	struct cursor c = {0};
 	const enum status status =
 		cursor_open(&c, v->pg, "links", SQL(verify_links), param, 5, err);
