@@ -16,6 +16,8 @@
 --   * An output that no hold would stop waits for the rerun; see rerun_holds_back().
 --   * A job that has started, or was decided, since the request is replaced all the same.
 --   * A person's change keeps the old profile version, so the rerun covers that revision too.
+--
+-- Functions that read a part of a batch in order disable bitmap scans, which would fetch all of it.
 
 drop function if exists end_held_output, text_to_revise, rerun_job;
 
@@ -267,7 +269,8 @@ end $$;
 
 -- The mean input, cached and output tokens of each role, in the first 2,000 jobs of a batch.
 create or replace function usual_calls(name text) returns json
-language sql stable security definer set search_path = draftmill, pg_temp as $$
+language sql stable security definer set search_path = draftmill, pg_temp
+set enable_bitmapscan = off as $$
 	select json_object_agg(role, usage) from (
 		select role, json_build_object('in', avg(s.input_tokens)::bigint,
 			'cached', avg(coalesce(s.cached_tokens, 0))::bigint,
@@ -286,7 +289,8 @@ $$;
 -- profile versions must be stored. It takes over from an unfinished rerun, and begins again at the
 -- batch's first job. Workers leave it to the caller for three seconds.
 create or replace function request_rerun(r rerun, n_jobs bigint) returns bigint
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_bitmapscan = off as $$
 declare
 	calls constant json := usual_calls(r.batch);
 	earlier rerun;
