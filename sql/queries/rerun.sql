@@ -6,7 +6,8 @@ select exists (select from draftmill.job where batch = $1), state = 'paused', dr
 from (select) one left join draftmill.batch on batch = $1;
 
 -- name: rerun_unfinished
-select from draftmill.unfinished_rerun($1);
+-- Returns a row if a rerun keeps batch $1 from being released.
+select from draftmill.unfinished_rerun($1) where draftmill.hold_of($1) = 'held';
 
 -- name: rerun_profiles
 -- The profiles of the pending jobs of batch $1, and the number of jobs of each.
@@ -57,7 +58,7 @@ where rerun_no = $1;
 
 -- name: rerun_targets
 -- $1 is a row of table `rerun` as JSON, and $2 the jobs. query_jobs() fills in their columns.
-select @, state, is_first_review, version, text
+select @, state, is_first_review, has_new_edit, version, text
 from draftmill.rerun_targets(json_populate_record(null::draftmill.rerun, $1), $2) t,
 	lateral (select (t.old).*) job;
 

@@ -215,14 +215,16 @@ begin
 end $$;
 
 -- Those of the first rounds @numbers that the request @r is about, with their texts_to_revise().
--- The first row of each profile version has its `version`. `state` is a place of pending_round() if
+-- The first row of each profile version has its `version`. A job `has_new_edit` if a person has
+-- changed its text since a request to start from scratch. `state` is a place of pending_round() if
 -- the job can be replaced, and otherwise:
 --   started   It had a response, or was in a later round, before the request.
 --   decided   It has a decision from before the request that can still be undone.
 --   deferred  It has such a decision from after the request. A new revision would lose that
 --             approval, so the rerun comes back when it is final, unless that releases the output.
 create or replace function rerun_targets(r rerun, numbers bigint[])
-returns table (old job, state text, is_first_review boolean, version text, text json)
+returns table (old job, state text, is_first_review boolean, has_new_edit boolean, version text,
+	text json)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 declare
@@ -260,7 +262,10 @@ begin
 	texts as materialized (select * from texts_to_revise(
 		array(select number from examined where state in ('held', 'review', 'waiting')),
 		array(select distinct version_sha from examined where state is not null)))
-	select old, state, is_first_review,
+	select old, state, is_first_review, r.cause = 'from_scratch' and (
+			(old).at > r.at and (old).kept::json ->> 'cause' in ('edit', 'replace')
+			or exists (select from rounds_of(array[number]) n, final_text(n)
+				where (decided).verdict = 'edit' and (decided).at > r.at offset 0)),
 		case when number = min(number) over (partition by version_sha)
 			then (select body from profile where profile_sha = version_sha) end,
 		texts.text

@@ -140,10 +140,23 @@ static void warn(struct invocation *cmd, const char *batch, const struct json *e
 		command_confirm(cmd, "nothing was released");
 }
 
+/* The rerun may end before the release, which would then follow warnings about older texts. */
+static void refuse_during_rerun(struct invocation *cmd, const char *batch)
+{
+	if (pg_n(command_rows(cmd, SQL(rerun_unfinished), batch)))
+		command_die(
+			cmd, EXIT_TEMPORARY,
+			"nothing was released: batch %s is being rerun; `draftmill batch` shows "
+			"the progress",
+			batch);
+}
+
 /* Returns the member `emails` of the result, after any warnings. */
 static const char *look_ahead(struct invocation *cmd, const char *batch)
 {
 	static const char *const internal[] = {"versions", "is_held", "is_incomplete", NULL};
+
+	refuse_during_rerun(cmd, batch);
 	const struct json *outlook = command_query(cmd, SQL(batch_release_outlook), batch);
 	struct buf text = BUF(OUTLOOK_BYTES_MAX);
 	struct json_out o = {.buf = &text};
@@ -163,9 +176,7 @@ static const char *look_ahead(struct invocation *cmd, const char *batch)
 	if (json_read(json, &emails, &cmd->err) != JSON_OK)
 		BUG("the outlook is invalid JSON: %s", cmd->err.text);
 	command_keep(cmd, emails);
-	/* During a rerun, the warnings are out of date, and the release is about to be refused. */
-	if (member_bool(outlook, "is_held") &&
-	    !pg_n(command_rows(cmd, SQL(rerun_unfinished), batch)))
+	if (member_bool(outlook, "is_held"))
 		warn(cmd, batch, emails);
 	return json.p;
 }

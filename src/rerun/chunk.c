@@ -10,12 +10,12 @@
 #include "db/query.h"
 
 /* The columns of rerun_targets that follow those of the job. */
-enum { STATE, IS_FIRST_REVIEW, VERSION, CURRENT_TEXT };
+enum { STATE, IS_FIRST_REVIEW, HAS_NEW_EDIT, VERSION, CURRENT_TEXT };
 
 struct target {
 	struct job_row old;
 	struct str state; /* as in rerun_targets() */
-	bool is_first_review;
+	bool is_first_review, has_new_edit;
 	struct str current_text;
 };
 
@@ -84,8 +84,10 @@ static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 	}
 	const struct current_text before = current_text_read(a, c->profiles, t->current_text);
 
+	/* Whoever started from scratch has agreed to discard only the edits up to then. */
 	if (before.standing.from_no)
-		revision_plan(a, &before, c->cause, line.profile, &line.job);
+		revision_plan(a, &before, t->has_new_edit ? KEPT_BY_rerun : c->cause, line.profile,
+			      &line.job);
 
 	const struct loop_output first = forecast_first_step(a, &line);
 	const bool is_held = str_is(t->state, "held");
@@ -98,6 +100,24 @@ static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 	forecast_add(&c->forecast, &before, &line, &first, is_held);
 }
 
+/* These come first, because a job's text may have the version of a later row. If one cannot be
+ * read, its jobs are rejected. */
+static void load_old_versions(struct chunk *c, const struct pg_rows *rows)
+{
+	for (int i = 0; i < pg_n(rows); i++) {
+		const struct str version = pg_text(rows, i, job_table.n_column + VERSION);
+		const struct profile *unused;
+
+		if (!version.p)
+			continue;
+		struct arena *a = arena_new();
+
+		(void)!profiles_pinned(c->profiles, query_job_row(a, rows, i).profile_sha, version,
+				       &unused, NULL);
+		arena_free(a);
+	}
+}
+
 enum status chunk_plan(struct chunk *c, const char *numbers, struct err *err)
 {
 	const int after = job_table.n_column;
@@ -105,18 +125,16 @@ enum status chunk_plan(struct chunk *c, const char *numbers, struct err *err)
 	const enum status status = query_jobs(c->client->pg, SQL(rerun_targets),
 					      QUERY_PARAMS(c->request, numbers), &rows, err);
 
+	load_old_versions(c, rows);
 	for (int i = 0; i < pg_n(rows); i++) {
 		struct arena *a = arena_new();
 		const struct target target = {
 			.old = query_job_row(a, rows, i),
 			.state = pg_text(rows, i, after + STATE),
 			.is_first_review = pg_bool(rows, i, after + IS_FIRST_REVIEW),
+			.has_new_edit = pg_bool(rows, i, after + HAS_NEW_EDIT),
 			.current_text = pg_text(rows, i, after + CURRENT_TEXT)};
-		const struct profile *unused;
 
-		/* This keeps the version in memory. If it cannot be read, its jobs are rejected. */
-		(void)!profiles_pinned(c->profiles, target.old.profile_sha,
-				       pg_text(rows, i, after + VERSION), &unused, NULL);
 		plan_job(c, a, &target);
 		arena_free(a);
 	}

@@ -36,14 +36,17 @@ def set_due(m, at):
     m.stack.sql("UPDATE draftmill.rerun_progress SET due_at = %s WHERE batch = %s", [at, m.name])
 
 
-def kill_rerun_at(m, id):
+def kill_rerun_at(m, id, *options):
     """Kills `rerun` in the chunk that has this job, and keeps the workers from going on."""
     stack = m.stack
     waiting = "SELECT FROM pg_stat_activity WHERE %s = ANY(pg_blocking_pids(pid))"
     with contextlib.closing(stack.connect()) as other:
         other.cursor().execute("BEGIN; SELECT FROM draftmill.job WHERE id = %s FOR UPDATE", [id])
         command = subprocess.Popen(
-            [REGULAR_BUILD, "rerun", "--batch", m.name], cwd=ROOT, env=stack.environment()
+            [REGULAR_BUILD, "rerun", "--batch", m.name, *options],
+            stdin=subprocess.DEVNULL,
+            cwd=ROOT,
+            env=stack.environment(),
         )
         try:
             wait_until(lambda: stack.sql(waiting, [other.get_backend_pid()]))
@@ -51,6 +54,12 @@ def kill_rerun_at(m, id):
             command.kill()
             command.wait()
     set_due(m, "infinity")
+
+
+def edit_held(m, person, id):
+    page = person.get(f"/job?no={m.numbers()[id]}")
+    edit = {"verdict": "edit", "field.text": f"{m.texts()[id]}\n\n{EDIT}"}
+    assert person.post("/job/edit", page, **edit).status == 303
 
 
 def test_a_worker_finishes_the_rerun_of_a_held_batch_with_all_edits(stack):
@@ -73,9 +82,7 @@ def test_a_worker_finishes_the_rerun_of_a_held_batch_with_all_edits(stack):
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
         golden(olga.get("/batch?name=a").text_of("#rerun"))
-        page = olga.get(f"/job?no={m.numbers()['a-held']}")
-        edit = {"verdict": "edit", "field.text": f"{m.texts()['a-held']}\n\n{EDIT}"}
-        assert olga.post("/job/edit", page, **edit).status == 303
+        edit_held(m, olga, "a-held")
 
     reviews.set_undo_seconds(stack, 3600)
     review = reviews.review_of(stack, "a-review")
@@ -147,6 +154,40 @@ def test_without_a_hold_nothing_goes_out_before_the_rerun_has_replaced_it(stack,
     assert EDIT in dict(released(name))[edited]
     n_arms = "SELECT DISTINCT count(DISTINCT arm) FROM draftmill.job WHERE batch = %s GROUP BY id"
     assert stack.sql(n_arms, [name]) == [(1,)]
+
+
+def test_a_text_is_kept_although_only_a_later_job_still_has_its_version(stack):
+    m = Month(stack, "mixed")
+    m.send(letter("mixed-review", review=True), letter("mixed-held"))
+    m.work()
+    m.set_footer("First")
+    [(reason,)] = stack.sql("SELECT stop_reason FROM draftmill.v_review WHERE batch = 'mixed'")
+    m.rerun("--reason", reason)
+    with WebUI(stack, operators=["olga"]) as ui:
+        edit_held(m, ui.person("olga"), "mixed-held")
+    m.set_footer(FOOTER)
+    n_calls = len(stack.model.ledger())
+    m.rerun()
+    m.work()
+    assert len(stack.model.ledger()) == n_calls
+
+
+def test_starting_from_scratch_keeps_the_edits_that_were_made_since(stack):
+    m = Month(stack, "b")
+    m.send(letter("b-before"), letter("b-held"), letter("b-review", review=True))
+    m.work()
+    with WebUI(stack, operators=["olga"]) as ui:
+        edit_held(m, ui.person("olga"), "b-before")
+        m.work()
+        m.set_footer(FOOTER)
+        kill_rerun_at(m, "b-held", "--from-scratch")
+        edit_held(m, ui.person("olga"), "b-held")
+    m.edit("b-review", EDIT)
+    set_due(m, "now")
+    m.work()
+    outputs = m.outputs()
+    assert len(outputs) == 3 and all(text.endswith(FOOTER) for text in outputs.values())
+    assert {id for id, text in outputs.items() if EDIT in text} == {"b-held", "b-review"}
 
 
 def test_a_later_rerun_takes_over_from_one_that_fails_and_a_cancel_ends_it(stack):
