@@ -317,7 +317,8 @@ def test_the_quick_test_passes_everything_that_decodes_to_the_address(stack):
         SELECT count(*), array_agg(bytes::text) FILTER (WHERE NOT may_have_address(bytes, folded)),
             may_have_address(hash_field('{"to":"bo@x.is","name":"Zoë\\n%%20"}'), 'SI@X.IS')
         FROM unnest(%s, %s) t (bytes, address), fold_case(address) folded, decode_bytes(bytes) words
-        WHERE strpos(fold_case(unescape(words || ' ' || replace(words, chr(1), ''))), folded) > 0""",
+        WHERE strpos(fold_case(unescape(words || ' ' || replace(words, chr(1), ''))), folded) > 0
+        """,
         [stored, addresses],
     )
     assert (n_found > 2000, missed, passes_others) == (True, None, False)

@@ -17,6 +17,16 @@ static bool is_transaction_control(struct str after_name)
 	       str_starts(after_name, "*/ rollback");
 }
 
+/* See query_jobs(). */
+static const char *with_job_columns(struct arena *a, const char *sql)
+{
+	const char *at = strstr(sql, "select @");
+
+	return at ? arena_printf(a, "%.*sselect job.*%s", (int)(at - sql), sql, strchr(at, '@') + 1)
+			       .p
+		  : sql;
+}
+
 static void every_query_can_be_prepared(void **state)
 {
 	struct arena *a = arena_new();
@@ -26,7 +36,8 @@ static void every_query_can_be_prepared(void **state)
 	assert_int_equal(pg_connect(database_conninfo(), "test", &pg, &err), ST_OK);
 	assert_int_equal(pg_script(pg, "begin; set search_path = draftmill", &err), ST_OK);
 	for (int i = 0; all_queries[i]; i++) {
-		const char *sql = all_queries[i], *after_name = strstr(sql, "*/");
+		const char *sql = with_job_columns(a, all_queries[i]),
+			   *after_name = strstr(sql, "*/");
 		/* SET cannot be prepared, so it is run. */
 		const char *script = str_starts(str_c(after_name), "*/ set ")
 					     ? sql
