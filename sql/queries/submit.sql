@@ -68,7 +68,8 @@ select draftmill.begin_again($1, $2);
 -- price, and of everything else.
 -- No index has the profile, so it looks only at the profile's last batches and the newest jobs.
 with batches as (
-	select batch collate "default" from draftmill.batch_rollups('end') where profile = $1
+	select batch collate "default" from draftmill.daily_rollup
+	where measure = 'end' and batch <> '' and profile = $1
 	group by 1 order by max(day) desc limit 10),
 candidates as (
 	select job_no from batches b, lateral (select job_no from draftmill.job

@@ -63,10 +63,11 @@ LEASE_MS = 60000  # A worker exits if it stalls for longer than its lease. See S
 HELD_MS = 10 * 60 * 1000  # see Model.control()
 RECORD_BYTES_MAX = 20 << 20  # of a real broker's topics; the mock has no limit
 
-# This is DISCARD ALL without DISCARD PLANS, because planning is most of the cost of a poll.
+# This is DISCARD ALL without DISCARD PLANS, because planning is most of the cost of a poll. The JIT
+# compiler would spend seconds on a view over tables that were never analyzed.
 RESET_SESSION = (
     "CLOSE ALL; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; DEALLOCATE ALL; UNLISTEN *;"
-    " SELECT pg_advisory_unlock_all(); DISCARD TEMP; DISCARD SEQUENCES"
+    " SELECT pg_advisory_unlock_all(); DISCARD TEMP; DISCARD SEQUENCES; SET jit = off"
 )
 
 STATE_QUERIES = {  # see Stack.describe()
@@ -475,7 +476,9 @@ class Stack:
             try:
                 connection = self._idle[self.conninfo, role].pop()
             except IndexError:
-                return self.connect(role)
+                connection = self.connect(role)
+                connection.cursor().execute("SET jit = off")
+                return connection
             try:
                 connection.cursor().execute(RESET_SESSION)
                 return connection
