@@ -11,6 +11,8 @@ from invoices import decide, mailing_stack
 from jobs import drain, ends, job, send
 from ui import WebUI
 
+pytestmark = pytest.mark.weekly
+
 HOSTILE = f"{DIED} <script>alert(1)</script>"
 STANDARD = (
     "Dear {{customer}},\n\nThanks for choosing the {{plan}} plan. Your reference is {{reference}}."
@@ -131,7 +133,6 @@ def test_the_standard_text_cannot_answer_the_request(stack):
     stack.draftmill("verify")
 
 
-@pytest.mark.weekly
 def test_people_see_the_reason(stack, ui):
     m = month(stack, "d", letter("d1", note=HOSTILE))
     no, olga, ana = m.numbers()["d1"], ui.person("olga"), ui.person("ana")
@@ -167,7 +168,6 @@ def test_the_reason_is_sealed_and_erased(stack):
     stack.draftmill("verify")
 
 
-@pytest.mark.weekly
 def test_referrals_do_not_pause_a_batch(own_stack):
     send(own_stack, *(job(f"f{n}", variables={"note": DIED}, batch="f") for n in range(201)))
     drain(own_stack)

@@ -14,6 +14,8 @@ from jobs import drain
 from stack import own_config, wait_until
 from ui import WebUI, row_counts, suggested_budget
 
+pytestmark = pytest.mark.weekly
+
 NO_CHANGE = 200  # the status of a start that shows the preview instead
 UNANSWERED = dict(keep=False, cancel=False)
 
@@ -68,7 +70,6 @@ def budget_and_hold(m, batch):
     )
 
 
-@pytest.mark.weekly
 def test_the_preview_and_the_result_account_for_every_row_and_job(stack, ui, olga):
     m = Mailing(stack, "all")
     settled = ["sent", "sent-changed", "sent-paid", "back"]
@@ -232,7 +233,6 @@ def test_the_preview_names_the_profile_that_has_the_ids(stack, olga):
     golden(page.text_of("li", "#other-profile"))
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("rows", [[], [row("a")]], ids=["header", "one"])
 def test_a_complete_file_cancels_although_no_job_runs(stack, olga, rows):
     m = Mailing(stack, f"complete-{len(rows)}", hold=True)
@@ -273,7 +273,6 @@ def test_a_stale_preview_does_not_cancel_more_jobs(stack, olga):
     assert len(m.emails()) == 4
 
 
-@pytest.mark.weekly
 def test_the_result_shows_what_happened_rather_than_the_preview(stack, olga):
     m = Mailing(stack, "result", hold=True)
     m.submit("1", [row("a")])
@@ -332,7 +331,6 @@ def test_the_preview_of_a_new_batch_counts_on_its_budget(stack, olga):
     assert m.emails() == [("a", "Pro")]
 
 
-@pytest.mark.weekly
 def test_nobody_adds_to_a_batch_by_accident(stack, olga):
     m = Mailing(stack, "taken")
     early = preview(olga, m, "may", [row("b")])
@@ -350,7 +348,6 @@ def test_nobody_adds_to_a_batch_by_accident(stack, olga):
     assert budget_and_hold(m, "may-2") == [(9, None)]
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("end", ["release", "cancel"])
 def test_a_batch_that_has_ended_offers_a_new_one(stack, olga, end):
     m = Mailing(stack, f"ended-{end}")
@@ -404,7 +401,6 @@ def test_the_batches_of_topics_and_evaluations_take_no_files(stack, olga):
     assert olga.upload(HEADER + row("a"), profile=m.name, name="eval:may").status == 422
 
 
-@pytest.mark.weekly
 def test_a_batch_shows_its_invalid_rows_until_they_are_corrected(stack, olga):
     m = Mailing(stack, "invalid")
 

@@ -12,6 +12,8 @@ from golden import golden
 from jobs import QUICK_MODEL, drain, job, send
 from stack import BUILD, ROOT, Stack, replace_in
 
+pytestmark = pytest.mark.weekly
+
 PROVIDERS = ("openai", "gemini", "anthropic")
 OWN = "qwen3:8b"
 
@@ -208,7 +210,6 @@ def demo(stack, **env):
     )
 
 
-@pytest.mark.weekly
 def test_the_demo_uses_the_only_key_that_is_set(tmp_path):
     with served("anthropic", shares="clean=1", bill=tmp_path / "bill.jsonl") as stack:
         done = demo(stack)
