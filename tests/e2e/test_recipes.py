@@ -106,6 +106,7 @@ def test_the_second_run_of_a_backfill_is_free(page, own_stack):
         assert len(list(shell.folder.glob("reports/*.md"))) == outcomes.count("passed") > 0
 
 
+@pytest.mark.weekly
 @runs(MANUAL, "Submit on a schedule")
 def test_by_hand(page, stack, tmp_path):
     commands = []
@@ -139,6 +140,7 @@ def test_by_hand(page, stack, tmp_path):
     assert run(stack, command, **own) == 0 and n_held() == 1
 
 
+@pytest.mark.weekly
 def test_cron(stack):
     text = recipe("crontab")
     command = re.search(r"^30 2 \* \* \* mailer ([^%\n]*)$", text, re.M)[1]  # cron cuts at %
@@ -146,6 +148,7 @@ def test_cron(stack):
     assert_emails_a_new_customer_once(stack, command, QUERY=query, LOGIN="/dev/null")
 
 
+@pytest.mark.weekly
 def test_systemd(stack, tmp_path):
     units = [tmp_path / f"draftmill-nightly.{kind}" for kind in ("service", "timer")]
     for unit in units:
@@ -156,6 +159,7 @@ def test_systemd(stack, tmp_path):
     assert_emails_a_new_customer_once(stack, command)
 
 
+@pytest.mark.weekly
 def test_the_command_of_kubernetes(stack):
     pod = yaml.safe_load(recipe("cronjob.yaml"))["spec"]["jobTemplate"]["spec"]["template"]["spec"]
     (container,) = pod["containers"]

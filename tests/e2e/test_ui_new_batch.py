@@ -70,6 +70,7 @@ def alert(page):
     return page.text_of("[role=alert]")
 
 
+@pytest.mark.weekly
 def test_the_limits_apply_to_the_content_of_a_gzip_file(olga):
     page = preview(
         olga, gzip.compress(rows("packed", 2).replace(",", ";").encode()), file_name="packed.csv.gz"
@@ -256,6 +257,7 @@ def test_an_upload_belongs_to_one_operator(ui, olga):
     golden(expired.text_of("h1", ".notice"))
 
 
+@pytest.mark.weekly
 def test_pending_uploads_are_bounded(ui, olga):
     links = [olga.upload(rows("x", 1), profile=PROFILE).headers["Location"] for _ in range(5)]
     assert [olga.get(link).status for link in links] == [404, 200, 200, 200, 200]

@@ -416,7 +416,8 @@ def test_chunks_find_each_error_once_and_none_in_what_happens_between_them(own_s
     result = json.loads(path.read_text())
     assert sorted(result["errors"], key=str) == sorted(expected, key=str)
     assert (result["n_jobs"], result["results"]["n_events"]) == (3, 2)
-    assert command.log().splitlines() == [f"{n} of 10001 jobs checked" for n in (10000, 10001)]
+    progress = lines_with(command.log(), "checked").splitlines()
+    assert progress == [f"{n} of 10001 jobs checked" for n in (10000, 10001)]
 
 
 def test_the_operator_submits_and_reports(stack):

@@ -44,6 +44,7 @@ VARYING = [  # a pattern and its replacement, applied in order
         r"The texts were written as of (different days, from [^.]+|[^.]+, 1 day ago)\.",
         "The texts were written today.",
     ),
+    (r"(?m)^waiting for .*, which is locked by database process .*\n?", ""),  # after two seconds
     (r"(?m)^.* has future dates too\..*\n?", ""),  # while today lies among a sample's dates
     (r"(?m)^( *today: ).+", r"\1<time>"),  # in a prompt
     (r"\b\d\d:\d\d(:\d\d)? UTC", "<time>"),
