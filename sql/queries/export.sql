@@ -18,9 +18,11 @@ where batch = $1 and blocker is null;
 -- name: export_begin
 -- The transaction may be idle for long, as when the output is piped to a pager. It locks no rows.
 -- With a fraction below 1, rows are built after they are sorted, so that progress can be shown.
+-- Before the tables are first analyzed, each join would scan one of them for each output.
 begin isolation level read committed; set local search_path = draftmill;
 set local timezone = 'UTC'; set local bytea_output = hex; set local jit = off;
 set local idle_in_transaction_session_timeout = 0; set local cursor_tuple_fraction = 0.99;
+set local enable_seqscan = off;
 
 -- name: export_lock_cursor
 -- Where cursor $1 stands, in Unix milliseconds, and its batch. Both are null for a new name.
