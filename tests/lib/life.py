@@ -106,7 +106,7 @@ class Life:
     # ---- the life ----
 
     def correct(self):
-        """Writes the texts, and corrects the file."""
+        """Writes the texts, corrects the file, and looks at what a new footer would do."""
         with self.measure("submit"):
             assert self.submit(is_corrected=False)["sent"] == self.n
         with self.measure("process"):
@@ -118,20 +118,23 @@ class Life:
             counts = self.submit("--complete", is_corrected=True)
             assert counts["replacing"] > 0 and counts["canceled"] > 0, counts
         self.read_pages("corrected")
-
-    def deliver(self):
-        """Fixes the footer and a phrase, and sends the emails. The relay first refuses a tenth."""
         self.set_footer("Acme Ltd")
         with self.operation("rerun dialog"):
             self.get("/rerun", name=BATCH)
+
+    def draw_spot_check(self):
+        with self.operation("spot check"):
+            self.run("batch", "spot-check", BATCH)
+            self.get("/spot-check", batch=BATCH)
+
+    def deliver(self):
+        """Fixes the footer and a phrase, and sends the emails. The relay first refuses a tenth."""
         with self.operation("rerun"):
             self.run("rerun", "--batch", BATCH)
         self.read_pages("rerun")
         with self.operation("replace"):
             self.replace()
-        with self.operation("spot check"):
-            self.run("batch", "spot-check", BATCH)
-            self.get("/spot-check", batch=BATCH)
+        self.draw_spot_check()
         with self.operation("release"):
             self.run("batch", "release", "--override", BATCH)
         self.relay.script = lambda step, session: (
