@@ -1,0 +1,109 @@
+"""The bookkeeping of tests/bench/critic_trial, on invented texts and the simulated model."""
+import json
+import os
+import re
+import subprocess
+
+import pytest
+from jobs import QUICK_MODEL
+from stack import BUILD, PATIENCE_S, ROOT, Stack
+
+# The simulated critic passes any text about this source, unless it makes the claim in UNSUPPORTED.
+SOURCE = "An account.\ncompany: Acme\ninvoices[0].number: A\nscenario: {}\n"
+SOUND = "Acme has an account with us, and that account has an invoice."
+UNSUPPORTED = f"{SOUND} The customer has already agreed to renew."
+WRONG_LINK = f"{SOUND} See https://example.com/invented."
+SUMMARIES = [  # labels, text, scenario
+    (["Unwanted", "Unwanted.Extrinsic"], UNSUPPORTED, "clean"),
+    (["Benign", "Unwanted"], SOUND, "clean"),
+    ([], SOUND, "clean"),
+    ([], SOUND, "nonsense"),
+    (["Benign"], SOUND, "clean"),
+    (["Questionable"], SOUND, "clean"),
+]
+REPORTS = [  # types of spans, whether the annotator calls it fully correct, text
+    ([1, 0], False, WRONG_LINK),
+    ([], True, SOUND),
+    ([1], False, SOUND),
+    ([0], True, SOUND),
+    ([], False, SOUND),
+]
+
+
+def write(path, *values):
+    path.parent.mkdir(parents=True)
+    path.write_text("\n".join(map(json.dumps, values)))
+
+
+@pytest.fixture
+def trial(tmp_path):
+    """Yields a function that runs the trial, and returns its process and its results by id."""
+    samples = [
+        {
+            "sample_id": no,
+            "source": SOURCE.format(scenario),
+            "summary": text,
+            "annotations": [{"label": [label]} for label in labels],
+        }
+        for no, (labels, text, scenario) in enumerate(SUMMARIES)
+    ]
+    prompt = f"Data:\n```\n{SOURCE.format('clean')}```\nDescribe the account."
+    rows = [
+        {
+            "dataset": "shop",
+            "model": "m",
+            "table_idx": no,
+            "annotations": [{"type": type} for type in types],
+            "flags": {"is_fully_correct": is_correct, "is_missing": False},
+        }
+        for no, (types, is_correct, _) in enumerate(REPORTS)
+    ]
+    write(tmp_path / "data_for_release/batch_1.json", {"samples": samples})
+    write(tmp_path / "data/quintd-1/annotations/human/0.jsonl", *rows)
+    write(
+        tmp_path / "data/quintd-1/outputs/test/shop/default/m.json",
+        {"generated": [{"in": prompt, "out": text} for *_, text in REPORTS]},
+    )
+
+    def run(*options):
+        out = tmp_path / "out.jsonl"
+        done = subprocess.run(
+            [f"{ROOT}/tests/bench/critic_trial", tmp_path, tmp_path, "--texts=6", f"--out={out}"]
+            + [f"--program={os.path.join(ROOT, BUILD, 'draftmill')}", *options],
+            env=stack.environment(),
+            text=True,
+            capture_output=True,
+            timeout=PATIENCE_S,
+        )
+        return done, {row["id"]: row for row in map(json.loads, out.read_text().splitlines())}
+
+    with Stack() as stack:
+        stack.start_model(**QUICK_MODEL)
+        yield run
+
+
+def test_verdicts_are_counted_by_label_and_an_error_is_no_verdict(trial):
+    done, rows = trial("--budget=1")  # too little for all six jobs at once
+    assert {
+        id: (row["label"], row["flagged_by_checks"], row["flagged"], len(row["issues"]))
+        for id, row in rows.items()
+    } == {
+        "batch_1/0": ("marked_error", False, True, 1),
+        "batch_1/1": ("marked_error", False, False, 0),
+        "batch_1/2": ("no_marked_error", False, False, 0),
+        "batch_1/3": ("no_marked_error", None, None, 0),
+        "shop/m/0": ("marked_error", True, True, 1),
+        "shop/m/1": ("no_marked_error", False, False, 0),
+    }, done.stderr
+    assert done.returncode == 1 and "critique_invalid 1" in done.stdout
+    totals = [re.findall(r"\d+", line) for line in re.findall("^All, .*", done.stdout, re.M)]
+    assert [list(map(int, numbers)) for numbers in totals] == [
+        [1, 3, 33, 6, 79, 0, 2, 0, 0, 66],
+        [2, 3, 67, 21, 94, 0, 2, 0, 0, 66],
+    ]
+
+    done, rows = trial("--budget=0.25")  # enough for one job
+    assert done.returncode == 1
+    assert [row["flagged"] for row in rows.values() if row["stop_reason"] == "unfinished"] == [
+        None
+    ] * 5
