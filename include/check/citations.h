@@ -4,10 +4,10 @@
 #ifndef CHECK_CITATIONS_H
 #define CHECK_CITATIONS_H
 
-#include "base/core/arena.h"
 #include "check/job_spec.h"
 
-/* Returns a flag for each of the @n sources, in @a. Only their ids are read. */
-const bool *citations_find(struct arena *a, struct str text, const struct source *, int n);
+/* Returns those of the @n sources that @text cites. Only their ids are read. With @is_next_only,
+ * it stops after the first bracket or row of brackets with an id, or at the end of the line. */
+source_set citations_find(struct str text, const struct source *, int n, bool is_next_only);
 
 #endif

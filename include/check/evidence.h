@@ -23,6 +23,7 @@ struct evidence_text {
 	/* A source or a template. Its small integers count only with the word beside them, because
 	 * most of them have nothing to do with a draft's. */
 	bool needs_words;
+	int source_no;			   /* from 1; 0 unless the text belongs to a source */
 	const struct variable *variable;   /* NULL unless the text is a variable's value */
 	struct str key[N_QUOTATION_KINDS]; /* built on demand by text/quotation.c */
 	struct evidence_text *next;

@@ -34,6 +34,8 @@ struct figure {
 	/* If the figure is rounded or has another sign: the result of its formula, or else the
 	 * job's value, as a plain decimal. Otherwise it is absent. */
 	struct str exact;
+	/* A source has this small integer, but beside other words, so a critic must read it. */
+	bool is_loose;
 };
 
 /* What a writer says about a figure that it has calculated. Both texts are untrusted, and

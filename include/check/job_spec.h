@@ -50,6 +50,10 @@ struct variable {
 	struct str label;
 };
 
+enum { SOURCES_MAX = 100 };
+typedef unsigned __int128 source_set; /* bit i stands for the job's source i */
+#define ALL_SOURCES (~(source_set)0)
+
 struct source {
 	struct str id, text;
 	struct str title; /* may be empty or absent */

@@ -36,7 +36,7 @@ struct issue {
 	struct str source;		   /* id of the cited source, or absent */
 	struct str invalid_citation;	   /* prefix of an unknown source id, or absent */
 	const struct check_result *failed; /* the failed check behind this issue, or NULL */
-	bool is_about_figure;		   /* it quotes an unsupported figure */
+	int64_t figure_no;		   /* of the unsupported figure that it quotes, or 0 */
 };
 
 /* Sets the span or the matches of each issue. The matches are allocated in @a. */

@@ -5,8 +5,8 @@
  * members may come in any order, and an unknown member at any level is an error.
  *
  *	nonce     the nonce of this call, which a verdict copied from the input cannot contain
- *	figures   only if the draft has derived figures (loop/figures.h): exactly one object for
- *	          each, with figure (its number), derivation (not blank) and supported (a boolean)
+ *	figures   exactly one object for each derived figure that is asked about (loop/figures.h),
+ *	          with figure (its number), derivation (not blank) and supported (a boolean)
  *	ratings   "ok" or "issue" for each category of the profile
  *	issues    objects with category, snippet, suggestion and severity (1 to 5). The five most
  *	          severe are kept. With `critique: plain_issues` an issue may be a string, which
@@ -15,8 +15,9 @@
  *	score     0 to score_max
  *	verdict   "pass" or "fail"
  *
- * Each occurrence of an unsupported figure becomes an issue of severity 5, after the five that are
- * kept. If one of those already quotes it, that issue gets the severity and the derivation instead.
+ * An issue that quotes an unsupported figure gets severity 5 and the derivation, and the other uses
+ * of that figure count as right. If none does, or the figure has a formula and so means the same
+ * everywhere, each use without an issue becomes one of severity 5, after the five that are kept.
  *
  * A pass is invalid if the response holds anything else, apart from leading reasoning and a code
  * fence, or if its reasons say "FAIL" or "verdict: fail". A fail is invalid if the text after it
@@ -68,7 +69,7 @@ void critique_read(struct arena *a, const struct profile *, const struct job *,
 bool accounts_restore(struct arena *a, const struct draft *draft, struct str json,
 		      struct critique *) MUST_CHECK;
 
-/* Sets is_about_figure, which is not stored, in @issue: the critique's restored issues. */
+/* Sets figure_no, which is not stored, in @issue: the critique's own issues. */
 void accounts_mark_issues(const struct draft *, const struct critique *, struct issue *issue);
 
 /* Whether accounts, ratings, verdict and score let the draft pass. */

@@ -4,6 +4,7 @@
  * The `grounding` checks find the figures (check/figure.h). Derived figures with equal values share
  * a number, and the critic gives one account for each number: how the figure or its formula follows
  * from the job, and whether it is supported. A draft passes only if history_is_accounted() says so.
+ * After edits, a supported figure keeps its account unless one of its sentences has changed.
  */
 #ifndef LOOP_FIGURES_H
 #define LOOP_FIGURES_H
@@ -18,9 +19,10 @@ struct draft_figure {
 	struct str exact;   /* likewise */
 	/* The number of a derived figure, from 1. It is 0 if the critic is not asked: the figure is
 	 * copied, fails a hard check, or exceeds DERIVED_FIGURES_MAX. */
-	int no;
+	int64_t no;
 	bool has_failed;  /* a hard check fails on it */
 	struct str value; /* as in struct figure; absent after a replay */
+	bool is_loose;	  /* as in struct figure */
 
 	/* Only in a reviewer's edit. */
 	struct str draft_text; /* as the draft writes it; absent if it is copied or was added */
@@ -34,6 +36,7 @@ struct draft_figures {
 	int n;
 	int n_derived;		    /* the highest number */
 	bool is_edit, is_confirmed; /* the reviewer has confirmed those that need it */
+	struct account *carried; /* from the draft before, by number: zero if none holds; or NULL */
 };
 
 enum { DERIVATION_BYTES_MAX = 1000 }; /* a longer one is truncated */
@@ -46,6 +49,9 @@ struct account {
 /* Merges the figures of @n check results, whose spans refer to the whole draft. If several checks
  * report the same span, it is listed once, as derived if any of them says so. Allocates in @a. */
 struct draft_figures figures_gather(struct arena *a, const struct check_result *, int n);
+
+/* Whether the critic must account for the derived figure with the number @no. */
+bool figure_is_asked(const struct draft_figures *, int no);
 
 /* Returns the origin of figure @i, by the same rules as the view v_figure, which lists the values.
  * @account is the critic's account of that figure, or NULL. */

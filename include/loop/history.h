@@ -86,7 +86,7 @@ bool history_needs_formulas(const struct history *);
  * spans of their failures, and gathers its figures. */
 void history_check_draft(const struct history *, struct draft *);
 
-/* Adds a copy of a checked draft, and numbers it. */
+/* Adds a copy of a checked draft, numbers it, and sets the accounts that it inherits. */
 const struct draft *history_add_draft(struct history *, const struct draft *);
 
 /*

@@ -7,11 +7,12 @@
  * except that deleting a span also removes its list bullet and the whitespace on one side.
  *
  * Each match of an ambiguous snippet (job/anchor.h) is an optional span, shared by all issues with
- * that snippet. The refiner edits those that the issues mean, and must edit at least one.
+ * that snippet. So is each use of an unsupported figure that has several. The refiner edits those
+ * that the issues mean, and must edit at least one.
  *
  * A span stays open if its edit is missing or changes nothing, unless it is optional and another
- * match was edited. The other edits are accepted, unless together they fail a hard check that the
- * draft passed and no repair is to follow.
+ * such span was edited. The other edits are accepted, unless together they fail a hard check that
+ * the draft passed and no repair is to follow.
  *
  * A rewrite that drops most of a document is rejected. Only a model can tell whether an issue asks
  * for that, so the repeated call tells the refiner to return the whole text, or else to confirm
@@ -58,7 +59,11 @@ struct refinement {
 struct refinement *refinement_plan(const struct history *, int draft_no, const struct issue *issue,
 				   int n);
 
+/* Whether the span has this issue, or another one about the same figure. */
 bool edit_span_has_issue(const struct edit_span *, const struct issue *);
+
+/* Whether the edits of other spans may settle all issues of this one. */
+bool edit_span_is_optional(const struct refinement *, const struct edit_span *);
 
 /* Whether both issues have the same ambiguous snippet, and so the same optional spans. */
 bool refinement_shares_spans(const struct issue *, const struct issue *);

@@ -109,6 +109,8 @@ bool draft_repeats(const struct draft *, const struct draft *other);
 /* The parts of a draft are its fields. A draft without fields is one part. */
 int draft_parts(const struct draft *);
 struct span draft_part(const struct draft *, int i);
+/* Maps a span from the previous draft into this one, extending it over any edit it overlaps. */
+struct span draft_map_span(const struct draft *, struct span);
 
 /* The result of applying a refiner's response; see loop/refinement.h. */
 struct refinement_result {

@@ -100,12 +100,12 @@ static struct texts cited_sources(struct arena *a, const struct json *output)
 	for (struct str part; n && str_part(&rest, "\\", &part);) /* Markdown may have \[S1\] */
 		buf_str(&unescaped, part);
 
-	const bool *is_cited = citations_find(a, arena_take(a, &unescaped), source, n);
+	const source_set cited = citations_find(arena_take(a, &unescaped), source, n, false);
 
 	for (int i = 0; i < n; i++) {
 		const struct str title = member_str(json_item(all, (size_t)i), "title");
 
-		if (is_cited[i])
+		if (cited >> i & 1)
 			line[n_cited++] = text_normalize(
 				a, arena_printf(a, "[%.*s] %.*s", STR_ARG(source[i].id),
 						STR_ARG(title.n ? title : source[i].id)));

@@ -317,8 +317,10 @@ static struct figures copy_figures(struct arena *a, struct figures figures)
 	for (int i = 0; i < figures.n; i++) {
 		const struct figure *f = &figures.figure[i];
 
-		copy[i] = (struct figure){f->span, arena_str(a, f->value), arena_str(a, f->source),
-					  arena_str(a, f->formula), arena_str(a, f->exact)};
+		copy[i] =
+			(struct figure){f->span, arena_str(a, f->value), arena_str(a, f->source),
+					arena_str(a, f->formula), .exact = arena_str(a, f->exact)};
+		copy[i].is_loose = f->is_loose;
 	}
 	return (struct figures){copy, figures.n};
 }

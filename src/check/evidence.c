@@ -56,15 +56,14 @@ struct evidence *evidence_new(struct arena *a, const struct job_spec *spec)
 	for (int i = 0; i < spec->n_source; i++) {
 		const struct source *s = &spec->sources[i];
 		const struct str name = arena_printf(a, "sources.%.*s", STR_ARG(s->id));
+		/* A draft cites the id, as in "[notes.md]". */
+		const struct str part[] = {s->text, s->id, s->title};
 
-		evidence_add(e, s->text, name, TRUSTED);
-		e->last->needs_words = true;
-		if (s->title.n) {
-			evidence_add(e, s->title, name, TRUSTED);
+		for (int k = 0; k < (s->title.n ? 3 : 2); k++) {
+			evidence_add(e, part[k], name, TRUSTED);
 			e->last->needs_words = true;
+			e->last->source_no = i + 1;
 		}
-		evidence_add(e, s->id, name, TRUSTED); /* a draft cites it, as in "[notes.md]" */
-		e->last->needs_words = true;
 	}
 	for (int i = 0; i < spec->n_constraint; i++)
 		evidence_add(e, spec->constraint[i], STR_OF("constraints"), TRUSTED);

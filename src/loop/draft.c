@@ -54,3 +54,18 @@ struct span draft_part(const struct draft *draft, int i)
 	return draft->n_field ? (struct span){draft->field[i].at, draft->field[i].n}
 			      : span_of(draft->text, draft->text);
 }
+
+struct span draft_map_span(const struct draft *draft, struct span span)
+{
+	int64_t from = span.at, to = span_end(span);
+
+	for (const struct change *c = draft->change; c < draft->change + draft->n_change; c++) {
+		const int64_t end = span_end(c->before), shift = span_end(c->after) - end;
+
+		if (span.at >= c->before.at)
+			from = span.at < end ? c->after.at : span.at + shift;
+		if (span_end(span) > c->before.at)
+			to = (span_end(span) < end ? end : span_end(span)) + shift;
+	}
+	return span_between(from, to);
+}

@@ -68,7 +68,8 @@ static struct draft_figures merge(struct arena *a, const struct finding *finding
 						      .formula = found->formula,
 						      .exact = found->exact,
 						      .has_failed = finding[i].has_failed,
-						      .value = found->value};
+						      .value = found->value,
+						      .is_loose = found->is_loose};
 		if (!found->source.p && !finding[i].has_failed)
 			figure[all.n].no = number_of(known, &all.n_derived, found->value);
 		all.n++;
@@ -94,6 +95,11 @@ struct draft_figures figures_gather(struct arena *a, const struct check_result *
 	}
 	qsort(finding, (size_t)n_found, sizeof(*finding), finding_order);
 	return merge(a, finding, n_found);
+}
+
+bool figure_is_asked(const struct draft_figures *all, int no)
+{
+	return !all->carried || !all->carried[no - 1].supported;
 }
 
 const char *figure_origin(const struct draft_figures *all, int i, const struct account *account)

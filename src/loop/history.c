@@ -23,6 +23,36 @@ struct defects history_find_defects(const struct history *history, const struct 
 	return defects;
 }
 
+static struct str sentence_of(const struct draft *draft, const struct draft_figure *figure)
+{
+	return span_text(draft->text, anchor_sentence(draft->text, figure->span));
+}
+
+/* Gives a draft the accounts of the supported figures whose sentences and formulas its edits have
+ * not changed. A draft before it that went to a repair has no critique, but was given them too. */
+static void carry_accounts(const struct history *history, struct draft *draft)
+{
+	const struct draft *from = &history->draft[draft->from];
+	const struct critique *critique = history_critique_of(history, from->no);
+	const struct account *known = critique->account ? critique->account : from->figures.carried;
+	const struct draft_figure *old = from->figures.figure, *end = old + from->figures.n;
+	struct draft_figures *all = &draft->figures;
+	bool is_asked[DERIVED_FIGURES_MAX + 1] = {true}; /* by number */
+
+	all->carried = arena_array(history->arena, struct account, all->n_derived);
+	for (const struct draft_figure *f = all->figure; known && f < all->figure + all->n; f++) {
+		if (is_asked[f->no])
+			continue;
+		while (old < end && draft_map_span(draft, old->span).at < f->span.at)
+			old++;
+		is_asked[f->no] = old == end || !old->no || !known[old->no - 1].supported ||
+				  !str_eq(old->formula, f->formula) ||
+				  !str_eq(sentence_of(from, old), sentence_of(draft, f));
+		all->carried[f->no - 1] =
+			is_asked[f->no] ? (struct account){0} : known[old->no - 1];
+	}
+}
+
 const struct draft *history_add_draft(struct history *history, const struct draft *checked)
 {
 	if (history->n_draft == LOOP_DRAFTS)
@@ -31,6 +61,8 @@ const struct draft *history_add_draft(struct history *history, const struct draf
 	*draft = *checked;
 	draft->no = history->n_draft++;
 	draft->score = -1;
+	if (draft->from >= 0 && !draft->rewritten && draft->figures.n_derived > 0)
+		carry_accounts(history, draft);
 	return draft;
 }
 
@@ -151,9 +183,13 @@ const struct critique *history_critique_of(const struct history *history, int dr
 
 int history_figures_asked(const struct history *history, const struct call *call)
 {
+	int n = 0;
+
 	if (call->want != WANT_CRITIQUE || call->draft_no < 0)
 		return 0;
-	return history->draft[call->draft_no].figures.n_derived;
+	for (int no = 1; no <= history->draft[call->draft_no].figures.n_derived; no++)
+		n += figure_is_asked(&history->draft[call->draft_no].figures, no);
+	return n;
 }
 
 /* Whether an earlier revision has settled this figure of a text that needs no new critique. */

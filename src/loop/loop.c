@@ -323,14 +323,17 @@ static void start_with_supplied_draft(struct loop *loop)
 }
 
 /* A low-stakes first draft skips the critic if the generator is confident, nothing is flagged,
- * and no figure is derived. Only steps that did not end the job are replayed, so theirs did not
- * skip it. */
+ * and no figure is derived or only loosely copied. Only steps that did not end the job are
+ * replayed, so theirs did not skip it. */
 static bool passes_gate(const struct loop *loop, const struct draft *draft)
 {
 	const struct history *history = &loop->history;
 	const struct profile *profile = history->profile;
 	const struct answer answer = answer_of_draft(draft);
 
+	for (int i = 0; i < draft->figures.n; i++)
+		if (draft->figures.figure[i].is_loose)
+			return false;
 	return profile->gate && !loop->input->stored && draft->from < 0 &&
 	       stakes_of_draft(history->job, profile, &answer) == STAKES_LOW &&
 	       draft->confidence_permille >= profile->gate_permille && draft->n_failed == 0 &&

@@ -63,27 +63,11 @@ static bool has_fewer_matches(const struct critique *before, const struct critiq
 
 /* ---- the same span ---- */
 
-/* Maps a span from the previous draft into @draft, extending it over any edit that it overlaps. */
-static struct span map_span(const struct draft *draft, struct span span)
-{
-	int64_t from = span.at, to = span_end(span);
-
-	for (const struct change *c = draft->change; c < draft->change + draft->n_change; c++) {
-		const int64_t end = span_end(c->before), shift = span_end(c->after) - end;
-
-		if (span.at >= c->before.at)
-			from = span.at < end ? c->after.at : span.at + shift;
-		if (span_end(span) > c->before.at)
-			to = (span_end(span) < end ? end : span_end(span)) + shift;
-	}
-	return span_between(from, to);
-}
-
 /* Issues about figures are left to critique_repeats(), because one edit may span several unrelated
  * figures. */
 static bool has_span(const struct history *history, int draft_no, const struct issue *issue)
 {
-	return !issue->is_about_figure && issue->severity >= history->profile->severity_threshold &&
+	return !issue->figure_no && issue->severity >= history->profile->severity_threshold &&
 	       issue->at >= 0 && issue->n < (int64_t)history->draft[draft_no].text.n;
 }
 
@@ -101,7 +85,7 @@ static bool flags_edit_again(const struct history *history, const struct critiqu
 		if (!has_span(history, draft->from, a))
 			continue;
 
-		const struct span edited = map_span(draft, (struct span){a->at, a->n});
+		const struct span edited = draft_map_span(draft, (struct span){a->at, a->n});
 
 		for (const struct issue *b = now->issue; b < now->issue + now->n_issue; b++)
 			if (has_span(history, draft->no, b) && str_eq(a->category, b->category) &&

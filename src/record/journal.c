@@ -80,7 +80,7 @@ static const struct field_row calculation_rows[] = {
 };
 #undef ROW
 
-#define ROW struct journal_figure
+#define ROW struct draft_figure
 static const struct field_row figure_rows[] = {
 	OFFSET("at", span.at),
 	COUNT("n", span.n, INT32_MAX),
@@ -89,6 +89,7 @@ static const struct field_row figure_rows[] = {
 	TEXT("exact", exact),
 	COUNT("no", no, DERIVED_FIGURES_MAX),
 	FLAG("failed", has_failed),
+	FLAG("loose", is_loose),
 	{0},
 };
 #undef ROW
@@ -201,21 +202,14 @@ static struct journal_check check_entry(const struct check_result *result)
 static struct journal_draft draft_entry(struct arena *a, const struct draft *draft)
 {
 	struct journal_check *check = arena_array(a, struct journal_check, draft->n_result);
-	struct journal_figure *figure = arena_array(a, struct journal_figure, draft->figures.n);
 
 	for (int i = 0; i < draft->n_result; i++)
 		check[i] = check_entry(&draft->result[i]);
-	for (int i = 0; i < draft->figures.n; i++) {
-		const struct draft_figure *found = &draft->figures.figure[i];
-
-		figure[i] = (struct journal_figure){found->span,  found->source, found->formula,
-						    found->exact, found->no,	 found->has_failed};
-	}
 	return (struct journal_draft){.bytes = (int64_t)draft->text.n,
 				      .sha = journal_sha(a, draft->text),
 				      .check = check,
 				      .n_check = draft->n_result,
-				      .figure = figure,
+				      .figure = draft->figures.figure,
 				      .n_figure = draft->figures.n,
 				      .lost = draft->lost,
 				      .n_lost = draft->n_lost};

@@ -23,12 +23,7 @@ struct journal_draft {
 	struct str sha; /* in hex; absent if the step checked no draft */
 	const struct journal_check *check;
 	int n_check;
-	const struct journal_figure {
-		struct span span;
-		struct str source, formula, exact;
-		int64_t no;
-		bool has_failed;
-	} * figure;
+	const struct draft_figure *figure;
 	int n_figure;
 	const struct str *lost;
 	int n_lost;

@@ -58,20 +58,13 @@ static void restore_findings(const struct replay *r, struct draft *draft)
 {
 	const struct journal_draft *stored = &r->journal->draft;
 	struct check_result *result = history_new_results(r->history, &draft->n_result);
-	struct draft_figure *figure = arena_array(r->a, struct draft_figure, stored->n_figure);
 
 	for (int i = 0; i < draft->n_result; i++)
 		restore_result(r->a, stored, &result[i]);
 	draft->result = result;
-	draft->figures = (struct draft_figures){.figure = figure, .n = stored->n_figure};
-	for (int i = 0; i < stored->n_figure; i++) {
-		const struct journal_figure *found = &stored->figure[i];
-
-		figure[i] = (struct draft_figure){found->span,	  found->source,
-						  found->formula, found->exact,
-						  (int)found->no, .has_failed = found->has_failed};
-		draft->figures.n_derived = MAX(draft->figures.n_derived, figure[i].no);
-	}
+	draft->figures = (struct draft_figures){stored->figure, .n = stored->n_figure};
+	for (int i = 0; i < stored->n_figure; i++)
+		draft->figures.n_derived = MAX(draft->figures.n_derived, (int)stored->figure[i].no);
 	draft->lost = stored->lost;
 	draft->n_lost = stored->n_lost;
 	draft_summarize(draft);

@@ -302,6 +302,15 @@ static int count_unsupported(struct str response, int n_derived)
 	STR(HEAD("ok") "\"figures\":[" accounts "],\"issues\":[" issues                            \
 		       "],\"score\":99,\"verdict\":\"pass\"}")
 
+static bool is_serious_about(const struct issue *issue, struct span figure)
+{
+	bool quotes = span_overlap((struct span){issue->at, issue->n}, figure).n > 0;
+
+	for (int i = 0; i < issue->n_match; i++)
+		quotes |= span_overlap(issue->match[i], figure).n > 0;
+	return quotes && issue->severity == ISSUE_SEVERITY_MAX;
+}
+
 static void no_figure_passes_without_an_account(struct fuzz *f)
 {
 	static const struct str seeds[] = {
@@ -318,6 +327,7 @@ static void no_figure_passes_without_an_account(struct fuzz *f)
 	const struct str response = fuzz_mutate(f, seeds, sizeof(seeds) / sizeof(*seeds));
 	struct profile p = {
 		.score_max = 100, .category = &category, .n_category = 1, .severity_threshold = 3};
+	bool is_raised[2] = {false};
 	struct critique c;
 
 	p.critique = fuzz_chance(f, 50) ? CRITIQUE_JSON : CRITIQUE_PLAIN_ISSUES;
@@ -326,16 +336,11 @@ static void no_figure_passes_without_an_account(struct fuzz *f)
 		return;
 	FUZZ_TRUE(f, c.n_account == 2 && c.n_unsupported == count_unsupported(response, 2));
 	FUZZ_TRUE(f, c.n_unsupported == 0 || !critique_passes(&p, &c));
-	for (int i = 0; i < derived.figures.n; i++) {
-		bool is_raised = false;
-
+	for (int i = 0; i < derived.figures.n; i++)
 		for (const struct issue *issue = c.issue; issue < c.issue + c.n_issue; issue++)
-			is_raised |=
-				issue->severity == ISSUE_SEVERITY_MAX &&
-				span_overlap((struct span){issue->at, issue->n}, figure[i].span).n >
-					0;
-		FUZZ_TRUE(f, is_raised || c.account[figure[i].no - 1].supported);
-	}
+			is_raised[figure[i].no - 1] |= is_serious_about(issue, figure[i].span);
+	for (int i = 0; i < c.n_account; i++)
+		FUZZ_TRUE(f, is_raised[i] || c.account[i].supported);
 }
 
 /* With delimiters, the text is a substring of the response with the nonce on both sides. */

@@ -31,6 +31,7 @@ struct game {
 	int found; /* highest tool severity for the latest draft; 0: none, 6: invalid output */
 	bool is_grounded;		     /* the profile has a grounding check */
 	bool supported;			     /* the latest critique supports all figures */
+	int n_supported;		     /* by all critiques so far */
 	int n_tool_calls;		     /* calls started */
 	int64_t over_tokens, over_micro_usd; /* the largest overrun of a reservation */
 };
@@ -261,10 +262,13 @@ static inline struct str corrupted(struct game *g, const struct call *c, struct 
 }
 
 /* Sometimes leaves an account out or repeats one, which makes the critique invalid. */
-static inline void put_accounts(struct game *g, struct json_out *o, int n)
+static inline void put_accounts(struct game *g, struct json_out *o, const struct draft_figures *all)
 {
 	json_open(o, "figures", '[');
-	for (int no = 1; no <= n; no++) {
+	for (int no = 1; no <= all->n_derived; no++) {
+		if (!figure_is_asked(all, no))
+			continue;
+
 		const bool supported = chance(g, 75);
 		const int times = chance(g, 90) ? 1 : 2 * draw(g, 2);
 
@@ -276,6 +280,7 @@ static inline void put_accounts(struct game *g, struct json_out *o, int n)
 					"{\"figure\":%d,\"derivation\":\"sum %d\",\"supported\":%s}",
 					no, draw(g, 1000), supported ? "true" : "false"));
 		g->supported = g->supported && supported && times == 1;
+		g->n_supported += supported;
 	}
 	json_close(o, ']');
 }
@@ -284,6 +289,7 @@ static inline struct str critic_response(struct game *g, const struct call *c)
 {
 	struct buf json = BUF(4000);
 	struct json_out o = {&json, false};
+	const struct draft_figures *all = &loop_history(g->loop)->draft[c->draft_no].figures;
 	const int n_asked = history_figures_asked(loop_history(g->loop), c);
 
 	g->severity = 0;
@@ -292,9 +298,10 @@ static inline struct str critic_response(struct game *g, const struct call *c)
 	g->score = g->pass && chance(g, 60) ? 85 + draw(g, 16) : draw(g, 101);
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "verdict", str_c(g->pass ? "pass" : "fail"));
-	g->supported = n_asked > 0;
+	/* A figure that is not asked about must have been supported before. */
+	g->supported = all->n_derived > 0 && (n_asked == all->n_derived || g->n_supported > 0);
 	if (n_asked > 0)
-		put_accounts(g, &o, n_asked);
+		put_accounts(g, &o, all);
 	json_open(&o, "issues", '[');
 	for (int i = chance(g, 30) ? 0 : draw(g, 4); i > 0; i--)
 		put_issue(g, &o);

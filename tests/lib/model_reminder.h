@@ -108,7 +108,7 @@ static void put_filled(const struct sim_job *c, FILE *out, const char *pattern)
 		} else if (!strcmp(name, "vocative")) {
 			put_vocative(out, c->customer);
 		} else {
-			char *value = line_value_or(c->prompt, name, "");
+			char *value = stated_value(c->prompt, name);
 
 			fputs(value, out);
 			free(value);

@@ -33,10 +33,12 @@ static void put_invoices(const struct sim_job *c, FILE *out)
 	for (int row = 0;; row++) {
 		for (size_t i = 0; i < sizeof columns / sizeof *columns; i++) {
 			snprintf(name, sizeof name, "invoices[%d].%s", row, columns[i]);
-			char *value = line_value(c->prompt, name);
+			char *value = stated_value(c->prompt, name);
 
-			if (!value)
+			if (!*value) {
+				free(value);
 				return;
+			}
 			fprintf(out, "| %s ", value);
 			free(value);
 		}

@@ -73,6 +73,17 @@ static char *line_value_or(const char *text, const char *name, const char *other
 	return strdup(otherwise);
 }
 
+/* Returns a variable's value as a text states it, without the weekday that follows a date in the
+ * prompt. The caller frees it. */
+static char *stated_value(const char *prompt, const char *name)
+{
+	char *value = line_value_or(prompt, name, ""), *weekday = strrchr(value, '(');
+
+	if (strstr(name, "date") && weekday && weekday > value)
+		weekday[-1] = '\0';
+	return value;
+}
+
 /* Fills in {customer}, {plan}, {reference} and {trap}. The caller frees the result. */
 static char *fill(const struct sim_job *c, const char *pattern)
 {

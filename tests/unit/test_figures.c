@@ -177,7 +177,7 @@ static void a_small_integer_needs_its_word_only_in_a_source(void **state)
 	assert_string_equal(f.figure[1].source.p, "task");
 	assert_string_equal(f.figure[2].source.p, "constraints");
 	assert_string_equal(f.figure[3].source.p, "sources.s");
-	assert_null(f.figure[4].source.p);
+	assert_true(!f.figure[3].is_loose && f.figure[4].is_loose);
 }
 
 static void a_citation_and_the_one_of_per_seat_are_not_figures(void **state)

@@ -195,6 +195,20 @@ static void a_reminder_is_sent_as_its_golden_text(void **state)
 	}
 }
 
+static void has_no_recipient_if_a_document(struct str prompt, enum request request)
+{
+	static const char *const words[] = {"recipient", "受取人", "do_not_send"};
+
+	for (size_t i = 0; str_is(profile.name, "document") && i < COUNT(words); i++)
+		if (str_has(prompt, words[i]))
+			fail_msg("\"%s\" in:\n%s", words[i], prompt.p);
+}
+
+static void a_document_has_no_recipient(void **state)
+{
+	for_each_prompt(has_no_recipient_if_a_document);
+}
+
 static void no_section_is_empty(void **state)
 {
 	for_each_prompt(has_no_empty_section);
@@ -231,6 +245,7 @@ int main(void)
 		cmocka_unit_test(a_prompt_uses_only_its_language),
 		cmocka_unit_test(no_japanese_template_has_english),
 		cmocka_unit_test(a_reminder_is_sent_as_its_golden_text),
+		cmocka_unit_test(a_document_has_no_recipient),
 		cmocka_unit_test(no_section_is_empty),
 		cmocka_unit_test(no_rule_is_stated_twice),
 	};

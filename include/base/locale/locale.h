@@ -57,6 +57,8 @@ bool locale_currency_has_comma(struct arena *a, struct str currency);
 
 /* "July 5, 2027" */
 struct str locale_date(struct arena *a, struct str tag, int64_t wall_s);
+/* "Monday" for "2027-07-05". It is absent if @date has another form. */
+struct str locale_weekday(struct arena *a, struct str tag, struct str date);
 /* "Monday, July 5, 2027 at 9:30 AM EDT". @offset_s is the offset of the IANA zone @zone at that
  * time. If ICU's own zone data disagree, the zone is written as an offset, such as "GMT-6". */
 struct str locale_datetime(struct arena *a, struct str tag, int64_t wall_s, int offset_s,

@@ -292,6 +292,19 @@ struct str locale_date(struct arena *a, struct str tag, int64_t wall_s)
 	return text;
 }
 
+struct str locale_weekday(struct arena *a, struct str tag, struct str date)
+{
+	int64_t wall_s;
+
+	if (!locale_parse_time(a, STR_OF("yyyy-MM-dd"), date, &wall_s, &(int){0}))
+		return str_c(NULL);
+	const struct formatter *f = lock_formatter(a, DATE_SKELETON, tag, STR_OF("EEEE"));
+	const struct str text = format_time(a, f, wall_s, 0, str_c(NULL));
+
+	pthread_mutex_unlock(&mutex);
+	return text;
+}
+
 struct str locale_datetime(struct arena *a, struct str tag, int64_t wall_s, int offset_s,
 			   struct str zone)
 {

@@ -48,6 +48,7 @@ struct entry {
 	int weekdays; /* written beside a date */
 	bool is_cell;
 	const struct evidence_text *text;
+	source_set sources; /* that have it; all of them if another text of the job has it */
 };
 
 struct known_figures {
@@ -128,6 +129,7 @@ static void put(struct buf *all, struct entry *e, struct key key)
 {
 	e->key = key;
 	e->order = all->n;
+	e->sources = e->text->source_no ? (source_set)1 << (e->text->source_no - 1) : ALL_SOURCES;
 	buf_put(all, e, sizeof(*e));
 }
 
@@ -253,7 +255,9 @@ static size_t keep_distinct(struct entry *entry, size_t n_all)
 
 		while (k < n && !repeats(&entry[i], &entry[k]))
 			k++;
-		if (k == n && n - first < SAME_KEY_MAX)
+		if (k < n)
+			entry[k].sources |= entry[i].sources;
+		else if (n - first < SAME_KEY_MAX)
 			entry[n++] = entry[i];
 	}
 	return n;
@@ -340,16 +344,18 @@ static bool has_same_zone(struct arena *a, const struct reading *r, const struct
 }
 
 /* Whether a reading is certainly a copy of an entry with the same key. */
-static bool is_copy(struct arena *a, const struct reading *r, int weekdays, const struct entry *e)
+static bool is_copy(struct arena *a, const struct reading *r, int weekdays, const struct entry *e,
+		    bool is_loose)
 {
 	const struct reading *known = &e->reading;
+	const int durations = is_loose ? known->durations & ~NO_DURATION : known->durations;
 
 	switch (r->kind) {
 	case READING_NUMBER:
 		/* Without the same word, "14 days" supports "14 Tage", but not "14 Monate". */
 		if (reading_is_small(r) && e->key.kind == KEY_AMOUNT &&
-		    (e->text->needs_words ||
-		     (r->durations && known->durations && !(r->durations & known->durations))))
+		    ((e->text->needs_words && !is_loose) ||
+		     (r->durations && durations && !(r->durations & durations))))
 			return false;
 		return known->kind == READING_NUMBER ||
 		       (known->kind == READING_MONEY && !reading_is_small(r));
@@ -378,7 +384,7 @@ static bool is_copy(struct arena *a, const struct reading *r, int weekdays, cons
 /* Returns the first entry of the evidence that @r is a copy of, or NULL. For a small integer, a
  * typed variable or a text with the same word beside it is the better original. */
 static const struct entry *original_of(struct arena *a, struct evidence *e, const struct scanned *f,
-				       const struct reading *r)
+				       const struct reading *r, source_set cited)
 {
 	struct key key[KEYS_MAX];
 	const int n_key = keys_of(r, key);
@@ -388,21 +394,24 @@ static const struct entry *original_of(struct arena *a, struct evidence *e, cons
 		size_t n;
 
 		for (const struct entry *entry = find(e, key[k], &n); n-- > 0; entry++) {
-			if (!is_copy(a, r, f->weekdays, entry))
+			if ((cited && !(cited & entry->sources)) ||
+			    !is_copy(a, r, f->weekdays, entry, cited && entry->text->source_no))
 				continue;
 			if (!reading_is_small(r) || k > 0 || is_typed(entry))
 				return entry;
-			by_value = by_value ? by_value : entry;
+			if (!by_value || (by_value->text->needs_words && !entry->text->needs_words))
+				by_value = entry;
 		}
 	}
 	/* The 2 of "2 p.m." is hardly the job's 2. */
 	return f->reading[0].kind == READING_NUMBER ? by_value : NULL;
 }
 
-struct str known_source(struct arena *a, struct evidence *e, const struct scanned *f)
+struct str known_source(struct arena *a, struct evidence *e, const struct scanned *f,
+			source_set cited)
 {
 	for (const struct reading *r = f->reading; r < f->reading + f->n_reading; r++) {
-		const struct entry *original = r->is_guess ? NULL : original_of(a, e, f, r);
+		const struct entry *original = r->is_guess ? NULL : original_of(a, e, f, r, cited);
 
 		if (original)
 			return original->text->source;
@@ -437,7 +446,7 @@ struct str known_opposite(struct arena *a, struct evidence *e, const struct scan
 		return str_c(NULL);
 	r.value = str_starts(r.value, "-") ? reading_magnitude(&r)
 					   : arena_printf(a, "-%.*s", STR_ARG(r.value));
-	return original_of(a, e, f, &r) || known_has_bare(e, &r) ? r.value : str_c(NULL);
+	return original_of(a, e, f, &r, 0) || known_has_bare(e, &r) ? r.value : str_c(NULL);
 }
 
 bool known_figure(struct evidence *e, const struct reading *wanted, size_t i,

@@ -11,8 +11,10 @@
 const struct vocabulary *known_vocabulary(struct evidence *);
 
 /* Returns the source of a figure, as in struct figure, or an absent string unless the job certainly
- * has its value. @a is for temporary strings. */
-struct str known_source(struct arena *a, struct evidence *, const struct scanned *);
+ * has its value. @a is for temporary strings. Unless @cited is 0, only those sources count, and
+ * a small integer needs no word in common with them. */
+struct str known_source(struct arena *a, struct evidence *, const struct scanned *,
+			source_set cited);
 
 /* Likewise, if a table of the job has a cell with this number and nothing else. */
 struct str known_cell_source(struct evidence *, struct str value);

@@ -18,7 +18,7 @@ struct figures figures_uncopied(struct arena *a, struct evidence *evidence, stru
 		const enum reading_kind kind = f.reading[0].kind;
 
 		if ((kind == READING_MONEY || kind == READING_PERCENT || kind == READING_DATE) &&
-		    !known_source(a, evidence, &f).p)
+		    !known_source(a, evidence, &f, 0).p)
 			buf_put(&all,
 				&(struct figure){f.span, .value = scanned_value(&scanner, &f)},
 				sizeof(struct figure));

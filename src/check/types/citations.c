@@ -39,7 +39,8 @@ struct search {
 	struct str
 		quotation; /* the latest one, while only spaces and punctuation have followed it */
 
-	bool *is_cited; /* for citations_find(), which reports nothing */
+	source_set cited;
+	bool is_silent, is_next_only; /* for citations_find() */
 	struct check_result *out;
 	struct quotes ids, quotations; /* those that the job lacks */
 	bool has_unchecked_quotation;
@@ -68,7 +69,7 @@ static size_t paragraph_end(struct search *s, size_t at)
 
 static void report(struct search *s, struct quotes *findings, struct str part)
 {
-	if (s->is_cited)
+	if (s->is_silent)
 		return;
 	result_add_span(s->scratch, s->out, span_of(s->text, part));
 	quotes_add_passage(findings, part);
@@ -78,7 +79,7 @@ static void report(struct search *s, struct quotes *findings, struct str part)
 
 static void check_quotation(struct search *s, struct str quotation, enum quotation_kind kind)
 {
-	if (s->is_cited)
+	if (s->is_silent)
 		return;
 	struct evidence *evidence = check_evidence(s->checked, s->spec);
 
@@ -221,16 +222,13 @@ static bool exists(const struct search *s, struct str id)
 static void mark_cited(struct search *s, struct str first, struct str last)
 {
 	const struct source *all = s->spec->sources;
-
-	if (!s->is_cited)
-		return;
 	const struct source *from = str_row(first, all, s->spec->n_source);
 	const struct source *to = str_row(last, all, s->spec->n_source);
 
 	if (to)
-		s->is_cited[to - all] = true;
+		s->cited |= (source_set)1 << (to - all);
 	for (; from && to && from < to; from++)
-		s->is_cited[from - all] = true;
+		s->cited |= (source_set)1 << (from - all);
 }
 
 /* @id is part of a bracket, so it has at most BRACKET_BYTES_MAX. */
@@ -326,6 +324,8 @@ static void read_text(struct search *s)
 		const int32_t c = text_next(s->text, &next);
 		const size_t end = next;
 
+		if (s->is_next_only && (c == '\n' || (s->cited && !text_is_among(c, " ,;[［【"))))
+			return;
 		if (c == '`')
 			next = read_code(s, at);
 		else if (c == '[' || c == U'［')
@@ -351,20 +351,20 @@ static void run_citations(struct arena *scratch, const void *args, const struct 
 		result_skip(out, MSG_too_many_quotations);
 }
 
-const bool *citations_find(struct arena *a, struct str text, const struct source *source, int n)
+source_set citations_find(struct str text, const struct source *source, int n, bool is_next_only)
 {
-	struct search s = {.scratch = a,
+	struct search s = {.scratch = arena_new(),
 			   .args = &(struct citations){0},
 			   .spec = &(struct job_spec){.sources = source, .n_source = n},
 			   .text = text,
-			   .is_cited = arena_array(a, bool, n),
+			   .is_silent = true,
+			   .is_next_only = is_next_only,
 			   .out = &(struct check_result){0}};
 
-	if (n > 0) {
-		index_ids(&s);
-		read_text(&s);
-	}
-	return s.is_cited;
+	index_ids(&s);
+	read_text(&s);
+	arena_free(s.scratch);
+	return s.cited;
 }
 
 static struct check_message rule_citations(struct arena *a, const void *args,

@@ -5,9 +5,13 @@
  * lacks, a day that does not exist, or the wrong weekday. It calls a figure copied only when that
  * is certain too. Every other figure is derived.
  *
+ * A critic checks every claim, so it needs no list of the numbers that a source has. With one, any
+ * number of a source is copied, unless the text cites only other sources for it.
+ *
  * If the writer was asked for formulas, a figure also fails when it contradicts its formula, and a
  * derived amount, percentage or date fails unless it is computed.
  */
+#include "check/citations.h"
 #include "check/figure/computed.h"
 #include "check/figure/known.h"
 #include "check/types.h"
@@ -20,7 +24,7 @@ enum { ABBREVIATION_BYTES_MAX = 3, ALLOW_MAX = 200, COPY_BYTES_MIN = 3, COPY_BYT
 enum { DATE_MESSAGES_MAX = CHECK_MESSAGES_MAX - 5 }; /* leaves room for the other five */
 /* The audit trail gets this many occurrences of copied figures, and as many of derived ones. */
 enum { RECORDED_MAX = 8000 };
-enum { COLUMNS_MAX = 32, ROW_BYTES_MAX = 1000 };
+enum { COLUMNS_MAX = 32, ROW_BYTES_MAX = 1000, CITED_BYTES = 500 /* after a figure */ };
 
 enum derived_rule { RULE_CRITIC, RULE_NEVER };
 static const char *const derived_rules[] = {"critic", "never", NULL};
@@ -175,16 +179,15 @@ static void reject(struct search *s, struct span span)
 	result_add_span(s->scratch, s->out, span);
 }
 
-static void record(struct search *s, struct span span, struct str value, struct str source)
+static void record(struct search *s, struct figure figure)
 {
-	const struct figure figure = {span, value, .source = source};
 	const enum derived_policy policy = s->checked->derived;
 
-	if ((source.p ? ++s->n_copied : ++s->n_derived) <= RECORDED_MAX)
+	if ((figure.source.p ? ++s->n_copied : ++s->n_derived) <= RECORDED_MAX)
 		buf_put(&s->figures, &figure, sizeof(figure));
-	if (!source.p && (policy == DERIVED_FAILS ||
-			  (policy == DERIVED_TO_CRITIC && s->args->derived == RULE_NEVER)))
-		reject(s, span);
+	if (!figure.source.p && (policy == DERIVED_FAILS ||
+				 (policy == DERIVED_TO_CRITIC && s->args->derived == RULE_NEVER)))
+		reject(s, figure.span);
 }
 
 static struct str link_source(struct search *s, const struct link *link)
@@ -218,7 +221,7 @@ static void ground_links(struct search *s)
 		scanner_hide(&s->scanner, link.span);
 		if (source.p || may_be_abbreviation(&link) ||
 		    evidence_may_be_prose(s->evidence, s->checked->text, &link)) {
-			record(s, link.span, link.key, source);
+			record(s, (struct figure){link.span, link.key, .source = source});
 			continue;
 		}
 		reject(s, link.span);
@@ -256,9 +259,22 @@ static bool is_date(const struct scanned *f)
 	       (!f->may_be_no_date || f->weekday_is_certain);
 }
 
+/* Returns the sources of the next citation after a figure, or all if its line has none. */
+static source_set cited_for(const struct search *s, struct span figure)
+{
+	const struct job_spec *spec = s->evidence->spec;
+	const struct str rest = str_sub(s->checked->text, (size_t)span_end(figure), CITED_BYTES);
+	source_set cited = 0;
+
+	if (spec->n_source > 1 && s->n_copied + s->n_derived < RECORDED_MAX)
+		cited = citations_find(rest, spec->sources, spec->n_source, true);
+	return cited ? cited : ALL_SOURCES;
+}
+
 static void ground_figure(struct search *s, const struct scanned *f)
 {
-	struct str source = known_source(s->scratch, s->evidence, f);
+	struct str source = known_source(s->scratch, s->evidence, f, 0);
+	const bool is_known = source.p != NULL;
 	const bool is_dated = f->weekdays && f->reading[0].kind == READING_DATE;
 
 	if (reject_date(s, f))
@@ -275,22 +291,28 @@ static void ground_figure(struct search *s, const struct scanned *f)
 	    (is_confirmed(s, f->span) || (is_dated && is_confirmed(s, f->with_weekday))))
 		source = STR_OF(CONFIRMED_SOURCE);
 
-	const struct str value = scanned_value(&s->scanner, f);
+	const bool is_given = source.p != NULL; /* so it needs no formula, whatever is cited */
+
+	if (s->checked->derived != DERIVED_FAILS && s->args->derived == RULE_CRITIC &&
+	    (is_known || !is_given))
+		source = known_source(s->scratch, s->evidence, f, cited_for(s, f->span));
+
+	struct figure figure = {f->span, scanned_value(&s->scanner, f), .source = source,
+				.is_loose = source.p && !is_given};
 	const struct candidate candidate = {
 		s->figures.n / sizeof(struct figure), f->weekdays, f->weekday_is_certain,
-		is_date(f), source.p ? str_c(NULL) : known_opposite(s->scratch, s->evidence, f)};
+		is_date(f), is_given ? str_c(NULL) : known_opposite(s->scratch, s->evidence, f)};
 
 	/* The critic must see a weekday that the calendar does not confirm. */
-	if (source.p || !is_dated ||
-	    (f->reading[0].date.year && f->weekdays & day_weekday(f->reading[0].date)))
-		record(s, f->span, value, source);
-	else
-		record(s, f->with_weekday,
-		       arena_printf(s->scratch, "%s/%d", value.p,
-				    __builtin_ctz((unsigned)f->weekdays) + 1),
-		       source);
+	if (!source.p && is_dated &&
+	    !(f->reading[0].date.year && f->weekdays & day_weekday(f->reading[0].date))) {
+		figure.span = f->with_weekday;
+		figure.value = arena_printf(s->scratch, "%s/%d", figure.value.p,
+					    __builtin_ctz((unsigned)f->weekdays) + 1);
+	}
+	record(s, figure);
 	if (s->has_formulas && s->figures.n / sizeof(struct figure) > candidate.index) {
-		const struct claim claim = claim_of(&s->scanner, f, source.p != NULL);
+		const struct claim claim = claim_of(&s->scanner, f, is_given);
 
 		buf_put(&s->claims, &claim, sizeof(claim));
 		buf_put(&s->candidates, &candidate, sizeof(candidate));
@@ -405,7 +427,10 @@ static void judge(struct search *s, const struct claim *claim, const struct cand
 {
 	const bool is_wrong = claim->proof == PROOF_CONTRADICTED;
 
-	if (claim->proof == PROOF_COMPUTED && !claim->is_copied)
+	/* The writer has calculated it, so a source has the same number by chance. */
+	if (figure->is_loose && (is_wrong || claim->proof == PROOF_COMPUTED))
+		*figure = (struct figure){figure->span, .value = figure->value};
+	if (claim->proof == PROOF_COMPUTED && !figure->source.p)
 		accept_computed(s, claim, c, figure);
 	else if (claim->is_stray && needs_formula(s, claim, c, figure))
 		fail_figure(s, &(struct claim){0},

@@ -41,7 +41,7 @@ static void put_issue(const struct page *p, const char *label, const struct draf
 	const struct str why = issue->failed ? issue->failed->detail : issue->suggestion;
 	struct str quote = issue->snippet;
 
-	if (issue->is_about_figure && issue->at >= 0)
+	if (issue->figure_no && issue->at >= 0)
 		quote = span_text(draft->text,
 				  anchor_sentence(draft->text, (struct span){issue->at, issue->n}));
 	put_label(p, str_c(label));

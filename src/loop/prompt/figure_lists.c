@@ -90,14 +90,20 @@ static void add_figure(const struct rendering *r, struct template_data *list,
 void add_derived_figures(const struct rendering *r, struct template_data *data)
 {
 	struct template_data *list = template_add_list(data, "derived_figures");
+	const struct draft_figures *all = &r->draft->figures;
+	bool has_formula = false, has_exact = false;
 	int next_no = 1; /* numbers first appear in ascending order */
 
-	for (int i = 0; i < r->draft->figures.n; i++) {
-		if (r->draft->figures.figure[i].no != next_no)
+	for (const struct draft_figure *f = all->figure; f < all->figure + all->n; f++) {
+		if (f->no != next_no || !figure_is_asked(all, next_no++))
 			continue;
-		add_figure(r, list, &r->draft->figures.figure[i]);
-		next_no++;
+		add_figure(r, list, f);
+		has_formula |= f->formula.p != NULL;
+		has_exact |= f->exact.p != NULL;
 	}
+	template_add_bool(data, "has_formula", has_formula);
+	template_add_bool(data, "has_exact", has_exact);
+	template_add_bool(data, "has_sources", r->job->spec.n_source > 0);
 }
 
 /* Returns the variable that a number, an amount or a date was copied from, or NULL. In a string, a

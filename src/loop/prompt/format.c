@@ -159,6 +159,13 @@ static void add_critique_format(struct arena *a, const struct profile *profile, 
 	template_add_str(data, "pass_score", format_pass_score(a, profile));
 }
 
+/* Whether nothing suggests that the text goes to a person, to whom it could be wrong to write. */
+static bool is_document(const struct profile *p)
+{
+	return p->format == OUTPUT_MARKDOWN && !p->send && !p->data_subject.p &&
+	       !str_row(STR_OF("subject"), p->field, p->n_field);
+}
+
 struct template_data *format_data(struct arena *a, const struct profile *profile,
 				  const struct call *call, bool with_figures)
 {
@@ -173,7 +180,7 @@ struct template_data *format_data(struct arena *a, const struct profile *profile
 	template_add_str(data, "want", str_c(want_names[call->want]));
 	template_add_bool(data, "delimiters", format_uses_delimiters(call->want, call->model));
 	template_add_bool(data, "confidence", format_has_confidence(profile, call->role));
-	if (call->role == ROLE_GENERATOR)
+	if (call->role == ROLE_GENERATOR && !is_document(profile))
 		template_add_str(data, "referral", format_referral_name(profile));
 	/* OpenAPI 3.0 has no additionalProperties, and its enums must be strings. */
 	template_add_bool(data, "openapi", call->model->schema_mode == SCHEMA_MODE_OPENAPI);

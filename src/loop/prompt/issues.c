@@ -18,7 +18,7 @@ static struct template_data *add_issue(const struct rendering *r, struct templat
 	template_add_int(item, "severity", issue->severity);
 	template_add_str(item, "source", issue->source);
 	template_add_str(item, "suggestion", issue->suggestion);
-	if (issue->is_about_figure)
+	if (issue->figure_no)
 		template_add_str(item, "unsupported", issue->snippet);
 	return item;
 }
@@ -102,6 +102,8 @@ static void add_wrong_span(const struct rendering *r, struct template_data *list
 
 			template_add_int(item, "no", i + 1);
 			template_add_str(item, "text", span_text(text, span->range));
+			template_add_bool(item, "is_optional",
+					  edit_span_is_optional(refinement, span));
 			issues = template_add_list(item, "issues");
 		}
 		last = flag->issue;

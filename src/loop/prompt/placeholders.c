@@ -7,6 +7,8 @@
  */
 #include "rendering.h"
 
+#include "base/locale/locale.h"
+
 /* ---- plain values, which come from the profile ---- */
 
 static void put_rubric(const struct rendering *r)
@@ -150,10 +152,14 @@ static void add_variables(const struct rendering *r, struct template_data *data)
 	struct template_data *list = template_add_list(data, "variables");
 
 	for (int i = 0; i < r->job->spec.n_variable; i++) {
-		struct template_data *variable = template_add_object(list, NULL);
+		const struct variable *v = &r->job->spec.variable[i];
+		struct template_data *item = template_add_object(list, NULL);
 
-		template_add_str(variable, "name", variable_label(&r->job->spec.variable[i]));
-		template_add_str(variable, "value", r->job->spec.variable[i].value);
+		template_add_str(item, "name", variable_label(v));
+		template_add_str(item, "value", v->value);
+		if (v->type == VARIABLE_DATE) /* a datetime has it in its value */
+			template_add_str(item, "weekday",
+					 locale_weekday(r->a, r->job->spec.locale, v->exact));
 	}
 }
 

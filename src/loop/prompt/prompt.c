@@ -85,26 +85,18 @@ static void write_shared_parts(struct rendering *r, struct str template, struct 
 
 /* ---- the user message ---- */
 
-static bool has_optional_span(const struct refinement *refinement)
-{
-	for (int i = 0; i < refinement->n_span; i++) {
-		const struct edit_span *span = &refinement->span[i];
-
-		for (int k = 0; span->is_open && k < span->n_flag; k++)
-			if (span->flag[k].issue->n_match > 0)
-				return true;
-	}
-	return false;
-}
-
 static void add_spans(const struct refinement *refinement, struct template_data *data)
 {
 	struct template_data *list = template_add_list(data, "open_spans");
+	bool has_optional_span = false;
 
-	for (int i = 0; i < refinement->n_span; i++)
-		if (refinement->span[i].is_open)
-			template_add_int(list, NULL, i + 1);
-	template_add_bool(data, "has_optional_span", has_optional_span(refinement));
+	for (int i = 0; i < refinement->n_span; i++) {
+		if (!refinement->span[i].is_open)
+			continue;
+		template_add_int(list, NULL, i + 1);
+		has_optional_span |= edit_span_is_optional(refinement, &refinement->span[i]);
+	}
+	template_add_bool(data, "has_optional_span", has_optional_span);
 }
 
 static void add_defects(const struct rendering *r, struct template_data *data)
@@ -165,6 +157,8 @@ static void write_user_message(struct rendering *r, struct str template, struct 
 	/* The name is from our own list (base/locale/locale.h), so it needs no fence. */
 	template_add_str(data, "language", r->job->spec.language_name);
 	template_add_bool(data, "has_author", r->job->n_draft_part > 0);
+	template_add_bool(data, "may_fix_formula",
+			  call->is_repair && r->draft && repair_failed_formulas(r->draft));
 	if (r->job->standard_text && !r->is_brief)
 		add_standard_text(r, data);
 	if (call->want == WANT_EDITS)
@@ -172,9 +166,8 @@ static void write_user_message(struct rendering *r, struct str template, struct 
 	if (call->want == WANT_CRITIQUE && r->draft) {
 		add_lost_figures(r, data);
 		add_copied_figures(r, data);
-	}
-	if (history_figures_asked(r->history, call) > 0)
 		add_derived_figures(r, data);
+	}
 	if (call->defects.kinds)
 		add_defects(r, data);
 	builtin_render(r->job->spec.language, "user", data, r->out);
@@ -250,6 +243,14 @@ static struct str template_of(const struct profile *p, const struct call *call,
 	return p->prompt[language][call->role];
 }
 
+/* A refiner hears of formulas only if its draft has some, or a check may have asked for one. */
+static bool asks_for_formulas(const struct rendering *r)
+{
+	return history_needs_formulas(r->history) &&
+	       (!r->draft || r->draft->calculations.n > 0 || repair_failed_formulas(r->draft) ||
+		r->call->defects.kinds & DEFECT(DEFECT_CHECK).kinds);
+}
+
 void prompt_write(const struct history *history, const struct call *call, struct prompt *out)
 {
 	const struct profile *p = history->profile;
@@ -270,7 +271,7 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	r.a = arena_new();
 	r.data_nonce = data_nonce_of(r.job, call);
 	r.with_figures = call->role == ROLE_CRITIC ? history_figures_asked(history, call) > 0
-						   : history_needs_formulas(history);
+						   : asks_for_formulas(&r);
 
 	/* The job's data is added last, so it cannot reach the schema or the system message. */
 	struct template_data *data = format_data(r.a, p, call, r.with_figures);

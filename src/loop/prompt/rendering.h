@@ -94,7 +94,7 @@ void add_issues(const struct rendering *, struct template_data *);
 
 /* ---- figure_lists.c ---- */
 
-/* Lists each derived figure once, with its number and the words around its first occurrences. */
+/* Lists each figure that the critic is asked about, with the words around its first uses. */
 void add_derived_figures(const struct rendering *, struct template_data *);
 
 /* Lists the figures that are copied from variables, in reading order and with their names. */

@@ -48,7 +48,7 @@ static void flag_quote(const struct draft *draft, int i, const struct issue *iss
 		return;
 	const struct span quote = span_of(draft->text, str_trim(span_text(draft->text, here)));
 	/* The claim around an unsupported figure may have to go too. */
-	const struct span span = issue->is_about_figure ? sentence_in_part(draft, i, quote) : quote;
+	const struct span span = issue->figure_no ? sentence_in_part(draft, i, quote) : quote;
 
 	add_flag(all, (struct flagged){span, quote, issue, i});
 }
@@ -190,7 +190,21 @@ struct refinement *refinement_plan(const struct history *history, int draft_no,
 bool edit_span_has_issue(const struct edit_span *span, const struct issue *issue)
 {
 	for (int i = 0; i < span->n_flag; i++)
-		if (span->flag[i].issue == issue)
+		if (span->flag[i].issue == issue ||
+		    (issue->figure_no && span->flag[i].issue->figure_no == issue->figure_no))
 			return true;
 	return false;
+}
+
+bool edit_span_is_optional(const struct refinement *refinement, const struct edit_span *span)
+{
+	for (const struct flagged *flag = span->flag; flag < span->flag + span->n_flag; flag++) {
+		int n_span = 0;
+
+		for (int i = 0; flag->issue->figure_no && i < refinement->n_span; i++)
+			n_span += edit_span_has_issue(&refinement->span[i], flag->issue);
+		if (flag->issue->n_match == 0 && n_span < 2)
+			return false;
+	}
+	return true;
 }

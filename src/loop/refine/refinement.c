@@ -84,10 +84,9 @@ static bool stays_open(const struct refinement *refinement, const struct str *ed
 	if (refinement->whole)
 		return count_new(refinement, edit) == 0;
 	for (int k = 0; !edit[i].p && k < span->n_flag; k++)
-		if (span->flag[k].issue->n_match == 0 ||
-		    !has_edit_for(refinement, edit, span->flag[k].issue))
+		if (!has_edit_for(refinement, edit, span->flag[k].issue))
 			return true;
-	return false;
+	return !edit[i].p && !edit_span_is_optional(refinement, span);
 }
 
 static bool is_complete(const struct refinement *refinement, const struct str *edit)
@@ -148,7 +147,7 @@ static bool drops_most(const struct draft *before, const struct draft *after)
 bool refinement_has_request(const struct refinement *refinement)
 {
 	for (int i = 0; i < refinement->n_issue; i++)
-		if (!refinement->issue[i].failed && !refinement->issue[i].is_about_figure)
+		if (!refinement->issue[i].failed && !refinement->issue[i].figure_no)
 			return true;
 	return false;
 }

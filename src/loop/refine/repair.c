@@ -84,15 +84,10 @@ static bool is_closer(const struct refinement *repair, int n_edits)
 	return gain > 0 || (gain == 0 && n_edits >= CHECK_SPANS_MAX);
 }
 
-/* If the repair changed only formulas, returns the check that still fails on them, or else NULL. */
-static const struct check_result *refused_formulas(const struct refinement *repair)
+const struct check_result *repair_failed_formulas(const struct draft *draft)
 {
-	const struct draft *after = repair->result;
-
-	if (!str_eq(after->text, repair->draft->text))
-		return NULL;
-	for (const struct check_result *r = after->result; r < after->result + after->n_result; r++)
-		if (fails_hard(r) && r->check->type->takes_formulas)
+	for (const struct check_result *r = draft->result; r < draft->result + draft->n_result; r++)
+		if (r->status == CHECK_FAILED && r->check->type->takes_formulas)
 			return r;
 	return NULL;
 }
@@ -111,9 +106,10 @@ struct defects repair_apply(const struct history *history, struct refinement *re
 		return (struct defects){0};
 	}
 
-	const struct check_result *refused = refused_formulas(repair);
+	const struct check_result *refused = repair_failed_formulas(repair->result);
 
-	if (refused) {
+	/* It has changed only formulas, and the check still fails on them. */
+	if (refused && fails_hard(refused) && str_eq(repair->result->text, repair->draft->text)) {
 		defects = DEFECT(DEFECT_FORMULA);
 		defects.detail[DEFECT_FORMULA] = refused->instruction;
 		out->rejected = STR_OF("formula");

@@ -32,4 +32,7 @@ bool repair_needs_data(const struct refinement *);
 struct defects repair_apply(const struct history *, struct refinement *, const struct call *,
 			    struct str response, struct refinement_result *out);
 
+/* Returns the result of a failed check that evaluates formulas, or NULL. */
+const struct check_result *repair_failed_formulas(const struct draft *);
+
 #endif

@@ -1,12 +1,14 @@
 /*
- * loop/response/accounts.c - parses the critic's accounts of derived figures, and turns each
- * occurrence of an unsupported figure into an issue.
+ * loop/response/accounts.c - parses the critic's accounts of derived figures, and makes an
+ * issue of each wrong use of an unsupported figure.
  */
 #include "accounts.h"
 
 #include "base/text/text.h"
 #include "job/anchor.h"
 #include "loop/refinement.h"
+
+#include <sys/param.h>
 
 enum { SEARCHED_BYTES_MAX = 1000 }; /* of a plain issue, for the figure that it quotes */
 
@@ -32,95 +34,109 @@ static bool read_account(struct arena *a, const struct json *item, struct accoun
 	return format_has_only(item, keys, err);
 }
 
-static bool read_accounts(struct arena *a, const struct json *array, struct account *account, int n,
-			  struct err *err)
+/* An entry for a figure that was not asked about still counts, because it may reject the figure. */
+static bool read_accounts(struct arena *a, const struct json *array,
+			  const struct draft_figures *all, struct account *account, struct err *err)
 {
-	if (json_kind(array) != JSON_ARRAY)
-		return ERR_SET(err, false,
-			       "must be an array with one entry for each derived figure");
+	if (array && json_kind(array) != JSON_ARRAY)
+		return ERR_SET(err, false, "must be an array with one entry for each figure");
 	for (size_t i = 0; i < json_size(array); i++)
-		if (!read_account(a, json_item(array, i), account, n, err))
+		if (!read_account(a, json_item(array, i), account, all->n_derived, err))
 			return false;
-	for (int i = 0; i < n; i++)
-		if (!account[i].derivation.p)
+	for (int i = 0; i < all->n_derived; i++) {
+		if (account[i].derivation.p)
+			continue;
+		if (figure_is_asked(all, i + 1))
 			return ERR_SET(err, false, "figure %d has no entry", i + 1);
+		account[i] = all->carried[i];
+	}
 	return true;
 }
 
-/* Returns the listed issue that is about the same words as @raised, or NULL. A plain string has no
- * snippet, so it matches if it quotes the figure. */
-static struct issue *find_listed(const struct profile *profile, struct issue *listed, int n,
-				 const struct issue *raised)
+/* Whether an issue quotes some of the bytes at @use, in any of its matches. */
+static bool quotes(const struct issue *issue, struct span use)
 {
-	const struct span figure = {raised->at, raised->n};
+	for (int i = 0; i < issue->n_match; i++)
+		if (span_overlap(issue->match[i], use).n > 0)
+			return true;
+	return span_overlap((struct span){issue->at, issue->n}, use).n > 0;
+}
 
+/* Gives a listed issue the severity and, once, the derivation. Its span grows to cover @use. */
+static void merge_issue(struct arena *a, struct str draft, struct issue *listed, struct span use,
+			struct str derivation)
+{
+	listed->severity = ISSUE_SEVERITY_MAX;
+	if (str_find(listed->suggestion, derivation, 0) < 0)
+		listed->suggestion = arena_printf(a, "%.*s (%.*s)", STR_ARG(listed->suggestion),
+						  STR_ARG(derivation));
+	if (listed->n_match > 0)
+		return;
+	if (listed->at >= 0)
+		use = span_between(MIN(use.at, listed->at),
+				   MAX(span_end(use), listed->at + listed->n));
+	listed->snippet = span_text(draft, use);
+	listed->at = use.at;
+	listed->n = use.n;
+}
+
+/* Returns the listed issue that is about this use of a figure, or NULL. For one without a place in
+ * the draft, such as a plain string, it is enough to mention the figure. */
+static struct issue *find_listed(struct issue *listed, int n, struct str draft, struct span use)
+{
 	for (struct issue *issue = listed; issue < listed + n; issue++) {
-		const struct span quote = {issue->at, issue->n};
-		const bool is_plain =
-			profile->critique == CRITIQUE_PLAIN_ISSUES && !issue->snippet.p;
+		const struct str words = issue->snippet.p ? issue->snippet : issue->suggestion;
+		const bool has_place = issue->at >= 0 || issue->n_match > 0;
 
-		if (issue->is_about_figure)
-			continue;
-		if (is_plain ? anchor_has_words(str_cut(issue->suggestion, SEARCHED_BYTES_MAX),
-						raised->snippet)
-			     : span_overlap(quote, figure).n == figure.n)
+		if (has_place ? quotes(issue, use)
+			      : anchor_has_words(str_cut(words, SEARCHED_BYTES_MAX),
+						 span_text(draft, use)))
 			return issue;
 	}
 	return NULL;
 }
 
-static void merge_issue(struct arena *a, struct issue *listed, const struct issue *raised)
-{
-	listed->severity = raised->severity;
-	listed->suggestion = arena_printf(a, "%.*s (%.*s)", STR_ARG(listed->suggestion),
-					  STR_ARG(raised->suggestion));
-	listed->is_about_figure = true;
-	if (listed->at < 0) {
-		listed->snippet = raised->snippet;
-		listed->at = raised->at;
-		listed->n = raised->n;
-	}
-}
-
-/* One refinement changes at most FLAGS_MAX spans, so further occurrences wait for the next. */
-static void raise_issues(struct arena *a, const struct profile *profile, const struct draft *draft,
-			 struct critique *critique)
+/* One refinement changes at most FLAGS_MAX spans, so further uses wait for the next. */
+static void raise_issues(struct arena *a, const struct draft *draft, struct critique *critique)
 {
 	const int n_listed = critique->n_issue;
+	const struct draft_figure *first = draft->figures.figure, *end = first + draft->figures.n;
 	struct issue *issue = arena_array(a, struct issue, FLAGS_MAX);
+	bool is_quoted[DERIVED_FIGURES_MAX + 1] = {false}; /* by number */
 
 	memcpy(issue, critique->issue, (size_t)n_listed * sizeof(*issue));
 	critique->issue = issue;
-	for (int i = 0; i < draft->figures.n && critique->n_issue < FLAGS_MAX; i++) {
-		const struct draft_figure *figure = &draft->figures.figure[i];
-
-		if (!figure->no || critique->account[figure->no - 1].supported)
+	for (const struct draft_figure *f = first; f < end; f++)
+		for (int i = 0; i < n_listed; i++)
+			is_quoted[f->no] |= quotes(&issue[i], f->span);
+	for (const struct draft_figure *f = first; f < end && critique->n_issue < FLAGS_MAX; f++) {
+		if (!f->no || critique->account[f->no - 1].supported)
 			continue;
 
-		const struct issue raised = {.category = STR("figure"),
-					     .snippet = span_text(draft->text, figure->span),
-					     .suggestion =
-						     critique->account[figure->no - 1].derivation,
-					     .severity = ISSUE_SEVERITY_MAX,
-					     .at = figure->span.at,
-					     .n = figure->span.n,
-					     .is_about_figure = true};
-		struct issue *listed = find_listed(profile, issue, n_listed, &raised);
+		const struct str derivation = critique->account[f->no - 1].derivation;
+		struct issue *listed = find_listed(issue, n_listed, draft->text, f->span);
 
 		if (listed)
-			merge_issue(a, listed, &raised);
-		else
-			issue[critique->n_issue++] = raised;
+			merge_issue(a, draft->text, listed, f->span, derivation);
+		else if (f->formula.p || !is_quoted[f->no])
+			issue[critique->n_issue++] =
+				(struct issue){.category = STR("figure"),
+					       .snippet = span_text(draft->text, f->span),
+					       .suggestion = derivation,
+					       .severity = ISSUE_SEVERITY_MAX,
+					       .at = f->span.at,
+					       .n = f->span.n};
 	}
+	accounts_mark_issues(draft, critique, issue);
 }
 
-bool accounts_read(struct arena *a, const struct profile *profile, const struct draft *draft,
-		   const struct json *figures, struct critique *critique, struct err *err)
+bool accounts_read(struct arena *a, const struct draft *draft, const struct json *figures,
+		   struct critique *critique, struct err *err)
 {
 	const int n = draft->figures.n_derived;
 	struct account *account = arena_array(a, struct account, n);
 
-	if (!read_accounts(a, figures, account, n, err)) {
+	if (!read_accounts(a, figures, &draft->figures, account, err)) {
 		err_at(err, "figures: ");
 		return false;
 	}
@@ -130,7 +146,7 @@ bool accounts_read(struct arena *a, const struct profile *profile, const struct 
 		critique->n_unsupported += !account[i].supported;
 	if (critique->n_unsupported == 0)
 		return true;
-	raise_issues(a, profile, draft, critique);
+	raise_issues(a, draft, critique);
 	/* The critic need not list such a figure again, so it explains one negative rating. */
 	if (critique->n_unlisted > 0)
 		critique->n_unlisted--;
@@ -162,7 +178,8 @@ bool accounts_restore(struct arena *a, const struct draft *draft, struct str jso
 	return is_valid;
 }
 
-/* raise_issues() has given each occurrence the first issue that covers it. */
+/* Each use marks the first unmarked issue that covers it. A replay needs the same spans, so this
+ * rule must not change. */
 void accounts_mark_issues(const struct draft *draft, const struct critique *critique,
 			  struct issue *issue)
 {
@@ -172,10 +189,10 @@ void accounts_mark_issues(const struct draft *draft, const struct critique *crit
 		if (!figure->no || critique->account[figure->no - 1].supported)
 			continue;
 		for (struct issue *it = issue; it < issue + critique->n_issue; it++) {
-			if (!it->is_about_figure &&
+			if (!it->figure_no &&
 			    span_overlap((struct span){it->at, it->n}, figure->span).n ==
 				    figure->span.n) {
-				it->is_about_figure = true;
+				it->figure_no = figure->no;
 				break;
 			}
 		}

@@ -6,10 +6,10 @@
 
 #include "loop/step.h"
 
-/* Reads one account for each derived figure of @draft from the JSON value @figures, and adds an
- * issue for each unsupported one. *critique already has its listed issues and its ratings. Returns
+/* Reads one account for each derived figure of @draft from @figures, which may be NULL, and adds
+ * issues for the unsupported ones. *critique already has its listed issues and its ratings. Returns
  * false and sets *err if the critique is invalid. */
-bool accounts_read(struct arena *a, const struct profile *, const struct draft *,
-		   const struct json *figures, struct critique *critique, struct err *err);
+bool accounts_read(struct arena *a, const struct draft *, const struct json *figures,
+		   struct critique *critique, struct err *err);
 
 #endif

@@ -207,7 +207,7 @@ static bool read_object(const struct parser *r, const struct json *object)
 	if (!format_has_only(object, has_figures ? keys : keys + 1, r->err))
 		return false;
 	return !has_figures ||
-	       accounts_read(r->a, r->profile, r->draft, json_get(object, "figures"), out, r->err);
+	       accounts_read(r->a, r->draft, json_get(object, "figures"), out, r->err);
 }
 
 /* Whether free text states the verdict "fail". The bare word in lower case does not count, because
