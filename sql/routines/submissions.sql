@@ -259,15 +259,14 @@ begin
 			then 'batch_canceled' end;
 end $$;
 
--- The job whose text a new revision with the content @new_sha starts from, or null. A corrected row
--- of `submit` (@is_row) keeps the text, and so does a corrected message if that text is in review.
--- Any other revision asks for a new text, but cannot discard one that a person has decided on or
--- must see.
-create or replace function source_to_keep(identity uuid, new_revision bigint, new_sha bytea,
+-- The job whose text a new revision starts from, or null. @corrected_no is its source by
+-- text_sources(), given its content. A corrected row of `submit` (@is_row) keeps that text, and so
+-- does a corrected message if the text is in review. Any other revision asks for a new text, but
+-- cannot discard one that a person has decided on or must see.
+drop function if exists source_to_keep(uuid, bigint, bytea, boolean);
+create or replace function source_to_keep(identity uuid, new_revision bigint, corrected_no bigint,
 	is_row boolean) returns bigint
 language plpgsql stable set search_path = draftmill, pg_temp as $$
-declare
-	corrected_no constant bigint := text_source(identity, new_revision, new_sha);
 begin
 	if is_row and corrected_no is not null then
 		return corrected_no;
@@ -320,7 +319,8 @@ declare
 	canceled constant uuid[] := array(select key from cancellation where key = any(keys));
 	j record;
 	previous record;
-	source_no bigint;
+	revising bigint[] := '{}';
+	are_rows boolean[] := '{}';
 	keeping bigint[] := '{}';
 	sources bigint[] := '{}';
 	versions bytea[] := '{}';
@@ -397,19 +397,35 @@ begin
 		if verdict is null and (home, is_held) is distinct from (j.batch, j.held) then
 			verdict := 'moved';
 		elsif verdict is null and j.revision > 0 and not j.has_ended then
-			source_no := source_to_keep(j.first_key, j.revision, j.sha, j.is_expected);
-			-- An erasure of the source must either come first, or find this job.
-			perform from job where job_no = source_no for key share skip locked;
-			if source_no is not null and not found then
-				verdict := 'later';
-			elsif coalesce(source_no, 0) <> j.kept_no then
-				keeping := keeping || number;
-				sources := sources || source_no;
-				versions := versions || j.version;
-			end if;
+			revising := revising || number;
+			are_rows := are_rows || j.is_expected;
+			versions := versions || j.version;
 		end if;
 		continue when verdict is null;
 		return next;
+	end loop;
+	if revising = '{}' then
+		return;
+	end if;
+	for j in
+		with wanted as materialized (
+			select * from unnest(revising, are_rows) with ordinality as r (job_no, is_row, n)
+			join unnest(numbers, first_keys, revisions, shas, kept_from)
+				as t (job_no, first_key, revision, sha, kept_no) using (job_no))
+		select job_no, kept_no,
+			source_to_keep(first_key, revision, corrected_no, is_row) as source_no
+		from wanted left join text_sources(array(select first_key from wanted order by n),
+			array(select revision from wanted order by n),
+			array(select sha from wanted order by n)) as s (n, corrected_no) using (n)
+	loop
+		-- An erasure of the source must either come first, or find this job.
+		perform from job where job_no = j.source_no for key share skip locked;
+		if j.source_no is not null and not found then
+			return query values (j.job_no, 'later', null, null::boolean, null::json);
+		elsif coalesce(j.source_no, 0) <> j.kept_no then
+			keeping := keeping || j.job_no;
+			sources := sources || j.source_no;
+		end if;
 	end loop;
 	if keeping <> '{}' then
 		return query select k.job_no, 'keeps', null, null::boolean, t.text
