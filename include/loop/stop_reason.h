@@ -140,9 +140,8 @@ const char *stop_reason_sentence(enum stop_reason, bool japanese);
 /* Whether the reason comes from the worker rather than the loop. */
 bool stop_reason_is_external(enum stop_reason);
 
-/* Returns the description, followed by a hint to raise @cap if present. Allocated in the arena. */
+/* Returns the description, followed by advice on raising @cap if present. The arena owns it. */
 struct str stop_reason_explain(struct arena *, enum stop_reason, struct str cap, bool japanese);
-#define STOP_ADVICE "; raise " /* separates the English description from the limit */
 
 /* What commands say about the critic of an outcome that is `self_critiqued`. */
 #define SELF_CRITIQUED "the model that wrote the draft judged itself, so a pass is weak evidence"

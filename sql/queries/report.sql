@@ -166,6 +166,9 @@ select json_build_object(
 		where $1::text is null or batch = $1)) p),
 -- Without a batch, this has the dashboard's period.
 'worth', draftmill.loop_worth($1, case when $1::text is null then current_date - 29 end),
+'worse', array(select to_json(x) from draftmill.judge_findings($1) x
+	where alert = 'refinement_worse'),
+'advice', array(select to_json(x) from draftmill.quality_advice($1) x),
 'panels', draftmill.report_panels($1, null, $2::bigint / 1e6))
 from jobs;
 
@@ -178,6 +181,7 @@ select to_json(count(*) > 20000) from draftmill.rollup_queue, unnest(jobs);
 select json_build_object(
 	'profiles', array(select to_json(p) from draftmill.v_quality_alert_period p
 		order by profile),
+	'advice', array(select to_json(x) from draftmill.quality_advice(null) x),
 	'alerts', array(select to_json(x) from (
 		select alert, profile, finding, meaning, fix,
 			replace(command, 'PROFILE', coalesce(profile, '')) as command

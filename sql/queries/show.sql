@@ -54,8 +54,8 @@ select json_build_object(
 
 -- name: show_record
 -- $1 is the job's number, $2 maps stop reasons to their sentences, $3 is the member `input`, and $4
--- precedes the name of a limit. A call has no row until it ends, so calls are taken from the
--- actions of the steps, such as "call critic 1".
+-- maps them to the text before the name of a limit. A call has no row until it ends, so calls are
+-- taken from the actions of the steps, such as "call critic 1".
 with stored as (
 	select json_build_object('text', body, 'fields', fields::json) as output,
 		exists (select from draftmill.release where job_no = $1::bigint) and not exists (
@@ -192,7 +192,8 @@ select json_build_object(
 	where job_no = $1::bigint and input = 'resumed') x),
 'outcome', (select row_to_json(x) from (
 	select outcome, stop_reason,
-		concat($2::json ->> stop_reason, $4::text || cap) as reason, stakes_rule,
+		coalesce(($4::json ->> stop_reason) || cap, $2::json ->> stop_reason) as reason,
+		stakes_rule,
 		(select referral from draftmill.v_referral where job_no = $1::bigint),
 		self_critiqued, draft_no, score, n_iterations, n_calls, input_tokens,
 		cached_tokens, output_tokens, trim_scale(cost_micro_usd / 1e6) as cost_usd,

@@ -1,4 +1,4 @@
--- The quality alerts of `draftmill report`, which evaluate each profile separately.
+-- The quality alerts of `draftmill report`, which evaluate each profile separately, and its advice.
 
 -- The two periods that the alerts compare, for each profile with jobs in the last 7 days.
 --   recent  the latest days that add up to @n_wanted jobs, or else all of the last 7 days
@@ -65,28 +65,35 @@ returns table (alert text, profile text, level float8, finding text) language sq
 $$;
 
 -- cap_reached, one_severity and one_category: an item is k of n now, and was k0 of n0 before.
+-- Budgets and timeouts that end a quarter of all jobs are too many, whatever they ended before.
+-- Only a critique in JSON chooses its severities and, if the profile has several, its categories.
 create or replace function share_findings(periods v_quality_alert_period[])
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
 	with shares as (
-		select *, sum(k) over whole as n, sum(k0) over whole as n0
+		select *, sum(k) over whole as n, sum(k0) over whole as n0,
+			sum(k) filter (where item in ('budget', 'timeout')) over whole as n_capped
 		from (select profile, topic, item, sum(n * is_recent::int) as k,
 				sum(n * (not is_recent)::int) as k0
 			from (select 'end' as topic, * from period_rollups(periods, 'end')
 				union all
-				select kind, * from period_rollups(periods, 'issue')
-				where kind in ('severity', 'category')) items
+				select kind, r.* from period_rollups(periods, 'issue') r
+				join v_profile using (profile_sha)
+				where critique = 'json' and (kind = 'severity'
+					or kind = 'category' and cardinality(categories) > 1)) items
 			group by 1, 2, 3) counts
 		window whole as (partition by profile, topic)),
 	tested as (
 		select *, k * n0 > k0 * n and proportions_differ(k, n, k0, n0, 3) as has_risen,
+			item in ('budget', 'timeout') and 4 * n_capped >= n as dominates,
 			format('%s %% of %s', round(100 * k / n), n) as now_text,
 			coalesce(', against ' || round(100 * k0 / nullif(n0, 0)) || ' % before', '')
 				as before_text
 		from shares where n >= 50)
-	select 'cap_reached', profile, k / n / greatest(k0 / nullif(n0, 0), 0.01),
+	select 'cap_reached', profile,
+		k / n / greatest(case when not dominates then k0 / nullif(n0, 0) end, 0.01),
 		now_text || ' jobs ended as ' || item || before_text
 	from tested where topic = 'end' and item in ('budget', 'timeout', 'max_iterations')
-		and has_risen and k >= 5
+		and (has_risen or dominates) and k >= 5
 	union all
 	select 'one_' || topic, profile, k / n - margin_below(k, n, 1.96),
 		format('%s issues have %s%s', now_text,
@@ -111,28 +118,30 @@ returns table (alert text, profile text, level float8, finding text) language sq
 		and recent.mean - earlier.mean > 3 * sqrt(recent.variance + earlier.variance)
 $$;
 
--- critic_input_up: the critic's input has grown since the earlier period, or since its baseline.
--- The latter also detects slow growth over months.
+-- critic_input_up: the critic's input has grown since the earlier period, or since the profile's
+-- first days within the last year, whatever its versions were. The latter detects many small edits.
 create or replace function critic_input_findings(periods v_quality_alert_period[])
 returns table (alert text, profile text, level float8, finding text) language sql stable as $$
-	with means as (
-		select profile, is_recent, sum(total) / sum(n) as mean,
-			variance_of_mean(sum(n), sum(total), sum(squares)) as variance,
-			sum(n * input_tokens) / sum(n) filter (where input_tokens is not null)
-				as baseline
-		from period_rollups(periods, 'critic_input')
-		left join critic_input_baseline using (profile_sha) group by 1, 2)
-	select 'critic_input_up', recent.profile, recent.mean / nullif(before, 0),
-		format('critic input is %s tokens per call, up from %s', round(recent.mean),
-			round(before))
-	from means recent
-	left join means earlier on earlier.profile = recent.profile and not earlier.is_recent,
-		least(case when recent.mean - earlier.mean
-					> 3 * sqrt(recent.variance + earlier.variance)
-				then earlier.mean end,
-			case when recent.mean - recent.baseline > 3 * sqrt(recent.variance)
-				then recent.baseline end) as before
-	where recent.is_recent
+	with days as (
+		select profile, day, day >= since as is_recent, day <@ before as is_before,
+			sum(n) as n, sum(total) as total, sum(squares) as squares
+		from rollups('critic_input', null, null) join unnest(periods) using (profile)
+		where day >= since - 365 group by 1, 2, 3, 4),
+	recent as (
+		select profile, sum(n) as n, sum(total) / sum(n) as mean,
+			(sum(squares) - sum(total) ^ 2 / sum(n)) / (sum(n) - 1) as variance
+		from days where is_recent group by 1 having sum(n) >= 10),
+	baselines (profile, n0, mean0) as (
+		select profile, sum(n), sum(total) / sum(n) from days where is_before group by 1
+		union all
+		select profile, sum(n) over w, sum(total) over w / sum(n) over w
+		from days where not is_recent window w as (partition by profile order by day))
+	select 'critic_input_up', profile, mean / nullif(min(mean0), 0),
+		format('critic input is %s tokens per call, up from %s', round(mean),
+			round(min(mean0)))
+	from recent join baselines using (profile)
+	where n0 >= 10 and mean - mean0 > 3 * sqrt(greatest(variance, 0) * (1 / n + 1 / n0))
+	group by profile, mean
 $$;
 
 -- slow: the p95 latency of a stage has risen.
@@ -163,6 +172,32 @@ returns table (alert text, profile text, level float8, finding text) language sq
 	group by profile, item
 $$;
 
+-- refinement_worse and missed_issues, from the judge's verdicts on a batch, or if that is null, of
+-- the last 35 days. They are added up from the latest run backward, until they are conclusive or
+-- cover 50 passed outputs. So small runs count together, and a good run after a fix ends the alert.
+create or replace function judge_findings(of_batch text)
+returns table (alert text, profile text, level float8, finding text) language sql stable as $$
+	with runs as (
+		select profile, kind, count(*) as n_run, sum(count(*)) over w as n,
+			sum(sum((result = 'win')::int)) over w as n_win,
+			sum(sum((result in ('loss', 'flawed'))::int)) over w as n_bad
+		from draftmill.v_judged
+		where batch = of_batch or of_batch is null and judged_at > now() - interval '35 d'
+		group by profile, kind, batch, (judged_at at time zone 'UTC')::date
+		window w as (partition by profile, kind order by max(judged_at) desc))
+	(select distinct on (profile) 'refinement_worse', profile, n_bad / (n_win + n_bad),
+		format('the judge preferred the %s draft in %s of %s untied pairs',
+			case kind when 'loop' then 'first' else 'earlier' end, n_bad, n_bad + n_win)
+	from (select distinct on (profile, kind) *
+		from runs, draftmill.win_rate(n_win::bigint, 0, n_bad::bigint)
+		where kind in ('loop', 'last_round') and n_more = 0 order by profile, kind, n) pairs
+	where n_bad > n_win order by profile, kind desc)
+	union all
+	select 'missed_issues', profile, max(n_bad) / max(n),
+		format('a stricter critic found issues in %s of %s outputs', max(n_bad), max(n))
+	from runs where kind = 'passed' and n - n_run < 50 group by profile having max(n_bad) > 1
+$$;
+
 -- ---- alerts ----
 
 -- One row for each firing alert. `model_retiring` is not evaluated here, because it depends on the
@@ -182,7 +217,8 @@ begin
 		union all select * from cost_findings(periods)
 		union all select * from critic_input_findings(periods)
 		union all select * from latency_findings(periods)
-		union all select * from review_findings()) f
+		union all select * from review_findings()
+		union all select * from judge_findings(null)) f
 	join quality_alert_rule r on r.alert = f.alert where level >= threshold;
 end $$;
 
@@ -194,10 +230,29 @@ select * from wide
 union all
 select * from quality_alerts(50) where (alert, profile) not in (select alert, profile from wide);
 
+-- The profiles whose latest 50 or more first critiques, of a batch or else of the last 7 days, pass
+-- over 80% of the drafts. That is no alert, because only `judge --passed` can tell good drafts from
+-- a lenient critic, and the advice ends once it has seen some of these jobs.
+create or replace function quality_advice(of_batch text)
+returns table (profile text, n_passed numeric, n numeric, batch text) language sql stable as $$
+	select profile, sum(k), sum(n), of_batch
+	from (select profile, sum(total) as k, sum(n) as n, timezone('UTC', day::timestamp) as t0,
+			sum(sum(n)) over (partition by profile order by day desc) as n_since
+		from draftmill.quality_rollups('first_critique', of_batch, null)
+		where of_batch is not null or day > (now() at time zone 'UTC')::date - 7
+		group by profile, day) d
+	where n_since - n < 50 group by 1
+	having sum(n) >= 50 and sum(k) > 0.8 * sum(n) and not exists (
+		select from draftmill.v_judged v
+		where kind = 'passed' and v.profile = d.profile and judged_at >= min(t0)
+			and at >= min(t0) and (of_batch is null or batch = of_batch))
+	order by 1
+$$;
+
 -- ---- privileges ----
 
 grant execute on routine quality_alert_period, period_rollups, loop_findings, share_findings,
-	cost_findings, critic_input_findings, latency_findings, review_findings, quality_alerts
-	to draftmill_worker, draftmill_operator, draftmill_reader;
+	cost_findings, critic_input_findings, latency_findings, review_findings, judge_findings,
+	quality_alerts, quality_advice to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_quality_alert_period, v_quality_alert to draftmill_worker, draftmill_operator,
 	draftmill_reader;

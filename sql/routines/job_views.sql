@@ -174,7 +174,8 @@ select profile_sha, name, body::json ->> 'mode' as mode,
 	array(select json_array_elements_text(body::json -> 'categories')
 		union select json_array_elements(body::json -> 'checks') ->> 'name'
 		union values ('figure'), ('text')) as issue_names,
-	array(select json_array_elements_text(body::json -> 'categories')) as categories
+	array(select json_array_elements_text(body::json -> 'categories')) as categories,
+	coalesce(body::json ->> 'critique', 'json') as critique
 from profile;
 
 -- Whether an event is about a job of this batch, or is so damaged that it cannot be parsed.

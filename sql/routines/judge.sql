@@ -93,7 +93,7 @@ select s.job_no, j.id, j.batch, j.profile, j.at, s.kind, s.earlier_no, s.later_n
 	case when s.kind = 'passed' then one.verdict
 		when (one.verdict, other.verdict) = ('first', 'second') then 'win'
 		when (one.verdict, other.verdict) = ('second', 'first') then 'loss'
-		else 'tie' end as result
+		else 'tie' end as result, one.at as judged_at
 from judge_sample s
 join job j using (job_no)
 join judgment one on one.counts

@@ -294,18 +294,22 @@ returns setof measurement language sql stable as $$
 $$;
 
 -- The critic's issues, and those that are unreliable. A category that the critic invented may quote
--- the draft, so it is replaced by an empty item.
+-- the draft, so it is replaced by an empty item. An unsupported figure always gets severity 5, so
+-- that severity says nothing about a critique that has one.
 create or replace function measure_issue(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, 0, null::float8, null::bigint
 	from (select group_no, severity, category, is_unanchored, has_invalid_citation,
-			tool.role is null as is_by_critic, count(*) as n
+			tool.role is null as is_by_critic,
+			severity = 5 and c.job_no is not null as is_forced, count(*) as n
 		from issues_in(runs) join unnest(jobs) using (job_no)
 		left join (select * from calls_in(runs) where role = 'tool') tool
 			using (job_no, step_no)
-		group by 1, 2, 3, 4, 5, 6) counts
+		left join (select job_no, step_no from critiques_in(runs)
+			where figures like '%"supported":false%') c using (job_no, step_no)
+		group by 1, 2, 3, 4, 5, 6, 7) counts
 	left join profiles_of(jobs) using (group_no),
-		lateral (values ('severity', severity::text, is_by_critic),
+		lateral (values ('severity', severity::text, is_by_critic and not is_forced),
 			('category', case when category = any(categories) then category else '' end,
 				is_by_critic),
 			('unanchored', '', is_unanchored),

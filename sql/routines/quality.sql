@@ -273,6 +273,8 @@ declare
 		where of_profile is null or profile = of_profile);
 	alerts constant json := alerts_for(firing, false);
 	for_engineers constant json := alerts_for(firing, true);
+	advice constant json := (select json_agg(a) from quality_advice(null) a
+		where of_profile is null or profile = of_profile);
 begin
 	return (
 	with history as materialized (
@@ -307,7 +309,7 @@ begin
 	select json_build_object(
 		'first_day', first_day, 'middle_day', first_day + 14, 'last_day', current_date,
 		'profiles', quality_profiles(of_profile),
-		'alerts', alerts, 'open', open_reviews,
+		'alerts', alerts, 'advice', advice, 'open', open_reviews,
 		'engineer_alerts', for_engineers, 'has_engineer_alerts', for_engineers is not null,
 		'totals', to_json(a),
 		'early', case when a.n_days < 3

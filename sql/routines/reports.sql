@@ -399,7 +399,7 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 $$;
 
 -- The critic's input tokens per call, by profile version, for a batch or (if null) all jobs.
---   baseline         the mean of the version's first 20 calls, or of all if there are fewer
+--   baseline         the mean of the first 20 calls, or fewer, of the profile's first version
 --   first, later     a job's first critique, and its subsequent ones
 --   growth_permille  the mean of the last day with jobs, relative to the baseline
 create or replace function critic_input(of_batch text) returns table (profile text, arm text,
@@ -419,9 +419,13 @@ language sql stable set search_path = draftmill set enable_seqscan = on as $$
 		from (select *, max(day) over (partition by profile_sha, arm) as last_day
 			from rollups('critic_input', of_batch, null)) days
 		group by 1, 2, 3, 4) versions
-	left join critic_input_baseline stored using (profile_sha),
-		coalesce(stored.input_tokens,
-			(first_critic_input(profile_sha)).input_tokens) as baseline
+	left join lateral (
+		select baseline
+		from (select profile_sha as sha, input_tokens
+			from profile p left join critic_input_baseline using (profile_sha)
+			where name = versions.profile order by p.at offset 0) stored,
+			coalesce(input_tokens, (first_critic_input(sha)).input_tokens) as baseline
+		where baseline is not null limit 1) first_version on true
 $$;
 
 -- ---- privileges ----

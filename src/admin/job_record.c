@@ -13,14 +13,17 @@
 enum { SENTENCES_BYTES_MAX = 16 << 10 };
 enum { INPUT_BYTES_MAX = 8 * MESSAGE_BYTES_MAX };
 
-static void put_sentences(struct buf *out)
+/* Maps each stop reason to its explanation with @cap. */
+static const char *explanations(struct arena *a, struct str cap)
 {
-	struct json_out o = {.buf = out};
+	struct buf out = BUF(SENTENCES_BYTES_MAX);
+	struct json_out o = {.buf = &out};
 
 	json_open(&o, NULL, '{');
 	for (int i = 0; i < N_STOP_REASONS; i++)
-		json_put_str(&o, stop_reason_names[i], str_c(stop_reason_sentence(i, false)));
+		json_put_str(&o, stop_reason_names[i], stop_reason_explain(a, i, cap, false));
 	json_close(&o, '}');
+	return arena_take(a, &out).p;
 }
 
 /* Implied currencies and zones are left out, because the formatted values show them. */
@@ -77,16 +80,15 @@ static enum status load_input(struct pg *pg, const char *job_no, struct buf *out
 
 enum status job_record_read(struct pg *pg, const char *job_no, struct json **out, struct err *err)
 {
-	struct buf sentences = BUF(SENTENCES_BYTES_MAX);
+	struct arena *a = arena_new();
 	struct buf input = BUF(INPUT_BYTES_MAX);
-
-	put_sentences(&sentences);
 	enum status status = load_input(pg, job_no, &input, err);
-	const char *param[] = {job_no, sentences.p, input.p, STOP_ADVICE};
+	const char *param[] = {job_no, explanations(a, str_c(NULL)), input.p,
+			       explanations(a, STR_OF(""))};
 
 	if (status == ST_OK)
 		status = query_json(pg, SQL(show_record), param, 4, out, err);
 	buf_release(&input);
-	buf_release(&sentences);
+	arena_free(a);
 	return status;
 }

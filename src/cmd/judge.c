@@ -268,7 +268,9 @@ static void read_options(struct invocation *cmd, struct judge *judge)
 
 static int exit_status_of(const struct json *summary)
 {
-	if (member_bool(json_get(summary, "passed"), "warns"))
+	if (member_bool(json_get(summary, "loop"), "warns") ||
+	    member_bool(json_get(summary, "last_round"), "warns") ||
+	    member_bool(json_get(summary, "passed"), "warns"))
 		return EXIT_NO;
 	if (member_bool(summary, "is_out_of_money"))
 		return EXIT_PAUSED;

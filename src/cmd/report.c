@@ -27,10 +27,11 @@ static void put_alerts(const struct json *answer, struct terminal *term)
 	for (size_t i = 0; i < json_size(profiles); i++)
 		if (!member_bool(json_item(profiles, i), "has_enough"))
 			terminal_fill(term, json_item(profiles, i),
-				      "Profile {profile} has too few jobs to evaluate "
+				      "Profile {profile} has too few jobs for most alerts "
 				      "({n_jobs,} since {since}).\n");
 	if (!json_size(profiles))
 		terminal_printf(term, "No job has finished in the last 7 days.\n");
+	report_advice(term, json_get(answer, "advice"));
 }
 
 /* ---- the command ---- */
@@ -100,7 +101,7 @@ static int run(struct invocation *cmd)
 
 static const struct option options[] = {
 	{"batch", "BATCH", "report only on this batch or evaluation"},
-	{"alerts", NULL, "print only drift alerts; exit with 1 if any fires"},
+	{"alerts", NULL, "print only alerts and advice; exit with 1 if any fires"},
 	{"json", NULL, "print all metrics as JSON"},
 	{.name = NULL},
 };

@@ -31,7 +31,8 @@ enum { ROUTINES_VERSION = 4 };
 	X(migrations, 0019_rules) \
 	X(migrations, 0020_simulation) \
 	X(migrations, 0021_reruns) \
-	X(migrations, 0022_submission_day)
+	X(migrations, 0022_submission_day) \
+	X(migrations, 0023_judge_alerts)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \

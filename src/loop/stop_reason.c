@@ -42,10 +42,15 @@ struct str stop_reason_explain(struct arena *a, enum stop_reason reason, struct 
 			       bool japanese)
 {
 	const char *sentence = stop_reason_sentence(reason, japanese);
+	const char *first = "";
 
 	if (!cap.p)
 		return str_c(sentence);
+	if (reason == STOP_max_iterations)
+		first = japanese ? "追加の修正はまれにしか効きません。`draftmill judge` で確認後に "
+				 : "more rounds rarely pay, so run `draftmill judge` before you ";
 	if (japanese)
-		return arena_printf(a, "%s。%.*s を引き上げてください", sentence, STR_ARG(cap));
-	return arena_printf(a, "%s" STOP_ADVICE "%.*s", sentence, STR_ARG(cap));
+		return arena_printf(a, "%s。%s%.*s を引き上げてください", sentence, first,
+				    STR_ARG(cap));
+	return arena_printf(a, "%s; %sraise %.*s", sentence, first, STR_ARG(cap));
 }

@@ -22,7 +22,7 @@ from stack import DRAFTMILL, ROOT, Process, own_config, replace_in, wait_until
 pytestmark = pytest.mark.weekly
 
 N = 10  # refined jobs in each batch
-BATCHES = ("wins", "place", "losses", "kill", "budget", "garbage", "day")
+BATCHES = ("wins", "place", "kill", "budget", "garbage", "day")
 MICRO_USD_A_CALL = 150  # 1,000 input and 100 output tokens, at the prices of the model `critiquing`
 
 
@@ -184,13 +184,6 @@ def test_position_bias_is_a_tie(stack, unjudged, server):
     golden(judge(stack, "place"))
     judge(stack, "email")
     assert "二つ目の草稿:\nsubject:\n" in server.asked[-1]["messages"][-1]["content"]
-
-
-def test_a_harmful_loop_is_reported(stack, unjudged, server):
-    server.opinion = lambda user: {
-        "better": {"first": "second", "second": "first"}[prefers_fixed(user)["better"]]
-    }
-    golden(judge(stack, "losses"))
 
 
 def test_a_killed_judge_repeats_only_the_lost_requests(stack, unjudged, server):

@@ -1,4 +1,6 @@
-"""`report --alerts` on audit trails with and without seeded regressions."""
+"""The statistics of `report --alerts`, on thousands of planted jobs with random noise.
+
+test_incidents.py stages the incidents through real jobs."""
 import datetime
 import json
 
@@ -12,16 +14,11 @@ pytestmark = pytest.mark.weekly
 
 # Each regression has a profile of its own: what changes today, and the alerts that must follow.
 REGRESSIONS = {
-    "blind": (dict(escalates=0.005, failed=0, flagged=0.005), {"all_pass"}),
-    "useless": (dict(stays_failed=1), {"failed_checks_stay"}),
     "rounds": (dict(capped=0.7), {"cap_reached"}),
     "budget": (dict(cap="budget"), {"cap_reached"}),
-    "timeout": (dict(cap="timeout"), {"cap_reached"}),
     "slow": (dict(slowness=2.3), {"slow"}),
     "dear": (dict(price=1.4), {"cost_up"}),
     "wordy": (dict(critic_tokens=1900), {"critic_input_up"}),
-    "flat": (dict(severity=3), {"one_severity"}),
-    "narrow": (dict(category="tone"), {"one_category"}),
 }
 
 
@@ -84,8 +81,8 @@ def test_each_regression_raises_its_alert_and_no_other_once_it_has_enough_jobs(s
         plant(stack, 400, days_ago=7, profile=profile)
         plant(stack, 40, profile=profile, **changes)
     sum_all(stack)
-    text = stack.draftmill("report", "--alerts").stdout
-    golden(lines_with(text, " dear "))
+    assert alerts(stack) == {"wordy": {"critic_input_up"}}  # token counts have little noise
+    golden(lines_with(stack.draftmill("report", "--alerts", check=False).stdout, " dear "))
 
     for profile, (changes, _) in REGRESSIONS.items():
         plant(stack, 360, profile=profile, **changes)
@@ -93,8 +90,6 @@ def test_each_regression_raises_its_alert_and_no_other_once_it_has_enough_jobs(s
     assert alerts(stack) == expected
     sum_all(stack)
     assert alerts(stack) == expected
-    text = stack.draftmill("report", "--alerts", check=False).stdout
-    assert "draftmill profile test blind" in text
 
 
 def test_a_good_yesterday_does_not_hide_a_small_bad_day(stack):
@@ -114,17 +109,6 @@ def test_all_pass_distinguishes_a_working_loop_from_a_lenient_critic(stack):
     )
     assert (profile, alert) == ("nitpicking", "all_pass")
     golden(finding)
-
-
-def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack):
-    for days_ago, tokens in ((60, 1000), (7, 1550), (0, 1650)):
-        plant(stack, 100, days_ago, profile="creeping", critic_tokens=tokens)
-    stack.sql("select draftmill.record_baselines()")
-    assert alerts(stack)["creeping"] == {"critic_input_up"}
-    ((growth,),) = stack.sql(
-        "select growth_permille from draftmill.critic_input(null) " "where profile = 'creeping'"
-    )
-    assert growth == pytest.approx(1650, rel=0.08)
 
 
 def test_only_a_review_that_recently_closed_undecided_raises_the_alert(stack):

@@ -1,5 +1,5 @@
 # Sample alerts: adjust the thresholds to your workload. Each runbook entry gives the meaning of the
-# alert, the first command to run, and the usual fix.
+# alert, the first command to run, and the usual fix. config/manual/monitoring.md lists all alerts.
 groups:
   - name: draftmill
     rules:
@@ -170,7 +170,8 @@ groups:
 
   # Quality alerts compare the last 6 hours, across all workers, with the week that ended a day ago.
   # They need at least 200 jobs. `draftmill report --alerts` evaluates each profile separately,
-  # needs fewer jobs, and also detects when one issue category dominates.
+  # needs fewer jobs, and also detects slow growth, a dominant category and the judge's findings.
+  # A pass rate between 80% and 95% gets only its advice, and has no rule here.
   - name: draftmill-quality
     interval: 2m
     rules:
@@ -204,6 +205,7 @@ groups:
             contradict each other or the task, or use a stronger generator.
 
       # Up 50% plus 4 percentage points, which is more than random variation at 200 jobs.
+      # A quarter of all jobs is too many even without a history.
       - alert: DraftmillCapReached
         expr: >-
           sum by (stop_reason) (increase(
@@ -211,12 +213,16 @@ groups:
             / scalar(draftmill:jobs:recent)
           > 0.04 + 1.5 * sum by (stop_reason) (increase(draftmill_jobs_ended_total[7d] offset 1d))
             / scalar(draftmill:jobs:before)
+          or sum by (stop_reason) (increase(
+            draftmill_jobs_ended_total{stop_reason=~"budget|timeout"}[6h]))
+            / scalar(draftmill:jobs:recent) >= 0.25
         for: 30m
         annotations:
           summary: "{{ $value | humanizePercentage }} of the jobs end as {{ $labels.stop_reason }}"
           runbook: >-
             More jobs are hitting a limit. Run `draftmill report`. Revert the last prompt or model
-            change, or raise the limit that `draftmill show` names.
+            change, or raise the limit that `draftmill show` names. For max_iterations, run
+            `draftmill judge` first.
 
       - alert: DraftmillLatencyHigh
         expr: >-

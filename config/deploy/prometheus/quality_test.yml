@@ -138,6 +138,19 @@ tests:
         eval_time: 38h
         exp_samples: []
 
+  - name: the budget has always ended a third of the jobs
+    interval: 1h
+    input_series:
+      - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
+        values: 0+60x38
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
+        values: 0+30x38
+    promql_expr_test:
+      - expr: count by (stop_reason) (ALERTS{alertstate="firing", alertname="DraftmillCapReached"})
+        eval_time: 38h
+        exp_samples:
+          - {labels: '{stop_reason="budget"}', value: 1}
+
   - name: a healthy loop passes every job in the end
     interval: 1h
     input_series:

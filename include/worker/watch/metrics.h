@@ -56,7 +56,7 @@
 	X(critic_tokens_total, counter, 1, (NONE), \
 	  "input tokens of the critiques in critiques_total") \
 	X(issues_total, counter, 1, (SEVERITY), \
-	  "issues raised by the critic") \
+	  "issues whose severity the critic chose") \
 	X(jobs_in_flight, gauge, 1, (NONE), \
 	  "jobs and messages in memory") \
 	X(jobs_unfinished, gauge, 1, (NONE), \

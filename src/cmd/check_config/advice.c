@@ -209,6 +209,13 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 	check_config_advise_relay(&settings->smtp, profiles, notes);
 	for (int i = 0; i < settings->n_provider; i++)
 		note_cleartext(&settings->provider[i], notes);
+	for (int i = 0; i < settings->n_model; i++) /* no response says whether it was applied */
+		if (settings->model[i].temperature_milli != TEMPERATURE_UNSET)
+			diagnostics_add(notes, NULL,
+					"models.%.*s.temperature: may have no effect, because some "
+					"models silently ignore it; see the documentation of %.*s",
+					STR_ARG(settings->model[i].name),
+					STR_ARG(settings->model[i].id));
 	for (int i = 0; i < settings->n_mapping; i++)
 		note_mapping(&settings->mapping[i], profiles, notes);
 	for (int i = 0; (profile = profiles_at(profiles, i)); i++) {

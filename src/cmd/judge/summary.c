@@ -25,13 +25,13 @@ static void put_pairs(struct terminal *term, const struct json *pairs, const cha
 		return;
 	terminal_fill(term, pairs, heading);
 	put_win_rate(term, pairs);
-	if (n_more == 0 && member_int(pairs, "n_win") > member_int(pairs, "n_loss"))
+	if (member_bool(pairs, "warns"))
+		terminal_fill(term, pairs,
+			      "  No. These outputs got worse, at a cost of {cost_usd$}.\n");
+	else if (n_more == 0)
 		terminal_fill(term, pairs,
 			      "  Yes. Each improved output cost {cost_usd_per_gain$}, "
 			      "net of the worse ones.\n");
-	else if (n_more == 0)
-		terminal_fill(term, pairs,
-			      "  No. These outputs got worse, at a cost of {cost_usd$}.\n");
 	else if (member_int(pairs, "wins_at_most") < SELDOM_PERMILLE)
 		terminal_fill(term, pairs,
 			      "  No. At most {wins_at_most%} get better; "

@@ -17,9 +17,10 @@ void report_text(const struct json *report, struct terminal *);
 
 /* Prints nothing if nothing was spent. */
 void report_spending(struct terminal *, const struct json *spending);
-/* Prints nothing unless a job has gone through the loop. @worth is the result of the SQL
- * function loop_worth(). */
-void report_worth(struct terminal *, struct arena *, const struct json *worth);
+/* Prints nothing unless a job has gone through the loop. */
+void report_worth(struct terminal *, struct arena *, const struct json *report);
+/* Prints the rows of the SQL function quality_advice(), if there are any. */
+void report_advice(struct terminal *, const struct json *advice);
 /* Prints nothing if the list is empty. */
 void report_arms(struct terminal *, struct arena *, const struct json *arms);
 

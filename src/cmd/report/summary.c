@@ -191,7 +191,8 @@ void report_text(const struct json *report, struct terminal *term)
 	put_top_issues(term, a, json_get(report, "top_issues"));
 	put_review_causes(term, a, json_get(report, "review_causes"));
 	report_spending(term, json_get(report, "spending"));
-	report_worth(term, a, json_get(report, "worth"));
+	report_worth(term, a, report);
+	report_advice(term, json_get(report, "advice"));
 	report_arms(term, a, json_get(report, "arms"));
 	arena_free(a);
 }

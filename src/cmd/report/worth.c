@@ -36,12 +36,16 @@ void report_spending(struct terminal *term, const struct json *spending)
 	}
 }
 
-void report_worth(struct terminal *term, struct arena *a, const struct json *worth)
+void report_worth(struct terminal *term, struct arena *a, const struct json *report)
 {
+	const struct json *worth = json_get(report, "worth");
+
 	/* Without n_first, the summary has already said how to recount. */
 	if (json_kind(worth) != JSON_OBJECT || isnan(member_double(worth, "n_first")))
 		return;
 	report_heading(term, terminal_filled(a, worth, "Is the loop worth it?[ (since {since})]"));
+	terminal_fill_each(term, json_get(report, "worse"),
+			   "  No. Refinement makes the texts of {profile} worse:\n  {finding}.\n");
 	terminal_fill(term, worth,
 		      "  Checking changed or stopped {n_caught,} of {n_ended,#first draft}.\n");
 	if (member_double(worth, "checking_usd") > 0)
@@ -54,4 +58,12 @@ void report_worth(struct terminal *term, struct arena *a, const struct json *wor
 		      "[  Changed, and then passed    {n_changed,:12}\n]"
 		      "[  Stopped, and sent to review {n_stopped,:12}\n]"
 		      "[  Did not pass, other reasons {n_other,:12}\n]");
+}
+
+void report_advice(struct terminal *term, const struct json *advice)
+{
+	terminal_fill_each(term, advice,
+			   "\n*Advice* for profile {profile}: {n_passed,} of {n,} first critiques "
+			   "passed.\n  To see whether the critic misses issues, run:\n"
+			   "  draftmill judge --passed 50[ --batch {batch}]\n");
 }

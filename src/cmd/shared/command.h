@@ -24,7 +24,7 @@
 	X(DONE, 0, "Success.") \
 	X(NO, 1, "Negative result: a job did not pass (`try`), a hard check failed " \
 	  "(`check text`), the critic missed a defect (`profile test`), an alert is firing " \
-	  "(`report --alerts`), 10% or more of the outputs have real issues (`judge --passed`), " \
+	  "(`report --alerts`), refinement harms or 10% of outputs have real issues (`judge`), " \
 	  "a spot check missed its target (`batch spot-check`), an address remains (`erase`), " \
 	  "the audit trail fails verification (`verify`, `show`, `export`), access to a " \
 	  "topic is denied (`topics`), or a person declined to continue.") \

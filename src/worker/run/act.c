@@ -43,7 +43,9 @@ static void count_quality(const struct run *r)
 		metrics_add(m, critic_tokens_total, r->rows.step.input_tokens, 0);
 	}
 	for (int i = 0; critique && critique->valid && i < critique->n_issue; i++)
-		metrics_add(m, issues_total, 1, (int)critique->issue[i].severity - 1);
+		if (loop_history(r->loop)->profile->critique == CRITIQUE_JSON &&
+		    !critique->issue[i].figure_no)
+			metrics_add(m, issues_total, 1, (int)critique->issue[i].severity - 1);
 	if (critique && critique->valid && r->job->round == 0)
 		count_first_critique(m, loop_history(r->loop), critique);
 	if (!ran_to_its_end(r) || r->out.finish.draft_no < 0 || !r->loop)
