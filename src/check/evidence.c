@@ -62,7 +62,7 @@ struct evidence *evidence_new(struct arena *a, const struct job_spec *spec)
 		for (int k = 0; k < (s->title.n ? 3 : 2); k++) {
 			evidence_add(e, part[k], name, TRUSTED);
 			e->last->needs_words = true;
-			e->last->source_no = i + 1;
+			e->last->source_no = k == 1 ? 0 : i + 1; /* an id states no fact */
 		}
 	}
 	for (int i = 0; i < spec->n_constraint; i++)

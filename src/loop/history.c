@@ -46,6 +46,8 @@ static void carry_accounts(const struct history *history, struct draft *draft)
 		while (old < end && draft_map_span(draft, old->span).at < f->span.at)
 			old++;
 		is_asked[f->no] = old == end || !old->no || !known[old->no - 1].supported ||
+				  !str_eq(span_text(from->text, old->span),
+					  span_text(draft->text, f->span)) ||
 				  !str_eq(old->formula, f->formula) ||
 				  !str_eq(sentence_of(from, old), sentence_of(draft, f));
 		all->carried[f->no - 1] =

@@ -428,7 +428,7 @@ static void judge(struct search *s, const struct claim *claim, const struct cand
 	const bool is_wrong = claim->proof == PROOF_CONTRADICTED;
 
 	/* The writer has calculated it, so a source has the same number by chance. */
-	if (figure->is_loose && (is_wrong || claim->proof == PROOF_COMPUTED))
+	if (figure->is_loose && claim->proof != PROOF_NONE)
 		*figure = (struct figure){figure->span, .value = figure->value};
 	if (claim->proof == PROOF_COMPUTED && !figure->source.p)
 		accept_computed(s, claim, c, figure);

@@ -75,6 +75,7 @@ static void merge_issue(struct arena *a, struct str draft, struct issue *listed,
 	if (listed->at >= 0)
 		use = span_between(MIN(use.at, listed->at),
 				   MAX(span_end(use), listed->at + listed->n));
+	listed->is_ambiguous = false; /* it may have had too many matches to list */
 	listed->snippet = span_text(draft, use);
 	listed->at = use.at;
 	listed->n = use.n;
