@@ -409,7 +409,8 @@ begin
 	end if;
 	for j in
 		with wanted as materialized (
-			select * from unnest(revising, are_rows) with ordinality as r (job_no, is_row, n)
+			select * from unnest(revising, are_rows) with ordinality
+				as r (job_no, is_row, n)
 			join unnest(numbers, first_keys, revisions, shas, kept_from)
 				as t (job_no, first_key, revision, sha, kept_no) using (job_no))
 		select job_no, kept_no,
@@ -419,7 +420,8 @@ begin
 			array(select sha from wanted order by n)) as s (n, corrected_no) using (n)
 	loop
 		-- An erasure of the source must either come first, or find this job.
-		perform from job where job_no = j.source_no for key share skip locked;
+		perform from job where job_no = j.source_no and salt is not null
+			for key share skip locked;
 		if j.source_no is not null and not found then
 			return query values (j.job_no, 'later', null, null::boolean, null::json);
 		elsif coalesce(j.source_no, 0) <> j.kept_no then
