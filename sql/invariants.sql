@@ -1,6 +1,8 @@
 -- Invariants that the database must satisfy at all times. The query returns one row per violation.
 -- `draftmill verify` runs the copy that is embedded in the program. To run it by hand:
 --   PGOPTIONS=-csearch_path=draftmill psql -f sql/invariants.sql
+-- `verify` limits it to a range of job_no, which does not carry over a join. So each part begins
+-- with its most selective table, and `offset 0` keeps a lookup from becoming a scan of all jobs.
 
 -- The profile versions that match their hash. Only these are parsed, once each.
 with intact as materialized (
@@ -175,9 +177,9 @@ from outcome left join draft using (job_no, draft_no)
 where outcome in ('passed', 'direct') and n_hard_failed is distinct from 0
 union all
 select 'I8', job_no, null, 'outcome', 'the output was released although its stakes are high'
-from outcome join job j using (job_no) where outcome in ('passed', 'direct') and stakes = 'high'
+from job j join outcome using (job_no) where outcome in ('passed', 'direct') and stakes = 'high'
 	and not exists (select from v_approval join v_kept k using (job_no)
-		where job_no = j.job_no and not unread)
+		where job_no = j.job_no and not unread offset 0)
 union all
 select 'I8', job_no, null, 'outcome', 'a revised draft was released without review'
 from outcome join job using (job_no) where outcome in ('passed', 'direct') and round > 0
@@ -228,8 +230,8 @@ where case when w.reason is null then x.ready_at is null and baseline_no is null
 	and not exists (select from output_queue q where q.job_no = t.job_no)
 union all
 select 'I8', job_no, null, 'release', 'a held output has the event `released` once it is released'
-from job j where (held and exists (select from release x where x.job_no = j.job_no))
-	<> exists (select from outbox b where b.job_no = j.job_no and kind = 'released')
+from job j where (held and exists (select from release x where x.job_no = j.job_no offset 0))
+	<> exists (select from outbox b where b.job_no = j.job_no and kind = 'released' offset 0)
 union all
 select 'I8', job_no, null, 'withdrawal', 'the row was deleted, but the event `withdrawn` exists'
 from outbox b where kind = 'withdrawn'
@@ -249,7 +251,7 @@ from outcome o where outcome in ('passed', 'direct')
 		order by c.step_no desc limit 1)
 union all
 select 'I9', job_no, step_no, 'outcome', 'the output was released although a call failed'
-from outcome join step s using (job_no)
+from step s join outcome using (job_no)
 where outcome in ('passed', 'direct') and input = 'call_failed' and not exists (select from step c
 	where c.job_no = s.job_no and c.step_no >= s.step_no and c.chosen_draft_no is not null)
 
@@ -350,19 +352,21 @@ from review_end e left join job r on r.parent_no = e.job_no
 where e.reason = 'revise' group by e.job_no having count(r.job_no) <> 1
 union all
 select 'I16', r.job_no, null, 'job', 'the round follows neither a `revise` verdict nor a defect'
-from job r join job p on p.job_no = r.parent_no left join review_end e on e.job_no = p.job_no
+from job r cross join lateral (select * from job where job_no = r.parent_no offset 0) p
+left join review_end e on e.job_no = p.job_no
 left join withdrawal w on w.job_no = p.job_no
-where case when r.failed_spot_check then w.reason = 'defect' else e.reason = 'revise' end
+where r.parent_no is not null and (
+	case when r.failed_spot_check then w.reason = 'defect' else e.reason = 'revise' end
 		is not true
 	or (r.round - 1, r.source, r.id, r.revision, r.batch, r.profile_sha, r.held)
 		is distinct from
-		(p.round, p.source, p.id, p.revision, p.batch, p.profile_sha, p.held)
+		(p.round, p.source, p.id, p.revision, p.batch, p.profile_sha, p.held))
 union all
 select 'I16', r.job_no, 0, 'draft', 'the round does not begin with the reviewed draft'
-from job r join outcome o on o.job_no = r.parent_no
+from job r cross join lateral (select * from outcome where job_no = r.parent_no offset 0) o
 join draft shown on shown.job_no = o.job_no and shown.draft_no = o.draft_no
 join draft first on first.job_no = r.job_no and first.draft_no = 0
-where first.body is distinct from shown.body
+where r.parent_no is not null and first.body is distinct from shown.body
 	and not exists (select from review_end e where e.job_no = o.job_no and reason = 'edit')
 
 -- I17: an evaluation job has no effect, and is erased together with its baseline job.
@@ -444,10 +448,10 @@ where stop_reason = 'kept'
 	and (draft_no = 0 and plan = 'check' and coalesce(verdict_no, approval_no) > 0) is not true
 union all
 select 'I18', job_no, null, 'outcome', 'the text passed although it needs a person''s decision'
-from outcome o join v_kept k using (job_no)
+from v_kept k join outcome o using (job_no)
 where outcome in ('passed', 'direct') and (plan = 'review' or num_nonnulls(seen_no, sent_by) > 0
-		or exists (select from v_referral r where r.job_no = o.job_no))
-	and not exists (select from v_approval a where a.job_no = o.job_no)
+		or exists (select from v_referral r where r.job_no = o.job_no offset 0))
+	and not exists (select from v_approval a where a.job_no = o.job_no offset 0)
 
 -- I19: an output has an email if it was released with `send`. Its events explain its state, and
 -- only a person has it sent again. Since 0.4.0, a sender's result has a claim that the events

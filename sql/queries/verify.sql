@@ -8,10 +8,10 @@
 set local row_security = off; lock table job in access share mode;
 
 -- name: verify_chunks
--- Splits the job numbers from $1 to $2, or those in $3, into chunks that take a few seconds each.
+-- Splits the job numbers from $1 to $2, or those in $3, into chunks of $4.
 -- Returns the highest number of each, its part of $3, and its size.
 select max(n), case when $3 is not null then array_agg(n) end, count(*)
-from (select n, (row_number() over (order by n) - 1) / 10000 as chunk
+from (select n, (row_number() over (order by n) - 1) / $4::int as chunk
 	from (select unnest($3::bigint[]) union all select job_no from job_key
 		where $3 is null and job_no between $1::bigint and $2::bigint) scope (n)) numbered
 group by chunk order by chunk;

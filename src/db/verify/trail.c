@@ -293,6 +293,8 @@ static enum status check_invariants(struct verify *v, struct err *err)
 
 /* ---- chunks ---- */
 
+#define CHUNK_JOBS "10000" /* they take a few seconds */
+
 static enum status begin_snapshot(struct verify *v, struct err *err)
 {
 	const enum status status = snapshot_begin(v->pg, err);
@@ -316,7 +318,8 @@ static enum status check_chunk(struct verify *v, bool is_only, struct err *err)
 	return status == ST_OK ? check_invariants(v, err) : status;
 }
 
-/* The chunks leave no gaps, so the last one also has the jobs that were stored meanwhile. */
+/* The chunks leave no gaps, so the last one also has the jobs that were stored meanwhile. But a
+ * whole batch may lie between the revisions of one id, so each of those is a chunk by itself. */
 static enum status check_chunks(struct verify *v, const struct pg_rows *chunks, struct err *err)
 {
 	enum { HIGH, NUMBERS, N_JOBS };
@@ -336,11 +339,13 @@ static enum status check_chunks(struct verify *v, const struct pg_rows *chunks, 
 					      .high = v->is_last_chunk ? v->range.high
 								       : pg_int(chunks, i, HIGH),
 					      .numbers = pg_text(chunks, i, NUMBERS).p};
+		if (v->scope->job)
+			v->chunk.low = v->chunk.high;
 		status = snapshot_end(v->pg, err);
 		if (status == ST_OK)
 			status = begin_snapshot(v, err);
 		if (status == ST_OK)
-			status = check_chunk(v, false, err);
+			status = check_chunk(v, v->scope->job != NULL, err);
 		n_done += pg_int(chunks, i, N_JOBS);
 		if (status == ST_OK && v->scope->progress)
 			v->scope->progress(v->scope->owner, n_done, n_jobs);
@@ -386,10 +391,11 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 		status = begin_snapshot(&v, err);
 	if (status == ST_OK)
 		status = find_scope(&v, err);
-	if (status == ST_OK && !scope->job_no && !scope->job)
+	if (status == ST_OK && !scope->job_no)
 		status = pg_query(pg, SQL(verify_chunks),
 				  QUERY_PARAMS(arena_int(v.arena, v.range.low).p,
-					       arena_int(v.arena, v.range.high).p, v.range.numbers),
+					       arena_int(v.arena, v.range.high).p, v.range.numbers,
+					       scope->job ? "1" : CHUNK_JOBS),
 				  &chunks, err);
 	if (status == ST_OK && scope->cluster)
 		status = results_read(&v, err);
