@@ -156,7 +156,8 @@ from invalid_row r where ($1::text is null or batch = $1) and at >= $2 and at < 
 order by batch, file, row_no;
 
 -- name: export_download_session
--- A download wants its first rows early.
+-- A download wants its first rows early. It avoids scans for the same reason as export_begin.
+set local enable_seqscan = off;
 set local cursor_tuple_fraction = 0.1;
 set local plan_cache_mode = force_custom_plan;
 

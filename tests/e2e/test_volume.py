@@ -27,6 +27,7 @@ BUFFERS_MAX = {
     "send": 50_000,
     "retry": 20_000,
     "export": 20_000,
+    "download": 30_000,
     "show": 30_000,
     "report": 100_000,
     "search": 10_000,

@@ -152,6 +152,8 @@ class Life:
         self.read_pages("sent")
         with self.operation("export"):
             assert self.run("export", "--batch", BATCH, "--json").count("\n") == self.n_emails
+        with self.operation("download"):
+            assert self.get("/jobs.csv", batch=BATCH).html.count("Acme Ltd") == self.n_emails
         with self.operation("show"):
             self.run("show", "INV-5")
         with self.operation("report"):

@@ -396,6 +396,7 @@ struct pg *command_connect(struct invocation *cmd)
 		else if (status == ST_DOWN && cmd->settings.servers == SERVERS_DEFAULT)
 			cmd->consequence = "run `draftmill local`, or set database.conninfo";
 		command_check(cmd, status);
+		command_check(cmd, pg_script(cmd->pg, SQL(command_session), &cmd->err));
 		pg_watch(cmd->pg, explain_wait, cmd);
 		if (getenv(UI_CHILD_VARIABLE))
 			command_check(cmd, pg_script(cmd->pg, SQL(ui_lock_timeout), &cmd->err));
