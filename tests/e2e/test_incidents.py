@@ -46,7 +46,7 @@ class Models:
     rejects_figures: bool = False
     prefers_first: typing.Callable = share(20)  # the judge, for each flawed job
     was_missed: typing.Callable = share(0)  # the stricter critic finds an issue
-    writer_s: float = 0
+    latency_s: float = 0
     calls: list = dataclasses.field(default_factory=list)
 
     def draft(self, word):
@@ -60,13 +60,14 @@ class Models:
             is_first_shown_first = FLAW not in prompt.split("Second draft:")[-1]
             better = "first" if is_first_shown_first == self.prefers_first(no // 2) else "second"
             return {"reasons": "It reads better.", "better": better}
-        time.sleep(self.writer_s if no >= 0 else 0)
+        time.sleep(self.latency_s if no >= 0 else 0)
         word = self.fix(no) if FLAW in prompt else self.is_flawed(no) and self.flaw
         given = {"edits": [{"span": 1, "text": self.fix(no)}], "calculations": []}
         return {key: (given | self.draft(word)).get(key) for key in members if key != "nonce"}
 
     def critic(self, prompt, schema):
         no, passed = number_in(prompt), stand_in.critique(prompt, schema)
+        time.sleep(self.latency_s if no >= 0 else 0)
         passed["score"] = 9 if "score: 0-10." in prompt else 95
         failed = {**passed, "reasons": self.reasons, "score": 2, "verdict": "fail"}
         if self.rejects_figures and passed.get("figures"):
@@ -328,14 +329,14 @@ def test_failed_checks_stop_falling(stack):
 
 @pytest.mark.weekly
 def test_the_latency_doubles(stack):
-    def attempt(writer_s):
+    def attempt(latency_s):
         move_back(stack, {"%": 60})
-        run(stack, 60, writer_s=writer_s)
+        run(stack, 60, latency_s=latency_s)
         move_back(stack, {"%": 7})
-        run(stack, 60, writer_s=1.2 * writer_s)
+        run(stack, 60, latency_s=1.2 * latency_s)
         control = signals(stack)
         move_back(stack, {"%": 1})
-        run(stack, 60, writer_s=2.4 * writer_s)
+        run(stack, 60, latency_s=2.4 * latency_s)
         if (control, signals(stack)) != (set(), {"slow"}):
             raise Stalled(alerts_text(stack))
 
@@ -347,7 +348,7 @@ def test_the_latency_doubles(stack):
     "reason, limits, behavior",
     [
         ("budget", {"max_total_tokens": 12000}, {"reasons": "Well. " * 9000}),
-        ("timeout", {"max_active_ms": 500}, {"writer_s": 1}),
+        ("timeout", {"max_active_ms": 500}, {"latency_s": 1}),
     ],
 )
 def test_a_limit_dominates_from_the_first_day(stack, reason, limits, behavior):
