@@ -1,7 +1,7 @@
 /*
  * config/critic_test.h - critic test cases: clean drafts, and copies with a seeded defect.
- * They are defined in critic-test.yaml in a profile's directory; see
- * `draftmill help critic-test` for the keys.
+ * They are stored in critic-test.yaml in a profile's directory; see `draftmill help critic-test`
+ * for the keys.
  */
 #ifndef CONFIG_CRITIC_TEST_H
 #define CONFIG_CRITIC_TEST_H
@@ -13,17 +13,34 @@
 
 struct critic_test_case {
 	const char *location; /* "FILE:LINE" */
+	struct str message;   /* of the job */
 	const struct job *job;
-	struct draft draft;
-	struct str category; /* of the defect; absent for a clean draft */
-	int clean;	     /* index of the clean case, which may be this one */
+	struct draft draft; /* not checked yet */
+	int clean;	    /* index of the clean case, which may be this one */
+
+	/* The defect. All are absent for a clean draft. */
+	struct str category;
+	struct str reason;   /* why it is one; may be absent */
+	bool is_generated;   /* no person has vouched for it */
+	struct str old, new; /* its edit, unless the case was read from the file */
 };
 
 extern const struct field_row critic_test_rows[];
 
-/* Reads a profile's test cases into @a. Each clean case is followed by its seeded copies.
- * Returns false if errors were reported. */
+/* Returns the path of a profile's file, in @a. */
+const char *critic_test_path(struct arena *a, const struct profiles *, const struct profile *);
+
+/* Reads a profile's test cases into @a. Returns false if errors were reported. */
 bool critic_test_read(struct arena *a, const struct profiles *, const struct profile *,
-		      const struct critic_test_case **out, int *n, struct diagnostics *) MUST_CHECK;
+		      struct critic_test_case **out, int *n, struct diagnostics *) MUST_CHECK;
+
+/* Replaces the first occurrence of @old in a field of *draft, which is then in @a and not checked.
+ * Returns false if there is none. */
+bool critic_test_seed(struct arena *a, const struct profile *, struct draft *draft, struct str old,
+		      struct str new) MUST_CHECK;
+
+/* Returns an entry of the file in @a: the case @clean of the @n generated ones, and its copies. */
+struct str critic_test_entry(struct arena *a, const struct profile *,
+			     const struct critic_test_case *, int n, int clean);
 
 #endif

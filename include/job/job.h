@@ -41,11 +41,12 @@ struct job {
 	bool batch_api;	       /* its generator and refiner calls may wait for half price */
 	bool has_batch_api;    /* set by the message; otherwise binding takes the profile's */
 
-	/* No message can set these four. */
+	/* No message can set these five. */
 	const struct kept *kept; /* NULL unless it follows an earlier revision */
 	int round;		 /* times a reviewer requested changes */
 	bool failed_spot_check;	 /* this round only takes its draft to review */
 	bool is_evaluation;	 /* it only measures a profile */
+	bool is_test_case;	 /* only a critic sees it, so it needs no private values */
 
 	struct str profile_name;
 	const uint8_t *profile_version; /* SHA_BYTES, or NULL if unspecified */

@@ -27,8 +27,8 @@ enum role { ROLE_GENERATOR, ROLE_CRITIC, ROLE_REFINER, N_ROLES, ROLE_TOOL = N_RO
 
 enum stakes { STAKES_LOW, STAKES_NORMAL, STAKES_HIGH, N_STAKES };
 
-/* The kind of response that a call expects; see loop/format.h. */
-enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_COMPARISON };
+/* The kind of response that a call expects; see loop/format.h. The loop never asks for the last. */
+enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_COMPARISON, WANT_DEFECT };
 
 /* A critic's issues are objects, plain strings about the whole draft, or text without JSON. */
 enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES, CRITIQUE_TEXT };

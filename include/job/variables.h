@@ -34,6 +34,13 @@ static inline bool is_address_list(const struct declaration *list)
 	       list->member[0].value.type == VARIABLE_EMAIL;
 }
 
+/* Whether models see nothing of it. A list of single values may say so of its items. */
+static inline bool declaration_is_private(const struct declaration *d)
+{
+	return d->value.is_private ||
+	       (d->n_member && !d->member->name.n && d->member->value.is_private);
+}
+
 /* One value of a job. A list has one for each member of each item, unless that has no value. */
 struct job_variable {
 	struct variable typed; /* named "amount", "items[0].price" or "tags[0]" */

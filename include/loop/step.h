@@ -166,8 +166,9 @@ struct call {
 	enum role role;
 	enum want want;
 	const struct model *model; /* for a tool, see tool_model() */
-	int draft_no;	/* the draft under review, or -1; in a comparison, the first shown */
-	int candidate;	/* which first draft the generator writes, 0 or 1 */
+	int draft_no;  /* the draft under review, or -1; in a comparison, the first shown */
+	int candidate; /* which first draft the generator writes, 0 or 1 */
+	int target; /* of WANT_DEFECT: an index of the profile's categories, then its constraints */
 	bool is_repair; /* it counts toward max_repairs; the generator's is a fresh draft */
 	struct nonce nonce;
 	bool is_repeat;

@@ -470,6 +470,25 @@ static void warn_of_few_addresses(const struct init *init, const struct census *
 		term, ".\nCheck that it has the recipient's address, and that the id is right.\n");
 }
 
+/* Writes a command. The options @profile and @file, which may be empty, precede their values. */
+static void put_command(const struct init *init, struct terminal *term, const char *command,
+			const char *profile, const char *file)
+{
+	const struct invocation *cmd = init->cmd;
+
+	terminal_shell_word(term, program_invocation_name);
+	terminal_printf(term, " %s", command);
+	if (!profiles_sole_name(cmd->a, &cmd->settings))
+		terminal_printf(term, "%s %s", profile, cmd->operand[0]);
+	if (cmd->config) {
+		terminal_printf(term, " --config");
+		terminal_shell_word(term, cmd->config);
+	}
+	terminal_printf(term, "%s", file);
+	terminal_shell_word(term, init->path);
+	terminal_printf(term, "\n");
+}
+
 static void finish(struct init *init)
 {
 	const struct census census = preview_count(init);
@@ -492,17 +511,10 @@ static void finish(struct init *init)
 	if (init->send_from.p && !cmd->settings.smtp.url)
 		terminal_say(&term, "To send emails, name your relay under `smtp` in {}.\n",
 			     str_c(init->is_new_project ? SETTINGS_PROJECT : cmd->settings.path));
-	terminal_printf(&term, "%sNext:", note);
-	terminal_shell_word(&term, program_invocation_name);
-	terminal_printf(&term, " try");
-	if (!profiles_sole_name(cmd->a, &cmd->settings))
-		terminal_printf(&term, " --profile %s", cmd->operand[0]);
-	if (cmd->config) {
-		terminal_printf(&term, " --config");
-		terminal_shell_word(&term, cmd->config);
-	}
-	terminal_shell_word(&term, init->path);
-	terminal_printf(&term, "\n");
+	terminal_printf(&term, "%sBefore your first batch, test the critic:", note);
+	put_command(init, &term, "profile test", "", " --from");
+	terminal_printf(&term, "Next:");
+	put_command(init, &term, "try", " --profile", "");
 	terminal_print(&term);
 }
 

@@ -1,293 +1,275 @@
 /*
- * cmd/profile_test.c - `draftmill profile test` measures the recall and the false alarms of the
- * real critic. A seeded defect is a clean text with a few words replaced, so the defect is the only
- * difference. The critic gets its usual prompt, but no check or tool results.
+ * cmd/profile_test.c - `draftmill profile test` measures how many defects the real critic catches,
+ * and how many unchanged drafts it flags.
+ *
+ * A case is a draft, or a copy of it with a few words replaced, so that the defect is the only
+ * difference. The cases come from the profile's critic-test.yaml, or are made from the user's rows.
+ * The critic gets its usual prompt, but no results of checks or tools.
  */
-#include "cmd/shared/command.h"
+#include "cmd/profile_test/profile_test.h"
 
 #include "base/number/decimal.h"
 #include "base/os/file.h"
-#include "cmd/shared/grader.h"
-#include "config/critic_test.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <sys/param.h>
 #include <unistd.h>
 
-#define STAND_IN "payment-reminder"
+enum { ROWS_DEFAULT = 20, ROWS_MAX = 1000 };
 
-enum verdict { NO_VERDICT, PASSED, FAILED };
+#define DATA_WARNING "holds your customers' data, except for private variables."
+#define DATA_ADVICE "Keep it out of version control. `draftmill erase` does not reach it."
 
-struct critic_test {
-	struct arena *a;
-	const struct profiles *profiles;
-	const struct profile *profile;
-	struct terminal *term;
-	const struct critic_test_case *text;
-	enum verdict *verdict; /* one for each text */
-	int n;
-	int64_t cost_micro_usd;
-};
-
-static void put_finding(struct critic_test *test, const struct critic_test_case *text,
-			const char *what)
-{
-	terminal_say(test->term, "  {}: {}\n", str_c(text->location), str_c(what));
-}
+/* ---- cases from the file ---- */
 
 static void put_error(void *term, const struct err *err)
 {
-	terminal_say(term, "  {}\n", str_c(err->text));
+	terminal_say(term, "{}\n", str_c(err->text));
 }
 
 /* The critic sees the profile's rules, so it would be right to fail a text that breaks one. */
-static void warn_of_failed_checks(struct critic_test *test, const struct critic_test_case *clean)
+static void warn_of_failed_checks(struct terminal *term, const struct profile_test *test,
+				  const struct critic_test_case *clean)
 {
-	const struct history h = {.arena = test->a, .job = clean->job, .profile = test->profile};
+	const struct history h = {
+		.arena = test->cmd->a, .job = clean->job, .profile = &test->profile};
 	struct draft d = clean->draft;
 
 	history_check_draft(&h, &d);
-	for (int i = 0; i < d.n_result; i++) {
-		const struct check_result *result = &d.result[i];
+	for (const struct check_result *r = d.result; r < d.result + d.n_result; r++)
+		if (r->status == CHECK_FAILED)
+			terminal_say(term, "{}: warning: the clean text fails the check {}: {}\n",
+				     str_c(clean->location), r->check->name, r->detail);
+}
 
-		if (result->status != CHECK_FAILED)
-			continue;
-		const struct str warning =
-			arena_printf(test->a, "warning: the clean text fails the check %.*s: %.*s",
-				     STR_ARG(result->check->name), STR_ARG(result->detail));
-		put_finding(test, clean, warning.p);
+/* Returns false after printing the errors. */
+static bool read_cases(struct profile_test *test)
+{
+	struct terminal term = TERMINAL(false);
+	struct diagnostics errors = {.report = put_error, .owner = &term};
+	const bool is_read = critic_test_read(test->cmd->a, test->cmd->profiles, &test->profile,
+					      &test->text, &test->n_text, &errors);
+
+	for (int i = 0; is_read && i < test->n_text; i++)
+		if (!test->text[i].category.p)
+			warn_of_failed_checks(&term, test, &test->text[i]);
+	terminal_print(&term);
+	return is_read;
+}
+
+/* ---- cases from rows ---- */
+
+/* Runs before anything is paid for. An existing file may hold cases that a person wrote. */
+static void check_saving(struct invocation *cmd, const char *path)
+{
+	const char *directory = dirname((char *)arena_str(cmd->a, str_c(path)).p);
+
+	if (access(path, F_OK) == 0)
+		command_die(cmd, EXIT_USAGE, "--save: %s exists; move it away first", path);
+	if (file_make_directory(directory, &cmd->err) != ST_OK || access(directory, W_OK) != 0)
+		command_die(cmd, EXIT_IO, "--save: %s: %s", directory, strerror(errno));
+}
+
+static void save_cases(const struct profile_test *test, const char *path)
+{
+	struct invocation *cmd = test->cmd;
+	struct buf text = BUF(FILE_BYTES_MAX); /* a larger file could not be read */
+	struct terminal term = TERMINAL(false);
+	int n = 0;
+
+	buf_puts(&text, "# This file " DATA_WARNING "\n# " DATA_ADVICE "\n");
+	for (int i = 0; i < test->n_clean; i++) {
+		const size_t n_before = text.n;
+
+		buf_str(&text,
+			critic_test_entry(cmd->a, &test->profile, test->text, test->n_text, i));
+		n += text.n > n_before;
 	}
-}
+	if (n == 0)
+		command_die(cmd, EXIT_DATA, "--save: the rows are too large for a file of 1 MiB");
 
-/* ---- grader hooks ---- */
+	const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
-static enum status prepare(void *owner, struct question *q, struct err *err)
-{
-	const struct critic_test *test = owner;
-
-	q->history.profile = test->profile;
-	q->history.job = test->text[q->no].job;
-	history_add_draft(&q->history, &test->text[q->no].draft);
-	return ST_OK;
-}
-
-static enum status end(void *owner, const struct question *q, struct err *err)
-{
-	struct critic_test *test = owner;
-
-	test->cost_micro_usd += q->cost_micro_usd;
-	if (q->state == QUESTION_ANSWERED) {
-		const bool passes = critique_passes(test->profile, &q->critique) &&
-				    grader_serious_issues(q) == 0;
-
-		test->verdict[q->no] = passes ? PASSED : FAILED;
-	}
-	return ST_OK;
-}
-
-/* ---- counting ---- */
-
-struct rate {
-	int n_failed, n_judged;
-};
-
-static void count(struct rate *rate, enum verdict verdict)
-{
-	rate->n_failed += verdict == FAILED;
-	rate->n_judged += verdict != NO_VERDICT;
-}
-
-static void put_rate(struct terminal *term, struct rate s)
-{
-	terminal_printf(term, "  %3d of %-3d", s.n_failed, s.n_judged);
-	if (s.n_judged)
-		terminal_printf(term, " %4d%%", 100 * s.n_failed / s.n_judged);
-	else
-		terminal_printf(term, "     -");
-}
-
-/* A category's false alarms are those of its clean text. An absent @category means all. */
-static void put_row(const struct critic_test *test, struct str category)
-{
-	struct rate recall = {0}, false_alarms = {0};
-	int counted = -1;
-
-	for (const struct critic_test_case *t = test->text; t < test->text + test->n; t++) {
-		if (!t->category.p || (category.p && !str_eq(t->category, category)))
-			continue;
-		count(&recall, test->verdict[t - test->text]);
-		if (t->clean != counted)
-			count(&false_alarms, test->verdict[t->clean]);
-		counted = t->clean;
-	}
-	put_rate(test->term, recall);
-	put_rate(test->term, false_alarms);
-	terminal_say(test->term, "   {}\n", category.p ? category : STR_OF("all"));
-}
-
-static int put_results(struct critic_test *test)
-{
-	int n_missed = 0, n_unanswered = 0;
-
-	terminal_printf(test->term, "%18s%18s   category\n", "recall", "false alarms");
-	for (int i = 0; i < test->n; i++) {
-		int first = 0;
-
-		while (!str_eq(test->text[first].category, test->text[i].category))
-			first++;
-		if (first == i && test->text[i].category.p)
-			put_row(test, test->text[i].category);
-	}
-	put_row(test, str_c(NULL));
-	for (const struct critic_test_case *t = test->text; t < test->text + test->n; t++) {
-		const enum verdict verdict = test->verdict[t - test->text];
-
-		if (verdict == NO_VERDICT) {
-			put_finding(test, t, "got no verdict");
-			n_unanswered++;
-		} else if (t->category.p && verdict == PASSED) {
-			put_finding(
-				test, t,
-				arena_printf(test->a, "passed, but must fail (%s)", t->category.p)
-					.p);
-			n_missed++;
-		} else if (!t->category.p && verdict == FAILED) {
-			put_finding(test, t, "failed, but is clean");
-		}
-	}
-	terminal_printf(test->term, "  This test cost %s.\n",
-			usd_format(test->cost_micro_usd).text);
-	if (n_missed)
-		return EXIT_NO;
-	return n_unanswered ? EXIT_TEMPORARY : EXIT_DONE;
-}
-
-static int run_critic(struct critic_test *test)
-{
-	static const struct grader_hooks hooks = {.prepare = prepare, .end = end};
-	const struct settings *settings = profiles_settings(test->profiles);
-	struct grader grader = {
-		.settings = settings,
-		.model = settings_model(settings, test->profile->model[ROLE_CRITIC].name),
-		.hooks = &hooks,
-		.owner = test};
-	struct err err;
-	const enum status status = grader_run(&grader, test->n, &err);
-
-	if (status != ST_OK)
-		terminal_say(test->term, "  {}\n", str_c(err.text));
-	return status == ST_INVALID ? EXIT_CONFIG : put_results(test);
+	if (fd < 0 || write(fd, text.p, text.n) != (ssize_t)text.n || close(fd) != 0)
+		command_die(cmd, EXIT_IO, "--save: %s: %s", path, strerror(errno));
+	buf_release(&text);
+	terminal_printf(&term, "Saved %d of the %d drafts with their defects", n, test->n_clean);
+	terminal_say(&term, " in {}.\n", str_c(path));
+	terminal_printf(&term, "Warning: this file " DATA_WARNING "\n" DATA_ADVICE "\n");
+	terminal_print(&term);
 }
 
 /* ---- the command ---- */
 
-/* For a profile without texts of its own, such as one from `init`, gives its critic's model the
- * jobs, rules and texts of a shipped profile. Returns false after reporting errors. */
-static bool read_shipped_test(struct critic_test *test, struct profiles **shipped,
-			      struct diagnostics *errors)
+static void print_plan(struct profile_test *test, struct str name)
 {
-	struct settings *settings = arena_alloc(test->a, sizeof(*settings));
-	struct profile *copy = arena_alloc(test->a, sizeof(*copy));
+	const int64_t cost = test_plan(test);
+	struct terminal term = TERMINAL(false);
 
-	if (!settings_read(test->a, settings_shipped, NULL, 0, settings, errors))
-		return false;
-	settings->user_profiles = NULL;
-	*shipped = profiles_open(settings, STAND_IN, errors);
-	if (!*shipped)
-		return false;
-
-	struct err err;
-	const struct profile *stand_in = profiles_named(*shipped, STR_OF(STAND_IN), &err);
-
-	if (!stand_in) {
-		put_error(test->term, &err);
-		return false;
-	}
-	*copy = *stand_in;
-	copy->model[ROLE_CRITIC] = test->profile->model[ROLE_CRITIC];
-	copy->critique = test->profile->critique;
-	test->profile = copy;
-	return critic_test_read(test->a, *shipped, stand_in, &test->text, &test->n, errors);
+	terminal_say(&term, "{}: testing the critic {} on ", name,
+		     test->profile.model[ROLE_CRITIC].id);
+	terminal_count(&term, test->n_text ? test->n_text : test->n_row,
+		       test->n_text ? "text" : "row");
+	terminal_printf(&term, ", for about %s and at most %s.\n",
+			usd_format(MIN(cost, test->budget)).text, usd_format(test->budget).text);
+	terminal_print(&term);
+	fflush(stdout);
 }
 
 /* Tests one profile or one arm of it, and returns an exit status. */
-static int test_profile(const struct invocation *cmd, const struct profile *profile,
-			struct terminal *term)
+static int test_profile(struct profile_test *test, struct str name, bool saves)
 {
-	const char *directory = settings_profile_path(cmd->a, &cmd->settings, profile->name);
-	const char *path = file_path(cmd->a, directory, CRITIC_TEST_FILE);
-	struct critic_test test = {
-		.a = cmd->a, .profiles = cmd->profiles, .profile = profile, .term = term};
-	struct diagnostics errors = {.report = put_error, .owner = term};
-	struct profiles *shipped = NULL;
-	bool is_read;
+	struct invocation *cmd = test->cmd;
+	const char *path = critic_test_path(cmd->a, cmd->profiles, &test->profile);
+	const char *from = command_value(cmd, "from");
 
-	if (!profile_has_role(profile, ROLE_CRITIC)) {
-		terminal_printf(term, "  This profile has no critic to test.\n");
-		return EXIT_DONE;
+	if (from) {
+		test_sample_rows(test, from, (int)test->n_wanted);
+	} else if (access(path, F_OK) != 0) {
+		const struct str error = arena_printf(cmd->a,
+						      "%s has no " CRITIC_TEST_FILE
+						      "; test it on your rows with --from FILE",
+						      name.p);
+
+		command_error(cmd, error.p);
+		return cmd->n_operand ? EXIT_DATA : EXIT_DONE;
+	} else if (!read_cases(test)) {
+		return EXIT_DATA;
 	}
-	if (access(path, F_OK) == 0) {
-		is_read = critic_test_read(test.a, test.profiles, profile, &test.text, &test.n,
-					   &errors);
-	} else if (cmd->n_operand) {
-		terminal_say(term,
-			     "  {} does not exist, so these are the texts of the shipped " STAND_IN
-			     ".\n",
-			     str_c(path));
-		is_read = read_shipped_test(&test, &shipped, &errors);
-	} else {
-		terminal_say(term, "  {} does not exist; name the profile to use shipped texts\n",
-			     str_c(path));
-		return EXIT_DONE;
-	}
-	for (int i = 0; is_read && i < test.n; i++)
-		if (!test.text[i].category.p)
-			warn_of_failed_checks(&test, &test.text[i]);
-	test.verdict = arena_array(test.a, enum verdict, test.n);
-
-	const int exit_status = is_read ? run_critic(&test) : EXIT_DATA;
-
-	profiles_free(shipped);
-	return exit_status;
+	if (saves)
+		check_saving(cmd, path);
+	print_plan(test, name);
+	if (from)
+		test_make_cases(test);
+	if (saves && test->n_text > test->n_clean)
+		save_cases(test, path);
+	test_critique(test);
+	return test->exit_status == EXIT_CONFIG ? EXIT_CONFIG : test_summarize(test);
 }
 
+static void read_options(struct invocation *cmd, struct profile_test *test)
+{
+	const char *sample = command_value(cmd, "sample"), *budget = command_value(cmd, "budget");
+
+	*test = (struct profile_test){.cmd = cmd,
+				      .n_wanted = ROWS_DEFAULT,
+				      .budget = ONE_USD,
+				      .is_verbose = command_value(cmd, "verbose") != NULL};
+	if (!command_value(cmd, "from") && (sample || command_value(cmd, "save")))
+		command_die(cmd, EXIT_USAGE, "--%s: needs --from FILE", sample ? "sample" : "save");
+	if (sample && !str_to_int(str_c(sample), 1, ROWS_MAX, &test->n_wanted))
+		command_die(cmd, EXIT_USAGE, "--sample: expected an integer from 1 to %d",
+			    ROWS_MAX);
+	if (budget && !usd_read(str_c(budget), &test->budget))
+		command_die(cmd, EXIT_USAGE, "--budget: expected US dollars, such as 2.50");
+}
+
+/* Returns the name of the profile to test, or the absent string for all. */
+static struct str choose_profile(struct invocation *cmd)
+{
+	const char *name = cmd->operand[0];
+
+	if (!name && command_value(cmd, "from") && !(name = command_profile_name(cmd)))
+		command_die(cmd, EXIT_USAGE, "--from: name the profile that the rows are for");
+	command_profiles(cmd, name);
+	if (name && !profiles_named(cmd->profiles, str_c(name), &cmd->err))
+		command_die(cmd, EXIT_DATA, "%s", cmd->err.text);
+	return str_c(name);
+}
+
+/* Takes entry @i of profiles_at(). Every draft is to reach the critic, so nothing may stand between
+ * the checks and it. */
+static void use_profile(struct profile_test *test, int i)
+{
+	struct invocation *cmd = test->cmd;
+	const char *name = command_value(cmd, "critic");
+	const struct model *critic = name ? settings_model(&cmd->settings, str_c(name)) : NULL;
+	struct str arm;
+
+	if (name && !critic)
+		command_die(cmd, EXIT_USAGE, "--critic: \"%s\" is not defined under `models` in %s",
+			    name, cmd->settings.path);
+	profiles_share_at(cmd->profiles, i, &arm);
+	if (arm.p && profiles_select_arm(cmd->profiles, arm, &cmd->err) != ST_OK)
+		BUG("%s", cmd->err.text);
+	test->profile = *profiles_at(cmd->profiles, i);
+	test->profile.gate = false;
+	test->profile.n_tool = 0;
+	if (critic)
+		test->profile.model[ROLE_CRITIC] = *critic;
+}
+
+static bool is_tested(const struct profile *profile, struct str wanted)
+{
+	return (!wanted.p || str_eq(wanted, profile->name)) &&
+	       profile_has_role(profile, ROLE_CRITIC);
+}
+
+/* Each profile or arm gets an equal share of the money that is left. --save saves the first. */
 static int run(struct invocation *cmd)
 {
-	const struct str wanted = str_c(cmd->operand[0]);
-	const struct profile *profile;
-	struct terminal term = TERMINAL(false);
-	int exit_status = EXIT_DONE;
-	struct err err;
+	struct profile_test given;
+	int exit_status = EXIT_DONE, n_all = 0, n_done = 0;
+	int64_t spent = 0;
+	bool has_failed = false;
 
-	command_profiles(cmd, wanted.p);
-	if (wanted.p && !profiles_named(cmd->profiles, wanted, &err))
-		command_die(cmd, EXIT_DATA, "%s", err.text);
-	for (int i = 0; (profile = profiles_at(cmd->profiles, i)); i++) {
-		if (wanted.p && !str_eq(wanted, profile->name))
+	read_options(cmd, &given);
+
+	const struct str wanted = choose_profile(cmd);
+
+	for (int i = 0; profiles_at(cmd->profiles, i); i++)
+		n_all += is_tested(profiles_at(cmd->profiles, i), wanted);
+	if (n_all == 0)
+		command_die(cmd, EXIT_DATA,
+			    "there is no critic to test, because of the profile's `mode`");
+	for (int i = 0; n_done < n_all; i++) {
+		if (!is_tested(profiles_at(cmd->profiles, i), wanted))
 			continue;
-		terminal_say(&term, "{}\n", profiles_name_at(cmd->profiles, i));
 
-		const int status = test_profile(cmd, profile, &term);
+		struct profile_test test = given;
 
-		terminal_print(&term);
-		if (status > exit_status)
-			exit_status = status;
+		test.budget = MAX(given.budget - spent, 0) / (n_all - n_done);
+		use_profile(&test, i);
+		if (n_done++)
+			printf("\n");
+
+		const int status = test_profile(&test, profiles_name_at(cmd->profiles, i),
+						n_done == 1 && command_value(cmd, "save"));
+
+		has_failed |= status == EXIT_NO;
+		exit_status = MAX(exit_status, status);
+		spent += test.spent;
 	}
-	return exit_status;
+	if (spent)
+		printf("\nThis test cost %s.\n", usd_format(spent).text);
+	return has_failed ? EXIT_NO : exit_status;
 }
 
 static const struct option options[] = {
-	{"live", NULL, "no effect; accepted so that older scripts still work"},
+	{"from", "FILE", "make the cases from the rows of this export"},
+	{"sample", "N", "number of rows to draft (default: 20)"},
+	{"save", NULL, "save the cases as the profile's " CRITIC_TEST_FILE},
+	{"critic", "MODEL", "test this model of the settings instead"},
+	{"budget", "DOLLARS", "maximum cost (default: 1)"},
+	{"verbose", NULL, "list all misses and flagged drafts, in full"},
+	{"live", NULL, NULL},
 	{.name = NULL},
 };
 
 const struct command profile_test_command = {
 	.name = "profile test",
-	.usage = "[PROFILE]",
+	.usage = "[OPTION...] [PROFILE]",
 	.summary = "Test a profile's critic on texts with seeded defects",
 	.option = options,
 	.operands_max = 1,
 	.operands = "expected at most one profile",
 	.run = run,
-	.notes = "The texts in profiles/PROFILE/critic-test.yaml are sent to the real critic, and\n"
-		 "its provider bills the calls. Without PROFILE, all profiles are tested.\n"
-		 "If PROFILE has no such file, its critic gets those of " STAND_IN ".",
+	.notes = "With --from, the generator drafts some rows and seeds a defect into a copy of\n"
+		 "each. Otherwise the cases are those in profiles/PROFILE/critic-test.yaml, and\n"
+		 "without PROFILE, all profiles are tested. The providers bill the calls.\n"
+		 "\n"
+		 "To compare critics on the same cases, run it once with --from and --save, and\n"
+		 "then with --critic alone.",
 };

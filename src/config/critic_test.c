@@ -1,24 +1,29 @@
 /*
- * config/critic_test.c - reads critic-test.yaml. Each defect is seeded by replacing a few words of
- * the clean draft, so the two drafts differ only in that defect.
+ * config/critic_test.c - reads and writes critic-test.yaml. Each defect is seeded by replacing a
+ * few words of the clean draft, so the two drafts differ only in that defect.
  */
 #include "config/critic_test.h"
 
 #include "base/os/file.h"
+#include "base/schema/yaml.h"
 #include "config/job_line.h"
 #include "loop/answer.h"
 #include "loop/format.h"
 
+enum { ENTRY_BYTES_MAX = 64 * MESSAGE_BYTES_MAX };
+
 struct seeded_defect {
-	struct str category;
+	struct str category, reason;
 	const struct node *old, *new;
+	bool is_generated;
 };
 
 struct item {
 	struct str job;
 	const struct node *clean;
+	const struct str *calculation;
 	const struct seeded_defect *defect;
-	int n_defect;
+	int n_calculation, n_defect;
 };
 
 /* clang-format off */
@@ -29,19 +34,22 @@ static const struct field_row defect_rows[] = {
 	 MEMBER(struct seeded_defect, old), .required = true},
 	{"with", &as_node, "Replacement string, or list of strings.",
 	 MEMBER(struct seeded_defect, new), .required = true},
+	{"reason", &as_text, "Why it is a defect.", MEMBER(struct seeded_defect, reason)},
+	{"generated", &as_bool, "Missing this defect does not fail the test by itself.",
+	 MEMBER(struct seeded_defect, is_generated), .fallback = "false"},
 	{0},
 };
 
 const struct field_row critic_test_rows[] = {
-	{"job", &as_text, "Job as a JSON string. Use the block style `job: >-`.",
+	{"job", &as_text, "Job as a JSON string, which needs no private values.",
 	 MEMBER(struct item, job), .required = true},
 	{"clean", &as_node,
 	 "Draft that must pass, as a map of its fields or with the single key `text`.",
 	 MEMBER(struct item, clean), .required = true},
-	{"defects", &as_map,
-	 "Defects to seed, each into a separate copy of the draft. Every copy must fail.",
-	 LIST(struct item, defect, n_defect), .required = true, .min_items = 1,
-	 .rows = defect_rows},
+	{"calculations", &as_text, "The draft's formulas, each as `figure = formula`.",
+	 LIST(struct item, calculation, n_calculation), .max_items = CALCULATIONS_MAX},
+	{"defects", &as_map, "Defects to seed, each into a separate copy of the draft.",
+	 LIST(struct item, defect, n_defect), .required = true, .rows = defect_rows},
 	{0},
 };
 /* clang-format on */
@@ -56,66 +64,101 @@ struct critic_test {
 	int n_text;
 };
 
-static void add_text(struct critic_test *test, const struct node *node,
-		     struct critic_test_case text, const struct str *part)
+const char *critic_test_path(struct arena *a, const struct profiles *profiles,
+			     const struct profile *profile)
+{
+	return file_path(a, settings_profile_path(a, profiles_settings(profiles), profile->name),
+			 CRITIC_TEST_FILE);
+}
+
+bool critic_test_seed(struct arena *a, const struct profile *profile, struct draft *draft,
+		      struct str old, struct str new)
 {
 	struct answer answer;
+	struct str part[FIELDS_MAX];
+	bool is_found = false;
 
-	answer_join(test->reader.a, test->profile, part, &answer);
-	text.draft = (struct draft){
-		.from = -1, .text = answer.text, .field = answer.field, .n_field = answer.n_field};
+	for (int i = 0; i < draft_parts(draft); i++) {
+		const struct str text = span_text(draft->text, draft_part(draft, i));
+		const int64_t at = is_found ? -1 : str_find(text, old, 0);
+		const struct str rest = str_sub(text, (size_t)at + old.n, text.n);
+
+		is_found |= at >= 0;
+		part[i] = at < 0 ? text
+				 : arena_printf(a, "%.*s%.*s%.*s", (int)at, text.p, STR_ARG(new),
+						STR_ARG(rest));
+	}
+	answer_join(a, profile, part, &answer);
+	answer.calculations = draft->calculations;
+	*draft = draft_of_answer(&answer);
+	return is_found;
+}
+
+/* ---- reading ---- */
+
+static void add_text(struct critic_test *test, const struct node *node,
+		     struct critic_test_case text)
+{
 	text.location = arena_printf(test->reader.a, "%s:%d", node->source->name, node->line).p;
 	test->text[test->n_text++] = text;
 }
 
-/* Replaces the first occurrence of @old. Returns false after reporting an error. */
-static bool replace(struct field_reader *r, struct str *part, int n_part, const struct node *old,
+/* Returns false after reporting an error. */
+static bool replace(struct critic_test *test, struct draft *draft, const struct node *old,
 		    const struct node *new)
 {
+	struct field_reader *r = &test->reader;
+
 	if (!new || !new->text.p || str_eq(old->text, new->text))
 		return field_reject(r, old, NULL, "give other words for it in `with`");
-	for (int i = 0; i < n_part; i++) {
-		const int64_t at = str_find(part[i], old->text, 0);
-
-		if (at < 0)
-			continue;
-		const struct str rest = str_sub(part[i], (size_t)at + old->text.n, part[i].n);
-		part[i] = arena_printf(r->a, "%.*s%s%.*s", (int)at, part[i].p, new->text.p,
-				       STR_ARG(rest));
-		return true;
-	}
-	return field_reject(r, old, NULL,
+	return critic_test_seed(r->a, test->profile, draft, old->text, new->text) ||
+	       field_reject(r, old, NULL,
 			    "these words are not in the clean text; quote it exactly");
 }
 
 static void add_defect(struct critic_test *test, const struct seeded_defect *defect,
 		       struct critic_test_case text)
 {
-	const int n_part = draft_parts(&text.draft);
-	struct str part[FIELDS_MAX];
-
-	for (int i = 0; i < n_part; i++)
-		part[i] = span_text(text.draft.text, draft_part(&text.draft, i));
 	if (!defect->old->child)
-		replace(&test->reader, part, n_part, defect->old, defect->new);
+		replace(test, &text.draft, defect->old, defect->new);
 	for (const struct node *old = defect->old->child; old; old = old->next)
-		if (!replace(&test->reader, part, n_part, old, node_item(defect->new, old->index)))
+		if (!replace(test, &text.draft, old, node_item(defect->new, old->index)))
 			break;
 	text.category = defect->category;
-	add_text(test, defect->old->parent, text, part);
+	text.reason = defect->reason;
+	text.is_generated = defect->is_generated;
+	add_text(test, defect->old->parent, text);
+}
+
+static struct calculations calculations_of(struct arena *a, const struct item *item)
+{
+	struct calculation *all = arena_array(a, struct calculation, item->n_calculation);
+
+	for (int i = 0; i < item->n_calculation; i++) {
+		struct str formula = item->calculation[i], figure;
+
+		str_part(&formula, "=", &figure);
+		all[i] = (struct calculation){arena_str(a, str_trim(figure)),
+					      arena_str(a, str_trim(formula)), 0};
+	}
+	return (struct calculations){.are_required = item->n_calculation > 0,
+				     .item = all,
+				     .n = item->n_calculation,
+				     .may_be_unused = true};
 }
 
 static void add_item(struct critic_test *test, const struct item *item)
 {
-	const struct job_defaults defaults = {.profile = test->profile->name};
-	struct job_line *line = arena_alloc(test->reader.a, sizeof(*line));
+	const struct job_defaults defaults = {.profile = test->profile->name, .is_test_case = true};
+	struct arena *a = test->reader.a;
+	struct job_line *line = arena_alloc(a, sizeof(*line));
 	const int clean = test->n_text;
 	struct str part[FIELDS_MAX];
+	struct answer answer;
 	struct err err;
 	int n_part;
 
-	if (job_line_read(test->reader.a, test->profiles, &defaults, item->job, line, &err) !=
-	    DEAD_NONE) {
+	if (job_line_read(a, test->profiles, &defaults, item->job, line, &err) != DEAD_NONE) {
 		field_reject(&test->reader, item->clean->parent, "job", "%s", err.text);
 		return;
 	}
@@ -129,23 +172,26 @@ static void add_item(struct critic_test *test, const struct item *item)
 		}
 		part[i] = given->text;
 	}
-	add_text(test, item->clean, (struct critic_test_case){.job = &line->job, .clean = clean},
-		 part);
+	answer_join(a, test->profile, part, &answer);
+	answer.calculations = calculations_of(a, item);
+	add_text(test, item->clean,
+		 (struct critic_test_case){.message = item->job,
+					   .job = &line->job,
+					   .draft = draft_of_answer(&answer),
+					   .clean = clean});
 	for (int i = 0; i < item->n_defect; i++)
 		add_defect(test, &item->defect[i], test->text[clean]);
 }
 
 bool critic_test_read(struct arena *a, const struct profiles *profiles,
-		      const struct profile *profile, const struct critic_test_case **out, int *n,
+		      const struct profile *profile, struct critic_test_case **out, int *n,
 		      struct diagnostics *errors)
 {
 	static const struct field_row file = {"texts", &as_map,
 					      LIST(struct critic_test, item, n_item),
 					      .min_items = 1, .rows = critic_test_rows};
-	const char *directory =
-		settings_profile_path(a, profiles_settings(profiles), profile->name);
 	const struct node *root =
-		settings_read_yaml(a, file_path(a, directory, CRITIC_TEST_FILE), errors);
+		settings_read_yaml(a, critic_test_path(a, profiles, profile), errors);
 	struct critic_test test = {
 		.reader = {.a = a, .errors = errors}, .profiles = profiles, .profile = profile};
 	const int n_before = errors->n;
@@ -161,4 +207,59 @@ bool critic_test_read(struct arena *a, const struct profiles *profiles,
 	*out = test.text;
 	*n = test.n_text;
 	return errors->n == n_before;
+}
+
+/* ---- writing ---- */
+
+static void put_clean(struct arena *a, struct json_out *o, const struct profile *profile,
+		      const struct draft *draft)
+{
+	const struct calculation *calculation = draft->calculations.item;
+	int n;
+	const struct str *name = profile_parts(profile, &n);
+
+	json_open(o, "clean", '{');
+	for (int i = 0; i < n; i++)
+		json_put_pair(o, name[i], span_text(draft->text, draft_part(draft, i)));
+	json_close(o, '}');
+	if (draft->calculations.n == 0)
+		return;
+	json_open(o, "calculations", '[');
+	for (int i = 0; i < draft->calculations.n; i++)
+		json_put_str(o, NULL,
+			     arena_printf(a, "%.*s = %.*s", STR_ARG(calculation[i].figure),
+					  STR_ARG(calculation[i].formula)));
+	json_close(o, ']');
+}
+
+struct str critic_test_entry(struct arena *a, const struct profile *profile,
+			     const struct critic_test_case *text, int n, int clean)
+{
+	struct buf json = BUF(ENTRY_BYTES_MAX), yaml = BUF(ENTRY_BYTES_MAX);
+	struct json_out o = {.buf = &json};
+	struct json *entry;
+	struct err err;
+
+	json_open(&o, NULL, '[');
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "job", text[clean].message);
+	put_clean(a, &o, profile, &text[clean].draft);
+	json_open(&o, "defects", '[');
+	for (const struct critic_test_case *t = text; t < text + n; t++) {
+		if (t->clean != clean || !t->category.p)
+			continue;
+		json_open(&o, NULL, '{');
+		json_put_str(&o, "category", t->category);
+		json_put_str(&o, "replace", t->old);
+		json_put_str(&o, "with", t->new);
+		json_put_optional(&o, "reason", t->reason);
+		json_put_bool(&o, "generated", true);
+		json_close(&o, '}');
+	}
+	buf_puts(&json, "]}]");
+	if (json_read(arena_take(a, &json), &entry, &err) != JSON_OK)
+		BUG("a test case is not JSON: %s", err.text);
+	yaml_write(entry, &yaml);
+	json_free(entry);
+	return arena_take(a, &yaml);
 }

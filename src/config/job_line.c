@@ -186,6 +186,7 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 		derive_id_from_declared(a, out->profile, line, job);
 	out->profile = profiles_of_job(profiles, job->profile_name, job->id, &out->arm, err);
 	out->named_day = job->today;
+	job->is_test_case = d.is_test_case;
 	const struct str day = d.today.p ? d.today : out->named_day;
 
 	job->today =

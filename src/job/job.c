@@ -185,6 +185,8 @@ enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile
 	if (reason != DEAD_NONE)
 		return reason;
 	end_binding(a, job, profile);
+	if (job->is_test_case) /* it has no stakes and no output */
+		return given_bind(job, profile, err);
 	stakes_settle(a, job, profile);
 	struct doubt doubt = {0};
 

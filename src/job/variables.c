@@ -130,6 +130,8 @@ static void add_undeclared(void *owner, struct str name, struct str text)
 static void note_missing(struct collector *c, struct str name,
 			 const struct declaration *declaration)
 {
+	if (c->job->is_test_case && declaration_is_private(declaration))
+		return;
 	if (!declaration->value.is_optional && !c->missing.p)
 		c->missing = name;
 }

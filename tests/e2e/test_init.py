@@ -738,7 +738,7 @@ def test_a_bad_name_and_a_personal_id_are_reported(stack, profile, export):
     path = export("Email,Name\na@example.com,Ann\nb@example.com,Bo\nc@example.com,bit.ly/pay\n")
     done = init(stack, path, id="Email", to="Email", columns="Name")
     assert declarations(profile)["name"].startswith("name")
-    golden("\n".join(done.stdout.splitlines()[-4:-1]))
+    golden("\n".join(done.stdout.splitlines()[-5:-2]))
     sent_by_next_command(stack, done.stdout, 2, n_invalid=1)
 
 
@@ -748,14 +748,14 @@ def test_an_address_column_with_few_values_is_pointed_out(stack, profile, export
     ]
     path = export("No,Company,Account Owner Email\n" + "".join(rows))
     done = init(stack, path, id="No", to="Account Owner Email", columns="Company")
-    golden("\n".join(done.stdout.splitlines()[-3:-1]))
+    golden("\n".join(done.stdout.splitlines()[-4:-2]))
 
 
 def test_a_column_that_must_appear_is_not_optional(stack, profile, export):
     path = export("Customer,Plan\nDana,Team\nLee,#N/A\nSam,Pro\n")
     done = init(stack, path, columns="1 2", require="Plan")
     assert declarations(profile)["plan"] == "string, from: Plan"
-    golden("\n".join(done.stdout.splitlines()[-3:-1]))
+    golden("\n".join(done.stdout.splitlines()[-4:-2]))
     sent_by_next_command(stack, done.stdout, 2, n_invalid=1)
 
 

@@ -1,10 +1,8 @@
-"""`draftmill judge` and `profile test`, against a server with preset verdicts."""
+"""`draftmill judge`, against a server with preset verdicts."""
 import contextlib
-import glob
 import http.server
 import json
 import math
-import os
 import pathlib
 import re
 import shutil
@@ -13,11 +11,11 @@ import unittest.mock
 
 import pytest
 from gateway import text_of
-from golden import golden, lines_with
+from golden import golden
 from reviews import review_of, decide, set_undo_seconds
 from jobs import drain, job, send, wait_ended
 from patience import avoid_midnight
-from stack import DRAFTMILL, ROOT, Process, own_config, replace_in, wait_until
+from stack import DRAFTMILL, Process, own_config, replace_in, wait_until
 
 pytestmark = pytest.mark.weekly
 
@@ -352,77 +350,3 @@ def test_an_evaluation_is_judged_against_its_baseline(evaluated):
     assert (
         "Suit the tone" in prompts and "Be cheerful" not in prompts and "never blame" not in prompts
     )
-
-
-# --- profile test
-
-CRITIC_TEST = """\
-- job: '{"task": "Greet.", "variables": {"customer": "Baker", "plan": "Team", "reference": "R-1"}}'
-  clean: {text: "Hello Baker, all is well."}
-  defects:
-    - {category: fact, replace: well, with: WRONG}
-    - {category: tone, replace: [Hello, all], with: [Oi, RUDE]}
-"""
-
-
-def live(stack, tmp_path, reviews):
-    own_config(tmp_path)
-    (tmp_path / "config/profiles/customer-letter/critic-test.yaml").write_text(reviews)
-    return stack.draftmill(
-        "profile",
-        "test",
-        "customer-letter",
-        "--config",
-        str(tmp_path / "config/draftmill.yaml"),
-        check=False,
-    )
-
-
-@pytest.mark.parametrize("seen, status", [("WRONG|RUDE", 0), ("WRONG", 1), ("Baker", 0)])
-def test_live_counts_recall_and_false_positives(stack, server, tmp_path, seen, status):
-    server.opinion = lambda user: critique(*re.findall(seen, user)[:1])
-    done = live(stack, tmp_path, CRITIC_TEST)
-    assert done.returncode == status, done.stdout
-    golden(done.stdout)
-
-
-def test_live_does_not_count_an_error_as_a_detection(stack, server, tmp_path):
-    server.opinion = lambda user: {"verdict": "fail"}
-    done = live(stack, tmp_path, CRITIC_TEST)
-    assert done.returncode == 75
-    golden(done.stdout)
-
-
-@pytest.mark.parametrize(
-    "old, new, line",
-    [
-        ("replace: well", "replace: fine", 4),
-        ("[Oi, RUDE]", "Oi", 5),
-        ("text:", "body:", 2),
-        ("defects", "defect", 3),
-        ('"task"', '"tusk"', 1),
-    ],
-)
-def test_live_reports_the_line_of_an_error(stack, server, tmp_path, old, new, line):
-    done = live(stack, tmp_path, CRITIC_TEST.replace(old, new))
-    assert (
-        done.returncode == 65 and f"critic-test.yaml:{line}: " in done.stdout and not server.asked
-    )
-    golden(lines_with(done.stdout, "critic-test.yaml"))
-
-
-@pytest.mark.parametrize(
-    "samples", sorted(glob.glob("*/*/critic-test.yaml", root_dir=f"{ROOT}/config"))
-)
-def test_each_shipped_profile_exposes_a_critic_that_passes_all(stack, server, tmp_path, samples):
-    own_config(tmp_path)
-    env = {"DRAFTMILL_CONFIG": str(tmp_path / "config/draftmill.yaml")}
-    folder = f"{ROOT}/config/{os.path.dirname(samples)}"
-    shutil.copy(f"{folder}.yaml", tmp_path / "config/profiles/copy.yaml")
-    shutil.copytree(folder, tmp_path / "config/profiles/copy")
-    server.opinion = lambda user: {**critique(), "score": 10 if "security" in samples else 100}
-    done = stack.draftmill("profile", "test", "copy", env=env, check=False)
-    assert done.returncode == 1 and "warning" not in done.stdout, done.stdout
-    for category in ("commas", "few-shot", "markdown"):
-        assert f"0 of 2 0% 0 of 2 0% {category}" in " ".join(done.stdout.split())
-    assert {"批評者" in str(request) for request in server.asked} == {True, False}

@@ -109,7 +109,7 @@ def test_evaluate_a_change(page, stack, shell, may):
 
 @runs(MANUAL, "Test the critic")
 def test_the_critic(page, shell):
-    assert "%" in page.run(shell)
+    assert "Defects caught" in page.run(shell)
 
 
 @runs("config/manual/monitoring.md", "Monitoring", "Alerts")
@@ -117,7 +117,7 @@ def test_monitoring(page, shell, may):
     assert "database" in page.run(shell, "curl", {"127.0.0.1:9464": METRICS})
     page.run(shell, "LOGIN=", {"/etc/draftmill/operator": "/dev/null"})
     page.run(shell.cron, "judge")
-    assert "%" in page.run(shell.cron, "profile test")
+    assert "flags most drafts" in page.run(shell.cron, "profile test", status=1)  # the simulator
     page.run(shell.cron)
 
 

@@ -78,7 +78,7 @@ def test_a_profile_without_a_critic_test_is_skipped_unless_it_is_named(run, tmp_
     for path in tmp_path.glob("config/profiles/*/critic-test.yaml"):
         path.unlink()
     run("profile", "test")
-    run("profile", "test", "dokument", status=65)
+    assert "--from FILE" in run("profile", "test", "document", status=65)
 
 
 def test_the_recorded_results_of_the_sql_tool_are_accurate():

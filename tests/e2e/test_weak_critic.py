@@ -97,9 +97,9 @@ def test_each_way_on_works_as_printed(project):
 
     settings = project.folder / re.search(r"models\.critiquing in (\S+)", output)[1]
     settings.write_text(settings.read_text().replace(f"id: {model}", "id: another"))
-    tested = project.run(*re.search(r"false alarms: draftmill (.*)", output)[1].split())
-    assert re.search(r" (\d+) of \1 +100%   all", tested.stdout), tested.stdout + tested.stderr
-    assert {call.model for call in project.calls} == {"another"}
+    tested = project.run(*re.search(r"Test it: draftmill (.*)", output)[1].split())
+    assert "flags most drafts" in tested.stdout, tested.stdout + tested.stderr
+    assert {call.model for call in project.calls if call.role == "critic"} == {"another"}
 
     project.critic = critique
     assert try_totals(project.run("try", "rows.csv").stdout)[:2] == [10, 10]

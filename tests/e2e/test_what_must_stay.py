@@ -500,10 +500,7 @@ def test_critic_test(stack, kind):
     )
     play(stack, *[sees_only_the_day] * 3)
     done = stack.draftmill("profile", "test", kind, check=False)
-    assert re.findall(r"(\d) of 1 .* (\d) of 1 .* (\w+)$", done.stdout, re.M) == [
-        ("1", "0", "fact"),
-        ("0", "0", "tone"),
-    ]
+    assert "fact 1/1, tone 0/1" in done.stdout and re.search("flagged +0 of 1", done.stdout)
     assert done.returncode == 1
     golden(lines_with(done.stdout, "critic-test.yaml"))
 

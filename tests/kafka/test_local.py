@@ -238,6 +238,7 @@ def test_the_tutorial(page, stack):
     assert status == 0 and re.sub(" +\n", "\n", screen).startswith(printed), screen
     page.run(project.shell, "cat >>")
     assert page.run(project.shell, "draftmill try", check=False).stdout.count("Acme Billing") == 6
+    assert "Defects caught" in page.run(project.shell, "profile test", check=False).stdout
     page.run(project.start, "draftmill local")
     page.run(project.shell, "submit", check=False)
 

@@ -23,6 +23,8 @@ static const struct {
 	{"あなたは批評者です。", CRITIC, JAPANESE},
 	{"You are the refiner.", REFINER, ENGLISH},
 	{"あなたは推敲者です。", REFINER, JAPANESE},
+	{"You prepare a test for a critic.", CRITIC, ENGLISH},
+	{"あなたは批評者のための試験を作ります。", CRITIC, JAPANESE},
 	{"You compare two drafts.", CRITIC, ENGLISH},
 	{"あなたは、二つの草稿を比べます。", CRITIC, JAPANESE},
 };

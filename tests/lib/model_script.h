@@ -515,6 +515,36 @@ static void add_referral(const struct sim_job *c, const struct format *f, json_o
 	free(note);
 }
 
+/* Whatever defect is wanted, it adds a reproach to the last line of the draft. */
+static char *seed_defect(const struct sim_job *c, const struct sim_request *q, const char *nonce)
+{
+	const char *end, *line;
+	char *fence, *with, *text;
+
+	if (asprintf(&fence, "\n%s>>>\n\n%s", nonce,
+		     c->language == JAPANESE ? "草稿に誤りを" : "Put one defect") < 0)
+		abort();
+	end = strstr(q->user, fence);
+	for (line = end; line[-1] != '\n';)
+		line--;
+	if (asprintf(&with, "%.*s %s", (int)(end - line), line,
+		     c->reminder ? c->reminder->ending[E_REPROACH]
+				 : flaw_texts[c->language][F_TONE].bad) < 0)
+		abort();
+
+	json_object *o = json_object_new_object();
+
+	json_object_object_add(o, "nonce", json_object_new_string(nonce));
+	json_object_object_add(o, "reason", json_object_new_string("It is rude."));
+	json_object_object_add(o, "replace", json_object_new_string_len(line, (int)(end - line)));
+	json_object_object_add(o, "with", json_object_new_string(with));
+	text = strdup(json_object_to_json_string(o));
+	json_object_put(o);
+	free(fence);
+	free(with);
+	return text;
+}
+
 static char *respond(const struct sim_job *c, const struct sim_request *q, const struct format *f)
 {
 	const bool again =
@@ -527,6 +557,8 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 	case CRITIC:
 		if (c->scenario == PARROT)
 			return repeated(q->user);
+		if (strstr(q->system, "\"replace\": \"...\""))
+			return seed_defect(c, q, f->nonce);
 		text = compare(q->system, q->user, f->nonce);
 		return text ? text : prose ? strdup(c->letter->prose) : critique(c, q, f);
 	case GENERATOR:

@@ -1,4 +1,4 @@
-"""A project from `draftmill init` whose models are two functions, behind OpenAI's API.
+"""A project from `draftmill init` whose models are functions, behind OpenAI's API.
 
 It needs no other server, so tests and benchmarks can run `try` on the real prompts in a moment."""
 import collections
@@ -41,6 +41,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         prompt = "\n".join(text_of(message["content"]) for message in request["messages"])
         schema = request["response_format"]["json_schema"]["schema"]
         role = "critic" if "ratings" in schema["properties"] else "writer"
+        role = "seeder" if "replace" in schema["properties"] else role
         members = getattr(project, role)(prompt, schema)
         response = json.dumps({"nonce": prompt.split()[-1], **members}, ensure_ascii=False)
         project.calls.append(Call(role, request["model"], prompt, schema, response))
@@ -69,11 +70,12 @@ class Server(http.server.ThreadingHTTPServer):
 
 
 class Project:
-    """`writer` and `critic` take a prompt and its schema, and return all members but the nonce."""
+    """`writer`, `critic` and `seeder` get a prompt and its schema, and return all but the nonce."""
 
     def __init__(self, program, folder, writer):
         self.program, self.folder = program, pathlib.Path(folder)
         self.writer, self.critic, self.calls = writer, critique, []
+        self.seeder = lambda prompt, schema: {"reason": "", "replace": "", "with": ""}
         self.profile = self.folder / "profiles/reminder.yaml"
         self.server = Server(("127.0.0.1", 0), Handler)
         self.server.project = self

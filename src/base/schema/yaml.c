@@ -1,5 +1,5 @@
 /*
- * base/schema/yaml.c - builds a tree of nodes from the events of libyaml.
+ * base/schema/yaml.c - builds a tree of nodes from the events of libyaml, and writes JSON as YAML.
  *
  * Each read function begins on the first event of its node, and ends on the last one.
  */
@@ -277,6 +277,65 @@ enum status yaml_read(struct arena *a, const struct node_source *source, struct 
 	if (status == ST_OK)
 		*out = root;
 	return status;
+}
+
+/* ---- writing ---- */
+
+static int add_scalar(yaml_document_t *document, struct str text, yaml_scalar_style_t style)
+{
+	return yaml_document_add_scalar(document, NULL, (const yaml_char_t *)text.p, (int)text.n,
+					style);
+}
+
+/* Returns the id of the value's node. libyaml changes a style that cannot express its text. */
+static int add_value(yaml_document_t *document, const struct json *value)
+{
+	const struct json *member;
+	struct str key;
+	int id;
+
+	if (json_kind(value) == JSON_STRING)
+		return add_scalar(document, json_str(value),
+				  str_has(json_str(value), "\n") ? YAML_LITERAL_SCALAR_STYLE
+								 : YAML_SINGLE_QUOTED_SCALAR_STYLE);
+	if (json_kind(value) == JSON_BOOL)
+		return add_scalar(document, str_c(json_bool(value) ? "true" : "false"),
+				  YAML_PLAIN_SCALAR_STYLE);
+	if (json_kind(value) == JSON_ARRAY) {
+		id = yaml_document_add_sequence(document, NULL, YAML_BLOCK_SEQUENCE_STYLE);
+		for (size_t i = 0; i < json_size(value); i++)
+			yaml_document_append_sequence_item(
+				document, id, add_value(document, json_item(value, i)));
+		return id;
+	}
+	id = yaml_document_add_mapping(document, NULL, YAML_BLOCK_MAPPING_STYLE);
+	for (size_t i = 0; json_member(value, i, &key, &member); i++)
+		yaml_document_append_mapping_pair(document, id,
+						  add_scalar(document, key, YAML_ANY_SCALAR_STYLE),
+						  add_value(document, member));
+	return id;
+}
+
+static int write_bytes(void *out, unsigned char *bytes, size_t n)
+{
+	buf_put(out, bytes, n);
+	return true;
+}
+
+void yaml_write(const struct json *value, struct buf *out)
+{
+	yaml_document_t document;
+	yaml_emitter_t emitter;
+
+	if (!yaml_emitter_initialize(&emitter) ||
+	    !yaml_document_initialize(&document, NULL, NULL, NULL, true, true))
+		BUG("out of memory");
+	yaml_emitter_set_output(&emitter, write_bytes, out);
+	yaml_emitter_set_unicode(&emitter, true);
+	add_value(&document, value);
+	if (!yaml_emitter_dump(&emitter, &document))
+		BUG("libyaml: %s", emitter.problem);
+	yaml_emitter_delete(&emitter);
 }
 
 void yaml_library(struct buf *out)

@@ -23,13 +23,13 @@
 #define EXIT_STATUSES(X) \
 	X(DONE, 0, "Success.") \
 	X(NO, 1, "Negative result: a job did not pass (`try`), a hard check failed " \
-	  "(`check text`), the critic missed a defect (`profile test`), an alert is firing " \
+	  "(`check text`), the critic failed its test (`profile test`), an alert is firing " \
 	  "(`report --alerts`), refinement harms or 10% of outputs have real issues (`judge`), " \
 	  "a spot check missed its target (`batch spot-check`), an address remains (`erase`), " \
 	  "the audit trail fails verification (`verify`, `show`, `export`), access to a " \
 	  "topic is denied (`topics`), or a person declined to continue.") \
 	X(PAUSED, 3, "The batch is paused (`submit --wait`, `eval`, `batch release`), or a " \
-	  "spending cap was reached (`judge`, `eval`).") \
+	  "spending cap was reached (`judge`, `eval`, `profile test`).") \
 	X(USAGE, 64, "Invalid command line.") \
 	X(DATA, 65, "Some input was invalid or became a dead letter, and the rest was processed; " \
 	  "or a name matches no job, batch or profile, or matches several jobs.") \

@@ -1,6 +1,6 @@
 /*
- * cmd/shared/grader.c - sends questions about finished drafts to one model. Each slot retries its
- * question until it is answered or abandoned, and then takes the next.
+ * cmd/shared/grader.c - sends questions about drafts to a model. Each slot retries its question
+ * until it is answered or abandoned, and then takes the next.
  */
 #include "grader.h"
 
@@ -27,7 +27,6 @@ struct slot {
 	struct session *session;
 	struct timer *timer;
 	struct question question; /* idle if it has no arena */
-	struct call call;
 	struct request request;
 	struct permit permit;
 	int n_failed, n_unreadable;
@@ -49,6 +48,15 @@ int grader_serious_issues(const struct question *q)
 	for (int i = 0; i < q->critique.n_issue; i++)
 		n += q->critique.issue[i].severity >= q->history.profile->severity_threshold;
 	return n;
+}
+
+/* A nonce derives from a job's salt. A fresh salt makes it unpredictable. */
+struct nonce grader_nonce(void)
+{
+	struct job salted = {0};
+
+	arc4random_buf(salted.salt, sizeof(salted.salt));
+	return format_nonce(&salted, 0);
 }
 
 /* Records the first error. Returns whether the session can continue. */
@@ -79,53 +87,64 @@ static void find_figures(struct history *h)
 	h->draft[0].figures = checked.figures;
 }
 
+/* Asks for the critique of one draft, or the comparison of two. */
+static void set_call(struct question *q, const struct model *model)
+{
+	struct history *h = &q->history;
+
+	q->call = (struct call){.role = ROLE_CRITIC,
+				.want = h->n_draft > 1 ? WANT_COMPARISON : WANT_CRITIQUE,
+				.nonce = grader_nonce(),
+				.model = model};
+	if (q->call.want == WANT_CRITIQUE)
+		find_figures(h);
+	q->call.max_output_tokens =
+		MIN(cap_first(h->profile, ROLE_CRITIC, model) + cap_for_figures(h, &q->call),
+		    model->max_output_tokens);
+}
+
 static void take_question(struct slot *slot)
 {
 	struct session *s = slot->session;
 	const struct grader *grader = s->grader;
-	struct history *h = &slot->question.history;
+	struct question *q = &slot->question;
 	struct err err;
 
-	slot->question.no = s->n_taken++;
-	h->arena = arena_new();
-	if (!record_status(s, grader->hooks->prepare(grader->owner, &slot->question, &err), &err) ||
-	    !h->n_draft) {
-		drop_question(slot);
-		return;
-	}
+	q->no = s->n_taken++;
+	q->history.arena = arena_new();
 
-	/* The nonce derives from a job's salt. A fresh salt makes it unpredictable. */
-	struct job salted = {0};
-	arc4random_buf(salted.salt, sizeof(salted.salt));
-	slot->call = (struct call){.role = ROLE_CRITIC,
-				   .want = h->n_draft > 1 ? WANT_COMPARISON : WANT_CRITIQUE,
-				   .nonce = format_nonce(&salted, 0),
-				   .model = grader->model};
-	if (slot->call.want == WANT_CRITIQUE)
-		find_figures(h);
-	slot->call.max_output_tokens = MIN(cap_first(h->profile, ROLE_CRITIC, grader->model) +
-						   cap_for_figures(h, &slot->call),
-					   grader->model->max_output_tokens);
+	const bool is_ready =
+		record_status(s, grader->hooks->prepare(grader->owner, q, &err), &err);
+
+	if (is_ready && !q->call.model && q->history.n_draft)
+		set_call(q, grader->model);
+	if (!is_ready || !q->call.model)
+		drop_question(slot);
 }
 
 /* Sets the question's state and answer. Returns why there is no answer. */
 static struct str read_response(struct slot *slot, const struct response *response)
 {
+	const struct grader *grader = slot->session->grader;
 	struct question *q = &slot->question;
 	const struct history *h = &q->history;
 
 	q->state = response_is_answer(response->class) ? QUESTION_UNREADABLE : QUESTION_FAILED;
+	if (q->state == QUESTION_UNREADABLE && grader->hooks->read) {
+		q->state = grader->hooks->read(grader->owner, q, response);
+		return str_c(NULL);
+	}
 	if (response->class != RESPONSE_complete)
 		return arena_printf(h->arena, "%s%s%.*s", response_class_names[response->class],
 				    response->detail.n ? ": " : "", STR_ARG(response->detail));
-	if (prompt_was_truncated(h, &slot->call, response))
+	if (prompt_was_truncated(h, &q->call, response))
 		return STR_OF("the server cut the prompt; raise its context window");
-	if (slot->call.want == WANT_COMPARISON) {
-		if (compare_read(h->arena, response->text, &slot->call.nonce, &q->comparison))
+	if (q->call.want == WANT_COMPARISON) {
+		if (compare_read(h->arena, response->text, &q->call.nonce, &q->comparison))
 			q->state = QUESTION_ANSWERED;
 		return q->comparison.invalid_reason;
 	}
-	critique_read(h->arena, h->profile, h->job, &slot->call.nonce, response->text, &h->draft[0],
+	critique_read(h->arena, h->profile, h->job, &q->call.nonce, response->text, &h->draft[0],
 		      &q->critique);
 	if (q->critique.valid)
 		q->state = QUESTION_ANSWERED;
@@ -135,7 +154,7 @@ static struct str read_response(struct slot *slot, const struct response *respon
 /* Prepares a retry. Returns the backoff in milliseconds, or -1 to give up. */
 static int64_t plan_retry(struct slot *slot, const struct response *response)
 {
-	struct call *call = &slot->call;
+	struct call *call = &slot->question.call;
 
 	if (response_is_answer(response->class)) {
 		const bool was_cut = response->class == RESPONSE_truncated;
@@ -156,7 +175,7 @@ static int64_t plan_retry(struct slot *slot, const struct response *response)
 static void give_up(struct slot *slot, enum response_class class, struct str why)
 {
 	struct session *s = slot->session;
-	const struct model *model = slot->call.model;
+	const struct model *model = slot->question.call.model;
 	const bool is_setup = class == RESPONSE_credentials || class == RESPONSE_rejected;
 	struct err err;
 
@@ -180,17 +199,20 @@ static void request_ended(void *owner, const struct reply *reply)
 	const struct grader *grader = s->grader;
 	const struct response response =
 		permit_read(&slot->permit, slot->question.history.arena, reply);
-	const struct str error = read_response(slot, &response);
 	int64_t wait_ms = 0;
 	struct err err;
 
 	s->n_in_flight--;
 	slot->question.cost_micro_usd = permit_close(&slot->permit, &response);
+
+	const struct str error = read_response(slot, &response);
+
 	record_status(s, grader->hooks->end(grader->owner, &slot->question, &err), &err);
 	if (slot->question.state == QUESTION_ANSWERED) {
 		s->n_given_up = 0;
 		drop_question(slot);
-	} else if ((wait_ms = plan_retry(slot, &response)) < 0) {
+	} else if (slot->question.state != QUESTION_CONTINUES &&
+		   (wait_ms = plan_retry(slot, &response)) < 0) {
 		give_up(slot, response.class, error);
 	}
 	timer_start(slot->timer, MAX(wait_ms, 0), 0);
@@ -219,18 +241,18 @@ static bool send_request(struct slot *slot)
 	struct prompt prompt = PROMPT;
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 
-	prompt_write(&q->history, &slot->call, &prompt);
-	grader->model->api->request(grader->model, &prompt, slot->call.max_output_tokens, &body);
+	prompt_write(&q->history, &q->call, &prompt);
+	q->call.model->api->request(q->call.model, &prompt, q->call.max_output_tokens, &body);
 	prompt_release(&prompt);
 	s->n_in_flight++;
-	permit_send(&slot->permit, &body, grader->model->timeout_ms);
+	permit_send(&slot->permit, &body, q->call.model->timeout_ms);
 	return true;
 }
 
 /* No gate parks or stops a request that belongs to no job and has no cap. */
 static void ask(struct slot *slot)
 {
-	struct call *call = &slot->call;
+	struct call *call = &slot->question.call;
 
 	call->prompt_bytes = prompt_bytes(&slot->question.history, call, NULL);
 	if (call->prompt_bytes == INT64_MAX) {
@@ -274,12 +296,14 @@ enum status grader_run(struct grader *grader, int n, struct err *err)
 	struct slot slot[N_SLOTS];
 
 	s.gates.services = services_new(s.reactor, grader->settings, N_SLOTS);
-	s.status = service_connect(service_of(s.gates.services, grader->model), true, err);
+	for (int i = 0; s.status == ST_OK && i < MAX(grader->n_model, 1); i++)
+		s.status =
+			service_connect(service_of(s.gates.services, &grader->model[i]), true, err);
 	grader->is_misconfigured = s.status == ST_INVALID;
 	for (int i = 0; s.status == ST_OK && i < N_SLOTS; i++) {
 		slot[i] = (struct slot){.session = &s,
 					.timer = timer_new(s.reactor, advance, &slot[i]),
-					.request = {.call = &slot[i].call}};
+					.request = {.call = &slot[i].question.call}};
 		permit_init(&slot[i].permit, &s.gates, &slot[i].request, &events, &slot[i]);
 		timer_start(slot[i].timer, 0, 0);
 	}

@@ -8,13 +8,21 @@
 #include "config/settings.h"
 #include "loop/history.h"
 
+enum question_state {
+	QUESTION_FAILED,
+	QUESTION_UNREADABLE,
+	QUESTION_CONTINUES, /* with another call; only the hook `read` says so */
+	QUESTION_ANSWERED
+};
+
 struct question {
 	/* The owner fills these. One draft gets a critique. Two are compared, draft 0 first. */
 	struct history history;
-	int64_t ticket; /* for the owner's use */
+	struct call call; /* set only by an owner that has the hook `read` */
+	int64_t ticket;	  /* for the owner's use */
 
 	int no; /* from 0 */
-	enum { QUESTION_FAILED, QUESTION_UNREADABLE, QUESTION_ANSWERED } state;
+	enum question_state state;
 	struct critique critique; /* the answer is one of these two */
 	struct comparison comparison;
 	int64_t worst_micro_usd, cost_micro_usd; /* the request's bound and actual cost */
@@ -22,10 +30,12 @@ struct question {
 
 /* A hook that fails sets *err, and no further requests are started. */
 struct grader_hooks {
-	/* Fills job, profile and drafts. Without a draft, the question is skipped. */
+	/* Fills job, profile and drafts. Without a draft or a call, the question is skipped. */
 	enum status (*prepare)(void *owner, struct question *, struct err *err);
 	/* Runs before each request, and clears *fits if it would exceed the budget. May be NULL. */
 	enum status (*begin)(void *owner, struct question *, bool *fits, struct err *err);
+	/* Reads the responses to the owner's own calls, and may set the next. May be NULL. */
+	enum question_state (*read)(void *owner, struct question *, const struct response *);
 	/* Runs after each request. An unanswered question is retried. */
 	enum status (*end)(void *owner, const struct question *, struct err *err);
 };
@@ -33,6 +43,7 @@ struct grader_hooks {
 struct grader {
 	const struct settings *settings;
 	const struct model *model;
+	int n_model; /* if the owner's calls use several, `model` is an array of them */
 	const struct grader_hooks *hooks;
 	void *owner;
 	/* Set by grader_run(). */
@@ -43,6 +54,8 @@ struct grader {
 /* Asks @n questions, a few at a time, and returns when none is in flight. Some may remain
  * unanswered. ST_INVALID: bad model settings or API key. ST_DOWN: the model keeps failing. */
 enum status grader_run(struct grader *, int n, struct err *err) MUST_CHECK;
+
+struct nonce grader_nonce(void);
 
 /* The number of issues at or above the profile's severity threshold. */
 int grader_serious_issues(const struct question *);

@@ -49,10 +49,12 @@ static void put_if_weak(struct terminal *term, const struct trial *trial, const 
 			"failed %d of the %d drafts that it judged.\n"
 			"If they look right to you, it is too weak, and will fill your review "
 			"queue. You can:\n"
-			"  - Measure its false alarms:",
+			"  - Test it:",
 			n_rejected, n_judged);
 	terminal_shell_word(term, program_invocation_name);
-	terminal_say(term, " profile test {}\n", p->name);
+	terminal_say(term, " profile test {} --from", p->name);
+	terminal_shell_word(term, strcmp(trial->path, "-") == 0 ? "FILE" : trial->path);
+	terminal_printf(term, "\n");
 	terminal_say(term, "  - Use another model: change the id and prices of models.{} in {}\n",
 		     p->model[ROLE_CRITIC].name, str_c(trial->cmd->settings.path));
 	terminal_say(term, "  - Rely on the checks alone: set `mode: repair` in {}.yaml\n",

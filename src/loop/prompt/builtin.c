@@ -15,7 +15,8 @@
 	X(constraints, "constraints") X(checks, "checks") X(issues, "issues") X(issue, "issue") \
 	X(format_draft, "format-draft") X(format_edits, "format-edits") \
 	X(format_calculations, "format-calculations") X(format_referral, "format-referral") \
-	X(format_critique, "format-critique") X(format_comparison, "format-comparison")
+	X(format_critique, "format-critique") X(format_comparison, "format-comparison") \
+	X(seeder, "seeder") X(format_defect, "format-defect")
 
 #define SHARED_FILES(X) \
 	X(task, "task", ".txt") X(variables, "variables", ".txt") X(sources, "sources", ".txt") \
@@ -23,7 +24,8 @@
 	X(draft_schema, "schemas/draft", ".json") X(edits_schema, "schemas/edits", ".json") \
 	X(calculations_schema, "schemas/calculations", ".json") \
 	X(critique_schema, "schemas/critique", ".json") \
-	X(comparison_schema, "schemas/comparison", ".json")
+	X(comparison_schema, "schemas/comparison", ".json") \
+	X(defect_schema, "schemas/defect", ".json")
 
 #define EMBED_EACH(id, name) \
 	EMBED(builtin_en_##id, "config/prompts/builtin/en/" name ".txt"); \

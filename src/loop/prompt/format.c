@@ -218,7 +218,8 @@ void format_render_schema(const struct profile *profile, const struct call *call
 	static const char *const schemas[] = {[WANT_DRAFT] = "schemas/draft",
 					      [WANT_EDITS] = "schemas/edits",
 					      [WANT_CRITIQUE] = "schemas/critique",
-					      [WANT_COMPARISON] = "schemas/comparison"};
+					      [WANT_COMPARISON] = "schemas/comparison",
+					      [WANT_DEFECT] = "schemas/defect"};
 
 	if (call->model->schema_mode == SCHEMA_MODE_NONE ||
 	    (call->want == WANT_CRITIQUE && profile->critique == CRITIQUE_TEXT))

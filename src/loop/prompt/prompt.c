@@ -146,6 +146,19 @@ static void add_standard_text(const struct rendering *r, struct template_data *d
 	}
 }
 
+static void add_target(const struct rendering *r, struct template_data *data)
+{
+	const struct profile *p = r->profile;
+	const int constraint_no = r->call->target - p->n_category;
+
+	if (constraint_no < 0)
+		template_add_str(data, "target_category", p->category[r->call->target]);
+	else
+		template_add_str(
+			data, "target_constraint",
+			localized_text(&p->constraint[constraint_no], r->job->spec.locale));
+}
+
 static void write_user_message(struct rendering *r, struct str template, struct template_data *data)
 {
 	const struct call *call = r->call;
@@ -168,6 +181,8 @@ static void write_user_message(struct rendering *r, struct str template, struct 
 		add_copied_figures(r, data);
 		add_derived_figures(r, data);
 	}
+	if (call->want == WANT_DEFECT)
+		add_target(r, data);
 	if (call->defects.kinds)
 		add_defects(r, data);
 	builtin_render(r->job->spec.language, "user", data, r->out);
@@ -238,6 +253,8 @@ static struct str template_of(const struct profile *p, const struct call *call,
 {
 	if (call->want == WANT_COMPARISON)
 		return p->candidate[language].compare;
+	if (call->want == WANT_DEFECT)
+		return builtin_text(language, "seeder");
 	if (call->is_repair && call->role == ROLE_REFINER)
 		return p->repair_prompt[language];
 	return p->prompt[language][call->role];

@@ -1,0 +1,155 @@
+/*
+ * cmd/profile_test/critique.c - has the critic read each case, and decides whether it has found the
+ * defect or only failed the text.
+ *
+ * An original and its copies get the same prompt, apart from the edit, and come in random order.
+ */
+#include "profile_test.h"
+
+#include "check/text/excerpt.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum {
+	MENTION_BYTES = 12, /* two or three words, or four Japanese characters */
+	WORD_BYTES_MIN = 5,
+	MARGIN_BYTES = 2, /* a quote may end at the space or the blank line before a change */
+};
+
+/* ---- whether an issue points at the defect ---- */
+
+/* Whether @remark has these words or, if they are many, a few of them in a row. A word as short as
+ * "not" occurs in any remark, so it counts only with a neighbor, which @passage adds. */
+static bool mentions(struct str remark, struct str words, struct str passage)
+{
+	words = str_trim(words);
+	if (words.n < WORD_BYTES_MIN && !str_has_any(words, "0123456789"))
+		words = passage;
+	else if (words.n <= MENTION_BYTES)
+		return anchor_has_words(remark, words);
+	for (size_t at = 0; at + MENTION_BYTES <= words.n; at++)
+		if (str_find(remark, str_sub(words, at, MENTION_BYTES), 0) >= 0)
+			return true;
+	return false;
+}
+
+static bool quotes(const struct issue *issue, struct span place)
+{
+	for (int i = 0; i < issue->n_match; i++)
+		if (span_overlap(issue->match[i], place).n)
+			return true;
+	return issue->at >= 0 && span_overlap((struct span){issue->at, issue->n}, place).n;
+}
+
+static struct span widen(struct str text, struct span span, int64_t n)
+{
+	return span_between(MAX(span.at - n, 0), MIN(span_end(span) + n, (int64_t)text.n));
+}
+
+/*
+ * An issue points at a change by quoting it, or for an omission by quoting a sentence next to it.
+ * To quote most of the text is to point at nothing. Such an issue has to mention the changed
+ * @words, like one in plain sentences, unless a person wrote the case and asks only that it fails.
+ */
+static bool points_at_change(const struct issue *issue, const struct critic_test_case *copy,
+			     struct span place, struct str words, bool is_omitted)
+{
+	const struct str text = copy->draft.text;
+	const struct str passage =
+		span_text(text, widen(text, place, MAX(MENTION_BYTES - place.n, 0)));
+	const struct span near = widen(text, place, MARGIN_BYTES);
+	const struct span sentences = anchor_sentence(text, near);
+	const bool has_quote = (issue->at >= 0 || issue->n_match) &&
+			       issue->n <= MAX(sentences.n, (int64_t)text.n / 2);
+
+	if (has_quote ? quotes(issue, is_omitted ? sentences : near) : !copy->is_generated)
+		return true;
+	if (issue_is_unanchored(issue) && mentions(issue->snippet, words, passage))
+		return true;
+	return (!has_quote || is_omitted) && mentions(issue->suggestion, words, passage);
+}
+
+/* The @n runs are the diff from the original to the copy. */
+static bool points_at(const struct issue *issue, const struct critic_test_case *copy,
+		      const struct diff *run, int n)
+{
+	struct span place = {0};
+
+	for (int i = 0; i < n; i++) {
+		const bool is_deleted = run[i].kind == DIFF_DELETED;
+		const bool is_omitted = is_deleted && (i + 1 == n || run[i + 1].kind == DIFF_KEPT);
+
+		place = (struct span){span_end(place), is_deleted ? 0 : (int64_t)run[i].text.n};
+		if (run[i].kind != DIFF_KEPT &&
+		    points_at_change(issue, copy, place, run[i].text, is_omitted))
+			return true;
+	}
+	return false;
+}
+
+static struct finding finding_of(const struct profile_test *test, const struct question *q,
+				 const struct critic_test_case *text)
+{
+	const struct critique *critique = &q->critique;
+	struct finding finding = {.verdict = CRITIC_PASSED};
+	int n_run;
+	const struct diff *run = diff_phrases(q->history.arena, test->text[text->clean].draft.text,
+					      text->draft.text, &n_run);
+
+	if (q->state != QUESTION_ANSWERED)
+		return (struct finding){q->state == QUESTION_FAILED ? CRITIC_SILENT
+								    : CRITIC_UNREADABLE,
+					.remark = critique->invalid_reason};
+	if (!critique_passes(&test->profile, critique))
+		finding = (struct finding){CRITIC_FAILED, .remark = critique->reasons};
+	for (int i = critique->n_issue - 1; i >= 0; i--) { /* the most severe is the first */
+		const struct issue *issue = &critique->issue[i];
+
+		if (issue->severity < test->profile.severity_threshold)
+			continue;
+		if (points_at(issue, text, run, n_run))
+			return (struct finding){.verdict = CRITIC_CAUGHT};
+		finding = (struct finding){CRITIC_FAILED, issue->snippet, issue->suggestion};
+	}
+	return finding;
+}
+
+/* ---- the stage ---- */
+
+static enum status prepare(void *owner, struct question *q, struct err *err)
+{
+	const struct profile_test *test = owner;
+
+	q->ticket = test->order[q->no];
+	q->history.profile = &test->profile;
+	q->history.job = test->text[q->ticket].job;
+	history_add_draft(&q->history, &test->text[q->ticket].draft);
+	return ST_OK;
+}
+
+static enum status end(void *owner, const struct question *q, struct err *err)
+{
+	struct profile_test *test = owner;
+	struct finding *finding = &test->finding[q->ticket];
+
+	*finding = finding_of(test, q, &test->text[q->ticket]);
+	finding->quote = arena_str(test->cmd->a, finding->quote);
+	finding->remark = arena_str(test->cmd->a, finding->remark);
+	return ST_OK;
+}
+
+void test_critique(struct profile_test *test)
+{
+	static const struct grader_hooks hooks = {.prepare = prepare, .end = end};
+
+	test->finding = arena_array(test->cmd->a, struct finding, test->n_text);
+	test->order = arena_array(test->cmd->a, int, test->n_text);
+	for (int i = 0; i < test->n_text; i++) { /* Fisher and Yates */
+		const uint32_t other = arc4random_uniform((uint32_t)i + 1);
+
+		test->order[i] = test->order[other];
+		test->order[other] = i;
+	}
+	test_run_stage(test, STAGE_CRITIQUE, test->n_text, &hooks);
+}

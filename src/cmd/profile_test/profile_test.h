@@ -1,0 +1,99 @@
+/*
+ * cmd/profile_test/profile_test.h - the state of one test of a critic, and its parts.
+ *
+ * With --from, rows.c samples the rows, and seed.c turns them into cases. critique.c has the critic
+ * read all cases, and summary.c says what that means. Every request goes through budget.c.
+ */
+#ifndef CMD_PROFILE_TEST_H
+#define CMD_PROFILE_TEST_H
+
+#include "cmd/shared/command.h"
+#include "cmd/shared/grader.h"
+#include "config/critic_test.h"
+#include "config/job_line.h"
+
+#define SWAP_CATEGORY "swapped values"
+
+struct sampled_row {
+	struct job_line line;
+	struct critic_test_case text; /* its job has no private values */
+	struct loop *loop;	      /* only while the row is being drafted */
+};
+
+enum critic_verdict {
+	CRITIC_SILENT,	   /* the request failed, or was never sent */
+	CRITIC_UNREADABLE, /* a worker would escalate the job */
+	CRITIC_PASSED,
+	CRITIC_FAILED,
+	CRITIC_CAUGHT, /* it failed a copy, with an issue that points at the defect */
+};
+
+struct finding {
+	enum critic_verdict verdict;
+	struct str quote, remark; /* of the first serious issue, or the error; may be absent */
+};
+
+struct profile_test {
+	struct invocation *cmd;
+	struct profile profile; /* a copy, which has the critic under test */
+	int64_t n_wanted;	/* rows */
+	bool is_verbose;
+
+	struct sampled_row *row;
+	int n_row; /* 0 without --from */
+	struct critic_test_case *text;
+	struct finding *finding; /* of each text */
+	int *order;		 /* in which the critic reads them */
+	int n_text;
+	int n_clean; /* with --from: the unchanged drafts, which come first */
+
+	/* In micro-USD. */
+	int64_t budget, spent;
+	int64_t price[N_ROLES]; /* of one call: estimated at first, and then measured */
+	bool is_out_of_money;
+	int exit_status; /* of a model's failure, which has been printed; otherwise EXIT_DONE */
+};
+
+/* The kinds of defects that a model is asked for: see struct call. */
+static inline int test_n_targets(const struct profile_test *test)
+{
+	return test->profile.n_category + test->profile.n_constraint;
+}
+
+/* ---- rows.c ---- */
+
+/* Draws up to @n valid rows that do not get the standard text. Dies if there is none. */
+void test_sample_rows(struct profile_test *, const char *path, int n);
+
+/* ---- budget.c ---- */
+
+/* Sets the prices, and drops the rows that the budget does not cover. Returns what the rest of the
+ * test will probably cost. */
+int64_t test_plan(struct profile_test *);
+
+enum test_stage { STAGE_DRAFT, STAGE_SEED, STAGE_CRITIQUE };
+
+/* Asks @n questions, with the hooks `prepare`, `read` and `end` of @hooks. The last may be NULL.
+ * It does nothing after a model has failed. */
+void test_run_stage(struct profile_test *, enum test_stage, int n,
+		    const struct grader_hooks *hooks);
+
+/* ---- seed.c ---- */
+
+/* Drafts the rows, and seeds defects into copies of the drafts. */
+void test_make_cases(struct profile_test *);
+
+/* Returns the category under which the defects of a target are reported. */
+struct str test_target_name(const struct profile_test *, int target);
+
+/* ---- critique.c ---- */
+
+/* Sets the findings. */
+void test_critique(struct profile_test *);
+
+/* ---- summary.c ---- */
+
+/* Prints the result, and returns the exit status. */
+int test_summarize(const struct profile_test *);
+
+#endif

@@ -1,0 +1,188 @@
+/*
+ * cmd/profile_test/rows.c - samples the rows of an export, and strips them of private values.
+ *
+ * Exports are often sorted, so the sample is the rows with the lowest hashes rather than the first
+ * ones. The same file therefore gives the same sample. Most rows of a large file are only hashed.
+ */
+#include "profile_test.h"
+
+#include "base/os/clock.h"
+#include "input/jobfile.h"
+#include "job/content.h"
+#include "job/standard.h"
+#include "job/variables.h"
+
+struct candidate {
+	uint32_t hash;
+	int64_t row_no;
+	struct str message;
+};
+
+/* ---- what the models see of a row ---- */
+
+struct stripping {
+	struct arena *a;
+	const struct job_line *line;
+	struct json_out out;
+};
+
+/* A currency or a time zone is no secret, because the values that it formats show it. */
+static bool formats_a_value(struct str name, const struct declaration *declared, int n)
+{
+	for (const struct declaration *d = declared; d < declared + n; d++)
+		if (str_eq(d->value.currency_from, name) || str_eq(d->value.zone_from, name) ||
+		    (d->n_member && formats_a_value(name, d->member, d->n_member)))
+			return true;
+	return false;
+}
+
+static void put_scalar(struct stripping *s, const char *key, const struct json *value, bool is_text)
+{
+	const struct str text = content_text(s->a, value);
+	struct buf json = BUF(MESSAGE_BYTES_MAX);
+
+	if (is_text && text.p && variables_occur_in(&s->line->job, text)) {
+		json_put_str(&s->out, key, variables_mask(s->a, &s->line->job, text));
+		return;
+	}
+	json_print(value, &json);
+	json_put_raw(&s->out, key, arena_take(s->a, &json));
+}
+
+/* Copies a value without its private members, and masks its texts as a prompt does. */
+static void put_public(struct stripping *s, const char *key, const struct json *value,
+		       const struct declaration *declared)
+{
+	const struct profile *profile = s->line->profile;
+	const struct json *member;
+	struct str name;
+
+	if (json_kind(value) == JSON_ARRAY) {
+		json_open(&s->out, key, '[');
+		for (size_t i = 0; i < json_size(value); i++)
+			put_public(s, NULL, json_item(value, i), declared);
+		json_close(&s->out, ']');
+	} else if (json_kind(value) == JSON_OBJECT) {
+		json_open(&s->out, key, '{');
+		for (size_t i = 0; json_member(value, i, &name, &member); i++) {
+			const struct declaration *d =
+				declared ? str_row(name, declared->member, declared->n_member)
+					 : NULL;
+
+			if (!d || !declaration_is_private(d))
+				put_public(s, name.p, member, d);
+			else if (formats_a_value(name, profile->variable, profile->n_variable))
+				put_scalar(s, name.p, member, false);
+		}
+		json_close(&s->out, '}');
+	} else {
+		put_scalar(s, key, value, !declared || declared->value.type == VARIABLE_STRING);
+	}
+}
+
+/* Returns a message with only what goes into a prompt. Even the id may be someone's address. */
+static struct str public_message(struct arena *a, const struct job_line *line)
+{
+	static const char *const keys[] = {"task",	  "language", "variables", "literal",
+					   "constraints", "checks",   "sources",   "draft",
+					   "issues",	  NULL};
+	const struct declaration variables = {.member = line->profile->variable,
+					      .n_member = line->profile->n_variable};
+	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+	struct stripping s = {a, line, {.buf = &text}};
+	struct message m;
+	struct err err;
+
+	if (message_read(a, &(struct record){.value = line->job.payload}, &m, &err) != DEAD_NONE)
+		BUG("a valid job has an invalid message: %s", err.text);
+	json_open(&s.out, NULL, '{');
+	for (const char *const *key = keys; *key; key++)
+		if (message_has(m.body, *key))
+			put_public(&s, *key, json_get(m.body, *key),
+				   strcmp(*key, "variables") == 0 ? &variables : NULL);
+	json_put_str(&s.out, "submission_day", line->job.today);
+	json_close(&s.out, '}');
+	json_free(m.doc);
+	return arena_take(a, &text);
+}
+
+/* Returns false, and sets *err, if no critic of this profile would ever see the row. */
+static bool read_row(struct arena *a, const struct profile_test *test, struct str message,
+		     struct sampled_row *row, struct err *err)
+{
+	const struct profiles *profiles = test->cmd->profiles;
+	struct job_defaults defaults = {.profile = test->profile.name};
+	struct job_line *stripped = arena_alloc(a, sizeof(*stripped));
+
+	if (job_line_read(a, profiles, &defaults, message, &row->line, err) != DEAD_NONE)
+		return false;
+	if (!str_eq(row->line.profile->name, test->profile.name))
+		return ERR_SET(err, false, "it is for the profile %s", row->line.profile->name.p);
+	if (standard_is_used(&row->line.job))
+		return ERR_SET(err, false, "it gets the standard text, which no critic reads");
+	row->text.message = public_message(a, &row->line);
+	row->text.job = &stripped->job;
+	defaults.is_test_case = true;
+	return job_line_read(a, profiles, &defaults, row->text.message, stripped, err) == DEAD_NONE;
+}
+
+/* ---- the sample ---- */
+
+/* Keeps the @n_max usable rows with the lowest hashes, in their order. */
+static void offer(struct profile_test *test, const struct jobfile_line *line,
+		  struct candidate *sample, int n_max, struct err *err)
+{
+	const uint32_t hash = str_hash(line->text);
+
+	if (test->n_row == n_max && hash >= sample[n_max - 1].hash)
+		return;
+
+	struct arena *scratch = arena_new();
+	const bool is_usable = read_row(scratch, test, line->text, &(struct sampled_row){0}, err);
+
+	arena_free(scratch);
+	if (!is_usable) {
+		err_at(err, "row %lld: ", (long long)line->row_no);
+		return;
+	}
+	test->n_row += test->n_row < n_max;
+
+	int i = test->n_row - 1;
+
+	for (; i > 0 && sample[i - 1].hash > hash; i--)
+		sample[i] = sample[i - 1];
+	sample[i] = (struct candidate){hash, line->row_no, arena_str(test->cmd->a, line->text)};
+}
+
+void test_sample_rows(struct profile_test *test, const char *path, int n)
+{
+	struct invocation *cmd = test->cmd;
+	struct candidate *sample = arena_array(cmd->a, struct candidate, n);
+	struct jobfile *file =
+		jobfile_open(&path, 1, FORMAT_DETECTED, &test->profile,
+			     job_day(cmd->a, clock_unix_ms(), cmd->settings.time_zone));
+	struct err why = {.text = "it has no rows"};
+	struct jobfile_line line;
+	enum jobfile_result got;
+
+	while ((got = jobfile_next(file, &line)) != JOBFILE_END) {
+		if (got == JOBFILE_JOB)
+			offer(test, &line, sample, n, &why);
+		else if (got == JOBFILE_REFUSED || got == JOBFILE_IO_ERROR)
+			command_die(cmd, EXIT_DATA, "%s: %s", path, line.why.text);
+		else if (got != JOBFILE_NOTE)
+			err_set(&why, ST_INVALID, "row %lld: %s", (long long)line.row_no,
+				line.why.text);
+	}
+	jobfile_close(file);
+	if (test->n_row == 0)
+		command_die(cmd, EXIT_DATA, "%s has nothing for a model to write (%s)", path,
+			    why.text);
+	test->row = arena_array(cmd->a, struct sampled_row, test->n_row);
+	for (int i = 0; i < test->n_row; i++) {
+		if (!read_row(cmd->a, test, sample[i].message, &test->row[i], &why))
+			command_die(cmd, EXIT_DATA, "%s: %s", path, why.text);
+		test->row[i].text.location =
+			arena_printf(cmd->a, "row %lld", (long long)sample[i].row_no).p;
+	}
+}

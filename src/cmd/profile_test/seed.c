@@ -1,0 +1,326 @@
+/*
+ * cmd/profile_test/seed.c - makes test cases from rows.
+ *
+ *  1. The real loop runs on each row until it asks for the first critique. That draft has passed
+ *     its hard checks, and becomes the unchanged case.
+ *  2. The generator's model edits a copy of each draft. Its targets take turns: each of the
+ *     profile's categories, and then each of its constraints.
+ *  3. The program swaps two values in another copy, if the row has two of a kind.
+ *
+ * A copy that fails a further check is dropped, because no critic would ever get to see it.
+ */
+#include "profile_test.h"
+
+#include "base/os/clock.h"
+#include "base/text/text.h"
+#include "job/variables.h"
+#include "loop/cap.h"
+#include "loop/loop.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+enum {
+	EDIT_BYTES_MAX = 400, /* a long sentence in any language */
+	REASON_BYTES_MAX = 400,
+	VALUE_BYTES_MAX = 60,	   /* a longer text is no single value */
+	SHARED_NAME_BYTES_MIN = 4, /* "old_plan" and "new_plan" are of a kind */
+	SWAPS_TRIED_MAX = 50,	   /* for one draft; each runs the checks */
+};
+
+/* ---- drafts ---- */
+
+static void keep_draft(struct profile_test *test, struct sampled_row *row,
+		       const struct draft *draft)
+{
+	struct arena *a = test->cmd->a;
+	struct calculation *copy = arena_array(a, struct calculation, draft->calculations.n);
+	struct str part[FIELDS_MAX];
+	struct answer answer;
+
+	for (int i = 0; i < draft_parts(draft); i++)
+		part[i] = arena_str(a, span_text(draft->text, draft_part(draft, i)));
+	answer_join(a, &test->profile, part, &answer);
+	for (int i = 0; i < draft->calculations.n; i++) {
+		copy[i] = draft->calculations.item[i];
+		copy[i].figure = arena_str(a, copy[i].figure);
+		copy[i].formula = arena_str(a, copy[i].formula);
+	}
+	answer.calculations = draft->calculations;
+	answer.calculations.item = copy;
+	row->text.draft = draft_of_answer(&answer);
+}
+
+/* A loop that ends before its first critique, such as for a failed check, yields no case. */
+static enum question_state step(struct profile_test *test, struct question *q,
+				const struct loop_input *input)
+{
+	struct sampled_row *row = &test->row[q->no];
+	struct loop_output out;
+
+	if (loop_step(row->loop, input, &out) != ST_OK || !out.call)
+		return QUESTION_ANSWERED;
+	q->history = *loop_history(row->loop);
+	if (out.call->want == WANT_CRITIQUE) {
+		keep_draft(test, row, &q->history.draft[out.call->draft_no]);
+		q->history.n_draft = 0;
+		return QUESTION_ANSWERED;
+	}
+	q->call = *out.call;
+	return QUESTION_CONTINUES;
+}
+
+static enum status start_loop(void *owner, struct question *q, struct err *err)
+{
+	struct profile_test *test = owner;
+	struct sampled_row *row = &test->row[q->no];
+	struct job *job = &row->line.job;
+
+	arc4random_buf(job->salt, sizeof(job->salt));
+	job->batch_api = false;
+	row->loop = loop_new(q->history.arena, job, &test->profile);
+	step(test, q,
+	     &(struct loop_input){.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1});
+	return ST_OK;
+}
+
+static enum question_state read_draft(void *owner, struct question *q,
+				      const struct response *response)
+{
+	return step(owner, q,
+		    &(struct loop_input){.type = INPUT_responded,
+					 .at_ms = clock_unix_ms(),
+					 .call_no = q->call.no,
+					 .response = *response});
+}
+
+/* ---- copies ---- */
+
+static struct defects rejection(enum defect kind, struct str detail)
+{
+	struct defects defects = DEFECT(kind);
+
+	defects.detail[kind] = detail;
+	return defects;
+}
+
+/* Adds the copy of a clean case that has the edit in @copy, or returns what is wrong with it. */
+static struct defects add_copy(struct profile_test *test, struct arena *scratch,
+			       struct critic_test_case copy)
+{
+	const struct history h = {.arena = scratch, .job = copy.job, .profile = &test->profile};
+	const int64_t at = str_find(copy.draft.text, copy.old, 0);
+	struct draft before = copy.draft, after;
+
+	if (at < 0 || str_find(before.text, copy.old, (size_t)at + 1) >= 0 ||
+	    !critic_test_seed(test->cmd->a, h.profile, &copy.draft, copy.old, copy.new))
+		return rejection(DEFECT_FORMAT,
+				 STR_OF("replace must occur exactly once in the draft"));
+	if (draft_repeats(&copy.draft, &before))
+		return rejection(DEFECT_FORMAT, STR_OF("with must differ from replace"));
+
+	const struct answer answer = answer_of_draft(&copy.draft);
+	const struct defects defects = history_find_defects(&h, &answer);
+
+	if (defects.kinds)
+		return defects;
+	after = copy.draft;
+	history_check_draft(&h, &before);
+	history_check_draft(&h, &after);
+	for (int i = 0; i < after.n_result; i++)
+		if (after.result[i].status == CHECK_FAILED &&
+		    before.result[i].status != CHECK_FAILED)
+			return rejection(DEFECT_CHECK, after.result[i].instruction);
+	copy.old = arena_str(test->cmd->a, copy.old);
+	copy.new = arena_str(test->cmd->a, copy.new);
+	copy.reason = arena_str(test->cmd->a, copy.reason.n ? copy.reason : str_c(NULL));
+	copy.is_generated = true;
+	test->text[test->n_text++] = copy;
+	return (struct defects){0};
+}
+
+/* ---- defects from the model ---- */
+
+struct str test_target_name(const struct profile_test *test, int target)
+{
+	const struct profile *profile = &test->profile;
+
+	if (target < profile->n_category)
+		return profile->category[target];
+	return arena_printf(test->cmd->a, "constraint %d", target - profile->n_category + 1);
+}
+
+static enum status ask_for_defect(void *owner, struct question *q, struct err *err)
+{
+	const struct profile_test *test = owner;
+	const struct critic_test_case *clean = &test->text[q->no % test->n_clean];
+	const struct model *model = &test->profile.model[ROLE_GENERATOR];
+	const int target = q->no % test_n_targets(test), no = target - test->profile.n_category;
+
+	if (no >= 0 && !localized_text(&test->profile.constraint[no], clean->job->spec.locale).p)
+		return ST_OK; /* the constraint is for other languages */
+	q->history.profile = &test->profile;
+	q->history.job = clean->job;
+	history_add_draft(&q->history, &clean->draft);
+	/* It reads a finished draft, so it needs the rules as the critic gets them. */
+	q->call = (struct call){.role = ROLE_CRITIC,
+				.want = WANT_DEFECT,
+				.target = target,
+				.nonce = grader_nonce(),
+				.model = model,
+				.max_output_tokens = cap_first(&test->profile, ROLE_CRITIC, model)};
+	return ST_OK;
+}
+
+/* Models repeat the words around their edit, and those do not count. */
+static bool is_small_edit(struct str draft, struct str old, struct str new)
+{
+	const size_t head = str_common_head(old, new);
+	const size_t tail = str_common_tail(str_sub(old, head, old.n), str_sub(new, head, new.n));
+
+	return MAX(old.n, new.n) - head - tail <= EDIT_BYTES_MAX &&
+	       old.n - head - tail <= draft.n / 2;
+}
+
+static struct defects add_defect(struct profile_test *test, const struct question *q,
+				 const struct json *object)
+{
+	struct critic_test_case copy = test->text[q->no % test->n_clean];
+	struct err err;
+
+	if (!format_has_nonce(object, &q->call.nonce, &err) ||
+	    !json_get_str(object, "replace", &copy.old) ||
+	    !json_get_str(object, "with", &copy.new) ||
+	    format_has_trace_of(copy.new, &q->call.nonce))
+		return DEFECT(DEFECT_FORMAT);
+	if (copy.old.n == 0) /* the draft has no room for such a defect */
+		return (struct defects){0};
+	if (!is_small_edit(copy.draft.text, copy.old, copy.new))
+		return rejection(DEFECT_FORMAT,
+				 STR_OF("the edit is too large; change fewer words"));
+	if (json_get_str(object, "reason", &copy.reason))
+		copy.reason = str_cut(str_trim(copy.reason), REASON_BYTES_MAX);
+	copy.category = test_target_name(test, q->call.target);
+	return add_copy(test, q->history.arena, copy);
+}
+
+/* A model gets a second try, and is told what was wrong with its first. */
+static enum question_state read_defect(void *owner, struct question *q,
+				       const struct response *response)
+{
+	struct json *object = NULL;
+	struct str text;
+	enum shape shape;
+	struct err err;
+
+	if (!unwrap_object(response->text, &object, &text, &shape, &err))
+		object = NULL;
+	q->call.defects = add_defect(owner, q, object);
+	json_free(object);
+	if (!q->call.defects.kinds || q->call.is_repeat)
+		return QUESTION_ANSWERED;
+	q->call.is_repeat = true;
+	return QUESTION_CONTINUES;
+}
+
+/* ---- swapped values ---- */
+
+/* Whether a writer could mistake one for the other, and a reader would be misled. The order of a
+ * plain list means nothing, and neither does that of the names in a list of items. */
+static bool are_of_a_kind(const struct variable *x, const struct variable *y)
+{
+	if (x->type != y->type || x->type == VARIABLE_BOOLEAN || str_has(x->value, PRIVACY_MASK) ||
+	    str_has(y->value, PRIVACY_MASK) || str_ends(x->name, STR_OF("]")) ||
+	    str_ends(y->name, STR_OF("]")))
+		return false;
+	if (x->exact.p)
+		return !str_eq(x->exact, y->exact);
+	if (str_has(x->name, "[") || str_has(y->name, "[") ||
+	    MAX(x->value.n, y->value.n) > VALUE_BYTES_MAX)
+		return false;
+	return x->type != VARIABLE_STRING ||
+	       MAX(str_common_head(x->name, y->name), str_common_tail(x->name, y->name)) >=
+		       SHARED_NAME_BYTES_MIN;
+}
+
+/* Returns the last place where @text has the value as whole words; its n is 0 if there is none. */
+static struct span find_value(struct str text, const struct variable *variable)
+{
+	const size_t n = variable->value.n;
+	struct span found = {0};
+
+	for (int64_t at = 0; (at = str_find(text, variable->value, (size_t)at)) >= 0; at++)
+		if (!text_in_word(text, (size_t)at) && !text_in_word(text, (size_t)at + n))
+			found = (struct span){at, (int64_t)n};
+	return found;
+}
+
+/* Puts @y in the place of @x, and @x in that of @y if the same field has it later. */
+static bool add_swap(struct profile_test *test, struct arena *scratch, struct critic_test_case copy,
+		     const struct variable *x, const struct variable *y)
+{
+	const struct draft *draft = &copy.draft;
+	const struct str text = span_text(draft->text, draft_part(draft, draft_parts(draft) - 1));
+	const struct span first = find_value(text, x), second = find_value(text, y);
+
+	if (!first.n || (second.n && second.at < span_end(first)))
+		return false;
+
+	const struct span last = second.n ? second : (struct span){span_end(first), 0};
+	const struct span all = anchor_sentence(text, span_between(first.at, span_end(last)));
+	const struct str before = span_text(text, span_between(all.at, first.at));
+	const struct str between = span_text(text, span_between(span_end(first), last.at));
+	const struct str after = span_text(text, span_between(span_end(last), span_end(all)));
+
+	copy.category = STR_OF(SWAP_CATEGORY);
+	copy.old = span_text(text, all);
+	copy.new = arena_printf(scratch, "%.*s%.*s%.*s%.*s%.*s", STR_ARG(before), STR_ARG(y->value),
+				STR_ARG(between), second.n ? (int)x->value.n : 0, x->value.p,
+				STR_ARG(after));
+	copy.reason = arena_printf(scratch, "The value of %.*s stands where %.*s belongs.",
+				   STR_ARG(variable_label(y)), STR_ARG(variable_label(x)));
+	return !add_copy(test, scratch, copy).kinds;
+}
+
+/* A job's spec has no private values. Each draft begins with another pair, for variety. */
+static void swap_values(struct profile_test *test, int clean)
+{
+	const struct job_spec *spec = &test->text[clean].job->spec;
+	const int n = spec->n_variable;
+	struct arena *scratch = arena_new();
+
+	for (int i = 0, n_tried = 0; i < n * n && n_tried < SWAPS_TRIED_MAX; i++) {
+		const struct variable *x = &spec->variable[(i / n + clean) % n];
+		const struct variable *y = &spec->variable[i % n];
+
+		if (str_eq(x->value, y->value) || !are_of_a_kind(x, y))
+			continue;
+		if (add_swap(test, scratch, test->text[clean], x, y))
+			break;
+		n_tried += find_value(test->text[clean].draft.text, x).n > 0;
+	}
+	arena_free(scratch);
+}
+
+/* ---- the stages ---- */
+
+void test_make_cases(struct profile_test *test)
+{
+	static const struct grader_hooks drafting = {.prepare = start_loop, .read = read_draft};
+	static const struct grader_hooks seeding = {.prepare = ask_for_defect, .read = read_defect};
+
+	test->text = arena_array(test->cmd->a, struct critic_test_case,
+				 3 * test->n_row + test_n_targets(test));
+	test_run_stage(test, STAGE_DRAFT, test->n_row, &drafting);
+	for (struct sampled_row *row = test->row; row < test->row + test->n_row; row++) {
+		row->text.clean = test->n_text;
+		if (row->text.draft.text.p)
+			test->text[test->n_text++] = row->text;
+	}
+	test->n_clean = test->n_text;
+	if (test->n_clean)
+		test_run_stage(test, STAGE_SEED, MAX(test->n_clean, test_n_targets(test)),
+			       &seeding);
+	for (int i = 0; i < test->n_clean; i++)
+		swap_values(test, i);
+}
