@@ -30,7 +30,8 @@ def answer(stack, shell, id, typed, command=COMMAND):
     """Types into the consumer, presses Ctrl-C once the review closes, and returns the output."""
     wait_until(lambda: review_of(stack, id))
     log_path = f"{stack.folder}/{id}.log"
-    tool = Process(command.split(), log_path, cwd=shell.folder, stdin=subprocess.PIPE)
+    words = ["env", "--default-signal", *command.split()]  # A background job ignores Ctrl-C.
+    tool = Process(words, log_path, cwd=shell.folder, stdin=subprocess.PIPE)
     try:
         tool.child.stdin.write(typed.encode())
         tool.child.stdin.flush()
