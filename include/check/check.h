@@ -193,6 +193,9 @@ bool check_applies(const struct check *, const struct job_spec *);
 /* Whether the check applies to the job and, with DERIVED_TO_CRITIC, verifies formulas. */
 bool check_takes_formulas(const struct check *, const struct job_spec *);
 
+/* Makes each `grounding` check that was just read allow only copies, unless it sets `derived`. */
+void checks_prefer_copying(const struct check *, int n);
+
 /* Returns in English why no draft of this job can pass the check, which is then skipped, or else an
  * absent string. It is static, and not NUL-terminated. */
 struct str check_skip_reason(const struct check *, const struct job_spec *);

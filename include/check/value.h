@@ -31,10 +31,15 @@ struct value_spec {
 	struct str min;
 	/* Parsed in place of a missing value; may be empty. It implies is_optional. */
 	struct str default_value;
+	/* number, money, percent, date: the value is computed; see check/variable_formula.h */
+	struct str formula;
 };
 
+/* Returns the fixed currency of a valid declaration in upper case, or absent. It is static. */
+struct str value_spec_currency(const struct value_spec *);
+
 /* Validates a declaration when its profile is loaded: each key must suit the type and have a valid
- * value, money needs a currency, and a datetime needs a zone. On failure, *key is the offending key
+ * value, money needs a currency or a formula, and a datetime needs a zone. On failure, *key is the offending key
  * ("type" if another key is missing), and @err continues "KEY: ". */
 bool value_spec_validate(const struct value_spec *, const char **key, struct err *err) MUST_CHECK;
 

@@ -20,7 +20,7 @@ struct job_defaults {
 	struct str profile, batch, source;
 	struct str today;  /* as in struct job; absent: the line's, or else the current day */
 	bool is_submitted; /* so the profile's `campaign` and `once_per` apply */
-	bool is_test_case; /* as in struct job */
+	bool is_test_case, is_reread; /* as in struct job */
 };
 
 #define CORRECTIONS_SUFFIX "-corrections"

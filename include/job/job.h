@@ -41,12 +41,13 @@ struct job {
 	bool batch_api;	       /* its generator and refiner calls may wait for half price */
 	bool has_batch_api;    /* set by the message; otherwise binding takes the profile's */
 
-	/* No message can set these five. */
+	/* No message can set these six. */
 	const struct kept *kept; /* NULL unless it follows an earlier revision */
 	int round;		 /* times a reviewer requested changes */
 	bool failed_spot_check;	 /* this round only takes its draft to review */
 	bool is_evaluation;	 /* it only measures a profile */
 	bool is_test_case;	 /* only a critic sees it, so it needs no private values */
+	bool is_reread;		 /* it was stored, so drop any value that is now computed */
 
 	struct str profile_name;
 	const uint8_t *profile_version; /* SHA_BYTES, or NULL if unspecified */
@@ -81,6 +82,8 @@ struct job {
 	 * job_bind(). A job that 0.2.0 stored has none. It is no part of the job's content. */
 	struct str today;
 	const struct job_variable *today_variable; /* NULL if the job has its own of that name */
+	/* With computed variables: the job as it was before its values were read; otherwise NULL. */
+	const struct job *unbound;
 
 	/* See job/standard.h. */
 	struct str standard;		    /* whether the job has that text, or why not */
@@ -119,10 +122,11 @@ enum dead_reason job_read(struct arena *a, const struct record *, struct job *ou
  *	DEAD_missing_field    a required variable has no value, there is neither task nor draft, or
  *	                      the job's draft lacks a field
  *	DEAD_wrong_type       a variable is a list instead of a single value, or the reverse
- *	DEAD_out_of_range     a value does not fit its type or fails a hard check; a check or issue
- *	                      of the job refers to something that does not exist; or a private
- *	                      value is repeated where it cannot be masked
- *	DEAD_unknown_field    the job's draft has a field that the profile lacks
+ *	DEAD_out_of_range     a value does not fit its type, cannot be computed or fails a hard
+ *	                      check; a check or issue of the job refers to something that does not
+ *	                      exist; or a private value is repeated where it cannot be masked
+ *	DEAD_unknown_field    the job's draft has a field that the profile lacks, or the job
+ *	                      supplies a computed variable
  *	DEAD_limits_loosened  a limit of the job exceeds the profile's
  *	DEAD_too_large        the job is too large to store, or to search for private values
  */
@@ -134,7 +138,9 @@ enum dead_reason job_bind(struct arena *a, struct job *, const struct profile *,
 /* Returns the day at the Unix time @at_ms in a zone that zone_find() knows, in @a. */
 struct str job_day(struct arena *a, int64_t at_ms, const char *zone);
 
-/* Changes the day of a bound job. Prompts, formulas and templates see it as a date variable. */
+/* Changes the day of a job that job_bind() has bound. Prompts, formulas and templates see it as a
+ * date variable, and computed values and their stakes follow it. If the job would be invalid on
+ * that day, it is left as it is. */
 void job_set_today(struct arena *a, struct job *, const struct profile *, struct str today);
 
 /* Holds a bound job if its profile says so. Returns DEAD_missing_field if a held job has no batch.

@@ -109,6 +109,8 @@ struct profile {
 	struct str data_subject; /* the name of a variable; may be absent */
 	const struct declaration *variable;
 	int n_variable;		   /* 0: every variable of a job is a public string */
+	bool has_formulas;	   /* some variables are computed; this is not stored */
+	struct texts holidays;	   /* for those, such as "2027-01-01" */
 	const struct input *input; /* NULL: the columns of a CSV file are matched by name */
 
 	/* Generation. */

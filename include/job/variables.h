@@ -2,8 +2,9 @@
  * job/variables.h - the variables that a profile declares, and their values in a job.
  *
  * A profile that declares variables keeps only those. Each value is parsed and formatted once, at
- * intake, and the result is stored with the job. If a profile declares none, every scalar in the
- * message's `variables` is a public string.
+ * intake, and the result is stored with the job. A variable with a formula is computed then too,
+ * and is no part of the message. If a profile declares no variables, every scalar in the message's
+ * `variables` is a public string.
  *
  * job->variable has all values, for templates, reviewers and stakes rules. job->spec.variable has
  * only the public ones, and is all that prompts, checks and tools can reach.
@@ -22,6 +23,7 @@ struct declaration {
 	struct value_spec value; /* a list has only is_optional and is_private */
 	/* Not written by the user, but named by a currency_from or zone_from. It is private. */
 	bool is_implied;
+	bool depends_on_today;		  /* through its formula; this is not stored */
 	const struct declaration *member; /* inherits is_private from the list */
 	int n_member;			  /* 0 unless this is a list */
 	struct str from; /* its column in an export, see job/input.h; absent: its name */
@@ -44,7 +46,7 @@ static inline bool declaration_is_private(const struct declaration *d)
 /* One value of a job. A list has one for each member of each item, unless that has no value. */
 struct job_variable {
 	struct variable typed; /* named "amount", "items[0].price" or "tags[0]" */
-	struct str original;   /* the text in the message, or the default */
+	struct str original;   /* the text in the message, the default, or a formula's result */
 	bool is_json_number;
 	/* NULL if the profile declares no variables. For a value in a list, it is the member. */
 	const struct declaration *declaration;
@@ -61,6 +63,12 @@ static inline bool variable_is_implied(const struct job_variable *variable)
 	return variable->declaration && variable->declaration->is_implied;
 }
 
+/* Returns the formula of a computed value, or else the absent string. */
+static inline struct str variable_formula(const struct job_variable *variable)
+{
+	return variable->declaration ? variable->declaration->value.formula : str_c(NULL);
+}
+
 /* Whether the value called @name is meant by @wanted. Case is ignored, and "items.price" means
  * every "items[N].price". */
 bool variable_is_named(struct str name, struct str wanted);
@@ -73,6 +81,11 @@ const struct job_variable *variables_find(const struct job *, struct str name, i
  * is set to the list that the name refers to or lies in, or to NULL. */
 const struct declaration *declarations_find(const struct profile *, struct str name,
 					    const struct declaration **list);
+
+/* Validates the formula of @own, one of the profile's declarations, and lets it inherit privacy and
+ * depends_on_today from its operands. Call it in the order of the declarations. @a is scratch. */
+bool computed_declare(struct arena *a, const struct profile *, struct declaration *own,
+		      struct err *err) MUST_CHECK;
 
 enum variable_use { USE_IN_CHECK, USE_IN_CONDITION, USE_IN_TEMPLATE, USE_AS_DATA_SUBJECT };
 

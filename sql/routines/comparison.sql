@@ -205,7 +205,7 @@ language sql stable set search_path = draftmill, pg_temp set enable_seqscan = on
 			union all
 			select m ->> 'name', m from jsonb_array_elements(v -> 'items') m
 			where m ->> 'name' <> '') x (member, d)
-		where d -> 'implied' is distinct from 'true'),
+		where d -> 'implied' is distinct from 'true' and d ->> 'formula' is null),
 	given as materialized (
 		select (select jsonb_object_agg(lower(key), value)
 			from json_each(variables_of(payload))) as variables

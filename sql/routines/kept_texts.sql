@@ -145,7 +145,7 @@ begin
 	return coalesce((select job from stored_job(first_no, known_versions)), '{}');
 end $$;
 
--- The same for the revisions before job @number, once for each other set of variables.
+-- The same for the revisions before job @number, once for each other set of values.
 create or replace function revisions_to_load(number bigint, known_versions bytea[] default '{}')
 returns json language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -153,9 +153,10 @@ begin
 		select min(r.job_no) as earlier_no
 		from job_key own cross join revisions_of(array[own.first_key]) r
 		left join lateral (
-			select payload from job where job_no = r.job_no offset 0) j on true
+			select payload, formatted_values from job where job_no = r.job_no offset 0
+			) j on true
 		where own.job_no = number and r.revision <= own.revision and r.job_no is not null
-		group by variables_of(j.payload)::text
+		group by variables_of(j.payload)::text, j.formatted_values
 		having min(r.revision) < min(own.revision)) different);
 end $$;
 

@@ -43,6 +43,7 @@ static void put_input(struct arena *a, const struct profile *profile, const stru
 		json_put_str(&o, "name", v->typed.name);
 		json_put_str(&o, "value", v->typed.value);
 		json_put_bool(&o, "private", variable_is_private(v));
+		json_put_optional(&o, "formula", variable_formula(v));
 		json_close(&o, '}');
 	}
 	json_close(&o, ']');

@@ -187,6 +187,7 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	out->profile = profiles_of_job(profiles, job->profile_name, job->id, &out->arm, err);
 	out->named_day = job->today;
 	job->is_test_case = d.is_test_case;
+	job->is_reread = d.is_reread;
 	const struct str day = d.today.p ? d.today : out->named_day;
 
 	job->today =
@@ -209,7 +210,7 @@ bool job_line_reread(struct arena *a, struct profiles *profiles, const struct jo
 		     struct str profile_json, struct str message, struct str today,
 		     struct job_line *out, struct err *err)
 {
-	const struct job_defaults defaults = {.today = today};
+	const struct job_defaults defaults = {.today = today, .is_reread = true};
 	const struct profile *profile;
 	struct job before;
 

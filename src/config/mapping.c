@@ -202,8 +202,14 @@ static void check_declared(const struct mapping *mapping, struct str name,
 	struct suggest meant = {.wanted = name};
 
 	for (int i = 0; i < profile->n_variable; i++) {
-		if (variable_is_named(name, profile->variable[i].name))
+		if (variable_is_named(name, profile->variable[i].name)) {
+			if (profile->variable[i].value.formula.p)
+				diagnostics_add(errors, mapping->location,
+						"kafka.mappings.%s.variables.%s: the profile %s "
+						"computes it; remove it",
+						mapping->name.p, name.p, profile->name.p);
 			return;
+		}
 		suggest_offer(&meant, profile->variable[i].name);
 	}
 	diagnostics_add(
@@ -229,6 +235,8 @@ static void check_profile(const struct mapping *mapping, const struct profile *p
 	for (int i = 0; i < profile->n_variable; i++) {
 		const struct declaration *declared = &profile->variable[i];
 
+		if (declared->value.formula.p)
+			continue;
 		if (declared->value.is_optional && !is_mapped(&input, declared->name) &&
 		    !profile_describes_input(profile))
 			continue;

@@ -11,6 +11,7 @@
 #include "base/number/decimal.h"
 #include "base/text/text.h"
 #include "base/time/duration.h"
+#include "base/time/timestamp.h"
 #include "config/model.h"
 #include "config/profile_keys.h"
 #include "config/profiles.h"
@@ -19,7 +20,7 @@
 #include "loop/tool.h"
 
 enum { VERSION = 1, JSON_BYTES_MAX = 4 << 20 };
-enum { NAME_BYTES_MAX = 40 };
+enum { NAME_BYTES_MAX = 40, HOLIDAYS_MAX = 1000 };
 
 /* In the order of their enums. */
 static const char *const mode_names[] = {"oneshot", "repair", "critic_refiner", "reflect", NULL};
@@ -27,7 +28,7 @@ static const char *const critique_names[] = {"json", "plain_issues", "text", NUL
 static const char *const once_per_names[] = {"campaign", "batch", NULL};
 static const char *const events_names[] = {"outcome", "drafts", NULL};
 
-static const struct field_type as_stakes_rule, as_tool, as_arm, as_language;
+static const struct field_type as_stakes_rule, as_tool, as_arm, as_language, as_holiday;
 
 /* clang-format off */
 #define KEYS(member) MEMBER(struct profile_keys, member)
@@ -209,6 +210,9 @@ const struct field_row profile_rows[] = {
 	 "Variables of a job, by name. Any others are ignored and not stored. If none are "
 	 "declared, all variables are strings.",
 	 PROFILE_LIST(variable), .rows = declaration_rows, .is_named = true, .form = FIELD_GIVEN},
+	{"holidays", &as_holiday, "Dates that formulas of variables do not count as business days.",
+	 LIST(struct profile_keys, profile.holidays.text, profile.holidays.n),
+	 .max_items = HOLIDAYS_MAX},
 	{"data_subject", &as_text,
 	 "Variable that identifies the person whom a job is about, for erasure.",
 	 PROFILE(data_subject)},
@@ -314,6 +318,12 @@ static bool read_language(struct field_reader *r, const struct field_row *row,
 	return as_text.read(r, row, node, member) && locale_read(r->a, node->text, &unused);
 }
 
+static bool read_holiday(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
+{
+	return timestamp_is_day(node->text) && as_text.read(r, row, node, member);
+}
+
 static bool read_stakes_rule(struct field_reader *r, const struct field_row *row,
 			     const struct node *node, void *member)
 {
@@ -348,8 +358,8 @@ static bool read_arm(struct field_reader *r, const struct field_row *row, const 
 		     void *member)
 {
 	/* A job's id, which selects its arm, may be the hash of its declared variables. */
-	static const char *const shared[] = {"input",	 "variables", "data_subject",
-					     "campaign", "once_per",  NULL};
+	static const char *const shared[] = {
+		"input", "variables", "data_subject", "campaign", "once_per", "holidays", NULL};
 
 	if (node_get(node, STR_OF("arms")))
 		return field_reject(r, node, "arms", "arms cannot be nested; remove this key");
@@ -365,6 +375,8 @@ static const struct field_type as_stakes_rule = {"map", NODE_MAP, read_stakes_ru
 						 NULL};
 static const struct field_type as_language = {"language", FIELD_TEXT_KINDS, read_language,
 					      field_write_text, "such as de, pt-BR or Korean"};
+static const struct field_type as_holiday = {"date", FIELD_TEXT_KINDS, read_holiday,
+					     field_write_text, "such as 2027-01-01"};
 static const struct field_type as_tool = {"map", NODE_MAP, read_tool, field_write_map, NULL};
 static const struct field_type as_arm = {"map", NODE_MAP, read_arm, NULL, NULL};
 
@@ -377,10 +389,14 @@ struct profile_keys *profile_read_keys(struct field_reader *r, const struct node
 	/* -1 means unset, because 0 is valid for both. */
 	keys->profile.gate_permille = keys->profile.undo_seconds = -1;
 	keys->version = VERSION;
-	if (field_read(r, profile_rows, root, keys) && !r->is_stored) {
+	const bool is_read = field_read(r, profile_rows, root, keys);
+
+	if (is_read && !r->is_stored) {
 		profile_complete_variables(r->a, &keys->profile);
 		profile_find_fixed_fields(r->a, &keys->profile);
 	}
+	if (is_read && keys->profile.n_variable)
+		profile_complete_formulas(r, root, &keys->profile);
 	if (keys->profile.language.p)
 		locale_read(r->a, keys->profile.language, &keys->profile.locale);
 	keys->profile.gate = keys->profile.gate_permille >= 0;

@@ -73,6 +73,9 @@ extern const struct field_row declaration_rows[];
  * private. The stored form already has both. */
 void profile_complete_variables(struct arena *a, struct profile *);
 
+/* Validates the formulas of the variables, and sets what follows from them, in either form. */
+void profile_complete_formulas(struct field_reader *, const struct node *root, struct profile *);
+
 /* Validates the names of the variables, and every key that refers to one. */
 void profile_check_variables(struct field_reader *, const struct node *root,
 			     const struct profile *);

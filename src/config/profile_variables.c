@@ -14,6 +14,7 @@
 #include <ctype.h>
 
 enum { NAME_BYTES_MAX = 100, FORMAT_BYTES_MAX = 100, DEFAULT_BYTES_MAX = 4096 };
+enum { FORMULA_BYTES_MAX = 300 };
 
 /* A CSV column with one of these names cannot become a variable. */
 static const char *const job_members[] = {"id",		  "profile",   "task",	"language",
@@ -40,6 +41,9 @@ const struct field_row declaration_rows[] = {
 	 "Column of an export that holds the value, or a path such as company.name for JSON. "
 	 "Defaults to the variable's name.",
 	 MEMBER(struct declaration, from), .max = COLUMN_BYTES_MAX},
+	{"formula", &as_text,
+	 "For a number, money, a percent or a date: computes the value from other variables and "
+	 "`today`, as in `seats * price`.", VALUE(formula), .max = FORMULA_BYTES_MAX},
 	{"optional", &as_bool, "Whether a job may lack the value.",
 	 VALUE(is_optional), .fallback = "false"},
 	{"default", &as_text,
@@ -108,10 +112,14 @@ static bool validate_list(struct field_reader *r, const struct node *node,
 		return field_reject(r, node, "items",
 				    "missing; expected the members of an item, such as "
 				    "{name: {type: string}, quantity: {type: number}}");
-	for (int i = 0; i < list->n_member; i++)
+	for (int i = 0; i < list->n_member; i++) {
 		if (list->member[i].n_member)
 			return field_reject(r, node, "items",
 					    "lists cannot be nested; flatten the inner list");
+		if (list->member[i].value.formula.p)
+			return field_reject(r, node, "items",
+					    "an item cannot have a formula; export its value");
+	}
 	return true;
 }
 
@@ -141,6 +149,8 @@ static bool read_declaration(struct field_reader *r, const struct field_row *row
 	}
 	if (declaration->n_member)
 		return field_reject(r, node, "items", "applies only to a list; set type: list");
+	if (declaration->value.formula.p && declaration->from.p)
+		return field_reject(r, node, "from", "conflicts with formula; remove one of them");
 	declaration->value.is_optional |= declaration->value.default_value.p != NULL;
 	return value_spec_validate(&declaration->value, &key, &err) ||
 	       field_reject(r, node, key, "%s", err.text);
@@ -291,6 +301,25 @@ static void check_level(struct field_reader *r, const struct node *root, const s
 	}
 }
 
+void profile_complete_formulas(struct field_reader *r, const struct node *root, struct profile *p)
+{
+	const struct node *all = node_get(root, STR_OF("variables"));
+	struct level top = level_copy(r->a, p->variable, p->n_variable, 0);
+	struct arena *scratch = arena_new();
+	struct err err;
+
+	p->variable = top.declaration;
+	for (struct declaration *d = top.declaration; d < top.declaration + top.n; d++) {
+		p->has_formulas |= d->value.formula.p != NULL;
+		if (d->value.formula.p && !computed_declare(scratch, p, d, &err))
+			field_reject(r, r->is_stored ? all : node_get(all, d->name), "formula",
+				     "%s", err.text);
+	}
+	arena_free(scratch);
+	if (p->has_formulas)
+		checks_prefer_copying(p->check, p->n_check);
+}
+
 static void check_reserved_names(struct field_reader *r, const struct node *root,
 				 const struct profile *p)
 {
@@ -401,6 +430,10 @@ void profile_check_variables(struct field_reader *r, const struct node *root,
 	check_level(r, root, p, "variables", p->variable, p->n_variable);
 	check_reserved_names(r, root, p);
 	check_references(r, root, p);
+	if (p->holidays.n && !p->has_formulas)
+		field_reject(r, root, "holidays",
+			     "only a variable's formula skips them; declare the date, as in "
+			     "pay_by: {type: date, formula: today + 5 business days}");
 	if (p->input)
 		check_filter(r, root, p);
 }

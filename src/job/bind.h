@@ -56,6 +56,14 @@ bool variables_recheck(const struct job *, struct err *err) MUST_CHECK;
 enum dead_reason variables_missing(const struct job *, struct str name, const char *who,
 				   struct err *err) MUST_CHECK;
 
+/* ---- computed.c ---- */
+
+/* Sets *exact to the result of spec->formula, and completes @spec so that value_read() can format
+ * that. @currency is the declared one, if any. Returns false if the job has no such result. */
+bool computed_evaluate(struct arena *a, const struct job *, const struct profile *,
+		       struct value_spec *spec, struct str currency, struct str *exact,
+		       struct err *err) MUST_CHECK;
+
 /* ---- privacy.c ---- */
 
 /* Rejects a job that repeats a private value in a place where it cannot be masked. */

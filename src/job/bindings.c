@@ -57,6 +57,8 @@ struct input input_with_variables(struct arena *a, const struct input *members,
 	for (int i = 0; i < profile->n_variable; i++) {
 		const struct declaration *d = &profile->variable[i];
 
+		if (d->value.formula.p)
+			continue;
 		if (!is_list_of_rows(members, d)) {
 			binding[n++] = (struct binding){d->name, column_of(d), BINDING_VARIABLE,
 							.declaration = d};

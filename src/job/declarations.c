@@ -83,6 +83,10 @@ bool declarations_allow(const struct profile *profile, struct str name, enum var
 		return true;
 	if (!found || found->is_implied)
 		return reject_undeclared(profile, name, err);
+	if (found->value.formula.p && use == USE_AS_DATA_SUBJECT)
+		return ERR_SET(err, false,
+			       "\"%s\" is computed; name a variable that the job supplies",
+			       found->name.p);
 	if (list && use == USE_AS_DATA_SUBJECT && !is_address_list(list))
 		return ERR_SET(
 			err, false,

@@ -117,6 +117,8 @@ static bool begin_binding(struct arena *a, struct job *job, const struct profile
 	variables_select(a, job, profile);
 	if (!job->spec.language_code.p)
 		job_set_locale(job, &profile->locale);
+	if (profile->has_formulas)
+		checks_prefer_copying(job->spec.check, job->spec.n_check);
 	if (job->round || job->is_evaluation) /* a person is waiting for it */
 		job->batch_api = false;
 	else if (!job->has_batch_api)
@@ -134,8 +136,8 @@ struct str job_day(struct arena *a, int64_t at_ms, const char *zone)
 }
 
 /* It follows the job's own variables in the spec, so that those come first as a figure's source. */
-void job_set_today(struct arena *a, struct job *job, const struct profile *profile,
-		   struct str today)
+static void add_today(struct arena *a, struct job *job, const struct profile *profile,
+		      struct str today)
 {
 	const struct str name = STR(TODAY_VARIABLE);
 	struct job_variable *own = arena_alloc(a, sizeof(*own));
@@ -164,22 +166,17 @@ void job_set_today(struct arena *a, struct job *job, const struct profile *profi
 static void end_binding(struct arena *a, struct job *job, const struct profile *profile)
 {
 	privacy_apply(a, job);
-	job_set_today(a, job, profile, job->today);
+	add_today(a, job, profile, job->today);
 	if (!job->spec.task.p)
 		job->spec.task = profile->task;
 }
 
-enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile *profile,
-			  struct err *err)
+/* The steps of job_bind() that depend on the job's values, and so perhaps on its day. */
+static enum dead_reason bind_values(struct arena *a, struct job *job, const struct profile *profile,
+				    struct err *err)
 {
-	if (!begin_binding(a, job, profile, err))
-		return DEAD_limits_loosened;
-	if (job->spec.locale.p && str_eq(job->spec.locale, job->spec.language_code))
-		job->spec.locale = locale_in_region_of(a, job->spec.locale, profile->locale.tag);
-	enum dead_reason reason = validate_members(job, profile, err);
+	enum dead_reason reason = variables_parse(a, job, profile, err);
 
-	if (reason == DEAD_NONE)
-		reason = variables_parse(a, job, profile, err);
 	if (reason == DEAD_NONE)
 		reason = privacy_validate(job, err);
 	if (reason != DEAD_NONE)
@@ -198,6 +195,44 @@ enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile
 	if (reason == DEAD_NONE)
 		reason = feasible_validate(job, profile, err);
 	return reason == DEAD_NONE ? given_bind(job, profile, err) : reason;
+}
+
+enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile *profile,
+			  struct err *err)
+{
+	if (!begin_binding(a, job, profile, err))
+		return DEAD_limits_loosened;
+	if (job->spec.locale.p && str_eq(job->spec.locale, job->spec.language_code))
+		job->spec.locale = locale_in_region_of(a, job->spec.locale, profile->locale.tag);
+	if (profile->has_formulas)
+		job->unbound = memcpy(arena_alloc(a, sizeof(*job)), job, sizeof(*job));
+
+	const enum dead_reason reason = validate_members(job, profile, err);
+
+	return reason == DEAD_NONE ? bind_values(a, job, profile, err) : reason;
+}
+
+void job_set_today(struct arena *a, struct job *job, const struct profile *profile,
+		   struct str today)
+{
+	const struct job *unbound = job->unbound;
+	struct job moved = *job;
+	struct err unused;
+
+	if (!unbound) {
+		add_today(a, job, profile, today);
+		return;
+	}
+	/* These are the members that bind_values() both reads and changes. */
+	moved.spec = unbound->spec;
+	moved.issue = unbound->issue;
+	moved.null = unbound->null;
+	moved.n_null = unbound->n_null;
+	moved.stakes = unbound->stakes;
+	moved.today_variable = NULL;
+	moved.today = today;
+	if (bind_values(a, &moved, profile, &unused) == DEAD_NONE)
+		*job = moved;
 }
 
 enum dead_reason job_settle_hold(struct job *job, const struct profile *profile, struct err *err)

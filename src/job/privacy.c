@@ -271,13 +271,13 @@ enum dead_reason privacy_validate(const struct job *job, struct err *err)
 
 /* ---- moving a job to another profile ---- */
 
-/* Returns a private variable of @before that is a public one of @after. */
+/* Returns a submitted, private variable of @before that is a public one of @after. */
 static struct str find_declassified(const struct job *before, const struct job *after)
 {
 	for (int i = 0; i < before->n_variable; i++) {
 		const struct job_variable *v = &before->variable[i];
 
-		if (variable_is_private(v) && !variable_is_implied(v) &&
+		if (variable_is_private(v) && !variable_is_implied(v) && !variable_formula(v).p &&
 		    job_spec_variable(&after->spec, v->typed.name).p)
 			return v->typed.name;
 	}

@@ -82,10 +82,7 @@ static bool read_time(struct field_reader *r, const struct field_row *row, const
 static bool read_day(struct field_reader *r, const struct field_row *row, const struct node *node,
 		     void *member)
 {
-	int64_t unused;
-
-	return timestamp_read(arena_printf(r->a, "%.*sT00:00:00Z", STR_ARG(node->text)), &unused) &&
-	       as_text.read(r, row, node, member);
+	return timestamp_is_day(node->text) && as_text.read(r, row, node, member);
 }
 
 /* Only the profile knows what the variables mean, so they are kept as JSON until binding. */

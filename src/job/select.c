@@ -15,7 +15,7 @@ enum { IGNORED_MAX = 500 };
 struct selection {
 	struct arena *a;
 	struct json_out out;
-	bool has_changed;
+	bool has_changed, drops_computed;
 	struct str ignored[IGNORED_MAX];
 	int n_ignored;
 };
@@ -147,6 +147,10 @@ static void put_object(struct selection *s, const struct scope *scope, const str
 
 		if (!match->value)
 			continue;
+		if (s->drops_computed && declaration->value.formula.p) {
+			ignore(s, scope, match->name);
+			continue;
+		}
 		s->has_changed |= !str_eq(match->name, declaration->name);
 		if (declaration->n_member)
 			put_list(s, declaration, match->value);
@@ -212,7 +216,7 @@ void variables_select(struct arena *a, struct job *job, const struct profile *pr
 		return;
 
 	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
-	struct selection s = {.a = arena_new(), .out.buf = &text};
+	struct selection s = {.a = arena_new(), .out.buf = &text, .drops_computed = job->is_reread};
 	const struct scope scope = {STR(""), profile->variable, profile->n_variable,
 				    arena_array(s.a, struct match, profile->n_variable)};
 

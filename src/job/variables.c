@@ -2,8 +2,9 @@
  * job/variables.c - turns the variables of a message into typed and formatted values.
  *
  * The first pass collects each value with its declaration, and rejects missing values and wrong
- * shapes. For a new job, the second pass parses and formats the values. For a stored job it takes
- * that result from the job's row, because ICU's data and the time zone rules change over time.
+ * shapes. For a new job, the second pass parses and formats the values, and then computes those
+ * with a formula. For a stored job it takes that result from the job's row, because ICU's data and
+ * the time zone rules change over time.
  */
 #include "bind.h"
 
@@ -158,7 +159,11 @@ static enum dead_reason add_scalar(struct collector *c, struct str name, const s
 				       variable_type_names[declaration->value.type]);
 	if (!has_value(c, name, variable.original))
 		variable.original = declaration->value.default_value;
-	if (variable.original.p)
+	if (variable.original.p && declaration->value.formula.p)
+		return ERR_IN_VARIABLE(c->err, DEAD_unknown_field, name,
+				       "is computed by the profile, so a job cannot supply it; "
+				       "remove it, or rename the profile's variable");
+	if (variable.original.p || declaration->value.formula.p)
 		add_value(c, name, variable);
 	else
 		note_missing(c, name, declaration);
@@ -340,13 +345,51 @@ static enum dead_reason parse_value(struct arena *a, const struct job *job,
 	return DEAD_NONE;
 }
 
+/* Leaves the variable without a value if it cannot be computed and the job can do without it. */
+static enum dead_reason compute_value(struct arena *a, const struct job *job,
+				      const struct profile *profile, struct job_variable *variable,
+				      struct err *err)
+{
+	struct value_spec spec = variable->declaration->value;
+	struct value_context context = {job->spec.locale, spec.currency, .is_json_number = true};
+	const bool is_required = !spec.is_optional && !(job->is_test_case && spec.is_private);
+	struct err why;
+
+	if (find_reference(a, job, variable, spec.currency_from, &context.currency, &why) !=
+		    DEAD_NONE ||
+	    !computed_evaluate(a, job, profile, &spec, context.currency, &variable->original, &why))
+		return is_required ? ERR_IN_VARIABLE(err, DEAD_out_of_range, variable->typed.name,
+						     "cannot be computed as %s: %s", spec.formula.p,
+						     why.text)
+				   : DEAD_NONE;
+	if (value_read(a, &spec, variable->original, &context, &variable->typed, err))
+		return DEAD_NONE;
+	err_in(err, "variables.%s", variable->declaration->name.p);
+	return DEAD_out_of_range;
+}
+
+static void drop_uncomputed(struct job *job)
+{
+	int n = 0;
+
+	for (int i = 0; i < job->n_variable; i++)
+		if (job->variable[i].original.p)
+			job->variable[n++] = job->variable[i];
+	job->n_variable = n;
+}
+
 enum dead_reason variables_parse(struct arena *a, struct job *job, const struct profile *profile,
 				 struct err *err)
 {
 	enum dead_reason reason = collect(a, job, profile, err);
 
 	for (int i = 0; profile->n_variable && i < job->n_variable && reason == DEAD_NONE; i++)
-		reason = parse_value(a, job, &job->variable[i], err);
+		if (!variable_formula(&job->variable[i]).p)
+			reason = parse_value(a, job, &job->variable[i], err);
+	for (int i = 0; i < job->n_variable && reason == DEAD_NONE; i++)
+		if (variable_formula(&job->variable[i]).p)
+			reason = compute_value(a, job, profile, &job->variable[i], err);
+	drop_uncomputed(job);
 	return reason;
 }
 
@@ -434,6 +477,10 @@ static bool restore_value(struct arena *a, struct job_variable *variable, const 
 	if (parts)
 		v->value = stored_part(a, parts, STORED_VALUE);
 	v->exact = stored_part(a, parts, STORED_EXACT);
+	if (variable_formula(variable).p)
+		variable->original = v->exact;
+	if (!variable->original.p)
+		return variable->declaration->value.is_optional;
 	if (v->type == VARIABLE_MONEY)
 		v->currency = stored_part(a, parts, STORED_UNIT);
 	else
@@ -460,6 +507,7 @@ enum dead_reason variables_restore(struct arena *a, struct job *job, const struc
 					 "variables.%s: its formatted value is not stored", name);
 	}
 	json_free(stored);
+	drop_uncomputed(job);
 	return reason;
 }
 

@@ -61,14 +61,17 @@ bool has_same_visible_values(struct arena *a, struct revision before, struct rev
 
 /* ---- rules ---- */
 
-/* The keys of a stored profile version that no verdict depends on. The variables and the
- * standard text count through their values, and the fields through with_fields_of(). A key that
- * is not listed makes the critic read every text again. */
+/* The keys of a stored profile version that no verdict depends on. The variables, the holidays
+ * and the standard text count through their values, and the fields through with_fields_of(). A key
+ * that is not listed makes the critic read every text again. */
 static const char *const keys_without_critique[] = {
-	"template",	"checks",	 "stakes",    "stakes_rules",  "variables",
-	"data_subject", "input",	 "campaign",  "once_per",      "name",
-	"hold",		"events",	 "batch_api", "labels",	       "undo_seconds",
-	"send",		"standard_text", "fields",    "output_fields", NULL};
+	"template",	 "checks",	  "stakes",
+	"stakes_rules",	 "variables",	  "data_subject",
+	"input",	 "campaign",	  "once_per",
+	"name",		 "hold",	  "events",
+	"batch_api",	 "labels",	  "undo_seconds",
+	"send",		 "standard_text", "fields",
+	"output_fields", "holidays",	  NULL};
 
 static struct str critique_rules(struct arena *a, const struct profile *profile)
 {

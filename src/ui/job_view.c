@@ -327,6 +327,7 @@ void job_view_put_variables(struct ui_request *req, const struct job_view *view,
 		json_put_str(&req->data, "label", label_of(req, view, variable[i].name));
 		json_put_str(&req->data, "value", variable[i].value);
 		json_put_bool(&req->data, "is_private", variable[i].is_private);
+		json_put_str(&req->data, "formula", variable[i].formula);
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
@@ -355,7 +356,8 @@ void job_view_put_request(struct ui_request *req, const struct job_view *view)
 
 		if (!variable_is_implied(one))
 			shown[n_shown++] = (struct shown_variable){
-				one->typed.name, one->typed.value, variable_is_private(one)};
+				one->typed.name, one->typed.value, variable_is_private(one),
+				variable_formula(one)};
 	}
 	job_view_put_variables(req, view, shown, n_shown);
 }

@@ -72,6 +72,7 @@ void job_view_put_output(struct ui_request *, const struct job_view *, struct fa
 struct shown_variable {
 	struct str name, value;
 	bool is_private;
+	struct str formula; /* absent unless the profile computes it */
 };
 
 /* Adds the data of variables.html, with a table for each list. job_view_put_request() calls it.

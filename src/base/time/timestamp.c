@@ -99,6 +99,16 @@ bool timestamp_read(struct str s, int64_t *unix_ms)
 	return true;
 }
 
+bool timestamp_is_day(struct str text)
+{
+	char midnight[] = "2027-03-15T00:00:00Z";
+
+	if (text.n != strcspn(midnight, "T"))
+		return false;
+	memcpy(midnight, text.p, text.n);
+	return timestamp_read(str_c(midnight), &(int64_t){0});
+}
+
 void timestamp_write(struct buf *b, int64_t unix_ms)
 {
 	if (unix_ms < 0 || unix_ms > LAST_MS)

@@ -11,7 +11,7 @@
 
 #include <sys/param.h>
 
-enum { STEPS_MAX = 10000, YEAR_MIN = 1000, YEAR_MAX = 9999, DAYS_MAX = 31, DAY_MINUTES = 24 * 60 };
+enum { YEAR_MIN = 1000, YEAR_MAX = 9999, DAYS_MAX = 31, DAY_MINUTES = 24 * 60 };
 enum { MONDAY = 0, FRIDAY = 4, SUNDAY = 6, NAME_BYTES_MAX = 40 };
 enum { HOLIDAYS_MAX = 3 }; /* in one period of business days */
 enum { BUSINESS_DAYS = (2 << FRIDAY) - 1 };
@@ -26,6 +26,11 @@ struct day quantity_day(struct quantity date)
 	const struct civil_time t = civil_of_wall(days * DAY_S);
 
 	return (struct day){t.year, t.month, t.day};
+}
+
+struct str day_text(struct arena *a, struct day day)
+{
+	return arena_printf(a, "%04d-%02d-%02d", day.year, day.month, day.day);
 }
 
 /* Sets *days since 1970-01-01, unless the quantity is no date that anyone would write. */
@@ -53,6 +58,16 @@ static int64_t day_in_month(int year, int month, int day)
 static struct quantity date_after(struct calculator *c, int64_t days, enum last_step step)
 {
 	return (struct quantity){rational_of_int(c->a, days), .is_date = true, .last_step = step};
+}
+
+/* Whether a day is one of @weekdays. A holiday is no business day, but it may be "next Friday". */
+static bool is_among(struct calculator *c, int64_t days, int weekdays)
+{
+	if (!(weekdays & 1 << civil_weekday(days)))
+		return false;
+	return weekdays != BUSINESS_DAYS || !c->holidays.n ||
+	       !str_row(day_text(c->a, quantity_day(date_after(c, days, STEP_OTHER))),
+			c->holidays.text, c->holidays.n);
 }
 
 /* ---- periods ---- */
@@ -126,7 +141,7 @@ static struct quantity add_period(struct calculator *c, struct quantity date, in
 		return date_after(c, days + (int64_t)sign * p.n, sign > 0 ? STEP_TERM : STEP_OTHER);
 	while (p.n > 0) {
 		days += sign;
-		p.n -= civil_weekday(days) <= FRIDAY;
+		p.n -= is_among(c, days, BUSINESS_DAYS);
 	}
 	return date_after(c, days, STEP_OTHER);
 }
@@ -137,7 +152,7 @@ struct quantity calendar_add(struct calculator *c, struct quantity date, int sig
 	int64_t days, n;
 
 	if (time.unit == UNIT_OTHER || !days_of(date, &days) ||
-	    !rational_to_int(time.value, -STEPS_MAX, STEPS_MAX, &n))
+	    !rational_to_int(time.value, -PERIOD_STEPS_MAX, PERIOD_STEPS_MAX, &n))
 		return (struct quantity){0};
 	const struct period p = {(int)MAX(n, -n), time.unit ? time.unit : UNIT_DAY};
 
@@ -148,7 +163,7 @@ struct quantity calendar_add(struct calculator *c, struct quantity date, int sig
 
 	if (is_unknown)
 		*unknown = period_text(c->a, p);
-	if (period_normal(p).n > STEPS_MAX)
+	if (period_normal(p).n > PERIOD_STEPS_MAX)
 		return (struct quantity){0};
 
 	struct quantity moved = add_period(c, date, days, sign, period_normal(p));
@@ -174,7 +189,6 @@ bool calendar_function_named(struct calculator *c, struct str written, struct fu
 		{"next", {.direction = 1}},
 		{"previous", {.direction = -1}},
 	};
-	const struct vocabulary *own = known_vocabulary(c->checked->evidence);
 	struct word_match day[WORD_MATCHES_MAX];
 
 	if (written.n > NAME_BYTES_MAX)
@@ -194,6 +208,9 @@ bool calendar_function_named(struct calculator *c, struct str written, struct fu
 		out->name = written;
 		if (out->months || out->weekdays)
 			return str_is(name, names[i].name);
+		const struct vocabulary *own = c->declared ? locale_vocabulary(STR_OF("en"))
+							   : known_vocabulary(c->checked->evidence);
+
 		for (const struct vocabulary *v = own; v; v = v->english)
 			for (int k = locale_words_at(v, WORD_WEEKDAY, name, strlen(names[i].name),
 						     day);
@@ -215,16 +232,12 @@ static int weekdays_of_job(struct evidence *e)
 	       (job->units & 1 << UNIT_WEEK ? 1 << MONDAY | 1 << FRIDAY | 1 << SUNDAY : 0);
 }
 
-struct quantity calendar_call(struct calculator *c, const struct function *f, struct quantity date,
-			      struct str *unknown)
+static void look_up_call(struct evidence *e, const struct function *f, struct quantity date,
+			 struct str *unknown)
 {
-	struct evidence *e = c->checked->evidence;
 	const struct periods *job = known_periods(e);
 	const struct day from = quantity_day(date);
-	int64_t days;
 
-	if (!days_of(date, &days))
-		return (struct quantity){0};
 	/* The job names the month, or the one that its end leads into: "until the end of May". */
 	if (f->months == 1 && date.seeks_month &&
 	    job->months & (1 << from.month | (f->direction > 0) << (from.month % 12 + 1)))
@@ -232,6 +245,18 @@ struct quantity calendar_call(struct calculator *c, const struct function *f, st
 	if (f->months ? !(job->units & (1 << UNIT_MONTH | 1 << UNIT_YEAR)) && !job->months
 		      : !(f->weekdays & weekdays_of_job(e)))
 		*unknown = f->name;
+}
+
+struct quantity calendar_call(struct calculator *c, const struct function *f, struct quantity date,
+			      struct str *unknown)
+{
+	const struct day from = quantity_day(date);
+	int64_t days;
+
+	if (!days_of(date, &days))
+		return (struct quantity){0};
+	if (!c->declared)
+		look_up_call(c->checked->evidence, f, date, unknown);
 	if (f->months && f->direction < 0)
 		return date_after(c, day_in_month(from.year, from.month, 1), STEP_TO_START);
 	if (f->months)
@@ -242,6 +267,6 @@ struct quantity calendar_call(struct calculator *c, const struct function *f, st
 		days -= f->direction > 0;
 	do
 		days += f->direction;
-	while (!(f->weekdays & 1 << civil_weekday(days)));
+	while (!is_among(c, days, f->weekdays));
 	return date_after(c, days, date.last_step >= STEP_TO_START ? STEP_INTO_MONTH : STEP_OTHER);
 }

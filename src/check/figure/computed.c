@@ -388,11 +388,10 @@ void claims_prove(struct arena *a, struct checked *checked, struct claim *claim,
 struct str claim_result(struct arena *a, const struct claim *claim)
 {
 	const struct quantity result = claim->evaluation->result;
-	const struct day day = quantity_day(result);
 	const int n_places = MIN(MAX(RESULT_PLACES, -claim->amount.exponent), PLACES_MAX);
 
 	if (result.is_date)
-		return arena_printf(a, "%04d-%02d-%02d", day.year, day.month, day.day);
+		return day_text(a, quantity_day(result));
 	return rational_to_decimal(a, result.value, n_places);
 }
 

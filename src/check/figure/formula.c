@@ -31,6 +31,7 @@ struct formula {
 	struct str unknown_step; /* of a date, if the job does not call for one */
 	bool is_for_money, is_for_percent, is_for_date;
 	bool has_fractions; /* 19% is 0.19, and not 19 */
+	bool is_incomplete; /* an operand or a closing parenthesis is missing */
 };
 
 /* ---- tokens ---- */
@@ -86,7 +87,9 @@ static size_t take_operand(struct formula *f, struct str text, struct operand_co
 	context.is_factor |= f->is_for_percent && end[0] < text.n && text.p[end[0]] == '*';
 	while (n-- > 0) {
 		const struct str part = str_trim(str_sub(text, 0, end[n]));
-		const enum fault fault = operand_read(f->c, part, &context, operand);
+		const enum fault fault = f->c->declared
+						 ? declared_operand(f->c, part, operand)
+						 : operand_read(f->c, part, &context, operand);
 		const bool has_value = operand->quantity.value.text != NULL;
 
 		if (fault == FAULT_OPERAND && !has_value && n > 0)
@@ -208,13 +211,21 @@ static struct quantity number(struct arena *a, int64_t n)
 	return (struct quantity){rational_of_int(a, n), .is_constant = true};
 }
 
-static struct quantity add(struct formula *f, struct quantity x, int op, struct quantity y)
+static struct quantity combine(struct formula *f, struct quantity x, int op, struct quantity y)
 {
-	if (x.is_date && !y.is_date)
+	if (f->c->declared)
+		return declared_apply(f->c, x, op, y);
+	if (x.is_date && !y.is_date && (op == '+' || op == '-'))
 		return calendar_add(f->c, x, op == '+' ? 1 : -1, y, &f->unknown_step);
 	if (y.is_date && !x.is_date && op == '+')
 		return calendar_add(f->c, y, 1, x, &f->unknown_step);
 	return apply(f->c->a, x, op, y);
+}
+
+static struct quantity incomplete(struct formula *f)
+{
+	f->is_incomplete = true;
+	return (struct quantity){0};
 }
 
 static struct quantity sum(struct formula *);
@@ -226,18 +237,20 @@ static struct quantity factor(struct formula *f)
 	struct quantity q = token->operand.quantity;
 
 	if (token->op && (!strchr("-(", token->op) || f->depth == DEPTH_MAX))
-		return (struct quantity){0};
+		return incomplete(f);
 	f->next++;
 	f->depth++;
 	if (token->op == '-') {
-		q = apply(a, number(a, -1), '*', factor(f));
+		q = combine(f, number(a, -1), '*', factor(f));
 	} else if (token->op == '(') {
 		q = sum(f);
 		if (f->next->op != ')')
-			q = (struct quantity){0};
+			q = incomplete(f);
 		else if (f->next++->operand.quantity.unit)
 			q.unit = f->next[-1].operand.quantity.unit;
-		if (token->function.direction)
+		if (token->function.direction && f->c->declared)
+			q = declared_call(f->c, &token->function, q);
+		else if (token->function.direction)
 			q = calendar_call(f->c, &token->function, q, &f->unknown_step);
 	} else if (f->has_fractions && token->operand.has_percent_sign) {
 		q.value = apply(a, q, '/', number(a, 100)).value;
@@ -253,7 +266,7 @@ static struct quantity product(struct formula *f)
 	while (f->next->op == '*' || f->next->op == '/') {
 		const int op = f->next++->op;
 
-		q = apply(f->c->a, q, op, factor(f));
+		q = combine(f, q, op, factor(f));
 	}
 	return q;
 }
@@ -269,12 +282,25 @@ static struct quantity sum(struct formula *f)
 		/* Even if they are bare numbers, the terms of an amount are amounts. */
 		if (f->is_for_money && f->depth == 0)
 			q.is_money = term.is_money = true;
-		q = add(f, q, op, term);
+		q = combine(f, q, op, term);
 	}
 	return q;
 }
 
-/* ---- a formula ---- */
+struct evaluation formula_evaluate_declared(struct calculator *c, struct str formula)
+{
+	struct evaluation out = {0};
+	struct formula f = {.c = c, .out = &out};
+
+	if (!tokenize(&f, formula))
+		return out;
+	out.result = sum(&f);
+	if (f.is_incomplete || f.next->op != '=')
+		out.fault = FAULT_MALFORMED;
+	return out;
+}
+
+/* ---- a writer's formula ---- */
 
 /* What a formula has, apart from its structure. */
 struct survey {

@@ -1,5 +1,6 @@
 /*
- * check/figure/formula.h - evaluates the formula that a writer gives for a figure.
+ * check/figure/formula.h - evaluates the formula that a writer gives for a figure, or that a
+ * profile declares for a variable. variable_formula.c has the stricter rules for the latter.
  *
  *	formula  = sum [ "~" step ]
  *	sum      = product { ("+" | "-") product }
@@ -43,6 +44,7 @@ struct quantity {
 	enum unit unit;
 	bool is_given;	  /* it is made of named numbers and of dates, so it can be a period */
 	bool seeks_month; /* its only unknown step is its last one, of some months */
+	bool varies;	  /* with the day, in a profile's formula */
 	int minute;	  /* of the day, if it is a datetime */
 	enum last_step {
 		STEP_OTHER,
@@ -80,6 +82,9 @@ struct calculator {
 	struct proven *proven;
 	int n_proven;
 	bool reads_mantissas; /* 2.5 stands for a known "2.5 million" */
+	/* Only for a profile's formula, which has none of the three members above. */
+	struct computation *declared;
+	struct texts holidays;
 
 	struct mentions *numerals; /* of the job's texts; made on demand */
 	struct periods *used;	   /* those that formulas have added so far; likewise */
@@ -91,6 +96,18 @@ struct calculator {
 /* @figure is the amount that the formula is for, or NULL for a date. */
 struct evaluation formula_evaluate(struct calculator *, struct str formula,
 				   const struct reading *figure);
+
+/* Parses a profile's formula, without its step, and passes its parts to the functions below. */
+struct evaluation formula_evaluate_declared(struct calculator *, struct str formula);
+
+/* ---- variable_formula.c: these note any problem in c->declared ---- */
+
+struct function;
+struct operand;
+
+enum fault declared_operand(struct calculator *, struct str text, struct operand *out);
+struct quantity declared_apply(struct calculator *, struct quantity x, int op, struct quantity y);
+struct quantity declared_call(struct calculator *, const struct function *, struct quantity date);
 
 /* ---- infer.c ---- */
 
@@ -106,15 +123,20 @@ struct function {
 	struct str name;
 };
 
+enum { PERIOD_STEPS_MAX = 10000 };
+
 /* The date of a quantity that is one. */
 struct day quantity_day(struct quantity);
+
+/* Returns "2027-01-31". */
+struct str day_text(struct arena *, struct day);
 
 /* Returns "10 days". */
 struct str period_text(struct arena *, struct period);
 
 bool calendar_function_named(struct calculator *, struct str name, struct function *out);
 
-/* These move a date. If the job does not call for that step, they set *unknown to its name. A
+/* These move a date. If the job does not call for a writer's step, they set *unknown to its name. A
  * number without a unit is in days, and a month after January 31 is the last day of February. */
 struct quantity calendar_add(struct calculator *, struct quantity date, int sign,
 			     struct quantity time, struct str *unknown);
@@ -152,6 +174,9 @@ bool variable_is_date(struct calculator *, const struct variable *);
 
 /* Returns 3 for "1000", and 0 if @digits is not a power of ten. */
 int power_of_ten(struct str digits);
+
+/* Splits "net_terms days" into a count and a unit. *unit is empty if @text ends with none. */
+struct str operand_without_unit(struct str text, struct str *unit);
 
 /* Returns the unit that an English word names, or UNIT_OTHER. */
 enum unit unit_named(struct str word);

@@ -513,22 +513,27 @@ static enum fault find_value(struct calculator *c, const struct reading *r,
 
 /* ---- an operand ---- */
 
+struct str operand_without_unit(struct str text, struct str *unit)
+{
+	size_t end = 1;
+
+	while (end < text.n &&
+	       (text.p[end - 1] != ' ' || unit_named(str_sub(text, end, text.n)) == UNIT_OTHER))
+		end++;
+	*unit = str_sub(text, end, text.n);
+	return str_trim(str_sub(text, 0, end));
+}
+
 /* Reads a name that a unit may follow, as in "net_terms days". */
 static bool read_name_and_unit(struct calculator *c, struct str text,
 			       const struct operand_context *context, struct operand *out)
 {
-	size_t end = 1;
+	struct str word;
+	const struct str name = operand_without_unit(text, &word);
 
 	if (read_name(c, text, context, out))
 		return true;
-	while (end < text.n &&
-	       (text.p[end - 1] != ' ' || unit_named(str_sub(text, end, text.n)) == UNIT_OTHER))
-		end++;
-
-	const struct str word = str_sub(text, end, text.n);
-
-	if (unit_named(word) == UNIT_OTHER ||
-	    !read_name(c, str_trim(str_sub(text, 0, end)), context, out))
+	if (!word.n || !read_name(c, name, context, out))
 		return false;
 	out->quantity.unit = unit_named(word);
 	out->shown = arena_printf(c->a, "%.*s %.*s", STR_ARG(out->shown), STR_ARG(word));

@@ -32,6 +32,7 @@ static const char *const derived_rules[] = {"critic", "never", NULL};
 struct grounding {
 	struct texts allow;
 	enum derived_rule derived;
+	bool sets_derived;
 };
 
 /* The text of a variable's value or of an allowed term covers some bytes of the plain text. */
@@ -559,12 +560,21 @@ static struct check_message rule_grounding(struct arena *a, const void *args,
 static const struct field_row grounding_rows[] = {
 	{"derived", &as_choice,
 	 "What happens to a number, date or time that is not in the job: its formula is verified "
-	 "and the critic must account for it, or it fails the check.",
-	 MEMBER(struct grounding, derived), .choices = derived_rules, .fallback = "critic"},
+	 "and the critic must account for it, or it fails the check. Defaults to `never` in a "
+	 "profile that computes variables, and otherwise to `critic`.",
+	 MEMBER(struct grounding, derived), .choices = derived_rules},
 	{"allow", &as_text, "Terms whose figures need no support.", TEXTS(struct grounding, allow),
 	 .max_items = ALLOW_MAX},
 	{0},
 };
+
+static void prepare_grounding(struct field_reader *r, const struct node *spec, void *args)
+{
+	const struct node *derived = node_get(spec, STR_OF("derived"));
+
+	((struct grounding *)args)->sets_derived =
+		derived && str_among(derived->text, derived_rules) >= 0;
+}
 
 const struct check_type check_type_grounding = {
 	.name = "grounding",
@@ -575,9 +585,20 @@ const struct check_type check_type_grounding = {
 		 "percentage or date fails without one.",
 	.arg = grounding_rows,
 	DEFAULTS(struct grounding, .derived = RULE_CRITIC),
+	.prepare = prepare_grounding,
 	.run = run_grounding,
 	.judges_links = true,
 	.rule = rule_grounding,
 	.takes_formulas = takes_formulas,
 	.needs_data = true,
 };
+
+void checks_prefer_copying(const struct check *check, int n)
+{
+	for (int i = 0; i < n; i++) {
+		struct grounding *args = (void *)check[i].args;
+
+		if (check[i].type == &check_type_grounding && !args->sets_derived)
+			args->derived = RULE_NEVER;
+	}
+}

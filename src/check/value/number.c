@@ -408,16 +408,23 @@ bool parse_percent(const struct parse *p)
 	return true;
 }
 
+bool currency_of_cell(struct str cell, struct currency *out)
+{
+	struct str code = {0};
+
+	str_part(&cell, " - ", &code); /* Salesforce writes "USD - U.S. Dollar" */
+	return currency_find(text_trim(code), out);
+}
+
 static bool find_currency(const struct parse *p, struct currency *out)
 {
 	const struct value_spec *spec = p->spec;
-	struct str rest = spec->currency.p ? spec->currency : p->context->currency, code = {0};
+	const struct str code = spec->currency.p ? spec->currency : p->context->currency;
 
-	str_part(&rest, " - ", &code); /* Salesforce writes "USD - U.S. Dollar" */
 	if (!code.n)
 		return REJECT(p, "has no currency, because %.*s has no value",
 			      STR_ARG(spec->currency_from));
-	if (!currency_find(text_trim(code), out))
+	if (!currency_of_cell(code, out))
 		return REJECT_AS(
 			p, "unknown_currency",
 			"has an unknown currency; %.*s must be an ISO 4217 code, such as EUR",

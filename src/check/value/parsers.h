@@ -47,6 +47,8 @@ struct currency {
 
 /* Looks up an ISO 4217 code, ignoring case. */
 bool currency_find(struct str code, struct currency *out);
+/* The same for a code as exports write it. */
+bool currency_of_cell(struct str cell, struct currency *out);
 
 /* Drops soft hyphens, direction marks and the like, but not joiners or variation selectors. */
 struct str without_invisible(struct arena *, struct str text);

@@ -41,21 +41,23 @@ static bool is_time(const struct value_spec *spec)
 	return spec->type == VARIABLE_DATE || spec->type == VARIABLE_DATETIME;
 }
 
-/* Returns the first key that is set although the type has no use for it, or NULL. */
+/* Returns the first key that is set although the type or a formula has no use for it, or NULL. */
 static const char *unsuitable_key(const struct value_spec *spec)
 {
-	const bool is_money = spec->type == VARIABLE_MONEY;
+	const bool is_money = spec->type == VARIABLE_MONEY, is_read = !spec->formula.p;
 	const struct {
 		const char *name;
 		bool is_set, is_suitable;
 	} keys[] = {
+		{"formula", spec->formula.p, is_numeric(spec) || spec->type == VARIABLE_DATE},
+		{"default", spec->default_value.p, is_read},
 		{"currency", spec->currency.p, is_money},
 		{"currency_from", spec->currency_from.p, is_money},
-		{"minor_units", spec->is_minor_units, is_money},
-		{"zone", spec->zone.p, is_time(spec)},
-		{"zone_from", spec->zone_from.p, is_time(spec)},
-		{"input_zone", spec->input_zone.p, is_time(spec)},
-		{"format", spec->format.p, types[spec->type].validate_format},
+		{"minor_units", spec->is_minor_units, is_money && is_read},
+		{"zone", spec->zone.p, is_time(spec) && is_read},
+		{"zone_from", spec->zone_from.p, is_time(spec) && is_read},
+		{"input_zone", spec->input_zone.p, is_time(spec) && is_read},
+		{"format", spec->format.p, types[spec->type].validate_format && is_read},
 		{"min", spec->min.p, is_numeric(spec)},
 	};
 
@@ -73,7 +75,8 @@ static const char *invalid_key(const struct value_spec *spec, struct err *err)
 
 	if (spec->currency.p && spec->currency_from.p)
 		return ERR_SET(err, "currency_from", "conflicts with currency; remove one of them");
-	if (spec->type == VARIABLE_MONEY && !spec->currency.p && !spec->currency_from.p)
+	if (spec->type == VARIABLE_MONEY && !spec->currency.p && !spec->currency_from.p &&
+	    !spec->formula.p)
 		return ERR_SET(
 			err, "type",
 			"money needs a currency; add a code (currency: EUR), or the variable "
@@ -99,6 +102,14 @@ static const char *invalid_key(const struct value_spec *spec, struct err *err)
 	return NULL;
 }
 
+struct str value_spec_currency(const struct value_spec *spec)
+{
+	struct currency found = {0};
+
+	(void)currency_find(spec->currency, &found);
+	return found.code;
+}
+
 /* A currency or zone that comes from the job is not known yet, so any will do. */
 static bool validate_default(const struct value_spec *spec, struct err *err)
 {
@@ -114,7 +125,10 @@ static bool validate_default(const struct value_spec *spec, struct err *err)
 
 bool value_spec_validate(const struct value_spec *spec, const char **key, struct err *err)
 {
-	if ((*key = unsuitable_key(spec)))
+	*key = unsuitable_key(spec);
+	if (*key && spec->formula.p && strcmp(*key, "formula") != 0)
+		return ERR_SET(err, false, "does not apply to this computed variable; remove it");
+	if (*key)
 		return ERR_SET(err, false, "does not apply to the type %s; remove it",
 			       variable_type_names[spec->type]);
 	if ((*key = invalid_key(spec, err)))

@@ -145,6 +145,18 @@ static void note_html(const struct profile *profile, const struct field_template
 	}
 }
 
+static void note_unchecked_copies(const struct profile *profile, struct diagnostics *notes)
+{
+	for (int i = 0; i < profile->n_check; i++)
+		if (profile->check[i].type->takes_formulas)
+			return;
+	if (profile->has_formulas)
+		diagnostics_add(notes, NULL,
+				"profile %s: checks: nothing verifies that the model copies the "
+				"computed values; add {type: grounding}",
+				profile->name.p);
+}
+
 static void note_unread_files(const struct settings *settings, struct diagnostics *notes)
 {
 	struct arena *a = arena_new();
@@ -230,6 +242,7 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 		if (profile->batch_api && !profile_offers_batch_api(profile, &err))
 			diagnostics_add(notes, NULL, "batch_api: %s", err.text);
 		note_variables(profiles, profile, notes);
+		note_unchecked_copies(profile, notes);
 		if (profile->send && (profile->n_field > 2 || profile->n_output_field > 2))
 			diagnostics_add(notes, NULL,
 					"profile %.*s: fields: only subject and body are emailed; "

@@ -105,8 +105,9 @@ static void put_request(struct terminal *term, const struct json *record)
 		const struct json *variable = json_item(json_get(input, "variables"), i);
 
 		terminal_fill(term, variable,
-			      member_bool(variable, "private") ? "  {name} (private): {value}\n"
-							       : "  {name}: {value}\n");
+			      member_bool(variable, "private")
+				      ? "  {name} (private): {value}[ = {formula}]\n"
+				      : "  {name}: {value}[ = {formula}]\n");
 	}
 	terminal_fill_each(term, json_get(request, "constraints"), "  Constraint: {}\n");
 	for (size_t i = 0; i < json_size(sources); i++) {

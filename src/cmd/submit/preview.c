@@ -56,7 +56,7 @@ static void find_missing(struct preview *p, const struct input *input)
 {
 	for (int i = 0; i < p->profile->n_variable; i++) {
 		const struct declaration *declared = &p->profile->variable[i];
-		bool is_missing = !declared->value.is_optional;
+		bool is_missing = !declared->value.is_optional && !declared->value.formula.p;
 
 		for (int k = 0; k < input->n_binding; k++)
 			is_missing &= !variable_is_under(input->binding[k].name, declared->name);

@@ -16,8 +16,9 @@ static void put_values(struct terminal *term, const struct job *job)
 	for (int i = 0; i < job->n_variable; i++) {
 		const struct job_variable *v = &job->variable[i];
 
-		terminal_say(term, variable_is_private(v) ? "  {} (private): {}\n" : "  {}: {}\n",
+		terminal_say(term, variable_is_private(v) ? "  {} (private): {}" : "  {}: {}",
 			     v->typed.name, v->typed.value);
+		terminal_say(term, variable_formula(v).p ? " = {}\n" : "\n", variable_formula(v));
 	}
 	for (int i = 0; i < job->spec.n_source; i++) {
 		terminal_say(term, "  {} (source): ", job->spec.sources[i].id);

@@ -90,9 +90,9 @@ static void put_unfinished_variables(struct ui_request *req, const struct json *
 	for (int i = 0; i < n; i++) {
 		const struct json *one = json_item(variables, (size_t)i);
 
-		shown[i] =
-			(struct shown_variable){member_str(one, "name"), member_str(one, "value"),
-						member_bool(one, "private")};
+		shown[i] = (struct shown_variable){
+			member_str(one, "name"), member_str(one, "value"),
+			member_bool(one, "private"), member_str(one, "formula")};
 	}
 	if (n)
 		job_view_put_variables(req, NULL, shown, n);

@@ -1,0 +1,297 @@
+/*
+ * check/figure/variable_formula.c - the operands, types and rounding of a profile's formulas.
+ *
+ * formula.c parses them, and calendar.c moves their dates. A writer's formula is read generously,
+ * because its result is only compared with a text. The result of a profile's formula is sent as it
+ * is, so whatever could be meant in two ways is an error here.
+ *
+ * An operand without a value has only a type. Its result has no value either, but every rule about
+ * types still applies, so the same code finds a wrong formula when its profile is loaded.
+ */
+#include "check/variable_formula.h"
+
+#include "base/text/suggest.h"
+#include "base/time/duration.h"
+#include "base/time/zone.h"
+#include "check/value/parsers.h"
+#include "formula.h"
+
+#include <sys/param.h>
+
+enum { DECIMALS_MAX = 15, DATE_BYTES = sizeof("2027-01-31") - 1 };
+
+struct computation {
+	const struct formula_scope *scope;
+	struct str currency;
+	bool *is_used;
+	bool lacks_value, has_percent, has_hundred, divides;
+	struct err problem; /* the first */
+};
+
+#define PROBLEM(c, ...)                                                                            \
+	ERR_SET(*(c)->declared->problem.text ? NULL : &(c)->declared->problem,                     \
+		(struct quantity){0}, __VA_ARGS__)
+
+/* ---- operands ---- */
+
+static bool looks_like_date(struct str text)
+{
+	return text.n == DATE_BYTES && text.p[4] == '-' && text.p[7] == '-' &&
+	       str_count(text, '-') == 2 && str_only(text, "0123456789-");
+}
+
+static struct quantity quantity_of(struct calculator *c, const struct variable *v)
+{
+	struct quantity q = {.is_date = v->type == VARIABLE_DATE || v->type == VARIABLE_DATETIME,
+			     .is_money = v->type == VARIABLE_MONEY,
+			     .is_percent = v->type == VARIABLE_PERCENT};
+	struct reading r[2];
+	int64_t wall_s;
+
+	c->declared->has_percent |= q.is_percent;
+	c->declared->lacks_value |= !v->exact.p;
+	if (!variable_readings(v, r))
+		return q;
+	if (!q.is_date)
+		q.value = rational_apply(c->a, rational_of_decimal(c->a, v->exact), '/',
+					 rational_of_int(c->a, q.is_percent ? 100 : 1));
+	else if (civil_to_wall((struct civil_time){r->date.year, r->date.month, .day = r->date.day},
+			       &wall_s))
+		q.value = rational_of_int(c->a, wall_s / DAY_S);
+	else
+		return PROBLEM(c, "%.*s is not a day of the calendar", STR_ARG(v->exact));
+	return q;
+}
+
+static struct quantity read_variable(struct calculator *c, const struct variable *v)
+{
+	struct computation *d = c->declared;
+
+	d->is_used[v - d->scope->variable] = true;
+	if (v->type < VARIABLE_NUMBER || v->type > VARIABLE_DATETIME)
+		return PROBLEM(c,
+			       "%s is not a single number, percent, amount or date; correct its "
+			       "type",
+			       v->name.p);
+	if (v->currency.p && d->currency.p && !str_eq(v->currency, d->currency))
+		return PROBLEM(c, "%s is in another currency; a formula can have only one",
+			       v->name.p);
+	if (v->currency.p)
+		d->currency = v->currency;
+
+	struct quantity q = quantity_of(c, v);
+
+	q.varies = d->scope->varies[v - d->scope->variable];
+	return q;
+}
+
+static bool read_name_or_literal(struct calculator *c, struct str text, struct quantity *out)
+{
+	const struct formula_scope *scope = c->declared->scope;
+	const struct variable *named = str_row(text, scope->variable, scope->n_variable);
+	const bool is_percent = str_ends(text, STR_OF("%"));
+	struct variable literal = {.type = is_percent ? VARIABLE_PERCENT : VARIABLE_NUMBER,
+				   .exact = str_trim(str_sub(text, 0, text.n - is_percent))};
+
+	if (named) {
+		*out = read_variable(c, named);
+		return true;
+	}
+	if (looks_like_date(text))
+		literal.type = VARIABLE_DATE;
+	else if (!value_is_exact(literal.exact))
+		return false;
+	c->declared->has_hundred |= str_is(text, "100");
+	*out = quantity_of(c, &literal);
+	out->is_constant = true;
+	return true;
+}
+
+enum fault declared_operand(struct calculator *c, struct str text, struct operand *out)
+{
+	struct str unit;
+	const struct str count = operand_without_unit(text, &unit);
+
+	*out = (struct operand){.shown = text};
+	if (!read_name_or_literal(c, text, &out->quantity)) {
+		if (!unit.n || !read_name_or_literal(c, count, &out->quantity))
+			return FAULT_OPERAND;
+		out->quantity.unit = unit_named(unit);
+	}
+	out->kind = out->quantity.is_money ? READING_MONEY : READING_NUMBER;
+	out->has_percent_sign = out->quantity.is_percent;
+	return FAULT_NONE;
+}
+
+/* ---- operators ---- */
+
+static bool is_plain_number(struct quantity q)
+{
+	return !q.is_date && !q.is_money && !q.is_percent;
+}
+
+/* A date without a value keeps its type. */
+static struct quantity typed_date(struct quantity moved, bool varies)
+{
+	moved.is_date = true;
+	moved.varies = varies;
+	return moved;
+}
+
+static struct quantity move_date(struct calculator *c, struct quantity date, int op,
+				 struct quantity time)
+{
+	struct str unused = {0};
+
+	if (date.unit || !is_plain_number(time) || (op != '+' && op != '-'))
+		return PROBLEM(c, "a date can only be moved by a period, as in due + 14 days, or "
+				  "be subtracted from another date");
+	if (time.unit == UNIT_HOUR)
+		return PROBLEM(c, "a date has no time of day; count in days");
+	if (time.value.text &&
+	    !rational_to_int(time.value, -PERIOD_STEPS_MAX, PERIOD_STEPS_MAX, &(int64_t){0}))
+		return PROBLEM(c, "a period must be a whole number, up to %d", PERIOD_STEPS_MAX);
+	time.is_given = true;
+	return typed_date(calendar_add(c, date, op == '+' ? 1 : -1, time, &unused),
+			  date.varies || time.varies);
+}
+
+/* "1 + vat" is a factor, but "price + vat" would add 19 cents. */
+static bool adds_percent_to(struct quantity percent, struct quantity other)
+{
+	return percent.is_percent && !other.is_percent && !other.is_constant;
+}
+
+struct quantity declared_apply(struct calculator *c, struct quantity x, int op, struct quantity y)
+{
+	const bool is_sum = op == '+' || op == '-';
+
+	if (x.is_date && y.is_date && op == '-')
+		return (struct quantity){.value = rational_apply(c->a, x.value, op, y.value),
+					 .varies = x.varies || y.varies,
+					 .unit = MAX(x.unit, y.unit)};
+	if (x.is_date || y.is_date)
+		return op == '+' && y.is_date ? move_date(c, y, op, x) : move_date(c, x, op, y);
+	if (is_sum && (adds_percent_to(x, y) || adds_percent_to(y, x)))
+		return PROBLEM(c, "a percentage cannot be added to an amount; multiply, as in "
+				  "price * (1 + 19%%)");
+	if (y.is_money && (op == '*' ? x.is_money : op == '/' && !x.is_money))
+		return PROBLEM(c, "money can be multiplied only by a number, and only money can be "
+				  "divided by money");
+	if (is_sum ? MAX(x.unit, UNIT_DAY) != MAX(y.unit, UNIT_DAY) : x.unit && y.unit)
+		return PROBLEM(c, "add each period to the date by itself, as in "
+				  "start + 1 month + 3 days");
+	if (op == '/' && str_is(str_c(y.value.text), "0"))
+		return PROBLEM(c, "it divides by zero");
+	if (op == '/' && y.varies)
+		return PROBLEM(c, "its divisor depends on `today`, and would be zero on some day; "
+				  "count from a date of the row instead");
+	c->declared->divides |= op == '/';
+	return (struct quantity){rational_apply(c->a, x.value, op, y.value),
+				 .is_money = op == '/' ? x.is_money && !y.is_money
+						       : x.is_money || y.is_money,
+				 .is_percent = (x.is_percent && (y.is_percent || y.is_constant)) ||
+					       (y.is_percent && x.is_constant),
+				 .is_constant = x.is_constant && y.is_constant,
+				 .varies = x.varies || y.varies,
+				 .unit = MAX(x.unit, y.unit)};
+}
+
+struct quantity declared_call(struct calculator *c, const struct function *f, struct quantity date)
+{
+	if (!date.is_date || date.unit)
+		return PROBLEM(c, "%.*s() needs a date", STR_ARG(f->name));
+	return typed_date(calendar_call(c, f, date, NULL), date.varies);
+}
+
+/* ---- the result ---- */
+
+static bool reject_operand(const struct formula_scope *scope, struct str text, struct err *err)
+{
+	struct str unit;
+	struct suggest near = {.wanted = operand_without_unit(text, &unit)};
+
+	for (int i = 0; i < scope->n_variable; i++)
+		suggest_offer(&near, scope->variable[i].name);
+	if (near.best.p)
+		return ERR_SET(err, false, "\"%.*s\" is not declared; did you mean %s?",
+			       STR_ARG(near.wanted), near.best.p);
+	return ERR_SET(err, false,
+		       "\"%.*s\" is not a declared variable, a number such as 12.5 or 19%%, a "
+		       "period such as 5 business days, or a function such as end of month(date)",
+		       STR_ARG(text));
+}
+
+static const char *find_mismatch(const struct computation *d, enum variable_type type,
+				 struct quantity result, struct str step)
+{
+	if (result.unit)
+		return "a period can only be added to a date; remove its unit";
+	if (result.is_date != (type == VARIABLE_DATE))
+		return result.is_date ? "the result is a date; set type: date"
+				      : "the result is not a date; start from one, such as today";
+	if (result.is_money && type != VARIABLE_MONEY)
+		return "the result is money; set type: money";
+	if (d->has_hundred && (d->has_percent || type == VARIABLE_PERCENT))
+		return "a percentage is already a fraction, so 19% is 0.19; remove the 100, or "
+		       "write 100.0 if it is not there to convert one";
+	if (step.p && (result.is_date || !value_is_less(STR_OF("0"), step)))
+		return "only a number can be rounded, to a positive step such as ~ 0.05";
+	if (d->divides && !step.p && type < VARIABLE_MONEY)
+		return "it divides, so say how to round: end it with a step such as ~ 1 or ~ 0.01";
+	return NULL;
+}
+
+/* Returns the result like variable.exact, or absent if it is out of range. */
+static struct str rounded(struct arena *a, enum variable_type type, struct quantity result,
+			  struct str step, int n_places)
+{
+	const struct day day = quantity_day(result);
+	struct rational value = result.value;
+
+	if (type == VARIABLE_DATE)
+		return value.text ? day_text(a, day) : str_c(NULL);
+	if (type == VARIABLE_PERCENT)
+		value = rational_apply(a, value, '*', rational_of_int(a, 100));
+	if (!step.p)
+		return rational_to_decimal(a, value, n_places);
+
+	const struct rational unit = rational_of_decimal(a, step);
+	const struct str n_steps = rational_to_decimal(a, rational_apply(a, value, '/', unit), 0);
+
+	return rational_to_decimal(a, rational_apply(a, rational_of_decimal(a, n_steps), '*', unit),
+				   DECIMALS_MAX);
+}
+
+bool formula_compute(struct arena *a, const struct formula_scope *scope,
+		     const struct value_spec *spec, struct str currency, struct formula_result *out,
+		     struct err *err)
+{
+	struct computation d = {scope, .is_used = arena_array(a, bool, scope->n_variable)};
+	struct calculator c = {.a = a, .declared = &d, .holidays = scope->holidays};
+	struct currency found = {.exponent = DECIMALS_MAX};
+	struct str step = spec->formula, sum = step;
+
+	if (currency.p && !currency_of_cell(currency, &found))
+		return ERR_SET(err, false, "its currency is not an ISO 4217 code, such as EUR");
+	d.currency = found.code;
+	str_part(&step, "~", &sum);
+	step = step.p ? str_trim(step) : step;
+
+	const struct evaluation e = formula_evaluate_declared(&c, sum);
+	const char *mismatch = find_mismatch(&d, spec->type, e.result, step);
+
+	*out = (struct formula_result){.currency = d.currency, .is_used = d.is_used};
+	if (e.fault == FAULT_OPERAND)
+		return reject_operand(scope, e.unknown, err);
+	if (e.fault)
+		return ERR_SET(err, false, "an operand, an operator or a parenthesis is missing");
+	if (*d.problem.text || mismatch)
+		return ERR_SET(err, false, "%s", *d.problem.text ? d.problem.text : mismatch);
+	if (d.lacks_value)
+		return true;
+	if (spec->type == VARIABLE_MONEY)
+		(void)currency_find(d.currency, &found);
+	out->exact = rounded(a, spec->type, e.result, step, found.exponent);
+	return out->exact.p || ERR_SET(err, false, "the result is out of range");
+}
