@@ -64,7 +64,8 @@ def test_only_a_changed_value_changes_a_text(stack):
         b=("held", "Pay $20.00 by November 27, 2026."),
     )
     assert m.now() == before
-    assert "  pay_by: November 27, 2026 = today + 2 business days\n" in m.run("show", "a").stdout
+    trail = m.run("show", "--full", "a").stdout
+    assert "  pay_by: November 27, 2026 = today + 2 business days\n" in trail
 
     assert m.on("2026-12-01", ROWS) == dict(unchanged=2)
     assert m.on("2026-12-01", [ROWS[0].replace("basic", "plus")]) == dict(replacing=1)
