@@ -96,6 +96,7 @@ checks:
     severity: 5
   - type: grounding             # every figure is copied, computed, or accepted by the critic
     severity: 5
+    proposals: true             # a recommendation may have its own figures, marked as proposed
   - type: citations             # cited ids exist, and quotations are in a source
     severity: 5
   - type: language

@@ -157,6 +157,7 @@ struct check_type {
 
 	/* Optional. Whether it verifies formulas, if there is a critic to judge their meaning. */
 	bool (*takes_formulas)(const void *args);
+	bool (*takes_proposals)(const void *args); /* likewise, for figures of the writer's own */
 
 	bool needs_data; /* the default for its results */
 

@@ -5,6 +5,9 @@
  * if the job has the same value, and otherwise derived. A derived figure is computed if it equals
  * the result of its writer's formula. The critic accounts for each derived figure: for a computed
  * one, whether the job calls for that formula, and for any other, whether it is right.
+ *
+ * If the check allows proposals, the writer may give "proposed" as a figure's formula. That figure
+ * and all that are computed from it are proposed, and the critic judges them as such.
  */
 #ifndef CHECK_FIGURE_H
 #define CHECK_FIGURE_H
@@ -36,6 +39,7 @@ struct figure {
 	struct str exact;
 	/* A source has this small integer, but beside other words, so a critic must read it. */
 	bool is_loose;
+	bool is_proposed;
 };
 
 /* What a writer says about a figure that it has calculated. Both texts are untrusted, and
@@ -43,7 +47,12 @@ struct figure {
 struct calculation {
 	struct str figure, formula;
 	int64_t age; /* the number of responses that have changed the draft since */
+	/* The text lacks its result, so the critic is told. Set by the loop after the checks. */
+	bool is_unstated;
 };
+
+/* What has become of a calculation's result. Among several checks, the highest value holds. */
+enum result_use { RESULT_UNCHECKED, RESULT_UNSTATED, RESULT_EXPLAINED };
 
 /* Limits for one draft, which bound the time of its check. */
 enum { CALCULATIONS_MAX = 400, CALCULATION_BYTES_MAX = 2000, CALCULATIONS_BYTES_MAX = 32 << 10 };
@@ -54,6 +63,7 @@ struct calculations {
 	const struct calculation *item; /* the newest first */
 	int n;
 	bool may_be_unused; /* a reviewer has edited the text, and may have dropped their results */
+	enum result_use *use; /* for each item, raised by the checks; or NULL */
 };
 
 struct figures {

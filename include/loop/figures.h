@@ -20,9 +20,9 @@ struct draft_figure {
 	/* The number of a derived figure, from 1. It is 0 if the critic is not asked: the figure is
 	 * copied, fails a hard check, or exceeds DERIVED_FIGURES_MAX. */
 	int64_t no;
-	bool has_failed;  /* a hard check fails on it */
-	struct str value; /* as in struct figure; absent after a replay */
-	bool is_loose;	  /* as in struct figure */
+	bool has_failed;	    /* a hard check fails on it */
+	struct str value;	    /* as in struct figure; absent after a replay */
+	bool is_loose, is_proposed; /* as in struct figure */
 
 	/* Only in a reviewer's edit. */
 	struct str draft_text; /* as the draft writes it; absent if it is copied or was added */
@@ -62,7 +62,8 @@ const char *figure_origin(const struct draft_figures *, int i, const struct acco
 void figure_put(struct json_out *, const struct draft_figure *, struct str text);
 
 /* Returns the figures of @text as a JSON array in @a, or an absent string if there are none. An
- * item has the members of figure_put(), and perhaps `failed`, `draft_text` and `confirmed`. */
+ * item has the members of figure_put(), and perhaps `failed`, `proposed`, `draft_text` and
+ * `confirmed`. */
 struct str figures_json(struct arena *a, const struct draft_figures *, struct str text);
 
 /* Writes the member `calculations`, an array of {figure, formula, age}, if they were required. A

@@ -134,6 +134,7 @@ select d.job_no, d.draft_no, f.at, f.length, f.text, f.source, f.figure, a.deriv
 		when f.source <> 'reviewer' then 'copied'
 		when f.confirmed or f.source = 'reviewer' then 'confirmed'
 		when not a.supported then 'rejected'
+		when f.proposed then 'proposed'
 		when f.formula is not null then 'computed'
 		when a.supported then 'accepted'
 		when d.draft_no is null and coalesce(f.draft_text, kept.text) is null then 'added'
@@ -142,7 +143,8 @@ select d.job_no, d.draft_no, f.at, f.length, f.text, f.source, f.figure, a.deriv
 from (select job_no, draft_no, figures, origin from draft
 	union all select job_no, null, figures, null from output) d
 cross join json_to_recordset(d.figures::json) as f (text text, at int, length int, source text,
-	figure int, formula text, failed boolean, draft_text text, confirmed boolean)
+	figure int, formula text, failed boolean, proposed boolean, draft_text text,
+	confirmed boolean)
 -- The same figure in the draft that was edited or kept. The edits of 0.1.0 have no draft_text.
 left join lateral (
 	select t.job_no, t.draft_no, k.text, k.figure

@@ -321,6 +321,7 @@ static struct figures copy_figures(struct arena *a, struct figures figures)
 			(struct figure){f->span, arena_str(a, f->value), arena_str(a, f->source),
 					arena_str(a, f->formula), .exact = arena_str(a, f->exact)};
 		copy[i].is_loose = f->is_loose;
+		copy[i].is_proposed = f->is_proposed;
 	}
 	return (struct figures){copy, figures.n};
 }

@@ -139,7 +139,7 @@ static struct calculations calculations_of(struct arena *a, const struct item *i
 
 		str_part(&formula, "=", &figure);
 		all[i] = (struct calculation){arena_str(a, str_trim(figure)),
-					      arena_str(a, str_trim(formula)), 0};
+					      arena_str(a, str_trim(formula)), .age = 0};
 	}
 	return (struct calculations){.are_required = item->n_calculation > 0,
 				     .item = all,

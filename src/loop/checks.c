@@ -112,6 +112,24 @@ static void excuse_failures(const struct history *history, struct check_result *
 				.detail = STR("a person has accepted its finding")};
 }
 
+/* Marks the calculations whose results the draft lacks. An older one stays marked until the critic
+ * has seen it, but does not become so, because then its passage was removed or corrected. */
+static void mark_unstated(const struct history *history, struct draft *draft,
+			  const enum result_use *use)
+{
+	struct calculation *item =
+		arena_array(history->arena, struct calculation, draft->calculations.n);
+	const bool was_seen =
+		draft->from >= 0 && history_critique_of(history, draft->from)->score >= 0;
+
+	for (int i = 0; i < draft->calculations.n; i++) {
+		item[i] = draft->calculations.item[i];
+		item[i].is_unstated = use[i] == RESULT_UNSTATED &&
+				      (item[i].age == 0 || (item[i].is_unstated && !was_seen));
+	}
+	draft->calculations.item = item;
+}
+
 static void run_checks(const struct history *history, struct arena *scratch, struct draft *draft)
 {
 	const struct profile *profile = history->profile;
@@ -126,6 +144,7 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 		history->evidence ? history->evidence : job_evidence(scratch, job, profile);
 	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
 	whole.calculations = draft->calculations;
+	whole.calculations.use = arena_array(scratch, enum result_use, draft->calculations.n);
 	if (job->kept) {
 		whole.confirmed = job->kept->confirmed_figures;
 		whole.calculations.may_be_unused |= job->kept->edit_no && !draft->is_edit;
@@ -157,6 +176,7 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 	}
 	draft->result = result;
 	draft->figures = figures_gather(history->arena, result, draft->n_result);
+	mark_unstated(history, draft, whole.calculations.use);
 	if (job->kept && draft->origin == ORIGIN_kept && job->kept->plan != PLAN_review)
 		excuse_failures(history, result, draft->n_result);
 }

@@ -69,7 +69,8 @@ static struct draft_figures merge(struct arena *a, const struct finding *finding
 						      .exact = found->exact,
 						      .has_failed = finding[i].has_failed,
 						      .value = found->value,
-						      .is_loose = found->is_loose};
+						      .is_loose = found->is_loose,
+						      .is_proposed = found->is_proposed};
 		if (!found->source.p && !finding[i].has_failed)
 			figure[all.n].no = number_of(known, &all.n_derived, found->value);
 		all.n++;
@@ -114,6 +115,8 @@ const char *figure_origin(const struct draft_figures *all, int i, const struct a
 		return "confirmed";
 	if (account && !account->supported)
 		return "rejected";
+	if (f->is_proposed)
+		return "proposed";
 	if (f->formula.p)
 		return "computed";
 	if (account)
@@ -148,6 +151,8 @@ struct str figures_json(struct arena *a, const struct draft_figures *all, struct
 		figure_put(&o, f, text);
 		if (f->has_failed)
 			json_put_bool(&o, "failed", true);
+		if (f->is_proposed)
+			json_put_bool(&o, "proposed", true);
 		if (f->draft_text.p)
 			json_put_str(&o, "draft_text", f->draft_text);
 		if (f->needs_confirmation && all->is_confirmed)
@@ -188,7 +193,7 @@ struct calculations calculations_of_checks(struct arena *a, const struct json *c
 
 		item[i] = (struct calculation){arena_str(a, json_str(json_get(stored, "figure"))),
 					       arena_str(a, json_str(json_get(stored, "formula"))),
-					       json_int(json_get(stored, "age"))};
+					       .age = json_int(json_get(stored, "age"))};
 	}
 	return (struct calculations){.are_required = list != NULL, .item = item, .n = n};
 }

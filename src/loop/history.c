@@ -49,6 +49,7 @@ static void carry_accounts(const struct history *history, struct draft *draft)
 				  !str_eq(span_text(from->text, old->span),
 					  span_text(draft->text, f->span)) ||
 				  !str_eq(old->formula, f->formula) ||
+				  old->is_proposed != f->is_proposed ||
 				  !str_eq(sentence_of(from, old), sentence_of(draft, f));
 		all->carried[f->no - 1] =
 			is_asked[f->no] ? (struct account){0} : known[old->no - 1];

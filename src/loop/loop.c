@@ -323,8 +323,8 @@ static void start_with_supplied_draft(struct loop *loop)
 }
 
 /* A low-stakes first draft skips the critic if the generator is confident, nothing is flagged,
- * and no figure is derived or only loosely copied. Only steps that did not end the job are
- * replayed, so theirs did not skip it. */
+ * no figure is derived or only loosely copied, and no calculated result is missing. Only steps that
+ * did not end the job are replayed, so theirs did not skip it. */
 static bool passes_gate(const struct loop *loop, const struct draft *draft)
 {
 	const struct history *history = &loop->history;
@@ -333,6 +333,9 @@ static bool passes_gate(const struct loop *loop, const struct draft *draft)
 
 	for (int i = 0; i < draft->figures.n; i++)
 		if (draft->figures.figure[i].is_loose)
+			return false;
+	for (int i = 0; i < draft->calculations.n; i++)
+		if (draft->calculations.item[i].is_unstated)
 			return false;
 	return profile->gate && !loop->input->stored && draft->from < 0 &&
 	       stakes_of_draft(history->job, profile, &answer) == STAKES_LOW &&

@@ -76,6 +76,7 @@ static const struct field_row calculation_rows[] = {
 	TEXT("figure", figure),
 	TEXT("formula", formula),
 	COUNT("age", age, INT32_MAX),
+	FLAG("unstated", is_unstated),
 	{0},
 };
 #undef ROW
@@ -90,6 +91,7 @@ static const struct field_row figure_rows[] = {
 	COUNT("no", no, DERIVED_FIGURES_MAX),
 	FLAG("failed", has_failed),
 	FLAG("loose", is_loose),
+	FLAG("proposed", is_proposed),
 	{0},
 };
 #undef ROW

@@ -29,6 +29,7 @@ checks:
 GROUNDING = "  - {name: grounding, type: grounding}\n"
 LOOP = ONESHOT.replace("mode: oneshot", "").replace("drafting", "drafting, critic: critiquing")
 PROFILES = {"grounded": LOOP + GROUNDING, "uncritical": ONESHOT + GROUNDING, "ungrounded": ONESHOT}
+PROPOSING = LOOP + GROUNDING.replace("}", ", proposals: true}")
 
 # The dates are in the past, because a date that happens to be today counts as copied.
 TEXT = (
@@ -51,6 +52,10 @@ WRITER = {
         [{"formula": "price - paid", "figure": "$1,125.75"}, DEADLINE],
     ),
 }
+WRITER["proposal"] = (
+    "We recommend buying 250 more, for $296,250.00, and a discount of 5%.",
+    ["250 = proposed", "$296,250.00 = 250 * price", "5% = proposed"],
+)
 WRITER["doubted"] = WRITER["right"]
 ORIGINS = {
     "$1,185.00": "copied",
@@ -106,7 +111,7 @@ def events_with_raw_calculations(stack):
 def stack(tmp_path_factory):
     folder = tmp_path_factory.mktemp("origins")
     config = own_config(folder)
-    for name, profile in PROFILES.items():
+    for name, profile in {**PROFILES, "proposing": PROPOSING}.items():
         (folder / f"config/profiles/{name}.yaml").write_text(profile)
     with Stack(config=str(config)) as stack:
         stack.create_database()
@@ -270,6 +275,17 @@ def test_a_corrected_result_is_computed(ui):
     review, ana, page = open_review(ui, "corrected", "wrong")
     assert edit(ana, page, RIGHT).status == 303
     assert origins(ui, "corrected", review) == {**ORIGINS, "48": "unverified"}
+
+
+def test_a_proposal_is_marked_and_outlasts_an_edit(stack, ui):
+    review, ana, page = open_review(ui, "proposal", "proposal", "proposing")
+    proposed = dict.fromkeys(["250", "$296,250.00", "5%"], "proposed")
+    assert page_origins(page) == proposed and page.html.count('data-mark="proposed"') == 3
+    figures = opened_event(stack, review)["drafts"][0]["figures"]
+    assert {f["text"]: f["origin"] for f in figures} == proposed
+    assert edit(ana, page, review.text + " Thank you.").status == 303
+    assert origins(ui, "proposal", review) == proposed
+    golden(show(stack, "proposal").partition("FIGURES\n")[2].partition("\n\n")[0])
 
 
 def test_a_kept_figure_that_has_failed_needs_confirmation(ui):

@@ -46,7 +46,8 @@ static struct draft check_started(const char *text, struct str list)
 
 	for (int age = 0; str_part(&list, "|", &group); age++)
 		while (str_part(&group, ";", &one) && one.n && str_part(&one, "=", &figure))
-			item[draft.calculations.n++] = (struct calculation){figure, one, age};
+			item[draft.calculations.n++] =
+				(struct calculation){figure, one, .age = age};
 	history_check_draft(&history, &draft);
 	return draft;
 }
@@ -405,9 +406,111 @@ static void factors_cannot_invent_an_amount(void **state)
 		{"$60", "$60=seat ~ 15", "wrong_result"},
 		{"$3,115", "$3,115=seats * 89", "no_formula"},
 		{"$54.99", "$54.99=seat * 1.13", "wrong_result"},
+		{"$13,747.25", "$13,747.25=25 * 11 * seat", "no_formula"},
+		{"$13,747.25", "$13,747.25=(25 * seat) * 11", "no_formula"},
+		{"$1,799.64", "$1,799.64=25 * seat + 11 * seat", "25 * seat + 11 * seat"},
+		{"$6,598.68", "$6,598.68=11 * 12 * seat", "11 * 12 * seat"},
 	};
 
 	assert_all(examples, COUNT(examples));
+}
+
+#define PROPOSING "{'checks': [{'name': 'g', 'type': 'grounding', 'proposals': true}]}"
+#define REPORT                                                                                      \
+	"{'task': 'Scanners cost $450. Churn is 6.2%. Sales went from 1,800 to 1,890 in 20 stores," \
+	" with a fee of 6%.', 'variables': {'sent': '2026-12-28'}}"
+
+/* Returns the origin of each figure before the critic has seen it, and any unstated results. */
+static const char *origins_of(const struct example *e)
+{
+	const struct draft draft = check_started(e->text, str_c(e->calculations));
+	const char *all = "";
+
+	for (int i = 0; i < draft.figures.n; i++)
+		all = arena_printf(arena, "%s %s", all, figure_origin(&draft.figures, i, NULL)).p;
+	for (int i = 0; i < draft.calculations.n; i++)
+		if (draft.calculations.item[i].is_unstated)
+			all = arena_printf(arena, "%s, without %.*s", all,
+					   STR_ARG(draft.calculations.item[i].figure))
+				      .p;
+	return all + 1;
+}
+
+static void assert_origins(const char *checks, const struct example *example, size_t n)
+{
+	int n_wrong = 0;
+
+	start_job(checks, REPORT);
+	for (const struct example *e = example; e < example + n; e++) {
+		if (strcmp(origins_of(e), e->expected) != 0) {
+			print_error("%s with %s: %s\n", e->text, e->calculations, origins_of(e));
+			n_wrong++;
+		}
+	}
+	assert_int_equal(n_wrong, 0);
+}
+
+static void a_proposal_and_what_follows_from_it_are_proposed(void **state)
+{
+	static const struct example examples[] = {
+		{"a target of 5%", "5%=proposed", "proposed"},
+		{"a target of 5%", "5%=Proposed|5%=6.2 - 1.2", "proposed"},
+		{"目標は5%", "5%=提案", "proposed"},
+		{"a target of 5%", "", "failed"},
+		{"by March 31, 2027", "March 31, 2027=proposed", "proposed"},
+		{"250 scanners, for $112,500", "$112,500=250 * 450;250=proposed",
+		 "proposed proposed"},
+		{"250 scanners, for $112,500", "$112,500=25 * 10 * 450", "unverified failed"},
+		{"250 scanners, for $113,500", "$113,500=250 * 450;250=proposed",
+		 "proposed failed, without $113,500"},
+		{"250 scanners, for $113,500", "$113,500=proposed|$113,500=250 * 450;250=proposed",
+		 "proposed failed"},
+		{"300 scanners, for $112,500", "300=proposed|$112,500=250 * 450;250=proposed",
+		 "proposed failed"},
+		{"250 scanners, and $250", "250=proposed", "proposed failed"},
+		{"250 scanners, for $9,375 a month",
+		 "250=proposed;$112,500=250 * 450;$9,375=112500 / 12", "proposed proposed"},
+		{"5% off is $427.50", "5%=proposed;$427.50=450 * 0.95", "proposed proposed"},
+		{"$1.5 million, or $75,000 each", "$1.5 million=proposed;$75,000=1.5 / 20",
+		 "proposed proposed"},
+		/* The job has these values by chance, or they are constants. */
+		{"a target of 6%", "6%=proposed", "proposed"},
+		{"20 scanners in 20 stores, for $9,000", "20 scanners=proposed;$9,000=20 * 450",
+		 "proposed copied proposed"},
+		{"100 scanners, for $45,000. Sales grew by 5%",
+		 "100=proposed;$45,000=450 * 100;5%=(1890 - 1800) / 1800 * 100",
+		 "proposed proposed computed"},
+	};
+
+	assert_origins(PROPOSING, examples, COUNT(examples));
+}
+
+static void only_a_profile_can_allow_proposals(void **state)
+{
+	static const struct example examples[] = {
+		{"a target of 5%", "5%=proposed", "failed"},
+		{"250 scanners, for $112,500", "250=proposed;$112,500=250 * 450",
+		 "unverified failed"},
+		{"by March 31, 2027", "March 31, 2027=proposed", "failed"},
+	};
+
+	assert_origins(UNTYPED, examples, COUNT(examples));
+}
+
+#define GROWTH "5%=(1890 - 1800) / 1800 * 100"
+
+static void a_result_that_the_text_lacks_is_marked(void **state)
+{
+	static const struct example examples[] = {
+		{"grew by 6%", GROWTH, "copied, without 5%"},
+		{"grew by 6% in 5 weeks", GROWTH, "copied computed, without 5%"},
+		{"grew by 5%", GROWTH, "computed"},
+		{"grew by 5%", "90=1890 - 1800;5%=90 / 1800 * 100", "computed"},
+		{"a fee of 6%", "|" GROWTH, "copied"},
+		{"a fee of 6%", "$450=450;7%=7 * x", "copied"},
+	};
+
+	assert_origins(UNTYPED, examples, COUNT(examples));
 }
 
 static void a_duration_is_not_an_amount_without_its_unit(void **state)
@@ -495,6 +598,9 @@ int main(void)
 		cmocka_unit_test(a_contradiction_lasts_until_it_is_corrected),
 		cmocka_unit_test(rounding_signs_scales_and_factors_reach_the_critic),
 		cmocka_unit_test(factors_cannot_invent_an_amount),
+		cmocka_unit_test(a_proposal_and_what_follows_from_it_are_proposed),
+		cmocka_unit_test(only_a_profile_can_allow_proposals),
+		cmocka_unit_test(a_result_that_the_text_lacks_is_marked),
 		cmocka_unit_test(a_duration_is_not_an_amount_without_its_unit),
 		cmocka_unit_test(the_cells_of_a_source_are_copied_with_their_unit),
 		cmocka_unit_test(hostile_formulas_fail_quickly),

@@ -65,6 +65,15 @@ static enum dead_reason process(struct str members, const char *draft, struct er
 	return reason;
 }
 
+static void a_job_cannot_allow_proposals(void **state)
+{
+	const struct str members = STR("\"checks\":[{\"type\":\"grounding\",\"proposals\":true}]");
+	struct err err;
+
+	assert_int_equal(process(members, "Hi.", &err), DEAD_out_of_range);
+	assert_true(str_starts(str_c(err.text), "checks[0].proposals: "));
+}
+
 /* This job of 14 KB once took 23 s of CPU time on every worker in turn. */
 static void a_regular_expression_is_rejected_before_it_is_compiled(void **state)
 {
@@ -168,6 +177,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(a_regular_expression_is_rejected_before_it_is_compiled),
+		T(a_job_cannot_allow_proposals),
 		T(the_most_checks_of_any_type_are_cheap),
 		T(the_longest_lists_of_values_are_cheap),
 		T(many_errors_are_cheap),

@@ -209,6 +209,18 @@ static void a_document_has_no_recipient(void **state)
 	for_each_prompt(has_no_recipient_if_a_document);
 }
 
+static void a_writer_hears_of_proposals_only_in_a_document(void **state)
+{
+	const struct profile *shipped;
+
+	for (int i = 0; (shipped = profiles_at(profiles, i)); i++) {
+		const bool is_document = str_is(shipped->name, "document");
+
+		assert_int_equal(str_has(render(shipped, "en", DRAFT), "= proposed"), is_document);
+		assert_int_equal(str_has(render(shipped, "ja", DRAFT), "= 提案"), is_document);
+	}
+}
+
 static void no_section_is_empty(void **state)
 {
 	for_each_prompt(has_no_empty_section);
@@ -246,6 +258,7 @@ int main(void)
 		cmocka_unit_test(no_japanese_template_has_english),
 		cmocka_unit_test(a_reminder_is_sent_as_its_golden_text),
 		cmocka_unit_test(a_document_has_no_recipient),
+		cmocka_unit_test(a_writer_hears_of_proposals_only_in_a_document),
 		cmocka_unit_test(no_section_is_empty),
 		cmocka_unit_test(no_rule_is_stated_twice),
 	};

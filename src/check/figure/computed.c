@@ -14,6 +14,7 @@
 
 enum { PASSES_MAX = 5 }; /* a formula may use a result that is listed after it */
 enum { RESULT_PLACES = 4, STEPS_MIN = 4, DAYS_MAX = 31 };
+static const char *const proposal_marks[] = {"proposed", "Proposed", "提案", NULL};
 
 /* A calculation that is being checked. */
 struct work {
@@ -21,6 +22,7 @@ struct work {
 	struct claim stated;	    /* its figure, as the calculation gives it */
 	struct claim range_end;	    /* if that is a range of dates */
 	const struct claim *target; /* that figure in the text, or else `stated` */
+	bool is_proposal;
 	struct evaluation evaluation;
 	const struct proven *proven;
 	bool is_contradicted;
@@ -255,13 +257,28 @@ static bool evaluate(struct calculator *c, struct work *w, const struct claim *c
 	return true;
 }
 
-/* An invalid formula can replace only another invalid one. */
+/* Offers a proposal to the formulas. The text must state it, or else a total would still be proved
+ * after its quantity was changed. */
+static void propose(struct calculator *c, struct work *w)
+{
+	const struct claim *t = w->target;
+	const struct reading date = {READING_DATE, .date = t->date};
+
+	w->evaluation = operand_of_proposal(c, t->amount.value.p ? &t->amount : &date);
+	if (!w->evaluation.fault)
+		c->proven[c->n_proven++] =
+			(struct proven){t->amount, t->mantissa, &w->evaluation, .is_in_text = true};
+}
+
+/* An invalid formula can replace only another invalid one, and a wrong result cannot be turned into
+ * a proposal. */
 static bool replaces(const struct work *w, const struct work *old)
 {
 	const bool is_as_good =
 		!w->evaluation.fault || (old->evaluation.fault && w->evaluation.result.value.text);
 
-	return is_as_good && w->calculation->age < old->calculation->age &&
+	return is_as_good && !(w->is_proposal && old->is_contradicted) &&
+	       w->calculation->age < old->calculation->age &&
 	       (w->target == old->target ||
 		(old->is_contradicted && names(w->target, old->target)));
 }
@@ -272,10 +289,13 @@ static void evaluate_all(struct calculator *c, struct work *work, int n_work,
 	bool has_progress = true;
 
 	c->proven = arena_array(c->a, struct proven, n_work + n);
+	for (struct work *w = work; w < work + n_work; w++)
+		if (w->is_proposal && w->target != &w->stated)
+			propose(c, w);
 	for (int pass = 0; has_progress && pass < PASSES_MAX; pass++) {
 		has_progress = false;
 		for (struct work *w = work; w < work + n_work; w++)
-			if (pass == 0 || w->evaluation.fault == FAULT_OPERAND)
+			if (!w->is_proposal && (pass == 0 || w->evaluation.fault == FAULT_OPERAND))
 				has_progress |= evaluate(c, w, claim, n);
 	}
 	for (struct work *old = work; old < work + n_work; old++)
@@ -294,6 +314,30 @@ static bool is_about(const struct work *w, const struct claim *claim)
 
 	return w->target != &w->stated && names(w->target, claim) && names(&w->stated, claim) &&
 	       !has_other_unit;
+}
+
+/* A proposed "250" is not about "$250", nor about the job's "250 stores" if the text has a better
+ * match. */
+static bool proposes(const struct work *w, const struct claim *claim)
+{
+	return w->evaluation.is_proposed && !w->evaluation.fault && is_about(w, claim) &&
+	       (!w->is_proposal || claim->amount.kind == w->target->amount.kind) &&
+	       (!claim->is_copied ||
+		likeness(&w->stated, claim) == likeness(&w->stated, w->target));
+}
+
+/* Whether the writer has calculated a result that neither the text nor another formula has. "5
+ * stores" does not state "5%". */
+static bool is_unstated(const struct work *w)
+{
+	const bool is_lacking =
+		w->target == &w->stated || w->is_contradicted ||
+		(w->stated.amount.kind != READING_NUMBER &&
+		 w->target->amount.kind == READING_NUMBER && w->target->amount.unit.n);
+
+	return is_lacking && !w->is_proposal && !w->evaluation.fault &&
+	       !w->evaluation.is_one_operand && !w->is_replaced && !w->correction &&
+	       !(w->proven && w->proven->is_used);
 }
 
 /* "June 2027" needs no formula of its own beside a computed "June 7". */
@@ -330,10 +374,13 @@ static void prove(struct claim *claim, const struct work *work, int n_work, bool
 			stray = w;
 		if (w->is_replaced || (!is_named && !w->correction && !is_in_month(w, claim)))
 			continue;
-		if (w->evaluation.fault && (!w->is_contradicted || claim->is_copied))
+		claim->is_proposed |= proposes(w, claim);
+		if (w->is_proposal)
+			right = !right && proposes(w, claim) ? w : right;
+		else if (w->evaluation.fault && (!w->is_contradicted || claim->is_copied))
 			invalid = invalid ? invalid : w;
 		else if (!w->evaluation.fault && agrees(w, claim))
-			right = right && w->target != claim ? right : w;
+			right = right && !right->is_proposal && w->target != claim ? right : w;
 		else if (is_named && is_comparable(w, claim) && (!wrong || !is_settled(w)))
 			wrong = w;
 	}
@@ -367,18 +414,24 @@ static void infer(struct calculator *c, struct claim *claim)
 	c->proven[c->n_proven++] = (struct proven){.evaluation = e, .is_in_text = true};
 }
 
-void claims_prove(struct arena *a, struct checked *checked, struct claim *claim, int n)
+void claims_prove(struct arena *a, struct checked *checked, struct claim *claim, int n,
+		  bool takes_proposals)
 {
 	const int n_work = checked->calculations.n;
 	struct work *work = arena_array(a, struct work, n_work);
+	enum result_use *use = checked->calculations.use;
 	struct calculator calculator = {.a = a, .checked = checked};
 
 	for (int i = 0; i < n_work; i++) {
 		work[i].calculation = &checked->calculations.item[i];
+		work[i].is_proposal = takes_proposals &&
+				      str_among(work[i].calculation->formula, proposal_marks) >= 0;
 		read_stated(&calculator, &work[i]);
 		find_target(&work[i], claim, n);
 	}
 	evaluate_all(&calculator, work, n_work, claim, n);
+	for (int i = 0; use && i < n_work; i++)
+		use[i] = MAX(use[i], is_unstated(&work[i]) ? RESULT_UNSTATED : RESULT_EXPLAINED);
 	for (int i = 0; i < n; i++) {
 		prove(&claim[i], work, n_work, checked->calculations.may_be_unused);
 		infer(&calculator, &claim[i]);

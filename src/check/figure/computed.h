@@ -31,7 +31,8 @@ struct claim {
 	bool may_infer; /* it is a date that fails without a formula, so one is searched for */
 
 	/* Set by claims_prove(). */
-	enum proof proof;
+	enum proof proof; /* a proposal itself counts as computed, from nothing */
+	bool is_proposed;
 	const struct evaluation *evaluation;
 	const struct evaluation *refused; /* an invalid formula that was to replace that one */
 	bool is_stray; /* the contradicting formula is for another date, which the text lacks */
@@ -40,9 +41,10 @@ struct claim {
 /* Borrows the strings of the figure's readings. */
 struct claim claim_of(const struct scanner *, const struct scanned *, bool is_copied);
 
-/* Evaluates checked->calculations for its @n claims, which are in reading order. Allocates in
- * @a. */
-void claims_prove(struct arena *a, struct checked *checked, struct claim *, int n);
+/* Evaluates checked->calculations for its @n claims, which are in reading order, and reports the
+ * use of each. Unless @takes_proposals, "proposed" is an invalid formula. Allocates in @a. */
+void claims_prove(struct arena *a, struct checked *checked, struct claim *, int n,
+		  bool takes_proposals);
 
 /* Returns the result of a claim's valid formula as a plain decimal, or as YYYY-MM-DD. */
 struct str claim_result(struct arena *a, const struct claim *);

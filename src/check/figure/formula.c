@@ -145,6 +145,8 @@ static bool tokenize(struct formula *f, struct str text)
 			n = take_operand(f, text, context, &token.operand);
 			token.operand.quantity.is_money = token.operand.kind == READING_MONEY;
 			token.operand.quantity.is_percent = token.operand.has_percent_sign;
+			token.operand.quantity.n_small_factor = token.operand.is_small_factor;
+			f->out->is_proposed |= token.operand.is_proposed;
 			buf_str(&shown, token.operand.shown);
 			context.n_operand++;
 			if (token.operand.currencies.p &&
@@ -197,13 +199,15 @@ static struct quantity apply(struct arena *a, struct quantity x, int op, struct 
 		return (struct quantity){0};
 	if ((op == '+' || op == '-') && (is_no_addend(x, y) || is_no_addend(y, x)))
 		return (struct quantity){0};
-	return (struct quantity){rational_apply(a, x.value, op, y.value),
-				 .is_money = op == '/' ? x.is_money && !y.is_money
-						       : x.is_money || y.is_money,
-				 .is_constant = (x.is_constant && y.is_constant) || cancels,
-				 .scale = scale_of(x, op, y),
-				 .is_given = x.is_date || (x.is_given && y.is_given),
-				 .unit = have_two_units ? UNIT_OTHER : MAX(x.unit, y.unit)};
+	return (struct quantity){
+		rational_apply(a, x.value, op, y.value),
+		.n_small_factor = op == '*' ? x.n_small_factor + y.n_small_factor
+					    : MAX(x.n_small_factor, y.n_small_factor),
+		.is_money = op == '/' ? x.is_money && !y.is_money : x.is_money || y.is_money,
+		.is_constant = (x.is_constant && y.is_constant) || cancels,
+		.scale = scale_of(x, op, y),
+		.is_given = x.is_date || (x.is_given && y.is_given),
+		.unit = have_two_units ? UNIT_OTHER : MAX(x.unit, y.unit)};
 }
 
 static struct quantity number(struct arena *a, int64_t n)
@@ -397,7 +401,8 @@ static struct evaluation evaluate(struct calculator *c, struct str formula,
 	}
 	if (out.fault)
 		return out;
-	if (!out.result.value.text || survey.n_figure == 0 ||
+	/* Two small factors, as in "25 * 10 * price", could stand for almost any number. */
+	if (!out.result.value.text || survey.n_figure == 0 || out.result.n_small_factor > 1 ||
 	    (f.is_for_money && out.result.is_constant))
 		out.fault = FAULT_MALFORMED;
 	if (survey.may_be_foreign && (out.fault || survey.n_money == 0))

@@ -40,6 +40,7 @@ struct quantity {
 	bool is_date, lacks_day;    /* "May 2027" stands for May 1, but proves no day */
 	bool is_money, is_constant; /* it is made of an amount; of nothing but constants */
 	bool is_percent;	    /* it is one operand with a percent sign */
+	int n_small_factor;	    /* that are multiplied together in it; see struct operand */
 	int scale;		    /* 6 if the value is in millions */
 	enum unit unit;
 	bool is_given;	  /* it is made of named numbers and of dates, so it can be a period */
@@ -62,6 +63,7 @@ struct evaluation {
 	struct str currencies;	/* as in struct reading; absent if no amount names any */
 	struct rational step;	/* undefined if the formula has none */
 	bool is_one_operand, has_money;
+	bool is_proposed; /* it is a proposal, which has no `shown`, or is computed from one */
 	struct str written;
 	struct str shown; /* the formula, with variables' names where these are certain */
 };
@@ -161,6 +163,7 @@ struct operand {
 	bool has_percent_sign; /* in the formula, or in the variable that it names */
 	bool may_be_foreign;   /* a constant that the job also has, in another currency */
 	bool is_small_factor;  /* neither in the job nor a usual constant */
+	bool is_proposed;      /* it is a proposal, or is computed from one */
 	struct str currencies;
 	struct str shown;
 };
@@ -169,6 +172,9 @@ struct operand {
  * literal. */
 enum fault operand_read(struct calculator *, struct str text, const struct operand_context *,
 			struct operand *out);
+
+/* Returns what a proposed amount or date is to other formulas. */
+struct evaluation operand_of_proposal(struct calculator *, const struct reading *);
 
 bool variable_is_date(struct calculator *, const struct variable *);
 

@@ -5,6 +5,7 @@
  *   - A figure of the job, written in any way that the scanner reads. If the job has 19%, then
  *     0.19, 1.19 and 0.81 count too, and if it has "2.5 million", so does 2.5.
  *   - The result of another formula, either exact or as the text rounds it.
+ *   - A proposal that the text states. It comes first, as the job may have its value by chance.
  *   - A count: a number that the job spells out, or the length of one of its lists.
  *   - A constant, a small whole factor, or the divisor of an average.
  *   - In the formula of a date, any period, which calendar.c then compares with the job's.
@@ -162,6 +163,15 @@ static bool set_value(struct calculator *c, const struct reading *r, struct oper
 	out->quantity.lacks_day = !r->date.day;
 	out->quantity.value = rational_of_int(c->a, wall_s / DAY_S);
 	return true;
+}
+
+struct evaluation operand_of_proposal(struct calculator *c, const struct reading *r)
+{
+	struct operand o = {0};
+	const enum fault fault = set_value(c, r, &o) ? FAULT_NONE : FAULT_MALFORMED;
+
+	return (struct evaluation){fault, .result = o.quantity, .currencies = o.currencies,
+				   .has_money = r->kind == READING_MONEY, .is_proposed = true};
 }
 
 static bool are_compatible(struct str a, struct str b)
@@ -356,11 +366,12 @@ static bool accept_result(struct lookup *l, const struct proven *p)
 			     p->figure.kind == READING_PERCENT ? str_c(NULL) : e->currencies);
 }
 
-static bool find_result(struct lookup *l)
+static bool find_result(struct lookup *l, bool is_proposed)
 {
 	for (struct proven *p = l->c->proven; p < l->c->proven + l->c->n_proven; p++) {
-		if (!accept_result(l, p))
+		if (p->evaluation->is_proposed != is_proposed || !accept_result(l, p))
 			continue;
+		l->out->is_proposed = is_proposed;
 		p->is_used = true;
 		if (!p->is_in_text)
 			l->out->shown = arena_printf(l->c->a, "(%s)", p->evaluation->shown.p);
@@ -384,8 +395,10 @@ static bool find_mantissa(struct lookup *l)
 
 	for (const struct proven *p = l->c->proven; p < l->c->proven + l->c->n_proven; p++)
 		if (p->figure.scale > 0 && p->is_in_text && str_eq(p->mantissa, l->wanted->value) &&
-		    accept_mantissa(l, &p->figure))
+		    accept_mantissa(l, &p->figure)) {
+			l->out->is_proposed = p->evaluation->is_proposed;
 			return true;
+		}
 	for (size_t i = 0;
 	     (known = known_with_mantissa(l->c->checked->evidence, l->wanted->value, i)); i++)
 		if (accept_mantissa(l, known))
@@ -399,13 +412,17 @@ static bool has_percentage(struct lookup *l, struct rational points)
 				       .value = rational_to_decimal(l->c->a, points, PLACES_MAX)};
 	struct known_figure known;
 
+	for (const struct proven *p = l->c->proven; p < l->c->proven + l->c->n_proven; p++)
+		l->out->is_proposed |= p->evaluation->is_proposed &&
+				       p->figure.kind == READING_PERCENT &&
+				       str_eq(p->figure.value, wanted.value);
 	for (size_t i = 0; known_figure(l->c->checked->evidence, &wanted, i, &known); i++)
 		if (known.reading->kind == READING_PERCENT)
 			return true;
-	return false;
+	return l->out->is_proposed;
 }
 
-/* Whether the literal is another form of a job's 19%: 0.19, 1.19, 0.81, 119, 119% or 81%. */
+/* Whether the literal is another form of a known 19%: 0.19, 1.19, 0.81, 119, 119% or 81%. */
 static bool is_rate(struct lookup *l)
 {
 	struct arena *a = l->c->a;
@@ -484,9 +501,12 @@ static enum fault find_value(struct calculator *c, const struct reading *r,
 
 	if (c->reads_mantissas && r->kind != READING_DATE && find_mantissa(&l))
 		return FAULT_NONE;
-	if (find_in_job(&l) || find_result(&l)) {
+	if (find_result(&l, true) || find_in_job(&l) || find_result(&l, false)) {
+		const bool is_proposed_count =
+			out->is_proposed && context->currencies.p && !context->is_divisor;
+
 		/* In "a / b * 100", it is a coincidence if the job has 100 of something. */
-		if (is_constant && is_bare && context->is_factor) {
+		if (is_constant && is_bare && context->is_factor && !is_proposed_count) {
 			*out = literal;
 			out->quantity.is_constant = true;
 		}

@@ -9,7 +9,8 @@
  * number of a source is copied, unless the text cites only other sources for it.
  *
  * If the writer was asked for formulas, a figure also fails when it contradicts its formula, and a
- * derived amount, percentage or date fails unless it is computed.
+ * derived amount, percentage or date fails unless it is computed, or proposed where the check
+ * allows that.
  */
 #include "check/citations.h"
 #include "check/figure/computed.h"
@@ -30,6 +31,7 @@ enum derived_rule { RULE_CRITIC, RULE_NEVER };
 static const char *const derived_rules[] = {"critic", "never", NULL};
 
 struct grounding {
+	bool proposals;
 	struct texts allow;
 	enum derived_rule derived;
 	bool sets_derived;
@@ -327,6 +329,11 @@ static bool takes_formulas(const void *args)
 	return ((const struct grounding *)args)->derived == RULE_CRITIC;
 }
 
+static bool takes_proposals(const void *args)
+{
+	return ((const struct grounding *)args)->proposals;
+}
+
 static bool is_supplied(struct search *s, struct str value)
 {
 	if (!s->supplied) {
@@ -415,7 +422,8 @@ static void accept_computed(struct search *s, const struct claim *claim, const s
 	const struct evaluation *e = claim->evaluation;
 	const struct day date = quantity_day(e->result);
 
-	if (!claim_is_exact(claim))
+	figure->is_proposed = claim->is_proposed;
+	if (e->shown.p && !claim_is_exact(claim))
 		figure->exact = claim_result(s->scratch, claim);
 	if (!e->result.is_date || !c->weekdays || c->weekdays & day_weekday(date))
 		figure->formula = e->shown;
@@ -428,8 +436,8 @@ static void judge(struct search *s, const struct claim *claim, const struct cand
 {
 	const bool is_wrong = claim->proof == PROOF_CONTRADICTED;
 
-	/* The writer has calculated it, so a source has the same number by chance. */
-	if (figure->is_loose && claim->proof != PROOF_NONE)
+	/* The writer has calculated or proposed it, so the job has the same number by chance. */
+	if (claim->is_proposed || (figure->is_loose && claim->proof != PROOF_NONE))
 		*figure = (struct figure){figure->span, .value = figure->value};
 	if (claim->proof == PROOF_COMPUTED && !figure->source.p)
 		accept_computed(s, claim, c, figure);
@@ -448,12 +456,13 @@ static void verify_formulas(struct search *s, struct figure *figure)
 	struct claim *claim = (void *)arena_take(s->scratch, &s->claims).p;
 	const struct candidate *candidate = (const void *)arena_take(s->scratch, &s->candidates).p;
 	const int n_other = s->out->n_span;
+	const bool may_propose = s->args->proposals && s->checked->derived != DERIVED_FAILS;
 
 	for (int i = 0; i < n; i++)
 		claim[i].may_infer =
 			candidate[i].is_date && claim[i].date.day &&
 			needs_formula(s, &claim[i], &candidate[i], &figure[candidate[i].index]);
-	claims_prove(s->scratch, s->checked, claim, n);
+	claims_prove(s->scratch, s->checked, claim, n, may_propose);
 	for (int i = 0; i < n; i++)
 		judge(s, &claim[i], &candidate[i], &figure[candidate[i].index]);
 	if (s->distance > 0)
@@ -463,6 +472,7 @@ static void verify_formulas(struct search *s, struct figure *figure)
 		result_fail(s->out, CHECK_MESSAGE(s->scratch, MSG_no_formula,
 						  {"found", .list = &s->unproven.list,
 						   .kinds = s->unproven.kind},
+						  {"may_propose", .number = may_propose},
 						  {"dates", .number = s->has_unproven_date},
 						  {"numbers", .number = s->has_unproven_number}));
 	result_fail_quoting(s->scratch, s->out, MSG_mixed_currencies, &s->mixed);
@@ -554,7 +564,15 @@ static struct check_message rule_grounding(struct arena *a, const void *args,
 
 	if (context->for_critic)
 		return NO_RULE;
-	return CHECK_MESSAGE(a, MSG_rule_grounding, {"may_derive", .number = may_derive});
+	return CHECK_MESSAGE(a, MSG_rule_grounding, {"may_derive", .number = may_derive},
+			     {"may_propose", .number = may_derive && grounding->proposals});
+}
+
+static void prepare_grounding(struct field_reader *r, const struct node *spec, void *args)
+{
+	if (takes_proposals(args) && r->is_message)
+		field_reject(r, spec, "proposals",
+			     "only a profile can allow proposals; set it there");
 }
 
 static const struct field_row grounding_rows[] = {
@@ -565,6 +583,8 @@ static const struct field_row grounding_rows[] = {
 	 MEMBER(struct grounding, derived), .choices = derived_rules},
 	{"allow", &as_text, "Terms whose figures need no support.", TEXTS(struct grounding, allow),
 	 .max_items = ALLOW_MAX},
+	{"proposals", &as_added_bool, "With `derived: critic`, lets the model propose figures.",
+	 MEMBER(struct grounding, proposals), .fallback = "false"},
 	{0},
 };
 
@@ -589,7 +609,9 @@ const struct check_type check_type_grounding = {
 	.run = run_grounding,
 	.judges_links = true,
 	.rule = rule_grounding,
+	.prepare = prepare_grounding,
 	.takes_formulas = takes_formulas,
+	.takes_proposals = takes_proposals,
 	.needs_data = true,
 };
 

@@ -167,26 +167,11 @@ static struct str wanted_value(const void *args, int i)
 	return i < terms->term.n ? terms->term.text[i] : str_c(NULL);
 }
 
-static bool read_any(struct field_reader *r, const struct field_row *row, const struct node *node,
-		     void *member)
-{
-	return as_bool.read(r, row, node, member);
-}
-
-/* Nothing is stored for false, so that older profile versions keep their hashes. */
-static struct node *write_any(struct arena *a, const struct field_row *row, const void *member)
-{
-	return *(const bool *)member ? as_bool.write(a, row, member) : NULL;
-}
-
-static const struct field_type as_any = {"boolean", NODE_WORD | NODE_LITERAL, read_any, write_any,
-					 NULL};
-
 static const struct field_row must_include_rows[] = {
 	{"values", &as_text, "Strings that must all appear.", TEXTS(struct terms, term)},
 	{"variables", &as_text, "Variables whose values must all appear.",
 	 TEXTS(struct terms, variable)},
-	{"any", &as_any,
+	{"any", &as_added_bool,
 	 "Whether one of the variables is enough, as for a first and a last name. Models are asked "
 	 "for the first one.",
 	 MEMBER(struct terms, any)},

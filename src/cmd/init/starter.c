@@ -423,9 +423,10 @@ struct str starter_profile(struct init *init, struct str generator, struct str c
 			   joined(init, REQUIRED, variable_name));
 	put_name_check(init, &out);
 	buf_printf(&out,
-		   "  - {type: grounding}  # every figure must follow from the data\n"
+		   "  - {type: grounding%s}  # every figure must follow from the data\n"
 		   "  - {type: language}\n"
 		   "  - {type: no_placeholders}\n%s%s",
+		   init->is_email ? "" : ", proposals: true",
 		   init->is_email ? "  - {type: plain_text}\n" : "  - {type: markdown}\n",
 		   has_sources && !init->is_email ? citations_check : "");
 	letter_put_standard_text(init, &out);

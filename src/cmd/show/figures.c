@@ -38,6 +38,8 @@ static const char *template_of(const struct json *figure)
 		return member_bool(figure, "supported")
 			       ? "computed as {formula}\n"
 			       : "computed as {formula}, which the critic has not judged\n";
+	if (has_origin(figure, "proposed"))
+		return "*proposed*[, computed as {formula}][; accepted: {derivation}]\n";
 	if (has_origin(figure, "accepted"))
 		return "accepted by the critic: {derivation}\n";
 	if (has_origin(figure, "rejected"))

@@ -54,8 +54,8 @@ static struct str context_of(struct str text, struct span span)
 	return text_trim(str_sub(text, from, to - from));
 }
 
-/* @first is the figure's first occurrence. */
-static void add_figure(const struct rendering *r, struct template_data *list,
+/* @first is the figure's first occurrence. Returns whether any of them is proposed. */
+static bool add_figure(const struct rendering *r, struct template_data *list,
 		       const struct draft_figure *first)
 {
 	const struct draft *draft = r->draft;
@@ -64,6 +64,7 @@ static void add_figure(const struct rendering *r, struct template_data *list,
 	struct template_data *contexts = template_add_list(item, "contexts");
 	struct str shown[CONTEXTS_MAX];
 	int n_shown = 0, n_omitted = 0;
+	bool is_proposed = false;
 
 	template_add_int(item, "no", first->no);
 	template_add_str(item, "text", quote_of(r->a, span_text(draft->text, first->span)));
@@ -72,6 +73,7 @@ static void add_figure(const struct rendering *r, struct template_data *list,
 	for (const struct draft_figure *figure = first; figure < end; figure++) {
 		if (figure->no != first->no)
 			continue;
+		is_proposed |= figure->is_proposed;
 		if (n_shown == CONTEXTS_MAX) {
 			n_omitted++;
 			continue;
@@ -85,25 +87,41 @@ static void add_figure(const struct rendering *r, struct template_data *list,
 		template_add_str(contexts, NULL, quote_of(r->a, context));
 	}
 	template_add_int(item, "more", n_omitted);
+	template_add_bool(item, "proposed", is_proposed);
+	return is_proposed;
+}
+
+static void add_unstated_results(const struct rendering *r, struct template_data *data)
+{
+	struct template_data *list = template_add_list(data, "unstated_results");
+	const struct calculations *all = &r->draft->calculations;
+
+	for (const struct calculation *c = all->item; c < all->item + all->n; c++)
+		if (c->is_unstated)
+			template_add_str(list, NULL,
+					 quote_of(r->a, arena_printf(r->a, "%s = %s", c->figure.p,
+								     c->formula.p)));
 }
 
 void add_derived_figures(const struct rendering *r, struct template_data *data)
 {
 	struct template_data *list = template_add_list(data, "derived_figures");
 	const struct draft_figures *all = &r->draft->figures;
-	bool has_formula = false, has_exact = false;
+	bool has_formula = false, has_exact = false, has_proposal = false;
 	int next_no = 1; /* numbers first appear in ascending order */
 
 	for (const struct draft_figure *f = all->figure; f < all->figure + all->n; f++) {
 		if (f->no != next_no || !figure_is_asked(all, next_no++))
 			continue;
-		add_figure(r, list, f);
+		has_proposal |= add_figure(r, list, f);
 		has_formula |= f->formula.p != NULL;
 		has_exact |= f->exact.p != NULL;
 	}
 	template_add_bool(data, "has_formula", has_formula);
 	template_add_bool(data, "has_exact", has_exact);
+	template_add_bool(data, "has_proposal", has_proposal);
 	template_add_bool(data, "has_sources", r->job->spec.n_source > 0);
+	add_unstated_results(r, data);
 }
 
 /* Returns the variable that a number, an amount or a date was copied from, or NULL. In a string, a

@@ -260,12 +260,23 @@ static struct str template_of(const struct profile *p, const struct call *call,
 	return p->prompt[language][call->role];
 }
 
-/* A refiner hears of formulas only if its draft has some, or a check may have asked for one. */
+static bool allows_proposals(const struct rendering *r)
+{
+	const struct profile *p = r->profile;
+
+	for (const struct check *c = p->check; c < p->check + p->n_check; c++)
+		if (check_takes_formulas(c, &r->job->spec) && c->type->takes_proposals(c->args))
+			return true;
+	return false;
+}
+
+/* A refiner hears of formulas only if its draft has some, a check may have asked for one, or it
+ * may have to mark a proposal. */
 static bool asks_for_formulas(const struct rendering *r)
 {
 	return history_needs_formulas(r->history) &&
 	       (!r->draft || r->draft->calculations.n > 0 || repair_failed_formulas(r->draft) ||
-		r->call->defects.kinds & DEFECT(DEFECT_CHECK).kinds);
+		r->call->defects.kinds & DEFECT(DEFECT_CHECK).kinds || allows_proposals(r));
 }
 
 void prompt_write(const struct history *history, const struct call *call, struct prompt *out)
@@ -293,6 +304,7 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	/* The job's data is added last, so it cannot reach the schema or the system message. */
 	struct template_data *data = format_data(r.a, p, call, r.with_figures);
 
+	template_add_bool(data, "may_propose", allows_proposals(&r));
 	out->want = call->want;
 	write_shared_parts(&r, system, data, out);
 	r.out = &out->user;

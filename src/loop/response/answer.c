@@ -154,7 +154,7 @@ static void add_calculation(struct arena *a, struct buf *all, struct str figure,
 		return;
 
 	const struct calculation c = {arena_str(a, str_trim(figure)),
-				      arena_str(a, str_trim(formula)), 0};
+				      arena_str(a, str_trim(formula)), .age = 0};
 
 	buf_put(all, &c, sizeof(c));
 }
