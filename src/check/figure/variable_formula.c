@@ -217,8 +217,9 @@ static bool reject_operand(const struct formula_scope *scope, struct str text, s
 		return ERR_SET(err, false, "\"%.*s\" is not declared; did you mean %s?",
 			       STR_ARG(near.wanted), near.best.p);
 	return ERR_SET(err, false,
-		       "\"%.*s\" is not a declared variable, a number such as 12.5 or 19%%, a "
-		       "period such as 5 business days, or a function such as end of month(date)",
+		       "\"%.*s\" is not a variable, a number or a period; a formula has only "
+		       "+ - * / ( ), a final step such as ~ 0.05 to round, and dates such as "
+		       "end of month(due + 1 month), so export any other value as a column",
 		       STR_ARG(text));
 }
 

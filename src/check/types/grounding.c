@@ -34,7 +34,7 @@ struct grounding {
 	bool proposals;
 	struct texts allow;
 	enum derived_rule derived;
-	bool sets_derived;
+	bool sets_derived; /* or allows proposals, which need formulas */
 };
 
 /* The text of a variable's value or of an allowed term covers some bytes of the plain text. */
@@ -570,9 +570,16 @@ static struct check_message rule_grounding(struct arena *a, const void *args,
 
 static void prepare_grounding(struct field_reader *r, const struct node *spec, void *args)
 {
-	if (takes_proposals(args) && r->is_message)
+	const struct node *derived = node_get(spec, STR_OF("derived"));
+	struct grounding *g = args;
+
+	g->sets_derived = g->proposals || (derived && str_among(derived->text, derived_rules) >= 0);
+	if (g->proposals && r->is_message)
 		field_reject(r, spec, "proposals",
 			     "only a profile can allow proposals; set it there");
+	else if (g->proposals && g->derived == RULE_NEVER)
+		field_reject(r, spec, "proposals",
+			     "conflicts with `derived: never`; remove one of them");
 }
 
 static const struct field_row grounding_rows[] = {
@@ -583,18 +590,10 @@ static const struct field_row grounding_rows[] = {
 	 MEMBER(struct grounding, derived), .choices = derived_rules},
 	{"allow", &as_text, "Terms whose figures need no support.", TEXTS(struct grounding, allow),
 	 .max_items = ALLOW_MAX},
-	{"proposals", &as_added_bool, "With `derived: critic`, lets the model propose figures.",
+	{"proposals", &as_added_bool, "Whether the model may propose figures of its own.",
 	 MEMBER(struct grounding, proposals), .fallback = "false"},
 	{0},
 };
-
-static void prepare_grounding(struct field_reader *r, const struct node *spec, void *args)
-{
-	const struct node *derived = node_get(spec, STR_OF("derived"));
-
-	((struct grounding *)args)->sets_derived =
-		derived && str_among(derived->text, derived_rules) >= 0;
-}
 
 const struct check_type check_type_grounding = {
 	.name = "grounding",
@@ -605,7 +604,6 @@ const struct check_type check_type_grounding = {
 		 "percentage or date fails without one.",
 	.arg = grounding_rows,
 	DEFAULTS(struct grounding, .derived = RULE_CRITIC),
-	.prepare = prepare_grounding,
 	.run = run_grounding,
 	.judges_links = true,
 	.rule = rule_grounding,
