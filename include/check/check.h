@@ -65,7 +65,8 @@ struct check_result {
 	struct span *span; /* of a local failure, in order; the first is at and n */
 	int n_span;
 
-	struct figures figures; /* set by `grounding`, whether it passes or not */
+	struct figures figures;	  /* set by `grounding`, whether it passes or not */
+	bool only_unproven_dates; /* it fails only on dates that no formula proves; not stored */
 
 	/* check_run() words these two from the messages. They are absent if the check passed. */
 	struct str detail;	/* in English, for events and the audit trail */

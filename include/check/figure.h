@@ -13,6 +13,7 @@
 #define CHECK_FIGURE_H
 
 #include "base/core/arena.h"
+#include "check/catalog.h"
 #include "check/job_spec.h"
 
 enum { DERIVED_FIGURES_MAX = 200 }; /* distinct values in one text; with more, grounding fails */
@@ -62,7 +63,9 @@ struct calculations {
 	bool are_required;
 	const struct calculation *item; /* the newest first */
 	int n;
-	bool may_be_unused; /* a reviewer has edited the text, and may have dropped their results */
+	/* The formulas of the text's computed figures when it was last checked. They are evaluated
+	 * again, because 0.3.0 proved some dates with formulas of its own. */
+	struct texts proofs;
 	enum result_use *use; /* for each item, raised by the checks; or NULL */
 };
 

@@ -70,8 +70,8 @@ struct str figures_json(struct arena *a, const struct draft_figures *, struct st
  * stored draft has it in the result of its `grounding` check. */
 void calculations_put(struct json_out *, const struct calculations *);
 
-/* Returns the calculations in a draft's stored results, which is the JSON array @checks, in @a. */
-struct calculations calculations_of_checks(struct arena *a, const struct json *checks);
+/* Returns the calculations in the columns `checks` and `figures` of a stored draft, in @a. */
+struct calculations calculations_of_draft(struct arena *a, struct str checks, struct str figures);
 
 /* Returns @newer followed by @older, which become one response older, as far as they fit. In @a. */
 struct calculations calculations_join(struct arena *a, struct calculations newer,

@@ -44,6 +44,7 @@ struct review_ending {
 	struct answer text;	     /* the edit, or else the draft that was shown */
 	struct answer draft;	     /* that was shown, without its calculations */
 	struct str draft_checks;     /* the column draft.checks, which has them */
+	struct str draft_figures;    /* the column draft.figures, which has their proofs */
 	const struct output *output; /* NULL unless an approval or an edit takes effect */
 	int64_t at_ms;		     /* Unix time */
 };

@@ -59,7 +59,7 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 		as stakes_cause,
 	coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as spans,
 	case when p.body is not null then d.body end as edited_body, d.fields::json as draft_spans,
-	d.checks::json, p.override::json,
+	d.checks as draft_checks, d.figures as draft_figures, p.override::json,
 	encode(sha256(convert_to(coalesce(d.body::text, ''), 'UTF8')), 'hex') as draft_sha256,
 	(select json_object_agg(text, json_build_object('derivation', derivation,
 			'supported', supported))

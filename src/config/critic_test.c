@@ -130,6 +130,7 @@ static void add_defect(struct critic_test *test, const struct seeded_defect *def
 	add_text(test, defect->old->parent, text);
 }
 
+/* They count as older than the text, because a seeded defect may replace their results. */
 static struct calculations calculations_of(struct arena *a, const struct item *item)
 {
 	struct calculation *all = arena_array(a, struct calculation, item->n_calculation);
@@ -139,12 +140,9 @@ static struct calculations calculations_of(struct arena *a, const struct item *i
 
 		str_part(&formula, "=", &figure);
 		all[i] = (struct calculation){arena_str(a, str_trim(figure)),
-					      arena_str(a, str_trim(formula)), .age = 0};
+					      arena_str(a, str_trim(formula)), .age = 1};
 	}
-	return (struct calculations){.are_required = item->n_calculation > 0,
-				     .item = all,
-				     .n = item->n_calculation,
-				     .may_be_unused = true};
+	return (struct calculations){item->n_calculation > 0, all, .n = item->n_calculation};
 }
 
 static void add_item(struct critic_test *test, const struct item *item)

@@ -70,6 +70,7 @@ static const struct field_row personal_rows[] = {
 	KEPT_LIST("parts", parts),
 	{"calculations", &as_map, LIST(struct kept, calculations.item, calculations.n),
 	 .rows = calculation_rows},
+	KEPT_LIST("proofs", calculations.proofs),
 	KEPT_LIST("derived", derived_figures),
 	KEPT_LIST("confirmed", confirmed_figures),
 	KEPT_LIST("changed_checks", changed_checks),

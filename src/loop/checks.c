@@ -145,10 +145,8 @@ static void run_checks(const struct history *history, struct arena *scratch, str
 	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
 	whole.calculations = draft->calculations;
 	whole.calculations.use = arena_array(scratch, enum result_use, draft->calculations.n);
-	if (job->kept) {
+	if (job->kept)
 		whole.confirmed = job->kept->confirmed_figures;
-		whole.calculations.may_be_unused |= job->kept->edit_no && !draft->is_edit;
-	}
 	/* In a later round, the job's draft is the one that a model wrote in the round before. */
 	if (draft->calculations.are_required && job->n_draft_part > 0 && job->round == 0) {
 		const struct answer given = given_draft(scratch, job, profile);
@@ -283,11 +281,7 @@ struct failed_checks failed_checks_of_edit(struct arena *a, const struct profile
 	else
 		before.text = STR_OF("");
 
-	struct calculations older = calculations_join(a, none, given);
-
-	older.may_be_unused = true;
-
-	struct draft after = check_edit(&history, &before, edit, older);
+	struct draft after = check_edit(&history, &before, edit, calculations_join(a, none, given));
 
 	if (given.n > 0 && keeps_failed_figure(&after))
 		after = check_edit(&history, &before, edit, given);

@@ -178,13 +178,31 @@ void calculations_put(struct json_out *o, const struct calculations *all)
 	json_close(o, ']');
 }
 
-struct calculations calculations_of_checks(struct arena *a, const struct json *checks)
+static struct texts proofs_of(struct arena *a, struct str column)
 {
+	struct json *figures = json_or_null(column);
+	struct str *proof = arena_array(a, struct str, json_size(figures));
+	int n = 0;
+
+	for (size_t i = 0; i < json_size(figures) && n < CALCULATIONS_MAX; i++) {
+		const struct json *formula = json_get(json_item(figures, i), "formula");
+
+		if (formula && !str_row(json_str(formula), proof, n))
+			proof[n++] = arena_str(a, json_str(formula));
+	}
+	json_free(figures);
+	return (struct texts){proof, n};
+}
+
+struct calculations calculations_of_draft(struct arena *a, struct str results, struct str figures)
+{
+	struct json *checks = json_or_null(results);
 	const struct json *list = NULL;
 
 	for (size_t i = 0; !list && i < json_size(checks); i++)
 		list = json_get(json_item(checks, i), "calculations");
 
+	const bool are_required = list != NULL;
 	const int n = (int)json_size(list);
 	struct calculation *item = arena_array(a, struct calculation, n);
 
@@ -195,14 +213,15 @@ struct calculations calculations_of_checks(struct arena *a, const struct json *c
 					       arena_str(a, json_str(json_get(stored, "formula"))),
 					       .age = json_int(json_get(stored, "age"))};
 	}
-	return (struct calculations){.are_required = list != NULL, .item = item, .n = n};
+	json_free(checks);
+	return (struct calculations){are_required, item, n, .proofs = proofs_of(a, figures)};
 }
 
 struct calculations calculations_join(struct arena *a, struct calculations newer,
 				      struct calculations older)
 {
 	struct calculation *item = arena_array(a, struct calculation, newer.n + older.n);
-	struct calculations all = {.are_required = newer.are_required, .item = item};
+	struct calculations all = {newer.are_required, item, .proofs = older.proofs};
 	size_t n_bytes = 0;
 
 	for (int i = 0; i < newer.n + older.n && all.n < CALCULATIONS_MAX; i++) {

@@ -100,18 +100,9 @@ enum dead_reason decision_read(struct arena *a, const struct record *record, str
 
 /* ---- edited text ---- */
 
-/* NULL if the column is NULL or not JSON. */
-static struct json *column_json(struct str column)
-{
-	struct json *doc;
-	struct err err;
-
-	return column.p && json_read(column, &doc, &err) == JSON_OK ? doc : NULL;
-}
-
 struct answer decision_stored_text(struct arena *a, struct str body, struct str fields)
 {
-	struct json *doc = column_json(fields);
+	struct json *doc = json_or_null(fields);
 	struct field *field = arena_array(a, struct field, json_size(doc));
 	const struct json *span;
 	struct str name;
@@ -128,7 +119,7 @@ struct answer decision_stored_text(struct arena *a, struct str body, struct str 
 
 struct texts decision_override_names(struct arena *a, struct str override)
 {
-	struct json *list = column_json(override);
+	struct json *list = json_or_null(override);
 	const int n = (int)json_size(list);
 	struct str *name = arena_array(a, struct str, n);
 
@@ -204,11 +195,9 @@ const struct output *decision_output(struct arena *a, const struct profile *prof
 	const struct decision_row *decision = ending->decision;
 	struct output_source source = {
 		.job_no = decision->job_no, .draft = ending->text, .previous = decision->hash};
-	struct json *checks = column_json(ending->draft_checks);
 	struct answer draft = ending->draft;
 
-	draft.calculations = calculations_of_checks(a, checks);
-	json_free(checks);
+	draft.calculations = calculations_of_draft(a, ending->draft_checks, ending->draft_figures);
 
 	const bool is_valid =
 		decision->body.p ? decision_check_edit(a, profile, job, &draft, &ending->text,

@@ -86,6 +86,7 @@ static const struct draft *restore_draft(const struct replay *r, const struct dr
 			return NULL;
 	*draft = draft_of_answer(&text);
 	draft->calculations = r->journal->step.reading.calculations;
+	draft->calculations.proofs = calculations_of_draft(r->a, row->checks, row->figures).proofs;
 	draft->origin = (enum origin)origin;
 	draft->confidence_permille = or_else(row->confidence_permille, -1);
 	if (stored->bytes == (int64_t)text.text.n &&

@@ -240,7 +240,7 @@ static struct str describe(struct arena *a, const struct approval_gap *gap)
 
 const char *approval_verify(struct arena *a, struct str json)
 {
-	struct json *row = parse_json(json);
+	struct json *row = json_or_null(json);
 	const struct answer text =
 		decision_stored_text(a, member_str(row, "body"), member_str(row, "fields"));
 	const struct approval_gaps gaps = approval_find_gaps(

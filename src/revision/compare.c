@@ -75,7 +75,7 @@ static const char *const keys_without_critique[] = {
 
 static struct str critique_rules(struct arena *a, const struct profile *profile)
 {
-	struct json *version = parse_json(profile->json);
+	struct json *version = json_or_null(profile->json);
 	struct buf text = BUF(profile->json.n);
 
 	json_put_members(&(struct json_out){.buf = &text}, version, keys_without_critique);

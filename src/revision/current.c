@@ -8,14 +8,6 @@
 #include "job/variables.h"
 #include "loop/figures.h"
 
-struct json *parse_json(struct str text)
-{
-	struct json *doc;
-	struct err unused;
-
-	return text.p && json_read(text, &doc, &unused) == JSON_OK ? doc : NULL;
-}
-
 static struct texts texts_with(struct arena *a, struct texts first, const struct json *more)
 {
 	struct str *text = arena_array(a, struct str, (size_t)first.n + json_size(more));
@@ -30,7 +22,7 @@ static struct texts texts_with(struct arena *a, struct texts first, const struct
 
 void sort_figures(struct arena *a, struct str figures, struct kept *kept)
 {
-	struct json *all = parse_json(figures);
+	struct json *all = json_or_null(figures);
 	struct str *derived = arena_array(a, struct str, json_size(all));
 	struct str *confirmed = arena_array(a, struct str, json_size(all));
 
@@ -112,7 +104,7 @@ static void read_revisions(struct arena *a, struct profiles *profiles, const str
 
 static void read_text(struct arena *a, const struct json *row, struct current_text *out)
 {
-	struct json *checks = parse_json(member_str(row, "checks"));
+	const struct str figures = member_str(row, "figures");
 	struct kept *kept = &out->standing;
 	int n;
 	const struct str *name = profile_parts(out->profile, &n);
@@ -123,14 +115,13 @@ static void read_text(struct arena *a, const struct json *row, struct current_te
 	for (int i = 0; i < n; i++)
 		part[i] = answer_part(&out->text, name[i]);
 	kept->parts = (struct texts){part, n};
-	kept->calculations = calculations_of_checks(a, checks);
+	kept->calculations = calculations_of_draft(a, member_str(row, "checks"), figures);
 	if (kept->edit_no == kept->from_no) /* an edit is one more change, as in its check */
 		kept->calculations = calculations_join(
 			a, (struct calculations){.are_required = kept->calculations.are_required},
 			kept->calculations);
 	out->text.calculations = kept->calculations;
-	sort_figures(a, member_str(row, "figures"), kept);
-	json_free(checks);
+	sort_figures(a, figures, kept);
 }
 
 static int64_t member_job_no(const struct json *row, const char *key)
@@ -179,7 +170,7 @@ static void take_over(struct arena *a, const struct kept *planned, struct curren
 
 struct current_text current_text_read(struct arena *a, struct profiles *profiles, struct str json)
 {
-	struct json *row = parse_json(json);
+	struct json *row = json_or_null(json);
 	const struct json *requests = json_get(row, "requests");
 	struct current_text out = {.is_standard = member_bool(row, "is_standard"),
 				   .standing = read_standing(a, row)};

@@ -10,9 +10,6 @@
 
 /* ---- current.c ---- */
 
-/* Returns NULL if @text is absent or not JSON. The caller frees the result. */
-struct json *parse_json(struct str text);
-
 /* Reads a result of job_to_load() in SQL into @a. @stored and @profiles may be NULL. */
 struct revision revision_read(struct arena *a, struct profiles *profiles,
 			      const struct json *stored);

@@ -57,7 +57,8 @@ static bool read_row(struct ui_request *req, const char *job_no, const struct js
 	out->draft = read_text(req, out,
 			       member_str(row, job_view_is_edited(out) ? "edited_body" : "body"),
 			       json_get(row, "draft_spans"));
-	out->draft.calculations = calculations_of_checks(req->a, json_get(row, "checks"));
+	out->draft.calculations = calculations_of_draft(req->a, member_str(row, "draft_checks"),
+							member_str(row, "draft_figures"));
 	if (!out->text.text.p && kept_has_text(&out->job) && !member_bool(row, "is_review"))
 		out->text = out->draft = kept_text(req->a, out->job.kept, out->profile);
 	return true;

@@ -1,6 +1,8 @@
 """The origin of each figure wherever it is shown, and the confirmation of those that a
 reviewer adds."""
+import contextlib
 import json
+import pathlib
 import re
 
 import pytest
@@ -30,6 +32,7 @@ GROUNDING = "  - {name: grounding, type: grounding}\n"
 LOOP = ONESHOT.replace("mode: oneshot", "").replace("drafting", "drafting, critic: critiquing")
 PROFILES = {"grounded": LOOP + GROUNDING, "uncritical": ONESHOT + GROUNDING, "ungrounded": ONESHOT}
 PROPOSING = LOOP + GROUNDING.replace("}", ", proposals: true}")
+FOOTED = LOOP + GROUNDING + 'template: {text: "{{text}} Acme Ltd"}\n'
 
 # The dates are in the past, because a date that happens to be today counts as copied.
 TEXT = (
@@ -111,7 +114,7 @@ def events_with_raw_calculations(stack):
 def stack(tmp_path_factory):
     folder = tmp_path_factory.mktemp("origins")
     config = own_config(folder)
-    for name, profile in {**PROFILES, "proposing": PROPOSING}.items():
+    for name, profile in {**PROFILES, "proposing": PROPOSING, "footed": FOOTED}.items():
         (folder / f"config/profiles/{name}.yaml").write_text(profile)
     with Stack(config=str(config)) as stack:
         stack.create_database()
@@ -432,6 +435,51 @@ def test_the_live_check_keeps_a_confirmation_until_a_figure_changes(stack, ui, t
     assert decisions(stack, review.job_no, columns="override") == [
         ('["promises","confirmed:figures"]',)
     ]
+
+
+@contextlib.contextmanager
+def written_by_0_3(stack, id):
+    """Yields a review whose date has a formula among its figures, but none of its writer's, as
+    when 0.3.0 had inferred it. The sealed row is put back afterward."""
+    review = escalate(stack, id, profile="footed", batch=id)
+    [(checks,)] = stack.sql("SELECT checks FROM draftmill.draft WHERE job_no = %s", [review.job_no])
+    old = json.loads(checks)
+    assert old[-1]["calculations"].pop()["figure"] == DEADLINE["figure"]
+    store = (
+        "SET LOCAL session_replication_role = replica;"
+        " UPDATE draftmill.draft SET checks = %s WHERE job_no = %s"
+    )
+    stack.sql(store, [json.dumps(old), review.job_no])
+    try:
+        yield review
+    finally:
+        stack.sql(store, [checks, review.job_no])
+
+
+def test_an_inferred_date_needs_no_override_and_no_confirmation(stack, ui):
+    with written_by_0_3(stack, "inferred") as review:
+        assert not ui.person("ana").get(f"/review/{review.job_no}").consent
+        decision = edit_in_sql(stack, review, text=RIGHT.replace("January 7,", "7 January"))
+        wait_until(lambda: reviews.state_of(stack, decision)[0] != "pending")
+        assert reviews.state_of(stack, decision) == ("final", None)
+    assert origins(ui, "inferred", review)["7 January 2021"] == "computed"
+
+
+def test_new_footers_cost_nothing_for_an_inferred_date(stack):
+    path = pathlib.Path(stack.config).parent / "profiles/footed.yaml"
+    with written_by_0_3(stack, "footed") as review:
+        for footer in "Acme GmbH", "Acme SA", "Acme BV":
+            path.write_text(FOOTED.replace("Acme Ltd", footer))
+            stack.draftmill("rerun", "--batch", "footed")
+            wait_until(lambda: reviews.review_of(stack, "footed") not in (None, review))
+            review = reviews.review_of(stack, "footed")
+            assert stack.sql(
+                (
+                    "SELECT stop_reason, n_calls, formula FROM draftmill.outcome"
+                    " JOIN draftmill.v_figure USING (job_no) WHERE job_no = %s AND text = %s"
+                ),
+                [review.job_no, DEADLINE["figure"]],
+            ) == [("high_stakes", 0, "sent + terms days")]
 
 
 def test_no_event_has_the_raw_calculations(stack):

@@ -40,6 +40,8 @@ enum json_kind {
 /* Parses exactly one value, optionally surrounded by whitespace. Integers must fit in 64 bits, and
  * other numbers in a double. On error, @err includes the byte offset. */
 enum json_error json_read(struct str text, struct json **out, struct err *err) MUST_CHECK;
+/* The same for a stored column. Returns NULL if that is absent or invalid. */
+struct json *json_or_null(struct str text);
 
 /* The next three functions are for untrusted input, and limit the number of values, including
  * arrays and objects. Without the limit, a megabyte of "{}," would stall all other jobs. */

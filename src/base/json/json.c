@@ -54,6 +54,14 @@ enum json_error json_read(struct str text, struct json **out, struct err *err)
 	return read_upto(text, INT32_MAX, false, out, NULL, err);
 }
 
+struct json *json_or_null(struct str text)
+{
+	struct json *doc;
+	struct err unused;
+
+	return text.p && json_read(text, &doc, &unused) == JSON_OK ? doc : NULL;
+}
+
 enum json_error json_read_untrusted(struct str text, struct json **out, struct err *err)
 {
 	return read_upto(text, JSON_VALUES_MAX, false, out, NULL, err);

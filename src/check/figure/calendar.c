@@ -72,11 +72,6 @@ static bool is_among(struct calculator *c, int64_t days, int weekdays)
 
 /* ---- periods ---- */
 
-struct str period_text(struct arena *a, struct period p)
-{
-	return arena_printf(a, "%d %s%s", p.n, unit_names[p.unit], p.n == 1 ? "" : "s");
-}
-
 /* In a schedule, each date is one period further from the start than the one before. */
 static bool continues_series(struct calculator *c, struct period p)
 {
@@ -107,14 +102,14 @@ static bool job_gives(struct calculator *c, struct quantity date, int sign, stru
 	/* "The second Tuesday in May" */
 	if (date.last_step == STEP_INTO_MONTH && p.unit == UNIT_DAY && p.n % 7 == 0 && p.n < 28)
 		return true;
-	/* The last day of a term, and "the 15th of next month". */
+	/* The last day of a term, and "the 15th of next month". "20日" also reads as a period. */
 	if (p.unit == UNIT_DAY && date.last_step == STEP_TERM && sign * p.n == -1)
 		return true;
 	if (p.unit == UNIT_DAY && date.last_step == STEP_TO_END && sign > 0 && p.n <= DAYS_MAX &&
 	    (job->has[UNIT_NONE][p.n] || (p.n == 1 && job->has[UNIT_MONTH][1])))
 		return true;
-	if (p.unit == UNIT_DAY && date.last_step == STEP_TO_START && sign > 0 &&
-	    periods_name_day(job, p.n + 1))
+	if (p.unit == UNIT_DAY && date.last_step == STEP_TO_START && sign > 0 && p.n < DAYS_MAX &&
+	    (job->has[UNIT_NONE][p.n + 1] || job->has[UNIT_DAY][p.n + 1]))
 		return true;
 	/* A table has its units in the header. */
 	return p.n == 0 || (job->units & 1 << written.unit &&
@@ -162,7 +157,8 @@ struct quantity calendar_add(struct calculator *c, struct quantity date, int sig
 	const bool seeks_month = is_unknown && !unknown->p && p.unit == UNIT_MONTH && p.n < 12;
 
 	if (is_unknown)
-		*unknown = period_text(c->a, p);
+		*unknown =
+			arena_printf(c->a, "%d %s%s", p.n, unit_names[p.unit], p.n == 1 ? "" : "s");
 	if (period_normal(p).n > PERIOD_STEPS_MAX)
 		return (struct quantity){0};
 

@@ -288,7 +288,7 @@ static void evaluate_all(struct calculator *c, struct work *work, int n_work,
 {
 	bool has_progress = true;
 
-	c->proven = arena_array(c->a, struct proven, n_work + n);
+	c->proven = arena_array(c->a, struct proven, n_work + c->checked->calculations.proofs.n);
 	for (struct work *w = work; w < work + n_work; w++)
 		if (w->is_proposal && w->target != &w->stated)
 			propose(c, w);
@@ -347,7 +347,7 @@ static bool is_in_month(const struct work *w, const struct claim *claim)
 }
 
 /* Whether the writer has calculated a date, but has not used it. If the text has a date that
- * nothing accounts for, it was meant to be that one. */
+ * would pass without a formula, it was meant to be that one. */
 static bool is_stray_date(const struct work *w)
 {
 	return !w->evaluation.fault && w->evaluation.result.is_date && w->target == &w->stated &&
@@ -361,7 +361,7 @@ static bool is_settled(const struct work *w)
 	return !w->is_contradicted || (w->correction && w->calculation->age > 0);
 }
 
-static void prove(struct claim *claim, const struct work *work, int n_work, bool may_be_unused)
+static void prove(struct claim *claim, const struct work *work, int n_work)
 {
 	const struct work *right = NULL, *invalid = NULL, *stray = NULL, *wrong = NULL;
 
@@ -370,7 +370,7 @@ static void prove(struct claim *claim, const struct work *work, int n_work, bool
 
 		/* An earlier draft's date was corrected, and says nothing about the job's. */
 		if (is_stray_date(w) && claim->date.day && !claim->amount.value.p &&
-		    (claim->may_infer || w->calculation->age == 0))
+		    !claim->needs_formula && w->calculation->age == 0)
 			stray = w;
 		if (w->is_replaced || (!is_named && !w->correction && !is_in_month(w, claim)))
 			continue;
@@ -384,10 +384,8 @@ static void prove(struct claim *claim, const struct work *work, int n_work, bool
 		else if (is_named && is_comparable(w, claim) && (!wrong || !is_settled(w)))
 			wrong = w;
 	}
-	if (!wrong && !right && !invalid && !claim->is_copied && !may_be_unused) {
+	if (!wrong && !right && !invalid && !claim->is_copied)
 		wrong = stray;
-		claim->is_stray = stray != NULL;
-	}
 	if (wrong && !(is_settled(wrong) && (right || claim->is_copied))) {
 		claim->proof = PROOF_CONTRADICTED;
 		claim->evaluation = &wrong->evaluation;
@@ -399,19 +397,31 @@ static void prove(struct claim *claim, const struct work *work, int n_work, bool
 	}
 }
 
-/* A date that its own valid formula contradicts gets no other. */
-static void infer(struct calculator *c, struct claim *claim)
+static bool is_unproven_date(const struct claim *claim)
 {
-	if (!claim->may_infer || (claim->proof > PROOF_INVALID && !claim->is_stray))
-		return;
-	const struct evaluation *e =
-		formula_infer(c, claim->date, claim->is_stray ? NULL : claim->evaluation);
+	return claim->date.day && !claim->is_copied && claim->proof <= PROOF_INVALID;
+}
 
-	if (!e)
-		return;
-	claim->proof = PROOF_COMPUTED;
-	claim->evaluation = e;
-	c->proven[c->n_proven++] = (struct proven){.evaluation = e, .is_in_text = true};
+/* Tries the earlier proofs on the dates that the writer's formulas neither prove nor contradict. */
+static void reuse_proofs(struct calculator *c, struct claim *claim, int n)
+{
+	const struct texts proofs = c->checked->calculations.proofs;
+
+	for (int i = 0; i < proofs.n; i++) {
+		struct evaluation *e = arena_alloc(c->a, sizeof(*e));
+
+		*e = formula_evaluate(c, proofs.text[i], NULL);
+		if (e->fault || !e->result.is_date || e->result.lacks_day)
+			continue;
+		c->proven[c->n_proven++] = (struct proven){.evaluation = e, .is_in_text = true};
+		for (int k = 0; k < n; k++) {
+			if (is_unproven_date(&claim[k]) &&
+			    are_same_day(quantity_day(e->result), claim[k].date)) {
+				claim[k].proof = PROOF_COMPUTED;
+				claim[k].evaluation = e;
+			}
+		}
+	}
 }
 
 void claims_prove(struct arena *a, struct checked *checked, struct claim *claim, int n,
@@ -421,6 +431,7 @@ void claims_prove(struct arena *a, struct checked *checked, struct claim *claim,
 	struct work *work = arena_array(a, struct work, n_work);
 	enum result_use *use = checked->calculations.use;
 	struct calculator calculator = {.a = a, .checked = checked};
+	bool has_unproven_date = false;
 
 	for (int i = 0; i < n_work; i++) {
 		work[i].calculation = &checked->calculations.item[i];
@@ -433,9 +444,11 @@ void claims_prove(struct arena *a, struct checked *checked, struct claim *claim,
 	for (int i = 0; use && i < n_work; i++)
 		use[i] = MAX(use[i], is_unstated(&work[i]) ? RESULT_UNSTATED : RESULT_EXPLAINED);
 	for (int i = 0; i < n; i++) {
-		prove(&claim[i], work, n_work, checked->calculations.may_be_unused);
-		infer(&calculator, &claim[i]);
+		prove(&claim[i], work, n_work);
+		has_unproven_date |= is_unproven_date(&claim[i]);
 	}
+	if (has_unproven_date)
+		reuse_proofs(&calculator, claim, n);
 }
 
 struct str claim_result(struct arena *a, const struct claim *claim)

@@ -28,14 +28,13 @@ struct claim {
 	struct day date;       /* its month is 0 if the figure cannot be one */
 	bool is_in_range;      /* it is a day whose month stands at the other end */
 	bool is_copied;
-	bool may_infer; /* it is a date that fails without a formula, so one is searched for */
+	bool needs_formula; /* it fails without one */
 
 	/* Set by claims_prove(). */
 	enum proof proof; /* a proposal itself counts as computed, from nothing */
 	bool is_proposed;
 	const struct evaluation *evaluation;
 	const struct evaluation *refused; /* an invalid formula that was to replace that one */
-	bool is_stray; /* the contradicting formula is for another date, which the text lacks */
 };
 
 /* Borrows the strings of the figure's readings. */

@@ -465,7 +465,6 @@ struct evaluation formula_evaluate(struct calculator *c, struct str written,
 
 	struct evaluation e = evaluate_in_any_scale(c, formula, figure);
 
-	e.written = written;
 	if (step.n == 0)
 		return e;
 	struct scanner scanner = scanner_of(c->a, known_vocabulary(c->checked->evidence), step);

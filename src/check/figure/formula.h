@@ -64,7 +64,6 @@ struct evaluation {
 	struct rational step;	/* undefined if the formula has none */
 	bool is_one_operand, has_money;
 	bool is_proposed; /* it is a proposal, which has no `shown`, or is computed from one */
-	struct str written;
 	struct str shown; /* the formula, with variables' names where these are certain */
 };
 
@@ -90,7 +89,6 @@ struct calculator {
 
 	struct mentions *numerals; /* of the job's texts; made on demand */
 	struct periods *used;	   /* those that formulas have added so far; likewise */
-	int n_inference;
 };
 
 /* ---- formula.c ---- */
@@ -111,12 +109,6 @@ enum fault declared_operand(struct calculator *, struct str text, struct operand
 struct quantity declared_apply(struct calculator *, struct quantity x, int op, struct quantity y);
 struct quantity declared_call(struct calculator *, const struct function *, struct quantity date);
 
-/* ---- infer.c ---- */
-
-/* Returns a valid formula whose result is @date, or NULL. @invalid is the writer's, or NULL. */
-const struct evaluation *formula_infer(struct calculator *, struct day date,
-				       const struct evaluation *invalid);
-
 /* ---- calendar.c ---- */
 
 struct function {
@@ -132,9 +124,6 @@ struct day quantity_day(struct quantity);
 
 /* Returns "2027-01-31". */
 struct str day_text(struct arena *, struct day);
-
-/* Returns "10 days". */
-struct str period_text(struct arena *, struct period);
 
 bool calendar_function_named(struct calculator *, struct str name, struct function *out);
 
@@ -175,8 +164,6 @@ enum fault operand_read(struct calculator *, struct str text, const struct opera
 
 /* Returns what a proposed amount or date is to other formulas. */
 struct evaluation operand_of_proposal(struct calculator *, const struct reading *);
-
-bool variable_is_date(struct calculator *, const struct variable *);
 
 /* Returns 3 for "1000", and 0 if @digits is not a power of ten. */
 int power_of_ten(struct str digits);

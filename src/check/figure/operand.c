@@ -197,14 +197,6 @@ static bool read_variable(struct calculator *c, const struct variable *v, struct
 	return set_value(c, &literal.figure.reading[0], out);
 }
 
-bool variable_is_date(struct calculator *c, const struct variable *v)
-{
-	struct operand operand = {0};
-
-	return limit_allows_search(c->checked, OPERAND_BYTES_MAX) &&
-	       read_variable(c, v, &operand) && operand.quantity.is_date;
-}
-
 /* Returns the number of variables that may be looked at, which is 0 after too many searches. */
 static int count_variables(struct calculator *c)
 {

@@ -54,12 +54,6 @@ const struct periods *periods_of_job(struct arena *a, struct evidence *);
 struct period period_of_variable(struct evidence *, const struct variable *);
 struct period period_of_text(struct evidence *, struct str text);
 
-/* Whether @n can be a day of the month that the job names. "20日" is that as well as a period. */
-static inline bool periods_name_day(const struct periods *all, int n)
-{
-	return n <= 31 && (all->has[UNIT_NONE][n] || all->has[UNIT_DAY][n]);
-}
-
 /* Whether a normal period is one of these, the sum of two, or the length of a series that they
  * describe, as 11 and 12 months are for "12 monthly payments". */
 bool periods_have(const struct periods *, struct period);

@@ -75,6 +75,7 @@ struct search {
 	size_t n_supplied;
 	struct quotes wrong, unproven, mixed;
 	bool has_unproven_date, has_unproven_number;
+	int n_failed_date; /* occurrences that are unproven or contradicted */
 	int64_t distance;
 };
 
@@ -403,6 +404,7 @@ static void fail_figure(struct search *s, const struct claim *claim, const struc
 	const bool is_wrong = claim->proof == PROOF_CONTRADICTED;
 
 	result_add_span(s->scratch, s->out, figure->span);
+	s->n_failed_date += !claim->amount.value.p;
 	if (is_wrong)
 		quote_figure(s, &s->wrong, figure,
 			     arena_printf(s->scratch, "%.*s = %.*s",
@@ -441,12 +443,9 @@ static void judge(struct search *s, const struct claim *claim, const struct cand
 		*figure = (struct figure){figure->span, .value = figure->value};
 	if (claim->proof == PROOF_COMPUTED && !figure->source.p)
 		accept_computed(s, claim, c, figure);
-	else if (claim->is_stray && needs_formula(s, claim, c, figure))
-		fail_figure(s, &(struct claim){0},
-			    figure); /* the other date may be the wrong one */
 	else if (!is_wrong && c->opposite.p)
 		figure->exact = c->opposite;
-	else if (is_wrong || needs_formula(s, claim, c, figure))
+	else if (is_wrong || claim->needs_formula)
 		fail_figure(s, claim, figure);
 }
 
@@ -459,14 +458,14 @@ static void verify_formulas(struct search *s, struct figure *figure)
 	const bool may_propose = s->args->proposals && s->checked->derived != DERIVED_FAILS;
 
 	for (int i = 0; i < n; i++)
-		claim[i].may_infer =
-			candidate[i].is_date && claim[i].date.day &&
+		claim[i].needs_formula =
 			needs_formula(s, &claim[i], &candidate[i], &figure[candidate[i].index]);
 	claims_prove(s->scratch, s->checked, claim, n, may_propose);
 	for (int i = 0; i < n; i++)
 		judge(s, &claim[i], &candidate[i], &figure[candidate[i].index]);
 	if (s->distance > 0)
 		s->out->distance = s->distance + (int64_t)PASSAGE_CHARACTERS * n_other;
+	s->out->only_unproven_dates = s->n_failed_date > 0 && s->n_failed_date == s->out->n_span;
 	result_fail_quoting(s->scratch, s->out, MSG_wrong_result, &s->wrong);
 	if (s->unproven.list.n > 0)
 		result_fail(s->out, CHECK_MESSAGE(s->scratch, MSG_no_formula,

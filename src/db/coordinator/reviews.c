@@ -33,13 +33,14 @@ enum { OUTCOME_HEAD, CLOSED_REASON, N_CRASH };
 	" and draft_no = (select draft_no from draftmill.outcome where job_no = $1)"
 static const char decision_sql[] =
 	"select @, (select body" OF_FINAL_DRAFT "), (select fields" OF_FINAL_DRAFT "),"
-	" (select checks" OF_FINAL_DRAFT "), (select body from draftmill.profile"
+	" (select checks" OF_FINAL_DRAFT "), (select figures" OF_FINAL_DRAFT "),"
+	" (select body from draftmill.profile"
 	"   where profile_sha = (select profile_sha from draftmill.job where job_no = $1)),"
 	" case verdict when 'revise' then draftmill.allocate_job_numbers() end"
 	" from draftmill.decision where job_no = $1 and n not in ("
 	"   select n from draftmill.revocation where job_no = $1"
 	"   and reason not in (select reason from draftmill.review_end where job_no = $1))";
-enum { DRAFT_BODY, DRAFT_FIELDS, DRAFT_CHECKS, PROFILE_JSON, ROUND_NO };
+enum { DRAFT_BODY, DRAFT_FIELDS, DRAFT_CHECKS, DRAFT_FIGURES, PROFILE_JSON, ROUND_NO };
 /* clang-format on */
 
 static void load_review(struct coordinator *f, struct op *op, int64_t job_no)
@@ -80,6 +81,8 @@ static struct review *read_review(struct coordinator *f, const struct op *op, in
 		a, arena_str(a, pg_text(decision, 0, after_decision + DRAFT_BODY)),
 		pg_text(decision, 0, after_decision + DRAFT_FIELDS));
 	r->ending.draft_checks = arena_str(a, pg_text(decision, 0, after_decision + DRAFT_CHECKS));
+	r->ending.draft_figures =
+		arena_str(a, pg_text(decision, 0, after_decision + DRAFT_FIGURES));
 	r->ending.text = r->decision.body.p
 				 ? decision_stored_text(a, r->decision.body, r->decision.fields)
 				 : r->ending.draft;

@@ -279,6 +279,7 @@ static struct draft *restore_edits(struct arena *a, struct refinement *refinemen
 		return NULL;
 	*next = edits_splice(a, refinement, edit);
 	next->calculations = stored->calculations;
+	next->calculations.proofs = refinement->draft->calculations.proofs;
 	accept_edits(refinement, edit, next);
 	return next;
 }
