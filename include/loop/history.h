@@ -92,7 +92,7 @@ const struct draft *history_add_draft(struct history *, const struct draft *);
 /*
  * Returns the number of the draft to escalate if none passes, or -1 if there are no drafts. Drafts
  * that pass their hard checks come first, then the highest score, then the most recent, which among
- * repairs is the closest to passing. A candidate that lost its comparison is excluded, and an
+ * repairs is no worse than the others. A candidate that lost its comparison is excluded, and an
  * unsupported figure makes the score count as 0.
  */
 int history_best_draft(const struct history *);

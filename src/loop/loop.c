@@ -134,7 +134,7 @@ static bool would_lose_edit(const struct loop *loop, const struct refinement *pl
 	return plan->whole && kept_has_text(job) && job->kept->edit_no && !loop->input->stored;
 }
 
-/* Each repair that is kept is closer to passing, so @draft is the closest one. It is escalated even
+/* A repair is kept only if it is no worse, so @draft is the best one so far. It is escalated even
  * if an earlier draft passed its checks, because only @draft has the critic's issues fixed. */
 static void repair(struct loop *loop, const struct draft *draft)
 {

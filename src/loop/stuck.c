@@ -18,6 +18,8 @@ bool stuck_draft(const struct history *history, const struct draft *refined)
 {
 	if (str_eq(history->draft[refined->from].text, refined->text))
 		return false; /* a repair has corrected a formula */
+	if (refined->origin != ORIGIN_refined && refined->n_hard_failed > 0)
+		return false; /* a repair may return to a date, and the reviewer is to get it */
 	for (int i = 0; i < refined->from; i++)
 		if (draft_repeats(refined, &history->draft[i]))
 			return true;

@@ -84,6 +84,25 @@ static bool is_closer(const struct refinement *repair, int n_edits)
 	return gain > 0 || (gain == 0 && n_edits >= CHECK_SPANS_MAX);
 }
 
+/* Whether a repair has changed the text, and is no worse except that its dates cannot be proved.
+ * They may still be right, as when they skip a holiday, so a reviewer should get them. */
+static bool lacks_only_proof(const struct draft *before, const struct draft *after)
+{
+	bool has_date = false;
+
+	for (int i = 0; i < after->n_result; i++) {
+		const struct check_result *old = &before->result[i], *now = &after->result[i];
+
+		if (!fails_hard(now))
+			continue;
+		if (!fails_hard(old) || (now->only_unproven_dates ? now->n_span > old->n_span
+								  : now->distance > old->distance))
+			return false;
+		has_date |= now->only_unproven_dates;
+	}
+	return has_date && !str_eq(before->text, after->text);
+}
+
 const struct check_result *repair_failed_formulas(const struct draft *draft)
 {
 	for (const struct check_result *r = draft->result; r < draft->result + draft->n_result; r++)
@@ -101,7 +120,7 @@ struct defects repair_apply(const struct history *history, struct refinement *re
 	if (!repair->result)
 		return defects;
 	/* Spans that stay open need no repeated call, because the checks find them again. */
-	if (is_closer(repair, out->n_edits)) {
+	if (is_closer(repair, out->n_edits) || lacks_only_proof(repair->draft, repair->result)) {
 		out->rejected = str_c(NULL);
 		return (struct defects){0};
 	}

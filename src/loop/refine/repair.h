@@ -2,9 +2,10 @@
  * loop/refine/repair.h - repairs a draft that fails a hard check, before anything else reads it.
  *
  * A repair is a refinement (loop/refinement.h) whose issues are the failed hard checks. It has its
- * own short prompt, and its result is kept only if it is closer to passing. After a discarded
- * repair, the next one is a fresh draft, as long as nothing in the draft has to be preserved. If it
- * changed only formulas, the writer is told why they were refused instead.
+ * own short prompt, and its result is kept only if it is closer to passing, or is no worse apart
+ * from a date that cannot be proved. After a discarded repair, the next one is a fresh draft, as
+ * long as nothing in the draft has to be preserved. If it changed only formulas, the writer is told
+ * why they were refused instead.
  */
 #ifndef LOOP_REFINE_REPAIR_H
 #define LOOP_REFINE_REPAIR_H
