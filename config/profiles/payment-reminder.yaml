@@ -1,8 +1,10 @@
-# Reminds a customer of an overdue invoice. The model writes the prose, and draftmill formats the
-# data and adds the payment link, the signature and the legal footer. `make demo` runs this profile
-# on payment-reminder/invoices.csv.
+# Reminds a customer of an overdue invoice. The model writes the prose, and draftmill computes the
+# deadline, formats the data, and adds the payment link, the signature and the legal footer.
+# `make demo` runs this profile on payment-reminder/invoices.csv.
 
-task: Remind the customer of the overdue invoice and ask for payment. Be firm but friendly.
+task: >-
+  Remind the customer of the overdue invoice, and ask for payment by the date in pay_by. Be firm but
+  friendly.
 models: {generator: drafting, critic: critiquing}
 
 # Models see values formatted for the job's language, such as "1.249,00 €" for 124900 in German.
@@ -14,18 +16,19 @@ variables:
   amount_cents:     {type: money, minor_units: true, currency_from: currency, min: 0.01}
   due_date:         {type: date}
   charge_failed_at: {type: datetime, zone_from: time_zone, optional: true}
-  reminder_date:    {type: date, optional: true}    # for tasks such as "allow 10 more days"
+  pay_by:           {type: date, formula: today + 5 business days}
   tier:             {type: string, private: true, optional: true}
   email:            {type: email, private: true}
   pay_url:          {type: url, private: true}
 data_subject: email
+# holidays: [2027-01-01, 2027-03-17]    # days from Monday to Friday that are not business days
 
 fields: [subject, body]
 constraints:
   - default: Begin the body with a formal greeting.
     ja: 本文は宛名（様）で始め、敬体で書くこと。
-  - default: Mention no fee, deadline or consequence that the task does not state, and never blame the customer.
-    ja: 依頼にない手数料、期限、措置には触れず、お客様を責めないこと。
+  - default: Set no deadline other than pay_by, mention no fee or consequence that the task does not state, and never blame the customer.
+    ja: pay_by 以外の期限を設けず、依頼にない手数料や措置には触れず、お客様を責めないこと。
 
 # The greeting is left to the model because many languages inflect names, as in "pane Nováku" for
 # Novák. A job in a language that has no template is refused.
@@ -72,9 +75,9 @@ template:
       Acme Ltd, 12 Harbour Road, Dublin（アイルランド法人登録番号 123456）
 
 checks:
-  - {type: must_include, field: body, variables: [customer, invoice_no, amount_cents, due_date]}
+  - {type: must_include, field: body, variables: [customer, invoice_no, amount_cents, due_date, pay_by]}
   - {type: characters, field: body, max: 900}
-  - {type: grounding}           # every figure is copied, computed, or accepted by the critic
+  - {type: grounding}           # pay_by has a formula, so the model may only copy figures
   - {type: language}
   - {type: no_placeholders}
   - {type: plain_text}

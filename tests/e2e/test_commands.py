@@ -693,6 +693,7 @@ def test_a_dry_run_validates_every_row_and_sends_nothing(only_model, model, tmp_
     done = only_model.draftmill(
         "try",
         "--dry-run",
+        "--today=2026-12-14",
         "--profile",
         "payment-reminder",
         "--out",

@@ -144,7 +144,8 @@ def run(stack, n, profile="customer-letter", job=None, **behavior):
         if profile == "proofread":
             given["draft"] = models.draft(models.is_flawed(no) and models.flaw)["text"]
         lines += json.dumps(given | {"id": id, "constraints": [f"This is job {no}."]}) + "\n"
-    stack.draftmill("submit", "--profile", profile, "--batch", batch, "-", input=lines)
+    day = ["--today", given["submission_day"]] if "submission_day" in given else []
+    stack.draftmill("submit", "--profile", profile, "--batch", batch, *day, "-", input=lines)
     wait_ended(stack, *ids)
     sum_all(stack)  # once, instead of in every report
     return batch

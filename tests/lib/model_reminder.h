@@ -11,6 +11,7 @@
 #define REPROACH_ADVICE "Do not blame the customer, who may have paid by now."
 #define THREAT_ADVICE "Remove the threat, because the task names no consequence."
 #define FEE_ADVICE "Neither the task nor the data mentions a fee."
+#define SWAP_ADVICE "The due date and the deadline are swapped."
 
 /* The last sentence of a reminder. All but the first are defects. The `grounding` check catches
  * the invented rate, because it is a figure, and only the critic catches the others. */
@@ -19,13 +20,16 @@ enum ending { E_POLITE, E_INVENTED_RATE, E_INVENTED_FEE, E_REPROACH, E_THREAT, N
 /* clang-format off */
 static const struct reminder {
 	const char *language; /* how a prompt asks for it */
-	const char *subject, *greeting, *overdue, *charge_failed, *request, *ending[N_ENDINGS];
+	const char *subject, *greeting, *overdue, *charge_failed;
+	const char *request, *request_by; /* without and with a deadline */
+	const char *ending[N_ENDINGS];
 } reminders[] = {
 	{" in German", "Zahlungserinnerung zur Rechnung {invoice_no}",
 	 "Guten Tag {customer},",
 	 "unsere Rechnung {invoice_no} über {amount} war am {due_date} fällig und ist noch offen.",
 	 " Unser letzter Abbuchungsversuch ({charge_failed_at}) ist leider fehlgeschlagen.",
 	 "Bitte begleichen Sie den Betrag in den nächsten Tagen. ",
+	 "Bitte begleichen Sie den Betrag bis zum {deadline}. ",
 	 {"Falls Sie bereits bezahlt haben, betrachten Sie diese Nachricht bitte als gegenstandslos.",
 	  "Andernfalls berechnen wir eine Mahngebühr von 5 %.",
 	  "Andernfalls berechnen wir eine Mahngebühr.",
@@ -36,6 +40,7 @@ static const struct reminder {
 	 "Sauf erreur de notre part, la facture {invoice_no} de {amount}, échue le {due_date}, reste impayée.",
 	 " Notre dernière tentative de prélèvement, le {charge_failed_at}, n’a pas abouti.",
 	 "Nous vous remercions de bien vouloir la régler dans les meilleurs délais. ",
+	 "Nous vous remercions de bien vouloir la régler au plus tard le {deadline}. ",
 	 {"Si votre paiement a déjà été effectué, merci de ne pas tenir compte de ce message.",
 	  "À défaut, une pénalité de 5 % sera appliquée.",
 	  "À défaut, une pénalité sera appliquée.",
@@ -46,6 +51,7 @@ static const struct reminder {
 	 "dosud neevidujeme úhradu faktury {invoice_no} na částku {amount} se splatností {due_date}.",
 	 " Poslední pokus o stržení platby ({charge_failed_at}) se bohužel nezdařil.",
 	 "Prosíme Vás o její uhrazení v nejbližších dnech. ",
+	 "Prosíme Vás o její uhrazení nejpozději do {deadline}. ",
 	 {"Pokud jste již platbu odeslali, považujte prosím tuto zprávu za bezpředmětnou.",
 	  "V opačném případě Vám budeme účtovat penále 5 %.",
 	  "V opačném případě Vám budeme účtovat penále.",
@@ -56,6 +62,7 @@ static const struct reminder {
 	 "平素よりお世話になっております。{due_date}が期限の請求書{invoice_no}（{amount}）につきまして、ご入金の確認が取れておりません。",
 	 "{charge_failed_at}に決済を試みましたが、完了できませんでした。",
 	 "恐れ入りますが、お早めにお支払いくださいますようお願い申し上げます。",
+	 "恐れ入りますが、{deadline}までにお支払いくださいますようお願い申し上げます。",
 	 {"本メールと行き違いでお支払い済みの場合は、何卒ご容赦ください。",
 	  "お支払いがない場合は、5%の延滞料を申し受けます。",
 	  "お支払いがない場合は、延滞料を申し受けます。",
@@ -66,6 +73,7 @@ static const struct reminder {
 	 "Invoice {invoice_no} for {amount} was due on {due_date} and is still unpaid.",
 	 " We tried to charge your card on {charge_failed_at}, without success.",
 	 "Please pay it as soon as you can. ",
+	 "Please pay it by {deadline}. ",
 	 {"If you already have, please disregard this email.",
 	  "Otherwise we will add a late fee of 5%.",
 	  "Otherwise we will add a late fee.",
@@ -80,7 +88,7 @@ static const struct reminder *find_reminder(const char *system, const char *user
 	const struct reminder *r = reminders;
 
 	/* The profile in README.md has this task, but no invoice number. */
-	if (!strstr(user, "\ninvoice_no: ") && !strstr(user, "invoice. Be firm but friendly."))
+	if (!strstr(user, "\ninvoice_no: ") && !strstr(user, "invoice. Be firm but friendly"))
 		return NULL;
 	while (!strstr(system, r->language) && !strstr(user, r->language))
 		r++;
@@ -93,6 +101,14 @@ static void put_vocative(FILE *out, const char *customer)
 	const char *space = strrchr(customer, ' '), *surname = space ? space + 1 : customer;
 
 	fprintf(out, surname[strlen(surname) - 1] == 'k' ? "pane %su" : "paní %s", surname);
+}
+
+/* Returns the name of the job's deadline, as in payment-reminder or the tutorial, or NULL. */
+static const char *deadline_name(const struct sim_job *c)
+{
+	if (strstr(c->prompt, "\npay_by: "))
+		return "pay_by";
+	return strstr(c->prompt, "\ndeadline: ") ? "deadline" : NULL;
 }
 
 /* Writes @pattern with each {name} replaced by the value of that variable in the prompt. */
@@ -108,7 +124,8 @@ static void put_filled(const struct sim_job *c, FILE *out, const char *pattern)
 		} else if (!strcmp(name, "vocative")) {
 			put_vocative(out, c->customer);
 		} else {
-			char *value = stated_value(c->prompt, name);
+			char *value = stated_value(
+				c->prompt, strcmp(name, "deadline") ? name : deadline_name(c));
 
 			fputs(value, out);
 			free(value);
@@ -140,7 +157,9 @@ static char *write_reminder(const struct sim_job *c, enum ending ending)
 	put_filled(c, out, r->overdue);
 	if (strstr(c->prompt, "\ncharge_failed_at: "))
 		put_filled(c, out, r->charge_failed);
-	fprintf(out, "\n\n%s%s", r->request, r->ending[ending]);
+	fputs("\n\n", out);
+	put_filled(c, out, deadline_name(c) ? r->request_by : r->request);
+	fputs(r->ending[ending], out);
 	fclose(out);
 	return text;
 }
@@ -153,6 +172,27 @@ static enum ending find_ending(const struct sim_job *c, const char *text)
 	while (ending != E_POLITE && !strstr(text, c->reminder->ending[ending]))
 		ending--;
 	return ending;
+}
+
+/* Returns the deadline if the draft in the prompt states it before the due date, as after
+ * `profile test` has swapped the two, and otherwise NULL. The caller frees it. */
+static char *misplaced_deadline(const struct sim_job *c)
+{
+	const char *body = strstr(c->prompt, "\nbody:\n");
+
+	if (!body || !deadline_name(c))
+		return NULL;
+
+	char *deadline = stated_value(c->prompt, deadline_name(c));
+	char *due_date = stated_value(c->prompt, "due_date");
+	const char *first = strstr(body, deadline), *second = strstr(body, due_date);
+	const bool is_misplaced = first && second && first < second;
+
+	free(due_date);
+	if (is_misplaced)
+		return deadline;
+	free(deadline);
+	return NULL;
 }
 
 /* Returns the sentence that replaces a defect. A stubborn refiner trades it for another one. */

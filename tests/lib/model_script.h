@@ -220,6 +220,9 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 				  4);
 		else if (ending != E_POLITE)
 			add_issue(issues, "fact", c->reminder->ending[ending], FEE_ADVICE, 5);
+		if ((text = misplaced_deadline(c)))
+			add_issue(issues, "fact", text, SWAP_ADVICE, 5);
+		free(text);
 	} else if (!letter && !states_total(c)) {
 		text = fill(c, c->letter->no_letter);
 		add_issue(issues, "format", "", text, 5);

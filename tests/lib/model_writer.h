@@ -78,8 +78,10 @@ static char *line_value_or(const char *text, const char *name, const char *other
 static char *stated_value(const char *prompt, const char *name)
 {
 	char *value = line_value_or(prompt, name, ""), *weekday = strrchr(value, '(');
+	const bool is_date =
+		strstr(name, "date") || !strcmp(name, "pay_by") || !strcmp(name, "deadline");
 
-	if (strstr(name, "date") && weekday && weekday > value)
+	if (is_date && weekday && weekday > value)
 		weekday[-1] = '\0';
 	return value;
 }

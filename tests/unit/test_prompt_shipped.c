@@ -23,6 +23,7 @@ enum request { DRAFT, REPAIR, CRITIQUE, REFINEMENT, N_REQUESTS };
 static const char *const request_names[] = {"draft", "repair", "critique", "refinement"};
 
 static struct profiles *profiles;
+static struct str schema; /* of the prompt that was rendered last */
 
 /* Adds what precedes @request to the history, and returns its call. */
 static struct call reach(enum request request)
@@ -60,7 +61,9 @@ static struct str render(const struct profile *shipped, const char *language, en
 
 	assert_true(str_part(&lines, "\n", &sample));
 	sample = case_patch(arena, sample,
-			    arena_printf(arena, "{\"profile\": \"%s\", \"language\": \"%s\"}",
+			    arena_printf(arena,
+					 "{\"profile\": \"%s\", \"language\": \"%s\", "
+					 "\"submission_day\": \"2026-12-14\"}",
 					 shipped->name.p, language));
 	profile = *shipped;
 	job = *case_job(arena, &profile, sample);
@@ -68,6 +71,7 @@ static struct str render(const struct profile *shipped, const char *language, en
 
 	const struct messages sent = messages_of(reach(request));
 
+	schema = sent.schema;
 	return arena_printf(arena, "%s--- user ---\n%s", sent.system.p, sent.user.p);
 }
 
@@ -221,6 +225,21 @@ static void a_writer_hears_of_proposals_only_in_a_document(void **state)
 	}
 }
 
+static void has_no_formulas_if_computed(struct str prompt, enum request request)
+{
+	static const char *const words[] = {"formula", "calculat", "comput", "計算"};
+	const struct str all = text_lower(arena, arena_printf(arena, "%s%s", prompt.p, schema.p));
+
+	for (size_t i = 0; profile.has_formulas && i < COUNT(words); i++)
+		if (str_has(all, words[i]))
+			fail_msg("\"%s\" in:\n%s", words[i], all.p);
+}
+
+static void a_profile_that_computes_has_no_word_about_formulas(void **state)
+{
+	for_each_prompt(has_no_formulas_if_computed);
+}
+
 static void no_section_is_empty(void **state)
 {
 	for_each_prompt(has_no_empty_section);
@@ -259,6 +278,7 @@ int main(void)
 		cmocka_unit_test(a_reminder_is_sent_as_its_golden_text),
 		cmocka_unit_test(a_document_has_no_recipient),
 		cmocka_unit_test(a_writer_hears_of_proposals_only_in_a_document),
+		cmocka_unit_test(a_profile_that_computes_has_no_word_about_formulas),
 		cmocka_unit_test(no_section_is_empty),
 		cmocka_unit_test(no_rule_is_stated_twice),
 	};

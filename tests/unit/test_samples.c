@@ -151,6 +151,7 @@ static void play_profile(struct arena *a, const struct profiles *profiles, struc
 	const char *directory = settings_profile_path(a, profiles_settings(profiles), name);
 	const char *path = arena_printf(a, "tests/data/samples/%s.yaml", name.p).p;
 	const struct node *sample = settings_read_yaml(a, path, &no_errors)->child;
+	const struct job_defaults defaults = {.profile = name, .today = STR("2026-12-14")};
 	struct str jobs, text;
 	struct err err;
 
@@ -158,8 +159,7 @@ static void play_profile(struct arena *a, const struct profiles *profiles, struc
 	for (jobs = str_trim(jobs); str_part(&jobs, "\n", &text); sample = sample->next) {
 		struct job_line line;
 
-		if (job_line_read(a, profiles, &(struct job_defaults){.profile = name}, text, &line,
-				  &err) != DEAD_NONE)
+		if (job_line_read(a, profiles, &defaults, text, &line, &err) != DEAD_NONE)
 			fail_msg("%s: %s", directory, err.text);
 		if (!sample || !compare(sample, "id", line.job.id))
 			fail_msg("%s has no sample for the job %s", path, line.job.id.p);
