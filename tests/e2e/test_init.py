@@ -178,6 +178,17 @@ def test_the_example_of_a_standard_text_works_once_it_is_uncommented(stack, prof
     assert len(rows) == 7
 
 
+@pytest.mark.parametrize("column, name", [("Note", "deadline"), ("Deadline", "deadline_value")])
+def test_the_example_of_a_formula_works_once_it_is_uncommented(
+    stack, profile, export, column, name
+):
+    path = export(f"Name,{column}\nDana,soon\n")
+    init(stack, path, columns="1 2")
+    profile.write_text(re.sub(f"# ({name}|holidays):", r"\1:", profile.read_text()))
+    done = stack.draftmill("try", "--dry-run", "--today=2026-12-30", "--profile=starter", str(path))
+    assert f"  {name}: January 7, 2027" in done.stdout
+
+
 def test_a_sender_adds_send_and_hold(stack, profile, export):
     path, sender = export("Name,Mail\nDana,dana@example.com\n"), "Acme, Inc. <billing@acme.example>"
     for wrong in {"to": "2", "send_from": "Acme"}, {"to": "none", "send_from": sender}:

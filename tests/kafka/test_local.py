@@ -211,7 +211,7 @@ def test_the_tutorial(page, stack):
 
     answers = [
         "",
-        "Remind the customer of the overdue invoice. Be firm but friendly.",
+        "Remind the customer of the overdue invoice. Be firm but friendly, and state the deadline.",
         "1",
         "",
         "",
@@ -278,7 +278,10 @@ def test_the_tutorial(page, stack):
     emails = [one for one in mailbox() if one["X-RcptTo"] != "me@example.com"]
     texts = "".join(one.get_body(["plain"]).get_content() for one in emails)
     assert texts.count("Kind regards,\nAcme Billing") == 6
-    assert texts.count("Please pay it this week.") == 4
+    assert len(re.findall(r"Please pay it by \w+ \d+, \d{4}\.", texts)) == 6
+    assert (
+        len(re.findall(r"was due on [^.]*\d\. Please pay it by", texts)) == 4
+    )  # the standard text
     assert "$1,318.90" in texts and "Key account" not in texts
     (project.path / "sent").touch()
     assert terminal.wait() == 0 and "250 OK" in terminal.log()

@@ -271,6 +271,17 @@ static void put_unused(const struct init *init, struct buf *out)
 	buf_puts(out, *separator == ',' ? "\n" : "");
 }
 
+/* The example uses only `today`, so it suits any file. */
+static void put_formula_example(const struct init *init, struct buf *out)
+{
+	buf_printf(out,
+		   "  # Compute each deadline or total, and name it in the task. Models then only "
+		   "copy figures.\n"
+		   "  # %s: {type: date, formula: today + 5 business days}\n"
+		   "# holidays: [2027-01-01]  # not business days\n",
+		   new_name(init, STR_OF("deadline"), NULL).p);
+}
+
 static void put_variables(const struct init *init, struct buf *out)
 {
 	const struct column *recipient = column_with(init, RECIPIENT);
@@ -289,8 +300,11 @@ static void put_variables(const struct init *init, struct buf *out)
 		if (c == first)
 			put_list(init, out, c);
 	}
-	if (recipient) {
+	if (recipient)
 		put_recipient(init, out, recipient);
+	if (init->is_email && column_with(init, VISIBLE | RECIPIENT))
+		put_formula_example(init, out);
+	if (recipient) {
 		buf_printf(out, "data_subject: %s  # identifies the person, for erasure requests\n",
 			   scalar(init->a, recipient->name));
 	} else {
