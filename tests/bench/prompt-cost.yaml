@@ -6,6 +6,14 @@ task: >-
   the balance, and the total. Ask for payment within 10 days of the reminder date, and give the last
   day. Respond to the note, if there is one. Be firm but friendly.
 
+# The same figures as variables of the profile, in the order of each job's formulas.
+computed:
+  balance: {type: money, formula: amount - paid}
+  days_overdue: {type: number, formula: reminder_date - due_date}
+  fee: {type: money, formula: balance * late_fee}
+  total: {type: money, formula: balance + fee}
+  last_day: {type: date, formula: reminder_date + 10 days}
+
 # Only for the rows without a note, which are 80%.
 standard_text:
   when: [{variable: note, empty: true}]

@@ -9,7 +9,7 @@ RESULTS = pathlib.Path(ROOT, "config/manual/results.md")
 OVERHEAD_OF_0_2_0 = 2013 / 1357  # in plain prompts, by the same benchmark
 
 
-def test_the_overhead_stays_a_third_lower_and_the_manual_has_the_ratios():
+def test_the_overhead_stays_low_and_the_manual_has_the_ratios():
     output = subprocess.check_output(
         [f"{ROOT}/tests/bench/prompt_cost", DRAFTMILL], text=True, timeout=300
     )
@@ -19,6 +19,11 @@ def test_the_overhead_stays_a_third_lower_and_the_manual_has_the_ratios():
 
     overhead = number(r"overhead: (\S+)") / number(r"^plain prompt .* (\S+)$")
     assert 0 < overhead <= OVERHEAD_OF_0_2_0 * 2 / 3, output
-    (manual,) = re.findall(r"That is (\S+) times .* it is (\S+) times", RESULTS.read_text())
-    ratios = number(r"no standard text: (\S+)"), number(r"80% of the rows: (\S+)")
-    assert manual == tuple(f"{ratio:.1f}" for ratio in ratios), output
+    ratios = [
+        number(r"computed variables: (\S+)"),
+        number(r"computed variables: .*\n.*80% of the rows: (\S+)"),
+        number(r"no standard text: (\S+)"),
+    ]
+    assert ratios[0] <= 1.7, output
+    manual = re.findall(r" is (\S+) times", RESULTS.read_text())
+    assert manual == [f"{ratio:.1f}" for ratio in ratios], output
