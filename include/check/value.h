@@ -39,8 +39,8 @@ struct value_spec {
 struct str value_spec_currency(const struct value_spec *);
 
 /* Validates a declaration when its profile is loaded: each key must suit the type and have a valid
- * value, money needs a currency or a formula, and a datetime needs a zone. On failure, *key is the offending key
- * ("type" if another key is missing), and @err continues "KEY: ". */
+ * value, money needs a currency or a formula, and a datetime needs a zone. On failure, *key is the
+ * offending key ("type" if another key is missing), and @err continues "KEY: ". */
 bool value_spec_validate(const struct value_spec *, const char **key, struct err *err) MUST_CHECK;
 
 /* The parts of a job that a value depends on. */

@@ -1,9 +1,9 @@
 /*
  * check/variable_formula.h - computes a variable from the formula that its profile declares.
  *
- * The grammar is that of a writer's formulas, in src/check/figure/formula.h, but nothing is guessed.
- * An operand is a variable's name, a number such as 12.5 or 19%, or a date such as 2027-01-31. A
- * percentage is a fraction, and a datetime stands for its date in the reader's time zone.
+ * The grammar is that of a writer's formulas, in src/check/figure/formula.h, but nothing is
+ * guessed. An operand is a variable's name, a number such as 12.5 or 19%, or a date such as
+ * 2027-01-31. A percentage is a fraction, and a datetime stands for its date in the reader's zone.
  */
 #ifndef CHECK_VARIABLE_FORMULA_H
 #define CHECK_VARIABLE_FORMULA_H
@@ -16,8 +16,8 @@ struct formula_scope {
 	/* One without `exact` has no value, but its type and any currency are still checked. */
 	const struct variable *variable;
 	int n_variable;
-	/* For each variable, whether it changes with the day. Dividing by one is an error, because a
-	 * row would become invalid overnight. */
+	/* For each variable, whether it changes with the day. Dividing by one is an error, because
+	 * a row would become invalid overnight. */
 	const bool *varies;
 	struct texts holidays; /* such as "2027-01-01"; they are not business days */
 };

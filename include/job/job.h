@@ -82,7 +82,7 @@ struct job {
 	 * job_bind(). A job that 0.2.0 stored has none. It is no part of the job's content. */
 	struct str today;
 	const struct job_variable *today_variable; /* NULL if the job has its own of that name */
-	/* With computed variables: the job as it was before its values were read; otherwise NULL. */
+	/* The job before its values were read; NULL unless its profile computes some. */
 	const struct job *unbound;
 
 	/* See job/standard.h. */

@@ -119,11 +119,11 @@ begin
 			union all
 			select job_no, case when printed = '{}' then send_sha
 				else sha256(send_sha || hash_field(array(
-					select value from (
-						select * from json_each_text(variables_of(payload))
-						union all -- has the computed values
-						select * from json_each_text(formatted_values::json)) v
-					where lower(key) = any(printed) order by lower(key), 1)::text))
+					-- Only the second has the computed values.
+					select value from unnest(array[variables_of(payload),
+						formatted_values::json]) v, json_each_text(v)
+					where lower(key) = any(printed)
+					order by lower(key), value)::text))
 				end
 			from own join versions using (profile_sha))
 		select count(distinct first_key) from (
