@@ -38,7 +38,6 @@ bool computed_declare(struct arena *a, const struct profile *profile, struct dec
 		      struct err *err)
 {
 	const struct formula_scope scope = scope_of(a, profile, NULL);
-	bool has_currency = own->value.currency.p || own->value.currency_from.p;
 	struct formula_result result;
 
 	if (!formula_compute(a, &scope, &own->value, own->value.currency, &result, err))
@@ -57,12 +56,7 @@ bool computed_declare(struct arena *a, const struct profile *profile, struct dec
 				       operand->name.p, own->name.p);
 		own->value.is_private |= operand->value.is_private;
 		own->depends_on_today |= operand->depends_on_today;
-		has_currency |= operand->value.type == VARIABLE_MONEY;
 	}
-	if (own->value.type == VARIABLE_MONEY && !has_currency)
-		return ERR_SET(err, false,
-			       "no operand is money; add a code (currency: EUR), or the variable "
-			       "that has one (currency_from: NAME)");
 	/* Otherwise a row would become invalid overnight, which cancels its job. */
 	if (own->depends_on_today && own->value.min.p)
 		return ERR_SET(err, false,

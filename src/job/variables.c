@@ -352,20 +352,27 @@ static enum dead_reason compute_value(struct arena *a, const struct job *job,
 {
 	struct value_spec spec = variable->declaration->value;
 	struct value_context context = {job->spec.locale, spec.currency, .is_json_number = true};
-	const bool is_required = !spec.is_optional && !(job->is_test_case && spec.is_private);
+	const struct str name = variable->typed.name;
 	struct err why;
 
-	if (find_reference(a, job, variable, spec.currency_from, &context.currency, &why) !=
-		    DEAD_NONE ||
-	    !computed_evaluate(a, job, profile, &spec, context.currency, &variable->original, &why))
-		return is_required ? ERR_IN_VARIABLE(err, DEAD_out_of_range, variable->typed.name,
-						     "cannot be computed as %s: %s", spec.formula.p,
-						     why.text)
-				   : DEAD_NONE;
-	if (value_read(a, &spec, variable->original, &context, &variable->typed, err))
+	if (find_reference(a, job, variable, spec.currency_from, &context.currency, &why) ==
+		    DEAD_NONE &&
+	    computed_evaluate(a, job, profile, &spec, context.currency, &variable->original,
+			      &why)) {
+		if (value_read(a, &spec, variable->original, &context, &variable->typed, &why))
+			return DEAD_NONE;
+		if (strcmp(why.code, "below_min") == 0) {
+			err_in(&why, "variables.%s", name.p);
+			err_copy(err, ST_INVALID, &why);
+			return DEAD_out_of_range;
+		}
+		err_set(&why, ST_INVALID, "the result is out of range");
+	}
+	*variable = (struct job_variable){.typed.name = name, .declaration = variable->declaration};
+	if (spec.is_optional || (job->is_test_case && spec.is_private))
 		return DEAD_NONE;
-	err_in(err, "variables.%s", variable->declaration->name.p);
-	return DEAD_out_of_range;
+	return ERR_IN_VARIABLE(err, DEAD_out_of_range, name, "cannot be computed as %s: %s",
+			       spec.formula.p, why.text);
 }
 
 static void drop_uncomputed(struct job *job)

@@ -460,6 +460,8 @@ static void a_proposal_and_what_follows_from_it_are_proposed(void **state)
 		{"250 scanners, for $112,500", "$112,500=250 * 450;250=proposed",
 		 "proposed proposed"},
 		{"250 scanners, for $112,500", "$112,500=25 * 10 * 450", "unverified failed"},
+		{"250 scanners, for $112,500", "$11,250=25 * 450;$112,500=11250 * 10",
+		 "unverified failed"},
 		{"250 scanners, for $113,500", "$113,500=250 * 450;250=proposed",
 		 "proposed failed, without $113,500"},
 		{"250 scanners, for $113,500", "$113,500=proposed|$113,500=250 * 450;250=proposed",

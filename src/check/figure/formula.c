@@ -145,7 +145,7 @@ static bool tokenize(struct formula *f, struct str text)
 			n = take_operand(f, text, context, &token.operand);
 			token.operand.quantity.is_money = token.operand.kind == READING_MONEY;
 			token.operand.quantity.is_percent = token.operand.has_percent_sign;
-			token.operand.quantity.n_small_factor = token.operand.is_small_factor;
+			token.operand.quantity.n_small_factor += token.operand.is_small_factor;
 			f->out->is_proposed |= token.operand.is_proposed;
 			buf_str(&shown, token.operand.shown);
 			context.n_operand++;

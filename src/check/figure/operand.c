@@ -364,6 +364,7 @@ static bool find_result(struct lookup *l, bool is_proposed)
 		if (p->evaluation->is_proposed != is_proposed || !accept_result(l, p))
 			continue;
 		l->out->is_proposed = is_proposed;
+		l->out->quantity.n_small_factor = p->evaluation->result.n_small_factor;
 		p->is_used = true;
 		if (!p->is_in_text)
 			l->out->shown = arena_printf(l->c->a, "(%s)", p->evaluation->shown.p);

@@ -24,7 +24,7 @@ struct computation {
 	const struct formula_scope *scope;
 	struct str currency;
 	bool *is_used;
-	bool lacks_value, has_percent, has_hundred, divides;
+	bool lacks_value, has_percent, has_hundred, adds_one, divides;
 	struct err problem; /* the first */
 };
 
@@ -148,18 +148,24 @@ static struct quantity move_date(struct calculator *c, struct quantity date, int
 				  "be subtracted from another date");
 	if (time.unit == UNIT_HOUR)
 		return PROBLEM(c, "a date has no time of day; count in days");
+	if (time.varies)
+		return PROBLEM(c, "a period cannot depend on `today`; start from today instead");
 	if (time.value.text &&
 	    !rational_to_int(time.value, -PERIOD_STEPS_MAX, PERIOD_STEPS_MAX, &(int64_t){0}))
 		return PROBLEM(c, "a period must be a whole number, up to %d", PERIOD_STEPS_MAX);
 	time.is_given = true;
-	return typed_date(calendar_add(c, date, op == '+' ? 1 : -1, time, &unused),
-			  date.varies || time.varies);
+	return typed_date(calendar_add(c, date, op == '+' ? 1 : -1, time, &unused), date.varies);
 }
 
-/* "1 + vat" is a factor, but "price + vat" would add 19 cents. */
-static bool adds_percent_to(struct quantity percent, struct quantity other)
+/* "1 + vat" is a factor, but "price + vat" would add 19 cents, and "vat + 2" would be 219%. */
+static bool adds_percent_to(struct calculator *c, struct quantity percent, struct quantity other)
 {
-	return percent.is_percent && !other.is_percent && !other.is_constant;
+	const bool is_one = other.is_constant && str_is(str_c(other.value.text), "1");
+
+	if (!percent.is_percent || other.is_percent)
+		return false;
+	c->declared->adds_one |= is_one;
+	return !is_one;
 }
 
 struct quantity declared_apply(struct calculator *c, struct quantity x, int op, struct quantity y)
@@ -172,9 +178,10 @@ struct quantity declared_apply(struct calculator *c, struct quantity x, int op, 
 					 .unit = MAX(x.unit, y.unit)};
 	if (x.is_date || y.is_date)
 		return op == '+' && y.is_date ? move_date(c, y, op, x) : move_date(c, x, op, y);
-	if (is_sum && (adds_percent_to(x, y) || adds_percent_to(y, x)))
-		return PROBLEM(c, "a percentage cannot be added to an amount; multiply, as in "
-				  "price * (1 + 19%%)");
+	if (is_sum && (adds_percent_to(c, x, y) || adds_percent_to(c, y, x)))
+		return PROBLEM(
+			c, "a percentage can be added only to another, as in rate + 2%%, or to 1, "
+			   "as in price * (1 + rate)");
 	if (y.is_money && (op == '*' ? x.is_money : op == '/' && !x.is_money))
 		return PROBLEM(c, "money can be multiplied only by a number, and only money can be "
 				  "divided by money");
@@ -223,9 +230,11 @@ static bool reject_operand(const struct formula_scope *scope, struct str text, s
 		       STR_ARG(text));
 }
 
-static const char *find_mismatch(const struct computation *d, enum variable_type type,
+static const char *find_mismatch(const struct computation *d, const struct value_spec *spec,
 				 struct quantity result, struct str step)
 {
+	const enum variable_type type = spec->type;
+
 	if (result.unit)
 		return "a period can only be added to a date; remove its unit";
 	if (result.is_date != (type == VARIABLE_DATE))
@@ -233,6 +242,13 @@ static const char *find_mismatch(const struct computation *d, enum variable_type
 				      : "the result is not a date; start from one, such as today";
 	if (result.is_money && type != VARIABLE_MONEY)
 		return "the result is money; set type: money";
+	if (type == VARIABLE_MONEY && !result.is_money && !spec->currency.p &&
+	    !spec->currency_from.p)
+		return "the result has no currency; add a code (currency: EUR), or the variable "
+		       "that has one (currency_from: NAME)";
+	if (type == VARIABLE_PERCENT && (d->adds_one || !(d->has_percent || d->divides)))
+		return "the number 1 would count as 100%; use a percent sign, as in rate + 1% or "
+		       "points * 1%";
 	if (d->has_hundred && (d->has_percent || type == VARIABLE_PERCENT))
 		return "a percentage is already a fraction, so 19% is 0.19; remove the 100, or "
 		       "write 100.0 if it is not there to convert one";
@@ -280,7 +296,7 @@ bool formula_compute(struct arena *a, const struct formula_scope *scope,
 	step = step.p ? str_trim(step) : step;
 
 	const struct evaluation e = formula_evaluate_declared(&c, sum);
-	const char *mismatch = find_mismatch(&d, spec->type, e.result, step);
+	const char *mismatch = find_mismatch(&d, spec, e.result, step);
 
 	*out = (struct formula_result){.currency = d.currency, .is_used = d.is_used};
 	if (e.fault == FAULT_OPERAND)
