@@ -134,7 +134,7 @@ begin
 		array['no_text', 'An edit needs `text`, not blank, and no `fields`.']
 	when d.verdict = 'edit' and d.body is null then
 		array['no_text',
-			format('An edit needs `fields` with %s, none blank, and no `text`.',
+			format('An edit needs `fields` with a value for %s, and no `text`.',
 			array_to_string(field_names, ', '))]
 	when d.verdict = 'approve' and reviewed.body is null then
 		array['no_text',

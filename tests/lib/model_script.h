@@ -299,9 +299,10 @@ static char *with_values_of(const char *line, char *text)
  * the values that the prompt requires. Consumes @text. */
 static char *with_required(const struct sim_job *c, char *text)
 {
-	if (strstr(c->prompt, "\nplan: ") || strstr(c->prompt, "\nscenario: "))
+	if (strstr(c->prompt, "\nscenario: ") ||
+	    (strstr(c->prompt, "\nplan: ") && c->scenario == MISSING))
 		return text;
-	for (const char *p = c->prompt; (p = strstr(p, "\n- Must contain: ")); p++)
+	for (const char *p = c->prompt; (p = strstr(p, " Must contain: ")); p++)
 		text = with_values_of(p + 1, text);
 	return text;
 }

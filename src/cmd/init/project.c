@@ -132,7 +132,10 @@ static const char *explain_choice(const struct init *init, const struct model *c
 	if (key->kind != KEY_ENV)
 		return "";
 	if (!has_key(settings, chosen))
-		return arena_printf(init->a, "No API key is set. The models need: export %s=...\n",
+		return arena_printf(init->a,
+				    "No API key is set. The models need: export %s=...\n"
+				    "Without one, use `draftmill try --dry-run` or "
+				    "`draftmill local --simulate`.\n",
 				    key->word[0])
 			.p;
 	for (int i = 0; i < settings->n_model; i++)
