@@ -65,6 +65,9 @@ bool edit_span_has_issue(const struct edit_span *, const struct issue *);
 /* Whether the edits of other spans may settle all issues of this one. */
 bool edit_span_is_optional(const struct refinement *, const struct edit_span *);
 
+/* Whether the issue quotes some of the bytes at @place, in its span or in any of its matches. */
+bool issue_quotes(const struct issue *, struct span place);
+
 /* Whether both issues have the same ambiguous snippet, and so the same optional spans. */
 bool refinement_shares_spans(const struct issue *, const struct issue *);
 

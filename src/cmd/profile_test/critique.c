@@ -7,6 +7,7 @@
 #include "profile_test.h"
 
 #include "check/text/excerpt.h"
+#include "loop/refinement.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -34,14 +35,6 @@ static bool mentions(struct str remark, struct str words, struct str passage)
 	return false;
 }
 
-static bool quotes(const struct issue *issue, struct span place)
-{
-	for (int i = 0; i < issue->n_match; i++)
-		if (span_overlap(issue->match[i], place).n)
-			return true;
-	return issue->at >= 0 && span_overlap((struct span){issue->at, issue->n}, place).n;
-}
-
 static struct span widen(struct str text, struct span span, int64_t n)
 {
 	return span_between(MAX(span.at - n, 0), MIN(span_end(span) + n, (int64_t)text.n));
@@ -63,7 +56,7 @@ static bool points_at_change(const struct issue *issue, const struct critic_test
 	const bool has_quote = (issue->at >= 0 || issue->n_match) &&
 			       issue->n <= MAX(sentences.n, (int64_t)text.n / 2);
 
-	if (has_quote ? quotes(issue, is_omitted ? sentences : near) : !copy->is_generated)
+	if (has_quote ? issue_quotes(issue, is_omitted ? sentences : near) : !copy->is_generated)
 		return true;
 	if (issue_is_unanchored(issue) && mentions(issue->snippet, words, passage))
 		return true;

@@ -53,6 +53,14 @@ static void flag_quote(const struct draft *draft, int i, const struct issue *iss
 	add_flag(all, (struct flagged){span, quote, issue, i});
 }
 
+bool issue_quotes(const struct issue *issue, struct span place)
+{
+	for (int i = 0; i < issue->n_match; i++)
+		if (span_overlap(issue->match[i], place).n > 0)
+			return true;
+	return issue->at >= 0 && span_overlap((struct span){issue->at, issue->n}, place).n > 0;
+}
+
 bool refinement_shares_spans(const struct issue *a, const struct issue *b)
 {
 	return a->n_match > 0 && b->n_match > 0 && str_eq(a->snippet, b->snippet);

@@ -53,15 +53,6 @@ static bool read_accounts(struct arena *a, const struct json *array,
 	return true;
 }
 
-/* Whether an issue quotes some of the bytes at @use, in any of its matches. */
-static bool quotes(const struct issue *issue, struct span use)
-{
-	for (int i = 0; i < issue->n_match; i++)
-		if (span_overlap(issue->match[i], use).n > 0)
-			return true;
-	return span_overlap((struct span){issue->at, issue->n}, use).n > 0;
-}
-
 /* Gives a listed issue the severity and, once, the derivation. Its span grows to cover @use. */
 static void merge_issue(struct arena *a, struct str draft, struct issue *listed, struct span use,
 			struct str derivation)
@@ -89,7 +80,7 @@ static struct issue *find_listed(struct issue *listed, int n, struct str draft, 
 		const struct str words = issue->snippet.p ? issue->snippet : issue->suggestion;
 		const bool has_place = issue->at >= 0 || issue->n_match > 0;
 
-		if (has_place ? quotes(issue, use)
+		if (has_place ? issue_quotes(issue, use)
 			      : anchor_has_words(str_cut(words, SEARCHED_BYTES_MAX),
 						 span_text(draft, use)))
 			return issue;
@@ -109,7 +100,7 @@ static void raise_issues(struct arena *a, const struct draft *draft, struct crit
 	critique->issue = issue;
 	for (const struct draft_figure *f = first; f < end; f++)
 		for (int i = 0; i < n_listed; i++)
-			is_quoted[f->no] |= quotes(&issue[i], f->span);
+			is_quoted[f->no] |= issue_quotes(&issue[i], f->span);
 	for (const struct draft_figure *f = first; f < end && critique->n_issue < FLAGS_MAX; f++) {
 		if (!f->no || critique->account[f->no - 1].supported)
 			continue;
