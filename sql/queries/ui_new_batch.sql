@@ -22,11 +22,13 @@ with recursive candidate (n, name) as (
 select to_json(name) from candidate order by n desc limit 1;
 
 -- name: ui_new_batch_profile
--- The profile of batch $1, even if its jobs are still in Kafka.
+-- The profile of batch $1, even if its jobs are still in Kafka. Null means the last one submitted.
 select json_build_object('name', coalesce(
-	(select profile from draftmill.job where batch = $1 order by batch, job_no limit 1),
+	(select profile from draftmill.job where batch = wanted order by batch, job_no limit 1),
 	(select name from draftmill.v_expected_job join draftmill.profile using (profile_sha)
-		where batch = $1 limit 1)));
+		where batch = wanted limit 1)))
+from coalesce($1::text, (select batch from draftmill.submission where batch <> ''
+	order by submission_no desc limit 1)) as wanted;
 
 -- name: ui_evaluate_lock
 -- Locks the user $1. Returns the time from which an equal evaluation counts as a repetition.

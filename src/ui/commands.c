@@ -50,7 +50,8 @@ void request_put_profiles(struct ui_request *req, const char *chosen, const stru
 		request_put_json(req, "mean_usd", json_get(costs, profile->name.p));
 		json_put_usd(&req->data, "limit_usd", profile->limits.max_cost_micro_usd);
 		json_put_bool(&req->data, "is_first", !previous);
-		json_put_bool(&req->data, "is_chosen", chosen ? str_is(name, chosen) : !previous);
+		json_put_bool(&req->data, "is_chosen",
+			      chosen ? str_is(name, chosen) : !profiles_at(profiles, 1));
 		json_close(&req->data, '}');
 		previous = profile;
 	}

@@ -15,7 +15,7 @@
 struct profiles *request_profiles(struct ui_request *, const char *name, const char **error);
 
 /* Adds `profiles`, the valid ones as [{name, version, task, mean_usd, limit_usd, is_first,
- * is_chosen}]. `is_chosen` marks the one named @chosen, or the first if that is NULL.
+ * is_chosen}]. `is_chosen` marks the one named @chosen, or the only one if that is NULL.
  * @costs maps names to `mean_usd`, and may be NULL. */
 void request_put_profiles(struct ui_request *, const char *chosen, const struct json *costs);
 

@@ -75,7 +75,7 @@ static const char *filter_value(struct ui_request *req, const char *name)
 	return NULL;
 }
 
-static struct filter filter_of(struct ui_request *req)
+static struct filter read_filter(struct ui_request *req)
 {
 	struct filter filter = {
 		.batch = content_clean_batch(req->a, str_c(filter_value(req, "batch"))).p};
@@ -89,23 +89,6 @@ static struct filter filter_of(struct ui_request *req)
 		filter.languages = arena_printf(req->a, "{%s}", language.p).p;
 	}
 	return filter;
-}
-
-void queue_remember_filter(struct ui_request *req)
-{
-	const struct filter filter = filter_of(req);
-	struct buf cookie = BUF(COOKIE_BYTES_MAX);
-
-	buf_puts(&cookie, FILTER_COOKIE "=language.");
-	buf_hex(&cookie, (const uint8_t *)filter.language, str_c(filter.language).n);
-	buf_puts(&cookie, ".batch.");
-	buf_hex(&cookie, (const uint8_t *)filter.batch, str_c(filter.batch).n);
-	buf_puts(&cookie, ".reason.");
-	buf_hex(&cookie, (const uint8_t *)filter.reason, str_c(filter.reason).n);
-	buf_puts(&cookie, "; Path=/; Max-Age=31536000; HttpOnly; SameSite=Lax");
-	if (has_filter_fields(req) && !cookie.full)
-		req->exchange->cookie = arena_str(req->a, buf_view(&cookie)).p;
-	buf_release(&cookie);
 }
 
 static bool has_reason(const struct json *group, const char *wanted)
@@ -157,6 +140,34 @@ static const struct json *load_counts(struct ui_request *req)
 		json_print(req->counts, &shared->json);
 	pthread_mutex_unlock(&shared->lock);
 	return req->counts;
+}
+
+/* A filter from the cookie is ignored while it matches no open review, because its batch or its
+ * language may be long finished. */
+static struct filter filter_of(struct ui_request *req)
+{
+	const struct filter filter = read_filter(req);
+
+	if (has_filter_fields(req) || !(filter.language || filter.batch || filter.reason))
+		return filter;
+	return sum_counts(load_counts(req), filter).n_open > 0 ? filter : NO_FILTER;
+}
+
+void queue_remember_filter(struct ui_request *req)
+{
+	const struct filter filter = filter_of(req);
+	struct buf cookie = BUF(COOKIE_BYTES_MAX);
+
+	buf_puts(&cookie, FILTER_COOKIE "=language.");
+	buf_hex(&cookie, (const uint8_t *)filter.language, str_c(filter.language).n);
+	buf_puts(&cookie, ".batch.");
+	buf_hex(&cookie, (const uint8_t *)filter.batch, str_c(filter.batch).n);
+	buf_puts(&cookie, ".reason.");
+	buf_hex(&cookie, (const uint8_t *)filter.reason, str_c(filter.reason).n);
+	buf_puts(&cookie, "; Path=/; Max-Age=31536000; HttpOnly; SameSite=Lax");
+	if (has_filter_fields(req) && !cookie.full)
+		req->exchange->cookie = arena_str(req->a, buf_view(&cookie)).p;
+	buf_release(&cookie);
 }
 
 int64_t queue_waiting(struct ui_request *req)

@@ -2,7 +2,8 @@
  * ui/queue.h - the queue of open reviews, as seen by one reviewer.
  *
  * The request's fields `language`, `batch` and `reason` filter the queue. If it has none, the
- * filter is the one that was last stored in a cookie. Job numbers are strings of digits.
+ * filter is the one that was last stored in a cookie, provided that an open review matches it. Job
+ * numbers are strings of digits.
  */
 #ifndef UI_QUEUE_H
 #define UI_QUEUE_H

@@ -13,6 +13,7 @@
 struct upload {
 	const char *id;
 	const char *file_name, *profile, *batch;
+	bool is_refused;	  /* it has no preview, and waits for another profile or name */
 	bool is_correction;	  /* the user was told that the batch exists */
 	bool again, is_complete;  /* the options of `submit` that the preview has */
 	int n_previews;		  /* so that a form can say which one it has shown */

@@ -222,6 +222,10 @@ def test_all_languages_are_shown_until_a_filter_is_chosen_and_remembered(stack, 
         assert page.job_no == german and "1 of 1" in page.text and "filter on" in page.html
     assert "filter on" not in ana.get("/review?language=&batch=", cookie).html
     golden(without_numbers(ana.get("/review?language=fr").text_of(".lead")))
+    for finished in ("language=fr", "batch=last-month", "reason=timeout"):
+        stale = {"Cookie": ana.get(f"/review?{finished}").headers["Set-Cookie"].split(";")[0]}
+        for page in (ana.get("/review", stale), ana.get(f"/review/{german}", stale)):
+            assert page.job_no and "filter on" not in page.html
     for junk in ("", "batch", "batch.f", "batch.ff", "batch.00", "language.7d", "." * 999):
         page = ana.get("/review", {"Cookie": f"draftmill_review={junk}"})
         assert page.status == 200 and "filter on" not in page.html

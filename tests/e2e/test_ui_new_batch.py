@@ -210,6 +210,23 @@ def test_a_bad_file_stays_on_step_1(olga, content):
     assert 'value="kept"' in page.html and f'value="{PROFILE}" required checked' in page.html
 
 
+def test_a_refused_file_is_kept_and_its_profile_is_offered_next_time(ui, olga):
+    def choose(page, profile):
+        return olga.upload(b"", "", upload=page.form["upload"], profile=profile)
+
+    refused = olga.upload(rows("kept", 1), "kept.csv", profile="customer-letter")
+    assert refused.status == 422 and "kept.csv" in refused.text_of("#kept")
+    early = olga.post("/new-batch/start", refused, budget="1")
+    assert "kept.csv" in olga.follow(early).text_of("#kept")
+    assert not ui.person("omar").get(early.headers["Location"]).texts_of("#kept")
+
+    page = olga.follow(choose(refused, PROFILE))
+    assert row_counts(page) == dict(new=1) and "Preview kept" in page.text
+    assert olga.post("/new-batch/start", page, budget="1").status == 303
+    assert "expired" in alert(choose(refused, PROFILE))
+    assert f'value="{PROFILE}" required checked' in olga.get("/new-batch").html
+
+
 def test_files_from_spreadsheets_and_the_sample_file_are_read(olga):
     for content in (
         rows("x", 1).replace(",", ";"),

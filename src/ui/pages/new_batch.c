@@ -1,6 +1,9 @@
 /*
  * ui/pages/new_batch.c - step 1 of an upload: receives an export, and has `submit` preview it.
  * If the user names a batch that exists, the file corrects that batch.
+ *
+ * A file that can be read is kept even if it is refused, because the profile or the name may be at
+ * fault. The form then names it in the field `upload`, and needs no new file.
  */
 #include "new_batch.h"
 
@@ -59,6 +62,12 @@ void new_batch_put_corrections(struct ui_request *req, const char *name)
 	request_put(req, "corrections", new_batch_free_name(req, wanted.p));
 }
 
+/* Returns the profile of @batch, or of the latest submission if that is NULL. May return NULL. */
+static const char *default_profile(struct ui_request *req, const char *batch)
+{
+	return member_str(request_query(req, SQL(ui_new_batch_profile), batch), "name").p;
+}
+
 void new_batch_form(struct ui_request *req, int status, const char *error)
 {
 	const char *name = request_batch(req, "name"), *profile = request_field(req, "profile");
@@ -66,8 +75,8 @@ void new_batch_form(struct ui_request *req, int status, const char *error)
 	const char *refusal = name ? new_batch_refusal(req, name, batch) : NULL;
 	const bool is_correction = batch && !refusal;
 
-	if (batch && !profile)
-		profile = member_str(request_query(req, SQL(ui_new_batch_profile), name), "name").p;
+	if (!profile)
+		profile = default_profile(req, batch ? name : NULL);
 	request_put(req, "error", error);
 	request_put(req, "refusal", refusal);
 	if (str_is(member_str(batch, "hold"), "released") && !new_batch_refusal(req, name, NULL))
@@ -86,8 +95,30 @@ void new_batch_form(struct ui_request *req, int status, const char *error)
 				   : tr(req, "New batch", NULL));
 }
 
+/* Like uploads_borrow(), but not for an upload whose batch has started, because it has no file. */
+static bool borrow_file(struct ui_request *req, struct upload *upload)
+{
+	if (!uploads_borrow(req, upload))
+		return false;
+	if (upload->fd < 0)
+		uploads_return(req, NULL);
+	return upload->fd >= 0;
+}
+
+static void put_kept_file(struct ui_request *req, const struct upload *upload)
+{
+	request_put(req, "upload", upload->id);
+	request_put(req, "file_name", upload->file_name);
+}
+
 static void show_form(struct ui_request *req)
 {
+	struct upload upload;
+
+	if (borrow_file(req, &upload)) {
+		uploads_return(req, NULL);
+		put_kept_file(req, &upload);
+	}
 	new_batch_form(req, HTTP_OK, NULL);
 }
 
@@ -227,12 +258,17 @@ static bool is_batch_name(struct str name)
 
 /* ---- the upload ---- */
 
-/* These two return a sentence, or NULL if nothing is wrong. */
-static const char *check_form(struct ui_request *req, const struct upload *upload, struct str name)
+/* Makes an upload of the request's file. Returns NULL, or a sentence if no profile can read it. */
+static const char *take_file(struct ui_request *req, struct upload *upload)
 {
-	const char *error = NULL;
+	const char *path = request_field(req, "file");
+	const struct str base = base_name(str_c(path ? path : ""));
 	struct err err;
 
+	*upload = (struct upload){.file_name = arena_str(req->a, str_cut(base, NAME_BYTES_MAX)).p,
+				  .fd = req->exchange->file.fd};
+	if (!path && request_field(req, "upload"))
+		return tr(req, "This upload has expired. Choose the file again.", NULL);
 	if (req->exchange->file.n == 0)
 		return tr(req, "Choose a file that is not empty.", NULL);
 	if (req->exchange->file.n <= HTTP_FILE_BYTES_MAX && decompress(upload->fd, &err) != ST_OK)
@@ -242,6 +278,14 @@ static const char *check_form(struct ui_request *req, const struct upload *uploa
 		return tr(req, "The file has more than {size} MiB or {n} lines. Split it.", "size",
 			  format_count(req, HTTP_FILE_BYTES_MAX >> 20), "n",
 			  format_count(req, LINES_MAX), NULL);
+	return NULL;
+}
+
+/* These two return a sentence, or NULL if nothing is wrong. */
+static const char *check_form(struct ui_request *req, const struct upload *upload, struct str name)
+{
+	const char *error = NULL;
+
 	if (!is_batch_name(name))
 		return tr(req, "Enter a short batch name that does not begin with “eval:”.", NULL);
 	profiles_free(request_profiles(req, upload->profile, &error));
@@ -267,35 +311,51 @@ static const char *check_preview(struct ui_request *req, const struct upload *up
 	return NULL;
 }
 
-static void receive(struct ui_request *req)
+/* Previews the file with the form's profile and name, and returns whether it is accepted. If not,
+ * *error is a sentence, or NULL if the batch takes no files, which the form itself explains. */
+static bool preview_file(struct ui_request *req, struct upload *upload, const char **error)
 {
-	const char *file_name = request_field(req, "file"),
-		   *profile = request_field(req, "profile");
+	const char *profile = request_field(req, "profile");
 	const char *typed_name = request_batch(req, "name");
-	const struct str base = base_name(str_c(file_name ? file_name : ""));
-	struct upload upload = {.file_name = arena_str(req->a, str_cut(base, NAME_BYTES_MAX)).p,
-				.profile = profile ? profile : "",
-				.fd = req->exchange->file.fd};
 	const struct str name = content_clean_batch(
-		req->a, typed_name ? str_c(typed_name) : stem_of(str_c(upload.file_name)));
-	const char *error = check_form(req, &upload, name);
+		req->a, typed_name ? str_c(typed_name) : stem_of(str_c(upload->file_name)));
+
+	upload->profile = profile ? profile : "";
+	upload->again = upload->is_complete = false;
+	*error = check_form(req, upload, name);
 	const struct json *batch = typed_name ? request_query(req, SQL(ui_batch), name.p) : NULL;
 
-	if (error || req->failed || (typed_name && new_batch_refusal(req, name.p, batch))) {
-		new_batch_form(req, HTTP_UNPROCESSABLE, error);
-		return;
-	}
-	upload.is_correction = batch != NULL;
-	upload.batch = typed_name ? name.p : new_batch_free_name(req, name.p);
-	error = new_batch_preview(req, &upload);
-	if (!error)
-		error = check_preview(req, &upload, request_parse(req, upload.counts));
+	if (*error || req->failed || (typed_name && new_batch_refusal(req, name.p, batch)))
+		return false;
+	upload->is_correction = batch != NULL;
+	upload->batch = typed_name ? name.p : new_batch_free_name(req, name.p);
+	*error = new_batch_preview(req, upload);
+	if (!*error)
+		*error = check_preview(req, upload, request_parse(req, upload->counts));
+	return !*error;
+}
+
+static void receive(struct ui_request *req)
+{
+	struct upload upload;
+	const bool is_kept = !request_field(req, "file") && borrow_file(req, &upload);
+	const char *error = is_kept ? NULL : take_file(req, &upload);
+
 	if (error) {
 		new_batch_form(req, HTTP_UNPROCESSABLE, error);
 		return;
 	}
-	request_redirect(
-		req, request_link(req, "/new-batch/preview", "upload", uploads_add(req, &upload)));
+	upload.is_refused = !preview_file(req, &upload, &error);
+	if (is_kept)
+		uploads_return(req, &upload);
+	else
+		upload.id = uploads_add(req, &upload);
+	if (upload.is_refused) {
+		put_kept_file(req, &upload);
+		new_batch_form(req, HTTP_UNPROCESSABLE, error);
+		return;
+	}
+	request_redirect(req, request_link(req, "/new-batch/preview", "upload", upload.id));
 }
 
 /* ---- the sample file ---- */

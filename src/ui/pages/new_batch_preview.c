@@ -53,10 +53,13 @@ static bool borrow(struct ui_request *req, struct upload *upload)
 			       tr(req, "This upload has expired. Choose the file again.", NULL));
 		return false;
 	}
-	if (upload->fd >= 0)
+	if (upload->fd >= 0 && !upload->is_refused)
 		return true;
 	uploads_return(req, NULL);
-	redirect_to_result(req, upload);
+	if (upload->is_refused)
+		request_redirect(req, request_link(req, "/new-batch", "upload", upload->id));
+	else
+		redirect_to_result(req, upload);
 	return false;
 }
 
