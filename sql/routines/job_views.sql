@@ -103,21 +103,44 @@ create or replace function contact_words(names text) returns text[] language sql
 		' \1 ', 'g'), ' '), '')
 $$;
 
--- The jobs that have this id or data subject, or all these words in their `name` and `email`
--- variables, because a first and a last name may be two. Only the words ignore case. With less
--- memory, it would split every name again for a common word.
+-- The same without accents, so that García has the word GARCIA. It must match the index
+-- job_unaccented_words. Letters such as Ø have no decomposition, so they are listed.
+create or replace function unaccented_words(names text) returns text[] language sql immutable as $$
+	select array_remove(string_to_array(regexp_replace(
+		replace(replace(translate(normalize(regexp_replace(
+			upper(lower(normalize(names, nfkd) collate "und-x-icu")) collate "C",
+			'[\u0300-\u036f]', '', 'g')), 'ØŁĐÐĦ', 'OLDDH'), 'Æ', 'AE'), 'Œ', 'OE'),
+		'([^\s@]+@\S+|[\u3400-\u9fff])|[-\s.,;:/&()"''`\u02bc\u2010-\u201f\u3001\u30fb]',
+		' \1 ', 'g'), ' '), '')
+$$;
+
+-- The parts of an id that mapper_id() has joined from several columns, without its escapes. It must
+-- match the index job_id_parts.
+create or replace function id_parts(id text) returns text[] language sql immutable as
+$$ select string_to_array(replace(id, '\', ''), ':') $$;
+
+-- The jobs that have this id, part of an id or data subject, or all these words in their `name` and
+-- `email` variables, because a first and a last name may be two. Only the words ignore case and
+-- accents. With less memory, it would split every name again for a common word.
 create or replace function jobs_named(name text) returns setof bigint language plpgsql stable strict
 rows 10 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
 set work_mem = '32MB' as $$
 declare
-	words constant text[] collate "C" := contact_words(name);
+	narrow constant text := normalize(name, nfkc); -- a Japanese keyboard types wide digits
+	words constant text[] collate "C" := unaccented_words(name);
 	han_runs constant text[] := array(
 		select '%' || run[1] || '%' from regexp_matches(name, '[\u3400-\u9fff]+', 'g') run);
 begin
-	return query select job_no from job where id = name
-	union select job_no from job_key where data_subject = name
+	return query select job_no from job where id in (name, narrow)
+	union select job_no from job_key where data_subject in (name, narrow)
 	union select job_no from job
-	where contacts is not null and words <> '{}' and contact_words(contacts) @> words
+	where strpos(id, ':') > 0 and id_parts(narrow) <> '{}'
+		and (id_parts(id) @> id_parts(name) or id_parts(id) @> id_parts(narrow))
+		and strpos(normalize(replace(id, '\', ''), nfkc), replace(narrow, '\', '')) > 0
+	union select job_no from job
+	where words <> '{}' and (contacts is not null and contact_words(contacts) @> words
+			or contacts collate "C" ~ '[\u00a8-\u1fff]'
+				and unaccented_words(contacts) @> words)
 		and translate(contacts, U&' \3000\000A', '') like all(han_runs);
 end $$;
 
@@ -279,7 +302,8 @@ comment on column v_trail.stop_reason is 'Why the job ended. Null while it is ru
 
 -- ---- privileges ----
 
-grant execute on routine event_may_have_batch, failed_checks, job_issues, contact_words, jobs_named
+grant execute on routine event_may_have_batch, failed_checks, job_issues, contact_words,
+	unaccented_words, id_parts, jobs_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -25,8 +25,9 @@ begin
 	end loop;
 	for index_name in select indexrelid from pg_index
 		where indrelid = of_table and indkey[0] = 0 and exists (
-			select from draftmill.personal_columns(of_table) c
-			where strpos(pg_get_expr(indexprs, indrelid), c) > 0)
+			select from (select draftmill.personal_columns(of_table)
+				union select 'id') private (c)
+			where pg_get_expr(indexprs, indrelid) ~ format('\m%s\M', c))
 	loop
 		execute format('alter index %s alter 1 set statistics 0', index_name);
 	end loop;

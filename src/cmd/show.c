@@ -81,7 +81,7 @@ const struct command show_command = {
 	.operands = "expected one job id or number",
 	.run = run,
 	.notes = "JOB is the id or number of a job or a dead letter, or a job's data subject, or\n"
-		 "its email address, or any word of a name in it. Several matches are listed\n"
-		 "with their batch, date and state, up to the newest 100.\n"
+		 "its email address, one column of its id, or any word of a name in it. Several\n"
+		 "matches are listed with their batch, date and state, up to the newest 100.\n"
 		 "A warning is printed if the job's audit trail fails verification.",
 };

@@ -10,6 +10,7 @@ import urllib.parse
 
 import pytest
 from golden import golden, without_numbers
+from jobs import job as any_job, send
 from planted import end_reviews, plant
 from reviews import wait_settled
 from stack import Stack, own_config, wait_until
@@ -132,6 +133,9 @@ def people(stack, numbers):
         ("山田太郎",),
         ("田山 花子",),
         ("Οδυσσέας İnce",),
+        ("José García",),
+        ("Jose Garcia",),
+        ("Łukasz Kjærgaard", "Nguye\u0302\u0303n Đức"),
     ]
     jobs = [job(name, manager=manager and manager[0]) for name, *manager in names]
     for one in jobs:
@@ -157,6 +161,11 @@ def people(stack, numbers):
         ("田山花子", [5]),
         ("ΟΔΥΣΣΈΑΣ", [6]),
         ("ince", [6]),
+        ("ΟΔΥΣΣΕΑΣ", [6]),
+        ("jurgen weiß", [2]),
+        ("Garcia", [7, 8]),
+        ("José Garci\u0301a", [7, 8]),
+        ("lukasz kjaergaard nguyen duc", [9]),
         ("arch", []),
         ("Tom Müller", [2]),
         ("Archer Müller", []),
@@ -169,17 +178,46 @@ def test_any_whole_word_of_a_name_finds_its_jobs(olga, people, text, expected):
     assert sorted(find(olga, q=text)) == sorted(people[i] for i in expected)
 
 
-def test_the_search_can_use_the_index_of_words(stack):
-    """The migration and contact_words() each have a copy of the expression."""
+def test_each_column_of_an_id_finds_its_jobs(stack, olga, numbers):
+    ids = ["P-17:2027-01-15", "P-18:2027-01-15", r"A\:1:P-17"]
+    send(stack, *(any_job(id, batch="parts") for id in ids))
+    stored = "SELECT job_no FROM draftmill.job WHERE batch = 'parts' ORDER BY id COLLATE \"C\""
+    wait_until(lambda: len(stack.sql(stored)) == len(ids))
+    escaped, first, second = (number for number, in stack.sql(stored))
+    for text, expected in (
+        ("P-17", {first, escaped}),
+        ("Ｐ－１８", {second}),
+        ("2027-01-15", {first, second}),
+        ("A:1", {escaped}),
+        ("P-1", set()),
+        ("2027-01-15:P-17", set()),
+    ):
+        assert set(find(olga, q=text)) == expected, text
+    assert (
+        int(json.loads(stack.draftmill("show", "--json", "P-18").stdout)["job"]["job_no"]) == second
+    )
+    wait_settled(stack)
+
+
+@pytest.mark.parametrize(
+    "condition",
+    [
+        'contacts IS NOT NULL AND contact_words(contacts) COLLATE "C"',
+        r"""contacts COLLATE "C" ~ '[\u00a8-\u1fff]' AND unaccented_words(contacts) COLLATE "C" """,
+        "strpos(id, ':') > 0 AND id_parts(id)",
+    ],
+)
+def test_the_search_can_use_its_indexes(stack, condition):
+    """A migration and a function each have a copy of the expression."""
     plan = stack.sql(
-        "SET enable_seqscan = off; EXPLAIN SELECT FROM draftmill.job WHERE contacts IS NOT NULL AND"
-        " draftmill.contact_words(contacts) @> draftmill.contact_words('Tom') COLLATE \"C\""
+        "SET search_path = draftmill; SET enable_seqscan = off;"
+        f" EXPLAIN SELECT FROM job WHERE {condition} @> '{{TOM}}'"
     )
     assert any("Index Cond" in line and "TOM" in line for line, in plan), plan
 
 
 def test_show_prefers_a_whole_name_to_a_word(stack, people):
-    for text, number in (("archer", people[1]), ("müller", people[2])):
+    for text, number in (("archer", people[1]), ("muller", people[2])):
         assert (
             int(json.loads(stack.draftmill("show", "--json", text).stdout)["job"]["job_no"])
             == number
