@@ -163,7 +163,7 @@ begin
 		union all
 		select 'output', -n from rollups('withdrawal', of_batch, null) -- of dropped months
 		union all
-		select 'held', n_on_hold -- the rows of v_counted_hold
+		select 'held', n_on_hold
 		union all
 		select 'review', count(*) from open_review
 		where state <> 'closing' and (of_batch is null or batch = of_batch)),

@@ -389,11 +389,7 @@ where not exists (select from replacement where job_no = w.job_no)
 	and not exists (select from cancellation where job_no = w.job_no)
 	and (reason <> 'defect' or cancellation_reason(last_round(job_no)) is null);
 
--- The outputs of the same that are still on hold.
-create or replace view v_counted_hold as
-select batch, profile, day from output_queue q
-where day is not null and not exists (select from replacement where job_no = q.job_no)
-	and not exists (select from cancellation where job_no = q.job_no);
+drop view if exists v_counted_hold; -- until 0.3.0
 
 -- Those of these jobs that were replaced or have a cancellation. A join would either look up each
 -- job, or read all that were ever replaced. This reads one range for each millisecond in which the
@@ -512,7 +508,7 @@ grant select on v_batch
 grant execute on routine spending_purposes, counted_writer_of
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_daily_cost to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_running, v_cancellation, v_unstored_job, v_unfinished_job, v_withdrawn_output,
-	v_counted_hold to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_running, v_cancellation, v_unstored_job, v_unfinished_job, v_withdrawn_output
+	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine dropped_jobs, withdrawals_around, withdrawn_outputs
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -114,21 +114,15 @@ def assert_batch(stack, olga, listed, revisions):
             r'href="/job\?no=(\d+)"', olga.get(f"/jobs?batch={batch}&status={state}").html
         )
         assert set(map(int, links)) == {no for no, its in stored if its == state}, state
-    return len(ends), states, cost
+    return len(ends)
 
 
 def assert_counts(stack, olga):
     revisions = recount.revisions(stack)
     totals = [assert_batch(stack, olga, one, revisions) for one in output_of(stack, "batch")]
     [(quality,)] = stack.sql("SELECT draftmill.ui_quality(null)", role="draftmill_reviewer")
-    if n_ended := sum(n for n, _, _ in totals):
-        states = sum((states for _, states, _ in totals), collections.Counter())
-        assert [quality["totals"][k] for k in ("n_jobs", "n_released", "n_held", "cost_usd")] == [
-            n_ended,
-            states["released"],
-            states["held"],
-            pytest.approx(sum(cost for _, _, cost in totals)),
-        ]
+    n_ended = sum(totals)
+    assert sum(reason["n"] for reason in quality["reasons"] or []) == n_ended
     assert not count(stack, "v_quality_alert")
     shown = dashboard.assert_links(olga)
     assert sum(n for query, n in shown.items() if query.endswith("passed=any")) == n_ended

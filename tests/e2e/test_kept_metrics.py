@@ -45,14 +45,14 @@ def quality(m):
 
 
 def everything(m):
-    """All that `report` and the page about quality show, except the age of reviews."""
+    """All that `report` and the page about quality show."""
     [(dashboard,)] = m.stack.sql("SELECT draftmill.ui_quality(null)", role="draftmill_reviewer")
     report = report_of(m)
     return (
         m.run("report", "--batch", m.name).stdout,
         {key: report[key] for key in (*TOTALS, "spent")},
         quality(m),
-        dashboard | {"open": dashboard["open"]["n"]},
+        dashboard,
     )
 
 
@@ -64,6 +64,25 @@ def roll_up(stack, anew=False):
 
 def listed(olga, query):
     return len(set(re.findall(r'href="/job\?no=(\d+)"', olga.get(f"/jobs?batch=a&{query}").html)))
+
+
+def test_approvals_that_a_rerun_carries_over_are_not_counted_again(stack):
+    m = Month(stack, "a")
+    m.send(letter("clean"), letter("approved", review=True))
+    m.work()
+    m.approve("approved")
+    m.work()
+    m.set_footer("Acme GmbH")
+    assert m.rerun()["unchanged"] == 2
+    m.work()
+    m.release()
+    text = m.run("report").stdout
+    assert re.search(r"2 jobs\s+Released +2\n", text) and "100.0% of 2 jobs" in text, text
+    assert [row["n_approved"] for row in report_of(m)["review_causes"]] == [1]
+    with WebUI(stack, operators=["olga"]) as ui:
+        quality, dashboard = (ui.person("olga").get(path) for path in ("/quality", "/dashboard"))
+    assert "100.0% of 2 jobs passed" in quality.text and "of 2 first drafts" in dashboard.text
+    assert quality.texts_of(".legend")[0] == "Passed without review 1 Passed, but high stakes 1"
 
 
 def test_a_rerun_changes_no_quality_metric(stack):

@@ -128,8 +128,7 @@ def test_quality_counts_only_what_a_model_wrote(stack):
 
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
-        stats = olga.get("/quality").text_of(".stats")
-        assert "2 more on hold" in stats and "pass rate" not in stats, stats
+        assert "no drafts to measure" in olga.get("/quality").text_of(".lead")
 
         m.send(noted("note"), noted("tone", "tone"))
         m.work()
@@ -140,9 +139,7 @@ def test_quality_counts_only_what_a_model_wrote(stack):
             assert report["passed"].items() >= dict(n_ended=2, n_passed=2, n_first=1).items()
             assert report["violations"]["n_jobs"] == report["worth"]["n_ended"] == 2
             assert stack.sql("SELECT n_jobs FROM draftmill.v_quality_alert_period") == [(2,)]
-            [(totals,)] = stack.sql("SELECT draftmill.ui_quality(null) -> 'totals'")
-            assert (totals["n_all"], totals["n_held"], totals["n_released"]) == (5, 4, 0)
-            assert totals["first_rate"] == 0.5
+            assert "100.0% of 2 jobs passed" in olga.get("/quality").text_of("#outcomes")
 
             page = olga.get("/batch?name=a")
             assert page.text_of("#kinds") == "3 with the standard text · 2 written by a model"

@@ -6,7 +6,6 @@ import datetime
 import json
 import math
 import pathlib
-import re
 
 import pytest
 import verify
@@ -363,4 +362,4 @@ def test_one_setting_disables_the_loop_but_keeps_results_ui_and_audit_trail(own_
     (cost,) = told["panels"]["cost"]
     assert cost["job_usd"] == cost["one_shot_usd"] > 0
     ana = WebUI(own_stack).person("ana")
-    assert re.search(r"50\.0% 1 \D+ 2 ", ana.get("/quality").text)
+    assert "50.0% of 2 jobs passed" in ana.get("/quality").text

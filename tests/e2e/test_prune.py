@@ -61,8 +61,8 @@ def totals(stack):
         for example in set(issue) - {"source", "name", "n_jobs", "n_reviews"}:
             del issue[example]
     days = stack.sql(
-        "SET search_path = draftmill; SELECT * FROM quality_days(NULL, current_date - 1) WHERE"
-        " n_jobs > 0"
+        "SET search_path = draftmill; SELECT * FROM quality_values(NULL, current_date - 1)"
+        " ORDER BY 1, 2"
     )
     return {**report, "days": days}
 

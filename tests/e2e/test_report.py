@@ -246,12 +246,9 @@ def test_the_answer_and_the_pass_rates_agree_with_the_tables(stack, reports, bat
 def test_the_quality_of_the_first_day_agrees_with_the_tables(stack):
     ((shown,),) = stack.sql("select draftmill.ui_quality(null)")
     jobs = finished_jobs(stack)
-    assert shown["totals"].items() >= dict(results(jobs), n_high_stakes=n_high_stakes(jobs)).items()
-    assert shown["totals"]["n_all_reviews"] == sum(one["outcome"] == "escalated" for one in jobs)
-    assert {row.pop("language"): row for row in shown["early"]["languages"]} == {
-        language: results([one for one in jobs if one["language"] == language])
-        for language in {one["language"] for one in jobs}
-    }
+    counts = dict(escalated=results(jobs)["n_review"], high_stakes=n_high_stakes(jobs))
+    assert shown["panels"]["outcomes"]["totals"].items() >= counts.items()
+    assert shown["panels"]["outcomes"]["n"] == len(jobs)
     assert_worth(json.loads(stack.draftmill("report", "--json").stdout)["worth"], jobs)
 
 

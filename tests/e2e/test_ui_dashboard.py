@@ -66,7 +66,8 @@ def test_the_dashboard_agrees_with_the_tables_and_with_report(planted):
         assert counts[f"since={day(29)}&passed={result}"] == worth[f"n_{result}"] > 0
     assert amounts(page.text_of("#caught")) == [worth["checking_usd"], worth["each_usd"]]
     rate = f"{100 * recount.results(recent)['n_first'] / len(recent):.1f}%"
-    assert rate in page.text_of("#caught") and rate in planted.get("/quality").text_of(".stats")
+    assert rate in page.text_of("#caught")
+    assert f" of {len(recent)} jobs passed" in planted.get("/quality").text_of("#outcomes")
     assert f"({rate})" in stack.draftmill("report").stdout
 
     waiting = [one for one in jobs if one["outcome"] == "escalated" and not one["verdict"]]

@@ -536,11 +536,6 @@ def test_panels_and_alerts(own_stack):
     plant(stack, 400, days_ago=14)
     plant(stack, 400, days_ago=7)
     judge(stack, plant(stack, 400, price=1.4), wins=30, ties=9, losses=11)
-    stack.sql(
-        "SELECT draftmill.add_score(min(job_no), gen_random_uuid(), 'ana', 4, NULL) "
-        "FROM draftmill.sample_of('ana') JOIN draftmill.outcome o USING (job_no) "
-        "WHERE o.at > now() - interval '1 day'"
-    )
     with WebUI(stack) as ui:
         quality = ui.person("ana").get("/quality")
     golden(quality.text_of("h2"))

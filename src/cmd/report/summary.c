@@ -28,13 +28,10 @@ static void put_jobs(struct terminal *term, struct arena *a, const struct json *
 	terminal_style(term, TERMINAL_BOLD);
 	terminal_say(term, "{}{}: ", name, str_c(name.n < batch.n ? "..." : ""));
 	terminal_style(term, TERMINAL_PLAIN);
-	terminal_fill(term, report,
-		      "*{n_jobs,#job}*\n"
-		      "[  Released      {n_released,:11}]");
-	if (member_int(report, "n_released") > 0)
-		terminal_fill(term, report, "[  ({n_reflect,} by self-review, mode reflect)]\n");
 	terminal_fill(
 		term, report,
+		"*{n_jobs,#job}*\n"
+		"[  Released      {n_released,:11}\n]"
 		"[  On hold       {n_held,:11}\n]"
 		"[  Needs review  {n_needs_review,:11}\n]"
 		"[  Rejected      {n_rejected,:11}\n]"
@@ -101,11 +98,12 @@ static void put_totals(struct terminal *term, const struct json *report)
 			term, json_get(report, "elapsed"),
 			"*Latency*        p50 {p50_ms~}, p95 {p95_ms~}, from intake to outcome\n");
 	}
-	if (member_int(json_get(report, "texts"), "n_standard") > 0)
-		terminal_fill(term, json_get(report, "texts"),
-			      "*Standard text*  {n_standard,#job}"
-			      "[; the rates below cover the {n_model,} that a model wrote]\n");
+	terminal_fill(term, json_get(report, "texts"),
+		      "[*Standard text*  {n_standard,#job}, which the rates leave out\n]");
 	put_pass_rates(term, json_get(report, "passed"));
+	terminal_fill(
+		term, report,
+		"[*Self-review*    {n_reflect,} passed in mode reflect, with no other critic\n]");
 	if (member_int(checks, "n_before") > 0 || member_int(checks, "n_after") > 0)
 		terminal_fill(term, checks,
 			      "*Failed checks*  {n_before,#draft} before the loop, "
@@ -177,7 +175,7 @@ static void put_review_causes(struct terminal *term, struct arena *a, const stru
 			row[i + 1].cell[c] =
 				terminal_filled(a, json_item(causes, i), counts[c - 1]);
 	}
-	report_heading(term, "Review decisions by cause");
+	report_heading(term, "Review decisions by cause, including earlier revisions");
 	report_grid(term, row, n + 1);
 }
 

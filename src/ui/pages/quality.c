@@ -1,5 +1,5 @@
 /*
- * ui/pages/quality.c - the loop's quality and the review queue over the last 30 days.
+ * ui/pages/quality.c - the alerts, and five panels about the loop over the last 30 days.
  *
  * The SQL function ui_quality() computes every number. A chart is an SVG element whose viewBox is
  * in the units of its data, so the template can draw the values as they are.
