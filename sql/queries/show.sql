@@ -15,7 +15,8 @@ with named as materialized (
 select json_build_object(
 'jobs', (select coalesce(json_agg(x order by job_no::bigint), '[]') from (
 	select j.job_no::text, source, id, revision, j.at, batch, outcome,
-		(select state from draftmill.v_job_state where job_no = j.job_no),
+		draftmill.exact_state(j.job_no) as state,
+		(select state from draftmill.v_job_state where job_no = j.job_no) as shown_state,
 		e.state as email_state, greatest(j.at, o.at, e.at,
 			(select at from draftmill.review_end where job_no = j.job_no),
 			(select ready_at from draftmill.release where job_no = j.job_no),
@@ -83,7 +84,8 @@ origins (name, origin_no, more) as (
 	from draftmill.v_approval where job_no = $1::bigint)
 select json_build_object(
 'status', (select row_to_json(x) from (
-	select (select state from draftmill.v_job_state where job_no = $1::bigint),
+	select draftmill.exact_state($1::bigint) as state,
+		(select state from draftmill.v_job_state where job_no = $1::bigint) as shown_state,
 		coalesce(p.at, w.at, r.ready_at, e.at, d.due_at, o.at, z.at) as at,
 		coalesce(d.reviewer, a.reviewer) as reviewer, coalesce(d.login, a.login) as login,
 		coalesce(d.verdict, a.verdict) as verdict, r.ready_at as released_at,

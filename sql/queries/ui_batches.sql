@@ -97,9 +97,7 @@ from (select min(place) as first, max(place) as last from page) bounds;
 -- name: ui_batch
 -- Returns no row if batch $1 is unknown. `changed_by` is who gave it its state.
 select to_json(x) from (
-	select *, n_held::float8 / nullif(n_jobs, 0) as held_share,
-		n_finished::float8 / nullif(n_jobs, 0) as finished_share,
-		spent_usd / nullif(n_written, 0) as job_usd,
+	select *, spent_usd / nullif(n_written, 0) as job_usd,
 		(select sum(total) / 1e6 from rollups('call', $1, null) where item = 'saved')
 			as saved_usd,
 		(select count(*) from open_review where batch = $1 and state = 'pending')
@@ -169,12 +167,11 @@ select json_agg(x) from (
 		union (select job_no from output_queue where batch = $1
 			order by batch, job_no limit 100)
 		union (select job_no from open_review where batch = $1 limit 100) order by 1) j,
-		lateral (select id, state, public_state from v_current_job
-			where job_no = j.job_no offset 0) s,
+		lateral (select id, state from v_current_job where job_no = j.job_no offset 0) s,
 		lateral (select customer from v_job_label where job_no = j.job_no offset 0) l,
 		shown_text(j.job_no), lacks_fixed_subject(j.job_no),
 		regexp_replace(left(body, 1000), '^#+ |^\|.*|\*\*|\\(?=\W)', '', 'gn') as plain
-	where public_state in ('held', 'released', 'needs_review')
+	where state in ('held', 'released', 'needs_review')
 	order by j.job_no limit 5) x;
 
 -- name: ui_batch_outcomes
@@ -221,10 +218,7 @@ endings (place, outcome, series, filter, n) as (
 	group by 1, 2, 3, 4
 	union all
 	select 4, 'needs_review', 's3', 'status=needs_review', count(*) from open_review
-	where batch = $1 and state = 'open'
-	union all
-	select 3, 'pending', 's4', 'status=needs_review', count(*) from open_review
-	where batch = $1 and state = 'pending'
+	where batch = $1 and state in ('open', 'pending')
 	union all
 	select 7, outcome, 's5', 'status=' || outcome, sum(n) from (
 		select case item when 'canceled' then item else 'failed' end as outcome, n

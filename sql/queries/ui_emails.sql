@@ -45,8 +45,8 @@ select to_json(x) from (
 
 -- name: ui_email_ended
 -- The state of job $1, if that keeps the email in its preview from being sent.
-select to_json(state) from v_job_state
-where job_no = $1 and state in ('replaced', 'superseded', 'canceled', 'rejected');
+select to_json(exact_state($1)) from v_job_state
+where job_no = $1 and state in ('replaced', 'canceled', 'rejected');
 
 -- name: ui_email_record_test_copy
 -- $1 is the job's number, $2 the address and $3 the operator. Returns no row if the job is erased.

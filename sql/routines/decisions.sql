@@ -85,7 +85,7 @@ $$;
 create or replace function failed_checks_message(checks text) returns text
 language sql immutable as $$
 	select 'These hard checks fail: ' || checks
-		|| '. Fix the text, or name them in `override` if they allow it.'
+		|| '. Fix the draft, or name them in `override` if they allow it.'
 $$;
 
 -- The next two functions return {reason, message} if decision @d must be refused, or else null.
@@ -138,14 +138,14 @@ begin
 			array_to_string(field_names, ', '))]
 	when d.verdict = 'approve' and reviewed.body is null then
 		array['no_text',
-			'The review has no text to approve. Write one with the verdict edit.']
+			'The review has no draft to approve. Write one with the verdict edit.']
 	when octet_length(d.body) > 2000000 or length(d.note) > 10000 then
 		array['invalid', 'A text may have 2,000,000 bytes, and a note 10,000 characters.']
 	when d.override !~ '^\[("([a-z0-9_-]{1,40}|confirmed:figures)",?)+\]$'
 		or length(d.override) > 10000 then
 		array['invalid', '`override` must be a list of names of checks.']
 	when forbidden is not null then array['override_forbidden',
-		format('These checks cannot be overridden: %s. The text must pass them.',
+		format('These checks cannot be overridden: %s. The draft must pass them.',
 			forbidden)]
 	when d.verdict = 'approve' and failed is not null then array['failed_check',
 		failed_checks_message(failed)]
@@ -153,7 +153,7 @@ begin
 		array['no_note', 'The verdict revise needs a note that says what to change.']
 	when d.verdict = 'revise' and (select count(*) from review_end where reason = 'revise'
 		and job_no = any(array(select rounds_of(array[d.job_no])))) >= 2 then
-		array['max_rounds', 'This text went back twice. Approve, edit or reject it.']
+		array['max_rounds', 'This job went back twice. Approve, edit or reject it.']
 	-- The new round is a job, and a job is limited to 1 MiB.
 	when d.verdict = 'revise' and octet_length(json_build_array(reviewed.body, d.note)::text)
 		+ (select octet_length(payload) from job where job_no = d.job_no) > 1040000 then
@@ -313,7 +313,7 @@ begin
 				'The edit has an amount, percentage or date that the job''s data '
 				'does not support. Correct it, or add `confirmed:figures` to '
 				'`override`.'
-			else 'The worker could not check or render the text. Its log says why.'
+			else 'The worker could not check or render the draft. Its log says why.'
 			end);
 	end if;
 	return decision_by_id(d.decision_id);

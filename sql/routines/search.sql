@@ -13,10 +13,8 @@
 --   email                            the state of the job's email in v_email_state, or `none`
 --   text                             words for text_matches(); it needs `batch`
 
--- The jobs of v_job_status; see states.sql. `status` is what the list is filtered by. It is the
--- public state, except that the kinds of `running` and of `failed` are told apart, because one of
--- them can hide the others. `reason` is always the stop reason, and `canceled_for` says what
--- became of a canceled job's row.
+-- The jobs of v_job_status; see states.sql. `status` equals `state`, and is cheaper to filter by.
+-- `reason` is always the stop reason, and `canceled_for` says what became of a canceled job's row.
 create or replace view v_job_list as
 select job_no, s.id, s.batch,
 	case when public_state in ('running', 'failed') then state else public_state end as status,

@@ -324,7 +324,7 @@ begin
 			message = 'a spot check cannot be extended after a defect, because '
 				'sampling until the bound passes would invalidate it; '
 				'a new one can be drawn once a rerun or a replacement has changed '
-				'a text';
+				'an output';
 	elsif target <> status.target_percent and status.state <> 'met' then
 		raise object_not_in_prerequisite_state using constraint = case
 			when status.n_defects > 0 then 'spot_check_has_defect'
@@ -393,7 +393,7 @@ begin
 				when c.state = 'scoring' then 'is not finished'
 				when exists (select from v_unfinished_job where batch = name)
 					then 'cannot cover its jobs until they have finished'
-				else 'does not cover the texts that were changed or added since'
+				else 'does not cover the outputs that were changed or added since'
 			end);
 	end if;
 	insert into batch_release (batch, draw_no, check_state, n_checked, n_defects,

@@ -11,39 +11,23 @@
 
 -- ---- jobs ----
 
--- v_held_output reads the clock, so it is volatile. If v_job_state used it directly, the planner
--- could neither inline that view nor skip a column that is not selected.
-create or replace function is_output_blocked(number bigint) returns boolean language plpgsql stable
-security definer set search_path = draftmill, pg_temp as $$
-begin
-	return exists (select from v_held_output where job_no = number and blocker is not null);
-end $$;
-
 -- One row for each job and each round. `public_state` is what v_job_status promises. `state` is
--- what people are shown, and may tell more:
+-- what people are shown. It has twelve values, so any further detail belongs in a sentence.
 --
 --   public_state  state         the job
 --   running       running       is with a worker, or is about to be
 --                 parked        waits in the queue; see src/worker/run/parking.c
---   needs_review  needs_review  has an open review
---                 pending       has a decision that can still be undone
---                 defect        failed a spot check, and is being sent to review
+--   needs_review  needs_review  has an open review, or is being sent to one for a defect
 --   held          held          has an output that waits for its batch's release
---                 blocked       has an output that will be withdrawn instead; see v_review_blocker
---   released      released      passed, and its output was released
---                 approved      the same after a reviewer approved it
---                 edited        the same after a reviewer edited it
+--   released      released      passed or was approved, and its output was released
 --   withdrawn     withdrawn     was taken back, with or without an output
---                 defect        failed a spot check before its release
 --   rejected      rejected      was rejected in review
 --   closed        closed        had a review that ended without a decision
---                 revised       was sent back, and has a next round
 --   canceled      canceled      was canceled because of its row; see table `cancellation`
 --   failed        failed        ended without a draft to review
 --                 canceled      was canceled with its batch, or was erased before it ended
---                 superseded    was stopped by a newer revision
 --   any           evaluated     is part of an evaluation, and has ended
---   any           replaced      was replaced by a newer revision; see replacements.sql
+--   any           replaced      gave way to a newer revision or round; see replacements.sql
 --
 -- A subquery runs only for the rows that reach it, and those of `state` only if it is selected.
 create or replace view v_job_state as
@@ -54,22 +38,13 @@ select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, j.round, j.base
 		when (r.job_no is null or w.job_no is not null)
 			and (select true from replacement x where x.job_no = j.job_no)
 			then 'replaced'
-		when w.reason = 'defect' and r.job_no is null and canceled_for is null then 'defect'
 		else coalesce(case public_state
 			when 'running' then (select 'parked' from queue q
 				where q.job_no = j.job_no and kind = 'run'
 					and parked_for is not null)
-			when 'needs_review' then (select 'pending' from v_decision d
-				where d.job_no = j.job_no and d.state = 'pending' limit 1)
-			when 'held' then case when is_output_blocked(j.job_no) then 'blocked' end
-			when 'released' then case coalesce(e.reason, (
-				select verdict from v_approval a
-				where j.kept is not null and a.job_no = j.job_no))
-				when 'approve' then 'approved' when 'edit' then 'edited' end
-			when 'closed' then case e.reason when 'revise' then 'revised' end
-			when 'failed' then case when o.job_no is null then 'canceled'
-				when o.stop_reason in ('canceled', 'superseded')
-				then o.stop_reason end
+			when 'closed' then case e.reason when 'revise' then 'replaced' end
+			when 'failed' then case when o.stop_reason = 'superseded' then 'replaced'
+				when (o.stop_reason = 'canceled') is not false then 'canceled' end
 			end, public_state) end as state,
 	coalesce(canceled_for, w.reason, e.reason, o.stop_reason,
 		case when j.salt is null then 'canceled' end) as reason
@@ -96,8 +71,27 @@ cross join lateral (select case
 	when e.reason = 'reject' then 'rejected'
 	else 'closed' end as public_state) p;
 
+-- Tells the cases of a state apart, to choose its sentence. It is the `state` of `show --json`.
+drop function if exists is_output_blocked;
+create or replace function exact_state(number bigint) returns text language sql stable
+security definer set search_path = draftmill, pg_temp as $$
+	select coalesce(case
+		when state in ('needs_review', 'withdrawn') and reason = 'defect'
+			and not exists (select from release where job_no = number) then 'defect'
+		when state = 'needs_review' then (select 'pending' from v_decision d
+			where job_no = number and d.state = 'pending' limit 1)
+		when state = 'held' then (select 'blocked' from v_held_output
+			where job_no = number and blocker is not null)
+		when state = 'released' then case coalesce(
+				(select verdict from v_approval where job_no = number), reason)
+			when 'approve' then 'approved' when 'edit' then 'edited' end
+		when state = 'replaced' and not exists (select from replacement where job_no = $1)
+			then case reason when 'revise' then 'revised' else 'superseded' end
+		end, state) from v_job_state where job_no = number
+$$;
+
 -- The jobs that stand for a (source, id, revision): its last round, unless it was replaced or is an
--- evaluation job. One that arrived after a newer revision is `superseded`, and never counted.
+-- evaluation job. One that arrived after a newer revision is never counted.
 create or replace view v_current_job as
 select * from v_job_state j
 where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null
@@ -153,7 +147,7 @@ left join (select batch, sum(n_jobs) as n_missing from v_batch_wait
 
 -- ---- privileges ----
 
-grant execute on routine is_output_blocked
+grant execute on routine exact_state
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_job_state, v_current_job, v_job_status, v_batch_status
 	to draftmill_worker, draftmill_operator, draftmill_reader;

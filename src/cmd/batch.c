@@ -110,7 +110,7 @@ static const struct advice {
 } advice[] = {
 	{"scoring", "Its spot check has scored {n_checked} of {n_planned#output}.\n",
 	 SPOT_CHECK "\n"},
-	{"outdated", "Texts were changed or added since its spot check.\n", SPOT_CHECK "\n"},
+	{"outdated", "Outputs were changed or added since its spot check.\n", SPOT_CHECK "\n"},
 	{"met", "Its spot check met the target of {target_percent}%.\n", RELEASE "\n"},
 	{"missed", "Its spot check missed the target of {target_percent}%.\n",
 	 "  draftmill rerun --batch '{batch}'    # after fixing the profile\n" RELEASE

@@ -93,12 +93,12 @@ static void put_ages(const struct json *ages, struct terminal *term)
 
 	if (json_kind(ages) != JSON_OBJECT)
 		return;
+	terminal_printf(term, "The outputs were written ");
 	terminal_fill(term, ages,
-		      !oldest ? "The texts were written today.\n"
+		      !oldest ? "today.\n"
 		      : oldest == newest
-			      ? "The texts were written as of {first_day}, {oldest_days#day} ago.\n"
-			      : "The texts were written as of different days, from {first_day} to "
-				"{last_day}.\n");
+			      ? "as of {first_day}, {oldest_days#day} ago.\n"
+			      : "as of different days, from {first_day} to {last_day}.\n");
 }
 
 /* Prints the warnings, if any, and lets a person at a terminal decline. */

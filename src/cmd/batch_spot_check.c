@@ -11,8 +11,8 @@
 enum { TARGET_PERMILLE_MAX = 500 };
 
 static const char how_to_fix[] =
-	"No new sample can be drawn until a replacement or a rerun has changed a text.\n"
-	"Search the batch's texts in `draftmill ui` and replace the mistake, or run:\n"
+	"No new sample can be drawn until a replacement or a rerun has changed an output.\n"
+	"Search the batch's outputs in `draftmill ui` and replace the mistake, or run:\n"
 	"  draftmill rerun --batch '{batch}'    # after fixing the profile\n"
 	"To release the batch anyway:\n"
 	"  draftmill batch release '{batch}' --override\n";
@@ -45,7 +45,7 @@ static void put_next_steps(struct terminal *term, const struct json *status)
 	if (str_is(state, "outdated")) {
 		terminal_fill(
 			term, status,
-			"\nTexts were changed or added since the draw. To draw a new sample:\n"
+			"\nOutputs were changed or added since the draw. To draw a new sample:\n"
 			"  draftmill batch spot-check '{batch}'\n");
 	} else if (member_bool(status, "is_out_of_reach")) {
 		terminal_printf(term, "\nThe target of under %g%% is out of reach.\n",

@@ -40,7 +40,7 @@ static void warn_of_failed_checks(struct terminal *term, const struct profile_te
 	history_check_draft(&h, &d);
 	for (const struct check_result *r = d.result; r < d.result + d.n_result; r++)
 		if (r->status == CHECK_FAILED)
-			terminal_say(term, "{}: warning: the clean text fails the check {}: {}\n",
+			terminal_say(term, "{}: warning: the clean draft fails the check {}: {}\n",
 				     str_c(clean->location), r->check->name, r->detail);
 }
 
@@ -261,7 +261,7 @@ static const struct option options[] = {
 const struct command profile_test_command = {
 	.name = "profile test",
 	.usage = "[OPTION...] [PROFILE]",
-	.summary = "Test a profile's critic on texts with seeded defects",
+	.summary = "Test a profile's critic on drafts with seeded defects",
 	.option = options,
 	.operands_max = 1,
 	.operands = "expected at most one profile",

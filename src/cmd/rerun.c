@@ -102,8 +102,8 @@ static void put_forecast(const struct json *counts, struct terminal *term)
 		"[{repaired,:7}  repaired and critiqued, because a check fails\n]"
 		"[{critiqued,:7}  critiqued again, and changed only where the critic objects\n]"
 		"[{rewritten,:7}  written again\n]"
-		"[Kept texts with a person's edit: {edits_kept,}\n]"
-		"[*Edited texts that are discarded: {edits_discarded,}*\n]"
+		"[Kept drafts with a person's edit: {edits_kept,}\n]"
+		"[*Edited drafts that are discarded: {edits_discarded,}*\n]"
 		"[Held outputs that return to review: {to_review,}\n]"
 		"[Approved outputs that return to review if they change: "
 		"{to_review_if_changed,}\n]");
@@ -231,7 +231,7 @@ static const struct option options[] = {
 	{"batch", "BATCH", "the batch to rerun"},
 	{"reason", "REASON", "rerun only the open reviews with this stop reason"},
 	{"started", NULL, "also restart unfinished jobs that already have a draft"},
-	{"from-scratch", NULL, "write every text again, and discard all edits"},
+	{"from-scratch", NULL, "write every draft again, and discard all edits"},
 	{"dry-run", NULL, "say what would change and about what it would cost"},
 	{"no-wait", NULL, "start the rerun, and leave the rest to the workers"},
 	{"json", NULL, "print the counts as JSON"},
@@ -246,10 +246,10 @@ const struct command rerun_command = {
 	.reports_codes = true,
 	.run = run,
 	.notes = "Reruns the jobs that need review or have not started, and the held outputs of\n"
-		 "an older profile version. Each keeps its text, with any edits. The text is\n"
+		 "an older profile version. Each keeps its draft, with any edits. That is\n"
 		 "checked again, and critiqued again unless only the template, the checks, the\n"
 		 "stakes or `send` have changed. Only what fails is changed, and an approval\n"
-		 "stands unless its text changes. Released, withdrawn and rejected jobs are left\n"
+		 "stands unless its draft changes. Released, withdrawn and rejected jobs are left\n"
 		 "alone, so no job produces a second output. A paused batch stays paused.\n"
 		 "If this command is interrupted, workers finish the rerun, and the batch cannot\n"
 		 "be released until then. A later rerun takes over from an unfinished one.",

@@ -113,7 +113,7 @@ static bool replace(struct critic_test *test, struct draft *draft, const struct 
 		return field_reject(r, old, NULL, "give other words for it in `with`");
 	return critic_test_seed(r->a, test->profile, draft, old->text, new->text) ||
 	       field_reject(r, old, NULL,
-			    "these words are not in the clean text; quote it exactly");
+			    "these words are not in the clean draft; quote it exactly");
 }
 
 static void add_defect(struct critic_test *test, const struct seeded_defect *defect,

@@ -224,7 +224,7 @@ def test_a_release_says_how_old_the_texts_are(stack):
     assert producer.flush(PATIENCE_S) == 0
     m.work()
 
-    ages = "The texts were written as of different days, from "
+    ages = "The outputs were written as of different days, from "
     ((first, last),) = stack.sql("SELECT min(today), max(today) FROM draftmill.job")
     assert first < last
     with WebUI(stack, operators=["olga"]) as ui:

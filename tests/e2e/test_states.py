@@ -10,8 +10,8 @@ from reviews import decide, review_of, set_undo_seconds, wait_settled
 from stack import ROOT, Stack, wait_until
 from ui import BODY, WebUI, email
 
-# For each state: its state in v_job_status, and the filter under which the list of jobs has it.
-# None means that they leave the job out. A job of that ID is in the state.
+# For each state of `show --json`: its state in v_job_status, which is None if that and the list of
+# jobs leave the job out, and the state that people are shown. A job of that ID is in the state.
 JOBS = {
     "running": ("running", "running"),
     "parked": ("running", "parked"),
@@ -28,10 +28,10 @@ JOBS = {
     "closed": ("closed", "closed"),
     "failed": ("failed", "failed"),
     "canceled": ("failed", "canceled"),
-    "superseded": (None, None),
-    "revised": (None, None),
-    "replaced": (None, None),
-    "evaluated": (None, None),
+    "superseded": (None, "replaced"),
+    "revised": (None, "replaced"),
+    "replaced": (None, "replaced"),
+    "evaluated": (None, "evaluated"),
 }
 # For each status: its state in v_batch. A batch of that name has the status.
 BATCHES = {
@@ -176,13 +176,21 @@ def lists(olga):
     """The list of jobs under each filter."""
     return {
         value: olga.get(f"/jobs?status={value}")
-        for value in {value for _, value in JOBS.values() if value}
+        for value in {shown for public, shown in JOBS.values() if public}
     }
 
 
-def test_every_state_that_has_a_name_is_tested():
-    filters = {"unfinished", "dropped"}  # of the jobs page; each has several states
-    assert words_for("common.json", "job_states").keys() - filters == JOBS.keys()
+def test_pages_and_commands_have_the_same_twelve_states(stack):
+    names = words_for("common.json", "job_states")
+    source = pathlib.Path(ROOT, "src/cmd/show/status.c").read_text()
+    in_commands = dict(re.findall(r'{STR\("(\w+)"\), \w+, "\*(.*?)\*"', source))
+    assert len(names) <= 12 and in_commands == {state: names[state].lower() for state in names}
+    shown = stack.sql("SELECT draftmill.exact_state(job_no), state FROM draftmill.v_job_state")
+    assert set(shown) == {(exact, state) for exact, (_, state) in JOBS.items()}
+    assert {state for _, state in shown} == names.keys()
+
+
+def test_every_status_that_has_a_name_is_tested():
     assert words_for("batch.json", "batch_states").keys() == BATCHES.keys()
 
 
@@ -196,12 +204,13 @@ def test_a_job_has_the_same_state_everywhere(stack, olga, lists, state):
     [(no,)] = stack.sql(
         f"SELECT min(job_no) FROM draftmill.job WHERE {condition.get(state, f'id = {state!r}')}"
     )
-    public_state, listed_under = JOBS[state]
-    words = words_for("common.json", "job_states")[state]
+    public_state, shown = JOBS[state]
+    listed_under = public_state and shown
+    words = words_for("common.json", "job_states")[shown]
 
     assert json.loads(stack.draftmill("show", "--json", str(no)).stdout)["status"]["state"] == state
     headline = stack.draftmill("show", str(no)).stdout.splitlines()[0]
-    assert words.lower() in headline.split(": ", 1)[1]
+    assert headline.split(": ", 1)[1].startswith(words.lower())
     assert badge(olga.get(f"/job?no={no}"), after="<h1>") == words
 
     assert stack.sql("SELECT state FROM draftmill.v_job_status WHERE job_no = %s", [no]) == (
@@ -219,8 +228,8 @@ def test_the_public_view_does_not_compute_the_finer_state(stack):
     def plan(query):
         return "".join(line for (line,) in stack.sql(f"EXPLAIN VERBOSE {query}"))
 
-    assert "is_output_blocked" in plan("SELECT state FROM draftmill.v_job_state")
-    assert "is_output_blocked" not in plan("SELECT * FROM draftmill.v_job_status")
+    assert "parked_for" in plan("SELECT state FROM draftmill.v_job_state")
+    assert "parked_for" not in plan("SELECT * FROM draftmill.v_job_status")
 
 
 @pytest.fixture(scope="module")

@@ -75,8 +75,13 @@ def score_sample(stack, name, defects=0):
 
 
 def assert_says(page, *values):
-    """Compares the batch's state, any notice and the first card with the golden file."""
-    golden("\n".join([page.text_of("h1", ".notice"), page.texts_of("section")[0]]))
+    """Compares the batch's state, any notice, its next step and its spot check."""
+    cards = [card for card in page.texts_of("section")[1:] if card.startswith("Spot check and")]
+    golden("\n".join([page.text_of("h1", ".notice"), page.text_of("#next"), *cards]))
+    # A dialog has its own primary button.
+    visible = re.sub(r"(?s)</summary>.*?</details>", "", page.html)
+    others = re.sub(r'(?s)<section class="card next".*?</section>', "", visible)
+    assert visible.count("primary") <= 1 and "primary" not in others
     for value in values:
         assert value in page.text
     assert "<script>" not in page.html

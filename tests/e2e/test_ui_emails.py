@@ -128,6 +128,7 @@ def test_states_are_shown_and_people_can_retry(stack, relay, held, olga, rita):
     batch = olga.get("/batch?name=may")
     assert batch.text_of(".counts") == "Sent 1 Failed 2 Unknown 1 Canceled 1"
     assert not is_live(batch) and not batch.texts_of("#no-sender")
+    assert batch.text_of("#next").startswith("2 emails could not be sent.")
     assert "1 of 5 emails sent · 2 failed · 1 unknown" in olga.get("/batches").text
     for state, ids in dict(sent="ok", failed="worse bad", unknown="cut", canceled="gone").items():
         listed = olga.get(link_of(batch, f"email={state}"))
@@ -234,7 +235,9 @@ def test_the_release_dialog_says_what_will_be_sent(stack, relay, olga):
     refused = olga.post("/batch/release", stale, override="yes")
     assert refused.status == 409 and "1 job still has" in refused.text_of("#outlook")
     m.change(send=PROFILE["send"])
-    assert link_of(olga.get("/batch?name=june"), "/rerun") == "/rerun?name=june"
+    changed = olga.get("/batch?name=june")
+    assert link_of(changed, "/rerun") == "/rerun?name=june"
+    assert changed.text_of("#next").endswith("Rerun")
 
     m.write(reminder("june-b"), reminder("june-c"), reminder("june-d", review=True))
     for words in (
@@ -248,6 +251,7 @@ def test_the_release_dialog_says_what_will_be_sent(stack, relay, olga):
     m.run("rerun", "--batch", "june")
     with working(stack), sending(stack, relay):
         wait_until(lambda: olga.get("/batch?name=june").texts_of("#outlook"))
+        assert olga.get("/batch?name=june").text_of("#next") == "1 job needs review. Review now"
         assert outlook() == (
             f"3 emails to 3 addresses From {FROM} 1 more will be sent if it passes or is approved."
         )

@@ -41,8 +41,8 @@ VARYING = [  # a pattern and its replacement, applied in order
         "<time>",
     ),
     (  # a test may run through midnight
-        r"The texts were written as of (different days, from [^.]+|[^.]+, 1 day ago)\.",
-        "The texts were written today.",
+        r"The outputs were written as of (different days, from [^.]+|[^.]+, 1 day ago)\.",
+        "The outputs were written today.",
     ),
     (r"(?m)^waiting for .*, which is locked by database process .*\n?", ""),  # after two seconds
     (r"(?m)^.* has future dates too\..*\n?", ""),  # while today lies among a sample's dates

@@ -268,7 +268,7 @@ int test_summarize(const struct profile_test *test)
 				test->n_row - test->n_clean, test->n_row,
 				test->is_out_of_money ? " within the budget" : "");
 	if (t.n_silent)
-		terminal_printf(&term, "  %d of the %d texts got no verdict.\n", t.n_silent,
+		terminal_printf(&term, "  %d of the %d drafts got no verdict.\n", t.n_silent,
 				test->n_text);
 	put_cases(&term, test, true);
 	put_cases(&term, test, false);

@@ -14,8 +14,8 @@ void report_spending(struct terminal *term, const struct json *spending)
 	static const char *const labels[][2] = {
 		{"first_drafts", "First drafts"},
 		{"checking", "Checking"},
-		{"fixes", "Fixes to existing texts"},
-		{"replaced", "Replaced or canceled texts"},
+		{"fixes", "Fixes to existing drafts"},
+		{"replaced", "Replaced or canceled jobs"},
 		{"unfinished", "Unfinished jobs"},
 		{"evaluations", "Evaluations"},
 		{"judge", "The judge"},
@@ -45,7 +45,7 @@ void report_worth(struct terminal *term, struct arena *a, const struct json *rep
 		return;
 	report_heading(term, terminal_filled(a, worth, "Is the loop worth it?[ (since {since})]"));
 	terminal_fill_each(term, json_get(report, "worse"),
-			   "  No. Refinement makes the texts of {profile} worse:\n  {finding}.\n");
+			   "  No. Refinement makes the drafts of {profile} worse:\n  {finding}.\n");
 	terminal_fill(term, worth,
 		      "  Checking changed or stopped {n_caught,} of {n_ended,#first draft}.\n");
 	if (member_double(worth, "checking_usd") > 0)

@@ -151,7 +151,7 @@ static struct str why_check_fails(struct arena *a, const struct job_line *line, 
 	for (int i = 0; i < draft.n_result; i++)
 		if (str_eq(draft.result[i].check->name, name) && draft.result[i].detail.p)
 			return draft.result[i].detail;
-	return STR_OF("a figure in the text is not supported by the row's data");
+	return STR_OF("a figure in the standard text is not supported by the row's data");
 }
 
 static void add_model(struct kinds *k, struct arena *a, const struct job_line *line, int64_t row_no)
@@ -284,7 +284,7 @@ static const char *template_of(const struct json *warning)
 
 	if (str_is(code, "check"))
 		return "the standard text fails the check {name} in {rows,#row}, such as row "
-		       "{row}: {detail}\n  A model writes those. Change the text or the check.\n";
+		       "{row}: {detail}\n  A model writes those. Reword it, or change the check.\n";
 	if (str_is(code, "language"))
 		return "there is no standard text in the language of {rows,#row}, such as row "
 		       "{row}.\n  A model writes those. Add the key `{name}` to each field of "

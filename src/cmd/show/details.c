@@ -27,8 +27,8 @@ static void put_origins(struct terminal *term, const struct json *kept)
 	if (json_kind(kept) != JSON_OBJECT)
 		return;
 	terminal_fill(term, kept, "  Cause         {cause}[, by {actor} ({login})]\n");
-	put_origin(term, json_get(kept, "text"), "  Text          from");
-	put_origin(term, json_get(kept, "discarded"), "  Text          written again in place of");
+	put_origin(term, json_get(kept, "text"), "  Draft         from");
+	put_origin(term, json_get(kept, "discarded"), "  Draft         written again in place of");
 	put_origin(term, json_get(kept, "verdict"), "  Verdict       from");
 	put_origin(term, edit,
 		   member_bool(edit, "is_replacement")

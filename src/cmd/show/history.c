@@ -132,7 +132,9 @@ static void put_decision(const struct page *p, const struct json *decision)
 	const struct json *override = json_get(decision, "override");
 
 	terminal_fill(p->term, decision, "  *Review* by {reviewer} ({login}): {verdict}");
-	if (!str_is(member_str(decision, "state"), "final"))
+	if (str_is(member_str(decision, "state"), "pending"))
+		terminal_printf(p->term, " (not final yet)");
+	else if (!str_is(member_str(decision, "state"), "final"))
 		terminal_fill(p->term, decision, " ({state})");
 	terminal_fill(p->term, decision, "\n[    {detail}\n][    Note: {note}\n]");
 	for (size_t i = 0; i < json_size(override); i++)

@@ -3,7 +3,6 @@
  */
 #include "page.h"
 
-#include "base/core/array.h"
 #include "base/text/text.h"
 
 #include <sys/param.h>
@@ -14,36 +13,18 @@ struct row {
 	const char *cell[N_COLUMNS];
 };
 
-/* The states of v_job_state whose names do not say enough. */
-static const struct state {
-	struct str name;
-	const char *words;
-} states[] = {
-	{STR("approved"), "released"},
-	{STR("edited"), "released"},
-	{STR("held"), "on hold"},
-	{STR("blocked"), "not released"},
-	{STR("defect"), "failed spot check"},
-	{STR("needs_review"), "needs review"},
-	{STR("pending"), "decision pending"},
-	{STR("revised"), "changes requested"},
-};
-
 #define ID_CELL "{id}[, revision {revision}]"
 
 /* The source tells jobs apart only where no batch does. */
 static struct row row_of_job(struct arena *a, const struct json *job)
 {
-	const struct str state = member_str(job, "state");
-	const struct state *renamed = str_row(state, states, ARRAY_LEN(states));
-
 	return (struct row){{
 		terminal_filled(a, job, "{state_at.10}"),
 		terminal_filled(a, job, "{batch}"),
 		terminal_filled(a, job,
 				member_str(job, "batch").p ? ID_CELL
 							   : ID_CELL "[, source {source}]"),
-		arena_printf(a, "%s%s", renamed ? renamed->words : state.p,
+		arena_printf(a, "%s%s", terminal_filled(a, job, show_state_words(job)),
 			     terminal_filled(a, job, "[, email {email_state}]"))
 			.p,
 		terminal_filled(a, job, "draftmill show {job_no}"),

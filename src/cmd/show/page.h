@@ -35,6 +35,8 @@ void show_matches(const struct page *);
 
 /* ---- what they share ---- */
 
+/* Returns the name of the `shown_state` of @job, as a template. */
+const char *show_state_words(const struct json *job);
 bool show_has_ended(const struct page *);
 /* Whether show_status() prints the outcome, because it explains the job's state. */
 bool show_status_has_outcome(const struct page *);

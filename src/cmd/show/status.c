@@ -7,41 +7,41 @@
 #include "cmd/shared/provider_wait.h"
 #include "db/parking.h"
 
+#define BY(what) "[ by {" #what "_by} ({" #what "_by_login})]"
+#define CHOICE "{reviewer} ({login}) chose \"{verdict}\"."
+#define NEXT(what) "[For " what ", run `draftmill show {next_job_no}`.\n]"
+
 /* The states of v_job_state, in the words of `job_states` in ui/translations/common.json. */
 static const struct state {
-	const char *name;
-	enum { RELEASED, STOPPED, OTHER } kind; /* STOPPED: the outcome explains the state */
-	const char *template;
+	struct str name;
+	bool has_outcome;	  /* which explains the state */
+	const char *words, *rest; /* the templates of the headline */
 } states[] = {
-	{"released", RELEASED, "*released automatically at {at@}*\n"},
-	{"approved", RELEASED, "*approved and released by {reviewer} ({login}) at {at@}*\n"},
-	{"edited", RELEASED, "*edited and released by {reviewer} ({login}) at {at@}*\n"},
-	{"held", OTHER,
-	 "*on hold*\n[{reviewer} ({login}) chose \"{verdict}\". ]"
-	 "It is not released until its batch is.\n"},
-	{"blocked", OTHER, "*not released*\nIt never will be, because {detail}.\n"},
-	{"defect", OTHER,
-	 "*failed spot check at {at@}*\n"
-	 "{withdrawn_by} ({withdrawn_by_login}) scored it 1 or 2.\n"
-	 "[Note: {note}\n][For the review, run `draftmill show {next_job_no}`.\n]"},
-	{"withdrawn", OTHER, "*withdrawn[ by {withdrawn_by} ({withdrawn_by_login})] at {at@}*\n"},
-	{"running", OTHER, "*running*\n"},
-	{"parked", OTHER, "*parked*\n"},
-	{"needs_review", STOPPED, "*needs review*\n"},
-	{"pending", OTHER,
-	 "*decision pending*\n{reviewer} ({login}) chose \"{verdict}\". "
-	 "Unless it is undone, it takes effect at {at@}.\n"},
-	{"rejected", OTHER, "*rejected by {reviewer} ({login}) at {at@}*\n"},
-	{"revised", OTHER,
-	 "*changes requested by {reviewer} ({login}) at {at@}*\n"
-	 "[For the next round, run `draftmill show {next_job_no}`.\n]"},
-	{"replaced", OTHER,
-	 "*replaced at {at@}*\n[For the new job, run `draftmill show {next_job_no}`.\n]"},
-	{"closed", OTHER, "*closed without a decision at {at@}*\n{detail}\n"},
-	{"canceled", STOPPED, "*canceled at {at@}*\n[Reason: {detail}\n]"},
-	{"superseded", STOPPED, "*superseded at {at@}*\n"},
-	{"evaluated", STOPPED, "*part of an evaluation, and never released*\n"},
-	{"failed", STOPPED, "*failed at {at@}*\n"},
+	{STR("running"), false, "*running*", "\n"},
+	{STR("parked"), false, "*parked*", "\n"},
+	{STR("needs_review"), true, "*needs review*", "\n"},
+	{STR("held"), false, "*on hold*", "\n"},
+	{STR("released"), false, "*released*", BY(released) " at {at@}\n[" CHOICE "\n]"},
+	{STR("withdrawn"), false, "*withdrawn*", BY(withdrawn) " at {at@}\n"},
+	{STR("rejected"), false, "*rejected*", " by {reviewer} ({login}) at {at@}\n"},
+	{STR("closed"), false, "*closed without a decision*", " at {at@}\n{detail}\n"},
+	{STR("canceled"), true, "*canceled*", " at {at@}\n[Reason: {detail}\n]"},
+	{STR("failed"), true, "*failed*", " at {at@}\n"},
+	{STR("replaced"), false, "*replaced*", " at {at@}\n"},
+	{STR("evaluated"), true, "*evaluation*", ", never released\n"},
+};
+
+/* What follows the headline, for the values of exact_state() that have more to say. */
+static const struct explanation {
+	struct str name;
+	const char *template;
+} explanations[] = {
+	{STR("pending"), CHOICE " Unless it is undone, it takes effect at {at@}.\n"},
+	{STR("defect"), "It failed a spot check.\n[Note: {note}\n]" NEXT("the review")},
+	{STR("held"), "[" CHOICE " ]It is not released until its batch is.\n"},
+	{STR("blocked"), "It will never be released, because {detail}.\n"},
+	{STR("replaced"), NEXT("the new job")},
+	{STR("revised"), "{reviewer} ({login}) requested changes.\n" NEXT("the next round")},
 };
 
 static const char *const parking_reasons[N_PARK_REASONS] = {
@@ -106,14 +106,20 @@ void show_outcome(const struct page *p, const char *prefix)
 		      "[The draft raised the stakes, by {stakes_rule}.\n]");
 }
 
-static const struct state *state_of(const struct page *p)
+/* @job is the record's `status`, or a row of show_candidates. */
+static const struct state *state_of(const struct json *job)
 {
-	const struct str name = member_str(json_get(p->record, "status"), "state");
+	const struct str name = member_str(job, "shown_state");
+	const struct state *state = str_row(name, states, ARRAY_LEN(states));
 
-	for (size_t i = 0; i < ARRAY_LEN(states); i++)
-		if (str_is(name, states[i].name))
-			return &states[i];
-	BUG("a job record has the unknown state '%.*s'", STR_ARG(name));
+	if (!state)
+		BUG("a job record has the unknown state '%.*s'", STR_ARG(name));
+	return state;
+}
+
+const char *show_state_words(const struct json *job)
+{
+	return state_of(job)->words;
 }
 
 bool show_has_ended(const struct page *p)
@@ -129,17 +135,8 @@ static bool is_withdrawn(const struct page *p)
 
 bool show_status_has_outcome(const struct page *p)
 {
-	return state_of(p)->kind == STOPPED && show_has_ended(p) && !is_withdrawn(p);
-}
-
-/* The output of a held job is released by whoever releases its batch. */
-static const char *headline_of(const struct page *p)
-{
-	if (member_str(json_get(p->record, "status"), "released_by").p &&
-	    state_of(p)->kind == RELEASED)
-		return "*released by {released_by} ({released_by_login}) at {at@}*\n"
-		       "[{reviewer} ({login}) chose \"{verdict}\".\n]";
-	return state_of(p)->template;
+	return state_of(json_get(p->record, "status"))->has_outcome && show_has_ended(p) &&
+	       !is_withdrawn(p);
 }
 
 void show_reply(const struct page *p, const struct json *attempt, const char *indent)
@@ -194,19 +191,25 @@ void show_status(const struct page *p)
 {
 	const struct json *job = json_get(p->record, "job");
 	const struct json *status = json_get(p->record, "status");
+	const struct state *state = state_of(status);
+	const struct str exact = member_str(status, "state");
+	const struct explanation *why = str_row(exact, explanations, ARRAY_LEN(explanations));
 
 	terminal_fill(p->term, job, member_str(job, "id").p ? "*{id}:* " : "*Job {job_no}:* ");
-	terminal_fill(p->term, status, headline_of(p));
-	if (strcmp(state_of(p)->name, "withdrawn") == 0)
+	terminal_fill(p->term, status, state->words);
+	terminal_fill(p->term, status, state->rest);
+	if (why)
+		terminal_fill(p->term, status, why->template);
+	if (str_is(exact, "withdrawn"))
 		put_withdrawal(p, status);
 	if (show_status_has_outcome(p))
 		show_outcome(p, "");
 	terminal_fill(p->term, json_get(p->record, "outcome"),
 		      "[*The generator advised against sending it:* {referral}\n]");
-	if (strcmp(state_of(p)->name, "needs_review") == 0)
+	if (str_is(exact, "needs_review"))
 		terminal_printf(p->term,
 				"A reviewer can approve, edit or reject it in `draftmill ui`.\n");
-	if (!show_has_ended(p) && state_of(p)->kind != STOPPED && !is_withdrawn(p))
+	if (!show_has_ended(p) && !state->has_outcome && !is_withdrawn(p))
 		put_progress(p);
 	put_email(p);
 	terminal_fill(p->term, status, ERASURE);
@@ -217,15 +220,16 @@ void show_output(const struct page *p)
 	const struct json *drafts = json_get(p->record, "drafts");
 	const struct json *version = show_draft_of(p, json_get(p->record, "outcome"), "draft_no");
 	const char *heading = "\n*DRAFT {draft_no+} (not released)*\n";
+	const struct str exact = member_str(json_get(p->record, "status"), "state");
 
 	if (!show_has_ended(p) && json_size(drafts))
 		version = json_item(drafts, json_size(drafts) - 1);
-	if (state_of(p)->kind == RELEASED) {
+	if (str_is(state_of(json_get(p->record, "status"))->name, "released")) {
 		heading = "\n*OUTPUT*\n";
 		version = json_get(p->record, "output");
 	} else if (json_kind(json_get(p->record, "withheld_output")) == JSON_OBJECT) {
-		heading = strcmp(state_of(p)->name, "held") == 0 ? "\n*OUTPUT (on hold)*\n"
-								 : "\n*OUTPUT (do not send)*\n";
+		heading = str_is(exact, "held") ? "\n*OUTPUT (on hold)*\n"
+						: "\n*OUTPUT (do not send)*\n";
 		version = json_get(p->record, "withheld_output");
 	}
 	if (!member_str(version, "text").p)

@@ -82,7 +82,7 @@ int try_send_copies(const struct trial *trial)
 					   ? ", which is the maximum"
 					   : ""));
 	} else if (!n_email) {
-		terminal_printf(&term, "No test copy was sent, because no email passed.\n");
+		terminal_printf(&term, "No test copy was sent, because no draft passed.\n");
 	}
 	terminal_print(&term);
 	if (status == ST_OK)

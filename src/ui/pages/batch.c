@@ -18,14 +18,42 @@
 
 enum { CATCH_UP_MS = 30000 }; /* below the timeout of most proxies */
 
-/* Adds the data of batch_release_emails.html. */
-static void put_outlook(struct ui_request *req, const char *name)
+/* Adds what batch_next.html needs. `next` is the first of the steps that applies. */
+static void put_next(struct ui_request *req, const char *name, const struct json *batch)
 {
-	const struct json *outlook = request_query(req, SQL(ui_batch_release_outlook), name);
+	const struct str status = member_str(batch, "status");
+	const bool is_held = str_is(status, "held");
+	const struct json *emails = request_query(req, SQL(ui_batch_emails), name);
+	const struct json *check =
+		request_query(req, SQL(ui_batch_spot_check), name, request_field(req, "sample"));
+	const struct json *outlook =
+		is_held ? request_query(req, SQL(ui_batch_release_outlook), name) : NULL;
+	const int64_t n_changed =
+		outlook ? release_outlook_count_changed(outlook, req->ui->setup.settings) : 0;
+	const struct step {
+		const char *name;
+		bool applies;
+	} steps[] = {
+		{"upload", str_is(status, "incomplete")},
+		{"wait", !member_bool(batch, "is_complete") || str_is(status, "releasing")},
+		{"rerun", n_changed > 0},
+		{"review", member_int(batch, "n_reviews") > 0},
+		{"release", is_held && member_bool(check, "is_target_met")},
+		{"fix", is_held && member_bool(check, "is_out_of_reach")},
+		{"read", is_held},
+		{"send", member_int(emails, "n_queued") > 0},
+		{"emails", member_bool(emails, "may_retry")},
+		{"done", true},
+	};
+	const struct step *step = steps;
 
+	while (!step->applies)
+		step++;
+	request_put(req, "next", step->name);
+	request_put_json(req, "emails", emails);
+	request_put_json(req, "check", check);
 	request_put_json(req, "outlook", outlook);
-	json_put_int(&req->data, "n_changed",
-		     release_outlook_count_changed(outlook, req->ui->setup.settings));
+	json_put_int(&req->data, "n_changed", n_changed);
 }
 
 static void put_texts(struct ui_request *req, const struct json *texts)
@@ -44,16 +72,11 @@ static void put_batch(struct ui_request *req, const char *name, const struct jso
 {
 	request_put(req, "query", request_link(req, "", "batch", name));
 	request_put_json(req, "outcomes", request_query(req, SQL(ui_batch_outcomes), name));
-	request_put_json(req, "emails", request_query(req, SQL(ui_batch_emails), name));
-	if (str_is(member_str(batch, "status"), "held"))
-		put_outlook(req, name);
+	put_next(req, name, batch);
 	put_texts(req, request_query(req, SQL(ui_batch_texts), name));
 	request_put_json(req, "review_causes",
 			 request_query(req, SQL(ui_batch_review_causes), name));
 	request_put_json(req, "issues", request_query(req, SQL(ui_batch_issues), name));
-	request_put_json(
-		req, "check",
-		request_query(req, SQL(ui_batch_spot_check), name, request_field(req, "sample")));
 	request_put_profiles(req, member_str(batch, "profile").p, NULL);
 	request_put(req, "takes_no_file", new_batch_refusal(req, name, batch));
 	json_put_bool(&req->data, "is_of_topic", new_batch_refusal(req, name, NULL));

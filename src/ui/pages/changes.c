@@ -33,7 +33,7 @@ static void changes_get(struct ui_request *req)
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
-	request_page(req, HTTP_OK, "changes", tr(req, "Changed texts", NULL));
+	request_page(req, HTTP_OK, "changes", tr(req, "Changed drafts", NULL));
 }
 
 const struct page changes_page = {

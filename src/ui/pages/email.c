@@ -63,9 +63,9 @@ static bool compose(struct ui_request *req, struct job_view *view, struct email 
 
 	if (email_compose(req->a, view->profile, &view->job, &output, out, &err))
 		return true;
-	request_error_page(req, HTTP_CONFLICT,
-			   tr(req, "No email can be built from this text: {reason}", "reason",
-			      err.text, NULL));
+	request_error_page(
+		req, HTTP_CONFLICT,
+		tr(req, "No email can be built for this job: {reason}", "reason", err.text, NULL));
 	return false;
 }
 

@@ -390,7 +390,7 @@ static void preview_get(struct ui_request *req)
 
 	if (str_count(list, '*') > TEXTS_MAX)
 		request_error_page(req, HTTP_BAD_REQUEST,
-				   tr(req, "More than {n} texts match. Narrow the search.", "n",
+				   tr(req, "More than {n} jobs match. Narrow the search.", "n",
 				      format_count(req, TEXTS_MAX), NULL));
 	else
 		run_pass(req, list, false);

@@ -107,7 +107,7 @@ static bool may_discard(struct ui_request *req)
 	if (!forecast || member_int(forecast, "edits_discarded") <= n_accepted)
 		return forecast;
 	show_forecast(req, forecast,
-		      tr(req, "Nothing was rerun, because more texts have been edited.", NULL));
+		      tr(req, "Nothing was rerun, because more drafts have been edited.", NULL));
 	return false;
 }
 
