@@ -11,7 +11,7 @@ select to_json(x) from (
 		draftmill.stricter_spot_check(c) as stricter,
 		array(select to_json(o) from (
 			select job_no::text, current_job_no::text, id, state, score, reviewer, note,
-				login, text, fields, variables, exists (
+				login, text, fields, variables, is_standard, exists (
 					select from draftmill.release r
 					where r.job_no = s.current_job_no) as was_released,
 				draftmill.email_fate(current_job_no) as email

@@ -116,10 +116,6 @@ select to_json(x) from (
 			from held_text_ages($1) a) end as ages,
 		status = 'held' or exists (select from spot_check where batch = $1)
 			as has_panel_actions,
-		array(select json_build_object('target', max(target), 'n', n)
-			from unnest(array[5, 2, 1]) target, least(spot_check_size(target), n_held) n
-			group by n order by n) as targets,
-		n_held <= spot_check_size(5) as is_too_small_to_sample,
 		status in ('running', 'incomplete', 'empty', 'paused', 'held', 'releasing')
 			or is_sending as is_open,
 		status in ('running', 'incomplete', 'empty', 'held') or is_sending as may_pause,
@@ -274,22 +270,40 @@ select json_agg(x) from (
 -- name: ui_batch_spot_check
 -- The latest spot check of batch $1. `sample` has only its defects, unless $2 is given.
 select to_json(x) from (
-	select c.*, n_checked - n_defects as n_acceptable, n_checked >= n_planned as is_complete,
+	select c.*, e.*, n_checked - n_defects as n_acceptable,
+		n_checked >= n_planned as is_complete,
 		trim_scale(bound_percent)::text as shown_bound,
-		case when is_out_of_reach then 'missed' else state end as shown_state,
-		n_defects > 0 or $2::text is not null as has_sample,
+		case when is_out_of_reach then 'missed'
+			when state = 'scoring' and n_unfixed > 0 and n_checked >= n_planned
+				and n_standard_checked = n_standard and not needs_other_examples
+				then 'fixing'
+			else state end as shown_state,
+		array(select json_build_object('job_no', job_no::text, 'id', id, 'state', d.state)
+			from unfixed_defects($1) d where is_full_reading order by id) as unfixed,
+		n_defects + n_standard_defects > 0 or $2::text is not null as has_sample,
 		(select string_agg(distinct with_login(reviewer, login), ', ')
 			from v_spot_check_sample s
 			where (s.batch, s.check_no) = (c.batch, c.check_no)) as reviewers,
 		stricter_spot_check(c) as stricter, $2 is not null as shows_all,
 		array(select json_build_object('job_no', current_job_no::text, 'id', id,
 				'state', s.state, 'score', score, 'note', note,
+				'is_standard', is_standard, 'drawn_no', job_no::text,
 				'reviewer', with_login(reviewer, login))
 			from v_spot_check_sample s
 			where (s.batch, s.check_no) = (c.batch, c.check_no)
 				and (s.state = 'defect' or $2 is not null)
 			order by position) as sample
-	from v_spot_check c where batch = $1) x;
+	from v_spot_check c, lateral (select state = 'scoring' and needs_other_examples(draw_no)
+		as needs_other_examples offset 0) e
+	where batch = $1) x;
+
+-- name: ui_batch_targets
+-- How many of the model's texts in batch $1 each of the usual targets needs read.
+select json_build_object('n_model', n_model, 'is_all', n_model <= spot_check_size(5), 'targets',
+	array(select json_build_object('target', max(target), 'n', n, 'is_all', n = n_model)
+		from unnest(array[5, 2, 1]) target, least(spot_check_size(target), n_model) n
+		group by n order by n))
+from (select count(*) as n_model from model_outputs($1, spot_check_size(1) + 1)) m;
 
 -- name: ui_batch_target
 -- What an action needs to know about batch $1. Returns no row if it is unknown.

@@ -87,7 +87,7 @@ create or replace function count_changed_since_check(name text, held bigint[]) r
 language plpgsql stable set search_path = draftmill, pg_temp set enable_nestloop = off as $$
 #variable_conflict use_column
 declare
-	drawn constant bigint[] := (select outputs from spot_check
+	drawn constant bigint[] := (select outputs || other_outputs from spot_check
 		where batch = count_changed_since_check.name
 		order by check_no desc, draw_no limit 1);
 	revised constant bigint[] := array(select unnest(held) where drawn is not null

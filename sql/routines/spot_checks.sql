@@ -1,7 +1,12 @@
--- Scores, and spot checks. A spot check reads a random sample of a finished batch, and bounds the
--- share of its outputs that are defective. The bound holds at 95% only if nobody can choose the
--- sample or decide when to stop. So the size follows from the target, no output can be skipped, a
--- defect is final, and a check that has missed its target stands until the texts were fixed.
+-- Scores, and spot checks. A spot check reads a random sample of the outputs of a finished batch
+-- that a model wrote and nobody has approved, and bounds the share of those that are defective. The
+-- bound holds at 95% only if nobody can choose the sample or decide when to stop. So the size
+-- follows from the target, no output can be skipped, a defect is final, and a check that has missed
+-- its target stands until the texts were fixed.
+--
+-- If the sample is all of them, it is a full reading, which needs no statistics. It has passed once
+-- each defect is fixed or withdrawn, and the next draw after a change keeps what was read. Either
+-- kind also waits until the example of each standard text was found fine; see readings.sql.
 --
 -- A check is about drafts, without their templates. It names the jobs that had them at the draw,
 -- and also speaks for the later revisions that have kept them.
@@ -55,7 +60,8 @@ begin
 		perform lock_job(current_no);
 		if not exists (select from release where job_no = number) and exists (
 			select from jobs_of_id(identity) join queue using (job_no)
-			where kind = 'run'
+			where kind = 'run' and (select cause from v_kept k
+				where k.job_no = queue.job_no) is distinct from 'edit'
 			union all
 			select from v_expected_job where first_key = identity and revision > 0
 				and state in ('sending', 'unread', 'interrupted'))
@@ -82,13 +88,16 @@ where s.score is not null;
 -- score. A score of 1 or 2 is a defect, which is final. It withdraws the output, and that of the
 -- revision that now has the same draft; see lock_current_job() for a refusal. Returns false if the
 -- output is in no current sample, was erased, has a defect that this reviewer reported, or was
--- scored under this name by another login.
+-- scored under this name by another login. A defect in the example of a standard text is not that
+-- output's, so it withdraws nothing and can be retracted.
 -- Repeating a call with the same @score_id changes nothing.
 create or replace function add_score(job_no bigint, score_id uuid, reviewer text, score int,
 	note text)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_variable
 declare
+	is_example constant boolean :=
+		exists (select from sample s where s.job_no = job_no and s.wording is not null);
 	current_no bigint;
 begin
 	perform require_name_and_note(reviewer, note);
@@ -101,15 +110,15 @@ begin
 	elsif exists (select from score s where s.job_no = job_no and s.score_id = score_id) then
 		return true;
 	elsif exists (select from score s where s.job_no = job_no and s.reviewer = reviewer
-			and (s.score <= 2 or s.login <> session_user)) then
+			and (s.score <= 2 and not is_example or s.login <> session_user)) then
 		return false;
-	elsif score <= 2 and not exists (select from score s
+	elsif score <= 2 and not is_example and not exists (select from score s
 			where s.job_no = job_no and s.score <= 2) then
 		current_no := lock_current_job(job_no);
 	end if;
 	insert into score (job_no, score_id, reviewer, score, note, current_no)
 		values (job_no, score_id, reviewer, score, note, current_no);
-	if score <= 2 then
+	if score <= 2 and not is_example then
 		perform add_withdrawal(t.job_no, 'defect', reviewer, note) from output t
 			where t.job_no in (job_no, current_no);
 	end if;
@@ -135,6 +144,7 @@ $$;
 -- draw must still be scored, or else withdrawing would be a way to skip it. One that was erased
 -- before it was scored cannot be read, so start_spot_check() draws a replacement.
 -- `job_no` is the job that was drawn. The text and the variables are those of `current_job_no`.
+-- The examples of the standard texts, which n_jobs get, have no position and are not in the bound.
 create or replace view v_spot_check_sample as
 select c.batch, c.check_no, d.position, d.job_no, j.id, s.score, s.reviewer, s.note,
 	case when s.score <= 2 then 'defect' when s.score > 2 then 'acceptable'
@@ -143,10 +153,12 @@ select c.batch, c.check_no, d.position, d.job_no, j.id, s.score, s.reviewer, s.n
 	(select body::text from output where job_no = current_job_no) as text,
 	(select split_fields(body, fields) from output where job_no = current_job_no) as fields,
 	(select variables_of(payload) from job where job_no = current_job_no) as variables,
-	current_job_no, s.login
+	current_job_no, s.login, d.wording is not null as is_standard, d.n_jobs
 from spot_check c
 -- The offset keeps a reviewer's conditions from ever seeing a row of the daily sample.
-cross join lateral (select * from sample where draw_no = c.draw_no offset 0) d
+cross join lateral (select * from sample where draw_no = c.draw_no and (position is not null
+	or wording is not null and draw_no = (
+		select max(draw_no) from spot_check where batch = c.batch)) offset 0) d
 left join lateral (select * from job where job_no = d.job_no limit 1) j on true
 cross join lateral (select current_output_of(d.job_no) as current_job_no offset 0) shown
 left join lateral (select * from v_score where job_no = d.job_no order by score, at limit 1) s
@@ -170,7 +182,8 @@ end $$;
 --   passed   It is the same, and has passed without a person's approval.
 -- A check that has @passed stands unless a draft was changed or added, or still may be. One that
 -- could not be drawn counts as added if it passes later. Any other check stands until a draft is
--- fixed, or until only new drafts are left.
+-- fixed, or until only new drafts are left. Standard texts and people's edits are outside the
+-- population, so they are no change, except to a check of 0.3.0.
 create or replace function is_outdated(number bigint, passed boolean) returns boolean
 language plpgsql stable security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
@@ -178,16 +191,20 @@ declare
 	name text;
 	drawn_from bigint[]; -- a custom plan searches these two as hash tables
 	known bigint[];
+	covers_all boolean;
 begin
 	if (select n_jobs = count_batch_jobs(batch) from spot_check where draw_no = number) then
 		return false;
 	end if;
-	select batch, c.outputs || '{}', c.outputs || c.other_jobs into name, drawn_from, known
+	select batch, c.outputs || '{}', c.outputs || c.other_jobs || c.other_outputs,
+			c.other_outputs is null into name, drawn_from, known, covers_all
 		from spot_check own join spot_check c using (batch, check_no)
 		where own.draw_no = number order by c.draw_no limit 1;
 	return (with jobs as materialized (
 		select source, id, revision, job_no, job_no = any(drawn_from) as was_in, case
 			when round > 0 or job_no = any(known) then null
+			when not covers_all and (standard = 'used' and draft_no = 0
+				or passed and cause = 'edit') then null
 			when cause = 'replace' then 'fixed'
 			when cause = 'edit' then 'changed'
 			when outcome is null then 'running'
@@ -201,8 +218,8 @@ begin
 			when outcome <> 'escalated' and kept -> 'approval_no' is null then 'passed'
 			end as change
 		from (select *, kept ->> 'cause' as cause, kept ->> 'plan' as plan
-			from (select job_no, source, id, revision, round, kept::jsonb from job
-				where batch = name offset 0) parsed) j
+			from (select job_no, source, id, revision, round, standard, kept::jsonb
+				from job where batch = name offset 0) parsed) j
 		left join outcome o using (job_no))
 	select case when exists (select from jobs where change = 'fixed'
 			or (passed and change in ('changed', 'running'))) then true
@@ -218,37 +235,55 @@ begin
 end $$;
 
 -- The latest spot check of each batch. Its state is:
---   scoring   Some outputs of the sample have no score yet.
---   met       The defect rate is under the target.
+--   scoring   Some outputs have no score yet, or n_unfixed defects must be fixed first.
+--   met       The defect rate is under the target, or the full reading has passed.
 --   missed    The check cannot show that.
 --   outdated  See is_outdated(). A new check can be drawn once all jobs have finished.
 -- is_out_of_reach is true for a missed check, and for one that no further scores can save.
 -- bound_percent is rounded up, and max_defective includes the defects that were found. Both are
 -- null until the sample is scored. best_bound_percent is the bound if no more defects are found.
--- If the sample is the whole batch (is_exact), these are exact values rather than bounds.
+-- If the sample is all n_outputs (is_exact), these are exact values rather than bounds. They are
+-- about outputs that a model wrote and nobody has approved, unless 0.3.0 began the check. Only then
+-- is is_model_only false, and an exact check no full reading. n_standard counts standard texts.
 create or replace view v_spot_check as
 select batch, check_no, draw_no, state, state = 'met' as is_target_met, target_percent, n_outputs,
 	n_planned, n_checked, n_defects, n_erased, is_exact,
 	case when is_complete then percent end as bound_percent, percent as best_bound_percent,
 	case when is_complete then least(floor(rate * n_outputs + 1e-9)::int,
 		n_outputs - n_checked + n_defects) end as max_defective,
-	actor, at, state <> 'outdated' and 100 * rate >= target_percent as is_out_of_reach
+	actor, at, state <> 'outdated' and is_over_target as is_out_of_reach, is_model_only,
+	is_full_reading, n_standard, n_standard_checked, n_standard_defects, n_unfixed
 from (select distinct on (batch) batch, check_no, draw_no, target_percent, n_outputs, n_planned,
-		n_planned = n_outputs as is_exact, actor, at
+		n_planned = n_outputs as is_exact, actor, at,
+		other_outputs is not null as is_model_only,
+		other_outputs is not null and n_planned = n_outputs as is_full_reading
 	from spot_check order by batch, draw_no desc) c
 cross join lateral (
 	select count(score)::int as n_checked, count(score) >= n_planned as is_complete,
 		count(*) filter (where state = 'defect')::int as n_defects,
 		count(*) filter (where state = 'erased')::int as n_erased
-	from v_spot_check_sample s where (s.batch, s.check_no) = (c.batch, c.check_no)) counts
+	from v_spot_check_sample s
+	where (s.batch, s.check_no) = (c.batch, c.check_no) and not is_standard) counts
+cross join lateral (
+	select count(*)::int as n_standard, count(score)::int as n_standard_checked,
+		count(*) filter (where state = 'defect')::int as n_standard_defects
+	from v_spot_check_sample s
+	where (s.batch, s.check_no) = (c.batch, c.check_no) and is_standard) examples
+cross join lateral (select n_standard_defects + count(*)::int as n_unfixed
+	from unfixed_defects(batch) where is_full_reading) unfixed
 cross join lateral (
 	select case when is_exact then n_defects::numeric / greatest(n_outputs, 1)
 		else defect_bound(n_defects, n_planned)::numeric end as rate offset 0) r
 cross join lateral (select round(ceil(1000 * rate) / 10, 1) as percent,
-	is_complete and 100 * rate < target_percent as passed) p
+	100 * rate >= target_percent and not is_full_reading as is_over_target) p
 cross join lateral (
-	select case when is_outdated(draw_no, passed) then 'outdated' when passed then 'met'
-		when is_complete then 'missed' else 'scoring' end as state offset 0) s;
+	select case
+		when is_outdated(draw_no, is_full_reading or is_complete and not is_over_target)
+			then 'outdated'
+		when is_complete and is_over_target then 'missed'
+		when not is_complete or n_standard_checked < n_standard or n_unfixed > 0
+			or needs_other_examples(draw_no) then 'scoring'
+		else 'met' end as state offset 0) s;
 
 -- The next of the usual targets, and the number of outputs that it adds to the sample. Null if the
 -- check @c, a row of v_spot_check, cannot be extended.
@@ -263,8 +298,11 @@ $$;
 
 -- Stores the draw @d. It adds outputs at random from @candidates to the sample of its check, until
 -- that has the size for the target. The order comes from gen_random_uuid(), because a caller could
--- seed random().
-create or replace function draw_spot_check(d spot_check, candidates bigint[], person text)
+-- seed random(). The batch's @live outputs supply the examples of its standard texts. An example
+-- that has been scored stays, so that no wording is read twice.
+drop function if exists draw_spot_check(spot_check, bigint[], text);
+create or replace function draw_spot_check(d spot_check, candidates bigint[], live bigint[],
+	person text)
 returns void language plpgsql set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan as $$
 declare
@@ -274,26 +312,33 @@ begin
 	select coalesce(array_agg(job_no), '{}'),
 			coalesce(array_agg(job_no) filter (where state <> 'erased'), '{}')
 		into sampled, kept
-		from v_spot_check_sample where (batch, check_no) = (d.batch, d.check_no);
+		from v_spot_check_sample
+		where (batch, check_no) = (d.batch, d.check_no) and not is_standard;
 	candidates := array(select unnest(candidates) except select unnest(sampled));
 	d.outputs := array(select unnest(kept || candidates) order by 1);
 	d.n_outputs := cardinality(d.outputs);
 	d.n_planned := least(spot_check_size(d.target_percent), d.n_outputs);
 	insert into spot_check (batch, check_no, target_percent, n_jobs, n_outputs, n_planned,
-			outputs, other_jobs, actor)
+			outputs, other_jobs, other_outputs, actor)
 		values (d.batch, d.check_no, d.target_percent, d.n_jobs, d.n_outputs, d.n_planned,
-			d.outputs, d.other_jobs, coalesce(person, session_user))
+			d.outputs, d.other_jobs, d.other_outputs, coalesce(person, session_user))
 		returning draw_no into d.draw_no;
 	insert into sample (job_no, draw_no, position)
 		select job_no, d.draw_no, cardinality(sampled) + n
 		from unnest(array(select c from unnest(candidates) c order by gen_random_uuid()
 			limit d.n_planned - cardinality(kept))) with ordinality as u (job_no, n);
+	insert into sample (job_no, draw_no, wording, n_jobs)
+		select coalesce((select max(job_no) from spot_check join sample e using (draw_no)
+			where batch = d.batch and e.wording = t.wording
+				and exists (select from v_score where job_no = e.job_no offset 0)),
+			example_no), d.draw_no, wording, t.n_jobs
+		from standard_texts(d.batch, live) t where d.other_outputs is not null;
 end $$;
 
 -- Makes sure that a batch has a spot check with a full sample, and is safe to repeat. It draws a
 -- new check if there is none or it is outdated, extends one that has met its target without a
--- defect to a stricter @target, and replaces erased outputs. @target is in percent. It defaults to
--- that of the latest check, or else to 5. A refusal has the SQLSTATE 55000.
+-- defect to a stricter @target, and replaces erased outputs and outdated examples. @target is in
+-- percent. It defaults to that of the latest check, or else to 5. A refusal has the SQLSTATE 55000.
 create or replace function start_spot_check(name text, target numeric default null,
 	actor text default null) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -301,6 +346,7 @@ set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 declare
 	status v_spot_check;
 	d spot_check;
+	live bigint[];
 	candidates bigint[];
 	n_running bigint;
 begin
@@ -314,6 +360,9 @@ begin
 	n_running := (select count(*) from v_unfinished_job
 		where batch = name and canceled_for is null);
 	select * into status from v_spot_check where batch = name;
+	if status.is_full_reading and status.state <> 'outdated' then
+		target := null; -- it meets every target
+	end if;
 	target := trim_scale(coalesce(target, status.target_percent, 5));
 
 	if status.state is null or status.state = 'outdated' then
@@ -334,8 +383,10 @@ begin
 			status.target_percent, case when status.n_defects > 0 then 'after a defect'
 				else 'before its sample is scored' end);
 	elsif (target >= status.target_percent or status.is_exact)
-		and status.n_planned <= (select count(*) from v_spot_check_sample
+		and status.n_planned + status.n_standard <= (
+			select count(*) from v_spot_check_sample
 			where (batch, check_no) = (name, status.check_no) and state <> 'erased')
+		and not needs_other_examples(status.draw_no)
 	then
 		return;
 	else
@@ -344,15 +395,13 @@ begin
 
 	perform require_stored_jobs(name);
 	-- One statement, so that no job can arrive or finish between these.
-	with live as materialized (select live_outputs(name))
-	select greatest(n_running, count(*)), array(table live),
+	select greatest(n_running, count(*)), array(select live_outputs(name)),
 			coalesce(d.n_jobs, count_batch_jobs(name)),
 			case when d.draw_no is null then array(
-				select job_no from job where batch = name and round = 0
-				except table live) end
-		into n_running, candidates, d.n_jobs, d.other_jobs
+				select job_no from job where batch = name and round = 0) end
+		into n_running, live, d.n_jobs, d.other_jobs
 		from v_unfinished_job where batch = name and canceled_for is null;
-	if n_running > 0 or (candidates = '{}' and d.draw_no is null) then
+	if n_running > 0 or (live = '{}' and d.draw_no is null) then
 		raise object_not_in_prerequisite_state using constraint = case
 			when d.n_jobs = 0 then 'batch_has_no_jobs'
 			when n_running = 0 then 'batch_has_no_outputs'
@@ -367,12 +416,22 @@ begin
 		-- first draw had no chance to be in it.
 		candidates := array(select unnest(array_agg(n) filter (where is_drawn))
 			from (select unnest(d.outputs), true
-				union all select unnest(candidates), false) listed (n, is_drawn),
+				union all select unnest(live), false) listed (n, is_drawn),
 				lateral (select source, id from job where job_no = n offset 0) j
 			group by source, id having not bool_and(is_drawn));
+	else
+		candidates := array(select unnest(live) intersect
+			select job_no from v_output_author where batch = name and author = 'model');
+		d.other_outputs := array(select unnest(live) except select unnest(candidates));
+		if cardinality(candidates) <= spot_check_size(target) then
+			candidates := array(
+				select coalesce(read_job_of(n), n) from unnest(candidates) n);
+		end if;
+		d.other_jobs := array(select unnest(d.other_jobs)
+			except select unnest(candidates || d.other_outputs));
 	end if;
 	d.target_percent := target;
-	perform draw_spot_check(d, candidates, actor);
+	perform draw_spot_check(d, candidates, live, actor);
 end $$;
 
 -- For release_batch(), which has locked the batch: records the spot check on which the release
@@ -390,6 +449,8 @@ begin
 			'the spot check of this batch %s, so releasing it needs an override',
 			case when c.is_out_of_reach
 					then format('missed its target of %s%%', c.target_percent)
+				when c.state = 'scoring' and c.n_unfixed > 0
+					then 'has found a defect that is not fixed'
 				when c.state = 'scoring' then 'is not finished'
 				when exists (select from v_unfinished_job where batch = name)
 					then 'cannot cover its jobs until they have finished'

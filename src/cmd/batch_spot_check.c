@@ -21,8 +21,13 @@ static void put_bound(struct terminal *term, const struct json *status)
 {
 	const bool is_exact = member_bool(status, "is_exact");
 
+	if (member_bool(status, "is_model_only"))
+		terminal_fill(
+			term, status,
+			"The check covers the {n_outputs,#output} that a model wrote and nobody "
+			"has approved.\n[It also shows {n_standard#standard text}.\n]");
 	if (member_int(status, "n_remaining") == 0 && is_exact) {
-		terminal_printf(term, "That is the whole batch, so the count is exact.\n");
+		terminal_printf(term, "That is all of them, so the count is exact.\n");
 	} else if (member_int(status, "n_remaining") == 0) {
 		terminal_printf(term, "The defect rate is under %g%%, at 95%% confidence.\n",
 				member_double(status, "bound_percent"));
@@ -54,7 +59,8 @@ static void put_next_steps(struct terminal *term, const struct json *status)
 	} else if (str_is(state, "scoring")) {
 		terminal_fill(
 			term, status,
-			"\nScore the sample under \"Spot checks\" in `draftmill ui`. Then run:\n"
+			"[\n{n_unfixed#defect} must still be fixed or withdrawn.]"
+			"\nRead the batch under \"Spot checks\" in `draftmill ui`. Then run:\n"
 			"  draftmill batch spot-check '{batch}'\n");
 	} else {
 		terminal_fill(term, status,
@@ -83,7 +89,9 @@ static void put_status(const struct json *status, struct terminal *term)
 			continue;
 		terminal_fill(term, output,
 			      "  {id} was scored {score} by {reviewer} ({login})[: {note}]. ");
-		if (member_str(output, "email").p)
+		if (member_bool(output, "is_standard"))
+			terminal_printf(term, "It is a standard text; fix that in the profile.\n");
+		else if (member_str(output, "email").p)
 			terminal_fill(term, output, "It is withdrawn, and its email is {email}.\n");
 		else if (member_bool(output, "was_released"))
 			terminal_printf(term, "It is withdrawn, but may have been sent.\n");
@@ -132,9 +140,8 @@ const struct command batch_spot_check_command = {
 	.operands_max = 1,
 	.operands = "expected the name of a batch",
 	.run = run,
-	.notes =
-		"The sample has 59 outputs for a target of 5%, 149 for 2% and 299 for 1%.\n"
-		"Score them from 1 to 5 in `draftmill ui`, and run this command again for the\n"
-		"result. Scores 1 and 2 are defects, and a target that is out of reach gives exit\n"
-		"status 1.",
+	.notes = "The sample has 59 outputs for a target of 5%, 149 for 2% and 299 for 1%.\n"
+		 "They are drawn from those that a model wrote and nobody has approved. Read them\n"
+		 "in `draftmill ui`, and run this command again for the result. A target that is\n"
+		 "out of reach gives exit status 1.",
 };

@@ -32,7 +32,8 @@ enum { ROUTINES_VERSION = 4 };
 	X(migrations, 0020_simulation) \
 	X(migrations, 0021_reruns) \
 	X(migrations, 0022_submission_day) \
-	X(migrations, 0023_judge_alerts)
+	X(migrations, 0023_judge_alerts) \
+	X(migrations, 0024_readings)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
@@ -67,6 +68,7 @@ enum { ROUTINES_VERSION = 4 };
 	X(routines, job_views) \
 	X(routines, judge) \
 	X(routines, comparison) \
+	X(routines, readings) \
 	X(routines, spot_checks) \
 	X(routines, release_outlook) \
 	X(routines, ui) \

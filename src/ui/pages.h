@@ -23,6 +23,7 @@
 	X(jobs) \
 	X(matches) \
 	X(review) \
+	X(read) \
 	X(sample) \
 	X(spending) \
 	X(quality)

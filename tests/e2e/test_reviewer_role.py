@@ -24,6 +24,7 @@ FOR_EVERYONE = {
     "/check",
     "/undo",
     "/spot-check",
+    "/read",
     "/sample",
     "/score",
     "/quality",

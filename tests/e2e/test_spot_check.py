@@ -260,15 +260,15 @@ def test_a_passed_check_does_not_vouch_for_new_jobs(stack):
     "cause, if_met, if_missed",
     [
         ("replace", "outdated", "outdated"),
-        ("edit", "outdated", "missed"),
+        ("edit", "met", "missed"),
         ("review", "met", "missed"),
     ],
 )
 def test_what_a_persons_change_does_to_a_check(stack, cause, if_met, if_missed):
     for defects, expected in enumerate([if_met, if_missed]):
         batch = f"{cause}-{defects}"
-        old = plant(stack, batch, 3)[0]
-        start(stack, batch)
+        old = plant(stack, batch, 6)[0]
+        start(stack, batch, 50)
         score_rest(stack, batch, defects)
         new = planted.plant(stack, 1, batch=batch, escalates=1)
         stack.sql(
@@ -282,9 +282,12 @@ def test_what_a_persons_change_does_to_a_check(stack, cause, if_met, if_missed):
 
 
 @pytest.mark.parametrize("n, state, percent", [(20, "missed", 5.0), (30, "met", 3.4)])
-def test_a_small_batch_is_counted_exactly(stack, n, state, percent):
+def test_a_small_check_of_0_3_0_is_judged_by_its_rate(stack, n, state, percent):
     outputs = plant(stack, f"small-{n}", n)
     start(stack, f"small-{n}")
+    stack.sql(
+        "UPDATE draftmill.spot_check SET other_outputs = null WHERE batch = %s", [f"small-{n}"]
+    )
     assert sorted(sample(stack, f"small-{n}")) == outputs
     score_rest(stack, f"small-{n}", defects=1)
     assert status(stack, f"small-{n}", "state, is_exact, bound_percent::float8, max_defective") == (
@@ -347,15 +350,12 @@ def test_concurrent_draws_and_scores(stack):
 
 
 def test_a_target_is_out_of_reach_before_the_sample_is_scored(stack):
-    for batch, n, n_allowed in (("hopeless", 100, 0), ("hopeless-exact", 30, 1)):
+    for batch, n, is_sample in (("hopeless", 60, True), ("fixable", 59, False)):
         plant(stack, batch, n)
-        start(stack, batch)
-        for number in sample(stack, batch)[: n_allowed + 1]:
-            assert status(stack, batch, "is_out_of_reach") == (False,)
-            assert command(stack, batch).returncode == 0
-            score(stack, number, 2)
-        assert status(stack, batch, "state, is_out_of_reach") == ("scoring", True)
-        assert command(stack, batch).returncode == 1
+        assert command(stack, batch).returncode == 0
+        score(stack, sample(stack, batch)[0], 2)
+        assert status(stack, batch, "state, is_out_of_reach") == ("scoring", is_sample)
+        assert command(stack, batch).returncode == is_sample
     golden(command(stack, "hopeless").stdout.partition("\n\n")[2])
     assert "missed the target" in stack.draftmill("batch").stdout
     with refused():
@@ -428,9 +428,9 @@ def test_a_defect_goes_to_review_if_held_and_is_withdrawn_if_released(live):
         }
 
     shown = json.loads(command(live, "held", "--json").stdout)["sample"]
-    assert {one["id"] for one in shown} == {"held-0", "held-1", "approved"}
+    assert {one["id"] for one in shown} == {"held-0", "held-1"}
     score_rest(live, "held", defects=1)
-    assert command(live, "held").returncode == 1
+    assert "1 defect must still be fixed" in command(live, "held").stdout
     defect = shown[0]["id"]
     review = wait_until(lambda: reviews.review_of(live, defect))
     release(live, "held", override=True)

@@ -6,7 +6,8 @@ import threading
 import psycopg2
 import pytest
 
-from fixes import FORBID, Month, letter
+from fixes import FORBID, Month, bare_letter, letter
+from golden import golden
 from invoices import mailing_stack, working
 from stack import wait_until
 from test_spot_check import OPERATOR, refused, release, sample, score, score_rest, start, status
@@ -106,17 +107,20 @@ def test_a_changed_or_added_draft_outdates_a_met_check(stack, change):
 
 @pytest.mark.parametrize("name, state", [("b", "missed"), ("c", "scoring")])
 def test_only_a_fix_earns_a_second_try(stack, name, state):
-    m = Checked(stack, name, 4)
-    m.score(1, 2)
+    m = Checked(stack, name, 6, target=50)
+    bad, corrected, gone = [i for i in range(1, 6) if m.drawn[f"{name}{i}"] in sample(stack, name)][
+        :3
+    ]
+    m.score(bad, 2)
     if state == "missed":
         score_rest(stack, name)
     m.work()
     m.rerun_with_footer()
     assert m.after_work() == state
-    m.edit(f"{name}1")
-    m.rows.append(letter(f"{name}4"))
-    m.correct(2, plan="Business")
-    m.run("withdraw", f"{name}3")
+    m.edit(f"{name}{bad}")
+    m.rows.append(letter(f"{name}6"))
+    m.correct(corrected, plan="Business")
+    m.run("withdraw", f"{name}{gone}")
     assert m.after_work() == state
     m.rerun_with_footer("Acme BV")
     assert m.after_work() == state
@@ -127,16 +131,111 @@ def test_only_a_fix_earns_a_second_try(stack, name, state):
     assert m.after_work() == "outdated"
     start(stack, name)
     score_rest(stack, name)
-    assert release(stack, name) == ("met", 4, 0, 0, False)
+    assert release(stack, name) == ("met", 5, 0, 0, False)
 
 
 def test_a_missed_check_ends_with_the_last_of_its_drafts(stack):
-    m = Checked(stack, "d", 2)
-    m.score(0, 1)
-    m.correct(0, plan="Business")
+    m = Checked(stack, "d", 6, target=50)
+    score(stack, sample(stack, "d")[0], 1)
+    for row in m.rows[1:]:
+        row["variables"]["plan"] = "Business"
+    m.send(*m.rows)
     assert m.after_work() == "scoring"
-    m.correct(1, plan="Business")
+    m.correct(0, plan="Business")
     assert m.after_work() == "outdated"
+
+
+# ---- a full reading ----
+
+
+def test_a_full_reading_passes_once_its_defects_are_fixed(stack):
+    def texts(closing):
+        drafts = {"en": f"Dear {{{{customer}}}},\n\nYour {{{{plan}}}} plan goes on. {closing}"}
+        drafts["de"] = "Guten Tag {{customer}},\n\nIhr Tarif {{plan}} läuft weiter."
+        return {"when": [{"variable": "note", "empty": True}], "draft": {"text": drafts}}
+
+    def read(verdict, path="/read", **fields):
+        nonlocal page
+        page = olga.follow(olga.post(path, page, verdict=verdict, **fields))
+
+    def draw():
+        return olga.follow(olga.post("/batch/spot-check", olga.get("/read?batch=r")))
+
+    def id_of(shown):
+        return next(id for id, number in m.numbers().items() if number == shown.job_no)
+
+    m = Month(stack, "r", standard_text=texts("Bye."), checks=[])
+    rows = {f"r{i}": letter(f"r{i}", review=i == 5) for i in range(6)}
+    rows |= {id: bare_letter(id) for id in ("rs1", "rs2")}
+    rows["rde"] = bare_letter("rde") | {"language": "de"}
+    m.send(*rows.values())
+    m.work()
+    m.approve("r5")
+    m.work()
+    with WebUI(stack, operators=["olga"]) as ui:
+        olga = ui.person("olga")
+        page = draw()
+        assert status(stack, "r", "n_outputs, n_standard, is_full_reading") == (5, 2, True)
+        for _ in range(2):
+            assert page.links["e"] == "#defect"
+            read("defect" if "2 jobs get this" in page.text else "fine")
+        assert page.links["e"] == "#edit"
+        edited, text = id_of(page), m.texts()[id_of(page)]
+        assert olga.post("/read/edit", page, verdict="edit", **{"field.text": text}).status == 422
+        read("edit", "/read/edit", **{"field.text": text + "\n\nAna will call you."})
+        withdrawn = id_of(page)
+        read("withdraw")
+        reviewed = id_of(page)
+        read("defect")
+        corrected = id_of(page)
+        assert olga.get("/read?batch=r").job_no == page.job_no
+        m.work()
+        m.approve(reviewed)
+        m.work()
+        m.set_footer("Acme SA")
+        m.rerun()
+        m.work()
+        assert olga.post("/read", page, verdict="fine").status == 409
+        page = olga.get("/read?batch=r")
+        read("fine")
+        read("fine")
+        golden(page.text_of("#result").replace(reviewed, "ID"))
+        assert (m.states()[edited], m.states()[withdrawn]) == ("held", "withdrawn")
+        assert status(stack, "r", "state, n_defects, n_unfixed") == ("scoring", 3, 2)
+        with refused():
+            release(stack, "r")
+        m.run("withdraw", reviewed)
+
+        # Only the new wording and the corrected row are read again.
+        m.change(standard_text=texts("Thank you."))
+        m.rerun()
+        m.work()
+        assert status(stack, "r", "state, check_no") == ("scoring", 1)
+        page = draw()
+        assert "Thank you." in page.text_of("article")
+        read("fine")
+        assert status(stack, "r", "state") == ("met",)
+        rows[corrected]["variables"]["plan"] = "Business"
+        m.send(rows[corrected])
+        m.work()
+        page = draw()
+        assert id_of(page) == corrected
+        read("fine")
+    assert release(stack, "r") == ("met", 2, 0, 0, False)
+    assert stack.sql("SELECT FROM draftmill.v_review WHERE batch = 'r'") == []
+    m.work()
+    m.run("verify")
+
+
+def test_a_batch_of_standard_texts_needs_one_reading(stack):
+    m = Month(stack, "s", standard_text={"draft": {"text": "Dear {{customer}}, hello."}}, checks=[])
+    m.send(bare_letter("s1"), bare_letter("s2"))
+    m.work()
+    start(stack, "s")
+    assert status(stack, "s", "state, n_outputs") == ("scoring", 0)
+    (example,) = sample(stack, "s")
+    assert score(stack, example, 2) and score(stack, example, 4)
+    assert release(stack, "s") == ("met", 0, 0, 0, False)
 
 
 # ---- defects ----
@@ -148,19 +247,19 @@ def test_scoring_goes_on_across_a_rerun(stack):
     m.rerun_with_footer()
     with WebUI(stack) as ui:
         ana = ui.person("ana")
-        page = ana.get("/spot-check?batch=e")
-        early = ana.post("/score", page, score=2)
+        page = ana.get("/read?batch=e&part=sample")
+        early = ana.post("/read", page, verdict="defect")
         assert early.status == 409 and "try again in a moment" in early.text
         assert m.after_work() == "scoring"
         texts = stack.sql("SELECT text FROM draftmill.v_spot_check_sample WHERE batch = 'e'")
         assert sum(text.endswith("Acme SA") for text, in texts) == 3
-        page = ana.get("/spot-check?batch=e")
+        page = ana.get("/read?batch=e")
         assert "Acme SA" in page.text and "Acme Ltd" not in page.text
-        assert "out of reach" in ana.follow(ana.post("/score", page, score=2, note="Rude.")).text
+        assert ana.post("/read", page, verdict="defect", note="Rude.").status == 303
         m.work()
         assert "Rude." in ana.get("/review?batch=e").text
     assert m.states() == {
-        id: "spot_check_failed" if number == page.job_no else "held"
+        id: "spot_check_failed" if number == int(page.form["drawn_no"]) else "held"
         for id, number in m.drawn.items()
     }
     assert status(stack, "e", "n_checked, n_defects") == (2, 1)

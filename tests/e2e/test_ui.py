@@ -384,34 +384,31 @@ def test_a_defect_withdraws_the_output_and_cannot_be_undone(own_ui):
 
 def test_a_spot_check_is_found_scored_and_finished(stack, ana):
     numbers = run_jobs(stack, "spot", *[{"hold": True}] * 61)
-    assert ana.get("/spot-check?batch=spot").status == 404
+    assert ana.get("/read?batch=none").status == 404
     stack.sql("SELECT draftmill.start_spot_check('spot')")
     assert 'href="/spot-check"' in ana.get("/review").html
-    assert 'href="/spot-check?batch=spot"' in ana.get("/spot-check").html
-    first = ana.get("/spot-check?batch=spot")
-    golden(progress(first))
-    golden(first.text_of(".actions"))
+    assert 'href="/read?batch=spot"' in ana.get("/spot-check").html
+    first = ana.get("/read?batch=spot")
+    golden(first.text_of("#progress", ".actions"))
     assert "s" not in first.links and "/batch?" not in first.html
-    page = ana.follow(ana.post("/score", first, score=5))
-    page = ana.follow(ana.post("/score", page, undo=first.job_no))
+    page = ana.follow(ana.post("/read", first, verdict="fine"))
+    page = ana.follow(ana.post("/read", page, undo=first.job_no))
     assert page.job_no == first.job_no
-    golden(progress(page))
-    for _ in range(58):
-        assert page.job_no in numbers
-        page = ana.follow(ana.post("/score", page, score=4))
+    for _ in range(59):
+        numbers.remove(page.job_no)
+        page = ana.follow(ana.post("/read", page, verdict="fine"))
+    golden(page.text_of("#result"))
+    assert "batch=spot" not in ana.get("/spot-check").html
+    assert not ana.get("/read?batch=spot&part=beyond").job_no
     with WebUI(stack, operators=["olga"]) as own:
         olga = own.person("olga")
-        last = olga.post("/score", olga.get("/spot-check?batch=spot"), score=4)
-        assert last.headers["Location"] == "/batch?name=spot"
-        golden(ana.get("/spot-check?batch=spot").text_of(".lead"))
-        assert "batch=spot" not in ana.get("/spot-check").html
-
-        stack.sql("SELECT draftmill.start_spot_check('spot', 1)")
-        page = ana.get("/spot-check?batch=spot")
-        page = ana.follow(ana.post("/score", page, score=1, note="<b>Wrong</b> plan"))
-        assert "out of reach" in page.text and 'name="score"' not in page.html
-        assert "/jobs?" not in page.html
-        assert 'href="/jobs?batch=spot"' in olga.get("/spot-check?batch=spot").html
+        page = olga.get("/read?batch=spot&part=beyond")
+        assert page.job_no == min(numbers)
+        page = olga.follow(olga.post("/read", page, verdict="defect", note="<b>Wrong</b> plan"))
+        assert page.job_no == olga.get("/read?batch=spot&part=beyond").job_no == max(numbers)
+    assert stack.sql(
+        "SELECT state, n_checked, n_defects FROM draftmill.v_spot_check WHERE batch = 'spot'"
+    ) == [("met", 59, 0)]
     wait_until(lambda: stack.sql("SELECT FROM draftmill.v_review WHERE batch = 'spot'"))
     review = ana.get("/review?batch=spot")
     assert "<b>Wrong</b> plan" in review.text and review.consent

@@ -123,7 +123,7 @@ def test_an_operators_name_is_compared_byte_for_byte(ui):
         assert ui.person("olga").get("/jobs.csv", {"X-Reviewer": name.encode()}).status == 403
 
 
-@pytest.mark.parametrize("path", ["/decide", "/check", "/undo", "/score", "/batch/cancel"])
+@pytest.mark.parametrize("path", ["/decide", "/check", "/undo", "/score", "/read", "/batch/cancel"])
 def test_every_post_needs_our_origin_and_the_persons_token(ui, path):
     ana = ui.person("olga" if path.startswith("/batch") else "ana")
     page = ana.get("/review")

@@ -197,9 +197,7 @@ def test_a_spot_check_leads_to_a_release(stack, olga):
         409,
         409,
     ]
-    assert (
-        olga.post("/batch/spot-check", page, target=5).headers["Location"] == "/spot-check?batch=q4"
-    )
+    assert olga.post("/batch/spot-check", page, target=5).headers["Location"] == "/read?batch=q4"
     assert_says(olga.get(link("q4")))
     assert olga.post("/batch/release", page).status == 409
 

@@ -305,7 +305,7 @@ def test_a_reviewer_sees_the_email_in_a_sandbox(stack, held, olga, rita):
         assert olga.get(f"{path}?no=x").status == 404
     assert "held-a@example.com" in olga.get(job_page(olga, "held-a").links["v"]).text
     olga.follow(olga.post("/batch/spot-check", olga.get("/batch?name=held"), target="5"))
-    check = rita.get("/spot-check?batch=held")
+    check = rita.get("/read?batch=held")
     assert rita.get(rita.get(check.links["v"]).links["v"]).job_no == check.job_no
 
 

@@ -28,6 +28,7 @@ PAGES = {
     "/job",
     "/review",
     "/spot-check",
+    "/read",
     "/sample",
     "/dashboard",
     "/spending",
@@ -194,10 +195,9 @@ def downloaded(stack, ui, browser):
         stack, "may", "needs_review"
     )
     olga.open_batch("may")
-    olga.unfold("/batch/spot-check")
     olga.submit("/batch/spot-check")
-    for _ in jobs_in(stack, "may", "held"):
-        olga.follow("[name=score][value='4']")
+    while olga.tab.value("Boolean(document.querySelector('[value=fine]'))"):
+        olga.follow("[value=fine]")
     olga.open_batch("may")
     olga.unfold("/batch/release")
     olga.submit("/batch/release")
@@ -318,9 +318,10 @@ def test_axe_finds_nothing_on_any_page(stack, ui, browser, evaluation):
     audit()
     wait_finished(stack, "june", 6)
     olga.open_batch("june")
-    olga.unfold("/batch/spot-check")
     audit()
     olga.submit("/batch/spot-check")
+    audit()
+    olga.press("[data-key=e]")
     audit()
     for _ in olga.crawl("/batches", "/batch?name=may", evaluation, "/jobs?q=nobody", "/none"):
         audit()
@@ -369,11 +370,11 @@ def test_the_injection_corpus_runs_no_script_on_any_page(own_ui, browser):
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.v_running"))
     comparison = tab.value("location.pathname + location.search")
     mallory.open_batch(MARKUP)
-    mallory.unfold("/batch/spot-check")
     mallory.submit("/batch/spot-check")
     assert_harmless()
+    mallory.press("[data-key=e]")
     mallory.fill("[name=note]", texts[0])
-    mallory.follow("[name=score][value='2']")
+    mallory.follow("[value=defect]")
     wait_until(
         lambda: stack.sql(
             "SELECT FROM draftmill.v_review JOIN draftmill.job j USING "
@@ -393,7 +394,8 @@ def test_the_injection_corpus_runs_no_script_on_any_page(own_ui, browser):
         f"/jobs?q={quoted}",
         f"/quality?profile={quoted}",
         f"/spending?batch={quoted}&model={quoted}",
-        f"/spot-check?batch={quoted}",
+        f"/read?batch={quoted}",
+        "/spot-check",
         *(f"/{page}{n}" for page in ("job?no=", "review/") for n in numbers),
     ):
         assert_harmless()

@@ -125,7 +125,7 @@ class Life:
     def draw_spot_check(self):
         with self.operation("spot check"):
             self.run("batch", "spot-check", BATCH)
-            self.get("/spot-check", batch=BATCH)
+            self.get("/read", batch=BATCH)
 
     def deliver(self):
         """Fixes the footer and a phrase, and sends the emails. The relay first refuses a tenth."""

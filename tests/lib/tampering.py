@@ -8,7 +8,7 @@ OTHER_VALUE = {
     "uuid": "gen_random_uuid()",
     "timestamp with time zone": "coalesce({}, now()) + interval '1 ms'",
     "date": "coalesce({} - 1, current_date)",
-    "ARRAY": "{0}[2:]",
+    "ARRAY": "nullif({0}[2:], {0})",  # an empty one becomes null
     "xid8": "'1'",
 }
 

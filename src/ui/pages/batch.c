@@ -52,6 +52,8 @@ static void put_next(struct ui_request *req, const char *name, const struct json
 	request_put(req, "next", step->name);
 	request_put_json(req, "emails", emails);
 	request_put_json(req, "check", check);
+	if (is_held && (!check || str_is(member_str(check, "state"), "outdated")))
+		request_put_json(req, "start", request_query(req, SQL(ui_batch_targets), name));
 	request_put_json(req, "outlook", outlook);
 	json_put_int(&req->data, "n_changed", n_changed);
 }
@@ -313,7 +315,7 @@ static void spot_check_post(struct ui_request *req)
 	if (refusal)
 		show(req, HTTP_CONFLICT, refusal);
 	else
-		request_redirect(req, request_link(req, "/spot-check", "batch", name));
+		request_redirect(req, request_link(req, "/read", "batch", name));
 }
 
 const struct page batch_page = {

@@ -81,7 +81,7 @@ static void put_addresses(struct ui_request *req, const char *name, const struct
 /* Returns the field `back` if it is a page that links to a preview, so never another site. */
 static const char *back_link(struct ui_request *req)
 {
-	static const char *const pages[] = {"/review/", "/sample", "/spot-check", "/job?", NULL};
+	static const char *const pages[] = {"/review/", "/sample", "/read?", "/job?", NULL};
 	const char *back = request_field(req, "back");
 
 	for (const char *const *page = pages; back && *page; page++)

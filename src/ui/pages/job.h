@@ -7,9 +7,17 @@
 #include "ui/job_view.h"
 
 /* Responds with the page of a job. If @typed is set, the editor opens with that text. */
-void job_show(struct ui_request *, int status, const char *job_no, const struct answer *typed);
+typedef void job_show_fn(struct ui_request *, int status, const char *job_no,
+			 const struct answer *typed);
+job_show_fn job_show;
 
 /* ---- job_edit.c ---- */
+
+/* Handles the editor's form, and returns the job that now has its text. Otherwise it responds
+ * through @show, and returns NULL. If @also is set, the text must have changed, and @also runs in
+ * the transaction that stores it. It returns NULL, or a refusal that undoes the edit. */
+const char *job_edit(struct ui_request *, job_show_fn *show,
+		     const char *(*also)(struct ui_request *));
 
 void job_edit_post(struct ui_request *);
 void job_check_post(struct ui_request *);

@@ -123,7 +123,8 @@ static const char *find_saved(struct ui_request *req, const struct job_view *vie
 		       : NULL;
 }
 
-void job_edit_post(struct ui_request *req)
+const char *job_edit(struct ui_request *req, job_show_fn *show,
+		     const char *(*also)(struct ui_request *))
 {
 	const bool is_check = str_is(str_c(request_field(req, "verdict")), "check");
 	const char *refusal = NULL, *saved = NULL;
@@ -131,31 +132,43 @@ void job_edit_post(struct ui_request *req)
 	struct pending_text pending;
 
 	if (!load_form(req, &view))
-		return;
+		return NULL;
 
 	const bool was_held = load_held(req, false, &view, &pending);
 	const struct proposal edit = proposal_read(req, &view);
 
-	if (was_held && !is_check && str_eq(edit.text.text, view.text.text))
-		saved = view.job_no;
-	else if (was_held && !is_check)
+	if (was_held && !is_check && !str_eq(edit.text.text, view.text.text))
 		refusal = proposal_refusal(req, &edit);
-	if (was_held && !is_check && !saved && !refusal) {
+	else if (was_held && !is_check && also)
+		refusal =
+			tr(req, "Nothing was saved, because you have not changed the output.", NULL);
+	else if (was_held && !is_check)
+		return view.job_no;
+	if (was_held && !is_check && !refusal) {
 		run_script(req, SQL(begin));
 		saved = store(req, &view, &edit, &refusal);
+		if (saved && also && (refusal = also(req)))
+			saved = NULL;
 		run_script(req, saved ? SQL(commit) : SQL(rollback));
 	}
 	if (refusal || (was_held && is_check)) {
 		request_put(req, "notice", refusal);
 		proposal_put_verdict(req, &view, &edit);
-		job_show(req, refusal ? HTTP_UNPROCESSABLE : HTTP_OK, view.job_no, &edit.text);
-	} else if (saved || (saved = find_saved(req, &view, &edit))) {
-		request_redirect(req, request_link(req, "/job", "no", saved));
-	} else {
+		show(req, refusal ? HTTP_UNPROCESSABLE : HTTP_OK, view.job_no, &edit.text);
+	} else if (!saved && !(saved = find_saved(req, &view, &edit))) {
 		request_put(req, "notice",
 			    join_sentences(req, tr(req, "Your edit was not saved.", NULL),
 					   why_not_held(req, &view)));
 		request_put_typed(req);
-		job_show(req, HTTP_CONFLICT, view.job_no, NULL);
+		show(req, HTTP_CONFLICT, view.job_no, NULL);
 	}
+	return saved;
+}
+
+void job_edit_post(struct ui_request *req)
+{
+	const char *saved = job_edit(req, job_show, NULL);
+
+	if (saved)
+		request_redirect(req, request_link(req, "/job", "no", saved));
 }
