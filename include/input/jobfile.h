@@ -31,6 +31,8 @@ struct jobfile_line {
 	 * `profile` and `batch` if it has them; absent if the id cannot be read. A CSV row with the
 	 * wrong number of cells can be read in two ways, and then has both. */
 	struct str identity[2];
+	bool is_id_doubtful; /* it has both, and the id is not in the first column */
+	struct str content;  /* of any other such row: as much of its message as can be written */
 	const struct input *input; /* what it was read with; NULL if it came as a message */
 	struct str filter_of; /* the name of the profile whose filter it has passed, or absent */
 	int64_t title_rows;   /* JOBFILE_NOTE: how many rows above the header were skipped */

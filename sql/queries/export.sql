@@ -97,6 +97,12 @@ where is_pruned and ready_at >= $2 and ready_at < $3
 	and ($1::text is null or (select batch from job where job_no = r.job_no) = $1)
 	and not exists (select from withdrawal where job_no = r.job_no);
 
+-- fragment: skipped_rows
+-- The invalid and filtered rows, except a filtered one for which its batch lists a job.
+from v_skipped_row r where not (state = 'filtered' and exists (
+	select from job_key k where (key = r.first_key or first_key = r.first_key and revision > 0)
+		and (select batch from job where job_no = k.job_no) = r.batch offset 0))
+
 -- name: export_missing
 -- A job is omitted if a later revision has an output or is listed instead. A dead letter may not be
 -- valid JSON, so its batch is found by searching its bytes.
@@ -146,14 +152,13 @@ select id, case when canceled_for = 'withdrawn' then 'withdrawn'
 from v_unstored_job e join submission s using (submission_no, batch)
 where id is not null and ($1 is null or batch = $1) and s.at >= $2 and s.at < $3
 	and (revision > 0 or dead_letter_no is null)
+union all
+-- The rows that never became jobs sort after all job numbers.
+select id, state, reason, detail, null, null, batch, '{}', false,
+	(1::bigint << 62) + row_number() over (order by batch, file, row_no)
+:skipped_rows
+	and ($1 is null or batch = $1) and at >= $2 and at < $3
 order by job_no;
-
--- name: export_invalid_rows
--- The rows that never became jobs, with the parameters and columns of export_missing.
-select null, 'invalid', reason, draftmill.invalid_row_message(r), null, null::bigint, batch, '{}',
-	false
-from invalid_row r where ($1::text is null or batch = $1) and at >= $2 and at < $3
-order by batch, file, row_no;
 
 -- name: export_download_session
 -- A download wants its first rows early. It avoids scans for the same reason as export_begin.
@@ -192,12 +197,13 @@ from (select job_no, status from matching_jobs($1) join release using (job_no)
 where l.status = 'released' and j.salt is not null and output_is_intact(l.job_no);
 
 -- fragment: matching_invalid_rows
--- The invalid rows that match filter $1. They have a batch and the status `invalid`, and no more.
-select json_build_object('state', 'invalid', 'reason', reason, 'batch', batch,
-	'detail', invalid_row_message(r))
-from invalid_row r
-where $1::jsonb <@ jsonb_build_object('batch', batch, 'status', 'invalid')
-order by batch, file, row_no
+-- The skipped_rows that match filter $1. They have a batch and a status, and no more.
+select json_build_object('id', id, 'state', state, 'reason', reason, 'batch', batch,
+	'detail', detail)
+:skipped_rows
+	and $1::jsonb <@ jsonb_build_object('batch', batch, 'status', state)
+	and (not $1::jsonb ? 'batch' or batch = $1::jsonb ->> 'batch')
+order by batch, state, row_no
 
 -- name: export_download_missing_columns
 (select json_build_object('id', null, 'state', null, 'reason', null, 'variables', names::json,
@@ -215,7 +221,7 @@ union all (
 
 -- name: export_download_missing
 -- The other jobs that match filter $1. As in export_missing, a job is omitted if a later revision
--- has an output. The invalid rows follow.
+-- has an output. The invalid and filtered rows follow.
 (select json_build_object('id', j.id, 'state', status,
 	'reason', case when j.salt is null then 'erased'
 		when status = 'released' then 'altered' else coalesce(canceled_for, l.reason) end,

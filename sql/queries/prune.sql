@@ -1,4 +1,4 @@
--- The queries of `draftmill prune`. See sql/routines/retention.sql. In the first two, $1 is
+-- The queries of `draftmill prune`. See sql/routines/retention.sql. In the first three, $1 is
 -- retention_days and $2 the first day of a month, and one of them may be null.
 
 -- name: prune_count
@@ -7,6 +7,9 @@ select draftmill.count_expired($1, $2);
 -- name: prune_next
 -- $3 is the last_no of the previous call.
 select last_no, n_examined, n_jobs, n_dead_letters from draftmill.prune_jobs($1, $2, $3);
+
+-- name: prune_skipped_rows
+select draftmill.prune_skipped_rows($1, $2);
 
 -- name: prune_roll_up
 -- Returns whether the queue may have more.

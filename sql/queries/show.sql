@@ -53,6 +53,9 @@ select json_build_object(
 		and ($3::text is null or source = $3)
 	order by dead_letter_no limit 100) x));
 
+-- name: show_skipped_rows
+select json_build_object('skipped_rows', draftmill.skipped_rows_named($1));
+
 -- name: show_record
 -- $1 is the job's number, $2 maps stop reasons to their sentences, $3 is the member `input`, and $4
 -- maps them to the text before the name of a limit. A call has no row until it ends, so calls are

@@ -47,9 +47,11 @@ select distinct draftmill.unsettled_ids($1, $2, $3) order by 1;
 -- name: submit_recipients
 select address from draftmill.recipients_of($1);
 
--- name: submit_invalid_keys
-select distinct replace(first_key::text, '-', '') from draftmill.invalid_row
-where batch = $1 and first_key is not null;
+-- name: submit_name
+select max(customer) from draftmill.v_job_label where job_no = $1;
+
+-- name: submit_has_invalid
+select from draftmill.invalid_row where batch = $1 limit 1;
 
 -- name: submit_store_invalid
 -- $2, $3 and $4 are JSON arrays for the last arguments of store_invalid_rows().

@@ -102,7 +102,11 @@ select to_json(x) from (
 			as saved_usd,
 		(select count(*) from open_review where batch = $1 and state = 'pending')
 			as n_pending,
-		(select count(*) from invalid_row where batch = $1) as n_invalid,
+		(select count(*) from v_skipped_row r where batch = $1 and r.state = 'invalid')
+			as n_invalid,
+		(select json_build_object('n', count(*), 'has_more', count(*) = 10000)
+			from (select from v_skipped_row r where batch = $1 and r.state = 'filtered'
+				limit 10000) r) as drops,
 		provider_waits -> 0 as provider_wait,
 		least(200, n_written) as n_sample,
 		least(200, n_written) * spent_usd / nullif(n_written, 0) as sample_usd,

@@ -69,6 +69,14 @@ select json_build_object(
 	'next', case when n > n_before + 20 then json_build_object('skipped', n_before + 20) end)
 from found;
 
+-- name: ui_jobs_skipped_rows
+-- The rows without a job that a name finds, or the first 100 of a batch's invalid or filtered rows.
+select coalesce(skipped_rows_named($1::jsonb ->> 'q'), (select json_agg(r) from (
+	select * from v_skipped_row
+	where (batch, state) = ($1::jsonb ->> 'batch', $1::jsonb ->> 'status')
+		and not $1::jsonb ? 'q'
+	order by row_no limit 100) r));
+
 -- name: ui_jobs_options
 -- The options of each menu. The chosen value is always one of them.
 with options as (

@@ -73,6 +73,31 @@ begin
 	return query select unnest(spellings);
 end $$;
 
+-- The invalid and filtered rows that have @name as their id or data subject, or that share either
+-- with one of these @jobs. A row has no name or address, but the person's other jobs may.
+create or replace function skipped_rows_of(name text, jobs bigint[]) returns setof v_skipped_row
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select * from v_skipped_row where place = any(array(
+		select ctid from invalid_row where id = name or subject_sha = pruned_subject(name)
+		union all
+		select r.* from job_key k, lateral (select ctid from invalid_row
+			where first_key = k.first_key or subject_sha = k.data_subject -- once pruned
+				or subject_sha = pruned_subject(k.data_subject) offset 0) r
+		where job_no = any(jobs)))
+$$;
+
+-- Deletes those of a @person, and any whose id has their address. Returns their number.
+create or replace function erase_skipped_rows(person text, jobs bigint[]) returns bigint
+language sql set search_path = draftmill, pg_temp set enable_seqscan = on as $$
+	with erased as (delete from invalid_row where ctid = any(array(
+		select place from skipped_rows_of(person, jobs)
+		union all
+		select ctid from invalid_row where is_address(person) and id ~ '@|%40'
+			and has_address(hash_field(id), (select fold_case(unescape(person))))))
+		returning true)
+	select count(*) from erased
+$$;
+
 -- Sets the personal columns of these jobs and dead letters to null, in every table but job_key. The
 -- caller must hold the jobs' locks, and record in the table `erasure` why the data is gone.
 create or replace function null_personal_columns(numbers bigint[]) returns void
@@ -310,11 +335,14 @@ $$;
 
 create or replace function erase(data_subject text) returns bigint language plpgsql strict as $$
 declare
-	n_erased constant bigint :=
-		draftmill.erase_jobs(variadic draftmill.numbers_of(data_subject));
-	kept constant text := (select string_agg(column_name, ', ')
-		from draftmill.columns_with_address(trim(data_subject)));
+	numbers constant bigint[] := draftmill.numbers_of(data_subject);
+	n_erased bigint;
+	kept text;
 begin
+	perform draftmill.erase_skipped_rows(trim(data_subject), numbers);
+	n_erased := draftmill.erase_jobs(variadic numbers);
+	kept := (select string_agg(column_name, ', ')
+		from draftmill.columns_with_address(trim(data_subject)));
 	perform draftmill.erase_test_copies(trim(data_subject));
 	if kept is not null then
 		raise warning 'the address remains in columns that cannot be erased: %', kept;
@@ -404,6 +432,8 @@ begin
 			where k.job_no = e.job_no and k.sha is not null));
 	summary := describe_erasure(fresh);
 	begin
+		summary := summary || jsonb_build_object('n_skipped_rows',
+			erase_skipped_rows(trim(data_subject), numbers));
 		perform erase_jobs(variadic numbers);
 		summary := summary || jsonb_build_object('n_test_copies',
 			erase_test_copies(trim(data_subject)));
@@ -441,5 +471,6 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine is_erased_id to draftmill_worker;
+grant execute on routine skipped_rows_of to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine request_erasure, count_jobs_without_subject, columns_with_address,
 	unannounced_withdrawals to draftmill_privacy;

@@ -75,7 +75,7 @@ begin
 	return (select case action when 'cancel' then 'canceled' when 'later' then action
 			else 'ignored' end
 		from apply_rows(array[row(identity, 'deleted', null, null, false, false, null, true,
-			null, null)::input_row], false, 'mapping ' || e.mapping, false));
+			null, null, null)::input_row], false, 'mapping ' || e.mapping, false));
 end $$;
 
 -- A job that may have been released before commits were lost is settled, so it is not replaced. But
@@ -143,12 +143,13 @@ begin
 	if r.first_key is not null and r.first_key is distinct from identity then
 		inputs := inputs || row(r.first_key, case e.kind when 'valid' then 'deleted'
 			else e.kind end, null, null, false, false, null, true, null,
-			null)::input_row;
+			null, null)::input_row;
 	end if;
 	if identity is not null then
 		daily := daily_batch(e.mapping, e.day_budget, e.holds);
 		inputs := inputs || row(identity, 'valid', e.sha, daily.name, daily.is_held,
-			daily.budget is not null, null, e.has_time, null, e.recipients)::input_row;
+			daily.budget is not null, null, e.has_time, null, e.recipients,
+			null)::input_row;
 	end if;
 
 	result.action := 'unchanged';

@@ -96,6 +96,17 @@ begin
 	n_jobs := cardinality(numbers) - n_dead_letters;
 end $$;
 
+-- Deletes up to 10,000 of the invalid and filtered rows that are as old as expired_numbers(), and
+-- returns their number.
+create or replace function prune_skipped_rows(days int, before date) returns bigint
+language sql security definer set search_path = draftmill, pg_temp as $$
+	with pruned as (delete from invalid_row where ctid = any(array(select ctid from invalid_row
+		where at < least(now() - days * interval '24 hours',
+			before::timestamp at time zone 'UTC')
+		limit 10000 for update skip locked)) returning true)
+	select count(*) from pruned
+$$;
+
 -- ---- dropping months ----
 
 -- The months that have partitions.
@@ -227,7 +238,7 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine count_expired, prune_jobs, drop_month, process_rollup_queue
-	to draftmill_privacy;
+grant execute on routine count_expired, prune_jobs, drop_month, process_rollup_queue,
+	prune_skipped_rows to draftmill_privacy;
 grant select on v_month to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_in_use to draftmill_reader;

@@ -169,6 +169,7 @@ $$;
 --   has_time    It has no deadline, or one in the future.
 --   revision    Null, unless it is a job message that names one.
 --   recipients  Of its email, if any. Correcting the address of a failed email asks for another.
+--   asks_again  @again applies to this row.
 -- @again is `submit --again`, which would write the rows that are marked `needs_again`. @past_day
 -- is the day of the rows, or null for today, because no job is later. The result has the
 -- position `n` of each row, its id's job, and an action of row_action() or one of these:
@@ -200,7 +201,7 @@ begin
 					then s.state
 				when bool_or(k.state = 'erased') over id then 'erased'
 				else s.state end as job_state,
-			r.sha = k.sha as is_same, r.recipients,
+			r.sha = k.sha as is_same, r.recipients, r.asks_again,
 			-- A message that repeats an older revision is no correction.
 			bool_or((k.revision, k.sha) = (r.revision, r.sha)) over id as is_repeated,
 			max(k.revision) over id as newest,
@@ -238,7 +239,7 @@ begin
 			when revision > newest then
 				case job_state when 'pending' then 'replace' else 'write' end
 			else row_action(kind, is_changed, job_state,
-				again and may_again or is_readdressed)
+				(again or asks_again) and may_again or is_readdressed)
 			end as rule,
 			case when job_state = 'pending' and (job_is_held or would_leave_budget)
 				then job_batch else batch end as home
@@ -449,25 +450,40 @@ begin
 		select first_key from newest where state in ('rejected', 'withdrawn'))) is true;
 end $$;
 
--- Replaces what a batch remembers of its invalid rows. It forgets those whose id is among
--- @corrected, and those without an id that came from one of these @files, or from any if null.
--- A corrected file often has another name, so it also forgets those that are @added once more.
+-- Has a batch remember the invalid and filtered rows that are @added, whose `subject_sha` is not
+-- hashed yet. It forgets those whose id is among @corrected, and those without an id that came from
+-- one of these @files, or all if that is null. A corrected file often has another name, so it also
+-- forgets those that are added once more. It keeps what its own transaction has added, so a large
+-- input can come in chunks.
 create or replace function store_invalid_rows(name text, added invalid_row[], corrected uuid[],
 	files text[]) returns void
-language sql security definer set search_path = draftmill, pg_temp as $$
-	select lock_batch(name);
-	delete from invalid_row where batch = name and (files is null
-		or first_key in (select unnest(corrected))
-		or first_key is null and (file = any(files) or (row_no, reason) in (
-			select a.row_no, a.reason from unnest(added) a where a.first_key is null)));
-	insert into invalid_row (batch, file, row_no, reason, code, column_name, first_key)
-	select name, file, row_no, reason, code, column_name, first_key from unnest(added);
-$$;
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	perform lock_batch(name);
+	delete from invalid_row where xmin <> pg_current_xact_id()::xid and ctid = any(array(
+		select ctid from invalid_row where batch = name and files is null
+		union all
+		select ctid from invalid_row where first_key is null and batch collate "C" = name
+			and files <> '{}' and file = any(files)
+		union all
+		select r.* from unnest(corrected) as key, lateral (select ctid from invalid_row
+			where first_key = key and batch collate "C" = name offset 0) r
+		union all
+		select place from unnest(added) a, lateral (select * from v_skipped_row
+			where (batch, row_no, reason) = (name, a.row_no, a.reason)
+				and state in ('invalid', 'filtered') offset 0) r
+		where a.first_key is null and r.first_key is null));
+	insert into invalid_row (batch, file, row_no, reason, code, column_name, first_key, id,
+		subject_sha)
+	select name, file, row_no, reason, code, column_name, first_key, id,
+		pruned_subject(subject_sha) from unnest(added);
+end $$;
 
--- Says which row is invalid, and why.
+-- Says which row is invalid or filtered out, and why.
 create or replace function invalid_row_message(r invalid_row) returns text
 language sql immutable as $$
 	select format('%s, row %s: ', r.file, r.row_no) || case
+		when r.reason = 'filtered' then concat_ws(' by ', 'filtered out', r.column_name)
 		when r.code = 'same_id' then 'an earlier row has the same id'
 		when r.code = 'no_value' then coalesce(r.column_name, 'a cell') || ' has no value'
 		when r.code = 'rows_disagree'
@@ -476,9 +492,16 @@ language sql immutable as $$
 		else replace(coalesce(r.code, r.reason), '_', ' ') end
 $$;
 
+-- The rows that batches remember. `state` must match the index invalid_row_state.
+create or replace view v_skipped_row as
+select case when reason = 'filtered' then reason else 'invalid' end as state,
+	invalid_row_message(r) as detail, ctid as place, *
+from invalid_row r;
+
 -- ---- privileges ----
 
 grant execute on routine unsettled_ids, plan_rows, apply_rows, begin_again, earlier_jobs,
 	store_invalid_rows, revisions_of, outputs_of to draftmill_worker, draftmill_operator;
+grant select on v_skipped_row to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine invalid_row_message
 	to draftmill_worker, draftmill_operator, draftmill_reader;

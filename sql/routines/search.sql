@@ -366,6 +366,15 @@ begin
 	end if;
 end $$;
 
+-- The newest 100 invalid and filtered rows that a search for @name finds.
+create or replace function skipped_rows_named(name text) returns json
+language sql stable strict set search_path = draftmill, pg_temp as $$
+	select json_agg(r) from (
+		select id, batch, state, reason, code, column_name, file, row_no, detail, at
+		from skipped_rows_of(name, array(select jobs_named(name) order by 1 desc limit 100))
+		order by at desc limit 100) r
+$$;
+
 -- The batches, languages and stop reasons to offer as filters, to be sorted by `place`.
 -- It takes one step through an index for each value.
 create or replace function filter_values() returns table (member text, value text, place bigint)
@@ -397,4 +406,6 @@ $$;
 grant execute on routine first_draft_of, has_issue, matching_jobs, candidates_query, find_jobs,
 	filter_values, candidates_with_kept, shown_text, words_pattern, find_words, text_matches,
 	matching_texts to draftmill_operator, draftmill_reader;
+grant execute on routine skipped_rows_named
+	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_job_list to draftmill_operator, draftmill_reader;

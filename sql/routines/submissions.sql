@@ -185,6 +185,10 @@ begin
 		submission_day = excluded.submission_day;
 	perform replace_older_revisions(array(
 		select first_key from unnest(jobs) where revision > 0));
+	-- From now on, the job says what became of a row that another batch has skipped.
+	delete from invalid_row where ctid = any(array(select r.* from unnest(jobs) j, lateral (
+		select ctid from invalid_row
+		where first_key = j.first_key and batch <> j.batch offset 0) r));
 	insert into submission as s (submission_no, batch, n_jobs, actor)
 	select number, batch, count(*), coalesce(person, session_user) from unnest(jobs) group by 2
 	on conflict (submission_no, batch) do update set n_jobs = s.n_jobs + excluded.n_jobs;

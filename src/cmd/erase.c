@@ -77,11 +77,12 @@ static void put_result(const struct json *result, struct terminal *term)
 			"\nThe source, id, batch, tenant and check names of each job are kept.\n"
 			"[The generated id of {n_content_ids#job} was erased too, so such a row "
 			"runs again\nif it is submitted again or reread from Kafka.\n]");
-	} else if (!member_int(result, "n_test_copies")) {
+	} else if (!member_int(result, "n_test_copies") && !member_int(result, "n_skipped_rows")) {
 		terminal_printf(term, "Nothing to erase: no job or dead letter matches, or it was "
 				      "erased before.\n");
 	}
 	terminal_fill(term, result,
+		      "[Erased {n_skipped_rows#invalid or filtered row}.\n]"
 		      "[Erased the address of {n_test_copies#test email}.\n]"
 		      "[Not searched: {n_jobs_without_subject#job} without a data subject; see "
 		      "--job.\n]"

@@ -79,15 +79,6 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 	arena_free(a);
 }
 
-static void add_invalid_rows(struct invocation *cmd, struct export *export,
-			     const char *const param[3])
-{
-	const struct pg_rows *rows = command_rows_params(cmd, SQL(export_invalid_rows), param, 3);
-
-	for (int i = 0; i < pg_n(rows); i++)
-		add_missing(export, rows, i);
-}
-
 /* The columns of export_outputs and export_files. */
 enum { OUTPUT_JSON, OUTPUT_JOB_NO, OUTPUT_ID, N_OUTPUTS };
 
@@ -172,9 +163,7 @@ static long long read_rows(struct invocation *cmd, const struct outputs_query *q
 	}
 	progress_clear(&cmd->progress);
 	cursor_release(&c);
-	if (query->wants_missing)
-		add_invalid_rows(cmd, export, param);
-	else
+	if (!query->wants_missing)
 		mention_pruned(cmd, param);
 	command_check(cmd, cursor_close_all(cmd->pg, &cmd->err));
 	return n_altered;

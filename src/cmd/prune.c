@@ -31,7 +31,7 @@ static void prune_jobs(struct invocation *cmd, struct prune *p)
 	enum { LAST_NO, N_EXAMINED, N_JOBS, N_DEAD_LETTERS };
 	const char *before = p->days ? NULL : p->before, *after = "0";
 	int64_t n_expired = pg_int(command_rows(cmd, SQL(prune_count), p->days, before), 0, 0);
-	int64_t n_examined = 0, n_jobs = 0, n_dead_letters = 0;
+	int64_t n_examined = 0, n_jobs = 0, n_dead_letters = 0, n_rows = 0, n;
 
 	for (bool has_more = n_expired > 0; has_more;) {
 		const struct pg_rows *rows =
@@ -47,6 +47,9 @@ static void prune_jobs(struct invocation *cmd, struct prune *p)
 		progress_show(&cmd->progress, n_examined, n_expired, "%lld of %lld jobs examined",
 			      (long long)n_examined, (long long)n_expired);
 	}
+	while ((n = pg_int(command_loop_rows(cmd, SQL(prune_skipped_rows), p->days, before), 0, 0)))
+		n_rows += n;
+	json_put_int(&p->out, "n_skipped_rows", n_rows);
 	json_put_int(&p->out, "n_jobs", n_jobs);
 	json_put_int(&p->out, "n_dead_letters", n_dead_letters);
 	json_put_int(&p->out, "n_kept",
@@ -96,9 +99,11 @@ static void put_text(const struct json *result, struct terminal *term)
 		terminal_fill(term, result,
 			      "Erased the drafts and variables of *{n_jobs#job}*"
 			      "[ and {n_dead_letters#dead letter}].\n");
-	else if (json_size(months) + member_int(result, "n_kept") == 0)
+	else if (json_size(months) + member_int(result, "n_kept") == 0 &&
+		 !member_int(result, "n_skipped_rows"))
 		terminal_printf(term, "Nothing was pruned.\n");
 	terminal_fill(term, result,
+		      "[Erased {n_skipped_rows#invalid or filtered row}.\n]"
 		      "[Kept {n_kept#old job}: open, held, under review or recently released.\n]");
 	terminal_fill_each(term, months, "Dropped *{month}*: {n_jobs#job}[, {megabytes,} MB].\n");
 }

@@ -8,6 +8,12 @@
 #include "db/verify.h"
 #include "revision/approval.h"
 
+static void put_skipped_rows(const struct json *found, struct terminal *term)
+{
+	terminal_fill_each(term, json_get(found, "skipped_rows"),
+			   "*No job[ for {id}] in batch {batch}:* {detail}\n");
+}
+
 /* Returns an exit status instead of dying, because a failed verification takes precedence. */
 static int print_record(struct invocation *cmd, struct err *err)
 {
@@ -19,9 +25,15 @@ static int print_record(struct invocation *cmd, struct err *err)
 		return EXIT_UNAVAILABLE;
 
 	const enum job_record kind = job_record_kind(command_keep(cmd, record));
-	if (kind == JOB_RECORD_NONE)
+	const struct json *found = command_query(cmd, SQL(show_skipped_rows), cmd->operand[0]);
+	const bool has_rows = json_size(json_get(found, "skipped_rows")) > 0;
+
+	if (has_rows && (kind == JOB_RECORD_NONE || !command_value(cmd, "json")))
+		command_print(cmd, found, put_skipped_rows);
+	if (kind != JOB_RECORD_NONE)
+		command_print(cmd, record, put);
+	else if (!has_rows)
 		return ERR_SET(err, EXIT_DATA, "no job or dead letter has this id or number");
-	command_print(cmd, record, put);
 	if (kind == JOB_RECORD_SEVERAL)
 		return ERR_SET(err, EXIT_DATA,
 			       "there are several matches; to see one, run the command in its row");
@@ -83,5 +95,6 @@ const struct command show_command = {
 	.notes = "JOB is the id or number of a job or a dead letter, or a job's data subject, or\n"
 		 "its email address, one column of its id, or any word of a name in it. Several\n"
 		 "matches are listed with their batch, date and state, up to the newest 100.\n"
+		 "Invalid and filtered rows are listed first.\n"
 		 "A warning is printed if the job's audit trail fails verification.",
 };

@@ -60,6 +60,21 @@ const struct binding *submit_binding(const struct input *input, struct str place
 	return NULL;
 }
 
+struct str submit_variable(struct submit *s, const struct profile *profile, const struct job *job,
+			   enum variable_type type)
+{
+	struct json *variables = NULL;
+	struct str text = {0};
+
+	if (job->originals.p && json_read_exact(job->originals, &variables, NULL) == JSON_OK)
+		for (int i = 0; i < profile->n_variable && !text.n; i++)
+			if (profile->variable[i].value.type == type)
+				text = member_str(variables, profile->variable[i].name.p);
+	text = arena_str(s->arena, text.n ? str_trim(text) : str_c(NULL));
+	json_free(variables);
+	return text;
+}
+
 /* ---- the run ---- */
 
 static void read_and_send(struct submit *s)
@@ -253,7 +268,6 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 		addresses_finish(&counts->addresses, &o);
 		json_close(&o, '}');
 		if (config->preview) {
-			json_put_strs(&o, "absent_ids", counts->absent_id, counts->n_absent_id);
 			json_put_bool(&o, "can_complete", counts->can_complete);
 			preview_put(config->preview, &o);
 		}
@@ -305,6 +319,7 @@ static void read_options(struct invocation *cmd, struct submit_config *config)
 		.file = (const char *const *)cmd->operand,
 		.n_file = cmd->n_operand,
 		.again = command_value(cmd, "again") != NULL,
+		.has_again_ids = command_value(cmd, "again-id") != NULL,
 		.is_complete = command_value(cmd, "complete") != NULL,
 		.holds = command_value(cmd, "hold") != NULL,
 		.batch_api = command_value(cmd, "batch-api") != NULL,
@@ -322,8 +337,8 @@ static void read_options(struct invocation *cmd, struct submit_config *config)
 		command_die(cmd, EXIT_USAGE,
 			    "--profile is required unless there is just one profile; it applies to "
 			    "jobs that do not specify one");
-	if (config->again && !config->defaults.batch.n)
-		command_die(cmd, EXIT_USAGE, "--again requires --batch");
+	if ((config->again || config->has_again_ids) && !config->defaults.batch.n)
+		command_die(cmd, EXIT_USAGE, "writing again requires --batch");
 	if (budget && !config->defaults.batch.n)
 		command_die(cmd, EXIT_USAGE, "--budget requires --batch");
 	if (budget && !usd_read(str_c(budget), &config->budget_micro_usd))
@@ -335,10 +350,8 @@ static void read_options(struct invocation *cmd, struct submit_config *config)
 	if (timeout && !str_to_int(str_c(timeout), 1, WAIT_SECONDS_MAX, &seconds))
 		command_die(cmd, EXIT_USAGE, "--timeout: expected seconds, from 1 to 2592000");
 	config->timeout_ms = seconds * 1000;
-	if (command_value(cmd, "preview") &&
-	    (!config->is_dry_run || !command_value(cmd, "json") || config->n_file != 1))
-		command_die(cmd, EXIT_USAGE,
-			    "--preview requires --dry-run, --json and exactly one file");
+	if (command_value(cmd, "preview") && (!config->is_dry_run || config->n_file != 1))
+		command_die(cmd, EXIT_USAGE, "--preview requires --dry-run and exactly one file");
 }
 
 static void check_arguments(struct invocation *cmd, const struct submit_config *config)
@@ -369,13 +382,17 @@ static void put_forecast_text(const struct json *counts, struct terminal *term)
 	addresses_put_several(addresses, "pending with no row in the input", term);
 }
 
-static void print_estimate(struct invocation *cmd, const struct submit_counts *counts,
-			   struct str json)
+static void print_estimate(struct invocation *cmd, const struct buf *csv,
+			   const struct submit_counts *counts, struct str json)
 {
 	if (exit_status_of(counts) == EXIT_TEMPORARY)
 		command_die(cmd, EXIT_TEMPORARY,
 			    "no estimate, because some rows could not be checked; "
 			    "run this command again");
+	if (command_value(cmd, "preview")) {
+		printf("count,row,id,name,detail%s\r\n", buf_view(csv).p);
+		return;
+	}
 	command_print_json(cmd, json, put_forecast_text);
 	plan_print_forecast(&counts->forecast, stdout);
 	if (counts->forecast.is_held)
@@ -386,6 +403,7 @@ static int run(struct invocation *cmd)
 {
 	struct submit_config config;
 	struct submit_counts counts;
+	struct buf csv = BUF(SIZE_MAX / 2);
 
 	read_options(cmd, &config);
 	command_refuse_evaluation(cmd, config.defaults.batch.p);
@@ -396,17 +414,19 @@ static int run(struct invocation *cmd)
 		command_die(cmd, EXIT_USAGE, "--profile: %s", cmd->err.text);
 	check_arguments(cmd, &config);
 	if (command_value(cmd, "preview"))
-		config.preview = preview_new(cmd->a, config.profile);
+		config.preview = preview_new(cmd->a, config.profile,
+					     command_value(cmd, "json") ? NULL : &csv);
 
 	submit_run(cmd, &config, &counts);
 	const struct str json = counts_json(cmd->a, &config, &counts);
 
 	if (config.is_dry_run && !command_value(cmd, "json"))
-		print_estimate(cmd, &counts, json);
+		print_estimate(cmd, &csv, &counts, json);
 	else
 		command_print_json(cmd, json, put_text);
 	if (config.preview)
 		preview_release(config.preview);
+	buf_release(&csv);
 	return exit_status_of(&counts);
 }
 
@@ -421,10 +441,11 @@ static const struct option options[] = {
 	{"timeout", "SECONDS", "stop waiting after this time, with exit status 75"},
 	{"complete", NULL, "cancel the pending jobs whose rows are not in the input"},
 	{"again", NULL, "also write to people who got an output in another batch"},
+	{"again-id", "ID", "the same for only this row; may be repeated"},
 	{"source", "SOURCE", "namespace of the ids, for a profile without a campaign"},
 	{"topic", "TOPIC", "full topic name (default: last of kafka.job_topics)"},
 	{"json", NULL, "print the counts as JSON"},
-	{"preview", NULL, "with --dry-run --json, add example and invalid rows"},
+	{"preview", NULL, "with --dry-run, list the rows of each count as CSV"},
 	INPUT_OPTIONS,
 	{"changed", "MODE", NULL},
 	{.name = NULL},

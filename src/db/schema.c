@@ -33,7 +33,8 @@ enum { ROUTINES_VERSION = 4 };
 	X(migrations, 0021_reruns) \
 	X(migrations, 0022_submission_day) \
 	X(migrations, 0023_judge_alerts) \
-	X(migrations, 0024_readings)
+	X(migrations, 0024_readings) \
+	X(migrations, 0025_skipped_rows)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \

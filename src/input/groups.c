@@ -369,11 +369,22 @@ static enum dead_reason job_of_group(struct groups *g, struct arena *a, const st
 	return reason;
 }
 
+void groups_identify(struct arena *a, const struct input_row *row, int n_row,
+		     struct jobfile_line *line)
+{
+	struct err unused;
+	const enum dead_reason ignored =
+		input_job(a, line->input, row, n_row, &line->content, &unused);
+
+	(void)ignored;
+	line->identity[0] = input_identity(a, line->input, row, n_row);
+}
+
 /* The first row that has a member speaks for the group. */
-static struct str identity_of(struct groups *g, struct arena *a, const struct group *group)
+static void identify(struct groups *g, struct arena *a, const struct group *group,
+		     struct jobfile_line *out)
 {
 	struct part part;
-	struct str identity = {0};
 
 	part.n = 0;
 	part.bytes = 0;
@@ -381,10 +392,9 @@ static struct str identity_of(struct groups *g, struct arena *a, const struct gr
 		if (!row->is_doubtful && load(g, row, &part, NULL) != DEAD_NONE)
 			break;
 	if (part.n)
-		identity = input_identity(a, g->input, part.row, part.n);
+		groups_identify(a, part.row, part.n, out);
 	while (part.n > 0)
 		json_free(part.object[--part.n]);
-	return identity;
 }
 
 enum jobfile_result groups_next(struct groups *g, struct arena *a, struct jobfile_line *out)
@@ -418,7 +428,7 @@ enum jobfile_result groups_next(struct groups *g, struct arena *a, struct jobfil
 	if (reason == DEAD_NONE && out->text.p)
 		return JOBFILE_JOB;
 	out->n_filtered = 0;
-	out->identity[0] = identity_of(g, a, group);
+	identify(g, a, group, out);
 	out->error = reason == DEAD_NONE ? "filtered" : dead_names[reason];
 	return reason == DEAD_NONE ? JOBFILE_FILTERED : JOBFILE_INVALID;
 }

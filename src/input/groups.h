@@ -25,6 +25,9 @@ void groups_add_unreadable(struct groups *, int file, const struct file_row *);
 /* Rejects all groups, because rows of unknown ids are missing. */
 void groups_give_up(struct groups *);
 
+/* Sets the `identity` and the `content` of a line that is no job from its rows, in @a. */
+void groups_identify(struct arena *a, const struct input_row *, int n_row, struct jobfile_line *);
+
 /* After the last row, returns each group in the order of its first row. The line is in @a. */
 enum jobfile_result groups_next(struct groups *, struct arena *a, struct jobfile_line *out);
 

@@ -168,7 +168,7 @@ static enum jobfile_result job_of_object(struct jobfile *j, const struct json *o
 		return JOBFILE_JOB;
 	if (verdict != FILTER_KEEP)
 		line->text = str_c(NULL);
-	line->identity[0] = input_identity(j->line_arena, line->input, &row, 1);
+	groups_identify(j->line_arena, &row, 1, line);
 	line->error = verdict == FILTER_DROP ? "filtered" : dead_names[reason];
 	return verdict == FILTER_DROP ? JOBFILE_FILTERED : JOBFILE_INVALID;
 }
@@ -221,6 +221,9 @@ static void identify_unreadable(struct jobfile *j, const struct file_row *row,
 	}
 	if (n > 1 && str_eq(line->identity[0], line->identity[1]))
 		line->identity[1] = str_c(NULL);
+	line->is_id_doubtful =
+		line->identity[1].p &&
+		!str_eq(input_member(&j->csv, "id")->from, rowfile_layout(j->rows)->column[0].name);
 }
 
 static enum jobfile_result read_row(struct jobfile *j, struct jobfile_line *line)

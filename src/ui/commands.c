@@ -9,8 +9,7 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-enum { RUNNING_MAX = 3, WORDS_MAX = 18, SHORT_SHA_DIGITS = 7 };
-enum { OUTPUT_BYTES_MAX = 32 << 20 };
+enum { RUNNING_MAX = 3, SHORT_SHA_DIGITS = 7 };
 
 /* ---- profiles ---- */
 
@@ -71,9 +70,13 @@ const char *command_option(struct ui_request *req, const char *name, const char 
 static const char **arguments_of(struct ui_request *req, const char *const *word)
 {
 	const struct ui_setup *setup = &req->ui->setup;
-	const char **argv = arena_array(req->a, const char *, WORDS_MAX + setup->n_setting_option);
 	int n = 0;
 
+	while (word[n])
+		n++;
+	const char **argv = arena_array(req->a, const char *, n + 4 + setup->n_setting_option);
+
+	n = 0;
 	argv[n++] = "setpriv";
 	argv[n++] = "--pdeathsig=KILL";
 	argv[n++] = arena_printf(req->a, "/proc/%d/exe", getpid()).p;
@@ -123,22 +126,22 @@ static const struct json *read_result(struct ui_request *req, struct str output,
 }
 
 const struct json *request_command(struct ui_request *req, const char *const *word, int input,
-				   struct err *err)
+				   struct buf *text, struct err *err)
 {
 	static atomic_int n_running;
 	const struct child_options options = {.argv = arguments_of(req, word),
 					      .environment = environment_of(req),
 					      .name = word[0]};
-	struct buf output = BUF(OUTPUT_BYTES_MAX);
+	struct buf output = BUF(PAGE_BYTES_MAX);
 	const struct json *result = NULL;
 
 	if (++n_running > RUNNING_MAX)
 		*err = (struct err){.text = "too many commands are running", .code = "server_busy"};
-	else if (child_filter(&options, input, &output, err) == ST_OK)
+	else if (child_filter(&options, input, text ? text : &output, err) == ST_OK && !text)
 		result = read_result(req, buf_view(&output), err);
 	n_running--;
 	buf_release(&output);
-	if (!result)
+	if (!result && !(text && text->n))
 		log_error("ui_failed", L_STR("path", req->exchange->path),
 			  L_STR("reason", "the command printed no result"));
 	return result;

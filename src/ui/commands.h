@@ -24,8 +24,9 @@ const char *command_option(struct ui_request *, const char *name, const char *va
 
 /* Runs `draftmill WORD...` with the operator's login, on behalf of the request's user. @word ends
  * with NULL, and @input is a file for standard input, or -1. Returns the JSON that the command
- * printed, or NULL after it has set *err. The command has no time limit, except for a lock. */
+ * printed, or NULL after it has set *err. The command has no time limit, except for a lock.
+ * Unless @text is NULL, it gets the output as it is, and the result is NULL. */
 const struct json *request_command(struct ui_request *, const char *const *word, int input,
-				   struct err *err);
+				   struct buf *text, struct err *err);
 
 #endif

@@ -16,9 +16,11 @@ struct upload {
 	bool is_refused;	  /* it has no preview, and waits for another profile or name */
 	bool is_correction;	  /* the user was told that the batch exists */
 	bool again, is_complete;  /* the options of `submit` that the preview has */
+	const char *again_ids;	  /* another one: an id in each line, or NULL */
 	int n_previews;		  /* so that a form can say which one it has shown */
 	struct str counts;	  /* the output of `submit --preview`, or at last of `submit` */
 	struct str without_again; /* the same preview without that option, if it has it */
+	struct str listed;	  /* once the batch has started: that member of its preview */
 	int fd;			  /* -1 once the batch has started */
 };
 

@@ -96,7 +96,9 @@ def assert_batch(stack, olga, listed, revisions):
 
     missing = stack.draftmill("export", "--missing", "--json", "--batch", batch).stdout.splitlines()
     assert sorted(
-        (one["id"], one["state"]) for one in map(json.loads, missing) if one["state"] != "invalid"
+        (one["id"], one["state"])
+        for one in map(json.loads, missing)
+        if one["state"] not in ("invalid", "filtered")
     ) == sorted(
         (one["id"], one["state"])
         for one in jobs

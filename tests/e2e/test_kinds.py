@@ -80,7 +80,7 @@ def test_try_and_the_preview_count_both_kinds_and_warn(stack):
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
         page = olga.follow(olga.upload(path.read_text(), "rows.jsonl", profile="a"))
-        assert "22 Standard text 8 Written by a model" in page.text_of("#kinds")
+        assert {"22 Standard text", "8 Written by a model"} <= set(page.texts_of("summary"))
         assert "ignores “seats” in 1 row. Example: row 21" in page.text_of("#kinds")
     some = forecast()
     m.change(standard_text=None)

@@ -99,7 +99,7 @@ def test_the_preview_explains_what_a_spreadsheet_has_done(olga):
 def test_rows_are_numbered_as_in_a_spreadsheet(olga):
     first = row("long").replace("Okafor", '"Okafor\nand Lee"')
     page = preview(olga, f"{HEADER}{first}\n{row('bad', amount='many')}")
-    assert re.search(r" 4 amount_cents ", page.texts_of("tr")[-1])
+    assert re.search(r" 4 bad .* amount_cents ", page.texts_of("tr")[-1])
 
 
 def test_a_file_becomes_a_held_batch(stack, worker, olga):
@@ -120,12 +120,9 @@ def test_a_file_becomes_a_held_batch(stack, worker, olga):
     assert 'value="on" checked' in page.html and not page.texts_of("[role=alert]")
     link = f"?upload={page.form['upload']}"
     assert "may-1" in olga.get(f"/new-batch/preview{link}&example=1").texts_of("td")
-    invalid = list(csv.reader(io.StringIO(olga.get(f"/new-batch/invalid.csv{link}").html)))
-    assert [cells[:3] for cells in invalid[1:]] == [
-        ["5", "amount_cents", "'=1+cmd"],
-        ["6", "email", ""],
-        ["7", "id", ""],
-    ]
+    listed = list(csv.reader(io.StringIO(olga.get(f"/new-batch/rows.csv{link}").html)))
+    invalid = [cells[1:3] for cells in listed if cells[0] == "invalid"]
+    assert invalid == [["5", "bad"], ["6", "empty"], ["7", "may-0"]]
     assert not stack.sql("SELECT FROM draftmill.batch WHERE batch = 'may'")
 
     with concurrent.futures.ThreadPoolExecutor() as clicks:

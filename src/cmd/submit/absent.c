@@ -67,17 +67,22 @@ static bool is_absent(const struct item *item)
 	return item->kind == KIND_absent;
 }
 
-static void name_ids(struct submit *s, const struct item *first, const struct str *id)
+static void name_ids(struct submit *s, struct item *first)
 {
 	struct buf names = BUF(MESSAGE_BYTES_MAX);
 	long long n = 0;
 
-	for (const struct item *item = first; item; item = item->next, id++) {
-		if (item->action != ACTION_cancel || n++ >= ABSENT_NAMED_MAX)
+	for (struct item *item = first; item; item = item->next) {
+		if (item->action != ACTION_cancel)
 			continue;
-		buf_printf(&names, "%s%.*s", n > 1 ? ", " : "", STR_ARG(*id));
-		s->counts->absent_id[n - 1] = arena_str(s->arena, *id);
-		s->counts->n_absent_id = (int)n;
+		if (n++ < ABSENT_NAMED_MAX)
+			buf_printf(&names, "%s%s", n > 1 ? ", " : "", item->id);
+		const char *no = arena_int(s->arena, item->job_no).p;
+
+		if (s->config->preview && n <= PREVIEW_LISTED_MAX)
+			item->name = pg_text(command_rows(s->cmd, SQL(submit_name), no), 0, 0).p;
+		if (!s->config->is_complete)
+			tally_add(s, TALLY_absent, item);
 	}
 	if (n > ABSENT_NAMED_MAX)
 		buf_printf(&names, " and %lld more", n - ABSENT_NAMED_MAX);
@@ -88,8 +93,6 @@ static void name_ids(struct submit *s, const struct item *first, const struct st
 	if (n)
 		submit_log(s, NULL, "pending, but not in the input", names.p);
 	buf_release(&names);
-	if (!s->config->is_complete)
-		s->counts->n[TALLY_absent] = n;
 }
 
 /* If a correction has changed a row's id, its recipient gets both the old email and the new one. */
@@ -126,20 +129,18 @@ void absent_add(struct submit *s)
 	const struct pg_rows *ids = command_rows(s->cmd, SQL(submit_unsettled_ids), source.p,
 						 is_wide ? NULL : config->defaults.batch.p,
 						 profile->campaign.p ? NULL : profile->name.p);
-	struct str *id = arena_array(s->arena, struct str, pg_n(ids));
 	struct item **first = s->end;
 
-	for (int i = 0, n = 0; i < pg_n(ids); i++) {
-		struct item item = {.kind = KIND_absent, .profile = profile};
+	for (int i = 0; i < pg_n(ids); i++) {
+		struct item item = {
+			.kind = KIND_absent, .profile = profile, .id = pg_text(ids, i, 0).p};
 
 		job_key(&(struct job){.source = source, .id = pg_text(ids, i, 0)}, item.first_key);
-		if (rows_find(s, item.first_key))
-			continue;
-		rows_add(s, &item);
-		id[n++] = pg_text(ids, i, 0);
+		if (!rows_find(s, item.first_key))
+			rows_add(s, &item);
 	}
 	rows_plan_all(s, is_absent, false);
-	name_ids(s, *first, id);
+	name_ids(s, *first);
 	if (config->is_dry_run && !config->is_complete)
 		add_recipients(s, *first);
 	if (!config->is_complete) { /* they leave the list again */

@@ -1,5 +1,6 @@
 /*
- * cmd/submit/invalid.c - has the batch remember its invalid rows, for `export --missing`.
+ * cmd/submit/invalid.c - has the batch remember its invalid and filtered rows, each with its id and
+ * the hash of its data subject, for searches and `export --missing`.
  *
  * The text of an error may quote a value, so only its codes and its column are kept. A later input
  * for the same batch takes a row off the list if it has the row's id. For a row without an id, that
@@ -7,21 +8,43 @@
  */
 #include "submit.h"
 
-enum { LIST_BYTES_MAX = 512 << 20 };
+#include "job/variables.h"
+
+enum { ROWS_AT_ONCE = 5000, LIST_BYTES_MAX = 512 << 20 };
 
 struct invalid_row {
 	int file;
 	int64_t row_no;
 	const char *reason;
-	struct str code, column;
+	struct str code, column, subject;
 	const struct item *id; /* may be NULL */
 	struct invalid_row *next;
 };
 
-void invalid_add(struct submit *s, const struct jobfile_line *line, const struct item *id,
-		 const char *reason, const struct err *why)
+/* Finds whom a row is about, although it is no job. An address can stand in for a data subject. */
+static void find_person(struct submit *s, struct arena *a, struct str message,
+			struct invalid_row *row, struct item *listed)
+{
+	const struct profile *profile = row->id ? row->id->profile : s->config->profile;
+	struct job job;
+	const enum dead_reason unused = job_read(a, &(struct record){.value = message}, &job, NULL);
+
+	(void)unused;
+	variables_select(a, &job, profile);
+	row->subject = job.data_subject.p ? arena_str(s->arena, job.data_subject)
+					  : submit_variable(s, profile, &job, VARIABLE_EMAIL);
+	if (s->config->preview)
+		listed->name = submit_variable(s, profile, &job, VARIABLE_NAME).p;
+}
+
+void invalid_add(struct submit *s, struct arena *a, const struct jobfile_line *line,
+		 struct item *id, const char *reason, const struct err *why)
 {
 	struct invalid_row *row = arena_alloc(s->arena, sizeof(*row));
+	struct item own = {.row_no = line->row_no, .id = id ? id->id : NULL};
+	struct item *listed =
+		id && id->row_no == line->row_no && id->kind != KIND_valid ? id : &own;
+	const bool is_filtered = strcmp(reason, "filtered") == 0;
 	bool is_variable;
 	const struct str place = submit_place(why, &is_variable);
 	const struct binding *b = submit_binding(line->input, place, is_variable);
@@ -35,6 +58,10 @@ void invalid_add(struct submit *s, const struct jobfile_line *line, const struct
 	if (is_named)
 		row->column = arena_str(s->arena, b ? b->from : place);
 	s->invalid_rows = row;
+	if (line->content.p || line->text.p)
+		find_person(s, a, line->content.p ? line->content : line->text, row, listed);
+	listed->detail = is_filtered ? row->column.p : arena_str(s->arena, str_c(why->text)).p;
+	tally_add(s, is_filtered ? TALLY_filtered : TALLY_invalid, listed);
 }
 
 static struct str base_name(const struct submit *s, int file)
@@ -44,57 +71,74 @@ static struct str base_name(const struct submit *s, int file)
 	return str_c(slash ? slash + 1 : path);
 }
 
-static void put_rows(const struct submit *s, struct json_out *o)
+/* What is left to store. put_rows() and put_corrected() each take the next ROWS_AT_ONCE. */
+struct rest {
+	const struct submit *submit;
+	const struct invalid_row *row;
+	const struct item *item;
+};
+
+static void put_rows(struct rest *r, struct json_out *o)
 {
-	for (const struct invalid_row *row = s->invalid_rows; row; row = row->next) {
+	for (int n = 0; r->row && n < ROWS_AT_ONCE; n++, r->row = r->row->next) {
+		const struct invalid_row *row = r->row;
+		const struct item *id = row->id ? rows_find(r->submit, row->id->first_key) : NULL;
+
+		if (id && id->kind == KIND_valid && strcmp(row->reason, "filtered") == 0)
+			continue; /* another row speaks for the id */
 		json_open(o, NULL, '{');
-		json_put_str(o, "file", base_name(s, row->file));
+		json_put_str(o, "file", base_name(r->submit, row->file));
 		json_put_int(o, "row_no", row->row_no);
 		json_put_str(o, "reason", str_c(row->reason));
 		json_put_optional(o, "code", row->code);
 		json_put_optional(o, "column_name", row->column);
-		if (row->id)
-			rows_put_key(o, "first_key", row->id->first_key);
+		json_put_optional(o, "id", str_c(id ? row->id->id : NULL));
+		if (id)
+			rows_put_key(o, "first_key", id->first_key);
+		if (!id || id->job_state != JOB_erased)
+			json_put_optional(o, "subject_sha", row->subject);
 		json_close(o, '}');
 	}
 }
 
-static void put_corrected(const struct submit *s, struct json_out *o)
+static void put_corrected(struct rest *r, struct json_out *o)
 {
-	const struct pg_rows *keys =
-		command_rows(s->cmd, SQL(submit_invalid_keys), s->config->defaults.batch.p);
-	uint8_t key[UUID_BYTES];
-
-	for (int i = 0; i < pg_n(keys); i++) {
-		const struct item *item =
-			hex_read(pg_text(keys, i, 0), key, UUID_BYTES) ? rows_find(s, key) : NULL;
-
-		if (item && item->kind != KIND_absent)
-			rows_put_key(o, NULL, key);
-	}
+	for (int n = 0; r->item && n < ROWS_AT_ONCE; n++, r->item = r->item->next)
+		if (r->item->kind != KIND_absent)
+			rows_put_key(o, NULL, r->item->first_key);
 }
 
-static void put_files(const struct submit *s, struct json_out *o)
+static void put_files(struct rest *r, struct json_out *o)
 {
-	for (int i = 0; i < s->config->n_file; i++)
-		json_put_str(o, NULL, base_name(s, i));
+	for (int i = 0; i < r->submit->config->n_file; i++)
+		json_put_str(o, NULL, base_name(r->submit, i));
 }
 
-static const char *list_of(const struct submit *s,
-			   void (*put)(const struct submit *, struct json_out *))
+static const char *list_of(struct arena *a, struct rest *r,
+			   void (*put)(struct rest *, struct json_out *))
 {
 	struct buf list = BUF(LIST_BYTES_MAX);
 	struct json_out o = {.buf = &list};
 
 	json_open(&o, NULL, '[');
-	put(s, &o);
+	put(r, &o);
 	json_close(&o, ']');
-	return arena_take(s->arena, &list).p;
+	return arena_take(a, &list).p;
 }
 
 void invalid_store(struct submit *s)
 {
-	command_execute(s->cmd, SQL(submit_store_invalid), s->config->defaults.batch.p,
-			list_of(s, put_rows), list_of(s, put_corrected),
-			s->config->is_complete ? NULL : list_of(s, put_files));
+	const char *batch = s->config->defaults.batch.p;
+	const bool has_old = pg_n(command_rows(s->cmd, SQL(submit_has_invalid), batch));
+	struct rest r = {s, s->invalid_rows, has_old ? s->first : NULL};
+	const char *files = s->config->is_complete ? NULL : list_of(s->arena, &r, put_files);
+
+	do {
+		struct arena *a = arena_new();
+
+		command_execute(s->cmd, SQL(submit_store_invalid), batch, list_of(a, &r, put_rows),
+				list_of(a, &r, put_corrected), files);
+		files = "[]";
+		arena_free(a);
+	} while (r.row || r.item);
 }

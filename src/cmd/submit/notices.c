@@ -105,14 +105,10 @@ static struct str normal_json(struct arena *a, const struct json *value)
 	return arena_take(a, &text);
 }
 
-static void count_change(struct submit *s, const struct input *input, struct str name,
-			 bool is_variable)
+static void count_change(struct submit *s, struct str name)
 {
-	const struct binding *b = submit_binding(input, name, is_variable);
 	struct changed_column *column = s->notices.changes;
 
-	if (b && b->kind != BINDING_ITEM)
-		name = b->from;
 	while (column && !str_eq(column->name, name))
 		column = column->next;
 	if (!column) {
@@ -123,8 +119,33 @@ static void count_change(struct submit *s, const struct input *input, struct str
 	column->n_rows++;
 }
 
-static void compare_messages(struct submit *s, const struct chunk *chunk, struct str old_text,
-			     struct str new_text)
+static struct str shown(struct str json)
+{
+	return json.n ? str_cut(json, NOTICE_BYTES_MAX) : STR_OF("\"\"");
+}
+
+/* Compares the member @name of two objects. Computed variables are in neither. */
+static void compare(const struct chunk *chunk, struct item *item, struct str name, bool is_variable,
+		    const struct json *old, const struct json *new)
+{
+	struct arena *a = chunk->arena;
+	const struct binding *b = submit_binding(chunk->input, name, is_variable);
+	const struct str column = b && b->kind != BINDING_ITEM ? b->from : name;
+	const struct str was = normal_json(a, json_get(old, arena_str(a, name).p)),
+			 is = normal_json(a, json_get(new, arena_str(a, name).p));
+
+	if (str_eq(was, is))
+		return;
+	if (item->action == ACTION_replace)
+		count_change(chunk->submit, column);
+	item->detail = arena_printf(chunk->submit->arena, "%s%.*s: %.*s → %.*s\n",
+				    item->detail ? item->detail : "", STR_ARG(column),
+				    STR_ARG(shown(was)), STR_ARG(shown(is)))
+			       .p;
+}
+
+static void compare_messages(struct submit *s, const struct chunk *chunk, struct item *item,
+			     struct str old_text, struct str new_text)
 {
 	static const char *const members[] = {"task", "language", "sources", "draft", NULL};
 	struct arena *a = chunk->arena;
@@ -137,18 +158,14 @@ static void compare_messages(struct submit *s, const struct chunk *chunk, struct
 		const struct json *before = json_get(old.body, "variables"),
 				  *after = json_get(new.body, "variables");
 
-		s->notices.n_compared++;
+		s->notices.n_compared += item->action == ACTION_replace;
 		for (const char *const *key = members; *key; key++)
-			if (!str_eq(normal_json(a, json_get(old.body, *key)),
-				    normal_json(a, json_get(new.body, *key))))
-				count_change(s, chunk->input, str_c(*key), false);
+			compare(chunk, item, str_c(*key), false, old.body, new.body);
 		for (size_t i = 0; after && json_member(after, i, &name, &value); i++)
-			if (!str_eq(normal_json(a, json_get(before, arena_str(a, name).p)),
-				    normal_json(a, value)))
-				count_change(s, chunk->input, name, true);
+			compare(chunk, item, name, true, before, after);
 		for (size_t i = 0; before && json_member(before, i, &name, &value); i++)
 			if (!json_get(after, arena_str(a, name).p))
-				count_change(s, chunk->input, name, true);
+				compare(chunk, item, name, true, before, after);
 	}
 	json_free(old.doc);
 	json_free(new.doc);
@@ -159,11 +176,13 @@ void notices_add_changes(struct submit *s, const struct chunk *chunk)
 	struct buf numbers = BUF(MESSAGE_BYTES_MAX);
 	bool has_any = false;
 
-	if (s->notices.n_compared >= COMPARED_MAX)
+	if (s->notices.n_compared >= COMPARED_MAX && !s->config->preview)
 		return;
 	for (int i = 0; i < chunk->n; i++) {
 		const struct item *item = chunk->item[i];
-		const bool is_compared = item->action == ACTION_replace && item->job_no != ROW_NULL;
+		const bool is_wanted =
+			s->config->preview ? item->is_changed : item->action == ACTION_replace;
+		const bool is_compared = is_wanted && item->job_no != ROW_NULL;
 
 		buf_printf(&numbers, "%c%lld", i ? ',' : '{',
 			   (long long)(is_compared ? item->job_no : 0));
@@ -175,7 +194,7 @@ void notices_add_changes(struct submit *s, const struct chunk *chunk)
 		has_any ? command_loop_rows(s->cmd, SQL(submit_messages), list) : NULL;
 
 	for (int i = 0; i < pg_n(rows); i++)
-		compare_messages(s, chunk, pg_text(rows, i, 1),
+		compare_messages(s, chunk, chunk->item[pg_int(rows, i, 0)], pg_text(rows, i, 1),
 				 chunk->line[pg_int(rows, i, 0)].value);
 }
 

@@ -62,6 +62,8 @@ void plan_add(struct submit *s, struct item *item, const struct job_line *line)
 		notices_add_new(s, line);
 		add_to_forecast(s, line);
 		kinds_add(&s->counts->kinds, line, item->row_no);
+		if (s->config->preview && s->counts->kinds.has_standard)
+			preview_kind(s->config->preview, &s->counts->kinds, item, line);
 	}
 	item->delivery = DELIVERY_SPOOLED;
 	if (s->config->is_dry_run)

@@ -1,13 +1,15 @@
 /*
  * cmd/submit/preview.c - collects what `submit --preview` prints about one file: its languages,
- * missing columns, example rows and invalid rows. The web UI shows this before a batch starts, and
- * words each error by its code.
+ * missing columns, example rows, one standard email, and the first rows of each count. The web UI
+ * shows this before a batch starts, and words each error by its code.
  */
 #include "submit.h"
 
+#include "base/format/csv.h"
 #include "job/content.h"
 #include "job/email.h"
 #include "job/output.h"
+#include "job/standard.h"
 #include "job/variables.h"
 
 enum { EXAMPLES_MAX = 20, EXAMPLE_COLUMNS_MAX = 250, INVALID_MAX = 10000, LANGUAGES_MAX = 20 };
@@ -28,7 +30,9 @@ struct preview {
 	bool has_seen_columns;
 	struct str error, error_code; /* why the file is rejected */
 	int64_t title_rows, footer_no;
-	struct list missing, examples, invalid;
+	struct list missing, examples, invalid, email, listed;
+	struct item last; /* of those listed */
+	struct buf *csv;  /* may be NULL */
 	struct str language[LANGUAGES_MAX];
 	int n_language;
 	bool has_rows_without_id;
@@ -39,7 +43,7 @@ static void list_init(struct list *list)
 	*list = (struct list){.text = BUF(LIST_BYTES_MAX), .out.buf = &list->text};
 }
 
-struct preview *preview_new(struct arena *a, const struct profile *profile)
+struct preview *preview_new(struct arena *a, const struct profile *profile, struct buf *csv)
 {
 	struct preview *p = arena_array(a, struct preview, 1);
 
@@ -48,6 +52,9 @@ struct preview *preview_new(struct arena *a, const struct profile *profile)
 	list_init(&p->missing);
 	list_init(&p->examples);
 	list_init(&p->invalid);
+	list_init(&p->email);
+	list_init(&p->listed);
+	p->csv = csv;
 	return p;
 }
 
@@ -203,6 +210,59 @@ void preview_valid(struct preview *p, const struct job_line *line)
 	json_close(o, '}');
 }
 
+void preview_kind(struct preview *p, const struct kinds *kinds, const struct item *item,
+		  const struct job_line *line)
+{
+	const bool is_standard = standard_is_used(&line->job);
+
+	preview_list(p, is_standard ? "standard" : "model",
+		     is_standard ? kinds->n_standard : kinds->n_model, item);
+	if (!is_standard || item->action != ACTION_write || p->email.n++)
+		return;
+	const struct answer output =
+		output_render(p->arena, line->profile, &line->job, line->job.standard_text);
+	struct email email = {.text = output.text};
+	struct json_out *o = &p->email.out;
+
+	if (line->profile->send &&
+	    !email_compose(p->arena, line->profile, &line->job, &output, &email, &(struct err){0}))
+		return;
+	json_open(o, NULL, '{');
+	json_put_str(o, "id", line->job.id);
+	json_put_str(o, "from_name", email.from_name);
+	json_put_str(o, "from_address", email.from_address);
+	json_put_strs(o, "to", email.to, email.n_to);
+	json_put_str(o, "subject", email.subject);
+	json_put_str(o, "text", email.text);
+	json_put_str(o, "language", line->job.spec.language_code);
+	json_close(o, '}');
+}
+
+void preview_list(struct preview *p, const char *count, int64_t n, const struct item *item)
+{
+	struct json_out *o = &p->listed.out;
+
+	p->last = *item;
+	if (p->csv) {
+		buf_printf(p->csv, "\r\n%s,%.0lld", count, (long long)item->row_no);
+		csv_put_cell(p->csv, str_c(item->id), false);
+		csv_put_cell(p->csv, str_c(item->name), false);
+		csv_put_cell(p->csv, str_c(item->detail), false);
+	}
+	if (n > PREVIEW_LISTED_MAX)
+		return;
+	json_open(o, NULL, '{');
+	json_put_str(o, "count", str_c(count));
+	json_put_int(o, "row", item->row_no);
+	json_put_str(o, "id", str_c(item->id));
+	json_put_str(o, "name", str_c(item->name));
+	json_put_str(o, "detail", str_c(item->detail));
+	json_put_bool(o, "is_filtered", strstr(count, "filtered"));
+	json_put_bool(o, "needs_again", item->needs_again);
+	json_put_bool(o, "ends_list", n == PREVIEW_LISTED_MAX);
+	json_close(o, '}');
+}
+
 /* ---- invalid rows ---- */
 
 static void put_problem(struct preview *p, struct json_out *o, const struct err *why)
@@ -250,6 +310,8 @@ void preview_invalid(struct preview *p, const struct err *why, int64_t same_id_r
 		return;
 	json_open(o, NULL, '{');
 	json_put_int(o, "row", p->line->row_no);
+	json_put_str(o, "id", str_c(p->last.id));
+	json_put_str(o, "name", str_c(p->last.name));
 	if (same_id_row_no) {
 		json_put_str(o, "column", id ? id->from : STR_OF("id"));
 		json_put_int(o, "same_id_row", same_id_row_no);
@@ -282,6 +344,8 @@ void preview_put(const struct preview *p, struct json_out *o)
 	put_list(o, "missing_columns", &p->missing);
 	put_list(o, "examples", &p->examples);
 	put_list(o, "invalid_rows", &p->invalid);
+	put_list(o, "standard_email", &p->email);
+	put_list(o, "listed", &p->listed);
 }
 
 void preview_release(struct preview *p)
@@ -289,4 +353,6 @@ void preview_release(struct preview *p)
 	buf_release(&p->missing.text);
 	buf_release(&p->examples.text);
 	buf_release(&p->invalid.text);
+	buf_release(&p->email.text);
+	buf_release(&p->listed.text);
 }

@@ -17,6 +17,7 @@ struct reader {
 	struct submit *submit;
 	struct chunk chunk;
 	const struct jobfile_line *line; /* the current one */
+	bool *is_option_found;		 /* for each option of the command; see asks_again() */
 };
 
 /* ---- one line ---- */
@@ -34,23 +35,25 @@ static struct item item_of(struct reader *r, const struct job_line *line, enum r
 }
 
 /* Notes that the id of @line needs no output, and returns its item. NULL: it has no id. */
-static const struct item *add_unwanted(struct reader *r, const struct job_line *line,
-				       enum row_kind kind)
+static struct item *add_unwanted(struct reader *r, const struct job_line *line, enum row_kind kind)
 {
 	if (!line->job.id.p || !line->job.source.p || line->is_id_made ||
 	    settings_reserve(r->submit->config->settings, &line->job, NULL))
 		return NULL;
-	const struct item item = item_of(r, line, kind);
-	const struct item *known = rows_find(r->submit, item.first_key);
+	struct item item = item_of(r, line, kind);
+	struct item *known = rows_find(r->submit, item.first_key);
+	struct item *found = known ? known : rows_add(r->submit, &item);
 
-	return known ? known : rows_add(r->submit, &item);
+	if (!r->line->is_id_doubtful) /* or it may be the value of another column */
+		found->id = arena_str(r->submit->arena, line->job.id).p;
+	return found;
 }
 
 /* The same for a row that has not become a message. */
-static const struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
+static struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 {
 	const struct submit_config *config = r->submit->config;
-	const struct item *first = NULL;
+	struct item *first = NULL;
 
 	for (size_t i = 0; i < ARRAY_LEN(r->line->identity); i++) {
 		struct job_line line = {0};
@@ -61,7 +64,7 @@ static const struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 		const enum dead_reason ignored =
 			job_line_read(r->chunk.arena, config->profiles, &config->defaults,
 				      r->line->identity[i], &line, &unused);
-		const struct item *item = add_unwanted(r, &line, kind);
+		struct item *item = add_unwanted(r, &line, kind);
 
 		(void)ignored;
 		first = first ? first : item;
@@ -70,22 +73,21 @@ static const struct item *add_unwanted_row(struct reader *r, enum row_kind kind)
 }
 
 /* @same_id_row_no is as for preview_invalid(). */
-static void reject(struct reader *r, const struct item *id, const char *reason,
-		   const struct err *why, int64_t same_id_row_no)
+static void reject(struct reader *r, struct item *id, const char *reason, const struct err *why,
+		   int64_t same_id_row_no)
 {
 	struct submit *s = r->submit;
 
-	s->counts->n[TALLY_invalid]++;
+	invalid_add(s, r->chunk.arena, r->line, id, reason, why);
 	submit_log(s, &(struct item){.file = r->line->file, .row_no = r->line->row_no}, reason,
 		   why->text);
-	invalid_add(s, r->line, id, reason, why);
 	if (s->config->preview)
 		preview_invalid(s->config->preview, why, same_id_row_no);
 }
 
 /* Counts an item whose identity came earlier in the input, as @first. */
 static void count_repeat(struct reader *r, const struct item *first, const struct item *item,
-			 bool is_id_made)
+			 const struct job_line *line)
 {
 	struct submit *s = r->submit;
 	const bool is_same = memcmp(first->sha, item->sha, SHA_BYTES) == 0;
@@ -96,12 +98,13 @@ static void count_repeat(struct reader *r, const struct item *first, const struc
 		       is_same ? "is the same"
 			       : "has the same id but different content; only that row is used");
 	if (!is_same) {
-		reject(r, first, dead_names[DEAD_conflict], &why, first->row_no);
+		reject(r, add_unwanted(r, line, KIND_invalid), dead_names[DEAD_conflict], &why,
+		       first->row_no);
 		return;
 	}
-	s->counts->n[TALLY_repeated]++;
+	tally_add(s, TALLY_repeated, item);
 	/* Identical rows without an id may be meant for two recipients, so warn. */
-	if (is_id_made)
+	if (line->is_id_made)
 		submit_log(s, item, "duplicate", why.text);
 }
 
@@ -154,7 +157,8 @@ static enum dead_reason check_options(struct reader *r, struct job_line *line, s
 	if (reason == DEAD_NONE)
 		reason = check_hold(r->submit, line, err);
 	/* --batch overrides the batch of every job except a CloudEvent. */
-	if (reason == DEAD_NONE && (config->has_budget || config->wait || config->again) &&
+	if (reason == DEAD_NONE &&
+	    (config->has_budget || config->wait || config->again || config->has_again_ids) &&
 	    !str_eq(line->job.batch, config->defaults.batch))
 		reason = ERR_SET(err, DEAD_conflict,
 				 "%s would not cover this event; set its batch to match --batch",
@@ -162,6 +166,18 @@ static enum dead_reason check_options(struct reader *r, struct job_line *line, s
 				 : config->wait	    ? "--wait"
 						    : "--again");
 	return reason;
+}
+
+/* Whether --again-id names this id. Notes the options that do. */
+static bool asks_again(struct reader *r, struct str id)
+{
+	const struct invocation *cmd = r->submit->cmd;
+	bool is_named = false;
+
+	for (int i = 0; i < cmd->n_option; i++)
+		if (strcmp(cmd->option[i].key, "again-id") == 0 && str_is(id, cmd->option[i].value))
+			is_named = r->is_option_found[i] = true;
+	return is_named;
 }
 
 static void add_valid(struct reader *r, const struct job_line *line)
@@ -175,16 +191,21 @@ static void add_valid(struct reader *r, const struct job_line *line)
 	item.asks_for_hold = line->job.is_held;
 	item.recipients = addresses_of_job(s->arena, item.profile, &line->job);
 	memcpy(item.sha, line->sha, SHA_BYTES);
+	item.asks_again = asks_again(r, line->job.id);
+	if (item.asks_again || s->config->preview)
+		item.id = arena_str(s->arena, line->job.id).p;
+	if (s->config->preview)
+		item.name = submit_variable(s, item.profile, &line->job, VARIABLE_NAME).p;
 	notices_add_valid(s, &item, line);
 
 	const struct item *known = rows_find(s, item.first_key);
 
 	if (known && known->kind == KIND_valid) {
 		if (known->named_revision == item.named_revision) {
-			count_repeat(r, known, &item, line->is_id_made);
+			count_repeat(r, known, &item, line);
 			return;
 		}
-		s->counts->n[TALLY_repeated]++; /* whichever has the lower revision */
+		tally_add(s, TALLY_repeated, &item); /* whichever has the lower revision */
 		if (known->named_revision > item.named_revision)
 			return;
 	}
@@ -228,12 +249,12 @@ static void take_line(struct reader *r, enum jobfile_result got, const struct jo
 	s->counts->n_rows += line->n_rows;
 	s->counts->n_read += got != JOBFILE_NOTE && got != JOBFILE_IO_ERROR;
 	s->counts->n_unread += got == JOBFILE_IO_ERROR;
-	s->counts->n[TALLY_filtered] += got == JOBFILE_FILTERED;
 	s->counts->n[TALLY_filtered_in_groups] += line->n_filtered;
 	if (got == JOBFILE_JOB)
 		process_job(r);
 	else if (got == JOBFILE_FILTERED)
-		add_unwanted_row(r, KIND_filtered);
+		invalid_add(s, r->chunk.arena, line, add_unwanted_row(r, KIND_filtered), "filtered",
+			    &line->why);
 	else if (got == JOBFILE_NOTE)
 		submit_log(s, NULL, submit_file_name(s, line->file), line->why.text);
 	else if (got == JOBFILE_IO_ERROR)
@@ -278,6 +299,7 @@ void submit_read(struct submit *s)
 	enum jobfile_result got;
 
 	r->submit = s;
+	r->is_option_found = arena_array(s->arena, bool, s->cmd->n_option);
 	r->chunk.submit = s;
 	r->chunk.input = &columns;
 	r->chunk.arena = arena_new();
@@ -292,6 +314,13 @@ void submit_read(struct submit *s)
 	s->counts->filtered_by = jobfile_filtered_by(jobs, s->arena);
 	jobfile_close(jobs);
 	chunk_end(&r->chunk);
+	for (int i = 0; i < s->cmd->n_option; i++)
+		if (strcmp(s->cmd->option[i].key, "again-id") == 0 && !r->is_option_found[i]) {
+			(void)ERR_CODE(&s->cmd->err, false, "unknown_again_id",
+				       "cannot write \"%s\" again: no valid row has this id",
+				       s->cmd->option[i].value);
+			command_die_with(s->cmd, EXIT_DATA, &s->cmd->err);
+		}
 	arena_free(r->chunk.arena);
 	free(r);
 	if (config->is_complete)

@@ -165,7 +165,7 @@ void record_submission(struct submit *s)
 
 	s->number = pg_text(number, 0, 0).p;
 	s->has_rival = pg_int(number, 0, 0) != s->early_number + 1;
-	if (s->config->again)
+	if (s->config->again || s->config->has_again_ids)
 		begin_again(s);
 	if (s->has_rival) /* it may have given a job to a row that had nothing to cancel */
 		rows_plan_all(s, is_idle, false);

@@ -125,6 +125,8 @@ static void put_row(const struct submit *s, struct json_out *o, const struct ite
 		json_put_bool(o, "is_held", item->asks_for_hold || item->profile->hold);
 		json_put_bool(o, "has_budget", s->config->has_budget);
 		json_put_bool(o, "has_time", item->has_time);
+		if (item->asks_again)
+			json_put_bool(o, "asks_again", true);
 		if (item->profile->send)
 			json_put_optional(o, "recipients", str_c(item->recipients));
 	}

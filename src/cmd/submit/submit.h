@@ -5,7 +5,7 @@
  *	chunk.c      has the database say what each row would do, through rows.c
  *	accidents.c  finds who would get a second output, and refuses likely mistakes
  *	notices.c    points out what may surprise the sender
- *	preview.c    with --preview, describes the columns and the invalid rows
+ *	preview.c    with --preview, describes the columns, and lists the rows of each count
  *	plan.c       spools the new jobs to a file, and forecasts their cost
  *	batch_api.c  adds what --batch-api saves to the forecast, and how long it takes
  *	record.c     commits the submission, with the rows of absent.c and invalid.c and the holds
@@ -40,7 +40,7 @@ struct submit_config {
 	enum row_format format;
 	const char *const *file; /* "-" is standard input */
 	int n_file;
-	bool again, is_complete;
+	bool again, has_again_ids, is_complete;
 	bool holds;
 	bool batch_api; /* for the jobs that do not set it themselves */
 	bool wait;
@@ -114,6 +114,7 @@ struct forecast {
 	X(needs_again) /* it is skipped, but --again would write it */                             \
 	X(needs_again_released) /* and its recipient has an output */                              \
 	X(second)	      /* it gives its recipient a second output, or would with --again */  \
+	X(not_again)	      /* --again-id names it, but it gets no job */                        \
 	X(declined_last_time) /* it is new, but see item.was_declined */
 #define X(name) TALLY_##name,
 enum tally { TALLIES(X) N_TALLIES };
@@ -126,7 +127,7 @@ struct accident {
 	struct str batch; /* that has their earlier jobs; may be absent */
 };
 
-enum { DECLINED_NAMED_MAX = 50, ABSENT_NAMED_MAX = 10 };
+enum { DECLINED_NAMED_MAX = 50, ABSENT_NAMED_MAX = 10, PREVIEW_LISTED_MAX = 50 };
 
 struct submit_counts {
 	int64_t n_rows; /* more than n_read if they are grouped */
@@ -146,9 +147,7 @@ struct submit_counts {
 
 	/* Only a dry run uses these. */
 	struct addresses addresses; /* of the rows with a pending job; absent ones are the others */
-	struct str absent_id[ABSENT_NAMED_MAX]; /* the first ones */
-	int n_absent_id;
-	bool can_complete; /* --complete would be accepted */
+	bool can_complete;	    /* --complete would be accepted */
 
 	/* Only --wait fills these. They cover the whole batch. */
 	int64_t n_open; /* jobs with neither an outcome nor a dead letter */
@@ -199,14 +198,15 @@ struct item {
 	int64_t named_revision;	       /* by the line, or 0 */
 	uint8_t sha[SHA_BYTES];	       /* of the content */
 	const uint8_t *compared_sha;   /* under the name of another profile, or NULL */
-	const char *id;		       /* only if is_changed or was_declined */
+	const char *id;		       /* of a valid row, only if it may be reported */
+	const char *name, *detail; /* for a preview: whom it is about, and its changes or problem */
 	const struct profile *profile;
 	const char *recipients;	 /* addresses_of_job() */
 	const char *given_batch; /* NULL: none */
 	int64_t row_no;		 /* see struct jobfile_line */
 	int file;		 /* an index of submit_config.file */
 	enum row_kind kind;
-	bool has_revision, has_time, asks_for_hold;
+	bool has_revision, has_time, asks_for_hold, asks_again;
 
 	/* See accidents.c. */
 	bool had_output;       /* from an earlier revision, although its job has none */
@@ -307,6 +307,9 @@ struct str submit_day_ago(const struct submit *, int n_days);
 struct str submit_place(const struct err *, bool *is_variable);
 /* Returns the binding of the member or variable at @place, such as "items[1].price", or NULL. */
 const struct binding *submit_binding(const struct input *, struct str place, bool is_variable);
+/* Returns the first variable of a type in the run's arena, if any. The job need not be bound. */
+struct str submit_variable(struct submit *, const struct profile *, const struct job *,
+			   enum variable_type);
 
 /* ---- the steps ---- */
 
@@ -355,12 +358,15 @@ void absent_check_input(struct submit *);
 /* Finds the pending jobs that the input lacks. With --complete, they become items. */
 void absent_add(struct submit *);
 
-/* Notes an invalid row for its batch. @id is NULL unless the row's id could be read. */
-void invalid_add(struct submit *, const struct jobfile_line *, const struct item *id,
+/* Counts an invalid or filtered row, and notes it for its batch. @id is NULL unless the row's id
+ * could be read. @a is scratch. */
+void invalid_add(struct submit *, struct arena *a, const struct jobfile_line *, struct item *id,
 		 const char *reason, const struct err *why);
-/* Replaces what the batch remembers of its invalid rows, in the open transaction. */
+/* Replaces what the batch remembers of such rows, in the open transaction. */
 void invalid_store(struct submit *);
 
+/* Adds one to a count, and lists the row under it in a preview. */
+void tally_add(struct submit *, enum tally, const struct item *);
 /* Counts the items by what they did, and reports those that need attention. */
 void tally_items(struct submit *);
 void tally_put(const struct submit_counts *, struct json_out *);
@@ -371,17 +377,23 @@ void tally_put_text(const struct json *counts, bool is_forecast, struct terminal
 void notices_add_ignored(struct submit *, const struct job *);
 void notices_add_valid(struct submit *, const struct item *, const struct job_line *);
 void notices_add_new(struct submit *, const struct job_line *);
-/* Call this for each chunk once it is planned. It compares the replaced rows with their jobs. */
+/* Call this for each chunk once it is planned. It compares the changed rows with their jobs. */
 void notices_add_changes(struct submit *, const struct chunk *);
 void notices_print(struct submit *);
 
-struct preview *preview_new(struct arena *, const struct profile *);
+/* Unless @csv is NULL, it gets a line for every row of each count. */
+struct preview *preview_new(struct arena *, const struct profile *, struct buf *csv);
 void preview_release(struct preview *);
 /* Call this for each line, and then one of the next two, while the line is valid. */
 void preview_line(struct preview *, enum jobfile_result, const struct jobfile_line *);
 void preview_valid(struct preview *, const struct job_line *);
 /* @same_id_row_no is 0, or the earlier row that makes this one invalid. */
 void preview_invalid(struct preview *, const struct err *why, int64_t same_id_row_no);
+/* Lists a new job by who writes it. The first with the standard text also shows its email. */
+void preview_kind(struct preview *, const struct kinds *, const struct item *,
+		  const struct job_line *);
+/* Lists the row that has brought a count to @n. */
+void preview_list(struct preview *, const char *count, int64_t n, const struct item *);
 void preview_put(const struct preview *, struct json_out *);
 
 /* Opens submit.spool, which the caller closes. */

@@ -25,6 +25,13 @@ static const struct {
 	[JOB_erased] = {TALLY_erased, "was erased"},
 };
 
+void tally_add(struct submit *s, enum tally tally, const struct item *item)
+{
+	s->counts->n[tally]++;
+	if (s->config->preview)
+		preview_list(s->config->preview, tally_names[tally], s->counts->n[tally], item);
+}
+
 /* An output in each batch is what `once_per: batch` asks for, unless the file is an old one. */
 static bool is_second(const struct submit *s, const struct item *item)
 {
@@ -34,16 +41,16 @@ static bool is_second(const struct submit *s, const struct item *item)
 static void count_skipped(struct submit *s, const struct item *item)
 {
 	int64_t *n = s->counts->n;
-	const bool is_released = item->job_state == JOB_released;
 	struct err why;
 
-	n[skipped[item->job_state].tally]++;
+	tally_add(s, skipped[item->job_state].tally, item);
 	n[TALLY_needs_again] += item->needs_again;
 	n[TALLY_needs_again_released] += item->needs_again && is_second(s, item);
 	n[TALLY_released_email_failed] += item->has_unsent_email;
 	if (!item->is_changed)
 		return;
-	n[TALLY_released_changed] += is_released;
+	if (item->job_state == JOB_released)
+		tally_add(s, TALLY_released_changed, item);
 	if (n[TALLY_changed]++ >= CHANGED_NAMED_MAX)
 		return;
 	(void)err_set(&why, ST_INVALID, "skipped, because the job of %s %s",
@@ -58,11 +65,11 @@ static void count_valid(struct submit *s, const struct item *item)
 	if (item->action == ACTION_skip)
 		count_skipped(s, item);
 	else if (!item_is_new_job(item))
-		n[TALLY_unchanged]++;
+		tally_add(s, TALLY_unchanged, item);
 	else if (item->action == ACTION_replace)
-		n[TALLY_replacing]++;
+		tally_add(s, TALLY_replacing, item);
 	else
-		n[item->job_state > JOB_pending ? TALLY_again : TALLY_new]++;
+		tally_add(s, item->job_state > JOB_pending ? TALLY_again : TALLY_new, item);
 	if (s->config->is_dry_run && item->action != ACTION_skip)
 		addresses_add(&s->counts->addresses, item->recipients, false);
 	n[TALLY_second] +=
@@ -77,11 +84,25 @@ static void count_valid(struct submit *s, const struct item *item)
 		s->counts->replacement_batch = str_c(item->batch);
 }
 
+/* This is no error, because a repeated command finds the jobs that it has made. */
+static void report_not_again(struct submit *s, const struct item *item)
+{
+	struct err why;
+
+	tally_add(s, TALLY_not_again, item);
+	(void)err_set(&why, ST_INVALID, "the job of %s %s", item->id,
+		      item->action == ACTION_skip ? skipped[item->job_state].job
+						  : "is pending or of a later day");
+	submit_log(s, item, "not written again", why.text);
+}
+
 void tally_items(struct submit *s)
 {
 	static const enum tally canceled[] = {[KIND_filtered] = TALLY_canceled_filtered,
 					      [KIND_invalid] = TALLY_canceled_invalid,
 					      [KIND_absent] = TALLY_canceled_absent};
+	static const enum tally released[] = {
+		[KIND_filtered] = TALLY_filtered_released, [KIND_invalid] = TALLY_invalid_released};
 	int64_t *n = s->counts->n;
 	long long n_emailed = 0;
 
@@ -89,14 +110,16 @@ void tally_items(struct submit *s)
 		n_emailed += item_is_new_job(item) && item->profile->send &&
 			     !hold_covers(s, item->batch);
 		if (item->action == ACTION_later_day)
-			n[item->kind == KIND_valid ? TALLY_later_day : TALLY_spared]++;
+			tally_add(s, item->kind == KIND_valid ? TALLY_later_day : TALLY_spared,
+				  item);
 		else if (item->kind == KIND_valid)
 			count_valid(s, item);
 		else if (item->action == ACTION_cancel)
-			n[canceled[item->kind]]++;
+			tally_add(s, canceled[item->kind], item);
 		else if (item->job_state == JOB_released && item->kind < KIND_absent)
-			n[item->kind == KIND_filtered ? TALLY_filtered_released
-						      : TALLY_invalid_released]++;
+			tally_add(s, released[item->kind], item);
+		if (item->asks_again && item->kind == KIND_valid && !item_is_new_job(item))
+			report_not_again(s, item);
 		if (item->kind == KIND_filtered && item->has_unsent_email &&
 		    n[TALLY_filtered_email_unsent]++ < CHANGED_NAMED_MAX)
 			submit_log(s, item, "filtered",

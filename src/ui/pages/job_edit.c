@@ -140,8 +140,8 @@ const char *job_edit(struct ui_request *req, job_show_fn *show,
 	if (was_held && !is_check && !str_eq(edit.text.text, view.text.text))
 		refusal = proposal_refusal(req, &edit);
 	else if (was_held && !is_check && also)
-		refusal =
-			tr(req, "Nothing was saved, because you have not changed the output.", NULL);
+		refusal = tr(req, "Nothing was saved, because you have not changed the output.",
+			     NULL);
 	else if (was_held && !is_check)
 		return view.job_no;
 	if (was_held && !is_check && !refusal) {

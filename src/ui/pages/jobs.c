@@ -92,12 +92,14 @@ static void show_jobs(struct ui_request *req)
 					     request_number(req, "after", INT64_MAX - 1),
 					     request_number(req, "before", INT64_MAX - 1), skipped);
 	const struct str exact = member_str(found, "exact");
+	const struct json *rows = request_query(req, SQL(ui_jobs_skipped_rows), filter.json);
 
-	if (exact.p) {
+	if (exact.p && !rows) {
 		request_redirect(req, request_link(req, "/job", "no", exact.p));
 		return;
 	}
-	request_put_json(req, "found", found);
+	request_put_json(req, "found", rows && !member_bool(found, "has_jobs") ? NULL : found);
+	request_put_json(req, "skipped_rows", rows);
 	put_rows(req, json_get(found, "jobs"));
 	jobs_put_filter(req, &filter);
 	request_put_json(req, "options", request_query(req, SQL(ui_jobs_options), filter.json));

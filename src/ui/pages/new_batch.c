@@ -170,20 +170,30 @@ static struct str base_name(struct str path)
 /* `submit` records invalid rows under the name of their file, so it reads its standard input
  * through a link with that name, if one can be made. */
 const struct json *new_batch_submit(struct ui_request *req, const struct upload *upload,
-				    const char *const option[SUBMIT_OPTIONS_MAX], struct err *err)
+				    const char *const option[SUBMIT_OPTIONS_MAX], struct buf *text,
+				    struct err *err)
 {
-	enum { N_FIXED = 5, N_OWN = 2 };
+	enum { N_OWN = 7 };
 	static const char input[] = "/dev/stdin"; /* unlike "-", it has its format detected */
 	char directory[] = P_tmpdir "/draftmill-upload-XXXXXX";
 	const bool has_directory = mkdtemp(directory);
 	const char *link = file_path(req->a, directory, upload->file_name);
 	const bool has_link = has_directory && symlink(input, link) == 0;
-	const char *word[N_FIXED + N_OWN + SUBMIT_OPTIONS_MAX + 1] = {
-		"submit", has_link ? link : input, "--json",
-		command_option(req, "profile", upload->profile),
-		command_option(req, "batch", upload->batch)};
-	int n = N_FIXED;
+	struct str ids = str_c(upload->again_ids), id;
+	const char **word =
+		arena_array(req->a, const char *, N_OWN + SUBMIT_OPTIONS_MAX + ids.n + 1);
+	int n = 0;
 
+	word[n++] = "submit";
+	word[n++] = has_link ? link : input;
+	word[n++] = command_option(req, "profile", upload->profile);
+	word[n++] = command_option(req, "batch", upload->batch);
+	if (!text)
+		word[n++] = "--json";
+	while (ids.p && str_part(&ids, "\n", &id))
+		if (str_trim(id).n)
+			word[n++] =
+				command_option(req, "again-id", arena_str(req->a, str_trim(id)).p);
 	if (upload->again)
 		word[n++] = "--again";
 	if (upload->is_complete)
@@ -192,7 +202,7 @@ const struct json *new_batch_submit(struct ui_request *req, const struct upload 
 		if (option[i])
 			word[n++] = option[i];
 	lseek(upload->fd, 0, SEEK_SET);
-	const struct json *counts = request_command(req, word, upload->fd, err);
+	const struct json *counts = request_command(req, word, upload->fd, text, err);
 
 	if (has_link)
 		unlink(link);
@@ -207,7 +217,7 @@ static const char *run_preview(struct ui_request *req, const struct upload *uplo
 	const char *const option[SUBMIT_OPTIONS_MAX] = {
 		"--dry-run", "--preview", upload->is_correction ? NULL : "--budget=1000000"};
 	struct err err;
-	const struct json *preview = new_batch_submit(req, upload, option, &err);
+	const struct json *preview = new_batch_submit(req, upload, option, NULL, &err);
 
 	if (!preview)
 		return translate_error(req, err.code, err.text);

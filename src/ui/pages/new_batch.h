@@ -16,7 +16,8 @@ enum { SUBMIT_OPTIONS_MAX = 3 };
 /* Runs `submit` on the upload, with its own options and those of @option that are not NULL. Returns
  * like request_command(). */
 const struct json *new_batch_submit(struct ui_request *, const struct upload *,
-				    const char *const option[SUBMIT_OPTIONS_MAX], struct err *err);
+				    const char *const option[SUBMIT_OPTIONS_MAX], struct buf *text,
+				    struct err *err);
 
 /* Gives the upload a new preview. Returns NULL, or a sentence if it has failed. */
 const char *new_batch_preview(struct ui_request *, struct upload *);

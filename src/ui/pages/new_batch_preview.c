@@ -7,7 +7,6 @@
  */
 #include "new_batch.h"
 
-#include "base/format/csv.h"
 #include "base/number/decimal.h"
 #include "ui/commands.h"
 
@@ -43,6 +42,7 @@ void new_batch_put_result(struct ui_request *req, const char *batch)
 		return;
 	request_put(req, "file_name", upload.file_name);
 	request_put_json(req, "uploaded", request_parse(req, upload.counts));
+	request_put_json(req, "listed", request_parse(req, upload.listed));
 }
 
 /* Returns false after it has responded. Otherwise the caller returns the upload. */
@@ -136,6 +136,22 @@ static bool has_chosen(struct ui_request *req, const char *answer)
 	return str_is(str_c(request_field(req, "absent")), answer);
 }
 
+/* Returns the IDs to write again, one in each line: those in the form's list, and those of the rows
+ * that are checked. NULL: there are none. */
+static const char *chosen_ids(struct ui_request *req)
+{
+	struct buf ids = BUF(PAGE_BYTES_MAX);
+
+	for (int i = 0; i < req->exchange->n_field; i++) {
+		const struct http_pair *field = &req->exchange->field[i];
+		const struct str value = str_trim(str_c(field->value));
+
+		if (str_starts(str_c(field->name), "again_id") && value.n)
+			buf_printf(&ids, "%s%.*s", ids.n ? "\n" : "", STR_ARG(value));
+	}
+	return ids.n ? arena_take(req->a, &ids).p : NULL;
+}
+
 /* ---- the page ---- */
 
 static const char *explain_no_value(struct ui_request *req, struct str cell)
@@ -177,16 +193,12 @@ static void put_invalid_rows(struct ui_request *req, const struct json *rows)
 		bool follows_cell;
 
 		json_open(&req->data, NULL, '{');
-		json_put_int(&req->data, "row", member_int(row, "row"));
-		request_put(req, "column", member_str(row, "column").p);
+		json_put_members(&req->data, row, (const char *const[]){"problem", "cell", NULL});
 		request_put(req, "problem", problem_of(req, row, &follows_cell));
 		request_put(req, "cell", follows_cell ? member_str(row, "cell").p : NULL);
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
-	json_put_int(&req->data, "n_shown",
-		     json_size(rows) > INVALID_SHOWN_MAX ? INVALID_SHOWN_MAX : 0);
-	json_put_int(&req->data, "n_listed", (int64_t)json_size(rows));
 }
 
 static void put_example(struct ui_request *req, const struct json *examples)
@@ -241,8 +253,6 @@ static void put_cost(struct ui_request *req, const struct outlook *o, const char
 	const double ample = fmax(least, spent + fmin(ceil(probable + spare), most));
 	const double needed = fmax(least, spent + fmin(probable + limit, most));
 
-	if (forecast_of(o->preview, "days"))
-		json_put_int(&req->data, "n_days", llround(forecast_of(o->preview, "days")));
 	json_put_usd(&req->data, "mean_usd", llround(mean * ONE_USD));
 	json_put_usd(&req->data, "limit_usd", llround(limit * ONE_USD));
 	request_put(req, "budget", typed && !o->batch ? typed : budget_text(req, ample));
@@ -256,35 +266,22 @@ static void put_cost(struct ui_request *req, const struct outlook *o, const char
 static void put_options(struct ui_request *req, const struct upload *upload,
 			const struct outlook *o)
 {
-	const bool offers_again =
-		upload->again || o->accident || member_int(o->preview, "needs_again");
+	const bool offers_again = upload->again || upload->again_ids || o->accident ||
+				  member_int(o->preview, "needs_again");
 
 	if (!offers_again && !o->n_absent)
 		return;
 	json_open(&req->data, "options", '{');
 	json_put_bool(&req->data, "offers_again", offers_again);
 	json_put_bool(&req->data, "is_again", upload->again);
+	request_put(req, "again_ids", upload->again_ids);
 	json_put_int(&req->data, "n_second", o->n_second);
 	json_put_int(&req->data, "n_retried", o->n_retried);
 	json_put_bool(&req->data, "has_choice", offers_again || o->asks_absent);
 	json_put_bool(&req->data, "is_kept", !upload->is_complete && has_chosen(req, "keep"));
 	json_put_bool(&req->data, "is_complete", upload->is_complete);
 	json_put_int(&req->data, "n_absent", o->n_absent);
-	json_put_int(&req->data, "n_unnamed",
-		     o->n_absent - (int64_t)json_size(json_get(o->preview, "absent_ids")));
 	json_close(&req->data, '}');
-}
-
-static void put_languages(struct ui_request *req, const struct json *codes)
-{
-	json_open(&req->data, "language_list", '[');
-	for (size_t i = 0; i < json_size(codes); i++) {
-		json_open(&req->data, NULL, '{');
-		json_put_str(&req->data, "code", json_str(json_item(codes, i)));
-		json_put_bool(&req->data, "is_first", i == 0);
-		json_close(&req->data, '}');
-	}
-	json_close(&req->data, ']');
 }
 
 static void respond(struct ui_request *req, const struct upload *upload, const char *error,
@@ -304,7 +301,6 @@ static void respond(struct ui_request *req, const struct upload *upload, const c
 	request_put_json(req, "preview", o.preview);
 	json_put_bool(&req->data, "can_start", o.can_start);
 	put_options(req, upload, &o);
-	put_languages(req, json_get(o.preview, "languages"));
 	put_example(req, json_get(o.preview, "examples"));
 	put_invalid_rows(req, json_get(o.preview, "invalid_rows"));
 	put_cost(req, &o, typed_budget);
@@ -329,6 +325,7 @@ static void preview_again(struct ui_request *req, const struct upload *upload)
 	struct upload chosen = *upload;
 
 	chosen.again = request_field(req, "again");
+	chosen.again_ids = chosen_ids(req);
 	chosen.is_complete = has_chosen(req, "cancel");
 	if (request_field(req, "as_new")) {
 		chosen.batch = new_batch_free_name(req, upload->batch);
@@ -348,27 +345,25 @@ static void update(struct ui_request *req)
 		preview_again(req, &upload);
 }
 
-static void download_invalid(struct ui_request *req)
+/* The page has only the first rows of each count, so this reads the file again for all of them. */
+static void download_rows(struct ui_request *req)
 {
+	const char *const option[SUBMIT_OPTIONS_MAX] = {"--dry-run", "--preview",
+							"--budget=1000000"};
 	struct buf csv = BUF(PAGE_BYTES_MAX);
 	struct upload upload;
+	struct err err;
 
 	if (!borrow(req, &upload))
 		return;
+	new_batch_submit(req, &upload, option, &csv, &err);
 	uploads_return(req, NULL);
-	const struct json *rows = json_get(request_parse(req, upload.counts), "invalid_rows");
-
-	buf_puts(&csv, "row,column,value,problem\r\n");
-	for (size_t i = 0; i < json_size(rows); i++) {
-		const struct json *row = json_item(rows, i);
-
-		buf_int(&csv, member_int(row, "row"));
-		csv_put_cell(&csv, member_str(row, "column"), false);
-		csv_put_cell(&csv, member_str(row, "cell"), false);
-		csv_put_cell(&csv, str_c(problem_of(req, row, &(bool){false})), false);
-		buf_puts(&csv, "\r\n");
-	}
-	new_batch_download(req, &csv);
+	if (csv.n && !csv.full)
+		new_batch_download(req, &csv);
+	else
+		respond(req, &upload, tr(req, "Some rows could not be checked. Try again.", NULL),
+			NULL);
+	buf_release(&csv);
 }
 
 /* ---- starting ---- */
@@ -422,10 +417,11 @@ static const char *submit(struct ui_request *req, struct upload *upload, const s
 		sets_budget ? command_option(req, "budget", request_field(req, "budget")) : NULL,
 		holds ? "--hold" : NULL, request_field(req, "batch_api") ? "--batch-api" : NULL};
 	struct err err;
-	const struct json *counts = new_batch_submit(req, upload, option, &err);
+	const struct json *counts = new_batch_submit(req, upload, option, NULL, &err);
 
 	if (counts && !member_int(counts, "undelivered")) {
 		upload->counts = request_json_text(req, counts);
+		upload->listed = request_json_text(req, json_get(o->preview, "listed"));
 		upload->without_again = str_c(NULL);
 		upload->fd = -1;
 		return NULL;
@@ -467,6 +463,7 @@ static bool has_seen(struct ui_request *req, const struct upload *upload)
 	return str_to_int(str_c(request_field(req, "shown")), 0, INT32_MAX, &n_previews) &&
 	       n_previews == upload->n_previews &&
 	       upload->again == (request_field(req, "again") != NULL) &&
+	       str_eq(str_c(upload->again_ids), str_c(chosen_ids(req))) &&
 	       upload->is_complete == has_chosen(req, "cancel");
 }
 
@@ -514,7 +511,7 @@ const struct page new_batch_preview_page = {
 	.section = &batches_page,
 	.route = {{"GET", "/new-batch/preview", show, FOR_OPERATORS},
 		  {"POST", "/new-batch/preview", update, FOR_OPERATORS},
-		  {"GET", "/new-batch/invalid.csv", download_invalid, FOR_OPERATORS},
+		  {"GET", "/new-batch/rows.csv", download_rows, FOR_OPERATORS},
 		  {"POST", "/new-batch/start", start, FOR_OPERATORS},
 		  {"POST", "/new-batch/discard", discard, FOR_OPERATORS}},
 };

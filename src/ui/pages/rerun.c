@@ -57,7 +57,7 @@ static const struct json *run_command(struct ui_request *req, bool is_dry_run)
 	if (request_field(req, "from_scratch"))
 		word[n++] = "--from-scratch";
 
-	const struct json *result = request_command(req, word, -1, &err);
+	const struct json *result = request_command(req, word, -1, NULL, &err);
 
 	if (!result)
 		respond(req, HTTP_CONFLICT,
