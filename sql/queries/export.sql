@@ -201,7 +201,8 @@ where l.status = 'released' and j.salt is not null and output_is_intact(l.job_no
 select json_build_object('id', id, 'state', state, 'reason', reason, 'batch', batch,
 	'detail', detail)
 :skipped_rows
-	and $1::jsonb <@ jsonb_build_object('batch', batch, 'status', state)
+	and $1::jsonb - 'batch' - 'status' = '{}'
+	and (not $1::jsonb ? 'status' or state = $1::jsonb ->> 'status')
 	and (not $1::jsonb ? 'batch' or batch = $1::jsonb ->> 'batch')
 order by batch, state, row_no
 

@@ -92,7 +92,8 @@ begin
 end $$;
 
 -- Whether the examples of draw @number no longer show the standard texts of its batch: one is new,
--- or no job gets one that has a defect.
+-- or no job gets one that has a defect. That defect may also have been in the example's template or
+-- row, so it ends with the example's job.
 create or replace function needs_other_examples(number bigint) returns boolean
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -100,15 +101,19 @@ declare
 	has_new_jobs boolean;
 	shown bytea[];
 	defective bytea[];
+	is_replaced boolean;
 begin
 	select batch, n_jobs <> count_batch_jobs(batch) into name, has_new_jobs from spot_check
 		where draw_no = number and other_outputs is not null;
-	select coalesce(array_agg(wording), '{}'), array_agg(wording) filter (where worst <= 2)
-		into shown, defective
+	select coalesce(array_agg(wording), '{}'), array_agg(wording) filter (where worst <= 2),
+			bool_or(worst <= 2 and newest_job_of(d.job_no) <> d.job_no)
+		into shown, defective, is_replaced
 		from sample d, lateral (
 			select min(score) as worst from v_score where job_no = d.job_no) s
 		where draw_no = number and wording is not null;
-	if name is null or not has_new_jobs and defective is null
+	if is_replaced then
+		return true;
+	elsif name is null or not has_new_jobs and defective is null
 		or not exists (select from job where batch = name and standard = 'used')
 	then
 		return false;

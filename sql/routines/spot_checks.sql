@@ -196,7 +196,7 @@ begin
 	if (select n_jobs = count_batch_jobs(batch) from spot_check where draw_no = number) then
 		return false;
 	end if;
-	select batch, c.outputs || '{}', c.outputs || c.other_jobs || c.other_outputs,
+	select batch, own.outputs || '{}', c.outputs || c.other_jobs || c.other_outputs,
 			c.other_outputs is null into name, drawn_from, known, covers_all
 		from spot_check own join spot_check c using (batch, check_no)
 		where own.draw_no = number order by c.draw_no limit 1;
@@ -215,7 +215,8 @@ begin
 				is distinct from (select body
 					from final_text((kept ->> 'from_no')::bigint))
 				then case cause when 'row' then 'changed' else 'fixed' end
-			when outcome <> 'escalated' and kept -> 'approval_no' is null then 'passed'
+			when outcome <> 'escalated' and (kept -> 'approval_no' is null
+				or kept @> '{"unread": true}') then 'passed'
 			end as change
 		from (select *, kept ->> 'cause' as cause, kept ->> 'plan' as plan
 			from (select job_no, source, id, revision, round, standard, kept::jsonb
@@ -223,8 +224,13 @@ begin
 		left join outcome o using (job_no))
 	select case when exists (select from jobs where change = 'fixed'
 			or (passed and change in ('changed', 'running'))) then true
-		when passed then exists (select source, id from jobs where change = 'passed'
-			except select source, id from jobs where was_in)
+		when passed then exists (
+			select from (select max(job_no) filter (where change = 'passed') as newest
+				from jobs group by source, id
+				having bool_or(change = 'passed') and not bool_or(was_in)
+				offset 0) added
+			where (select public_state from v_job_state where job_no = newest)
+				in ('held', 'released'))
 		else exists (select from jobs where change = 'changed') and not exists (
 			select from (select max(array[revision, job_no]) as newest from jobs
 				group by source, id
@@ -299,7 +305,8 @@ $$;
 -- Stores the draw @d. It adds outputs at random from @candidates to the sample of its check, until
 -- that has the size for the target. The order comes from gen_random_uuid(), because a caller could
 -- seed random(). The batch's @live outputs supply the examples of its standard texts. An example
--- that has been scored stays, so that no wording is read twice.
+-- that has been scored stays, so that no wording is read twice, unless it had a defect and its job
+-- was replaced.
 drop function if exists draw_spot_check(spot_check, bigint[], text);
 create or replace function draw_spot_check(d spot_check, candidates bigint[], live bigint[],
 	person text)
@@ -330,7 +337,9 @@ begin
 	insert into sample (job_no, draw_no, wording, n_jobs)
 		select coalesce((select max(job_no) from spot_check join sample e using (draw_no)
 			where batch = d.batch and e.wording = t.wording
-				and exists (select from v_score where job_no = e.job_no offset 0)),
+				and (select min(score) > 2 or min(score) <= 2
+						and newest_job_of(e.job_no) = e.job_no
+					from v_score where job_no = e.job_no)),
 			example_no), d.draw_no, wording, t.n_jobs
 		from standard_texts(d.batch, live) t where d.other_outputs is not null;
 end $$;

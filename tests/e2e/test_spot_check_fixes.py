@@ -235,7 +235,29 @@ def test_a_batch_of_standard_texts_needs_one_reading(stack):
     assert status(stack, "s", "state, n_outputs") == ("scoring", 0)
     (example,) = sample(stack, "s")
     assert score(stack, example, 2) and score(stack, example, 4)
+    assert status(stack, "s", "state") == ("met",)
+
+    # A defect may be in the template, and someone else must be able to read the corrected one.
+    assert score(stack, example, 2, "Bo")
+    m.set_footer("Acme SA")
+    m.rerun()
+    m.work()
+    start(stack, "s")
+    (corrected,) = sample(stack, "s", "unscored")
+    assert score(stack, corrected, 4)
     assert release(stack, "s") == ("met", 0, 0, 0, False)
+
+
+def test_rows_that_were_gone_at_a_later_draw_are_not_covered_when_they_return(stack):
+    m = Checked(stack, "gone", 7, target=50)
+    score_rest(stack, "gone")
+    drawn = [row for row in m.rows if m.drawn[row["id"]] in sample(stack, "gone")]
+    m.send(*drawn, options=["--complete"])
+    m.work()
+    start(stack, "gone", 5)
+    assert status(stack, "gone", "state, is_full_reading") == ("met", True)
+    m.send(*m.rows)
+    assert m.after_work() == "outdated"
 
 
 # ---- defects ----

@@ -82,8 +82,8 @@ static void no_formula_proves_an_unreachable_amount(struct fuzz *f)
 	};
 	const struct job_spec spec = some_spec(f);
 	const struct calculation item[] = {
-		{STR("$987,654,321.09"), text_to_utf8(f->a, fuzz_mutate(f, formulas, 3)), 0},
-		{some_text(f), text_to_utf8(f->a, fuzz_mutate(f, formulas, 3)), 0}};
+		{STR("$987,654,321.09"), text_to_utf8(f->a, fuzz_mutate(f, formulas, 3)), .age = 0},
+		{some_text(f), text_to_utf8(f->a, fuzz_mutate(f, formulas, 3)), .age = 0}};
 	const struct str text =
 		arena_printf(f->a, "$987,654,321.09\n\n%.*s", STR_ARG(item[1].figure));
 	const struct check_result r =
