@@ -275,8 +275,9 @@ static char *replace(char *text, const char *from, const char *to)
 	return whole;
 }
 
-/* Adds the quoted values of the rule that begins at @line. Consumes @text. */
-static char *with_values_of(const char *line, char *text)
+/* Adds the quoted values of the rule that begins at @line, unless the body has them or, with
+ * @in_greeting, the first paragraph. Consumes @text. */
+static char *with_values_of(const char *line, char *text, bool in_greeting)
 {
 	char *rule = strndup(line, strcspn(line, "\n")), *rest = rule, *value, *longer;
 
@@ -284,7 +285,7 @@ static char *with_values_of(const char *line, char *text)
 		const char *body = strstr(text, "\n\n"),
 			   *end = body ? strstr(body + 2, "\n\n") : NULL;
 
-		if (!end || strstr(body, value))
+		if (!end || strstr(in_greeting ? text : body, value))
 			continue;
 		if (asprintf(&longer, "%.*s (%s)%s", (int)(end - text), text, value, end) < 0)
 			abort();
@@ -299,11 +300,12 @@ static char *with_values_of(const char *line, char *text)
  * the values that the prompt requires. Consumes @text. */
 static char *with_required(const struct sim_job *c, char *text)
 {
-	if (strstr(c->prompt, "\nscenario: ") ||
-	    (strstr(c->prompt, "\nplan: ") && c->scenario == MISSING))
+	const bool has_plan = strstr(c->prompt, "\nplan: ");
+
+	if (strstr(c->prompt, "\nscenario: ") || (has_plan && c->scenario == MISSING))
 		return text;
 	for (const char *p = c->prompt; (p = strstr(p, " Must contain: ")); p++)
-		text = with_values_of(p + 1, text);
+		text = with_values_of(p + 1, text, has_plan);
 	return text;
 }
 
