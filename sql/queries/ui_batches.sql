@@ -277,6 +277,9 @@ select to_json(x) from (
 	select c.*, e.*, n_checked - n_defects as n_acceptable,
 		n_checked >= n_planned as is_complete,
 		trim_scale(bound_percent)::text as shown_bound,
+		needs_other_examples or is_full_reading and state = 'outdated' as has_changes,
+		n_standard_defects > 0 and not needs_other_examples and state <> 'outdated'
+			as has_standard_defect,
 		case when is_out_of_reach then 'missed'
 			when state = 'scoring' and n_unfixed > 0 and n_checked >= n_planned
 				and n_standard_checked = n_standard and not needs_other_examples
@@ -304,7 +307,8 @@ select to_json(x) from (
 -- name: ui_batch_targets
 -- How many of the model's texts in batch $1 each of the usual targets needs read.
 select json_build_object('n_model', n_model, 'is_all', n_model <= spot_check_size(5), 'targets',
-	array(select json_build_object('target', max(target), 'n', n, 'is_all', n = n_model)
+	array(select json_build_object('target', max(target), 'n', n, 'is_all', n = n_model,
+			'is_chosen', n = n_model and n <= 2 * spot_check_size(5))
 		from unnest(array[5, 2, 1]) target, least(spot_check_size(target), n_model) n
 		group by n order by n))
 from (select count(*) as n_model from model_outputs($1, spot_check_size(1) + 1)) m;

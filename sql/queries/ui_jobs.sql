@@ -32,7 +32,8 @@ found as materialized (
 	from start, find_jobs($1, after, false, 2000)),
 :listed_jobs
 select json_build_object(
-	'jobs', (select json_agg(to_jsonb(listed) - 'job_no' order by job_no desc) from listed),
+	'jobs', (select json_agg(to_jsonb(listed) - 'job_no' order by case id when $1::jsonb ->> 'q'
+		then coalesce(finished_at, now()) end desc nulls last, job_no desc) from listed),
 	'has_jobs', page <> '{}',
 	'exact', (select min(no) from listed
 		where id = $1::jsonb ->> 'q' and after is null having count(*) = 1),

@@ -82,7 +82,8 @@ language sql stable as $$
 $$;
 
 -- How many of the @held outputs of a batch differ from the revision that its latest spot check was
--- drawn from: in their text, their recipients, their `send`, or a value that `send` prints.
+-- drawn from: in their text, their recipients, their `send`, or a value that `send` prints. A
+-- reader's own edit of a defect does not count.
 create or replace function count_changed_since_check(name text, held bigint[]) returns bigint
 language plpgsql stable set search_path = draftmill, pg_temp set enable_nestloop = off as $$
 #variable_conflict use_column
@@ -91,7 +92,12 @@ declare
 		where batch = count_changed_since_check.name
 		order by check_no desc, draw_no limit 1);
 	revised constant bigint[] := array(select unnest(held) where drawn is not null
-		except select unnest(drawn));
+		except select unnest(drawn)
+		except select job_no from v_kept where cause = 'edit' and job_no = any(array(
+			select newest_job_of(job_no) from sample d
+			where (select min(score) from score s where s.job_no = d.job_no) <= 2
+				and draw_no = any(array(
+					select draw_no from spot_check where batch = name)))));
 	paired bigint[]; -- the drawn and the held revision of each id that has both
 	first_no bigint;
 	last_no bigint;

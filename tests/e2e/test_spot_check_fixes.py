@@ -157,6 +157,7 @@ def test_a_full_reading_passes_once_its_defects_are_fixed(stack):
     def read(verdict, path="/read", **fields):
         nonlocal page
         page = olga.follow(olga.post(path, page, verdict=verdict, **fields))
+        confirmed.append(page.text_of(".last").partition(":")[0])
 
     def draw():
         return olga.follow(olga.post("/batch/spot-check", olga.get("/read?batch=r")))
@@ -164,6 +165,7 @@ def test_a_full_reading_passes_once_its_defects_are_fixed(stack):
     def id_of(shown):
         return next(id for id, number in m.numbers().items() if number == shown.job_no)
 
+    confirmed = []
     m = Month(stack, "r", standard_text=texts("Bye."), checks=[])
     rows = {f"r{i}": letter(f"r{i}", review=i == 5) for i in range(6)}
     rows |= {id: bare_letter(id) for id in ("rs1", "rs2")}
@@ -188,10 +190,14 @@ def test_a_full_reading_passes_once_its_defects_are_fixed(stack):
         reviewed = id_of(page)
         read("defect")
         corrected = id_of(page)
+        assert sorted(confirmed[:2]) == ["Defect reported", "Fine"]
+        assert confirmed[2:] == ["Edited", "Withdrawn", "Sent to review"]
         assert olga.get("/read?batch=r").job_no == page.job_no
         m.work()
+        assert stack.sql("SELECT draftmill.release_outlook('r') -> 'n_since_check'") == [(0,)]
         m.approve(reviewed)
         m.work()
+        assert olga.get("/review?batch=r").text_of(".primary") == "Go to the batch"
         m.set_footer("Acme SA")
         m.rerun()
         m.work()
@@ -239,6 +245,8 @@ def test_a_batch_of_standard_texts_needs_one_reading(stack):
 
     # A defect may be in the template, and someone else must be able to read the corrected one.
     assert score(stack, example, 2, "Bo")
+    with WebUI(stack, operators=["olga"]) as ui:
+        golden(ui.person("olga").get("/batch?name=s").text_of(".lead"))
     m.set_footer("Acme SA")
     m.rerun()
     m.work()

@@ -216,7 +216,9 @@ def test_a_spot_check_leads_to_a_release(stack, olga):
 
 def test_a_missed_target_cannot_be_extended_and_needs_an_override(stack, ui, olga):
     plant_held(stack, "flawed", 100)
-    olga.post("/batch/spot-check", olga.get(link("flawed")))
+    page = olga.get(link("flawed"))
+    assert " selected>Read all 100," in page.html
+    olga.post("/batch/spot-check", page, target=5)
     score_sample(stack, "flawed", defects=1)
     page = olga.get(link("flawed"))
     assert_says(page, "7.8%", HOSTILE)
@@ -225,6 +227,12 @@ def test_a_missed_target_cannot_be_extended_and_needs_an_override(stack, ui, olg
     refused = sato.post("/batch/spot-check", sato.get(link("flawed")), target=2)
     assert refused.status == 409
     golden(refused.text_of("[role=alert]"))
+    stack.sql(
+        "SELECT draftmill.add_to_reading(n), draftmill.add_score(n, gen_random_uuid(), 'Ana', 4, '')"
+        " FROM draftmill.model_outputs('flawed', 100, 0) n"
+    )
+    page = olga.get(link("flawed"))
+    assert_says(page)
     assert_says(olga.follow(olga.post("/batch/release", page, override=page.box)))
 
 
@@ -239,7 +247,7 @@ def test_a_target_out_of_reach_leads_to_the_fix(stack, olga):
     page = olga.get(link("hopeless"))
     assert_says(page, "out of reach")
     assert "/batch/spot-check" not in page.html
-    assert page.html.count('href="/rerun?name=') == 2
+    assert page.html.count('href="/rerun?name=') == 1
     assert "batch=hopeless" not in olga.get("/spot-check").html
 
 

@@ -195,7 +195,7 @@ def downloaded(stack, ui, browser):
         stack, "may", "needs_review"
     )
     olga.open_batch("may")
-    olga.submit("/batch/spot-check")
+    olga.follow("[action='/batch/spot-check'] button")
     while olga.tab.value("Boolean(document.querySelector('[value=fine]'))"):
         olga.follow("[value=fine]")
     olga.open_batch("may")
@@ -319,7 +319,7 @@ def test_axe_finds_nothing_on_any_page(stack, ui, browser, evaluation):
     wait_finished(stack, "june", 6)
     olga.open_batch("june")
     audit()
-    olga.submit("/batch/spot-check")
+    olga.follow("[action='/batch/spot-check'] button")
     audit()
     olga.press("[data-key=e]")
     audit()
@@ -370,7 +370,7 @@ def test_the_injection_corpus_runs_no_script_on_any_page(own_ui, browser):
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.v_running"))
     comparison = tab.value("location.pathname + location.search")
     mallory.open_batch(MARKUP)
-    mallory.submit("/batch/spot-check")
+    mallory.follow("[action='/batch/spot-check'] button")
     assert_harmless()
     mallory.press("[data-key=e]")
     mallory.fill("[name=note]", texts[0])

@@ -164,9 +164,13 @@ static void put_column(struct preview *p, struct json_out *o, const struct job_l
 		       const struct binding *b)
 {
 	const bool is_typed = str_is(b->name, "id") || str_is(b->name, "language");
-	const struct binding *id = input_member(p->line->input, "id");
+	const struct input *input = p->line->input;
 	struct arena *a = arena_new();
+	bool is_id = false; /* which may have several columns */
 
+	for (const struct binding *m = input->binding; m < input->binding + input->n_binding; m++)
+		is_id |= m->kind == BINDING_MEMBER && str_is(m->name, "id") &&
+			 str_eq(m->from, b->from);
 	json_open(o, NULL, '{');
 	json_put_str(o, "column", str_cut(b->from, CELL_BYTES_MAX));
 	json_put_str(o, "cell", cell_of(p, a, b->name, b->kind != BINDING_MEMBER));
@@ -174,8 +178,7 @@ static void put_column(struct preview *p, struct json_out *o, const struct job_l
 		json_put_str(o, "type", is_typed ? b->name : STR_OF("field"));
 	else
 		put_variable(o, line, b->name);
-	json_put_bool(o, "is_also_id",
-		      id && b->kind != BINDING_MEMBER && str_eq(id->from, b->from));
+	json_put_bool(o, "is_also_id", is_id && b->kind != BINDING_MEMBER);
 	json_put_bool(o, "is_item", b->kind == BINDING_ITEM);
 	json_close(o, '}');
 	arena_free(a);

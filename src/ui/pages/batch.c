@@ -30,6 +30,10 @@ static void put_next(struct ui_request *req, const char *name, const struct json
 		is_held ? request_query(req, SQL(ui_batch_release_outlook), name) : NULL;
 	const int64_t n_changed =
 		outlook ? release_outlook_count_changed(outlook, req->ui->setup.settings) : 0;
+	const bool is_sampled =
+		member_bool(check, "is_complete") && !member_bool(check, "is_exact");
+	const struct json *undrawn =
+		is_sampled ? request_query(req, SQL(read_beyond), name, "0") : NULL;
 	const struct step {
 		const char *name;
 		bool applies;
@@ -39,7 +43,8 @@ static void put_next(struct ui_request *req, const char *name, const struct json
 		{"rerun", n_changed > 0},
 		{"review", member_int(batch, "n_reviews") > 0},
 		{"release", is_held && member_bool(check, "is_target_met")},
-		{"fix", is_held && member_bool(check, "is_out_of_reach")},
+		{undrawn || !member_bool(check, "is_complete") ? "fix" : "override",
+		 is_held && member_bool(check, "is_out_of_reach")},
 		{"read", is_held},
 		{"send", member_int(emails, "n_queued") > 0},
 		{"emails", member_bool(emails, "may_retry")},
@@ -52,6 +57,7 @@ static void put_next(struct ui_request *req, const char *name, const struct json
 	request_put(req, "next", step->name);
 	request_put_json(req, "emails", emails);
 	request_put_json(req, "check", check);
+	request_put_json(req, "undrawn", undrawn);
 	if (is_held && (!check || str_is(member_str(check, "state"), "outdated")))
 		request_put_json(req, "start", request_query(req, SQL(ui_batch_targets), name));
 	request_put_json(req, "outlook", outlook);

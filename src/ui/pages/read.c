@@ -6,7 +6,7 @@
  * has a defect, which goes to review unless an operator edits or withdraws it on the spot.
  *
  * The position is in the database. The field `part` only says that a reading is under way, in the
- * `sample` or `beyond` it. The rules are in sql/routines/spot_checks.sql.
+ * `sample` or `beyond` it, and `did` what became of a defect. See sql/routines/spot_checks.sql.
  */
 #include "job.h"
 #include "sample.h"
@@ -73,6 +73,7 @@ static void show(struct ui_request *req, int status, const char *job_no, const s
 		request_query(req, SQL(read_batch), batch, request_field(req, "part"));
 	const struct json *progress = request_query(req, SQL(read_progress), req->reviewer, batch,
 						    request_number(req, "drawn_no", INT64_MAX));
+	const struct json *undrawn = NULL;
 	bool has_text = false;
 
 	(void)job_no;
@@ -82,11 +83,11 @@ static void show(struct ui_request *req, int status, const char *job_no, const s
 	}
 	if (!member_bool(known, "is_outdated"))
 		has_text = put_text(req, json_get(progress, "waiting"), &typed);
-	if (!has_text && progress && is_beyond(req))
-		has_text = put_text(req,
-				    request_query(req, SQL(read_beyond), batch,
-						  member_str(progress, "beyond_no").p),
-				    &typed);
+	if (!has_text && req->is_operator && member_int(progress, "n_beyond") > 0)
+		undrawn = request_query(req, SQL(read_beyond), batch,
+					member_str(progress, "beyond_no").p);
+	if (undrawn && is_beyond(req))
+		has_text = put_text(req, undrawn, &typed);
 	if (!has_text)
 		request_put_json(req, "check",
 				 request_query(req, SQL(ui_batch_spot_check), batch, NULL));
@@ -98,6 +99,8 @@ static void show(struct ui_request *req, int status, const char *job_no, const s
 		req->page = &batches_page;
 	request_put_json(req, "this", known);
 	request_put_json(req, "progress", progress);
+	request_put_json(req, "undrawn", undrawn);
+	request_put(req, "did", request_field(req, "did"));
 	request_put(req, "only_batch", batch);
 	request_put(req, "part", is_beyond(req) ? "beyond" : "sample");
 	json_put_bool(&req->data, "has_actions",
@@ -141,6 +144,7 @@ static void read_post(struct ui_request *req)
 	const char *undone = request_number(req, "undo", INT64_MAX), *refusal = NULL;
 	const struct str verdict = str_c(request_field(req, "verdict"));
 	const bool withdraws = req->is_operator && str_is(verdict, "withdraw");
+	const char *did = withdraws ? "withdrawn" : request_field(req, "defect_is");
 
 	if (undone) {
 		if (!request_query(req, SQL(sample_undo), undone, req->reviewer))
@@ -164,7 +168,7 @@ static void read_post(struct ui_request *req)
 	if (refusal)
 		show(req, HTTP_CONFLICT, NULL, NULL);
 	else
-		request_redirect(req, next_link(req, undone));
+		request_redirect(req, request_link(req, next_link(req, undone), "did", did));
 }
 
 static const char *add_defect(struct ui_request *req)
@@ -176,7 +180,7 @@ static const char *add_defect(struct ui_request *req)
 static void edit_post(struct ui_request *req)
 {
 	if (job_edit(req, show, add_defect))
-		request_redirect(req, next_link(req, NULL));
+		request_redirect(req, request_link(req, next_link(req, NULL), "did", "edited"));
 }
 
 const struct page read_page = {
