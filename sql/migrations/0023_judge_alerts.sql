@@ -1,7 +1,7 @@
 -- Alerts on the judge's recent verdicts. `judgment` grows by only a few hundred rows for each run.
 create index judgment_time on judgment (at);
 insert into quality_alert_rule values
-('refinement_worse', 0.5, 'Refinement makes texts worse.', 'draftmill profile test PROFILE',
+('refinement_worse', 0.5, 'Refinement makes drafts worse.', 'draftmill profile test PROFILE',
 	'If the critic flags correct drafts, replace it. If not, use a stronger refiner, '
 	'or lower max_refinements. Then judge a new batch.'),
 ('missed_issues', 0.1, 'The critic misses real issues.', 'draftmill profile test PROFILE',

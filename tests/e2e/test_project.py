@@ -292,7 +292,7 @@ def test_settings_in_config_are_used_only_if_they_are_named(empty):
 def test_a_failed_write_leaves_nothing(stack, tmp_path, failing):
     env = {"OPENAI_API_KEY": "", "ANTHROPIC_API_KEY": "test-key"}  # the longest settings
     whole, cut = Directory(stack, tmp_path / "whole"), Directory(stack, tmp_path / "cut")
-    short = ANSWERS.replace("customer --language en-US", "none --language de --signature A")
+    short = ANSWERS.replace("--to email", "--kind documents --sources none").replace("en-US", "de")
     whole(f"init reminders {short}", env=env)
     limit = (whole.path / failing).stat().st_size - 1
     done = cut(
