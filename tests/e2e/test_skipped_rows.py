@@ -1,5 +1,5 @@
-"""Every count opens its rows: the lists of a preview, writing again to single rows, and what a batch
-remembers of its invalid and filtered rows."""
+"""Every count opens its rows: the lists of a preview, writing again to single rows, and what a
+batch remembers of its invalid and filtered rows."""
 import csv
 import io
 import json
@@ -27,7 +27,9 @@ limits: {max_cost_usd: 0.3}
 fields: [subject, body]
 template: {body: "{{body}}\\n\\nAcme Insurance"}
 standard_text:
-  draft: {subject: Your renewal, body: "Dear {{customer}}, reply by {{reply_by}} to pay {{premium}}."}
+  draft:
+    subject: Your renewal
+    body: "Dear {{customer}}, reply by {{reply_by}} to pay {{premium}}."
 send: {from: renewals@acme.example, to: "{{email}}"}
 """
 
