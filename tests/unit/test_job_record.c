@@ -122,7 +122,7 @@ static void with_colors_changes_are_red_and_green_without_brackets(void **state)
 static void changes_that_only_spaces_separate_are_joined(void **state)
 {
 	static const char json[] =
-		"{\"job\":{},\"status\":{\"state\":\"running\"},\"drafts\":["
+		"{\"job\":{},\"status\":{\"shown_state\":\"running\"},\"drafts\":["
 		"{\"text\":\"We guarantee it. Pay 5 now.\"},"
 		"{\"text\":\"Nothing else changes. Pay 6 now.\",\"from_draft_no\":0}]}";
 	struct terminal term = TERMINAL(false);
@@ -145,7 +145,7 @@ static void distant_changes_are_on_separate_lines(void **state)
 		"leave it out, even with the context of both changes.\\n";
 	const struct str json =
 		arena_printf(a,
-			     "{\"job\":{},\"status\":{\"state\":\"running\"},\"drafts\":["
+			     "{\"job\":{},\"status\":{\"shown_state\":\"running\"},\"drafts\":["
 			     "{\"text\":\"Dear Bob,%s%sPay 5 now.\"},"
 			     "{\"text\":\"Dear Ann,%s%sPay 6 now.\",\"from_draft_no\":0}]}",
 			     between, between, between, between);
