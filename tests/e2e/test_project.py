@@ -293,6 +293,8 @@ def test_a_failed_write_leaves_nothing(stack, tmp_path, failing):
     env = {"OPENAI_API_KEY": "", "ANTHROPIC_API_KEY": "test-key"}  # the longest settings
     whole, cut = Directory(stack, tmp_path / "whole"), Directory(stack, tmp_path / "cut")
     short = ANSWERS.replace("--to email", "--kind documents --sources none").replace("en-US", "de")
+    for directory in (whole, cut):  # so that the profile is shorter than the settings
+        (directory.path / "invoices.csv").write_text("id,customer\n1,Al\n")
     whole(f"init reminders {short}", env=env)
     limit = (whole.path / failing).stat().st_size - 1
     done = cut(
