@@ -174,7 +174,7 @@ def test_the_upload_page_reads_an_array_and_applies_the_filter(stack):
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
         page = olga.follow(olga.upload(rows.encode(), profile="reminders", file_name="e.json"))
-        assert "e-3" in page.html and "e-1" not in page.html
+        assert "e-3" in page.html and "Filtered out by “Status”" in page.html
         golden(page.texts_of("tr")[-1])
         golden(olga.upload(rows[:-1].encode(), profile="reminders").text_of("[role=alert]"))
         assert HEADER.strip() in olga.get("/new-batch/sample.csv?profile=reminders").html
