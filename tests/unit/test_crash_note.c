@@ -306,8 +306,10 @@ static void a_directory_writable_by_others_is_rejected(void **state)
 /* Only root can run this, so its messages stay out of the golden file. */
 static void files_owned_by_another_user_are_rejected(void **state)
 {
-	if (geteuid() != 0)
+	if (geteuid() != 0) {
+		printf("# only root can give a file to another user\n");
 		skip();
+	}
 	opens_after(*state, "chown 1234 a/state", "/a/state ");
 	opens_after(*state, "chown 1234 a", "/a ");
 	opens_after(*state, "touch a/state/x; chown 1234 a/state/x", "/x ");
