@@ -4,6 +4,8 @@
 #include "job/filter.h"
 
 #include "base/text/text.h"
+#include "base/time/duration.h"
+#include "base/time/timestamp.h"
 #include "base/time/zone.h"
 #include "job/content.h"
 #include "job/variables.h"
@@ -44,15 +46,10 @@ bool filter_counts_days(const struct predicate *p)
 
 static struct str bound_on_day(struct arena *a, struct str bound, struct str today)
 {
-	enum { DAY_S = 86400, MONTH_AT = 5, DAY_AT = 8 };
 	int64_t wall_s;
 	int days;
 
-	if (!filter_bound_is_day(bound, &days) ||
-	    !civil_to_wall((struct civil_time){.year = (int)strtol(today.p, NULL, 10),
-					       .month = (int)strtol(today.p + MONTH_AT, NULL, 10),
-					       .day = (int)strtol(today.p + DAY_AT, NULL, 10)},
-			   &wall_s))
+	if (!filter_bound_is_day(bound, &days) || !timestamp_read_day(today, &wall_s))
 		return bound;
 	const struct civil_time t = civil_of_wall(wall_s + (int64_t)days * DAY_S);
 

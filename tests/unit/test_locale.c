@@ -4,6 +4,7 @@
  */
 #include "check_fixture.h"
 
+#include "base/core/array.h"
 #include "base/locale/locale.h"
 
 #include <pthread.h>
@@ -103,6 +104,21 @@ static void a_remembered_date_is_not_given_for_another_day(void **state)
 				arena_printf(arena, "July %d, 2027", day).p);
 }
 
+static void a_weekday_is_right_in_any_year(void **state)
+{
+	static const char *const cases[][3] = {
+		{"en", "2027-07-05", "Monday"}, {"en", "2027-07-11", "Sunday"},
+		{"de", "2027-07-12", "Montag"}, {"en", "1969-12-31", "Wednesday"},
+		{"en", "1941-12-07", "Sunday"}, {"ja", "2028-02-29", "火曜日"},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+		assert_string_equal(locale_weekday(arena, str_c(cases[i][0]), str_c(cases[i][1])).p,
+				    cases[i][2]);
+	assert_null(locale_weekday(arena, STR_OF("en"), STR_OF("2027-02-29")).p);
+	assert_null(locale_weekday(arena, STR_OF("en"), STR_OF("2027-07-05T09:00")).p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -110,6 +126,7 @@ int main(void)
 		T(threads_get_the_same_text),
 		T(a_language_without_data_gets_english_formats),
 		T(a_remembered_date_is_not_given_for_another_day),
+		T(a_weekday_is_right_in_any_year),
 	};
 
 	setenv("LC_ALL", "de_DE", 1);

@@ -10,6 +10,7 @@
 #include "base/core/memory.h"
 #include "base/locale/locale_icu.h"
 #include "base/time/duration.h"
+#include "base/time/timestamp.h"
 #include "base/time/zone.h"
 
 #include <math.h>
@@ -275,9 +276,10 @@ static struct str format_time(struct arena *a, const struct formatter *f, int64_
 	return plain_text(a, &text, ' ');
 }
 
-struct str locale_date(struct arena *a, struct str tag, int64_t wall_s)
+/* Formats a day, unless it is among the formatter's recent ones. */
+static struct str format_day(struct arena *a, struct str tag, struct str skeleton, int64_t wall_s)
 {
-	struct formatter *f = lock_formatter(a, DATE_SKELETON, tag, STR_OF("yMMMMd"));
+	struct formatter *f = lock_formatter(a, DATE_SKELETON, tag, skeleton);
 	struct recent_date *recent = &f->recent[(uint64_t)(wall_s / DAY_S) % RECENT_DATES];
 
 	if (!recent->text || recent->wall_s != wall_s) {
@@ -292,17 +294,19 @@ struct str locale_date(struct arena *a, struct str tag, int64_t wall_s)
 	return text;
 }
 
+struct str locale_date(struct arena *a, struct str tag, int64_t wall_s)
+{
+	return format_day(a, tag, STR_OF("yMMMMd"), wall_s);
+}
+
 struct str locale_weekday(struct arena *a, struct str tag, struct str date)
 {
 	int64_t wall_s;
 
-	if (!locale_parse_time(a, STR_OF("yyyy-MM-dd"), date, &wall_s, &(int){0}))
+	if (!timestamp_read_day(date, &wall_s))
 		return str_c(NULL);
-	const struct formatter *f = lock_formatter(a, DATE_SKELETON, tag, STR_OF("EEEE"));
-	const struct str text = format_time(a, f, wall_s, 0, str_c(NULL));
-
-	pthread_mutex_unlock(&mutex);
-	return text;
+	/* Any day of the same weekday will do, so that a few recent ones serve all dates. */
+	return format_day(a, tag, STR_OF("EEEE"), wall_s % (WEEK_DAYS * DAY_S));
 }
 
 struct str locale_datetime(struct arena *a, struct str tag, int64_t wall_s, int offset_s,

@@ -99,14 +99,18 @@ bool timestamp_read(struct str s, int64_t *unix_ms)
 	return true;
 }
 
+bool timestamp_read_day(struct str s, int64_t *wall_s)
+{
+	struct civil_time t = {0};
+
+	return take_date(&s, &t) && s.n == 0 && civil_to_wall(t, wall_s);
+}
+
 bool timestamp_is_day(struct str text)
 {
-	char midnight[] = "2027-03-15T00:00:00Z";
+	int64_t wall_s;
 
-	if (text.n != strcspn(midnight, "T"))
-		return false;
-	memcpy(midnight, text.p, text.n);
-	return timestamp_read(str_c(midnight), &(int64_t){0});
+	return timestamp_read_day(text, &wall_s) && wall_s >= 0;
 }
 
 void timestamp_write(struct buf *b, int64_t unix_ms)
