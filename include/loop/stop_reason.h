@@ -40,19 +40,19 @@
 	  "the job got the profile's standard text, which passed the checks", \
 	  "プロファイルの標準文を使い、チェックに合格しました") \
 	X(kept, direct, \
-	  "the text of an earlier revision was kept, and it still passes the checks", \
+	  "the draft of an earlier revision was kept, and it still passes the checks", \
 	  "前の版の本文を引き継ぎ、チェックにも引き続き合格しました") \
 	X(changes_requested, escalated, \
 	  "a reviewer requested changes, and the revised draft passed", \
 	  "差し戻しを受けて修正し、合格しました") \
 	X(referred, escalated, \
-	  "the generator asked for a person to decide whether this text should go out at all", \
+	  "the generator asked for a person to decide whether this draft should go out at all", \
 	  "この文面は送るべきでない可能性があるため、生成側が人の判断を求めました") \
 	X(spot_check_failed, escalated, \
 	  "a person scored the held output 1 or 2 in a spot check", \
 	  "抜き取り検査で、保留中の出力に 1 または 2 の評価が付きました") \
 	X(sent_to_review, escalated, \
-	  "a person sent the text to review, so a person must decide", \
+	  "a person sent the output to review, so a person must decide", \
 	  "担当者がレビューに回したため、人の判断が必要です") \
 	X(needs_approval, escalated, \
 	  "a person approved or edited an earlier version, but no approval covers this one", \
@@ -79,7 +79,7 @@
 	  "each issue was fixed, but the critic kept finding just as many new minor ones", \
 	  "指摘はすべて修正されましたが、批評者が小さな新しい指摘を減らすことなく出し続けています") \
 	X(no_progress, escalated, \
-	  "the refiner twice changed nothing, broke a hard check or dropped most of the text", \
+	  "the refiner twice changed nothing, broke a hard check or dropped most of the draft", \
 	  "推敲者の修正が二度とも、無変更、必須チェック違反、または本文の大半の欠落でした") \
 	X(loop_detected, escalated, \
 	  "the refinement reproduced an earlier draft", \
