@@ -52,6 +52,8 @@ struct review_ending {
 /* The arguments of refuse_decision() in SQL. */
 struct decision_refusal {
 	struct str reason, detail;
+	struct str
+		places; /* "body, line 3, column 12; ...", which decision_output() adds to detail */
 };
 
 /* Returns the names in the column decision.override, in @a. */

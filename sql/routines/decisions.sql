@@ -153,7 +153,8 @@ begin
 		array['no_note', 'The verdict revise needs a note that says what to change.']
 	when d.verdict = 'revise' and (select count(*) from review_end where reason = 'revise'
 		and job_no = any(array(select rounds_of(array[d.job_no])))) >= 2 then
-		array['max_rounds', 'This job went back twice. Approve, edit or reject it.']
+		array['max_rounds',
+			'This job was already revised twice. Approve, edit or reject it.']
 	-- The new round is a job, and a job is limited to 1 MiB.
 	when d.verdict = 'revise' and octet_length(json_build_array(reviewed.body, d.note)::text)
 		+ (select octet_length(payload) from job where job_no = d.job_no) > 1040000 then
@@ -297,7 +298,7 @@ begin
 end $$;
 
 -- Revokes a pending decision. @reason is `failed_check`, with the names of the checks in @detail;
--- `invalid`, with a message; `unconfirmed_figures`; or `unchecked`.
+-- `invalid`, with a message; `unconfirmed_figures`, with their places; or `unchecked`.
 create or replace function refuse_decision(number bigint, decision_n int, reason text, detail text)
 returns v_decision language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -311,8 +312,8 @@ begin
 			when 'invalid' then detail
 			when 'unconfirmed_figures' then
 				'The edit has an amount, percentage or date that the job''s data '
-				'does not support. Correct it, or add `confirmed:figures` to '
-				'`override`.'
+				'does not support' || coalesce(detail, '') || '. Correct it, or add '
+				'`confirmed:figures` to `override`.'
 			else 'The worker could not check or render the draft. Its log says why.'
 			end);
 	end if;

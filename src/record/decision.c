@@ -5,9 +5,12 @@
 #include "record/decision.h"
 
 #include "base/core/array.h"
+#include "base/text/text.h"
 #include "loop/failed_checks.h"
 
 #include <ctype.h>
+
+enum { PLACES_BYTES_MAX = 300 };
 
 const char *const review_end_names[N_REVIEW_ENDS + 1] = {"approve",  "edit",	"reject",
 							 "revise",   "expired", "superseded",
@@ -129,25 +132,43 @@ struct texts decision_override_names(struct arena *a, struct str override)
 	return (struct texts){name, n};
 }
 
-/* Returns the names of the hard checks that an edit fails without a valid override, as "a, b". */
-static struct str blocking_checks(struct arena *a, struct failed_checks all, struct texts override)
+/* Adds where the byte @at of an edit is to @places. A refusal cannot quote the words themselves,
+ * because it is logged and outlives an erasure. */
+static void add_place(struct arena *a, struct str *places, const struct answer *edit, int64_t at)
 {
-	struct str names = STR("");
+	struct field part = {.name = STR("text")};
+	int64_t line_at = at;
 
-	for (const struct failed_check *failed = all.failed; failed < all.failed + all.n; failed++)
-		if (failed->hard && !(failed->check->overridable &&
-				      str_row(failed->check->name, override.text, override.n)))
-			names = arena_printf(a, "%s%s%.*s", names.p, names.n ? ", " : "",
-					     STR_ARG(failed->check->name));
-	return names;
+	if (places->n >= PLACES_BYTES_MAX)
+		return;
+	for (int i = 0; i < edit->n_field && edit->field[i].at <= at; i++)
+		part = edit->field[i];
+	while (line_at > part.at && edit->text.p[line_at - 1] != '\n')
+		line_at--;
+	const size_t line = 1 + str_count(str_sub(edit->text, part.at, at - part.at), '\n');
+	const int64_t column = 1 + text_code_points(str_sub(edit->text, line_at, at - line_at));
+
+	*places = arena_printf(a, "%s%s%.*s, line %zu, column %lld", places->p,
+			       places->n ? "; " : "", STR_ARG(part.name), line, (long long)column);
 }
 
-static bool has_unconfirmed(const struct draft_figures *all)
+/* Names the hard checks that an edit fails without a valid override, as "a, b". */
+static struct decision_refusal blocking_checks(struct arena *a, const struct answer *edit,
+					       struct failed_checks all, struct texts override)
 {
-	for (int i = 0; i < all->n && !all->is_confirmed; i++)
-		if (all->figure[i].needs_confirmation)
-			return true;
-	return false;
+	struct decision_refusal out = {STR("failed_check"), STR(""), STR("")};
+
+	for (const struct failed_check *failed = all.failed; failed < all.failed + all.n;
+	     failed++) {
+		if (!failed->hard || (failed->check->overridable &&
+				      str_row(failed->check->name, override.text, override.n)))
+			continue;
+		out.detail = arena_printf(a, "%s%s%.*s", out.detail.p, out.detail.n ? ", " : "",
+					  STR_ARG(failed->check->name));
+		for (int i = 0; i < failed->n_span; i++)
+			add_place(a, &out.places, edit, failed->span[i].at);
+	}
+	return out;
 }
 
 /* Even a draft can have a defect, if it was kept under a new template. */
@@ -158,10 +179,11 @@ static bool is_releasable(struct arena *a, const struct profile *profile, const 
 	struct err err;
 
 	if (defect.field.p)
-		*refusal = (struct decision_refusal){STR("invalid"),
-						     catalog_text(a, LANG_EN, defect.message)};
+		*refusal = (struct decision_refusal){
+			STR("invalid"), .detail = catalog_text(a, LANG_EN, defect.message)};
 	else if (!output_may_release(profile, job, text, &err))
-		*refusal = (struct decision_refusal){STR("invalid"), arena_str(a, str_c(err.text))};
+		*refusal = (struct decision_refusal){STR("invalid"),
+						     .detail = arena_str(a, str_c(err.text))};
 	else
 		return true;
 	return false;
@@ -179,12 +201,14 @@ bool decision_check_edit(struct arena *a, const struct profile *profile, const s
 
 	all.figures.is_confirmed = str_row(STR_OF(CONFIRMED_FIGURES), names.text, names.n);
 	*figures = figures_json(a, &all.figures, edit->text);
-	*refusal = (struct decision_refusal){STR("failed_check"), blocking_checks(a, all, names)};
+	*refusal = blocking_checks(a, edit, all, names);
 	if (refusal->detail.n > 0)
 		return false;
-	/* The figures are not quoted, because a refusal is logged and outlives an erasure. */
-	*refusal = (struct decision_refusal){STR("unconfirmed_figures"), STR("")};
-	return !has_unconfirmed(&all.figures);
+	refusal->reason = STR_OF("unconfirmed_figures");
+	for (int i = 0; i < all.figures.n && !all.figures.is_confirmed; i++)
+		if (all.figures.figure[i].needs_confirmation)
+			add_place(a, &refusal->places, edit, all.figures.figure[i].span.at);
+	return refusal->places.n == 0;
 }
 
 /* decide() has validated an approval against the stored check results of its draft. */
@@ -204,5 +228,9 @@ const struct output *decision_output(struct arena *a, const struct profile *prof
 						       decision->override, &source.figures, refusal)
 				 : is_releasable(a, profile, job, &ending->text, refusal);
 
-	return is_valid ? output_new(a, profile, job, &source) : NULL;
+	if (is_valid)
+		return output_new(a, profile, job, &source);
+	if (refusal->places.n)
+		refusal->detail = arena_printf(a, "%s (%s)", refusal->detail.p, refusal->places.p);
+	return NULL;
 }

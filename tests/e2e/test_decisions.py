@@ -15,6 +15,7 @@ from reviews import (
     review_of,
     decide,
     message,
+    refused_words,
     set_undo_seconds,
     state_of,
     undo,
@@ -265,6 +266,7 @@ def test_a_failed_edit_opens_the_review_again_unless_override_names_its_check(st
         answer = decide(stack, review, "edit", text=review.text + FAILING, override=override)
         wait_until(lambda: review_of(stack, "failed-edit"), what="the review again")
         assert state_of(stack, answer.decision_id) == ("refused", "failed_check")
+    assert refused_words(stack, answer.decision_id, review.text + FAILING) == ["guaranteed."]
     assert row_of(stack, review)[2:] == (None, False)
     decide(stack, review, "edit", text=review.text + FAILING, override=["forbidden"])
     assert end_of(stack, review)[0]["override"] == ["forbidden"]

@@ -388,6 +388,7 @@ def test_every_way_to_decide_needs_the_confirmation(stack, ui, decide, profile):
     for override in [], ["promises", "grounding"]:
         refused = decide(stack, review, text=text, override=override)
         wait_until(lambda: reviews.state_of(stack, refused) == ("refused", "unconfirmed_figures"))
+        assert reviews.refused_words(stack, refused, text) == ["$9,999.00."]
         assert reviews.review_of(stack, id) == review
     assert not stack.sql("SELECT FROM draftmill.output WHERE job_no = %s", [review.job_no])
     confirmed = decide(stack, review, text=text, override=["confirmed:figures"])

@@ -1,6 +1,7 @@
 """reviews - decides reviews through SQL, as a third-party review tool would."""
 import collections
 import json
+import re
 import uuid
 
 from jobs import n_left
@@ -66,6 +67,14 @@ def state_of(stack, decision_id):
         role=REVIEWER,
     )
     return found[0] if found else None
+
+
+def refused_words(stack, decision_id, text):
+    """Returns the word at each place of an edit's text that its refusal names."""
+    query = "SELECT detail FROM draftmill.v_decision WHERE decision_id = %s"
+    places = re.findall(r"text, line (\d+), column (\d+)", stack.sql(query, [decision_id])[0][0])
+    lines = text.split("\n")
+    return [lines[int(line) - 1][int(column) - 1 :].split(" ")[0] for line, column in places]
 
 
 def message(review, verdict, **more):

@@ -75,8 +75,8 @@ static const struct output *make_output(struct reviews *reviews, struct arena *a
 	struct job job;
 	struct err err;
 
-	*refusal = (struct decision_refusal){STR("unchecked"),
-					     STR("the job has crashed workers too often")};
+	*refusal = (struct decision_refusal){
+		STR("unchecked"), .detail = STR("the job has crashed workers too often")};
 	if (review->n_crash >= crashes_max)
 		return NULL;
 	if (review->decision.body.p)
