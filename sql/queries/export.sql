@@ -116,6 +116,10 @@ select r.id, case when j.salt is null then 'erased' else r.state end,
 			select withdrawal_message(blocker) from v_held_output
 			where job_no = r.job_no), 'the output is on hold')
 		when r.reason = 'defect' then 'it needs review: ' || withdrawal_message(r.reason)
+		when r.state = 'running'
+			and (select state from batch b where b.batch = r.batch) = 'paused'
+			then 'its batch is paused'
+		when t.parked_for = 'turn' then 'it is queued behind other jobs'
 		else 'the job is parked: ' || t.parked_for end,
 	r.source, r.revision, r.batch,
 	coalesce(variables_of(j.payload), '{}'),

@@ -100,12 +100,14 @@ where is_same or (select count(*) from recent where is_same) < 20;
 
 -- name: submit_budget
 -- The budget of batch $1 and what it has spent, then the daily cap and today's spending, in
--- micro-USD. The cap is that of the workers or, if none is running, $2 unless that is 0.
+-- micro-USD. The cap is that of the workers or, if none is running, $2 unless that is 0. The
+-- last column says whether the batch has ever had the budget $3.
 select (select budget from draftmill.batch where batch = $1),
 	coalesce((select (spent_usd * 1e6)::bigint from draftmill.v_spend where batch = $1), 0),
 	coalesce((daily_cap_usd * 1e6)::bigint, case
 		when not exists (select from draftmill.v_worker) then nullif($2::bigint, 0) end),
-	(spent_usd * 1e6)::bigint
+	(spent_usd * 1e6)::bigint,
+	exists (select from draftmill.batch_change where batch = $1 and budget = $3)
 from draftmill.v_spend_today;
 
 -- name: submit_batch_api_load

@@ -221,7 +221,9 @@ begin
 			job_state not in ('pending', 'expired', 'erased') and case
 				-- A repeated command skips what was settled in the meantime.
 				when is_elsewhere then (settled_at < own.again_at) is not false
-				else is_changed and job_state in ('rejected', 'withdrawn')
+				-- Without a hold, repeating it would send what was stopped.
+				else (is_changed or asks_again and own.is_held)
+					and job_state in ('rejected', 'withdrawn')
 				end as may_again,
 			case when job_state = 'released' and recipients is not null
 				and is_repeated is not true and (profile <> job_profile) is not true

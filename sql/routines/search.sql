@@ -371,7 +371,12 @@ create or replace function skipped_rows_named(name text) returns json
 language sql stable strict set search_path = draftmill, pg_temp as $$
 	select json_agg(r) from (
 		select id, batch, state, reason, code, column_name, file, row_no, detail, at
-		from skipped_rows_of(name, array(select jobs_named(name) order by 1 desc limit 100))
+		from (select * from skipped_rows_of(name,
+				array(select jobs_named(name) order by 1 desc limit 100))
+			union
+			select * from v_skipped_row
+			where strpos(id, ':') > 0 and name <> ''
+				and id_parts(id) @> id_parts(name)) s
 		order by at desc limit 100) r
 $$;
 

@@ -116,6 +116,10 @@ def test_a_budget_pauses_its_batch_alone_and_a_higher_one_resumes_it(stack):
 
     assert submit(stack, "tight", jobs, "--budget", "1", "--wait").returncode == 0
     assert set(ends(stack, "tight").values()) == {("passed", "no_issues")}
+    budget = "SELECT budget FROM draftmill.batch WHERE batch = 'tight'"
+    for given, kept in ("0.10", 1_000_000), ("0.9", 900_000):  # Only the first is a retry.
+        submit(stack, "tight", jobs[:1], "--budget", given)
+        assert stack.sql(budget) == [(kept,)]
     assert 'draftmill_caps_reached{cap="budget"} 0' in metrics(stack)
 
 

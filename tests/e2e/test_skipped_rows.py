@@ -8,7 +8,7 @@ import pathlib
 import pytest
 from invoices import REFUSED, Mailing, only
 from jobs import drain
-from stack import own_config
+from stack import own_config, replace_in
 from ui import WebUI, row_counts
 
 HEADER = "id,customer,email,premium,status\n"
@@ -92,6 +92,7 @@ def test_a_preview_lists_its_rows_and_writes_again_to_the_chosen_ones(stack, olg
 
     repeated = m.submit("2", rows[:3], "--again-id ann")
     assert only(repeated, "sent", "not_again") == dict(not_again=1)
+    assert "needs a new --batch" in m.say("2", rows[:3], "--again-id ann").stderr
     assert "typo" in m.say("2", rows[:3], "--again-id bob --again-id typo", REFUSED).stderr
     m.submit("3", rows[:3], "--again-id ann --again-id cy")
     drain(stack)
@@ -132,3 +133,34 @@ def test_a_batch_explains_who_got_nothing_until_they_are_erased_or_pruned(stack,
     stack.sql("UPDATE draftmill.invalid_row SET at = now() - interval '9 days' WHERE id = 'fay'")
     assert as_privacy(stack, "prune", DRAFTMILL_RETENTION_DAYS="7")["n_skipped_rows"] == 1
     assert m.missing("1") == [("ivy", "invalid")]
+
+
+def test_submitting_counts_the_jobs_whose_source_is_empty(stack, olga):
+    m = Renewals(stack, "sourced")
+    profile = pathlib.Path(stack.config).parent / "profiles/sourced.yaml"
+    replace_in(profile, "input: {id: id,", "input: {id: id, sources: notes,")
+    rows = [row(id).replace("\n", f",{notes}\n") for id, notes in (("jo", "Moved"), ("kim", ""))]
+    done = Mailing.say(m, "1", rows, "--dry-run", header=HEADER.replace("\n", ",notes\n"))
+    assert "jobs without a source: 1;" in done.stderr
+
+
+def test_a_row_that_was_withdrawn_under_a_hold_is_written_again_if_it_is_chosen(stack, olga):
+    m = Renewals(stack, "second-try")
+    rows = [row("lu"), row("mo"), row("north:7", status="No")]
+    m.submit("1", rows, "--hold")
+    drain(stack)
+    for id in "lu", "mo":
+        m.run("withdraw", id)
+    assert "sent" not in m.submit("1", rows, "--again")
+    page = olga.follow(olga.upload(HEADER + "".join(rows), profile=m.name, name=m.batch("1")))
+    assert "lu Ms. Luson Write again" in page.texts_of(".listed")
+    assert "For all rows" not in page.text
+    page = olga.post("/new-batch/start", page, **{"again_id.withdrawn.2": "lu"})
+    assert only(row_counts(page), "again", "withdrawn") == dict(again=1, withdrawn=1)
+    olga.follow(olga.post("/new-batch/start", page, again_ids="lu"))
+    drain(stack)
+    assert sorted(m.missing("1"))[:2] == [("lu", "held"), ("mo", "withdrawn")]
+    assert "north" in olga.get("/jobs?q=7").text_of("#skipped-rows")  # by a part of its ID
+
+    m.release("1")
+    assert "sent" not in m.submit("1", rows, "--again-id mo")

@@ -202,13 +202,13 @@ static int64_t daily_rounds(const struct forecast *forecast, struct workload w)
 /* The jobs that are already waiting compete for the same budget. */
 static void forecast_rounds(struct submit *s, struct batch_demand *demand)
 {
-	const struct submit_config *config = s->config;
+	const struct forecast *forecast = &s->counts->forecast;
 	const struct pg_rows *rows =
 		command_loop_rows(s->cmd, SQL(submit_batch_api_load), demand->batch.p);
-	const int64_t budget = config->has_budget ? config->budget_micro_usd : pg_int(rows, 0, 0);
+	const int64_t budget =
+		forecast->sets_budget ? forecast->budget_micro_usd : pg_int(rows, 0, 0);
 	const int64_t spent = pg_int(rows, 0, 1);
-	const struct workload w =
-		workload_of(&s->counts->forecast, demand->n_jobs + pg_int(rows, 0, 2));
+	const struct workload w = workload_of(forecast, demand->n_jobs + pg_int(rows, 0, 2));
 
 	if (budget != ROW_NULL) {
 		demand->n_rounds = count_rounds(w, fmax((double)(budget - spent), 0), false);

@@ -90,7 +90,11 @@ static void report_skipped_checks(struct submit *s, const struct job_line *line)
 
 void notices_add_new(struct submit *s, const struct job_line *line)
 {
+	const struct input *input = line->profile->input;
+
 	report_skipped_checks(s, line);
+	s->notices.n_without_source +=
+		input && input_member(input, "sources") && !line->job.spec.n_source;
 	s->notices.n_without_subject += !line->job.data_subject.p;
 }
 
@@ -244,6 +248,9 @@ void notices_print(struct submit *s)
 		  "if one is a real value in an export, list it in the profile's input.literal");
 	log_count(s, "rows without id", s->notices.n_without_id,
 		  "such a row becomes a new job if its cells or columns change");
+	log_count(s, "jobs without a source", s->notices.n_without_source,
+		  "their columns in input.sources are empty; to leave such rows out, add an "
+		  "input.filter with `empty: false`");
 	if (!n)
 		return;
 	fprintf(stderr,

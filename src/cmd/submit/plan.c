@@ -157,14 +157,23 @@ static void find_probable(struct submit *s, struct forecast *forecast)
 	forecast->probable_micro_usd = both->is_chosen ? both->micro_usd : both->live_micro_usd;
 }
 
+/* A scheduler repeats its command after someone has raised the budget, and must not undo that. */
 static void find_budget(struct submit *s, struct forecast *forecast)
 {
-	const struct str daily_cap = arena_int(s->arena, s->config->settings->daily_cap_micro_usd);
+	const struct submit_config *config = s->config;
 	const struct pg_rows *rows =
-		command_rows(s->cmd, SQL(submit_budget), s->config->defaults.batch.p, daily_cap.p);
+		command_rows(s->cmd, SQL(submit_budget), config->defaults.batch.p,
+			     arena_int(s->arena, config->settings->daily_cap_micro_usd).p,
+			     arena_int(s->arena, config->budget_micro_usd).p);
+	const int64_t stored = pg_int(rows, 0, 0);
+	const bool was_raised = pg_bool(rows, 0, 4) && stored > config->budget_micro_usd;
 
-	forecast->budget_micro_usd =
-		s->config->has_budget ? s->config->budget_micro_usd : pg_int(rows, 0, 0);
+	if (config->has_budget && was_raised)
+		submit_log(s, NULL, "--budget",
+			   "ignored, because it has since been raised; to lower it, use "
+			   "`draftmill batch budget`");
+	forecast->sets_budget = config->has_budget && !was_raised;
+	forecast->budget_micro_usd = forecast->sets_budget ? config->budget_micro_usd : stored;
 	forecast->spent_micro_usd = pg_int(rows, 0, 1);
 	forecast->daily_cap_micro_usd = pg_int(rows, 0, 2);
 	forecast->spent_today_micro_usd = pg_int(rows, 0, 3);

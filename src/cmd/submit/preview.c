@@ -261,7 +261,7 @@ void preview_list(struct preview *p, const char *count, int64_t n, const struct 
 	json_put_str(o, "name", str_c(item->name));
 	json_put_str(o, "detail", str_c(item->detail));
 	json_put_bool(o, "is_filtered", strstr(count, "filtered"));
-	json_put_bool(o, "needs_again", item->needs_again);
+	json_put_bool(o, "needs_again", item->needs_again || item->needs_again_id);
 	json_put_bool(o, "ends_list", n == PREVIEW_LISTED_MAX);
 	json_close(o, '}');
 }

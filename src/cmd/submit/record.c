@@ -90,8 +90,8 @@ static void store_batch(struct submit *s)
 
 	if (!stores_batch(s))
 		return;
-	command_execute(s->cmd, SQL(submit_store_batch), batch, config->has_budget ? budget : NULL,
-			command_user_name());
+	command_execute(s->cmd, SQL(submit_store_batch), batch,
+			s->counts->forecast.sets_budget ? budget : NULL, command_user_name());
 	invalid_store(s);
 }
 

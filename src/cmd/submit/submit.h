@@ -77,7 +77,8 @@ struct forecast {
 	int64_t daily_cap_micro_usd; /* ROW_NULL: there is none */
 	int64_t spent_today_micro_usd;
 	struct batch_api_forecast batch_api;
-	bool is_held; /* a batch of the input is on hold */
+	bool sets_budget; /* budget_micro_usd is that of --budget */
+	bool is_held;	  /* a batch of the input is on hold */
 };
 
 /* The counts of tally.c, by their names in --json. Those up to `invalid` add up to n_read. */
@@ -215,6 +216,7 @@ struct item {
 
 	/* What the database has answered last. */
 	bool is_changed, needs_again, has_unsent_email;
+	bool needs_again_id; /* --again would skip it, but --again-id would not; see tally.c */
 	bool is_foreign, is_in_given_batch; /* of the id's job: by its profile, and by its batch */
 	enum row_action action;
 	enum job_state job_state;
@@ -255,9 +257,9 @@ struct share_cost {
 enum { IGNORED_NAMED_MAX = 50 };
 
 struct notices {
-	int64_t n_with_null, n_without_id;     /* valid rows */
-	int64_t n_without_subject;	       /* new jobs */
-	struct str ignored[IGNORED_NAMED_MAX]; /* undeclared variables */
+	int64_t n_with_null, n_without_id;	     /* valid rows */
+	int64_t n_without_subject, n_without_source; /* new jobs */
+	struct str ignored[IGNORED_NAMED_MAX];	     /* undeclared variables */
 	int n_ignored;
 	bool has_more_ignored;
 	struct skip_notice *skips; /* those printed so far */

@@ -87,12 +87,15 @@ static void count_valid(struct submit *s, const struct item *item)
 /* This is no error, because a repeated command finds the jobs that it has made. */
 static void report_not_again(struct submit *s, const struct item *item)
 {
+	const bool is_skipped = item->action == ACTION_skip;
+	const bool needs_batch = item->is_in_given_batch && item->job_state >= JOB_released &&
+				 item->job_state <= JOB_failed;
 	struct err why;
 
 	tally_add(s, TALLY_not_again, item);
-	(void)err_set(&why, ST_INVALID, "the job of %s %s", item->id,
-		      item->action == ACTION_skip ? skipped[item->job_state].job
-						  : "is pending or of a later day");
+	(void)err_set(&why, ST_INVALID, "the job of %s %s%s", item->id,
+		      is_skipped ? skipped[item->job_state].job : "is pending or of a later day",
+		      needs_batch ? " in this batch; another output needs a new --batch" : "");
 	submit_log(s, item, "not written again", why.text);
 }
 
@@ -106,7 +109,11 @@ void tally_items(struct submit *s)
 	int64_t *n = s->counts->n;
 	long long n_emailed = 0;
 
-	for (const struct item *item = s->first; item; item = item->next) {
+	for (struct item *item = s->first; item; item = item->next) {
+		item->needs_again_id =
+			item->kind == KIND_valid && item->action == ACTION_skip &&
+			item->is_in_given_batch && hold_covers(s, item->batch) &&
+			(item->job_state == JOB_rejected || item->job_state == JOB_withdrawn);
 		n_emailed += item_is_new_job(item) && item->profile->send &&
 			     !hold_covers(s, item->batch);
 		if (item->action == ACTION_later_day)
@@ -253,7 +260,8 @@ static void put_advice(const struct json *counts, struct terminal *term)
 	terminal_fill(term, counts,
 		      "[Filtered out, but the email is queued or can be retried: "
 		      "{filtered_email_unsent,#row}.\n]");
-	if (member_int(counts, "needs_again") && !member_int(counts, "new") && !n_replacing)
+	if (member_int(counts, "needs_again") && !member_int(counts, "new") && !n_replacing &&
+	    !member_int(counts, "again") && !member_int(counts, "not_again"))
 		terminal_printf(term, "To write to the same people again, add --again.\n");
 }
 

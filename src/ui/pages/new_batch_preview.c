@@ -266,13 +266,18 @@ static void put_cost(struct ui_request *req, const struct outlook *o, const char
 static void put_options(struct ui_request *req, const struct upload *upload,
 			const struct outlook *o)
 {
-	const bool offers_again = upload->again || upload->again_ids || o->accident ||
-				  member_int(o->preview, "needs_again");
+	const bool offers_all =
+		upload->again || o->accident || member_int(o->preview, "needs_again");
+	const bool has_declined =
+		member_int(o->preview, "rejected") || member_int(o->preview, "withdrawn");
+	const bool offers_again = offers_all || upload->again_ids ||
+				  (has_declined && str_is(member_str(o->batch, "hold"), "held"));
 
 	if (!offers_again && !o->n_absent)
 		return;
 	json_open(&req->data, "options", '{');
 	json_put_bool(&req->data, "offers_again", offers_again);
+	json_put_bool(&req->data, "offers_all", offers_all);
 	json_put_bool(&req->data, "is_again", upload->again);
 	request_put(req, "again_ids", upload->again_ids);
 	json_put_int(&req->data, "n_second", o->n_second);
