@@ -57,7 +57,9 @@ end $$;
 
 -- The standard texts among these @outputs of a batch, each with the first job that gets it. A
 -- `wording` stands for one language's words in the profile, so it outlasts any other change of
--- that. A region has its own if the profile has a text for one, and so has each replacement.
+-- that. A region has its own if the profile has a text for one. A text that people have changed
+-- is known by its `changes` since it was written: it shares them only with texts of the same
+-- profile in which the same words were replaced alike, and an edit is unlike any other.
 create or replace function standard_texts(name text, outputs bigint[])
 returns table (wording bytea, example_no bigint, n_jobs int) language plpgsql stable
 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
@@ -79,16 +81,26 @@ begin
 		select language, words, min(job_no) as first_no, count(*) as n,
 			case when has_regions then lower(message_of(payload) ->> 'language')
 				end as region,
-			case when strpos(kept, 'approval_no') > 0 then (
-				select count(*) from job_key own, jobs_of_id(own.first_key) k
-				where own.job_no = a.job_no and (select cause from v_kept
-					where job_no = k.job_no) = 'replace') end as n_replacements
+			case when strpos(kept, 'edit_no') > 0 then (
+				with recursive earlier (n) as (select a.job_no union all
+					select (select from_no from v_kept
+						where job_no = n and plan <> 'write')
+					from earlier where n is not null)
+				select array_agg(case when cause = 'replace' and unread
+					then concat(j.profile_sha,
+						message_of(j.payload) #>> '{kept,note}')
+					else n::text end order by revision)
+				from earlier, lateral (select * from job left join v_kept
+					using (job_no) where job_no = n offset 0) j
+				where cause in ('edit', 'replace') or round > 0 or (select true
+					from decision where job_no = n and verdict = 'edit' limit 1)
+				) end as changes
 		from v_output_author a join versions using (profile_sha, language)
 		-- Without the sum, the planner looks up each of the outputs in both tables.
 		where batch = name and job_no + 0 = any(outputs) and author = 'standard'
-		group by language, words, region, n_replacements)
-	select sha256(convert_to(row(language, words, region, n_replacements)::text, 'UTF8')),
-		first_no, n::int from kinds;
+		group by language, words, region, changes)
+	select sha256(convert_to(row(language, coalesce(changes::text, words), region)::text,
+		'UTF8')), min(first_no), sum(n)::int from kinds group by 1;
 end $$;
 
 -- Whether the examples of draw @number no longer show the standard texts of its batch: one is new,

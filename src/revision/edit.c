@@ -84,6 +84,7 @@ static bool apply_edit(struct arena *a, const struct current_text *before, bool 
 						   .override = decision_override_names(a, override),
 						   .is_replacement = !was_read};
 		kept->review_reason = reason_for_person(kept);
+		kept->review_note = change->note; /* standard_texts() tells replacements by it */
 	} else if (is_held) {
 		const bool is_high =
 			stakes_of_draft(&before->job, profile, &change->text) == STAKES_HIGH;

@@ -177,6 +177,8 @@ static enum result plan_text(const struct pass *p, struct arena *a, const char *
 
 		if (result != STAYS_HELD)
 			return result;
+		plan->change.note =
+			arena_printf(a, "“%s” → “%.*s”", p->filter.words, STR_ARG(p->replacement));
 	}
 	plan->kept = revision_plan_change(a, &before->current, before->is_held, &plan->change,
 					  before->login, &plan->refusal);
