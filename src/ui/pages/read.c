@@ -149,11 +149,10 @@ static void read_post(struct ui_request *req)
 	if (undone) {
 		if (!request_query(req, SQL(sample_undo), undone, req->reviewer))
 			refusal = tr(req, "This score cannot be undone.", NULL);
+	} else if ((withdraws || str_is(verdict, "fine")) && has_changed(req)) {
+		refusal = tr(req, "Nothing was saved, because that output has changed.", NULL);
 	} else if (str_is(verdict, "fine")) {
-		refusal = has_changed(req)
-				  ? tr(req, "Nothing was saved, because that output has changed.",
-				       NULL)
-				  : add_score(req, FINE);
+		refusal = add_score(req, FINE);
 	} else if (withdraws || str_is(verdict, "defect")) {
 		refusal = add_score(req, DEFECT);
 		if (withdraws && !refusal)
