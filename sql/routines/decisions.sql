@@ -312,8 +312,8 @@ begin
 			when 'invalid' then detail
 			when 'unconfirmed_figures' then
 				'The edit has an amount, percentage or date that the job''s data '
-				'does not support' || coalesce(detail, '') || '. Correct it, or add '
-				'`confirmed:figures` to `override`.'
+				'does not support' || coalesce(detail, '') || '. Correct it, or '
+				'add `confirmed:figures` to `override`.'
 			else 'The worker could not check or render the draft. Its log says why.'
 			end);
 	end if;
