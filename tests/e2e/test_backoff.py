@@ -23,7 +23,12 @@ def failures(stack, id, columns):
 
 @pytest.mark.parametrize(
     "header",
-    [None, "0", "-1", email.utils.formatdate(1e9, usegmt=True)],
+    [
+        None,
+        pytest.param("0", marks=pytest.mark.weekly),
+        pytest.param("-1", marks=pytest.mark.weekly),
+        pytest.param(email.utils.formatdate(1e9, usegmt=True), marks=pytest.mark.weekly),
+    ],
     ids=["absent", "zero", "negative", "past"],
 )
 def test_a_useless_retry_after_is_ignored(stack, header):

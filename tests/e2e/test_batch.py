@@ -251,6 +251,7 @@ def test_a_higher_budget_lifts_only_a_budget_pause(stack):
     assert listed(stack, "money")["budget_usd"] == 3
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "line",
     [
@@ -265,6 +266,7 @@ def test_wrong_usage(stack, line):
     operator(stack, *line.split(), status=64)
 
 
+@pytest.mark.weekly
 def test_an_expired_row_is_generated_with_a_new_deadline(stack):
     late = [job("expired", not_after="2020-01-01T00:00:00Z")]
     submit(stack, "late", late)

@@ -143,6 +143,7 @@ def test_a_kill_between_two_comparisons_repeats_no_completed_call(own_stack, con
     verify.everything(stack, lost=True)
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "more",
     [

@@ -242,6 +242,7 @@ def test_the_sample_and_what_the_profile_rejects(stack):
     assert command(stack, "verify").returncode == 0
 
 
+@pytest.mark.weekly
 def test_a_variable_that_past_jobs_lack_is_named(stack):
     note = "note:      {type: string, optional: true}"
     add_profile(stack, "new", (note, "note: {type: string}\n  fee: {type: number}"))

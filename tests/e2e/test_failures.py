@@ -130,6 +130,7 @@ def assert_waits_are_not_active_time(stack, id):
     assert outcome(stack, id)["active_ms"] <= not_waiting_ms + 20  # for rounding
 
 
+@pytest.mark.weekly
 def test_an_unreachable_model_is_retried_until_it_is_up(own_stack):
     stack, port = own_stack, free_port()
     stack.model.end()
@@ -146,6 +147,7 @@ def test_an_unreachable_model_is_retried_until_it_is_up(own_stack):
     assert_nothing_is_lost_or_paid_for_twice(stack)
 
 
+@pytest.mark.weekly
 def test_retry_after_is_a_floor(stack):
     stack.model.control("429", count=2, retry_after="2")
     start = time.time()
@@ -325,6 +327,7 @@ def test_a_worker_without_a_schema_names_the_command(idle):
     assert "draftmill migrate" in end["reason"]
 
 
+@pytest.mark.weekly
 def test_sigterm_at_any_moment_of_the_start(idle):
     for delay in (0, 0.02, 0.05, 0.1, 0.3):
         worker = idle.start_worker()

@@ -65,6 +65,7 @@ def test_every_path_releases_the_fixed_fields(stack):
     assert "Your plan, R-a1" in m.run("show", "a1").stdout
 
 
+@pytest.mark.weekly
 def test_no_model_is_asked_for_the_subject_of_an_email(stack):
     m = month(stack, "t", template=FIXED, mode="repair")
     m.profile["variables"]["email"] = {"type": "email", "private": True}

@@ -97,7 +97,9 @@ def dead_letters(stack):
     )
 
 
-@pytest.mark.parametrize("pace", ["held", "running", "unread"])
+@pytest.mark.parametrize(
+    "pace", ["held", "running", pytest.param("unread", marks=pytest.mark.weekly)]
+)
 def test_later_events_correct_and_cancel_pending_jobs(stack, table, batch, pace):
     start_on_change(stack.config)
     table.make_overdue(*range(1, 11))
@@ -249,6 +251,7 @@ def test_old_events_never_bring_old_data_back(stack, table, batch):
     )
 
 
+@pytest.mark.weekly
 def test_a_rewind_starts_a_row_with_its_newest_data(stack, table):
     start_on_change(stack.config)
     replace_in(stack.config, "/before/status: open", "/before/status: opne")
@@ -282,6 +285,7 @@ def test_a_job_that_a_retired_profile_rejects_can_be_recovered(stack, table):
     assert email(1, 200) in release(table)
 
 
+@pytest.mark.weekly
 def test_keys_snapshots_and_partitions(stack, table):
     start_on_change(stack.config)
     table.make_overdue(1, 2, 3, 4, 5)
@@ -465,6 +469,7 @@ def test_a_release_fails_closed(stack, table, batch):
     stack.draftmill("batch", "release", batch, "--kafka.brokers", nowhere)  # changes nothing
 
 
+@pytest.mark.weekly
 def test_a_release_needs_no_worker_if_nothing_is_unread(stack, table, batch):
     table.make_overdue(2)  # the other partition is empty
     drain(stack)

@@ -245,6 +245,7 @@ def test_the_stricter_critic_finds_issues_in_a_tenth_of_what_passed(stack):
 # --- the critic
 
 
+@pytest.mark.weekly
 def test_the_critics_prompt_grows_by_one_small_edit_a_week(stack):
     profile, prompts = "growing", stack.profiles.with_name("prompts")
     shutil.copytree(stack.profiles / "customer-letter", stack.profiles / profile)
@@ -377,6 +378,7 @@ def test_the_review_of_a_job_that_used_every_refinement_advises_the_judge_first(
 # --- the settings
 
 
+@pytest.mark.weekly
 def test_a_temperature_may_have_no_effect(stack):
     def notes(*words):
         done = stack.draftmill("check", "config", "--offline", *words)

@@ -460,6 +460,7 @@ def test_a_message_cannot_claim_what_is_kept(stack):
     ]
 
 
+@pytest.mark.weekly
 def test_verify_rejects_a_false_origin(stack):
     m = reviewed_month(stack, "o")
     first = {id: str(no) for id, no in m.numbers().items()}
@@ -541,6 +542,7 @@ def test_erase_reaches_every_copy(stack):
     assert "redited0" not in m.release()
 
 
+@pytest.mark.weekly
 def test_a_rerun_says_that_it_has_skipped_a_decision_that_can_be_undone(stack):
     m = Month(stack, "undo")
     m.send(letter("undo1", review=True))

@@ -191,6 +191,7 @@ def test_only_views_triggers_and_routines_depend_on_routines(stack):
     assert {catalog for (catalog,) in dependents} == {"pg_proc", "pg_rewrite", "pg_trigger"}
 
 
+@pytest.mark.weekly
 def test_migrations_neither_define_nor_need_routines(stack):
     conninfo = new_database(stack, "tables")
     psql(conninfo, "BEGIN;" + "".join(path.read_text() for path in MIGRATIONS) + "COMMIT")
@@ -198,6 +199,7 @@ def test_migrations_neither_define_nor_need_routines(stack):
     assert created == {"SCHEMA", "DOMAIN", "TYPE", "SEQUENCE", "TABLE", "INDEX", "UNIQUE"}
 
 
+@pytest.mark.weekly
 def test_a_database_with_another_encoding_is_refused(stack):
     stack.sql("CREATE DATABASE ascii ENCODING SQL_ASCII LOCALE 'C' TEMPLATE template0")
     conninfo = f"{stack.conninfo} dbname=ascii"

@@ -391,6 +391,7 @@ def test_readyz_follows_the_database(private):
     wait_ended(private, "web-after")
 
 
+@pytest.mark.weekly
 def test_an_unavailable_model_and_parked_jobs(fresh):
     port = start_ready_worker(fresh)
     fresh.model.control("401")
@@ -406,6 +407,7 @@ def test_an_unavailable_model_and_parked_jobs(fresh):
     assert sum(metrics(port)["probe_cost_usd_total"].values()) > 0
 
 
+@pytest.mark.weekly
 def test_every_worker_reports_the_backlog_and_takes_only_what_waits(fresh):
     def submit(batch, n):
         lines = "\n".join(json.dumps(job(f"{batch}-{i}")) for i in range(n))
@@ -468,6 +470,7 @@ def test_a_worker_reports_emails_that_do_not_move(fresh):
             wait_until(lambda: state() == (0, 1, 0, False), what=lambda: str(state()))
 
 
+@pytest.mark.weekly
 def test_the_age_of_an_event_that_the_broker_does_not_take(fresh):
     def age():
         return metrics(port)["oldest_unpublished_event_age_seconds"][()]
@@ -532,6 +535,7 @@ def test_not_ready_without_months_broker_and_while_stopping(fresh):
     worker.kill()
 
 
+@pytest.mark.weekly
 def test_healthz_does_not_respond_while_the_event_loop_is_stuck(fresh):
     worker = fresh.start_worker(
         env={
@@ -554,6 +558,7 @@ def test_healthz_does_not_respond_while_the_event_loop_is_stuck(fresh):
     worker.kill()
 
 
+@pytest.mark.weekly
 def test_not_ready_without_a_broker(fresh):
     """Readiness fails only when the group session expires, because the broker may return sooner."""
     port = start_ready_worker(fresh)

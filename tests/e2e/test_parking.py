@@ -99,11 +99,11 @@ def restart(stack, *words, env=None):
     [
         ("400", 100, "models.drafting (id "),
         ("401", 3, "providers.openai.key"),
-        ("quota", 3, "credit"),
-        ("429", 3, "quota"),
+        pytest.param("quota", 3, "credit", marks=pytest.mark.weekly),
+        pytest.param("429", 3, "quota", marks=pytest.mark.weekly),
         ("503", 12, "providers.openai"),
-        ("hang", 12, "models.drafting.timeout_ms"),
-        ("html", 1, "providers.openai"),
+        pytest.param("hang", 12, "models.drafting.timeout_ms", marks=pytest.mark.weekly),
+        pytest.param("html", 1, "providers.openai", marks=pytest.mark.weekly),
     ],
 )
 def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(request, fault, n, setting):
@@ -148,6 +148,7 @@ def test_a_lone_rejected_request_ends_after_a_few_attempts(own_stack, fault, n_a
     assert not logged(stack, "model_unavailable")
 
 
+@pytest.mark.weekly
 def test_jobs_whose_budgets_give_them_different_caps_share_probes(stack):
     stack.model.control("400")
     send(
@@ -257,6 +258,7 @@ def test_a_job_told_to_wait_long_is_parked_until_then(stack):
     all_pass(stack, ids)
 
 
+@pytest.mark.weekly
 def test_a_parked_job_ends_at_its_deadline(stack):
     stack.model.control("401")
     ids = send_many(stack, "patient", 1)

@@ -137,11 +137,24 @@ def without_prices(text):
         (capable, 12, 0, 0),
         (critique, 0, 0, 1),
         (raising(lambda draft: "Your price rises"), 0, 6, 1),
-        (raising(lambda draft: first_of(SWAPPED, *DEFECTS.values())(draft) or "Dear"), 12, 6, 1),
-        (raising(first_of(SWAPPED)), 6, 0, 1),  # That is half, but none of the model's.
-        (raising(if_defective("Dear")), 0, 0, 1),
-        (raising(if_defective("")), 0, 0, 1),
-        (raising(lambda draft: re.search(r"Dear .*\n\n.*", draft)[0]), 0, 6, 1),
+        pytest.param(
+            raising(lambda draft: first_of(SWAPPED, *DEFECTS.values())(draft) or "Dear"),
+            12,
+            6,
+            1,
+            marks=pytest.mark.weekly,
+        ),
+        # That is half, but none of the model's.
+        pytest.param(raising(first_of(SWAPPED)), 6, 0, 1, marks=pytest.mark.weekly),
+        pytest.param(raising(if_defective("Dear")), 0, 0, 1, marks=pytest.mark.weekly),
+        pytest.param(raising(if_defective("")), 0, 0, 1, marks=pytest.mark.weekly),
+        pytest.param(
+            raising(lambda draft: re.search(r"Dear .*\n\n.*", draft)[0]),
+            0,
+            6,
+            1,
+            marks=pytest.mark.weekly,
+        ),
         (lambda prompt, schema: {"verdict": "maybe"}, None, None, 1),
     ],
     ids="capable lenient harsh harsh-but-right swaps elsewhere vague quotes-all unreadable".split(),
@@ -154,6 +167,7 @@ def test_it_tells_critics_apart(project, critic, caught, flagged, status):
         assert shares(done) == (f"{caught} of 12", f"{flagged} of 6")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("remark, caught", [("“never rise again” is a promise.", 2), ("Bad.", 0)])
 def test_an_issue_in_plain_words_must_mention_the_defect(project, remark, caught):
     def critic(prompt, schema):
@@ -173,12 +187,14 @@ def test_a_short_word_counts_only_with_its_neighbors(project, remark, caught):
     assert shares(on_rows(project))[0] == f"{caught} of 12"
 
 
+@pytest.mark.weekly
 def test_an_omission_is_caught_by_the_sentence_before_it(project):
     project.seeder = lambda *_: {"reason": "No thanks.", "replace": f" {THANKS}", "with": ""}
     project.critic = raising(lambda draft: None if THANKS in draft else "Your price rises")
     assert shares(on_rows(project))[0] == "6 of 12"
 
 
+@pytest.mark.weekly
 def test_the_screen(project):
     def snippet(draft):
         """Only Bo's swap is missed, because the order of several misses varies."""
@@ -219,6 +235,7 @@ def test_an_unusable_defect_gets_one_retry(project, replace, words, feedback):
     assert sorted(feedback in one for one in prompts(project, "seeder")) == [False] * 6 + [True] * 6
 
 
+@pytest.mark.weekly
 def test_a_draft_is_repaired_first_and_few_rows_cover_all_targets(project):
     def careless(prompt, schema):
         if "edits" in schema["properties"]:
@@ -309,7 +326,11 @@ def on_cases(project, cases):
 
 @pytest.mark.parametrize(
     "seen, status",
-    [("WRONG LAST RUDE", 0), ("WRONG LAST", 1), ("WRONG LAST RUDE forward", 1)],
+    [
+        ("WRONG LAST RUDE", 0),
+        pytest.param("WRONG LAST", 1, marks=pytest.mark.weekly),
+        pytest.param("WRONG LAST RUDE forward", 1, marks=pytest.mark.weekly),
+    ],
     ids=["all", "one-missed", "fails-everything"],
 )
 def test_handwritten_cases(project, seen, status):

@@ -87,6 +87,7 @@ def past_renewal(stack, day):
     assert stack.sql(written, [f"renewals-{day}"]) == [(day,)]
 
 
+@pytest.mark.weekly
 def test_a_night_without_rows_is_done(stack):
     stack.sql("CREATE SCHEMA quiet; CREATE TABLE quiet.subscription (LIKE subscription)")
     source = f"{stack.conninfo} options=-csearch_path=quiet"
@@ -169,6 +170,7 @@ def test_the_command_of_kubernetes(stack):
         assert run(stack, command, JOB_NAME="draftmill-renewals-29904630") == 0
 
 
+@pytest.mark.weekly
 def test_the_task_of_airflow(stack, tmp_path):
     (tmp_path / "airflow/sdk").mkdir(parents=True)
     (tmp_path / "airflow/sdk/__init__.py").write_text(AIRFLOW)
@@ -244,6 +246,7 @@ def test_an_export_that_is_killed_at_any_step_has_each_text_once(stack, tmp_path
     assert sorted(sent) == sorted(id for id, in ready)
 
 
+@pytest.mark.weekly
 @runs(MANUAL, "Export outputs incrementally")
 def test_an_export_can_skip_the_earlier_outputs(page, stack, tmp_path):
     page.run(lambda command: succeed(stack, command), "--since now", {"mailer": "latecomer"})

@@ -122,6 +122,7 @@ def test_only_unusual_rows_cost_a_call(stack):
     m.run("verify")
 
 
+@pytest.mark.weekly
 def test_a_wait_names_the_standard_texts(stack):
     m = month(stack, standard_text=standard())
     rows = [letter("a", price=1), letter("b", price=2), letter("c", note="Wants a call")]
@@ -160,6 +161,7 @@ def test_only_the_users_own_figures_and_links_count_as_given(offline):
     assert not passes("Pay at https://evil.com now.")
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "keys, error",
     [
@@ -220,7 +222,7 @@ def test_a_rerun_fills_in_a_changed_text_unless_it_was_edited(stack):
     m.run("verify")
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(n, marks=pytest.mark.weekly) for n in (1, 2))])
+@pytest.mark.parametrize("seed", [pytest.param(n, marks=pytest.mark.weekly) for n in (0, 1, 2)])
 def test_random_changes_agree_with_a_model(stack, seed):
     """Each text is the standard one exactly if the rule says so, unless a person has edited it."""
     dice = random.Random(seed)
@@ -287,7 +289,9 @@ def in_words(day):
     return f"{day:%B} {day.day}, {day.year}"
 
 
-@pytest.mark.parametrize("zone", ["Pacific/Kiritimati", "Pacific/Pago_Pago"])
+@pytest.mark.parametrize(
+    "zone", ["Pacific/Kiritimati", pytest.param("Pacific/Pago_Pago", marks=pytest.mark.weekly)]
+)
 def test_prompts_have_the_day_in_the_configured_zone(offline, zone):
     offline.settings["DRAFTMILL_TIME_ZONE"] = zone
     m = Month(offline, "a")

@@ -10,6 +10,8 @@ from reviews import decide, review_of, set_undo_seconds, wait_settled
 from stack import ROOT, Stack, wait_until
 from ui import BODY, WebUI, email
 
+pytestmark = pytest.mark.weekly
+
 # For each state of `show --json`: its state in v_job_status, which is None if that and the list of
 # jobs leave the job out, and the state that people are shown. A job of that ID is in the state.
 JOBS = {

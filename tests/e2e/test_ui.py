@@ -55,6 +55,7 @@ def progress(page):
     return page.text_of("aside").partition(page.texts_of(".field")[0])[0]
 
 
+@pytest.mark.weekly
 def test_an_empty_ui_says_so(own_stack):
     with WebUI(own_stack) as ui:
         for path in ("/review", "/sample"):
@@ -82,6 +83,7 @@ def test_a_review_shows_the_reason_the_draft_the_issues_and_the_variables(stack,
     )
 
 
+@pytest.mark.weekly
 def test_highlights_may_overlap_and_are_numbered_in_reading_order(stack, ana):
     checks = [
         {"name": f"own-{i}", "type": "forbidden", "terms": [term]}
@@ -193,10 +195,10 @@ def test_an_unchanged_text_keeps_its_issues_in_later_rounds(stack, ui, ana):
     "body, rest",
     [
         ("Dear Baker,\n\nOne. It is guaranteed. Two.", "Dear Baker,\n\nOne. Two."),
-        ("One. It is guaranteed.\n\nTwo.", "One.\n\nTwo."),
-        ("One.\n\nIt is guaranteed. Two.", "One.\n\nTwo."),
-        ("It is guaranteed. Two.", "Two."),
-        ("はい。絶対に大丈夫です。以上。", "はい。以上。"),
+        pytest.param("One. It is guaranteed.\n\nTwo.", "One.\n\nTwo.", marks=pytest.mark.weekly),
+        pytest.param("One.\n\nIt is guaranteed. Two.", "One.\n\nTwo.", marks=pytest.mark.weekly),
+        pytest.param("It is guaranteed. Two.", "Two.", marks=pytest.mark.weekly),
+        pytest.param("はい。絶対に大丈夫です。以上。", "はい。以上。", marks=pytest.mark.weekly),
     ],
 )
 def test_delete_sentence_opens_the_editor_without_it(stack, ana, body, rest):
@@ -209,6 +211,7 @@ def test_delete_sentence_opens_the_editor_without_it(stack, ana, body, rest):
     assert decisions(stack, number) == []
 
 
+@pytest.mark.weekly
 def test_all_languages_are_shown_until_a_filter_is_chosen_and_remembered(stack, ana):
     name = "für; a=b. ü"
     run_jobs(stack, "english", email())
@@ -231,6 +234,7 @@ def test_all_languages_are_shown_until_a_filter_is_chosen_and_remembered(stack, 
         assert page.status == 200 and "filter on" not in page.html
 
 
+@pytest.mark.weekly
 def test_the_queue_is_filtered_by_reason(stack, ana):
     *high, other, last = run_jobs(
         stack, "reasons", {"stakes": "high"}, {"stakes": "high"}, {"scenario": "stubborn"}, email()
@@ -276,6 +280,7 @@ def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
     assert all(later - earlier >= 0.499 for earlier, later in zip(times, times[1:]))
 
 
+@pytest.mark.weekly
 def test_what_is_due_comes_first_and_each_person_has_an_order(stack, ui, ana):
     due, *rest = run_jobs(
         stack,
@@ -295,6 +300,7 @@ def test_what_is_due_comes_first_and_each_person_has_an_order(stack, ui, ana):
     assert ana.follow(ana.decide(page, "reject")).job_no in (due, new)
 
 
+@pytest.mark.weekly
 def test_a_revised_output_returns_to_its_reviewer_first_and_at_most_twice(stack, ui, ana):
     number, *_ = run_jobs(stack, "revise", {"stakes": "high"}, *[email()] * 5)
     set_undo_seconds(stack, 0)

@@ -158,6 +158,7 @@ def test_an_edit_is_checked_as_it_is_typed_and_an_override_does_not_carry_over(s
     assert decisions(stack, number) == [("edit",)]
 
 
+@pytest.mark.weekly
 def test_a_key_deletes_the_flagged_sentence_and_keeps_other_changes(stack, sit):
     (number,) = run_jobs(stack, "delete", email(BODY.replace("asked.", "asked. It is guaranteed.")))
     tab = sit("/review?batch=delete")
@@ -172,6 +173,7 @@ def test_a_key_deletes_the_flagged_sentence_and_keeps_other_changes(stack, sit):
     assert decisions(stack, number, columns="body") == [(f"Your plan\n\n{BODY} here",)]
 
 
+@pytest.mark.weekly
 def test_a_filter_applies_at_once_and_is_remembered(stack, ui, sit):
     german, _ = run_jobs(stack, "filter", email(language="de"), email())
     tab = sit("/review")
@@ -182,6 +184,7 @@ def test_a_filter_applies_at_once_and_is_remembered(stack, ui, sit):
     assert job_of(tab) == german and tab.value("document.querySelector('.on select').value") == "de"
 
 
+@pytest.mark.weekly
 def test_an_input_method_keeps_its_keys(stack, sit):
     (number,) = run_jobs(stack, "ime", {**JAPANESE, "stakes": "high"})
     tab = sit("/review?batch=ime", language="ja")
@@ -287,6 +290,7 @@ def test_the_server_is_killed_while_somebody_types(stack, ui, sit):
     assert decisions(stack, number, columns="body") == [(f"Your plan\n\nGood morning. {BODY}",)]
 
 
+@pytest.mark.weekly
 def test_the_undo_time_and_an_unfinished_edit_expire(stack, sit):
     run_jobs(stack, "time", email(), email())
     tab = sit("/review?batch=time")

@@ -172,7 +172,7 @@ def test_an_action_can_be_repeated_after_a_kill(stack, olga):
     assert m.texts() == {id: text.replace(PHRASE, longer) for id, text in texts.items()}
 
 
-@pytest.mark.parametrize("action", ["replace", "withdraw"])
+@pytest.mark.parametrize("action", ["replace", pytest.param("withdraw", marks=pytest.mark.weekly)])
 def test_only_the_texts_of_the_preview_are_touched(stack, olga, action):
     p = action[0]
     m = month(stack, p, held="hc", review="aeor")

@@ -79,23 +79,27 @@ def test_the_limits_apply_to_the_content_of_a_gzip_file(olga):
     golden(alert(olga.upload(gzip.compress(b"\n" * 2_000_000), profile=PROFILE)))
 
 
+@pytest.mark.weekly
 def test_the_preview_warns_of_rows_without_an_id(olga):
     page = preview(olga, rows("x", 1).replace("id,", "order,", 1))
     golden(alert(page))
 
 
+@pytest.mark.weekly
 def test_the_preview_explains_repeated_rows_and_null_markers(olga):
     page = preview(olga, rows("twice", 1) + row("twice-0") + row("none", address="n/a"))
     assert row_counts(page) == dict(new=1, repeated=1, invalid=1)
     golden(page.text_of("#rows") + "\n" + page.texts_of("tr")[-1])
 
 
+@pytest.mark.weekly
 def test_the_preview_explains_what_a_spreadsheet_has_done(olga):
     page = preview(olga, rows("summed", 1) + row("long", amount="4.5E+11") + "Total rows: 2\n")
     assert row_counts(page) == dict(new=1, invalid=1)
     golden(page.texts_of("footer")[0] + "\n" + page.texts_of("tr")[-1])
 
 
+@pytest.mark.weekly
 def test_rows_are_numbered_as_in_a_spreadsheet(olga):
     first = row("long").replace("Okafor", '"Okafor\nand Lee"')
     page = preview(olga, f"{HEADER}{first}\n{row('bad', amount='many')}")
@@ -184,6 +188,7 @@ def test_a_small_budget_needs_a_second_click(stack, history, olga):
     wait_until(lambda: count_jobs(stack, "small") == 1000)
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     "content",
     [
@@ -224,6 +229,7 @@ def test_a_refused_file_is_kept_and_its_profile_is_offered_next_time(ui, olga):
     assert f'value="{PROFILE}" required checked' in olga.get("/new-batch").html
 
 
+@pytest.mark.weekly
 def test_files_from_spreadsheets_and_the_sample_file_are_read(olga):
     for content in (
         rows("x", 1).replace(",", ";"),

@@ -128,6 +128,7 @@ def test_the_workers_model_and_price_apply(stack, sender):
     assert events(stack.worker, "profile_models_differ")[n_warnings:]
 
 
+@pytest.mark.weekly
 def test_a_version_must_be_stored_valid_and_of_that_profile(stack):
     send(stack, job("letter"), job("email", profile="customer-email"))
     wait_ended(stack, "letter", "email")
@@ -179,6 +180,7 @@ def test_a_sender_cannot_supply_a_command(stack, sender):
     assert end_of(stack, "tool") == PASSED
 
 
+@pytest.mark.weekly
 def test_a_job_that_no_worker_can_run_can_be_canceled(stack, sender):
     edit(sender, "draftmill.yaml", "  drafting:", "  unknown:")
     edit(sender, PROFILE, ": drafting", ": unknown")
