@@ -41,7 +41,7 @@ def stack(stack):
     running_worker(stack)
     wait_settled(stack)
     verify.everything(stack)
-    stack.draftmill("verify", "--results")
+    verify.with_command(stack, "--results")
 
 
 @pytest.fixture(autouse=True)

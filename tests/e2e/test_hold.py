@@ -17,7 +17,7 @@ def stack(stack):
     """Whatever the tests do, the audit trail and the topics must agree afterward."""
     set_undo_seconds(stack, 0)
     yield stack
-    stack.draftmill("verify", "--results", "--database.conninfo", stack.conninfo_of(OPERATOR))
+    verify.with_command(stack, "--results", "--database.conninfo", stack.conninfo_of(OPERATOR))
     trail, errors = verify.Trail(stack), verify.Errors()
     erased = {row[0] for row in stack.sql("SELECT job_no FROM draftmill.erasure")}
     trail.outbox = [row for row in trail.outbox if row["job_no"] not in erased]

@@ -27,7 +27,7 @@ def working_stack():
         yield stack
         reviews.wait_settled(stack)
         verify.everything(stack)
-        operator(stack, "verify")
+        verify.with_command(stack, "--database.conninfo", stack.conninfo_of("draftmill_operator"))
 
 
 @pytest.fixture(scope="module")

@@ -40,7 +40,7 @@ def mailing_stack():
         stack.config = own_config(stack.folder)
         yield stack
         drain(stack)
-        stack.draftmill("verify", "--results")
+        verify.with_command(stack, "--results")
         if not stack.sql("TABLE draftmill.erasure"):  # This verifier needs the messages.
             verify.everything(stack, lost=True)
 

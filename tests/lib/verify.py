@@ -730,3 +730,10 @@ def everything(stack, lost=False, drained=True):
     trail.n_lost = check_ledger(stack, trail, lost, errors) if stack.model else 0
     errors.raise_any()
     return trail
+
+
+def with_command(stack, *options):
+    """Runs `draftmill verify` in a fixture's teardown. That command fails on an empty database,
+    which a test that runs alone may leave."""
+    if stack.sql("SELECT FROM draftmill.job LIMIT 1"):
+        stack.draftmill("verify", *options)
