@@ -127,7 +127,7 @@ def test_nobody_gets_a_stale_email_a_second_one_or_none(hold):
                 books.change(night)
                 mishap = dice.choice(["kill worker", "lag", "kill submit", None, None])
                 if mishap == "lag":
-                    worker.sigstop()
+                    stack.freeze(worker)
                 if mishap == "kill submit" and books.wanted():
                     kill_submit(m, night, books, dice)
                 exports.append(books.export())

@@ -436,7 +436,7 @@ def test_a_release_waits_for_a_lagging_worker(stack, table, batch):
     table.make_overdue(1, 2, 3)
     worker = stack.start_worker()
     table.settle()
-    worker.sigstop()
+    stack.freeze(worker)
     table.update(1, status="paid")
     table.update(2, amount_cents=20000)
     # The database knows the topic, even if the command's settings do not.

@@ -35,6 +35,7 @@ import socket
 import subprocess
 import tempfile
 import threading
+import time
 import urllib.request
 
 import confluent_kafka
@@ -655,6 +656,24 @@ class Stack:
             if worker.alive:
                 lines += [f"worker {worker.pid}:", *(f"  {line}" for line in worker.last_lines())]
         return "\n".join(lines)
+
+    def freeze(self, worker):
+        """Stops the only worker between two transactions, so that commands do not wait for its
+        locks. Only another worker could end its sessions. `worker.sigcont()` continues it."""
+        in_transaction = (
+            "SELECT FROM pg_stat_activity JOIN pg_locks USING (pid) WHERE locktype = 'virtualxid' "
+            "AND datname = current_database() AND application_name LIKE 'draftmill-%/%'"
+        )
+
+        def has_stopped_outside():
+            worker.sigstop()
+            time.sleep(0.3)  # PostgreSQL may have yet to read what was sent.
+            if self.sql(in_transaction):
+                worker.sigcont()
+                return False
+            return True
+
+        wait_until(has_stopped_outside)
 
     def bury(self, *dead):
         """Expires the leases of killed workers, so that the others take over immediately.
