@@ -37,10 +37,10 @@ void submit_log(struct submit *s, const struct item *item, const char *what, con
 struct str submit_day_ago(const struct submit *s, int n_days)
 {
 	const struct str today = job_day(s->arena, clock_unix_ms(), s->config->settings->time_zone);
-	int64_t midnight_ms = 0;
+	int64_t midnight_s = 0;
 
-	timestamp_read(arena_printf(s->arena, "%sT00:00:00Z", today.p), &midnight_ms);
-	return job_day(s->arena, midnight_ms - n_days * DAY_MS, "UTC");
+	timestamp_read_day(today, &midnight_s);
+	return job_day(s->arena, midnight_s * SECOND_MS - n_days * DAY_MS, "UTC");
 }
 
 struct str submit_place(const struct err *why, bool *is_variable)

@@ -49,7 +49,7 @@ const char *request_date(const struct ui_request *req, const char *name)
 {
 	const char *value = request_field(req, name);
 
-	if (!value || !timestamp_read(arena_printf(req->a, "%sT00:00:00Z", value), &(int64_t){0}))
+	if (!value || !timestamp_is_day(str_c(value)))
 		return NULL;
 	return value;
 }
