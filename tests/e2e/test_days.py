@@ -145,6 +145,14 @@ def test_yesterdays_file_does_not_bring_back_what_today_has_canceled(stack):
     assert m.changes(days_ago(1), "a", rows) == dict(later_day=2)
 
 
+def test_asking_for_a_row_again_says_why_it_is_left_alone(stack):
+    m = Reminders(stack, "asked", hold=True)
+    m.on(None, "a", [row("ann")])
+    assert "ann is still pending" in m.on(None, "a", [row("ann")], "--again-id ann").stderr
+    earlier = m.on("2026-11-20", "a", [row("ann", "2026-11-01")], "--again-id ann")
+    assert "ann is for a later day" in earlier.stderr
+
+
 @pytest.mark.weekly
 def test_a_rerun_keeps_the_day_and_a_correction_has_its_own(stack):
     m = Reminders(stack, "kept")

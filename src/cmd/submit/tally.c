@@ -87,14 +87,15 @@ static void count_valid(struct submit *s, const struct item *item)
 /* This is no error, because a repeated command finds the jobs that it has made. */
 static void report_not_again(struct submit *s, const struct item *item)
 {
-	const bool is_skipped = item->action == ACTION_skip;
+	const char *reason = item->action == ACTION_skip	? skipped[item->job_state].job
+			     : item->action == ACTION_later_day ? "is for a later day"
+								: "is still pending";
 	const bool needs_batch = item->is_in_given_batch && item->job_state >= JOB_released &&
 				 item->job_state <= JOB_failed;
 	struct err why;
 
 	tally_add(s, TALLY_not_again, item);
-	(void)err_set(&why, ST_INVALID, "the job of %s %s%s", item->id,
-		      is_skipped ? skipped[item->job_state].job : "is pending or of a later day",
+	(void)err_set(&why, ST_INVALID, "the job of %s %s%s", item->id, reason,
 		      needs_batch ? " in this batch; another output needs a new --batch" : "");
 	submit_log(s, item, "not written again", why.text);
 }
