@@ -27,7 +27,7 @@ struct str input_options_today(struct invocation *cmd)
 		return day;
 	if (timestamp_read(day, &at_ms))
 		day = job_day(cmd->a, at_ms, zone);
-	if (!timestamp_read(arena_printf(cmd->a, "%sT00:00:00Z", day.p), &at_ms))
+	if (!timestamp_is_day(day))
 		command_die(cmd, EXIT_USAGE,
 			    "--today: expected 2026-12-01 or 2026-12-01T02:30:00Z");
 	if (str_cmp(day, job_day(cmd->a, clock_unix_ms(), zone)) > 0)
