@@ -12,7 +12,7 @@ import reviews
 import verify
 from crashes import n_left, seeded
 from fixes import DIED, FORBID, PHRASE, Month, letter
-from invoices import UNFINISHED, decide, mailing_stack
+from invoices import AGAIN, UNFINISHED, decide, mailing_stack
 from stack import DRAFTMILL, PATIENCE_S, ROOT, wait_until
 
 N_IDS, N_EVENTS, N_RACERS = 8, 30, 70
@@ -259,6 +259,12 @@ class Race(Fixer):
                 verdict, more = rng.choice([("approve", {}), ("edit", edit)])
                 reviews.decide(self.stack, review, verdict, **more)
 
+    def release(self, rng):
+        """It is refused if a rerun has come first and has not ended."""
+        done = self.m.run("batch", "release", "race", status=None)
+        is_refused = done.returncode == AGAIN and "is being rerun" in done.stderr
+        assert done.returncode == 0 or is_refused, done.stderr
+
     def act(self, seed, action=None):
         rng = random.Random(seed)
         time.sleep(rng.uniform(0, 0.5))
@@ -282,7 +288,7 @@ def test_no_race_releases_a_text_under_the_approval_of_another():
         race.m.send(*race.rows.values())  # completes an interrupted submission
         wait_idle(stack)
         race.review(rng)
-        last = [race.rerun, race.review, lambda _: race.m.run("batch", "release", "race")]
+        last = [race.rerun, race.review, race.release]
         list(pool.map(race.act, [rng.random() for _ in last], last))
         wait_idle(stack)
         assert worker.terminate() == 0
