@@ -181,11 +181,14 @@ def test_a_batch_that_fails_though_probes_are_answered_is_parked(own_stack):
     alert = wait_alarm(stack)
     assert "model_decommissioned" not in str(alert)
     golden(alert["reason"])
+    assert ends(stack, "all-") == {}
+
+    # A new worker counts to ten again, and meanwhile a job may use up the attempts it has left.
     restart(stack, env=real_time)
     wait_alarm(stack)
-    assert ends(stack, "all-") == {}
     stack.model.control("none")
-    all_pass(stack, ids)
+    results = list(wait_ended(stack, *ids).values())
+    assert set(results) <= {PASSED, FAILED} and results.count(FAILED) < 10
 
 
 @pytest.mark.weekly
