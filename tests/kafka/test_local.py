@@ -138,15 +138,17 @@ class Project:
         text = self.shell(f"draftmill export --batch {batch}").stdout
         return list(csv.DictReader(io.StringIO(text.removeprefix("\ufeff"))))
 
-    def processes(self):
-        """Finds them by their environment or directory, because PostgreSQL overwrites the first."""
+    def processes(self, matches=lambda command: True):
+        """Those whose command line `matches`. Finds them by their environment or directory, because
+        PostgreSQL overwrites the first. One that ends meanwhile is left out."""
         found, data = [], os.path.realpath(self.path / ".draftmill/postgres")
         for process in map(pathlib.Path, glob.glob("/proc/[0-9]*")):
             with contextlib.suppress(OSError):
                 if f"UNDER_TEST={self.path}\0".encode() in (
                     process / "environ"
                 ).read_bytes() or os.readlink(process / "cwd").startswith(data):
-                    found.append(process)
+                    if matches((process / "cmdline").read_bytes()):
+                        found.append(process)
         return found
 
     def kafka_login(self):
@@ -370,7 +372,7 @@ def test_kills_at_random_moments_lose_nothing(stack, project):
         time.sleep(random.uniform(0, 3))
     assert int(project.sql("SELECT count(*) FROM draftmill.outcome")) < n_jobs
 
-    (worker,) = [p for p in project.processes() if b"\0worker\0" in (p / "cmdline").read_bytes()]
+    (worker,) = project.processes(lambda command: b"\0worker\0" in command)
     os.kill(int(worker.name), 9)
     project.shell("draftmill submit --batch may --wait invoices.csv; draftmill verify --results")
     assert sorted(row["id"] for row in project.outputs("may")) == sorted(
@@ -378,8 +380,7 @@ def test_kills_at_random_moments_lose_nothing(stack, project):
     )
     memory_kb = sum(
         int(re.search(r"Pss:\s+(\d+)", (p / "smaps_rollup").read_text())[1])
-        for p in project.processes()
-        if b"sleep" not in (p / "cmdline").read_bytes()
+        for p in project.processes(lambda command: b"sleep" not in command)
     )
     assert memory_kb < 1_000_000
 
@@ -393,7 +394,7 @@ def test_stored_jobs_and_old_events_leave_the_disk_but_unread_jobs_stay(project)
         assert producer.flush(PATIENCE_S) == 0 and topic in project.topics_with("Quackenbush")
 
     project.start()
-    (worker,) = [p for p in project.processes() if b"\0worker\0" in (p / "cmdline").read_bytes()]
+    (worker,) = project.processes(lambda command: b"\0worker\0" in command)
     os.kill(int(worker.name), signal.SIGSTOP)
     job = {
         "id": "Quackenbush",
@@ -466,7 +467,7 @@ def test_a_relay_that_is_added_later_gets_the_queued_emails(project, relay):
         wait_until(lambda: text in project.local.log(), what=project.local.log)
 
     def senders():
-        return [p for p in project.processes() if b"\0send\0" in (p / "cmdline").read_bytes()]
+        return project.processes(lambda command: b"\0send\0" in command)
 
     project.add_send()
     project.start()
@@ -506,7 +507,7 @@ def test_a_rejected_key_is_named_once(stack, project):
     wait_until(lambda: "OPENAI_API_KEY" in project.person().get("/batch?name=may").html)
     wait_until(lambda: "OPENAI_API_KEY" in project.local.log())
 
-    (ui,) = [p for p in project.processes() if b"\0ui\0" in (p / "cmdline").read_bytes()]
+    (ui,) = project.processes(lambda command: b"\0ui\0" in command)
     os.kill(int(ui.name), 9)
     wait_until(lambda: not project.local.alive)
     log = project.local.log()
