@@ -5,10 +5,11 @@
 --                                    the job was not rejected and nothing failed
 --   check, category                  a name from top_issues()
 --   passed                           the `result` of first_draft_of(); `caught`, which is `refined`
---                                    or `stopped`; or `any`
+--                                    or `stopped`; `escalated`, if it went to review because no
+--                                    draft passed; or `any`
 --   since                            the earliest `day` of first_draft_of()
---   decision                         `approved`, with or without an edit, `not_needed`, or `kept`
---                                    for a kept text that needed none
+--   decision                         `approved`, with or without an edit, `not_needed`, `kept` for
+--                                    a kept text that needed none, or `pending` if it is not final
 --   kind                             `standard` if it got the standard text, or else `model`
 --   email                            the state of the job's email in v_email_state, or `none`
 --   text                             words for text_matches(); it needs `batch`
@@ -183,11 +184,17 @@ language sql stable as $$
 		and (not filter ?| '{passed, since}' or (
 			select coalesce(filter ->> 'passed', 'any') in ('any', result, case
 					when result in ('refined', 'stopped') then 'caught'
+					else '' end, case
+					when result in ('stopped', 'other') then (select outcome
+						from draftmill.outcome where job_no = writer_no)
 					else '' end)
 				and day >= coalesce(filter ->> 'since', '-infinity')::date
 			from draftmill.first_draft_of(l.job_no)))
 		and (not filter ? 'decision' or canceled_for is null and filter ->> 'decision' = (
-			select case when outcome not in ('passed', 'direct') then (
+			select case when exists (select from draftmill.open_review r
+					where r.job_no = l.job_no and r.state = 'pending' offset 0)
+					then 'pending'
+				when outcome not in ('passed', 'direct') then (
 					select 'approved' from draftmill.review_end e
 					where e.job_no = l.job_no and reason in ('approve', 'edit'))
 				when not draftmill.has_kept_text(kept, round) then 'not_needed'
@@ -236,11 +243,14 @@ language sql stable
 		then $$select job_no, is_stopped_by_checking(stop_reason) = (%1$L = 'stopped')
 			and not has_passed(outcome, stop_reason)
 			from outcome where stop_reason <> 'no_issues'$$
+		when value = 'escalated' then $$select job_no, not has_passed(outcome, stop_reason)
+			from outcome where stop_reason <> 'no_issues'$$
 		else $$select job_no, stop_reason <> 'standard_text' and (draft_no > 0
 			or %1$L in ('first', 'any') or is_stopped_by_checking(stop_reason))
 			from outcome$$ end
 	when 'decision' then case value
 		when 'not_needed' then $$select job_no, outcome <> 'escalated' from outcome$$
+		when 'pending' then $$select job_no, state = 'pending' from open_review$$
 		else $$select job_no, reason in ('approve', 'edit') and %1$L = 'approved'
 			from review_end$$ end
 	when 'check' then $$select job_no, exists (select from failed_checks(checks)

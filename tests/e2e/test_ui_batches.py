@@ -9,7 +9,7 @@ from golden import golden, lines_with
 from jobs import job, send, started_stack
 from patience import avoid_midnight
 from stack import Stack, own_config, replace_in, wait_until
-from ui import WebUI, email, run_jobs
+from ui import BODY, WebUI, email, run_jobs
 
 HOSTILE = 'a&b ü"><script>alert(1)</script>'
 
@@ -72,6 +72,13 @@ def score_sample(stack, name, defects=0):
         ),
         [defects, HOSTILE, name],
     )
+
+
+def jobs_behind(person, page, filter):
+    """The numbers of the jobs that the page's only link with this filter lists."""
+    (path,) = re.findall(rf'href="(/jobs\?[^"]*{filter})"', page.html)
+    listed = person.get(path.replace("&amp;", "&"))
+    return [int(number) for number in re.findall(r"/job\?no=(\d+)", listed.html)]
 
 
 def assert_says(page, *values):
@@ -293,6 +300,7 @@ def test_pending_decisions_are_mentioned(stack, olga):
     assert_says(page)
     assert page.texts_of(".big")[1] == "0", "the number of open reviews"
     golden(page.texts_of("dd")[3] + "\n" + page.texts_of("li")[-1])
+    assert jobs_behind(olga, page, "decision=pending") == [first]
 
 
 @pytest.mark.weekly
@@ -355,6 +363,21 @@ def test_outcomes_and_top_issues_link_to_their_jobs(live):
     for path, n in counts:
         listed = olga.get(path.replace("&amp;", "&"))
         assert len(set(re.findall(r"/job\?no=\d+", listed.html))) == int(n), path
+
+
+def test_the_jobs_that_did_not_pass_with_an_issue_can_be_listed(live):
+    olga = live.person("olga")
+    _repaired, _high_stakes, _without_issue, not_passed = run_jobs(
+        live.stack,
+        "promised",
+        {"scenario": "forbidden"},
+        {"scenario": "forbidden", "stakes": "high"},
+        email(),
+        email(BODY + " We guarantee it."),
+    )
+    page = olga.get(link("promised"))
+    assert re.findall(r'passed=escalated"\s*>(\d+)<', page.html) == ["1"]
+    assert jobs_behind(olga, page, "passed=escalated") == [not_passed]
 
 
 @pytest.mark.weekly

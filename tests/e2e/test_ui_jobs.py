@@ -376,6 +376,10 @@ def planted():
             "passed=first&decision=not_needed&batch=old",
             "s.batch = 'old' AND outcome = 'passed' AND draft_no = 0",
         ),
+        (
+            "passed=escalated&batch=old",
+            "s.batch = 'old' AND outcome = 'escalated' AND stop_reason <> 'high_stakes'",
+        ),
         ("decision=approved", "reason = 'approve'"),
         (
             "category=other&batch=old",
