@@ -172,6 +172,29 @@ static const struct json *find_in_event(struct mapper *m, const struct binding *
 
 /* ---- skipping ---- */
 
+/* The `op` of Debezium's envelope. Absent for any other event, even if it has such a column. */
+static struct str operation_of(struct arena *a, const struct json *change)
+{
+	const bool is_envelope =
+		json_kind(json_get(change, "source")) == JSON_OBJECT || json_get(change, "before");
+
+	return is_envelope ? content_text(a, json_get(change, "op")) : str_c(NULL);
+}
+
+/* Debezium marks a deletion in its envelope. Its transformation ExtractNewRecordState removes that,
+ * and can add one of the other two marks to the old row. */
+static bool is_deletion(const struct event *e)
+{
+	struct arena *a = e->mapper.a;
+	const struct json *change = e->payload.value;
+
+	if (json_get(change, "specversion"))
+		change = json_get(change, "data");
+	return str_is(operation_of(a, change), "d") ||
+	       str_is(content_text(a, json_get(change, "__op")), "d") ||
+	       str_is(content_text(a, json_get(change, "__deleted")), "true");
+}
+
 /* Debezium's delete, truncate and message events have no row in `after`. */
 static bool is_row_gone(const struct event *e)
 {
@@ -240,6 +263,8 @@ static enum mapping_verdict map_once(struct event *e, struct mapping_result *out
 	if (is_row_gone(e))
 		return ERR_SET(e->mapper.err, MAPPING_SKIP,
 			       "the row was deleted, so /after is null");
+	if (is_deletion(e))
+		return ERR_SET(e->mapper.err, MAPPING_SKIP, "the row was deleted");
 	return is_wanted(e) ? write_job(e, out) : MAPPING_SKIP;
 }
 
@@ -263,9 +288,7 @@ static enum mapping_verdict map_change(struct event *e, struct mapping_result *o
 {
 	struct mapper *m = &e->mapper;
 	const struct json *change = e->payload.value, *source = json_get(change, "source");
-	const struct str op = json_kind(source) == JSON_OBJECT || json_get(change, "before")
-				      ? content_text(m->a, json_get(change, "op"))
-				      : str_c(NULL);
+	const struct str op = operation_of(m->a, change);
 
 	if (str_is(op, "t")) {
 		m->reason = ERR_SET(m->err, DEAD_out_of_range,
@@ -280,8 +303,7 @@ static enum mapping_verdict map_change(struct event *e, struct mapping_result *o
 	if (str_is(op, "r") || !json_get_int(source, "ts_ms", 1, INT64_MAX, &out->changed_ms) ||
 	    !json_get_int(source, "lsn", 1, INT64_MAX, &out->lsn))
 		out->lsn = out->changed_ms = 0;
-	/* Debezium's ExtractNewRecordState can replace the envelope with this mark. */
-	if (str_is(op, "d") || str_is(content_text(m->a, json_get(change, "__deleted")), "true"))
+	if (is_deletion(e))
 		return ERR_SET(m->err, MAPPING_DELETED, "the row was deleted");
 
 	if (!is_wanted(e)) {

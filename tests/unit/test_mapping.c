@@ -169,6 +169,17 @@ static void unwanted_events_are_skipped(void **state)
 	assert_string_equal(map("not JSON"), "not_json");
 }
 
+static void a_deletion_never_starts_a_job(void **state)
+{
+	assert_string_equal(map("{'id':1,'__deleted':'true'}"), "skip");
+	assert_string_equal(map("{'id':1,'__deleted':true}"), "skip");
+	assert_string_equal(map("{'id':1,'__op':'d'}"), "skip");
+	assert_string_equal(map("{'id':1,'specversion':'1.0','data':{'__deleted':'true'}}"), "skip");
+	assert_has(map("{'id':1,'__deleted':'false','__op':'u','op':'d'}"), "'id':'1'");
+	mapping.id = &STR_OF("/before/id");
+	assert_string_equal(map("{'op':'d','before':{'id':1},'after':null}"), "skip");
+}
+
 static void wrappers_are_removed(void **state)
 {
 	assert_has(map_bytes(STR_OF(FRAME "{\"id\":1}")), "'id':'1'");
@@ -308,6 +319,7 @@ int main(void)
 		TEST(an_invalid_event_keeps_what_erasure_needs),
 		TEST(the_parts_of_an_id_stay_apart),
 		TEST(unwanted_events_are_skipped),
+		TEST(a_deletion_never_starts_a_job),
 		TEST(wrappers_are_removed),
 		TEST(a_schema_decodes_values),
 		TEST(a_declaration_reveals_encoded_values),
