@@ -35,6 +35,13 @@ struct str job_line_corrected_batch(struct str batch);
 struct str job_line_source(struct arena *a, const struct profile *, struct str source,
 			   struct str batch);
 
+/* Whether the profile, which may be NULL, has a `campaign` or `once_per: batch`. */
+bool job_line_owns_ids(const struct profile *);
+
+/* Whether @day, such as "2026-12-29", is before yesterday in the time zone. The deadlines in an
+ * email of that day may have passed, so it must be held. @a is scratch. */
+bool job_line_is_late(struct arena *a, struct str day, const char *zone);
+
 /* A validated line, allocated in the arena. */
 struct job_line {
 	struct str value; /* the message as it is sent, without undeclared variables */

@@ -25,6 +25,8 @@ enum stored {
 	STORED_CONFLICT,   /* a job with this identity but different content exists */
 	STORED_RETIRED,	   /* the job is new, but its profile version is retired */
 	STORED_REFUSED,	   /* the job is new, but `submit` would not have accepted it */
+	STORED_SOURCELESS, /* its id keeps the empty source, so it must be stored under that */
+	STORED_FOLLOWS,	   /* the job is new, but must name another previous revision */
 	STORED_MOVED,	   /* the job is new, but must be stored with another batch or hold */
 	STORED_KEEPS,	   /* the job is new, but must start from another text, or from none */
 	STORED_SUPERSEDED, /* the job is new, but must be stored as superseded by a newer one */
@@ -41,6 +43,8 @@ enum refusal {
 	REFUSED_batch_canceled,
 	REFUSED_escapes_hold,
 	REFUSED_escapes_budget,
+	REFUSED_later_day,
+	REFUSED_invalid_source,
 };
 
 /* The actions of follow_event() in SQL. */
@@ -57,6 +61,8 @@ struct stored_detail {
 	struct str batch;	      /* MOVED, or from trail_open_batch() unless rejected */
 	bool is_batch_held;	      /* likewise */
 	struct str current_text;      /* KEEPS: for current_text_read(), or absent */
+	bool is_rejection;	      /* KEEPS: that is the rejection of an earlier revision */
+	int64_t previous_revision;    /* FOLLOWS: as in struct placement */
 	enum followed followed;	      /* from trail_follow(), unless rejected */
 	int64_t revision;	      /* FOLLOWED_STORE, which also sets the batch and the hold */
 };
@@ -93,12 +99,21 @@ size_t trail_bytes(const struct trail *); /* roughly the size of the queued writ
 /* Must not be called from a callback. Callbacks of queued writes never run. Accepts NULL. */
 void trail_free(struct trail *);
 
+/* What a worker knows or assumes about a new job, for place_jobs() in SQL. */
+struct placement {
+	bool needs_hold;	   /* its message, its profile or its day asks for one */
+	bool has_profile_source;   /* the one that its profile gives to submitted rows */
+	bool knows_rejection;	   /* it starts from the rejection of an earlier revision */
+	struct str default_source; /* campaign, batch or invalid; absent: it needed no default */
+	struct str past_day;	   /* that its message names; absent: none, or today */
+	int64_t previous_revision; /* of its id; -1: none */
+};
+
 struct intake {
 	const struct job_row *job;
+	struct placement placement;
 	uint8_t key[UUID_BYTES];       /* job_key() */
 	bool is_stopped;	       /* its first step ends it as superseded or canceled */
-	bool needs_hold;	       /* its message or its profile asks for one */
-	bool is_of_campaign;	       /* its id belongs to its profile's campaign */
 	int64_t kept_from;	       /* the job whose text it was planned from; 0: none */
 	const struct step_rows *first; /* may end the job immediately */
 	const struct profile *profile; /* stored if not yet in the database */

@@ -36,6 +36,7 @@ struct ending {
 	const struct outcome_row *outcome;
 	struct str arm;		     /* of the profile; absent: it has none */
 	const struct output *output; /* NULL unless the job passed */
+	int64_t previous_revision;   /* of its id; -1: none */
 	bool is_erased;		     /* or about to be, so its events omit their content */
 };
 

@@ -94,6 +94,9 @@ select to_json(body) from draft where job_no = $1
 	and (select from_draft_no from draft where job_no = $1 and draft_no = $2) is not null
 	and draft_no = (select coalesce(max(chosen_draft_no), 0) from step where job_no = $1);
 
+-- name: review_rejection
+select earlier_rejection($1);
+
 -- name: review_sent_by
 -- The person $2, who has sent job $1 to review.
 select to_json(with_login($2, sent_by_login($1)));

@@ -137,6 +137,7 @@ select json_build_object(
 	from draftmill.job where job_no = $1::bigint) x),
 'kept', (select jsonb_build_object('cause', cause, 'actor', actor, 'login', login, 'plan', plan,
 		'sent_by', sent_by, 'sent_by_login', draftmill.sent_by_login(job_no),
+		'rejection', draftmill.earlier_rejection(job_no),
 		'text', null, 'discarded', null, 'verdict', null, 'edit', null, 'approval', null)
 	|| (select coalesce(jsonb_object_agg(name, more || jsonb_build_object(
 			'job_no', origin_no::text, 'is_own', origin_no = $1::bigint,

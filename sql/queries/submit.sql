@@ -4,6 +4,11 @@
 -- fragment: input_rows
 array(select r from json_populate_recordset(null::draftmill.input_row, $1) r)
 
+-- name: submit_sourceless
+-- $1 is a JSON array of rows, whose `job_no` is their position.
+select draftmill.keeping_empty_source(
+	array(select j from json_populate_recordset(null::draftmill.new_job, $1) j));
+
 -- name: submit_plan
 -- $1 is a JSON array of rows, $2 is --again, and $3 is their day if that has passed.
 select * from draftmill.plan_rows(

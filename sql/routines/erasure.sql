@@ -34,9 +34,10 @@ returns setof bigint language sql stable as $$
 		from draftmill.job where job_no = any(jobs))
 	select dead_letter_no from draftmill.dead_letter where first_job_no = any(jobs)
 	union
-	select dead_letter_no from draftmill.dead_letter
-	where id = any(array(select id from theirs))
-		and (source, id) in (select source, id from theirs)
+	-- A message without a source may or may not have got its campaign as one.
+	select dead_letter_no from draftmill.dead_letter l join theirs t using (id)
+	where l.id = any(array(select id from theirs))
+		and (l.source = t.source or data_subject is null and '' in (l.source, t.source))
 	union
 	select dead_letter_no from draftmill.dead_letter l
 	where data_subject is null and num_nonnulls(key, value, headers) > 0 and (
@@ -462,8 +463,14 @@ $$;
 create or replace function is_erased_id(source text, id text) returns boolean
 language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 declare
-	first constant uuid := delivery_key(source, id, 0);
+	first uuid := delivery_key(source, id, 0);
+	sourceless constant uuid := delivery_key('', id, 0);
 begin
+	if not exists (select from jobs_of_id(first))
+		and first in (select campaign_key from sourceless_jobs(array[sourceless]))
+	then
+		first := sourceless;
+	end if;
 	return (select coalesce(bool_and(sha is null), false) from job_key
 		where (key = first or first_key = first and revision > 0) and round = 0);
 end $$;

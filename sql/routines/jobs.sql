@@ -37,6 +37,14 @@ language sql stable strict as $$
 	where json_typeof(variables) = 'object'
 $$;
 
+-- All revisions and rounds of the id with this first key.
+create or replace function jobs_of_id(identity uuid) returns setof job_key
+language sql stable as $$
+	select * from draftmill.job_key where key = identity
+	union all
+	select * from draftmill.job_key where first_key = identity and (revision > 0 or round > 0)
+$$;
+
 -- The revisions after revision @than of the id with this first key, whether they are stored or only
 -- expected. A job is superseded if there is one. A stored revision has a row for each round, and an
 -- expected one has no job_no yet, but the batch for which it was submitted.
@@ -50,6 +58,25 @@ language sql stable as $$
 	select key, revision, 0, null, batch from draftmill.expected_job
 	where first_key = identity and revision > 0 and revision > than offset 0
 $$;
+
+-- The same for all revisions of the id.
+create or replace function known_revisions(identity uuid)
+returns table (key uuid, revision bigint, round int, job_no bigint) language sql stable as $$
+	select key, revision, round, job_no from draftmill.jobs_of_id(identity)
+	union all
+	select key, revision, 0, null from draftmill.expected_job where key = identity
+	union all
+	select key, revision, 0, null from draftmill.expected_job
+	where first_key = identity and revision > 0 offset 0
+$$;
+
+-- The highest of these below revision @than, or -1 if there is none.
+create or replace function previous_revision(identity uuid, than bigint) returns bigint
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return (select coalesce(max(revision), -1) from known_revisions(identity)
+		where than > 0 and revision < than);
+end $$;
 
 -- The lowest of a job's newer_revisions(), or null if the job is the latest.
 create or replace function next_revision(number bigint) returns bigint language plpgsql stable as $$
@@ -255,7 +282,7 @@ $$;
 -- ---- privileges ----
 
 grant execute on routine allocate_job_numbers, store_profile_nowait, refuse_retired_profiles,
-	record_baselines to draftmill_worker;
+	record_baselines, previous_revision to draftmill_worker;
 grant execute on routine store_profile, require_active_profile, retire_profile, next_revision
 	to draftmill_worker, draftmill_operator;
 grant execute on routine message_of, variables_of

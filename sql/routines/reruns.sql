@@ -69,6 +69,7 @@ returns table (last_no bigint, place text, blocker text) language sql stable as 
 $$;
 
 -- For each of these jobs that has one, the current_texts() that its next revision starts from.
+-- Without a text, that is its rejection_to_keep().
 create or replace function texts_to_revise(numbers bigint[], known_versions bytea[] default '{}')
 returns table (number bigint, text json)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
@@ -81,7 +82,14 @@ begin
 			text_sources(identities, revisions))
 	select job_no, t.text from sources
 	join current_texts(array(select source_no from sources), known_versions) t
-		on t.number = source_no;
+		on t.number = source_no
+	union all
+	select job_no, rejection
+	from (select job_no, first_key, revision from job_key
+			where job_no = any(array(select unnest(numbers)
+				except select job_no from sources)) offset 0) k,
+		rejection_to_keep(first_key, revision) as rejection
+	where revision > 0 and rejection is not null;
 end $$;
 
 -- The same for a person who wants to change the text of job @number. Returns no row unless that is

@@ -103,20 +103,28 @@ create or replace function unsettled_ids(of_source text, of_batch text, of_profi
 returns setof text language plpgsql stable security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = on as $$
 begin
-	return query select id from (select job_no from queue where kind = 'run'
+	return query with candidates as materialized (
+		select id, source, batch, profile_sha
+		from (select job_no from queue where kind = 'run'
 			union all select job_no from open_review
 				where of_batch is null or batch = of_batch
 			union all select job_no from output_queue
 				where of_batch is null or batch = of_batch) unsettled,
 			lateral (select * from job where job_no = unsettled.job_no offset 0) j
-		where source = of_source and id is not null
+		where source in (of_source, '') and id is not null
 			and (of_batch is null or batch = of_batch)
 			and (of_profile is null or profile = of_profile)
-	union all
-	select id from expected_job where source = of_source
-		and (of_batch is null or batch = of_batch)
-		and (of_profile is null or profile_sha in (
-			select profile_sha from profile where name = of_profile));
+		union all
+		select id, source, batch, profile_sha from expected_job
+		where source in (of_source, '')
+			and (of_batch is null or batch = of_batch)
+			and (of_profile is null or profile_sha in (
+				select profile_sha from profile where name = of_profile))),
+	-- A campaign's id may have kept the empty source; see campaigns.sql.
+	campaigns as materialized (select * from campaigns_of(array(
+		select distinct profile_sha from candidates where source <> of_source)))
+	select id from candidates left join campaigns using (profile_sha)
+	where of_source in (source, campaign_source(campaign, once_per, batch));
 end $$;
 
 -- Whether an id has a revision that was submitted or canceled for a day after @day, so that older
@@ -368,6 +376,12 @@ begin
 			and (key = r.first_key or (first_key = r.first_key and revision > 0))
 			order by revision desc limit 1) e on true
 		where p.action = 'cancel' having count(*) > 0;
+	insert into rewrite_request
+		select r.first_key, p.revision
+		from unnest(plans) p join unnest(rows) with ordinality r on r.ordinality = p.n
+		where p.action = 'write' and (again or r.asks_again)
+			and rejection_to_keep(r.first_key, p.revision) is not null
+		on conflict do nothing;
 	return query select * from unnest(plans);
 end $$;
 
@@ -391,10 +405,6 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 			where e.job_no = k.job_no), state in ('pending', 'released')))
 	from revisions_of(identities) k where state is not null group by 1
 $$;
-
--- The same as job_line_corrected_batch() in C.
-create or replace function corrected_batch(name text) returns text language sql immutable
-return regexp_replace(name, '(?<=.)-corrections(-[0-9]+)?$', '');
 
 -- The jobs that other sources have for these @ids, which are about to get a job. Returns the
 -- position of each id, once for each of these causes. The first two reveal accidents.

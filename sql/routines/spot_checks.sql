@@ -13,14 +13,6 @@
 
 -- ---- the current job of a draft ----
 
--- All revisions and rounds of the id with this first key.
-create or replace function jobs_of_id(identity uuid) returns setof job_key
-language sql stable as $$
-	select * from draftmill.job_key where key = identity
-	union all
-	select * from draftmill.job_key where first_key = identity and (revision > 0 or round > 0)
-$$;
-
 -- The newest job of the same id that has a text, if that is the text of job @number, or else
 -- @number itself. An edit does not count while it can be undone.
 create or replace function current_job_of(number bigint) returns bigint language plpgsql stable

@@ -281,79 +281,147 @@ begin
 			or source_no = corrected_no and text -> 'review_reason' is not null);
 end $$;
 
--- Checks the new jobs of a commit, which are passed as one array for each column, before their keys
--- are stored. A message cannot take a job out of a hold or a budget. Unless `submit` has recorded
--- it, a new revision therefore stays in the batch of the previous one while that batch is on hold,
--- or has a budget and is paused or not done with the job. Returns the jobs that must not be stored:
---   superseded  A newer revision is known, so the job must come with that outcome, as @have_ended
---               says.
---   canceled    The same for a job that was canceled while it was in Kafka.
---   moved       It belongs in the batch `home`, with the hold `is_held`.
---   keeps       It corrects a row, and must start from the current_text() in `kept`, which may be
---               null. @kept_from has the source that the worker has used, or 0.
---   later       Try again. Its previous revision is in this commit, that one or its batch is
---               locked, or a correction has locked its row of expected_job.
+-- The verdicts `keeps`, `follows_rejection` and `later` of place_jobs(), for the @jobs that
+-- follow an earlier revision. @are_rows says which of them `submit` has recorded, and @versions are
+-- profile versions that the worker has.
+create or replace function texts_to_keep(jobs new_job[], are_rows boolean[], versions bytea[])
+returns table (number bigint, verdict text, kept json)
+language plpgsql set search_path = draftmill, pg_temp set enable_nestloop = off as $$
+declare
+	j record;
+	rejection json;
+	keeping bigint[] := '{}';
+	sources bigint[] := '{}';
+begin
+	for j in
+		select t.*, source_to_keep(first_key, revision, corrected_no, are_rows[ordinality])
+			as source_no
+		from unnest(jobs) with ordinality t
+		left join text_sources(array(select first_key from unnest(jobs)),
+			array(select revision from unnest(jobs)),
+			array(select sha from unnest(jobs))) as s (n, corrected_no)
+			on n = ordinality
+	loop
+		rejection := case when j.source_no is null and j.knows_rejection is not null
+			then rejection_to_keep(j.first_key, j.revision) end;
+		if rejection is not null then
+			return query select j.job_no, 'follows_rejection', rejection
+				where not j.knows_rejection;
+			continue;
+		end if;
+		-- An erasure of the source must either come first, or find this job.
+		perform from job where job_no = j.source_no and salt is not null
+			for key share skip locked;
+		if j.source_no is not null and not found then
+			return query values (j.job_no, 'later', null::json);
+		elsif coalesce(j.source_no, 0) <> j.kept_no then
+			keeping := keeping || j.job_no;
+			sources := sources || j.source_no;
+		end if;
+	end loop;
+	if keeping <> '{}' then
+		return query select k.job_no, 'keeps', t.text
+		from unnest(keeping, sources) as k (job_no, from_no)
+		left join current_texts(sources, versions) t on t.number = from_no;
+	end if;
+end $$;
+
+-- Checks the new @jobs of a commit before their keys are stored. Besides the columns of job_key and
+-- `job`, each has what the worker knows or assumes:
+--   has_ended          Its first step ends it as superseded or canceled.
+--   kept_no            It starts from the text of this job, or 0.
+--   knows_rejection    It starts from a rejection_to_keep().
+--   previous_revision  The one that its events name, or -1.
+--   needs_hold         Its message, its profile or its day asks for a hold.
+--   past_day           The day that its message names, if that has passed.
+--   is_of_campaign     It may replace the job of another profile.
+--   sourceless_key     Its first key under the empty source. It equals `first_key` unless the job
+--                      has the source that its profile gives to submitted rows.
+--   default_source     Null if its message names a source. Otherwise the profile's `once_per`, or
+--                      `invalid` if the job cannot have the profile's source.
+--
+-- A message cannot take a job out of a hold or a budget. Unless `submit` has recorded it, a new
+-- revision therefore stays in the batch of the previous one while that batch is on hold, or has a
+-- budget and is paused or not done with the job. Returns the jobs that must not be stored yet:
+--   sourceless         Its id keeps the empty source; see campaigns.sql.
+--   superseded         A newer revision is known, so the job must come with that outcome.
+--   canceled           The same for a job that was canceled while it was in Kafka.
+--   moved              It belongs in the batch `home`, with the hold `is_held`.
+--   follows            Its previous revision is `predecessor`.
+--   keeps              It corrects a row, and must start from the current_text() in `kept`, which
+--                      may be null.
+--   follows_rejection  It must start from the rejection_to_keep() in `kept`.
+--   later              Try again. Its previous revision is in this commit, that one or its batch is
+--                      locked, or a correction has locked its row of expected_job.
+--
 -- A message has no more rights than a submitted row, so these verdicts refuse it:
---   reserved        `submit` has announced different content for this revision. The workers of
---                   0.3.0 pass no @need_holds, and know only this one of the dead letters.
+--   invalid_source  Its id is new, and its `default_source` is invalid.
+--   reserved        `submit` has announced different content for this revision.
 --   erased          A revision of its id was erased.
---   other_profile   The pending job of its id is not of its profile in @profiles.
+--   other_profile   The pending job of its id is of another profile.
+--   later_day       Its id has a job of a later day.
 --   batch_canceled  It would take an earlier job along into a canceled batch.
 --   escapes_hold    It must be held, but its batch is released or missing.
 --   escapes_budget  It would have to leave either that hold or the previous revision's budget.
-drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
-	boolean[]);
-drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
-	boolean[], bigint[]);
-create or replace function place_jobs(keys uuid[], shas bytea[], numbers bigint[],
-	revisions bigint[], first_keys uuid[], batches text[], holds boolean[],
-	have_ended boolean[], kept_from bigint[] default null, need_holds boolean[] default null,
-	profiles text[] default null)
-returns table (number bigint, verdict text, home text, is_held boolean, kept json)
+create or replace function place_jobs(jobs new_job[])
+returns table (number bigint, verdict text, home text, is_held boolean, kept json,
+	predecessor bigint)
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_nestloop = off as $$
 declare
-	on_hold constant text[] := array(select batch from unnest(batches, holds) t (batch, held)
+	keys constant uuid[] := array(select key from unnest(jobs));
+	sourceless constant bigint[] := array(select keeping_empty_source(jobs));
+	on_hold constant text[] := array(select batch from unnest(jobs)
 		group by batch having coalesce(hold_of(batch) = 'held', bool_or(held)));
 	released constant text[] := array(select batch from batch
-		where batch = any(batches) and hold = 'released');
+		where batch = any(array(select batch from unnest(jobs))) and hold = 'released');
 	locked constant uuid[] := array(select key from expected_job where key = any(keys)
 		except select key from (select key from expected_job where key = any(keys)
 			for update skip locked) own);
 	canceled constant uuid[] := array(select key from cancellation where key = any(keys));
 	j record;
 	previous record;
-	revising bigint[] := '{}';
+	revising new_job[] := '{}';
 	are_rows boolean[] := '{}';
-	keeping bigint[] := '{}';
-	sources bigint[] := '{}';
 	versions bytea[] := '{}';
 begin
 	for j in
-		select t.*, bool_or((e.batch, e.sha) = (coalesce(t.batch, ''), t.sha)) is true
-				as is_recorded,
-			bool_and(e.sha <> t.sha and dead_letter_no is null) as is_reserved,
-			bool_or(e.sha = t.sha) as is_expected,
-			(array_agg(e.profile_sha))[1] as version
-		from (select *, exists (select from newer_revisions(first_key, revision))
-				as is_superseded
-			from unnest(keys, shas, numbers, revisions, first_keys, batches, holds,
-				have_ended, kept_from, coalesce(need_holds, holds), profiles)
-				as t (key, sha, job_no, revision, first_key, batch, held, has_ended,
-					kept_no, needs_hold, profile) offset 0) t
-		left join (select * from expected_job where key = any(keys)) e using (key)
-		group by 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12
-		having t.revision > 0 or t.is_superseded or t.key = any(locked || canceled)
-			or (not t.held and (t.needs_hold or t.batch = any(on_hold)))
-			or (t.needs_hold and t.batch = any(released))
-			or bool_or(e.sha <> t.sha or e.batch <> coalesce(t.batch, ''))
+		with arriving as materialized (
+			select *, exists (select from newer_revisions(first_key, revision))
+					as is_superseded,
+				max(revision) over (partition by first_key order by revision
+					range between unbounded preceding and 1 preceding)
+					as previous_in_commit
+			from unnest(jobs) with ordinality),
+		expected as (
+			select job_no,
+				bool_or((e.batch, e.sha) = (coalesce(t.batch, ''), t.sha))
+					as matches,
+				bool_or((e.batch, e.sha) <> (coalesce(t.batch, ''), t.sha))
+					as differs,
+				bool_and(e.sha <> t.sha and dead_letter_no is null) as is_reserved,
+				bool_or(e.sha = t.sha) as is_expected,
+				(array_agg(e.profile_sha))[1] as version
+			from arriving t join expected_job e using (key)
+			where e.key = any(keys) group by job_no)
+		select *, matches is true as is_recorded
+		from arriving left join expected using (job_no)
+		where revision > 0 or is_superseded or differs or key = any(locked || canceled)
+			or job_no = any(sourceless) or default_source = 'invalid'
+			or (not held and (needs_hold or batch = any(on_hold)))
+			or (needs_hold and batch = any(released))
 	loop
-		continue when exists (select from job_key where key = j.key);
 		number := j.job_no;
+		verdict := case when j.job_no = any(sourceless) then 'sourceless'
+			when j.default_source = 'invalid' then 'invalid_source' end;
+		if verdict is not null then
+			return next;
+			continue;
+		end if;
+		continue when exists (select from job_key where key = j.key);
 		home := j.batch;
 		is_held := j.held or (j.batch = any(on_hold)) is true
 			or (j.needs_hold and not j.is_recorded);
-		verdict := null;
 		if j.key = any(locked) then
 			verdict := 'later';
 		elsif j.is_reserved then
@@ -365,8 +433,7 @@ begin
 		elsif not j.is_recorded then
 			previous := latest_revision(j.first_key, j.revision);
 			if not try_share_batch(previous.name) or exists (
-				select from unnest(keys, revisions, first_keys, batches, holds)
-					as t (key, revision, first_key, batch, held)
+				select from unnest(jobs) t
 				where first_key = j.first_key and revision < j.revision
 					and (batch, held) is distinct from (j.batch, j.held)
 					and t.key not in (select key from job_key
@@ -391,54 +458,53 @@ begin
 					verdict := 'escapes_budget';
 				end if;
 			end if;
-			verdict := coalesce(refuse_revision(j.first_key, home, j.profile), verdict);
-			if need_holds is null and verdict in
-				('batch_canceled', 'escapes_hold', 'escapes_budget')
+			if verdict is null and not j.has_ended and j.past_day is not null
+				and has_later_job(j.first_key, j.past_day)
 			then
-				verdict := 'reserved';
+				verdict := 'later_day';
 			end if;
+			verdict := coalesce(refuse_revision(j.first_key, home,
+				case when not j.is_of_campaign then j.profile end), verdict);
 		end if;
-		if verdict is null and (home, is_held) is distinct from (j.batch, j.held) then
-			verdict := 'moved';
-		elsif verdict is null and j.revision > 0 and not j.has_ended then
-			revising := revising || number;
+		predecessor := greatest(previous_revision(j.first_key, j.revision),
+			j.previous_in_commit);
+		verdict := coalesce(verdict, case
+			when (home, is_held) is distinct from (j.batch, j.held) then 'moved'
+			when predecessor <> j.previous_revision then 'follows' end);
+		if verdict is not null then
+			return next;
+		elsif j.revision > 0 and not j.has_ended then
+			revising := revising || jobs[j.ordinality];
 			are_rows := are_rows || j.is_expected;
 			versions := versions || j.version;
 		end if;
-		continue when verdict is null;
-		return next;
 	end loop;
-	if revising = '{}' then
-		return;
-	end if;
-	for j in
-		with wanted as materialized (
-			select * from unnest(revising, are_rows) with ordinality
-				as r (job_no, is_row, n)
-			join unnest(numbers, first_keys, revisions, shas, kept_from)
-				as t (job_no, first_key, revision, sha, kept_no) using (job_no))
-		select job_no, kept_no,
-			source_to_keep(first_key, revision, corrected_no, is_row) as source_no
-		from wanted left join text_sources(array(select first_key from wanted order by n),
-			array(select revision from wanted order by n),
-			array(select sha from wanted order by n)) as s (n, corrected_no) using (n)
-	loop
-		-- An erasure of the source must either come first, or find this job.
-		perform from job where job_no = j.source_no and salt is not null
-			for key share skip locked;
-		if j.source_no is not null and not found then
-			return query values (j.job_no, 'later', null, null::boolean, null::json);
-		elsif coalesce(j.source_no, 0) <> j.kept_no then
-			keeping := keeping || j.job_no;
-			sources := sources || j.source_no;
-		end if;
-	end loop;
-	if keeping <> '{}' then
-		return query select k.job_no, 'keeps', null, null::boolean, t.text
-		from unnest(keeping, sources) as k (job_no, from_no)
-		left join current_texts(sources, versions) t on t.number = from_no;
+	if cardinality(revising) > 0 then
+		return query select t.number, t.verdict, null, null::boolean, t.kept, null::bigint
+		from texts_to_keep(revising, are_rows, versions) t;
 	end if;
 end $$;
+
+drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
+	boolean[]);
+drop function if exists place_jobs(uuid[], bytea[], bigint[], bigint[], uuid[], text[], boolean[],
+	boolean[], bigint[]);
+
+-- For the workers of 0.4.0. The columns that they lack are null, so they get no verdict that they
+-- do not know. Those of 0.3.0 pass no @need_holds, and know only the refusal `reserved`.
+create or replace function place_jobs(keys uuid[], shas bytea[], numbers bigint[],
+	revisions bigint[], first_keys uuid[], batches text[], holds boolean[],
+	have_ended boolean[], kept_from bigint[] default null, need_holds boolean[] default null,
+	profiles text[] default null)
+returns table (number bigint, verdict text, home text, is_held boolean, kept json)
+language sql security definer set search_path = draftmill, pg_temp as $$
+	select number, case when need_holds is null
+			and verdict in ('batch_canceled', 'escapes_hold', 'escapes_budget')
+		then 'reserved' else verdict end, home, is_held, kept
+	from place_jobs(array(select row(t.*, false, null, null, null, null, null)::new_job
+		from unnest(keys, shas, numbers, revisions, first_keys, batches, holds, have_ended,
+			kept_from, coalesce(need_holds, holds), profiles) t))
+$$;
 
 create or replace function on_jobs_stored() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -462,7 +528,8 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine place_jobs to draftmill_worker;
+grant execute on routine place_jobs(new_job[]), place_jobs(uuid[], bytea[], bigint[], bigint[],
+	uuid[], text[], boolean[], boolean[], bigint[], boolean[], text[]) to draftmill_worker;
 grant execute on routine begin_submission, expect_jobs, update_submission, abandon_submissions
 	to draftmill_worker, draftmill_operator;
 grant select on v_expected_job, v_batch_wait

@@ -7,7 +7,6 @@
 #include "base/number/decimal.h"
 #include "base/os/clock.h"
 #include "base/time/duration.h"
-#include "base/time/timestamp.h"
 #include "cmd/shared/input_options.h"
 #include "cmd/shared/wait.h"
 #include "job/variables.h"
@@ -34,13 +33,9 @@ void submit_log(struct submit *s, const struct item *item, const char *what, con
 		       why);
 }
 
-struct str submit_day_ago(const struct submit *s, int n_days)
+struct str submit_today(const struct submit *s)
 {
-	const struct str today = job_day(s->arena, clock_unix_ms(), s->config->settings->time_zone);
-	int64_t midnight_s = 0;
-
-	timestamp_read_day(today, &midnight_s);
-	return job_day(s->arena, midnight_s * SECOND_MS - n_days * DAY_MS, "UTC");
+	return job_day(s->arena, clock_unix_ms(), s->config->settings->time_zone);
 }
 
 struct str submit_place(const struct err *why, bool *is_variable)
@@ -161,8 +156,8 @@ void submit_run(struct invocation *cmd, const struct submit_config *config,
 	*counts = (struct submit_counts){.kinds.arena = cmd->a, .addresses = ADDRESSES(cmd->a)};
 	if (!s.topic.p)
 		s.topic = str_c(settings->job_topic[settings->n_job_topic - 1]);
-	s.day = config->defaults.today.p ? config->defaults.today : submit_day_ago(&s, 0);
-	s.is_late = str_cmp(s.day, submit_day_ago(&s, 1)) < 0;
+	s.day = config->defaults.today.p ? config->defaults.today : submit_today(&s);
+	s.is_late = job_line_is_late(s.arena, s.day, settings->time_zone);
 	cmd->activity = ACTIVITY_REPEATABLE;
 	cmd->consequence = "nothing was submitted";
 	if ((config->batch_api || profile->batch_api) &&

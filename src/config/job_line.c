@@ -6,6 +6,8 @@
 
 #include "base/core/array.h"
 #include "base/os/clock.h"
+#include "base/time/duration.h"
+#include "base/time/timestamp.h"
 #include "job/content.h"
 #include "job/variables.h"
 #include "loop/standard.h"
@@ -59,9 +61,18 @@ struct str job_line_source(struct arena *a, const struct profile *profile, struc
 			    STR_ARG(batch.p ? batch : STR_OF("")));
 }
 
-static bool owns_ids(const struct profile *profile)
+bool job_line_owns_ids(const struct profile *profile)
 {
 	return profile && (profile->campaign.p || profile->once_per == ONCE_PER_BATCH);
+}
+
+bool job_line_is_late(struct arena *a, struct str day, const char *zone)
+{
+	int64_t day_s = 0, today_s = 0;
+
+	timestamp_read_day(day, &day_s);
+	timestamp_read_day(job_day(a, clock_unix_ms(), zone), &today_s);
+	return today_s - day_s > DAY_S;
 }
 
 /* Returns the defaults of one line, with the source that its profile calls for. */
@@ -70,7 +81,7 @@ static struct job_defaults for_line(struct arena *a, struct job_defaults d, cons
 {
 	struct str batch = d.batch;
 
-	if (!d.is_submitted || !owns_ids(profile))
+	if (!d.is_submitted || !job_line_owns_ids(profile))
 		return d;
 	if (!batch.p)
 		batch = content_clean_batch(a, content_text(a, json_get(body, "batch")));
@@ -82,7 +93,7 @@ static enum dead_reason check_source(struct arena *a, const struct job_defaults 
 				     const struct job_line *line, struct err *err)
 {
 	const struct job *job = &line->job;
-	const bool is_owned = d->is_submitted && owns_ids(line->profile);
+	const bool is_owned = d->is_submitted && job_line_owns_ids(line->profile);
 
 	if (is_owned && line->profile->once_per == ONCE_PER_BATCH && !job->batch.p)
 		return ERR_IN(err, DEAD_missing_field, "batch",

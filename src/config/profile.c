@@ -197,8 +197,8 @@ const struct field_row profile_rows[] = {
 	{"language", &as_language, "Language and region of the output, for jobs that have none.",
 	 PROFILE(language)},
 	{"campaign", &as_name,
-	 "Name that the ids of submitted rows belong to. If unset, they are shared with all other "
-	 "profiles that have none.",
+	 "Name that the ids of submitted rows, and of messages without a source, belong to. If "
+	 "unset, they are shared with all other profiles that have none.",
 	 PROFILE(campaign), .max = PROFILE_NAME_BYTES_MAX},
 	{"once_per", &as_added_choice,
 	 "Whether an id gets one output ever, or one in each batch, as for a monthly statement.",

@@ -6,7 +6,7 @@
 #include "base/core/embed.h"
 
 /* Raise this with the first change to sql/routines after a release. See sql/released.txt. */
-enum { ROUTINES_VERSION = 4 };
+enum { ROUTINES_VERSION = 5 };
 
 /* clang-format off */
 #define MIGRATIONS(X) \
@@ -34,7 +34,8 @@ enum { ROUTINES_VERSION = 4 };
 	X(migrations, 0022_submission_day) \
 	X(migrations, 0023_judge_alerts) \
 	X(migrations, 0024_readings) \
-	X(migrations, 0025_skipped_rows)
+	X(migrations, 0025_skipped_rows) \
+	X(migrations, 0026_new_jobs)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
@@ -51,7 +52,9 @@ enum { ROUTINES_VERSION = 4 };
 	X(routines, daily_batches) \
 	X(routines, provider_batches) \
 	X(routines, kept_texts) \
+	X(routines, rejections) \
 	X(routines, outputs) \
+	X(routines, campaigns) \
 	X(routines, reviews) \
 	X(routines, decisions) \
 	X(routines, holds) \

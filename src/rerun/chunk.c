@@ -47,6 +47,7 @@ static void add_revision(struct chunk *c, struct arena *a, const struct job_row 
 {
 	struct job_row row = job_line_row(a, line, c->next_no++, old);
 
+	row.source = old->source; /* an empty one cannot override that of a CloudEvent */
 	row.attributes = old->attributes;
 	row.traceparent = old->traceparent;
 	row.held = !c->is_released && (c->is_on_hold || line->profile->hold);
@@ -85,7 +86,7 @@ static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 	const struct current_text before = current_text_read(a, c->profiles, t->current_text);
 
 	/* Whoever started from scratch has agreed to discard only the edits up to then. */
-	if (before.standing.from_no)
+	if (t->current_text.p)
 		revision_plan(a, &before, t->has_new_edit ? KEPT_BY_rerun : c->cause, line.profile,
 			      &line.job);
 

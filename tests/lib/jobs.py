@@ -179,6 +179,25 @@ def drain(stack, *words, n=1, env=None):
     return workers
 
 
+def drain_unless_paused(stack, topics=("draftmill.jobs",)):
+    """Like drain(), which would wait for the jobs of a paused batch."""
+    n_records = sum(len(stack.consume(topic)) for topic in topics)
+    read = "SELECT coalesce(sum(next_offset), 0) FROM draftmill.intake_offset WHERE topic = ANY(%s)"
+    paused = (
+        "queue JOIN draftmill.batch ON batch = job_batch"
+        " WHERE state = 'paused' AND worker_id IS NULL"
+    )
+    worker = stack.start_worker()
+    wait_until(
+        lambda: events(worker, "worker_ready")
+        and stack.sql(read, [list(topics)]) == [(n_records,)]
+        and count(stack, paused) == n_left(stack) == count(stack, paused),
+        every_s=BACKING_OFF,
+        what=lambda: unfinished(stack, []),
+    )
+    assert worker.terminate() == 0
+
+
 def ends(stack, prefix=""):
     """Returns the outcome and stop reason, by ID, of the jobs whose ID starts with `prefix`."""
     found = stack.sql(

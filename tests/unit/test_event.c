@@ -90,6 +90,7 @@ static void make_events(struct fixture *f, const struct history *history)
 	const struct ending e = {.history = history,
 				 .outcome = f->last.outcome,
 				 .arm = f->arm,
+				 .previous_revision = 1,
 				 .output = f->last.output};
 
 	for (int i = 0; i < f->n_row; i++) /* of an earlier job */
@@ -389,7 +390,7 @@ static void a_job_canceled_before_its_first_draft(void **state)
 	validate("outcome", f->event[0]);
 	assert_member(f->event[0], "outcome", "failed");
 	assert_member(f->event[0], "reason", "人が取り消しました");
-	assert_int_equal(number(json_get(f->event[0], "supersedes"), "revision"), 2);
+	assert_int_equal(number(json_get(f->event[0], "supersedes"), "revision"), 1);
 	assert_null(json_get(f->event[0], "text"));
 	assert_null(json_get(f->event[0], "best_draft"));
 	assert_null(json_get(f->event[0], "draft_no"));

@@ -65,8 +65,9 @@ struct orphan_job {
 	int n_attempt;
 	struct step_children children;
 	const struct batch_call *batch_call; /* NULL: it has none */
-	int n_crash;		  /* number of worker crashes while processing this job */
-	int64_t batch_changed_ms; /* Unix time of its batch's last change, or 0 */
+	int n_crash;		   /* number of worker crashes while processing this job */
+	int64_t batch_changed_ms;  /* Unix time of its batch's last change, or 0 */
+	int64_t previous_revision; /* of its id; -1: none */
 	bool was_parked;
 	bool was_in_lane; /* it was parked for its turn or for a pause */
 	bool is_canceled; /* see table `cancellation` */

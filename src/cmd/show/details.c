@@ -38,7 +38,9 @@ static void put_origins(struct terminal *term, const struct json *kept)
 		   member_bool(approval, "is_replacement")
 			   ? "  Approval      by {by} ({login}), who replaced words in"
 			   : "  Approval      by {by} ({login}) in");
-	terminal_fill(term, kept, "[  Review        requested by {sent_by} ({sent_by_login})\n]");
+	if (json_kind(json_get(kept, "rejection")) != JSON_OBJECT) /* the history has that */
+		terminal_fill(term, kept,
+			      "[  Review        requested by {sent_by} ({sent_by_login})\n]");
 }
 
 void show_job(const struct page *p)

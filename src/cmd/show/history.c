@@ -203,6 +203,18 @@ static bool has_rejected_response(const struct page *p)
 	return false;
 }
 
+static void put_earlier_rejection(const struct page *p)
+{
+	const struct json *rejection = json_get(json_get(p->record, "kept"), "rejection");
+
+	if (json_kind(rejection) != JSON_OBJECT)
+		return;
+	terminal_fill(p->term, rejection,
+		      "  *Revision {revision} was {action}* by {by} ({login}) at {at@}\n");
+	terminal_fill(p->term, json_get(json_get(p->record, "request"), "kept"),
+		      "[    Note: {note}\n]");
+}
+
 void show_history(const struct page *p)
 {
 	const struct json *requested = json_get(json_get(p->record, "request"), "issues");
@@ -215,6 +227,7 @@ void show_history(const struct page *p)
 	    !has_rejected_response(p))
 		return;
 	terminal_fill(p->term, NULL, "\n*HISTORY*\n");
+	put_earlier_rejection(p);
 	for (size_t i = 0; i < json_size(requested); i++) {
 		const struct json *issue = json_item(requested, i);
 

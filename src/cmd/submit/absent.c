@@ -135,7 +135,7 @@ void absent_add(struct submit *s)
 		struct item item = {
 			.kind = KIND_absent, .profile = profile, .id = pg_text(ids, i, 0).p};
 
-		job_key(&(struct job){.source = source, .id = pg_text(ids, i, 0)}, item.first_key);
+		rows_identify(&item, source, pg_text(ids, i, 0));
 		if (!rows_find(s, item.first_key))
 			rows_add(s, &item);
 	}

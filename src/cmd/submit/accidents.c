@@ -133,7 +133,7 @@ static void find_earlier_revisions(struct submit *s, const struct chunk *chunk)
 		    (item->action != ACTION_write && !item->needs_again))
 			continue;
 		buf_printf(&keys, "%c%s", n ? ',' : '{',
-			   arena_hex(chunk->arena, item->first_key, UUID_BYTES).p);
+			   arena_hex(chunk->arena, item_key(item), UUID_BYTES).p);
 		asked[n++] = item;
 	}
 	buf_putc(&keys, '}');

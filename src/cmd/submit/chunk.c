@@ -60,6 +60,9 @@ void chunk_end(struct chunk *chunk)
 		store_versions(s, chunk);
 		if (compare_under_owners(chunk, rows_plan(s, chunk->arena, chunk->item, chunk->n)))
 			rows_plan(s, chunk->arena, chunk->item, chunk->n);
+		for (int i = 0; i < chunk->n; i++)
+			if (chunk->item[i]->is_sourceless)
+				chunk->line[i].job.source = STR_OF("");
 		accidents_add(s, chunk);
 		notices_add_changes(s, chunk);
 	}

@@ -94,7 +94,7 @@ static void put_rows(struct rest *r, struct json_out *o)
 		json_put_optional(o, "column_name", row->column);
 		json_put_optional(o, "id", str_c(id ? row->id->id : NULL));
 		if (id)
-			rows_put_key(o, "first_key", id->first_key);
+			rows_put_key(o, "first_key", item_key(id));
 		if (!id || id->job_state != JOB_erased)
 			json_put_optional(o, "subject_sha", row->subject);
 		json_close(o, '}');
@@ -105,7 +105,7 @@ static void put_corrected(struct rest *r, struct json_out *o)
 {
 	for (int n = 0; r->item && n < ROWS_AT_ONCE; n++, r->item = r->item->next)
 		if (r->item->kind != KIND_absent)
-			rows_put_key(o, NULL, r->item->first_key);
+			rows_put_key(o, NULL, item_key(r->item));
 }
 
 static void put_files(struct rest *r, struct json_out *o)

@@ -30,7 +30,7 @@ static struct item item_of(struct reader *r, const struct job_line *line, enum r
 			    .file = r->line->file,
 			    .kind = kind};
 
-	job_key(&(struct job){.source = line->job.source, .id = line->job.id}, item.first_key);
+	rows_identify(&item, line->job.source, line->job.id);
 	return item;
 }
 

@@ -48,7 +48,7 @@ static void list_job(void *owner, const struct planned_job *job)
 		key);
 	json_open(&r->out, NULL, '{');
 	rows_put_key(&r->out, "key", key);
-	rows_put_key(&r->out, "first_key", item->first_key);
+	rows_put_key(&r->out, "first_key", item_key(item));
 	json_put_int(&r->out, "revision", item->revision);
 	rows_put_sha(&r->out, "sha", item->sha);
 	rows_put_sha(&r->out, "message_sha", message_sha);
@@ -133,7 +133,7 @@ static const char *list_locks(struct submit *s)
 		const char *batch = item_is_new_job(item) ? item->given_batch : item->batch;
 
 		if (acts(item) && (item->revision > 0 || item->job_state != JOB_none))
-			put_lock(&o, item->first_key, NULL);
+			put_lock(&o, item_key(item), NULL);
 		if (item->action >= ACTION_repeat && batch != listed) {
 			put_lock(&o, NULL, batch);
 			listed = batch;

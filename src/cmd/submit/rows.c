@@ -40,6 +40,14 @@ static int compare_keys(const void *a, const void *b)
 	return memcmp(a, b, UUID_BYTES);
 }
 
+void rows_identify(struct item *item, struct str source, struct str id)
+{
+	job_key(&(struct job){.source = source, .id = id}, item->first_key);
+	item->is_source_settled = !job_line_owns_ids(item->profile);
+	if (!item->is_source_settled)
+		job_key(&(struct job){.source = STR(""), .id = id}, item->sourceless_key);
+}
+
 struct item *rows_add(struct submit *s, const struct item *item)
 {
 	struct item *added = arena_alloc(s->arena, sizeof(*added));
@@ -112,10 +120,38 @@ void rows_put_sha(struct json_out *o, const char *name, const uint8_t sha[SHA_BY
 	put_hex(o, name, "\\x", sha, SHA_BYTES);
 }
 
+/* Finds the items whose id keeps the empty source. A worker does the same for their messages. */
+static void settle_sources(struct submit *s, struct arena *a, struct item *const *item, int n)
+{
+	struct buf list = BUF(LIST_BYTES_MAX);
+	struct json_out o = {.buf = &list};
+	int n_asked = 0;
+
+	json_open(&o, NULL, '[');
+	for (int i = 0; i < n; i++) {
+		if (item[i]->is_source_settled)
+			continue;
+		item[i]->is_source_settled = true;
+		n_asked++;
+		json_open(&o, NULL, '{');
+		json_put_int(&o, "job_no", i);
+		rows_put_key(&o, "first_key", item[i]->first_key);
+		rows_put_key(&o, "sourceless_key", item[i]->sourceless_key);
+		json_close(&o, '}');
+	}
+	json_close(&o, ']');
+	const char *asked = arena_take(a, &list).p;
+	const struct pg_rows *found =
+		n_asked ? command_loop_rows(s->cmd, SQL(submit_sourceless), asked) : NULL;
+
+	for (int i = 0; i < pg_n(found); i++)
+		item[pg_int(found, i, 0)]->is_sourceless = true;
+}
+
 static void put_row(const struct submit *s, struct json_out *o, const struct item *item)
 {
 	json_open(o, NULL, '{');
-	rows_put_key(o, "first_key", item->first_key);
+	rows_put_key(o, "first_key", item_key(item));
 	json_put_str(o, "kind", str_c(kind_names[item->kind]));
 	if (!item->profile->campaign.p)
 		json_put_str(o, "profile", item->profile->name);
@@ -201,11 +237,12 @@ static void read_plan(struct submit *s, const struct pg_rows *plan, int i, struc
 static const struct pg_rows *ask(struct submit *s, struct item *const *item, int n, bool applies)
 {
 	const char *again = s->config->again ? "true" : "false";
-	const char *past_day = str_cmp(s->day, submit_day_ago(s, 0)) < 0 ? s->day.p : NULL;
+	const char *past_day = str_cmp(s->day, submit_today(s)) < 0 ? s->day.p : NULL;
 	struct buf list = BUF(LIST_BYTES_MAX);
 	struct json_out o = {.buf = &list};
 	struct arena *a = arena_new();
 
+	settle_sources(s, a, item, n);
 	json_open(&o, NULL, '[');
 	for (int i = 0; i < n; i++)
 		put_row(s, &o, item[i]);

@@ -209,6 +209,10 @@ struct item {
 	enum row_kind kind;
 	bool has_revision, has_time, asks_for_hold, asks_again;
 
+	/* The id of a campaign may keep the empty source; see sql/routines/campaigns.sql. */
+	uint8_t sourceless_key[UUID_BYTES];
+	bool is_source_settled, is_sourceless;
+
 	/* See accidents.c. */
 	bool had_output;       /* from an earlier revision, although its job has none */
 	bool has_other_output; /* from another batch or a former campaign */
@@ -227,6 +231,12 @@ struct item {
 	enum delivery delivery;
 	struct item *next; /* in input order */
 };
+
+/* The first key that the jobs of a planned item have in the database. */
+static inline const uint8_t *item_key(const struct item *item)
+{
+	return item->is_sourceless ? item->sourceless_key : item->first_key;
+}
 
 static inline bool item_is_new_job(const struct item *item)
 {
@@ -303,8 +313,8 @@ void submit_run(struct invocation *, const struct submit_config *, struct submit
 /* Prints "FILE:ROW: what: why" to stderr, or "what: why" if @item is NULL. */
 void submit_log(struct submit *, const struct item *, const char *what, const char *why);
 const char *submit_file_name(const struct submit *, int file);
-/* Returns the current day in the setting time_zone, or an earlier one, as job_day() would. */
-struct str submit_day_ago(const struct submit *, int n_days);
+/* Returns the current day in the setting time_zone, as job_day() would. */
+struct str submit_today(const struct submit *);
 /* Returns the member of the job, the variable or the column that an error is about, or "". */
 struct str submit_place(const struct err *, bool *is_variable);
 /* Returns the binding of the member or variable at @place, such as "items[1].price", or NULL. */
@@ -333,6 +343,8 @@ struct chunk {
 /* Passes each job that will be sent to plan_add(), and empties the chunk. */
 void chunk_end(struct chunk *);
 
+/* Sets the keys of an item that has its profile. */
+void rows_identify(struct item *, struct str source, struct str id);
 /* Adds a copy of the item to the list, and to the tree in place of any other with its id. */
 struct item *rows_add(struct submit *, const struct item *);
 struct item *rows_find(const struct submit *, const uint8_t first_key[UUID_BYTES]);

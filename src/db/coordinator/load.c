@@ -64,7 +64,8 @@ enum {
 	BATCH_CHANGED,
 	N_ERASURES,
 	N_CANCELLATIONS,
-	N_STEPS
+	N_STEPS,
+	PREVIOUS_REVISION
 };
 
 static const struct op_kind load_job, load_new_job;
@@ -160,6 +161,7 @@ static struct orphan_job *read_job(struct coordinator *f, const struct op *op)
 		.batch_call = read_batch_call(a, answer(op, JOB_BATCH_CALL)),
 		.n_crash = (int)pg_int(op->rows[JOB_STATE], 0, N_CRASHES),
 		.batch_changed_ms = pg_int(op->rows[JOB_STATE], 0, BATCH_CHANGED),
+		.previous_revision = pg_int(op->rows[JOB_STATE], 0, PREVIOUS_REVISION),
 		.was_parked = parked_rank != ROW_NULL,
 		.was_in_lane = parked_rank >= 0,
 		.is_canceled = pg_int(op->rows[JOB_STATE], 0, N_CANCELLATIONS) > 0,
@@ -248,7 +250,9 @@ static const char state_sql[] =
 	"       (select count(*) from draftmill.erasure_request where job_no = $2)"
 	"       + (select count(*) from draftmill.erasure where job_no = $2),"
 	"       (select count(*) from draftmill.cancellation where job_no = $2),"
-	"       (select count(*) from draftmill.step where job_no = $2)";
+	"       (select count(*) from draftmill.step where job_no = $2),"
+	"       (select draftmill.previous_revision(first_key, revision)"
+	"        from draftmill.job_key where job_no = $2)";
 static const char batch_call_sql[] =
 	"select step_no, attempt_no, result, provider_batch, detail, coalesce(http_status, 0),"
 	"       headers, response, whole,"

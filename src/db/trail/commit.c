@@ -123,12 +123,17 @@ static void add_key(struct commit *c, const struct write *w)
 				    .kept_from = w->intake.kept_from,
 				    .data_subject = w->key.data_subject,
 				    .is_content_id = w->key.is_content_id,
-				    .needs_hold = w->intake.needs_hold};
-	if (!w->intake.is_of_campaign)
-		row->profile = w->intake.job->profile;
+				    .profile = w->intake.job->profile,
+				    .placement = w->intake.placement};
 	memcpy(row->key, w->key.key, UUID_BYTES);
 	memcpy(row->sha, w->key.sha, SHA_BYTES);
 	memcpy(row->first_key, w->key.first_key, UUID_BYTES);
+	memcpy(row->sourceless_key, w->key.first_key, UUID_BYTES);
+	if (row->placement.has_profile_source) {
+		row->is_of_campaign = w->intake.profile->campaign.p != NULL;
+		job_key(&(struct job){.source = STR(""), .id = w->intake.job->id},
+			row->sourceless_key);
+	}
 	statements_add(c->sql, KEY, row);
 }
 
@@ -294,10 +299,10 @@ void commit_send(struct commit *c, struct pg *pg, int64_t n_commits)
 
 static void read_placement(struct commit *c, const struct pg_rows *rows, int i)
 {
-	enum { JOB_NO, VERDICT, HOME, IS_HELD, KEPT };
-	static const char *const refusals[] = {
-		"reserved",	  "erased", "other_profile", "batch_canceled", "escapes_hold",
-		"escapes_budget", NULL};
+	enum { JOB_NO, VERDICT, HOME, IS_HELD, KEPT, PREDECESSOR };
+	static const char *const refusals[] = {"reserved",	 "erased",	   "other_profile",
+					       "batch_canceled", "escapes_hold",   "escapes_budget",
+					       "later_day",	 "invalid_source", NULL};
 	const struct str verdict = pg_text(rows, i, VERDICT);
 	const int refusal = str_among(verdict, refusals);
 	struct write **found = c->intake;
@@ -310,9 +315,15 @@ static void read_placement(struct commit *c, const struct pg_rows *rows, int i)
 	w->why.batch = arena_str(c->arena, pg_text(rows, i, HOME));
 	w->why.is_batch_held = pg_bool(rows, i, IS_HELD);
 	w->why.current_text = arena_str(c->arena, pg_text(rows, i, KEPT));
-	if (str_is(verdict, "moved"))
+	w->why.is_rejection = str_is(verdict, "follows_rejection");
+	w->why.previous_revision = pg_int(rows, i, PREDECESSOR);
+	if (str_is(verdict, "sourceless"))
+		w->stored = STORED_SOURCELESS;
+	else if (str_is(verdict, "follows"))
+		w->stored = STORED_FOLLOWS;
+	else if (str_is(verdict, "moved"))
 		w->stored = STORED_MOVED;
-	else if (str_is(verdict, "keeps"))
+	else if (str_is(verdict, "keeps") || w->why.is_rejection)
 		w->stored = STORED_KEEPS;
 	else if (str_is(verdict, "superseded"))
 		w->stored = STORED_SUPERSEDED;
@@ -360,6 +371,8 @@ static void read_key(struct commit *c, const struct pg_rows *rows, int i)
 		w->stored = STORED;
 		return;
 	}
+	if (w->stored == STORED_SOURCELESS) /* so this is not its key */
+		return;
 	const struct str sha = pg_bytes(rows, c->arena, i, SHA);
 	w->why.first_job_no = first_job_no;
 	w->stored = STORED_DUPLICATE;

@@ -8,7 +8,6 @@
 
 #include "base/core/memory.h"
 #include "db/pg/row.h"
-#include "db/trail.h"
 
 /* clang-format off */
 static const struct table profile_table = TABLE("profile",
@@ -42,7 +41,14 @@ static const struct table new_key_table = TABLE("job_key",
 	COLUMN(BIGINT, struct new_key_row, kept_from),
 	COLUMN(TEXT, struct new_key_row, data_subject),
 	COLUMN(BOOLEAN, struct new_key_row, is_content_id),
-	COLUMN(BOOLEAN, struct new_key_row, needs_hold), COLUMN(TEXT, struct new_key_row, profile));
+	COLUMN(BOOLEAN, struct new_key_row, placement.needs_hold),
+	COLUMN(TEXT, struct new_key_row, profile),
+	COLUMN(BOOLEAN, struct new_key_row, is_of_campaign),
+	COLUMN(UUID, struct new_key_row, sourceless_key),
+	COLUMN(TEXT, struct new_key_row, placement.default_source),
+	COLUMN(TEXT, struct new_key_row, placement.past_day),
+	COLUMN(BIGINT, struct new_key_row, placement.previous_revision),
+	COLUMN(BOOLEAN, struct new_key_row, placement.knows_rejection));
 static const struct table ending_table = TABLE("outcome",
 	COLUMN(BIGINT, struct ending_row, job_no), COLUMN(BIGINT, struct ending_row, passed_no));
 static const struct table offset_table = TABLE("intake_offset",
@@ -104,7 +110,11 @@ static const char hurry_sql[] = "select set_config(name, (setting::int / 10)::te
 /* ON CONFLICT alone would wait for an open erase() that has changed the existing row. */
 static const char key_sql[] =
 	"with placed as materialized ("
-	"    select * from draftmill.place_jobs($1, $2, $3, $4, $5, $6, $7, $8, $9, $12, $13)),"
+	"    select * from draftmill.place_jobs(array(select t::draftmill.new_job from unnest("
+	"        $1::uuid[], $2::bytea[], $3::bigint[], $4::bigint[], $5::uuid[], $6::text[],"
+	"        $7::boolean[], $8::boolean[], $9::bigint[], $12::boolean[], $13::text[],"
+	"        $14::boolean[], $15::uuid[], $16::text[], $17::text[]::date[], $18::bigint[],"
+	"        $19::boolean[]) t))),"
 	" stored as ("
 	"    insert into draftmill.job_key"
 	"        (key, sha, job_no, revision, first_key, data_subject, is_content_id)"
@@ -113,7 +123,7 @@ static const char key_sql[] =
 	"    where job_no not in (select number from placed)"
 	"      and (select count(*) from draftmill.job_key k where k.key = t.key) = 0"
 	"    order by key, job_no on conflict do nothing)"
-	" select number, verdict, home, is_held, kept from placed";
+	" select number, verdict, home, is_held, kept, predecessor from placed";
 
 static const char key_found_sql[] =
 	"select t.n, k.job_no, k.sha from unnest($1::uuid[]) with ordinality as t (key, n)"
@@ -209,7 +219,7 @@ static const struct spec specs[N_STATEMENTS] = {
 
 	[RETIRED] = {.name = "retired", .table = &profile_table, .n_param = 1,
 		.sql = "select draftmill.refuse_retired_profiles($1)"},
-	[KEY] = {.name = "key", .table = &new_key_table, .sql = key_sql, .n_param = 13},
+	[KEY] = {.name = "key", .table = &new_key_table, .sql = key_sql, .n_param = 19},
 	[PROFILE] = {.name = "profile", .table = &profile_table, .sql = profile_sql, .n_param = 3},
 	[PROFILE_FOUND] = {.name = "profile_found", .table = &profile_table,
 		.sql = profile_found_sql, .n_param = 1},

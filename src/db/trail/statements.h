@@ -11,6 +11,7 @@
 
 #include "db/pg/pg.h"
 #include "db/startup.h"
+#include "db/trail.h"
 #include "record/row.h"
 
 /* The comments name the struct of each statement's rows, unless it is the row of its table. */
@@ -81,8 +82,10 @@ struct new_key_row { /* a key_row, and where its job is */
 	bool held, is_stopped;
 	int64_t kept_from; /* 0: none */
 	struct str data_subject;
-	bool is_content_id, needs_hold;
-	struct str profile; /* absent: it may replace a job of any profile */
+	bool is_content_id, is_of_campaign;
+	struct str profile;
+	uint8_t sourceless_key[UUID_BYTES];
+	struct placement placement;
 };
 
 struct ending_row {

@@ -22,9 +22,9 @@ static void put_result(struct json_out *o, const struct ending *ending)
 	const struct profile *profile = ending->history->profile;
 	const struct outcome_row *end = ending->outcome;
 
-	if (job->revision > 0) {
+	if (job->revision > 0 && ending->previous_revision >= 0) {
 		json_open(o, "supersedes", '{');
-		json_put_int(o, "revision", job->revision - 1);
+		json_put_int(o, "revision", ending->previous_revision);
 		json_close(o, '}');
 	}
 	json_open(o, "profile", '{');

@@ -159,6 +159,8 @@ static void put_reason(struct ui_request *req, const struct job_view *view)
 		request_put_json(req, "sent_by",
 				 request_query(req, SQL(review_sent_by), view->job_no,
 					       arena_str(req->a, kept->sent_to_review_by).p));
+		request_put_json(req, "rejection",
+				 request_query(req, SQL(review_rejection), view->job_no));
 		json_put_str(&req->data, "sent_note", kept->review_note);
 	}
 	if (request && !is_stale)

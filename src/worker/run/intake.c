@@ -13,10 +13,13 @@
  *    message that its mapping makes. Intake then waits for the database to open the day's batch.
  *    If the mapping follows its rows, the database instead decides whether the event needs a job,
  *    and cancels or replaces the row's pending one; see sql/routines/followed_rows.sql.
+ *  - The message names no source, so it gets its profile's campaign. If its id is stored under the
+ *    empty source, it is read again with that; see sql/routines/campaigns.sql.
  *  - The job would leave a hold or a budget; see place_jobs() in sql/routines/submissions.sql. The
  *    message is read again with the batch and the hold that the database names.
  *  - The job corrects a row that has a text. The message is read again with that text, which the
- *    database supplies; see sql/routines/kept_texts.sql.
+ *    database supplies; see sql/routines/kept_texts.sql. The same goes for a rejection of an
+ *    earlier revision, and for the number of the previous revision unless that is one lower.
  *  - The job was canceled, or a newer revision is known. The message is read again, and its job
  *    ends at once.
  *  - The same job is already stored, or its id was erased. The message is dropped.
@@ -81,8 +84,44 @@ static enum run_state reject_for_database(struct run *r, const struct stored_det
 		arena_printf(r->arena, "PostgreSQL rejected it: %s %s", why->sqlstate, why->text));
 }
 
+/* A message without a source gets the one that `submit` would give it. That is settled only once,
+ * because the database may correct the source, and also the batch that it depends on. */
+static void settle_source(struct run *r, const struct profile *profile)
+{
+	struct job *job = r->job;
+
+	if (!r->source.p && !r->mapping && job->source.p && job_line_owns_ids(profile)) {
+		const struct str own = job_line_source(r->arena, profile, str_c(NULL), job->batch);
+
+		r->source = job->source.n ? job->source : own;
+		r->placement.has_profile_source = str_eq(r->source, own);
+		if (!job->source.n)
+			r->placement.default_source =
+				str_c(profile->once_per == ONCE_PER_BATCH ? "batch" : "campaign");
+	}
+	if (r->source.p)
+		job->source = r->source;
+}
+
+/* Returns why `submit` would refuse the source that the job has got by default, or DEAD_NONE. */
+static enum dead_reason check_default_source(const struct run *r, struct err *err)
+{
+	if (r->profile->once_per == ONCE_PER_BATCH && !r->job->batch.p)
+		return ERR_IN(
+			err, DEAD_missing_field, "batch",
+			"missing; the profile's `once_per: batch` needs one, so name a batch");
+	if (r->job->source.n > JOB_ID_BYTES_MAX)
+		return ERR_IN(err, DEAD_out_of_range, "batch",
+			      "is too long for the profile's `once_per: batch`; shorten it");
+	if (settings_reserve(r->runs->config.settings, r->job, NULL))
+		return ERR_IN(err, DEAD_missing_field, "source",
+			      "missing; the ids of the profile's campaign belong to a "
+			      "mapped topic, so name another source");
+	return DEAD_NONE;
+}
+
 /* A message that was rejected before binding may still name a profile. If so, its dead letter loses
- * the undeclared variables and gets its data subject, as a job would. */
+ * the undeclared variables and gets its source and data subject, as a job would. */
 static void select_variables(struct run *r)
 {
 	const struct profiles *profiles = r->runs->config.profiles;
@@ -93,8 +132,10 @@ static void select_variables(struct run *r)
 
 	if (!profile && job->profile_name.p)
 		profile = profiles_named(profiles, job->profile_name, &unused);
-	if (profile)
-		variables_select(r->arena, r->job, profile);
+	if (!profile)
+		return;
+	settle_source(r, profile);
+	variables_select(r->arena, r->job, profile);
 }
 
 /* ---- before the commit ---- */
@@ -158,6 +199,8 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_detail *
 
 	if (!job->today.p)
 		r->job->today = day_of_submission(r);
+	else if (str_cmp(job->today, day_of_submission(r)) < 0)
+		r->placement.past_day = job->today;
 	if (r->following && r->profile) /* the database expects the content that this one made */
 		return job_bind(r->arena, r->job, r->profile, err);
 	if (!job->profile_version) {
@@ -176,7 +219,14 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_detail *
 			       STR_ARG(r->profile->name));
 	}
 	r->arm = arena_str(r->arena, arm);
+	settle_source(r, r->profile);
 	return job_bind(r->arena, r->job, r->profile, err);
+}
+
+static bool is_late_email(const struct run *r)
+{
+	return r->profile->send &&
+	       job_line_is_late(r->arena, r->job->today, r->runs->config.settings->time_zone);
 }
 
 /* Notes what place_jobs() must know to treat the message as `submit` would. That uses the current
@@ -189,10 +239,9 @@ static void note_rights(struct run *r)
 	const struct profile *current = profiles_of_job(r->runs->config.profiles, job->profile_name,
 							job->id, &arm, &unused);
 
-	r->needs_hold = job->is_held || (current && current->hold);
-	r->is_of_campaign =
-		r->profile->campaign.p &&
-		str_eq(job->source, job_line_source(r->arena, r->profile, job->source, job->batch));
+	r->placement.needs_hold = job->is_held || (current && current->hold) || is_late_email(r);
+	if (r->placement.default_source.p && check_default_source(r, &unused) != DEAD_NONE)
+		r->placement.default_source = STR_OF("invalid");
 }
 
 /* A batch's hold overrides the job and its profile. After a release, place_jobs() refuses a job
@@ -228,8 +277,10 @@ static enum run_state accept_job(struct run *r, const struct profile_binding *bi
 	if (r->before)
 		revision_plan(r->arena, r->before, KEPT_BY_row, r->profile, r->job);
 	run_set_started(r, binding);
-	if (!r->job_no)
+	if (!r->job_no) {
 		run_set_number(r, c->hooks->number(c->owner));
+		r->placement.previous_revision = r->job->revision - 1; /* place_jobs() checks it */
+	}
 	fill_job_row(r);
 	run_join_lane(r, r->message->topic, &capacity);
 	r->chain = chain_from(r->row.hash);
@@ -502,7 +553,11 @@ static enum run_state refuse(struct run *r, const struct stored_detail *why)
 		[REFUSED_escapes_budget] =
 			"batch: has no budget, but the job that this replaces has one; "
 			"set one with `draftmill batch budget`",
+		[REFUSED_later_day] =
+			"submission_day: this id has a job of a later day, which an earlier day "
+			"cannot replace; omit this field, or use another id",
 	};
+	struct err err;
 
 	if (why->refusal == REFUSED_erased) { /* a dead letter would store the data again */
 		log_warn("erased_id_skipped", L_STRN("topic", r->message->topic),
@@ -513,6 +568,16 @@ static enum run_state refuse(struct run *r, const struct stored_detail *why)
 	if (why->refusal == REFUSED_escapes_hold && r->mapping && !r->following) {
 		set_batch(r, &(struct stored_detail){0}); /* the day goes on in its next batch */
 		return RUN_REREADING;
+	}
+	if (why->refusal == REFUSED_escapes_hold && is_late_email(r))
+		return intake_reject(
+			r, DEAD_out_of_range,
+			STR_OF("batch: is missing or already released, but an email for a day "
+			       "before yesterday must be held; name a new batch"));
+	if (why->refusal == REFUSED_invalid_source) {
+		const enum dead_reason reason = check_default_source(r, &err);
+
+		return intake_reject(r, reason, str_c(err.text));
 	}
 	return intake_reject(r, DEAD_out_of_range, str_c(details[why->refusal]));
 }
@@ -549,8 +614,19 @@ enum run_state intake_stored(struct run *r, const struct run_event *event)
 		r->request.is_canceled = event->stored == STORED_CANCELED;
 		return keep_text(r, str_c(NULL));
 	}
-	if (event->stored == STORED_KEEPS)
+	if (event->stored == STORED_KEEPS) {
+		r->placement.knows_rejection = why->is_rejection;
 		return keep_text(r, why->current_text);
+	}
+	if (event->stored == STORED_SOURCELESS) {
+		r->source = STR_OF("");
+		r->placement.default_source = str_c(NULL);
+		return RUN_REREADING;
+	}
+	if (event->stored == STORED_FOLLOWS) {
+		r->placement.previous_revision = why->previous_revision;
+		return RUN_REREADING;
+	}
 	if (event->stored == STORED_BLOCKED)
 		return step_withhold(r);
 	if (event->stored == STORED_MOVED) {

@@ -129,7 +129,8 @@ struct run {
 	const struct mapping *mapping;	   /* that made the message; NULL: none, or taken over */
 	struct following *following;	   /* NULL unless that mapping follows the event's row */
 	const struct current_text *before; /* that a corrected row starts from, or NULL */
-	bool needs_hold, is_of_campaign;   /* as in struct intake */
+	struct placement placement;	   /* only previous_revision if it was taken over */
+	struct str source;		   /* of a new job, once that is settled */
 	struct job_row row;		   /* until it is stored */
 	struct orphan_job *orphan;	   /* owned, while its stored steps are replayed */
 	int n_replayed;

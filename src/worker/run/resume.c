@@ -345,6 +345,7 @@ enum run_state resume_begin(struct run *r, struct orphan_job *o)
 	job_of_row(r, o->job);
 	run_join_lane(r, o->job->topic, NULL);
 	r->has_batch_call = o->batch_call != NULL;
+	r->placement.previous_revision = o->previous_revision;
 	r->request.is_replaced = o->is_replaced;
 	r->request.is_canceled = o->is_canceled;
 	r->request.is_erased = o->is_erased;

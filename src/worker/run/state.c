@@ -91,8 +91,8 @@ static const struct state states[N_RUN_STATES] = {
 	[RUN_FOLLOWING] = {FOR_COMMIT, follow_row, intake_followed,
 			   .next = AFTER_FIRST_STEP | TO(FOLLOWING)},
 
-	/* The message is read again, because it belongs in another batch or on hold, starts
-	 * from an earlier text, or is superseded or canceled. */
+	/* The message is read again, because the database has corrected its source, batch,
+	 * hold, previous revision or first text, or because it is superseded or canceled. */
 	[RUN_REREADING] = {FOR_TURN, .wake = intake_read,
 			   .next = AFTER_FIRST_STEP | TO(FOLLOWING) | TO(OPENING_BATCH)},
 
@@ -227,8 +227,7 @@ static void write_job(struct run *r)
 {
 	struct intake in = {.job = &r->row,
 			    .is_stopped = r->request.is_replaced || r->request.is_canceled,
-			    .needs_hold = r->needs_hold,
-			    .is_of_campaign = r->is_of_campaign,
+			    .placement = r->placement,
 			    .first = &r->rows,
 			    .profile = r->profile};
 

@@ -67,6 +67,7 @@ enum run_state step_add_final_events(struct run *r, const struct run_event *even
 				      .outcome = r->rows.outcome,
 				      .arm = r->arm,
 				      .output = r->rows.output,
+				      .previous_revision = r->placement.previous_revision,
 				      .is_erased = r->request.is_erased};
 
 	run_begin_processing(r);

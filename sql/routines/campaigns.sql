@@ -1,0 +1,73 @@
+-- A profile's campaign is the source of its ids, for submitted rows and for messages that name no
+-- source. Up to 0.4.0, such messages were stored under the empty source instead. The source is part
+-- of the delivery key, so their ids keep it, and the functions here find them from their campaign.
+
+-- The same as job_line_corrected_batch() in C.
+create or replace function corrected_batch(name text) returns text language sql immutable
+return regexp_replace(name, '(?<=.)-corrections(-[0-9]+)?$', '');
+
+-- The same as job_line_source() in C, for a job without a source. The first two arguments are keys
+-- of its profile. Null if that profile gives it no source.
+create or replace function campaign_source(campaign text, once_per text, batch text) returns text
+language sql immutable
+return case once_per when 'batch' then coalesce(campaign, '') || '/' || corrected_batch(batch)
+	else campaign end;
+
+-- Those two keys of each of these profile versions.
+create or replace function campaigns_of(versions bytea[])
+returns table (profile_sha bytea, campaign text, once_per text) language sql stable as $$
+	select profile_sha, keys.*
+	from draftmill.profile, json_to_record(body::json) as keys (campaign text, once_per text)
+	where profile_sha = any(versions)
+$$;
+
+-- The stored revisions of the ids that have these first keys under the empty source. `campaign_key`
+-- is the first key that each would have in its campaign. Only `sourceless_key` is known of a job
+-- whose month was dropped.
+create or replace function sourceless_jobs(identities uuid[])
+returns table (sourceless_key uuid, campaign_key uuid, profile text, batch text)
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+begin
+	return query with stored as materialized (
+		select identity, j.*
+		from unnest(identities) as identity
+		cross join lateral (select job_no from jobs_of_id(identity) offset 0) k
+		left join lateral (select id, profile, profile_sha, batch from job
+			where job_no = k.job_no offset 0) j on true),
+	campaigns as materialized (
+		select * from campaigns_of(array(select distinct profile_sha from stored)))
+	select identity, delivery_key(campaign_source(campaign, once_per, batch), id, 0),
+		profile, batch
+	from stored left join campaigns using (profile_sha);
+end $$;
+
+-- The `job_no` of those @jobs whose id keeps the empty source. place_jobs() describes the columns.
+-- A submitted row needs only `job_no`, `first_key` and `sourceless_key`.
+create or replace function keeping_empty_source(jobs new_job[]) returns setof bigint
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	identities constant uuid[] := array(select distinct sourceless_key from unnest(jobs)
+		where sourceless_key <> first_key);
+begin
+	if identities = '{}' then
+		return;
+	end if;
+	return query select distinct j.job_no
+	from unnest(jobs) j join sourceless_jobs(identities) earlier using (sourceless_key)
+	where j.sourceless_key <> j.first_key and case
+		-- An id that both a file and a message have written stays two ids.
+		when exists (select from known_revisions(j.first_key) offset 0) then
+			j.default_source is not null and earlier.campaign_key = j.first_key
+		when earlier.campaign_key = j.first_key then true
+		when j.default_source is null then false
+		-- Under `once_per: batch`, another batch starts the id anew.
+		when j.default_source = 'batch' and j.revision = 0
+			and earlier.batch is distinct from j.batch then false
+		-- The profile has got its campaign since then, or nobody can tell anymore.
+		else coalesce(earlier.profile = j.profile, true) end;
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine keeping_empty_source to draftmill_worker, draftmill_operator;

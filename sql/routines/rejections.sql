@@ -1,0 +1,73 @@
+-- A higher revision does not undo a rejection. Once a person has rejected or withdrawn a job, the
+-- later revisions of its id go to review, until one is released or a person asks for a new output
+-- with `submit --again`.
+--
+-- A revision that starts from an earlier text inherits the need for a review together with that
+-- text; see kept_texts.sql. Any other one starts from rejection_to_keep().
+
+-- Who has `rejected` or `withdrawn` the job with this @number and @own_key. A job that is still in
+-- Kafka has no number. A rejection counts even if a newer revision has cut its undo period short.
+create or replace function rejection_of(number bigint, own_key uuid)
+returns table (action text, actor text, login text, note text, at timestamptz)
+language sql stable as $$
+	select 'rejected', (decided).reviewer, (decided).login, (decided).note, (decided).at
+	from draftmill.final_text(number)
+	where (decided).verdict = 'reject'
+	union all
+	-- A defect takes a held output to review, but withdraws a released one for good.
+	select 'withdrawn', actor, login, note, at
+	from draftmill.withdrawal
+	where job_no = number and (reason = 'withdrawn'
+		or reason = 'defect'
+			and exists (select from draftmill.release where job_no = number))
+	union all
+	select 'withdrawn', actor, login, note, at
+	from draftmill.cancellation
+	where (job_no = number or key = own_key) and reason = 'withdrawn'
+	limit 1
+$$;
+
+-- The rejection_of() an earlier job that still applies to revision @new_revision of an id. Returns
+-- no row if there is none.
+create or replace function standing_rejection(identity uuid, new_revision bigint)
+returns table (job_no bigint, revision bigint, action text, actor text, login text, note text,
+	at timestamptz)
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+declare
+	requested constant bigint := (select coalesce(max(revision), 0) from rewrite_request
+		where first_key = identity and revision <= new_revision);
+	earlier record;
+begin
+	for earlier in
+		select * from known_revisions(identity)
+		where revision >= requested and revision < new_revision
+		order by revision desc, round desc
+	loop
+		return query select earlier.job_no, earlier.revision, *
+			from rejection_of(earlier.job_no, earlier.key);
+		exit when found or exists (select from release where job_no = earlier.job_no);
+	end loop;
+end $$;
+
+-- The same in the form of current_text(), without a text. Null if there is no such rejection.
+create or replace function rejection_to_keep(identity uuid, new_revision bigint) returns json
+language sql stable
+return (select json_build_object('from_no', job_no::text, 'sent_by', actor, 'note', note)
+	from standing_rejection(identity, new_revision));
+
+-- For people: the rejection because of which job @number needs a review, or null. It leaves out the
+-- note, so reviewers may call it for any job.
+create or replace function earlier_rejection(number bigint) returns json
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select json_build_object('job_no', r.job_no::text, 'revision', r.revision, 'action', action,
+		'is_withdrawal', action = 'withdrawn', 'by', actor, 'login', login, 'at', at)
+	from job_key own, standing_rejection(own.first_key, own.revision) r
+	where own.job_no = number
+		and actor = (select kept::json ->> 'sent_by' from job where job_no = number)
+$$;
+
+-- ---- privileges ----
+
+grant execute on routine earlier_rejection
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
