@@ -38,9 +38,9 @@ struct str job_line_source(struct arena *a, const struct profile *, struct str s
 /* Whether the profile, which may be NULL, has a `campaign` or `once_per: batch`. */
 bool job_line_owns_ids(const struct profile *);
 
-/* Whether @day, such as "2026-12-29", is before yesterday in the time zone. The deadlines in an
- * email of that day may have passed, so it must be held. @a is scratch. */
-bool job_line_is_late(struct arena *a, struct str day, const char *zone);
+/* Whether @day is more than one day before @today. Both are as in struct job. The deadlines in an
+ * email of that day may have passed, so it must not be sent without a person. */
+bool job_line_is_late(struct str day, struct str today);
 
 /* A validated line, allocated in the arena. */
 struct job_line {

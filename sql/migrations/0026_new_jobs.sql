@@ -24,6 +24,7 @@ create type new_job as (
 create table rewrite_request (
 	first_key uuid,   -- as in job_key
 	revision  bigint,
+	batch     text,
 	primary key (first_key, revision)
 );
 

@@ -21,29 +21,39 @@ returns table (profile_sha bytea, campaign text, once_per text) language sql sta
 	where profile_sha = any(versions)
 $$;
 
+-- Whether any profile version gives this source to its jobs. It parses all of them.
+create or replace function is_campaign_source(source text) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return exists (select from campaigns_of(array(select profile_sha from profile))
+		where source = campaign or once_per = 'batch'
+			and starts_with(source, campaign_source(campaign, once_per, '')));
+end $$;
+
 -- The stored revisions of the ids that have these first keys under the empty source. `campaign_key`
--- is the first key that each would have in its campaign. Only `sourceless_key` is known of a job
--- whose month was dropped.
+-- is the first key that each would have in its campaign. That, `profile` and `batch` are null if the
+-- job's month was dropped, and `sha` is null if it was erased.
 create or replace function sourceless_jobs(identities uuid[])
-returns table (sourceless_key uuid, campaign_key uuid, profile text, batch text)
+returns table (sourceless_key uuid, revision bigint, sha bytea, campaign_key uuid, profile text,
+	batch text)
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 begin
 	return query with stored as materialized (
-		select identity, j.*
+		select identity, k.revision, k.sha::bytea, j.*
 		from unnest(identities) as identity
-		cross join lateral (select job_no from jobs_of_id(identity) offset 0) k
+		cross join lateral (select * from jobs_of_id(identity) where round = 0 offset 0) k
 		left join lateral (select id, profile, profile_sha, batch from job
 			where job_no = k.job_no offset 0) j on true),
 	campaigns as materialized (
 		select * from campaigns_of(array(select distinct profile_sha from stored)))
-	select identity, delivery_key(campaign_source(campaign, once_per, batch), id, 0),
-		profile, batch
+	select identity, revision, sha,
+		delivery_key(campaign_source(campaign, once_per, batch), id, 0), profile, batch
 	from stored left join campaigns using (profile_sha);
 end $$;
 
 -- The `job_no` of those @jobs whose id keeps the empty source. place_jobs() describes the columns.
--- A submitted row needs only `job_no`, `first_key` and `sourceless_key`.
+-- A submitted row needs only `job_no`, `first_key`, `sourceless_key` and `sha`.
 create or replace function keeping_empty_source(jobs new_job[]) returns setof bigint
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -56,15 +66,18 @@ begin
 	return query select distinct j.job_no
 	from unnest(jobs) j join sourceless_jobs(identities) earlier using (sourceless_key)
 	where j.sourceless_key <> j.first_key and case
-		-- An id that both a file and a message have written stays two ids.
+		-- If the id is stored under both sources, each way in finds the job that it made.
 		when exists (select from known_revisions(j.first_key) offset 0) then
 			j.default_source is not null and earlier.campaign_key = j.first_key
 		when earlier.campaign_key = j.first_key then true
-		when j.default_source is null then false
-		-- Under `once_per: batch`, another batch starts the id anew.
-		when j.default_source = 'batch' and j.revision = 0
+		-- The campaign of a dropped job is unknown, so an erasure counts for all of them.
+		when earlier.profile is null and earlier.sha is null then true
+		-- A job that names the campaign recognizes a dropped one by its content.
+		when j.default_source is null then earlier.profile is null and earlier.sha = j.sha
+		-- Under `once_per: batch`, only a higher revision follows a job of another batch.
+		when j.default_source = 'batch' and j.revision <= earlier.revision
 			and earlier.batch is distinct from j.batch then false
-		-- The profile has got its campaign since then, or nobody can tell anymore.
+		-- The job is of the same profile, under whatever campaign, or it was dropped.
 		else coalesce(earlier.profile = j.profile, true) end;
 end $$;
 

@@ -34,7 +34,7 @@ returns setof bigint language sql stable as $$
 		from draftmill.job where job_no = any(jobs))
 	select dead_letter_no from draftmill.dead_letter where first_job_no = any(jobs)
 	union
-	-- A message without a source may or may not have got its campaign as one.
+	-- Either may have the empty source in place of its campaign; see is_erased_id().
 	select dead_letter_no from draftmill.dead_letter l join theirs t using (id)
 	where l.id = any(array(select id from theirs))
 		and (l.source = t.source or data_subject is null and '' in (l.source, t.source))
@@ -459,20 +459,30 @@ set enable_seqscan = on set enable_nestloop = off as $$
 			where other.first_key = k.first_key and other.data_subject is not null)
 $$;
 
--- Whether there are jobs with this source and id, and all of their revisions were erased.
+-- Whether all revisions of the id with this first key were erased. Null if it has none.
+create or replace function is_erased_key(identity uuid) returns boolean
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+begin
+	return (select bool_and(sha is null) from jobs_of_id(identity) where round = 0);
+end $$;
+
+-- The same for the source and the id of a dead letter. A campaign and the empty source stand in for
+-- each other, because an old job may lack its campaign, and so may a message of an unknown profile.
 create or replace function is_erased_id(source text, id text) returns boolean
 language plpgsql stable strict security definer set search_path = draftmill, pg_temp as $$
 declare
-	first uuid := delivery_key(source, id, 0);
-	sourceless constant uuid := delivery_key('', id, 0);
+	is_erased constant boolean := is_erased_key(delivery_key(source, id, 0));
 begin
-	if not exists (select from jobs_of_id(first))
-		and first in (select campaign_key from sourceless_jobs(array[sourceless]))
-	then
-		first := sourceless;
+	if is_erased is not null then
+		return is_erased;
+	elsif source = '' then
+		return exists (select from job j where j.id = is_erased_id.id and case
+			when is_erased_key(delivery_key(j.source, j.id, 0))
+			then is_campaign_source(j.source) end);
+	elsif is_erased_key(delivery_key('', id, 0)) then
+		return is_campaign_source(source);
 	end if;
-	return (select coalesce(bool_and(sha is null), false) from job_key
-		where (key = first or first_key = first and revision > 0) and round = 0);
+	return false;
 end $$;
 
 -- ---- privileges ----

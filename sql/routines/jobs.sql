@@ -59,7 +59,7 @@ language sql stable as $$
 	where first_key = identity and revision > 0 and revision > than offset 0
 $$;
 
--- The same for all revisions of the id.
+-- All revisions and rounds of an id, stored or expected. An expected one has no job_no.
 create or replace function known_revisions(identity uuid)
 returns table (key uuid, revision bigint, round int, job_no bigint) language sql stable as $$
 	select key, revision, round, job_no from draftmill.jobs_of_id(identity)

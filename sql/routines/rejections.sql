@@ -1,6 +1,6 @@
 -- A higher revision does not undo a rejection. Once a person has rejected or withdrawn a job, the
--- later revisions of its id go to review, until one is released or a person asks for a new output
--- with `submit --again`.
+-- later revisions of its id go to review, until one is approved or a person asks for a new output
+-- with `submit --again`. If that output is canceled, the rejection applies again.
 --
 -- A revision that starts from an earlier text inherits the need for a review together with that
 -- text; see kept_texts.sql. Any other one starts from rejection_to_keep().
@@ -35,18 +35,26 @@ returns table (job_no bigint, revision bigint, action text, actor text, login te
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 declare
-	requested constant bigint := (select coalesce(max(revision), 0) from rewrite_request
-		where first_key = identity and revision <= new_revision);
+	requested bigint := (select max(revision) from rewrite_request r
+		where first_key = identity and revision <= new_revision and not exists (
+			select from batch b
+			where b.batch = r.batch and state = 'canceled' offset 0));
 	earlier record;
 begin
 	for earlier in
 		select * from known_revisions(identity)
-		where revision >= requested and revision < new_revision
+		where revision < new_revision
 		order by revision desc, round desc
 	loop
+		exit when earlier.revision < requested;
 		return query select earlier.job_no, earlier.revision, *
 			from rejection_of(earlier.job_no, earlier.key);
 		exit when found or exists (select from release where job_no = earlier.job_no);
+		if exists (select from cancellation
+			where job_no = earlier.job_no or key = earlier.key)
+		then
+			requested := null;
+		end if;
 	end loop;
 end $$;
 

@@ -377,7 +377,7 @@ begin
 			order by revision desc limit 1) e on true
 		where p.action = 'cancel' having count(*) > 0;
 	insert into rewrite_request
-		select r.first_key, p.revision
+		select r.first_key, p.revision, p.batch
 		from unnest(plans) p join unnest(rows) with ordinality r on r.ordinality = p.n
 		where p.action = 'write' and (again or r.asks_again)
 			and rejection_to_keep(r.first_key, p.revision) is not null

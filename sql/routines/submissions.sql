@@ -302,6 +302,7 @@ begin
 			array(select sha from unnest(jobs))) as s (n, corrected_no)
 			on n = ordinality
 	loop
+		-- knows_rejection is null for a worker of 0.4.0, which cannot take this verdict.
 		rejection := case when j.source_no is null and j.knows_rejection is not null
 			then rejection_to_keep(j.first_key, j.revision) end;
 		if rejection is not null then

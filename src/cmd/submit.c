@@ -157,7 +157,7 @@ void submit_run(struct invocation *cmd, const struct submit_config *config,
 	if (!s.topic.p)
 		s.topic = str_c(settings->job_topic[settings->n_job_topic - 1]);
 	s.day = config->defaults.today.p ? config->defaults.today : submit_today(&s);
-	s.is_late = job_line_is_late(s.arena, s.day, settings->time_zone);
+	s.is_late = job_line_is_late(s.day, submit_today(&s));
 	cmd->activity = ACTIVITY_REPEATABLE;
 	cmd->consequence = "nothing was submitted";
 	if ((config->batch_api || profile->batch_api) &&

@@ -66,13 +66,12 @@ bool job_line_owns_ids(const struct profile *profile)
 	return profile && (profile->campaign.p || profile->once_per == ONCE_PER_BATCH);
 }
 
-bool job_line_is_late(struct arena *a, struct str day, const char *zone)
+bool job_line_is_late(struct str day, struct str today)
 {
-	int64_t day_s = 0, today_s = 0;
+	int64_t day_s, today_s;
 
-	timestamp_read_day(day, &day_s);
-	timestamp_read_day(job_day(a, clock_unix_ms(), zone), &today_s);
-	return today_s - day_s > DAY_S;
+	return timestamp_read_day(day, &day_s) && timestamp_read_day(today, &today_s) &&
+	       today_s - day_s > DAY_S;
 }
 
 /* Returns the defaults of one line, with the source that its profile calls for. */

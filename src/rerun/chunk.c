@@ -47,7 +47,7 @@ static void add_revision(struct chunk *c, struct arena *a, const struct job_row 
 {
 	struct job_row row = job_line_row(a, line, c->next_no++, old);
 
-	row.source = old->source; /* an empty one cannot override that of a CloudEvent */
+	row.source = old->source; /* a CloudEvent's envelope may name another */
 	row.attributes = old->attributes;
 	row.traceparent = old->traceparent;
 	row.held = !c->is_released && (c->is_on_hold || line->profile->hold);

@@ -11,6 +11,7 @@
 #include "private.h"
 
 #include "base/core/array.h"
+#include "config/job_line.h"
 #include "job/variables.h"
 #include "loop/standard.h"
 #include "loop/stop_reason.h"
@@ -22,6 +23,7 @@ struct change {
 	struct arena *scratch;
 	const struct current_text *current; /* with the fields of the later profile */
 	struct revision before, later;
+	struct str row_day;	 /* that of the new revision, unless it keeps the text */
 	const struct kept *kept; /* what the rules so far have left */
 };
 
@@ -121,6 +123,18 @@ static bool row_is_in_review(const struct change *c)
 	       !stop_reason_is_external(reason);
 }
 
+/* A kept text keeps its day, so a row that returns after a cancellation could send an old one. */
+static bool is_late_without_hold(const struct change *c)
+{
+	return c->kept->cause == KEPT_BY_row && c->later.profile->send && !c->later.job->is_held &&
+	       job_line_is_late(c->later.job->today, c->row_day);
+}
+
+static bool is_late_and_unseen(const struct change *c)
+{
+	return is_late_without_hold(c) && !row_is_in_review(c) && !reason_for_person(c->kept).p;
+}
+
 /* The reasons that are left out say that the text only awaits a decision. */
 static bool loop_gave_up(const struct change *c)
 {
@@ -160,6 +174,8 @@ static const struct rule {
 	{standard_text_changed, PLAN_write,           NOTHING},
 	{model_text_outdated,   PLAN_write,           NOTHING},
 	{new_rules_lack_critic, PLAN_write,           NOTHING},
+	{is_late_and_unseen,    PLAN_write,           NOTHING},
+	{is_late_without_hold,  PLAN_check,           APPROVAL},
 	{edit_outdated,         PLAN_review,          VERDICT | APPROVAL | FINDINGS},
 	{edit_still_outdated,   PLAN_review,          NOTHING},
 	{approval_has_gap,      PLAN_check,           APPROVAL},
@@ -262,8 +278,8 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 				      .current = &current,
 				      .before = {current.profile, &current.job},
 				      .later = {profile, job},
+				      .row_day = job->today,
 				      .kept = kept};
-	const struct str today = job->today;
 
 	if (current.profile) /* a kept text keeps its day */
 		set_today(a, job, profile, current.job.today);
@@ -284,7 +300,7 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 			job->standard = STR_OF(STANDARD_REVISED);
 		return;
 	}
-	set_today(a, job, profile, today);
+	set_today(a, job, profile, change.row_day);
 	/* With the standard text, no model could ask for a person again. */
 	*kept = written_again(kept, is_same_case && standard_is_used(job));
 	if (!kept_attach(a, job, kept)) /* the job leaves no room at all */

@@ -10,6 +10,7 @@ from emails import Emails, address, reminder
 from invoices import decide, mailing_stack
 from jobs import drain, drain_unless_paused, send
 from patience import avoid_midnight
+from stack import own_config
 from ui import WebUI
 
 # Up to 0.4.0, every message without a source was stored under the empty one.
@@ -80,6 +81,7 @@ def test_a_message_without_a_source_shares_the_ids_of_the_campaign(stack):
         desk.produce(id)
     desk.produce("changed", customer="Lee Chen")
     desk.produce("erased", unknown="member")
+    desk.produce("erased", profile="misspelled")
     desk.produce("own", source="crm")
     drain(stack)
     assert [job[:2] for job in desk.jobs()] == [
@@ -96,13 +98,13 @@ def test_a_message_without_a_source_shares_the_ids_of_the_campaign(stack):
 
 def test_once_per_batch_gives_a_message_the_ids_of_its_batch(stack):
     desk = Desk(stack, "monthly", once_per="batch")
-    desk.produce("old", batch="may")
+    desk.produce("old", batch="may", revision=3)
     desk.produce("unbatched")
     drain_as_before(stack)
     assert desk.write(desk.row("new"), desk.row("old"), batch="may")["new"] == 1
     for batch in ("may", "may-corrections", "june"):
         desk.produce("new", batch=batch)
-        desk.produce("old", batch=batch)
+        desk.produce("old", batch=batch, revision=3)
     desk.produce("new")
     desk.produce("long", batch="月" * 200)
     desk.produce("unbatched")
@@ -111,8 +113,8 @@ def test_once_per_batch_gives_a_message_the_ids_of_its_batch(stack):
     assert desk.jobs() == [
         ("new", "monthly/june", 0),
         ("new", "monthly/may", 0),
-        ("old", "", 0),
-        ("old", "monthly/june", 0),
+        ("old", "", 3),
+        ("old", "monthly/june", 3),
         ("unbatched", "", 0),
         ("unbatched", "", 1),
     ]
@@ -172,6 +174,32 @@ def test_a_past_day_is_held_and_replaces_no_later_one(stack):
     assert unsent.states() == {"before": "released"}
 
 
+def test_a_row_that_returns_does_not_send_its_text_of_a_past_day(stack):
+    desk = Desk(stack, "back", template={"body": "{{body}}\n\n{{today}}"})
+    rows = [desk.row("approved", review=True), desk.row("unseen")]
+    desk.write(*rows, options=["--today", "2020-01-01"])
+    decide(stack, "back-approved", "approve")
+    drain(stack)
+    desk.write(desk.row("other"), options=["--complete"])
+    desk.write(*rows, batch="back-today")
+    assert desk.states() == {"approved": "needs_review", "other": "held", "unseen": "released"}
+    assert desk.select("text ~ '2020'", "v_output").count(("unseen", False)) == 1
+
+
+def test_an_old_id_is_recognized_after_its_month_was_dropped(own_stack):
+    own_stack.config = own_config(own_stack.folder)
+    desk = Desk(own_stack, "dropped", send=None)
+    for id in ("erased", "revised", "same"):
+        desk.produce(id)
+    drain_as_before(own_stack)
+    desk.erase("erased")
+    drain(own_stack)
+    own_stack.sql("SET session_replication_role = replica; TRUNCATE draftmill.job; RESET ALL")
+    desk.produce("revised", revision=1)
+    desk.write(desk.row("erased"), desk.row("same"))
+    assert desk.jobs() == [("revised", "", 1)]
+
+
 def test_events_name_the_revision_that_they_supersede(stack):
     desk = Desk(stack, "steps")
     for revision in (100, 200):
@@ -207,14 +235,18 @@ def test_people_see_the_rejection_that_a_revision_follows(stack):
 
 def test_a_rejection_outlasts_revisions_that_never_had_a_text(stack):
     desk = Desk(stack, "gaps")
-    desk.write(*(desk.row(id, review=True) for id in ("again", "canceled", "rerun")))
-    for id in ("again", "canceled", "rerun"):
+    rejected = ("again", "canceled", "invalid", "regretted", "rerun")
+    desk.write(*(desk.row(id, review=True) for id in rejected))
+    for id in rejected:
         desk.reject(id)
     drain(stack)
     desk.submit(desk.row("unread"))
     desk.run("withdraw", "gaps-unread")
     desk.submit(desk.row("again", draft=None), batch="gaps-paused", options=["--again"])
     desk.submit(desk.row("canceled", revision=1), batch="gaps-canceled")
+    desk.submit(desk.row("regretted"), batch="gaps-canceled", options=["--again"])
+    desk.submit(desk.row("invalid"), batch="gaps-2", options=["--again"])
+    desk.submit(desk.row("invalid", customer=""), batch="gaps-2", status=65)
     desk.produce("rerun", revision=1, draft=None, batch="gaps-paused")
     desk.produce("unread", revision=1)
     desk.run("batch", "pause", "gaps-paused")
@@ -224,11 +256,12 @@ def test_a_rejection_outlasts_revisions_that_never_had_a_text(stack):
     desk.change(template={"body": "{{body}}\n\nAcme"})
     desk.run("rerun", "--batch", "gaps-paused", "--from-scratch")
     desk.run("batch", "resume", "gaps-paused")
-    desk.produce("canceled", revision=2)
+    for id in ("canceled", "invalid", "regretted"):
+        desk.produce(id, revision=2)
     drain(stack)
     assert {("again", "gaps", 2), ("rerun", "gaps", 2)} <= set(desk.jobs())
-    waiting = dict.fromkeys(("canceled", "rerun", "unread"), "needs_review")
-    assert desk.states() == {"again": "released", **waiting}
+    waiting = dict.fromkeys((*rejected, "unread"), "needs_review")
+    assert desk.states() == waiting | {"again": "released"}
 
 
 class Model:

@@ -43,8 +43,8 @@ static int compare_keys(const void *a, const void *b)
 void rows_identify(struct item *item, struct str source, struct str id)
 {
 	job_key(&(struct job){.source = source, .id = id}, item->first_key);
-	item->is_source_settled = !job_line_owns_ids(item->profile);
-	if (!item->is_source_settled)
+	item->is_source_known = !job_line_owns_ids(item->profile);
+	if (!item->is_source_known)
 		job_key(&(struct job){.source = STR(""), .id = id}, item->sourceless_key);
 }
 
@@ -121,7 +121,7 @@ void rows_put_sha(struct json_out *o, const char *name, const uint8_t sha[SHA_BY
 }
 
 /* Finds the items whose id keeps the empty source. A worker does the same for their messages. */
-static void settle_sources(struct submit *s, struct arena *a, struct item *const *item, int n)
+static void find_sources(struct submit *s, struct arena *a, struct item *const *item, int n)
 {
 	struct buf list = BUF(LIST_BYTES_MAX);
 	struct json_out o = {.buf = &list};
@@ -129,14 +129,16 @@ static void settle_sources(struct submit *s, struct arena *a, struct item *const
 
 	json_open(&o, NULL, '[');
 	for (int i = 0; i < n; i++) {
-		if (item[i]->is_source_settled)
+		if (item[i]->is_source_known)
 			continue;
-		item[i]->is_source_settled = true;
+		item[i]->is_source_known = true;
 		n_asked++;
 		json_open(&o, NULL, '{');
 		json_put_int(&o, "job_no", i);
 		rows_put_key(&o, "first_key", item[i]->first_key);
 		rows_put_key(&o, "sourceless_key", item[i]->sourceless_key);
+		if (item[i]->profile->once_per == ONCE_PER_CAMPAIGN) /* or equal rows are new */
+			rows_put_sha(&o, "sha", item[i]->sha);
 		json_close(&o, '}');
 	}
 	json_close(&o, ']');
@@ -242,7 +244,7 @@ static const struct pg_rows *ask(struct submit *s, struct item *const *item, int
 	struct json_out o = {.buf = &list};
 	struct arena *a = arena_new();
 
-	settle_sources(s, a, item, n);
+	find_sources(s, a, item, n);
 	json_open(&o, NULL, '[');
 	for (int i = 0; i < n; i++)
 		put_row(s, &o, item[i]);

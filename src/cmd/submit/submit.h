@@ -211,7 +211,7 @@ struct item {
 
 	/* The id of a campaign may keep the empty source; see sql/routines/campaigns.sql. */
 	uint8_t sourceless_key[UUID_BYTES];
-	bool is_source_settled, is_sourceless;
+	bool is_source_known, is_sourceless;
 
 	/* See accidents.c. */
 	bool had_output;       /* from an earlier revision, although its job has none */

@@ -371,7 +371,7 @@ static void read_key(struct commit *c, const struct pg_rows *rows, int i)
 		w->stored = STORED;
 		return;
 	}
-	if (w->stored == STORED_SOURCELESS) /* so this is not its key */
+	if (w->stored == STORED_SOURCELESS) /* it will come back with another key */
 		return;
 	const struct str sha = pg_bytes(rows, c->arena, i, SHA);
 	w->why.first_job_no = first_job_no;

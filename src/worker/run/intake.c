@@ -84,9 +84,9 @@ static enum run_state reject_for_database(struct run *r, const struct stored_det
 		arena_printf(r->arena, "PostgreSQL rejected it: %s %s", why->sqlstate, why->text));
 }
 
-/* A message without a source gets the one that `submit` would give it. That is settled only once,
+/* A message without a source gets the one that `submit` would give it. That is chosen only once,
  * because the database may correct the source, and also the batch that it depends on. */
-static void settle_source(struct run *r, const struct profile *profile)
+static void choose_source(struct run *r, const struct profile *profile)
 {
 	struct job *job = r->job;
 
@@ -134,7 +134,7 @@ static void select_variables(struct run *r)
 		profile = profiles_named(profiles, job->profile_name, &unused);
 	if (!profile)
 		return;
-	settle_source(r, profile);
+	choose_source(r, profile);
 	variables_select(r->arena, r->job, profile);
 }
 
@@ -219,14 +219,16 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_detail *
 			       STR_ARG(r->profile->name));
 	}
 	r->arm = arena_str(r->arena, arm);
-	settle_source(r, r->profile);
+	choose_source(r, r->profile);
 	return job_bind(r->arena, r->job, r->profile, err);
 }
 
 static bool is_late_email(const struct run *r)
 {
+	const char *zone = r->runs->config.settings->time_zone;
+
 	return r->profile->send &&
-	       job_line_is_late(r->arena, r->job->today, r->runs->config.settings->time_zone);
+	       job_line_is_late(r->job->today, job_day(r->arena, clock_unix_ms(), zone));
 }
 
 /* Notes what place_jobs() must know to treat the message as `submit` would. That uses the current

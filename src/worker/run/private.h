@@ -129,8 +129,8 @@ struct run {
 	const struct mapping *mapping;	   /* that made the message; NULL: none, or taken over */
 	struct following *following;	   /* NULL unless that mapping follows the event's row */
 	const struct current_text *before; /* that a corrected row starts from, or NULL */
-	struct placement placement;	   /* only previous_revision if it was taken over */
-	struct str source;		   /* of a new job, once that is settled */
+	struct placement placement;	   /* an adopted job has only its previous_revision */
+	struct str source;		   /* of a new job, once that is chosen */
 	struct job_row row;		   /* until it is stored */
 	struct orphan_job *orphan;	   /* owned, while its stored steps are replayed */
 	int n_replayed;
