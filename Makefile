@@ -137,7 +137,7 @@ test-e2e: ## run the remaining end-to-end tests, and the crash tests
 	scripts/install-packages
 	+tests/run e2e crash
 
-test-weekly: ## run the end-to-end tests that CI leaves out
+test-weekly: ## run the few end-to-end tests that CI leaves out, such as further seeds
 	scripts/install-packages
 	+tests/run weekly
 

@@ -18,11 +18,11 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
-        # The slow tests run every week, and by hand before a release.
+        # The other test targets run every week, and by hand before a release.
         command: >-
           ${{ fromJSON(contains(fromJSON('["schedule", "workflow_dispatch"]'), github.event_name)
           && '["ORDER=random make test-all", "make test-debian"]'

@@ -156,7 +156,6 @@ def test_an_asynchronous_standby_lacks_the_last_commits(stack):
     assert {(row["id"], row["delivery_key"]) for row in rows} == set(keys.items())
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("has_wal_functions", [True, False])
 def test_an_asynchronous_failover_pauses_without_a_surviving_worker(stack, has_wal_functions):
     if not has_wal_functions:
@@ -170,16 +169,7 @@ def test_an_asynchronous_failover_pauses_without_a_surviving_worker(stack, has_w
     assert paused(stack) == {"may": "lost_commits"}
 
 
-@pytest.mark.parametrize(
-    "case",
-    [
-        "killed worker",
-        *(
-            pytest.param(case, marks=pytest.mark.weekly)
-            for case in ("no WAL functions", "second standby")
-        ),
-    ],
-)
+@pytest.mark.parametrize("case", ["killed worker", "no WAL functions", "second standby"])
 def test_nothing_pauses_after_a_failover_to_a_synchronous_standby(stack, case):
     if case == "no WAL functions":
         revoke_wal_functions(stack)
@@ -213,7 +203,6 @@ def test_the_wrong_standby_is_promoted(stack):
     assert paused(stack) == {"may": "lost_commits"}
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("survives", [True, False])
 def test_only_all_workers_together_can_rule_out_a_loss(stack, survives):
     copy = standby(stack, "twin")
@@ -238,7 +227,6 @@ def test_only_all_workers_together_can_rule_out_a_loss(stack, survives):
     assert paused(stack) == ({} if survives else {"may": "lost_commits"})
 
 
-@pytest.mark.weekly
 def test_an_idle_worker_misses_its_heartbeats_after_a_restore(stack):
     worker, _ = start_batch(stack)
     backup = Copy(stack, "backup")
@@ -357,7 +345,6 @@ def test_nothing_pauses_after_a_crash_or_a_restart(stack):
     assert stack.sql("SELECT count(*) FROM draftmill.epoch") == [(1,)]
 
 
-@pytest.mark.weekly
 def test_a_backup_of_a_synchronous_cluster_is_recovered(stack):
     standby(stack, "twin")
     make_synchronous(stack, "twin")
@@ -424,7 +411,6 @@ def test_a_dump_is_restored(stack):
     assert paused(stack) == {"may": "lost_commits"}
 
 
-@pytest.mark.weekly
 def test_check_config_warns_without_pg_monitor(stack):
     golden(notes(stack))
     standby(stack, "twin")

@@ -15,8 +15,6 @@ from jobs import ends, job, send
 from patience import Stalled, with_limits
 from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, TOPICS, wait_until
 
-pytestmark = pytest.mark.weekly
-
 N_JOBS = 440
 MIB = 1 << 20
 UNLIMITED = "--models.drafting.concurrency=0"  # so that each job also has a request in memory

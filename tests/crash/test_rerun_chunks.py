@@ -213,7 +213,6 @@ def test_a_later_rerun_takes_over_from_one_that_fails_and_a_cancel_ends_it(stack
     assert progress(m, "ended") == ["superseded", "finished", "canceled"]
 
 
-@pytest.mark.weekly
 def test_a_large_batch_gets_an_estimate_and_its_page_does_not_wait(stack):
     n_jobs = SAMPLE + CHUNK
     m = Month(stack, "d", standard_text=STANDARD)

@@ -213,7 +213,6 @@ def test_a_worker_that_stops_withdraws_the_intents_it_has_not_used(stack):
 # --- rebalances
 
 
-@pytest.mark.weekly
 def test_work_continues_while_the_group_waits_for_a_killed_member():
     def attempt(session_s):
         with crash_stack() as stack:

@@ -204,7 +204,6 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
     verify.everything(stack, lost=True)
 
 
-@pytest.mark.weekly
 def test_try_uses_the_requested_arm(own_stack):
     """The model refuses the prompt of the strict arm's critic."""
     stack = add_arms(own_stack)
@@ -222,7 +221,6 @@ def test_try_uses_the_requested_arm(own_stack):
     golden(done.stderr)
 
 
-@pytest.mark.weekly
 def test_errors_include_location_and_fix(own_stack):
     stack = add_arms(own_stack)
     change(profile_of(stack), "share: 50\n    pass_score", "share: 0\n    pass_score")

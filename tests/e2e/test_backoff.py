@@ -23,12 +23,7 @@ def failures(stack, id, columns):
 
 @pytest.mark.parametrize(
     "header",
-    [
-        None,
-        pytest.param("0", marks=pytest.mark.weekly),
-        pytest.param("-1", marks=pytest.mark.weekly),
-        pytest.param(email.utils.formatdate(1e9, usegmt=True), marks=pytest.mark.weekly),
-    ],
+    [None, "0", "-1", email.utils.formatdate(1e9, usegmt=True)],
     ids=["absent", "zero", "negative", "past"],
 )
 def test_a_useless_retry_after_is_ignored(stack, header):

@@ -251,7 +251,6 @@ def test_a_higher_budget_lifts_only_a_budget_pause(stack):
     assert listed(stack, "money")["budget_usd"] == 3
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "line",
     [
@@ -266,7 +265,6 @@ def test_wrong_usage(stack, line):
     operator(stack, *line.split(), status=64)
 
 
-@pytest.mark.weekly
 def test_an_expired_row_is_generated_with_a_new_deadline(stack):
     late = [job("expired", not_after="2020-01-01T00:00:00Z")]
     submit(stack, "late", late)
@@ -395,7 +393,6 @@ def test_a_row_whose_canceled_copy_was_still_unread_gets_an_output(stack):
     assert submit(stack, "second", [job("unread")], "--wait")["ended"]["passed"] == 1
 
 
-@pytest.mark.weekly
 def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack, one_slot):
     with responses_held(stack):
         submit(stack, "slot", many("slot", 15, tenant="A"))

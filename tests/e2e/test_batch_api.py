@@ -81,7 +81,6 @@ def finish(rig, batch, jobs, **options):
     rig.check(batch, **options)
 
 
-@pytest.mark.weekly
 def test_the_generator_can_ask_for_a_person(rig):
     jobs = letters("referred", "clean", variables={"note": "She has passed away."})
     rig.start("referred", jobs)
@@ -119,7 +118,7 @@ def story(rig, batch):
     ]
 
 
-@pytest.mark.parametrize("form", [OPENAI, pytest.param(AZURE, marks=pytest.mark.weekly), ANTHROPIC])
+@pytest.mark.parametrize("form", [OPENAI, AZURE, ANTHROPIC])
 def test_outcomes_and_audit_trail_are_those_of_live_calls(rig, form):
     scenarios = [name for name in ENDS if name not in ("slow", "rejected", "refused")]
     jobs = letters(form, *(scenarios if form == OPENAI else ["clean", "tone"]))
@@ -135,7 +134,6 @@ def test_outcomes_and_audit_trail_are_those_of_live_calls(rig, form):
     assert story(rig, form) == story(rig, f"live-{form}")
 
 
-@pytest.mark.weekly
 @BOTH
 def test_a_refusal_counts_once_a_live_call_confirms_it(rig, form):
     batch = f"declined-{form}"
@@ -145,7 +143,6 @@ def test_a_refusal_counts_once_a_live_call_confirms_it(rig, form):
     assert sizes(rig) == [1] and rig.transports(batch) == {"generator live": 1}
 
 
-@pytest.mark.weekly
 def test_the_key_of_a_job_selects_it_and_a_near_deadline_does_not(rig):
     """The call of `nearing` is never gathered, and goes live when 26 hours are left."""
 
@@ -171,7 +168,6 @@ def test_the_key_of_a_job_selects_it_and_a_near_deadline_does_not(rig):
     )
 
 
-@pytest.mark.weekly
 def test_waiting_jobs_are_parked_and_explained_and_their_clock_stands_still(rig):
     jobs = letters("waits", *CLEAN)
     rig.sim.plan(is_held=True)
@@ -197,7 +193,6 @@ def test_waiting_jobs_are_parked_and_explained_and_their_clock_stands_still(rig)
     assert "saved" in rig.operator("report", "--batch", "waits").stdout.lower()
 
 
-@pytest.mark.weekly
 @BOTH
 def test_a_full_queue_splits_the_calls_and_fails_none(rig, form):
     batch = f"full-{form}"
@@ -269,14 +264,7 @@ def test_a_creation_that_is_not_found_is_repeated_and_both_count(rig, form):
     ] > 2 * rig.billed(batch)
 
 
-@pytest.mark.parametrize(
-    "form",
-    [
-        OPENAI,
-        pytest.param(AZURE, marks=pytest.mark.weekly),
-        pytest.param(ANTHROPIC, marks=pytest.mark.weekly),
-    ],
-)
+@pytest.mark.parametrize("form", [OPENAI, AZURE, ANTHROPIC])
 def test_only_the_missing_rows_of_an_expired_batch_are_sent_again(rig, form):
     batch = f"expired-{form}"
     jobs = letters(batch, *CLEAN)
@@ -289,7 +277,6 @@ def test_only_the_missing_rows_of_an_expired_batch_are_sent_again(rig, form):
     assert sum(sizes(rig)) == 4 + 3 and rig.failures(batch) == {"unsent": 3}
 
 
-@pytest.mark.weekly
 @BOTH
 def test_results_that_appear_late_are_used(rig, form):
     batch = f"late-{form}"
@@ -316,7 +303,7 @@ def test_a_billed_row_that_never_appears_is_charged(rig):
     assert sizes(rig) == [4, 1] and rig.failures("gone") == {"broken_off": 1}
 
 
-@pytest.mark.parametrize("form", [OPENAI, pytest.param(ANTHROPIC, marks=pytest.mark.weekly)])
+@pytest.mark.parametrize("form", [OPENAI, ANTHROPIC])
 def test_a_failed_row_is_sent_again_and_a_rejected_one_goes_live(rig, form):
     batch = f"errors-{form}"
     jobs = letters(batch, *CLEAN)
@@ -326,7 +313,6 @@ def test_a_failed_row_is_sent_again_and_a_rejected_one_goes_live(rig, form):
     assert rig.transports(batch) == {"generator batch": 3, "generator live": 1, "critic live": 4}
 
 
-@pytest.mark.weekly
 def test_a_row_that_fails_validation_does_not_block_the_others(rig):
     jobs = letters("invalid", *CLEAN)
     rig.sim.plan(invalid_rows=[2])
@@ -344,7 +330,6 @@ def alerts(rig):
     return [len(events(rig.worker, name)) for name in ("model_unavailable", "model_recovered")]
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "name, form, n_jobs, plan",
     [
@@ -382,7 +367,6 @@ def test_an_error_of_every_row_is_an_outage(rig, name, form, n_jobs, plan):
     rig.until(lambda: alerts(rig) == [n_raised + 1, n_cleared + 1], "the end of the alert")
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "form, first, second",
     [
@@ -401,7 +385,6 @@ def test_a_probe_shows_that_the_only_row_is_at_fault(rig, form, first, second):
     assert rig.transports(batch) == {"generator live": 1, "critic live": 1}
 
 
-@pytest.mark.weekly
 def test_extra_body_is_in_each_row_and_in_the_probe(own_stack):
     own_stack.settings["DRAFTMILL_MODELS_DRAFTING_EXTRA_BODY"] = '{"store": false}'
     with started_rig(own_stack) as rig:
@@ -417,7 +400,6 @@ def test_extra_body_is_in_each_row_and_in_the_probe(own_stack):
         rig.verify()
 
 
-@pytest.mark.weekly
 def test_rows_that_fail_because_the_model_went_away_midway_stay_in_batches(rig):
     jobs = letters("midway", *CLEAN)
     rig.sim.plan(errors={2: 404, 3: 403})
@@ -426,7 +408,6 @@ def test_rows_that_fail_because_the_model_went_away_midway_stay_in_batches(rig):
     assert rig.transports("midway") == {"generator batch": 4, "critic live": 4}
 
 
-@pytest.mark.weekly
 def test_a_retried_creation_reuses_its_file(rig):
     jobs, n_uploads = letters("unready", *CLEAN), rig.sim.n_requests["upload"]
     rig.sim.fail("create", 400, 429, None, LOST)
@@ -439,7 +420,6 @@ def test_a_retried_creation_reuses_its_file(rig):
     assert sizes(rig) == [4, 4] and rig.sim.n_requests["upload"] == n_uploads + 1
 
 
-@pytest.mark.weekly
 def test_a_file_is_not_reused_with_the_row_of_a_job_that_has_ended(rig):
     jobs = letters("shrunk", *CLEAN)
     rig.sim.default_fault = lambda operation: 400 if operation == "create" else None
@@ -552,12 +532,8 @@ def test_a_response_reaches_only_its_own_job(rig, form):
 @pytest.mark.parametrize(
     "name, message",
     [
-        pytest.param("probe", {"content": "OK"}, marks=pytest.mark.weekly),
-        pytest.param(
-            "refusal",
-            {"content": None, "refusal": "I cannot help with that."},
-            marks=pytest.mark.weekly,
-        ),
+        ("probe", {"content": "OK"}),
+        ("refusal", {"content": None, "refusal": "I cannot help with that."}),
         ("draft", {"content": json.dumps({"nonce": "d41c07be92a5", "text": "Hello."})}),
     ],
 )
@@ -664,7 +640,6 @@ def test_a_cancel_reaches_the_provider_and_accounts_for_the_finished_rows(rig, f
     rig.check(batch, budget_usd=1, is_exact=True)
 
 
-@pytest.mark.weekly
 def test_a_provider_batch_whose_jobs_were_all_replaced_is_canceled(rig):
     jobs = letters("replaced", "clean", "clean")
     rig.sim.plan(is_held=True, n_run=1)
@@ -680,7 +655,6 @@ def test_a_provider_batch_whose_jobs_were_all_replaced_is_canceled(rig):
     assert money.spent(rig.stack, "replaced") == pytest.approx(billed, abs=2)
 
 
-@pytest.mark.weekly
 def test_the_demo_costs_at_most_55_percent(rig):
     def cost(batch, *words):
         first = len(rig.sim.ledger)
@@ -703,7 +677,6 @@ def test_the_demo_costs_at_most_55_percent(rig):
     assert 0.45 * live < half <= 0.55 * live
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "name, setting, transport",
     [
@@ -732,7 +705,6 @@ def test_corrected_settings_reach_the_calls_of_an_outage(rig, name, setting, tra
     assert corrected.terminate() == 0
 
 
-@pytest.mark.weekly
 def test_the_next_version_collects_with_other_models_and_drains(own_rig, monkeypatch):
     rig = own_rig  # Rig.verify() does not know the next version's prices.
     jobs = letters("upgrade", "clean", "tone")

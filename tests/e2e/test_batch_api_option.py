@@ -10,8 +10,6 @@ from money import submit
 from reviews import decide, review_of, set_undo_seconds
 from stack import own_config, wait_until
 
-pytestmark = pytest.mark.weekly
-
 GEMINI = {
     "DRAFTMILL_MODELS_DRAFTING_ID": "gemini-4-argon",
     "DRAFTMILL_MODELS_DRAFTING_API": "gemini",

@@ -4,11 +4,8 @@ import pathlib
 import re
 import subprocess
 
-import pytest
 from jobs import QUICK_MODEL
 from stack import BUILD, ROOT, Stack
-
-pytestmark = pytest.mark.weekly
 
 
 def bench(build, model, *words, **env):

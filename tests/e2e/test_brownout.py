@@ -9,8 +9,6 @@ from golden import golden, lines_with
 from jobs import ends, events, job, send, wait_ended
 from stack import wait_until
 
-pytestmark = pytest.mark.weekly
-
 PASSED, FAILED = ("passed", "no_issues"), ("escalated", "request_failed")
 
 

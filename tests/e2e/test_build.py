@@ -11,8 +11,6 @@ import pytest
 
 from stack import ROOT
 
-pytestmark = pytest.mark.weekly
-
 # Logs its arguments, and creates the output file.
 FAKE_CC = """#!/bin/sh
 printf '%s\\n' "$*" >>"$0.log"

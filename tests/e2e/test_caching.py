@@ -12,8 +12,6 @@ from jobs import QUICK_MODEL, job
 from money import PRICES, input_tokens
 from stack import ROOT, Stack, replace_in
 
-pytestmark = pytest.mark.weekly
-
 EXPORT = f"{ROOT}/config/profiles/document/accounts.jsonl"
 with open(EXPORT, encoding="utf-8") as file:
     ROWS = [json.loads(line) for line in file]

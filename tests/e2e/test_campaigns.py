@@ -59,7 +59,6 @@ def test_a_released_batch_gets_no_more_jobs_under_a_hold(stack):
     assert m.emails() == [("a", "Team")]
 
 
-@pytest.mark.weekly
 def test_a_wait_covers_the_replacements_in_other_batches(stack):
     m = Mailing(stack, "waiting", hold=True)
     m.submit("1", [row("a")])
@@ -77,13 +76,7 @@ BROKEN_INPUTS = {
 }
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        pytest.param(name, marks=() if name == "quote" else pytest.mark.weekly)
-        for name in BROKEN_INPUTS
-    ],
-)
+@pytest.mark.parametrize("name", BROKEN_INPUTS)
 def test_complete_cancels_nothing_for_an_input_that_is_not_whole(stack, name):
     m = Mailing(stack, f"whole-{name}", hold=True)
     m.submit("1", [row("a"), row("b")])
@@ -91,7 +84,6 @@ def test_complete_cancels_nothing_for_an_input_that_is_not_whole(stack, name):
     assert m.submit("2", [row("a"), row("b")], "--dry-run")["unchanged"] == 2
 
 
-@pytest.mark.weekly
 def test_a_header_without_rows_is_an_empty_set(stack):
     m, other = Mailing(stack, "none", hold=True), Mailing(stack, "none-other", hold=True)
     for one in (m, other):
@@ -102,7 +94,6 @@ def test_a_header_without_rows_is_an_empty_set(stack):
     assert other.submit("2", [row("a"), row("b")], "--dry-run")["unchanged"] == 2
 
 
-@pytest.mark.weekly
 def test_complete_covers_one_batch_under_once_per_batch(stack):
     m = Mailing(stack, "monthly", once_per="batch", hold=True)
     m.submit("jan", [row("a"), row("b")])
@@ -113,7 +104,6 @@ def test_complete_covers_one_batch_under_once_per_batch(stack):
     assert m.emails() == [("a", "Pro"), ("a", "Team")]
 
 
-@pytest.mark.weekly
 def test_options_that_cannot_work_are_refused(stack):
     m, shared = Mailing(stack, "usage"), Mailing(stack, "usage-shared", campaign=None)
     monthly = Mailing(stack, "usage-monthly", once_per="batch")

@@ -143,7 +143,6 @@ def test_a_kill_between_two_comparisons_repeats_no_completed_call(own_stack, con
     verify.everything(stack, lost=True)
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "more",
     [

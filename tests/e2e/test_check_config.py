@@ -8,8 +8,6 @@ from golden import golden
 from jobs import job
 from stack import Stack, own_config, replace_in
 
-pytestmark = pytest.mark.weekly
-
 CONFIG = ["--config", "config/draftmill.yaml"]
 
 

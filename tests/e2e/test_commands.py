@@ -89,7 +89,6 @@ def run(stack):
 # --- without servers
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("command", ["", "check", "profile", *COMMANDS])
 def test_help_is_everywhere(alone, command):
     done = alone.draftmill(*command.split(), "--help")
@@ -126,7 +125,6 @@ def test_version_names_the_libraries(alone):
         assert library in told
 
 
-@pytest.mark.weekly
 def test_the_man_page_documents_every_command_and_setting(alone, tmp_path):
     page = alone.draftmill("help", "--man").stdout
     (tmp_path / "draftmill.1").write_text(page)
@@ -187,7 +185,6 @@ def test_bash_completes(alone, line, wanted):
     assert done.stdout.split() == wanted
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "words",
     [
@@ -233,7 +230,6 @@ SUBMIT = "submit --profile customer-letter"
 ONE_JOB = "config/examples/invoice-overdue.json"
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "line, status",
     [
@@ -316,7 +312,6 @@ def test_a_retirement_date_causes_a_warning_and_then_an_error(alone, config):
     assert done.returncode == 78 and "models.generator" in done.stderr and "drafting" in done.stderr
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "name, old, new, told",
     [
@@ -394,7 +389,6 @@ def test_a_configuration_error_includes_its_location_and_fix(alone, config, name
         golden(errors[0])
 
 
-@pytest.mark.weekly
 def test_a_profile_that_is_not_read_is_noted(alone, config):
     (config / "profiles/proofread.yaml").rename(config / "profiles/proofread.yml")
     done = alone.draftmill(
@@ -403,7 +397,6 @@ def test_a_profile_that_is_not_read_is_noted(alone, config):
     golden(lines_with(done.stdout, "proofread.yml"))
 
 
-@pytest.mark.weekly
 def test_a_critic_that_is_also_the_refiner_is_noted(alone, config):
     spoil(
         config,
@@ -555,7 +548,6 @@ def test_a_budget_rejects_an_event_of_another_batch(run):
     golden(without_progress(done.stderr))
 
 
-@pytest.mark.weekly
 def test_closed_standard_streams_are_harmless(stack):
     """A connection must not get the descriptor of a closed stderr, or it would get the log."""
     closed = ["sh", "-c", 'exec "$@" <&- 2>&-', "sh", DRAFTMILL]
@@ -642,7 +634,6 @@ def test_try_runs_jobs_at_once_and_keeps_their_order(only_model, model, tmp_path
     assert [json.loads(line)["job"]["id"] for line in out.read_text().splitlines()] == ids
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("concurrency, most", [(3, 3), (128, 32)])
 def test_try_limits_the_calls_in_flight(only_model, model, tmp_path, concurrency, most):
     """These jobs bring their drafts, so only the critic is called."""
@@ -663,7 +654,6 @@ def test_try_limits_the_calls_in_flight(only_model, model, tmp_path, concurrency
     assert try_totals(trying.log()) == [40, 40, 0, 0]
 
 
-@pytest.mark.weekly
 def test_try_outlasts_a_failure_of_all_its_calls(only_model, model, tmp_path):
     model.control(fail="500", count=12, of="scenario")
     path = job_file(tmp_path, *(job(f"f-{n}") for n in range(12)))
@@ -679,7 +669,6 @@ def test_try_keeps_each_job_within_its_budget(only_model, model, tmp_path):
     assert {answer["reference"] for answer in model.ledger()} == {"R-rich"}
 
 
-@pytest.mark.weekly
 def test_try_estimates_the_cost_of_the_whole_file(only_model, tmp_path):
     out = tmp_path / "out.jsonl"
     path = job_file(tmp_path, *(job(f"e-{n}", ("tone", "clean")[n % 2]) for n in range(3000)))
@@ -722,7 +711,6 @@ def test_a_dry_run_validates_every_row_and_sends_nothing(only_model, model, tmp_
     golden(done.stdout.splitlines()[-1])
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("options", [[], ["--dry-run"]])
 def test_first_counts_valid_jobs(only_model, tmp_path, options):
     invalid = [job(f"bad-{n}") | {"variables": {}} for n in range(25)]
@@ -736,11 +724,7 @@ def test_first_counts_valid_jobs(only_model, tmp_path, options):
 
 @pytest.mark.parametrize(
     "fields",
-    [
-        {},
-        pytest.param({"language": "ja"}, marks=pytest.mark.weekly),
-        pytest.param({"draft": PLAIN_DRAFT}, marks=pytest.mark.weekly),
-    ],
+    [{}, {"language": "ja"}, {"draft": PLAIN_DRAFT}],
     ids=["English", "Japanese", "with a draft"],
 )
 def test_a_dry_run_prints_the_prompt_that_is_sent(only_model, fields):
@@ -782,7 +766,6 @@ def test_try_of_a_job_that_does_not_pass_has_another_status(only_model, tmp_path
     golden(lines_with(done.stdout, "JSON"))
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "text, reason",
     [
@@ -810,11 +793,7 @@ def test_try_escapes_untrusted_text(only_model, options):
 
 
 @pytest.mark.parametrize(
-    "error, said",
-    [
-        ("401", "invalid_api_key"),
-        pytest.param("404", "/v1/chat/completions: model_not_found", marks=pytest.mark.weekly),
-    ],
+    "error, said", [("401", "invalid_api_key"), ("404", "/v1/chat/completions: model_not_found")]
 )
 def test_try_ends_when_the_provider_refuses_the_key_or_the_model(
     only_model, model, tmp_path, error, said
@@ -860,12 +839,7 @@ def test_ctrl_c_keeps_the_jobs_that_have_ended(only_model, model, tmp_path):
 
 
 @pytest.mark.parametrize(
-    "error, said",
-    [
-        ("nobody", "unsent"),
-        pytest.param("hang", "broken_off", marks=pytest.mark.weekly),
-        pytest.param("429", "rate_limited", marks=pytest.mark.weekly),
-    ],
+    "error, said", [("nobody", "unsent"), ("hang", "broken_off"), ("429", "rate_limited")]
 )
 def test_try_ends_when_the_provider_does_not_respond(only_model, model, tmp_path, error, said):
     words = {
@@ -900,7 +874,6 @@ class HalfUsage(http.server.BaseHTTPRequestHandler):
         pass
 
 
-@pytest.mark.weekly
 def test_try_omits_token_counts_that_were_not_reported(only_model):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), HalfUsage) as server:
         threading.Thread(target=server.serve_forever).start()
@@ -939,7 +912,6 @@ def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
     assert [f"Dear Baker {n}," in event["text"] for n, event in enumerate(kept)] == [True] * 3
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("name", ["out.csv", "out.jsonl"])
 def test_try_stops_at_the_first_result_that_it_cannot_save(only_model, model, tmp_path, name):
     (tmp_path / name).symlink_to("/dev/full")
@@ -1048,7 +1020,6 @@ def test_show_of_a_dead_letter_and_of_nothing(run, shown):
     run("show", status=64)
 
 
-@pytest.mark.weekly
 def test_show_of_an_ambiguous_id(run, stack, shown):
     stack.draftmill(
         "submit",
@@ -1109,7 +1080,6 @@ def test_read_only_commands_need_only_read_access(run, stack, shown):
 # --- failures that need a database
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "line, status",
     [
@@ -1124,7 +1094,6 @@ def test_a_request_that_cannot_be_met_says_why(run, shown, line, status):
     golden(run(line, status=status).stderr.splitlines()[-1])
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("line, status", [(f"{SUBMIT} -", 75), ("export", 74)])
 def test_a_full_temporary_directory_is_an_error(stack, shown, line, status):
     def allow_no_files():
@@ -1157,19 +1126,13 @@ def proxy(stack, shown):
 @pytest.mark.parametrize(
     "role, line",
     [
-        pytest.param(
-            "operator",
-            f"{SUBMIT} --batch cut --budget 5 --hold --dry-run -",
-            marks=pytest.mark.weekly,
-        ),
-        pytest.param(
-            "operator", f"{SUBMIT} --batch shown --source crm --wait -", marks=pytest.mark.weekly
-        ),
-        pytest.param("operator", "show r-tone", marks=pytest.mark.weekly),
-        pytest.param("operator", "export --batch shown --since-last cut", marks=pytest.mark.weekly),
+        ("operator", f"{SUBMIT} --batch cut --budget 5 --hold --dry-run -"),
+        ("operator", f"{SUBMIT} --batch shown --source crm --wait -"),
+        ("operator", "show r-tone"),
+        ("operator", "export --batch shown --since-last cut"),
         ("operator", "batch release ready"),
-        pytest.param("operator", "withdraw r-withdrawn", marks=pytest.mark.weekly),
-        pytest.param("privacy", "prune --drop-before 2020-01", marks=pytest.mark.weekly),
+        ("operator", "withdraw r-withdrawn"),
+        ("privacy", "prune --drop-before 2020-01"),
     ],
 )
 def test_a_lost_connection_is_reported_at_any_statement(stack, proxy, role, line):
@@ -1200,7 +1163,6 @@ def test_a_lost_connection_is_reported_at_any_statement(stack, proxy, role, line
     assert set(recovered) <= {done.stdout}
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("line", ["verify", "erase --job 1", "ui --listen 127.0.0.1:0"])
 def test_an_unreachable_database_is_reported(only_model, line):
     done = only_model.draftmill(*line.split(), check=False)

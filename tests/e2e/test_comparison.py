@@ -10,8 +10,6 @@ import pytest
 from golden import golden
 from stack import Stack
 
-pytestmark = pytest.mark.weekly
-
 Z = 1.959964
 BASELINE = {
     "name": "reminder",

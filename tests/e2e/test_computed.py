@@ -81,7 +81,6 @@ def test_only_a_changed_value_changes_a_text(stack):
     )
 
 
-@pytest.mark.weekly
 def test_a_column_can_become_a_formula(stack):
     total = {"type": "money", "currency": "USD"}
     m = Invoices(stack, "moved", variables=VARIABLES | {"total": total}, stakes_rules=None)

@@ -13,8 +13,6 @@ from manuals import runs
 from poolers import start_pgbouncer
 from stack import Stack, wait_until
 
-pytestmark = pytest.mark.weekly
-
 CONFIG = ["--config", "config/draftmill.yaml"]
 SECRETS = ["first-Secret-1", "second-Secret-2"]
 

@@ -148,7 +148,6 @@ def finish_calls(stack, worker):
     worker.terminate()
 
 
-@pytest.mark.weekly
 def test_ten_corrected_rows_are_ten_jobs_at_every_moment(stack, olga):
     def correct(version):
         submit_rows(stack, "held", [row(f"c{i}", version) for i in range(10)])
@@ -183,7 +182,6 @@ def test_ten_corrected_rows_are_ten_jobs_at_every_moment(stack, olga):
     assert (released["released"], released["never"]) == (10, [])
 
 
-@pytest.mark.weekly
 def test_a_job_that_its_row_canceled_says_so_everywhere(stack, olga):
     submit_rows(stack, "held", [row("kept"), row("on-hold"), row("in-review", stakes="high")])
     drain(stack)
@@ -224,7 +222,6 @@ def test_a_job_in_review_can_be_withdrawn_on_its_page(stack, olga):
     assert_counts(stack, olga)
 
 
-@pytest.mark.weekly
 def test_a_batch_can_be_listed_without_having_a_job(stack, olga):
     submit_rows(stack, "first", [row("moved", stakes="high")])
     drain(stack)
@@ -306,7 +303,6 @@ class Story:
         self.stack.sql("CALL draftmill.drain_rollup_queue()")
 
 
-@pytest.mark.weekly
 def test_every_number_agrees_with_a_recount_after_random_events(stack, olga):
     seed = int(os.environ.get("SEED", random.randrange(10**6)))
     print(f"SEED={seed}")
@@ -333,7 +329,6 @@ def backlog(stack):
     return n_open, oldest_ms // 3_600_000
 
 
-@pytest.mark.weekly
 def test_a_review_keeps_its_age_until_its_id_needs_none(stack):
     submit_rows(stack, "held", [row("old", stakes="high")])
     drain(stack)
@@ -362,7 +357,6 @@ def test_a_review_keeps_its_age_until_its_id_needs_none(stack):
     assert not count(stack, "v_quality_alert")
 
 
-@pytest.mark.weekly
 def test_an_abandoned_correction_has_no_age_and_is_listed_as_missing(stack):
     submit_rows(stack, "held", [row("old", stakes="high")])
     drain(stack)
@@ -374,7 +368,6 @@ def test_an_abandoned_correction_has_no_age_and_is_listed_as_missing(stack):
     assert (missing["id"], missing["state"]) == ("old", "abandoned")
 
 
-@pytest.mark.weekly
 def test_a_row_that_is_corrected_every_night_does_not_pause_its_batch(stack):
     """Together, the revisions of these 45 rows would be over 30% of the first 200 jobs."""
     for version in (0, 1):

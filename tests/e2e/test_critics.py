@@ -131,7 +131,6 @@ def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
     )
 
 
-@pytest.mark.weekly
 def test_a_citation_is_shown_as_it_arrives(stack, own_stack):
     """It calls another model, whose ledger no test compares with the audit trail."""
     for cites in "house-rules", "guide":
@@ -160,7 +159,6 @@ def test_the_limits_of_self_critique_are_reported(stack):
     golden(lines_with(report, "reflect"))
 
 
-@pytest.mark.weekly
 def test_a_bare_no_defects_is_explained_to_the_reviewer(stack, own_stack):
     """It rewrites responses, so that they differ from the model's ledger."""
     own_stack.config = stack.config

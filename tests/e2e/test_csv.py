@@ -111,14 +111,12 @@ def test_text_in_an_undeclared_encoding_creates_no_job(submit):
         golden(told[line])
 
 
-@pytest.mark.weekly
 def test_undeclared_utf_16_is_rejected(submit):
     counts, told, _ = submit("id,name\nx,y\n".encode("utf-16-le"), status=65)
     assert counts == [1, 0, 0, 1]
     golden(told[1])
 
 
-@pytest.mark.weekly
 def test_a_byte_order_mark_changes_no_job(stack, submit):
     rows = (
         'id,reference,message,customer,plan\nB-1,R-1,x,Baker,Team\nB-2,R-2,"y\ufeffz",Baker,Team\n'
@@ -175,11 +173,9 @@ def test_a_bad_row_is_named_and_the_others_are_sent(submit):
     "data, line",
     [
         ("id,\n1,2\n", 2),
-        pytest.param(b"\x28\xb5\x2f\xfd\0", 0, marks=pytest.mark.weekly),
-        pytest.param(gzip.compress(b"id,task\nZ-0,x\n", mtime=0)[:-1], 0, marks=pytest.mark.weekly),
-        pytest.param(
-            gzip.compress(b"id,task\nZ-0,x\n", mtime=0) + b"Z-1,x\n", 0, marks=pytest.mark.weekly
-        ),
+        (b"\x28\xb5\x2f\xfd\0", 0),
+        (gzip.compress(b"id,task\nZ-0,x\n", mtime=0)[:-1], 0),
+        (gzip.compress(b"id,task\nZ-0,x\n", mtime=0) + b"Z-1,x\n", 0),
     ],
     ids=["ragged", "zstd", "truncated", "damaged"],
 )
@@ -207,7 +203,6 @@ def test_gzip_is_read_from_a_file_and_from_a_pipe(stack, submit):
 # --- columns
 
 
-@pytest.mark.weekly
 def test_numeric_identifiers_stay_as_written(stack, submit):
     """The profile requires the reference in the output: 00042 matches, but 42 would not."""
     columns = "id,reference,note,date,customer,plan,task"
@@ -301,7 +296,6 @@ def test_the_same_file_yields_the_same_ids(stack, submit, name, rows):
 # --- progress output
 
 
-@pytest.mark.weekly
 def test_a_dead_letter_ends_the_wait(stack, submit):
     """Only the worker finds out that the database refuses this job."""
     stack.sql("CREATE INDEX fault ON draftmill.job ((1 / (id <> 'D-2')::int))")
@@ -321,7 +315,6 @@ def test_a_dead_letter_ends_the_wait(stack, submit):
     stack.sql("DROP INDEX draftmill.fault")
 
 
-@pytest.mark.weekly
 def test_progress_is_reported(stack, tmp_path):
     """No worker runs, so the wait times out after a few seconds. No log line is repeated."""
     path = tmp_path / "far.jsonl"

@@ -106,7 +106,7 @@ def test_a_past_day_has_its_rows_and_its_texts_and_is_held(page, stack, tmp_path
     assert m.latest(is_released) == dict(a=True, b=False)
 
 
-@pytest.mark.parametrize("state", [pytest.param("kafka", marks=pytest.mark.weekly), "stored"])
+@pytest.mark.parametrize("state", ["kafka", "stored"])
 def test_a_past_day_leaves_the_jobs_of_later_days_alone(stack, state):
     m = Reminders(stack, state, hold=True)
     ids = "same changed paid broken gone canceled".split()
@@ -153,7 +153,6 @@ def test_asking_for_a_row_again_says_why_it_is_left_alone(stack):
     assert "ann is for a later day" in earlier.stderr
 
 
-@pytest.mark.weekly
 def test_a_rerun_keeps_the_day_and_a_correction_has_its_own(stack):
     m = Reminders(stack, "kept")
     m.on("2026-11-17", "1", [row("moved"), row("stays")])
@@ -189,7 +188,6 @@ def test_emails_of_a_day_before_yesterday_cannot_escape_the_hold(stack):
     assert "hold" not in json.loads(unsent.on(days_ago(2), "1", [row("a")], "--json").stdout)
 
 
-@pytest.mark.weekly
 def test_a_timestamp_counts_as_its_day_in_the_time_zone(stack):
     m = Reminders(stack, "zone", LAST_WEEK, standard_text=None)
     words = "try --dry-run --profile zone --format csv --time_zone America/Los_Angeles --today"
@@ -199,7 +197,6 @@ def test_a_timestamp_counts_as_its_day_in_the_time_zone(stack):
     assert "due: November 29, 2026" in shown and "due: November 30, 2026" not in shown
 
 
-@pytest.mark.weekly
 def test_a_day_that_is_wrong_or_ambiguous_is_refused(stack):
     m = Reminders(stack, "wrong")
     for day in ("2026-02-30", "9999-01-01"):

@@ -164,7 +164,6 @@ def test_the_first_decision_wins_until_it_is_undone(stack):
     assert row_of(stack, review) == ("rejected", "reject", None, False)
 
 
-@pytest.mark.weekly
 def test_submit_counts_a_decided_text_of_any_round(stack):
     ids = ["row-approved", "row-revise", "row-rejected", "row-open"]
     rows = [job("row-passed"), *(job(id, stakes="high") for id in ids)]
@@ -387,7 +386,6 @@ def test_the_topic_checks_an_edit_immediately_and_accepts_an_undo(stack):
     assert stack.sql("SELECT fields FROM draftmill.v_output WHERE id = 'email'") == [(good,)]
 
 
-@pytest.mark.weekly
 def test_a_text_that_is_too_large_for_an_event_is_in_the_view(stack):
     review = new_review(stack, "large")
     text = review.text + KIND * 100000

@@ -12,8 +12,6 @@ import pytest
 from jobs import QUICK_MODEL
 from stack import BUILD, ROOT, Stack
 
-pytestmark = pytest.mark.weekly
-
 DEMO = f"{ROOT}/scripts/demo"
 
 

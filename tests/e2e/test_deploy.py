@@ -13,8 +13,6 @@ from manuals import blocks
 from relay import Relay
 from stack import DRAFTMILL, ROOT, Process, Stack, free_port, own_config, replace_in, wait_until
 
-pytestmark = pytest.mark.weekly
-
 DEPLOY = pathlib.Path(ROOT, "config/deploy")
 PASSWORDS = {
     f"{role}_PASSWORD": f"of-{role}"

@@ -88,7 +88,6 @@ def test_a_release_says_what_it_sends_and_asks_first_if_no_sender_runs(stack, na
     assert at_terminal(stack, "batch release ask")[0] == 0  # there is nothing left to decline
 
 
-@pytest.mark.weekly
 def test_a_release_without_a_warning_does_not_ask(stack, named, relay):
     mails = named("calm", hold=True)
     queue(mails, "1")
@@ -133,7 +132,6 @@ def test_a_changed_profile_is_pointed_out_until_a_rerun_applies_it(stack, named)
     assert not mails.emails()
 
 
-@pytest.mark.weekly
 def test_without_the_profile_file_its_newest_stored_version_counts(stack, named):
     mails = named("stored", hold=True)
     queue(mails, "1", "2")
@@ -187,13 +185,7 @@ RECIPIENTS = {
 }
 
 
-@pytest.mark.parametrize(
-    "kind",
-    [
-        pytest.param(kind, marks=() if kind == "second" else pytest.mark.weekly)
-        for kind in RECIPIENTS
-    ],
-)
+@pytest.mark.parametrize("kind", RECIPIENTS)
 def test_the_preview_and_the_release_find_the_same_recipients(stack, named, kind):
     declaration, to, values, n_addresses = RECIPIENTS[kind]
     variables = PROFILE["variables"] | {"to": declaration}
@@ -206,7 +198,6 @@ def test_the_preview_and_the_release_find_the_same_recipients(stack, named, kind
     assert outlook(stack, kind)["addresses"] == expected
 
 
-@pytest.mark.weekly
 def test_only_the_addresses_with_the_most_emails_are_named(stack, named):
     mails = named("top", hold=True, send=None)
     owners = [*range(12), *range(12), 11]
@@ -266,7 +257,6 @@ def test_submit_accounts_for_failed_and_canceled_emails(stack, named, relay):
     assert "is canceled" in mails.run("withdraw", "rows-bad-2").stdout
 
 
-@pytest.mark.weekly
 def test_submit_points_out_an_unsent_email_whose_row_is_filtered_out(stack, named, relay):
     mails = named("paid")
     send(mails, relay, "fine", "bad-1")

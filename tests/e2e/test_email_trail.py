@@ -118,10 +118,7 @@ TAMPERING = {  # the job, the statements, and a part of the error
 
 @pytest.mark.parametrize(
     "cases",
-    [
-        pytest.param(cases, marks=pytest.mark.weekly if n else ())
-        for n, cases in enumerate(rounds({case: [id] for case, (id, _, _) in TAMPERING.items()}))
-    ],
+    rounds({case: [id] for case, (id, _, _) in TAMPERING.items()}),
     ids=lambda cases: ", ".join(cases.values()),
 )
 def test_tampering_is_found(mails, cases):
@@ -136,7 +133,6 @@ def test_tampering_is_found(mails, cases):
         assert any(error in what for what in of_emails), (case, errors)
 
 
-@pytest.mark.weekly
 def test_a_result_from_before_the_upgrade_needs_no_claim(mails):
     mails.stack.sql("UPDATE draftmill.email SET claims = null")
     mails.run("verify", status=1)

@@ -72,11 +72,11 @@ def submit(stack, content, *words):
     "column, cell, code",
     [
         ("due", "soon: maybe", "not_a_date"),
-        pytest.param("total", "1.249", "ambiguous_number", marks=pytest.mark.weekly),
-        pytest.param("address", "ana", "not_an_email", marks=pytest.mark.weekly),
-        pytest.param("language", "Elvish", "unknown_language", marks=pytest.mark.weekly),
-        pytest.param("due", "", "no_value", marks=pytest.mark.weekly),
-        pytest.param("id", "", "no_value", marks=pytest.mark.weekly),
+        ("total", "1.249", "ambiguous_number"),
+        ("address", "ana", "not_an_email"),
+        ("language", "Elvish", "unknown_language"),
+        ("due", "", "no_value"),
+        ("id", "", "no_value"),
     ],
 )
 def test_an_invalid_row_has_a_code_and_a_column(stack, sato, column, cell, code):
@@ -88,7 +88,6 @@ def test_an_invalid_row_has_a_code_and_a_column(stack, sato, column, cell, code)
     assert JAPANESE.get(code, "") in page.text
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "content, code",
     [

@@ -197,7 +197,6 @@ def test_an_evaluation_has_no_effect_although_its_worker_is_killed(stack):
     golden("\n".join(sorted(error["what"] for error in errors if error["table"] == "release")))
 
 
-@pytest.mark.weekly
 def test_the_sample_and_what_the_profile_rejects(stack):
     send(
         stack,
@@ -242,7 +241,6 @@ def test_the_sample_and_what_the_profile_rejects(stack):
     assert command(stack, "verify").returncode == 0
 
 
-@pytest.mark.weekly
 def test_a_variable_that_past_jobs_lack_is_named(stack):
     note = "note:      {type: string, optional: true}"
     add_profile(stack, "new", (note, "note: {type: string}\n  fee: {type: number}"))
@@ -275,7 +273,6 @@ def test_a_variable_that_past_jobs_lack_is_named(stack):
     ) == [("items.tax", False, 1, 1), ("tags", True, 1, 1)]
 
 
-@pytest.mark.weekly
 def test_only_eval_creates_evaluation_jobs_and_commands_refuse_them(stack):
     name = start_and_interrupt(stack, "--sample", "1")
     [(id, row)] = stack.sql("SELECT id, to_json(j) FROM draftmill.job j WHERE batch = %s", [name])

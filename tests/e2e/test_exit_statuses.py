@@ -50,10 +50,7 @@ def run(stack, line):
 
 @pytest.mark.parametrize(
     "line, routine, statuses",
-    [
-        pytest.param(*case, marks=() if case[0] == SUBMIT else pytest.mark.weekly)
-        for case in STATUSES
-    ],
+    STATUSES,
     ids=[line.split()[0] for line, _, _ in STATUSES],
 )
 def test_a_failed_query_ends_the_command_with_one_error_and_no_output(
@@ -83,7 +80,6 @@ def test_an_export_that_cannot_advance_its_cursor_has_written_its_output(stack):
     assert not stack.sql("SELECT FROM draftmill.export_cursor WHERE exported_until IS NOT NULL")
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "line, status",
     [(SUBMIT, 75), ("batch", 69), ("export", 69), ("judge", 69), ("rerun --batch may", 69)],

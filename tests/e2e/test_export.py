@@ -130,15 +130,12 @@ def test_a_reviewed_output_is_in_the_window_of_its_decision(own_stack):
     "id, table, change",
     [
         ("letter", "output", "body = body || ' Pay here.'"),
-        pytest.param("letter", "output", "body = NULL", marks=pytest.mark.weekly),
-        pytest.param(
+        ("letter", "output", "body = NULL"),
+        (
             "letter",
             "output",
-            (
-                "body = 'Pay here.', seal = hash_of('seal', "
-                "(SELECT salt FROM job WHERE id = 'letter'), 'Pay here.', NULL)"
-            ),
-            marks=pytest.mark.weekly,
+            "body = 'Pay here.', seal = hash_of('seal', "
+            "(SELECT salt FROM job WHERE id = 'letter'), 'Pay here.', NULL)",
         ),
         ("letter", "step", "hash = sha256(hash)"),
         (
@@ -149,10 +146,10 @@ def test_a_reviewed_output_is_in_the_window_of_its_decision(own_stack):
                 " 'UTF8')"
             ),
         ),
-        pytest.param("letter", "job", "payload = 'no JSON'", marks=pytest.mark.weekly),
-        pytest.param("letter", "job", "salt = NULL", marks=pytest.mark.weekly),
-        pytest.param("letter", "job", "revision = 7", marks=pytest.mark.weekly),
-        pytest.param("email", "output", "fields = 'no JSON'", marks=pytest.mark.weekly),
+        ("letter", "job", "payload = 'no JSON'"),
+        ("letter", "job", "salt = NULL"),
+        ("letter", "job", "revision = 7"),
+        ("email", "output", "fields = 'no JSON'"),
         ("approved", "output", "body = 'Pay here.'"),
         ("approved", "decision", "login = 'someone else'"),
     ],
@@ -178,7 +175,6 @@ def test_an_altered_output_is_left_out(stack, id, table, change):
     assert stack.sql("SELECT draftmill.output_is_intact(%s)", [number]) == [(True,)]
 
 
-@pytest.mark.weekly
 def test_an_output_whose_id_is_a_content_hash_is_intact(stack):
     id = "content-" + "0a" * 16
     send(
@@ -245,7 +241,6 @@ def test_concurrent_exports_while_a_worker_runs_have_each_output_once(stack):
     assert sorted(got) == wanted and set(ids(stack)) > set(wanted)
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "words, status",
     [
@@ -265,7 +260,6 @@ def test_an_invalid_export_writes_nothing(stack, words, status):
     assert (done.returncode, done.stdout) == (status, "") and words[0] in done.stderr
 
 
-@pytest.mark.weekly
 def test_a_long_export_shows_its_progress_apart_from_its_rows(own_stack):
     own_stack.config = own_config(own_stack.folder)
     Emails(own_stack, "long").write(*(reminder(f"long-{i}") for i in range(1000)))
@@ -352,7 +346,6 @@ def test_an_export_waits_for_another_with_its_name(stack):
     other.close()
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("empty", [None, ""])
 def test_a_job_and_a_decision_may_leave_optional_members_empty(stack, empty):
     def filled(name, message):
@@ -398,7 +391,6 @@ def test_a_job_and_a_decision_may_leave_optional_members_empty(stack, empty):
     assert json.loads(done.stdout)["invalid"] == 0
 
 
-@pytest.mark.weekly
 def test_days_meet_at_midnight_even_if_the_clock_is_set_back(own_stack):
     """The horizon stands for the time that the clock showed before."""
     stack = own_stack
@@ -430,7 +422,6 @@ def test_days_meet_at_midnight_even_if_the_clock_is_set_back(own_stack):
     ]
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "zone, day, start",
     [

@@ -131,7 +131,6 @@ def test_a_letter_keeps_its_name_and_its_lines_without_a_style_sheet(stack, tmp_
     assert "<p>Ann Baker<br />\n12 Elm St</p>" in pages["lines.html"]
 
 
-@pytest.mark.weekly
 def test_a_file_lists_the_sources_that_it_cites(stack, tmp_path):
     lines = [f"[S{n}] Report {n}" for n in (3, 4, 5)] + ["[S1] Q1 *sales* <b>", "[memo] memo"]
     text = export(stack, tmp_path / "md", "--batch", "cites")["cites.md"].split("\n---\n\n")[1]
@@ -141,7 +140,6 @@ def test_a_file_lists_the_sources_that_it_cites(stack, tmp_path):
     assert re.findall("<li>(.*)</li>", page) == [line.replace("<", "&lt;") for line in lines]
 
 
-@pytest.mark.weekly
 def test_a_hash_that_was_stored_without_titles_still_verifies(stack):
     untitled = [{"id": one["id"], "text": one["text"]} for one in SOURCES]
     send(stack, report("untitled", CITING, batch="untitled", sources=untitled))
@@ -200,7 +198,6 @@ def test_the_cursor_advances_only_once_the_files_are_written(stack, tmp_path):
     assert export(stack, tmp_path / "next", *words) == {}
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "words", ["--format html", "--dir x --format pdf", "--dir x --json", "--dir x --missing"]
 )

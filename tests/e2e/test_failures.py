@@ -130,7 +130,6 @@ def assert_waits_are_not_active_time(stack, id):
     assert outcome(stack, id)["active_ms"] <= not_waiting_ms + 20  # for rounding
 
 
-@pytest.mark.weekly
 def test_an_unreachable_model_is_retried_until_it_is_up(own_stack):
     stack, port = own_stack, free_port()
     stack.model.end()
@@ -147,7 +146,6 @@ def test_an_unreachable_model_is_retried_until_it_is_up(own_stack):
     assert_nothing_is_lost_or_paid_for_twice(stack)
 
 
-@pytest.mark.weekly
 def test_retry_after_is_a_floor(stack):
     stack.model.control("429", count=2, retry_after="2")
     start = time.time()
@@ -207,7 +205,6 @@ def test_caps_are_enforced_before_a_call_is_sent(stack):
     )
 
 
-@pytest.mark.weekly
 def test_time_with_a_call_in_flight_is_limited():
     def attempt(limit_ms):
         # A worker that has seen other errors takes them for an outage, and charges no time.
@@ -227,7 +224,6 @@ def test_time_with_a_call_in_flight_is_limited():
     with_limits(attempt, 16000, 64000)
 
 
-@pytest.mark.weekly
 def test_a_model_that_answers_too_late_for_a_job_is_not_down(fresh):
     fresh.model.control(latency_ms=700)
     assert run(fresh, "in time") == PASSED
@@ -286,7 +282,6 @@ def test_a_stalled_broker_costs_nothing(stack):
     wait_ended(stack, "broker-after")
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "role, words, status",
     [
@@ -327,7 +322,6 @@ def test_a_worker_without_a_schema_names_the_command(idle):
     assert "draftmill migrate" in end["reason"]
 
 
-@pytest.mark.weekly
 def test_sigterm_at_any_moment_of_the_start(idle):
     for delay in (0, 0.02, 0.05, 0.1, 0.3):
         worker = idle.start_worker()
@@ -337,7 +331,6 @@ def test_sigterm_at_any_moment_of_the_start(idle):
         assert "Sanitizer" not in worker.log()
 
 
-@pytest.mark.weekly
 def test_sigterm_while_the_database_is_down(private):
     worker = private.start_worker("--worker.drain_timeout_ms=500")
     wait_until(lambda: events(worker, "worker_ready"))
@@ -357,7 +350,6 @@ def test_sigterm_while_the_database_is_down(private):
     verify.everything(private, lost=True)
 
 
-@pytest.mark.weekly
 def test_sigterm_while_the_broker_is_stalled(own_stack):
     worker = own_stack.start_worker("--worker.drain_timeout_ms=1500")
     wait_until(lambda: events(worker, "worker_ready"))
@@ -377,7 +369,6 @@ def test_sigterm_while_the_broker_is_stalled(own_stack):
     verify.everything(own_stack, lost=True)
 
 
-@pytest.mark.weekly
 def test_sigterm_exits_even_if_the_broker_never_returns(own_stack):
     worker = own_stack.start_worker("--worker.drain_timeout_ms=500")
     wait_until(lambda: events(worker, "worker_ready"))

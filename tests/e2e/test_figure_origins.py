@@ -207,7 +207,6 @@ def opened_event(stack, review):
     return json.loads(payload)
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "case, expected",
     {
@@ -274,7 +273,6 @@ def test_a_wrong_result_needs_an_override(stack, ui, case):
     assert decisions(stack, review.job_no, columns="override") == [('["grounding"]',)]
 
 
-@pytest.mark.weekly
 def test_a_corrected_result_is_computed(ui):
     review, ana, page = open_review(ui, "corrected", "wrong")
     assert edit(ana, page, RIGHT).status == 303
@@ -350,7 +348,6 @@ def test_added_figures_are_confirmed_once(stack, ui, profile):
         )
 
 
-@pytest.mark.weekly
 def test_without_grounding_the_figures_of_the_draft_need_no_confirmation(ui):
     _, ana, page = open_review(ui, "reworded", "right", "ungrounded")
     assert edit(ana, page, RIGHT.replace("$59.25", "USD 59.25")).status == 303
@@ -398,7 +395,6 @@ def test_every_way_to_decide_needs_the_confirmation(stack, ui, decide, profile):
     assert origins(ui, id, review)["$9,999.00"] == "confirmed"
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "given, language, not_after",
     [
@@ -415,7 +411,6 @@ def test_opened_has_the_language_and_the_deadline(stack, given, language, not_af
     assert (event["language"], event.get("not_after")) == (language, not_after)
 
 
-@pytest.mark.weekly
 def test_the_live_check_keeps_a_confirmation_until_a_figure_changes(stack, ui, tmp_path):
     review = escalate(stack, "live")
     box = "document.querySelector('[name=confirm]')"
@@ -461,7 +456,6 @@ def written_by_0_3(stack, id):
         stack.sql(store, [checks, review.job_no])
 
 
-@pytest.mark.weekly
 def test_an_inferred_date_needs_no_override_and_no_confirmation(stack, ui):
     with written_by_0_3(stack, "inferred") as review:
         assert not ui.person("ana").get(f"/review/{review.job_no}").consent
@@ -471,7 +465,6 @@ def test_an_inferred_date_needs_no_override_and_no_confirmation(stack, ui):
     assert origins(ui, "inferred", review)["7 January 2021"] == "computed"
 
 
-@pytest.mark.weekly
 def test_new_footers_cost_nothing_for_an_inferred_date(stack):
     path = pathlib.Path(stack.config).parent / "profiles/footed.yaml"
     with written_by_0_3(stack, "footed") as review:

@@ -14,7 +14,7 @@ from jobs import drain
 from stack import BUILD, own_config
 from ui import WebUI
 
-pytestmark = [pytest.mark.weekly, pytest.mark.usefixtures("sanitized_commands")]
+pytestmark = pytest.mark.usefixtures("sanitized_commands")
 
 REMINDERS = """
 task: Remind the customer of the overdue invoice.

@@ -11,8 +11,6 @@ from manuals import blocks
 from stack import PATIENCE_S, replace_in
 from test_project import ANSWERS, empty, project  # noqa: F401 - fixtures
 
-pytestmark = pytest.mark.weekly
-
 TRY = "try --profile reminders --first 2 invoices.csv"
 SECRET = "sk-4f9a1c77e0b2d8356a/c1e94b07d2f6a8315c9e+0b7d42"
 

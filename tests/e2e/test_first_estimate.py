@@ -16,8 +16,6 @@ from stack import DRAFTMILL, ROOT
 from stand_in import Project
 from ui import WebUI, suggested_budget
 
-pytestmark = pytest.mark.weekly
-
 FACTOR = 2
 MAILING = yaml.safe_load(pathlib.Path(ROOT, "tests/bench/prompt-cost.yaml").read_text())
 STANDARD = {"draft": {"text": "Dear {{customer}}, your {{plan}} plan renews soon."}}

@@ -65,7 +65,6 @@ def test_every_path_releases_the_fixed_fields(stack):
     assert "Your plan, R-a1" in m.run("show", "a1").stdout
 
 
-@pytest.mark.weekly
 def test_no_model_is_asked_for_the_subject_of_an_email(stack):
     m = month(stack, "t", template=FIXED, mode="repair")
     m.profile["variables"]["email"] = {"type": "email", "private": True}
@@ -81,7 +80,6 @@ def test_no_model_is_asked_for_the_subject_of_an_email(stack):
     assert m.outputs()["t3"].startswith("Your plan, R-t3\n\nDear")
 
 
-@pytest.mark.weekly
 def test_a_rerun_keeps_the_body_when_the_subject_is_fixed_or_freed(stack):
     m = month(stack, "b", fields=["subject", "body"], template=OPEN)
     m.send(letter("b1"), letter("b2", review=True), letter("b3", review=True))

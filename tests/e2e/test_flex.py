@@ -9,8 +9,6 @@ from jobs import events, job, send, wait_ended
 from money import submit
 from stack import HELD_MS, Model, wait_until
 
-pytestmark = pytest.mark.weekly
-
 PASSED = ("passed", "no_issues")
 # The writer has a fallback at another provider. The critic has none.
 FLEX = {

@@ -97,9 +97,7 @@ def dead_letters(stack):
     )
 
 
-@pytest.mark.parametrize(
-    "pace", ["held", "running", pytest.param("unread", marks=pytest.mark.weekly)]
-)
+@pytest.mark.parametrize("pace", ["held", "running", "unread"])
 def test_later_events_correct_and_cancel_pending_jobs(stack, table, batch, pace):
     start_on_change(stack.config)
     table.make_overdue(*range(1, 11))
@@ -151,7 +149,6 @@ def test_later_events_correct_and_cancel_pending_jobs(stack, table, batch, pace)
     verify.everything(stack)
 
 
-@pytest.mark.weekly
 def test_the_example_reminds_however_an_invoice_became_overdue(stack, table):
     table.insert(1, status="overdue")
     table.insert(2, status="partial")
@@ -251,7 +248,6 @@ def test_old_events_never_bring_old_data_back(stack, table, batch):
     )
 
 
-@pytest.mark.weekly
 def test_a_rewind_starts_a_row_with_its_newest_data(stack, table):
     start_on_change(stack.config)
     replace_in(stack.config, "/before/status: open", "/before/status: opne")
@@ -266,7 +262,6 @@ def test_a_rewind_starts_a_row_with_its_newest_data(stack, table):
     assert release(table) == [email(1, 200)] and count(stack, "job") == 1
 
 
-@pytest.mark.weekly
 def test_a_job_that_a_retired_profile_rejects_can_be_recovered(stack, table):
     table.make_overdue(1, 2)
     drain(stack)
@@ -285,7 +280,6 @@ def test_a_job_that_a_retired_profile_rejects_can_be_recovered(stack, table):
     assert email(1, 200) in release(table)
 
 
-@pytest.mark.weekly
 def test_keys_snapshots_and_partitions(stack, table):
     start_on_change(stack.config)
     table.make_overdue(1, 2, 3, 4, 5)
@@ -318,7 +312,6 @@ def test_keys_snapshots_and_partitions(stack, table):
     assert "dana" not in str(stack.sql("SELECT r::text FROM draftmill.followed_row r"))
 
 
-@pytest.mark.weekly
 def test_rows_may_swap_ids_or_change_their_key(stack, table):
     start_on_change(stack.config)
     replace_in(stack.config, *BY_NUMBER)
@@ -338,7 +331,6 @@ def test_rows_may_swap_ids_or_change_their_key(stack, table):
     assert release(table) == [("INV-1", 200), ("INV-2", 100), ("INV-3", 400), ("INV-5", 600)]
 
 
-@pytest.mark.weekly
 def test_following_can_be_turned_on_for_existing_jobs(stack, table, batch):
     replace_in(stack.config, "follow: true", "follow: false")
     table.make_overdue(1)
@@ -365,7 +357,6 @@ def test_following_can_be_turned_on_for_existing_jobs(stack, table, batch):
     assert release(table) == [email(1), email(2, 200), email(5, due=DECEMBER)]
 
 
-@pytest.mark.weekly
 def test_a_rewind_after_turning_on_follow_keeps_only_current_jobs(stack, table):
     replace_in(stack.config, "follow: true", "follow: false")
     table.make_overdue(1, 2, 3)
@@ -469,7 +460,6 @@ def test_a_release_fails_closed(stack, table, batch):
     stack.draftmill("batch", "release", batch, "--kafka.brokers", nowhere)  # changes nothing
 
 
-@pytest.mark.weekly
 def test_a_release_needs_no_worker_if_nothing_is_unread(stack, table, batch):
     table.make_overdue(2)  # the other partition is empty
     drain(stack)
@@ -497,7 +487,6 @@ def test_the_button_waits_too(stack, table, batch):
     assert table.emails() == [email(2)]
 
 
-@pytest.mark.weekly
 def test_a_topic_can_have_several_mappings(stack, table, batch):
     replace_in(
         stack.config,

@@ -15,8 +15,6 @@ from manuals import blocks
 from stack import ROOT, replace_in
 from test_vendors import PROVIDERS, reach, served, write
 
-pytestmark = pytest.mark.weekly
-
 CRITIC = "gpt-6-luna"
 
 

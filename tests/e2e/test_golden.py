@@ -9,8 +9,6 @@ import pytest
 from patience import PATIENCE_S
 from stack import ROOT
 
-pytestmark = pytest.mark.weekly
-
 GOLDEN_FILE = "tests/golden/e2e/test_words.txt"
 
 

@@ -249,7 +249,6 @@ def updates_of(stack, table):
         yield f"UPDATE {table} SET {column} = {value} WHERE {row}"
 
 
-@pytest.mark.weekly
 def test_a_change_of_any_column_is_detected(stack, copied_database):
     stack.sql("ALTER TABLE draftmill.sample DROP CONSTRAINT sample_check")  # as an intruder could
     for tables in groups_of(chained_tables(stack) | {"release", "chain_link"}):
@@ -291,7 +290,6 @@ def test_deleting_a_row_with_its_link_breaks_the_chain(stack):
         golden(lines_with(stack.draftmill("verify", check=False).stdout, "chain_link"))
 
 
-@pytest.mark.weekly
 def test_the_rows_of_one_statement_follow_each_other_in_their_chains(stack, copied_database):
     ((last,),) = stack.sql("SELECT max(link_no) FROM draftmill.chain_link")
     stack.sql(
@@ -352,7 +350,6 @@ def test_an_open_transaction_does_not_hold_up_a_chain(stack, copied_database):
     assert not blamed(stack)
 
 
-@pytest.mark.weekly
 def test_a_month_that_vanished_without_a_record_is_one_error(stack, copied_database):
     for (table,) in stack.sql(
         "SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' AND relname ~ (SELECT "

@@ -228,7 +228,6 @@ def test_one_held_line_holds_its_batch_and_keeps_ids_and_content(stack):
     assert json.loads(again.stdout)["duplicates"] == 3
 
 
-@pytest.mark.weekly
 def test_rerun_rewrites_held_outputs_in_any_round(stack):
     submit(
         stack,
@@ -312,7 +311,6 @@ def test_the_rows_of_a_canceled_hold_can_be_submitted_once_more(stack):
     assert set(exported(stack, "e-2")) == {"e-passed", "e-defect"} and exported(stack, "e") == {}
 
 
-@pytest.mark.weekly
 def test_an_output_that_expired_on_hold_can_be_submitted_again(stack):
     def hold_until_it_expires(seconds):
         id, end = f"f-{seconds}", datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(
@@ -362,7 +360,6 @@ def test_withdrawing_a_released_output(stack):
     assert exported(stack, "g")["g-2"]["source"] == ""
 
 
-@pytest.mark.weekly
 def test_the_reviewer_of_a_defect_sees_who_scored_it(stack):
     submit(stack, "h", [job("h-1")], "--hold", "--wait")
     ((first,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'h-1'")

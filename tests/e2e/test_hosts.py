@@ -11,8 +11,6 @@ from patience import Stalled, with_limits
 from stack import Stack, free_port, wait_until
 from ui import WebUI
 
-pytestmark = pytest.mark.weekly
-
 
 def port_of(stack):
     return dict(word.split("=", 1) for word in stack.conninfo.split())["port"]

@@ -181,20 +181,13 @@ def answer(stack, *words):
 # --- healthy traffic
 
 
-@pytest.mark.parametrize(
-    "profile",
-    [
-        pytest.param(name, marks=() if name == "security-finding" else pytest.mark.weekly)
-        for name in SHIPPED
-    ],
-)
+@pytest.mark.parametrize("profile", SHIPPED)
 def test_every_shipped_profile_is_quiet(stack, profile):
     """The 50 plain issues of `security-finding` all get the same severity from draftmill."""
     assert stop_reasons(stack, run(stack, 60, profile, is_flawed=share(84))) == {"no_issues": 60}
     assert stack.draftmill("report", "--alerts").stdout == "No alerts.\n"
 
 
-@pytest.mark.weekly
 def test_the_severity_of_unsupported_figures_is_not_held_against_the_critic(stack):
     batch = run(stack, 80, flaw="in 777 ways", is_flawed=share(75), rejects_figures=True)
     assert stack.sql(
@@ -225,7 +218,6 @@ def test_refinement_makes_texts_worse(stack):
     assert signals(stack) == set()
 
 
-@pytest.mark.weekly
 def test_weekly_runs_of_the_judge_that_are_each_inconclusive_add_up(stack):
     for week in range(4):
         move_back(stack, {"%": 7})
@@ -233,7 +225,6 @@ def test_weekly_runs_of_the_judge_that_are_each_inconclusive_add_up(stack):
         assert signals(stack) == ({"refinement_worse"} if week >= 2 else set())
 
 
-@pytest.mark.weekly
 def test_the_stricter_critic_finds_issues_in_a_tenth_of_what_passed(stack):
     for percent, status, expected in ((8, 0, set()), (10, 1, {"missed_issues"}), (0, 0, set())):
         batch = run(stack, 50)
@@ -245,7 +236,6 @@ def test_the_stricter_critic_finds_issues_in_a_tenth_of_what_passed(stack):
 # --- the critic
 
 
-@pytest.mark.weekly
 def test_the_critics_prompt_grows_by_one_small_edit_a_week(stack):
     profile, prompts = "growing", stack.profiles.with_name("prompts")
     shutil.copytree(stack.profiles / "customer-letter", stack.profiles / profile)
@@ -274,7 +264,6 @@ def test_the_critics_prompt_grows_by_one_small_edit_a_week(stack):
     assert len(growth) == 6 and max(growth) == pytest.approx(1800, abs=60)
 
 
-@pytest.mark.weekly
 def test_a_high_pass_rate_gets_advice_until_it_is_followed(stack):
     run(stack, 50, is_flawed=share(20))
     assert signals(stack) == set()
@@ -290,7 +279,6 @@ def test_a_high_pass_rate_gets_advice_until_it_is_followed(stack):
     assert signals(stack) == set()
 
 
-@pytest.mark.weekly
 def test_nearly_every_first_critique_passes(stack):
     run(stack, 100, is_flawed=share(5))
     assert signals(stack) == {"advice"}
@@ -303,7 +291,6 @@ def test_nearly_every_first_critique_passes(stack):
     assert signals(stack) == {"all_pass", "advice"}
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "alert, behavior",
     [("one_severity", {"severities": [4]}), ("one_category", {"n_categories": 1})],
@@ -319,7 +306,6 @@ def test_one_kind_of_issue_dominates(stack, alert, behavior):
 # --- the loop
 
 
-@pytest.mark.weekly
 def test_failed_checks_stop_falling(stack):
     """Repairs come before the critic, which therefore finds nothing."""
     run(stack, 60, flaw=f"{FLAW} {FORBIDDEN}")
@@ -329,7 +315,6 @@ def test_failed_checks_stop_falling(stack):
     assert signals(stack) == {"failed_checks_stay"}
 
 
-@pytest.mark.weekly
 def test_the_latency_doubles(stack):
     def attempt(latency_s):
         move_back(stack, {"%": 60})
@@ -345,7 +330,6 @@ def test_the_latency_doubles(stack):
     with_limits(attempt, 1, 10)
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "reason, limits, behavior",
     [
@@ -363,7 +347,6 @@ def test_a_limit_dominates_from_the_first_day(stack, reason, limits, behavior):
     assert signals(stack) == {"cap_reached"}
 
 
-@pytest.mark.weekly
 def test_the_review_of_a_job_that_used_every_refinement_advises_the_judge_first(stack):
     batch = run(
         stack, 2, job={"limits": {"max_refinements": 1}}, fix=lambda no: "indeed", was_missed=bool
@@ -378,7 +361,6 @@ def test_the_review_of_a_job_that_used_every_refinement_advises_the_judge_first(
 # --- the settings
 
 
-@pytest.mark.weekly
 def test_a_temperature_may_have_no_effect(stack):
     def notes(*words):
         done = stack.draftmill("check", "config", "--offline", *words)

@@ -16,8 +16,6 @@ from golden import golden
 from jobs import QUICK_MODEL, try_totals
 from stack import DRAFTMILL, ROOT, Stack
 
-pytestmark = pytest.mark.weekly
-
 EXPORTS = pathlib.Path(ROOT, "tests/data/exports")
 DOCUMENTS = {"kind": "documents", "sources": "none"}
 USUAL = {"task": "Tell the customer.", "id": "none", "to": "none", "language": "en-US"}

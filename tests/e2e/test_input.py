@@ -11,7 +11,7 @@ from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends
 from stack import BUILD, TOPICS, Stack, own_config
 from ui import WebUI, row_counts
 
-pytestmark = [pytest.mark.weekly, pytest.mark.usefixtures("sanitized_commands")]
+pytestmark = pytest.mark.usefixtures("sanitized_commands")
 
 INVOICES = """
 task: Remind the customer of the overdue invoice.

@@ -17,8 +17,6 @@ from jobs import drain, job, send, wait_ended
 from patience import avoid_midnight
 from stack import DRAFTMILL, Process, own_config, replace_in, wait_until
 
-pytestmark = pytest.mark.weekly
-
 N = 10  # refined jobs in each batch
 BATCHES = ("wins", "place", "kill", "budget", "garbage", "day")
 MICRO_USD_A_CALL = 150  # 1,000 input and 100 output tokens, at the prices of the model `critiquing`

@@ -11,8 +11,6 @@ from patience import avoid_midnight
 from stack import free_port, own_config, wait_until
 from ui import WebUI
 
-pytestmark = pytest.mark.weekly
-
 TOTALS = ("n_jobs", "n_released", "n_held", "n_needs_review", "n_running", "n_withdrawn")
 QUALITY = """n_reflect passed outcomes violations profiles critiques early_drafts critic_input arms
     elapsed own top_issues""".split()

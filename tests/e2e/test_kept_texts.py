@@ -83,7 +83,6 @@ def test_a_new_footer_costs_no_call_and_no_review(stack):
     }
 
 
-@pytest.mark.weekly
 def test_a_forbidden_phrase_costs_calls_only_for_the_texts_that_have_it(stack):
     m = reviewed_month(stack, "b")
     states, texts = m.states(), m.texts()
@@ -102,7 +101,6 @@ def test_a_forbidden_phrase_costs_calls_only_for_the_texts_that_have_it(stack):
     assert sorted(m.release()) == "bapproved0 bedited0 bopen0 bopen1 bplain0 bplain1".split()
 
 
-@pytest.mark.weekly
 def test_any_other_change_costs_one_critique(stack):
     m = reviewed_month(stack, "c")
     states, texts = m.states(), m.texts()
@@ -125,7 +123,6 @@ def test_a_new_cause_of_high_stakes_spares_no_text(stack):
     }
 
 
-@pytest.mark.weekly
 def test_from_scratch_says_what_it_discards(stack):
     m = reviewed_month(stack, "e")
     m.set_footer("Acme GmbH")
@@ -138,7 +135,6 @@ def test_from_scratch_says_what_it_discards(stack):
     assert sorted(m.states().values()) == ["held"] * 2 + ["high_stakes"] * 6
 
 
-@pytest.mark.weekly
 def test_an_escalated_text_goes_through_the_loop_again(stack):
     m = Month(stack, "f")
     m.change(limits=m.profile["limits"] | {"max_refinements": 0})
@@ -232,7 +228,6 @@ def test_an_edit_stays_private_while_it_has_a_value_of_any_revision(stack):
     assert m.work() == calls(yremoved=["critic"])
 
 
-@pytest.mark.weekly
 def test_without_a_critic_a_new_task_is_applied_by_writing_again(stack):
     m = Month(stack, "s", mode="repair", models={"generator": "drafting"})
     m.send(letter("splain"), letter("sedited", review=True))
@@ -276,7 +271,6 @@ def test_a_private_value_costs_no_call(stack):
     assert all("example.com/new" in output for output in m.outputs().values() if output)
 
 
-@pytest.mark.weekly
 def test_a_lost_override_costs_no_call(stack):
     m = Month(stack, "x")
     m.rows = {"x1": letter("x1", review=True)}
@@ -307,7 +301,6 @@ def test_a_value_that_a_model_sees_keeps_only_edits(stack):
     assert m.rerun("--dry-run")["unchanged"] == 1
 
 
-@pytest.mark.weekly
 def test_a_model_sees_the_title_of_a_source(stack):
     m = Month(stack, "z")
     for title in ("Terms of May", "Terms of June"):
@@ -389,7 +382,6 @@ def test_what_a_person_sent_back_always_needs_a_person(stack):
     assert m.states() == dict(lback="sent_to_review", lundone="held")
 
 
-@pytest.mark.weekly
 def test_a_higher_revision_of_the_same_job_is_written_again(stack):
     m = Month(stack, "m")
     m.send(letter("m1"), letter("m2"))
@@ -460,7 +452,6 @@ def test_a_message_cannot_claim_what_is_kept(stack):
     ]
 
 
-@pytest.mark.weekly
 def test_verify_rejects_a_false_origin(stack):
     m = reviewed_month(stack, "o")
     first = {id: str(no) for id, no in m.numbers().items()}
@@ -542,7 +533,6 @@ def test_erase_reaches_every_copy(stack):
     assert "redited0" not in m.release()
 
 
-@pytest.mark.weekly
 def test_a_rerun_says_that_it_has_skipped_a_decision_that_can_be_undone(stack):
     m = Month(stack, "undo")
     m.send(letter("undo1", review=True))
@@ -556,7 +546,6 @@ def test_a_rerun_says_that_it_has_skipped_a_decision_that_can_be_undone(stack):
     assert m.work() == [] and m.outputs()["undo1"].endswith("New Ltd")
 
 
-@pytest.mark.weekly
 def test_an_id_shows_its_current_revision(stack):
     m = Month(stack, "shown")
     m.send(letter("shown1"))

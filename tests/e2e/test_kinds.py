@@ -16,8 +16,6 @@ from patience import PATIENCE_S, avoid_midnight
 from stack import free_port, own_config, wait_until
 from ui import WebUI
 
-pytestmark = pytest.mark.weekly
-
 STANDARD = {
     "when": [{"variable": "note", "empty": True}],
     "draft": {

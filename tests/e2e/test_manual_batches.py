@@ -10,8 +10,6 @@ from patience import avoid_midnight
 from reviews import pass_spot_check, wait_settled
 from stack import replace_in, wait_until
 
-pytestmark = pytest.mark.weekly
-
 MANUAL = "config/manual/batches.md"
 TASK = "Confirm the change of plan."
 

@@ -9,8 +9,6 @@ from manuals import INIT_ANSWERS, blocks, runs
 from shell import Shell
 from stack import free_port, replace_in
 
-pytestmark = pytest.mark.weekly
-
 MANUAL = "config/manual/profiles.md"
 N_ROWS = 8
 METRICS = f"127.0.0.1:{free_port()}"

@@ -83,7 +83,6 @@ def test_a_month_of_the_guide(page, stack, shell):
     assert "4 rows: 2 already released, 2 filtered out" in june
 
 
-@pytest.mark.weekly
 @runs("config/manual/settings.md", "Settings")
 def test_a_flag_and_a_variable_override_the_file(page, stack, shell):
     shell.log_in("draftmill_worker")

@@ -351,7 +351,6 @@ def test_a_killed_worker_loses_and_repeats_nothing(stack, today):
     assert not dead_letters(stack, "crm.killed")
 
 
-@pytest.mark.weekly
 def test_a_rewind_turns_dead_letters_into_jobs_and_repeats_none(stack, today):
     emit(stack, "retired", event(1))
     drain(stack)

@@ -112,14 +112,12 @@ def test_a_mapping_needs_a_suitable_profile(stack, config):
     golden("\n".join(note for note in check(stack, config)["notes"] if "follow" in note))
 
 
-@pytest.mark.weekly
 def test_a_mapping_cannot_compare_with_today(stack, config):
     profile = Path(config).parent / "profiles/overdue-reminder.yaml"
     replace_in(profile, "status, one_of: [overdue]", "due_date, at_most: today")
     assert "compares due_date with `today`" in "".join(check(stack, config)["problems"])
 
 
-@pytest.mark.weekly
 def test_dates_may_come_as_debeziums_iso_strings(stack, config):
     bare = json.loads(EVENT)["payload"]
     bare["after"].update(due_date="2026-11-16Z", amount_cents="58800")
@@ -127,7 +125,6 @@ def test_dates_may_come_as_debeziums_iso_strings(stack, config):
     assert done.returncode == 0 and "November 16, 2026" in done.stdout, done.stdout + done.stderr
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "old, new",
     [

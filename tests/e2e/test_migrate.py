@@ -7,7 +7,6 @@ import subprocess
 import threading
 from pathlib import Path
 
-import pytest
 import verify
 from golden import golden
 from jobs import drain, ends, job, send
@@ -113,7 +112,6 @@ def busy_worker(stack, prefix):
     verify.everything(stack)
 
 
-@pytest.mark.weekly
 def test_routines_change_while_a_worker_is_busy(stack):
     with busy_worker(stack, "busy-"):
         for _ in range(2):
@@ -125,7 +123,6 @@ def test_routines_change_while_a_worker_is_busy(stack):
             assert not edits_are_applied(stack)
 
 
-@pytest.mark.weekly
 def test_an_open_transaction_delays_migrate_but_not_the_worker(stack):
     with busy_worker(stack, "locked-"), contextlib.closing(
         stack.connect("draftmill_reader")
@@ -191,7 +188,6 @@ def test_only_views_triggers_and_routines_depend_on_routines(stack):
     assert {catalog for (catalog,) in dependents} == {"pg_proc", "pg_rewrite", "pg_trigger"}
 
 
-@pytest.mark.weekly
 def test_migrations_neither_define_nor_need_routines(stack):
     conninfo = new_database(stack, "tables")
     psql(conninfo, "BEGIN;" + "".join(path.read_text() for path in MIGRATIONS) + "COMMIT")
@@ -199,7 +195,6 @@ def test_migrations_neither_define_nor_need_routines(stack):
     assert created == {"SCHEMA", "DOMAIN", "TYPE", "SEQUENCE", "TABLE", "INDEX", "UNIQUE"}
 
 
-@pytest.mark.weekly
 def test_a_database_with_another_encoding_is_refused(stack):
     stack.sql("CREATE DATABASE ascii ENCODING SQL_ASCII LOCALE 'C' TEMPLATE template0")
     conninfo = f"{stack.conninfo} dbname=ascii"

@@ -56,7 +56,6 @@ def test_a_worker_exits_without_the_option(stack):
     assert done.returncode == 78 and "OPENAI_API_KEY" in done.stderr
 
 
-@pytest.mark.weekly
 def test_jobs_wait_for_a_restart_with_the_key(stack, key):
     worker = stack.start_worker("--wait-for-keys")
     submit(stack, "may", N_JOBS)

@@ -259,7 +259,6 @@ def test_histograms_are_cumulative(port):
         assert buckets[-1] == (Decimal("Infinity"), told["stage_seconds_count"][stage,])
 
 
-@pytest.mark.weekly
 def test_promtool_accepts(port):
     promtool = subprocess.run(
         [f"{ROOT}/scripts/support/fetch-promtool", f"{BUILD}/prometheus"],
@@ -338,7 +337,6 @@ def hang_on():
         client.close()
 
 
-@pytest.mark.weekly
 def test_slow_clients_block_nothing(fresh, hang_on):
     port = start_ready_worker(fresh)
 
@@ -373,7 +371,6 @@ def private():
         yield stack
 
 
-@pytest.mark.weekly
 def test_readyz_follows_the_database(private):
     port = start_ready_worker(private)
     private.stop_pg()
@@ -391,7 +388,6 @@ def test_readyz_follows_the_database(private):
     wait_ended(private, "web-after")
 
 
-@pytest.mark.weekly
 def test_an_unavailable_model_and_parked_jobs(fresh):
     port = start_ready_worker(fresh)
     fresh.model.control("401")
@@ -407,7 +403,6 @@ def test_an_unavailable_model_and_parked_jobs(fresh):
     assert sum(metrics(port)["probe_cost_usd_total"].values()) > 0
 
 
-@pytest.mark.weekly
 def test_every_worker_reports_the_backlog_and_takes_only_what_waits(fresh):
     def submit(batch, n):
         lines = "\n".join(json.dumps(job(f"{batch}-{i}")) for i in range(n))
@@ -438,7 +433,6 @@ def test_every_worker_reports_the_backlog_and_takes_only_what_waits(fresh):
     wait_until(lambda: backlog() == (0, 0))
 
 
-@pytest.mark.weekly
 def test_every_worker_reports_the_open_reviews(fresh):
     ports = [start_ready_worker(fresh) for _ in range(2)]
     send(fresh, *(job(f"review-{i}", stakes="high") for i in range(3)))
@@ -470,7 +464,6 @@ def test_a_worker_reports_emails_that_do_not_move(fresh):
             wait_until(lambda: state() == (0, 1, 0, False), what=lambda: str(state()))
 
 
-@pytest.mark.weekly
 def test_the_age_of_an_event_that_the_broker_does_not_take(fresh):
     def age():
         return metrics(port)["oldest_unpublished_event_age_seconds"][()]
@@ -489,7 +482,6 @@ def test_the_age_of_an_event_that_the_broker_does_not_take(fresh):
     wait_until(lambda: age() == 0)
 
 
-@pytest.mark.weekly
 def test_a_port_in_use_does_not_stop_the_worker(fresh):
     port = start_ready_worker(fresh)
     with socket.create_connection(("127.0.0.1", port)):
@@ -535,7 +527,6 @@ def test_not_ready_without_months_broker_and_while_stopping(fresh):
     worker.kill()
 
 
-@pytest.mark.weekly
 def test_healthz_does_not_respond_while_the_event_loop_is_stuck(fresh):
     worker = fresh.start_worker(
         env={
@@ -558,7 +549,6 @@ def test_healthz_does_not_respond_while_the_event_loop_is_stuck(fresh):
     worker.kill()
 
 
-@pytest.mark.weekly
 def test_not_ready_without_a_broker(fresh):
     """Readiness fails only when the group session expires, because the broker may return sooner."""
     port = start_ready_worker(fresh)

@@ -130,13 +130,11 @@ def test_a_missing_value_is_named_and_a_name_is_not(stack):
     ]
 
 
-@pytest.mark.weekly
 def test_the_intended_column_is_suggested(stack):
     _, said = submit(stack, [row("case")], header="id,Customer,plan,reference", status=65)
     golden(lines_with(said, "missing_field"))
 
 
-@pytest.mark.weekly
 def test_a_wide_export(stack):
     header = HEADER + "".join(f",c{n}" for n in range(300))
     assert submit(stack, [row("thin") + ",x" * 30 + ",NULL" * 270], header=header)[0] == {"sent": 1}
@@ -145,7 +143,6 @@ def test_a_wide_export(stack):
     golden(said)
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "language, customer, text, passes",
     [

@@ -7,8 +7,6 @@ import pytest
 from golden import golden
 from stack import ROOT
 
-pytestmark = pytest.mark.weekly
-
 FIND_POSTGRES = f"{ROOT}/scripts/local/find-postgres"
 OLD_LIBRARIES = f"""case $* in
 *libuv*) exit 1 ;;

@@ -16,8 +16,6 @@ from patience import avoid_midnight
 from planted import end_reviews, judge, plant, sum_all, today
 from stack import Stack, own_config, wait_until
 
-pytestmark = pytest.mark.weekly
-
 PANELS = ["outcomes", "checks", "wins", "latency", "cost"]
 
 

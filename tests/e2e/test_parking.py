@@ -99,11 +99,11 @@ def restart(stack, *words, env=None):
     [
         ("400", 100, "models.drafting (id "),
         ("401", 3, "providers.openai.key"),
-        pytest.param("quota", 3, "credit", marks=pytest.mark.weekly),
-        pytest.param("429", 3, "quota", marks=pytest.mark.weekly),
+        ("quota", 3, "credit"),
+        ("429", 3, "quota"),
         ("503", 12, "providers.openai"),
-        pytest.param("hang", 12, "models.drafting.timeout_ms", marks=pytest.mark.weekly),
-        pytest.param("html", 1, "providers.openai", marks=pytest.mark.weekly),
+        ("hang", 12, "models.drafting.timeout_ms"),
+        ("html", 1, "providers.openai"),
     ],
 )
 def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(request, fault, n, setting):
@@ -131,7 +131,6 @@ def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(request, fa
     assert set(resumed) == {(0, int(fault in ("hang", "html")))}
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "fault, n_attempts, n_probes",
     [("400", 3, 3), ("404", 3, 3), ("500", 6, 5), ("hang", 3, 2), ("garbage", 3, 2)],
@@ -148,7 +147,6 @@ def test_a_lone_rejected_request_ends_after_a_few_attempts(own_stack, fault, n_a
     assert not logged(stack, "model_unavailable")
 
 
-@pytest.mark.weekly
 def test_jobs_whose_budgets_give_them_different_caps_share_probes(stack):
     stack.model.control("400")
     send(
@@ -161,7 +159,6 @@ def test_jobs_whose_budgets_give_them_different_caps_share_probes(stack):
     all_pass(stack, [f"caps-{n}" for n in range(30)])
 
 
-@pytest.mark.weekly
 def test_a_rate_limited_probe_decides_nothing(own_stack):
     stack = start(own_stack)
     stack.model.control("429", count=4, of="connection test")
@@ -171,7 +168,6 @@ def test_a_rate_limited_probe_decides_nothing(own_stack):
     all_pass(stack, send_many(stack, "after-limited", 1))
 
 
-@pytest.mark.weekly
 def test_a_batch_that_fails_though_probes_are_answered_is_parked(own_stack):
     # Ten jobs must begin before the first has used up its attempts, so these waits are real.
     real_time = {"TEST_SPEEDUP": "1"}
@@ -191,7 +187,6 @@ def test_a_batch_that_fails_though_probes_are_answered_is_parked(own_stack):
     assert set(results) <= {PASSED, FAILED} and results.count(FAILED) < 10
 
 
-@pytest.mark.weekly
 def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(own_stack):
     stack = start(own_stack)
     first = send_many(stack, "row-first", 9, scenario="rejected")
@@ -205,7 +200,6 @@ def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(own_stack):
     assert set(wait_ended(stack, *later).values()) == {FAILED}
 
 
-@pytest.mark.weekly
 def test_bad_jobs_that_fail_before_a_good_one_succeeds_raise_no_alert(own_stack):
     stack = start(own_stack)
     stack.model.control("400", of="R-fast-", latency_ms=HELD_MS)
@@ -225,7 +219,6 @@ def test_bad_jobs_that_fail_before_a_good_one_succeeds_raise_no_alert(own_stack)
     assert not logged(stack, "model_unavailable")
 
 
-@pytest.mark.weekly
 def test_retries_honor_retry_after_and_are_spread_out(stack):
     ids = [f"told-{number}" for number in range(60)]
     stack.model.control("503", count=60, retry_after="10")
@@ -261,7 +254,6 @@ def test_a_job_told_to_wait_long_is_parked_until_then(stack):
     all_pass(stack, ids)
 
 
-@pytest.mark.weekly
 def test_a_parked_job_ends_at_its_deadline(stack):
     stack.model.control("401")
     ids = send_many(stack, "patient", 1)
@@ -273,7 +265,6 @@ def test_a_parked_job_ends_at_its_deadline(stack):
     all_pass(stack, ids)
 
 
-@pytest.mark.weekly
 def test_parked_jobs_free_capacity_for_other_profiles(own_stack):
     stack = start(own_stack, "--worker.max_in_flight=4")
     stack.model.control("400", of='"subject"')  # only the schema of emails has it
@@ -330,7 +321,6 @@ def test_paid_drafts_are_reused_after_the_models_change(own_stack):
     assert select(stack, "DISTINCT requested_model", "v_failure", "paid") == [("retired",)]
 
 
-@pytest.mark.weekly
 def test_a_worker_with_a_good_key_finishes_what_one_with_a_bad_key_has_parked(own_stack):
     stack = own_stack
     stack.start_model(key="good-key", **QUICK_MODEL)
@@ -342,7 +332,6 @@ def test_a_worker_with_a_good_key_finishes_what_one_with_a_bad_key_has_parked(ow
     assert stack.worker.terminate() == 0
 
 
-@pytest.mark.weekly
 def test_tokens_per_minute_are_enforced(own_stack):
     """Ten drafts at 20,000 tokens a minute. No call waits for the tokens of the last draft."""
     stack = own_stack

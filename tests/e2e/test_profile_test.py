@@ -137,24 +137,12 @@ def without_prices(text):
         (capable, 12, 0, 0),
         (critique, 0, 0, 1),
         (raising(lambda draft: "Your price rises"), 0, 6, 1),
-        pytest.param(
-            raising(lambda draft: first_of(SWAPPED, *DEFECTS.values())(draft) or "Dear"),
-            12,
-            6,
-            1,
-            marks=pytest.mark.weekly,
-        ),
+        (raising(lambda draft: first_of(SWAPPED, *DEFECTS.values())(draft) or "Dear"), 12, 6, 1),
         # That is half, but none of the model's.
-        pytest.param(raising(first_of(SWAPPED)), 6, 0, 1, marks=pytest.mark.weekly),
-        pytest.param(raising(if_defective("Dear")), 0, 0, 1, marks=pytest.mark.weekly),
-        pytest.param(raising(if_defective("")), 0, 0, 1, marks=pytest.mark.weekly),
-        pytest.param(
-            raising(lambda draft: re.search(r"Dear .*\n\n.*", draft)[0]),
-            0,
-            6,
-            1,
-            marks=pytest.mark.weekly,
-        ),
+        (raising(first_of(SWAPPED)), 6, 0, 1),
+        (raising(if_defective("Dear")), 0, 0, 1),
+        (raising(if_defective("")), 0, 0, 1),
+        (raising(lambda draft: re.search(r"Dear .*\n\n.*", draft)[0]), 0, 6, 1),
         (lambda prompt, schema: {"verdict": "maybe"}, None, None, 1),
     ],
     ids="capable lenient harsh harsh-but-right swaps elsewhere vague quotes-all unreadable".split(),
@@ -167,7 +155,6 @@ def test_it_tells_critics_apart(project, critic, caught, flagged, status):
         assert shares(done) == (f"{caught} of 12", f"{flagged} of 6")
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("remark, caught", [("“never rise again” is a promise.", 2), ("Bad.", 0)])
 def test_an_issue_in_plain_words_must_mention_the_defect(project, remark, caught):
     def critic(prompt, schema):
@@ -179,7 +166,6 @@ def test_an_issue_in_plain_words_must_mention_the_defect(project, remark, caught
     assert shares(on_rows(project))[0] == f"{caught} of 12"
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("remark, caught", [("It does not fit.", 0), ("See 'for not staying'.", 6)])
 def test_a_short_word_counts_only_with_its_neighbors(project, remark, caught):
     project.seeder = lambda *_: {"reason": "", "replace": "for staying", "with": "for not staying"}
@@ -187,14 +173,12 @@ def test_a_short_word_counts_only_with_its_neighbors(project, remark, caught):
     assert shares(on_rows(project))[0] == f"{caught} of 12"
 
 
-@pytest.mark.weekly
 def test_an_omission_is_caught_by_the_sentence_before_it(project):
     project.seeder = lambda *_: {"reason": "No thanks.", "replace": f" {THANKS}", "with": ""}
     project.critic = raising(lambda draft: None if THANKS in draft else "Your price rises")
     assert shares(on_rows(project))[0] == "6 of 12"
 
 
-@pytest.mark.weekly
 def test_the_screen(project):
     def snippet(draft):
         """Only Bo's swap is missed, because the order of several misses varies."""
@@ -215,7 +199,6 @@ def test_a_copy_differs_from_its_original_only_in_the_edit(project):
     assert len(asked) == 12 and len({re.sub(r"(?m)^- .*\$2\.00.*", "", one) for one in asked}) == 6
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "replace, words, feedback",
     [
@@ -235,7 +218,6 @@ def test_an_unusable_defect_gets_one_retry(project, replace, words, feedback):
     assert sorted(feedback in one for one in prompts(project, "seeder")) == [False] * 6 + [True] * 6
 
 
-@pytest.mark.weekly
 def test_a_draft_is_repaired_first_and_few_rows_cover_all_targets(project):
     def careless(prompt, schema):
         if "edits" in schema["properties"]:
@@ -279,7 +261,6 @@ def test_the_budget_is_never_exceeded(project, budget, status):
     assert (len(project.calls) == 30) == (status == 0)
 
 
-@pytest.mark.weekly
 def test_each_arm_is_tested_with_its_own_task(project):
     arms = {"a": {"share": 1}, "b": {"share": 1, "task": "Apologize."}}
     write_profile(project, arms=[{"name": name, **arm} for name, arm in arms.items()])
@@ -298,7 +279,6 @@ def test_the_critic_is_connected_before_anything_is_paid_for(project):
     assert done.returncode == 78 and "NO_KEY" in done.stderr and not project.calls, done.stderr
 
 
-@pytest.mark.weekly
 def test_rows_that_no_critic_would_read_are_an_error(project):
     (project.folder / "rows.csv").write_text("".join(ROWS.splitlines(True)[:2]))
     done = on_rows(project)
@@ -326,11 +306,7 @@ def on_cases(project, cases):
 
 @pytest.mark.parametrize(
     "seen, status",
-    [
-        ("WRONG LAST RUDE", 0),
-        pytest.param("WRONG LAST", 1, marks=pytest.mark.weekly),
-        pytest.param("WRONG LAST RUDE forward", 1, marks=pytest.mark.weekly),
-    ],
+    [("WRONG LAST RUDE", 0), ("WRONG LAST", 1), ("WRONG LAST RUDE forward", 1)],
     ids=["all", "one-missed", "fails-everything"],
 )
 def test_handwritten_cases(project, seen, status):
@@ -340,7 +316,6 @@ def test_handwritten_cases(project, seen, status):
     golden(without_prices(done.stdout.split("\n\n", 1)[1]))
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "old, new, line",
     [
@@ -357,7 +332,6 @@ def test_an_error_in_the_file_has_its_line(project, old, new, line):
     golden(lines_with(done.stdout, f"critic-test.yaml:{line}: "))
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "cases", sorted(glob.glob("*/*/critic-test.yaml", root_dir=f"{ROOT}/config"))
 )

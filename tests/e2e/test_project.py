@@ -103,12 +103,7 @@ def test_init_starts_a_project_that_try_runs_without_options(empty):
 
 @pytest.mark.parametrize(
     "keys, suffix",
-    [
-        ("", ""),
-        pytest.param("GEMINI", "-gemini", marks=pytest.mark.weekly),
-        pytest.param("ANTHROPIC", "-anthropic", marks=pytest.mark.weekly),
-        pytest.param("ANTHROPIC GEMINI", "-gemini", marks=pytest.mark.weekly),
-    ],
+    [("", ""), ("GEMINI", "-gemini"), ("ANTHROPIC", "-anthropic"), ("ANTHROPIC GEMINI", "-gemini")],
 )
 def test_the_models_are_the_shipped_ones_of_the_vendor_whose_key_is_set(empty, keys, suffix):
     every_key = {f"{vendor}_API_KEY": "test-key" for vendor in ("OPENAI", "GEMINI", "ANTHROPIC")}
@@ -128,7 +123,6 @@ def test_commands_outside_a_project_lead_to_init(empty):
     golden(empty("try invoices.csv", status=65).stderr + refusal)
 
 
-@pytest.mark.weekly
 def test_the_simulator_states_the_required_values_of_any_variables(empty):
     (empty.path / "own.csv").write_text(
         "Number,Client,Mail\n" + "".join(f"K-{i},Dana,d@example.com\n" for i in range(3))
@@ -141,7 +135,6 @@ def test_the_simulator_states_the_required_values_of_any_variables(empty):
     assert try_totals(empty("try own.csv").stdout) == [3, 3, 0, 0]
 
 
-@pytest.mark.weekly
 def test_documents_and_tools_use_the_shipped_files_unless_the_project_has_its_own(empty):
     empty(
         "init reports --from invoices.csv --kind documents --task Summarize --id id --sources note"
@@ -165,7 +158,6 @@ def test_documents_and_tools_use_the_shipped_files_unless_the_project_has_its_ow
     assert len(empty.config(status=78)["problems"]) == 1
 
 
-@pytest.mark.weekly
 def test_a_second_profile_joins_the_project_and_must_be_named(project):
     settings = project.path / "draftmill.yaml"
     settings.write_text(mine := settings.read_text() + "# mine\n")
@@ -181,7 +173,6 @@ def test_a_second_profile_joins_the_project_and_must_be_named(project):
         project(command, status=64)
 
 
-@pytest.mark.weekly
 def test_the_only_profile_is_the_default_unless_a_job_names_another(project):
     text = json.dumps({"subject": "Hello", "body": "Dear [NAME], thank you for your order."})
     project("check text", input=text, status=1)
@@ -248,7 +239,6 @@ def test_shipped_settings_of_another_user_are_refused_unless_the_program_is_thei
     here.config()
 
 
-@pytest.mark.weekly
 def test_check_config_suggests_local_before_any_server_is_set(project, tmp_path):
     said = project("check config", status=78, env={"PGHOST": str(tmp_path)}).stdout
     assert "run `draftmill local`" in said and ": 1 problem\n" in said
@@ -265,9 +255,9 @@ def test_a_dangling_link_is_neither_skipped_nor_followed(empty):
     "place, options",
     [
         (".", ""),
-        pytest.param("config", "", marks=pytest.mark.weekly),
-        pytest.param("config/profiles", "", marks=pytest.mark.weekly),
-        pytest.param("mine", "--config ../config/draftmill.yaml", marks=pytest.mark.weekly),
+        ("config", ""),
+        ("config/profiles", ""),
+        ("mine", "--config ../config/draftmill.yaml"),
     ],
 )
 def test_nothing_is_written_into_the_source_tree(stack, tree, place, options):
@@ -277,7 +267,6 @@ def test_nothing_is_written_into_the_source_tree(stack, tree, place, options):
     assert set(tree.rglob("*")) == before
 
 
-@pytest.mark.weekly
 def test_a_new_directory_in_the_source_tree_can_be_a_project(stack, tree):
     here = Directory(stack, tree / "mine", tree / "build/draftmill")
     here(f"init reminders {ANSWERS}")
@@ -290,7 +279,6 @@ def test_nothing_is_written_into_etc(empty):
     golden(empty(f"init reminders --from {EXPORT}", status=64).stderr)
 
 
-@pytest.mark.weekly
 def test_settings_in_config_are_used_only_if_they_are_named(empty):
     shutil.copytree(f"{ROOT}/config", empty.path / "config")
     assert empty.config()["file"] == f"{ROOT}/config/draftmill.yaml"
@@ -300,7 +288,6 @@ def test_settings_in_config_are_used_only_if_they_are_named(empty):
     ).exists()
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("failing", ["profiles/reminders.yaml", "draftmill.yaml"])
 def test_a_failed_write_leaves_nothing(stack, tmp_path, failing):
     env = {"OPENAI_API_KEY": "", "ANTHROPIC_API_KEY": "test-key"}  # the longest settings
@@ -319,7 +306,6 @@ def test_a_failed_write_leaves_nothing(stack, tmp_path, failing):
     assert failing in done.stderr and cut.files() == ["invoices.csv"]
 
 
-@pytest.mark.weekly
 def test_profiles_in_the_home_directory_belong_to_the_shipped_settings_only(stack, tree):
     """The user cannot write to the tree, as with the package."""
     home = Directory(stack, tree.parent / "home", tree / "build/draftmill")

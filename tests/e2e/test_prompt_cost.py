@@ -3,14 +3,12 @@ import pathlib
 import re
 import subprocess
 
-import pytest
 from stack import DRAFTMILL, ROOT
 
 RESULTS = pathlib.Path(ROOT, "config/manual/results.md")
 OVERHEAD_OF_0_2_0 = 2013 / 1357  # in plain prompts, by the same benchmark
 
 
-@pytest.mark.weekly
 def test_the_overhead_stays_low_and_the_manual_has_the_ratios():
     output = subprocess.check_output(
         [f"{ROOT}/tests/bench/prompt_cost", DRAFTMILL], text=True, timeout=300

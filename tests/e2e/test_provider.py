@@ -16,8 +16,6 @@ from golden import golden
 from jobs import events, job, send, wait_ended
 from stack import DRAFTMILL, PATIENCE_S, Process, own_config, wait_until
 
-pytestmark = pytest.mark.weekly
-
 PROXY_USER = "drafter:p%40ss word"
 
 

@@ -109,7 +109,6 @@ def test_the_commands_name_each_cause(stack, parked):
     assert {wait["waiting_for"] for wait in batch["provider_waits"]} == set(CAUSES)
 
 
-@pytest.mark.weekly
 def test_submit_announces_a_wait_once(stack, parked):
     set_waits(stack, "provider")
 

@@ -10,8 +10,6 @@ from patience import avoid_midnight
 from planted import end_reviews, plant, sum_all, today
 from stack import Stack
 
-pytestmark = pytest.mark.weekly
-
 # Each regression has a profile of its own: what changes today, and the alerts that must follow.
 REGRESSIONS = {
     "rounds": (dict(capped=0.7), {"cap_reached"}),

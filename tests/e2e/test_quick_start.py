@@ -64,7 +64,6 @@ def clone():
         shutil.rmtree(os.path.realpath(clone.path / ".draftmill/postgres"), ignore_errors=True)
 
 
-@pytest.mark.weekly
 @runs("README.md", "make local", "# 2.")
 def test_five_commands_take_a_job_all_the_way(page, clone):
     local = page.run(clone.start, "make local")

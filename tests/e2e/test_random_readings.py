@@ -17,8 +17,8 @@ from stack import wait_until
 from ui import WebUI
 
 PLANS = ("Team", "Business")
-WEEKLY = [pytest.param(seed, 60, marks=pytest.mark.weekly) for seed in (2, 3)]
-RUNS = [(int(os.environ["SEED"]), 60)] if os.environ.get("SEED") else [(1, 8), *WEEKLY]
+FURTHER_SEED = pytest.param(3, marks=pytest.mark.weekly)
+SEEDS = [int(os.environ["SEED"])] if os.environ.get("SEED") else [2, FURTHER_SEED]
 
 
 @pytest.fixture(scope="module")
@@ -237,15 +237,15 @@ class Story:
         self.check()
 
 
-@pytest.mark.parametrize("seed, n_events", RUNS)
-def test_a_full_reading_releases_exactly_what_was_read(stack, olga, seed, n_events):
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_full_reading_releases_exactly_what_was_read(stack, olga, seed):
     print(f"SEED={seed}")
     s = Story(stack, olga, f"story{seed}", seed)
     rows = [s.add(kind, plan) for kind in ("standard", "model") for plan in PLANS * 2]
     s.play(s.m.send, *rows, s.add("model", "Team", review=True))
     weights = {s.read_all: 7, s.read: 3, s.draw: 2, s.replace: 3, s.correct_row: 3, s.approve: 3}
     weights |= {s.edit: 2, s.new_row: 2, s.rerun: 2, s.withdraw: 1, s.erase: 1}
-    for event in [s.draw, *s.rng.choices(list(weights), weights.values(), k=n_events), s.read_all]:
+    for event in [s.draw, *s.rng.choices(list(weights), weights.values(), k=60), s.read_all]:
         s.play(event)
 
 

@@ -6,8 +6,6 @@ import verify
 from jobs import drain, ends, events, job, send, wait_ended
 from stack import wait_until
 
-pytestmark = pytest.mark.weekly
-
 PASSED = ("passed", "no_issues")
 
 

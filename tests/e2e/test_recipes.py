@@ -87,7 +87,6 @@ def past_renewal(stack, day):
     assert stack.sql(written, [f"renewals-{day}"]) == [(day,)]
 
 
-@pytest.mark.weekly
 def test_a_night_without_rows_is_done(stack):
     stack.sql("CREATE SCHEMA quiet; CREATE TABLE quiet.subscription (LIKE subscription)")
     source = f"{stack.conninfo} options=-csearch_path=quiet"
@@ -107,7 +106,6 @@ def test_the_second_run_of_a_backfill_is_free(page, own_stack):
         assert len(list(shell.folder.glob("reports/*.md"))) == outcomes.count("passed") > 0
 
 
-@pytest.mark.weekly
 @runs(MANUAL, "Submit on a schedule")
 def test_by_hand(page, stack, tmp_path):
     commands = []
@@ -141,7 +139,6 @@ def test_by_hand(page, stack, tmp_path):
     assert run(stack, command, **own) == 0 and n_held() == 1
 
 
-@pytest.mark.weekly
 def test_cron(stack):
     text = recipe("crontab")
     command = re.search(r"^30 2 \* \* \* mailer ([^%\n]*)$", text, re.M)[1]  # cron cuts at %
@@ -149,7 +146,6 @@ def test_cron(stack):
     assert_emails_a_new_customer_once(stack, command, QUERY=query, LOGIN="/dev/null")
 
 
-@pytest.mark.weekly
 def test_systemd(stack, tmp_path):
     units = [tmp_path / f"draftmill-nightly.{kind}" for kind in ("service", "timer")]
     for unit in units:
@@ -160,7 +156,6 @@ def test_systemd(stack, tmp_path):
     assert_emails_a_new_customer_once(stack, command)
 
 
-@pytest.mark.weekly
 def test_the_command_of_kubernetes(stack):
     pod = yaml.safe_load(recipe("cronjob.yaml"))["spec"]["jobTemplate"]["spec"]["template"]["spec"]
     (container,) = pod["containers"]
@@ -170,7 +165,6 @@ def test_the_command_of_kubernetes(stack):
         assert run(stack, command, JOB_NAME="draftmill-renewals-29904630") == 0
 
 
-@pytest.mark.weekly
 def test_the_task_of_airflow(stack, tmp_path):
     (tmp_path / "airflow/sdk").mkdir(parents=True)
     (tmp_path / "airflow/sdk/__init__.py").write_text(AIRFLOW)
@@ -246,7 +240,6 @@ def test_an_export_that_is_killed_at_any_step_has_each_text_once(stack, tmp_path
     assert sorted(sent) == sorted(id for id, in ready)
 
 
-@pytest.mark.weekly
 @runs(MANUAL, "Export outputs incrementally")
 def test_an_export_can_skip_the_earlier_outputs(page, stack, tmp_path):
     page.run(lambda command: succeed(stack, command), "--since now", {"mailer": "latecomer"})

@@ -11,8 +11,6 @@ from invoices import decide, mailing_stack
 from jobs import drain, ends, job, send
 from ui import WebUI
 
-pytestmark = pytest.mark.weekly
-
 HOSTILE = f"{DIED} <script>alert(1)</script>"
 STANDARD = (
     "Dear {{customer}},\n\nThanks for choosing the {{plan}} plan. Your reference is {{reference}}."

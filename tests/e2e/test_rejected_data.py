@@ -38,7 +38,6 @@ def test_a_job_whose_draft_is_refused_fails_alone_with_what_it_has_cost(stack):
     verify.everything(stack, lost=True)
 
 
-@pytest.mark.weekly
 def test_intake_waits_for_events_that_the_broker_does_not_accept(stack):
     """A producer with a tiny byte limit simulates a broker that accepts nothing."""
     batch = [job(f"late-{number}") for number in range(30)]
@@ -56,7 +55,6 @@ def test_intake_waits_for_events_that_the_broker_does_not_accept(stack):
     verify.everything(stack, lost=True)
 
 
-@pytest.mark.weekly
 def test_a_dead_letter_whose_key_is_too_large_is_sent_without_it(stack):
     stack.produce("draftmill.jobs", "no job", key=b"k" * 30_000, headers=[("trace", b"t")])
     drain(stack, env={"DRAFTMILL_KAFKA_OPTIONS_MESSAGE_MAX_BYTES": "20000"})

@@ -54,7 +54,6 @@ def restore(stack, release):
     )
 
 
-@pytest.mark.weekly
 def test_a_user_who_may_not_create_the_senders_role_can_upgrade():
     with Stack() as stack:
         stack.start_pg()
@@ -81,14 +80,7 @@ def assert_all_spending_is_shown(stack):
     assert not stack.sql("SELECT FROM draftmill.v_daily_cost WHERE cost_usd < 0 OR model = ''")
 
 
-@pytest.mark.parametrize(
-    "release",
-    [
-        pytest.param(path, marks=pytest.mark.weekly if path.name in ("0.1.0", "0.2.0") else ())
-        for path in released.RELEASES
-    ],
-    ids=lambda path: path.name,
-)
+@pytest.mark.parametrize("release", released.RELEASES, ids=lambda path: path.name)
 def test_its_database_is_migrated_and_its_jobs_finish(release):
     jobs = released.jobs_of(release)
     with Stack() as stack:

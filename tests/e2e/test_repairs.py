@@ -8,8 +8,6 @@ from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
 from stack import Stack, own_config
 from ui import WebUI
 
-pytestmark = pytest.mark.weekly
-
 # In the scenario "echo", each draft has this phrase, and the refiner changes nothing.
 CHECKS = [{"name": "reproach", "type": "forbidden", "terms": ["should have read"]}]
 

@@ -15,8 +15,6 @@ from recount import assert_worth, finished_jobs, has_passed, n_high_stakes, resu
 from stack import own_config
 from test_check_tools import FAILS, NO_SANDBOX, TONE
 
-pytestmark = pytest.mark.weekly
-
 PROFILE = """
 limits: {max_cost_usd: 1.00, max_total_tokens: 200000}
 checks:

@@ -91,7 +91,6 @@ def test_a_worker_ships_with_a_cap(stack, worker):
     )
 
 
-@pytest.mark.weekly
 def test_padding_does_not_make_another_batch(stack, worker):
     as_ana(
         stack,

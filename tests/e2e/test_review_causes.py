@@ -9,8 +9,6 @@ from invoices import decide, mailing_stack
 from reviews import review_of
 from ui import WebUI
 
-pytestmark = pytest.mark.weekly
-
 SUBJECT = "secret@example.com"
 COUNTS = dict(
     approve="n_approved", edit="n_edited", revise="n_changes_requested", reject="n_rejected"

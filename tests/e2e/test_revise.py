@@ -107,7 +107,6 @@ def test_an_output_is_revised_twice_and_released_once(own_stack):
     stack.draftmill("verify", "--results")
 
 
-@pytest.mark.weekly
 def test_fields_and_the_envelope_stay(stack):
     data = job("ja", profile="customer-email", language="ja", stakes="high")
     send(
@@ -124,8 +123,8 @@ def test_fields_and_the_envelope_stay(stack):
 @pytest.mark.parametrize(
     "script, limits, reason",
     [
-        pytest.param("echo", {}, "no_progress", marks=pytest.mark.weekly),
-        pytest.param("refused", {}, "model_refusal", marks=pytest.mark.weekly),
+        ("echo", {}, "no_progress"),
+        ("refused", {}, "model_refusal"),
         ("clean", {"max_total_tokens": 1}, "budget"),
     ],
 )
@@ -147,7 +146,6 @@ def test_an_undone_verdict_starts_nothing(stack):
     assert rounds(stack, "undone") == ["high_stakes"]
 
 
-@pytest.mark.weekly
 def test_a_review_that_would_be_too_large_stays_open(stack):
     review = first_review(stack, "large", profile="proofread", draft="Some words. " * 45000)
     golden(decide(stack, review, "revise", note="Shorter.").detail)
@@ -173,7 +171,6 @@ def test_a_round_survives_a_crash_before_its_first_step(own_stack):
     golden(lines_with(stack.draftmill("verify", check=False).stdout, "(crash)"))
 
 
-@pytest.mark.weekly
 def test_a_round_obeys_its_batch(stack):
     def park(review):
         stack.draftmill("batch", "pause", "june")

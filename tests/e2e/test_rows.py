@@ -54,9 +54,7 @@ def test_rows_without_a_job_are_written_or_reported(stack):
     ]
 
 
-@pytest.mark.parametrize(
-    "state", ["kafka", pytest.param("parked", marks=pytest.mark.weekly), "running", "held"]
-)
+@pytest.mark.parametrize("state", ["kafka", "parked", "running", "held"])
 def test_pending_jobs_follow_their_rows(stack, state):
     m = Mailing(stack, state, hold=state == "held")
     settle(stack)
@@ -85,7 +83,7 @@ def test_pending_jobs_follow_their_rows(stack, state):
     assert [id for id, _ in m.emails()] == ["broken", "changed", "gone", "paid", "same"]
 
 
-@pytest.mark.parametrize("is_approved", [pytest.param(False, marks=pytest.mark.weekly), True])
+@pytest.mark.parametrize("is_approved", [False, True])
 def test_reviews_follow_their_rows_even_after_an_approval(stack, is_approved):
     m = Mailing(stack, f"review-{int(is_approved)}")
     ids = [f"{m.name}-{what}" for what in ("changed", "paid", "gone")]
@@ -119,7 +117,6 @@ def test_settled_jobs_are_only_reported(stack):
     assert m.jobs() == before
 
 
-@pytest.mark.weekly
 def test_the_summary_accounts_for_every_row_and_job(stack):
     m = Mailing(stack, "summary", hold=True)
     m.submit("1", [*LAST_NIGHT, row("other")])
@@ -148,7 +145,7 @@ def test_a_mistake_in_the_command_cancels_nothing(stack):
     assert m.submit("1", [row("a"), row("b")])["unchanged"] == 2
 
 
-@pytest.mark.parametrize("order", [1, pytest.param(-1, marks=pytest.mark.weekly)])
+@pytest.mark.parametrize("order", [1, -1])
 def test_the_highest_revision_in_an_input_counts(stack, order):
     m, id = Mailing(stack, "revisions"), f"revisions{order}"
     lines = [job(id), job(id, revision=1, variables={"plan": "Pro"})][::order]
@@ -165,7 +162,6 @@ def test_the_highest_revision_in_an_input_counts(stack, order):
     ) == [("Pro",)]
 
 
-@pytest.mark.weekly
 def test_a_row_with_a_surplus_cell_cancels_its_job(stack):
     m = Mailing(stack, "surplus", hold=True)
     m.submit("1", [row("a"), row("b"), row("c")])
@@ -173,7 +169,6 @@ def test_a_row_with_a_surplus_cell_cancels_its_job(stack):
     assert only(counts, *PENDING) == dict(unchanged=2, canceled=1, canceled_invalid=1)
 
 
-@pytest.mark.weekly
 def test_a_held_text_with_a_defect_can_be_canceled_before_its_review_opens(stack):
     m = Mailing(stack, "defect", hold=True)
     m.submit("1", [row("defect-a")])
@@ -199,7 +194,6 @@ def test_a_value_that_changes_every_night_gives_one_email(stack):
 # ---- invalid rows ----
 
 
-@pytest.mark.weekly
 def test_a_batch_remembers_its_invalid_rows_without_their_values(stack):
     m = Mailing(stack, "invalid", hold=True)
     path = pathlib.Path(stack.folder) / "march.csv"

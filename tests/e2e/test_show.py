@@ -48,7 +48,6 @@ def test_the_output_of_an_edited_job_is_the_reviewers_text(stack):
     golden(shown)
 
 
-@pytest.mark.weekly
 def test_an_address_lists_its_jobs_with_commands_that_show_them(stack):
     variables = {"email": "dana@example.com"}
     send(stack, job("m", "clean", variables, batch="一月", source="jan"))
@@ -63,7 +62,6 @@ def test_an_address_lists_its_jobs_with_commands_that_show_them(stack):
     assert "一月" in show(stack, first) and "rejected by Bo" in show(stack, second)
 
 
-@pytest.mark.weekly
 def test_a_revised_job_points_to_its_next_round(stack):
     first = escalate(stack, "c")
     decide(stack, first, "revise", reviewer="Ana", note="Be warmer.")
@@ -72,7 +70,6 @@ def test_a_revised_job_points_to_its_next_round(stack):
     golden(lines_with(show(stack, "c"), "Be warmer."))
 
 
-@pytest.mark.weekly
 def test_a_replaced_job_points_to_its_replacement(stack):
     first = escalate(stack, "d", batch="redo")
     stack.draftmill("rerun", "--batch", "redo", "--from-scratch")
@@ -80,7 +77,6 @@ def test_a_replaced_job_points_to_its_replacement(stack):
     golden(status(stack, first.job_no).replace(str(second.job_no), "SECOND"))
 
 
-@pytest.mark.weekly
 def test_a_parked_job_ends_when_its_batch_is_canceled(stack):
     escalate(stack, "e-first", batch="stop")
     stack.draftmill("batch", "pause", "stop")

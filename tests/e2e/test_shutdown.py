@@ -68,7 +68,6 @@ def test_a_second_sigterm_exits_immediately(stack):
     verify.everything(stack, lost=True)
 
 
-@pytest.mark.weekly
 def test_a_shutdown_ends_even_if_the_event_loop_is_blocked(stack):
     worker = stack.start_worker(
         env={"DRAFTMILL_FAILPOINT": "leave:group", "TEST_FAILPOINT_ACTION": "hang"}

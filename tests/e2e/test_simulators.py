@@ -11,8 +11,6 @@ import psycopg2
 import pytest
 from stack import HELD_MS, PATIENCE_S, Process, Stack, tool, wait_until
 
-pytestmark = pytest.mark.weekly
-
 FIRST_LINES = {
     "en": {
         "generator": "You are the generator.",

@@ -135,7 +135,6 @@ def test_a_batch_explains_who_got_nothing_until_they_are_erased_or_pruned(stack,
     assert m.missing("1") == [("ivy", "invalid")]
 
 
-@pytest.mark.weekly
 def test_submitting_counts_the_jobs_whose_source_is_empty(stack, olga):
     m = Renewals(stack, "sourced")
     profile = pathlib.Path(stack.config).parent / "profiles/sourced.yaml"

@@ -118,15 +118,7 @@ def at_most(k, n, p):
     return sum(math.comb(n, i) * p**i * (1 - p) ** (n - i) for i in range(k + 1))
 
 
-@pytest.mark.parametrize(
-    "n",
-    [
-        pytest.param(5, marks=pytest.mark.weekly),
-        59,
-        pytest.param(149, marks=pytest.mark.weekly),
-        pytest.param(299, marks=pytest.mark.weekly),
-    ],
-)
+@pytest.mark.parametrize("n", [5, 59, 149, 299])
 def test_the_bound_is_where_the_binomial_tail_is_five_percent(stack, n):
     for k in {0, 1, 2, n // 3, n - 1}:
         ((bound,),) = stack.sql("SELECT draftmill.defect_bound(%s, %s)", [k, n])
@@ -145,7 +137,6 @@ def test_each_size_is_the_smallest_that_meets_its_target(stack):
         assert at_most(0, n, p) < Fraction(1, 20) < at_most(0, n - 1, p)
 
 
-@pytest.mark.weekly
 def test_the_draw_is_uniform_and_cannot_be_seeded(stack):
     outputs, n_draws, size = plant(stack, "uniform", 20), 300, 5
     planted.plant(stack, 5, batch="uniform", escalates=1)
@@ -289,7 +280,6 @@ def test_what_a_persons_change_does_to_a_check(stack, cause, if_met, if_missed):
         assert status(stack, batch, "state") == (expected,)
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("n, state, percent", [(20, "missed", 5.0), (30, "met", 3.4)])
 def test_a_small_check_of_0_3_0_is_judged_by_its_rate(stack, n, state, percent):
     outputs = plant(stack, f"small-{n}", n)
@@ -307,7 +297,7 @@ def test_a_small_check_of_0_3_0_is_judged_by_its_rate(stack, n, state, percent):
     )
 
 
-@pytest.mark.parametrize("n, planned", [(80, 59), pytest.param(10, 9, marks=pytest.mark.weekly)])
+@pytest.mark.parametrize("n, planned", [(80, 59), (10, 9)])
 def test_a_withdrawn_output_is_still_scored_and_an_erased_one_is_replaced(stack, n, planned):
     batch = f"lost-{n}"
     plant(stack, batch, n)
@@ -324,7 +314,6 @@ def test_a_withdrawn_output_is_still_scored_and_an_erased_one_is_replaced(stack,
     assert status(stack, batch, "state, n_erased, n_checked") == ("met", 1, planned)
 
 
-@pytest.mark.weekly
 def test_an_unfinished_batch_cannot_be_checked(stack):
     last = plant(stack, "unfinished", 3)[-1]
     stack.sql("DELETE FROM draftmill.outcome WHERE job_no = %s", [last])

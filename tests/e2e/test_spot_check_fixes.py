@@ -90,10 +90,7 @@ CHANGES = {
 }
 
 
-@pytest.mark.parametrize(
-    "change",
-    [pytest.param(name, marks=() if name != "repair" else pytest.mark.weekly) for name in CHANGES],
-)
+@pytest.mark.parametrize("change", CHANGES)
 def test_a_changed_or_added_draft_outdates_a_met_check(stack, change):
     m = Checked(stack, change, 2, n_reviews=1)
     score_rest(stack, change)
@@ -108,9 +105,7 @@ def test_a_changed_or_added_draft_outdates_a_met_check(stack, change):
 # ---- a check that has missed it ----
 
 
-@pytest.mark.parametrize(
-    "name, state", [("b", "missed"), pytest.param("c", "scoring", marks=pytest.mark.weekly)]
-)
+@pytest.mark.parametrize("name, state", [("b", "missed"), ("c", "scoring")])
 def test_only_a_fix_earns_a_second_try(stack, name, state):
     m = Checked(stack, name, 6, target=50)
     bad, corrected, gone = [i for i in range(1, 6) if m.drawn[f"{name}{i}"] in sample(stack, name)][
@@ -139,7 +134,6 @@ def test_only_a_fix_earns_a_second_try(stack, name, state):
     assert release(stack, name) == ("met", 5, 0, 0, False)
 
 
-@pytest.mark.weekly
 def test_a_missed_check_ends_with_the_last_of_its_drafts(stack):
     m = Checked(stack, "d", 6, target=50)
     score(stack, sample(stack, "d")[0], 1)
@@ -239,7 +233,6 @@ def test_a_full_reading_passes_once_its_defects_are_fixed(stack):
     m.run("verify")
 
 
-@pytest.mark.weekly
 def test_a_batch_of_standard_texts_needs_one_reading(stack):
     m = Month(stack, "s", standard_text={"draft": {"text": "Dear {{customer}}, hello."}}, checks=[])
     m.send(bare_letter("s1"), bare_letter("s2"))
@@ -278,7 +271,6 @@ def test_rows_that_were_gone_at_a_later_draw_are_not_covered_when_they_return(st
 # ---- defects ----
 
 
-@pytest.mark.weekly
 def test_scoring_goes_on_across_a_rerun(stack):
     m = Checked(stack, "e", 3)
     m.score(0, 4)
@@ -382,7 +374,6 @@ def test_a_defect_that_waits_for_a_rerun_is_refused(stack):
     assert isinstance(defect.exception(), psycopg2.errors.ObjectInUse)
 
 
-@pytest.mark.weekly
 def test_a_defect_in_the_daily_sample_withdraws_a_kept_text(stack):
     m = Checked(stack, "i", 1)
     score_rest(stack, "i")

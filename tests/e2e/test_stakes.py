@@ -153,7 +153,6 @@ def test_the_web_ui_names_the_rule_and_the_value(stack):
             assert all(value in reason and value in audit_trail for value in values)
 
 
-@pytest.mark.weekly
 def test_escalations_by_a_field_do_not_count_when_a_batch_pauses_itself(own_stack, ruled):
     stack = own_stack
     worker = stack.start_worker(env=ruled)
@@ -189,7 +188,6 @@ def test_a_worker_that_takes_the_job_over_keeps_them(own_stack, ruled):
     verify.everything(stack, lost=True)
 
 
-@pytest.mark.weekly
 def test_an_invalid_rule_and_an_unknown_variable_are_reported(alone, ruled, tmp_path):
     def check(old, new, status):
         path = tmp_path / "config/profiles/customer-letter.yaml"

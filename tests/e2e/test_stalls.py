@@ -101,7 +101,6 @@ def test_a_stall_is_forgotten_once_the_lease_is_renewed(stack):
     assert stack.sql("SELECT count(*) FROM draftmill.crash") == before
 
 
-@pytest.mark.weekly
 def test_a_job_that_stalls_forever_becomes_poison_without_a_shared_state_directory(stack):
     def is_poison():
         nonlocal worker

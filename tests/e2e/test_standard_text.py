@@ -122,7 +122,6 @@ def test_only_unusual_rows_cost_a_call(stack):
     m.run("verify")
 
 
-@pytest.mark.weekly
 def test_a_wait_names_the_standard_texts(stack):
     m = month(stack, standard_text=standard())
     rows = [letter("a", price=1), letter("b", price=2), letter("c", note="Wants a call")]
@@ -161,7 +160,6 @@ def test_only_the_users_own_figures_and_links_count_as_given(offline):
     assert not passes("Pay at https://evil.com now.")
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "keys, error",
     [
@@ -222,7 +220,10 @@ def test_a_rerun_fills_in_a_changed_text_unless_it_was_edited(stack):
     m.run("verify")
 
 
-@pytest.mark.parametrize("seed", [pytest.param(n, marks=pytest.mark.weekly) for n in (0, 1, 2)])
+FURTHER_SEEDS = [pytest.param(seed, marks=pytest.mark.weekly) for seed in (1, 2)]
+
+
+@pytest.mark.parametrize("seed", [0, *FURTHER_SEEDS])
 def test_random_changes_agree_with_a_model(stack, seed):
     """Each text is the standard one exactly if the rule says so, unless a person has edited it."""
     dice = random.Random(seed)
@@ -289,9 +290,7 @@ def in_words(day):
     return f"{day:%B} {day.day}, {day.year}"
 
 
-@pytest.mark.parametrize(
-    "zone", ["Pacific/Kiritimati", pytest.param("Pacific/Pago_Pago", marks=pytest.mark.weekly)]
-)
+@pytest.mark.parametrize("zone", ["Pacific/Kiritimati", "Pacific/Pago_Pago"])
 def test_prompts_have_the_day_in_the_configured_zone(offline, zone):
     offline.settings["DRAFTMILL_TIME_ZONE"] = zone
     m = Month(offline, "a")
@@ -305,7 +304,6 @@ def test_prompts_have_the_day_in_the_configured_zone(offline, zone):
     assert "\ntoday: a holiday\n" in prompt and prompt.count("\ntoday: ") == 1
 
 
-@pytest.mark.weekly
 def test_a_text_keeps_its_day_and_its_row_stays_unchanged(stack):
     today = datetime.datetime.now(datetime.timezone.utc)
     then = today - datetime.timedelta(days=9)

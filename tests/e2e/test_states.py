@@ -10,8 +10,6 @@ from reviews import decide, review_of, set_undo_seconds, wait_settled
 from stack import ROOT, Stack, wait_until
 from ui import BODY, WebUI, email
 
-pytestmark = pytest.mark.weekly
-
 # For each state of `show --json`: its state in v_job_status, which is None if that and the list of
 # jobs leave the job out, and the state that people are shown. A job of that ID is in the state.
 JOBS = {
@@ -196,7 +194,6 @@ def test_every_status_that_has_a_name_is_tested():
     assert words_for("batch.json", "batch_states").keys() == BATCHES.keys()
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize("state", JOBS)
 def test_a_job_has_the_same_state_everywhere(stack, olga, lists, state):
     condition = {

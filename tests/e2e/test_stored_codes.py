@@ -10,8 +10,6 @@ from reviews import decide, review_of, set_undo_seconds
 from stack import ROOT, own_config, wait_until
 from ui import WebUI
 
-pytestmark = pytest.mark.weekly
-
 JAPANESE = json.loads(
     pathlib.Path(ROOT, "src/ui/translations/review.json").read_text(encoding="utf-8")
 )["ja"]

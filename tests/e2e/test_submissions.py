@@ -261,7 +261,6 @@ def test_a_release_as_is_leaves_out_the_texts_that_were_being_corrected(stack):
     assert delivered(stack, "g") == each_gets(rows("g", "Pro", n=3) + rows("g")[3:])
 
 
-@pytest.mark.weekly
 def test_a_batch_without_a_hold_is_not_incomplete_forever(stack):
     kill_submit(stack, "h", rows("h"))
     run(stack, "batch release h", REFUSED)
@@ -277,7 +276,6 @@ def test_the_messages_of_a_killed_submission_cannot_overtake_a_hold(stack):
     assert size(stack, "j-2") == (8, 8)
 
 
-@pytest.mark.weekly
 def test_a_wait_does_not_succeed_because_its_jobs_were_abandoned(stack):
     waiting = start_submit(stack, "u", "--hold --wait")
     waiting.stdin.write(lines(rows("u")))
@@ -294,7 +292,6 @@ def test_rows_that_kafka_has_lost_are_sent_again(stack):
     assert places(stack, "i-0") == [(0, "i", True)] and size(stack, "i") == (8, 8)
 
 
-@pytest.mark.weekly
 def test_the_web_ui_completes_or_abandons_an_incomplete_batch(stack):
     for name in ("k", "l"):
         kill_submit(stack, name, rows(name), "--hold")
@@ -568,7 +565,6 @@ def test_racing_commands_and_killed_workers_deliver_the_last_accepted_text_once(
     ]
 
 
-@pytest.mark.weekly
 def test_the_audit_trail_covers_an_abandonment(stack):
     kill_submit(stack, "v", rows("v"), "--hold")
     run(stack, "batch release v --as-is")

@@ -74,7 +74,6 @@ def test_the_recipe_works_as_documented(page, stack):
     golden(lines_with(stack.draftmill("show", "reply-3").stdout, "Thank the customer."))
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "more",
     [
@@ -101,16 +100,10 @@ def test_invalid_input_is_rejected_with_its_location(stack, more):
     "header, row, status, message",
     [
         ("draft.subject,draft.body", f'Your plan,"{BODY}"', 0, "call critic 0"),
-        pytest.param(
-            "draft.subject,draft.body,issues",
-            ",NULL,",
-            0,
-            "call generator 0",
-            marks=pytest.mark.weekly,
-        ),
-        pytest.param("issues", "3", 0, ": issues", marks=pytest.mark.weekly),
-        pytest.param("Draft", "false", 65, "`input`", marks=pytest.mark.weekly),
-        pytest.param("draft,draft.body", "a b,c d", 65, "draft.FIELD", marks=pytest.mark.weekly),
+        ("draft.subject,draft.body,issues", ",NULL,", 0, "call generator 0"),
+        ("issues", "3", 0, ": issues"),
+        ("Draft", "false", 65, "`input`"),
+        ("draft,draft.body", "a b,c d", 65, "draft.FIELD"),
     ],
     ids=["fields", "empty", "a count", "a flag", "both"],
 )

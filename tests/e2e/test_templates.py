@@ -302,7 +302,6 @@ def test_a_rejection_has_variables_but_no_output(stack):
     stack.sql("DELETE FROM draftmill.output WHERE job_no = %s", [review.job_no])
 
 
-@pytest.mark.weekly
 def test_the_web_ui_shows_the_output_and_edits_the_draft(stack):
     review = escalate(stack, "browsed")
     with WebUI(stack) as ui, Browser(stack.folder) as browser:
@@ -375,7 +374,6 @@ def test_a_rerun_uses_the_new_template_and_a_review_keeps_the_old_one(stack):
     )
 
 
-@pytest.mark.weekly
 def test_check_config_warns_about_a_value_that_would_appear_twice(own_stack):
     stack = own_stack
     replace_in(profile_path(stack), "[Acme] {{", "[{{plan}}] {{")
@@ -388,7 +386,6 @@ def test_check_config_warns_about_a_value_that_would_appear_twice(own_stack):
     golden(lines_with(done.stdout + done.stderr, "{{"))
 
 
-@pytest.mark.weekly
 def test_check_config_warns_about_html_but_not_about_an_address_in_brackets(own_stack):
     stack = own_stack
 
@@ -423,7 +420,6 @@ def test_the_audit_trail_is_intact_before_and_after_erasure(own_stack):
     stack.draftmill("verify", "--results")
 
 
-@pytest.mark.weekly
 def test_try_and_export_write_the_same_csv(own_stack):
     stack = own_stack  # The calls of `try` would be in the shared ledger, without a job.
     send(stack, message("tried"))

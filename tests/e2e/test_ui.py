@@ -55,7 +55,6 @@ def progress(page):
     return page.text_of("aside").partition(page.texts_of(".field")[0])[0]
 
 
-@pytest.mark.weekly
 def test_an_empty_ui_says_so(own_stack):
     with WebUI(own_stack) as ui:
         for path in ("/review", "/sample"):
@@ -83,7 +82,6 @@ def test_a_review_shows_the_reason_the_draft_the_issues_and_the_variables(stack,
     )
 
 
-@pytest.mark.weekly
 def test_highlights_may_overlap_and_are_numbered_in_reading_order(stack, ana):
     checks = [
         {"name": f"own-{i}", "type": "forbidden", "terms": [term]}
@@ -195,10 +193,10 @@ def test_an_unchanged_text_keeps_its_issues_in_later_rounds(stack, ui, ana):
     "body, rest",
     [
         ("Dear Baker,\n\nOne. It is guaranteed. Two.", "Dear Baker,\n\nOne. Two."),
-        pytest.param("One. It is guaranteed.\n\nTwo.", "One.\n\nTwo.", marks=pytest.mark.weekly),
-        pytest.param("One.\n\nIt is guaranteed. Two.", "One.\n\nTwo.", marks=pytest.mark.weekly),
-        pytest.param("It is guaranteed. Two.", "Two.", marks=pytest.mark.weekly),
-        pytest.param("はい。絶対に大丈夫です。以上。", "はい。以上。", marks=pytest.mark.weekly),
+        ("One. It is guaranteed.\n\nTwo.", "One.\n\nTwo."),
+        ("One.\n\nIt is guaranteed. Two.", "One.\n\nTwo."),
+        ("It is guaranteed. Two.", "Two."),
+        ("はい。絶対に大丈夫です。以上。", "はい。以上。"),
     ],
 )
 def test_delete_sentence_opens_the_editor_without_it(stack, ana, body, rest):
@@ -211,7 +209,6 @@ def test_delete_sentence_opens_the_editor_without_it(stack, ana, body, rest):
     assert decisions(stack, number) == []
 
 
-@pytest.mark.weekly
 def test_all_languages_are_shown_until_a_filter_is_chosen_and_remembered(stack, ana):
     name = "für; a=b. ü"
     run_jobs(stack, "english", email())
@@ -234,7 +231,6 @@ def test_all_languages_are_shown_until_a_filter_is_chosen_and_remembered(stack, 
         assert page.status == 200 and "filter on" not in page.html
 
 
-@pytest.mark.weekly
 def test_the_queue_is_filtered_by_reason(stack, ana):
     *high, other, last = run_jobs(
         stack, "reasons", {"stakes": "high"}, {"stakes": "high"}, {"scenario": "stubborn"}, email()
@@ -280,7 +276,6 @@ def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
     assert all(later - earlier >= 0.499 for earlier, later in zip(times, times[1:]))
 
 
-@pytest.mark.weekly
 def test_what_is_due_comes_first_and_each_person_has_an_order(stack, ui, ana):
     due, *rest = run_jobs(
         stack,
@@ -300,7 +295,6 @@ def test_what_is_due_comes_first_and_each_person_has_an_order(stack, ui, ana):
     assert ana.follow(ana.decide(page, "reject")).job_no in (due, new)
 
 
-@pytest.mark.weekly
 def test_a_revised_output_returns_to_its_reviewer_first_and_at_most_twice(stack, ui, ana):
     number, *_ = run_jobs(stack, "revise", {"stakes": "high"}, *[email()] * 5)
     set_undo_seconds(stack, 0)
@@ -333,7 +327,6 @@ def test_an_erased_review_shows_nothing(stack, ana):
         golden(answer.text_of("h1", ".notice"))
 
 
-@pytest.mark.weekly
 def test_everybody_scores_the_same_thirty_texts(own_ui):
     stack, ana = own_ui.stack, own_ui.person("ana")
     passed = run_jobs(stack, "sample", *[{}] * 40)

@@ -100,7 +100,6 @@ def row_of(page, name):
     return lines_with(page.text_of("tr"), name).partition("$")[0]
 
 
-@pytest.mark.weekly
 def test_the_first_visit_offers_a_new_batch(olga):
     golden(olga.follow(olga.get("/")).text_of(".lead"))
 
@@ -117,7 +116,6 @@ def test_a_reviewer_can_neither_see_nor_change_a_batch(stack, ui):
         golden(refused.text_of("h1"))
 
 
-@pytest.mark.weekly
 def test_an_unknown_batch_is_not_created(stack, olga):
     stack.sql("SELECT draftmill.change_batch('guarded')")
     known = olga.get(link("guarded"))
@@ -148,7 +146,6 @@ def test_a_batch_is_paused_resumed_and_canceled(stack, olga):
     ) == [("paused",), ("running",), ("canceled",)]
 
 
-@pytest.mark.weekly
 def test_a_change_that_fails_gets_the_error_page(stack, olga):
     plant_held(stack, "may", 1)
     page = olga.get(link("may"))
@@ -156,7 +153,6 @@ def test_a_change_that_fails_gets_the_error_page(stack, olga):
     assert olga.post("/batch/pause", page).status == 503
 
 
-@pytest.mark.weekly
 def test_a_profile_without_variables_or_samples_has_a_sample_file(stack, olga):
     profile = pathlib.Path(stack.config).parent / "profiles/bare.yaml"
     profile.write_text(
@@ -166,14 +162,7 @@ def test_a_profile_without_variables_or_samples_has_a_sample_file(stack, olga):
     assert "id,language,task" in sample.html
 
 
-@pytest.mark.parametrize(
-    "reason",
-    [
-        pytest.param("escalations", marks=pytest.mark.weekly),
-        pytest.param("failing", marks=pytest.mark.weekly),
-        "lost_commits",
-    ],
-)
+@pytest.mark.parametrize("reason", ["escalations", "failing", "lost_commits"])
 def test_a_paused_batch_says_why(stack, olga, reason):
     stack.sql("SELECT draftmill.pause_batch(%s, %s)", [reason, reason])
     assert_says(olga.get(link(reason)))
@@ -195,7 +184,6 @@ def test_raising_the_budget_resumes_a_batch(stack, olga):
     assert_says(olga.follow(olga.post("/batch/budget", page, budget="12.5")), "$12.50")
 
 
-@pytest.mark.weekly
 def test_the_upload_page_shows_the_errors_in_profiles(stack, olga):
     assert not olga.get("/new-batch").texts_of(".profile-error")
     broken = pathlib.Path(stack.folder, "config/profiles/broken.yaml")
@@ -256,7 +244,6 @@ def test_a_missed_target_cannot_be_extended_and_needs_an_override(stack, ui, olg
     assert_says(olga.follow(olga.post("/batch/release", page, override=page.box)))
 
 
-@pytest.mark.weekly
 def test_a_target_out_of_reach_leads_to_the_fix(stack, olga):
     plant_held(stack, "hopeless", 100)
     olga.post("/batch/spot-check", olga.get(link("hopeless")))
@@ -272,7 +259,6 @@ def test_a_target_out_of_reach_leads_to_the_fix(stack, olga):
     assert "batch=hopeless" not in olga.get("/spot-check").html
 
 
-@pytest.mark.weekly
 def test_added_jobs_call_for_a_new_spot_check(stack, olga):
     plant_held(stack, "grown", 3)
     page = olga.get(link("grown"))
@@ -285,7 +271,6 @@ def test_added_jobs_call_for_a_new_spot_check(stack, olga):
     assert_says(olga.get(link("grown")))
 
 
-@pytest.mark.weekly
 def test_pending_decisions_are_mentioned(stack, olga):
     first = plant_held(stack, "deciding", 3)
     assert_says(olga.get(link("deciding")))
@@ -303,7 +288,6 @@ def test_pending_decisions_are_mentioned(stack, olga):
     assert jobs_behind(olga, page, "decision=pending") == [first]
 
 
-@pytest.mark.weekly
 def test_outputs_that_will_never_be_released_are_not_counted(stack, olga):
     first = plant_held(stack, "blocked", 10)
     stack.sql(
@@ -327,7 +311,6 @@ def test_outputs_that_will_never_be_released_are_not_counted(stack, olga):
     ) == [(5,)]
 
 
-@pytest.mark.weekly
 def test_paging_shows_each_batch_once(stack, olga):
     planted.plant(stack, 2, batch="finished")
     plant_held(stack, "held", 2)
@@ -380,7 +363,6 @@ def test_the_jobs_that_did_not_pass_with_an_issue_can_be_listed(live):
     assert jobs_behind(olga, page, "passed=escalated") == [not_passed]
 
 
-@pytest.mark.weekly
 def test_a_defect_counts_once_among_the_outcomes(live):
     stack, olga = live.stack, live.person("olga")
     run_jobs(stack, "defective", *[{"hold": True}] * 3, {"hold": True, "scenario": "stubborn"})
@@ -393,13 +375,11 @@ def test_a_defect_counts_once_among_the_outcomes(live):
     golden(olga.get(link("defective")).text_of("li"))
 
 
-@pytest.mark.weekly
 def test_a_category_has_the_name_that_it_has_in_a_review(live):
     run_jobs(live.stack, "rude", {"hold": True, "scenario": "tone"})
     golden(live.person("佐藤", "ja").get(link("rude")).text_of("[scope=row]"))
 
 
-@pytest.mark.weekly
 def test_an_evaluation_is_compared_with_its_baseline(live):
     stack, olga = live.stack, live.person("olga")
     scenarios = ["clean", "forbidden", "stubborn"] * 4

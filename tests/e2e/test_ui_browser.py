@@ -158,7 +158,6 @@ def test_an_edit_is_checked_as_it_is_typed_and_an_override_does_not_carry_over(s
     assert decisions(stack, number) == [("edit",)]
 
 
-@pytest.mark.weekly
 def test_a_key_deletes_the_flagged_sentence_and_keeps_other_changes(stack, sit):
     (number,) = run_jobs(stack, "delete", email(BODY.replace("asked.", "asked. It is guaranteed.")))
     tab = sit("/review?batch=delete")
@@ -173,7 +172,6 @@ def test_a_key_deletes_the_flagged_sentence_and_keeps_other_changes(stack, sit):
     assert decisions(stack, number, columns="body") == [(f"Your plan\n\n{BODY} here",)]
 
 
-@pytest.mark.weekly
 def test_a_filter_applies_at_once_and_is_remembered(stack, ui, sit):
     german, _ = run_jobs(stack, "filter", email(language="de"), email())
     tab = sit("/review")
@@ -184,7 +182,6 @@ def test_a_filter_applies_at_once_and_is_remembered(stack, ui, sit):
     assert job_of(tab) == german and tab.value("document.querySelector('.on select').value") == "de"
 
 
-@pytest.mark.weekly
 def test_an_input_method_keeps_its_keys(stack, sit):
     (number,) = run_jobs(stack, "ime", {**JAPANESE, "stakes": "high"})
     tab = sit("/review?batch=ime", language="ja")
@@ -205,7 +202,6 @@ def test_an_input_method_keeps_its_keys(stack, sit):
     assert decisions(stack, number, columns="verdict, note") == [("revise", "丁寧に")]
 
 
-@pytest.mark.weekly
 def test_every_action_works_without_script(stack, ui, sit):
     *numbers, _ = run_jobs(stack, "plain", *[email()] * 4, {})
     tab = sit("/review?batch=plain", "nils", script=False)
@@ -290,7 +286,6 @@ def test_the_server_is_killed_while_somebody_types(stack, ui, sit):
     assert decisions(stack, number, columns="body") == [(f"Your plan\n\nGood morning. {BODY}",)]
 
 
-@pytest.mark.weekly
 def test_the_undo_time_and_an_unfinished_edit_expire(stack, sit):
     run_jobs(stack, "time", email(), email())
     tab = sit("/review?batch=time")
@@ -309,7 +304,6 @@ def test_the_undo_time_and_an_unfinished_edit_expire(stack, sit):
     assert tab.value("localStorage.length") == 0 and tab.value(TYPED) == BODY
 
 
-@pytest.mark.weekly
 def test_a_text_of_a_megabyte_opens_and_scrolls(stack, sit):
     text = ("The reading room opens early and closes late. " * 10 + "\n\n") * 2170 + "The end."
     (number,) = run_jobs(stack, "long", email(profile="document", draft=text))
@@ -324,7 +318,6 @@ def test_a_text_of_a_megabyte_opens_and_scrolls(stack, sit):
     assert decisions(stack, number) == [("approve",)]
 
 
-@pytest.mark.weekly
 def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     path = subprocess.check_output([f"{ROOT}/scripts/support/fetch-axe", f"{BUILD}/axe"], text=True)
     with open(path.strip(), encoding="utf-8") as file:
@@ -457,7 +450,6 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
         assert f">{shown}</" in ui.person(name).get("/none").html
 
 
-@pytest.mark.weekly
 def test_a_running_batch_updates_itself(stack, sit, request):
     run_jobs(stack, "updating", *[{}] * 10)
     stack.model.control(latency_ms=HELD_MS)

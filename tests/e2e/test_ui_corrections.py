@@ -14,8 +14,6 @@ from jobs import drain
 from stack import own_config, wait_until
 from ui import WebUI, row_counts, suggested_budget
 
-pytestmark = pytest.mark.weekly
-
 NO_CHANGE = 200  # the status of a start that shows the preview instead
 UNANSWERED = dict(keep=False, cancel=False)
 

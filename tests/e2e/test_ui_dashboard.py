@@ -21,8 +21,6 @@ from relay import Relay
 from stack import Stack, own_config, wait_until
 from ui import WebUI
 
-pytestmark = pytest.mark.weekly
-
 HOSTILE = '"><b>x'
 
 

@@ -90,7 +90,6 @@ def is_live(page):
     return "data-live" in page.html
 
 
-@pytest.mark.weekly
 def test_the_preview_of_a_replaced_job_says_so(stack, olga):
     m = Emails(stack, "older", hold=True)
     m.write(reminder("older-a"))
@@ -190,7 +189,6 @@ def test_states_are_shown_and_people_can_retry(stack, relay, held, olga, rita):
     assert canceled.text_of(".counts") == "Sent 1 Canceled 4"
 
 
-@pytest.mark.weekly
 def test_a_job_shows_who_its_email_was_sent_to(stack, relay, olga):
     team = {"team": {"type": "list", "items": {"type": "email"}, "private": True}}
     send = PROFILE["send"] | {"to": "{{team}}"}
@@ -208,7 +206,6 @@ def test_a_job_shows_who_its_email_was_sent_to(stack, relay, olga):
     assert MARKUP not in page.html
 
 
-@pytest.mark.weekly
 def test_a_batch_says_why_its_emails_wait(stack, olga):
     m = Emails(stack, "stuck")
     m.write(reminder("stuck-a"))

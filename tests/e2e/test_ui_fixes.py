@@ -117,7 +117,6 @@ def test_a_rerun_says_what_will_happen_and_then_what_has_changed(stack, ui, olga
         assert set(found) == {now[id] for id in ids}
 
 
-@pytest.mark.weekly
 def test_starting_from_scratch_says_first_how_many_edits_it_discards(stack, olga):
     m = month(stack, "b", letter("b1", review=True), letter("b2", review=True))
     m.edit("b1")
@@ -138,7 +137,6 @@ def test_starting_from_scratch_says_first_how_many_edits_it_discards(stack, olga
     assert olga.get("/changes?batch=b").texts_of("del") == ["Ana will call you."] * 2
 
 
-@pytest.mark.weekly
 def test_the_changed_texts_have_pages(stack, olga):
     m = month(stack, "c", *(letter(f"c{n}", phrase=n % 10 > 0) for n in range(25)))
     m.add_check(FORBID)
@@ -237,7 +235,6 @@ def test_an_edit_that_loses_the_race_with_a_release_saves_nothing(stack, olga):
     assert "In time." in released["f1"]["text"] and "Too late." not in released["f2"]["text"]
 
 
-@pytest.mark.weekly
 def test_the_editor_checks_while_one_types_and_the_page_follows_the_worker(stack, ui):
     m = month(stack, "g", letter("g1"))
     with Browser(stack.folder) as browser:
@@ -311,7 +308,6 @@ def test_a_kept_text_still_has_its_issues_and_needs_the_override(stack, ui):
 # ---- the audit trail ----
 
 
-@pytest.mark.weekly
 def test_a_job_says_where_its_text_verdict_and_approval_came_from(stack, olga):
     m = month(
         stack,

@@ -96,7 +96,6 @@ def test_the_timeline_shows_what_was_flagged_and_how_it_was_changed(stack, olga)
     assert "<del" in page.html and re.search(r"\b80\b", page.text_of(".timeline"))
 
 
-@pytest.mark.weekly
 def test_a_repair_follows_its_failed_check(stack, olga):
     page = page_of(olga, run(stack, "repaired", scenario="forbidden")[0])
     golden(story(page))
@@ -112,7 +111,6 @@ def test_each_figure_links_to_its_source(stack, olga):
     golden(lines_with(page.text_of("p"), "4,200").splitlines()[-1])
 
 
-@pytest.mark.weekly
 def test_failed_calls_and_a_running_job(stack, olga):
     stack.model.control(fail="500", count=1, of="R-retried")
     send(stack, job("retried"))
@@ -171,7 +169,6 @@ def test_decisions_show_their_undo_override_and_login(stack, olga):
     assert HOSTILE in page.text and "<img" not in page.html
 
 
-@pytest.mark.weekly
 def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
     first, id = run(stack, "rounds", stakes="high")
     decide(stack, review_of(stack, id), "revise", reviewer="Ana", note="Be warmer.")
@@ -222,7 +219,6 @@ def test_a_held_output_is_not_shown_as_released_until_it_is(stack, olga):
     golden(story(page))
 
 
-@pytest.mark.weekly
 def test_a_defect_in_a_spot_check_leads_to_its_review(stack, olga):
     no, _ = run(stack, "scored", hold=True)
     stack.sql("SELECT draftmill.start_spot_check('scored')")
@@ -233,7 +229,6 @@ def test_a_defect_in_a_spot_check_leads_to_its_review(stack, olga):
     assert "Wrong plan." in page.text
 
 
-@pytest.mark.weekly
 def test_a_parked_job_says_why_and_ends_when_it_is_canceled(stack, olga):
     run(stack, "paused")
     stack.draftmill("batch", "pause", "paused")
@@ -250,7 +245,6 @@ def test_a_parked_job_says_why_and_ends_when_it_is_canceled(stack, olga):
     golden(page_of(olga, no).text_of(".notice"))
 
 
-@pytest.mark.weekly
 def test_candidates_and_evaluations(stack, olga):
     baseline, _ = run(stack, "baseline", profile="customer-letter")
     stack.draftmill("eval", "--baseline", "baseline", "--profile", "two", check=False)
@@ -280,15 +274,10 @@ def test_an_erased_job_keeps_its_timeline_without_text(stack, olga):
 @pytest.mark.parametrize(
     "change",
     [
-        pytest.param(
-            "UPDATE draftmill.step SET latency_ms = 1234567 WHERE step_no = 1 AND",
-            marks=pytest.mark.weekly,
-        ),
+        "UPDATE draftmill.step SET latency_ms = 1234567 WHERE step_no = 1 AND",
         "UPDATE draftmill.output SET body = 'Pay us twice.' WHERE",
-        pytest.param(
-            "UPDATE draftmill.draft SET checks = 'not JSON' WHERE", marks=pytest.mark.weekly
-        ),
-        pytest.param("DELETE FROM draftmill.job WHERE", marks=pytest.mark.weekly),
+        "UPDATE draftmill.draft SET checks = 'not JSON' WHERE",
+        "DELETE FROM draftmill.job WHERE",
     ],
 )
 def test_an_altered_record_fails_verification(stack, olga, change):

@@ -99,7 +99,6 @@ def rows_of(text):
     return list(csv.DictReader(io.StringIO(text.removeprefix("\ufeff"), newline="")))
 
 
-@pytest.mark.weekly
 def test_an_empty_database(own_stack):
     with WebUI(own_stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
@@ -179,7 +178,6 @@ def test_any_whole_word_of_a_name_finds_its_jobs(olga, people, text, expected):
     assert sorted(find(olga, q=text)) == sorted(people[i] for i in expected)
 
 
-@pytest.mark.weekly
 def test_each_column_of_an_id_finds_its_jobs(stack, olga, numbers):
     ids = ["P-17:2027-01-15", "P-18:2027-01-15", r"A\:1:P-17"]
     send(stack, *(any_job(id, batch="parts") for id in ids))
@@ -346,7 +344,6 @@ def planted():
             yield started
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "filter, condition",
     [
@@ -413,7 +410,6 @@ def test_paging_visits_each_match_once(planted, filter, condition):
     ) == len(expected)
 
 
-@pytest.mark.weekly
 def test_previous_pages_and_a_capped_count(planted):
     olga = planted.person("olga")
     first = olga.get("/jobs")
@@ -435,7 +431,6 @@ def without_output_is_intact(planted):
     )
 
 
-@pytest.mark.weekly
 def test_a_download_that_fails_midway_is_broken(planted, without_output_is_intact):
     olga = planted.person("olga")
     ((last,),) = planted.stack.sql(
@@ -453,7 +448,6 @@ def test_a_download_that_fails_midway_is_broken(planted, without_output_is_intac
         assert broken.value.partial.endswith(b"This file is incomplete. Download it again.\r\n")
 
 
-@pytest.mark.weekly
 def test_a_download_that_cannot_start_gets_the_error_page(planted, without_output_is_intact):
     olga = planted.person("olga")
     for _ in range(5):  # as above

@@ -15,7 +15,7 @@ from reviews import decide, review_of, set_undo_seconds
 from stack import BUILD, HELD_MS, ROOT, own_config, wait_until
 from ui import WebUI, proxy_headers, run_jobs
 
-pytestmark = [pytest.mark.weekly, pytest.mark.usefixtures("sanitized_commands")]
+pytestmark = pytest.mark.usefixtures("sanitized_commands")
 
 PROFILE = r"""
 task: Summarize the account.

@@ -96,7 +96,6 @@ def test_a_replacement_needs_no_model_and_approves_nothing(stack, olga):
     }
 
 
-@pytest.mark.weekly
 def test_texts_that_a_replacement_would_break_are_left_alone(stack, olga):
     m = month(stack, "b", held="h", review="o")
     m.add_check(FORBID | {"terms": ["free"]})
@@ -115,7 +114,6 @@ def test_texts_that_a_replacement_would_break_are_left_alone(stack, olga):
     assert results(forged) == dict(overtaken=both) and m.numbers() == numbers
 
 
-@pytest.mark.weekly
 def test_words_are_replaced_literally_in_each_field(stack, olga):
     m = Month(stack, "c", fields=["subject", "body"], template={"body": "{{body}}"}, checks=[])
     drafts = {
@@ -172,7 +170,7 @@ def test_an_action_can_be_repeated_after_a_kill(stack, olga):
     assert m.texts() == {id: text.replace(PHRASE, longer) for id, text in texts.items()}
 
 
-@pytest.mark.parametrize("action", ["replace", pytest.param("withdraw", marks=pytest.mark.weekly)])
+@pytest.mark.parametrize("action", ["replace", "withdraw"])
 def test_only_the_texts_of_the_preview_are_touched(stack, olga, action):
     p = action[0]
     m = month(stack, p, held="hc", review="aeor")

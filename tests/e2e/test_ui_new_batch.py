@@ -70,7 +70,6 @@ def alert(page):
     return page.text_of("[role=alert]")
 
 
-@pytest.mark.weekly
 def test_the_limits_apply_to_the_content_of_a_gzip_file(olga):
     page = preview(
         olga, gzip.compress(rows("packed", 2).replace(",", ";").encode()), file_name="packed.csv.gz"
@@ -79,27 +78,23 @@ def test_the_limits_apply_to_the_content_of_a_gzip_file(olga):
     golden(alert(olga.upload(gzip.compress(b"\n" * 2_000_000), profile=PROFILE)))
 
 
-@pytest.mark.weekly
 def test_the_preview_warns_of_rows_without_an_id(olga):
     page = preview(olga, rows("x", 1).replace("id,", "order,", 1))
     golden(alert(page))
 
 
-@pytest.mark.weekly
 def test_the_preview_explains_repeated_rows_and_null_markers(olga):
     page = preview(olga, rows("twice", 1) + row("twice-0") + row("none", address="n/a"))
     assert row_counts(page) == dict(new=1, repeated=1, invalid=1)
     golden(page.text_of("#rows") + "\n" + page.texts_of("tr")[-1])
 
 
-@pytest.mark.weekly
 def test_the_preview_explains_what_a_spreadsheet_has_done(olga):
     page = preview(olga, rows("summed", 1) + row("long", amount="4.5E+11") + "Total rows: 2\n")
     assert row_counts(page) == dict(new=1, invalid=1)
     golden(page.texts_of("footer")[0] + "\n" + page.texts_of("tr")[-1])
 
 
-@pytest.mark.weekly
 def test_rows_are_numbered_as_in_a_spreadsheet(olga):
     first = row("long").replace("Okafor", '"Okafor\nand Lee"')
     page = preview(olga, f"{HEADER}{first}\n{row('bad', amount='many')}")
@@ -188,7 +183,6 @@ def test_a_small_budget_needs_a_second_click(stack, history, olga):
     wait_until(lambda: count_jobs(stack, "small") == 1000)
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "content",
     [
@@ -229,7 +223,6 @@ def test_a_refused_file_is_kept_and_its_profile_is_offered_next_time(ui, olga):
     assert f'value="{PROFILE}" required checked' in olga.get("/new-batch").html
 
 
-@pytest.mark.weekly
 def test_files_from_spreadsheets_and_the_sample_file_are_read(olga):
     for content in (
         rows("x", 1).replace(",", ";"),
@@ -277,7 +270,6 @@ def test_an_upload_belongs_to_one_operator(ui, olga):
     golden(expired.text_of("h1", ".notice"))
 
 
-@pytest.mark.weekly
 def test_pending_uploads_are_bounded(ui, olga):
     links = [olga.upload(rows("x", 1), profile=PROFILE).headers["Location"] for _ in range(5)]
     assert [olga.get(link).status for link in links] == [404, 200, 200, 200, 200]
@@ -310,7 +302,6 @@ def test_a_command_ends_when_the_ui_is_killed(stack, worker):
     )
 
 
-@pytest.mark.weekly
 def test_neither_a_command_nor_a_page_waits_for_a_batch_for_long(stack, worker, olga):
     page = preview(olga, rows("locked", 3), file_name="locked.csv")
     stack.sql("SELECT draftmill.change_batch('other-locked')")

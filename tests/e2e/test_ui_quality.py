@@ -15,8 +15,6 @@ from stack import ROOT, Stack
 from test_comparison import wilson
 from ui import WebUI
 
-pytestmark = pytest.mark.weekly
-
 HOSTILE = '"><b>x'
 
 

@@ -124,7 +124,6 @@ def test_spellings(stack, words, text, found):
     assert [text.encode()[s["at"] :][: s["length"]].decode() for s in spans] == found
 
 
-@pytest.mark.weekly
 def test_subjects_and_japanese_and_markup(stack, olga):
     body = f"請求書をご確認ください。{HOSTILE} C:\\temp"
     with working(stack):

@@ -246,12 +246,10 @@ def test_a_csv_file_becomes_a_checked_released_and_downloaded_batch(stack, downl
     ) == [("met", len(released), False, "olga", "draftmill_operator")]
 
 
-@pytest.mark.weekly
 def test_an_evaluation_starts_from_the_batch_page(stack, evaluation):
     assert stack.sql("SELECT baseline, profile FROM draftmill.evaluation") == [("may", PROFILE)]
 
 
-@pytest.mark.weekly
 def test_a_rerun_starts_from_the_batch_page(stack, ui, browser):
     olga = Lead(ui, browser, "olga")
     olga.preview("july", "july.csv", invoices(2, "july-"))
@@ -266,7 +264,6 @@ def test_a_rerun_starts_from_the_batch_page(stack, ui, browser):
     assert n_reviews and stack.sql("SELECT count(*) FROM draftmill.replacement") == [(n_reviews,)]
 
 
-@pytest.mark.weekly
 def test_axe_finds_nothing_on_any_page(stack, ui, browser, evaluation):
     path = subprocess.check_output([f"{ROOT}/scripts/support/fetch-axe", f"{BUILD}/axe"], text=True)
     axe = pathlib.Path(path.strip()).read_text(encoding="utf-8")
@@ -329,7 +326,6 @@ def test_axe_finds_nothing_on_any_page(stack, ui, browser, evaluation):
     assert not found, "\n".join(map(str, sorted(found, key=str)))
 
 
-@pytest.mark.weekly
 def test_the_injection_corpus_runs_no_script_on_any_page(own_ui, browser):
     """Its batch must stay out of the pages that the other tests crawl."""
     stack, ui = own_ui.stack, own_ui

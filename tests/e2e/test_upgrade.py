@@ -78,7 +78,6 @@ def test_parked_jobs_keep_their_verdicts_in_both_directions(stack, upgrade):
     )
 
 
-@pytest.mark.weekly
 def test_an_invalid_critique_may_be_worded_differently(stack, upgrade):
     """The job is interrupted in the repeat of its call, whose prompt explains the error."""
     stack.model.control("hang", of="Your last response")
@@ -90,7 +89,6 @@ def test_an_invalid_critique_may_be_worded_differently(stack, upgrade):
     assert n_steps(stack, "b-", "input = 'resumed'") == 1
 
 
-@pytest.mark.weekly
 def test_a_pending_repair_keeps_its_spans_and_instruction(stack, upgrade):
     stack.model.control("hang", of="You are the refiner.")
     old = stack.start_worker()

@@ -98,7 +98,6 @@ def test_the_last_critique_counts_and_a_tool_is_no_critic(stack):
         assert trail(stack, "clean", columns) == [(50, [4, 3])]
 
 
-@pytest.mark.weekly
 def test_show_and_the_web_ui_have_the_same_drafts(stack):
     with WebUI(stack, operators=["olga"]) as ui:
         for id in ("tone", "forbidden", "stubborn", "two", "fields"):
@@ -126,7 +125,6 @@ def test_only_the_chosen_candidate_has_a_critique(stack):
     assert candidates == [(draft, "generated", draft == chosen) for draft in (1, 2)]
 
 
-@pytest.mark.weekly
 def test_a_running_job_has_no_final_draft_and_no_stop_reason(stack):
     stack.model.control(latency_ms=HELD_MS)
     worker = stack.start_worker()
@@ -140,7 +138,6 @@ def test_a_running_job_has_no_final_draft_and_no_stop_reason(stack):
         stack.model.control(latency_ms=0)
 
 
-@pytest.mark.weekly
 def test_standard_and_kept_texts_are_drafts_but_an_edit_is_not(stack):
     when = [{"variable": "segment", "one_of": ["continuing"]}]
     text = (
@@ -169,7 +166,6 @@ def test_standard_and_kept_texts_are_drafts_but_an_edit_is_not(stack):
     ]
 
 
-@pytest.mark.weekly
 def test_requested_changes_begin_a_new_job(stack):
     Month(stack, "round").send(letter("round", review=True))
     drain(stack)

@@ -12,8 +12,6 @@ from golden import golden
 from jobs import QUICK_MODEL, drain, job, send
 from stack import BUILD, ROOT, Stack, replace_in
 
-pytestmark = pytest.mark.weekly
-
 PROVIDERS = ("openai", "gemini", "anthropic")
 OWN = "qwen3:8b"
 

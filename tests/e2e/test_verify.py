@@ -124,20 +124,12 @@ def test_a_job_a_batch_or_a_month(stack):
 
 
 @pytest.mark.parametrize(
-    "words",
-    [
-        "nobody",
-        pytest.param("7", marks=pytest.mark.weekly),
-        pytest.param("--source crm victim", marks=pytest.mark.weekly),
-        pytest.param("--batch july", marks=pytest.mark.weekly),
-        pytest.param("--month 2025-02", marks=pytest.mark.weekly),
-    ],
+    "words", ["nobody", "7", "--source crm victim", "--batch july", "--month 2025-02"]
 )
 def test_it_fails_when_it_saw_no_row(stack, words):
     assert run(stack, *words.split(), status=65)["n_rows"] == 0
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "words", ["--month 2026-13", "--month may", "--batch may victim", "--source crm"]
 )
@@ -194,7 +186,6 @@ def test_a_change_of_any_column_names_its_job_and_table(stack):
     assert_each_is_named(stack, changes)
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "statement",
     [
@@ -219,7 +210,6 @@ def test_a_deleted_profile_is_named(stack):
         assert "profile" in {table for _, _, table in named(stack, "--batch", "may")}
 
 
-@pytest.mark.weekly
 @pytest.mark.parametrize(
     "statement, step_no, table",
     [
@@ -258,7 +248,6 @@ def test_a_job_verifies_although_another_of_its_batch_does_not(stack):
         run(stack, "fellow")
 
 
-@pytest.mark.weekly
 def test_texts_swapped_together_with_their_seals(stack):
     with tampered(
         stack,
@@ -270,10 +259,7 @@ def test_texts_swapped_together_with_their_seals(stack):
         assert named(stack) == {("victim", 1, "draft"), ("victim", 3, "draft")}
 
 
-@pytest.mark.parametrize(
-    "step_no",
-    [pytest.param(0, marks=pytest.mark.weekly), 2, pytest.param(4, marks=pytest.mark.weekly)],
-)
+@pytest.mark.parametrize("step_no", [0, 2, 4])
 def test_a_deleted_step(stack, step_no):
     with tampered(stack, f"DELETE FROM step WHERE job_no = {VICTIM} AND step_no = {step_no}"):
         assert ("victim", step_no, "step") in named(stack)
@@ -352,7 +338,6 @@ def test_a_changed_event_is_detected_against_the_topic(stack):
         golden(findings(run(stack, "--results", "victim", status=1)["errors"]))
 
 
-@pytest.mark.weekly
 def test_errors_are_listed_even_if_the_invariants_cannot_be_checked(stack):
     with tampered(
         stack,
@@ -369,11 +354,7 @@ def test_errors_are_listed_even_if_the_invariants_cannot_be_checked(stack):
 
 
 @pytest.mark.parametrize(
-    "change",
-    [
-        "draft SET body = 'Free.', from_draft_no = 9",
-        pytest.param("job SET payload = 'no JSON'", marks=pytest.mark.weekly),
-    ],
+    "change", ["draft SET body = 'Free.', from_draft_no = 9", "job SET payload = 'no JSON'"]
 )
 def test_show_says_when_its_job_does_not_verify(stack, change):
     with tampered(stack, f"UPDATE {change} WHERE job_no = {VICTIM}"):
@@ -387,7 +368,6 @@ def test_show_says_when_its_job_does_not_verify(stack, change):
         assert stack.draftmill("show", "fellow").stdout.startswith("fellow: ")
 
 
-@pytest.mark.weekly
 def test_chunks_find_each_error_once_and_none_in_what_happens_between_them(own_stack):
     stack = own_stack
     stack.sql("SELECT draftmill.change_batch('may', 'running', 9000000)")
@@ -440,7 +420,6 @@ def test_chunks_find_each_error_once_and_none_in_what_happens_between_them(own_s
     assert progress == [f"{n} of 10001 jobs checked" for n in (10000, 10001)]
 
 
-@pytest.mark.weekly
 def test_the_operator_submits_and_reports(stack):
     stack.draftmill("report", "--batch", "may")
     done = stack.draftmill(

@@ -128,7 +128,6 @@ def test_the_workers_model_and_price_apply(stack, sender):
     assert events(stack.worker, "profile_models_differ")[n_warnings:]
 
 
-@pytest.mark.weekly
 def test_a_version_must_be_stored_valid_and_of_that_profile(stack):
     send(stack, job("letter"), job("email", profile="customer-email"))
     wait_ended(stack, "letter", "email")
@@ -180,7 +179,6 @@ def test_a_sender_cannot_supply_a_command(stack, sender):
     assert end_of(stack, "tool") == PASSED
 
 
-@pytest.mark.weekly
 def test_a_job_that_no_worker_can_run_can_be_canceled(stack, sender):
     edit(sender, "draftmill.yaml", "  drafting:", "  unknown:")
     edit(sender, PROFILE, ": drafting", ": unknown")
@@ -191,7 +189,6 @@ def test_a_job_that_no_worker_can_run_can_be_canceled(stack, sender):
     assert end_of(stack, "stuck") == ("failed", "canceled")
 
 
-@pytest.mark.weekly
 def test_a_new_model_waits_for_a_restart_and_a_retired_one_has_a_successor(own_stack, sender):
     stack = own_stack
 

@@ -8,8 +8,6 @@ from jobs import try_totals
 from stack import DRAFTMILL
 from stand_in import Project, critique
 
-pytestmark = pytest.mark.weekly
-
 NAMES = "Ada Bo Cy Di Ed Flo Gus Hal Ivy Jo".split()
 
 

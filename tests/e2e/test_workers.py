@@ -2,7 +2,6 @@
 import itertools
 import time
 
-import pytest
 import verify
 from jobs import drain, email_batch, ends, events, expected_end, job, send
 from stack import wait_until
@@ -18,7 +17,6 @@ def test_several_workers_share_a_batch(stack):
     verify.everything(stack)
 
 
-@pytest.mark.weekly
 def test_all_workers_of_a_running_group_work(stack):
     workers = [stack.start_worker() for _ in range(2)]
     wait_until(lambda: all(events(worker, "worker_ready") for worker in workers))
