@@ -43,8 +43,6 @@ static bool works;
 static int setup(void **state)
 {
 	works = system("bwrap --unshare-all --unshare-user --ro-bind / / true") == 0;
-	if (!works)
-		printf("# SKIPPED, nothing is tested: bubblewrap cannot run here\n");
 	setenv("DIR", mkdtemp(directory), 1);
 	return system("cp -r config/tools $DIR && cp tests/unit/sandbox_attacks.py $DIR/tools && "
 		      "cd $DIR/tools && "
@@ -64,11 +62,13 @@ static int teardown(void **state)
 	return system("rm -r $DIR");
 }
 
-#define NEEDS_BUBBLEWRAP()                                                                         \
-	do {                                                                                       \
-		if (!works)                                                                        \
-			skip();                                                                    \
-	} while (0)
+static void skip_without_bubblewrap(void)
+{
+	if (works)
+		return;
+	printf("# bubblewrap cannot run here\n");
+	skip();
+}
 
 /* Asserts what a shell script prints in the sandbox. */
 static void expect(const char *script, const char *text, const char *output)
@@ -85,7 +85,7 @@ static void expect(const char *script, const char *text, const char *output)
 
 static void a_tool_sees_the_draft_and_nothing_of_the_worker(void **state)
 {
-	NEEDS_BUBBLEWRAP();
+	skip_without_bubblewrap();
 	expect("cat; pwd", "a draft\n", "a draft\n/tmp\n");
 	setenv("OPENAI_API_KEY", "secret", 1);
 	expect("env | grep -v ^PWD= | sort", "",
@@ -95,7 +95,7 @@ static void a_tool_sees_the_draft_and_nothing_of_the_worker(void **state)
 
 static void a_tool_can_write_only_in_tmp(void **state)
 {
-	NEEDS_BUBBLEWRAP();
+	skip_without_bubblewrap();
 	expect("for d in / /usr /dev /dev/shm /tools /untrusted; do touch $d/x 2>/dev/null && echo $d; done; echo a "
 	       ">/tmp/x; cat /tmp/x",
 	       "", "a\n");
@@ -106,7 +106,7 @@ static void a_tool_can_write_only_in_tmp(void **state)
 
 static void a_tools_memory_is_limited(void **state)
 {
-	NEEDS_BUBBLEWRAP();
+	skip_without_bubblewrap();
 	expect("python3 -c 'bytearray(200 << 20)' && echo enough", "", "enough\n");
 	expect("python3 -c 'bytearray(256 << 20)' 2>/dev/null || echo too much", "", "too much\n");
 }
@@ -125,7 +125,7 @@ static void a_tools_failures_are_reported(void **state)
 		assert_non_null(strstr(why.text, "nowhere"));
 	}
 	arena_free(a);
-	NEEDS_BUBBLEWRAP();
+	skip_without_bubblewrap();
 }
 
 /* ---- the shipped tools ---- */
@@ -194,7 +194,7 @@ static void expect_quote(const char *json_command, const char *text, const char 
 
 static void arithmetic_is_recomputed(void **state)
 {
-	NEEDS_BUBBLEWRAP();
+	skip_without_bubblewrap();
 	expect_nothing(SUMS, "");
 	expect_nothing(SUMS, "3 seats at $12: 3 x 12 = 36, and 1,200 / 7 = 171.43.");
 	expect_finding(SUMS, "So 12 x 3 = 38 in all.", "12 x 3 = 38");
@@ -234,7 +234,7 @@ static void sql_is_explained(void **state)
 {
 	const char *sql = "[\"python3\",\"{tools}/sql_explain.py\",\"{tools}/shop.sql\"]";
 
-	NEEDS_BUBBLEWRAP();
+	skip_without_bubblewrap();
 	expect_nothing(sql, "");
 	expect_nothing(sql, "SELECT sum(total) FROM orders");
 	expect_quote(sql, "Here:\n```sql\nSELECT totl FROM orders;\n```\n",
@@ -252,7 +252,7 @@ static void sql_is_explained(void **state)
 
 static void c_is_compiled_and_run(void **state)
 {
-	NEEDS_BUBBLEWRAP();
+	skip_without_bubblewrap();
 	expect_nothing(C_TESTS, "");
 	expect_nothing(C_TESTS, BLOCK("int main(void) { return 0; }"));
 	expect_quote(C_TESTS, BLOCK("int main(void)\n{\n\treturn 0\n}"), "return 0",
@@ -284,7 +284,7 @@ static void a_draft_cannot_skip_its_tests(void **state)
 {
 	const char *tool = C_TESTS_WITH("returns.c");
 
-	NEEDS_BUBBLEWRAP();
+	skip_without_bubblewrap();
 	expect_nothing(tool, BLOCK("int two(void) { return 2; }"));
 	expect_nothing(C_TESTS_WITH("exits.c"), BLOCK("int two;"));
 	expect_finding(tool, BLOCK("int two(void) { return 3; }"), ANYWHERE);
@@ -300,7 +300,7 @@ static void a_draft_cannot_skip_its_tests(void **state)
 
 static void a_draft_cannot_break_its_tool(void **state)
 {
-	NEEDS_BUBBLEWRAP();
+	skip_without_bubblewrap();
 	expect_quote(C_TESTS, BLOCK("#line 9999\n#error far"), ANYWHERE, "far");
 	expect_quote(C_TESTS, BLOCK("#include \"/tools/exits.c\""), ANYWHERE, "No such file");
 	expect_finding(C_TESTS,
@@ -313,7 +313,7 @@ static void a_draft_cannot_break_its_tool(void **state)
 
 static void expect_attack_output(const char *json_command, const char *output)
 {
-	NEEDS_BUBBLEWRAP();
+	skip_without_bubblewrap();
 	struct arena *a = arena_new();
 	struct err why;
 	struct str said = run(a, json_command, "", &why);
@@ -376,7 +376,7 @@ static void each_sandbox_has_its_own_process_limit(void **state)
 
 static void a_worker_that_dies_during_the_start_leaves_no_tool(void **state)
 {
-	NEEDS_BUBBLEWRAP();
+	skip_without_bubblewrap();
 	for (int delay_us = 500; delay_us < 50000; delay_us += delay_us / 8) {
 		const pid_t worker = start_fork_bomb();
 
@@ -396,7 +396,7 @@ static void the_self_test_reports_invalid_output(void **state)
 				  .model = {.timeout_ms = PATIENCE_MS}};
 	struct err err;
 
-	NEEDS_BUBBLEWRAP();
+	skip_without_bubblewrap();
 	assert_int_equal(sandbox_self_test(&without_tools_folder, &tool, &err), ST_INVALID);
 	golden_add("a tool that prints an empty line", err.text);
 }
