@@ -325,7 +325,9 @@ declare
 	low bigint;
 	high bigint;
 	step_query text;
-	step record;
+	step_jobs bigint[];
+	step_n_read bigint;
+	step_reach bigint;
 	n_tested int;
 	tested bigint[];
 begin
@@ -350,24 +352,26 @@ begin
 			high := least(high, stopped_at - 1);
 		end if;
 		-- The row at `reach` may not be its job's last, so that job is always tested.
-		execute format($q$select candidates || array_remove(array[reach], null) as jobs, *
+		execute format($q$select candidates || array_remove(array[reach], null),
+				n_read, reach
 			from (%s) s order by (n_read + $4 * cardinality(candidates))
 				/ (1.0 + coalesce(abs(reach - $5), abs($2 - $1))) limit 1$q$,
 			step_query)
-		into step using low, high, step_rows, test_cost,
+		into step_jobs, step_n_read, step_reach
+		using low, high, step_rows, test_cost,
 			case when is_ascending then low else high end, named;
-		n_tested := least(cardinality(step.jobs), greatest(work_left / test_cost, 25),
+		n_tested := least(cardinality(step_jobs), greatest(work_left / test_cost, 25),
 			greatest(wanted - cardinality(jobs), 1000));
-		tested := step.jobs[:n_tested];
+		tested := step_jobs[:n_tested];
 		if filter ? 'q' then -- as two conditions on one index, their sizes would multiply
 			tested := array(select unnest(tested) intersect select unnest(named));
 		end if;
 		jobs := jobs || array(select job_no from matching_jobs(filter - 'q')
 			where job_no = any(tested)
 			order by case when is_ascending then job_no else -job_no end);
-		stopped_at := case when n_tested < cardinality(step.jobs) then step.jobs[n_tested]
-			else step.reach end;
-		work_left := work_left - step.n_read * read_cost - n_tested * test_cost;
+		stopped_at := case when n_tested < cardinality(step_jobs) then step_jobs[n_tested]
+			else step_reach end;
+		work_left := work_left - step_n_read * read_cost - n_tested * test_cost;
 		exit when stopped_at is null or cardinality(jobs) >= wanted or work_left <= 0;
 	end loop;
 	if cardinality(jobs) > wanted then

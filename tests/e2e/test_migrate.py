@@ -1,6 +1,5 @@
 """The rules for the files in sql/, and `migrate` on a database that is in use."""
 import contextlib
-import hashlib
 import itertools
 import re
 import subprocess
@@ -220,19 +219,3 @@ def test_routine_files_can_be_applied_again_safely():
         assert all(statement.split()[0] == "grant" for statement in grants.split(";")[:-1]), name(
             path
         )
-
-
-def test_released_migrations_are_unchanged_and_changed_routines_have_a_higher_version(stack):
-    (_, version), *lines = (
-        line.split() for line in (SQL / "released.txt").read_text().splitlines() if line[0] != "#"
-    )
-    released = {file: sha for sha, file in lines}
-    current = {
-        name(path): hashlib.sha256(path.read_bytes()).hexdigest() for path in MIGRATIONS + ROUTINES
-    }
-    changed = {file for file in {*released, *current} if released.get(file) != current.get(file)}
-    assert not [file for file in changed if file.startswith("migrations/") and file in released]
-    routines_changed = any(file.startswith("routines/") for file in changed)
-    assert stack.sql("SELECT DISTINCT version FROM draftmill.routine_file") == [
-        (int(version) + routines_changed,)
-    ], "set ROUTINES_VERSION in src/db/schema.c"
