@@ -80,3 +80,14 @@ def test_released_migrations_are_unchanged_and_changed_routines_have_a_higher_ve
     assert stack.sql("SELECT DISTINCT version FROM draftmill.routine_file") == [
         (int(version) + routines_changed,)
     ], "set ROUTINES_VERSION in src/db/schema.c"
+
+
+def test_every_table_and_future_partition_has_a_replica_identity(stack):
+    """A publication makes updates and deletes fail in a table without one."""
+    assert stack.sql("SELECT draftmill.ensure_partitions(4) > 0") == [(True,)]
+    without_identity = stack.sql(
+        "SELECT relname FROM pg_class"
+        " WHERE relnamespace::regnamespace::text LIKE 'draftmill%' AND relkind = 'r'"
+        " AND relreplident <> 'f' AND pg_get_replica_identity_index(oid) IS NULL"
+    )
+    assert without_identity == [], "add a primary key, or set `replica identity full`"
