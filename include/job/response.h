@@ -66,6 +66,7 @@ struct response {
 	struct usage usage;
 	int64_t largest_count;	   /* of tokens, in any field of the reported usage */
 	bool is_flex;		   /* served by the flex tier */
+	struct str unpriced_tier;  /* the tier that served it, if the settings cannot price that */
 	struct str provider_batch; /* the id of the batch that served it; absent: it was live */
 	int64_t retry_after_ms;	   /* minimum delay requested by the provider, or -1 */
 	int64_t reset_ms;	   /* if positive, the time until an exhausted rate limit resets */

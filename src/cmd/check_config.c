@@ -61,7 +61,8 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 	if (profiles) {
 		profiles_check_mappings(profiles, errors);
 		preflight_tools(settings, profiles, errors);
-		report->probes = check_config_models(settings, profiles, report->offline, errors);
+		report->probes =
+			check_config_models(cmd->a, settings, profiles, report->offline, errors);
 	}
 	if (report->offline) {
 		put_line(report, "connections: not checked (--offline)");
@@ -124,6 +125,9 @@ static int run(struct invocation *cmd)
 		preflight_durability(&settings, &notes);
 	if (profiles)
 		check_config_advise(&settings, profiles, &notes);
+	for (int i = 0; report.probes.tier_warning && i < settings.n_model; i++)
+		if (report.probes.tier_warning[i].p)
+			diagnostics_add(&notes, NULL, "%s", report.probes.tier_warning[i].p);
 	profiles_free(profiles);
 	json_close(&report.json, ']');
 

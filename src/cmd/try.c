@@ -335,6 +335,9 @@ static void print_summary(const struct trial *trial)
 	kinds_warn(&trial->kinds);
 	if (trial->n_ended > trial->n_standard_ended)
 		put_prices(&term, trial);
+	for (int i = 0; trial->tier_warning && i < settings->n_model; i++)
+		if (trial->tier_warning[i].p)
+			terminal_say(&term, "Warning: {}.\n", trial->tier_warning[i]);
 	if (trial->n_ended)
 		try_put_weak_critics(&term, trial);
 	if (trial->is_self_critiqued)

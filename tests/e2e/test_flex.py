@@ -79,6 +79,28 @@ def test_five_refusals_lead_to_the_fallback(working):
     assert responses(working, "fallen", "model") == [("claude-sonnet-5-5",), ("gpt-6-luna",)] * 2
 
 
+def test_a_tier_without_a_price_is_reported_once_for_each_model(own_stack):
+    def warnings(*command, **options):
+        done = own_stack.draftmill(*command, **options)
+        return [line for line in done.stdout.splitlines() if "undercounted" in line]
+
+    assert not warnings("check", "config")
+    model = Model(own_stack.folder, tier="priority")
+    url = f"--providers.openai.base_url={model.url}/v1"
+    try:
+        notes = warnings("check", "config", url)
+        tried = warnings("try", url, "-", input=json.dumps(job("tried")))
+        worker = own_stack.start_worker(url)
+        send(own_stack, job("one"), job("two"))
+        wait_ended(own_stack, "one", "two")
+    finally:
+        model.end()
+    assert len(notes) == len(tried) == 2
+    golden("\n".join(notes + tried))
+    logged = [(event["model"], event["tier"]) for event in events(worker, "unpriced_tier")]
+    assert logged == [("drafting", "priority"), ("critiquing", "priority")]
+
+
 def test_without_a_fallback_a_job_waits_and_raises_no_alert(working):
     working.model.control(fail="429", of="service_tier")
     wait_until(

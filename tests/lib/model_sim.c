@@ -15,6 +15,7 @@
  *   --reasoning  the generator and refiner spend this many output tokens on reasoning; usage
  *                does not itemize them, and with --inline 1 they appear in the text
  *   --flex 0     serves flex requests on the standard tier
+ *   --tier NAME  names this service tier in place of the standard one
  *   --cold-cache 1  starts with an empty prompt cache, which then fills; see model_cache.h
  *   --key ""     requires no API key
  *   --testing 0  labels subjects as simulated, and has no ledger or /control; for users
@@ -108,8 +109,8 @@ static const struct {
 static struct {
 	double port, scale, role_ms[N_ROLES], share[N_FAULTS];
 	double reasoning, is_inline, flex, is_testing;
-	const char *key, *bill, *ledger, *prompts, *shares, *models;
-} options = {.flex = 1, .is_testing = 1, .scale = 1, .role_ms = {60, 25, 40, 1}};
+	const char *key, *bill, *ledger, *prompts, *shares, *models, *tier;
+} options = {.tier = "default", .flex = 1, .is_testing = 1, .scale = 1, .role_ms = {60, 25, 40, 1}};
 
 static struct {
 	enum fault fault;
@@ -450,7 +451,7 @@ static void prepare_completion(struct client *c, json_object *root, uint64_t req
 			     ++n_completions, window.headers);
 	json_object *response = completion(n_completions, model, q, a, cache_use(dialect, root, q));
 
-	add_text(response, "service_tier", is_flex(root) && options.flex ? "flex" : "default");
+	add_text(response, "service_tier", is_flex(root) && options.flex ? "flex" : options.tier);
 	bill_note(response);
 	if (!is_probe(q) && options.is_testing)
 		c->note = note_for(request, response, a, q->schema);
@@ -687,6 +688,7 @@ static void read_options(int argc, char **argv)
 		{"--fail-500", &options.share[F500], NULL},
 		{"--cut", &options.share[CUT], NULL},
 		{"--drop", &options.share[DROP], NULL},
+		{"--tier", NULL, &options.tier},
 		{"--key", NULL, &options.key},
 		{"--bill", NULL, &options.bill},
 		{"--testing", &options.is_testing, NULL},

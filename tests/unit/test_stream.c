@@ -160,6 +160,42 @@ static void the_limit_applies_to_the_text_and_not_to_the_stream(void **state)
 	assert_too_long("data: x\n", MAX_BYTES);
 }
 
+static void a_tier_without_a_price_is_reported(void **state)
+{
+	/* clang-format off */
+#define OPENAI(members) "openai", DEAR STOP DATA("{" members "}") DONE
+#define GEMINI(usage) "gemini", PARTS("", ",'finishReason':'STOP'}],'usageMetadata':{" usage "}}")
+#define ANTHROPIC(usage) "anthropic", EVENT("message_start", ",'message':{'usage':{" usage "}}") \
+	EVENT("message_delta", ",'delta':{'stop_reason':'end_turn'}") EVENT("message_stop", "")
+	static const struct { const char *api, *events, *tier; } cases[] = {
+		{OPENAI("'service_tier':'priority'"), "priority"},
+		{OPENAI("'service_tier':'scale'"), "scale"},
+		{OPENAI("'usage':{'service_tier':'priority'}"), "priority"},
+		{OPENAI("'service_tier':'default'"), ""},
+		{OPENAI("'service_tier':'auto'"), ""},
+		{OPENAI("'service_tier':'flex'"), ""},
+		{OPENAI("'service_tier':'on_demand'"), ""},
+		{OPENAI("'service_tier':null"), ""},
+		{GEMINI("'serviceTier':'priority'"), "priority"},
+		{GEMINI("'serviceTier':'standard','trafficType':'ON_DEMAND_PRIORITY'"), "ON_DEMAND_PRIORITY"},
+		{GEMINI("'serviceTier':'SERVICE_TIER_STANDARD','trafficType':'ON_DEMAND'"), ""},
+		{GEMINI("'serviceTier':'unspecified','trafficType':'TRAFFIC_TYPE_UNSPECIFIED'"), ""},
+		{GEMINI("'trafficType':'ON_DEMAND_FLEX'"), ""},
+		{ANTHROPIC("'service_tier':'priority','speed':'standard'"), "priority"},
+		{ANTHROPIC("'service_tier':'standard','speed':'fast'"), "fast"},
+		{ANTHROPIC("'service_tier':'standard'"), ""},
+		{ANTHROPIC("'service_tier':'batch'"), ""},
+	};
+	/* clang-format on */
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		const struct response r = fold(cases[i].api, 200, str_c(cases[i].events), true);
+
+		assert_int_equal(r.class, RESPONSE_complete);
+		assert_string_equal(r.unpriced_tier.p ? r.unpriced_tier.p : "", cases[i].tier);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -167,6 +203,7 @@ int main(void)
 		cmocka_unit_test(a_stream_that_is_cut_anywhere_is_no_answer),
 		cmocka_unit_test(each_ending_has_its_class),
 		cmocka_unit_test(the_limit_applies_to_the_text_and_not_to_the_stream),
+		cmocka_unit_test(a_tier_without_a_price_is_reported),
 	};
 
 	a = arena_new();

@@ -20,6 +20,7 @@ struct service {
 	struct limit *limit;	       /* shared by the models of one provider and id */
 	bool owns_limit;
 	bool has_logged_mismatch; /* model_mismatch has been logged */
+	struct str tier_warning;  /* see service_check_tier(); absent if there is none */
 };
 
 struct services {
@@ -52,6 +53,12 @@ enum status service_connect(struct service *, bool waits, struct err *err) MUST_
 void services_find_missing_keys(struct services *);
 /* Returns the names of those variables, one per line. It lives as long as the services. */
 const char *services_missing_keys(const struct services *);
+
+/* If the response came from a service tier that has no price, sets `tier_warning` and logs it.
+ * That happens once for each model. */
+void service_check_tier(struct service *, const struct response *);
+/* Returns a copy in @a of the `tier_warning` of each model in the settings. */
+struct str *services_tier_warnings(const struct services *, struct arena *a);
 
 /* Whether it is the tools, or a model with an API key that is not being renewed. */
 bool service_is_ready(const struct service *);

@@ -10,12 +10,13 @@
 struct probe_bill {
 	int n_probes;
 	int64_t micro_usd;
+	struct str *tier_warning; /* services_tier_warnings() */
 };
 
 /* Checks that every model used by a profile has an API key and responds to a probe for each kind of
  * call. Probes are billed. With @offline, only the keys are checked. */
-struct probe_bill check_config_models(const struct settings *, const struct profiles *,
-				      bool offline, struct diagnostics *);
+struct probe_bill check_config_models(struct arena *, const struct settings *,
+				      const struct profiles *, bool offline, struct diagnostics *);
 
 /* Warns about valid but unwise configuration: a model that reviews its own work, a stakes rule
  * whose variable is in no sample job, or a profile named NAME.yml. */

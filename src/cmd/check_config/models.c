@@ -185,7 +185,7 @@ static enum status check_provider(struct prober *prober, const struct profiles *
 	return ST_OK;
 }
 
-struct probe_bill check_config_models(const struct settings *settings,
+struct probe_bill check_config_models(struct arena *a, const struct settings *settings,
 				      const struct profiles *profiles, bool offline,
 				      struct diagnostics *errors)
 {
@@ -202,6 +202,7 @@ struct probe_bill check_config_models(const struct settings *settings,
 		if (check_provider(&prober, profiles, &settings->provider[i], offline, &err) !=
 		    ST_OK)
 			diagnostics_add(errors, NULL, "%s", err.text);
+	prober.bill.tier_warning = services_tier_warnings(prober.gates.services, a);
 	free(prober.sent);
 	services_free(prober.gates.services);
 	reactor_free(prober.reactor);

@@ -369,6 +369,7 @@ int try_run_jobs(struct trial *trial)
 		status = connect_models(&d, &cmd->err);
 	if (status == ST_OK) {
 		run_to_end(&d);
+		trial->tier_warning = services_tier_warnings(runs_services(d.runs), cmd->a);
 	} else {
 		command_error(cmd, cmd->err.text);
 		d.exit_status = status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG;

@@ -73,7 +73,8 @@ struct trial {
 	/* What the jobs came to. */
 	int64_t n_ended, n_passed;
 	int64_t n_standard_ended;
-	int64_t n_high_stakes; /* these passed too, but need review and so have no output */
+	struct str *tier_warning; /* services_tier_warnings(), or NULL */
+	int64_t n_high_stakes;	  /* these passed too, but need review and so have no output */
 	int64_t ended_micro_usd, spent_micro_usd; /* the latter includes unfinished jobs */
 	bool is_self_critiqued;
 };

@@ -110,6 +110,8 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 	const struct json *content = json_get(root, "content");
 	struct str why;
 
+	response_tier(a, json_get(root, "usage"), "service_tier", out);
+	response_tier(a, json_get(root, "usage"), "speed", out); /* fast mode costs more, too */
 	out->finish_reason = response_word(a, root, "stop_reason");
 	if (json_kind(content) != JSON_ARRAY) {
 		response_fail(a, RESPONSE_unreadable, STR_OF("content is not a list"), out);
@@ -133,8 +135,13 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 /* ---- streaming ---- */
 
 static const char *const root_keys[] = {"id", "model", "stop_details", NULL};
-static const char *const input_keys[] = {"input_tokens", "cache_read_input_tokens",
-					 "cache_creation_input_tokens", "cache_creation", NULL};
+static const char *const input_keys[] = {"input_tokens",
+					 "cache_read_input_tokens",
+					 "cache_creation_input_tokens",
+					 "cache_creation",
+					 "service_tier",
+					 "speed",
+					 NULL};
 static const char *const output_keys[] = {"output_tokens", NULL};
 
 /* message_start has a `message` with the input counts. message_delta has the stop reason and a

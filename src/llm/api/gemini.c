@@ -129,9 +129,8 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 	struct str why = response_word(a, json_get(root, "promptFeedback"), "blockReason");
 	const struct json *usage = json_get(root, "usageMetadata");
 
-	out->is_flex =
-		str_is(response_word(a, usage, "serviceTier"), "flex") ||
-		str_is(response_word(a, usage, "trafficType"), "ON_DEMAND_FLEX"); /* Vertex */
+	response_tier(a, usage, "serviceTier", out);
+	response_tier(a, usage, "trafficType", out); /* Vertex */
 	if (why.n > 0)
 		response_fail(a, RESPONSE_blocked,
 			      arena_printf(a, "the prompt was blocked: %.*s", STR_ARG(why)), out);

@@ -132,7 +132,8 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 
 	const struct json *message = json_get(choice, "message");
 	const struct json *parts = json_get(message, "content");
-	out->is_flex = str_is(response_word(a, root, "service_tier"), "flex");
+	response_tier(a, root, "service_tier", out);
+	response_tier(a, json_get(root, "usage"), "service_tier", out); /* Mistral */
 	out->finish_reason = response_word(a, choice, "finish_reason");
 	if (json_kind(parts) == JSON_ARRAY) /* from Mistral's reasoning models */
 		content = response_join(a, parts, response_part_is_text);

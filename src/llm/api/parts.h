@@ -53,6 +53,10 @@ void response_fail(struct arena *, enum response_class, struct str detail, struc
 /* Returns a truncated copy of a string member; absent if there is none. */
 struct str response_word(struct arena *, const struct json *object, const char *key);
 
+/* Sets `is_flex` or `unpriced_tier` if the member @key names such a service tier. */
+void response_tier(struct arena *, const struct json *object, const char *key,
+		   struct response *out);
+
 /* Reads a token count, which some gateways send as a string. Returns @absent if the member is
  * missing or null, and -1 if it is invalid. */
 int64_t response_count(const struct json *object, const char *key, int64_t absent);

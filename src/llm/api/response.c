@@ -28,6 +28,33 @@ struct str response_word(struct arena *a, const struct json *object, const char 
 	return keep(a, s, WORD_BYTES_MAX);
 }
 
+void response_tier(struct arena *a, const struct json *object, const char *key,
+		   struct response *out)
+{
+	static const char *const flex[] = {"flex", "on_demand_flex", NULL};
+	/* Groq and Vertex AI call the standard tier "on demand". */
+	static const char *const priced[] = {"default",
+					     "standard",
+					     "on_demand",
+					     "auto",
+					     "batch",
+					     "unspecified",
+					     "traffic_type_unspecified",
+					     NULL};
+	const struct str tier = response_word(a, object, key);
+
+	if (!tier.n)
+		return;
+	struct str name = text_lower(a, tier);
+
+	if (str_starts(name, "service_tier_")) /* Gemini has both spellings */
+		name = str_sub(name, strlen("service_tier_"), name.n);
+	if (str_among(name, flex) >= 0)
+		out->is_flex = true;
+	else if (str_among(name, priced) < 0)
+		out->unpriced_tier = tier;
+}
+
 int64_t response_count(const struct json *object, const char *key, int64_t absent)
 {
 	struct str digits = {NULL, 0};

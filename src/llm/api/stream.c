@@ -10,7 +10,7 @@
 
 #include "parts.h"
 
-enum { KEPT_MAX = 10, KEPT_BYTES_MAX = 16 << 10 };
+enum { KEPT_MAX = 12, KEPT_BYTES_MAX = 16 << 10 };
 
 struct stream {
 	struct arena *arena; /* holds only this struct; pure code cannot call malloc() */

@@ -402,6 +402,8 @@ int64_t permit_close(struct permit *p, const struct response *response)
 		return 0;
 	const int64_t charged = charge_micro_usd(p, response);
 
+	if (response && p->state == PERMIT_SENT)
+		service_check_tier(p->service, response);
 	timer_close(p->timer);
 	limit_cancel(p->slot_wait);
 	if (p->exchange.in_flight)

@@ -3,6 +3,7 @@
  */
 #include "worker/admit/service.h"
 
+#include "base/os/log.h"
 #include "config/model.h"
 #include "worker/sandbox/sandbox.h"
 
@@ -139,4 +140,28 @@ const char *services_missing_keys(const struct services *all)
 bool service_is_ready(const struct service *service)
 {
 	return !service->model || (service->credential && credential_ready(service->credential));
+}
+
+void service_check_tier(struct service *s, const struct response *response)
+{
+	if (!response->unpriced_tier.p || s->tier_warning.p)
+		return;
+	s->tier_warning = arena_printf(
+		s->all->arena,
+		"models.%.*s: costs are undercounted, because the service tier \"%.*s\" has no "
+		"price and counts as standard; change the tier at your provider, or enter "
+		"its prices",
+		STR_ARG(s->model->name), STR_ARG(response->unpriced_tier));
+	log_warn("unpriced_tier", L_STRN("model", s->model->name),
+		 L_STRN("tier", response->unpriced_tier),
+		 L_STR("hint", "costs are undercounted; change the tier, or enter its prices"));
+}
+
+struct str *services_tier_warnings(const struct services *all, struct arena *a)
+{
+	struct str *warning = arena_array(a, struct str, all->settings->n_model);
+
+	for (int i = 0; i < all->settings->n_model; i++)
+		warning[i] = arena_str(a, all->model[i].tier_warning);
+	return warning;
 }
