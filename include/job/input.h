@@ -63,6 +63,8 @@ bool profile_describes_input(const struct profile *);
 struct input input_with_variables(struct arena *a, const struct input *members,
 				  const struct profile *);
 
+bool binding_is_source(const struct binding *);
+
 /* Returns the first binding of the member @name, or NULL. */
 const struct binding *input_member(const struct input *, const char *name);
 
@@ -92,8 +94,7 @@ struct input_row {
 
 /*
  * Writes the job of one row, or of several with the same id, to *message in @a. An empty cell
- * agrees with any value. The items that come from the rows are sorted, so that the order of the
- * rows is not part of the job's content.
+ * agrees with any value. The items that come from the rows keep their order.
  *
  * job_read() may still reject the message. The place of an error here is a column:
  *
@@ -104,6 +105,10 @@ struct input_row {
  */
 enum dead_reason input_job(struct arena *a, const struct input *, const struct input_row *,
 			   int n_row, struct str *message, struct err *err) MUST_CHECK;
+
+/* Returns @message in @a with the items that came from grouped rows sorted, for comparing two jobs.
+ * Releases before 0.5.0 submitted this form, so the sort order must never change. */
+struct str input_sort_items(struct arena *a, const struct input *, struct str message);
 
 /* Returns a message in @a with only the id of such rows, and the first source, profile and batch
  * that they have. It is absent if they have no valid id. */

@@ -27,6 +27,30 @@ select n - 1, convert_from(payload, 'UTF8')
 from unnest($1::bigint[]) with ordinality as wanted (job_no, n) join draftmill.job using (job_no)
 where job_no = any($1) and payload is not null;
 
+-- name: submit_compared_jobs
+-- $1 is a JSON array of rows. Returns the jobs that plan_rows() may compare each with, newest last.
+-- One that is not stored has no message.
+with r as (select * from json_to_recordset($1) as r (n int, first_key uuid, revision bigint))
+select n, k.sha, k.profile, (
+	select convert_from(payload, 'UTF8') from draftmill.job j
+	where j.job_no = (select draftmill.first_round(k.job_no)))
+from r join draftmill.revisions_of(array(select first_key from r)) k using (first_key)
+where k.sha is not null and (k.state is not null or k.revision = r.revision)
+order by n, k.revision;
+
+-- name: submit_previous_jobs
+-- $1 is a JSON array of new rows. Returns the hash and the message of the newest job that profile
+-- $2 has for each id in another source.
+select item, k.sha, convert_from(j.payload, 'UTF8')
+from json_to_recordset($1) as r (item int, id text, source text),
+	lateral (select * from (
+			select job_no, payload from draftmill.job
+			where id = r.id and source <> r.source and profile = $2
+				and round = 0 and baseline_no is null offset 0) earlier
+		order by job_no desc limit 1) j,
+	lateral (select sha from draftmill.job_key where job_no = j.job_no offset 0) k
+where k.sha is not null;
+
 -- name: submit_other_versions
 -- The versions of profile $1 whose ids did not belong to campaign $2, as they do now. $3 says
 -- whether they now belong to each batch.
@@ -35,11 +59,12 @@ where name = $1 and (body::json ->> 'campaign' is distinct from $2
 	or not $3 and body::json ->> 'once_per' = 'batch');
 
 -- name: submit_earlier_jobs
--- $1 is a JSON array of new rows. $2 and $3 are the last arguments of earlier_jobs().
-select n - 1, cause, job_batch
+-- $1 is a JSON array of new rows. $2 and $3 are the last arguments of earlier_jobs(). An item may
+-- be listed with several hashes.
+select distinct items[n], cause, job_batch
 from (select array_agg(id) as ids, array_agg(sha) as shas, array_agg(source) as sources,
-		array_agg(batch) as batches
-	from json_to_recordset($1) as r (id text, sha bytea, source text, batch text)) r,
+		array_agg(batch) as batches, array_agg(item) as items
+	from json_to_recordset($1) as r (item int, id text, sha bytea, source text, batch text)) r,
 	draftmill.earlier_jobs(ids, shas, sources, batches, $2, $3);
 
 -- name: submit_with_output

@@ -9,6 +9,8 @@
 #include "base/text/text.h"
 #include "job/content.h"
 #include "job/variables.h"
+#include "layout.h"
+#include "repeats.h"
 
 enum { NAMES_SHOWN_MAX = 20, NOTE_BYTES_MAX = 64 << 10 };
 
@@ -135,14 +137,6 @@ static enum status check_names(const struct profile *profile, const struct layou
 
 /* ---- the columns that a profile names ---- */
 
-static bool is_in_header(const struct layout *header, struct str column)
-{
-	for (int i = 0; i < header->n_column; i++)
-		if (column_is_in(column, header->column[i].name))
-			return true;
-	return false;
-}
-
 static bool is_required(const struct binding *b)
 {
 	return !b->declaration ||
@@ -155,10 +149,6 @@ static enum status reject_missing(const struct layout *header, const struct bind
 	struct suggest near = {.wanted = b->from};
 
 	for (int i = 0; i < header->n_column; i++)
-		if (str_eq(header->column[i].heading, b->from) && !near.best.p)
-			near.best = header->column[i].name;
-	for (int i = 0, is_repeated = near.best.p != NULL; i < header->n_column && !is_repeated;
-	     i++)
 		suggest_offer(&near, header->column[i].name);
 	if (near.best.p)
 		err_set(err, ST_INVALID, "the header has no such column; did you mean \"%s\"?",
@@ -180,10 +170,11 @@ static enum status check_input(const struct layout *header, const struct input *
 			       struct err *err)
 {
 	for (const struct binding *b = input->binding; b < input->binding + input->n_binding; b++)
-		if (is_required(b) && !is_in_header(header, b->from))
+		if (is_required(b) && !layout_has_column(header, b->from) &&
+		    !repeats_may_lack(header, input, b))
 			return reject_missing(header, b, err);
 	for (int i = 0; i < input->n_filter; i++)
-		if (!is_in_header(header, input->filter[i].column))
+		if (!layout_has_column(header, input->filter[i].column))
 			return reject_missing(
 				header,
 				&(struct binding){STR("filter"), .from = input->filter[i].column},
@@ -251,10 +242,18 @@ enum status columns_of_header(struct arena *a, const struct profile *profile,
 			      const struct layout *header, struct input *out, struct err *err)
 {
 	*out = input_of(a, profile, header);
-	for (int i = 0; profile && profile_describes_input(profile) && i < header->n_column; i++)
+	if (!profile || !profile_describes_input(profile))
+		return check_names(profile, header, out, err);
+	if (profile->input) {
+		repeats_name_first(a, header, out);
+		repeats_add_sources(a, header, out);
+	}
+	for (int i = 0; i < header->n_column; i++)
 		header->column[i].is_skipped = !input_reads(out, header->column[i].name);
-	return profile && profile->input ? check_input(header, out, err)
-					 : check_names(profile, header, out, err);
+	if (repeats_check(header, out, err) != ST_OK)
+		return ST_INVALID;
+	return profile->input ? check_input(header, out, err)
+			      : check_names(profile, header, out, err);
 }
 
 /* Excel shows numbers of 12 digits or more as 4.50012E+11, and saves what it shows. */
@@ -361,9 +360,15 @@ struct str columns_describe(struct arena *a, const struct profile *profile,
 	if (input_member(input, "profile"))
 		begin_part(&out, "--profile applies only where the profile column is empty");
 	for (const struct binding *b = input->binding; b < input->binding + input->n_binding; b++)
-		if (b->declaration && b->declaration->from.p && !is_in_header(header, b->from))
+		if (b->declaration && b->declaration->from.p && !layout_has_column(header, b->from))
 			begin_part(&out, arena_printf(a, "there is no column \"%s\" for %s",
 						      b->from.p, b->name.p)
 						 .p);
+	for (int i = 0; i < header->n_column; i++) {
+		if (!repeats_is_left_out(header, &header->column[i]))
+			continue;
+		begin_part(&out, "the profile does not read ");
+		buf_printf(&out, "\"%s\"", header->column[i].name.p);
+	}
 	return arena_take(a, &out);
 }

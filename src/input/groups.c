@@ -343,6 +343,14 @@ static enum dead_reason job_of_part(struct groups *g, struct arena *a,
 	return reason;
 }
 
+/* Either message is absent if the filter has dropped its rows. */
+static bool is_same_job(const struct groups *g, struct arena *a, struct str one, struct str other)
+{
+	if (!one.p || !other.p)
+		return one.p == other.p;
+	return str_eq(input_sort_items(a, g->input, one), input_sort_items(a, g->input, other));
+}
+
 /* Exports may overlap, so the rows of several files are not added up. They must be the same. */
 static enum dead_reason job_of_group(struct groups *g, struct arena *a, const struct group *group,
 				     struct jobfile_line *out)
@@ -359,7 +367,8 @@ static enum dead_reason job_of_group(struct groups *g, struct arena *a, const st
 		const struct spooled_row *other = next;
 		struct jobfile_line again = {0};
 
-		if (job_of_part(g, a, &next, &again) != DEAD_NONE || !str_eq(again.text, out->text))
+		if (job_of_part(g, a, &next, &again) != DEAD_NONE ||
+		    !is_same_job(g, a, again.text, out->text))
 			reason = ERR_SET(&out->why, DEAD_conflict,
 					 "%s:%lld has the same id with other rows; put all rows of "
 					 "an id into one file",

@@ -8,6 +8,7 @@
 #include "columns.h"
 #include "groups.h"
 #include "job/filter.h"
+#include "repeats.h"
 
 struct jobfile {
 	const char *const *path;
@@ -136,6 +137,8 @@ static enum jobfile_result open_file(struct jobfile *j, struct jobfile_line *lin
 	}
 	if (!layout->n_column)
 		return JOBFILE_END;
+	if (j->groups)
+		repeats_add_sources(j->arena, layout, &j->grouped);
 	const struct str note = columns_describe(j->line_arena, j->profile, layout, &j->csv);
 
 	line->title_rows = layout->has_title ? layout->header_no - 1 : 0;

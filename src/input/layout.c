@@ -5,7 +5,7 @@
 #include "layout.h"
 
 #include "base/text/text.h"
-#include "job/message.h"
+#include "job/input.h"
 
 #include <strings.h>
 #include <sys/param.h>
@@ -206,4 +206,12 @@ enum status layout_name_columns(struct arena *a, const struct csv_row *header,
 				       layout->column[i].name.p);
 	}
 	return ST_OK;
+}
+
+bool layout_has_column(const struct layout *layout, struct str column)
+{
+	for (int i = 0; i < layout->n_column; i++)
+		if (column_is_in(column, layout->column[i].name))
+			return true;
+	return false;
 }

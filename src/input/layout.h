@@ -17,4 +17,7 @@ void layout_detect(FILE *, off_t start, const char *encoding, const struct rowfi
 enum status layout_name_columns(struct arena *a, const struct csv_row *header, struct layout *,
 				struct err *err) MUST_CHECK;
 
+/* Whether @column, as a profile names it, is one of the columns or a part of one. */
+bool layout_has_column(const struct layout *, struct str column);
+
 #endif

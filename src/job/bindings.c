@@ -84,6 +84,11 @@ struct input input_with_variables(struct arena *a, const struct input *members,
 	return input;
 }
 
+bool binding_is_source(const struct binding *b)
+{
+	return b->kind == BINDING_MEMBER && str_is(b->name, "sources");
+}
+
 const struct binding *input_member(const struct input *input, const char *name)
 {
 	for (int i = 0; i < input->n_binding; i++)

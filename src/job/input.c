@@ -256,7 +256,7 @@ static void put_members(struct mapper *m)
 	if (input_member(m->input, "sources")) {
 		json_open(&m->job, "sources", '[');
 		EACH_BINDING(b, m->input)
-			if (b->kind == BINDING_MEMBER && str_is(b->name, "sources"))
+			if (binding_is_source(b))
 				put_sources(m, b);
 		json_close(&m->job, ']');
 	}
@@ -326,9 +326,9 @@ static void put_variable(struct mapper *m, const struct binding *b)
 	json_close(&m->job, ']');
 }
 
-/* Returns the item that a row adds to the list whose bindings begin at @first, or NULL. */
-static const char *item_of_row(struct mapper *m, const struct binding *first, const bool *is_read,
-			       const struct json *row)
+/* Returns the item that a row adds to the list whose bindings begin at @first, or absent. */
+static struct str item_of_row(struct mapper *m, const struct binding *first, const bool *is_read,
+			      const struct json *row)
 {
 	struct buf text = BUF(MESSAGE_BYTES_MAX);
 	struct json_out o = {.buf = &text};
@@ -347,34 +347,30 @@ static const char *item_of_row(struct mapper *m, const struct binding *first, co
 	}
 	if (is_object)
 		json_close(&o, '}');
-	const char *item = arena_take(m->a, &text).p;
+	const struct str item = arena_take(m->a, &text);
 
-	return has_value ? item : NULL;
-}
-
-/* "INV-9" comes before "INV-10". */
-static int in_natural_order(const void *a, const void *b)
-{
-	return strverscmp(*(const char *const *)a, *(const char *const *)b);
+	return has_value ? item : str_c(NULL);
 }
 
 static void put_rows_as_list(struct mapper *m, const struct binding *first)
 {
-	const char **item = arena_array(m->a, const char *, m->n_row);
+	struct str *listed = arena_array(m->a, struct str, m->n_row);
 	bool is_read[LIST_MEMBERS_MAX] = {false};
 	size_t n = 0;
 
 	for (int i = 0; i < first->list->n_member; i++)
 		is_read[i] = !first[i].declaration->is_implied || differs_by_item(m, &first[i]);
-	for (int i = 0; i < m->n_row; i++)
-		if (!m->row[i].is_dropped &&
-		    (item[n] = item_of_row(m, first, is_read, m->row[i].object)))
-			n++;
-	qsort(item, n, sizeof(*item), in_natural_order);
 	json_open(&m->job, first->list->name.p, '[');
-	for (size_t i = 0; i < n; i++)
-		if (!m->input->unique_items || i == 0 || strcmp(item[i], item[i - 1]) != 0)
-			json_put_raw(&m->job, NULL, str_c(item[i]));
+	for (const struct input_row *row = m->row; row < m->row + m->n_row; row++) {
+		if (row->is_dropped)
+			continue;
+		const struct str item = item_of_row(m, first, is_read, row->object);
+
+		if (!item.p || (m->input->unique_items && str_row(item, listed, n)))
+			continue;
+		listed[n++] = item;
+		json_put_raw(&m->job, NULL, item);
+	}
 	json_close(&m->job, ']');
 }
 
@@ -453,4 +449,64 @@ struct str input_identity(struct arena *a, const struct input *input, const stru
 	const struct str message = arena_take(a, &text);
 
 	return id.p ? message : id;
+}
+
+/* ---- comparing grouped rows ---- */
+
+/* "INV-9" comes before "INV-10". */
+static int in_natural_order(const void *a, const void *b)
+{
+	return strverscmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static void put_sorted(struct arena *a, struct json_out *o, const char *key,
+		       const struct json *list)
+{
+	const size_t n = json_size(list);
+	const char **item = arena_array(a, const char *, n);
+
+	for (size_t i = 0; i < n; i++)
+		item[i] = printed(a, json_item(list, i)).p;
+	qsort(item, n, sizeof(*item), in_natural_order);
+	json_open(o, key, '[');
+	for (size_t i = 0; i < n; i++)
+		json_put_raw(o, NULL, str_c(item[i]));
+	json_close(o, ']');
+}
+
+static bool is_list_of_rows(const struct input *input, struct str name)
+{
+	EACH_BINDING(b, input)
+		if (b->kind == BINDING_ITEM && str_eq(b->list->name, name))
+			return true;
+	return false;
+}
+
+struct str input_sort_items(struct arena *a, const struct input *input, struct str message)
+{
+	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+	const struct json *value;
+	struct message m;
+	struct str name;
+
+	if (message_read(a, &(struct record){.value = message}, &m, NULL) != DEAD_NONE)
+		return message;
+	const struct json *variables = json_get(m.body, "variables");
+	const bool is_object = json_kind(variables) == JSON_OBJECT;
+
+	json_open(&o, NULL, '{');
+	for (size_t i = 0; is_object && json_member(variables, i, &name, &value); i++) {
+		const char *key = arena_str(a, name).p;
+
+		if (json_kind(value) == JSON_ARRAY && is_list_of_rows(input, name))
+			put_sorted(a, &o, key, value);
+		else
+			put_value(&o, key, value);
+	}
+	json_close(&o, '}');
+	json_free(m.doc);
+	const struct str sorted = arena_take(a, &text);
+
+	return message_with_members(a, message, (const char *const[]){"variables", NULL}, &sorted);
 }

@@ -36,6 +36,16 @@ input: {id: %s, language: locale}
 variables:
   customer: {type: name, from: customer.name}
 """
+CHATS = """
+task: Summarize the conversation.
+models: {generator: drafting, critic: critiquing}
+limits: {max_cost_usd: 0.10}
+input: {id: Ticket, group_rows: true}
+variables: {turns: {type: list, items: {type: string, from: Text}}}
+campaign: chats
+hold: true
+"""
+TURNS = ["Please cancel.", "Yes.", "No."]
 HEADER = "Invoice Number;Customer Name;Country;Task;Item Name;Item Total;Balance;Password\n"
 ROWS = [
     "{0}-7;Jürgen Groß;NA;Call him;Tea;12.50;42.50;hunter2\n",
@@ -58,6 +68,9 @@ def stack():
             ("invoices", INVOICES),
             # A forecast uses a profile's earlier jobs, so a test that prints one has its own.
             ("line-items", INVOICES.replace("Remind", "Kindly remind")),
+            ("chats", CHATS),
+            ("renamed-chats", CHATS),
+            ("monthly-chats", CHATS + "once_per: batch"),
             ("orders", ORDERS % "number"),
             ("unnumbered", ORDERS % "[]"),
         ):
@@ -112,7 +125,7 @@ def test_line_items_become_one_email(stack, submit):
         "customer": "Jürgen Groß",
         "country": "NA",
         "balance": "42.50",
-        "items": [{"name": "Cups", "total": "30.00"}, {"name": "Tea", "total": "12.50"}],
+        "items": [{"name": "Tea", "total": "12.50"}, {"name": "Cups", "total": "30.00"}],
     }
     assert not any(word in json.dumps(messages(stack, "a-")) for word in ("hunter2", "Call"))
     drain(stack)
@@ -123,6 +136,51 @@ def test_line_items_become_one_email(stack, submit):
         "released": 2,
         "duplicates": 2,
     }
+
+
+def submit_chat(stack, id, turns, batch, profile="chats"):
+    rows = "".join(json.dumps({"Ticket": id, "Text": text}) + "\n" for text in turns)
+    words = "submit", "--profile", profile, "--batch", batch, "-"
+    return stack.draftmill(*words, input=rows, check=False)
+
+
+def sent_turns(stack, id):
+    found = (json.loads(record.value) for record in stack.consume("draftmill.jobs"))
+    return [(one.get("revision", 0), one["variables"]["turns"]) for one in found if one["id"] == id]
+
+
+def test_another_order_of_grouped_rows_is_no_change(stack):
+    submit_chat(stack, "e", TURNS, "e")
+    drain(stack)
+    for profile in ("chats", "renamed-chats"):
+        assert submit_chat(stack, "e", TURNS[::-1], "e", profile).returncode == 0
+    submit_chat(stack, "e", [*TURNS, "No."], "e")
+    assert sent_turns(stack, "e") == [(0, TURNS), (1, [*TURNS, "No."])]
+
+
+def test_an_unread_job_that_0_4_0_has_sorted_is_repeated_as_it_was(stack):
+    turns = ["Step 9", "Step 10", "Yes."]
+    submit_chat(stack, "f", turns, "f")
+    submit_chat(stack, "f", turns[::-1], "f")
+    assert sent_turns(stack, "f") == [(0, turns), (0, turns)]
+
+
+def test_an_old_file_is_recognized_in_another_order(stack):
+    def submit_month(batch, turns):
+        return submit_chat(stack, "g", turns, batch, "monthly-chats")
+
+    assert submit_month("april", sorted(TURNS)).returncode == 0  # as 0.4.0 sent it
+    assert submit_month("may", TURNS[1:]).returncode == 0
+    drain(stack)
+    for batch, turns in ("april", TURNS), ("may", sorted(TURNS[1:])), ("may", TURNS[1:]):
+        done = submit_month("june", turns)
+        assert done.returncode == 65
+        assert f"1 of the 1 rows are the same as in batch {batch}" in done.stderr
+
+
+def test_the_upload_page_names_a_repeated_column(olga):
+    page = olga.upload(b"Ticket,Text,Text\n1,Yes.,No.\n", profile="chats")
+    assert "Text (1)" in page.text_of("[role=alert]")
 
 
 def test_the_upload_page_reads_what_submit_reads(stack, submit, olga):

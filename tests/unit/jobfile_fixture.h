@@ -17,7 +17,7 @@
 	"variables: {due: {type: string, from: Due}, "                                             \
 	"items: {type: list, items: {name: {type: string, from: Item}}}}"
 #define TEA_AND_CUPS                                                                               \
-	"{'id':'7','variables':{'due':'May','items':[{'name':'Cups'},{'name':'Tea'}]}}\n"
+	"{'id':'7','variables':{'due':'May','items':[{'name':'Tea'},{'name':'Cups'}]}}\n"
 #define PANS "{'id':'8','variables':{'due':'June','items':[{'name':'Pans'}]}}\n"
 #define OPEN                                                                                       \
 	"variables: {open: {type: list, items: {type: string, from: Open}}, "                      \

@@ -199,8 +199,8 @@ static void a_status_on_the_first_row_applies_to_the_rows_below(void **state)
 		ASSERT_READ(
 			"No,Due,Item,X\n7,May,Rice,refunded\n7,May,Pans,\n7,May,Tea,paid\n7,May,Cups,\n",
 			"2|" TEA_AND_CUPS);
-		ASSERT_READ("No,Due,Item,X\n7,,Cups,\n7,May,Tea,paid\n", "2|" TEA_AND_CUPS);
-		ASSERT_READ("No,Due,Item,X\n7,May,Cups,\n7,May,Tea,paid\n",
+		ASSERT_READ("No,Due,Item,X\n7,,Tea,\n7,May,Cups,paid\n", "2|" TEA_AND_CUPS);
+		ASSERT_READ("No,Due,Item,X\n7,May,Tea,\n7,May,Cups,paid\n",
 			    i ? "2|" TEA_AND_CUPS : "2!out_of_range\n");
 	}
 }

@@ -232,6 +232,60 @@ static void a_missing_column_rejects_the_file(void **state)
 	ASSERT_READ("No,Total,Total\n1,2,3\n", "2|{'id':'1','variables':{'total':'3'}}\n");
 }
 
+#define SOURCE(id, text) "{'id':'" id "','text':'" text "'}"
+#define TICKET(sources) "2|{'id':'1','sources':[" sources "],'variables':{}}\n"
+
+/* clang-format off */
+static void a_source_reads_all_columns_of_its_name(void **state)
+{
+	for (int groups = 0; groups < 2; groups++) {
+		use(groups ? "input: {id: Key, sources: [C, D], group_rows: true}"
+			   : "input: {id: Key, sources: [C, D]}");
+		ASSERT_READ("Key,C,D,C,C\n1,z,d,y,x\n",
+			    TICKET(SOURCE("C", "z") "," SOURCE("C (2)", "y") ","
+				   SOURCE("C (3)", "x") "," SOURCE("D", "d")));
+		ASSERT_READ("Key,C,C,D\n1,z,,\n", TICKET(SOURCE("C", "z")));
+		ASSERT_READ("Key,C,D,C (2),c,c\n1,z,,no,no,no\n", TICKET(SOURCE("C", "z")));
+	}
+}
+
+/* `init` of 0.4.0 wrote the first of these profiles. */
+static void numbered_sources_keep_their_ids(void **state)
+{
+	use("input: {id: Key, sources: [C (1), C (2)]}");
+	ASSERT_READ("Key,C\n1,z\n", TICKET(SOURCE("C (1)", "z")));
+	ASSERT_READ("Key,C,C\n1,z,y\n", TICKET(SOURCE("C (1)", "z") "," SOURCE("C (2)", "y")));
+	ASSERT_READ("Key,C,C,C\n1,z,y,x\n", "1!refused\n");
+	ASSERT_READ("Key,Other\n1,z\n", "1!refused\n");
+	use("input: {id: Key, sources: [C (1), C (2), C]}");
+	ASSERT_READ("Key,C\n1,z\n", TICKET(SOURCE("C (1)", "z")));
+	ASSERT_READ("Key,C,C,C\n1,z,,x\n", TICKET(SOURCE("C (1)", "z") "," SOURCE("C (3)", "x")));
+	use("input: {id: Key, sources: [C (1)]}");
+	ASSERT_READ("Key,C,C\n1,z,no\n", TICKET(SOURCE("C (1)", "z")));
+	ASSERT_READ("Key,C\n1,no\n", "1!refused\n");
+}
+/* clang-format on */
+
+static void no_repeated_column_is_dropped(void **state)
+{
+	static const char *const profiles[] = {
+		"input: {id: C}",
+		"input: {id: [C (1), C (2)]}",
+		"input: {id: Key, sources: C, filter: [{column: c, none_of: [x]}]}",
+		"input: {id: Key, filter: [{column: C (1), empty: true}, {column: C (2), empty: true}]}",
+		"input: {id: Key}, variables: {c: {type: string, optional: true}}",
+		"variables: {v: {type: string, optional: true, from: C.name}}",
+		"variables: {v: {type: string, from: C (1)}, w: {type: string, from: C (2)}}",
+	};
+
+	for (size_t i = 0; i < sizeof(profiles) / sizeof(*profiles); i++) {
+		use(profiles[i]);
+		ASSERT_READ("Key,C,C,C\n1,z,y,x\n", "1!refused\n");
+	}
+	use("input: {id: Key}, variables: {v: {type: string, optional: true, from: C (1)}}");
+	ASSERT_READ("Key,C\n1,z\n", "1!refused\n");
+}
+
 static void an_input_cannot_drop_the_id_by_accident(void **state)
 {
 	use("input: {encoding: CP932}, variables: {x: {type: string}}");
@@ -287,17 +341,17 @@ static void a_wrong_input_is_an_error_of_the_profile(void **state)
 
 /* ---- groups ---- */
 
-static void rows_with_one_id_are_one_job_in_any_order(void **state)
+static void rows_with_one_id_are_one_job_in_their_order(void **state)
 {
 	use(INVOICES);
 	ASSERT_READ("No,Due,Item\n7,May,Tea\n8,June,Pans\n7,May,Cups\n",
 		    "2|" TEA_AND_CUPS "3|" PANS);
-	ASSERT_READ("No,Due,Item\n7,NULL,Cups\n7,May,Tea\n7,,\n", "2|" TEA_AND_CUPS);
+	ASSERT_READ("No,Due,Item\n7,NULL,Tea\n7,May,Cups\n7,,\n", "2|" TEA_AND_CUPS);
 	assert_json("{'No':7,'Due':'May','Item':'Tea'}\n{'No':'7','Item':'Cups'}",
 		    "1|" TEA_AND_CUPS);
 	ASSERT_READ("No,Due,Item\n1,,A-10\n1,,A-9\n1,,A-9\n",
-		    "2|{'id':'1','variables':{'items':[{'name':'A-9'},{'name':'A-9'},"
-		    "{'name':'A-10'}]}}\n");
+		    "2|{'id':'1','variables':{'items':[{'name':'A-10'},{'name':'A-9'},"
+		    "{'name':'A-9'}]}}\n");
 }
 
 static void text_that_is_wrapped_for_spreadsheets_is_unwrapped(void **state)
@@ -314,7 +368,7 @@ static void equal_items_can_be_listed_once(void **state)
 	use("input: {id: Customer, group_rows: true, unique_items: true}, "
 	    "variables: {open: {type: list, items: {type: string, from: Invoice}}}");
 	ASSERT_READ("Customer,Invoice,Item\nc,8,Tea\nc,7,Tea\nc,8,Cups\n",
-		    "2|{'id':'c','variables':{'open':['7','8']}}\n");
+		    "2|{'id':'c','variables':{'open':['8','7']}}\n");
 }
 
 static void a_row_without_an_id_continues_the_row_above(void **state)
@@ -407,9 +461,11 @@ static void no_group_is_submitted_in_part(void **state)
 static void overlapping_files_do_not_add_up(void **state)
 {
 	const struct str whole = STR("No,Due,Item\n7,May,Tea\n7,May,Cups\n");
+	const struct str turned = STR("No,Due,Item\n7,May,Cups\n7,May,Tea\n");
 
 	use(INVOICES);
 	assert_string_equal(read_files((struct str[]){whole, whole}, 2), "2|" TEA_AND_CUPS);
+	assert_string_equal(read_files((struct str[]){whole, turned}, 2), "2|" TEA_AND_CUPS);
 	assert_string_equal(read_files((struct str[]){whole, STR("No,Due,Item\n7,May,Pans\n")}, 2),
 			    "2!conflict\n");
 	assert_string_equal(read_files((struct str[]){whole, STR("No,Due,Item\n,,Pans\n")}, 2),
@@ -625,11 +681,14 @@ int main(void)
 		T(only_what_the_profile_names_is_read),
 		T(every_member_can_have_a_column),
 		T(a_missing_column_rejects_the_file),
+		T(a_source_reads_all_columns_of_its_name),
+		T(numbered_sources_keep_their_ids),
+		T(no_repeated_column_is_dropped),
 		T(an_input_cannot_drop_the_id_by_accident),
 		T(any_json_object_is_a_row),
 		T(job_messages_stay_valid),
 		T(a_wrong_input_is_an_error_of_the_profile),
-		T(rows_with_one_id_are_one_job_in_any_order),
+		T(rows_with_one_id_are_one_job_in_their_order),
 		T(text_that_is_wrapped_for_spreadsheets_is_unwrapped),
 		T(equal_items_can_be_listed_once),
 		T(a_row_without_an_id_continues_the_row_above),

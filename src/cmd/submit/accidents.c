@@ -68,6 +68,57 @@ static bool may_reveal_accident(const struct item *item)
 		item->is_changed);
 }
 
+static void put_row(struct json_out *o, const struct chunk *chunk, int at, const uint8_t *sha)
+{
+	const struct job *job = &chunk->line[at].job;
+
+	json_open(o, NULL, '{');
+	json_put_int(o, "item", at);
+	json_put_str(o, "id", job->id);
+	rows_put_sha(o, "sha", sha);
+	json_put_str(o, "source", job->source);
+	json_put_str(o, "batch", job->batch);
+	json_close(o, '}');
+}
+
+/* An earlier batch may have the same grouped rows in another order. So each group among @asked is
+ * listed again as releases before 0.5.0 sorted it, and as its previous job has it. */
+static void put_other_orders(struct json_out *o, const struct chunk *chunk,
+			     const struct profile *profile, const int *asked, int n)
+{
+	enum { POSITION, SHA, PAYLOAD };
+	struct buf list = BUF(CHUNK_BYTES);
+	struct json_out groups = {.buf = &list};
+	uint8_t sorted[SHA_BYTES];
+	bool has_any = false;
+
+	json_open(&groups, NULL, '[');
+	for (int i = 0; i < n; i++) {
+		if (!chunk->item[asked[i]]->is_grouped)
+			continue;
+		chunk_sorted_sha(chunk, chunk->line[asked[i]].value, sorted);
+		put_row(o, chunk, asked[i], sorted);
+		put_row(&groups, chunk, asked[i], sorted);
+		has_any = true;
+	}
+	json_close(&groups, ']');
+	const char *rows = arena_take(chunk->arena, &list).p;
+
+	if (!has_any)
+		return;
+	const struct pg_rows *jobs = command_loop_rows(
+		chunk->submit->cmd, SQL(submit_previous_jobs), rows, profile->name.p);
+
+	for (int i = 0; i < pg_n(jobs); i++) {
+		const int at = (int)pg_int(jobs, i, POSITION);
+		const struct str sha = pg_bytes(jobs, chunk->arena, i, SHA);
+
+		if (chunk_has_same_rows(chunk, chunk->line[at].value, sha,
+					pg_text(jobs, i, PAYLOAD)))
+			put_row(o, chunk, at, (const uint8_t *)sha.p);
+	}
+}
+
 /* Looks at the rows of the chunk that have this profile, from @first on. */
 static void add_rows(struct submit *s, const struct chunk *chunk, int first)
 {
@@ -77,12 +128,11 @@ static void add_rows(struct submit *s, const struct chunk *chunk, int first)
 	const bool is_possible = of->other_versions || profile->once_per == ONCE_PER_BATCH;
 	struct buf list = BUF(CHUNK_BYTES);
 	struct json_out o = {.buf = &list};
-	struct item *asked[CHUNK_JOBS];
+	int asked[CHUNK_JOBS];
 	int n_new = 0;
 
 	json_open(&o, NULL, '[');
 	for (int i = first; i < chunk->n; i++) {
-		const struct job *job = &chunk->line[i].job;
 		struct item *item = chunk->item[i];
 
 		if (item->profile != profile)
@@ -91,14 +141,11 @@ static void add_rows(struct submit *s, const struct chunk *chunk, int first)
 		if (!is_possible || (item->action != ACTION_write && !item->needs_again &&
 				     !may_reveal_accident(item)))
 			continue;
-		asked[n_new++] = item;
-		json_open(&o, NULL, '{');
-		json_put_str(&o, "id", job->id);
-		rows_put_sha(&o, "sha", item->sha);
-		json_put_str(&o, "source", job->source);
-		json_put_str(&o, "batch", job->batch);
-		json_close(&o, '}');
+		asked[n_new++] = i;
+		put_row(&o, chunk, i, item->sha);
 	}
+	if (profile->once_per == ONCE_PER_BATCH)
+		put_other_orders(&o, chunk, profile, asked, n_new);
 	json_close(&o, ']');
 	const char *new_rows = arena_take(chunk->arena, &list).p;
 	const struct pg_rows *rows =
@@ -107,7 +154,7 @@ static void add_rows(struct submit *s, const struct chunk *chunk, int first)
 		      : NULL;
 
 	for (int i = 0; i < pg_n(rows); i++) {
-		struct item *item = asked[pg_int(rows, i, POSITION)];
+		struct item *item = chunk->item[pg_int(rows, i, POSITION)];
 		const struct str cause = pg_text(rows, i, CAUSE);
 
 		if (str_is(cause, "output"))

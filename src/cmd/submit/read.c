@@ -189,6 +189,7 @@ static void add_valid(struct reader *r, const struct job_line *line)
 	item.has_revision = line->has_revision;
 	item.has_time = !line->job.not_after_ms || line->job.not_after_ms > clock_unix_ms();
 	item.asks_for_hold = line->job.is_held;
+	item.is_grouped = r->line->n_rows > 1;
 	item.recipients = addresses_of_job(s->arena, item.profile, &line->job);
 	memcpy(item.sha, line->sha, SHA_BYTES);
 	item.asks_again = asks_again(r, line->job.id);

@@ -198,7 +198,7 @@ struct item {
 	uint8_t first_key[UUID_BYTES]; /* first, as the tree sorts by it */
 	int64_t named_revision;	       /* by the line, or 0 */
 	uint8_t sha[SHA_BYTES];	       /* of the content */
-	const uint8_t *compared_sha;   /* under the name of another profile, or NULL */
+	const uint8_t *compared_sha;   /* under another profile or row order, or NULL */
 	const char *id;		       /* of a valid row, only if it may be reported */
 	const char *name, *detail; /* for a preview: whom it is about, and its changes or problem */
 	const struct profile *profile;
@@ -208,6 +208,7 @@ struct item {
 	int file;		 /* an index of submit_config.file */
 	enum row_kind kind;
 	bool has_revision, has_time, asks_for_hold, asks_again;
+	bool is_grouped; /* it stands for several rows, whose order is no change */
 
 	/* The id of a campaign may keep the empty source; see sql/routines/campaigns.sql. */
 	uint8_t sourceless_key[UUID_BYTES];
@@ -342,6 +343,13 @@ struct chunk {
 
 /* Passes each job that will be sent to plan_add(), and empties the chunk. */
 void chunk_end(struct chunk *);
+
+/* Like content_sha(), but after input_sort_items(). */
+void chunk_sorted_sha(const struct chunk *, struct str message, uint8_t out[SHA_BYTES]);
+/* Whether a job with the hash @sha has the rows of @message, in any order. Without its @payload,
+ * which may be absent, a job is recognized only if its items are sorted. */
+bool chunk_has_same_rows(const struct chunk *, struct str message, struct str sha,
+			 struct str payload);
 
 /* Sets the keys of an item that has its profile. */
 void rows_identify(struct item *, struct str source, struct str id);
