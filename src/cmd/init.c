@@ -145,11 +145,11 @@ static void ask_recipient(struct init *init)
 	const struct question question = {
 		"to",
 		.text = "Which column has the recipient's address? It is never sent to a model.",
-		only_column(init, is_address_list)};
+		only_column(init, holds_addresses)};
 	int n;
 
 	while ((n = ask_columns(init, &question, RECIPIENT, ANY)) > 1 ||
-	       (n && !column_has_any(column_with(init, RECIPIENT), is_address_list)))
+	       (n && !column_has_any(column_with(init, RECIPIENT), holds_addresses)))
 		ask_reject(init, &question, "expected one column with email addresses, or none");
 }
 
@@ -446,7 +446,7 @@ static void print_warnings(const struct init *init, struct terminal *term)
 					printable(init->a, str_cut(cell, SAMPLE_BYTES_MAX)));
 	}
 	for_columns(c, init, ID)
-		if (column_has_any(c, is_address_list) || c->spec.type == VARIABLE_NAME)
+		if (column_has_any(c, holds_addresses) || c->spec.type == VARIABLE_NAME)
 			terminal_printf(term,
 					"Warning: %s has personal data, which `erase` "
 					"cannot remove from an id.\n"

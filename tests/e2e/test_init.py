@@ -453,6 +453,24 @@ def test_a_document_cites_its_sources(stack, profile, export):
     )
 
 
+def test_a_repeated_column_is_one_source(stack, profile, export):
+    path = export("Key,Comment,Comment,Note,Note\nT-1,Asked.,Replied.,Public.,Internal.\n")
+    init(stack, path, kind="documents", to=None, id="Key", sources="Comment,4", columns="none")
+    assert yaml.safe_load(profile.read_text())["input"]["sources"] == ["Comment", "Note (1)"]
+
+
+@pytest.mark.parametrize("is_message", [False, True])
+def test_only_what_is_never_read_is_called_unused(stack, profile, export, is_message):
+    sources = [{"id": "memo", "title": "Merger", "text": "It is off."}, {"author": "Kim Park"}]
+    others = {"constraints": ["Be brief."]} if is_message else {"owner": "Ali Khan"}
+    path = export(json.dumps({"id": "a", "sources": sources[: 1 if is_message else 2], **others}))
+    answers = dict(kind="documents", to=None, id="id", sources="sources[].text", columns="none")
+    sent = sent_by_next_command(stack, init(stack, path, **answers).stdout, 1)
+    assert_sent(sent, ["memo", "Merger", "Be brief." if is_message else "Kim Park"], ["Ali Khan"])
+    assert re.findall("nor stored: (.*)", profile.read_text()) == ([] if is_message else ["owner"])
+    golden("\n".join(re.findall("# .* stored.*", profile.read_text())))
+
+
 def test_an_email_is_written_from_its_sources(stack, profile, export):
     path = export(
         "Case,Email,Question,Policy\nC-1,kim@example.com,A refund?,Refunds take a week.\n"

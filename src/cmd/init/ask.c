@@ -194,6 +194,21 @@ static bool is_named(const struct column *c, struct str name)
 	       (!c->label[name.n] || strcmp(c->label + name.n, "[]") == 0);
 }
 
+/* A repeated heading stands for all its columns. */
+static bool choose_sources(struct init *init, struct str heading)
+{
+	bool is_found = false;
+
+	for_columns(c, init, ANY) {
+		if (c->heading.n != heading.n ||
+		    strncasecmp(c->heading.p, heading.p, heading.n) != 0)
+			continue;
+		c->traits |= SOURCE;
+		is_found = true;
+	}
+	return is_found;
+}
+
 /* @term is a number, a range such as "4-7", or a name, whose case matters only among namesakes. */
 static bool choose_term(struct init *init, struct str term, enum trait trait)
 {
@@ -219,9 +234,10 @@ static bool choose_term(struct init *init, struct str term, enum trait trait)
 	for_columns(c, init, ANY)
 		if (!found && str_eq(c->path, to))
 			found = c;
-	if (found)
-		found->traits |= trait;
-	return found;
+	if (!found)
+		return trait == SOURCE && choose_sources(init, term);
+	found->traits |= trait;
+	return true;
 }
 
 /* Names may contain commas and spaces, so each separator is tried only if the whole is no name. */

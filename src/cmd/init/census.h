@@ -16,6 +16,7 @@ struct census {
 	int n_reason;
 	struct job_spec first; /* what the models see of the first valid job, or all zero */
 	int64_t first_row_no;
+	bool has_messages; /* some rows are job messages, to which `input` does not apply */
 };
 
 /* Reads @path with the only profile in @profiles, and stops after @n_max valid jobs. The result is

@@ -50,6 +50,10 @@ enum trait {
 	NEEDS_CURRENCY = 1 << 19,
 	CANDIDATE = 1 << 20, /* for the current question */
 	ADDRESSEE = 1 << 21, /* the recipient's name, or a part of it */
+
+	/* read by the profile, whether or not the user chose it */
+	NAMES_SOURCE = 1 << 22, /* the id or the title of a source */
+	MAY_BE_READ = 1 << 23,
 };
 
 /* An array in the rows of a JSON file. */
@@ -73,7 +77,8 @@ enum division { BY_VALUE, BY_SIGN, BY_PRESENCE };
 
 /* A column of a CSV file, or a scalar at some path in the rows of a JSON file. */
 struct column {
-	struct str path; /* within the row, or within an item of its list */
+	struct str path;    /* within the row, or within an item of its list */
+	struct str heading; /* in a CSV file, where several columns may have the same; or absent */
 	struct list *list;
 	const char *label; /* safe to print: "Due Date" or "lines[].price" */
 	struct str words;  /* the label in snake case, as a variable's name has it */
@@ -230,7 +235,7 @@ bool column_has_any(const struct column *, bool (*is_valid)(struct str));
 /* Marks the columns that hold such values as CANDIDATE, and returns how many they are. */
 int find_candidates(struct init *, bool (*is_valid)(struct str));
 /* Whether @text is one or more email addresses. */
-bool is_address_list(struct str text);
+bool holds_addresses(struct str text);
 
 /* Sets the spec and the reference of each VISIBLE column. It may be called again. */
 void propose_types(struct init *);
@@ -251,7 +256,8 @@ void filter_warn(const struct init *, struct terminal *);
 
 /* ---- preview.c ---- */
 
-/* Returns what `submit` would make of the export with the answers so far. Do not use `first`. */
+/* Returns what `submit` would make of the export with the answers so far. Do not use `first`.
+ * It also sets NAMES_SOURCE and MAY_BE_READ. */
 struct census preview_count(struct init *);
 /* Prints the type of each variable, and its value in the first valid job. */
 void preview_job(struct init *);

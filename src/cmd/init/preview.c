@@ -5,14 +5,70 @@
 
 #include "base/os/file.h"
 #include "base/text/text.h"
+#include "job/input.h"
+#include "job/variables.h"
 
 #include <sys/param.h>
+
+/* Whether the two paths are the same, or one continues into the other. */
+static bool overlap(struct str one, struct str other)
+{
+	return column_is_in(one, other) || column_is_in(other, one);
+}
+
+/* This covers all members of a source, because an object without `text` is its own text. */
+static bool may_read(struct arena *a, const struct binding *b, const struct column *c)
+{
+	const struct declaration *list = b->declaration;
+
+	if (!overlap(b->from, column_path(a, c)))
+		return false;
+	if (!c->list || !c->path.n || !list || !list->n_member)
+		return true;
+	for (const struct declaration *d = list->member; d < list->member + list->n_member; d++)
+		if (overlap(d->from.p ? d->from : d->name, c->path))
+			return true;
+	return false;
+}
+
+/* A job message loses only the variables that its profile does not declare, if it declares any. */
+static bool is_kept_in_message(const struct profile *profile, struct str path)
+{
+	if (!profile->n_variable || !str_starts(path, "variables."))
+		return true;
+	for (int i = 0; i < profile->n_variable; i++)
+		if (overlap(profile->variable[i].name, str_sub(path, strlen("variables."), path.n)))
+			return true;
+	return false;
+}
+
+/* In JSON, a profile can read more than the user chose: the title of a source, an item's own
+ * currency, or a key that differs only in case. */
+static void mark_read_columns(struct init *init, const struct profile *profile, bool has_messages)
+{
+	const struct input input = input_with_variables(init->a, profile->input, profile);
+
+	for_columns(c, init, ANY) {
+		const bool is_label =
+			c->list && (str_is(c->path, "id") || str_is(c->path, "title"));
+
+		for (const struct binding *b = input.binding; b < input.binding + input.n_binding;
+		     b++)
+			if (may_read(init->a, b, c))
+				c->traits |= is_label && binding_is_source(b) ? NAMES_SOURCE
+									      : MAY_BE_READ;
+		if (has_messages && is_kept_in_message(profile, column_path(init->a, c)))
+			c->traits |= MAY_BE_READ;
+	}
+}
 
 struct census preview_count(struct init *init)
 {
 	struct profiles *profiles = project_load(init);
 	const struct census census = census_take(init->a, profiles, init->path, init->n_row);
 
+	if (!init->delimiter)
+		mark_read_columns(init, profiles_at(profiles, 0), census.has_messages);
 	profiles_free(profiles);
 	return census;
 }

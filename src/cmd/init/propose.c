@@ -174,7 +174,7 @@ int find_candidates(struct init *init, bool (*is_match)(struct str))
 
 /* ---- addresses and names ---- */
 
-bool is_address_list(struct str text)
+bool holds_addresses(struct str text)
 {
 	const struct value_spec email = {.type = VARIABLE_EMAIL};
 

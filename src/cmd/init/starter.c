@@ -151,12 +151,6 @@ struct str variable_name(struct arena *a, const struct column *column)
 			    column->name.p);
 }
 
-/* A list of texts is several sources. */
-static struct str source_path(struct arena *a, const struct column *column)
-{
-	return column->list ? column->list->path : column->path;
-}
-
 /* ---- variables ---- */
 
 static struct str reference_of(struct arena *a, const struct column *column)
@@ -249,14 +243,17 @@ static void put_recipient(const struct init *init, struct buf *out, const struct
 	buf_puts(out, ", private: true}\n");
 }
 
-static void put_unused(const struct init *init, struct buf *out)
+/* Lists the columns that have the trait @with and none of @without, but were not chosen. */
+static void put_others(const struct init *init, struct buf *out, const char *title, enum trait with,
+		       unsigned without)
 {
 	size_t line_at = out->n;
-	const char *separator = "# Not used, so neither sent nor stored:";
+	const char *separator = title;
+	const unsigned chosen =
+		ID | RECIPIENT | SOURCE | VISIBLE | LANGUAGE | CURRENCY | ZONE | FILTERS;
 
-	for_columns(c, init, ANY) {
-		if (c->traits &
-		    (ID | RECIPIENT | SOURCE | VISIBLE | LANGUAGE | CURRENCY | ZONE | FILTERS))
+	for_columns(c, init, with) {
+		if (c->traits & (chosen | without))
 			continue;
 		const char *name = scalar(init->a, str_c(c->label));
 
@@ -311,7 +308,11 @@ static void put_variables(const struct init *init, struct buf *out)
 		buf_puts(out, "# data_subject: VARIABLE  # who a job is about; "
 			      "`draftmill erase` needs it to find them\n");
 	}
-	put_unused(init, out);
+	put_others(init, out, "# Sent and stored with the sources:", NAMES_SOURCE, 0);
+	put_others(init, out, "# May be sent or stored, depending on the row:", MAY_BE_READ,
+		   NAMES_SOURCE);
+	put_others(init, out, "# Not used, so neither sent nor stored:", ANY,
+		   NAMES_SOURCE | MAY_BE_READ);
 }
 
 /* ---- the profile ---- */
@@ -351,6 +352,34 @@ static void put_condition(struct arena *a, struct buf *out, const struct column 
 	}
 }
 
+/* A list is several sources. So is a repeated heading, unless one of its columns was left out. */
+static struct str source_path(const struct init *init, const struct column *column)
+{
+	if (column->list)
+		return column->list->path;
+	for_columns(c, init, ANY)
+		if (str_eq(c->heading, column->heading) && !(c->traits & SOURCE))
+			return column->path;
+	return column->heading.n ? column->heading : column->path;
+}
+
+static void put_sources(const struct init *init, struct buf *out)
+{
+	struct str *written = arena_array(init->a, struct str, init->n_column);
+	int n = 0;
+
+	buf_puts(out, "  sources: [");
+	for_columns(c, init, SOURCE) {
+		const struct str path = source_path(init, c);
+
+		if (str_row(path, written, n))
+			continue;
+		buf_printf(out, "%s%s", n ? ", " : "", scalar(init->a, path));
+		written[n++] = path;
+	}
+	buf_puts(out, "]\n");
+}
+
 static void put_input(const struct init *init, struct buf *out)
 {
 	struct column *id = column_with(init, ID);
@@ -371,7 +400,7 @@ static void put_input(const struct init *init, struct buf *out)
 	if (column_with(init, LANGUAGE))
 		buf_printf(out, "  language: %s\n", joined(init, LANGUAGE, column_path));
 	if (column_with(init, SOURCE))
-		buf_printf(out, "  sources: [%s]\n", joined(init, SOURCE, source_path));
+		put_sources(init, out);
 	if (init->encoding.p)
 		buf_printf(out, "  encoding: %s\n", scalar(init->a, init->encoding));
 }

@@ -244,8 +244,12 @@ bool survey_columns(struct init *init)
 	begin_pass(&pass);
 	const struct layout *layout = rowfile_layout(pass.file);
 
-	for (int i = 0; i < layout->n_column; i++)
-		find_column(&pass, NULL, layout->column[i].name);
+	for (int i = 0; i < layout->n_column; i++) {
+		struct column *column = find_column(&pass, NULL, layout->column[i].name);
+
+		if (column)
+			column->heading = arena_str(init->a, layout->column[i].heading);
+	}
 	init->delimiter = layout->format == FORMAT_CSV ? layout->delimiter : 0;
 	init->has_title = layout->has_title;
 	for (init->n_row = 0; next_row(&pass);)
