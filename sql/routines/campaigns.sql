@@ -31,8 +31,8 @@ begin
 end $$;
 
 -- The stored revisions of the ids that have these first keys under the empty source. `campaign_key`
--- is the first key that each would have in its campaign. That, `profile` and `batch` are null if the
--- job's month was dropped, and `sha` is null if it was erased.
+-- is the first key that each would have in its campaign. That, `profile` and `batch` are null if
+-- the job's month was dropped, and `sha` is null if it was erased.
 create or replace function sourceless_jobs(identities uuid[])
 returns table (sourceless_key uuid, revision bigint, sha bytea, campaign_key uuid, profile text,
 	batch text)
