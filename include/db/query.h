@@ -8,7 +8,9 @@
 #include "base/json/json.h"
 #include "db/pg/pg.h"
 
+struct job;
 struct job_row;
+struct profile;
 
 /* The text of the query that has this name in sql/queries/. An unknown name fails to link. */
 #define SQL(name)                                                                                  \
@@ -37,6 +39,10 @@ struct job_row query_job_row(struct arena *a, const struct pg_rows *, int i);
  * missing, or if the job is erased. Blocks, and fails like pg_query(). */
 enum status query_job(struct pg *, const char *job_no, struct arena *a, struct job_row *out,
 		      struct str *profile_json, struct err *err) MUST_CHECK;
+
+/* Calls job_load() with a result of job_json() in SQL. */
+bool query_load_job(struct arena *a, const struct json *stored, const struct profile *,
+		    struct job *out, struct err *err) MUST_CHECK;
 
 /* Returns a job's row in @a, as JSON for json_populate_record(). */
 const char *job_row_json(struct arena *a, const struct job_row *);

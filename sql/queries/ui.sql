@@ -41,7 +41,7 @@ when j.standard is not null then json_build_object('code', split_part(j.standard
 
 -- name: ui_job
 select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.profile,
-	convert_from(j.payload, 'UTF8') as payload, j.formatted_values,
+	job_json(j) as to_load,
 	(select body from profile where profile_sha = j.profile_sha) as version,
 	case when j.round = 0 then 0 else (
 		with recursive rounds as (select j.parent_no, j.failed_spot_check
@@ -50,7 +50,7 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 		select count(parent_no) from rounds where not failed_spot_check)
 		end as n_revisions,
 	:written
-		as written, j.today,
+		as written,
 	o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,
 	(select referral from v_referral where job_no = $1),
 	case o.stop_reason when 'high_stakes' then coalesce(o.stakes_rule, j.stakes_source) end
@@ -83,8 +83,7 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 
 -- name: ui_revision
 -- The members of ui_job that any job has, and its final_text().
-select to_json(t) from (select source, id, revision, round, formatted_values,
-	convert_from(payload, 'UTF8') as payload, f.body, f.fields::json as spans,
+select to_json(t) from (select job_json(j) as to_load, f.body, f.fields::json as spans,
 	(select body from profile where profile_sha = j.profile_sha) as version
 from job j left join final_text($1) f on true where job_no = $1) t;
 

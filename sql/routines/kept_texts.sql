@@ -121,18 +121,24 @@ end $$;
 drop function if exists is_text_of_output, job_to_load(bigint, bytea),
 	revisions_to_load(bigint, bytea), current_text(bigint, bytea);
 
+-- Row @j of `job`, or of the reviewers' view of it, for query_load_job() in C. Previews and senders
+-- both use this, so that they build the same email.
+create or replace function job_json(j anyelement) returns jsonb language sql stable as $$
+	select jsonb_build_object('source', j.source, 'id', j.id, 'revision', j.revision,
+		'round', j.round, 'stakes', j.stakes, 'standard', j.standard, 'today', j.today,
+		'payload', convert_from(j.payload, 'UTF8'), 'formatted_values', j.formatted_values,
+		'profile_sha', encode(j.profile_sha, 'hex'))
+$$;
+
 -- The first round @first_no, for revision_read() in C. It has its profile version unless that is
 -- among @known_versions, and no payload if the job is erased.
 create or replace function stored_job(first_no bigint, known_versions bytea[])
 returns table (job json) language sql stable as $$
-	select json_build_object('source', j.source, 'id', j.id, 'revision', j.revision,
-		'stakes', j.stakes, 'standard', j.standard,
+	select to_json(draftmill.job_json(j) || jsonb_build_object(
 		'today', coalesce(j.today, to_char(draftmill.local_day(j.at), 'YYYY-MM-DD')),
-		'payload', convert_from(j.payload, 'UTF8'), 'formatted_values', j.formatted_values,
-		'profile_sha', encode(j.profile_sha, 'hex'),
 		'version', case when (j.profile_sha = any(known_versions)) is not true
 			then (select body from draftmill.profile
-				where profile_sha = j.profile_sha) end)
+				where profile_sha = j.profile_sha) end))
 	from draftmill.job j where job_no = first_no
 $$;
 
@@ -354,4 +360,5 @@ grant execute on routine text_sources, text_source, current_texts, current_text,
 	to draftmill_worker, draftmill_operator;
 grant execute on routine final_text, job_to_load
 	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine job_json to draftmill_worker, draftmill_operator, draftmill_reviewer;
 grant select on v_kept, v_approval to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -307,13 +307,12 @@ begin
 		perform change_emails(array(select email_change(job_no, 'canceled', 'altered')
 			from emails_of(numbers) where state = 'queued' and job_no <> all(intact)));
 	end if;
-	return query select json_build_object('job_no', e.job_no, 'attempt_no', attempt_no,
-		'is_suspect', is_suspect, 'source', source, 'id', j.id, 'revision', revision,
-		'stakes', stakes, 'payload', convert_from(payload, 'UTF8'),
-		'formatted_values', formatted_values, 'profile_sha', encode(profile_sha, 'hex'),
-		'key', delivery_key(source, j.id, revision), 'body', body, 'fields', fields)
+	return query select to_json(j.to_load || jsonb_build_object('job_no', e.job_no,
+		'attempt_no', attempt_no, 'is_suspect', is_suspect,
+		'key', delivery_key(source, j.id, revision), 'body', body, 'fields', fields))
 	from emails_of(claimed) e,
-		lateral (select * from job where job_no = e.job_no offset 0) j,
+		lateral (select *, job_json(job) as to_load from job
+			where job_no = e.job_no offset 0) j,
 		lateral (select * from output where job_no = e.job_no offset 0) t;
 end $$;
 

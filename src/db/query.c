@@ -79,6 +79,22 @@ const char *job_row_json(struct arena *a, const struct job_row *row)
 	return arena_take(a, &json).p;
 }
 
+bool query_load_job(struct arena *a, const struct json *stored, const struct profile *profile,
+		    struct job *out, struct err *err)
+{
+	const struct job_row row = {.source = member_str(stored, "source"),
+				    .id = member_str(stored, "id"),
+				    .revision = member_int(stored, "revision"),
+				    .round = member_int(stored, "round"),
+				    .stakes = member_str(stored, "stakes"),
+				    .standard = member_str(stored, "standard"),
+				    .today = member_str(stored, "today"),
+				    .payload = member_str(stored, "payload"),
+				    .formatted_values = member_str(stored, "formatted_values")};
+
+	return job_load(a, &row, profile, out, err);
+}
+
 struct str member_str(const struct json *object, const char *key)
 {
 	struct str s = {NULL, 0};

@@ -68,19 +68,12 @@ static const struct profile *profile_of(struct arena *a, struct profiles *profil
 
 struct revision revision_read(struct arena *a, struct profiles *profiles, const struct json *stored)
 {
-	const struct job_row row = {.source = member_str(stored, "source"),
-				    .id = member_str(stored, "id"),
-				    .revision = member_int(stored, "revision"),
-				    .payload = member_str(stored, "payload"),
-				    .formatted_values = member_str(stored, "formatted_values"),
-				    .standard = member_str(stored, "standard"),
-				    .today = member_str(stored, "today"),
-				    .stakes = member_str(stored, "stakes")};
-	const struct profile *profile = row.payload.p ? profile_of(a, profiles, stored) : NULL;
+	const bool is_erased = !member_str(stored, "payload").p;
+	const struct profile *profile = is_erased ? NULL : profile_of(a, profiles, stored);
 	struct job *job = arena_alloc(a, sizeof(*job));
 	struct err unused;
 
-	if (!profile || !job_load(a, &row, profile, job, &unused))
+	if (!profile || !query_load_job(a, stored, profile, job, &unused))
 		return (struct revision){NULL, NULL};
 	return (struct revision){profile, job};
 }

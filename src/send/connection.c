@@ -58,18 +58,12 @@ static bool may_finish(void *connection)
 
 static bool build(const struct connection *c, struct mail *mail, struct err *err)
 {
-	const struct job_row row = {.source = member_str(c->claim, "source"),
-				    .id = member_str(c->claim, "id"),
-				    .revision = member_int(c->claim, "revision"),
-				    .payload = member_str(c->claim, "payload"),
-				    .formatted_values = member_str(c->claim, "formatted_values"),
-				    .stakes = member_str(c->claim, "stakes")};
 	const struct answer output = decision_stored_text(c->a, member_str(c->claim, "body"),
 							  member_str(c->claim, "fields"));
 	struct email email;
 	struct job job;
 
-	if (!c->profile || !job_load(c->a, &row, c->profile, &job, err))
+	if (!c->profile || !query_load_job(c->a, c->claim, c->profile, &job, err))
 		return ERR_SET(err, false, JOB_UNREADABLE);
 	return email_compose(c->a, c->profile, &job, &output, &email, err) &&
 	       message_write(c->a, &email, member_str(c->claim, "key"), mail, err);

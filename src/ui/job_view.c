@@ -9,7 +9,6 @@
 #include "job/output.h"
 #include "job/variables.h"
 #include "record/decision.h"
-#include "record/row.h"
 
 static struct answer read_text(struct ui_request *req, const struct job_view *view, struct str body,
 			       const struct json *spans)
@@ -32,23 +31,15 @@ static struct answer read_text(struct ui_request *req, const struct job_view *vi
 static bool read_row(struct ui_request *req, const char *job_no, const struct json *row,
 		     struct job_view *out)
 {
-	const struct job_row stored = {
-		.source = member_str(row, "source"),
-		.id = member_str(row, "id"),
-		.revision = member_int(row, "revision"),
-		.round = member_int(row, "round"),
-		.payload = member_str(row, "payload"),
-		.formatted_values = member_str(row, "formatted_values"),
-		.today = member_str(row, "today"),
-	};
+	const struct json *stored = json_get(row, "to_load");
 	struct err err;
 
 	*out = (struct job_view){.job_no = job_no, .row = row};
-	if (!stored.payload.p)
+	if (!member_str(stored, "payload").p)
 		return false;
 	out->profile =
 		profile_read(req->a, member_str(row, "version"), &(struct diagnostics){.n = 0});
-	if (!out->profile || !job_load(req->a, &stored, out->profile, &out->job, &err)) {
+	if (!out->profile || !query_load_job(req->a, stored, out->profile, &out->job, &err)) {
 		log_error("ui_job_unreadable", L_STR("job_no", job_no),
 			  L_STR("hint", "run the same version of draftmill as the workers"));
 		return false;

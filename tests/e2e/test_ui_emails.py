@@ -8,7 +8,7 @@ import dashboard
 import pytest
 from browser import Browser
 from emails import FROM, PROFILE, Emails, address, reminder, sending, start_sender
-from invoices import mailing_stack, working
+from invoices import decide, mailing_stack, working
 from jobs import drain
 from relay import ACCEPT_AND_CUT, Relay
 from stack import ROOT, wait_until
@@ -309,10 +309,73 @@ def test_a_reviewer_sees_the_email_in_a_sandbox(stack, held, olga, rita):
     assert rita.get(rita.get(check.links["v"]).links["v"]).job_no == check.job_no
 
 
+def test_the_relay_receives_what_the_preview_showed(stack, relay, olga, rita):
+    def preview(person, id):
+        page = person.get(f"/email?no={number(stack, id)}")
+        frame = person.get(f"/email/frame?no={number(stack, id)}")
+        subject = page.text_of("#headers").partition("Subject ")[2]
+        return subject, page.text_of(".typed"), frame.html.partition("</html>")[0].split()
+
+    def received(message):
+        text, markup = (message.get_body([part]).get_content() for part in ("plain", "html"))
+        subject = message["Subject"].removeprefix("[Test] ")
+        return subject, " ".join(text.split()), markup.partition("</html>")[0].split()
+
+    m = Emails(stack, "same", hold=True)
+    variables = PROFILE["variables"] | {
+        "pay_by": {"type": "date", "formula": "today + 7 days"},
+        "price": {"type": "money", "currency": "USD", "default": 1200},
+        "total": {"type": "money", "formula": "2 * price"},
+        "link": {"type": "url", "private": True, "default": "https://acme.example/?a=1&b=2"},
+        "remark": {"type": "string", "optional": True},
+    }
+    lines = ["<p>{{%s}}</p>\n" % name for name in ["subject", "today", *variables]]
+    lines.append('<a href="{{link}}">{{today}}</a>{{body}}\n')
+    (m.path.parent / "same").mkdir()
+    (m.path.parent / "same" / "layout.html").write_text(f"<html>\n{''.join(lines)}</html>\n")
+    m.change(
+        variables=variables,
+        template={"subject": "{{subject}} of {{today}}", "body": "{{body}}\n\nDue: {{pay_by}}"},
+        standard_text={"draft": {"subject": "Invoice", "body": "Dear {{customer}}, please pay."}},
+        send=PROFILE["send"] | {"layout": "same/layout.html"},
+    )
+    past = [
+        reminder("same-past", remark="A & B", price=5),
+        reminder("same-kept"),
+        reminder("same-approved", review=True),
+        reminder("same-german", fields={"language": "de"}),
+        {"id": "same-standard", "variables": reminder("same-standard")["variables"]},
+    ]
+    m.write(*past, options=["--today", "2020-01-01"])
+    m.write(reminder("same-today"))
+    shown = {"same-approved": preview(rita, "same-approved")}
+    decide(stack, "same-approved", "approve")
+    # The next revision keeps this text and its day. It is previewed before a worker has seen it.
+    edit = {"field.subject": "Invoice", "field.body": "Please pay soon."}
+    olga.follow(olga.post("/job/edit", job_page(olga, "same-kept"), verdict="edit", **edit))
+    for id in ("same-past", "same-kept", "same-german", "same-standard", "same-today"):
+        shown[id] = preview(olga, id)
+    for value in ("January 1, 2020", "January 8, 2020", "$2,400.00", "basic"):
+        assert f"<p>{value}</p>" in " ".join(shown["same-kept"][2])
+
+    for id in shown:
+        page = olga.get(f"/email?no={number(stack, id)}")
+        olga.post("/email/test-copy", page, address=f"{id}@acme.example")
+    drain(stack)
+    with working(stack):
+        m.run("batch", "release", "same")
+    with sending(stack, relay):
+        m.wait_settled()
+    for id in shown:
+        (copy,), (sent,) = relay.to(f"{id}@acme.example"), relay.to(address(id))
+        assert shown[id] == received(copy) == received(sent)
+
+
 def test_an_operator_sends_a_test_copy(stack, relay, held, ui, olga, rita):
     def send(person, to, **fields):
         return person.post("/email/test-copy", preview, address=to, **fields)
 
+    log_start = len(ui.process.log())
     preview = olga.get(job_page(olga, "held-b").links["v"])
     token = rita.get("/review").form["token"]
     assert send(rita, "me@acme.example", token=token).status == 403
@@ -327,7 +390,8 @@ def test_an_operator_sends_a_test_copy(stack, relay, held, ui, olga, rita):
         "me%evil.example@acme.example",
     ):
         assert "only to these domains: acme.example." in send(olga, to).text
-    assert not stack.sql("TABLE draftmill.test_copy") and not relay.to("held-b@example.com")
+    recorded = "SELECT FROM draftmill.test_copy WHERE job_no = %s"
+    assert not stack.sql(recorded, [number(stack, "held-b")]) and not relay.to("held-b@example.com")
     with WebUI(stack, operators=["olga"]) as bare:
         assert "has no relay" in send(bare.person("olga"), "me@acme.example").text
     relay.script = lambda step, s: f"550 {s.recipient} {MARKUP}" if step == "rcpt" else None
@@ -340,7 +404,8 @@ def test_an_operator_sends_a_test_copy(stack, relay, held, ui, olga, rita):
     assert relay.ledger[-1].recipients == ["me@acme.example"]
     assert "Kind regards" in relay.ledger[-1].message.get_body(["html"]).get_content()
     assert not held.emails()
-    logged = [json.loads(line) for line in ui.process.log().splitlines() if "test_copy" in line]
+    log = ui.process.log()[log_start:]
+    logged = [json.loads(line) for line in log.splitlines() if "test_copy" in line]
     assert [(one["operator"], one["result"]) for one in logged] == [
         ("olga", "failed"),
         ("olga", "sent"),
