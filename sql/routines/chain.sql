@@ -39,12 +39,14 @@ end $$;
 -- Over a window of the new links of one chain, this makes each of them follow the one before.
 create or replace aggregate chained(chain_link) (sfunc = follow_link, stype = chain_link);
 
--- If the trigger has an argument, a row is chained only once the column of that name is set.
+-- If the trigger has arguments, a row is chained only once the column that the first one names is
+-- set. The others name columns that the link leaves out, because they still change.
 create or replace function append_links() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp set timezone = 'UTC'
 set bytea_output = 'hex' as $$
 declare
 	personal constant text[] := array(select * from personal_columns(tg_relid));
+	omitted constant text[] := coalesce(tg_argv[1:], '{}');
 begin
 	if not exists (select from added) then
 		return null;
@@ -54,7 +56,7 @@ begin
 			(action ->> 'job_no')::bigint as job_no,
 			case when action ->> 'job_no' is null
 				then coalesce(action ->> 'batch', '') end as batch
-		from (select to_jsonb(added) from added offset 0) once (action)
+		from (select to_jsonb(added) - omitted from added offset 0) once (action)
 		where tg_nargs = 0 or action ->> tg_argv[0] is not null)
 	insert into chain_link select (link).* from (
 		select chained(row(link_no, job_no, batch, tg_table_name, digest, seal, coalesce(
@@ -78,24 +80,25 @@ language plpgsql stable set search_path = draftmill, pg_temp set timezone = 'UTC
 set bytea_output = 'hex' set enable_seqscan = on as $$
 declare
 	chained regclass;
-	condition text;
+	arguments text[];
 begin
-	for chained, condition in
-		select tgrelid, substring(encode(tgargs, 'escape') from '^\w+') || ' is not null'
-		from pg_trigger where tgfoid = 'append_links'::regproc and tgname = 'chain'
+	for chained, arguments in
+		select tgrelid, string_to_array(encode(tgargs, 'escape'), '\000') from pg_trigger
+		where tgfoid = 'append_links'::regproc and tgname in ('chain', 'chain_start')
 	loop
 		-- If the table lacks job_no or batch, the name refers to the column of `absent`.
 		return query execute format($query$
 			select t.job_no, case when t.job_no is null then t.batch end, $5, h.*
 			from (select null::bigint, ''::text) absent (job_no, batch),
 				lateral (select job_no, coalesce(batch, '') as batch,
-					to_jsonb(new) as action from %s new where %s) t,
+					to_jsonb(new) - $8 as action from %s new where %s) t,
 				hash_action($5, action, $6) h
 			where t.job_no between $1 and $2 and ($3 is null or t.job_no = any($3))
 				or $7 and t.job_no is null and ($3 is null or t.batch = $4)
-			$query$, chained, coalesce(condition, 'true'))
+			$query$, chained, coalesce(arguments[1] || ' is not null', 'true'))
 		using low, high, jobs, of_batch, chained::text,
-			array(select personal_columns(chained))::text[], with_batches;
+			array(select personal_columns(chained))::text[], with_batches,
+			arguments[2:];
 	end loop;
 end $$;
 

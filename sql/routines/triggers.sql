@@ -91,4 +91,9 @@ begin
 	end loop;
 end $$;
 
+-- Who submitted to which batch, and when, is chained at once, without the submission's progress.
+create or replace trigger chain_start after insert on submission referencing new table as added
+	for each statement execute function append_links(is_chained,
+		n_jobs, lease_until, sent_at, abandoned_by, abandoned_login, abandoned_at);
+
 drop function if exists append_link;

@@ -278,6 +278,26 @@ def test_deleting_the_newest_row_or_all_rows_is_detected(stack):
         assert blamed(stack) == chained_tables(stack)
 
 
+def test_who_submitted_cannot_be_changed_or_deleted(stack, copied_database):
+    expect = (
+        "SELECT draftmill.expect_jobs(99, array_agg(jsonb_populate_record(e, %s)), 'Ana')"
+        " FROM draftmill.expected_job e WHERE batch = 'may'"
+    )
+    for _ in range(2):  # A large file arrives in parts.
+        stack.sql(expect, [json.dumps({"batch": "july"})], role=OPERATOR)
+    stack.sql("SELECT draftmill.update_submission(99, 'sent')", role=OPERATOR)
+    assert not blamed(stack)
+    for statement in (
+        "UPDATE submission SET login = 'bob'",
+        "UPDATE submission SET actor = 'Bob'",
+        "UPDATE submission SET at = now()",
+        "UPDATE submission SET is_chained = NULL",
+        "DELETE FROM submission",
+    ):
+        with tampered(stack, ["submission"], f"{statement} WHERE batch = 'july'"):
+            assert detected(stack) == {"submission"}, statement
+
+
 def test_deleting_a_row_with_its_link_breaks_the_chain(stack):
     with tampered(
         stack,
