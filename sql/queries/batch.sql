@@ -16,7 +16,7 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 	select batch, status, state, reason, detail as commonest_reason, n_jobs, n_done,
 		n_escalated, spent_usd, budget_usd, started_at, c.actor, c.login, c.since, hold,
 		(select to_json(s) from (select state, target_percent::text, n_checked, n_planned,
-				is_out_of_reach
+				is_out_of_reach, n_total_checked, n_total_planned, n_total_defects
 			from draftmill.v_spot_check s
 			where s.batch = v.batch and v.hold = 'held') s) as spot_check,
 		draftmill.count_held_outputs(batch) as n_held,

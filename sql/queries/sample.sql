@@ -16,8 +16,8 @@ from sample_of($1)) t;
 select json_agg(c order by c.at) from (
 	select distinct batch from spot_check join sample d using (draw_no)
 	where (select score from score where job_no = d.job_no order by at desc limit 1) is null) b,
-lateral (select batch, n_planned + n_standard as n_planned, n_defects, at,
-		n_checked + n_standard_checked as n_checked from v_spot_check
+lateral (select batch, n_total_planned + n_standard as n_planned, n_total_defects as n_defects, at,
+		n_total_checked + n_standard_checked as n_checked from v_spot_check
 	where batch = b.batch and state = 'scoring' and not is_out_of_reach offset 0) c;
 
 -- name: sample_score

@@ -17,5 +17,9 @@ select to_json(x) from (
 				draftmill.email_fate(current_job_no) as email
 			from draftmill.v_spot_check_sample s
 			where (s.batch, s.check_no) = (c.batch, c.check_no) order by position) o)
-			as sample
+			as sample,
+		array(select to_json(o) from (
+			select job_no::text, id, score, reviewer, note, login, is_standard
+			from draftmill.read_outside_sample($1) r
+			where r.state = 'defect' order by r.job_no) o) as other_defects
 	from draftmill.v_spot_check c where batch = $1) x;

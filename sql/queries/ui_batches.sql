@@ -272,36 +272,47 @@ select json_agg(x) from (
 	select *, 'stakes_rules[' || rule_no || ']' as rule from review_causes($1)) x;
 
 -- name: ui_batch_spot_check
--- The latest spot check of batch $1. `sample` has only its defects, unless $2 is given.
+-- The latest spot check of batch $1. `sample` has the defects of the whole reading, and with $2 its
+-- other outputs too. `counts` has the totals, unless they would stand beside a sample's bound.
+with listed as (
+	select job_no, id, is_standard, state, score, reviewer, login, note, position,
+		false as is_outside
+	from v_spot_check_sample
+	where batch = $1 and check_no = (select max(check_no) from spot_check where batch = $1)
+	union all
+	select *, null, true from read_outside_sample($1))
 select to_json(x) from (
-	select c.*, e.*, n_checked - n_defects as n_acceptable,
-		n_checked >= n_planned as is_complete,
+	select c.*, e.*, to_json(counts) as counts,
+		c.n_checked >= c.n_planned as is_complete,
+		n_total_checked > counts.n_checked as has_other_totals,
 		trim_scale(bound_percent)::text as shown_bound,
 		needs_other_examples or is_full_reading and state = 'outdated' as has_changes,
 		n_standard_defects > 0 and not needs_other_examples and state <> 'outdated'
 			as has_standard_defect,
 		case when is_out_of_reach then 'missed'
-			when state = 'scoring' and n_unfixed > 0 and n_checked >= n_planned
+			when state = 'scoring' and n_unfixed > 0 and c.n_checked >= c.n_planned
 				and n_standard_checked = n_standard and not needs_other_examples
 				then 'fixing'
 			else state end as shown_state,
 		array(select json_build_object('job_no', job_no::text, 'id', id, 'state', d.state)
 			from unfixed_defects($1) d where is_full_reading order by id) as unfixed,
-		n_defects + n_standard_defects > 0 or $2::text is not null as has_sample,
-		(select string_agg(distinct with_login(reviewer, login), ', ')
-			from v_spot_check_sample s
-			where (s.batch, s.check_no) = (c.batch, c.check_no)) as reviewers,
+		n_total_defects + n_total_standard_defects > 0 or $2::text is not null
+			as has_sample,
+		(select string_agg(distinct with_login(reviewer, login), ', ') from listed
+			where is_full_reading or not is_outside) as reviewers,
 		stricter_spot_check(c) as stricter, $2 is not null as shows_all,
-		array(select json_build_object('job_no', current_job_no::text, 'id', id,
+		array(select json_build_object('job_no', current_output_of(job_no)::text, 'id', id,
 				'state', s.state, 'score', score, 'note', note,
 				'is_standard', is_standard, 'drawn_no', job_no::text,
-				'reviewer', with_login(reviewer, login))
-			from v_spot_check_sample s
-			where (s.batch, s.check_no) = (c.batch, c.check_no)
-				and (s.state = 'defect' or $2 is not null)
-			order by position) as sample
+				'reviewer', with_login(reviewer, login), 'is_outside', is_outside)
+			from listed s where s.state = 'defect' or $2 is not null
+			order by is_outside, position, job_no) as sample
 	from v_spot_check c, lateral (select state = 'scoring' and needs_other_examples(draw_no)
-		as needs_other_examples offset 0) e
+		as needs_other_examples offset 0) e,
+	lateral (select *, n_checked - n_defects as n_acceptable from (
+		select n_planned, n_checked, n_defects where not is_full_reading union all
+		select n_total_planned, n_total_checked, n_total_defects where is_full_reading) n
+		) counts
 	where batch = $1) x;
 
 -- name: ui_batch_targets

@@ -11,10 +11,11 @@ where exists (select from batch where batch = $1) or hold_of($1) is not null
 -- name: read_progress
 -- The reading of batch $2. `waiting` has the next texts of reviewer $1, beginning with job $3 and
 -- the standard texts. Each reviewer has their own order, so several can share the work.
-select to_json(t) from (select n_planned, n_checked, n_checked + 1 as position, n_defects, is_exact,
-	is_model_only, is_full_reading, n_planned - n_checked as n_remaining, target_percent::text,
-	n_standard, n_standard_checked + 1 as standard_position, n_outputs - n_planned as n_beyond,
-	beyond.*, last.*,
+-- A full reading goes on counting after a correction, whereas a new sample starts over.
+select to_json(t) from (select counts.*, counts.n_checked + 1 as position, is_exact,
+	is_model_only, is_full_reading, c.n_planned - c.n_checked as n_remaining,
+	target_percent::text, n_standard, n_standard_checked + 1 as standard_position,
+	n_outputs - c.n_planned as n_beyond, beyond.*, last.*,
 	array(select json_build_object('job_no', job_no::text, 'n_jobs', n_jobs)
 		from v_spot_check_sample s
 		where s.batch = $2 and s.check_no = c.check_no
@@ -22,6 +23,9 @@ select to_json(t) from (select n_planned, n_checked, n_checked + 1 as position, 
 		order by job_no = $3 desc, is_standard desc, hashtextextended($1, job_no)
 		limit 10) as waiting
 from v_spot_check c cross join lateral (
+	select n_planned, n_checked, n_defects where not is_full_reading union all
+	select n_total_planned, n_total_checked, n_total_defects where is_full_reading) counts
+cross join lateral (
 	select count(*) + 1 as beyond_position, coalesce(max(job_no), 0)::text as beyond_no
 	from spot_check k join sample d using (draw_no)
 	where k.batch = $2 and k.check_no = c.check_no and position is null and wording is null

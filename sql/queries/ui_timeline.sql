@@ -182,7 +182,10 @@ entries (kind, x) as (
 	from score where job_no = $1
 	union all
 	select 'release', jsonb_build_object('at', ready_at, 'batch_release',
-		(select to_jsonb(b) from batch_release b where held and b.batch = this.batch))
+		(select to_jsonb(b) || jsonb_build_object( -- 0.4.0 recorded no totals
+				'n_checked', coalesce(n_total_checked, n_checked),
+				'n_defects', coalesce(n_total_defects, n_defects))
+			from batch_release b where held and b.batch = this.batch))
 	from this join release using (job_no)
 	union all
 	select 'withdrawal', to_jsonb(w) from withdrawal w

@@ -147,6 +147,33 @@ begin
 	having count(*) > 0 on conflict do nothing;
 end $$;
 
+-- The outputs of a batch that people have read, but that v_spot_check_sample does not list for its
+-- latest check: those of earlier checks, earlier examples, and those that were not drawn. The
+-- columns are as in that view.
+create or replace function read_outside_sample(name text)
+returns table (job_no bigint, id text, is_standard boolean, state text, score smallint,
+	reviewer text, login text, note text) language plpgsql stable
+security definer set search_path = draftmill, pg_temp as $$
+declare
+	last_check int;
+	last_draw bigint;
+begin
+	select max(check_no), max(draw_no) into last_check, last_draw
+		from spot_check where batch = name;
+	return query with outside as (
+		select d.job_no, bool_or(wording is not null) as is_example
+		from spot_check c, lateral (
+			select * from sample where draw_no = c.draw_no offset 0) d
+		where c.batch = name group by d.job_no
+		having not bool_or(position is not null and check_no = last_check
+			or wording is not null and c.draw_no = last_draw))
+	select o.job_no, (select j.id::text from job j where j.job_no = o.job_no), is_example,
+		case when s.score <= 2 then 'defect' else 'acceptable' end,
+		s.score, s.reviewer, s.login, s.note
+	from outside o, lateral (select * from v_score v where v.job_no = o.job_no
+		order by v.score, v.at limit 1) s;
+end $$;
+
 -- The newest job of each id in which a reading of the batch has found a defect that is neither
 -- fixed nor withdrawn. An approval of the very same output fixes nothing until its draft changes.
 create or replace function unfixed_defects(name text)
@@ -155,10 +182,10 @@ security definer set search_path = draftmill, pg_temp as $$
 begin
 	return query select distinct n.job_no, n.id::text, public_state
 	from spot_check c join sample d using (draw_no),
-		lateral (select s.current_no from score s
+		lateral (select s.job_no, s.current_no from score s
 			where s.job_no = d.job_no and score <= 2 offset 0) defect,
 		lateral (select v.job_no, v.id, public_state from v_job_state v
-			where v.job_no = (select newest_job_of(d.job_no)) offset 0) n
+			where v.job_no = (select newest_job_of(defect.job_no)) offset 0) n
 	where c.batch = name and wording is null and (public_state in ('running', 'needs_review')
 		or public_state in ('held', 'released') and current_job_of(d.job_no) = n.job_no
 			and (select body from output o where o.job_no = coalesce((select approval_no
@@ -170,6 +197,6 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine model_outputs, add_to_reading to draftmill_operator;
-grant execute on routine newest_job_of, needs_other_examples, unfixed_defects
+grant execute on routine newest_job_of, needs_other_examples, read_outside_sample, unfixed_defects
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_output_author to draftmill_reader;

@@ -243,6 +243,10 @@ end $$;
 -- If the sample is all n_outputs (is_exact), these are exact values rather than bounds. They are
 -- about outputs that a model wrote and nobody has approved, unless 0.3.0 began the check. Only then
 -- is is_model_only false, and an exact check no full reading. n_standard counts standard texts.
+--
+-- The n_total columns add what was read_outside_sample(), so that no correction makes a defect
+-- disappear. They have no part in the state or the bound. is_all_fixed says that defects were
+-- found, and that each is fixed or withdrawn, and already was when the batch was released.
 create or replace view v_spot_check as
 select batch, check_no, draw_no, state, state = 'met' as is_target_met, target_percent, n_outputs,
 	n_planned, n_checked, n_defects, n_erased, is_exact,
@@ -250,7 +254,18 @@ select batch, check_no, draw_no, state, state = 'met' as is_target_met, target_p
 	case when is_complete then least(floor(rate * n_outputs + 1e-9)::int,
 		n_outputs - n_checked + n_defects) end as max_defective,
 	actor, at, state <> 'outdated' and is_over_target as is_out_of_reach, is_model_only,
-	is_full_reading, n_standard, n_standard_checked, n_standard_defects, n_unfixed
+	is_full_reading, n_standard, n_standard_checked, n_standard_defects, n_unfixed,
+	n_planned + n_outside as n_total_planned, n_checked + n_outside as n_total_checked,
+	n_defects + n_outside_defects as n_total_defects,
+	n_standard_defects + n_outside_standard_defects as n_total_standard_defects,
+	case when n_defects + n_outside_defects + n_outside_standard_defects = 0 then false
+		when n_standard_defects > 0 then false
+		-- Only its next reader can tell whether a standard text was fixed.
+		when n_outside_standard_defects > 0 and n_standard_checked < n_standard then false
+		when (select is_all_fixed is not true from batch_release where batch = c.batch)
+			then false
+		when is_full_reading then n_unfixed = 0
+		else not exists (select from unfixed_defects(batch)) end as is_all_fixed
 from (select distinct on (batch) batch, check_no, draw_no, target_percent, n_outputs, n_planned,
 		n_planned = n_outputs as is_exact, actor, at,
 		other_outputs is not null as is_model_only,
@@ -267,6 +282,12 @@ cross join lateral (
 		count(*) filter (where state = 'defect')::int as n_standard_defects
 	from v_spot_check_sample s
 	where (s.batch, s.check_no) = (c.batch, c.check_no) and is_standard) examples
+left join lateral ( -- The planner drops an outer join whose columns are not selected.
+	select count(*) filter (where not is_standard)::int as n_outside,
+		count(*) filter (where not is_standard and score <= 2)::int as n_outside_defects,
+		count(*) filter (where is_standard and score <= 2)::int
+			as n_outside_standard_defects
+	from read_outside_sample(batch)) outside on true
 cross join lateral (select n_standard_defects + count(*)::int as n_unfixed
 	from unfixed_defects(batch) where is_full_reading) unfixed
 cross join lateral (
@@ -459,9 +480,12 @@ begin
 			end);
 	end if;
 	insert into batch_release (batch, draw_no, check_state, n_checked, n_defects,
-			bound_percent, is_override, actor)
+			bound_percent, is_override, actor,
+			n_total_checked, n_total_defects, n_total_standard_defects, is_all_fixed)
 		values (name, c.draw_no, coalesce(c.state, 'none'), c.n_checked, c.n_defects,
-			c.bound_percent, c.is_target_met is false, coalesce(person, session_user));
+			c.bound_percent, c.is_target_met is false, coalesce(person, session_user),
+			c.n_total_checked, c.n_total_defects, c.n_total_standard_defects,
+			c.is_all_fixed);
 end $$;
 
 -- ---- privileges ----

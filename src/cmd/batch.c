@@ -108,7 +108,7 @@ static void put_pause_reason(struct terminal *term, const struct json *batch)
 static const struct advice {
 	const char *state, *finding, *commands;
 } advice[] = {
-	{"scoring", "Its spot check has scored {n_checked} of {n_planned#output}.\n",
+	{"scoring", "Its spot check has scored {n_total_checked} of {n_total_planned#output}.\n",
 	 SPOT_CHECK "\n"},
 	{"outdated", "Outputs were changed or added since its spot check.\n", SPOT_CHECK "\n"},
 	{"met", "Its spot check met the target of {target_percent}%.\n", RELEASE "\n"},
@@ -139,6 +139,8 @@ static void put_hold(struct terminal *term, const struct json *batch)
 	while (next->state && !str_is(state, next->state))
 		next++;
 	terminal_fill(term, check, next->finding);
+	terminal_fill(term, check,
+		      "[In all: {n_total_checked,} read, {n_total_defects#defect}.\n]");
 	terminal_fill(term, batch, next->commands);
 }
 

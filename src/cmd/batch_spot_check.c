@@ -10,6 +10,8 @@
 
 enum { TARGET_PERMILLE_MAX = 500 };
 
+#define DEFECT_LINE "  {id} was scored {score} by {reviewer} ({login})[: {note}]."
+
 static const char how_to_fix[] =
 	"No new sample can be drawn until a replacement or a rerun has changed an output.\n"
 	"Search the batch's outputs in `draftmill ui` and replace the mistake, or run:\n"
@@ -21,6 +23,12 @@ static void put_bound(struct terminal *term, const struct json *status)
 {
 	const bool is_exact = member_bool(status, "is_exact");
 
+	if (member_bool(status, "is_full_reading")) {
+		terminal_fill(term, status,
+			      "The reading covers every output that a model wrote and nobody has "
+			      "approved.\n[It also shows {n_standard#standard text}.\n]");
+		return;
+	}
 	if (member_bool(status, "is_model_only"))
 		terminal_fill(
 			term, status,
@@ -76,19 +84,38 @@ static void put_next_steps(struct terminal *term, const struct json *status)
 	}
 }
 
+static void put_totals(struct terminal *term, const struct json *status)
+{
+	terminal_style(term, TERMINAL_BOLD);
+	if (member_int(status, "n_remaining") > 0)
+		terminal_fill(term, status, "{n_total_checked,} of {n_total_planned,} checked");
+	else
+		terminal_fill(term, status, "{n_total_checked,} read");
+	terminal_fill(term, status, ", {n_total_defects#defect}");
+	terminal_fill(term, status, "[, and {n_total_standard_defects,} in standard texts]");
+	if (member_bool(status, "is_all_fixed"))
+		terminal_printf(term, ", all fixed or withdrawn");
+	terminal_style(term, TERMINAL_PLAIN);
+	terminal_printf(term, ".\n");
+	terminal_fill_each(term, json_get(status, "other_defects"), DEFECT_LINE "\n");
+}
+
 static void put_status(const struct json *status, struct terminal *term)
 {
 	const struct json *sample = json_get(status, "sample");
 
-	terminal_fill(term, status,
-		      "*{n_checked,} of {n_planned,} checked, {n_defects#defect}.*\n");
+	put_totals(term, status);
+	if (!member_bool(status, "is_full_reading") &&
+	    member_int(status, "n_total_checked") > member_int(status, "n_checked"))
+		terminal_fill(term, status,
+			      "The result rests on the latest sample alone: "
+			      "{n_checked,} of {n_planned,} checked, {n_defects#defect}.\n");
 	for (size_t i = 0; i < json_size(sample); i++) {
 		const struct json *output = json_item(sample, i);
 
 		if (!str_is(member_str(output, "state"), "defect"))
 			continue;
-		terminal_fill(term, output,
-			      "  {id} was scored {score} by {reviewer} ({login})[: {note}]. ");
+		terminal_fill(term, output, DEFECT_LINE " ");
 		if (member_bool(output, "is_standard"))
 			terminal_printf(term, "It is a standard text; fix that in the profile.\n");
 		else if (member_str(output, "email").p)

@@ -2,7 +2,9 @@
 
 The model knows only what people were shown and what they said. After each event, a release is tried
 and rolled back. It must be refused while anything is owed, and succeed once the reading is done.
+Whatever was corrected since, its record must count every text that was read and every defect.
 """
+import contextlib
 import os
 import random
 import re
@@ -11,8 +13,9 @@ import urllib.parse
 import psycopg2
 import pytest
 from fixes import Month, bare_letter, letter
+from golden import golden
 from invoices import OPERATOR, UNFINISHED, mailing_stack, working
-from jobs import n_left
+from jobs import n_left, send
 from stack import wait_until
 from ui import WebUI
 
@@ -48,6 +51,13 @@ class Rules:
 
     def __init__(self):
         self.fine, self.defects, self.approved = set(), set(), set()
+        self.answers = []  # whether it was about a standard text, and whether it was a defect
+
+    def totals(self):
+        """The model's texts that were read, their defects, and the defects in standard texts."""
+        of_model = [has_defect for is_example, has_defect in self.answers if not is_example]
+        of_standard = [has_defect for is_example, has_defect in self.answers if is_example]
+        return len(of_model), sum(of_model), sum(of_standard)
 
     def approve(self, id, text):
         self.approved.add((id, *text.split()))
@@ -111,6 +121,15 @@ class Story:
             variables[self.rng.choice(["customer", "portal"])] += self.word()
             self.m.send(self.rows[id])
 
+    def correct_by_message(self, id=None):
+        if id := id or self.any_id():
+            self.rows[id]["variables"]["customer"] += self.word()
+            names = dict.fromkeys(["profile", "source", "batch"], self.m.name)
+            revision = 100 * self.n_words
+            send(self.stack, self.rows[id] | names | {"revision": revision})
+            stored = "SELECT FROM draftmill.job WHERE id = %s AND revision = %s"
+            wait_until(lambda: self.stack.sql(stored, [id, revision]))
+
     def rerun(self):
         self.m.set_footer("Acme " + self.word())
         if self.rng.random() < 0.5:
@@ -162,6 +181,7 @@ class Story:
         """Answers the page that is open, which other events may have made stale."""
         if self.page and self.page.job_no:
             id, form = self.shown
+            is_example = "Standard text" in self.page.text_of("#position")
             may_edit = self.page.links["e"] == "#edit"
             verdicts = ["fine"] * 8 + ["defect"] + ["edit", "edit", "withdraw"] * may_edit
             verdict = verdict or self.rng.choice(verdicts)
@@ -172,6 +192,7 @@ class Story:
                 else self.post("/read", self.page, verdict=verdict)
             ):
                 (self.rules.fine if verdict == "fine" else self.rules.defects).add(form)
+                self.rules.answers.append((is_example, verdict != "fine"))
             self.settle()
         self.turn_page()
 
@@ -219,7 +240,25 @@ class Story:
             return False
         return True
 
+    def check_totals(self):
+        with contextlib.closing(self.stack.connect(OPERATOR)) as connection:
+            cursor = connection.cursor()
+            cursor.execute(
+                "BEGIN; SELECT draftmill.release_batch(%(batch)s, 'olga', true);"
+                " SELECT n_total_checked, n_total_defects, n_total_standard_defects, is_all_fixed"
+                " FROM draftmill.batch_release WHERE batch = %(batch)s",
+                {"batch": self.m.name},
+            )
+            *totals, is_all_fixed = cursor.fetchone()
+            cursor.execute("ROLLBACK")
+        assert tuple(totals) == self.rules.totals()
+        for id in self.rules.owed(self.jobs):
+            if not is_standard(id) and form_of(id, self.jobs[id][1]) in self.rules.defects:
+                assert not is_all_fixed, id
+
     def check(self):
+        if self.is_begun:
+            self.check_totals()
         owed = self.rules.owed(self.jobs)
         if self.can_release():
             assert not (self.is_begun and owed), f"{owed} would go out: {self.jobs}"
@@ -245,8 +284,39 @@ def test_a_full_reading_releases_exactly_what_was_read(stack, olga, seed):
     s.play(s.m.send, *rows, s.add("model", "Team", review=True))
     weights = {s.read_all: 7, s.read: 3, s.draw: 2, s.replace: 3, s.correct_row: 3, s.approve: 3}
     weights |= {s.edit: 2, s.new_row: 2, s.rerun: 2, s.withdraw: 1, s.erase: 1}
+    weights |= {s.correct_by_message: 2}
     for event in [s.draw, *s.rng.choices(list(weights), weights.values(), k=60), s.read_all]:
         s.play(event)
+
+
+def test_defects_survive_each_kind_of_correction(stack, olga):
+    s = Story(stack, olga, "survive")
+    s.play(s.m.send, *(s.add("model", "Team") for _ in range(3)))
+    s.play(s.draw)
+    s.play(s.read, "edit")
+    s.play(s.read, "withdraw")
+    last = s.shown[0]
+    s.play(s.read, "fine")
+    s.rows[last]["variables"]["customer"] += s.word()
+    for correction in (
+        lambda: s.m.send(s.rows[last]),
+        lambda: s.correct_by_message(last),
+        lambda: s.replace(s.rows[last]["variables"]["customer"]),
+    ):
+        s.play(correction)
+        s.play(s.draw)
+        n_read = s.rules.totals()[0]
+        assert f"{n_read} of {n_read + 1} checked, 2 defects" in s.page.text_of("#progress")
+        s.play(s.read_all, "fine")
+
+    printed = s.m.run("batch", "spot-check", "survive").stdout
+    golden(re.sub(r"survive-model-\w+", "ID", printed))
+    s.m.run("batch", "release", "survive")
+    s.settle()
+    page = olga.get("/batch?name=survive")
+    assert "6 read, 2 defects Every defect" in page.text
+    assert page.text_of("#sample").count("survive-model") == 2
+    assert "of 6 outputs found 2 defects" in olga.get(f"/job?no={s.m.numbers()[last]}").text
 
 
 def test_standard_texts_with_other_words_have_their_own_examples(stack, olga):

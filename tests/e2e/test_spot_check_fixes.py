@@ -1,6 +1,7 @@
 """What reruns, corrected rows and people's changes do to a spot check and to its defects."""
 import concurrent.futures
 import contextlib
+import re
 import threading
 
 import psycopg2
@@ -49,6 +50,11 @@ class Checked(Month):
 
     def score(self, i, points):
         return score(self.stack, self.drawn[f"{self.name}{i}"], points)
+
+
+def recorded_totals(stack, batch):
+    columns = "n_total_checked, n_total_defects, n_total_standard_defects, is_all_fixed"
+    return stack.sql(f"SELECT {columns} FROM draftmill.batch_release WHERE batch = %s", [batch])[0]
 
 
 # ---- a check that has met its target ----
@@ -132,6 +138,33 @@ def test_only_a_fix_earns_a_second_try(stack, name, state):
     start(stack, name)
     score_rest(stack, name)
     assert release(stack, name) == ("met", 5, 0, 0, False)
+    assert recorded_totals(stack, name)[1] == 1
+
+
+def test_a_new_sample_keeps_the_defects_but_not_in_its_bound(stack):
+    m = Checked(stack, "again", 8, target=50)
+    first = sample(stack, "again")
+    beyond = min(set(m.drawn.values()) - set(first))
+    stack.sql("SELECT draftmill.add_to_reading(%s)", [beyond], role=OPERATOR)
+    score(stack, beyond, 2)
+    score_rest(stack, "again", defects=1)
+    m.work()
+    assert status(stack, "again", "n_defects, n_total_defects, is_all_fixed") == (1, 2, False)
+    for id, state in m.states().items():
+        if state != "held":
+            m.run("withdraw", id)
+    m.rows = [row for row in m.rows if m.states()[row["id"]] == "held"]
+    for row in m.rows:
+        row["variables"]["plan"] = "Business"
+    m.send(*m.rows)
+    assert m.after_work() == "outdated"
+    start(stack, "again")
+    score_rest(stack, "again")
+    golden(re.sub(r"again\d", "ID", m.run("batch", "spot-check", "again").stdout))
+    with WebUI(stack) as ui:
+        golden(ui.person("ana").get("/read?batch=again").text_of("#result"))
+    assert release(stack, "again") == ("met", 5, 0, 45.1, False)
+    assert recorded_totals(stack, "again") == (11, 2, 0, True)
 
 
 def test_a_missed_check_ends_with_the_last_of_its_drafts(stack):
@@ -228,6 +261,7 @@ def test_a_full_reading_passes_once_its_defects_are_fixed(stack):
         assert id_of(page) == corrected
         read("fine")
     assert release(stack, "r") == ("met", 2, 0, 0, False)
+    assert recorded_totals(stack, "r") == (6, 3, 1, True)
     assert stack.sql("SELECT FROM draftmill.v_review WHERE batch = 'r'") == []
     m.work()
     m.run("verify")
