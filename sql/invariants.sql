@@ -438,6 +438,15 @@ where source_no is not null and (not is_earlier or s.salt is not null and (
 					= (k.approved_by, k.approved_login, k.unread)
 				and a.override::jsonb is not distinct from k.override::jsonb))))
 union all
+select 'I18', k.job_no, null, 'job',
+	'the approval of job ' || approval_no || ' went to another profile version without a rerun'
+from v_kept k join job j using (job_no) join outcome using (job_no)
+where approval_no is not null and outcome in ('passed', 'direct')
+	and j.at > (select approvals_at from rules_start)
+	and j.profile_sha <> (select profile_sha from job where job_no = k.from_no)
+	and not (k.cause = 'rerun' and exists (select from rerun r
+		where r.batch = j.batch and strpos(versions, encode(j.profile_sha, 'hex')) > 0))
+union all
 select 'I18', job_no, step_no, 'draft', 'a job begins with a kept draft if it says so, else not'
 from draft d left join v_kept k using (job_no)
 where draft_no = 0 and (origin = 'kept') <> coalesce(plan <> 'write', false)

@@ -33,6 +33,13 @@ struct email {
  * profile has no `send`. */
 struct str email_recipients(struct arena *a, const struct profile *, const struct job *);
 
+/* The same for each key of `send` that has addresses. */
+struct email_addresses {
+	struct str from, to, reply_to, unsubscribe;
+};
+
+struct email_addresses email_addresses(struct arena *a, const struct profile *, const struct job *);
+
 /* Builds the email for the @output of a bound job, in @a. The profile must have `send`. Returns
  * false if no safe email can be built; *err then names the cause, but no value. */
 bool email_compose(struct arena *a, const struct profile *, const struct job *,

@@ -45,7 +45,9 @@ struct approval {
 	struct str reviewer, login;
 	struct texts override; /* the names of the failed checks that they have accepted */
 	bool is_replacement;   /* they only replaced words, so it does not cover high stakes */
-	/* This revision was compared with that job (revision/approval.h). 0.3.0 did not do that. */
+	struct texts reruns;   /* the numbers of those that have changed the fixed text since */
+	/* This revision was compared with that job (revision/approval.h). Versions up to 0.4.0
+	 * compared less, and do not set this. */
 	bool is_compared;
 };
 

@@ -35,6 +35,7 @@ struct rerun_request {
 	X(edits_discarded)      /* among those that are filled in or rewritten */ \
 	X(to_review)            /* held outputs that need a person's decision afterward */ \
 	X(to_review_if_changed) /* approved outputs that need one if the critic objects */ \
+	X(approved_changed)     /* outputs that keep their approval with other fixed text */ \
 	X(cost_micro_usd)       /* of the calls that the texts will probably need */
 /* clang-format on */
 #define X(name) COUNT_##name,

@@ -3,7 +3,8 @@
  *
  * A later revision is compared with the one in which the approval was given, and not with the one
  * before it, so no series of small changes adds up to an unseen one. The approval stands only if
- * there is no gap. A new footer makes none, because its words are the user's own.
+ * there is no gap. The one exception is the fixed text around the body, such as a footer, which is
+ * not compared. revision/plan.c lets only a rerun change that.
  */
 #ifndef REVISION_APPROVAL_H
 #define REVISION_APPROVAL_H
@@ -15,6 +16,7 @@
 struct revision {
 	const struct profile *profile;
 	const struct job *job;
+	struct answer text; /* its draft, with the fields of that profile version */
 };
 
 /* Something that an approval does not cover. */
@@ -22,12 +24,14 @@ struct approval_gap {
 	enum approval_gap_kind {
 		GAP_UNKNOWN,	   /* what the approver saw cannot be read */
 		GAP_VISIBLE_VALUE, /* a value that the models see has changed */
-		GAP_RECIPIENT,
-		GAP_PRINTED_VALUE, /* a value for the output or its email has changed, or is gone */
+		GAP_VARIABLE,	   /* any variable has changed, is new or is gone */
+		GAP_RECIPIENT,	   /* the job is filed under another person */
+		GAP_ADDRESS,	   /* an address in `send` has changed, is new or is gone */
+		GAP_FIELD,	   /* the same for a field of the output, other than its body */
 		GAP_NEWLY_PRINTED, /* the output or its email has a value that it did not have */
 		GAP_STAKES,	   /* a cause of high stakes is new */
 	} kind;
-	struct str variable;	   /* of the two kinds about printed values */
+	struct str name;	   /* of the variable, the key in `send` or the field */
 	struct stakes_cause cause; /* of GAP_STAKES, by the later profile */
 };
 
@@ -36,12 +40,9 @@ struct approval_gaps {
 	int n;
 };
 
-/* Compares @later with the @approved revision. @text is the draft that they have in common, with
- * the fields of the later profile. If a person's edit is in it (@is_edited), it may have private
- * values too. The result is in @a, and borrows from both. */
+/* Compares @later with the @approved revision. The result is in @a, and borrows from both. */
 struct approval_gaps approval_find_gaps(struct arena *a, struct revision approved,
-					struct revision later, const struct answer *text,
-					bool is_edited);
+					struct revision later);
 
 /* Checks a row of the query verify_approvals, for verify_run(). Returns NULL if the approval covers
  * the job, or else the error in @a. That names a variable, but no value. */

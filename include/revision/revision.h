@@ -33,9 +33,10 @@ struct current_text {
 struct current_text current_text_read(struct arena *a, struct profiles *profiles, struct str json);
 
 /* Makes a bound job the next revision after @before, for a rerun or a corrected row. It sets
- * job->kept, which is in @a and borrows from @before, unless that text is of another mailing. */
+ * job->kept, which is in @a and borrows from @before, unless that text is of another mailing.
+ * @rerun_no is 0 for a row or a forecast. */
 void revision_plan(struct arena *a, const struct current_text *before, enum kept_cause,
-		   const struct profile *, struct job *);
+		   int64_t rerun_no, const struct profile *, struct job *);
 
 /*
  * What a person does to a text that is held or in review:

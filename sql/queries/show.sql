@@ -83,6 +83,12 @@ origins (name, origin_no, more) as (
 	union all
 	select 'approval', approval_no,
 		jsonb_build_object('by', reviewer, 'login', login, 'override', override,
+			'fixed_text_changes', array(
+				select jsonb_build_object('actor', r.actor, 'login', r.login,
+					'at', r.at)
+				from kept k, draftmill.rerun r
+				where k.approval_no = v_approval.approval_no
+					and rerun_no = any(fixed_text_reruns) order by rerun_no),
 			'is_replacement', approval_no = (select approval_no from kept where unread))
 	from draftmill.v_approval where job_no = $1::bigint)
 select json_build_object(

@@ -79,11 +79,10 @@ from broken b order by job_no, batch, table_name;
 -- The jobs that have passed with an earlier revision's approval since rules_start, for
 -- approval_verify() in C. The parameters are the first three of verify_links. Nothing can be
 -- compared once one of the two jobs is erased or its month is dropped.
-select job_no, j.id, json_build_object('approval_no', approval_no::text, 'body', d.body,
-	'fields', d.fields, 'is_edited', edit_no is not null,
-	'job', job_to_load(job_no), 'approved_job', job_to_load(approval_no))
+select job_no, j.id, json_build_object('approval_no', approval_no::text,
+	'is_of_0_4_0', j.at <= (select approvals_at from rules_start),
+	'job', text_to_load(job_no), 'approved_job', text_to_load(approval_no))
 from v_kept k join job j using (job_no) join outcome o using (job_no)
-join draft d using (job_no, draft_no)
 where job_no between $1::bigint and $2::bigint and ($3::bigint[] is null or job_no = any($3))
 	and approval_no <> job_no and o.outcome in ('passed', 'direct')
 	and j.at > (select at from rules_start) and j.salt is not null

@@ -17,11 +17,12 @@
 --   unread       That approval is a replacement of words, so it does not cover high stakes.
 --   seen_no      A person last approved or edited the text there, so one must decide again.
 --   sent_by      This person sent it to review, with the same effect.
+-- fixed_text_reruns lists the reruns that have changed the text around the body since its approval.
 create or replace view v_kept as
 select job_no, k.* from job, json_to_record(kept::json) as k (cause text, actor text, login text,
 	plan text, from_no bigint, verdict_no bigint, edit_no bigint, approval_no bigint,
 	approved_by text, approved_login text, override json, unread boolean, seen_no bigint,
-	sent_by text, has_private boolean)
+	sent_by text, has_private boolean, fixed_text_reruns bigint[])
 where kept is not null and round = 0;
 
 -- The text that job @number has ended with: a reviewer's edit, or else its final draft. A decision
@@ -166,6 +167,15 @@ begin
 		having min(r.revision) < min(own.revision)) different);
 end $$;
 
+-- The job_to_load() of job @number, with the `body` and `fields` of its final_text().
+create or replace function text_to_load(number bigint, known_versions bytea[] default '{}')
+returns jsonb language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+begin
+	return job_to_load(number, known_versions)::jsonb || coalesce((
+		select jsonb_build_object('body', body, 'fields', fields)
+		from final_text(number)), '{}');
+end $$;
+
 -- What a next revision can keep of each of these jobs, for current_text_read() in C. A job that is
 -- erased has no row. The members are those of v_kept, as that revision would have them, and:
 --   body, fields, checks, figures  the text, as in table `draft`; null if there is none
@@ -174,7 +184,7 @@ end $$;
 --   note, requests                 what sent_by said, and what each round was asked to change
 --   referral                       why the generator asked for a person, unless one has approved
 --   job                            its job_to_load()
---   approved_job                   that of its approval, if an earlier revision has that
+--   approved_job                   the text_to_load() of an earlier revision with its approval
 --   earlier_jobs                   its revisions_to_load(), if a person has edited the text
 -- Each fence keeps its subquery one lookup for each job.
 create or replace function current_texts(numbers bigint[], known_versions bytea[] default '{}')
@@ -216,7 +226,7 @@ begin
 		'job', (select job from stored_job(own.first_no, known_versions)),
 		-- The job with the approval may not have started yet.
 		'approved_job', case when coalesce(approval.no, k.approval_no) <> all(rounds)
-			then job_to_load(coalesce(approval.no, k.approval_no), known_versions) end,
+			then text_to_load(coalesce(approval.no, k.approval_no), known_versions) end,
 		'earlier_jobs', case when last.edit_no is not null
 			then revisions_to_load(number, known_versions) end))
 	from (select distinct unnest(numbers)) wanted (number)
@@ -280,13 +290,15 @@ select job_no, approval_no, case when edit_no is null then 'approve' else 'edit'
 from v_kept join outcome using (job_no)
 where approval_no is not null and outcome in ('passed', 'direct') and draft_no = 0;
 
--- ---- approvals that 0.3.0 has carried over ----
--- It did not compare private values or stakes, as src/revision/approval.c now does. These functions
--- stand in for that when such an output is about to be released. They are stricter, because they
--- compare values as they were submitted, and a list as a whole.
+-- ---- approvals that 0.3.0 or 0.4.0 has carried over ----
+-- They compared less than src/revision/approval.c now does. These functions stand in for that when
+-- such an output is about to be released. They are stricter, because they compare templates and
+-- rules instead of their results.
 
--- The values of job @j that its templates in its language, `send` or its stakes rules name.
-create or replace function named_values(j job) returns table (place text, name text, value jsonb)
+drop function if exists named_values;
+
+-- The variables of job @j that its templates in its language or `send` name.
+create or replace function named_variables(j job) returns table (place text, name text)
 language sql stable as $$
 	with version as (
 		select body::jsonb from draftmill.profile where profile_sha = j.profile_sha),
@@ -296,50 +308,50 @@ language sql stable as $$
 				where split_part(key, '-', 1) = coalesce(j.language, 'en')),
 				t ->> 'default') end
 		from version, jsonb_each(body -> 'template') field (name, t)
-		union all select 'email', body ->> 'send' from version),
-	names (place, name) as (
-		select place, btrim(found[1])
-		from texts, regexp_matches(text, '{{([^{}]*)}}', 'g') found
-		union select 'rule', rule ->> 'variable'
-		from version, jsonb_array_elements(body -> 'stakes_rules') rule
-		where j.stakes = 'high')
-	select place, lower(name), jsonb_build_array(value, j.formatted_values::jsonb -> key)
-	from names join jsonb_each(draftmill.variables_of(j.payload)::jsonb)
-		on starts_with(lower(name) || '.', lower(key) || '.')
+		union all select 'email', body ->> 'send' from version)
+	select place, lower(btrim(found[1]))
+	from texts, regexp_matches(text, '{{([^{}]*)}}', 'g') found,
+		json_object_keys(draftmill.variables_of(j.payload)) key
+	where starts_with(lower(btrim(found[1])) || '.', lower(key) || '.')
 $$;
 
--- Whether job @number relies on such an approval, and that may not cover its values or its stakes.
+-- What a profile @version says about the addresses of an email, and about all fields but the body.
+create or replace function addresses_and_fields(version jsonb) returns jsonb language sql immutable
+return jsonb_build_array((version -> 'send') - 'layout', coalesce(version -> 'template', '{}')
+	- case when version -> 'fields' ? 'body' then 'body' else 'text' end);
+
+-- Whether job @number relies on such an approval, and that may not cover it.
 create or replace function has_stale_approval(number bigint) returns boolean
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	own job;
 	approved job;
+	own_version jsonb;
+	approved_version jsonb;
 	own_rules jsonb;
-	approved_rules jsonb;
 begin
 	select * into own from job where job_no = number and round = 0
 		and (kept::json ->> 'approval_no')::bigint <> job_no
-		and kept::json -> 'compared' is null;
+		and kept::json -> 'fully_compared' is null;
 	if not found or exists (select from review_end where job_no = number) then
 		return false;
 	end if;
 	select * into approved from job where job_no = (own.kept::json ->> 'approval_no')::bigint;
-	select coalesce(body::jsonb -> 'stakes_rules', '[]') into own_rules
-		from profile where profile_sha = own.profile_sha;
-	select coalesce(body::jsonb -> 'stakes_rules', '[]') into approved_rules
-		from profile where profile_sha = approved.profile_sha;
+	own_version := (select body::jsonb from profile where profile_sha = own.profile_sha);
+	approved_version := (select body::jsonb from profile
+		where profile_sha = approved.profile_sha);
+	own_rules := coalesce(own_version -> 'stakes_rules', '[]');
 	return approved.payload is null
+		or (variables_of(own.payload)::jsonb, own.formatted_values::jsonb) is distinct from
+			(variables_of(approved.payload)::jsonb, approved.formatted_values::jsonb)
+		or own.profile_sha <> approved.profile_sha and own.kept::json ->> 'cause' = 'row'
+		or addresses_and_fields(own_version) <> addresses_and_fields(approved_version)
 		or own.stakes = 'high' and own.stakes_source is distinct from approved.stakes_source
 		or (own.stakes = 'high' or own_rules @? '$[*].field')
-			and not approved_rules @> own_rules
-		or exists (select from named_values(own) n where not exists (
-			select from named_values(approved) a
-			where (a.name, a.value) = (n.name, n.value)
-				and a.place in (n.place, 'output')))
-		-- A value that is gone: the approved row under the later profile has it.
-		or exists (select name from named_values(jsonb_populate_record(own,
-				jsonb_build_object('payload', approved.payload)))
-			except select name from named_values(own));
+			and not coalesce(approved_version -> 'stakes_rules', '[]') @> own_rules
+		or exists (select from named_variables(own) n where not exists (
+			select from named_variables(approved) a
+			where a.name = n.name and a.place in (n.place, 'output')));
 end $$;
 
 -- Keeps the output of such a job from being released, and has a worker take its text to review.
@@ -351,14 +363,14 @@ begin
 		return false;
 	end if;
 	return add_withdrawal(number, 'defect', 'draftmill',
-		'Its values or its stakes have changed since it was approved.');
+		'Its values, its profile or its stakes have changed since it was approved.');
 end $$;
 
 -- ---- privileges ----
 
 grant execute on routine text_sources, text_source, current_texts, current_text, revisions_to_load
 	to draftmill_worker, draftmill_operator;
-grant execute on routine final_text, job_to_load
+grant execute on routine final_text, job_to_load, text_to_load
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine job_json to draftmill_worker, draftmill_operator, draftmill_reviewer;
 grant select on v_kept, v_approval to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -104,9 +104,14 @@ static void put_forecast(const struct json *counts, struct terminal *term)
 		"[{rewritten,:7}  written again\n]"
 		"[Kept drafts with a person's edit: {edits_kept,}\n]"
 		"[*Edited drafts that are discarded: {edits_discarded,}*\n]"
+		"[*Approved outputs whose fixed text changes without a review: "
+		"{approved_changed,}*\n]"
 		"[Held outputs that return to review: {to_review,}\n]"
 		"[Approved outputs that return to review if they change: "
 		"{to_review_if_changed,}\n]");
+	if (json_get(counts, "sampled") && !member_int(counts, "approved_changed"))
+		terminal_printf(term,
+				"The sample may miss approved outputs whose fixed text changes.\n");
 	if (member_double(counts, "estimated_cost_usd") > 0)
 		terminal_fill(term, counts, "Cost: about {estimated_cost_usd$}\n");
 }
@@ -248,9 +253,10 @@ const struct command rerun_command = {
 	.notes = "Reruns the jobs that need review or have not started, and the held outputs of\n"
 		 "an older profile version. Each keeps its draft, with any edits. That is\n"
 		 "checked again, and critiqued again unless only the template, the checks, the\n"
-		 "stakes or `send` have changed. Only what fails is changed, and an approval\n"
-		 "stands unless its draft changes. Released, withdrawn and rejected jobs are left\n"
-		 "alone, so no job produces a second output. A paused batch stays paused.\n"
+		 "stakes or `send` have changed. Only what fails is changed. An approval stands\n"
+		 "if only the fixed text around the body changes. Released, withdrawn and\n"
+		 "rejected jobs are left alone, so no job produces a second output. A paused\n"
+		 "batch stays paused.\n"
 		 "If this command is interrupted, workers finish the rerun, and the batch cannot\n"
 		 "be released until then. A later rerun takes over from an unfinished one.",
 };

@@ -37,7 +37,8 @@ enum { ROUTINES_VERSION = 5 };
 	X(migrations, 0025_skipped_rows) \
 	X(migrations, 0026_new_jobs) \
 	X(migrations, 0027_replica_identity) \
-	X(migrations, 0028_fuller_trail)
+	X(migrations, 0028_fuller_trail) \
+	X(migrations, 0029_approval_rules)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \

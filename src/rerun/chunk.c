@@ -87,8 +87,8 @@ static void plan_job(struct chunk *c, struct arena *a, const struct target *t)
 
 	/* Whoever started from scratch has agreed to discard only the edits up to then. */
 	if (t->current_text.p)
-		revision_plan(a, &before, t->has_new_edit ? KEPT_BY_rerun : c->cause, line.profile,
-			      &line.job);
+		revision_plan(a, &before, t->has_new_edit ? KEPT_BY_rerun : c->cause, c->rerun_no,
+			      line.profile, &line.job);
 
 	const struct loop_output first = forecast_first_step(a, &line);
 	const bool is_held = str_is(t->state, "held");

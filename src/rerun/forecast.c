@@ -87,11 +87,17 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 		add_call(f, line, ROLE_CRITIC);
 		return;
 	}
+
+	const bool changes_approved =
+		job->kept->approval.reruns.n > before->standing.approval.reruns.n;
+
 	if (first->finished ||
 	    (standard_is_used(job) && !is_edited && first->call->role == ROLE_TOOL)) {
 		f->count[COUNT_unchanged]++;
 		f->count[COUNT_edits_kept] += is_edited;
 		f->count[COUNT_to_review] += is_held && forecast_opens_review(first);
+		f->count[COUNT_approved_changed] +=
+			changes_approved && !forecast_opens_review(first);
 		return;
 	}
 
@@ -102,6 +108,7 @@ void forecast_add(struct forecast *f, const struct current_text *before,
 	f->count[COUNT_repaired] += is_repaired;
 	f->count[COUNT_critiqued] += !is_repaired;
 	f->count[COUNT_to_review_if_changed] += may_stay_approved;
+	f->count[COUNT_approved_changed] += changes_approved && may_stay_approved;
 	f->count[COUNT_to_review] += is_held && !may_stay_approved && (needs_decision || is_high);
 	if (is_repaired)
 		add_call(f, line, ROLE_REFINER);

@@ -22,6 +22,7 @@ struct chunk {
 	struct forecast forecast;
 
 	/* These are not set for a forecast. */
+	int64_t rerun_no;
 	int64_t next_no; /* for a new job */
 	bool is_on_hold, is_released;
 	struct json_out revisions; /* an open array for rerun_put_revision() */

@@ -195,7 +195,7 @@ enum status rerun_advance(const struct rerun_client *client, int64_t rerun_no,
 {
 	struct arena *a = arena_new();
 	const char *no = arena_int(a, rerun_no).p;
-	struct chunk chunk = {.client = client};
+	struct chunk chunk = {.client = client, .rerun_no = rerun_no};
 	struct pg_rows *locked = NULL;
 	enum status status = pg_script(client->pg, SQL(begin), err);
 

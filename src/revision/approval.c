@@ -3,7 +3,6 @@
  */
 #include "private.h"
 
-#include "base/text/text.h"
 #include "db/query.h"
 #include "job/email.h"
 #include "job/output.h"
@@ -14,79 +13,30 @@ static void add_gap(struct buf *gaps, struct approval_gap gap)
 	buf_put(gaps, &gap, sizeof(gap));
 }
 
-/* ---- the recipient ---- */
+/* ---- variables ---- */
 
-/* The first two lines of a job's contacts are its first name and its first email address. */
-static struct str main_contact(struct str contacts)
+/* A variable that the job lacks is like an empty one. */
+static const struct job_variable *variable_of(struct revision revision, struct str name)
 {
-	const int64_t first = str_find(contacts, STR_OF("\n"), 0);
-	const int64_t second = str_find(contacts, STR_OF("\n"), (size_t)(first + 1));
+	static const struct job_variable none = {.typed.value = STR(""), .original = STR("")};
+	const struct job_variable *found =
+		str_row(name, revision.job->variable, revision.job->n_variable);
 
-	return second < 0 ? contacts : str_sub(contacts, 0, (size_t)second);
+	return found ? found : &none;
 }
 
-/* Without a data subject, any name or address may be that of the recipient. */
-static bool has_same_recipient(struct arena *a, const struct job *before, const struct job *job)
+/* An event has the value as it was submitted, unless it is computed. */
+static struct str submitted_value(const struct job_variable *v)
 {
-	const struct str old = variables_contacts(a, before), new = variables_contacts(a, job);
-
-	if (!before->data_subject.p || !job->data_subject.p)
-		return str_eq(old, new);
-	return str_eq(before->data_subject, job->data_subject) &&
-	       str_eq(main_contact(old), main_contact(new));
+	return variable_formula(v).p ? str_c(NULL) : v->original;
 }
 
-/* Without `send`, the review page shows the first email address as the recipient. */
-static struct str addresses_shown(struct arena *a, struct revision revision)
+/* Formatting may hide a difference that a link or an event shows. */
+static bool is_same_value(const struct job_variable *old, const struct job_variable *new)
 {
-	struct str contact = main_contact(variables_contacts(a, revision.job)), name;
-
-	if (revision.profile->send)
-		return email_recipients(a, revision.profile, revision.job);
-	str_part(&contact, "\n", &name);
-	return contact;
-}
-
-/* An email can go to another variable than the data subject. */
-static bool goes_elsewhere(struct arena *a, struct revision approved, struct revision later)
-{
-	return later.profile->send &&
-	       !str_eq(addresses_shown(a, approved), addresses_shown(a, later));
-}
-
-/* ---- printed values ---- */
-
-/* Whether a template, `send` or the layout of @later has a place for the value @v of @owner. Such a
- * value also counts while its line is left out, because it may be the reason for that. */
-static bool has_place_for(struct revision later, const struct job *owner,
-			  const struct job_variable *v)
-{
-	const struct profile *profile = later.profile;
-
-	for (int i = 0; i < profile->n_template; i++)
-		if (template_prints(output_template(profile, later.job, profile->template[i].field),
-				    owner, v))
-			return true;
-	/* An exported file lists the titles of sources, without the masks that models see. */
-	for (int i = 0; i < later.job->spec.n_source; i++)
-		if (variable_is_private(v) &&
-		    str_has(later.job->spec.sources[i].title, PRIVACY_MASK))
-			return true;
-	return email_uses(profile, v->typed.name);
-}
-
-static const struct job_variable *counterpart(const struct job *job, const struct job_variable *v)
-{
-	return str_row(v->typed.name, job->variable, job->n_variable);
-}
-
-/* A link has the exact value, which formatting may hide. */
-static bool is_same_value(const struct job_variable *v, const struct job_variable *other)
-{
-	if (!other)
-		return v->typed.value.n == 0;
-	return str_eq(v->typed.value, other->typed.value) &&
-	       (!v->typed.exact.p || str_eq(v->typed.exact, other->typed.exact));
+	return str_eq(old->typed.value, new->typed.value) &&
+	       str_eq(old->typed.exact, new->typed.exact) &&
+	       str_eq(submitted_value(old), submitted_value(new));
 }
 
 /* The email may repeat what the approved output had, but not the reverse. */
@@ -100,56 +50,75 @@ static bool is_newly_printed(struct revision approved, const struct job_variable
 		!email_prints(approved.profile, approved.job, old));
 }
 
-/* Whether @text has @value as whole words, however short it is. */
-static bool has_words(struct arena *a, struct str text, struct str value)
-{
-	value = text_trim(text_fold(a, value));
-	for (int64_t at = 0; value.n && (at = str_find(text, value, (size_t)at)) >= 0; at++)
-		if (!text_is_word(text_ending_at(text, (size_t)at)) &&
-		    !text_is_word(text_at(text, (size_t)at + value.n)))
-			return true;
-	return false;
-}
-
-/* A person may have typed a private value into the text, where no template follows the row. */
-static void compare_typed_values(struct arena *a, struct revision approved, struct revision later,
-				 struct str text, struct buf *gaps)
-{
-	text = text_fold(a, text);
-	for (int i = 0; i < approved.job->n_variable; i++) {
-		const struct job_variable *old = &approved.job->variable[i];
-
-		if (variable_is_private(old) && !is_same_value(old, counterpart(later.job, old)) &&
-		    (has_words(a, text, old->typed.value) || has_words(a, text, old->original)))
-			add_gap(gaps, (struct approval_gap){GAP_PRINTED_VALUE,
-							    .variable = old->typed.name});
-	}
-}
-
-static void compare_printed_values(struct revision approved, struct revision later,
-				   struct buf *gaps)
+/* Every variable counts, because an event has them all, and its consumer may use any. */
+static void compare_variables(struct revision approved, struct revision later, struct buf *gaps)
 {
 	for (int i = 0; i < later.job->n_variable; i++) {
 		const struct job_variable *new = &later.job->variable[i];
-		const struct job_variable *old = counterpart(approved.job, new);
+		const struct job_variable *old = variable_of(approved, new->typed.name);
 
-		if (!has_place_for(later, later.job, new))
-			continue;
-		if (!is_same_value(new, old))
-			add_gap(gaps, (struct approval_gap){GAP_PRINTED_VALUE,
-							    .variable = new->typed.name});
-		else if (old && is_newly_printed(approved, old, later, new))
-			add_gap(gaps, (struct approval_gap){GAP_NEWLY_PRINTED,
-							    .variable = new->typed.name});
+		if (!is_same_value(old, new))
+			add_gap(gaps, (struct approval_gap){GAP_VARIABLE, .name = new->typed.name});
+		else if (new->typed.value.n && is_newly_printed(approved, old, later, new))
+			add_gap(gaps,
+				(struct approval_gap){GAP_NEWLY_PRINTED, .name = new->typed.name});
 	}
 	for (int i = 0; i < approved.job->n_variable; i++) {
-		const struct job_variable *old = &approved.job->variable[i];
+		const struct variable *old = &approved.job->variable[i].typed;
 
-		if (old->typed.value.n && !counterpart(later.job, old) &&
-		    has_place_for(later, approved.job, old))
-			add_gap(gaps, (struct approval_gap){GAP_PRINTED_VALUE,
-							    .variable = old->typed.name});
+		if (old->value.n && !str_row(old->name, later.job->variable, later.job->n_variable))
+			add_gap(gaps, (struct approval_gap){GAP_VARIABLE, .name = old->name});
 	}
+}
+
+/* ---- addresses and fields ---- */
+
+static void compare_addresses(struct arena *a, struct revision approved, struct revision later,
+			      struct buf *gaps)
+{
+	const struct email_addresses old = email_addresses(a, approved.profile, approved.job);
+	const struct email_addresses new = email_addresses(a, later.profile, later.job);
+
+	if (!str_eq(old.from, new.from))
+		add_gap(gaps, (struct approval_gap){GAP_ADDRESS, .name = STR("from")});
+	if (!str_eq(old.to, new.to))
+		add_gap(gaps, (struct approval_gap){GAP_ADDRESS, .name = STR("to")});
+	if (!str_eq(old.reply_to, new.reply_to))
+		add_gap(gaps, (struct approval_gap){GAP_ADDRESS, .name = STR("reply_to")});
+	if (!str_eq(old.unsubscribe, new.unsubscribe))
+		add_gap(gaps, (struct approval_gap){GAP_ADDRESS, .name = STR("unsubscribe")});
+}
+
+/* Returns the name of a field of @output, other than its body, that @other lacks or has with
+ * another text. It is absent if there is none. */
+static struct str unmatched_field(const struct answer *output, const struct answer *other)
+{
+	const char *body =
+		str_row(STR_OF("body"), output->field, output->n_field) ? "body" : "text";
+
+	for (int i = 0; i < output->n_field; i++) {
+		const struct str name = output->field[i].name;
+
+		if (str_is(name, body))
+			continue;
+		if (!str_row(name, other->field, other->n_field) ||
+		    !str_eq(answer_part(output, name), answer_part(other, name)))
+			return name;
+	}
+	return str_c(NULL);
+}
+
+static void compare_fields(struct arena *a, struct revision approved, struct revision later,
+			   struct buf *gaps)
+{
+	const struct answer old = output_render(a, approved.profile, approved.job, &approved.text);
+	const struct answer new = output_render(a, later.profile, later.job, &later.text);
+	struct str name = unmatched_field(&new, &old);
+
+	if (!name.p)
+		name = unmatched_field(&old, &new);
+	if (name.p)
+		add_gap(gaps, (struct approval_gap){GAP_FIELD, .name = name});
 }
 
 /* ---- stakes ---- */
@@ -172,13 +141,13 @@ static struct str cause_identity(struct arena *a, const struct profile *profile,
 }
 
 static void compare_stakes(struct arena *a, struct revision approved, struct revision later,
-			   const struct answer *text, struct buf *gaps)
+			   struct buf *gaps)
 {
 	int n_old, n_new, n_known = 0;
 	const struct stakes_cause *new =
-		stakes_high_causes(a, later.job, later.profile, text, &n_new);
+		stakes_high_causes(a, later.job, later.profile, &later.text, &n_new);
 	const struct stakes_cause *old =
-		stakes_high_causes(a, approved.job, approved.profile, text, &n_old);
+		stakes_high_causes(a, approved.job, approved.profile, &later.text, &n_old);
 	struct str *known = arena_array(a, struct str, n_old + n_new);
 
 	for (int i = 0; i < n_old; i++)
@@ -196,27 +165,29 @@ static void compare_stakes(struct arena *a, struct revision approved, struct rev
 /* ---- the rule ---- */
 
 struct approval_gaps approval_find_gaps(struct arena *a, struct revision approved,
-					struct revision later, const struct answer *text,
-					bool is_edited)
+					struct revision later)
 {
 	static const struct approval_gap unknown = {.kind = GAP_UNKNOWN};
 	struct buf gaps = BUF(SIZE_MAX / 2);
 
-	if (!approved.job || !later.job)
+	if (!approved.job || !approved.text.text.p || !later.job)
 		return (struct approval_gaps){&unknown, 1};
 	if (!has_same_visible_values(a, approved, later))
 		add_gap(&gaps, (struct approval_gap){.kind = GAP_VISIBLE_VALUE});
-	if (!has_same_recipient(a, approved.job, later.job) || goes_elsewhere(a, approved, later))
+	compare_variables(approved, later, &gaps);
+	if (!str_eq(approved.job->data_subject, later.job->data_subject) ||
+	    !str_eq(variables_contacts(a, approved.job), variables_contacts(a, later.job)))
 		add_gap(&gaps, (struct approval_gap){.kind = GAP_RECIPIENT});
-	compare_printed_values(approved, later, &gaps);
-	if (is_edited)
-		compare_typed_values(a, approved, later, text->text, &gaps);
-	compare_stakes(a, approved, later, text, &gaps);
+	compare_addresses(a, approved, later, &gaps);
+	compare_fields(a, approved, later, &gaps);
+	compare_stakes(a, approved, later, &gaps);
 
 	const int n = (int)(gaps.n / sizeof(struct approval_gap));
 
 	return (struct approval_gaps){(const void *)arena_take(a, &gaps).p, n};
 }
+
+/* ---- verify ---- */
 
 static struct str describe(struct arena *a, const struct approval_gap *gap)
 {
@@ -227,10 +198,13 @@ static struct str describe(struct arena *a, const struct approval_gap *gap)
 		return STR_OF("the values that a model sees have changed");
 	case GAP_RECIPIENT:
 		return STR_OF("the recipient has changed");
-	case GAP_PRINTED_VALUE:
-		return arena_printf(a, "%.*s has changed", STR_ARG(gap->variable));
+	case GAP_VARIABLE:
+	case GAP_FIELD:
+		return arena_printf(a, "%.*s has changed", STR_ARG(gap->name));
+	case GAP_ADDRESS:
+		return arena_printf(a, "send.%.*s has changed", STR_ARG(gap->name));
 	case GAP_NEWLY_PRINTED:
-		return arena_printf(a, "%.*s is newly printed", STR_ARG(gap->variable));
+		return arena_printf(a, "%.*s is newly printed", STR_ARG(gap->name));
 	case GAP_STAKES:
 		return arena_printf(a, "high stakes have a new cause: %s",
 				    stakes_cause_text(a, gap->cause).p);
@@ -238,20 +212,36 @@ static struct str describe(struct arena *a, const struct approval_gap *gap)
 	return STR_OF("one of the two jobs cannot be read");
 }
 
+/* Whether this gap has ended an approval in 0.4.0 too. sql/invariants.sql checks the recipient. */
+static bool counted_in_0_4_0(const struct approval_gap *gap, struct revision approved,
+			     struct revision later)
+{
+	if (gap->kind == GAP_VARIABLE) {
+		const struct job_variable *new = variable_of(later, gap->name);
+
+		return !str_eq(variable_of(approved, gap->name)->typed.value, new->typed.value) &&
+		       (output_prints(later.profile, later.job, new) ||
+			email_uses(later.profile, gap->name));
+	}
+	return gap->kind != GAP_RECIPIENT && gap->kind != GAP_ADDRESS && gap->kind != GAP_FIELD;
+}
+
 const char *approval_verify(struct arena *a, struct str json)
 {
 	struct json *row = json_or_null(json);
-	const struct answer text =
-		decision_stored_text(a, member_str(row, "body"), member_str(row, "fields"));
-	const struct approval_gaps gaps = approval_find_gaps(
-		a, revision_read(a, NULL, json_get(row, "approved_job")),
-		revision_read(a, NULL, json_get(row, "job")), &text, member_bool(row, "is_edited"));
+	const struct revision approved = revision_read(a, NULL, json_get(row, "approved_job"));
+	const struct revision later = revision_read(a, NULL, json_get(row, "job"));
+	const struct approval_gaps gaps = approval_find_gaps(a, approved, later);
 	const char *error = NULL;
 
-	if (gaps.n)
+	for (int i = 0; i < gaps.n && !error; i++) {
+		if (member_bool(row, "is_of_0_4_0") &&
+		    !counted_in_0_4_0(&gaps.gap[i], approved, later))
+			continue;
 		error = arena_printf(a, "the approval of job %s does not cover it, because %s",
-				     member_str(row, "approval_no").p, describe(a, gaps.gap).p)
+				     member_str(row, "approval_no").p, describe(a, &gaps.gap[i]).p)
 				.p;
+	}
 	json_free(row);
 	return error;
 }

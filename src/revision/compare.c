@@ -7,6 +7,7 @@
 #include "private.h"
 
 #include "config/profile.h"
+#include "job/email.h"
 #include "job/output.h"
 #include "job/variables.h"
 
@@ -59,7 +60,35 @@ bool has_same_visible_values(struct arena *a, struct revision before, struct rev
 	return str_eq(visible_values(a, before), visible_values(a, later));
 }
 
+/* ---- outputs ---- */
+
+/* Returns the absent string if the @output makes no email. */
+static struct str html_of(struct arena *a, struct revision revision, const struct answer *output)
+{
+	struct email email;
+	struct err unused;
+
+	if (!revision.profile->send ||
+	    !email_compose(a, revision.profile, revision.job, output, &email, &unused))
+		return str_c(NULL);
+	return email.html;
+}
+
+bool has_same_output(struct arena *a, struct revision before, struct revision later)
+{
+	const struct answer old = output_render(a, before.profile, before.job, &before.text);
+	const struct answer new = output_render(a, later.profile, later.job, &later.text);
+
+	return str_eq(old.text, new.text) && before.profile->format == later.profile->format &&
+	       str_eq(html_of(a, before, &old), html_of(a, later, &new));
+}
+
 /* ---- rules ---- */
+
+bool is_same_version(const struct profile *before, const struct profile *later)
+{
+	return memcmp(before->sha, later->sha, SHA_BYTES) == 0;
+}
 
 /* The keys of a stored profile version that no verdict depends on. The variables, the holidays
  * and the standard text count through their values, and the fields through with_fields_of(). A key
@@ -86,7 +115,7 @@ static struct str critique_rules(struct arena *a, const struct profile *profile)
 bool has_same_critique_rules(struct arena *a, const struct profile *before,
 			     const struct profile *later)
 {
-	return memcmp(before->sha, later->sha, SHA_BYTES) == 0 ||
+	return is_same_version(before, later) ||
 	       str_eq(critique_rules(a, before), critique_rules(a, later));
 }
 

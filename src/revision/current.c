@@ -70,12 +70,18 @@ struct revision revision_read(struct arena *a, struct profiles *profiles, const 
 {
 	const bool is_erased = !member_str(stored, "payload").p;
 	const struct profile *profile = is_erased ? NULL : profile_of(a, profiles, stored);
+	const struct str body = member_str(stored, "body");
 	struct job *job = arena_alloc(a, sizeof(*job));
+	struct answer text = {0};
 	struct err unused;
 
 	if (!profile || !query_load_job(a, stored, profile, job, &unused))
-		return (struct revision){NULL, NULL};
-	return (struct revision){profile, job};
+		return (struct revision){.job = NULL};
+	if (body.p)
+		text = decision_stored_text(a, arena_str(a, body), member_str(stored, "fields"));
+	else if (kept_has_text(job)) /* a person's edit counts before a worker gets to it */
+		text = kept_text(a, job->kept, profile);
+	return (struct revision){profile, job, text};
 }
 
 static void read_revisions(struct arena *a, struct profiles *profiles, const struct json *row,
@@ -181,6 +187,12 @@ struct current_text current_text_read(struct arena *a, struct profiles *profiles
 			planned->last_decision_no == standing->last_decision_no;
 	} else if (planned && !member_bool(row, "has_ended")) {
 		take_over(a, planned, &out);
+	}
+	if (!json_get(row, "approved_job")) {
+		out.approved.text = out.text;
+	} else if (planned && standing->approval.job_no) {
+		standing->approval.reruns = planned->approval.reruns;
+		standing->approval.is_compared = planned->approval.is_compared;
 	}
 	if (standing->edit_no && out.text.text.p)
 		standing->has_private_value |= has_private_value(&out, out.text.text);

@@ -43,15 +43,15 @@ static struct texts parts_of(struct arena *a, const struct profile *profile,
 }
 
 /* Whether a held text may stay held after words are replaced in it. Nobody reads it, so that must
- * not take the place of a review, or of an approval that 0.3.0 has carried too far. */
+ * not take the place of a review, or of an approval that 0.4.0 has carried too far. */
 static bool needs_no_reader(struct arena *a, const struct current_text *before,
 			    const struct answer *edit)
 {
-	const struct revision own = {before->profile, &before->job};
+	const struct revision own = {before->profile, &before->job, before->text};
 
 	return stakes_of_draft(own.job, own.profile, edit) != STAKES_HIGH &&
 	       !(before->standing.approval.job_no &&
-		 approval_find_gaps(a, before->approved, own, &before->text, false).n);
+		 approval_find_gaps(a, before->approved, own).n);
 }
 
 static bool apply_edit(struct arena *a, const struct current_text *before, bool is_held,

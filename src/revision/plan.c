@@ -90,9 +90,20 @@ static bool edit_still_outdated(const struct change *c)
 static bool approval_has_gap(const struct change *c)
 {
 	return c->kept->approval.job_no &&
-	       approval_find_gaps(c->scratch, c->current->approved, c->later, &c->current->text,
-				  c->kept->edit_no)
-		       .n;
+	       approval_find_gaps(c->scratch, c->current->approved, c->later).n;
+}
+
+/* A message can name any profile version, so only a rerun carries an approval to another one. Up to
+ * 0.4.0 a message did too, so the version that it was carried to then proves nothing. */
+static bool row_has_other_version(const struct change *c)
+{
+	const struct approval *approval = &c->kept->approval;
+
+	if (!approval->job_no || c->kept->cause != KEPT_BY_row)
+		return false;
+	return !is_same_version(c->before.profile, c->later.profile) ||
+	       (!approval->is_compared &&
+		!is_same_version(c->current->approved.profile, c->later.profile));
 }
 
 /* Without its override, the text would fail a check, and a model would repair it. */
@@ -179,6 +190,7 @@ static const struct rule {
 	{edit_outdated,         PLAN_review,          VERDICT | APPROVAL | FINDINGS},
 	{edit_still_outdated,   PLAN_review,          NOTHING},
 	{approval_has_gap,      PLAN_check,           APPROVAL},
+	{row_has_other_version, PLAN_check,           APPROVAL},
 	{override_is_lost,      PLAN_review,          NOTHING},
 	{row_is_in_review,      PLAN_review,          NOTHING},
 	{loop_rules_changed,    PLAN_critique,        VERDICT},
@@ -238,6 +250,18 @@ static void keep_text(struct arena *a, const struct change *c, struct kept *kept
 		kept->review_reason = for_person;
 }
 
+/* Records that this rerun has changed the fixed text around an approved body. */
+static void add_rerun(struct arena *a, struct approval *approval, int64_t rerun_no)
+{
+	const int n = approval->reruns.n;
+	struct str *number = arena_array(a, struct str, n + 1);
+
+	for (int i = 0; i < n; i++)
+		number[i] = approval->reruns.text[i];
+	number[n] = arena_int(a, rerun_no);
+	approval->reruns = (struct texts){number, n + 1};
+}
+
 /* Keeps only whether a person must decide. */
 static struct kept written_again(const struct kept *kept, bool stays_referred)
 {
@@ -265,7 +289,7 @@ static void set_today(struct arena *a, struct job *job, const struct profile *pr
 }
 
 void revision_plan(struct arena *a, const struct current_text *before, enum kept_cause cause,
-		   const struct profile *profile, struct job *job)
+		   int64_t rerun_no, const struct profile *profile, struct job *job)
 {
 	/* Without a campaign, unrelated profiles share their ids. */
 	if (before->profile && !profile->campaign.p &&
@@ -276,8 +300,8 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 	const struct current_text current = with_fields_of(a, before, profile);
 	const struct change change = {.scratch = arena_new(),
 				      .current = &current,
-				      .before = {current.profile, &current.job},
-				      .later = {profile, job},
+				      .before = {current.profile, &current.job, before->text},
+				      .later = {profile, job, current.text},
 				      .row_day = job->today,
 				      .kept = kept};
 
@@ -289,6 +313,9 @@ void revision_plan(struct arena *a, const struct current_text *before, enum kept
 	apply_rules(&change, kept);
 	if (kept->plan != PLAN_write)
 		keep_text(a, &change, kept);
+	if (kept->plan != PLAN_write && kept->approval.job_no && cause == KEPT_BY_rerun &&
+	    !has_same_output(change.scratch, change.before, change.later))
+		add_rerun(a, &kept->approval, rerun_no);
 
 	const bool is_same_case =
 		kept->referral.p && current.profile &&

@@ -10,7 +10,8 @@
 
 /* ---- current.c ---- */
 
-/* Reads a result of job_to_load() in SQL into @a. @stored and @profiles may be NULL. */
+/* Reads a result of job_to_load() or text_to_load() in SQL into @a. @stored and @profiles may
+ * be NULL. */
 struct revision revision_read(struct arena *a, struct profiles *profiles,
 			      const struct json *stored);
 
@@ -25,6 +26,11 @@ bool has_private_value(const struct current_text *current, struct str text);
 
 /* Whether both jobs give the same data to the models, apart from their days. */
 bool has_same_visible_values(struct arena *a, struct revision before, struct revision later);
+
+/* Whether both give their reader the same output, in the same layout. */
+bool has_same_output(struct arena *a, struct revision before, struct revision later);
+
+bool is_same_version(const struct profile *before, const struct profile *later);
 
 /* Whether both profile versions would have the critic judge a text in the same way. */
 bool has_same_critique_rules(struct arena *a, const struct profile *before,

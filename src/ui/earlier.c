@@ -4,12 +4,14 @@
 #include "earlier.h"
 
 #include "job/email.h"
+#include "job/output.h"
 #include "job/variables.h"
 #include "passages.h"
 #include "revision/approval.h"
 #include "stakes.h"
 
 enum { SHORT_VALUE_BYTES = 120 }; /* of a longer value, only the changed passages are shown */
+enum { SHORT_SHA_BYTES = 6 };
 
 /* A value that is absent counts as empty. */
 struct difference {
@@ -67,6 +69,43 @@ static void compare_variables(struct ui_request *req, struct differences *all,
 	}
 }
 
+/* Formatting may hide a difference between the values as they were submitted. */
+static void compare_originals(struct ui_request *req, struct differences *all,
+			      const struct job_view *before, const struct job_view *view)
+{
+	for (int i = 0; i < view->job.n_variable; i++) {
+		const struct job_variable *new = &view->job.variable[i];
+		const struct job_variable *old =
+			str_row(new->typed.name, before->job.variable, before->job.n_variable);
+
+		if (old)
+			compare(all, job_view_variable_label(req, view, new->typed.name),
+				old->original, new->original);
+	}
+}
+
+/* Adds what another profile version has changed for the reader. */
+static void compare_profiles(struct ui_request *req, struct differences *all,
+			     const struct job_view *before, const struct job_view *view)
+{
+	const struct email_addresses old = email_addresses(req->a, before->profile, &before->job);
+	const struct email_addresses new = email_addresses(req->a, view->profile, &view->job);
+	int n;
+	const struct str *field = profile_output_parts(view->profile, &n);
+
+	compare(all, str_c(tr(req, "From", NULL)), old.from, new.from);
+	compare(all, str_c(tr(req, "Reply-To", NULL)), old.reply_to, new.reply_to);
+	compare(all, str_c(tr(req, "Unsubscribe", NULL)), old.unsubscribe, new.unsubscribe);
+	for (int i = 0; i < n; i++)
+		compare(all, str_c(tr(req, "Template of {field}", "field", field[i].p, NULL)),
+			output_template(before->profile, &before->job, field[i]),
+			output_template(view->profile, &view->job, field[i]));
+	if (all->n == 0 && view->job.kept->cause == KEPT_BY_row)
+		compare(all, str_c(tr(req, "Profile version", NULL)),
+			arena_hex(req->a, before->profile->sha, SHORT_SHA_BYTES),
+			arena_hex(req->a, view->profile->sha, SHORT_SHA_BYTES));
+}
+
 static struct str constraints_of(struct ui_request *req, const struct job_spec *spec)
 {
 	struct buf text = BUF(PAGE_BYTES_MAX);
@@ -90,7 +129,7 @@ static struct str sources_of(struct ui_request *req, const struct job_spec *spec
 static struct differences find_differences(struct ui_request *req, const struct job_view *before,
 					   const struct job_view *view)
 {
-	enum { N_OTHER_VALUES = 7 };
+	enum { N_OTHER_VALUES = 10 + FIELDS_MAX };
 	const struct job_spec *old = &before->job.spec, *new = &view->job.spec;
 	const int n_max = N_OTHER_VALUES + before->job.n_variable + view->job.n_variable;
 	struct differences all = {arena_array(req->a, struct difference, n_max), 0};
@@ -104,6 +143,8 @@ static struct differences find_differences(struct ui_request *req, const struct 
 				? email_recipients(req->a, before->profile, &before->job)
 				: job_view_variable(before, VARIABLE_EMAIL),
 			email_recipients(req->a, view->profile, &view->job));
+	if (all.n == 0)
+		compare_originals(req, &all, before, view);
 	if (all.n == 0) /* it is usually one of those */
 		compare(&all, str_c(tr(req, "Data subject", NULL)), before->job.data_subject,
 			view->job.data_subject);
@@ -133,18 +174,17 @@ static void put_gaps(struct ui_request *req, const struct job_view *before,
 		     const struct job_view *view)
 {
 	const struct approval_gaps gaps = approval_find_gaps(
-		req->a, (struct revision){before->profile, &before->job},
-		(struct revision){view->profile, &view->job}, &view->draft, false);
+		req->a, (struct revision){before->profile, &before->job, before->text},
+		(struct revision){view->profile, &view->job, view->draft});
 
 	json_open(&req->data, "newly_printed", '[');
 	for (const struct approval_gap *gap = gaps.gap; gap < gaps.gap + gaps.n; gap++) {
 		if (gap->kind != GAP_NEWLY_PRINTED)
 			continue;
 		json_open(&req->data, NULL, '{');
-		json_put_str(&req->data, "label",
-			     job_view_variable_label(req, view, gap->variable));
+		json_put_str(&req->data, "label", job_view_variable_label(req, view, gap->name));
 		json_put_str(&req->data, "value",
-			     variables_find(&view->job, gap->variable, -1)->typed.value);
+			     variables_find(&view->job, gap->name, -1)->typed.value);
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
@@ -168,11 +208,13 @@ void earlier_put(struct ui_request *req, const struct job_view *view)
 	if (!people || !job_view_load_revision(req, member_str(people, "job_no").p, &before))
 		return;
 
-	const struct differences values = find_differences(req, &before, view);
+	struct differences values = find_differences(req, &before, view);
 	const bool is_same_text = str_eq(before.text.text, view->draft.text);
 
 	if (is_same_text && values.n == 0 && !approved_by.p && !editor.p)
 		return;
+	if (memcmp(before.profile->sha, view->profile->sha, SHA_BYTES) != 0)
+		compare_profiles(req, &values, &before, view);
 	json_open(&req->data, "earlier", '{');
 	request_put(req, "job_no", before.job_no);
 	json_put_int(&req->data, "revision", before.job.revision);

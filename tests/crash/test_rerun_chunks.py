@@ -224,7 +224,7 @@ def test_a_large_batch_gets_an_estimate_and_its_page_does_not_wait(stack):
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
         dialog = olga.get("/rerun?name=d")
-        assert "1,000" in dialog.text_of("#estimate")
+        assert "1,000" in dialog.text_of("#estimate") and dialog.text_of("#approved")
         assert f"{CHUNK} of 1,200" in olga.follow(olga.post("/rerun", dialog)).text_of("#rerun")
     m.work()
     assert all(text.endswith(FOOTER) for text in m.outputs().values())

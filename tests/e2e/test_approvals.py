@@ -1,15 +1,17 @@
 """An approval covers only what its approver saw: which changes of a row or a profile end it.
 
-The jobs bring their own drafts, so no model is called. tests/crash/test_fixes.py has the random
+Most jobs bring their own drafts, so no model is called. tests/crash/test_fixes.py has the random
 sequences."""
 import json
+import re
 
 import pytest
 import verify
 from emails import FROM, Emails, address, reminder
+from fixes import Month, letter
 from golden import golden
-from invoices import decide, mailing_stack, working
-from jobs import drain
+from invoices import OPERATOR, decide, mailing_stack, working
+from jobs import drain, send
 from reviews import review_of
 from ui import WebUI
 
@@ -43,6 +45,7 @@ BODY = (
     "{{body}}\n\nPay to {{iban}}\nFee: {{fee}}\nInvoice {{invoices.no}}\nMemo: {{memo}}\n"
     "Bank: {{internal}} {{bic}}\n"
 )
+TEMPLATE = {"body": BODY + "Acme"}
 GOLD = {"variable": "tier", "one_of": ["gold"], "stakes": "high"}
 LARGE = {"variable": "balance", "at_least": 10000, "stakes": "high"}
 SEND = {
@@ -62,15 +65,20 @@ def stack():
 
 
 @pytest.fixture(scope="module")
-def ana(stack):
-    with WebUI(stack) as ui:
-        yield ui.person("ana")
+def ui(stack):
+    with WebUI(stack, operators=["olga"]) as ui:
+        yield ui
+
+
+@pytest.fixture(scope="module")
+def ana(ui):
+    return ui.person("ana")
 
 
 class Reminders(Emails):
     def __init__(self, stack, name, **keys):
         own = dict(hold=True, variables=VARIABLES, stakes_rules=[GOLD, LARGE])
-        super().__init__(stack, name, **own | {"template": {"body": BODY + "Acme"}} | keys)
+        super().__init__(stack, name, **own | {"template": TEMPLATE} | keys)
 
     def change(self, layout=LAYOUT, **keys):
         (self.path.parent / f"{self.name}.html").write_text(layout)
@@ -79,7 +87,14 @@ class Reminders(Emails):
 
     def rerun(self, **keys):
         self.change(**keys)
-        self.run("rerun", "--batch", self.name)
+        return json.loads(self.run("rerun", "--batch", self.name, "--json").stdout)
+
+    def produce(self, job, revision, **members):
+        own = dict.fromkeys(("profile", "source", "batch"), self.name)
+        send(self.stack, job | own | members | {"revision": revision})
+
+    def record(self, id):
+        return json.loads(self.run("show", "--json", id).stdout)
 
 
 def row(id, **changes):
@@ -121,9 +136,11 @@ def test_which_corrections_end_an_approval(stack, ana):
         "layout": (dict(code="c2"), ENDS),
         "rule": (dict(balance="42500"), ENDS),
         "doubt": (dict(contact="Lee at evil.com"), ENDS),
-        "unprinted": (dict(balance="43.50", contact="Sam Baker"), STANDS),
-        "spelling": (dict(fee="5.00"), STANDS),
-        "lower": (dict(tier="basic"), STANDS),
+        "unprinted": (dict(balance="43.50"), ENDS),
+        "unused": (dict(contact=None), ENDS),
+        "spelling": (dict(fee="5.00"), ENDS),
+        "lower": (dict(tier="basic"), ENDS),
+        "undeclared": (dict(exported_at="today"), STANDS),
     }
     mails = Reminders(stack, "rows")
     mails.submit(*map(row, cases), row("asks"))
@@ -132,7 +149,9 @@ def test_which_corrections_end_an_approval(stack, ana):
     mails.write(*corrected, row("asks") | {"stakes": "high"})
     expected = {id: state for id, (_, state) in cases.items()} | {"asks": ENDS}
     assert states(stack, expected) == expected
-    golden("\n".join(what_changed(stack, ana, id) for id in ("iban", "removed", "rule")))
+    golden(
+        "\n".join(what_changed(stack, ana, id) for id in ("iban", "removed", "rule", "spelling"))
+    )
 
     mails.write(row("iban"))  # The old account does not bring the approval back.
     mails.rerun(template={"body": BODY + "Acme Ltd"})
@@ -145,6 +164,8 @@ def test_which_corrections_end_an_approval(stack, ana):
 
 def test_which_changes_of_the_profile_end_an_approval(stack, ana):
     promise = {"field": "body", "one_of": ["Please pay your invoice."], "stakes": "high"}
+    with_cc = dict(fields=["subject", "body", "cc"], template=TEMPLATE | {"cc": "eve@example.com"})
+    twice = VARIABLES["fee"] | {"formula": "fee * 2"}
     cases = {
         "footer": (dict(template={"body": BODY + "Acme Ltd, {{today}}"}), STANDS),
         "fewer": (dict(template={"body": "{{body}}\n\nAcme"}), STANDS),
@@ -157,51 +178,108 @@ def test_which_changes_of_the_profile_end_an_approval(stack, ana):
         "raised": (dict(stakes="high"), ENDS),
         "lowered": (dict(stakes_rules=[GOLD, LARGE | {"at_least": 10}]), ENDS),
         "promise": (dict(stakes_rules=[GOLD, promise]), ENDS),
-        "sends": (dict(send={"from": FROM, "to": "{{email}}"}, layout="{{body}}"), STANDS),
-        "diverts": (dict(send={"from": FROM, "to": "{{owner}}"}, layout="{{body}}"), ENDS),
+        "sends": (dict(send={"from": FROM, "to": "{{email}}"}, layout="{{body}}"), ENDS),
+        "stops": (dict(send=None), ENDS),
+        "diverts": (dict(send=SEND | {"to": "{{owner}}"}), ENDS),
+        "sender": (dict(send=SEND | {"from": "Bailiff <billing@acme.example>"}), ENDS),
+        "replies": (dict(send=SEND | {"reply_to": "eve@example.com"}), ENDS),
+        "leaves": (dict(send=SEND | {"unsubscribe": "mailto:eve@example.com"}), ENDS),
+        "subject": (dict(template=TEMPLATE | {"subject": "FINAL NOTICE"}), ENDS),
+        "prefix": (dict(template=TEMPLATE | {"subject": "FINAL: {{subject}}"}), ENDS),
+        "copies": (with_cc, ENDS),
+        "uncopies": (dict(fields=["subject", "body"], template=TEMPLATE), ENDS),
+        "computes": (dict(variables=VARIABLES | {"twice": twice}), ENDS),
+        "computed": (dict(template={"body": BODY + "Acme Ltd"}), STANDS),
+        "drops": (dict(variables={k: v for k, v in VARIABLES.items() if k != "contact"}), ENDS),
+        "files": (dict(data_subject="owner"), ENDS),
     }
-    without_send = dict.fromkeys(("sends", "diverts"), {"send": None})
-    mailings = {id: Reminders(stack, id, **without_send.get(id, {})) for id in cases}
+    at_first = {"sends": {"send": None}, "uncopies": with_cc, "computed": cases["computes"][0]}
+    mailings = {id: Reminders(stack, id, **at_first.get(id, {})) for id in cases}
     for id, mails in mailings.items():
         mails.submit(row(id))
     approve(stack, cases)
-    for id, (keys, _) in cases.items():
-        mailings[id].rerun(**keys)
+    changed = {id for id in cases if mailings[id].rerun(**cases[id][0])["approved_changed"]}
+    assert changed == {"footer", "fewer", "repeated", "computed"}
     drain(stack)
     assert states(stack, cases) == {id: state for id, (_, state) in cases.items()}
-    golden("\n".join(what_changed(stack, ana, id) for id in ("prints", "raised", "diverts")))
+    golden(
+        "\n".join(what_changed(stack, ana, id) for id in ("prints", "raised", "diverts", "sender"))
+    )
 
 
-def test_a_private_value_that_was_typed_counts_however_short(stack):
-    mails, ids = Reminders(stack, "typed"), ("typed-same", "typed-changed")
-    mails.write(*map(row, ids))
-    for id in ids:
-        fields = {"subject": "Your invoice", "body": "Please pay $42.50."}
-        decide(stack, id, "edit", reviewer="Ana", fields=fields, override=["confirmed:figures"])
+def test_without_send_any_address_may_be_the_recipient(stack):
+    mails, ids = Reminders(stack, "own", send=None), ("own-file", "own-message")
+    mails.submit(*map(row, ids))
+    approve(stack, ids)
+    mails.produce(row("own-message", owner="eve@example.com"), 1)
+    mails.write(row("own-file", owner="eve@example.com"))
+    assert states(stack, ids) == dict.fromkeys(ids, ENDS)
+
+
+def test_a_fixed_subject_is_compared_with_the_one_that_was_approved(stack, ana):
+    m = Month(stack, "fix", fields=["subject", "body"], template=None, checks=None)
+    m.send(letter("fix1", review=True), letter("fix2", review=True))
+    m.work()
+    m.approve("fix1")
+    decide(stack, "fix2", "edit", reviewer="Ana", fields={"subject": "Hi", "body": "We will call."})
+    m.work()
+    for subject, state in ("Hi", STANDS), ("FINAL NOTICE", ENDS):
+        m.change(template={"subject": subject})
+        m.rerun()
+        assert (m.work(), m.states()) == ([], {"fix1": ENDS, "fix2": state})
+    assert "FINAL NOTICE" in what_changed(stack, ana, "fix2")
+
+
+def test_only_a_rerun_carries_an_approval_to_another_version(stack, ui, ana):
+    mails, ids = Reminders(stack, "pin"), ("pin-same", "pin-back", "pin-ahead", "pin-file")
+    mails.submit(*map(row, ids))
+    approve(stack, ids)
+    first = mails.record("pin-same")["job"]["profile_sha"]
+    mails.change(template={"body": BODY + "Acme Ltd"})
+    golden(mails.run("rerun", "--batch", "pin", "--dry-run").stdout)
+    olga = ui.person("olga")
+    dialog = olga.get("/rerun?name=pin")
+    golden(dialog.text_of("#approved"))
+    olga.post("/rerun", dialog)
     drain(stack)
-    mails.write(row(ids[0], contact="Sam Baker"), row(ids[1], balance="425"))
-    assert states(stack, ids) == dict(zip(ids, (STANDS, ENDS)))
+    second = mails.record("pin-same")["job"]["profile_sha"]
+
+    mails.change(layout=LAYOUT + "<p>Acme SA</p>\n")
+    mails.produce(row("pin-same"), 5, profile_version=second)
+    mails.produce(row("pin-back"), 5, profile_version=first)
+    mails.produce(row("pin-ahead"), 5)
+    mails.write(row("pin-file") | {"revision": 5})
+    expected = dict.fromkeys(ids, ENDS) | {"pin-same": STANDS}
+    assert states(stack, ids) == expected
+
+    # The history names each rerun that has changed the fixed text, and no other.
+    stack.draftmill("rerun", "--batch", "pin", env=as_operator(stack, "omar"))
+    drain(stack)
+    mails.rerun(layout=LAYOUT + "<p>Acme SA</p>\n", stakes_rules=[LARGE, GOLD])
+    drain(stack)
+    assert states(stack, ids) == expected
+    record = mails.record("pin-same")
+    changes = record["kept"]["approval"]["fixed_text_changes"]
+    assert [one["actor"] for one in changes] == ["olga", "omar"]
+    page = olga.get(f"/job?no={record['job']['job_no']}")
+    for text in mails.run("show", "pin-same").stdout, "\n".join(page.texts_of(".notice")):
+        golden("\n".join(re.findall(r"(?im)^.*fixed text.* approval", text)))
 
 
-def test_a_private_value_in_the_title_of_a_source_counts(stack):
-    def statement(account):
-        source = {"id": "S1", "title": f"Statement {account}", "text": "It is overdue."}
-        return row("titled", internal=account) | {"sources": [source]}
-
-    mails = Reminders(stack, "titled", template={"body": "{{body}}\n\nAcme"})
-    mails.submit(statement("AC-1111111111"))
-    approve(stack, ["titled"])
-    mails.write(statement("AC-2222222222"))
-    assert states(stack, ["titled"]) == {"titled": ENDS}
+def as_operator(stack, name):
+    return {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of(OPERATOR), "SUDO_USER": name}
 
 
-def plan_as_0_3_0(stack, id):
-    """Rewrites the waiting revision of this id as 0.3.0 would have stored it for the row of its
-    twin: with those values, and yet with the approval."""
+def carry_approval(stack, id, cause):
+    """Gives the waiting revision of this id the approval that it has lost, as versions up to 0.4.0
+    would have stored it. It gets the values of its twin, if it has one."""
     jobs = {one["id"]: one for one in verify.rows(stack, "job", "job_no")}
-    job, twin = jobs[id], jobs[f"{id}-twin"]
+    job, twin = jobs[id], jobs.get(f"{id}-twin", jobs[id])
     message, kept = json.loads(job["payload"]), json.loads(job["kept"])
-    del message["kept"]["compared"], kept["compared"]
+    for one in message["kept"], kept:
+        one |= dict(cause=cause, approval_no=kept["seen_no"], compared=True)
+        one |= dict(approved_by="Ana", approved_login="draftmill_reviewer")
+        del one["fully_compared"]
     message["variables"] = json.loads(twin["payload"])["variables"]
     job |= dict(payload=json.dumps(message).encode(), kept=json.dumps(kept))
     job["formatted_values"] = twin["formatted_values"]
@@ -216,38 +294,51 @@ def plan_as_0_3_0(stack, id):
     )
 
 
-def test_an_approval_that_0_3_0_carried_too_far_is_not_released(stack, ana):
-    changes = {
-        "old-same": dict(contact="Sam Baker"),
+def test_an_approval_that_an_earlier_release_carried_too_far_is_not_released(stack, ana):
+    values = {
         "old-iban": dict(iban=OTHER_IBAN),
         "old-gone": dict(token=None),
         "old-rule": dict(balance="42500"),
+        "old-unprinted": dict(contact="Sam Baker"),
     }
-    held, again = Reminders(stack, "old"), Reminders(stack, "again")
-    held.submit(*map(row, changes))
-    again.submit(row("again"))
-    twins = changes | {"again": changes["old-iban"]}
-    for mails, ids in (held, changes), (again, ["again"]):
-        rows = [row(f"{id}-twin", email=address(id), **twins[id]) for id in ids]
-        mails.submit(*rows, batch="twins")
-    approve(stack, [*changes, "again"])
-    for mails in (held, again):
-        mails.rerun(template={"body": BODY + "Acme Ltd"})
-    for id in twins:
-        plan_as_0_3_0(stack, id)
+    footer = dict(template={"body": BODY + "Acme Ltd"})
+    profiles = {
+        "old": (footer, [*values, "old-same", "old-pinned", "old-twice"]),
+        "again": (dict(send=SEND | {"from": "eve@example.com"}), ["again"]),
+        "oldfrom": (dict(send=SEND | {"from": "eve@example.com"}), ["oldfrom"]),
+        "oldsubject": (dict(template=TEMPLATE | {"subject": "NOW: {{subject}}"}), ["oldsubject"]),
+        "oldprints": (dict(template={"body": BODY + "{{balance}}"}), ["oldprints"]),
+    }
+    mailings = {name: Reminders(stack, name) for name in profiles}
+    for name, (_, ids) in profiles.items():
+        mailings[name].submit(*map(row, ids))
+    twins = [row(f"{id}-twin", email=address(id), **values[id]) for id in values]
+    mailings["old"].submit(*twins, batch="twins")
+    approve(stack, [id for _, ids in profiles.values() for id in ids])
+    for name, (keys, ids) in profiles.items():
+        mailings[name].rerun(**keys)
+        for id in ids:
+            carry_approval(stack, id, "row" if id in ("old-pinned", "old-twice") else "rerun")
     drain(stack)
 
-    errors = json.loads(stack.draftmill("verify", "--json", check=False).stdout)["errors"]
-    golden("\n".join(sorted(f"{one['id']}: {one['what'].split(', ', 1)[1]}" for one in errors)))
-    stack.sql("UPDATE draftmill.rules_start SET at = now()")  # as if they were there before
+    for start in "approvals_at", "at":  # as if the jobs were there before 0.5.0, and before 0.4.0
+        errors = json.loads(stack.draftmill("verify", "--json", check=False).stdout)["errors"]
+        lines = sorted(f"{one['id']}: {one['what']}" for one in errors)
+        golden(re.sub(r"job \d+", "job N", "\n".join(lines)))
+        stack.sql(f"UPDATE draftmill.rules_start SET {start} = now()")
     stack.draftmill("verify")
 
-    again.rerun(template={"body": BODY + "Acme SA"})  # A new footer does not make up for it.
-    with working(stack):
-        held.run("batch", "release", held.name)
+    # Neither a new footer nor another message makes up for it.
+    mailings["again"].rerun(**profiles["again"][0], **footer)
+    mailings["old"].produce(row("old-twice"), 5)
     drain(stack)
-    assert set(held.emails()) == {"old-same"} and states(stack, ["again"]) == {"again": ENDS}
+    assert set(states(stack, ["again", "old-twice"]).values()) == {ENDS}
+    with working(stack):
+        for name, mails in mailings.items():
+            mails.run("batch", "release", name)
+    drain(stack)
+    assert [id for mails in mailings.values() for id in mails.emails()] == ["old-same"]
     page = ana.get(f"/review/{review_of(stack, 'old-iban').job_no}")
     golden(page.text_of("#reason", "#earlier"))
     approve(stack, ["old-iban"])
-    assert set(held.emails()) == {"old-same", "old-iban"}
+    assert set(mailings["old"].emails()) == {"old-same", "old-iban"}

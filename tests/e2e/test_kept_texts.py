@@ -57,7 +57,7 @@ def correct(m, *ids, **variables):
 def test_a_new_footer_costs_no_call_and_no_review(stack):
     m = reviewed_month(stack, "a")
     states, texts, numbers = m.states(), m.texts(), m.numbers()
-    expected = dict(held=6, reviews=2, unchanged=8, edits_kept=2)
+    expected = dict(held=6, reviews=2, unchanged=8, edits_kept=2, approved_changed=4)
     for footer in ("Acme GmbH", "Acme SA"):
         m.set_footer(footer)
         assert m.rerun("--dry-run") == expected | {"dry_run": True}
@@ -332,18 +332,6 @@ def test_a_text_of_another_mailing_is_not_kept(stack):
     assert second.work() == calls(u1=WRITTEN)
 
 
-def test_an_address_that_is_not_used_ends_no_approval(stack):
-    m = Month(stack, "w")
-    m.change(variables=m.profile["variables"] | {"owner": {"type": "email", "private": True}})
-    m.rows = {"w1": letter("w1", review=True, owner="ana@example.com")}
-    m.send(*m.rows.values())
-    m.work()
-    m.approve("w1")
-    m.work()
-    correct(m, "w1", owner="ben@example.com")
-    assert (m.work(), m.states()) == ([], {"w1": "held"})
-
-
 def test_an_approval_ends_when_send_names_another_recipient(stack):
     mails = Emails(stack, "elsewhere", hold=True)
     mails.write(reminder("elsewhere1", review=True))
@@ -542,7 +530,7 @@ def test_a_rerun_says_that_it_has_skipped_a_decision_that_can_be_undone(stack):
     assert m.rerun("--dry-run") == {"dry_run": True, "overtaken": 1}
     assert "Run this command again" in m.run("rerun", "--batch", "undo").stdout
     m.work()
-    assert m.rerun() == {"held": 1, "unchanged": 1, "edits_kept": 1}
+    assert m.rerun() == {"held": 1, "unchanged": 1, "edits_kept": 1, "approved_changed": 1}
     assert m.work() == [] and m.outputs()["undo1"].endswith("New Ltd")
 
 

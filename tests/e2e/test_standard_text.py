@@ -198,7 +198,7 @@ def test_a_rerun_fills_in_a_changed_text_unless_it_was_edited(stack):
     before = m.texts()
 
     m.set_footer("Acme GmbH")
-    assert m.rerun() == dict(held=4, unchanged=4, edits_kept=1)
+    assert m.rerun() == dict(held=4, unchanged=4, edits_kept=1, approved_changed=2)
     assert m.work() == []
     m.add_constraint("Be brief.")  # The user's own text needs no critique.
     m.rerun()

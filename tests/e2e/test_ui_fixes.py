@@ -332,7 +332,7 @@ def test_a_job_says_where_its_text_verdict_and_approval_came_from(stack, olga):
         page = job_page(olga, m, id)
         golden(page.text_of("#origins", "h3"))
         assert {first, second} <= set(job_links(page))
-        shown = m.run("show", str(third)).stdout
+        shown = re.sub(r"changed by \S+", "changed by USER", m.run("show", str(third)).stdout)
         golden(re.sub(r"(?i)(job) \d+", r"\1 N", shown[shown.index("HISTORY") :]))
         record = json.loads(m.run("show", "--json", str(third)).stdout)
         found = {k: v and int(v["job_no"]) for k, v in record["kept"].items() if type(v) is dict}

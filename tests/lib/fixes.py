@@ -92,8 +92,12 @@ class Month(Mailing):
         decide(self.stack, id, "approve", reviewer="Ana", **more)
 
     def edit(self, id, added="Ana will call you.", **more):
-        text = f"{review_of(self.stack, id).text}\n\n{added}"
-        decide(self.stack, id, "edit", reviewer="Ana", text=text, **more)
+        review = review_of(self.stack, id)
+        if review.fields:
+            more["fields"] = review.fields | {"body": f"{review.fields['body']}\n\n{added}"}
+        else:
+            more["text"] = f"{review.text}\n\n{added}"
+        decide(self.stack, id, "edit", reviewer="Ana", **more)
 
     def current(self, column):
         return dict(

@@ -341,6 +341,8 @@ static char *refine(const struct sim_job *c, char *letter, bool again)
 	letter = replace(letter, WRONG_TOTAL, RIGHT_TOTAL);
 	if (strstr(c->prompt, "\"short guide\"")) /* a test has forbidden these words */
 		letter = replace(letter, "short guide", "brief guide");
+	if (strstr(c->prompt, "\"is ready\""))
+		letter = replace(letter, "is ready", "is set up");
 	if (c->scenario == WRONG_RESULT)
 		letter = replace(letter, WRONG_AMOUNT, RIGHT_AMOUNT);
 	if (c->scenario == NAGGING)

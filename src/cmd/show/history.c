@@ -219,6 +219,7 @@ void show_history(const struct page *p)
 {
 	const struct json *requested = json_get(json_get(p->record, "request"), "issues");
 	const struct json *decisions = json_get(p->record, "decisions");
+	const struct json *approval = json_get(json_get(p->record, "kept"), "approval");
 	const struct json *email_events = json_get(p->record, "email_events");
 	const bool is_defect = member_bool(json_get(p->record, "job"), "failed_spot_check");
 	const bool shows_outcome = show_has_ended(p) && !show_status_has_outcome(p);
@@ -244,6 +245,9 @@ void show_history(const struct page *p)
 		show_outcome(p, "  ");
 	for (size_t i = 0; i < json_size(decisions); i++)
 		put_decision(p, json_item(decisions, i));
+	terminal_fill_each(p->term, json_get(approval, "fixed_text_changes"),
+			   "  *Fixed text changed* by {actor} ({login}) after the approval, "
+			   "in a rerun at {at@}\n");
 	for (size_t i = 0; i < json_size(email_events); i++)
 		put_email_event(p, json_item(email_events, i));
 	terminal_fill_each(

@@ -126,18 +126,35 @@ static const struct str *addresses_of(struct arena *a, const struct job *job, st
 	return all;
 }
 
-struct str email_recipients(struct arena *a, const struct profile *profile, const struct job *job)
+static struct str address_lines(struct arena *a, const struct job *job, struct str rule)
 {
 	struct buf lines = BUF(SIZE_MAX / 2);
 	int n;
-
-	if (!profile->send)
-		return str_c(NULL);
-	const struct str *to = addresses_of(a, job, profile->send->to, &n);
+	const struct str *address = addresses_of(a, job, rule, &n);
 
 	for (int i = 0; i < n; i++)
-		buf_printf(&lines, "%s%.*s", i ? "\n" : "", STR_ARG(to[i]));
+		buf_printf(&lines, "%s%.*s", i ? "\n" : "", STR_ARG(address[i]));
 	return arena_take(a, &lines);
+}
+
+struct str email_recipients(struct arena *a, const struct profile *profile, const struct job *job)
+{
+	return profile->send ? address_lines(a, job, profile->send->to) : str_c(NULL);
+}
+
+struct email_addresses email_addresses(struct arena *a, const struct profile *profile,
+				       const struct job *job)
+{
+	const struct send_rules *send = profile->send;
+
+	if (!send)
+		return (struct email_addresses){0};
+	return (struct email_addresses){.from = send->from,
+					.to = address_lines(a, job, send->to),
+					.reply_to = address_lines(a, job, send->reply_to),
+					.unsubscribe = send->unsubscribe.p
+							       ? url_fill(a, job, send->unsubscribe)
+							       : str_c(NULL)};
 }
 
 bool email_uses(const struct profile *profile, struct str name)

@@ -277,7 +277,7 @@ static enum run_state accept_job(struct run *r, const struct profile_binding *bi
 	arc4random_buf(r->job->salt, SALT_BYTES);
 	standard_choose(r->arena, r->job, r->profile);
 	if (r->before)
-		revision_plan(r->arena, r->before, KEPT_BY_row, r->profile, r->job);
+		revision_plan(r->arena, r->before, KEPT_BY_row, 0, r->profile, r->job);
 	run_set_started(r, binding);
 	if (!r->job_no) {
 		run_set_number(r, c->hooks->number(c->owner));
