@@ -31,6 +31,7 @@ enum stored {
 	STORED_KEEPS,	   /* the job is new, but must start from another text, or from none */
 	STORED_SUPERSEDED, /* the job is new, but must be stored as superseded by a newer one */
 	STORED_CANCELED,   /* the job is new, but must be stored as canceled */
+	STORED_PAUSED,	   /* the job is new, but must be stored without a step */
 	STORED_BLOCKED,	   /* the step would release the job, so its outcome must be `withheld` */
 	STORED_REJECTED,   /* PostgreSQL rejected the data; nothing was stored */
 };
@@ -115,7 +116,7 @@ struct intake {
 	uint8_t key[UUID_BYTES];       /* job_key() */
 	bool is_stopped;	       /* its first step ends it as superseded or canceled */
 	int64_t kept_from;	       /* the job whose text it was planned from; 0: none */
-	const struct step_rows *first; /* may end the job immediately */
+	const struct step_rows *first; /* may end the job; NULL: its batch is paused */
 	const struct profile *profile; /* stored if not yet in the database */
 };
 /* Stores the key, the job, its queue row and its first step. The struct itself is copied. */

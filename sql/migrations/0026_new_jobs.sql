@@ -16,7 +16,8 @@ create type new_job as (
 	default_source    text,
 	past_day          date,
 	previous_revision bigint,
-	knows_rejection   boolean
+	knows_rejection   boolean,
+	starts            boolean
 );
 
 -- Bookkeeping: the revisions that a person has asked for with `submit --again`, although an earlier

@@ -102,6 +102,14 @@ begin
 		or exists (select from draftmill.pending_pause where batch = name);
 end $$;
 
+-- Those of these batches that are paused, or are about to be. Workers ask when they store or load a
+-- job, because changed_batches() may not have told them yet.
+create or replace function paused_batches(names text[]) returns setof text language sql stable as $$
+	select batch from draftmill.batch where batch = any(names) and state = 'paused'
+	union all
+	select batch from draftmill.pending_pause where batch = any(names)
+$$;
+
 drop function if exists is_canceled_on_hold, missing_output_reason;
 
 -- Adds finished jobs to their batches' samples. When a sample fills up and over 30% of it needs
@@ -223,5 +231,5 @@ create or replace function canceled_in(number bigint) returns text language sql 
 -- ---- privileges ----
 
 grant execute on routine pause_batch, pause_failing_batch, sample_batches, wake_canceled,
-	canceled_in, changed_batches to draftmill_worker;
+	canceled_in, changed_batches, paused_batches to draftmill_worker;
 grant execute on routine has_lost_commits, change_batch to draftmill_worker, draftmill_operator;

@@ -248,8 +248,9 @@ begin
 				then null
 			when place = 'waiting' and last_no <> number then case
 				when r.reason is not null then null
-				when (select at from job where job_no = last_no) <= since
-					then 'started' else place end
+				when not r.includes_started
+					and (select at from job where job_no = last_no) <= since
+				then 'started' else place end
 			when place = 'waiting' then case when not r.includes_started
 				and (select min(at) from step
 					where job_no = number and input = 'responded') <= since

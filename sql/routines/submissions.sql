@@ -329,6 +329,7 @@ end $$;
 
 -- Checks the new @jobs of a commit before their keys are stored. Besides the columns of job_key and
 -- `job`, each has what the worker knows or assumes:
+--   starts             It comes with the first step of its loop.
 --   has_ended          Its first step ends it as superseded or canceled.
 --   kept_no            It starts from the text of this job, or 0.
 --   knows_rejection    It starts from a rejection_to_keep().
@@ -348,6 +349,7 @@ end $$;
 --   superseded         A newer revision is known, so the job must come with that outcome.
 --   canceled           The same for a job that was canceled while it was in Kafka.
 --   moved              It belongs in the batch `home`, with the hold `is_held`.
+--   paused             Its batch is paused, so it must come without a step.
 --   follows            Its previous revision is `predecessor`.
 --   keeps              It corrects a row, and must start from the current_text() in `kept`, which
 --                      may be null.
@@ -372,10 +374,12 @@ set enable_nestloop = off as $$
 declare
 	keys constant uuid[] := array(select key from unnest(jobs));
 	sourceless constant bigint[] := array(select keeping_empty_source(jobs));
+	batches constant text[] := array(select distinct batch from unnest(jobs));
+	paused constant text[] := array(select * from paused_batches(batches));
 	on_hold constant text[] := array(select batch from unnest(jobs)
 		group by batch having coalesce(hold_of(batch) = 'held', bool_or(held)));
 	released constant text[] := array(select batch from batch
-		where batch = any(array(select batch from unnest(jobs))) and hold = 'released');
+		where batch = any(batches) and hold = 'released');
 	locked constant uuid[] := array(select key from expected_job where key = any(keys)
 		except select key from (select key from expected_job where key = any(keys)
 			for update skip locked) own);
@@ -409,6 +413,7 @@ begin
 		from arriving left join expected using (job_no)
 		where revision > 0 or is_superseded or differs or key = any(locked || canceled)
 			or job_no = any(sourceless) or default_source = 'invalid'
+			or (starts and batch = any(paused))
 			or (not held and (needs_hold or batch = any(on_hold)))
 			or (needs_hold and batch = any(released))
 	loop
@@ -471,6 +476,7 @@ begin
 			j.previous_in_commit);
 		verdict := coalesce(verdict, case
 			when (home, is_held) is distinct from (j.batch, j.held) then 'moved'
+			when j.starts and j.batch = any(paused) then 'paused'
 			when predecessor <> j.previous_revision then 'follows' end);
 		if verdict is not null then
 			return next;
@@ -502,7 +508,7 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	select number, case when need_holds is null
 			and verdict in ('batch_canceled', 'escapes_hold', 'escapes_budget')
 		then 'reserved' else verdict end, home, is_held, kept
-	from place_jobs(array(select row(t.*, false, null, null, null, null, null)::new_job
+	from place_jobs(array(select row(t.*, false, null, null, null, null, null, null)::new_job
 		from unnest(keys, shas, numbers, revisions, first_keys, batches, holds, have_ended,
 			kept_from, coalesce(need_holds, holds), profiles) t))
 $$;

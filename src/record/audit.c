@@ -199,7 +199,12 @@ static void check_outcome(struct audit *audit, const struct step_row *last)
 		check_hash(audit, last->step_no, &outcome_table, outcome, previous, outcome->head);
 }
 
-/* Only rounds, evaluation jobs and later revisions can be stored before their first step. */
+/* A round, a rerun, an evaluation job and a job of a paused batch take their first step later. */
+static bool is_stored_with_step(const struct job_row *job)
+{
+	return !job->round && !job->revision && job->baseline_no == ROW_NULL && !job->batch.p;
+}
+
 static void check_steps(struct audit *audit)
 {
 	const struct audit_rows *rows = audit->rows;
@@ -227,8 +232,7 @@ static void check_steps(struct audit *audit)
 	else if (rows->n_outcome)
 		report(audit, next_no, &step_table,
 		       "the row was deleted, or the outcome was added");
-	else if (!rows->n_step && !rows->job->round && !rows->job->revision &&
-		 rows->job->baseline_no == ROW_NULL)
+	else if (!rows->n_step && is_stored_with_step(rows->job))
 		report(audit, next_no, &step_table, DELETED);
 }
 

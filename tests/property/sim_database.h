@@ -317,6 +317,10 @@ static void store_job(struct write *w)
 		w->detail.batch = w->intake.job->batch;
 		return;
 	}
+	if (!w->intake.is_stopped && w->intake.first && w->intake.job->batch.p && chance(3)) {
+		w->stored = STORED_PAUSED;
+		return;
+	}
 	struct sim_job *job = arena_alloc(process.arena, sizeof(*job));
 
 	REQUIRE(db.n_jobs < JOBS_MAX);
@@ -325,7 +329,8 @@ static void store_job(struct write *w)
 	keep_strings(&job_table, &job->row);
 	job->key = key;
 	job->profile = w->intake.profile;
-	store_step(w->intake.first);
+	if (w->intake.first)
+		store_step(w->intake.first);
 }
 
 static void find_version(struct write *w)

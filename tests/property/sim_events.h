@@ -104,7 +104,7 @@ static bool resume_odd_job(void)
 
 	o->n_crash = chance(15) ? CRASHES_MAX : 0;
 	o->is_replaced = chance(15);
-	if (chance(15)) {
+	if (job->n_step && chance(15)) {
 		job->is_corrupt = true;
 		job->step[draw(job->n_step)].action = STR_OF("call critic 99");
 	}

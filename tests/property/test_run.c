@@ -128,9 +128,10 @@ static void check_lanes(const struct batch *batch)
 static void check_job(const struct run *r)
 {
 	const enum wait wait = states[r->state].waits_for;
-	const bool stores_intent = r->state == RUN_STORING_INTENT ||
-				   ((r->state == RUN_STORING_JOB || r->state == RUN_STORING_STEP) &&
-				    r->rows.step.intents);
+	const bool stores_step =
+		r->state == RUN_STORING_STEP || (r->state == RUN_STORING_JOB && r->has_first_step);
+	const bool stores_intent =
+		r->state == RUN_STORING_INTENT || (stores_step && r->rows.step.intents);
 	const struct run *due;
 	int n_turns = 0;
 

@@ -70,6 +70,7 @@ struct orphan_job {
 	int64_t previous_revision; /* of its id; -1: none */
 	bool was_parked;
 	bool was_in_lane; /* it was parked for its turn or for a pause */
+	bool is_paused;	  /* its batch */
 	bool is_canceled; /* see table `cancellation` */
 	bool is_replaced; /* by a newer revision; it must end without an output */
 	bool is_erased;	  /* or about to be; it must end without sending anything */

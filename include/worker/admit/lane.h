@@ -49,9 +49,10 @@ void lane_join(struct lanes *, const struct job *, struct str topic,
 /* Does nothing if the request has no lane. */
 void lane_leave(struct request *, bool has_ended);
 
-enum batch_state lane_state(const struct lane *);
-/* The key under which the lane's jobs are parked. It borrows from the lane. */
-struct park_key lane_key(const struct lane *);
+/* The state of the batch of a request that has a lane. */
+enum batch_state lane_state(const struct request *);
+/* The key under which the jobs of its lane are parked. It borrows from the lane. */
+struct park_key lane_key(const struct request *);
 const struct requester *lane_requester(const struct lane *);
 /* Counts a slot that was taken (1) or returned (-1). */
 void lane_count_calls(struct lane *, int change);

@@ -13,9 +13,10 @@ struct call_health {
 	int n_suspect;		  /* failures that the request may have caused */
 	int64_t suspect_since_ms; /* Unix time of the first one, or 0 */
 	int n_rate_limits;
+	int64_t sent_no;  /* of its last attempt, among those to its model in its role */
 	bool needs_probe; /* do not send it until this worker has seen the model answer a probe */
-	bool is_in_streak;
-	bool is_trial; /* its next attempt may go to a model that keeps failing */
+	bool is_counted;  /* it has joined a streak, or need not */
+	bool is_trial;	  /* its next attempt may go to a model that keeps failing */
 };
 
 /* It borrows everything that it points to. */
@@ -29,6 +30,7 @@ struct request {
 	const struct profile *profile;
 	struct str blocked_version; /* that profile's, if this worker cannot run it */
 	int64_t not_after_ms;	    /* Unix time; 0: no deadline */
+	bool is_paused;		    /* its batch, although its lane may not know yet */
 	bool is_canceled;	    /* on its own, and not with its batch */
 	bool is_replaced;	    /* by a newer revision */
 	bool is_erased;		    /* or about to be */

@@ -65,7 +65,8 @@ enum {
 	N_ERASURES,
 	N_CANCELLATIONS,
 	N_STEPS,
-	PREVIOUS_REVISION
+	PREVIOUS_REVISION,
+	IS_PAUSED
 };
 
 static const struct op_kind load_job, load_new_job;
@@ -164,6 +165,7 @@ static struct orphan_job *read_job(struct coordinator *f, const struct op *op)
 		.previous_revision = pg_int(op->rows[JOB_STATE], 0, PREVIOUS_REVISION),
 		.was_parked = parked_rank != ROW_NULL,
 		.was_in_lane = parked_rank >= 0,
+		.is_paused = pg_bool(op->rows[JOB_STATE], 0, IS_PAUSED),
 		.is_canceled = pg_int(op->rows[JOB_STATE], 0, N_CANCELLATIONS) > 0,
 		.is_replaced = pg_int(op->rows[JOB_STATE], 0, N_REPLACEMENTS) > 0,
 		.is_erased = pg_int(op->rows[JOB_STATE], 0, N_ERASURES) > 0,
@@ -252,7 +254,9 @@ static const char state_sql[] =
 	"       (select count(*) from draftmill.cancellation where job_no = $2),"
 	"       (select count(*) from draftmill.step where job_no = $2),"
 	"       (select draftmill.previous_revision(first_key, revision)"
-	"        from draftmill.job_key where job_no = $2)";
+	"        from draftmill.job_key where job_no = $2),"
+	"       (select exists (select from draftmill.paused_batches(array[batch]))"
+	"        from draftmill.job where job_no = $2)";
 static const char batch_call_sql[] =
 	"select step_no, attempt_no, result, provider_batch, detail, coalesce(http_status, 0),"
 	"       headers, response, whole,"

@@ -120,6 +120,7 @@ static void add_key(struct commit *c, const struct write *w)
 				    .batch = w->intake.job->batch,
 				    .held = w->intake.job->held,
 				    .is_stopped = w->intake.is_stopped,
+				    .starts = w->intake.first && !w->intake.is_stopped,
 				    .kept_from = w->intake.kept_from,
 				    .data_subject = w->key.data_subject,
 				    .is_content_id = w->key.is_content_id,
@@ -148,13 +149,26 @@ static void add_outcome(struct commit *c, enum statement which, const struct ste
 	statements_add(c->sql, which, rows->outcome);
 }
 
+static void add_first_step(struct commit *c, const struct step_rows *first)
+{
+	if (first->critique || first->n_issue)
+		BUG("a first step that makes a critique");
+	add_model_set(c, first);
+	statements_add(c->sql, NEW_STEP, &first->step);
+	if (first->draft)
+		statements_add(c->sql, NEW_DRAFT, first->draft);
+	if (first->output)
+		statements_add(c->sql, NEW_OUTPUT, &first->output->row);
+	if (first->outcome)
+		add_outcome(c, NEW_OUTCOME, first);
+	add_events(c, first->event, first->n_event, NEW_OUTBOX, NEW_QUEUE);
+}
+
 static void add_intake(struct commit *c, struct write *w)
 {
 	const struct job_row *job = w->intake.job;
 	const struct step_rows *first = w->intake.first;
 
-	if (first->critique || first->n_issue)
-		BUG("a first step that makes a critique");
 	w->key = key_row_of(job, w->intake.key);
 	statements_add(c->sql, KEY_FOUND, &w->key);
 	c->intake[c->n_intake++] = w;
@@ -167,18 +181,11 @@ static void add_intake(struct commit *c, struct write *w)
 	add_profile_sha(c, RETIRED, job->profile_sha);
 	add_key(c, w);
 	add_profile(c, w->intake.profile);
-	add_model_set(c, first);
 	statements_add(c->sql, NEW_JOB, job);
-	statements_add(c->sql, NEW_STEP, &first->step);
-	if (first->draft)
-		statements_add(c->sql, NEW_DRAFT, first->draft);
-	if (first->output)
-		statements_add(c->sql, NEW_OUTPUT, &first->output->row);
-	if (first->outcome)
-		add_outcome(c, NEW_OUTCOME, first);
-	else
+	if (!first || !first->outcome)
 		add_queue_row(c, NEW_QUEUE, job->job_no, STR_OF("run"));
-	add_events(c, first->event, first->n_event, NEW_OUTBOX, NEW_QUEUE);
+	if (first)
+		add_first_step(c, first);
 }
 
 static void add_step(struct commit *c, const struct step_rows *rows)
@@ -329,6 +336,8 @@ static void read_placement(struct commit *c, const struct pg_rows *rows, int i)
 		w->stored = STORED_SUPERSEDED;
 	else if (str_is(verdict, "canceled"))
 		w->stored = STORED_CANCELED;
+	else if (str_is(verdict, "paused"))
+		w->stored = STORED_PAUSED;
 	if (refusal >= 0) {
 		w->stored = STORED_REFUSED;
 		w->why.refusal = (enum refusal)refusal;

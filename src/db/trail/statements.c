@@ -48,7 +48,8 @@ static const struct table new_key_table = TABLE("job_key",
 	COLUMN(TEXT, struct new_key_row, placement.default_source),
 	COLUMN(TEXT, struct new_key_row, placement.past_day),
 	COLUMN(BIGINT, struct new_key_row, placement.previous_revision),
-	COLUMN(BOOLEAN, struct new_key_row, placement.knows_rejection));
+	COLUMN(BOOLEAN, struct new_key_row, placement.knows_rejection),
+	COLUMN(BOOLEAN, struct new_key_row, starts));
 static const struct table ending_table = TABLE("outcome",
 	COLUMN(BIGINT, struct ending_row, job_no), COLUMN(BIGINT, struct ending_row, passed_no));
 static const struct table offset_table = TABLE("intake_offset",
@@ -114,7 +115,7 @@ static const char key_sql[] =
 	"        $1::uuid[], $2::bytea[], $3::bigint[], $4::bigint[], $5::uuid[], $6::text[],"
 	"        $7::boolean[], $8::boolean[], $9::bigint[], $12::boolean[], $13::text[],"
 	"        $14::boolean[], $15::uuid[], $16::text[], $17::text[]::date[], $18::bigint[],"
-	"        $19::boolean[]) t))),"
+	"        $19::boolean[], $20::boolean[]) t))),"
 	" stored as ("
 	"    insert into draftmill.job_key"
 	"        (key, sha, job_no, revision, first_key, data_subject, is_content_id)"
@@ -219,7 +220,7 @@ static const struct spec specs[N_STATEMENTS] = {
 
 	[RETIRED] = {.name = "retired", .table = &profile_table, .n_param = 1,
 		.sql = "select draftmill.refuse_retired_profiles($1)"},
-	[KEY] = {.name = "key", .table = &new_key_table, .sql = key_sql, .n_param = 19},
+	[KEY] = {.name = "key", .table = &new_key_table, .sql = key_sql, .n_param = 20},
 	[PROFILE] = {.name = "profile", .table = &profile_table, .sql = profile_sql, .n_param = 3},
 	[PROFILE_FOUND] = {.name = "profile_found", .table = &profile_table,
 		.sql = profile_found_sql, .n_param = 1},

@@ -20,7 +20,7 @@ enum statement {
 	HURRY, /* any one row; it gives the later statements a tenth of their timeout */
 
 	RETIRED, /* profile_row; fails the transaction if one of the versions is retired */
-	KEY,	 /* new_key_row; skips duplicates, and returns the rows of place_jobs() */
+	KEY,	 /* new_key_row; skips duplicates, and returns the jobs that cannot be stored */
 	PROFILE,
 	PROFILE_FOUND, /* profile_row; it returns the hash, body and time of those that exist */
 	MODEL_SET,
@@ -86,6 +86,7 @@ struct new_key_row { /* a key_row, and where its job is */
 	struct str profile;
 	uint8_t sourceless_key[UUID_BYTES];
 	struct placement placement;
+	bool starts; /* it comes with a step of its loop */
 };
 
 struct ending_row {

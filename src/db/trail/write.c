@@ -17,9 +17,10 @@ static size_t step_bytes(const struct step_rows *rows)
 
 void trail_intake(struct trail *t, const struct intake *intake, stored_fn *fn, void *owner)
 {
+	const size_t first_bytes = intake->first ? step_bytes(intake->first) : 0;
 	const struct write w = {.kind = WRITE_INTAKE,
 				.job_no = intake->job->job_no,
-				.bytes = intake->job->payload.n + step_bytes(intake->first),
+				.bytes = intake->job->payload.n + first_bytes,
 				.intake = *intake};
 
 	trail_queue(t, &w, fn, owner);

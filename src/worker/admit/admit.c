@@ -34,7 +34,7 @@ enum stop_reason admit_stop_reason(const struct request *request)
 		return STOP_canceled;
 	if (request->is_replaced)
 		return STOP_superseded;
-	if (request->is_canceled || (request->lane && lane_state(request->lane) == BATCH_CANCELED))
+	if (request->is_canceled || (request->lane && lane_state(request) == BATCH_CANCELED))
 		return STOP_canceled;
 	if (request->not_after_ms && clock_unix_ms() >= request->not_after_ms)
 		return STOP_expired;
@@ -57,13 +57,12 @@ static bool has_turn(struct permit *p)
 {
 	const struct request *request = p->request;
 
-	return !request->lane ||
-	       (request->is_admitted && lane_state(request->lane) == BATCH_RUNNING);
+	return !request->lane || (request->is_admitted && lane_state(request) == BATCH_RUNNING);
 }
 
 static struct verdict park_in_lane(struct permit *p)
 {
-	return park(lane_key(p->request->lane));
+	return park(lane_key(p->request));
 }
 
 /* ---- the worker lacks a model or a tool of its profile ---- */
@@ -359,7 +358,7 @@ void permit_send(struct permit *p, struct buf *body, int64_t timeout_ms)
 		BUG("a request is sent without a confirmed permit");
 	p->state = PERMIT_SENT;
 	if (has_circuit_breaker(p))
-		health_count_in_flight(p->gates->health, p->service, p->request, 1);
+		health_sent(p->gates->health, p->service, p->request);
 	if (p->request->lane)
 		metrics_observe(p->gates->metrics, stage_seconds, p->slot_wait_ms, STAGE_slot);
 	p->exchange = (struct exchange){.service = p->service,
@@ -409,7 +408,7 @@ int64_t permit_close(struct permit *p, const struct response *response)
 	if (p->exchange.in_flight)
 		p->service->transport->cancel(&p->exchange);
 	if (p->state == PERMIT_SENT && has_circuit_breaker(p))
-		health_count_in_flight(p->gates->health, p->service, p->request, -1);
+		health_ended(p->gates->health, p->service, p->request);
 	return_slot(p, response);
 	spend_settle(&p->money, charged);
 	p->gates->bytes -= p->bytes;

@@ -10,7 +10,7 @@
  *    The alert is raised, and the route's jobs are parked until a probe is answered.
  *  - One request is bad. Its probe is answered, so the failure is held against the request.
  *  - Many requests fail although probes are answered. Their streak becomes long, and only trials
- *    are sent. judge_streak() then raises the alert, or has the batch paused.
+ *    are sent. judge_streak() then raises the alert, has the batch paused, or lets the jobs end.
  */
 #include "health.h"
 
@@ -23,7 +23,9 @@
 #include <sys/param.h>
 
 enum {
-	FAILED_TRIALS_MAX = 3, /* of a batch, while other batches are served */
+	FAILED_TRIALS_MAX = 3, /* before a streak is held against its jobs */
+	/* For this long, timeouts are taken for an outage although probes are answered. */
+	TIMEOUT_PATIENCE_MS = 15 * 60 * 1000,
 	/* How long errors are remembered. A call's first failure is unconfirmed, because the
 	 * request may have caused it. */
 	UNCONFIRMED_ERROR_MS = 60 * 1000,
@@ -244,15 +246,26 @@ void health_rejected_keys(const struct health *health, struct buf *lines)
 
 /* ---- probes ---- */
 
+/* Whether the same jobs keep timing out, and no other job is left that could show whether the model
+ * works. Waiting for one could keep them parked forever. */
+static bool has_only_slow_jobs(const struct failures *f)
+{
+	return f->n_timeouts >= FAILED_TRIALS_MAX &&
+	       clock_unix_ms() - f->long_since_ms >= speedup_ms(TIMEOUT_PATIENCE_MS);
+}
+
 /* The streak's trial has failed, and yet a probe was answered. If the model serves other batches
- * reliably, the cause is the batch. */
+ * reliably, the cause is the batch. A pause lets a person fix its requests, but a job that is
+ * merely too slow belongs in review. */
 static void judge_streak(const struct route *route, struct streaks *streaks, struct streak *streak)
 {
 	const struct health *health = route->circuit->health;
 	struct failures *f = &streak->failures;
 
 	if (streak_suspects_model(streaks, streak)) {
-		if (!streaks->of_batches.n_in_flight)
+		if (has_only_slow_jobs(f))
+			streaks_dismiss(streaks, streak);
+		else if (!streaks->of_batches.n_in_flight)
 			raise_alert(
 				route,
 				"ten jobs failed in a row; `draftmill show --full JOB` has each "
@@ -261,10 +274,10 @@ static void judge_streak(const struct route *route, struct streaks *streaks, str
 	} else if (retry_rate_is_outage(error_rate_of(&route->circuit->errors))) {
 		f->n_failed_trials = 0;
 	} else if (f->n_failed_trials >= FAILED_TRIALS_MAX) {
-		if (streak->batch.n)
+		if (streak->batch.n && !f->has_timed_out)
 			health->events->batch_fails(health->owner, streak->batch, f->class);
-		else /* there is no batch to pause, so these jobs end one by one */
-			streaks_forget(streaks, streak->batch);
+		else
+			streaks_dismiss(streaks, streak);
 	}
 }
 
@@ -333,10 +346,14 @@ enum failure_cause health_failure_cause(struct health *health, struct service *s
 
 /* ---- the results of real calls ---- */
 
-void health_count_in_flight(struct health *health, struct service *service,
-			    const struct request *request, int change)
+void health_sent(struct health *health, struct service *service, struct request *request)
 {
-	streaks_count_in_flight(streaks_of(health, service, request), request->batch, change);
+	streaks_sent(streaks_of(health, service, request), request);
+}
+
+void health_ended(struct health *health, struct service *service, const struct request *request)
+{
+	streaks_ended(streaks_of(health, service, request), request);
 }
 
 void health_failed(struct health *health, struct service *service, struct request *request,
@@ -370,7 +387,7 @@ void health_answered(struct health *health, struct service *service, const struc
 		note_rate_limit(circuit);
 	error_rate_add_success(&circuit->errors);
 	circuit->most_tokens = MAX(circuit->most_tokens, request->call->reserve_tokens);
-	streaks_answered(streaks_of(health, service, request), request->batch);
+	streaks_answered(streaks_of(health, service, request), request);
 	if (route)
 		route_call_answered(route);
 	clear_alert_if_healthy(circuit);
@@ -431,6 +448,8 @@ bool health_refuses(struct health *health, struct service *service, struct reque
 	const enum trial_kind kind = own->suspect_since_ms ? TRIAL_REPEAT : TRIAL_UNTRIED;
 	const int role = (int)request->call->role;
 
+	if (streak && kind == TRIAL_UNTRIED)
+		streak->failures.n_timeouts = 0;
 	if (!route->wanted_no)
 		route_request_probe(route, 0);
 	if (route_blocks(route)) {

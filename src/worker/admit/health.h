@@ -7,7 +7,8 @@
  *  - Probes. All calls with the same parameters share one route and its probes (route.h). A failed
  *    probe is repeated until it succeeds, and no job is charged for it.
  *  - Streaks of jobs that fail although probes succeed (streak.h). If the model serves other
- *    batches meanwhile, the batch is paused. Otherwise the model counts as unavailable.
+ *    batches meanwhile, the batch is paused. Otherwise the model counts as unavailable. Jobs that
+ *    keep timing out eventually go to review instead.
  *  - The error rate over all jobs (error_rate.h). While it is high, a failure says little about a
  *    request.
  *
@@ -51,8 +52,9 @@ bool health_is_ok(struct health *, struct service *, const struct request *);
 /* For a request that is not ok. Returns true with the key to park it under, or false if it may be
  * sent after all, possibly as a trial. It may ask for a probe. */
 bool health_refuses(struct health *, struct service *, struct request *, struct park_key *key);
-/* Counts a request that was sent (1) or has ended (-1). */
-void health_count_in_flight(struct health *, struct service *, const struct request *, int change);
+/* These two count the requests in flight. */
+void health_sent(struct health *, struct service *, struct request *);
+void health_ended(struct health *, struct service *, const struct request *);
 /* Adds the keys of the parked jobs that would be refused again. */
 void health_blocked_keys(const struct health *, struct park_keys *);
 

@@ -209,16 +209,20 @@ void lane_leave(struct request *request, bool has_ended)
 	free(lane);
 }
 
-enum batch_state lane_state(const struct lane *lane)
+enum batch_state lane_state(const struct request *request)
 {
-	return lane->batch->state;
+	const enum batch_state known = request->lane->batch->state;
+
+	return known == BATCH_RUNNING && request->is_paused ? BATCH_PAUSED : known;
 }
 
-struct park_key lane_key(const struct lane *lane)
+struct park_key lane_key(const struct request *request)
 {
+	const struct lane *lane = request->lane;
 	const struct batch *batch = lane->batch;
+	const bool is_paused = lane_state(request) == BATCH_PAUSED;
 
-	return (struct park_key){.reason = batch->state == BATCH_PAUSED ? PARK_pause : PARK_turn,
+	return (struct park_key){.reason = is_paused ? PARK_pause : PARK_turn,
 				 .batch = batch->name.n ? batch->name : str_c(NULL),
 				 .variant = lane->tenant_group,
 				 .rank = lane->requester.rank};

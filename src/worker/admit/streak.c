@@ -75,16 +75,24 @@ void streaks_sweep(struct streaks *streaks, bool is_final)
 	}
 }
 
-void streaks_count_in_flight(struct streaks *streaks, struct str batch, int change)
+void streaks_sent(struct streaks *streaks, struct request *request)
 {
-	streak_of(streaks, batch)->n_in_flight += change;
-	streaks->of_batches.n_in_flight += change;
+	request->health.sent_no = ++streaks->n_sent;
+	streak_of(streaks, request->batch)->n_in_flight++;
+	streaks->of_batches.n_in_flight++;
 }
 
-void streaks_answered(struct streaks *streaks, struct str batch)
+void streaks_ended(struct streaks *streaks, const struct request *request)
 {
-	struct streak *streak = streak_of(streaks, batch);
+	streak_of(streaks, request->batch)->n_in_flight--;
+	streaks->of_batches.n_in_flight--;
+}
 
+void streaks_answered(struct streaks *streaks, const struct request *request)
+{
+	struct streak *streak = streak_of(streaks, request->batch);
+
+	streak->answered_no = MAX(streak->answered_no, request->health.sent_no);
 	streak->failures = streaks->of_batches.failures = (struct failures){0};
 	streak->answered_ms = streaks->of_batches.answered_ms = streak->used_ms;
 }
@@ -97,6 +105,20 @@ void streaks_forget(struct streaks *streaks, struct str batch)
 		return;
 	streak->failures = (struct failures){0};
 	streak->answered_ms = streak->used_ms = clock_unix_ms();
+}
+
+void streaks_dismiss(struct streaks *streaks, struct streak *streak)
+{
+	streak->failures = (struct failures){0};
+	streaks->dismissed_ms = clock_unix_ms();
+}
+
+static void add_failed_trial(struct failures *failures, bool is_timeout)
+{
+	failures->n_failed_trials++;
+	failures->n_timeouts += is_timeout;
+	failures->has_timed_out = is_timeout;
+	failures->awaits_probe = true;
 }
 
 static void add_failure(struct streak *streak, const struct response *response, int http_status)
@@ -119,18 +141,21 @@ void streaks_failed(struct streaks *streaks, struct request *request,
 	struct streak *holding = streaks_holding(streaks, request->batch);
 	struct streak *streak = streak_of(streaks, request->batch);
 	struct call_health *own = &request->health;
+	const bool is_timeout = response->class == RESPONSE_broken_off;
 
 	if (holding) {
-		holding->failures.n_failed_trials += own->is_trial;
-		holding->failures.awaits_probe |= own->is_trial;
+		if (own->is_trial)
+			add_failed_trial(&holding->failures, is_timeout);
 		return;
 	}
 	/* The streak of the job's first failure has ended if the batch has had a real response
-	 * since then, or if someone has resumed it. */
-	if (own->is_in_streak ||
+	 * since then, if someone has resumed it, or if the streak was dismissed. */
+	if (own->is_counted || own->suspect_since_ms <= streaks->dismissed_ms ||
 	    own->suspect_since_ms <= MAX(streak->answered_ms, request->batch_changed_ms))
 		return;
-	own->is_in_streak = true;
+	own->is_counted = true;
+	if (is_timeout && own->sent_no < streak->answered_no)
+		return;
 	add_failure(streak, response, http_status);
 	if (streak->joined_ms > streaks->of_batches.answered_ms)
 		return;

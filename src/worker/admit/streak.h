@@ -4,6 +4,9 @@
  * Each batch has its own streak, so its bad jobs hold up no other batch. One more streak counts the
  * batches that have failed in a row. A streak of ten is long: it keeps its jobs parked, except for
  * an occasional trial, until a real call succeeds. Jobs without a batch count as one batch.
+ *
+ * Timeouts arrive last, so a batch's few slow jobs fail in a row although the model is healthy. A
+ * timeout therefore does not count if a later call of its batch was answered.
  */
 #ifndef WORKER_ADMIT_STREAK_H
 #define WORKER_ADMIT_STREAK_H
@@ -21,6 +24,7 @@ struct streak {
 	struct str batch; /* empty for the jobs without one; absent for the streak of batches */
 	int n_in_flight;
 	int64_t answered_ms, used_ms; /* Unix time of the last real response, and of any use */
+	int64_t answered_no;	      /* the highest sent_no that has had a real response */
 
 	struct failures { /* since that response */
 		int n;
@@ -28,7 +32,9 @@ struct streak {
 		enum response_class class; /* of the last one */
 		int http_status;
 		int n_trials[N_TRIAL_KINDS], n_failed_trials;
-		bool awaits_probe; /* none has been answered since the last failed trial */
+		bool has_timed_out; /* its last trial */
+		int n_timeouts;	    /* of trials, since an untried job last asked for one */
+		bool awaits_probe;  /* none has been answered since the last failed trial */
 		int64_t trial_mono_ms[N_TRIAL_KINDS]; /* when the next one is due */
 	} failures;
 	int64_t joined_ms; /* when its batch last joined the streak of batches */
@@ -38,19 +44,23 @@ struct streaks {
 	struct streak of_batches;
 	LIST_HEAD(, streak) all; /* of_batches, and the streak of each batch with recent calls */
 	void *by_batch;		 /* the batches' streaks, in a tsearch() tree */
+	int64_t n_sent;
+	int64_t dismissed_ms; /* Unix time; a job that had failed by then joins no streak */
 };
 
 void streaks_init(struct streaks *); /* it must not move afterward */
 /* Frees the streaks that have been idle, or with @is_final all of them. */
 void streaks_sweep(struct streaks *, bool is_final);
 
-/* Counts a call that was sent (1) or has ended (-1). */
-void streaks_count_in_flight(struct streaks *, struct str batch, int change);
-void streaks_answered(struct streaks *, struct str batch);
+void streaks_sent(struct streaks *, struct request *);
+void streaks_ended(struct streaks *, const struct request *); /* with or without a response */
+void streaks_answered(struct streaks *, const struct request *);
 /* Counts a failure that the request may have caused. */
 void streaks_failed(struct streaks *, struct request *, const struct response *, int http_status);
 /* Forgets the failures of one batch. */
 void streaks_forget(struct streaks *, struct str batch);
+/* Ends a long streak, so that each of its jobs uses up its attempts and ends on its own. */
+void streaks_dismiss(struct streaks *, struct streak *);
 
 /* Returns the long streak that holds the batch's jobs, or NULL. */
 struct streak *streaks_holding(struct streaks *, struct str batch);

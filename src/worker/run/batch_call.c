@@ -54,7 +54,7 @@ void batch_call_count_failure(struct run *r, enum response_class class, int64_t 
 
 enum run_state batch_call_wait(struct run *r)
 {
-	struct park_key key = lane_key(r->request.lane);
+	struct park_key key = lane_key(&r->request);
 
 	key.reason = PARK_batch_api;
 	return run_park(r, key);

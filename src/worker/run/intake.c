@@ -22,6 +22,8 @@
  *    earlier revision, and for the number of the previous revision unless that is one lower.
  *  - The job was canceled, or a newer revision is known. The message is read again, and its job
  *    ends at once.
+ *  - The job's batch is paused. The job is stored without a step, and parked. If only the database
+ *    knows of the pause yet, the message is read again first.
  *  - The same job is already stored, or its id was erased. The message is dropped.
  *  - The message is invalid, uses a retired profile version, reuses an identity with different
  *    content, asks for more than `submit` allows, is rejected by PostgreSQL, or has crashed
@@ -290,7 +292,11 @@ static enum run_state accept_job(struct run *r, const struct profile_binding *bi
 	loop_use_memo(r->loop, r->runs->memo);
 	/* A job with an initial draft could pass without a call, and so without meeting a gate. */
 	const enum stop_reason stop = admit_stop_reason(&r->request);
-	if (stop == STOP_canceled || stop == STOP_superseded)
+	const bool is_stopped = stop == STOP_canceled || stop == STOP_superseded;
+	r->has_first_step = is_stopped || lane_state(&r->request) != BATCH_PAUSED;
+	if (!r->has_first_step)
+		return RUN_STORING_JOB;
+	if (is_stopped)
 		return step_end_outside(
 			r, &(struct loop_output){.finish = {.reason = stop, .draft_no = -1}},
 			loop_history(r->loop));
@@ -603,7 +609,13 @@ enum run_state intake_stored(struct run *r, const struct run_event *event)
 	if (event->stored == STORED) {
 		c->hooks->settled(c->owner, r->message, SETTLED_JOB);
 		r->message = NULL;
+		if (!r->has_first_step)
+			return run_park(r, lane_key(&r->request));
 		return act_on_step(r, event);
+	}
+	if (event->stored == STORED_PAUSED) {
+		r->request.is_paused = true;
+		return RUN_REREADING;
 	}
 	if (event->stored == STORED_REJECTED)
 		return reject_for_database(r, why);

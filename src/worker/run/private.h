@@ -131,6 +131,7 @@ struct run {
 	const struct current_text *before; /* that a corrected row starts from, or NULL */
 	struct placement placement;	   /* an adopted job has only its previous_revision */
 	struct str source;		   /* of a new job, once that is chosen */
+	bool has_first_step;		   /* to store with its row */
 	struct job_row row;		   /* until it is stored */
 	struct orphan_job *orphan;	   /* owned, while its stored steps are replayed */
 	int n_replayed;

@@ -296,7 +296,8 @@ static enum run_state continue_call(struct run *r)
 	return set_resumed(r, &err) == ST_OK ? resume(r) : diverged(r, &err);
 }
 
-/* A round (worker/review/round.h), a rerun or an evaluation job has no step when it is adopted. */
+/* A round (worker/review/round.h), a rerun, an evaluation job and a job that arrived during a pause
+ * have no step when they are adopted. */
 static enum run_state start(struct run *r)
 {
 	const enum stop_reason stop = admit_stop_reason(&r->request);
@@ -304,6 +305,12 @@ static enum run_state start(struct run *r)
 	/* A first round with an initial draft could pass without meeting a gate. */
 	if (stop != STOP_NONE && r->job->round == 0)
 		return end_outside(r, stop);
+	/* The round after a defect only opens a review, which is needed during a pause too. */
+	if (stop == STOP_NONE && lane_state(&r->request) == BATCH_PAUSED &&
+	    !r->job->failed_spot_check) {
+		leave_replay(r);
+		return run_park(r, lane_key(&r->request));
+	}
 	run_set_started(r, run_binding(r, r->orphan->profile_stored_ms));
 	leave_replay(r);
 	step_run_loop(r, "start");
@@ -347,6 +354,7 @@ enum run_state resume_begin(struct run *r, struct orphan_job *o)
 	r->has_batch_call = o->batch_call != NULL;
 	r->placement.previous_revision = o->previous_revision;
 	r->request.is_replaced = o->is_replaced;
+	r->request.is_paused = o->is_paused;
 	r->request.is_canceled = o->is_canceled;
 	r->request.is_erased = o->is_erased;
 	r->request.batch_changed_ms = o->batch_changed_ms;

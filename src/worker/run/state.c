@@ -13,6 +13,7 @@
  * The other paths:
  *
  *  - A gate is closed. ADMITTING -> STORING_INTENT -> CALLING, or PARKING if the wait is long.
+ *  - The batch is paused. STORING_JOB -> PARKING, without a step.
  *  - An attempt fails. STORING_FAILURE -> BACKING_OFF -> ADMITTING, until the loop gets the failure
  *    as its input. DIAGNOSING comes first if a probe, a short test request, must find the cause.
  *  - The job is canceled or expires. It goes to STEPPING with the input `stopped`.
@@ -92,7 +93,7 @@ static const struct state states[N_RUN_STATES] = {
 			   .next = AFTER_FIRST_STEP | TO(FOLLOWING)},
 
 	/* The message is read again, because the database has corrected its source, batch,
-	 * hold, previous revision or first text, or because it is superseded or canceled. */
+	 * hold, previous revision or first text, or because it is superseded, canceled or paused. */
 	[RUN_REREADING] = {FOR_TURN, .wake = intake_read,
 			   .next = AFTER_FIRST_STEP | TO(FOLLOWING) | TO(OPENING_BATCH)},
 
@@ -228,7 +229,7 @@ static void write_job(struct run *r)
 	struct intake in = {.job = &r->row,
 			    .is_stopped = r->request.is_replaced || r->request.is_canceled,
 			    .placement = r->placement,
-			    .first = &r->rows,
+			    .first = r->has_first_step ? &r->rows : NULL,
 			    .profile = r->profile};
 
 	job_key(r->job, in.key);
