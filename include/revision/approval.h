@@ -27,7 +27,7 @@ struct approval_gap {
 		GAP_VARIABLE,	   /* any variable has changed, is new or is gone */
 		GAP_RECIPIENT,	   /* the job is filed under another person */
 		GAP_ADDRESS,	   /* an address in `send` has changed, is new or is gone */
-		GAP_FIELD,	   /* the same for a field of the output, other than its body */
+		GAP_FIELD,	   /* the same for the output's format, or any field but its body */
 		GAP_NEWLY_PRINTED, /* the output or its email has a value that it did not have */
 		GAP_STAKES,	   /* a cause of high stakes is new */
 	} kind;

@@ -315,10 +315,10 @@ language sql stable as $$
 	where starts_with(lower(btrim(found[1])) || '.', lower(key) || '.')
 $$;
 
--- What a profile @version says about the addresses of an email, and about all fields but the body.
+-- What a profile @version says about an email's addresses, its format and all fields but the body.
 create or replace function addresses_and_fields(version jsonb) returns jsonb language sql immutable
 return jsonb_build_array((version -> 'send') - 'layout', coalesce(version -> 'template', '{}')
-	- case when version -> 'fields' ? 'body' then 'body' else 'text' end);
+	- case when version -> 'fields' ? 'body' then 'body' else 'text' end, version -> 'format');
 
 -- Whether job @number relies on such an approval, and that may not cover it.
 create or replace function has_stale_approval(number bigint) returns boolean

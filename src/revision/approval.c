@@ -117,6 +117,8 @@ static void compare_fields(struct arena *a, struct revision approved, struct rev
 
 	if (!name.p)
 		name = unmatched_field(&old, &new);
+	if (approved.profile->format != later.profile->format) /* the same body reads differently */
+		name = STR_OF("format");
 	if (name.p)
 		add_gap(gaps, (struct approval_gap){GAP_FIELD, .name = name});
 }

@@ -79,7 +79,7 @@ bool has_same_output(struct arena *a, struct revision before, struct revision la
 	const struct answer old = output_render(a, before.profile, before.job, &before.text);
 	const struct answer new = output_render(a, later.profile, later.job, &later.text);
 
-	return str_eq(old.text, new.text) && before.profile->format == later.profile->format &&
+	return str_eq(old.text, new.text) &&
 	       str_eq(html_of(a, before, &old), html_of(a, later, &new));
 }
 

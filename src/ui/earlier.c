@@ -96,6 +96,9 @@ static void compare_profiles(struct ui_request *req, struct differences *all,
 	compare(all, str_c(tr(req, "From", NULL)), old.from, new.from);
 	compare(all, str_c(tr(req, "Reply-To", NULL)), old.reply_to, new.reply_to);
 	compare(all, str_c(tr(req, "Unsubscribe", NULL)), old.unsubscribe, new.unsubscribe);
+	compare(all, str_c(tr(req, "Format", NULL)),
+		str_c(output_format_names[before->profile->format]),
+		str_c(output_format_names[view->profile->format]));
 	for (int i = 0; i < n; i++)
 		compare(all, str_c(tr(req, "Template of {field}", "field", field[i].p, NULL)),
 			output_template(before->profile, &before->job, field[i]),
@@ -129,7 +132,7 @@ static struct str sources_of(struct ui_request *req, const struct job_spec *spec
 static struct differences find_differences(struct ui_request *req, const struct job_view *before,
 					   const struct job_view *view)
 {
-	enum { N_OTHER_VALUES = 10 + FIELDS_MAX };
+	enum { N_OTHER_VALUES = 11 + FIELDS_MAX };
 	const struct job_spec *old = &before->job.spec, *new = &view->job.spec;
 	const int n_max = N_OTHER_VALUES + before->job.n_variable + view->job.n_variable;
 	struct differences all = {arena_array(req->a, struct difference, n_max), 0};

@@ -186,6 +186,7 @@ def test_which_changes_of_the_profile_end_an_approval(stack, ana):
         "leaves": (dict(send=SEND | {"unsubscribe": "mailto:eve@example.com"}), ENDS),
         "subject": (dict(template=TEMPLATE | {"subject": "FINAL NOTICE"}), ENDS),
         "prefix": (dict(template=TEMPLATE | {"subject": "FINAL: {{subject}}"}), ENDS),
+        "markdown": (dict(format="markdown"), ENDS),
         "copies": (with_cc, ENDS),
         "uncopies": (dict(fields=["subject", "body"], template=TEMPLATE), ENDS),
         "computes": (dict(variables=VARIABLES | {"twice": twice}), ENDS),
