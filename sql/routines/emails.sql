@@ -151,7 +151,8 @@ $$;
 
 -- Queues the emails of outputs that are being released. After lost commits, a job may run again
 -- although its email was sent. That email is unknown from the start, unless a person has resumed
--- the job's batch despite the warning.
+-- the job's batch despite the warning. Resuming does not vouch for a job that passes at once,
+-- because that was probably sent as soon as it first arrived.
 create or replace function queue_emails(jobs bigint[]) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -160,7 +161,8 @@ begin
 	end if;
 	with emailed as materialized (
 		select j.* from unnest(jobs) as number, lateral (
-			select job_no, batch, at, topic, partition, "offset", not_after from job j
+			select job_no, batch, at, topic, partition, "offset", not_after, held
+			from job j
 			where job_no = number and (select send is not null from profile p
 				where p.profile_sha = j.profile_sha) offset 0) j)
 	insert into email (job_no, batch, epoch_no, due_at, expires_at)
@@ -168,12 +170,15 @@ begin
 		case when batch = any(array(select batch
 				from (select distinct batch from emailed offset 0) b
 				where has_lost_commits(batch)))
-			or batch is null and exists (
+			or exists (
 			select from epoch e where loss is not null and (j.at < began_at or exists (
 				select from json_to_recordset(topic_ends::json)
 					t (topic text, partition int, "end" bigint)
 				where (t.topic, t.partition) = (j.topic, j.partition)
 					and j."offset" < t."end")))
+			and (batch is null or not held and (
+				select n_calls = 0 and outcome <> 'escalated'
+				from outcome o where o.job_no = j.job_no))
 			then 0 else (select max(epoch_no) from epoch) end,
 		now(), least(not_after, now() + interval '72 hours')
 	from emailed j;

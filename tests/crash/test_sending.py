@@ -244,10 +244,10 @@ def test_jobs_that_run_again_after_lost_commits_send_nothing_unasked(stack, rela
         ready(stack.start_worker())
         decide(stack, "reviewed", "approve")
         send(stack, reminder("new", fields=alone))
-        expected = dict.fromkeys(["single", "reviewed", "batched"], "unknown") | {"new": "sent"}
+        expected = {"single": "unknown", "reviewed": "unknown", "new": "sent"}
         wait_until(lambda: mails.emails() == expected, what=mails.emails)
-    assert dict(stack.sql("SELECT batch, reason FROM draftmill.batch WHERE state = 'paused'")) == {
-        "may": "lost_commits",
-        "june": "lost_commits",
-    }
+        paused = "SELECT batch, reason FROM draftmill.batch WHERE state = 'paused' ORDER BY 1"
+        wait_until(lambda: stack.sql(paused) == [("june", "lost_commits"), ("may", "lost_commits")])
+        stack.sql("SELECT draftmill.change_batch('june', 'running')")
+        wait_until(lambda: mails.emails() == expected | {"batched": "unknown"}, what=mails.emails)
     assert relay.counts() == {address(id): 1 for id in ("reviewed", "single", "batched", "new")}
