@@ -342,9 +342,9 @@ end $$;
 --   default_source     Null if its message names a source. Otherwise the profile's `once_per`, or
 --                      `invalid` if the job cannot have the profile's source.
 --
--- A message cannot take a job out of a hold or a budget. Unless `submit` has recorded it, a new
--- revision therefore stays in the batch of the previous one while that batch is on hold, or has a
--- budget and is paused or not done with the job. Returns the jobs that must not be stored yet:
+-- A message cannot take a job out of a hold, a budget or a pause. Unless `submit` has recorded it,
+-- a new revision therefore stays in the batch of the previous one while one of those applies, but
+-- it may leave a pause for a hold. Returns the jobs that must not be stored yet:
 --   sourceless         Its id keeps the empty source; see campaigns.sql.
 --   superseded         A newer revision is known, so the job must come with that outcome.
 --   canceled           The same for a job that was canceled while it was in Kafka.
@@ -451,6 +451,10 @@ begin
 				is_held := true;
 			elsif exists (select from batch where batch = previous.name
 				and budget is not null and (previous.is_open or state = 'paused'))
+			then
+				home := previous.name;
+			elsif previous.is_open and not is_held
+				and exists (select from paused_batches(array[previous.name]))
 			then
 				home := previous.name;
 			end if;

@@ -198,6 +198,7 @@ def test_missing_lists_all_other_rows(stack):
     golden(rows["open"]["detail"])
     assert rows["open"]["customer"] == "Baker"
     send(stack, job("rejected", revision=1), job("dead"), partition=0)
+    reviews.decide(stack, wait_until(lambda: reviews.review_of(stack, "rejected")), "approve")
     wait_until(lambda: ids(stack, "--missing") == ["dead-2", "erased", "open"], every_s=0.5)
 
 

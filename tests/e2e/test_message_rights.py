@@ -174,6 +174,17 @@ def test_a_past_day_is_held_and_replaces_no_later_one(stack):
     assert unsent.states() == {"before": "released"}
 
 
+def test_a_job_that_needs_no_model_still_expires(stack):
+    standard = {"when": [{"variable": "tier", "one_of": ["basic"]}]}
+    standard["draft"] = {"subject": "Your invoice", "body": "Please pay it."}
+    desk = Desk(stack, "expired", send=None, standard_text=standard)
+    desk.produce("standard", draft=None, not_after="2020-01-01T00:00:00Z")
+    desk.produce("supplied", not_after="2020-01-01T00:00:00Z")
+    drain(stack)
+    assert desk.select("standard = 'used'", "job") == [("standard", True), ("supplied", False)]
+    assert {reason for _, reason in desk.select("stop_reason", "v_output")} == {"expired"}
+
+
 def test_a_row_that_returns_does_not_send_its_text_of_a_past_day(stack):
     desk = Desk(stack, "back", template={"body": "{{body}}\n\n{{today}}"})
     rows = [desk.row("approved", review=True), desk.row("unseen")]

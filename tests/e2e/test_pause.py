@@ -136,3 +136,17 @@ def test_a_job_that_never_started_ends_at_its_deadline_or_with_its_batch(m):
         m.run("batch", "cancel", "may")
         reasons = {id: end[1] for id, end in wait_ended(m.stack, "patient", "hurried").items()}
     assert reasons == {"hurried": "expired", "patient": "canceled"}
+
+
+def test_a_message_cannot_take_a_job_out_of_the_pause(m):
+    m.send(bare_letter("moved"), bare_letter("unbatched"))
+    pause(m)
+    with running_worker(m):
+        wait_unstarted(m, "moved", "unbatched")
+        for id, batch in ("moved", "june"), ("unbatched", None):
+            send(m.stack, bare_letter(id) | {"profile": "may", "revision": 1, "batch": batch})
+        query = "SELECT batch FROM draftmill.job WHERE revision = 1"
+        wait_until(lambda: len(m.stack.sql(query)) == 2)
+    assert m.stack.sql(query) == [("may",), ("may",)]
+    assert not m.stack.sql("TABLE draftmill.release")
+    resume(m)

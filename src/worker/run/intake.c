@@ -37,6 +37,7 @@
 #include "config/job_line.h"
 #include "job/content.h"
 #include "job/email.h"
+#include "job/given.h"
 #include "job/variables.h"
 #include "loop/standard.h"
 
@@ -296,7 +297,7 @@ static enum run_state accept_job(struct run *r, const struct profile_binding *bi
 	r->has_first_step = is_stopped || lane_state(&r->request) != BATCH_PAUSED;
 	if (!r->has_first_step)
 		return RUN_STORING_JOB;
-	if (is_stopped)
+	if (is_stopped || (stop == STOP_expired && given_has_draft(r->job)))
 		return step_end_outside(
 			r, &(struct loop_output){.finish = {.reason = stop, .draft_no = -1}},
 			loop_history(r->loop));

@@ -93,7 +93,8 @@ static const struct state states[N_RUN_STATES] = {
 			   .next = AFTER_FIRST_STEP | TO(FOLLOWING)},
 
 	/* The message is read again, because the database has corrected its source, batch,
-	 * hold, previous revision or first text, or because it is superseded, canceled or paused. */
+	 * hold, previous revision or first text, or has found it superseded, canceled or
+	 * paused. */
 	[RUN_REREADING] = {FOR_TURN, .wake = intake_read,
 			   .next = AFTER_FIRST_STEP | TO(FOLLOWING) | TO(OPENING_BATCH)},
 
