@@ -181,7 +181,7 @@ def test_a_job_that_needs_no_model_still_expires(stack):
     desk.produce("standard", draft=None, not_after="2020-01-01T00:00:00Z")
     desk.produce("supplied", not_after="2020-01-01T00:00:00Z")
     drain(stack)
-    assert desk.select("standard = 'used'", "job") == [("standard", True), ("supplied", False)]
+    assert desk.select("standard = 'used'", "job") == [("standard", True), ("supplied", None)]
     assert {reason for _, reason in desk.select("stop_reason", "v_output")} == {"expired"}
 
 
