@@ -174,7 +174,8 @@ static void a_deletion_never_starts_a_job(void **state)
 	assert_string_equal(map("{'id':1,'__deleted':'true'}"), "skip");
 	assert_string_equal(map("{'id':1,'__deleted':true}"), "skip");
 	assert_string_equal(map("{'id':1,'__op':'d'}"), "skip");
-	assert_string_equal(map("{'id':1,'specversion':'1.0','data':{'__deleted':'true'}}"), "skip");
+	assert_string_equal(map("{'id':1,'specversion':'1.0','data':{'__deleted':'true'}}"),
+			    "skip");
 	assert_has(map("{'id':1,'__deleted':'false','__op':'u','op':'d'}"), "'id':'1'");
 	mapping.id = &STR_OF("/before/id");
 	assert_string_equal(map("{'op':'d','before':{'id':1},'after':null}"), "skip");
