@@ -110,17 +110,19 @@ def test_slow_jobs_do_not_pause_their_batch_while_another_is_served(stack):
 
 
 @pytest.mark.parametrize(
-    "status, n_jobs, speedup, n_trials",
-    [(504, 12, 20, 4), (504, 60, 2000, 14), (500, 12, 2000, 8)],
+    "status, n_later, speedup, n_trials",
+    [(504, 0, 20, 4), (504, 40, 100, 24), (500, 0, 2000, 8)],
     ids=["brief", "untried jobs are left", "no timeouts"],
 )
-def test_an_outage_that_spares_probes_parks_its_jobs(stack, status, n_jobs, speedup, n_trials):
+def test_an_outage_that_spares_probes_parks_its_jobs(stack, status, n_later, speedup, n_trials):
     stack.gateway.refuse = failing_slow_jobs(status)
-    ids = send_slow(stack, ["may"] * n_jobs)
-    worker = start_worker(stack, speedup, "--worker.max_in_flight=12")
+    ids = send_slow(stack, ["may"] * 12)
+    worker = start_worker(stack, speedup)
     wait_alert(worker)
+    later = [f"slow-later-{number}" for number in range(n_later)]
+    send(stack, *(job(id, batch="may") for id in later))
     wait_until(lambda: len(events(worker, "call_failed")) >= 12 + n_trials, what="trials")
     assert not events(worker, "model_recovered") and ends(stack) == {}
     stack.gateway.refuse = lambda body, is_probe: None
     send(stack, job("sound", batch="may"))
-    assert outcomes(stack, ids) == {"passed"}
+    assert outcomes(stack, ids + later) == {"passed"}
