@@ -141,6 +141,7 @@ struct profile {
 	const struct str *category;
 	int n_category;
 	bool cite_sources;	    /* an issue may cite the source that supports it */
+	bool disputes;		    /* see profile_allows_objections() */
 	int64_t severity_threshold; /* 1..5; an issue that reaches it must be fixed */
 	int64_t pass_score;	    /* 0..100 */
 	int64_t score_max;	    /* the critic's own scale is 0..score_max: 10 or 100 */
@@ -164,6 +165,9 @@ const struct model *profile_model(const struct profile *, enum role);
 /* Derived figures go to the critic only where a structured critique follows every draft. Anywhere
  * else they fail, because nothing would verify them. */
 enum derived_policy profile_derived_policy(const struct profile *);
+
+/* Whether the refiner may dispute issues and question other passages, for the critic to rule on. */
+bool profile_allows_objections(const struct profile *);
 
 /* The names of the parts of a draft: the profile's fields, or "text". Borrowed. */
 const struct str *profile_parts(const struct profile *, int *n);

@@ -51,6 +51,22 @@ static struct node *write_added_choice(struct arena *a, const struct field_row *
 static const struct field_type as_added_choice = {"string", FIELD_TEXT_KINDS, read_added_choice,
 						  write_added_choice, NULL};
 
+static bool read_added_bool(struct field_reader *r, const struct field_row *row,
+			    const struct node *node, void *member)
+{
+	return as_bool.read(r, row, node, member);
+}
+
+/* False is left out, because that is what a version from before the key means. */
+static struct node *write_added_bool(struct arena *a, const struct field_row *row,
+				     const void *member)
+{
+	return *(const bool *)member ? as_bool.write(a, row, member) : NULL;
+}
+
+static const struct field_type as_added_bool = {"boolean", NODE_LITERAL, read_added_bool,
+						write_added_bool, NULL};
+
 static const struct field_row model_name_rows[] = {
 	{"generator", &as_text, "Model that writes the first draft.",
 	 PROFILE(model[ROLE_GENERATOR].name), .required = true},
@@ -253,6 +269,10 @@ const struct field_row profile_rows[] = {
 	 PROFILE(severity_threshold), .fallback = "3", RANGE(1, 5)},
 	{"cite_sources", &as_bool, "Whether each issue must cite the source that supports it.",
 	 PROFILE(cite_sources), .fallback = "false"},
+	{"disputes", &as_bool,
+	 "Whether the refiner may dispute issues and question other passages, for the critic to "
+	 "rule on. It applies only with `mode: critic_refiner` and `critique: json`.",
+	 PROFILE(disputes), .fallback = "true", .form = FIELD_GIVEN},
 	{"candidates", &as_integer,
 	 "Number of first drafts. With 2, the critic chooses the better one.",
 	 PROFILE(candidates), .fallback = "1", RANGE(1, CANDIDATES_MAX)},
@@ -297,6 +317,7 @@ const struct field_row profile_rows[] = {
 	 .required = true, .form = FIELD_STORED},
 	{"name", &as_name, PROFILE(name), .max = PROFILE_NAME_BYTES_MAX,
 	 .required = true, .form = FIELD_STORED},
+	{"disputes", &as_added_bool, PROFILE(disputes), .form = FIELD_STORED},
 	{"output_fields", &as_name, PROFILE_LIST(output_field), .max = NAME_BYTES_MAX,
 	 .max_items = FIELDS_MAX, .form = FIELD_STORED},
 	{"models", &as_map, PROFILE(model), .rows = role_model_rows,
@@ -394,6 +415,8 @@ struct profile_keys *profile_read_keys(struct field_reader *r, const struct node
 	if (is_read && !r->is_stored) {
 		profile_complete_variables(r->a, &keys->profile);
 		profile_find_fixed_fields(r->a, &keys->profile);
+		/* Where the key has no effect, it must not make a new version. */
+		keys->profile.disputes = profile_allows_objections(&keys->profile);
 	}
 	if (is_read && keys->profile.n_variable)
 		profile_complete_formulas(r, root, &keys->profile);

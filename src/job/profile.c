@@ -29,6 +29,12 @@ enum derived_policy profile_derived_policy(const struct profile *profile)
 	return has_structured_critique ? DERIVED_TO_CRITIC : DERIVED_FAILS;
 }
 
+bool profile_allows_objections(const struct profile *profile)
+{
+	return profile->disputes && profile->mode == MODE_CRITIC_REFINER &&
+	       profile->critique == CRITIQUE_JSON;
+}
+
 bool profile_uses(const struct profile *profile, struct str model_name)
 {
 	for (int role = 0; role < N_ROLES; role++)

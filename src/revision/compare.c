@@ -94,13 +94,13 @@ bool is_same_version(const struct profile *before, const struct profile *later)
  * and the standard text count through their values, and the fields through with_fields_of(). A key
  * that is not listed makes the critic read every text again. */
 static const char *const keys_without_critique[] = {
-	"template",	 "checks",	  "stakes",
-	"stakes_rules",	 "variables",	  "data_subject",
-	"input",	 "campaign",	  "once_per",
-	"name",		 "hold",	  "events",
-	"batch_api",	 "labels",	  "undo_seconds",
-	"send",		 "standard_text", "fields",
-	"output_fields", "holidays",	  NULL};
+	"template",	 "checks",	 "stakes",	  "stakes_rules",
+	"variables",	 "data_subject", "input",	  "campaign",
+	"once_per",	 "name",	 "hold",	  "events",
+	"batch_api",	 "labels",	 "undo_seconds",  "send",
+	"standard_text", "fields",	 "output_fields", "holidays",
+	"disputes",	 NULL,
+};
 
 static struct str critique_rules(struct arena *a, const struct profile *profile)
 {
