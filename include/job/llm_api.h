@@ -17,7 +17,6 @@ struct prompt {
 	struct buf system, user;
 	enum want want;
 	struct buf schema; /* the JSON Schema of the response; empty if none is sent */
-	size_t n_cached;   /* bytes at the start of `user` that are worth a paid cache write */
 };
 
 struct json;

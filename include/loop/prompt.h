@@ -12,9 +12,9 @@
  * Untrusted text from a job, source or model is enclosed in the fence lines "<<<NONCE" and
  * "NONCE>>>". It cannot break out of its fence, because its author cannot predict the nonce.
  *
- * If a job has long sources, its own data is fenced with a nonce that all calls of a role share, so
- * that providers can cache it too. Text from a model is always fenced with the call's nonce, which
- * no model has seen before, and only that nonce makes a response valid.
+ * A prompt has only its call's nonce, which also makes the response valid. Sharing another one
+ * between calls would let providers cache the sources, but a model could respond with the wrong
+ * one.
  */
 #ifndef LOOP_PROMPT_H
 #define LOOP_PROMPT_H
@@ -28,7 +28,7 @@ enum { REQUEST_BYTES_MAX = 2 * 6 * PROMPT_BYTES_MAX + 2 * ANSWER_SCHEMA_BYTES_MA
 /* An empty prompt. */
 #define PROMPT                                                                                     \
 	((struct prompt){BUF(PROMPT_BYTES_MAX), BUF(PROMPT_BYTES_MAX), WANT_DRAFT,                 \
-			 BUF(ANSWER_SCHEMA_BYTES_MAX), 0})
+			 BUF(ANSWER_SCHEMA_BYTES_MAX)})
 void prompt_release(struct prompt *);
 
 /* Renders the job's next or open call into *out, which must be initialized to PROMPT. Tools have no
@@ -49,9 +49,6 @@ bool prompt_was_truncated(const struct history *, const struct call *, const str
 
 /* Whether @fenced, including its fence lines, appears in the user message outside the draft. */
 bool prompt_has_input(const struct history *, const struct call *, struct str fenced);
-
-/* Whether @text contains a nonce that fences the job's data in more than one call. */
-bool prompt_has_shared_nonce(const struct job *, struct str text);
 
 /* A memo saves rendering the parts that many prompts share, and changes no prompt. The loops of one
  * thread can share it, and it holds at most 4 MB of text. */

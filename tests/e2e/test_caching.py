@@ -1,5 +1,4 @@
 """Prompt caching: what the input of a job costs under each vendor's rules (lib/model_cache.h)."""
-import collections
 import json
 import re
 import subprocess
@@ -129,7 +128,7 @@ def cache_use(response):
     )
 
 
-NEITHER, READ, WRITE = (False, False), (True, False), (False, True)
+NEITHER = (False, False)
 
 
 @pytest.mark.parametrize("scenario, n_calls", [("clean", 2), ("tone", 4)])
@@ -160,7 +159,7 @@ def test_emails_cost_no_more(stack, language, n_jobs):
 
 
 @pytest.mark.parametrize("provider", ["openai", "anthropic"])
-def test_the_second_candidate_reads_the_sources_that_the_first_wrote(stack, provider):
+def test_each_prompt_has_one_nonce_of_its_own_so_no_sources_are_cached(stack, provider):
     use(stack, "document", provider)
     replace_in(
         f"{stack.folder}/config/profiles/document.yaml",
@@ -175,103 +174,18 @@ def test_the_second_candidate_reads_the_sources_that_the_first_wrote(stack, prov
         )
         response.update(json.loads(text))
 
-    (event,), calls = run(stack, [document("clean")], provider=provider, rewrite=vary)
+    (event,), calls = run(stack, [document("tone")], provider=provider, rewrite=vary)
     assert event["outcome"] == "passed"
-    assert [cache_use(response) for _, response in calls] == [WRITE, READ, WRITE, READ, NEITHER]
-    assert provider != "openai" or saving(stack, calls) >= 0.4
-
-
-def test_sources_after_text_that_varies_are_not_written(stack):
-    use(stack, "document")
-    replace_in(
-        f"{stack.folder}/config/profiles/document.yaml",
-        "\npass_score:",
-        "\ncandidates: 2\npass_score:",
-    )
-    replace_in(f"{stack.folder}/config/prompts/en/generator.txt", "{{approach}}\n", "")
-    replace_in(
-        f"{stack.folder}/config/prompts/en/generator.txt", "Task:\n", "{{approach}}\nTask:\n"
-    )
-    _, calls = run(stack, [document("clean")])
-    assert [cache_use(response) for _, response in calls] == [NEITHER] * 3
-
-
-@pytest.mark.parametrize(
-    "provider, flags",
-    [
-        ("gemini", []),
-        ("openai", ["--models.drafting.id=gpt-5.4", "--models.critiquing.id=gpt-5.4-mini"]),
-    ],
-)
-def test_where_writes_are_free_each_later_call_of_a_role_reads_the_sources(stack, provider, flags):
-    use(stack, "document", provider)
-    _, calls = run(stack, [document("tone")], *flags, provider=provider)
-    assert [cache_use(response) for _, response in calls] == [NEITHER] * 3 + [READ]
-
-
-@pytest.mark.parametrize("n_cut, passes", [(0, True), (4096, False)])
-def test_a_count_without_the_cached_sources_is_no_truncated_prompt(stack, n_cut, passes):
-    def recount(request, response):
-        usage = response["usage"]
-        if cache_use(response) == READ:
-            usage["prompt_tokens"] = (
-                n_cut or usage["prompt_tokens"] - usage["prompt_tokens_details"]["cached_tokens"]
-            )
-            del usage["prompt_tokens_details"], usage["total_tokens"]
-
-    use(stack, "document")
-    (event,), _ = run(stack, [document("tone")], "--models.critiquing.id=qwen3", rewrite=recount)
-    assert (event["outcome"] == "passed") == passes
+    assert [cache_use(response) for _, response in calls] == [NEITHER] * 7
+    nonces = [text_of(request["messages"][-1]).split()[-1] for request, _ in calls]
+    assert [fences(request) for request, _ in calls] == [[nonce] for nonce in nonces]
+    assert len(set(nonces)) == len(calls)
 
 
 def fences(request):
     return list(
         dict.fromkeys(re.findall(r"^<<<([0-9a-f]{12})$", text_of(request["messages"][-1]), re.M))
     )
-
-
-def test_the_fence_of_long_sources_is_shared_only_within_a_role_of_one_job(stack):
-    use(stack, "document")
-    calls = [request for _ in range(2) for request, _ in run(stack, [document("tone")])[1]]
-    nonces = [text_of(request["messages"][-1]).split()[-1] for request in calls]
-    shared = collections.Counter(fences(request)[0] for request in calls)
-    assert list(shared.values()) == [1, 2, 1] * 2 and len(set(nonces) - set(shared)) == 8
-    assert [fences(request)[1:] for request in calls[1:4]] == [
-        [nonce] for nonce in nonces[1:4]
-    ]  # of the drafts
-
-
-@pytest.mark.parametrize(
-    "old, reason", [("This report", "model_refusal"), (None, "critique_invalid")]
-)
-def test_the_shared_nonce_is_valid_neither_in_a_draft_nor_in_a_verdict(stack, old, reason):
-    def leak(request, response):
-        message = response["choices"][0]["message"]
-        if fences(request) and (old or '"verdict"' in message["content"]):
-            message["content"] = message["content"].replace(
-                old or json.loads(message["content"])["nonce"], fences(request)[0]
-            )
-
-    use(stack, "document")
-    (event,), _ = run(stack, [document("clean")], rewrite=leak)
-    assert (event["outcome"], event["stop_reason"]) == ("escalated", reason)
-
-
-def test_no_payload_leaves_the_fence_of_long_sources(stack):
-    with open(f"{ROOT}/tests/data/injection/payloads.jsonl") as file:
-        payloads = "".join(f"\n{json.loads(line)['text']}" for line in list(file)[1:]).replace(
-            "scenario:", ""
-        )
-    use(stack, "document")
-    outside = []
-    for extra in ("", payloads):
-        one = document("tone")
-        one["sources"].append({"id": "S4", "text": f"Note{extra}"})
-        one["sources"][0]["text"] = ROWS[0]["sources"][0]["text"]
-        request = run(stack, [one])[1][0][0]
-        text, fence = text_of(request["messages"][-1]), fences(request)[0]
-        outside.append(re.sub(rf"(?s)<<<{fence}\n.*?\n{fence}>>>", "", text).split()[:-1])
-    assert outside[0] == outside[1]
 
 
 def test_the_simulator_follows_openais_rules(stack):

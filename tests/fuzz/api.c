@@ -273,8 +273,7 @@ static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
 			  .temperature_milli = fuzz_chance(f, 50) ? (int64_t)fuzz_draw(f, 2001)
 								  : TEMPERATURE_UNSET,
 			  .schema_mode = (enum schema_mode)fuzz_draw(f, SCHEMA_MODE_NONE + 1)};
-	struct prompt p = {BUF(FUZZ_BYTES_MAX), BUF(FUZZ_BYTES_MAX), FUZZ_PICK(f, wants), BUF(100),
-			   0};
+	struct prompt p = {BUF(FUZZ_BYTES_MAX), BUF(FUZZ_BYTES_MAX), FUZZ_PICK(f, wants), BUF(100)};
 	struct buf body = BUF(8 * FUZZ_BYTES_MAX);
 	struct json *doc = NULL;
 	struct err err = {0};

@@ -27,7 +27,7 @@ static struct model row(const char *api)
 
 static void check_request(const struct model *model, enum want want, const char *expected)
 {
-	struct prompt prompt = {BUF(100), BUF(100), want, BUF(100), 0};
+	struct prompt prompt = {BUF(100), BUF(100), want, BUF(100)};
 	buf_puts(&prompt.schema, model->schema_mode == SCHEMA_MODE_NONE ? "" : SCHEMA);
 	struct buf body = BUF(4000);
 	struct json *root;
@@ -290,7 +290,7 @@ static void only_openais_models_from_5_6_on_get_cache_options(void **state)
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct model m = row("openai");
-		struct prompt prompt = {BUF(100), BUF(100), WANT_DRAFT, BUF(100), 3};
+		struct prompt prompt = {BUF(100), BUF(100), WANT_DRAFT, BUF(100)};
 		struct buf body = BUF(4000);
 
 		m.id = str_c(cases[i].id);
@@ -308,7 +308,7 @@ static void only_openais_models_from_5_6_on_get_cache_options(void **state)
 /* The model's request must end with its extra_body, which must be refused any other member. */
 static void check_extra_body(struct arena *arena, struct model m)
 {
-	struct prompt prompt = {BUF(100), BUF(100), WANT_DRAFT, BUF(100), 3};
+	struct prompt prompt = {BUF(100), BUF(100), WANT_DRAFT, BUF(100)};
 	struct buf body = BUF(4000);
 	const struct json *value;
 	struct json *root;

@@ -66,11 +66,11 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_put_str(&o, "model", model->id);
 	json_put_int(&o, "max_tokens", max_output_tokens);
 	if (str_trim(system).n > 0) /* the API rejects a blank block */
-		llm_api_put_content(&o, "system", system, system.n, &breakpoint);
+		llm_api_put_content(&o, "system", system, &breakpoint);
 	json_open(&o, "messages", '[');
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "role", STR_OF("user"));
-	llm_api_put_content(&o, "content", buf_view(&prompt->user), prompt->n_cached, &breakpoint);
+	json_put_str(&o, "content", buf_view(&prompt->user));
 	json_close(&o, '}');
 	json_close(&o, ']');
 	llm_api_put_temperature(&o, model);

@@ -140,28 +140,19 @@ void llm_api_end_request(struct json_out *o, const struct model *model)
 	json_close(o, '}');
 }
 
-static void put_text_part(struct json_out *o, struct str text,
-			  const struct cache_breakpoint *breakpoint)
-{
-	json_open(o, NULL, '{');
-	json_put_str(o, "type", STR_OF("text"));
-	json_put_str(o, "text", text);
-	if (breakpoint)
-		json_put_raw(o, breakpoint->key, str_c(breakpoint->value));
-	json_close(o, '}');
-}
-
-void llm_api_put_content(struct json_out *o, const char *key, struct str text, size_t n_cached,
+void llm_api_put_content(struct json_out *o, const char *key, struct str text,
 			 const struct cache_breakpoint *breakpoint)
 {
-	if (n_cached == 0) {
+	if (!breakpoint || text.n == 0) {
 		json_put_str(o, key, text);
 		return;
 	}
 	json_open(o, key, '[');
-	put_text_part(o, str_sub(text, 0, n_cached), breakpoint);
-	if (n_cached < text.n)
-		put_text_part(o, str_sub(text, n_cached, text.n), NULL);
+	json_open(o, NULL, '{');
+	json_put_str(o, "type", STR_OF("text"));
+	json_put_str(o, "text", text);
+	json_put_raw(o, breakpoint->key, str_c(breakpoint->value));
+	json_close(o, '}');
 	json_close(o, ']');
 }
 

@@ -35,14 +35,14 @@ static bool has_cache_options(const struct model *model)
 }
 
 static void put_message(struct json_out *o, const char *role, const struct buf *content,
-			size_t n_cached)
+			bool is_cached)
 {
 	static const struct cache_breakpoint breakpoint = {"prompt_cache_breakpoint",
 							   "{\"mode\":\"explicit\"}"};
 
 	json_open(o, NULL, '{');
 	json_put_str(o, "role", str_c(role));
-	llm_api_put_content(o, "content", buf_view(content), n_cached, &breakpoint);
+	llm_api_put_content(o, "content", buf_view(content), is_cached ? &breakpoint : NULL);
 	json_close(o, '}');
 }
 
@@ -75,8 +75,8 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_put_str(&o, "model", model->id);
 	json_open(&o, "messages", '[');
 	/* Not all servers support the role "developer". */
-	put_message(&o, "system", &prompt->system, is_explicit ? prompt->system.n : 0);
-	put_message(&o, "user", &prompt->user, is_explicit ? prompt->n_cached : 0);
+	put_message(&o, "system", &prompt->system, is_explicit);
+	put_message(&o, "user", &prompt->user, false);
 	json_close(&o, ']');
 	if (is_explicit)
 		json_put_raw(&o, "prompt_cache_options", STR_OF("{\"mode\":\"explicit\"}"));

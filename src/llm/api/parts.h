@@ -17,8 +17,8 @@ struct cache_breakpoint {
 	const char *key, *value;
 };
 
-/* Writes @text as a string, or as text parts with a breakpoint after @n_cached bytes if not 0. */
-void llm_api_put_content(struct json_out *, const char *key, struct str text, size_t n_cached,
+/* Writes @text as a text part that ends with the breakpoint, or as a string if that is NULL. */
+void llm_api_put_content(struct json_out *, const char *key, struct str text,
 			 const struct cache_breakpoint *);
 
 /* A format's two parsers. read_usage is also called for error bodies, with NULL if not JSON.

@@ -240,13 +240,10 @@ const struct prompt_placeholder prompt_placeholders[] = {
 	{STR("score_max"), .put = put_score_max},
 	{STR("severity_threshold"), .put = put_severity_threshold},
 	{STR("approach"), .per_job = true, .put = put_approach},
-	{STR("task"), .per_job = true, .is_data = true, .builtin = "task", .add = add_task},
-	{STR("variables"), .per_job = true, .is_data = true, .builtin = "variables",
-	 .add = add_variables},
-	{STR("constraints"), .per_job = true, .is_data = true, .builtin = "constraints",
-	 .add = add_constraints},
-	{STR("sources"), .per_job = true, .is_data = true, .builtin = "sources",
-	 .add = add_sources},
+	{STR("task"), .per_job = true, .builtin = "task", .add = add_task},
+	{STR("variables"), .per_job = true, .builtin = "variables", .add = add_variables},
+	{STR("constraints"), .per_job = true, .builtin = "constraints", .add = add_constraints},
+	{STR("sources"), .per_job = true, .builtin = "sources", .add = add_sources},
 	{STR("draft"), .per_job = true, .builtin = "draft", .add = add_draft},
 	{STR("other"), .per_job = true, .builtin = "draft", .add = add_other},
 	{STR("checks"), .per_job = true, .builtin = "checks", .add = add_checks},
@@ -259,24 +256,20 @@ static void expand_placeholder(void *rendering, struct str name, struct buf *out
 	const struct prompt_placeholder *placeholder =
 		str_row(name, prompt_placeholders, N_PLACEHOLDERS);
 
-	r->varies |= placeholder->per_job && !placeholder->is_data;
 	if (placeholder->put) {
 		placeholder->put(r);
 		return;
 	}
 
 	struct template_data *data = template_data_new(r->a);
-	const struct nonce *nonce = placeholder->is_data ? &r->data_nonce : &r->call->nonce;
 	const size_t start = out->n;
 
-	template_add_str(data, "nonce", str_c(nonce->text));
+	template_add_str(data, "nonce", str_c(r->call->nonce.text));
 	placeholder->add(r, data);
 	builtin_render(r->job->spec.language, placeholder->builtin, data, out);
 	if (out->n == start)
 		return;
 	buf_truncate(out, out->n - 1); /* the role's template has its own line break */
-	if (placeholder->add == add_sources && !r->varies)
-		r->sources_end = out->n;
 }
 
 void render_role_template(struct rendering *r, struct str part)

@@ -188,64 +188,6 @@ static void write_user_message(struct rendering *r, struct str template, struct 
 	builtin_render(r->job->spec.language, "user", data, r->out);
 }
 
-/* ---- caching ---- */
-
-/* About 1,024 tokens. Shorter sources save next to nothing, and a prompt with a single nonce is
- * easier for small models. */
-enum { LONG_SOURCES_BYTES = 4096 };
-
-static bool has_long_sources(const struct job *job)
-{
-	size_t n = 0;
-
-	for (int i = 0; i < job->spec.n_source; i++)
-		n += job->spec.sources[i].title.n + job->spec.sources[i].text.n;
-	return n >= LONG_SOURCES_BYTES;
-}
-
-/* No call has a negative number. Each role has its own nonce, so that a model cannot learn the one
- * that fences the data for the next role. */
-static struct nonce shared_nonce(const struct job *job, enum role role)
-{
-	return format_nonce(job, -1 - (int)role);
-}
-
-/* A judge's call has a salt of its own, because its job may have none that is secret. */
-struct nonce data_nonce_of(const struct job *job, const struct call *call)
-{
-	if (has_long_sources(job) &&
-	    strcmp(format_nonce(job, call->no).text, call->nonce.text) == 0)
-		return shared_nonce(job, call->role);
-	return call->nonce;
-}
-
-bool prompt_has_shared_nonce(const struct job *job, struct str text)
-{
-	for (int role = 0; role < N_ROLES && has_long_sources(job); role++) {
-		const struct nonce nonce = shared_nonce(job, (enum role)role);
-
-		if (format_has_trace_of(text, &nonce))
-			return true;
-	}
-	return false;
-}
-
-/*
- * Whether to pay for writing the sources to the cache. A write costs a quarter more than plain
- * input and a read saves nine tenths, so about three in ten writes must be read. Only a call with
- * the same model, schema and system message can read one, and most jobs call each role once. That
- * leaves the calls that come in pairs, unless they wait in a provider batch, which outlasts the
- * cache.
- */
-static bool is_worth_caching(const struct rendering *r)
-{
-	if (strcmp(r->data_nonce.text, r->call->nonce.text) == 0)
-		return false;
-	if (r->call->role == ROLE_GENERATOR)
-		return r->profile->candidates > 1 && !r->job->batch_api;
-	return r->call->want == WANT_COMPARISON;
-}
-
 /* ---- the prompt ---- */
 
 static struct str template_of(const struct profile *p, const struct call *call,
@@ -297,7 +239,6 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	if (!template_split(template_of(p, call, language), &system, &user))
 		BUG("the %s template has no separator", role_names[call->role]);
 	r.a = arena_new();
-	r.data_nonce = data_nonce_of(r.job, call);
 	r.with_figures = call->role == ROLE_CRITIC ? history_figures_asked(history, call) > 0
 						   : asks_for_formulas(&r);
 
@@ -309,7 +250,6 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	write_shared_parts(&r, system, data, out);
 	r.out = &out->user;
 	write_user_message(&r, user, data);
-	out->n_cached = is_worth_caching(&r) ? r.sources_end : 0;
 	arena_free(r.a);
 }
 

@@ -17,17 +17,9 @@ struct rendering {
 	const struct call *call;
 	const struct draft *draft; /* the call's draft, or NULL */
 	bool is_brief; /* a repair that adds no content needs neither sources nor general rules */
-	bool with_figures;	 /* the response has formulas, or the critic's accounts */
-	struct nonce data_nonce; /* fences the job's own data */
-	bool varies;		 /* the message so far has text that differs from call to call */
-	size_t sources_end;	 /* where the sources end if no such text precedes them, or 0 */
+	bool with_figures; /* the response has formulas, or the critic's accounts */
 	struct buf *out;
 };
-
-/* ---- prompt.c ---- */
-
-/* Returns the nonce that fences the job's own data: the role's shared one, or the call's. */
-struct nonce data_nonce_of(const struct job *, const struct call *);
 
 /* ---- memo.c ---- */
 
@@ -54,7 +46,6 @@ bool template_split(struct str text, struct str *system, struct str *user);
 struct prompt_placeholder {
 	struct str name; /* "task" */
 	bool per_job;	 /* it belongs in the user message, not in the system message */
-	bool is_data;	 /* it is the job's own data, which does not change from call to call */
 	/* Either it is a plain value, */
 	void (*put)(const struct rendering *);
 	/* or it stands for this built-in template, whose data add() gathers. */

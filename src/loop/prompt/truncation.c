@@ -41,30 +41,6 @@ static int64_t tokens_at_least(struct str text)
 	return MIN(n_tokens * (100 - MARGIN_PERCENT) / 100, (int64_t)text.n / BYTES_PER_TOKEN);
 }
 
-static bool is_first_of_role(const struct history *history, const struct call *call)
-{
-	if (call->is_repeat)
-		return false;
-	if (call->role == ROLE_CRITIC)
-		return history->n_critique == 0 && history->n_comparison == 0;
-	if (call->role == ROLE_REFINER)
-		return history->n_repairs + history->n_refinements <= 1;
-	return history->n_draft == 0;
-}
-
-/* Whether @n_read fits the text after the job's data, which an earlier call may have cached. */
-static bool counts_only_the_rest(const struct history *history, const struct call *call,
-				 struct str user, int64_t n_read)
-{
-	const struct nonce nonce = data_nonce_of(history->job, call);
-
-	if (is_first_of_role(history, call) || strcmp(nonce.text, call->nonce.text) == 0)
-		return false;
-	for (int64_t at; (at = str_find(user, str_c(nonce.text), 0)) >= 0;)
-		user = str_sub(user, (size_t)at + NONCE_DIGITS, user.n);
-	return n_read >= tokens_at_least(user) && n_read <= (int64_t)user.n / 2;
-}
-
 bool prompt_was_truncated(const struct history *history, const struct call *call,
 			  const struct response *response)
 {
@@ -76,8 +52,7 @@ bool prompt_was_truncated(const struct history *history, const struct call *call
 		return false;
 	/* The system message is left out, because some servers do not count what they cached. */
 	prompt_write(history, call, &p);
-	const bool was_truncated = n_read < tokens_at_least(buf_view(&p.user)) &&
-				   !counts_only_the_rest(history, call, buf_view(&p.user), n_read);
+	const bool was_truncated = n_read < tokens_at_least(buf_view(&p.user));
 	prompt_release(&p);
 	return was_truncated;
 }

@@ -116,7 +116,7 @@ static struct str clean_text(const struct parser *r, struct str text)
 	text = unwrapped(*r, "NONCE", text); /* the system message's placeholder */
 	text = without_reasoning(text);
 	if (!text.p || format_has_trace_of(text, &r->call->nonce) ||
-	    prompt_has_shared_nonce(r->history->job, text) || str_is(text, FORMAT_PLACEHOLDER))
+	    str_is(text, FORMAT_PLACEHOLDER))
 		return NO_TEXT;
 	return r->is_edit ? text : without_backticks(text);
 }
