@@ -7,7 +7,9 @@
  *  2. otherwise, its other exact matches;
  *  3. otherwise, for a snippet of at most 4,000 bytes, its loose matches. A loose match ignores
  *     whitespace and Unicode normalization, treats all quotation marks, apostrophes and dashes as
- *     equal, and allows quotation marks around the snippet that are not in the draft.
+ *     equal, and allows quotation marks around the snippet that are not in the draft;
+ *  4. otherwise, its loose matches without the marks of emphasis and code, and failing that, also
+ *     without its final period. These never cut a word, a number or a pair of marks.
  *
  * A single match is the issue's span. An issue with several is ambiguous: no match is preferred,
  * and the refiner chooses among them (loop/refinement.h). An issue with a blank snippet applies to

@@ -5,6 +5,7 @@
 #include "job/anchor.h"
 
 #include "base/text/text.h"
+#include "emphasis.h"
 
 enum {
 	SENTENCE_BYTES_MAX = 500,
@@ -12,6 +13,11 @@ enum {
 	LOOSE_BYTES_MAX = 4000,
 	SEARCHED_MAX = 4 * ANCHOR_MATCHES_MAX, /* matches of a snippet, including those in words */
 };
+
+/* What a loose search ignores, in addition to what those before it do. A snippet gets the next
+ * search only if it has no match yet. Add a new one at the end, because a replay must find the same
+ * matches for an ambiguous issue that an earlier release stored. */
+enum looseness { IGNORE_TYPOGRAPHY, IGNORE_MARKS, IGNORE_FINAL_PERIOD, N_LOOSE_SEARCHES };
 
 /* Folding replaces each of these quotation marks and dashes with QUOTE. */
 static const char QUOTE = '\'';
@@ -118,45 +124,113 @@ static bool wants_loose_search(const struct issue *issue)
 	       issue_is_unanchored(issue);
 }
 
+/* The period may be inside a closing quote. */
+static struct str without_final_period(struct arena *a, struct str folded)
+{
+	const size_t end = folded.n - (text_ending_at(folded, folded.n) == QUOTE);
+	const struct str quote = str_sub(folded, end, folded.n);
+	struct str words = str_sub(folded, 0, end);
+
+	while (text_is_among(text_ending_at(words, words.n), ".。．｡।۔…"))
+		text_before(words, &words.n);
+	return arena_printf(a, "%.*s%.*s", STR_ARG(words), STR_ARG(quote));
+}
+
+static struct str fold_snippet(struct arena *a, struct str snippet, enum looseness looseness)
+{
+	if (looseness >= IGNORE_MARKS)
+		snippet = emphasis_find(a, snippet).plain;
+	snippet = fold(a, snippet);
+	return looseness >= IGNORE_FINAL_PERIOD ? without_final_period(a, snippet) : snippet;
+}
+
+/* Whether the character at @at joins its neighbors, as in "5.5", "5 000" and "user_id". */
+static bool is_joiner(struct str text, size_t at)
+{
+	const int32_t before = text_ending_at(text, at);
+	const int32_t c = text_next(text, &at);
+	const int32_t after = text_at(text, at);
+
+	if (text_is_digit(before) && text_is_digit(after))
+		return text_is_among(c, ".,:/-–'’_．，： \u00A0\u202F");
+	return c == '_' && text_is_word(before) && text_is_word(after);
+}
+
+static bool cuts_word_or_number(struct str text, size_t at)
+{
+	size_t previous = at;
+
+	text_before(text, &previous);
+	return text_in_word(text, at) || is_joiner(text, at) || is_joiner(text, previous);
+}
+
+/* Keeps the matches that are safe to edit, with their marks, and returns their number. */
+static int keep_editable(const struct emphasis *draft, struct span *match, int n)
+{
+	int n_kept = 0;
+
+	for (int i = 0; i < n; i++)
+		if (!cuts_word_or_number(draft->plain, (size_t)match[i].at) &&
+		    !cuts_word_or_number(draft->plain, (size_t)span_end(match[i])))
+			match[n_kept++] = emphasis_balance(draft, match[i]);
+	return n_kept;
+}
+
 /* The matches of all issues are mapped back in one pass over the draft. */
-static void anchor_loosely(struct arena *a, struct str draft, struct issue *issue, int n)
+static void anchor_loosely(struct arena *a, struct str draft, enum looseness looseness,
+			   struct issue *issue, int n)
 {
 	struct arena *scratch = arena_new();
 	struct span *match = arena_array(scratch, struct span, n * SEARCHED_MAX);
 	int *n_match = arena_array(scratch, int, n), n_all = 0;
-	const struct str folded = fold(scratch, draft);
+	const bool ignores_marks = looseness >= IGNORE_MARKS;
+	const struct emphasis text =
+		ignores_marks ? emphasis_find(scratch, draft) : (struct emphasis){.plain = draft};
+	const struct str folded = fold(scratch, text.plain);
 
 	for (int i = 0; i < n; i++) {
 		if (!wants_loose_search(&issue[i]))
 			continue;
-		const int n_found =
-			find_loosely(folded, fold(scratch, issue[i].snippet), &match[n_all]);
+		const struct str snippet = fold_snippet(scratch, issue[i].snippet, looseness);
+		const int n_found = snippet.n ? find_loosely(folded, snippet, &match[n_all]) : 0;
 
 		issue[i].is_ambiguous = n_found > ANCHOR_MATCHES_MAX;
 		n_match[i] = issue[i].is_ambiguous ? 0 : n_found;
 		n_all += n_match[i];
 	}
-	if (text_unfold(draft, folded, fold, SIZE_MAX, match, n_all))
-		for (int i = 0; i < n; match += n_match[i++])
-			if (n_match[i] > 0)
-				set_matches(a, &issue[i], match, n_match[i]);
+
+	const bool is_mapped = text_unfold(text.plain, folded, fold, SIZE_MAX, match, n_all);
+
+	for (int i = 0; is_mapped && i < n; match += n_match[i++]) {
+		const int n_kept =
+			ignores_marks ? keep_editable(&text, match, n_match[i]) : n_match[i];
+
+		if (n_kept > 0)
+			set_matches(a, &issue[i], match, n_kept);
+	}
 	arena_free(scratch);
+}
+
+static bool any_wants_loose_search(const struct issue *issue, int n)
+{
+	for (int i = 0; i < n; i++)
+		if (wants_loose_search(&issue[i]))
+			return true;
+	return false;
 }
 
 void anchor_issues(struct arena *a, struct str draft, struct issue *issue, int n)
 {
-	bool loosely = false;
-
 	for (int i = 0; i < n; i++) {
 		struct span match[SEARCHED_MAX];
 		const bool blank = text_trim(issue[i].snippet).n == 0;
 
 		set_matches(a, &issue[i], match,
 			    blank ? 0 : find_exactly(draft, issue[i].snippet, match));
-		loosely = loosely || wants_loose_search(&issue[i]);
 	}
-	if (loosely)
-		anchor_loosely(a, draft, issue, n);
+	for (enum looseness looseness = 0; looseness < N_LOOSE_SEARCHES; looseness++)
+		if (any_wants_loose_search(issue, n))
+			anchor_loosely(a, draft, looseness, issue, n);
 }
 
 struct span anchor_surroundings(struct str text, struct span span)

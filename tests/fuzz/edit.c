@@ -26,6 +26,7 @@ static const struct str snippets[] = {
 	STR("arrives on 2026-12-01\nYou pay"),
 	STR("12月1日に\n敬具\n\n代金は"),
 	STR("'as agreed'\nCafé"),
+	STR("**arrives** on.\n`You` _pay_。"),
 	STR("nowhere"),
 };
 

@@ -36,6 +36,23 @@ static const struct anchored {
 	/* Either side may be decomposed. The span ends after the whole character. */
 	{"a cafe\xCC\x81 at noon", "café", 2, "cafe\xCC\x81"},
 	{"a café at noon", "cafe\xCC\x81 at", 2, "café at"},
+	/* Either side may have marks. A span has both marks of a pair, or neither. */
+	{"The **North depot** is closed", "The North depot is", 0, "The **North depot** is"},
+	{"The **North depot** is closed", "depot is", 4, "**North depot** is"},
+	{"The __North depot__ is closed", "The North", 0, "The __North depot__"},
+	{"The **North depot** is closed", "_North depot_", 4, "**North depot**"},
+	{"The North depot is closed", "**North** `depot`", 4, "North depot"},
+	{"a ***b** c* ~~d e~~ f", "c d", 2, "***b** c* ~~d e~~"},
+	{"Set `*max_age` to *5* now", "Set *max_age to", 0, "Set `*max_age` to"},
+	{"*Note\n\nA **low** fee* applies", "low fee applies", 9, "**low** fee* applies"},
+	{"**北の*新*倉庫**は休み", "倉庫は", 0, "**北の*新*倉庫**は"},
+	{"**서울**은 크다", "서울은", 0, "**서울**은"},
+	/* The critic may end its snippet with a period. A match that has it wins. */
+	{"unhappy with the plan [S1].", "the plan.", 13, "the plan"},
+	{"unhappy with the plan [S1].", "“the **plan.**”", 13, "the plan"},
+	{"明日届きますが、", "届きます。", 6, "届きます"},
+	{"a plan, a *plan*.", "a plan.", 8, "a *plan*."},
+	{"is 50, is 5,000, is 5 now", "is 5.", 17, "is 5"},
 };
 
 static void a_snippet_is_found_as_it_is_or_nearly(void **state)
@@ -62,6 +79,9 @@ static void a_snippet_that_occurs_twice_has_no_span(void **state)
 		{"15 EUR, 25 EUR", "5 EUR", {{1, 5}, {9, 5}}},
 		{"no no no", "no no", {{0, 5}, {3, 5}}},
 		{"a  b, a\nb", "a b", {{0, 4}, {6, 3}}},
+		{"a *b*, _a_ b", "a b.", {{0, 5}, {7, 5}}},
+		/* A replay needs the matches that were found before marks were ignored. */
+		{"a  b, a\nb, a *b*", "a b", {{0, 4}, {6, 3}}},
 	};
 
 	for (size_t i = 0; i < sizeof(twice) / sizeof(*twice); i++) {
@@ -108,6 +128,16 @@ static void a_snippet_that_is_not_found_is_unanchored(void **state)
 		{"It comes on Monday.", "on Tuesday"},
 		{"It comes on Monday.", "monday"}, /* case matters */
 		{"5.25 USD", "525 USD"},
+		{"It is **5.5** now", "is 5."},
+		{"It is 5 000 now", "is 5."},
+		{"It is 1.5 kg", "**5 kg**"},
+		{"代金は５０円", "代金は５。"},
+		{"the planet", "the plan."},
+		{"a user_id_no", "useridno"},
+		{"a user_id", "a user."},
+		{"2 * 3 * 4, 2*3*4, 2**3**4", "234"},
+		{"in ~5 days", "in 5 days"},
+		{"any", "**.**"},
 		{"", "x"},
 		{"届きます", "届いた"},
 	};

@@ -90,6 +90,8 @@ static void a_quote_is_a_span(void **state)
 		{"A [big red car].", {{"red car"}, {"big red"}}, "van", "A van."},
 		{"A [big red car].", {{"big red car"}, {"red"}, {"red"}}, "van", "A van."},
 		{"A [big\n“red”] car.", {{"big \"red\""}}, "blue", "A blue car."},
+		{"A [**big red** car] here.", {{"red car."}}, "van", "A van here."},
+		{"A [**red**] car.", {{"red."}}, "", "A car."},
 		{"A big [red] car.", {{"red"}, {"big", .severity = 2}}, "blue", "A big blue car."},
 		{"[Hi. Bye.]", {{"Hi. Bye."}}, "Hi.\nBye.", "Hi.\nBye."},
 		{"It arrives [in 3-5 buisness days].",
