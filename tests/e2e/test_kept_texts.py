@@ -83,6 +83,17 @@ def test_a_new_footer_costs_no_call_and_no_review(stack):
     }
 
 
+def test_turning_disputes_off_or_on_costs_no_call_and_no_review(stack):
+    m = reviewed_month(stack, "dis")
+    states, texts = m.states(), m.texts()
+    for disputes in (False, True):
+        m.change(disputes=disputes)
+        m.send(*m.rows.values())  # Known rows are skipped under any version.
+        assert m.rerun() == dict(held=6, reviews=2, unchanged=8, edits_kept=2)
+        assert m.work() == []
+        assert (m.states(), m.texts()) == (states, texts)
+
+
 def test_a_forbidden_phrase_costs_calls_only_for_the_texts_that_have_it(stack):
     m = reviewed_month(stack, "b")
     states, texts = m.states(), m.texts()

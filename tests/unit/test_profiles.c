@@ -2,6 +2,7 @@
  * tests/unit/test_profiles.c - loading profiles from YAML files: defaults, errors, versions and
  * arms. Each test writes one profile, note.yaml, and uses the shipped configuration otherwise.
  */
+#include "config/profile.h"
 #include "config/profile_keys.h"
 #include "config/profiles.h"
 #include "golden.h"
@@ -684,6 +685,35 @@ static void arms_leave_other_versions_unchanged(void **state)
 	profiles_free(after);
 }
 
+/* A version without the key is the one that 0.4.0 stored for the same file. */
+static void disputes_are_stored_only_where_they_apply(void **state)
+{
+	static const struct {
+		const char *keys;
+		bool applies;
+		int arm;
+	} cases[] = {
+		{"", .applies = true},
+		{"disputes: false\n", .applies = false},
+		{"disputes: true\nmode: repair\n", .applies = false},
+		{"critique: plain_issues\n", .applies = false},
+		{ARMS ", disputes: false}\n", .applies = true, .arm = 0},
+		{ARMS ", disputes: false}\n", .applies = false, .arm = 1},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct profiles *profiles = open_note(cases[i].keys);
+		const struct profile *given = profiles_at(profiles, cases[i].arm);
+		const struct profile *stored =
+			profile_read(a, given->json, &(struct diagnostics){.report = NULL});
+
+		assert_int_equal(str_has(given->json, "\"disputes\":"), cases[i].applies);
+		assert_int_equal(profile_allows_objections(given), cases[i].applies);
+		assert_int_equal(profile_allows_objections(stored), cases[i].applies);
+		profiles_free(profiles);
+	}
+}
+
 static void a_job_has_the_arm_of_its_id_each_time(void **state)
 {
 	struct profiles *profiles = open_note(ARMS "}\n"), *again = open_all();
@@ -800,6 +830,7 @@ int main(void)
 		TEST(changed_files_are_taken_when_they_stand_still),
 		TEST(an_arm_overrides_keys_of_its_profile),
 		TEST(arms_leave_other_versions_unchanged),
+		TEST(disputes_are_stored_only_where_they_apply),
 		TEST(a_job_has_the_arm_of_its_id_each_time),
 		TEST(errors_of_arms_have_line_and_fix),
 		TEST(no_key_of_a_profile_replaces_the_rubric),
