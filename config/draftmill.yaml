@@ -278,7 +278,7 @@ models:
     id: gpt-6-luna
     family: gpt
     provider: openai
-    thinking: none
+    thinking: low
     timeout_ms: 60000
     batch_api: true
     prices:
@@ -307,7 +307,7 @@ models:
     family: gemini
     provider: gemini
     api: gemini
-    thinking: minimal
+    thinking: minimal  # `low` would add a third to the cost of an email
     timeout_ms: 60000
     batch_api: true
     prices:
@@ -334,7 +334,7 @@ models:
     family: claude
     provider: anthropic
     api: anthropic
-    thinking: none
+    thinking: low
     timeout_ms: 60000
     batch_api: true
     prices:

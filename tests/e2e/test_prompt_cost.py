@@ -3,9 +3,12 @@ import pathlib
 import re
 import subprocess
 
+import pytest
+import yaml
 from stack import DRAFTMILL, ROOT
 
 RESULTS = pathlib.Path(ROOT, "config/manual/results.md")
+MODELS = pathlib.Path(ROOT, "config/manual/models.md")
 OVERHEAD_OF_0_2_0 = 2013 / 1357  # in plain prompts, by the same benchmark
 
 
@@ -27,3 +30,23 @@ def test_the_overhead_stays_low_and_the_manual_has_the_ratios():
     assert ratios[0] <= 1.7, output
     manual = re.findall(r" is (\S+) times", RESULTS.read_text())
     assert manual == [f"{ratio:.1f}" for ratio in ratios], output
+
+
+@pytest.mark.parametrize("suffix", ["", "-anthropic", "-gemini"])
+def test_a_shipped_critic_reasons_where_that_adds_less_than_a_fifth(suffix):
+    models = yaml.safe_load(pathlib.Path(ROOT, "config/draftmill.yaml").read_text())["models"]
+    writer, critic = models[f"drafting{suffix}"], models[f"critiquing{suffix}"]
+
+    def tokens(role):
+        row = re.search(rf"\| The {role} \| (\S+) \| (\S+)", RESULTS.read_text())
+        return [int(n.replace(",", "")) for n in row.groups()]
+
+    def usd_per_1000(model, n_in, n_out):
+        price = model["prices"][0]
+        return (n_in * price["input_usd_per_mtok"] + n_out * price["output_usd_per_mtok"]) / 1000
+
+    email = usd_per_1000(writer, *tokens("generator")) + usd_per_1000(critic, *tokens("critic"))
+    extra = usd_per_1000(critic, 0, 500)
+    assert (critic["thinking"] == "low") == (extra < email / 5)
+    row = f"| `{critic['id']}` | ${email:.2f} | ${extra:.2f}, or {extra / email:.0%} |"
+    assert f"{row} `{critic['thinking']}` |" in MODELS.read_text()
