@@ -45,7 +45,7 @@ cite_sources: true              # each issue must cite the source that supports 
 
 max_output_tokens:
   generator: 8000
-  critic: 2000
+  critic: 2600                  # room for 20 issues
   refiner: 8000
 
 constraints:

@@ -39,12 +39,16 @@ struct issue {
 	struct str invalid_citation;	   /* prefix of an unknown source id, or absent */
 	const struct check_result *failed; /* the failed check behind this issue, or NULL */
 	int64_t figure_no;		   /* of the unsupported figure that it quotes, or 0 */
+	bool is_disputable;		   /* only history_actionable() sets it */
 };
 
 /* Sets the span or the matches of each issue. The matches are allocated in @a. */
 void anchor_issues(struct arena *a, struct str draft, struct issue *issue, int n);
 
 bool issue_is_unanchored(const struct issue *);
+
+/* Whether @span neither begins nor ends inside a word of @text. */
+bool anchor_is_whole_words(struct str text, struct span span);
 
 /* Whether @text contains @words, and not only inside longer words. */
 bool anchor_has_words(struct str text, struct str words);

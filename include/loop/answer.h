@@ -46,4 +46,9 @@ struct str answer_read_referral(const struct history *, const struct call *, str
 bool answer_read_edits(const struct history *, const struct call *, struct str response,
 		       struct str *edit, int n, struct calculations *);
 
+/* Returns the JSON object that has the `disputes` and `questions` of a response with edits, or
+ * NULL. The caller frees it. */
+struct json *answer_read_objections(const struct history *, const struct call *,
+				    struct str response);
+
 #endif

@@ -3,7 +3,7 @@
  *
  * LLM APIs apply a single cap to reasoning and text. A profile's `max_output_tokens` covers only
  * the text, so each call adds an allowance for reasoning. A critique also gets space for its
- * accounts of derived figures. All counts are in tokens.
+ * accounts of derived figures and for its rulings. All counts are in tokens.
  */
 #ifndef LOOP_CAP_H
 #define LOOP_CAP_H

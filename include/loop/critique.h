@@ -7,17 +7,22 @@
  *	nonce     the nonce of this call, which a verdict copied from the input cannot contain
  *	figures   exactly one object for each derived figure that is asked about (loop/figures.h),
  *	          with figure (its number), derivation (not blank) and supported (a boolean)
+ *	rulings   exactly one object for each passage that is listed (loop/objection.h), with
+ *	          passage (its number), reason (not blank) and can_stand (a boolean)
  *	ratings   "ok" or "issue" for each category of the profile
- *	issues    objects with category, snippet, suggestion and severity (1 to 5). The five most
- *	          severe are kept. With `critique: plain_issues` an issue may be a string, which
- *	          applies to the whole text and has severity_threshold as its severity
+ *	issues    objects with category, snippet, suggestion and severity (1 to 5). The most
+ *	          severe are kept: as many as were asked for, or up to 20 serious ones. With
+ *	          `critique: plain_issues` an issue may be a string, which applies to the whole
+ *	          text and has severity_threshold as its severity
  *	reasons   an optional string
  *	score     0 to score_max
  *	verdict   "pass" or "fail"
  *
  * An issue that quotes an unsupported figure gets severity 5 and the derivation, and the other uses
  * of that figure count as right. If none does, or the figure has a formula and so means the same
- * everywhere, each use without an issue becomes one of severity 5, after the five that are kept.
+ * everywhere, each use without an issue becomes one of severity 5, after those that are kept.
+ * So does a passage that cannot stand. A call for rulings only does not ask for ratings and issues,
+ * but they count if the response has them.
  *
  * A pass is invalid if the response holds anything else, apart from leading reasoning and a code
  * fence, or if its reasons say "FAIL" or "verdict: fail". A fail is invalid if the text after it
@@ -37,6 +42,7 @@
 #include "job/job.h"
 #include "loop/figures.h"
 #include "loop/format.h"
+#include "loop/objection.h"
 #include "loop/unwrap.h"
 
 struct draft;
@@ -55,8 +61,12 @@ struct critique {
 	int n_issue;
 	const struct account *account; /* of each derived figure of the draft, if valid */
 	int n_account, n_unsupported;
-	int n_cut;	/* issues that were dropped because there were more than five */
-	int n_unlisted; /* categories rated "issue" that have no issue in the list */
+	const struct ruling *ruling; /* on each of the draft's `passages`, if valid */
+	int n_ruling, n_cleared;
+	bool is_rulings_only; /* as in the draft */
+	bool is_list_full;    /* it has as many issues as were asked for, so there may be more */
+	int n_cut;	      /* issues that were dropped because there were too many */
+	int n_unlisted;	      /* categories rated "issue" that have no issue in the list */
 };
 
 /* Parses the critique of a draft into @a. Always fills *out; check out->valid. */
@@ -72,7 +82,7 @@ bool accounts_restore(struct arena *a, const struct draft *draft, struct str jso
 /* Sets figure_no, which is not stored, in @issue: the critique's own issues. */
 void accounts_mark_issues(const struct draft *, const struct critique *, struct issue *issue);
 
-/* Whether accounts, ratings, verdict and score let the draft pass. */
+/* Whether accounts, rulings, ratings, verdict and score let the draft pass. */
 bool critique_passes(const struct profile *, const struct critique *);
 
 /* Converts a failed check to an issue. A hard check's severity is raised to at least @threshold.

@@ -36,7 +36,8 @@ struct draft_figures {
 	int n;
 	int n_derived;		    /* the highest number */
 	bool is_edit, is_confirmed; /* the reviewer has confirmed those that need it */
-	struct account *carried; /* from the draft before, by number: zero if none holds; or NULL */
+	/* From an earlier critique, by number: zero if none holds. It may be NULL. */
+	const struct account *carried;
 };
 
 enum { DERIVATION_BYTES_MAX = 1000 }; /* a longer one is truncated */

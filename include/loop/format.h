@@ -15,6 +15,8 @@
  * With `critique: text`, a critique is plain text on every model: NO_DEFECTS NONCE, or the defects.
  * A critique has `figures` only if its draft has derived figures. A draft and edits have
  * `calculations` only if history_needs_formulas(). Below, @with_figures says either.
+ * Where the refiner may object, edits also have `disputes` and `questions`, which with delimiters
+ * are a JSON object in <objections-NONCE>. The next critique then has `rulings`.
  * config/prompts/builtin describes each format; answer.h, critique.h and compare.h parse it.
  */
 #ifndef LOOP_FORMAT_H
@@ -22,7 +24,7 @@
 
 #include "job/job.h"
 
-enum { FORMAT_ISSUES_MAX = 5, NONCE_DIGITS = 12 };
+enum { FORMAT_ISSUES_USUAL = 5, FORMAT_ISSUES_MAX = 20, NONCE_DIGITS = 12 };
 enum { SCORE_SCALE = 100 }; /* scores are stored as 0..100, whatever the critic's scale */
 
 #define FORMAT_PLACEHOLDER "..." /* placeholder in a prompt's format examples */
@@ -61,6 +63,11 @@ bool format_uses_delimiters(enum want, const struct model *);
 
 /* Whether the role's draft has an additional part, "confidence". */
 bool format_has_confidence(const struct profile *, enum role);
+
+/* Returns the number of issues that the critic is asked for. If its prompt has {{max_issues}}, that
+ * is as many as fit its output limit, from FORMAT_ISSUES_USUAL to FORMAT_ISSUES_MAX. Any other
+ * prompt is taken to ask for the usual number. */
+int format_max_issues(const struct profile *, enum language);
 
 /* Returns the name of the part with the calculations, which differs from those of the fields. */
 struct str format_calculations_name(const struct profile *);

@@ -44,6 +44,8 @@ struct history {
 	struct refinement *refinement; /* the latest repair or refinement, or NULL */
 	struct str rejected[LOOP_CRITIQUES + REPAIRS_MAX]; /* each refinement.rejected so far */
 	int n_rejected;
+	const struct objection *objection; /* by number; see loop/objection.h */
+	int n_objection;
 	struct str referral; /* of this job's own generator; see history_referral() */
 
 	int n_repairs, n_refinements; /* begun, and counted toward their limits */
@@ -93,7 +95,7 @@ const struct draft *history_add_draft(struct history *, const struct draft *);
  * Returns the number of the draft to escalate if none passes, or -1 if there are no drafts. Drafts
  * that pass their hard checks come first, then the highest score, then the most recent, which among
  * repairs is no worse than the others. A candidate that lost its comparison is excluded, and an
- * unsupported figure makes the score count as 0.
+ * unsupported figure or a passage that was ruled wrong makes the score count as 0.
  */
 int history_best_draft(const struct history *);
 
@@ -128,9 +130,9 @@ bool history_is_accounted(const struct history *, const struct draft *);
 
 /*
  * Returns the *n issues that the refiner must fix in a draft: those supplied with the
- * job, then the failed checks, tool findings and critic's issues at or above the threshold. Any of
- * them keeps the draft from passing. So do unanchored issues (job/anchor.h), which are not
- * included.
+ * job, then the failed checks, tool findings and critic's issues at or above the threshold, and the
+ * passages that were ruled wrong in another draft. Any of them keeps the draft from passing. So do
+ * unanchored issues (job/anchor.h), which are not included.
  */
 const struct issue *history_actionable(const struct history *, int draft_no, int *n);
 

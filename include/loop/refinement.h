@@ -14,6 +14,10 @@
  * such span was edited. The other edits are accepted, unless together they fail a hard check that
  * the draft passed and no repair is to follow.
  *
+ * Instead of editing a span, the refiner may dispute it (loop/objection.h), with a reason and at
+ * least one exact quote from the job's data. All issues of the span must be the critic's own, about
+ * a fact or a source. The refiner may also question passages outside the spans.
+ *
  * A rewrite that drops most of a document is rejected. Only a model can tell whether an issue asks
  * for that, so the repeated call tells the refiner to return the whole text, or else to confirm
  * with ANSWER_SHORTENED that it was asked to shorten it.
@@ -39,6 +43,7 @@ struct edit_span {
 	int n_flag;
 	struct str edit; /* absent: the span is unchanged; empty: it is deleted */
 	bool is_open;	 /* the next call asks for its edit */
+	bool is_disputed;
 };
 
 /* One refinement or repair (loop/refine/repair.h) of a draft. It lives in the history's arena. */
@@ -52,7 +57,8 @@ struct refinement {
 	bool whole;		/* the refiner returns the whole text, not edits */
 	struct edit_span *span; /* in reading order; the refiner counts them from 1 */
 	int n_span;
-	const struct draft *result; /* the draft with the accepted edits, or NULL if none */
+	int n_disputes, n_questions; /* accepted so far */
+	const struct draft *result;  /* the draft with the accepted edits, or NULL if none */
 };
 
 /* Finds the spans of the @n issues of a draft. @n is at least 1. Borrows the issues. */
@@ -70,6 +76,14 @@ bool issue_quotes(const struct issue *, struct span place);
 
 /* Whether both issues have the same ambiguous snippet, and so the same optional spans. */
 bool refinement_shares_spans(const struct issue *, const struct issue *);
+
+/* Whether the refiner's next response may dispute this span, dispute any, or question a passage. */
+bool edit_span_is_disputable(const struct refinement *, const struct edit_span *);
+bool refinement_may_dispute(const struct refinement *);
+bool refinement_may_question(const struct history *, const struct refinement *);
+
+/* Whether the refiner has disputed every span of every issue. */
+bool refinement_disputes_all(const struct refinement *);
 
 /* Applies the acceptable edits in the refiner's response, and summarizes the result in *out.
  * Returns the defects that left spans open; `kinds` is 0 if the refinement is complete. */

@@ -94,6 +94,10 @@ struct draft {
 	const struct str *lost; /* the figures and values that the rewrite dropped */
 	int n_lost;
 	int64_t confidence_permille; /* reported by the generator, or -1 */
+
+	/* For the critic's latest call about this draft. */
+	struct passages passages; /* to rule on; the critic counts them from 1 */
+	bool is_rulings_only;	  /* it is not asked for new issues */
 };
 
 /* A first draft, not checked yet. It borrows from the answer. */
@@ -119,6 +123,8 @@ struct refinement_result {
 	/* Why it was rejected: "format", "unchanged", "shortened", "no_closer", "formula" or
 	 * "check:NAME"; or absent. */
 	struct str rejected;
+	const struct objection *objection; /* they count even if the edits are rejected */
+	int n_objection;
 };
 
 /* Why a call is repeated. The repeat's prompt explains the defect to the model. */

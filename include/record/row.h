@@ -136,7 +136,8 @@ struct table {
 	H(TEXT, provider_batch) H(BIGINT, saved_micro_usd) \
 	A(TEXT, next_role) A(SMALLINT, next_call_no) /* of the call that the action opens */ \
 	A(BYTES, model_set)  /* the hash of the models from here on */ \
-	P(TEXT, referral)    /* in a job's last step; see history_referral() */
+	P(TEXT, referral)    /* in a job's last step; see history_referral() */ \
+	A(SMALLINT, n_disputes) A(SMALLINT, n_questions) P(TEXT, objections)
 
 /* What happened to a call between two steps. A row is an intent, or it closes the intent before it:
  * `reason` is one of these words, or the class of a failure. */
@@ -165,7 +166,9 @@ struct table {
 	H(BOOLEAN, valid) P(TEXT, invalid_reason) H(SMALLINT, score) H(TEXT, verdict) \
 	P(TEXT, reasons) P(TEXT, figures) /* accounts_json() */ \
 	H(SHA, seal) \
-	H(SMALLINT, n_issue) H(TEXT, shape) H(INTEGER, n_cut) H(SMALLINT, n_unlisted)
+	H(SMALLINT, n_issue) H(TEXT, shape) H(INTEGER, n_cut) H(SMALLINT, n_unlisted) \
+	A(BOOLEAN, is_list_full) A(BOOLEAN, is_rulings_only) \
+	A(SMALLINT, n_rulings) A(SMALLINT, n_cleared) P(TEXT, rulings)
 
 #define ISSUE_ROW(H, P, I, U, T, A) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, n) \
@@ -185,6 +188,7 @@ struct table {
 	H(BOOLEAN, self_critiqued) /* a model that wrote also answered as the critic */ \
 	H(BOOLEAN, one_shot_passes) H(BIGINT, one_shot_micro_usd) /* see loop/one_shot.h */ \
 	A(TEXT, stakes_cause) /* of stakes_rule; see stakes_cause_json() */ \
+	A(TEXT, open_objections) \
 	A(BOOLEAN, withheld) /* it passed, but was canceled or replaced, so it is not released */
 
 /* The text for the recipient. Its hash follows that of the last step, or of the final decision. */

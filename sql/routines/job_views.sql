@@ -198,7 +198,7 @@ select profile_sha, name, body::json ->> 'mode' as mode,
 	(body::json ->> 'severity_threshold')::int as severity_threshold,
 	array(select json_array_elements_text(body::json -> 'categories')
 		union select json_array_elements(body::json -> 'checks') ->> 'name'
-		union values ('figure'), ('text')) as issue_names,
+		union values ('figure'), ('ruling'), ('text')) as issue_names,
 	array(select json_array_elements_text(body::json -> 'categories')) as categories,
 	coalesce(body::json ->> 'critique', 'json') as critique
 from profile;

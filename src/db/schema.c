@@ -38,7 +38,8 @@ enum { ROUTINES_VERSION = 5 };
 	X(migrations, 0026_new_jobs) \
 	X(migrations, 0027_replica_identity) \
 	X(migrations, 0028_fuller_trail) \
-	X(migrations, 0029_approval_rules)
+	X(migrations, 0029_approval_rules) \
+	X(migrations, 0030_objections)
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \

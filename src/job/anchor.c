@@ -65,7 +65,7 @@ static int find_all(struct str text, struct str snippet, struct span *match)
 	return n;
 }
 
-static bool is_whole_words(struct str text, struct span span)
+bool anchor_is_whole_words(struct str text, struct span span)
 {
 	return !text_in_word(text, (size_t)span.at) && !text_in_word(text, (size_t)span_end(span));
 }
@@ -73,7 +73,7 @@ static bool is_whole_words(struct str text, struct span span)
 bool anchor_has_words(struct str text, struct str words)
 {
 	for (int64_t at = -1; (at = str_find(text, words, (size_t)(at + 1))) >= 0;)
-		if (is_whole_words(text, (struct span){at, (int64_t)words.n}))
+		if (anchor_is_whole_words(text, (struct span){at, (int64_t)words.n}))
 			return true;
 	return false;
 }
@@ -85,7 +85,7 @@ static int find_exactly(struct str draft, struct str snippet, struct span *match
 	int n_words = 0;
 
 	for (int i = 0; n < SEARCHED_MAX && i < n; i++)
-		if (is_whole_words(draft, match[i]))
+		if (anchor_is_whole_words(draft, match[i]))
 			match[n_words++] = match[i];
 	return n_words ? n_words : n;
 }

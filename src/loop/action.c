@@ -142,8 +142,8 @@ void loop_give_up(struct loop *loop, enum stop_reason reason)
 	loop_finish(loop, reason, history_best_draft(&loop->history));
 }
 
-/* This is the last guard against a figure that is neither copied nor supported, and against a value
- * that must not be printed, whatever the settings. */
+/* This is the last guard against a figure that is neither copied nor supported, an open
+ * objection, and a value that must not be printed, whatever the settings. */
 void loop_accept(struct loop *loop, enum stop_reason reason, const struct draft *draft)
 {
 	const struct job *job = loop->history.job;
@@ -152,6 +152,7 @@ void loop_accept(struct loop *loop, enum stop_reason reason, const struct draft 
 	struct err unused;
 
 	if (!history_is_accounted(&loop->history, draft) ||
+	    passages_open(&loop->history, draft->no).n > 0 ||
 	    !output_may_release(loop->history.profile, job, &answer, &unused))
 		reason = STOP_checks_failed;
 	else if (job->round)

@@ -15,7 +15,9 @@
 enum {
 	DEFAULT_ALLOWANCE_TOKENS = 4096, /* when `thinking` is unset or unknown */
 	SEEN_MARGIN = 2,		 /* safety factor over the reasoning observed so far */
-	ACCOUNT_TOKENS = 80, /* a short sentence in any language, and the JSON around it */
+	ACCOUNT_TOKENS = 80,	  /* a short sentence in any language, and the JSON around it */
+	RULING_TOKENS = 120,	  /* likewise, for two sentences */
+	OBJECTIONS_TOKENS = 1000, /* for five disputes with their quotes, and five questions */
 	CALLS_PER_ITERATION = 2,
 	TIMER_SLACK_MS = 20, /* a call that timed out may report slightly less time */
 };
@@ -54,20 +56,31 @@ int64_t cap_for_figures(const struct history *history, const struct call *call)
 /* The part of a call's cap that is meant for the response's text. */
 static int64_t text_tokens(const struct history *history, const struct call *call)
 {
-	return history->profile->max_output_tokens[call->role] + cap_for_figures(history, call);
+	const bool is_critique = call->want == WANT_CRITIQUE && call->draft_no >= 0;
+	const int64_t n_rulings = is_critique ? history->draft[call->draft_no].passages.n : 0;
+
+	return history->profile->max_output_tokens[call->role] + cap_for_figures(history, call) +
+	       RULING_TOKENS * n_rulings;
+}
+
+static bool may_object(const struct history *history, const struct call *call)
+{
+	return call->want == WANT_EDITS && !call->is_repair &&
+	       profile_allows_objections(history->profile);
 }
 
 void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money, struct call *call)
 {
 	const int64_t text = text_tokens(history, call);
 	const int64_t ceiling = call->model->max_output_tokens;
-	/* Most texts need no formulas, so like reasoning, they get room only if it is
-	 * affordable. */
+	/* Most responses need no formulas or objections, so like reasoning, they get room only if
+	 * it is affordable. */
+	const int64_t objections = may_object(history, call) ? OBJECTIONS_TOKENS : 0;
 	const int64_t formulas =
 		call->role != ROLE_CRITIC && history_needs_formulas(history) ? text / 2 : 0;
 	const int64_t allowance = MAX(configured_allowance(call->model),
 				      SEEN_MARGIN * history->reasoning_tokens[call->role]) +
-				  formulas;
+				  formulas + objections;
 	const int64_t affordable = MIN(by_tokens, by_money);
 	/* A numeric `thinking` is sent to the API unchanged, so that allowance cannot shrink. */
 	const int64_t fixed_allowance = MAX(model_thinking_tokens(call->model), 0);

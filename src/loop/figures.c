@@ -100,7 +100,7 @@ struct draft_figures figures_gather(struct arena *a, const struct check_result *
 
 bool figure_is_asked(const struct draft_figures *all, int no)
 {
-	return !all->carried || !all->carried[no - 1].supported;
+	return !all->carried || !all->carried[no - 1].derivation.p;
 }
 
 const char *figure_origin(const struct draft_figures *all, int i, const struct account *account)

@@ -7,6 +7,7 @@
 #include "job/anchor.h"
 #include "job/given.h"
 #include "job/kept.h"
+#include "loop/refinement.h"
 
 /* ---- drafts ---- */
 
@@ -37,9 +38,10 @@ static void carry_accounts(const struct history *history, struct draft *draft)
 	const struct account *known = critique->account ? critique->account : from->figures.carried;
 	const struct draft_figure *old = from->figures.figure, *end = old + from->figures.n;
 	struct draft_figures *all = &draft->figures;
+	struct account *carried = arena_array(history->arena, struct account, all->n_derived);
 	bool is_asked[DERIVED_FIGURES_MAX + 1] = {true}; /* by number */
 
-	all->carried = arena_array(history->arena, struct account, all->n_derived);
+	all->carried = carried;
 	for (const struct draft_figure *f = all->figure; known && f < all->figure + all->n; f++) {
 		if (is_asked[f->no])
 			continue;
@@ -51,8 +53,7 @@ static void carry_accounts(const struct history *history, struct draft *draft)
 				  !str_eq(old->formula, f->formula) ||
 				  old->is_proposed != f->is_proposed ||
 				  !str_eq(sentence_of(from, old), sentence_of(draft, f));
-		all->carried[f->no - 1] =
-			is_asked[f->no] ? (struct account){0} : known[old->no - 1];
+		carried[f->no - 1] = is_asked[f->no] ? (struct account){0} : known[old->no - 1];
 	}
 }
 
@@ -66,6 +67,7 @@ const struct draft *history_add_draft(struct history *history, const struct draf
 	draft->score = -1;
 	if (draft->from >= 0 && !draft->rewritten && draft->figures.n_derived > 0)
 		carry_accounts(history, draft);
+	objections_follow(history, draft);
 	return draft;
 }
 
@@ -78,12 +80,15 @@ static const struct critique *find_critique(const struct history *history, int d
 	return NULL;
 }
 
-/* A critic may give a high score to a draft even though it rejects one of its figures. */
+/* A critic may give a high score to a draft even though it rejects a figure or a passage. */
 static int64_t ranking_score(const struct history *history, const struct draft *draft)
 {
 	const struct critique *critique = find_critique(history, draft->no);
 
-	return critique && critique->n_unsupported > 0 ? 0 : draft->score;
+	if (critique &&
+	    (critique->n_unsupported > 0 || passages_ruled_wrong(history, draft->no).n > 0))
+		return 0;
+	return draft->score;
 }
 
 int history_best_draft(const struct history *history)
@@ -224,15 +229,32 @@ bool history_is_accounted(const struct history *history, const struct draft *dra
 	return true;
 }
 
+/* The job's data can settle only a matter of fact, and a passage can be disputed only once. An
+ * unsupported figure cannot be, because the critic has already had to work it out. */
+static bool is_disputable(const struct history *history, const struct critique *critique,
+			  const struct issue *issue)
+{
+	const struct draft_figures *all = &history->draft[critique->draft_no].figures;
+
+	for (const struct draft_figure *f = all->figure;
+	     critique->n_unsupported > 0 && f < all->figure + all->n; f++)
+		if (f->no && !critique->account[f->no - 1].supported &&
+		    issue_quotes(issue, f->span))
+			return false;
+	return profile_allows_objections(history->profile) && issue_is_factual(issue) &&
+	       !objections_concern(history, critique->draft_no, issue);
+}
+
 const struct issue *history_actionable(const struct history *history, int draft_no, int *n)
 {
 	const int64_t threshold = history->profile->severity_threshold;
 	const struct draft *draft = &history->draft[draft_no];
 	const struct critique *critique = history_critique_of(history, draft_no);
 	const int n_found = history_findings(history, draft_no, threshold, NULL);
-	struct issue *all =
-		arena_array(history->arena, struct issue,
-			    history->job->n_issue + draft->n_result + n_found + critique->n_issue);
+	const struct passages wrong = passages_ruled_wrong(history, draft_no);
+	struct issue *all = arena_array(history->arena, struct issue,
+					history->job->n_issue + draft->n_result + n_found +
+						critique->n_issue + wrong.n);
 
 	*n = history_has_given_issues(history, draft_no)
 		     ? given_issues(history->arena, history->job, draft->text, all)
@@ -247,10 +269,19 @@ const struct issue *history_actionable(const struct history *history, int draft_
 			all[(*n)++] = failed;
 	}
 	*n += history_findings(history, draft_no, threshold, &all[*n]);
-	for (int i = 0; i < critique->n_issue; i++)
-		if (critique->issue[i].severity >= threshold &&
-		    !issue_is_unanchored(&critique->issue[i]))
-			all[(*n)++] = critique->issue[i];
+	for (int i = 0; i < critique->n_issue; i++) {
+		struct issue issue = critique->issue[i];
+
+		if (issue.severity < threshold || issue_is_unanchored(&issue))
+			continue;
+		issue.is_disputable = is_disputable(history, critique, &issue);
+		all[(*n)++] = issue;
+	}
+	for (int i = 0; i < wrong.n; i++) {
+		const struct ruling *ruling = objection_ruling(history, wrong.item[i].objection);
+
+		*n = passage_raise_issue(&wrong.item[i], draft, ruling->reason, threshold, all, *n);
+	}
 	return all;
 }
 

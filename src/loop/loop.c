@@ -7,11 +7,17 @@
  *	    while a hard check fails:
  *	        if no repair is left: escalate the draft
  *	        draft = repair(draft)                       repair(), on_repair()
- *	    critique = criticize(draft, run_tools(draft))   on_findings(), on_critique()
+ *	    findings = run_tools(draft)                     on_findings()
+ *	    critique = criticize(draft, findings, passages) criticize(), on_critique()
  *	    if the critique passes: release the draft
  *	    if it repeats itself or no refinement is left: escalate the best draft
- *	    draft = refine(draft, critique.issues)          refine(), on_refinement()
- *	    if the draft is an earlier one: escalate the best draft
+ *	    draft, passages = refine(draft, issues)         refine(), on_refinement()
+ *	    if edits lead to an earlier draft: escalate the best draft
+ *
+ * The critic can be wrong too. So the refiner may dispute a flagged passage instead of editing it,
+ * or question one that was not flagged. The next critique rules on these passages without hearing
+ * either side, and one that it finds wrong remains an issue until it changes. If the refiner has
+ * disputed everything, the critic only rules, because each full reading brings new false alarms.
  *
  * Each call of a model or a tool ends a step, and its response begins the next one in an on_...()
  * function. The variations, the failures and loop_step() itself follow below. Two modes cut the
@@ -33,8 +39,10 @@
 
 static void assess_draft(struct loop *, const struct draft *);
 static void repair(struct loop *, const struct draft *);
+static void criticize(struct loop *, int draft_no);
 static void refine_if_allowed(struct loop *, const struct draft *);
 static void refine(struct loop *, const struct draft *);
+static void end_refinement(struct loop *);
 static void add_refined_draft(struct loop *);
 static void start_with_supplied_draft(struct loop *);
 static bool is_sound_standard_text(const struct history *, const struct draft *);
@@ -113,9 +121,7 @@ static void assess_draft(struct loop *loop, const struct draft *draft)
 	} else if (passes_gate(loop, draft)) {
 		loop_accept(loop, STOP_confidence_gate, draft);
 	} else {
-		loop_call(loop, (struct call){.role = ROLE_CRITIC,
-					      .want = WANT_CRITIQUE,
-					      .draft_no = draft->no});
+		criticize(loop, draft->no);
 	}
 }
 
@@ -173,6 +179,13 @@ static void on_findings(struct loop *loop, const struct call *call)
 		loop_give_up(loop, STOP_request_failed);
 }
 
+static void criticize(struct loop *loop, int draft_no)
+{
+	loop->history.draft[draft_no].passages = passages_to_rule_on(&loop->history, draft_no);
+	loop_call(loop,
+		  (struct call){.role = ROLE_CRITIC, .want = WANT_CRITIQUE, .draft_no = draft_no});
+}
+
 static void on_critique(struct loop *loop, const struct call *call)
 {
 	struct history *history = &loop->history;
@@ -199,6 +212,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 		/* A rejection with nothing to fix. Only the repeat counts as an iteration. */
 		if (call->is_repeat)
 			history->n_iterations++;
+		draft->is_rulings_only = false; /* so that the critic can say what is wrong */
 		repeat_call(loop, call, DEFECT(DEFECT_UNACTIONABLE), STOP_unactionable);
 		return;
 	}
@@ -246,18 +260,48 @@ static void refine(struct loop *loop, const struct draft *draft)
 static void on_refinement(struct loop *loop, const struct call *call)
 {
 	struct history *history = &loop->history;
+	const struct refinement_result *result = loop->reading.refinement;
 	const struct defects defects = loop->reading.defects;
 	const bool is_only_format = defects.kinds == DEFECT(DEFECT_FORMAT).kinds;
 
+	objections_add(history, result->objection, result->n_objection);
 	if (!defects.kinds) {
-		add_refined_draft(loop);
+		end_refinement(loop);
 		return;
 	}
-	history->rejected[history->n_rejected++] = loop->reading.refinement->rejected;
+	history->rejected[history->n_rejected++] = result->rejected;
 	/* The refiner first gets a chance to keep the checks within the flagged spans. If its
 	 * second response breaks one too, a repair can still save the edits. */
 	history->refinement->may_break_checks = may_repair(history);
 	repeat_call(loop, call, defects, is_only_format ? STOP_model_refusal : STOP_no_progress);
+}
+
+/* Whether the critic has read the whole draft, and its anchored issues are all that it found. */
+static bool is_exhaustive(const struct profile *profile, const struct critique *critique)
+{
+	return !critique->is_rulings_only && !critique->is_list_full && critique->n_unlisted == 0 &&
+	       critique_unanchored(critique, profile->severity_threshold) == 0;
+}
+
+/* A refinement with disputes but no edits makes no new draft. The same one returns to the critic,
+ * with the results of its checks and tools, and with the accounts of its figures. */
+static void end_refinement(struct loop *loop)
+{
+	struct history *history = &loop->history;
+	const struct refinement *refinement = history->refinement;
+
+	if (refinement->result) {
+		add_refined_draft(loop);
+		return;
+	}
+
+	struct draft *draft = &history->draft[refinement->draft->no];
+	const struct critique *disputed = history_critique_of(history, draft->no);
+
+	draft->figures.carried = disputed->account;
+	draft->is_rulings_only =
+		refinement_disputes_all(refinement) && is_exhaustive(history->profile, disputed);
+	criticize(loop, draft->no);
 }
 
 /* Adds the draft with all accepted edits, which may come from two responses, and starts the next
@@ -420,8 +464,9 @@ static void skip_or_give_up(struct loop *loop, const struct call *call, enum sto
 	} else if (call->role == ROLE_GENERATOR && !call->is_repair &&
 		   history->profile->candidates > 1) {
 		next_candidate(loop, call, reason);
-	} else if (call->role == ROLE_REFINER && history->refinement->result) {
-		add_refined_draft(loop); /* some edits were accepted */
+	} else if (call->role == ROLE_REFINER &&
+		   (history->refinement->result || history->refinement->n_disputes > 0)) {
+		end_refinement(loop); /* with the edits and disputes that were accepted */
 	} else {
 		loop_give_up(loop, reason);
 	}

@@ -97,8 +97,23 @@ static bool flags_edit_again(const struct history *history, const struct critiqu
 	return false;
 }
 
-bool stuck_critique(const struct history *history, const struct critique *now)
+/* The refiner has left the passage of an objection as it was, so the critic may well flag it. */
+static struct critique without_objections(const struct history *history,
+					  const struct critique *critique)
 {
+	struct issue *issue = arena_array(history->arena, struct issue, critique->n_issue);
+	struct critique rest = {.draft_no = critique->draft_no, .issue = issue};
+
+	for (int i = 0; i < critique->n_issue; i++)
+		if (!objections_concern(history, critique->draft_no, &critique->issue[i]))
+			issue[rest.n_issue++] = critique->issue[i];
+	return rest;
+}
+
+bool stuck_critique(const struct history *history, const struct critique *latest)
+{
+	const struct critique rest = without_objections(history, latest), *now = &rest;
+
 	for (int no = history->draft[now->draft_no].from; no >= 0; no = history->draft[no].from) {
 		const struct critique *before = history_critique_of(history, no);
 

@@ -16,7 +16,8 @@ bool stuck_draft(const struct history *, const struct draft *refined);
  */
 bool critique_repeats(struct arena *a, const struct critique *before, const struct critique *now);
 
-/* Whether a critique repeats an earlier one, or flags the last edit again in the same category. */
-bool stuck_critique(const struct history *, const struct critique *now);
+/* Whether a critique repeats an earlier one, or flags the last edit again in the same category.
+ * Issues on the passages of objections do not count. */
+bool stuck_critique(const struct history *, const struct critique *latest);
 
 #endif

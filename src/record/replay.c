@@ -7,6 +7,7 @@
 #include "job/given.h"
 #include "journal.h"
 #include "loop/refinement.h"
+#include "objections.h"
 #include "record/decision.h"
 
 #include <sys/param.h>
@@ -120,6 +121,7 @@ static struct defects restore_defects(const struct replay *r)
 	return defects;
 }
 
+/* Returns NULL if the objections are damaged or missing. */
 static const struct refinement_result *restore_refinement(const struct replay *r)
 {
 	struct refinement_result *result = arena_alloc(r->a, sizeof(*result));
@@ -127,6 +129,10 @@ static const struct refinement_result *restore_refinement(const struct replay *r
 	*result = (struct refinement_result){.n_spans = (int)or_else(r->row->n_spans, 0),
 					     .n_edits = (int)or_else(r->row->n_edits, 0),
 					     .rejected = arena_str(r->a, r->row->rejected)};
+	if (!objections_restore(r->history, r->history->refinement->draft, r->row->objections,
+				result) ||
+	    result->n_objection != or_else(r->row->n_disputes, 0) + or_else(r->row->n_questions, 0))
+		return NULL;
 	return result;
 }
 
@@ -181,9 +187,13 @@ static const struct critique *restore_critique(const struct replay *r,
 				 .score = or_else(row->score, -1),
 				 .reasons = arena_str(r->a, row->reasons),
 				 .shape = shape < 0 ? N_SHAPES : (enum shape)shape,
+				 .is_rulings_only = row->is_rulings_only,
+				 .is_list_full = row->is_list_full,
 				 .n_cut = (int)row->n_cut,
 				 .n_unlisted = (int)row->n_unlisted};
-	if (row->valid && !is_tool && !accounts_restore(r->a, draft, row->figures, out))
+	if (row->valid && !is_tool &&
+	    (!accounts_restore(r->a, draft, row->figures, out) ||
+	     !rulings_restore(r->history, draft, row->rulings, out)))
 		return NULL;
 	return restore_issues(r, draft, out) && out->n_issue == row->n_issue ? out : NULL;
 }
@@ -220,11 +230,15 @@ static bool restore_reading(const struct replay *r, const struct loop_input *inp
 	    out->was_prompt_truncated)
 		return true;
 	if (r->open->role == ROLE_GENERATOR || r->open->role == ROLE_REFINER) {
-		if (!out->draft || r->row->rejected.p)
+		const bool has_disputes = r->open->want == WANT_EDITS && !r->open->is_repair &&
+					  r->row->n_disputes > 0;
+
+		if ((!out->draft && !has_disputes) || r->row->rejected.p)
 			out->defects = restore_defects(r);
-		if (r->open->role == ROLE_REFINER || r->open->is_repair)
-			out->refinement = restore_refinement(r);
-		return true;
+		if (r->open->role == ROLE_GENERATOR && !r->open->is_repair)
+			return true;
+		out->refinement = restore_refinement(r);
+		return out->refinement != NULL;
 	}
 	if (r->open->want == WANT_COMPARISON) {
 		out->comparison = restore_comparison(r);

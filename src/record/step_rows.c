@@ -12,6 +12,7 @@
 #include "journal.h"
 #include "loop/loop.h"
 #include "loop/one_shot.h"
+#include "objections.h"
 
 #include <sys/param.h>
 
@@ -121,7 +122,12 @@ static const struct critique_row *make_critique_row(const struct history *histor
 		.n_issue = critique->n_issue,
 		.shape = str_c(critique->valid ? shape_names[critique->shape] : NULL),
 		.n_cut = critique->n_cut,
-		.n_unlisted = critique->n_unlisted};
+		.n_unlisted = critique->n_unlisted,
+		.is_list_full = critique->is_list_full,
+		.is_rulings_only = critique->is_rulings_only,
+		.n_rulings = critique->n_ruling ? critique->n_ruling : ROW_NULL,
+		.n_cleared = critique->n_ruling ? critique->n_cleared : ROW_NULL,
+		.rulings = rulings_json(history, critique)};
 	if (critique->valid && !critique->tool.p)
 		row->verdict = str_c(critique->pass ? "pass" : "fail");
 	row_seal(&critique_table, row, history->job->salt, row->seal);
@@ -256,6 +262,19 @@ static void fill_response(const struct loop_input *input, const struct loop_outp
 	row->chosen_by = out->choice ? out->choice->reason : str_c(NULL);
 }
 
+static void fill_objections(const struct history *history, const struct refinement_result *result,
+			    struct step_row *row)
+{
+	row->n_disputes = row->n_questions = ROW_NULL;
+	if (!result || result->n_objection == 0)
+		return;
+	row->n_disputes = 0;
+	for (int i = 0; i < result->n_objection; i++)
+		row->n_disputes += result->objection[i].kind == OBJECTION_dispute;
+	row->n_questions = result->n_objection - row->n_disputes;
+	row->objections = objections_json(history, result);
+}
+
 /* Returns NULL unless the job ends with a draft that needs no review. */
 static const struct output *make_output(const struct history *history, const struct finish *finish,
 					const struct step_row *last)
@@ -292,6 +311,7 @@ static const struct outcome_row *make_outcome_row(const struct history *history,
 	struct outcome_row *row = arena_alloc(history->arena, sizeof(*row));
 	const struct step_row *last = &rows->step;
 	const int no = out->finish.draft_no;
+	const bool has_draft = no >= 0 && no < history->n_draft;
 	const struct stakes_cause rule = escalating_rule(history, &out->finish);
 
 	*row = (struct outcome_row){
@@ -305,8 +325,8 @@ static const struct outcome_row *make_outcome_row(const struct history *history,
 		.one_shot_passes = one_shot_passes(history),
 		.one_shot_micro_usd = history->cost_micro_usd - history->one_shot.extra_micro_usd,
 		.draft_no = or_null(no),
-		.score = no >= 0 && no < history->n_draft ? or_null(history->draft[no].score)
-							  : ROW_NULL,
+		.open_objections = has_draft ? open_objections_json(history, no) : str_c(NULL),
+		.score = has_draft ? or_null(history->draft[no].score) : ROW_NULL,
 		.n_iterations = history->n_iterations,
 		.n_calls = history->n_calls,
 		.input_tokens = history->input_tokens,
@@ -344,6 +364,7 @@ void step_rows(const struct history *history, const struct loop_input *input,
 	row->action = out->action;
 	fill_input(input, row);
 	fill_response(input, out, row);
+	fill_objections(history, out->refinement, row);
 	row->saved_micro_usd = saved_micro_usd(history, input, out);
 	row->next_role = str_c(out->call ? role_names[out->call->role] : NULL);
 	row->next_call_no = out->call ? out->call->no : ROW_NULL;

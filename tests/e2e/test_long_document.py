@@ -15,7 +15,8 @@ PROFILE = """
 task: Write the annual report on the depots.
 models: {generator: drafting, critic: critiquing}
 categories: [fact]
-max_output_tokens: {generator: 8000, critic: 2000, refiner: 8000}
+prompts: {critic: critic-sources}
+max_output_tokens: {generator: 8000, critic: 2600, refiner: 8000}
 limits: {max_refinements: 2, max_total_tokens: 200000, max_cost_usd: 2.00}
 checks:
   - {type: markdown}
@@ -172,6 +173,13 @@ def test_a_rewrite_that_drops_most_of_the_document_is_not_accepted(run):
     lazy = writer("## Summary\n\nThe fleet has 412 trucks. The rest is unchanged.")
     end, _ = run(writer(DOCUMENT), critic({"snippet": "", "suggestion": "Too stiff."}), lazy, lazy)
     assert end == "escalated no_progress"
+
+
+def test_twenty_errors_are_fixed_in_one_refinement(run):
+    issues = [{"snippet": f"Depot {n} kept", "suggestion": "It cut them."} for n in range(1, 21)]
+    edits = [{"span": n, "text": f"Depot {n} cut"} for n in range(1, 21)]
+    end, text = run(writer(DOCUMENT), critic(*issues), lambda prompt: {"edits": edits}, critic())
+    assert (end, text.count(" cut its opening hours")) == ("passed no_issues", 20)
 
 
 def test_a_request_to_shorten_is_followed(run):

@@ -127,6 +127,21 @@ static inline struct str agreed_edits(struct arena *a, const struct call *c, con
 	return arena_take(a, &out);
 }
 
+/* Adds the members of the JSON object @objections, which may be absent, to a refinement. */
+static inline struct str agreed_objections(struct arena *a, const struct call *c,
+					   struct str response, struct str objections)
+{
+	struct buf out = BUF(CASE_BYTES_MAX);
+
+	if (!objections.p)
+		return response;
+	if (c->model->schema_mode != SCHEMA_MODE_NONE)
+		return case_patch(a, response, objections);
+	agreed_put_delimited(&out, c, STR_OF("objections"), objections);
+	buf_str(&out, response);
+	return arena_take(a, &out);
+}
+
 static inline struct str agreed_rating(const struct json *issues, struct str category)
 {
 	struct str named;
@@ -149,7 +164,8 @@ static inline struct str agreed_verdict(struct arena *a, const struct profile *p
 
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "nonce", str_c(c->nonce.text));
-	if (c->want == WANT_CRITIQUE) {
+	if (c->want == WANT_CRITIQUE &&
+	    (json_get(object, "issues") || !json_get(object, "rulings"))) {
 		json_open(&o, "ratings", '{');
 		for (int i = 0; i < p->n_category; i++)
 			json_put_str(&o, p->category[i].p,

@@ -69,8 +69,9 @@ PLAIN = {
 }
 ADDED = {  # follow with their names, unless null or false
     "job": "stakes_cause kept standard today",
-    "step": "next_role next_call_no model_set",
-    "outcome": "stakes_cause withheld",
+    "step": "next_role next_call_no model_set n_disputes n_questions",
+    "critique": "is_list_full is_rulings_only n_rulings n_cleared",
+    "outcome": "stakes_cause open_objections withheld",
 }
 PERSONAL = {
     "job": "data_subject tags attributes payload formatted_values contacts",
@@ -100,7 +101,12 @@ def row_digest(table, row, previous=None):
 
 def row_seal(table, row, salt):
     names = (["id"] if has_content_id(row) else []) + PERSONAL[table].split()
-    added = [] if row.get("referral") is None else ["referral", row["referral"]]
+    added = [
+        part
+        for name in ("referral", "objections", "rulings")
+        if row.get(name) is not None
+        for part in (name, row[name])
+    ]
     return digest("draftmill/seal/2", salt, *(row[name] for name in names), *added)
 
 

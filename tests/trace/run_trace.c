@@ -115,7 +115,8 @@ static bool write_response(const struct play *p, const struct trace_step *s, con
 	else if (c->want == WANT_EDITS && s->gives != GIVES_EDITS)
 		return wrong(p, s->line, "the call asks for edits");
 	else if (c->want == WANT_EDITS)
-		*text = agreed_edits(p->a, c, s->edit, TRACE_TEXTS_MAX);
+		*text = agreed_objections(p->a, c, agreed_edits(p->a, c, s->edit, TRACE_TEXTS_MAX),
+					  s->objections);
 	else if (s->gives != (c->role == ROLE_REFINER ? GIVES_REWRITE : GIVES_PLAIN))
 		return wrong(p, s->line, "the call asks for a whole text or a verdict");
 	else if (c->role == ROLE_CRITIC)
@@ -256,6 +257,24 @@ static bool draft_matches(const struct play *p, const struct trace_step *s)
 	return true;
 }
 
+/* Returns the job's final draft with its open objections in brackets, or "" if it has none. */
+static struct str marked_draft(const struct play *p)
+{
+	const struct history *history = loop_history(p->loop);
+	const int no = p->out.finish.draft_no;
+	const struct passages open = no < 0 ? (struct passages){0} : passages_open(history, no);
+	struct buf marked = BUF(CASE_BYTES_MAX);
+
+	for (int64_t at = 0; open.n > 0 && at < (int64_t)history->draft[no].text.n; at++) {
+		for (int i = 0; i < open.n; i++)
+			buf_puts(&marked, open.item[i].span.at == at ? "[" : "");
+		buf_putc(&marked, history->draft[no].text.p[at]);
+		for (int i = 0; i < open.n; i++)
+			buf_puts(&marked, span_end(open.item[i].span) == at + 1 ? "]" : "");
+	}
+	return open.n > 0 ? arena_take(p->a, &marked) : STR_OF("");
+}
+
 static bool play_step(struct play *p, const struct trace_step *s)
 {
 	struct loop_input f;
@@ -265,6 +284,8 @@ static bool play_step(struct play *p, const struct trace_step *s)
 	if (!str_eq(p->out.action, s->action))
 		return wrong(p, s->line, "expected \"%.*s\", the loop says \"%.*s\"",
 			     STR_ARG(s->action), STR_ARG(p->out.action));
+	if (p->out.finished && !str_eq(marked_draft(p), s->open.p ? s->open : STR_OF("")))
+		return wrong(p, s->line, "open is \"%s\"", marked_draft(p).p);
 	return draft_matches(p, s) && choice_matches(p, s) && call_matches(p, s);
 }
 
@@ -418,7 +439,7 @@ static bool plays_format(const struct trace *t, enum trace_format format,
 	job->failed_spot_check = t->failed_spot_check;
 	setting.job = job;
 	play_begin(&p, &setting);
-	bool ok = play_through(&p) && replays_old_journals(&p);
+	bool ok = play_through(&p) && (setting.profile->disputes || replays_old_journals(&p));
 	for (int n = 1; ok && n < t->n_step; n++)
 		ok = resumes_after(&p, n);
 	if (ok)

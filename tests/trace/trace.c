@@ -105,6 +105,8 @@ static void read_response(struct reader *r, struct trace_step *s)
 		s->edit[span - 1] = text(r);
 		s->gives = GIVES_EDITS;
 	}
+	if (str_starts(str_trim(r->rest), "objects "))
+		s->gives = GIVES_EDITS;
 	if (s->gives == GIVES_EDITS)
 		return;
 	if (accept_word(r, "rewrite"))
@@ -127,6 +129,8 @@ static void read_modifier(struct reader *r, struct str name, struct trace_step *
 		s->active_ms = number(r);
 	else if (str_is(name, "calculates") && s->n_calculation < TRACE_TEXTS_MAX)
 		read_calculation(r, &s->calculation[s->n_calculation++]);
+	else if (str_is(name, "objects"))
+		s->objections = text(r);
 	else if (str_is(name, "lost"))
 		s->n_lost = (int)number(r);
 	else if (str_is(name, "maybe_billed"))
@@ -190,6 +194,8 @@ static bool read_call(struct reader *r, struct str name, struct trace_step *s)
 		s->has_not[s->n_has_not++] = text(r);
 	else if (str_is(name, "text"))
 		s->text = text(r);
+	else if (str_is(name, "open"))
+		s->open = text(r);
 	else if (str_is(name, "referral"))
 		s->referral = text(r);
 	else if (str_is(name, "rejected"))

@@ -31,6 +31,7 @@
  *
  *	active MS            the job's active time so far; without it, the time does not advance
  *	calculates TEXT TEXT   the response has a figure and its formula; may be repeated
+ *	objects TEXT         the refiner's `disputes` and `questions`; it needs no edit before it
  *	lost N               resumed, stopped: lost attempts of the open call, see loop/step.h
  *	maybe_billed N       responded, call_failed: attempts that may have been billed
  *	truncated            the response ended at its output cap
@@ -53,6 +54,8 @@
  *	text TEXT            the new draft, byte for byte
  *	rejected WHY         required if a part of a refinement was rejected, see loop/step.h
  *	referral TEXT        required if the job ends with a request for a person
+ *	open TEXT            required if the job ends with open objections: its draft, with each
+ *	                     of their passages in [brackets]
  *	chosen DRAFT WHY     the chosen candidate, see loop/compare.h
  *
  * The last step must be a finish. `best DRAFT` or `best none` follows it. The totals
@@ -81,9 +84,10 @@ struct trace_step {
 	struct str edit[TRACE_TEXTS_MAX]; /* from span 1 on; absent: not given */
 	struct calculation calculation[TRACE_TEXTS_MAX];
 	int n_calculation;
-	struct str text, rejected, referral; /* absent: not checked */
-	enum response_class class;	     /* call_failed */
-	int64_t active_ms;		     /* -1: as before */
+	struct str objections;			   /* JSON, or absent */
+	struct str text, rejected, referral, open; /* absent: not checked */
+	enum response_class class;		   /* call_failed */
+	int64_t active_ms;			   /* -1: as before */
 	int n_maybe_billed;
 	int n_lost;
 	enum stop_reason stop;

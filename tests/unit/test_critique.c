@@ -318,7 +318,8 @@ static struct critique of_severities(const char *severities, int n)
 			   "\"severity\": %c}",
 			   i ? ", " : "", 'a' + i % 26, severities[i % strlen(severities)]);
 	buf_puts(&response, "]}");
-	struct critique c = read_response(response.p);
+	struct critique c = read_under(&(struct profile){.score_max = 100, .severity_threshold = 3},
+				       response.p);
 	buf_release(&response);
 	return c;
 }
@@ -342,10 +343,30 @@ static void issues_stand_most_severe_first_and_the_first_of_equal_ones(void **st
 
 static void over_five_issues_the_most_severe_count(void **state)
 {
-	assert_kept(of_severities("333333", 6), "abcde", 1);
+	assert_kept(of_severities("222222", 6), "abcde", 1);
 	assert_kept(of_severities("1111115", 7), "gabcd", 2);
-	assert_kept(of_severities("12345123451", 11), "ejdic", 6);
-	assert_int_equal(of_severities("4", 900).n_cut, 895);
+}
+
+static void up_to_twenty_serious_issues_are_kept(void **state)
+{
+	assert_kept(of_severities("12345123451", 11), "ejdich", 5);
+	assert_int_equal(of_severities("4", 900).n_cut, 880);
+}
+
+static void a_list_is_full_with_as_many_issues_as_were_asked_for(void **state)
+{
+	struct profile p = {.max_output_tokens[ROLE_CRITIC] = 9000};
+
+	assert_false(of_severities("4", 4).is_list_full);
+	assert_true(of_severities("4", 5).is_list_full);
+	p.prompt[LANG_EN][ROLE_CRITIC] = STR_OF("Report at most 5.");
+	assert_int_equal(format_max_issues(&p, LANG_EN), 5);
+	p.prompt[LANG_EN][ROLE_CRITIC] = STR_OF("Report at most {{max_issues}}.");
+	assert_int_equal(format_max_issues(&p, LANG_EN), 20);
+	p.max_output_tokens[ROLE_CRITIC] = 2000;
+	assert_int_equal(format_max_issues(&p, LANG_EN), 15);
+	p.max_output_tokens[ROLE_CRITIC] = 100;
+	assert_int_equal(format_max_issues(&p, LANG_EN), 5);
 }
 
 static void a_rating_without_its_issue_is_no_pass(void **state)
@@ -664,6 +685,8 @@ int main(void)
 		T(a_severity_is_an_integer_1_to_5),
 		T(issues_stand_most_severe_first_and_the_first_of_equal_ones),
 		T(over_five_issues_the_most_severe_count),
+		T(up_to_twenty_serious_issues_are_kept),
+		T(a_list_is_full_with_as_many_issues_as_were_asked_for),
 		T(a_rating_without_its_issue_is_no_pass),
 		T(a_source_is_cited_by_its_exact_id),
 		T(an_unknown_source_leaves_the_critique_valid),

@@ -125,6 +125,41 @@ static void the_critic_is_told_of_derived_and_lost_figures(void **state)
 	}
 }
 
+/* Appends a call's prompt with a schema, that schema, and the prompt without one. */
+static void put_both_formats(struct buf *all, enum role role, enum want want)
+{
+	const struct messages with = messages_of(call_of(role, want, SCHEMA_MODE_JSON_SCHEMA));
+	const struct messages without = messages_of(call_of(role, want, SCHEMA_MODE_NONE));
+
+	json_free(case_json(with.schema));
+	put_case(all, "schema", with.schema);
+	put_case(all, "system", with.system);
+	put_case(all, "system without a schema", without.system);
+	put_case(all, "user without a schema", without.user);
+}
+
+static void objections_and_rulings_are_asked_for_as_their_golden_text(void **state)
+{
+	static const struct remark flagged[REMARKS_MAX] = {{"30 days", "The source says 14 days."}};
+	static const struct passage passage = {.span = {14, 7}};
+
+	for (enum language lang = 0; lang < N_LANGUAGES; lang++) {
+		struct buf all = BUF(CASE_BYTES_MAX);
+
+		start_job("{'disputes': true, 'checks': []}", "{}");
+		job.spec.language = lang;
+		add_draft("Cancel within 30 days.");
+		add_critique(flagged);
+		plan_refinement();
+		put_both_formats(&all, ROLE_REFINER, WANT_EDITS);
+		history.draft[0].passages = (struct passages){&passage, 1};
+		put_both_formats(&all, ROLE_CRITIC, WANT_CRITIQUE);
+		history.draft[0].is_rulings_only = true;
+		put_both_formats(&all, ROLE_CRITIC, WANT_CRITIQUE);
+		assert_golden_file(golden_path(lang, "objections"), arena_take(arena, &all));
+	}
+}
+
 static void the_other_shipped_templates_are_sent_as_their_golden_text(void **state)
 {
 	static const char *const critics[] = {"critic-sources", "critic-strict",
@@ -483,6 +518,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_shipped_prompt_is_sent_as_its_golden_text),
 		cmocka_unit_test(the_critic_is_told_of_derived_and_lost_figures),
+		cmocka_unit_test(objections_and_rulings_are_asked_for_as_their_golden_text),
 		cmocka_unit_test(the_other_shipped_templates_are_sent_as_their_golden_text),
 		cmocka_unit_test(each_role_is_told_the_language),
 		cmocka_unit_test(system_message_and_schema_are_the_same_for_all_jobs),

@@ -114,7 +114,9 @@ static void the_digest_is_over_the_canonical_fields(void **state)
 					.invalid_reason = STR("no JSON"),
 					.score = ROW_NULL,
 					.reasons = STR("not hashed"),
-					.n_cut = 3};
+					.n_cut = 3,
+					.n_rulings = ROW_NULL,
+					.n_cleared = ROW_NULL};
 	uint8_t previous[SHA_BYTES];
 
 	for (int i = 0; i < UUID_BYTES; i++)

@@ -16,6 +16,7 @@
 	X(format_draft, "format-draft") X(format_edits, "format-edits") \
 	X(format_calculations, "format-calculations") X(format_referral, "format-referral") \
 	X(format_critique, "format-critique") X(format_comparison, "format-comparison") \
+	X(format_objections, "format-objections") X(passages, "passages") \
 	X(seeder, "seeder") X(format_defect, "format-defect")
 
 #define SHARED_FILES(X) \

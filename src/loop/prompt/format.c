@@ -6,6 +6,8 @@
 
 #include "rendering.h"
 
+#include <sys/param.h>
+
 #define HEX_DIGITS "0123456789abcdef"
 
 struct nonce format_nonce(const struct job *job, int call_no)
@@ -115,6 +117,17 @@ bool format_uses_delimiters(enum want want, const struct model *model)
 bool format_has_confidence(const struct profile *profile, enum role role)
 {
 	return profile->gate && role == ROLE_GENERATOR;
+}
+
+int format_max_issues(const struct profile *profile, enum language language)
+{
+	enum { ISSUE_TOKENS = 120, OTHER_TOKENS = 200 }; /* of a critique, with their JSON */
+	const int64_t n = (profile->max_output_tokens[ROLE_CRITIC] - OTHER_TOKENS) / ISSUE_TOKENS;
+
+	if (n <= FORMAT_ISSUES_USUAL ||
+	    !str_has(profile->prompt[language][ROLE_CRITIC], "{{max_issues}}"))
+		return FORMAT_ISSUES_USUAL;
+	return (int)MIN(n, FORMAT_ISSUES_MAX);
 }
 
 struct str format_calculations_name(const struct profile *profile)

@@ -69,6 +69,29 @@ void add_checks(const struct rendering *r, struct template_data *data)
 	template_add_bool(data, "has_findings", n_findings > 0);
 }
 
+void add_passages(const struct rendering *r, struct template_data *data)
+{
+	struct template_data *list = template_add_list(data, "passages");
+	const struct str text = r->draft->text;
+
+	for (int i = 0; i < r->draft->passages.n; i++) {
+		const struct passage *passage = &r->draft->passages.item[i];
+		const struct span context = anchor_sentence(text, passage->span);
+		struct template_data *item = template_add_object(list, NULL);
+		int rank;
+		const int n = passage_occurrences(passage, r->draft, &rank);
+
+		template_add_int(item, "no", i + 1);
+		template_add_str(item, "text", span_text(text, passage->span));
+		if (context.n > passage->span.n)
+			template_add_str(item, "context", span_text(text, context));
+		if (n > 1) {
+			template_add_int(item, "occurrence", rank);
+			template_add_int(item, "n_occurrences", n);
+		}
+	}
+}
+
 /* ---- for the refiner ---- */
 
 /* Of a failed check's findings, a flag gets only those about its own words. */
@@ -102,8 +125,9 @@ static void add_wrong_span(const struct rendering *r, struct template_data *list
 
 			template_add_int(item, "no", i + 1);
 			template_add_str(item, "text", span_text(text, span->range));
-			template_add_bool(item, "is_optional",
-					  edit_span_is_optional(refinement, span));
+			template_add_bool(item, "may_be_right",
+					  edit_span_is_optional(refinement, span) ||
+						  edit_span_is_disputable(refinement, span));
 			issues = template_add_list(item, "issues");
 		}
 		last = flag->issue;
@@ -134,6 +158,8 @@ static void add_ambiguous_snippet(const struct rendering *r, struct template_dat
 			struct template_data *item = template_add_object(list, NULL);
 
 			template_add_str(item, "text", issue->snippet);
+			template_add_bool(item, "may_be_right",
+					  edit_span_is_disputable(refinement, span));
 			spans = template_add_list(item, "spans");
 			issues = template_add_list(item, "issues");
 		}

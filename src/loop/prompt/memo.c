@@ -49,9 +49,10 @@ static void put_field(struct buf *key, struct str text)
 static void write_key(struct buf *key, const struct rendering *r)
 {
 	const struct job_spec *spec = &r->job->spec;
-	const uint8_t kind[] = {r->call->role, r->call->want,	r->call->is_repair,
-				r->is_brief,   r->with_figures, r->call->model->schema_mode,
-				spec->language};
+	const uint8_t kind[] = {r->call->role,	 r->call->want,	    r->call->is_repair,
+				r->is_brief,	 r->with_figures,   r->call->model->schema_mode,
+				spec->language,	 r->may_dispute,    r->may_question,
+				r->with_rulings, r->is_rulings_only};
 
 	buf_clear(key);
 	buf_put(key, kind, sizeof(kind));

@@ -24,6 +24,11 @@ static void put_categories(const struct rendering *r)
 	}
 }
 
+static void put_max_issues(const struct rendering *r)
+{
+	buf_int(r->out, format_max_issues(r->profile, r->job->spec.language));
+}
+
 static void put_pass_score(const struct rendering *r)
 {
 	buf_str(r->out, format_pass_score(r->a, r->profile));
@@ -163,6 +168,17 @@ static void add_variables(const struct rendering *r, struct template_data *data)
 	}
 }
 
+struct str prompt_variables(struct arena *a, const struct job *job)
+{
+	struct template_data *data = template_data_new(a);
+	struct buf text = BUF(PROMPT_BYTES_MAX);
+
+	template_add_str(data, "nonce", STR_OF(""));
+	add_variables(&(struct rendering){.a = a, .job = job}, data);
+	builtin_render(job->spec.language, "variables", data, &text);
+	return arena_take(a, &text);
+}
+
 static void add_sources(const struct rendering *r, struct template_data *data)
 {
 	struct template_data *list = template_add_list(data, "sources");
@@ -236,6 +252,7 @@ static void add_other(const struct rendering *r, struct template_data *data)
 const struct prompt_placeholder prompt_placeholders[] = {
 	{STR("rubric"), .put = put_rubric},
 	{STR("categories"), .put = put_categories},
+	{STR("max_issues"), .put = put_max_issues},
 	{STR("pass_score"), .put = put_pass_score},
 	{STR("score_max"), .put = put_score_max},
 	{STR("severity_threshold"), .put = put_severity_threshold},

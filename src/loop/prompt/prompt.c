@@ -88,12 +88,15 @@ static void write_shared_parts(struct rendering *r, struct str template, struct 
 static void add_spans(const struct refinement *refinement, struct template_data *data)
 {
 	struct template_data *list = template_add_list(data, "open_spans");
+	struct template_data *disputable = template_add_list(data, "disputable_spans");
 	bool has_optional_span = false;
 
 	for (int i = 0; i < refinement->n_span; i++) {
 		if (!refinement->span[i].is_open)
 			continue;
 		template_add_int(list, NULL, i + 1);
+		if (edit_span_is_disputable(refinement, &refinement->span[i]))
+			template_add_int(disputable, NULL, i + 1);
 		has_optional_span |= edit_span_is_optional(refinement, &refinement->span[i]);
 	}
 	template_add_bool(data, "has_optional_span", has_optional_span);
@@ -176,7 +179,9 @@ static void write_user_message(struct rendering *r, struct str template, struct 
 		add_standard_text(r, data);
 	if (call->want == WANT_EDITS)
 		add_spans(r->history->refinement, data);
-	if (call->want == WANT_CRITIQUE && r->draft) {
+	if (r->with_rulings)
+		add_passages(r, data);
+	if (call->want == WANT_CRITIQUE && r->draft && !r->is_rulings_only) {
 		add_lost_figures(r, data);
 		add_copied_figures(r, data);
 		add_derived_figures(r, data);
@@ -221,6 +226,23 @@ static bool asks_for_formulas(const struct rendering *r)
 		r->call->defects.kinds & DEFECT(DEFECT_CHECK).kinds || allows_proposals(r));
 }
 
+/* Decides which of the lists for objections and rulings the response has. */
+static void add_objection_format(struct rendering *r, struct template_data *data)
+{
+	if (r->call->want == WANT_EDITS) {
+		r->may_dispute = refinement_may_dispute(r->history->refinement);
+		r->may_question = refinement_may_question(r->history, r->history->refinement);
+		template_add_bool(data, "may_dispute", r->may_dispute);
+		template_add_bool(data, "may_question", r->may_question);
+		template_add_bool(data, "may_object", r->may_dispute || r->may_question);
+	} else if (r->call->want == WANT_CRITIQUE && r->draft && r->draft->passages.n > 0) {
+		r->with_rulings = true;
+		r->is_rulings_only = r->draft->is_rulings_only;
+		template_add_bool(data, "rulings", true);
+		template_add_bool(data, "rulings_only", r->is_rulings_only);
+	}
+}
+
 void prompt_write(const struct history *history, const struct call *call, struct prompt *out)
 {
 	const struct profile *p = history->profile;
@@ -246,6 +268,7 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	struct template_data *data = format_data(r.a, p, call, r.with_figures);
 
 	template_add_bool(data, "may_propose", allows_proposals(&r));
+	add_objection_format(&r, data);
 	out->want = call->want;
 	write_shared_parts(&r, system, data, out);
 	r.out = &out->user;

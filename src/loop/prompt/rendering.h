@@ -15,7 +15,9 @@ struct rendering {
 	const struct profile *profile;
 	const struct job *job;
 	const struct call *call;
-	const struct draft *draft; /* the call's draft, or NULL */
+	const struct draft *draft;	    /* the call's draft, or NULL */
+	bool may_dispute, may_question;	    /* the refiner's response has these lists */
+	bool with_rulings, is_rulings_only; /* of the critic's response */
 	bool is_brief; /* a repair that adds no content needs neither sources nor general rules */
 	bool with_figures; /* the response has formulas, or the critic's accounts */
 	struct buf *out;
@@ -53,7 +55,7 @@ struct prompt_placeholder {
 	void (*add)(const struct rendering *, struct template_data *);
 };
 
-enum { N_PLACEHOLDERS = 14 };
+enum { N_PLACEHOLDERS = 15 };
 extern const struct prompt_placeholder prompt_placeholders[N_PLACEHOLDERS];
 
 /* Writes one part of a role's template, which must be valid. */
@@ -79,6 +81,9 @@ struct str format_pass_score(struct arena *, const struct profile *);
 
 /* For the critic: what checks and tools found, and which tools found nothing. */
 void add_checks(const struct rendering *, struct template_data *);
+
+/* For the critic: the passages to rule on, and nothing of why they are listed. */
+void add_passages(const struct rendering *, struct template_data *);
 
 /* For the refiner: for a rewrite, all issues; for edits, each open span with its issues. */
 void add_issues(const struct rendering *, struct template_data *);

@@ -1,5 +1,5 @@
 /*
- * loop/refine/edits.h - the two steps between reading the refiner's edits and checking the result.
+ * loop/refine/edits.h - the steps between reading the refiner's response and checking the result.
  */
 #ifndef LOOP_REFINE_EDITS_H
 #define LOOP_REFINE_EDITS_H
@@ -14,5 +14,16 @@ struct str edit_fit(struct arena *a, const struct draft *, const struct edit_spa
 /* Builds the draft with edit[i] in span i, in @a. An absent edit leaves its span as it is. The
  * draft has not been checked. */
 struct draft edits_splice(struct arena *a, const struct refinement *, const struct str *edit);
+
+/* Whether any span of the issue has an edit. */
+bool edits_address(const struct refinement *, const struct str *edit, const struct issue *);
+
+/* Sets the objections of *out to those that count in the JSON object @response, which may be NULL.
+ * A span with new text in edit[] is not disputed, and a disputed one loses an empty edit. */
+void objections_read(const struct history *, const struct refinement *, const struct json *response,
+		     struct str *edit, struct refinement_result *out);
+
+/* Counts the @n objections of one response, and closes the disputed spans. */
+void refinement_take_objections(struct refinement *, const struct objection *, int n);
 
 #endif

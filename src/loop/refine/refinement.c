@@ -1,8 +1,8 @@
 /*
  * loop/refine/refinement.c - applies the refiner's response to the spans that plan.c has chosen.
  *
- * refinement_apply() reads one edit for each open span (fit.c), splices the edits into the draft
- * (splice.c), and runs the checks on the result.
+ * refinement_apply() reads an edit (fit.c) or a dispute (dispute.c) for each open span, splices the
+ * edits into the draft (splice.c), and runs the checks on the result.
  *
  * What can go wrong:
  *
@@ -67,8 +67,8 @@ static int count_new(const struct refinement *refinement, const struct str *edit
 	return n;
 }
 
-static bool has_edit_for(const struct refinement *refinement, const struct str *edit,
-			 const struct issue *issue)
+bool edits_address(const struct refinement *refinement, const struct str *edit,
+		   const struct issue *issue)
 {
 	for (int i = 0; i < refinement->n_span; i++)
 		if (edit[i].p && edit_span_has_issue(&refinement->span[i], issue))
@@ -83,8 +83,10 @@ static bool stays_open(const struct refinement *refinement, const struct str *ed
 
 	if (refinement->whole)
 		return count_new(refinement, edit) == 0;
+	if (span->is_disputed)
+		return false;
 	for (int k = 0; !edit[i].p && k < span->n_flag; k++)
-		if (!has_edit_for(refinement, edit, span->flag[k].issue))
+		if (!edits_address(refinement, edit, span->flag[k].issue))
 			return true;
 	return !edit[i].p && !edit_span_is_optional(refinement, span);
 }
@@ -214,6 +216,13 @@ struct defects refinement_apply(const struct history *history, struct refinement
 		out->rejected = STR_OF("format");
 		return DEFECT(DEFECT_FORMAT);
 	}
+	if (refinement_may_dispute(refinement) || refinement_may_question(history, refinement)) {
+		struct json *objections = answer_read_objections(history, call, response);
+
+		objections_read(history, refinement, objections, edit, out);
+		refinement_take_objections(refinement, out->objection, out->n_objection);
+		json_free(objections);
+	}
 	if (!is_complete(refinement, edit)) {
 		out->rejected = STR_OF("unchanged");
 		defects = DEFECT(DEFECT_UNCHANGED);
@@ -287,6 +296,10 @@ static struct draft *restore_edits(struct arena *a, struct refinement *refinemen
 void refinement_restore(const struct history *history, struct refinement *refinement,
 			const struct reading *stored)
 {
+	if (stored->refinement)
+		refinement_take_objections(refinement, stored->refinement->objection,
+					   stored->refinement->n_objection);
+
 	struct draft *spliced = restore_edits(history->arena, refinement, stored);
 
 	if (!stored->draft) { /* the edits are not a stored draft yet */

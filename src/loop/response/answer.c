@@ -456,6 +456,31 @@ static bool read_json_edits(struct arena *a, const struct json *list, struct str
 	return true;
 }
 
+static struct str delimited_objections(const struct history *history, const struct call *call,
+				       struct str response)
+{
+	const struct parser r = {.a = history->arena,
+				 .nonce = call->nonce.text,
+				 .name = STR("objections"),
+				 .is_edit = true};
+
+	return between_delimiters(&r, reasoning_cut(response));
+}
+
+struct json *answer_read_objections(const struct history *history, const struct call *call,
+				    struct str response)
+{
+	if (!format_uses_delimiters(call->want, call->model))
+		return object_of(response, &call->nonce);
+
+	struct str text = delimited_objections(history, call, response);
+	struct json *object;
+	enum shape shape;
+	struct err err;
+
+	return text.n && unwrap_object(text, &object, &text, &shape, &err) ? object : NULL;
+}
+
 bool answer_read_edits(const struct history *history, const struct call *call, struct str response,
 		       struct str *edit, int n, struct calculations *calculations)
 {
@@ -471,7 +496,8 @@ bool answer_read_edits(const struct history *history, const struct call *call, s
 	if (uses_delimiters) {
 		response = reasoning_cut(response);
 		*calculations = read_calculations(r, NULL, response);
-		has_format = calculations->n > 0;
+		has_format =
+			calculations->n > 0 || delimited_objections(history, call, response).n > 0;
 	} else {
 		struct json *object = object_of(response, &call->nonce);
 

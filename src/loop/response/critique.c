@@ -8,12 +8,11 @@
 #include "base/text/text.h"
 #include "job/anchor.h"
 #include "loop/response/reasoning.h"
+#include "rulings.h"
 
 #include <math.h>
+#include <sys/param.h>
 
-/* "figures" is first so that it can be skipped for drafts without derived figures. */
-static const char *const keys[] = {"figures", "issues",	 "reasons", "nonce",
-				   "ratings", "verdict", "score",   NULL};
 /* "source" is first so that it can be skipped for profiles without citations. */
 static const char *const issue_keys[] = {"source",     "category", "snippet",
 					 "suggestion", "severity", NULL};
@@ -98,17 +97,23 @@ static bool read_issue(const struct parser *r, const struct json *object, struct
 /* Keeps the most severe issues. Those of equal severity keep their order. */
 static void keep_issues(const struct parser *r, const struct issue *all, int n)
 {
-	struct issue *kept = arena_array(r->a, struct issue, FORMAT_ISSUES_MAX);
+	const int n_asked = format_max_issues(r->profile, r->job->spec.language);
+	struct issue *kept = arena_array(r->a, struct issue, MIN(n, FORMAT_ISSUES_MAX));
 	int n_kept = 0;
 
-	for (int64_t severity = ISSUE_SEVERITY_MAX; severity >= ISSUE_SEVERITY_MIN; severity--)
-		for (int i = 0; i < n && n_kept < FORMAT_ISSUES_MAX; i++)
+	for (int64_t severity = ISSUE_SEVERITY_MAX; severity >= ISSUE_SEVERITY_MIN; severity--) {
+		const int limit =
+			severity >= r->profile->severity_threshold ? FORMAT_ISSUES_MAX : n_asked;
+
+		for (int i = 0; i < n && n_kept < limit; i++)
 			if (all[i].severity == severity)
 				kept[n_kept++] = all[i];
+	}
 	anchor_issues(r->a, r->draft->text, kept, n_kept);
 	r->out->issue = kept;
 	r->out->n_issue = n_kept;
 	r->out->n_cut = n - n_kept;
+	r->out->is_list_full = n >= n_asked;
 }
 
 static bool read_issues(const struct parser *r, const struct json *object)
@@ -118,7 +123,7 @@ static bool read_issues(const struct parser *r, const struct json *object)
 	int n = (int)json_size(array);
 	struct issue *issue = arena_array(r->a, struct issue, n);
 
-	if (json_kind(array) != JSON_ARRAY)
+	if (json_kind(array) != JSON_ARRAY && (array || !r->draft->is_rulings_only))
 		return wrong_type(r, object, "issues", "an array");
 	for (int i = 0; i < n; i++) {
 		const struct json *item = json_item(array, (size_t)i);
@@ -179,6 +184,8 @@ static bool read_ratings(const struct parser *r, const struct json *object)
 	const struct profile *p = r->profile;
 	struct str rating;
 
+	if (!ratings && r->draft->is_rulings_only)
+		return true;
 	if (json_kind(ratings) != JSON_OBJECT)
 		return wrong_type(r, object, "ratings", "an object");
 	for (int i = 0; i < p->n_category; i++) {
@@ -194,9 +201,23 @@ static bool read_ratings(const struct parser *r, const struct json *object)
 	       ERR_SET(r->err, false, "ratings has an unknown category");
 }
 
+static bool has_only_known_members(const struct parser *r, const struct json *object)
+{
+	enum { N_ALWAYS = 6, N_SOMETIMES = 2 };
+	const char *known[N_ALWAYS + N_SOMETIMES + 1] = {"nonce",   "ratings", "issues",
+							 "reasons", "score",   "verdict"};
+	int n = N_ALWAYS;
+
+	if (r->draft->figures.n_derived > 0)
+		known[n++] = "figures";
+	if (r->draft->passages.n > 0)
+		known[n] = "rulings";
+	return format_has_only(object, known, r->err);
+}
+
 static bool read_object(const struct parser *r, const struct json *object)
 {
-	const bool has_figures = r->draft->figures.n_derived > 0;
+	const struct draft *draft = r->draft;
 	struct critique *out = r->out;
 
 	if (!format_has_nonce(object, r->nonce, r->err) || !read_issues(r, object) ||
@@ -204,10 +225,13 @@ static bool read_object(const struct parser *r, const struct json *object)
 		return false;
 	if (json_get(object, "reasons") && !read_str(r, object, "reasons", &out->reasons))
 		return wrong_type(r, object, "reasons", "a string or absent");
-	if (!format_has_only(object, has_figures ? keys : keys + 1, r->err))
+	if (!has_only_known_members(r, object))
 		return false;
-	return !has_figures ||
-	       accounts_read(r->a, r->draft, json_get(object, "figures"), out, r->err);
+	if (draft->figures.n_derived > 0 &&
+	    !accounts_read(r->a, draft, json_get(object, "figures"), out, r->err))
+		return false;
+	return draft->passages.n == 0 || rulings_read(r->a, draft, json_get(object, "rulings"),
+						      r->profile->severity_threshold, out, r->err);
 }
 
 /* Whether free text states the verdict "fail". The bare word in lower case does not count, because
@@ -304,11 +328,13 @@ void critique_read(struct arena *a, const struct profile *profile, const struct 
 		*out = (struct critique){.invalid_reason = arena_str(a, str_c(err.text)),
 					 .score = -1,
 					 .shape = N_SHAPES};
+	out->is_rulings_only = draft->is_rulings_only;
 }
 
 bool critique_passes(const struct profile *p, const struct critique *c)
 {
 	return c->pass && c->n_unlisted == 0 && c->n_unsupported == 0 &&
+	       c->n_cleared == c->n_ruling &&
 	       (p->critique == CRITIQUE_TEXT || c->score >= p->pass_score);
 }
 

@@ -1,11 +1,12 @@
 /*
  * record/event/review.c - the part of the event `opened` that a reviewer decides by: the request,
- * every draft and critique, and the output that an approval would release.
+ * every draft, critique and objection, and the output that an approval would release.
  */
 #include "private.h"
 
 #include "check/text/similarity.h"
 #include "job/variables.h"
+#include "record/objections.h"
 
 static void put_optional_json(struct json_out *o, const char *key, struct str json)
 {
@@ -110,7 +111,42 @@ static void put_drafts(struct json_out *o, const struct history *history, bool w
 	json_close(o, ']');
 }
 
-static void put_issue(struct json_out *o, const struct issue *issue)
+/* Writes an objection with its latest ruling, and with its place in the draft @draft_no. */
+static void put_objection(struct json_out *o, const struct history *history,
+			  const struct objection *objection, int draft_no)
+{
+	const struct ruling *ruling = objection_ruling(history, objection);
+	struct objection placed = *objection;
+
+	placed.draft_no = draft_no;
+	placed.span = objection_place(objection, draft_no);
+	json_open(o, NULL, '{');
+	objection_put(o, &placed);
+	if (ruling) {
+		json_put_str(o, "ruling", str_c(ruling_kind_names[ruling->kind]));
+		json_put_str(o, "ruling_reason", ruling->reason);
+	}
+	json_close(o, '}');
+}
+
+static void put_objections(struct json_out *o, const struct history *history,
+			   const struct draft *best)
+{
+	const struct passages open = passages_open(history, best->no);
+
+	json_open(o, "objections", '[');
+	for (int i = 0; i < history->n_objection; i++)
+		put_objection(o, history, &history->objection[i],
+			      (int)history->objection[i].draft_no);
+	json_close(o, ']');
+	json_open(o, "open_objections", '[');
+	for (int i = 0; i < open.n; i++)
+		put_objection(o, history, open.item[i].objection, best->no);
+	json_close(o, ']');
+}
+
+static void put_issue(struct json_out *o, const struct history *history, const struct critique *c,
+		      const struct issue *issue)
 {
 	json_open(o, NULL, '{');
 	json_put_str(o, "category", issue->category);
@@ -120,11 +156,18 @@ static void put_issue(struct json_out *o, const struct issue *issue)
 	json_put_optional(o, "source", issue->source);
 	json_put_optional(o, "invalid_citation", issue->invalid_citation);
 	json_put_bool(o, "anchored", issue->at >= 0 || issue->is_ambiguous);
+	if (history->n_objection > 0) {
+		json_open(o, "objections", '[');
+		for (int i = 0; i < history->n_objection; i++)
+			if (objection_has_issue(history, &history->objection[i], c, issue))
+				put_objection(o, history, &history->objection[i], c->draft_no);
+		json_close(o, ']');
+	}
 	json_close(o, '}');
 }
 
-static void put_critique(struct arena *a, struct json_out *o, const struct critique *c,
-			 bool with_content)
+static void put_critique(struct json_out *o, const struct history *history,
+			 const struct critique *c, bool with_content)
 {
 	json_open(o, NULL, '{');
 	json_put_optional(o, "tool", c->tool);
@@ -135,23 +178,28 @@ static void put_critique(struct arena *a, struct json_out *o, const struct criti
 		json_put_str(o, "verdict", str_c(c->pass ? "pass" : "fail"));
 		event_put_optional_int(o, "score", c->score);
 	}
+	if (c->is_rulings_only)
+		json_put_bool(o, "rulings_only", true);
+	if (c->is_list_full)
+		json_put_bool(o, "list_full", true);
 	if (with_content) {
 		json_put_optional(o, "reasons", c->reasons);
-		put_optional_json(o, "figures", accounts_json(a, c->account, c->n_account));
+		put_optional_json(o, "figures",
+				  accounts_json(history->arena, c->account, c->n_account));
 	}
 	json_open(o, "issues", '[');
 	for (int i = 0; with_content && i < c->n_issue; i++)
-		put_issue(o, &c->issue[i]);
+		put_issue(o, history, c, &c->issue[i]);
 	json_close(o, ']');
 	json_close(o, '}');
 }
 
-static void put_critiques(struct arena *a, struct json_out *o, const char *key,
+static void put_critiques(struct json_out *o, const struct history *history, const char *key,
 			  const struct critique *c, int n, bool with_content)
 {
 	json_open(o, key, '[');
 	for (int i = 0; i < n; i++)
-		put_critique(a, o, &c[i], with_content);
+		put_critique(o, history, &c[i], with_content);
 	json_close(o, ']');
 }
 
@@ -229,14 +277,16 @@ void event_put_review(struct json_out *o, const struct ending *ending, bool with
 	put_drafts(o, history, with_content);
 	if (history->profile->candidates > 1)
 		put_comparisons(o, history, with_content);
-	put_critiques(history->arena, o, "critiques", history->critique, history->n_critique,
+	put_critiques(o, history, "critiques", history->critique, history->n_critique,
 		      with_content);
 	if (history->n_rejected)
 		json_put_strs(o, "rejected_refinements", history->rejected, history->n_rejected);
 	if (history->n_tool_result)
-		put_critiques(history->arena, o, "tools", history->tool_result,
-			      history->n_tool_result, with_content);
+		put_critiques(o, history, "tools", history->tool_result, history->n_tool_result,
+			      with_content);
 
+	if (with_content && best && history->n_objection > 0)
+		put_objections(o, history, best);
 	if (with_content && best && best->from >= 0)
 		put_diff(o, history, best);
 	if (with_content && best)

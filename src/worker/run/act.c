@@ -44,7 +44,8 @@ static void count_quality(const struct run *r)
 	}
 	for (int i = 0; critique && critique->valid && i < critique->n_issue; i++)
 		if (loop_history(r->loop)->profile->critique == CRITIQUE_JSON &&
-		    !critique->issue[i].figure_no)
+		    !critique->issue[i].figure_no &&
+		    !str_is(critique->issue[i].category, RULING_CATEGORY))
 			metrics_add(m, issues_total, 1, (int)critique->issue[i].severity - 1);
 	if (critique && critique->valid && r->job->round == 0)
 		count_first_critique(m, loop_history(r->loop), critique);
