@@ -11,6 +11,8 @@
  * `kept` is null unless the job follows another revision. It has `cause`, `actor` and `plan` as in
  * v_kept, and the {job_no, revision} of its `text` or of the one that it has `discarded`, and of
  * the `verdict`, `edit` and `approval` that stand. The last two also say `by` whom.
+ * A refiner's call has its `objections`, which are also beside their issues, and a critique has its
+ * `rulings`. `open_issues` and `is_list_full` are about the draft that was escalated, if any.
  * `email` is the row of v_email, or null, and `email_events` are those of email_event.
  * `test_copies` are the rows of test_copy. Each name of a person comes with its database login.
  * Money is in dollars, and durations are in milliseconds.

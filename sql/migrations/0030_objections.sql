@@ -13,8 +13,9 @@ alter table step
 	add column objections personal_text;
 
 -- The last three columns are null without rulings. The last is a JSON array of
---	{objection, at, length, ruling, reason}
--- `ruling` is cleared, wrong or outweighed. Either of the last two comes with a serious issue.
+--	{objection, at, length, ruling, reason, issues, cleared_issues}
+-- `ruling` is cleared, wrong or outweighed. Either of the last two comes with serious `issues` of
+-- this critique. `cleared_issues` are those of the dispute whose words are now all cleared.
 alter table critique
 	add column is_list_full boolean not null default false, -- there may be more issues
 	add column is_rulings_only boolean not null default false, -- no new issues were asked for

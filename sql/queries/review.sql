@@ -54,17 +54,14 @@ select count(*) from v_decision
 where reviewer = $1 and at >= current_date and state in ('pending', 'final');
 
 -- name: review_issues
--- The issues that stand against job $1's draft. One that has moved is found again by its words.
-select json_agg(json_build_object('at', place.at, 'length', place.length, 'category', category,
-		'severity', severity, 'ambiguous', case when is_ambiguous then snippet end,
-		'advice', suggestion) order by severity desc, age, critique_step_no, n)
-from standing_critiques($1), lateral (
-	select * from issue where job_no = critique_no and step_no = critique_step_no offset 0) i,
-lateral (select case when is_moved and i.length > 0 then (
-	select position(convert_to(snippet, 'UTF8') in convert_to(body, 'UTF8')) - 1
-	from final_text($1)) end as found_at) moved,
-lateral (select coalesce(found_at, i.at) as at, case when found_at is null then i.length
-	when found_at < 0 then 0 else octet_length(snippet) end as length) place;
+-- The issues that stand against job $1's draft. Until 0.4.0, only n_cut showed a full list.
+select json_build_object('open', json_agg(shown order by rank) filter (where not is_cleared),
+	'cleared', json_agg(shown order by rank) filter (where is_cleared),
+	'n_cleared', count(*) filter (where is_cleared),
+	'is_list_full', exists (select from standing_critiques($1), lateral (
+		select from critique where job_no = critique_no and step_no = critique_step_no
+			and (is_list_full or n_cut > 0) offset 0) c))
+from standing_issues($1);
 
 -- name: review_earlier
 -- The job that the review of job $1 is compared with, who had approved that, and who last edited

@@ -65,6 +65,10 @@ with stored as (
 		exists (select from draftmill.release where job_no = $1::bigint) and not exists (
 			select from draftmill.withdrawal where job_no = $1::bigint) as is_released
 	from draftmill.output where job_no = $1::bigint),
+issues as materialized (select * from draftmill.issues_of($1::bigint)),
+objections as materialized (select * from draftmill.objections_of($1::bigint)),
+escalation as (select job_no from draftmill.outcome
+	where job_no = $1::bigint and outcome = 'escalated'),
 kept as (
 	select k.*, (select body from draftmill.final_text($1::bigint)) <> (select body
 		from draftmill.final_text(draftmill.nearest_text(from_no, false))) as is_changed
@@ -169,15 +173,23 @@ select json_build_object(
 	group by text, origin, source, formula, derivation, supported) x),
 'critiques', (select coalesce(json_agg(x order by step_no), '[]') from (
 	select step_no, draft_no, valid, invalid_reason, verdict, score, reasons,
-		n_issue, shape, n_cut, n_unlisted,
+		n_issue, shape, n_cut, n_unlisted, is_list_full or n_cut > 0 as is_list_full,
+		is_rulings_only, n_rulings, n_cleared,
+		(select coalesce(json_agg(r || jsonb_build_object('text', shown -> 'text')
+				order by r -> 'at'), '[]')
+			from jsonb_array_elements(c.rulings::jsonb) r
+			join objections on objection = (r ->> 'objection')::int) as rulings,
 		(select requested_model from draftmill.step s where s.job_no = c.job_no
 			and s.step_no = c.step_no and role = 'tool') as tool,
-		(select coalesce(json_agg(i order by n), '[]') from (
-			select n, category, severity, at, length, snippet, suggestion, source,
-				invalid_citation, is_ambiguous
-			from draftmill.issue
-			where job_no = c.job_no and step_no = c.step_no) i) as issues
+		(select coalesce(json_agg(shown || jsonb_build_object('is_ruling', is_ruling)
+				order by n), '[]')
+			from issues where step_no = c.step_no) as issues
 	from draftmill.critique c where job_no = $1::bigint) x),
+'open_issues', (select coalesce(json_agg(shown order by rank), '[]')
+	from escalation, draftmill.standing_issues(job_no) where not is_cleared),
+'is_list_full', exists (select from escalation e, draftmill.standing_critiques(e.job_no), lateral (
+	select from draftmill.critique where job_no = critique_no and step_no = critique_step_no
+		and (is_list_full or n_cut > 0) offset 0) c),
 'comparisons', (select coalesce(json_agg(x order by step_no), '[]') from (
 	select step_no, better, better_reasons, chosen_draft_no, chosen_by
 	from draftmill.step where job_no = $1::bigint and (better is not null
@@ -187,7 +199,9 @@ select json_build_object(
 		http_status, finish_reason, request_id, provider_batch,
 		input_tokens, cached_tokens, output_tokens,
 		trim_scale(cost_micro_usd / 1e6) as cost_usd,
-		latency_ms, n_spans, n_edits, rejected,
+		latency_ms, n_spans, n_edits, rejected, n_disputes, n_questions,
+		(select coalesce(json_agg(shown order by objection), '[]') from objections
+			where step_no = s.step_no) as objections,
 		(select count(*) from draftmill.v_intent i where i.job_no = $1::bigint
 			and i.call_no = o.call_no) as n_attempts,
 		(select coalesce(json_agg(a order by attempt_no), '[]') from (

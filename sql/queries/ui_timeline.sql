@@ -13,8 +13,12 @@ with this as (
 select jsonb_agg(x || jsonb_build_object('kind', kind)) from entries;
 
 -- name: ui_timeline_ends
--- How the job was submitted, how its loop ended, and an approval that it has kept.
+-- How the job was submitted, how its loop ended, and an approval that it has kept. An escalation
+-- has the issues with open objections, which are marked in the text that it ended with.
 :timeline_job
+objected as (select i || jsonb_build_object('is_serious', true,
+		'no', row_number() over (order by i #> '{objections,0,at}')) as x
+	from this, jsonb_array_elements(r -> 'open_issues') i where i -> 'objections' <> '[]'),
 entries (kind, x) as (
 	select 'submission', jsonb_build_object('at', at, 'no', round + 1,
 		'is_from_topic', coalesce(r #>> '{kept,cause}', 'row') = 'row',
@@ -29,6 +33,12 @@ entries (kind, x) as (
 	from this
 	union all
 	select 'outcome', r -> 'outcome' || jsonb_build_object('cap', cap, 'no', draft_no + 1,
+		'remarks', (select jsonb_agg(x order by x -> 'no') from objected),
+		'text', (select r -> 'drafts' -> draft_no::int -> 'text' from objected limit 1),
+		'marks', (select jsonb_agg(o || jsonb_build_object('no', x -> 'no',
+				'is_serious', true) order by o -> 'at')
+			from objected, jsonb_array_elements(x -> 'objections') o
+			where o -> 'length' <> '0'),
 		'is_earlier_draft', draft_no < (select max(draft_no) from draft
 			where job_no = $1 and from_draft_no is not null))
 	from this join outcome using (job_no)
@@ -40,7 +50,7 @@ entries (kind, x) as (
 :timeline_entries
 
 -- name: ui_timeline_calls
--- Takeovers, failed attempts, calls that brought nothing, and the choice among candidates.
+-- Takeovers, failed attempts, calls that brought nothing, objections, and the choice of a draft.
 :timeline_job
 calls as (select x from this, jsonb_array_elements(r -> 'calls') x),
 comparisons as (select x || jsonb_build_object('no', (x ->> 'chosen_draft_no')::int + 1) as x
@@ -65,6 +75,13 @@ entries (kind, x) as (
 	from this, calls, lateral (select x ->> 'step_no' is null as is_open) o
 	where x ->> 'rejected' is not null or x ->> 'class' is distinct from 'complete'
 	union all
+	select 'objections', jsonb_build_object('step_no', x -> 'step_no',
+		'n_disputes', x -> 'n_disputes', 'n_questions', x -> 'n_questions',
+		'raised', x -> 'objections',
+		'shares_call', x ->> 'rejected' is not null or r -> 'drafts'
+			@> jsonb_build_array(jsonb_build_object('step_no', x -> 'step_no')))
+	from this, calls where x ->> 'n_disputes' is not null
+	union all
 	select 'comparison', x from comparisons where x ->> 'better' is not null
 	union all
 	select 'choice', x from comparisons where x ->> 'chosen_draft_no' is not null)
@@ -72,7 +89,8 @@ entries (kind, x) as (
 
 -- fragment: timeline_remarks
 -- The drafts and what was found in them. A remark is a failed check or an issue. They are numbered
--- together within their draft.
+-- together within their draft. A dispute is shown beside its issue, and an issue that only
+-- repeats a ruling is left out.
 rules as (select (body::json ->> 'pass_score')::int as pass_score,
 		(body::json ->> 'severity_threshold')::int as severity_threshold
 	from this left join profile using (profile_sha)),
@@ -94,8 +112,10 @@ remarks as (select draft_no, step_no, is_issue, is_serious, x || jsonb_build_obj
 			jsonb_build_object('at', null, 'field', null, 'length', x -> 'n') || x as x
 		from checks where status = 'failed'
 		union all
-		select draft_no, step_no, n, true, (i -> 'severity')::int >= severity_threshold, i
-		from rules, critiques, jsonb_array_elements(issues) with ordinality as e (i, n)) a),
+		select draft_no, step_no, n, true, (i -> 'severity')::int >= severity_threshold,
+			case when i -> 'is_disputed' = 'true' then i else i - 'objections' end
+		from rules, critiques, jsonb_array_elements(issues) with ordinality as e (i, n)
+		where i -> 'is_ruling' = 'false') a),
 
 -- name: ui_timeline_drafts
 -- Each draft has its `text`, the text `before` it, and `marks`, the spans that were flagged in it.
@@ -141,14 +161,16 @@ entries (kind, x) as (
 	union all
 	select case when tool is null then 'critique' else 'tool' end,
 		c.x || jsonb_build_object('nth', nth, 'remarks', listed,
-			'has_failed', valid and (score < pass_score or is_serious),
+			'has_failed', valid and (score < pass_score or is_serious
+				or c.x -> 'n_cleared' < c.x -> 'n_rulings'),
 			'pass_score', case when score < pass_score then pass_score end,
 			'checks', (select s.x from summaries s where critique_step_no = c.step_no),
 			'accepted', (select jsonb_agg(distinct jsonb_build_object(
 					'figure', f.text, 'formula', formula,
 					'derivation', derivation))
 				from v_figure f where job_no = $1 and f.draft_no = c.draft_no
-					and supported and valid and tool is null))
+					and supported and valid and tool is null
+					and c.x -> 'is_rulings_only' = 'false'))
 	from rules, critiques c, lateral (
 		select jsonb_agg(m.x order by m.x -> 'no') as listed,
 			bool_or(is_serious) as is_serious
@@ -238,7 +260,8 @@ entries (kind, x) as (
 :timeline_job
 phases (phase, kinds) as (values
 	(1, '{submission}'::text[]),
-	(2, '{takeover, attempts, call, draft, checks, critique, tool, comparison, choice}'),
+	(2, '{takeover, attempts, call, objections, draft, checks, critique, tool, comparison,
+		choice}'),
 	(3, '{outcome, approval}'),
 	(4, '{decision, undo, refusal, closed, score, release, withdrawal, replaced, round,
 		revision, conflict, erasure, email, test_copy}')),
@@ -249,7 +272,8 @@ entries as (
 	select case when kind = 'revision' and e.at < this.at then 0 else phase end as phase,
 		e.step_no, array_position(kinds, kind) as rank, coalesce(e.at, s.at) as at,
 		x || jsonb_build_object('call',
-			case when kind not in ('attempts', 'checks', 'choice') then call end) as x
+			case when kind not in ('attempts', 'checks', 'choice')
+				and not x @> '{"shares_call": true}' then call end) as x
 	from this, jsonb_array_elements($3::jsonb) x,
 		jsonb_to_record(x) as e (kind text, step_no int, at timestamptz)
 	join phases on kind = any(kinds)

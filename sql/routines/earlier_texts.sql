@@ -1,7 +1,7 @@
 -- What people are shown of the revisions that a kept text has come through; see kept_texts.sql.
 --
--- These functions return no text, so reviewers may call them for any job. reviewer_views.sql uses
--- them to decide which earlier revisions a reviewer may read.
+-- Except for standing_issues(), these functions return no text, so reviewers may call them for any
+-- job. reviewer_views.sql uses them to decide which earlier revisions a reviewer may read.
 
 -- Job @number if it has ended with a text, or else the nearest one before it that has. If that text
 -- @must_be_read, a replacement of words that nobody has approved in a review does not count.
@@ -73,6 +73,7 @@ end $$;
 -- the critic and of each tool. Issues belong to a text, so any draft with the same text counts, in
 -- this round or an earlier one, and in the revisions before as long as the critic has not read it
 -- again. A person's edit settles them. Replacing words does not, but may move them (`is_moved`).
+-- A row without a step stands for the objections of a job that has ended with the text.
 create or replace function standing_critiques(number bigint)
 returns table (critique_no bigint, critique_step_no int, age int, is_moved boolean)
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -86,6 +87,13 @@ begin
 	critique_no := number;
 	while critique_no is not null loop
 		is_moved := wanted <> own;
+		if '' <> all(seen) and exists (select from step
+				where job_no = critique_no and n_disputes is not null)
+			and wanted = (select (final_draft).body from final_text(critique_no))
+		then
+			critique_step_no := null;
+			return next;
+		end if;
 		for reader, critique_step_no in
 			select case when role = 'tool' then requested_model else '' end, c.step_no
 			from critique c join step using (job_no, step_no)
@@ -111,7 +119,90 @@ begin
 	end loop;
 end $$;
 
+-- Finds the {at, length} of @words again in a @body whose words were replaced. Of several
+-- occurrences, it takes the one nearest to where they were. The length is 0 if they are gone.
+create or replace function moved_place(body text, words text, old_at int) returns jsonb
+language sql immutable as $$
+	select coalesce((select jsonb_build_object('at', at, 'length', octet_length(words))
+		from (select sum(octet_length(part || words)) over (order by n)
+				- octet_length(words)
+			from string_to_table(body, words) with ordinality as p (part, n)) found (at)
+		where at < octet_length(body)
+		order by abs(at - old_at) limit 1), '{"at": -1, "length": 0}')
+$$;
+
+-- What stands against the draft that job @number has ended with, most severe first, and what was
+-- cleared in it. Each is `shown` as by issues_of(), and comes from the job `from_no`.
+--
+-- Every open objection appears once, with its place in that draft: beside a serious issue on its
+-- words, or else in a row of its own. Such a row repeats the critic's last issue on those words,
+-- which may be from another draft. A question may have none.
+create or replace function standing_issues(number bigint)
+returns table (from_no bigint, rank bigint, is_cleared boolean, shown jsonb)
+language plpgsql stable security definer rows 5 set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+declare
+	own constant text := (select (final_draft).body from final_text(number));
+	threshold constant int := (select (body::json ->> 'severity_threshold')::int from profile
+		where profile_sha = (select profile_sha from job where job_no = number));
+begin
+	return query
+	with standing as materialized (select * from standing_critiques(number)),
+	raised as materialized (
+		select * from (select distinct critique_no from standing) jobs,
+			issues_of(critique_no)),
+	objections as materialized (
+		select critique_no, objection, open_place is null as is_cleared,
+			jsonb_build_array(jsonb_build_object('objection', objection)) as link,
+			case when open_place is null then shown
+				when is_moved then shown || open_place
+					|| moved_place(own, words, (open_place ->> 'at')::int)
+				else shown || open_place end as placed
+		from standing, objections_of(critique_no),
+			lateral (select shown ->> 'text') t (words)
+		where critique_step_no is null and (open_place is not null
+			or shown ->> 'ruling' = 'cleared' and strpos(own, words) > 0)),
+	issues as materialized (
+		select critique_no, row_number() over (order by age, step_no, n) as issue_no,
+			severity, shown || case when is_moved and (shown ->> 'length')::int > 0
+				then moved_place(own, shown ->> 'snippet', (shown ->> 'at')::int)
+				else '{}' end as shown
+		from standing join raised r using (critique_no)
+		where standing_step_no = critique_step_no and shown -> 'is_cleared' = 'false'
+			and not exists (select from objections o where r.is_ruling
+				and o.critique_no = r.critique_no
+				and r.shown -> 'objections' @> link)),
+	paired as materialized (
+		select *, (select issue_no from issues i where i.critique_no = o.critique_no
+				and not is_cleared and severity >= threshold
+				and (quotes_passage(shown, placed) or shown -> 'objections' @> link)
+			order by severity desc, issue_no limit 1) as issue_no
+		from objections o),
+	listed (from_no, issue_no, objection, is_cleared, shown) as (
+		select critique_no, issue_no, null, false, shown || jsonb_build_object('objections',
+			array(select placed from paired p where p.issue_no = i.issue_no
+				order by objection))
+		from issues i
+		union all
+		select critique_no, null, objection, is_cleared, jsonb_build_object(
+			'category', coalesce(shown ->> 'category', 'question'),
+			'severity', severity, 'source', shown -> 'source',
+			'suggestion', shown -> 'suggestion',
+			'snippet', placed -> 'text', 'at', placed -> 'at',
+			'length', placed -> 'length', 'objections', jsonb_build_array(placed))
+		from paired p left join lateral (
+			select severity, shown from raised r where r.critique_no = p.critique_no
+				and shown -> 'objections' @> link and not is_ruling
+			order by step_no desc, n limit 1) last on true
+		where issue_no is null)
+	select from_no, row_number() over (
+			order by (shown ->> 'severity')::int desc, issue_no, objection),
+		is_cleared, shown
+	from listed;
+end $$;
+
 -- ---- privileges ----
 
 grant execute on routine nearest_text, compared_job, last_edit, sent_by_login, standing_critiques
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine standing_issues to draftmill_worker, draftmill_operator, draftmill_reader;

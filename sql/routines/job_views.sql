@@ -250,6 +250,7 @@ create or replace function drafts_of(number bigint)
 returns table (draft_no smallint, origin text, body text, failed_checks text[], score smallint,
 	verdict text, issues jsonb, is_final boolean, stop_reason text)
 language sql stable security definer rows 2 set search_path = draftmill, pg_temp as $$
+	with raised as materialized (select * from issues_of(number))
 	select d.draft_no, d.origin, d.body,
 		case when d.n_failed = 0 then '{}'
 			else (select array_agg(name) from failed_checks(d.checks)) end,
@@ -258,10 +259,12 @@ language sql stable security definer rows 2 set search_path = draftmill, pg_temp
 	left join outcome o on o.job_no = number
 	left join lateral (
 		select score, verdict, to_jsonb(array(
-			select jsonb_build_object('category', category, 'severity', severity,
-				'snippet', snippet, 'suggestion', suggestion)
-			from issue where job_no = number and step_no = critique.step_no
-			order by n)) as issues
+			select (select jsonb_object_agg(key, value) from jsonb_each(shown)
+				where key in ('category', 'severity', 'snippet', 'suggestion')
+					or key in ('objections', 'is_cleared')
+						and shown -> 'objections' <> '[]')
+			from raised where standing_step_no = critique.step_no
+			order by severity desc, raised.step_no, n)) as issues
 		from critique
 		where job_no = number and draft_no = d.draft_no and verdict is not null
 		order by step_no desc limit 1) c on true
@@ -271,7 +274,11 @@ $$;
 
 create or replace view v_trail as
 select j.job_no, j.source, j.id, j.revision, j.batch, d.draft_no + 1 as draft, d.draft_no, d.origin,
-	d.body as text, d.failed_checks, d.score, d.verdict, d.issues, d.is_final, d.stop_reason
+	d.body as text, d.failed_checks, d.score, d.verdict, d.issues, d.is_final, d.stop_reason,
+	(select jsonb_agg(shown order by objection) from objections_of(j.job_no) o
+		where o.draft_no = d.draft_no and kind = 'question') as questions,
+	(select jsonb_agg(shown || open_place order by objection) from objections_of(j.job_no)
+		where d.is_final and open_place is not null) as open_objections
 from job j, drafts_of(j.job_no) d;
 
 comment on view v_trail is 'One row for each draft of a job. Select by id, job_no or batch. '
@@ -292,13 +299,19 @@ comment on column v_trail.failed_checks is
 comment on column v_trail.score is
 	'From 0 to 100, whatever score_max is. Null without a verdict, or with `critique: text`.';
 comment on column v_trail.verdict is 'pass or fail, from this job''s last valid critique of the '
-	'draft, or null. To pass, a draft also needs pass_score and no serious issue.';
+	'draft, or null. To pass, a draft also needs pass_score and no open serious issue.';
 comment on column v_trail.issues is 'The critic''s issues, most severe first, each with '
 	'category, severity, snippet and suggestion. Erasure leaves only the severity. '
+	'One that was disputed, or comes with a ruling, also has objections and is_cleared. '
 	'Null without a verdict. The findings of tools are only in the table issue.';
 comment on column v_trail.is_final is
 	'Whether the job ended with this draft, which passed or else was the best one.';
 comment on column v_trail.stop_reason is 'Why the job ended. Null while it is running.';
+comment on column v_trail.questions is 'The passages of the draft that the refiner questioned, '
+	'or null. Like any objection, each has kind, text, reason, quotes, ruling and '
+	'ruling_reason. The ruling is cleared, wrong, outweighed by a new issue, or null.';
+comment on column v_trail.open_objections is 'The disputed and questioned passages of the final '
+	'draft that no ruling has cleared, whichever draft they were raised on, or null.';
 
 -- ---- privileges ----
 

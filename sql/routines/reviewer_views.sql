@@ -55,7 +55,8 @@ select j.job_no, visible.* from job j, lateral (
 
 create or replace view draftmill_reviewer.critique as
 select j.job_no, visible.* from job j, lateral (
-	select step_no, draft_no, valid, score, verdict, reasons, figures, n_issue
+	select step_no, draft_no, valid, score, verdict, reasons, figures, n_issue, n_cut,
+		is_list_full
 	from critique where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
 
 create or replace view draftmill_reviewer.issue as
@@ -114,6 +115,13 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select body, fields, decided from final_text(number) where is_open_to_reviewers(number)
 $$;
 
+create or replace function draftmill_reviewer.standing_issues(number bigint)
+returns table (from_no bigint, rank bigint, is_cleared boolean, shown jsonb)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select * from standing_issues(number)
+	where is_open_to_reviewers(number) and (from_no = number or is_open_to_reviewers(from_no))
+$$;
+
 -- Who decided or scored what, and when, stays readable. Only the texts are hidden.
 create or replace view draftmill_reviewer.decision as
 select job_no, n, decision_id, verdict, reviewer, login, at, due_at, fields, override,
@@ -133,5 +141,7 @@ from spot_check;
 
 -- ---- privileges ----
 
-grant execute on routine is_open_to_reviewers, draftmill_reviewer.final_text to draftmill_reviewer;
+grant execute on routine is_open_to_reviewers, draftmill_reviewer.final_text,
+	draftmill_reviewer.standing_issues
+	to draftmill_reviewer;
 grant select on all tables in schema draftmill_reviewer to draftmill_reviewer;

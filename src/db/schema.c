@@ -73,6 +73,7 @@ enum { ROUTINES_VERSION = 5 };
 	X(routines, test_copies) \
 	X(routines, erasure) \
 	X(routines, statistics) \
+	X(routines, objections) \
 	X(routines, job_views) \
 	X(routines, judge) \
 	X(routines, comparison) \

@@ -47,8 +47,11 @@ struct str stop_reason_explain(struct arena *a, enum stop_reason reason, struct 
 	if (!cap.p)
 		return str_c(sentence);
 	if (reason == STOP_max_iterations)
-		first = japanese ? "追加の修正はまれにしか効きません。`draftmill judge` で確認後に "
-				 : "more rounds rarely pay, so run `draftmill judge` before you ";
+		first = japanese
+				? "指摘が上限に達していなければ、追加の修正はまれにしか効きません。"
+				  "`draftmill judge` で確認後に "
+				: "more rounds rarely pay unless the critic's list is full, "
+				  "so run `draftmill judge` before you ";
 	if (japanese)
 		return arena_printf(a, "%s。%s%.*s を引き上げてください", sentence, first,
 				    STR_ARG(cap));

@@ -3,6 +3,8 @@
  */
 #include "objections.h"
 
+#include "loop/disputed.h"
+
 /* ---- writing ---- */
 
 static void put_place(struct json_out *o, const struct objection *objection, struct span span)
@@ -22,6 +24,29 @@ void objection_put(struct json_out *o, const struct objection *objection)
 	json_put_strs(o, "quotes", objection->quotes.text, objection->quotes.n);
 }
 
+static void put_issues(struct json_out *o, const struct history *history,
+		       const struct objection *objection, const struct critique *critique)
+{
+	json_open(o, "issues", '[');
+	for (int n = 0; critique && n < critique->n_issue; n++)
+		if (objection_has_issue(history, objection, critique, &critique->issue[n]))
+			json_put_int(o, NULL, n);
+	json_close(o, ']');
+}
+
+static void put_cleared_issues(struct json_out *o, const struct history *history,
+			       const struct objection *objection)
+{
+	const struct critique *disputed = objection->critique;
+
+	json_open(o, "cleared_issues", '[');
+	for (int n = 0; disputed && n < disputed->n_issue; n++)
+		if (objection_has_issue(history, objection, disputed, &disputed->issue[n]) &&
+		    issue_is_cleared(history, disputed, &disputed->issue[n]))
+			json_put_int(o, NULL, n);
+	json_close(o, ']');
+}
+
 struct str objections_json(const struct history *history, const struct refinement_result *result)
 {
 	struct buf json = BUF(SIZE_MAX / 2);
@@ -35,12 +60,7 @@ struct str objections_json(const struct history *history, const struct refinemen
 
 		json_open(&o, NULL, '{');
 		objection_put(&o, objection);
-		json_open(&o, "issues", '[');
-		for (int n = 0; objection->critique && n < objection->critique->n_issue; n++)
-			if (objection_has_issue(history, objection, objection->critique,
-						&objection->critique->issue[n]))
-				json_put_int(&o, NULL, n);
-		json_close(&o, ']');
+		put_issues(&o, history, objection, objection->critique);
 		json_close(&o, '}');
 	}
 	json_close(&o, ']');
@@ -62,6 +82,8 @@ struct str rulings_json(const struct history *history, const struct critique *cr
 		put_place(&o, ruling->passage.objection, ruling->passage.span);
 		json_put_str(&o, "ruling", str_c(ruling_kind_names[ruling->kind]));
 		json_put_str(&o, "reason", ruling->reason);
+		put_issues(&o, history, ruling->passage.objection, critique);
+		put_cleared_issues(&o, history, ruling->passage.objection);
 		json_close(&o, '}');
 	}
 	json_close(&o, ']');

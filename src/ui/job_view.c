@@ -127,7 +127,8 @@ bool job_view_is_edited(const struct job_view *view)
 
 bool job_view_is_serious(const struct job_view *view, const struct json *issue)
 {
-	return member_int(issue, "severity") >= view->profile->severity_threshold;
+	return member_int(issue, "severity") >= view->profile->severity_threshold ||
+	       json_size(json_get(issue, "objections")) > 0;
 }
 
 struct failed_checks job_view_check(struct ui_request *req, const struct job_view *view)

@@ -44,7 +44,7 @@ struct str job_view_variable(const struct job_view *, enum variable_type);
 struct str job_view_variable_label(struct ui_request *, const struct job_view *, struct str name);
 bool job_view_is_subject(struct str field);
 bool job_view_is_edited(const struct job_view *);
-/* Whether the severity of @issue reaches the profile's threshold. */
+/* Whether the severity of @issue reaches the profile's threshold, or it has an open objection. */
 bool job_view_is_serious(const struct job_view *, const struct json *issue);
 /* Runs the profile's checks on the text, which also finds its figures. */
 struct failed_checks job_view_check(struct ui_request *, const struct job_view *);
@@ -60,7 +60,7 @@ void job_view_put_context(struct ui_request *, const struct job_view *);
 
 /*
  * Adds `output`, the data of output.html and figures.html. The failed checks and @issues become its
- * `remarks`, which are flagged in the text. @issues is an array of {at, length, severity}, or NULL.
+ * `remarks`, which are flagged in the text. @issues is an array from standing_issues(), or NULL.
  * An editor's fields are filled from @typed, unless it is NULL.
  *
  * A page that sets `has_figure_table` lists every figure in figures.html. On other pages, a figure

@@ -13,6 +13,7 @@
 #include "rendering.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum { LINE_BYTES_MAX = 60, LONG_BYTES = 2500, LONG_LINES = 20, QUOTE_BYTES_MAX = 300 };
 enum { ROW_BYTES = 70, ROWS_MIN = 3, ROWS_MAX = 60 };
@@ -60,6 +61,32 @@ static void add_flag(struct layout *l, struct span span)
 		l->flag[l->n_flag++] = (struct flag){span, &l->remark[l->n_remark - 1]};
 }
 
+static struct span place_of(const struct json *quote)
+{
+	if (member_int(quote, "length") <= 0)
+		return (struct span){0, 0};
+	return (struct span){member_int(quote, "at"), member_int(quote, "length")};
+}
+
+/* An objection may be about more words than its issue. An issue whose snippet occurs more than once
+ * has no place, but its objections do. */
+static void flag_issue(struct layout *l, const struct json *issue)
+{
+	const struct json *objections = json_get(issue, "objections");
+	struct span own = place_of(issue);
+
+	for (size_t i = 0; i < json_size(objections); i++) {
+		const struct span place = place_of(json_item(objections, i));
+
+		if (span_overlap(own, place).n > 0)
+			own = span_between(MIN(own.at, place.at),
+					   MAX(span_end(own), span_end(place)));
+		else
+			add_flag(l, place);
+	}
+	add_flag(l, own);
+}
+
 static int by_start(const void *left, const void *right)
 {
 	const struct flag *x = left, *y = right;
@@ -72,10 +99,13 @@ static int by_start(const void *left, const void *right)
 static void find_remarks(struct layout *l, struct failed_checks checks, const struct json *issues)
 {
 	const size_t n = (size_t)checks.n + json_size(issues);
+	size_t n_flags = (size_t)checks.n * CHECK_SPANS_MAX;
 	int no = 0;
 
+	for (size_t i = 0; i < json_size(issues); i++)
+		n_flags += 1 + json_size(json_get(json_item(issues, i), "objections"));
 	l->remark = arena_array(l->req->a, struct remark, n);
-	l->flag = arena_array(l->req->a, struct flag, n * CHECK_SPANS_MAX);
+	l->flag = arena_array(l->req->a, struct flag, n_flags);
 	for (int i = 0; i < checks.n; i++) {
 		l->remark[l->n_remark++] =
 			(struct remark){.failed = &checks.failed[i], .is_serious = true};
@@ -87,9 +117,7 @@ static void find_remarks(struct layout *l, struct failed_checks checks, const st
 
 		l->remark[l->n_remark++] = (struct remark){
 			.issue = issue, .is_serious = job_view_is_serious(l->view, issue)};
-		if (member_int(issue, "length") > 0)
-			add_flag(l, (struct span){member_int(issue, "at"),
-						  member_int(issue, "length")});
+		flag_issue(l, issue);
 	}
 	qsort(l->flag, (size_t)l->n_flag, sizeof(*l->flag), by_start);
 	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++) {

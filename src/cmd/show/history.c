@@ -62,10 +62,53 @@ static void put_draft(const struct page *p, const struct json *draft)
 	}
 }
 
+/* Each occurrence of some words has its own ruling. */
+static void put_occurrence(struct terminal *term, const struct json *draft,
+			   const struct json *place)
+{
+	const struct draft words = {.text = member_str(draft, "text")};
+	const int64_t n_bytes = (int64_t)words.text.n;
+	struct passage passage = {0};
+	int no;
+
+	if (!json_get_int(place, "at", 0, n_bytes, &passage.span.at) ||
+	    !json_get_int(place, "length", 1, n_bytes - passage.span.at, &passage.span.n))
+		return;
+
+	const int n = passage_occurrences(&passage, &words, &no);
+
+	if (n > 1)
+		terminal_printf(term, ", occurrence %d of %d", no, n);
+}
+
+static void put_objection(struct terminal *term, const struct json *draft,
+			  const struct json *objection)
+{
+	terminal_fill(term, objection, "      Refiner's {kind}");
+	put_occurrence(term, draft, objection);
+	terminal_fill(term, objection, ": {reason}\n");
+	terminal_fill_each(term, json_get(objection, "quotes"), "        In the data: \"{}\"\n");
+	terminal_fill(term, objection,
+		      member_str(objection, "ruling").p
+			      ? "      Critic's ruling ({ruling}): {ruling_reason}\n"
+			      : "      The critic has not ruled on it.\n");
+}
+
+static void put_objections(struct terminal *term, const struct json *draft,
+			   const struct json *issue)
+{
+	const struct json *objections = json_get(issue, "objections");
+
+	for (size_t i = 0; i < json_size(objections); i++)
+		put_objection(term, draft, json_item(objections, i));
+}
+
 static void put_issue(struct terminal *term, const struct json *issue)
 {
+	terminal_printf(term,
+			member_bool(issue, "is_cleared") ? "    Cleared issue: " : "    Issue: ");
 	terminal_fill(term, issue,
-		      "    Issue: [{category}, ]severity {severity}[, source {source}]"
+		      "[{category}, ]severity {severity}[, source {source}]"
 		      "[, cites unknown source {invalid_citation}]\n");
 	if (member_bool(issue, "is_ambiguous"))
 		terminal_fill(term, issue, "[      \"{snippet}\" (occurs more than once)\n]");
@@ -74,6 +117,50 @@ static void put_issue(struct terminal *term, const struct json *issue)
 	else
 		terminal_fill(term, issue, "[      \"{snippet}\"\n]");
 	terminal_fill(term, issue, "[      -> {suggestion}\n]");
+}
+
+void show_open_objections(const struct page *p)
+{
+	const struct json *issues = json_get(p->record, "open_issues");
+	const struct json *draft = show_draft_of(p, json_get(p->record, "outcome"), "draft_no");
+	int n = 0;
+
+	if (!str_is(member_str(json_get(p->record, "status"), "state"), "needs_review"))
+		return;
+	for (size_t i = 0; i < json_size(issues); i++) {
+		const struct json *issue = json_item(issues, i);
+
+		if (!json_size(json_get(issue, "objections")))
+			continue;
+		if (n++ == 0)
+			terminal_fill(p->term, NULL, "\n*OPEN DISPUTES AND QUESTIONS*\n");
+		terminal_fill(p->term, issue,
+			      "  \"{snippet}\"\n[      Issue ({category}): {suggestion}\n]");
+		put_objections(p->term, draft, issue);
+	}
+}
+
+/* The reason for a ruling is beside its dispute or question, so it is not repeated here. */
+static void put_rulings_and_issues(struct terminal *term, const struct json *draft,
+				   const struct json *critique)
+{
+	const struct json *rulings = json_get(critique, "rulings");
+	const struct json *issues = json_get(critique, "issues");
+
+	terminal_fill_each(term, rulings, "    Ruling on \"{text}\": {ruling}\n");
+	if (!json_size(rulings) && member_int(critique, "n_rulings") > 0) /* they were erased */
+		terminal_fill(term, critique, "    {n_cleared} of {n_rulings#passage} cleared\n");
+	for (size_t i = 0; i < json_size(issues); i++) {
+		const struct json *issue = json_item(issues, i);
+
+		if (!member_bool(issue, "is_ruling"))
+			put_issue(term, issue);
+		if (member_bool(issue, "is_disputed"))
+			put_objections(term, draft, issue);
+	}
+	if (member_bool(critique, "is_list_full"))
+		terminal_fill(term, critique,
+			      "    The list was full[, with {n_cut#more issue} not recorded]\n");
 }
 
 /* Prints a critique, or the findings of a tool. */
@@ -86,21 +173,19 @@ static void put_critique(const struct page *p, const struct json *critique)
 
 	if (is_tool && is_valid && !json_size(issues))
 		return;
-	terminal_fill(p->term, critique, "  *{tool|Critic}* on draft {draft_no+}: ");
+	terminal_fill(p->term, critique, "  *{tool|Critic}* on draft {draft_no+}");
+	terminal_printf(p->term,
+			member_bool(critique, "is_rulings_only") ? ", rulings only: " : ": ");
 	terminal_fill(p->term, critique,
 		      !is_valid ? "invalid response[ ({invalid_reason})]\n"
 		      : is_tool ? "{n_issue#finding}\n"
 				: "{verdict}[, score {score}]\n");
 	if (p->is_full || (!json_size(issues) && !str_is(member_str(critique, "verdict"), "pass")))
 		terminal_block(p->term, member_str(critique, "reasons"));
-	for (size_t i = 0; i < json_size(issues); i++)
-		put_issue(p->term, json_item(issues, i));
+	put_rulings_and_issues(p->term, show_draft_of(p, critique, "draft_no"), critique);
 	terminal_fill(p->term, critique,
 		      "[    {n_unlisted#rating} reported a problem without listing an issue\n]");
-	if (!p->is_full)
-		return;
-	terminal_fill(p->term, critique, "[    {n_cut#less severe issue} omitted\n]");
-	if (shape.p && !str_is(shape, shape_names[SHAPE_whole]))
+	if (p->is_full && shape.p && !str_is(shape, shape_names[SHAPE_whole]))
 		terminal_fill(p->term, critique, "    The JSON was extracted from: {shape}\n");
 }
 
@@ -114,6 +199,24 @@ static void put_comparison(const struct page *p, const struct json *comparison)
 	if (chosen_by.p) {
 		terminal_fill(p->term, comparison, "  *Chose draft {chosen_draft_no+}*");
 		terminal_say(p->term, ": {}\n", str_c(compare_explain(chosen_by)));
+	}
+}
+
+/* A dispute is printed beside its issue instead. */
+static void put_questions(const struct page *p, const struct json *call)
+{
+	const struct json *objections = json_get(call, "objections");
+
+	terminal_fill(p->term, call,
+		      "[  *Refiner* disputed {n_disputes#passage}\n]"
+		      "[  *Refiner* questioned {n_questions#passage}\n]");
+	for (size_t i = 0; i < json_size(objections); i++) {
+		const struct json *objection = json_item(objections, i);
+
+		if (!str_is(member_str(objection, "kind"), "question"))
+			continue;
+		terminal_fill(p->term, objection, "    \"{text}\"\n");
+		put_objection(p->term, show_draft_of(p, objection, "draft_no"), objection);
 	}
 }
 
@@ -166,6 +269,7 @@ static void put_steps(const struct page *p)
 		void (*put)(const struct page *, const struct json *row);
 		size_t next;
 	} lists[] = {
+		{json_get(p->record, "calls"), put_questions, 0},
 		{json_get(p->record, "drafts"), put_draft, 0},
 		{json_get(p->record, "comparisons"), put_comparison, 0},
 		{json_get(p->record, "critiques"), put_critique, 0},

@@ -206,6 +206,9 @@ void show_status(const struct page *p)
 		show_outcome(p, "");
 	terminal_fill(p->term, json_get(p->record, "outcome"),
 		      "[*The generator advised against sending it:* {referral}\n]");
+	if (str_is(exact, "needs_review") && member_bool(p->record, "is_list_full"))
+		terminal_printf(p->term, "The critic's list of issues was full, "
+					 "so the draft may have more errors.\n");
 	if (str_is(exact, "needs_review"))
 		terminal_printf(p->term,
 				"A reviewer can approve, edit or reject it in `draftmill ui`.\n");

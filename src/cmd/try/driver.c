@@ -142,7 +142,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	if (trial->is_verbose && out->step_no == 0)
 		terminal_say(&job->text, "--- {}\n", job->title);
 	if (trial->is_verbose)
-		try_put_step(&job->text, rows, out);
+		try_put_step(&job->text, rows, out, h);
 	if (!rows->outcome)
 		return;
 

@@ -10,6 +10,8 @@
 #include "try.h"
 
 #include "base/number/decimal.h"
+#include "loop/disputed.h"
+#include "loop/refinement.h"
 
 #include <ctype.h>
 #include <sys/param.h>
@@ -68,9 +70,10 @@ static bool addresses(const struct draft *draft, const struct issue *issue)
 	if (draft->origin != ORIGIN_refined && !(issue->failed && check_is_hard(issue->failed)))
 		return false;
 	for (int i = 0; i < draft->n_change; i++)
-		if (span_overlap(draft->change[i].before, (struct span){issue->at, issue->n}).n)
+		if (issue_quotes(issue, draft->change[i].before))
 			return true;
-	return issue->at < 0 || draft->rewritten || draft->origin == ORIGIN_regenerated;
+	return (issue->at < 0 && issue->n_match == 0) || draft->rewritten ||
+	       draft->origin == ORIGIN_regenerated;
 }
 
 /* Lists the issues that led from the first draft to @last, oldest first. */
@@ -89,6 +92,36 @@ static void put_fixes(const struct page *p, const char *label, const struct draf
 		for (int i = 0; i < n; i++)
 			if (addresses(draft, &issue[i]))
 				put_issue(p, label, &p->history->draft[draft->from], &issue[i]);
+	}
+}
+
+/* Each occurrence of some words has its own ruling. */
+static void put_occurrence(const struct page *p, const struct draft *draft,
+			   const struct passage *passage)
+{
+	int no;
+	const int n = passage_occurrences(passage, draft, &no);
+
+	if (n > 1)
+		terminal_printf(p->term, ", occurrence %d of %d", no, n);
+}
+
+static void put_cleared(const struct page *p, const struct draft *draft)
+{
+	const struct history *h = p->history;
+
+	for (int i = 0; i < h->n_objection; i++) {
+		const struct objection *objection = &h->objection[i];
+		const struct ruling *ruling = objection_ruling(h, objection);
+		const struct passage passage = {objection,
+						objection_place(h, objection, draft->no)};
+
+		if (!ruling || ruling->kind != RULING_cleared || passage.span.n == 0)
+			continue;
+		put_label(p, STR_OF("Cleared"));
+		terminal_say(p->term, "\"{}\"", objection->text);
+		put_occurrence(p, draft, &passage);
+		terminal_say(p->term, " ({})\n", ruling->reason);
 	}
 }
 
@@ -119,17 +152,92 @@ static void put_reason(const struct page *p, const struct outcome_row *o,
 	}
 }
 
+static void put_indent(const struct page *p)
+{
+	terminal_printf(p->term, "    %*s", p->label_columns, "");
+}
+
+static void put_objection(const struct page *p, const struct draft *draft,
+			  const struct passage *passage)
+{
+	const struct objection *objection = passage->objection;
+	const struct ruling *ruling = objection_ruling(p->history, objection);
+
+	put_indent(p);
+	terminal_printf(p->term, "Refiner's %s", objection_kind_names[objection->kind]);
+	put_occurrence(p, draft, passage);
+	terminal_say(p->term, ": {}\n", objection->reason);
+	for (int i = 0; i < objection->quotes.n; i++) {
+		put_indent(p);
+		terminal_say(p->term, "  In the data: \"{}\"\n", objection->quotes.text[i]);
+	}
+	put_indent(p);
+	if (ruling)
+		terminal_say(p->term, "Critic's ruling ({}): {}\n",
+			     str_c(ruling_kind_names[ruling->kind]), ruling->reason);
+	else
+		terminal_printf(p->term, "The critic has not ruled on it.\n");
+}
+
+/* For an objection on words that the draft's last critique has not flagged. */
+static void put_objection_as_issue(const struct page *p, const struct objection *objection)
+{
+	const struct issue *issue = objection_issue(p->history, objection);
+
+	put_label(p, STR_OF("Issue"));
+	if (issue)
+		terminal_say(p->term, "\"{}\" ({})\n", objection->text, issue->suggestion);
+	else
+		terminal_say(p->term, "\"{}\"\n", objection->text);
+}
+
+/* A critique with only rulings adds to the one before it. */
+static void put_unanchored_issues(const struct page *p, const struct draft *draft)
+{
+	for (int no = p->history->n_critique - 1; no >= 0; no--) {
+		const struct critique *critique = &p->history->critique[no];
+
+		if (critique->draft_no != draft->no || !critique->valid)
+			continue;
+		for (int i = 0; i < critique->n_issue; i++)
+			if (issue_is_unanchored(&critique->issue[i]))
+				put_issue(p, "Issue", draft, &critique->issue[i]);
+		if (!critique->is_rulings_only)
+			return;
+	}
+}
+
+/* Each open objection is printed once, below the first issue on its words. */
 static void put_open_issues(const struct page *p, const struct draft *draft)
 {
-	const struct critique *critique = history_critique_of(p->history, draft->no);
+	const struct history *h = p->history;
+	const struct critique *critique = history_critique_of(h, draft->no);
+	const struct passages open = passages_open(h, draft->no);
+	bool *is_printed = arena_array(h->arena, bool, open.n);
 	int n;
-	const struct issue *issue = history_actionable(p->history, draft->no, &n);
+	const struct issue *issue = history_actionable(h, draft->no, &n);
 
-	for (int i = 0; i < n; i++)
+	for (int i = 0; i < n; i++) {
+		if (issue_is_cleared(h, critique, &issue[i]) || issue_is_ruling(h, &issue[i]))
+			continue;
 		put_issue(p, "Issue", draft, &issue[i]);
-	for (int i = 0; i < critique->n_issue; i++)
-		if (issue_is_unanchored(&critique->issue[i]))
-			put_issue(p, "Issue", draft, &critique->issue[i]);
+		for (int k = 0; k < open.n && !issue[i].failed; k++) {
+			if (is_printed[k] || !issue_quotes(&issue[i], open.item[k].span))
+				continue;
+			put_objection(p, draft, &open.item[k]);
+			is_printed[k] = true;
+		}
+	}
+	for (int k = 0; k < open.n; k++) {
+		if (is_printed[k])
+			continue;
+		put_objection_as_issue(p, open.item[k].objection);
+		put_objection(p, draft, &open.item[k]);
+	}
+	put_unanchored_issues(p, draft);
+	if (critique->is_list_full)
+		put_note(p, "Warning",
+			 STR_OF("the critic's list of issues was full, so there may be more"));
 }
 
 /* ---- the whole job ---- */
@@ -188,6 +296,7 @@ void try_put_outcome(struct trial_job *job, const struct step_rows *last, const 
 	if (draft) {
 		/* Only a pass shows that an edit has fixed its issue. */
 		put_fixes(&page, last->output ? "Fixed" : "Edited", draft);
+		put_cleared(&page, draft);
 		if (!last->output)
 			put_open_issues(&page, draft);
 		put_output(&page, draft);

@@ -5,6 +5,7 @@
 
 #include "base/number/decimal.h"
 #include "loop/compare.h"
+#include "loop/disputed.h"
 #include "loop/refinement.h"
 
 static void put_checks(struct terminal *term, const struct draft *d)
@@ -34,7 +35,32 @@ static void put_issue(struct terminal *term, const struct issue *i)
 	terminal_say(term, ": \"{}\" -> {}\n", i->snippet, i->suggestion);
 }
 
-static void put_critique(struct terminal *term, const struct critique *c)
+static void put_objection(struct terminal *term, const struct history *h,
+			  const struct objection *objection)
+{
+	const struct issue *issue = objection_issue(h, objection);
+
+	terminal_say(term, "    {}: \"{}\"\n", str_c(objection_kind_names[objection->kind]),
+		     objection->text);
+	if (issue)
+		terminal_say(term, "      issue: {}\n", issue->suggestion);
+	terminal_say(term, "      reason: {}\n", objection->reason);
+	for (int i = 0; i < objection->quotes.n; i++)
+		terminal_say(term, "      quote: \"{}\"\n", objection->quotes.text[i]);
+}
+
+static void put_refinement(struct terminal *term, const struct history *h,
+			   const struct refinement_result *result, int64_t n_disputes)
+{
+	terminal_printf(term, "  %d of %d spans edited", result->n_edits, result->n_spans);
+	if (n_disputes > 0)
+		terminal_printf(term, ", %lld disputed", (long long)n_disputes);
+	terminal_printf(term, "\n");
+	for (int i = 0; i < result->n_objection; i++)
+		put_objection(term, h, &result->objection[i]);
+}
+
+static void put_critique(struct terminal *term, const struct history *h, const struct critique *c)
 {
 	if (!c->valid) {
 		terminal_say(term, c->tool.p ? "  tool failed: {}" : "  invalid critique: {}",
@@ -49,10 +75,18 @@ static void put_critique(struct terminal *term, const struct critique *c)
 	else if (c->score < 0)
 		terminal_printf(term, "  critique: %s\n", c->pass ? "pass" : "fail");
 	else
-		terminal_printf(term, "  critique: %s, score %lld\n", c->pass ? "pass" : "fail",
-				(long long)c->score);
+		terminal_printf(term, "  %s: %s, score %lld\n",
+				c->is_rulings_only ? "rulings only" : "critique",
+				c->pass ? "pass" : "fail", (long long)c->score);
+	for (int i = 0; i < c->n_ruling; i++)
+		terminal_say(term, "    {}: \"{}\" ({})\n",
+			     str_c(ruling_kind_names[c->ruling[i].kind]),
+			     c->ruling[i].passage.objection->text, c->ruling[i].reason);
 	for (int i = 0; i < c->n_issue; i++)
-		put_issue(term, &c->issue[i]);
+		if (!issue_is_ruling(h, &c->issue[i]))
+			put_issue(term, &c->issue[i]);
+	if (c->is_list_full)
+		terminal_printf(term, "    the list is full, so there may be more issues\n");
 }
 
 static void put_comparison(struct terminal *term, const struct loop_output *out)
@@ -90,13 +124,12 @@ static void put_usage(struct terminal *term, const struct outcome_row *o)
 }
 
 void try_put_step(struct terminal *term, const struct step_rows *rows,
-		  const struct loop_output *out)
+		  const struct loop_output *out, const struct history *h)
 {
 	if (rows->step.call_no != ROW_NULL)
 		put_response(term, &rows->step);
 	if (out->refinement && out->refinement->n_spans)
-		terminal_printf(term, "  %d of %d spans edited\n", out->refinement->n_edits,
-				out->refinement->n_spans);
+		put_refinement(term, h, out->refinement, rows->step.n_disputes);
 	if (rows->step.rejected.p)
 		terminal_printf(term, "  rejected (%.*s): %s\n", STR_ARG(rows->step.rejected),
 				refinement_explain(rows->step.rejected));
@@ -104,7 +137,7 @@ void try_put_step(struct terminal *term, const struct step_rows *rows,
 		put_checks(term, out->draft);
 	put_comparison(term, out);
 	if (out->critique)
-		put_critique(term, out->critique);
+		put_critique(term, h, out->critique);
 	terminal_printf(term, "=> %.*s\n", STR_ARG(out->action));
 	if (rows->outcome)
 		put_usage(term, rows->outcome);

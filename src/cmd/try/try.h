@@ -90,7 +90,8 @@ int try_run_jobs(struct trial *);
  * trial->first_prompt if that is still empty. Allocates in @a. */
 void try_dry_run(struct trial *, struct arena *a, struct str title, struct job_line *);
 
-void try_put_step(struct terminal *, const struct step_rows *, const struct loop_output *);
+void try_put_step(struct terminal *, const struct step_rows *, const struct loop_output *,
+		  const struct history *);
 /* Writes to job->text how the job ended, what was fixed, and the output or the best draft. */
 void try_put_outcome(struct trial_job *, const struct step_rows *last, const struct history *);
 

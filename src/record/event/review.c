@@ -6,6 +6,7 @@
 
 #include "check/text/similarity.h"
 #include "job/variables.h"
+#include "loop/disputed.h"
 #include "record/objections.h"
 
 static void put_optional_json(struct json_out *o, const char *key, struct str json)
@@ -157,6 +158,7 @@ static void put_issue(struct json_out *o, const struct history *history, const s
 	json_put_optional(o, "invalid_citation", issue->invalid_citation);
 	json_put_bool(o, "anchored", issue->at >= 0 || issue->is_ambiguous);
 	if (history->n_objection > 0) {
+		json_put_bool(o, "cleared", issue_is_cleared(history, c, issue));
 		json_open(o, "objections", '[');
 		for (int i = 0; i < history->n_objection; i++)
 			if (objection_has_issue(history, &history->objection[i], c, issue))

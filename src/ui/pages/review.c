@@ -49,7 +49,7 @@ static bool has_serious_issue(const struct job_view *view, const struct json *is
 
 bool review_has_serious_issue(struct ui_request *req, const struct job_view *view)
 {
-	return has_serious_issue(view, load_issues(req, view));
+	return has_serious_issue(view, json_get(load_issues(req, view), "open"));
 }
 
 /* Adds the reviewer's last decision of today, if there is one, and whether it can be undone. */
@@ -81,7 +81,8 @@ static bool put_last(struct ui_request *req)
 static void put_output(struct ui_request *req, const struct job_view *view,
 		       const struct answer *typed)
 {
-	const struct json *issues = load_issues(req, view);
+	const struct json *standing = load_issues(req, view);
+	const struct json *issues = json_get(standing, "open");
 	const struct failed_checks checks = job_view_check(req, view);
 	const char *refusal = proposal_override_refusal(req, checks);
 	const bool is_serious = has_serious_issue(view, issues);
@@ -89,6 +90,7 @@ static void put_output(struct ui_request *req, const struct job_view *view,
 	const bool may_approve = view->text.text.p && !refusal;
 
 	job_view_put_output(req, view, checks, issues, typed);
+	request_put_json(req, "standing", standing);
 	request_put(req, "skipped", checks.skipped.p);
 	request_put(req, "override_refusal", refusal);
 	json_put_bool(&req->data, "has_failed", checks.n > 0);
