@@ -56,11 +56,12 @@ struct kept {
 	struct str actor, login; /* of the person, for their three causes */
 	enum kept_plan plan;
 
-	int64_t from_no;	/* the job that the text comes from */
-	int64_t verdict_no;	/* the job that passed it, under rules that still hold */
-	int64_t edit_no;	/* the job in which a person last edited it */
-	bool has_private_value; /* the edit has one, of this revision or an earlier one */
-	bool is_edit_outdated;	/* the row has changed since, and nobody has decided again */
+	int64_t from_no;	 /* the job that the text comes from */
+	int64_t verdict_no;	 /* the job that passed it, under rules that still hold */
+	int64_t edit_no;	 /* the job in which a person last edited it */
+	bool has_private_value;	 /* the edit has one, of this revision or an earlier one */
+	bool is_edit_outdated;	 /* the row has changed since, and nobody has decided again */
+	bool has_open_objection; /* on a passage of the text; see loop/objection.h */
 	struct approval approval;
 
 	/* Unless an approval stands, either of these means that a person must decide. */

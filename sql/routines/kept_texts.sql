@@ -119,6 +119,24 @@ begin
 	end if;
 end $$;
 
+-- How many objections of job @number were not cleared. This is for a job whose loop has not ended
+-- it with a text, because only the loop knows which of them are still open.
+create or replace function n_uncleared(number bigint) returns bigint language sql stable
+set search_path = draftmill, pg_temp
+return (select sum(n_disputes + n_questions) from step where job_no = number)
+	- (select coalesce(sum(n_cleared), 0) from critique where job_no = number);
+
+-- The revisions that kept the text of job @number, and were cut short after such an objection.
+create or replace function interrupted_objections(number bigint) returns table (job_no bigint)
+language sql stable as $$
+	select later.job_no
+	from draftmill.job_key own, draftmill.newer_revisions(own.first_key, own.revision) later,
+		lateral (select from draftmill.v_kept k where k.job_no = later.job_no
+			and from_no = number and plan <> 'write' offset 0) kept
+	where own.job_no = number and draftmill.n_uncleared(later.job_no) > 0
+		and not exists (select from draftmill.final_text(later.job_no) offset 0)
+$$;
+
 drop function if exists is_text_of_output, job_to_load(bigint, bytea),
 	revisions_to_load(bigint, bytea), current_text(bigint, bytea);
 
@@ -183,6 +201,7 @@ end $$;
 --   is_standard                    it is the standard text, which no model has changed
 --   note, requests                 what sent_by said, and what each round was asked to change
 --   referral                       why the generator asked for a person, unless one has approved
+--   open_objection                 a passage was never cleared, and no person has decided since
 --   job                            its job_to_load()
 --   approved_job                   the text_to_load() of an earlier revision with its approval
 --   earlier_jobs                   its revisions_to_load(), if a person has edited the text
@@ -216,6 +235,11 @@ begin
 				then message_of(first.payload) #>> '{kept,note}' end,
 		'referral', case when not is_approved
 			then (select referral from v_referral where job_no = number) end,
+		'open_objection', (select count(*) from interrupted_objections(number)) > 0
+			or not is_approved and not is_edit and (
+				(t.ended).open_objections is not null
+				or is_as_kept and (first.kept::json ->> 'open_objection')::boolean
+				or (t.ended).stop_reason = 'diverged' and n_uncleared(number) > 0),
 		'review_reason', case
 			when has_defect then 'spot_check_failed'
 			when (t.ended).outcome = 'escalated' and not is_approved

@@ -54,6 +54,7 @@ static const struct field_row plain_rows[] = {
 	KEPT_FLAG("fully_compared", approval.is_compared),
 	KEPT_FLAG("has_private", has_private_value),
 	KEPT_FLAG("outdated", is_edit_outdated),
+	KEPT_FLAG("open_objection", has_open_objection),
 	KEPT_JOB("seen_no", last_decision_no),
 	KEPT_TEXT("sent_by", sent_to_review_by),
 	KEPT_TEXT("review_reason", review_reason),

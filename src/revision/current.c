@@ -143,6 +143,7 @@ static struct kept read_standing(struct arena *a, const struct json *row)
 			     .verdict_no = member_job_no(row, "verdict_no"),
 			     .edit_no = member_job_no(row, "edit_no"),
 			     .has_private_value = member_bool(row, "has_private"),
+			     .has_open_objection = member_bool(row, "open_objection"),
 			     .approval = approval,
 			     .last_decision_no = member_job_no(row, "seen_no"),
 			     .sent_to_review_by = arena_str(a, member_str(row, "sent_by")),

@@ -134,6 +134,18 @@ static bool row_is_in_review(const struct change *c)
 	       !stop_reason_is_external(reason);
 }
 
+/* A new loop would know nothing of it, and its critic may miss the passage as the first one did. */
+static bool has_open_objection(const struct change *c)
+{
+	return c->kept->has_open_objection;
+}
+
+/* The objection is from a revision that was cut short, so there is no review to return to. */
+static bool objection_is_unseen(const struct change *c)
+{
+	return has_open_objection(c) && !c->kept->review_reason.p && !reason_for_person(c->kept).p;
+}
+
 /* A kept text keeps its day, so a row that returns after a cancellation could send an old one. */
 static bool is_late_without_hold(const struct change *c)
 {
@@ -186,6 +198,7 @@ static const struct rule {
 	{model_text_outdated,   PLAN_write,           NOTHING},
 	{new_rules_lack_critic, PLAN_write,           NOTHING},
 	{is_late_and_unseen,    PLAN_write,           NOTHING},
+	{objection_is_unseen,   PLAN_write,           NOTHING},
 	{is_late_without_hold,  PLAN_check,           APPROVAL},
 	{edit_outdated,         PLAN_review,          VERDICT | APPROVAL | FINDINGS},
 	{edit_still_outdated,   PLAN_review,          NOTHING},
@@ -193,6 +206,7 @@ static const struct rule {
 	{row_has_other_version, PLAN_check,           APPROVAL},
 	{override_is_lost,      PLAN_review,          NOTHING},
 	{row_is_in_review,      PLAN_review,          NOTHING},
+	{has_open_objection,    PLAN_review,          VERDICT | APPROVAL},
 	{loop_rules_changed,    PLAN_critique,        VERDICT},
 	{loop_gave_up,          PLAN_critique,        NOTHING},
 	{nobody_vouches,        PLAN_critique,        NOTHING},
