@@ -102,10 +102,32 @@ where i.source is not null and j.payload is not null
 	select from json_array_elements(message_of(j.payload) -> 'sources') s
 	where s ->> 'id' = i.source))
 union all
-select 'I4', job_no, null, 'critique', 'the job had more iterations than its profile allows'
+select 'I4', c.job_no, null, 'critique', 'the job had more iterations than its profile allows'
 from critique c join job j using (job_no) join version p using (profile_sha)
-where c.valid group by job_no, p.iterations
-having count(distinct c.draft_no) > p.iterations
+where c.valid group by c.job_no, p.iterations
+-- A refinement that only disputes begins another iteration on the same draft.
+having count(*) > p.iterations and p.iterations < (
+	select count(distinct (draft_no, (select max(step_no) from step s
+		where s.job_no = k.job_no and s.step_no < k.step_no and n_disputes > 0)))
+	from critique k where k.job_no = c.job_no and valid)
+union all
+select 'I4', c.job_no, c.step_no, 'critique',
+	'the critic only ruled, although the draft needed a full critique'
+from critique c
+left join lateral (select * from critique
+	where job_no = c.job_no and step_no < c.step_no and verdict is not null
+	order by step_no desc limit 1) prior on true
+cross join lateral (select sum(n_disputes) as n_disputes, string_agg(objections, '') as objections
+	from step where job_no = c.job_no and step_no between prior.step_no and c.step_no) refiner
+where c.is_rulings_only and (prior.draft_no = c.draft_no and refiner.n_disputes > 0
+	and not prior.is_rulings_only and not prior.is_list_full and prior.n_unlisted = 0
+	-- Erasure leaves only the first of these tests. A pattern also reads damaged JSON.
+	and not exists (select from issue i join job using (job_no) join version using (profile_sha)
+		where job_no = c.job_no and step_no = prior.step_no
+			and severity >= severity_threshold
+			and (i.at is null and not is_ambiguous or category not in ('fact', 'source')
+				or objections !~ format('"issues":\[(\d+,)*%s[],]', i.n))
+		offset 0)) is not true
 union all
 select 'I4', job_no, null, 'draft', 'the job had more repairs than its profile allows'
 from draft join job using (job_no) join version p using (profile_sha)
@@ -190,8 +212,29 @@ left join lateral (select * from critique c where c.job_no = o.job_no and c.draf
 	order by c.step_no desc limit 1) c on true
 where o.outcome = 'passed' and (c.valid and c.verdict = 'pass'
 	and (p.critique = 'text' or c.score >= p.pass_score)
+	and c.n_cleared is not distinct from c.n_rulings
 	and not exists (select from issue i where i.job_no = c.job_no and i.step_no = c.step_no
 		and i.severity >= p.severity_threshold)) is not true
+union all
+select 'I8', job_no, null, 'outcome', 'the job passed with an open objection'
+from outcome where outcome in ('passed', 'direct') and open_objections is not null
+union all
+select 'I8', job_no, step_no, 'outcome', 'the job passed with a passage that was ruled wrong'
+from critique join outcome using (job_no, draft_no)
+where outcome in ('passed', 'direct') and rulings like '%"ruling":"wrong"%'
+union all
+-- The next critique rules on each objection, unless a repair has changed its words by then.
+select 'I8', s.job_no, max(s.step_no), 'outcome', 'the job passed without a ruling on an objection'
+from step s join outcome using (job_no)
+left join lateral (select step_no, n_rulings from critique
+	where job_no = s.job_no and step_no > s.step_no and verdict is not null
+	order by step_no limit 1) c on true
+where outcome in ('passed', 'direct') and n_disputes + n_questions > 0
+	and not exists (select from draft d where d.job_no = s.job_no
+		and d.step_no between s.step_no and c.step_no
+		and origin in ('repaired', 'regenerated') offset 0)
+group by s.job_no, c.step_no, n_rulings
+having sum(n_disputes + n_questions) > coalesce(n_rulings, 0)
 union all
 select 'I8', job_no, step_no, 'outcome', 'the output was released although a tool raised an issue'
 from outcome join critique using (job_no, draft_no) join issue using (job_no, step_no)
@@ -243,7 +286,8 @@ union all
 select 'I8', job_no, null, 'output', 'the output was released but is not stored'
 from release x where not exists (select from output t where t.job_no = x.job_no)
 
--- I9: an error never counts as a pass. The exception is a failed candidate or comparison.
+-- I9: an error never counts as a pass. The loop goes on only after a failed candidate or
+-- comparison, or with the edits and disputes that it accepted before the refiner's repeat failed.
 union all
 select 'I9', job_no, null, 'outcome', 'the output was released after an invalid critique'
 from outcome o where outcome in ('passed', 'direct')
@@ -254,6 +298,10 @@ select 'I9', job_no, step_no, 'outcome', 'the output was released although a cal
 from step s join outcome using (job_no)
 where outcome in ('passed', 'direct') and input = 'call_failed' and not exists (select from step c
 	where c.job_no = s.job_no and c.step_no >= s.step_no and c.chosen_draft_no is not null)
+	and not exists (select from step r where r.job_no = s.job_no and r.call_no = s.call_no - 1
+		and s.role = 'refiner' and r.rejected is not null
+		and (r.n_disputes > 0 or exists (select from draft d
+			where (d.job_no, d.step_no) = (s.job_no, s.step_no) offset 0)) offset 0)
 
 -- I10: only escalated jobs have decisions. One decision takes effect and has its events, and no
 -- decision is lost.
@@ -459,6 +507,8 @@ union all
 select 'I18', job_no, null, 'outcome', 'the text passed although it needs a person''s decision'
 from v_kept k join outcome o using (job_no)
 where outcome in ('passed', 'direct') and (plan = 'review' or num_nonnulls(seen_no, sent_by) > 0
+		or plan <> 'write'
+			and (select open_objections from outcome where job_no = from_no) is not null
 		or exists (select from v_referral r where r.job_no = o.job_no offset 0))
 	and not exists (select from v_approval a where a.job_no = o.job_no offset 0)
 

@@ -179,6 +179,19 @@ static const char *broken(struct pg *pg)
 #define PAYLOAD                                                                                    \
 	"update draftmill.job set payload = "                                                      \
 	"'{\"specversion\":\"1.0\",\"data\":{\"sources\":[{\"id\":\"S1\"}]}}'; "
+/* The refiner has disputed the issue instead, and a call for rulings has cleared the passage. */
+#define DISPUTED                                                                                   \
+	"delete from draft where draft_no = 1; update outcome set draft_no = 0;"                   \
+	"update issue set category = 'fact', at = 0, length = 1;"                                  \
+	"update step set n_disputes = 1, n_questions = 0, objections = '[{\"issues\":[0]}]'"       \
+	" where step_no = 3; update critique set n_unlisted = 0;"                                  \
+	"update critique set draft_no = 0, is_rulings_only = true, n_rulings = 1, n_cleared = 1"   \
+	" where step_no = 4;"
+#define ERASED "update step set objections = null; update issue set category = null;"
+#define QUESTIONED "update step set n_disputes = 0, n_questions = 1 where step_no = 3;"
+#define REPEAT_FAILED                                                                              \
+	"update step set role = 'refiner', rejected = 'missing' where step_no = 2;"                \
+	"update step set input = 'call_failed' where step_no = 3;"
 
 static void test_each_breach_is_found_by_its_invariant(void **state)
 {
@@ -229,6 +242,33 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{"update draftmill.critique set valid = false where step_no = 4", "I8 I9 "},
 		{"update draftmill.step set input = 'call_failed' where step_no = 2", "I9 "},
 		{"update step set input = 'call_failed', chosen_draft_no = 0 where step_no = 2",
+		 ""},
+		{"update step set input = 'call_failed' where step_no = 3", "I9 "},
+		{REPEAT_FAILED, ""},
+		{REPEAT_FAILED DISPUTED, "I9 "},
+		{REPEAT_FAILED DISPUTED "update step set n_disputes = 1 where step_no = 2", ""},
+		{DISPUTED, ""},
+		{DISPUTED ERASED, ""},
+		{DISPUTED "update profile set body = replace(body, ':1}', ':0}');" REHASH, "I4 "},
+		{DISPUTED "update critique set is_list_full = true", "I4 "},
+		{DISPUTED "update critique set n_unlisted = 1", "I4 "},
+		{DISPUTED "update critique set is_rulings_only = true", "I4 "},
+		{DISPUTED "update issue set category = 'tone'", "I4 "},
+		{DISPUTED "update step set objections = replace(objections, '0', '10')", "I4 "},
+		{DISPUTED ERASED "update issue set at = null, length = null", "I4 "},
+		{DISPUTED ERASED QUESTIONED, "I4 "},
+		{DISPUTED "insert into draft select j, 1, 3, 0, 'y', '[]', null, '', 0, 1 from n;"
+			  "update critique set draft_no = 1 where step_no = 2",
+		 "I4 "},
+		{DISPUTED "update critique set n_cleared = 0 where step_no = 4", "I8 "},
+		{DISPUTED "update critique set score = 79", "I8 "},
+		{DISPUTED "update critique set verdict = 'fail'", "I8 "},
+		{DISPUTED "update critique set rulings = '[{\"ruling\":\"wrong\"}]'", "I8 "},
+		{DISPUTED "update outcome set open_objections = '[{}]'", "I8 "},
+		{DISPUTED ERASED "update step set n_questions = 1 where step_no = 3", "I8 "},
+		{QUESTIONED, "I8 "},
+		{QUESTIONED "update draft set origin = 'repaired' where draft_no = 1;"
+			    "update profile set body = replace(body, ':0,', ':1,');" REHASH,
 		 ""},
 		{"set local session_replication_role = replica;"
 		 "insert into decision select j, 0, gen_random_uuid(), 'approve', '', '', now(),"
