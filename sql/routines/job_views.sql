@@ -222,8 +222,31 @@ returns table (name text, type text, detail text, at int, n int) language sql st
 	where status = 'failed'
 $$;
 
--- The failed checks and the issues of all drafts of the jobs numbered @low to @high, unless they
--- were erased. `source` is check, critic or tool. `at` and `length` are bytes of the draft.
+-- The issues of the jobs numbered @low to @high that the critic has taken back, by clearing each of
+-- their disputed passages.
+create or replace function cleared_issues(low bigint, high bigint)
+returns table (job_no bigint, step_no int, n int) language plpgsql stable rows 10
+set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+begin
+	return query with cleared as (
+		select job_no, array_agg(objection) as numbers
+		from critique, json_to_recordset(replace(rulings, '\u0000', '\ufffd')::json)
+			as r (objection int, ruling text)
+		where job_no between low and high and n_cleared > 0 and ruling = 'cleared'
+		group by job_no)
+	select job_no, (select max(step_no)::int from critique c
+		where c.job_no = cleared.job_no and step_no < s.step_no and verdict is not null), n
+	from cleared, lateral (select step_no, objections from step
+			where job_no = cleared.job_no and n_disputes > 0 offset 0) s,
+		json_to_recordset(replace(objections, '\u0000', '\ufffd')::json)
+			as o (objection int, issues int[]),
+		unnest(issues) n
+	group by 1, 2, 3 having bool_and(objection = any(numbers));
+end $$;
+
+-- The failed checks and the issues of all drafts of those jobs, unless they were cleared or
+-- erased. `source` is check, critic or tool. `at` and `length` are bytes of the draft.
 -- A name that a job or a critic made up may contain personal data, so reports use generic_name
 -- instead of a name that is not among the profile's issue_names.
 create or replace function job_issues(low bigint, high bigint)
@@ -241,6 +264,8 @@ returns table (job_no bigint, draft_no smallint, source text, name text, generic
 	from draftmill.issue i join draftmill.critique c using (job_no, step_no)
 	where i.job_no between low and high and c.job_no between low and high
 		and category is not null
+		and not exists (select from draftmill.cleared_issues(low, high) x
+			where (x.job_no, x.step_no, x.n) = (i.job_no, i.step_no, i.n))
 $$;
 
 -- A job's part of v_trail. Ids have no statistics, so the planner expects thousands of jobs for one
@@ -315,8 +340,8 @@ comment on column v_trail.open_objections is 'The disputed and questioned passag
 
 -- ---- privileges ----
 
-grant execute on routine event_may_have_batch, failed_checks, job_issues, contact_words,
-	unaccented_words, id_parts, jobs_named
+grant execute on routine event_may_have_batch, failed_checks, cleared_issues, job_issues,
+	contact_words, unaccented_words, id_parts, jobs_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

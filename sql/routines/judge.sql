@@ -35,10 +35,14 @@ set enable_seqscan = on as $$
 			select min(from_draft_no) as first_no,
 				max(from_draft_no) filter (where origin = 'refined')
 					as before_last_no,
-				max(draft_no) as last_no
+				max(draft_no) as last_no, max(step_no) as last_step_no
 			from draft where job_no = s.job_no) d
 		where case of_kind when 'loop' then s.draft_no <> d.first_no
-			when 'last_round' then d.before_last_no is not null else true end
+			-- A last refinement that only disputed has left no draft to compare.
+			when 'last_round' then d.before_last_no is not null and not exists (
+				select from step where job_no = s.job_no
+					and step_no > d.last_step_no and n_disputes > 0)
+			else true end
 		order by md5(job_no::text) limit max_rows),
 	kept as (insert into judge_sample select * from drawn on conflict do nothing)
 	select * from drawn

@@ -139,16 +139,17 @@ language sql stable as $$
 $$;
 
 -- The critic's first valid critique of each job: its draft, and the number of its serious issues.
+drop function if exists first_critiques;
 create or replace function first_critiques(jobs finished_job[], runs int8multirange)
-returns table (group_no bigint, job_no bigint, draft_no int, n_serious bigint)
+returns table (group_no bigint, job_no bigint, step_no int, draft_no int, n_serious bigint)
 language sql stable as $$
-	select group_no, c.job_no, step_and_draft[2],
+	select group_no, c.job_no, step_and_draft[1], step_and_draft[2],
 		count(*) filter (where severity >= severity_threshold and is_unanchored is not true)
 	from (select job_no, min(array[step_no, draft_no]) as step_and_draft
 		from critiques_in(runs) where verdict is not null group by 1) c
 	join unnest(jobs) j using (job_no) join profiles_of(jobs) using (group_no)
 	left join issues_in(runs) i on (i.job_no, i.step_no) = (c.job_no, step_and_draft[1])
-	where round = 0 and not is_excluded group by 1, 2, 3
+	where round = 0 and not is_excluded group by 1, 2, 3, 4
 $$;
 
 drop function if exists hard_failures_in, high_stakes_in, flagged_by_tools; -- until 0.2.0
@@ -224,15 +225,19 @@ language sql stable as $$
 $$;
 
 -- What the loop and its control cost, released and sent to review, for loop_comparison(). The
--- total of a job is the number of serious issues in its first critique that no check had found.
+-- total of a job is the number of serious issues in its first critique that no check had found,
+-- and that the critic did not clear later.
 create or replace function measure_loop(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, coalesce(total, 0), null::float8, null::bigint
 	from (select j.group_no, outcome <> 'escalated' as is_released, one_shot_passes,
 			count(*) as n, sum(cost) as cost, sum(one_shot_cost) as one_shot_cost,
-			sum(n_serious) filter (where c.draft_no = any(failed_nos) is not true)
-				as n_defects
+			sum(n_serious - coalesce(n_cleared, 0))
+				filter (where c.draft_no = any(failed_nos) is not true) as n_defects
 		from unnest(jobs) j left join first_critiques(jobs, runs) c using (job_no)
+			left join (select job_no, step_no, count(*) as n_cleared
+				from unnest(runs) run, cleared_issues(lower(run), upper(run) - 1)
+				group by 1, 2) cleared using (job_no, step_no)
 			left join drafts_in(runs) using (job_no)
 		where round = 0 and outcome <> 'failed' group by 1, 2, 3) sums,
 		lateral (values ('loop', 'cost', cost), ('oneshot', 'cost', one_shot_cost),
@@ -295,12 +300,13 @@ $$;
 
 -- The critic's issues, and those that are unreliable. A category that the critic invented may quote
 -- the draft, so it is replaced by an empty item. An unsupported figure always gets severity 5, so
--- that severity says nothing about a critique that has one.
+-- that severity says nothing about a critique that has one. For a ruling's issue, the critic has
+-- chosen neither the severity nor the category.
 create or replace function measure_issue(jobs finished_job[], runs int8multirange)
 returns setof measurement language sql stable as $$
 	select group_no, kind, item, 0, n, 0, null::float8, null::bigint
 	from (select group_no, severity, category, is_unanchored, has_invalid_citation,
-			tool.role is null as is_by_critic,
+			tool.role is null and category is distinct from 'ruling' as is_by_critic,
 			severity = 5 and c.job_no is not null as is_forced, count(*) as n
 		from issues_in(runs) join unnest(jobs) using (job_no)
 		left join (select * from calls_in(runs) where role = 'tool') tool
