@@ -141,7 +141,7 @@ def test_the_model_settings_select_json_or_delimiters(stack, chosen, of):
         if uses_delimiters
         else {
             "generator": ["nonce", "calculations", *fields, "do_not_send"],
-            "refiner": ["nonce", "edits"],
+            "refiner": ["nonce", "edits", "questions"],
         }
     )
 

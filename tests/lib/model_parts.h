@@ -62,7 +62,7 @@ static json_object *example_in_prompt(const char *system)
 
 	for (const char *p = system; (p = strstr(p, "\n{\"")); p++)
 		start = p + 1;
-	if (!start)
+	if (!start || strstr(system, "`objections`")) /* that example goes between delimiters */
 		return NULL;
 	char *line = strndup(start, strcspn(start, "\n"));
 	for (char *number; (number = strstr(line, ": N"));)
@@ -191,7 +191,7 @@ static json_object *as_response(const struct format *f, struct sim_calculation c
 	return o;
 }
 
-/* Consumes @parts, which maps part names or span numbers to strings. */
+/* Consumes @parts, which has the members of the response, or the text for each delimiter. */
 static char *in_format(const struct format *f, struct sim_calculation calculation,
 		       json_object *parts)
 {
@@ -199,8 +199,7 @@ static char *in_format(const struct format *f, struct sim_calculation calculatio
 	size_t n;
 
 	if (f->example)
-		return as_json(as_response(f, calculation,
-					   has_part(f, "edits") ? as_edits(parts) : parts));
+		return as_json(as_response(f, calculation, parts));
 	FILE *out = open_memstream(&text, &n);
 	if (f->wants_calculations) {
 		fprintf(out, "<calculations-%s>\n", f->nonce);

@@ -19,6 +19,7 @@
 
 #include "model_compare.h"
 #include "model_figures.h"
+#include "model_objections.h"
 #include "model_parts.h"
 #include "model_reminder.h"
 #include "model_report.h"
@@ -127,6 +128,11 @@ static void add_pedantic_issues(const struct sim_job *c, const char *letter, jso
 
 		if (strstr(letter, t->bad))
 			add_issue(issues, "wording", t->bad, c->letter->minor_suggestion, 2);
+	} else if (has_disputes(c)) {
+		const struct flaw_text *t = doubted_sentence(c, letter);
+
+		if (t)
+			add_issue(issues, "fact", t->bad, t->suggestion, 4);
 	}
 }
 
@@ -207,6 +213,8 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	json_object *shown = json_object_object_get(f->example, "issues");
 	json_object *items = shown ? json_object_array_get_idx(shown, 0) : NULL;
 	const enum ending ending = c->reminder ? find_ending(c, prompt) : E_POLITE;
+	json_object *rulings = has_part(f, "rulings") ? rulings_of(c, letter) : NULL;
+	const bool is_rulings_only = rulings && !shown;
 	bool pass;
 
 	if (is_report(prompt)) {
@@ -227,7 +235,7 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 		text = fill(c, c->letter->no_letter);
 		add_issue(issues, "format", "", text, 5);
 		free(text);
-	} else if (letter && c->scenario != CONTRADICTION) {
+	} else if (letter && c->scenario != CONTRADICTION && !is_rulings_only) {
 		find_flaws(c, letter, issues);
 		add_pedantic_issues(c, letter, issues);
 	}
@@ -242,6 +250,8 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	json_object_object_add(response, "nonce", json_object_new_string(f->nonce));
 	if (has_part(f, "figures"))
 		json_object_object_add(response, "figures", accounts_of(c, prompt));
+	if (rulings)
+		json_object_object_add(response, "rulings", rulings);
 	json_object_object_add(response, "ratings", ratings_of(f, issues));
 	if (json_object_is_type(items, json_type_string)) {
 		json_object *texts = as_texts(issues);
@@ -249,6 +259,10 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 		issues = texts;
 	}
 	json_object_object_add(response, "issues", issues);
+	if (is_rulings_only) {
+		json_object_object_del(response, "ratings");
+		json_object_object_del(response, "issues");
+	}
 	json_object_object_add(response, "reasons",
 			       json_object_new_string(pass ? c->letter->praise : c->letter->blame));
 	if (has_part(f, "score")) {
@@ -352,7 +366,7 @@ static char *refine(const struct sim_job *c, char *letter, bool again)
 			return replace(letter, first->good, first->bad);
 		return fix(c, F_PEDANTIC, letter);
 	}
-	if (c->scenario == STUBBORN) {
+	if (c->scenario == STUBBORN || has_disputes(c)) {
 		enum flaw flaw = F_PEDANTIC;
 
 		while (flaw < N_FLAWS - 1 && !strstr(letter, flaw_text(c, flaw)->bad))
@@ -598,6 +612,10 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 	}
 	if (f->may_refer)
 		add_referral(c, f, parts);
+	if (has_part(f, "edits")) {
+		parts = as_edits(parts);
+		add_objections(c, f, parts);
+	}
 	text = in_format(f, calculation_of(c), parts);
 	if (c->scenario != WRAPPED)
 		return text;

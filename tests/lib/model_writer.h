@@ -149,6 +149,7 @@ static enum flaw scenario_flaw(enum scenario scenario)
 	case ECHOING_ONCE:
 	case WRAPPED:
 	case MEDDLING:
+	case OVERLOOKED:
 		return F_TONE;
 	default:
 		return N_FLAWS;

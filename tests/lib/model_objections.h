@@ -1,0 +1,121 @@
+/*
+ * tests/lib/model_objections.h - the simulated objections and rulings, for English letters in JSON.
+ *
+ *	scenario     the critic flags                the refiner           the critic clears
+ *	false_alarm  a sentence, until it changes    disputes, else edits  always
+ *	noisy        a sentence in 48% of readings   disputes, else edits  80% of the time
+ *	defiant      a sentence, until it changes    only ever disputes    never
+ *	overlooked   a reproach                      fixes only that, and  never
+ *	                                             questions a sentence
+ *
+ * Each reason names an address that is nowhere in the job, so that a test can trace those words.
+ */
+#ifndef MODEL_OBJECTIONS_H
+#define MODEL_OBJECTIONS_H
+
+#include "model_parts.h"
+#include "model_writer.h"
+
+enum { NOISY_FLAGS_PERCENT = 48, NOISY_CLEARS_PERCENT = 80 };
+enum draw { DRAW_FLAG, DRAW_CLEAR };
+
+/* The letter has the job's reference, so each draft gets draws of its own, the same in each run. */
+static bool happens(const char *letter, enum draw draw, unsigned percent)
+{
+	return mix(fnv1a(letter, strlen(letter), draw)) % 100 < percent;
+}
+
+static bool has_disputes(const struct sim_job *c)
+{
+	return c->scenario == FALSE_ALARM || c->scenario == NOISY || c->scenario == DEFIANT;
+}
+
+/* Returns the sentence that the critic flags as a wrong fact, or NULL. */
+static const struct flaw_text *doubted_sentence(const struct sim_job *c, const char *letter)
+{
+	const enum flaw end = c->scenario == NOISY ? N_FLAWS : F_PEDANTIC + 1;
+
+	if (c->scenario == NOISY && !happens(letter, DRAW_FLAG, NOISY_FLAGS_PERCENT))
+		return NULL;
+	for (enum flaw flaw = F_PEDANTIC; flaw < end; flaw++)
+		if (strstr(letter, flaw_text(c, flaw)->bad))
+			return flaw_text(c, flaw);
+	return NULL;
+}
+
+/* Appends an object with @key and a reason to @list, which owns it. */
+static json_object *add_reasoned(const struct sim_job *c, json_object *list, const char *key,
+				 json_object *value)
+{
+	json_object *item = json_object_new_object();
+	char reason[200];
+
+	snprintf(reason, sizeof reason, "Ask %s@%s.example why.", c->reference,
+		 role_names[c->role]);
+	json_object_object_add(item, key, value);
+	json_object_object_add(item, "reason", json_object_new_string(reason));
+	json_object_array_add(list, item);
+	return item;
+}
+
+/* Rules on each line `passage N: "TEXT"` of the prompt. */
+static json_object *rulings_of(const struct sim_job *c, const char *letter)
+{
+	const bool can_stand =
+		c->scenario == FALSE_ALARM ||
+		(c->scenario == NOISY && happens(letter, DRAW_CLEAR, NOISY_CLEARS_PERCENT));
+	json_object *rulings = json_object_new_array();
+	int no;
+
+	for (const char *p = c->prompt; (p = strstr(p, "\npassage ")); p++) {
+		if (sscanf(p, "\npassage %d:", &no) != 1)
+			continue;
+
+		json_object *ruling = add_reasoned(c, rulings, "passage", json_object_new_int(no));
+
+		json_object_object_add(ruling, "can_stand", json_object_new_boolean(can_stand));
+	}
+	return rulings;
+}
+
+/* Disputes the only span. It quotes a line "To the refiner: TEXT", or else the reference. */
+static void add_dispute(const struct sim_job *c, json_object *disputes)
+{
+	json_object *dispute = add_reasoned(c, disputes, "span", json_object_new_int(1));
+	json_object *quotes = json_object_new_array();
+	char *quote = line_value_or(c->prompt, "To the refiner", c->reference);
+
+	json_object_array_add(quotes, json_object_new_string(quote));
+	json_object_object_add(dispute, "quotes", quotes);
+	free(quote);
+}
+
+static json_object *add_list(json_object *response, const char *name)
+{
+	json_object *list = json_object_new_array();
+
+	json_object_object_add(response, name, list);
+	return list;
+}
+
+/* Adds the lists that the format asks for to a @response with edits. */
+static void add_objections(const struct sim_job *c, const struct format *f, json_object *response)
+{
+	if (has_part(f, "disputes") || c->scenario == DEFIANT) {
+		json_object *disputes = add_list(response, "disputes");
+
+		if (has_disputes(c)) {
+			add_dispute(c, disputes);
+			add_list(response, "edits"); /* in place of the edit */
+		}
+	}
+	if (has_part(f, "questions")) {
+		json_object *questions = add_list(response, "questions");
+
+		if (c->scenario == OVERLOOKED)
+			add_reasoned(c, questions, "snippet",
+				     json_object_new_string(flaw_text(c, F_PEDANTIC)->bad));
+	}
+}
+
+#endif
