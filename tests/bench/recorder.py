@@ -28,8 +28,12 @@ class Tape:
 
     def __init__(self, recorder, url):
         self.recorder, self.url, self.calls = recorder, url, []
+        self.answer_next = None  # a function that answers the next request, off the record
 
     def respond(self, path, headers, body):
+        if answer := self.answer_next:
+            self.answer_next = None
+            return json.dumps(answer(json.loads(body))).encode()
         nonce = match[1] if (match := NONCE.search(body)) else FIXED_NONCE
         body = body.replace(nonce, FIXED_NONCE)
         request = json.loads(body)
@@ -77,6 +81,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 class Recorder(http.server.ThreadingHTTPServer):
     """Serves until the process exits. Stores the responses of the API at `base_url` in `folder`."""
+
+    request_queue_size = 128
 
     def __init__(self, base_url, folder):
         super().__init__(("127.0.0.1", 0), Handler)

@@ -5,6 +5,7 @@ import re
 import subprocess
 
 import pytest
+import stand_in
 from jobs import QUICK_MODEL
 from stack import BUILD, PATIENCE_S, ROOT, Stack
 
@@ -107,3 +108,74 @@ def test_verdicts_are_counted_by_label_and_an_error_is_no_verdict(trial):
     assert [row["flagged"] for row in rows.values() if row["stop_reason"] == "unfinished"] == [
         None
     ] * 5
+
+
+# ---- recorded critiques
+
+PHONE = "The {} is a phone. It is red. It folds in half. It has a radio. It floats in water."
+PHONES = {  # the critic's flags, and the marks of each person
+    "Alba": (["is red"], [[]]),
+    "Bora": (["is red"], [[], []]),
+    "Cleo": (["is red"], [[]]),
+    "Dune": (["folds"], [["folds in half", "floats"], ["It folds", "floats in water"]]),
+    "Echo": (["folds", "a radio"], [["folds", "radio", "floats"], ["folds"]]),
+    "Stuck": (["folds"], [["folds", "floats"], ["folds", "floats"]]),
+    "Unread": (["is red"], []),
+    "Unflagged": ([], [[]]),
+    "Unconfirmed": (["folds"], [["folds"], []]),
+}
+
+
+def write_recordings(folder):
+    inputs, outputs, critiques, readings = [], [], [], []
+    for no, (name, (flags, people)) in enumerate(PHONES.items()):
+        draft = PHONE.format(name)
+        key = {"dataset": "d2t-gsmarena", "split": "test", "example_idx": no, "setup_id": "m1-5"}
+        flagged, *marked = (
+            [{"type": 0, "text": text, "start": draft.index(text)} for text in texts]
+            for texts in (flags, *people)
+        )
+        inputs.append({"name": name, "details": [{"name": "Color", "value": "red"}]})
+        outputs.append({**key, "output": draft, "setup_id": "m1.5"})
+        critiques.append({**key, "annotations": flagged})
+        for person, marks in enumerate(marked):
+            readings.append({**key, "annotations": marks, "annotator_group": person})
+    write(folder / "inputs/d2t-eval/d2t-gsmarena/test.json", inputs)
+    write(folder / "outputs/d2t-eval/m/test.jsonl", *outputs)
+    write(folder / "annotations/model/d2t-eval/test/c/annotations.jsonl", *critiques)
+    write(folder / "annotations/human/d2t-eval/test/annotations.jsonl", *readings)
+
+
+def replay(folder, refiner, critic, arm):
+    """Returns the counts and denominators in the report, and the number of the models' calls."""
+    write_recordings(folder)
+    with stand_in.Project(os.path.join(ROOT, BUILD, "draftmill"), folder, refiner) as models:
+        models.critic = critic
+        done = subprocess.run(
+            [f"{ROOT}/tests/bench/critic_trial", f"--recordings={folder}", "--recorded-critic=c"]
+            + ["--domains=gsmarena", "--texts=6", f"--disputes={arm}"]
+            + [f"--program={models.program}"],
+            env={
+                "OPENAI_API_KEY": "unused",
+                "OPENAI_BASE_URL": f"http://127.0.0.1:{models.server.server_port}/v1",
+            },
+            text=True,
+            capture_output=True,
+            timeout=PATIENCE_S,
+        )
+    assert done.returncode == 0, done.stdout + done.stderr
+    return re.findall(r"\d+ of \d+", done.stdout), len(models.calls)
+
+
+def obey(prompt, schema):
+    spans = [] if "Stuck" in prompt else re.findall(r"<(\d)-[0-9a-f]{12}>", prompt)
+    return {"edits": [{"span": int(no), "text": "works"} for no in spans]}
+
+
+def test_recorded_flags_are_followed_to_their_fates(tmp_path):
+    shares, n_calls = replay(tmp_path, obey, stand_in.critique, "on")
+    assert shares[:3] == ["0 of 3"] * 3  # right passages
+    assert shares[3:5] == ["0 of 3"] * 2  # flagged errors
+    assert shares[5:7] == ["1 of 2", "0 of 2"]  # missed errors
+    assert shares[7:] == ["1 of 5", "1 of 6"]  # errors released, and reviews
+    assert n_calls == 12
