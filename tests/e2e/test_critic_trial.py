@@ -168,14 +168,36 @@ def replay(folder, refiner, critic, arm):
 
 
 def obey(prompt, schema):
+    assert "disputes" not in schema["properties"]
     spans = [] if "Stuck" in prompt else re.findall(r"<(\d)-[0-9a-f]{12}>", prompt)
     return {"edits": [{"span": int(no), "text": "works"} for no in spans]}
 
 
 def test_recorded_flags_are_followed_to_their_fates(tmp_path):
-    shares, n_calls = replay(tmp_path, obey, stand_in.critique, "on")
+    shares, n_calls = replay(tmp_path, obey, stand_in.critique, "off")
     assert shares[:3] == ["0 of 3"] * 3  # right passages
     assert shares[3:5] == ["0 of 3"] * 2  # flagged errors
     assert shares[5:7] == ["1 of 2", "0 of 2"]  # missed errors
     assert shares[7:] == ["1 of 5", "1 of 6"]  # errors released, and reviews
     assert n_calls == 12
+
+
+def dispute(prompt, schema):
+    spans = re.findall(r"<(\d)-[0-9a-f]{12}>", prompt)
+    argument = {"reason": "The source says so.", "quotes": ["Color: red"]}
+    return {"disputes": [{"span": int(no), **argument} for no in spans], "edits": []}
+
+
+def clear_all_but_the_radio(prompt, schema):
+    rulings = [
+        {"passage": int(no), "reason": "See the source.", "can_stand": "radio" not in words}
+        for no, words in re.findall(r"^passage (\d+): (.*)", prompt, re.M)
+    ]
+    return {"rulings": rulings, "reasons": "See the rulings.", "score": 95, "verdict": "pass"}
+
+
+def test_a_cleared_error_counts_even_if_its_job_goes_to_review(tmp_path):
+    shares, _ = replay(tmp_path, dispute, clear_all_but_the_radio, "on")
+    assert shares[:3] == ["3 of 3"] * 3  # right passages
+    assert shares[3:5] == ["3 of 3", "2 of 3"]  # flagged errors
+    assert shares[7:] == ["4 of 5", "1 of 6"]  # errors released, and reviews

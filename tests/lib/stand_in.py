@@ -40,7 +40,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         prompt = "\n".join(text_of(message["content"]) for message in request["messages"])
         schema = request["response_format"]["json_schema"]["schema"]
-        role = "critic" if "ratings" in schema["properties"] else "writer"
+        role = "critic" if "score" in schema["properties"] else "writer"
         role = "seeder" if "replace" in schema["properties"] else role
         members = getattr(project, role)(prompt, schema)
         response = json.dumps({"nonce": prompt.split()[-1], **members}, ensure_ascii=False)
