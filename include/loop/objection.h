@@ -27,7 +27,7 @@ struct history;	 /* loop/history.h */
 
 enum {
 	QUESTIONS_MAX = 5,	   /* in one refinement, each with all of its occurrences */
-	QUOTES_MAX = 5,		   /* in one dispute */
+	DISPUTE_QUOTES_MAX = 5,	   /* in one dispute */
 	ARGUMENT_BYTES_MAX = 1000, /* a longer reason or quote is truncated */
 };
 
@@ -52,7 +52,7 @@ struct passage {
 	struct span span;
 };
 
-struct passages {
+struct passage_list {
 	const struct passage *item; /* in reading order */
 	int n;
 };
@@ -99,9 +99,9 @@ bool objection_has_issue(const struct history *, const struct objection *, const
 bool objections_concern(const struct history *, int draft_no, const struct issue *);
 
 /* Each returns passages of a draft: those that are not cleared, and then the two parts of these. */
-struct passages passages_open(const struct history *, int draft_no);
-struct passages passages_ruled_wrong(const struct history *, int draft_no);
-struct passages passages_to_rule_on(const struct history *, int draft_no);
+struct passage_list passages_open(const struct history *, int draft_no);
+struct passage_list passages_ruled_wrong(const struct history *, int draft_no);
+struct passage_list passages_to_rule_on(const struct history *, int draft_no);
 
 /* Makes sure that the @n issues demand a change of a passage that was ruled wrong for @reason. If
  * none does with at least the severity @threshold, appends one. Returns the new number. */

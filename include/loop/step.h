@@ -96,8 +96,8 @@ struct draft {
 	int64_t confidence_permille; /* reported by the generator, or -1 */
 
 	/* For the critic's latest call about this draft. */
-	struct passages passages; /* to rule on; the critic counts them from 1 */
-	bool is_rulings_only;	  /* it is not asked for new issues */
+	struct passage_list passages; /* to rule on; the critic counts them from 1 */
+	bool is_rulings_only;	      /* it is not asked for new issues */
 };
 
 /* A first draft, not checked yet. It borrows from the answer. */

@@ -13,7 +13,7 @@ alter table step
 	add column objections personal_text;
 
 -- The last three columns are null without rulings. The last is a JSON array of
---	{objection, at, length, ruling, reason, issues, cleared_issues}
+--	{objection, at, length, text, ruling, reason, issues, cleared_issues}
 -- `ruling` is cleared, wrong or outweighed. Either of the last two comes with serious `issues` of
 -- this critique. `cleared_issues` are those of the dispute whose words are now all cleared.
 alter table critique

@@ -175,10 +175,7 @@ select json_build_object(
 	select step_no, draft_no, valid, invalid_reason, verdict, score, reasons,
 		n_issue, shape, n_cut, n_unlisted, is_list_full or n_cut > 0 as is_list_full,
 		is_rulings_only, n_rulings, n_cleared,
-		(select coalesce(json_agg(r || jsonb_build_object('text', shown -> 'text')
-				order by r -> 'at'), '[]')
-			from jsonb_array_elements(c.rulings::jsonb) r
-			join objections on objection = (r ->> 'objection')::int) as rulings,
+		coalesce(rulings, '[]')::json as rulings,
 		(select requested_model from draftmill.step s where s.job_no = c.job_no
 			and s.step_no = c.step_no and role = 'tool') as tool,
 		(select coalesce(json_agg(shown || jsonb_build_object('is_ruling', is_ruling)

@@ -229,20 +229,10 @@ returns table (job_no bigint, step_no int, n int) language plpgsql stable rows 1
 set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 begin
-	return query with cleared as (
-		select job_no, array_agg(objection) as numbers
-		from critique, json_to_recordset(replace(rulings, '\u0000', '\ufffd')::json)
-			as r (objection int, ruling text)
-		where job_no between low and high and n_cleared > 0 and ruling = 'cleared'
-		group by job_no)
-	select job_no, (select max(step_no)::int from critique c
-		where c.job_no = cleared.job_no and step_no < s.step_no and verdict is not null), n
-	from cleared, lateral (select step_no, objections from step
-			where job_no = cleared.job_no and n_disputes > 0 offset 0) s,
-		json_to_recordset(replace(objections, '\u0000', '\ufffd')::json)
-			as o (objection int, issues int[]),
-		unnest(issues) n
-	group by 1, 2, 3 having bool_and(objection = any(numbers));
+	return query select distinct job_no, disputed_step_no, n
+	from (select distinct job_no from critique
+			where job_no between low and high and n_cleared > 0) ruled,
+		objections_of(job_no), unnest(cleared_issues) n;
 end $$;
 
 -- The failed checks and the issues of all drafts of those jobs, unless they were cleared or

@@ -1,7 +1,8 @@
 -- How the refiner's objections and the critic's rulings are read: beside the issues that they are
 -- about. 0030_objections.sql describes the columns. An erased job has no objections.
 
--- The objections of job @number. `shown` is one with its latest ruling, as in the review event.
+-- The objections of job @number. `shown` is one with its ruling, as in the review event: the
+-- latest, except that a wrong passage was wrong even if it is amended and then cleared.
 -- `open_place` is its {draft_no, at, length} in the job's final draft, if it is open there.
 -- A dispute is about the `disputed_issues` of the critique in step `disputed_step_no`.
 create or replace function objections_of(number bigint)
@@ -16,7 +17,7 @@ begin
 		from critique c, jsonb_to_recordset(c.rulings::jsonb)
 			as r (objection int, ruling text, reason text, cleared_issues int[])
 		where job_no = number
-		order by objection, c.step_no desc),
+		order by objection, ruling = 'wrong' desc, c.step_no desc),
 	places as materialized (
 		select objection, jsonb_build_object('draft_no', draft_no,
 			'at', p.at, 'length', length) as place

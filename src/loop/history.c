@@ -251,7 +251,7 @@ const struct issue *history_actionable(const struct history *history, int draft_
 	const struct draft *draft = &history->draft[draft_no];
 	const struct critique *critique = history_critique_of(history, draft_no);
 	const int n_found = history_findings(history, draft_no, threshold, NULL);
-	const struct passages wrong = passages_ruled_wrong(history, draft_no);
+	const struct passage_list wrong = passages_ruled_wrong(history, draft_no);
 	struct issue *all = arena_array(history->arena, struct issue,
 					history->job->n_issue + draft->n_result + n_found +
 						critique->n_issue + wrong.n);

@@ -109,11 +109,11 @@ static int passage_order(const void *a, const void *b)
 	return (int)(x->objection->no - y->objection->no);
 }
 
-static struct passages select_passages(const struct history *history, int draft_no,
-				       bool (*is_wanted)(const struct ruling *))
+static struct passage_list select_passages(const struct history *history, int draft_no,
+					   bool (*is_wanted)(const struct ruling *))
 {
 	if (history->n_objection == 0)
-		return (struct passages){0};
+		return (struct passage_list){0};
 
 	struct passage *item = arena_array(history->arena, struct passage, history->n_objection);
 	int n = 0;
@@ -126,7 +126,7 @@ static struct passages select_passages(const struct history *history, int draft_
 			item[n++] = (struct passage){objection, place};
 	}
 	qsort(item, (size_t)n, sizeof(*item), passage_order);
-	return (struct passages){item, n};
+	return (struct passage_list){item, n};
 }
 
 static bool is_open(const struct ruling *ruling)
@@ -144,17 +144,17 @@ static bool is_undecided(const struct ruling *ruling)
 	return is_open(ruling) && !is_wrong(ruling);
 }
 
-struct passages passages_open(const struct history *history, int draft_no)
+struct passage_list passages_open(const struct history *history, int draft_no)
 {
 	return select_passages(history, draft_no, is_open);
 }
 
-struct passages passages_ruled_wrong(const struct history *history, int draft_no)
+struct passage_list passages_ruled_wrong(const struct history *history, int draft_no)
 {
 	return select_passages(history, draft_no, is_wrong);
 }
 
-struct passages passages_to_rule_on(const struct history *history, int draft_no)
+struct passage_list passages_to_rule_on(const struct history *history, int draft_no)
 {
 	return select_passages(history, draft_no, is_undecided);
 }

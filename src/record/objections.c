@@ -80,6 +80,9 @@ struct str rulings_json(const struct history *history, const struct critique *cr
 
 		json_open(&o, NULL, '{');
 		put_place(&o, ruling->passage.objection, ruling->passage.span);
+		json_put_str(
+			&o, "text",
+			span_text(history->draft[critique->draft_no].text, ruling->passage.span));
 		json_put_str(&o, "ruling", str_c(ruling_kind_names[ruling->kind]));
 		json_put_str(&o, "reason", ruling->reason);
 		put_issues(&o, history, ruling->passage.objection, critique);
@@ -92,7 +95,7 @@ struct str rulings_json(const struct history *history, const struct critique *cr
 
 struct str open_objections_json(const struct history *history, int draft_no)
 {
-	const struct passages open = passages_open(history, draft_no);
+	const struct passage_list open = passages_open(history, draft_no);
 	struct buf json = BUF(SIZE_MAX / 2);
 	struct json_out o = {.buf = &json};
 

@@ -158,7 +158,7 @@ def test_a_refiner_objects_through_a_batch_api(own_stack):
     "keys, low, high",
     [
         ("", 0.03, 0.06),
-        pytest.param("disputes: false", 0.09, 0.13, marks=pytest.mark.weekly),  # the control
+        ("disputes: false", 0.09, 0.13),  # the control
     ],
 )
 def test_few_correct_drafts_go_to_review_with_a_noisy_critic(own_stack, keys, low, high):

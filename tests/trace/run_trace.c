@@ -262,7 +262,8 @@ static struct str marked_draft(const struct play *p)
 {
 	const struct history *history = loop_history(p->loop);
 	const int no = p->out.finish.draft_no;
-	const struct passages open = no < 0 ? (struct passages){0} : passages_open(history, no);
+	const struct passage_list open =
+		no < 0 ? (struct passage_list){0} : passages_open(history, no);
 	struct buf marked = BUF(CASE_BYTES_MAX);
 
 	for (int64_t at = 0; open.n > 0 && at < (int64_t)history->draft[no].text.n; at++) {

@@ -152,7 +152,7 @@ static void objections_and_rulings_are_asked_for_as_their_golden_text(void **sta
 		add_critique(flagged);
 		plan_refinement();
 		put_both_formats(&all, ROLE_REFINER, WANT_EDITS);
-		history.draft[0].passages = (struct passages){&passage, 1};
+		history.draft[0].passages = (struct passage_list){&passage, 1};
 		put_both_formats(&all, ROLE_CRITIC, WANT_CRITIQUE);
 		history.draft[0].is_rulings_only = true;
 		put_both_formats(&all, ROLE_CRITIC, WANT_CRITIQUE);

@@ -113,8 +113,7 @@ static void put_cleared(const struct page *p, const struct draft *draft)
 	for (int i = 0; i < h->n_objection; i++) {
 		const struct objection *objection = &h->objection[i];
 		const struct ruling *ruling = objection_ruling(h, objection);
-		const struct passage passage = {objection,
-						objection_place(h, objection, draft->no)};
+		const struct passage passage = {objection, objection_place(objection, draft->no)};
 
 		if (!ruling || ruling->kind != RULING_cleared || passage.span.n == 0)
 			continue;
@@ -212,7 +211,7 @@ static void put_open_issues(const struct page *p, const struct draft *draft)
 {
 	const struct history *h = p->history;
 	const struct critique *critique = history_critique_of(h, draft->no);
-	const struct passages open = passages_open(h, draft->no);
+	const struct passage_list open = passages_open(h, draft->no);
 	bool *is_printed = arena_array(h->arena, bool, open.n);
 	int n;
 	const struct issue *issue = history_actionable(h, draft->no, &n);

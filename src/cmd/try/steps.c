@@ -81,7 +81,8 @@ static void put_critique(struct terminal *term, const struct history *h, const s
 	for (int i = 0; i < c->n_ruling; i++)
 		terminal_say(term, "    {}: \"{}\" ({})\n",
 			     str_c(ruling_kind_names[c->ruling[i].kind]),
-			     c->ruling[i].passage.objection->text, c->ruling[i].reason);
+			     span_text(h->draft[c->draft_no].text, c->ruling[i].passage.span),
+			     c->ruling[i].reason);
 	for (int i = 0; i < c->n_issue; i++)
 		if (!issue_is_ruling(h, &c->issue[i]))
 			put_issue(term, &c->issue[i]);

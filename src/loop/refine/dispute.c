@@ -153,11 +153,11 @@ static struct str quotable_text(const struct parser *r)
 /* Keeps the quotes that @data has as whole words, apart from spacing and Unicode normalization. */
 static struct texts read_quotes(const struct parser *r, const struct json *list, struct str data)
 {
-	struct str *exact = arena_array(r->history->arena, struct str, QUOTES_MAX);
+	struct str *exact = arena_array(r->history->arena, struct str, DISPUTE_QUOTES_MAX);
 	int n = 0;
 
-	for (size_t i = 0; json_kind(list) == JSON_ARRAY && i < MIN(json_size(list), QUOTES_MAX);
-	     i++) {
+	for (size_t i = 0;
+	     json_kind(list) == JSON_ARRAY && i < MIN(json_size(list), DISPUTE_QUOTES_MAX); i++) {
 		const struct str quote = read_words(r, json_item(list, i));
 
 		if (quote.p && anchor_has_words(data, text_normalize(r->scratch, quote)))

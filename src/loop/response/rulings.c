@@ -6,7 +6,7 @@
 #include "base/text/text.h"
 #include "loop/refinement.h"
 
-static bool read_ruling(struct arena *a, const struct json *item, struct passages asked,
+static bool read_ruling(struct arena *a, const struct json *item, struct passage_list asked,
 			struct ruling *ruling, struct err *err)
 {
 	static const char *const keys[] = {"passage", "reason", "can_stand", NULL};
@@ -30,7 +30,7 @@ static bool read_ruling(struct arena *a, const struct json *item, struct passage
 	return format_has_only(item, keys, err);
 }
 
-static bool read_rulings(struct arena *a, const struct json *array, struct passages asked,
+static bool read_rulings(struct arena *a, const struct json *array, struct passage_list asked,
 			 struct ruling *ruling, struct err *err)
 {
 	if (json_kind(array) != JSON_ARRAY)

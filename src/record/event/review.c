@@ -112,7 +112,7 @@ static void put_drafts(struct json_out *o, const struct history *history, bool w
 	json_close(o, ']');
 }
 
-/* Writes an objection with its latest ruling, and with its place in the draft @draft_no. */
+/* Writes an objection with its ruling, and with its place in the draft @draft_no. */
 static void put_objection(struct json_out *o, const struct history *history,
 			  const struct objection *objection, int draft_no)
 {
@@ -121,6 +121,7 @@ static void put_objection(struct json_out *o, const struct history *history,
 
 	placed.draft_no = draft_no;
 	placed.span = objection_place(objection, draft_no);
+	placed.text = span_text(history->draft[draft_no].text, placed.span);
 	json_open(o, NULL, '{');
 	objection_put(o, &placed);
 	if (ruling) {
@@ -133,7 +134,7 @@ static void put_objection(struct json_out *o, const struct history *history,
 static void put_objections(struct json_out *o, const struct history *history,
 			   const struct draft *best)
 {
-	const struct passages open = passages_open(history, best->no);
+	const struct passage_list open = passages_open(history, best->no);
 
 	json_open(o, "objections", '[');
 	for (int i = 0; i < history->n_objection; i++)
