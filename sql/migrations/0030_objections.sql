@@ -7,21 +7,20 @@
 --	{objection, at, length, kind, draft_no, text, reason, quotes, issues}
 -- `kind` is dispute or question. `issues` has the `n` of each disputed issue, in the critic's last
 -- valid critique before this step.
-alter table step
-	add column n_disputes smallint,
-	add column n_questions smallint,
-	add column objections personal_text;
+alter table step add column n_disputes smallint;
+alter table step add column n_questions smallint;
+alter table step add column objections personal_text;
 
+-- If `is_list_full`, there may be more issues. If `is_rulings_only`, none were asked for.
 -- The last three columns are null without rulings. The last is a JSON array of
 --	{objection, at, length, text, ruling, reason, issues, cleared_issues}
 -- `ruling` is cleared, wrong or outweighed. Either of the last two comes with serious `issues` of
 -- this critique. `cleared_issues` are those of the dispute whose words are now all cleared.
-alter table critique
-	add column is_list_full boolean not null default false, -- there may be more issues
-	add column is_rulings_only boolean not null default false, -- no new issues were asked for
-	add column n_rulings smallint,
-	add column n_cleared smallint,
-	add column rulings personal_text;
+alter table critique add column is_list_full boolean not null default false;
+alter table critique add column is_rulings_only boolean not null default false;
+alter table critique add column n_rulings smallint;
+alter table critique add column n_cleared smallint;
+alter table critique add column rulings personal_text;
 
 -- The passages in the job's final draft that no ruling has cleared, or null if there are none: a
 -- JSON array of {objection, at, length}.
