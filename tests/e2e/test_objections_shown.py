@@ -87,6 +87,12 @@ SCRIPTS = {
     ],
 }
 
+AMENDED = [
+    *SCRIPTS["wrong"],
+    refinement(edit=(1, f"{PHONE} on weekdays")),
+    critique(stand=[True], score=90),
+]
+
 # The marks on the review page, and the open objections with their rulings.
 SHOWN = {
     "cleared": ([MINOR], []),
@@ -153,6 +159,9 @@ def stack():
                 models.job(id, SCRIPTS["cleared"]) | {"stakes": "normal"}
                 for id in ("held", "erased")
             )
+        )
+        Month(stack, "amended").send(
+            models.job("amended", AMENDED) | {"stakes": "normal", "limits": {"max_refinements": 2}}
         )
         drain(stack)
         yield stack
@@ -317,3 +326,13 @@ def test_erasure_leaves_the_counts(stack, ui):
     for text in (shown, page.text, str(trail(stack, "erased", "*"))):
         assert DEFENSE not in text and RULING_REASONS[True] not in text and PHONE not in text
     assert "1 of 1" in shown and "1 of 1" in page.text
+
+
+def test_an_issue_was_right_if_its_passage_is_cleared_only_after_an_edit(stack):
+    final, first = trail(stack, "amended", "stop_reason, issues")
+    assert final == ("no_issues", [])
+    disputed = first[1][0]
+    assert (disputed["is_cleared"], disputed["objections"][0]["ruling"]) == (False, "wrong")
+    shown = stack.draftmill("show", "amended").stdout
+    assert f'Ruling on "{PHONE} on weekdays": cleared' in shown
+    stack.draftmill("verify")
